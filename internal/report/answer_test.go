@@ -17,57 +17,59 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// recorded is a cluster whose rows go into files.
-type recorded struct {
+// recorder is a cluster that writes its audit trail to files.
+type recorder struct {
 	*cluster
 	files *audit.Writer
 }
 
-func record(t *testing.T, totalBytes int64) recorded {
+// newRecorder returns a cluster with the pool "design", whose audit trail is limited to totalBytes.
+func newRecorder(t *testing.T, totalBytes int64) recorder {
 	t.Helper()
-	c, _ := office(t, 90)
+	c, _ := newOffice(t, 90)
 	files, _, err := audit.Open(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 4 << 10, TotalBytes: totalBytes})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { files.Close() })
-	r := recorded{c, files}
-	r.save()
+	r := recorder{c, files}
+	r.flush()
 	return r
 }
 
-// hours has one more person keep a seat each hour, while another comes and goes.
-func (r recorded) hours(n int, written bool) {
+// runHours has one more person keep a seat each hour, while another comes and goes.
+func (r recorder) runHours(n int, written bool) {
 	for range n {
 		r.wait(59 * time.Minute)
-		r.ask("stays", "cad")
-		r.do(checkIn(r.ask("goes", "cad")))
-		r.ask("denied", "nothing")
+		r.request("stays", "cad")
+		r.do(checkIn(r.request("goes", "cad")))
+		r.request("denied", "nothing")
 		if written {
-			r.save()
+			r.flush()
 		}
 		r.wait(time.Minute)
 	}
 }
 
-func (r recorded) save() {
+// flush writes the new audit entries and a seat snapshot.
+func (r recorder) flush() {
 	_, unwritten := r.files.Append(r.state.View())
 	if _, err := audit.SaveSeats(r.files.Dir, r.state.View(), context.Background().Err); err != nil || unwritten != nil {
 		r.t.Fatal(err, unwritten)
 	}
 }
 
-// usage is by the hour, and must be what the state has counted.
-func (r recorded) usage(from time.Time) *report.Answer {
+// checkUsage runs the hourly usage report, and checks it against the state machine's own counts.
+func (r recorder) checkUsage(from time.Time) *report.Answer {
 	r.t.Helper()
-	r.save()
+	r.flush()
 	a, err := report.Source{Path: r.files.Dir, Last: r.files.Last(), Now: r.now, Yield: func(int) error { return nil }}.
 		Answer(report.Question{Kind: "usage", By: "hour", Span: report.Span{From: from, Product: "cad"}})
 	if err != nil || len(a.Points) == 0 {
 		r.t.Fatal(a, err)
 	}
 	for _, p := range a.Points {
-		if want := r.row(p); p.Peak != want.HighWater {
+		if want := r.usageInState(p); p.Peak != want.HighWater {
 			r.t.Fatalf("%+v, and the state has %+v", p, want)
 		}
 	}
@@ -75,40 +77,40 @@ func (r recorded) usage(from time.Time) *report.Answer {
 }
 
 func TestReportBeginsWithASave(t *testing.T) {
-	r := record(t, 1<<30)
-	r.hours(20, true)
-	if a := r.usage(r.now.Add(-time.Hour)); a.Rows != 6 || a.Notes != nil {
+	r := newRecorder(t, 1<<30)
+	r.runHours(20, true)
+	if a := r.checkUsage(r.now.Add(-time.Hour)); a.Rows != 6 || a.Notes != nil {
 		t.Errorf("%d rows were read; %q", a.Rows, a.Notes)
 	}
 }
 
 func TestReportBeginsLaterWhereHistoryIsGone(t *testing.T) {
-	r := record(t, 16<<10)
-	r.hours(20, true)
-	a := r.usage(epoch)
+	r := newRecorder(t, 16<<10)
+	r.runHours(20, true)
+	a := r.checkUsage(epoch)
 	if a.From.Sub(epoch) < 10*time.Hour || !strings.Contains(fmt.Sprint(a.Notes), "no data before "+a.From.Format(time.RFC3339)) {
 		t.Errorf("from %s; %q", a.From, a.Notes)
 	}
 }
 
 func TestReportLeavesOutAGap(t *testing.T) {
-	r := record(t, 1<<30)
-	r.hours(3, true)
-	r.hours(5, false)
-	r.hours(3, true)
-	if a := r.usage(epoch); len(a.Points) != 5 || !strings.Contains(fmt.Sprint(a.Notes), "leaves that period out") {
+	r := newRecorder(t, 1<<30)
+	r.runHours(3, true)
+	r.runHours(5, false)
+	r.runHours(3, true)
+	if a := r.checkUsage(epoch); len(a.Points) != 5 || !strings.Contains(fmt.Sprint(a.Notes), "leaves that period out") {
 		t.Errorf("%+v", a)
 	}
 }
 
 func TestLongQueueCostsNothingForEachRow(t *testing.T) {
-	c, ledger := officeWith(t, 0, 10)
-	c.pool(&fsmpb.Pool{Name: "design", Size: 10, QueueLimit: 1000, Products: []*fsmpb.PoolProduct{{Name: "cad"}, {Name: "sim", Cap: 1}}})
+	c, ledger := newOfficeWith(t, 0, 10)
+	c.putPool(&fsmpb.Pool{Name: "design", Size: 10, QueueLimit: 1000, Products: []*fsmpb.PoolProduct{{Name: "cad"}, {Name: "sim", Cap: 1}}})
 	for i := range 1000 {
 		c.do(checkout(&fsmpb.Checkout{Pool: "design", Product: "sim", User: fmt.Sprint("u", i), Queue: true}))
 	}
 	before := ledger.Looked()
-	c.do(checkIn(c.ask("ann", "cad")))
+	c.do(checkIn(c.request("ann", "cad")))
 	if looked := ledger.Looked() - before; looked == 0 || looked > 4 {
 		t.Errorf("%d tickets were looked at", looked)
 	}
@@ -118,11 +120,11 @@ func TestLongQueueCostsNothingForEachRow(t *testing.T) {
 func TestSavesChangeNoAnswer(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		r := record(t, 1<<30)
+		r := newRecorder(t, 1<<30)
 		r.t = rt
-		r.keepAllRows()
-		r.pool(definition("design", 4))
-		r.pool(definition("lab", 2))
+		r.keepAllEntries()
+		r.putPool(definition("design", 4))
+		r.putPool(definition("lab", 2))
 		for range rapid.IntRange(20, 90).Draw(rt, "commands") {
 			if rapid.IntRange(0, 40).Draw(rt, "delete") == 0 {
 				r.do(deletePool("lab"))
@@ -132,11 +134,11 @@ func TestSavesChangeNoAnswer(t *testing.T) {
 			}
 			r.wait(rapid.SampledFrom([]time.Duration{time.Second, time.Minute, time.Hour, 4 * time.Hour}).Draw(rt, "wait"))
 			if rapid.IntRange(0, 9).Draw(rt, "save") == 0 {
-				r.save()
+				r.flush()
 			}
 		}
 		r.do(activate("design", true))
-		r.save()
+		r.flush()
 		from := report.Span{From: r.now.Add(-20 * time.Hour)}
 		for _, q := range []report.Question{
 			{Kind: "usage", By: "hour", Span: from},
@@ -154,17 +156,17 @@ func TestSavesChangeNoAnswer(t *testing.T) {
 	})
 }
 
-// keepAllRows has each row written before the state can forget it.
-func (r recorded) keepAllRows() {
-	r.told = func(*trail.Write) {
+// keepAllEntries has each audit entry written before the state can forget it.
+func (r recorder) keepAllEntries() {
+	r.onEntry = func(*trail.Write) {
 		if _, err := r.files.Append(r.state.View()); err != nil {
 			r.t.Fatal(err)
 		}
 	}
 }
 
-// answer begins with a save if it knows the last row.
-func (r recorded) answer(q report.Question, last uint64) *report.Answer {
+// answer runs a report on the audit entries up to last, or on the files alone if last is 0.
+func (r recorder) answer(q report.Question, last uint64) *report.Answer {
 	r.t.Helper()
 	a, err := report.Source{Path: r.files.Dir, Last: last, Now: r.now, Yield: func(int) error { return nil }}.Answer(q)
 	if err != nil {
@@ -174,17 +176,18 @@ func (r recorded) answer(q report.Question, last uint64) *report.Answer {
 	return a
 }
 
+// deletePool returns the command that deletes a pool.
 func deletePool(name string) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: name}}}
 }
 
 func TestDeletedPoolEnds(t *testing.T) {
-	r := record(t, 1<<30)
-	r.keepAllRows()
-	r.pool(definition("lab", 2))
+	r := newRecorder(t, 1<<30)
+	r.keepAllEntries()
+	r.putPool(definition("lab", 2))
 	r.wait(90 * time.Minute)
 	r.do(deletePool("lab"))
-	r.hours(3, true)
+	r.runHours(3, true)
 	if a := r.answer(report.Question{Kind: "usage", By: "hour", Span: report.Span{Pool: "lab"}}, 0); len(a.Points) != 2 || a.Notes != nil {
 		t.Errorf("%+v", a)
 	}

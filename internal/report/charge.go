@@ -12,7 +12,7 @@ import (
 
 // Charge is how much of a product a site, a group, a person or a cost centre used.
 type Charge struct {
-	// Of is empty for seats without a site, group or cost centre.
+	// Of is the payer. It is empty for seats without a site, group or cost centre.
 	Of      string `json:"of"`
 	Product string `json:"product"`
 	// SeatHours includes offered and lingering seats. A seat of several groups is split evenly.
@@ -25,124 +25,130 @@ type Charge struct {
 
 // bill adds up seat time, in milliseconds, for each payer and product.
 type bill struct {
-	*reading
-	ms map[chargeOf]float64
-	// spellings has, for each cost centre in lower case, the first of its spellings in the alphabet.
+	*reportRun
+	seatMs map[chargeKey]float64
+	// spellings maps each cost centre in lower case to the spelling that the report shows: the first in alphabetical
+	// order.
 	spellings map[string]string
-	// named and hidden say whether the bill has people by name, and by pseudonym.
-	named, hidden bool
+	// hasNames and hasPseudonyms say whether the bill has people by name, and by pseudonym.
+	hasNames, hasPseudonyms bool
 }
 
-type chargeOf struct {
-	of, product string
-	line        place
-	// hidden is true for a person's time that the reader may see only under a pseudonym.
+type chargeKey struct {
+	payer, product string
+	billedAs       poolProduct
+	// hidden is true if the payer is a person who must appear under a pseudonym.
 	hidden bool
 }
 
-func (r *reading) seatHours() error {
-	b := &bill{reading: r, ms: map[chargeOf]float64{}, spellings: map[string]string{}}
-	read := func() error { return r.withBook(seatTime, b.readSheets) }
-	if cmp.Or(r.q.By, "site") == "site" {
-		read = b.readHours
+// answerSeatHours makes the report "seat-hours", which splits usage and cost between sites, groups, users or cost
+// centres.
+func (r *reportRun) answerSeatHours() error {
+	b := &bill{reportRun: r, seatMs: map[chargeKey]float64{}, spellings: map[string]string{}}
+	read := func() error { return r.withDayReader(seatTimePage, b.addFromDayRecords) }
+	if cmp.Or(r.question.By, "site") == "site" {
+		read = b.addFromStatistics
 	}
 	if err := read(); err != nil {
 		return err
 	}
-	if len(b.ms) > MaxPoints {
-		return faultf(TooLong, "the report is too long: it would have %d rows; %d is the limit", len(b.ms), MaxPoints)
+	if len(b.seatMs) > MaxPoints {
+		return faultf(TooLong, "the report is too long: it would have %d rows; %d is the limit", len(b.seatMs), MaxPoints)
 	}
-	if b.named && b.hidden {
-		r.note("users appear under a pseudonym for their older usage and under their name for recent usage; " +
+	if b.hasNames && b.hasPseudonyms {
+		r.notef("users appear under a pseudonym for their older usage and under their name for recent usage; " +
 			"ask for names to get one total for each user")
 	}
-	rates, err := r.rates()
+	rates, err := r.centsPerSeatMs()
 	r.Charges = b.charges(rates)
-	if len(r.Charges) == 0 && r.q.Product != "" {
-		r.note("nobody used the product %s in this period", r.q.Product)
+	if len(r.Charges) == 0 && r.question.Product != "" {
+		r.notef("nobody used the product %s in this period", r.question.Product)
 	}
 	return err
 }
 
-// readHours charges sites. The hourly figures know them, and last longer than the rows.
-func (b *bill) readHours() error {
-	return b.hours(b.q.From, PerPoolProduct, func(h *Hour) {
-		if h.SeatMs > 0 {
-			b.ms[chargeOf{of: h.Site, product: h.Product, line: b.lineOf(h.Pool, h.Product)}] += float64(h.SeatMs)
+// addFromStatistics charges sites. The hourly statistics know each pool's site, and are kept longer than the audit
+// entries.
+func (b *bill) addFromStatistics() error {
+	return b.visitHours(b.question.From, PerPoolProduct, func(hour *Hour) {
+		if hour.SeatMs > 0 {
+			b.seatMs[chargeKey{payer: hour.Site, product: hour.Product, billedAs: b.billedAs(hour.Pool, hour.Product)}] += float64(hour.SeatMs)
 		}
 	})
 }
 
-func (b *bill) readSheets(sheets *book) error {
+// addFromDayRecords charges users, groups or cost centres, whose names are only in the day records.
+func (b *bill) addFromDayRecords(reader *dayReader) error {
 	type payer struct {
 		*fsmpb.Checkout
 		hidden bool
 	}
 	// Whether names are shown depends on the time alone (rule R5).
 	hidden := map[int64]bool{}
-	for _, x := range sheets.sheets {
-		hidden[x.day.Unix()] = b.source.Name("person", "", later(x.day, b.From)) != ""
+	for _, record := range reader.records {
+		hidden[record.date.Unix()] = b.source.Name("person", "", later(record.date, b.From)) != ""
 	}
-	return sheets.eachPool(false, func(pool string) error {
+	return reader.eachPool(false, func(pool string) error {
 		sums := map[payer]int64{}
-		err := sheets.events(pool, func(e *Event) {
-			if e.Kind == used && b.q.has(e.Pool, e.Product) {
-				sums[payer{e.ask, hidden[e.At.Unix()]}] += e.Seats
+		err := reader.visitEvents(pool, func(event *Event) {
+			if event.Kind == seatTimeUsed && b.question.matches(event.Pool, event.Product) {
+				sums[payer{event.checkout, hidden[event.At.Unix()]}] += event.Seats
 			}
 		})
-		for p, ms := range sums {
-			b.add(p.Checkout, chargeOf{product: p.Product, line: b.lineOf(pool, p.Product), hidden: p.hidden}, ms)
+		for account, ms := range sums {
+			b.addSeatTime(account.Checkout, chargeKey{product: account.Product, billedAs: b.billedAs(pool, account.Product), hidden: account.hidden}, ms)
 		}
 		return err
 	})
 }
 
-func (b *bill) add(x *fsmpb.Checkout, key chargeOf, ms int64) {
-	payers := map[string][]string{"user": {x.User}, "group": x.Groups, "cost-centre": {x.CostCentre}}[b.q.By]
+// addSeatTime splits an account's seat time evenly between its payers.
+func (b *bill) addSeatTime(account *fsmpb.Checkout, key chargeKey, ms int64) {
+	payers := map[string][]string{"user": {account.User}, "group": account.Groups, "cost-centre": {account.CostCentre}}[b.question.By]
 	hidden := key.hidden
-	login, _, _ := strings.Cut(x.User, "@")
-	for _, of := range payers {
+	login, _, _ := strings.Cut(account.User, "@")
+	for _, payer := range payers {
 		// Unix, for one, names a group after each user.
-		isPerson := of != "" && (strings.EqualFold(of, x.User) || strings.EqualFold(of, login))
-		b.named = b.named || isPerson && !hidden
-		b.hidden = b.hidden || isPerson && hidden
-		key.of = of
+		isPerson := payer != "" && (strings.EqualFold(payer, account.User) || strings.EqualFold(payer, login))
+		b.hasNames = b.hasNames || isPerson && !hidden
+		b.hasPseudonyms = b.hasPseudonyms || isPerson && hidden
+		key.payer = payer
 		key.hidden = isPerson && hidden
 		if key.hidden {
-			key.of = x.User
-		} else if b.q.By == "cost-centre" {
-			key.of = strings.ToLower(of)
-			b.spellings[key.of] = min(of, cmp.Or(b.spellings[key.of], of))
+			key.payer = account.User
+		} else if b.question.By == "cost-centre" {
+			key.payer = strings.ToLower(payer)
+			b.spellings[key.payer] = min(payer, cmp.Or(b.spellings[key.payer], payer))
 		}
-		b.ms[key] += float64(ms) / float64(len(payers))
+		b.seatMs[key] += float64(ms) / float64(len(payers))
 	}
 }
 
 // charges lists the bill by payer and product.
-func (b *bill) charges(rates map[place]float64) []Charge {
+func (b *bill) charges(rates map[poolProduct]float64) []Charge {
 	// Pseudonyms can merge names that differ only in spelling.
-	merged := make(map[chargeOf]Charge, len(b.ms))
-	for key, ms := range b.ms {
-		of := chargeOf{of: cmp.Or(b.spellings[key.of], key.of), product: key.product}
+	merged := make(map[chargeKey]Charge, len(b.seatMs))
+	for key, ms := range b.seatMs {
+		shown := chargeKey{payer: cmp.Or(b.spellings[key.payer], key.payer), product: key.product}
 		if key.hidden {
-			of.of = b.source.Name("person", key.of, b.From)
+			shown.payer = b.source.Name("person", key.payer, b.From)
 		}
-		merged[of] = Charge{
-			Of:        of.of,
-			Product:   of.product,
-			SeatHours: merged[of].SeatHours + ms/float64(hourMs),
-			Amount:    merged[of].Amount + ms*rates[key.line],
+		merged[shown] = Charge{
+			Of:        shown.payer,
+			Product:   shown.product,
+			SeatHours: merged[shown].SeatHours + ms/float64(hourMs),
+			Amount:    merged[shown].Amount + ms*rates[key.billedAs],
 		}
 	}
 	list := slices.AppendSeq([]Charge{}, maps.Values(merged))
 	totals := map[string]float64{}
 	slices.SortFunc(list, func(a, b Charge) int { return cmp.Or(cmp.Compare(a.Of, b.Of), cmp.Compare(a.Product, b.Product)) })
-	for _, x := range list {
-		totals[x.Product] += x.SeatHours
+	for _, charge := range list {
+		totals[charge.Product] += charge.SeatHours
 	}
-	for i, x := range list {
-		list[i].Percent = 100 * x.SeatHours / totals[x.Product]
-		list[i].Amount = math.Round(x.Amount) / 100
+	for i, charge := range list {
+		list[i].Percent = 100 * charge.SeatHours / totals[charge.Product]
+		list[i].Amount = math.Round(charge.Amount) / 100
 	}
 	return list
 }

@@ -19,12 +19,12 @@ import (
 )
 
 // payers has Ann hold two seats for 100 hours. Bob holds one for the first 10, and Cho one for the
-// last 90. The sheets of the whole days are stored.
-func payers(t *testing.T) recorded {
+// last 90. The day records of the whole days are stored.
+func payers(t *testing.T) recorder {
 	t.Helper()
 	r := firm(t)
-	r.site("lyon", 4)
-	r.site("paris", 4)
+	r.addSite("lyon", 4)
+	r.addSite("paris", 4)
 	r.do(checkout(&fsmpb.Checkout{
 		Pool: "lyon", Product: "cad", User: "ann@acme.example", Count: 2, Groups: []string{"wings", "tails"},
 		CostCentre: "4711",
@@ -38,9 +38,9 @@ func payers(t *testing.T) recorded {
 	for range 9 {
 		r.wait(10 * time.Hour)
 		r.do(activate("lyon", true))
-		r.save()
+		r.flush()
 	}
-	if err := report.KeepSheets(r.source()); err != nil {
+	if err := report.UpdateDayRecords(r.source()); err != nil {
 		t.Fatal(err)
 	}
 	return r
@@ -125,7 +125,7 @@ func TestSeatHoursKeepToTheReadersRights(t *testing.T) {
 func TestAGroupNamedAfterItsUserIsHidden(t *testing.T) {
 	t.Parallel()
 	r := firm(t)
-	r.site("lyon", 4)
+	r.addSite("lyon", 4)
 	r.do(checkout(&fsmpb.Checkout{
 		Pool: "lyon", Product: "cad", User: "ann@acme.example", Groups: []string{"ann", "wings"},
 		CostCentre: "Ann@acme.example",
@@ -144,7 +144,7 @@ func TestAGroupNamedAfterItsUserIsHidden(t *testing.T) {
 func TestSheetsAreErased(t *testing.T) {
 	t.Parallel()
 	r, days := payers(t), report.Span{From: epoch.Add(40 * time.Hour), To: epoch.Add(88 * time.Hour)}
-	err := report.EraseSheets(r.files.Dir, trail.EraserOf([]string{"ann@acme.example"}, nil),
+	err := report.EraseDayRecords(r.files.Dir, trail.EraserOf([]string{"ann@acme.example"}, nil),
 		epoch.Add(17*time.Hour).UnixMilli(), t.Context().Err)
 	if err != nil {
 		t.Fatal(err)
@@ -157,11 +157,11 @@ func TestSheetsAreErased(t *testing.T) {
 	}
 }
 
-// A node that stops does not wait for the sheets of all the days between two rows.
+// A node that stops does not wait for the day records of all the days between two audit entries.
 func TestKeepingSheetsStopsBetweenDays(t *testing.T) {
 	t.Parallel()
 	r := firm(t)
-	r.site("lyon", 4)
+	r.addSite("lyon", 4)
 	r.wait(30 * 24 * time.Hour)
 	r.do(activate("lyon", true))
 	stored := func() int {
@@ -175,19 +175,19 @@ func TestKeepingSheetsStopsBetweenDays(t *testing.T) {
 		}
 		return nil
 	}
-	if err := report.KeepSheets(s); !errors.Is(err, stop) || stored() != 1 {
+	if err := report.UpdateDayRecords(s); !errors.Is(err, stop) || stored() != 1 {
 		t.Errorf("it stored %d sheets: %v", stored(), err)
 	}
 }
 
 func TestSeatHoursLeaveOutAGap(t *testing.T) {
 	t.Parallel()
-	r := record(t, 1<<30)
-	r.hours(30, true)
-	r.hours(50, false)
-	r.hours(50, true)
+	r := newRecorder(t, 1<<30)
+	r.runHours(30, true)
+	r.runHours(50, false)
+	r.runHours(50, true)
 	want, _ := charged(t, r.source(), "user", report.Span{})
-	if err := report.KeepSheets(r.source()); err != nil {
+	if err := report.UpdateDayRecords(r.source()); err != nil {
 		t.Fatal(err)
 	}
 	got, a := charged(t, r.source(), "user", report.Span{})
@@ -202,14 +202,14 @@ func TestSeatHoursAddUp(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := firm(t)
 		r.t = rt
-		r.pool(definition("design", 4))
-		r.pool(definition("lab", 2))
+		r.putPool(definition("design", 4))
+		r.putPool(definition("lab", 2))
 		for range rapid.IntRange(20, 50).Draw(rt, "commands") {
 			r.do(randomCommand(rt, r.cluster))
 			r.wait(rapid.SampledFrom([]time.Duration{time.Second, time.Minute, 9 * time.Hour}).Draw(rt, "wait"))
 		}
 		r.do(activate("design", true))
-		if err := report.KeepSheets(r.source()); err != nil {
+		if err := report.UpdateDayRecords(r.source()); err != nil {
 			rt.Fatal(err)
 		}
 		sums := func(by string) map[string]float64 {
@@ -225,13 +225,13 @@ func TestSeatHoursAddUp(t *testing.T) {
 	})
 }
 
-// R4: a sheet can't tell whose a request was if its pool has got an owner since, so it is made anew.
+// R4: a day record can't tell whose a request was if its pool has got an owner since, so it is made anew.
 func TestSheetsAreErasedForOneCustomer(t *testing.T) {
 	t.Parallel()
 	for from, sheets := range map[uint64]int{0: 3, 1000: 0} {
 		r, days := payers(t), report.Span{From: epoch.Add(40 * time.Hour), To: epoch.Add(88 * time.Hour)}
 		hers := &fsmpb.Belongings{Customer: "rose", Pools: []*fsmpb.Tenure{{Pool: "lyon", From: from}}}
-		err := report.EraseSheets(r.files.Dir,
+		err := report.EraseDayRecords(r.files.Dir,
 			trail.EraserWithin(hers, []string{"ann@acme.example", "cho@acme.example"}, nil), 0, t.Context().Err)
 		if err != nil {
 			t.Fatal(err)

@@ -6,24 +6,25 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-func (r *reading) covers(pool string, at time.Time) bool {
+// isVisible reports whether the user may see a pool.
+func (r *reportRun) isVisible(pool string, at time.Time) bool {
 	if r.source.Covers == nil {
 		return true
 	}
-	if _, known := r.covered[pool]; !known {
-		r.covered[pool] = r.source.Covers(&fsmpb.Pool{Name: pool}, at)
+	if _, known := r.visiblePools[pool]; !known {
+		r.visiblePools[pool] = r.source.Covers(&fsmpb.Pool{Name: pool}, at)
 	}
-	return r.covered[pool]
+	return r.visiblePools[pool]
 }
 
-// onlyCovered passes on the events that the reader may see.
-func (r *reading) onlyCovered(take func(*Event)) func(*Event) {
-	return func(e *Event) {
-		if e.Kind == Defined && r.source.Covers != nil {
-			r.covered[e.Pool] = r.source.Covers(e.definition.Pool, e.At)
+// onlyVisible wraps visit, so that it gets only the events of pools that the user may see.
+func (r *reportRun) onlyVisible(visit func(*Event)) func(*Event) {
+	return func(event *Event) {
+		if event.Kind == Defined && r.source.Covers != nil {
+			r.visiblePools[event.Pool] = r.source.Covers(event.definition.Pool, event.At)
 		}
-		if r.covers(e.Pool, e.At) {
-			take(e)
+		if r.isVisible(event.Pool, event.At) {
+			visit(event)
 		}
 	}
 }

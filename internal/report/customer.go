@@ -11,42 +11,46 @@ import (
 	"github.com/licet/licet/fsm"
 )
 
-// ownPools has the sorted names of a customer's pools, so that their reports skip all other pools before
-// doing any work (rule M1). nil stands for all pools. Source.Covers still decides what the customer sees.
-type ownPools []string
+// customerPools has the sorted names of a hosted customer's pools, so that their reports can skip all other pools
+// before doing any work (rule M1). nil stands for all pools. It only saves work: report.Source.Covers decides what
+// the customer sees.
+type customerPools []string
 
-func ownPoolsOf(v *fsm.View) ownPools {
-	if v == nil {
+// customerPoolsOf returns the pools of a customer's view. It returns nil for any other view, or for none.
+func customerPoolsOf(view *fsm.View) customerPools {
+	if view == nil {
 		return nil
 	}
-	return v.VisiblePoolNames()
+	return view.VisiblePoolNames()
 }
 
-func (own ownPools) has(pool []byte) bool {
+// contains reports whether a pool is in the set. The name is a byte slice, so that reading a file's index doesn't
+// allocate.
+func (own customerPools) contains(pool []byte) bool {
 	return own == nil || slices.ContainsFunc(own, func(name string) bool { return name == string(pool) })
 }
 
-// among yields a map's entries for these pools.
-func among[T any](own ownPools, all map[string]T) iter.Seq2[string, T] {
+// onlyPools yields the entries of a map by pool name that belong to a customer's pools.
+func onlyPools[T any](own customerPools, all map[string]T) iter.Seq2[string, T] {
 	if own == nil {
 		return maps.All(all)
 	}
 	return func(yield func(string, T) bool) {
 		for _, name := range own {
-			if x, known := all[name]; known && !yield(name, x) {
+			if value, known := all[name]; known && !yield(name, value) {
 				return
 			}
 		}
 	}
 }
 
-// runs picks from a list that is sorted by pool.
-func ownRuns(own ownPools, all []run) (list []run) {
+// customerSeries returns the series of a customer's pools, from a list that is sorted by pool.
+func customerSeries(own customerPools, all []Series) (list []Series) {
 	if own == nil {
 		return all
 	}
 	for _, name := range own {
-		i, _ := slices.BinarySearchFunc(all, name, func(r run, name string) int { return strings.Compare(r.Pool, name) })
+		i, _ := slices.BinarySearchFunc(all, name, func(s Series, name string) int { return strings.Compare(s.Pool, name) })
 		for ; i < len(all) && all[i].Pool == name; i++ {
 			list = append(list, all[i])
 		}
@@ -54,7 +58,8 @@ func ownRuns(own ownPools, all []run) (list []run) {
 	return list
 }
 
-// wholeState is for what all readers share, which must not depend on who came first.
+// wholeState returns the state of all customers. Shared caches need it, because they must not depend on who asked
+// first.
 func (s Source) wholeState() *fsm.View {
 	if s.State == nil {
 		return nil
@@ -62,17 +67,18 @@ func (s Source) wholeState() *fsm.View {
 	return s.State.Of("")
 }
 
-// forHost returns words, which may reveal the node's files or other pools, unless the reader is a customer.
-func (r *reading) forHost(words string) string {
-	if r.source.own != nil {
+// unlessCustomer returns text, or "" for a hosted customer. Use it for details that may reveal the node's files or
+// other pools.
+func (r *reportRun) unlessCustomer(text string) string {
+	if r.source.ownPools != nil {
 		return ""
 	}
-	return words
+	return text
 }
 
-// storedWords rewords remarks. The files of statistics store their texts, and equal texts identify a remark, so the
+// remarkWording rewords remarks. The files of statistics store their texts, and equal texts identify a remark, so the
 // stored wording must stay as the releases wrote it.
-var storedWords = strings.NewReplacer(
+var remarkWording = strings.NewReplacer(
 	"the trail begins with row ", "the audit trail begins with entry ",
 	"seats that were taken before are", "seats that were checked out earlier are",
 	"the report knows nothing before", "the report has no data before",
@@ -87,26 +93,27 @@ var storedWords = strings.NewReplacer(
 	"earlier events with a later timestamp count as having happened at that moment",
 )
 
-// wording returns a remark's text. The text counts the audit entries of all customers, so a customer gets only its times.
-func (r *reading) wording(x remark) string {
+// remarkText returns the text to show for a remark. The stored text counts the audit entries of all customers, so a
+// hosted customer gets only its times.
+func (r *reportRun) remarkText(note remark) string {
 	switch {
-	case r.source.own == nil:
-		return storedWords.Replace(x.Text)
-	case x.Gap:
-		return fmt.Sprintf("history is missing from %s to %s; the report leaves that period out", moment(x.From), moment(x.To))
-	case x.From.IsZero():
-		return "the report has no data before " + moment(r.From) + ", and may miss seats that were checked out earlier"
+	case r.source.ownPools == nil:
+		return remarkWording.Replace(note.Text)
+	case note.Gap:
+		return fmt.Sprintf("history is missing from %s to %s; the report leaves that period out", formatTime(note.From), formatTime(note.To))
+	case note.From.IsZero():
+		return "the report has no data before " + formatTime(r.From) + ", and may miss seats that were checked out earlier"
 	}
-	return "history has a break at " + moment(x.From) + ", such as a restored backup, so later statistics may be inexact"
+	return "history has a break at " + formatTime(note.From) + ", such as a restored backup, so later statistics may be inexact"
 }
 
-// keepApart removes everything about other customers from a customer's report.
-func (r *reading) keepApart(err error) error {
-	if r.source.own == nil {
+// hideOtherCustomers removes everything about other customers from a customer's report.
+func (r *reportRun) hideOtherCustomers(err error) error {
+	if r.source.ownPools == nil {
 		return err
 	}
 	r.Rows = 0
-	if fault, ok := errors.AsType[*Fault](err); ok && fault.Code == Unreadable {
+	if failure, ok := errors.AsType[*Fault](err); ok && failure.Code == Unreadable {
 		return faultf(Unreadable, "licet could not read the audit trail; an operator can run this report to see why")
 	}
 	return err

@@ -22,33 +22,33 @@ import (
 // hosting is a node on which Acme and so many others have the same people, who do the same.
 func hosting(t *testing.T, others, days int) *node {
 	t.Helper()
-	c, _ := office(t, 90)
+	c, _ := newOffice(t, 90)
 	files, _, err := audit.Open(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 26, TotalBytes: 1 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { files.Close() })
-	n, pools := &node{recorded: recorded{c, files}}, []string{"hers"}
+	n, pools := &node{recorder: recorder{c, files}}, []string{"hers"}
 	n.restart()
-	n.pool(sited("hers", "", 3))
+	n.putPool(sited("hers", "", 3))
 	for i := range others {
 		p := sited(fmt.Sprint("other-", i), "", 3)
 		p.Contract, p.Products, pools = p.Name, p.Products[:1], append(pools, p.Name)
 		document, err := (&signed.Contract{
 			ID: p.Name, Revision: 1, Customer: p.Name, Email: "it@example.com", Start: epoch, Expiry: epoch.AddDate(1, 0, 0),
 			Products: map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 3}},
-		}).Sign(vendor)
+		}).Sign(vendorKey)
 		if err != nil {
 			t.Fatal(err)
 		}
 		n.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
-		n.pool(p)
+		n.putPool(p)
 	}
 	for i := range days {
 		n.wait(time.Duration(min(i, 1)) * day)
 		for _, pool := range pools {
-			n.take(pool, "ann", 2)
-			n.take(pool, "bob", 2)
+			n.requestSeats(pool, "ann", 2)
+			n.requestSeats(pool, "bob", 2)
 		}
 		// Only the history tells that ann has been at another machine since.
 		n.wait(time.Minute)
@@ -57,7 +57,7 @@ func hosting(t *testing.T, others, days int) *node {
 		n.do(checkIn(n.do(elsewhere).GetLease().GetLease().GetId()))
 		n.upkeep()
 	}
-	if err := report.KeepSheets(n.source()); err != nil {
+	if err := report.UpdateDayRecords(n.source()); err != nil {
 		t.Fatal(err)
 	}
 	return n
@@ -137,7 +137,7 @@ func TestTheNodeReadsTodaysRowsForItsCustomers(t *testing.T) {
 	n, q := hosting(t, 1, 3), report.Question{Kind: "seat-hours", By: "user"}
 	q.From = n.now.Truncate(day)
 	for _, kept := range []bool{false, true} {
-		n.take("other-0", "eve", 3)
+		n.requestSeats("other-0", "eve", 3)
 		n.upkeep()
 		if kept {
 			n.figures.KeepToday(n.source())
@@ -168,7 +168,7 @@ func TestTheFirstCustomerAfterAStartPaysNoMore(t *testing.T) {
 	}
 }
 
-// Her day may begin within an hour of UTC, which only everybody's rows could divide.
+// Her day may begin within an hour of UTC, which only everybody's audit entries could divide.
 func TestHerUsageHasWholeHours(t *testing.T) {
 	n := hosting(t, 1, 4)
 	for _, customer := range []string{"Acme", "other-0"} {
@@ -183,10 +183,10 @@ func TestHerUsageHasWholeHours(t *testing.T) {
 }
 
 func TestHerReportTellsOfNoRowsOrFiles(t *testing.T) {
-	n := &node{recorded: record(t, 1<<30)}
-	n.hours(3, true)
-	n.hours(5, false)
-	n.hours(3, true)
+	n := &node{recorder: newRecorder(t, 1<<30)}
+	n.runHours(3, true)
+	n.runHours(5, false)
+	n.runHours(3, true)
 	a := answer(t, n.sourceOf("Acme"), report.Question{})
 	if a.Rows != 0 || !strings.HasPrefix(fmt.Sprint(a.Notes), "[history is missing from") {
 		t.Errorf("%d rows; %q", a.Rows, a.Notes)
@@ -210,7 +210,7 @@ func TestCustomerIsToldToDropSeatsOnlyIfTheVendorAllows(t *testing.T) {
 		change := &fsmpb.ChangeCustomer{Customer: "Acme", RecommendFewerSeats: &allowed}
 		n.do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeCustomer{ChangeCustomer: change}})
 		verdicts := answer(t, n.sourceOf("Acme"), report.Question{Kind: "verdict"}).Verdicts
-		drops := slices.ContainsFunc(verdicts, func(x report.Verdict) bool {
+		drops := slices.ContainsFunc(verdicts, func(x report.Recommendation) bool {
 			return x.Drop+x.Unused+x.Pools[0].Spare > 0 || x.Advice == report.HardlyUsed
 		})
 		if drops != allowed {

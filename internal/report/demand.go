@@ -10,319 +10,327 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// MaxNeeds bounds the requests that a report keeps for one pool.
-const MaxNeeds = 1_000_000
+// MaxRequests bounds the requests that a report keeps for one pool.
+const MaxRequests = 1_000_000
 
-// maxRepeats bounds the requests that one row stands for.
+// maxRepeats bounds the checkouts that one compacted audit entry stands for.
 const maxRepeats = 1 << 32
 
-// maxReplaced bounds the leases of one moment among which a replaced one is looked for.
+// maxReplaced bounds Demand.justEnded.
 const maxReplaced = 100
 
-// Demand collects who wanted seats of a pool, when and for how long. Denials, what-if and verdicts are made of it.
+// Demand is the history of one pool's requests: who wanted seats, when and for how long. Feed it the pool's events
+// with Add. Then count its denials, or replay it with another number of seats.
 type Demand struct {
 	Span
-	// Within is how soon a need must get a seat.
+	// Within is how soon a request must get a seat to count as served.
 	Within time.Duration
 	// Yield, if it is set, is called between the steps of a replay. Its error ends the replay.
 	Yield func() error
 
-	// start is where the events begin. Earlier events only describe the leases and tickets that were active
-	// then.
-	start int64
-	// onlyDenied leaves out the needs that got a seat at once.
+	// startMs is where the events begin. Earlier events only describe the leases and tickets that were active then.
+	startMs int64
+	// onlyDenied leaves out the requests that got a seat at once. That is enough for counting denials, but not for a
+	// replay.
 	onlyDenied bool
-	unknown    gaps
+	gaps       gaps
 
-	// pool is the last definition.
-	pool            *fsmpb.PoolRecord
-	needs           []*need
-	requests        int
-	requesters      map[needOf]*requester
-	leases, tickets map[uint64]*need
-	// waitingThere has each user's requests in a monitored server's queue, the oldest first.
-	waitingThere map[needOf][]*need
-	// returned has the leases that ended at the last moment, which another may have replaced.
-	returned []endedLease
-	queuers  map[string]*queuer
-	lines    map[string]*line
-	// bare is when the contracts last had no seat left, since the pool has had them and its size. got is what they gave.
-	bare int64
-	got  uint64
-	// particular is true if a request has asked for a specific seat or for priority.
-	particular bool
-	settled    bool
-	// inUse is the seats of the active leases, and largest the most that one lease has had.
-	inUse, largest uint64
-	// acrossHosts is true if retries are taken to come from other hosts too.
-	acrossHosts bool
+	// definition is the pool's latest definition.
+	definition      *fsmpb.PoolRecord
+	requests        []*Request
+	attemptCount    int
+	requesters      map[requesterKey]*requester
+	leases, tickets map[uint64]*Request
+	// serverQueue has each user's requests in a monitored server's queue, the oldest first.
+	serverQueue map[requesterKey][]*Request
+	// justEnded has the leases that ended in the latest millisecond, because a new lease may be replacing one of
+	// them.
+	justEnded  []endedLease
+	queueHosts map[string]*queueHosts
+	products   map[string]*productTerms
+	// exhaustedMs is when a checkout last found the pool's contracts used up, or 0 if the pool's size or contracts
+	// have changed since. contractLimit is how many seats they supplied then.
+	exhaustedMs   int64
+	contractLimit uint64
+	// hasSpecialRequests is true if a request has asked for a specific seat or for priority.
+	hasSpecialRequests bool
+	finalised          bool
+	// inUse counts the seats of the active leases, and largestLease is the most seats that one lease has had.
+	inUse, largestLease uint64
+	// retriesAcrossHosts is true if a user's attempt on another host can count as a retry.
+	retriesAcrossHosts bool
 }
 
 type endedLease struct {
 	id uint64
-	*need
+	*Request
 }
 
-// line is what the use of a product has shown of its contract.
-type line struct {
+// productTerms is what a product's events have shown about its license terms.
+type productTerms struct {
 	model signed.Model
 	terms signed.Terms
-	// cost is the number of units per seat that the trail last recorded.
+	// cost is the number of units per seat that the audit trail last recorded.
 	cost uint64
 }
 
-// queuer has the machines from which a user has asked for the queue on a day.
-type queuer struct {
-	day      int64
-	machines []string
+// queueHosts has the hosts from which one user has asked to queue on one day.
+type queueHosts struct {
+	day   int64
+	hosts []string
 }
 
-func (q *queuer) isFarm() bool { return q != nil && len(q.machines) >= farmMachines }
+func (q *queueHosts) isFarm() bool { return q != nil && len(q.hosts) >= farmHosts }
 
-// Take processes an event. It ignores a lease or a ticket that it already knows.
-func (d *Demand) Take(e *Event) {
+// Add processes an event. It ignores a lease or a ticket that it already knows.
+func (d *Demand) Add(event *Event) {
 	if d.requesters == nil {
-		d.requesters = map[needOf]*requester{}
-		d.leases = map[uint64]*need{}
-		d.tickets = map[uint64]*need{}
-		d.queuers = map[string]*queuer{}
-		d.lines = map[string]*line{}
+		d.requesters = map[requesterKey]*requester{}
+		d.leases = map[uint64]*Request{}
+		d.tickets = map[uint64]*Request{}
+		d.queueHosts = map[string]*queueHosts{}
+		d.products = map[string]*productTerms{}
 	}
-	if e.Pool != d.Pool || d.requests > MaxNeeds {
+	if event.Pool != d.Pool || d.attemptCount > MaxRequests {
 		return
 	}
-	d.settled = false
-	switch e.Kind {
+	d.finalised = false
+	switch event.Kind {
 	case Defined:
-		d.define(e.definition)
+		d.setDefinition(event.definition)
 	case Granted:
-		d.grant(e)
+		d.addLease(event)
 	case Returned:
-		d.end(e)
+		d.endLease(event)
 	case Queued, Moved:
-		d.queue(e.asQueued())
+		d.addTicket(event.asQueued())
 	case Dequeued:
-		if n := d.tickets[e.Ticket]; n != nil {
-			n.left = e.At.UnixMilli()
-			n.moved = e.Code == movedOn
+		if request := d.tickets[event.Ticket]; request != nil {
+			request.dequeuedMs = event.At.UnixMilli()
+			request.moved = event.Code == codeMoved
 		}
 	case Denied:
-		d.deny(e)
-	case queuedThere:
-		d.queueThere(e)
-	case dequeuedThere:
-		d.dequeueThere(e)
+		d.addDenial(event)
+	case serverQueued:
+		d.joinServerQueue(event)
+	case serverDequeued:
+		d.leaveServerQueue(event)
 	default:
 	}
 }
 
-func (d *Demand) define(next *fsmpb.PoolRecord) {
-	was := d.pool.GetPool()
-	if d.bare != 0 && !next.Pool.Shared &&
-		(was.GetSize() != next.Pool.Size || !slices.Equal(contractsOf(was), contractsOf(next.Pool))) {
-		d.bare = 0
+func (d *Demand) setDefinition(next *fsmpb.PoolRecord) {
+	previous := d.definition.GetPool()
+	if d.exhaustedMs != 0 && !next.Pool.Shared &&
+		(previous.GetSize() != next.Pool.Size || !slices.Equal(contractsOf(previous), contractsOf(next.Pool))) {
+		d.exhaustedMs = 0
 	}
-	d.pool = next
+	d.definition = next
 }
 
-func contractsOf(p *fsmpb.Pool) []string {
-	return append([]string{p.GetContract()}, p.GetMoreContracts()...)
+func contractsOf(pool *fsmpb.Pool) []string {
+	return append([]string{pool.GetContract()}, pool.GetMoreContracts()...)
 }
 
-func (d *Demand) queue(e *Event) {
-	if known := d.tickets[e.Ticket]; known == nil || known.left != 0 {
-		n := d.ask(e)
-		n.queued = n.last().at
-		d.tickets[e.Ticket] = n
+func (d *Demand) addTicket(event *Event) {
+	if known := d.tickets[event.Ticket]; known == nil || known.dequeuedMs != 0 {
+		request := d.addAttempt(event)
+		request.queuedMs = request.lastAttempt().atMs
+		d.tickets[event.Ticket] = request
 	}
 }
 
-func (d *Demand) grant(e *Event) {
-	if d.leases[e.Lease] != nil || e.carried && d.onlyDenied {
+// addLease records that a request got its seats, either at once or from a queue.
+func (d *Demand) addLease(event *Event) {
+	if d.leases[event.Lease] != nil || event.carriedOver && d.onlyDenied {
 		return
 	}
 	// Borrows share no seat under any terms (rule H1).
-	if !e.lease.GetBorrow() {
-		d.line(e).terms = signed.Terms{Seat: signed.SeatKind(e.lease.GetSeat()), Sessions: e.lease.GetSessions()}
+	if !event.leaseRecord.GetBorrow() {
+		d.learnTerms(event).terms = signed.Terms{Seat: signed.SeatKind(event.leaseRecord.GetSeat()), Sessions: event.leaseRecord.GetSessions()}
 	}
-	for _, x := range d.returned {
-		if x.id == e.ask.GetReplaces().GetLease() {
-			// The new lease kept the seat, so the need goes on.
-			x.ended = 0
-			d.leases[e.Lease] = x.need
-			d.inUse += x.last().ask.Count
+	for _, ended := range d.justEnded {
+		if ended.id == event.checkout.GetReplaces().GetLease() {
+			// The new lease kept the seat, so the request goes on.
+			ended.endedMs = 0
+			d.leases[event.Lease] = ended.Request
+			d.inUse += ended.lastAttempt().checkout.Count
 			return
 		}
 	}
-	n := d.tickets[e.Ticket]
-	if len(d.waitingThere) > 0 && n == nil {
-		n = d.servedThere(e)
+	request := d.tickets[event.Ticket]
+	if len(d.serverQueue) > 0 && request == nil {
+		request = d.takeFromServerQueue(event)
 	}
-	if n == nil {
-		n = d.ask(e)
-		if n == nil {
+	if request == nil {
+		request = d.addAttempt(event)
+		if request == nil {
 			return
 		}
 	}
-	n.began = max(e.At.UnixMilli(), d.start)
-	n.numbers = e.lease.GetSeatNumbers()
-	d.leases[e.Lease] = n
-	d.inUse += n.last().ask.Count
-	d.largest = max(d.largest, n.last().ask.Count)
-	first := cmp.Or(n.first, n)
-	first.met = cmp.Or(first.met, n.began)
+	request.grantedMs = max(event.At.UnixMilli(), d.startMs)
+	request.seatNumbers = event.leaseRecord.GetSeatNumbers()
+	d.leases[event.Lease] = request
+	d.inUse += request.lastAttempt().checkout.Count
+	d.largestLease = max(d.largestLease, request.lastAttempt().checkout.Count)
+	first := cmp.Or(request.primary, request)
+	first.servedMs = cmp.Or(first.servedMs, request.grantedMs)
 }
 
-func (d *Demand) end(e *Event) {
-	n := d.leases[e.Lease]
-	if n == nil {
+func (d *Demand) endLease(event *Event) {
+	request := d.leases[event.Lease]
+	if request == nil {
 		return
 	}
-	n.ended = e.At.UnixMilli()
-	d.inUse = less(d.inUse, n.last().ask.Count)
-	if len(d.returned) > 0 && d.returned[0].ended != n.ended || len(d.returned) > maxReplaced {
-		d.returned = d.returned[:0]
+	request.endedMs = event.At.UnixMilli()
+	d.inUse = subOrZero(d.inUse, request.lastAttempt().checkout.Count)
+	if len(d.justEnded) > 0 && d.justEnded[0].endedMs != request.endedMs || len(d.justEnded) > maxReplaced {
+		d.justEnded = d.justEnded[:0]
 	}
-	d.returned = append(d.returned, endedLease{e.Lease, n})
-	delete(d.leases, e.Lease)
+	d.justEnded = append(d.justEnded, endedLease{event.Lease, request})
+	delete(d.leases, event.Lease)
 }
 
-func (d *Demand) of(e *Event) needOf {
-	of := needOf{e.Product, e.User, e.ask.Project, e.ask.Seat, e.ask.Job}
-	if of.job == "" && !d.onlyDenied {
+// keyOf returns who made an event's request.
+func (d *Demand) keyOf(event *Event) requesterKey {
+	key := requesterKey{event.Product, event.User, event.checkout.Project, event.checkout.Seat, event.checkout.Job}
+	if key.job == "" && !d.onlyDenied {
 		// Not all jobs have names. A replay that took a farm's jobs for one user's retries would lose demand.
-		of.job = e.Client
+		key.job = event.Client
 	}
-	return of
+	return key
 }
 
-// ask adds a request to the need that somebody still has, or to a new one. It returns nil for one that is left out.
-func (d *Demand) ask(e *Event) *need {
-	a := attempt{
-		ask: e.ask, at: e.At.UnixMilli(), repeats: int64(min(e.Repeats, maxRepeats)), code: e.Code,
-		ticket: e.Kind == Queued || e.Kind == queuedThere,
+// addAttempt adds a checkout to the request that its user still has open, or else starts a new request. It returns
+// nil if the request is left out.
+func (d *Demand) addAttempt(event *Event) *Request {
+	current := attempt{
+		checkout: event.checkout, atMs: event.At.UnixMilli(), repeats: int64(min(event.Repeats, maxRepeats)), code: event.Code,
+		gotTicket: event.Kind == Queued || event.Kind == serverQueued,
 	}
-	d.line(e)
-	if a.at < d.start {
-		return d.add(&need{attempt: attempt{ask: asSaved(e), at: d.start, ticket: a.ticket}, older: true})
+	d.learnTerms(event)
+	if current.atMs < d.startMs {
+		return d.appendRequest(&Request{attempt: attempt{checkout: asInSnapshot(event), atMs: d.startMs, gotTicket: current.gotTicket}, predatesStart: true})
 	}
-	d.noteQueuer(e)
-	r := d.requester(e)
-	if r.open != nil && (r.open.moved || !r.open.goesOn(e, max(d.Within, promptRetry))) {
-		r.open = nil
+	d.noteQueueHost(event)
+	history := d.requesterOf(event)
+	if history.open != nil && (history.open.moved || !history.open.isContinuedBy(event, max(d.Within, promptRetry))) {
+		history.open = nil
 	}
-	if n := r.open; n != nil && n.queued == 0 {
-		a.step = max(0, a.at-n.last().at) / (1 + a.repeats)
-		n.again = append(n.again, a)
-		d.requests++
-		r.lastAt = a.at
-		return n
+	if request := history.open; request != nil && request.queuedMs == 0 {
+		current.intervalMs = max(0, current.atMs-request.lastAttempt().atMs) / (1 + current.repeats)
+		request.laterAttempts = append(request.laterAttempts, current)
+		d.attemptCount++
+		history.lastAttemptMs = current.atMs
+		return request
 	}
-	failed, pause := r.notePause(e)
-	r.latest = nil
-	r.lastAt = a.at
-	if d.onlyDenied && a.code == "" && r.open == nil {
+	failed, pause := history.notePause(event)
+	history.latest = nil
+	history.lastAttemptMs = current.atMs
+	if d.onlyDenied && current.code == "" && history.open == nil {
 		return nil
 	}
-	r.latest = &need{attempt: a, first: r.open, site: e.Site, requester: r, after: failed, pause: pause, inUse: d.inUse}
-	if r.open == nil && a.code != "" {
-		r.open = r.latest
+	history.latest = &Request{attempt: current, primary: history.open, site: event.Site, requester: history, previousFailed: failed, pause: pause, inUse: d.inUse}
+	if history.open == nil && current.code != "" {
+		history.open = history.latest
 	}
-	return d.add(r.latest)
+	return d.appendRequest(history.latest)
 }
 
-func (d *Demand) add(n *need) *need {
-	if n.code != "" || !d.onlyDenied {
-		d.needs = append(d.needs, n)
-		d.requests++
+func (d *Demand) appendRequest(request *Request) *Request {
+	if request.code != "" || !d.onlyDenied {
+		d.requests = append(d.requests, request)
+		d.attemptCount++
 	}
-	return n
+	return request
 }
 
-// asSaved keeps only the fields of a request that a save of seats also has, so that a replay gives the same
-// result wherever the reading began.
-func asSaved(e *Event) *fsmpb.Checkout {
-	x := e.ask
-	if e.Kind == Queued || e.Kind == queuedThere {
-		return x
+// asInSnapshot keeps only the fields of a checkout that a seat snapshot also has, so that a replay gives the same
+// result wherever reading started.
+func asInSnapshot(event *Event) *fsmpb.Checkout {
+	checkout := event.checkout
+	if event.Kind == Queued || event.Kind == serverQueued {
+		return checkout
 	}
 	return &fsmpb.Checkout{
-		Product: x.Product,
-		User:    e.User,
-		Client:  x.Client,
-		Machine: x.Machine,
-		Project: x.Project,
-		Count:   max(x.Count, 1),
+		Product: checkout.Product,
+		User:    event.User,
+		Client:  checkout.Client,
+		Machine: checkout.Machine,
+		Project: checkout.Project,
+		Count:   max(checkout.Count, 1),
 	}
 }
 
-// line learns from an event about its product.
-func (d *Demand) line(e *Event) *line {
-	x := d.lines[e.Product]
-	if x == nil {
-		x = &line{model: signed.Floating}
-		d.lines[e.Product] = x
+// learnTerms updates what is known about the license terms of an event's product.
+func (d *Demand) learnTerms(event *Event) *productTerms {
+	product := d.products[event.Product]
+	if product == nil {
+		product = &productTerms{model: signed.Floating}
+		d.products[event.Product] = product
 	}
-	d.particular = d.particular || e.ask.Seat != "" || e.ask.HeadStart > 0
-	if e.Code == refusals.QuantityReached && d.isFor(e.Product) {
-		d.bare = e.At.UnixMilli()
+	d.hasSpecialRequests = d.hasSpecialRequests || event.checkout.Seat != "" || event.checkout.HeadStart > 0
+	if event.Code == refusals.QuantityReached && d.includesProduct(event.Product) {
+		d.exhaustedMs = event.At.UnixMilli()
 	}
-	x.cost = cmp.Or(e.cost, x.cost)
+	product.cost = cmp.Or(event.cost, product.cost)
 	switch {
-	case e.Code == refusals.ProjectBusy:
-		x.model = signed.Mono
-	case e.ask.Project != "" && x.model == signed.Floating && replayable(e.Code):
-		x.model = signed.Team
+	case event.Code == refusals.ProjectBusy:
+		product.model = signed.Mono
+	case event.checkout.Project != "" && product.model == signed.Floating && dependsOnUsage(event.Code):
+		product.model = signed.Team
 	}
-	return x
+	return product
 }
 
-func (d *Demand) noteQueuer(e *Event) {
-	if !e.ask.Queue || e.ask.Job != "" || d.queuers[e.ask.User].isFarm() {
+// noteQueueHost counts the hosts from which a user queues on one day, to recognise compute farms.
+func (d *Demand) noteQueueHost(event *Event) {
+	if !event.checkout.Queue || event.checkout.Job != "" || d.queueHosts[event.checkout.User].isFarm() {
 		return
 	}
-	q := d.queuers[e.ask.User]
-	today := e.At.UnixMilli() / day.Milliseconds()
-	if q == nil || q.day != today {
-		q = &queuer{day: today}
-		d.queuers[e.ask.User] = q
+	hosts := d.queueHosts[event.checkout.User]
+	today := event.At.UnixMilli() / day.Milliseconds()
+	if hosts == nil || hosts.day != today {
+		hosts = &queueHosts{day: today}
+		d.queueHosts[event.checkout.User] = hosts
 	}
-	if !slices.Contains(q.machines, e.Client) {
-		q.machines = append(q.machines, e.Client)
+	if !slices.Contains(hosts.hosts, event.Client) {
+		hosts.hosts = append(hosts.hosts, event.Client)
 	}
 }
 
-// about reports whether a request is in the report's time, and for its product.
-func (d *Demand) about(a *attempt) bool {
-	at := timeOf(a.at)
-	return d.covers(at) && !d.unknown.touch(at, at) && d.isFor(a.ask.Product)
+// includes reports whether an attempt is in the report's period, and for its product.
+func (d *Demand) includes(try *attempt) bool {
+	at := timeFromMs(try.atMs)
+	return d.containsTime(at) && !d.gaps.overlap(at, at) && d.includesProduct(try.checkout.Product)
 }
 
-// settle works out what is only known after the last event.
-func (d *Demand) settle() error {
-	if d.requests > MaxNeeds {
-		return faultf(TooLong, "pool %s has more than %d requests in this period", d.Pool, MaxNeeds)
+// finalise works out what can only be known after the last event, such as which requests are jobs and which are
+// retries.
+func (d *Demand) finalise() error {
+	if d.attemptCount > MaxRequests {
+		return faultf(TooLong, "pool %s has more than %d requests in this period", d.Pool, MaxRequests)
 	}
-	if !d.settled {
-		d.needs = slices.DeleteFunc(d.needs, func(n *need) bool { return n.moved })
-		slices.SortStableFunc(d.needs, func(a, b *need) int { return cmp.Compare(a.at, b.at) })
+	if !d.finalised {
+		d.requests = slices.DeleteFunc(d.requests, func(r *Request) bool { return r.moved })
+		slices.SortStableFunc(d.requests, func(a, b *Request) int { return cmp.Compare(a.atMs, b.atMs) })
 		d.markJobs()
 		d.linkRetries()
 		if !d.onlyDenied {
-			d.acrossHosts = d.retriesChangeHosts() && d.linkHosts() > 0
-			d.assume()
-			d.got = d.fromContracts()
+			d.retriesAcrossHosts = d.retriesChangeHosts() && d.linkRetriesAcrossHosts() > 0
+			d.fillInAssumptions()
+			d.contractLimit = d.findContractLimit()
 		}
-		d.settled = true
+		d.finalised = true
 	}
 	return nil
 }
 
-// demand reads the needs of a pool.
-func (b *book) demand(pool, product string, onlyDenied bool) (*Demand, error) {
-	d := &Demand{
-		Span: Span{Pool: pool, Product: product, From: b.From, To: b.q.To}, Within: b.q.Within, Yield: b.yield,
-		start: b.start.UnixMilli(), onlyDenied: onlyDenied, unknown: b.unknown,
+// readDemand collects the requests of a pool.
+func (r *dayReader) readDemand(pool, product string, onlyDenied bool) (*Demand, error) {
+	demand := &Demand{
+		Span: Span{Pool: pool, Product: product, From: r.From, To: r.question.To}, Within: r.question.Within, Yield: r.yield,
+		startMs: r.start.UnixMilli(), onlyDenied: onlyDenied, gaps: r.gaps,
 	}
-	return d, b.events(pool, d.Take)
+	return demand, r.visitEvents(pool, demand.Add)
 }

@@ -10,81 +10,83 @@ import (
 // bound.
 
 const (
-	// pollingDenials is the average number of denials before a checkout from which jobs are taken to poll.
+	// pollingDenials is the average number of denials per checkout above which jobs are assumed to poll for a seat.
 	pollingDenials = 3
-	// maxParallel bounds the jobs that asParallel adds.
-	maxParallel = MaxNeeds / 10
+	// maxParallel bounds the jobs that asParallelJobs adds.
+	maxParallel = MaxRequests / 10
 )
 
-// jobStream is what a requester's denials show, if it often starts several programs at once.
+// jobStream summarises the denials of a requester who often starts several programs at once.
 type jobStream struct {
-	// waits counts the needs that were denied and then served, and denials their attempts.
+	// waits counts the requests that were denied and then served, and denials their attempts.
 	waits, denials int64
 	// from and until are the times of the current shortage.
 	from, until int64
 }
 
-// asParallel returns the highest demand that the denials of such requesters allow, or nil if there are none. Jobs that
-// poll may all have waited since the shortage began. Otherwise, each denial may have been another job.
-func (d *Demand) asParallel() *Demand {
+// asParallelJobs returns the demand as it would be if repeated denials were parallel jobs. It only changes requesters
+// who often start several programs at once, and returns nil if there are none.
+func (d *Demand) asParallelJobs() *Demand {
 	streams := d.jobStreams()
 	if len(streams) == 0 {
 		return nil
 	}
-	other := *d
-	other.needs = nil
-	add := func(n *need, at int64) {
-		job := &need{attempt: *n.last(), play: n.play, job: n.job}
-		job.at = at
+	parallel := *d
+	parallel.requests = nil
+	addJob := func(request *Request, at int64) {
+		job := &Request{attempt: *request.lastAttempt(), replayState: request.replayState, isJob: request.isJob}
+		job.atMs = at
 		job.repeats = 0
-		job.counted = d.about(&n.attempt)
-		other.needs = append(other.needs, job)
+		job.counted = d.includes(&request.attempt)
+		parallel.requests = append(parallel.requests, job)
 	}
-	for _, n := range d.needs {
-		switch s := streams[n.requester]; {
-		case s == nil || len(other.needs) > len(d.needs)+maxParallel:
-			other.needs = append(other.needs, n)
-		case s.denials > pollingDenials*s.waits && s.waits > 0 && !n.gaveUp():
+	for _, request := range d.requests {
+		switch stream := streams[request.requester]; {
+		case stream == nil || len(parallel.requests) > len(d.requests)+maxParallel:
+			parallel.requests = append(parallel.requests, request)
+		case stream.denials > pollingDenials*stream.waits && stream.waits > 0 && !request.gaveUp():
 			// The jobs poll for a seat, so this one may have waited since the shortage began.
-			if at := s.shortSince(n); !n.retried {
-				add(n, at)
+			if at := stream.shortageStart(request); !request.retried {
+				addJob(request, at)
 			}
 		default:
 			// Each attempt becomes a job, evenly spread between the first attempt and the last.
-			for i := range min(n.attempts(), maxParallel) {
-				add(n, n.at+(n.last().at-n.at)*i/max(n.attempts()-1, 1))
+			for i := range min(request.countCheckouts(), maxParallel) {
+				addJob(request, request.atMs+(request.lastAttempt().atMs-request.atMs)*i/max(request.countCheckouts()-1, 1))
 			}
 		}
 	}
-	slices.SortStableFunc(other.needs, func(a, b *need) int { return cmp.Compare(a.at, b.at) })
-	return &other
+	slices.SortStableFunc(parallel.requests, func(a, b *Request) int { return cmp.Compare(a.atMs, b.atMs) })
+	return &parallel
 }
 
+// jobStreams finds the requesters who were denied repeatedly, and who often start several programs at once.
 func (d *Demand) jobStreams() map[*requester]*jobStream {
 	streams := map[*requester]*jobStream{}
-	for _, n := range d.needs {
-		r := n.requester
-		if len(n.again) == 0 && n.retryOf == nil || !r.often(r.bursts) {
+	for _, request := range d.requests {
+		history := request.requester
+		if len(request.laterAttempts) == 0 && request.retryOf == nil || !history.isFrequent(history.bursts) {
 			continue
 		}
-		streams[r] = cmp.Or(streams[r], new(jobStream))
-		if !n.gaveUp() {
-			streams[r].denials += n.attempts() - 1
+		streams[history] = cmp.Or(streams[history], new(jobStream))
+		if !request.gaveUp() {
+			streams[history].denials += request.countCheckouts() - 1
 		}
-		if n.began != 0 {
-			streams[r].waits++
+		if request.grantedMs != 0 {
+			streams[history].waits++
 		}
 	}
 	return streams
 }
 
-// shortSince returns when the shortage began in which a need was made, or else the need's own time.
-func (s *jobStream) shortSince(n *need) int64 {
-	if n.retryOf == nil && n.at > s.until+promptRetry.Milliseconds() {
-		s.from = n.at
+// shortageStart returns the start of the shortage in which a request was made, or else the request's own time. Call
+// it in order of time.
+func (s *jobStream) shortageStart(request *Request) int64 {
+	if request.retryOf == nil && request.atMs > s.until+promptRetry.Milliseconds() {
+		s.from = request.atMs
 	}
-	if n.code != "" || n.retryOf != nil {
-		s.until = n.last().at
+	if request.code != "" || request.retryOf != nil {
+		s.until = request.lastAttempt().atMs
 	}
 	return s.from
 }

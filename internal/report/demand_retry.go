@@ -15,7 +15,7 @@ const (
 	// An attempt within promptRetry of a denial is always a retry. One within usualRetry is a retry unless the
 	// history shows otherwise.
 	promptRetry, usualRetry = 10 * time.Minute, time.Hour
-	// spareRequesters is how many requesters a Demand remembers beyond those of its needs.
+	// spareRequesters bounds the requesters without a stored request that a Demand remembers.
 	spareRequesters = 100_000
 )
 
@@ -25,55 +25,56 @@ var pauseLimits = [...]time.Duration{
 	2 * time.Hour, 3 * time.Hour, 5 * time.Hour, 8 * time.Hour,
 }
 
-// pauses counts, for each class, the pauses of that class or a longer one.
-type pauses [len(pauseLimits) + 1]int32
+// pauseCounts counts, for each class, the pauses of that class or a longer one.
+type pauseCounts [len(pauseLimits) + 1]int32
 
-func classOf(pause time.Duration) int {
+func pauseClass(pause time.Duration) int {
 	class, _ := slices.BinarySearch(pauseLimits[:], pause)
 	return class
 }
 
-func (p *pauses) add(pause time.Duration) {
-	for class := range classOf(pause) + 1 {
+func (p *pauseCounts) add(pause time.Duration) {
+	for class := range pauseClass(pause) + 1 {
 		p[class]++
 	}
 }
 
-// requester is the history of one needOf.
+// requester is the history of one requesterKey: how long they pause after denials and after checkouts.
 type requester struct {
-	// open is the need that a prompt retry continues. latest is the last need, or nil if the Demand left it out.
-	open, latest *need
-	// lastAt is the time of the last attempt.
-	lastAt                     int64
-	afterDenial, afterCheckout pauses
+	// open is the request that a prompt retry continues. latest is the last request, or nil if the Demand left it out.
+	open, latest *Request
+	// lastAttemptMs is the time of the last attempt.
+	lastAttemptMs              int64
+	afterDenial, afterCheckout pauseCounts
 	// overlaps counts the requests that were made while the previous one had its seats, and bursts those of them
 	// that came as promptly as a retry.
 	overlaps, bursts int32
 }
 
-func (d *Demand) requester(e *Event) *requester {
-	r := d.requesters[d.of(e)]
-	if r == nil {
-		if len(d.requesters) > 2*len(d.needs)+spareRequesters {
-			maps.DeleteFunc(d.requesters, func(_ needOf, x *requester) bool { return x.open == nil })
+// requesterOf finds or adds the history of whoever made an event's request.
+func (d *Demand) requesterOf(event *Event) *requester {
+	history := d.requesters[d.keyOf(event)]
+	if history == nil {
+		if len(d.requesters) > 2*len(d.requests)+spareRequesters {
+			maps.DeleteFunc(d.requesters, func(_ requesterKey, h *requester) bool { return h.open == nil })
 		}
-		r = new(requester)
-		d.requesters[d.of(e)] = r
+		history = new(requester)
+		d.requesters[d.keyOf(event)] = history
 	}
-	return r
+	return history
 }
 
-// notePause counts the pause before a new need. It returns the previous need if that ended without a seat.
-func (r *requester) notePause(e *Event) (failed *need, pause time.Duration) {
+// notePause counts the pause before a new request. It returns the previous request if that ended without a seat.
+func (r *requester) notePause(event *Event) (failed *Request, pause time.Duration) {
 	previous := r.latest
 	if previous != nil && previous.failed() {
-		pause = e.interval(timeOf(max(r.lastAt, previous.left)))
+		pause = event.interval(timeFromMs(max(r.lastAttemptMs, previous.dequeuedMs)))
 		r.afterDenial.add(pause)
 		return previous, pause
 	}
-	pause = e.interval(timeOf(r.lastAt))
+	pause = event.interval(timeFromMs(r.lastAttemptMs))
 	r.afterCheckout.add(pause)
-	if previous != nil && previous.ended == 0 {
+	if previous != nil && previous.endedMs == 0 {
 		r.overlaps++
 		if pause <= promptRetry {
 			r.bursts++
@@ -82,87 +83,89 @@ func (r *requester) notePause(e *Event) (failed *need, pause time.Duration) {
 	return nil, 0
 }
 
-// often reports whether something happened after more than a fifth of the requester's checkouts.
-func (r *requester) often(times int32) bool { return 5*times > r.afterCheckout[0] }
+// isFrequent reports whether something happened after more than a fifth of the requester's checkouts.
+func (r *requester) isFrequent(times int32) bool { return 5*times > r.afterCheckout[0] }
 
-// evidence has how many attempts followed denials after a class of pause, and how many of them new work explains.
-// Both are in thousandths, so that a sum doesn't depend on its order.
-type evidence struct{ seen, explained int64 }
+// retryEvidence counts the attempts that followed a denial after one class of pause, and how many of them new work
+// alone would explain. Both are integers in thousandths, so that a sum doesn't depend on its order.
+type retryEvidence struct{ observed, expected int64 }
 
-func (r *requester) evidence(class int) evidence {
+// retryEvidence compares the pauses of one class after denials with those after checkouts.
+func (r *requester) retryEvidence(class int) retryEvidence {
 	inClass := r.afterCheckout[class] - r.afterCheckout[class+1]
 	share := 1000 * int64(inClass) / int64(max(r.afterCheckout[class], 1))
-	return evidence{
-		seen:      1000 * int64(r.afterDenial[class]-r.afterDenial[class+1]),
-		explained: share * int64(r.afterDenial[class]),
+	return retryEvidence{
+		observed: 1000 * int64(r.afterDenial[class]-r.afterDenial[class+1]),
+		expected: share * int64(r.afterDenial[class]),
 	}
 }
 
 // showsRetries reports whether most of the attempts were retries. It returns assumed if that may be chance.
-func (x evidence) showsRetries(assumed bool) bool {
-	seen := float64(x.seen) / 1000
-	threshold := 2 * float64(x.explained) / 1000
+func (e retryEvidence) showsRetries(assumed bool) bool {
+	observed := float64(e.observed) / 1000
+	threshold := 2 * float64(e.expected) / 1000
 	// A difference within two standard deviations may be chance.
-	if math.Abs(seen-threshold) <= 2*math.Sqrt(max(seen, threshold)) {
+	if math.Abs(observed-threshold) <= 2*math.Sqrt(max(observed, threshold)) {
 		return assumed
 	}
-	return seen > threshold
+	return observed > threshold
 }
 
-// linkRetries finds the needs that only repeat an earlier one. A requester with little history is like the others.
+// linkRetries finds the requests that only repeat an earlier one. A requester with little history is assumed to
+// behave like the others.
 func (d *Demand) linkRetries() {
-	var all [len(pauseLimits)]evidence
-	for _, r := range d.requesters {
-		for class := range all {
-			x := r.evidence(class)
-			all[class] = evidence{all[class].seen + x.seen, all[class].explained + x.explained}
+	var overall [len(pauseLimits)]retryEvidence
+	for _, history := range d.requesters {
+		for class := range overall {
+			own := history.retryEvidence(class)
+			overall[class] = retryEvidence{overall[class].observed + own.observed, overall[class].expected + own.expected}
 		}
 	}
-	for _, n := range d.needs {
-		n.retryOf = nil
-		n.retried = false
-		n.firstAt = n.at
-		class := classOf(n.pause)
-		if n.after == nil || class == len(all) || !n.mayRepeat(n.after) {
+	for _, request := range d.requests {
+		request.retryOf = nil
+		request.retried = false
+		request.firstAttemptMs = request.atMs
+		class := pauseClass(request.pause)
+		if request.previousFailed == nil || class == len(overall) || !request.mayBeRetryOf(request.previousFailed) {
 			continue
 		}
-		usual := all[class].showsRetries(n.pause <= usualRetry)
-		if class == 0 || n.requester.evidence(class).showsRetries(usual) {
-			n.repeat(n.after)
+		usual := overall[class].showsRetries(request.pause <= usualRetry)
+		if class == 0 || request.requester.retryEvidence(class).showsRetries(usual) {
+			request.markAsRetryOf(request.previousFailed)
 		}
 	}
 }
 
-func (n *need) repeat(earlier *need) {
-	n.retryOf = earlier
-	n.firstAt = earlier.firstAt
+func (r *Request) markAsRetryOf(earlier *Request) {
+	r.retryOf = earlier
+	r.firstAttemptMs = earlier.firstAttemptMs
 	earlier.retried = true
 }
 
-// mayRepeat is false for a need that met another obstacle than the earlier one, which would hide it. A request also
-// ends after a day, or an hourly job that never runs would count only once.
-func (n *need) mayRepeat(earlier *need) bool {
-	inTime := earlier.at <= n.at && n.at-earlier.firstAt < day.Milliseconds()
-	return inTime && !n.older && !n.job && (n.code == "" || scarce(n.code) == scarce(earlier.code))
+// mayBeRetryOf is false if the two requests were denied for different kinds of reason, because linking them would
+// hide one reason. A chain of retries also ends after a day, or an hourly job that never runs would count only once.
+func (r *Request) mayBeRetryOf(earlier *Request) bool {
+	inTime := earlier.atMs <= r.atMs && r.atMs-earlier.firstAttemptMs < day.Milliseconds()
+	return inTime && !r.predatesStart && !r.isJob && (r.code == "" || isShortage(r.code) == isShortage(earlier.code))
 }
 
-// linkHosts takes a request for a retry if its user has just given up on another host, as happens when a scheduler
-// restarts a job. It returns how many it found.
-func (d *Demand) linkHosts() (linked int) {
-	failed := map[needOf][]*need{}
-	for _, n := range d.needs {
-		user := n.user()
+// linkRetriesAcrossHosts treats a request as a retry if its user has just given up on another host, as happens when a
+// scheduler restarts a job. It returns how many retries it found.
+func (d *Demand) linkRetriesAcrossHosts() (linked int) {
+	failed := map[requesterKey][]*Request{}
+	for _, request := range d.requests {
+		user := request.userKey()
 		waiting := failed[user]
-		for len(waiting) > 0 && n.at-waiting[0].last().at > usualRetry.Milliseconds() {
+		for len(waiting) > 0 && request.atMs-waiting[0].lastAttempt().atMs > usualRetry.Milliseconds() {
 			waiting = waiting[1:]
 		}
-		if len(waiting) > 0 && n.retryOf == nil && n.mayHaveLeft(waiting[0]) {
-			n.repeat(waiting[0])
+		if len(waiting) > 0 && request.retryOf == nil && request.mayBeRetryFromOtherHost(waiting[0]) {
+			request.markAsRetryOf(waiting[0])
 			waiting = waiting[1:]
 			linked++
 		}
-		if n.gaveUp() {
-			waiting = append(waiting, n)
+		if request.gaveUp() {
+			waiting = append(waiting, request)
 		}
 		if waiting != nil {
 			failed[user] = waiting
@@ -171,13 +174,13 @@ func (d *Demand) linkHosts() (linked int) {
 	return linked
 }
 
-func (n *need) mayHaveLeft(earlier *need) bool {
-	return n.requester != earlier.requester && max(earlier.last().at, earlier.left) <= n.at && n.mayRepeat(earlier)
+func (r *Request) mayBeRetryFromOtherHost(earlier *Request) bool {
+	return r.requester != earlier.requester && max(earlier.lastAttempt().atMs, earlier.dequeuedMs) <= r.atMs && r.mayBeRetryOf(earlier)
 }
 
-// user is the need's key without its host.
-func (n *need) user() needOf {
-	return needOf{n.ask.Product, n.ask.User, n.ask.Project, n.ask.Seat, n.ask.Job}
+// userKey returns the requester's key without the host.
+func (r *Request) userKey() requesterKey {
+	return requesterKey{r.checkout.Product, r.checkout.User, r.checkout.Project, r.checkout.Seat, r.checkout.Job}
 }
 
 // retriesChangeHosts reports whether users ask again twice as soon after giving up on a host as after a checkout.
@@ -189,25 +192,25 @@ func (d *Demand) retriesChangeHosts() bool {
 	}
 	var users []*history
 	byName := map[string]*history{}
-	for _, n := range slices.Backward(d.needs) {
-		h := byName[n.ask.User]
-		if h == nil {
-			h = &history{next: latest}
-			byName[n.ask.User] = h
-			users = append(users, h)
+	for _, request := range slices.Backward(d.requests) {
+		user := byName[request.checkout.User]
+		if user == nil {
+			user = &history{next: endOfTimeMs}
+			byName[request.checkout.User] = user
+			users = append(users, user)
 		}
-		pause := float64(min(h.next-n.at, usualRetry.Milliseconds()))
-		if n.gaveUp() {
-			h.failed = sum{h.failed.count + 1, h.failed.ms + pause}
-		} else if n.code == "" {
-			h.served = sum{h.served.count + 1, h.served.ms + pause}
+		pause := float64(min(user.next-request.atMs, usualRetry.Milliseconds()))
+		if request.gaveUp() {
+			user.failed = sum{user.failed.count + 1, user.failed.ms + pause}
+		} else if request.code == "" {
+			user.served = sum{user.served.count + 1, user.served.ms + pause}
 		}
-		h.next = n.at
+		user.next = request.atMs
 	}
 	var seen, expected float64
-	for _, h := range users {
-		seen += h.failed.ms
-		expected += h.failed.count * h.served.ms / cmp.Or(h.served.count, 1)
+	for _, user := range users {
+		seen += user.failed.ms
+		expected += user.failed.count * user.served.ms / cmp.Or(user.served.count, 1)
 	}
 	return 2*seen < expected
 }

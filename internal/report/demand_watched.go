@@ -16,109 +16,113 @@ import (
 // grantedWithinMs is how soon a checkout follows if a request left the server's queue because it was served.
 const grantedWithinMs = 2000
 
-// deny adds a denial. If the program got another feature instead, the user went on working, and wanted no seat here.
-func (d *Demand) deny(e *Event) {
-	if e.Code != monitoring.Substituted {
-		d.ask(e)
+// addDenial adds a denial. If the program got another feature instead, the user went on working, and wanted no seat here.
+func (d *Demand) addDenial(event *Event) {
+	if event.Code != monitoring.Substituted {
+		d.addAttempt(event)
 		return
 	}
 	if !d.onlyDenied {
 		return
 	}
-	n := d.ask(e)
-	if first := cmp.Or(n.first, n); first.met == 0 {
-		first.met = e.At.UnixMilli()
+	request := d.addAttempt(event)
+	if first := cmp.Or(request.primary, request); first.servedMs == 0 {
+		first.servedMs = event.At.UnixMilli()
 	}
 }
 
-func (d *Demand) queueThere(e *Event) {
-	if d.waitingThere == nil {
-		d.waitingThere = map[needOf][]*need{}
+// joinServerQueue records that a request has joined the monitored server's queue.
+func (d *Demand) joinServerQueue(event *Event) {
+	if d.serverQueue == nil {
+		d.serverQueue = map[requesterKey][]*Request{}
 	}
-	n := d.ask(e)
-	n.queued = n.last().at
-	d.waitingThere[d.of(e)] = append(d.stillThere(e), n)
+	request := d.addAttempt(event)
+	request.queuedMs = request.lastAttempt().atMs
+	d.serverQueue[d.keyOf(event)] = append(d.stillInServerQueue(event), request)
 }
 
-func (d *Demand) dequeueThere(e *Event) {
-	for _, n := range d.waitingThere[d.of(e)] {
-		if n.left == 0 {
-			n.left = e.At.UnixMilli()
+// leaveServerQueue records that the user's oldest queued request has left the monitored server's queue.
+func (d *Demand) leaveServerQueue(event *Event) {
+	for _, request := range d.serverQueue[d.keyOf(event)] {
+		if request.dequeuedMs == 0 {
+			request.dequeuedMs = event.At.UnixMilli()
 			return
 		}
 	}
 }
 
-// stillThere returns a user's queued requests, without those at the front that have given up.
-func (d *Demand) stillThere(e *Event) []*need {
-	queue := d.waitingThere[d.of(e)]
-	i := slices.IndexFunc(queue, func(n *need) bool { return n.left == 0 || e.At.UnixMilli()-n.left <= grantedWithinMs })
+// stillInServerQueue returns a user's queued requests, without those at the front that have given up.
+func (d *Demand) stillInServerQueue(event *Event) []*Request {
+	queue := d.serverQueue[d.keyOf(event)]
+	i := slices.IndexFunc(queue, func(r *Request) bool {
+		return r.dequeuedMs == 0 || event.At.UnixMilli()-r.dequeuedMs <= grantedWithinMs
+	})
 	if i < 0 {
 		return nil
 	}
 	return queue[i:]
 }
 
-// servedThere returns the queued request that a checkout serves, or nil.
-func (d *Demand) servedThere(e *Event) *need {
-	queue := d.stillThere(e)
-	delete(d.waitingThere, d.of(e))
+// takeFromServerQueue removes and returns the queued request that a checkout serves, or returns nil.
+func (d *Demand) takeFromServerQueue(event *Event) *Request {
+	queue := d.stillInServerQueue(event)
+	delete(d.serverQueue, d.keyOf(event))
 	if len(queue) == 0 {
 		return nil
 	}
 	if len(queue) > 1 {
-		d.waitingThere[d.of(e)] = queue[1:]
+		d.serverQueue[d.keyOf(event)] = queue[1:]
 	}
-	n := queue[0]
-	n.left = cmp.Or(n.left, e.At.UnixMilli())
-	if last := n.last(); last.ask.Count != e.ask.Count {
-		last.ask = proto.CloneOf(last.ask)
-		last.ask.Count = e.ask.Count
+	request := queue[0]
+	request.dequeuedMs = cmp.Or(request.dequeuedMs, event.At.UnixMilli())
+	if last := request.lastAttempt(); last.checkout.Count != event.checkout.Count {
+		last.checkout = proto.CloneOf(last.checkout)
+		last.checkout.Count = event.checkout.Count
 	}
-	return n
+	return request
 }
 
-// assumeCounts guesses the size of each denied request for which the log has none. It was larger than the seats that
-// were free, so it gets the latest such size that its user has checked out, or anybody else.
+// assumeCounts guesses the size of each denied request for which the log has none. The request must have been larger
+// than the free seats, so it gets the latest such size that its user has checked out, or else that anybody has.
 func (d *Demand) assumeCounts() {
 	var sizes recentSizes
-	var held agenda
+	var held schedule
 	var used uint64
 	capacity := d.peakSince(0)
-	own := map[string]recentSizes{}
-	for _, n := range d.needs {
-		for len(held) > 0 && held.first() <= n.at {
-			used -= held.take().need.last().weight
+	sizesByUser := map[string]recentSizes{}
+	for _, request := range d.requests {
+		for len(held) > 0 && held.nextTime() <= request.atMs {
+			used -= held.pop().request.lastAttempt().weight
 		}
-		if n.began != 0 {
-			own[n.ask.User] = own[n.ask.User].with(n.last().weight)
-			sizes = sizes.with(n.last().weight)
+		if request.grantedMs != 0 {
+			sizesByUser[request.checkout.User] = sizesByUser[request.checkout.User].add(request.lastAttempt().weight)
+			sizes = sizes.add(request.lastAttempt().weight)
 		}
-		free := less(capacity, used)
-		for k := range len(n.again) + 1 {
-			if a := n.nth(k); a.ask.Count == 0 && a.code == refusals.PoolFull {
-				a.weight = cmp.Or(own[n.ask.User].above(free), sizes.above(free), sizes.above(0), 1)
+		free := subOrZero(capacity, used)
+		for k := range len(request.laterAttempts) + 1 {
+			if attempt := request.attemptAt(k); attempt.checkout.Count == 0 && attempt.code == refusals.PoolFull {
+				attempt.weight = cmp.Or(sizesByUser[request.checkout.User].latestAbove(free), sizes.latestAbove(free), sizes.latestAbove(0), 1)
 			}
 		}
-		if n.began != 0 {
-			used += n.last().weight
-			held.add(cmp.Or(n.ended, latest), n)
+		if request.grantedMs != 0 {
+			used += request.lastAttempt().weight
+			held.push(cmp.Or(request.endedMs, endOfTimeMs), request)
 		}
 	}
 }
 
-// recentSizes has the size of the latest checkout last, and before it each earlier one that was larger.
+// recentSizes is a stack of checkout sizes. The latest is on top, and below it is each earlier one that was larger.
 type recentSizes []uint64
 
-func (s recentSizes) with(size uint64) recentSizes {
+func (s recentSizes) add(size uint64) recentSizes {
 	for len(s) > 0 && s[len(s)-1] <= size {
 		s = s[:len(s)-1]
 	}
 	return append(s, size)
 }
 
-// above returns the size of the latest checkout that was larger than some seats, or 0.
-func (s recentSizes) above(seats uint64) uint64 {
+// latestAbove returns the size of the latest checkout that was larger than some seats, or 0.
+func (s recentSizes) latestAbove(seats uint64) uint64 {
 	for _, size := range slices.Backward(s) {
 		if size > seats {
 			return size

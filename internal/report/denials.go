@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// Queueing is the reason of a request that was not refused, but had to wait in the queue.
+// Queueing is the reason shown for a request that was not denied, but had to wait in the queue.
 const Queueing refusals.Code = "queued"
 
 // DenialCount counts requests that got no seat at once, of one group and for one reason.
@@ -29,93 +29,95 @@ type DenialCount struct {
 	Later uint64 `json:"later"`
 	Open  uint64 `json:"open"`
 	Jobs  uint64 `json:"jobs"`
-	// Users is how many different ones asked.
+	// Users counts the distinct users.
 	Users int `json:"users"`
 	users map[string]struct{}
 }
 
-// Denials counts who got no seat at once, and what became of their needs.
-type Denials struct {
+// DenialCounter counts the requests that got no seat at once, by group and reason, and whether they were served
+// later.
+type DenialCounter struct {
 	// By says which group a request belongs to; nil puts all into one.
 	By func(*Event) string
 
-	counts map[denialOf]*DenialCount
+	counts map[denialKey]*DenialCount
 }
 
-type denialOf struct {
-	of, setting string
-	reason      refusals.Code
-	scarce      bool
+type denialKey struct {
+	group, setting string
+	reason         refusals.Code
+	scarce         bool
 }
 
-// Add counts the needs of a pool up to a moment.
-func (x *Denials) Add(d *Demand, until time.Time) error {
-	if err := d.settle(); err != nil {
+// Add counts the requests of a pool up to a moment.
+func (c *DenialCounter) Add(demand *Demand, until time.Time) error {
+	if err := demand.finalise(); err != nil {
 		return err
 	}
-	for _, n := range d.needs {
-		for i := range len(n.again) + 1 {
-			a := n.nth(i)
-			if a.code == "" || !d.about(a) {
+	for _, request := range demand.requests {
+		for i := range len(request.laterAttempts) + 1 {
+			attempt := request.attemptAt(i)
+			if attempt.code == "" || !demand.includes(attempt) {
 				continue
 			}
-			switch c := x.count(d, n, a); {
-			case i > 0 || !d.counts(n):
+			switch count := c.countAttempt(demand, request, attempt); {
+			case i > 0 || !demand.shouldCount(request):
 				// A request's outcome is counted only once, under its first attempt.
-			case n.job:
-				c.Jobs++
+			case request.isJob:
+				count.Jobs++
 			default:
-				c.addOutcome(d.fateOf(n, n.met, until.UnixMilli()))
+				count.addOutcome(demand.outcomeOf(request, request.servedMs, until.UnixMilli()))
 			}
 		}
 	}
 	return nil
 }
 
-func (c *DenialCount) addOutcome(outcome fate) {
+func (c *DenialCount) addOutcome(outcome outcome) {
 	switch outcome {
 	case served:
 		c.Later++
-	case missed:
+	case unserved:
 		c.True++
 	case undecided:
 		c.Open++
 	}
 }
 
-func (x *Denials) count(d *Demand, n *need, a *attempt) *DenialCount {
-	of := denialOf{reason: a.code, setting: settings[a.code], scarce: scarce(a.code)}
-	user := lower(a.ask.User)
-	if a.ticket {
-		of.reason = Queueing
+// countAttempt adds an attempt to the count for its group and reason, and returns that count.
+func (c *DenialCounter) countAttempt(demand *Demand, request *Request, try *attempt) *DenialCount {
+	key := denialKey{reason: try.code, setting: settingByDenial[try.code], scarce: isShortage(try.code)}
+	user := lowerUser(try.checkout.User)
+	if try.gotTicket {
+		key.reason = Queueing
 	}
-	if x.By != nil {
-		of.of = x.By(&Event{At: timeOf(a.at), Pool: d.Pool, Product: a.ask.Product, Site: n.site, User: user})
+	if c.By != nil {
+		key.group = c.By(&Event{At: timeFromMs(try.atMs), Pool: demand.Pool, Product: try.checkout.Product, Site: request.site, User: user})
 	}
-	if x.counts == nil {
-		x.counts = map[denialOf]*DenialCount{}
+	if c.counts == nil {
+		c.counts = map[denialKey]*DenialCount{}
 	}
-	c := x.counts[of]
-	if c == nil {
-		c = &DenialCount{Of: of.of, Reason: of.reason, Scarce: of.scarce, Setting: of.setting, users: map[string]struct{}{}}
-		x.counts[of] = c
+	count := c.counts[key]
+	if count == nil {
+		count = &DenialCount{Of: key.group, Reason: key.reason, Scarce: key.scarce, Setting: key.setting, users: map[string]struct{}{}}
+		c.counts[key] = count
 	}
-	c.users[user] = struct{}{}
-	c.Requests = c.Requests + 1 + uint64(max(a.repeats, 0))
-	c.Users = len(c.users)
-	return c
+	count.users[user] = struct{}{}
+	count.Requests = count.Requests + 1 + uint64(max(try.repeats, 0))
+	count.Users = len(count.users)
+	return count
 }
 
-// Counts are by group, the most frequent reason first.
-func (x *Denials) Counts() []*DenialCount {
-	list := slices.AppendSeq([]*DenialCount{}, maps.Values(x.counts))
+// Counts returns the counts sorted by group, with the most frequent reason first.
+func (c *DenialCounter) Counts() []*DenialCount {
+	list := slices.AppendSeq([]*DenialCount{}, maps.Values(c.counts))
 	slices.SortFunc(list, func(a, b *DenialCount) int {
 		return cmp.Or(
 			cmp.Compare(a.Of, b.Of),
 			cmp.Compare(b.Requests, a.Requests),
 			cmp.Compare(a.Reason, b.Reason),
 			cmp.Compare(a.Setting, b.Setting),
-			cmp.Compare(one(b.Scarce), one(a.Scarce)),
+			cmp.Compare(oneIf(b.Scarce), oneIf(a.Scarce)),
 		)
 	})
 	return list

@@ -19,34 +19,34 @@ const (
 	kindClaimOffer = 50
 )
 
-// applied is how long the end of a lease waits at most until the leader has it applied.
-const applied = 10 * time.Second
+// maxExpiryDelay is the longest time that the leader takes to apply the expiry of a lease.
+const maxExpiryDelay = 10 * time.Second
 
-// inference is what the ledger needs for such rows.
-type inference struct {
-	// changesListed is true from the first row that lists its changes. Nothing is inferred after it.
+// inferenceState is the part of a Ledger that only old audit entries need.
+type inferenceState struct {
+	// changesListed is true from the first audit entry that lists its changes. Nothing is inferred after it.
 	changesListed bool
 	// lingering are the leases that linger, the oldest first.
 	lingering map[userKey][]*Lease
-	// changed are the pools in which an offer may be due.
-	changed map[*poolState]bool
-	// looked counts the tickets that offers were considered for.
-	looked uint64
+	// offersDue are the pools in which an offer may be due.
+	offersDue map[*poolState]bool
+	// ticketsExamined counts the tickets that were considered for an offer. A test uses it to bound the work.
+	ticketsExamined uint64
 }
 
-// kindOfItem is 0 for a renewal or a return.
-func kindOfItem(item *fsmpb.Body, o *fsmpb.Outcome) uint32 {
+// kindOfItem returns kindCheckout if an item of a bulk command is a checkout, and 0 for a renewal or a check-in.
+func kindOfItem(item *fsmpb.Body, outcome *fsmpb.Outcome) uint32 {
 	if item.GetCheckout() != nil {
 		return kindCheckout
 	}
-	if item.GetKind() == nil && o.GetRefusal() != nil && fact(o.Refusal, "lease") == nil {
+	if item.GetKind() == nil && outcome.GetRefusal() != nil && findFact(outcome.Refusal, "lease") == nil {
 		return kindCheckout
 	}
 	return 0
 }
 
-func fact(r *fsmpb.Refusal, name string) *fsmpb.Fact {
-	for _, f := range r.Facts {
+func findFact(refusal *fsmpb.Refusal, name string) *fsmpb.Fact {
+	for _, f := range refusal.Facts {
 		if f.Name == name {
 			return f
 		}
@@ -54,210 +54,212 @@ func fact(r *fsmpb.Refusal, name string) *fsmpb.Fact {
 	return nil
 }
 
-// infer follows what one command came to.
-func (l *Ledger) infer(kind uint32, body *fsmpb.Body, o *fsmpb.Outcome) {
+// inferChanges works out the changes of seats from one command's outcome.
+func (l *Ledger) inferChanges(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	switch {
-	case o.Refusal != nil:
-		l.inferRefusal(kind, body, o)
+	case outcome.Refusal != nil:
+		l.inferRefusal(kind, body, outcome)
 		return
-	case o.GetLease().GetLease().GetPool() != "":
-		l.inferGrant(body, o)
-	case o.GetLeaseEnded() != nil && !o.GetLeaseEnded().Already:
-		l.inferReturn(o.GetLeaseEnded().Lease, body.GetCheckIn() != nil || kind == 0)
-	case o.GetTicket().GetTicket() != nil:
-		l.inferTicket(o.GetTicket())
+	case outcome.GetLease().GetLease().GetPool() != "":
+		l.inferGrant(body, outcome)
+	case outcome.GetLeaseEnded() != nil && !outcome.GetLeaseEnded().Already:
+		l.inferCheckIn(outcome.GetLeaseEnded().Lease, body.GetCheckIn() != nil || kind == 0)
+	case outcome.GetTicket().GetTicket() != nil:
+		l.inferTicket(outcome.GetTicket())
 		if body.GetKeepTicket() != nil {
 			// Renewing a ticket frees nothing, and looks the same under later rules.
 			return
 		}
-	case o.GetProject().GetProject() != nil:
-		x := o.GetProject().Project
-		l.convert(projectKey{x.Pool, x.Project}, x.Product, 1)
-	case o.GetExpired() != nil:
-		l.inferExpiry(o.GetExpired())
-	case o.GetPool().GetPool().GetPool() != nil:
-		l.inferPool(body, o.GetPool())
+	case outcome.GetProject().GetProject() != nil:
+		project := outcome.GetProject().Project
+		l.convertProject(sharedKey{project.Pool, project.Project}, project.Product, 1)
+	case outcome.GetExpired() != nil:
+		l.inferExpiry(outcome.GetExpired())
+	case outcome.GetPool().GetPool().GetPool() != nil:
+		l.inferPool(body, outcome.GetPool())
 	default:
 		return
 	}
-	l.offer()
+	l.inferOffers()
 }
 
-func (l *Ledger) inferRefusal(kind uint32, body *fsmpb.Body, o *fsmpb.Outcome) {
+func (l *Ledger) inferRefusal(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	if kind != kindCheckout && kind != kindClaimOffer {
 		return
 	}
-	ask := l.askOf(body, o)
-	if ask == nil {
-		// The body was too long for the trail.
-		ask = &fsmpb.Checkout{Pool: fact(o.Refusal, "pool").GetText(), Product: fact(o.Refusal, "product").GetText()}
+	checkout := l.checkoutOf(body, outcome)
+	if checkout == nil {
+		// The body was too long for the audit trail.
+		checkout = &fsmpb.Checkout{Pool: findFact(outcome.Refusal, "pool").GetText(), Product: findFact(outcome.Refusal, "product").GetText()}
 	}
-	l.refuse(ask, body, o.Refusal)
+	l.emitDenial(checkout, body, outcome.Refusal)
 }
 
-func (l *Ledger) inferGrant(body *fsmpb.Body, o *fsmpb.Outcome) {
-	r := o.GetLease().Lease
-	ask := l.askOf(body, o)
+func (l *Ledger) inferGrant(body *fsmpb.Body, outcome *fsmpb.Outcome) {
+	record := outcome.GetLease().Lease
+	checkout := l.checkoutOf(body, outcome)
 	claimed := body.GetClaimOffer().GetTicket()
-	p := l.pool(r.Pool)
-	l.drop(claimed)
-	if r.Project == "" && p.Pool.Linger > 0 {
+	pool := l.pool(record.Pool)
+	l.removeTicket(claimed)
+	if record.Project == "" && pool.Pool.Linger > 0 {
 		// The new lease takes over the seats of one that lingers for the same user.
-		list := l.lingering[userKey{r.Pool, r.Product, r.User}]
-		if i := slices.IndexFunc(list, func(x *Lease) bool { return !l.over(x.Ends) }); i >= 0 {
-			l.end(list[i].ID)
+		list := l.lingering[userKey{record.Pool, record.Product, record.User}]
+		if i := slices.IndexFunc(list, func(lease *Lease) bool { return !l.hasJustExpired(lease.Ends) }); i >= 0 {
+			l.endLease(list[i].ID)
 		}
 	}
-	if l.projects[projectKey{r.Pool, r.Project}] != nil {
+	if l.shared[sharedKey{record.Pool, record.Project}] != nil {
 		// The project is open, so the user needs no ticket for its token.
-		if i := slices.IndexFunc(p.tickets, func(t *ticket) bool {
-			return t.ask.Project == r.Project && t.ask.User == r.User && t.ask.Product == r.Product
+		if i := slices.IndexFunc(pool.tickets, func(queued *ticket) bool {
+			return queued.checkout.Project == record.Project && queued.checkout.User == record.User && queued.checkout.Product == record.Product
 		}); i >= 0 {
-			l.drop(p.tickets[i].id)
+			l.removeTicket(pool.tickets[i].id)
 		}
 	}
-	l.begin(o.GetLease(), l.seatsOf(r), ask, claimed)
+	l.beginLease(outcome.GetLease(), l.addedSeats(record), checkout, claimed)
 }
 
-// over reports whether an end has come and is not applied yet. One that nobody applied for long was moved by an outage (rule D2).
-func (l *Ledger) over(end time.Time) bool {
-	return !l.End.Before(end) && l.End.Sub(end) <= applied
+// hasJustExpired reports whether an expiry is due but not applied yet. An expiry that is long overdue was postponed
+// by an outage (rule D2).
+func (l *Ledger) hasJustExpired(end time.Time) bool {
+	return !l.End.Before(end) && l.End.Sub(end) <= maxExpiryDelay
 }
 
-// inferReturn ends a lease for its holder; its seat may linger.
-func (l *Ledger) inferReturn(id uint64, checkedIn bool) {
-	if x := l.leases[id]; x != nil && checkedIn && x.Project == "" && l.pool(x.Pool).Pool.Linger > 0 {
-		l.linger(x, l.lingersUntil(x))
+// inferCheckIn ends a lease, or lets it linger if its user checked it in and the pool has a linger time.
+func (l *Ledger) inferCheckIn(id uint64, checkedIn bool) {
+	if lease := l.leases[id]; lease != nil && checkedIn && lease.Project == "" && l.pool(lease.Pool).Pool.Linger > 0 {
+		l.startLinger(lease, l.lingersUntil(lease))
 	} else {
-		l.end(id)
+		l.endLease(id)
 	}
 }
 
-func (n *inference) noteLingering(x *Lease) {
-	key := x.userKey()
-	i, _ := slices.BinarySearchFunc(n.lingering[key], x.ID, func(x *Lease, id uint64) int { return cmp.Compare(x.ID, id) })
-	n.lingering[key] = slices.Insert(n.lingering[key], i, x)
+func (s *inferenceState) noteLingering(lease *Lease) {
+	key := lease.userKey()
+	i, _ := slices.BinarySearchFunc(s.lingering[key], lease.ID, func(l *Lease, id uint64) int { return cmp.Compare(l.ID, id) })
+	s.lingering[key] = slices.Insert(s.lingering[key], i, lease)
 }
 
-func (n *inference) forgetLingering(x *Lease) {
-	key := x.userKey()
-	n.lingering[key] = slices.DeleteFunc(n.lingering[key], func(y *Lease) bool { return x == y })
-	if len(n.lingering[key]) == 0 {
-		delete(n.lingering, key)
+func (s *inferenceState) forgetLingering(lease *Lease) {
+	key := lease.userKey()
+	s.lingering[key] = slices.DeleteFunc(s.lingering[key], func(l *Lease) bool { return lease == l })
+	if len(s.lingering[key]) == 0 {
+		delete(s.lingering, key)
 	}
 }
 
-func (l *Ledger) inferTicket(x *fsmpb.TicketStatus) {
-	r := x.Ticket
-	if x.Gone || r.Ask == nil {
-		l.drop(r.Id)
+func (l *Ledger) inferTicket(status *fsmpb.TicketStatus) {
+	record := status.Ticket
+	if status.Gone || record.Ask == nil {
+		l.removeTicket(record.Id)
 		return
 	}
-	if l.tickets[r.Id] == nil {
+	if l.tickets[record.Id] == nil {
 		// Under the first rules, a new ticket replaced the user's expired ticket for the same product.
-		for _, t := range slices.Clone(l.pool(r.Ask.Pool).tickets) {
-			if t.ask.User == r.Ask.User && t.ask.Product == r.Ask.Product && !t.ends.After(l.End) {
-				l.drop(t.id)
+		for _, queued := range slices.Clone(l.pool(record.Ask.Pool).tickets) {
+			if queued.checkout.User == record.Ask.User && queued.checkout.Product == record.Ask.Product && !queued.ends.After(l.End) {
+				l.removeTicket(queued.id)
 			}
 		}
 	}
-	l.ticketIs(x)
+	l.restoreTicket(status)
 }
 
-// inferExpiry ends what ended by itself, in the order in which the state machine did: what one frees is offered before the next one ends.
-func (l *Ledger) inferExpiry(x *fsmpb.Expired) {
+// inferExpiry ends expired leases and tickets in the same order as the state machine did, because the seats that one
+// frees are offered before the next one ends.
+func (l *Ledger) inferExpiry(expired *fsmpb.Expired) {
 	type end struct {
 		lease, ticket uint64
 		at            time.Time
 	}
 	var ends []end
-	for _, id := range x.Leases {
+	for _, id := range expired.Leases {
 		if known := l.leases[id]; known != nil && !known.Borrowed {
 			ends = append(ends, end{lease: id, at: known.Ends})
 			continue
 		}
 		// Borrows end by the wall clock, before all others.
-		l.end(id)
-		l.offer()
+		l.endLease(id)
+		l.inferOffers()
 	}
-	for _, id := range slices.Concat(x.Offers, x.Tickets) {
-		if t := l.ticketNumbered(id); t != nil {
-			ends = append(ends, end{ticket: id, at: t.ends})
+	for _, id := range slices.Concat(expired.Offers, expired.Tickets) {
+		if queued := l.findTicket(id); queued != nil {
+			ends = append(ends, end{ticket: id, at: queued.ends})
 		}
 	}
 	slices.SortFunc(ends, func(a, b end) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.lease+a.ticket, b.lease+b.ticket)) })
 	for _, e := range ends {
-		l.end(e.lease)
-		l.drop(e.ticket)
-		l.offer()
+		l.endLease(e.lease)
+		l.removeTicket(e.ticket)
+		l.inferOffers()
 	}
 }
 
-// inferPool takes a pool's new definition, and what ended with the old one.
-func (l *Ledger) inferPool(body *fsmpb.Body, x *fsmpb.PoolChanged) {
-	for _, id := range x.Leases {
-		l.end(id)
+// inferPool applies a pool's new definition, and ends the leases and tickets that the change ended.
+func (l *Ledger) inferPool(body *fsmpb.Body, changed *fsmpb.PoolChanged) {
+	for _, id := range changed.Leases {
+		l.endLease(id)
 	}
-	for _, id := range x.Tickets {
-		l.drop(id)
+	for _, id := range changed.Tickets {
+		l.removeTicket(id)
 	}
-	if body.GetActivatePool() != nil && !x.Pool.Active {
-		for _, t := range l.pool(x.Pool.Pool.Name).tickets {
-			l.setOffer(t, 0)
+	if body.GetActivatePool() != nil && !changed.Pool.Active {
+		for _, queued := range l.pool(changed.Pool.Pool.Name).tickets {
+			l.setOffer(queued, 0)
 		}
 	}
-	l.define(x.Pool, x.Deleted)
+	l.definePool(changed.Pool, changed.Deleted)
 }
 
-// offer holds free seats for waiting requests (rules Q1, Q2). The rows don't record who got an offer, but
+// inferOffers holds free seats for waiting requests (rules Q1, Q2). The audit entries don't record who got an offer, but
 // one must have been made, because no request waits while seats are free. That inference doesn't hold for
-// shared pools or pools with reservations, so their offers count only from the first row that mentions
+// shared pools or pools with reservations, so their offers count only from the first audit entry that mentions
 // them.
-func (l *Ledger) offer() {
-	reserves := func(x *fsmpb.PoolProduct) bool { return len(x.Reservations) > 0 }
-	for p := range l.changed {
-		delete(l.changed, p)
-		if p.Active && !p.Deleting && !p.Pool.Shared && !slices.ContainsFunc(p.Pool.Products, reserves) {
-			for l.offerFirst(p) {
+func (l *Ledger) inferOffers() {
+	reserves := func(p *fsmpb.PoolProduct) bool { return len(p.Reservations) > 0 }
+	for pool := range l.offersDue {
+		delete(l.offersDue, pool)
+		if pool.Active && !pool.Deleting && !pool.Pool.Shared && !slices.ContainsFunc(pool.Pool.Products, reserves) {
+			for l.inferNextOffer(pool) {
 			}
 		}
 	}
 }
 
-// offerFirst makes an offer to the first ticket of a pool that can have seats; false if none can.
-func (l *Ledger) offerFirst(p *poolState) bool {
-	var held []string
-	for _, t := range p.tickets {
-		l.looked++
-		n := t.seats()
+// inferNextOffer makes an offer to the first ticket of a pool that can have seats, and reports whether there was one.
+func (l *Ledger) inferNextOffer(pool *poolState) bool {
+	var cappedProducts []string
+	for _, queued := range pool.tickets {
+		l.ticketsExamined++
+		wanted := queued.seats()
 		switch {
-		case len(held) == len(p.waiting):
+		case len(cappedProducts) == len(pool.waiting):
 			return false
-		case t.offered() || slices.Contains(held, t.ask.Product):
-		case uint64(max(p.used+n, 0)) > p.Pool.Size || l.over(t.ends):
+		case queued.offered() || slices.Contains(cappedProducts, queued.checkout.Product):
+		case uint64(max(pool.used+wanted, 0)) > pool.Pool.Size || l.hasJustExpired(queued.ends):
 			return false
-		case uint64(max(p.products[t.ask.Product]+n, 0)) > seats.UsableSeats(p.Pool, t.ask.Product):
-			held = append(held, t.ask.Product)
+		case uint64(max(pool.usedByProduct[queued.checkout.Product]+wanted, 0)) > seats.UsableSeats(pool.Pool, queued.checkout.Product):
+			cappedProducts = append(cappedProducts, queued.checkout.Product)
 		default:
-			l.setOffer(t, n)
-			return t.offered()
+			l.setOffer(queued, wanted)
+			return queued.offered()
 		}
 	}
 	return false
 }
 
-// wait counts a ticket in or out of those without an offer.
-func (n *inference) wait(p *poolState, t *ticket, by int) {
-	p.waiting[t.ask.Product] += by
-	if p.waiting[t.ask.Product] == 0 {
-		delete(p.waiting, t.ask.Product)
+// countWaiting changes the number of tickets that wait for an offer.
+func (s *inferenceState) countWaiting(pool *poolState, queued *ticket, delta int) {
+	pool.waiting[queued.checkout.Product] += delta
+	if pool.waiting[queued.checkout.Product] == 0 {
+		delete(pool.waiting, queued.checkout.Product)
 	}
-	n.touch(p)
+	s.markOfferDue(pool)
 }
 
-// touch notes a change that may let somebody in the pool's queue have seats.
-func (n *inference) touch(p *poolState) {
-	if len(p.waiting) > 0 {
-		n.changed[p] = true
+// markOfferDue notes a change that may free seats for the pool's queue.
+func (s *inferenceState) markOfferDue(pool *poolState) {
+	if len(pool.waiting) > 0 {
+		s.offersDue[pool] = true
 	}
 }

@@ -7,51 +7,54 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// Event is something that happened to seats.
+// Event is something that happened in a pool, such as a checkout, a denial or a new definition. Its Kind decides
+// which fields are set.
 type Event struct {
 	Kind Kind
 	At   time.Time
-	// Pool, Product and Site are where; Site is the pool's.
+	// Pool, Product and Site say where it happened.
 	Pool, Product, Site string
 	User, Client        string
-	// CostCentre and Groups are set for Taken. Seats are freed under the names that took them.
+	// CostCentre and Groups are set for UsageChanged. Seats are freed under the same names that checked them out.
 	CostCentre string
 	Groups     []string
-	// Repeats is how many equal refusals were folded into this one.
+	// Repeats counts the identical denials that the audit trail has compacted into this one.
 	Repeats uint64
-	// Seats is by how many the seats in use changed, for Taken.
+	// Seats is the change in the seats in use, for UsageChanged.
 	Seats int64
-	// earlierMs is seat time that has only now become known, for Taken (rule S10).
-	earlierMs uint64
-	// Code is why, for Denied, Queued and Moved.
+	// earlierSeatMs is seat time from a network partition that has only now become known, for UsageChanged (rule
+	// S10).
+	earlierSeatMs uint64
+	// Code is the reason, for Denied, Queued and Moved.
 	Code refusals.Code
-	// Lease and Ticket are the numbers of what it is about, 0 if there is none.
+	// Lease and Ticket are IDs, or 0.
 	Lease, Ticket uint64
-	// since is the ticket's arrival, for Moved.
-	since time.Time
-	// cost is the number of units per seat, for Granted and Denied. It is 0 if the row records none.
+	// queuedAt is when the ticket was queued, for Moved.
+	queuedAt time.Time
+	// cost is the number of units per seat, for Granted and Denied. It is 0 if the audit entry records none.
 	cost uint64
-	// ask is the request, as far as the row records it.
-	ask *fsmpb.Checkout
-	// lease is the new lease, for Granted.
-	lease *fsmpb.LeaseRecord
-	// definition is a pool as it is from now on; a deleted one goes with its last lease.
+	// checkout is the request, as far as the audit entry records it.
+	checkout *fsmpb.Checkout
+	// leaseRecord is the new lease, for Granted.
+	leaseRecord *fsmpb.LeaseRecord
+	// definition is the pool from now on, for Defined. A deleted pool disappears with its last lease.
 	definition *fsmpb.PoolRecord
 	deleted    bool
-	// carried is true for what a sheet repeats of earlier days.
-	carried bool
+	// carriedOver is true if a day record repeats the event from an earlier day, because its lease or ticket is still
+	// active.
+	carriedOver bool
 }
 
 // Kind says what happened.
 type Kind int
 
-// The kinds of events. Sheets store their numbers.
+// The kinds of events. Day records store their numbers.
 const (
-	// Taken: the number of seats in use changed.
-	Taken Kind = iota
+	// UsageChanged: the number of seats in use changed.
+	UsageChanged Kind = iota
 	// Granted: a lease began.
 	Granted
-	// Denied: a checkout was refused.
+	// Denied: a checkout was denied.
 	Denied
 	// Queued: a checkout waits for a seat.
 	Queued
@@ -63,28 +66,28 @@ const (
 	Dequeued
 	// Moved: a ticket that named no pool has come from another pool's queue.
 	Moved
-	// used: somebody had seats for as many milliseconds as Seats says. Only sheets have it.
-	used
-	// queuedThere and dequeuedThere: a request entered or left a monitored server's own queue. It has no ticket.
-	queuedThere
-	dequeuedThere
+	// seatTimeUsed says that an account has used Event.Seats seat-milliseconds. Only day records have this kind.
+	seatTimeUsed
+	// serverQueued and serverDequeued: a request entered or left a monitored server's own queue. It has no ticket.
+	serverQueued
+	serverDequeued
 )
 
-// movedOn is the code of a ticket that leaves for another pool's queue, and takes its need along.
-const movedOn refusals.Code = "moved"
+// codeMoved is the code of a Dequeued event whose ticket moves to another pool's queue.
+const codeMoved refusals.Code = "moved"
 
 // asQueued treats a ticket that has moved as having joined its new pool's queue when it arrived there.
 func (e *Event) asQueued() *Event {
 	if e.Kind == Moved {
 		e = new(*e)
 		e.Kind = Queued
-		e.At = e.since
+		e.At = e.queuedAt
 	}
 	return e
 }
 
-// interval is the time between a user's requests since the last one that has a row. It takes folded
-// repeats to be evenly spread.
+// interval returns the pause before this checkout, given the time of the user's previous audit entry. Compacted
+// repeats are assumed to be evenly spread.
 func (e *Event) interval(last time.Time) time.Duration {
 	return time.Duration(float64(e.At.Sub(last)) / (1 + float64(e.Repeats)))
 }

@@ -8,22 +8,25 @@ import (
 )
 
 // Looked is how many tickets offers were considered for.
-func (l *Ledger) Looked() uint64 { return l.looked }
+func (l *Ledger) Looked() uint64 { return l.ticketsExamined }
 
 // Counter turns events into usage points.
 type Counter struct {
-	tally
+	Aggregator
 	usage Usage
 }
 
+// NewCounter returns a Counter for points of one hour or one day.
 func NewCounter(step time.Duration, split Split) *Counter {
 	c := &Counter{usage: Usage{Step: step}}
-	c.levels, c.visit = split.level(), c.usage.Take
+	c.levels, c.visit = split.level(), c.usage.Add
 	return c
 }
 
-func (c *Counter) Take(e *Event) { c.event(e) }
+// Add counts an event.
+func (c *Counter) Add(e *Event) { c.addEvent(e) }
 
+// Points returns the usage up to a time.
 func (c *Counter) Points(until time.Time) ([]Point, error) {
 	if err := c.finish(until); err != nil {
 		return nil, err
@@ -33,12 +36,12 @@ func (c *Counter) Points(until time.Time) ([]Point, error) {
 
 // Hours returns copies of the hours that a report reads.
 func (s Source) Hours(span Span, levels Level) (list []Hour, err error) {
-	r := &reading{source: s, q: Question{Span: span, By: "hour"}}
-	err = r.hours(span.From, levels, func(h *Hour) { list = append(list, *h) })
+	r := &reportRun{source: s, question: Question{Span: span, By: "hour"}}
+	err = r.visitHours(span.From, levels, func(h *Hour) { list = append(list, *h) })
 	return list, err
 }
 
-// WriteBusyYear stores figures of pools that differ in each hour.
+// WriteBusyYear stores statistics of pools that differ in each hour.
 func WriteBusyYear(trail string, from time.Time, pools int) error {
 	draw := seed.Rand("busy year")
 	for date := from; date.Before(from.Add(365 * day)); date = date.Add(day) {
@@ -57,14 +60,14 @@ func WriteBusyYear(trail string, from time.Time, pools int) error {
 	return nil
 }
 
-// BothDesks replays a demand with the plain desk and with the state machine.
-func (d *Demand) BothDesks(more int64, until time.Time) (plain, state Scenario, isPlain bool, err error) {
-	plain, err = d.replay(more, until, true)
+// WithBothAllocators replays a demand with the fast allocator and with the state machine.
+func (d *Demand) WithBothAllocators(more int64, until time.Time) (fast, state Scenario, isPlain bool, err error) {
+	fast, err = d.simulate(more, until, true)
 	if err == nil {
-		state, err = d.replay(more, until, false)
+		state, err = d.simulate(more, until, false)
 	}
-	return plain, state, d.isPlain(), err
+	return fast, state, d.allowsFastReplay(), err
 }
 
-// Leases is how many single leases the figures keep.
-func (f *Figures) Leases() int { return len(f.rows.ledger.leases) }
+// Leases is how many single leases the statistics keep.
+func (h *HourlyStats) Leases() int { return len(h.run.ledger.leases) }

@@ -22,73 +22,77 @@ import (
 )
 
 const (
-	// maxSilence is the longest time without rows that gets figures. A clock that jumps years ahead
-	// must not fill the directory with empty days.
+	// maxSilence is the longest time without audit entries that gets statistics. A clock that jumps years ahead must
+	// not fill the directory with empty days.
 	maxSilence = 35 * day
-	// MaxDays is how many days have figures: five years, and room for one such jump.
+	// MaxDays is how many days of statistics a node keeps: five years, and room for one such jump.
 	MaxDays = 5*365 + 2 + int(maxSilence/day)
-	// maxLag is how many rows a report adds to the figures itself, rather than do without them.
+	// maxLag is the most audit entries by which a report brings a cache up to date itself, rather than doing without
+	// it.
 	maxLag = 20_000
 )
 
-// Figures follows a node's trail and keeps its hourly figures in one file for each day. Everything
-// in memory can be rebuilt from the files and the rows. Safe for concurrent use.
-type Figures struct {
-	// Outcomes may be set before the first update.
+// HourlyStats follows a node's audit trail, and stores its hourly statistics in one file for each day. It also holds
+// the caches that the node's reports share. Everything in memory can be rebuilt from the files. It is safe for
+// concurrent use.
+type HourlyStats struct {
+	// Outcomes caches decoded outcomes. It may be set before the first update.
 	Outcomes *audit.Outcomes
 
-	trail string
-	// row is the last row that was counted. needed is the row for which a save is missing.
-	row, needed atomic.Uint64
-	sheets      atomic.Pointer[latestSheets]
-	levels      *lru.Cache[levelOf, *storedDay]
-	// runs counts those in levels.
-	runs  atomic.Int64
-	parts atomic.Pointer[lru.Cache[partOfDay, *keptPart]]
+	dir string
+	// lastSeq is the last audit entry that was counted. snapshotWanted is the entry for which a seat snapshot is
+	// missing.
+	lastSeq, snapshotWanted atomic.Uint64
+	currentDays             atomic.Pointer[currentDays]
+	levelCache              *lru.Cache[levelKey, *storedDay]
+	// cachedSeries counts the series in levelCache.
+	cachedSeries atomic.Int64
+	periodCache  atomic.Pointer[lru.Cache[periodKey, *cachedPeriod]]
 
 	beginning audit.Beginning
 
 	mu sync.Mutex
-	// rows is nil before the first update and after an error.
-	rows    *reading
-	tally   *tally
-	recent  *recentChanges
-	today   *dayWriter
-	unsaved bool
-	setback uint64
+	// run reads the audit trail. It is nil before the first update and after an error.
+	run        *reportRun
+	aggregator *Aggregator
+	recent     *recentChanges
+	today      *dayWriter
+	unsaved    bool
+	setbackSeq uint64
 }
 
-// NewFigures returns the figures of a trail's directory.
-func NewFigures(trail string) *Figures {
-	f := &Figures{trail: trail}
+// NewHourlyStats returns the statistics of the audit trail in a directory.
+func NewHourlyStats(dir string) *HourlyStats {
+	h := &HourlyStats{dir: dir}
 	// It fails only for sizes below one.
-	f.levels, _ = lru.NewWithEvict(keptLevels, func(_ levelOf, d *storedDay) { f.runs.Add(-int64(len(d.runs))) })
-	f.Release()
-	return f
+	h.levelCache, _ = lru.NewWithEvict(maxCachedLevels, func(_ levelKey, s *storedDay) { h.cachedSeries.Add(-int64(len(s.series))) })
+	h.Release()
+	return h
 }
 
-// NeedsSave returns a row if the figures can't go on until the seats are saved at or after it.
-func (f *Figures) NeedsSave() uint64 { return f.needed.Load() }
+// NeedsSave returns the number of an audit entry if the statistics can't go on until there is a seat snapshot at or
+// after it.
+func (h *HourlyStats) NeedsSave() uint64 { return h.snapshotWanted.Load() }
 
-// Update counts the rows up to last, and stores the hours that are complete. The setbacks must
-// include those up to that row. v is as for audit.Follow.
-func (f *Figures) Update(v *fsm.View, last uint64, setbacks base.ClockSetbacks, yield func() error) error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if last <= f.row.Load() {
+// Update counts the audit entries up to last, and stores the hours that are complete. setbacks must include all clock
+// setbacks up to that entry. view is as for audit.Follow.
+func (h *HourlyStats) Update(view *fsm.View, last uint64, setbacks base.ClockSetbacks, yield func() error) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if last <= h.lastSeq.Load() {
 		return nil
 	}
-	source := Source{Path: f.trail, Last: last, Setbacks: setbacks, Yield: func(int) error { return yield() }}
+	source := Source{Path: h.dir, Last: last, Setbacks: setbacks, Yield: func(int) error { return yield() }}
 	var err error
-	if f.rows == nil || f.setback != newestSetback(setbacks) {
-		err = f.start(source)
+	if h.run == nil || h.setbackSeq != newestSetback(setbacks) {
+		err = h.start(source)
 	}
-	if err == nil && f.rows != nil {
-		err = f.follow(source, v)
+	if err == nil && h.run != nil {
+		err = h.readNewEntries(source, view)
 	}
 	if err != nil {
-		f.rows = nil
-		f.row.Store(0)
+		h.run = nil
+		h.lastSeq.Store(0)
 		return fmt.Errorf("hourly statistics: %w", err)
 	}
 	return nil
@@ -101,193 +105,194 @@ func newestSetback(list base.ClockSetbacks) uint64 {
 	return list[len(list)-1].Row
 }
 
-// start continues where the files end. It leaves f.rows nil if it has to wait for rows or a save.
-func (f *Figures) start(source Source) error {
-	f.rows = nil
-	f.unsaved = false
-	f.setback = newestSetback(source.Setbacks)
-	f.row.Store(0)
-	if err := f.load(source.Setbacks); err != nil {
+// start continues where the files end. It leaves h.run nil if it has to wait for audit entries or for a snapshot.
+func (h *HourlyStats) start(source Source) error {
+	h.run = nil
+	h.unsaved = false
+	h.setbackSeq = newestSetback(source.Setbacks)
+	h.lastSeq.Store(0)
+	if err := h.loadNewestDay(source.Setbacks); err != nil {
 		return err
 	}
 	// Begin a little earlier, so that a report of the last hour finds its changes in memory.
-	resume := f.today.To
-	r := &reading{source: source}
-	if err := r.begin(resume.Add(-2 * time.Hour)); lacksRows(err) {
+	resume := h.today.To
+	run := &reportRun{source: source}
+	if err := run.seek(resume.Add(-2 * time.Hour)); isNoEntries(err) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	if r.open == nil && r.after > 0 {
-		f.needed.Store(r.after)
+	if run.pendingSnapshot == nil && run.startAfter > 0 {
+		h.snapshotWanted.Store(run.startAfter)
 		return nil
 	}
-	f.recent = &recentChanges{pools: map[string][]numbered{}, from: r.From, whole: r.open == nil}
-	if r.open != nil {
-		f.recent.from = timeOf(r.open.WallMs).Add(time.Millisecond)
+	h.recent = &recentChanges{pools: map[string][]numberedChange{}, from: run.From, complete: run.pendingSnapshot == nil}
+	if run.pendingSnapshot != nil {
+		h.recent.from = timeFromMs(run.pendingSnapshot.WallMs).Add(time.Millisecond)
 	}
 	if !resume.IsZero() {
-		r.remarks = nil
-		if r.From.After(resume) && r.after > 0 {
-			r.gap(resume, r.From,
+		run.remarks = nil
+		if run.From.After(resume) && run.startAfter > 0 {
+			run.addGapf(resume, run.From,
 				"this node has no rows from %s to %s; the report leaves that time out. Another node may have them",
-				moment(resume), moment(r.From))
+				formatTime(resume), formatTime(run.From))
 		}
 	}
-	f.tally = &tally{Span: Span{From: resume}, levels: allLevels, visit: f.add, closed: f.closed}
-	r.ledger = NewLedger(func(e *Event) {
-		if c, counts := changeOf(e); counts {
-			f.advance(e.At)
-			f.tally.take(&c)
-			f.recent.add(&c)
+	h.aggregator = &Aggregator{Span: Span{From: resume}, levels: allLevels, visit: h.addHour, afterHour: h.finishHour}
+	run.ledger = NewLedger(func(event *Event) {
+		if change, counts := changeOf(event); counts {
+			h.advance(event.At)
+			h.aggregator.addChange(&change)
+			h.recent.add(&change)
 		}
 	})
-	f.rows = r
-	r.ledger.outcomes = f.Outcomes
-	f.row.Store(r.after)
-	return r.catchUp(r.after)
+	h.run = run
+	run.ledger.outcomes = h.Outcomes
+	h.lastSeq.Store(run.startAfter)
+	return run.loadDueSnapshot(run.startAfter)
 }
 
-// load reads the newest day. It first removes hours that a setback has made wrong.
-func (f *Figures) load(setbacks base.ClockSetbacks) error {
-	f.today = new(dayWriter)
+// loadNewestDay reads the newest day's file. It first removes the hours that a clock setback has made wrong.
+func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
+	h.today = new(dayWriter)
 	// Remove the temporary files of a crash. It does no harm if they can't be listed.
-	unfinished, _ := filepath.Glob(filepath.Join(f.trail, figuresDirectory, ".*"))
+	unfinished, _ := filepath.Glob(filepath.Join(h.dir, directory, ".*"))
 	for _, path := range unfinished {
 		if err := os.Remove(path); err != nil {
 			return err
 		}
 	}
-	for _, date := range slices.Backward(storedDays(f.trail)) {
-		d, err := f.readDay(f.trail, date, allLevels, nil, func(*Label) bool { return true })
+	for _, date := range slices.Backward(storedDays(h.dir)) {
+		stored, err := h.readDay(h.dir, date, allLevels, nil, func(*Label) bool { return true })
 		if err != nil {
-			continue // the day is counted again if its rows are still there
+			continue // the day is counted again if its audit entries are still there
 		}
-		end := timeOf(setbacks.CorrectedMs(d.Setback, d.To.UnixMilli())).Truncate(time.Hour)
-		if !end.After(d.From) {
-			if err := os.Remove(dayPath(f.trail, date)); err != nil {
+		end := timeFromMs(setbacks.CorrectedMs(stored.Setback, stored.To.UnixMilli())).Truncate(time.Hour)
+		if !end.After(stored.From) {
+			if err := os.Remove(dayPath(h.dir, date)); err != nil {
 				return err
 			}
 			continue
 		}
-		d.visit(d.From, end, f.today.add)
-		f.today.dayHeader = d.dayHeader
-		f.today.To = end
-		f.unsaved = !end.Equal(d.To)
+		stored.visitHours(stored.From, end, h.today.add)
+		h.today.dayHeader = stored.dayHeader
+		h.today.To = end
+		h.unsaved = !end.Equal(stored.To)
 		break
 	}
-	return f.save()
+	return h.save()
 }
 
-// follow processes the new rows. It stops before a row that needs a save which doesn't exist yet.
-func (f *Figures) follow(source Source, v *fsm.View) error {
-	r := f.rows
-	listed := false
-	r.source = source
-	var fault error
-	err := audit.Follow(f.trail, v, f.row.Load(), func(w *trail.Write) bool {
-		if w.Seq > source.Last {
+// readNewEntries processes the new audit entries. It stops before an audit entry that needs a seat snapshot which doesn't exist yet.
+func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
+	run := h.run
+	snapshotsListed := false
+	run.source = source
+	var failure error
+	err := audit.Follow(h.dir, view, h.lastSeq.Load(), func(entry *trail.Write) bool {
+		if entry.Seq > source.Last {
 			return false
 		}
-		if row := r.saveNeeded(w); row > 0 {
-			if !listed {
-				r.listSaves()
+		if seq := run.snapshotNeeded(entry); seq > 0 {
+			if !snapshotsListed {
+				run.listSnapshots()
 			}
-			listed = true
-			if r.saveFrom(row) == nil {
-				f.needed.Store(row)
+			snapshotsListed = true
+			if run.snapshotFrom(seq) == nil {
+				h.snapshotWanted.Store(seq)
 				return false
 			}
 		}
-		w = audit.Dated(w, source.Setbacks)
-		fault = r.take(w)
-		if fault == nil {
-			f.advance(timeOf(w.WallMs))
-			f.row.Store(w.Seq)
+		entry = audit.Dated(entry, source.Setbacks)
+		failure = run.applyEntry(entry)
+		if failure == nil {
+			h.advance(timeFromMs(entry.WallMs))
+			h.lastSeq.Store(entry.Seq)
 		}
-		fault = cmp.Or(fault, f.tally.err)
-		return fault == nil && w.Seq < source.Last
+		failure = cmp.Or(failure, h.aggregator.err)
+		return failure == nil && entry.Seq < source.Last
 	})
-	if err := cmp.Or(fault, err); err != nil {
+	if err := cmp.Or(failure, err); err != nil {
 		return err
 	}
-	r.ledger.flush()
-	if v != nil && !r.ledger.summed && v.Follows(rules.ChangesAddUp) {
-		if last, _, _ := v.Chain(); r.ledger.Last == last && r.ledger.changesListed {
-			r.ledger.sumUp(v)
+	run.ledger.flush()
+	if view != nil && !run.ledger.totalsOnly && view.Follows(rules.ChangesAddUp) {
+		if last, _, _ := view.Chain(); run.ledger.Last == last && run.ledger.changesListed {
+			run.ledger.switchToTotals(view)
 		}
 	}
-	return f.save()
+	return h.save()
 }
 
-func (f *Figures) advance(to time.Time) {
-	f.tally.skipSilence(to, maxSilence)
-	f.tally.advance(to.UnixMilli())
-	f.recent.end = later(f.recent.end, to)
+func (h *HourlyStats) advance(to time.Time) {
+	h.aggregator.skipSilence(to, maxSilence)
+	h.aggregator.advance(to.UnixMilli())
+	h.recent.end = later(h.recent.end, to)
 }
 
-// add puts an hour into its day.
-func (f *Figures) add(h *Hour) {
-	f.turnTo(h.From.Truncate(time.Hour))
-	f.today.add(h)
+// addHour puts an hour into its day.
+func (h *HourlyStats) addHour(hour *Hour) {
+	h.switchDay(hour.From.Truncate(time.Hour))
+	h.today.add(hour)
 }
 
-// turnTo begins a new day if the hour is not in the current one.
-func (f *Figures) turnTo(hour time.Time) {
-	if !hour.Truncate(day).Equal(f.today.From.Truncate(day)) {
-		f.tally.err = cmp.Or(f.tally.err, f.save())
-		f.today = &dayWriter{dayHeader: dayHeader{From: later(hour, f.rows.From)}}
+// switchDay begins a new day if the hour is not in the current one.
+func (h *HourlyStats) switchDay(hour time.Time) {
+	if !hour.Truncate(day).Equal(h.today.From.Truncate(day)) {
+		h.aggregator.err = cmp.Or(h.aggregator.err, h.save())
+		h.today = &dayWriter{dayHeader: dayHeader{From: later(hour, h.run.From)}}
 	}
 }
 
-func (f *Figures) closed(end time.Time) error {
-	f.turnTo(end.Add(-time.Hour))
-	f.today.To = end
-	f.unsaved = true
-	for _, x := range f.rows.remarks {
-		sameText := func(other remark) bool { return x.Text == other.Text }
-		if x.overlaps(f.today.From, end) && !slices.ContainsFunc(f.today.Remarks, sameText) {
-			f.today.Remarks = append(f.today.Remarks, x)
+// finishHour notes that an hour is complete, and forgets what is no longer recent.
+func (h *HourlyStats) finishHour(end time.Time) error {
+	h.switchDay(end.Add(-time.Hour))
+	h.today.To = end
+	h.unsaved = true
+	for _, note := range h.run.remarks {
+		sameText := func(other remark) bool { return note.Text == other.Text }
+		if note.overlaps(h.today.From, end) && !slices.ContainsFunc(h.today.Remarks, sameText) {
+			h.today.Remarks = append(h.today.Remarks, note)
 		}
 	}
 	before := end.Add(-recentTime)
-	f.recent.trim(before)
-	f.rows.remarks = slices.DeleteFunc(f.rows.remarks, func(x remark) bool { return x.To.Before(before) })
-	f.rows.unknown = nil
-	maps.DeleteFunc(f.rows.ledger.pools, func(_ string, p *poolState) bool { return p.deleted && p.used == 0 && len(p.tickets) == 0 })
-	return cmp.Or(f.tally.err, f.rows.source.Yield(0))
+	h.recent.trim(before)
+	h.run.remarks = slices.DeleteFunc(h.run.remarks, func(r remark) bool { return r.To.Before(before) })
+	h.run.gaps = nil
+	maps.DeleteFunc(h.run.ledger.pools, func(_ string, p *poolState) bool { return p.deleted && p.used == 0 && len(p.tickets) == 0 })
+	return cmp.Or(h.aggregator.err, h.run.source.Yield(0))
 }
 
 // save writes the current day if it has changed, and deletes the days beyond MaxDays.
-func (f *Figures) save() error {
-	if !f.unsaved {
+func (h *HourlyStats) save() error {
+	if !h.unsaved {
 		return nil
 	}
-	f.today.Setback = f.setback
-	f.unsaved = false
-	err := f.today.write(f.trail)
-	days := storedDays(f.trail)
+	h.today.Setback = h.setbackSeq
+	h.unsaved = false
+	err := h.today.write(h.dir)
+	days := storedDays(h.dir)
 	for _, date := range days[:max(0, len(days)-MaxDays)] {
-		err = errors.Join(err, os.Remove(dayPath(f.trail, date)))
+		err = errors.Join(err, os.Remove(dayPath(h.dir, date)))
 	}
 	return err
 }
 
-// recentOf returns the latest changes of a pool, or of all, up to the source's last row at least.
-// It returns nil if the figures are not that far. f may be nil.
-func (f *Figures) recentOf(s Source, pool string) *recentChanges {
-	if f == nil || s.Last > f.row.Load()+maxLag {
+// recentOf returns the recent changes of one pool, or of all if pool is empty, at least up to the source's last audit
+// entry. It returns nil if the statistics are too far behind. h may be nil.
+func (h *HourlyStats) recentOf(source Source, pool string) *recentChanges {
+	if h == nil || source.Last > h.lastSeq.Load()+maxLag {
 		return nil
 	}
-	if f.Update(s.wholeState(), s.Last, s.Setbacks, func() error { return nil }) != nil {
+	if h.Update(source.wholeState(), source.Last, source.Setbacks, func() error { return nil }) != nil {
 		return nil // the node's upkeep logs the error
 	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.rows == nil || f.row.Load() < s.Last {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.run == nil || h.lastSeq.Load() < source.Last {
 		return nil
 	}
-	recent := f.recent.of(pool, s.own)
-	recent.remarks = slices.Clone(f.rows.remarks)
+	recent := h.recent.copyFor(pool, source.ownPools)
+	recent.remarks = slices.Clone(h.run.remarks)
 	return recent
 }

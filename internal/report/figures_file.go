@@ -24,60 +24,63 @@ import (
 // and its hours. Each string, and the block of hours, is prefixed with its length. An hour is a bit mask of the fields
 // that differ from the previous hour, followed by these fields. All numbers are unsigned varints.
 const (
-	figuresDirectory = "figures"
-	dayName          = time.DateOnly + ".zip"
-	headerMember     = "day.json"
-	dayFormat        = 1
+	// directory is the subdirectory of the audit trail that has the statistics.
+	directory     = "figures"
+	dayFileLayout = time.DateOnly + ".zip"
+	headerMember  = "day.json"
+	dayFormat     = 1
 )
 
-// maxMember bounds what a damaged file can make a reader allocate.
-const maxMember = 256 << 20
+// maxDataSize bounds what a damaged file can make a reader allocate.
+const maxDataSize = 256 << 20
 
 const (
-	// A node keeps two levels of a year unpacked, unless they have more runs than this. That is 100 MB at most.
-	keptLevels, maxKeptRuns = 2 * 370, 400
-	// Customers each want a few runs of the same levels, so larger ones stay for them, up to so many runs in all.
-	// That is 250 MB at most.
-	maxHostedRuns = 750_000
+	// The cache has room for two levels of a year. It skips levels with more series than maxSeriesPerLevel, so it
+	// takes 100 MB at most.
+	maxCachedLevels, maxSeriesPerLevel = 2 * 370, 400
+	// Hosted customers each read a few series of the same large levels, so such levels are cached for them, up to
+	// this many series in all. That takes 250 MB at most.
+	maxHostedSeries = 750_000
 )
 
+// errDamaged means that a file can't be decoded.
 var errDamaged = errors.New("the file is damaged")
 
+// dayHeader describes a day's file.
 type dayHeader struct {
 	Format int `json:"format"`
 	// From and To are the part of the day that the file covers. To is a whole hour.
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
-	// Setback is the row of the newest setback that the times allow for.
+	// Setback is the audit entry of the newest clock setback that the times have been corrected for.
 	Setback uint64   `json:"setback,omitempty"`
 	Remarks []remark `json:"remarks,omitempty"`
 }
 
-func levelMember(l Level) string {
+func levelMember(level Level) string {
 	return map[Level]string{
 		PerPool: "pools", PerPoolProduct: "pool-products", PerProduct: "products", PerSite: "sites", perSiteProduct: "site-products",
-	}[l]
+	}[level]
 }
 
-func dayPath(trail string, date time.Time) string {
-	return filepath.Join(trail, figuresDirectory, date.UTC().Format(dayName))
+// dayPath returns the file with a day's statistics, given the directory of the audit trail.
+func dayPath(dir string, date time.Time) string {
+	return filepath.Join(dir, directory, date.UTC().Format(dayFileLayout))
 }
 
-// storedDays lists the days that have a file, the oldest first. A file of copied rows has none.
-func storedDays(trail string) (list []time.Time) {
-	entries, _ := os.ReadDir(filepath.Join(trail, figuresDirectory)) // without figures, reports read the rows
-	for _, e := range entries {
-		if date, err := time.Parse(dayName, e.Name()); err == nil {
+// storedDays lists the days that have a file, the oldest first. An exported audit trail has none.
+func storedDays(dir string) (list []time.Time) {
+	entries, _ := os.ReadDir(filepath.Join(dir, directory)) // without statistics, reports read the audit entries
+	for _, entry := range entries {
+		if date, err := time.Parse(dayFileLayout, entry.Name()); err == nil {
 			list = append(list, date)
 		}
 	}
 	return list
 }
 
-// fields are the numbers of an Hour. Numbers 8 to 10 are the hours skipped before it, and the
-// milliseconds that it begins late and ends early. The later ones are 0 without watched pools, so
-// a version that doesn't know those never meets them.
-type fields [fieldCount]uint64
+// hourFields are the numbers of an Hour as they are stored.
+type hourFields [fieldCount]uint64
 
 // The positions of an hour's numbers in the file.
 const (
@@ -104,198 +107,199 @@ const (
 // skippedHoursMask keeps a damaged fieldSkippedHours small.
 const skippedHoursMask = 31
 
-// run is the hours of one Label in one day.
-type run struct {
+// Series has the encoded hours of one Label in one day.
+type Series struct {
 	Label
 	data []byte
 }
 
-// openRun is a run that is being written.
-type openRun struct {
-	run
-	last fields
-	// next is the hour of the day after the last one.
-	next int64
+// openSeries is a Series that is being written.
+type openSeries struct {
+	Series
+	last hourFields
+	// ceilHour is the hour of the day after the last one.
+	nextHour int64
 }
 
-// dayWriter collects the hours of a day.
+// dayWriter collects the hours of a day, and writes them to the day's file.
 type dayWriter struct {
 	dayHeader
-	runs []*openRun
-	// current has the newest run of each series. A pool that moves gets a new run, which keeps its
-	// hours in order.
-	current map[Label]*openRun
+	series []*openSeries
+	// current has the newest series of each pool, product or sum. A pool that changes its site or contract starts a
+	// new series, so that its hours stay in order.
+	current map[Label]*openSeries
 }
 
-func (d *dayWriter) add(h *Hour) {
-	series := h.Label
-	if h.Level&sums == 0 {
-		series = Label{Level: h.Level, Pool: h.Pool, Product: h.Product}
+// add encodes an hour, and appends it to its series.
+func (w *dayWriter) add(hour *Hour) {
+	key := hour.Label
+	if hour.Level&sumLevels == 0 {
+		key = Label{Level: hour.Level, Pool: hour.Pool, Product: hour.Product}
 	}
-	start := h.From.Truncate(time.Hour)
-	r := d.current[series]
-	hour := int64(start.Hour())
-	if r == nil || r.Label != h.Label || hour < r.next {
-		if d.current == nil {
-			d.current = map[Label]*openRun{}
+	start := hour.From.Truncate(time.Hour)
+	series := w.current[key]
+	hourOfDay := int64(start.Hour())
+	if series == nil || series.Label != hour.Label || hourOfDay < series.nextHour {
+		if w.current == nil {
+			w.current = map[Label]*openSeries{}
 		}
-		r = &openRun{run: run{Label: h.Label}}
-		d.current[series] = r
-		d.runs = append(d.runs, r)
+		series = &openSeries{Series: Series{Label: hour.Label}}
+		w.current[key] = series
+		w.series = append(w.series, series)
 	}
-	now := fields{
-		fieldPeak:         h.Peak,
-		fieldSeatMs:       h.SeatMs,
-		fieldDenials:      h.Denials,
-		fieldScarce:       h.Scarce,
-		fieldQueued:       h.Queued,
-		fieldWaitMs:       h.WaitMs,
-		fieldSize:         h.Size,
-		fieldGone:         one(h.Gone),
-		fieldSkippedHours: uint64(max(hour-r.next, 0)),
-		fieldLateStartMs:  uint64(max(h.From.Sub(start).Milliseconds(), 0)),
-		fieldEarlyEndMs:   uint64(max(hourMs-h.To.Sub(start).Milliseconds(), 0)),
-		fieldStaleMs:      h.unknownMs,
-		fieldFullMs:       h.fullMs,
-		fieldOrigin:       uint64(h.sight),
-		fieldLoggedMs:     h.loggedMs,
+	values := hourFields{
+		fieldPeak:         hour.Peak,
+		fieldSeatMs:       hour.SeatMs,
+		fieldDenials:      hour.Denials,
+		fieldScarce:       hour.Scarce,
+		fieldQueued:       hour.Queued,
+		fieldWaitMs:       hour.WaitMs,
+		fieldSize:         hour.Size,
+		fieldGone:         oneIf(hour.Gone),
+		fieldSkippedHours: uint64(max(hourOfDay-series.nextHour, 0)),
+		fieldLateStartMs:  uint64(max(hour.From.Sub(start).Milliseconds(), 0)),
+		fieldEarlyEndMs:   uint64(max(hourMs-hour.To.Sub(start).Milliseconds(), 0)),
+		fieldStaleMs:      hour.staleMs,
+		fieldFullMs:       hour.fullMs,
+		fieldOrigin:       uint64(hour.origin),
+		fieldLoggedMs:     hour.loggedMs,
 	}
 	var mask uint64
 	var changed []byte
-	for i, n := range now {
-		if n != r.last[i] {
+	for i, n := range values {
+		if n != series.last[i] {
 			mask |= 1 << i
 			changed = binary.AppendUvarint(changed, n)
 		}
 	}
-	r.data = append(binary.AppendUvarint(r.data, mask), changed...)
-	r.last = now
-	r.next = hour + 1
+	series.data = append(binary.AppendUvarint(series.data, mask), changed...)
+	series.last = values
+	series.nextHour = hourOfDay + 1
 }
 
-func (d *dayWriter) level(l Level) (b []byte) {
-	for _, r := range d.runs {
-		if r.Level != l {
+func (w *dayWriter) encodeLevel(level Level) (b []byte) {
+	for _, series := range w.series {
+		if series.Level != level {
 			continue
 		}
-		for _, text := range []string{r.Pool, r.Product, r.Site, r.Contract} {
+		for _, text := range []string{series.Pool, series.Product, series.Site, series.Contract} {
 			b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
 		}
-		b = binary.AppendUvarint(b, uint64(max(r.createdMs, 0)))
-		b = append(binary.AppendUvarint(b, uint64(len(r.data))), r.data...)
+		b = binary.AppendUvarint(b, uint64(max(series.createdMs, 0)))
+		b = append(binary.AppendUvarint(b, uint64(len(series.data))), series.data...)
 	}
 	return b
 }
 
 // write replaces the day's file in one step.
-func (d *dayWriter) write(trail string) error {
+func (w *dayWriter) write(trailDir string) error {
 	var packed bytes.Buffer
 	archive := zip.NewWriter(&packed)
 	put := func(name string, data []byte) error {
-		w, err := archive.Create(name)
+		file, err := archive.Create(name)
 		if err == nil {
-			_, err = w.Write(data)
+			_, err = file.Write(data)
 		}
 		return err
 	}
-	d.Format = dayFormat
-	header, err := json.Marshal(d.dayHeader)
+	w.Format = dayFormat
+	header, err := json.Marshal(w.dayHeader)
 	err = errors.Join(err, put(headerMember, header))
-	for l := range allLevels.each {
-		err = errors.Join(err, put(levelMember(l), d.level(l)))
+	for level := range allLevels.all {
+		err = errors.Join(err, put(levelMember(level), w.encodeLevel(level)))
 	}
-	dir := filepath.Join(trail, figuresDirectory)
+	dir := filepath.Join(trailDir, directory)
 	if err := errors.Join(err, archive.Close(), os.MkdirAll(dir, 0o700)); err != nil {
 		return err
 	}
-	return atomicfile.Write(dayPath(trail, d.From), packed.Bytes())
+	return atomicfile.Write(dayPath(trailDir, w.From), packed.Bytes())
 }
 
 // storedDay is a day's file with some of its levels unpacked.
 type storedDay struct {
 	dayHeader
-	runs []run
+	series []Series
 }
 
-// readDay returns the runs of some levels that pass a filter. f may be nil.
-func (f *Figures) readDay(trail string, date time.Time, levels Level, own ownPools, keep func(*Label) bool) (*storedDay, error) {
-	info, err := os.Stat(dayPath(trail, date))
+// readDay returns a stored day's series of some levels that pass a filter. h may be nil.
+func (h *HourlyStats) readDay(dir string, date time.Time, levels Level, own customerPools, keep func(*Label) bool) (*storedDay, error) {
+	info, err := os.Stat(dayPath(dir, date))
 	if err != nil {
 		return nil, err
 	}
-	d := new(storedDay)
-	for l := range levels.each {
-		version := levelOf{trail, date.Unix(), info.ModTime().UnixNano(), info.Size(), l}
-		x, err := f.unpacked(version, own != nil)
+	result := new(storedDay)
+	for level := range levels.all {
+		version := levelKey{dir, date.Unix(), info.ModTime().UnixNano(), info.Size(), level}
+		unpacked, err := h.readCached(version, own != nil)
 		if err != nil {
 			return nil, err
 		}
-		d.dayHeader = x.dayHeader
-		runs := ownRuns(own, x.runs)
-		for i := range runs {
-			if keep(&runs[i].Label) {
-				d.runs = append(d.runs, runs[i])
+		result.dayHeader = unpacked.dayHeader
+		series := customerSeries(own, unpacked.series)
+		for i := range series {
+			if keep(&series[i].Label) {
+				result.series = append(result.series, series[i])
 			}
 		}
 	}
-	return d, nil
+	return result, nil
 }
 
-// levelOf names a level in one version of a day's file.
-type levelOf struct {
-	trail               string
-	date, written, size int64
-	level               Level
+// levelKey identifies a level in one version of a day's file.
+type levelKey struct {
+	dir                  string
+	date, modified, size int64
+	level                Level
 }
 
-// unpacked keeps the levels that were read last, because a product's page reads each day four times.
-func (f *Figures) unpacked(of levelOf, hosted bool) (*storedDay, error) {
-	if f == nil {
-		return of.read()
+// readCached reads a level through the cache, because a product's page in the console reads each day four times.
+func (h *HourlyStats) readCached(key levelKey, hosted bool) (*storedDay, error) {
+	if h == nil {
+		return key.read()
 	}
-	if d, kept := f.levels.Get(of); kept {
-		return d, nil
+	if stored, cached := h.levelCache.Get(key); cached {
+		return stored, nil
 	}
-	d, err := of.read()
+	stored, err := key.read()
 	if err != nil {
-		return d, err
+		return stored, err
 	}
 	// Reports read the days in order, so making room would drop the very day that the next one begins with.
-	hasRoom := f.runs.Load()+int64(len(d.runs)) <= maxHostedRuns
-	if len(d.runs) <= maxKeptRuns || hosted && hasRoom {
-		if known, _ := f.levels.ContainsOrAdd(of, d); !known {
-			f.runs.Add(int64(len(d.runs)))
+	hasRoom := h.cachedSeries.Load()+int64(len(stored.series)) <= maxHostedSeries
+	if len(stored.series) <= maxSeriesPerLevel || hosted && hasRoom {
+		if known, _ := h.levelCache.ContainsOrAdd(key, stored); !known {
+			h.cachedSeries.Add(int64(len(stored.series)))
 		}
 	}
-	return d, nil
+	return stored, nil
 }
 
-func (of levelOf) read() (*storedDay, error) {
-	return readLevel(of.trail, time.Unix(of.date, 0), of.level)
+func (k levelKey) read() (*storedDay, error) {
+	return readLevel(k.dir, time.Unix(k.date, 0), k.level)
 }
 
 // readLevel reads one level from a day's file. The series are sorted by pool.
-func readLevel(trail string, date time.Time, level Level) (*storedDay, error) {
-	archive, err := zip.OpenReader(dayPath(trail, date))
+func readLevel(dir string, date time.Time, level Level) (*storedDay, error) {
+	archive, err := zip.OpenReader(dayPath(dir, date))
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = archive.Close() }() // it was only read
-	d := new(storedDay)
-	header, err := member(archive, headerMember)
+	stored := new(storedDay)
+	header, err := readMember(archive, headerMember)
 	if err == nil {
-		err = json.Unmarshal(header, &d.dayHeader)
+		err = json.Unmarshal(header, &stored.dayHeader)
 	}
 	switch {
 	case err != nil:
 		return nil, err
-	case d.Format != dayFormat:
-		return nil, fmt.Errorf("the file has format %d, and this version reads %d", d.Format, dayFormat)
-	case !d.From.Truncate(day).Equal(date) || !d.From.Before(d.To) || d.To.After(date.Add(day)):
+	case stored.Format != dayFormat:
+		return nil, fmt.Errorf("the file has format %d, and this version reads %d", stored.Format, dayFormat)
+	case !stored.From.Truncate(day).Equal(date) || !stored.From.Before(stored.To) || stored.To.After(date.Add(day)):
 		return nil, errDamaged
 	}
-	data, err := member(archive, levelMember(level))
-	in := varints{data: data}
+	data, err := readMember(archive, levelMember(level))
+	in := reader{data: data}
 	for len(in.data) > 0 && err == nil {
 		label := Label{
 			Level:     level,
@@ -303,113 +307,118 @@ func readLevel(trail string, date time.Time, level Level) (*storedDay, error) {
 			Product:   string(in.bytes()),
 			Site:      string(in.bytes()),
 			Contract:  string(in.bytes()),
-			createdMs: in.small(),
+			createdMs: in.int48(),
 		}
-		d.runs = append(d.runs, run{label, in.bytes()})
+		stored.series = append(stored.series, Series{label, in.bytes()})
 	}
 	if in.damaged {
 		return nil, errDamaged
 	}
-	slices.SortStableFunc(d.runs, func(a, b run) int { return strings.Compare(a.Pool, b.Pool) })
-	return d, err
+	slices.SortStableFunc(stored.series, func(a, b Series) int { return strings.Compare(a.Pool, b.Pool) })
+	return stored, err
 }
 
-// member unpacks a member and checks its checksum.
-func member(archive *zip.ReadCloser, name string) ([]byte, error) {
-	f, err := archive.Open(name)
+// readMember unpacks a member and checks its checksum.
+func readMember(archive *zip.ReadCloser, name string) ([]byte, error) {
+	file, err := archive.Open(name)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = f.Close() }() // it was only read
-	info, err := f.Stat()
-	if err != nil || info.Size() < 0 || info.Size() > maxMember {
+	defer func() { _ = file.Close() }() // it was only read
+	info, err := file.Stat()
+	if err != nil || info.Size() < 0 || info.Size() > maxDataSize {
 		return nil, errDamaged
 	}
 	data := bytes.NewBuffer(make([]byte, 0, info.Size()+bytes.MinRead))
-	_, err = io.Copy(data, f)
+	_, err = io.Copy(data, file)
 	return data.Bytes(), err
 }
 
-// visit passes on the hours that begin at or after from and before to.
-func (d *storedDay) visit(from, to time.Time, visit func(*Hour)) {
+// visitHours decodes and visits the hours that begin at or after from and before to. The Hour is valid only during
+// the call.
+func (d *storedDay) visitHours(from, to time.Time, visit func(*Hour)) {
 	midnight := d.From.Truncate(day).UnixMilli()
 	first := from.UnixMilli()
 	end := to.UnixMilli()
-	var h Hour
-	for _, r := range d.runs {
-		var f fields
-		in := varints{data: r.data}
+	var hour Hour
+	for _, series := range d.series {
+		var values hourFields
+		in := reader{data: series.data}
 		for start := midnight; len(in.data) > 0; start += hourMs {
-			f.readChanges(&in)
-			start += int64(f[fieldSkippedHours]&skippedHoursMask) * hourMs
-			fromMs := start + int64(f[fieldLateStartMs]&smallMask)
+			values.readChanges(&in)
+			start += int64(values[fieldSkippedHours]&skippedHoursMask) * hourMs
+			fromMs := start + int64(values[fieldLateStartMs]&mask48)
 			if first <= fromMs && fromMs < end {
-				h.Label = r.Label
-				h.From = timeOf(fromMs)
-				h.To = timeOf(start + hourMs - int64(f[fieldEarlyEndMs]&smallMask))
-				f.copyCountsTo(&h)
-				visit(&h)
+				hour.Label = series.Label
+				hour.From = timeFromMs(fromMs)
+				hour.To = timeFromMs(start + hourMs - int64(values[fieldEarlyEndMs]&mask48))
+				values.copyCountsTo(&hour)
+				visit(&hour)
 			}
 		}
 	}
 }
 
 // readChanges advances to the next hour of a series, by overwriting the fields that its mask names.
-func (f *fields) readChanges(in *varints) {
-	mask := in.next()
+func (f *hourFields) readChanges(in *reader) {
+	mask := in.uint64()
 	for i := 0; mask != 0 && i < len(f); i++ {
 		if mask&1 != 0 {
-			f[i] = in.next()
+			f[i] = in.uint64()
 		}
 		mask >>= 1
 	}
 }
 
-func (f *fields) copyCountsTo(h *Hour) {
-	h.Peak = f[fieldPeak]
-	h.SeatMs = f[fieldSeatMs]
-	h.Denials = f[fieldDenials]
-	h.Scarce = f[fieldScarce]
-	h.Queued = f[fieldQueued]
-	h.WaitMs = f[fieldWaitMs]
-	h.Size = f[fieldSize]
-	h.Gone = f[fieldGone] != 0
-	h.unknownMs = f[fieldStaleMs]
-	h.fullMs = f[fieldFullMs]
-	h.sight = sight(f[fieldOrigin])
-	h.loggedMs = f[fieldLoggedMs]
+func (f *hourFields) copyCountsTo(hour *Hour) {
+	hour.Peak = f[fieldPeak]
+	hour.SeatMs = f[fieldSeatMs]
+	hour.Denials = f[fieldDenials]
+	hour.Scarce = f[fieldScarce]
+	hour.Queued = f[fieldQueued]
+	hour.WaitMs = f[fieldWaitMs]
+	hour.Size = f[fieldSize]
+	hour.Gone = f[fieldGone] != 0
+	hour.staleMs = f[fieldStaleMs]
+	hour.fullMs = f[fieldFullMs]
+	hour.origin = origin(f[fieldOrigin])
+	hour.loggedMs = f[fieldLoggedMs]
 }
 
-// smallMask keeps any time in milliseconds, and makes the conversion to int64 safe.
-const smallMask = 1<<48 - 1
+// mask48 keeps the low 48 bits of a number. Any real time or quantity fits, and the result converts safely to int64.
+const mask48 = 1<<48 - 1
 
-// varints reads numbers. After an error it has no data left.
-type varints struct {
+// reader decodes numbers and strings from Data. After an error, Damaged is true, Data is empty and all reads return
+// zero, so the caller can check once at the end.
+type reader struct {
 	data    []byte
 	damaged bool
 }
 
-func (v *varints) next() uint64 {
-	n, size := binary.Uvarint(v.data)
+// uint64 reads a number.
+func (r *reader) uint64() uint64 {
+	n, size := binary.Uvarint(r.data)
 	if size <= 0 {
-		v.data = nil
-		v.damaged = true
+		r.data = nil
+		r.damaged = true
 		return 0
 	}
-	v.data = v.data[size:]
+	r.data = r.data[size:]
 	return n
 }
 
-func (v *varints) small() int64 { return int64(v.next() & smallMask) }
+// int48 reads a number and keeps its low 48 bits, so that it can't be negative.
+func (r *reader) int48() int64 { return int64(r.uint64() & mask48) }
 
-func (v *varints) bytes() (b []byte) {
-	n := v.next()
-	if n > uint64(len(v.data)) {
-		v.data = nil
-		v.damaged = true
+// bytes reads a string that is prefixed with its length. The result points into the data.
+func (r *reader) bytes() (b []byte) {
+	n := r.uint64()
+	if n > uint64(len(r.data)) {
+		r.data = nil
+		r.damaged = true
 		return nil
 	}
-	b = v.data[:n]
-	v.data = v.data[n:]
+	b = r.data[:n]
+	r.data = r.data[n:]
 	return b
 }

@@ -14,75 +14,76 @@ const (
 	maxRecent = 400_000
 )
 
-// recentChanges remembers each pool's latest changes, so that a report of the last hours reads
-// neither rows nor the seats of other pools. Its lists are only appended to or replaced, so a copy
-// of one stays valid.
+// recentChanges remembers each pool's latest changes, so that a report on the last hours needs to read neither audit
+// entries nor the seats of other pools. Its lists are only appended to or replaced, so a copy of one stays valid.
 type recentChanges struct {
-	pools map[string][]numbered
-	// from is the time from which the changes are complete, and end is the time of the last row.
-	// whole means that nothing happened before from.
+	pools map[string][]numberedChange
+	// from is the time since which every single change is known, and end is the time of the last audit entry.
+	// complete is true if nothing happened before from.
 	from, end time.Time
-	whole     bool
+	complete  bool
 	remarks   []remark
-	// last numbers the changes. kept is how many of them are not summed up yet.
-	last, kept int
+	// lastNumber is the number of the newest change. count is how many changes have not been collapsed yet.
+	lastNumber, count int
 }
 
-type numbered struct {
+// numberedChange is a Change with its position among the changes of all pools.
+type numberedChange struct {
 	change
 	number int
 }
 
+// add remembers a change.
 func (r *recentChanges) add(c *change) {
-	r.last++
-	r.pools[c.pool] = append(r.pools[c.pool], numbered{*c, r.last})
-	r.kept++
-	if r.kept > maxRecent {
-		r.trim(later(r.end, timeOf(c.ms)).Add(time.Millisecond))
+	r.lastNumber++
+	r.pools[c.pool] = append(r.pools[c.pool], numberedChange{*c, r.lastNumber})
+	r.count++
+	if r.count > maxRecent {
+		r.trim(later(r.end, timeFromMs(c.atMs)).Add(time.Millisecond))
 	}
 }
 
-// trim sums up the changes before a time.
+// trim collapses the changes before a time into the state at that time.
 func (r *recentChanges) trim(before time.Time) {
 	if !before.After(r.from) {
 		return
 	}
 	r.from = before
-	r.whole = false
-	r.kept = 0
+	r.complete = false
+	r.count = 0
 	for pool, list := range r.pools {
-		n := slices.IndexFunc(list, func(c numbered) bool { return c.ms >= before.UnixMilli() })
-		if n < 0 {
-			n = len(list)
+		old := slices.IndexFunc(list, func(c numberedChange) bool { return c.atMs >= before.UnixMilli() })
+		if old < 0 {
+			old = len(list)
 		}
-		r.kept += len(list) - n
-		r.pools[pool] = slices.Concat(sumUp(list[:n]), list[n:])
+		r.count += len(list) - old
+		r.pools[pool] = slices.Concat(collapse(list[:old]), list[old:])
 		if len(r.pools[pool]) == 0 {
 			delete(r.pools, pool)
 		}
 	}
 }
 
-// sumUp reduces a pool's changes to its definition and to what is in use of each product.
-func sumUp(list []numbered) (sum []numbered) {
-	products := map[string]numbered{}
+// collapse reduces a pool's changes to its definition and to what is in use of each product.
+func collapse(list []numberedChange) (sum []numberedChange) {
+	products := map[string]numberedChange{}
 	for _, c := range list {
 		if c.definition != nil {
-			sum = []numbered{{change: c.change}}
+			sum = []numberedChange{{change: c.change}}
 			continue
 		}
-		was := products[c.product]
-		products[c.product] = numbered{change: change{
+		previous := products[c.product]
+		products[c.product] = numberedChange{change: change{
 			pool:    c.pool,
 			product: c.product,
-			ms:      c.ms,
-			seats:   was.seats + c.seats,
-			tickets: was.tickets + c.tickets,
+			atMs:    c.atMs,
+			seats:   previous.seats + c.seats,
+			tickets: previous.tickets + c.tickets,
 		}}
 	}
 	for _, product := range slices.Sorted(maps.Keys(products)) {
-		if c := products[product]; c.seats != 0 || c.tickets != 0 {
-			sum = append(sum, c)
+		if change := products[product]; change.seats != 0 || change.tickets != 0 {
+			sum = append(sum, change)
 		}
 	}
 	if len(sum) == 1 && sum[0].deleted {
@@ -91,38 +92,38 @@ func sumUp(list []numbered) (sum []numbered) {
 	return sum
 }
 
-// of returns a copy with one pool, or with all the reader's if pool is empty.
-func (r *recentChanges) of(pool string, own ownPools) *recentChanges {
-	c := *r
-	c.pools = map[string][]numbered{pool: r.pools[pool]}
+// copyFor returns a copy with one pool, or with all of own if pool is empty.
+func (r *recentChanges) copyFor(pool string, own customerPools) *recentChanges {
+	clone := *r
+	clone.pools = map[string][]numberedChange{pool: r.pools[pool]}
 	if pool == "" {
-		c.pools = maps.Collect(among(own, r.pools))
+		clone.pools = maps.Collect(onlyPools(own, r.pools))
 	}
-	return &c
+	return &clone
 }
 
-// has reports whether the changes are complete from a time on. r may be nil.
-func (r *recentChanges) has(from time.Time) bool {
-	return r != nil && (r.whole || !from.Before(r.from))
+// covers reports whether every change since a time is known. r may be nil.
+func (r *recentChanges) covers(from time.Time) bool {
+	return r != nil && (r.complete || !from.Before(r.from))
 }
 
-// replay gives the changes to a tally, in their order.
-func (r *recentChanges) replay(t *tally) {
-	var all []*numbered
+// feed applies the changes to an Aggregator, in their original order.
+func (r *recentChanges) feed(aggregator *Aggregator) {
+	var deferred []*numberedChange
 	for _, list := range r.pools {
 		for i := range list {
 			// The order across pools matters only for the peaks of sums, and so only after From.
-			c := &list[i]
-			followsDeferred := len(all) > 0 && all[len(all)-1].pool == c.pool
-			if c.ms < t.From.UnixMilli() && !followsDeferred {
-				t.take(&c.change)
+			change := &list[i]
+			followsDeferred := len(deferred) > 0 && deferred[len(deferred)-1].pool == change.pool
+			if change.atMs < aggregator.From.UnixMilli() && !followsDeferred {
+				aggregator.addChange(&change.change)
 			} else {
-				all = append(all, c)
+				deferred = append(deferred, change)
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b *numbered) int { return cmp.Compare(a.number, b.number) })
-	for _, c := range all {
-		t.take(&c.change)
+	slices.SortFunc(deferred, func(a, b *numberedChange) int { return cmp.Compare(a.number, b.number) })
+	for _, change := range deferred {
+		aggregator.addChange(&change.change)
 	}
 }

@@ -27,25 +27,25 @@ const (
 	allLevels = report.PerPool | report.PerPoolProduct | report.PerProduct | report.PerSite
 )
 
-// node is a recorded cluster that keeps figures.
+// node is a recorded cluster that keeps statistics.
 type node struct {
-	recorded
-	figures *report.Figures
+	recorder
+	figures *report.HourlyStats
 }
 
 func newNode(t *testing.T) *node {
 	t.Helper()
-	n := &node{recorded: record(t, 1<<30)}
-	n.keepAllRows()
+	n := &node{recorder: newRecorder(t, 1<<30)}
+	n.keepAllEntries()
 	n.restart()
 	return n
 }
 
-func (n *node) restart() { n.figures = report.NewFigures(n.files.Dir) }
+func (n *node) restart() { n.figures = report.NewHourlyStats(n.files.Dir) }
 
 func (n *node) upkeep() {
 	n.t.Helper()
-	n.save()
+	n.flush()
 	if err := n.figures.Update(n.state.View(), n.files.Last(), n.state.View().ClockSetbacks(), context.Background().Err); err != nil {
 		n.t.Fatal(err)
 	}
@@ -58,7 +58,7 @@ func (n *node) source() report.Source {
 	}
 }
 
-// rowsAlone reads every row, and neither saves nor figures.
+// rowsAlone reads every audit entry, and neither saves nor statistics.
 func (n *node) rowsAlone() report.Source {
 	s := n.source()
 	s.Last, s.Figures = 0, nil
@@ -84,7 +84,7 @@ func (n *node) remove(pattern string, keep int) {
 	}
 }
 
-// loseRows leaves only the newest file of rows and the newest save.
+// loseRows leaves only the newest file of audit entries and the newest save.
 func (n *node) loseRows() {
 	n.remove("*.jsonl", 1)
 	n.remove("seats-*", 1)
@@ -96,7 +96,8 @@ func sited(pool, site string, size uint64) *fsmpb.Pool {
 	return p
 }
 
-func (c *cluster) take(pool, user string, count uint64) uint64 {
+// requestSeats checks out seats of cad in a pool. It returns the lease's ID, or 0 after a denial.
+func (c *cluster) requestSeats(pool, user string, count uint64) uint64 {
 	c.t.Helper()
 	return c.do(checkout(&fsmpb.Checkout{Pool: pool, Product: "cad", User: user, Count: count})).GetLease().GetLease().GetId()
 }
@@ -104,8 +105,8 @@ func (c *cluster) take(pool, user string, count uint64) uint64 {
 // workdays has ann keep two seats from 8 to 18 each day, and bob refused at 8.
 func (n *node) workdays(pool string, days int) {
 	for range days {
-		lease := n.take(pool, "ann", 2)
-		n.take(pool, "bob", 1)
+		lease := n.requestSeats(pool, "ann", 2)
+		n.requestSeats(pool, "bob", 1)
 		n.wait(10 * time.Hour)
 		n.do(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: lease}}})
 		n.wait(14 * time.Hour)
@@ -113,15 +114,15 @@ func (n *node) workdays(pool string, days int) {
 	}
 }
 
-// Whatever mixture of files, memory and rows a node uses, and whenever it restarts, it reports what
-// all rows say.
+// Whatever mixture of files, memory and audit entries a node uses, and whenever it restarts, it reports what
+// all audit entries say.
 func TestFiguresAreThoseOfTheRows(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		n := newNode(t)
 		n.t = rt
-		n.pool(sited("design", "lyon", 4))
-		n.pool(sited("lab", "lyon", 2))
+		n.putPool(sited("design", "lyon", 4))
+		n.putPool(sited("lab", "lyon", 2))
 		for range rapid.IntRange(10, 50).Draw(rt, "commands") {
 			n.do(randomCommand(rt, n.cluster))
 			n.wait(rapid.SampledFrom([]time.Duration{0, time.Second, 7 * time.Minute, time.Hour, 11 * time.Hour}).Draw(rt, "wait"))
@@ -168,10 +169,10 @@ func hoursOf(t tb, s report.Source, span report.Span) (lines []string) {
 func TestFiguresOfAnHour(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.pool(sited("design", "lyon", 3))
-	n.pool(sited("lab", "paris", 2))
-	first := n.take("design", "ann", 3)
-	n.take("design", "bob", 1)
+	n.putPool(sited("design", "lyon", 3))
+	n.putPool(sited("lab", "paris", 2))
+	first := n.requestSeats("design", "ann", 3)
+	n.requestSeats("design", "bob", 1)
 	n.do(checkout(&fsmpb.Checkout{Pool: "design", Product: "nothing", User: "bob"}))
 	n.do(checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "cho", Queue: true}))
 	n.wait(6 * time.Minute)
@@ -179,10 +180,10 @@ func TestFiguresOfAnHour(t *testing.T) {
 	n.wait(14 * time.Minute)
 	n.do(checkIn(first))
 	n.wait(10 * time.Minute)
-	n.take("lab", "dan", 2)
+	n.requestSeats("lab", "dan", 2)
 	n.wait(3 * day)
 	for range 30 {
-		n.take("nowhere", "eve", 1)
+		n.requestSeats("nowhere", "eve", 1)
 	}
 	n.upkeep()
 	n.loseRows()
@@ -210,9 +211,9 @@ func TestFiguresOfAnHour(t *testing.T) {
 func TestUsageOutlivesTheRows(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.pool(sited("lab", "lyon", 2))
+	n.putPool(sited("lab", "lyon", 2))
 	n.workdays("lab", 23)
-	n.take("nowhere", "ann", 1)
+	n.requestSeats("nowhere", "ann", 1)
 	n.upkeep()
 	n.wait(time.Minute)
 	questions := []report.Question{{}, {By: "hour", Per: "site"}, {By: "all", Per: "product"}, {Kind: "forecast"}}
@@ -238,7 +239,7 @@ func TestUsageOutlivesTheRows(t *testing.T) {
 func TestFromIsExact(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.pool(sited("lab", "lyon", 2))
+	n.putPool(sited("lab", "lyon", 2))
 	n.workdays("lab", 4)
 	for _, days := range []time.Duration{0, 3 * day} {
 		from := epoch.Add(days + 9*time.Hour + 30*time.Minute)
@@ -255,9 +256,9 @@ func TestFromIsExact(t *testing.T) {
 func TestSiteCountsFromItsFirstPool(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.pool(sited("lab", "lyon", 2))
+	n.putPool(sited("lab", "lyon", 2))
 	n.wait(3 * time.Hour)
-	n.take("lab", "ann", 2)
+	n.requestSeats("lab", "ann", 2)
 	n.wait(time.Hour)
 	a := answer(t, n.source(), report.Question{Per: "site"})
 	if p := a.Points[len(a.Points)-1]; p.Site != "lyon" || p.Average != 0.5 {
@@ -268,9 +269,9 @@ func TestSiteCountsFromItsFirstPool(t *testing.T) {
 func TestLastHourReadsNoRows(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.pool(sited("lab", "lyon", 2))
+	n.putPool(sited("lab", "lyon", 2))
 	n.workdays("lab", 3)
-	n.take("lab", "ann", 1)
+	n.requestSeats("lab", "ann", 1)
 	n.wait(10 * time.Minute)
 	n.upkeep()
 	n.remove("*.jsonl", 0)
@@ -284,14 +285,14 @@ func TestLastHourReadsNoRows(t *testing.T) {
 func TestFiguresShowAReaderItsOwnPools(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.pool(sited("lab", "paris", 2))
+	n.putPool(sited("lab", "paris", 2))
 	n.workdays("lab", 2)
-	n.pool(sited("lab", "lyon", 2))
-	n.pool(sited("other", "paris", 3))
-	n.take("other", "cho", 3)
+	n.putPool(sited("lab", "lyon", 2))
+	n.putPool(sited("other", "paris", 3))
+	n.requestSeats("other", "cho", 3)
 	n.workdays("lab", 3)
-	n.pool(sited("other", "lyon", 3))
-	n.take("other", "cho", 3)
+	n.putPool(sited("other", "lyon", 3))
+	n.requestSeats("other", "cho", 3)
 	n.workdays("lab", 4)
 	s := n.source()
 	s.Covers = func(p *fsmpb.Pool, _ time.Time) bool { return p.Name == "lab" && p.Site == "lyon" }
@@ -302,7 +303,7 @@ func TestFiguresShowAReaderItsOwnPools(t *testing.T) {
 			t.Errorf("per %s: %+v", per, a)
 		}
 	}
-	// Without rows, the site's sum is there for the days on which it had no other pool.
+	// Without audit entries, the site's sum is there for the days on which it had no other pool.
 	n.loseRows()
 	a := answer(t, s, report.Question{Per: "site", Span: report.Span{To: epoch.Add(7 * day)}})
 	if len(a.Points) != 3 || a.Points[2].Peak != 2 || !strings.Contains(fmt.Sprint(a.Notes), "may not see") {
@@ -310,22 +311,22 @@ func TestFiguresShowAReaderItsOwnPools(t *testing.T) {
 	}
 }
 
-// The figures keep sums in place of leases once the rules allow it, also while a pool moves to another site.
+// The statistics keep sums in place of leases once the rules allow it, also while a pool moves to another site.
 func TestFiguresKeepNoLeases(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.pool(sited("design", "lyon", 4))
-	first := n.take("design", "ann", 2)
+	n.putPool(sited("design", "lyon", 4))
+	first := n.requestSeats("design", "ann", 2)
 	n.upkeep()
-	n.take("design", "bob", 1)
+	n.requestSeats("design", "bob", 1)
 	n.wait(2 * time.Hour)
-	n.pool(sited("design", "paris", 4))
+	n.putPool(sited("design", "paris", 4))
 	n.wait(time.Hour)
 	// This peak lasts no time.
-	n.do(checkIn(n.take("design", "eve", 1)))
+	n.do(checkIn(n.requestSeats("design", "eve", 1)))
 	n.do(checkIn(first))
 	n.wait(time.Hour)
-	n.take("design", "joe", 1)
+	n.requestSeats("design", "joe", 1)
 	n.upkeep()
 	if kept := n.figures.Leases(); kept != 0 {
 		t.Errorf("the figures keep %d leases", kept)
@@ -337,11 +338,11 @@ func TestFiguresKeepNoLeases(t *testing.T) {
 
 func TestFiguresRememberAGap(t *testing.T) {
 	t.Parallel()
-	n := &node{recorded: record(t, 1<<30)}
+	n := &node{recorder: newRecorder(t, 1<<30)}
 	n.restart()
-	n.hours(3, true)
+	n.runHours(3, true)
 	n.upkeep()
-	n.hours(5, false)
+	n.runHours(5, false)
 	if _, err := n.files.Append(n.state.View()); err != nil {
 		t.Fatal(err)
 	}
@@ -350,7 +351,7 @@ func TestFiguresRememberAGap(t *testing.T) {
 	}
 	for range 40 {
 		n.upkeep()
-		n.hours(1, true)
+		n.runHours(1, true)
 	}
 	n.upkeep()
 	q := report.Question{By: "hour"}
@@ -362,22 +363,22 @@ func TestFiguresRememberAGap(t *testing.T) {
 	}
 }
 
-// A clock that was years ahead leaves no figures behind, and pushes none out.
+// A clock that was years ahead leaves no statistics behind, and pushes none out.
 func TestFiguresAcrossASetback(t *testing.T) {
 	t.Parallel()
 	for _, ahead := range []time.Duration{2 * day, 3650 * day} {
 		n := newNode(t)
-		n.hours(30, true)
+		n.runHours(30, true)
 		right := n.now
 		n.now = right.Add(ahead)
-		n.hours(3, true)
+		n.runHours(3, true)
 		n.upkeep()
 		if days, _ := os.ReadDir(filepath.Join(n.files.Dir, "figures")); len(days) > 5 {
 			t.Errorf("%d days have figures", len(days))
 		}
 		n.now = right
 		n.do(&fsmpb.Body{Kind: &fsmpb.Body_SetClock{SetClock: new(fsmpb.SetClock)}})
-		n.hours(3, true)
+		n.runHours(3, true)
 		n.upkeep()
 		if diff := gocmp.Diff(hoursOf(t, n.rowsAlone(), report.Span{}), hoursOf(t, n.source(), report.Span{})); diff != "" {
 			t.Errorf("%s ahead: %s", ahead, diff)
@@ -385,23 +386,23 @@ func TestFiguresAcrossASetback(t *testing.T) {
 	}
 }
 
-// A replaced node has figures from its first save on, or those that are copied from another node.
+// A replaced node has statistics from its first save on, or those that are copied from another node.
 func TestFiguresOfAReplacedNode(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.pool(sited("lab", "lyon", 2))
+	n.putPool(sited("lab", "lyon", 2))
 	n.workdays("lab", 3)
 	files, _, err := audit.Open(audit.Options{Dir: t.TempDir(), Node: "paris", FileBytes: 1 << 20, TotalBytes: 1 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer files.Close()
-	fresh := &node{recorded: recorded{n.cluster, files}}
+	fresh := &node{recorder: recorder{n.cluster, files}}
 	fresh.restart()
 	n.workdays("lab", 1)
 	for range 2 {
 		n.wait(time.Hour)
-		n.take("lab", "ann", 1)
+		n.requestSeats("lab", "ann", 1)
 		n.upkeep()
 		fresh.upkeep()
 	}
@@ -423,7 +424,7 @@ func TestFiguresOfAReplacedNode(t *testing.T) {
 func TestDamagedFigures(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.pool(sited("lab", "lyon", 2))
+	n.putPool(sited("lab", "lyon", 2))
 	n.workdays("lab", 12)
 	q := report.Question{Span: report.Span{Pool: "lab"}}
 	want := answer(t, n.source(), q).Points
@@ -443,7 +444,7 @@ func TestDamagedFigures(t *testing.T) {
 func TestFiguresAreBounded(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.hours(2, true)
+	n.runHours(2, true)
 	n.upkeep()
 	dir := filepath.Join(n.files.Dir, "figures")
 	for i := 1; i < report.MaxDays; i++ {
@@ -452,7 +453,7 @@ func TestFiguresAreBounded(t *testing.T) {
 		}
 	}
 	for _, oldest := range []int{1 - report.MaxDays, 2 - report.MaxDays} {
-		n.hours(10, true)
+		n.runHours(10, true)
 		n.upkeep()
 		days, _ := os.ReadDir(dir)
 		if len(days) != report.MaxDays || !strings.HasPrefix(days[0].Name(), epoch.AddDate(0, 0, oldest).Format(time.DateOnly)) {
@@ -465,7 +466,7 @@ func TestFiguresAreBounded(t *testing.T) {
 func TestFoldingChangesNoReport(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.pool(definition("design", 1))
+	n.putPool(definition("design", 1))
 	lease := n.do(checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "ann", Ttl: 300})).GetLease().Lease.Id
 	if err := n.files.Rotate(); err != nil {
 		t.Fatal(err)
@@ -474,14 +475,14 @@ func TestFoldingChangesNoReport(t *testing.T) {
 	for minute := range 200 {
 		n.do(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: lease, Holder: handle}}})
 		if minute < 50 {
-			n.ask("bob", "cad")
+			n.request("bob", "cad")
 		}
 		n.wait(time.Minute)
 	}
 	if err := n.files.Rotate(); err != nil {
 		t.Fatal(err)
 	}
-	n.ask("bob", "cad")
+	n.request("bob", "cad")
 	questions := []report.Question{{By: "hour"}, {Kind: "denials"}, {Kind: "what-if", More: []int64{1}, Span: report.Span{Pool: "design"}}}
 	var want []*report.Answer
 	for _, q := range questions {
@@ -518,12 +519,12 @@ func TestFoldingChangesNoReport(t *testing.T) {
 	}
 }
 
-// Seats that were taken or offered under the first rules are freed by rows of the newest.
+// Seats that were taken or offered under the first rules are freed by audit entries of the newest.
 func TestLedgerAcrossAnUpgrade(t *testing.T) {
 	t.Parallel()
 	var used int64
-	c, _ := officeWith(t, 0, 1, func(e *report.Event) { used += e.Seats })
-	lease := c.ask("ann", "cad")
+	c, _ := newOfficeWith(t, 0, 1, func(e *report.Event) { used += e.Seats })
+	lease := c.request("ann", "cad")
 	c.do(checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "bob", Queue: true}))
 	for _, body := range []*fsmpb.Body{
 		{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: lease}}},
@@ -531,7 +532,7 @@ func TestLedgerAcrossAnUpgrade(t *testing.T) {
 		{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: 1, Holder: handle}}},
 		{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: lease + 1}}},
 	} {
-		if o := c.do(body); o.Refusal != nil || used != int64(c.used("design", "")) {
+		if o := c.do(body); o.Refusal != nil || used != int64(c.seatsInUse("design", "")) {
 			t.Fatalf("%v: %v; %d seats are in use by the rows", body, o, used)
 		}
 	}

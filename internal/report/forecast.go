@@ -9,20 +9,22 @@ import (
 )
 
 const (
-	day  = 24 * time.Hour
-	week = 7
+	// day is the length of a day in UTC.
+	day = 24 * time.Hour
+	// daysPerWeek is the length of a week in days.
+	daysPerWeek = 7
 )
 
 const (
-	// leastDays is how many whole days a trend needs: three of each day of the week.
-	leastDays = 3 * week
-	// recent is the number of latest days that decide whether a pool is already full.
-	recent = 4 * week
-	// foresight is how many times as far as its history a forecast looks ahead.
-	foresight = 2
+	// minDays is how many whole days a trend needs: three of each day of the week.
+	minDays = 3 * daysPerWeek
+	// recentDays is the number of latest days that decide whether a pool is already full.
+	recentDays = 4 * daysPerWeek
+	// horizonFactor limits how far a forecast looks ahead, as a multiple of the length of its history.
+	horizonFactor = 2
 )
 
-// Outlook is what is to be expected of a pool.
+// Outlook says whether a pool is expected to run out of seats.
 type Outlook string
 
 // What is to be expected.
@@ -45,28 +47,28 @@ type Forecast struct {
 	Product string  `json:"product,omitempty"`
 	Size    uint64  `json:"size"`
 	Outlook Outlook `json:"outlook"`
-	// Days is how many whole days it rests on; Peak is the highest use of the last 28, and FullDays on how many of them
-	// it was full.
+	// Days is the number of whole days that the forecast is based on. Peak is the highest usage in the last 28 days,
+	// and FullDays counts those of them on which the pool was full.
 	Days     int    `json:"days"`
 	Peak     uint64 `json:"peak"`
 	FullDays int    `json:"full_days"`
 	// Change is by how many percent the daily peak has grown, from the first weeks to the last.
 	Change float64 `json:"change_percent,omitempty"`
-	// PerWeek is by how many seats it grows in a week. Slowest and Fastest are one standard error away.
+	// PerWeek is the daily peak's growth in seats per week. Slowest and Fastest are one standard error away.
 	PerWeek float64 `json:"per_week"`
 	Slowest float64 `json:"slowest"`
 	Fastest float64 `json:"fastest"`
-	// Exhausted is when the seats are used up; Earliest and Latest if use grows as fast, or as slowly, as those say. They are
-	// nil where that is further away than twice the time that it rests on.
+	// Exhausted is when the seats run out. Earliest and Latest are the dates for the Fastest and the Slowest growth.
+	// A date beyond the Horizon is nil.
 	Exhausted *time.Time `json:"exhausted,omitempty"`
 	Earliest  *time.Time `json:"earliest,omitempty"`
 	Latest    *time.Time `json:"latest,omitempty"`
 }
 
 // Horizon is how far the forecast looks ahead.
-func (f Forecast) Horizon() time.Duration { return time.Duration(foresight*f.Days) * day }
+func (f Forecast) Horizon() time.Duration { return time.Duration(horizonFactor*f.Days) * day }
 
-// Forecasts looks ahead from the use of whole days, as Usage gives it, each pool or product in one piece.
+// Forecasts returns a forecast for each pool or product. days must be sorted as Usage.WholeDays returns them.
 func Forecasts(days []Point) []Forecast {
 	list := []Forecast{}
 	for len(days) > 0 {
@@ -74,36 +76,37 @@ func Forecasts(days []Point) []Forecast {
 		for n < len(days) && days[n].Pool == days[0].Pool && days[n].Product == days[0].Product {
 			n++
 		}
-		list = append(list, forecast(days[:n]))
+		list = append(list, forecastSeries(days[:n]))
 		days = days[n:]
 	}
 	return list
 }
 
-func forecast(days []Point) Forecast {
+// forecastSeries makes the forecast for the days of one pool or product.
+func forecastSeries(days []Point) Forecast {
 	last := days[len(days)-1]
 	f := Forecast{Pool: last.Pool, Product: last.Product, Size: cmp.Or(last.SizeNow, last.Size), Outlook: Unknown, Days: len(days)}
-	for _, p := range days[max(0, len(days)-recent):] {
-		f.Peak = max(f.Peak, p.Peak)
-		f.FullDays += p.FullDays
+	for _, point := range days[max(0, len(days)-recentDays):] {
+		f.Peak = max(f.Peak, point.Peak)
+		f.FullDays += point.FullDays
 		// A pool that has grown since is not full any more.
-		if seats.Full(p.Peak, f.Size) || p.FullDays > 0 && p.Size >= f.Size {
+		if seats.Full(point.Peak, f.Size) || point.FullDays > 0 && point.Size >= f.Size {
 			f.Outlook = Full
 		}
 	}
-	if f.Outlook == Full || f.Days < leastDays || f.Size == 0 {
+	if f.Outlook == Full || f.Days < minDays || f.Size == 0 {
 		return f
 	}
-	t := trendOf(days)
+	growth := trendOf(days)
 	f.Outlook = Enough
-	f.Change = t.percent()
-	f.PerWeek = t.perWeek
-	f.Slowest = t.perWeek - t.noise
-	f.Fastest = t.perWeek + t.noise
-	if t.isClear() {
-		f.Exhausted = f.reach(days, t, f.PerWeek)
-		f.Earliest = f.reach(days, t, f.Fastest)
-		f.Latest = f.reach(days, t, f.Slowest)
+	f.Change = growth.percent()
+	f.PerWeek = growth.perWeek
+	f.Slowest = growth.perWeek - growth.stdErr
+	f.Fastest = growth.perWeek + growth.stdErr
+	if growth.isSignificant() {
+		f.Exhausted = f.exhaustionDate(days, growth, f.PerWeek)
+		f.Earliest = f.exhaustionDate(days, growth, f.Fastest)
+		f.Latest = f.exhaustionDate(days, growth, f.Slowest)
 	}
 	if f.Exhausted != nil {
 		f.Outlook = Grows
@@ -111,15 +114,15 @@ func forecast(days []Point) Forecast {
 	return f
 }
 
-// reach returns the day on which the weekly peak reaches the size, or nil if that is too far away.
-func (f Forecast) reach(days []Point, t trend, perWeek float64) *time.Time {
+// exhaustionDate returns the day on which the weekly peak reaches the size, or nil if that is too far away.
+func (f Forecast) exhaustionDate(days []Point, growth trend, perWeek float64) *time.Time {
 	if perWeek <= 0 {
 		return nil
 	}
-	today := typical(weeklyPeaks(days, perWeek)[:t.weeks])
-	ahead := math.Ceil(max(0, week*(float64(f.Size)-today)/perWeek))
-	if ahead > float64(foresight*len(days)) {
+	today := typicalPeak(weeklyPeaks(days, perWeek)[:growth.weeks])
+	daysAhead := math.Ceil(max(0, daysPerWeek*(float64(f.Size)-today)/perWeek))
+	if daysAhead > float64(horizonFactor*len(days)) {
 		return nil
 	}
-	return new(days[len(days)-1].From.Add(time.Duration(ahead) * day))
+	return new(days[len(days)-1].From.Add(time.Duration(daysAhead) * day))
 }

@@ -11,14 +11,14 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// A file may hold anything: a row that the state machine would never write is an error, or counts for something, and ends no report.
+// A file may hold anything: an audit entry that the state machine would never write is an error, or counts for something, and ends no report.
 func FuzzRow(f *testing.F) {
 	var rows []*trail.Write
 	c := newCluster(f, func(w *trail.Write) {
 		rows = append(rows, w)
 		f.Add(w.Kind, w.Body(), w.Outcome(), w.WallMs)
 	})
-	c.pool(definition("design", 2))
+	c.putPool(definition("design", 2))
 	ask := func(user, product, project string) {
 		c.do(checkout(&fsmpb.Checkout{Pool: "design", Product: product, User: user, Project: project, Queue: true}))
 	}
@@ -60,15 +60,15 @@ func FuzzRow(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		usage, denials, holders := report.NewCounter(24*time.Hour, report.ByProduct), new(report.Denials), &report.Holders{Idle: time.Hour}
+		usage, denials, holders := report.NewCounter(24*time.Hour, report.ByProduct), new(report.DenialCounter), &report.HolderList{Idle: time.Hour}
 		demand := &report.Demand{Span: report.Span{Pool: "design"}, Within: time.Hour}
 		ledger := report.NewLedger(func(e *report.Event) {
-			usage.Take(e)
-			holders.Take(e)
-			demand.Take(e)
+			usage.Add(e)
+			holders.Add(e)
+			demand.Add(e)
 		})
 		for _, row := range append(rows[:len(rows)-1:len(rows)-1], w, rows[len(rows)-1]) {
-			_ = ledger.Take(row) // it may be refused
+			_ = ledger.Apply(row) // it may be refused
 		}
 		points, _ := usage.Points(ledger.End)
 		report.Forecasts(points)

@@ -26,7 +26,7 @@ type Holder struct {
 // Idleness is a sign that a seat is idle.
 type Idleness string
 
-// The signs that a seat is idle. The trail shows that a program renews its lease, but not whether anybody
+// The signs that a seat is idle. The audit trail shows that a program renews its lease, but not whether anybody
 // is using the program.
 const (
 	// Lingers: the seat was checked in, and is kept for its user for a while.
@@ -39,131 +39,132 @@ const (
 	Unbroken Idleness = "unbroken"
 )
 
-// Holders builds the report on who has seats.
-type Holders struct {
+// HolderList builds the report on who has seats, and which of these seats seem idle.
+type HolderList struct {
 	Span
 	// Idle is how long a lease may be held before it is presumed idle. Borrows are exempt.
 	Idle time.Duration
 
-	last map[userKey]*Event
+	lastCheckout map[userKey]*Event
 }
 
-// Take processes an event. It remembers each user's latest checkout of each product.
-func (h *Holders) Take(e *Event) {
-	if h.last == nil {
-		h.last = map[userKey]*Event{}
+// Add processes an event. It remembers each user's latest checkout of each product.
+func (h *HolderList) Add(event *Event) {
+	if h.lastCheckout == nil {
+		h.lastCheckout = map[userKey]*Event{}
 	}
-	key := userKey{e.Pool, e.Product, e.User}
-	if e.Kind == Granted && h.has(e.Pool, e.Product) && (h.last[key] == nil || !e.At.Before(h.last[key].At)) {
-		h.last[key] = &Event{At: e.At, Client: e.Client}
+	key := userKey{event.Pool, event.Product, event.User}
+	if event.Kind == Granted && h.matches(event.Pool, event.Product) && (h.lastCheckout[key] == nil || !event.At.Before(h.lastCheckout[key].At)) {
+		h.lastCheckout[key] = &Event{At: event.At, Client: event.Client}
 	}
 }
 
 // List returns the holders at a moment, in the order of their checkouts.
-func (h *Holders) List(l *Ledger, at time.Time) []Holder {
+func (h *HolderList) List(ledger *Ledger, at time.Time) []Holder {
 	list := []Holder{}
-	leases := l.Leases()
+	leases := ledger.SortedLeases()
 	newest := map[userKey]*Lease{}
-	for _, x := range leases {
-		newest[x.userKey()] = x
+	for _, lease := range leases {
+		newest[lease.userKey()] = lease
 	}
 	// Sessions can share seats. Only the first sessions show them, so that the list adds up to the seats in use.
-	listed := map[projectKey]int64{}
-	for _, x := range leases {
-		if !h.has(x.Pool, x.Product) {
+	seatsShown := map[sharedKey]int64{}
+	for _, lease := range leases {
+		if !h.matches(lease.Pool, lease.Product) {
 			continue
 		}
-		o := Holder{
-			Lease: x.ID, Pool: x.Pool, Product: x.Product, User: x.User, Client: x.Client, Project: x.Project, Seats: x.Seats,
-			Since: x.Since, Sign: x.Renewed,
+		holder := Holder{
+			Lease: lease.ID, Pool: lease.Pool, Product: lease.Product, User: lease.User, Client: lease.Client, Project: lease.Project, Seats: lease.Seats,
+			Since: lease.Since, Sign: lease.Renewed,
 		}
-		if x.shares.pool != "" && x.Project == "" {
-			listed[x.shares] += l.projects[x.shares].weight
-			if listed[x.shares] > l.holdingOf(x).seats {
-				o.Seats = 0
+		if lease.sharedKey.pool != "" && lease.Project == "" {
+			seatsShown[lease.sharedKey] += ledger.shared[lease.sharedKey].weight
+			if seatsShown[lease.sharedKey] > ledger.holdingOf(lease).seats {
+				holder.Seats = 0
 			}
 		}
-		h.judge(&o, x, newest[x.userKey()], at)
-		list = append(list, o)
+		h.setIdleness(&holder, lease, newest[lease.userKey()], at)
+		list = append(list, holder)
 	}
 	return slices.Clip(list)
 }
 
-// readOwnSeats reads a customer's seats from the state, and their recent checkouts from the sheets. It
-// avoids saves and rows, which cover all customers.
-func (r *reading) readOwnSeats(take func(*Event)) error {
+// readCustomerSeats reads a hosted customer's seats from the state, and their recent checkouts from the day records.
+// It avoids seat snapshots and audit entries, which cover all customers.
+func (r *reportRun) readCustomerSeats(visit func(*Event)) error {
 	r.Until = later(r.source.Now, r.source.State.Clock().Wall()).UTC()
-	r.ledger = NewLedger(take)
+	r.ledger = NewLedger(visit)
 	r.ledger.End = r.Until
-	for o := range r.source.State.Seats {
-		r.ledger.takeSaved(o)
+	for outcome := range r.source.State.Seats {
+		r.ledger.addSnapshotItem(outcome)
 	}
-	r.found = r.ledger.pools[r.q.Pool] != nil
-	span := Span{Pool: r.q.Pool, Product: r.q.Product, From: r.Until.Add(-r.q.Idle)}
-	return r.part(span, 100, func(part *reading) error {
-		return part.withBook(requests, func(b *book) error {
-			return b.eachPool(false, func(pool string) error { return b.events(pool, take) })
+	r.poolFound = r.ledger.pools[r.question.Pool] != nil
+	span := Span{Pool: r.question.Pool, Product: r.question.Product, From: r.Until.Add(-r.question.Idle)}
+	return r.runPart(span, 100, func(part *reportRun) error {
+		return part.withDayReader(requestsPage, func(reader *dayReader) error {
+			return reader.eachPool(false, func(pool string) error { return reader.visitEvents(pool, visit) })
 		})
 	})
 }
 
-// hearHolders reads the last renewal from the state, for leases whose renewals were compacted in the
+// updateRenewals reads the last renewal from the state, for leases whose renewals were compacted in the
 // trail. If the state no longer has it, the report gets a note.
-func (r *reading) hearHolders() {
-	unsure := false
-	for _, x := range r.ledger.leases {
-		renews := !x.Borrowed && !x.Lingering && !x.outside
-		otherPool := r.q.Pool != "" && r.q.Pool != x.Pool
-		if !renews || !x.Renewed.Before(r.folded) || otherPool || !r.covers(x.Pool, x.Since) {
+func (r *reportRun) updateRenewals() {
+	missing := false
+	for _, lease := range r.ledger.leases {
+		renews := !lease.Borrowed && !lease.Lingering && !lease.external
+		otherPool := r.question.Pool != "" && r.question.Pool != lease.Pool
+		if !renews || !lease.Renewed.Before(r.lastCompacted) || otherPool || !r.isVisible(lease.Pool, lease.Since) {
 			continue
 		}
-		if heard, known := r.heard(x.ID); known && !heard.After(r.Until) {
-			x.Renewed = later(x.Renewed, heard)
+		if renewed, known := r.lastRenewal(lease.ID); known && !renewed.After(r.Until) {
+			lease.Renewed = later(lease.Renewed, renewed)
 		} else {
-			unsure = true
+			missing = true
 		}
 	}
-	if unsure {
-		r.note("the renewals of this period were compacted, so leases may have been renewed later than the report shows")
+	if missing {
+		r.notef("the renewals of this period were compacted, so leases may have been renewed later than the report shows")
 	}
 }
 
-// hearIdleness marks the leases whose last renewal said that they are idle. Only the state knows that.
-func (r *reading) hearIdleness() {
+// markIdleLeases marks the leases whose last renewal said that they are idle. Only the state knows that.
+func (r *reportRun) markIdleLeases() {
 	if r.source.State == nil {
 		return
 	}
-	for _, x := range r.ledger.leases {
-		now, _ := r.source.State.Lease(x.ID)
-		x.unused = now.GetLease().GetOverdue() && (r.q.To.IsZero() || !timeOf(now.Lease.HeardMs).After(r.q.To))
+	for _, lease := range r.ledger.leases {
+		status, _ := r.source.State.Lease(lease.ID)
+		lease.reportedIdle = status.GetLease().GetOverdue() && (r.question.To.IsZero() || !timeFromMs(status.Lease.HeardMs).After(r.question.To))
 	}
 }
 
-func (r *reading) heard(lease uint64) (at time.Time, known bool) {
+// lastRenewal looks up in the state when a lease was last renewed.
+func (r *reportRun) lastRenewal(lease uint64) (at time.Time, known bool) {
 	if r.source.State == nil {
 		return at, false
 	}
-	x, refusal := r.source.State.Lease(lease)
-	return timeOf(x.GetLease().GetHeardMs()), refusal == nil
+	status, refusal := r.source.State.Lease(lease)
+	return timeFromMs(status.GetLease().GetHeardMs()), refusal == nil
 }
 
-// judge says why a seat seems idle, if it does. newest is the same user's latest lease.
-func (h *Holders) judge(o *Holder, x, newest *Lease, at time.Time) {
-	shared := x.shares.pool != "" && x.Project == ""
-	last := h.last[x.userKey()]
+// setIdleness notes why a seat seems idle, if it does. newest is the same user's latest lease.
+func (h *HolderList) setIdleness(holder *Holder, lease, newest *Lease, at time.Time) {
+	shared := lease.sharedKey.pool != "" && lease.Project == ""
+	last := h.lastCheckout[lease.userKey()]
 	if last == nil || at.Sub(last.At) > h.Idle {
-		// A save lists older leases only if they are still active.
+		// A seat snapshot lists older leases only if they are still active.
 		last = &Event{At: newest.Since, Client: newest.Client}
 	}
 	switch {
-	case x.Lingering:
-		o.Idle = Lingers
-	case x.unused:
-		o.Idle = Unused
-	case last.Client != x.Client && last.At.After(x.Since) && (!shared || newest.shares != x.shares):
-		o.Idle = Elsewhere
-		o.Elsewhere = last.Client
-	case !x.Borrowed && at.Sub(x.Since) >= h.Idle:
-		o.Idle = Unbroken
+	case lease.Lingering:
+		holder.Idle = Lingers
+	case lease.reportedIdle:
+		holder.Idle = Unused
+	case last.Client != lease.Client && last.At.After(lease.Since) && (!shared || newest.sharedKey != lease.sharedKey):
+		holder.Idle = Elsewhere
+		holder.Elsewhere = last.Client
+	case !lease.Borrowed && at.Sub(lease.Since) >= h.Idle:
+		holder.Idle = Unbroken
 	}
 }

@@ -17,7 +17,7 @@ func (c *cluster) sellPerPerson(product string, sessions uint32) {
 	old, _ := c.state.View().Contract("acme")
 	contract := *old.Doc
 	contract.Revision, contract.Terms = 2, map[string]signed.Terms{product: {Seat: signed.SeatPerson, Sessions: sessions}}
-	document, err := contract.Sign(vendor)
+	document, err := contract.Sign(vendorKey)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -29,18 +29,18 @@ func (c *cluster) sellPerPerson(product string, sessions uint32) {
 // H1: a second window is no second seat among the holders, in what-if or on the page of usage.
 func TestSecondWindowIsNoSecondSeat(t *testing.T) {
 	t.Parallel()
-	d, h := &report.Demand{Span: report.Span{Pool: "design"}, Within: time.Minute}, &report.Holders{Idle: time.Hour}
-	c, ledger := office(t, 2, d.Take, h.Take)
+	d, h := &report.Demand{Span: report.Span{Pool: "design"}, Within: time.Minute}, &report.HolderList{Idle: time.Hour}
+	c, ledger := newOffice(t, 2, d.Add, h.Add)
 	c.sellPerPerson("cad", 0)
 	for _, user := range []string{"ann", "ann", "bob", "ann", "cho"} {
-		c.ask(user, "cad")
+		c.request(user, "cad")
 		c.wait(time.Minute)
 	}
 	list, seats := h.List(ledger, c.now), uint64(0)
 	for _, x := range list {
 		seats += x.Seats
 	}
-	if len(list) != 4 || seats != 2 || c.used("design", "cad") != 2 {
+	if len(list) != 4 || seats != 2 || c.seatsInUse("design", "cad") != 2 {
 		t.Errorf("%d leases are listed with %d seats", len(list), seats)
 	}
 	for more, unmet := range map[int64]uint64{-1: 2, 0: 1, 1: 0} {
@@ -58,12 +58,12 @@ func TestHoldersOfUnitsAndIdleSeats(t *testing.T) {
 		ID: "acme", Revision: 2, Customer: "Acme", Email: "it@example.com", Start: epoch.AddDate(0, -1, 0), Expiry: epoch.AddDate(5, 0, 0),
 		Products: map[string]signed.Product{"tokens": {Model: signed.Floating, Quantity: 50}, "cad": {Model: signed.Floating}},
 		Terms:    map[string]signed.Terms{"cad": {Uses: "tokens", Cost: 21, Seat: signed.SeatPerson}},
-	}).Sign(vendor)
+	}).Sign(vendorKey)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
-	r.pool(&fsmpb.Pool{
+	r.putPool(&fsmpb.Pool{
 		Name: "cae", Size: 50, IdleAfter: 60, TtlDefault: base.MaxTTL, TtlMax: base.MaxTTL,
 		Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 	})

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Level says what an Hour is about. Levels can be combined with |.
+// Level says how an Hour groups seats: by pool, product or site. Levels can be combined with a bitwise or.
 type Level uint8
 
 // The levels. Peaks can't be added up afterwards, so each sum of pools is a level of its own.
@@ -21,13 +21,15 @@ const (
 	// perSiteProduct stands in for PerSite if a report is about one product.
 	perSiteProduct
 
-	sums      = PerProduct | PerSite | perSiteProduct
-	allLevels = PerPool | PerPoolProduct | sums
+	// sumLevels are the levels that add up several pools.
+	sumLevels = PerProduct | PerSite | perSiteProduct
+	allLevels = PerPool | PerPoolProduct | sumLevels
 )
 
-func (set Level) each(yield func(Level) bool) {
-	for l := PerPool; l <= perSiteProduct; l <<= 1 {
-		if set&l != 0 && !yield(l) {
+// all yields the single levels of a combination.
+func (set Level) all(yield func(Level) bool) {
+	for level := PerPool; level <= perSiteProduct; level <<= 1 {
+		if set&level != 0 && !yield(level) {
 			return
 		}
 	}
@@ -41,8 +43,8 @@ type Label struct {
 	createdMs int64
 }
 
-// Hour has the figures of one hour of UTC. It names no person, machine or project. A pool that
-// changes its site or contract has two of them in that hour.
+// Hour has the usage statistics of one hour of UTC. It names no person, host or project. A pool that changes its site
+// or contract has two Hours for that hour.
 type Hour struct {
 	Label
 	// From and To are the part of the hour that was counted.
@@ -59,34 +61,40 @@ type Hour struct {
 	Denials, Scarce, Queued uint64
 	// Gone means that the pool or product no longer existed at the end.
 	Gone bool
-	// unknownMs is the time in which all its pools were stale. fullMs is the time in which a watched pool had no
-	// room, and is 0 in sums. loggedMs is the time in which licet read the logs of all its watched pools.
-	unknownMs, fullMs, loggedMs uint64
-	sight                       sight
+	// The rest is for monitored pools, which mirror another license server. staleMs is the time without current data
+	// for any of the Label's pools. fullMs is the time without a free seat, and is 0 for sums. loggedMs is the time
+	// in which licet read the logs of all their servers.
+	staleMs, fullMs, loggedMs uint64
+	origin                    origin
 }
 
-func (h *Hour) unknown() time.Duration {
-	return time.Duration(h.unknownMs&smallMask) * time.Millisecond
+// staleTime is the time for which the usage of monitored pools is unknown.
+func (h *Hour) staleTime() time.Duration {
+	return time.Duration(h.staleMs&mask48) * time.Millisecond
 }
 
-// known is the length of time that the statistics cover.
-func (h *Hour) known() time.Duration { return h.To.Sub(h.From) - h.unknown() }
+// coveredTime is the length of time that the statistics cover.
+func (h *Hour) coveredTime() time.Duration { return h.To.Sub(h.From) - h.staleTime() }
 
+// hourMs is an hour in milliseconds.
 const hourMs = int64(time.Hour / time.Millisecond)
 
 // SeatHours is SeatMs in hours.
 func (h *Hour) SeatHours() float64 { return float64(h.SeatMs) / float64(hourMs) }
 
-func nextHour(at time.Time) time.Time { return at.Add(time.Hour - 1).Truncate(time.Hour) }
+// ceilHour rounds a time up to a whole hour.
+func ceilHour(at time.Time) time.Time { return at.Add(time.Hour - 1).Truncate(time.Hour) }
 
-// gaps are times for which rows are missing.
+// gaps are the periods for which audit entries are missing, each as its start and its end.
 type gaps [][2]time.Time
 
-func (g gaps) touch(from, to time.Time) bool {
-	return slices.ContainsFunc(g, func(x [2]time.Time) bool { return to.After(x[0]) && !from.After(x[1]) })
+// overlap reports whether any gap overlaps a period.
+func (g gaps) overlap(from, to time.Time) bool {
+	return slices.ContainsFunc(g, func(gap [2]time.Time) bool { return to.After(gap[0]) && !from.After(gap[1]) })
 }
 
-// remark is a note for all reports that overlap its time.
+// remark is a note about a flaw in the history, such as a gap or a restored backup. Every report that overlaps its
+// period shows it. The hourly statistics store remarks as JSON.
 type remark struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
@@ -97,7 +105,7 @@ type remark struct {
 	Lasts time.Time `json:"lasts,omitzero"`
 }
 
-// overlaps takes a zero to for no end.
-func (x remark) overlaps(from, to time.Time) bool {
-	return !later(x.To, x.Lasts).Before(from) && (to.IsZero() || x.From.Before(to))
+// overlaps reports whether the remark applies to a period. A zero to means that the period has no end.
+func (r remark) overlaps(from, to time.Time) bool {
+	return !later(r.To, r.Lasts).Before(from) && (to.IsZero() || r.From.Before(to))
 }

@@ -10,319 +10,326 @@ import (
 	"github.com/licet/licet/internal/audit"
 )
 
-// hourReader puts the hours of a report together. It takes whole hours from the stored figures,
-// and counts the rest from the recent changes or from the rows.
+// hourReader collects the hourly statistics for a report. It takes whole hours from the stored files, and computes
+// the rest from the recent changes in memory or from the audit entries.
 type hourReader struct {
-	*reading
-	// wanted are the report's levels. They are made of the levels in stored.
-	wanted, stored Level
-	basis          [perSiteProduct + 1]Level
-	visit          func(*Hour)
-	relabelled     Hour
-	recent         *recentChanges
-	// at is how far the hours have been visited.
-	at time.Time
-	// rowsFrom is the time from which the rows show who had seats, and whole is true if no row has been
-	// removed. Both are set by looked.
-	rowsFrom      time.Time
-	whole, looked bool
-	// mixed is true once the report has a note about errMixed.
-	mixed bool
+	*reportRun
+	// wantedLevels are the levels that the report asked for. sourceLevel maps each to the level that it is read from,
+	// and storedLevels combines those.
+	wantedLevels, storedLevels Level
+	sourceLevel                [perSiteProduct + 1]Level
+	visit                      func(*Hour)
+	relabelled                 Hour
+	recent                     *recentChanges
+	// position is the time up to which the hours have been visited.
+	position time.Time
+	// entriesFrom is the time from which the audit entries show who had seats, and trailComplete is true if none has
+	// been deleted. Both are valid once trailChecked is true.
+	entriesFrom                 time.Time
+	trailComplete, trailChecked bool
+	// notedMixed is true once the report has a note about errMixedSum.
+	notedMixed bool
 }
 
-// hours visits the figures from a time to the report's end, except those that touch a gap. Each
-// series comes in order of time. The Hour is valid only during the call.
-func (r *reading) hours(from time.Time, levels Level, visit func(*Hour)) error {
-	h := &hourReader{reading: r, wanted: levels, visit: visit, at: from}
-	h.recent = r.source.Figures.recentOf(r.source, r.q.Pool)
-	for l := range levels.each {
-		h.basis[l] = basis(l, r.q.Span)
-		h.stored |= h.basis[l]
+// visitHours visits the hourly statistics from a time to the report's end, except hours that overlap a gap. Each
+// series is visited in order of time. The Hour is valid only during the call.
+func (r *reportRun) visitHours(from time.Time, levels Level, visit func(*Hour)) error {
+	reader := &hourReader{reportRun: r, wantedLevels: levels, visit: visit, position: from}
+	reader.recent = r.source.Figures.recentOf(r.source, r.question.Pool)
+	for level := range levels.all {
+		reader.sourceLevel[level] = sourceLevelFor(level, r.question.Span)
+		reader.storedLevels |= reader.sourceLevel[level]
 	}
-	days := h.days()
+	days := reader.usableDays()
 	for i, date := range days {
 		r.percent = 100 * i / len(days)
-		if err := cmp.Or(h.day(date), r.yield()); err != nil {
+		if err := cmp.Or(reader.visitDay(date), r.yield()); err != nil {
 			return err
 		}
 	}
-	if r.over(h.at) {
-		r.Until = h.at
+	if r.isPastEnd(reader.position) {
+		r.Until = reader.position
 		return nil
 	}
-	return h.count(r.q.To)
+	return reader.compute(r.question.To)
 }
 
-// basis is the stored level that has a level's figures for one pool or product.
-func basis(l Level, of Span) Level {
+// sourceLevelFor returns the stored level that has a level's statistics, once they are limited to a span's pool or
+// product.
+func sourceLevelFor(level Level, span Span) Level {
 	switch {
-	case l == PerPool && of.Product != "", l == PerProduct && of.Pool != "":
+	case level == PerPool && span.Product != "", level == PerProduct && span.Pool != "":
 		return PerPoolProduct
-	case l == PerSite && of.Pool != "":
-		return basis(PerPool, of)
-	case l == PerSite && of.Product != "":
+	case level == PerSite && span.Pool != "":
+		return sourceLevelFor(PerPool, span)
+	case level == PerSite && span.Product != "":
 		return perSiteProduct
 	}
-	return l
+	return level
 }
 
-// days are the stored days that the report can use.
-func (h *hourReader) days() (list []time.Time) {
-	if h.recent.has(h.at) && !h.recent.whole {
+// usableDays lists the stored days that the report can use.
+func (r *hourReader) usableDays() (list []time.Time) {
+	if r.recent.covers(r.position) && !r.recent.complete {
 		return nil
 	}
-	for _, date := range storedDays(h.source.Path) {
-		if date.Add(day).After(h.at) && !h.over(date) {
+	for _, date := range storedDays(r.source.Path) {
+		if date.Add(day).After(r.position) && !r.isPastEnd(date) {
 			list = append(list, date)
 		}
 	}
 	return list
 }
 
-func (h *hourReader) day(date time.Time) error {
-	// Without a node, rows come first, because they can be verified.
-	if h.source.Last == 0 && h.rowsTell(date) {
+// visitDay visits the hours of a stored day. It skips a file that it can't use, and that day is then computed from
+// the audit entries if they still exist.
+func (r *hourReader) visitDay(date time.Time) error {
+	// Without a node, audit entries come first, because they can be verified.
+	if r.source.Last == 0 && r.entriesCover(date) {
 		return nil
 	}
-	d, err := h.readDay(date)
-	if errors.Is(err, errMixed) {
-		if !h.rowsTell(date) && !h.mixed {
-			h.mixed = true
-			h.note("the report leaves out days whose audit entries were deleted%s; run it for each pool separately",
-				h.forHost(" and whose totals include pools that you may not see"))
+	stored, err := r.readDay(date)
+	if errors.Is(err, errMixedSum) {
+		if !r.entriesCover(date) && !r.notedMixed {
+			r.notedMixed = true
+			r.notef("the report leaves out days whose audit entries were deleted%s; run it for each pool separately",
+				r.unlessCustomer(" and whose totals include pools that you may not see"))
 		}
 		return nil
 	}
 	if err != nil {
-		if !h.rowsTell(date) {
-			h.note("the statistics of %s can't be read%s", date.Format(time.DateOnly), h.forHost(": "+err.Error()))
+		if !r.entriesCover(date) {
+			r.notef("the statistics of %s can't be read%s", date.Format(time.DateOnly), r.unlessCustomer(": "+err.Error()))
 		}
 		return nil
 	}
-	from, to := h.usable(d)
+	from, to := r.usablePeriod(stored)
 	if !from.Before(to) {
 		return nil
 	}
-	if err := h.bridge(from); err != nil {
+	if err := r.fillUpTo(from); err != nil {
 		return err
 	}
-	h.begins(from)
-	h.remember(d.Remarks, from, to)
-	d.visit(from, to, h.pass)
-	h.at = to
+	r.noteStart(from)
+	r.addRemarks(stored.Remarks, from, to)
+	stored.visitHours(from, to, r.emit)
+	r.position = to
 	return nil
 }
 
-// usable is the part of a day that the report takes from its file. An hour that the report cuts is
-// counted again, if that is still possible.
-func (h *hourReader) usable(d *storedDay) (from, to time.Time) {
-	widened := "the audit entries of %s were deleted, so the report counts that whole hour"
-	canCut := h.canCount
-	if h.source.own != nil && h.source.State.HostsSeveralCustomers() {
-		// The rows are those of all customers.
-		widened = "the report counts the whole hour of %s"
-		canCut = h.recent.has
+// usablePeriod returns the part of a day that the report takes from its file. If the report starts or ends within an
+// hour, that hour is left to be computed, or is counted whole if that is no longer possible.
+func (r *hourReader) usablePeriod(stored *storedDay) (from, to time.Time) {
+	widenedNote := "the audit entries of %s were deleted, so the report counts that whole hour"
+	canSplit := r.canCompute
+	if r.source.ownPools != nil && r.source.State.HostsSeveralCustomers() {
+		// The audit entries are those of all customers.
+		widenedNote = "the report counts the whole hour of %s"
+		canSplit = r.recent.covers
 	}
-	from = d.From
-	to = d.To
-	if h.at.After(from) && h.at.Before(to) {
-		from = nextHour(h.at)
-		if from.After(h.at) && !canCut(h.at) {
-			from = later(d.From, h.at.Truncate(time.Hour))
-			h.note(widened, moment(h.at))
+	from = stored.From
+	to = stored.To
+	if r.position.After(from) && r.position.Before(to) {
+		from = ceilHour(r.position)
+		if from.After(r.position) && !canSplit(r.position) {
+			from = later(stored.From, r.position.Truncate(time.Hour))
+			r.notef(widenedNote, formatTime(r.position))
 		}
 	}
-	if end := h.q.To; !end.IsZero() && end.Before(to) && end.After(from) {
+	if end := r.question.To; !end.IsZero() && end.Before(to) && end.After(from) {
 		to = end.Truncate(time.Hour)
-		if to.Before(end) && !canCut(to) {
-			to = nextHour(end)
-			h.note(widened, moment(end))
+		if to.Before(end) && !canSplit(to) {
+			to = ceilHour(end)
+			r.notef(widenedNote, formatTime(end))
 		}
 	}
-	if !h.at.Before(d.To) || h.over(from) {
+	if !r.position.Before(stored.To) || r.isPastEnd(from) {
 		return to, to
 	}
 	return from, to
 }
 
-// bridge goes on to the next stored hour.
-func (h *hourReader) bridge(to time.Time) error {
+// fillUpTo computes the hours between the position and the next stored hour, or else notes a gap.
+func (r *hourReader) fillUpTo(to time.Time) error {
 	switch {
-	case !h.at.Before(to):
-	case h.canCount(to.Add(-time.Millisecond)):
-		return h.count(to)
-	case !h.From.IsZero():
-		h.lacks(to)
+	case !r.position.Before(to):
+	case r.canCompute(to.Add(-time.Millisecond)):
+		return r.compute(to)
+	case !r.From.IsZero():
+		r.noteMissing(to)
 	}
 	return nil
 }
 
-func (h *hourReader) lacks(to time.Time) {
-	h.gap(h.at, to.Add(-time.Millisecond),
+func (r *hourReader) noteMissing(to time.Time) {
+	r.addGapf(r.position, to.Add(-time.Millisecond),
 		"this node has no figures from %s to %s; the report leaves that time out. Another node may have them",
-		moment(h.at), moment(to))
+		formatTime(r.position), formatTime(to))
 }
 
-func (h *hourReader) canCount(from time.Time) bool { return h.recent.has(from) || h.rowsTell(from) }
+func (r *hourReader) canCompute(from time.Time) bool {
+	return r.recent.covers(from) || r.entriesCover(from)
+}
 
-// rowsTell reports whether the rows show who had seats at a time.
-func (h *hourReader) rowsTell(at time.Time) bool {
-	if !h.looked {
-		h.looked = true
-		first, _ := h.source.firstRow() // whoever goes on to read the rows reports the error
-		h.whole = first != nil && first.FirstSeq() == 1
-		if first != nil && !h.whole {
-			for _, x := range audit.Saves(h.source.Path) {
-				if x.Row+1 >= first.FirstSeq() && h.rowsFrom.IsZero() {
-					h.rowsFrom = timeOf(x.Dated(h.source.Setbacks).WallMs)
+// entriesCover reports whether the audit entries show who had seats at a time.
+func (r *hourReader) entriesCover(at time.Time) bool {
+	if !r.trailChecked {
+		r.trailChecked = true
+		first, _ := r.source.firstEntry() // whoever goes on to read the audit entries reports the error
+		r.trailComplete = first != nil && first.FirstSeq() == 1
+		if first != nil && !r.trailComplete {
+			for _, snapshot := range audit.Saves(r.source.Path) {
+				if snapshot.Row+1 >= first.FirstSeq() && r.entriesFrom.IsZero() {
+					r.entriesFrom = timeFromMs(snapshot.Dated(r.source.Setbacks).WallMs)
 				}
 			}
 		}
 	}
-	return h.whole || !h.rowsFrom.IsZero() && !at.Before(h.rowsFrom)
+	return r.trailComplete || !r.entriesFrom.IsZero() && !at.Before(r.entriesFrom)
 }
 
-// count works out the hours up to a time, or up to the end if to is zero.
-func (h *hourReader) count(to time.Time) (err error) {
-	part := &reading{source: h.source, q: h.q, percent: h.percent, unitPools: h.unitPools}
-	part.q.From = h.at
-	part.q.To = to
-	t := &tally{Span: part.q.Span, levels: h.stored, covers: h.source.Covers, closed: func(time.Time) error { return h.yield() }}
-	if h.recent.has(h.at) && !part.over(h.recent.from) {
-		h.begins(later(h.at, h.recent.from))
-		h.remember(h.recent.remarks, h.at, to)
-		t.visit = h.pass
-		h.recent.replay(t)
-		h.Until = part.end(later(h.source.Now, h.recent.end))
-		h.found = h.found || len(h.recent.pools[h.q.Pool]) > 0
-	} else if err = h.countRows(part, t); lacksRows(err) && (!h.From.IsZero() || !to.Equal(h.q.To)) {
-		h.Until = h.at
+// compute computes and visits the hours up to a time, or up to the report's end if to is zero.
+func (r *hourReader) compute(to time.Time) (err error) {
+	part := &reportRun{source: r.source, question: r.question, percent: r.percent, unitPools: r.unitPools}
+	part.question.From = r.position
+	part.question.To = to
+	aggregator := &Aggregator{Span: part.question.Span, levels: r.storedLevels, covers: r.source.Covers, afterHour: func(time.Time) error { return r.yield() }}
+	if r.recent.covers(r.position) && !part.isPastEnd(r.recent.from) {
+		r.noteStart(later(r.position, r.recent.from))
+		r.addRemarks(r.recent.remarks, r.position, to)
+		aggregator.visit = r.emit
+		r.recent.feed(aggregator)
+		r.Until = part.endTime(later(r.source.Now, r.recent.end))
+		r.poolFound = r.poolFound || len(r.recent.pools[r.question.Pool]) > 0
+	} else if err = r.computeFromEntries(part, aggregator); isNoEntries(err) && (!r.From.IsZero() || !to.Equal(r.question.To)) {
+		r.Until = r.position
 		return nil
 	}
 	if err == nil {
-		err = t.finish(h.Until)
+		err = aggregator.finish(r.Until)
 	}
-	h.at = h.Until
+	r.position = r.Until
 	return err
 }
 
-func (h *hourReader) countRows(part *reading, t *tally) error {
-	if err := part.begin(h.at); err != nil {
+func (r *hourReader) computeFromEntries(part *reportRun, aggregator *Aggregator) error {
+	if err := part.seek(r.position); err != nil {
 		return err
 	}
-	if !h.From.IsZero() {
-		// The figures cover the time before, so the rows needn't.
+	if !r.From.IsZero() {
+		// The statistics cover the time before, so the audit entries needn't.
 		part.remarks = nil
-		if part.From.After(h.at) {
-			h.lacks(part.From)
+		if part.From.After(r.position) {
+			r.noteMissing(part.From)
 		}
 	}
-	h.begins(part.From)
-	t.visit = func(x *Hour) {
-		if !part.unknown.touch(x.From, x.To) {
-			h.pass(x)
+	r.noteStart(part.From)
+	aggregator.visit = func(hour *Hour) {
+		if !part.gaps.overlap(hour.From, hour.To) {
+			r.emit(hour)
 		}
 	}
 	part.source.Yield = func(percent int) error {
-		h.percent = max(h.percent, percent)
-		return cmp.Or(h.yield(), t.err)
+		r.percent = max(r.percent, percent)
+		return cmp.Or(r.yield(), aggregator.err)
 	}
-	err := part.read(t.event)
-	h.remember(part.remarks, h.at.Truncate(h.q.Step()), time.Time{})
-	h.Rows += part.Rows
-	h.Until = part.Until
-	h.found = h.found || part.found
+	err := part.readEvents(aggregator.addEvent)
+	r.addRemarks(part.remarks, r.position.Truncate(r.question.Step()), time.Time{})
+	r.Rows += part.Rows
+	r.Until = part.Until
+	r.poolFound = r.poolFound || part.poolFound
 	return err
 }
 
-// begins notes the first time that the report covers.
-func (h *hourReader) begins(at time.Time) {
-	if h.From.IsZero() {
-		h.From = at
+// noteStart notes the first time that the report covers.
+func (r *hourReader) noteStart(at time.Time) {
+	if r.From.IsZero() {
+		r.From = at
 	}
 }
 
-// remember takes over the remarks about a time.
-func (h *hourReader) remember(list []remark, from, to time.Time) {
-	for _, x := range list {
-		if x.overlaps(from, to) {
-			h.remark(x)
+// addRemarks adds the remarks that overlap a period to the report.
+func (r *hourReader) addRemarks(list []remark, from, to time.Time) {
+	for _, remark := range list {
+		if remark.overlaps(from, to) {
+			r.addRemark(remark)
 		}
 	}
 }
 
-// errMixed means that a stored sum includes pools that the reader may see and others.
-var errMixed = errors.New("the sum includes other pools")
+// errMixedSum means that a stored sum includes both pools that the user may see and others.
+var errMixedSum = errors.New("the sum includes other pools")
 
-// readDay reads the runs that belong in the report. A reader with a scope gets a sum only if it may
-// see all pools in it.
-func (h *hourReader) readDay(date time.Time) (*storedDay, error) {
-	levels := h.stored
-	covers := h.source.Covers
-	own := h.source.own
-	if covers != nil && levels&sums != 0 {
+// readDay reads a stored day's series that belong in the report. A user who may see only some pools gets a sum only
+// if they may see all pools in it.
+func (r *hourReader) readDay(date time.Time) (*storedDay, error) {
+	levels := r.storedLevels
+	covers := r.source.Covers
+	own := r.source.ownPools
+	if covers != nil && levels&sumLevels != 0 {
 		levels = levels | PerPool | PerPoolProduct
 		own = nil
 	}
-	scope := sumScope{covers, map[Label]bool{}, map[Label]bool{}}
-	d, err := h.source.Figures.readDay(h.source.Path, date, levels, own, func(l *Label) bool {
-		if h.q.Pool != "" && l.Pool != h.q.Pool {
+	scope := sumVisibility{covers, map[Label]bool{}, map[Label]bool{}}
+	stored, err := r.source.Figures.readDay(r.source.Path, date, levels, own, func(label *Label) bool {
+		if r.question.Pool != "" && label.Pool != r.question.Pool {
 			return false
 		}
-		visible := scope.sees(l)
-		h.found = h.found || visible
-		return visible && l.Level&h.stored != 0 && (h.q.Product == "" || l.Product == h.q.Product)
+		visible := scope.check(label)
+		r.poolFound = r.poolFound || visible
+		return visible && label.Level&r.storedLevels != 0 && (r.question.Product == "" || label.Product == r.question.Product)
 	})
 	if err != nil || covers == nil {
-		return d, err
+		return stored, err
 	}
-	d.runs = slices.DeleteFunc(d.runs, func(r run) bool { return r.Level&sums != 0 && !scope.own[r.Label] })
-	if slices.ContainsFunc(d.runs, func(r run) bool { return scope.foreign[r.Label] }) {
-		return nil, errMixed
+	stored.series = slices.DeleteFunc(stored.series, func(series Series) bool { return series.Level&sumLevels != 0 && !scope.hasVisible[series.Label] })
+	if slices.ContainsFunc(stored.series, func(series Series) bool { return scope.hasHidden[series.Label] }) {
+		return nil, errMixedSum
 	}
-	return d, nil
+	return stored, nil
 }
 
-// sumScope notes which sums include pools that a reader may see, and which include others.
-type sumScope struct {
-	covers       func(*fsmpb.Pool, time.Time) bool
-	own, foreign map[Label]bool
+// sumVisibility tracks which sums include pools that the user may see, and which include hidden pools.
+type sumVisibility struct {
+	covers                func(*fsmpb.Pool, time.Time) bool
+	hasVisible, hasHidden map[Label]bool
 }
 
-func (s sumScope) sees(l *Label) bool {
-	if s.covers == nil || l.Level&sums != 0 {
+// check reports whether the user may see a label's pool, and notes that for the sums that include the pool.
+func (s sumVisibility) check(label *Label) bool {
+	if s.covers == nil || label.Level&sumLevels != 0 {
 		return true
 	}
-	p := &fsmpb.Pool{Name: l.Pool, Site: l.Site, Contract: l.Contract}
-	visible := s.covers(p, timeOf(l.createdMs))
-	for _, sum := range labels(&fsmpb.PoolRecord{Pool: p}, l.Product)[1:] {
-		s.own[sum] = s.own[sum] || visible
-		s.foreign[sum] = s.foreign[sum] || !visible
+	pool := &fsmpb.Pool{Name: label.Pool, Site: label.Site, Contract: label.Contract}
+	visible := s.covers(pool, timeFromMs(label.createdMs))
+	for _, sum := range labelsOf(&fsmpb.PoolRecord{Pool: pool}, label.Product)[1:] {
+		s.hasVisible[sum] = s.hasVisible[sum] || visible
+		s.hasHidden[sum] = s.hasHidden[sum] || !visible
 	}
 	return visible
 }
 
-// pass hands an hour to the report, once for each level that is made of it.
-func (h *hourReader) pass(x *Hour) {
-	if h.unknown.touch(x.From, x.To) {
+// emit visits an hour once for each wanted level that is read from the hour's level.
+func (r *hourReader) emit(hour *Hour) {
+	if r.gaps.overlap(hour.From, hour.To) {
 		return
 	}
-	h.sights.meet(x)
-	for l := range h.wanted.each {
+	r.monitored.add(hour)
+	for level := range r.wantedLevels.all {
 		switch {
-		case h.basis[l] != x.Level:
-		case l == x.Level:
-			h.visit(x)
+		case r.sourceLevel[level] != hour.Level:
+		case level == hour.Level:
+			r.visit(hour)
 		default:
-			h.relabelled = *x
-			h.relabelled.Level = l
-			switch l {
+			r.relabelled = *hour
+			r.relabelled.Level = level
+			switch level {
 			case PerSite:
-				h.relabelled.Label = Label{Level: l, Site: x.Site, Product: x.Product}
+				r.relabelled.Label = Label{Level: level, Site: hour.Site, Product: hour.Product}
 			case PerProduct:
-				h.relabelled.Label = Label{Level: l, Product: x.Product}
+				r.relabelled.Label = Label{Level: level, Product: hour.Product}
 			}
-			h.visit(&h.relabelled)
+			r.visit(&r.relabelled)
 		}
 	}
 }

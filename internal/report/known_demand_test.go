@@ -151,7 +151,7 @@ func fromLog(t *testing.T, record []step, owned int) recommendation {
 	if unread != nil || err != nil {
 		t.Fatal(unread, err)
 	}
-	a, err := report.AnalyseLog(t.Context(), log, report.LogQuestion{
+	a, err := report.Analyse(t.Context(), log, report.Options{
 		Wanted: func(string) bool { return true }, Progress: func(int) {},
 		Owned: []report.Owned{{Name: "cad", Seats: uint64(owned)}},
 	})
@@ -170,7 +170,7 @@ func fromPool(t *testing.T, record []step, seatsAt func(time.Duration) int) reco
 		r.now = epoch.Add(s.at)
 		if size != seatsAt(s.at) {
 			size = seatsAt(s.at)
-			r.site("lyon", uint64(size))
+			r.addSite("lyon", uint64(size))
 		}
 		if s.verb == "IN" {
 			r.do(checkIn(leases[s.task]))
@@ -351,7 +351,7 @@ func TestBusyDayWithinTheTarget(t *testing.T) {
 func TestHighCertaintyTakes48Weeks(t *testing.T) {
 	t.Parallel()
 	r := firm(t)
-	r.site("lyon", 1)
+	r.addSite("lyon", 1)
 	r.work(334, 1, 0)
 	for _, want := range []string{"medium", "high"} {
 		r.work(1, 1, 0)
@@ -397,7 +397,7 @@ func TestIdleProduct(t *testing.T) {
 	t.Parallel()
 	for days, drop := range map[int]uint64{181: 0, 182: 4} {
 		r := firm(t)
-		r.site("lyon", 4)
+		r.addSite("lyon", 4)
 		r.wait(time.Duration(days) * oneDay)
 		v := r.answer(report.Question{Kind: "verdict"}, r.files.Last()).Verdicts[0]
 		if v.Drop != drop || v.Sure == "high" || !strings.HasPrefix(v.Sentence, "Nobody has used") {
@@ -410,7 +410,7 @@ func TestIdleProduct(t *testing.T) {
 func TestForecastAgreesWithRecommendation(t *testing.T) {
 	t.Parallel()
 	r := firm(t)
-	r.site("lyon", 12)
+	r.addSite("lyon", 12)
 	r.work(1, 3, 0)
 	for week := range 6 {
 		r.work(7, 3+week, 0)

@@ -18,16 +18,17 @@ import (
 	"github.com/licet/licet/internal/audit"
 )
 
-// kindRestore is the number of the row that a restored backup leaves.
+// kindRestore is the command number of the audit entry that marks a restored backup.
 const kindRestore = 10000
 
-// latest is the end of the year 9900, milliseconds since 1970-01-01 UTC: no row is younger.
-const latest = 250_271_596_800_000
+// endOfTimeMs is the end of the year 9900 in Unix milliseconds. No audit entry is later, so it also stands for
+// "never".
+const endOfTimeMs = 250_271_596_800_000
 
-// silence is how long after its end a lease that nobody ended is taken to be over, where rows are missing.
-const silence = time.Hour
+// expiryGrace is how long after its expiry a lease is presumed to have ended, if audit entries are missing.
+const expiryGrace = time.Hour
 
-// holding is seats that one lease, offer or project has, and who they count for.
+// holding is a number of seats that one lease, offer or project occupies, and who is charged for them.
 type holding struct {
 	pool, product    string
 	user, costCentre string
@@ -35,312 +36,318 @@ type holding struct {
 	seats            int64
 }
 
-// Lease is a lease that is active according to the rows.
+// Lease is a lease that is active according to the audit entries.
 type Lease struct {
 	ID                          uint64
 	Pool, Product, User, Client string
 	Project                     string
 	// Seats is 0 for a connection to a project, whose token is one seat.
 	Seats uint64
-	// Since is when it was taken, Renewed when its holder gave the last sign, Ends when it ends without another one.
+	// Since is when the lease was granted, Renewed is its last renewal, and Ends is when it expires without another
+	// one.
 	Since, Renewed, Ends time.Time
 	Borrowed, Lingering  bool
 	held                 holding
-	// unused is true if its program reported that nobody has used it for longer than the pool allows.
-	unused bool
-	// outside is true if another server has granted it.
-	outside bool
-	// shares names the holding that has its seats. It is zero if the lease has its own.
-	shares projectKey
+	// reportedIdle is true if its program reported that nobody has used it for longer than the pool allows.
+	reportedIdle bool
+	// external is true if a monitored server has granted the lease.
+	external bool
+	// sharedKey identifies the seats that the lease shares with others. It is zero if the lease has its own.
+	sharedKey sharedKey
 }
 
-// poolState is a pool as described by the newest row about it.
+// poolState is a pool's latest definition, with its seats in use and its queue.
 type poolState struct {
 	*fsmpb.PoolRecord
-	deleted  bool
-	used     int64
-	products map[string]int64
+	deleted       bool
+	used          int64
+	usedByProduct map[string]int64
 	// tickets are in the order of the queue.
 	tickets []*ticket
-	// waiting counts those without an offer, by product.
+	// waiting counts the tickets without an offer, by product.
 	waiting map[string]int
-	// sums has the seats of all leases and projects by product, if the ledger is summed.
-	sums map[string]*holding
+	// totals has the seats of all leases and projects by product, if the ledger keeps only totals.
+	totals map[string]*holding
 }
 
-// project is an open project, or the seat of a person or machine. It counts for the user who opened it.
-type project struct {
-	held        holding
-	connections int
-	// weight is what one session's seats take of the pool, which may be units.
+// sharedHolding has seats that several leases share: a project token, or the seat of one person or host with several
+// sessions. The user of the first lease is charged.
+type sharedHolding struct {
+	held       holding
+	leaseCount int
+	// weight is how many of the pool's seats or units one session takes.
 	weight int64
 }
 
-type projectKey struct{ pool, project string }
+// sharedKey identifies a sharedHolding.
+type sharedKey struct{ pool, name string }
 
-// sharesOf names the holding of a lease. No project has a name like a key of the state.
-func sharesOf(r *fsmpb.LeaseRecord) projectKey {
-	if r.Project == "" && r.Seat == "" {
-		return projectKey{}
+// sharedKeyOf returns the key of a lease's shared seats, or zero. A project's name can't collide with a
+// seats.HoldingKey.
+func sharedKeyOf(record *fsmpb.LeaseRecord) sharedKey {
+	if record.Project == "" && record.Seat == "" {
+		return sharedKey{}
 	}
-	return projectKey{r.Pool, cmp.Or(r.Project, seats.HoldingKey(r))}
+	return sharedKey{record.Pool, cmp.Or(record.Project, seats.HoldingKey(record))}
 }
 
+// userKey identifies one user of a product in a pool.
 type userKey struct{ pool, product, user string }
 
-// Ledger knows who has which seats. Seats that were taken before its first row are not in it.
+// Ledger reads audit entries in order, tracks who has which seats, and emits an Event for each change. It knows of
+// seats that were checked out before its first entry only from a seat snapshot.
 type Ledger struct {
-	emit     func(*Event)
-	pools    map[string]*poolState
-	leases   map[uint64]*Lease
-	projects map[projectKey]*project
-	// tickets are those that wait or have an offer, with their pools.
+	emit   func(*Event)
+	pools  map[string]*poolState
+	leases map[uint64]*Lease
+	shared map[sharedKey]*sharedHolding
+	// tickets maps each ticket that waits or has an offer to its pool.
 	tickets map[uint64]*poolState
-	inference
-	// summed is true after sumUp. Changes of seats then name no user, and flush emits them.
-	summed   bool
-	gathered gathered
-	// outcomes may be nil.
+	inferenceState
+	// totalsOnly is true after SwitchToTotals. Changes of usage then name no user, and Flush emits them.
+	totalsOnly bool
+	pending    pendingChange
+	// outcomes caches decoded outcomes. It may be nil.
 	outcomes *audit.Outcomes
 
-	// First and Last are the numbers of the first and the last row, Begin and End their times. Missing is how many rows between them
-	// were not there.
+	// First and Last are the numbers of the first and the last audit entry, and Begin and End are their times.
+	// Missing counts the entries between them that were not there.
 	First, Last, Missing uint64
 	Begin, End           time.Time
-	// broken is the end of the last gap that no save has made up for.
-	broken, swept time.Time
-	// incomplete is true if the last row changed more seats than it lists.
+	// lastGap is the end of the last gap in the entries, or zero if a snapshot has been loaded since.
+	lastGap, lastSweep time.Time
+	// incomplete is true if the last audit entry changed more seats than it lists.
 	incomplete bool
-	// repeats is how many refusals were folded into the current row.
+	// repeats counts the denials that were compacted into the current entry.
 	repeats uint64
 }
 
-// NewLedger returns a ledger that calls emit for each event as it goes through the rows.
+// NewLedger returns a ledger that calls emit for each event as it goes through the audit entries.
 func NewLedger(emit func(*Event)) *Ledger {
 	return &Ledger{
-		emit:      emit,
-		pools:     map[string]*poolState{},
-		leases:    map[uint64]*Lease{},
-		projects:  map[projectKey]*project{},
-		tickets:   map[uint64]*poolState{},
-		inference: inference{lingering: map[userKey][]*Lease{}, changed: map[*poolState]bool{}},
+		emit:           emit,
+		pools:          map[string]*poolState{},
+		leases:         map[uint64]*Lease{},
+		shared:         map[sharedKey]*sharedHolding{},
+		tickets:        map[uint64]*poolState{},
+		inferenceState: inferenceState{lingering: map[userKey][]*Lease{}, offersDue: map[*poolState]bool{}},
 	}
 }
 
-// Take processes a row. Rows must come in order, but some may be missing. It returns an error if the row
-// can't be read.
-func (l *Ledger) Take(w *trail.Write) error {
-	o, err := l.outcomes.Of(w)
+// Apply processes an audit entry. Entries must come in order, but some may be missing. It returns an error if the
+// entry can't be read.
+func (l *Ledger) Apply(entry *trail.Write) error {
+	outcome, err := l.outcomes.Of(entry)
 	if err != nil {
 		return err
 	}
-	if w.WallMs < 0 || w.WallMs > latest {
-		return fmt.Errorf("audit entry %d: its time is outside the years 1970 to 9900", w.Seq)
+	if entry.WallMs < 0 || entry.WallMs > endOfTimeMs {
+		return fmt.Errorf("audit entry %d: its time is outside the years 1970 to 9900", entry.Seq)
 	}
-	l.goTo(w)
-	if w.Kind == kindRestore {
-		l.forget()
+	l.advanceTo(entry)
+	if entry.Kind == kindRestore {
+		l.resetAfterRestore()
 		return nil
 	}
-	l.changesListed = l.changesListed || rules.OutcomesTellMore.In(o.Rules)
-	bulk := o.GetBulk()
+	l.changesListed = l.changesListed || rules.OutcomesTellMore.In(outcome.Rules)
+	bulk := outcome.GetBulk()
 	var body *fsmpb.Body
-	if !l.summed || isRefusal(o) || slices.ContainsFunc(bulk.GetOutcomes(), isRefusal) {
-		// If this build doesn't know the command, or the trail omits its body, the outcome has to suffice.
-		body, _ = fsm.DecodeBody(w.Body())
+	if !l.totalsOnly || isRefusal(outcome) || slices.ContainsFunc(bulk.GetOutcomes(), isRefusal) {
+		// If this build doesn't know the command, or the audit trail omits its body, the outcome has to suffice.
+		body, _ = fsm.DecodeBody(entry.Body())
 	}
 	if bulk == nil {
-		l.decided(w.Kind, body, o)
+		l.applyOutcome(entry.Kind, body, outcome)
 		return nil
 	}
 	items := body.GetBulk().GetItems()
-	for i, x := range bulk.Outcomes {
+	for i, itemOutcome := range bulk.Outcomes {
 		var item *fsmpb.Body
 		if i < len(items) {
 			item = items[i]
 		}
-		l.decided(kindOfItem(item, x), item, x)
+		l.applyOutcome(kindOfItem(item, itemOutcome), item, itemOutcome)
 	}
-	l.follow(o)
+	l.applyFollowedPools(outcome)
 	return nil
 }
 
 func isRefusal(o *fsmpb.Outcome) bool { return o.Refusal != nil }
 
-// goTo moves the ledger to a row's number and time.
-func (l *Ledger) goTo(w *trail.Write) {
-	if w.WallMs != l.End.UnixMilli() {
+// advanceTo moves the ledger to an audit entry's number and time.
+func (l *Ledger) advanceTo(entry *trail.Write) {
+	if entry.WallMs != l.End.UnixMilli() {
 		l.flush()
 	}
-	l.End = timeOf(w.WallMs)
+	l.End = timeFromMs(entry.WallMs)
 	if l.First == 0 {
-		l.First = w.Seq
+		l.First = entry.Seq
 		l.Begin = l.End
-		l.swept = l.End
-	} else if w.FirstSeq() > l.Last+1 || l.incomplete {
-		l.Missing = l.Missing + max(w.FirstSeq(), l.Last+1) - l.Last - 1
-		l.broken = l.End
+		l.lastSweep = l.End
+	} else if entry.FirstSeq() > l.Last+1 || l.incomplete {
+		l.Missing = l.Missing + max(entry.FirstSeq(), l.Last+1) - l.Last - 1
+		l.lastGap = l.End
 	}
-	l.Last = w.Seq
+	l.Last = entry.Seq
 	l.incomplete = false
-	l.repeats = w.Occurrences() - 1
-	if !l.broken.IsZero() && l.End.Sub(l.swept) >= silence {
-		l.sweep()
+	l.repeats = entry.Occurrences() - 1
+	if !l.lastGap.IsZero() && l.End.Sub(l.lastSweep) >= expiryGrace {
+		l.endOverdueLeases()
 	}
 }
 
-// decided follows what one command came to.
-func (l *Ledger) decided(kind uint32, body *fsmpb.Body, o *fsmpb.Outcome) {
-	if x := o.GetLease(); x.GetLease() != nil && x.Lease.Pool == "" {
-		if known := l.leases[x.Lease.Id]; known != nil {
+// applyOutcome applies the outcome of one command.
+func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
+	if status := outcome.GetLease(); status.GetLease() != nil && status.Lease.Pool == "" {
+		if known := l.leases[status.Lease.Id]; known != nil {
 			known.Renewed = l.End
-			known.Ends = timeOf(x.EndsMs)
+			known.Ends = timeFromMs(status.EndsMs)
 		}
 	}
 	if !l.changesListed {
-		l.infer(kind, body, o)
+		l.inferChanges(kind, body, outcome)
 		return
 	}
-	changes := o.SeatChanges
-	var ask *fsmpb.Checkout
-	if !l.summed || isRefusal(o) {
-		changes = seats.SeatChanges(o)
-		ask = l.askOf(body, o)
+	changes := outcome.SeatChanges
+	var checkout *fsmpb.Checkout
+	if !l.totalsOnly || isRefusal(outcome) {
+		changes = seats.SeatChanges(outcome)
+		checkout = l.checkoutOf(body, outcome)
 	}
-	l.watch(o, true)
-	l.follow(o)
-	for _, c := range changes {
-		if !l.addUp(c, o) {
+	l.applyMonitoredPools(outcome, true)
+	l.applyFollowedPools(outcome)
+	for _, change := range changes {
+		if !l.addToTotal(change, outcome) {
 			l.flush()
-			l.change(c, ask, o)
+			l.applyChange(change, checkout, outcome)
 		}
-		l.addEarlierUse(c)
+		l.addEarlierUse(change)
 	}
-	l.watch(o, false)
-	l.incomplete = l.incomplete || o.SeatChangesOmitted > 0
-	if x := o.GetPool(); x.GetPool().GetPool() != nil {
-		l.define(x.Pool, x.Deleted)
+	l.applyMonitoredPools(outcome, false)
+	l.incomplete = l.incomplete || outcome.SeatChangesOmitted > 0
+	if x := outcome.GetPool(); x.GetPool().GetPool() != nil {
+		l.definePool(x.Pool, x.Deleted)
 	}
-	if o.Refusal != nil && ask != nil {
-		l.refuse(ask, body, o.Refusal)
-	}
-}
-
-// addEarlierUse books the time for which a standby seat was used at an isolated site.
-func (l *Ledger) addEarlierUse(c *fsmpb.SeatChange) {
-	if c.EarlierSeatMs > 0 {
-		e := l.taken(&holding{pool: c.Pool, product: c.Product, user: c.User, costCentre: c.CostCentre}, 0)
-		e.earlierMs = c.EarlierSeatMs
-		l.emit(e)
+	if outcome.Refusal != nil && checkout != nil {
+		l.emitDenial(checkout, body, outcome.Refusal)
 	}
 }
 
-// askOf returns the request that a command decided, or nil. A claim decides its ticket's request.
-func (l *Ledger) askOf(body *fsmpb.Body, o *fsmpb.Outcome) *fsmpb.Checkout {
-	if t := l.ticketNumbered(body.GetClaimOffer().GetTicket()); t != nil {
-		return t.ask
+// addEarlierUse emits the time for which a standby seat was used at an isolated site.
+func (l *Ledger) addEarlierUse(change *fsmpb.SeatChange) {
+	if change.EarlierSeatMs > 0 {
+		event := l.usageEvent(&holding{pool: change.Pool, product: change.Product, user: change.User, costCentre: change.CostCentre}, 0)
+		event.earlierSeatMs = change.EarlierSeatMs
+		l.emit(event)
 	}
-	return seats.AskOf(body, o)
 }
 
-// change follows one thing that the state machine did. It ignores leases and tickets that began
-// before the ledger's first row.
-func (l *Ledger) change(c *fsmpb.SeatChange, ask *fsmpb.Checkout, o *fsmpb.Outcome) {
-	lease := l.leases[c.Lease]
+// checkoutOf returns the checkout that a command decided, or nil. Claiming an offer decides the ticket's checkout.
+func (l *Ledger) checkoutOf(body *fsmpb.Body, outcome *fsmpb.Outcome) *fsmpb.Checkout {
+	if queued := l.findTicket(body.GetClaimOffer().GetTicket()); queued != nil {
+		return queued.checkout
+	}
+	return seats.AskOf(body, outcome)
+}
+
+// applyChange applies one of the changes that an outcome lists. It ignores leases and tickets that the ledger doesn't
+// know.
+func (l *Ledger) applyChange(change *fsmpb.SeatChange, checkout *fsmpb.Checkout, outcome *fsmpb.Outcome) {
+	lease := l.leases[change.Lease]
 	if lease != nil {
-		l.changeSeats(lease, c)
+		l.applySeatCount(lease, change)
 	}
-	switch c.Event {
+	switch change.Event {
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN:
-		if x := o.GetLease(); x.GetLease() != nil && ask != nil {
-			l.begin(x, c.Seats, ask, c.Ticket)
+		if status := outcome.GetLease(); status.GetLease() != nil && checkout != nil {
+			l.beginLease(status, change.Seats, checkout, change.Ticket)
 		}
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN, seats.StandbyGranted:
-		l.beginOutside(c)
+		l.beginExternalLease(change)
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_LINGERS:
 		if lease != nil {
 			lease.Renewed = l.End
-			l.linger(lease, l.lingersUntil(lease))
+			l.startLinger(lease, l.lingersUntil(lease))
 		}
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_ENDED:
-		l.endAt(c.Lease, l.endOf(lease, c))
+		l.endLeaseAt(change.Lease, l.endTimeOf(lease, change))
 	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN,
 		fsmpb.SeatEvent_SEAT_EVENT_DEQUEUEING_SEEN, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
-		l.requestSeen(c)
+		l.emitExternalRequest(change)
 	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_BEGAN:
-		l.enqueue(o.GetTicket(), refusals.Code(c.Lacks))
+		l.enqueue(outcome.GetTicket(), refusals.Code(change.Lacks))
 	case fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED:
-		if c.Seats > 0 {
-			l.convert(projectKey{c.Pool, c.Project}, c.Product, c.Seats)
+		if change.Seats > 0 {
+			l.convertProject(sharedKey{change.Pool, change.Project}, change.Product, change.Seats)
 		}
 	default:
-		l.changeTicket(c)
+		l.applyTicketChange(change)
 	}
 }
 
-func (l *Ledger) changeSeats(lease *Lease, c *fsmpb.SeatChange) {
-	h := l.holdingOf(lease)
-	l.hold(h, max(h.seats+c.Seats, 0))
-	if x := l.projects[lease.shares]; x != nil && c.Event == fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED {
-		x.weight += c.Seats
+func (l *Ledger) applySeatCount(lease *Lease, change *fsmpb.SeatChange) {
+	held := l.holdingOf(lease)
+	l.setSeats(held, max(held.seats+change.Seats, 0))
+	if shared := l.shared[lease.sharedKey]; shared != nil && change.Event == fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED {
+		shared.weight += change.Seats
 	}
 }
 
-func (l *Ledger) changeTicket(c *fsmpb.SeatChange) {
-	t := l.ticketNumbered(c.Ticket)
-	switch c.Event {
+func (l *Ledger) applyTicketChange(change *fsmpb.SeatChange) {
+	queued := l.findTicket(change.Ticket)
+	switch change.Event {
 	case fsmpb.SeatEvent_SEAT_EVENT_OFFER_MADE, fsmpb.SeatEvent_SEAT_EVENT_OFFER_WITHDRAWN:
-		if t != nil {
-			l.setOffer(t, max(c.Seats, 0))
+		if queued != nil {
+			l.setOffer(queued, max(change.Seats, 0))
 		}
 	case fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED:
-		if t != nil {
-			l.setOffer(t, max(t.held.seats+c.Seats, 0))
+		if queued != nil {
+			l.setOffer(queued, max(queued.offer.seats+change.Seats, 0))
 		}
 	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_MOVED:
-		if t != nil {
-			l.move(t, c.Pool, l.past(c.SinceMs))
+		if queued != nil {
+			l.moveTicket(queued, change.Pool, l.clampTime(change.SinceMs))
 		}
 	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_ENDED:
-		l.drop(c.Ticket)
+		l.removeTicket(change.Ticket)
 	default:
 	}
 }
 
-// uncounted are refusals of a checkout, or of an offer's claim, that no seat was denied by.
-var uncounted = []refusals.Code{
+// notDenials are the errors of a checkout or a claim that don't count as a denial, such as an invalid request.
+var notDenials = []refusals.Code{
 	refusals.Invalid, refusals.NotInitialised, refusals.IdempotencyMismatch, refusals.PoolNotFound,
 	refusals.NoPool, refusals.ProductAmbiguous,
 	refusals.TicketGone, refusals.TicketNotFound, refusals.NotTicketHolder, refusals.NotOffered,
 }
 
-func (l *Ledger) refuse(ask *fsmpb.Checkout, body *fsmpb.Body, r *fsmpb.Refusal) {
-	if !slices.Contains(uncounted, refusals.Code(r.Code)) {
-		l.say(Denied, ask, &Event{
-			Code: refusals.Code(r.Code), Ticket: body.GetClaimOffer().GetTicket(), Repeats: l.repeats, cost: costOf(r),
+func (l *Ledger) emitDenial(checkout *fsmpb.Checkout, body *fsmpb.Body, refusal *fsmpb.Refusal) {
+	if !slices.Contains(notDenials, refusals.Code(refusal.Code)) {
+		l.emitRequest(Denied, checkout, &Event{
+			Code: refusals.Code(refusal.Code), Ticket: body.GetClaimOffer().GetTicket(), Repeats: l.repeats, cost: costOf(refusal),
 		})
 	}
 }
 
-// say emits an event about a request.
-func (l *Ledger) say(kind Kind, ask *fsmpb.Checkout, e *Event) {
-	e.Kind = kind
-	e.Pool = ask.Pool
-	e.Product = ask.Product
-	e.Client = ask.Client
-	e.ask = ask
-	if e.At.IsZero() {
-		e.At = l.End
+// emitRequest completes an event from its checkout, and emits it.
+func (l *Ledger) emitRequest(kind Kind, checkout *fsmpb.Checkout, event *Event) {
+	event.Kind = kind
+	event.Pool = checkout.Pool
+	event.Product = checkout.Product
+	event.Client = checkout.Client
+	event.checkout = checkout
+	if event.At.IsZero() {
+		event.At = l.End
 	}
-	e.User = lower(ask.User)
-	if p := l.pools[ask.Pool]; p != nil {
-		e.Site = p.Pool.Site
+	event.User = lowerUser(checkout.User)
+	if pool := l.pools[checkout.Pool]; pool != nil {
+		event.Site = pool.Pool.Site
 	}
-	l.emit(e)
+	l.emit(event)
 }
 
-// lower converts the ASCII letters of a user name to lower case, as the state machine does.
-func lower(user string) string {
+// lowerUser converts the ASCII letters of a user name to lower case, as the state machine does.
+func lowerUser(user string) string {
 	return strings.Map(func(r rune) rune {
 		if 'A' <= r && r <= 'Z' {
 			return r + 'a' - 'A'
@@ -349,29 +356,29 @@ func lower(user string) string {
 	}, user)
 }
 
-// hold sets how many seats a holding has.
-func (l *Ledger) hold(h *holding, seats int64) {
-	by := seats - h.seats
-	if by == 0 {
+// setSeats sets how many seats a holding has, and emits the change.
+func (l *Ledger) setSeats(held *holding, seats int64) {
+	delta := seats - held.seats
+	if delta == 0 {
 		return
 	}
-	p := l.pool(h.pool)
-	l.touch(p)
-	h.seats = seats
-	p.used += by
-	p.products[h.product] += by
-	l.emit(l.taken(h, by))
+	pool := l.pool(held.pool)
+	l.markOfferDue(pool)
+	held.seats = seats
+	pool.used += delta
+	pool.usedByProduct[held.product] += delta
+	l.emit(l.usageEvent(held, delta))
 }
 
-func (l *Ledger) taken(h *holding, seats int64) *Event {
-	p := l.pool(h.pool)
-	if p.Watch.GetStale() {
+func (l *Ledger) usageEvent(held *holding, seats int64) *Event {
+	pool := l.pool(held.pool)
+	if pool.Watch.GetStale() {
 		// The usage is unknown, so nobody is charged (rule O7).
 		seats = 0
 	}
 	return &Event{
-		Kind: Taken, At: l.End, Pool: h.pool, Product: h.product, Site: p.Pool.Site,
-		User: h.user, CostCentre: h.costCentre, Groups: h.groups, Seats: seats,
+		Kind: UsageChanged, At: l.End, Pool: held.pool, Product: held.product, Site: pool.Pool.Site,
+		User: held.user, CostCentre: held.costCentre, Groups: held.groups, Seats: seats,
 	}
 }
 
@@ -379,191 +386,196 @@ func (l *Ledger) taken(h *holding, seats int64) *Event {
 func (l *Ledger) holdings(pool string) iter.Seq[*holding] {
 	return func(yield func(*holding) bool) {
 		more := l.pool(pool).used != 0
-		give := func(h *holding) { more = more && (h.pool != pool || h.seats == 0 || yield(h)) }
+		visit := func(h *holding) { more = more && (h.pool != pool || h.seats == 0 || yield(h)) }
 		if !more {
 			return
 		}
-		for _, x := range l.leases {
-			give(&x.held)
+		for _, lease := range l.leases {
+			visit(&lease.held)
 		}
-		for _, x := range l.projects {
-			give(&x.held)
+		for _, shared := range l.shared {
+			visit(&shared.held)
 		}
-		for _, h := range l.pool(pool).sums {
-			give(h)
+		for _, held := range l.pool(pool).totals {
+			visit(held)
 		}
-		for _, x := range l.pool(pool).tickets {
-			give(&x.held)
+		for _, queued := range l.pool(pool).tickets {
+			visit(&queued.offer)
 		}
 	}
 }
 
-// begin adds a lease that takes so many seats. Those of a connection belong to its project.
-func (l *Ledger) begin(x *fsmpb.LeaseStatus, count int64, ask *fsmpb.Checkout, ticket uint64) *Lease {
-	r := x.Lease
-	since := l.past(x.Lease.SinceMs)
+// beginLease adds a lease that raises the seats in use by count. If the lease shares its seats, they belong to its
+// sharedHolding.
+func (l *Ledger) beginLease(status *fsmpb.LeaseStatus, count int64, checkout *fsmpb.Checkout, ticket uint64) *Lease {
+	record := status.Lease
+	since := l.clampTime(status.Lease.SinceMs)
 	lease := &Lease{
-		ID: r.Id, Pool: r.Pool, Product: r.Product, User: r.User, Client: r.Client, Project: r.Project, Seats: r.Count,
-		Since: since, Renewed: since, Ends: timeOf(x.EndsMs), Borrowed: r.Borrow, outside: r.Outside, shares: sharesOf(r),
-		held: holding{pool: r.Pool, product: r.Product, user: r.User, costCentre: r.CostCentre, groups: r.Groups},
+		ID: record.Id, Pool: record.Pool, Product: record.Product, User: record.User, Client: record.Client, Project: record.Project, Seats: record.Count,
+		Since: since, Renewed: since, Ends: timeFromMs(status.EndsMs), Borrowed: record.Borrow, external: record.Outside, sharedKey: sharedKeyOf(record),
+		held: holding{pool: record.Pool, product: record.Product, user: record.User, costCentre: record.CostCentre, groups: record.Groups},
 	}
 	if lease.held.groups == nil {
 		// Leases of earlier rules don't keep their groups.
-		lease.held.groups = ask.Groups
+		lease.held.groups = checkout.Groups
 	}
-	l.end(r.Id)
-	l.leases[r.Id] = lease
-	if key := lease.shares; key.pool != "" {
-		if l.projects[key] == nil {
-			l.projects[key] = &project{held: lease.held}
+	l.endLease(record.Id)
+	l.leases[record.Id] = lease
+	if key := lease.sharedKey; key.pool != "" {
+		if l.shared[key] == nil {
+			l.shared[key] = &sharedHolding{held: lease.held}
 		}
-		l.projects[key].connections++
+		l.shared[key].leaseCount++
 		//nolint:gosec // G115: a quantity is far below 2^63
-		l.projects[key].weight = int64(seats.Weight(r))
+		l.shared[key].weight = int64(seats.Weight(record))
 	}
-	h := l.holdingOf(lease)
-	l.hold(h, h.seats+count)
-	l.say(Granted, ask, &Event{At: since, cost: r.Charge.GetCost(), Lease: r.Id, Ticket: ticket, lease: r})
+	held := l.holdingOf(lease)
+	l.setSeats(held, held.seats+count)
+	l.emitRequest(Granted, checkout, &Event{At: since, cost: record.Charge.GetCost(), Lease: record.Id, Ticket: ticket, leaseRecord: record})
 	return lease
 }
 
-func (l *Ledger) holdingOf(x *Lease) *holding {
-	if x.shares.pool != "" {
-		return &l.projects[x.shares].held
+// holdingOf returns the holding that has a lease's seats.
+func (l *Ledger) holdingOf(lease *Lease) *holding {
+	if lease.sharedKey.pool != "" {
+		return &l.shared[lease.sharedKey].held
 	}
-	return &x.held
+	return &lease.held
 }
 
-// past converts a time from a row, and limits it to the row's corrected time. A wrong clock may have put it
-// later.
-func (l *Ledger) past(ms int64) time.Time { return timeOf(min(ms, l.End.UnixMilli())) }
+// clampTime converts a time from an audit entry, and limits it to the entry's corrected time. A wrong clock may have
+// put it later.
+func (l *Ledger) clampTime(ms int64) time.Time { return timeFromMs(min(ms, l.End.UnixMilli())) }
 
-func (l *Ledger) lingersUntil(x *Lease) time.Time {
-	return l.End.Add(time.Duration(l.pool(x.Pool).Pool.Linger) * time.Second)
+func (l *Ledger) lingersUntil(lease *Lease) time.Time {
+	return l.End.Add(time.Duration(l.pool(lease.Pool).Pool.Linger) * time.Second)
 }
 
-func (l *Ledger) linger(x *Lease, until time.Time) {
-	x.Lingering = true
-	x.Ends = until
-	l.noteLingering(x)
-	l.tellReturn(x, l.End)
+// startLinger marks a lease as checked in, while its seats stay reserved for its user.
+func (l *Ledger) startLinger(lease *Lease, until time.Time) {
+	lease.Lingering = true
+	lease.Ends = until
+	l.noteLingering(lease)
+	l.emitReturn(lease, l.End)
 }
 
-func (l *Ledger) tellReturn(x *Lease, at time.Time) {
+func (l *Ledger) emitReturn(lease *Lease, at time.Time) {
 	l.emit(&Event{
-		Kind: Returned, At: at, Pool: x.Pool, Product: x.Product, Site: l.pool(x.Pool).Pool.Site,
-		User: x.User, Client: x.Client, Lease: x.ID,
+		Kind: Returned, At: at, Pool: lease.Pool, Product: lease.Product, Site: l.pool(lease.Pool).Pool.Site,
+		User: lease.User, Client: lease.Client, Lease: lease.ID,
 	})
 }
 
-// end removes a lease, and frees the seats that it still has.
-func (l *Ledger) end(id uint64) { l.endAt(id, l.End) }
+// endLease removes a lease, and frees the seats that it still has.
+func (l *Ledger) endLease(id uint64) { l.endLeaseAt(id, l.End) }
 
-// endAt is like end, for a lease whose holder was done at an earlier time.
-func (l *Ledger) endAt(id uint64, at time.Time) {
-	x := l.leases[id]
-	if x == nil {
+// endLeaseAt is like endLease, for a lease whose holder finished at an earlier time.
+func (l *Ledger) endLeaseAt(id uint64, at time.Time) {
+	lease := l.leases[id]
+	if lease == nil {
 		return
 	}
 	delete(l.leases, id)
-	l.hold(&x.held, 0)
-	if key := x.shares; key.pool != "" {
-		open := l.projects[key]
-		open.connections--
-		if open.connections == 0 {
-			delete(l.projects, key)
-			l.hold(&open.held, 0)
+	l.setSeats(&lease.held, 0)
+	if key := lease.sharedKey; key.pool != "" {
+		shared := l.shared[key]
+		shared.leaseCount--
+		if shared.leaseCount == 0 {
+			delete(l.shared, key)
+			l.setSeats(&shared.held, 0)
 		}
 	}
-	if x.Lingering {
-		l.forgetLingering(x)
+	if lease.Lingering {
+		l.forgetLingering(lease)
 	} else {
-		l.tellReturn(x, at)
+		l.emitReturn(lease, at)
 	}
 }
 
-func (x *Lease) userKey() userKey { return userKey{x.Pool, x.Product, x.User} }
+// userKey returns the lease's pool, product and user.
+func (l *Lease) userKey() userKey { return userKey{l.Pool, l.Product, l.User} }
 
-// convert moves a project and its connections to another product.
-func (l *Ledger) convert(key projectKey, product string, seats int64) {
-	open := l.projects[key]
-	if open == nil || open.held.product == product {
+// convertProject moves a project and its connections to another product.
+func (l *Ledger) convertProject(key sharedKey, product string, seats int64) {
+	project := l.shared[key]
+	if project == nil || project.held.product == product {
 		return
 	}
-	l.hold(&open.held, 0)
-	open.held.product = product
-	l.hold(&open.held, seats)
-	for _, x := range l.leases {
-		if x.Pool == key.pool && x.Project == key.project {
-			x.Product = product
+	l.setSeats(&project.held, 0)
+	project.held.product = product
+	l.setSeats(&project.held, seats)
+	for _, lease := range l.leases {
+		if lease.Pool == key.pool && lease.Project == key.name {
+			lease.Product = product
 		}
 	}
 }
 
-// define takes a pool's new definition. Its seats move with it to another site, or out of sight.
-func (l *Ledger) define(x *fsmpb.PoolRecord, deleted bool) {
+// definePool applies a pool's new definition. If its site changes, or a monitored pool becomes stale or fresh, the
+// seats in use are freed under the old definition and taken again under the new one.
+func (l *Ledger) definePool(record *fsmpb.PoolRecord, deleted bool) {
 	l.flush()
-	p := l.pool(x.Pool.Name)
+	pool := l.pool(record.Pool.Name)
 	moved := map[*holding]int64{}
-	if p.Pool.Site != x.Pool.Site || p.Watch.GetStale() != x.Watch.GetStale() {
-		for h := range l.holdings(x.Pool.Name) {
-			moved[h] = h.seats
+	if pool.Pool.Site != record.Pool.Site || pool.Watch.GetStale() != record.Watch.GetStale() {
+		for held := range l.holdings(record.Pool.Name) {
+			moved[held] = held.seats
 		}
 	}
-	for h := range moved {
-		l.hold(h, 0)
+	for held := range moved {
+		l.setSeats(held, 0)
 	}
-	p.PoolRecord = x
-	p.deleted = deleted || x.Deleting || x.Watch.GetIgnored()
-	l.touch(p)
-	l.emit(&Event{Kind: Defined, At: l.End, Pool: x.Pool.Name, Site: x.Pool.Site, definition: x, deleted: p.deleted})
-	for h, seats := range moved {
-		l.hold(h, seats)
+	pool.PoolRecord = record
+	pool.deleted = deleted || record.Deleting || record.Watch.GetIgnored()
+	l.markOfferDue(pool)
+	l.emit(&Event{Kind: Defined, At: l.End, Pool: record.Pool.Name, Site: record.Pool.Site, definition: record, deleted: pool.deleted})
+	for held, seats := range moved {
+		l.setSeats(held, seats)
 	}
 }
 
-// pool finds a pool, or adds one that no row has mentioned yet.
+// pool finds a pool, or adds one that no audit entry has mentioned yet.
 func (l *Ledger) pool(name string) *poolState {
-	p := l.pools[name]
-	if p == nil {
-		p = &poolState{
-			PoolRecord: &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: name}},
-			products:   map[string]int64{},
-			waiting:    map[string]int{},
-			sums:       map[string]*holding{},
+	pool := l.pools[name]
+	if pool == nil {
+		pool = &poolState{
+			PoolRecord:    &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: name}},
+			usedByProduct: map[string]int64{},
+			waiting:       map[string]int{},
+			totals:        map[string]*holding{},
 		}
-		l.pools[name] = p
+		l.pools[name] = pool
 	}
-	return p
+	return pool
 }
 
-// sweep ends leases whose end may be in a row that is missing. Later leases stay, because their
-// renewals may be folded.
-func (l *Ledger) sweep() {
-	l.swept = l.End
-	for _, x := range l.Leases() {
-		if x.Since.Before(l.broken) && l.End.Sub(x.Ends) > silence {
-			l.end(x.ID)
+// endOverdueLeases ends expired leases from before the last gap, whose end may be in a missing entry. Later leases
+// stay, because their renewals may only have been compacted.
+func (l *Ledger) endOverdueLeases() {
+	l.lastSweep = l.End
+	for _, lease := range l.SortedLeases() {
+		if lease.Since.Before(l.lastGap) && l.End.Sub(lease.Ends) > expiryGrace {
+			l.endLease(lease.ID)
 		}
 	}
 }
 
-// forget is for a backup that was restored: who has seats in it is in no row, and it may have
-// earlier rules.
-func (l *Ledger) forget() {
-	l.dropSums()
-	for _, x := range l.Leases() {
-		l.end(x.ID)
+// resetAfterRestore ends all leases and tickets. No audit entry says who has seats in a restored backup, and the
+// backup may follow older rules.
+func (l *Ledger) resetAfterRestore() {
+	l.dropTotals()
+	for _, lease := range l.SortedLeases() {
+		l.endLease(lease.ID)
 	}
 	for id := range l.tickets {
-		l.drop(id)
+		l.removeTicket(id)
 	}
 	l.Missing++
 	l.changesListed = false
 }
 
-// Leases returns the active leases, the oldest first.
-func (l *Ledger) Leases() []*Lease {
+// SortedLeases returns the active leases, the oldest first.
+func (l *Ledger) SortedLeases() []*Lease {
 	return slices.SortedFunc(maps.Values(l.leases), func(a, b *Lease) int {
 		return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID))
 	})

@@ -20,7 +20,7 @@ func TestLedgerFollowsPools(t *testing.T) {
 		{Id: 1, Pool: &fsmpb.Pool{Name: "p", Size: 2, Site: "lyon", Products: []*fsmpb.PoolProduct{{Name: "cad"}}}},
 		{Pool: &fsmpb.Pool{Name: "p", Size: 5, Products: []*fsmpb.PoolProduct{{Name: "cam"}}}},
 	} {
-		l.decided(0, nil, &fsmpb.Outcome{Followed: []*fsmpb.PoolRecord{record}})
+		l.applyOutcome(0, nil, &fsmpb.Outcome{Followed: []*fsmpb.PoolRecord{record}})
 	}
 	want := []string{"2 seats of 1 products at lyon", "5 seats of 2 products at lyon"}
 	if !slices.Equal(got, want) {

@@ -10,114 +10,114 @@ import (
 	"github.com/licet/licet/internal/audit"
 )
 
-// Open makes the ledger continue from a save: it ends the leases that the save lacks, and begins those that
-// only the save has.
-func (l *Ledger) Open(save audit.Save, yield func() error) error {
+// LoadSnapshot makes the ledger continue from a seat snapshot, which lists all pools, leases and tickets as of one
+// audit entry. It ends the leases that the snapshot lacks, and begins those that only the snapshot has.
+func (l *Ledger) LoadSnapshot(snapshot audit.Save, yield func() error) error {
 	l.flush()
-	l.End = timeOf(save.WallMs)
-	l.Last = save.Row
-	l.broken = time.Time{}
+	l.End = timeFromMs(snapshot.WallMs)
+	l.Last = snapshot.Row
+	l.lastGap = time.Time{}
 	l.incomplete = false
 	if l.First == 0 {
-		l.First = save.Row + 1
+		l.First = snapshot.Row + 1
 		l.Begin = l.End
-		l.swept = l.End
+		l.lastSweep = l.End
 	}
-	l.dropSums()
-	if err := l.keepOnly(save, yield); err != nil {
+	l.dropTotals()
+	if err := l.removeAbsent(snapshot, yield); err != nil {
 		return err
 	}
-	return save.Read(func(o *fsmpb.Outcome) error {
-		l.takeSaved(o)
+	return snapshot.Read(func(outcome *fsmpb.Outcome) error {
+		l.addSnapshotItem(outcome)
 		return yield()
 	})
 }
 
-// takeSaved adds a pool, ticket or lease as fsm.View.Seats yields it.
-func (l *Ledger) takeSaved(o *fsmpb.Outcome) {
-	switch x := o.GetLease(); {
-	case o.GetPool().GetPool().GetPool() != nil:
-		l.define(o.GetPool().Pool, false)
-	case o.GetTicket().GetTicket().GetAsk() != nil:
-		l.ticketIs(o.GetTicket())
-	case x.GetLease().GetPool() != "" && l.leases[x.Lease.Id] == nil:
-		l.leaseIs(x, seats.AskOf(nil, o))
+// addSnapshotItem adds a pool, ticket or lease as fsm.View.Seats yields it.
+func (l *Ledger) addSnapshotItem(outcome *fsmpb.Outcome) {
+	switch status := outcome.GetLease(); {
+	case outcome.GetPool().GetPool().GetPool() != nil:
+		l.definePool(outcome.GetPool().Pool, false)
+	case outcome.GetTicket().GetTicket().GetAsk() != nil:
+		l.restoreTicket(outcome.GetTicket())
+	case status.GetLease().GetPool() != "" && l.leases[status.Lease.Id] == nil:
+		l.restoreLease(status, seats.AskOf(nil, outcome))
 	}
 }
 
-// leaseIs adds a lease of a save.
-func (l *Ledger) leaseIs(x *fsmpb.LeaseStatus, ask *fsmpb.Checkout) {
-	r := x.Lease
-	cost := int64(max(r.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
-	lease := l.begin(x, l.seatsOf(r)*cost, ask, 0)
+// restoreLease adds a lease of a seat snapshot.
+func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkout) {
+	record := status.Lease
+	cost := int64(max(record.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
+	lease := l.beginLease(status, l.addedSeats(record)*cost, checkout, 0)
 	switch {
-	case r.HeardMs != 0:
-		lease.Renewed = l.past(r.HeardMs)
-	case r.Renewals > 0 && !r.Lingering:
-		lease.Renewed = l.past(x.EndsMs - int64(r.Ttl)*1000)
+	case record.HeardMs != 0:
+		lease.Renewed = l.clampTime(record.HeardMs)
+	case record.Renewals > 0 && !record.Lingering:
+		lease.Renewed = l.clampTime(status.EndsMs - int64(record.Ttl)*1000)
 	}
-	if r.Lingering {
-		l.linger(lease, lease.Ends)
+	if record.Lingering {
+		l.startLinger(lease, lease.Ends)
 	}
 }
 
-// seatsOf is what a lease adds to the seats in use. A project's first connection adds its token.
-// A session adds nothing while its holding has room.
-func (l *Ledger) seatsOf(r *fsmpb.LeaseRecord) int64 {
-	open := l.projects[sharesOf(r)]
-	if open != nil && (r.Sessions == 0 || open.connections%int(r.Sessions) != 0) {
+// addedSeats returns how many seats a new lease adds to those in use. A project's first connection adds its token. A
+// session adds nothing while its shared seat has room.
+func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
+	shared := l.shared[sharedKeyOf(record)]
+	if shared != nil && (record.Sessions == 0 || shared.leaseCount%int(record.Sessions) != 0) {
 		return 0
 	}
-	if r.Project != "" && l.projects[projectKey{r.Pool, r.Project}] == nil {
+	if record.Project != "" && l.shared[sharedKey{record.Pool, record.Project}] == nil {
 		return 1
 	}
-	return int64(r.Count) //nolint:gosec // G115: a quantity is far below 2^63
+	return int64(record.Count) //nolint:gosec // G115: a quantity is far below 2^63
 }
 
-// ticketIs adds or updates a ticket whose whole record is known.
-func (l *Ledger) ticketIs(x *fsmpb.TicketStatus) {
-	if l.tickets[x.Ticket.Id] == nil {
-		l.enqueue(x, "")
+// restoreTicket adds or updates a ticket whose whole record is known.
+func (l *Ledger) restoreTicket(status *fsmpb.TicketStatus) {
+	if l.tickets[status.Ticket.Id] == nil {
+		l.enqueue(status, "")
 	}
-	t := l.ticketNumbered(x.Ticket.Id)
+	queued := l.findTicket(status.Ticket.Id)
 	seats := int64(0)
-	if pool := x.Ticket.GetAsk().GetPool(); pool != "" && pool != t.ask.Pool {
-		l.move(t, pool, l.past(x.Ticket.SinceMs))
+	if pool := status.Ticket.GetAsk().GetPool(); pool != "" && pool != queued.checkout.Pool {
+		l.moveTicket(queued, pool, l.clampTime(status.Ticket.SinceMs))
 	}
-	if x.Ticket.Offered && !x.Ticket.Joins {
-		cost := int64(max(x.Ticket.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
-		seats = t.seats() * cost
+	if status.Ticket.Offered && !status.Ticket.Joins {
+		cost := int64(max(status.Ticket.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
+		seats = queued.seats() * cost
 	}
-	l.setOffer(t, seats)
-	t.ends = timeOf(x.EndsMs)
-	l.touch(l.tickets[t.id])
+	l.setOffer(queued, seats)
+	queued.ends = timeFromMs(status.EndsMs)
+	l.markOfferDue(l.tickets[queued.id])
 }
 
-// keepOnly ends the leases, tickets and pools that a save lacks.
-func (l *Ledger) keepOnly(save audit.Save, yield func() error) error {
+// removeAbsent ends the leases, tickets and pools that a seat snapshot lacks.
+func (l *Ledger) removeAbsent(snapshot audit.Save, yield func() error) error {
 	if len(l.pools) == 0 {
 		return nil
 	}
 	leases := maps.Clone(l.leases)
 	tickets := maps.Clone(l.tickets)
 	pools := maps.Clone(l.pools)
-	err := save.Read(func(o *fsmpb.Outcome) error {
-		if !o.GetLease().GetLease().GetLingering() {
-			delete(leases, o.GetLease().GetLease().GetId())
+	err := snapshot.Read(func(outcome *fsmpb.Outcome) error {
+		if !outcome.GetLease().GetLease().GetLingering() {
+			delete(leases, outcome.GetLease().GetLease().GetId())
 		}
-		delete(tickets, o.GetTicket().GetTicket().GetId())
-		delete(pools, o.GetPool().GetPool().GetPool().GetName())
+		delete(tickets, outcome.GetTicket().GetTicket().GetId())
+		delete(pools, outcome.GetPool().GetPool().GetPool().GetName())
 		return yield()
 	})
 	for id := range leases {
-		l.end(id)
+		l.endLease(id)
 	}
 	for id := range tickets {
-		l.drop(id)
+		l.removeTicket(id)
 	}
 	for _, name := range slices.Sorted(maps.Keys(pools)) {
-		if p := pools[name]; !p.deleted {
-			l.define(p.PoolRecord, true)
+		if pool := pools[name]; !pool.deleted {
+			l.definePool(pool.PoolRecord, true)
 		}
 	}
 	return err

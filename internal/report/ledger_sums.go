@@ -14,87 +14,86 @@ import (
 // one total for each product of a pool instead of every lease. That works from the revision rules.OfCounts on, in which
 // each change says exactly how many seats it takes or frees.
 
-// sumUp forgets all leases, and continues with the sums of a view. The ledger must be at that view's last
-// row.
-func (l *Ledger) sumUp(v *fsm.View) {
-	l.summed = true
-	carry := func(h *holding) { l.sumOf(h.pool, h.product).seats += h.seats }
-	for _, x := range l.leases {
-		carry(&x.held)
+// switchToTotals forgets all leases, and continues with the totals of a view. The ledger must be at that view's last
+// audit entry.
+func (l *Ledger) switchToTotals(view *fsm.View) {
+	l.totalsOnly = true
+	carry := func(h *holding) { l.totalOf(h.pool, h.product).seats += h.seats }
+	for _, lease := range l.leases {
+		carry(&lease.held)
 	}
-	for _, x := range l.projects {
-		carry(&x.held)
+	for _, shared := range l.shared {
+		carry(&shared.held)
 	}
 	l.leases = map[uint64]*Lease{}
-	l.projects = map[projectKey]*project{}
+	l.shared = map[sharedKey]*sharedHolding{}
 	l.lingering = map[userKey][]*Lease{}
-	// Saves and the rows of earlier rules can be a little off, and a sum would carry that along for ever.
-	right := map[*holding]int64{}
+	// Seat snapshots and the audit entries of earlier rules can be a little off, and a sum would carry that along for ever.
+	actual := map[*holding]int64{}
 	//nolint:gosec // G115: a quantity is far below 2^63
-	v.EachGrantedCount(func(pool, product string, seats uint64) { right[l.sumOf(pool, product)] = int64(seats) })
-	for _, h := range l.sortedSums() {
-		l.hold(h, right[h])
+	view.EachGrantedCount(func(pool, product string, seats uint64) { actual[l.totalOf(pool, product)] = int64(seats) })
+	for _, held := range l.sortedTotals() {
+		l.setSeats(held, actual[held])
 	}
 }
 
-func (l *Ledger) sumOf(pool, product string) *holding {
-	p := l.pool(pool)
-	if p.sums[product] == nil {
-		p.sums[product] = &holding{pool: pool, product: product}
+func (l *Ledger) totalOf(pool, product string) *holding {
+	state := l.pool(pool)
+	if state.totals[product] == nil {
+		state.totals[product] = &holding{pool: pool, product: product}
 	}
-	return p.sums[product]
+	return state.totals[product]
 }
 
-func (l *Ledger) sortedSums() (list []*holding) {
-	for _, p := range l.pools {
-		list = slices.AppendSeq(list, maps.Values(p.sums))
+func (l *Ledger) sortedTotals() (list []*holding) {
+	for _, pool := range l.pools {
+		list = slices.AppendSeq(list, maps.Values(pool.totals))
 	}
 	slices.SortFunc(list, func(a, b *holding) int { return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.product, b.product)) })
 	return list
 }
 
-// dropSums frees their seats, so that the ledger can go on with single leases.
-func (l *Ledger) dropSums() {
+// dropTotals frees the seats of all totals, so that the ledger can go on with single leases.
+func (l *Ledger) dropTotals() {
 	l.flush()
-	for _, h := range l.sortedSums() {
-		l.hold(h, 0)
+	for _, held := range l.sortedTotals() {
+		l.setSeats(held, 0)
 	}
-	l.summed = false
+	l.totalsOnly = false
 }
 
-// gathered is the net change of one sum at one moment. Gathering keeps the number of events low during a
-// burst.
-type gathered struct {
-	sum   *holding
+// pendingChange is the net change of one total at one moment. Combining changes keeps the number of events low during
+// a burst.
+type pendingChange struct {
+	total *holding
 	seats int64
 }
 
-// addUp gathers a change, and reports whether it belongs to a sum. Those of tickets don't.
-func (l *Ledger) addUp(c *fsmpb.SeatChange, o *fsmpb.Outcome) bool {
-	if !l.summed {
+// addToTotal adds a change to the pending one, and reports whether it belongs to a total. Changes of tickets don't.
+func (l *Ledger) addToTotal(change *fsmpb.SeatChange, outcome *fsmpb.Outcome) bool {
+	if !l.totalsOnly {
 		return false
 	}
-	if c.Lease == 0 && c.Event != fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN &&
-		c.Event != fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED {
+	if change.Lease == 0 && change.Event != fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN &&
+		change.Event != fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED {
 		return false
 	}
-	names := seats.NamesOf(c, o)
-	x := &l.gathered
-	sameTotal := x.sum != nil && x.sum.pool == names.GetPool() && x.sum.product == names.GetProduct()
-	sameDirection := (x.seats < 0) == (c.Seats < 0)
+	names := seats.NamesOf(change, outcome)
+	pending := &l.pending
+	sameTotal := pending.total != nil && pending.total.pool == names.GetPool() && pending.total.product == names.GetProduct()
+	sameDirection := (pending.seats < 0) == (change.Seats < 0)
 	if !sameTotal || !sameDirection {
 		l.flush()
-		x.sum = l.sumOf(names.GetPool(), names.GetProduct())
+		pending.total = l.totalOf(names.GetPool(), names.GetProduct())
 	}
-	x.seats += c.Seats
+	pending.seats += change.Seats
 	return true
 }
 
-// flush emits the gathered changes. It must be called before the time advances, and before any other change
-// of seats.
+// flush emits the pending change. It must be called before the time advances, and before any other change of seats.
 func (l *Ledger) flush() {
-	if x := l.gathered; x.sum != nil {
-		l.gathered = gathered{}
-		l.hold(x.sum, max(x.sum.seats+x.seats, 0))
+	if pending := l.pending; pending.total != nil {
+		l.pending = pendingChange{}
+		l.setSeats(pending.total, max(pending.total.seats+pending.seats, 0))
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/licet/licet/internal/monitor/serverlog"
 )
 
-// LogQuestion says what a report on a log is about.
-type LogQuestion struct {
+// Options selects what a report on a log is about.
+type Options struct {
 	// From and To choose a part of the log. They may be zero.
 	From, To time.Time
 	// Zone is the one in which the log was read, or nil.
@@ -32,15 +32,16 @@ type LogQuestion struct {
 
 // Owned says how many seats of a feature the server has. Daemons is empty if any daemon may serve it.
 type Owned struct {
-	Daemons           []string
-	Name              string
-	Seats, Reserved   uint64
+	Daemons         []string
+	Name            string
+	Seats, Reserved uint64
+	// InUse is true if the server's status shows a checkout, and FromStatus if the numbers come from that status.
 	InUse, FromStatus bool
 	fromLicense       bool
 }
 
-// LogReport is a report on a log. Its features are in order of urgency.
-type LogReport struct {
+// Report is a report on a log. Its features are in order of urgency.
+type Report struct {
 	From  time.Time `json:"from"`
 	Until time.Time `json:"until"`
 	// Lines counts the lines of the log, of which Unreadable were left out.
@@ -66,7 +67,8 @@ type FeatureUsage struct {
 	Denials     uint64 `json:"denials"`
 	Queued      uint64 `json:"queued"`
 	Substituted uint64 `json:"substituted"`
-	// True counts the requests that got no seat in time, and Scarce those of them for which seats were lacking.
+	// True counts the true denials, which are the requests that got no seat in time. Scarce counts those of them that
+	// were caused by a lack of seats.
 	True   uint64 `json:"true"`
 	Scarce uint64 `json:"scarce"`
 	Peak   uint64 `json:"peak"`
@@ -85,185 +87,186 @@ type FeatureUsage struct {
 	Caveats
 
 	// Points, Week and Pool are for charts. Pool has no Trial without a recommendation.
-	Points []Point     `json:"-"`
-	Week   []WeekHour  `json:"-"`
-	Pool   PoolVerdict `json:"-"`
+	Points []Point    `json:"-"`
+	Week   []WeekHour `json:"-"`
+	Pool   PoolResult `json:"-"`
 }
 
-// AnalyseLog makes a report on a log. Its errors are a *Fault, or that of ctx.
-func AnalyseLog(ctx context.Context, log *serverlog.Log, q LogQuestion) (*LogReport, error) {
+// Analyse makes a report on a log. It returns a *core.Fault, or the error of ctx.
+func Analyse(ctx context.Context, log *serverlog.Log, options Options) (*Report, error) {
 	from, until := log.Span()
-	a := &LogReport{
-		From: later(from, q.From), Until: until, Lines: log.Lines, Unreadable: log.Unreadable.Lines,
+	report := &Report{
+		From: later(from, options.From), Until: until, Lines: log.Lines, Unreadable: log.Unreadable.Lines,
 		Target: defaultTarget(), Features: []*FeatureUsage{},
 	}
-	if !q.To.IsZero() && !q.To.After(until) {
-		a.Until = q.To.Add(-time.Second)
+	if !options.To.IsZero() && !options.To.After(until) {
+		report.Until = options.To.Add(-time.Second)
 	}
-	if a.Until.Before(a.From) {
+	if report.Until.Before(report.From) {
 		return nil, faultf(NoRows, "the log has no lines in this period; it covers %s to %s",
 			from.Format(time.DateOnly), until.Format(time.DateOnly))
 	}
-	zone := cmp.Or(q.Zone, time.UTC)
-	a.From = a.From.In(zone)
-	a.Until = a.Until.In(zone)
-	features, daemons := featuresOf(log, a.Until)
-	licenses := log.Licenses(a.Until)
-	features, absent := withOwned(features, daemons, append(ownedIn(licenses), q.Owned...))
+	zone := cmp.Or(options.Zone, time.UTC)
+	report.From = report.From.In(zone)
+	report.Until = report.Until.In(zone)
+	features, daemons := groupByFeature(log, report.Until)
+	licenses := log.Licenses(report.Until)
+	features, absent := withOwned(features, daemons, append(ownedIn(licenses), options.Owned...))
 	applyLicenses(features, licenses)
-	for _, f := range features {
-		f.analyseOnce = sync.OnceValue(func() error { return f.analyse(ctx, a, zone) })
+	for _, feature := range features {
+		feature.analyseOnce = sync.OnceValue(func() error { return feature.analyse(ctx, report, zone) })
 	}
-	features = chosen(features, q.Wanted)
-	var work errgroup.Group
-	work.SetLimit(min(runtime.GOMAXPROCS(0), 4))
-	for _, f := range features {
-		work.Go(func() error {
-			defer q.Progress(len(f.entries))
-			return f.analyseOnce()
+	features = selectFeatures(features, options.Wanted)
+	var group errgroup.Group
+	group.SetLimit(min(runtime.GOMAXPROCS(0), 4))
+	for _, feature := range features {
+		group.Go(func() error {
+			defer options.Progress(len(feature.entries))
+			return feature.analyseOnce()
 		})
 	}
-	if err := work.Wait(); err != nil {
+	if err := group.Wait(); err != nil {
 		return nil, err
 	}
-	for _, f := range features {
-		f.followBusiestComponent()
+	for _, feature := range features {
+		feature.followBusiestComponent()
 	}
-	for _, f := range features {
-		f.describeLicense()
-		if !f.First.IsZero() || f.Seats > 0 {
-			a.Features = append(a.Features, &f.FeatureUsage)
+	for _, feature := range features {
+		feature.describeLicense()
+		if !feature.First.IsZero() || feature.Seats > 0 {
+			report.Features = append(report.Features, &feature.FeatureUsage)
 		}
 	}
-	slices.SortFunc(a.Features, byUrgency)
-	a.Notes = logNotes(log, features, slices.DeleteFunc(absent, func(name string) bool { return !q.Wanted(name) }))
-	return a, nil
+	slices.SortFunc(report.Features, compareFeatures)
+	report.Notes = logNotes(log, features, slices.DeleteFunc(absent, func(name string) bool { return !options.Wanted(name) }))
+	return report, nil
 }
 
-// chosen returns the wanted features, together with their packages and the components of those.
-func chosen(features []*loggedFeature, wanted func(name string) bool) []*loggedFeature {
+// selectFeatures returns the wanted features, together with their packages and the components of those.
+func selectFeatures(features []*loggedFeature, wanted func(name string) bool) []*loggedFeature {
 	named := func(f *loggedFeature) bool { return wanted(f.name) }
 	needed := func(f *loggedFeature) bool { return named(f) || slices.ContainsFunc(f.components, named) }
-	return slices.DeleteFunc(features, func(f *loggedFeature) bool {
-		return !needed(f) && !slices.ContainsFunc(f.packages, needed)
+	return slices.DeleteFunc(features, func(feature *loggedFeature) bool {
+		return !needed(feature) && !slices.ContainsFunc(feature.packages, needed)
 	})
 }
 
 // NeedsDecision reports whether the administrator should look at the feature before the others.
-func (x *FeatureUsage) NeedsDecision() bool {
-	return x.Scarce > 0 && x.Package == "" || x.Range != nil ||
-		x.Advice != "" && (&Verdict{Advice: x.Advice}).NeedsDecision()
+func (f *FeatureUsage) NeedsDecision() bool {
+	return f.Scarce > 0 && f.Package == "" || f.Range != nil ||
+		f.Advice != "" && (&Recommendation{Advice: f.Advice}).NeedsDecision()
 }
 
-func byUrgency(a, b *FeatureUsage) int {
-	verdict := func(x *FeatureUsage) *Verdict {
-		v := &Verdict{Advice: cmp.Or(x.Advice, Keep)}
+// compareFeatures orders features as recommend.ByUrgency orders products. The components of packages come last.
+func compareFeatures(a, b *FeatureUsage) int {
+	asRecommendation := func(feature *FeatureUsage) *Recommendation {
+		result := &Recommendation{Advice: cmp.Or(feature.Advice, Keep)}
 		switch {
-		case !v.NeedsDecision() && x.Scarce > 0 && x.Seats == 0:
-			v.Advice = Check
-		case v.NeedsDecision() && x.Needed != nil:
-			v.Buy = less(*x.Needed, x.Seats)
-			v.Drop = less(x.Seats, *x.Needed)
+		case !result.NeedsDecision() && feature.Scarce > 0 && feature.Seats == 0:
+			result.Advice = Check
+		case result.NeedsDecision() && feature.Needed != nil:
+			result.Buy = subOrZero(*feature.Needed, feature.Seats)
+			result.Drop = subOrZero(feature.Seats, *feature.Needed)
 		}
-		if v.Drop > 0 {
-			v.Advice = Drop
+		if result.Drop > 0 {
+			result.Advice = Drop
 		}
-		return v
+		return result
 	}
-	return cmp.Or(cmp.Compare(a.Package, b.Package), ByUrgency(verdict(a), verdict(b)), cmp.Compare(b.Scarce, a.Scarce),
+	return cmp.Or(cmp.Compare(a.Package, b.Package), ByUrgency(asRecommendation(a), asRecommendation(b)), cmp.Compare(b.Scarce, a.Scarce),
 		cmp.Compare(b.Peak, a.Peak), cmp.Compare(a.Feature, b.Feature))
 }
 
-// loggedDaemon is what the log has of one vendor daemon.
+// loggedDaemon summarises the lines of one vendor daemon, the process that serves a vendor's features.
 type loggedDaemon struct {
 	log     *serverlog.Log
 	name    string
 	periods []serverlog.Period
 	// starts has the indexes of its Started entries.
-	starts             []uint32
-	outs, ins, denials int
-	// parallel has the first few users who had several sessions on one host. licensed is true if the files give
+	starts                       []uint32
+	checkouts, checkins, denials int
+	// parallelUsers has the first few users who had several sessions on one host. licensed is true if the files give
 	// the seats of any of its features.
-	parallel []string
-	licensed bool
+	parallelUsers []string
+	licensed      bool
 }
 
-// featuresOf sorts a log's entries by feature.
-func featuresOf(log *serverlog.Log, until time.Time) (list []*loggedFeature, daemons []*loggedDaemon) {
+// groupByFeature sorts a log's entries by feature.
+func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature, daemons []*loggedDaemon) {
 	byName := map[string]*loggedDaemon{}
 	all := make([]*loggedFeature, len(log.Features))
-	for i, x := range log.Features {
-		if byName[x.Daemon] == nil {
-			byName[x.Daemon] = &loggedDaemon{log: log, name: x.Daemon, periods: log.Periods[x.Daemon]}
-			daemons = append(daemons, byName[x.Daemon])
+	for i, id := range log.Features {
+		if byName[id.Daemon] == nil {
+			byName[id.Daemon] = &loggedDaemon{log: log, name: id.Daemon, periods: log.Periods[id.Daemon]}
+			daemons = append(daemons, byName[id.Daemon])
 		}
-		all[i] = &loggedFeature{log: log, name: x.Name, daemon: byName[x.Daemon]}
+		all[i] = &loggedFeature{log: log, name: id.Name, daemon: byName[id.Daemon]}
 	}
-	for i, e := range log.Entries {
-		f := all[e.Feature]
+	for i, entry := range log.Entries {
+		feature := all[entry.Feature]
 		index := uint32(i)
 		switch {
-		case e.Kind == serverlog.Started:
-			f.daemon.starts = append(f.daemon.starts, index)
+		case entry.Kind == serverlog.Started:
+			feature.daemon.starts = append(feature.daemon.starts, index)
 			continue
-		case e.Kind == serverlog.Reserved:
-			f.reservations = append(f.reservations, index)
+		case entry.Kind == serverlog.Reserved:
+			feature.reservations = append(feature.reservations, index)
 			continue
-		case e.Kind == serverlog.Out:
-			f.daemon.outs++
-		case e.Kind == serverlog.In:
-			f.daemon.ins++
-		case e.Kind.IsDenial():
-			f.daemon.denials++
+		case entry.Kind == serverlog.Out:
+			feature.daemon.checkouts++
+		case entry.Kind == serverlog.In:
+			feature.daemon.checkins++
+		case entry.Kind.IsDenial():
+			feature.daemon.denials++
 		}
-		f.entries = append(f.entries, index)
+		feature.entries = append(feature.entries, index)
 	}
-	for _, f := range all {
-		f.findParallelUsers()
+	for _, feature := range all {
+		feature.findParallelUsers()
 	}
 	findPrerequisites(log, all, until)
 	return slices.DeleteFunc(all, func(f *loggedFeature) bool { return len(f.entries) == 0 }), daemons
 }
 
-func (x Owned) isOf(d *loggedDaemon) bool {
-	same := func(name string) bool { return strings.EqualFold(name, d.name) }
-	return len(x.Daemons) == 0 || slices.ContainsFunc(x.Daemons, same)
+func (o Owned) isServedBy(daemon *loggedDaemon) bool {
+	same := func(name string) bool { return strings.EqualFold(name, daemon.name) }
+	return len(o.Daemons) == 0 || slices.ContainsFunc(o.Daemons, same)
 }
 
-// withOwned gives the features their seats and their full names, and adds those that nobody used. absent has the
-// owned features of which the log can't say that, because it may not be their daemon's.
+// withOwned gives the features their seats and their full names, and adds the owned features that nobody used. absent
+// lists the owned features that have no lines, but whose daemon may write to another log.
 func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_ []*loggedFeature, absent []string) {
 	byName := map[string][]*loggedFeature{}
-	for _, f := range list {
-		byName[strings.ToLower(f.name)] = append(byName[strings.ToLower(f.name)], f)
+	for _, feature := range list {
+		byName[strings.ToLower(feature.name)] = append(byName[strings.ToLower(feature.name)], feature)
 	}
-	for _, x := range owned {
-		name := strings.ToLower(x.Name)
-		irrelevant := func(d *loggedDaemon) bool { return d.outs == 0 || !x.isOf(d) }
+	for _, item := range owned {
+		name := strings.ToLower(item.Name)
+		irrelevant := func(d *loggedDaemon) bool { return d.checkouts == 0 || !item.isServedBy(d) }
 		active := slices.DeleteFunc(slices.Clone(daemons), irrelevant)
-		i := slices.IndexFunc(byName[name], func(f *loggedFeature) bool { return x.isOf(f.daemon) })
-		if i < 0 && (len(x.Daemons) == 0 || len(active) < len(x.Daemons)) {
-			absent = append(absent, x.Name)
+		i := slices.IndexFunc(byName[name], func(f *loggedFeature) bool { return item.isServedBy(f.daemon) })
+		if i < 0 && (len(item.Daemons) == 0 || len(active) < len(item.Daemons)) {
+			absent = append(absent, item.Name)
 			continue
 		}
 		if i < 0 {
 			i = len(byName[name])
-			byName[name] = append(byName[name], &loggedFeature{log: active[0].log, name: x.Name, daemon: active[0]})
+			byName[name] = append(byName[name], &loggedFeature{log: active[0].log, name: item.Name, daemon: active[0]})
 			list = append(list, byName[name][i])
 		}
-		f := byName[name][i]
-		f.Seats = x.Seats
-		f.reserved = max(f.reserved, x.Reserved)
-		f.inUse = f.inUse || x.InUse
-		f.hasStatus = f.hasStatus || x.FromStatus
-		f.seatsGiven = !x.fromLicense
+		feature := byName[name][i]
+		feature.Seats = item.Seats
+		feature.reserved = max(feature.reserved, item.Reserved)
+		feature.inUse = feature.inUse || item.InUse
+		feature.hasStatus = feature.hasStatus || item.FromStatus
+		feature.seatsGiven = !item.fromLicense
 	}
-	for _, f := range list {
-		f.Feature = f.name
-		f.Daemon = f.daemon.name
-		ofOtherDaemon := func(other *loggedFeature) bool { return other.daemon != f.daemon }
-		if slices.ContainsFunc(byName[strings.ToLower(f.name)], ofOtherDaemon) {
-			f.Feature = f.Daemon + "." + f.name
+	for _, feature := range list {
+		feature.Feature = feature.name
+		feature.Daemon = feature.daemon.name
+		ofOtherDaemon := func(other *loggedFeature) bool { return other.daemon != feature.daemon }
+		if slices.ContainsFunc(byName[strings.ToLower(feature.name)], ofOtherDaemon) {
+			feature.Feature = feature.Daemon + "." + feature.name
 		}
 	}
 	return list, absent
@@ -277,45 +280,45 @@ func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (n
 		}
 	}
 	notef(log.Unreadable.Lines > 0, "%d of %s could not be read, and were left out",
-		log.Unreadable.Lines, counted(log.Lines, "line"))
+		log.Unreadable.Lines, countOf(log.Lines, "line"))
 	notef(log.Replaced > 0, "licet left out the debug log of each ISV server that also has a report log")
-	notef(len(log.Truncated) > 0, "compressed data ends early, and the rest is missing: %s", someOf(log.Truncated))
-	notef(log.Repeated > 0, "the files overlap; licet counted %s only once", counted(log.Repeated, "repeated line"))
+	notef(len(log.Truncated) > 0, "compressed data ends early, and the rest is missing: %s", abbreviateList(log.Truncated))
+	notef(log.Repeated > 0, "the files overlap; licet counted %s only once", countOf(log.Repeated, "repeated line"))
 	notef(len(log.Guessed) > 0, "the dates in %s are incomplete, so licet took the rest from the time at which the file "+
-		"was last written", someOf(log.Guessed))
+		"was last written", abbreviateList(log.Guessed))
 	var unmatched, unlicensed []string
 	seen := map[*loggedDaemon]bool{}
-	for _, f := range features {
-		if f.unmatched > 0 && f.Package == "" {
-			unmatched = append(unmatched, f.Feature)
+	for _, feature := range features {
+		if feature.unmatched > 0 && feature.Package == "" {
+			unmatched = append(unmatched, feature.Feature)
 		}
-		if f.daemon.licensed && f.Seats == 0 && f.Checkouts > 0 && f.Package == "" {
-			unlicensed = append(unlicensed, f.Feature)
+		if feature.daemon.licensed && feature.Seats == 0 && feature.Checkouts > 0 && feature.Package == "" {
+			unlicensed = append(unlicensed, feature.Feature)
 		}
-		if d := f.daemon; !seen[d] {
-			seen[d] = true
-			notef(d.denials == 0 && !log.CountsSeats(d.name),
-				"the log of %s has no denials; check that its options file doesn't have NOLOG DENIED", d.name)
-			for i := 1; i < min(len(d.periods), maxNotes); i++ {
-				notef(true, "the log of %s has a gap from %s to %s, and the report leaves that time out", d.name,
-					dateOf(d.periods[i-1].Until), dateOf(d.periods[i].From))
+		if daemon := feature.daemon; !seen[daemon] {
+			seen[daemon] = true
+			notef(daemon.denials == 0 && !log.CountsSeats(daemon.name),
+				"the log of %s has no denials; check that its options file doesn't have NOLOG DENIED", daemon.name)
+			for i := 1; i < min(len(daemon.periods), maxNotes); i++ {
+				notef(true, "the log of %s has a gap from %s to %s, and the report leaves that time out", daemon.name,
+					dateOf(daemon.periods[i-1].Until), dateOf(daemon.periods[i].From))
 			}
 		}
 	}
 	notef(len(unmatched) > 0, "the log has check-ins without a checkout, as a rotated log does at its beginning, so the "+
-		"real peaks of %s may be higher", someOf(unmatched))
+		"real peaks of %s may be higher", abbreviateList(unmatched))
 	notef(len(unlicensed) > 0, "licet found no valid, counted license for %s; check that you have included "+
-		"all of this server's license files, and that they are current", someOf(unlicensed))
+		"all of this server's license files, and that they are current", abbreviateList(unlicensed))
 	notef(len(absent) > 0, "the log has no lines about %s; check that they are this server's features, and whether "+
-		"their vendor daemon writes its own log", someOf(absent))
+		"their vendor daemon writes its own log", abbreviateList(absent))
 	return notes
 }
 
 func dateOf(seconds int64) string { return time.Unix(seconds, 0).UTC().Format(time.DateOnly) }
 
-func someOf(names []string) string {
+func abbreviateList(names []string) string {
 	if len(names) > maxNotes {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNotes], ", "), len(names)-maxNotes)
 	}
-	return listed(names)
+	return joinAnd(names)
 }

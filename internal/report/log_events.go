@@ -10,7 +10,8 @@ import (
 	"github.com/licet/licet/internal/monitor/serverlog"
 )
 
-// logPlayer keeps track of who has a feature's seats, and passes its entries on as events.
+// logPlayer converts one feature's log entries into the events that an events.Ledger would emit for a pool. It tracks
+// who has seats, to match check-ins with checkouts.
 type logPlayer struct {
 	*loggedFeature
 	size uint64
@@ -25,8 +26,8 @@ type logPlayer struct {
 	lastLease uint64
 	unmatched int
 	// stuck is the most checkouts that had lasted for stuckAfter when the daemon restarted or the log ended.
-	stuck uint64
-	asks  map[askKey]*fsmpb.Checkout
+	stuck    uint64
+	messages map[checkoutKey]*fsmpb.Checkout
 	// event is reused, because there can be millions.
 	event Event
 }
@@ -38,13 +39,13 @@ const stuckAfter = 14 * day
 type loggedHolding struct {
 	// checkouts has the oldest first.
 	checkouts []heldSeats
-	// since[i] is since when there have always been more than i checkouts.
+	// since[i] is the time since which the holder has had more than i checkouts without a break.
 	since []int64
 }
 
 type heldSeats struct{ lease, seats uint64 }
 
-type askKey struct {
+type checkoutKey struct {
 	holder uint32
 	seats  uint64
 	queue  bool
@@ -55,7 +56,7 @@ var noLeaseDetails = new(fsmpb.LeaseRecord)
 // play visits the events up to a time. The feature is stale during the gaps in its daemon's log.
 func (p *logPlayer) play(until time.Time) {
 	p.held = map[uint32]loggedHolding{}
-	p.asks = map[askKey]*fsmpb.Checkout{}
+	p.messages = map[checkoutKey]*fsmpb.Checkout{}
 	p.groups = map[serverlog.Holder]sessionGroup{}
 	indexes := p.entries
 	if len(indexes) > 0 && len(p.daemon.starts) > 0 {
@@ -66,71 +67,72 @@ func (p *logPlayer) play(until time.Time) {
 		if period.From > until.Unix() {
 			return
 		}
-		p.define(period.From, false)
+		p.emitDefinition(period.From, false)
 		for len(indexes) > 0 && p.log.Entries[indexes[0]].At <= min(period.Until, until.Unix()) {
-			p.take(p.log.Entries[indexes[0]])
+			p.playEntry(p.log.Entries[indexes[0]])
 			indexes = indexes[1:]
 		}
 		p.countStuck(min(period.Until, until.Unix()))
 		if i+1 < len(p.daemon.periods) && period.Until < until.Unix() {
-			p.freeAll(period.Until)
-			p.define(period.Until, true)
+			p.releaseAll(period.Until)
+			p.emitDefinition(period.Until, true)
 		}
 	}
 }
 
-func (p *logPlayer) emit(at int64, e Event) {
+func (p *logPlayer) emit(at int64, event Event) {
 	if p.visit == nil {
 		return
 	}
-	p.event = e
+	p.event = event
 	p.event.At = time.Unix(at, 0).UTC()
 	p.event.Pool = p.Feature
 	p.event.Product = p.Feature
-	if e.ask != nil {
-		p.event.User = e.ask.User
-		p.event.Client = e.ask.Client
+	if event.checkout != nil {
+		p.event.User = event.checkout.User
+		p.event.Client = event.checkout.Client
 	}
 	p.visit(&p.event)
 }
 
-func (p *logPlayer) define(at int64, stale bool) {
+func (p *logPlayer) emitDefinition(at int64, stale bool) {
 	watch := &fsmpb.Watch{Reserved: p.reserved, Logged: true, Stale: stale}
 	p.emit(at, Event{Kind: Defined, definition: serverPool(p.Feature, p.Feature, p.size, watch)})
 }
 
-func (p *logPlayer) askOf(holder uint32, seats uint64, queue bool) *fsmpb.Checkout {
+// checkoutFor returns the checkout for an event. Equal checkouts share one message, to save memory.
+func (p *logPlayer) checkoutFor(holder uint32, seats uint64, queue bool) *fsmpb.Checkout {
 	if p.visit == nil {
 		return nil
 	}
-	key := askKey{holder, seats, queue}
-	if p.asks[key] == nil {
+	key := checkoutKey{holder, seats, queue}
+	if p.messages[key] == nil {
 		who := p.log.Holders[holder]
-		p.asks[key] = &fsmpb.Checkout{Product: p.Feature, User: lower(who.User), Client: who.Host, Count: seats, Queue: queue}
+		p.messages[key] = &fsmpb.Checkout{Product: p.Feature, User: lowerUser(who.User), Client: who.Host, Count: seats, Queue: queue}
 	}
-	return p.asks[key]
+	return p.messages[key]
 }
 
-func (p *logPlayer) take(e serverlog.Entry) {
-	if e.Kind == serverlog.Started {
-		p.countStuck(e.At)
-		p.freeAll(e.At)
+func (p *logPlayer) playEntry(entry serverlog.Entry) {
+	if entry.Kind == serverlog.Started {
+		p.countStuck(entry.At)
+		p.releaseAll(entry.At)
 		return
 	}
-	switch count := uint64(e.Seats); e.Kind {
+	switch count := uint64(entry.Seats); entry.Kind {
 	case serverlog.Out, serverlog.Added:
-		holder, seats := p.share(e)
-		p.checkOut(e.At, holder, seats)
+		holder, seats := p.applySharing(entry)
+		p.checkOut(entry.At, holder, seats)
 	case serverlog.In:
-		holder, seats := p.share(e)
-		p.checkIn(e.At, holder, seats)
+		holder, seats := p.applySharing(entry)
+		p.checkIn(entry.At, holder, seats)
 	default:
-		seen, code := monitoring.LoggedRequest(e.Kind.Name())
-		kind := loggedKinds[seen]
-		p.emit(e.At, Event{Kind: kind, Code: code, ask: p.askOf(e.Holder, count, kind != Denied)})
+		seatEvent, code := monitoring.LoggedRequest(entry.Kind.Name())
+		kind := loggedKinds[seatEvent]
+		p.emit(entry.At, Event{Kind: kind, Code: code, checkout: p.checkoutFor(entry.Holder, count, kind != Denied)})
 	}
 	if p.visitEntry != nil {
-		p.visitEntry(e, p.used)
+		p.visitEntry(entry, p.used)
 	}
 }
 
@@ -140,10 +142,10 @@ func (p *logPlayer) checkOut(at int64, holder uint32, seats uint64) {
 	}
 	p.lastLease++
 	p.used += seats
-	h := p.held[holder]
-	p.held[holder] = loggedHolding{append(h.checkouts, heldSeats{p.lastLease, seats}), append(h.since, at)}
-	p.emit(at, Event{Kind: Taken, Seats: int64(seats & math.MaxUint32)})
-	p.emit(at, Event{Kind: Granted, Lease: p.lastLease, ask: p.askOf(holder, seats, false), lease: noLeaseDetails})
+	holding := p.held[holder]
+	p.held[holder] = loggedHolding{append(holding.checkouts, heldSeats{p.lastLease, seats}), append(holding.since, at)}
+	p.emit(at, Event{Kind: UsageChanged, Seats: int64(seats & math.MaxUint32)})
+	p.emit(at, Event{Kind: Granted, Lease: p.lastLease, checkout: p.checkoutFor(holder, seats, false), leaseRecord: noLeaseDetails})
 }
 
 // checkIn frees at most as many seats as the holder has. It prefers a checkout of that size, and else the oldest.
@@ -151,17 +153,17 @@ func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
 	const searchLimit = 64
 	held := p.held[holder].checkouts
 	since := p.held[holder].since
-	sameSize := func(x heldSeats) bool { return x.seats == seats }
+	sameSize := func(c heldSeats) bool { return c.seats == seats }
 	if i := slices.IndexFunc(held[:min(len(held), searchLimit)], sameSize); i > 0 {
 		found := held[i]
 		copy(held[1:], held[:i])
 		held[0] = found
 	}
-	var kept uint64
+	var remainder uint64
 	for ; seats > 0 && len(held) > 0; held = held[1:] {
-		p.free(at, held[0])
-		kept = less(held[0].seats, seats)
-		seats = less(seats, held[0].seats)
+		p.release(at, held[0])
+		remainder = subOrZero(held[0].seats, seats)
+		seats = subOrZero(seats, held[0].seats)
 	}
 	p.held[holder] = loggedHolding{held, since[:len(held)]}
 	if len(held) == 0 {
@@ -171,25 +173,26 @@ func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
 		p.unmatched++
 	}
 	// If only a part of a checkout was returned, the rest continues as a new one.
-	p.checkOut(at, holder, kept)
+	p.checkOut(at, holder, remainder)
 }
 
-func (p *logPlayer) free(at int64, x heldSeats) {
-	p.used -= x.seats
-	p.emit(at, Event{Kind: Taken, Seats: -int64(x.seats & math.MaxUint32)})
-	p.emit(at, Event{Kind: Returned, Lease: x.lease})
+func (p *logPlayer) release(at int64, checkout heldSeats) {
+	p.used -= checkout.seats
+	p.emit(at, Event{Kind: UsageChanged, Seats: -int64(checkout.seats & math.MaxUint32)})
+	p.emit(at, Event{Kind: Returned, Lease: checkout.lease})
 }
 
-func (p *logPlayer) freeAll(at int64) {
+func (p *logPlayer) releaseAll(at int64) {
 	for _, held := range p.held {
-		for _, x := range held.checkouts {
-			p.free(at, x)
+		for _, checkout := range held.checkouts {
+			p.release(at, checkout)
 		}
 	}
 	clear(p.held)
 	clear(p.groups)
 }
 
+// countStuck counts the checkouts that have lasted suspiciously long by a time.
 func (p *logPlayer) countStuck(at int64) {
 	if at < p.year.From.Unix() {
 		return
@@ -197,7 +200,7 @@ func (p *logPlayer) countStuck(at int64) {
 	var stuck uint64
 	for _, held := range p.held {
 		for _, since := range held.since {
-			stuck += one(at-since > int64(stuckAfter/time.Second))
+			stuck += oneIf(at-since > int64(stuckAfter/time.Second))
 		}
 	}
 	p.stuck = max(p.stuck, stuck)

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/internal/monitor/serverlog"
 )
 
-// loggedFeature is a feature of a log while it is analysed.
+// loggedFeature is one licensed feature of the log while it is analysed. FeatureUsage collects the results.
 type loggedFeature struct {
 	FeatureUsage
 	log    *serverlog.Log
@@ -31,8 +31,8 @@ type loggedFeature struct {
 	packages, components []*loggedFeature
 	// sharing is the rule by which its sessions are counted. exceeded is true if no rule that licet has tried
 	// keeps them within the server's seats.
-	sharing  serverlog.Sharing
-	exceeded bool
+	sharing      serverlog.Sharing
+	exceedsSeats bool
 	// inUse is true if the server's status shows a checkout.
 	inUse bool
 	// unmatched counts the check-ins for which the log has no checkout.
@@ -41,15 +41,16 @@ type loggedFeature struct {
 	stuck uint64
 
 	// The rest is for the 12 months on which the recommendation is based.
-	year Span
-	use  *poolUse
+	year  Span
+	usage *poolUsage
 }
 
-// analyse plays the feature's entries to choose its sharing rule, for its statistics, and then for the recommendation.
-func (f *loggedFeature) analyse(ctx context.Context, a *LogReport, zone *time.Location) error {
+// analyse goes through the feature's entries several times: to choose its sharing rule, for its statistics, and for
+// the recommendation.
+func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.Location) error {
 	periods := f.daemon.periods
-	until := time.Unix(min(periods[len(periods)-1].Until, a.Until.Unix()), 0).UTC()
-	from := later(a.From, time.Unix(periods[0].From, 0)).UTC()
+	until := time.Unix(min(periods[len(periods)-1].Until, report.Until.Unix()), 0).UTC()
+	from := later(report.From, time.Unix(periods[0].From, 0)).UTC()
 	if until.Before(from) {
 		f.Seats = 0
 		return nil
@@ -57,23 +58,23 @@ func (f *loggedFeature) analyse(ctx context.Context, a *LogReport, zone *time.Lo
 	// The last line is part of the report.
 	until = until.Add(time.Second)
 	f.year = Span{Pool: f.Feature, From: later(from, YearBefore(until))}
-	f.use = newPoolUse(f.Feature)
+	f.usage = newPoolUsage(f.Feature)
 	if rule := f.chooseSharing(until); rule != nil && f.Package == "" {
-		if err := f.considerSharing(ctx, *rule, a.Target, until); err != nil {
+		if err := f.addSharingAlternative(ctx, *rule, report.Target, until); err != nil {
 			return err
 		}
 	}
-	f.weighLicenseFiles(until)
-	if err := cmp.Or(ctx.Err(), f.measure(from, until, zone)); err != nil {
+	f.checkLicenseFiles(until)
+	if err := cmp.Or(ctx.Err(), f.computeStatistics(from, until, zone)); err != nil {
 		return err
 	}
 	f.Advice, f.Sentence = f.whyNoRecommendation()
 	if f.Sentence == "" && f.Package == "" {
-		if f.Seats > 0 && f.use.Peak > f.Seats {
-			f.use.doubtf(medium,
-				"Up to %d seats were in use, so licet assumes that the server had more seats before.", f.use.Peak)
+		if f.Seats > 0 && f.usage.Peak > f.Seats {
+			f.usage.addDoubtf(mediumCertainty,
+				"Up to %d seats were in use, so licet assumes that the server had more seats before.", f.usage.Peak)
 		}
-		f.recommend(ctx, a.Target, until)
+		f.makeRecommendation(ctx, report.Target, until)
 	}
 	if f.Needed != nil && f.Peak > 0 {
 		f.Why = strings.TrimSpace(f.sharingSentence() + " " + f.Why)
@@ -81,41 +82,41 @@ func (f *loggedFeature) analyse(ctx context.Context, a *LogReport, zone *time.Lo
 	return ctx.Err()
 }
 
-// measure counts the feature's lines, its use of seats and its true denials.
-func (f *loggedFeature) measure(from, until time.Time, zone *time.Location) error {
+// computeStatistics counts the feature's lines, its use of seats and its true denials.
+func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Location) error {
 	usage := &Usage{Step: day}
 	if until.Sub(from) <= 3*day {
 		usage.Step = time.Hour
 	}
 	var hours weekSums
-	t := &tally{Span: Span{From: from}, levels: PerPoolProduct, visit: func(h *Hour) {
-		f.Peak = max(f.Peak, h.Peak)
-		usage.Take(h)
-		hours.add(h, zone)
-		if h.To.After(f.year.From) {
-			f.use.take(h)
+	aggregator := &Aggregator{Span: Span{From: from}, levels: PerPoolProduct, visit: func(hour *Hour) {
+		f.Peak = max(f.Peak, hour.Peak)
+		usage.Add(hour)
+		hours.add(hour, zone)
+		if hour.To.After(f.year.From) {
+			f.usage.addHour(hour)
 		}
 	}}
-	denials := &denialCounter{Span: Span{Pool: f.Feature, From: from}, until: until}
+	denials := &batchedDenials{Span: Span{Pool: f.Feature, From: from}, until: until}
 	users := map[uint32]bool{}
 	player := &logPlayer{loggedFeature: f, size: f.Seats}
-	player.visit = func(e *Event) {
-		t.event(e)
-		denials.take(e)
+	player.visit = func(event *Event) {
+		aggregator.addEvent(event)
+		denials.addEvent(event)
 	}
-	player.visitEntry = func(e serverlog.Entry, _ uint64) {
-		if e.At >= from.Unix() {
-			users[e.Holder] = true
-			f.count(e)
+	player.visitEntry = func(entry serverlog.Entry, _ uint64) {
+		if entry.At >= from.Unix() {
+			users[entry.Holder] = true
+			f.countLine(entry)
 		}
 	}
 	player.play(until.Add(-time.Second))
 	f.unmatched = player.unmatched
 	f.stuck = player.stuck
-	err := cmp.Or(t.finish(until), denials.flush())
-	for _, x := range denials.Counts() {
-		f.True += x.True
-		f.Scarce += x.True * one(x.Scarce)
+	err := cmp.Or(aggregator.finish(until), denials.flush())
+	for _, count := range denials.Counts() {
+		f.True += count.True
+		f.Scarce += count.True * oneIf(count.Scarce)
 	}
 	f.Users = f.countUsers(users)
 	f.Week = hours.list()
@@ -125,70 +126,70 @@ func (f *loggedFeature) measure(from, until time.Time, zone *time.Location) erro
 	return err
 }
 
-func (f *loggedFeature) count(e serverlog.Entry) {
-	f.Last = time.Unix(e.At, 0).UTC()
+func (f *loggedFeature) countLine(entry serverlog.Entry) {
+	f.Last = time.Unix(entry.At, 0).UTC()
 	f.First = cmp.Or(f.First, f.Last)
-	f.Checkouts += one(e.Kind == serverlog.Out)
-	f.Denials += one(e.Kind.IsDenial())
-	f.Queued += one(e.Kind == serverlog.Queued)
-	f.Substituted += one(e.Kind == serverlog.Substituted)
+	f.Checkouts += oneIf(entry.Kind == serverlog.Out)
+	f.Denials += oneIf(entry.Kind.IsDenial())
+	f.Queued += oneIf(entry.Kind == serverlog.Queued)
+	f.Substituted += oneIf(entry.Kind == serverlog.Substituted)
 }
 
 func (f *loggedFeature) countUsers(holders map[uint32]bool) int {
 	users := map[string]bool{}
 	for holder := range holders {
-		users[lower(f.log.Holders[holder].User)] = true
+		users[lowerUser(f.log.Holders[holder].User)] = true
 	}
 	delete(users, "")
 	return len(users)
 }
 
-// denialCounter counts denials in batches, because a log can have more than a Demand keeps.
-type denialCounter struct {
-	Denials
+// batchedDenials counts denials in batches, because a log can have more than a Demand keeps.
+type batchedDenials struct {
+	DenialCounter
 	Span
 	until  time.Time
 	demand *Demand
 	err    error
 }
 
-func (c *denialCounter) take(e *Event) {
+func (c *batchedDenials) addEvent(event *Event) {
 	if c.demand == nil {
-		c.demand = &Demand{Span: c.Span, Within: UsualWithin, onlyDenied: true}
+		c.demand = &Demand{Span: c.Span, Within: DefaultWithin, onlyDenied: true}
 	}
-	c.demand.Take(e)
-	if c.demand.requests >= MaxNeeds/2 {
+	c.demand.Add(event)
+	if c.demand.attemptCount >= MaxRequests/2 {
 		c.err = c.flush()
 	}
 }
 
-func (c *denialCounter) flush() error {
-	d := c.demand
-	if d == nil || c.err != nil {
+func (c *batchedDenials) flush() error {
+	demand := c.demand
+	if demand == nil || c.err != nil {
 		return c.err
 	}
 	c.demand = nil
-	return c.Add(d, c.until)
+	return c.Add(demand, c.until)
 }
 
 // whyNoRecommendation says why the log doesn't show how many seats are needed, or returns no sentence. The advice is
 // Check if the administrator can do something about that.
 func (f *loggedFeature) whyNoRecommendation() (Advice, string) {
 	const fewCheckouts = 10
-	switch d := f.daemon; {
-	case d.outs == 0:
+	switch daemon := f.daemon; {
+	case daemon.checkouts == 0:
 		return Check, "The log has no checkouts at all. If the options file has NOLOG OUT, remove that."
-	case d.ins == 0 && d.outs >= fewCheckouts:
+	case daemon.checkins == 0 && daemon.checkouts >= fewCheckouts:
 		return Check, "The log has no check-ins at all, so the peak is too high. " +
 			"If the options file has NOLOG IN, remove that."
 	case f.stuck >= fewCheckouts && 20*f.stuck > f.Checkouts:
 		return Check, fmt.Sprintf("%d checkouts have no check-in after weeks, so the peak is probably too high. "+
 			"Add any missing files, and check the options file for NOLOG IN.", f.stuck)
-	case f.exceeded && f.license.Sharing == nil:
+	case f.exceedsSeats && f.license.Sharing == nil:
 		return Check, fmt.Sprintf("The log shows up to %d seats in use, but the server has only %d. Add the vendor's "+
-			"license file, which says whether sessions share seats, and any missing log files.", f.use.Peak, f.Seats)
-	case f.use.Peak > 0:
-	case f.use.denials+f.use.Refusals > 0:
+			"license file, which says whether sessions share seats, and any missing log files.", f.usage.Peak, f.Seats)
+	case f.usage.Peak > 0:
+	case f.usage.denials+f.usage.Refusals > 0:
 		return "", "All requests were denied, so the log can't tell how many seats you need."
 	case f.unmatched > 0 || f.inUse:
 		return "", "Its seats were checked out before the log begins. Add the older log files."
@@ -196,48 +197,48 @@ func (f *loggedFeature) whyNoRecommendation() (Advice, string) {
 	return "", ""
 }
 
-// demand collects the year's requests, or the latest of them if there are more than a replay takes.
-func (f *loggedFeature) demand(size uint64, until time.Time) *Demand {
-	d := &Demand{Span: f.year, Within: UsualWithin}
+// collectDemand collects the year's requests, or the latest of them if there are more than a replay takes.
+func (f *loggedFeature) collectDemand(size uint64, until time.Time) *Demand {
+	demand := &Demand{Span: f.year, Within: DefaultWithin}
 	requests := 0
 	for _, i := range slices.Backward(f.entries) {
-		e := f.log.Entries[i]
-		if e.At < until.Unix() && e.Kind != serverlog.In {
+		entry := f.log.Entries[i]
+		if entry.At < until.Unix() && entry.Kind != serverlog.In {
 			requests++
 		}
-		if requests > MaxNeeds*3/4 {
-			d.From = later(d.From, time.Unix(e.At+1, 0).UTC())
+		if requests > MaxRequests*3/4 {
+			demand.From = later(demand.From, time.Unix(entry.At+1, 0).UTC())
 			break
 		}
 	}
 	// What was checked out before then still takes seats.
 	earlier := map[uint64]Event{}
-	player := &logPlayer{loggedFeature: f, size: size, visit: func(e *Event) {
-		switch early := e.At.Before(d.From); {
-		case early && e.Kind == Granted:
-			earlier[e.Lease] = *e
-		case early && e.Kind == Returned:
-			delete(earlier, e.Lease)
-		case early && e.Kind != Defined:
+	player := &logPlayer{loggedFeature: f, size: size, visit: func(event *Event) {
+		switch early := event.At.Before(demand.From); {
+		case early && event.Kind == Granted:
+			earlier[event.Lease] = *event
+		case early && event.Kind == Returned:
+			delete(earlier, event.Lease)
+		case early && event.Kind != Defined:
 		default:
 			if !early {
-				takeAll(d, earlier)
+				flushEvents(demand, earlier)
 			}
-			d.Take(e)
+			demand.Add(event)
 		}
 	}}
 	player.play(until.Add(-time.Second))
-	takeAll(d, earlier)
-	return d
+	flushEvents(demand, earlier)
+	return demand
 }
 
-// takeAll moves events into a Demand, in the order of their leases.
-func takeAll(d *Demand, events map[uint64]Event) {
-	if len(events) == 0 {
+// flushEvents moves events into a Demand, in the order of their leases.
+func flushEvents(demand *Demand, pending map[uint64]Event) {
+	if len(pending) == 0 {
 		return
 	}
-	for _, lease := range slices.Sorted(maps.Keys(events)) {
-		d.Take(new(events[lease]))
+	for _, lease := range slices.Sorted(maps.Keys(pending)) {
+		demand.Add(new(pending[lease]))
 	}
-	clear(events)
+	clear(pending)
 }

@@ -27,10 +27,10 @@ func ownedIn(licenses []*serverlog.License) (list []Owned) {
 			list = append(list, Owned{Daemons: []string{daemon}, Name: name, Seats: seats[key], fromLicense: true})
 		}
 	}
-	for _, x := range licenses {
-		add(x.Daemon, x.Name, x.Seats)
-		for _, name := range slices.Sorted(maps.Keys(x.Components)) {
-			add(x.Daemon, name, x.Seats*x.Components[name]*one(!x.Suite))
+	for _, license := range licenses {
+		add(license.Daemon, license.Name, license.Seats)
+		for _, name := range slices.Sorted(maps.Keys(license.Components)) {
+			add(license.Daemon, name, license.Seats*license.Components[name]*oneIf(!license.Suite))
 		}
 	}
 	return list
@@ -39,28 +39,28 @@ func ownedIn(licenses []*serverlog.License) (list []Owned) {
 // applyLicenses gives the features their licenses, and links packages with their components.
 func applyLicenses(features []*loggedFeature, licenses []*serverlog.License) {
 	byName := map[serverlog.Feature]*loggedFeature{}
-	for _, f := range features {
-		byName[serverlog.Feature{Daemon: f.daemon.name, Name: f.name}.Folded()] = f
+	for _, feature := range features {
+		byName[serverlog.Feature{Daemon: feature.daemon.name, Name: feature.name}.Folded()] = feature
 	}
-	for _, x := range licenses {
-		p := byName[x.Folded()]
-		if p == nil {
+	for _, license := range licenses {
+		licensed := byName[license.Folded()]
+		if licensed == nil {
 			continue
 		}
-		p.license = *x
-		p.daemon.licensed = p.daemon.licensed || x.Seats > 0
-		p.license.Suite = x.Suite || len(p.entries) > 0
-		for _, name := range slices.Sorted(maps.Keys(x.Components)) {
-			if f := byName[serverlog.Feature{Daemon: x.Folded().Daemon, Name: name}]; f != nil && f != p {
-				f.packages = append(f.packages, p)
-				p.components = append(p.components, f)
+		licensed.license = *license
+		licensed.daemon.licensed = licensed.daemon.licensed || license.Seats > 0
+		licensed.license.Suite = license.Suite || len(licensed.entries) > 0
+		for _, name := range slices.Sorted(maps.Keys(license.Components)) {
+			if feature := byName[serverlog.Feature{Daemon: license.Folded().Daemon, Name: name}]; feature != nil && feature != licensed {
+				feature.packages = append(feature.packages, licensed)
+				licensed.components = append(licensed.components, feature)
 			}
 		}
 	}
 	moved := map[*loggedFeature][]uint32{}
-	for _, f := range features {
-		if len(f.packages) > 0 && len(f.components) == 0 {
-			f.joinPackage(moved)
+	for _, feature := range features {
+		if len(feature.packages) > 0 && len(feature.components) == 0 {
+			feature.joinPackage(moved)
 		}
 	}
 	for suite, entries := range moved {
@@ -71,39 +71,39 @@ func applyLicenses(features []*loggedFeature, licenses []*serverlog.License) {
 // joinPackage decides whether a component's packages cover all its use. It adds to moved the requests that count for
 // a suite although the log has them only under the component's name.
 func (f *loggedFeature) joinPackage(moved map[*loggedFeature][]uint32) {
-	p := slices.MaxFunc(f.packages, func(a, b *loggedFeature) int { return len(a.entries) - len(b.entries) })
-	f.license.Sharing = cmp.Or(f.license.Sharing, p.license.Sharing)
-	if !p.license.Suite {
-		f.inheritSeats(p)
+	parent := slices.MaxFunc(f.packages, func(a, b *loggedFeature) int { return len(a.entries) - len(b.entries) })
+	f.license.Sharing = cmp.Or(f.license.Sharing, parent.license.Sharing)
+	if !parent.license.Suite {
+		f.inheritSeats(parent)
 		return
 	}
 	alone := slices.DeleteFunc(slices.Clone(f.entries), f.loggedWithSuite)
 	isOut := func(i uint32) bool { return f.log.Entries[i].Kind == serverlog.Out }
-	if f.license.Seats > 0 || p.license.Seats == 0 && slices.ContainsFunc(alone, isOut) {
+	if f.license.Seats > 0 || parent.license.Seats == 0 && slices.ContainsFunc(alone, isOut) {
 		// The component has also been bought by itself.
 		f.entries = alone
 		return
 	}
-	f.Package = p.Feature
+	f.Package = parent.Feature
 	for _, i := range alone {
-		if len(p.entries) == 0 || f.log.Entries[i].Kind >= serverlog.Queued {
-			moved[p] = append(moved[p], i)
+		if len(parent.entries) == 0 || f.log.Entries[i].Kind >= serverlog.Queued {
+			moved[parent] = append(moved[parent], i)
 		}
 	}
 }
 
 // inheritSeats gives a component the seats of a package, which the user may have overridden.
-func (f *loggedFeature) inheritSeats(p *loggedFeature) {
+func (f *loggedFeature) inheritSeats(parent *loggedFeature) {
 	if f.seatsGiven {
 		return
 	}
-	each := p.license.Components[strings.ToLower(f.name)]
-	f.Seats = min(less(f.Seats+p.Seats*each, p.license.Seats*each), signed.MaxQuantity)
-	f.seatsGiven = p.seatsGiven
-	if f.Seats == p.Seats*each {
+	seatsPerLicense := parent.license.Components[strings.ToLower(f.name)]
+	f.Seats = min(subOrZero(f.Seats+parent.Seats*seatsPerLicense, parent.license.Seats*seatsPerLicense), signed.MaxQuantity)
+	f.seatsGiven = parent.seatsGiven
+	if f.Seats == parent.Seats*seatsPerLicense {
 		f.license.PerFile = map[string]uint64{}
-		for name, licenses := range p.license.PerFile {
-			f.license.PerFile[name] = licenses * each
+		for name, licenses := range parent.license.PerFile {
+			f.license.PerFile[name] = licenses * seatsPerLicense
 		}
 	}
 }
@@ -111,15 +111,15 @@ func (f *loggedFeature) inheritSeats(p *loggedFeature) {
 // loggedWithSuite reports whether one of a component's suites has a line for the same request as an entry.
 func (f *loggedFeature) loggedWithSuite(index uint32) bool {
 	const searchLimit, withinSeconds = 64, 5
-	e := f.log.Entries[index]
-	same := func(i uint32) bool {
-		x := f.log.Entries[i]
-		return x.Holder == e.Holder && max(x.At-e.At, e.At-x.At) <= withinSeconds &&
-			(x.Kind == e.Kind || x.Kind.IsDenial() && e.Kind.IsDenial())
+	entry := f.log.Entries[index]
+	sameRequest := func(i uint32) bool {
+		other := f.log.Entries[i]
+		return other.Holder == entry.Holder && max(other.At-entry.At, entry.At-other.At) <= withinSeconds &&
+			(other.Kind == entry.Kind || other.Kind.IsDenial() && entry.Kind.IsDenial())
 	}
-	return slices.ContainsFunc(f.packages, func(p *loggedFeature) bool {
-		i, _ := slices.BinarySearch(p.entries, index)
-		return slices.ContainsFunc(p.entries[max(i-searchLimit, 0):min(i+searchLimit, len(p.entries))], same)
+	return slices.ContainsFunc(f.packages, func(suite *loggedFeature) bool {
+		i, _ := slices.BinarySearch(suite.entries, index)
+		return slices.ContainsFunc(suite.entries[max(i-searchLimit, 0):min(i+searchLimit, len(suite.entries))], sameRequest)
 	})
 }
 
@@ -128,43 +128,47 @@ func (f *loggedFeature) followBusiestComponent() {
 	if f.license.Suite || len(f.components) == 0 {
 		return
 	}
-	hasOtherSeats := func(c *loggedFeature) bool { return len(c.packages) > 1 || c.license.Seats > 0 }
+	hasOtherSeats := func(component *loggedFeature) bool { return len(component.packages) > 1 || component.license.Seats > 0 }
 	if slices.ContainsFunc(f.components, hasOtherSeats) {
-		f.withoutRecommendation("Its components also have seats from other licenses, so see their recommendations.")
+		f.clearRecommendation("Its components also have seats from other licenses, so see their recommendations.")
 		return
 	}
-	each := func(c *loggedFeature) uint64 { return f.license.Components[strings.ToLower(c.name)] }
-	licenses := func(c *loggedFeature, seats uint64) uint64 { return (seats + each(c) - 1) / each(c) }
-	need := func(c *loggedFeature) uint64 { return licenses(c, *cmp.Or(c.Needed, &c.Peak)) }
+	seatsPerLicense := func(component *loggedFeature) uint64 { return f.license.Components[strings.ToLower(component.name)] }
+	licensesFor := func(component *loggedFeature, seats uint64) uint64 {
+		return (seats + seatsPerLicense(component) - 1) / seatsPerLicense(component)
+	}
+	licensesNeeded := func(component *loggedFeature) uint64 {
+		return licensesFor(component, *cmp.Or(component.Needed, &component.Peak))
+	}
 	busiest := slices.MaxFunc(f.components, func(a, b *loggedFeature) int {
-		return cmp.Or(cmp.Compare(need(a), need(b)), cmp.Compare(a.Checkouts, b.Checkouts))
+		return cmp.Or(cmp.Compare(licensesNeeded(a), licensesNeeded(b)), cmp.Compare(a.Checkouts, b.Checkouts))
 	})
-	x := busiest.FeatureUsage
-	x.Feature = f.Feature
-	x.Seats = licenses(busiest, x.Seats)
-	x.Peak = licenses(busiest, x.Peak)
-	x.Sentence = fmt.Sprintf("Each license of this package has %s of %s, its busiest component. For that component: %s",
-		counted(each(busiest), "seat"), busiest.name, x.Sentence)
-	if x.Needed != nil {
-		x.Needed = new(need(busiest))
-		if *x.Needed == x.Seats && x.Advice != Check {
-			x.Advice = Keep
+	result := busiest.FeatureUsage
+	result.Feature = f.Feature
+	result.Seats = licensesFor(busiest, result.Seats)
+	result.Peak = licensesFor(busiest, result.Peak)
+	result.Sentence = fmt.Sprintf("Each license of this package has %s of %s, its busiest component. For that component: %s",
+		countOf(seatsPerLicense(busiest), "seat"), busiest.name, result.Sentence)
+	if result.Needed != nil {
+		result.Needed = new(licensesNeeded(busiest))
+		if *result.Needed == result.Seats && result.Advice != Check {
+			result.Advice = Keep
 		}
 	}
-	if r := x.Range; r != nil {
-		r.Lowest = licenses(busiest, r.Lowest)
-		r.Highest = licenses(busiest, r.Highest)
+	if bounds := result.Range; bounds != nil {
+		bounds.Lowest = licensesFor(busiest, bounds.Lowest)
+		bounds.Highest = licensesFor(busiest, bounds.Highest)
 	}
-	f.FeatureUsage = x
-	for _, c := range f.components {
-		c.Package = f.Feature
+	f.FeatureUsage = result
+	for _, component := range f.components {
+		component.Package = f.Feature
 	}
 }
 
-func (f *loggedFeature) withoutRecommendation(sentence string) {
+func (f *loggedFeature) clearRecommendation(sentence string) {
 	f.Needed = nil
 	f.Caveats = Caveats{}
-	f.Pool = PoolVerdict{}
+	f.Pool = PoolResult{}
 	f.Advice = ""
 	f.Sentence = sentence
 	f.Sure = ""
@@ -174,20 +178,20 @@ func (f *loggedFeature) withoutRecommendation(sentence string) {
 // describeLicense adds the package and the next expiry to the feature's recommendation.
 func (f *loggedFeature) describeLicense() {
 	const layout = "2 Jan 2006"
-	switch x := f.license; {
+	switch license := f.license; {
 	case f.Package != "":
 		f.Seats = 0
-		f.withoutRecommendation("This feature is part of the package " + f.Package + ".")
-	case len(x.Expiries) > 0:
-		next := slices.MinFunc(slices.Collect(maps.Keys(x.Expiries)), time.Time.Compare)
+		f.clearRecommendation("This feature is part of the package " + f.Package + ".")
+	case len(license.Expiries) > 0:
+		next := slices.MinFunc(slices.Collect(maps.Keys(license.Expiries)), time.Time.Compare)
 		f.Expires = next.Format(time.DateOnly)
 		f.Sentence += fmt.Sprintf(" The license for %s expires on %s.",
-			counted(x.Expiries[next], "seat"), next.Format(layout))
-	case x.Seats == 0 && !x.Expired.IsZero():
-		f.Expires = x.Expired.Format(time.DateOnly)
-		f.Sentence += " Its license expired on " + x.Expired.Format(layout) + ", so check the license file."
+			countOf(license.Expiries[next], "seat"), next.Format(layout))
+	case license.Seats == 0 && !license.Expired.IsZero():
+		f.Expires = license.Expired.Format(time.DateOnly)
+		f.Sentence += " Its license expired on " + license.Expired.Format(layout) + ", so check the license file."
 	}
 	if n := min(f.license.Permanent, f.Seats); n > 0 {
-		f.Sentence += " The license for " + counted(n, "seat") + " is permanent, and needs no renewal."
+		f.Sentence += " The license for " + countOf(n, "seat") + " is permanent, and needs no renewal."
 	}
 }

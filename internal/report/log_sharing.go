@@ -22,6 +22,7 @@ type sessionGroup struct {
 	sizes []uint64
 }
 
+// seats returns the seats that the group takes: those of its largest session, once for every rule.Limit sessions.
 func (g *sessionGroup) seats(rule serverlog.Sharing) uint64 {
 	sessions := uint64(len(g.sizes))
 	switch {
@@ -33,14 +34,14 @@ func (g *sessionGroup) seats(rule serverlog.Sharing) uint64 {
 	return g.sizes[sessions-1] * ((sessions-1)/rule.Limit + 1)
 }
 
-// take adds a session, or changes the session whose size is closest to the entry's.
-func (g *sessionGroup) take(e serverlog.Entry) {
-	size := uint64(e.Seats)
-	if e.Kind != serverlog.Out && len(g.sizes) > 0 {
+// apply adds a session, or changes the session whose size is closest to the entry's.
+func (g *sessionGroup) apply(entry serverlog.Entry) {
+	size := uint64(entry.Seats)
+	if entry.Kind != serverlog.Out && len(g.sizes) > 0 {
 		i, _ := slices.BinarySearch(g.sizes, size+1)
 		i = max(i-1, 0)
-		if e.Kind == serverlog.In {
-			size = less(g.sizes[i], size)
+		if entry.Kind == serverlog.In {
+			size = subOrZero(g.sizes[i], size)
 		} else {
 			size += g.sizes[i]
 		}
@@ -52,108 +53,109 @@ func (g *sessionGroup) take(e serverlog.Entry) {
 	}
 }
 
-// share turns a session's checkout or check-in into the change of its group's seats.
-func (p *logPlayer) share(e serverlog.Entry) (holder uint32, seats uint64) {
+// applySharing turns a session's checkout or check-in into the change of its group's seats.
+func (p *logPlayer) applySharing(entry serverlog.Entry) (holder uint32, seats uint64) {
 	if !p.sharing.Shared {
-		return e.Holder, uint64(e.Seats)
+		return entry.Holder, uint64(entry.Seats)
 	}
 	var key serverlog.Holder
 	if p.sharing.User {
-		key.User = p.log.Holders[e.Holder].User
+		key.User = p.log.Holders[entry.Holder].User
 	}
 	if p.sharing.Host {
-		key.Host = p.log.Holders[e.Holder].Host
+		key.Host = p.log.Holders[entry.Holder].Host
 	}
-	g := p.groups[key]
-	if len(g.sizes) == 0 {
-		if e.Kind == serverlog.In {
-			return e.Holder, uint64(e.Seats)
+	group := p.groups[key]
+	if len(group.sizes) == 0 {
+		if entry.Kind == serverlog.In {
+			return entry.Holder, uint64(entry.Seats)
 		}
-		g.holder = e.Holder
+		group.holder = entry.Holder
 	}
-	before := g.seats(p.sharing)
-	g.take(e)
-	p.groups[key] = g
-	after := g.seats(p.sharing)
-	return g.holder, max(before, after) - min(before, after)
+	before := group.seats(p.sharing)
+	group.apply(entry)
+	p.groups[key] = group
+	after := group.seats(p.sharing)
+	return group.holder, max(before, after) - min(before, after)
 }
 
 // sharingEvidence is what the last 12 months of a log look like under one rule.
 type sharingEvidence struct {
 	peak uint64
-	// over is when more seats were last in use than the server has today. denied is the time of the last denial for
+	// lastExcess is when more seats were last in use than the server has today. lastDenial is the time of the last denial for
 	// lack of seats.
-	over, denied int64
-	// deniedAt counts those denials by the seats in use, and holdersDenied those of holders who had a seat.
-	deniedAt      map[uint64]int
-	holdersDenied int
-	// parallel is true if a holder had several checkouts, and tokens if a checkout took several seats.
-	parallel, tokens bool
+	lastExcess, lastDenial int64
+	// denialsByUsage counts those denials by the seats in use, and holdersDenied those of holders who had a seat.
+	denialsByUsage map[uint64]int
+	holdersDenied  int
+	// parallel is true if a holder had several checkouts, and multiSeat if a checkout took several seats.
+	parallel, multiSeat bool
 }
 
-func (f *loggedFeature) survey(rule serverlog.Sharing, until time.Time) sharingEvidence {
-	x := sharingEvidence{deniedAt: map[uint64]int{}}
-	other := *f
-	other.sharing = rule
-	p := &logPlayer{loggedFeature: &other}
-	p.visitEntry = func(e serverlog.Entry, used uint64) {
+// gatherEvidence goes through the feature's entries as if a sharing rule applied.
+func (f *loggedFeature) gatherEvidence(rule serverlog.Sharing, until time.Time) sharingEvidence {
+	evidence := sharingEvidence{denialsByUsage: map[uint64]int{}}
+	variant := *f
+	variant.sharing = rule
+	player := &logPlayer{loggedFeature: &variant}
+	player.visitEntry = func(entry serverlog.Entry, used uint64) {
 		switch {
-		case e.At < f.year.From.Unix():
-		case e.Kind == serverlog.NoSeat:
-			x.denied = e.At
-			x.deniedAt[used]++
-			x.holdersDenied += min(len(p.held[e.Holder].checkouts), 1)
-		case e.Kind == serverlog.Out:
-			x.peak = max(x.peak, used)
-			x.tokens = x.tokens || e.Seats > 1
+		case entry.At < f.year.From.Unix():
+		case entry.Kind == serverlog.NoSeat:
+			evidence.lastDenial = entry.At
+			evidence.denialsByUsage[used]++
+			evidence.holdersDenied += min(len(player.held[entry.Holder].checkouts), 1)
+		case entry.Kind == serverlog.Out:
+			evidence.peak = max(evidence.peak, used)
+			evidence.multiSeat = evidence.multiSeat || entry.Seats > 1
 			if f.Seats > 0 && used > f.Seats {
-				x.over = e.At
+				evidence.lastExcess = entry.At
 			}
-			x.parallel = x.parallel || len(p.held[e.Holder].checkouts) > 1
+			evidence.parallel = evidence.parallel || len(player.held[entry.Holder].checkouts) > 1
 		}
 	}
-	p.play(until.Add(-time.Second))
-	return x
+	player.play(until.Add(-time.Second))
+	return evidence
 }
 
 // impossible reports whether the server had more seats in use than it has, and too recently to have lost seats since.
-func (x sharingEvidence) impossible(until time.Time) bool {
-	over := time.Unix(x.over, 0)
-	return until.Sub(over) < 2*week*day && time.Unix(x.denied, 0).Sub(over) < day
+func (e sharingEvidence) impossible(until time.Time) bool {
+	excess := time.Unix(e.lastExcess, 0)
+	return until.Sub(excess) < 2*daysPerWeek*day && time.Unix(e.lastDenial, 0).Sub(excess) < day
 }
 
 // explainsDenials reports whether the denials happened at the peak far more often than under the other rule.
-func (x sharingEvidence) explainsDenials(other sharingEvidence) bool {
-	return x.deniedAt[x.peak] >= 3*other.deniedAt[other.peak]+10
+func (e sharingEvidence) explainsDenials(other sharingEvidence) bool {
+	return e.denialsByUsage[e.peak] >= 3*other.denialsByUsage[other.peak]+10
 }
 
 // chooseSharing sets the likeliest rule. It returns another rule that the log allows too, or nil.
 func (f *loggedFeature) chooseSharing(until time.Time) (other *serverlog.Sharing) {
-	var each serverlog.Sharing
+	var noSharing serverlog.Sharing
 	rule := f.license.Sharing
 	switch {
 	case f.log.CountsSeats(f.daemon.name):
 		return nil
 	case rule != nil && rule.Shared:
 		f.sharing = *rule
-		if rule.Display && f.survey(each, until).over == 0 {
-			return &each
+		if rule.Display && f.gatherEvidence(noSharing, until).lastExcess == 0 {
+			return &noSharing
 		}
 		return nil
 	}
 	// A program can ask for sharing even if its license doesn't mention it.
-	apart := f.survey(each, until)
-	f.exceeded = apart.impossible(until)
-	if !apart.parallel || rule != nil && !f.exceeded {
+	unshared := f.gatherEvidence(noSharing, until)
+	f.exceedsSeats = unshared.impossible(until)
+	if !unshared.parallel || rule != nil && !f.exceedsSeats {
 		return nil
 	}
-	shared := f.survey(usualSharing, until)
-	likely, certain := f.weighSharing(apart, shared, until)
+	shared := f.gatherEvidence(usualSharing, until)
+	likely, certain := f.compareSharing(unshared, shared, until)
 	other = &usualSharing
 	if likely {
 		f.sharing = usualSharing
-		other = &each
-		f.exceeded = shared.impossible(until)
+		other = &noSharing
+		f.exceedsSeats = shared.impossible(until)
 	}
 	if certain {
 		return nil
@@ -161,66 +163,67 @@ func (f *loggedFeature) chooseSharing(until time.Time) (other *serverlog.Sharing
 	return other
 }
 
-// weighSharing compares the evidence without sharing, x, with that for the usual rule.
-func (f *loggedFeature) weighSharing(x, shared sharingEvidence, until time.Time) (likely, certain bool) {
+// compareSharing says whether sharing is likely, and whether that conclusion is certain, from the evidence without
+// sharing and with the usual rule.
+func (f *loggedFeature) compareSharing(unshared, shared sharingEvidence, until time.Time) (likely, certain bool) {
 	switch {
-	case x.impossible(until), shared.explainsDenials(x):
+	case unshared.impossible(until), shared.explainsDenials(unshared):
 		return true, true
-	case x.holdersDenied >= several && !x.tokens, x.explainsDenials(shared), x.peak == shared.peak:
+	case unshared.holdersDenied >= minEvidence && !unshared.multiSeat, unshared.explainsDenials(shared), unshared.peak == shared.peak:
 		return false, true
 	case f.Seats > 0:
-		return x.over > shared.over, false
+		return unshared.lastExcess > shared.lastExcess, false
 	}
-	return len(f.daemon.parallel) >= several && !x.tokens, false
+	return len(f.daemon.parallelUsers) >= minEvidence && !unshared.multiSeat, false
 }
 
-// several is how many users or denials are no coincidence.
-const several = 3
+// minEvidence is how many users or denials it takes to rule out coincidence.
+const minEvidence = 3
 
 // findParallelUsers looks for users with parallel sessions. Many people open several windows, whereas parallel jobs
 // come from a few accounts. A vendor's features usually have the same rule, so the result is for the whole daemon.
 func (f *loggedFeature) findParallelUsers() {
 	open := map[uint32]uint64{}
 	for _, i := range f.entries {
-		e := f.log.Entries[i]
-		d := f.daemon
-		if e.Kind == serverlog.Out {
-			open[e.Holder]++
+		entry := f.log.Entries[i]
+		daemon := f.daemon
+		if entry.Kind == serverlog.Out {
+			open[entry.Holder]++
 		}
-		if e.Kind == serverlog.In {
-			open[e.Holder] = less(open[e.Holder], 1)
+		if entry.Kind == serverlog.In {
+			open[entry.Holder] = subOrZero(open[entry.Holder], 1)
 		}
-		if len(d.parallel) >= several {
+		if len(daemon.parallelUsers) >= minEvidence {
 			return
 		}
-		if user := f.log.Holders[e.Holder].User; open[e.Holder] > 1 && !slices.Contains(d.parallel, user) {
-			d.parallel = append(d.parallel, user)
+		if user := f.log.Holders[entry.Holder].User; open[entry.Holder] > 1 && !slices.Contains(daemon.parallelUsers, user) {
+			daemon.parallelUsers = append(daemon.parallelUsers, user)
 		}
 	}
 }
 
-// considerSharing adds the recommendation under another rule to the range.
-func (f *loggedFeature) considerSharing(ctx context.Context, rule serverlog.Sharing, t Target, until time.Time) error {
-	other := *f
-	other.sharing = rule
-	other.use = newPoolUse(f.Feature)
-	if err := other.measure(f.year.From, until, time.UTC); err != nil {
+// addSharingAlternative adds the recommendation under another rule to the range.
+func (f *loggedFeature) addSharingAlternative(ctx context.Context, rule serverlog.Sharing, target Target, until time.Time) error {
+	variant := *f
+	variant.sharing = rule
+	variant.usage = newPoolUsage(f.Feature)
+	if err := variant.computeStatistics(f.year.From, until, time.UTC); err != nil {
 		return err
 	}
-	other.recommend(ctx, t, until)
-	if other.Needed == nil {
+	variant.makeRecommendation(ctx, target, until)
+	if variant.Needed == nil {
 		return nil
 	}
 	condition := "each session takes its own seat"
 	if rule.Shared {
 		condition = "a user's sessions on one host share a seat"
 	}
-	next := "The vendor's license file would settle that, so add it to the logs."
+	nextStep := "The vendor's license file would settle that, so add it to the logs."
 	if f.license.Seats > 0 {
-		next = "The license file doesn't settle that, so check whether the server's status counts each session."
+		nextStep = "The license file doesn't settle that, so check whether the server's status counts each session."
 	}
-	why := fmt.Sprintf("If %s, you need %s. %s", condition, counted(*other.Needed, "seat"), next)
-	f.use.addAlternative(*other.Needed, why, "sharing")
+	why := fmt.Sprintf("If %s, you need %s. %s", condition, countOf(*variant.Needed, "seat"), nextStep)
+	f.usage.addAlternative(*variant.Needed, why, "sharing")
 	return nil
 }
 

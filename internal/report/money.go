@@ -11,32 +11,34 @@ import (
 
 // Money writes an amount such as "12,400 EUR", with cents only if it has some.
 func Money(amount float64, currency string) string {
-	whole, cents, _ := strings.Cut(strconv.FormatFloat(amount, 'f', 2, 64), ".")
-	for i := len(whole) - 3; i > 0; i -= 3 {
-		whole = whole[:i] + "," + whole[i:]
+	scan, cents, _ := strings.Cut(strconv.FormatFloat(amount, 'f', 2, 64), ".")
+	for i := len(scan) - 3; i > 0; i -= 3 {
+		scan = scan[:i] + "," + scan[i:]
 	}
-	return strings.TrimSuffix(whole+"."+cents, ".00") + " " + currency
+	return strings.TrimSuffix(scan+"."+cents, ".00") + " " + currency
 }
 
-// prices returns those that the reader may know, and notes their currency in the answer.
-func (r *reading) prices() base.Quantities {
+// prices returns the prices that the user may see, and sets the answer's currency.
+func (r *reportRun) prices() base.Quantities {
 	if len(r.source.Prices) > 0 {
 		r.Currency = r.settings().Currency
 	}
 	return r.source.Prices
 }
 
-// lineOf names what a seat is paid as: its product in its pool, or the product whose units it takes.
-func (r *reading) lineOf(pool, product string) place {
-	return place{pool, cmp.Or(r.unitPools[pool].GetUnits(), product)}
+// billedAs returns the pool and product that a seat is paid under. In a pool of units, that is the product that
+// grants the units.
+func (r *reportRun) billedAs(pool, product string) poolProduct {
+	return poolProduct{pool, cmp.Or(r.unitPools[pool].GetUnits(), product)}
 }
 
-// rates returns the cents for a millisecond of use. Those who used a pool pay for its idle time, too.
-func (r *reading) rates() (map[place]float64, error) {
+// centsPerSeatMs returns the price of using a seat for a millisecond, by pool and product. A pool's whole cost is
+// spread over the time in which it was used, so its users also pay for its idle time.
+func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
 	if len(r.prices()) == 0 {
 		return nil, nil
 	}
-	span := Span{Pool: r.q.Pool, Product: r.q.Product, From: r.From, To: r.q.To}
+	span := Span{Pool: r.question.Pool, Product: r.question.Product, From: r.From, To: r.question.To}
 	levels := PerPoolProduct
 	if len(r.unitPools) > 0 {
 		// All products of such a pool share its units.
@@ -47,40 +49,40 @@ func (r *reading) rates() (map[place]float64, error) {
 		hours, had, used float64
 		peak, cents      uint64
 	}
-	costs := map[place]*cost{}
-	whole := &reading{source: r.source, q: Question{Span: span}, percent: r.percent}
-	err := whole.hours(span.From, levels, func(h *Hour) {
+	costs := map[poolProduct]*cost{}
+	scan := &reportRun{source: r.source, question: Question{Span: span}, percent: r.percent}
+	err := scan.visitHours(span.From, levels, func(hour *Hour) {
 		// A pool of units is priced as a whole, and any other pool by product.
-		if (h.Level == PerPool) != (r.unitPools[h.Pool] != nil) {
+		if (hour.Level == PerPool) != (r.unitPools[hour.Pool] != nil) {
 			return
 		}
-		line := r.lineOf(h.Pool, h.Product)
-		x := costs[line]
-		hours := h.known().Hours()
-		if x == nil {
-			x = &cost{cents: r.source.Prices.Get(base.ProductKey(contracts.VendorOf(h.Contract), line.Product))}
-			costs[line] = x
+		key := r.billedAs(hour.Pool, hour.Product)
+		total := costs[key]
+		hours := hour.coveredTime().Hours()
+		if total == nil {
+			total = &cost{cents: r.source.Prices.Get(base.ProductKey(contracts.VendorOf(hour.Contract), key.Product))}
+			costs[key] = total
 		}
-		x.hours += hours
-		x.had += float64(h.Size) * hours
-		x.used += float64(h.SeatMs)
-		x.peak = max(x.peak, h.Peak)
+		total.hours += hours
+		total.had += float64(hour.Size) * hours
+		total.used += float64(hour.SeatMs)
+		total.peak = max(total.peak, hour.Peak)
 	})
-	rates := map[place]float64{}
-	for line, x := range costs {
-		if r.isShared(line.Pool) {
+	rates := map[poolProduct]float64{}
+	for key, total := range costs {
+		if r.isShared(key.Pool) {
 			// A shared pool has no seats of its own, so it pays for its peak.
-			x.had = float64(x.peak) * x.hours
+			total.had = float64(total.peak) * total.hours
 		}
-		rates[line] = float64(x.cents) * x.had / (365 * 24) / max(x.used, 1)
+		rates[key] = float64(total.cents) * total.had / (365 * 24) / max(total.used, 1)
 	}
 	return rates, err
 }
 
-func (r *reading) isShared(pool string) bool {
+func (r *reportRun) isShared(pool string) bool {
 	if r.source.State == nil {
 		return false
 	}
-	x, refused := r.source.State.Pool(pool)
-	return refused == nil && x.Shared
+	x, refusal := r.source.State.Pool(pool)
+	return refusal == nil && x.Shared
 }

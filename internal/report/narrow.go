@@ -12,63 +12,64 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// narrow hides the pools that a question is not about, as it would for a reader with a scope. Rows and
-// statistics know a product only by its name, so its vendor and its units come from its pools.
-func (r *reading) narrow() {
-	if r.q.Vendor != "" {
-		id := r.vendorID(r.q.Vendor)
-		r.only(func(p *fsmpb.Pool) bool { return contracts.VendorOf(p.Contract) == id })
-		if v := r.source.State; v != nil && !r.scoped {
-			if _, known := v.VendorNamed(r.q.Vendor); !known {
-				r.note("there is no vendor %s", r.q.Vendor)
+// applyFilters hides the pools that don't match the question's vendor, server or product of units, in the same way as
+// pools that the user may not see. The history knows a product only by name, so these filters have to select pools.
+func (r *reportRun) applyFilters() {
+	if r.question.Vendor != "" {
+		id := r.vendorID(r.question.Vendor)
+		r.restrictTo(func(p *fsmpb.Pool) bool { return contracts.VendorOf(p.Contract) == id })
+		if view := r.source.State; view != nil && !r.scoped {
+			if _, known := view.VendorNamed(r.question.Vendor); !known {
+				r.notef("there is no vendor %s", r.question.Vendor)
 			}
 		}
 	}
-	if r.q.Server != "" {
-		prefix := seats.MonitoredPoolName(r.q.Server, "")
-		r.only(func(p *fsmpb.Pool) bool { return strings.HasPrefix(p.Name, prefix) })
-		if v := r.source.State; v != nil && !r.scoped && !monitors(v, r.q.Server) {
-			r.note("no server is monitored under the name %s", r.q.Server)
+	if r.question.Server != "" {
+		prefix := seats.MonitoredPoolName(r.question.Server, "")
+		r.restrictTo(func(p *fsmpb.Pool) bool { return strings.HasPrefix(p.Name, prefix) })
+		if view := r.source.State; view != nil && !r.scoped && !isMonitored(view, r.question.Server) {
+			r.notef("no server is monitored under the name %s", r.question.Server)
 		}
 	}
-	units := r.q.Product
+	units := r.question.Product
 	pools := map[string]bool{}
 	for name, stock := range r.unitPools {
-		if stock.Units == units && r.ofVendor(name) {
+		if stock.Units == units && r.matchesVendor(name) {
 			pools[name] = true
 		}
 	}
 	// Nobody checks out the product that grants units, so its use is that of its pools.
-	if len(pools) > 0 && r.q.Kind != "verdict" && r.q.Kind != "what-if" {
-		r.q.Product = ""
-		r.units = units
-		r.only(func(p *fsmpb.Pool) bool { return pools[p.Name] })
-		r.note("the numbers are units of %s, not seats", units)
+	if len(pools) > 0 && r.question.Kind != "verdict" && r.question.Kind != "what-if" {
+		r.question.Product = ""
+		r.unitsProduct = units
+		r.restrictTo(func(p *fsmpb.Pool) bool { return pools[p.Name] })
+		r.notef("the numbers are units of %s, not seats", units)
 	}
 }
 
-func monitors(v *fsm.View, server string) bool {
-	for p := range v.Watched {
-		if p.Watch.Server == server {
+func isMonitored(view *fsm.View, server string) bool {
+	for pool := range view.Watched {
+		if pool.Watch.Server == server {
 			return true
 		}
 	}
 	return false
 }
 
-// ofVendor reports whether a pool of the node's state is of the vendor in question, if there is one.
-func (r *reading) ofVendor(pool string) bool {
-	x, refused := r.source.State.Pool(pool)
-	return refused == nil && (r.q.Vendor == "" || contracts.VendorOf(x.Contract) == r.vendorID(r.q.Vendor))
+// matchesVendor reports whether a pool exists in the node's state, and passes the question's vendor filter.
+func (r *reportRun) matchesVendor(pool string) bool {
+	definition, refusal := r.source.State.Pool(pool)
+	return refusal == nil && (r.question.Vendor == "" || contracts.VendorOf(definition.Contract) == r.vendorID(r.question.Vendor))
 }
 
-func (r *reading) only(wanted func(*fsmpb.Pool) bool) {
+// restrictTo hides all pools that wanted rejects.
+func (r *reportRun) restrictTo(wanted func(*fsmpb.Pool) bool) {
 	covers := r.source.Covers
 	r.source.Covers = func(p *fsmpb.Pool, at time.Time) bool { return wanted(p) && (covers == nil || covers(p, at)) }
 }
 
-// vendorID returns what a vendor's contracts begin with (rule V2).
-func (r *reading) vendorID(name string) string {
+// vendorID returns the prefix of a vendor's contract IDs (rule V2).
+func (r *reportRun) vendorID(name string) string {
 	if name == contracts.FirstVendor {
 		return ""
 	}
@@ -79,7 +80,7 @@ func (r *reading) vendorID(name string) string {
 }
 
 // vendorName is the reverse of vendorID.
-func (r *reading) vendorName(id string) string {
+func (r *reportRun) vendorName(id string) string {
 	if r.source.State != nil && id == "" {
 		id = r.source.State.VendorName(id)
 	}
@@ -89,32 +90,32 @@ func (r *reading) vendorName(id string) string {
 	return id
 }
 
-// hourSums adds up the chosen pools or products for each hour of UTC, in order of time.
-func (r *reading) hourSums() ([]*Hour, error) {
+// sumHours adds up the chosen pools or products for each hour of UTC, in order of time.
+func (r *reportRun) sumHours() ([]*Hour, error) {
 	level := PerProduct
 	sums := map[int64]*Hour{}
-	// The stored figures of a product include pools that a reader with a scope may not see.
-	if r.q.Pool != "" || r.source.Covers != nil || r.q.Product == "" && r.q.Kind == "usage" {
+	// The stored statistics of a product include pools that a user with a limited role may not see.
+	if r.question.Pool != "" || r.source.Covers != nil || r.question.Product == "" && r.question.Kind == "usage" {
 		level = PerPool
 	}
-	err := r.hours(r.q.From, level, func(h *Hour) {
-		hour := h.From.Truncate(time.Hour).Unix()
-		x := sums[hour]
-		if x == nil {
-			x = &Hour{Label: Label{Level: PerProduct, Product: r.q.Product + r.units}, From: h.From, unknownMs: h.unknownMs}
-			sums[hour] = x
+	err := r.visitHours(r.question.From, level, func(hour *Hour) {
+		start := hour.From.Truncate(time.Hour).Unix()
+		sum := sums[start]
+		if sum == nil {
+			sum = &Hour{Label: Label{Level: PerProduct, Product: r.question.Product + r.unitsProduct}, From: hour.From, staleMs: hour.staleMs}
+			sums[start] = sum
 		}
-		if h.From.Before(x.From) {
-			x.From = h.From
+		if hour.From.Before(sum.From) {
+			sum.From = hour.From
 		}
-		if !h.Gone {
-			x.Size += h.Size
+		if !hour.Gone {
+			sum.Size += hour.Size
 		}
-		x.To = later(x.To, h.To)
-		x.unknownMs = min(x.unknownMs, h.unknownMs)
-		x.SeatMs += h.SeatMs
-		x.Peak += h.Peak
-		x.Denials += h.Denials
+		sum.To = later(sum.To, hour.To)
+		sum.staleMs = min(sum.staleMs, hour.staleMs)
+		sum.SeatMs += hour.SeatMs
+		sum.Peak += hour.Peak
+		sum.Denials += hour.Denials
 	})
 	return slices.SortedFunc(maps.Values(sums), func(a, b *Hour) int { return a.From.Compare(b.From) }), err
 }

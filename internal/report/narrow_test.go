@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// V2, U2: another vendor's product of the same name has its own figures, also if it takes units.
+// V2, U2: another vendor's product of the same name has its own statistics, also if it takes units.
 func TestReportsTellVendorsApart(t *testing.T) {
 	t.Parallel()
 	r, key := firm(t), ed25519.NewKeyFromSeed([]byte("the seed of the vendor up north!"))
@@ -33,10 +33,10 @@ func TestReportsTellVendorsApart(t *testing.T) {
 		},
 	})
 	r.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
-	r.site("lyon", 4)
-	r.site("paris", 10)
+	r.addSite("lyon", 4)
+	r.addSite("paris", 10)
 	for pool, product := range map[string]string{"oslo": "cad", "cae": "sim"} {
-		r.pool(&fsmpb.Pool{
+		r.putPool(&fsmpb.Pool{
 			Name: pool, Contract: "north:acme", Size: 50, TtlDefault: base.MaxTTL, TtlMax: base.MaxTTL,
 			Products: []*fsmpb.PoolProduct{{Name: product}},
 		})
@@ -75,7 +75,7 @@ func TestReportsTellVendorsApart(t *testing.T) {
 		t.Errorf("the other vendor's denials: %+v", a.Denials[0])
 	}
 
-	// P10: the reports follow a move, and the verdict asks for no second one.
+	// P10: the reports follow a move, and the recommendation asks for no second one.
 	r.do(&fsmpb.Body{
 		Kind: &fsmpb.Body_MoveSeats{
 			MoveSeats: &fsmpb.MoveSeats{
@@ -83,7 +83,7 @@ func TestReportsTellVendorsApart(t *testing.T) {
 			},
 		},
 	})
-	r.save()
+	r.flush()
 	r.wait(time.Second)
 	if got := verdicts()[0]; got != "cad/first drop 6 of 14 false" {
 		t.Errorf("after the move: %s", got)

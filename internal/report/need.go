@@ -9,140 +9,148 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// full reports whether all seats were in use at some moment of the hour. A monitored pool is also full if a request
+// describeFullDays reports whether all seats were in use at some moment of the hour. A monitored pool is also full if a request
 // didn't fit, because its requests may take several tokens each.
-func (h *Hour) full() bool {
-	return h.fullMs > 0 || seats.Full(h.Peak, h.Size) || h.sight != granted && h.Scarce+h.Queued > 0
+func (h *Hour) wasFull() bool {
+	return h.fullMs > 0 || seats.Full(h.Peak, h.Size) || h.origin != originLicet && h.Scarce+h.Queued > 0
 }
 
-// need is one wish for seats. Somebody who is refused and asks again promptly has the same need. Times are in
-// milliseconds since 1970, and 0 for what has not happened.
-type need struct {
+// Request is one user's wish for seats. Somebody who is denied and promptly tries again makes several attempts for
+// the same request. Times are Unix milliseconds, and 0 for what has not happened.
+type Request struct {
 	attempt
-	// again are the attempts after the first.
-	again []attempt
-	// began and ended are the times of its lease. queued and left are the times of its ticket.
-	began, ended, queued, left int64
-	// first is an earlier need of the user that still waited. Each ticket wants a seat of its own, but a person
-	// waits only once, so just the first one counts. met is when any of them got a seat.
-	first *need
-	met   int64
-	site  string
-	// requester is nil for an older need. after is its previous need, if that failed, and pause is the time since.
-	requester *requester
-	after     *need
-	pause     time.Duration
-	// retryOf is the failed need that this one repeats, and retried is true for that one. Together they count as one
-	// request, which gets its seats only once.
-	retryOf *need
+	// laterAttempts are the attempts after the first.
+	laterAttempts []attempt
+	// grantedMs and endedMs are the times of its lease. queuedMs and dequeuedMs are the times of its ticket.
+	grantedMs, endedMs, queuedMs, dequeuedMs int64
+	// primary is an earlier request of the same user that was still waiting, or nil. Each ticket wants its own seat,
+	// but a person waits only once, so only the primary request counts. Its servedMs is when any of them got a seat.
+	primary  *Request
+	servedMs int64
+	site     string
+	// requester is nil if the request predates the replay. previousFailed is the requester's previous request if that
+	// got no seat, and pause is the time between the two.
+	requester      *requester
+	previousFailed *Request
+	pause          time.Duration
+	// retryOf is the failed request that this one repeats, and retried is set on the failed one. Such a chain counts
+	// as one request, and gets its seats only once.
+	retryOf *Request
 	retried bool
-	// firstAt is the time of the first attempt of all those needs.
-	firstAt int64
+	// firstAttemptMs is the time of the first attempt in the chain of retries.
+	firstAttemptMs int64
 	// inUse is how many seats were checked out at its first attempt, as if none were shared.
 	inUse uint64
-	// numbers identify the shared resources that the request got.
-	numbers []uint32
-	// older needs began before the replay, which has only the rest of them. moved ones are another pool's now.
-	older, moved bool
-	// job is true if it waits by design, and keeps nobody from working.
-	job bool
-	play
+	// seatNumbers identify the shared resources that the request got.
+	seatNumbers []uint32
+	// predatesStart is true if the request was already active when the events began. moved is true if its ticket went
+	// to another pool.
+	predatesStart, moved bool
+	// isJob is true for a batch job, whose waiting keeps nobody from working.
+	isJob bool
+	replayState
 }
 
-// attempt is a request, with the repeats that the trail has folded into it.
+// attempt is one checkout, together with the identical denied checkouts that the audit trail has compacted into the
+// same entry.
 type attempt struct {
-	ask *fsmpb.Checkout
-	// at is the time of the last one. The repeats came before, step apart.
-	at, step, repeats int64
-	// weight is what it takes of the pool.
+	checkout *fsmpb.Checkout
+	// atMs is the time of the last checkout. The repeats came before it, intervalMs apart.
+	atMs, intervalMs, repeats int64
+	// weight is how many of the pool's seats or units the checkout takes.
 	weight uint64
-	// code says why it got no seat at once.
-	code   refusals.Code
-	ticket bool
+	// code says why the checkout got no seat at once. It is empty if it got one.
+	code      refusals.Code
+	gotTicket bool
 }
 
-// needOf is the key that distinguishes the requests that a user can have open at the same time.
-type needOf struct{ product, user, project, seat, job string }
+// requesterKey is the key that distinguishes the requests that a user can have open at the same time.
+type requesterKey struct{ product, user, project, seat, job string }
 
-func (n *need) nth(i int) *attempt {
+func (r *Request) attemptAt(i int) *attempt {
 	if i == 0 {
-		return &n.attempt
+		return &r.attempt
 	}
-	return &n.again[i-1]
+	return &r.laterAttempts[i-1]
 }
 
-func (n *need) last() *attempt { return n.nth(len(n.again)) }
+func (r *Request) lastAttempt() *attempt { return r.attemptAt(len(r.laterAttempts)) }
 
-func (n *need) attempts() (count int64) {
-	for i := range len(n.again) + 1 {
-		count += 1 + n.nth(i).repeats
+// countCheckouts counts the checkouts of all attempts, including the compacted repeats.
+func (r *Request) countCheckouts() (count int64) {
+	for i := range len(r.laterAttempts) + 1 {
+		count += 1 + r.attemptAt(i).repeats
 	}
 	return count
 }
 
-// lease returns when the need had its seats. from is 0 if it got none.
-func (n *need) lease() (from, to int64) { return n.began, cmp.Or(n.ended, latest) }
+// leasePeriod returns when the request had its seats. from is 0 if it got none.
+func (r *Request) leasePeriod() (from, to int64) { return r.grantedMs, cmp.Or(r.endedMs, endOfTimeMs) }
 
-// failed reports whether the need got no seat, and doesn't wait in a queue.
-func (n *need) failed() bool {
-	return n.code != "" && n.began == 0 && n.met == 0 && !n.moved && (n.queued == 0 || n.left != 0)
+// failed reports whether the request got no seat, and doesn't wait in a queue.
+func (r *Request) failed() bool {
+	return r.code != "" && r.grantedMs == 0 && r.servedMs == 0 && !r.moved && (r.queuedMs == 0 || r.dequeuedMs != 0)
 }
 
-// gaveUp reports whether the need lacked seats, and was never repeated.
-func (n *need) gaveUp() bool { return n.failed() && !n.retried && scarce(n.code) }
+// gaveUp reports whether the request lacked seats, and was never repeated.
+func (r *Request) gaveUp() bool { return r.failed() && !r.retried && isShortage(r.code) }
 
-// goesOn reports whether the user still waits for this need when they ask again.
-func (n *need) goesOn(e *Event, within time.Duration) bool {
-	return n.met == 0 && (n.queued != 0 && n.left == 0 || e.interval(timeOf(max(n.last().at, n.left))) <= within)
+// isContinuedBy reports whether the user was still waiting for this request when they made an event's checkout.
+func (r *Request) isContinuedBy(event *Event, within time.Duration) bool {
+	return r.servedMs == 0 && (r.queuedMs != 0 && r.dequeuedMs == 0 || event.interval(timeFromMs(max(r.lastAttempt().atMs, r.dequeuedMs))) <= within)
 }
 
-// farmMachines is from how many machines a user must queue on one day to be taken for a farm.
-const farmMachines = 5
+// farmHosts is the number of hosts from which a user must queue on one day to count as a compute farm.
+const farmHosts = 5
 
-// markJobs finds the needs that wait by design: they ask for the queue, and name a job or come from a farm.
+// markJobs finds the requests of batch jobs, which are meant to wait: they ask to queue, and either name a job or
+// come from a compute farm.
 func (d *Demand) markJobs() {
-	for _, n := range d.needs {
-		if ask := n.last().ask; ask.Queue {
-			n.job = ask.Job != "" || d.queuers[ask.User].isFarm()
+	for _, request := range d.requests {
+		if checkout := request.lastAttempt().checkout; checkout.Queue {
+			request.isJob = checkout.Job != "" || d.queueHosts[checkout.User].isFarm()
 		}
 	}
 }
 
-// counts reports whether a need is one of the report's.
-func (d *Demand) counts(n *need) bool {
-	return !n.older && n.retryOf == nil && (n.first == nil || n.job) && d.about(&n.attempt)
+// shouldCount reports whether a request counts in the results. Retries, and requests outside the report's period,
+// don't.
+func (d *Demand) shouldCount(request *Request) bool {
+	return !request.predatesStart && request.retryOf == nil && (request.primary == nil || request.isJob) && d.includes(&request.attempt)
 }
 
-// fate is the outcome of a person's request.
-type fate int
+// outcome says whether a person's request got a seat in time.
+type outcome int
 
 const (
-	served fate = iota
-	missed
+	// served means in time, Unserved means too late or never, and undecided means that the report ends too early to
+	// tell.
+	served outcome = iota
+	unserved
 	undecided
 )
 
-// fateOf classifies a request that got a seat at met, or none until the report's end. The request is
+// outcomeOf classifies a request that got a seat at servedMs, or none until endMs if servedMs is 0. The request is
 // unserved unless it got the seat within the allowed time from its first attempt.
-func (d *Demand) fateOf(n *need, met, end int64) fate {
-	switch due := n.at + d.Within.Milliseconds(); {
-	case met != 0 && met <= due:
+func (d *Demand) outcomeOf(request *Request, servedMs, endMs int64) outcome {
+	switch deadline := request.atMs + d.Within.Milliseconds(); {
+	case servedMs != 0 && servedMs <= deadline:
 		return served
-	case end > due:
-		return missed
+	case endMs > deadline:
+		return unserved
 	}
 	return undecided
 }
 
-// settings has the pool's setting behind each denial that a rule causes.
-var settings = map[refusals.Code]string{
+// settingByDenial maps each denial that a pool's rule causes to the setting that has the rule.
+var settingByDenial = map[refusals.Code]string{
 	refusals.LimitReached: "limits", refusals.LimitTooSmall: "limits", refusals.UserQueueFull: "queue_limit_each",
 	refusals.SeatsReserved: "reservations",
 	refusals.UserBarred:    "restriction", refusals.BorrowBarred: "borrow_restriction",
 	refusals.BorrowLowWater: "low_water", refusals.CountAboveLimit: "size",
 }
 
-// scarce reports whether a request lacked seats, and was not held back by a rule.
-func scarce(code refusals.Code) bool {
-	return code == refusals.PoolFull || code.Is(refusals.Scarce) && settings[code] == ""
+// isShortage reports whether a checkout was denied or queued for lack of seats, rather than because of a rule.
+func isShortage(code refusals.Code) bool {
+	return code == refusals.PoolFull || code.Is(refusals.Scarce) && settingByDenial[code] == ""
 }

@@ -65,7 +65,7 @@ func TestReplaysAgree(t *testing.T) {
 		crowd(rt, c)
 		missed := map[bool]uint64{}
 		var refused uint64
-		for _, x := range denials(t, d, c.now) {
+		for _, x := range countDenials(t, d, c.now) {
 			missed[x.Scarce] += x.True
 			if x.Reason != report.Queueing {
 				refused += x.Requests
@@ -74,20 +74,20 @@ func TestReplaysAgree(t *testing.T) {
 		if x, err := d.WhatIf(0, c.now); err != nil || x.Unmet != missed[true] || x.Held != missed[false] || x.Denials != refused {
 			rt.Fatalf("missed %v, refused %d; replayed %+v, %v", missed, refused, x, err)
 		}
-		plain, state, isPlain, err := d.BothDesks(rapid.Int64Range(-3, 4).Draw(rt, "more"), c.now)
+		plain, state, isPlain, err := d.WithBothAllocators(rapid.Int64Range(-3, 4).Draw(rt, "more"), c.now)
 		if err != nil || isPlain == limited || isPlain && plain != state {
 			rt.Fatalf("%v, plain %v:\n%+v\n%+v", err, isPlain, plain, state)
 		}
 	})
 }
 
-// Ann waits at her own limit with three tickets. That is one missed need, and no lack of seats, also in earlier rows.
+// Ann waits at her own limit with three tickets. That is one missed need, and no lack of seats, also in earlier audit entries.
 func TestALimitIsNoShortage(t *testing.T) {
 	t.Parallel()
 	for _, rules := range []uint32{rules.OfYears, rules.Newest} {
 		d := &report.Demand{Span: report.Span{Pool: "lab"}, Within: time.Minute}
-		c, _ := officeWith(t, rules, 1, d.Take)
-		c.pool(&fsmpb.Pool{
+		c, _ := newOfficeWith(t, rules, 1, d.Add)
+		c.putPool(&fsmpb.Pool{
 			Name: "lab", Size: 3, QueueLimit: 9, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 			Limits: []*fsmpb.Limit{{Name: "one", Seats: 1, Users: []string{"ann"}}},
 		})
@@ -95,19 +95,19 @@ func TestALimitIsNoShortage(t *testing.T) {
 			c.do(checkout(&fsmpb.Checkout{Pool: "lab", Product: "cad", User: "ann", Queue: true}))
 		}
 		want := []*report.DenialCount{{Reason: report.Queueing, Setting: "limits", Requests: 3, True: 1, Users: 1}}
-		if diff := cmp.Diff(want, denials(t, d, c.now.Add(time.Hour)), cmpopts.IgnoreUnexported(report.DenialCount{})); diff != "" {
+		if diff := cmp.Diff(want, countDenials(t, d, c.now.Add(time.Hour)), cmpopts.IgnoreUnexported(report.DenialCount{})); diff != "" {
 			t.Error(rules, diff)
 		}
 	}
 }
 
-// A line has the figures of its own size, whatever size the pool had at the time.
+// A line has the statistics of its own size, whatever size the pool had at the time.
 func TestWhatIfAcrossAResize(t *testing.T) {
 	t.Parallel()
 	r := firm(t)
-	r.site("lyon", 1)
+	r.addSite("lyon", 1)
 	r.work(2, 3, 0)
-	r.site("lyon", 3)
+	r.addSite("lyon", 3)
 	r.work(1, 3, 0)
 	for i, x := range r.answer(report.Question{Kind: "what-if", More: []int64{-2, -1}, Span: report.Span{Pool: "lyon"}},
 		r.files.Last()).Scenarios {
@@ -117,15 +117,15 @@ func TestWhatIfAcrossAResize(t *testing.T) {
 	}
 }
 
-// Stored sheets, today's in memory and a damaged one all tell what the rows do.
+// Stored day records, today's in memory and a damaged one all tell what the audit entries do.
 func TestSheetsTellWhatRowsDo(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		r := firm(t)
 		r.t = rt
-		r.pool(definition("design", 4))
-		r.pool(definition("lab", 2))
-		figures := report.NewFigures(r.files.Dir)
+		r.putPool(definition("design", 4))
+		r.putPool(definition("lab", 2))
+		figures := report.NewHourlyStats(r.files.Dir)
 		for range 3 {
 			for range rapid.IntRange(1, 20).Draw(rt, "commands") {
 				r.do(randomCommand(rt, r.cluster))
@@ -134,7 +134,7 @@ func TestSheetsTellWhatRowsDo(t *testing.T) {
 			r.do(activate("design", true))
 			s := r.source()
 			s.Figures = figures
-			if report.KeepSheets(s) != nil {
+			if report.UpdateDayRecords(s) != nil {
 				rt.Fatal("no sheets")
 			}
 			if files, _ := filepath.Glob(filepath.Join(s.Path, "seat-hours", "*")); len(files) > 0 && rapid.Bool().Draw(rt, "damage") {
@@ -162,7 +162,7 @@ func TestSheetsTellWhatRowsDo(t *testing.T) {
 func TestCostCentresShareTheCost(t *testing.T) {
 	t.Parallel()
 	r := firm(t)
-	r.site("lyon", 4)
+	r.addSite("lyon", 4)
 	for i, centre := range []string{"r&d", "R&D", "Sales"} {
 		r.do(checkout(&fsmpb.Checkout{Pool: "lyon", Product: "cad", User: fmt.Sprint("user", i), CostCentre: centre}))
 	}
@@ -179,12 +179,12 @@ func TestCostCentresShareTheCost(t *testing.T) {
 func TestForgottenPeopleLeaveTheDenials(t *testing.T) {
 	t.Parallel()
 	r := firm(t)
-	r.site("lyon", 1)
+	r.addSite("lyon", 1)
 	r.work(4, 2, 0)
-	if err := report.KeepSheets(r.source()); err != nil {
+	if err := report.UpdateDayRecords(r.source()); err != nil {
 		t.Fatal(err)
 	}
-	if err := report.EraseSheets(r.files.Dir, trail.EraserOf([]string{"user1"}, nil), 0, t.Context().Err); err != nil {
+	if err := report.EraseDayRecords(r.files.Dir, trail.EraserOf([]string{"user1"}, nil), 0, t.Context().Err); err != nil {
 		t.Fatal(err)
 	}
 	a := r.answer(report.Question{

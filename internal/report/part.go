@@ -1,23 +1,23 @@
 package report
 
-// part runs a reading of its own for one span of a report, and takes over its notes. Its progress
-// counts from the report's present percentage up to done.
-func (r *reading) part(span Span, done int, read func(*reading) error) error {
-	part := &reading{source: r.source, q: r.q, covered: map[string]bool{}, unitPools: r.unitPools, sights: r.sights}
+// runPart calls read with a separate reportRun for one span, and adds that run's notes to this report. Meanwhile, the
+// progress moves from its current value to donePercent.
+func (r *reportRun) runPart(span Span, donePercent int, read func(*reportRun) error) error {
+	part := &reportRun{source: r.source, question: r.question, visiblePools: map[string]bool{}, unitPools: r.unitPools, monitored: r.monitored}
 	before := r.percent
-	part.q.Span = span
+	part.question.Span = span
 	part.source.Yield = func(percent int) error {
-		r.percent = max(r.percent, before+(done-before)*percent/100)
+		r.percent = max(r.percent, before+(donePercent-before)*percent/100)
 		return r.yield()
 	}
 	err := read(part)
-	for _, x := range part.remarks {
-		if x.overlaps(span.From, span.To) {
-			r.remark(x)
+	for _, remark := range part.remarks {
+		if remark.overlaps(span.From, span.To) {
+			r.addRemark(remark)
 		}
 	}
 	r.Notes = append(r.Notes, part.Notes...)
 	r.Rows += part.Rows
-	r.percent = max(r.percent, done)
+	r.percent = max(r.percent, donePercent)
 	return err
 }

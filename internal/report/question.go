@@ -8,21 +8,21 @@ import (
 	"time"
 )
 
-// UsualWithin is how soon a denied user must get a seat. Otherwise the denial counts as a true denial.
-const UsualWithin = 10 * time.Minute
+// DefaultWithin is how soon a denied user must get a seat. Otherwise the denial counts as a true denial.
+const DefaultWithin = 10 * time.Minute
 
 const (
 
-	// UsualIdle is after how long without a break a seat is taken to lie idle.
-	UsualIdle = 12 * time.Hour
+	// DefaultIdle is how long a seat must be held without a break to count as idle.
+	DefaultIdle = 12 * time.Hour
 	// MaxScenarios bounds how often one report replays demand.
 	MaxScenarios = 10
 )
 
-// Kinds are the reports.
+// Kinds are the names of the reports.
 var Kinds = []string{"usage", "denials", "holders", "forecast", "what-if", "verdict", "week", "seat-hours"}
 
-// Question says which report is wanted.
+// Question selects a report and its parameters.
 type Question struct {
 	Kind string
 	Span
@@ -30,10 +30,11 @@ type Question struct {
 	Vendor string
 	// Server chooses the pools of one monitored server.
 	Server string
-	// By and Per are one of Choices; empty means the first.
-	By, Per      string
+	// By and Per say how to group the results. Choices lists their values, of which the first is the default.
+	By, Per string
+	// Within is how soon a request must get a seat to count as served, and Idle is when a held seat counts as idle.
 	Within, Idle time.Duration
-	// More are the numbers of further seats that what-if tries, beside 0.
+	// More are the changes to the number of seats that the what-if report tries, in addition to 0.
 	More []int64
 	// Zone is the time zone of the report week; nil means UTC.
 	Zone *time.Location
@@ -41,8 +42,8 @@ type Question struct {
 	Names bool
 }
 
-// Choices are what By and Per can be in a report.
-func Choices(kind string) (by, per []string) {
+// Choices returns the valid values of Question.By and Question.Per for a report.
+func Choices(kind string) (delta, per []string) {
 	switch kind {
 	case "usage":
 		return []string{"day", "hour", "all"}, []string{"pool", "product", "site", "total"}
@@ -63,11 +64,11 @@ func (q Question) NamesPeople() bool {
 
 // IsPseudonym reports whether a name in an answer only stands for a person (rule R5).
 func IsPseudonym(name string) bool {
-	code, is := strings.CutPrefix(name, "person-")
-	return is && len(code) == 12 && strings.Trim(code, "0123456789abcdef") == ""
+	code, hasPrefix := strings.CutPrefix(name, "person-")
+	return hasPrefix && len(code) == 12 && strings.Trim(code, "0123456789abcdef") == ""
 }
 
-// Step is the time that a point of usage is for.
+// Step is the length of time that one point of usage covers.
 func (q Question) Step() time.Duration {
 	if q.By == "hour" || q.By == "all" {
 		return time.Hour
@@ -75,8 +76,8 @@ func (q Question) Step() time.Duration {
 	return day
 }
 
-// Scenarios reads numbers of seats that commas separate.
-func Scenarios(text string) (more []int64, err error) {
+// ParseChanges parses a comma-separated list for Question.More.
+func ParseChanges(text string) (more []int64, err error) {
 	for word := range strings.SplitSeq(text, ",") {
 		n, err := strconv.ParseInt(strings.TrimSpace(word), 10, 32)
 		if err != nil {
@@ -91,43 +92,43 @@ func Scenarios(text string) (more []int64, err error) {
 	return more, nil
 }
 
-// withZero adds the seats that there were, which shows how true a replay is.
+// withZero sorts the changes and adds 0. The replay with today's seats shows how accurate the others are.
 func withZero(more []int64) []int64 {
 	return slices.Compact(slices.Sorted(slices.Values(append([]int64{0}, more...))))
 }
 
-// Answer is a report. Of its lists, those of its kind are filled.
+// Answer is a finished report. Only the lists that belong to its kind are filled.
 type Answer struct {
 	// From and Until are the time that it covers.
 	From  time.Time `json:"from"`
 	Until time.Time `json:"until"`
-	// Notes say what the numbers lack.
+	// Notes warn about missing or inexact data.
 	Notes []string `json:"notes,omitempty"`
 	// Currency is that of the amounts. It is empty if no product has a price.
 	Currency string `json:"currency,omitempty"`
-	// Rows is how many rows of the trail were read for it.
-	Rows      uint64         `json:"rows"`
-	Points    []Point        `json:"points,omitzero"`
-	Denials   []*DenialCount `json:"denials,omitzero"`
-	Holders   []Holder       `json:"holders,omitzero"`
-	Forecasts []Forecast     `json:"forecasts,omitzero"`
-	Scenarios []Scenario     `json:"scenarios,omitzero"`
-	Verdicts  []Verdict      `json:"verdicts,omitzero"`
-	Week      []WeekHour     `json:"week,omitzero"`
-	Charges   []Charge       `json:"charges,omitzero"`
+	// Rows counts the audit entries that were read.
+	Rows      uint64           `json:"rows"`
+	Points    []Point          `json:"points,omitzero"`
+	Denials   []*DenialCount   `json:"denials,omitzero"`
+	Holders   []Holder         `json:"holders,omitzero"`
+	Forecasts []Forecast       `json:"forecasts,omitzero"`
+	Scenarios []Scenario       `json:"scenarios,omitzero"`
+	Verdicts  []Recommendation `json:"verdicts,omitzero"`
+	Week      []WeekHour       `json:"week,omitzero"`
+	Charges   []Charge         `json:"charges,omitzero"`
 }
 
 // Line is one line of a report as a node streams it. The last line has Answer or Fault.
 type Line struct {
-	// Percent is how much of the trail is read.
+	// Percent is how much of the audit trail is read.
 	Percent int `json:"percent"`
 	// Points, Holders, Verdicts and Charges are parts of the answer's lists, which can be long.
-	Points   []Point   `json:"points,omitempty"`
-	Holders  []Holder  `json:"holders,omitempty"`
-	Verdicts []Verdict `json:"verdicts,omitempty"`
-	Charges  []Charge  `json:"charges,omitempty"`
-	Answer   *Answer   `json:"answer,omitempty"`
-	Fault    *Fault    `json:"fault,omitempty"`
+	Points   []Point          `json:"points,omitempty"`
+	Holders  []Holder         `json:"holders,omitempty"`
+	Verdicts []Recommendation `json:"verdicts,omitempty"`
+	Charges  []Charge         `json:"charges,omitempty"`
+	Answer   *Answer          `json:"answer,omitempty"`
+	Fault    *Fault           `json:"fault,omitempty"`
 }
 
 // The codes of faults.
@@ -139,7 +140,7 @@ const (
 	Unreadable = "unreadable"
 )
 
-// Fault says why a question has no answer.
+// Fault says why a report could not be made.
 type Fault struct {
 	Code   string `json:"code"`
 	Detail string `json:"detail"`
@@ -147,6 +148,7 @@ type Fault struct {
 
 func (f *Fault) Error() string { return f.Detail }
 
+// faultf returns a Fault with a formatted detail.
 func faultf(code, format string, args ...any) *Fault {
 	return &Fault{code, fmt.Sprintf(format, args...)}
 }

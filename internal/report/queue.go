@@ -13,52 +13,55 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// ticket is a request in a pool's queue. When its turn comes, it gets an offer: seats that are held for it until it
+// claims them.
 type ticket struct {
-	id  uint64
-	ask *fsmpb.Checkout
-	// held are the seats of its offer.
-	held holding
-	// ends is when it, or its offer, ends.
+	id       uint64
+	checkout *fsmpb.Checkout
+	// offer has the seats that are held for the ticket.
+	offer holding
+	// ends is when the ticket or its offer expires.
 	ends time.Time
-	// lacks is why it had to wait.
-	lacks refusals.Code
+	// reason is why it had to wait.
+	reason refusals.Code
 }
 
-func (t *ticket) offered() bool { return t.held.seats > 0 }
+func (t *ticket) offered() bool { return t.offer.seats > 0 }
 
 // seats is how many the ticket waits for.
 func (t *ticket) seats() int64 {
-	return int64(max(t.ask.Count, 1)) //nolint:gosec // G115: a quantity is far below 2^63
+	return int64(max(t.checkout.Count, 1)) //nolint:gosec // G115: a quantity is far below 2^63
 }
 
-// enqueue adds a ticket without an offer. lacks is empty if the row doesn't say why it waits.
-func (l *Ledger) enqueue(x *fsmpb.TicketStatus, lacks refusals.Code) {
-	r := x.GetTicket()
-	if r.GetAsk() == nil || l.tickets[r.Id] != nil {
+// enqueue adds a ticket without an offer. reason is empty if the audit entry doesn't say why it waits.
+func (l *Ledger) enqueue(status *fsmpb.TicketStatus, reason refusals.Code) {
+	record := status.GetTicket()
+	if record.GetAsk() == nil || l.tickets[record.Id] != nil {
 		return
 	}
-	p := l.pool(r.Ask.Pool)
-	ask := r.Ask
-	t := &ticket{
-		id: r.Id, ask: ask, ends: timeOf(x.EndsMs),
-		held: holding{pool: ask.Pool, product: ask.Product, user: ask.User, costCentre: ask.CostCentre, groups: ask.Groups},
+	pool := l.pool(record.Ask.Pool)
+	checkout := record.Ask
+	queued := &ticket{
+		id: record.Id, checkout: checkout, ends: timeFromMs(status.EndsMs),
+		offer: holding{pool: checkout.Pool, product: checkout.Product, user: checkout.User, costCentre: checkout.CostCentre, groups: checkout.Groups},
 	}
-	t.lacks = lacks
-	if lacks == "" {
-		t.lacks = p.likelyLack(t)
+	queued.reason = reason
+	if reason == "" {
+		queued.reason = pool.guessQueueReason(queued)
 	}
-	l.tickets[r.Id] = p
-	p.tickets = slices.Insert(p.tickets, p.place(r.Id), t)
-	l.wait(p, t, 1)
-	l.say(Queued, ask, &Event{At: l.past(r.SinceMs), Ticket: r.Id, Code: t.lacks})
+	l.tickets[record.Id] = pool
+	pool.tickets = slices.Insert(pool.tickets, pool.queueIndex(record.Id), queued)
+	l.countWaiting(pool, queued, 1)
+	l.emitRequest(Queued, checkout, &Event{At: l.clampTime(record.SinceMs), Ticket: record.Id, Code: queued.reason})
 }
 
-// likelyLack blames a rule of the pool if a ticket waits although its seats are free.
-func (p *poolState) likelyLack(t *ticket) refusals.Code {
-	product := t.ask.Product
-	weight := max(t.ask.Count, 1) * max(base.QuantitiesFromProto(p.Stock.GetCosts()).Get(product), 1)
-	poolFull := p.used > difference(p.Pool.Size, weight)
-	capReached := p.products[product] > difference(seats.UsableSeats(p.Pool, product), weight)
+// guessQueueReason works out why a ticket had to wait, for audit entries that don't say. If its seats are free, a
+// rule of the pool must be the cause.
+func (p *poolState) guessQueueReason(queued *ticket) refusals.Code {
+	product := queued.checkout.Product
+	weight := max(queued.checkout.Count, 1) * max(base.QuantitiesFromProto(p.Stock.GetCosts()).Get(product), 1)
+	poolFull := p.used > signedDiff(p.Pool.Size, weight)
+	capReached := p.usedByProduct[product] > signedDiff(seats.UsableSeats(p.Pool, product), weight)
 	switch {
 	case p.Watch.GetStale():
 		return refusals.PoolStale
@@ -66,61 +69,61 @@ func (p *poolState) likelyLack(t *ticket) refusals.Code {
 		return refusals.PoolFull
 	case len(p.Pool.Limits) > 0:
 		return refusals.LimitReached
-	case slices.ContainsFunc(p.Pool.Products, func(x *fsmpb.PoolProduct) bool { return len(x.Reservations) > 0 }):
+	case slices.ContainsFunc(p.Pool.Products, func(p *fsmpb.PoolProduct) bool { return len(p.Reservations) > 0 }):
 		return refusals.SeatsReserved
 	}
 	return refusals.PoolFull
 }
 
-func (l *Ledger) ticketNumbered(id uint64) *ticket {
-	p := l.tickets[id]
-	if p == nil {
+func (l *Ledger) findTicket(id uint64) *ticket {
+	pool := l.tickets[id]
+	if pool == nil {
 		return nil
 	}
-	return p.tickets[p.place(id)]
+	return pool.tickets[pool.queueIndex(id)]
 }
 
-// place is where a ticket is in the queue, or belongs.
-func (p *poolState) place(id uint64) int {
-	i, _ := slices.BinarySearchFunc(p.tickets, id, func(t *ticket, id uint64) int { return cmp.Compare(t.id, id) })
+// queueIndex returns a ticket's position in the queue, or where to insert it.
+func (p *poolState) queueIndex(id uint64) int {
+	i, _ := slices.BinarySearchFunc(p.tickets, id, func(q *ticket, id uint64) int { return cmp.Compare(q.id, id) })
 	return i
 }
 
 // setOffer sets how many seats are held for a ticket. With 0 it has no offer.
-func (l *Ledger) setOffer(t *ticket, seats int64) {
-	if p := l.tickets[t.id]; t.offered() != (seats > 0) {
-		t.ends = l.End.Add(time.Duration(p.Pool.OfferTtl) * time.Second)
+func (l *Ledger) setOffer(queued *ticket, seats int64) {
+	if pool := l.tickets[queued.id]; queued.offered() != (seats > 0) {
+		queued.ends = l.End.Add(time.Duration(pool.Pool.OfferTtl) * time.Second)
 		// The ticket stops waiting (-1) if it gets an offer, and waits again (+1) if it loses one.
-		l.wait(p, t, cmp.Compare(t.held.seats, seats))
+		l.countWaiting(pool, queued, cmp.Compare(queued.offer.seats, seats))
 	}
-	l.hold(&t.held, seats)
+	l.setSeats(&queued.offer, seats)
 }
 
-// drop takes a ticket out of the queue.
-func (l *Ledger) drop(id uint64) { l.dequeue(id, "") }
+// removeTicket takes a ticket out of the queue.
+func (l *Ledger) removeTicket(id uint64) { l.dequeue(id, "") }
 
 func (l *Ledger) dequeue(id uint64, why refusals.Code) {
-	t := l.ticketNumbered(id)
-	p := l.tickets[id]
-	if t == nil {
+	queued := l.findTicket(id)
+	pool := l.tickets[id]
+	if queued == nil {
 		return
 	}
-	l.setOffer(t, 0)
+	l.setOffer(queued, 0)
 	delete(l.tickets, id)
-	p.tickets = slices.Delete(p.tickets, p.place(id), p.place(id)+1)
-	l.wait(p, t, -1)
-	l.say(Dequeued, t.ask, &Event{Ticket: id, Code: why})
+	pool.tickets = slices.Delete(pool.tickets, pool.queueIndex(id), pool.queueIndex(id)+1)
+	l.countWaiting(pool, queued, -1)
+	l.emitRequest(Dequeued, queued.checkout, &Event{Ticket: id, Code: why})
 }
 
-// move takes a ticket that named no pool into another pool's queue (rule Q7).
-func (l *Ledger) move(t *ticket, pool string, since time.Time) {
-	p := l.pool(pool)
-	l.dequeue(t.id, movedOn)
-	t.ask = proto.CloneOf(t.ask)
-	t.ask.Pool = pool
-	t.held.pool = pool
-	l.tickets[t.id] = p
-	p.tickets = slices.Insert(p.tickets, p.place(t.id), t)
-	l.wait(p, t, 1)
-	l.say(Moved, t.ask, &Event{Ticket: t.id, Code: t.lacks, since: since})
+// moveTicket takes a ticket that named no pool into another pool's queue (rule Q7).
+func (l *Ledger) moveTicket(queued *ticket, pool string, since time.Time) {
+	state := l.pool(pool)
+	l.dequeue(queued.id, codeMoved)
+	queued.checkout = proto.CloneOf(queued.checkout)
+	queued.checkout.Pool = pool
+	queued.offer.pool = pool
+	l.tickets[queued.id] = state
+	state.tickets = slices.Insert(state.tickets, state.queueIndex(queued.id), queued)
+	l.countWaiting(state, queued, 1)
+	l.emitRequest(Moved, queued.checkout, &Event{Ticket: queued.id, Code: queued.reason, queuedAt: since})
 }

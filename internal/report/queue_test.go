@@ -13,22 +13,22 @@ func claim(ticket uint64) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: ticket, Holder: handle}}}
 }
 
-// followed returns a cluster whose rows reach the demands, and opens its pools of cad.
+// followed returns a cluster whose audit entries reach the demands, and opens its pools of cad.
 func followed(t *testing.T, demands []*report.Demand, pools ...*fsmpb.Pool) *cluster {
 	t.Helper()
 	ledger := report.NewLedger(func(e *report.Event) {
 		for _, d := range demands {
-			d.Take(e)
+			d.Add(e)
 		}
 	})
 	c := newCluster(t, func(w *trail.Write) {
-		if err := ledger.Take(w); err != nil {
+		if err := ledger.Apply(w); err != nil {
 			t.Fatal(err)
 		}
 	})
 	for _, p := range pools {
 		p.Products, p.QueueLimit, p.TtlDefault, p.TicketTtl = []*fsmpb.PoolProduct{{Name: "cad"}}, 5, 7200, 7200
-		c.pool(p)
+		c.putPool(p)
 	}
 	return c
 }

@@ -8,44 +8,44 @@ import (
 	"time"
 )
 
-// SheetText describes a stored sheet: a line for its index, and then each page with a line for each event.
-func SheetText(path string) (string, error) {
-	x, err := openSheet(path, new([]byte), groupsOf(nil), func(_, _ []byte, _ int) bool { return true })
+// DayRecordText describes a stored day record: a line for its index, and then each page with a line for each event.
+func DayRecordText(path string) (string, error) {
+	x, err := Open(path, new([]byte), groupMask(nil), func(_, _ []byte, _ int) bool { return true })
 	if err != nil {
 		return "", err
 	}
 	defer x.close()
 	var pages []string
 	for of, p := range x.pages {
-		events, err := x.unpack(of, nil)
+		encoded, err := x.readPage(of, nil)
 		if err != nil {
 			return "", err
 		}
-		text := fmt.Sprintf("pool %s, page %d, products %q, denied %t\n", of.pool, of.kind, p.products, p.denied)
-		err = new(eventReader).read(events, x.day, func(e *Event) { text += eventText(e, x.day) })
+		text := fmt.Sprintf("pool %s, page %d, products %q, denied %t\n", of.pool, of.kind, p.products, p.hasDenials)
+		err = new(decoder).decode(encoded, x.date, func(e *Event) { text += eventText(e, x.date) })
 		if err != nil {
 			return "", err
 		}
 		pages = append(pages, text)
 	}
 	slices.Sort(pages)
-	head := fmt.Sprintf("%s, after row %d, unusual %t\n", x.day.Format(time.DateOnly), x.after, x.unusual)
+	head := fmt.Sprintf("%s, after row %d, unusual %t\n", x.date.Format(time.DateOnly), x.startsAfter, x.hasRemarks)
 	return head + strings.Join(pages, ""), nil
 }
 
-// eventText names the kind, because a sheet stores its number, and leaves out the fields that are empty.
+// eventText names the kind, because a day record stores its number, and leaves out the fields that are empty.
 func eventText(e *Event, date time.Time) string {
 	kinds := map[Kind]string{
 		Granted: "granted", Denied: "denied", Queued: "queued", Returned: "returned", Defined: "defined",
-		Dequeued: "dequeued", used: "used", queuedThere: "queued-there", dequeuedThere: "dequeued-there",
+		Dequeued: "dequeued", seatTimeUsed: "used", serverQueued: "queued-there", serverDequeued: "dequeued-there",
 	}
 	text := fmt.Sprintf("  %s %s", e.At.Sub(date), kinds[e.Kind])
 	fields := []any{
 		"lease", e.Lease, "ticket", e.Ticket, "repeats", e.Repeats, "ms", e.Seats, "cost", e.cost, "code", e.Code,
 		"size", e.definition.GetPool().GetSize(), "site", e.definition.GetPool().GetSite(),
-		"product", e.Product, "user", e.User, "client", e.Client, "count", e.ask.GetCount(),
-		"groups", e.ask.GetGroups(), "centre", e.ask.GetCostCentre(), "seat", e.ask.GetSeat(), "job", e.ask.GetJob(),
-		"numbers", e.lease.GetSeatNumbers(),
+		"product", e.Product, "user", e.User, "client", e.Client, "count", e.checkout.GetCount(),
+		"groups", e.checkout.GetGroups(), "centre", e.checkout.GetCostCentre(), "seat", e.checkout.GetSeat(), "job", e.checkout.GetJob(),
+		"numbers", e.leaseRecord.GetSeatNumbers(),
 	}
 	for field := range slices.Chunk(fields, 2) {
 		if !reflect.ValueOf(field[1]).IsZero() {
@@ -55,11 +55,11 @@ func eventText(e *Event, date time.Time) string {
 	return text + "\n"
 }
 
-// Observed returns the parts of an hour in which a monitored pool was stale and full, and what the hour rests on.
-func (h *Hour) Observed() (stale, full time.Duration, source string) {
-	sources := map[sight]string{granted: "granted", observed: "observed", lost: "lost"}
-	return h.unknown(), time.Duration(h.fullMs&smallMask) * time.Millisecond, sources[h.sight]
+// Observed returns the parts of an hour in which a monitored pool was stale and full, and the hour's origin.
+func Observed(h *Hour) (stale, full time.Duration, source string) {
+	sources := map[origin]string{originLicet: "granted", originMonitored: "observed", originStale: "lost"}
+	return h.staleTime(), time.Duration(h.fullMs&mask48) * time.Millisecond, sources[h.origin]
 }
 
 // Logged returns the part of an hour in which licet read the monitored servers' logs.
-func (h *Hour) Logged() time.Duration { return time.Duration(h.loggedMs&smallMask) * time.Millisecond }
+func Logged(h *Hour) time.Duration { return time.Duration(h.loggedMs&mask48) * time.Millisecond }

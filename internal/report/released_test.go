@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// releasedTrail is what a release's trail says. Each has the statistics and the sheet of one day. Ann held two of
+// releasedTrail is what a release's trail says. Each has the statistics and the day record of one day. Ann held two of
 // three seats from midnight to 1:30, Bob was denied three times, and Cho queued. The last save has a seat of Dee's.
 type releasedTrail struct {
 	last uint64
@@ -97,8 +97,8 @@ func TestHistoryOfReleases(t *testing.T) {
 			if err := os.CopyFS(s.Path, os.DirFS("testdata/released/"+release)); err != nil {
 				t.Fatal(err)
 			}
-			// Sheets in the format of 552d427 are made anew from the rows.
-			if err := report.KeepSheets(s); err != nil {
+			// Day records in the format of 552d427 are made anew from the audit entries.
+			if err := report.UpdateDayRecords(s); err != nil {
 				t.Fatal(err)
 			}
 			if old, _ := filepath.Glob(filepath.Join(s.Path, "seat-hours", "*.gz")); old != nil {
@@ -110,7 +110,7 @@ func TestHistoryOfReleases(t *testing.T) {
 				}
 			}
 
-			// Without their rows, only figures and saves can answer.
+			// Without their audit entries, only statistics and saves can answer.
 			files, _ := filepath.Glob(filepath.Join(s.Path, "*.jsonl"))
 			for _, path := range files[:len(files)-1] {
 				if err := os.Remove(path); err != nil {
@@ -172,21 +172,21 @@ func releasedHour(h *report.Hour) string {
 	if h.Denials+h.Scarce+h.Queued+h.WaitMs > 0 {
 		text += fmt.Sprintf(", %d denials, %d scarce, %d queued for %d ms", h.Denials, h.Scarce, h.Queued, h.WaitMs)
 	}
-	if stale, full, source := h.Observed(); source != "granted" || stale+full > 0 {
+	if stale, full, source := report.Observed(h); source != "granted" || stale+full > 0 {
 		text += fmt.Sprintf(", %s, stale %s, full %s", source, stale, full)
 	}
-	if logged := h.Logged(); logged > 0 {
+	if logged := report.Logged(h); logged > 0 {
 		text += fmt.Sprintf(", logged %s", logged)
 	}
 	return text
 }
 
-// A report silently falls back on the rows if it can't read a sheet, so this test reads the sheet itself. Page 0 of a
+// A report silently falls back on the audit entries if it can't read a day record, so this test reads the day record itself. Page 0 of a
 // pool has its requests, and page 1 its seat time.
 func TestSheetOfReleases(t *testing.T) {
 	t.Parallel()
 	for release, want := range map[string]string{"a773668": sheetOfA773668, "bebea40": sheetOfBebea40} {
-		got, err := report.SheetText("testdata/released/" + release + "/seat-hours/2026-03-03.0.sheet")
+		got, err := report.DayRecordText("testdata/released/" + release + "/seat-hours/2026-03-03.0.sheet")
 		if diff := cmp.Diff(want, got); err != nil || diff != "" {
 			t.Errorf("%s: %v, -want +got:\n%s", release, err, diff)
 		}

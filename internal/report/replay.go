@@ -14,9 +14,10 @@ import (
 // ErrNoPool means that the audit trail does not contain the pool's definition.
 var ErrNoPool = errors.New("the audit trail does not contain the pool's definition")
 
-// Scenario is what would have become of the recorded demand with a number of seats.
+// Scenario is the result of one replay: what would have happened to the recorded requests with a given number of
+// seats.
 type Scenario struct {
-	// Size is the pool's size or the product's cap throughout, and More how much that is above the one at the end.
+	// More is the change from today's seats, and Size is the resulting size of the pool or cap of the product.
 	More int64  `json:"more"`
 	Size uint64 `json:"size"`
 	// Needs counts the requests that began within the period. Unmet counts people's requests that went
@@ -24,11 +25,11 @@ type Scenario struct {
 	Needs uint64 `json:"needs"`
 	Unmet uint64 `json:"unmet"`
 	Held  uint64 `json:"held"`
-	// Denials are the checkouts that were refused.
+	// Denials counts the denied checkouts.
 	Denials uint64 `json:"denials"`
-	// Vanished is how many fewer those are than with the seats at the end; below 0 there are more.
+	// Vanished is how many fewer denials there are than with today's seats. It is negative if there are more.
 	Vanished int64 `json:"vanished"`
-	// Waited are the needs that waited in the queue until they were met, Wait is how long on average, in seconds.
+	// Waited counts the requests that were served from the queue, and Wait is their average wait in seconds.
 	Waited uint64  `json:"waited"`
 	Wait   float64 `json:"wait_seconds"`
 	// PeopleWait is the total time that people waited or kept retrying for lack of seats.
@@ -39,325 +40,340 @@ type Scenario struct {
 	JobWait  float64 `json:"job_wait_seconds"`
 	JobsLost uint64  `json:"jobs_lost"`
 
-	// reserved and limited are those of Held that met a reservation, or a limit.
-	reserved, limited uint64
+	// The rest is not part of the API. The methods below describe it.
+	blockedByReservation, blockedByLimit uint64
 	// recent covers only the last recentWeeks.
-	recent service
-	// peak is the most that the needs had at once, as if none shared a seat.
+	recent serviceLevel
+	// peak is the most that the requests had at once, as if none shared a seat.
 	peak uint64
 	// shortDays counts the days on which somebody got no seat at once.
 	shortDays int
 }
 
 // BlockedByReservation is the part of Held that found only reserved seats.
-func (x Scenario) BlockedByReservation() uint64 { return x.reserved }
+func (s Scenario) BlockedByReservation() uint64 { return s.blockedByReservation }
 
 // BlockedByLimit is the part of Held that exceeded a limit.
-func (x Scenario) BlockedByLimit() uint64 { return x.limited }
+func (s Scenario) BlockedByLimit() uint64 { return s.blockedByLimit }
 
 // RecentService is the service level of the last recentWeeks.
-func (x Scenario) RecentService() service { return x.recent }
+func (s Scenario) RecentService() serviceLevel { return s.recent }
 
 // PeakSeats is the most seats that the requests held at once, as if none were shared.
-func (x Scenario) PeakSeats() uint64 { return x.peak }
+func (s Scenario) PeakSeats() uint64 { return s.peak }
 
 // DaysWithShortage counts the days on which somebody got no seat at once.
-func (x Scenario) DaysWithShortage() int { return x.shortDays }
+func (s Scenario) DaysWithShortage() int { return s.shortDays }
 
 // IgnoringReservations returns the scenario without the requests that a reservation blocked.
-func (x Scenario) IgnoringReservations() Scenario {
-	x.reserved = 0
-	x.recent.reserved = 0
-	return x
+func (s Scenario) IgnoringReservations() Scenario {
+	s.blockedByReservation = 0
+	s.recent.reserved = 0
+	return s
 }
 
 // yieldEvery is the number of requests between two calls of Demand.Yield.
 const yieldEvery = 1024
 
-// play is a need's part in replays.
-type play struct {
-	// holds is how long it keeps its seats, or 0 until the end.
-	holds int64
-	// retryMs is the pause with which the request is assumed to keep retrying, or 0. The trail can't show that,
+// replayState is what a replay needs to know about a request, beyond what was recorded.
+type replayState struct {
+	// holdMs is how long the request keeps its seats, or 0 if it keeps them until the end.
+	holdMs int64
+	// retryMs is the pause with which the request is assumed to keep retrying, or 0. The audit trail can't show that,
 	// because the request got a seat.
 	retryMs int64
+	// counted is true if the request counts in the results.
 	counted bool
-	turn
+	progress
 }
 
-// turn is how far a need has come in one replay.
-type turn struct {
-	// next is the attempt that it is at, of which it has made so many requests.
-	next, made int64
-	// lacked is why it got no seat at first.
-	lacked refusals.Code
-	// got is when it got seats, and relieved when it or a further need of its user did. since is when it got a
-	// ticket, and stopped when it gave up.
-	got, relieved, since, stopped int64
-	// id is that of its ticket or lease, and takes is the weight of its last request.
-	id, takes uint64
+// progress is how far a request has come in the current replay.
+type progress struct {
+	// attemptIndex is the current attempt, and checkoutsSent is how many of its checkouts are done.
+	attemptIndex, checkoutsSent int64
+	// firstDenial is why it got no seat at first.
+	firstDenial refusals.Code
+	// acquiredMs is when the request got seats, and userServedMs is when it or another request with the same primary
+	// did. waitingSinceMs is when it got a ticket, and stoppedMs is when it gave up or checked in.
+	acquiredMs, userServedMs, waitingSinceMs, stoppedMs int64
+	// id is the ID of its ticket or lease, and seatsWanted is the weight of its latest checkout.
+	id, seatsWanted uint64
 }
 
-// desk decides the requests of a replay.
-type desk interface {
-	// ask returns why a need gets no seats at once, and whether it has a ticket instead.
-	ask(n *need, ask *fsmpb.Checkout) (lacks refusals.Code, queued bool)
-	// leave returns a need's seats, or gives up its ticket. Without a need, lingering seats end.
-	leave(n *need)
-	// serve gives seats to the next ticket that can have them. It returns nil if there is none.
-	serve() *need
+// allocator decides who gets seats in a replay.
+type allocator interface {
+	// checkOut returns why a request gets no seats at once, or "" if it does, and whether it was queued instead.
+	checkOut(n *Request, ask *fsmpb.Checkout) (lacks refusals.Code, queued bool)
+	// release checks in a request's seats, or gives up its ticket. With nil, it ends the linger times that are over.
+	release(n *Request)
+	// serveNext gives seats to the next ticket that can have them. It returns nil if there is none.
+	serveNext() *Request
 }
 
-// replayable reports whether a request is decided anew. Other refusals don't depend on who has seats.
-func replayable(code refusals.Code) bool {
+// dependsOnUsage reports whether a checkout with this result could have ended differently with other seats in use. A
+// replay decides only such checkouts again.
+func dependsOnUsage(code refusals.Code) bool {
 	return code == "" || code == refusals.PoolFull || code.Is(refusals.Scarce) ||
 		code == refusals.LimitReached || code == refusals.SeatInUse || code == refusals.SeatOutOfService
 }
 
-// replay sends the recorded requests to a desk in order of time.
-type replay struct {
+// simulation is one replay. It sends the recorded requests to an allocator in order of time, and sums up the results
+// in a Scenario.
+type simulation struct {
 	*Demand
 	Scenario
-	desk desk
-	// ends has what can free seats, and asks the needs that will ask again.
-	ends, asks agenda
-	now, until int64
-	// out is the number of seats that the requests hold now.
-	out uint64
-	// shortDay is the last day that shortDays has counted.
-	shortDay int64
-	err      error
+	allocator allocator
+	// releases schedules everything that can free seats, and retries schedules the denied requests that will try
+	// again.
+	releases, retries schedule
+	nowMs, untilMs    int64
+	// seatsHeld is the number of seats that the requests hold now.
+	seatsHeld uint64
+	// lastShortDay is the last day that shortDays has counted.
+	lastShortDay int64
+	err          error
 }
 
-// WhatIf replays the demand up to a moment, in the pool as it is at the end but with so many more seats.
+// WhatIf replays the demand up to a time. The pool has its latest definition throughout, with its seats changed by
+// more.
 func (d *Demand) WhatIf(more int64, until time.Time) (Scenario, error) {
-	return d.replay(more, until, d.isPlain())
+	return d.simulate(more, until, d.allowsFastReplay())
 }
 
-func (d *Demand) replay(more int64, until time.Time, plain bool) (Scenario, error) {
-	if err := d.settle(); err != nil || d.pool == nil {
+// simulate is like WhatIf, but lets the caller choose the fast allocator, which ignores the pool's rules.
+func (d *Demand) simulate(more int64, until time.Time, fast bool) (Scenario, error) {
+	if err := d.finalise(); err != nil || d.definition == nil {
 		return Scenario{}, cmp.Or(err, ErrNoPool)
 	}
-	size := int64(d.seats()) + more //nolint:gosec // G115: a quantity is far below 2^63
+	size := int64(d.currentSeats()) + more //nolint:gosec // G115: a quantity is far below 2^63
 	if size < 1 {
-		return Scenario{}, fmt.Errorf("a change of %+d would leave none of the %d seats", more, d.seats())
+		return Scenario{}, fmt.Errorf("a change of %+d would leave none of the %d seats", more, d.currentSeats())
 	}
-	r := &replay{Demand: d, Scenario: Scenario{More: more, Size: uint64(size)}, until: until.UnixMilli()}
-	if len(d.needs) == 0 {
-		return r.Scenario, nil
+	run := &simulation{Demand: d, Scenario: Scenario{More: more, Size: uint64(size)}, untilMs: until.UnixMilli()}
+	if len(d.requests) == 0 {
+		return run.Scenario, nil
 	}
-	r.now = d.needs[0].at
-	if plain {
-		r.desk = newPlainDesk(d.resized(r.Size))
+	run.nowMs = d.requests[0].atMs
+	if fast {
+		run.allocator = newFastAllocator(d.resizedPool(run.Size))
 	} else {
-		r.desk = newStateDesk(r, d.resized(r.Size))
+		run.allocator = newStateAllocator(run, d.resizedPool(run.Size))
 	}
-	for i, n := range d.needs {
-		r.goTo(n.at)
+	for i, request := range d.requests {
+		run.advanceTo(request.atMs)
 		if i%yieldEvery == 0 && d.Yield != nil {
-			r.err = cmp.Or(r.err, d.Yield())
+			run.err = cmp.Or(run.err, d.Yield())
 		}
-		n.turn = turn{}
-		if n.retryOf != nil && n.retryOf.got != 0 {
-			n.got = n.retryOf.got
+		request.progress = progress{}
+		if request.retryOf != nil && request.retryOf.acquiredMs != 0 {
+			request.acquiredMs = request.retryOf.acquiredMs
 			continue
 		}
-		r.try(n)
+		run.tryCheckout(request)
 	}
-	r.goTo(r.until)
-	r.sum()
-	return r.Scenario, r.err
+	run.advanceTo(run.untilMs)
+	run.sumResults()
+	return run.Scenario, run.err
 }
 
-// goTo lets time pass. Of two things at one moment, that which frees seats comes first.
-func (r *replay) goTo(at int64) {
-	for r.err == nil && min(r.ends.first(), r.asks.first()) <= at {
-		r.now = max(r.now, min(r.ends.first(), r.asks.first()))
-		if r.asks.first() < r.ends.first() {
-			r.try(r.asks.take().need)
+// advanceTo runs the releases and retries that are due by a time. At the same moment, releases come first.
+func (s *simulation) advanceTo(at int64) {
+	for s.err == nil && min(s.releases.nextTime(), s.retries.nextTime()) <= at {
+		s.nowMs = max(s.nowMs, min(s.releases.nextTime(), s.retries.nextTime()))
+		if s.retries.nextTime() < s.releases.nextTime() {
+			s.tryCheckout(s.retries.pop().request)
 		} else {
-			r.leave(r.ends.take())
+			s.release(s.releases.pop())
 		}
 	}
-	r.now = max(r.now, at)
+	s.nowMs = max(s.nowMs, at)
 }
 
-func (r *replay) leave(x entry) {
-	switch n := x.need; {
-	case n == nil:
+// release ends a lease, a wait in the queue or a linger time, and gives the freed seats to the queue.
+func (s *simulation) release(entry scheduled) {
+	switch request := entry.request; {
+	case request == nil:
 	// A linger time has ended.
-	case n.stopped != 0, n.got != 0 && (n.holds == 0 || x.at != n.got+n.holds):
+	case request.stoppedMs != 0, request.acquiredMs != 0 && (request.holdMs == 0 || entry.at != request.acquiredMs+request.holdMs):
 		return // the entry is obsolete: the request has ended, or got its seats before it would have given up
 	default:
-		if n.got != 0 {
-			r.out -= n.takes
+		if request.acquiredMs != 0 {
+			s.seatsHeld -= request.seatsWanted
 		}
-		n.stopped = r.now
-		if n.got != 0 && r.pool.Pool.Linger > 0 {
-			r.ends.add(r.now+1000*int64(r.pool.Pool.Linger), nil)
+		request.stoppedMs = s.nowMs
+		if request.acquiredMs != 0 && s.definition.Pool.Linger > 0 {
+			s.releases.push(s.nowMs+1000*int64(s.definition.Pool.Linger), nil)
 		}
 	}
-	r.desk.leave(x.need)
-	r.serve()
+	s.allocator.release(entry.request)
+	s.serveQueue()
 }
 
-func (r *replay) serve() {
-	for n := r.desk.serve(); n != nil; n = r.desk.serve() {
-		r.hold(n)
+func (s *simulation) serveQueue() {
+	for request := s.allocator.serveNext(); request != nil; request = s.allocator.serveNext() {
+		s.startLease(request)
 	}
 }
 
-func (r *replay) hold(n *need) {
-	first := cmp.Or(n.first, n)
-	r.out += n.takes
-	r.peak = max(r.peak, r.out)
-	n.got = r.now
-	first.relieved = cmp.Or(first.relieved, r.now)
-	if n.holds > 0 {
-		r.ends.add(r.now+n.holds, n)
+// startLease notes that a request has got its seats, and schedules their release.
+func (s *simulation) startLease(request *Request) {
+	primary := cmp.Or(request.primary, request)
+	s.seatsHeld += request.seatsWanted
+	s.peak = max(s.peak, s.seatsHeld)
+	request.acquiredMs = s.nowMs
+	primary.userServedMs = cmp.Or(primary.userServedMs, s.nowMs)
+	if request.holdMs > 0 {
+		s.releases.push(s.nowMs+request.holdMs, request)
 	}
 }
 
-// due returns the attempt that a need has come to, or nil if it gives up. recorded is false for one that is assumed.
-func (n *need) due() (a *attempt, recorded bool) {
-	switch last := int64(len(n.again)); {
-	case n.next <= last:
-		return n.nth(int(n.next)), true
-	case n.next == last+1 && n.retryMs > 0:
-		retries := max(2, patienceMs/n.retryMs)
+// nextAttempt returns the attempt that a request has reached in the replay, or nil if its user gives up. recorded is
+// false for the retries that the replay assumes after the recorded attempts.
+func (r *Request) nextAttempt() (try *attempt, recorded bool) {
+	switch last := int64(len(r.laterAttempts)); {
+	case r.attemptIndex <= last:
+		return r.attemptAt(int(r.attemptIndex)), true
+	case r.attemptIndex == last+1 && r.retryMs > 0:
+		retries := max(2, patienceMs/r.retryMs)
 		return &attempt{
-			ask:     n.last().ask,
-			weight:  n.last().weight,
-			at:      n.last().at + (retries-1)*n.retryMs,
-			step:    n.retryMs,
-			repeats: retries - 2,
+			checkout:   r.lastAttempt().checkout,
+			weight:     r.lastAttempt().weight,
+			atMs:       r.lastAttempt().atMs + (retries-1)*r.retryMs,
+			intervalMs: r.retryMs,
+			repeats:    retries - 2,
 		}, false
 	}
 	return nil, false
 }
 
-// try makes one attempt to get a request's seats.
-func (r *replay) try(n *need) {
-	a, _ := n.due()
-	code := a.code
+// tryCheckout makes one attempt to get a request's seats.
+func (s *simulation) tryCheckout(request *Request) {
+	attempt, _ := request.nextAttempt()
+	code := attempt.code
 	queued := false
-	n.takes = a.weight
-	if a.ticket || replayable(code) {
-		code, queued = r.desk.ask(n, a.ask)
+	request.seatsWanted = attempt.weight
+	if attempt.gotTicket || dependsOnUsage(code) {
+		code, queued = s.allocator.checkOut(request, attempt.checkout)
 	}
-	n.lacked = cmp.Or(n.lacked, code)
+	request.firstDenial = cmp.Or(request.firstDenial, code)
 	switch {
 	case queued:
-		n.since = r.now
-		if n.began == 0 && n.left != 0 {
-			r.ends.add(r.now+max(n.left-n.queued, 1), n)
+		request.waitingSinceMs = s.nowMs
+		if request.grantedMs == 0 && request.dequeuedMs != 0 {
+			s.releases.push(s.nowMs+max(request.dequeuedMs-request.queuedMs, 1), request)
 		}
 	case code == "":
-		r.hold(n)
+		s.startLease(request)
 	default:
-		r.refuse(n, replayable(code))
+		s.scheduleRetry(request, dependsOnUsage(code))
 	}
-	r.serve()
+	s.serveQueue()
 }
 
-// refuse plans the next request of a need. If it lacks seats, it needn't ask before any come free.
-func (r *replay) refuse(n *need, lacks bool) {
-	hope := r.now
-	if lacks {
-		hope = min(r.ends.first(), r.until+1)
+// scheduleRetry schedules the next checkout of a denied request, or lets it give up. If it can only succeed after a
+// release, the checkouts before the next release are counted as denials without being sent.
+func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
+	earliestChance := s.nowMs
+	if needsRelease {
+		earliestChance = min(s.releases.nextTime(), s.untilMs+1)
 	}
-	stopped := r.now
+	stopped := s.nowMs
 	for justDenied := true; ; justDenied = false {
-		a, recorded := n.due()
-		if a == nil {
-			n.stopped = stopped
+		attempt, recorded := request.nextAttempt()
+		if attempt == nil {
+			request.stoppedMs = stopped
 			return
 		}
 		// An attempt stands for 1+repeats checkouts. Find out how many of them are still worth sending.
-		left := a.repeats + 1 - n.made
+		remaining := attempt.repeats + 1 - request.checkoutsSent
 		if justDenied {
-			left--
+			remaining--
 		}
 		switch {
-		case !justDenied && a.ask != n.nth(int(n.next-1)).ask:
+		case !justDenied && attempt.checkout != request.attemptAt(int(request.attemptIndex-1)).checkout:
 		// A different checkout may succeed at any time.
-		case a.at < hope || justDenied && !lacks:
-			left = 0
-		case a.step > 0:
-			left = min(left, (a.at-hope)/a.step+1)
+		case attempt.atMs < earliestChance || justDenied && !needsRelease:
+			remaining = 0
+		case attempt.intervalMs > 0:
+			remaining = min(remaining, (attempt.atMs-earliestChance)/attempt.intervalMs+1)
 		}
-		if recorded && replayable(a.code) && r.about(a) {
-			r.Denials += uint64(max(0, a.repeats+1-left-n.made))
+		if recorded && dependsOnUsage(attempt.code) && s.includes(attempt) {
+			s.Denials += uint64(max(0, attempt.repeats+1-remaining-request.checkoutsSent))
 		}
-		n.made = a.repeats + 1 - left
-		stopped = min(a.at, r.until)
-		if left > 0 {
-			r.asks.add(a.at-(left-1)*a.step, n)
+		request.checkoutsSent = attempt.repeats + 1 - remaining
+		stopped = min(attempt.atMs, s.untilMs)
+		if remaining > 0 {
+			s.retries.push(attempt.atMs-(remaining-1)*attempt.intervalMs, request)
 			return
 		}
-		n.next++
-		n.made = 0
+		request.attemptIndex++
+		request.checkoutsSent = 0
 	}
 }
 
-// sum counts what has become of the needs, the latest first.
-func (r *replay) sum() {
-	for _, n := range slices.Backward(r.needs) {
-		if earlier := n.retryOf; earlier != nil && earlier.relieved == 0 {
-			earlier.relieved = n.relieved
-			earlier.stopped = n.stopped
+// sumResults fills in the Scenario. It goes backwards in time, so that a retry's result reaches the request that it
+// repeats, and so that the running totals first cover the recent weeks.
+func (s *simulation) sumResults() {
+	for _, request := range slices.Backward(s.requests) {
+		if earlier := request.retryOf; earlier != nil && earlier.userServedMs == 0 {
+			earlier.userServedMs = request.userServedMs
+			earlier.stoppedMs = request.stoppedMs
 		}
-		if n.since != 0 && n.got != 0 && (n.counted || n.retryOf != nil) {
-			r.Waited++
-			r.Wait += float64(n.got-n.since) / 1000
+		if request.waitingSinceMs != 0 && request.acquiredMs != 0 && (request.counted || request.retryOf != nil) {
+			s.Waited++
+			s.Wait += float64(request.acquiredMs-request.waitingSinceMs) / 1000
 		}
-		if !n.counted {
+		if !request.counted {
 			continue
 		}
-		r.Needs++
-		r.Jobs += one(n.job)
-		if n.lacked != "" {
-			r.sumLack(n)
+		s.Needs++
+		s.Jobs += oneIf(request.isJob)
+		if request.firstDenial != "" {
+			s.countDelayed(request)
 		}
-		if r.until-n.at < recentWeeks*week*24*hourMs {
-			r.recent = r.service()
+		if s.untilMs-request.atMs < recentWeeks*daysPerWeek*24*hourMs {
+			s.recent = s.serviceLevel()
 		}
 	}
-	r.Wait /= float64(max(r.Waited, 1))
-	r.JobWait /= float64(max(r.Jobs, 1))
-	r.recent.jobWait /= float64(max(r.recent.jobs, 1))
+	s.Wait /= float64(max(s.Waited, 1))
+	s.JobWait /= float64(max(s.Jobs, 1))
+	s.recent.jobWait /= float64(max(s.recent.jobs, 1))
 }
 
-func (r *replay) sumLack(n *need) {
-	if date := n.at / day.Milliseconds(); date != r.shortDay && (n.since != 0 || scarce(n.lacked)) {
-		r.shortDay = date
-		r.shortDays++
+// countDelayed adds a request that got no seat at once to the results.
+func (s *simulation) countDelayed(request *Request) {
+	if date := request.atMs / day.Milliseconds(); date != s.lastShortDay && (request.waitingSinceMs != 0 || isShortage(request.firstDenial)) {
+		s.lastShortDay = date
+		s.shortDays++
 	}
-	waited := func(met int64) float64 { return float64(cmp.Or(met, n.stopped, r.until)-n.at) / 1000 }
-	lacks := scarce(n.lacked)
-	lost := one(r.fateOf(n, n.relieved, r.until) == missed)
+	waited := func(servedMs int64) float64 {
+		return float64(cmp.Or(servedMs, request.stoppedMs, s.untilMs)-request.atMs) / 1000
+	}
+	shortage := isShortage(request.firstDenial)
+	unservedCount := oneIf(s.outcomeOf(request, request.userServedMs, s.untilMs) == unserved)
 	switch {
-	case n.job && (lacks || n.lacked == refusals.SeatsReserved):
-		r.JobWait += waited(n.got)
-		r.JobsLost += one(n.got == 0 && n.stopped != 0)
-	case n.job:
-	case lacks:
-		r.Unmet += lost
-		r.PeopleWait += waited(n.relieved)
+	case request.isJob && (shortage || request.firstDenial == refusals.SeatsReserved):
+		s.JobWait += waited(request.acquiredMs)
+		s.JobsLost += oneIf(request.acquiredMs == 0 && request.stoppedMs != 0)
+	case request.isJob:
+	case shortage:
+		s.Unmet += unservedCount
+		s.PeopleWait += waited(request.userServedMs)
 	default:
-		r.Held += lost
-		switch n.lacked {
+		s.Held += unservedCount
+		switch request.firstDenial {
 		case refusals.SeatsReserved, refusals.BorrowLowWater:
-			r.reserved += lost
+			s.blockedByReservation += unservedCount
 		case refusals.LimitReached, refusals.LimitTooSmall, refusals.CountAboveLimit:
-			r.limited += lost
+			s.blockedByLimit += unservedCount
 		default:
 		}
 	}
 }
 
-func one(is bool) uint64 {
-	if is {
+// oneIf returns 1 if a condition is true, and 0 otherwise.
+func oneIf(condition bool) uint64 {
+	if condition {
 		return 1
 	}
 	return 0

@@ -2,47 +2,50 @@ package report
 
 import "math"
 
-// agenda is a heap of needs, the earliest first. A verdict plans millions, for which container/heap allocates too much.
-type agenda []entry
+// schedule is a min-heap of requests by time. A recommendation schedules millions, for which container/heap allocates
+// too much.
+type schedule []scheduled
 
-type entry struct {
-	at   int64
-	need *need
+type scheduled struct {
+	at      int64
+	request *Request
 }
 
-func (a *agenda) first() int64 {
-	if len(*a) == 0 {
+// nextTime returns the earliest time, or math.MaxInt64 if the schedule is empty.
+func (s *schedule) nextTime() int64 {
+	if len(*s) == 0 {
 		return math.MaxInt64
 	}
-	return (*a)[0].at
+	return (*s)[0].at
 }
 
-func (a *agenda) add(at int64, n *need) {
-	*a = append(*a, entry{})
-	list := *a
-	i := len(*a) - 1
-	for ; i > 0 && list[(i-1)/2].at > at; i = (i - 1) / 2 {
-		list[i] = list[(i-1)/2]
+func (s *schedule) push(at int64, request *Request) {
+	*s = append(*s, scheduled{})
+	heap := *s
+	i := len(*s) - 1
+	for ; i > 0 && heap[(i-1)/2].at > at; i = (i - 1) / 2 {
+		heap[i] = heap[(i-1)/2]
 	}
-	list[i] = entry{at, n}
+	heap[i] = scheduled{at, request}
 }
 
-func (a *agenda) take() entry {
-	list := *a
-	n := len(*a) - 1
+// pop removes and returns the earliest entry.
+func (s *schedule) pop() scheduled {
+	heap := *s
+	last := len(*s) - 1
 	i := 0
-	first := list[0]
-	for child := 1; child < n; child = 2*i + 1 {
-		if child+1 < n && list[child+1].at < list[child].at {
+	first := heap[0]
+	for child := 1; child < last; child = 2*i + 1 {
+		if child+1 < last && heap[child+1].at < heap[child].at {
 			child++
 		}
-		if list[child].at >= list[n].at {
+		if heap[child].at >= heap[last].at {
 			break
 		}
-		list[i] = list[child]
+		heap[i] = heap[child]
 		i = child
 	}
-	list[i] = list[n]
-	*a = list[:n]
+	heap[i] = heap[last]
+	*s = heap[:last]
 	return first
 }

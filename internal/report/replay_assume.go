@@ -21,146 +21,150 @@ const (
 const anyHour = 24
 
 // requestsByHour groups requests by the hour of the day in which they were made.
-type requestsByHour [anyHour + 1][]*need
+type requestsByHour [anyHour + 1][]*Request
 
-// assume fills in what the trail doesn't record. A user who never got a seat is assumed to keep it as long
-// as others who began at that time of day. A user whose request was never denied is assumed to retry if
-// they do so on other occasions. Of the remaining users, half are assumed to retry.
-func (d *Demand) assume() {
-	held, habits := d.experience()
-	for _, n := range d.needs {
-		for k := range len(n.again) + 1 {
-			n.nth(k).weight = d.weigh(n.nth(k).ask)
+// fillInAssumptions fills in what a replay needs and the audit trail doesn't record. A user who never got a seat
+// would have kept it as long as others who started at that time of day. A user who was not denied would have retried
+// if they do so on other occasions. Of the users who were never denied, half would have retried.
+func (d *Demand) fillInAssumptions() {
+	finished, retryPauses := d.observedBehaviour()
+	for _, request := range d.requests {
+		for k := range len(request.laterAttempts) + 1 {
+			request.attemptAt(k).weight = d.weightOf(request.attemptAt(k).checkout)
 		}
-		habit, known := habits[n.ask.User]
+		retryMs, known := retryPauses[request.checkout.User]
 		if !known {
 			// The time's last bit is a coin toss that gives the same result in every report.
-			habit = usualRetryMs * (n.at % 2)
+			retryMs = usualRetryMs * (request.atMs % 2)
 		}
-		n.counted = d.counts(n)
-		if n.began != 0 && n.ask.BorrowDays == 0 {
-			n.retryMs = habit
+		request.counted = d.shouldCount(request)
+		if request.grantedMs != 0 && request.checkout.BorrowDays == 0 {
+			request.retryMs = retryMs
 		}
 		// This is 0 if the lease has not ended, and at least 1 otherwise.
-		n.holds = max(n.ended-n.began, min(n.ended, 1))
-		if n.began == 0 {
-			others := held[n.ask.Product]
-			borrowMs := int64(n.ask.BorrowDays) * 24 * hourMs
-			sameHourMs := pick(others[n.at/hourMs%24], n)
-			anyHourMs := pick(others[anyHour], n)
-			n.holds = cmp.Or(borrowMs, sameHourMs, anyHourMs, hourMs)
+		request.holdMs = max(request.endedMs-request.grantedMs, min(request.endedMs, 1))
+		if request.grantedMs == 0 {
+			others := finished[request.checkout.Product]
+			borrowMs := int64(request.checkout.BorrowDays) * 24 * hourMs
+			sameHourMs := sampleHoldTime(others[request.atMs/hourMs%24], request)
+			anyHourMs := sampleHoldTime(others[anyHour], request)
+			request.holdMs = cmp.Or(borrowMs, sameHourMs, anyHourMs, hourMs)
 		}
 	}
-	if d.pool.GetWatch() != nil {
+	if d.definition.GetWatch() != nil {
 		d.assumeCounts()
 	}
-	d.learnFromNext()
+	d.refineHoldTimes()
 }
 
-// learnFromNext corrects the guess for each failed need. A retry shows how long the work takes. Somebody who runs one
-// program at a time would have finished before their next request.
-func (d *Demand) learnFromNext() {
-	for _, n := range slices.Backward(d.needs) {
+// refineHoldTimes corrects the guess of how long each failed request would have held its seats. A retry shows how
+// long the work takes. Somebody who runs one program at a time would have finished before their next request.
+func (d *Demand) refineHoldTimes() {
+	for _, request := range slices.Backward(d.requests) {
 		switch {
-		case n.retryOf != nil:
-			n.retryOf.holds = n.holds
-		case n.after != nil && !n.job && !n.requester.often(n.requester.overlaps):
-			n.after.holds = min(n.after.holds, max(n.at-n.after.at, 1))
+		case request.retryOf != nil:
+			request.retryOf.holdMs = request.holdMs
+		case request.previousFailed != nil && !request.isJob && !request.requester.isFrequent(request.requester.overlaps):
+			request.previousFailed.holdMs = min(request.previousFailed.holdMs, max(request.atMs-request.previousFailed.atMs, 1))
 		}
 	}
 }
 
-// experience returns the needs that have returned their seats, by the hour in which they asked and then for
-// all hours, and after how many milliseconds each user asked again when they were last denied, or 0.
-func (d *Demand) experience() (held map[string]*requestsByHour, habits map[string]int64) {
-	held = map[string]*requestsByHour{}
-	habits = map[string]int64{}
-	for product := range d.lines {
-		held[product] = new(requestsByHour)
+// observedBehaviour returns each product's requests that have checked their seats in, and each user's pause in
+// milliseconds before retrying after their latest denial. The pause is 0 for a user who gave up.
+func (d *Demand) observedBehaviour() (finished map[string]*requestsByHour, retryPauses map[string]int64) {
+	finished = map[string]*requestsByHour{}
+	retryPauses = map[string]int64{}
+	for product := range d.products {
+		finished[product] = new(requestsByHour)
 	}
-	for _, n := range d.needs {
-		if n.older || n.ask.BorrowDays > 0 {
+	for _, request := range d.requests {
+		if request.predatesStart || request.checkout.BorrowDays > 0 {
 			continue
 		}
-		if x, hour := held[n.ask.Product], n.at/hourMs%24; n.ended > n.began {
-			x[hour] = append(x[hour], n)
-			x[anyHour] = append(x[anyHour], n)
+		if byHour, hour := finished[request.checkout.Product], request.atMs/hourMs%24; request.endedMs > request.grantedMs {
+			byHour[hour] = append(byHour[hour], request)
+			byHour[anyHour] = append(byHour[anyHour], request)
 		}
 		switch {
-		case len(n.again) > 0:
-			habits[n.ask.User] = max(usualRetryMs, n.last().step)
-		case n.retryOf != nil:
-			habits[n.ask.User] = max(usualRetryMs, n.at-n.retryOf.last().at)
-		case n.code != "":
-			habits[n.ask.User] = 0
+		case len(request.laterAttempts) > 0:
+			retryPauses[request.checkout.User] = max(usualRetryMs, request.lastAttempt().intervalMs)
+		case request.retryOf != nil:
+			retryPauses[request.checkout.User] = max(usualRetryMs, request.atMs-request.retryOf.lastAttempt().atMs)
+		case request.code != "":
+			retryPauses[request.checkout.User] = 0
 		}
 	}
-	return held, habits
+	return finished, retryPauses
 }
 
-// pick returns how long one of the needs shortly before n kept its seats. So later events don't change the answer.
-func pick(list []*need, n *need) int64 {
+// sampleHoldTime returns how long one of the requests shortly before a given one kept its seats, or 0 if there is
+// none. It prefers earlier requests, so that later events don't change the result.
+func sampleHoldTime(finished []*Request, request *Request) int64 {
 	const maxCandidates = 101
-	among := min(len(list), maxCandidates)
-	if among == 0 {
+	candidates := min(len(finished), maxCandidates)
+	if candidates == 0 {
 		return 0
 	}
-	i, _ := slices.BinarySearchFunc(list, n, func(a, b *need) int { return cmp.Compare(a.at, b.at) })
-	x := list[max(0, i-among)+int(n.at%int64(among))]
-	return x.ended - x.began
+	i, _ := slices.BinarySearchFunc(finished, request, func(a, b *Request) int { return cmp.Compare(a.atMs, b.atMs) })
+	sample := finished[max(0, i-candidates)+int(request.atMs%int64(candidates))]
+	return sample.endedMs - sample.grantedMs
 }
 
-// lent returns the product in question as the pool has it, or nil if a replay changes the whole pool.
-func (d *Demand) lent() *fsmpb.PoolProduct {
-	for _, x := range d.pool.Pool.Products {
-		if x.Name == d.Product && (x.Cap != 0 || d.pool.Stock.GetUnits() == "") {
-			return x
+// resizedProduct returns the product whose seats a replay changes, or nil if it changes the whole pool.
+func (d *Demand) resizedProduct() *fsmpb.PoolProduct {
+	for _, product := range d.definition.Pool.Products {
+		if product.Name == d.Product && (product.Cap != 0 || d.definition.Stock.GetUnits() == "") {
+			return product
 		}
 	}
 	return nil
 }
 
-// seats is the number that a replay changes.
-func (d *Demand) seats() uint64 {
-	return min(d.pool.Pool.Size, cmp.Or(d.lent().GetCap(), math.MaxUint64), cmp.Or(d.got, math.MaxUint64))
+// currentSeats returns today's number of seats: the lowest of the pool's size, the product's cap and what the
+// contracts supply.
+func (d *Demand) currentSeats() uint64 {
+	return min(d.definition.Pool.Size, cmp.Or(d.resizedProduct().GetCap(), math.MaxUint64), cmp.Or(d.contractLimit, math.MaxUint64))
 }
 
-// resized returns the pool with a number of seats, less those that it can't give. A product gets them as by a move.
-func (d *Demand) resized(size uint64) *fsmpb.Pool {
-	was := d.pool.Pool
-	size -= min(size-1, d.pool.Watch.GetReserved())
-	if d.lent() != nil {
-		return seats.Resized(was, d.Product, d.seats(), size, false)
+// resizedPool returns the pool's definition with another number of seats, minus those that a monitored server
+// reserves. For one product, the size and the caps change as they do when seats are moved.
+func (d *Demand) resizedPool(size uint64) *fsmpb.Pool {
+	current := d.definition.Pool
+	size -= min(size-1, d.definition.Watch.GetReserved())
+	if d.resizedProduct() != nil {
+		return seats.Resized(current, d.Product, d.currentSeats(), size, false)
 	}
-	p := proto.CloneOf(was)
-	for _, x := range p.Products {
-		if x.Cap >= min(was.Size, size) {
-			x.Cap = 0
+	pool := proto.CloneOf(current)
+	for _, product := range pool.Products {
+		if product.Cap >= min(current.Size, size) {
+			product.Cap = 0
 		}
 	}
-	p.Size = size
-	return p
+	pool.Size = size
+	return pool
 }
 
-// fromContracts returns the most that a pool has got of contracts that ran out before its size did, or else 0. A
-// purchase may have ended, or other pools have left a shared one no more.
-func (d *Demand) fromContracts() uint64 {
-	if d.bare == 0 {
+// findContractLimit returns the most seats that the pool got from its contracts, if they were used up before the pool
+// was full, and otherwise 0. That happens when a contract ends, or when other pools leave too little for a shared
+// pool.
+func (d *Demand) findContractLimit() uint64 {
+	if d.exhaustedMs == 0 {
 		return 0
 	}
-	if d.pool.GetPool().GetShared() {
+	if d.definition.GetPool().GetShared() {
 		return d.peakSince(0)
 	}
-	return d.peakSince(d.bare)
+	return d.peakSince(d.exhaustedMs)
 }
 
-// peakSince returns the most that the leases which had not ended by a time took at once.
+// peakSince returns the most seats in use at once, counting only the leases that had not ended by a time.
 func (d *Demand) peakSince(since int64) (peak uint64) {
-	period := func(n *need) (from, to int64) {
-		if cmp.Or(n.ended, latest) <= since {
+	period := func(request *Request) (from, to int64) {
+		if cmp.Or(request.endedMs, endOfTimeMs) <= since {
 			return 0, 0
 		}
-		return n.lease()
+		return request.leasePeriod()
 	}
 	for _, daily := range d.dailyPeaks(period) {
 		peak = max(peak, daily)
@@ -168,35 +172,36 @@ func (d *Demand) peakSince(since int64) (peak uint64) {
 	return peak
 }
 
-// dailyPeaks returns the most that the needs take at once, by the start of each day on which that changes. during says
-// when a need has its seats, which is not before its first attempt, or returns 0.
-func (d *Demand) dailyPeaks(during func(*need) (from, to int64)) map[int64]uint64 {
+// dailyPeaks returns the most seats that the requests hold at once, keyed by the midnight of each day on which usage
+// changes. period returns when a request holds its seats, or 0 if it never does. That must not be before its first
+// attempt.
+func (d *Demand) dailyPeaks(period func(*Request) (from, to int64)) map[int64]uint64 {
 	// Times are doubled in the schedule, and starts get 1 added, so that the ends of the same moment come first.
-	var changes agenda
+	var changes schedule
 	var used uint64
 	peaks := map[int64]uint64{}
 	advance := func(to int64) {
-		for changes.first() < 2*to {
-			x := changes.take()
-			at := x.at / 2
-			isStart := x.at%2 == 1
+		for changes.nextTime() < 2*to {
+			change := changes.pop()
+			at := change.at / 2
+			isStart := change.at%2 == 1
 			if isStart {
-				used += x.need.last().weight
+				used += change.request.lastAttempt().weight
 			}
 			date := at - at%day.Milliseconds()
 			peaks[date] = max(peaks[date], used)
 			if !isStart {
-				used -= x.need.last().weight
+				used -= change.request.lastAttempt().weight
 			}
 		}
 	}
-	for _, n := range d.needs {
-		if from, to := during(n); from > 0 && d.isFor(n.ask.Product) {
-			advance(n.at)
-			changes.add(2*from+1, n)
-			changes.add(2*max(to, from+1), n)
+	for _, request := range d.requests {
+		if from, to := period(request); from > 0 && d.includesProduct(request.checkout.Product) {
+			advance(request.atMs)
+			changes.push(2*from+1, request)
+			changes.push(2*max(to, from+1), request)
 		}
 	}
-	advance(latest)
+	advance(endOfTimeMs)
 	return peaks
 }

@@ -8,61 +8,62 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// plainDesk replaces the state machine for pools in which only the number of seats matters. A curve replays
-// a year dozens of times, which would take the state machine a minute. A test checks that both give the
-// same answers.
-type plainDesk struct {
+// fastAllocator replaces the state machine for pools in which only the number of seats matters. A recommendation
+// replays a year dozens of times, which would take the state machine a minute. A test checks that both give the same
+// results.
+type fastAllocator struct {
 	size, used uint64
-	queue      []*need
-	room       int
+	queue      []*Request
+	queueLimit int
 }
 
-// isPlain reports whether a request gets seats exactly if enough are free and nobody waits.
-func (d *Demand) isPlain() bool {
-	p := d.pool.GetPool()
-	if p == nil || d.particular {
+// allowsFastReplay reports whether the pool has no rules but its size: a request gets seats exactly if enough are
+// free and nobody waits.
+func (d *Demand) allowsFastReplay() bool {
+	pool := d.definition.GetPool()
+	if pool == nil || d.hasSpecialRequests {
 		return false
 	}
-	hasRules := needsStateMachine(p) || len(p.Limits)+len(p.Seats) > 0
-	if hasRules || len(p.Products) > 1 && d.lent() != nil {
+	hasRules := needsStateMachine(pool) || len(pool.Limits)+len(pool.Seats) > 0
+	if hasRules || len(pool.Products) > 1 && d.resizedProduct() != nil {
 		return false
 	}
-	return !slices.ContainsFunc(p.Products, func(x *fsmpb.PoolProduct) bool {
-		line := d.lines[x.Name]
-		restricted := len(x.Reservations) > 0 || x.LowWater > 0 || x.Cap != 0 && x.Cap < p.Size
-		return restricted || line != nil && (line.model != signed.Floating || line.terms.Seat != "")
+	return !slices.ContainsFunc(pool.Products, func(product *fsmpb.PoolProduct) bool {
+		terms := d.products[product.Name]
+		restricted := len(product.Reservations) > 0 || product.LowWater > 0 || product.Cap != 0 && product.Cap < pool.Size
+		return restricted || terms != nil && (terms.model != signed.Floating || terms.terms.Seat != "")
 	})
 }
 
-func newPlainDesk(p *fsmpb.Pool) *plainDesk {
-	return &plainDesk{size: p.Size, room: int(p.QueueLimit)}
+func newFastAllocator(pool *fsmpb.Pool) *fastAllocator {
+	return &fastAllocator{size: pool.Size, queueLimit: int(pool.QueueLimit)}
 }
 
-func (x *plainDesk) ask(n *need, ask *fsmpb.Checkout) (refusals.Code, bool) {
+func (a *fastAllocator) checkOut(request *Request, checkout *fsmpb.Checkout) (refusals.Code, bool) {
 	switch {
-	case len(x.queue) == 0 && x.used+n.takes <= x.size:
-		x.used += n.takes
+	case len(a.queue) == 0 && a.used+request.seatsWanted <= a.size:
+		a.used += request.seatsWanted
 		return "", false
-	case !ask.Queue || ask.BorrowDays > 0 || n.takes > x.size || len(x.queue) >= x.room:
+	case !checkout.Queue || checkout.BorrowDays > 0 || request.seatsWanted > a.size || len(a.queue) >= a.queueLimit:
 		return refusals.PoolFull, false
 	}
-	x.queue = append(x.queue, n)
+	a.queue = append(a.queue, request)
 	return refusals.PoolFull, true
 }
 
-func (x *plainDesk) leave(n *need) {
-	if n != nil && n.got != 0 {
-		x.used -= n.takes
+func (a *fastAllocator) release(request *Request) {
+	if request != nil && request.acquiredMs != 0 {
+		a.used -= request.seatsWanted
 	} else {
-		x.queue = slices.DeleteFunc(x.queue, func(other *need) bool { return other == n })
+		a.queue = slices.DeleteFunc(a.queue, func(other *Request) bool { return other == request })
 	}
 }
 
-func (x *plainDesk) serve() (n *need) {
-	if len(x.queue) > 0 && x.used+x.queue[0].takes <= x.size {
-		n = x.queue[0]
-		x.queue = x.queue[1:]
-		x.used += n.takes
+func (a *fastAllocator) serveNext() (request *Request) {
+	if len(a.queue) > 0 && a.used+a.queue[0].seatsWanted <= a.size {
+		request = a.queue[0]
+		a.queue = a.queue[1:]
+		a.used += request.seatsWanted
 	}
-	return n
+	return request
 }

@@ -10,81 +10,81 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// singleSeats is what a replay knows of a pool whose shared resources differ: some are requested by name,
-// or are out of service (rules V6, V7). The replay uses their numbers, because a name can't change while
-// its seat is in use, and in a replay the seat is in use at other times.
-type singleSeats struct {
-	// asked holds the names and numbers that requests have named.
-	asked map[string]bool
-	// numbers has the number of each name at present.
+// distinctSeats handles a pool of shared resources, such as test rigs, whose seats are not interchangeable: some are
+// requested by name, or are out of service (rules V6, V7). A replay refers to them by number, because a seat can't be
+// renamed while it is in use, and in a replay it is in use at other times.
+type distinctSeats struct {
+	// requested holds the names and numbers that requests have named.
+	requested map[string]bool
+	// numbers maps each seat's current name to its number.
 	numbers map[string]string
 }
 
-// singleSeats returns nil if one seat of the pool is as good as another.
-func (d *Demand) singleSeats() *singleSeats {
-	if !contracts.IsOwn(d.pool.Pool.Contract) {
+// distinctSeats returns nil if the pool's seats are interchangeable.
+func (d *Demand) distinctSeats() *distinctSeats {
+	if !contracts.IsOwn(d.definition.Pool.Contract) {
 		return nil
 	}
-	x := &singleSeats{asked: map[string]bool{}}
-	for _, n := range d.needs {
-		if n.ask.Seat != "" {
-			x.asked[n.ask.Seat] = true
+	distinct := &distinctSeats{requested: map[string]bool{}}
+	for _, request := range d.requests {
+		if request.checkout.Seat != "" {
+			distinct.requested[request.checkout.Seat] = true
 		}
 	}
-	if len(d.pool.Pool.Seats) == 0 && len(x.asked) == 0 {
+	if len(d.definition.Pool.Seats) == 0 && len(distinct.requested) == 0 {
 		return nil
 	}
-	return x
+	return distinct
 }
 
-// define lists the seats of a pool that had another size. Further seats have no names. Of fewer seats, those
-// stay that requests have named.
-func (x *singleSeats) define(p *fsmpb.Pool, had uint64) {
-	list := p.Seats
-	p.Seats = nil
-	if x == nil {
+// listSeats rewrites the list of seats for a resized pool. If the pool has grown, the new seats have no names. If it
+// has shrunk, it keeps the seats that were requested by name first. s may be nil.
+func (s *distinctSeats) listSeats(pool *fsmpb.Pool, realSize uint64) {
+	list := pool.Seats
+	pool.Seats = nil
+	if s == nil {
 		return
 	}
-	p.Contract = contracts.OwnContract(p.Name)
-	if p.Size > seats.MaxListedSeats && len(list) == 0 {
+	pool.Contract = contracts.OwnContract(pool.Name)
+	if pool.Size > seats.MaxListedSeats && len(list) == 0 {
 		return
 	}
 	if len(list) == 0 {
-		for n := uint32(1); uint64(n) <= had; n++ {
+		for n := uint32(1); uint64(n) <= realSize; n++ {
 			list = append(list, &fsmpb.OwnSeat{Number: n})
 		}
 	}
-	x.numbers = map[string]string{}
+	s.numbers = map[string]string{}
 	var named, others []*fsmpb.OwnSeat
-	for _, was := range list {
-		number := fmt.Sprint(was.Number)
-		seat := &fsmpb.OwnSeat{Number: was.Number, OutOfService: new(was.GetOutOfService())}
-		x.numbers[was.Name] = number
-		if x.asked[was.Name] || x.asked[number] {
+	for _, original := range list {
+		number := fmt.Sprint(original.Number)
+		seat := &fsmpb.OwnSeat{Number: original.Number, OutOfService: new(original.GetOutOfService())}
+		s.numbers[original.Name] = number
+		if s.requested[original.Name] || s.requested[number] {
 			named = append(named, seat)
 		} else {
 			others = append(others, seat)
 		}
 	}
-	p.Seats = slices.Concat(named, others)
+	pool.Seats = slices.Concat(named, others)
 	// Additional seats get the highest free numbers.
-	for n := uint32(seats.MaxOwnSeats); uint64(len(p.Seats)) < min(p.Size, seats.MaxListedSeats); n-- {
-		if !slices.ContainsFunc(list, func(was *fsmpb.OwnSeat) bool { return was.Number == n }) {
-			p.Seats = append(p.Seats, &fsmpb.OwnSeat{Number: n})
+	for n := uint32(seats.MaxOwnSeats); uint64(len(pool.Seats)) < min(pool.Size, seats.MaxListedSeats); n-- {
+		if !slices.ContainsFunc(list, func(original *fsmpb.OwnSeat) bool { return original.Number == n }) {
+			pool.Seats = append(pool.Seats, &fsmpb.OwnSeat{Number: n})
 		}
 	}
-	p.Seats = p.Seats[:min(p.Size, uint64(len(p.Seats)))]
+	pool.Seats = pool.Seats[:min(pool.Size, uint64(len(pool.Seats)))]
 }
 
-// seatOf returns the seat that a need asks for in the replay, or "". A lease from before the replay keeps its seat.
-func (x *singleSeats) seatOf(n *need) string {
+// seatOf returns the seat that a request asks for in the replay, or "". A lease from before the replay keeps its seat.
+func (s *distinctSeats) seatOf(request *Request) string {
 	switch {
-	case x == nil:
+	case s == nil:
 		return ""
-	case n.older && len(n.numbers) == 1:
-		return fmt.Sprint(n.numbers[0])
-	case n.ask.Seat == "":
+	case request.predatesStart && len(request.seatNumbers) == 1:
+		return fmt.Sprint(request.seatNumbers[0])
+	case request.checkout.Seat == "":
 		return ""
 	}
-	return cmp.Or(x.numbers[n.ask.Seat], n.ask.Seat)
+	return cmp.Or(s.numbers[request.checkout.Seat], request.checkout.Seat)
 }

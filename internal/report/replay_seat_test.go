@@ -37,9 +37,9 @@ func TestWhatIfKnowsOwnSeats(t *testing.T) {
 func TestUsageCountsSeatsInService(t *testing.T) {
 	t.Parallel()
 	counter := report.NewCounter(time.Hour, report.ByPool)
-	ledger := report.NewLedger(counter.Take)
+	ledger := report.NewLedger(counter.Add)
 	c := newCluster(t, func(w *trail.Write) {
-		if err := ledger.Take(w); err != nil {
+		if err := ledger.Apply(w); err != nil {
 			t.Fatal(err)
 		}
 	})

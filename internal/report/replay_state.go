@@ -18,61 +18,63 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// replayed is the name of the cluster, the contract and the actor in a replay.
-const replayed = "replay"
+// replayName is the name of the cluster, the contract and the actor in a replay.
+const replayName = "replay"
 
 // renewalMs is how often a replay renews its leases, which have the longest possible lease time.
 const renewalMs = 29 * 24 * hourMs
 
-// stateDesk replays requests in a state machine of its own. Its first error ends the replay.
-type stateDesk struct {
-	r      *replay
-	state  *fsm.State
-	index  uint64
-	holder []byte
-	single *singleSeats
+// stateAllocator replays requests in a private instance of licet's state machine, so that all of the pool's rules
+// apply. Its first error ends the replay.
+type stateAllocator struct {
+	run      *simulation
+	state    *fsm.State
+	index    uint64
+	holder   []byte
+	distinct *distinctSeats
 	// leases and tickets are the active ones, by id. renewed is when they were last renewed.
-	leases, tickets map[uint64]*need
-	renewed         int64
-	// queueChanged is true if serve has to look for new offers.
+	leases, tickets map[uint64]*Request
+	renewedMs       int64
+	// queueChanged is true if serveNext has to look for new offers.
 	queueChanged bool
 }
 
-func newStateDesk(r *replay, p *fsmpb.Pool) *stateDesk {
-	x := &stateDesk{
-		r:       r,
-		state:   fsm.New(),
-		holder:  make([]byte, seats.HolderSize),
-		single:  r.singleSeats(),
-		leases:  map[uint64]*need{},
-		tickets: map[uint64]*need{},
-		renewed: r.now,
+// newStateAllocator creates a state machine that has only the given pool and a contract for it.
+func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
+	a := &stateAllocator{
+		run:       run,
+		state:     fsm.New(),
+		holder:    make([]byte, seats.HolderSize),
+		distinct:  run.distinctSeats(),
+		leases:    map[uint64]*Request{},
+		tickets:   map[uint64]*Request{},
+		renewedMs: run.nowMs,
 	}
 	// Nothing expires in a replay, and restrictions and tokens have already allowed its requests.
-	p.Contract = replayed
-	p.MoreContracts = nil
-	p.ValidUntilMs = 0
-	p.Follow = nil
-	p.Restriction = nil
-	p.TtlMax = base.MaxTTL
-	p.TtlDefault = base.MaxTTL
-	overrideSettings(p)
-	p.TrustCallerGroups = new((&seats.Pool{Pool: p}).TrustsCaller())
-	for _, line := range p.Products {
+	pool.Contract = replayName
+	pool.MoreContracts = nil
+	pool.ValidUntilMs = 0
+	pool.Follow = nil
+	pool.Restriction = nil
+	pool.TtlMax = base.MaxTTL
+	pool.TtlDefault = base.MaxTTL
+	overrideSettings(pool)
+	pool.TrustCallerGroups = new((&seats.Pool{Pool: pool}).TrustsCaller())
+	for _, product := range pool.Products {
 		// The replay's contract has the terms that were in effect, which already include the pool's stricter ones.
-		line.Seat = ""
-		line.Sessions = 0
-		line.Restriction = nil
-		line.BorrowRestriction = nil
-		line.MaxCheckoutDays = seats.MaxCheckoutDays
+		product.Seat = ""
+		product.Sessions = 0
+		product.Restriction = nil
+		product.BorrowRestriction = nil
+		product.MaxCheckoutDays = seats.MaxCheckoutDays
 	}
-	x.single.define(p, r.pool.Pool.Size)
+	a.distinct.listSeats(pool, run.definition.Pool.Size)
 	vendor := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	document, err := r.contract(timeOf(r.now), timeOf(r.until)).Sign(vendor)
+	document, err := run.replayContract(timeFromMs(run.nowMs), timeFromMs(run.untilMs)).Sign(vendor)
 	public := vendor.Public().(ed25519.PublicKey)
-	r.err = err
+	run.err = err
 	initialise := &fsmpb.Initialise{
-		ClusterId:  replayed,
+		ClusterId:  replayName,
 		VendorKeys: [][]byte{public},
 		SigningKey: public,
 		Rules:      rules.Newest,
@@ -82,151 +84,153 @@ func newStateDesk(r *replay, p *fsmpb.Pool) *stateDesk {
 		{Kind: &fsmpb.Body_Initialise{Initialise: initialise}},
 		{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: settings}}},
 		{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}},
-		{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: p, Create: true}}},
-		{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: p.Name, Active: true}}},
+		{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: pool, Create: true}}},
+		{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: pool.Name, Active: true}}},
 	} {
-		if refusal := x.do(body).GetRefusal(); refusal != nil {
-			r.err = fmt.Errorf("with %+d seats, the pool's definition would be invalid: %s", r.More, refusals.Detail(refusal))
+		if refusal := a.execute(body).GetRefusal(); refusal != nil {
+			run.err = fmt.Errorf("with %+d seats, the pool's definition would be invalid: %s", run.More, refusals.Detail(refusal))
 		}
 	}
-	return x
+	return a
 }
 
-// contract grants what the pool's products need, on the terms that their use showed.
-func (d *Demand) contract(begin, end time.Time) *signed.Contract {
-	c := &signed.Contract{
-		ID: replayed, Revision: 1, Customer: replayed, Email: "replay@localhost.invalid",
+// replayContract returns an unlimited contract for the pool's products, with the terms that their usage has shown.
+func (d *Demand) replayContract(begin, end time.Time) *signed.Contract {
+	contract := &signed.Contract{
+		ID: replayName, Revision: 1, Customer: replayName, Email: "replay@localhost.invalid",
 		Start: begin.AddDate(0, 0, -1).Truncate(time.Second), Expiry: end.AddDate(100, 0, 0).Truncate(time.Second),
 		Products: map[string]signed.Product{}, Terms: map[string]signed.Terms{},
 	}
-	for _, x := range d.pool.Pool.Products {
-		used := cmp.Or(d.lines[x.Name], &line{model: signed.Floating})
-		product := signed.Product{Model: used.model, Quantity: signed.MaxQuantity}
-		terms := used.terms
-		terms.Cost = d.cost(x.Name)
+	for _, listed := range d.definition.Pool.Products {
+		observed := cmp.Or(d.products[listed.Name], &productTerms{model: signed.Floating})
+		product := signed.Product{Model: observed.model, Quantity: signed.MaxQuantity}
+		terms := observed.terms
+		terms.Cost = d.unitsPerSeat(listed.Name)
 		if terms.Cost != 0 {
-			terms.Uses = replayedUnits
+			terms.Uses = replayUnitsProduct
 			product.Quantity = 0
-			c.Products[replayedUnits] = signed.Product{Model: signed.Floating, Quantity: signed.MaxQuantity}
+			contract.Products[replayUnitsProduct] = signed.Product{Model: signed.Floating, Quantity: signed.MaxQuantity}
 		}
-		c.Products[x.Name] = product
+		contract.Products[listed.Name] = product
 		if terms.Seat != "" || terms.Cost != 0 {
-			c.Terms[x.Name] = terms
+			contract.Terms[listed.Name] = terms
 		}
 	}
-	if len(c.Terms) == 0 {
-		c.Terms = nil
+	if len(contract.Terms) == 0 {
+		contract.Terms = nil
 	}
-	return c
+	return contract
 }
 
-// do has the state machine decide a command now. It returns nil after an error.
-func (x *stateDesk) do(body *fsmpb.Body) *fsmpb.Outcome {
-	for x.renewed+renewalMs <= x.r.now {
-		x.renewed += renewalMs
-		for _, id := range slices.Sorted(maps.Keys(x.leases)) {
-			renew := &fsmpb.Renew{Lease: id, Holder: x.holder}
-			x.apply(x.renewed, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renew}})
+// execute applies a command at the replay's current time, after any renewals that are due. It returns nil after an
+// error.
+func (a *stateAllocator) execute(body *fsmpb.Body) *fsmpb.Outcome {
+	for a.renewedMs+renewalMs <= a.run.nowMs {
+		a.renewedMs += renewalMs
+		for _, id := range slices.Sorted(maps.Keys(a.leases)) {
+			renew := &fsmpb.Renew{Lease: id, Holder: a.holder}
+			a.applyAt(a.renewedMs, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renew}})
 		}
-		for _, id := range slices.Sorted(maps.Keys(x.tickets)) {
-			keep := &fsmpb.KeepTicket{Ticket: id, Holder: x.holder}
-			x.apply(x.renewed, &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: keep}})
+		for _, id := range slices.Sorted(maps.Keys(a.tickets)) {
+			keep := &fsmpb.KeepTicket{Ticket: id, Holder: a.holder}
+			a.applyAt(a.renewedMs, &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: keep}})
 		}
 	}
-	return x.apply(x.r.now, body)
+	return a.applyAt(a.run.nowMs, body)
 }
 
-func (x *stateDesk) apply(at int64, body *fsmpb.Body) *fsmpb.Outcome {
-	x.index++
-	c, err := fsm.NewCommand(replayed, strconv.FormatUint(x.index, 10), body)
-	x.r.err = cmp.Or(x.r.err, err)
-	if x.r.err != nil {
+func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
+	a.index++
+	command, err := fsm.NewCommand(replayName, strconv.FormatUint(a.index, 10), body)
+	a.run.err = cmp.Or(a.run.err, err)
+	if a.run.err != nil {
 		return nil
 	}
-	// The trail has the groups that the pool found, so a replay needs no lists of members.
-	c.Ip = body.GetCheckout().GetIp()
-	c.Groups = body.GetCheckout().GetVouchedGroups()
-	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: at, Commands: []*fsmpb.Command{c}})
-	outcomes, failed := x.state.Apply(x.index, 1, data)
-	x.r.err = cmp.Or(err, failed)
-	if x.r.err != nil {
+	// The audit trail has the groups that the pool found, so a replay needs no lists of members.
+	command.Ip = body.GetCheckout().GetIp()
+	command.Groups = body.GetCheckout().GetVouchedGroups()
+	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: at, Commands: []*fsmpb.Command{command}})
+	outcomes, applyErr := a.state.Apply(a.index, 1, data)
+	a.run.err = cmp.Or(err, applyErr)
+	if a.run.err != nil {
 		return nil
 	}
-	x.queueChanged = x.state.Waits() != nil || x.queueChanged
+	a.queueChanged = a.state.Waits() != nil || a.queueChanged
 	return outcomes[0]
 }
 
-func (x *stateDesk) ask(n *need, recorded *fsmpb.Checkout) (refusals.Code, bool) {
-	ask := essentials(recorded)
-	ask.Pool = x.r.Pool
-	ask.Holder = x.holder
-	ask.Seat = x.single.seatOf(n)
-	ask.Replaces = nil
-	ask.User = cmp.Or(ask.User, replayed)
-	ask.Client = cmp.Or(ask.Client, replayed)
-	if ask.BorrowDays > 0 {
-		ask.BorrowDays = seats.MaxCheckoutDays
+func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (refusals.Code, bool) {
+	checkout := essentialFields(recorded)
+	checkout.Pool = a.run.Pool
+	checkout.Holder = a.holder
+	checkout.Seat = a.distinct.seatOf(request)
+	checkout.Replaces = nil
+	checkout.User = cmp.Or(checkout.User, replayName)
+	checkout.Client = cmp.Or(checkout.Client, replayName)
+	if checkout.BorrowDays > 0 {
+		checkout.BorrowDays = seats.MaxCheckoutDays
 	}
-	o := x.do(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}})
-	for _, c := range o.GetSeatChanges() {
-		if c.Lacks != "" {
-			n.id = o.GetTicket().GetTicket().GetId()
-			x.tickets[n.id] = n
-			return refusals.Code(c.Lacks), true
+	outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
+	for _, change := range outcome.GetSeatChanges() {
+		if change.Lacks != "" {
+			request.id = outcome.GetTicket().GetTicket().GetId()
+			a.tickets[request.id] = request
+			return refusals.Code(change.Lacks), true
 		}
 	}
-	if x.granted(n, o) {
+	if a.recordLease(request, outcome) {
 		return "", false
 	}
-	if code := refusals.Code(o.GetRefusal().GetCode()); code != refusals.CountAboveLimit {
+	if code := refusals.Code(outcome.GetRefusal().GetCode()); code != refusals.CountAboveLimit {
 		return code, false
 	}
 	// The pool was large enough for the request when it was recorded.
 	return refusals.PoolFull, false
 }
 
-func (x *stateDesk) granted(n *need, o *fsmpb.Outcome) bool {
-	lease := o.GetLease().GetLease()
+// recordLease reports whether an outcome grants a lease, and links that lease to its request.
+func (a *stateAllocator) recordLease(request *Request, outcome *fsmpb.Outcome) bool {
+	lease := outcome.GetLease().GetLease()
 	if lease != nil {
-		n.id = lease.Id
-		x.leases[lease.Id] = n
+		request.id = lease.Id
+		a.leases[lease.Id] = request
 	}
 	return lease != nil
 }
 
-func (x *stateDesk) leave(n *need) {
+func (a *stateAllocator) release(request *Request) {
 	switch {
-	case n == nil:
+	case request == nil:
 		for more := true; more; {
-			more = x.do(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}}).GetExpired().GetMore()
+			more = a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}}).GetExpired().GetMore()
 		}
-	case n.got == 0:
-		leave := &fsmpb.LeaveQueue{Ticket: n.id, Holder: x.holder}
-		x.do(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}})
-		delete(x.tickets, n.id)
+	case request.acquiredMs == 0:
+		leave := &fsmpb.LeaveQueue{Ticket: request.id, Holder: a.holder}
+		a.execute(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}})
+		delete(a.tickets, request.id)
 	default:
-		checkIn := &fsmpb.CheckIn{Lease: n.id, Holder: x.holder}
-		if x.do(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: checkIn}}).GetRefusal() != nil {
+		checkIn := &fsmpb.CheckIn{Lease: request.id, Holder: a.holder}
+		if a.execute(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: checkIn}}).GetRefusal() != nil {
 			// Checking in a borrowed seat takes its token, which a replay doesn't have.
-			x.do(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: n.id}}})
+			a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: request.id}}})
 		}
-		delete(x.leases, n.id)
+		delete(a.leases, request.id)
 	}
 }
 
-func (x *stateDesk) serve() *need {
-	if !x.queueChanged {
+func (a *stateAllocator) serveNext() *Request {
+	if !a.queueChanged {
 		return nil
 	}
-	for _, t := range x.state.View().Tickets(x.r.Pool, 0, seats.MaxQueue) {
-		if n := x.tickets[t.Ticket.Id]; t.Ticket.Offered && n != nil {
-			delete(x.tickets, n.id)
-			claim := &fsmpb.ClaimOffer{Ticket: n.id, Holder: x.holder}
-			if x.granted(n, x.do(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}})) {
-				return n
+	for _, status := range a.state.View().Tickets(a.run.Pool, 0, seats.MaxQueue) {
+		if request := a.tickets[status.Ticket.Id]; status.Ticket.Offered && request != nil {
+			delete(a.tickets, request.id)
+			claim := &fsmpb.ClaimOffer{Ticket: request.id, Holder: a.holder}
+			if a.recordLease(request, a.execute(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}})) {
+				return request
 			}
 		}
 	}
-	x.queueChanged = false
+	a.queueChanged = false
 	return nil
 }

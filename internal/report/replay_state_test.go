@@ -25,8 +25,8 @@ func TestSettingsAreReplayedByTheStateMachine(t *testing.T) {
 		}
 		p := new(fsmpb.Pool)
 		p.ProtoReflect().Set(field, value)
-		d := &Demand{pool: &fsmpb.PoolRecord{Pool: p}}
-		if needsStateMachine(p) && d.isPlain() {
+		d := &Demand{definition: &fsmpb.PoolRecord{Pool: p}}
+		if needsStateMachine(p) && d.allowsFastReplay() {
 			t.Errorf("isPlain must be false for a pool with %s, unless its row has `replay: neutral`", field.Name())
 		}
 	}

@@ -17,98 +17,100 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// office is a pool of one seat of cad and one that also simulations can have, whose rows reports read.
-func office(t *testing.T, size uint64, takers ...func(*report.Event)) (*cluster, *report.Ledger) {
+// newOffice returns a cluster with the pool "design", and a ledger that passes its events to some listeners.
+func newOffice(t *testing.T, size uint64, listeners ...func(*report.Event)) (*cluster, *report.Ledger) {
 	t.Helper()
-	return officeWith(t, rules.Newest, size, takers...)
+	return newOfficeWith(t, rules.Newest, size, listeners...)
 }
 
-func officeWith(t *testing.T, rules uint32, size uint64, takers ...func(*report.Event)) (*cluster, *report.Ledger) {
+// newOfficeWith is like NewOffice, for a given revision of the rules.
+func newOfficeWith(t *testing.T, rules uint32, size uint64, listeners ...func(*report.Event)) (*cluster, *report.Ledger) {
 	t.Helper()
 	ledger := report.NewLedger(func(e *report.Event) {
-		for _, take := range takers {
+		for _, take := range listeners {
 			take(e)
 		}
 	})
 	c := newClusterWith(t, rules, func(w *trail.Write) {
-		if err := ledger.Take(w); err != nil {
+		if err := ledger.Apply(w); err != nil {
 			t.Fatal(err)
 		}
 	})
-	c.pool(&fsmpb.Pool{
+	c.putPool(&fsmpb.Pool{
 		Name: "design", Size: size, QueueLimit: 5, TtlDefault: 24 * 3600, TicketTtl: 24 * 3600, Linger: 60,
 		Products: []*fsmpb.PoolProduct{{Name: "cad", MaxCheckoutDays: 30}, {Name: "sim", Cap: 1}},
 	})
 	return c, ledger
 }
 
-func (c *cluster) ask(user, product string) uint64 {
+// request checks out a seat of the pool "design". It returns the lease's ID, or 0 after a denial.
+func (c *cluster) request(user, product string) uint64 {
 	c.t.Helper()
 	return c.do(checkout(&fsmpb.Checkout{Pool: "design", Product: product, User: user})).GetLease().GetLease().GetId()
 }
 
-func denials(t *testing.T, d *report.Demand, until time.Time) []*report.DenialCount {
+func countDenials(t *testing.T, d *report.Demand, until time.Time) []*report.DenialCount {
 	t.Helper()
-	var counts report.Denials
+	var counts report.DenialCounter
 	if err := counts.Add(d, until); err != nil {
 		t.Fatal(err)
 	}
 	return counts.Counts()
 }
 
-// A need counts once, however often it was asked for, and is missed unless it is met in time.
+// A request counts once, however often it was asked for, and is missed unless it is met in time.
 func TestTrueDenials(t *testing.T) {
 	t.Parallel()
 	d := &report.Demand{Span: report.Span{Pool: "design"}, Within: 10 * time.Minute}
 	late := &report.Demand{Span: report.Span{Pool: "design", From: epoch.Add(time.Hour)}, Within: 10 * time.Minute}
-	c, _ := office(t, 1, d.Take, late.Take)
-	lease := c.ask("ann", "cad")
+	c, _ := newOffice(t, 1, d.Add, late.Add)
+	lease := c.request("ann", "cad")
 	for range 3 {
-		c.ask("Bob", "cad")
+		c.request("Bob", "cad")
 		c.wait(9 * time.Minute)
 	}
 	c.do(checkIn(lease))
 	c.wait(time.Minute) // it lingers
-	lease = c.ask("bob", "cad")
-	c.ask("cho", "cad")
+	lease = c.request("bob", "cad")
+	c.request("cho", "cad")
 	c.wait(11 * time.Minute)
-	c.ask("cho", "cad")
+	c.request("cho", "cad")
 	c.do(checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "dan", Queue: true}))
-	c.ask("eve", "nothing")
+	c.request("eve", "nothing")
 	c.wait(9 * time.Minute)
 	c.do(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: lease}}})
 	if o := c.do(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: 1, Holder: handle}}}); o.GetLease() == nil {
 		t.Fatal(o)
 	}
-	c.ask("fay", "cad")
+	c.request("fay", "cad")
 	want := []*report.DenialCount{
 		// Bob got his seat only after half an hour. Cho's second attempt is a retry.
 		{Reason: refusals.PoolFull, Scarce: true, Requests: 6, True: 2, Open: 1, Users: 3},
 		{Reason: refusals.ProductNotInPool, Requests: 1, Open: 1, Users: 1},
 		{Reason: report.Queueing, Scarce: true, Requests: 1, Later: 1, Users: 1},
 	}
-	if diff := cmp.Diff(want, denials(t, d, c.now), cmpopts.IgnoreUnexported(report.DenialCount{})); diff != "" {
+	if diff := cmp.Diff(want, countDenials(t, d, c.now), cmpopts.IgnoreUnexported(report.DenialCount{})); diff != "" {
 		t.Error(diff)
 	}
-	if counts := denials(t, late, c.now.Add(time.Hour)); len(counts) != 0 {
+	if counts := countDenials(t, late, c.now.Add(time.Hour)); len(counts) != 0 {
 		t.Errorf("before the time of the report: %+v", counts[0])
 	}
 }
 
 func TestHolders(t *testing.T) {
 	t.Parallel()
-	h := &report.Holders{Idle: 12 * time.Hour}
-	c, ledger := office(t, 9, h.Take)
-	forgotten := c.ask("ann", "cad")
+	h := &report.HolderList{Idle: 12 * time.Hour}
+	c, ledger := newOffice(t, 9, h.Add)
+	forgotten := c.request("ann", "cad")
 	c.do(checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "bob", BorrowDays: 3}))
 	c.wait(11 * time.Hour)
 	c.do(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: forgotten, Holder: handle}}})
-	moved := c.ask("cho", "cad")
+	moved := c.request("cho", "cad")
 	c.wait(time.Hour)
 	elsewhere := checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "cho"})
 	elsewhere.GetCheckout().Client = "laptop"
 	c.do(elsewhere)
-	c.do(checkIn(c.ask("dan", "cad")))
+	c.do(checkIn(c.request("dan", "cad")))
 	var got []report.Holder
 	for _, x := range h.List(ledger, c.now) {
 		got = append(got, report.Holder{Lease: x.Lease, User: x.User, Since: x.Since, Sign: x.Sign, Idle: x.Idle, Elsewhere: x.Elsewhere})
@@ -181,16 +183,16 @@ func TestForecast(t *testing.T) {
 func TestWhatIf(t *testing.T) {
 	t.Parallel()
 	d := &report.Demand{Span: report.Span{Pool: "design"}, Within: 10 * time.Minute}
-	c, _ := office(t, 2, d.Take)
+	c, _ := newOffice(t, 2, d.Add)
 	// Every two hours three people want to work for 40 minutes: one of two seats is missing. The last one tries twice,
 	// the fourth time in the queue.
 	for hour := range 4 {
-		leases := []uint64{c.ask("ann", "cad"), c.ask("bob", "cad")}
+		leases := []uint64{c.request("ann", "cad"), c.request("bob", "cad")}
 		last := checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "cho", Queue: hour == 3})
 		c.do(last)
 		c.wait(5 * time.Minute)
 		if hour < 3 {
-			c.ask("cho", "cad")
+			c.request("cho", "cad")
 		}
 		c.wait(35 * time.Minute)
 		for _, id := range leases {
@@ -221,12 +223,12 @@ func TestWhatIf(t *testing.T) {
 	}
 }
 
-// A trail need not begin with its first row, and rows may be missing: what ended in them ends by itself.
+// A trail need not begin with its first audit entry, and audit entries may be missing: what ended in them ends by itself.
 func TestMissingRows(t *testing.T) {
 	t.Parallel()
 	var rows []*trail.Write
 	c := newCluster(t, func(w *trail.Write) { rows = append(rows, w) })
-	c.pool(definition("design", 4))
+	c.putPool(definition("design", 4))
 	early := c.do(checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "ann", Ttl: 3600})).GetLease().Lease.Id
 	from := len(rows)
 	c.do(checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "bob", Ttl: 3600}))
@@ -236,11 +238,11 @@ func TestMissingRows(t *testing.T) {
 	c.do(checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "eve", Ttl: 3600}))
 	ledger := report.NewLedger(func(*report.Event) {})
 	for _, w := range slices.Delete(slices.Clone(rows[from:]), gap-from, gap-from+1) {
-		if err := ledger.Take(w); err != nil {
+		if err := ledger.Apply(w); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if list := ledger.Leases(); len(list) != 1 || list[0].User != "eve" || ledger.Missing != 1 || ledger.First != uint64(from+1) {
+	if list := ledger.SortedLeases(); len(list) != 1 || list[0].User != "eve" || ledger.Missing != 1 || ledger.First != uint64(from+1) {
 		t.Errorf("%d leases, %d rows missing after row %d", len(list), ledger.Missing, ledger.First)
 	}
 }

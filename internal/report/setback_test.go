@@ -10,17 +10,17 @@ import (
 
 // D5: reports go on across a setback, from a node and from its files, whichever save they begin with.
 func TestReportsAcrossASetback(t *testing.T) {
-	r := record(t, 1<<30)
-	r.hours(2, true)
-	r.save()
+	r := newRecorder(t, 1<<30)
+	r.runHours(2, true)
+	r.flush()
 	right := r.now
 	r.now = right.AddDate(1, 0, 0)
-	r.hours(2, true)
+	r.runHours(2, true)
 	r.do(checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "travels", BorrowDays: 1}))
 	r.now = right
 	r.do(&fsmpb.Body{Kind: &fsmpb.Body_SetClock{SetClock: new(fsmpb.SetClock)}})
-	r.save()
-	r.hours(3, true)
+	r.flush()
+	r.runHours(3, true)
 
 	files := report.Source{Path: r.files.Dir, Yield: func(int) error { return nil }}
 	node := files
@@ -32,8 +32,8 @@ func TestReportsAcrossASetback(t *testing.T) {
 			if err != nil || len(a.Points) != hours {
 				t.Fatalf("%s, from %s: %+v, %v", name, from, a, err)
 			}
-			if last := a.Points[hours-1]; last.Peak != r.row(last).HighWater {
-				t.Errorf("%s, from %s: %+v, and the state has %+v", name, from, last, r.row(last))
+			if last := a.Points[hours-1]; last.Peak != r.usageInState(last).HighWater {
+				t.Errorf("%s, from %s: %+v, and the state has %+v", name, from, last, r.usageInState(last))
 			}
 			if told := len(a.Notes) == 1; told != from.Equal(epoch) {
 				t.Errorf("%s, from %s: the notes are %q", name, from, a.Notes)

@@ -10,31 +10,32 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// sheetBuilder turns the ledger's events into a sheet for each day.
-type sheetBuilder struct {
-	*reading
-	// day is the one that is open; it is zero before the reading's time. after is a row before its first.
-	day   time.Time
-	after uint64
-	// row is one at or before that of the last event.
-	row   uint64
-	pools map[string]*poolDay
-	full  func(*sheet) error
-	err   error
+// dayBuilder reads audit entries, and sorts their events into one dayrecord.Record for each day.
+type dayBuilder struct {
+	*reportRun
+	// date is the day that is being built, or zero before the run's period. dayStartsAfter is an audit entry before
+	// that day's first one.
+	date           time.Time
+	dayStartsAfter uint64
+	// lastSeq is an audit entry at or before that of the last event.
+	lastSeq uint64
+	pools   map[string]*poolDay
+	onDay   func(*Record) error
+	err     error
 }
 
-// poolDay has a pool's events of the open day, and what the next day must begin with.
+// poolDay has a pool's encoded events of the current day, and the state with which the next day must start.
 type poolDay struct {
-	defined         *Event
+	definition      *Event
 	leases, tickets map[uint64]*Event
 	accounts        map[account]*balance
-	written         [pageKinds][]byte
+	pages           [pageKinds][]byte
 	// products are the products that occur in the events. denied is true if a request got no seat at once.
 	products map[string]bool
 	denied   bool
 }
 
-// account has its groups in one string, so that it can be the key of a map.
+// account says who is charged for seat time. Its groups are joined into one string, so that it can be a map key.
 type account struct{ product, user, costCentre, groups string }
 
 const groupSeparator = "\n"
@@ -45,184 +46,188 @@ type balance struct {
 	at        time.Time
 }
 
-// newSheetBuilder begins at the reading's time. It passes each day that ends to full.
-func (r *reading) newSheetBuilder(full func(*sheet) error) (*sheetBuilder, error) {
-	err := r.begin(r.q.From)
-	return &sheetBuilder{reading: r, row: r.after, pools: map[string]*poolDay{}, full: full}, err
+// newDayBuilder returns a builder that starts where the report does. It calls onDay with each finished day.
+func (r *reportRun) newDayBuilder(onDay func(*Record) error) (*dayBuilder, error) {
+	err := r.seek(r.question.From)
+	return &dayBuilder{reportRun: r, lastSeq: r.startAfter, pools: map[string]*poolDay{}, onDay: onDay}, err
 }
 
-// follow processes the rows that it has not seen yet.
-func (sb *sheetBuilder) follow() error {
-	err := sb.read(sb.take)
+// readNewEntries processes the audit entries that it has not seen yet.
+func (b *dayBuilder) readNewEntries() error {
+	err := b.readEvents(b.addEvent)
 	if err == nil {
-		sb.advance(sb.Until)
+		b.advance(b.Until)
 	}
-	return cmp.Or(err, sb.err)
+	return cmp.Or(err, b.err)
 }
 
-func (sb *sheetBuilder) take(e *Event) {
-	if e.Pool == "" || cmp.Or(sb.q.Pool, e.Pool) != e.Pool || !sb.source.own.has([]byte(e.Pool)) {
+func (b *dayBuilder) addEvent(event *Event) {
+	if event.Pool == "" || cmp.Or(b.question.Pool, event.Pool) != event.Pool || !b.source.ownPools.contains([]byte(event.Pool)) {
 		return
 	}
-	sb.advance(sb.ledger.End)
-	sb.row = max(sb.ledger.Last, 1) - 1
-	p := sb.pools[e.Pool]
-	if p == nil {
-		p = &poolDay{
+	b.advance(b.ledger.End)
+	b.lastSeq = max(b.ledger.Last, 1) - 1
+	pool := b.pools[event.Pool]
+	if pool == nil {
+		pool = &poolDay{
 			leases:   map[uint64]*Event{},
 			tickets:  map[uint64]*Event{},
 			accounts: map[account]*balance{},
 			products: map[string]bool{},
 		}
-		sb.pools[e.Pool] = p
+		b.pools[event.Pool] = pool
 	}
-	switch e.Kind {
-	case Taken:
-		sb.book(p, e)
+	switch event.Kind {
+	case UsageChanged:
+		b.addUsage(pool, event)
 		return
 	case Defined:
 		// The pool may have a new owner, so the seat time so far is written before the new definition.
-		p.written[seatTime] = sb.seatTime(p, e.At)
-		p.defined = e
-		p.clearAccounts()
+		pool.pages[seatTimePage] = b.encodeSeatTime(pool, event.At)
+		pool.definition = event
+		pool.clearAccounts()
 	case Granted:
-		p.leases[e.Lease] = e
+		pool.leases[event.Lease] = event
 	case Returned:
-		delete(p.leases, e.Lease)
+		delete(pool.leases, event.Lease)
 	case Queued, Moved:
-		e = e.asQueued()
-		p.tickets[e.Ticket] = e
+		event = event.asQueued()
+		pool.tickets[event.Ticket] = event
 	case Dequeued:
-		delete(p.tickets, e.Ticket)
+		delete(pool.tickets, event.Ticket)
 	default:
 	}
-	if !sb.day.IsZero() {
-		p.write(sb.day, e)
+	if !b.date.IsZero() {
+		pool.appendToPages(b.date, event)
 	}
 }
 
-func (p *poolDay) write(date time.Time, e *Event) {
-	p.written[requests] = appendEvent(p.written[requests], date, e)
-	p.products[e.Product] = true
-	p.denied = p.denied || e.Code != ""
-	if e.Kind == Defined {
-		p.written[seatTime] = appendEvent(p.written[seatTime], date, e)
-		p.products[e.definition.Stock.GetUnits()] = true
-		for _, x := range e.definition.Pool.Products {
-			p.products[x.Name] = true
+// appendToPages adds an event to the page of requests. A definition goes into both pages.
+func (p *poolDay) appendToPages(date time.Time, event *Event) {
+	p.pages[requestsPage] = appendEvent(p.pages[requestsPage], date, event)
+	p.products[event.Product] = true
+	p.denied = p.denied || event.Code != ""
+	if event.Kind == Defined {
+		p.pages[seatTimePage] = appendEvent(p.pages[seatTimePage], date, event)
+		p.products[event.definition.Stock.GetUnits()] = true
+		for _, product := range event.definition.Pool.Products {
+			p.products[product.Name] = true
 		}
 	}
 }
 
-func (sb *sheetBuilder) book(p *poolDay, e *Event) {
-	groups := e.Groups
+// addUsage applies a change of usage to its account.
+func (b *dayBuilder) addUsage(pool *poolDay, event *Event) {
+	groups := event.Groups
 	if len(groups) > 1 {
 		groups = slices.Compact(slices.Sorted(slices.Values(groups)))
 	}
-	key := account{e.Product, e.User, e.CostCentre, strings.Join(groups, groupSeparator)}
-	if p.accounts[key] == nil {
-		p.accounts[key] = new(balance)
+	key := account{event.Product, event.User, event.CostCentre, strings.Join(groups, groupSeparator)}
+	if pool.accounts[key] == nil {
+		pool.accounts[key] = new(balance)
 	}
-	sb.count(p.accounts[key], e.At)
-	p.accounts[key].seats += e.Seats
-	p.accounts[key].ms += int64(e.earlierMs) //nolint:gosec // G115: it is far below 2^63
+	b.accumulate(pool.accounts[key], event.At)
+	pool.accounts[key].seats += event.Seats
+	pool.accounts[key].ms += int64(event.earlierSeatMs) //nolint:gosec // G115: it is far below 2^63
 }
 
-// count adds an account's seat time up to a moment, without the times of which rows are missing.
-func (sb *sheetBuilder) count(x *balance, until time.Time) {
-	from := later(x.at, sb.From)
-	x.at = later(x.at, until)
-	if x.seats <= 0 || !until.After(from) {
+// accumulate adds an account's seat time up to a moment, leaving out the gaps in the history.
+func (b *dayBuilder) accumulate(total *balance, until time.Time) {
+	from := later(total.at, b.From)
+	total.at = later(total.at, until)
+	if total.seats <= 0 || !until.After(from) {
 		return
 	}
 	ms := until.UnixMilli() - from.UnixMilli()
-	for _, gap := range sb.unknown {
+	for _, gap := range b.gaps {
 		overlapStart := max(gap[0].UnixMilli(), from.UnixMilli())
 		overlapEnd := min(gap[1].UnixMilli(), until.UnixMilli())
 		ms -= max(0, overlapEnd-overlapStart)
 	}
-	x.ms += x.seats * max(ms, 0)
+	total.ms += total.seats * max(ms, 0)
 }
 
-// seatTime returns a pool's page of that kind, with the time of its accounts up to a moment.
-func (sb *sheetBuilder) seatTime(p *poolDay, until time.Time) []byte {
-	page := slices.Clone(p.written[seatTime])
-	for key, x := range p.accounts {
-		sb.count(x, until)
-		if x.ms > 0 {
-			ask := &fsmpb.Checkout{
+// encodeSeatTime returns a pool's seat time page, with the time that its accounts have used up to a moment.
+func (b *dayBuilder) encodeSeatTime(pool *poolDay, until time.Time) []byte {
+	encoded := slices.Clone(pool.pages[seatTimePage])
+	for key, total := range pool.accounts {
+		b.accumulate(total, until)
+		if total.ms > 0 {
+			checkout := &fsmpb.Checkout{
 				Product:    key.product,
 				User:       key.user,
 				CostCentre: key.costCentre,
 				Groups:     strings.Split(key.groups, groupSeparator),
 			}
-			page = appendEvent(page, sb.day, &Event{Kind: used, At: sb.day, Seats: x.ms, ask: ask})
-			p.products[key.product] = true
+			encoded = appendEvent(encoded, b.date, &Event{Kind: seatTimeUsed, At: b.date, Seats: total.ms, checkout: checkout})
+			pool.products[key.product] = true
 		}
 	}
-	return page
+	return encoded
 }
 
+// clearAccounts resets the seat time of all accounts, and drops those without seats.
 func (p *poolDay) clearAccounts() {
-	for key, x := range p.accounts {
-		x.ms = 0
-		if x.seats == 0 {
+	for key, total := range p.accounts {
+		total.ms = 0
+		if total.seats == 0 {
 			delete(p.accounts, key)
 		}
 	}
 }
 
 // advance closes the days that end by a moment.
-func (sb *sheetBuilder) advance(now time.Time) {
-	if sb.day.IsZero() && !now.Before(sb.From) {
-		sb.open(sb.From)
+func (b *dayBuilder) advance(now time.Time) {
+	if b.date.IsZero() && !now.Before(b.From) {
+		b.openDay(b.From)
 	}
-	for end := sb.day.Add(day); !sb.day.IsZero() && !now.Before(end) && sb.err == nil; end = end.Add(day) {
-		// Years can lie between two rows.
-		sb.err = cmp.Or(sb.full(sb.sheet(end, nil)), sb.yield())
-		sb.open(end)
+	for end := b.date.Add(day); !b.date.IsZero() && !now.Before(end) && b.err == nil; end = end.Add(day) {
+		// Years can lie between two audit entries.
+		b.err = cmp.Or(b.onDay(b.record(end, nil)), b.yield())
+		b.openDay(end)
 	}
 }
 
-// open begins a day with the pools, leases and tickets that there are, so that each sheet can be read alone.
-func (sb *sheetBuilder) open(at time.Time) {
-	sb.day = at.Truncate(day)
-	sb.after = sb.row
-	for name, p := range sb.pools {
-		p.clearAccounts()
-		p.written = [pageKinds][]byte{}
-		p.products = map[string]bool{}
-		p.denied = false
-		if p.defined != nil && !p.defined.deleted {
-			p.write(sb.day, &Event{Kind: Defined, At: at, definition: p.defined.definition})
-		} else if len(p.leases)+len(p.tickets)+len(p.accounts) == 0 {
-			delete(sb.pools, name)
+// openDay starts a day with the current pools, leases and tickets, so that each day's record can be read alone.
+func (b *dayBuilder) openDay(at time.Time) {
+	b.date = at.Truncate(day)
+	b.dayStartsAfter = b.lastSeq
+	for name, pool := range b.pools {
+		pool.clearAccounts()
+		pool.pages = [pageKinds][]byte{}
+		pool.products = map[string]bool{}
+		pool.denied = false
+		if pool.definition != nil && !pool.definition.deleted {
+			pool.appendToPages(b.date, &Event{Kind: Defined, At: at, definition: pool.definition.definition})
+		} else if len(pool.leases)+len(pool.tickets)+len(pool.accounts) == 0 {
+			delete(b.pools, name)
 		}
-		for _, out := range []map[uint64]*Event{p.leases, p.tickets} {
-			for _, id := range slices.Sorted(maps.Keys(out)) {
-				p.write(sb.day, out[id])
+		for _, active := range []map[uint64]*Event{pool.leases, pool.tickets} {
+			for _, id := range slices.Sorted(maps.Keys(active)) {
+				pool.appendToPages(b.date, active[id])
 			}
 		}
 	}
 }
 
-// sheet returns the open day up to a moment. It has the pages that a book wants, or all if that is nil.
-func (sb *sheetBuilder) sheet(until time.Time, b *book) *sheet {
-	x := &sheet{day: sb.day, after: sb.after, pages: map[pageOf]page{}}
-	x.unusual = slices.ContainsFunc(sb.remarks, func(r remark) bool { return r.overlaps(sb.day, until) })
-	var own ownPools
-	if b != nil {
-		own = b.source.own
+// record returns the current day up to a moment. The record has the pages that reader wants, or all pages if reader
+// is nil.
+func (b *dayBuilder) record(until time.Time, reader *dayReader) *Record {
+	record := &Record{date: b.date, startsAfter: b.dayStartsAfter, pages: map[pageKey]page{}}
+	record.hasRemarks = slices.ContainsFunc(b.remarks, func(r remark) bool { return r.overlaps(b.date, until) })
+	var own customerPools
+	if reader != nil {
+		own = reader.source.ownPools
 	}
-	for name, p := range among(own, sb.pools) {
-		if b != nil && b.q.Product != "" && !p.products[b.q.Product] {
+	for name, pool := range onlyPools(own, b.pools) {
+		if reader != nil && reader.question.Product != "" && !pool.products[reader.question.Product] {
 			continue
 		}
-		pages := [pageKinds][]byte{requests: p.written[requests], seatTime: sb.seatTime(p, until)}
-		for kind, events := range pages {
-			products := " " + strings.Join(slices.Sorted(maps.Keys(p.products)), " ") + " "
-			x.pages[pageOf{name, kind}] = page{products: products, denied: p.denied, packed: pack(events)}
+		pages := [pageKinds][]byte{requestsPage: pool.pages[requestsPage], seatTimePage: b.encodeSeatTime(pool, until)}
+		for kind, encoded := range pages {
+			products := " " + strings.Join(slices.Sorted(maps.Keys(pool.products)), " ") + " "
+			record.pages[pageKey{name, kind}] = page{products: products, hasDenials: pool.denied, compressed: compress(encoded)}
 		}
 	}
-	return x
+	return record
 }

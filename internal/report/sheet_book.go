@@ -10,149 +10,152 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// book has one kind of pages for a report's time: from the stored sheets, and from the rows where there are none.
-type book struct {
-	*reading
-	kind   int
-	start  time.Time
-	sheets []*sheet
-	// founded is the time of row 1, if the trail still has it.
-	founded time.Time
-	// product is the question's, as a page lists it.
-	product []byte
-	buffer  []byte
+// dayReader reads the events of a report's period pool by pool, from one kind of page. It uses the stored day
+// records, and builds the missing ones from the audit entries.
+type dayReader struct {
+	*reportRun
+	kind    int
+	start   time.Time
+	records []*Record
+	// clusterCreated is the time of audit entry 1, if the audit trail still has it.
+	clusterCreated time.Time
+	// productPattern is the question's product with spaces around it, as a page lists its products.
+	productPattern []byte
+	buffer         []byte
 }
 
-// withBook opens the report's book. A book of requests begins a day earlier, because with a different
-// number of seats, different people would hold them when the report begins.
-func (r *reading) withBook(kind int, read func(*book) error) error {
-	oldest := &reading{source: r.source, q: Question{Span: Span{To: r.q.To}}}
-	if err := cmp.Or(r.begin(r.q.From), oldest.begin(time.Time{})); err != nil {
+// withDayReader calls read with a reader for one kind of page. Requests are read from a day before the report starts,
+// because with a different number of seats, different people would hold them at the start.
+func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
+	oldest := &reportRun{source: r.source, question: Question{Span: Span{To: r.question.To}}}
+	if err := cmp.Or(r.seek(r.question.From), oldest.seek(time.Time{})); err != nil {
 		return err
 	}
-	b := &book{reading: r, kind: kind, start: r.From, product: []byte(" " + r.q.Product + " ")}
-	if oldest.after == 0 {
-		b.founded = oldest.From
+	reader := &dayReader{reportRun: r, kind: kind, start: r.From, productPattern: []byte(" " + r.question.Product + " ")}
+	if oldest.startAfter == 0 {
+		reader.clusterCreated = oldest.From
 	}
-	if kind == requests {
-		b.start = later(r.From.Truncate(day).Add(-day), oldest.From)
+	if kind == requestsPage {
+		reader.start = later(r.From.Truncate(day).Add(-day), oldest.From)
 	}
 	defer func() {
-		for _, x := range b.sheets {
-			x.close()
+		for _, record := range reader.records {
+			record.close()
 		}
 	}()
-	if err := b.collect(); err != nil {
+	if err := reader.openRecords(); err != nil {
 		return err
 	}
-	return read(b)
+	return read(reader)
 }
 
-func (b *book) wants(pool, products []byte, kind int) bool {
-	if b.q.Pool != "" {
-		return kind == b.kind && string(pool) == b.q.Pool
+func (r *dayReader) wantsPage(pool, products []byte, kind int) bool {
+	if r.question.Pool != "" {
+		return kind == r.kind && string(pool) == r.question.Pool
 	}
-	return kind == b.kind && b.source.own.has(pool) && (b.q.Product == "" || bytes.Contains(products, b.product))
+	return kind == r.kind && r.source.ownPools.contains(pool) && (r.question.Product == "" || bytes.Contains(products, r.productPattern))
 }
 
-func (b *book) collect() error {
-	next := b.start
-	end := b.end(b.source.Now)
-	groups := groupsOf(b.source.own)
-	for _, date := range b.source.sheetDays() {
+// openRecords opens the stored records of the period, and builds the records for the time before, between and after
+// them.
+func (r *dayReader) openRecords() error {
+	next := r.start
+	end := r.endTime(r.source.Now)
+	groups := groupMask(r.source.ownPools)
+	for _, date := range r.source.daysWithRecord() {
 		if date.Before(next) || date.Add(day).After(end) {
 			continue
 		}
-		x, err := openSheet(b.source.sheetPath(date), &b.buffer, groups, b.wants)
+		record, err := Open(r.source.dayRecordPath(date), &r.buffer, groups, r.wantsPage)
 		if err != nil {
 			continue
 		}
-		if x.unusual {
-			x.close()
+		if record.hasRemarks {
+			record.close()
 			continue
 		}
-		before, err := b.replay(next, date)
-		b.sheets = append(b.sheets, before...)
-		b.sheets = append(b.sheets, x)
+		before, err := r.buildRecords(next, date)
+		r.records = append(r.records, before...)
+		r.records = append(r.records, record)
 		next = date.Add(day)
-		b.Until = date.Add(day)
-		if cmp.Or(err, b.yield()) != nil {
-			return cmp.Or(err, b.stopped)
+		r.Until = date.Add(day)
+		if cmp.Or(err, r.yield()) != nil {
+			return cmp.Or(err, r.stopErr)
 		}
 	}
-	return b.collectRest(next)
+	return r.addRemainingRecords(next)
 }
 
-// collectRest adds what follows the stored sheets.
-func (b *book) collectRest(next time.Time) error {
-	// The trail, or a day in the reader's time zone, may begin before today's sheet does.
-	if midnight := next.Add(day - 1).Truncate(day); !b.over(midnight) && b.shares(next, midnight) {
-		before, err := b.replay(next, midnight)
-		b.sheets = append(b.sheets, before...)
+// addRemainingRecords adds the records for the time after the last stored one.
+func (r *dayReader) addRemainingRecords(next time.Time) error {
+	// The audit trail, or a day in the reader's time zone, may begin before today's day record does.
+	if midnight := next.Add(day - 1).Truncate(day); !r.isPastEnd(midnight) && r.canShare(next, midnight) {
+		before, err := r.buildRecords(next, midnight)
+		r.records = append(r.records, before...)
 		next = midnight
 		if err != nil {
 			return err
 		}
 	}
-	if !b.over(b.source.Now) && b.source.Figures.addLatest(b, next) {
-		return b.stopped
+	if !r.isPastEnd(r.source.Now) && r.source.Figures.addCurrentDays(r, next) {
+		return r.stopErr
 	}
-	rest, err := b.replay(next, b.q.To)
-	b.sheets = append(b.sheets, rest...)
+	rest, err := r.buildRecords(next, r.question.To)
+	r.records = append(r.records, rest...)
 	return err
 }
 
-// replay makes the sheets of a span from its rows. Without an end, it reads them all.
-func (b *book) replay(from, to time.Time) (list []*sheet, err error) {
+// buildRecords builds the records of a period from its audit entries. A zero to means up to the last entry.
+func (r *dayReader) buildRecords(from, to time.Time) (list []*Record, err error) {
 	if !to.IsZero() && !from.Before(to) {
 		return nil, nil
 	}
 	// Building records accounts for at most half of the progress. Each call takes half of what is left of that.
-	donePercent := b.percent + (50-min(b.percent, 50))/2
-	err = b.part(Span{Pool: b.q.Pool, From: from, To: to}, donePercent, func(part *reading) error {
-		if b.shares(from, to) {
-			list, err = b.source.Figures.replayOnce(part)
+	donePercent := r.percent + (50-min(r.percent, 50))/2
+	err = r.runPart(Span{Pool: r.question.Pool, From: from, To: to}, donePercent, func(part *reportRun) error {
+		if r.canShare(from, to) {
+			list, err = r.source.Figures.sharedDayRecords(part)
 		} else {
-			list, err = part.makeSheets(b)
+			list, err = part.buildDayRecords(r)
 		}
-		b.Until = later(b.Until, part.Until)
+		r.Until = later(r.Until, part.Until)
 		return err
 	})
-	if lacksRows(err) {
-		// The oldest save may be from a day before the oldest row.
+	if isNoEntries(err) {
+		// The oldest seat snapshot may be from a day before the oldest audit entry.
 		return nil, nil
 	}
 	return list, err
 }
 
-// makeSheets reads the rows of the reading's time. b is as for sheetBuilder.sheet.
-func (r *reading) makeSheets(b *book) (list []*sheet, err error) {
-	k, err := r.newSheetBuilder(func(x *sheet) error {
-		list = append(list, x)
+// buildDayRecords builds the records of the run's period from the audit entries. reader is as for dayBuilder.record.
+func (r *reportRun) buildDayRecords(reader *dayReader) (list []*Record, err error) {
+	builder, err := r.newDayBuilder(func(record *Record) error {
+		list = append(list, record)
 		return nil
 	})
 	if err == nil {
-		err = k.follow()
+		err = builder.readNewEntries()
 	}
-	if err == nil && !k.day.IsZero() && !k.day.Equal(r.q.To) {
-		list = append(list, k.sheet(r.Until, b))
+	if err == nil && !builder.date.IsZero() && !builder.date.Equal(r.question.To) {
+		list = append(list, builder.record(r.Until, reader))
 	}
 	return list, err
 }
 
 // eachPool visits the pools that the report is about, or only those in which somebody got no seat at once.
-func (b *book) eachPool(onlyDenied bool, visit func(pool string) error) error {
+func (r *dayReader) eachPool(onlyDenied bool, visit func(pool string) error) error {
 	pools := map[string]bool{}
-	for _, x := range b.sheets {
-		for of, p := range x.pages {
-			relevant := p.denied || !onlyDenied || b.q.Pool != ""
-			if relevant && !pools[of.pool] && b.wants([]byte(of.pool), []byte(p.products), of.kind) {
-				pools[of.pool] = true
+	for _, record := range r.records {
+		for key, page := range record.pages {
+			relevant := page.hasDenials || !onlyDenied || r.question.Pool != ""
+			if relevant && !pools[key.pool] && r.wantsPage([]byte(key.pool), []byte(page.products), key.kind) {
+				pools[key.pool] = true
 			}
 		}
 	}
 	for i, pool := range slices.Sorted(maps.Keys(pools)) {
-		b.percent = max(b.percent, 100*i/len(pools))
+		r.percent = max(r.percent, 100*i/len(pools))
 		if err := visit(pool); err != nil {
 			return err
 		}
@@ -160,46 +163,47 @@ func (b *book) eachPool(onlyDenied bool, visit func(pool string) error) error {
 	return nil
 }
 
-// events visits those of a pool that the reader may see.
-func (b *book) events(pool string, visit func(*Event)) (err error) {
-	sees := func(p *fsmpb.Pool, at time.Time) bool { return b.source.Covers == nil || b.source.Covers(p, at) }
-	reader := eventReader{pool: pool}
-	of := pageOf{pool, b.kind}
+// visitEvents visits the events of a pool that the user may see.
+func (r *dayReader) visitEvents(pool string, visit func(*Event)) (err error) {
+	isVisible := func(p *fsmpb.Pool, at time.Time) bool { return r.source.Covers == nil || r.source.Covers(p, at) }
+	pageDecoder := decoder{pool: pool}
+	key := pageKey{pool, r.kind}
 	site := ""
-	seen := sees(&fsmpb.Pool{Name: pool}, b.start)
-	for i := 0; i < len(b.sheets) && err == nil; i++ {
-		if err := b.unpack(i, of); err != nil {
+	visible := isVisible(&fsmpb.Pool{Name: pool}, r.start)
+	for i := 0; i < len(r.records) && err == nil; i++ {
+		if err := r.loadPage(i, key); err != nil {
 			return err
 		}
-		err = reader.read(b.buffer, b.sheets[i].day, func(e *Event) {
-			if e.Kind == Defined {
-				site = e.definition.Pool.Site
-				seen = sees(e.definition.Pool, e.At)
+		err = pageDecoder.decode(r.buffer, r.records[i].date, func(event *Event) {
+			if event.Kind == Defined {
+				site = event.definition.Pool.Site
+				visible = isVisible(event.definition.Pool, event.At)
 			}
-			e.Site = site
-			b.found = b.found || seen
+			event.Site = site
+			r.poolFound = r.poolFound || visible
 			// Ends are always passed on, or a lease would last for ever once its pool is no longer visible.
-			if seen || e.Kind == Returned || e.Kind == Dequeued {
-				visit(e)
+			if visible || event.Kind == Returned || event.Kind == Dequeued {
+				visit(event)
 			}
 		})
-		err = cmp.Or(err, b.yield())
+		err = cmp.Or(err, r.yield())
 	}
 	return err
 }
 
-// unpack reads a page into the buffer. The rows stand in for a sheet that is damaged.
-func (b *book) unpack(i int, of pageOf) (err error) {
-	x := b.sheets[i]
-	if b.buffer, err = x.unpack(of, b.buffer[:0]); err == nil {
+// loadPage reads a page of the i-th record into the buffer. If the record is damaged, it is rebuilt from the audit
+// entries.
+func (r *dayReader) loadPage(i int, key pageKey) (err error) {
+	record := r.records[i]
+	if r.buffer, err = record.readPage(key, r.buffer[:0]); err == nil {
 		return nil
 	}
-	again, failed := b.replay(x.day, x.day.Add(day))
-	if failed != nil || len(again) == 0 {
-		return cmp.Or(failed, err)
+	rebuilt, buildErr := r.buildRecords(record.date, record.date.Add(day))
+	if buildErr != nil || len(rebuilt) == 0 {
+		return cmp.Or(buildErr, err)
 	}
-	x.close()
-	b.sheets[i] = again[0]
-	b.buffer, err = again[0].unpack(of, nil)
+	record.close()
+	r.records[i] = rebuilt[0]
+	r.buffer, err = rebuilt[0].readPage(key, nil)
 	return err
 }

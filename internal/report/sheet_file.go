@@ -14,59 +14,60 @@ import (
 // This file maintains the stored day records, which save a report from reading the audit entries of whole days. Day
 // records contain names, so they are kept no longer than the audit entries. A missing or damaged one only costs time.
 const (
-	// sheetDir is where 552d427 keeps its own format. Each version deletes what it can't read there, so no name
-	// stays behind.
-	sheetDir = "seat-hours"
-	// maxSheets bounds the files, also when a wrong clock jumps by years.
-	maxSheets = 5 * 366
+	// dayRecordDir also has the files of release 552d427, which are in another format. Each version deletes what it
+	// can't read there, so no names stay behind.
+	dayRecordDir = "seat-hours"
+	// maxDayRecords bounds the files, also when a wrong clock jumps by years.
+	maxDayRecords = 5 * 366
 )
 
-// sheetPath includes the number of the clock's setbacks, because each one moves rows to other days.
-func (s Source) sheetPath(date time.Time) string {
-	return filepath.Join(s.Path, sheetDir, fmt.Sprintf("%s.%d.sheet", date.Format(time.DateOnly), len(s.Setbacks)))
+// dayRecordPath returns the file of a day's record. The name includes the number of clock setbacks, because each one
+// can move audit entries to other days.
+func (s Source) dayRecordPath(date time.Time) string {
+	return filepath.Join(s.Path, dayRecordDir, fmt.Sprintf("%s.%d.sheet", date.Format(time.DateOnly), len(s.Setbacks)))
 }
 
-// sheetDays lists the days with a sheet, the oldest first. A report without a node uses none, because
-// only rows can be verified.
-func (s Source) sheetDays() (days []time.Time) {
+// daysWithRecord lists the days that have a stored record, the oldest first. A report without a running node uses
+// none, because only audit entries can be verified.
+func (s Source) daysWithRecord() (days []time.Time) {
 	if s.Last == 0 {
 		return nil
 	}
-	for _, path := range sheetFiles(s.Path) {
+	for _, path := range dayRecordFiles(s.Path) {
 		name, _, _ := strings.Cut(filepath.Base(path), ".")
-		if date, err := time.Parse(time.DateOnly, name); err == nil && s.sheetPath(date) == path {
+		if date, err := time.Parse(time.DateOnly, name); err == nil && s.dayRecordPath(date) == path {
 			days = append(days, date)
 		}
 	}
 	return days
 }
 
-func sheetFiles(trail string) (paths []string) {
-	entries, _ := os.ReadDir(filepath.Join(trail, sheetDir)) // without sheets, reports read the rows
+func dayRecordFiles(dir string) (paths []string) {
+	entries, _ := os.ReadDir(filepath.Join(dir, dayRecordDir)) // without day records, reports read the audit entries
 	for _, e := range entries {
-		paths = append(paths, filepath.Join(trail, sheetDir, e.Name()))
+		paths = append(paths, filepath.Join(dir, dayRecordDir, e.Name()))
 	}
 	return paths
 }
 
-// KeepSheets stores the events of each whole day that has no sheet yet, and deletes the sheets
-// whose rows are gone. The files must have all rows up to s.Last, and s.Now is that row's time. It
-// must not run beside EraseSheets or audit.Erase.
-func KeepSheets(s Source) error {
-	today := s.Now.UTC().Truncate(day)
-	first := &reading{source: s}
-	if err := first.begin(time.Time{}); lacksRows(err) {
+// UpdateDayRecords stores a record for each whole day that has none yet, and deletes the records whose audit entries
+// are gone. The files must have all entries up to source.Last, and source.Now is that entry's time. It must not run
+// at the same time as EraseDayRecords or audit.Erase.
+func UpdateDayRecords(source Source) error {
+	today := source.Now.UTC().Truncate(day)
+	first := &reportRun{source: source}
+	if err := first.seek(time.Time{}); isNoEntries(err) {
 		return nil
 	} else if err != nil {
 		return err
 	}
 	firstWholeDay := first.From.Add(day - 1).Truncate(day)
-	from := later(firstWholeDay, today.Add(-maxSheets*day))
+	from := later(firstWholeDay, today.Add(-maxDayRecords*day))
 	keep := map[string]bool{}
-	for _, date := range s.sheetDays() {
-		keep[s.sheetPath(date)] = !date.Before(from) && date.Before(today)
+	for _, date := range source.daysWithRecord() {
+		keep[source.dayRecordPath(date)] = !date.Before(from) && date.Before(today)
 	}
-	for _, path := range sheetFiles(s.Path) {
+	for _, path := range dayRecordFiles(source.Path) {
 		if keep[path] {
 			continue
 		}
@@ -74,67 +75,69 @@ func KeepSheets(s Source) error {
 			return err
 		}
 	}
-	for keep[s.sheetPath(from)] {
+	for keep[source.dayRecordPath(from)] {
 		from = from.Add(day)
 	}
 	if !from.Before(today) {
 		return nil
 	}
-	if err := os.MkdirAll(filepath.Join(s.Path, sheetDir), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Join(source.Path, dayRecordDir), 0o700); err != nil {
 		return err
 	}
-	r := &reading{source: s, q: Question{Span: Span{From: from}}, covered: map[string]bool{}}
-	k, err := r.newSheetBuilder(func(x *sheet) error {
-		if x.day.Before(r.From) || !x.day.Before(today) || keep[s.sheetPath(x.day)] {
+	r := &reportRun{source: source, question: Question{Span: Span{From: from}}, visiblePools: map[string]bool{}}
+	builder, err := r.newDayBuilder(func(record *Record) error {
+		if record.date.Before(r.From) || !record.date.Before(today) || keep[source.dayRecordPath(record.date)] {
 			return nil
 		}
-		return x.write(s.sheetPath(x.day))
+		return record.write(source.dayRecordPath(record.date))
 	})
 	if err != nil {
 		return err
 	}
-	return k.follow()
+	return builder.readNewEntries()
 }
 
-// EraseSheets takes forgotten names out of a trail's sheets (rule R4), and deletes the sheets that
-// begin before a time (rule R3).
-func EraseSheets(trail string, names *trail.Eraser, beforeMs int64, yield func() error) error {
-	for _, path := range sheetFiles(trail) {
-		if err := cmp.Or(eraseSheet(path, names, beforeMs, yield), yield()); err != nil {
+// EraseDayRecords removes the names of forgotten users from the day records (rule R4), and deletes the records that
+// start before a time (rule R3).
+func EraseDayRecords(trail string, names *trail.Eraser, beforeMs int64, yield func() error) error {
+	for _, path := range dayRecordFiles(trail) {
+		if err := cmp.Or(eraseDayRecord(path, names, beforeMs, yield), yield()); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func eraseSheet(path string, names *trail.Eraser, beforeMs int64, yield func() error) error {
-	x, err := openSheet(path, new([]byte), groupsOf(nil), func(_, _ []byte, _ int) bool { return true })
+// eraseDayRecord rewrites one file without the forgotten names. It deletes the file if it is too old, is damaged, or
+// can't be erased with certainty.
+func eraseDayRecord(path string, names *trail.Eraser, beforeMs int64, yield func() error) error {
+	record, err := Open(path, new([]byte), groupMask(nil), func(_, _ []byte, _ int) bool { return true })
 	if err != nil {
 		return os.Remove(path)
 	}
-	defer x.close()
-	if x.day.UnixMilli() < beforeMs {
+	defer record.close()
+	if record.date.UnixMilli() < beforeMs {
 		return os.Remove(path)
 	}
-	if x.after >= names.Last() {
+	if record.startsAfter >= names.Last() {
 		return nil
 	}
 	changed := false
-	for of, p := range x.pages {
+	for key, page := range record.pages {
 		var erased []byte
-		erase, sure := names.ForPool(of.pool, x.after)
-		named := false
-		events, err := x.unpack(of, nil)
-		decodeErr := new(eventReader).read(events, x.day, func(e *Event) {
-			named = erase(e.ask) || erase(e.definition) || named
-			erased = appendEvent(erased, x.day, e)
+		erase, certain := names.ForPool(key.pool, record.startsAfter)
+		hasName := false
+		encoded, err := record.readPage(key, nil)
+		decodeErr := new(decoder).decode(encoded, record.date, func(event *Event) {
+			hasName = erase(event.checkout) || erase(event.definition) || hasName
+			erased = appendEvent(erased, record.date, event)
 		})
-		if err != nil || decodeErr != nil || named && !sure {
+		if err != nil || decodeErr != nil || hasName && !certain {
 			return os.Remove(path)
 		}
-		p.packed = pack(erased)
-		changed = changed || named
-		x.pages[of] = p
+		page.compressed = compress(erased)
+		changed = changed || hasName
+		record.pages[key] = page
 		if yield() != nil {
 			return yield()
 		}
@@ -142,5 +145,5 @@ func eraseSheet(path string, names *trail.Eraser, beforeMs int64, yield func() e
 	if !changed {
 		return nil
 	}
-	return x.write(path)
+	return record.write(path)
 }

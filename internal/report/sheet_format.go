@@ -21,21 +21,24 @@ import (
 
 // The kinds of pages. Files store these numbers.
 const (
-	requests = iota
-	seatTime
+	// requestsPage has a pool's checkouts, denials, tickets and check-ins.
+	requestsPage = iota
+	// seatTimePage has the time for which each account used the pool's seats.
+	seatTimePage
+	// pageKinds is the number of kinds.
 	pageKinds
 )
 
 // headerSize is the size of the two big-endian uint32 that start a file: the index's length and its CRC-32.
 const headerSize = 8
 
-// indexGroups is how many groups an index has: one for each bit of groupsOf.
+// indexGroups is how many groups an index has: one for each bit of a GroupMask.
 const indexGroups = 64
 
 func groupOf(pool string) uint32 { return crc32.ChecksumIEEE([]byte(pool)) % indexGroups }
 
-// groupsOf has a bit for each group that lists some of the pools.
-func groupsOf(own ownPools) (groups uint64) {
+// groupMask returns a mask with a bit for each group of the index that lists one of the pools.
+func groupMask(own customerPools) (groups uint64) {
 	if own == nil {
 		return math.MaxUint64
 	}
@@ -45,48 +48,56 @@ func groupsOf(own ownPools) (groups uint64) {
 	return groups
 }
 
-type sheet struct {
-	day time.Time
-	// after is a row before the day's first one.
-	after uint64
-	// unusual marks a day that a report must replay, to note what is missing.
-	unusual bool
-	pages   map[pageOf]page
+// Record has the events of one day of UTC, in pages by pool and kind.
+type Record struct {
+	date time.Time
+	// startsAfter is an audit entry before the day's first one.
+	startsAfter uint64
+	// hasRemarks marks a day with a flaw in its history. A report reads such a day's audit entries instead, to get
+	// the remarks.
+	hasRemarks bool
+	pages      map[pageKey]page
 	// file stays open, because an erasure may replace it. It is nil if the pages are in memory.
 	file *os.File
 }
 
-type pageOf struct {
+// pageKey identifies a page in a Record.
+type pageKey struct {
 	pool string
 	kind int
 }
 
+// page has one pool's events of one kind, either in memory or at an offset in the record's file.
 type page struct {
-	// products have spaces around each.
-	products     string
-	denied       bool
-	packed       []byte
+	// products lists the products of the events, with a space before and after each name.
+	products string
+	// hasDenials is true if a request got no seat at once.
+	hasDenials   bool
+	compressed   []byte
 	offset, size int64
 }
 
 // Creating the encoder and the decoder can't fail with these options.
 var (
-	packer = sync.OnceValue(func() *zstd.Encoder {
+	zstdEncoder = sync.OnceValue(func() *zstd.Encoder {
 		x, _ := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<17), zstd.WithEncoderLevel(zstd.SpeedFastest))
 		return x
 	})
-	unpacker = sync.OnceValue(func() *zstd.Decoder {
-		x, _ := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(8*maxMember))
+	zstdDecoder = sync.OnceValue(func() *zstd.Decoder {
+		x, _ := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(8*maxDataSize))
 		return x
 	})
 )
 
-func pack(events []byte) []byte { return bytes.Clone(packer().EncodeAll(events, nil)) }
+// compress compresses the encoded events of a page.
+func compress(encoded []byte) []byte { return bytes.Clone(zstdEncoder().EncodeAll(encoded, nil)) }
 
+// appendText appends a string, prefixed with its length.
 func appendText[T string | []byte](b []byte, text T) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(text))), text...)
 }
 
+// appendNumbers appends numbers as unsigned varints.
 func appendNumbers(b []byte, numbers ...uint64) []byte {
 	for _, n := range numbers {
 		b = binary.AppendUvarint(b, n)
@@ -94,205 +105,208 @@ func appendNumbers(b []byte, numbers ...uint64) []byte {
 	return b
 }
 
-// write stores a sheet whose pages are in memory.
-func (x *sheet) write(path string) error {
-	index := appendNumbers(nil, uint64(max(x.day.Unix(), 0)), x.after, one(x.unusual))
+// write stores a record whose pages are in memory.
+func (r *Record) write(path string) error {
+	index := appendNumbers(nil, uint64(max(r.date.Unix(), 0)), r.startsAfter, oneIf(r.hasRemarks))
 	pages := []byte{}
 	var groups [indexGroups][]byte
-	for of, p := range x.pages {
-		g := &groups[groupOf(of.pool)]
-		*g = appendText(*g, of.pool)
-		*g = appendText(*g, p.products)
-		*g = appendNumbers(*g, one(of.kind == seatTime), one(p.denied), uint64(len(pages)), uint64(len(p.packed)))
-		pages = append(pages, p.packed...)
+	for key, page := range r.pages {
+		group := &groups[groupOf(key.pool)]
+		*group = appendText(*group, key.pool)
+		*group = appendText(*group, page.products)
+		*group = appendNumbers(*group, oneIf(key.kind == seatTimePage), oneIf(page.hasDenials), uint64(len(pages)), uint64(len(page.compressed)))
+		pages = append(pages, page.compressed...)
 	}
-	for _, g := range &groups {
-		index = appendText(index, g)
+	for _, group := range &groups {
+		index = appendText(index, group)
 	}
 	head := binary.BigEndian.AppendUint64(nil, uint64(len(index))<<32|uint64(crc32.ChecksumIEEE(index)))
 	return atomicfile.Write(path, slices.Concat(head, index, pages))
 }
 
-// openSheet reads the index of a file into a buffer, and keeps the pages of some groups that pass a filter. The
-// caller closes the sheet.
-func openSheet(path string, buffer *[]byte, groups uint64, wanted func(pool, products []byte, kind int) bool) (*sheet, error) {
+// Open reads a file's index, using buffer as scratch space. The record has the pages in the masked groups that wanted
+// accepts. The caller must close it.
+func Open(path string, buffer *[]byte, groups uint64, wanted func(pool, products []byte, kind int) bool) (*Record, error) {
 	file, err := os.Open(path) //nolint:gosec // G304: licet made the name
 	if err != nil {
 		return nil, err
 	}
-	x := &sheet{file: file, pages: map[pageOf]page{}}
+	record := &Record{file: file, pages: map[pageKey]page{}}
 	head := make([]byte, headerSize)
 	_, err = file.ReadAt(head, 0)
-	size := int(min(binary.BigEndian.Uint32(head), maxMember/8))
+	size := int(min(binary.BigEndian.Uint32(head), maxDataSize/8))
 	*buffer = slices.Grow((*buffer)[:0], size)[:size]
-	in := varints{data: *buffer}
-	_, short := file.ReadAt(in.data, headerSize)
+	in := reader{data: *buffer}
+	_, indexErr := file.ReadAt(in.data, headerSize)
 	checksum := binary.BigEndian.Uint32(head[4:])
-	if cmp.Or(err, short) != nil || len(in.data) == 0 || crc32.ChecksumIEEE(in.data) != checksum {
-		x.close()
+	if cmp.Or(err, indexErr) != nil || len(in.data) == 0 || crc32.ChecksumIEEE(in.data) != checksum {
+		record.close()
 		return nil, errDamaged
 	}
 	start := int64(headerSize + len(in.data))
-	x.day = time.Unix(in.small(), 0).UTC()
-	x.after = in.next()
-	x.unusual = in.next() != 0
+	record.date = time.Unix(in.int48(), 0).UTC()
+	record.startsAfter = in.uint64()
+	record.hasRemarks = in.uint64() != 0
 	for i := range indexGroups {
-		g := varints{data: in.bytes()}
-		for groups&(1<<i) != 0 && len(g.data) > 0 {
-			pool := g.bytes()
-			products := g.bytes()
-			kind := int(g.small())
-			denied := g.next() != 0
-			offset := g.small()
-			size := g.small()
+		group := reader{data: in.bytes()}
+		for groups&(1<<i) != 0 && len(group.data) > 0 {
+			pool := group.bytes()
+			products := group.bytes()
+			kind := int(group.int48())
+			denied := group.uint64() != 0
+			offset := group.int48()
+			size := group.int48()
 			if wanted(pool, products, kind) {
-				x.pages[pageOf{string(pool), kind}] = page{
-					products: string(products),
-					denied:   denied,
-					offset:   start + offset,
-					size:     min(size, maxMember),
+				record.pages[pageKey{string(pool), kind}] = page{
+					products:   string(products),
+					hasDenials: denied,
+					offset:     start + offset,
+					size:       min(size, maxDataSize),
 				}
 			}
 		}
 	}
 	if in.damaged || len(in.data) > 0 {
-		x.close()
+		record.close()
 		return nil, errDamaged
 	}
-	return x, nil
+	return record, nil
 }
 
-func (x *sheet) close() {
-	if x.file != nil {
-		_ = x.file.Close() // it was only read
+// close closes the record's file, if it has one.
+func (r *Record) close() {
+	if r.file != nil {
+		_ = r.file.Close() // it was only read
 	}
 }
 
-// unpack appends the events of a page to a buffer.
-func (x *sheet) unpack(of pageOf, buffer []byte) ([]byte, error) {
-	p := x.pages[of]
-	if p.size > 0 {
-		p.packed = make([]byte, p.size)
-		if _, err := x.file.ReadAt(p.packed, p.offset); err != nil {
+// readPage decompresses a page, and appends its encoded events to a buffer.
+func (r *Record) readPage(key pageKey, buffer []byte) ([]byte, error) {
+	page := r.pages[key]
+	if page.size > 0 {
+		page.compressed = make([]byte, page.size)
+		if _, err := r.file.ReadAt(page.compressed, page.offset); err != nil {
 			return nil, err
 		}
 	}
-	return unpacker().DecodeAll(p.packed, buffer)
+	return zstdDecoder().DecodeAll(page.compressed, buffer)
 }
 
-// essentials copies what a replay needs of a request. Most of a user's requests are then the same.
-func essentials(x *fsmpb.Checkout) *fsmpb.Checkout {
-	ask := &fsmpb.Checkout{
-		Product:       x.Product,
-		User:          lower(x.User),
-		Client:        x.Client,
-		Machine:       x.Machine,
-		Count:         x.Count,
-		Project:       x.Project,
-		Groups:        x.Groups,
-		BorrowDays:    x.BorrowDays,
-		Queue:         x.Queue,
-		Seat:          x.Seat,
-		Job:           x.Job,
-		HeadStart:     x.HeadStart,
-		Ip:            x.Ip,
-		VouchedGroups: x.VouchedGroups,
+// essentialFields copies the fields of a checkout that a replay needs. Most of a user's checkouts are then identical,
+// and compress well.
+func essentialFields(full *fsmpb.Checkout) *fsmpb.Checkout {
+	checkout := &fsmpb.Checkout{
+		Product:       full.Product,
+		User:          lowerUser(full.User),
+		Client:        full.Client,
+		Machine:       full.Machine,
+		Count:         full.Count,
+		Project:       full.Project,
+		Groups:        full.Groups,
+		BorrowDays:    full.BorrowDays,
+		Queue:         full.Queue,
+		Seat:          full.Seat,
+		Job:           full.Job,
+		HeadStart:     full.HeadStart,
+		Ip:            full.Ip,
+		VouchedGroups: full.VouchedGroups,
 	}
-	if x.Queue && x.Job != "" {
-		ask.Job = "job"
+	if full.Queue && full.Job != "" {
+		checkout.Job = "job"
 	}
-	if x.Replaces != nil {
-		ask.Replaces = &fsmpb.Replaced{Lease: x.Replaces.Lease}
+	if full.Replaces != nil {
+		checkout.Replaces = &fsmpb.Replaced{Lease: full.Replaces.Lease}
 	}
-	return ask
+	return checkout
 }
 
-// appendEvent writes an event's kind and numbers, and its messages as one text. None of them can fail to encode.
-func appendEvent(b []byte, date time.Time, e *Event) []byte {
-	var first, second []byte
-	switch e.Kind {
+// appendEvent encodes an event of a day: its time, IDs and count, and then its details as one string. Many events
+// have the same details. Marshalling their messages can't fail.
+func appendEvent(b []byte, date time.Time, event *Event) []byte {
+	var message, leaseMessage []byte
+	switch event.Kind {
 	case Defined:
-		first, _ = e.definition.MarshalVTStrict()
-	case used:
-		first, _ = e.ask.MarshalVTStrict()
+		message, _ = event.definition.MarshalVTStrict()
+	case seatTimeUsed:
+		message, _ = event.checkout.MarshalVTStrict()
 	case Granted:
-		r := e.lease
+		lease := event.leaseRecord
 		// A machine without a name shares no seat, like a borrow.
-		unshared := r.Borrow || r.Seat == "" && names.Machine(e.Client) == "localhost"
-		record := &fsmpb.LeaseRecord{Seat: r.Seat, Sessions: r.Sessions, SeatNumbers: r.SeatNumbers, Borrow: unshared}
-		second, _ = record.MarshalVTStrict()
+		unshared := lease.Borrow || lease.Seat == "" && names.Machine(event.Client) == "localhost"
+		record := &fsmpb.LeaseRecord{Seat: lease.Seat, Sessions: lease.Sessions, SeatNumbers: lease.SeatNumbers, Borrow: unshared}
+		leaseMessage, _ = record.MarshalVTStrict()
 		fallthrough
-	case Denied, Queued, queuedThere, dequeuedThere:
-		first, _ = essentials(e.ask).MarshalVTStrict()
+	case Denied, Queued, serverQueued, serverDequeued:
+		message, _ = essentialFields(event.checkout).MarshalVTStrict()
 	default:
 	}
 	//nolint:gosec // G115: a time before midnight wraps around here, and wraps back when it is decoded
-	sinceMs := uint64(e.At.UnixMilli() - date.UnixMilli())
+	sinceMs := uint64(event.At.UnixMilli() - date.UnixMilli())
 	// Repeats and Seats share one number, because no event has both.
-	b = appendNumbers(b, sinceMs, e.Lease, e.Ticket, e.Repeats+uint64(max(e.Seats, 0)))
-	details := appendNumbers(nil, uint64(max(e.Kind, 0)), e.cost)
-	details = appendText(details, string(e.Code))
-	details = appendText(details, first)
-	details = appendText(details, second)
+	b = appendNumbers(b, sinceMs, event.Lease, event.Ticket, event.Repeats+uint64(max(event.Seats, 0)))
+	details := appendNumbers(nil, uint64(max(event.Kind, 0)), event.cost)
+	details = appendText(details, string(event.Code))
+	details = appendText(details, message)
+	details = appendText(details, leaseMessage)
 	return appendText(b, details)
 }
 
-// eventReader decodes each text of a pool's events once.
-type eventReader struct {
-	pool  string
-	known map[string]*Event
+// decoder decodes one pool's events. It caches them by their details, so that it unmarshals equal details only once.
+type decoder struct {
+	pool      string
+	byDetails map[string]*Event
 }
 
-// read visits the events of a page. Each is valid only during the call.
-func (r *eventReader) read(page []byte, date time.Time, visit func(*Event)) error {
+// decode visits the events of a decompressed page. Each event is valid only during the call.
+func (d *decoder) decode(data []byte, date time.Time, visit func(*Event)) error {
 	const maxCached = 100_000
-	if r.known == nil || len(r.known) > maxCached {
-		r.known = map[string]*Event{}
+	if d.byDetails == nil || len(d.byDetails) > maxCached {
+		d.byDetails = map[string]*Event{}
 	}
-	in := varints{data: page}
+	in := reader{data: data}
 	midnight := date.UnixMilli()
 	for len(in.data) > 0 {
-		ms := in.next()
-		lease := in.next()
-		ticket := in.next()
-		n := in.next()
-		text := in.bytes()
-		e := r.known[string(text)]
-		if e == nil {
-			e = &Event{Pool: r.pool}
-			if err := decodeDetails(e, text); err != nil {
+		ms := in.uint64()
+		lease := in.uint64()
+		ticket := in.uint64()
+		count := in.uint64()
+		details := in.bytes()
+		event := d.byDetails[string(details)]
+		if event == nil {
+			event = &Event{Pool: d.pool}
+			if err := decodeDetails(event, details); err != nil {
 				return err
 			}
-			r.known[string(text)] = e
+			d.byDetails[string(details)] = event
 		}
-		e.At = timeOf(midnight + int64(ms)) //nolint:gosec // G115: see appendEvent
-		e.Lease = lease
-		e.Ticket = ticket
-		if e.Kind == used {
-			e.Seats = int64(n & math.MaxInt64)
+		event.At = timeFromMs(midnight + int64(ms)) //nolint:gosec // G115: see appendEvent
+		event.Lease = lease
+		event.Ticket = ticket
+		if event.Kind == seatTimeUsed {
+			event.Seats = int64(count & math.MaxInt64)
 		} else {
-			e.Repeats = n
+			event.Repeats = count
 		}
-		e.carried = e.At.Before(date)
-		visit(e)
+		event.carriedOver = event.At.Before(date)
+		visit(event)
 	}
 	return nil
 }
 
-func decodeDetails(e *Event, text []byte) error {
-	in := varints{data: text}
-	e.Kind = Kind(in.small())
-	e.cost = in.next()
-	e.Code = refusals.Code(in.bytes())
-	if e.Kind == Defined {
-		e.definition = &fsmpb.PoolRecord{Pool: new(fsmpb.Pool)}
-		return e.definition.UnmarshalVT(in.bytes())
+func decodeDetails(event *Event, details []byte) error {
+	in := reader{data: details}
+	event.Kind = Kind(in.int48())
+	event.cost = in.uint64()
+	event.Code = refusals.Code(in.bytes())
+	if event.Kind == Defined {
+		event.definition = &fsmpb.PoolRecord{Pool: new(fsmpb.Pool)}
+		return event.definition.UnmarshalVT(in.bytes())
 	}
-	e.ask = new(fsmpb.Checkout)
-	e.lease = new(fsmpb.LeaseRecord)
-	err := cmp.Or(e.ask.UnmarshalVT(in.bytes()), e.lease.UnmarshalVT(in.bytes()))
-	e.Product = e.ask.Product
-	e.User = e.ask.User
-	e.Client = e.ask.Client
+	event.checkout = new(fsmpb.Checkout)
+	event.leaseRecord = new(fsmpb.LeaseRecord)
+	err := cmp.Or(event.checkout.UnmarshalVT(in.bytes()), event.leaseRecord.UnmarshalVT(in.bytes()))
+	event.Product = event.checkout.Product
+	event.User = event.checkout.User
+	event.Client = event.checkout.Client
 	return err
 }

@@ -10,65 +10,65 @@ import (
 )
 
 const (
-	// keptParts is how many parts of days a node keeps the sheets of.
-	keptParts = 16
-	// A customer's report waits for today's sheet so many times for so long, and yields in between.
-	sheetWaits, sheetWait = 300, 100 * time.Millisecond
+	// maxCachedPeriods bounds HourlyStats.periodCache.
+	maxCachedPeriods = 16
+	// A hosted customer's report waits this often and this long for today's record, and yields in between.
+	lockAttempts, lockWait = 300, 100 * time.Millisecond
 )
 
-// Release frees what reports have cached in memory for the next one, because sheets contain people's names.
-func (f *Figures) Release() {
-	parts, _ := lru.New[partOfDay, *keptPart](keptParts) // it fails only for sizes below one
+// Release empties the caches that reports share, because day records contain people's names.
+func (h *HourlyStats) Release() {
+	cache, _ := lru.New[periodKey, *cachedPeriod](maxCachedPeriods) // it fails only for sizes below one
 	// A report that is still running adds to the old cache, so erased names don't come back.
-	f.parts.Store(parts)
-	f.sheets.Store(nil)
-	f.levels.Purge()
+	h.periodCache.Store(cache)
+	h.currentDays.Store(nil)
+	h.levelCache.Purge()
 }
 
-// partOfDay is a past time that no stored sheet serves: the trail's first day, one with a gap, or one that a time zone
-// cuts. Many customers ask for the same ones.
-type partOfDay struct {
+// periodKey identifies a past period for which no stored record can be used: the first day of the audit trail, a day
+// with a gap, or a part of a day. Many hosted customers ask for the same periods.
+type periodKey struct {
 	fromMs, toMs int64
 	setbacks     int
 }
 
-type keptPart struct {
-	sheets  []*sheet
+type cachedPeriod struct {
+	records []*Record
 	remarks []remark
 	until   time.Time
 }
 
-// shares reports whether the sheets of a time are made once for all customers.
-func (b *book) shares(from, to time.Time) bool {
-	s := b.source
-	if s.own == nil || s.Figures == nil {
+// canShare reports whether the records of a period should be built once for all hosted customers.
+func (r *dayReader) canShare(from, to time.Time) bool {
+	source := r.source
+	if source.ownPools == nil || source.Figures == nil {
 		return false
 	}
-	return from.Before(to) && to.Sub(from) <= 2*day && to.Before(s.State.Clock().Wall())
+	return from.Before(to) && to.Sub(from) <= 2*day && to.Before(source.State.Clock().Wall())
 }
 
-// replayOnce returns the sheets of a part's time, with the pages of all pools.
-func (f *Figures) replayOnce(part *reading) ([]*sheet, error) {
-	kept := f.parts.Load()
-	key := partOfDay{part.q.From.UnixMilli(), part.q.To.UnixMilli(), len(part.source.Setbacks)}
-	x, known := kept.Get(key)
+// sharedDayRecords returns the day records of a run's period, with the pages of all pools. It builds them only once.
+func (h *HourlyStats) sharedDayRecords(part *reportRun) ([]*Record, error) {
+	cache := h.periodCache.Load()
+	key := periodKey{part.question.From.UnixMilli(), part.question.To.UnixMilli(), len(part.source.Setbacks)}
+	cached, known := cache.Get(key)
 	if !known {
-		span := Span{From: part.q.From, To: part.q.To}
-		all := &reading{source: part.source.forAll(part.yield), q: Question{Span: span}}
-		list, err := all.makeSheets(nil)
+		span := Span{From: part.question.From, To: part.question.To}
+		run := &reportRun{source: part.source.unrestricted(part.yield), question: Question{Span: span}}
+		list, err := run.buildDayRecords(nil)
 		if err != nil {
 			return nil, err
 		}
-		x = &keptPart{list, all.remarks, all.Until}
-		kept.Add(key, x)
+		cached = &cachedPeriod{list, run.remarks, run.Until}
+		cache.Add(key, cached)
 	}
-	part.remarks = x.remarks
-	part.Until = x.until
-	return x.sheets, nil
+	part.remarks = cached.remarks
+	part.Until = cached.until
+	return cached.records, nil
 }
 
-// forAll returns the source without anything that depends on its reader.
-func (s Source) forAll(yield func() error) Source {
+// unrestricted returns the source without anything that depends on the user, for results that all users share.
+func (s Source) unrestricted(yield func() error) Source {
 	return Source{
 		Path:     s.Path,
 		Last:     s.Last,
@@ -79,131 +79,133 @@ func (s Source) forAll(yield func() error) Source {
 	}
 }
 
-// latestSheets goes on from where the last report stopped, so that a node reads today's rows only once.
-type latestSheets struct {
+// currentDays caches the records of the last day or two, which are not stored yet. Each report continues where the
+// previous one stopped, so that a node reads today's audit entries only once.
+type currentDays struct {
 	from     time.Time
 	setbacks int
-	// turn is the lock of the other fields.
-	turn    chan struct{}
-	builder *sheetBuilder
-	closed  []*sheet
-	failed  bool
+	// semaphore guards the fields below.
+	semaphore chan struct{}
+	builder   *dayBuilder
+	finished  []*Record
+	failed    bool
 }
 
-func newLatestSheets(from time.Time, s Source) *latestSheets {
-	return &latestSheets{from: from, setbacks: len(s.Setbacks), turn: make(chan struct{}, 1)}
+func newCurrentDays(from time.Time, source Source) *currentDays {
+	return &currentDays{from: from, setbacks: len(source.Setbacks), semaphore: make(chan struct{}, 1)}
 }
 
-// lock gives up after so many waits, because the other report may be waiting for its reader.
-func (x *latestSheets) lock(waits int, yield func() error) bool {
+// tryLock gives up after a number of waits, because the report that has the lock may be blocked by a slow client.
+func (c *currentDays) tryLock(waits int, yield func() error) bool {
 	for ; waits > 0 && yield() == nil; waits-- {
 		select {
-		case x.turn <- struct{}{}:
+		case c.semaphore <- struct{}{}:
 			return true
-		case <-time.After(sheetWait):
+		case <-time.After(lockWait):
 		}
 	}
 	select {
-	case x.turn <- struct{}{}:
+	case c.semaphore <- struct{}{}:
 		return true
 	default:
 		return false
 	}
 }
 
-func (x *latestSheets) unlock() { <-x.turn }
+func (c *currentDays) unlock() { <-c.semaphore }
 
-// KeepToday takes new rows into today's sheet. Otherwise each customer would first read what all
-// have done since the last report. s is as for KeepSheets.
-func (f *Figures) KeepToday(s Source) {
-	f.sheets.CompareAndSwap(nil, newLatestSheets(s.Now.UTC().Truncate(day), s))
-	x := f.sheets.Load()
-	if x == nil || x.setbacks != len(s.Setbacks) || s.Now.Sub(x.from) > 2*day || !x.lock(0, nil) {
+// KeepToday adds the new audit entries to today's record. Otherwise a hosted customer's report would first have to
+// read what all customers have done since the last report. source is as for UpdateDayRecords.
+func (h *HourlyStats) KeepToday(source Source) {
+	h.currentDays.CompareAndSwap(nil, newCurrentDays(source.Now.UTC().Truncate(day), source))
+	current := h.currentDays.Load()
+	if current == nil || current.setbacks != len(source.Setbacks) || source.Now.Sub(current.from) > 2*day || !current.tryLock(0, nil) {
 		return
 	}
-	defer x.unlock()
+	defer current.unlock()
 	// After a failure, the next report tries again and reports the error.
-	if !x.failed && (x.builder == nil || x.builder.ledger.Last < s.Last) && x.follow(s) {
-		x.builder.Rows = 0
+	if !current.failed && (current.builder == nil || current.builder.ledger.Last < source.Last) && current.update(source) {
+		current.builder.Rows = 0
 	}
 }
 
-// Prepare unpacks the figures and makes the sheets that all customers share, so that the first of them needn't. It
-// makes the reports of a customer who has no pool. s is as for KeepSheets.
-func (f *Figures) Prepare(s Source, v *fsm.View) {
+// Prepare fills the caches that all hosted customers share, so that the first customer doesn't have to wait for that.
+// It does so by running the reports of a customer without pools. source is as for UpdateDayRecords.
+func (h *HourlyStats) Prepare(source Source, view *fsm.View) {
 	const noSuchCustomer = "\x00"
-	s.Figures = f
-	s.State = v.Of(noSuchCustomer)
-	s.Covers = func(*fsmpb.Pool, time.Time) bool { return false }
+	source.Figures = h
+	source.State = view.Of(noSuchCustomer)
+	source.Covers = func(*fsmpb.Pool, time.Time) bool { return false }
 	questions := []Question{
 		{Kind: "usage", Per: string(ByPool)},
 		{Kind: "usage", Per: string(ByProduct)},
 		{Kind: "denials"},
 	}
 	for _, q := range questions {
-		q.From = YearBefore(s.Now)
-		_, _ = s.Answer(q) // a customer's report will return the same error
+		q.From = YearBefore(source.Now)
+		_, _ = source.Answer(q) // a customer's report will return the same error
 	}
 }
 
-// addLatest adds the sheets since a recent midnight to a book, or for a customer the sheets since a recent
-// creation of the cluster. It reports whether it could. f may be nil.
-func (f *Figures) addLatest(b *book, from time.Time) bool {
-	usual := from.Equal(from.Truncate(day))
+// addCurrentDays gives a reader the cached records from a recent midnight until now. For a hosted customer, they may
+// also start at a recent creation of the cluster. It reports whether it could. h may be nil.
+func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
+	cacheable := from.Equal(from.Truncate(day))
 	waits := 0
-	if f != nil && b.source.own != nil {
-		usual = usual || from.Equal(b.founded)
-		waits = sheetWaits
+	if h != nil && reader.source.ownPools != nil {
+		cacheable = cacheable || from.Equal(reader.clusterCreated)
+		waits = lockAttempts
 	}
-	if f == nil || !usual || from.After(b.source.Now) || b.source.Now.Sub(from) > 2*day {
+	if h == nil || !cacheable || from.After(reader.source.Now) || reader.source.Now.Sub(from) > 2*day {
 		return false
 	}
-	x := f.latestFrom(from, b.source)
-	if !x.lock(waits, b.yield) {
+	current := h.currentDaysFrom(from, reader.source)
+	if !current.tryLock(waits, reader.yield) {
 		return false
 	}
-	defer x.unlock()
-	if !x.follow(b.source.forAll(b.yield)) {
+	defer current.unlock()
+	if !current.update(reader.source.unrestricted(reader.yield)) {
 		return false
 	}
-	k := x.builder
-	b.sheets = append(b.sheets, x.closed...)
-	b.sheets = append(b.sheets, k.sheet(k.Until, b))
-	b.Until = k.Until
-	b.Rows += k.Rows
-	k.Rows = 0
-	k.source = Source{}
+	builder := current.builder
+	reader.records = append(reader.records, current.finished...)
+	reader.records = append(reader.records, builder.record(builder.Until, reader))
+	reader.Until = builder.Until
+	reader.Rows += builder.Rows
+	builder.Rows = 0
+	builder.source = Source{}
 	return true
 }
 
-func (f *Figures) latestFrom(from time.Time, s Source) *latestSheets {
-	x := f.sheets.Load()
-	if x == nil || !x.from.Equal(from) || x.setbacks != len(s.Setbacks) {
-		x = newLatestSheets(from, s)
-		f.sheets.Store(x)
+// currentDaysFrom returns the cached records that start at a time, and replaces the cache if it has others.
+func (h *HourlyStats) currentDaysFrom(from time.Time, source Source) *currentDays {
+	current := h.currentDays.Load()
+	if current == nil || !current.from.Equal(from) || current.setbacks != len(source.Setbacks) {
+		current = newCurrentDays(from, source)
+		h.currentDays.Store(current)
 	}
-	return x
+	return current
 }
 
-// follow returns false after an error or a remark. The report then reads the rows itself, and reports the
-// problem.
-func (x *latestSheets) follow(s Source) bool {
+// update reads the new audit entries. It returns false after an error or a remark. The report then reads the entries
+// itself, and reports the problem.
+func (c *currentDays) update(source Source) bool {
 	var err error
-	if x.builder == nil {
-		r := &reading{source: s, q: Question{Span: Span{From: x.from}}}
-		x.builder, err = r.newSheetBuilder(func(day *sheet) error {
-			x.closed = append(x.closed, day)
+	if c.builder == nil {
+		r := &reportRun{source: source, question: Question{Span: Span{From: c.from}}}
+		c.builder, err = r.newDayBuilder(func(record *Record) error {
+			c.finished = append(c.finished, record)
 			return nil
 		})
-	} else if s.Last <= x.builder.ledger.Last+maxLag {
+	} else if source.Last <= c.builder.ledger.Last+maxLag {
 		// A reader who leaves now must not make the next one read the whole day.
-		s.Yield = func(int) error { return nil }
+		source.Yield = func(int) error { return nil }
 	}
-	x.builder.source = s
-	x.failed = err != nil || x.builder.follow() != nil || len(x.builder.remarks) > 0
-	if x.failed {
-		x.builder = nil
-		x.closed = nil
+	c.builder.source = source
+	c.failed = err != nil || c.builder.readNewEntries() != nil || len(c.builder.remarks) > 0
+	if c.failed {
+		c.builder = nil
+		c.finished = nil
 	}
-	return !x.failed
+	return !c.failed
 }

@@ -13,7 +13,7 @@ import (
 func TestStandbySeatHoursAreCharged(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.pool(sited("design", "lyon", 4))
+	n.putPool(sited("design", "lyon", 4))
 	ask := &fsmpb.Checkout{
 		Pool: "design", Product: "cad", User: "ann", Client: "ws", Ttl: 60, Holder: make([]byte, seats.HolderSize),
 	}

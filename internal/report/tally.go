@@ -9,275 +9,286 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// change is what an Event means for the figures. It has no names of people.
+// change is the part of an event that matters for the statistics. It has no names of people.
 type change struct {
 	pool, product string
-	ms            int64
+	atMs          int64
 	// seats and tickets are the changes in seats in use and in the length of the queue.
-	seats, tickets     int64
-	denials, earlierMs uint64
-	definition         *fsmpb.PoolRecord
-	scarce, queued     bool
-	deleted            bool
+	seats, tickets         int64
+	denials, earlierSeatMs uint64
+	definition             *fsmpb.PoolRecord
+	shortage, queued       bool
+	deleted                bool
 }
 
-func changeOf(e *Event) (c change, counts bool) {
-	c = change{pool: e.Pool, product: e.Product, ms: e.At.UnixMilli()}
-	switch e.Kind {
+// changeOf converts an event. ok is false if the event doesn't affect the statistics.
+func changeOf(event *Event) (c change, ok bool) {
+	c = change{pool: event.Pool, product: event.Product, atMs: event.At.UnixMilli()}
+	switch event.Kind {
 	case Defined:
-		c.definition = e.definition
-		c.deleted = e.deleted
-	case Taken:
-		c.seats = e.Seats
-		c.earlierMs = e.earlierMs
+		c.definition = event.definition
+		c.deleted = event.deleted
+	case UsageChanged:
+		c.seats = event.Seats
+		c.earlierSeatMs = event.earlierSeatMs
 	case Queued:
 		c.tickets = 1
-		c.queued = scarce(e.Code)
-	case queuedThere:
+		c.queued = isShortage(event.Code)
+	case serverQueued:
 		c.queued = true
 	case Moved:
 		c.tickets = 1
 	case Dequeued:
 		c.tickets = -1
 	case Denied:
-		c.denials = 1 + e.Repeats
-		c.scarce = scarce(e.Code)
+		c.denials = 1 + event.Repeats
+		c.shortage = isShortage(event.Code)
 	default:
 		return c, false
 	}
 	return c, c.pool != ""
 }
 
-// tally turns changes into Hours.
-type tally struct {
+// Aggregator turns a stream of changes into Hours. It has one counter for each Label. Each pool, and each product in
+// a pool, contributes to several counters: its own, and the sums for its site and its product.
+type Aggregator struct {
 	// Span chooses the pool and product. Changes before its From only set up the seats in use.
 	Span
 	levels Level
-	// covers hides pools from the reader. It may be nil.
+	// covers reports whether to count a pool. If it is nil, all pools count.
 	covers func(*fsmpb.Pool, time.Time) bool
-	visit  func(*Hour)
-	// closed, if set, is called after each whole hour. Its error stops the tally and is kept in err.
-	closed func(end time.Time) error
-	err    error
+	// visit is called with each finished Hour, which is valid only during the call.
+	visit func(*Hour)
+	// afterHour, if set, is called after each whole hour. Its error stops the aggregator, and is kept in Err.
+	afterHour func(end time.Time) error
+	err       error
 
-	pools    map[string]*talliedPool
+	pools    map[string]*trackedPool
 	counters map[Label]*hourCounter
 	// order has the counters, the oldest first.
 	order []*hourCounter
-	// now is the time of the last change. end is the end of the current hour, or 0 before From.
-	now, end int64
+	// nowMs is the time of the last change. hourEndMs is the end of the current hour, or 0 before From.
+	nowMs, hourEndMs int64
 }
 
 // hourCounter counts the current hour of one Label.
 type hourCounter struct {
 	Hour
-	seats, tickets, at int64
-	// shares is how many shares feed it, and listed how many of them still exist.
-	shares, listed int
-	moved          bool
-	// sights counts the listed shares by their sight, and logged those whose server's log is read.
-	sights [lost + 1]int
-	logged int
-	// watch is that of the counter's pool. It means nothing in sums.
+	seats, tickets, countedUntilMs int64
+	// attached counts the contributions to this counter, and existing those whose pool or product still exists.
+	attached, existing int
+	changed            bool
+	// byOrigin counts the existing contributions by Origin, and logged those whose server's log is read.
+	byOrigin [originStale + 1]int
+	logged   int
+	// watch is the monitoring state of the counter's pool. It means nothing for sums.
 	watch *fsmpb.Watch
 }
 
-type talliedPool struct {
-	// definition has only a name if no row has defined the pool.
+type trackedPool struct {
+	// definition has only a name if no audit entry has defined the pool.
 	definition      *fsmpb.PoolRecord
 	deleted, hidden bool
-	// shares are by product. The share of the whole pool is under "".
-	shares map[string]*share
+	// contributions are by product. The whole pool's is under "".
+	contributions map[string]*contribution
 }
 
-// share is what a pool, or one of its products, adds to its counters.
-type share struct {
+// contribution is what a pool, or one of its products, adds to its counters.
+type contribution struct {
 	seats, tickets int64
 	size           uint64
-	listed, logged bool
-	sight          sight
+	exists, logged bool
+	origin         origin
 	counters       []*hourCounter
 }
 
-func (t *tally) event(e *Event) {
-	if c, counts := changeOf(e); counts {
-		t.take(&c)
+// addEvent counts an event. Events must come in order of time.
+func (a *Aggregator) addEvent(event *Event) {
+	if change, ok := changeOf(event); ok {
+		a.addChange(&change)
 	}
 }
 
 // ignores reports whether a change is in another pool, or after the end of the period.
-func (t *tally) ignores(c *change) bool {
-	return t.Pool != "" && t.Pool != c.pool || !t.To.IsZero() && c.ms >= t.To.UnixMilli()
+func (a *Aggregator) ignores(c *change) bool {
+	return a.Pool != "" && a.Pool != c.pool || !a.To.IsZero() && c.atMs >= a.To.UnixMilli()
 }
 
-func (t *tally) take(c *change) {
-	if t.ignores(c) {
+// addChange counts a change. Changes must come in order of time.
+func (a *Aggregator) addChange(c *change) {
+	if a.ignores(c) {
 		return
 	}
 	// A ticket from a seat snapshot was queued earlier, and doesn't count again.
-	queued := c.queued && (c.ms >= t.now || c.tickets == 0)
-	t.advance(c.ms)
+	queued := c.queued && (c.atMs >= a.nowMs || c.tickets == 0)
+	a.advance(c.atMs)
 	if c.definition != nil {
-		t.define(c.pool, c.definition, c.deleted, c.ms)
+		a.definePool(c.pool, c.definition, c.deleted, c.atMs)
 		return
 	}
-	// The trail may begin after the pool was defined. A refusal alone doesn't prove that it exists.
-	if p := t.pools[c.pool]; p == nil || p.deleted && p.definition.Pool.Contract == "" && c.denials == 0 {
-		t.define(c.pool, &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: c.pool}}, c.denials > 0, c.ms)
+	// The audit trail may begin after the pool was defined. A denial alone doesn't prove that it exists.
+	if pool := a.pools[c.pool]; pool == nil || pool.deleted && pool.definition.Pool.Contract == "" && c.denials == 0 {
+		a.definePool(c.pool, &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: c.pool}}, c.denials > 0, c.atMs)
 	}
-	p := t.pools[c.pool]
-	t.add(p.shares[""], c, queued)
-	if p.shares[c.product] == nil && c.denials == 0 {
-		p.shares[c.product] = new(share)
-		t.attach(p, c.product)
+	pool := a.pools[c.pool]
+	a.addToCounters(pool.contributions[""], c, queued)
+	if pool.contributions[c.product] == nil && c.denials == 0 {
+		pool.contributions[c.product] = new(contribution)
+		a.attach(pool, c.product)
 	}
-	if s := p.shares[c.product]; s != nil && c.product != "" {
-		t.add(s, c, queued)
+	if part := pool.contributions[c.product]; part != nil && c.product != "" {
+		a.addToCounters(part, c, queued)
 	}
 }
 
-func (t *tally) add(s *share, c *change, queued bool) {
-	s.seats += c.seats
-	s.tickets += c.tickets
-	for _, m := range s.counters {
-		m.move(t.now, c.seats, c.tickets)
-		m.SeatMs += c.earlierMs
-		m.Denials += c.denials
-		if c.scarce {
-			m.Scarce += c.denials
+func (a *Aggregator) addToCounters(part *contribution, c *change, queued bool) {
+	part.seats += c.seats
+	part.tickets += c.tickets
+	for _, counter := range part.counters {
+		counter.adjust(a.nowMs, c.seats, c.tickets)
+		counter.SeatMs += c.earlierSeatMs
+		counter.Denials += c.denials
+		if c.shortage {
+			counter.Scarce += c.denials
 		}
 		if queued {
-			m.Queued++
+			counter.Queued++
 		}
 	}
 }
 
-func (m *hourCounter) move(now, seats, tickets int64) {
-	m.count(now)
-	m.seats += seats
-	m.tickets += tickets
-	m.moved = true
-	m.Peak = max(m.Peak, uint64(max(m.seats, 0)))
+// adjust changes the seats in use and the length of the queue.
+func (c *hourCounter) adjust(now, seats, tickets int64) {
+	c.accumulate(now)
+	c.seats += seats
+	c.tickets += tickets
+	c.changed = true
+	c.Peak = max(c.Peak, uint64(max(c.seats, 0)))
 }
 
-func (m *hourCounter) count(until int64) {
-	m.SeatMs += uint64(max(m.seats*(until-m.at), 0))
-	m.WaitMs += uint64(max(m.tickets*(until-m.at), 0))
-	if m.sights[granted] < m.listed {
-		m.countWatched(uint64(max(until-m.at, 0)))
+// accumulate adds the seat time and the waiting time up to a moment.
+func (c *hourCounter) accumulate(until int64) {
+	c.SeatMs += uint64(max(c.seats*(until-c.countedUntilMs), 0))
+	c.WaitMs += uint64(max(c.tickets*(until-c.countedUntilMs), 0))
+	if c.byOrigin[originLicet] < c.existing {
+		c.accumulateMonitored(uint64(max(until-c.countedUntilMs, 0)))
 	}
-	m.at = until
+	c.countedUntilMs = until
 }
 
-func (m *hourCounter) countWatched(ms uint64) {
-	m.sight = max(m.sight, observed)
-	if m.sights[lost] > 0 && ms > 0 {
-		m.sight = lost
+// accumulateMonitored adds time in which at least one of the counter's pools was monitored.
+func (c *hourCounter) accumulateMonitored(ms uint64) {
+	c.origin = max(c.origin, originMonitored)
+	if c.byOrigin[originStale] > 0 && ms > 0 {
+		c.origin = originStale
 	}
-	if m.sights[lost] == m.listed {
-		m.unknownMs += ms
+	if c.byOrigin[originStale] == c.existing {
+		c.staleMs += ms
 		return
 	}
-	if m.logged == m.listed-m.sights[granted] {
-		m.loggedMs += ms
+	if c.logged == c.existing-c.byOrigin[originLicet] {
+		c.loggedMs += ms
 	}
-	taken := m.seats > 0 && uint64(m.seats)+m.watch.GetReserved() >= m.Size
-	if m.Level&sums == 0 && (taken || m.watch.GetNoRoom()) {
-		m.fullMs += ms
+	allInUse := c.seats > 0 && uint64(c.seats)+c.watch.GetReserved() >= c.Size
+	if c.Level&sumLevels == 0 && (allInUse || c.watch.GetNoRoom()) {
+		c.fullMs += ms
 	}
 }
 
-// define moves a pool's seats to the counters of its new definition.
-func (t *tally) define(name string, d *fsmpb.PoolRecord, deleted bool, ms int64) {
-	if t.pools == nil {
-		t.pools = map[string]*talliedPool{}
-		t.counters = map[Label]*hourCounter{}
+// definePool moves a pool's seats to the counters of its new definition.
+func (a *Aggregator) definePool(name string, definition *fsmpb.PoolRecord, deleted bool, ms int64) {
+	if a.pools == nil {
+		a.pools = map[string]*trackedPool{}
+		a.counters = map[Label]*hourCounter{}
 	}
-	p := t.pools[name]
-	if p == nil {
-		p = &talliedPool{shares: map[string]*share{"": {}}}
-		t.pools[name] = p
+	pool := a.pools[name]
+	if pool == nil {
+		pool = &trackedPool{contributions: map[string]*contribution{"": {}}}
+		a.pools[name] = pool
 	}
-	for _, s := range p.shares {
-		t.detach(s)
+	for _, part := range pool.contributions {
+		a.detach(part)
 	}
-	p.definition = d
-	p.deleted = deleted
-	p.hidden = t.covers != nil && !t.covers(d.Pool, timeOf(ms))
-	for _, x := range d.Pool.Products {
-		if p.shares[x.Name] == nil {
-			p.shares[x.Name] = new(share)
+	pool.definition = definition
+	pool.deleted = deleted
+	pool.hidden = a.covers != nil && !a.covers(definition.Pool, timeFromMs(ms))
+	for _, product := range definition.Pool.Products {
+		if pool.contributions[product.Name] == nil {
+			pool.contributions[product.Name] = new(contribution)
 		}
 	}
-	for _, product := range slices.Sorted(maps.Keys(p.shares)) {
-		t.attach(p, product)
+	for _, product := range slices.Sorted(maps.Keys(pool.contributions)) {
+		a.attach(pool, product)
 	}
 }
 
-func (t *tally) attach(p *talliedPool, product string) {
-	d := p.definition.Pool
-	s := p.shares[product]
-	isProduct := func(x *fsmpb.PoolProduct) bool { return x.Name == product }
-	has := product == "" || d.Contract == "" || slices.ContainsFunc(d.Products, isProduct)
-	s.size = seats.UsableSeats(d, product)
-	if p.definition.Watch != nil {
+// attach connects the contribution of a product, or of the whole pool if product is empty, to its counters.
+func (a *Aggregator) attach(pool *trackedPool, product string) {
+	definition := pool.definition.Pool
+	part := pool.contributions[product]
+	isProduct := func(p *fsmpb.PoolProduct) bool { return p.Name == product }
+	inPool := product == "" || definition.Contract == "" || slices.ContainsFunc(definition.Products, isProduct)
+	part.size = seats.UsableSeats(definition, product)
+	if pool.definition.Watch != nil {
 		// The product's cap doesn't apply to the users of a monitored server.
-		s.size = d.Size
+		part.size = definition.Size
 	}
-	s.listed = has && !p.deleted
-	if p.hidden || t.Product != "" && t.Product != product {
+	part.exists = inPool && !pool.deleted
+	if pool.hidden || a.Product != "" && a.Product != product {
 		return
 	}
-	for _, label := range labels(p.definition, product) {
-		if t.levels&label.Level == 0 {
+	for _, label := range labelsOf(pool.definition, product) {
+		if a.levels&label.Level == 0 {
 			continue
 		}
-		m := t.counter(label)
-		m.move(t.now, s.seats, s.tickets)
-		m.shares++
+		counter := a.counterFor(label)
+		counter.adjust(a.nowMs, part.seats, part.tickets)
+		counter.attached++
 		switch {
-		case label.Level&sums == 0 && has:
-			m.Size = s.size
-		case s.listed:
-			m.Size += s.size
+		case label.Level&sumLevels == 0 && inPool:
+			counter.Size = part.size
+		case part.exists:
+			counter.Size += part.size
 		}
-		if s.listed {
-			m.watch = p.definition.Watch
-			s.sight = sightOf(p.definition)
-			s.logged = m.watch.GetLogged()
-			m.list(s, 1)
+		if part.exists {
+			counter.watch = pool.definition.Watch
+			part.origin = originOf(pool.definition)
+			part.logged = counter.watch.GetLogged()
+			counter.countExisting(part, 1)
 		}
-		s.counters = append(s.counters, m)
+		part.counters = append(part.counters, counter)
 	}
 }
 
-// list adds a share to the counter's counts, or takes it out if by is -1.
-func (m *hourCounter) list(s *share, by int) {
-	m.listed += by
-	m.sights[s.sight] += by
-	if s.logged {
-		m.logged += by
+// countExisting adds a contribution to the counts of existing ones, or takes it out if delta is -1.
+func (c *hourCounter) countExisting(part *contribution, delta int) {
+	c.existing += delta
+	c.byOrigin[part.origin] += delta
+	if part.logged {
+		c.logged += delta
 	}
 }
 
-func (t *tally) detach(s *share) {
-	for _, m := range s.counters {
-		m.move(t.now, -s.seats, -s.tickets)
-		m.shares--
-		if s.listed {
-			m.list(s, -1)
+// detach takes a contribution out of its counters.
+func (a *Aggregator) detach(part *contribution) {
+	for _, counter := range part.counters {
+		counter.adjust(a.nowMs, -part.seats, -part.tickets)
+		counter.attached--
+		if part.exists {
+			counter.countExisting(part, -1)
 		}
-		if s.listed && m.Level&sums != 0 {
-			m.Size -= s.size
+		if part.exists && counter.Level&sumLevels != 0 {
+			counter.Size -= part.size
 		}
 	}
-	s.counters = nil
+	part.counters = nil
 }
 
-// labels are those under which a product of a pool counts, or the whole pool if product is empty.
-func labels(p *fsmpb.PoolRecord, product string) []Label {
-	site := p.Pool.Site
-	own := Label{Level: PerPool, Pool: p.Pool.Name, Product: product, Site: site, Contract: p.Pool.Contract, createdMs: p.CreatedMs}
+// labelsOf returns the labels under which a product of a pool counts, or the whole pool if product is empty. The
+// pool's own label is first, and the sums follow.
+func labelsOf(record *fsmpb.PoolRecord, product string) []Label {
+	site := record.Pool.Site
+	own := Label{Level: PerPool, Pool: record.Pool.Name, Product: product, Site: site, Contract: record.Pool.Contract, createdMs: record.CreatedMs}
 	if product == "" {
 		return []Label{own, {Level: PerSite, Site: site}}
 	}
@@ -285,98 +296,99 @@ func labels(p *fsmpb.PoolRecord, product string) []Label {
 	return []Label{own, {Level: PerProduct, Product: product}, {Level: perSiteProduct, Product: product, Site: site}}
 }
 
-func (t *tally) counter(label Label) *hourCounter {
-	m := t.counters[label]
-	if m == nil {
-		m = &hourCounter{Hour: Hour{Label: label, From: timeOf(t.now)}, at: t.now}
-		t.counters[label] = m
-		t.order = append(t.order, m)
+func (a *Aggregator) counterFor(label Label) *hourCounter {
+	counter := a.counters[label]
+	if counter == nil {
+		counter = &hourCounter{Hour: Hour{Label: label, From: timeFromMs(a.nowMs)}, countedUntilMs: a.nowMs}
+		a.counters[label] = counter
+		a.order = append(a.order, counter)
 	}
-	return m
+	return counter
 }
 
 // advance closes the hours that end at or before a time.
-func (t *tally) advance(ms int64) {
-	if from := t.From.UnixMilli(); t.end == 0 && ms >= from {
-		if t.pools == nil {
+func (a *Aggregator) advance(ms int64) {
+	if from := a.From.UnixMilli(); a.hourEndMs == 0 && ms >= from {
+		if a.pools == nil {
 			from = ms
 		}
-		t.prune()
-		t.open(max(from, t.now))
+		a.prune()
+		a.openHour(max(from, a.nowMs))
 	}
-	for t.end != 0 && t.end <= ms && t.err == nil {
-		end := t.end
-		t.close(end)
-		if t.closed != nil {
-			t.err = t.closed(timeOf(end))
+	for a.hourEndMs != 0 && a.hourEndMs <= ms && a.err == nil {
+		end := a.hourEndMs
+		a.closeHour(end)
+		if a.afterHour != nil {
+			a.err = a.afterHour(timeFromMs(end))
 		}
 	}
-	t.now = max(t.now, ms)
+	a.nowMs = max(a.nowMs, ms)
 }
 
 // skipSilence jumps to the hour of a time without reporting the hours in between, if it is more than limit ahead.
-func (t *tally) skipSilence(to time.Time, limit time.Duration) {
-	if t.end != 0 && to.Sub(timeOf(t.now)) > limit {
-		t.advance(t.end)
-		t.open(to.Truncate(time.Hour).UnixMilli())
-	} else if t.end == 0 && t.pools != nil && to.Sub(t.From) > limit {
-		t.From = to.Truncate(time.Hour)
+func (a *Aggregator) skipSilence(to time.Time, limit time.Duration) {
+	if a.hourEndMs != 0 && to.Sub(timeFromMs(a.nowMs)) > limit {
+		a.advance(a.hourEndMs)
+		a.openHour(to.Truncate(time.Hour).UnixMilli())
+	} else if a.hourEndMs == 0 && a.pools != nil && to.Sub(a.From) > limit {
+		a.From = to.Truncate(time.Hour)
 	}
 }
 
 // finish closes the last hour, which may be incomplete.
-func (t *tally) finish(until time.Time) error {
-	t.advance(until.UnixMilli())
-	if t.end != 0 && t.err == nil {
-		t.close(t.now)
+func (a *Aggregator) finish(until time.Time) error {
+	a.advance(until.UnixMilli())
+	if a.hourEndMs != 0 && a.err == nil {
+		a.closeHour(a.nowMs)
 	}
-	return t.err
+	return a.err
 }
 
-func (t *tally) close(at int64) {
-	t.now = at
-	for _, m := range t.order {
-		m.count(at)
-		m.To = timeOf(at)
-		m.Gone = m.listed == 0
-		if m.moved || m.To.After(m.From) {
-			t.visit(&m.Hour)
+// closeHour visits the current hour of all counters, and opens the next one.
+func (a *Aggregator) closeHour(at int64) {
+	a.nowMs = at
+	for _, counter := range a.order {
+		counter.accumulate(at)
+		counter.To = timeFromMs(at)
+		counter.Gone = counter.existing == 0
+		if counter.changed || counter.To.After(counter.From) {
+			a.visit(&counter.Hour)
 		}
 	}
-	t.prune()
-	t.open(at)
+	a.prune()
+	a.openHour(at)
 }
 
-// open begins to count at a time.
-func (t *tally) open(at int64) {
-	t.now = at
-	t.end = at - at%hourMs + hourMs
-	for _, m := range t.order {
-		m.Hour = Hour{Label: m.Label, From: timeOf(at), Peak: uint64(max(m.seats, 0)), Size: m.Size}
-		m.at = at
-		m.moved = false
+// openHour resets the counters for the hour, or the rest of the hour, that starts at a time.
+func (a *Aggregator) openHour(at int64) {
+	a.nowMs = at
+	a.hourEndMs = at - at%hourMs + hourMs
+	for _, counter := range a.order {
+		counter.Hour = Hour{Label: counter.Label, From: timeFromMs(at), Peak: uint64(max(counter.seats, 0)), Size: counter.Size}
+		counter.countedUntilMs = at
+		counter.changed = false
 	}
 }
 
 // prune forgets deleted pools and products once their last seat is free.
-func (t *tally) prune() {
-	if !slices.ContainsFunc(t.order, func(m *hourCounter) bool { return m.listed < max(m.shares, 1) }) {
+func (a *Aggregator) prune() {
+	if !slices.ContainsFunc(a.order, func(c *hourCounter) bool { return c.existing < max(c.attached, 1) }) {
 		return
 	}
-	for name, p := range t.pools {
-		for product, s := range p.shares {
-			if !s.listed && s.seats == 0 && s.tickets == 0 {
-				t.detach(s)
-				delete(p.shares, product)
+	for name, pool := range a.pools {
+		for product, part := range pool.contributions {
+			if !part.exists && part.seats == 0 && part.tickets == 0 {
+				a.detach(part)
+				delete(pool.contributions, product)
 			}
 		}
-		if p.shares[""] == nil {
-			for _, s := range p.shares {
-				t.detach(s)
+		if pool.contributions[""] == nil {
+			for _, part := range pool.contributions {
+				a.detach(part)
 			}
-			delete(t.pools, name)
+			delete(a.pools, name)
 		}
 	}
-	maps.DeleteFunc(t.counters, func(_ Label, m *hourCounter) bool { return m.shares == 0 })
-	t.order = slices.DeleteFunc(t.order, func(m *hourCounter) bool { return m.shares == 0 })
+	maps.DeleteFunc(a.counters, func(_ Label, c *hourCounter) bool { return c.attached == 0 })
+	a.order = slices.DeleteFunc(a.order, func(c *hourCounter) bool { return c.attached == 0 })
 }

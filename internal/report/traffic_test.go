@@ -20,42 +20,47 @@ import (
 )
 
 var (
-	epoch  = time.Date(2026, 3, 2, 8, 0, 0, 0, time.UTC)
-	vendor = ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, ed25519.SeedSize))
+	// epoch is when a test cluster's clock starts.
+	epoch = time.Date(2026, 3, 2, 8, 0, 0, 0, time.UTC)
+	// vendorKey signs the test contracts.
+	vendorKey = ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, ed25519.SeedSize))
+	// handle is the handle of all test leases.
 	handle = make([]byte, seats.HolderSize)
 )
 
-// tb is what helpers need of a test or of a check of rapid.
+// tb is the part of testing.T that rapid.T has too.
 type tb interface {
 	Helper()
 	Fatal(args ...any)
 	Fatalf(format string, args ...any)
 }
 
-// cluster is the state machine with a contract, and the rows that it writes.
+// cluster is a state machine with a contract, which passes on the audit entries that it writes.
 type cluster struct {
 	t     tb
 	state *fsm.State
 	index uint64
 	now   time.Time
-	// read is the last row that the reports were given.
-	read uint64
-	// told are given each row as soon as it is there.
-	told func(*trail.Write)
+	// lastSeq is the last audit entry that was passed on.
+	lastSeq uint64
+	// onEntry is called with each new audit entry.
+	onEntry func(*trail.Write)
 }
 
-func newCluster(t tb, told func(*trail.Write)) *cluster {
+// newCluster returns a cluster that follows the newest rules.
+func newCluster(t tb, onEntry func(*trail.Write)) *cluster {
 	t.Helper()
-	return newClusterWith(t, rules.Newest, told)
+	return newClusterWith(t, rules.Newest, onEntry)
 }
 
-// bothRules are the first rules, whose rows don't list changes of seats, and the newest.
+// bothRules are the first rules, whose audit entries don't list changes of seats, and the newest.
 var bothRules = []uint32{0, rules.Newest}
 
-func newClusterWith(t tb, rules uint32, told func(*trail.Write)) *cluster {
+// newClusterWith returns a cluster that follows a given revision of the rules.
+func newClusterWith(t tb, rules uint32, onEntry func(*trail.Write)) *cluster {
 	t.Helper()
-	c := &cluster{t: t, state: fsm.New(), now: epoch, told: told}
-	public := vendor.Public().(ed25519.PublicKey)
+	c := &cluster{t: t, state: fsm.New(), now: epoch, onEntry: onEntry}
+	public := vendorKey.Public().(ed25519.PublicKey)
 	contract := &signed.Contract{
 		ID: "acme", Revision: 1, Customer: "Acme", Email: "it@example.com", Start: epoch.AddDate(0, -1, 0), Expiry: epoch.AddDate(5, 0, 0),
 		Products: map[string]signed.Product{
@@ -63,7 +68,7 @@ func newClusterWith(t tb, rules uint32, told func(*trail.Write)) *cluster {
 			"reven": {Model: signed.Team, Quantity: 100},
 		},
 	}
-	document, err := contract.Sign(vendor)
+	document, err := contract.Sign(vendorKey)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +83,7 @@ func newClusterWith(t tb, rules uint32, told func(*trail.Write)) *cluster {
 	return c
 }
 
-// do has a command decided, and the reports read its row.
+// do applies a command, and passes on its audit entry.
 func (c *cluster) do(body *fsmpb.Body) *fsmpb.Outcome {
 	c.t.Helper()
 	c.index++
@@ -94,14 +99,14 @@ func (c *cluster) do(body *fsmpb.Body) *fsmpb.Outcome {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	for _, w := range c.state.View().WritesAfter(c.read, 10) {
-		c.told(w)
-		c.read = w.Seq
+	for _, w := range c.state.View().WritesAfter(c.lastSeq, 10) {
+		c.onEntry(w)
+		c.lastSeq = w.Seq
 	}
 	return outcomes[0]
 }
 
-// wait goes on in time, and has what is due end when it is due, as the leader does.
+// wait advances the clock, and expires leases and tickets when they are due, as the leader does.
 func (c *cluster) wait(d time.Duration) {
 	c.t.Helper()
 	until := c.now.Add(d)
@@ -116,7 +121,8 @@ func (c *cluster) wait(d time.Duration) {
 	}
 }
 
-func (c *cluster) pool(p *fsmpb.Pool) {
+// putPool creates or changes a pool, and activates it.
+func (c *cluster) putPool(p *fsmpb.Pool) {
 	c.t.Helper()
 	if p.Contract == "" {
 		p.Contract = "acme"
@@ -128,20 +134,23 @@ func (c *cluster) pool(p *fsmpb.Pool) {
 	c.do(activate(p.Name, true))
 }
 
+// activate returns the command that activates or deactivates a pool.
 func activate(pool string, active bool) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: pool, Active: active}}}
 }
 
+// checkout returns the command for a checkout.
 func checkout(ask *fsmpb.Checkout) *fsmpb.Body {
 	ask.Holder, ask.Client = handle, "host"
 	return &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}}
 }
 
+// checkIn returns the command that checks in a lease.
 func checkIn(lease uint64) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: lease, Holder: handle}}}
 }
 
-// randomCommand is one of those that have to do with seats.
+// randomCommand draws a command.
 func randomCommand(t *rapid.T, c *cluster) *fsmpb.Body {
 	pool := rapid.SampledFrom([]string{"design", "lab"}).Draw(t, "pool")
 	view := c.state.View()
@@ -212,8 +221,8 @@ func randomAsk(t *rapid.T, pool string) *fsmpb.Checkout {
 	return ask
 }
 
-// used is what the state machine says is in use.
-func (c *cluster) used(pool, product string) uint64 {
+// seatsInUse returns the seats in use according to the state machine.
+func (c *cluster) seatsInUse(pool, product string) uint64 {
 	p, _ := c.state.View().Pool(pool)
 	for _, x := range p.Use.GetProducts() {
 		if x.Name == product {
@@ -223,7 +232,7 @@ func (c *cluster) used(pool, product string) uint64 {
 	return p.Use.GetUsed()
 }
 
-// What the rows tell is what the state has, after each command and hour by hour: use, its peaks and denials.
+// What the audit entries tell is what the state has, after each command and hour by hour: use, its peaks and denials.
 func TestUsageIsThatOfTheState(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -231,9 +240,9 @@ func TestUsageIsThatOfTheState(t *testing.T) {
 		whole, each := report.NewCounter(time.Hour, report.ByPool), report.NewCounter(time.Hour, report.ByProduct)
 		var used map[[2]string]int64
 		ledger := report.NewLedger(func(e *report.Event) {
-			whole.Take(e)
-			each.Take(e)
-			if e.Kind == report.Taken {
+			whole.Add(e)
+			each.Add(e)
+			if e.Kind == report.UsageChanged {
 				used[[2]string{e.Pool, ""}] += e.Seats
 				used[[2]string{e.Pool, e.Product}] += e.Seats
 			}
@@ -241,20 +250,20 @@ func TestUsageIsThatOfTheState(t *testing.T) {
 		used = map[[2]string]int64{}
 		rules := rapid.SampledFrom(bothRules).Draw(t, "rules")
 		c := newClusterWith(t, rules, func(w *trail.Write) {
-			if err := ledger.Take(w); err != nil {
+			if err := ledger.Apply(w); err != nil {
 				t.Fatal(err)
 			}
 		})
 		if rules != 0 {
 			c.sellPerPerson(rapid.SampledFrom([]string{"sim", "cad"}).Draw(t, "sold per person"), 2)
 		}
-		c.pool(definition("design", 4))
+		c.putPool(definition("design", 4))
 		lab := definition("lab", 2)
 		if rules != 0 {
 			// Offers in such a pool can't be inferred.
 			lab.Products[0].Reservations = []*fsmpb.Reservation{{Name: "ann", Seats: 1, Users: []string{"ann"}}}
 		}
-		c.pool(lab)
+		c.putPool(lab)
 		type hour struct {
 			pool, product string
 			at            time.Time
@@ -263,9 +272,9 @@ func TestUsageIsThatOfTheState(t *testing.T) {
 		look := func() {
 			for pool, list := range products {
 				for _, product := range list {
-					n := c.used(pool, product)
+					n := c.seatsInUse(pool, product)
 					if got := used[[2]string{pool, product}]; got != int64(n) {
-						t.Fatalf("row %d: %d seats of %q in %s are in use by the rows, %d by the state", c.read, got, product, pool, n)
+						t.Fatalf("row %d: %d seats of %q in %s are in use by the rows, %d by the state", c.lastSeq, got, product, pool, n)
 					}
 					at, last := hour{pool, product, c.now.Truncate(time.Hour)}, hour{pool: pool, product: product}
 					// Until now there were as many as after the command before.
@@ -273,9 +282,9 @@ func TestUsageIsThatOfTheState(t *testing.T) {
 				}
 			}
 		}
-		// Of a long bulk the trail does not have the body: some refusals tell of no product then.
-		told, long := c.told, false
-		c.told = func(w *trail.Write) {
+		// Of a long bulk the audit trail does not have the body: some refusals tell of no product then.
+		told, long := c.onEntry, false
+		c.onEntry = func(w *trail.Write) {
 			told(w)
 			long = long || rules == 0 && w.KindName() == "bulk" && len(w.Body()) == 0
 			look()
@@ -293,7 +302,7 @@ func TestUsageIsThatOfTheState(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, p := range points {
-				want, row := naive[hour{p.Pool, p.Product, p.From}], c.row(p)
+				want, row := naive[hour{p.Pool, p.Product, p.From}], c.usageInState(p)
 				// Within one command there may have been more than after it, which the state has noted.
 				if row != nil && row.HighWater >= want {
 					want = row.HighWater
@@ -312,8 +321,8 @@ func TestUsageIsThatOfTheState(t *testing.T) {
 	})
 }
 
-// row is what the state has noted of an hour; nil if nothing changed in it.
-func (c *cluster) row(p report.Point) *seats.Usage {
+// usageInState returns the state machine's own count for the hour of a point.
+func (c *cluster) usageInState(p report.Point) *seats.Usage {
 	if p.Pool == "lab" {
 		// Its only product's use is its own.
 		p.Product = "cad"

@@ -14,31 +14,31 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// replayedUnits is the product that grants the units in a replay.
-const replayedUnits = "replay.units"
+// replayUnitsProduct is the product that grants the units in a replay.
+const replayUnitsProduct = "replay.units"
 
-// notePools remembers which pools of a ledger count units, and whether any is watched.
-func (r *reading) notePools(l *Ledger) {
+// rememberPools remembers which pools of a ledger count units, and whether any is monitored.
+func (r *reportRun) rememberPools(ledger *Ledger) {
 	if r.unitPools == nil {
 		return
 	}
-	for name, p := range among(r.source.own, l.pools) {
+	for name, pool := range onlyPools(r.source.ownPools, ledger.pools) {
 		// An earlier pool of this name may have been another customer's.
-		foreign := r.source.own != nil && r.source.State.CustomerOf(p.Pool.Contract) != r.source.State.Customer()
-		if p.Stock.GetUnits() != "" && !p.deleted && !foreign {
-			r.unitPools[name] = p.Stock
+		foreign := r.source.ownPools != nil && r.source.State.CustomerOf(pool.Pool.Contract) != r.source.State.Customer()
+		if pool.Stock.GetUnits() != "" && !pool.deleted && !foreign {
+			r.unitPools[name] = pool.Stock
 		}
-		if p.Watch != nil && r.sights != nil && r.source.State == nil {
-			r.sights.inRows = true
+		if pool.Watch != nil && r.monitored != nil && r.source.State == nil {
+			r.monitored.inEntries = true
 		}
 	}
 }
 
 // unitPoolsOf returns the pools that count units in a node's state, which may be nil.
-func unitPoolsOf(v *fsm.View) map[string]*fsmpb.Stock {
+func unitPoolsOf(view *fsm.View) map[string]*fsmpb.Stock {
 	pools := map[string]*fsmpb.Stock{}
-	if v != nil {
-		for _, p := range v.Pools("", "", math.MaxInt) {
+	if view != nil {
+		for _, p := range view.Pools("", "", math.MaxInt) {
 			if p.Stock.GetUnits() != "" {
 				pools[p.Name] = p.Stock
 			}
@@ -48,26 +48,26 @@ func unitPoolsOf(v *fsm.View) map[string]*fsmpb.Stock {
 }
 
 // noteUnits says which of the pools in an answer count units (rule U2).
-func (r *reading) noteUnits() {
+func (r *reportRun) noteUnits() {
 	for _, name := range slices.Sorted(maps.Keys(r.unitPools)) {
 		shown := r.source.Covers == nil || slices.ContainsFunc(r.Points, func(p Point) bool { return p.Pool == name })
 		costs := base.QuantitiesFromProto(r.unitPools[name].Costs)
-		otherPool := cmp.Or(r.q.Pool, name) != name || r.q.Pool == "" && !shown
-		otherProduct := r.q.Product != "" && costs.Get(r.q.Product) == 0
-		if r.q.Kind == "denials" || r.q.Kind == "holders" || otherPool || otherProduct {
+		otherPool := cmp.Or(r.question.Pool, name) != name || r.question.Pool == "" && !shown
+		otherProduct := r.question.Product != "" && costs.Get(r.question.Product) == 0
+		if r.question.Kind == "denials" || r.question.Kind == "holders" || otherPool || otherProduct {
 			continue
 		}
 		var each []string
 		for _, x := range costs {
 			each = append(each, fmt.Sprint(x.Name, " ", x.N))
 		}
-		r.note("the numbers for pool %s are units, not seats (units per seat: %s)", name, strings.Join(each, ", "))
+		r.notef("the numbers for pool %s are units, not seats (units per seat: %s)", name, strings.Join(each, ", "))
 	}
 }
 
-// costOf returns the units that a refusal says a seat takes, or 0.
-func costOf(r *fsmpb.Refusal) uint64 {
-	for _, f := range r.Facts {
+// costOf returns the units per seat that a denial mentions, or 0.
+func costOf(refusal *fsmpb.Refusal) uint64 {
+	for _, f := range refusal.Facts {
 		if f.Name == "cost" {
 			return uint64(f.GetNumber()) //nolint:gosec // G115: it was a uint64
 		}
@@ -75,40 +75,40 @@ func costOf(r *fsmpb.Refusal) uint64 {
 	return 0
 }
 
-// cost returns the units that a seat of a product takes in a replay, or 0 if it takes none. It uses the
-// last cost in the rows, because the question is what to buy at today's terms.
-func (d *Demand) cost(product string) uint64 {
-	if d.pool.GetStock().GetUnits() == "" {
+// unitsPerSeat returns the units that a seat of a product takes in a replay, or 0 if it takes none. It uses the
+// last cost in the audit entries, because the question is what to buy at today's terms.
+func (d *Demand) unitsPerSeat(product string) uint64 {
+	if d.definition.GetStock().GetUnits() == "" {
 		return 0
 	}
-	if x := d.lines[product]; x != nil && x.cost != 0 {
-		return x.cost
+	if terms := d.products[product]; terms != nil && terms.cost != 0 {
+		return terms.cost
 	}
-	return base.QuantitiesFromProto(d.pool.Stock.Costs).Get(product)
+	return base.QuantitiesFromProto(d.definition.Stock.Costs).Get(product)
 }
 
-// weigh returns what a request takes of the pool.
-func (d *Demand) weigh(ask *fsmpb.Checkout) uint64 {
-	return max(ask.Count, 1) * max(d.cost(ask.Product), 1)
+// weightOf returns how many of the pool's seats or units a checkout takes.
+func (d *Demand) weightOf(checkout *fsmpb.Checkout) uint64 {
+	return max(checkout.Count, 1) * max(d.unitsPerSeat(checkout.Product), 1)
 }
 
-// UsualMore returns the numbers of further seats that what-if tries unless somebody names others.
-func UsualMore() []int64 { return []int64{1, 2, 5, 10} }
+// DefaultChanges returns the numbers of additional seats that the what-if report tries by default.
+func DefaultChanges() []int64 { return []int64{1, 2, 5, 10} }
 
-// withWholeSeats adds to the usual numbers the units that so many seats take, because a few units more
-// serve nobody. It goes by the dearest product in question.
+// withWholeSeats extends the default changes for a pool of units, where a few more units would serve nobody. It adds
+// the units for the same numbers of seats of the most expensive product.
 func (d *Demand) withWholeSeats(more []int64) []int64 {
-	if slices.ContainsFunc(UsualMore(), func(n int64) bool { return !slices.Contains(more, n) }) {
+	if slices.ContainsFunc(DefaultChanges(), func(n int64) bool { return !slices.Contains(more, n) }) {
 		return more
 	}
 	var cost uint64
-	for product := range d.lines {
-		if d.isFor(product) {
-			cost = max(cost, d.cost(product))
+	for product := range d.products {
+		if d.includesProduct(product) {
+			cost = max(cost, d.unitsPerSeat(product))
 		}
 	}
 	more = slices.Clone(more)
-	for _, n := range UsualMore() {
+	for _, n := range DefaultChanges() {
 		// Larger sizes would be refused.
 		if units := n * int64(cost); units <= signed.MaxQuantity/2 {
 			more = append(more, units)
@@ -117,38 +117,38 @@ func (d *Demand) withWholeSeats(more []int64) []int64 {
 	return more
 }
 
-// isFor reports whether a product is the one in question, or takes its units.
-func (d *Demand) isFor(product string) bool {
-	return d.Product == "" || d.Product == product || d.pool.GetStock().GetUnits() == d.Product
+// includesProduct reports whether the report is about a product, or about the units that the product takes.
+func (d *Demand) includesProduct(product string) bool {
+	return d.Product == "" || d.Product == product || d.definition.GetStock().GetUnits() == d.Product
 }
 
-// unitUses reads the hourly figures of the pools that count units, and adds each pool as a whole to
+// readUnitUsage reads the hourly statistics of the pools that count units, and adds each pool as a whole to
 // the product that grants them.
-func (r *reading) unitUses(productOf func(*poolUse) *productUse) error {
-	pools := map[string]*poolUse{}
-	return r.part(Span{From: r.q.From, To: r.q.To}, 20, func(part *reading) error {
-		err := part.hours(r.q.From, PerPool, func(h *Hour) {
-			stock := r.unitPools[h.Pool]
+func (r *reportRun) readUnitUsage(productOf func(*poolUsage) *productUsage) error {
+	pools := map[string]*poolUsage{}
+	return r.runPart(Span{From: r.question.From, To: r.question.To}, 20, func(part *reportRun) error {
+		err := part.visitHours(r.question.From, PerPool, func(hour *Hour) {
+			stock := r.unitPools[hour.Pool]
 			if stock == nil {
 				return
 			}
-			product := r.q.Product
+			product := r.question.Product
 			if product != "" && product != stock.Units && base.QuantitiesFromProto(stock.Costs).Get(product) == 0 {
 				return
 			}
-			if pools[h.Pool] == nil {
-				pools[h.Pool] = newPoolUse(stock.Units)
+			if pools[hour.Pool] == nil {
+				pools[hour.Pool] = newPoolUsage(stock.Units)
 			}
-			pools[h.Pool].take(h)
+			pools[hour.Pool].addHour(hour)
 		})
-		for _, x := range pools {
-			if p := productOf(x); !x.gone && x.Size > 0 {
-				p.pools = append(p.pools, x)
-				p.measure = "unit"
-				p.gaps = part.unknown.touch(part.From, part.Until)
-				p.include(x.dailyUse)
+		for _, pool := range pools {
+			if product := productOf(pool); !pool.gone && pool.Size > 0 {
+				product.poolUsages = append(product.poolUsages, pool)
+				product.measure = "unit"
+				product.hasGaps = part.gaps.overlap(part.From, part.Until)
+				product.addPool(pool.dailyUsage)
 			} else {
-				p.gonePeak += x.Peak
+				product.deletedPoolsPeak += pool.Peak
 			}
 		}
 		return err

@@ -26,13 +26,13 @@ func TestReportsOfUnits(t *testing.T) {
 				"sim": {Model: signed.Floating},
 			},
 			Terms: map[string]signed.Terms{"cad": {Uses: "tokens", Cost: 21}, "sim": {Uses: "tokens", Cost: 42}},
-		}).Sign(vendor)
+		}).Sign(vendorKey)
 		if err != nil {
 			t.Fatal(err)
 		}
 		r.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
 	}
-	r.pool(&fsmpb.Pool{
+	r.putPool(&fsmpb.Pool{
 		Name: "cae", MoreContracts: []string{"more"}, Size: 100, TtlDefault: base.MaxTTL, TtlMax: base.MaxTTL,
 		Products: []*fsmpb.PoolProduct{{Name: "cad"}, {Name: "sim"}},
 	})
@@ -46,14 +46,14 @@ func TestReportsOfUnits(t *testing.T) {
 			}
 		}
 		r.wait(time.Hour)
-		r.save()
+		r.flush()
 		r.wait(3 * time.Hour)
 		for _, lease := range leases {
 			r.do(checkIn(lease))
 		}
 		r.wait(20 * time.Hour)
 	}
-	// This report begins with a save, while seats are out.
+	// This report begins with a seat snapshot, while seats are out.
 	a := r.answer(report.Question{
 		Kind: "usage", By: "all", Per: "product", Span: report.Span{From: r.now.Add(-22 * time.Hour)},
 	}, r.files.Last())
@@ -70,7 +70,7 @@ func TestReportsOfUnits(t *testing.T) {
 		}
 	}
 	a = r.answer(report.Question{
-		Kind: "what-if", More: report.UsualMore(), Span: report.Span{Pool: "cae", From: r.now.Add(-24 * time.Hour)},
+		Kind: "what-if", More: report.DefaultChanges(), Span: report.Span{Pool: "cae", From: r.now.Add(-24 * time.Hour)},
 	}, r.files.Last())
 	if last := a.Scenarios[len(a.Scenarios)-1]; last.More != 420 {
 		t.Errorf("what-if does not try whole seats: %+v", a.Scenarios)
@@ -91,13 +91,13 @@ func TestReportsFollowAChangeOfCost(t *testing.T) {
 			Expiry:   r.now.AddDate(0, 0, []int{900, 2}[i]),
 			Products: map[string]signed.Product{"tokens": {Model: signed.Floating, Quantity: 50}, "cad": {Model: signed.Floating}},
 			Terms:    map[string]signed.Terms{"cad": {Uses: "tokens", Cost: []uint64{30, 20}[i]}},
-		}).Sign(vendor)
+		}).Sign(vendorKey)
 		if err != nil {
 			t.Fatal(err)
 		}
 		r.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
 	}
-	r.pool(&fsmpb.Pool{
+	r.putPool(&fsmpb.Pool{
 		Name: "cae", MoreContracts: []string{"more"}, Size: 100, TtlDefault: 7200, TtlMax: base.MaxTTL,
 		Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 	})

@@ -23,31 +23,33 @@ const (
 	Total Split = "total"
 )
 
-// Span chooses what a report is about; what is empty chooses all.
+// Span selects the pool, the product and the period of a report. An empty field selects everything.
 type Span struct {
 	Pool, Product string
-	// From and To are the first moment, and the first one that is too late.
+	// From is inclusive, and To is exclusive.
 	From, To time.Time
 }
 
-func (s Span) has(pool, product string) bool {
+// matches reports whether the span selects a pool and a product.
+func (s Span) matches(pool, product string) bool {
 	return (s.Pool == "" || s.Pool == pool) && (s.Product == "" || s.Product == product)
 }
 
-func (s Span) covers(at time.Time) bool {
+// containsTime reports whether a time is in the span's period.
+func (s Span) containsTime(at time.Time) bool {
 	return !at.Before(s.From) && (s.To.IsZero() || at.Before(s.To))
 }
 
-// Point is the use of seats in an hour or a day.
+// Point is the usage of a pool, product or site in one hour or day.
 type Point struct {
 	Pool    string    `json:"pool,omitempty"`
 	Product string    `json:"product,omitempty"`
 	Site    string    `json:"site,omitempty"`
 	From    time.Time `json:"from"`
-	// Peak is the most seats in use at once, offers and lingering seats included; Average is over the time.
+	// Peak is the most seats in use at once, including offers and lingering seats. Average is weighted by time.
 	Peak    uint64  `json:"peak"`
 	Average float64 `json:"average"`
-	// Size is how many there were at the end: the pool's size, or the product's cap. Sites have none.
+	// Size is the pool's size or the product's cap at the end. Sites have none.
 	Size    uint64 `json:"size,omitempty"`
 	Denials uint64 `json:"denials"`
 	// SizeNow is set on the last day of a forecast, if the size has changed since.
@@ -56,128 +58,129 @@ type Point struct {
 	FullDays int `json:"full_days,omitempty"`
 }
 
+// level returns the level of statistics that a split is read from. Total has none.
 func (s Split) level() Level {
 	return map[Split]Level{ByPool: PerPool, ByProduct: PerPoolProduct, BySite: PerSite}[s]
 }
 
-// Usage sums up hours to points, hour by hour or day by day (of UTC).
+// Usage sums up Hours to the Points of the usage report, for each hour or each day of UTC.
 type Usage struct {
 	// Step is an hour or a day.
 	Step time.Duration
-	// Whole sums the steps up to one point for each pool, product or site.
-	Whole bool
-	// Until is where the report will end, if that is known. It lets TooLong detect an oversized report
-	// early.
+	// SinglePoint asks for one point over the whole period for each pool, product or site.
+	SinglePoint bool
+	// Until is where the report will end, if that is known. It lets CheckSize detect an oversized report early.
 	Until time.Time
 
-	series map[useOf]*series
-	// last is the series of the last hour, which the next one is likely to have too.
-	last             *series
-	points, expected int
+	series map[seriesKey]*pointSeries
+	// last is the series of the previous hour, which saves a lookup for most hours.
+	last                      *pointSeries
+	pointCount, expectedCount int
 }
 
-type useOf struct{ pool, product, site string }
+type seriesKey struct{ pool, product, site string }
 
-// series is the use of one thing.
-type series struct {
-	useOf
+// pointSeries has the points of one pool, product or site. Its last point is still being summed up.
+type pointSeries struct {
+	seriesKey
 	points []Point
-	// first is since when it exists, to is the end of its last hour, and gone is as in that hour.
-	first, to time.Time
-	gone      bool
-	// began is where the last point begins to count, and next is where the one after it does.
-	began, next time.Time
-	// seatMs is that of the last point. If Whole is set, length is the time that it counts.
+	// existsSince is where the current unbroken history starts. gone is true if the pool or product didn't exist at
+	// lastHourEnd.
+	existsSince, lastHourEnd time.Time
+	gone                     bool
+	// pointStart and pointEnd are the period of the last point.
+	pointStart, pointEnd time.Time
+	// seatMs is the seat time of the last point. length is the time that it covers, if SinglePoint is set.
 	seatMs uint64
 	length time.Duration
-	// unknown is the time of the last point in which its pools were stale.
-	unknown time.Duration
-	// full is the last day on which it was full.
-	full time.Time
+	// stale is the time of the last point in which its pools were stale.
+	stale time.Duration
+	// lastFullDay is the last day that FullDays has counted.
+	lastFullDay time.Time
 }
 
-// Take adds an hour.
-func (u *Usage) Take(h *Hour) {
-	s := u.seriesOf(h)
-	if s.gone && h.From.After(s.to) {
-		s.first = h.From
+// Add adds an hour.
+func (u *Usage) Add(hour *Hour) {
+	series := u.seriesOf(hour)
+	if series.gone && hour.From.After(series.lastHourEnd) {
+		series.existsSince = hour.From
 	}
-	if len(s.points) == 0 || !u.Whole && !h.From.Before(s.next) {
-		u.points++
-		if u.points > MaxPoints {
+	if len(series.points) == 0 || !u.SinglePoint && !hour.From.Before(series.pointEnd) {
+		u.pointCount++
+		if u.pointCount > MaxPoints {
 			return
 		}
-		u.average(s, s.next)
-		from := h.From.Truncate(u.Step)
-		s.points = append(s.points, Point{Pool: s.pool, Product: s.product, Site: s.site, From: from})
-		s.began = h.From
-		s.next = from.Add(u.Step)
-		s.seatMs = 0
-		s.unknown = 0
+		u.finishPoint(series, series.pointEnd)
+		from := hour.From.Truncate(u.Step)
+		series.points = append(series.points, Point{Pool: series.pool, Product: series.product, Site: series.site, From: from})
+		series.pointStart = hour.From
+		series.pointEnd = from.Add(u.Step)
+		series.seatMs = 0
+		series.stale = 0
 	}
-	p := &s.points[len(s.points)-1]
-	p.Peak = max(p.Peak, h.Peak)
-	p.Denials += h.Denials
-	if h.Level != PerSite {
-		p.Size = h.Size
+	point := &series.points[len(series.points)-1]
+	point.Peak = max(point.Peak, hour.Peak)
+	point.Denials += hour.Denials
+	if hour.Level != PerSite {
+		point.Size = hour.Size
 	}
-	if h.full() && (p.FullDays == 0 || h.From.Sub(s.full) >= day) {
-		p.FullDays++
-		s.full = h.From.Truncate(day)
+	if hour.wasFull() && (point.FullDays == 0 || hour.From.Sub(series.lastFullDay) >= day) {
+		point.FullDays++
+		series.lastFullDay = hour.From.Truncate(day)
 	}
-	if u.Whole {
-		s.length += time.Duration(h.To.UnixMilli()-max(h.From.UnixMilli(), s.to.UnixMilli())) * time.Millisecond
+	if u.SinglePoint {
+		series.length += time.Duration(hour.To.UnixMilli()-max(hour.From.UnixMilli(), series.lastHourEnd.UnixMilli())) * time.Millisecond
 	}
-	s.seatMs += h.SeatMs
-	s.to = h.To
-	s.gone = h.Gone
-	s.unknown += h.unknown()
+	series.seatMs += hour.SeatMs
+	series.lastHourEnd = hour.To
+	series.gone = hour.Gone
+	series.stale += hour.staleTime()
 }
 
-func (u *Usage) seriesOf(h *Hour) *series {
-	of := useOf{pool: h.Pool, product: h.Product}
-	if h.Level == PerSite {
-		of = useOf{site: h.Site}
+func (u *Usage) seriesOf(hour *Hour) *pointSeries {
+	key := seriesKey{pool: hour.Pool, product: hour.Product}
+	if hour.Level == PerSite {
+		key = seriesKey{site: hour.Site}
 	}
-	if u.last != nil && u.last.useOf == of {
+	if u.last != nil && u.last.seriesKey == key {
 		return u.last
 	}
-	u.last = u.series[of]
+	u.last = u.series[key]
 	if u.last == nil {
 		if u.series == nil {
-			u.series = map[useOf]*series{}
+			u.series = map[seriesKey]*pointSeries{}
 		}
-		u.last = &series{useOf: of, first: h.From}
-		u.series[of] = u.last
-		if !u.Whole && u.Until.After(h.From) {
-			u.expected += int(u.Until.Sub(h.From) / u.Step)
+		u.last = &pointSeries{seriesKey: key, existsSince: hour.From}
+		u.series[key] = u.last
+		if !u.SinglePoint && u.Until.After(hour.From) {
+			u.expectedCount += int(u.Until.Sub(hour.From) / u.Step)
 		}
 	}
 	return u.last
 }
 
-// average completes the last point of a series.
-func (u *Usage) average(s *series, end time.Time) {
-	length := s.length
-	if !u.Whole {
-		length = end.Sub(s.began)
+// finishPoint computes the average of the last point of a series.
+func (u *Usage) finishPoint(series *pointSeries, end time.Time) {
+	length := series.length
+	if !u.SinglePoint {
+		length = end.Sub(series.pointStart)
 	}
-	length -= s.unknown
+	length -= series.stale
 	switch {
-	case len(s.points) == 0:
-	case s.unknown > 0 && length.Milliseconds() <= 0:
+	case len(series.points) == 0:
+	case series.stale > 0 && length.Milliseconds() <= 0:
 		// The pool was stale throughout. The point would suggest that nobody worked, so drop it. A trend can't
 		// reach across the hole either.
-		s.points = s.points[:len(s.points)-1]
-		s.first = s.next
+		series.points = series.points[:len(series.points)-1]
+		series.existsSince = series.pointEnd
 	case length.Milliseconds() > 0:
-		s.points[len(s.points)-1].Average = float64(s.seatMs) / float64(length.Milliseconds())
+		series.points[len(series.points)-1].Average = float64(series.seatMs) / float64(length.Milliseconds())
 	}
 }
 
-// TooLong says that the report has, or will have, more than MaxPoints.
-func (u *Usage) TooLong() error {
-	if n := max(u.points, u.expected); n > MaxPoints {
+// CheckSize returns an error if the report has, or will have, more than MaxPoints.
+func (u *Usage) CheckSize() error {
+	if n := max(u.pointCount, u.expectedCount); n > MaxPoints {
 		return faultf(TooLong, "the report is too long: it would have at least %d rows; %d is the limit", n, MaxPoints)
 	}
 	return nil
@@ -185,36 +188,37 @@ func (u *Usage) TooLong() error {
 
 // Points returns the points by pool, product, site and time. The last ones end at until.
 func (u *Usage) Points(until time.Time) ([]Point, error) {
-	if err := u.TooLong(); err != nil {
+	if err := u.CheckSize(); err != nil {
 		return nil, err
 	}
-	all := make([]Point, 0, u.points)
-	keys := slices.SortedFunc(maps.Keys(u.series), func(a, b useOf) int {
+	all := make([]Point, 0, u.pointCount)
+	keys := slices.SortedFunc(maps.Keys(u.series), func(a, b seriesKey) int {
 		return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.product, b.product), cmp.Compare(a.site, b.site))
 	})
-	for _, of := range keys {
-		s := u.series[of]
-		u.average(s, timeOf(min(s.next.UnixMilli(), until.UnixMilli())))
-		all = append(all, s.points...)
-		s.points = nil
+	for _, key := range keys {
+		series := u.series[key]
+		u.finishPoint(series, timeFromMs(min(series.pointEnd.UnixMilli(), until.UnixMilli())))
+		all = append(all, series.points...)
+		series.points = nil
 	}
 	return all, nil
 }
 
-// WholeDays are the points of what still exists, of days that were recorded from beginning to end; u's steps are days.
+// WholeDays returns the points for a forecast: only days that were recorded from start to end, of pools and products
+// that still exist. Step must be a day.
 func (u *Usage) WholeDays(until time.Time) ([]Point, error) {
 	points, err := u.Points(until)
-	for i, p := range points {
-		if i == 0 || !p.From.Add(u.Step).After(until) {
+	for i, point := range points {
+		if i == 0 || !point.From.Add(u.Step).After(until) {
 			continue
 		}
 		previous := &points[i-1]
-		if previous.Pool == p.Pool && previous.Product == p.Product && previous.Size != p.Size {
-			previous.SizeNow = p.Size
+		if previous.Pool == point.Pool && previous.Product == point.Product && previous.Size != point.Size {
+			previous.SizeNow = point.Size
 		}
 	}
-	return slices.DeleteFunc(points, func(p Point) bool {
-		s := u.series[useOf{p.Pool, p.Product, p.Site}]
-		return s.gone || p.From.Before(s.first) || p.From.Add(u.Step).After(until)
+	return slices.DeleteFunc(points, func(point Point) bool {
+		series := u.series[seriesKey{point.Pool, point.Product, point.Site}]
+		return series.gone || point.From.Before(series.existsSince) || point.From.Add(u.Step).After(until)
 	}), err
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// Advice is the action that a Verdict recommends.
+// Advice is the action that a Recommendation proposes.
 type Advice string
 
 // The kinds of advice.
@@ -32,35 +32,36 @@ const (
 	HardlyUsed Advice = "hardly_used"
 )
 
-// Verdict says whether a product needs more seats, over all its pools.
-type Verdict struct {
+// Recommendation says how many seats of a product to buy, move or drop, over all its pools.
+type Recommendation struct {
 	Product string `json:"product"`
-	// Vendor is set if several have a product of this name. Units is true if it grants units, which
-	// the numbers count then.
+	// Vendor is set if several vendors have a product of this name. Units is true if the numbers count units rather
+	// than seats.
 	Vendor string `json:"vendor,omitempty"`
 	Units  bool   `json:"units,omitempty"`
 
 	Advice   Advice `json:"advice"`
 	Sentence string `json:"sentence"`
-	// Sure is high, medium or low, and Why gives the reasons.
+	// Sure is the certainty: high, medium or low. Why gives the reasons.
 	Sure string `json:"sure"`
 	Why  string `json:"why"`
 	Caveats
 	// Seats is how many the pools have at the end. Peak is the most that were in use at once.
 	Seats uint64 `json:"seats"`
 	Peak  uint64 `json:"peak"`
-	// Days is how many days of history the verdict rests on.
-	Days  int           `json:"days"`
-	Buy   uint64        `json:"buy"`
-	Moves []Transfer    `json:"moves"`
-	Pools []PoolVerdict `json:"pools"`
-	// Owned is how many seats the contracts grant, or Seats if that is unknown. Drop is how many can go after the moves.
-	// Unused are those that no pool has ever had in use, nor needs.
+	// Days is how many days of history the recommendation is based on.
+	Days  int          `json:"days"`
+	Buy   uint64       `json:"buy"`
+	Moves []Transfer   `json:"moves"`
+	Pools []PoolResult `json:"pools"`
+	// Owned is how many seats the contracts grant, or Seats if that is unknown. Drop is how many can be given up
+	// after the moves. Unused counts the seats that no pool has used or needs.
 	Owned  uint64 `json:"owned"`
 	Drop   uint64 `json:"drop"`
 	Unused uint64 `json:"unused"`
 	Target Target `json:"target"`
-	// Price is that of a seat for a year, or 0. The other amounts are for Buy, Drop and Unused.
+	// Price is the price of a seat for a year, or 0. Cost, Saving and UnusedCost are the yearly amounts for Buy, Drop
+	// and Unused.
 	Price      float64 `json:"price,omitempty"`
 	Cost       float64 `json:"cost,omitempty"`
 	Saving     float64 `json:"saving,omitempty"`
@@ -84,15 +85,15 @@ type Transfer struct {
 	Seats uint64 `json:"seats"`
 }
 
-// PoolVerdict is one pool's part in the verdict on a product.
-type PoolVerdict struct {
+// PoolResult is one pool's part of a Recommendation.
+type PoolResult struct {
 	Pool string `json:"pool"`
 	Site string `json:"site,omitempty"`
 	Size uint64 `json:"size"`
 	Peak uint64 `json:"peak"`
 	// FullDays counts the days of UTC on which all seats of the pool, or all of the product, were in use.
 	FullDays int `json:"full_days"`
-	// Watched is true for the mirror of another server, and FullHours is for how long that had no free seat.
+	// Watched is true for a monitored pool, and FullHours is for how long its server had no free seat.
 	Watched   bool    `json:"watched,omitempty"`
 	FullHours float64 `json:"full_hours,omitempty"`
 	// Refusals counts the requests that were denied or queued for lack of seats.
@@ -100,7 +101,7 @@ type PoolVerdict struct {
 	// Spare is how many seats it can do without, and More how many it needs, to meet the target.
 	Spare uint64 `json:"spare"`
 	More  uint64 `json:"more"`
-	// Held counts the needs that a rule of the pool held back, by its setting.
+	// Held counts the requests that a rule of the pool blocked, by the name of the setting.
 	Held map[string]uint64 `json:"held,omitempty"`
 	// Why explains the results with today's seats and with the recommended number.
 	Why string `json:"why,omitempty"`
@@ -108,320 +109,332 @@ type PoolVerdict struct {
 	Trial *Trial `json:"what_if,omitempty"`
 }
 
-// dailyUse has the peak and the size for each day, and how much time the figures cover and lack.
-type dailyUse struct {
-	days             []Point
-	covered, unknown time.Duration
+// dailyUsage has the peak and the size for each day. It also has the total time with statistics, and the time in
+// which monitored pools were stale.
+type dailyUsage struct {
+	days           []Point
+	covered, stale time.Duration
 }
 
-type place struct{ Pool, Product string }
+type poolProduct struct{ Pool, Product string }
 
-// productKey distinguishes the products of different vendors (rule V2). vendor is an id.
-type productKey struct{ name, vendor string }
+// productKey distinguishes the products of different vendors (rule V2). It has the vendor's ID.
+type productKey struct{ name, vendorID string }
 
-// productUse is what the hourly figures say of a product.
-type productUse struct {
+// productUsage is the input of a recommendation: the usage of a product in all its pools, and what the company owns
+// of it.
+type productUsage struct {
 	productKey
 	// measure is "seat", or "unit" for a product whose units others take.
-	measure string
-	pools   []*poolUse
-	dailyUse
-	// gaps is true if rows are missing in the report's time.
-	gaps bool
-	// unpooled has the seats that are in no pool, by contract. It is nil if they are unknown.
-	unpooled map[string]uint64
-	// bought, overdraft and cents are 0 if they are unknown.
+	measure    string
+	poolUsages []*poolUsage
+	dailyUsage
+	// hasGaps is true if audit entries are missing in the report's time.
+	hasGaps bool
+	// unallocated has the seats that are in no pool, by contract. It is nil if they are unknown.
+	unallocated map[string]uint64
+	// bought, overdraft and priceCents are 0 if they are unknown.
 	bought, overdraft uint64
-	cents             float64
-	// gonePeak adds up the peaks of its pools that are gone.
-	gonePeak uint64
+	priceCents        float64
+	// deletedPoolsPeak adds up the peaks of the product's pools that no longer exist.
+	deletedPoolsPeak uint64
 }
 
-// poolUse is what the hourly figures say of a product in a pool.
-type poolUse struct {
-	// kept is set for a hosted customer's pool, unless the vendor allows recommending fewer seats (rule M7).
-	kept bool
-	PoolVerdict
-	dailyUse
+// poolUsage is the usage of one product in one pool. AddHour fills in its statistics, and Simulate works out how many
+// seats it needs.
+type poolUsage struct {
+	// protected is set for a hosted customer's pool, unless the vendor allows recommending fewer seats (rule M7).
+	protected bool
+	PoolResult
+	dailyUsage
 	product, contract string
 	gone              bool
-	fullDays          []time.Time
+	fullDates         []time.Time
 	// shortHours are the hours in which somebody got no seat at once.
 	shortHours []time.Time
 	// lastUsed and lastDenied are the latest hours with a seat in use, and with a denial of any kind.
 	lastUsed, lastDenied time.Time
-	// definition is nil unless rows were read for the verdict.
+	// definition is nil unless the pool's requests were read.
 	definition *fsmpb.PoolRecord
 	// within is how long a request may wait in the replay before it counts as unserved.
 	within time.Duration
-	// untried says why the demand was not replayed.
-	untried string
-	// best is the fewest further seats that meet the target.
-	best int64
-	// since is where its statistics begin. hidden is the result of Demand.hiddenDemand.
-	since  time.Time
-	hidden map[int64]uint64
-	busy   *BusyDays
-	// hindered is true if its rules miss the target.
-	hindered bool
-	// room is the size with which it would meet the target without further seats of any product, or 0.
-	room uint64
-	// denials counts refusals of all kinds. inherited is the peak of the product's pools that are gone, whose
-	// people may come here.
-	denials, inherited uint64
-	log                logCoverage
+	// whyNotSimulated says why the demand was not replayed.
+	whyNotSimulated string
+	// bestChange is the smallest change of seats that meets the target. It may be negative.
+	bestChange int64
+	// since is where the statistics begin. hiddenDemand is the result of replay.Demand.HiddenDemand.
+	since        time.Time
+	hiddenDemand map[int64]uint64
+	busyDays     *BusyDays
+	// blockedByRules is true if the pool misses the target because of its settings.
+	blockedByRules bool
+	// sufficientSize is a pool size that would meet the target without more seats of any product, or 0.
+	sufficientSize uint64
+	// denials counts denials of all kinds. inheritedPeak is the peak of the product's deleted pools, whose users may
+	// come here.
+	denials, inheritedPeak uint64
+	log                    logCoverage
 	// isFeature is true in a report on a server's log, whose reader knows of no pools. assumedSize is true if that
 	// report doesn't know the number of seats.
 	isFeature, assumedSize bool
-	alternatives           []alternative
-	doubts                 []doubt
+	// alternatives and doubts give the recommendation its range and its certainty.
+	alternatives []alternative
+	doubts       []doubt
 }
 
 // title is what sentences call the pool.
-func (x *poolUse) title() string {
-	if x.isFeature {
+func (p *poolUsage) title() string {
+	if p.isFeature {
 		return "this feature"
 	}
-	return "pool " + x.Pool
+	return "pool " + p.Pool
 }
 
-func newPoolUse(product string) *poolUse {
-	return &poolUse{
-		PoolVerdict: PoolVerdict{Held: map[string]uint64{}}, product: product,
-		untried: "the audit trail no longer covers that period",
+// newPoolUsage returns an empty usage of a product.
+func newPoolUsage(product string) *poolUsage {
+	return &poolUsage{
+		PoolResult: PoolResult{Held: map[string]uint64{}}, product: product,
+		whyNotSimulated: "the audit trail no longer covers that period",
 	}
 }
 
-// Change is how many more seats the verdict advises for the pool, or fewer.
-func (x PoolVerdict) Change() int64 { return difference(x.More, x.Spare) }
+// Change is the recommended change to the pool's seats. It is negative if the pool can give some up.
+func (p PoolResult) Change() int64 { return signedDiff(p.More, p.Spare) }
 
-// NeedsDecision reports whether somebody should act on the verdict.
-func (x *Verdict) NeedsDecision() bool { return x.Advice != Keep && x.Advice != TooEarly }
+// NeedsDecision reports whether somebody should act on the recommendation.
+func (r *Recommendation) NeedsDecision() bool { return r.Advice != Keep && r.Advice != TooEarly }
 
-// ByUrgency orders verdicts for people: shortages first, then savings, each with the largest first, then the rest.
-func ByUrgency(a, b *Verdict) int {
+// ByUrgency orders recommendations for display: shortages first, then savings, each with the largest first, then the
+// rest.
+func ByUrgency(a, b *Recommendation) int {
 	order := []Advice{Buy, Move, Check, Drop, HardlyUsed, Keep, TooEarly}
 	return cmp.Or(cmp.Compare(slices.Index(order, a.Advice), slices.Index(order, b.Advice)),
 		cmp.Compare(b.Cost+b.Saving, a.Cost+a.Saving), cmp.Compare(b.Buy+b.Drop, a.Buy+a.Drop))
 }
 
-func (r *reading) verdict() error {
-	products, err := r.productUses()
+// answerRecommendations makes the report "verdict", which says how many seats of each product to buy, move or drop.
+// It reads the hourly statistics, replays each pool's requests, and leaves the decision to package recommend.
+func (r *reportRun) answerRecommendations() error {
+	products, err := r.readProductUsage()
 	if err != nil {
 		return err
 	}
-	r.markKept(products)
-	if err := r.drawCurves(products); err != nil {
+	r.markProtectedPools(products)
+	if err := r.simulateDemand(products); err != nil {
 		return err
 	}
 	if err := r.countSharedDays(products); err != nil {
 		return err
 	}
 	prices := r.prices()
-	r.Verdicts = []Verdict{}
-	for _, p := range products {
-		r.countOwned(p)
-		p.cents = float64(prices.Get(base.ProductKey(p.vendor, p.name)))
-		x := p.judge(Verdict{Target: r.target(), Currency: r.Currency}, r.Until)
-		if slices.ContainsFunc(products, p.namesake) {
-			x.Vendor = r.vendorName(p.vendor)
+	r.Verdicts = []Recommendation{}
+	for _, product := range products {
+		r.countOwnedSeats(product)
+		product.priceCents = float64(prices.Get(base.ProductKey(product.vendorID, product.name)))
+		result := product.recommend(Recommendation{Target: r.target(), Currency: r.Currency}, r.Until)
+		if slices.ContainsFunc(products, product.hasSameName) {
+			result.Vendor = r.vendorName(product.vendorID)
 		}
-		x.Units = p.measure == "unit"
-		r.Verdicts = append(r.Verdicts, x)
+		result.Units = product.measure == "unit"
+		r.Verdicts = append(r.Verdicts, result)
 	}
-	if len(products) == 0 && r.q.Product != "" {
-		r.note("no pool had the product %s at the end of this period", r.q.Product)
+	if len(products) == 0 && r.question.Product != "" {
+		r.notef("no pool had the product %s at the end of this period", r.question.Product)
 	}
 	return nil
 }
 
 // countSharedDays adds the days on which a pool's products filled it together.
-func (r *reading) countSharedDays(products []*productUse) error {
-	shared := map[string][]*poolUse{}
-	for _, p := range products {
-		for _, x := range p.pools {
-			if x.definition == nil && !x.Watched || len(x.definition.GetPool().GetProducts()) > 1 {
-				shared[x.Pool] = append(shared[x.Pool], x)
+func (r *reportRun) countSharedDays(products []*productUsage) error {
+	shared := map[string][]*poolUsage{}
+	for _, product := range products {
+		for _, pool := range product.poolUsages {
+			if pool.definition == nil && !pool.Watched || len(pool.definition.GetPool().GetProducts()) > 1 {
+				shared[pool.Pool] = append(shared[pool.Pool], pool)
 			}
 		}
 	}
 	if len(shared) == 0 {
 		return nil
 	}
-	whole := &reading{source: r.source, q: Question{Span: Span{From: r.q.From, To: r.q.To}}, percent: r.percent}
-	return whole.hours(r.q.From, PerPool, func(h *Hour) {
-		for _, x := range shared[h.Pool] {
-			x.countFull(h)
+	scan := &reportRun{source: r.source, question: Question{Span: Span{From: r.question.From, To: r.question.To}}, percent: r.percent}
+	return scan.visitHours(r.question.From, PerPool, func(hour *Hour) {
+		for _, pool := range shared[hour.Pool] {
+			pool.countFullDay(hour)
 		}
 	})
 }
 
-// namesake reports whether another vendor's product has the same name.
-func (p *productUse) namesake(other *productUse) bool {
-	return p.name == other.name && p.vendor != other.vendor
+// hasSameName reports whether another vendor's product has the same name.
+func (p *productUsage) hasSameName(other *productUsage) bool {
+	return p.name == other.name && p.vendorID != other.vendorID
 }
 
-// productUses reads the hourly figures of the products that pools still have, in order of name.
-func (r *reading) productUses() ([]*productUse, error) {
-	products := map[productKey]*productUse{}
-	productOf := func(x *poolUse) *productUse {
-		key := productKey{x.product, contracts.VendorOf(x.contract)}
+// readProductUsage reads the hourly statistics of the products that pools still have, in order of name.
+func (r *reportRun) readProductUsage() ([]*productUsage, error) {
+	products := map[productKey]*productUsage{}
+	productOf := func(pool *poolUsage) *productUsage {
+		key := productKey{pool.product, contracts.VendorOf(pool.contract)}
 		if products[key] == nil {
-			products[key] = &productUse{productKey: key, measure: "seat"}
+			products[key] = &productUsage{productKey: key, measure: "seat"}
 		}
 		return products[key]
 	}
-	pools, totals, gaps, err := r.poolUses()
+	pools, totals, gaps, err := r.readPoolUsage()
 	if err == nil && len(r.unitPools) > 0 {
-		err = r.unitUses(productOf)
+		err = r.readUnitUsage(productOf)
 	}
-	for _, x := range pools {
-		p := productOf(x)
-		p.include(x.dailyUse)
-		if !x.gone && x.Size > 0 {
-			p.pools = append(p.pools, x)
-			p.gaps = gaps
+	for _, pool := range pools {
+		product := productOf(pool)
+		product.addPool(pool.dailyUsage)
+		if !pool.gone && pool.Size > 0 {
+			product.poolUsages = append(product.poolUsages, pool)
+			product.hasGaps = gaps
 		} else {
-			p.gonePeak += x.Peak
+			product.deletedPoolsPeak += pool.Peak
 		}
 	}
-	list := slices.SortedFunc(maps.Values(products), func(a, b *productUse) int {
-		return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.vendor, b.vendor))
+	list := slices.SortedFunc(maps.Values(products), func(a, b *productUsage) int {
+		return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.vendorID, b.vendorID))
 	})
-	for _, p := range list {
+	for _, product := range list {
 		// A product's stored peaks are exact, unless they are mixed with another vendor's product of the same name.
-		if total := totals[p.name]; total != nil && p.measure == "seat" && !slices.ContainsFunc(list, p.namesake) {
-			p.dailyUse = *total
+		if total := totals[product.name]; total != nil && product.measure == "seat" && !slices.ContainsFunc(list, product.hasSameName) {
+			product.dailyUsage = *total
 		}
-		for _, x := range p.pools {
-			x.inherited = p.gonePeak
+		for _, pool := range product.poolUsages {
+			pool.inheritedPeak = product.deletedPoolsPeak
 		}
-		slices.SortFunc(p.pools, func(a, b *poolUse) int { return cmp.Compare(a.Pool, b.Pool) })
+		slices.SortFunc(product.poolUsages, func(a, b *poolUsage) int { return cmp.Compare(a.Pool, b.Pool) })
 	}
-	return slices.DeleteFunc(list, func(p *productUse) bool {
-		return len(p.pools) == 0 || r.q.Vendor != "" && p.vendor != r.vendorID(r.q.Vendor)
+	return slices.DeleteFunc(list, func(product *productUsage) bool {
+		return len(product.poolUsages) == 0 || r.question.Vendor != "" && product.vendorID != r.vendorID(r.question.Vendor)
 	}), err
 }
 
-// poolUses reads the hourly figures of each product in each pool of seats, and in all pools
-// together. gaps is true if rows are missing.
-func (r *reading) poolUses() (pools map[place]*poolUse, totals map[string]*dailyUse, gaps bool, err error) {
-	pools = map[place]*poolUse{}
-	totals = map[string]*dailyUse{}
+// readPoolUsage reads the hourly statistics of each product in each pool of seats, and in all pools
+// together. gaps is true if audit entries are missing.
+func (r *reportRun) readPoolUsage() (pools map[poolProduct]*poolUsage, totals map[string]*dailyUsage, gaps bool, err error) {
+	pools = map[poolProduct]*poolUsage{}
+	totals = map[string]*dailyUsage{}
 	levels := PerPoolProduct | PerProduct
 	if r.scoped {
-		// The stored figures of a product include pools that this reader may not see.
+		// The stored statistics of a product include pools that this user may not see.
 		levels = PerPoolProduct
-		r.note("the recommendations cover only your pools, and a product's peak is the sum of those pools' peaks")
+		r.notef("the recommendations cover only your pools, and a product's peak is the sum of those pools' peaks")
 	}
-	if r.q.Server != "" {
+	if r.question.Server != "" {
 		// Other servers may have features of the same names.
 		levels = PerPoolProduct
 	}
-	err = r.part(Span{Product: r.q.Product, From: r.q.From, To: r.q.To}, 20, func(part *reading) error {
-		if !r.scoped && r.q.Vendor != "" && r.q.Server == "" {
+	err = r.runPart(Span{Product: r.question.Product, From: r.question.From, To: r.question.To}, 20, func(part *reportRun) error {
+		if !r.scoped && r.question.Vendor != "" && r.question.Server == "" {
 			// The vendor's products are picked afterwards, so that their peaks stay exact.
 			part.source.Covers = nil
-			part.sights = nil
+			part.monitored = nil
 		}
-		err := part.hours(r.q.From, levels, func(h *Hour) {
-			if h.Level == PerProduct {
-				if totals[h.Product] == nil {
-					totals[h.Product] = new(dailyUse)
+		err := part.visitHours(r.question.From, levels, func(hour *Hour) {
+			if hour.Level == PerProduct {
+				if totals[hour.Product] == nil {
+					totals[hour.Product] = new(dailyUsage)
 				}
-				totals[h.Product].take(h)
+				totals[hour.Product].addHour(hour)
 				return
 			}
-			x := pools[place{h.Pool, h.Product}]
-			if x == nil {
-				x = newPoolUse(h.Product)
-				pools[place{h.Pool, h.Product}] = x
+			pool := pools[poolProduct{hour.Pool, hour.Product}]
+			if pool == nil {
+				pool = newPoolUsage(hour.Product)
+				pools[poolProduct{hour.Pool, hour.Product}] = pool
 			}
-			x.take(h)
+			pool.addHour(hour)
 		})
 		r.From = part.From
 		r.Until = part.Until
-		gaps = part.unknown.touch(part.From, part.Until)
+		gaps = part.gaps.overlap(part.From, part.Until)
 		return err
 	})
 	// Products that take the same units have no seats of their own to judge.
-	maps.DeleteFunc(pools, func(at place, _ *poolUse) bool { return r.unitPools[at.Pool] != nil })
+	maps.DeleteFunc(pools, func(at poolProduct, _ *poolUsage) bool { return r.unitPools[at.Pool] != nil })
 	return pools, totals, gaps, err
 }
 
-func (p *dailyUse) take(h *Hour) {
-	p.covered += h.known()
-	p.unknown += h.unknown()
-	if h.unknown() > 0 && h.known() <= 0 && h.Peak == 0 {
+// addHour adds an hour. Hours must come in order of time.
+func (d *dailyUsage) addHour(hour *Hour) {
+	d.covered += hour.coveredTime()
+	d.stale += hour.staleTime()
+	if hour.staleTime() > 0 && hour.coveredTime() <= 0 && hour.Peak == 0 {
 		// A day without data is not one without demand.
 		return
 	}
-	if n := len(p.days); n == 0 || h.From.Sub(p.days[n-1].From) >= day {
-		p.days = append(p.days, Point{From: h.From.Truncate(day)})
+	if n := len(d.days); n == 0 || hour.From.Sub(d.days[n-1].From) >= day {
+		d.days = append(d.days, Point{From: hour.From.Truncate(day)})
 	}
-	last := &p.days[len(p.days)-1]
-	last.Peak = max(last.Peak, h.Peak)
-	last.Size = h.Size
+	last := &d.days[len(d.days)-1]
+	last.Peak = max(last.Peak, hour.Peak)
+	last.Size = hour.Size
 }
 
-// include adds the peaks and sizes of a pool.
-func (p *dailyUse) include(pool dailyUse) {
-	p.covered = max(p.covered, pool.covered)
-	p.unknown = max(p.unknown, pool.unknown)
-	for _, x := range pool.days {
-		i, found := slices.BinarySearchFunc(p.days, x.From, comparePoint)
+// addPool adds the peaks and sizes of a pool.
+func (d *dailyUsage) addPool(pool dailyUsage) {
+	d.covered = max(d.covered, pool.covered)
+	d.stale = max(d.stale, pool.stale)
+	for _, point := range pool.days {
+		i, found := slices.BinarySearchFunc(d.days, point.From, comparePoint)
 		if !found {
-			p.days = slices.Insert(p.days, i, Point{From: x.From})
+			d.days = slices.Insert(d.days, i, Point{From: point.From})
 		}
-		p.days[i].Peak += x.Peak
-		p.days[i].Size += x.Size
+		d.days[i].Peak += point.Peak
+		d.days[i].Size += point.Size
 	}
 }
 
-func (x *poolUse) take(h *Hour) {
-	x.dailyUse.take(h)
-	x.since = cmp.Or(x.since, h.From)
-	x.Pool = h.Pool
-	x.Site = h.Site
-	x.contract = h.Contract
-	x.Size = h.Size
-	x.gone = h.Gone
-	x.Peak = max(x.Peak, h.Peak)
-	x.Refusals = x.Refusals + h.Scarce + h.Queued
-	x.denials += h.Denials
-	x.Watched = h.sight != granted
-	x.FullHours += float64(h.fullMs) / float64(hourMs)
-	if x.Watched {
-		x.log.take(h)
+// addHour adds an hour of the pool's statistics. Hours must come in order of time.
+func (p *poolUsage) addHour(hour *Hour) {
+	p.dailyUsage.addHour(hour)
+	p.since = cmp.Or(p.since, hour.From)
+	p.Pool = hour.Pool
+	p.Site = hour.Site
+	p.contract = hour.Contract
+	p.Size = hour.Size
+	p.gone = hour.Gone
+	p.Peak = max(p.Peak, hour.Peak)
+	p.Refusals = p.Refusals + hour.Scarce + hour.Queued
+	p.denials += hour.Denials
+	p.Watched = hour.origin != originLicet
+	p.FullHours += float64(hour.fullMs) / float64(hourMs)
+	if p.Watched {
+		p.log.addHour(hour)
 	}
-	if h.Peak > 0 {
-		x.lastUsed = h.From
+	if hour.Peak > 0 {
+		p.lastUsed = hour.From
 	}
-	if h.Denials > 0 {
-		x.lastDenied = h.From
+	if hour.Denials > 0 {
+		p.lastDenied = hour.From
 	}
-	if h.Scarce+h.Queued > 0 {
-		x.shortHours = append(x.shortHours, h.From)
+	if hour.Scarce+hour.Queued > 0 {
+		p.shortHours = append(p.shortHours, hour.From)
 	}
-	x.countFull(h)
+	p.countFullDay(hour)
 }
 
-func (x *poolUse) countFull(h *Hour) {
-	if !h.full() {
+// countFullDay counts an hour's day if the pool was full in that hour.
+func (p *poolUsage) countFullDay(hour *Hour) {
+	if !hour.wasFull() {
 		return
 	}
-	if i, known := slices.BinarySearchFunc(x.fullDays, h.From.Truncate(day), time.Time.Compare); !known {
-		x.fullDays = slices.Insert(x.fullDays, i, h.From.Truncate(day))
-		x.FullDays++
+	if i, known := slices.BinarySearchFunc(p.fullDates, hour.From.Truncate(day), time.Time.Compare); !known {
+		p.fullDates = slices.Insert(p.fullDates, i, hour.From.Truncate(day))
+		p.FullDays++
 	}
 }
 
 // shortDays counts the days on which somebody got no seat at once.
-func (x *poolUse) shortDays() int { return countDays(x.shortHours) }
+func (p *poolUsage) shortDays() int { return countDays(p.shortHours) }
 
-func countDays(moments []time.Time) int {
+// countDays counts the distinct days of UTC among some times.
+func countDays(times []time.Time) int {
 	days := map[time.Time]bool{}
-	for _, at := range moments {
+	for _, at := range times {
 		days[at.UTC().Truncate(day)] = true
 	}
 	return len(days)

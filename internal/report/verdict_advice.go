@@ -9,137 +9,141 @@ import (
 )
 
 const (
-	// sureDays is how many days of history a verdict needs for high certainty. Less could miss a busy season.
-	sureDays = 48 * week
+	// highCertaintyDays is how many days of history a recommendation needs for high certainty. Less could miss a busy season.
+	highCertaintyDays = 48 * daysPerWeek
 	// idleDays is for how long nobody must have used a product before licet recommends dropping it.
-	idleDays = 26 * week
-	// A product is hardly used if its peak is at most one in fewSeats of its seats, or if it was
-	// used on at most one day in fewDays.
-	fewSeats, fewDays = 5, 10
+	idleDays = 26 * daysPerWeek
+	// A product is hardly used if its peak is at most a fifth of its seats, or if it was used on at most a tenth of
+	// the days.
+	hardlyUsedSeatRatio, hardlyUsedDayRatio = 5, 10
 )
 
 // The levels of Recommendation.Sure. A greater number means more doubt.
 const (
-	high = iota
-	medium
-	low
+	highCertainty = iota
+	mediumCertainty
+	lowCertainty
 )
 
-// judgement is a verdict in the making.
-type judgement struct {
-	Verdict
-	*productUse
+// builder puts together the Recommendation for one product: its numbers, its sentence, and the reasons for its
+// certainty.
+type builder struct {
+	Recommendation
+	*productUsage
 	until time.Time
-	// elsewhere are seats that the company owns, but that no move can bring.
-	moved, elsewhere uint64
-	doubt            int
-	reasons          []string
+	// moved counts the seats in Moves. ownedElsewhere counts the needed seats that the company owns, but that no move
+	// can supply.
+	moved, ownedElsewhere uint64
+	certainty             int
+	reasons               []string
 }
 
-// judge gives the verdict on a product whose pools have their curves.
-func (p *productUse) judge(v Verdict, until time.Time) Verdict {
-	j := &judgement{Verdict: v, productUse: p, until: until}
-	j.Product = p.name
-	j.Days = int(p.covered / day)
-	j.Moves = []Transfer{}
-	j.Price = p.cents / 100
-	for _, x := range p.days {
-		j.Peak = max(j.Peak, x.Peak)
+// recommend returns the recommendation for a product whose pools have been simulated. initial has the target and the
+// currency.
+func (p *productUsage) recommend(initial Recommendation, until time.Time) Recommendation {
+	b := &builder{Recommendation: initial, productUsage: p, until: until}
+	b.Product = p.name
+	b.Days = int(p.covered / day)
+	b.Moves = []Transfer{}
+	b.Price = p.priceCents / 100
+	for _, point := range p.days {
+		b.Peak = max(b.Peak, point.Peak)
 	}
-	var full []time.Time
-	for _, x := range p.pools {
-		if x.Trial == nil && x.Refusals == 0 && x.mayShrink() {
-			x.Spare = x.neverNeeded()
+	var fullDates []time.Time
+	for _, pool := range p.poolUsages {
+		if pool.Trial == nil && pool.Refusals == 0 && pool.mayShrink() {
+			pool.Spare = pool.seatsAbovePeak()
 		}
-		if j.brieflyIdle() {
-			x.Spare = 0
+		if b.brieflyIdle() {
+			pool.Spare = 0
 		}
-		full = append(full, x.fullDays...)
-		j.Seats += x.Size
-		j.Pools = append(j.Pools, x.PoolVerdict)
+		fullDates = append(fullDates, pool.fullDates...)
+		b.Seats += pool.Size
+		b.Pools = append(b.Pools, pool.PoolResult)
 	}
-	j.Owned = cmp.Or(j.bought, j.Seats)
-	if j.Days >= leastDays && !p.pools[0].assumedSize {
+	b.Owned = cmp.Or(b.bought, b.Seats)
+	if b.Days >= minDays && !p.poolUsages[0].assumedSize {
 		// The first and the last day are partial, but can be full days too.
-		j.Days = max(j.Days, countDays(full))
+		b.Days = max(b.Days, countDays(fullDates))
 	}
-	j.weighHistory()
-	if j.Days < leastDays {
-		j.say(TooEarly, "There is not enough history yet: a recommendation needs %d days of data, and licet has %d.",
-			leastDays, j.Days)
+	b.explainHistory()
+	if b.Days < minDays {
+		b.setAdvicef(TooEarly, "There is not enough history yet: a recommendation needs %d days of data, and licet has %d.",
+			minDays, b.Days)
 	} else {
-		j.distribute()
-		j.advise()
-		j.weighRange()
-		j.explain()
+		b.planOrder()
+		b.chooseAdvice()
+		b.addRange()
+		b.explain()
 	}
-	j.weighWatched()
-	j.Sure = [...]string{"high", "medium", "low"}[j.doubt]
-	j.Why = strings.Join(j.reasons, " ")
-	return j.Verdict
+	b.explainMonitored()
+	b.Sure = [...]string{"high", "medium", "low"}[b.certainty]
+	b.Why = strings.Join(b.reasons, " ")
+	return b.Recommendation
 }
 
-func (j *judgement) advise() {
-	needy := j.where(func(x *poolUse) bool { return x.More > 0 })
-	hindered := j.where(func(x *poolUse) bool { return x.hindered })
-	full := j.where(func(x *poolUse) bool { return x.often(j.until) })
-	unsolved := j.where((*poolUse).unsolved)
+// chooseAdvice picks the most urgent advice that applies.
+func (b *builder) chooseAdvice() {
+	short := b.poolsWhere(func(p *poolUsage) bool { return p.More > 0 })
+	blocked := b.poolsWhere(func(p *poolUsage) bool { return p.blockedByRules })
+	full := b.poolsWhere(func(p *poolUsage) bool { return p.isPolledAndOftenFull(b.until) })
+	unexplained := b.poolsWhere((*poolUsage).hasUnexplainedDenials)
 	switch {
-	case j.Buy > 0 && len(needy) == 0:
-		j.say(Buy, "The contracts grant only %s, and the pools need more. %s", counted(j.Owned, j.measure), j.deeds())
-	case j.Buy > 0:
-		j.say(Buy, "%s too few %ss. %s", named(needy, "has", "have"), j.measure, j.deeds())
-	case j.elsewhere > 0 && j.moved == 0:
-		j.say(Check, "%s too few %ss, but you own enough. %s", named(needy, "has", "have"), j.measure, j.deeds())
-	case len(needy) > 0:
-		j.say(Move, "%s too few %ss, but there are enough elsewhere. %s",
-			named(needy, "has", "have"), j.measure, j.deeds())
-	case len(hindered) > 0:
-		j.say(Check, "%s settings that make users wait. Change the settings before you buy or drop any %ss.",
-			named(hindered, "has", "have"), j.measure)
-	case len(unsolved) > 0:
-		j.say(Check, "%s checkouts, but licet can't tell how many seats would have prevented that. "+
-			"Check the denials report.", named(unsolved, "denied", "denied"))
+	case b.Buy > 0 && len(short) == 0:
+		b.setAdvicef(Buy, "The contracts grant only %s, and the pools need more. %s", countOf(b.Owned, b.measure), b.describeActions())
+	case b.Buy > 0:
+		b.setAdvicef(Buy, "%s too few %ss. %s", poolsWithVerb(short, "has", "have"), b.measure, b.describeActions())
+	case b.ownedElsewhere > 0 && b.moved == 0:
+		b.setAdvicef(Check, "%s too few %ss, but you own enough. %s", poolsWithVerb(short, "has", "have"), b.measure, b.describeActions())
+	case len(short) > 0:
+		b.setAdvicef(Move, "%s too few %ss, but there are enough elsewhere. %s",
+			poolsWithVerb(short, "has", "have"), b.measure, b.describeActions())
+	case len(blocked) > 0:
+		b.setAdvicef(Check, "%s settings that make users wait. Change the settings before you buy or drop any %ss.",
+			poolsWithVerb(blocked, "has", "have"), b.measure)
+	case len(unexplained) > 0:
+		b.setAdvicef(Check, "%s checkouts, but licet can't tell how many seats would have prevented that. "+
+			"Check the denials report.", poolsWithVerb(unexplained, "denied", "denied"))
 	case len(full) > 0:
-		j.sayFull(full)
+		b.adviseOftenFull(full)
 	default:
-		j.suffice()
+		b.adviseSufficient()
 	}
 }
 
-// deeds says in whole sentences what to move, buy and drop, and what that costs or saves.
-func (j *judgement) deeds() string {
-	var words []string
-	if j.moved > 0 {
-		words = append(words, "move "+counted(j.moved, j.measure))
+// describeActions says in whole sentences what to move, buy and drop, and what that costs or saves.
+func (b *builder) describeActions() string {
+	var parts []string
+	if b.moved > 0 {
+		parts = append(parts, "move "+countOf(b.moved, b.measure))
 	}
-	if j.elsewhere > 0 {
-		words = append(words, fmt.Sprintf("use %d more of the %ss that you already own", j.elsewhere, j.measure))
+	if b.ownedElsewhere > 0 {
+		parts = append(parts, fmt.Sprintf("use %d more of the %ss that you already own", b.ownedElsewhere, b.measure))
 	}
-	if j.Buy > 0 {
-		words = append(words, "buy "+counted(j.Buy, "more "+j.measure)+j.priced(" for %s a year", j.Cost))
+	if b.Buy > 0 {
+		parts = append(parts, "buy "+countOf(b.Buy, "more "+b.measure)+b.withPrice(" for %s a year", b.Cost))
 	}
-	if j.Drop > 0 {
-		words = append(words, "drop "+counted(j.Drop, j.measure)+j.priced(" to save %s a year", j.Saving))
+	if b.Drop > 0 {
+		parts = append(parts, "drop "+countOf(b.Drop, b.measure)+b.withPrice(" to save %s a year", b.Saving))
 	}
 	var sentences []string
-	if actions := listed(words); actions != "" {
+	if actions := joinAnd(parts); actions != "" {
 		sentences = append(sentences, strings.ToUpper(actions[:1])+actions[1:]+".")
 	}
-	smaller := j.where(func(x *poolUse) bool { return x.Trial != nil && x.Spare > 0 })
-	if j.Drop > 0 && len(smaller) > 0 {
-		sentences = append(sentences, tradeOff(smaller[0].within, j.Verdict))
+	smaller := b.poolsWhere(func(p *poolUsage) bool { return p.Trial != nil && p.Spare > 0 })
+	if b.Drop > 0 && len(smaller) > 0 {
+		sentences = append(sentences, describeTradeOff(smaller[0].within, b.Recommendation))
 	}
-	if j.Buy+j.Drop == 0 {
-		sentences = append(sentences, buyNone)
+	if b.Buy+b.Drop == 0 {
+		sentences = append(sentences, noNeedToBuy)
 	}
 	return strings.Join(sentences, " ")
 }
 
-const buyNone = "You don't need to buy more."
+const noNeedToBuy = "You don't need to buy more."
 
-// listed joins the parts of a sentence as "a, b and c".
-func listed(parts []string) string {
+// joinAnd joins the parts of a sentence as "a, b and c".
+func joinAnd(parts []string) string {
 	last := len(parts) - 1
 	if last < 1 {
 		return strings.Join(parts, "")
@@ -147,116 +151,116 @@ func listed(parts []string) string {
 	return strings.Join(parts[:last], ", ") + " and " + parts[last]
 }
 
-// priced returns words with an amount, or none if the product has no price.
-func (j *judgement) priced(format string, amount float64) string {
-	if j.Price == 0 {
+// withPrice formats a phrase with an amount of money, or returns "" if the product has no price.
+func (b *builder) withPrice(format string, amount float64) string {
+	if b.Price == 0 {
 		return ""
 	}
-	return fmt.Sprintf(format, Money(amount, j.Currency))
+	return fmt.Sprintf(format, Money(amount, b.Currency))
 }
 
-func (j *judgement) say(advice Advice, format string, args ...any) {
-	j.Advice = advice
-	j.Sentence = fmt.Sprintf(format, args...)
+func (b *builder) setAdvicef(advice Advice, format string, args ...any) {
+	b.Advice = advice
+	b.Sentence = fmt.Sprintf(format, args...)
 }
 
-func (j *judgement) because(doubt int, format string, args ...any) {
-	j.doubt = max(j.doubt, doubt)
-	j.reasons = append(j.reasons, fmt.Sprintf(format, args...))
+// addReasonf adds a sentence to Why, and limits the certainty to a level.
+func (b *builder) addReasonf(certainty int, format string, args ...any) {
+	b.certainty = max(b.certainty, certainty)
+	b.reasons = append(b.reasons, fmt.Sprintf(format, args...))
 }
 
-func (j *judgement) where(is func(*poolUse) bool) []*poolUse {
-	return slices.DeleteFunc(slices.Clone(j.pools), func(x *poolUse) bool { return !is(x) })
+func (b *builder) poolsWhere(matches func(*poolUsage) bool) []*poolUsage {
+	return slices.DeleteFunc(slices.Clone(b.poolUsages), func(p *poolUsage) bool { return !matches(p) })
 }
 
-// unsolved reports whether people often lacked seats, and no replay showed what would help, or nobody who asked
-// ever got one.
-func (x *poolUse) unsolved() bool {
-	shortWithoutReplay := x.Trial == nil && !x.polled() && x.shortDays() >= leastShortDays
-	alwaysDenied := x.Peak == 0 && x.denials > 0 && x.More == 0
+// hasUnexplainedDenials reports whether users were denied, and licet can't tell how many seats would have helped.
+func (p *poolUsage) hasUnexplainedDenials() bool {
+	shortWithoutReplay := p.Trial == nil && !p.lacksLog() && p.shortDays() >= minShortageDays
+	alwaysDenied := p.Peak == 0 && p.denials > 0 && p.More == 0
 	return shortWithoutReplay || alwaysDenied
 }
 
-// mayShrink is false for a shared pool, which has no seats of its own, and for a young or a polled one, which hasn't
-// shown its peak.
-func (x *poolUse) mayShrink() bool {
-	return x.covered >= leastDays*day && !x.shared() && !x.polled() && !x.definition.GetEnded() && !x.kept
+// mayShrink reports whether licet may recommend fewer seats. A shared pool has none of its own, and a new or only
+// polled pool hasn't shown its real peak.
+func (p *poolUsage) mayShrink() bool {
+	return p.covered >= minDays*day && !p.isShared() && !p.lacksLog() && !p.definition.GetEnded() && !p.protected
 }
 
-// neverNeeded returns the seats beyond the pool's peak, of which it keeps one.
-func (x *poolUse) neverNeeded() uint64 {
-	return less(x.Size, max(x.Peak+x.inherited, 1))
+// seatsAbovePeak returns the seats that were never in use. A pool keeps at least one seat.
+func (p *poolUsage) seatsAbovePeak() uint64 {
+	return subOrZero(p.Size, max(p.Peak+p.inheritedPeak, 1))
 }
 
 // brieflyIdle reports whether nobody has used the product, but for too short a time to drop it.
-func (j *judgement) brieflyIdle() bool { return j.Peak == 0 && j.Days < idleDays }
+func (b *builder) brieflyIdle() bool { return b.Peak == 0 && b.Days < idleDays }
 
-func (j *judgement) daysInUse() int {
+func (b *builder) daysInUse() int {
 	used := 0
-	for _, x := range j.days {
-		if x.Peak > 0 {
+	for _, point := range b.days {
+		if point.Peak > 0 {
 			used++
 		}
 	}
-	return min(used, j.Days)
+	return min(used, b.Days)
 }
 
-// suffice gives the verdict on a product that needs no more seats.
-func (j *judgement) suffice() {
-	used := j.daysInUse()
-	peak := fmt.Sprintf("usage peaked at %d of %s", j.Peak, counted(j.Owned, j.measure))
-	polled := j.where((*poolUse).polled)
+// adviseSufficient chooses the advice for a product that needs no more seats.
+func (b *builder) adviseSufficient() {
+	used := b.daysInUse()
+	peak := fmt.Sprintf("usage peaked at %d of %s", b.Peak, countOf(b.Owned, b.measure))
+	polled := b.poolsWhere((*poolUsage).lacksLog)
 	switch {
-	case len(polled) > 0 && j.Drop == 0:
-		j.sayPolled(polled, peak)
-	case used == 0 && len(polled) == 0 && !j.keepsSeats():
-		j.sayUnused()
-	case j.Drop > 0 && (fewSeats*j.Peak <= j.Seats || fewDays*used <= j.Days):
-		j.say(HardlyUsed, "This product is hardly used: it was in use on %s, and %s. %s",
-			counted(used, "day"), peak, j.deeds())
-	case j.Drop > 0:
-		j.say(Drop, "This product's %s, and fewer %ss would still meet the target. %s", peak, j.measure, j.deeds())
+	case len(polled) > 0 && b.Drop == 0:
+		b.advisePolled(polled, peak)
+	case used == 0 && len(polled) == 0 && !b.hasProtectedSeats():
+		b.adviseUnused()
+	case b.Drop > 0 && (hardlyUsedSeatRatio*b.Peak <= b.Seats || hardlyUsedDayRatio*used <= b.Days):
+		b.setAdvicef(HardlyUsed, "This product is hardly used: it was in use on %s, and %s. %s",
+			countOf(used, "day"), peak, b.describeActions())
+	case b.Drop > 0:
+		b.setAdvicef(Drop, "This product's %s, and fewer %ss would still meet the target. %s", peak, b.measure, b.describeActions())
 	default:
-		j.sayKeep(peak)
+		b.adviseKeep(peak)
 	}
 }
 
-func (j *judgement) sayKeep(peak string) {
-	switch short := j.where(func(x *poolUse) bool { return x.Refusals > 0 || x.best > 0 }); {
-	case slices.ContainsFunc(short, func(x *poolUse) bool { return x.best > 0 || x.Trial == nil }):
-		j.say(Keep, "%s short of seats on only a few days. %s", named(short, "was", "were"), buyNone)
-	case len(short) > 0 || slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.denials > 0 }):
-		j.say(Keep, "Your current %ss meet the target. %s", j.measure, buyNone)
+func (b *builder) adviseKeep(peak string) {
+	switch short := b.poolsWhere(func(p *poolUsage) bool { return p.Refusals > 0 || p.bestChange > 0 }); {
+	case slices.ContainsFunc(short, func(p *poolUsage) bool { return p.bestChange > 0 || p.Trial == nil }):
+		b.setAdvicef(Keep, "%s short of seats on only a few days. %s", poolsWithVerb(short, "was", "were"), noNeedToBuy)
+	case len(short) > 0 || slices.ContainsFunc(b.poolUsages, func(p *poolUsage) bool { return p.denials > 0 }):
+		b.setAdvicef(Keep, "Your current %ss meet the target. %s", b.measure, noNeedToBuy)
 	default:
-		j.say(Keep, "Nobody had to wait for a seat, and %s. %s", peak, buyNone)
+		b.setAdvicef(Keep, "Nobody had to wait for a seat, and %s. %s", peak, noNeedToBuy)
 	}
 }
 
-func (j *judgement) sayUnused() {
-	what := "this product"
-	if j.pools[0].isFeature {
-		what = "this feature"
+func (b *builder) adviseUnused() {
+	subject := "this product"
+	if b.poolUsages[0].isFeature {
+		subject = "this feature"
 	}
-	if j.brieflyIdle() {
-		j.say(TooEarly, "Nobody has used %s in %d days, but it may be needed at other times of the year. "+
-			"licet recommends dropping it only after %d idle days.", what, j.Days, idleDays)
-		j.doubt = low
+	if b.brieflyIdle() {
+		b.setAdvicef(TooEarly, "Nobody has used %s in %d days, but it may be needed at other times of the year. "+
+			"licet recommends dropping it only after %d idle days.", subject, b.Days, idleDays)
+		b.certainty = lowCertainty
 		return
 	}
-	j.say(HardlyUsed, "Nobody has used %s in %d days. %s", what, j.Days, j.deeds())
+	b.setAdvicef(HardlyUsed, "Nobody has used %s in %d days. %s", subject, b.Days, b.describeActions())
 }
 
-// wasFull begins a sentence about some pools.
-func wasFull(pools []*poolUse) string {
+// describeFullDays returns a phrase such as "Pool cad was full on 3 days".
+func describeFullDays(pools []*poolUsage) string {
 	var days []time.Time
-	for _, x := range pools {
-		days = append(days, x.fullDays...)
+	for _, pool := range pools {
+		days = append(days, pool.fullDates...)
 	}
-	return named(pools, "was", "were") + " full on " + counted(countDays(days), "day")
+	return poolsWithVerb(pools, "was", "were") + " full on " + countOf(countDays(days), "day")
 }
 
-// named begins a sentence with some pools, and the verb that fits their number.
-func named(pools []*poolUse, singular, plural string) string {
+// poolsWithVerb returns the start of a sentence, such as "Pool cad has" or "3 pools have".
+func poolsWithVerb(pools []*poolUsage, singular, plural string) string {
 	switch len(pools) {
 	case 1:
 		return "Pool " + pools[0].Pool + " " + singular
@@ -266,9 +270,10 @@ func named(pools []*poolUse, singular, plural string) string {
 	return fmt.Sprintf("%d pools %s", len(pools), plural)
 }
 
-func counted[N int | uint64](n N, what string) string {
+// countOf returns a number with its noun, such as "1 seat" or "2 seats".
+func countOf[N int | uint64](n N, noun string) string {
 	if n == 1 {
-		return "1 " + what
+		return "1 " + noun
 	}
-	return fmt.Sprintf("%d %ss", n, what)
+	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -10,152 +10,157 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 )
 
-// contracts are those that the pool draws on.
-func (x *poolUse) contracts() []string {
-	return append([]string{x.contract}, x.definition.GetPool().GetMoreContracts()...)
+// contractIDs lists the contracts that the pool draws on.
+func (p *poolUsage) contractIDs() []string {
+	return append([]string{p.contract}, p.definition.GetPool().GetMoreContracts()...)
 }
 
-func (x *poolUse) shared() bool { return x.definition.GetPool().GetShared() }
+func (p *poolUsage) isShared() bool { return p.definition.GetPool().GetShared() }
 
-// markKept marks the pools that must not be made smaller.
-func (r *reading) markKept(products []*productUse) {
-	for _, p := range products {
-		for _, x := range p.pools {
-			x.kept = r.source.State != nil && slices.ContainsFunc(x.contracts(), r.source.State.ForbidsFewerSeats)
+// markProtectedPools marks the hosted customers' pools for which the vendor forbids recommending fewer seats (rule
+// M7).
+func (r *reportRun) markProtectedPools(products []*productUsage) {
+	for _, product := range products {
+		for _, pool := range product.poolUsages {
+			pool.protected = r.source.State != nil && slices.ContainsFunc(pool.contractIDs(), r.source.State.ForbidsFewerSeats)
 		}
 	}
 }
 
-// countOwned finds out what the contracts of a product grant, and what of it is in no pool.
-func (r *reading) countOwned(p *productUse) {
+// countOwnedSeats finds out how many seats a product's contracts grant, and how many of them are not allocated to a
+// pool.
+func (r *reportRun) countOwnedSeats(product *productUsage) {
 	if r.source.Unpooled == nil {
 		return
 	}
-	p.unpooled = map[string]uint64{}
-	for _, x := range p.pools {
-		for _, contract := range slices.DeleteFunc(x.contracts(), contracts.IsOwn) {
-			p.unpooled[contract] = r.source.Unpooled(contract, p.name)
+	product.unallocated = map[string]uint64{}
+	for _, pool := range product.poolUsages {
+		for _, contract := range slices.DeleteFunc(pool.contractIDs(), contracts.IsOwn) {
+			product.unallocated[contract] = r.source.Unpooled(contract, product.name)
 		}
 	}
 	// The state knows only the present.
-	if v := r.source.State; v != nil && !r.over(r.source.Now.Add(-day)) {
-		p.countBought(v)
+	if view := r.source.State; view != nil && !r.isPastEnd(r.source.Now.Add(-day)) {
+		product.countBought(view)
 	}
 }
 
-// countBought includes the purchases that no pool has yet. It adds nothing up across customers.
-func (p *productUse) countBought(v *fsm.View) {
+// countBought adds up the seats of all current contracts, including those that no pool uses yet. It does nothing if
+// the pools belong to several customers.
+func (p *productUsage) countBought(view *fsm.View) {
 	customers := map[string]bool{}
-	for contract := range p.unpooled {
-		if c, found := v.Contract(contract); found {
-			customers[c.Customer()] = true
+	for contract := range p.unallocated {
+		if purchase, found := view.Contract(contract); found {
+			customers[purchase.Customer()] = true
 		}
 	}
 	if len(customers) != 1 {
 		return
 	}
-	for _, c := range v.Contracts("", math.MaxInt) {
-		if c.Vendor == p.vendor && customers[c.Customer()] && !c.Ended && !c.Doc.Start.After(v.Clock().Wall()) {
-			p.bought += c.Doc.Products[p.name].Quantity
-			p.overdraft += c.Doc.Products[p.name].Overdraft
+	for _, purchase := range view.Contracts("", math.MaxInt) {
+		if purchase.Vendor == p.vendorID && customers[purchase.Customer()] && !purchase.Ended && !purchase.Doc.Start.After(view.Clock().Wall()) {
+			p.bought += purchase.Doc.Products[p.name].Quantity
+			p.overdraft += purchase.Doc.Products[p.name].Overdraft
 		}
 	}
 }
 
-// donor is a pool with spare seats, or the seats of a contract that are in no pool.
-type donor struct {
+// spareSource is a pool with spare seats, or the seats of a contract that are in no pool.
+type spareSource struct {
 	pool, contract string
 	seats          uint64
 }
 
-// donors lists the seats that can be spared. Seats in no pool come first, because nobody loses them, and then the
-// pools with the most.
-func (j *judgement) donors() (list []*donor) {
-	for _, x := range j.pools {
-		list = append(list, &donor{x.Pool, x.contract, x.Spare})
+// spareSources lists the seats that can be moved or dropped. Unallocated seats come first, because nobody loses them,
+// and then the pools with the most spare seats.
+func (b *builder) spareSources() (list []*spareSource) {
+	for _, pool := range b.poolUsages {
+		list = append(list, &spareSource{pool.Pool, pool.contract, pool.Spare})
 	}
-	slices.SortStableFunc(list, func(a, b *donor) int { return cmp.Compare(b.seats, a.seats) })
-	for _, contract := range slices.Sorted(maps.Keys(j.unpooled)) {
+	slices.SortStableFunc(list, func(x, y *spareSource) int { return cmp.Compare(y.seats, x.seats) })
+	for _, contract := range slices.Sorted(maps.Keys(b.unallocated)) {
 		// The unallocated seats of a contract are not spare if a shared pool draws on them.
-		drawsOnContract := func(x *poolUse) bool { return x.shared() && slices.Contains(x.contracts(), contract) }
-		if !slices.ContainsFunc(j.pools, drawsOnContract) {
-			list = slices.Insert(list, 0, &donor{"", contract, j.unpooled[contract]})
+		drawsOnContract := func(pool *poolUsage) bool { return pool.isShared() && slices.Contains(pool.contractIDs(), contract) }
+		if !slices.ContainsFunc(b.poolUsages, drawsOnContract) {
+			list = slices.Insert(list, 0, &spareSource{"", contract, b.unallocated[contract]})
 		}
 	}
 	return list
 }
 
-// distribute covers what pools need with spare seats of their contracts. It buys what is still lacking, and drops
-// what is left over.
-func (j *judgement) distribute() {
-	donors := j.donors()
-	for _, x := range j.pools {
-		lacks := x.More
-		for _, d := range donors {
-			if n := min(lacks, d.seats); n > 0 && slices.Contains(x.contracts(), d.contract) {
-				j.Moves = append(j.Moves, Transfer{d.pool, x.Pool, n})
-				lacks -= n
-				d.seats -= n
-				j.moved += n
+// planOrder decides what to move, buy and drop. It covers each pool's shortage with spare seats of the same
+// contracts, buys what is still missing, and drops what is left over.
+func (b *builder) planOrder() {
+	sources := b.spareSources()
+	for _, pool := range b.poolUsages {
+		missing := pool.More
+		for _, source := range sources {
+			if n := min(missing, source.seats); n > 0 && slices.Contains(pool.contractIDs(), source.contract) {
+				b.Moves = append(b.Moves, Transfer{source.pool, pool.Pool, n})
+				missing -= n
+				source.seats -= n
+				b.moved += n
 			}
 		}
-		j.Buy += lacks
+		b.Buy += missing
 	}
-	for _, d := range donors {
-		j.Drop += d.seats
+	for _, source := range sources {
+		b.Drop += source.seats
 	}
-	j.balance()
-	j.Cost = j.cents * float64(j.Buy) / 100
-	j.Saving = j.cents * float64(j.Drop) / 100
-	j.UnusedCost = j.cents * float64(j.Unused) / 100
+	b.reconcileWithContracts()
+	b.Cost = b.priceCents * float64(b.Buy) / 100
+	b.Saving = b.priceCents * float64(b.Drop) / 100
+	b.UnusedCost = b.priceCents * float64(b.Unused) / 100
 }
 
-// balance holds what the pools need against all that was bought, which may be more or less than they have.
-func (j *judgement) balance() {
-	var promised, shared, sharedMore, used, denials uint64
-	for _, x := range j.pools {
-		needs := x.Size + x.More - x.Spare
-		if x.shared() {
-			needs = min(x.Size, x.Peak) + x.More
-			sharedMore += x.More
-			shared += needs
+// reconcileWithContracts corrects the order by comparing what the pools need with all the seats that were bought,
+// which may be more or fewer than the pools have.
+func (b *builder) reconcileWithContracts() {
+	var allocated, shared, sharedMore, used, denials uint64
+	for _, pool := range b.poolUsages {
+		poolNeed := pool.Size + pool.More - pool.Spare
+		if pool.isShared() {
+			poolNeed = min(pool.Size, pool.Peak) + pool.More
+			sharedMore += pool.More
+			shared += poolNeed
 		} else {
-			promised += needs
+			allocated += poolNeed
 		}
-		used += max(needs, x.Peak)
-		denials += x.denials
+		used += max(poolNeed, pool.Peak)
+		denials += pool.denials
 	}
 	// Shared pools have their peaks at different times.
-	sharedNeed := min(shared, j.Peak+sharedMore)
-	needed := max(promised+sharedNeed, j.Peak*one(j.gonePeak > 0))
-	j.Unused = less(j.Owned, max(used, needed))
-	if j.bought > 0 {
-		shortfall := min(j.Buy, less(needed, j.bought))
-		overallocated := less(promised, j.bought+j.overdraft)
+	sharedNeed := min(shared, b.Peak+sharedMore)
+	needed := max(allocated+sharedNeed, b.Peak*oneIf(b.deletedPoolsPeak > 0))
+	b.Unused = subOrZero(b.Owned, max(used, needed))
+	if b.bought > 0 {
+		shortfall := min(b.Buy, subOrZero(needed, b.bought))
+		overallocated := subOrZero(allocated, b.bought+b.overdraft)
 		buy := max(shortfall, overallocated)
-		j.elsewhere = less(j.Buy, buy)
-		j.Buy = buy
-		j.Drop = less(j.bought, needed)
+		b.ownedElsewhere = subOrZero(b.Buy, buy)
+		b.Buy = buy
+		b.Drop = subOrZero(b.bought, needed)
 	}
 	switch {
-	case j.keepsSeats():
-		j.Drop = 0
-		j.Unused = 0
-	case j.brieflyIdle():
-		j.Drop = 0
-	case j.Peak == 0 && denials == 0 && !slices.ContainsFunc(j.pools, (*poolUse).polled):
-		j.Drop = j.Owned
-		j.Unused = j.Owned
-	case j.Drop > 0 && slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.hindered || x.unsolved() }):
-		j.because(medium, "At the recorded usage you could drop %s, but the users who were denied may need more.",
-			counted(j.Drop, j.measure))
-		j.Drop = 0
+	case b.hasProtectedSeats():
+		b.Drop = 0
+		b.Unused = 0
+	case b.brieflyIdle():
+		b.Drop = 0
+	case b.Peak == 0 && denials == 0 && !slices.ContainsFunc(b.poolUsages, (*poolUsage).lacksLog):
+		b.Drop = b.Owned
+		b.Unused = b.Owned
+	case b.Drop > 0 && slices.ContainsFunc(b.poolUsages, func(p *poolUsage) bool { return p.blockedByRules || p.hasUnexplainedDenials() }):
+		b.addReasonf(mediumCertainty, "At the recorded usage you could drop %s, but the users who were denied may need more.",
+			countOf(b.Drop, b.measure))
+		b.Drop = 0
 	}
 }
 
-// keepsSeats reports whether the product has a hosted customer's seats, which only its vendor may suggest giving up.
-func (j *judgement) keepsSeats() bool {
-	return slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.kept })
+// hasProtectedSeats reports whether the product has a hosted customer's seats, which only its vendor may suggest giving up.
+func (b *builder) hasProtectedSeats() bool {
+	return slices.ContainsFunc(b.poolUsages, func(p *poolUsage) bool { return p.protected })
 }
 
-func less(a, b uint64) uint64 { return a - min(a, b) }
+// subOrZero returns a-b, or 0 if b is greater.
+func subOrZero(a, b uint64) uint64 { return a - min(a, b) }

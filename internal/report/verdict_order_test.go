@@ -11,56 +11,56 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-func (r recorded) purchase(id string, seats uint64, days int) {
+func (r recorder) purchase(id string, seats uint64, days int) {
 	document, err := (&signed.Contract{
 		ID: id, Revision: r.index, Customer: "Acme", Email: "it@example.com", Start: epoch.AddDate(0, -1, 0),
 		Expiry:   epoch.AddDate(0, 0, days),
 		Products: map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: seats}},
-	}).Sign(vendor)
+	}).Sign(vendorKey)
 	o := r.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
 	if err != nil || o.Refusal != nil {
 		r.t.Fatal(err, o.Refusal)
 	}
 }
 
-func (r recorded) lyon(p *fsmpb.Pool) {
+func (r recorder) putLyon(p *fsmpb.Pool) {
 	p.Name, p.TtlDefault, p.TtlMax, p.Products = "lyon", base.MaxTTL, base.MaxTTL, []*fsmpb.PoolProduct{{Name: "cad"}}
-	r.pool(p)
+	r.putPool(p)
 }
 
-// The company has bought ten seats. A verdict buys none that it owns, and drops none that somebody wants.
+// The company has bought ten seats. A recommendation buys none that it owns, and drops none that somebody wants.
 func TestVerdictKnowsWhatIsOwned(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		history func(r recorded)
+		history func(r recorder)
 		want    string
 	}{
-		"a purchase in no pool yet": {func(r recorded) {
-			r.site("lyon", 10)
+		"a purchase in no pool yet": {func(r recorder) {
+			r.addSite("lyon", 10)
 			r.work(21, 13, 0)
 			r.purchase("more", 3, 900)
 		}, "check 13 +0 -0"},
-		"a purchase has ended": {func(r recorded) {
+		"a purchase has ended": {func(r recorder) {
 			r.purchase("more", 6, 10)
-			r.lyon(&fsmpb.Pool{Size: 16, MoreContracts: []string{"more"}})
+			r.putLyon(&fsmpb.Pool{Size: 16, MoreContracts: []string{"more"}})
 			r.work(21, 13, 0)
 		}, "buy 10 +3 -0"},
-		"a shared pool is too small": {func(r recorded) { r.lyon(&fsmpb.Pool{Size: 4, Shared: true}); r.work(21, 7, 0) }, "check 10 +0 -3"},
-		"a shared pool gets what is left": {func(r recorded) {
-			r.site("paris", 8)
-			r.lyon(&fsmpb.Pool{Size: 10, Shared: true})
+		"a shared pool is too small": {func(r recorder) { r.putLyon(&fsmpb.Pool{Size: 4, Shared: true}); r.work(21, 7, 0) }, "check 10 +0 -3"},
+		"a shared pool gets what is left": {func(r recorder) {
+			r.addSite("paris", 8)
+			r.putLyon(&fsmpb.Pool{Size: 10, Shared: true})
 			r.work(21, 7, 8)
 		}, "buy 10 +5 -0"},
-		"two pools are merged": {func(r recorded) {
-			r.site("lyon", 5)
-			r.site("paris", 5)
+		"two pools are merged": {func(r recorder) {
+			r.addSite("lyon", 5)
+			r.addSite("paris", 5)
 			r.work(21, 4, 4)
 			r.do(deletePool("paris"))
-			r.site("lyon", 10)
+			r.addSite("lyon", 10)
 		}, "drop 10 +0 -2"},
-		"nobody is let in": {func(r recorded) { r.site("lyon", 10); r.do(activate("lyon", false)); r.work(21, 7, 0) }, "check 10 +0 -0"},
-		"rigs are asked for by name": {func(r recorded) {
-			r.lyon(&fsmpb.Pool{Contract: "own:lyon", Size: 4})
+		"nobody is let in": {func(r recorder) { r.addSite("lyon", 10); r.do(activate("lyon", false)); r.work(21, 7, 0) }, "check 10 +0 -0"},
+		"rigs are asked for by name": {func(r recorder) {
+			r.putLyon(&fsmpb.Pool{Contract: "own:lyon", Size: 4})
 			for i := range 21 {
 				lease := r.do(checkout(&fsmpb.Checkout{
 					Pool: "lyon", Product: "cad", User: "ci", Seat: fmt.Sprint(1 + i%3),

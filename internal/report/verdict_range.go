@@ -26,95 +26,98 @@ type alternative struct {
 	why, topic string
 }
 
-// doubt lowers the certainty to a level.
+// doubt is a sentence for Recommendation.Why, with the highest certainty that it allows.
 type doubt struct {
 	level int
 	why   string
 }
 
-func (x *poolUse) doubtf(level int, format string, args ...any) {
-	x.doubts = append(x.doubts, doubt{level, fmt.Sprintf(format, args...)})
+// addDoubtf adds a sentence to the recommendation's reasons, and limits its certainty to a level.
+func (p *poolUsage) addDoubtf(level int, format string, args ...any) {
+	p.doubts = append(p.doubts, doubt{level, fmt.Sprintf(format, args...)})
 }
 
 // addAlternative notes how many seats the pool needs if an assumption is wrong.
-func (x *poolUse) addAlternative(seats uint64, why, topic string) {
-	x.alternatives = append(x.alternatives, alternative{seats, why, topic})
+func (p *poolUsage) addAlternative(seats uint64, why, topic string) {
+	p.alternatives = append(p.alternatives, alternative{seats, why, topic})
 }
 
-// tryAlternatives replays the other ways to read the denials, and leaves the Demand changed.
-func (x *poolUse) tryAlternatives(d *Demand, seatsFor func(*Demand) uint64) {
-	if x.Refusals == 0 {
+// tryAlternatives replays the other ways to interpret the denials, as retries or as separate jobs. It leaves the
+// demand changed.
+func (p *poolUsage) tryAlternatives(demand *Demand, seatsFor func(*Demand) uint64) {
+	if p.Refusals == 0 {
 		return
 	}
-	settle := "Give each job a name with --job to settle that."
-	if x.Watched {
-		settle = "The job history of your scheduler or build server settles that."
+	nextStep := "Give each job a name with --job to settle that."
+	if p.Watched {
+		nextStep = "The job history of your scheduler or build server settles that."
 	}
 	try := func(other *Demand, condition string) {
-		if seats := seatsFor(other); difference(seats, x.Size) != x.best {
-			why := fmt.Sprintf("%s, %s may need %d. %s", condition, x.title(), seats, settle)
-			x.addAlternative(seats, why, "jobs")
+		if seats := seatsFor(other); signedDiff(seats, p.Size) != p.bestChange {
+			why := fmt.Sprintf("%s, %s may need %d. %s", condition, p.title(), seats, nextStep)
+			p.addAlternative(seats, why, "jobs")
 		}
 	}
-	if other := d.asParallel(); other != nil {
+	if other := demand.asParallelJobs(); other != nil {
 		try(other, "Repeated denials of one user on one host count as retries. If they were all parallel jobs")
 	}
-	if d.acrossHosts {
-		d.linkRetries()
-		d.assume()
-		try(d, "Denials of one user on several hosts count as retries. If they were separate jobs")
-	} else if d.linkHosts() > 0 {
-		d.learnFromNext()
-		try(d, "Denials of one user on several hosts count as separate jobs. If they were retries")
+	if demand.retriesAcrossHosts {
+		demand.linkRetries()
+		demand.fillInAssumptions()
+		try(demand, "Denials of one user on several hosts count as retries. If they were separate jobs")
+	} else if demand.linkRetriesAcrossHosts() > 0 {
+		demand.refineHoldTimes()
+		try(demand, "Denials of one user on several hosts count as separate jobs. If they were retries")
 	}
 }
 
-// doubtBetween returns the certainty that remains if either of two numbers of seats may be right.
-func doubtBetween(a, b uint64) int {
+// certaintyBetween returns the certainty that remains if either of two numbers of seats may be right.
+func certaintyBetween(a, b uint64) int {
 	switch gap := max(a, b) - min(a, b); {
 	case gap <= max(1, min(a, b)/10):
-		return high
+		return highCertainty
 	case gap <= min(a, b)/7:
-		return medium
+		return mediumCertainty
 	}
-	return low
+	return lowCertainty
 }
 
 // needed is how many seats the recommendation leaves the pool with.
-func (x PoolVerdict) needed() uint64 { return x.Size + x.More - x.Spare }
+func (p PoolResult) needed() uint64 { return p.Size + p.More - p.Spare }
 
 // Needed is how many seats the recommendation leaves the product with.
-func (x *Verdict) Needed() uint64 { return less(cmp.Or(x.Owned, x.Seats)+x.Buy, x.Drop) }
+func (r *Recommendation) Needed() uint64 { return subOrZero(cmp.Or(r.Owned, r.Seats)+r.Buy, r.Drop) }
 
-// weighRange gives the recommendation a range if its pools' alternatives differ enough from it.
-func (j *judgement) weighRange() {
-	r := Range{Lowest: j.Needed(), Highest: j.Needed()}
-	for _, x := range j.pools {
-		for _, d := range x.doubts {
-			j.because(d.level, "%s", d.why)
+// addRange adds the pools' doubts to the reasons, and gives the recommendation a range if their alternatives differ
+// enough from it.
+func (b *builder) addRange() {
+	bounds := Range{Lowest: b.Needed(), Highest: b.Needed()}
+	for _, pool := range b.poolUsages {
+		for _, reason := range pool.doubts {
+			b.addReasonf(reason.level, "%s", reason.why)
 		}
-		if x.busy != nil {
-			j.BusyDays = append(j.BusyDays, *x.busy)
+		if pool.busyDays != nil {
+			b.BusyDays = append(b.BusyDays, *pool.busyDays)
 		}
 		var fewer, more uint64
-		for _, other := range x.alternatives {
+		for _, other := range pool.alternatives {
 			// A hosted customer gets no hint to give up seats (rule M7).
-			if doubtBetween(other.seats, x.needed()) == high || x.kept && other.seats < x.Size {
+			if certaintyBetween(other.seats, pool.needed()) == highCertainty || pool.protected && other.seats < pool.Size {
 				continue
 			}
-			fewer = max(fewer, less(x.needed(), other.seats))
-			more = max(more, less(other.seats, x.needed()))
-			if !strings.Contains(r.Why, other.why) {
-				r.Why = strings.TrimSpace(r.Why + " " + other.why)
-				r.Topics = slices.Compact(append(r.Topics, other.topic))
+			fewer = max(fewer, subOrZero(pool.needed(), other.seats))
+			more = max(more, subOrZero(other.seats, pool.needed()))
+			if !strings.Contains(bounds.Why, other.why) {
+				bounds.Why = strings.TrimSpace(bounds.Why + " " + other.why)
+				bounds.Topics = slices.Compact(append(bounds.Topics, other.topic))
 			}
 		}
-		r.Lowest = less(r.Lowest, fewer)
-		r.Highest += more
+		bounds.Lowest = subOrZero(bounds.Lowest, fewer)
+		bounds.Highest += more
 	}
-	if r.Lowest < r.Highest {
-		j.Range = &r
-		j.because(max(medium, doubtBetween(r.Lowest, r.Highest)), "%s", r.Why)
-		j.Sentence += fmt.Sprintf(" This is uncertain: you may need from %s %ss in all.", j.Range, j.measure)
+	if bounds.Lowest < bounds.Highest {
+		b.Range = &bounds
+		b.addReasonf(max(mediumCertainty, certaintyBetween(bounds.Lowest, bounds.Highest)), "%s", bounds.Why)
+		b.Sentence += fmt.Sprintf(" This is uncertain: you may need from %s %ss in all.", b.Range, b.measure)
 	}
 }

@@ -15,30 +15,30 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// firm is a cluster with the newest rules and no pools, whose rows go into files. It begins on
+// firm is a cluster with the newest rules and no pools, whose audit entries go into files. It begins on
 // Monday, 2 March 2026, at 8:00 UTC.
-func firm(t *testing.T) recorded {
+func firm(t *testing.T) recorder {
 	t.Helper()
 	files, _, err := audit.Open(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { files.Close() })
-	r := recorded{newCluster(t, func(*trail.Write) {}), files}
-	r.keepAllRows()
-	r.save()
+	r := recorder{newCluster(t, func(*trail.Write) {}), files}
+	r.keepAllEntries()
+	r.flush()
 	return r
 }
 
-func (r recorded) site(name string, size uint64, reservations ...*fsmpb.Reservation) {
-	r.pool(&fsmpb.Pool{
+func (r recorder) addSite(name string, size uint64, reservations ...*fsmpb.Reservation) {
+	r.putPool(&fsmpb.Pool{
 		Name: name, Site: name, Size: size, TtlDefault: base.MaxTTL, TtlMax: base.MaxTTL,
 		Products: []*fsmpb.PoolProduct{{Name: "cad", Reservations: reservations}},
 	})
 }
 
 // work has so many people ask in Lyon and Paris each morning, and keep what they get for four hours.
-func (r recorded) work(days, lyon, paris int) {
+func (r recorder) work(days, lyon, paris int) {
 	for range days {
 		var leases []uint64
 		for i := range lyon + paris {
@@ -54,12 +54,13 @@ func (r recorded) work(days, lyon, paris int) {
 		for _, lease := range leases {
 			r.do(checkIn(lease))
 		}
-		r.save()
+		r.flush()
 		r.wait(20 * time.Hour)
 	}
 }
 
-func (r recorded) source() report.Source {
+// source returns the source from which a running node would make reports.
+func (r recorder) source() report.Source {
 	return report.Source{Path: r.files.Dir, Last: r.files.Last(), Now: r.now, Yield: func(int) error { return nil }}
 }
 
@@ -67,7 +68,7 @@ func TestVerdict(t *testing.T) {
 	t.Parallel()
 	type moves = []report.Transfer
 	for name, tt := range map[string]struct {
-		history        func(r recorded)
+		history        func(r recorder)
 		unpooled       uint64
 		advice         report.Advice
 		sentence, sure string
@@ -75,7 +76,7 @@ func TestVerdict(t *testing.T) {
 		moves          moves
 	}{
 		"move": {
-			history: func(r recorded) { r.work(80, 3, 2); r.work(14, 7, 2) },
+			history: func(r recorder) { r.work(80, 3, 2); r.work(14, 7, 2) },
 			advice:  report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 3 seats and drop 5 seats.",
 			sure: "medium",
 			why: "With today's 4 seats, somebody would wait for more than 10 minutes about 42 times in 94 days " +
@@ -85,20 +86,20 @@ func TestVerdict(t *testing.T) {
 			moves: moves{{From: "paris", To: "lyon", Seats: 3}},
 		},
 		"one busy day counts against the giver": {
-			history: func(r recorded) { r.work(1, 0, 9); r.work(21, 7, 2) },
+			history: func(r recorder) { r.work(1, 0, 9); r.work(21, 7, 2) },
 			advice:  report.Buy, sentence: "Pool lyon has too few seats. Move 1 seat and buy 2 more seats.",
 			sure: "low", span: "9 to 16", moves: moves{{From: "paris", To: "lyon", Seats: 1}},
 		},
 		"reserved seats stay": {
-			history: func(r recorded) {
-				r.site("paris", 10, &fsmpb.Reservation{Name: "board", Seats: 8, Groups: []string{"board"}})
+			history: func(r recorder) {
+				r.addSite("paris", 10, &fsmpb.Reservation{Name: "board", Seats: 8, Groups: []string{"board"}})
 				r.work(21, 5, 2)
 			},
 			advice: report.Buy, sentence: "Pool lyon has too few seats. Buy 1 more seat.", sure: "medium",
 		},
 		"a reservation is no shortage": {
-			history: func(r recorded) {
-				r.site("lyon", 4, &fsmpb.Reservation{Name: "board", Seats: 2, Groups: []string{"board"}})
+			history: func(r recorder) {
+				r.addSite("lyon", 4, &fsmpb.Reservation{Name: "board", Seats: 2, Groups: []string{"board"}})
 				r.work(21, 4, 2)
 			},
 			advice:   report.Check,
@@ -106,62 +107,62 @@ func TestVerdict(t *testing.T) {
 			sure:     "medium", why: `The setting "reservations" of pool lyon blocked 42 requests`,
 		},
 		"both are full": {
-			history: func(r recorded) { r.work(21, 6, 11) },
+			history: func(r recorder) { r.work(21, 6, 11) },
 			advice:  report.Buy, sentence: "Pools lyon and paris have too few seats. Buy 3 more seats.", sure: "medium",
 		},
 		"seats in no pool go first": {
-			history: func(r recorded) { r.work(21, 7, 2) }, unpooled: 2,
+			history: func(r recorder) { r.work(21, 7, 2) }, unpooled: 2,
 			advice: report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 3 seats and drop 7 seats.",
 			sure: "medium", moves: moves{{To: "lyon", Seats: 2}, {From: "paris", To: "lyon", Seats: 1}},
 		},
 		"already enlarged": {
-			history: func(r recorded) { r.work(21, 6, 2); r.site("lyon", 6); r.work(1, 5, 2) },
+			history: func(r recorder) { r.work(21, 6, 2); r.addSite("lyon", 6); r.work(1, 5, 2) },
 			advice:  report.Drop, sure: "medium",
 			sentence: "This product's usage peaked at 7 of 16 seats, and fewer seats would still meet the target. Drop 8 seats.",
 		},
 		"a busy season counts": {
-			history: func(r recorded) { r.work(3, 6, 2); r.work(57, 1, 1) },
+			history: func(r recorder) { r.work(3, 6, 2); r.work(57, 1, 1) },
 			advice:  report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 2 seats and drop 6 seats.",
 			sure: "low", span: "3 to 8", moves: moves{{From: "paris", To: "lyon", Seats: 2}},
 		},
 		"seldom": {
-			history: func(r recorded) { r.work(20, 1, 1); r.work(2, 6, 10) },
+			history: func(r recorder) { r.work(20, 1, 1); r.work(2, 6, 10) },
 			advice:  report.Keep, sentence: "Pool lyon was short of seats on only a few days. You don't need to buy more.",
 			sure: "low", span: "2 to 16",
 		},
 		"enough": {
-			history: func(r recorded) { r.work(21, 4, 10) },
+			history: func(r recorder) { r.work(21, 4, 10) },
 			advice:  report.Keep, sure: "medium",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
 		},
 		"hardly used": {
-			history: func(r recorded) { r.work(2, 1, 3); r.work(20, 0, 0) },
+			history: func(r recorder) { r.work(2, 1, 3); r.work(20, 0, 0) },
 			advice:  report.HardlyUsed, sure: "low", span: "2 to 4",
 			sentence: "This product is hardly used: it was in use on 2 days, and usage peaked at 4 of 14 seats. Drop 10 seats.",
 		},
 		"quiet months don't make up for the last ones": {
-			history: func(r recorded) { r.work(135, 4, 10); r.work(5, 5, 10) },
+			history: func(r recorder) { r.work(135, 4, 10); r.work(5, 5, 10) },
 			advice:  report.Buy, sentence: "Pool lyon has too few seats. Buy 1 more seat.", sure: "medium",
 			why: "One seat fewer than that would miss the target in the last 13 weeks.",
 		},
 		"demand grows": {
-			history: func(r recorded) { r.work(49, 3, 8); r.work(49, 4, 10) },
+			history: func(r recorder) { r.work(49, 3, 8); r.work(49, 4, 10) },
 			advice:  report.Keep, sure: "medium",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
 			why:      "Demand is growing: its daily peak was 27 % higher in the last 6 weeks than in the first 6.",
 		},
 		"demand halves": {
-			history: func(r recorded) { r.work(49, 4, 10); r.work(49, 2, 5) },
+			history: func(r recorder) { r.work(49, 4, 10); r.work(49, 2, 5) },
 			advice:  report.Keep, sure: "low", why: "Demand is falling: its daily peak was 50 % lower",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
 		},
 		"holidays are no trend": {
-			history: func(r recorded) { r.work(315, 4, 10); r.work(21, 1, 1) },
+			history: func(r recorder) { r.work(315, 4, 10); r.work(21, 1, 1) },
 			advice:  report.Keep, sure: "high",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
 		},
 		"too little history": {
-			history: func(r recorded) { r.work(20, 7, 2) },
+			history: func(r recorder) { r.work(20, 7, 2) },
 			advice:  report.TooEarly, sure: "low", why: "Run the report again in 1 day.",
 			sentence: "There is not enough history yet: a recommendation needs 21 days of data, and licet has 20.",
 		},
@@ -169,8 +170,8 @@ func TestVerdict(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := firm(t)
-			r.site("lyon", 4)
-			r.site("paris", 10)
+			r.addSite("lyon", 4)
+			r.addSite("paris", 10)
 			tt.history(r)
 			source := r.source()
 			source.Unpooled = func(string, string) uint64 { return tt.unpooled }
@@ -199,22 +200,22 @@ func TestVerdict(t *testing.T) {
 
 func TestTradeOff(t *testing.T) {
 	t.Parallel()
-	shrunk := func(today, after report.Scenario) report.PoolVerdict {
+	shrunk := func(today, after report.Scenario) report.PoolResult {
 		after.More = -6
-		return report.PoolVerdict{Spare: 6, Trial: &report.Trial{Curve: []report.Scenario{after, today}}}
+		return report.PoolResult{Spare: 6, Trial: &report.Trial{Curve: []report.Scenario{after, today}}}
 	}
 	farm := shrunk(
 		report.Scenario{Needs: 50, Jobs: 50, JobWait: 960},
 		report.Scenario{Needs: 50, Jobs: 50, JobWait: 2400, JobsLost: 1})
 	office := shrunk(report.Scenario{Needs: 1000, Held: 4}, report.Scenario{Needs: 1000, Unmet: 5, Held: 6})
-	for want, pools := range map[string][]report.PoolVerdict{
+	for want, pools := range map[string][]report.PoolResult{
 		"In return, jobs would wait 40.0 minutes on average instead of 16.0, and 1 more job would never run.": {farm},
 		"In the pools that lose seats, 0.7 % of requests would wait for more than 10 minutes (today: none).": {
 			office, {More: 2},
 		},
 		"": {{Spare: 6}},
 	} {
-		if got := report.TradeOff(report.Verdict{Drop: 4, Pools: pools}); got != want {
+		if got := report.TradeOff(report.Recommendation{Drop: 4, Pools: pools}); got != want {
 			t.Errorf("got %q instead of %q", got, want)
 		}
 	}
@@ -223,8 +224,8 @@ func TestTradeOff(t *testing.T) {
 func TestVerdictOfOneSite(t *testing.T) {
 	t.Parallel()
 	r := firm(t)
-	r.site("lyon", 4)
-	r.site("paris", 10)
+	r.addSite("lyon", 4)
+	r.addSite("paris", 10)
 	r.work(21, 7, 2)
 	source := r.source()
 	source.Covers = func(p *fsmpb.Pool, _ time.Time) bool { return p.Name == "lyon" }
@@ -240,8 +241,8 @@ func TestVerdictOfOneSite(t *testing.T) {
 func TestWeek(t *testing.T) {
 	t.Parallel()
 	r := firm(t)
-	r.site("lyon", 4)
-	r.site("paris", 10)
+	r.addSite("lyon", 4)
+	r.addSite("paris", 10)
 	r.work(35, 5, 2)
 	paris, err := report.Zone("Europe/Paris")
 	if err != nil {
@@ -271,7 +272,7 @@ func TestWeek(t *testing.T) {
 func TestVerdictOnProductsThatShareAPool(t *testing.T) {
 	t.Parallel()
 	r := firm(t)
-	r.pool(&fsmpb.Pool{
+	r.putPool(&fsmpb.Pool{
 		Name: "lyon", Size: 4, TtlDefault: base.MaxTTL, TtlMax: base.MaxTTL,
 		Products: []*fsmpb.PoolProduct{{Name: "cad"}, {Name: "sim", Cap: 1}},
 	})

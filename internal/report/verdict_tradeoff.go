@@ -7,60 +7,62 @@ import (
 )
 
 // TradeOff says in a sentence how much longer users and jobs would wait in the pools that lose seats. It is empty
-// unless some of the verdicts drop seats of a pool that was simulated.
-func TradeOff(verdicts ...Verdict) string { return tradeOff(UsualWithin, verdicts...) }
+// unless some of the recommendations drop seats of a pool that was simulated.
+func TradeOff(verdicts ...Recommendation) string { return describeTradeOff(DefaultWithin, verdicts...) }
 
-func tradeOff(within time.Duration, verdicts ...Verdict) string {
-	var today, advised service
+func describeTradeOff(within time.Duration, verdicts ...Recommendation) string {
+	var today, advised serviceLevel
 	simulated := false
 	lead := "In return, "
-	for _, v := range verdicts {
-		for _, x := range v.Pools {
+	for _, result := range verdicts {
+		for _, pool := range result.Pools {
 			switch {
-			case v.Drop == 0:
-			case x.Trial == nil || x.Spare == 0:
+			case result.Drop == 0:
+			case pool.Trial == nil || pool.Spare == 0:
 				lead = "In the pools that lose seats, "
 			default:
 				simulated = true
-				today.add(x.Trial.At(0), x.Trial.At(0))
-				advised.add(x.Trial.At(x.Change()), x.Trial.At(0))
+				today.addPool(pool.Trial.At(0), pool.Trial.At(0))
+				advised.addPool(pool.Trial.At(pool.Change()), pool.Trial.At(0))
 			}
 		}
 	}
 	if !simulated {
 		return ""
 	}
-	losses := lossesSince(advised, today, within)
+	losses := describeLosses(advised, today, within)
 	if len(losses) == 0 {
 		return "Dropping seats would add little or no waiting."
 	}
 	return lead + strings.Join(losses, ", and ") + "."
 }
 
-// add includes a pool. It uses only fields that the API has, so that the console gets the same result as the node.
-func (s *service) add(x, today Scenario) {
-	s.requests += x.Needs - x.Jobs
+// addPool adds a pool's scenario. It uses only fields that the API has, so that the console gets the same result as
+// the node.
+func (s *serviceLevel) addPool(scenario, today Scenario) {
+	s.requests += scenario.Needs - scenario.Jobs
 	// In a smaller pool, reservations block more requests.
-	s.unserved += x.Unmet + less(x.Held, today.Held)
-	s.jobWait = (s.jobWait*float64(s.jobs) + x.JobWait*float64(x.Jobs)) / float64(max(s.jobs+x.Jobs, 1))
-	s.jobs += x.Jobs
-	s.jobsLost += x.JobsLost
+	s.unserved += scenario.Unmet + subOrZero(scenario.Held, today.Held)
+	s.jobWait = (s.jobWait*float64(s.jobs) + scenario.JobWait*float64(scenario.Jobs)) / float64(max(s.jobs+scenario.Jobs, 1))
+	s.jobs += scenario.Jobs
+	s.jobsLost += scenario.JobsLost
 }
 
-func lossesSince(s, today service, within time.Duration) (losses []string) {
-	if s.unserved > today.unserved {
+// describeLosses returns a phrase for each way in which a service level is worse than today's.
+func describeLosses(advised, today serviceLevel, within time.Duration) (losses []string) {
+	if advised.unserved > today.unserved {
 		losses = append(losses, fmt.Sprintf("%s of requests would wait for more than %s (today: %s)",
-			percentOf(s.unserved, s.requests), counted(int(within/time.Minute), "minute"),
+			percentOf(advised.unserved, advised.requests), countOf(int(within/time.Minute), "minute"),
 			percentOf(today.unserved, today.requests)))
 	}
 	// The sentence shows tenths of a minute, so a smaller difference would be invisible.
 	const precisionSeconds = 6
-	if s.jobWait >= today.jobWait+precisionSeconds {
+	if advised.jobWait >= today.jobWait+precisionSeconds {
 		losses = append(losses, fmt.Sprintf("jobs would wait %.1f minutes on average instead of %.1f",
-			s.jobWait/60, today.jobWait/60))
+			advised.jobWait/60, today.jobWait/60))
 	}
-	if s.jobsLost > today.jobsLost {
-		losses = append(losses, counted(s.jobsLost-today.jobsLost, "more job")+" would never run")
+	if advised.jobsLost > today.jobsLost {
+		losses = append(losses, countOf(advised.jobsLost-today.jobsLost, "more job")+" would never run")
 	}
 	return losses
 }

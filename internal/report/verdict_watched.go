@@ -14,31 +14,33 @@ import (
 // Until then it is only polled: licet may have missed any number of denials and checkouts, and claims nothing about
 // them (rule O7).
 
-// logCoverage is for how long licet has read a monitored pool's log without a break.
+// logCoverage tracks for how long licet has read a monitored pool's log. A break of more than a day resets it.
 type logCoverage struct {
 	from           time.Time
 	length, missed time.Duration
 }
 
-func (c *logCoverage) take(h *Hour) {
-	if h.loggedMs == 0 {
-		c.missed += h.known()
+func (c *logCoverage) addHour(hour *Hour) {
+	if hour.loggedMs == 0 {
+		c.missed += hour.coveredTime()
 		if c.missed > day {
 			*c = logCoverage{}
 		}
 		return
 	}
 	if c.length == 0 {
-		c.from = h.From
+		c.from = hour.From
 	}
-	c.length += h.known()
+	c.length += hour.coveredTime()
 	c.missed = 0
 }
 
-func (x *poolUse) polled() bool { return x.Watched && !x.isFeature && x.log.length < leastDays*day }
+// lacksLog reports whether the pool is monitored, and licet has read its server's log for too short a time or not at
+// all.
+func (p *poolUsage) lacksLog() bool { return p.Watched && !p.isFeature && p.log.length < minDays*day }
 
 // Polled reports whether the pool is monitored, and the recommendation is not based on its server's log.
-func (x PoolVerdict) Polled() bool { return x.Watched && x.Trial == nil }
+func (p PoolResult) Polled() bool { return p.Watched && p.Trial == nil }
 
 // serverPool returns a pool that grants seats as a monitored server does. licet's own rules don't bind that server.
 func serverPool(name, product string, size uint64, watch *fsmpb.Watch) *fsmpb.PoolRecord {
@@ -48,58 +50,58 @@ func serverPool(name, product string, size uint64, watch *fsmpb.Watch) *fsmpb.Po
 	}}
 }
 
-// asAtServer prepares the replay of a monitored pool for the time that its log covers.
-func (x *poolUse) asAtServer(d *Demand) {
-	if x.Watched && d.pool != nil {
-		d.From = later(d.From, x.log.from)
-		d.pool = serverPool(x.Pool, x.product, d.pool.Pool.Size, d.pool.Watch)
+// adaptToServer prepares the replay of a monitored pool for the time that its log covers.
+func (p *poolUsage) adaptToServer(demand *Demand) {
+	if p.Watched && demand.definition != nil {
+		demand.From = later(demand.From, p.log.from)
+		demand.definition = serverPool(p.Pool, p.product, demand.definition.Pool.Size, demand.definition.Watch)
 	}
 }
 
-// often reports whether a polled pool was full on enough recent days that somebody was probably denied.
-func (x *poolUse) often(until time.Time) bool {
-	if !x.polled() || x.FullDays < leastShortDays {
+// isPolledAndOftenFull reports whether a polled pool was full on enough recent days that somebody was probably denied.
+func (p *poolUsage) isPolledAndOftenFull(until time.Time) bool {
+	if !p.lacksLog() || p.FullDays < minShortageDays {
 		return false
 	}
-	return until.Sub(x.fullDays[x.FullDays-leastShortDays]) <= 8*week*day
+	return until.Sub(p.fullDates[p.FullDays-minShortageDays]) <= 8*daysPerWeek*day
 }
 
-// weighWatched says what the recommendation for monitored pools is based on.
-func (j *judgement) weighWatched() {
-	for _, x := range j.where(func(x *poolUse) bool { return x.Watched }) {
+// explainMonitored says what the recommendation for monitored pools is based on.
+func (b *builder) explainMonitored() {
+	for _, pool := range b.poolsWhere(func(p *poolUsage) bool { return p.Watched }) {
 		switch {
-		case !x.polled() || j.Advice == TooEarly:
-		case x.log.length > 0:
-			j.because(low, "licet has read the log of pool %s for only %d of the %d days that it needs.",
-				x.Pool, x.log.length/day, leastDays)
+		case !pool.lacksLog() || b.Advice == TooEarly:
+		case pool.log.length > 0:
+			b.addReasonf(lowCertainty, "licet has read the log of pool %s for only %d of the %d days that it needs.",
+				pool.Pool, pool.log.length/day, minDays)
 		default:
-			j.because(low, "Pool %s is only polled, and was full for %s. Add --log to `licet observe`, "+
-				"or run `licet report logs` on the server's debug log.", x.Pool, counted(x.fullHours(), "hour"))
+			b.addReasonf(lowCertainty, "Pool %s is only polled, and was full for %s. Add --log to `licet observe`, "+
+				"or run `licet report logs` on the server's debug log.", pool.Pool, countOf(pool.roundedFullHours(), "hour"))
 		}
-		if x.unknown >= max(time.Hour, x.covered/50) {
-			j.because(medium, "The usage of %s is unknown for %s.", x.title(), counted(int(x.unknown/time.Hour), "hour"))
+		if pool.stale >= max(time.Hour, pool.covered/50) {
+			b.addReasonf(mediumCertainty, "The usage of %s is unknown for %s.", pool.title(), countOf(int(pool.stale/time.Hour), "hour"))
 		}
 	}
 }
 
-func (x *poolUse) fullHours() int { return int(math.Round(x.FullHours)) }
+func (p *poolUsage) roundedFullHours() int { return int(math.Round(p.FullHours)) }
 
-// sayFull gives the verdict on a product whose polled pools were often full.
-func (j *judgement) sayFull(pools []*poolUse) {
+// adviseOftenFull chooses the advice for a product whose polled pools were often full.
+func (b *builder) adviseOftenFull(pools []*poolUsage) {
 	hours := 0
-	for _, x := range pools {
-		hours += x.fullHours()
+	for _, pool := range pools {
+		hours += pool.roundedFullHours()
 	}
-	j.say(Check, "%s, for about %s in total. Before you buy more, check the monitored server's log for denials.",
-		wasFull(pools), counted(max(hours, 1), "hour"))
+	b.setAdvicef(Check, "%s, for about %s in total. Before you buy more, check the monitored server's log for denials.",
+		describeFullDays(pools), countOf(max(hours, 1), "hour"))
 }
 
-// sayPolled gives the verdict on a product whose polled pools showed no shortage.
-func (j *judgement) sayPolled(pools []*poolUse, peak string) {
-	often := "never"
-	if slices.ContainsFunc(pools, func(x *poolUse) bool { return x.FullDays > 0 }) {
-		often = "rarely"
+// advisePolled chooses the advice for a product whose polled pools showed no shortage.
+func (b *builder) advisePolled(pools []*poolUsage, peak string) {
+	frequency := "never"
+	if slices.ContainsFunc(pools, func(p *poolUsage) bool { return p.FullDays > 0 }) {
+		frequency = "rarely"
 	}
-	j.say(Keep, "This product was %s seen at capacity, and its observed %s. Polling misses denials and short "+
-		"checkouts, so licet can't tell how many seats you need.", often, peak)
+	b.setAdvicef(Keep, "This product was %s seen at capacity, and its observed %s. Polling misses denials and short "+
+		"checkouts, so licet can't tell how many seats you need.", frequency, peak)
 }

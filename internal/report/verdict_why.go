@@ -9,159 +9,162 @@ import (
 	"time"
 )
 
-func (j *judgement) weighHistory() {
+// explainHistory says how much history the recommendation is based on.
+func (b *builder) explainHistory() {
 	switch {
-	case j.Days < leastDays:
-		j.because(low, "Run the report again in %s.", counted(leastDays-j.Days, "day"))
-	case j.Days < sureDays:
-		j.because(medium, "The recommendation is based on only %d days of data, and other months may differ.", j.Days)
+	case b.Days < minDays:
+		b.addReasonf(lowCertainty, "Run the report again in %s.", countOf(minDays-b.Days, "day"))
+	case b.Days < highCertaintyDays:
+		b.addReasonf(mediumCertainty, "The recommendation is based on only %d days of data, and other months may differ.", b.Days)
 	default:
-		j.because(high, "The recommendation is based on %d days of data.", j.Days)
+		b.addReasonf(highCertainty, "The recommendation is based on %d days of data.", b.Days)
 	}
-	if j.gaps {
-		j.because(medium, "Part of the history is missing.")
+	if b.hasGaps {
+		b.addReasonf(mediumCertainty, "Part of the history is missing.")
 	}
 }
 
-// explain says what the advice brings in each pool, and what speaks against it.
-func (j *judgement) explain() {
-	for i, x := range j.pools {
+// explain describes the effect of the recommendation in each pool, and lists the reasons to doubt it.
+func (b *builder) explain() {
+	for i, pool := range b.poolUsages {
 		switch {
-		case x.Trial != nil:
-			j.Pools[i].Why = j.curveWords(x)
-			j.weighCurve(x)
-		case x.unsolved():
-			j.because(low, "Pool %s could not be simulated, because %s.", x.Pool, x.untried)
-		case !x.polled():
-			j.because(medium, "Pool %s could not be simulated, because %s.", x.Pool, x.untried)
+		case pool.Trial != nil:
+			b.Pools[i].Why = b.compareScenarios(pool)
+			b.explainSimulation(pool)
+		case pool.hasUnexplainedDenials():
+			b.addReasonf(lowCertainty, "Pool %s could not be simulated, because %s.", pool.Pool, pool.whyNotSimulated)
+		case !pool.lacksLog():
+			b.addReasonf(mediumCertainty, "Pool %s could not be simulated, because %s.", pool.Pool, pool.whyNotSimulated)
 		}
-		for _, setting := range slices.Sorted(maps.Keys(x.Held)) {
-			j.because(medium, "The setting %q of pool %s blocked %s, for which the recommendation includes no seats.",
-				setting, x.Pool, counted(x.Held[setting], "request"))
+		for _, setting := range slices.Sorted(maps.Keys(pool.Held)) {
+			b.addReasonf(mediumCertainty, "The setting %q of pool %s blocked %s, for which the recommendation includes no seats.",
+				setting, pool.Pool, countOf(pool.Held[setting], "request"))
 		}
 	}
-	if j.Unused > 0 && j.Price > 0 {
-		j.because(high, "You pay %s a year for %s that nobody used.", Money(j.UnusedCost, j.Currency), counted(j.Unused, j.measure))
+	if b.Unused > 0 && b.Price > 0 {
+		b.addReasonf(highCertainty, "You pay %s a year for %s that nobody used.", Money(b.UnusedCost, b.Currency), countOf(b.Unused, b.measure))
 	}
-	if j.Advice == HardlyUsed && j.Days < 52*week {
-		j.because(medium, "Check that nobody needs it in the rest of the year.")
+	if b.Advice == HardlyUsed && b.Days < 52*daysPerWeek {
+		b.addReasonf(mediumCertainty, "Check that nobody needs it in the rest of the year.")
 	}
-	j.weighTrend()
-	j.weighOwned()
+	b.explainTrend()
+	b.explainOwned()
 }
 
-func (j *judgement) weighOwned() {
-	if j.gonePeak > 0 {
-		j.because(medium, "Pools that no longer exist had up to %s in use, so the others keep room for their users.",
-			counted(j.gonePeak, j.measure))
+// explainOwned adds the reasons that concern deleted pools and unallocated seats.
+func (b *builder) explainOwned() {
+	if b.deletedPoolsPeak > 0 {
+		b.addReasonf(mediumCertainty, "Pools that no longer exist had up to %s in use, so the others keep room for their users.",
+			countOf(b.deletedPoolsPeak, b.measure))
 	}
-	if j.elsewhere > 0 {
-		j.because(medium, "To use the seats that you already own, enlarge the pool, "+
+	if b.ownedElsewhere > 0 {
+		b.addReasonf(mediumCertainty, "To use the seats that you already own, enlarge the pool, "+
 			"and add the contract that has them if its terms are compatible.")
 	}
-	if j.Drop > 0 && j.Owned > j.Seats {
-		j.because(high, "You own %s, and have allocated only %d to pools.", counted(j.Owned, j.measure), j.Seats)
+	if b.Drop > 0 && b.Owned > b.Seats {
+		b.addReasonf(highCertainty, "You own %s, and have allocated only %d to pools.", countOf(b.Owned, b.measure), b.Seats)
 	}
-	if j.Buy > 0 && j.unpooled == nil {
-		j.because(medium, "Before you buy, check for spare seats that are not allocated to a pool, "+
+	if b.Buy > 0 && b.unallocated == nil {
+		b.addReasonf(mediumCertainty, "Before you buy, check for spare seats that are not allocated to a pool, "+
 			"or are in pools that this report doesn't cover.")
 	}
 }
 
-func (j *judgement) weighCurve(x *poolUse) {
-	t := x.Trial
-	pool := x.definition.Pool
-	if t.Until.Sub(t.From) < x.covered-2*day {
-		j.because(medium, "The simulation of %s only starts on %s, so it keeps enough seats for its peak.",
-			x.title(), t.From.Format(time.DateOnly))
+// explainSimulation adds the reasons to doubt a pool's simulation, and hints at other ways to fix its shortage.
+func (b *builder) explainSimulation(pool *poolUsage) {
+	simulation := pool.Trial
+	definition := pool.definition.Pool
+	if simulation.Until.Sub(simulation.From) < pool.covered-2*day {
+		b.addReasonf(mediumCertainty, "The simulation of %s only starts on %s, so it keeps enough seats for its peak.",
+			pool.title(), simulation.From.Format(time.DateOnly))
 	}
-	if today := t.At(0); 5*min(today.Unmet, x.Refusals) > today.Needs {
-		j.because(medium, "So many requests for %s went unserved that some users may have stopped trying.", x.title())
+	if today := simulation.At(0); 5*min(today.Unmet, pool.Refusals) > today.Needs {
+		b.addReasonf(mediumCertainty, "So many requests for %s went unserved that some users may have stopped trying.", pool.title())
 	}
 	switch {
-	case x.room > 0:
-		j.because(high, "The products in pool %s compete for its seats. "+
-			"Cap each product at the number of seats that it has now, and raise the pool's size to %d.", x.Pool, x.room)
-	case x.covered < sureDays*day && j.Days >= sureDays:
-		j.because(medium, "Pool %s is only %d days old.", x.Pool, x.covered/day)
-	case x.More == 0:
-	case pool.Linger > 0:
-		j.because(medium, "Seats in pool %s linger after check-in, so a shorter linger time may also help.", x.Pool)
-	case pool.Shared || len(pool.Products) > 1 && j.measure == "seat":
-		j.because(medium, "Pool %s shares its seats with other pools or products, "+
-			"so more seats for them may also help.", x.Pool)
-	case t.Missed < 10 && t.At(0).Jobs == 0:
-		j.because(medium, "So few requests for %s went unserved that this may be chance.", x.title())
+	case pool.sufficientSize > 0:
+		b.addReasonf(highCertainty, "The products in pool %s compete for its seats. "+
+			"Cap each product at the number of seats that it has now, and raise the pool's size to %d.", pool.Pool, pool.sufficientSize)
+	case pool.covered < highCertaintyDays*day && b.Days >= highCertaintyDays:
+		b.addReasonf(mediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.covered/day)
+	case pool.More == 0:
+	case definition.Linger > 0:
+		b.addReasonf(mediumCertainty, "Seats in pool %s linger after check-in, so a shorter linger time may also help.", pool.Pool)
+	case definition.Shared || len(definition.Products) > 1 && b.measure == "seat":
+		b.addReasonf(mediumCertainty, "Pool %s shares its seats with other pools or products, "+
+			"so more seats for them may also help.", pool.Pool)
+	case simulation.Missed < 10 && simulation.At(0).Jobs == 0:
+		b.addReasonf(mediumCertainty, "So few requests for %s went unserved that this may be chance.", pool.title())
 	}
 }
 
-// curveWords compares today's seats with the recommended number, and says what one seat fewer would mean.
-func (j *judgement) curveWords(x *poolUse) string {
-	today := x.Trial.At(0)
-	advised := x.Trial.At(x.Change())
-	fewer := x.Trial.At(x.Change() - 1)
+// compareScenarios compares today's seats with the recommended number, and says what one seat fewer would mean.
+func (b *builder) compareScenarios(pool *poolUsage) string {
+	today := pool.Trial.At(0)
+	advised := pool.Trial.At(pool.Change())
+	fewer := pool.Trial.At(pool.Change() - 1)
 	if today.Needs == 0 {
 		return "Nobody requested a seat."
 	}
 	var sentences []string
-	if !x.assumedSize {
-		sentences = []string{fmt.Sprintf("With today's %s, %s.", counted(today.Size, j.measure), j.waiting(x, today))}
+	if !pool.assumedSize {
+		sentences = []string{fmt.Sprintf("With today's %s, %s.", countOf(today.Size, b.measure), b.describeWaiting(pool, today))}
 	}
-	if x.Change() != 0 || x.assumedSize {
-		sentences = append(sentences, fmt.Sprintf("With %s, %s.", counted(advised.Size, j.measure), j.waiting(x, advised)))
+	if pool.Change() != 0 || pool.assumedSize {
+		sentences = append(sentences, fmt.Sprintf("With %s, %s.", countOf(advised.Size, b.measure), b.describeWaiting(pool, advised)))
 	}
-	words := strings.Join(sentences, " ")
-	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", j.measure, j.priced("save %s a year, but ", j.Price))
-	unserved := func(x Scenario) uint64 { return x.Unmet + x.BlockedByReservation() + x.JobsLost }
-	served := difference(unserved(fewer), unserved(advised))
+	text := strings.Join(sentences, " ")
+	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", b.measure, b.withPrice("save %s a year, but ", b.Price))
+	countUnserved := func(s Scenario) uint64 { return s.Unmet + s.BlockedByReservation() + s.JobsLost }
+	moreUnserved := signedDiff(countUnserved(fewer), countUnserved(advised))
 	switch {
 	case fewer.Size == 0 && advised.Size > 1:
-		words += " That many are needed for the largest request, or for seats that are reserved or requested by name."
+		text += " That many are needed for the largest request, or for seats that are reserved or requested by name."
 	case fewer.Size == 0:
-	case j.Target.accepts(fewer.service()) && !j.Target.accepts(fewer.RecentService()):
-		words += oneFewer + fmt.Sprintf("miss the target in the last %d weeks.", recentWeeks)
-	case j.Target.metBy(fewer) && !j.Target.safelyMetBy(fewer):
-		words += oneFewer + "only just meet the target."
-	case served > 0:
-		words += oneFewer + fmt.Sprintf("leave %s unserved.", counted(int(served), "more request"))
+	case b.Target.accepts(fewer.serviceLevel()) && !b.Target.accepts(fewer.RecentService()):
+		text += oneFewer + fmt.Sprintf("miss the target in the last %d weeks.", recentWeeks)
+	case b.Target.metBy(fewer) && !b.Target.safelyMetBy(fewer):
+		text += oneFewer + "only just meet the target."
+	case moreUnserved > 0:
+		text += oneFewer + fmt.Sprintf("leave %s unserved.", countOf(int(moreUnserved), "more request"))
 	case fewer.JobWait > advised.JobWait:
-		words += oneFewer + fmt.Sprintf("make jobs wait %.1f minutes longer.", (fewer.JobWait-advised.JobWait)/60)
+		text += oneFewer + fmt.Sprintf("make jobs wait %.1f minutes longer.", (fewer.JobWait-advised.JobWait)/60)
 	}
-	return words
+	return text
 }
 
-// waiting says how users and jobs would wait in one of a pool's scenarios.
-func (j *judgement) waiting(pool *poolUse, x Scenario) string {
+// describeWaiting says how users and jobs would wait in one of a pool's scenarios.
+func (b *builder) describeWaiting(pool *poolUsage, scenario Scenario) string {
 	var parts []string
-	if x.Needs > x.Jobs {
-		parts = append(parts, j.usersWaiting(pool, x))
+	if scenario.Needs > scenario.Jobs {
+		parts = append(parts, b.describeUserWaiting(pool, scenario))
 	}
-	if x.Jobs > 0 {
-		parts = append(parts, fmt.Sprintf("jobs would wait %.1f minutes on average", x.JobWait/60))
+	if scenario.Jobs > 0 {
+		parts = append(parts, fmt.Sprintf("jobs would wait %.1f minutes on average", scenario.JobWait/60))
 	}
-	if x.JobsLost > 0 {
-		parts = append(parts, fmt.Sprintf("%d of %s would never run", x.JobsLost, counted(x.Jobs, "job")))
+	if scenario.JobsLost > 0 {
+		parts = append(parts, fmt.Sprintf("%d of %s would never run", scenario.JobsLost, countOf(scenario.Jobs, "job")))
 	}
 	return strings.Join(parts, ", and ")
 }
 
-// usersWaiting says how often a user's request would go unserved.
-func (j *judgement) usersWaiting(pool *poolUse, x Scenario) string {
-	wait := "would wait for more than " + counted(int(pool.within/time.Minute), "minute")
-	words := "nobody " + wait
-	if x.Unmet > 0 {
-		share := shareOf(x.Unmet, x.Needs-x.Jobs)
-		words = fmt.Sprintf("somebody %s %s (%s)", wait, j.howOften(pool.Trial, x.Unmet), share)
+// describeUserWaiting says how often a user's request would go unserved.
+func (b *builder) describeUserWaiting(pool *poolUsage, scenario Scenario) string {
+	wait := "would wait for more than " + countOf(int(pool.within/time.Minute), "minute")
+	text := "nobody " + wait
+	if scenario.Unmet > 0 {
+		share := shareOf(scenario.Unmet, scenario.Needs-scenario.Jobs)
+		text = fmt.Sprintf("somebody %s %s (%s)", wait, b.howOften(pool.Trial, scenario.Unmet), share)
 	}
-	if x.Held > 0 {
-		words += ", not counting " + counted(x.Held, "request") +
+	if scenario.Held > 0 {
+		text += ", not counting " + countOf(scenario.Held, "request") +
 			" blocked by causes such as a rule or an expired license"
 	}
-	return words
+	return text
 }
 
 // howOften is "about 44 times a year", or names the number of days that were simulated if those are not a year.
-func (j *judgement) howOften(t *Trial, n uint64) string {
+func (b *builder) howOften(simulation *Trial, n uint64) string {
 	times := fmt.Sprintf("about %d times", n)
 	switch n {
 	case 1:
@@ -169,16 +172,16 @@ func (j *judgement) howOften(t *Trial, n uint64) string {
 	case 2:
 		times = "twice"
 	}
-	days := min(j.Days, int(math.Ceil(t.Until.Sub(t.From).Hours()/24)))
+	days := min(b.Days, int(math.Ceil(simulation.Until.Sub(simulation.From).Hours()/24)))
 	if days == 365 || days == 366 {
 		return times + " a year"
 	}
-	return times + " in " + counted(days, "day")
+	return times + " in " + countOf(days, "day")
 }
 
 // shareOf is "0.7 % of 6439 requests".
 func shareOf(n, requests uint64) string {
-	return percentOf(n, requests) + " of " + counted(requests, "request")
+	return percentOf(n, requests) + " of " + countOf(requests, "request")
 }
 
 func percentOf(n, all uint64) string {

@@ -15,62 +15,64 @@ import (
 // tracks what licet can't know about such a pool: its usage while its data is stale, and, without the server's log,
 // the denials and short checkouts (rules O7, O8).
 
-// sight says how licet knows of the seats in an Hour.
-type sight uint64
+// origin says how licet knows about the seats in an Hour. Files store these numbers.
+type origin uint64
 
 const (
-	// granted seats came from licet itself.
-	granted sight = iota
-	// observed means that some of the seats are another server's, and lost that some of those were stale for a while.
-	observed
-	lost
+	// originLicet means that licet itself granted all the seats.
+	originLicet origin = iota
+	// originMonitored means that some of the seats are a monitored server's.
+	originMonitored
+	// originStale means that a monitored server's data was out of date for a while.
+	originStale
 )
 
-func sightOf(p *fsmpb.PoolRecord) sight {
+func originOf(record *fsmpb.PoolRecord) origin {
 	switch {
-	case p.GetWatch() == nil:
-		return granted
-	case p.Watch.Stale:
-		return lost
+	case record.GetWatch() == nil:
+		return originLicet
+	case record.Watch.Stale:
+		return originStale
 	}
-	return observed
+	return originMonitored
 }
 
-// watch follows the pools that an observation made, or else those that it changed. The changed ones come after the
-// seats, because a pool that was stale must not count its former holders for a moment.
-func (l *Ledger) watch(o *fsmpb.Outcome, made bool) {
-	for _, x := range o.Watched {
+// applyMonitoredPools applies either the pools that an observation of a monitored server has created, or those that
+// it has changed. The caller applies the changed pools after the seats, so that a pool that was stale doesn't briefly
+// count its former holders.
+func (l *Ledger) applyMonitoredPools(outcome *fsmpb.Outcome, created bool) {
+	for _, record := range outcome.Watched {
 		switch {
-		case x.Pool == nil || made != (x.Id != 0):
-		case made:
-			l.define(x, false)
+		case record.Pool == nil || created != (record.Id != 0):
+		case created:
+			l.definePool(record, false)
 		default:
-			next := proto.CloneOf(l.pool(x.Pool.Name).PoolRecord)
-			next.Pool.Size = x.Pool.Size
-			next.Watch = x.Watch
-			l.define(next, l.pool(x.Pool.Name).deleted)
+			next := proto.CloneOf(l.pool(record.Pool.Name).PoolRecord)
+			next.Pool.Size = record.Pool.Size
+			next.Watch = record.Watch
+			l.definePool(next, l.pool(record.Pool.Name).deleted)
 		}
 	}
 }
 
-// beginOutside adds a lease that the other server, or an isolated node, has granted.
-func (l *Ledger) beginOutside(c *fsmpb.SeatChange) {
-	x := &fsmpb.LeaseStatus{EndsMs: latest, Lease: &fsmpb.LeaseRecord{
-		Id: c.Lease, Pool: c.Pool, Product: c.Product, User: c.User, Client: c.Client, Count: uint64(max(c.Seats, 0)),
-		SinceMs: c.SinceMs, Outside: c.Event == fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN, CostCentre: c.CostCentre,
+// beginExternalLease adds a lease that a monitored server, or an isolated node, has granted.
+func (l *Ledger) beginExternalLease(change *fsmpb.SeatChange) {
+	status := &fsmpb.LeaseStatus{EndsMs: endOfTimeMs, Lease: &fsmpb.LeaseRecord{
+		Id: change.Lease, Pool: change.Pool, Product: change.Product, User: change.User, Client: change.Client, Count: uint64(max(change.Seats, 0)),
+		SinceMs: change.SinceMs, Outside: change.Event == fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN, CostCentre: change.CostCentre,
 	}}
-	if !x.Lease.Outside {
-		x.EndsMs = l.End.UnixMilli()
-		x.Lease.Count = 1
+	if !status.Lease.Outside {
+		status.EndsMs = l.End.UnixMilli()
+		status.Lease.Count = 1
 	}
-	ask := &fsmpb.Checkout{Pool: c.Pool, Product: c.Product, User: c.User, Client: c.Client, Count: x.Lease.Count}
-	l.begin(x, c.Seats, ask, 0)
+	checkout := &fsmpb.Checkout{Pool: change.Pool, Product: change.Product, User: change.User, Client: change.Client, Count: status.Lease.Count}
+	l.beginLease(status, change.Seats, checkout, 0)
 }
 
-// endOf returns when a lease ended. For one of a monitored server, its log may have an earlier time than the row.
-func (l *Ledger) endOf(x *Lease, c *fsmpb.SeatChange) time.Time {
-	if x != nil && x.outside && c.Cause == fsmpb.SeatCause_SEAT_CAUSE_RETURNED {
-		return l.past(c.HeardMs)
+// endTimeOf returns when a lease ended. A monitored server's log may give an earlier time than the audit entry.
+func (l *Ledger) endTimeOf(lease *Lease, change *fsmpb.SeatChange) time.Time {
+	if lease != nil && lease.external && change.Cause == fsmpb.SeatCause_SEAT_CAUSE_RETURNED {
+		return l.clampTime(change.HeardMs)
 	}
 	return l.End
 }
@@ -79,81 +81,86 @@ func (l *Ledger) endOf(x *Lease, c *fsmpb.SeatChange) time.Time {
 var loggedKinds = map[fsmpb.SeatEvent]Kind{
 	fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN:     Denied,
 	fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:   Denied,
-	fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:   queuedThere,
-	fsmpb.SeatEvent_SEAT_EVENT_DEQUEUEING_SEEN: dequeuedThere,
+	fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:   serverQueued,
+	fsmpb.SeatEvent_SEAT_EVENT_DEQUEUEING_SEEN: serverDequeued,
 }
 
-func (l *Ledger) requestSeen(c *fsmpb.SeatChange) {
-	kind := loggedKinds[c.Event]
-	ask := &fsmpb.Checkout{
-		Pool: c.Pool, Product: c.Product, User: c.User, Client: c.Client, Count: c.Asked, Queue: kind != Denied,
+// emitExternalRequest emits a denial or a change of the queue that happened at a monitored server or an isolated
+// node.
+func (l *Ledger) emitExternalRequest(change *fsmpb.SeatChange) {
+	kind := loggedKinds[change.Event]
+	checkout := &fsmpb.Checkout{
+		Pool: change.Pool, Product: change.Product, User: change.User, Client: change.Client, Count: change.Asked, Queue: kind != Denied,
 	}
-	l.say(kind, ask, &Event{At: l.past(c.SinceMs), Code: refusals.Code(c.Lacks)})
+	l.emitRequest(kind, checkout, &Event{At: l.clampTime(change.SinceMs), Code: refusals.Code(change.Lacks)})
 }
 
-// sights is what a report has met of watched pools. All its parts share one, which may be nil.
-type sights struct {
-	worst sight
-	// inRows is true if the rows have mentioned one.
-	inRows bool
-	// polled is true if licet had only the status of one for some time, and not its server's log.
+// monitoredSummary collects what a report has seen of monitored pools, for its notes. All parts of a report share
+// one, which may be nil.
+type monitoredSummary struct {
+	worstOrigin origin
+	// inEntries is true if the audit entries have mentioned a monitored pool.
+	inEntries bool
+	// polled is true if licet had only a server's status for some time, and not its log.
 	polled bool
-	// from and to are the first and the last hour in which one was stale.
-	from, to time.Time
+	// staleFrom and staleTo span the hours in which a pool was stale.
+	staleFrom, staleTo time.Time
 }
 
-func (s *sights) meet(h *Hour) {
-	if s == nil {
+func (m *monitoredSummary) add(hour *Hour) {
+	if m == nil {
 		return
 	}
-	s.worst = max(s.worst, h.sight)
-	s.polled = s.polled || h.polled()
-	if h.sight == lost {
-		if s.from.IsZero() || h.From.Before(s.from) {
-			s.from = h.From
+	m.worstOrigin = max(m.worstOrigin, hour.origin)
+	m.polled = m.polled || hour.onlyPolled()
+	if hour.origin == originStale {
+		if m.staleFrom.IsZero() || hour.From.Before(m.staleFrom) {
+			m.staleFrom = hour.From
 		}
-		s.to = later(s.to, h.To)
+		m.staleTo = later(m.staleTo, hour.To)
 	}
 }
 
-// polled reports whether the hour has a monitored pool whose log was not read. Its events arrive later if the log is
+// onlyPolled reports whether the hour has a monitored pool whose log was not read. Its events arrive later if the log is
 // missed for a moment, so a part of an hour doesn't count.
-func (h *Hour) polled() bool { return h.sight != granted && h.loggedMs == 0 && h.known() > 0 }
+func (h *Hour) onlyPolled() bool {
+	return h.origin != originLicet && h.loggedMs == 0 && h.coveredTime() > 0
+}
 
-// noteWatched says which of a report's pools are watched, and what it therefore doesn't know.
-func (r *reading) noteWatched() {
-	seen := r.watchedServers()
-	if r.sights.worst == granted && (len(seen) > 0 || r.sights.inRows) {
+// noteMonitored adds notes on which of the report's pools are monitored, and on what licet therefore doesn't know.
+func (r *reportRun) noteMonitored() {
+	lastUpdates := r.monitoredServers()
+	if r.monitored.worstOrigin == originLicet && (len(lastUpdates) > 0 || r.monitored.inEntries) {
 		// The report has not read any hourly statistics, which say when a pool was stale. It is valid without them.
-		whole := &reading{source: r.source, q: r.q, percent: r.percent, sights: r.sights}
-		if err := whole.hours(r.From, PerPoolProduct, func(*Hour) {}); err != nil {
-			r.note("licet could not tell whether a monitored pool was stale in this period%s", r.forHost(": "+err.Error()))
+		scan := &reportRun{source: r.source, question: r.question, percent: r.percent, monitored: r.monitored}
+		if err := scan.visitHours(r.From, PerPoolProduct, func(*Hour) {}); err != nil {
+			r.notef("licet could not tell whether a monitored pool was stale in this period%s", r.unlessCustomer(": "+err.Error()))
 		}
 	}
-	for _, server := range slices.Sorted(maps.Keys(seen)) {
-		r.note("the pools of server %s are monitored, and were last updated at %s", server, moment(seen[server]))
+	for _, server := range slices.Sorted(maps.Keys(lastUpdates)) {
+		r.notef("the pools of server %s are monitored, and were last updated at %s", server, formatTime(lastUpdates[server]))
 	}
-	if r.sights.polled {
-		r.note("without its log (`licet observe --log`), licet can't see a monitored server's denials, " +
+	if r.monitored.polled {
+		r.notef("without its log (`licet observe --log`), licet can't see a monitored server's denials, " +
 			"or seats that are checked out and in again between two observations")
 	}
-	if r.sights.worst == lost {
-		r.note("a monitored pool was stale at times between %s and %s; its usage then is unknown, and is left out",
-			moment(r.sights.from), moment(r.sights.to))
+	if r.monitored.worstOrigin == originStale {
+		r.notef("a monitored pool was stale at times between %s and %s; its usage then is unknown, and is left out",
+			formatTime(r.monitored.staleFrom), formatTime(r.monitored.staleTo))
 	}
 }
 
-// watchedServers returns when the servers of the report's pools were last seen. Only a node knows.
-func (r *reading) watchedServers() map[string]time.Time {
-	seen := map[string]time.Time{}
+// monitoredServers returns when each monitored server in the report was last updated. Only a running node knows.
+func (r *reportRun) monitoredServers() map[string]time.Time {
+	lastUpdates := map[string]time.Time{}
 	if r.source.State == nil {
-		return seen
+		return lastUpdates
 	}
-	for p, at := range r.source.State.Watched {
-		selected := r.q.has(p.Name, p.Products[0].Name) && !p.Watch.Ignored
-		if selected && (r.source.Covers == nil || r.source.Covers(p.Pool, at)) {
-			seen[p.Watch.Server] = later(seen[p.Watch.Server], at)
+	for pool, at := range r.source.State.Watched {
+		selected := r.question.matches(pool.Name, pool.Products[0].Name) && !pool.Watch.Ignored
+		if selected && (r.source.Covers == nil || r.source.Covers(pool.Pool, at)) {
+			lastUpdates[pool.Watch.Server] = later(lastUpdates[pool.Watch.Server], at)
 		}
 	}
-	return seen
+	return lastUpdates
 }

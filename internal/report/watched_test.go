@@ -24,6 +24,7 @@ func (n *node) see(inUse uint64, hours int) {
 	n.upkeep()
 }
 
+// mustAnswer runs a report, and fails the test after an error.
 func mustAnswer(t *testing.T, source report.Source, q report.Question) *report.Answer {
 	t.Helper()
 	a, err := source.Answer(q)
@@ -68,7 +69,7 @@ func TestStaleTimeIsUnknown(t *testing.T) {
 	}
 }
 
-// O7: the verdict on a watched pool rests on its full hours, and neither claims that nobody was denied nor
+// O7: the recommendation on a monitored pool rests on its full hours, and neither claims that nobody was denied nor
 // drops seats.
 func TestVerdictOnAWatchedPool(t *testing.T) {
 	t.Parallel()

@@ -15,8 +15,8 @@ type WeekHour struct {
 	// Hours is how many such hours the report covers.
 	Hours   float64 `json:"hours"`
 	Average float64 `json:"average"`
-	// Peak is the most seats in use at once. For several products, or for a reader with a scope,
-	// it is a sum of peaks and can be higher.
+	// Peak is the most seats in use at once. For several products, or for a user who may see only some pools, it is a
+	// sum of peaks and can be too high.
 	Peak    uint64 `json:"peak"`
 	Denials uint64 `json:"denials"`
 }
@@ -31,54 +31,57 @@ func Zone(name string) (*time.Location, error) {
 	return zone, nil
 }
 
-func (r *reading) week() error {
-	sums, err := r.hourSums()
+// answerWeek makes the report "week", which shows the usage in each hour of a typical week.
+func (r *reportRun) answerWeek() error {
+	sums, err := r.sumHours()
 	if err != nil {
 		return err
 	}
-	zone := cmp.Or(r.q.Zone, time.UTC)
+	zone := cmp.Or(r.question.Zone, time.UTC)
 	var hours weekSums
-	for _, h := range sums {
-		hours.add(h, zone)
+	for _, hour := range sums {
+		hours.add(hour, zone)
 	}
 	r.Week = hours.list()
 	if minute := r.Until.Truncate(time.Hour).In(zone).Minute(); minute != 0 {
-		r.note("licet counts in whole UTC hours, so in %s each hour begins %d minutes later than shown", zone, minute)
+		r.notef("licet counts in whole UTC hours, so in %s each hour begins %d minutes later than shown", zone, minute)
 	}
-	if len(sums) == 0 && r.q.Product != "" {
-		r.note("there was no product %s in this period", r.q.Product)
+	if len(sums) == 0 && r.question.Product != "" {
+		r.notef("there was no product %s in this period", r.question.Product)
 	}
 	return nil
 }
 
-// weekSums sorts hours into the 168 of a week, from Monday 0:00 on.
-type weekSums [week * 24]struct {
+// weekSums adds up Hours by the 168 hours of the week, from Monday 0:00 on.
+type weekSums [daysPerWeek * 24]struct {
 	WeekHour
 	seatMs  uint64
 	covered time.Duration
 }
 
-func (w *weekSums) add(h *Hour, zone *time.Location) {
-	at := h.From.Truncate(time.Hour).In(zone)
-	daysSinceMonday := (int(at.Weekday()) + week - 1) % week
-	x := &w[daysSinceMonday*24+at.Hour()]
-	x.seatMs += h.SeatMs
-	x.covered += h.known()
-	x.Peak = max(x.Peak, h.Peak)
-	x.Denials += h.Denials
+// add counts an hour under its weekday and time in a zone.
+func (w *weekSums) add(hour *Hour, zone *time.Location) {
+	at := hour.From.Truncate(time.Hour).In(zone)
+	daysSinceMonday := (int(at.Weekday()) + daysPerWeek - 1) % daysPerWeek
+	sum := &w[daysSinceMonday*24+at.Hour()]
+	sum.seatMs += hour.SeatMs
+	sum.covered += hour.coveredTime()
+	sum.Peak = max(sum.Peak, hour.Peak)
+	sum.Denials += hour.Denials
 }
 
+// list returns all hours of the week in order.
 func (w *weekSums) list() []WeekHour {
 	list := make([]WeekHour, len(w))
 	for i := range w {
-		x := w[i].WeekHour
-		x.Weekday = time.Weekday((i/24 + 1) % week).String()[:3]
-		x.Hour = i % 24
-		x.Hours = w[i].covered.Hours()
+		hour := w[i].WeekHour
+		hour.Weekday = time.Weekday((i/24 + 1) % daysPerWeek).String()[:3]
+		hour.Hour = i % 24
+		hour.Hours = w[i].covered.Hours()
 		if ms := w[i].covered.Milliseconds(); ms > 0 {
-			x.Average = float64(w[i].seatMs) / float64(ms)
+			hour.Average = float64(w[i].seatMs) / float64(ms)
 		}
-		list[i] = x
+		list[i] = hour
 	}
 	return list
 }

@@ -9,32 +9,32 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// timeAxis has up to a dozen ticks, at whole hours, days or weeks.
+// timeAxis returns a picture's horizontal axis, with up to a dozen ticks at whole hours, days or weeks.
 func timeAxis(points []report.Point, step time.Duration) chartdraw.XAxis {
 	begin := points[0].From
 	end := points[0].From.Add(step)
-	for _, p := range points {
-		begin = minTime(begin, p.From)
-		end = maxTime(end, p.From.Add(step))
+	for _, point := range points {
+		begin = minTime(begin, point.From)
+		end = maxTime(end, point.From.Add(step))
 	}
-	apart := 365 * day
+	interval := 365 * day
 	intervals := []time.Duration{
 		time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, day, 2 * day, 7 * day, 14 * day, 28 * day, 91 * day,
 	}
 	for _, d := range intervals {
 		if end.Sub(begin) <= 12*d {
-			apart = d
+			interval = d
 			break
 		}
 	}
 	ticks := []chartdraw.Tick{{Value: float64(begin.Unix())}}
 	// Truncating to weeks gives Mondays, because Go's zero time is a Monday.
-	for at := begin.Truncate(apart); !at.After(end); at = at.Add(apart) {
+	for at := begin.Truncate(interval); !at.After(end); at = at.Add(interval) {
 		if at.Before(begin) {
 			continue
 		}
 		label := at.Format("Jan 2")
-		if apart < day {
+		if interval < day {
 			label = at.Format("Jan 2, 15:04")
 		}
 		ticks = append(ticks, chartdraw.Tick{Value: float64(at.Unix()), Label: label})
@@ -56,11 +56,12 @@ func maxTime(a, b time.Time) time.Time {
 	return b
 }
 
-// countAxis has up to ten ticks at whole numbers, and room above the highest.
-func countAxis(name string, most uint64) chartdraw.YAxis {
-	apart, _ := scale(most+1, 10)
+// countAxis returns a picture's vertical axis, with up to ten ticks at whole numbers and room above the highest
+// value.
+func countAxis(name string, highest uint64) chartdraw.YAxis {
+	interval, _ := axisScale(highest+1, 10)
 	axis := chartdraw.YAxis{Name: name, GridMajorStyle: chartdraw.Style{StrokeColor: grey.WithAlpha(50), StrokeWidth: 1}}
-	for n := uint64(0); n <= most+apart; n += apart {
+	for n := uint64(0); n <= highest+interval; n += interval {
 		axis.Ticks = append(axis.Ticks, chartdraw.Tick{Value: float64(n), Label: noun.Number(n)})
 	}
 	return axis

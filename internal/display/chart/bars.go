@@ -8,57 +8,58 @@ import (
 	"github.com/go-analyze/charts/chartdraw"
 )
 
-// mostBars is how many bars with names a chart has.
-const mostBars = 24
+// maxBars bounds the named bars of a chart.
+const maxBars = 24
 
-// Bars compares numbers. A page draws its Figure above a table with the same numbers.
+// Bars is a bar chart. The console draws its Figure above a table with the same numbers, and the command line writes
+// its Picture to a file.
 type Bars struct {
-	// Label says what it shows, and Unit what it counts.
+	// Label is the chart's title, and Unit is what the bars count.
 	Label, Unit string
 	Bars        []Bar
-	// inTime is true if the bars follow each other in time, and must all stay.
-	inTime bool
+	// chronological is true if the bars are a series in time, so that none may be dropped or reordered.
+	chronological bool
 }
 
-// Bar is one number, and the most that it can be.
+// Bar is one value, with its capacity if it has one.
 type Bar struct {
 	Name         string
 	Value, Limit uint64
 }
 
-// Add adds a bar; a limit of 0 is none. Of too many bars with names, the longest stay.
+// Add adds a bar. A limit of 0 means none. Unless the chart is chronological, it keeps only the maxBars longest bars.
 func (c *Bars) Add(name string, value, limit uint64) {
 	c.Bars = append(c.Bars, Bar{name, value, limit})
-	if !c.inTime && len(c.Bars) > mostBars {
-		c.sort()
-		c.Bars = c.Bars[:mostBars]
+	if !c.chronological && len(c.Bars) > maxBars {
+		c.sortByValue()
+		c.Bars = c.Bars[:maxBars]
 	}
 }
 
-func (c *Bars) sort() {
+func (c *Bars) sortByValue() {
 	slices.SortStableFunc(c.Bars, func(a, b Bar) int { return cmp.Compare(b.Value, a.Value) })
 }
 
-// Figure has a line for each bar, with its name above it. It returns nil without bars.
+// Figure draws horizontal bars, each with its name above it. It returns nil if there are none.
 func (c *Bars) Figure() *Figure {
 	if len(c.Bars) == 0 {
 		return nil
 	}
 	const row = 40.0
 	bottom := row * float64(len(c.Bars))
-	most := uint64(0)
-	f := &Figure{Kind: "bars", Label: c.Label, Height: bottom + 24}
-	for _, b := range c.Bars {
-		most = max(most, b.Value, b.Limit)
-		if b.Limit > 0 {
-			f.Legend = []Key{{"limit", "capacity"}}
+	highest := uint64(0)
+	figure := &Figure{Kind: "bars", Label: c.Label, Height: bottom + 24}
+	for _, bar := range c.Bars {
+		highest = max(highest, bar.Value, bar.Limit)
+		if bar.Limit > 0 {
+			figure.Legend = []Key{{"limit", "capacity"}}
 		}
 	}
-	apart, top := scale(most, 5)
+	interval, top := axisScale(highest, 5)
 	x := func(n uint64) Percent { return Percent(100 * float64(n) / float64(top)) }
-	f.Boxes = append(f.Boxes, Box{Class: "grid", Width: 100, Y: bottom, Height: 1})
-	for n := uint64(0); n <= top; n += apart {
-		f.Boxes = append(f.Boxes, Box{Class: "tick", X: x(n), Y: bottom, Height: 5})
+	figure.Boxes = append(figure.Boxes, Box{Class: "grid", Width: 100, Y: bottom, Height: 1})
+	for n := uint64(0); n <= top; n += interval {
+		figure.Boxes = append(figure.Boxes, Box{Class: "tick", X: x(n), Y: bottom, Height: 5})
 		align := "middle"
 		switch n {
 		case 0:
@@ -66,54 +67,54 @@ func (c *Bars) Figure() *Figure {
 		case top:
 			align = "end"
 		}
-		f.Texts = append(f.Texts, Text{Class: align, Text: short(n), X: x(n), Y: bottom + 18})
+		figure.Texts = append(figure.Texts, Text{Class: align, Text: formatTick(n), X: x(n), Y: bottom + 18})
 	}
-	for i, b := range c.Bars {
+	for i, bar := range c.Bars {
 		y := row * float64(i)
-		name := fmt.Sprintf("%.32s", b.Name)
-		value := fmt.Sprint(b.Value)
+		name := fmt.Sprintf("%.32s", bar.Name)
+		value := fmt.Sprint(bar.Value)
 		class := "mean"
-		if b.Limit > 0 {
-			value += fmt.Sprint(" of ", b.Limit)
-			f.Lines = append(f.Lines, Line{"limit solid", x(b.Limit), x(b.Limit), y + 18, y + 36})
+		if bar.Limit > 0 {
+			value += fmt.Sprint(" of ", bar.Limit)
+			figure.Lines = append(figure.Lines, Line{"limit solid", x(bar.Limit), x(bar.Limit), y + 18, y + 36})
 		}
-		if b.Limit > 0 && b.Value >= b.Limit {
+		if bar.Limit > 0 && bar.Value >= bar.Limit {
 			class = "refused"
 		}
-		f.Boxes = append(f.Boxes,
+		figure.Boxes = append(figure.Boxes,
 			Box{Class: "track", Width: 100, Y: y + 21, Height: 12},
-			Box{Class: class, Width: x(b.Value), Y: y + 21, Height: 12})
-		f.Texts = append(f.Texts, Text{Class: "name", Text: name, Y: y + 15}, Text{Class: "end", Text: value, X: 100, Y: y + 15})
-		f.spot(Box{Width: 100, Y: y, Height: row}, y, name, c.Unit+": "+value)
+			Box{Class: class, Width: x(bar.Value), Y: y + 21, Height: 12})
+		figure.Texts = append(figure.Texts, Text{Class: "name", Text: name, Y: y + 15}, Text{Class: "end", Text: value, X: 100, Y: y + 15})
+		figure.addSpot(Box{Width: 100, Y: y, Height: row}, y, name, c.Unit+": "+value)
 	}
-	return f
+	return figure
 }
 
-// Picture has the first bars as columns with their names.
+// Picture draws the first maxBars bars as labelled columns.
 func (c *Bars) Picture() Picture {
 	picture := &chartdraw.Chart{Title: c.Label}
 	if len(c.Bars) == 0 {
 		return Picture{picture}
 	}
-	bars := c.Bars[:min(len(c.Bars), mostBars)]
+	bars := c.Bars[:min(len(c.Bars), maxBars)]
 	style := chartdraw.Style{StrokeColor: blue, StrokeWidth: 1, FillColor: blue.WithAlpha(150)}
-	x := chartdraw.ContinuousSeries{Style: style}
-	var most uint64
+	series := chartdraw.ContinuousSeries{Style: style}
+	var highest uint64
 	ticks := []chartdraw.Tick{{Value: 0}}
-	for i, b := range bars {
+	for i, bar := range bars {
 		left := float64(i)
-		high := float64(b.Value)
-		x.XValues = append(x.XValues, left+0.15, left+0.15, left+0.85, left+0.85)
-		x.YValues = append(x.YValues, 0, high, high, 0)
-		ticks = append(ticks, chartdraw.Tick{Value: left + 0.5, Label: fmt.Sprintf("%.24s", b.Name)})
-		most = max(most, b.Value)
+		height := float64(bar.Value)
+		series.XValues = append(series.XValues, left+0.15, left+0.15, left+0.85, left+0.85)
+		series.YValues = append(series.YValues, 0, height, height, 0)
+		ticks = append(ticks, chartdraw.Tick{Value: left + 0.5, Label: fmt.Sprintf("%.24s", bar.Name)})
+		highest = max(highest, bar.Value)
 	}
 	ticks = append(ticks, chartdraw.Tick{Value: float64(len(bars))})
 	picture.XAxis.Ticks = ticks
 	if len(bars) > 8 {
 		picture.XAxis.TickStyle.TextRotationDegrees = 45
 	}
-	picture.Series = []chartdraw.Series{x}
-	picture.YAxis = countAxis(c.Unit, most)
+	picture.Series = []chartdraw.Series{series}
+	picture.YAxis = countAxis(c.Unit, highest)
 	return Picture{picture}
 }

@@ -7,12 +7,12 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// Curve has a column for each number of seats that a recommendation has simulated for a pool. It shows the unserved
-// requests, or how long jobs wait if all people's requests are served.
-func Curve(pool report.PoolVerdict, target report.Target, measure string) *Figure {
+// Curve draws a column for each number of seats that a recommendation has simulated for a pool. It shows the unserved
+// requests, or how long jobs wait if all people's requests are served. measure is "seat" or "unit".
+func Curve(pool report.PoolResult, target report.Target, measure string) *Figure {
 	const top, bottom = 22.0, 130.0
 	points := pool.Trial.Curve
-	f := &Figure{
+	figure := &Figure{
 		Kind:   "curve",
 		Label:  "Unserved requests, by number of " + measure + "s",
 		Height: bottom + 24,
@@ -21,50 +21,50 @@ func Curve(pool report.PoolVerdict, target report.Target, measure string) *Figur
 	classes := map[int64]string{0: "today"}
 	if pool.Size == 0 {
 		// The current number of seats is unknown.
-		f.Legend = f.Legend[1:]
+		figure.Legend = figure.Legend[1:]
 		classes[0] = ""
 	}
 	classes[pool.Change()] = "mean"
 	unit := " unserved"
-	height := func(x report.Scenario) float64 { return float64(x.Unmet) }
+	height := func(s report.Scenario) float64 { return float64(s.Unmet) }
 	allowed := float64(target.MissedPerThousand*(points[0].Needs-points[0].Jobs-points[0].Held)) / 1000
 	if points[0].Unmet == 0 && points[0].Jobs > 0 {
-		f.Label = "Average job wait in minutes, by number of " +
+		figure.Label = "Average job wait in minutes, by number of " +
 			measure + "s"
 		unit = " minutes"
 		allowed = float64(target.JobWaitMinutes)
-		height = func(x report.Scenario) float64 { return x.JobWait / 60 }
+		height = func(s report.Scenario) float64 { return s.JobWait / 60 }
 	}
-	most := allowed
-	for _, x := range points {
-		most = max(most, height(x))
+	highest := allowed
+	for _, scenario := range points {
+		highest = max(highest, height(scenario))
 	}
-	apart, end := scale(uint64(math.Ceil(most)), 4)
+	interval, end := axisScale(uint64(math.Ceil(highest)), 4)
 	y := func(n float64) float64 { return rounded(bottom-(bottom-top)*n/float64(end), 1) }
-	for n := uint64(0); n <= end; n += apart {
-		f.Boxes = append(f.Boxes, Box{Class: "grid", Width: 100, Y: y(float64(n)), Height: 1})
-		f.Texts = append(f.Texts, Text{Class: "left", Text: short(n), Y: y(float64(n)) + 4})
+	for n := uint64(0); n <= end; n += interval {
+		figure.Boxes = append(figure.Boxes, Box{Class: "grid", Width: 100, Y: y(float64(n)), Height: 1})
+		figure.Texts = append(figure.Texts, Text{Class: "left", Text: formatTick(n), Y: y(float64(n)) + 4})
 	}
-	f.Lines = []Line{{"limit", 0, 100, y(allowed), y(allowed)}}
+	figure.Lines = []Line{{"limit", 0, 100, y(allowed), y(allowed)}}
 	// Large numbers of units still get columns that can be seen.
 	first := points[0].Size
 	span := points[len(points)-1].Size - points[0].Size
 	width := 100 / Percent(min(max(span+1, 6), 100))
 	left := func(seats uint64) Percent { return (100 - width) * Percent(seats-first) / Percent(max(span, 5)) }
-	apart, _ = scale(span+1, 9)
-	for n := (first + apart - 1) / apart * apart; n <= first+span; n += apart {
-		f.Texts = append(f.Texts, Text{Class: "middle", Text: short(n), X: left(n) + width/2, Y: bottom + 18})
+	interval, _ = axisScale(span+1, 9)
+	for n := (first + interval - 1) / interval * interval; n <= first+span; n += interval {
+		figure.Texts = append(figure.Texts, Text{Class: "middle", Text: formatTick(n), X: left(n) + width/2, Y: bottom + 18})
 	}
-	for _, x := range points {
-		column := Box{Class: "peak", X: left(x.Size) + width/10, Width: width * 0.8, Y: y(height(x))}
-		if class := classes[x.More]; class != "" {
+	for _, scenario := range points {
+		column := Box{Class: "peak", X: left(scenario.Size) + width/10, Width: width * 0.8, Y: y(height(scenario))}
+		if class := classes[scenario.More]; class != "" {
 			column.Class = class
 			column.Y = min(column.Y, bottom-3)
 		}
 		column.Height = rounded(bottom-column.Y, 1)
-		f.Boxes = append(f.Boxes, column)
-		hover := Box{X: left(x.Size), Width: width, Y: top, Height: bottom - top}
-		f.spot(hover, top, noun.Count(x.Size, measure), decimal(height(x), 1)+unit)
+		figure.Boxes = append(figure.Boxes, column)
+		hover := Box{X: left(scenario.Size), Width: width, Y: top, Height: bottom - top}
+		figure.addSpot(hover, top, noun.Count(scenario.Size, measure), formatDecimal(height(scenario), 1)+unit)
 	}
-	return f
+	return figure
 }

@@ -11,7 +11,7 @@ import (
 // vertical ones in pixels, so it fits any screen while its text keeps its size. Classes choose the
 // colours.
 type Figure struct {
-	// Label says what it shows. Its kind is timeline, week, curve, bars, future or network.
+	// Label is the title. Kind is timeline, week, curve, bars, future or network.
 	Label, Kind string
 	Height      float64
 	Legend      []Key
@@ -25,12 +25,12 @@ type Figure struct {
 // Percent is a horizontal position or length.
 type Percent float64
 
-func (p Percent) String() string { return decimal(float64(p), 2) + "%" }
+func (p Percent) String() string { return formatDecimal(float64(p), 2) + "%" }
 
-// Key says what a class of marks means.
+// Key is an entry of the legend. It says what the marks of a CSS class mean.
 type Key struct{ Class, Text string }
 
-// Box is a rectangle. A Shade of 0 is solid; others are its opacity.
+// Box is a rectangle. Shade is its opacity, where 0 stands for solid.
 type Box struct {
 	Class            string
 	X, Width         Percent
@@ -60,12 +60,12 @@ type Text struct {
 // Spot is an area that shows its values on hover and on focus.
 type Spot struct {
 	Box
-	// Words are the lines of its tip, beginning with a title.
+	// Words are the lines of the tooltip, beginning with a title.
 	Words []string
 	Tip   Tip
 }
 
-// Tip is where a spot's words go: in a box whose left edge is Shift pixels from X.
+// Tip is the box of a tooltip. Its left edge is Shift pixels from X.
 type Tip struct {
 	X                       Percent
 	Y, Shift, Width, Height float64
@@ -77,10 +77,10 @@ const (
 	tipPadding              = 8
 )
 
-// spot adds an area with a tip. The tip lies on the side that has more room, beside y.
-func (f *Figure) spot(area Box, y float64, words ...string) {
-	tip := Tip{X: area.X + area.Width, Shift: 4, Height: float64(len(words)*lineHeight + tipPadding + 2)}
-	for _, line := range words {
+// addSpot adds an area with a tooltip. The tooltip is at the height y, on the side that has more room.
+func (f *Figure) addSpot(area Box, y float64, tooltip ...string) {
+	tip := Tip{X: area.X + area.Width, Shift: 4, Height: float64(len(tooltip)*lineHeight + tipPadding + 2)}
+	for _, line := range tooltip {
 		tip.Width = max(tip.Width, float64(utf8.RuneCountInString(line))*letterWidth+2*tipPadding)
 	}
 	switch {
@@ -92,27 +92,27 @@ func (f *Figure) spot(area Box, y float64, words ...string) {
 		tip.Shift = -tip.Width - 4
 	}
 	tip.Y = max(0, min(y, f.Height-tip.Height))
-	f.Spots = append(f.Spots, Spot{area, words, tip})
+	f.Spots = append(f.Spots, Spot{area, tooltip, tip})
 }
 
-// scale returns the distance between at most so many ticks at round numbers, and the last tick,
-// which is not below most.
-func scale(most, ticks uint64) (apart, top uint64) {
-	apart = 1
-	intervals := func() uint64 { return (most + apart - 1) / apart }
+// axisScale returns a round distance between ticks so that at most maxTicks reach the highest value, and the value of
+// the last tick.
+func axisScale(highest, maxTicks uint64) (interval, top uint64) {
+	interval = 1
+	intervals := func() uint64 { return (highest + interval - 1) / interval }
 	// Try 1, 2, 5, 10, 20, 50 and so on.
-	for i := 0; intervals() > ticks; i++ {
+	for i := 0; intervals() > maxTicks; i++ {
 		if i%3 == 1 {
-			apart = apart * 5 / 2
+			interval = interval * 5 / 2
 		} else {
-			apart *= 2
+			interval *= 2
 		}
 	}
-	return apart, max(1, intervals()) * apart
+	return interval, max(1, intervals()) * interval
 }
 
-// decimal rounds a number, and leaves out the zeros at its end.
-func decimal(x float64, places int) string {
+// formatDecimal rounds a number, and leaves out the zeros at its end.
+func formatDecimal(x float64, places int) string {
 	return strconv.FormatFloat(rounded(x, places), 'f', -1, 64)
 }
 
@@ -120,13 +120,13 @@ func rounded(x float64, places int) float64 {
 	return math.Round(x*math.Pow10(places)) / math.Pow10(places)
 }
 
-// short is a number on an axis.
-func short(n uint64) string {
+// formatTick abbreviates a number for an axis, such as "12k".
+func formatTick(n uint64) string {
 	switch {
 	case n >= 1e6:
-		return decimal(float64(n)/1e6, 1) + "M"
+		return formatDecimal(float64(n)/1e6, 1) + "M"
 	case n >= 1e4:
-		return decimal(float64(n)/1e3, 1) + "k"
+		return formatDecimal(float64(n)/1e3, 1) + "k"
 	}
 	return fmt.Sprint(n)
 }

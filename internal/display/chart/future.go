@@ -11,58 +11,58 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// leastFuture is the shortest time axis.
-	leastFuture = 6 * 7 * day
-	// shortName is the longest name that leaves room for the forecast's words on a phone.
-	shortName  = 16
-	dateFormat = "2 Jan 2006"
+	// minForecastAxis is the shortest time axis.
+	minForecastAxis = 6 * 7 * day
+	// maxShortName is the longest name that leaves room for the forecast's words on a phone.
+	maxShortName = 16
+	dateFormat   = "2 Jan 2006"
 )
 
-// future is a figure in the making, whose time axis begins with the last day that is known.
-type future struct {
+// forecastFigure builds the figure of Future. Its time axis starts on the last day with data.
+type forecastFigure struct {
 	Figure
 	from   time.Time
 	length time.Duration
 }
 
-// Future has a bar for each pool, which shows for how long its seats will be enough. The pools that run out first
-// are at the top. days are those that the forecasts were made from. It returns nil if there are none.
+// Future draws a bar for each pool, which shows for how long its seats will be enough. The pools that run out first
+// are at the top. days are the points that the forecasts were made from. It returns nil if there are none.
 func Future(days []report.Point, list []report.Forecast) *Figure {
 	if len(days) == 0 {
 		return nil
 	}
-	f := &future{length: leastFuture}
+	f := &forecastFigure{length: minForecastAxis}
 	f.from = slices.MaxFunc(days, func(a, b report.Point) int { return a.From.Compare(b.From) }).From
 	f.Kind = "future"
 	f.Label = "When the seats run out"
 	f.Legend = []Key{{"peak", "enough seats"}, {"maybe", "may be full"}, {"refused", "full on busy days"}}
-	if len(list) > mostBars {
-		f.Label += fmt.Sprintf(", in the first %d of %d pools", mostBars, len(list))
+	if len(list) > maxBars {
+		f.Label += fmt.Sprintf(", in the first %d of %d pools", maxBars, len(list))
 	}
-	list = slices.SortedStableFunc(slices.Values(list), f.byUrgency)[:min(len(list), mostBars)]
-	for _, x := range list {
-		f.length = max(f.length, x.Horizon())
+	list = slices.SortedStableFunc(slices.Values(list), f.byUrgency)[:min(len(list), maxBars)]
+	for _, forecast := range list {
+		f.length = max(f.length, forecast.Horizon())
 	}
-	for _, x := range list {
-		f.row(x)
+	for _, forecast := range list {
+		f.addRow(forecast)
 	}
-	f.timeAxis()
+	f.addTimeAxis()
 	return &f.Figure
 }
 
-// span returns when a pool may be full, when it probably is, and where its forecast ends.
-func (f *future) span(x report.Forecast) (maybe, full, end time.Time) {
-	end = f.from.Add(x.Horizon())
-	switch x.Outlook {
+// milestones returns when a pool may be full, when it probably is, and where its forecast ends.
+func (f *forecastFigure) milestones(forecast report.Forecast) (maybeFull, full, end time.Time) {
+	end = f.from.Add(forecast.Horizon())
+	switch forecast.Outlook {
 	case report.Full:
 		return f.from, f.from, f.from.Add(f.length)
 	case report.Unknown:
 		return f.from, f.from, f.from
 	}
-	return *cmp.Or(x.Earliest, x.Exhausted, &end), *cmp.Or(x.Exhausted, &end), end
+	return *cmp.Or(forecast.Earliest, forecast.Exhausted, &end), *cmp.Or(forecast.Exhausted, &end), end
 }
 
-func (f *future) byUrgency(a, b report.Forecast) int {
+func (f *forecastFigure) byUrgency(a, b report.Forecast) int {
 	order := []report.Outlook{report.Full, report.Grows, report.Enough, report.Unknown}
 	never := f.from.AddDate(100, 0, 0)
 	return cmp.Or(
@@ -70,28 +70,30 @@ func (f *future) byUrgency(a, b report.Forecast) int {
 		cmp.Or(a.Exhausted, a.Earliest, &never).Compare(*cmp.Or(b.Exhausted, b.Earliest, &never)))
 }
 
-func (f *future) x(at time.Time) Percent {
+// x returns the horizontal position of a time.
+func (f *forecastFigure) x(at time.Time) Percent {
 	return Percent(100 * max(0, at.Sub(f.from).Hours()) / f.length.Hours())
 }
 
-func (f *future) row(x report.Forecast) {
+// addRow adds the bar and the labels of one pool.
+func (f *forecastFigure) addRow(forecast report.Forecast) {
 	const height = 40.0
 	y := f.Height
 	f.Height += height
-	bar := func(class string, from, to time.Time) {
+	addBar := func(class string, from, to time.Time) {
 		if width := f.x(to) - f.x(from); width > 0 {
 			f.Boxes = append(f.Boxes, Box{Class: class, X: f.x(from), Width: width, Y: y + 21, Height: 12})
 		}
 	}
-	maybe, full, end := f.span(x)
-	bar("track", f.from, f.from.Add(f.length))
-	bar("peak", f.from, maybe)
-	bar("maybe", maybe, full)
-	bar("refused", full, end)
+	maybeFull, full, end := f.milestones(forecast)
+	addBar("track", f.from, f.from.Add(f.length))
+	addBar("peak", f.from, maybeFull)
+	addBar("maybe", maybeFull, full)
+	addBar("refused", full, end)
 
-	name := fmt.Sprintf("%.32s", x.Pool)
-	outlook := "likely enough until " + maybe.Format(dateFormat)
-	switch x.Outlook {
+	name := fmt.Sprintf("%.32s", forecast.Pool)
+	outlook := "likely enough until " + maybeFull.Format(dateFormat)
+	switch forecast.Outlook {
 	case report.Full:
 		outlook = "already full at times"
 	case report.Unknown:
@@ -100,17 +102,17 @@ func (f *future) row(x report.Forecast) {
 		outlook = "runs out around " + full.Format(dateFormat)
 	}
 	class := "end"
-	if len(name) > shortName {
+	if len(name) > maxShortName {
 		class = "end minor"
 	}
 	f.Texts = append(f.Texts,
 		Text{Class: "name", Text: name, Y: y + 15},
 		Text{Class: class, Text: outlook, X: 100, Y: y + 15})
-	f.spot(Box{Width: 100, Y: y, Height: height}, y, name, outlook, fmt.Sprintf("recent peak %d of %d", x.Peak, x.Size))
+	f.addSpot(Box{Width: 100, Y: y, Height: height}, y, name, outlook, fmt.Sprintf("recent peak %d of %d", forecast.Peak, forecast.Size))
 }
 
-// timeAxis labels up to seven months, or weeks if the forecast is short. Narrow screens leave out every other one.
-func (f *future) timeAxis() {
+// addTimeAxis labels up to seven months, or weeks if the forecast is short. Narrow screens leave out every other one.
+func (f *forecastFigure) addTimeAxis() {
 	step := Monthly
 	format := "Jan 2006"
 	if f.length < 100*day {
@@ -125,12 +127,12 @@ func (f *future) timeAxis() {
 		}
 	}
 	bottom := f.Height
-	every := (len(starts) + 6) / 7
+	stride := (len(starts) + 6) / 7
 	f.Height += 24
 	f.Boxes = append(f.Boxes, Box{Class: "grid", Width: 100, Y: bottom, Height: 1})
-	for i := 0; i < len(starts); i += every {
+	for i := 0; i < len(starts); i += stride {
 		class := "middle"
-		if i/every%2 == 1 {
+		if i/stride%2 == 1 {
 			class = "middle minor"
 		}
 		x := f.x(starts[i])

@@ -8,24 +8,24 @@ func Network(sites []string, link func(a, b string) string) *Figure {
 	if len(sites) < 2 {
 		return nil
 	}
-	f := &Figure{Kind: "network", Label: "Links between the sites"}
-	f.Legend = []Key{{"working", "working"}, {"broken", "broken"}, {"unknown", "unknown"}}
+	figure := &Figure{Kind: "network", Label: "Links between the sites"}
+	figure.Legend = []Key{{"working", "working"}, {"broken", "broken"}, {"unknown", "unknown"}}
 	const top, radius = 36, 90
 	step := 2 * math.Pi / float64(len(sites))
 	for i, site := range sites {
 		// The first two sites are side by side at the top.
 		sin, cos := math.Sincos(step * (float64(i) - 0.5))
 		dot := Dot{X: Percent(50 + 35*sin), Y: math.Round(top + radius*(math.Cos(step/2)-cos)), Radius: 10}
-		for j, other := range f.Dots {
-			f.Lines = append(f.Lines, Line{link(site, sites[j]), dot.X, other.X, dot.Y, other.Y})
+		for j, other := range figure.Dots {
+			figure.Lines = append(figure.Lines, Line{link(site, sites[j]), dot.X, other.X, dot.Y, other.Y})
 		}
 		label := Text{"name middle", site, dot.X, dot.Y + 28}
 		if i < 2 {
 			label.Y = dot.Y - 18
 		}
-		f.Dots = append(f.Dots, dot)
-		f.Texts = append(f.Texts, label)
-		f.Height = max(f.Height, dot.Y+top)
+		figure.Dots = append(figure.Dots, dot)
+		figure.Texts = append(figure.Texts, label)
+		figure.Height = max(figure.Height, dot.Y+top)
 	}
-	return f
+	return figure
 }

@@ -18,7 +18,7 @@ var (
 	}
 )
 
-// Format is a kind of file, as the end of its name.
+// Format is a picture's file extension.
 type Format string
 
 // The formats of pictures.
@@ -33,33 +33,33 @@ type Picture struct{ chart *chartdraw.Chart }
 // Empty reports that there is nothing to draw.
 func (p Picture) Empty() bool { return len(p.chart.Series) == 0 }
 
-// Draw writes the picture, with notes on what its numbers lack.
+// Draw writes the picture, with the report's notes below it.
 func (p Picture) Draw(w io.Writer, format Format, notes []string) error {
-	c := p.chart
-	c.Width = 1200
-	c.Height = 480 + noteHeight*len(notes)
-	c.TitleStyle.FontSize = 14
-	c.TitleStyle.FontColor = drawing.ColorBlack
-	c.Background.Padding = chartdraw.Box{Top: 70, Left: 25, Right: 30, Bottom: 15 + noteHeight*len(notes), IsSet: true}
-	if c.XAxis.TickStyle.TextRotationDegrees != 0 {
-		c.Background.Padding.Right = 100
+	chart := p.chart
+	chart.Width = 1200
+	chart.Height = 480 + noteHeight*len(notes)
+	chart.TitleStyle.FontSize = 14
+	chart.TitleStyle.FontColor = drawing.ColorBlack
+	chart.Background.Padding = chartdraw.Box{Top: 70, Left: 25, Right: 30, Bottom: 15 + noteHeight*len(notes), IsSet: true}
+	if chart.XAxis.TickStyle.TextRotationDegrees != 0 {
+		chart.Background.Padding.Right = 100
 	}
-	c.XAxis.Style.FontSize = 10
-	c.YAxis.Style.FontSize = 10
-	c.XAxis.NameStyle.FontSize = 10
-	c.YAxis.AxisType = chartdraw.YAxisSecondary
-	c.YAxisSecondary.Style.Hidden = true
+	chart.XAxis.Style.FontSize = 10
+	chart.YAxis.Style.FontSize = 10
+	chart.XAxis.NameStyle.FontSize = 10
+	chart.YAxis.AxisType = chartdraw.YAxisSecondary
+	chart.YAxisSecondary.Style.Hidden = true
 	// The library would write the name across the numbers.
-	unit := c.YAxis.Name
-	c.YAxis.Name = ""
-	c.Elements = []chartdraw.Renderable{legend(unit, c.Series), footnotes(notes, c.Height)}
+	unit := chart.YAxis.Name
+	chart.YAxis.Name = ""
+	chart.Elements = []chartdraw.Renderable{legend(unit, chart.Series), footnotes(notes, chart.Height)}
 	if format == PNG {
-		return c.Render(chartdraw.PNG, w)
+		return chart.Render(chartdraw.PNG, w)
 	}
-	return c.Render(chartdraw.SVG, w)
+	return chart.Render(chartdraw.SVG, w)
 }
 
-// legend says between title and picture what the lines and dots are, and above the vertical axis what it counts.
+// legend draws the key to the lines and dots below the title, and the unit above the vertical axis.
 func legend(unit string, all []chartdraw.Series) chartdraw.Renderable {
 	return func(r chartdraw.Renderer, canvas chartdraw.Box, style chartdraw.Style) {
 		write := func(text string, x, y int) int {
@@ -72,32 +72,32 @@ func legend(unit string, all []chartdraw.Series) chartdraw.Renderable {
 		write(unit, 8, canvas.Top-20)
 		x := canvas.Left + 50
 		y := canvas.Top - 20
-		for _, s := range all {
-			if s.GetName() == "" {
+		for _, series := range all {
+			if series.GetName() == "" {
 				continue
 			}
-			own := s.GetStyle()
+			seriesStyle := series.GetStyle()
 			r.ResetStyle()
-			if own.DotWidth > 0 {
-				r.SetFillColor(own.DotColor)
-				r.Circle(own.DotWidth, x+12, y-4)
+			if seriesStyle.DotWidth > 0 {
+				r.SetFillColor(seriesStyle.DotColor)
+				r.Circle(seriesStyle.DotWidth, x+12, y-4)
 				r.Fill()
 			} else {
-				r.SetStrokeColor(own.StrokeColor)
-				r.SetStrokeWidth(own.StrokeWidth)
-				r.SetStrokeDashArray(own.StrokeDashArray)
+				r.SetStrokeColor(seriesStyle.StrokeColor)
+				r.SetStrokeWidth(seriesStyle.StrokeWidth)
+				r.SetStrokeDashArray(seriesStyle.StrokeDashArray)
 				r.MoveTo(x, y-4)
 				r.LineTo(x+25, y-4)
 				r.Stroke()
 			}
-			x += 32 + write(s.GetName(), x+32, y) + 25
+			x += 32 + write(series.GetName(), x+32, y) + 25
 		}
 	}
 }
 
 const noteHeight = 18
 
-// footnotes say what the numbers lack: a picture is passed on without the terminal's output.
+// footnotes draws the report's notes, because a picture is often passed on without the terminal's output.
 func footnotes(notes []string, bottom int) chartdraw.Renderable {
 	return func(r chartdraw.Renderer, _ chartdraw.Box, style chartdraw.Style) {
 		r.ResetStyle()

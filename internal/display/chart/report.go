@@ -9,60 +9,61 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// Denials has the requests of each group that got no seat at once.
+// Denials charts the requests that got no seat at once, with a bar for each group. counts must be sorted by group.
 func Denials(counts []*report.DenialCount, by string) *Bars {
-	c := &Bars{
-		Label:  "Requests that were denied or had to wait, by " + by,
-		Unit:   "requests",
-		inTime: by == "hour" || by == "day",
+	bars := &Bars{
+		Label:         "Requests that were denied or had to wait, by " + by,
+		Unit:          "requests",
+		chronological: by == "hour" || by == "day",
 	}
-	name := func(x *report.DenialCount) string { return cmp.Or(x.Of, noun.Spoken(x.Reason)) }
+	name := func(c *report.DenialCount) string { return cmp.Or(c.Of, noun.Spoken(c.Reason)) }
 	var requests uint64
-	for i, x := range counts {
-		requests += x.Requests
-		if i+1 == len(counts) || name(counts[i+1]) != name(x) {
-			c.Add(name(x), requests, 0)
+	for i, count := range counts {
+		requests += count.Requests
+		if i+1 == len(counts) || name(counts[i+1]) != name(count) {
+			bars.Add(name(count), requests, 0)
 			requests = 0
 		}
 	}
-	if !c.inTime {
-		c.sort()
+	if !bars.chronological {
+		bars.sortByValue()
 	}
-	return c
+	return bars
 }
 
 // Denied compares how many checkouts each number of seats would have denied.
 func Denied(pool string, list []report.Scenario) *Bars {
-	c := &Bars{Label: pool + ": checkouts that would have been denied", Unit: "denials"}
-	for _, x := range list {
-		c.Add(fmt.Sprintf("%d seats (%+d)", x.Size, x.More), x.Denials, 0)
+	bars := &Bars{Label: pool + ": checkouts that would have been denied", Unit: "denials"}
+	for _, scenario := range list {
+		bars.Add(fmt.Sprintf("%d seats (%+d)", scenario.Size, scenario.More), scenario.Denials, 0)
 	}
-	return c
+	return bars
 }
 
-// Unmet compares how many would have gone without a seat. Unlike Denied, it counts somebody who asks again only once.
+// Unmet compares the unserved requests for each number of seats. Unlike Denied, it counts a user who retries only
+// once.
 func Unmet(list []report.Scenario) *Bars {
-	c := &Bars{Label: "Unserved requests", Unit: "requests"}
-	for _, x := range list {
-		c.Add(noun.Count(x.Size, "seat"), x.Unmet, 0)
+	bars := &Bars{Label: "Unserved requests", Unit: "requests"}
+	for _, scenario := range list {
+		bars.Add(noun.Count(scenario.Size, "seat"), scenario.Unmet, 0)
 	}
-	return c
+	return bars
 }
 
-// Held compares for how long seats have been held at a time.
+// Held compares for how long each holder has had their seat at a given time.
 func Held(list []report.Holder, at time.Time) *Bars {
-	c := &Bars{Label: "Hours since checkout", Unit: "hours"}
-	for _, x := range list {
-		c.Add(x.User, uint64(max(0, at.Sub(x.Since).Hours())), 0)
+	bars := &Bars{Label: "Hours since checkout", Unit: "hours"}
+	for _, holder := range list {
+		bars.Add(holder.User, uint64(max(0, at.Sub(holder.Since).Hours())), 0)
 	}
-	return c
+	return bars
 }
 
 // Busiest compares the peaks of pools with their sizes.
 func Busiest(pools []report.Point) *Bars {
-	c := &Bars{Label: "Peak usage", Unit: "peak"}
-	for _, x := range pools {
-		c.Add(x.Pool, x.Peak, x.Size)
+	bars := &Bars{Label: "Peak usage", Unit: "peak"}
+	for _, point := range pools {
+		bars.Add(point.Pool, point.Peak, point.Size)
 	}
-	return c
+	return bars
 }

@@ -53,7 +53,8 @@ func (s Step) start(t time.Time) time.Time {
 	return at
 }
 
-// next returns the start of the following step. It aims well into that, because days differ in length.
+// next returns the start of the following step. It jumps well into that step and rounds down, because days and months
+// differ in length.
 func (s Step) next(start time.Time) time.Time {
 	hours := map[Step]int{Hourly: 1, Daily: 36, Weekly: 8 * 24, Monthly: 32 * 24}[s]
 	return s.start(start.Add(time.Duration(hours) * time.Hour))
@@ -72,17 +73,17 @@ func (s Step) title(start time.Time) string {
 // Sum adds hourly points up to steps in a time zone. A step has the size of its last hour.
 func (s Step) Sum(hours []report.Point, zone *time.Location) (sums []report.Point) {
 	count := 0.0
-	for _, x := range hours {
-		if from := s.start(x.From.In(zone)); len(sums) == 0 || !from.Equal(sums[len(sums)-1].From) {
+	for _, point := range hours {
+		if from := s.start(point.From.In(zone)); len(sums) == 0 || !from.Equal(sums[len(sums)-1].From) {
 			sums = append(sums, report.Point{From: from})
 			count = 0
 		}
 		last := &sums[len(sums)-1]
 		count++
-		last.Peak = max(last.Peak, x.Peak)
-		last.Size = x.Size
-		last.Denials += x.Denials
-		last.Average += (x.Average - last.Average) / count
+		last.Peak = max(last.Peak, point.Peak)
+		last.Size = point.Size
+		last.Denials += point.Denials
+		last.Average += (point.Average - last.Average) / count
 	}
 	return sums
 }
@@ -93,14 +94,14 @@ const (
 	stripTop, stripBottom = 202.0, 232.0
 )
 
-// timeline is a figure in the making, with a column for each start.
+// timeline builds the figure of Timeline. starts has the start time of each column.
 type timeline struct {
 	Figure
 	step   Step
 	starts []time.Time
-	// top is the end of the vertical axis, and refusals the most that a column has.
-	top, refusals uint64
-	bottom        float64
+	// top is the highest value of the vertical axis, and maxDenials is the most denials in one column.
+	top, maxDenials uint64
+	bottom          float64
 }
 
 // Timeline draws use against capacity from hourly points in order of time. measure is "seat" or
@@ -117,23 +118,23 @@ func Timeline(hours []report.Point, zone *time.Location, measure string) *Figure
 		t.starts = append(t.starts, at)
 	}
 	sums := t.step.Sum(hours, zone)
-	for _, x := range sums {
-		t.top = max(t.top, x.Peak, x.Size)
-		t.refusals = max(t.refusals, x.Denials)
+	for _, point := range sums {
+		t.top = max(t.top, point.Peak, point.Size)
+		t.maxDenials = max(t.maxDenials, point.Denials)
 	}
 	t.Kind = "timeline"
 	t.Label = fmt.Sprintf("Usage in %ss, per %s", measure, t.step)
 	t.Legend = []Key{{"peak", "peak"}, {"mean", "average"}, {"limit", "capacity"}}
-	if t.refusals > 0 {
+	if t.maxDenials > 0 {
 		t.Legend = append(t.Legend, Key{"refused", "denials"})
 		t.bottom = stripBottom
 	}
 	t.Height = t.bottom + 24
-	t.countAxis()
-	t.timeAxis()
-	for _, x := range sums {
-		i, _ := slices.BinarySearchFunc(t.starts, x.From, time.Time.Compare)
-		t.column(i, x)
+	t.addCountAxis()
+	t.addTimeAxis()
+	for _, point := range sums {
+		i, _ := slices.BinarySearchFunc(t.starts, point.From, time.Time.Compare)
+		t.addColumn(i, point)
 	}
 	// The capacity lasts for the rest of the last day.
 	t.Lines[len(t.Lines)-1].X2 = 100
@@ -146,24 +147,24 @@ func (t *timeline) y(n float64) float64 {
 	return rounded(plotBottom-(plotBottom-plotTop)*n/float64(t.top), 1)
 }
 
-func (t *timeline) countAxis() {
-	var apart uint64
-	apart, t.top = scale(t.top, 6)
+func (t *timeline) addCountAxis() {
+	var interval uint64
+	interval, t.top = axisScale(t.top, 6)
 	tick := func(y float64, n uint64, class string) {
 		t.Boxes = append(t.Boxes, Box{Class: "grid", Width: 100, Y: y, Height: 1})
-		t.Texts = append(t.Texts, Text{Class: class, Text: short(n), Y: y + 4})
+		t.Texts = append(t.Texts, Text{Class: class, Text: formatTick(n), Y: y + 4})
 	}
-	for n := uint64(0); n <= t.top; n += apart {
+	for n := uint64(0); n <= t.top; n += interval {
 		tick(t.y(float64(n)), n, "left")
 	}
-	if t.refusals > 0 {
+	if t.maxDenials > 0 {
 		t.Boxes = append(t.Boxes, Box{Class: "grid", Width: 100, Y: stripBottom, Height: 1})
-		t.Texts = append(t.Texts, Text{Class: "left refused", Text: short(t.refusals), Y: stripTop + 9})
+		t.Texts = append(t.Texts, Text{Class: "left refused", Text: formatTick(t.maxDenials), Y: stripTop + 9})
 	}
 }
 
-// timeAxis labels up to 14 columns. Narrow screens leave out those that are minor.
-func (t *timeline) timeAxis() {
+// addTimeAxis labels up to 14 columns. Narrow screens hide the labels of the class "minor".
+func (t *timeline) addTimeAxis() {
 	var labels []Text
 	for i := range t.starts {
 		if text := t.label(i); text != "" {
@@ -171,21 +172,21 @@ func (t *timeline) timeAxis() {
 		}
 	}
 	const maxLabels, maxMajorLabels = 14, 5
-	every := (len(labels) + maxLabels - 1) / maxLabels
-	major := (len(labels) + maxMajorLabels*every - 1) / max(maxMajorLabels*every, 1) * every
-	for i, x := range labels {
-		x.Class = "middle"
+	stride := (len(labels) + maxLabels - 1) / maxLabels
+	major := (len(labels) + maxMajorLabels*stride - 1) / max(maxMajorLabels*stride, 1) * stride
+	for i, label := range labels {
+		label.Class = "middle"
 		if i%major != 0 {
-			x.Class = "middle minor"
+			label.Class = "middle minor"
 		}
-		if i%every == 0 {
-			t.Texts = append(t.Texts, x)
-			t.Boxes = append(t.Boxes, Box{Class: "tick", X: x.X, Y: t.bottom, Height: 5})
+		if i%stride == 0 {
+			t.Texts = append(t.Texts, label)
+			t.Boxes = append(t.Boxes, Box{Class: "tick", X: label.X, Y: t.bottom, Height: 5})
 		}
 	}
 }
 
-// label returns the text below a column, or nothing if the column begins no round time.
+// label returns the text below a column, or "" if the column doesn't start at a round time.
 func (t *timeline) label(i int) string {
 	at := t.starts[i]
 	switch t.step {
@@ -217,32 +218,33 @@ func (t *timeline) label(i int) string {
 	return ""
 }
 
-func (t *timeline) column(i int, x report.Point) {
+// addColumn adds the bars, the capacity and the tooltip of the i-th column.
+func (t *timeline) addColumn(i int, point report.Point) {
 	left := t.x(float64(i))
 	right := t.x(float64(i + 1))
-	bar := func(class string, top, bottom float64) {
+	addBar := func(class string, top, bottom float64) {
 		if top < bottom {
 			left := t.x(float64(i) + 0.12)
 			height := rounded(bottom-top, 1)
 			t.Boxes = append(t.Boxes, Box{Class: class, X: left, Width: t.x(0.76), Y: top, Height: height})
 		}
 	}
-	bar("peak", t.y(float64(x.Peak)), plotBottom)
-	bar("mean", t.y(x.Average), plotBottom)
-	words := []string{
-		t.step.title(x.From), fmt.Sprintf("peak %d of %d", x.Peak, x.Size), decimal(x.Average, 1) + " on average",
+	addBar("peak", t.y(float64(point.Peak)), plotBottom)
+	addBar("mean", t.y(point.Average), plotBottom)
+	tooltip := []string{
+		t.step.title(point.From), fmt.Sprintf("peak %d of %d", point.Peak, point.Size), formatDecimal(point.Average, 1) + " on average",
 	}
-	if x.Denials > 0 {
-		height := max(2, (stripBottom-stripTop)*float64(x.Denials)/float64(t.refusals))
-		bar("refused", rounded(stripBottom-height, 1), stripBottom)
-		words = append(words, noun.Count(x.Denials, "denial"))
+	if point.Denials > 0 {
+		height := max(2, (stripBottom-stripTop)*float64(point.Denials)/float64(t.maxDenials))
+		addBar("refused", rounded(stripBottom-height, 1), stripBottom)
+		tooltip = append(tooltip, noun.Count(point.Denials, "denial"))
 	}
-	t.limit(left, right, t.y(float64(x.Size)))
-	t.spot(Box{X: left, Width: right - left, Y: plotTop, Height: t.bottom - plotTop}, plotTop+12, words...)
+	t.extendCapacityLine(left, right, t.y(float64(point.Size)))
+	t.addSpot(Box{X: left, Width: right - left, Y: plotTop, Height: t.bottom - plotTop}, plotTop+12, tooltip...)
 }
 
-// limit continues the line of the capacity, with a step where that has changed.
-func (t *timeline) limit(left, right Percent, y float64) {
+// extendCapacityLine continues the capacity line across a column, with a vertical step if the capacity has changed.
+func (t *timeline) extendCapacityLine(left, right Percent, y float64) {
 	if n := len(t.Lines); n > 0 && t.Lines[n-1].X2 == left {
 		last := &t.Lines[n-1]
 		if last.Y2 == y {

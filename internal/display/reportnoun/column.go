@@ -4,7 +4,9 @@ package reportnoun
 
 import "github.com/licet/licet/internal/display/noun"
 
-// column lets this package write columns without the names of their fields, as package noun does.
+// column is a noun.Column that this package can write without field names. The fields are the name on the command
+// line, where the column is shown, its title in the console ("" hides it there), and its value. A name such as
+// "client|host" has the released name for scripts on the left, and the name for people on the right.
 type column[T any] noun.Column[T]
 
 const (
@@ -13,7 +15,7 @@ const (
 	inList    = noun.InList
 )
 
-func table[T any](columns []column[T]) noun.Table[T] {
+func newTable[T any](columns []column[T]) noun.Table[T] {
 	all := make(noun.Table[T], len(columns))
 	for i, c := range columns {
 		all[i] = noun.Column[T](c)
@@ -21,11 +23,12 @@ func table[T any](columns []column[T]) noun.Table[T] {
 	return all
 }
 
-func code(word, spoken string) noun.Code { return noun.Code{Code: word, Words: spoken} }
+// codeWithText returns a value that scripts see as a code, and people as a text.
+func codeWithText(code, text string) noun.Code { return noun.Code{Code: code, Words: text} }
 
-// only is a value if it is worth showing, or else nothing.
-func only(worth bool, value any) any {
-	if !worth {
+// showIf returns value if the condition is true, and otherwise nil, which leaves the cell empty.
+func showIf(condition bool, value any) any {
+	if !condition {
 		return nil
 	}
 	return value

@@ -12,13 +12,13 @@ import (
 type feature = *report.FeatureUsage
 
 // LoggedFeatures are the main columns of the report on a server's log.
-var LoggedFeatures = table([]column[feature]{
+var LoggedFeatures = newTable([]column[feature]{
 	{"feature", inList, "Feature", func(x feature) any { return x.Feature }},
 	{"checkouts", inList, "Checkouts", func(x feature) any { return x.Checkouts }},
 	{"denials", inList, "Denials", func(x feature) any { return x.Denials }},
 	{"true|true denials", inList, "True denials", func(x feature) any { return x.True }},
 	{"peak", inList, "Peak", func(x feature) any { return x.Peak }},
-	{"seats", inList, "You have", func(x feature) any { return only(x.Seats > 0, x.Seats) }},
+	{"seats", inList, "You have", func(x feature) any { return showIf(x.Seats > 0, x.Seats) }},
 	{"|needed", inList, "You need", func(x feature) any { return LogNeed(x) }},
 	{"needed|", inList, "", func(x feature) any {
 		if x.Needed == nil {
@@ -30,15 +30,15 @@ var LoggedFeatures = table([]column[feature]{
 })
 
 // LoggedDetails are the further columns that a spreadsheet has.
-var LoggedDetails = table([]column[feature]{
+var LoggedDetails = newTable([]column[feature]{
 	{"certainty", inList, "", func(x feature) any { return x.Sure }},
 	{"daemon", inList, "", func(x feature) any { return x.Daemon }},
 	{"users", inList, "", func(x feature) any { return x.Users }},
 	{"no seat", inList, "", func(x feature) any { return x.Scarce }},
 	{"substituted", inList, "", func(x feature) any { return x.Substituted }},
 	{"queued", inList, "", func(x feature) any { return x.Queued }},
-	{"first", inList, "", func(x feature) any { return only(!x.First.IsZero(), x.First.Format(time.DateOnly)) }},
-	{"last", inList, "", func(x feature) any { return only(!x.Last.IsZero(), x.Last.Format(time.DateOnly)) }},
+	{"first", inList, "", func(x feature) any { return showIf(!x.First.IsZero(), x.First.Format(time.DateOnly)) }},
+	{"last", inList, "", func(x feature) any { return showIf(!x.Last.IsZero(), x.Last.Format(time.DateOnly)) }},
 	{"why", inList, "", func(x feature) any { return noun.Joined(" ", x.Sentence, x.Why) }},
 })
 
@@ -67,10 +67,10 @@ func LogAdvice(x feature) string {
 	return fmt.Sprint("drop ", x.Seats-*x.Needed)
 }
 
-// LogPeriod is "1 Jan 2026 to 31 Dec 2026".
-func LogPeriod(a *report.LogReport) string {
+// LogPeriod formats the period of a report, such as "1 Jan 2026 to 31 Dec 2026".
+func LogPeriod(result *report.Report) string {
 	const layout = "2 Jan 2006"
-	return a.From.Format(layout) + " to " + a.Until.Format(layout)
+	return result.From.Format(layout) + " to " + result.Until.Format(layout)
 }
 
 // LogAim states what the recommendations for a log are based on.

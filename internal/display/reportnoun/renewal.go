@@ -13,35 +13,35 @@ import (
 )
 
 type (
-	verdict  = report.Verdict
-	weekHour = report.WeekHour
-	charge   = report.Charge
+	recommendation = report.Recommendation
+	weekHour       = report.WeekHour
+	charge         = report.Charge
 )
 
 // Verdicts are the columns of the recommendation.
-var Verdicts = table([]column[verdict]{
-	{"product", inList, "", func(x verdict) any { return Judged(x) }},
-	{"advice|action", inList, "", func(x verdict) any { return x.Advice }},
-	{"seats", inList, "", func(x verdict) any { return x.Seats }},
-	{"peak", inList, "", func(x verdict) any { return x.Peak }},
-	{"buy", inList, "", func(x verdict) any { return x.Buy }},
-	{"move", inList, "", func(x verdict) any { return Moves(x.Moves) }},
-	{"verdict|recommendation", inList, "", func(x verdict) any { return x.Sentence }},
-	{"sure|certainty", inList, "", func(x verdict) any { return x.Sure }},
-	{"why", inList, "", func(x verdict) any { return strings.Join(append(PoolWords(x), x.Why), " ") }},
-	{"drop", inList, "", func(x verdict) any { return x.Drop }},
-	{"unused", inList, "", func(x verdict) any { return x.Unused }},
-	{"price", inList | ifUsed, "", func(x verdict) any { return only(x.Price > 0, exact(x.Price)) }},
-	{"cost", inList | ifUsed, "", func(x verdict) any { return only(x.Price > 0, exact(x.Cost)) }},
-	{"saving", inList | ifUsed, "", func(x verdict) any { return only(x.Price > 0, exact(x.Saving)) }},
-	{"unused cost", inList | ifUsed, "", func(x verdict) any { return only(x.Price > 0, exact(x.UnusedCost)) }},
+var Verdicts = newTable([]column[recommendation]{
+	{"product", inList, "", func(x recommendation) any { return Judged(x) }},
+	{"advice|action", inList, "", func(x recommendation) any { return x.Advice }},
+	{"seats", inList, "", func(x recommendation) any { return x.Seats }},
+	{"peak", inList, "", func(x recommendation) any { return x.Peak }},
+	{"buy", inList, "", func(x recommendation) any { return x.Buy }},
+	{"move", inList, "", func(x recommendation) any { return Moves(x.Moves) }},
+	{"verdict|recommendation", inList, "", func(x recommendation) any { return x.Sentence }},
+	{"sure|certainty", inList, "", func(x recommendation) any { return x.Sure }},
+	{"why", inList, "", func(x recommendation) any { return strings.Join(append(PoolWords(x), x.Why), " ") }},
+	{"drop", inList, "", func(x recommendation) any { return x.Drop }},
+	{"unused", inList, "", func(x recommendation) any { return x.Unused }},
+	{"price", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.Price)) }},
+	{"cost", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.Cost)) }},
+	{"saving", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.Saving)) }},
+	{"unused cost", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.UnusedCost)) }},
 })
 
-// exact has two decimals, because money is worked out from it.
-func exact(x float64) string { return strconv.FormatFloat(x, 'f', 2, 64) }
+// twoDecimals formats a number with two decimals, as amounts of money and their inputs need.
+func twoDecimals(x float64) string { return strconv.FormatFloat(x, 'f', 2, 64) }
 
-// PoolWords says what a verdict has found in each pool.
-func PoolWords(x report.Verdict) (lines []string) {
+// PoolWords returns the PoolSentence of each pool that was simulated.
+func PoolWords(x report.Recommendation) (lines []string) {
 	for _, pool := range x.Pools {
 		if pool.Why != "" {
 			lines = append(lines, PoolSentence(pool))
@@ -51,7 +51,7 @@ func PoolWords(x report.Verdict) (lines []string) {
 }
 
 // PoolSentence says how often a pool was full, and how long users would wait with its seats.
-func PoolSentence(x report.PoolVerdict) string {
+func PoolSentence(x report.PoolResult) string {
 	full := "never had all its seats in use"
 	if x.FullDays != 0 {
 		full = "was full on " + noun.Count(x.FullDays, "day")
@@ -68,26 +68,26 @@ func Aim(t report.Target) string {
 
 var pricePattern = lazy.Regexp(`^(\d{1,9})(?:[.,](\d\d?))?$`)
 
-// Cents reads a price. It refuses 4,200 and 4.200, which mean different things in different countries.
-func Cents(typed string) (uint64, error) {
-	found := pricePattern().FindStringSubmatch(strings.Join(strings.Fields(typed), ""))
-	if found == nil {
-		return 0, fmt.Errorf("%.40q is not a price such as 4200 or 4200.50, without a currency or a thousands separator", typed)
+// Cents parses a price. It rejects 4,200 and 4.200, which mean different things in different countries.
+func Cents(text string) (uint64, error) {
+	match := pricePattern().FindStringSubmatch(strings.Join(strings.Fields(text), ""))
+	if match == nil {
+		return 0, fmt.Errorf("%.40q is not a price such as 4200 or 4200.50, without a currency or a thousands separator", text)
 	}
-	cents := (found[2] + "00")[:2]
-	return strconv.ParseUint(found[1]+cents, 10, 64)
+	cents := (match[2] + "00")[:2]
+	return strconv.ParseUint(match[1]+cents, 10, 64)
 }
 
 // Prices are the columns of a list of prices.
-var Prices = table([]column[apiv1.Price]{
+var Prices = newTable([]column[apiv1.Price]{
 	{"product", inList, "", func(x apiv1.Price) any { return x.Product }},
 	{"vendor", inList, "", func(x apiv1.Price) any { return x.Vendor }},
-	{"a year|price per year", inList, "", func(x apiv1.Price) any { return exact(float64(x.Cents) / 100) }},
+	{"a year|price per year", inList, "", func(x apiv1.Price) any { return twoDecimals(float64(x.Cents) / 100) }},
 	{"currency", inList, "", func(x apiv1.Price) any { return x.Currency }},
 })
 
-// Judged names the product of a verdict, with its vendor if others use the name, too.
-func Judged(x report.Verdict) string { return noun.Joined(" of ", x.Product, x.Vendor) }
+// Judged names a recommendation's product, with its vendor if other vendors use the same name.
+func Judged(x report.Recommendation) string { return noun.Joined(" of ", x.Product, x.Vendor) }
 
 // Moves says which seats to move, such as "6 from paris to lyon".
 func Moves(list []report.Transfer) string {
@@ -99,7 +99,7 @@ func Moves(list []report.Transfer) string {
 }
 
 // WeekHours are the columns of the report week, with a row for each hour of the week.
-var WeekHours = table([]column[weekHour]{
+var WeekHours = newTable([]column[weekHour]{
 	{"weekday", inList, "", func(x weekHour) any { return x.Weekday }},
 	{"hour", inList, "", func(x weekHour) any { return x.Hour }},
 	{"hours", inList, "", func(x weekHour) any { return x.Hours }},
@@ -120,7 +120,7 @@ func WeekGrid(week []report.WeekHour) (header []string, rows [][]string) {
 		if i%24 == 0 {
 			header = append(header, strings.ToUpper(x.Weekday))
 		}
-		cell := noun.Text(only(x.Hours > 0, x.Average))
+		cell := noun.Text(showIf(x.Hours > 0, x.Average))
 		if x.Denials > 0 {
 			cell += "*"
 		}
@@ -131,38 +131,40 @@ func WeekGrid(week []report.WeekHour) (header []string, rows [][]string) {
 
 // Charges has the columns of the report seat-hours.
 func Charges(by string) noun.Table[charge] {
-	return table([]column[charge]{
+	return newTable([]column[charge]{
 		{strings.ReplaceAll(by, "-", " "), inList, "", func(x charge) any { return x.Of }},
 		{"product", inList, "", func(x charge) any { return x.Product }},
-		{"seat hours", inList, "", func(x charge) any { return exact(x.SeatHours) }},
-		{"percent", inList, "", func(x charge) any { return exact(x.Percent) }},
-		{"amount", inList | ifUsed, "", func(x charge) any { return only(x.Amount > 0, exact(x.Amount)) }},
+		{"seat hours", inList, "", func(x charge) any { return twoDecimals(x.SeatHours) }},
+		{"percent", inList, "", func(x charge) any { return twoDecimals(x.Percent) }},
+		{"amount", inList | ifUsed, "", func(x charge) any { return showIf(x.Amount > 0, twoDecimals(x.Amount)) }},
 	})
 }
 
-// Curves lists the curves of verdicts in the columns of what-if.
-func Curves(list []report.Verdict) (header []string, rows [][]string) {
+// Curves lists the simulated scenarios of some recommendations, with the columns of the what-if report.
+func Curves(list []report.Recommendation) (header []string, rows [][]string) {
 	var points []report.Scenario
-	var whose [][]string
-	for _, x := range list {
-		for _, pool := range x.Pools {
+	var subjects [][]string
+	for _, product := range list {
+		for _, pool := range product.Pools {
 			for _, point := range cmp.Or(pool.Trial, new(report.Trial)).Curve {
 				points = append(points, point)
-				whose = append(whose, []string{Judged(x), pool.Pool, mark(pool, point, "advised"), Mark(pool, point)})
+				subjects = append(subjects, []string{Judged(product), pool.Pool, scenarioLabel(pool, point, "advised"), Mark(pool, point)})
 			}
 		}
 	}
 	header, rows = Scenarios.List(points)
 	for i := range rows {
-		rows[i] = append(whose[i], rows[i]...)
+		rows[i] = append(subjects[i], rows[i]...)
 	}
 	return append([]string{"PRODUCT", "POOL", "POINT|", "|SCENARIO"}, header...), rows
 }
 
-// Mark names the points of a curve that matter.
-func Mark(pool report.PoolVerdict, x report.Scenario) string { return mark(pool, x, "recommended") }
+// Mark labels the scenarios with today's and with the recommended seats. It is empty for the others.
+func Mark(pool report.PoolResult, x report.Scenario) string {
+	return scenarioLabel(pool, x, "recommended")
+}
 
-func mark(pool report.PoolVerdict, x report.Scenario, recommended string) string {
+func scenarioLabel(pool report.PoolResult, x report.Scenario, recommended string) string {
 	var labels []string
 	if x.More == 0 {
 		labels = append(labels, "today")

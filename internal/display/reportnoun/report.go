@@ -19,9 +19,9 @@ type (
 	scenario = report.Scenario
 )
 
-// Usage has the columns of the report of that name. The console adds whose use it is, or when.
+// Usage returns the columns of the usage report. The console adds its own column for the pool or the time.
 func Usage(split report.Split, by string) noun.Table[point] {
-	return slices.Concat(whose(split, func(x point) point { return x }), table([]column[point]{
+	return slices.Concat(subjectColumns(split, func(x point) point { return x }), newTable([]column[point]{
 		{by, inList, "", func(x point) any {
 			if by == "day" {
 				return noun.Day(x.From)
@@ -30,57 +30,58 @@ func Usage(split report.Split, by string) noun.Table[point] {
 		}},
 		{"peak", inList, "Peak", func(x point) any { return x.Peak }},
 		{"average", inList, "Average", func(x point) any { return x.Average }},
-		{"size", inList, "", func(x point) any { return only(x.Size != 0, x.Size) }},
+		{"size", inList, "", func(x point) any { return showIf(x.Size != 0, x.Size) }},
 		{"", inConsole, "Seats", func(x point) any { return x.Size }},
 		{"denials", inList, "Denials", func(x point) any { return x.Denials }},
 	}))
 }
 
-// Whose says which pool, product or site a point is of.
+// Whose names the pool, product or site of a point.
 func Whose(split report.Split, x report.Point) string {
-	_, rows := whose(split, func(x point) point { return x }).List([]point{x})
+	_, rows := subjectColumns(split, func(x point) point { return x }).List([]point{x})
 	return noun.Text(rows[0])
 }
 
-func whose[T any](split report.Split, of func(T) point) noun.Table[T] {
-	pool := column[T]{"pool", inList, "", func(x T) any { return of(x).Pool }}
+// subjectColumns returns the columns that say which pool, product or site a row is about.
+func subjectColumns[T any](split report.Split, pointOf func(T) point) noun.Table[T] {
+	pool := column[T]{"pool", inList, "", func(x T) any { return pointOf(x).Pool }}
 	switch split {
 	case report.BySite:
-		return table([]column[T]{{"site", inList, "", func(x T) any { return of(x).Site }}})
+		return newTable([]column[T]{{"site", inList, "", func(x T) any { return pointOf(x).Site }}})
 	case report.Total:
-		return table([]column[T]{{"product", inList, "", func(x T) any { return cmp.Or(of(x).Product, "all") }}})
+		return newTable([]column[T]{{"product", inList, "", func(x T) any { return cmp.Or(pointOf(x).Product, "all") }}})
 	case report.ByProduct:
-		return table([]column[T]{pool, {"product", inList, "", func(x T) any { return of(x).Product }}})
+		return newTable([]column[T]{pool, {"product", inList, "", func(x T) any { return pointOf(x).Product }}})
 	}
-	return table([]column[T]{pool})
+	return newTable([]column[T]{pool})
 }
 
-// Denials has the columns of the report of that name.
+// Denials returns the columns of the denials report.
 func Denials(by string) noun.Table[denial] {
 	groupShown := inList
 	if by == "reason" {
 		// The next column already has the reason.
 		groupShown = inConsole
 	}
-	return table([]column[denial]{
+	return newTable([]column[denial]{
 		{by, groupShown, "", func(x denial) any { return x.Of }},
-		{"reason", inList, "Reason", func(x denial) any { return code(string(x.Reason), noun.Spoken(x.Reason)) }},
+		{"reason", inList, "Reason", func(x denial) any { return codeWithText(string(x.Reason), noun.Spoken(x.Reason)) }},
 		{"requests|denials", inList, "Denials", func(x denial) any { return x.Requests }},
 		{"true|true denials", inList, "True denials", func(x denial) any { return x.True }},
 		{"later|served later", inList, "Served within 10 minutes", func(x denial) any { return x.Later }},
 		{"open|undecided", inList, "Undecided", func(x denial) any { return x.Open }},
 		{"users", inList, "Users", func(x denial) any { return x.Users }},
 		{"scarce|seat shortage", inList, "Seat shortage", func(x denial) any { return x.Scarce }},
-		{"jobs", inList | ifUsed, "Jobs", func(x denial) any { return only(x.Jobs > 0, x.Jobs) }},
+		{"jobs", inList | ifUsed, "Jobs", func(x denial) any { return showIf(x.Jobs > 0, x.Jobs) }},
 		{"setting", inList | ifUsed, "Setting to change", func(x denial) any {
-			return only(x.Setting != "", code(x.Setting, noun.Spoken(x.Setting)))
+			return showIf(x.Setting != "", codeWithText(x.Setting, noun.Spoken(x.Setting)))
 		}},
 	})
 }
 
-// Holders has the columns of the report of that name, which was made at a time.
+// Holders returns the columns of the holders report, given the time at which it was made.
 func Holders(at time.Time) noun.Table[holder] {
-	return table([]column[holder]{
+	return newTable([]column[holder]{
 		{"", inConsole, "User", func(x holder) any { return x.User }},
 		{"", inConsole, "Host", func(x holder) any { return x.Client }},
 		{"lease", inList, "", func(x holder) any { return x.Lease }},
@@ -90,11 +91,11 @@ func Holders(at time.Time) noun.Table[holder] {
 		{"client|host", inList, "", func(x holder) any { return x.Client }},
 		{"seats", inList, "", func(x holder) any { return x.Seats }},
 		{"since", inList, "", func(x holder) any { return x.Since }},
-		{"held|held for", inList, "", func(x holder) any { return held(at.Sub(x.Since)) }},
+		{"held|held for", inList, "", func(x holder) any { return shortDuration(at.Sub(x.Since)) }},
 		{"", inConsole, "Hours held", func(x holder) any { return max(0, at.Sub(x.Since).Hours()) }},
 		{"last sign|last renewed", inList, "", func(x holder) any { return x.Sign }},
 		{"idle|why idle", inList, "Why it seems idle", func(x holder) any {
-			return code(noun.Joined(": ", string(x.Idle), x.Elsewhere), map[report.Idleness]string{
+			return codeWithText(noun.Joined(": ", string(x.Idle), x.Elsewhere), map[report.Idleness]string{
 				report.Unbroken:  "held for 12 hours without a break",
 				report.Elsewhere: "the user has since checked out a seat on " + x.Elsewhere,
 				report.Lingers:   "checked in, but still kept for the user",
@@ -104,8 +105,8 @@ func Holders(at time.Time) noun.Table[holder] {
 	})
 }
 
-// held is short enough for a wide table.
-func held(d time.Duration) string {
+// shortDuration formats a duration briefly enough for a wide table, such as "3d 4h".
+func shortDuration(d time.Duration) string {
 	switch {
 	case d >= 48*time.Hour:
 		return fmt.Sprintf("%dd %dh", d/(24*time.Hour), d%(24*time.Hour)/time.Hour)
@@ -124,36 +125,36 @@ func Forecasts(split report.Split) noun.Table[forecast] {
 		return noun.Text(noun.Day(*t))
 	}
 	subject := func(x forecast) point { return point{Pool: x.Pool, Product: x.Product} }
-	return slices.Concat(whose(split, subject), table([]column[forecast]{
+	return slices.Concat(subjectColumns(split, subject), newTable([]column[forecast]{
 		{"", inConsole, "Pool", func(x forecast) any { return x.Pool }},
 		{"outlook|forecast", inList, "Forecast", func(x forecast) any {
-			return code(string(x.Outlook), map[report.Outlook]string{
+			return codeWithText(string(x.Outlook), map[report.Outlook]string{
 				report.Unknown: "not enough data", report.Full: "already full at times",
 				report.Grows: "will run out of seats", report.Enough: "enough seats",
 			}[x.Outlook])
 		}},
-		{"size", inList, "Seats", func(x forecast) any { return only(x.Size != 0, x.Size) }},
+		{"size", inList, "Seats", func(x forecast) any { return showIf(x.Size != 0, x.Size) }},
 		{"peak|recent peak", inList, "Recent peak", func(x forecast) any { return x.Peak }},
 		{"full days|days at capacity", inList, "Recent days at capacity", func(x forecast) any { return x.FullDays }},
 		{"days|days of data", inList, "", func(x forecast) any { return x.Days }},
 		{"a week|weekly growth", inList, "Weekly growth", func(x forecast) any {
 			if x.PerWeek != 0 && math.Abs(x.PerWeek) < 0.1 {
 				// That is up to five seats a year, which must not read as none.
-				return exact(x.PerWeek)
+				return twoDecimals(x.PerWeek)
 			}
-			return only(x.Outlook != report.Unknown && x.Outlook != report.Full, x.PerWeek)
+			return showIf(x.Outlook != report.Unknown && x.Outlook != report.Full, x.PerWeek)
 		}},
 		{"exhausted|runs out on", inList, "Runs out on", func(x forecast) any { return date(x.Exhausted) }},
 		{"earliest", inList, "At the earliest", func(x forecast) any { return date(x.Earliest) }},
 		{"latest", inList, "At the latest", func(x forecast) any { return date(x.Latest) }},
 		{"|growth so far", inList, "Growth so far", func(x forecast) any {
-			return only(x.Change != 0, fmt.Sprintf("%+.0f %%", x.Change))
+			return showIf(x.Change != 0, fmt.Sprintf("%+.0f %%", x.Change))
 		}},
 	}))
 }
 
 // Scenarios are the columns of the report what-if.
-var Scenarios = table([]column[scenario]{
+var Scenarios = newTable([]column[scenario]{
 	{"more|change", inList, "", func(x scenario) any { return fmt.Sprintf("%+d", x.More) }},
 	{"size", inList, "Seats", func(x scenario) any { return x.Size }},
 	{"", inConsole, "Change", func(x scenario) any { return x.More }},
@@ -165,12 +166,12 @@ var Scenarios = table([]column[scenario]{
 	{"average wait", inList, "", func(x scenario) any { return time.Duration(x.Wait * float64(time.Second)).Round(time.Second) }},
 	{"", inConsole, "Average wait in minutes", func(x scenario) any { return x.Wait / 60 }},
 	{"hours lost|hours waited", inList, "Hours that users wait", func(x scenario) any { return x.PeopleWait / 3600 }},
-	{"held|blocked by rules", inList | ifUsed, "Blocked by rules", func(x scenario) any { return only(x.Held > 0, x.Held) }},
-	{"jobs", inList | ifUsed, "Jobs", func(x scenario) any { return only(x.Jobs > 0, x.Jobs) }},
+	{"held|blocked by rules", inList | ifUsed, "Blocked by rules", func(x scenario) any { return showIf(x.Held > 0, x.Held) }},
+	{"jobs", inList | ifUsed, "Jobs", func(x scenario) any { return showIf(x.Jobs > 0, x.Jobs) }},
 	{"job minutes|job wait (min)", inList | ifUsed, "Average job wait in minutes", func(x scenario) any {
-		return only(x.Jobs > 0, x.JobWait/60)
+		return showIf(x.Jobs > 0, x.JobWait/60)
 	}},
 	{"jobs lost|jobs not run", inList | ifUsed, "Jobs that never run", func(x scenario) any {
-		return only(x.JobsLost > 0, x.JobsLost)
+		return showIf(x.JobsLost > 0, x.JobsLost)
 	}},
 })

@@ -17,7 +17,7 @@ type Total struct {
 }
 
 // TotalOf adds up recommendations.
-func TotalOf(list ...report.Verdict) (t Total) {
+func TotalOf(list ...report.Recommendation) (t Total) {
 	for _, x := range list {
 		t.Cost += x.Cost
 		t.Saving += x.Saving

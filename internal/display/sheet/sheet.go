@@ -14,21 +14,23 @@ import (
 )
 
 var (
-	// countable is what a spreadsheet may add up: no number of a phone or a document, whose zeros and digits count.
-	countable = lazy.Regexp(`^-?(0|[1-9][0-9]{0,10})(\.[0-9]+)?$`)
-	// formula begins a cell that a spreadsheet would compute, or one that it would take for the next cell after a semicolon.
-	formula = lazy.Regexp(`(^|;)([=+\-@＝＋－＠])`)
+	// numberPattern matches the cells that may be stored as numbers. It excludes leading zeros and long runs of
+	// digits, as in phone or document numbers, which a spreadsheet would alter.
+	numberPattern = lazy.Regexp(`^-?(0|[1-9][0-9]{0,10})(\.[0-9]+)?$`)
+	// formulaPattern matches the start of a formula, also after a semicolon, which some spreadsheets treat as a
+	// separator.
+	formulaPattern = lazy.Regexp(`(^|;)([=+\-@＝＋－＠])`)
 )
 
-// Harmless is a cell of a CSV file that no spreadsheet takes for a formula.
+// Harmless escapes a CSV cell, so that no spreadsheet treats it as a formula.
 func Harmless(cell string) string {
-	if countable().MatchString(strings.TrimPrefix(cell, "+")) {
+	if numberPattern().MatchString(strings.TrimPrefix(cell, "+")) {
 		return cell
 	}
-	return formula().ReplaceAllString(cell, "$1'$2")
+	return formulaPattern().ReplaceAllString(cell, "$1'$2")
 }
 
-// workbookParts are what every workbook of one sheet has beside the sheet.
+// workbookParts are the fixed files of an .xlsx archive with one worksheet.
 var workbookParts = []struct{ name, text string }{
 	{"[Content_Types].xml", `<Types xmlns="http://schemas.openxmlformats.org/package/2006/content-types">` +
 		`<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>` +
@@ -48,24 +50,24 @@ var workbookParts = []struct{ name, text string }{
 		`Target="worksheets/sheet1.xml"/></Relationships>`},
 }
 
-// nameHeads are the heads of the columns that hold names or free text, in lower case. Such a cell may look like a number,
-// but the cost centres 4100.1 and 4100.10 are two.
-var nameHeads = []string{
+// textColumns are the lower-case headers of the columns that hold names or free text. Their cells stay text even if
+// they look like numbers, because 4100.1 and 4100.10 are different cost centres.
+var textColumns = []string{
 	"account", "actor", "area", "asked by", "by", "client", "contract", "cost centre", "customer", "feature", "for", "from node",
 	"group", "host", "id", "instance", "job", "leader", "limit", "machine", "member", "name", "node", "note", "of", "person",
 	"pool", "pools", "product", "products", "program", "project", "reason", "reservation", "seat", "server", "site", "subject",
 	"taken by", "to", "user", "vendor", "version", "webhook", "who waits",
 }
 
-// writeTable writes rows, the first of which has the heads.
+// writeTable writes rows as worksheet XML. The first row has the headers.
 func writeTable(sheet *bytes.Buffer, rows [][]string) {
-	names := map[int]bool{}
+	isText := map[int]bool{}
 	for n, row := range rows {
 		sheet.WriteString("<row>")
 		for i, cell := range row {
 			if n == 0 {
-				names[i] = slices.Contains(nameHeads, strings.ToLower(cell))
-			} else if !names[i] && countable().MatchString(cell) {
+				isText[i] = slices.Contains(textColumns, strings.ToLower(cell))
+			} else if !isText[i] && numberPattern().MatchString(cell) {
 				fmt.Fprintf(sheet, "<c><v>%s</v></c>", cell)
 				continue
 			}
@@ -77,8 +79,8 @@ func writeTable(sheet *bytes.Buffer, rows [][]string) {
 	}
 }
 
-// Workbook is a workbook of Excel with one sheet, which has the tables below each other. Each begins with its heads.
-// Cells are texts or numbers, and never formulas.
+// Workbook returns an Excel file with one worksheet, which has the tables below each other. Each table starts with
+// its headers. Cells are text or numbers, and never formulas.
 func Workbook(tables ...[][]string) ([]byte, error) {
 	var sheet, file bytes.Buffer
 	sheet.WriteString(`<worksheet xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"><sheetData>`)

@@ -46,7 +46,7 @@ func Ask(
 	}
 	in.all.Answer.Points = append([]report.Point{}, in.all.Points...)
 	in.all.Answer.Holders = append([]report.Holder{}, in.all.Holders...)
-	in.all.Answer.Verdicts = append([]report.Verdict{}, in.all.Verdicts...)
+	in.all.Answer.Verdicts = append([]report.Recommendation{}, in.all.Verdicts...)
 	in.all.Answer.Charges = append([]report.Charge{}, in.all.Charges...)
 	return in.all.Answer, nil
 }
