@@ -55,7 +55,7 @@ func (r recorder) runHours(n int, written bool) {
 func (r recorder) flush() {
 	_, unwritten := r.files.Append(r.state.View())
 	if _, err := audit.SaveSeats(r.files.Dir, r.state.View(), context.Background().Err); err != nil || unwritten != nil {
-		r.t.Fatal(err, unwritten)
+		r.t.Fatalf("saving the seats: %v; appending the entries: %v", err, unwritten)
 	}
 }
 
@@ -66,7 +66,7 @@ func (r recorder) checkUsage(from time.Time) *report.Answer {
 	a, err := report.Source{Path: r.files.Dir, Last: r.files.Last(), Now: r.now, Yield: func(int) error { return nil }}.
 		Answer(report.Question{Kind: "usage", By: "hour", Span: report.Span{From: from, Product: "cad"}})
 	if err != nil || len(a.Points) == 0 {
-		r.t.Fatal(a, err)
+		r.t.Fatalf("the usage report is %+v, %v; want some points", a, err)
 	}
 	for _, p := range a.Points {
 		if want := r.usageInState(p); p.Peak != want.HighWater {
@@ -76,7 +76,7 @@ func (r recorder) checkUsage(from time.Time) *report.Answer {
 	return a
 }
 
-func TestReportBeginsWithASave(t *testing.T) {
+func TestReportBeginsWithASnapshot(t *testing.T) {
 	r := newRecorder(t, 1<<30)
 	r.runHours(20, true)
 	if a := r.checkUsage(r.now.Add(-time.Hour)); a.Rows != 6 || a.Notes != nil {
@@ -99,7 +99,7 @@ func TestReportLeavesOutAGap(t *testing.T) {
 	r.runHours(5, false)
 	r.runHours(3, true)
 	if a := r.checkUsage(epoch); len(a.Points) != 5 || !strings.Contains(fmt.Sprint(a.Notes), "leaves that period out") {
-		t.Errorf("%+v", a)
+		t.Errorf("usage across a gap is %+v, want 5 points and a note on the gap", a)
 	}
 }
 
@@ -109,15 +109,15 @@ func TestLongQueueCostsNothingForEachRow(t *testing.T) {
 	for i := range 1000 {
 		c.do(checkout(&fsmpb.Checkout{Pool: "design", Product: "sim", User: fmt.Sprint("u", i), Queue: true}))
 	}
-	before := ledger.Looked()
+	before := ledger.TicketsExamined()
 	c.do(checkIn(c.request("ann", "cad")))
-	if looked := ledger.Looked() - before; looked == 0 || looked > 4 {
+	if looked := ledger.TicketsExamined() - before; looked == 0 || looked > 4 {
 		t.Errorf("%d tickets were looked at", looked)
 	}
 }
 
 // Nodes save seats at different moments, and files are read without saves.
-func TestSavesChangeNoAnswer(t *testing.T) {
+func TestSnapshotsChangeNoAnswer(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		r := newRecorder(t, 1<<30)
@@ -189,10 +189,10 @@ func TestDeletedPoolEnds(t *testing.T) {
 	r.do(deletePool("lab"))
 	r.runHours(3, true)
 	if a := r.answer(report.Question{Kind: "usage", By: "hour", Span: report.Span{Pool: "lab"}}, 0); len(a.Points) != 2 || a.Notes != nil {
-		t.Errorf("%+v", a)
+		t.Errorf("usage of the deleted pool is %+v, want 2 points and no note", a)
 	}
 	a := r.answer(report.Question{Kind: "usage", Span: report.Span{Pool: "lap"}}, 0)
 	if !strings.Contains(fmt.Sprint(a.Notes), "no pool lap") {
-		t.Errorf("%+v", a)
+		t.Errorf("usage of an unknown pool is %+v, want a note that there was no such pool", a)
 	}
 }

@@ -72,7 +72,8 @@ func (r *reportRun) answerSeatHours() error {
 func (b *bill) addFromStatistics() error {
 	return b.visitHours(b.question.From, PerPoolProduct, func(hour *Hour) {
 		if hour.SeatMs > 0 {
-			b.seatMs[chargeKey{payer: hour.Site, product: hour.Product, billedAs: b.billedAs(hour.Pool, hour.Product)}] += float64(hour.SeatMs)
+			key := chargeKey{payer: hour.Site, product: hour.Product, billedAs: b.billedAs(hour.Pool, hour.Product)}
+			b.seatMs[key] += float64(hour.SeatMs)
 		}
 	})
 }
@@ -96,7 +97,9 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 			}
 		})
 		for account, ms := range sums {
-			b.addSeatTime(account.Checkout, chargeKey{product: account.Product, billedAs: b.billedAs(pool, account.Product), hidden: account.hidden}, ms)
+			key := chargeKey{product: account.Product, hidden: account.hidden}
+			key.billedAs = b.billedAs(pool, account.Product)
+			b.addSeatTime(account.Checkout, key, ms)
 		}
 		return err
 	})
@@ -104,11 +107,19 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 
 // addSeatTime splits an account's seat time evenly between its payers.
 func (b *bill) addSeatTime(account *fsmpb.Checkout, key chargeKey, ms int64) {
-	payers := map[string][]string{"user": {account.User}, "group": account.Groups, "cost-centre": {account.CostCentre}}[b.question.By]
+	var payers []string
+	switch b.question.By {
+	case "user":
+		payers = []string{account.User}
+	case "group":
+		payers = account.Groups
+	case "cost-centre":
+		payers = []string{account.CostCentre}
+	}
 	hidden := key.hidden
 	login, _, _ := strings.Cut(account.User, "@")
 	for _, payer := range payers {
-		// Unix, for one, names a group after each user.
+		// A group or cost centre can reveal a person too. Unix, for example, names a group after each user.
 		isPerson := payer != "" && (strings.EqualFold(payer, account.User) || strings.EqualFold(payer, login))
 		b.hasNames = b.hasNames || isPerson && !hidden
 		b.hasPseudonyms = b.hasPseudonyms || isPerson && hidden

@@ -85,15 +85,15 @@ func TestSeatHours(t *testing.T) {
 		}
 	}
 	if _, a := charged(t, r.source(), "cost-centre", report.Span{}); a.Charges[1].Percent != 70 || !a.Until.Equal(r.now) {
-		t.Errorf("%+v", a)
+		t.Errorf("charges by cost centre are %+v, want 70 percent for the second, up to now", a)
 	}
 }
 
-func TestSheetsSpareTheRowsOfWholeDays(t *testing.T) {
+func TestDayRecordsSpareTheEntriesOfWholeDays(t *testing.T) {
 	t.Parallel()
 	r, days := payers(t), report.Span{From: epoch.Add(16 * time.Hour), To: epoch.Add(88 * time.Hour)}
 	if got, a := charged(t, r.source(), "user", days); got != "ann=144 cho=72" || a.Rows != 0 || !a.Until.Equal(days.To) {
-		t.Errorf("%s; %+v", got, a)
+		t.Errorf("charges are %s in %+v, want ann=144 cho=72 up to the span's end, without reading entries", got, a)
 	}
 	if err := os.Truncate(filepath.Join(r.files.Dir, "seat-hours", "2026-03-04.0.sheet"), 100); err != nil {
 		t.Fatal(err)
@@ -117,7 +117,7 @@ func TestSeatHoursKeepToTheReadersRights(t *testing.T) {
 	}
 	got, a := charged(t, s, "user", report.Span{})
 	if got != "cho=36 person-16=54" || !strings.Contains(fmt.Sprint(a.Notes), "ask for names") {
-		t.Errorf("%s; %q", got, a.Notes)
+		t.Errorf("charges are %s with the notes %q, want cho=36 person-16=54 and a hint to ask for names", got, a.Notes)
 	}
 }
 
@@ -141,7 +141,7 @@ func TestAGroupNamedAfterItsUserIsHidden(t *testing.T) {
 }
 
 // R3, R4
-func TestSheetsAreErased(t *testing.T) {
+func TestDayRecordsAreErased(t *testing.T) {
 	t.Parallel()
 	r, days := payers(t), report.Span{From: epoch.Add(40 * time.Hour), To: epoch.Add(88 * time.Hour)}
 	err := report.EraseDayRecords(r.files.Dir, trail.EraserOf([]string{"ann@acme.example"}, nil),
@@ -150,15 +150,15 @@ func TestSheetsAreErased(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, _ := charged(t, r.source(), "user", days); strings.Contains(got, "ann") || !strings.Contains(got, ".invalid=96") {
-		t.Error(got)
+		t.Errorf("charges after the erasure are %s, want the 96 hours of ann under another name", got)
 	}
 	if left, _ := filepath.Glob(filepath.Join(r.files.Dir, "seat-hours", "*")); len(left) != 2 {
-		t.Error(left)
+		t.Errorf("the day records after the erasure are %q, want 2", left)
 	}
 }
 
 // A node that stops does not wait for the day records of all the days between two audit entries.
-func TestKeepingSheetsStopsBetweenDays(t *testing.T) {
+func TestKeepingDayRecordsStopsBetweenDays(t *testing.T) {
 	t.Parallel()
 	r := firm(t)
 	r.addSite("lyon", 4)
@@ -220,13 +220,13 @@ func TestSeatHoursAddUp(t *testing.T) {
 			return sums
 		}
 		if diff := cmp.Diff(sums("site"), sums("user"), cmpopts.EquateApprox(0, 1e-9)); diff != "" {
-			rt.Fatal(diff)
+			rt.Fatalf("seat hours differ (-by site +by user):\n%s", diff)
 		}
 	})
 }
 
 // R4: a day record can't tell whose a request was if its pool has got an owner since, so it is made anew.
-func TestSheetsAreErasedForOneCustomer(t *testing.T) {
+func TestDayRecordsAreErasedForOneCustomer(t *testing.T) {
 	t.Parallel()
 	for from, sheets := range map[uint64]int{0: 3, 1000: 0} {
 		r, days := payers(t), report.Span{From: epoch.Add(40 * time.Hour), To: epoch.Add(88 * time.Hour)}

@@ -58,6 +58,9 @@ func customerSeries(own customerPools, all []Series) (list []Series) {
 	return list
 }
 
+// A vendor can host several customers on one cluster. This file keeps their reports from revealing anything about
+// each other (rule M1).
+
 // wholeState returns the state of all customers. Shared caches need it, because they must not depend on who asked
 // first.
 func (s Source) wholeState() *fsm.View {
@@ -76,8 +79,8 @@ func (r *reportRun) unlessCustomer(text string) string {
 	return text
 }
 
-// remarkWording rewords remarks. The files of statistics store their texts, and equal texts identify a remark, so the
-// stored wording must stay as the releases wrote it.
+// remarkWording translates the stored texts of remarks into today's terms. The files of statistics contain these texts,
+// and a remark is recognised by its text, so the stored wording must stay as the releases wrote it.
 var remarkWording = strings.NewReplacer(
 	"the trail begins with row ", "the audit trail begins with entry ",
 	"seats that were taken before are", "seats that were checked out earlier are",

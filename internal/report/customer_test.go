@@ -70,7 +70,7 @@ func (n *node) sourceOf(customer string) report.Source {
 	return s
 }
 
-var herQuestions = []report.Question{
+var customerQuestions = []report.Question{
 	{Kind: "usage", By: "all"},
 	{Kind: "usage", By: "hour", Per: "total", Span: report.Span{Product: "cad"}},
 	{Kind: "week"},
@@ -88,12 +88,12 @@ func differ(a, b *report.Answer) string {
 }
 
 // M1. It counts allocations, so it must not run beside other tests.
-func TestHerReportsAreAsIfSheWereAlone(t *testing.T) {
+func TestCustomerReportsAreAsIfAlone(t *testing.T) {
 	for _, days := range []int{1, 4} {
 		alone, among := hosting(t, 0, days).sourceOf("Acme"), hosting(t, 410, days).sourceOf("Acme")
 		unaided := alone
 		unaided.State, unaided.Figures = alone.State.Of(""), nil
-		questions := herQuestions
+		questions := customerQuestions
 		if days > 1 {
 			// Today, east of Greenwich.
 			questions = append(slices.Clip(questions), report.Question{
@@ -115,9 +115,9 @@ func TestHerReportsAreAsIfSheWereAlone(t *testing.T) {
 }
 
 // Her report is the first after a start, so it fills all that the node keeps for the next.
-func TestHerReportLeavesTheOthersWhole(t *testing.T) {
+func TestCustomerReportLeavesTheOthersWhole(t *testing.T) {
 	n := hosting(t, 2, 4)
-	for _, q := range herQuestions {
+	for _, q := range customerQuestions {
 		n.restart()
 		answer(t, n.sourceOf("Acme"), q)
 		q.Pool = strings.Replace(q.Pool, "hers", "other-1", 1)
@@ -127,13 +127,13 @@ func TestHerReportLeavesTheOthersWhole(t *testing.T) {
 			want := answer(t, s, q)
 			want.Rows = got.Rows
 			if differ(want, got) != "" {
-				t.Errorf("%+v: %s", q, differ(want, got))
+				t.Errorf("the answer to %+v differs (-want +got):\n%s", q, differ(want, got))
 			}
 		}
 	}
 }
 
-func TestTheNodeReadsTodaysRowsForItsCustomers(t *testing.T) {
+func TestTheNodeReadsTodaysEntriesForItsCustomers(t *testing.T) {
 	n, q := hosting(t, 1, 3), report.Question{Kind: "seat-hours", By: "user"}
 	q.From = n.now.Truncate(day)
 	for _, kept := range []bool{false, true} {
@@ -157,7 +157,7 @@ func TestTheFirstCustomerAfterAStartPaysNoMore(t *testing.T) {
 	cost := func() uint64 {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		for _, q := range herQuestions {
+		for _, q := range customerQuestions {
 			answer(t, n.sourceOf("Acme"), q)
 		}
 		runtime.ReadMemStats(&after)
@@ -169,7 +169,7 @@ func TestTheFirstCustomerAfterAStartPaysNoMore(t *testing.T) {
 }
 
 // Her day may begin within an hour of UTC, which only everybody's audit entries could divide.
-func TestHerUsageHasWholeHours(t *testing.T) {
+func TestCustomerUsageHasWholeHours(t *testing.T) {
 	n := hosting(t, 1, 4)
 	for _, customer := range []string{"Acme", "other-0"} {
 		n.do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: &fsmpb.ChangeGroup{Group: "all", Customer: customer, Replace: true}}})
@@ -182,7 +182,7 @@ func TestHerUsageHasWholeHours(t *testing.T) {
 	}
 }
 
-func TestHerReportTellsOfNoRowsOrFiles(t *testing.T) {
+func TestCustomerReportTellsOfNoEntriesOrFiles(t *testing.T) {
 	n := &node{recorder: newRecorder(t, 1<<30)}
 	n.runHours(3, true)
 	n.runHours(5, false)

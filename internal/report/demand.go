@@ -146,8 +146,8 @@ func (d *Demand) addLease(event *Event) {
 		return
 	}
 	// Borrows share no seat under any terms (rule H1).
-	if !event.leaseRecord.GetBorrow() {
-		d.learnTerms(event).terms = signed.Terms{Seat: signed.SeatKind(event.leaseRecord.GetSeat()), Sessions: event.leaseRecord.GetSessions()}
+	if lease := event.leaseRecord; !lease.GetBorrow() {
+		d.learnTerms(event).terms = signed.Terms{Seat: signed.SeatKind(lease.GetSeat()), Sessions: lease.GetSessions()}
 	}
 	for _, ended := range d.justEnded {
 		if ended.id == event.checkout.GetReplaces().GetLease() {
@@ -173,8 +173,8 @@ func (d *Demand) addLease(event *Event) {
 	d.leases[event.Lease] = request
 	d.inUse += request.lastAttempt().checkout.Count
 	d.largestLease = max(d.largestLease, request.lastAttempt().checkout.Count)
-	first := cmp.Or(request.primary, request)
-	first.servedMs = cmp.Or(first.servedMs, request.grantedMs)
+	primary := cmp.Or(request.primary, request)
+	primary.servedMs = cmp.Or(primary.servedMs, request.grantedMs)
 }
 
 func (d *Demand) endLease(event *Event) {
@@ -210,7 +210,8 @@ func (d *Demand) addAttempt(event *Event) *Request {
 	}
 	d.learnTerms(event)
 	if current.atMs < d.startMs {
-		return d.appendRequest(&Request{attempt: attempt{checkout: asInSnapshot(event), atMs: d.startMs, gotTicket: current.gotTicket}, predatesStart: true})
+		atStart := attempt{checkout: asInSnapshot(event), atMs: d.startMs, gotTicket: current.gotTicket}
+		return d.appendRequest(&Request{attempt: atStart, predatesStart: true})
 	}
 	d.noteQueueHost(event)
 	history := d.requesterOf(event)
@@ -288,21 +289,21 @@ func (d *Demand) noteQueueHost(event *Event) {
 	if !event.checkout.Queue || event.checkout.Job != "" || d.queueHosts[event.checkout.User].isFarm() {
 		return
 	}
-	hosts := d.queueHosts[event.checkout.User]
+	user := d.queueHosts[event.checkout.User]
 	today := event.At.UnixMilli() / day.Milliseconds()
-	if hosts == nil || hosts.day != today {
-		hosts = &queueHosts{day: today}
-		d.queueHosts[event.checkout.User] = hosts
+	if user == nil || user.day != today {
+		user = &queueHosts{day: today}
+		d.queueHosts[event.checkout.User] = user
 	}
-	if !slices.Contains(hosts.hosts, event.Client) {
-		hosts.hosts = append(hosts.hosts, event.Client)
+	if !slices.Contains(user.hosts, event.Client) {
+		user.hosts = append(user.hosts, event.Client)
 	}
 }
 
 // includes reports whether an attempt is in the report's period, and for its product.
-func (d *Demand) includes(try *attempt) bool {
-	at := timeFromMs(try.atMs)
-	return d.containsTime(at) && !d.gaps.overlap(at, at) && d.includesProduct(try.checkout.Product)
+func (d *Demand) includes(attempted *attempt) bool {
+	at := timeFromMs(attempted.atMs)
+	return d.containsTime(at) && !d.gaps.overlap(at, at) && d.includesProduct(attempted.checkout.Product)
 }
 
 // finalise works out what can only be known after the last event, such as which requests are jobs and which are

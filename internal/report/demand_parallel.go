@@ -51,8 +51,10 @@ func (d *Demand) asParallelJobs() *Demand {
 			}
 		default:
 			// Each attempt becomes a job, evenly spread between the first attempt and the last.
-			for i := range min(request.countCheckouts(), maxParallel) {
-				addJob(request, request.atMs+(request.lastAttempt().atMs-request.atMs)*i/max(request.countCheckouts()-1, 1))
+			checkouts := request.countCheckouts()
+			lengthMs := request.lastAttempt().atMs - request.atMs
+			for i := range min(checkouts, maxParallel) {
+				addJob(request, request.atMs+lengthMs*i/max(checkouts-1, 1))
 			}
 		}
 	}

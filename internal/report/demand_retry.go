@@ -9,7 +9,7 @@ import (
 )
 
 // This file decides whether an attempt after a denial is a retry or new work. New work comes as often after a checkout
-// as after a denial, so a pause that is much more common after denials is that of a retry.
+// as after a denial, so a pause that is much more common after denials points to a retry.
 
 const (
 	// An attempt within promptRetry of a denial is always a retry. One within usualRetry is a retry unless the
@@ -118,7 +118,8 @@ func (d *Demand) linkRetries() {
 	for _, history := range d.requesters {
 		for class := range overall {
 			own := history.retryEvidence(class)
-			overall[class] = retryEvidence{overall[class].observed + own.observed, overall[class].expected + own.expected}
+			overall[class].observed += own.observed
+			overall[class].expected += own.expected
 		}
 	}
 	for _, request := range d.requests {
@@ -175,7 +176,8 @@ func (d *Demand) linkRetriesAcrossHosts() (linked int) {
 }
 
 func (r *Request) mayBeRetryFromOtherHost(earlier *Request) bool {
-	return r.requester != earlier.requester && max(earlier.lastAttempt().atMs, earlier.dequeuedMs) <= r.atMs && r.mayBeRetryOf(earlier)
+	gaveUpMs := max(earlier.lastAttempt().atMs, earlier.dequeuedMs)
+	return r.requester != earlier.requester && gaveUpMs <= r.atMs && r.mayBeRetryOf(earlier)
 }
 
 // userKey returns the requester's key without the host.

@@ -26,8 +26,8 @@ func (d *Demand) addDenial(event *Event) {
 		return
 	}
 	request := d.addAttempt(event)
-	if first := cmp.Or(request.primary, request); first.servedMs == 0 {
-		first.servedMs = event.At.UnixMilli()
+	if primary := cmp.Or(request.primary, request); primary.servedMs == 0 {
+		primary.servedMs = event.At.UnixMilli()
 	}
 }
 
@@ -101,7 +101,8 @@ func (d *Demand) assumeCounts() {
 		free := subOrZero(capacity, used)
 		for k := range len(request.laterAttempts) + 1 {
 			if attempt := request.attemptAt(k); attempt.checkout.Count == 0 && attempt.code == refusals.PoolFull {
-				attempt.weight = cmp.Or(sizesByUser[request.checkout.User].latestAbove(free), sizes.latestAbove(free), sizes.latestAbove(0), 1)
+				ownSize := sizesByUser[request.checkout.User].latestAbove(free)
+				attempt.weight = cmp.Or(ownSize, sizes.latestAbove(free), sizes.latestAbove(0), 1)
 			}
 		}
 		if request.grantedMs != 0 {

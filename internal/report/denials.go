@@ -24,7 +24,7 @@ type DenialCount struct {
 	Requests uint64 `json:"requests"`
 	// True counts the true denials: people's unserved requests, each under its first attempt. Later counts
 	// the requests that were served in time, and Open those whose result is not known yet. Jobs counts the
-	// requests that wait by design.
+	// requests of batch jobs, which are meant to wait.
 	True  uint64 `json:"true"`
 	Later uint64 `json:"later"`
 	Open  uint64 `json:"open"`
@@ -85,14 +85,14 @@ func (c *DenialCount) addOutcome(outcome outcome) {
 }
 
 // countAttempt adds an attempt to the count for its group and reason, and returns that count.
-func (c *DenialCounter) countAttempt(demand *Demand, request *Request, try *attempt) *DenialCount {
-	key := denialKey{reason: try.code, setting: settingByDenial[try.code], scarce: isShortage(try.code)}
-	user := lowerUser(try.checkout.User)
-	if try.gotTicket {
+func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *attempt) *DenialCount {
+	key := denialKey{reason: attempt.code, setting: settingByDenial[attempt.code], scarce: isShortage(attempt.code)}
+	user := lowerUser(attempt.checkout.User)
+	if attempt.gotTicket {
 		key.reason = Queueing
 	}
 	if c.By != nil {
-		key.group = c.By(&Event{At: timeFromMs(try.atMs), Pool: demand.Pool, Product: try.checkout.Product, Site: request.site, User: user})
+		key.group = c.By(&Event{At: timeFromMs(attempt.atMs), Pool: demand.Pool, Product: attempt.checkout.Product, Site: request.site, User: user})
 	}
 	if c.counts == nil {
 		c.counts = map[denialKey]*DenialCount{}
@@ -103,7 +103,7 @@ func (c *DenialCounter) countAttempt(demand *Demand, request *Request, try *atte
 		c.counts[key] = count
 	}
 	count.users[user] = struct{}{}
-	count.Requests = count.Requests + 1 + uint64(max(try.repeats, 0))
+	count.Requests += 1 + uint64(max(attempt.repeats, 0))
 	count.Users = len(count.users)
 	return count
 }

@@ -110,9 +110,11 @@ func (l *Ledger) inferGrant(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	}
 	if l.shared[sharedKey{record.Pool, record.Project}] != nil {
 		// The project is open, so the user needs no ticket for its token.
-		if i := slices.IndexFunc(pool.tickets, func(queued *ticket) bool {
-			return queued.checkout.Project == record.Project && queued.checkout.User == record.User && queued.checkout.Product == record.Product
-		}); i >= 0 {
+		forSameToken := func(queued *ticket) bool {
+			wanted := queued.checkout
+			return wanted.Project == record.Project && wanted.User == record.User && wanted.Product == record.Product
+		}
+		if i := slices.IndexFunc(pool.tickets, forSameToken); i >= 0 {
 			l.removeTicket(pool.tickets[i].id)
 		}
 	}
@@ -232,14 +234,15 @@ func (l *Ledger) inferNextOffer(pool *poolState) bool {
 	for _, queued := range pool.tickets {
 		l.ticketsExamined++
 		wanted := queued.seats()
+		product := queued.checkout.Product
 		switch {
 		case len(cappedProducts) == len(pool.waiting):
 			return false
-		case queued.offered() || slices.Contains(cappedProducts, queued.checkout.Product):
+		case queued.offered() || slices.Contains(cappedProducts, product):
 		case uint64(max(pool.used+wanted, 0)) > pool.Pool.Size || l.hasJustExpired(queued.ends):
 			return false
-		case uint64(max(pool.usedByProduct[queued.checkout.Product]+wanted, 0)) > seats.UsableSeats(pool.Pool, queued.checkout.Product):
-			cappedProducts = append(cappedProducts, queued.checkout.Product)
+		case uint64(max(pool.usedByProduct[product]+wanted, 0)) > seats.UsableSeats(pool.Pool, product):
+			cappedProducts = append(cappedProducts, product)
 		default:
 			l.setOffer(queued, wanted)
 			return queued.offered()

@@ -7,8 +7,8 @@ import (
 	"github.com/licet/licet/e2e/seed"
 )
 
-// Looked is how many tickets offers were considered for.
-func (l *Ledger) Looked() uint64 { return l.ticketsExamined }
+// TicketsExamined counts the tickets that were considered for an offer.
+func (l *Ledger) TicketsExamined() uint64 { return l.ticketsExamined }
 
 // Counter turns events into usage points.
 type Counter struct {

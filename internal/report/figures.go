@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,7 +15,6 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
 )
@@ -64,8 +62,8 @@ type HourlyStats struct {
 // NewHourlyStats returns the statistics of the audit trail in a directory.
 func NewHourlyStats(dir string) *HourlyStats {
 	h := &HourlyStats{dir: dir}
-	// It fails only for sizes below one.
-	h.levelCache, _ = lru.NewWithEvict(maxCachedLevels, func(_ levelKey, s *storedDay) { h.cachedSeries.Add(-int64(len(s.series))) })
+	onEvict := func(_ levelKey, evicted *storedDay) { h.cachedSeries.Add(-int64(len(evicted.series))) }
+	h.levelCache, _ = lru.NewWithEvict(maxCachedLevels, onEvict) // it fails only for sizes below one
 	h.Release()
 	return h
 }
@@ -126,7 +124,7 @@ func (h *HourlyStats) start(source Source) error {
 		h.snapshotWanted.Store(run.startAfter)
 		return nil
 	}
-	h.recent = &recentChanges{pools: map[string][]numberedChange{}, from: run.From, complete: run.pendingSnapshot == nil}
+	h.recent = newRecentChanges(run.From, run.pendingSnapshot == nil)
 	if run.pendingSnapshot != nil {
 		h.recent.from = timeFromMs(run.pendingSnapshot.WallMs).Add(time.Millisecond)
 	}
@@ -140,7 +138,7 @@ func (h *HourlyStats) start(source Source) error {
 	}
 	h.aggregator = &Aggregator{Span: Span{From: resume}, levels: allLevels, visit: h.addHour, afterHour: h.finishHour}
 	run.ledger = NewLedger(func(event *Event) {
-		if change, counts := changeOf(event); counts {
+		if change, ok := changeOf(event); ok {
 			h.advance(event.At)
 			h.aggregator.addChange(&change)
 			h.recent.add(&change)
@@ -216,10 +214,8 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 		return err
 	}
 	run.ledger.flush()
-	if view != nil && !run.ledger.totalsOnly && view.Follows(rules.ChangesAddUp) {
-		if last, _, _ := view.Chain(); run.ledger.Last == last && run.ledger.changesListed {
-			run.ledger.switchToTotals(view)
-		}
+	if run.ledger.canSwitchToTotals(view) {
+		run.ledger.switchToTotals(view)
 	}
 	return h.save()
 }
@@ -259,7 +255,7 @@ func (h *HourlyStats) finishHour(end time.Time) error {
 	h.recent.trim(before)
 	h.run.remarks = slices.DeleteFunc(h.run.remarks, func(r remark) bool { return r.To.Before(before) })
 	h.run.gaps = nil
-	maps.DeleteFunc(h.run.ledger.pools, func(_ string, p *poolState) bool { return p.deleted && p.used == 0 && len(p.tickets) == 0 })
+	h.run.ledger.forgetDeletedPools()
 	return cmp.Or(h.aggregator.err, h.run.source.Yield(0))
 }
 

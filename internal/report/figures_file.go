@@ -34,6 +34,9 @@ const (
 // maxDataSize bounds what a damaged file can make a reader allocate.
 const maxDataSize = 256 << 20
 
+// This file caches the unpacked files of hourly statistics. Each day's file has several levels, such as by pool and by
+// site, and each level has a series of hours for every pool or site.
+
 const (
 	// The cache has room for two levels of a year. It skips levels with more series than maxSeriesPerLevel, so it
 	// takes 100 MB at most.
@@ -117,7 +120,7 @@ type Series struct {
 type openSeries struct {
 	Series
 	last hourFields
-	// ceilHour is the hour of the day after the last one.
+	// nextHour is the hour of the day that follows the last one written.
 	nextHour int64
 }
 
@@ -183,10 +186,10 @@ func (w *dayWriter) encodeLevel(level Level) (b []byte) {
 			continue
 		}
 		for _, text := range []string{series.Pool, series.Product, series.Site, series.Contract} {
-			b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
+			b = appendText(b, text)
 		}
 		b = binary.AppendUvarint(b, uint64(max(series.createdMs, 0)))
-		b = append(binary.AppendUvarint(b, uint64(len(series.data))), series.data...)
+		b = appendText(b, series.data)
 	}
 	return b
 }
@@ -264,7 +267,8 @@ func (h *HourlyStats) readCached(key levelKey, hosted bool) (*storedDay, error) 
 	if err != nil {
 		return stored, err
 	}
-	// Reports read the days in order, so making room would drop the very day that the next one begins with.
+	// A full cache evicts nothing for a large level. Reports read the days in order, so that would evict the very day
+	// with which the next report begins.
 	hasRoom := h.cachedSeries.Load()+int64(len(stored.series)) <= maxHostedSeries
 	if len(stored.series) <= maxSeriesPerLevel || hosted && hasRoom {
 		if known, _ := h.levelCache.ContainsOrAdd(key, stored); !known {

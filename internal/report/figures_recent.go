@@ -19,7 +19,7 @@ const (
 type recentChanges struct {
 	pools map[string][]numberedChange
 	// from is the time since which every single change is known, and end is the time of the last audit entry.
-	// complete is true if nothing happened before from.
+	// complete is true if nothing happened earlier.
 	from, end time.Time
 	complete  bool
 	remarks   []remark
@@ -32,6 +32,14 @@ type numberedChange struct {
 	change
 	number int
 }
+
+// newRecentChanges starts remembering changes at a time. complete says that nothing happened earlier.
+func newRecentChanges(from time.Time, complete bool) *recentChanges {
+	return &recentChanges{pools: map[string][]numberedChange{}, from: from, complete: complete}
+}
+
+// hasPool reports whether anything is known about a pool.
+func (r *recentChanges) hasPool(name string) bool { return len(r.pools[name]) > 0 }
 
 // add remembers a change.
 func (r *recentChanges) add(c *change) {

@@ -116,7 +116,7 @@ func (n *node) workdays(pool string, days int) {
 
 // Whatever mixture of files, memory and audit entries a node uses, and whenever it restarts, it reports what
 // all audit entries say.
-func TestFiguresAreThoseOfTheRows(t *testing.T) {
+func TestStatisticsAreThoseOfTheEntries(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		n := newNode(t)
@@ -166,7 +166,7 @@ func hoursOf(t tb, s report.Source, span report.Span) (lines []string) {
 	return lines
 }
 
-func TestFiguresOfAnHour(t *testing.T) {
+func TestStatisticsOfAnHour(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	n.putPool(sited("design", "lyon", 3))
@@ -204,11 +204,11 @@ func TestFiguresOfAnHour(t *testing.T) {
 		"/cad/": "3 5 2 1 1 1 360000",
 	}
 	if err != nil || !maps.Equal(got, want) {
-		t.Error(err, gocmp.Diff(want, got))
+		t.Errorf("the hour's statistics: error %v, difference (-want +got):\n%s", err, gocmp.Diff(want, got))
 	}
 }
 
-func TestUsageOutlivesTheRows(t *testing.T) {
+func TestUsageOutlivesTheEntries(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	n.putPool(sited("lab", "lyon", 2))
@@ -262,11 +262,11 @@ func TestSiteCountsFromItsFirstPool(t *testing.T) {
 	n.wait(time.Hour)
 	a := answer(t, n.source(), report.Question{Per: "site"})
 	if p := a.Points[len(a.Points)-1]; p.Site != "lyon" || p.Average != 0.5 {
-		t.Errorf("%+v", a.Points)
+		t.Errorf("points are %+v, want the last for lyon with an average of 0.5", a.Points)
 	}
 }
 
-func TestLastHourReadsNoRows(t *testing.T) {
+func TestLastHourReadsNoEntries(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	n.putPool(sited("lab", "lyon", 2))
@@ -278,11 +278,11 @@ func TestLastHourReadsNoRows(t *testing.T) {
 	n.remove("seats-*", 0)
 	a := answer(t, n.source(), report.Question{By: "all", Span: report.Span{Pool: "lab", From: n.now.Add(-time.Hour)}})
 	if len(a.Points) != 1 || a.Points[0].Average != 1.0/6 || a.Notes != nil {
-		t.Errorf("%+v", a)
+		t.Errorf("usage is %+v, want one point with an average of 1/6, and no note", a)
 	}
 }
 
-func TestFiguresShowAReaderItsOwnPools(t *testing.T) {
+func TestStatisticsShowAReaderItsOwnPools(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	n.putPool(sited("lab", "paris", 2))
@@ -307,12 +307,12 @@ func TestFiguresShowAReaderItsOwnPools(t *testing.T) {
 	n.loseRows()
 	a := answer(t, s, report.Question{Per: "site", Span: report.Span{To: epoch.Add(7 * day)}})
 	if len(a.Points) != 3 || a.Points[2].Peak != 2 || !strings.Contains(fmt.Sprint(a.Notes), "may not see") {
-		t.Errorf("%+v", a)
+		t.Errorf("usage is %+v, want 3 points, the last with a peak of 2, and a note on hidden pools", a)
 	}
 }
 
 // The statistics keep sums in place of leases once the rules allow it, also while a pool moves to another site.
-func TestFiguresKeepNoLeases(t *testing.T) {
+func TestStatisticsKeepNoLeases(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	n.putPool(sited("design", "lyon", 4))
@@ -332,11 +332,11 @@ func TestFiguresKeepNoLeases(t *testing.T) {
 		t.Errorf("the figures keep %d leases", kept)
 	}
 	if diff := gocmp.Diff(hoursOf(t, n.rowsAlone(), report.Span{}), hoursOf(t, n.source(), report.Span{})); diff != "" {
-		t.Error(diff)
+		t.Errorf("hours differ (-from entries +from statistics):\n%s", diff)
 	}
 }
 
-func TestFiguresRememberAGap(t *testing.T) {
+func TestStatisticsRememberAGap(t *testing.T) {
 	t.Parallel()
 	n := &node{recorder: newRecorder(t, 1<<30)}
 	n.restart()
@@ -364,7 +364,7 @@ func TestFiguresRememberAGap(t *testing.T) {
 }
 
 // A clock that was years ahead leaves no statistics behind, and pushes none out.
-func TestFiguresAcrossASetback(t *testing.T) {
+func TestStatisticsAcrossASetback(t *testing.T) {
 	t.Parallel()
 	for _, ahead := range []time.Duration{2 * day, 3650 * day} {
 		n := newNode(t)
@@ -387,7 +387,7 @@ func TestFiguresAcrossASetback(t *testing.T) {
 }
 
 // A replaced node has statistics from its first save on, or those that are copied from another node.
-func TestFiguresOfAReplacedNode(t *testing.T) {
+func TestStatisticsOfAReplacedNode(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	n.putPool(sited("lab", "lyon", 2))
@@ -409,7 +409,7 @@ func TestFiguresOfAReplacedNode(t *testing.T) {
 	q := report.Question{Span: report.Span{Pool: "lab"}}
 	a := answer(t, fresh.source(), q)
 	if len(a.Points) != 1 || a.Points[0].Peak != 2 || !strings.Contains(fmt.Sprint(a.Notes), "has no data before") {
-		t.Errorf("%+v", a)
+		t.Errorf("usage is %+v, want one point with a peak of 2, and a note on missing data", a)
 	}
 	to := filepath.Join(files.Dir, "figures")
 	if err := cmp.Or(os.RemoveAll(to), os.CopyFS(to, os.DirFS(filepath.Join(n.files.Dir, "figures")))); err != nil {
@@ -421,7 +421,7 @@ func TestFiguresOfAReplacedNode(t *testing.T) {
 	}
 }
 
-func TestDamagedFigures(t *testing.T) {
+func TestDamagedStatistics(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	n.putPool(sited("lab", "lyon", 2))
@@ -441,7 +441,7 @@ func TestDamagedFigures(t *testing.T) {
 	}
 }
 
-func TestFiguresAreBounded(t *testing.T) {
+func TestStatisticsAreBounded(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	n.runHours(2, true)
@@ -463,7 +463,7 @@ func TestFiguresAreBounded(t *testing.T) {
 }
 
 // A trail gives the same reports after its heartbeats and repeated refusals are folded.
-func TestFoldingChangesNoReport(t *testing.T) {
+func TestCompactionChangesNoReport(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	n.putPool(definition("design", 1))
@@ -501,21 +501,21 @@ func TestFoldingChangesNoReport(t *testing.T) {
 		diff := gocmp.Diff(want[i], got, cmpopts.IgnoreFields(report.Answer{}, "Rows"),
 			cmpopts.IgnoreUnexported(report.DenialCount{}, report.Scenario{}))
 		if diff != "" {
-			t.Errorf("%+v: %s", q, diff)
+			t.Errorf("compaction changed the answer to %+v (-want +got):\n%s", q, diff)
 		}
 	}
 	if c := want[1].Denials[0]; c.Requests != 51 || c.True != 1 {
-		t.Errorf("%+v", c)
+		t.Errorf("denials are %+v, want 51 with 1 true denial", c)
 	}
 	a := answer(t, n.rowsAlone(), report.Question{Kind: "holders", Span: report.Span{To: epoch.Add(3 * time.Hour)}})
 	if len(a.Holders) != 1 || !strings.Contains(fmt.Sprint(a.Notes), "renewed later") {
-		t.Errorf("%+v", a)
+		t.Errorf("holders are %+v, want one, and a note on compacted renewals", a)
 	}
 	live := n.rowsAlone()
 	live.State = n.state.View()
 	a = answer(t, live, report.Question{Kind: "holders"})
 	if !a.Holders[0].Sign.Equal(n.now.Add(-time.Minute)) || a.Notes != nil {
-		t.Errorf("%+v", a)
+		t.Errorf("holders are %+v, want a renewal a minute ago, and no note", a)
 	}
 }
 

@@ -13,6 +13,8 @@ const (
 	day = 24 * time.Hour
 	// daysPerWeek is the length of a week in days.
 	daysPerWeek = 7
+	// week is the length of a week.
+	week = daysPerWeek * day
 )
 
 const (
@@ -27,7 +29,7 @@ const (
 // Outlook says whether a pool is expected to run out of seats.
 type Outlook string
 
-// What is to be expected.
+// The outlooks.
 const (
 	// Unknown: there are too few days to tell.
 	Unknown Outlook = "unknown"

@@ -15,7 +15,7 @@ type Holder struct {
 	Project string    `json:"project,omitempty"`
 	Seats   uint64    `json:"seats"`
 	Since   time.Time `json:"since"`
-	// Sign is when the holder's program was last heard from. Borrows and outside leases are never heard from.
+	// Sign is the lease's last renewal. Borrowed seats and those of monitored servers are never renewed.
 	Sign time.Time `json:"sign"`
 	// Idle is the sign that the seat is idle, or empty if there is none.
 	Idle Idleness `json:"idle,omitempty"`
@@ -53,8 +53,11 @@ func (h *HolderList) Add(event *Event) {
 	if h.lastCheckout == nil {
 		h.lastCheckout = map[userKey]*Event{}
 	}
+	if event.Kind != Granted || !h.matches(event.Pool, event.Product) {
+		return
+	}
 	key := userKey{event.Pool, event.Product, event.User}
-	if event.Kind == Granted && h.matches(event.Pool, event.Product) && (h.lastCheckout[key] == nil || !event.At.Before(h.lastCheckout[key].At)) {
+	if last := h.lastCheckout[key]; last == nil || !event.At.Before(last.At) {
 		h.lastCheckout[key] = &Event{At: event.At, Client: event.Client}
 	}
 }
@@ -77,9 +80,10 @@ func (h *HolderList) List(ledger *Ledger, at time.Time) []Holder {
 			Lease: lease.ID, Pool: lease.Pool, Product: lease.Product, User: lease.User, Client: lease.Client, Project: lease.Project, Seats: lease.Seats,
 			Since: lease.Since, Sign: lease.Renewed,
 		}
-		if lease.sharedKey.pool != "" && lease.Project == "" {
-			seatsShown[lease.sharedKey] += ledger.shared[lease.sharedKey].weight
-			if seatsShown[lease.sharedKey] > ledger.holdingOf(lease).seats {
+		if lease.isSession() {
+			perSession, total := ledger.sharedSeats(lease)
+			seatsShown[lease.sharedKey] += perSession
+			if seatsShown[lease.sharedKey] > total {
 				holder.Seats = 0
 			}
 		}
@@ -150,7 +154,7 @@ func (r *reportRun) lastRenewal(lease uint64) (at time.Time, known bool) {
 
 // setIdleness notes why a seat seems idle, if it does. newest is the same user's latest lease.
 func (h *HolderList) setIdleness(holder *Holder, lease, newest *Lease, at time.Time) {
-	shared := lease.sharedKey.pool != "" && lease.Project == ""
+	sharesWithNewest := lease.isSession() && newest.sharedKey == lease.sharedKey
 	last := h.lastCheckout[lease.userKey()]
 	if last == nil || at.Sub(last.At) > h.Idle {
 		// A seat snapshot lists older leases only if they are still active.
@@ -161,7 +165,7 @@ func (h *HolderList) setIdleness(holder *Holder, lease, newest *Lease, at time.T
 		holder.Idle = Lingers
 	case lease.reportedIdle:
 		holder.Idle = Unused
-	case last.Client != lease.Client && last.At.After(lease.Since) && (!shared || newest.sharedKey != lease.sharedKey):
+	case last.Client != lease.Client && last.At.After(lease.Since) && !sharesWithNewest:
 		holder.Idle = Elsewhere
 		holder.Elsewhere = last.Client
 	case !lease.Borrowed && at.Sub(lease.Since) >= h.Idle:

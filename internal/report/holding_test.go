@@ -22,7 +22,7 @@ func (c *cluster) sellPerPerson(product string, sessions uint32) {
 		c.t.Fatal(err)
 	}
 	if o := c.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}}); o.Refusal != nil {
-		c.t.Fatal(refusals.Detail(o.Refusal))
+		c.t.Fatalf("the contract was rejected: %s", refusals.Detail(o.Refusal))
 	}
 }
 
@@ -82,6 +82,6 @@ func TestHoldersOfUnitsAndIdleSeats(t *testing.T) {
 	}
 	list := a.Holders
 	if len(list) != 2 || list[0].Seats != 1 || list[1].Seats != 0 || list[0].Idle != "" || list[1].Idle != report.Unused {
-		t.Errorf("%+v", list)
+		t.Errorf("holders are %+v, want an active one with 1 seat and an unused one with 0", list)
 	}
 }

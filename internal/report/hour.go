@@ -23,6 +23,7 @@ const (
 
 	// sumLevels are the levels that add up several pools.
 	sumLevels = PerProduct | PerSite | perSiteProduct
+	// allLevels combines every level.
 	allLevels = PerPool | PerPoolProduct | sumLevels
 )
 

@@ -123,7 +123,7 @@ func (r *hourReader) usablePeriod(stored *storedDay) (from, to time.Time) {
 	widenedNote := "the audit entries of %s were deleted, so the report counts that whole hour"
 	canSplit := r.canCompute
 	if r.source.ownPools != nil && r.source.State.HostsSeveralCustomers() {
-		// The audit entries are those of all customers.
+		// Splitting an hour from the audit trail would make one customer read the entries of all.
 		widenedNote = "the report counts the whole hour of %s"
 		canSplit = r.recent.covers
 	}
@@ -200,10 +200,14 @@ func (r *hourReader) compute(to time.Time) (err error) {
 		aggregator.visit = r.emit
 		r.recent.feed(aggregator)
 		r.Until = part.endTime(later(r.source.Now, r.recent.end))
-		r.poolFound = r.poolFound || len(r.recent.pools[r.question.Pool]) > 0
-	} else if err = r.computeFromEntries(part, aggregator); isNoEntries(err) && (!r.From.IsZero() || !to.Equal(r.question.To)) {
-		r.Until = r.position
-		return nil
+		r.poolFound = r.poolFound || r.recent.hasPool(r.question.Pool)
+	} else {
+		err = r.computeFromEntries(part, aggregator)
+		hasStoredHours := !r.From.IsZero() || !to.Equal(r.question.To)
+		if isNoEntries(err) && hasStoredHours {
+			r.Until = r.position
+			return nil
+		}
 	}
 	if err == nil {
 		err = aggregator.finish(r.Until)
@@ -217,7 +221,7 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *Aggregator)
 		return err
 	}
 	if !r.From.IsZero() {
-		// The statistics cover the time before, so the audit entries needn't.
+		// The stored statistics cover the earlier time, so drop the remarks about where the audit trail begins.
 		part.remarks = nil
 		if part.From.After(r.position) {
 			r.noteMissing(part.From)
@@ -267,7 +271,8 @@ func (r *hourReader) readDay(date time.Time) (*storedDay, error) {
 	covers := r.source.Covers
 	own := r.source.ownPools
 	if covers != nil && levels&sumLevels != 0 {
-		levels = levels | PerPool | PerPoolProduct
+		// The series of all single pools show which pools each sum includes.
+		levels |= PerPool | PerPoolProduct
 		own = nil
 	}
 	scope := sumVisibility{covers, map[Label]bool{}, map[Label]bool{}}

@@ -149,7 +149,7 @@ func fromLog(t *testing.T, record []step, owned int) recommendation {
 	unread := reader.Read("log", strings.NewReader(text.String()), epoch.AddDate(1, 0, 0))
 	log, err := reader.Log()
 	if unread != nil || err != nil {
-		t.Fatal(unread, err)
+		t.Fatalf("reading the log: %v; finishing it: %v", unread, err)
 	}
 	a, err := report.Analyse(t.Context(), log, report.Options{
 		Wanted: func(string) bool { return true }, Progress: func(int) {},
@@ -253,7 +253,7 @@ func TestParallelJobsGiveARange(t *testing.T) {
 	for _, h := range []habit{givesUp, polls} {
 		for source, got := range fromBoth(t, batch(1, h), always(7)) {
 			if !got.spans(8, 12) {
-				t.Errorf("%s, %+v: %+v", source, h, got)
+				t.Errorf("%s, %+v: the recommendation is %+v, want a range that spans 8 to 12", source, h, got)
 			}
 		}
 	}
@@ -269,7 +269,7 @@ func TestHourlyJobThatNeverRuns(t *testing.T) {
 	}
 	record, _ := serve(tasks, always(1))
 	if got := fromLog(t, record, 1); got.seats != 2 {
-		t.Errorf("%+v", got)
+		t.Errorf("the recommendation is %+v, want 2 seats", got)
 	}
 }
 
@@ -310,7 +310,7 @@ func TestSeatsHaveJustGone(t *testing.T) {
 	seatsAt := func(at time.Duration) int { return []int{20, 8}[at/(27*oneDay)] }
 	record, _ := serve(batch(12, retriesLate), seatsAt)
 	if got := fromPool(t, record, seatsAt); got.seats != 12 {
-		t.Errorf("%+v", got)
+		t.Errorf("the recommendation is %+v, want 12 seats", got)
 	}
 }
 
@@ -327,7 +327,7 @@ func TestOtherDaysMeetTheTarget(t *testing.T) {
 	t.Parallel()
 	for source, got := range fromBoth(t, slices.Concat(batch(12, givesUp), guests(30, 9), guests(2, 3)), always(50)) {
 		if !got.spans(12, 40) {
-			t.Errorf("%s: %+v", source, got)
+			t.Errorf("%s: the recommendation is %+v, want a range that spans 12 to 40", source, got)
 		}
 	}
 }
@@ -343,7 +343,7 @@ func TestBusyDayWithinTheTarget(t *testing.T) {
 	const want = "1 day: 2026-03-11. To serve everybody on such a day, you would need 17."
 	for source, got := range fromBoth(t, tasks, always(50)) {
 		if got.seats != 12 || !strings.Contains(got.text, want) {
-			t.Errorf("%s: %+v", source, got)
+			t.Errorf("%s: the recommendation is %+v, want 12 seats and the text %q", source, got, want)
 		}
 	}
 }
@@ -356,7 +356,7 @@ func TestHighCertaintyTakes48Weeks(t *testing.T) {
 	for _, want := range []string{"medium", "high"} {
 		r.work(1, 1, 0)
 		if v := r.answer(report.Question{Kind: "verdict"}, r.files.Last()).Verdicts[0]; v.Sure != want {
-			t.Errorf("%+v", v)
+			t.Errorf("the recommendation is %+v, want the certainty %s", v, want)
 		}
 	}
 }
@@ -366,7 +366,7 @@ func TestUnknownReservation(t *testing.T) {
 	t.Parallel()
 	record, _ := serve(batch(12, retriesLate), always(10))
 	if got := fromLog(t, record, 16); got.seats != 16 || !got.spans(12, 18) {
-		t.Errorf("%+v", got)
+		t.Errorf("the recommendation is %+v, want 16 seats and a range that spans 12 to 18", got)
 	}
 }
 
@@ -417,7 +417,7 @@ func TestForecastAgreesWithRecommendation(t *testing.T) {
 	}
 	f := r.answer(report.Question{Kind: "forecast"}, r.files.Last()).Forecasts[0]
 	if f.Outlook != report.Grows || f.PerWeek != 1 || f.Change != 75 {
-		t.Errorf("%+v", f)
+		t.Errorf("the forecast is %+v, want growth of 1 seat a week and of 75 percent in all", f)
 	}
 	v := r.answer(report.Question{Kind: "verdict"}, r.files.Last()).Verdicts[0]
 	for _, want := range []string{"75 % higher", "12 more seats in 12 weeks", "only if you can buy them back"} {

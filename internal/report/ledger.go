@@ -185,7 +185,7 @@ func (l *Ledger) advanceTo(entry *trail.Write) {
 		l.Begin = l.End
 		l.lastSweep = l.End
 	} else if entry.FirstSeq() > l.Last+1 || l.incomplete {
-		l.Missing = l.Missing + max(entry.FirstSeq(), l.Last+1) - l.Last - 1
+		l.Missing += max(entry.FirstSeq(), l.Last+1) - l.Last - 1
 		l.lastGap = l.End
 	}
 	l.Last = entry.Seq
@@ -198,6 +198,7 @@ func (l *Ledger) advanceTo(entry *trail.Write) {
 
 // applyOutcome applies the outcome of one command.
 func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
+	// The outcome of a renewal has a lease without its pool.
 	if status := outcome.GetLease(); status.GetLease() != nil && status.Lease.Pool == "" {
 		if known := l.leases[status.Lease.Id]; known != nil {
 			known.Renewed = l.End
@@ -225,8 +226,8 @@ func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 	}
 	l.applyMonitoredPools(outcome, false)
 	l.incomplete = l.incomplete || outcome.SeatChangesOmitted > 0
-	if x := outcome.GetPool(); x.GetPool().GetPool() != nil {
-		l.definePool(x.Pool, x.Deleted)
+	if changed := outcome.GetPool(); changed.GetPool().GetPool() != nil {
+		l.definePool(changed.Pool, changed.Deleted)
 	}
 	if outcome.Refusal != nil && checkout != nil {
 		l.emitDenial(checkout, body, outcome.Refusal)
@@ -236,7 +237,8 @@ func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 // addEarlierUse emits the time for which a standby seat was used at an isolated site.
 func (l *Ledger) addEarlierUse(change *fsmpb.SeatChange) {
 	if change.EarlierSeatMs > 0 {
-		event := l.usageEvent(&holding{pool: change.Pool, product: change.Product, user: change.User, costCentre: change.CostCentre}, 0)
+		held := &holding{pool: change.Pool, product: change.Product, user: change.User, costCentre: change.CostCentre}
+		event := l.usageEvent(held, 0)
 		event.earlierSeatMs = change.EarlierSeatMs
 		l.emit(event)
 	}
@@ -385,10 +387,14 @@ func (l *Ledger) usageEvent(held *holding, seats int64) *Event {
 // holdings yields the holdings of a pool that have seats.
 func (l *Ledger) holdings(pool string) iter.Seq[*holding] {
 	return func(yield func(*holding) bool) {
-		more := l.pool(pool).used != 0
-		visit := func(h *holding) { more = more && (h.pool != pool || h.seats == 0 || yield(h)) }
-		if !more {
+		if l.pool(pool).used == 0 {
 			return
+		}
+		more := true
+		visit := func(held *holding) {
+			if more && held.pool == pool && held.seats != 0 {
+				more = yield(held)
+			}
 		}
 		for _, lease := range l.leases {
 			visit(&lease.held)
@@ -492,6 +498,15 @@ func (l *Ledger) endLeaseAt(id uint64, at time.Time) {
 	}
 }
 
+// isSession reports whether the lease shares its seats with other sessions of the same person or host.
+func (l *Lease) isSession() bool { return l.sharedKey.pool != "" && l.Project == "" }
+
+// sharedSeats returns the seats or units that one session takes, and how many all sessions that share them have.
+func (l *Ledger) sharedSeats(session *Lease) (perSession, total int64) {
+	shared := l.shared[session.sharedKey]
+	return shared.weight, shared.held.seats
+}
+
 // userKey returns the lease's pool, product and user.
 func (l *Lease) userKey() userKey { return userKey{l.Pool, l.Product, l.User} }
 
@@ -532,6 +547,13 @@ func (l *Ledger) definePool(record *fsmpb.PoolRecord, deleted bool) {
 	for held, seats := range moved {
 		l.setSeats(held, seats)
 	}
+}
+
+// forgetDeletedPools frees the memory of the deleted pools that have no seats in use and no tickets.
+func (l *Ledger) forgetDeletedPools() {
+	maps.DeleteFunc(l.pools, func(_ string, pool *poolState) bool {
+		return pool.deleted && pool.used == 0 && len(pool.tickets) == 0
+	})
 }
 
 // pool finds a pool, or adds one that no audit entry has mentioned yet.

@@ -7,12 +7,23 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 )
 
 // The hourly statistics contain no names, so their Ledger need not know who has a seat. To save memory, it can keep
 // one total for each product of a pool instead of every lease. That works from the revision rules.OfCounts on, in which
 // each change says exactly how many seats it takes or frees.
+
+// canSwitchToTotals reports whether the ledger still tracks single leases, has reached a view's last audit entry, and
+// can rely on the changes from now on. view may be nil.
+func (l *Ledger) canSwitchToTotals(view *fsm.View) bool {
+	if view == nil || l.totalsOnly || !view.Follows(rules.ChangesAddUp) {
+		return false
+	}
+	last, _, _ := view.Chain()
+	return l.Last == last && l.changesListed
+}
 
 // switchToTotals forgets all leases, and continues with the totals of a view. The ledger must be at that view's last
 // audit entry.

@@ -138,7 +138,8 @@ func Analyse(ctx context.Context, log *serverlog.Log, options Options) (*Report,
 		}
 	}
 	slices.SortFunc(report.Features, compareFeatures)
-	report.Notes = logNotes(log, features, slices.DeleteFunc(absent, func(name string) bool { return !options.Wanted(name) }))
+	absent = slices.DeleteFunc(absent, func(name string) bool { return !options.Wanted(name) })
+	report.Notes = logNotes(log, features, absent)
 	return report, nil
 }
 

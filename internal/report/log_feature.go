@@ -29,7 +29,7 @@ type loggedFeature struct {
 	license      serverlog.License
 	// packages are those that contain the feature, and components are the features that it contains.
 	packages, components []*loggedFeature
-	// sharing is the rule by which its sessions are counted. exceeded is true if no rule that licet has tried
+	// sharing is the rule by which its sessions are counted. exceedsSeats is true if no rule that licet has tried
 	// keeps them within the server's seats.
 	sharing      serverlog.Sharing
 	exceedsSeats bool

@@ -12,9 +12,12 @@ import (
 	"github.com/licet/licet/internal/monitor/serverlog"
 )
 
-// A company orders packages, while a log names their components. A checkout from a suite takes a seat of the suite
-// and is logged under both names, so the suite's own lines decide. In any other package, each component has separate
-// seats, so the busiest component decides.
+// This file applies a server's license files. A license can be for a package of features, its components. A company
+// orders packages, while the log names their components.
+//
+// A suite is a package whose components share its seats. A checkout from a suite is logged under both names, so the
+// suite's own lines show how many seats it needs. In any other package, each component has separate seats, so the
+// busiest component decides.
 
 // ownedIn lists the seats that some licenses give to features, either directly or through a package. The last entry
 // of a feature counts.
@@ -51,7 +54,8 @@ func applyLicenses(features []*loggedFeature, licenses []*serverlog.License) {
 		licensed.daemon.licensed = licensed.daemon.licensed || license.Seats > 0
 		licensed.license.Suite = license.Suite || len(licensed.entries) > 0
 		for _, name := range slices.Sorted(maps.Keys(license.Components)) {
-			if feature := byName[serverlog.Feature{Daemon: license.Folded().Daemon, Name: name}]; feature != nil && feature != licensed {
+			feature := byName[serverlog.Feature{Daemon: license.Folded().Daemon, Name: name}]
+			if feature != nil && feature != licensed {
 				feature.packages = append(feature.packages, licensed)
 				licensed.components = append(licensed.components, feature)
 			}
@@ -98,9 +102,12 @@ func (f *loggedFeature) inheritSeats(parent *loggedFeature) {
 		return
 	}
 	seatsPerLicense := parent.license.Components[strings.ToLower(f.name)]
-	f.Seats = min(subOrZero(f.Seats+parent.Seats*seatsPerLicense, parent.license.Seats*seatsPerLicense), signed.MaxQuantity)
+	// Replace the package's seats according to the license files with its actual seats.
+	licensed := parent.license.Seats * seatsPerLicense
+	actual := parent.Seats * seatsPerLicense
+	f.Seats = min(subOrZero(f.Seats+actual, licensed), signed.MaxQuantity)
 	f.seatsGiven = parent.seatsGiven
-	if f.Seats == parent.Seats*seatsPerLicense {
+	if f.Seats == actual {
 		f.license.PerFile = map[string]uint64{}
 		for name, licenses := range parent.license.PerFile {
 			f.license.PerFile[name] = licenses * seatsPerLicense
@@ -119,7 +126,8 @@ func (f *loggedFeature) loggedWithSuite(index uint32) bool {
 	}
 	return slices.ContainsFunc(f.packages, func(suite *loggedFeature) bool {
 		i, _ := slices.BinarySearch(suite.entries, index)
-		return slices.ContainsFunc(suite.entries[max(i-searchLimit, 0):min(i+searchLimit, len(suite.entries))], sameRequest)
+		nearby := suite.entries[max(i-searchLimit, 0):min(i+searchLimit, len(suite.entries))]
+		return slices.ContainsFunc(nearby, sameRequest)
 	})
 }
 

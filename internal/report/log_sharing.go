@@ -118,10 +118,11 @@ func (f *loggedFeature) gatherEvidence(rule serverlog.Sharing, until time.Time) 
 	return evidence
 }
 
-// impossible reports whether the server had more seats in use than it has, and too recently to have lost seats since.
+// impossible reports whether the rule would mean more seats in use than the server has. Only a recent excess counts,
+// because the server may have had more seats in the past.
 func (e sharingEvidence) impossible(until time.Time) bool {
 	excess := time.Unix(e.lastExcess, 0)
-	return until.Sub(excess) < 2*daysPerWeek*day && time.Unix(e.lastDenial, 0).Sub(excess) < day
+	return until.Sub(excess) < 2*week && time.Unix(e.lastDenial, 0).Sub(excess) < day
 }
 
 // explainsDenials reports whether the denials happened at the peak far more often than under the other rule.
@@ -196,7 +197,8 @@ func (f *loggedFeature) findParallelUsers() {
 		if len(daemon.parallelUsers) >= minEvidence {
 			return
 		}
-		if user := f.log.Holders[entry.Holder].User; open[entry.Holder] > 1 && !slices.Contains(daemon.parallelUsers, user) {
+		user := f.log.Holders[entry.Holder].User
+		if open[entry.Holder] > 1 && !slices.Contains(daemon.parallelUsers, user) {
 			daemon.parallelUsers = append(daemon.parallelUsers, user)
 		}
 	}

@@ -97,7 +97,7 @@ func (f *loggedFeature) checkLicenseFiles(until time.Time) {
 	}
 	evidence := f.gatherEvidence(f.sharing, until)
 	switch i, _ := slices.BinarySearch(sizes, evidence.peak); {
-	case i < len(sizes) && until.Sub(time.Unix(evidence.lastDenial, 0)) < recentWeeks*daysPerWeek*day:
+	case i < len(sizes) && until.Sub(time.Unix(evidence.lastDenial, 0)) < recentWeeks*week:
 		f.usage.addDoubtf(mediumCertainty, "The license files add up to %d seats, but users were denied with at most %d in use, "+
 			"so licet counts only the file with %d. If that is wrong, add --seats.", f.Seats, evidence.peak, sizes[i])
 		f.Seats = sizes[i]
@@ -110,7 +110,7 @@ func (f *loggedFeature) checkLicenseFiles(until time.Time) {
 // assumeReservations returns the reserved seats that the daemon listed last, unless it has restarted since or the
 // server's status is known. They count as idle, as far as the peak leaves room for that.
 func (f *loggedFeature) assumeReservations(until time.Time) (seats uint64) {
-	const listSeconds = 60
+	const listSeconds = 60 // the lines of one list of reservations are at most this far apart
 	if f.hasStatus || len(f.reservations) == 0 {
 		return 0
 	}
@@ -153,7 +153,7 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 	index := func(at time.Time) int {
 		return sort.Search(len(log.Entries), func(i int) bool { return log.Entries[i].At > at.Unix() })
 	}
-	recent := log.Entries[index(until.Add(-recentWeeks*daysPerWeek*day)):index(until)]
+	recent := log.Entries[index(until.Add(-recentWeeks*week)):index(until)]
 	checkouts := make([]uint64, len(features))
 	denials := make([]uint64, len(features))
 	for _, entry := range recent {

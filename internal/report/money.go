@@ -11,11 +11,11 @@ import (
 
 // Money writes an amount such as "12,400 EUR", with cents only if it has some.
 func Money(amount float64, currency string) string {
-	scan, cents, _ := strings.Cut(strconv.FormatFloat(amount, 'f', 2, 64), ".")
-	for i := len(scan) - 3; i > 0; i -= 3 {
-		scan = scan[:i] + "," + scan[i:]
+	digits, cents, _ := strings.Cut(strconv.FormatFloat(amount, 'f', 2, 64), ".")
+	for i := len(digits) - 3; i > 0; i -= 3 {
+		digits = digits[:i] + "," + digits[i:]
 	}
-	return strings.TrimSuffix(scan+"."+cents, ".00") + " " + currency
+	return strings.TrimSuffix(digits+"."+cents, ".00") + " " + currency
 }
 
 // prices returns the prices that the user may see, and sets the answer's currency.
@@ -46,8 +46,8 @@ func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
 		levels = PerPool | PerPoolProduct
 	}
 	type cost struct {
-		hours, had, used float64
-		peak, cents      uint64
+		hours, ownedSeatHours, usedSeatMs float64
+		peak, cents                       uint64
 	}
 	costs := map[poolProduct]*cost{}
 	scan := &reportRun{source: r.source, question: Question{Span: span}, percent: r.percent}
@@ -64,17 +64,19 @@ func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
 			costs[key] = total
 		}
 		total.hours += hours
-		total.had += float64(hour.Size) * hours
-		total.used += float64(hour.SeatMs)
+		total.ownedSeatHours += float64(hour.Size) * hours
+		total.usedSeatMs += float64(hour.SeatMs)
 		total.peak = max(total.peak, hour.Peak)
 	})
 	rates := map[poolProduct]float64{}
 	for key, total := range costs {
 		if r.isShared(key.Pool) {
 			// A shared pool has no seats of its own, so it pays for its peak.
-			total.had = float64(total.peak) * total.hours
+			total.ownedSeatHours = float64(total.peak) * total.hours
 		}
-		rates[key] = float64(total.cents) * total.had / (365 * 24) / max(total.used, 1)
+		const hoursPerYear = 365 * 24
+		periodCents := float64(total.cents) * total.ownedSeatHours / hoursPerYear
+		rates[key] = periodCents / max(total.usedSeatMs, 1)
 	}
 	return rates, err
 }
@@ -83,6 +85,6 @@ func (r *reportRun) isShared(pool string) bool {
 	if r.source.State == nil {
 		return false
 	}
-	x, refusal := r.source.State.Pool(pool)
-	return refusal == nil && x.Shared
+	definition, refusal := r.source.State.Pool(pool)
+	return refusal == nil && definition.Shared
 }

@@ -38,7 +38,7 @@ func (r *reportRun) applyFilters() {
 			pools[name] = true
 		}
 	}
-	// Nobody checks out the product that grants units, so its use is that of its pools.
+	// Nobody checks out the product that grants units, so report the usage of the pools that count them.
 	if len(pools) > 0 && r.question.Kind != "verdict" && r.question.Kind != "what-if" {
 		r.question.Product = ""
 		r.unitsProduct = units

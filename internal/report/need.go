@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// describeFullDays reports whether all seats were in use at some moment of the hour. A monitored pool is also full if a request
+// wasFull reports whether all seats were in use at some moment of the hour. A monitored pool is also full if a request
 // didn't fit, because its requests may take several tokens each.
 func (h *Hour) wasFull() bool {
 	return h.fullMs > 0 || seats.Full(h.Peak, h.Size) || h.origin != originLicet && h.Scarce+h.Queued > 0
@@ -97,7 +97,12 @@ func (r *Request) gaveUp() bool { return r.failed() && !r.retried && isShortage(
 
 // isContinuedBy reports whether the user was still waiting for this request when they made an event's checkout.
 func (r *Request) isContinuedBy(event *Event, within time.Duration) bool {
-	return r.servedMs == 0 && (r.queuedMs != 0 && r.dequeuedMs == 0 || event.interval(timeFromMs(max(r.lastAttempt().atMs, r.dequeuedMs))) <= within)
+	if r.servedMs != 0 {
+		return false
+	}
+	stillQueued := r.queuedMs != 0 && r.dequeuedMs == 0
+	lastSeen := timeFromMs(max(r.lastAttempt().atMs, r.dequeuedMs))
+	return stillQueued || event.interval(lastSeen) <= within
 }
 
 // farmHosts is the number of hosts from which a user must queue on one day to count as a compute farm.
@@ -123,7 +128,7 @@ func (d *Demand) shouldCount(request *Request) bool {
 type outcome int
 
 const (
-	// served means in time, Unserved means too late or never, and undecided means that the report ends too early to
+	// served means in time, unserved means too late or never, and undecided means that the report ends too early to
 	// tell.
 	served outcome = iota
 	unserved
@@ -140,6 +145,14 @@ func (d *Demand) outcomeOf(request *Request, servedMs, endMs int64) outcome {
 		return unserved
 	}
 	return undecided
+}
+
+// isTrueDenial reports whether a person's recorded request went unserved for lack of seats.
+func (d *Demand) isTrueDenial(request *Request, until time.Time) bool {
+	if !request.counted || request.isJob || !isShortage(request.code) {
+		return false
+	}
+	return d.outcomeOf(request, request.servedMs, until.UnixMilli()) == unserved
 }
 
 // settingByDenial maps each denial that a pool's rule causes to the setting that has the rule.

@@ -96,7 +96,7 @@ func TestALimitIsNoShortage(t *testing.T) {
 		}
 		want := []*report.DenialCount{{Reason: report.Queueing, Setting: "limits", Requests: 3, True: 1, Users: 1}}
 		if diff := cmp.Diff(want, countDenials(t, d, c.now.Add(time.Hour)), cmpopts.IgnoreUnexported(report.DenialCount{})); diff != "" {
-			t.Error(rules, diff)
+			t.Errorf("denials under the rules %d (-want +got):\n%s", rules, diff)
 		}
 	}
 }
@@ -112,13 +112,13 @@ func TestWhatIfAcrossAResize(t *testing.T) {
 	for i, x := range r.answer(report.Question{Kind: "what-if", More: []int64{-2, -1}, Span: report.Span{Pool: "lyon"}},
 		r.files.Last()).Scenarios {
 		if x.Size != uint64(i+1) || x.Unmet != 3*(3-x.Size) {
-			t.Errorf("%+v", x)
+			t.Errorf("the scenario is %+v, want size %d with %d unserved requests", x, i+1, 3*(2-i))
 		}
 	}
 }
 
 // Stored day records, today's in memory and a damaged one all tell what the audit entries do.
-func TestSheetsTellWhatRowsDo(t *testing.T) {
+func TestDayRecordsTellWhatEntriesDo(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		r := firm(t)
@@ -151,7 +151,7 @@ func TestSheetsTellWhatRowsDo(t *testing.T) {
 				diff := cmp.Diff(r.answer(q, 0), got, cmpopts.IgnoreFields(report.Answer{}, "Rows"),
 					cmpopts.IgnoreUnexported(report.DenialCount{}, report.Scenario{}), cmpopts.EquateApprox(0, 1e-9))
 				if diff != "" || err != nil {
-					rt.Fatalf("%s: %v %s", q.Kind, err, diff)
+					rt.Fatalf("report %s: error %v, difference (-want +got):\n%s", q.Kind, err, diff)
 				}
 			}
 		}
@@ -171,7 +171,7 @@ func TestCostCentresShareTheCost(t *testing.T) {
 	s.Prices = base.Quantities{{Name: "cad", N: 87600}}
 	got, a := charged(t, s, "cost-centre", report.Span{})
 	if got != "R&D=20 Sales=10" || a.Charges[0].Amount != 2.67 || a.Charges[1].Amount != 1.33 || a.Currency != "EUR" {
-		t.Errorf("%+v", a)
+		t.Errorf("charges are %+v, want 20 hours and 2.67 EUR for R&D, and 10 hours and 1.33 EUR for Sales", a)
 	}
 }
 
@@ -191,6 +191,6 @@ func TestForgottenPeopleLeaveTheDenials(t *testing.T) {
 		Kind: "denials", By: "user", Span: report.Span{From: epoch.Add(16 * time.Hour), To: epoch.Add(64 * time.Hour)},
 	}, r.files.Last())
 	if len(a.Denials) != 1 || !strings.HasPrefix(a.Denials[0].Of, "forgotten-") || a.Denials[0].True != 2 {
-		t.Errorf("%+v", a.Denials)
+		t.Errorf("denials are %+v, want 2 true denials of one forgotten user", a.Denials)
 	}
 }

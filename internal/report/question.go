@@ -43,7 +43,7 @@ type Question struct {
 }
 
 // Choices returns the valid values of Question.By and Question.Per for a report.
-func Choices(kind string) (delta, per []string) {
+func Choices(kind string) (by, per []string) {
 	switch kind {
 	case "usage":
 		return []string{"day", "hour", "all"}, []string{"pool", "product", "site", "total"}
@@ -104,7 +104,7 @@ type Answer struct {
 	Until time.Time `json:"until"`
 	// Notes warn about missing or inexact data.
 	Notes []string `json:"notes,omitempty"`
-	// Currency is that of the amounts. It is empty if no product has a price.
+	// Currency applies to all amounts. It is empty if no product has a price.
 	Currency string `json:"currency,omitempty"`
 	// Rows counts the audit entries that were read.
 	Rows      uint64           `json:"rows"`

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
+// claim returns the command that claims a ticket's offer.
 func claim(ticket uint64) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: ticket, Holder: handle}}}
 }
@@ -57,7 +58,7 @@ func TestWhatIfKnowsTheChosenPool(t *testing.T) {
 	}{{east, 0, 1, 0, 0}, {west, 0, 2, 1, 600}, {west, 1, 2, 0, 0}} {
 		got, err := tt.of.WhatIf(tt.more, c.now)
 		if err != nil || got.Needs != tt.needs || got.Waited != tt.waited || got.Wait != tt.wait {
-			t.Errorf("%s %+d: %+v, %v", tt.of.Pool, tt.more, got, err)
+			t.Errorf("%s: WhatIf(%+d) = %+v, %v; want %v requests, of which %v waited %v s", tt.of.Pool, tt.more, got, err, tt.needs, tt.waited, tt.wait)
 		}
 	}
 }
@@ -77,7 +78,7 @@ func TestWhatIfLetsRequestsPass(t *testing.T) {
 	c.do(checkIn(bob))
 	ask("cho", 1)
 	if got, err := d.WhatIf(0, c.now); err != nil || got.Needs != 4 || got.Denials != 1 {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("WhatIf(0) = %+v, %v; want 4 requests and 1 denial", got, err)
 	}
 }
 
@@ -98,7 +99,7 @@ func TestWhatIfKnowsHeadStarts(t *testing.T) {
 	c.do(checkIn(ann))
 	// With one seat, Bob would have waited for 20 minutes, and the urgent request for 10.
 	if got, err := d.WhatIf(-2, c.now); err != nil || got.Waited != 1 || got.Wait != 600 {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("WhatIf(-2) = %+v, %v; want 1 request that waited 600 s", got, err)
 	}
 }
 
@@ -115,6 +116,6 @@ func TestWhatIfFollowsReplacedLeases(t *testing.T) {
 	c.do(checkout(&fsmpb.Checkout{Pool: "farm", Product: "cad", User: "ann", Replaces: &fsmpb.Replaced{Lease: ann, Holder: first.Holder}}))
 	c.wait(time.Minute)
 	if got, err := d.WhatIf(0, c.now); err != nil || got.Needs != 2 || got.Unmet != 1 || got.Waited != 0 {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("WhatIf(0) = %+v, %v; want 2 requests, 1 unserved and none served from the queue", got, err)
 	}
 }

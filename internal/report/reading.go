@@ -133,6 +133,10 @@ func isNoEntries(err error) bool {
 	return ok && failure.Code == NoRows
 }
 
+// This file reads the audit trail into a report's ledger. Beside the trail, a node stores seat snapshots, each with all
+// pools, leases and tickets as of one audit entry. They let a report start in the middle of the trail, and recover
+// after a gap or a restored backup.
+
 // listSnapshots lists the seat snapshots, with their times corrected for clock setbacks.
 func (r *reportRun) listSnapshots() {
 	r.snapshots = audit.Saves(r.source.Path)
@@ -258,10 +262,11 @@ func (r *reportRun) snapshotNeeded(entry *trail.Write) uint64 {
 func (r *reportRun) applyEntry(entry *trail.Write) error {
 	switch last := r.ledger.Last; {
 	case last != 0 && entry.FirstSeq() > last+1:
-		r.skipToSnapshot(entry.FirstSeq()-1, timeFromMs(entry.WallMs), fmt.Sprintf("%d rows are missing", entry.FirstSeq()-last-1),
-			". Another node may have them")
+		why := fmt.Sprintf("%d rows are missing", entry.FirstSeq()-last-1)
+		r.skipToSnapshot(entry.FirstSeq()-1, timeFromMs(entry.WallMs), why, ". Another node may have them")
 	case r.ledger.incomplete:
-		r.skipToSnapshot(last, r.ledger.End, fmt.Sprintf("row %d changed more seats than it lists, so seats are unknown", last), "")
+		why := fmt.Sprintf("row %d changed more seats than it lists, so seats are unknown", last)
+		r.skipToSnapshot(last, r.ledger.End, why, "")
 	}
 	if err := cmp.Or(r.loadDueSnapshot(entry.Seq-1), r.ledger.Apply(entry)); err != nil {
 		return err

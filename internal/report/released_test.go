@@ -183,7 +183,7 @@ func releasedHour(h *report.Hour) string {
 
 // A report silently falls back on the audit entries if it can't read a day record, so this test reads the day record itself. Page 0 of a
 // pool has its requests, and page 1 its seat time.
-func TestSheetOfReleases(t *testing.T) {
+func TestDayRecordOfReleases(t *testing.T) {
 	t.Parallel()
 	for release, want := range map[string]string{"a773668": sheetOfA773668, "bebea40": sheetOfBebea40} {
 		got, err := report.DayRecordText("testdata/released/" + release + "/seat-hours/2026-03-03.0.sheet")

@@ -34,20 +34,17 @@ type Scenario struct {
 	Wait   float64 `json:"wait_seconds"`
 	// PeopleWait is the total time that people waited or kept retrying for lack of seats.
 	PeopleWait float64 `json:"people_wait_seconds"`
-	// Jobs counts the requests that wait by design. JobWait is their average wait for lack of seats, and
+	// Jobs counts the requests of batch jobs, which are meant to wait. JobWait is their average wait for lack of seats, and
 	// JobsLost counts those that were denied or gave up.
 	Jobs     uint64  `json:"jobs"`
 	JobWait  float64 `json:"job_wait_seconds"`
 	JobsLost uint64  `json:"jobs_lost"`
 
-	// The rest is not part of the API. The methods below describe it.
+	// The remaining fields are not part of the API. The methods below describe them.
 	blockedByReservation, blockedByLimit uint64
-	// recent covers only the last recentWeeks.
-	recent serviceLevel
-	// peak is the most that the requests had at once, as if none shared a seat.
-	peak uint64
-	// shortDays counts the days on which somebody got no seat at once.
-	shortDays int
+	recent                               serviceLevel
+	peak                                 uint64
+	shortDays                            int
 }
 
 // BlockedByReservation is the part of Held that found only reserved seats.
@@ -103,9 +100,9 @@ type progress struct {
 // allocator decides who gets seats in a replay.
 type allocator interface {
 	// checkOut returns why a request gets no seats at once, or "" if it does, and whether it was queued instead.
-	checkOut(n *Request, ask *fsmpb.Checkout) (lacks refusals.Code, queued bool)
+	checkOut(request *Request, checkout *fsmpb.Checkout) (reason refusals.Code, queued bool)
 	// release checks in a request's seats, or gives up its ticket. With nil, it ends the linger times that are over.
-	release(n *Request)
+	release(request *Request)
 	// serveNext gives seats to the next ticket that can have them. It returns nil if there is none.
 	serveNext() *Request
 }
@@ -166,6 +163,7 @@ func (d *Demand) simulate(more int64, until time.Time, fast bool) (Scenario, err
 		}
 		request.progress = progress{}
 		if request.retryOf != nil && request.retryOf.acquiredMs != 0 {
+			// The earlier request succeeded in this replay, so its retry never happens.
 			request.acquiredMs = request.retryOf.acquiredMs
 			continue
 		}
@@ -194,8 +192,10 @@ func (s *simulation) release(entry scheduled) {
 	switch request := entry.request; {
 	case request == nil:
 	// A linger time has ended.
-	case request.stoppedMs != 0, request.acquiredMs != 0 && (request.holdMs == 0 || entry.at != request.acquiredMs+request.holdMs):
-		return // the entry is obsolete: the request has ended, or got its seats before it would have given up
+	case request.stoppedMs != 0:
+		return
+	case request.acquiredMs != 0 && (request.holdMs == 0 || entry.at != request.acquiredMs+request.holdMs):
+		return // the request would have left the queue now, but has got its seats
 	default:
 		if request.acquiredMs != 0 {
 			s.seatsHeld -= request.seatsWanted
@@ -229,7 +229,7 @@ func (s *simulation) startLease(request *Request) {
 
 // nextAttempt returns the attempt that a request has reached in the replay, or nil if its user gives up. recorded is
 // false for the retries that the replay assumes after the recorded attempts.
-func (r *Request) nextAttempt() (try *attempt, recorded bool) {
+func (r *Request) nextAttempt() (next *attempt, recorded bool) {
 	switch last := int64(len(r.laterAttempts)); {
 	case r.attemptIndex <= last:
 		return r.attemptAt(int(r.attemptIndex)), true
@@ -260,6 +260,7 @@ func (s *simulation) tryCheckout(request *Request) {
 	case queued:
 		request.waitingSinceMs = s.nowMs
 		if request.grantedMs == 0 && request.dequeuedMs != 0 {
+			// The user gave up waiting, and does so after the same time in the replay.
 			s.releases.push(s.nowMs+max(request.dequeuedMs-request.queuedMs, 1), request)
 		}
 	case code == "":
@@ -331,7 +332,7 @@ func (s *simulation) sumResults() {
 		if request.firstDenial != "" {
 			s.countDelayed(request)
 		}
-		if s.untilMs-request.atMs < recentWeeks*daysPerWeek*24*hourMs {
+		if s.untilMs-request.atMs < recentWeeks*week.Milliseconds() {
 			s.recent = s.serviceLevel()
 		}
 	}
@@ -342,7 +343,8 @@ func (s *simulation) sumResults() {
 
 // countDelayed adds a request that got no seat at once to the results.
 func (s *simulation) countDelayed(request *Request) {
-	if date := request.atMs / day.Milliseconds(); date != s.lastShortDay && (request.waitingSinceMs != 0 || isShortage(request.firstDenial)) {
+	date := request.atMs / day.Milliseconds()
+	if date != s.lastShortDay && (request.waitingSinceMs != 0 || isShortage(request.firstDenial)) {
 		s.lastShortDay = date
 		s.shortDays++
 	}

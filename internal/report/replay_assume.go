@@ -61,11 +61,12 @@ func (d *Demand) fillInAssumptions() {
 // long the work takes. Somebody who runs one program at a time would have finished before their next request.
 func (d *Demand) refineHoldTimes() {
 	for _, request := range slices.Backward(d.requests) {
+		failed := request.previousFailed
 		switch {
 		case request.retryOf != nil:
 			request.retryOf.holdMs = request.holdMs
-		case request.previousFailed != nil && !request.isJob && !request.requester.isFrequent(request.requester.overlaps):
-			request.previousFailed.holdMs = min(request.previousFailed.holdMs, max(request.atMs-request.previousFailed.atMs, 1))
+		case failed != nil && !request.isJob && !request.requester.isFrequent(request.requester.overlaps):
+			failed.holdMs = min(failed.holdMs, max(request.atMs-failed.atMs, 1))
 		}
 	}
 }
@@ -82,7 +83,9 @@ func (d *Demand) observedBehaviour() (finished map[string]*requestsByHour, retry
 		if request.predatesStart || request.checkout.BorrowDays > 0 {
 			continue
 		}
-		if byHour, hour := finished[request.checkout.Product], request.atMs/hourMs%24; request.endedMs > request.grantedMs {
+		if request.endedMs > request.grantedMs {
+			byHour := finished[request.checkout.Product]
+			hour := request.atMs / hourMs % 24
 			byHour[hour] = append(byHour[hour], request)
 			byHour[anyHour] = append(byHour[anyHour], request)
 		}
@@ -124,7 +127,9 @@ func (d *Demand) resizedProduct() *fsmpb.PoolProduct {
 // currentSeats returns today's number of seats: the lowest of the pool's size, the product's cap and what the
 // contracts supply.
 func (d *Demand) currentSeats() uint64 {
-	return min(d.definition.Pool.Size, cmp.Or(d.resizedProduct().GetCap(), math.MaxUint64), cmp.Or(d.contractLimit, math.MaxUint64))
+	productCap := cmp.Or(d.resizedProduct().GetCap(), math.MaxUint64)
+	contractLimit := cmp.Or(d.contractLimit, math.MaxUint64)
+	return min(d.definition.Pool.Size, productCap, contractLimit)
 }
 
 // resizedPool returns the pool's definition with another number of seats, minus those that a monitored server

@@ -29,9 +29,9 @@ func (d *Demand) allowsFastReplay() bool {
 		return false
 	}
 	return !slices.ContainsFunc(pool.Products, func(product *fsmpb.PoolProduct) bool {
-		terms := d.products[product.Name]
+		observed := d.products[product.Name]
 		restricted := len(product.Reservations) > 0 || product.LowWater > 0 || product.Cap != 0 && product.Cap < pool.Size
-		return restricted || terms != nil && (terms.model != signed.Floating || terms.terms.Seat != "")
+		return restricted || observed != nil && (observed.model != signed.Floating || observed.terms.Seat != "")
 	})
 }
 

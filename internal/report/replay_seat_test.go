@@ -28,7 +28,7 @@ func TestWhatIfKnowsOwnSeats(t *testing.T) {
 	}
 	for more, unmet := range map[int64]uint64{-2: 3, 0: 2, 1: 1, 2: 1} {
 		if got, err := d.WhatIf(more, c.now); err != nil || got.Needs != 4 || got.Unmet+got.Held != unmet {
-			t.Errorf("%+d: %+v, %v", more, got, err)
+			t.Errorf("WhatIf(%+d) = %+v, %v; want 4 requests, %d unserved or blocked", more, got, err, unmet)
 		}
 	}
 }
@@ -47,6 +47,6 @@ func TestUsageCountsSeatsInService(t *testing.T) {
 	c.do(checkout(&fsmpb.Checkout{Pool: "lab", Product: "rig", User: "ci"}))
 	c.wait(time.Minute)
 	if points, err := counter.Points(c.now); err != nil || len(points) != 1 || points[0].Size != 2 {
-		t.Errorf("%+v, %v", points, err)
+		t.Errorf("Points() = %+v, %v; want one point of size 2", points, err)
 	}
 }

@@ -32,7 +32,7 @@ type stateAllocator struct {
 	index    uint64
 	holder   []byte
 	distinct *distinctSeats
-	// leases and tickets are the active ones, by id. renewed is when they were last renewed.
+	// leases and tickets are the active ones, by ID. renewedMs is when they were last renewed.
 	leases, tickets map[uint64]*Request
 	renewedMs       int64
 	// queueChanged is true if serveNext has to look for new offers.

@@ -80,7 +80,7 @@ func TestTrueDenials(t *testing.T) {
 	c.wait(9 * time.Minute)
 	c.do(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: lease}}})
 	if o := c.do(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: 1, Holder: handle}}}); o.GetLease() == nil {
-		t.Fatal(o)
+		t.Fatalf("claiming the offer returned %v, want a lease", o)
 	}
 	c.request("fay", "cad")
 	want := []*report.DenialCount{
@@ -90,7 +90,7 @@ func TestTrueDenials(t *testing.T) {
 		{Reason: report.Queueing, Scarce: true, Requests: 1, Later: 1, Users: 1},
 	}
 	if diff := cmp.Diff(want, countDenials(t, d, c.now), cmpopts.IgnoreUnexported(report.DenialCount{})); diff != "" {
-		t.Error(diff)
+		t.Errorf("denials (-want +got):\n%s", diff)
 	}
 	if counts := countDenials(t, late, c.now.Add(time.Hour)); len(counts) != 0 {
 		t.Errorf("before the time of the report: %+v", counts[0])
@@ -124,7 +124,7 @@ func TestHolders(t *testing.T) {
 		{Lease: 5, User: "dan", Since: now, Sign: now, Idle: report.Lingers},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Error(diff)
+		t.Errorf("holders (-want +got):\n%s", diff)
 	}
 }
 
@@ -165,7 +165,7 @@ func TestForecast(t *testing.T) {
 	} {
 		f := report.Forecasts(tt.days)[0]
 		if f.Outlook != tt.outlook || (f.Exhausted != nil) != (tt.exhausted > 0) {
-			t.Errorf("%s: %+v", name, f)
+			t.Errorf("%s: the forecast is %+v, want the outlook %s (with a date: %t)", name, f, tt.outlook, tt.exhausted > 0)
 			continue
 		}
 		if f.Exhausted != nil {
@@ -212,7 +212,7 @@ func TestWhatIf(t *testing.T) {
 	} {
 		got, err := d.WhatIf(tt.More, c.now)
 		if diff := cmp.Diff(tt, got, cmpopts.IgnoreUnexported(report.Scenario{})); err != nil || diff != "" {
-			t.Errorf("%+d: %v\n%s", tt.More, err, diff)
+			t.Errorf("WhatIf(%+d): error %v, difference (-want +got):\n%s", tt.More, err, diff)
 		}
 	}
 	if _, err := d.WhatIf(-2, c.now); err == nil {
@@ -224,7 +224,7 @@ func TestWhatIf(t *testing.T) {
 }
 
 // A trail need not begin with its first audit entry, and audit entries may be missing: what ended in them ends by itself.
-func TestMissingRows(t *testing.T) {
+func TestMissingEntries(t *testing.T) {
 	t.Parallel()
 	var rows []*trail.Write
 	c := newCluster(t, func(w *trail.Write) { rows = append(rows, w) })

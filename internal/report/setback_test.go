@@ -41,7 +41,7 @@ func TestReportsAcrossASetback(t *testing.T) {
 		}
 		a, err := source.Answer(report.Question{Kind: "holders"})
 		if err != nil || len(a.Holders) < 4 {
-			t.Fatalf("%s: %+v, %v", name, a, err)
+			t.Fatalf("%s: got %+v, %v; want at least 4 holders", name, a, err)
 		}
 		for _, x := range a.Holders {
 			if x.Since.After(r.now) {

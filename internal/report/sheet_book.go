@@ -88,7 +88,7 @@ func (r *dayReader) openRecords() error {
 
 // addRemainingRecords adds the records for the time after the last stored one.
 func (r *dayReader) addRemainingRecords(next time.Time) error {
-	// The audit trail, or a day in the reader's time zone, may begin before today's day record does.
+	// The audit trail, or a day in the user's time zone, may start in the middle of a day of UTC.
 	if midnight := next.Add(day - 1).Truncate(day); !r.isPastEnd(midnight) && r.canShare(next, midnight) {
 		before, err := r.buildRecords(next, midnight)
 		r.records = append(r.records, before...)

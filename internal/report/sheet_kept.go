@@ -9,7 +9,12 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// This file caches the day records that have no file, such as today's, so that reports don't read the same audit
+// entries again and again. That matters most where a vendor hosts many customers on one cluster.
+
 const (
+	// maxCachedSpan is the longest period whose records are cached together.
+	maxCachedSpan = 2 * day
 	// maxCachedPeriods bounds HourlyStats.periodCache.
 	maxCachedPeriods = 16
 	// A hosted customer's report waits this often and this long for today's record, and yields in between.
@@ -44,7 +49,7 @@ func (r *dayReader) canShare(from, to time.Time) bool {
 	if source.ownPools == nil || source.Figures == nil {
 		return false
 	}
-	return from.Before(to) && to.Sub(from) <= 2*day && to.Before(source.State.Clock().Wall())
+	return from.Before(to) && to.Sub(from) <= maxCachedSpan && to.Before(source.State.Clock().Wall())
 }
 
 // sharedDayRecords returns the day records of a run's period, with the pages of all pools. It builds them only once.
@@ -119,12 +124,16 @@ func (c *currentDays) unlock() { <-c.semaphore }
 func (h *HourlyStats) KeepToday(source Source) {
 	h.currentDays.CompareAndSwap(nil, newCurrentDays(source.Now.UTC().Truncate(day), source))
 	current := h.currentDays.Load()
-	if current == nil || current.setbacks != len(source.Setbacks) || source.Now.Sub(current.from) > 2*day || !current.tryLock(0, nil) {
+	if current == nil || current.setbacks != len(source.Setbacks) || source.Now.Sub(current.from) > maxCachedSpan {
+		return
+	}
+	if !current.tryLock(0, nil) {
 		return
 	}
 	defer current.unlock()
+	isBehind := current.builder == nil || current.builder.ledger.Last < source.Last
 	// After a failure, the next report tries again and reports the error.
-	if !current.failed && (current.builder == nil || current.builder.ledger.Last < source.Last) && current.update(source) {
+	if !current.failed && isBehind && current.update(source) {
 		current.builder.Rows = 0
 	}
 }
@@ -156,7 +165,7 @@ func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
 		cacheable = cacheable || from.Equal(reader.clusterCreated)
 		waits = lockAttempts
 	}
-	if h == nil || !cacheable || from.After(reader.source.Now) || reader.source.Now.Sub(from) > 2*day {
+	if h == nil || !cacheable || from.After(reader.source.Now) || reader.source.Now.Sub(from) > maxCachedSpan {
 		return false
 	}
 	current := h.currentDaysFrom(from, reader.source)
@@ -198,7 +207,7 @@ func (c *currentDays) update(source Source) bool {
 			return nil
 		})
 	} else if source.Last <= c.builder.ledger.Last+maxLag {
-		// A reader who leaves now must not make the next one read the whole day.
+		// Don't stop halfway if this report is cancelled, or the next one would have to read the whole day.
 		source.Yield = func(int) error { return nil }
 	}
 	c.builder.source = source

@@ -129,7 +129,7 @@ func (c *cluster) putPool(p *fsmpb.Pool) {
 	}
 	_, missing := c.state.View().Pool(p.Name)
 	if o := c.do(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: p, Create: missing != nil}}}); o.Refusal != nil {
-		c.t.Fatal(refusals.Detail(o.Refusal))
+		c.t.Fatalf("the pool was rejected: %s", refusals.Detail(o.Refusal))
 	}
 	c.do(activate(p.Name, true))
 }

@@ -14,8 +14,14 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// Some pools count units instead of seats: their products draw on one stock of units, and a seat of each product costs
+// a certain number of them (rule U2). This file converts between the two.
+
 // replayUnitsProduct is the product that grants the units in a replay.
 const replayUnitsProduct = "replay.units"
+
+// Some pools count units instead of seats: their products draw on one stock of units, and a seat of each product costs
+// a certain number of them (rule U2). This file finds such pools, so that a report can say what its numbers mean.
 
 // rememberPools remembers which pools of a ledger count units, and whether any is monitored.
 func (r *reportRun) rememberPools(ledger *Ledger) {
@@ -38,9 +44,9 @@ func (r *reportRun) rememberPools(ledger *Ledger) {
 func unitPoolsOf(view *fsm.View) map[string]*fsmpb.Stock {
 	pools := map[string]*fsmpb.Stock{}
 	if view != nil {
-		for _, p := range view.Pools("", "", math.MaxInt) {
-			if p.Stock.GetUnits() != "" {
-				pools[p.Name] = p.Stock
+		for _, pool := range view.Pools("", "", math.MaxInt) {
+			if pool.Stock.GetUnits() != "" {
+				pools[pool.Name] = pool.Stock
 			}
 		}
 	}
@@ -57,11 +63,11 @@ func (r *reportRun) noteUnits() {
 		if r.question.Kind == "denials" || r.question.Kind == "holders" || otherPool || otherProduct {
 			continue
 		}
-		var each []string
-		for _, x := range costs {
-			each = append(each, fmt.Sprint(x.Name, " ", x.N))
+		var perProduct []string
+		for _, cost := range costs {
+			perProduct = append(perProduct, fmt.Sprint(cost.Name, " ", cost.N))
 		}
-		r.notef("the numbers for pool %s are units, not seats (units per seat: %s)", name, strings.Join(each, ", "))
+		r.notef("the numbers for pool %s are units, not seats (units per seat: %s)", name, strings.Join(perProduct, ", "))
 	}
 }
 
@@ -126,7 +132,8 @@ func (d *Demand) includesProduct(product string) bool {
 // the product that grants them.
 func (r *reportRun) readUnitUsage(productOf func(*poolUsage) *productUsage) error {
 	pools := map[string]*poolUsage{}
-	return r.runPart(Span{From: r.question.From, To: r.question.To}, 20, func(part *reportRun) error {
+	span := Span{From: r.question.From, To: r.question.To}
+	return r.runPart(span, statisticsPercent, func(part *reportRun) error {
 		err := part.visitHours(r.question.From, PerPool, func(hour *Hour) {
 			stock := r.unitPools[hour.Pool]
 			if stock == nil {

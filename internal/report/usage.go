@@ -129,7 +129,8 @@ func (u *Usage) Add(hour *Hour) {
 		series.lastFullDay = hour.From.Truncate(day)
 	}
 	if u.SinglePoint {
-		series.length += time.Duration(hour.To.UnixMilli()-max(hour.From.UnixMilli(), series.lastHourEnd.UnixMilli())) * time.Millisecond
+		fromMs := max(hour.From.UnixMilli(), series.lastHourEnd.UnixMilli())
+		series.length += time.Duration(hour.To.UnixMilli()-fromMs) * time.Millisecond
 	}
 	series.seatMs += hour.SeatMs
 	series.lastHourEnd = hour.To

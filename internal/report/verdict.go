@@ -116,6 +116,10 @@ type dailyUsage struct {
 	covered, stale time.Duration
 }
 
+// statisticsPercent is the progress of a recommendation once it has read the statistics. The replays take the rest.
+const statisticsPercent = 20
+
+// poolProduct identifies one product in one pool.
 type poolProduct struct{ Pool, Product string }
 
 // productKey distinguishes the products of different vendors (rule V2). It has the vendor's ID.
@@ -257,7 +261,8 @@ func (r *reportRun) countSharedDays(products []*productUsage) error {
 	if len(shared) == 0 {
 		return nil
 	}
-	scan := &reportRun{source: r.source, question: Question{Span: Span{From: r.question.From, To: r.question.To}}, percent: r.percent}
+	span := Span{From: r.question.From, To: r.question.To}
+	scan := &reportRun{source: r.source, question: Question{Span: span}, percent: r.percent}
 	return scan.visitHours(r.question.From, PerPool, func(hour *Hour) {
 		for _, pool := range shared[hour.Pool] {
 			pool.countFullDay(hour)
@@ -299,7 +304,8 @@ func (r *reportRun) readProductUsage() ([]*productUsage, error) {
 	})
 	for _, product := range list {
 		// A product's stored peaks are exact, unless they are mixed with another vendor's product of the same name.
-		if total := totals[product.name]; total != nil && product.measure == "seat" && !slices.ContainsFunc(list, product.hasSameName) {
+		total := totals[product.name]
+		if total != nil && product.measure == "seat" && !slices.ContainsFunc(list, product.hasSameName) {
 			product.dailyUsage = *total
 		}
 		for _, pool := range product.poolUsages {
@@ -327,7 +333,8 @@ func (r *reportRun) readPoolUsage() (pools map[poolProduct]*poolUsage, totals ma
 		// Other servers may have features of the same names.
 		levels = PerPoolProduct
 	}
-	err = r.runPart(Span{Product: r.question.Product, From: r.question.From, To: r.question.To}, 20, func(part *reportRun) error {
+	span := Span{Product: r.question.Product, From: r.question.From, To: r.question.To}
+	err = r.runPart(span, statisticsPercent, func(part *reportRun) error {
 		if !r.scoped && r.question.Vendor != "" && r.question.Server == "" {
 			// The vendor's products are picked afterwards, so that their peaks stay exact.
 			part.source.Covers = nil
@@ -353,7 +360,7 @@ func (r *reportRun) readPoolUsage() (pools map[poolProduct]*poolUsage, totals ma
 		gaps = part.gaps.overlap(part.From, part.Until)
 		return err
 	})
-	// Products that take the same units have no seats of their own to judge.
+	// A product that takes units has no seats of its own. readUnitUsage handles its pool.
 	maps.DeleteFunc(pools, func(at poolProduct, _ *poolUsage) bool { return r.unitPools[at.Pool] != nil })
 	return pools, totals, gaps, err
 }
@@ -363,7 +370,7 @@ func (d *dailyUsage) addHour(hour *Hour) {
 	d.covered += hour.coveredTime()
 	d.stale += hour.staleTime()
 	if hour.staleTime() > 0 && hour.coveredTime() <= 0 && hour.Peak == 0 {
-		// A day without data is not one without demand.
+		// Skip hours without data, which would look like a day without demand.
 		return
 	}
 	if n := len(d.days); n == 0 || hour.From.Sub(d.days[n-1].From) >= day {
@@ -398,7 +405,7 @@ func (p *poolUsage) addHour(hour *Hour) {
 	p.Size = hour.Size
 	p.gone = hour.Gone
 	p.Peak = max(p.Peak, hour.Peak)
-	p.Refusals = p.Refusals + hour.Scarce + hour.Queued
+	p.Refusals += hour.Scarce + hour.Queued
 	p.denials += hour.Denials
 	p.Watched = hour.origin != originLicet
 	p.FullHours += float64(hour.fullMs) / float64(hourMs)

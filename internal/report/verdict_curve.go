@@ -54,8 +54,11 @@ func (t *Trial) At(more int64) Scenario {
 
 // simulateDemand replays the demand of each pool, and finds the seats that meet the target.
 func (r *reportRun) simulateDemand(products []*productUsage) error {
-	err := r.runPart(Span{Product: r.question.Product, From: r.From, To: r.question.To}, 100, func(part *reportRun) error {
-		return part.withDayReader(requestsPage, func(r *dayReader) error { return r.simulatePools(products) })
+	span := Span{Product: r.question.Product, From: r.From, To: r.question.To}
+	err := r.runPart(span, 100, func(part *reportRun) error {
+		return part.withDayReader(requestsPage, func(reader *dayReader) error {
+			return reader.simulatePools(products)
+		})
 	})
 	if isNoEntries(err) {
 		return nil
@@ -93,7 +96,7 @@ func (r *dayReader) simulatePools(products []*productUsage) error {
 			demand.Yield = func() error { return lockedYield(0) }
 			replays.Go(func() (failure error) {
 				defer func() {
-					// Only a request's own goroutine is guarded, and a report must not stop the node.
+					// The API recovers only from panics in its own goroutine, and a report must not stop the node.
 					if cause := recover(); cause != nil {
 						failure = fmt.Errorf("the simulation of pool %s failed: %v", pool.Pool, cause)
 					}
@@ -129,6 +132,11 @@ type seatSearch struct {
 	err       error
 }
 
+// newSeatSearch returns a search that uses fast replays, and tries no change below minChange.
+func newSeatSearch(demand *Demand, until time.Time, minChange int64) *seatSearch {
+	return &seatSearch{Demand: demand, until: until, fast: true, minChange: minChange, scenarios: map[int64]Scenario{}}
+}
+
 func (s *seatSearch) scenario(more int64) Scenario {
 	if _, known := s.scenarios[more]; !known && s.err == nil {
 		s.scenarios[more], s.err = s.simulate(more, s.until, s.fast)
@@ -151,7 +159,8 @@ func (s *seatSearch) smallestChange(meets func(Scenario) bool, guess int64) int6
 		}
 	}
 	for step := int64(1); low >= s.minChange && meets(s.scenario(low)); step *= 2 {
-		low, high = max(low-step, s.minChange-1), low
+		high = low
+		low = max(low-step, s.minChange-1)
 	}
 	for high-low > 1 {
 		if middle := low + (high-low)/2; meets(s.scenario(middle)) {
@@ -247,7 +256,7 @@ func (p *poolUsage) findSeats(demand *Demand, target Target, until time.Time) er
 	if !fast {
 		demand.keepLatest(maxStateMachineRequests)
 	}
-	search := &seatSearch{Demand: demand, until: until, fast: true, minChange: minChange, scenarios: map[int64]Scenario{}}
+	search := newSeatSearch(demand, until, minChange)
 	// With unlimited seats, the peak shows roughly how many would serve everybody, as the zero Target demands.
 	unlimited := search.scenario(signed.MaxQuantity / 2)
 	enough := search.smallestChange(Target{}.metBy, signedDiff(unlimited.PeakSeats(), demand.currentSeats()))
@@ -275,7 +284,7 @@ func (p *poolUsage) findSeats(demand *Demand, target Target, until time.Time) er
 	}
 	// For speed, other interpretations of the demand ignore the pool's rules, and only their difference counts.
 	seatsFor := func(demand *Demand) uint64 {
-		variant := &seatSearch{Demand: demand, until: until, fast: true, minChange: minChange, scenarios: map[int64]Scenario{}}
+		variant := newSeatSearch(demand, until, minChange)
 		change := variant.recommendedChange(target, fastBest) - fastBest
 		search.err = cmp.Or(search.err, variant.err)
 		return uint64(max(1, signedDiff(p.Size, 0)+best+change))

@@ -49,13 +49,12 @@ func (p *poolUsage) keepSeatsIfDenied(demand *Demand, until time.Time) {
 
 // currentDenials returns the recent true denials for lack of seats, without those from before seats were added.
 func (p *poolUsage) currentDenials(demand *Demand, until time.Time) (denied []*Request) {
-	from := until.Add(-recentWeeks * daysPerWeek * day)
+	from := until.Add(-recentWeeks * week)
 	dayIndex := -1
 	ceiling := uint64(0)
 	surpassed := false
 	for _, request := range demand.requests {
-		unserved := request.counted && !request.isJob && isShortage(request.code) && demand.outcomeOf(request, request.servedMs, until.UnixMilli()) == unserved
-		if !unserved || request.atMs < from.UnixMilli() || len(p.days) == 0 {
+		if !demand.isTrueDenial(request, until) || request.atMs < from.UnixMilli() || len(p.days) == 0 {
 			continue
 		}
 		if i := p.dayIndex(timeFromMs(request.atMs)); i != dayIndex {

@@ -19,7 +19,7 @@ func (r recorder) purchase(id string, seats uint64, days int) {
 	}).Sign(vendorKey)
 	o := r.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
 	if err != nil || o.Refusal != nil {
-		r.t.Fatal(err, o.Refusal)
+		r.t.Fatalf("signing the contract: %v; storing it: %v", err, o.Refusal)
 	}
 }
 
@@ -29,7 +29,7 @@ func (r recorder) putLyon(p *fsmpb.Pool) {
 }
 
 // The company has bought ten seats. A recommendation buys none that it owns, and drops none that somebody wants.
-func TestVerdictKnowsWhatIsOwned(t *testing.T) {
+func TestRecommendationKnowsWhatIsOwned(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		history func(r recorder)

@@ -64,7 +64,7 @@ func (r recorder) source() report.Source {
 	return report.Source{Path: r.files.Dir, Last: r.files.Last(), Now: r.now, Yield: func(int) error { return nil }}
 }
 
-func TestVerdict(t *testing.T) {
+func TestRecommendation(t *testing.T) {
 	t.Parallel()
 	type moves = []report.Transfer
 	for name, tt := range map[string]struct {
@@ -177,7 +177,7 @@ func TestVerdict(t *testing.T) {
 			source.Unpooled = func(string, string) uint64 { return tt.unpooled }
 			a, err := source.Answer(report.Question{Kind: "verdict"})
 			if err != nil || len(a.Verdicts) != 1 || a.Notes != nil {
-				t.Fatal(a, err)
+				t.Fatalf("got %+v, %v; want one recommendation and no note", a, err)
 			}
 			got := a.Verdicts[0]
 			sentence, ranged := strings.CutSuffix(got.Sentence,
@@ -189,10 +189,10 @@ func TestVerdict(t *testing.T) {
 			sentence = strings.TrimSuffix(sentence, " Dropping seats would add little or no waiting.")
 			explained := strings.Contains(got.Pools[0].Why+" "+got.Why, tt.why)
 			if got.Advice != tt.advice || sentence != tt.sentence || got.Sure != tt.sure || !explained {
-				t.Errorf("%+v", got)
+				t.Errorf("the recommendation is %+v, want the advice, sentence, certainty and reasons of %+v", got, tt)
 			}
 			if diff := cmp.Diff(append(moves{}, tt.moves...), got.Moves); diff != "" {
-				t.Error(diff)
+				t.Errorf("moves (-want +got):\n%s", diff)
 			}
 		})
 	}
@@ -221,7 +221,7 @@ func TestTradeOff(t *testing.T) {
 	}
 }
 
-func TestVerdictOfOneSite(t *testing.T) {
+func TestRecommendationOfOneSite(t *testing.T) {
 	t.Parallel()
 	r := firm(t)
 	r.addSite("lyon", 4)
@@ -233,7 +233,7 @@ func TestVerdictOfOneSite(t *testing.T) {
 	text := fmt.Sprint(a)
 	if err != nil || a.Verdicts[0].Buy != 3 || a.Verdicts[0].Peak != 4 || strings.Contains(text, "paris") ||
 		!strings.Contains(text, "only your pools") {
-		t.Error(text, err)
+		t.Errorf("got %s, %v; want to buy 3 at a peak of 4, with a note and without the pool paris", text, err)
 	}
 }
 
@@ -255,11 +255,11 @@ func TestWeek(t *testing.T) {
 		{Weekday: "Tue", Hour: 10, Hours: 5, Average: 6, Peak: 6, Denials: 1},
 	}
 	if diff := cmp.Diff(want, week[24+8:24+11]); diff != "" {
-		t.Error(diff)
+		t.Errorf("Tuesday morning (-want +got):\n%s", diff)
 	}
 	got := r.answer(report.Question{Kind: "week", Span: report.Span{Pool: "paris"}}, 0).Week[6*24+8]
 	if got != (report.WeekHour{Weekday: "Sun", Hour: 8, Hours: 5, Average: 2, Peak: 2}) {
-		t.Errorf("%+v", got)
+		t.Errorf("the hour is %+v, want Sunday 8:00, 5 times, with an average and a peak of 2", got)
 	}
 	for _, name := range []string{"", "Local", "Paris", "../zone"} {
 		if _, err := report.Zone(name); err == nil {
@@ -269,7 +269,7 @@ func TestWeek(t *testing.T) {
 }
 
 // Two products fill a pool together. That makes it full, but each has seats enough.
-func TestVerdictOnProductsThatShareAPool(t *testing.T) {
+func TestRecommendationOnProductsThatShareAPool(t *testing.T) {
 	t.Parallel()
 	r := firm(t)
 	r.putPool(&fsmpb.Pool{
@@ -280,6 +280,6 @@ func TestVerdictOnProductsThatShareAPool(t *testing.T) {
 	r.work(21, 4, 0)
 	v := r.answer(report.Question{Kind: "verdict", Span: report.Span{Product: "cad"}}, r.files.Last()).Verdicts[0]
 	if v.Advice != report.Check || v.Buy != 0 || v.Pools[0].FullDays != 21 || !strings.Contains(v.Why, "raise the pool's size to 5") {
-		t.Errorf("%+v", v)
+		t.Errorf("the recommendation is %+v, want 21 full days, no purchase and a hint to raise the size to 5", v)
 	}
 }

@@ -8,13 +8,15 @@ import (
 
 // TradeOff says in a sentence how much longer users and jobs would wait in the pools that lose seats. It is empty
 // unless some of the recommendations drop seats of a pool that was simulated.
-func TradeOff(verdicts ...Recommendation) string { return describeTradeOff(DefaultWithin, verdicts...) }
+func TradeOff(recommendations ...Recommendation) string {
+	return describeTradeOff(DefaultWithin, recommendations...)
+}
 
-func describeTradeOff(within time.Duration, verdicts ...Recommendation) string {
+func describeTradeOff(within time.Duration, recommendations ...Recommendation) string {
 	var today, advised serviceLevel
 	simulated := false
 	lead := "In return, "
-	for _, result := range verdicts {
+	for _, result := range recommendations {
 		for _, pool := range result.Pools {
 			switch {
 			case result.Drop == 0:

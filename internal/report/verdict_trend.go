@@ -17,7 +17,7 @@ func (b *builder) demandTrend() (sum trend, days int) {
 	for _, pool := range b.poolUsages {
 		from := pool.since
 		until := b.until
-		if pool.Peak > 0 && pool.lastDenied.Sub(pool.lastUsed) > daysPerWeek*day {
+		if pool.Peak > 0 && pool.lastDenied.Sub(pool.lastUsed) > week {
 			until = pool.lastUsed
 			b.addReasonf(mediumCertainty, "All requests for %s after %s were denied.", pool.title(), until.Format(time.DateOnly))
 		}

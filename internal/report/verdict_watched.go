@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// A monitored pool gets the same recommendation as any other once licet has read its server's log for long enough.
-// Until then it is only polled: licet may have missed any number of denials and checkouts, and claims nothing about
+// A monitored pool mirrors a feature of another license server. It gets the same recommendation as any other once licet has read its server's log for long enough.
+// Until then only the server's status is polled: licet may have missed any number of denials and checkouts, and claims nothing about
 // them (rule O7).
 
 // logCoverage tracks for how long licet has read a monitored pool's log. A break of more than a day resets it.
@@ -63,7 +63,7 @@ func (p *poolUsage) isPolledAndOftenFull(until time.Time) bool {
 	if !p.lacksLog() || p.FullDays < minShortageDays {
 		return false
 	}
-	return until.Sub(p.fullDates[p.FullDays-minShortageDays]) <= 8*daysPerWeek*day
+	return until.Sub(p.fullDates[p.FullDays-minShortageDays]) <= 8*week
 }
 
 // explainMonitored says what the recommendation for monitored pools is based on.

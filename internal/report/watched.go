@@ -11,10 +11,6 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// A monitored pool mirrors a feature of another license server, and reports count it like any other pool. This file
-// tracks what licet can't know about such a pool: its usage while its data is stale, and, without the server's log,
-// the denials and short checkouts (rules O7, O8).
-
 // origin says how licet knows about the seats in an Hour. Files store these numbers.
 type origin uint64
 
@@ -36,6 +32,9 @@ func originOf(record *fsmpb.PoolRecord) origin {
 	}
 	return originMonitored
 }
+
+// This file handles what happened outside the cluster and was recorded afterwards: at another license server that
+// licet monitors, or at a node that a network partition had isolated.
 
 // applyMonitoredPools applies either the pools that an observation of a monitored server has created, or those that
 // it has changed. The caller applies the changed pools after the seats, so that a pool that was stale doesn't briefly
@@ -94,6 +93,10 @@ func (l *Ledger) emitExternalRequest(change *fsmpb.SeatChange) {
 	}
 	l.emitRequest(kind, checkout, &Event{At: l.clampTime(change.SinceMs), Code: refusals.Code(change.Lacks)})
 }
+
+// A monitored pool mirrors a feature of another license server, and reports count it like any other pool. This file
+// notes what licet can't know about such a pool: its usage while its data is stale, and, without the server's log,
+// the denials and short checkouts (rules O7, O8).
 
 // monitoredSummary collects what a report has seen of monitored pools, for its notes. All parts of a report share
 // one, which may be nil.

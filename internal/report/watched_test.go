@@ -49,15 +49,15 @@ func TestStaleTimeIsUnknown(t *testing.T) {
 			notes := fmt.Sprint(a.Notes)
 			if !strings.Contains(notes, "is unknown") ||
 				source.State != nil && !strings.Contains(notes, "cae are monitored, and were last updated") {
-				t.Errorf("%s, %s: %s", name, kind, notes)
+				t.Errorf("%s, %s: the notes are %s, want the notes on a monitored pool", name, kind, notes)
 			}
 			return a
 		}
 		if hours := ask("usage", "hour").Points; len(hours) != 48 || hours[24].Peak != 1 {
-			t.Errorf("%s: %+v", name, hours)
+			t.Errorf("%s: hourly usage is %+v, want 48 points, the 25th with a peak of 1", name, hours)
 		}
 		if all := ask("usage", "all").Points[0]; all.Average != 2 || all.Peak != 3 {
-			t.Errorf("%s: %+v", name, all)
+			t.Errorf("%s: overall usage is %+v, want an average of 2 and a peak of 3", name, all)
 		}
 		for _, by := range []string{"site", "user"} {
 			if x := ask("seat-hours", by).Charges; math.Abs(x[0].SeatHours-96) > 0.01 {
@@ -71,7 +71,7 @@ func TestStaleTimeIsUnknown(t *testing.T) {
 
 // O7: the recommendation on a monitored pool rests on its full hours, and neither claims that nobody was denied nor
 // drops seats.
-func TestVerdictOnAWatchedPool(t *testing.T) {
+func TestRecommendationOnAMonitoredPool(t *testing.T) {
 	t.Parallel()
 	for busy, want := range map[uint64]string{
 		4: "full on 30 days, for about 60 hours in total", 3: "was never seen at capacity", 0: "can't tell how many seats",
@@ -81,7 +81,7 @@ func TestVerdictOnAWatchedPool(t *testing.T) {
 		n.see(0, 0)
 		capped := &fsmpb.Pool{Name: "cae.fem", Contract: "own:cae.fem", Size: 5, Products: []*fsmpb.PoolProduct{{Name: "fem", Cap: 2}}}
 		if o := n.do(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: capped}}}); o.Refusal != nil {
-			t.Fatal(o.Refusal)
+			t.Fatalf("capping the pool was rejected: %v", o.Refusal)
 		}
 		for range 30 {
 			n.see(0, 1)
@@ -90,7 +90,7 @@ func TestVerdictOnAWatchedPool(t *testing.T) {
 		}
 		v := mustAnswer(t, n.source(), report.Question{Kind: "verdict", Span: report.Span{Product: "fem", From: epoch}}).Verdicts[0]
 		if !strings.Contains(v.Sentence, want) || !strings.Contains(v.Why, "is only polled") || v.Drop != 0 {
-			t.Errorf("%+v", v)
+			t.Errorf("the recommendation is %+v, want %q, a warning about polling and no seats to drop", v, want)
 		}
 	}
 }

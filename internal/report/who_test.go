@@ -29,7 +29,7 @@ func TestWhatIfKnowsGroupsAndLimits(t *testing.T) {
 	}
 	for more, want := range [][2]uint64{{2, 0}, {0, 1}, {0, 1}} {
 		if got, err := d.WhatIf(int64(more), c.now); err != nil || got.Needs != 3 || [2]uint64{got.Unmet, got.Held} != want {
-			t.Errorf("%+d: %+v, %v", more, got, err)
+			t.Errorf("WhatIf(%+d) = %+v, %v; want 3 requests, with unserved and blocked %v", more, got, err, want)
 		}
 	}
 }

@@ -16,7 +16,7 @@ func TestPictureLeavesAGapEmpty(t *testing.T) {
 	}
 	series := Usage([]report.Point{day(1), day(2), day(6)}, 24*time.Hour, report.ByPool).chart.Series
 	if len(series) != 2 || len(series[0].(chartdraw.ContinuousSeries).XValues) != 4 || series[1].GetName() != "" {
-		t.Errorf("%+v", series)
+		t.Errorf("the series are %+v, want one with 4 values and an unnamed one after the gap", series)
 	}
 }
 

@@ -78,7 +78,7 @@ func TestWeekLeavesUnknownHoursEmpty(t *testing.T) {
 	week[9].Hours, week[10].Hours, week[10].Average, week[10].Denials = 1, 1, 3, 2
 	f := Week(week, "seat")
 	if len(f.Spots) != 2 || len(f.Dots) != 1 || f.Boxes[9].Shade != 0.1 || f.Boxes[10].Shade != 1 || f.Boxes[11].Class != "cell unknown" {
-		t.Errorf("%+v, %+v, %+v", f.Spots, f.Dots, f.Boxes[9:12])
+		t.Errorf("got spots %+v, dots %+v and cells %+v; want 2 spots, 1 dot, and a light, a dark and an unknown cell", f.Spots, f.Dots, f.Boxes[9:12])
 	}
 }
 
@@ -86,7 +86,7 @@ func TestBarsMarkTheirLimits(t *testing.T) {
 	f := Busiest([]report.Point{{Pool: "lyon", Peak: 5, Size: 5}, {Pool: "paris", Peak: 2, Size: 10}}).Figure()
 	full := slices.DeleteFunc(slices.Clone(f.Boxes), func(x Box) bool { return x.Class != "refused" })
 	if len(full) != 1 || full[0].Width != 50 || f.Lines[1].X1 != 100 || f.Spots[1].Words[1] != "peak: 2 of 10" {
-		t.Errorf("%+v", f)
+		t.Errorf("the figure is %+v, want one full bar of half the width, and a bar for 2 of 10", f)
 	}
 }
 
@@ -114,6 +114,6 @@ func TestFutureShowsWhenSeatsRunOut(t *testing.T) {
 		"refused 0%+100%", "peak 0%+25%", "maybe 25%+25%", "refused 50%+50%", "peak 0%+50%",
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("%q", got)
+		t.Errorf("the figure has %q, want %q", got, want)
 	}
 }

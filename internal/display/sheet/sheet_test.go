@@ -37,6 +37,6 @@ func TestNamesStayTextInEachTable(t *testing.T) {
 	cells, err := fs.ReadFile(archive, "xl/worksheets/sheet1.xml")
 	numbers := strings.Join(regexp.MustCompile(`<v>[^<]*`).FindAllString(string(cells), -1), "")
 	if err != nil || numbers != "<v>1.5<v>2" || !bytes.Contains(cells, []byte(">4100.10</t>")) {
-		t.Errorf("%s, %v", cells, err)
+		t.Errorf("the worksheet is %s, %v; want only 1.5 and 2 as numbers, and 4100.10 as text", cells, err)
 	}
 }

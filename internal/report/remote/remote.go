@@ -10,12 +10,12 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// Ask has a node make a report, and calls progress with the percentage done. Its errors are a
-// *report.Fault, or the client's.
+// Ask runs a report on a node, and calls progress with the percentage done. It returns a *core.Fault, or an error of
+// the client.
 func Ask(
 	ctx context.Context, c *client.Client, q report.Question, progress func(percent int), options ...client.ReadOption,
 ) (*report.Answer, error) {
-	in := &lines{progress: progress}
+	stream := &lineMerger{progress: progress}
 	zone := ""
 	if q.Zone != nil {
 		zone = q.Zone.String()
@@ -35,46 +35,46 @@ func Ask(
 		Zone:    zone,
 		Vendor:  q.Vendor,
 		Server:  q.Server,
-	}, in, options...)
+	}, stream, options...)
 	switch {
 	case err != nil:
 		return nil, err
-	case in.all.Fault != nil:
-		return nil, in.all.Fault
-	case in.all.Answer == nil:
+	case stream.merged.Fault != nil:
+		return nil, stream.merged.Fault
+	case stream.merged.Answer == nil:
 		return nil, &report.Fault{Code: report.Unreadable, Detail: "the node's report is incomplete"}
 	}
-	in.all.Answer.Points = append([]report.Point{}, in.all.Points...)
-	in.all.Answer.Holders = append([]report.Holder{}, in.all.Holders...)
-	in.all.Answer.Verdicts = append([]report.Recommendation{}, in.all.Verdicts...)
-	in.all.Answer.Charges = append([]report.Charge{}, in.all.Charges...)
-	return in.all.Answer, nil
+	stream.merged.Answer.Points = append([]report.Point{}, stream.merged.Points...)
+	stream.merged.Answer.Holders = append([]report.Holder{}, stream.merged.Holders...)
+	stream.merged.Answer.Verdicts = append([]report.Recommendation{}, stream.merged.Verdicts...)
+	stream.merged.Answer.Charges = append([]report.Charge{}, stream.merged.Charges...)
+	return stream.merged.Answer, nil
 }
 
-// lines puts the lines of a report together as they come.
-type lines struct {
+// lineMerger is an io.Writer that merges the JSON lines of a streamed report as they arrive.
+type lineMerger struct {
 	progress func(percent int)
-	rest     []byte
-	all      report.Line
+	partial  []byte
+	merged   report.Line
 }
 
-func (l *lines) Write(b []byte) (int, error) {
+func (l *lineMerger) Write(b []byte) (int, error) {
 	for part := range bytes.Lines(b) {
-		l.rest = append(l.rest, part...)
+		l.partial = append(l.partial, part...)
 		if !bytes.HasSuffix(part, []byte("\n")) {
 			break
 		}
-		var x report.Line
-		if err := json.Unmarshal(l.rest, &x); err != nil {
+		var line report.Line
+		if err := json.Unmarshal(l.partial, &line); err != nil {
 			return 0, err
 		}
-		x.Points = append(l.all.Points, x.Points...)
-		x.Holders = append(l.all.Holders, x.Holders...)
-		x.Verdicts = append(l.all.Verdicts, x.Verdicts...)
-		x.Charges = append(l.all.Charges, x.Charges...)
-		l.all = x
-		l.rest = l.rest[:0]
-		l.progress(x.Percent)
+		line.Points = append(l.merged.Points, line.Points...)
+		line.Holders = append(l.merged.Holders, line.Holders...)
+		line.Verdicts = append(l.merged.Verdicts, line.Verdicts...)
+		line.Charges = append(l.merged.Charges, line.Charges...)
+		l.merged = line
+		l.partial = l.partial[:0]
+		l.progress(line.Percent)
 	}
 	return len(b), nil
 }
