@@ -30,7 +30,7 @@ func (s *source) settingFiles(files fs.FS) (map[string][]byte, error) {
 	for path, write := range map[string]func([]setting) string{
 		"fsm/seats/pool_fields.gen.go":                stateMachineTable,
 		"internal/display/noun/pool_setting.gen.go":   showLines,
-		"internal/report/replay_state.gen.go":         replayFunctions,
+		"internal/report/replay/settings.gen.go":      replayFunctions,
 		"internal/testsupport/seatmix/setting.gen.go": workloadSettings,
 	} {
 		made[path], err = format.Source([]byte(generated + write(settings)))
@@ -132,7 +132,7 @@ func replayFunctions(settings []setting) string {
 			overrides = append(overrides, "p."+x.goName+" = "+x.literal(x.most))
 		}
 	}
-	return "package report\n\n" + importMessages +
+	return "package replay\n\n" + importMessages +
 		"// overrideSettings replaces the plain settings that would disturb a replay.\n" +
 		"func overrideSettings(p *fsmpb.Pool) {\n" + strings.Join(overrides, "\n") + "\n}\n\n" +
 		"// needsStateMachine reports whether a pool has a plain setting that only the state machine can replay.\n" +

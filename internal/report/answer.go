@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -10,6 +11,13 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/dayrecord"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // Source says where a report's data comes from, and what the user who asked for it may see. Only Path and Yield are
@@ -40,15 +48,12 @@ type Source struct {
 	// Yield is called between small steps, with the progress so far. If it returns an error, the report stops.
 	Yield func(percent int) error
 
-	ownPools customerPools
+	ownPools core.CustomerPools
 }
-
-// YearBefore returns the default start of the period that a recommendation is based on.
-func YearBefore(end time.Time) time.Time { return end.UTC().AddDate(-1, 0, 0).Truncate(day) }
 
 // Answer runs a report. It returns a *core.Fault, or the error of Yield.
 func (s Source) Answer(q Question) (*Answer, error) {
-	s.ownPools = customerPoolsOf(s.State)
+	s.ownPools = core.CustomerPoolsOf(s.State)
 	pseudonymise := s.Name
 	s.Name = func(what, name string, at time.Time) string {
 		if pseudonymise == nil || name == seats.UnnamedUser {
@@ -56,11 +61,11 @@ func (s Source) Answer(q Question) (*Answer, error) {
 		}
 		return pseudonymise(what, name, at)
 	}
-	q.Within = cmp.Or(q.Within, DefaultWithin)
+	q.Within = cmp.Or(q.Within, replay.DefaultWithin)
 	q.Idle = cmp.Or(q.Idle, DefaultIdle)
 	defaultsToYear := slices.Contains([]string{"verdict", "what-if", "forecast"}, q.Kind)
 	if end := cmp.Or(q.To, s.Now); defaultsToYear && q.From.IsZero() && !end.IsZero() {
-		q.From = YearBefore(end)
+		q.From = core.YearBefore(end)
 	}
 	r := &reportRun{
 		source:       s,
@@ -90,25 +95,25 @@ func (s Source) Answer(q Question) (*Answer, error) {
 	if err == nil && q.Pool != "" && !r.poolFound {
 		r.notef("there was no pool %s in this period", q.Pool)
 	}
-	if _, known := errors.AsType[*Fault](err); err != nil && !known {
-		err = faultf(Unreadable, "licet could not read the audit trail: %v", err)
+	if _, known := errors.AsType[*core.Fault](err); err != nil && !known {
+		err = core.Faultf(core.Unreadable, "licet could not read the audit trail: %v", err)
 	}
 	return &r.Answer, cmp.Or(r.stopErr, r.hideOtherCustomers(err))
 }
 
 // answerUsage makes the reports "usage" and "forecast".
 func (r *reportRun) answerUsage() (err error) {
-	usage := &Usage{Step: r.question.Step(), SinglePoint: r.question.By == "all", Until: r.endTime(r.source.Now)}
+	usage := &stats.Usage{Step: r.question.Step(), SinglePoint: r.question.By == "all", Until: r.endTime(r.source.Now)}
 	from := r.question.From
 	yield := r.source.Yield
 	if r.question.Kind == "forecast" {
-		from = from.Truncate(day)
+		from = from.Truncate(calc.Day)
 	}
 	r.source.Yield = func(percent int) error { return cmp.Or(usage.CheckSize(), yield(percent)) }
-	if split := cmp.Or(Split(r.question.Per), ByPool); split != Total {
-		err = r.visitHours(from, split.level(), usage.Add)
+	if split := cmp.Or(stats.Split(r.question.Per), stats.ByPool); split != stats.Total {
+		err = r.visitHours(from, split.Level(), usage.Add)
 	} else {
-		var sums []*Hour
+		var sums []*stats.Hour
 		sums, err = r.sumHours()
 		for _, hour := range sums {
 			usage.Add(hour)
@@ -119,32 +124,32 @@ func (r *reportRun) answerUsage() (err error) {
 	}
 	if r.question.Kind == "usage" {
 		r.Points, err = usage.Points(r.Until)
-		r.Points = slices.DeleteFunc(r.Points, func(point Point) bool {
-			return !usage.SinglePoint && r.gaps.overlap(later(point.From, from), point.From.Add(usage.Step))
+		r.Points = slices.DeleteFunc(r.Points, func(point stats.Point) bool {
+			return !usage.SinglePoint && r.gaps.Overlap(calc.Later(point.From, from), point.From.Add(usage.Step))
 		})
 		return err
 	}
 	r.Points, err = usage.WholeDays(r.Until)
 	for _, gap := range r.gaps {
 		// A trend needs consecutive days, so only the days after the last gap are kept.
-		r.Points = slices.DeleteFunc(r.Points, func(p Point) bool { return p.From.Before(gap[1]) })
+		r.Points = slices.DeleteFunc(r.Points, func(p stats.Point) bool { return p.From.Before(gap[1]) })
 	}
-	r.From = later(r.From, r.question.From)
-	r.Forecasts = Forecasts(r.Points)
+	r.From = calc.Later(r.From, r.question.From)
+	r.Forecasts = stats.Forecasts(r.Points)
 	return err
 }
 
 // answerDenials makes the report "denials".
 func (r *reportRun) answerDenials() error {
-	counts := &DenialCounter{By: map[string]func(*Event) string{
-		"user":    func(e *Event) string { return r.source.Name("person", e.User, e.At) },
-		"pool":    func(e *Event) string { return e.Pool },
-		"product": func(e *Event) string { return e.Product },
-		"site":    func(e *Event) string { return e.Site },
-		"hour":    func(e *Event) string { return formatTime(e.At.Truncate(time.Hour)) },
-		"day":     func(e *Event) string { return e.At.Format(time.DateOnly) },
+	counts := &replay.DenialCounter{By: map[string]func(*events.Event) string{
+		"user":    func(e *events.Event) string { return r.source.Name("person", e.User, e.At) },
+		"pool":    func(e *events.Event) string { return e.Pool },
+		"product": func(e *events.Event) string { return e.Product },
+		"site":    func(e *events.Event) string { return e.Site },
+		"hour":    func(e *events.Event) string { return calc.FormatTime(e.At.Truncate(time.Hour)) },
+		"day":     func(e *events.Event) string { return e.At.Format(time.DateOnly) },
 	}[r.question.By]}
-	err := r.withDayReader(requestsPage, func(reader *dayReader) error {
+	err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
 		return reader.eachPool(true, func(pool string) error {
 			demand, err := reader.readDemand(pool, r.question.Product, true)
 			return cmp.Or(err, counts.Add(demand, r.Until))
@@ -185,27 +190,78 @@ func (r *reportRun) answerHolders() error {
 
 // answerWhatIf makes the report "what-if", which replays one pool's requests with other numbers of seats.
 func (r *reportRun) answerWhatIf() error {
-	var demand *Demand
-	if err := r.withDayReader(requestsPage, func(reader *dayReader) (err error) {
+	var demand *replay.Demand
+	if err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) (err error) {
 		demand, err = reader.readDemand(r.question.Pool, r.question.Product, false)
 		return err
 	}); err != nil {
 		return err
 	}
-	for _, more := range withZero(demand.withWholeSeats(r.question.More)) {
+	for _, more := range withZero(demand.WithWholeSeats(r.question.More)) {
 		switch scenario, err := demand.WhatIf(more, r.Until); {
-		case errors.Is(err, ErrNoPool):
-			return faultf(NoPool, "the audit trail has no record of pool %s", r.question.Pool)
+		case errors.Is(err, replay.ErrNoPool):
+			return core.Faultf(core.NoPool, "the audit trail has no record of pool %s", r.question.Pool)
 		case err != nil:
-			return faultf(NoReplay, "licet could not simulate the demand: %v", err)
+			return core.Faultf(core.NoReplay, "licet could not simulate the demand: %v", err)
 		default:
 			r.Scenarios = append(r.Scenarios, scenario)
 		}
 	}
-	withAvoidedDenials(r.Scenarios)
-	if demand.definition.Watch != nil {
+	recommend.WithAvoidedDenials(r.Scenarios)
+	if demand.Definition.Watch != nil {
 		r.notef("this is only an estimate: the monitored server lets users skip the queue and use its reserved seats, " +
 			"which the simulation does not")
+	}
+	return nil
+}
+
+// sumHours adds up the chosen pools or products for each hour of UTC, in order of time.
+func (r *reportRun) sumHours() ([]*stats.Hour, error) {
+	level := stats.PerProduct
+	sums := map[int64]*stats.Hour{}
+	// The stored statistics of a product include pools that a user with a limited role may not see.
+	if r.question.Pool != "" || r.source.Covers != nil || r.question.Product == "" && r.question.Kind == "usage" {
+		level = stats.PerPool
+	}
+	err := r.visitHours(r.question.From, level, func(hour *stats.Hour) {
+		start := hour.From.Truncate(time.Hour).Unix()
+		sum := sums[start]
+		if sum == nil {
+			sum = &stats.Hour{Label: stats.Label{Level: stats.PerProduct, Product: r.question.Product + r.unitsProduct}, From: hour.From, StaleMs: hour.StaleMs}
+			sums[start] = sum
+		}
+		if hour.From.Before(sum.From) {
+			sum.From = hour.From
+		}
+		if !hour.Gone {
+			sum.Size += hour.Size
+		}
+		sum.To = calc.Later(sum.To, hour.To)
+		sum.StaleMs = min(sum.StaleMs, hour.StaleMs)
+		sum.SeatMs += hour.SeatMs
+		sum.Peak += hour.Peak
+		sum.Denials += hour.Denials
+	})
+	return slices.SortedFunc(maps.Values(sums), func(a, b *stats.Hour) int { return a.From.Compare(b.From) }), err
+}
+
+// answerWeek makes the report "week", which shows the usage in each hour of a typical week.
+func (r *reportRun) answerWeek() error {
+	sums, err := r.sumHours()
+	if err != nil {
+		return err
+	}
+	zone := cmp.Or(r.question.Zone, time.UTC)
+	var hours stats.WeekSums
+	for _, hour := range sums {
+		hours.Add(hour, zone)
+	}
+	r.Week = hours.List()
+	if minute := r.Until.Truncate(time.Hour).In(zone).Minute(); minute != 0 {
+		r.notef("licet counts in whole UTC hours, so in %s each hour begins %d minutes later than shown", zone, minute)
+	}
+	if len(sums) == 0 && r.question.Product != "" {
+		r.notef("there was no product %s in this period", r.question.Product)
 	}
 	return nil
 }

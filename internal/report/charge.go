@@ -8,6 +8,11 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/dayrecord"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // Charge is how much of a product a site, a group, a person or a cost centre used.
@@ -45,15 +50,15 @@ type chargeKey struct {
 // centres.
 func (r *reportRun) answerSeatHours() error {
 	b := &bill{reportRun: r, seatMs: map[chargeKey]float64{}, spellings: map[string]string{}}
-	read := func() error { return r.withDayReader(seatTimePage, b.addFromDayRecords) }
+	read := func() error { return r.withDayReader(dayrecord.SeatTimePage, b.addFromDayRecords) }
 	if cmp.Or(r.question.By, "site") == "site" {
 		read = b.addFromStatistics
 	}
 	if err := read(); err != nil {
 		return err
 	}
-	if len(b.seatMs) > MaxPoints {
-		return faultf(TooLong, "the report is too long: it would have %d rows; %d is the limit", len(b.seatMs), MaxPoints)
+	if len(b.seatMs) > stats.MaxPoints {
+		return core.Faultf(core.TooLong, "the report is too long: it would have %d rows; %d is the limit", len(b.seatMs), stats.MaxPoints)
 	}
 	if b.hasNames && b.hasPseudonyms {
 		r.notef("users appear under a pseudonym for their older usage and under their name for recent usage; " +
@@ -70,7 +75,7 @@ func (r *reportRun) answerSeatHours() error {
 // addFromStatistics charges sites. The hourly statistics know each pool's site, and are kept longer than the audit
 // entries.
 func (b *bill) addFromStatistics() error {
-	return b.visitHours(b.question.From, PerPoolProduct, func(hour *Hour) {
+	return b.visitHours(b.question.From, stats.PerPoolProduct, func(hour *stats.Hour) {
 		if hour.SeatMs > 0 {
 			key := chargeKey{payer: hour.Site, product: hour.Product, billedAs: b.billedAs(hour.Pool, hour.Product)}
 			b.seatMs[key] += float64(hour.SeatMs)
@@ -87,13 +92,13 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 	// Whether names are shown depends on the time alone (rule R5).
 	hidden := map[int64]bool{}
 	for _, record := range reader.records {
-		hidden[record.date.Unix()] = b.source.Name("person", "", later(record.date, b.From)) != ""
+		hidden[record.Date.Unix()] = b.source.Name("person", "", calc.Later(record.Date, b.From)) != ""
 	}
 	return reader.eachPool(false, func(pool string) error {
 		sums := map[payer]int64{}
-		err := reader.visitEvents(pool, func(event *Event) {
-			if event.Kind == seatTimeUsed && b.question.matches(event.Pool, event.Product) {
-				sums[payer{event.checkout, hidden[event.At.Unix()]}] += event.Seats
+		err := reader.visitEvents(pool, func(event *events.Event) {
+			if event.Kind == events.SeatTimeUsed && b.question.Matches(event.Pool, event.Product) {
+				sums[payer{event.Checkout, hidden[event.At.Unix()]}] += event.Seats
 			}
 		})
 		for account, ms := range sums {
@@ -147,7 +152,7 @@ func (b *bill) charges(rates map[poolProduct]float64) []Charge {
 		merged[shown] = Charge{
 			Of:        shown.payer,
 			Product:   shown.product,
-			SeatHours: merged[shown].SeatHours + ms/float64(hourMs),
+			SeatHours: merged[shown].SeatHours + ms/float64(calc.HourMs),
 			Amount:    merged[shown].Amount + ms*rates[key.billedAs],
 		}
 	}

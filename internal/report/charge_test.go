@@ -16,37 +16,39 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/reporttest"
 )
 
 // payers has Ann hold two seats for 100 hours. Bob holds one for the first 10, and Cho one for the
 // last 90. The day records of the whole days are stored.
-func payers(t *testing.T) recorder {
+func payers(t *testing.T) reporttest.Recorder {
 	t.Helper()
-	r := firm(t)
-	r.addSite("lyon", 4)
-	r.addSite("paris", 4)
-	r.do(checkout(&fsmpb.Checkout{
+	r := reporttest.Firm(t)
+	r.AddSite("lyon", 4)
+	r.AddSite("paris", 4)
+	r.Do(reporttest.Checkout(&fsmpb.Checkout{
 		Pool: "lyon", Product: "cad", User: "ann@acme.example", Count: 2, Groups: []string{"wings", "tails"},
 		CostCentre: "4711",
 	}))
-	bob := r.do(checkout(&fsmpb.Checkout{
+	bob := r.Do(reporttest.Checkout(&fsmpb.Checkout{
 		Pool: "lyon", Product: "cad", User: "bob@acme.example", Groups: []string{"wings"}, CostCentre: "4711",
 	}))
-	r.wait(10 * time.Hour)
-	r.do(checkIn(bob.GetLease().Lease.Id))
-	r.do(checkout(&fsmpb.Checkout{Pool: "paris", Product: "cad", User: "cho@acme.example"}))
+	r.Wait(10 * time.Hour)
+	r.Do(reporttest.CheckIn(bob.GetLease().Lease.Id))
+	r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "paris", Product: "cad", User: "cho@acme.example"}))
 	for range 9 {
-		r.wait(10 * time.Hour)
-		r.do(activate("lyon", true))
-		r.flush()
+		r.Wait(10 * time.Hour)
+		r.Do(reporttest.Activate("lyon", true))
+		r.Flush()
 	}
-	if err := report.UpdateDayRecords(r.source()); err != nil {
+	if err := report.UpdateDayRecords(r.Source()); err != nil {
 		t.Fatal(err)
 	}
 	return r
 }
 
-func charged(t *testing.T, s report.Source, by string, span report.Span) (string, *report.Answer) {
+func charged(t *testing.T, s report.Source, by string, span core.Span) (string, *report.Answer) {
 	t.Helper()
 	a, err := s.Answer(report.Question{Kind: "seat-hours", By: by, Span: span})
 	if err != nil {
@@ -62,43 +64,43 @@ func charged(t *testing.T, s report.Source, by string, span report.Span) (string
 func TestSeatHours(t *testing.T) {
 	t.Parallel()
 	r := payers(t)
-	rows := r.source()
+	rows := r.Source()
 	rows.Last = 0
 	for _, tt := range []struct {
 		by   string
-		span report.Span
+		span core.Span
 		want string
 	}{
-		{"site", report.Span{}, "lyon=210 paris=90"},
-		{"user", report.Span{}, "ann=200 bob=10 cho=90"},
-		{"group", report.Span{}, "=90 tails=100 wings=110"},
-		{"cost-centre", report.Span{}, "=90 4711=210"},
-		{"user", report.Span{Pool: "paris"}, "cho=90"},
-		{"user", report.Span{Product: "sim"}, ""},
-		{"user", report.Span{From: epoch.Add(570 * time.Minute), To: epoch.Add(70 * time.Hour)}, "ann=121 bob=0.5 cho=60"},
-		{"user", report.Span{From: epoch.Add(16 * time.Hour), To: epoch.Add(64 * time.Hour)}, "ann=96 cho=48"},
+		{"site", core.Span{}, "lyon=210 paris=90"},
+		{"user", core.Span{}, "ann=200 bob=10 cho=90"},
+		{"group", core.Span{}, "=90 tails=100 wings=110"},
+		{"cost-centre", core.Span{}, "=90 4711=210"},
+		{"user", core.Span{Pool: "paris"}, "cho=90"},
+		{"user", core.Span{Product: "sim"}, ""},
+		{"user", core.Span{From: reporttest.Epoch.Add(570 * time.Minute), To: reporttest.Epoch.Add(70 * time.Hour)}, "ann=121 bob=0.5 cho=60"},
+		{"user", core.Span{From: reporttest.Epoch.Add(16 * time.Hour), To: reporttest.Epoch.Add(64 * time.Hour)}, "ann=96 cho=48"},
 	} {
-		for name, s := range map[string]report.Source{"sheets": r.source(), "rows": rows} {
+		for name, s := range map[string]report.Source{"sheets": r.Source(), "rows": rows} {
 			if got, a := charged(t, s, tt.by, tt.span); got != tt.want || (a.Notes != nil) != (got == "") {
 				t.Errorf("by %s, %+v, from %s: %s, want %s; %q", tt.by, tt.span, name, got, tt.want, a.Notes)
 			}
 		}
 	}
-	if _, a := charged(t, r.source(), "cost-centre", report.Span{}); a.Charges[1].Percent != 70 || !a.Until.Equal(r.now) {
+	if _, a := charged(t, r.Source(), "cost-centre", core.Span{}); a.Charges[1].Percent != 70 || !a.Until.Equal(r.Now) {
 		t.Errorf("charges by cost centre are %+v, want 70 percent for the second, up to now", a)
 	}
 }
 
 func TestDayRecordsSpareTheEntriesOfWholeDays(t *testing.T) {
 	t.Parallel()
-	r, days := payers(t), report.Span{From: epoch.Add(16 * time.Hour), To: epoch.Add(88 * time.Hour)}
-	if got, a := charged(t, r.source(), "user", days); got != "ann=144 cho=72" || a.Rows != 0 || !a.Until.Equal(days.To) {
+	r, days := payers(t), core.Span{From: reporttest.Epoch.Add(16 * time.Hour), To: reporttest.Epoch.Add(88 * time.Hour)}
+	if got, a := charged(t, r.Source(), "user", days); got != "ann=144 cho=72" || a.Rows != 0 || !a.Until.Equal(days.To) {
 		t.Errorf("charges are %s in %+v, want ann=144 cho=72 up to the span's end, without reading entries", got, a)
 	}
-	if err := os.Truncate(filepath.Join(r.files.Dir, "seat-hours", "2026-03-04.0.sheet"), 100); err != nil {
+	if err := os.Truncate(filepath.Join(r.Files.Dir, "seat-hours", "2026-03-04.0.sheet"), 100); err != nil {
 		t.Fatal(err)
 	}
-	if got, a := charged(t, r.source(), "user", days); got != "ann=144 cho=72" || a.Rows == 0 {
+	if got, a := charged(t, r.Source(), "user", days); got != "ann=144 cho=72" || a.Rows == 0 {
 		t.Errorf("with a damaged sheet: %s; %+v", got, a)
 	}
 }
@@ -107,15 +109,15 @@ func TestDayRecordsSpareTheEntriesOfWholeDays(t *testing.T) {
 func TestSeatHoursKeepToTheReadersRights(t *testing.T) {
 	t.Parallel()
 	r := payers(t)
-	s := r.source()
+	s := r.Source()
 	s.Covers = func(p *fsmpb.Pool, _ time.Time) bool { return p.Name == "paris" }
 	s.Name = func(what, name string, at time.Time) string {
-		if at.Before(epoch.Add(64 * time.Hour)) {
+		if at.Before(reporttest.Epoch.Add(64 * time.Hour)) {
 			return fmt.Sprint(what, "-", len(name))
 		}
 		return name
 	}
-	got, a := charged(t, s, "user", report.Span{})
+	got, a := charged(t, s, "user", core.Span{})
 	if got != "cho=36 person-16=54" || !strings.Contains(fmt.Sprint(a.Notes), "ask for names") {
 		t.Errorf("charges are %s with the notes %q, want cho=36 person-16=54 and a hint to ask for names", got, a.Notes)
 	}
@@ -124,17 +126,17 @@ func TestSeatHoursKeepToTheReadersRights(t *testing.T) {
 // R5
 func TestAGroupNamedAfterItsUserIsHidden(t *testing.T) {
 	t.Parallel()
-	r := firm(t)
-	r.addSite("lyon", 4)
-	r.do(checkout(&fsmpb.Checkout{
+	r := reporttest.Firm(t)
+	r.AddSite("lyon", 4)
+	r.Do(reporttest.Checkout(&fsmpb.Checkout{
 		Pool: "lyon", Product: "cad", User: "ann@acme.example", Groups: []string{"ann", "wings"},
 		CostCentre: "Ann@acme.example",
 	}))
-	r.wait(2 * time.Hour)
-	s := r.source()
+	r.Wait(2 * time.Hour)
+	s := r.Source()
 	s.Name = func(what, _ string, _ time.Time) string { return what }
 	for by, want := range map[string]string{"group": "person=1 wings=1", "cost-centre": "person=2"} {
-		if got, _ := charged(t, s, by, report.Span{}); got != want {
+		if got, _ := charged(t, s, by, core.Span{}); got != want {
 			t.Errorf("by %s: %s", by, got)
 		}
 	}
@@ -143,16 +145,16 @@ func TestAGroupNamedAfterItsUserIsHidden(t *testing.T) {
 // R3, R4
 func TestDayRecordsAreErased(t *testing.T) {
 	t.Parallel()
-	r, days := payers(t), report.Span{From: epoch.Add(40 * time.Hour), To: epoch.Add(88 * time.Hour)}
-	err := report.EraseDayRecords(r.files.Dir, trail.EraserOf([]string{"ann@acme.example"}, nil),
-		epoch.Add(17*time.Hour).UnixMilli(), t.Context().Err)
+	r, days := payers(t), core.Span{From: reporttest.Epoch.Add(40 * time.Hour), To: reporttest.Epoch.Add(88 * time.Hour)}
+	err := report.EraseDayRecords(r.Files.Dir, trail.EraserOf([]string{"ann@acme.example"}, nil),
+		reporttest.Epoch.Add(17*time.Hour).UnixMilli(), t.Context().Err)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, _ := charged(t, r.source(), "user", days); strings.Contains(got, "ann") || !strings.Contains(got, ".invalid=96") {
+	if got, _ := charged(t, r.Source(), "user", days); strings.Contains(got, "ann") || !strings.Contains(got, ".invalid=96") {
 		t.Errorf("charges after the erasure are %s, want the 96 hours of ann under another name", got)
 	}
-	if left, _ := filepath.Glob(filepath.Join(r.files.Dir, "seat-hours", "*")); len(left) != 2 {
+	if left, _ := filepath.Glob(filepath.Join(r.Files.Dir, "seat-hours", "*")); len(left) != 2 {
 		t.Errorf("the day records after the erasure are %q, want 2", left)
 	}
 }
@@ -160,15 +162,15 @@ func TestDayRecordsAreErased(t *testing.T) {
 // A node that stops does not wait for the day records of all the days between two audit entries.
 func TestKeepingDayRecordsStopsBetweenDays(t *testing.T) {
 	t.Parallel()
-	r := firm(t)
-	r.addSite("lyon", 4)
-	r.wait(30 * 24 * time.Hour)
-	r.do(activate("lyon", true))
+	r := reporttest.Firm(t)
+	r.AddSite("lyon", 4)
+	r.Wait(30 * 24 * time.Hour)
+	r.Do(reporttest.Activate("lyon", true))
 	stored := func() int {
-		files, _ := filepath.Glob(filepath.Join(r.files.Dir, "seat-hours", "*"))
+		files, _ := filepath.Glob(filepath.Join(r.Files.Dir, "seat-hours", "*"))
 		return len(files)
 	}
-	s, stop := r.source(), errors.New("the node stops")
+	s, stop := r.Source(), errors.New("the node stops")
 	s.Yield = func(int) error {
 		if stored() > 0 {
 			return stop
@@ -182,15 +184,15 @@ func TestKeepingDayRecordsStopsBetweenDays(t *testing.T) {
 
 func TestSeatHoursLeaveOutAGap(t *testing.T) {
 	t.Parallel()
-	r := newRecorder(t, 1<<30)
-	r.runHours(30, true)
-	r.runHours(50, false)
-	r.runHours(50, true)
-	want, _ := charged(t, r.source(), "user", report.Span{})
-	if err := report.UpdateDayRecords(r.source()); err != nil {
+	r := reporttest.NewRecorder(t, 1<<30)
+	r.RunHours(30, true)
+	r.RunHours(50, false)
+	r.RunHours(50, true)
+	want, _ := charged(t, r.Source(), "user", core.Span{})
+	if err := report.UpdateDayRecords(r.Source()); err != nil {
 		t.Fatal(err)
 	}
-	got, a := charged(t, r.source(), "user", report.Span{})
+	got, a := charged(t, r.Source(), "user", core.Span{})
 	if got != want || !strings.Contains(fmt.Sprint(a.Notes), "leaves that period out") {
 		t.Errorf("%s, want %s; %q", got, want, a.Notes)
 	}
@@ -200,21 +202,21 @@ func TestSeatHoursLeaveOutAGap(t *testing.T) {
 func TestSeatHoursAddUp(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		r := firm(t)
-		r.t = rt
-		r.putPool(definition("design", 4))
-		r.putPool(definition("lab", 2))
+		r := reporttest.Firm(t)
+		r.T = rt
+		r.PutPool(reporttest.Definition("design", 4))
+		r.PutPool(reporttest.Definition("lab", 2))
 		for range rapid.IntRange(20, 50).Draw(rt, "commands") {
-			r.do(randomCommand(rt, r.cluster))
-			r.wait(rapid.SampledFrom([]time.Duration{time.Second, time.Minute, 9 * time.Hour}).Draw(rt, "wait"))
+			r.Do(reporttest.RandomCommand(rt, r.Cluster))
+			r.Wait(rapid.SampledFrom([]time.Duration{time.Second, time.Minute, 9 * time.Hour}).Draw(rt, "wait"))
 		}
-		r.do(activate("design", true))
-		if err := report.UpdateDayRecords(r.source()); err != nil {
+		r.Do(reporttest.Activate("design", true))
+		if err := report.UpdateDayRecords(r.Source()); err != nil {
 			rt.Fatal(err)
 		}
 		sums := func(by string) map[string]float64 {
 			sums := map[string]float64{}
-			for _, x := range r.answer(report.Question{Kind: "seat-hours", By: by}, r.files.Last()).Charges {
+			for _, x := range r.Answer(report.Question{Kind: "seat-hours", By: by}, r.Files.Last()).Charges {
 				sums[x.Product] += x.SeatHours
 			}
 			return sums
@@ -229,15 +231,15 @@ func TestSeatHoursAddUp(t *testing.T) {
 func TestDayRecordsAreErasedForOneCustomer(t *testing.T) {
 	t.Parallel()
 	for from, sheets := range map[uint64]int{0: 3, 1000: 0} {
-		r, days := payers(t), report.Span{From: epoch.Add(40 * time.Hour), To: epoch.Add(88 * time.Hour)}
+		r, days := payers(t), core.Span{From: reporttest.Epoch.Add(40 * time.Hour), To: reporttest.Epoch.Add(88 * time.Hour)}
 		hers := &fsmpb.Belongings{Customer: "rose", Pools: []*fsmpb.Tenure{{Pool: "lyon", From: from}}}
-		err := report.EraseDayRecords(r.files.Dir,
+		err := report.EraseDayRecords(r.Files.Dir,
 			trail.EraserWithin(hers, []string{"ann@acme.example", "cho@acme.example"}, nil), 0, t.Context().Err)
 		if err != nil {
 			t.Fatal(err)
 		}
-		left, _ := filepath.Glob(filepath.Join(r.files.Dir, "seat-hours", "*"))
-		got, _ := charged(t, r.source(), "user", days)
+		left, _ := filepath.Glob(filepath.Join(r.Files.Dir, "seat-hours", "*"))
+		got, _ := charged(t, r.Source(), "user", days)
 		if strings.Contains(got, "ann") != (from > 0) || !strings.Contains(got, "cho=48") || len(left) != sheets {
 			t.Errorf("from row %d: %s in %d sheets", from, got, len(left))
 		}

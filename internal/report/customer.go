@@ -3,60 +3,12 @@ package report
 import (
 	"errors"
 	"fmt"
-	"iter"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/calc"
 )
-
-// customerPools has the sorted names of a hosted customer's pools, so that their reports can skip all other pools
-// before doing any work (rule M1). nil stands for all pools. It only saves work: report.Source.Covers decides what
-// the customer sees.
-type customerPools []string
-
-// customerPoolsOf returns the pools of a customer's view. It returns nil for any other view, or for none.
-func customerPoolsOf(view *fsm.View) customerPools {
-	if view == nil {
-		return nil
-	}
-	return view.VisiblePoolNames()
-}
-
-// contains reports whether a pool is in the set. The name is a byte slice, so that reading a file's index doesn't
-// allocate.
-func (own customerPools) contains(pool []byte) bool {
-	return own == nil || slices.ContainsFunc(own, func(name string) bool { return name == string(pool) })
-}
-
-// onlyPools yields the entries of a map by pool name that belong to a customer's pools.
-func onlyPools[T any](own customerPools, all map[string]T) iter.Seq2[string, T] {
-	if own == nil {
-		return maps.All(all)
-	}
-	return func(yield func(string, T) bool) {
-		for _, name := range own {
-			if value, known := all[name]; known && !yield(name, value) {
-				return
-			}
-		}
-	}
-}
-
-// customerSeries returns the series of a customer's pools, from a list that is sorted by pool.
-func customerSeries(own customerPools, all []Series) (list []Series) {
-	if own == nil {
-		return all
-	}
-	for _, name := range own {
-		i, _ := slices.BinarySearchFunc(all, name, func(s Series, name string) int { return strings.Compare(s.Pool, name) })
-		for ; i < len(all) && all[i].Pool == name; i++ {
-			list = append(list, all[i])
-		}
-	}
-	return list
-}
 
 // A vendor can host several customers on one cluster. This file keeps their reports from revealing anything about
 // each other (rule M1).
@@ -98,16 +50,16 @@ var remarkWording = strings.NewReplacer(
 
 // remarkText returns the text to show for a remark. The stored text counts the audit entries of all customers, so a
 // hosted customer gets only its times.
-func (r *reportRun) remarkText(note remark) string {
+func (r *reportRun) remarkText(note core.Remark) string {
 	switch {
 	case r.source.ownPools == nil:
 		return remarkWording.Replace(note.Text)
 	case note.Gap:
-		return fmt.Sprintf("history is missing from %s to %s; the report leaves that period out", formatTime(note.From), formatTime(note.To))
+		return fmt.Sprintf("history is missing from %s to %s; the report leaves that period out", calc.FormatTime(note.From), calc.FormatTime(note.To))
 	case note.From.IsZero():
-		return "the report has no data before " + formatTime(r.From) + ", and may miss seats that were checked out earlier"
+		return "the report has no data before " + calc.FormatTime(r.From) + ", and may miss seats that were checked out earlier"
 	}
-	return "history has a break at " + formatTime(note.From) + ", such as a restored backup, so later statistics may be inexact"
+	return "history has a break at " + calc.FormatTime(note.From) + ", such as a restored backup, so later statistics may be inexact"
 }
 
 // hideOtherCustomers removes everything about other customers from a customer's report.
@@ -116,8 +68,8 @@ func (r *reportRun) hideOtherCustomers(err error) error {
 		return err
 	}
 	r.Rows = 0
-	if failure, ok := errors.AsType[*Fault](err); ok && failure.Code == Unreadable {
-		return faultf(Unreadable, "licet could not read the audit trail; an operator can run this report to see why")
+	if failure, ok := errors.AsType[*core.Fault](err); ok && failure.Code == core.Unreadable {
+		return core.Faultf(core.Unreadable, "licet could not read the audit trail; an operator can run this report to see why")
 	}
 	return err
 }

@@ -17,44 +17,48 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/reporttest"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
 )
 
 // hosting is a node on which Acme and so many others have the same people, who do the same.
 func hosting(t *testing.T, others, days int) *node {
 	t.Helper()
-	c, _ := newOffice(t, 90)
+	c, _ := reporttest.NewOffice(t, 90)
 	files, _, err := audit.Open(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 26, TotalBytes: 1 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { files.Close() })
-	n, pools := &node{recorder: recorder{c, files}}, []string{"hers"}
+	n, pools := &node{Recorder: reporttest.Recorder{Cluster: c, Files: files}}, []string{"hers"}
 	n.restart()
-	n.putPool(sited("hers", "", 3))
+	n.PutPool(sited("hers", "", 3))
 	for i := range others {
 		p := sited(fmt.Sprint("other-", i), "", 3)
 		p.Contract, p.Products, pools = p.Name, p.Products[:1], append(pools, p.Name)
 		document, err := (&signed.Contract{
-			ID: p.Name, Revision: 1, Customer: p.Name, Email: "it@example.com", Start: epoch, Expiry: epoch.AddDate(1, 0, 0),
+			ID: p.Name, Revision: 1, Customer: p.Name, Email: "it@example.com", Start: reporttest.Epoch, Expiry: reporttest.Epoch.AddDate(1, 0, 0),
 			Products: map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 3}},
-		}).Sign(vendorKey)
+		}).Sign(reporttest.VendorKey)
 		if err != nil {
 			t.Fatal(err)
 		}
-		n.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
-		n.putPool(p)
+		n.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+		n.PutPool(p)
 	}
 	for i := range days {
-		n.wait(time.Duration(min(i, 1)) * day)
+		n.Wait(time.Duration(min(i, 1)) * day)
 		for _, pool := range pools {
-			n.requestSeats(pool, "ann", 2)
-			n.requestSeats(pool, "bob", 2)
+			n.RequestSeats(pool, "ann", 2)
+			n.RequestSeats(pool, "bob", 2)
 		}
 		// Only the history tells that ann has been at another machine since.
-		n.wait(time.Minute)
-		elsewhere := checkout(&fsmpb.Checkout{Pool: "hers", Product: "cad", User: "ann"})
+		n.Wait(time.Minute)
+		elsewhere := reporttest.Checkout(&fsmpb.Checkout{Pool: "hers", Product: "cad", User: "ann"})
 		elsewhere.GetCheckout().Client = "laptop"
-		n.do(checkIn(n.do(elsewhere).GetLease().GetLease().GetId()))
+		n.Do(reporttest.CheckIn(n.Do(elsewhere).GetLease().GetLease().GetId()))
 		n.upkeep()
 	}
 	if err := report.UpdateDayRecords(n.source()); err != nil {
@@ -64,7 +68,7 @@ func hosting(t *testing.T, others, days int) *node {
 }
 
 func (n *node) sourceOf(customer string) report.Source {
-	s, v := n.source(), n.state.View().Of(customer)
+	s, v := n.source(), n.State.View().Of(customer)
 	pools := v.VisiblePoolNames()
 	s.State, s.Covers = v, func(p *fsmpb.Pool, _ time.Time) bool { return slices.Contains(pools, p.Name) }
 	return s
@@ -72,19 +76,19 @@ func (n *node) sourceOf(customer string) report.Source {
 
 var customerQuestions = []report.Question{
 	{Kind: "usage", By: "all"},
-	{Kind: "usage", By: "hour", Per: "total", Span: report.Span{Product: "cad"}},
+	{Kind: "usage", By: "hour", Per: "total", Span: core.Span{Product: "cad"}},
 	{Kind: "week"},
 	{Kind: "forecast"},
 	{Kind: "verdict"},
 	{Kind: "denials", By: "user"},
 	{Kind: "holders"},
 	{Kind: "seat-hours", By: "user"},
-	{Kind: "what-if", Span: report.Span{Pool: "hers"}},
+	{Kind: "what-if", Span: core.Span{Pool: "hers"}},
 }
 
 func differ(a, b *report.Answer) string {
 	return cmp.Diff(a, b, cmpopts.IgnoreFields(report.Holder{}, "Lease"),
-		cmpopts.IgnoreUnexported(report.DenialCount{}, report.Scenario{}), cmpopts.EquateApprox(0, 1e-9))
+		cmpopts.IgnoreUnexported(replay.DenialCount{}, replay.Scenario{}), cmpopts.EquateApprox(0, 1e-9))
 }
 
 // M1. It counts allocations, so it must not run beside other tests.
@@ -97,7 +101,7 @@ func TestCustomerReportsAreAsIfAlone(t *testing.T) {
 		if days > 1 {
 			// Today, east of Greenwich.
 			questions = append(slices.Clip(questions), report.Question{
-				Kind: "seat-hours", By: "user", Span: report.Span{From: alone.Now.Truncate(day).Add(-time.Hour)},
+				Kind: "seat-hours", By: "user", Span: core.Span{From: alone.Now.Truncate(day).Add(-time.Hour)},
 			})
 		}
 		for _, q := range questions {
@@ -135,9 +139,9 @@ func TestCustomerReportLeavesTheOthersWhole(t *testing.T) {
 
 func TestTheNodeReadsTodaysEntriesForItsCustomers(t *testing.T) {
 	n, q := hosting(t, 1, 3), report.Question{Kind: "seat-hours", By: "user"}
-	q.From = n.now.Truncate(day)
+	q.From = n.Now.Truncate(day)
 	for _, kept := range []bool{false, true} {
-		n.requestSeats("other-0", "eve", 3)
+		n.RequestSeats("other-0", "eve", 3)
 		n.upkeep()
 		if kept {
 			n.figures.KeepToday(n.source())
@@ -153,7 +157,7 @@ func TestTheFirstCustomerAfterAStartPaysNoMore(t *testing.T) {
 	n := hosting(t, 410, 4)
 	n.restart()
 	n.upkeep()
-	n.figures.Prepare(n.source(), n.state.View())
+	n.figures.Prepare(n.source(), n.State.View())
 	cost := func() uint64 {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
@@ -172,26 +176,26 @@ func TestTheFirstCustomerAfterAStartPaysNoMore(t *testing.T) {
 func TestCustomerUsageHasWholeHours(t *testing.T) {
 	n := hosting(t, 1, 4)
 	for _, customer := range []string{"Acme", "other-0"} {
-		n.do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: &fsmpb.ChangeGroup{Group: "all", Customer: customer, Replace: true}}})
+		n.Do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: &fsmpb.ChangeGroup{Group: "all", Customer: customer, Replace: true}}})
 	}
 	n.upkeep()
-	hour := epoch.Add(day).Truncate(time.Hour)
-	a := answer(t, n.sourceOf("Acme"), report.Question{Kind: "usage", Span: report.Span{From: hour.Add(30 * time.Minute)}})
+	hour := reporttest.Epoch.Add(day).Truncate(time.Hour)
+	a := answer(t, n.sourceOf("Acme"), report.Question{Kind: "usage", Span: core.Span{From: hour.Add(30 * time.Minute)}})
 	if !a.From.Equal(hour) || !strings.Contains(fmt.Sprint(a.Notes), "counts the whole hour") {
 		t.Errorf("from %s: %q", a.From, a.Notes)
 	}
 }
 
 func TestCustomerReportTellsOfNoEntriesOrFiles(t *testing.T) {
-	n := &node{recorder: newRecorder(t, 1<<30)}
-	n.runHours(3, true)
-	n.runHours(5, false)
-	n.runHours(3, true)
+	n := &node{Recorder: reporttest.NewRecorder(t, 1<<30)}
+	n.RunHours(3, true)
+	n.RunHours(5, false)
+	n.RunHours(3, true)
 	a := answer(t, n.sourceOf("Acme"), report.Question{})
 	if a.Rows != 0 || !strings.HasPrefix(fmt.Sprint(a.Notes), "[history is missing from") {
 		t.Errorf("%d rows; %q", a.Rows, a.Notes)
 	}
-	saves, _ := filepath.Glob(filepath.Join(n.files.Dir, "seats-*"))
+	saves, _ := filepath.Glob(filepath.Join(n.Files.Dir, "seats-*"))
 	for _, path := range saves {
 		if err := os.Truncate(path, 0); err != nil {
 			t.Fatal(err)
@@ -205,13 +209,13 @@ func TestCustomerReportTellsOfNoEntriesOrFiles(t *testing.T) {
 // M7.
 func TestCustomerIsToldToDropSeatsOnlyIfTheVendorAllows(t *testing.T) {
 	n := hosting(t, 1, 40)
-	n.do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: &fsmpb.ChangeGroup{Customer: "Acme", Group: "staff", Replace: true}}})
+	n.Do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: &fsmpb.ChangeGroup{Customer: "Acme", Group: "staff", Replace: true}}})
 	for _, allowed := range []bool{false, true} {
 		change := &fsmpb.ChangeCustomer{Customer: "Acme", RecommendFewerSeats: &allowed}
-		n.do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeCustomer{ChangeCustomer: change}})
+		n.Do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeCustomer{ChangeCustomer: change}})
 		verdicts := answer(t, n.sourceOf("Acme"), report.Question{Kind: "verdict"}).Verdicts
-		drops := slices.ContainsFunc(verdicts, func(x report.Recommendation) bool {
-			return x.Drop+x.Unused+x.Pools[0].Spare > 0 || x.Advice == report.HardlyUsed
+		drops := slices.ContainsFunc(verdicts, func(x recommend.Recommendation) bool {
+			return x.Drop+x.Unused+x.Pools[0].Spare > 0 || x.Advice == recommend.HardlyUsed
 		})
 		if drops != allowed {
 			t.Errorf("allowed: %t; %+v", allowed, verdicts)

@@ -9,33 +9,38 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/reporttest"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // A file may hold anything: an audit entry that the state machine would never write is an error, or counts for something, and ends no report.
 func FuzzRow(f *testing.F) {
 	var rows []*trail.Write
-	c := newCluster(f, func(w *trail.Write) {
+	c := reporttest.NewCluster(f, func(w *trail.Write) {
 		rows = append(rows, w)
 		f.Add(w.Kind, w.Body(), w.Outcome(), w.WallMs)
 	})
-	c.putPool(definition("design", 2))
+	c.PutPool(reporttest.Definition("design", 2))
 	ask := func(user, product, project string) {
-		c.do(checkout(&fsmpb.Checkout{Pool: "design", Product: product, User: user, Project: project, Queue: true}))
+		c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "design", Product: product, User: user, Project: project, Queue: true}))
 	}
 	ask("ann", "cad", "")
 	ask("bob", "reven", "atlas")
 	ask("cho", "cad", "")
-	c.do(&fsmpb.Body{
+	c.Do(&fsmpb.Body{
 		Kind: &fsmpb.Body_Bulk{
 			Bulk: &fsmpb.Bulk{
 				Items: []*fsmpb.Body{
-					checkIn(1), checkout(&fsmpb.Checkout{Pool: "design", Product: "sim", User: "dan"}),
+					reporttest.CheckIn(1), reporttest.Checkout(&fsmpb.Checkout{Pool: "design", Product: "sim", User: "dan"}),
 				},
 			},
 		},
 	})
-	c.do(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: 1, Holder: handle}}})
-	c.wait(time.Hour)
+	c.Do(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: 1, Holder: reporttest.Handle}}})
+	c.Wait(time.Hour)
 	for _, o := range []*fsmpb.Outcome{
 		{Result: &fsmpb.Outcome_Lease{Lease: &fsmpb.LeaseStatus{}}},
 		{Result: &fsmpb.Outcome_Ticket{Ticket: &fsmpb.TicketStatus{Ticket: &fsmpb.TicketRecord{Id: 1}}}},
@@ -46,12 +51,12 @@ func FuzzRow(f *testing.F) {
 		if err != nil {
 			f.Fatal(err)
 		}
-		f.Add(uint32(43), []byte(nil), text, epoch.UnixMilli())
+		f.Add(uint32(43), []byte(nil), text, reporttest.Epoch.UnixMilli())
 	}
 	f.Fuzz(func(t *testing.T, kind uint32, body, outcome []byte, at int64) {
 		// Counting each hour of thousands of years would take minutes.
-		if at > epoch.AddDate(10, 0, 0).UnixMilli() && at < epoch.AddDate(7900, 0, 0).UnixMilli() {
-			at = epoch.AddDate(10, 0, 0).UnixMilli()
+		if at > reporttest.Epoch.AddDate(10, 0, 0).UnixMilli() && at < reporttest.Epoch.AddDate(7900, 0, 0).UnixMilli() {
+			at = reporttest.Epoch.AddDate(10, 0, 0).UnixMilli()
 		}
 		w, err := trail.WriteFromProto(&fsmpb.WriteRecord{
 			Seq: 1000, WallMs: at, Kind: kind, Body: body, Outcome: outcome, Fingerprint: make([]byte, 32),
@@ -60,9 +65,9 @@ func FuzzRow(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		usage, denials, holders := report.NewCounter(24*time.Hour, report.ByProduct), new(report.DenialCounter), &report.HolderList{Idle: time.Hour}
-		demand := &report.Demand{Span: report.Span{Pool: "design"}, Within: time.Hour}
-		ledger := report.NewLedger(func(e *report.Event) {
+		usage, denials, holders := reporttest.NewCounter(24*time.Hour, stats.ByProduct), new(replay.DenialCounter), &report.HolderList{Idle: time.Hour}
+		demand := &replay.Demand{Span: core.Span{Pool: "design"}, Within: time.Hour}
+		ledger := events.NewLedger(func(e *events.Event) {
 			usage.Add(e)
 			holders.Add(e)
 			demand.Add(e)
@@ -71,7 +76,7 @@ func FuzzRow(f *testing.F) {
 			_ = ledger.Apply(row) // it may be refused
 		}
 		points, _ := usage.Points(ledger.End)
-		report.Forecasts(points)
+		stats.Forecasts(points)
 		if err := denials.Add(demand, ledger.End); err != nil {
 			t.Error(err)
 		}

@@ -3,6 +3,11 @@ package report
 import (
 	"slices"
 	"time"
+
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/dayrecord"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // Holder is an active lease, with any signs that it is idle.
@@ -41,53 +46,53 @@ const (
 
 // HolderList builds the report on who has seats, and which of these seats seem idle.
 type HolderList struct {
-	Span
+	core.Span
 	// Idle is how long a lease may be held before it is presumed idle. Borrows are exempt.
 	Idle time.Duration
 
-	lastCheckout map[userKey]*Event
+	lastCheckout map[events.UserKey]*events.Event
 }
 
 // Add processes an event. It remembers each user's latest checkout of each product.
-func (h *HolderList) Add(event *Event) {
+func (h *HolderList) Add(event *events.Event) {
 	if h.lastCheckout == nil {
-		h.lastCheckout = map[userKey]*Event{}
+		h.lastCheckout = map[events.UserKey]*events.Event{}
 	}
-	if event.Kind != Granted || !h.matches(event.Pool, event.Product) {
+	if event.Kind != events.Granted || !h.Matches(event.Pool, event.Product) {
 		return
 	}
-	key := userKey{event.Pool, event.Product, event.User}
+	key := events.UserKey{Pool: event.Pool, Product: event.Product, User: event.User}
 	if last := h.lastCheckout[key]; last == nil || !event.At.Before(last.At) {
-		h.lastCheckout[key] = &Event{At: event.At, Client: event.Client}
+		h.lastCheckout[key] = &events.Event{At: event.At, Client: event.Client}
 	}
 }
 
 // List returns the holders at a moment, in the order of their checkouts.
-func (h *HolderList) List(ledger *Ledger, at time.Time) []Holder {
+func (h *HolderList) List(ledger *events.Ledger, at time.Time) []Holder {
 	list := []Holder{}
 	leases := ledger.SortedLeases()
-	newest := map[userKey]*Lease{}
+	newest := map[events.UserKey]*events.Lease{}
 	for _, lease := range leases {
-		newest[lease.userKey()] = lease
+		newest[lease.UserKey()] = lease
 	}
 	// Sessions can share seats. Only the first sessions show them, so that the list adds up to the seats in use.
-	seatsShown := map[sharedKey]int64{}
+	seatsShown := map[events.SharedKey]int64{}
 	for _, lease := range leases {
-		if !h.matches(lease.Pool, lease.Product) {
+		if !h.Matches(lease.Pool, lease.Product) {
 			continue
 		}
 		holder := Holder{
 			Lease: lease.ID, Pool: lease.Pool, Product: lease.Product, User: lease.User, Client: lease.Client, Project: lease.Project, Seats: lease.Seats,
 			Since: lease.Since, Sign: lease.Renewed,
 		}
-		if lease.isSession() {
-			perSession, total := ledger.sharedSeats(lease)
-			seatsShown[lease.sharedKey] += perSession
-			if seatsShown[lease.sharedKey] > total {
+		if lease.IsSession() {
+			perSession, total := ledger.SharedSeats(lease)
+			seatsShown[lease.SharedKey] += perSession
+			if seatsShown[lease.SharedKey] > total {
 				holder.Seats = 0
 			}
 		}
-		h.setIdleness(&holder, lease, newest[lease.userKey()], at)
+		h.setIdleness(&holder, lease, newest[lease.UserKey()], at)
 		list = append(list, holder)
 	}
 	return slices.Clip(list)
@@ -95,17 +100,17 @@ func (h *HolderList) List(ledger *Ledger, at time.Time) []Holder {
 
 // readCustomerSeats reads a hosted customer's seats from the state, and their recent checkouts from the day records.
 // It avoids seat snapshots and audit entries, which cover all customers.
-func (r *reportRun) readCustomerSeats(visit func(*Event)) error {
-	r.Until = later(r.source.Now, r.source.State.Clock().Wall()).UTC()
-	r.ledger = NewLedger(visit)
+func (r *reportRun) readCustomerSeats(visit func(*events.Event)) error {
+	r.Until = calc.Later(r.source.Now, r.source.State.Clock().Wall()).UTC()
+	r.ledger = events.NewLedger(visit)
 	r.ledger.End = r.Until
 	for outcome := range r.source.State.Seats {
-		r.ledger.addSnapshotItem(outcome)
+		r.ledger.AddSnapshotItem(outcome)
 	}
-	r.poolFound = r.ledger.pools[r.question.Pool] != nil
-	span := Span{Pool: r.question.Pool, Product: r.question.Product, From: r.Until.Add(-r.question.Idle)}
+	r.poolFound = r.ledger.Pools[r.question.Pool] != nil
+	span := core.Span{Pool: r.question.Pool, Product: r.question.Product, From: r.Until.Add(-r.question.Idle)}
 	return r.runPart(span, 100, func(part *reportRun) error {
-		return part.withDayReader(requestsPage, func(reader *dayReader) error {
+		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
 			return reader.eachPool(false, func(pool string) error { return reader.visitEvents(pool, visit) })
 		})
 	})
@@ -115,14 +120,14 @@ func (r *reportRun) readCustomerSeats(visit func(*Event)) error {
 // trail. If the state no longer has it, the report gets a note.
 func (r *reportRun) updateRenewals() {
 	missing := false
-	for _, lease := range r.ledger.leases {
-		renews := !lease.Borrowed && !lease.Lingering && !lease.external
+	for _, lease := range r.ledger.Leases {
+		renews := !lease.Borrowed && !lease.Lingering && !lease.External
 		otherPool := r.question.Pool != "" && r.question.Pool != lease.Pool
 		if !renews || !lease.Renewed.Before(r.lastCompacted) || otherPool || !r.isVisible(lease.Pool, lease.Since) {
 			continue
 		}
 		if renewed, known := r.lastRenewal(lease.ID); known && !renewed.After(r.Until) {
-			lease.Renewed = later(lease.Renewed, renewed)
+			lease.Renewed = calc.Later(lease.Renewed, renewed)
 		} else {
 			missing = true
 		}
@@ -137,9 +142,9 @@ func (r *reportRun) markIdleLeases() {
 	if r.source.State == nil {
 		return
 	}
-	for _, lease := range r.ledger.leases {
+	for _, lease := range r.ledger.Leases {
 		status, _ := r.source.State.Lease(lease.ID)
-		lease.reportedIdle = status.GetLease().GetOverdue() && (r.question.To.IsZero() || !timeFromMs(status.Lease.HeardMs).After(r.question.To))
+		lease.ReportedIdle = status.GetLease().GetOverdue() && (r.question.To.IsZero() || !calc.TimeFromMs(status.Lease.HeardMs).After(r.question.To))
 	}
 }
 
@@ -149,21 +154,21 @@ func (r *reportRun) lastRenewal(lease uint64) (at time.Time, known bool) {
 		return at, false
 	}
 	status, refusal := r.source.State.Lease(lease)
-	return timeFromMs(status.GetLease().GetHeardMs()), refusal == nil
+	return calc.TimeFromMs(status.GetLease().GetHeardMs()), refusal == nil
 }
 
 // setIdleness notes why a seat seems idle, if it does. newest is the same user's latest lease.
-func (h *HolderList) setIdleness(holder *Holder, lease, newest *Lease, at time.Time) {
-	sharesWithNewest := lease.isSession() && newest.sharedKey == lease.sharedKey
-	last := h.lastCheckout[lease.userKey()]
+func (h *HolderList) setIdleness(holder *Holder, lease, newest *events.Lease, at time.Time) {
+	sharesWithNewest := lease.IsSession() && newest.SharedKey == lease.SharedKey
+	last := h.lastCheckout[lease.UserKey()]
 	if last == nil || at.Sub(last.At) > h.Idle {
 		// A seat snapshot lists older leases only if they are still active.
-		last = &Event{At: newest.Since, Client: newest.Client}
+		last = &events.Event{At: newest.Since, Client: newest.Client}
 	}
 	switch {
 	case lease.Lingering:
 		holder.Idle = Lingers
-	case lease.reportedIdle:
+	case lease.ReportedIdle:
 		holder.Idle = Unused
 	case last.Client != lease.Client && last.At.After(lease.Since) && !sharesWithNewest:
 		holder.Idle = Elsewhere

@@ -6,10 +6,13 @@ import (
 	"strconv"
 	"strings"
 	"time"
-)
 
-// DefaultWithin is how soon a denied user must get a seat. Otherwise the denial counts as a true denial.
-const DefaultWithin = 10 * time.Minute
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
+)
 
 const (
 
@@ -25,7 +28,7 @@ var Kinds = []string{"usage", "denials", "holders", "forecast", "what-if", "verd
 // Question selects a report and its parameters.
 type Question struct {
 	Kind string
-	Span
+	core.Span
 	// Vendor chooses the pools of one vendor, whose products may have the names of another's.
 	Vendor string
 	// Server chooses the pools of one monitored server.
@@ -73,7 +76,7 @@ func (q Question) Step() time.Duration {
 	if q.By == "hour" || q.By == "all" {
 		return time.Hour
 	}
-	return day
+	return calc.Day
 }
 
 // ParseChanges parses a comma-separated list for Question.More.
@@ -107,15 +110,15 @@ type Answer struct {
 	// Currency applies to all amounts. It is empty if no product has a price.
 	Currency string `json:"currency,omitempty"`
 	// Rows counts the audit entries that were read.
-	Rows      uint64           `json:"rows"`
-	Points    []Point          `json:"points,omitzero"`
-	Denials   []*DenialCount   `json:"denials,omitzero"`
-	Holders   []Holder         `json:"holders,omitzero"`
-	Forecasts []Forecast       `json:"forecasts,omitzero"`
-	Scenarios []Scenario       `json:"scenarios,omitzero"`
-	Verdicts  []Recommendation `json:"verdicts,omitzero"`
-	Week      []WeekHour       `json:"week,omitzero"`
-	Charges   []Charge         `json:"charges,omitzero"`
+	Rows      uint64                     `json:"rows"`
+	Points    []stats.Point              `json:"points,omitzero"`
+	Denials   []*replay.DenialCount      `json:"denials,omitzero"`
+	Holders   []Holder                   `json:"holders,omitzero"`
+	Forecasts []stats.Forecast           `json:"forecasts,omitzero"`
+	Scenarios []replay.Scenario          `json:"scenarios,omitzero"`
+	Verdicts  []recommend.Recommendation `json:"verdicts,omitzero"`
+	Week      []stats.WeekHour           `json:"week,omitzero"`
+	Charges   []Charge                   `json:"charges,omitzero"`
 }
 
 // Line is one line of a report as a node streams it. The last line has Answer or Fault.
@@ -123,32 +126,20 @@ type Line struct {
 	// Percent is how much of the audit trail is read.
 	Percent int `json:"percent"`
 	// Points, Holders, Verdicts and Charges are parts of the answer's lists, which can be long.
-	Points   []Point          `json:"points,omitempty"`
-	Holders  []Holder         `json:"holders,omitempty"`
-	Verdicts []Recommendation `json:"verdicts,omitempty"`
-	Charges  []Charge         `json:"charges,omitempty"`
-	Answer   *Answer          `json:"answer,omitempty"`
-	Fault    *Fault           `json:"fault,omitempty"`
+	Points   []stats.Point              `json:"points,omitempty"`
+	Holders  []Holder                   `json:"holders,omitempty"`
+	Verdicts []recommend.Recommendation `json:"verdicts,omitempty"`
+	Charges  []Charge                   `json:"charges,omitempty"`
+	Answer   *Answer                    `json:"answer,omitempty"`
+	Fault    *core.Fault                `json:"fault,omitempty"`
 }
 
-// The codes of faults.
-const (
-	NoRows     = "no_rows"
-	NoPool     = "no_pool"
-	TooLong    = "too_long"
-	NoReplay   = "no_replay"
-	Unreadable = "unreadable"
-)
-
-// Fault says why a report could not be made.
-type Fault struct {
-	Code   string `json:"code"`
-	Detail string `json:"detail"`
-}
-
-func (f *Fault) Error() string { return f.Detail }
-
-// faultf returns a Fault with a formatted detail.
-func faultf(code, format string, args ...any) *Fault {
-	return &Fault{code, fmt.Sprintf(format, args...)}
+// Zone finds a time zone by its IANA name.
+func Zone(name string) (*time.Location, error) {
+	zone, err := time.LoadLocation(name)
+	// "Local" would mean different zones to the node and to the client.
+	if err != nil || name == "" || name == "Local" {
+		return nil, fmt.Errorf("%.40q is not a time zone such as Europe/Paris or UTC", name)
+	}
+	return zone, nil
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // releasedTrail is what a release's trail says. Each has the statistics and the day record of one day. Ann held two of
@@ -88,7 +90,7 @@ var releasedDay = time.Date(2026, 3, 3, 0, 0, 0, 0, time.UTC)
 
 func TestHistoryOfReleases(t *testing.T) {
 	t.Parallel()
-	span := report.Span{From: releasedDay, To: releasedDay.Add(day)}
+	span := core.Span{From: releasedDay, To: releasedDay.Add(day)}
 	for release, want := range releasedTrails {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
@@ -139,10 +141,10 @@ func (x releasedTrail) checkSaves(t *testing.T, dir string) {
 	}
 }
 
-func (x releasedTrail) checkFigures(t *testing.T, s report.Source, span report.Span) {
+func (x releasedTrail) checkFigures(t *testing.T, s report.Source, span core.Span) {
 	t.Helper()
 	// The level after PerSite is a product at a site.
-	hours, err := s.Hours(span, allLevels|report.PerSite<<1)
+	hours, err := s.Hours(span, allLevels|stats.PerSite<<1)
 	if err != nil || len(hours) != x.hours {
 		t.Fatalf("%d hours, %v", len(hours), err)
 	}
@@ -166,7 +168,7 @@ func (x releasedTrail) checkFigures(t *testing.T, s report.Source, span report.S
 }
 
 // releasedHour describes an hour, and leaves out the groups of numbers that are all zero.
-func releasedHour(h *report.Hour) string {
+func releasedHour(h *stats.Hour) string {
 	text := fmt.Sprintf("%s/%s/%s/%s %s to %s: %d of %d, %g hours", h.Pool, h.Product, h.Site, h.Contract,
 		h.From.Sub(releasedDay), h.To.Sub(releasedDay), h.Peak, h.Size, h.SeatHours())
 	if h.Denials+h.Scarce+h.Queued+h.WaitMs > 0 {

@@ -11,28 +11,32 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/reporttest"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // U1, U2: reports count in units and know the product, in a pool of two purchases.
 func TestReportsOfUnits(t *testing.T) {
 	t.Parallel()
-	r := firm(t)
+	r := reporttest.Firm(t)
 	for id, revision := range map[string]uint64{"acme": 2, "more": 1} {
 		document, err := (&signed.Contract{
-			ID: id, Revision: revision, Customer: "Acme", Email: "it@example.com", Start: epoch.AddDate(0, -1, 0),
-			Expiry: epoch.AddDate(5, 0, 0),
+			ID: id, Revision: revision, Customer: "Acme", Email: "it@example.com", Start: reporttest.Epoch.AddDate(0, -1, 0),
+			Expiry: reporttest.Epoch.AddDate(5, 0, 0),
 			Products: map[string]signed.Product{
 				"tokens": {Model: signed.Floating, Quantity: 50}, "cad": {Model: signed.Floating},
 				"sim": {Model: signed.Floating},
 			},
 			Terms: map[string]signed.Terms{"cad": {Uses: "tokens", Cost: 21}, "sim": {Uses: "tokens", Cost: 42}},
-		}).Sign(vendorKey)
+		}).Sign(reporttest.VendorKey)
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+		r.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
 	}
-	r.putPool(&fsmpb.Pool{
+	r.PutPool(&fsmpb.Pool{
 		Name: "cae", MoreContracts: []string{"more"}, Size: 100, TtlDefault: base.MaxTTL, TtlMax: base.MaxTTL,
 		Products: []*fsmpb.PoolProduct{{Name: "cad"}, {Name: "sim"}},
 	})
@@ -41,41 +45,41 @@ func TestReportsOfUnits(t *testing.T) {
 	for range days {
 		var leases []uint64
 		for i, product := range []string{"sim", "sim", "cad"} {
-			if got := r.do(checkout(&fsmpb.Checkout{Pool: "cae", Product: product, User: fmt.Sprint("user", i)})).GetLease(); got != nil {
+			if got := r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "cae", Product: product, User: fmt.Sprint("user", i)})).GetLease(); got != nil {
 				leases = append(leases, got.Lease.Id)
 			}
 		}
-		r.wait(time.Hour)
-		r.flush()
-		r.wait(3 * time.Hour)
+		r.Wait(time.Hour)
+		r.Flush()
+		r.Wait(3 * time.Hour)
 		for _, lease := range leases {
-			r.do(checkIn(lease))
+			r.Do(reporttest.CheckIn(lease))
 		}
-		r.wait(20 * time.Hour)
+		r.Wait(20 * time.Hour)
 	}
 	// This report begins with a seat snapshot, while seats are out.
-	a := r.answer(report.Question{
-		Kind: "usage", By: "all", Per: "product", Span: report.Span{From: r.now.Add(-22 * time.Hour)},
-	}, r.files.Last())
-	if i := slices.IndexFunc(a.Points, func(p report.Point) bool { return p.Product == "sim" }); i < 0 || a.Points[i].Peak != 84 {
+	a := r.Answer(report.Question{
+		Kind: "usage", By: "all", Per: "product", Span: core.Span{From: r.Now.Add(-22 * time.Hour)},
+	}, r.Files.Last())
+	if i := slices.IndexFunc(a.Points, func(p stats.Point) bool { return p.Product == "sim" }); i < 0 || a.Points[i].Peak != 84 {
 		t.Errorf("usage: %+v", a.Points)
 	}
 	if !slices.Contains(a.Notes, "the numbers for pool cae are units, not seats (units per seat: cad 21, sim 42)") {
 		t.Errorf("notes: %q", a.Notes)
 	}
-	a = r.answer(report.Question{Kind: "what-if", More: []int64{4, 5}, Span: report.Span{Pool: "cae", From: epoch}}, r.files.Last())
+	a = r.Answer(report.Question{Kind: "what-if", More: []int64{4, 5}, Span: core.Span{Pool: "cae", From: reporttest.Epoch}}, r.Files.Last())
 	for _, x := range a.Scenarios {
 		if want := map[int64]uint64{0: days, 4: days, 5: 0}[x.More]; x.Unmet != want || len(a.Scenarios) != 3 {
 			t.Errorf("what-if: %+v", a.Scenarios)
 		}
 	}
-	a = r.answer(report.Question{
-		Kind: "what-if", More: report.DefaultChanges(), Span: report.Span{Pool: "cae", From: r.now.Add(-24 * time.Hour)},
-	}, r.files.Last())
+	a = r.Answer(report.Question{
+		Kind: "what-if", More: replay.DefaultChanges(), Span: core.Span{Pool: "cae", From: r.Now.Add(-24 * time.Hour)},
+	}, r.Files.Last())
 	if last := a.Scenarios[len(a.Scenarios)-1]; last.More != 420 {
 		t.Errorf("what-if does not try whole seats: %+v", a.Scenarios)
 	}
-	a = r.answer(report.Question{Kind: "verdict", Span: report.Span{From: epoch}}, r.files.Last())
+	a = r.Answer(report.Question{Kind: "verdict", Span: core.Span{From: reporttest.Epoch}}, r.Files.Last())
 	if len(a.Verdicts) != 1 || a.Verdicts[0].Product != "tokens" || a.Verdicts[0].Buy != 5 {
 		t.Errorf("verdicts: %+v", a.Verdicts)
 	}
@@ -84,37 +88,37 @@ func TestReportsOfUnits(t *testing.T) {
 // U2, R2: a renewal that moves a seat to another cost is no mere heartbeat, so reports follow it.
 func TestReportsFollowAChangeOfCost(t *testing.T) {
 	t.Parallel()
-	r := firm(t)
+	r := reporttest.Firm(t)
 	for i, id := range []string{"more", "acme"} {
 		document, err := (&signed.Contract{
-			ID: id, Revision: 2, Customer: "Acme", Email: "it@example.com", Start: epoch.AddDate(0, -1, 0),
-			Expiry:   r.now.AddDate(0, 0, []int{900, 2}[i]),
+			ID: id, Revision: 2, Customer: "Acme", Email: "it@example.com", Start: reporttest.Epoch.AddDate(0, -1, 0),
+			Expiry:   r.Now.AddDate(0, 0, []int{900, 2}[i]),
 			Products: map[string]signed.Product{"tokens": {Model: signed.Floating, Quantity: 50}, "cad": {Model: signed.Floating}},
 			Terms:    map[string]signed.Terms{"cad": {Uses: "tokens", Cost: []uint64{30, 20}[i]}},
-		}).Sign(vendorKey)
+		}).Sign(reporttest.VendorKey)
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+		r.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
 	}
-	r.putPool(&fsmpb.Pool{
+	r.PutPool(&fsmpb.Pool{
 		Name: "cae", MoreContracts: []string{"more"}, Size: 100, TtlDefault: 7200, TtlMax: base.MaxTTL,
 		Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 	})
-	lease := r.do(checkout(&fsmpb.Checkout{Pool: "cae", Product: "cad", User: "ann"})).GetLease().GetLease()
-	r.wait(time.Hour)
+	lease := r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "cae", Product: "cad", User: "ann"})).GetLease().GetLease()
+	r.Wait(time.Hour)
 	// This renewal would outlast the first contract.
-	r.do(&fsmpb.Body{
+	r.Do(&fsmpb.Body{
 		Kind: &fsmpb.Body_Renew{
-			Renew: &fsmpb.Renew{Lease: lease.Id, Holder: checkIn(0).GetCheckIn().Holder, Ttl: base.MaxTTL},
+			Renew: &fsmpb.Renew{Lease: lease.Id, Holder: reporttest.CheckIn(0).GetCheckIn().Holder, Ttl: base.MaxTTL},
 		},
 	})
-	if row := r.state.View().WritesAfter(r.files.Last()-1, 1)[0]; row.KindName() != "renew" || audit.Heartbeat(row) {
+	if row := r.State.View().WritesAfter(r.Files.Last()-1, 1)[0]; row.KindName() != "renew" || audit.Heartbeat(row) {
 		t.Errorf("the row of %s counts as a heartbeat", row.KindName())
 	}
-	r.wait(time.Hour)
-	r.do(checkIn(lease.Id))
-	a := r.answer(report.Question{Kind: "usage", By: "all", Per: "product", Span: report.Span{From: epoch}}, r.files.Last())
+	r.Wait(time.Hour)
+	r.Do(reporttest.CheckIn(lease.Id))
+	a := r.Answer(report.Question{Kind: "usage", By: "all", Per: "product", Span: core.Span{From: reporttest.Epoch}}, r.Files.Last())
 	if len(a.Points) != 1 || a.Points[0].Peak != 30 {
 		t.Errorf("usage: %+v", a.Points)
 	}

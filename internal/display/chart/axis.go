@@ -6,11 +6,11 @@ import (
 	"github.com/go-analyze/charts/chartdraw"
 
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // timeAxis returns a picture's horizontal axis, with up to a dozen ticks at whole hours, days or weeks.
-func timeAxis(points []report.Point, step time.Duration) chartdraw.XAxis {
+func timeAxis(points []stats.Point, step time.Duration) chartdraw.XAxis {
 	begin := points[0].From
 	end := points[0].From.Add(step)
 	for _, point := range points {

@@ -4,12 +4,13 @@ import (
 	"math"
 
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
 )
 
 // Curve draws a column for each number of seats that a recommendation has simulated for a pool. It shows the unserved
 // requests, or how long jobs wait if all people's requests are served. measure is "seat" or "unit".
-func Curve(pool report.PoolResult, target report.Target, measure string) *Figure {
+func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Figure {
 	const top, bottom = 22.0, 130.0
 	points := pool.Trial.Curve
 	figure := &Figure{
@@ -26,14 +27,14 @@ func Curve(pool report.PoolResult, target report.Target, measure string) *Figure
 	}
 	classes[pool.Change()] = "mean"
 	unit := " unserved"
-	height := func(s report.Scenario) float64 { return float64(s.Unmet) }
+	height := func(s replay.Scenario) float64 { return float64(s.Unmet) }
 	allowed := float64(target.MissedPerThousand*(points[0].Needs-points[0].Jobs-points[0].Held)) / 1000
 	if points[0].Unmet == 0 && points[0].Jobs > 0 {
 		figure.Label = "Average job wait in minutes, by number of " +
 			measure + "s"
 		unit = " minutes"
 		allowed = float64(target.JobWaitMinutes)
-		height = func(s report.Scenario) float64 { return s.JobWait / 60 }
+		height = func(s replay.Scenario) float64 { return s.JobWait / 60 }
 	}
 	highest := allowed
 	for _, scenario := range points {

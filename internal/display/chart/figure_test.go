@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/stats"
 )
 
-func hoursFrom(from time.Time, n int) (hours []report.Point) {
+func hoursFrom(from time.Time, n int) (hours []stats.Point) {
 	for i := range n {
-		hours = append(hours, report.Point{From: from.Add(time.Duration(i) * time.Hour), Peak: 4, Average: 2.5, Size: 10})
+		hours = append(hours, stats.Point{From: from.Add(time.Duration(i) * time.Hour), Peak: 4, Average: 2.5, Size: 10})
 	}
 	return hours
 }
@@ -68,7 +69,7 @@ func TestTimelineSumsTheReadersDays(t *testing.T) {
 }
 
 func TestWeekLeavesUnknownHoursEmpty(t *testing.T) {
-	week := make([]report.WeekHour, 168)
+	week := make([]stats.WeekHour, 168)
 	for i := range week {
 		week[i].Hour, week[i].Weekday = i%24, "Mon"
 	}
@@ -83,7 +84,7 @@ func TestWeekLeavesUnknownHoursEmpty(t *testing.T) {
 }
 
 func TestBarsMarkTheirLimits(t *testing.T) {
-	f := Busiest([]report.Point{{Pool: "lyon", Peak: 5, Size: 5}, {Pool: "paris", Peak: 2, Size: 10}}).Figure()
+	f := Busiest([]stats.Point{{Pool: "lyon", Peak: 5, Size: 5}, {Pool: "paris", Peak: 2, Size: 10}}).Figure()
 	full := slices.DeleteFunc(slices.Clone(f.Boxes), func(x Box) bool { return x.Class != "refused" })
 	if len(full) != 1 || full[0].Width != 50 || f.Lines[1].X1 != 100 || f.Spots[1].Words[1] != "peak: 2 of 10" {
 		t.Errorf("the figure is %+v, want one full bar of half the width, and a bar for 2 of 10", f)
@@ -93,11 +94,11 @@ func TestBarsMarkTheirLimits(t *testing.T) {
 func TestFutureShowsWhenSeatsRunOut(t *testing.T) {
 	today := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 	earliest, exhausted := today.AddDate(0, 0, 50), today.AddDate(0, 0, 100)
-	f := Future([]report.Point{{From: today}}, []report.Forecast{
-		{Pool: "new", Outlook: report.Unknown, Days: 3},
-		{Pool: "roomy", Outlook: report.Enough, Days: 50},
-		{Pool: "growing", Outlook: report.Grows, Days: 100, Earliest: &earliest, Exhausted: &exhausted},
-		{Pool: "tight", Outlook: report.Full, Days: 100},
+	f := Future([]stats.Point{{From: today}}, []stats.Forecast{
+		{Pool: "new", Outlook: stats.Unknown, Days: 3},
+		{Pool: "roomy", Outlook: stats.Enough, Days: 50},
+		{Pool: "growing", Outlook: stats.Grows, Days: 100, Earliest: &earliest, Exhausted: &exhausted},
+		{Pool: "tight", Outlook: stats.Full, Days: 100},
 	})
 	var got []string
 	for _, x := range f.Spots {

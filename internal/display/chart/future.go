@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 const (
@@ -27,12 +27,12 @@ type forecastFigure struct {
 
 // Future draws a bar for each pool, which shows for how long its seats will be enough. The pools that run out first
 // are at the top. days are the points that the forecasts were made from. It returns nil if there are none.
-func Future(days []report.Point, list []report.Forecast) *Figure {
+func Future(days []stats.Point, list []stats.Forecast) *Figure {
 	if len(days) == 0 {
 		return nil
 	}
 	f := &forecastFigure{length: minForecastAxis}
-	f.from = slices.MaxFunc(days, func(a, b report.Point) int { return a.From.Compare(b.From) }).From
+	f.from = slices.MaxFunc(days, func(a, b stats.Point) int { return a.From.Compare(b.From) }).From
 	f.Kind = "future"
 	f.Label = "When the seats run out"
 	f.Legend = []Key{{"peak", "enough seats"}, {"maybe", "may be full"}, {"refused", "full on busy days"}}
@@ -51,19 +51,19 @@ func Future(days []report.Point, list []report.Forecast) *Figure {
 }
 
 // milestones returns when a pool may be full, when it probably is, and where its forecast ends.
-func (f *forecastFigure) milestones(forecast report.Forecast) (maybeFull, full, end time.Time) {
+func (f *forecastFigure) milestones(forecast stats.Forecast) (maybeFull, full, end time.Time) {
 	end = f.from.Add(forecast.Horizon())
 	switch forecast.Outlook {
-	case report.Full:
+	case stats.Full:
 		return f.from, f.from, f.from.Add(f.length)
-	case report.Unknown:
+	case stats.Unknown:
 		return f.from, f.from, f.from
 	}
 	return *cmp.Or(forecast.Earliest, forecast.Exhausted, &end), *cmp.Or(forecast.Exhausted, &end), end
 }
 
-func (f *forecastFigure) byUrgency(a, b report.Forecast) int {
-	order := []report.Outlook{report.Full, report.Grows, report.Enough, report.Unknown}
+func (f *forecastFigure) byUrgency(a, b stats.Forecast) int {
+	order := []stats.Outlook{stats.Full, stats.Grows, stats.Enough, stats.Unknown}
 	never := f.from.AddDate(100, 0, 0)
 	return cmp.Or(
 		cmp.Compare(slices.Index(order, a.Outlook), slices.Index(order, b.Outlook)),
@@ -76,7 +76,7 @@ func (f *forecastFigure) x(at time.Time) Percent {
 }
 
 // addRow adds the bar and the labels of one pool.
-func (f *forecastFigure) addRow(forecast report.Forecast) {
+func (f *forecastFigure) addRow(forecast stats.Forecast) {
 	const height = 40.0
 	y := f.Height
 	f.Height += height
@@ -94,11 +94,11 @@ func (f *forecastFigure) addRow(forecast report.Forecast) {
 	name := fmt.Sprintf("%.32s", forecast.Pool)
 	outlook := "likely enough until " + maybeFull.Format(dateFormat)
 	switch forecast.Outlook {
-	case report.Full:
+	case stats.Full:
 		outlook = "already full at times"
-	case report.Unknown:
+	case stats.Unknown:
 		outlook = "not enough data"
-	case report.Grows:
+	case stats.Grows:
 		outlook = "runs out around " + full.Format(dateFormat)
 	}
 	class := "end"

@@ -7,16 +7,18 @@ import (
 
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // Denials charts the requests that got no seat at once, with a bar for each group. counts must be sorted by group.
-func Denials(counts []*report.DenialCount, by string) *Bars {
+func Denials(counts []*replay.DenialCount, by string) *Bars {
 	bars := &Bars{
 		Label:         "Requests that were denied or had to wait, by " + by,
 		Unit:          "requests",
 		chronological: by == "hour" || by == "day",
 	}
-	name := func(c *report.DenialCount) string { return cmp.Or(c.Of, noun.Spoken(c.Reason)) }
+	name := func(c *replay.DenialCount) string { return cmp.Or(c.Of, noun.Spoken(c.Reason)) }
 	var requests uint64
 	for i, count := range counts {
 		requests += count.Requests
@@ -32,7 +34,7 @@ func Denials(counts []*report.DenialCount, by string) *Bars {
 }
 
 // Denied compares how many checkouts each number of seats would have denied.
-func Denied(pool string, list []report.Scenario) *Bars {
+func Denied(pool string, list []replay.Scenario) *Bars {
 	bars := &Bars{Label: pool + ": checkouts that would have been denied", Unit: "denials"}
 	for _, scenario := range list {
 		bars.Add(fmt.Sprintf("%d seats (%+d)", scenario.Size, scenario.More), scenario.Denials, 0)
@@ -42,7 +44,7 @@ func Denied(pool string, list []report.Scenario) *Bars {
 
 // Unmet compares the unserved requests for each number of seats. Unlike Denied, it counts a user who retries only
 // once.
-func Unmet(list []report.Scenario) *Bars {
+func Unmet(list []replay.Scenario) *Bars {
 	bars := &Bars{Label: "Unserved requests", Unit: "requests"}
 	for _, scenario := range list {
 		bars.Add(noun.Count(scenario.Size, "seat"), scenario.Unmet, 0)
@@ -60,7 +62,7 @@ func Held(list []report.Holder, at time.Time) *Bars {
 }
 
 // Busiest compares the peaks of pools with their sizes.
-func Busiest(pools []report.Point) *Bars {
+func Busiest(pools []stats.Point) *Bars {
 	bars := &Bars{Label: "Peak usage", Unit: "peak"}
 	for _, point := range pools {
 		bars.Add(point.Pool, point.Peak, point.Size)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // Step is the time that a column stands for, in the reader's calendar.
@@ -71,11 +71,11 @@ func (s Step) title(start time.Time) string {
 }
 
 // Sum adds hourly points up to steps in a time zone. A step has the size of its last hour.
-func (s Step) Sum(hours []report.Point, zone *time.Location) (sums []report.Point) {
+func (s Step) Sum(hours []stats.Point, zone *time.Location) (sums []stats.Point) {
 	count := 0.0
 	for _, point := range hours {
 		if from := s.start(point.From.In(zone)); len(sums) == 0 || !from.Equal(sums[len(sums)-1].From) {
-			sums = append(sums, report.Point{From: from})
+			sums = append(sums, stats.Point{From: from})
 			count = 0
 		}
 		last := &sums[len(sums)-1]
@@ -106,7 +106,7 @@ type timeline struct {
 
 // Timeline draws use against capacity from hourly points in order of time. measure is "seat" or
 // "unit". Times without points stay empty. It returns nil if there are none.
-func Timeline(hours []report.Point, zone *time.Location, measure string) *Figure {
+func Timeline(hours []stats.Point, zone *time.Location, measure string) *Figure {
 	if len(hours) == 0 {
 		return nil
 	}
@@ -219,7 +219,7 @@ func (t *timeline) label(i int) string {
 }
 
 // addColumn adds the bars, the capacity and the tooltip of the i-th column.
-func (t *timeline) addColumn(i int, point report.Point) {
+func (t *timeline) addColumn(i int, point stats.Point) {
 	left := t.x(float64(i))
 	right := t.x(float64(i + 1))
 	addBar := func(class string, top, bottom float64) {

@@ -9,7 +9,7 @@ import (
 	"github.com/go-analyze/charts/chartdraw"
 
 	"github.com/licet/licet/internal/display/reportnoun"
-	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // maxLines is the most lines in a chart. More would be hard to distinguish.
@@ -17,7 +17,7 @@ const maxLines = 6
 
 // Usage draws the peaks over time. For one pool, it adds the size as a line and a dot where checkouts were denied.
 // For several pools, it draws only the peaks of the busiest.
-func Usage(points []report.Point, step time.Duration, split report.Split) Picture {
+func Usage(points []stats.Point, step time.Duration, split stats.Split) Picture {
 	chart := &chartdraw.Chart{
 		Title: "Seats in use, peak per " + map[time.Duration]string{time.Hour: "hour", 24 * time.Hour: "day"}[step],
 	}
@@ -26,7 +26,7 @@ func Usage(points []report.Point, step time.Duration, split report.Split) Pictur
 	for i, line := range lines[:min(len(lines), maxLines)] {
 		name := reportnoun.Whose(split, line[0])
 		style := chartdraw.Style{StrokeColor: lineColours[i], StrokeWidth: 2}
-		peak := func(p report.Point) uint64 { return p.Peak }
+		peak := func(p stats.Point) uint64 { return p.Peak }
 		for _, point := range line {
 			highest = max(highest, point.Peak, point.Size)
 		}
@@ -39,7 +39,7 @@ func Usage(points []report.Point, step time.Duration, split report.Split) Pictur
 		chart.Series = append(chart.Series, stepLine("in use", style, line, step, peak)...)
 		if line[0].Size > 0 {
 			style = chartdraw.Style{StrokeColor: grey, StrokeWidth: 1.5, StrokeDashArray: dashes}
-			chart.Series = append(chart.Series, stepLine("size", style, line, step, func(p report.Point) uint64 { return p.Size })...)
+			chart.Series = append(chart.Series, stepLine("size", style, line, step, func(p stats.Point) uint64 { return p.Size })...)
 		}
 		chart.Series = append(chart.Series, denialDots(line, step)...)
 	}
@@ -55,7 +55,7 @@ func Usage(points []report.Point, step time.Duration, split report.Split) Pictur
 
 // stepLine draws one value of the points as a stepped line, with a gap where points are missing.
 func stepLine(
-	name string, style chartdraw.Style, line []report.Point, step time.Duration, value func(report.Point) uint64,
+	name string, style chartdraw.Style, line []stats.Point, step time.Duration, value func(stats.Point) uint64,
 ) (parts []chartdraw.Series) {
 	series := chartdraw.ContinuousSeries{Name: name, Style: style}
 	for i, point := range line {
@@ -70,7 +70,7 @@ func stepLine(
 }
 
 // denialDots mark when checkouts were denied.
-func denialDots(line []report.Point, step time.Duration) []chartdraw.Series {
+func denialDots(line []stats.Point, step time.Duration) []chartdraw.Series {
 	dots := chartdraw.ContinuousSeries{
 		Name:  "denials",
 		Style: chartdraw.Style{StrokeColor: vermilion.WithAlpha(1), StrokeWidth: 0.01, DotColor: vermilion, DotWidth: 4},
@@ -88,24 +88,24 @@ func denialDots(line []report.Point, step time.Duration) []chartdraw.Series {
 }
 
 // splitIntoLines groups sorted points by pool, product and site, with the busiest group first.
-func splitIntoLines(points []report.Point) (lines [][]report.Point) {
+func splitIntoLines(points []stats.Point) (lines [][]stats.Point) {
 	for i, point := range points {
 		if i == 0 || point.Pool != points[i-1].Pool || point.Product != points[i-1].Product || point.Site != points[i-1].Site {
 			lines = append(lines, nil)
 		}
 		lines[len(lines)-1] = append(lines[len(lines)-1], point)
 	}
-	peak := func(line []report.Point) uint64 {
-		return slices.MaxFunc(line, func(a, b report.Point) int { return cmp.Compare(a.Peak, b.Peak) }).Peak
+	peak := func(line []stats.Point) uint64 {
+		return slices.MaxFunc(line, func(a, b stats.Point) int { return cmp.Compare(a.Peak, b.Peak) }).Peak
 	}
-	slices.SortStableFunc(lines, func(a, b []report.Point) int { return cmp.Compare(peak(b), peak(a)) })
+	slices.SortStableFunc(lines, func(a, b []stats.Point) int { return cmp.Compare(peak(b), peak(a)) })
 	return lines
 }
 
 // Forecast draws the usage of the pool that will run out of seats first, and extends its trend to that day. If no
 // pool will, it is like Usage.
-func Forecast(days []report.Point, list []report.Forecast, split report.Split) Picture {
-	var next report.Forecast
+func Forecast(days []stats.Point, list []stats.Forecast, split stats.Split) Picture {
+	var next stats.Forecast
 	for _, forecast := range list {
 		if forecast.Exhausted != nil && (next.Exhausted == nil || forecast.Exhausted.Before(*next.Exhausted)) {
 			next = forecast
@@ -114,11 +114,11 @@ func Forecast(days []report.Point, list []report.Forecast, split report.Split) P
 	if next.Exhausted == nil {
 		return Usage(days, 24*time.Hour, split)
 	}
-	days = slices.DeleteFunc(slices.Clone(days), func(p report.Point) bool { return p.Pool != next.Pool || p.Product != next.Product })
+	days = slices.DeleteFunc(slices.Clone(days), func(p stats.Point) bool { return p.Pool != next.Pool || p.Product != next.Product })
 	chart := Usage(days, 24*time.Hour, split).chart
 	chart.Title = reportnoun.Whose(split, days[0]) + ": all seats will be in use around " +
 		next.Exhausted.Format(time.DateOnly)
-	chart.XAxis = timeAxis(append(days, report.Point{From: *next.Exhausted}), 24*time.Hour)
+	chart.XAxis = timeAxis(append(days, stats.Point{From: *next.Exhausted}), 24*time.Hour)
 	last := days[len(days)-1].From
 	ahead := []float64{float64(last.Unix()), float64(next.Exhausted.Unix())}
 	size := float64(next.Size)

@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // Week draws a heat map of the 168 hours of a week, with a dot where people were denied. Hours that
 // the report doesn't cover stay empty. It returns nil if it covers none.
-func Week(week []report.WeekHour, measure string) *Figure {
-	if !slices.ContainsFunc(week, func(h report.WeekHour) bool { return h.Hours > 0 }) {
+func Week(week []stats.WeekHour, measure string) *Figure {
+	if !slices.ContainsFunc(week, func(h stats.WeekHour) bool { return h.Hours > 0 }) {
 		return nil
 	}
 	const row, width = 24.0, Percent(100.0 / 24)

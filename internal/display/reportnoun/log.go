@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/logreport"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
 )
 
-type feature = *report.FeatureUsage
+type feature = *logreport.FeatureUsage
 
 // LoggedFeatures are the main columns of the report on a server's log.
 var LoggedFeatures = newTable([]column[feature]{
@@ -47,7 +49,7 @@ func LogAdvice(x feature) string {
 	switch {
 	case x.Package != "":
 		return "part of " + x.Package
-	case x.Advice == report.TooEarly:
+	case x.Advice == recommend.TooEarly:
 		return "too little history"
 	case x.Needed == nil:
 		return "can't tell"
@@ -68,13 +70,13 @@ func LogAdvice(x feature) string {
 }
 
 // LogPeriod formats the period of a report, such as "1 Jan 2026 to 31 Dec 2026".
-func LogPeriod(result *report.Report) string {
+func LogPeriod(result *logreport.Report) string {
 	const layout = "2 Jan 2006"
 	return result.From.Format(layout) + " to " + result.Until.Format(layout)
 }
 
 // LogAim states what the recommendations for a log are based on.
-func LogAim(t report.Target) string {
+func LogAim(t replay.Target) string {
 	return fmt.Sprintf("licet recommends the fewest seats with which at most %g %% of the requests in the last 12 months "+
 		"would have gone without a seat for more than 10 minutes. The last 13 weeks must meet that target too.",
 		float64(t.MissedPerThousand)/10)

@@ -9,12 +9,15 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 	"github.com/licet/licet/internal/system/lazy"
 )
 
 type (
-	recommendation = report.Recommendation
-	weekHour       = report.WeekHour
+	recommendation = recommend.Recommendation
+	weekHour       = stats.WeekHour
 	charge         = report.Charge
 )
 
@@ -41,7 +44,7 @@ var Verdicts = newTable([]column[recommendation]{
 func twoDecimals(x float64) string { return strconv.FormatFloat(x, 'f', 2, 64) }
 
 // PoolWords returns the PoolSentence of each pool that was simulated.
-func PoolWords(x report.Recommendation) (lines []string) {
+func PoolWords(x recommend.Recommendation) (lines []string) {
 	for _, pool := range x.Pools {
 		if pool.Why != "" {
 			lines = append(lines, PoolSentence(pool))
@@ -51,7 +54,7 @@ func PoolWords(x report.Recommendation) (lines []string) {
 }
 
 // PoolSentence says how often a pool was full, and how long users would wait with its seats.
-func PoolSentence(x report.PoolResult) string {
+func PoolSentence(x recommend.PoolResult) string {
 	full := "never had all its seats in use"
 	if x.FullDays != 0 {
 		full = "was full on " + noun.Count(x.FullDays, "day")
@@ -60,7 +63,7 @@ func PoolSentence(x report.PoolResult) string {
 }
 
 // Aim states the target of the recommendations.
-func Aim(t report.Target) string {
+func Aim(t replay.Target) string {
 	return fmt.Sprintf("The target is that at most %g %% of requests wait for more than 10 minutes, "+
 		"and that jobs wait for at most %s on average. The last 13 weeks must meet it too.",
 		float64(t.MissedPerThousand)/10, noun.Count(t.JobWaitMinutes, "minute"))
@@ -87,10 +90,10 @@ var Prices = newTable([]column[apiv1.Price]{
 })
 
 // Judged names a recommendation's product, with its vendor if other vendors use the same name.
-func Judged(x report.Recommendation) string { return noun.Joined(" of ", x.Product, x.Vendor) }
+func Judged(x recommend.Recommendation) string { return noun.Joined(" of ", x.Product, x.Vendor) }
 
 // Moves says which seats to move, such as "6 from paris to lyon".
-func Moves(list []report.Transfer) string {
+func Moves(list []recommend.Transfer) string {
 	parts := make([]string, len(list))
 	for i, x := range list {
 		parts[i] = fmt.Sprintf("%d from %s to %s", x.Seats, cmp.Or(x.From, "the contract's unallocated seats"), x.To)
@@ -110,7 +113,7 @@ var WeekHours = newTable([]column[weekHour]{
 
 // WeekGrid has the averages of a week, with a row for each hour and a column for each day. A star
 // marks an hour with denials.
-func WeekGrid(week []report.WeekHour) (header []string, rows [][]string) {
+func WeekGrid(week []stats.WeekHour) (header []string, rows [][]string) {
 	header = []string{"HOUR"}
 	rows = make([][]string, 24)
 	for hour := range rows {
@@ -141,12 +144,12 @@ func Charges(by string) noun.Table[charge] {
 }
 
 // Curves lists the simulated scenarios of some recommendations, with the columns of the what-if report.
-func Curves(list []report.Recommendation) (header []string, rows [][]string) {
-	var points []report.Scenario
+func Curves(list []recommend.Recommendation) (header []string, rows [][]string) {
+	var points []replay.Scenario
 	var subjects [][]string
 	for _, product := range list {
 		for _, pool := range product.Pools {
-			for _, point := range cmp.Or(pool.Trial, new(report.Trial)).Curve {
+			for _, point := range cmp.Or(pool.Trial, new(recommend.Trial)).Curve {
 				points = append(points, point)
 				subjects = append(subjects, []string{Judged(product), pool.Pool, scenarioLabel(pool, point, "advised"), Mark(pool, point)})
 			}
@@ -160,11 +163,11 @@ func Curves(list []report.Recommendation) (header []string, rows [][]string) {
 }
 
 // Mark labels the scenarios with today's and with the recommended seats. It is empty for the others.
-func Mark(pool report.PoolResult, x report.Scenario) string {
+func Mark(pool recommend.PoolResult, x replay.Scenario) string {
 	return scenarioLabel(pool, x, "recommended")
 }
 
-func scenarioLabel(pool report.PoolResult, x report.Scenario, recommended string) string {
+func scenarioLabel(pool recommend.PoolResult, x replay.Scenario, recommended string) string {
 	var labels []string
 	if x.More == 0 {
 		labels = append(labels, "today")

@@ -9,18 +9,20 @@ import (
 
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 type (
-	point    = report.Point
-	denial   = *report.DenialCount
+	point    = stats.Point
+	denial   = *replay.DenialCount
 	holder   = report.Holder
-	forecast = report.Forecast
-	scenario = report.Scenario
+	forecast = stats.Forecast
+	scenario = replay.Scenario
 )
 
 // Usage returns the columns of the usage report. The console adds its own column for the pool or the time.
-func Usage(split report.Split, by string) noun.Table[point] {
+func Usage(split stats.Split, by string) noun.Table[point] {
 	return slices.Concat(subjectColumns(split, func(x point) point { return x }), newTable([]column[point]{
 		{by, inList, "", func(x point) any {
 			if by == "day" {
@@ -37,20 +39,20 @@ func Usage(split report.Split, by string) noun.Table[point] {
 }
 
 // Whose names the pool, product or site of a point.
-func Whose(split report.Split, x report.Point) string {
+func Whose(split stats.Split, x stats.Point) string {
 	_, rows := subjectColumns(split, func(x point) point { return x }).List([]point{x})
 	return noun.Text(rows[0])
 }
 
 // subjectColumns returns the columns that say which pool, product or site a row is about.
-func subjectColumns[T any](split report.Split, pointOf func(T) point) noun.Table[T] {
+func subjectColumns[T any](split stats.Split, pointOf func(T) point) noun.Table[T] {
 	pool := column[T]{"pool", inList, "", func(x T) any { return pointOf(x).Pool }}
 	switch split {
-	case report.BySite:
+	case stats.BySite:
 		return newTable([]column[T]{{"site", inList, "", func(x T) any { return pointOf(x).Site }}})
-	case report.Total:
+	case stats.Total:
 		return newTable([]column[T]{{"product", inList, "", func(x T) any { return cmp.Or(pointOf(x).Product, "all") }}})
-	case report.ByProduct:
+	case stats.ByProduct:
 		return newTable([]column[T]{pool, {"product", inList, "", func(x T) any { return pointOf(x).Product }}})
 	}
 	return newTable([]column[T]{pool})
@@ -117,7 +119,7 @@ func shortDuration(d time.Duration) string {
 }
 
 // Forecasts has the columns of the report forecast. Its dates are those of UTC for every reader.
-func Forecasts(split report.Split) noun.Table[forecast] {
+func Forecasts(split stats.Split) noun.Table[forecast] {
 	date := func(t *time.Time) any {
 		if t == nil {
 			return ""
@@ -128,9 +130,9 @@ func Forecasts(split report.Split) noun.Table[forecast] {
 	return slices.Concat(subjectColumns(split, subject), newTable([]column[forecast]{
 		{"", inConsole, "Pool", func(x forecast) any { return x.Pool }},
 		{"outlook|forecast", inList, "Forecast", func(x forecast) any {
-			return codeWithText(string(x.Outlook), map[report.Outlook]string{
-				report.Unknown: "not enough data", report.Full: "already full at times",
-				report.Grows: "will run out of seats", report.Enough: "enough seats",
+			return codeWithText(string(x.Outlook), map[stats.Outlook]string{
+				stats.Unknown: "not enough data", stats.Full: "already full at times",
+				stats.Grows: "will run out of seats", stats.Enough: "enough seats",
 			}[x.Outlook])
 		}},
 		{"size", inList, "Seats", func(x forecast) any { return showIf(x.Size != 0, x.Size) }},
@@ -142,7 +144,7 @@ func Forecasts(split report.Split) noun.Table[forecast] {
 				// That is up to five seats a year, which must not read as none.
 				return twoDecimals(x.PerWeek)
 			}
-			return showIf(x.Outlook != report.Unknown && x.Outlook != report.Full, x.PerWeek)
+			return showIf(x.Outlook != stats.Unknown && x.Outlook != stats.Full, x.PerWeek)
 		}},
 		{"exhausted|runs out on", inList, "Runs out on", func(x forecast) any { return date(x.Exhausted) }},
 		{"earliest", inList, "At the earliest", func(x forecast) any { return date(x.Earliest) }},

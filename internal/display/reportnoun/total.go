@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/recommend"
 )
 
 // Total is what it costs and saves in a year to follow some recommendations. The overview, the renewal page and the
@@ -17,7 +17,7 @@ type Total struct {
 }
 
 // TotalOf adds up recommendations.
-func TotalOf(list ...report.Recommendation) (t Total) {
+func TotalOf(list ...recommend.Recommendation) (t Total) {
 	for _, x := range list {
 		t.Cost += x.Cost
 		t.Saving += x.Saving
@@ -28,7 +28,7 @@ func TotalOf(list ...report.Recommendation) (t Total) {
 }
 
 // Net is the amount that is saved, or spent in addition.
-func (t Total) Net() string { return report.Money(math.Abs(t.Saving-t.Cost), t.Currency) }
+func (t Total) Net() string { return recommend.Money(math.Abs(t.Saving-t.Cost), t.Currency) }
 
 // Effect is "saves 4,200 EUR" or "costs 4,200 EUR", or empty if the amount stays the same.
 func (t Total) Effect() string {
@@ -47,5 +47,5 @@ func (t Total) Parts() string {
 		return ""
 	}
 	return fmt.Sprintf("Dropping seats saves %s, and the additional seats cost %s.",
-		report.Money(t.Saving, t.Currency), report.Money(t.Cost, t.Currency))
+		recommend.Money(t.Saving, t.Currency), recommend.Money(t.Cost, t.Currency))
 }

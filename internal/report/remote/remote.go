@@ -8,6 +8,9 @@ import (
 
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // Ask runs a report on a node, and calls progress with the percentage done. It returns a *core.Fault, or an error of
@@ -42,11 +45,11 @@ func Ask(
 	case stream.merged.Fault != nil:
 		return nil, stream.merged.Fault
 	case stream.merged.Answer == nil:
-		return nil, &report.Fault{Code: report.Unreadable, Detail: "the node's report is incomplete"}
+		return nil, &core.Fault{Code: core.Unreadable, Detail: "the node's report is incomplete"}
 	}
-	stream.merged.Answer.Points = append([]report.Point{}, stream.merged.Points...)
+	stream.merged.Answer.Points = append([]stats.Point{}, stream.merged.Points...)
 	stream.merged.Answer.Holders = append([]report.Holder{}, stream.merged.Holders...)
-	stream.merged.Answer.Verdicts = append([]report.Recommendation{}, stream.merged.Verdicts...)
+	stream.merged.Answer.Verdicts = append([]recommend.Recommendation{}, stream.merged.Verdicts...)
 	stream.merged.Answer.Charges = append([]report.Charge{}, stream.merged.Charges...)
 	return stream.merged.Answer, nil
 }

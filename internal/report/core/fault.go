@@ -1,0 +1,34 @@
+package core
+
+import (
+	"errors"
+	"fmt"
+)
+
+// The codes of faults.
+const (
+	NoRows     = "no_rows"
+	NoPool     = "no_pool"
+	TooLong    = "too_long"
+	NoReplay   = "no_replay"
+	Unreadable = "unreadable"
+)
+
+// Fault says why a report could not be made.
+type Fault struct {
+	Code   string `json:"code"`
+	Detail string `json:"detail"`
+}
+
+func (f *Fault) Error() string { return f.Detail }
+
+// Faultf returns a Fault with a formatted detail.
+func Faultf(code, format string, args ...any) *Fault {
+	return &Fault{code, fmt.Sprintf(format, args...)}
+}
+
+// IsNoEntries reports whether an error says that the audit trail has no entries for the period.
+func IsNoEntries(err error) bool {
+	failure, ok := errors.AsType[*Fault](err)
+	return ok && failure.Code == NoRows
+}

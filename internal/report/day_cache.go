@@ -1,0 +1,224 @@
+package report
+
+import (
+	"time"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/dayrecord"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+// This file caches the day records that have no file, such as today's, so that reports don't read the same audit
+// entries again and again. That matters most where a vendor hosts many customers on one cluster.
+
+const (
+	// maxCachedSpan is the longest period whose records are cached together.
+	maxCachedSpan = 2 * calc.Day
+	// maxCachedPeriods bounds HourlyStats.periodCache.
+	maxCachedPeriods = 16
+	// A hosted customer's report waits this often and this long for today's record, and yields in between.
+	lockAttempts, lockWait = 300, 100 * time.Millisecond
+)
+
+// Release empties the caches that reports share, because day records contain people's names.
+func (h *HourlyStats) Release() {
+	cache, _ := lru.New[periodKey, *cachedPeriod](maxCachedPeriods) // it fails only for sizes below one
+	// A report that is still running adds to the old cache, so erased names don't come back.
+	h.periodCache.Store(cache)
+	h.currentDays.Store(nil)
+	h.levelCache.Purge()
+}
+
+// periodKey identifies a past period for which no stored record can be used: the first day of the audit trail, a day
+// with a gap, or a part of a day. Many hosted customers ask for the same periods.
+type periodKey struct {
+	fromMs, toMs int64
+	setbacks     int
+}
+
+type cachedPeriod struct {
+	records []*dayrecord.Record
+	remarks []core.Remark
+	until   time.Time
+}
+
+// canShare reports whether the records of a period should be built once for all hosted customers.
+func (r *dayReader) canShare(from, to time.Time) bool {
+	source := r.source
+	if source.ownPools == nil || source.Figures == nil {
+		return false
+	}
+	return from.Before(to) && to.Sub(from) <= maxCachedSpan && to.Before(source.State.Clock().Wall())
+}
+
+// sharedDayRecords returns the day records of a run's period, with the pages of all pools. It builds them only once.
+func (h *HourlyStats) sharedDayRecords(part *reportRun) ([]*dayrecord.Record, error) {
+	cache := h.periodCache.Load()
+	key := periodKey{part.question.From.UnixMilli(), part.question.To.UnixMilli(), len(part.source.Setbacks)}
+	cached, known := cache.Get(key)
+	if !known {
+		span := core.Span{From: part.question.From, To: part.question.To}
+		run := &reportRun{source: part.source.unrestricted(part.yield), question: Question{Span: span}}
+		list, err := run.buildDayRecords(nil)
+		if err != nil {
+			return nil, err
+		}
+		cached = &cachedPeriod{list, run.remarks, run.Until}
+		cache.Add(key, cached)
+	}
+	part.remarks = cached.remarks
+	part.Until = cached.until
+	return cached.records, nil
+}
+
+// unrestricted returns the source without anything that depends on the user, for results that all users share.
+func (s Source) unrestricted(yield func() error) Source {
+	return Source{
+		Path:     s.Path,
+		Last:     s.Last,
+		Now:      s.Now,
+		Setbacks: s.Setbacks,
+		Figures:  s.Figures,
+		Yield:    func(int) error { return yield() },
+	}
+}
+
+// currentDays caches the records of the last day or two, which are not stored yet. Each report continues where the
+// previous one stopped, so that a node reads today's audit entries only once.
+type currentDays struct {
+	from     time.Time
+	setbacks int
+	// semaphore guards the fields below.
+	semaphore chan struct{}
+	builder   *dayBuilder
+	finished  []*dayrecord.Record
+	failed    bool
+}
+
+func newCurrentDays(from time.Time, source Source) *currentDays {
+	return &currentDays{from: from, setbacks: len(source.Setbacks), semaphore: make(chan struct{}, 1)}
+}
+
+// tryLock gives up after a number of waits, because the report that has the lock may be blocked by a slow client.
+func (c *currentDays) tryLock(waits int, yield func() error) bool {
+	for ; waits > 0 && yield() == nil; waits-- {
+		select {
+		case c.semaphore <- struct{}{}:
+			return true
+		case <-time.After(lockWait):
+		}
+	}
+	select {
+	case c.semaphore <- struct{}{}:
+		return true
+	default:
+		return false
+	}
+}
+
+func (c *currentDays) unlock() { <-c.semaphore }
+
+// KeepToday adds the new audit entries to today's record. Otherwise a hosted customer's report would first have to
+// read what all customers have done since the last report. source is as for UpdateDayRecords.
+func (h *HourlyStats) KeepToday(source Source) {
+	h.currentDays.CompareAndSwap(nil, newCurrentDays(source.Now.UTC().Truncate(calc.Day), source))
+	current := h.currentDays.Load()
+	if current == nil || current.setbacks != len(source.Setbacks) || source.Now.Sub(current.from) > maxCachedSpan {
+		return
+	}
+	if !current.tryLock(0, nil) {
+		return
+	}
+	defer current.unlock()
+	isBehind := current.builder == nil || current.builder.ledger.Last < source.Last
+	// After a failure, the next report tries again and reports the error.
+	if !current.failed && isBehind && current.update(source) {
+		current.builder.Rows = 0
+	}
+}
+
+// Prepare fills the caches that all hosted customers share, so that the first customer doesn't have to wait for that.
+// It does so by running the reports of a customer without pools. source is as for UpdateDayRecords.
+func (h *HourlyStats) Prepare(source Source, view *fsm.View) {
+	const noSuchCustomer = "\x00"
+	source.Figures = h
+	source.State = view.Of(noSuchCustomer)
+	source.Covers = func(*fsmpb.Pool, time.Time) bool { return false }
+	questions := []Question{
+		{Kind: "usage", Per: string(stats.ByPool)},
+		{Kind: "usage", Per: string(stats.ByProduct)},
+		{Kind: "denials"},
+	}
+	for _, q := range questions {
+		q.From = core.YearBefore(source.Now)
+		_, _ = source.Answer(q) // a customer's report will return the same error
+	}
+}
+
+// addCurrentDays gives a reader the cached records from a recent midnight until now. For a hosted customer, they may
+// also start at a recent creation of the cluster. It reports whether it could. h may be nil.
+func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
+	cacheable := from.Equal(from.Truncate(calc.Day))
+	waits := 0
+	if h != nil && reader.source.ownPools != nil {
+		cacheable = cacheable || from.Equal(reader.clusterCreated)
+		waits = lockAttempts
+	}
+	if h == nil || !cacheable || from.After(reader.source.Now) || reader.source.Now.Sub(from) > maxCachedSpan {
+		return false
+	}
+	current := h.currentDaysFrom(from, reader.source)
+	if !current.tryLock(waits, reader.yield) {
+		return false
+	}
+	defer current.unlock()
+	if !current.update(reader.source.unrestricted(reader.yield)) {
+		return false
+	}
+	builder := current.builder
+	reader.records = append(reader.records, current.finished...)
+	reader.records = append(reader.records, builder.record(builder.Until, reader))
+	reader.Until = builder.Until
+	reader.Rows += builder.Rows
+	builder.Rows = 0
+	builder.source = Source{}
+	return true
+}
+
+// currentDaysFrom returns the cached records that start at a time, and replaces the cache if it has others.
+func (h *HourlyStats) currentDaysFrom(from time.Time, source Source) *currentDays {
+	current := h.currentDays.Load()
+	if current == nil || !current.from.Equal(from) || current.setbacks != len(source.Setbacks) {
+		current = newCurrentDays(from, source)
+		h.currentDays.Store(current)
+	}
+	return current
+}
+
+// update reads the new audit entries. It returns false after an error or a remark. The report then reads the entries
+// itself, and reports the problem.
+func (c *currentDays) update(source Source) bool {
+	var err error
+	if c.builder == nil {
+		r := &reportRun{source: source, question: Question{Span: core.Span{From: c.from}}}
+		c.builder, err = r.newDayBuilder(func(record *dayrecord.Record) error {
+			c.finished = append(c.finished, record)
+			return nil
+		})
+	} else if source.Last <= c.builder.ledger.Last+maxLag {
+		// Don't stop halfway if this report is cancelled, or the next one would have to read the whole day.
+		source.Yield = func(int) error { return nil }
+	}
+	c.builder.source = source
+	c.failed = err != nil || c.builder.readNewEntries() != nil || len(c.builder.remarks) > 0
+	if c.failed {
+		c.builder = nil
+		c.finished = nil
+	}
+	return !c.failed
+}

@@ -1,0 +1,153 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/dayrecord"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// This file maintains the stored day records, which save a report from reading the audit entries of whole days. Day
+// records contain names, so they are kept no longer than the audit entries. A missing or damaged one only costs time.
+const (
+	// dayRecordDir also has the files of release 552d427, which are in another format. Each version deletes what it
+	// can't read there, so no names stay behind.
+	dayRecordDir = "seat-hours"
+	// maxDayRecords bounds the files, also when a wrong clock jumps by years.
+	maxDayRecords = 5 * 366
+)
+
+// dayRecordPath returns the file of a day's record. The name includes the number of clock setbacks, because each one
+// can move audit entries to other days.
+func (s Source) dayRecordPath(date time.Time) string {
+	return filepath.Join(s.Path, dayRecordDir, fmt.Sprintf("%s.%d.sheet", date.Format(time.DateOnly), len(s.Setbacks)))
+}
+
+// daysWithRecord lists the days that have a stored record, the oldest first. A report without a running node uses
+// none, because only audit entries can be verified.
+func (s Source) daysWithRecord() (days []time.Time) {
+	if s.Last == 0 {
+		return nil
+	}
+	for _, path := range dayRecordFiles(s.Path) {
+		name, _, _ := strings.Cut(filepath.Base(path), ".")
+		if date, err := time.Parse(time.DateOnly, name); err == nil && s.dayRecordPath(date) == path {
+			days = append(days, date)
+		}
+	}
+	return days
+}
+
+func dayRecordFiles(dir string) (paths []string) {
+	entries, _ := os.ReadDir(filepath.Join(dir, dayRecordDir)) // without day records, reports read the audit entries
+	for _, e := range entries {
+		paths = append(paths, filepath.Join(dir, dayRecordDir, e.Name()))
+	}
+	return paths
+}
+
+// UpdateDayRecords stores a record for each whole day that has none yet, and deletes the records whose audit entries
+// are gone. The files must have all entries up to source.Last, and source.Now is that entry's time. It must not run
+// at the same time as EraseDayRecords or audit.Erase.
+func UpdateDayRecords(source Source) error {
+	today := source.Now.UTC().Truncate(calc.Day)
+	first := &reportRun{source: source}
+	if err := first.seek(time.Time{}); core.IsNoEntries(err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	firstWholeDay := first.From.Add(calc.Day - 1).Truncate(calc.Day)
+	from := calc.Later(firstWholeDay, today.Add(-maxDayRecords*calc.Day))
+	keep := map[string]bool{}
+	for _, date := range source.daysWithRecord() {
+		keep[source.dayRecordPath(date)] = !date.Before(from) && date.Before(today)
+	}
+	for _, path := range dayRecordFiles(source.Path) {
+		if keep[path] {
+			continue
+		}
+		if err := os.Remove(path); err != nil {
+			return err
+		}
+	}
+	for keep[source.dayRecordPath(from)] {
+		from = from.Add(calc.Day)
+	}
+	if !from.Before(today) {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Join(source.Path, dayRecordDir), 0o700); err != nil {
+		return err
+	}
+	r := &reportRun{source: source, question: Question{Span: core.Span{From: from}}, visiblePools: map[string]bool{}}
+	builder, err := r.newDayBuilder(func(record *dayrecord.Record) error {
+		if record.Date.Before(r.From) || !record.Date.Before(today) || keep[source.dayRecordPath(record.Date)] {
+			return nil
+		}
+		return record.Write(source.dayRecordPath(record.Date))
+	})
+	if err != nil {
+		return err
+	}
+	return builder.readNewEntries()
+}
+
+// EraseDayRecords removes the names of forgotten users from the day records (rule R4), and deletes the records that
+// start before a time (rule R3).
+func EraseDayRecords(trail string, names *trail.Eraser, beforeMs int64, yield func() error) error {
+	for _, path := range dayRecordFiles(trail) {
+		if err := cmp.Or(eraseDayRecord(path, names, beforeMs, yield), yield()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// eraseDayRecord rewrites one file without the forgotten names. It deletes the file if it is too old, is damaged, or
+// can't be erased with certainty.
+func eraseDayRecord(path string, names *trail.Eraser, beforeMs int64, yield func() error) error {
+	record, err := dayrecord.Open(path, new([]byte), dayrecord.GroupMask(nil), func(_, _ []byte, _ int) bool { return true })
+	if err != nil {
+		return os.Remove(path)
+	}
+	defer record.Close()
+	if record.Date.UnixMilli() < beforeMs {
+		return os.Remove(path)
+	}
+	if record.StartsAfter >= names.Last() {
+		return nil
+	}
+	changed := false
+	for key, page := range record.Pages {
+		var erased []byte
+		erase, certain := names.ForPool(key.Pool, record.StartsAfter)
+		hasName := false
+		encoded, err := record.ReadPage(key, nil)
+		decodeErr := new(dayrecord.Decoder).Decode(encoded, record.Date, func(event *events.Event) {
+			hasName = erase(event.Checkout) || erase(event.Definition) || hasName
+			erased = dayrecord.AppendEvent(erased, record.Date, event)
+		})
+		if err != nil || decodeErr != nil || hasName && !certain {
+			return os.Remove(path)
+		}
+		page.Compressed = dayrecord.Compress(erased)
+		changed = changed || hasName
+		record.Pages[key] = page
+		if yield() != nil {
+			return yield()
+		}
+	}
+	if !changed {
+		return nil
+	}
+	return record.Write(path)
+}

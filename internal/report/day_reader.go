@@ -1,0 +1,223 @@
+package report
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/dayrecord"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/replay"
+)
+
+// dayReader reads the events of a report's period pool by pool, from one kind of page. It uses the stored day
+// records, and builds the missing ones from the audit entries.
+type dayReader struct {
+	*reportRun
+	kind    int
+	start   time.Time
+	records []*dayrecord.Record
+	// clusterCreated is the time of audit entry 1, if the audit trail still has it.
+	clusterCreated time.Time
+	// productPattern is the question's product with spaces around it, as a page lists its products.
+	productPattern []byte
+	buffer         []byte
+}
+
+// withDayReader calls read with a reader for one kind of page. Requests are read from a day before the report starts,
+// because with a different number of seats, different people would hold them at the start.
+func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
+	oldest := &reportRun{source: r.source, question: Question{Span: core.Span{To: r.question.To}}}
+	if err := cmp.Or(r.seek(r.question.From), oldest.seek(time.Time{})); err != nil {
+		return err
+	}
+	reader := &dayReader{reportRun: r, kind: kind, start: r.From, productPattern: []byte(" " + r.question.Product + " ")}
+	if oldest.startAfter == 0 {
+		reader.clusterCreated = oldest.From
+	}
+	if kind == dayrecord.RequestsPage {
+		reader.start = calc.Later(r.From.Truncate(calc.Day).Add(-calc.Day), oldest.From)
+	}
+	defer func() {
+		for _, record := range reader.records {
+			record.Close()
+		}
+	}()
+	if err := reader.openRecords(); err != nil {
+		return err
+	}
+	return read(reader)
+}
+
+func (r *dayReader) wantsPage(pool, products []byte, kind int) bool {
+	if r.question.Pool != "" {
+		return kind == r.kind && string(pool) == r.question.Pool
+	}
+	return kind == r.kind && r.source.ownPools.Contains(pool) && (r.question.Product == "" || bytes.Contains(products, r.productPattern))
+}
+
+// openRecords opens the stored records of the period, and builds the records for the time before, between and after
+// them.
+func (r *dayReader) openRecords() error {
+	next := r.start
+	end := r.endTime(r.source.Now)
+	groups := dayrecord.GroupMask(r.source.ownPools)
+	for _, date := range r.source.daysWithRecord() {
+		if date.Before(next) || date.Add(calc.Day).After(end) {
+			continue
+		}
+		record, err := dayrecord.Open(r.source.dayRecordPath(date), &r.buffer, groups, r.wantsPage)
+		if err != nil {
+			continue
+		}
+		if record.HasRemarks {
+			record.Close()
+			continue
+		}
+		before, err := r.buildRecords(next, date)
+		r.records = append(r.records, before...)
+		r.records = append(r.records, record)
+		next = date.Add(calc.Day)
+		r.Until = date.Add(calc.Day)
+		if cmp.Or(err, r.yield()) != nil {
+			return cmp.Or(err, r.stopErr)
+		}
+	}
+	return r.addRemainingRecords(next)
+}
+
+// addRemainingRecords adds the records for the time after the last stored one.
+func (r *dayReader) addRemainingRecords(next time.Time) error {
+	// The audit trail, or a day in the user's time zone, may start in the middle of a day of UTC.
+	if midnight := next.Add(calc.Day - 1).Truncate(calc.Day); !r.isPastEnd(midnight) && r.canShare(next, midnight) {
+		before, err := r.buildRecords(next, midnight)
+		r.records = append(r.records, before...)
+		next = midnight
+		if err != nil {
+			return err
+		}
+	}
+	if !r.isPastEnd(r.source.Now) && r.source.Figures.addCurrentDays(r, next) {
+		return r.stopErr
+	}
+	rest, err := r.buildRecords(next, r.question.To)
+	r.records = append(r.records, rest...)
+	return err
+}
+
+// buildRecords builds the records of a period from its audit entries. A zero to means up to the last entry.
+func (r *dayReader) buildRecords(from, to time.Time) (list []*dayrecord.Record, err error) {
+	if !to.IsZero() && !from.Before(to) {
+		return nil, nil
+	}
+	// Building records accounts for at most half of the progress. Each call takes half of what is left of that.
+	donePercent := r.percent + (50-min(r.percent, 50))/2
+	err = r.runPart(core.Span{Pool: r.question.Pool, From: from, To: to}, donePercent, func(part *reportRun) error {
+		if r.canShare(from, to) {
+			list, err = r.source.Figures.sharedDayRecords(part)
+		} else {
+			list, err = part.buildDayRecords(r)
+		}
+		r.Until = calc.Later(r.Until, part.Until)
+		return err
+	})
+	if core.IsNoEntries(err) {
+		// The oldest seat snapshot may be from a day before the oldest audit entry.
+		return nil, nil
+	}
+	return list, err
+}
+
+// buildDayRecords builds the records of the run's period from the audit entries. reader is as for dayBuilder.record.
+func (r *reportRun) buildDayRecords(reader *dayReader) (list []*dayrecord.Record, err error) {
+	builder, err := r.newDayBuilder(func(record *dayrecord.Record) error {
+		list = append(list, record)
+		return nil
+	})
+	if err == nil {
+		err = builder.readNewEntries()
+	}
+	if err == nil && !builder.date.IsZero() && !builder.date.Equal(r.question.To) {
+		list = append(list, builder.record(r.Until, reader))
+	}
+	return list, err
+}
+
+// eachPool visits the pools that the report is about, or only those in which somebody got no seat at once.
+func (r *dayReader) eachPool(onlyDenied bool, visit func(pool string) error) error {
+	pools := map[string]bool{}
+	for _, record := range r.records {
+		for key, page := range record.Pages {
+			relevant := page.HasDenials || !onlyDenied || r.question.Pool != ""
+			if relevant && !pools[key.Pool] && r.wantsPage([]byte(key.Pool), []byte(page.Products), key.Kind) {
+				pools[key.Pool] = true
+			}
+		}
+	}
+	for i, pool := range slices.Sorted(maps.Keys(pools)) {
+		r.percent = max(r.percent, 100*i/len(pools))
+		if err := visit(pool); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// visitEvents visits the events of a pool that the user may see.
+func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) (err error) {
+	isVisible := func(p *fsmpb.Pool, at time.Time) bool { return r.source.Covers == nil || r.source.Covers(p, at) }
+	pageDecoder := dayrecord.Decoder{Pool: pool}
+	key := dayrecord.PageKey{Pool: pool, Kind: r.kind}
+	site := ""
+	visible := isVisible(&fsmpb.Pool{Name: pool}, r.start)
+	for i := 0; i < len(r.records) && err == nil; i++ {
+		if err := r.loadPage(i, key); err != nil {
+			return err
+		}
+		err = pageDecoder.Decode(r.buffer, r.records[i].Date, func(event *events.Event) {
+			if event.Kind == events.Defined {
+				site = event.Definition.Pool.Site
+				visible = isVisible(event.Definition.Pool, event.At)
+			}
+			event.Site = site
+			r.poolFound = r.poolFound || visible
+			// Ends are always passed on, or a lease would last for ever once its pool is no longer visible.
+			if visible || event.Kind == events.Returned || event.Kind == events.Dequeued {
+				visit(event)
+			}
+		})
+		err = cmp.Or(err, r.yield())
+	}
+	return err
+}
+
+// loadPage reads a page of the i-th record into the buffer. If the record is damaged, it is rebuilt from the audit
+// entries.
+func (r *dayReader) loadPage(i int, key dayrecord.PageKey) (err error) {
+	record := r.records[i]
+	if r.buffer, err = record.ReadPage(key, r.buffer[:0]); err == nil {
+		return nil
+	}
+	rebuilt, buildErr := r.buildRecords(record.Date, record.Date.Add(calc.Day))
+	if buildErr != nil || len(rebuilt) == 0 {
+		return cmp.Or(buildErr, err)
+	}
+	record.Close()
+	r.records[i] = rebuilt[0]
+	r.buffer, err = rebuilt[0].ReadPage(key, nil)
+	return err
+}
+
+// readDemand collects the requests of a pool.
+func (r *dayReader) readDemand(pool, product string, onlyDenied bool) (*replay.Demand, error) {
+	demand := &replay.Demand{
+		Span: core.Span{Pool: pool, Product: product, From: r.From, To: r.question.To}, Within: r.question.Within, Yield: r.yield,
+		StartMs: r.start.UnixMilli(), OnlyDenied: onlyDenied, Gaps: r.gaps,
+	}
+	return demand, r.visitEvents(pool, demand.Add)
+}

@@ -1,0 +1,105 @@
+package dayrecord
+
+import (
+	"cmp"
+	"math"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/internal/varint"
+)
+
+// AppendEvent encodes an event of a day: its time, IDs and count, and then its details as one string. Many events
+// have the same details. Marshalling their messages can't fail.
+func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
+	var message, leaseMessage []byte
+	switch event.Kind {
+	case events.Defined:
+		message, _ = event.Definition.MarshalVTStrict()
+	case events.SeatTimeUsed:
+		message, _ = event.Checkout.MarshalVTStrict()
+	case events.Granted:
+		lease := event.LeaseRecord
+		// A machine without a name shares no seat, like a borrow.
+		unshared := lease.Borrow || lease.Seat == "" && names.Machine(event.Client) == "localhost"
+		record := &fsmpb.LeaseRecord{Seat: lease.Seat, Sessions: lease.Sessions, SeatNumbers: lease.SeatNumbers, Borrow: unshared}
+		leaseMessage, _ = record.MarshalVTStrict()
+		fallthrough
+	case events.Denied, events.Queued, events.ServerQueued, events.ServerDequeued:
+		message, _ = events.EssentialFields(event.Checkout).MarshalVTStrict()
+	default:
+	}
+	//nolint:gosec // G115: a time before midnight wraps around here, and wraps back when it is decoded
+	sinceMs := uint64(event.At.UnixMilli() - date.UnixMilli())
+	// Repeats and Seats share one number, because no event has both.
+	b = varint.AppendNumbers(b, sinceMs, event.Lease, event.Ticket, event.Repeats+uint64(max(event.Seats, 0)))
+	details := varint.AppendNumbers(nil, uint64(max(event.Kind, 0)), event.Cost)
+	details = varint.AppendText(details, string(event.Code))
+	details = varint.AppendText(details, message)
+	details = varint.AppendText(details, leaseMessage)
+	return varint.AppendText(b, details)
+}
+
+// Decoder decodes one pool's events. It caches them by their details, so that it unmarshals equal details only once.
+type Decoder struct {
+	Pool      string
+	byDetails map[string]*events.Event
+}
+
+// Decode visits the events of a decompressed page. Each event is valid only during the call.
+func (d *Decoder) Decode(data []byte, date time.Time, visit func(*events.Event)) error {
+	const maxCached = 100_000
+	if d.byDetails == nil || len(d.byDetails) > maxCached {
+		d.byDetails = map[string]*events.Event{}
+	}
+	in := varint.Reader{Data: data}
+	midnight := date.UnixMilli()
+	for len(in.Data) > 0 {
+		ms := in.Uint64()
+		lease := in.Uint64()
+		ticket := in.Uint64()
+		count := in.Uint64()
+		details := in.Bytes()
+		event := d.byDetails[string(details)]
+		if event == nil {
+			event = &events.Event{Pool: d.Pool}
+			if err := decodeDetails(event, details); err != nil {
+				return err
+			}
+			d.byDetails[string(details)] = event
+		}
+		event.At = calc.TimeFromMs(midnight + int64(ms)) //nolint:gosec // G115: see AppendEvent
+		event.Lease = lease
+		event.Ticket = ticket
+		if event.Kind == events.SeatTimeUsed {
+			event.Seats = int64(count & math.MaxInt64)
+		} else {
+			event.Repeats = count
+		}
+		event.CarriedOver = event.At.Before(date)
+		visit(event)
+	}
+	return nil
+}
+
+func decodeDetails(event *events.Event, details []byte) error {
+	in := varint.Reader{Data: details}
+	event.Kind = events.Kind(in.Int48())
+	event.Cost = in.Uint64()
+	event.Code = refusals.Code(in.Bytes())
+	if event.Kind == events.Defined {
+		event.Definition = &fsmpb.PoolRecord{Pool: new(fsmpb.Pool)}
+		return event.Definition.UnmarshalVT(in.Bytes())
+	}
+	event.Checkout = new(fsmpb.Checkout)
+	event.LeaseRecord = new(fsmpb.LeaseRecord)
+	err := cmp.Or(event.Checkout.UnmarshalVT(in.Bytes()), event.LeaseRecord.UnmarshalVT(in.Bytes()))
+	event.Product = event.Checkout.Product
+	event.User = event.Checkout.User
+	event.Client = event.Checkout.Client
+	return err
+}

@@ -1,0 +1,264 @@
+package events
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+)
+
+// The command numbers, which identify a command if the audit trail omits its body.
+const (
+	kindCheckout   = 43
+	kindClaimOffer = 50
+)
+
+// maxExpiryDelay is the longest time that the leader takes to apply the expiry of a lease.
+const maxExpiryDelay = 10 * time.Second
+
+// inferenceState is the part of a Ledger that only old audit entries need.
+type inferenceState struct {
+	// changesListed is true from the first audit entry that lists its changes. Nothing is inferred after it.
+	changesListed bool
+	// lingering are the leases that linger, the oldest first.
+	lingering map[UserKey][]*Lease
+	// offersDue are the pools in which an offer may be due.
+	offersDue map[*poolState]bool
+	// ticketsExamined counts the tickets that were considered for an offer. A test uses it to bound the work.
+	ticketsExamined uint64
+}
+
+// kindOfItem returns kindCheckout if an item of a bulk command is a checkout, and 0 for a renewal or a check-in.
+func kindOfItem(item *fsmpb.Body, outcome *fsmpb.Outcome) uint32 {
+	if item.GetCheckout() != nil {
+		return kindCheckout
+	}
+	if item.GetKind() == nil && outcome.GetRefusal() != nil && findFact(outcome.Refusal, "lease") == nil {
+		return kindCheckout
+	}
+	return 0
+}
+
+func findFact(refusal *fsmpb.Refusal, name string) *fsmpb.Fact {
+	for _, f := range refusal.Facts {
+		if f.Name == name {
+			return f
+		}
+	}
+	return nil
+}
+
+// inferChanges works out the changes of seats from one command's outcome.
+func (l *Ledger) inferChanges(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
+	switch {
+	case outcome.Refusal != nil:
+		l.inferRefusal(kind, body, outcome)
+		return
+	case outcome.GetLease().GetLease().GetPool() != "":
+		l.inferGrant(body, outcome)
+	case outcome.GetLeaseEnded() != nil && !outcome.GetLeaseEnded().Already:
+		l.inferCheckIn(outcome.GetLeaseEnded().Lease, body.GetCheckIn() != nil || kind == 0)
+	case outcome.GetTicket().GetTicket() != nil:
+		l.inferTicket(outcome.GetTicket())
+		if body.GetKeepTicket() != nil {
+			// Renewing a ticket frees nothing, and looks the same under later rules.
+			return
+		}
+	case outcome.GetProject().GetProject() != nil:
+		project := outcome.GetProject().Project
+		l.convertProject(SharedKey{project.Pool, project.Project}, project.Product, 1)
+	case outcome.GetExpired() != nil:
+		l.inferExpiry(outcome.GetExpired())
+	case outcome.GetPool().GetPool().GetPool() != nil:
+		l.inferPool(body, outcome.GetPool())
+	default:
+		return
+	}
+	l.inferOffers()
+}
+
+func (l *Ledger) inferRefusal(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
+	if kind != kindCheckout && kind != kindClaimOffer {
+		return
+	}
+	checkout := l.checkoutOf(body, outcome)
+	if checkout == nil {
+		// The body was too long for the audit trail.
+		checkout = &fsmpb.Checkout{Pool: findFact(outcome.Refusal, "pool").GetText(), Product: findFact(outcome.Refusal, "product").GetText()}
+	}
+	l.emitDenial(checkout, body, outcome.Refusal)
+}
+
+func (l *Ledger) inferGrant(body *fsmpb.Body, outcome *fsmpb.Outcome) {
+	record := outcome.GetLease().Lease
+	checkout := l.checkoutOf(body, outcome)
+	claimed := body.GetClaimOffer().GetTicket()
+	pool := l.pool(record.Pool)
+	l.removeTicket(claimed)
+	if record.Project == "" && pool.Pool.Linger > 0 {
+		// The new lease takes over the seats of one that lingers for the same user.
+		list := l.lingering[UserKey{record.Pool, record.Product, record.User}]
+		if i := slices.IndexFunc(list, func(lease *Lease) bool { return !l.hasJustExpired(lease.Ends) }); i >= 0 {
+			l.endLease(list[i].ID)
+		}
+	}
+	if l.shared[SharedKey{record.Pool, record.Project}] != nil {
+		// The project is open, so the user needs no ticket for its token.
+		forSameToken := func(queued *ticket) bool {
+			wanted := queued.checkout
+			return wanted.Project == record.Project && wanted.User == record.User && wanted.Product == record.Product
+		}
+		if i := slices.IndexFunc(pool.tickets, forSameToken); i >= 0 {
+			l.removeTicket(pool.tickets[i].id)
+		}
+	}
+	l.beginLease(outcome.GetLease(), l.addedSeats(record), checkout, claimed)
+}
+
+// hasJustExpired reports whether an expiry is due but not applied yet. An expiry that is long overdue was postponed
+// by an outage (rule D2).
+func (l *Ledger) hasJustExpired(end time.Time) bool {
+	return !l.End.Before(end) && l.End.Sub(end) <= maxExpiryDelay
+}
+
+// inferCheckIn ends a lease, or lets it linger if its user checked it in and the pool has a linger time.
+func (l *Ledger) inferCheckIn(id uint64, checkedIn bool) {
+	if lease := l.Leases[id]; lease != nil && checkedIn && lease.Project == "" && l.pool(lease.Pool).Pool.Linger > 0 {
+		l.startLinger(lease, l.lingersUntil(lease))
+	} else {
+		l.endLease(id)
+	}
+}
+
+func (s *inferenceState) noteLingering(lease *Lease) {
+	key := lease.UserKey()
+	i, _ := slices.BinarySearchFunc(s.lingering[key], lease.ID, func(l *Lease, id uint64) int { return cmp.Compare(l.ID, id) })
+	s.lingering[key] = slices.Insert(s.lingering[key], i, lease)
+}
+
+func (s *inferenceState) forgetLingering(lease *Lease) {
+	key := lease.UserKey()
+	s.lingering[key] = slices.DeleteFunc(s.lingering[key], func(l *Lease) bool { return lease == l })
+	if len(s.lingering[key]) == 0 {
+		delete(s.lingering, key)
+	}
+}
+
+func (l *Ledger) inferTicket(status *fsmpb.TicketStatus) {
+	record := status.Ticket
+	if status.Gone || record.Ask == nil {
+		l.removeTicket(record.Id)
+		return
+	}
+	if l.tickets[record.Id] == nil {
+		// Under the first rules, a new ticket replaced the user's expired ticket for the same product.
+		for _, queued := range slices.Clone(l.pool(record.Ask.Pool).tickets) {
+			if queued.checkout.User == record.Ask.User && queued.checkout.Product == record.Ask.Product && !queued.ends.After(l.End) {
+				l.removeTicket(queued.id)
+			}
+		}
+	}
+	l.restoreTicket(status)
+}
+
+// inferExpiry ends expired leases and tickets in the same order as the state machine did, because the seats that one
+// frees are offered before the next one ends.
+func (l *Ledger) inferExpiry(expired *fsmpb.Expired) {
+	type end struct {
+		lease, ticket uint64
+		at            time.Time
+	}
+	var ends []end
+	for _, id := range expired.Leases {
+		if known := l.Leases[id]; known != nil && !known.Borrowed {
+			ends = append(ends, end{lease: id, at: known.Ends})
+			continue
+		}
+		// Borrows end by the wall clock, before all others.
+		l.endLease(id)
+		l.inferOffers()
+	}
+	for _, id := range slices.Concat(expired.Offers, expired.Tickets) {
+		if queued := l.findTicket(id); queued != nil {
+			ends = append(ends, end{ticket: id, at: queued.ends})
+		}
+	}
+	slices.SortFunc(ends, func(a, b end) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.lease+a.ticket, b.lease+b.ticket)) })
+	for _, e := range ends {
+		l.endLease(e.lease)
+		l.removeTicket(e.ticket)
+		l.inferOffers()
+	}
+}
+
+// inferPool applies a pool's new definition, and ends the leases and tickets that the change ended.
+func (l *Ledger) inferPool(body *fsmpb.Body, changed *fsmpb.PoolChanged) {
+	for _, id := range changed.Leases {
+		l.endLease(id)
+	}
+	for _, id := range changed.Tickets {
+		l.removeTicket(id)
+	}
+	if body.GetActivatePool() != nil && !changed.Pool.Active {
+		for _, queued := range l.pool(changed.Pool.Pool.Name).tickets {
+			l.setOffer(queued, 0)
+		}
+	}
+	l.definePool(changed.Pool, changed.Deleted)
+}
+
+// inferOffers holds free seats for waiting requests (rules Q1, Q2). The audit entries don't record who got an offer, but
+// one must have been made, because no request waits while seats are free. That inference doesn't hold for
+// shared pools or pools with reservations, so their offers count only from the first audit entry that mentions
+// them.
+func (l *Ledger) inferOffers() {
+	reserves := func(p *fsmpb.PoolProduct) bool { return len(p.Reservations) > 0 }
+	for pool := range l.offersDue {
+		delete(l.offersDue, pool)
+		if pool.Active && !pool.Deleting && !pool.Pool.Shared && !slices.ContainsFunc(pool.Pool.Products, reserves) {
+			for l.inferNextOffer(pool) {
+			}
+		}
+	}
+}
+
+// inferNextOffer makes an offer to the first ticket of a pool that can have seats, and reports whether there was one.
+func (l *Ledger) inferNextOffer(pool *poolState) bool {
+	var cappedProducts []string
+	for _, queued := range pool.tickets {
+		l.ticketsExamined++
+		wanted := queued.seats()
+		product := queued.checkout.Product
+		switch {
+		case len(cappedProducts) == len(pool.waiting):
+			return false
+		case queued.offered() || slices.Contains(cappedProducts, product):
+		case uint64(max(pool.used+wanted, 0)) > pool.Pool.Size || l.hasJustExpired(queued.ends):
+			return false
+		case uint64(max(pool.usedByProduct[product]+wanted, 0)) > seats.UsableSeats(pool.Pool, product):
+			cappedProducts = append(cappedProducts, product)
+		default:
+			l.setOffer(queued, wanted)
+			return queued.offered()
+		}
+	}
+	return false
+}
+
+// countWaiting changes the number of tickets that wait for an offer.
+func (s *inferenceState) countWaiting(pool *poolState, queued *ticket, delta int) {
+	pool.waiting[queued.checkout.Product] += delta
+	if pool.waiting[queued.checkout.Product] == 0 {
+		delete(pool.waiting, queued.checkout.Product)
+	}
+	s.markOfferDue(pool)
+}
+
+// markOfferDue notes a change that may free seats for the pool's queue.
+func (s *inferenceState) markOfferDue(pool *poolState) {
+	if len(pool.waiting) > 0 {
+		s.offersDue[pool] = true
+	}
+}

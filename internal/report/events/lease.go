@@ -1,0 +1,236 @@
+package events
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// holding is a number of seats that one lease, offer or project occupies, and who is charged for them.
+type holding struct {
+	pool, product    string
+	user, costCentre string
+	groups           []string
+	seats            int64
+}
+
+// Lease is a lease that is active according to the audit entries.
+type Lease struct {
+	ID                          uint64
+	Pool, Product, User, Client string
+	Project                     string
+	// Seats is 0 for a connection to a project, whose token is one seat.
+	Seats uint64
+	// Since is when the lease was granted, Renewed is its last renewal, and Ends is when it expires without another
+	// one.
+	Since, Renewed, Ends time.Time
+	Borrowed, Lingering  bool
+	held                 holding
+	// ReportedIdle is true if its program reported that nobody has used it for longer than the pool allows.
+	ReportedIdle bool
+	// External is true if a monitored server has granted the lease.
+	External bool
+	// SharedKey identifies the seats that the lease shares with others. It is zero if the lease has its own.
+	SharedKey SharedKey
+}
+
+// sharedHolding has seats that several leases share: a project token, or the seat of one person or host with several
+// sessions. The user of the first lease is charged.
+type sharedHolding struct {
+	held       holding
+	leaseCount int
+	// weight is how many of the pool's seats or units one session takes.
+	weight int64
+}
+
+// SharedKey identifies a sharedHolding.
+type SharedKey struct{ pool, name string }
+
+// sharedKeyOf returns the key of a lease's shared seats, or zero. A project's name can't collide with a
+// seats.HoldingKey.
+func sharedKeyOf(record *fsmpb.LeaseRecord) SharedKey {
+	if record.Project == "" && record.Seat == "" {
+		return SharedKey{}
+	}
+	return SharedKey{record.Pool, cmp.Or(record.Project, seats.HoldingKey(record))}
+}
+
+// UserKey identifies one user of a product in a pool.
+type UserKey struct{ Pool, Product, User string }
+
+// setSeats sets how many seats a holding has, and emits the change.
+func (l *Ledger) setSeats(held *holding, seats int64) {
+	delta := seats - held.seats
+	if delta == 0 {
+		return
+	}
+	pool := l.pool(held.pool)
+	l.markOfferDue(pool)
+	held.seats = seats
+	pool.used += delta
+	pool.usedByProduct[held.product] += delta
+	l.emit(l.usageEvent(held, delta))
+}
+
+func (l *Ledger) usageEvent(held *holding, seats int64) *Event {
+	pool := l.pool(held.pool)
+	if pool.Watch.GetStale() {
+		// The usage is unknown, so nobody is charged (rule O7).
+		seats = 0
+	}
+	return &Event{
+		Kind: UsageChanged, At: l.End, Pool: held.pool, Product: held.product, Site: pool.Pool.Site,
+		User: held.user, CostCentre: held.costCentre, Groups: held.groups, Seats: seats,
+	}
+}
+
+// holdings yields the holdings of a pool that have seats.
+func (l *Ledger) holdings(pool string) iter.Seq[*holding] {
+	return func(yield func(*holding) bool) {
+		if l.pool(pool).used == 0 {
+			return
+		}
+		more := true
+		visit := func(held *holding) {
+			if more && held.pool == pool && held.seats != 0 {
+				more = yield(held)
+			}
+		}
+		for _, lease := range l.Leases {
+			visit(&lease.held)
+		}
+		for _, shared := range l.shared {
+			visit(&shared.held)
+		}
+		for _, held := range l.pool(pool).totals {
+			visit(held)
+		}
+		for _, queued := range l.pool(pool).tickets {
+			visit(&queued.offer)
+		}
+	}
+}
+
+// beginLease adds a lease that raises the seats in use by count. If the lease shares its seats, they belong to its
+// sharedHolding.
+func (l *Ledger) beginLease(status *fsmpb.LeaseStatus, count int64, checkout *fsmpb.Checkout, ticket uint64) *Lease {
+	record := status.Lease
+	since := l.clampTime(status.Lease.SinceMs)
+	lease := &Lease{
+		ID: record.Id, Pool: record.Pool, Product: record.Product, User: record.User, Client: record.Client, Project: record.Project, Seats: record.Count,
+		Since: since, Renewed: since, Ends: calc.TimeFromMs(status.EndsMs), Borrowed: record.Borrow, External: record.Outside, SharedKey: sharedKeyOf(record),
+		held: holding{pool: record.Pool, product: record.Product, user: record.User, costCentre: record.CostCentre, groups: record.Groups},
+	}
+	if lease.held.groups == nil {
+		// Leases of earlier rules don't keep their groups.
+		lease.held.groups = checkout.Groups
+	}
+	l.endLease(record.Id)
+	l.Leases[record.Id] = lease
+	if key := lease.SharedKey; key.pool != "" {
+		if l.shared[key] == nil {
+			l.shared[key] = &sharedHolding{held: lease.held}
+		}
+		l.shared[key].leaseCount++
+		//nolint:gosec // G115: a quantity is far below 2^63
+		l.shared[key].weight = int64(seats.Weight(record))
+	}
+	held := l.holdingOf(lease)
+	l.setSeats(held, held.seats+count)
+	l.emitRequest(Granted, checkout, &Event{At: since, Cost: record.Charge.GetCost(), Lease: record.Id, Ticket: ticket, LeaseRecord: record})
+	return lease
+}
+
+// holdingOf returns the holding that has a lease's seats.
+func (l *Ledger) holdingOf(lease *Lease) *holding {
+	if lease.SharedKey.pool != "" {
+		return &l.shared[lease.SharedKey].held
+	}
+	return &lease.held
+}
+
+func (l *Ledger) lingersUntil(lease *Lease) time.Time {
+	return l.End.Add(time.Duration(l.pool(lease.Pool).Pool.Linger) * time.Second)
+}
+
+// startLinger marks a lease as checked in, while its seats stay reserved for its user.
+func (l *Ledger) startLinger(lease *Lease, until time.Time) {
+	lease.Lingering = true
+	lease.Ends = until
+	l.noteLingering(lease)
+	l.emitReturn(lease, l.End)
+}
+
+func (l *Ledger) emitReturn(lease *Lease, at time.Time) {
+	l.emit(&Event{
+		Kind: Returned, At: at, Pool: lease.Pool, Product: lease.Product, Site: l.pool(lease.Pool).Pool.Site,
+		User: lease.User, Client: lease.Client, Lease: lease.ID,
+	})
+}
+
+// endLease removes a lease, and frees the seats that it still has.
+func (l *Ledger) endLease(id uint64) { l.endLeaseAt(id, l.End) }
+
+// endLeaseAt is like endLease, for a lease whose holder finished at an earlier time.
+func (l *Ledger) endLeaseAt(id uint64, at time.Time) {
+	lease := l.Leases[id]
+	if lease == nil {
+		return
+	}
+	delete(l.Leases, id)
+	l.setSeats(&lease.held, 0)
+	if key := lease.SharedKey; key.pool != "" {
+		shared := l.shared[key]
+		shared.leaseCount--
+		if shared.leaseCount == 0 {
+			delete(l.shared, key)
+			l.setSeats(&shared.held, 0)
+		}
+	}
+	if lease.Lingering {
+		l.forgetLingering(lease)
+	} else {
+		l.emitReturn(lease, at)
+	}
+}
+
+// IsSession reports whether the lease shares its seats with other sessions of the same person or host.
+func (l *Lease) IsSession() bool { return l.SharedKey.pool != "" && l.Project == "" }
+
+// SharedSeats returns the seats or units that one session takes, and how many all sessions that share them have.
+func (l *Ledger) SharedSeats(session *Lease) (perSession, total int64) {
+	shared := l.shared[session.SharedKey]
+	return shared.weight, shared.held.seats
+}
+
+// UserKey returns the lease's pool, product and user.
+func (l *Lease) UserKey() UserKey { return UserKey{l.Pool, l.Product, l.User} }
+
+// convertProject moves a project and its connections to another product.
+func (l *Ledger) convertProject(key SharedKey, product string, seats int64) {
+	project := l.shared[key]
+	if project == nil || project.held.product == product {
+		return
+	}
+	l.setSeats(&project.held, 0)
+	project.held.product = product
+	l.setSeats(&project.held, seats)
+	for _, lease := range l.Leases {
+		if lease.Pool == key.pool && lease.Project == key.name {
+			lease.Product = product
+		}
+	}
+}
+
+// SortedLeases returns the active leases, the oldest first.
+func (l *Ledger) SortedLeases() []*Lease {
+	return slices.SortedFunc(maps.Values(l.Leases), func(a, b *Lease) int {
+		return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID))
+	})
+}

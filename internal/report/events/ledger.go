@@ -1,0 +1,290 @@
+package events
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// KindRestore is the command number of the audit entry that marks a restored backup.
+const KindRestore = 10000
+
+// expiryGrace is how long after its expiry a lease is presumed to have ended, if audit entries are missing.
+const expiryGrace = time.Hour
+
+// Ledger reads audit entries in order, tracks who has which seats, and emits an Event for each change. It knows of
+// seats that were checked out before its first entry only from a seat snapshot.
+type Ledger struct {
+	emit   func(*Event)
+	Pools  map[string]*poolState
+	Leases map[uint64]*Lease
+	shared map[SharedKey]*sharedHolding
+	// tickets maps each ticket that waits or has an offer to its pool.
+	tickets map[uint64]*poolState
+	inferenceState
+	// totalsOnly is true after SwitchToTotals. Changes of usage then name no user, and Flush emits them.
+	totalsOnly bool
+	pending    pendingChange
+	// Outcomes caches decoded outcomes. It may be nil.
+	Outcomes *audit.Outcomes
+
+	// First and Last are the numbers of the first and the last audit entry, and Begin and End are their times.
+	// Missing counts the entries between them that were not there.
+	First, Last, Missing uint64
+	Begin, End           time.Time
+	// lastGap is the end of the last gap in the entries, or zero if a snapshot has been loaded since.
+	lastGap, lastSweep time.Time
+	// Incomplete is true if the last audit entry changed more seats than it lists.
+	Incomplete bool
+	// repeats counts the denials that were compacted into the current entry.
+	repeats uint64
+}
+
+// NewLedger returns a ledger that calls emit for each event as it goes through the audit entries.
+func NewLedger(emit func(*Event)) *Ledger {
+	return &Ledger{
+		emit:           emit,
+		Pools:          map[string]*poolState{},
+		Leases:         map[uint64]*Lease{},
+		shared:         map[SharedKey]*sharedHolding{},
+		tickets:        map[uint64]*poolState{},
+		inferenceState: inferenceState{lingering: map[UserKey][]*Lease{}, offersDue: map[*poolState]bool{}},
+	}
+}
+
+// Apply processes an audit entry. Entries must come in order, but some may be missing. It returns an error if the
+// entry can't be read.
+func (l *Ledger) Apply(entry *trail.Write) error {
+	outcome, err := l.Outcomes.Of(entry)
+	if err != nil {
+		return err
+	}
+	if entry.WallMs < 0 || entry.WallMs > calc.EndOfTimeMs {
+		return fmt.Errorf("audit entry %d: its time is outside the years 1970 to 9900", entry.Seq)
+	}
+	l.advanceTo(entry)
+	if entry.Kind == KindRestore {
+		l.resetAfterRestore()
+		return nil
+	}
+	l.changesListed = l.changesListed || rules.OutcomesTellMore.In(outcome.Rules)
+	bulk := outcome.GetBulk()
+	var body *fsmpb.Body
+	if !l.totalsOnly || isRefusal(outcome) || slices.ContainsFunc(bulk.GetOutcomes(), isRefusal) {
+		// If this build doesn't know the command, or the audit trail omits its body, the outcome has to suffice.
+		body, _ = fsm.DecodeBody(entry.Body())
+	}
+	if bulk == nil {
+		l.applyOutcome(entry.Kind, body, outcome)
+		return nil
+	}
+	items := body.GetBulk().GetItems()
+	for i, itemOutcome := range bulk.Outcomes {
+		var item *fsmpb.Body
+		if i < len(items) {
+			item = items[i]
+		}
+		l.applyOutcome(kindOfItem(item, itemOutcome), item, itemOutcome)
+	}
+	l.applyFollowedPools(outcome)
+	return nil
+}
+
+func isRefusal(o *fsmpb.Outcome) bool { return o.Refusal != nil }
+
+// advanceTo moves the ledger to an audit entry's number and time.
+func (l *Ledger) advanceTo(entry *trail.Write) {
+	if entry.WallMs != l.End.UnixMilli() {
+		l.Flush()
+	}
+	l.End = calc.TimeFromMs(entry.WallMs)
+	if l.First == 0 {
+		l.First = entry.Seq
+		l.Begin = l.End
+		l.lastSweep = l.End
+	} else if entry.FirstSeq() > l.Last+1 || l.Incomplete {
+		l.Missing += max(entry.FirstSeq(), l.Last+1) - l.Last - 1
+		l.lastGap = l.End
+	}
+	l.Last = entry.Seq
+	l.Incomplete = false
+	l.repeats = entry.Occurrences() - 1
+	if !l.lastGap.IsZero() && l.End.Sub(l.lastSweep) >= expiryGrace {
+		l.endOverdueLeases()
+	}
+}
+
+// applyOutcome applies the outcome of one command.
+func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
+	// The outcome of a renewal has a lease without its pool.
+	if status := outcome.GetLease(); status.GetLease() != nil && status.Lease.Pool == "" {
+		if known := l.Leases[status.Lease.Id]; known != nil {
+			known.Renewed = l.End
+			known.Ends = calc.TimeFromMs(status.EndsMs)
+		}
+	}
+	if !l.changesListed {
+		l.inferChanges(kind, body, outcome)
+		return
+	}
+	changes := outcome.SeatChanges
+	var checkout *fsmpb.Checkout
+	if !l.totalsOnly || isRefusal(outcome) {
+		changes = seats.SeatChanges(outcome)
+		checkout = l.checkoutOf(body, outcome)
+	}
+	l.applyMonitoredPools(outcome, true)
+	l.applyFollowedPools(outcome)
+	for _, change := range changes {
+		if !l.addToTotal(change, outcome) {
+			l.Flush()
+			l.applyChange(change, checkout, outcome)
+		}
+		l.addEarlierUse(change)
+	}
+	l.applyMonitoredPools(outcome, false)
+	l.Incomplete = l.Incomplete || outcome.SeatChangesOmitted > 0
+	if changed := outcome.GetPool(); changed.GetPool().GetPool() != nil {
+		l.definePool(changed.Pool, changed.Deleted)
+	}
+	if outcome.Refusal != nil && checkout != nil {
+		l.emitDenial(checkout, body, outcome.Refusal)
+	}
+}
+
+// addEarlierUse emits the time for which a standby seat was used at an isolated site.
+func (l *Ledger) addEarlierUse(change *fsmpb.SeatChange) {
+	if change.EarlierSeatMs > 0 {
+		held := &holding{pool: change.Pool, product: change.Product, user: change.User, costCentre: change.CostCentre}
+		event := l.usageEvent(held, 0)
+		event.EarlierSeatMs = change.EarlierSeatMs
+		l.emit(event)
+	}
+}
+
+// checkoutOf returns the checkout that a command decided, or nil. Claiming an offer decides the ticket's checkout.
+func (l *Ledger) checkoutOf(body *fsmpb.Body, outcome *fsmpb.Outcome) *fsmpb.Checkout {
+	if queued := l.findTicket(body.GetClaimOffer().GetTicket()); queued != nil {
+		return queued.checkout
+	}
+	return seats.AskOf(body, outcome)
+}
+
+// applyChange applies one of the changes that an outcome lists. It ignores leases and tickets that the ledger doesn't
+// know.
+func (l *Ledger) applyChange(change *fsmpb.SeatChange, checkout *fsmpb.Checkout, outcome *fsmpb.Outcome) {
+	lease := l.Leases[change.Lease]
+	if lease != nil {
+		l.applySeatCount(lease, change)
+	}
+	switch change.Event {
+	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN:
+		if status := outcome.GetLease(); status.GetLease() != nil && checkout != nil {
+			l.beginLease(status, change.Seats, checkout, change.Ticket)
+		}
+	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN, seats.StandbyGranted:
+		l.beginExternalLease(change)
+	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_LINGERS:
+		if lease != nil {
+			lease.Renewed = l.End
+			l.startLinger(lease, l.lingersUntil(lease))
+		}
+	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_ENDED:
+		l.endLeaseAt(change.Lease, l.endTimeOf(lease, change))
+	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN,
+		fsmpb.SeatEvent_SEAT_EVENT_DEQUEUEING_SEEN, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
+		l.emitExternalRequest(change)
+	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_BEGAN:
+		l.enqueue(outcome.GetTicket(), refusals.Code(change.Lacks))
+	case fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED:
+		if change.Seats > 0 {
+			l.convertProject(SharedKey{change.Pool, change.Project}, change.Product, change.Seats)
+		}
+	default:
+		l.applyTicketChange(change)
+	}
+}
+
+func (l *Ledger) applySeatCount(lease *Lease, change *fsmpb.SeatChange) {
+	held := l.holdingOf(lease)
+	l.setSeats(held, max(held.seats+change.Seats, 0))
+	if shared := l.shared[lease.SharedKey]; shared != nil && change.Event == fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED {
+		shared.weight += change.Seats
+	}
+}
+
+func (l *Ledger) applyTicketChange(change *fsmpb.SeatChange) {
+	queued := l.findTicket(change.Ticket)
+	switch change.Event {
+	case fsmpb.SeatEvent_SEAT_EVENT_OFFER_MADE, fsmpb.SeatEvent_SEAT_EVENT_OFFER_WITHDRAWN:
+		if queued != nil {
+			l.setOffer(queued, max(change.Seats, 0))
+		}
+	case fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED:
+		if queued != nil {
+			l.setOffer(queued, max(queued.offer.seats+change.Seats, 0))
+		}
+	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_MOVED:
+		if queued != nil {
+			l.moveTicket(queued, change.Pool, l.clampTime(change.SinceMs))
+		}
+	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_ENDED:
+		l.removeTicket(change.Ticket)
+	default:
+	}
+}
+
+// emitRequest completes an event from its checkout, and emits it.
+func (l *Ledger) emitRequest(kind Kind, checkout *fsmpb.Checkout, event *Event) {
+	event.Kind = kind
+	event.Pool = checkout.Pool
+	event.Product = checkout.Product
+	event.Client = checkout.Client
+	event.Checkout = checkout
+	if event.At.IsZero() {
+		event.At = l.End
+	}
+	event.User = LowerUser(checkout.User)
+	if pool := l.Pools[checkout.Pool]; pool != nil {
+		event.Site = pool.Pool.Site
+	}
+	l.emit(event)
+}
+
+// clampTime converts a time from an audit entry, and limits it to the entry's corrected time. A wrong clock may have
+// put it later.
+func (l *Ledger) clampTime(ms int64) time.Time { return calc.TimeFromMs(min(ms, l.End.UnixMilli())) }
+
+// endOverdueLeases ends expired leases from before the last gap, whose end may be in a missing entry. Later leases
+// stay, because their renewals may only have been compacted.
+func (l *Ledger) endOverdueLeases() {
+	l.lastSweep = l.End
+	for _, lease := range l.SortedLeases() {
+		if lease.Since.Before(l.lastGap) && l.End.Sub(lease.Ends) > expiryGrace {
+			l.endLease(lease.ID)
+		}
+	}
+}
+
+// resetAfterRestore ends all leases and tickets. No audit entry says who has seats in a restored backup, and the
+// backup may follow older rules.
+func (l *Ledger) resetAfterRestore() {
+	l.dropTotals()
+	for _, lease := range l.SortedLeases() {
+		l.endLease(lease.ID)
+	}
+	for id := range l.tickets {
+		l.removeTicket(id)
+	}
+	l.Missing++
+	l.changesListed = false
+}

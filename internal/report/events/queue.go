@@ -1,0 +1,130 @@
+package events
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// ticket is a request in a pool's queue. When its turn comes, it gets an offer: seats that are held for it until it
+// claims them.
+type ticket struct {
+	id       uint64
+	checkout *fsmpb.Checkout
+	// offer has the seats that are held for the ticket.
+	offer holding
+	// ends is when the ticket or its offer expires.
+	ends time.Time
+	// reason is why it had to wait.
+	reason refusals.Code
+}
+
+func (t *ticket) offered() bool { return t.offer.seats > 0 }
+
+// seats is how many the ticket waits for.
+func (t *ticket) seats() int64 {
+	return int64(max(t.checkout.Count, 1)) //nolint:gosec // G115: a quantity is far below 2^63
+}
+
+// enqueue adds a ticket without an offer. reason is empty if the audit entry doesn't say why it waits.
+func (l *Ledger) enqueue(status *fsmpb.TicketStatus, reason refusals.Code) {
+	record := status.GetTicket()
+	if record.GetAsk() == nil || l.tickets[record.Id] != nil {
+		return
+	}
+	pool := l.pool(record.Ask.Pool)
+	checkout := record.Ask
+	queued := &ticket{
+		id: record.Id, checkout: checkout, ends: calc.TimeFromMs(status.EndsMs),
+		offer: holding{pool: checkout.Pool, product: checkout.Product, user: checkout.User, costCentre: checkout.CostCentre, groups: checkout.Groups},
+	}
+	queued.reason = reason
+	if reason == "" {
+		queued.reason = pool.guessQueueReason(queued)
+	}
+	l.tickets[record.Id] = pool
+	pool.tickets = slices.Insert(pool.tickets, pool.queueIndex(record.Id), queued)
+	l.countWaiting(pool, queued, 1)
+	l.emitRequest(Queued, checkout, &Event{At: l.clampTime(record.SinceMs), Ticket: record.Id, Code: queued.reason})
+}
+
+// guessQueueReason works out why a ticket had to wait, for audit entries that don't say. If its seats are free, a
+// rule of the pool must be the cause.
+func (p *poolState) guessQueueReason(queued *ticket) refusals.Code {
+	product := queued.checkout.Product
+	weight := max(queued.checkout.Count, 1) * max(base.QuantitiesFromProto(p.Stock.GetCosts()).Get(product), 1)
+	poolFull := p.used > calc.SignedDiff(p.Pool.Size, weight)
+	capReached := p.usedByProduct[product] > calc.SignedDiff(seats.UsableSeats(p.Pool, product), weight)
+	switch {
+	case p.Watch.GetStale():
+		return refusals.PoolStale
+	case poolFull || capReached:
+		return refusals.PoolFull
+	case len(p.Pool.Limits) > 0:
+		return refusals.LimitReached
+	case slices.ContainsFunc(p.Pool.Products, func(p *fsmpb.PoolProduct) bool { return len(p.Reservations) > 0 }):
+		return refusals.SeatsReserved
+	}
+	return refusals.PoolFull
+}
+
+func (l *Ledger) findTicket(id uint64) *ticket {
+	pool := l.tickets[id]
+	if pool == nil {
+		return nil
+	}
+	return pool.tickets[pool.queueIndex(id)]
+}
+
+// queueIndex returns a ticket's position in the queue, or where to insert it.
+func (p *poolState) queueIndex(id uint64) int {
+	i, _ := slices.BinarySearchFunc(p.tickets, id, func(q *ticket, id uint64) int { return cmp.Compare(q.id, id) })
+	return i
+}
+
+// setOffer sets how many seats are held for a ticket. With 0 it has no offer.
+func (l *Ledger) setOffer(queued *ticket, seats int64) {
+	if pool := l.tickets[queued.id]; queued.offered() != (seats > 0) {
+		queued.ends = l.End.Add(time.Duration(pool.Pool.OfferTtl) * time.Second)
+		// The ticket stops waiting (-1) if it gets an offer, and waits again (+1) if it loses one.
+		l.countWaiting(pool, queued, cmp.Compare(queued.offer.seats, seats))
+	}
+	l.setSeats(&queued.offer, seats)
+}
+
+// removeTicket takes a ticket out of the queue.
+func (l *Ledger) removeTicket(id uint64) { l.dequeue(id, "") }
+
+func (l *Ledger) dequeue(id uint64, why refusals.Code) {
+	queued := l.findTicket(id)
+	pool := l.tickets[id]
+	if queued == nil {
+		return
+	}
+	l.setOffer(queued, 0)
+	delete(l.tickets, id)
+	pool.tickets = slices.Delete(pool.tickets, pool.queueIndex(id), pool.queueIndex(id)+1)
+	l.countWaiting(pool, queued, -1)
+	l.emitRequest(Dequeued, queued.checkout, &Event{Ticket: id, Code: why})
+}
+
+// moveTicket takes a ticket that named no pool into another pool's queue (rule Q7).
+func (l *Ledger) moveTicket(queued *ticket, pool string, since time.Time) {
+	state := l.pool(pool)
+	l.dequeue(queued.id, CodeMoved)
+	queued.checkout = proto.CloneOf(queued.checkout)
+	queued.checkout.Pool = pool
+	queued.offer.pool = pool
+	l.tickets[queued.id] = state
+	state.tickets = slices.Insert(state.tickets, state.queueIndex(queued.id), queued)
+	l.countWaiting(state, queued, 1)
+	l.emitRequest(Moved, queued.checkout, &Event{Ticket: queued.id, Code: queued.reason, queuedAt: since})
+}

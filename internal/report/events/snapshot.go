@@ -1,0 +1,125 @@
+package events
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// LoadSnapshot makes the ledger continue from a seat snapshot, which lists all pools, leases and tickets as of one
+// audit entry. It ends the leases that the snapshot lacks, and begins those that only the snapshot has.
+func (l *Ledger) LoadSnapshot(snapshot audit.Save, yield func() error) error {
+	l.Flush()
+	l.End = calc.TimeFromMs(snapshot.WallMs)
+	l.Last = snapshot.Row
+	l.lastGap = time.Time{}
+	l.Incomplete = false
+	if l.First == 0 {
+		l.First = snapshot.Row + 1
+		l.Begin = l.End
+		l.lastSweep = l.End
+	}
+	l.dropTotals()
+	if err := l.removeAbsent(snapshot, yield); err != nil {
+		return err
+	}
+	return snapshot.Read(func(outcome *fsmpb.Outcome) error {
+		l.AddSnapshotItem(outcome)
+		return yield()
+	})
+}
+
+// AddSnapshotItem adds a pool, ticket or lease as fsm.View.Seats yields it.
+func (l *Ledger) AddSnapshotItem(outcome *fsmpb.Outcome) {
+	switch status := outcome.GetLease(); {
+	case outcome.GetPool().GetPool().GetPool() != nil:
+		l.definePool(outcome.GetPool().Pool, false)
+	case outcome.GetTicket().GetTicket().GetAsk() != nil:
+		l.restoreTicket(outcome.GetTicket())
+	case status.GetLease().GetPool() != "" && l.Leases[status.Lease.Id] == nil:
+		l.restoreLease(status, seats.AskOf(nil, outcome))
+	}
+}
+
+// restoreLease adds a lease of a seat snapshot.
+func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkout) {
+	record := status.Lease
+	cost := int64(max(record.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
+	lease := l.beginLease(status, l.addedSeats(record)*cost, checkout, 0)
+	switch {
+	case record.HeardMs != 0:
+		lease.Renewed = l.clampTime(record.HeardMs)
+	case record.Renewals > 0 && !record.Lingering:
+		lease.Renewed = l.clampTime(status.EndsMs - int64(record.Ttl)*1000)
+	}
+	if record.Lingering {
+		l.startLinger(lease, lease.Ends)
+	}
+}
+
+// addedSeats returns how many seats a new lease adds to those in use. A project's first connection adds its token. A
+// session adds nothing while its shared seat has room.
+func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
+	shared := l.shared[sharedKeyOf(record)]
+	if shared != nil && (record.Sessions == 0 || shared.leaseCount%int(record.Sessions) != 0) {
+		return 0
+	}
+	if record.Project != "" && l.shared[SharedKey{record.Pool, record.Project}] == nil {
+		return 1
+	}
+	return int64(record.Count) //nolint:gosec // G115: a quantity is far below 2^63
+}
+
+// restoreTicket adds or updates a ticket whose whole record is known.
+func (l *Ledger) restoreTicket(status *fsmpb.TicketStatus) {
+	if l.tickets[status.Ticket.Id] == nil {
+		l.enqueue(status, "")
+	}
+	queued := l.findTicket(status.Ticket.Id)
+	seats := int64(0)
+	if pool := status.Ticket.GetAsk().GetPool(); pool != "" && pool != queued.checkout.Pool {
+		l.moveTicket(queued, pool, l.clampTime(status.Ticket.SinceMs))
+	}
+	if status.Ticket.Offered && !status.Ticket.Joins {
+		cost := int64(max(status.Ticket.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
+		seats = queued.seats() * cost
+	}
+	l.setOffer(queued, seats)
+	queued.ends = calc.TimeFromMs(status.EndsMs)
+	l.markOfferDue(l.tickets[queued.id])
+}
+
+// removeAbsent ends the leases, tickets and pools that a seat snapshot lacks.
+func (l *Ledger) removeAbsent(snapshot audit.Save, yield func() error) error {
+	if len(l.Pools) == 0 {
+		return nil
+	}
+	leases := maps.Clone(l.Leases)
+	tickets := maps.Clone(l.tickets)
+	pools := maps.Clone(l.Pools)
+	err := snapshot.Read(func(outcome *fsmpb.Outcome) error {
+		if !outcome.GetLease().GetLease().GetLingering() {
+			delete(leases, outcome.GetLease().GetLease().GetId())
+		}
+		delete(tickets, outcome.GetTicket().GetTicket().GetId())
+		delete(pools, outcome.GetPool().GetPool().GetPool().GetName())
+		return yield()
+	})
+	for id := range leases {
+		l.endLease(id)
+	}
+	for id := range tickets {
+		l.removeTicket(id)
+	}
+	for _, name := range slices.Sorted(maps.Keys(pools)) {
+		if pool := pools[name]; !pool.Deleted {
+			l.definePool(pool.PoolRecord, true)
+		}
+	}
+	return err
+}

@@ -1,0 +1,110 @@
+package events
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
+)
+
+// The hourly statistics contain no names, so their Ledger need not know who has a seat. To save memory, it can keep
+// one total for each product of a pool instead of every lease. That works from the revision rules.OfCounts on, in which
+// each change says exactly how many seats it takes or frees.
+
+// CanSwitchToTotals reports whether the ledger still tracks single leases, has reached a view's last audit entry, and
+// can rely on the changes from now on. view may be nil.
+func (l *Ledger) CanSwitchToTotals(view *fsm.View) bool {
+	if view == nil || l.totalsOnly || !view.Follows(rules.ChangesAddUp) {
+		return false
+	}
+	last, _, _ := view.Chain()
+	return l.Last == last && l.changesListed
+}
+
+// SwitchToTotals forgets all leases, and continues with the totals of a view. The ledger must be at that view's last
+// audit entry.
+func (l *Ledger) SwitchToTotals(view *fsm.View) {
+	l.totalsOnly = true
+	carry := func(h *holding) { l.totalOf(h.pool, h.product).seats += h.seats }
+	for _, lease := range l.Leases {
+		carry(&lease.held)
+	}
+	for _, shared := range l.shared {
+		carry(&shared.held)
+	}
+	l.Leases = map[uint64]*Lease{}
+	l.shared = map[SharedKey]*sharedHolding{}
+	l.lingering = map[UserKey][]*Lease{}
+	// Seat snapshots and the audit entries of earlier rules can be a little off, and a sum would carry that along for ever.
+	actual := map[*holding]int64{}
+	//nolint:gosec // G115: a quantity is far below 2^63
+	view.EachGrantedCount(func(pool, product string, seats uint64) { actual[l.totalOf(pool, product)] = int64(seats) })
+	for _, held := range l.sortedTotals() {
+		l.setSeats(held, actual[held])
+	}
+}
+
+func (l *Ledger) totalOf(pool, product string) *holding {
+	state := l.pool(pool)
+	if state.totals[product] == nil {
+		state.totals[product] = &holding{pool: pool, product: product}
+	}
+	return state.totals[product]
+}
+
+func (l *Ledger) sortedTotals() (list []*holding) {
+	for _, pool := range l.Pools {
+		list = slices.AppendSeq(list, maps.Values(pool.totals))
+	}
+	slices.SortFunc(list, func(a, b *holding) int { return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.product, b.product)) })
+	return list
+}
+
+// dropTotals frees the seats of all totals, so that the ledger can go on with single leases.
+func (l *Ledger) dropTotals() {
+	l.Flush()
+	for _, held := range l.sortedTotals() {
+		l.setSeats(held, 0)
+	}
+	l.totalsOnly = false
+}
+
+// pendingChange is the net change of one total at one moment. Combining changes keeps the number of events low during
+// a burst.
+type pendingChange struct {
+	total *holding
+	seats int64
+}
+
+// addToTotal adds a change to the pending one, and reports whether it belongs to a total. Changes of tickets don't.
+func (l *Ledger) addToTotal(change *fsmpb.SeatChange, outcome *fsmpb.Outcome) bool {
+	if !l.totalsOnly {
+		return false
+	}
+	if change.Lease == 0 && change.Event != fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN &&
+		change.Event != fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED {
+		return false
+	}
+	names := seats.NamesOf(change, outcome)
+	pending := &l.pending
+	sameTotal := pending.total != nil && pending.total.pool == names.GetPool() && pending.total.product == names.GetProduct()
+	sameDirection := (pending.seats < 0) == (change.Seats < 0)
+	if !sameTotal || !sameDirection {
+		l.Flush()
+		pending.total = l.totalOf(names.GetPool(), names.GetProduct())
+	}
+	pending.seats += change.Seats
+	return true
+}
+
+// Flush emits the pending change. It must be called before the time advances, and before any other change of seats.
+func (l *Ledger) Flush() {
+	if pending := l.pending; pending.total != nil {
+		l.pending = pendingChange{}
+		l.setSeats(pending.total, max(pending.total.seats+pending.seats, 0))
+	}
+}

@@ -1,0 +1,345 @@
+package report
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+// hourReader collects the hourly statistics for a report. It takes whole hours from the stored files, and computes
+// the rest from the recent changes in memory or from the audit entries.
+type hourReader struct {
+	*reportRun
+	// wantedLevels are the levels that the report asked for. sourceLevel maps each to the level that it is read from,
+	// and storedLevels combines those.
+	wantedLevels, storedLevels stats.Level
+	sourceLevel                [stats.PerSiteProduct + 1]stats.Level
+	visit                      func(*stats.Hour)
+	relabelled                 stats.Hour
+	recent                     *stats.RecentChanges
+	// position is the time up to which the hours have been visited.
+	position time.Time
+	// entriesFrom is the time from which the audit entries show who had seats, and trailComplete is true if none has
+	// been deleted. Both are valid once trailChecked is true.
+	entriesFrom                 time.Time
+	trailComplete, trailChecked bool
+	// notedMixed is true once the report has a note about errMixedSum.
+	notedMixed bool
+}
+
+// VisitHours visits the hourly statistics from a time to the report's end, except hours that overlap a gap. Each
+// series is visited in order of time. The Hour is valid only during the call.
+func (r *reportRun) visitHours(from time.Time, levels stats.Level, visit func(*stats.Hour)) error {
+	reader := &hourReader{reportRun: r, wantedLevels: levels, visit: visit, position: from}
+	reader.recent = r.source.Figures.recentOf(r.source, r.question.Pool)
+	for level := range levels.All {
+		reader.sourceLevel[level] = sourceLevelFor(level, r.question.Span)
+		reader.storedLevels |= reader.sourceLevel[level]
+	}
+	days := reader.usableDays()
+	for i, date := range days {
+		r.percent = 100 * i / len(days)
+		if err := cmp.Or(reader.visitDay(date), r.yield()); err != nil {
+			return err
+		}
+	}
+	if r.isPastEnd(reader.position) {
+		r.Until = reader.position
+		return nil
+	}
+	return reader.compute(r.question.To)
+}
+
+// sourceLevelFor returns the stored level that has a level's statistics, once they are limited to a span's pool or
+// product.
+func sourceLevelFor(level stats.Level, span core.Span) stats.Level {
+	switch {
+	case level == stats.PerPool && span.Product != "", level == stats.PerProduct && span.Pool != "":
+		return stats.PerPoolProduct
+	case level == stats.PerSite && span.Pool != "":
+		return sourceLevelFor(stats.PerPool, span)
+	case level == stats.PerSite && span.Product != "":
+		return stats.PerSiteProduct
+	}
+	return level
+}
+
+// usableDays lists the stored days that the report can use.
+func (r *hourReader) usableDays() (list []time.Time) {
+	if r.recent.Covers(r.position) && !r.recent.Complete {
+		return nil
+	}
+	for _, date := range stats.StoredDays(r.source.Path) {
+		if date.Add(calc.Day).After(r.position) && !r.isPastEnd(date) {
+			list = append(list, date)
+		}
+	}
+	return list
+}
+
+// visitDay visits the hours of a stored day. It skips a file that it can't use, and that day is then computed from
+// the audit entries if they still exist.
+func (r *hourReader) visitDay(date time.Time) error {
+	// Without a node, audit entries come first, because they can be verified.
+	if r.source.Last == 0 && r.entriesCover(date) {
+		return nil
+	}
+	stored, err := r.readDay(date)
+	if errors.Is(err, errMixedSum) {
+		if !r.entriesCover(date) && !r.notedMixed {
+			r.notedMixed = true
+			r.notef("the report leaves out days whose audit entries were deleted%s; run it for each pool separately",
+				r.unlessCustomer(" and whose totals include pools that you may not see"))
+		}
+		return nil
+	}
+	if err != nil {
+		if !r.entriesCover(date) {
+			r.notef("the statistics of %s can't be read%s", date.Format(time.DateOnly), r.unlessCustomer(": "+err.Error()))
+		}
+		return nil
+	}
+	from, to := r.usablePeriod(stored)
+	if !from.Before(to) {
+		return nil
+	}
+	if err := r.fillUpTo(from); err != nil {
+		return err
+	}
+	r.noteStart(from)
+	r.addRemarks(stored.Remarks, from, to)
+	stored.VisitHours(from, to, r.emit)
+	r.position = to
+	return nil
+}
+
+// usablePeriod returns the part of a day that the report takes from its file. If the report starts or ends within an
+// hour, that hour is left to be computed, or is counted whole if that is no longer possible.
+func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) {
+	widenedNote := "the audit entries of %s were deleted, so the report counts that whole hour"
+	canSplit := r.canCompute
+	if r.source.ownPools != nil && r.source.State.HostsSeveralCustomers() {
+		// Splitting an hour from the audit trail would make one customer read the entries of all.
+		widenedNote = "the report counts the whole hour of %s"
+		canSplit = r.recent.Covers
+	}
+	from = stored.From
+	to = stored.To
+	if r.position.After(from) && r.position.Before(to) {
+		from = calc.CeilHour(r.position)
+		if from.After(r.position) && !canSplit(r.position) {
+			from = calc.Later(stored.From, r.position.Truncate(time.Hour))
+			r.notef(widenedNote, calc.FormatTime(r.position))
+		}
+	}
+	if end := r.question.To; !end.IsZero() && end.Before(to) && end.After(from) {
+		to = end.Truncate(time.Hour)
+		if to.Before(end) && !canSplit(to) {
+			to = calc.CeilHour(end)
+			r.notef(widenedNote, calc.FormatTime(end))
+		}
+	}
+	if !r.position.Before(stored.To) || r.isPastEnd(from) {
+		return to, to
+	}
+	return from, to
+}
+
+// fillUpTo computes the hours between the position and the next stored hour, or else notes a gap.
+func (r *hourReader) fillUpTo(to time.Time) error {
+	switch {
+	case !r.position.Before(to):
+	case r.canCompute(to.Add(-time.Millisecond)):
+		return r.compute(to)
+	case !r.From.IsZero():
+		r.noteMissing(to)
+	}
+	return nil
+}
+
+func (r *hourReader) noteMissing(to time.Time) {
+	r.addGapf(r.position, to.Add(-time.Millisecond),
+		"this node has no figures from %s to %s; the report leaves that time out. Another node may have them",
+		calc.FormatTime(r.position), calc.FormatTime(to))
+}
+
+func (r *hourReader) canCompute(from time.Time) bool {
+	return r.recent.Covers(from) || r.entriesCover(from)
+}
+
+// entriesCover reports whether the audit entries show who had seats at a time.
+func (r *hourReader) entriesCover(at time.Time) bool {
+	if !r.trailChecked {
+		r.trailChecked = true
+		first, _ := r.source.firstEntry() // whoever goes on to read the audit entries reports the error
+		r.trailComplete = first != nil && first.FirstSeq() == 1
+		if first != nil && !r.trailComplete {
+			for _, snapshot := range audit.Saves(r.source.Path) {
+				if snapshot.Row+1 >= first.FirstSeq() && r.entriesFrom.IsZero() {
+					r.entriesFrom = calc.TimeFromMs(snapshot.Dated(r.source.Setbacks).WallMs)
+				}
+			}
+		}
+	}
+	return r.trailComplete || !r.entriesFrom.IsZero() && !at.Before(r.entriesFrom)
+}
+
+// compute computes and visits the hours up to a time, or up to the report's end if to is zero.
+func (r *hourReader) compute(to time.Time) (err error) {
+	part := &reportRun{source: r.source, question: r.question, percent: r.percent, unitPools: r.unitPools}
+	part.question.From = r.position
+	part.question.To = to
+	aggregator := &stats.Aggregator{Span: part.question.Span, Levels: r.storedLevels, Covers: r.source.Covers, AfterHour: func(time.Time) error { return r.yield() }}
+	if r.recent.Covers(r.position) && !part.isPastEnd(r.recent.From) {
+		r.noteStart(calc.Later(r.position, r.recent.From))
+		r.addRemarks(r.recent.Remarks, r.position, to)
+		aggregator.Visit = r.emit
+		r.recent.Feed(aggregator)
+		r.Until = part.endTime(calc.Later(r.source.Now, r.recent.End))
+		r.poolFound = r.poolFound || r.recent.HasPool(r.question.Pool)
+	} else {
+		err = r.computeFromEntries(part, aggregator)
+		hasStoredHours := !r.From.IsZero() || !to.Equal(r.question.To)
+		if core.IsNoEntries(err) && hasStoredHours {
+			r.Until = r.position
+			return nil
+		}
+	}
+	if err == nil {
+		err = aggregator.Finish(r.Until)
+	}
+	r.position = r.Until
+	return err
+}
+
+func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggregator) error {
+	if err := part.seek(r.position); err != nil {
+		return err
+	}
+	if !r.From.IsZero() {
+		// The stored statistics cover the earlier time, so drop the remarks about where the audit trail begins.
+		part.remarks = nil
+		if part.From.After(r.position) {
+			r.noteMissing(part.From)
+		}
+	}
+	r.noteStart(part.From)
+	aggregator.Visit = func(hour *stats.Hour) {
+		if !part.gaps.Overlap(hour.From, hour.To) {
+			r.emit(hour)
+		}
+	}
+	part.source.Yield = func(percent int) error {
+		r.percent = max(r.percent, percent)
+		return cmp.Or(r.yield(), aggregator.Err)
+	}
+	err := part.readEvents(aggregator.AddEvent)
+	r.addRemarks(part.remarks, r.position.Truncate(r.question.Step()), time.Time{})
+	r.Rows += part.Rows
+	r.Until = part.Until
+	r.poolFound = r.poolFound || part.poolFound
+	return err
+}
+
+// noteStart notes the first time that the report covers.
+func (r *hourReader) noteStart(at time.Time) {
+	if r.From.IsZero() {
+		r.From = at
+	}
+}
+
+// addRemarks adds the remarks that overlap a period to the report.
+func (r *hourReader) addRemarks(list []core.Remark, from, to time.Time) {
+	for _, remark := range list {
+		if remark.Overlaps(from, to) {
+			r.addRemark(remark)
+		}
+	}
+}
+
+// errMixedSum means that a stored sum includes both pools that the user may see and others.
+var errMixedSum = errors.New("the sum includes other pools")
+
+// readDay reads a stored day's series that belong in the report. A user who may see only some pools gets a sum only
+// if they may see all pools in it.
+func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
+	levels := r.storedLevels
+	covers := r.source.Covers
+	own := r.source.ownPools
+	if covers != nil && levels&stats.SumLevels != 0 {
+		// The series of all single pools show which pools each sum includes.
+		levels |= stats.PerPool | stats.PerPoolProduct
+		own = nil
+	}
+	scope := sumVisibility{covers, map[stats.Label]bool{}, map[stats.Label]bool{}}
+	stored, err := r.source.Figures.readDay(r.source.Path, date, levels, own, func(label *stats.Label) bool {
+		if r.question.Pool != "" && label.Pool != r.question.Pool {
+			return false
+		}
+		visible := scope.check(label)
+		r.poolFound = r.poolFound || visible
+		return visible && label.Level&r.storedLevels != 0 && (r.question.Product == "" || label.Product == r.question.Product)
+	})
+	if err != nil || covers == nil {
+		return stored, err
+	}
+	stored.Series = slices.DeleteFunc(stored.Series, func(series stats.Series) bool {
+		return series.Level&stats.SumLevels != 0 && !scope.hasVisible[series.Label]
+	})
+	if slices.ContainsFunc(stored.Series, func(series stats.Series) bool { return scope.hasHidden[series.Label] }) {
+		return nil, errMixedSum
+	}
+	return stored, nil
+}
+
+// sumVisibility tracks which sums include pools that the user may see, and which include hidden pools.
+type sumVisibility struct {
+	covers                func(*fsmpb.Pool, time.Time) bool
+	hasVisible, hasHidden map[stats.Label]bool
+}
+
+// check reports whether the user may see a label's pool, and notes that for the sums that include the pool.
+func (s sumVisibility) check(label *stats.Label) bool {
+	if s.covers == nil || label.Level&stats.SumLevels != 0 {
+		return true
+	}
+	pool := &fsmpb.Pool{Name: label.Pool, Site: label.Site, Contract: label.Contract}
+	visible := s.covers(pool, calc.TimeFromMs(label.CreatedMs))
+	for _, sum := range stats.LabelsOf(&fsmpb.PoolRecord{Pool: pool}, label.Product)[1:] {
+		s.hasVisible[sum] = s.hasVisible[sum] || visible
+		s.hasHidden[sum] = s.hasHidden[sum] || !visible
+	}
+	return visible
+}
+
+// emit visits an hour once for each wanted level that is read from the hour's level.
+func (r *hourReader) emit(hour *stats.Hour) {
+	if r.gaps.Overlap(hour.From, hour.To) {
+		return
+	}
+	r.monitored.add(hour)
+	for level := range r.wantedLevels.All {
+		switch {
+		case r.sourceLevel[level] != hour.Level:
+		case level == hour.Level:
+			r.visit(hour)
+		default:
+			r.relabelled = *hour
+			r.relabelled.Level = level
+			switch level {
+			case stats.PerSite:
+				r.relabelled.Label = stats.Label{Level: level, Site: hour.Site, Product: hour.Product}
+			case stats.PerProduct:
+				r.relabelled.Label = stats.Label{Level: level, Product: hour.Product}
+			}
+			r.visit(&r.relabelled)
+		}
+	}
+}

@@ -1,0 +1,298 @@
+package report
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+const (
+	// maxSilence is the longest time without audit entries that gets statistics. A clock that jumps years ahead must
+	// not fill the directory with empty days.
+	maxSilence = 35 * calc.Day
+	// MaxDays is how many days of statistics a node keeps: five years, and room for one such jump.
+	MaxDays = 5*365 + 2 + int(maxSilence/calc.Day)
+	// maxLag is the most audit entries by which a report brings a cache up to date itself, rather than doing without
+	// it.
+	maxLag = 20_000
+)
+
+// HourlyStats follows a node's audit trail, and stores its hourly statistics in one file for each day. It also holds
+// the caches that the node's reports share. Everything in memory can be rebuilt from the files. It is safe for
+// concurrent use.
+type HourlyStats struct {
+	// Outcomes caches decoded outcomes. It may be set before the first update.
+	Outcomes *audit.Outcomes
+
+	dir string
+	// LastSeq is the last audit entry that was counted. snapshotWanted is the entry for which a seat snapshot is
+	// missing.
+	lastSeq, snapshotWanted atomic.Uint64
+	currentDays             atomic.Pointer[currentDays]
+	levelCache              *lru.Cache[levelKey, *stats.StoredDay]
+	// cachedSeries counts the series in levelCache.
+	cachedSeries atomic.Int64
+	periodCache  atomic.Pointer[lru.Cache[periodKey, *cachedPeriod]]
+
+	beginning audit.Beginning
+
+	mu sync.Mutex
+	// run reads the audit trail. It is nil before the first update and after an error.
+	run        *reportRun
+	aggregator *stats.Aggregator
+	recent     *stats.RecentChanges
+	today      *stats.DayWriter
+	unsaved    bool
+	setbackSeq uint64
+}
+
+// NewHourlyStats returns the statistics of the audit trail in a directory.
+func NewHourlyStats(dir string) *HourlyStats {
+	h := &HourlyStats{dir: dir}
+	onEvict := func(_ levelKey, evicted *stats.StoredDay) { h.cachedSeries.Add(-int64(len(evicted.Series))) }
+	h.levelCache, _ = lru.NewWithEvict(maxCachedLevels, onEvict) // it fails only for sizes below one
+	h.Release()
+	return h
+}
+
+// NeedsSave returns the number of an audit entry if the statistics can't go on until there is a seat snapshot at or
+// after it.
+func (h *HourlyStats) NeedsSave() uint64 { return h.snapshotWanted.Load() }
+
+// Update counts the audit entries up to last, and stores the hours that are complete. setbacks must include all clock
+// setbacks up to that entry. view is as for audit.Follow.
+func (h *HourlyStats) Update(view *fsm.View, last uint64, setbacks base.ClockSetbacks, yield func() error) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if last <= h.lastSeq.Load() {
+		return nil
+	}
+	source := Source{Path: h.dir, Last: last, Setbacks: setbacks, Yield: func(int) error { return yield() }}
+	var err error
+	if h.run == nil || h.setbackSeq != newestSetback(setbacks) {
+		err = h.start(source)
+	}
+	if err == nil && h.run != nil {
+		err = h.readNewEntries(source, view)
+	}
+	if err != nil {
+		h.run = nil
+		h.lastSeq.Store(0)
+		return fmt.Errorf("hourly statistics: %w", err)
+	}
+	return nil
+}
+
+func newestSetback(list base.ClockSetbacks) uint64 {
+	if len(list) == 0 {
+		return 0
+	}
+	return list[len(list)-1].Row
+}
+
+// start continues where the files end. It leaves h.run nil if it has to wait for audit entries or for a snapshot.
+func (h *HourlyStats) start(source Source) error {
+	h.run = nil
+	h.unsaved = false
+	h.setbackSeq = newestSetback(source.Setbacks)
+	h.lastSeq.Store(0)
+	if err := h.loadNewestDay(source.Setbacks); err != nil {
+		return err
+	}
+	// Begin a little earlier, so that a report of the last hour finds its changes in memory.
+	resume := h.today.To
+	run := &reportRun{source: source}
+	if err := run.seek(resume.Add(-2 * time.Hour)); core.IsNoEntries(err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if run.pendingSnapshot == nil && run.startAfter > 0 {
+		h.snapshotWanted.Store(run.startAfter)
+		return nil
+	}
+	h.recent = stats.NewRecentChanges(run.From, run.pendingSnapshot == nil)
+	if run.pendingSnapshot != nil {
+		h.recent.From = calc.TimeFromMs(run.pendingSnapshot.WallMs).Add(time.Millisecond)
+	}
+	if !resume.IsZero() {
+		run.remarks = nil
+		if run.From.After(resume) && run.startAfter > 0 {
+			run.addGapf(resume, run.From,
+				"this node has no rows from %s to %s; the report leaves that time out. Another node may have them",
+				calc.FormatTime(resume), calc.FormatTime(run.From))
+		}
+	}
+	h.aggregator = &stats.Aggregator{Span: core.Span{From: resume}, Levels: stats.AllLevels, Visit: h.addHour, AfterHour: h.finishHour}
+	run.ledger = events.NewLedger(func(event *events.Event) {
+		if change, ok := stats.ChangeOf(event); ok {
+			h.advance(event.At)
+			h.aggregator.AddChange(&change)
+			h.recent.Add(&change)
+		}
+	})
+	h.run = run
+	run.ledger.Outcomes = h.Outcomes
+	h.lastSeq.Store(run.startAfter)
+	return run.loadDueSnapshot(run.startAfter)
+}
+
+// loadNewestDay reads the newest day's file. It first removes the hours that a clock setback has made wrong.
+func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
+	h.today = new(stats.DayWriter)
+	// Remove the temporary files of a crash. It does no harm if they can't be listed.
+	unfinished, _ := filepath.Glob(filepath.Join(h.dir, stats.Directory, ".*"))
+	for _, path := range unfinished {
+		if err := os.Remove(path); err != nil {
+			return err
+		}
+	}
+	for _, date := range slices.Backward(stats.StoredDays(h.dir)) {
+		stored, err := h.readDay(h.dir, date, stats.AllLevels, nil, func(*stats.Label) bool { return true })
+		if err != nil {
+			continue // the day is counted again if its audit entries are still there
+		}
+		end := calc.TimeFromMs(setbacks.CorrectedMs(stored.Setback, stored.To.UnixMilli())).Truncate(time.Hour)
+		if !end.After(stored.From) {
+			if err := os.Remove(stats.DayPath(h.dir, date)); err != nil {
+				return err
+			}
+			continue
+		}
+		stored.VisitHours(stored.From, end, h.today.Add)
+		h.today.DayHeader = stored.DayHeader
+		h.today.To = end
+		h.unsaved = !end.Equal(stored.To)
+		break
+	}
+	return h.save()
+}
+
+// readNewEntries processes the new audit entries. It stops before an audit entry that needs a seat snapshot which doesn't exist yet.
+func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
+	run := h.run
+	snapshotsListed := false
+	run.source = source
+	var failure error
+	err := audit.Follow(h.dir, view, h.lastSeq.Load(), func(entry *trail.Write) bool {
+		if entry.Seq > source.Last {
+			return false
+		}
+		if seq := run.snapshotNeeded(entry); seq > 0 {
+			if !snapshotsListed {
+				run.listSnapshots()
+			}
+			snapshotsListed = true
+			if run.snapshotFrom(seq) == nil {
+				h.snapshotWanted.Store(seq)
+				return false
+			}
+		}
+		entry = audit.Dated(entry, source.Setbacks)
+		failure = run.applyEntry(entry)
+		if failure == nil {
+			h.advance(calc.TimeFromMs(entry.WallMs))
+			h.lastSeq.Store(entry.Seq)
+		}
+		failure = cmp.Or(failure, h.aggregator.Err)
+		return failure == nil && entry.Seq < source.Last
+	})
+	if err := cmp.Or(failure, err); err != nil {
+		return err
+	}
+	run.ledger.Flush()
+	if run.ledger.CanSwitchToTotals(view) {
+		run.ledger.SwitchToTotals(view)
+	}
+	return h.save()
+}
+
+func (h *HourlyStats) advance(to time.Time) {
+	h.aggregator.SkipSilence(to, maxSilence)
+	h.aggregator.Advance(to.UnixMilli())
+	h.recent.End = calc.Later(h.recent.End, to)
+}
+
+// AddHour puts an hour into its day.
+func (h *HourlyStats) addHour(hour *stats.Hour) {
+	h.switchDay(hour.From.Truncate(time.Hour))
+	h.today.Add(hour)
+}
+
+// switchDay begins a new day if the hour is not in the current one.
+func (h *HourlyStats) switchDay(hour time.Time) {
+	if !hour.Truncate(calc.Day).Equal(h.today.From.Truncate(calc.Day)) {
+		h.aggregator.Err = cmp.Or(h.aggregator.Err, h.save())
+		h.today = &stats.DayWriter{DayHeader: stats.DayHeader{From: calc.Later(hour, h.run.From)}}
+	}
+}
+
+// finishHour notes that an hour is complete, and forgets what is no longer recent.
+func (h *HourlyStats) finishHour(end time.Time) error {
+	h.switchDay(end.Add(-time.Hour))
+	h.today.To = end
+	h.unsaved = true
+	for _, note := range h.run.remarks {
+		sameText := func(other core.Remark) bool { return note.Text == other.Text }
+		if note.Overlaps(h.today.From, end) && !slices.ContainsFunc(h.today.Remarks, sameText) {
+			h.today.Remarks = append(h.today.Remarks, note)
+		}
+	}
+	before := end.Add(-stats.RecentTime)
+	h.recent.Trim(before)
+	h.run.remarks = slices.DeleteFunc(h.run.remarks, func(r core.Remark) bool { return r.To.Before(before) })
+	h.run.gaps = nil
+	h.run.ledger.ForgetDeletedPools()
+	return cmp.Or(h.aggregator.Err, h.run.source.Yield(0))
+}
+
+// save writes the current day if it has changed, and deletes the days beyond MaxDays.
+func (h *HourlyStats) save() error {
+	if !h.unsaved {
+		return nil
+	}
+	h.today.Setback = h.setbackSeq
+	h.unsaved = false
+	err := h.today.Write(h.dir)
+	days := stats.StoredDays(h.dir)
+	for _, date := range days[:max(0, len(days)-MaxDays)] {
+		err = errors.Join(err, os.Remove(stats.DayPath(h.dir, date)))
+	}
+	return err
+}
+
+// recentOf returns the recent changes of one pool, or of all if pool is empty, at least up to the source's last audit
+// entry. It returns nil if the statistics are too far behind. h may be nil.
+func (h *HourlyStats) recentOf(source Source, pool string) *stats.RecentChanges {
+	if h == nil || source.Last > h.lastSeq.Load()+maxLag {
+		return nil
+	}
+	if h.Update(source.wholeState(), source.Last, source.Setbacks, func() error { return nil }) != nil {
+		return nil // the node's upkeep logs the error
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.run == nil || h.lastSeq.Load() < source.Last {
+		return nil
+	}
+	recent := h.recent.CopyFor(pool, source.ownPools)
+	recent.Remarks = slices.Clone(h.run.remarks)
+	return recent
+}

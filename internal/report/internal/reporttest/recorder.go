@@ -1,0 +1,171 @@
+package reporttest
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+)
+
+// Recorder is a cluster that writes its audit trail to files.
+type Recorder struct {
+	*Cluster
+	Files *audit.Writer
+}
+
+// NewRecorder returns a cluster with the pool "design", whose audit trail is limited to totalBytes.
+func NewRecorder(t *testing.T, totalBytes int64) Recorder {
+	t.Helper()
+	c, _ := NewOffice(t, 90)
+	files, _, err := audit.Open(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 4 << 10, TotalBytes: totalBytes})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { files.Close() })
+	r := Recorder{c, files}
+	r.Flush()
+	return r
+}
+
+// RunHours has one more person keep a seat each hour, while another comes and goes.
+func (r Recorder) RunHours(n int, written bool) {
+	for range n {
+		r.Wait(59 * time.Minute)
+		r.Request("stays", "cad")
+		r.Do(CheckIn(r.Request("goes", "cad")))
+		r.Request("denied", "nothing")
+		if written {
+			r.Flush()
+		}
+		r.Wait(time.Minute)
+	}
+}
+
+// Flush writes the new audit entries and a seat snapshot.
+func (r Recorder) Flush() {
+	_, unwritten := r.Files.Append(r.State.View())
+	if _, err := audit.SaveSeats(r.Files.Dir, r.State.View(), context.Background().Err); err != nil || unwritten != nil {
+		r.T.Fatalf("saving the seats: %v; appending the entries: %v", err, unwritten)
+	}
+}
+
+// CheckUsage runs the hourly usage report, and checks it against the state machine's own counts.
+func (r Recorder) CheckUsage(from time.Time) *report.Answer {
+	r.T.Helper()
+	r.Flush()
+	a, err := report.Source{Path: r.Files.Dir, Last: r.Files.Last(), Now: r.Now, Yield: func(int) error { return nil }}.
+		Answer(report.Question{Kind: "usage", By: "hour", Span: core.Span{From: from, Product: "cad"}})
+	if err != nil || len(a.Points) == 0 {
+		r.T.Fatalf("the usage report is %+v, %v; want some points", a, err)
+	}
+	for _, p := range a.Points {
+		if want := r.UsageInState(p); p.Peak != want.HighWater {
+			r.T.Fatalf("%+v, and the state has %+v", p, want)
+		}
+	}
+	return a
+}
+
+// KeepAllEntries has each audit entry written before the state can forget it.
+func (r Recorder) KeepAllEntries() {
+	r.OnEntry = func(*trail.Write) {
+		if _, err := r.Files.Append(r.State.View()); err != nil {
+			r.T.Fatal(err)
+		}
+	}
+}
+
+// Answer runs a report on the audit entries up to last, or on the files alone if last is 0.
+func (r Recorder) Answer(q report.Question, last uint64) *report.Answer {
+	r.T.Helper()
+	a, err := report.Source{Path: r.Files.Dir, Last: last, Now: r.Now, Yield: func(int) error { return nil }}.Answer(q)
+	if err != nil {
+		r.T.Fatal(err)
+	}
+	a.Rows = 0
+	return a
+}
+
+func (r Recorder) Purchase(id string, seats uint64, days int) {
+	document, err := (&signed.Contract{
+		ID: id, Revision: r.index, Customer: "Acme", Email: "it@example.com", Start: Epoch.AddDate(0, -1, 0),
+		Expiry:   Epoch.AddDate(0, 0, days),
+		Products: map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: seats}},
+	}).Sign(VendorKey)
+	o := r.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+	if err != nil || o.Refusal != nil {
+		r.T.Fatalf("signing the contract: %v; storing it: %v", err, o.Refusal)
+	}
+}
+
+func (r Recorder) PutLyon(p *fsmpb.Pool) {
+	p.Name, p.TtlDefault, p.TtlMax, p.Products = "lyon", base.MaxTTL, base.MaxTTL, []*fsmpb.PoolProduct{{Name: "cad"}}
+	r.PutPool(p)
+}
+
+// Firm is a cluster with the newest rules and no pools, whose audit entries go into files. It begins on
+// Monday, 2 March 2026, at 8:00 UTC.
+func Firm(t *testing.T) Recorder {
+	t.Helper()
+	files, _, err := audit.Open(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 << 30})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { files.Close() })
+	r := Recorder{NewCluster(t, func(*trail.Write) {}), files}
+	r.KeepAllEntries()
+	r.Flush()
+	return r
+}
+
+func (r Recorder) AddSite(name string, size uint64, reservations ...*fsmpb.Reservation) {
+	r.PutPool(&fsmpb.Pool{
+		Name: name, Site: name, Size: size, TtlDefault: base.MaxTTL, TtlMax: base.MaxTTL,
+		Products: []*fsmpb.PoolProduct{{Name: "cad", Reservations: reservations}},
+	})
+}
+
+// Work has so many people ask in Lyon and Paris each morning, and keep what they get for four hours.
+func (r Recorder) Work(days, lyon, paris int) {
+	for range days {
+		var leases []uint64
+		for i := range lyon + paris {
+			ask := &fsmpb.Checkout{Pool: "lyon", Product: "cad", User: fmt.Sprint("user", i)}
+			if i >= lyon {
+				ask.Pool = "paris"
+			}
+			if got := r.Do(Checkout(ask)).GetLease(); got != nil {
+				leases = append(leases, got.Lease.Id)
+			}
+		}
+		r.Wait(4 * time.Hour)
+		for _, lease := range leases {
+			r.Do(CheckIn(lease))
+		}
+		r.Flush()
+		r.Wait(20 * time.Hour)
+	}
+}
+
+// Source returns the source from which a running node would make reports.
+func (r Recorder) Source() report.Source {
+	return report.Source{Path: r.Files.Dir, Last: r.Files.Last(), Now: r.Now, Yield: func(int) error { return nil }}
+}
+
+// MustAnswer runs a report, and fails the test after an error.
+func MustAnswer(t *testing.T, source report.Source, q report.Question) *report.Answer {
+	t.Helper()
+	a, err := source.Answer(q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return a
+}

@@ -1,0 +1,104 @@
+package logreport
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/monitor/serverlog"
+)
+
+// loggedDaemon summarises the lines of one vendor daemon, the process that serves a vendor's features.
+type loggedDaemon struct {
+	log     *serverlog.Log
+	name    string
+	periods []serverlog.Period
+	// starts has the indexes of its Started entries.
+	starts                       []uint32
+	checkouts, checkins, denials int
+	// parallelUsers has the first few users who had several sessions on one host. licensed is true if the files give
+	// the seats of any of its features.
+	parallelUsers []string
+	licensed      bool
+}
+
+// groupByFeature sorts a log's entries by feature.
+func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature, daemons []*loggedDaemon) {
+	byName := map[string]*loggedDaemon{}
+	all := make([]*loggedFeature, len(log.Features))
+	for i, id := range log.Features {
+		if byName[id.Daemon] == nil {
+			byName[id.Daemon] = &loggedDaemon{log: log, name: id.Daemon, periods: log.Periods[id.Daemon]}
+			daemons = append(daemons, byName[id.Daemon])
+		}
+		all[i] = &loggedFeature{log: log, name: id.Name, daemon: byName[id.Daemon]}
+	}
+	for i, entry := range log.Entries {
+		feature := all[entry.Feature]
+		index := uint32(i)
+		switch {
+		case entry.Kind == serverlog.Started:
+			feature.daemon.starts = append(feature.daemon.starts, index)
+			continue
+		case entry.Kind == serverlog.Reserved:
+			feature.reservations = append(feature.reservations, index)
+			continue
+		case entry.Kind == serverlog.Out:
+			feature.daemon.checkouts++
+		case entry.Kind == serverlog.In:
+			feature.daemon.checkins++
+		case entry.Kind.IsDenial():
+			feature.daemon.denials++
+		}
+		feature.entries = append(feature.entries, index)
+	}
+	for _, feature := range all {
+		feature.findParallelUsers()
+	}
+	findPrerequisites(log, all, until)
+	return slices.DeleteFunc(all, func(f *loggedFeature) bool { return len(f.entries) == 0 }), daemons
+}
+
+func (o Owned) isServedBy(daemon *loggedDaemon) bool {
+	same := func(name string) bool { return strings.EqualFold(name, daemon.name) }
+	return len(o.Daemons) == 0 || slices.ContainsFunc(o.Daemons, same)
+}
+
+// withOwned gives the features their seats and their full names, and adds the owned features that nobody used. absent
+// lists the owned features that have no lines, but whose daemon may write to another log.
+func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_ []*loggedFeature, absent []string) {
+	byName := map[string][]*loggedFeature{}
+	for _, feature := range list {
+		byName[strings.ToLower(feature.name)] = append(byName[strings.ToLower(feature.name)], feature)
+	}
+	for _, item := range owned {
+		name := strings.ToLower(item.Name)
+		irrelevant := func(d *loggedDaemon) bool { return d.checkouts == 0 || !item.isServedBy(d) }
+		active := slices.DeleteFunc(slices.Clone(daemons), irrelevant)
+		i := slices.IndexFunc(byName[name], func(f *loggedFeature) bool { return item.isServedBy(f.daemon) })
+		if i < 0 && (len(item.Daemons) == 0 || len(active) < len(item.Daemons)) {
+			absent = append(absent, item.Name)
+			continue
+		}
+		if i < 0 {
+			i = len(byName[name])
+			byName[name] = append(byName[name], &loggedFeature{log: active[0].log, name: item.Name, daemon: active[0]})
+			list = append(list, byName[name][i])
+		}
+		feature := byName[name][i]
+		feature.Seats = item.Seats
+		feature.reserved = max(feature.reserved, item.Reserved)
+		feature.inUse = feature.inUse || item.InUse
+		feature.hasStatus = feature.hasStatus || item.FromStatus
+		feature.seatsGiven = !item.fromLicense
+	}
+	for _, feature := range list {
+		feature.Feature = feature.name
+		feature.Daemon = feature.daemon.name
+		ofOtherDaemon := func(other *loggedFeature) bool { return other.daemon != feature.daemon }
+		if slices.ContainsFunc(byName[strings.ToLower(feature.name)], ofOtherDaemon) {
+			feature.Feature = feature.Daemon + "." + feature.name
+		}
+	}
+	return list, absent
+}

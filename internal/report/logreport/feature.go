@@ -1,0 +1,250 @@
+package logreport
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/monitor/serverlog"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+// loggedFeature is one licensed feature of the log while it is analysed. FeatureUsage collects the results.
+type loggedFeature struct {
+	FeatureUsage
+	log    *serverlog.Log
+	name   string
+	daemon *loggedDaemon
+	// entries and reservations have indexes of entries in the log. reserved is how many reserved seats are idle.
+	entries, reservations []uint32
+	reserved              uint64
+	// seatsGiven is true if the user or the server's status has overridden the license files.
+	seatsGiven, hasStatus bool
+	// prerequisite is a feature that is often denied, and that most users of this one check out first.
+	prerequisite *loggedFeature
+	analyseOnce  func() error
+	license      serverlog.License
+	// packages are those that contain the feature, and components are the features that it contains.
+	packages, components []*loggedFeature
+	// sharing is the rule by which its sessions are counted. exceedsSeats is true if no rule that licet has tried
+	// keeps them within the server's seats.
+	sharing      serverlog.Sharing
+	exceedsSeats bool
+	// InUse is true if the server's status shows a checkout.
+	inUse bool
+	// unmatched counts the check-ins for which the log has no checkout.
+	unmatched int
+	// stuck counts the checkouts that lasted for weeks and never ended.
+	stuck uint64
+
+	// The rest is for the 12 months on which the recommendation is based.
+	year  core.Span
+	usage *recommend.PoolUsage
+}
+
+// analyse goes through the feature's entries several times: to choose its sharing rule, for its statistics, and for
+// the recommendation.
+func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.Location) error {
+	periods := f.daemon.periods
+	until := time.Unix(min(periods[len(periods)-1].Until, report.Until.Unix()), 0).UTC()
+	from := calc.Later(report.From, time.Unix(periods[0].From, 0)).UTC()
+	if until.Before(from) {
+		f.Seats = 0
+		return nil
+	}
+	// The last line is part of the report.
+	until = until.Add(time.Second)
+	f.year = core.Span{Pool: f.Feature, From: calc.Later(from, core.YearBefore(until))}
+	f.usage = recommend.NewPoolUsage(f.Feature)
+	if rule := f.chooseSharing(until); rule != nil && f.Package == "" {
+		if err := f.addSharingAlternative(ctx, *rule, report.Target, until); err != nil {
+			return err
+		}
+	}
+	f.checkLicenseFiles(until)
+	if err := cmp.Or(ctx.Err(), f.computeStatistics(from, until, zone)); err != nil {
+		return err
+	}
+	f.Advice, f.Sentence = f.whyNoRecommendation()
+	if f.Sentence == "" && f.Package == "" {
+		if f.Seats > 0 && f.usage.Peak > f.Seats {
+			f.usage.AddDoubtf(recommend.MediumCertainty,
+				"Up to %d seats were in use, so licet assumes that the server had more seats before.", f.usage.Peak)
+		}
+		f.makeRecommendation(ctx, report.Target, until)
+	}
+	if f.Needed != nil && f.Peak > 0 {
+		f.Why = strings.TrimSpace(f.sharingSentence() + " " + f.Why)
+	}
+	return ctx.Err()
+}
+
+// computeStatistics counts the feature's lines, its use of seats and its true denials.
+func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Location) error {
+	usage := &stats.Usage{Step: calc.Day}
+	if until.Sub(from) <= 3*calc.Day {
+		usage.Step = time.Hour
+	}
+	var hours stats.WeekSums
+	aggregator := &stats.Aggregator{Span: core.Span{From: from}, Levels: stats.PerPoolProduct, Visit: func(hour *stats.Hour) {
+		f.Peak = max(f.Peak, hour.Peak)
+		usage.Add(hour)
+		hours.Add(hour, zone)
+		if hour.To.After(f.year.From) {
+			f.usage.AddHour(hour)
+		}
+	}}
+	denials := &batchedDenials{Span: core.Span{Pool: f.Feature, From: from}, until: until}
+	users := map[uint32]bool{}
+	player := &logPlayer{loggedFeature: f, size: f.Seats}
+	player.visit = func(event *events.Event) {
+		aggregator.AddEvent(event)
+		denials.addEvent(event)
+	}
+	player.visitEntry = func(entry serverlog.Entry, _ uint64) {
+		if entry.At >= from.Unix() {
+			users[entry.Holder] = true
+			f.countLine(entry)
+		}
+	}
+	player.play(until.Add(-time.Second))
+	f.unmatched = player.unmatched
+	f.stuck = player.stuck
+	err := cmp.Or(aggregator.Finish(until), denials.flush())
+	for _, count := range denials.Counts() {
+		f.True += count.True
+		f.Scarce += count.True * calc.OneIf(count.Scarce)
+	}
+	f.Users = f.countUsers(users)
+	f.Week = hours.List()
+	if err == nil {
+		f.Points, err = usage.Points(until)
+	}
+	return err
+}
+
+func (f *loggedFeature) countLine(entry serverlog.Entry) {
+	f.Last = time.Unix(entry.At, 0).UTC()
+	f.First = cmp.Or(f.First, f.Last)
+	f.Checkouts += calc.OneIf(entry.Kind == serverlog.Out)
+	f.Denials += calc.OneIf(entry.Kind.IsDenial())
+	f.Queued += calc.OneIf(entry.Kind == serverlog.Queued)
+	f.Substituted += calc.OneIf(entry.Kind == serverlog.Substituted)
+}
+
+func (f *loggedFeature) countUsers(holders map[uint32]bool) int {
+	users := map[string]bool{}
+	for holder := range holders {
+		users[events.LowerUser(f.log.Holders[holder].User)] = true
+	}
+	delete(users, "")
+	return len(users)
+}
+
+// batchedDenials counts denials in batches, because a log can have more than a Demand keeps.
+type batchedDenials struct {
+	replay.DenialCounter
+	core.Span
+	until  time.Time
+	demand *replay.Demand
+	err    error
+}
+
+func (c *batchedDenials) addEvent(event *events.Event) {
+	if c.demand == nil {
+		c.demand = &replay.Demand{Span: c.Span, Within: replay.DefaultWithin, OnlyDenied: true}
+	}
+	c.demand.Add(event)
+	if c.demand.AttemptCount >= replay.MaxRequests/2 {
+		c.err = c.flush()
+	}
+}
+
+func (c *batchedDenials) flush() error {
+	demand := c.demand
+	if demand == nil || c.err != nil {
+		return c.err
+	}
+	c.demand = nil
+	return c.Add(demand, c.until)
+}
+
+// whyNoRecommendation says why the log doesn't show how many seats are needed, or returns no sentence. The advice is
+// Check if the administrator can do something about that.
+func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
+	const fewCheckouts = 10
+	switch daemon := f.daemon; {
+	case daemon.checkouts == 0:
+		return recommend.Check, "The log has no checkouts at all. If the options file has NOLOG OUT, remove that."
+	case daemon.checkins == 0 && daemon.checkouts >= fewCheckouts:
+		return recommend.Check, "The log has no check-ins at all, so the peak is too high. " +
+			"If the options file has NOLOG IN, remove that."
+	case f.stuck >= fewCheckouts && 20*f.stuck > f.Checkouts:
+		return recommend.Check, fmt.Sprintf("%d checkouts have no check-in after weeks, so the peak is probably too high. "+
+			"Add any missing files, and check the options file for NOLOG IN.", f.stuck)
+	case f.exceedsSeats && f.license.Sharing == nil:
+		return recommend.Check, fmt.Sprintf("The log shows up to %d seats in use, but the server has only %d. Add the vendor's "+
+			"license file, which says whether sessions share seats, and any missing log files.", f.usage.Peak, f.Seats)
+	case f.usage.Peak > 0:
+	case f.usage.Denials+f.usage.Refusals > 0:
+		return "", "All requests were denied, so the log can't tell how many seats you need."
+	case f.unmatched > 0 || f.inUse:
+		return "", "Its seats were checked out before the log begins. Add the older log files."
+	}
+	return "", ""
+}
+
+// collectDemand collects the year's requests, or the latest of them if there are more than a replay takes.
+func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Demand {
+	demand := &replay.Demand{Span: f.year, Within: replay.DefaultWithin}
+	requests := 0
+	for _, i := range slices.Backward(f.entries) {
+		entry := f.log.Entries[i]
+		if entry.At < until.Unix() && entry.Kind != serverlog.In {
+			requests++
+		}
+		if requests > replay.MaxRequests*3/4 {
+			demand.From = calc.Later(demand.From, time.Unix(entry.At+1, 0).UTC())
+			break
+		}
+	}
+	// What was checked out before then still takes seats.
+	earlier := map[uint64]events.Event{}
+	player := &logPlayer{loggedFeature: f, size: size, visit: func(event *events.Event) {
+		switch early := event.At.Before(demand.From); {
+		case early && event.Kind == events.Granted:
+			earlier[event.Lease] = *event
+		case early && event.Kind == events.Returned:
+			delete(earlier, event.Lease)
+		case early && event.Kind != events.Defined:
+		default:
+			if !early {
+				flushEvents(demand, earlier)
+			}
+			demand.Add(event)
+		}
+	}}
+	player.play(until.Add(-time.Second))
+	flushEvents(demand, earlier)
+	return demand
+}
+
+// flushEvents moves events into a Demand, in the order of their leases.
+func flushEvents(demand *replay.Demand, pending map[uint64]events.Event) {
+	if len(pending) == 0 {
+		return
+	}
+	for _, lease := range slices.Sorted(maps.Keys(pending)) {
+		demand.Add(new(pending[lease]))
+	}
+	clear(pending)
+}

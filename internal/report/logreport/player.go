@@ -1,0 +1,210 @@
+package logreport
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/monitoring"
+	"github.com/licet/licet/internal/monitor/serverlog"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/recommend"
+)
+
+// logPlayer converts one feature's log entries into the events that an events.Ledger would emit for a pool. It tracks
+// who has seats, to match check-ins with checkouts.
+type logPlayer struct {
+	*loggedFeature
+	size uint64
+	// visit is nil if only the entries are wanted.
+	visit func(*events.Event)
+	// visitEntry, if set, is called after an entry's events, with the seats in use.
+	visitEntry func(e serverlog.Entry, used uint64)
+
+	held      map[uint32]loggedHolding
+	groups    map[serverlog.Holder]sessionGroup
+	used      uint64
+	lastLease uint64
+	unmatched int
+	// stuck is the most checkouts that had lasted for stuckAfter when the daemon restarted or the log ended.
+	stuck    uint64
+	messages map[checkoutKey]*fsmpb.Checkout
+	// event is reused, because there can be millions.
+	event events.Event
+}
+
+// stuckAfter is how long a checkout that never ends must have lasted to suggest that its check-in is missing.
+const stuckAfter = 14 * calc.Day
+
+// loggedHolding is what one user has on one host.
+type loggedHolding struct {
+	// checkouts has the oldest first.
+	checkouts []heldSeats
+	// since[i] is the time since which the holder has had more than i checkouts without a break.
+	since []int64
+}
+
+type heldSeats struct{ lease, seats uint64 }
+
+type checkoutKey struct {
+	holder uint32
+	seats  uint64
+	queue  bool
+}
+
+var noLeaseDetails = new(fsmpb.LeaseRecord)
+
+// play visits the events up to a time. The feature is stale during the gaps in its daemon's log.
+func (p *logPlayer) play(until time.Time) {
+	p.held = map[uint32]loggedHolding{}
+	p.messages = map[checkoutKey]*fsmpb.Checkout{}
+	p.groups = map[serverlog.Holder]sessionGroup{}
+	indexes := p.entries
+	if len(indexes) > 0 && len(p.daemon.starts) > 0 {
+		indexes = slices.Concat(indexes, p.daemon.starts)
+		slices.Sort(indexes)
+	}
+	for i, period := range p.daemon.periods {
+		if period.From > until.Unix() {
+			return
+		}
+		p.emitDefinition(period.From, false)
+		for len(indexes) > 0 && p.log.Entries[indexes[0]].At <= min(period.Until, until.Unix()) {
+			p.playEntry(p.log.Entries[indexes[0]])
+			indexes = indexes[1:]
+		}
+		p.countStuck(min(period.Until, until.Unix()))
+		if i+1 < len(p.daemon.periods) && period.Until < until.Unix() {
+			p.releaseAll(period.Until)
+			p.emitDefinition(period.Until, true)
+		}
+	}
+}
+
+func (p *logPlayer) emit(at int64, event events.Event) {
+	if p.visit == nil {
+		return
+	}
+	p.event = event
+	p.event.At = time.Unix(at, 0).UTC()
+	p.event.Pool = p.Feature
+	p.event.Product = p.Feature
+	if event.Checkout != nil {
+		p.event.User = event.Checkout.User
+		p.event.Client = event.Checkout.Client
+	}
+	p.visit(&p.event)
+}
+
+func (p *logPlayer) emitDefinition(at int64, stale bool) {
+	watch := &fsmpb.Watch{Reserved: p.reserved, Logged: true, Stale: stale}
+	p.emit(at, events.Event{Kind: events.Defined, Definition: recommend.ServerPool(p.Feature, p.Feature, p.size, watch)})
+}
+
+// checkoutFor returns the checkout for an event. Equal checkouts share one message, to save memory.
+func (p *logPlayer) checkoutFor(holder uint32, seats uint64, queue bool) *fsmpb.Checkout {
+	if p.visit == nil {
+		return nil
+	}
+	key := checkoutKey{holder, seats, queue}
+	if p.messages[key] == nil {
+		who := p.log.Holders[holder]
+		p.messages[key] = &fsmpb.Checkout{Product: p.Feature, User: events.LowerUser(who.User), Client: who.Host, Count: seats, Queue: queue}
+	}
+	return p.messages[key]
+}
+
+func (p *logPlayer) playEntry(entry serverlog.Entry) {
+	if entry.Kind == serverlog.Started {
+		p.countStuck(entry.At)
+		p.releaseAll(entry.At)
+		return
+	}
+	switch count := uint64(entry.Seats); entry.Kind {
+	case serverlog.Out, serverlog.Added:
+		holder, seats := p.applySharing(entry)
+		p.checkOut(entry.At, holder, seats)
+	case serverlog.In:
+		holder, seats := p.applySharing(entry)
+		p.checkIn(entry.At, holder, seats)
+	default:
+		seatEvent, code := monitoring.LoggedRequest(entry.Kind.Name())
+		kind := events.LoggedKinds[seatEvent]
+		p.emit(entry.At, events.Event{Kind: kind, Code: code, Checkout: p.checkoutFor(entry.Holder, count, kind != events.Denied)})
+	}
+	if p.visitEntry != nil {
+		p.visitEntry(entry, p.used)
+	}
+}
+
+func (p *logPlayer) checkOut(at int64, holder uint32, seats uint64) {
+	if seats == 0 {
+		return
+	}
+	p.lastLease++
+	p.used += seats
+	holding := p.held[holder]
+	p.held[holder] = loggedHolding{append(holding.checkouts, heldSeats{p.lastLease, seats}), append(holding.since, at)}
+	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: int64(seats & math.MaxUint32)})
+	p.emit(at, events.Event{Kind: events.Granted, Lease: p.lastLease, Checkout: p.checkoutFor(holder, seats, false), LeaseRecord: noLeaseDetails})
+}
+
+// CheckIn frees at most as many seats as the holder has. It prefers a checkout of that size, and else the oldest.
+func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
+	const searchLimit = 64
+	held := p.held[holder].checkouts
+	since := p.held[holder].since
+	sameSize := func(c heldSeats) bool { return c.seats == seats }
+	if i := slices.IndexFunc(held[:min(len(held), searchLimit)], sameSize); i > 0 {
+		found := held[i]
+		copy(held[1:], held[:i])
+		held[0] = found
+	}
+	var remainder uint64
+	for ; seats > 0 && len(held) > 0; held = held[1:] {
+		p.release(at, held[0])
+		remainder = calc.SubOrZero(held[0].seats, seats)
+		seats = calc.SubOrZero(seats, held[0].seats)
+	}
+	p.held[holder] = loggedHolding{held, since[:len(held)]}
+	if len(held) == 0 {
+		delete(p.held, holder)
+	}
+	if seats > 0 {
+		p.unmatched++
+	}
+	// If only a part of a checkout was returned, the rest continues as a new one.
+	p.checkOut(at, holder, remainder)
+}
+
+func (p *logPlayer) release(at int64, checkout heldSeats) {
+	p.used -= checkout.seats
+	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: -int64(checkout.seats & math.MaxUint32)})
+	p.emit(at, events.Event{Kind: events.Returned, Lease: checkout.lease})
+}
+
+func (p *logPlayer) releaseAll(at int64) {
+	for _, held := range p.held {
+		for _, checkout := range held.checkouts {
+			p.release(at, checkout)
+		}
+	}
+	clear(p.held)
+	clear(p.groups)
+}
+
+// countStuck counts the checkouts that have lasted suspiciously long by a time.
+func (p *logPlayer) countStuck(at int64) {
+	if at < p.year.From.Unix() {
+		return
+	}
+	var stuck uint64
+	for _, held := range p.held {
+		for _, since := range held.since {
+			stuck += calc.OneIf(at-since > int64(stuckAfter/time.Second))
+		}
+	}
+	p.stuck = max(p.stuck, stuck)
+}

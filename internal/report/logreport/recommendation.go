@@ -1,0 +1,207 @@
+package logreport
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/monitor/serverlog"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/internal/phrase"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+// makeRecommendation replays the feature's demand to find how many seats it needs. If its current seats are unknown,
+// the search starts from the peak.
+func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Target, until time.Time) {
+	usage := f.usage
+	reserved := f.assumeReservations(until)
+	usage.Size = cmp.Or(f.Seats, usage.Peak+f.reserved, 1)
+	usage.IsFeature = true
+	usage.AssumedSize = f.Seats == 0
+	if usage.Covered >= stats.MinDays*calc.Day {
+		demand := f.collectDemand(usage.Size, until)
+		demand.Yield = ctx.Err
+		usage.Simulate(demand, target, until)
+	}
+	f.checkMissingLines()
+	f.checkReservations(reserved)
+	f.checkPrerequisite()
+	product := &recommend.ProductUsage{
+		ProductKey: recommend.ProductKey{Name: f.Feature}, Measure: "seat", PoolUsages: []*recommend.PoolUsage{usage}, DailyUsage: usage.DailyUsage,
+		Unallocated: map[string]uint64{},
+	}
+	result := product.Recommend(recommend.Recommendation{Target: target}, until)
+	f.Advice = result.Advice
+	f.Sentence = result.Sentence
+	if result.Advice == recommend.TooEarly || usage.Trial == nil {
+		return
+	}
+	f.Pool = result.Pools[0]
+	f.Needed = new(result.Needed())
+	f.Caveats = result.Caveats
+	f.Sentence = f.renewalSentence(result)
+	f.Sure = result.Sure
+	f.Why = strings.TrimSpace(f.Pool.Why + " " + result.Why)
+	if result.Range != nil {
+		// The open question comes first, because the reader has to settle it.
+		f.Why = result.Range.Why + " " + strings.Replace(f.Why, " "+result.Range.Why, "", 1)
+	}
+	if f.Seats == 0 {
+		f.Advice = ""
+		f.Pool.Size = 0
+	}
+}
+
+// renewalSentence gives the recommendation in the words of a renewal.
+func (f *loggedFeature) renewalSentence(result recommend.Recommendation) string {
+	needed := phrase.CountOf(*f.Needed, "seat")
+	peak := fmt.Sprintf("Usage peaked at %d.", result.Peak)
+	switch {
+	case result.Peak == 0:
+		return fmt.Sprintf("Nobody has used this feature in %d days, so you needn't renew it.", result.Days)
+	case result.Range != nil:
+		return fmt.Sprintf("You need %s seats, and the log alone can't tell how many. %s", result.Range, peak)
+	case f.Seats == 0:
+		return fmt.Sprintf("You need %s. %s", needed, peak)
+	case result.Buy > 0:
+		return fmt.Sprintf("You need %s, so buy %d more.", needed, result.Buy)
+	case result.Drop > 0:
+		return fmt.Sprintf("Renew %d of your %d seats, and drop %d. %s %s",
+			*f.Needed, f.Seats, result.Drop, recommend.TradeOff(result), peak)
+	}
+	return fmt.Sprintf("Renew your %s. %s", needed, peak)
+}
+
+// checkMissingLines lowers the certainty if check-ins may be missing, or if many denials were left out.
+func (f *loggedFeature) checkMissingLines() {
+	if f.stuck > 0 {
+		f.usage.AddDoubtf(recommend.CertaintyBetween(f.usage.Peak, calc.SubOrZero(f.usage.Peak, f.stuck)),
+			"The log has no check-in for %s after more than two weeks. If lines are missing, you need fewer seats.",
+			phrase.CountOf(f.stuck, "checkout"))
+	}
+	if 100*f.Substituted > f.Checkouts {
+		f.usage.AddDoubtf(recommend.MediumCertainty, "licet has left out %s after which the program went on to another feature or server. "+
+			"If users couldn't do their work that way, you need more seats.", phrase.CountOf(f.Substituted, "denial"))
+	}
+}
+
+// checkLicenseFiles checks the total seats of several license files against the log, because one file may be the
+// renewal of another.
+func (f *loggedFeature) checkLicenseFiles(until time.Time) {
+	sizes := slices.Sorted(maps.Values(f.license.PerFile))
+	if f.seatsGiven || len(sizes) < 2 || slices.Max(sizes) >= f.Seats {
+		return
+	}
+	evidence := f.gatherEvidence(f.sharing, until)
+	switch i, _ := slices.BinarySearch(sizes, evidence.peak); {
+	case i < len(sizes) && until.Sub(time.Unix(evidence.lastDenial, 0)) < core.RecentWeeks*calc.Week:
+		f.usage.AddDoubtf(recommend.MediumCertainty, "The license files add up to %d seats, but users were denied with at most %d in use, "+
+			"so licet counts only the file with %d. If that is wrong, add --seats.", f.Seats, evidence.peak, sizes[i])
+		f.Seats = sizes[i]
+	case evidence.peak <= f.Seats-sizes[0]:
+		f.usage.AddDoubtf(recommend.MediumCertainty, "The %d seats are the sum of %d license files. "+
+			"If one file replaces another, you have fewer, so leave out the older file.", f.Seats, len(sizes))
+	}
+}
+
+// assumeReservations returns the reserved seats that the daemon listed last, unless it has restarted since or the
+// server's status is known. They count as idle, as far as the peak leaves room for that.
+func (f *loggedFeature) assumeReservations(until time.Time) (seats uint64) {
+	const listSeconds = 60 // the lines of one list of reservations are at most this far apart
+	if f.hasStatus || len(f.reservations) == 0 {
+		return 0
+	}
+	var last int64
+	seen := map[uint32]bool{}
+	indexes := slices.Concat(f.reservations, f.daemon.starts)
+	slices.Sort(indexes)
+	for _, i := range slices.Backward(indexes) {
+		if entry := f.log.Entries[i]; entry.At < until.Unix() {
+			last = max(last, entry.At)
+			if entry.Kind == serverlog.Reserved && last-entry.At <= listSeconds && !seen[entry.Holder] {
+				seats += uint64(entry.Seats)
+				seen[entry.Holder] = true
+			}
+		}
+	}
+	f.reserved = min(seats, calc.SubOrZero(cmp.Or(f.Seats, f.usage.Peak+seats), f.usage.Peak))
+	return seats
+}
+
+// checkReservations says how reserved seats affect the recommended number.
+func (f *loggedFeature) checkReservations(logged uint64) {
+	switch usage := f.usage; {
+	case usage.Peak == 0:
+	case logged+f.reserved > 0:
+		usage.AddDoubtf(recommend.HighCertainty, "The number includes %s.", phrase.CountOf(max(logged, f.reserved), "reserved seat"))
+		if seats := max(calc.SubOrZero(usage.Needed(), f.reserved), logged); logged > 0 {
+			why := fmt.Sprintf("If the reserved seats are in use at busy times, you need %d. "+
+				"To settle that, add --status with the server's status at such a time.", seats)
+			usage.AddAlternative(seats, why, "reservations")
+		}
+	case usage.Spare > 0 && !f.hasStatus && !f.log.CountsSeats(f.daemon.name):
+		usage.AddDoubtf(recommend.HighCertainty, "Any seats that are reserved but idle come on top; add --status to include them.")
+	}
+}
+
+// findPrerequisites finds the features that are mostly checked out after another feature that is often denied. The
+// shortage of that prerequisite holds down their usage. Only the recent weeks count.
+func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time.Time) {
+	index := func(at time.Time) int {
+		return sort.Search(len(log.Entries), func(i int) bool { return log.Entries[i].At > at.Unix() })
+	}
+	recent := log.Entries[index(until.Add(-core.RecentWeeks*calc.Week)):index(until)]
+	checkouts := make([]uint64, len(features))
+	denials := make([]uint64, len(features))
+	for _, entry := range recent {
+		checkouts[entry.Feature] += calc.OneIf(entry.Kind == serverlog.Out)
+		denials[entry.Feature] += calc.OneIf(entry.Kind == serverlog.NoSeat)
+	}
+	// For each holder, remember the often denied feature that they have checked out, and count what they add to it.
+	held := make([]*loggedFeature, len(log.Holders)+1)
+	together := map[[2]*loggedFeature]uint64{}
+	for _, entry := range recent {
+		switch feature, first := features[entry.Feature], held[entry.Holder]; {
+		case entry.Kind == serverlog.In && first == feature:
+			held[entry.Holder] = nil
+		case entry.Kind != serverlog.Out || first == feature:
+		case first != nil:
+			pair := [2]*loggedFeature{first, feature}
+			together[pair]++
+			if 2*together[pair] > max(checkouts[entry.Feature], 2*minEvidence) {
+				feature.prerequisite = first
+			}
+		case 100*denials[entry.Feature] > checkouts[entry.Feature]:
+			held[entry.Holder] = feature
+		}
+	}
+}
+
+// checkPrerequisite warns that buying more of a feature's prerequisite may raise the demand for the feature itself.
+func (f *loggedFeature) checkPrerequisite() {
+	prerequisite := f.prerequisite
+	usage := f.usage
+	if prerequisite == nil || slices.Contains(f.components, prerequisite) || slices.Contains(f.packages, prerequisite) {
+		return
+	}
+	why := "This feature is mostly used together with " + prerequisite.Feature + ", which users were denied. " +
+		"If you buy more of that, you may need "
+	if prerequisite.prerequisite != nil || prerequisite.analyseOnce() != nil || prerequisite.Needed == nil {
+		usage.AddDoubtf(recommend.MediumCertainty, "%smore of this feature too.", why)
+		return
+	}
+	// Assume that this feature grows by the same factor as its prerequisite.
+	seats := min(usage.Needed(), usage.Peak) * *prerequisite.Needed / max(prerequisite.usage.Peak, 1)
+	if seats > usage.Needed() {
+		usage.AddAlternative(seats, fmt.Sprint(why, seats, " of this one."), prerequisite.Feature)
+	}
+}

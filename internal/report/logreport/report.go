@@ -1,0 +1,182 @@
+package logreport
+
+import (
+	"cmp"
+	"context"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/licet/licet/internal/monitor/serverlog"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+// Options selects what a report on a log is about.
+type Options struct {
+	// From and To choose a part of the log. They may be zero.
+	From, To time.Time
+	// Zone is the one in which the log was read, or nil.
+	Zone *time.Location
+	// Wanted chooses features by name.
+	Wanted func(name string) bool
+	// Owned has the features whose number of seats is known. Those that the log lacks were never used.
+	Owned []Owned
+	// Progress is called with the number of log entries that have been analysed since the last call. It
+	// must be safe for concurrent use.
+	Progress func(entries int)
+}
+
+// Owned says how many seats of a feature the server has. Daemons is empty if any daemon may serve it.
+type Owned struct {
+	Daemons         []string
+	Name            string
+	Seats, Reserved uint64
+	// InUse is true if the server's status shows a checkout, and FromStatus if the numbers come from that status.
+	InUse, FromStatus bool
+	fromLicense       bool
+}
+
+// Report is a report on a log. Its features are in order of urgency.
+type Report struct {
+	From  time.Time `json:"from"`
+	Until time.Time `json:"until"`
+	// Lines counts the lines of the log, of which Unreadable were left out.
+	Lines      int             `json:"lines"`
+	Unreadable int             `json:"unreadable"`
+	Notes      []string        `json:"notes,omitempty"`
+	Target     replay.Target   `json:"target"`
+	Features   []*FeatureUsage `json:"features"`
+}
+
+// FeatureUsage is what a log says about one feature.
+type FeatureUsage struct {
+	// Feature begins with the name of its daemon if another daemon has the same feature.
+	Feature string `json:"feature"`
+	Daemon  string `json:"daemon"`
+	// Package is set for a component that has no recommendation, because its package has one.
+	Package string `json:"package,omitempty"`
+	// Expires is the last day of the licenses that end next, such as 2026-12-31.
+	Expires string `json:"expires,omitempty"`
+	// Checkouts, Denials and Queued count lines of the log. Substituted are the denials after which the program got
+	// another feature instead.
+	Checkouts   uint64 `json:"checkouts"`
+	Denials     uint64 `json:"denials"`
+	Queued      uint64 `json:"queued"`
+	Substituted uint64 `json:"substituted"`
+	// True counts the true denials, which are the requests that got no seat in time. Scarce counts those of them that
+	// were caused by a lack of seats.
+	True   uint64 `json:"true"`
+	Scarce uint64 `json:"scarce"`
+	Peak   uint64 `json:"peak"`
+	Users  int    `json:"users"`
+	// First and Last are the times of its first and last line.
+	First time.Time `json:"first,omitzero"`
+	Last  time.Time `json:"last,omitzero"`
+	// Seats is how many the server has, or 0 if that is unknown. Needed is nil without a recommendation.
+	Seats  uint64  `json:"seats,omitempty"`
+	Needed *uint64 `json:"needed,omitempty"`
+	// Advice is empty if the log calls for no decision that licet can name, as when Seats is unknown.
+	Advice   recommend.Advice `json:"advice,omitempty"`
+	Sentence string           `json:"sentence"`
+	Sure     string           `json:"sure,omitempty"`
+	Why      string           `json:"why,omitempty"`
+	recommend.Caveats
+
+	// Points, Week and Pool are for charts. Pool has no Trial without a recommendation.
+	Points []stats.Point        `json:"-"`
+	Week   []stats.WeekHour     `json:"-"`
+	Pool   recommend.PoolResult `json:"-"`
+}
+
+// Analyse makes a report on a log. It returns a *core.Fault, or the error of ctx.
+func Analyse(ctx context.Context, log *serverlog.Log, options Options) (*Report, error) {
+	from, until := log.Span()
+	report := &Report{
+		From: calc.Later(from, options.From), Until: until, Lines: log.Lines, Unreadable: log.Unreadable.Lines,
+		Target: replay.DefaultTarget(), Features: []*FeatureUsage{},
+	}
+	if !options.To.IsZero() && !options.To.After(until) {
+		report.Until = options.To.Add(-time.Second)
+	}
+	if report.Until.Before(report.From) {
+		return nil, core.Faultf(core.NoRows, "the log has no lines in this period; it covers %s to %s",
+			from.Format(time.DateOnly), until.Format(time.DateOnly))
+	}
+	zone := cmp.Or(options.Zone, time.UTC)
+	report.From = report.From.In(zone)
+	report.Until = report.Until.In(zone)
+	features, daemons := groupByFeature(log, report.Until)
+	licenses := log.Licenses(report.Until)
+	features, absent := withOwned(features, daemons, append(ownedIn(licenses), options.Owned...))
+	applyLicenses(features, licenses)
+	for _, feature := range features {
+		feature.analyseOnce = sync.OnceValue(func() error { return feature.analyse(ctx, report, zone) })
+	}
+	features = selectFeatures(features, options.Wanted)
+	var group errgroup.Group
+	group.SetLimit(min(runtime.GOMAXPROCS(0), 4))
+	for _, feature := range features {
+		group.Go(func() error {
+			defer options.Progress(len(feature.entries))
+			return feature.analyseOnce()
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	for _, feature := range features {
+		feature.followBusiestComponent()
+	}
+	for _, feature := range features {
+		feature.describeLicense()
+		if !feature.First.IsZero() || feature.Seats > 0 {
+			report.Features = append(report.Features, &feature.FeatureUsage)
+		}
+	}
+	slices.SortFunc(report.Features, compareFeatures)
+	absent = slices.DeleteFunc(absent, func(name string) bool { return !options.Wanted(name) })
+	report.Notes = logNotes(log, features, absent)
+	return report, nil
+}
+
+// selectFeatures returns the wanted features, together with their packages and the components of those.
+func selectFeatures(features []*loggedFeature, wanted func(name string) bool) []*loggedFeature {
+	named := func(f *loggedFeature) bool { return wanted(f.name) }
+	needed := func(f *loggedFeature) bool { return named(f) || slices.ContainsFunc(f.components, named) }
+	return slices.DeleteFunc(features, func(feature *loggedFeature) bool {
+		return !needed(feature) && !slices.ContainsFunc(feature.packages, needed)
+	})
+}
+
+// NeedsDecision reports whether the administrator should look at the feature before the others.
+func (f *FeatureUsage) NeedsDecision() bool {
+	return f.Scarce > 0 && f.Package == "" || f.Range != nil ||
+		f.Advice != "" && (&recommend.Recommendation{Advice: f.Advice}).NeedsDecision()
+}
+
+// compareFeatures orders features as recommend.ByUrgency orders products. The components of packages come last.
+func compareFeatures(a, b *FeatureUsage) int {
+	asRecommendation := func(feature *FeatureUsage) *recommend.Recommendation {
+		result := &recommend.Recommendation{Advice: cmp.Or(feature.Advice, recommend.Keep)}
+		switch {
+		case !result.NeedsDecision() && feature.Scarce > 0 && feature.Seats == 0:
+			result.Advice = recommend.Check
+		case result.NeedsDecision() && feature.Needed != nil:
+			result.Buy = calc.SubOrZero(*feature.Needed, feature.Seats)
+			result.Drop = calc.SubOrZero(feature.Seats, *feature.Needed)
+		}
+		if result.Drop > 0 {
+			result.Advice = recommend.Drop
+		}
+		return result
+	}
+	return cmp.Or(cmp.Compare(a.Package, b.Package), recommend.ByUrgency(asRecommendation(a), asRecommendation(b)), cmp.Compare(b.Scarce, a.Scarce),
+		cmp.Compare(b.Peak, a.Peak), cmp.Compare(a.Feature, b.Feature))
+}

@@ -1,0 +1,266 @@
+package recommend
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/internal/phrase"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+const (
+	// highCertaintyDays is how many days of history a recommendation needs for high certainty. Less could miss a busy season.
+	highCertaintyDays = 48 * calc.DaysPerWeek
+	// idleDays is for how long nobody must have used a product before licet recommends dropping it.
+	idleDays = 26 * calc.DaysPerWeek
+	// A product is hardly used if its peak is at most a fifth of its seats, or if it was used on at most a tenth of
+	// the days.
+	hardlyUsedSeatRatio, hardlyUsedDayRatio = 5, 10
+)
+
+// The levels of Recommendation.Sure. A greater number means more doubt.
+const (
+	HighCertainty = iota
+	MediumCertainty
+	lowCertainty
+)
+
+// builder puts together the Recommendation for one product: its numbers, its sentence, and the reasons for its
+// certainty.
+type builder struct {
+	Recommendation
+	*ProductUsage
+	until time.Time
+	// moved counts the seats in Moves. ownedElsewhere counts the needed seats that the company owns, but that no move
+	// can supply.
+	moved, ownedElsewhere uint64
+	certainty             int
+	reasons               []string
+}
+
+// Recommend returns the recommendation for a product whose pools have been simulated. initial has the target and the
+// currency.
+func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recommendation {
+	b := &builder{Recommendation: initial, ProductUsage: p, until: until}
+	b.Product = p.Name
+	b.Days = int(p.Covered / calc.Day)
+	b.Moves = []Transfer{}
+	b.Price = p.PriceCents / 100
+	for _, point := range p.days {
+		b.Peak = max(b.Peak, point.Peak)
+	}
+	var fullDates []time.Time
+	for _, pool := range p.PoolUsages {
+		if pool.Trial == nil && pool.Refusals == 0 && pool.mayShrink() {
+			pool.Spare = pool.seatsAbovePeak()
+		}
+		if b.brieflyIdle() {
+			pool.Spare = 0
+		}
+		fullDates = append(fullDates, pool.fullDates...)
+		b.Seats += pool.Size
+		b.Pools = append(b.Pools, pool.PoolResult)
+	}
+	b.Owned = cmp.Or(b.bought, b.Seats)
+	if b.Days >= stats.MinDays && !p.PoolUsages[0].AssumedSize {
+		// The first and the last day are partial, but can be full days too.
+		b.Days = max(b.Days, countDays(fullDates))
+	}
+	b.explainHistory()
+	if b.Days < stats.MinDays {
+		b.setAdvicef(TooEarly, "There is not enough history yet: a recommendation needs %d days of data, and licet has %d.",
+			stats.MinDays, b.Days)
+	} else {
+		b.planOrder()
+		b.chooseAdvice()
+		b.addRange()
+		b.explain()
+	}
+	b.explainMonitored()
+	b.Sure = [...]string{"high", "medium", "low"}[b.certainty]
+	b.Why = strings.Join(b.reasons, " ")
+	return b.Recommendation
+}
+
+// chooseAdvice picks the most urgent advice that applies.
+func (b *builder) chooseAdvice() {
+	short := b.poolsWhere(func(p *PoolUsage) bool { return p.More > 0 })
+	blocked := b.poolsWhere(func(p *PoolUsage) bool { return p.blockedByRules })
+	full := b.poolsWhere(func(p *PoolUsage) bool { return p.isPolledAndOftenFull(b.until) })
+	unexplained := b.poolsWhere((*PoolUsage).hasUnexplainedDenials)
+	switch {
+	case b.Buy > 0 && len(short) == 0:
+		b.setAdvicef(Buy, "The contracts grant only %s, and the pools need more. %s", phrase.CountOf(b.Owned, b.Measure), b.describeActions())
+	case b.Buy > 0:
+		b.setAdvicef(Buy, "%s too few %ss. %s", poolsWithVerb(short, "has", "have"), b.Measure, b.describeActions())
+	case b.ownedElsewhere > 0 && b.moved == 0:
+		b.setAdvicef(Check, "%s too few %ss, but you own enough. %s", poolsWithVerb(short, "has", "have"), b.Measure, b.describeActions())
+	case len(short) > 0:
+		b.setAdvicef(Move, "%s too few %ss, but there are enough elsewhere. %s",
+			poolsWithVerb(short, "has", "have"), b.Measure, b.describeActions())
+	case len(blocked) > 0:
+		b.setAdvicef(Check, "%s settings that make users wait. Change the settings before you buy or drop any %ss.",
+			poolsWithVerb(blocked, "has", "have"), b.Measure)
+	case len(unexplained) > 0:
+		b.setAdvicef(Check, "%s checkouts, but licet can't tell how many seats would have prevented that. "+
+			"Check the denials report.", poolsWithVerb(unexplained, "denied", "denied"))
+	case len(full) > 0:
+		b.adviseOftenFull(full)
+	default:
+		b.adviseSufficient()
+	}
+}
+
+// describeActions says in whole sentences what to move, buy and drop, and what that costs or saves.
+func (b *builder) describeActions() string {
+	var parts []string
+	if b.moved > 0 {
+		parts = append(parts, "move "+phrase.CountOf(b.moved, b.Measure))
+	}
+	if b.ownedElsewhere > 0 {
+		parts = append(parts, fmt.Sprintf("use %d more of the %ss that you already own", b.ownedElsewhere, b.Measure))
+	}
+	if b.Buy > 0 {
+		parts = append(parts, "buy "+phrase.CountOf(b.Buy, "more "+b.Measure)+b.withPrice(" for %s a year", b.Cost))
+	}
+	if b.Drop > 0 {
+		parts = append(parts, "drop "+phrase.CountOf(b.Drop, b.Measure)+b.withPrice(" to save %s a year", b.Saving))
+	}
+	var sentences []string
+	if actions := phrase.JoinAnd(parts); actions != "" {
+		sentences = append(sentences, strings.ToUpper(actions[:1])+actions[1:]+".")
+	}
+	smaller := b.poolsWhere(func(p *PoolUsage) bool { return p.Trial != nil && p.Spare > 0 })
+	if b.Drop > 0 && len(smaller) > 0 {
+		sentences = append(sentences, describeTradeOff(smaller[0].within, b.Recommendation))
+	}
+	if b.Buy+b.Drop == 0 {
+		sentences = append(sentences, noNeedToBuy)
+	}
+	return strings.Join(sentences, " ")
+}
+
+const noNeedToBuy = "You don't need to buy more."
+
+// withPrice formats a phrase with an amount of money, or returns "" if the product has no price.
+func (b *builder) withPrice(format string, amount float64) string {
+	if b.Price == 0 {
+		return ""
+	}
+	return fmt.Sprintf(format, Money(amount, b.Currency))
+}
+
+func (b *builder) setAdvicef(advice Advice, format string, args ...any) {
+	b.Advice = advice
+	b.Sentence = fmt.Sprintf(format, args...)
+}
+
+// addReasonf adds a sentence to Why, and limits the certainty to a level.
+func (b *builder) addReasonf(certainty int, format string, args ...any) {
+	b.certainty = max(b.certainty, certainty)
+	b.reasons = append(b.reasons, fmt.Sprintf(format, args...))
+}
+
+func (b *builder) poolsWhere(matches func(*PoolUsage) bool) []*PoolUsage {
+	return slices.DeleteFunc(slices.Clone(b.PoolUsages), func(p *PoolUsage) bool { return !matches(p) })
+}
+
+// hasUnexplainedDenials reports whether users were denied, and licet can't tell how many seats would have helped.
+func (p *PoolUsage) hasUnexplainedDenials() bool {
+	shortWithoutReplay := p.Trial == nil && !p.LacksLog() && p.shortDays() >= minShortageDays
+	alwaysDenied := p.Peak == 0 && p.Denials > 0 && p.More == 0
+	return shortWithoutReplay || alwaysDenied
+}
+
+// mayShrink reports whether licet may recommend fewer seats. A shared pool has none of its own, and a new or only
+// polled pool hasn't shown its real peak.
+func (p *PoolUsage) mayShrink() bool {
+	return p.Covered >= stats.MinDays*calc.Day && !p.isShared() && !p.LacksLog() && !p.Definition.GetEnded() && !p.Protected
+}
+
+// seatsAbovePeak returns the seats that were never in use. A pool keeps at least one seat.
+func (p *PoolUsage) seatsAbovePeak() uint64 {
+	return calc.SubOrZero(p.Size, max(p.Peak+p.InheritedPeak, 1))
+}
+
+// brieflyIdle reports whether nobody has used the product, but for too short a time to drop it.
+func (b *builder) brieflyIdle() bool { return b.Peak == 0 && b.Days < idleDays }
+
+func (b *builder) daysInUse() int {
+	used := 0
+	for _, point := range b.days {
+		if point.Peak > 0 {
+			used++
+		}
+	}
+	return min(used, b.Days)
+}
+
+// adviseSufficient chooses the advice for a product that needs no more seats.
+func (b *builder) adviseSufficient() {
+	used := b.daysInUse()
+	peak := fmt.Sprintf("usage peaked at %d of %s", b.Peak, phrase.CountOf(b.Owned, b.Measure))
+	polled := b.poolsWhere((*PoolUsage).LacksLog)
+	switch {
+	case len(polled) > 0 && b.Drop == 0:
+		b.advisePolled(polled, peak)
+	case used == 0 && len(polled) == 0 && !b.hasProtectedSeats():
+		b.adviseUnused()
+	case b.Drop > 0 && (hardlyUsedSeatRatio*b.Peak <= b.Seats || hardlyUsedDayRatio*used <= b.Days):
+		b.setAdvicef(HardlyUsed, "This product is hardly used: it was in use on %s, and %s. %s",
+			phrase.CountOf(used, "day"), peak, b.describeActions())
+	case b.Drop > 0:
+		b.setAdvicef(Drop, "This product's %s, and fewer %ss would still meet the target. %s", peak, b.Measure, b.describeActions())
+	default:
+		b.adviseKeep(peak)
+	}
+}
+
+func (b *builder) adviseKeep(peak string) {
+	switch short := b.poolsWhere(func(p *PoolUsage) bool { return p.Refusals > 0 || p.bestChange > 0 }); {
+	case slices.ContainsFunc(short, func(p *PoolUsage) bool { return p.bestChange > 0 || p.Trial == nil }):
+		b.setAdvicef(Keep, "%s short of seats on only a few days. %s", poolsWithVerb(short, "was", "were"), noNeedToBuy)
+	case len(short) > 0 || slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.Denials > 0 }):
+		b.setAdvicef(Keep, "Your current %ss meet the target. %s", b.Measure, noNeedToBuy)
+	default:
+		b.setAdvicef(Keep, "Nobody had to wait for a seat, and %s. %s", peak, noNeedToBuy)
+	}
+}
+
+func (b *builder) adviseUnused() {
+	subject := "this product"
+	if b.PoolUsages[0].IsFeature {
+		subject = "this feature"
+	}
+	if b.brieflyIdle() {
+		b.setAdvicef(TooEarly, "Nobody has used %s in %d days, but it may be needed at other times of the year. "+
+			"licet recommends dropping it only after %d idle days.", subject, b.Days, idleDays)
+		b.certainty = lowCertainty
+		return
+	}
+	b.setAdvicef(HardlyUsed, "Nobody has used %s in %d days. %s", subject, b.Days, b.describeActions())
+}
+
+// describeFullDays returns a phrase such as "Pool cad was full on 3 days".
+func describeFullDays(pools []*PoolUsage) string {
+	var days []time.Time
+	for _, pool := range pools {
+		days = append(days, pool.fullDates...)
+	}
+	return poolsWithVerb(pools, "was", "were") + " full on " + phrase.CountOf(countDays(days), "day")
+}
+
+// poolsWithVerb returns the start of a sentence, such as "Pool cad has" or "3 pools have".
+func poolsWithVerb(pools []*PoolUsage, singular, plural string) string {
+	switch len(pools) {
+	case 1:
+		return "Pool " + pools[0].Pool + " " + singular
+	case 2:
+		return "Pools " + pools[0].Pool + " and " + pools[1].Pool + " " + plural
+	}
+	return fmt.Sprintf("%d pools %s", len(pools), plural)
+}

@@ -1,0 +1,108 @@
+package recommend
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/internal/phrase"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+// maxBusyDays is how many days can count as exceptions: one for each month.
+const maxBusyDays = 12
+
+// BusyDays are the few days on which a pool needed far more seats than on any other.
+type BusyDays struct {
+	Pool string `json:"pool"`
+	// Days are dates in UTC, in order. Enough is how many seats meet the target on the other days.
+	Days   []string `json:"days"`
+	Enough uint64   `json:"enough"`
+}
+
+// dailyDemand returns the daily peaks. Unlike usage, demand goes on growing when a pool is full.
+func (p *PoolUsage) dailyDemand() []stats.Point {
+	days := slices.Clone(p.days)
+	for i := range days {
+		days[i].Peak += p.hiddenDemand[days[i].From.UnixMilli()]
+	}
+	return days
+}
+
+// farAbove reports whether a number of seats exceeds another by more than a quarter, and by more than one.
+func farAbove(a, b uint64) bool { return a > b+max(1, b/4) }
+
+// exceptionalDays returns the few days whose demand was far above the rest, and the seats that cover the peak of all
+// other days.
+func (p *PoolUsage) exceptionalDays(demand *replay.Demand, floor, wanted uint64) (dates []time.Time, rest uint64) {
+	days := slices.DeleteFunc(p.dailyDemand(), func(point stats.Point) bool { return point.Peak == 0 })
+	slices.SortStableFunc(days, func(a, b stats.Point) int { return cmp.Compare(b.Peak, a.Peak) })
+	maxCount := min(max(minShortageDays, len(days)/10), maxBusyDays, len(days))
+	days = append(days, stats.Point{})
+	// seatsWithout returns the seats for the highest peak that remains without the n busiest days.
+	seatsWithout := func(n int) uint64 {
+		return max(days[n].Peak+demand.ReservedSeats()+demand.Definition.Watch.GetReserved(), floor)
+	}
+	count := 0
+	ceiling := seatsWithout(0)
+	if farAbove(min(ceiling, wanted), seatsWithout(maxCount)) {
+		// The busiest days decide the number, so only the steps below that number matter.
+		count = maxCount
+		ceiling = wanted
+	}
+	// The steepest drop between two neighbouring peaks separates the exceptional days from the ordinary ones.
+	var steepest float64
+	for n := maxCount; n > 0; n-- {
+		seatsWith := min(seatsWithout(n-1), ceiling)
+		if step := float64(seatsWith) / float64(seatsWithout(n)); step > steepest && farAbove(seatsWith, seatsWithout(n)) {
+			count = n
+			steepest = step
+		}
+	}
+	for _, point := range days[:count] {
+		if point.Peak > days[count].Peak {
+			dates = append(dates, point.From)
+		}
+	}
+	slices.SortFunc(dates, time.Time.Compare)
+	return dates, seatsWithout(count)
+}
+
+// findBusyDays tells the user about exceptional days, which either decide the recommended number or need more than
+// it. seatsFor returns the seats that a demand needs.
+func (p *PoolUsage) findBusyDays(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
+	wanted := max(p.Needed(), p.Trial.At(p.bestChange).Size)
+	floor := demand.MinimumSeats()
+	if !p.mayShrink() {
+		floor = p.Size
+	}
+	dates, rest := p.exceptionalDays(demand, floor, wanted)
+	if len(dates) == 0 {
+		return
+	}
+	// Replay without counting the requests of the exceptional days, and then count them again.
+	for _, request := range demand.Requests {
+		request.Counted = request.Counted && !slices.ContainsFunc(dates, calc.TimeFromMs(request.AtMs).Truncate(calc.Day).Equal)
+	}
+	busy := &BusyDays{Pool: p.Pool, Enough: max(min(seatsFor(demand), rest), floor)}
+	for _, request := range demand.Requests {
+		request.Counted = demand.ShouldCount(request)
+	}
+	for _, date := range dates {
+		busy.Days = append(busy.Days, date.Format(time.DateOnly))
+	}
+	days := phrase.CountOf(len(dates), "day") + ": " + phrase.JoinAnd(busy.Days)
+	if !farAbove(wanted, busy.Enough) {
+		p.AddDoubtf(MediumCertainty, "The demand for %s was far higher than usual on %s. To serve everybody on such a day, "+
+			"you would need %d.", p.title(), days, nthPeak(p.dailyDemand(), 1))
+		return
+	}
+	why := fmt.Sprintf("The number for %s depends on only %s. On the other days, %d would have met the target. "+
+		"Find out what happened, and choose %d only if it will happen again.", p.title(), days, busy.Enough, wanted)
+	p.busyDays = busy
+	p.AddAlternative(busy.Enough, why, "busy days")
+	p.AddAlternative(wanted, why, "busy days")
+}

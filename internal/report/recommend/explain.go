@@ -1,0 +1,202 @@
+package recommend
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/internal/phrase"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+// explainHistory says how much history the recommendation is based on.
+func (b *builder) explainHistory() {
+	switch {
+	case b.Days < stats.MinDays:
+		b.addReasonf(lowCertainty, "Run the report again in %s.", phrase.CountOf(stats.MinDays-b.Days, "day"))
+	case b.Days < highCertaintyDays:
+		b.addReasonf(MediumCertainty, "The recommendation is based on only %d days of data, and other months may differ.", b.Days)
+	default:
+		b.addReasonf(HighCertainty, "The recommendation is based on %d days of data.", b.Days)
+	}
+	if b.HasGaps {
+		b.addReasonf(MediumCertainty, "Part of the history is missing.")
+	}
+}
+
+// explain describes the effect of the recommendation in each pool, and lists the reasons to doubt it.
+func (b *builder) explain() {
+	for i, pool := range b.PoolUsages {
+		switch {
+		case pool.Trial != nil:
+			b.Pools[i].Why = b.compareScenarios(pool)
+			b.explainSimulation(pool)
+		case pool.hasUnexplainedDenials():
+			b.addReasonf(lowCertainty, "Pool %s could not be simulated, because %s.", pool.Pool, pool.whyNotSimulated)
+		case !pool.LacksLog():
+			b.addReasonf(MediumCertainty, "Pool %s could not be simulated, because %s.", pool.Pool, pool.whyNotSimulated)
+		}
+		for _, setting := range slices.Sorted(maps.Keys(pool.Held)) {
+			b.addReasonf(MediumCertainty, "The setting %q of pool %s blocked %s, for which the recommendation includes no seats.",
+				setting, pool.Pool, phrase.CountOf(pool.Held[setting], "request"))
+		}
+	}
+	if b.Unused > 0 && b.Price > 0 {
+		b.addReasonf(HighCertainty, "You pay %s a year for %s that nobody used.", Money(b.UnusedCost, b.Currency), phrase.CountOf(b.Unused, b.Measure))
+	}
+	if b.Advice == HardlyUsed && b.Days < 52*calc.DaysPerWeek {
+		b.addReasonf(MediumCertainty, "Check that nobody needs it in the rest of the year.")
+	}
+	b.explainTrend()
+	b.explainOwned()
+}
+
+// explainOwned adds the reasons that concern deleted pools and unallocated seats.
+func (b *builder) explainOwned() {
+	if b.DeletedPoolsPeak > 0 {
+		b.addReasonf(MediumCertainty, "Pools that no longer exist had up to %s in use, so the others keep room for their users.",
+			phrase.CountOf(b.DeletedPoolsPeak, b.Measure))
+	}
+	if b.ownedElsewhere > 0 {
+		b.addReasonf(MediumCertainty, "To use the seats that you already own, enlarge the pool, "+
+			"and add the contract that has them if its terms are compatible.")
+	}
+	if b.Drop > 0 && b.Owned > b.Seats {
+		b.addReasonf(HighCertainty, "You own %s, and have allocated only %d to pools.", phrase.CountOf(b.Owned, b.Measure), b.Seats)
+	}
+	if b.Buy > 0 && b.Unallocated == nil {
+		b.addReasonf(MediumCertainty, "Before you buy, check for spare seats that are not allocated to a pool, "+
+			"or are in pools that this report doesn't cover.")
+	}
+}
+
+// explainSimulation adds the reasons to doubt a pool's simulation, and hints at other ways to fix its shortage.
+func (b *builder) explainSimulation(pool *PoolUsage) {
+	simulation := pool.Trial
+	definition := pool.Definition.Pool
+	if simulation.Until.Sub(simulation.From) < pool.Covered-2*calc.Day {
+		b.addReasonf(MediumCertainty, "The simulation of %s only starts on %s, so it keeps enough seats for its peak.",
+			pool.title(), simulation.From.Format(time.DateOnly))
+	}
+	if today := simulation.At(0); 5*min(today.Unmet, pool.Refusals) > today.Needs {
+		b.addReasonf(MediumCertainty, "So many requests for %s went unserved that some users may have stopped trying.", pool.title())
+	}
+	switch {
+	case pool.sufficientSize > 0:
+		b.addReasonf(HighCertainty, "The products in pool %s compete for its seats. "+
+			"Cap each product at the number of seats that it has now, and raise the pool's size to %d.", pool.Pool, pool.sufficientSize)
+	case pool.Covered < highCertaintyDays*calc.Day && b.Days >= highCertaintyDays:
+		b.addReasonf(MediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.Covered/calc.Day)
+	case pool.More == 0:
+	case definition.Linger > 0:
+		b.addReasonf(MediumCertainty, "Seats in pool %s linger after check-in, so a shorter linger time may also help.", pool.Pool)
+	case definition.Shared || len(definition.Products) > 1 && b.Measure == "seat":
+		b.addReasonf(MediumCertainty, "Pool %s shares its seats with other pools or products, "+
+			"so more seats for them may also help.", pool.Pool)
+	case simulation.Missed < 10 && simulation.At(0).Jobs == 0:
+		b.addReasonf(MediumCertainty, "So few requests for %s went unserved that this may be chance.", pool.title())
+	}
+}
+
+// compareScenarios compares today's seats with the recommended number, and says what one seat fewer would mean.
+func (b *builder) compareScenarios(pool *PoolUsage) string {
+	today := pool.Trial.At(0)
+	advised := pool.Trial.At(pool.Change())
+	fewer := pool.Trial.At(pool.Change() - 1)
+	if today.Needs == 0 {
+		return "Nobody requested a seat."
+	}
+	var sentences []string
+	if !pool.AssumedSize {
+		sentences = []string{fmt.Sprintf("With today's %s, %s.", phrase.CountOf(today.Size, b.Measure), b.describeWaiting(pool, today))}
+	}
+	if pool.Change() != 0 || pool.AssumedSize {
+		sentences = append(sentences, fmt.Sprintf("With %s, %s.", phrase.CountOf(advised.Size, b.Measure), b.describeWaiting(pool, advised)))
+	}
+	text := strings.Join(sentences, " ")
+	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", b.Measure, b.withPrice("save %s a year, but ", b.Price))
+	countUnserved := func(s replay.Scenario) uint64 { return s.Unmet + s.BlockedByReservation() + s.JobsLost }
+	moreUnserved := calc.SignedDiff(countUnserved(fewer), countUnserved(advised))
+	switch {
+	case fewer.Size == 0 && advised.Size > 1:
+		text += " That many are needed for the largest request, or for seats that are reserved or requested by name."
+	case fewer.Size == 0:
+	case b.Target.Accepts(fewer.ServiceLevel()) && !b.Target.Accepts(fewer.RecentService()):
+		text += oneFewer + fmt.Sprintf("miss the target in the last %d weeks.", core.RecentWeeks)
+	case b.Target.MetBy(fewer) && !b.Target.SafelyMetBy(fewer):
+		text += oneFewer + "only just meet the target."
+	case moreUnserved > 0:
+		text += oneFewer + fmt.Sprintf("leave %s unserved.", phrase.CountOf(int(moreUnserved), "more request"))
+	case fewer.JobWait > advised.JobWait:
+		text += oneFewer + fmt.Sprintf("make jobs wait %.1f minutes longer.", (fewer.JobWait-advised.JobWait)/60)
+	}
+	return text
+}
+
+// describeWaiting says how users and jobs would wait in one of a pool's scenarios.
+func (b *builder) describeWaiting(pool *PoolUsage, scenario replay.Scenario) string {
+	var parts []string
+	if scenario.Needs > scenario.Jobs {
+		parts = append(parts, b.describeUserWaiting(pool, scenario))
+	}
+	if scenario.Jobs > 0 {
+		parts = append(parts, fmt.Sprintf("jobs would wait %.1f minutes on average", scenario.JobWait/60))
+	}
+	if scenario.JobsLost > 0 {
+		parts = append(parts, fmt.Sprintf("%d of %s would never run", scenario.JobsLost, phrase.CountOf(scenario.Jobs, "job")))
+	}
+	return strings.Join(parts, ", and ")
+}
+
+// describeUserWaiting says how often a user's request would go unserved.
+func (b *builder) describeUserWaiting(pool *PoolUsage, scenario replay.Scenario) string {
+	wait := "would wait for more than " + phrase.CountOf(int(pool.within/time.Minute), "minute")
+	text := "nobody " + wait
+	if scenario.Unmet > 0 {
+		share := shareOf(scenario.Unmet, scenario.Needs-scenario.Jobs)
+		text = fmt.Sprintf("somebody %s %s (%s)", wait, b.howOften(pool.Trial, scenario.Unmet), share)
+	}
+	if scenario.Held > 0 {
+		text += ", not counting " + phrase.CountOf(scenario.Held, "request") +
+			" blocked by causes such as a rule or an expired license"
+	}
+	return text
+}
+
+// howOften is "about 44 times a year", or names the number of days that were simulated if those are not a year.
+func (b *builder) howOften(simulation *Trial, n uint64) string {
+	times := fmt.Sprintf("about %d times", n)
+	switch n {
+	case 1:
+		times = "once"
+	case 2:
+		times = "twice"
+	}
+	days := min(b.Days, int(math.Ceil(simulation.Until.Sub(simulation.From).Hours()/24)))
+	if days == 365 || days == 366 {
+		return times + " a year"
+	}
+	return times + " in " + phrase.CountOf(days, "day")
+}
+
+// shareOf is "0.7 % of 6439 requests".
+func shareOf(n, requests uint64) string {
+	return percentOf(n, requests) + " of " + phrase.CountOf(requests, "request")
+}
+
+func percentOf(n, all uint64) string {
+	switch percent := 100 * float64(n) / float64(all); {
+	case n == 0:
+		return "none"
+	case percent < 0.1:
+		return "less than 0.1 %"
+	default:
+		return fmt.Sprintf("%.1f %%", percent)
+	}
+}

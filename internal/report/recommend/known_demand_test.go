@@ -1,0 +1,432 @@
+package recommend_test
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sort"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/monitor/serverlog"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/internal/reporttest"
+	"github.com/licet/licet/internal/report/logreport"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+// These tests know what users wanted. A simulation that shares no code with the reports finds the seats that they
+// need, and writes what a server with some other number of seats would have recorded.
+
+const (
+	oneDay    = 24 * time.Hour
+	knownDays = 28
+)
+
+// task is a program that somebody wants to run. Its times count from epoch.
+type task struct {
+	at, runs   time.Duration
+	user, host string
+	habit
+}
+
+// habit is what somebody does after a denial.
+type habit struct {
+	pause   time.Duration
+	retries int
+	// hops is true if each retry comes from another host.
+	hops bool
+}
+
+// step is a line of the server's record.
+type step struct {
+	at      time.Duration
+	verb    string
+	task    *task
+	attempt int
+}
+
+func (s step) host() string {
+	if s.task.hops {
+		return fmt.Sprint(s.task.host, "-", s.attempt)
+	}
+	return s.task.host
+}
+
+// serve plays the tasks, and counts those that had no seat after ten minutes.
+func serve(tasks []task, seatsAt func(time.Duration) int) (record []step, unserved int) {
+	var due []step
+	for i := range tasks {
+		due = append(due, step{at: tasks[i].at, task: &tasks[i]})
+	}
+	slices.SortStableFunc(due, func(a, b step) int { return cmp.Compare(b.at, a.at) })
+	plan := func(s step) {
+		due = slices.Insert(due, sort.Search(len(due), func(i int) bool { return due[i].at <= s.at }), s)
+	}
+	used, unserved := 0, len(tasks)
+	for len(due) > 0 {
+		s := due[len(due)-1]
+		due = due[:len(due)-1]
+		switch {
+		case s.verb == "IN":
+			used--
+		case used < seatsAt(s.at):
+			s.verb = "OUT"
+			used++
+			plan(step{s.at + s.task.runs, "IN", s.task, s.attempt})
+			if s.at-s.task.at <= 10*time.Minute {
+				unserved--
+			}
+		default:
+			s.verb = "DENIED"
+			if s.attempt < s.task.retries {
+				plan(step{s.at + s.task.pause, "", s.task, s.attempt + 1})
+			}
+		}
+		record = append(record, s)
+	}
+	return record, unserved
+}
+
+func always(seats int) func(time.Duration) int { return func(time.Duration) int { return seats } }
+
+func trueNeed(tasks []task) int {
+	return 1 + sort.Search(64, func(n int) bool {
+		_, unserved := serve(tasks, always(n+1))
+		return 100*unserved <= len(tasks)
+	})
+}
+
+func minutes(random *rand.Rand, least, most int) time.Duration {
+	return time.Duration(60*least+random.IntN(60*(most-least))) * time.Second
+}
+
+// staff is 24 people who each run one program at a time, for up to so many minutes.
+func staff(longest int, habits ...habit) (tasks []task) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for i := range knownDays * 24 {
+		start, who := time.Duration(i/24)*oneDay, i%24
+		for at := minutes(random, 0, 2*longest); at < time.Duration(2*longest)*time.Minute; {
+			runs := minutes(random, longest/4, longest)
+			tasks = append(tasks, task{start + at, runs, fmt.Sprint("user", who), "desk", habits[who%len(habits)]})
+			at += runs + minutes(random, 1, 2*longest)
+		}
+	}
+	return tasks
+}
+
+// batch is twelve jobs of one user each day, which start a second apart on so many hosts.
+func batch(hosts int, h habit) (tasks []task) {
+	for i := range knownDays * 12 {
+		at := time.Duration(i/12)*oneDay + time.Duration(i%12)*time.Second
+		tasks = append(tasks, task{at, time.Duration(40+i%7) * time.Minute, "ci", fmt.Sprint("node", i%hosts), h})
+	}
+	return tasks
+}
+
+type recommendation struct {
+	recommend.Caveats
+	seats      int
+	sure, text string
+}
+
+func fromLog(t *testing.T, record []step, owned int) recommendation {
+	t.Helper()
+	var text strings.Builder
+	var stamp time.Duration
+	for _, s := range record {
+		for ; stamp <= s.at; stamp += 6 * time.Hour {
+			text.WriteString(reporttest.Epoch.Add(stamp).Format("15:04:05 (lmgrd) TIMESTAMP 1/2/2006\n"))
+		}
+		fmt.Fprintf(&text, `%s (loom) %s: "cad" %s@%s`,
+			reporttest.Epoch.Add(s.at).Format(time.TimeOnly), s.verb, s.task.user, s.host())
+		if s.verb == "DENIED" {
+			text.WriteString(" (No seat. (-4,342))")
+		}
+		text.WriteString("\n")
+	}
+	var reader serverlog.Reader
+	unread := reader.Read("log", strings.NewReader(text.String()), reporttest.Epoch.AddDate(1, 0, 0))
+	log, err := reader.Log()
+	if unread != nil || err != nil {
+		t.Fatalf("reading the log: %v; finishing it: %v", unread, err)
+	}
+	a, err := logreport.Analyse(t.Context(), log, logreport.Options{
+		Wanted: func(string) bool { return true }, Progress: func(int) {},
+		Owned: []logreport.Owned{{Name: "cad", Seats: uint64(owned)}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := a.Features[0]
+	return recommendation{f.Caveats, int(*cmp.Or(f.Needed, new(uint64))), f.Sure, f.Sentence + " " + f.Why}
+}
+
+// fromPool sends the recorded requests to the state machine, which must decide them as the simulation did.
+func fromPool(t *testing.T, record []step, seatsAt func(time.Duration) int) recommendation {
+	t.Helper()
+	r, leases, size := reporttest.Firm(t), map[*task]uint64{}, 0
+	for _, s := range record {
+		r.Now = reporttest.Epoch.Add(s.at)
+		if size != seatsAt(s.at) {
+			size = seatsAt(s.at)
+			r.AddSite("lyon", uint64(size))
+		}
+		if s.verb == "IN" {
+			r.Do(reporttest.CheckIn(leases[s.task]))
+			continue
+		}
+		body := reporttest.Checkout(&fsmpb.Checkout{Pool: "lyon", Product: "cad", User: s.task.user})
+		body.GetCheckout().Client = s.host()
+		leases[s.task] = r.Do(body).GetLease().GetLease().GetId()
+		if (leases[s.task] != 0) != (s.verb == "OUT") {
+			t.Fatalf("the pool decided otherwise than %+v", s)
+		}
+	}
+	v := r.Answer(report.Question{Kind: "verdict"}, r.Files.Last()).Verdicts[0]
+	if v.Pools[0].FullDays > v.Days {
+		t.Errorf("the pool was full on %d of %d days", v.Pools[0].FullDays, v.Days)
+	}
+	return recommendation{v.Caveats, int(v.Needed()), v.Sure, v.Sentence + " " + v.Why}
+}
+
+func fromBoth(t *testing.T, tasks []task, seatsAt func(time.Duration) int) map[string]recommendation {
+	t.Helper()
+	record, _ := serve(tasks, seatsAt)
+	return map[string]recommendation{
+		"log": fromLog(t, record, seatsAt(knownDays*oneDay)), "pool": fromPool(t, record, seatsAt),
+	}
+}
+
+func (x recommendation) isAbout(need int) bool { return need-1 <= x.seats && x.seats <= need+1 }
+
+func (x recommendation) spans(lowest, highest int) bool {
+	want := fmt.Sprint(lowest, " to ", highest)
+	return x.Range != nil && x.Range.String() == want && x.sure == "low" &&
+		strings.Contains(x.text, want) && strings.Contains(x.text, x.Range.Why)
+}
+
+var (
+	givesUp     = habit{}
+	retriesSoon = habit{pause: 4 * time.Minute, retries: 5}
+	retriesLate = habit{pause: 25 * time.Minute, retries: 9}
+	afterLunch  = habit{pause: 100 * time.Minute, retries: 3}
+	polls       = habit{pause: 5 * time.Minute, retries: 500}
+)
+
+func TestKnownDemand(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		tasks     []task
+		ambiguous bool
+	}{
+		"people give up":              {tasks: staff(240, givesUp)},
+		"people give up short tasks":  {tasks: staff(30, givesUp)},
+		"people retry soon":           {tasks: staff(240, retriesSoon)},
+		"people retry late":           {tasks: staff(240, retriesLate)},
+		"people retry after lunch":    {tasks: staff(240, afterLunch)},
+		"people differ":               {tasks: staff(240, givesUp, retriesSoon, retriesLate, afterLunch)},
+		"scripts poll":                {tasks: batch(12, polls)},
+		"jobs fail on many hosts":     {tasks: batch(12, givesUp), ambiguous: true},
+		"jobs restart on other hosts": {tasks: staff(240, habit{15 * time.Minute, 20, true}), ambiguous: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			need := trueNeed(tt.tasks)
+			all := fromBoth(t, tt.tasks, always(need*2/3))
+			for _, owned := range []int{need / 2, need, 2 * need} {
+				record, _ := serve(tt.tasks, always(owned))
+				all[fmt.Sprint("log with ", owned)] = fromLog(t, record, owned)
+			}
+			for source, got := range all {
+				if !got.isAbout(need) || got.Range != nil && !tt.ambiguous {
+					t.Errorf("%s: the true need is %d, but got %+v", source, need, got)
+				}
+			}
+		})
+	}
+}
+
+// With seven seats, the denials of twelve jobs on one host also fit eight jobs of which the last one retries.
+func TestParallelJobsGiveARange(t *testing.T) {
+	t.Parallel()
+	for _, h := range []habit{givesUp, polls} {
+		for source, got := range fromBoth(t, batch(1, h), always(7)) {
+			if !got.spans(8, 12) {
+				t.Errorf("%s, %+v: the recommendation is %+v, want a range that spans 8 to 12", source, h, got)
+			}
+		}
+	}
+}
+
+// The same host loses every hour. Its attempts look like retries, but must not count as one request in a month.
+func TestHourlyJobThatNeverRuns(t *testing.T) {
+	t.Parallel()
+	var tasks []task
+	for i := range 2 * 24 * knownDays {
+		at := time.Duration(i/2)*time.Hour + time.Duration(i%2)*time.Second
+		tasks = append(tasks, task{at, 30 * time.Minute, fmt.Sprint("ci", i%2), "node", givesUp})
+	}
+	record, _ := serve(tasks, always(1))
+	if got := fromLog(t, record, 1); got.seats != 2 {
+		t.Errorf("the recommendation is %+v, want 2 seats", got)
+	}
+}
+
+func TestOneDayDecides(t *testing.T) {
+	t.Parallel()
+	tasks := batch(12, givesUp)
+	for i := range 30 {
+		tasks = append(tasks, task{9*oneDay + 10*time.Minute, time.Hour, fmt.Sprint("guest", i), "room", givesUp})
+	}
+	// The course shows in the usage with 50 seats, and only in the denials with 12.
+	for _, owned := range []int{12, 50} {
+		for source, got := range fromBoth(t, tasks, always(owned)) {
+			// The margin allows two of the 366 requests to go unserved.
+			if !got.spans(12, 40) || !strings.Contains(got.text, "only 1 day: 2026-03-11") ||
+				fmt.Sprint(got.BusyDays[0].Days, got.BusyDays[0].Enough) != "[2026-03-11] 12" {
+				t.Errorf("%s with %d seats: %+v", source, owned, got)
+			}
+		}
+	}
+}
+
+func TestSeatsChange(t *testing.T) {
+	t.Parallel()
+	tasks := batch(12, retriesLate)
+	for _, seats := range [][2]int{{20, 8}, {8, 20}, {6, 9}} {
+		seatsAt := func(at time.Duration) int { return seats[min(at/(14*oneDay), 1)] }
+		for source, got := range fromBoth(t, tasks, seatsAt) {
+			if got.seats != 12 {
+				t.Errorf("%s with %v seats: %+v", source, seats, got)
+			}
+		}
+	}
+}
+
+// Seats went so late that users were denied on only one day, but the replay is short of them every day.
+func TestSeatsHaveJustGone(t *testing.T) {
+	t.Parallel()
+	seatsAt := func(at time.Duration) int { return []int{20, 8}[at/(27*oneDay)] }
+	record, _ := serve(batch(12, retriesLate), seatsAt)
+	if got := fromPool(t, record, seatsAt); got.seats != 12 {
+		t.Errorf("the recommendation is %+v, want 12 seats", got)
+	}
+}
+
+func guests(count, day int) (tasks []task) {
+	at := time.Duration(day)*oneDay + 10*time.Minute
+	for i := range count {
+		tasks = append(tasks, task{at, time.Hour, fmt.Sprint("guest", i), "room", givesUp})
+	}
+	return tasks
+}
+
+// Without the course, the target allows two guests on another day to wait, although their peak is 14.
+func TestOtherDaysMeetTheTarget(t *testing.T) {
+	t.Parallel()
+	for source, got := range fromBoth(t, slices.Concat(batch(12, givesUp), guests(30, 9), guests(2, 3)), always(50)) {
+		if !got.spans(12, 40) {
+			t.Errorf("%s: the recommendation is %+v, want a range that spans 12 to 40", source, got)
+		}
+	}
+}
+
+// Five of 677 requests may go unserved, but the reader must hear of the day that no longer fits.
+func TestBusyDayWithinTheTarget(t *testing.T) {
+	t.Parallel()
+	tasks := slices.Concat(batch(12, givesUp), guests(5, 9))
+	for _, x := range batch(12, givesUp) {
+		x.at += 3 * time.Hour
+		tasks = append(tasks, x)
+	}
+	const want = "1 day: 2026-03-11. To serve everybody on such a day, you would need 17."
+	for source, got := range fromBoth(t, tasks, always(50)) {
+		if got.seats != 12 || !strings.Contains(got.text, want) {
+			t.Errorf("%s: the recommendation is %+v, want 12 seats and the text %q", source, got, want)
+		}
+	}
+}
+
+func TestHighCertaintyTakes48Weeks(t *testing.T) {
+	t.Parallel()
+	r := reporttest.Firm(t)
+	r.AddSite("lyon", 1)
+	r.Work(334, 1, 0)
+	for _, want := range []string{"medium", "high"} {
+		r.Work(1, 1, 0)
+		if v := r.Answer(report.Question{Kind: "verdict"}, r.Files.Last()).Verdicts[0]; v.Sure != want {
+			t.Errorf("the recommendation is %+v, want the certainty %s", v, want)
+		}
+	}
+}
+
+// Six of 16 seats are reserved for people who never come, which a log doesn't show.
+func TestUnknownReservation(t *testing.T) {
+	t.Parallel()
+	record, _ := serve(batch(12, retriesLate), always(10))
+	if got := fromLog(t, record, 16); got.seats != 16 || !got.spans(12, 18) {
+		t.Errorf("the recommendation is %+v, want 16 seats and a range that spans 12 to 18", got)
+	}
+}
+
+// The target would allow for fewer seats, but not once somebody was denied on three days.
+func TestDenialsKeepSeats(t *testing.T) {
+	t.Parallel()
+	for days, want := range map[int]int{2: 12, 3: 13} {
+		var tasks []task
+		for shift := range 3 {
+			for _, x := range batch(12, givesUp) {
+				x.at += time.Duration(shift*2) * time.Hour
+				tasks = append(tasks, x)
+			}
+		}
+		for i := range 2 * days {
+			at := time.Duration(i/2)*oneDay + time.Minute
+			tasks = append(tasks, task{at, time.Hour, fmt.Sprint(i), "desk", givesUp})
+		}
+		for source, got := range fromBoth(t, tasks, always(13)) {
+			if got.seats != want {
+				t.Errorf("%s with denials on %d days: %+v", source, days, got)
+			}
+		}
+	}
+}
+
+func TestIdleProduct(t *testing.T) {
+	t.Parallel()
+	for days, drop := range map[int]uint64{181: 0, 182: 4} {
+		r := reporttest.Firm(t)
+		r.AddSite("lyon", 4)
+		r.Wait(time.Duration(days) * oneDay)
+		v := r.Answer(report.Question{Kind: "verdict"}, r.Files.Last()).Verdicts[0]
+		if v.Drop != drop || v.Sure == "high" || !strings.HasPrefix(v.Sentence, "Nobody has used") {
+			t.Errorf("after %d days: %+v", days, v)
+		}
+	}
+}
+
+// One more person comes each week, so the last three weeks have three more than the first three.
+func TestForecastAgreesWithRecommendation(t *testing.T) {
+	t.Parallel()
+	r := reporttest.Firm(t)
+	r.AddSite("lyon", 12)
+	r.Work(1, 3, 0)
+	for week := range 6 {
+		r.Work(7, 3+week, 0)
+	}
+	f := r.Answer(report.Question{Kind: "forecast"}, r.Files.Last()).Forecasts[0]
+	if f.Outlook != stats.Grows || f.PerWeek != 1 || f.Change != 75 {
+		t.Errorf("the forecast is %+v, want growth of 1 seat a week and of 75 percent in all", f)
+	}
+	v := r.Answer(report.Question{Kind: "verdict"}, r.Files.Last()).Verdicts[0]
+	for _, want := range []string{"75 % higher", "12 more seats in 12 weeks", "only if you can buy them back"} {
+		if !strings.Contains(v.Why, want) {
+			t.Errorf("no %q in %s", want, v.Why)
+		}
+	}
+}

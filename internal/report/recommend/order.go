@@ -1,0 +1,136 @@
+package recommend
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/internal/phrase"
+)
+
+// ContractIDs lists the contracts that the pool draws on.
+func (p *PoolUsage) ContractIDs() []string {
+	return append([]string{p.Contract}, p.Definition.GetPool().GetMoreContracts()...)
+}
+
+func (p *PoolUsage) isShared() bool { return p.Definition.GetPool().GetShared() }
+
+// CountBought adds up the seats of all current contracts, including those that no pool uses yet. It does nothing if
+// the pools belong to several customers.
+func (p *ProductUsage) CountBought(view *fsm.View) {
+	customers := map[string]bool{}
+	for contract := range p.Unallocated {
+		if purchase, found := view.Contract(contract); found {
+			customers[purchase.Customer()] = true
+		}
+	}
+	if len(customers) != 1 {
+		return
+	}
+	for _, purchase := range view.Contracts("", math.MaxInt) {
+		if purchase.Vendor == p.VendorID && customers[purchase.Customer()] && !purchase.Ended && !purchase.Doc.Start.After(view.Clock().Wall()) {
+			p.bought += purchase.Doc.Products[p.Name].Quantity
+			p.overdraft += purchase.Doc.Products[p.Name].Overdraft
+		}
+	}
+}
+
+// spareSource is a pool with spare seats, or the seats of a contract that are in no pool.
+type spareSource struct {
+	pool, contract string
+	seats          uint64
+}
+
+// spareSources lists the seats that can be moved or dropped. Unallocated seats come first, because nobody loses them,
+// and then the pools with the most spare seats.
+func (b *builder) spareSources() (list []*spareSource) {
+	for _, pool := range b.PoolUsages {
+		list = append(list, &spareSource{pool.Pool, pool.Contract, pool.Spare})
+	}
+	slices.SortStableFunc(list, func(x, y *spareSource) int { return cmp.Compare(y.seats, x.seats) })
+	for _, contract := range slices.Sorted(maps.Keys(b.Unallocated)) {
+		// The unallocated seats of a contract are not spare if a shared pool draws on them.
+		drawsOnContract := func(pool *PoolUsage) bool { return pool.isShared() && slices.Contains(pool.ContractIDs(), contract) }
+		if !slices.ContainsFunc(b.PoolUsages, drawsOnContract) {
+			list = slices.Insert(list, 0, &spareSource{"", contract, b.Unallocated[contract]})
+		}
+	}
+	return list
+}
+
+// planOrder decides what to move, buy and drop. It covers each pool's shortage with spare seats of the same
+// contracts, buys what is still missing, and drops what is left over.
+func (b *builder) planOrder() {
+	sources := b.spareSources()
+	for _, pool := range b.PoolUsages {
+		missing := pool.More
+		for _, source := range sources {
+			if n := min(missing, source.seats); n > 0 && slices.Contains(pool.ContractIDs(), source.contract) {
+				b.Moves = append(b.Moves, Transfer{source.pool, pool.Pool, n})
+				missing -= n
+				source.seats -= n
+				b.moved += n
+			}
+		}
+		b.Buy += missing
+	}
+	for _, source := range sources {
+		b.Drop += source.seats
+	}
+	b.reconcileWithContracts()
+	b.Cost = b.PriceCents * float64(b.Buy) / 100
+	b.Saving = b.PriceCents * float64(b.Drop) / 100
+	b.UnusedCost = b.PriceCents * float64(b.Unused) / 100
+}
+
+// reconcileWithContracts corrects the order by comparing what the pools need with all the seats that were bought,
+// which may be more or fewer than the pools have.
+func (b *builder) reconcileWithContracts() {
+	var allocated, shared, sharedMore, used, denials uint64
+	for _, pool := range b.PoolUsages {
+		poolNeed := pool.Size + pool.More - pool.Spare
+		if pool.isShared() {
+			poolNeed = min(pool.Size, pool.Peak) + pool.More
+			sharedMore += pool.More
+			shared += poolNeed
+		} else {
+			allocated += poolNeed
+		}
+		used += max(poolNeed, pool.Peak)
+		denials += pool.Denials
+	}
+	// Shared pools have their peaks at different times.
+	sharedNeed := min(shared, b.Peak+sharedMore)
+	needed := max(allocated+sharedNeed, b.Peak*calc.OneIf(b.DeletedPoolsPeak > 0))
+	b.Unused = calc.SubOrZero(b.Owned, max(used, needed))
+	if b.bought > 0 {
+		shortfall := min(b.Buy, calc.SubOrZero(needed, b.bought))
+		overallocated := calc.SubOrZero(allocated, b.bought+b.overdraft)
+		buy := max(shortfall, overallocated)
+		b.ownedElsewhere = calc.SubOrZero(b.Buy, buy)
+		b.Buy = buy
+		b.Drop = calc.SubOrZero(b.bought, needed)
+	}
+	switch {
+	case b.hasProtectedSeats():
+		b.Drop = 0
+		b.Unused = 0
+	case b.brieflyIdle():
+		b.Drop = 0
+	case b.Peak == 0 && denials == 0 && !slices.ContainsFunc(b.PoolUsages, (*PoolUsage).LacksLog):
+		b.Drop = b.Owned
+		b.Unused = b.Owned
+	case b.Drop > 0 && slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.blockedByRules || p.hasUnexplainedDenials() }):
+		b.addReasonf(MediumCertainty, "At the recorded usage you could drop %s, but the users who were denied may need more.",
+			phrase.CountOf(b.Drop, b.Measure))
+		b.Drop = 0
+	}
+}
+
+// hasProtectedSeats reports whether the product has a hosted customer's seats, which only its vendor may suggest giving up.
+func (b *builder) hasProtectedSeats() bool {
+	return slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.Protected })
+}

@@ -1,0 +1,72 @@
+package recommend_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/internal/reporttest"
+)
+
+// The company has bought ten seats. A recommendation buys none that it owns, and drops none that somebody wants.
+func TestRecommendationKnowsWhatIsOwned(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		history func(r reporttest.Recorder)
+		want    string
+	}{
+		"a purchase in no pool yet": {func(r reporttest.Recorder) {
+			r.AddSite("lyon", 10)
+			r.Work(21, 13, 0)
+			r.Purchase("more", 3, 900)
+		}, "check 13 +0 -0"},
+		"a purchase has ended": {func(r reporttest.Recorder) {
+			r.Purchase("more", 6, 10)
+			r.PutLyon(&fsmpb.Pool{Size: 16, MoreContracts: []string{"more"}})
+			r.Work(21, 13, 0)
+		}, "buy 10 +3 -0"},
+		"a shared pool is too small": {func(r reporttest.Recorder) { r.PutLyon(&fsmpb.Pool{Size: 4, Shared: true}); r.Work(21, 7, 0) }, "check 10 +0 -3"},
+		"a shared pool gets what is left": {func(r reporttest.Recorder) {
+			r.AddSite("paris", 8)
+			r.PutLyon(&fsmpb.Pool{Size: 10, Shared: true})
+			r.Work(21, 7, 8)
+		}, "buy 10 +5 -0"},
+		"two pools are merged": {func(r reporttest.Recorder) {
+			r.AddSite("lyon", 5)
+			r.AddSite("paris", 5)
+			r.Work(21, 4, 4)
+			r.Do(reporttest.DeletePool("paris"))
+			r.AddSite("lyon", 10)
+		}, "drop 10 +0 -2"},
+		"nobody is let in": {func(r reporttest.Recorder) {
+			r.AddSite("lyon", 10)
+			r.Do(reporttest.Activate("lyon", false))
+			r.Work(21, 7, 0)
+		}, "check 10 +0 -0"},
+		"rigs are asked for by name": {func(r reporttest.Recorder) {
+			r.PutLyon(&fsmpb.Pool{Contract: "own:lyon", Size: 4})
+			for i := range 21 {
+				lease := r.Do(reporttest.Checkout(&fsmpb.Checkout{
+					Pool: "lyon", Product: "cad", User: "ci", Seat: fmt.Sprint(1 + i%3),
+				})).GetLease().GetLease().GetId()
+				r.Wait(24 * time.Hour)
+				r.Do(reporttest.CheckIn(lease))
+			}
+		}, "drop 4 +0 -1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := reporttest.Firm(t)
+			r.Purchase("acme", 10, 900)
+			tt.history(r)
+			s := r.Source()
+			s.State, s.Unpooled = r.State.View(), func(string, string) uint64 { return 0 }
+			v := reporttest.MustAnswer(t, s, report.Question{Kind: "verdict"}).Verdicts[0]
+			if got := fmt.Sprintf("%s %d +%d -%d", v.Advice, v.Owned, v.Buy, v.Drop); got != tt.want {
+				t.Errorf("%s instead of %s: %s %s", got, tt.want, v.Sentence, v.Why)
+			}
+		})
+	}
+}

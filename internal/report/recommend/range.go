@@ -1,0 +1,119 @@
+package recommend
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/replay"
+)
+
+// Range is how many seats may be needed, if the data can be read in several ways.
+type Range struct {
+	Lowest  uint64 `json:"lowest"`
+	Highest uint64 `json:"highest"`
+	// Why says what is unknown, and what would settle it.
+	Why string `json:"why"`
+	// Topics name the open questions for a table, such as "busy days".
+	Topics []string `json:"-"`
+}
+
+func (r *Range) String() string { return fmt.Sprintf("%d to %d", r.Lowest, r.Highest) }
+
+// alternative is how many seats a pool needs if an assumption of the recommendation is wrong.
+type alternative struct {
+	seats uint64
+	// why says in whole sentences when that is so, and what would settle it. topic is one of Range.Topics.
+	why, topic string
+}
+
+// doubt is a sentence for Recommendation.Why, with the highest certainty that it allows.
+type doubt struct {
+	level int
+	why   string
+}
+
+// AddDoubtf adds a sentence to the recommendation's reasons, and limits its certainty to a level.
+func (p *PoolUsage) AddDoubtf(level int, format string, args ...any) {
+	p.doubts = append(p.doubts, doubt{level, fmt.Sprintf(format, args...)})
+}
+
+// AddAlternative notes how many seats the pool needs if an assumption is wrong.
+func (p *PoolUsage) AddAlternative(seats uint64, why, topic string) {
+	p.alternatives = append(p.alternatives, alternative{seats, why, topic})
+}
+
+// tryAlternatives replays the other ways to interpret the denials, as retries or as separate jobs. It leaves the
+// demand changed.
+func (p *PoolUsage) tryAlternatives(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
+	if p.Refusals == 0 {
+		return
+	}
+	nextStep := "Give each job a name with --job to settle that."
+	if p.Watched {
+		nextStep = "The job history of your scheduler or build server settles that."
+	}
+	try := func(other *replay.Demand, condition string) {
+		if seats := seatsFor(other); calc.SignedDiff(seats, p.Size) != p.bestChange {
+			why := fmt.Sprintf("%s, %s may need %d. %s", condition, p.title(), seats, nextStep)
+			p.AddAlternative(seats, why, "jobs")
+		}
+	}
+	if other := demand.AsParallelJobs(); other != nil {
+		try(other, "Repeated denials of one user on one host count as retries. If they were all parallel jobs")
+	}
+	if demand.RetriesAcrossHosts {
+		demand.LinkRetries()
+		demand.FillInAssumptions()
+		try(demand, "Denials of one user on several hosts count as retries. If they were separate jobs")
+	} else if demand.LinkRetriesAcrossHosts() > 0 {
+		demand.RefineHoldTimes()
+		try(demand, "Denials of one user on several hosts count as separate jobs. If they were retries")
+	}
+}
+
+// CertaintyBetween returns the certainty that remains if either of two numbers of seats may be right.
+func CertaintyBetween(a, b uint64) int {
+	switch gap := max(a, b) - min(a, b); {
+	case gap <= max(1, min(a, b)/10):
+		return HighCertainty
+	case gap <= min(a, b)/7:
+		return MediumCertainty
+	}
+	return lowCertainty
+}
+
+// addRange adds the pools' doubts to the reasons, and gives the recommendation a range if their alternatives differ
+// enough from it.
+func (b *builder) addRange() {
+	bounds := Range{Lowest: b.Needed(), Highest: b.Needed()}
+	for _, pool := range b.PoolUsages {
+		for _, reason := range pool.doubts {
+			b.addReasonf(reason.level, "%s", reason.why)
+		}
+		if pool.busyDays != nil {
+			b.BusyDays = append(b.BusyDays, *pool.busyDays)
+		}
+		var fewer, more uint64
+		for _, other := range pool.alternatives {
+			// A hosted customer gets no hint to give up seats (rule M7).
+			if CertaintyBetween(other.seats, pool.Needed()) == HighCertainty || pool.Protected && other.seats < pool.Size {
+				continue
+			}
+			fewer = max(fewer, calc.SubOrZero(pool.Needed(), other.seats))
+			more = max(more, calc.SubOrZero(other.seats, pool.Needed()))
+			if !strings.Contains(bounds.Why, other.why) {
+				bounds.Why = strings.TrimSpace(bounds.Why + " " + other.why)
+				bounds.Topics = slices.Compact(append(bounds.Topics, other.topic))
+			}
+		}
+		bounds.Lowest = calc.SubOrZero(bounds.Lowest, fewer)
+		bounds.Highest += more
+	}
+	if bounds.Lowest < bounds.Highest {
+		b.Range = &bounds
+		b.addReasonf(max(MediumCertainty, CertaintyBetween(bounds.Lowest, bounds.Highest)), "%s", bounds.Why)
+		b.Sentence += fmt.Sprintf(" This is uncertain: you may need from %s %ss in all.", b.Range, b.Measure)
+	}
+}

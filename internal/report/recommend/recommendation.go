@@ -1,0 +1,143 @@
+package recommend
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/replay"
+)
+
+// Advice is the action that a Recommendation proposes.
+type Advice string
+
+// The kinds of advice.
+const (
+	// TooEarly means that there is too little history.
+	TooEarly Advice = "too_little_history"
+	// Buy means that the product needs more seats. Some may also be moved.
+	Buy Advice = "buy"
+	// Move means that free seats elsewhere cover the shortage.
+	Move Advice = "move"
+	// Check means that people got no seat, but a rule is the cause or the report can't name a number.
+	Check Advice = "check"
+	// Keep means that there are enough seats.
+	Keep Advice = "enough"
+	// Drop means that fewer seats would meet the target.
+	Drop Advice = "drop"
+	// HardlyUsed means that most seats were never needed.
+	HardlyUsed Advice = "hardly_used"
+)
+
+// Recommendation says how many seats of a product to buy, move or drop, over all its pools.
+type Recommendation struct {
+	Product string `json:"product"`
+	// Vendor is set if several vendors have a product of this name. Units is true if the numbers count units rather
+	// than seats.
+	Vendor string `json:"vendor,omitempty"`
+	Units  bool   `json:"units,omitempty"`
+
+	Advice   Advice `json:"advice"`
+	Sentence string `json:"sentence"`
+	// Sure is the certainty: high, medium or low. Why gives the reasons.
+	Sure string `json:"sure"`
+	Why  string `json:"why"`
+	Caveats
+	// Seats is how many the pools have at the end. Peak is the most that were in use at once.
+	Seats uint64 `json:"seats"`
+	Peak  uint64 `json:"peak"`
+	// Days is how many days of history the recommendation is based on.
+	Days  int          `json:"days"`
+	Buy   uint64       `json:"buy"`
+	Moves []Transfer   `json:"moves"`
+	Pools []PoolResult `json:"pools"`
+	// Owned is how many seats the contracts grant, or Seats if that is unknown. Drop is how many can be given up
+	// after the moves. Unused counts the seats that no pool has used or needs.
+	Owned  uint64        `json:"owned"`
+	Drop   uint64        `json:"drop"`
+	Unused uint64        `json:"unused"`
+	Target replay.Target `json:"target"`
+	// Price is the price of a seat for a year, or 0. Cost, Saving and UnusedCost are the yearly amounts for Buy, Drop
+	// and Unused.
+	Price      float64 `json:"price,omitempty"`
+	Cost       float64 `json:"cost,omitempty"`
+	Saving     float64 `json:"saving,omitempty"`
+	UnusedCost float64 `json:"unused_cost,omitempty"`
+	Currency   string  `json:"currency,omitempty"`
+}
+
+// Caveats say what else to know about a recommended number. The recommendation's sentences say the same.
+type Caveats struct {
+	// Range is nil unless the data is ambiguous.
+	Range *Range `json:"range,omitempty"`
+	// BusyDays has an entry for each pool whose number depends on a few days.
+	BusyDays []BusyDays `json:"busy_days,omitempty"`
+}
+
+// Transfer is a number of seats to move between two pools of a contract.
+type Transfer struct {
+	// From is empty for seats that are in no pool.
+	From  string `json:"from"`
+	To    string `json:"to"`
+	Seats uint64 `json:"seats"`
+}
+
+// PoolResult is one pool's part of a Recommendation.
+type PoolResult struct {
+	Pool string `json:"pool"`
+	Site string `json:"site,omitempty"`
+	Size uint64 `json:"size"`
+	Peak uint64 `json:"peak"`
+	// FullDays counts the days of UTC on which all seats of the pool, or all of the product, were in use.
+	FullDays int `json:"full_days"`
+	// Watched is true for a monitored pool, and FullHours is for how long its server had no free seat.
+	Watched   bool    `json:"watched,omitempty"`
+	FullHours float64 `json:"full_hours,omitempty"`
+	// Refusals counts the requests that were denied or queued for lack of seats.
+	Refusals uint64 `json:"refusals"`
+	// Spare is how many seats it can do without, and More how many it needs, to meet the target.
+	Spare uint64 `json:"spare"`
+	More  uint64 `json:"more"`
+	// Held counts the requests that a rule of the pool blocked, by the name of the setting.
+	Held map[string]uint64 `json:"held,omitempty"`
+	// Why explains the results with today's seats and with the recommended number.
+	Why string `json:"why,omitempty"`
+	// Trial is nil unless the pool's demand was replayed.
+	Trial *Trial `json:"what_if,omitempty"`
+}
+
+// Change is the recommended change to the pool's seats. It is negative if the pool can give some up.
+func (p PoolResult) Change() int64 { return calc.SignedDiff(p.More, p.Spare) }
+
+// NeedsDecision reports whether somebody should act on the recommendation.
+func (r *Recommendation) NeedsDecision() bool { return r.Advice != Keep && r.Advice != TooEarly }
+
+// ByUrgency orders recommendations for display: shortages first, then savings, each with the largest first, then the
+// rest.
+func ByUrgency(a, b *Recommendation) int {
+	order := []Advice{Buy, Move, Check, Drop, HardlyUsed, Keep, TooEarly}
+	return cmp.Or(cmp.Compare(slices.Index(order, a.Advice), slices.Index(order, b.Advice)),
+		cmp.Compare(b.Cost+b.Saving, a.Cost+a.Saving), cmp.Compare(b.Buy+b.Drop, a.Buy+a.Drop))
+}
+
+// Money writes an amount such as "12,400 EUR", with cents only if it has some.
+func Money(amount float64, currency string) string {
+	digits, cents, _ := strings.Cut(strconv.FormatFloat(amount, 'f', 2, 64), ".")
+	for i := len(digits) - 3; i > 0; i -= 3 {
+		digits = digits[:i] + "," + digits[i:]
+	}
+	return strings.TrimSuffix(digits+"."+cents, ".00") + " " + currency
+}
+
+// Needed is how many seats the recommendation leaves the pool with.
+func (p PoolResult) Needed() uint64 { return p.Size + p.More - p.Spare }
+
+// Needed is how many seats the recommendation leaves the product with.
+func (r *Recommendation) Needed() uint64 {
+	return calc.SubOrZero(cmp.Or(r.Owned, r.Seats)+r.Buy, r.Drop)
+}
+
+// Polled reports whether the pool is monitored, and the recommendation is not based on its server's log.
+func (p PoolResult) Polled() bool { return p.Watched && p.Trial == nil }

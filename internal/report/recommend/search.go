@@ -1,0 +1,87 @@
+package recommend
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/replay"
+)
+
+// seatSearch replays a demand with different numbers of seats, each at most once. Numbers are changes from today's
+// seats. It stops replaying after its first error.
+type seatSearch struct {
+	*replay.Demand
+	until     time.Time
+	fast      bool
+	minChange int64
+	scenarios map[int64]replay.Scenario
+	err       error
+}
+
+// newSeatSearch returns a search that uses fast replays, and tries no change below minChange.
+func newSeatSearch(demand *replay.Demand, until time.Time, minChange int64) *seatSearch {
+	return &seatSearch{Demand: demand, until: until, fast: true, minChange: minChange, scenarios: map[int64]replay.Scenario{}}
+}
+
+func (s *seatSearch) scenario(more int64) replay.Scenario {
+	if _, known := s.scenarios[more]; !known && s.err == nil {
+		s.scenarios[more], s.err = s.Simulate(more, s.until, s.fast)
+	}
+	return s.scenarios[more]
+}
+
+var errNoNumber = errors.New("no number of seats meets the target")
+
+// smallestChange returns the smallest change that meets a condition. It widens an interval around a guess until high
+// meets the condition and low doesn't, and then bisects it.
+func (s *seatSearch) smallestChange(meets func(replay.Scenario) bool, guess int64) int64 {
+	low := max(guess, s.minChange) - 1
+	high := max(guess, s.minChange)
+	for step := int64(1); !meets(s.scenario(high)) && s.err == nil; step *= 2 {
+		low = high
+		high += step
+		if high > signed.MaxQuantity/2 {
+			s.err = errNoNumber
+		}
+	}
+	for step := int64(1); low >= s.minChange && meets(s.scenario(low)); step *= 2 {
+		high = low
+		low = max(low-step, s.minChange-1)
+	}
+	for high-low > 1 {
+		if middle := low + (high-low)/2; meets(s.scenario(middle)) {
+			high = middle
+		} else {
+			low = middle
+		}
+	}
+	return high
+}
+
+// recommendedChange returns the change that meets a target with a margin. Seats that meet it today need no margin.
+func (s *seatSearch) recommendedChange(target replay.Target, guess int64) int64 {
+	more := s.smallestChange(target.SafelyMetBy, guess)
+	if target.MetBy(s.scenario(0)) {
+		return min(more, 0)
+	}
+	return more
+}
+
+// curve returns the scenarios that the recommendation refers to, and about extraPoints more at even distances.
+func (s *seatSearch) curve(advised, best, enough int64, extraPoints int) (list []replay.Scenario) {
+	margin := max(2, int64(s.CurrentSeats()&calc.Mask48)/20)
+	from := max(s.minChange, min(0, best)-margin)
+	to := max(enough, best)
+	wanted := map[int64]bool{from: true, to: true, 0: true, advised: true, max(s.minChange, advised-1): true, best: true}
+	for more := from; more < to; more += 1 + (to-from)/int64(max(extraPoints, 1)) {
+		wanted[more] = true
+	}
+	for _, more := range slices.Sorted(maps.Keys(wanted)) {
+		list = append(list, s.scenario(more))
+	}
+	return WithAvoidedDenials(list)
+}

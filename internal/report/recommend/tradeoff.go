@@ -1,0 +1,62 @@
+package recommend
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/report/internal/phrase"
+	"github.com/licet/licet/internal/report/replay"
+)
+
+// TradeOff says in a sentence how much longer users and jobs would wait in the pools that lose seats. It is empty
+// unless some of the recommendations drop seats of a pool that was simulated.
+func TradeOff(recommendations ...Recommendation) string {
+	return describeTradeOff(replay.DefaultWithin, recommendations...)
+}
+
+func describeTradeOff(within time.Duration, recommendations ...Recommendation) string {
+	var today, advised replay.ServiceLevel
+	simulated := false
+	lead := "In return, "
+	for _, result := range recommendations {
+		for _, pool := range result.Pools {
+			switch {
+			case result.Drop == 0:
+			case pool.Trial == nil || pool.Spare == 0:
+				lead = "In the pools that lose seats, "
+			default:
+				simulated = true
+				today.AddPool(pool.Trial.At(0), pool.Trial.At(0))
+				advised.AddPool(pool.Trial.At(pool.Change()), pool.Trial.At(0))
+			}
+		}
+	}
+	if !simulated {
+		return ""
+	}
+	losses := describeLosses(advised, today, within)
+	if len(losses) == 0 {
+		return "Dropping seats would add little or no waiting."
+	}
+	return lead + strings.Join(losses, ", and ") + "."
+}
+
+// describeLosses returns a phrase for each way in which a service level is worse than today's.
+func describeLosses(advised, today replay.ServiceLevel, within time.Duration) (losses []string) {
+	if advised.Unserved > today.Unserved {
+		losses = append(losses, fmt.Sprintf("%s of requests would wait for more than %s (today: %s)",
+			percentOf(advised.Unserved, advised.Requests), phrase.CountOf(int(within/time.Minute), "minute"),
+			percentOf(today.Unserved, today.Requests)))
+	}
+	// The sentence shows tenths of a minute, so a smaller difference would be invisible.
+	const precisionSeconds = 6
+	if advised.JobWait >= today.JobWait+precisionSeconds {
+		losses = append(losses, fmt.Sprintf("jobs would wait %.1f minutes on average instead of %.1f",
+			advised.JobWait/60, today.JobWait/60))
+	}
+	if advised.JobsLost > today.JobsLost {
+		losses = append(losses, phrase.CountOf(advised.JobsLost-today.JobsLost, "more job")+" would never run")
+	}
+	return losses
+}

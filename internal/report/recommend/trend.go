@@ -1,0 +1,82 @@
+package recommend
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/internal/phrase"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+// Demand that has changed by these factors, in either direction, lowers the certainty to medium and to low.
+const someChange, greatChange = 1.1, 1.5
+
+// demandTrend returns the trend of all pools together, over the whole days for which the demand of each is known.
+func (b *builder) demandTrend() (sum stats.Trend, days int) {
+	var pools [][]stats.Point
+	days = b.Days
+	for _, pool := range b.PoolUsages {
+		from := pool.since
+		until := b.until
+		if pool.Peak > 0 && pool.lastDenied.Sub(pool.lastUsed) > calc.Week {
+			until = pool.lastUsed
+			b.addReasonf(MediumCertainty, "All requests for %s after %s were denied.", pool.title(), until.Format(time.DateOnly))
+		}
+		if pool.Trial != nil && pool.Refusals > 0 {
+			from = calc.Later(from, pool.Trial.From)
+		}
+		unknown := func(p stats.Point) bool { return p.From.Before(from) || p.From.Add(calc.Day).After(until) }
+		known := slices.DeleteFunc(pool.dailyDemand(), unknown)
+		pools = append(pools, known)
+		days = min(days, len(known))
+	}
+	if days >= stats.MinDays {
+		for _, known := range pools {
+			sum = sum.Plus(stats.TrendOf(known[len(known)-days:]))
+		}
+	}
+	return sum, days
+}
+
+// explainTrend says how demand has changed, and what that means for the recommended seats.
+func (b *builder) explainTrend() {
+	growth, days := b.demandTrend()
+	if !growth.IsSignificant() {
+		if b.Drop+b.Buy+b.moved > 0 {
+			b.addReasonf(HighCertainty, "The numbers assume that future demand will be like past demand, with no margin for growth.")
+		}
+		return
+	}
+	level := HighCertainty
+	switch lower, higher := min(growth.First, growth.Last), max(growth.First, growth.Last); {
+	case higher >= greatChange*lower:
+		level = lowCertainty
+	case higher >= someChange*lower:
+		level = MediumCertainty
+	}
+	when := fmt.Sprintf("in the last %d weeks than in the first %[1]d", growth.Weeks)
+	if growth.Weeks == 1 {
+		when = "in the last week than in the first"
+	}
+	if growth.PerWeek < 0 {
+		b.addReasonf(level, "Demand is falling: its daily peak was %.0f %% lower %s. "+
+			"If that lasts, you will need fewer seats.", -growth.Percent(), when)
+		return
+	}
+	b.addReasonf(level, "Demand is growing: its daily peak was %.0f %% higher %s.", growth.Percent(), when)
+	if days < 2*stats.MinDays {
+		return
+	}
+	weeksAhead := min(52, stats.HorizonFactor*days/calc.DaysPerWeek)
+	// Where requests can wait, the seats cover only a part of the peak.
+	covered := min(1, float64(b.Needed())/growth.Last)
+	more := uint64(math.Ceil(covered * growth.PerWeek * float64(weeksAhead)))
+	b.addReasonf(level, "At that rate you will need about %s in %d weeks, which the recommendation doesn't include.",
+		phrase.CountOf(more, "more "+b.Measure), weeksAhead)
+	if b.Drop > 0 && more >= b.Drop && !b.PoolUsages[0].AssumedSize {
+		b.addReasonf(MediumCertainty, "So drop %ss only if you can buy them back.", b.Measure)
+	}
+}

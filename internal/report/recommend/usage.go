@@ -1,0 +1,203 @@
+package recommend
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+// DailyUsage has the peak and the size for each day. It also has the total time with statistics, and the time in
+// which monitored pools were stale.
+type DailyUsage struct {
+	days           []stats.Point
+	Covered, stale time.Duration
+}
+
+// ProductKey distinguishes the products of different vendors (rule V2). It has the vendor's ID.
+type ProductKey struct{ Name, VendorID string }
+
+// ProductUsage is the input of a recommendation: the usage of a product in all its pools, and what the company owns
+// of it.
+type ProductUsage struct {
+	ProductKey
+	// Measure is "seat", or "unit" for a product whose units others take.
+	Measure    string
+	PoolUsages []*PoolUsage
+	DailyUsage
+	// HasGaps is true if audit entries are missing in the report's time.
+	HasGaps bool
+	// Unallocated has the seats that are in no pool, by contract. It is nil if they are unknown.
+	Unallocated map[string]uint64
+	// bought, overdraft and PriceCents are 0 if they are unknown.
+	bought, overdraft uint64
+	PriceCents        float64
+	// DeletedPoolsPeak adds up the peaks of the product's pools that no longer exist.
+	DeletedPoolsPeak uint64
+}
+
+// PoolUsage is the usage of one product in one pool. AddHour fills in its statistics, and Simulate works out how many
+// seats it needs.
+type PoolUsage struct {
+	// Protected is set for a hosted customer's pool, unless the vendor allows recommending fewer seats (rule M7).
+	Protected bool
+	PoolResult
+	DailyUsage
+	Product, Contract string
+	Gone              bool
+	fullDates         []time.Time
+	// shortHours are the hours in which somebody got no seat at once.
+	shortHours []time.Time
+	// lastUsed and lastDenied are the latest hours with a seat in use, and with a denial of any kind.
+	lastUsed, lastDenied time.Time
+	// Definition is nil unless the pool's requests were read.
+	Definition *fsmpb.PoolRecord
+	// within is how long a request may wait in the replay before it counts as unserved.
+	within time.Duration
+	// whyNotSimulated says why the demand was not replayed.
+	whyNotSimulated string
+	// bestChange is the smallest change of seats that meets the target. It may be negative.
+	bestChange int64
+	// since is where the statistics begin. HiddenDemand is the result of replay.Demand.HiddenDemand.
+	since        time.Time
+	hiddenDemand map[int64]uint64
+	busyDays     *BusyDays
+	// blockedByRules is true if the pool misses the target because of its settings.
+	blockedByRules bool
+	// sufficientSize is a pool size that would meet the target without more seats of any product, or 0.
+	sufficientSize uint64
+	// Denials counts denials of all kinds. InheritedPeak is the peak of the product's deleted pools, whose users may
+	// come here.
+	Denials, InheritedPeak uint64
+	log                    logCoverage
+	// IsFeature is true in a report on a server's log, whose reader knows of no pools. AssumedSize is true if that
+	// report doesn't know the number of seats.
+	IsFeature, AssumedSize bool
+	// alternatives and doubts give the recommendation its range and its certainty.
+	alternatives []alternative
+	doubts       []doubt
+}
+
+// title is what sentences call the pool.
+func (p *PoolUsage) title() string {
+	if p.IsFeature {
+		return "this feature"
+	}
+	return "pool " + p.Pool
+}
+
+// NewPoolUsage returns an empty usage of a product.
+func NewPoolUsage(product string) *PoolUsage {
+	return &PoolUsage{
+		PoolResult: PoolResult{Held: map[string]uint64{}}, Product: product,
+		whyNotSimulated: "the audit trail no longer covers that period",
+	}
+}
+
+// HasSameName reports whether another vendor's product has the same name.
+func (p *ProductUsage) HasSameName(other *ProductUsage) bool {
+	return p.Name == other.Name && p.VendorID != other.VendorID
+}
+
+// AddHour adds an hour. Hours must come in order of time.
+func (d *DailyUsage) AddHour(hour *stats.Hour) {
+	d.Covered += hour.CoveredTime()
+	d.stale += hour.StaleTime()
+	if hour.StaleTime() > 0 && hour.CoveredTime() <= 0 && hour.Peak == 0 {
+		// Skip hours without data, which would look like a day without demand.
+		return
+	}
+	if n := len(d.days); n == 0 || hour.From.Sub(d.days[n-1].From) >= calc.Day {
+		d.days = append(d.days, stats.Point{From: hour.From.Truncate(calc.Day)})
+	}
+	last := &d.days[len(d.days)-1]
+	last.Peak = max(last.Peak, hour.Peak)
+	last.Size = hour.Size
+}
+
+// AddPool adds the peaks and sizes of a pool.
+func (d *DailyUsage) AddPool(pool DailyUsage) {
+	d.Covered = max(d.Covered, pool.Covered)
+	d.stale = max(d.stale, pool.stale)
+	for _, point := range pool.days {
+		i, found := slices.BinarySearchFunc(d.days, point.From, comparePoint)
+		if !found {
+			d.days = slices.Insert(d.days, i, stats.Point{From: point.From})
+		}
+		d.days[i].Peak += point.Peak
+		d.days[i].Size += point.Size
+	}
+}
+
+// AddHour adds an hour of the pool's statistics. Hours must come in order of time.
+func (p *PoolUsage) AddHour(hour *stats.Hour) {
+	p.DailyUsage.AddHour(hour)
+	p.since = cmp.Or(p.since, hour.From)
+	p.Pool = hour.Pool
+	p.Site = hour.Site
+	p.Contract = hour.Contract
+	p.Size = hour.Size
+	p.Gone = hour.Gone
+	p.Peak = max(p.Peak, hour.Peak)
+	p.Refusals += hour.Scarce + hour.Queued
+	p.Denials += hour.Denials
+	p.Watched = hour.Origin != stats.OriginLicet
+	p.FullHours += float64(hour.FullMs) / float64(calc.HourMs)
+	if p.Watched {
+		p.log.addHour(hour)
+	}
+	if hour.Peak > 0 {
+		p.lastUsed = hour.From
+	}
+	if hour.Denials > 0 {
+		p.lastDenied = hour.From
+	}
+	if hour.Scarce+hour.Queued > 0 {
+		p.shortHours = append(p.shortHours, hour.From)
+	}
+	p.CountFullDay(hour)
+}
+
+// CountFullDay counts an hour's day if the pool was full in that hour.
+func (p *PoolUsage) CountFullDay(hour *stats.Hour) {
+	if !hour.WasFull() {
+		return
+	}
+	if i, known := slices.BinarySearchFunc(p.fullDates, hour.From.Truncate(calc.Day), time.Time.Compare); !known {
+		p.fullDates = slices.Insert(p.fullDates, i, hour.From.Truncate(calc.Day))
+		p.FullDays++
+	}
+}
+
+// shortDays counts the days on which somebody got no seat at once.
+func (p *PoolUsage) shortDays() int { return countDays(p.shortHours) }
+
+// countDays counts the distinct days of UTC among some times.
+func countDays(times []time.Time) int {
+	days := map[time.Time]bool{}
+	for _, at := range times {
+		days[at.UTC().Truncate(calc.Day)] = true
+	}
+	return len(days)
+}
+
+// dayIndex returns the index of a moment's day, or of the nearest one.
+func (d *DailyUsage) dayIndex(at time.Time) int {
+	i, _ := slices.BinarySearchFunc(d.days, at.Truncate(calc.Day), comparePoint)
+	return min(i, len(d.days)-1)
+}
+
+func comparePoint(p stats.Point, date time.Time) int { return p.From.Compare(date) }
+
+// nthPeak returns the usage that was reached on at least n days.
+func nthPeak(days []stats.Point, n int) uint64 {
+	peaks := make([]uint64, n, n+len(days))
+	for _, point := range days {
+		peaks = append(peaks, point.Peak)
+	}
+	slices.Sort(peaks)
+	return peaks[len(peaks)-n]
+}

@@ -1,0 +1,301 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/dayrecord"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+// readUnitUsage reads the hourly statistics of the pools that count units, and adds each pool as a whole to
+// the product that grants them.
+func (r *reportRun) readUnitUsage(productOf func(*recommend.PoolUsage) *recommend.ProductUsage) error {
+	pools := map[string]*recommend.PoolUsage{}
+	span := core.Span{From: r.question.From, To: r.question.To}
+	return r.runPart(span, statisticsPercent, func(part *reportRun) error {
+		err := part.visitHours(r.question.From, stats.PerPool, func(hour *stats.Hour) {
+			stock := r.unitPools[hour.Pool]
+			if stock == nil {
+				return
+			}
+			product := r.question.Product
+			if product != "" && product != stock.Units && base.QuantitiesFromProto(stock.Costs).Get(product) == 0 {
+				return
+			}
+			if pools[hour.Pool] == nil {
+				pools[hour.Pool] = recommend.NewPoolUsage(stock.Units)
+			}
+			pools[hour.Pool].AddHour(hour)
+		})
+		for _, pool := range pools {
+			if product := productOf(pool); !pool.Gone && pool.Size > 0 {
+				product.PoolUsages = append(product.PoolUsages, pool)
+				product.Measure = "unit"
+				product.HasGaps = part.gaps.Overlap(part.From, part.Until)
+				product.AddPool(pool.DailyUsage)
+			} else {
+				product.DeletedPoolsPeak += pool.Peak
+			}
+		}
+		return err
+	})
+}
+
+// statisticsPercent is the progress of a recommendation once it has read the statistics. The replays take the rest.
+const statisticsPercent = 20
+
+// poolProduct identifies one product in one pool.
+type poolProduct struct{ Pool, Product string }
+
+// answerRecommendations makes the report "verdict", which says how many seats of each product to buy, move or drop.
+// It reads the hourly statistics, replays each pool's requests, and leaves the decision to package recommend.
+func (r *reportRun) answerRecommendations() error {
+	products, err := r.readProductUsage()
+	if err != nil {
+		return err
+	}
+	r.markProtectedPools(products)
+	if err := r.simulateDemand(products); err != nil {
+		return err
+	}
+	if err := r.countSharedDays(products); err != nil {
+		return err
+	}
+	prices := r.prices()
+	r.Verdicts = []recommend.Recommendation{}
+	for _, product := range products {
+		r.countOwnedSeats(product)
+		product.PriceCents = float64(prices.Get(base.ProductKey(product.VendorID, product.Name)))
+		result := product.Recommend(recommend.Recommendation{Target: r.target(), Currency: r.Currency}, r.Until)
+		if slices.ContainsFunc(products, product.HasSameName) {
+			result.Vendor = r.vendorName(product.VendorID)
+		}
+		result.Units = product.Measure == "unit"
+		r.Verdicts = append(r.Verdicts, result)
+	}
+	if len(products) == 0 && r.question.Product != "" {
+		r.notef("no pool had the product %s at the end of this period", r.question.Product)
+	}
+	return nil
+}
+
+// countSharedDays adds the days on which a pool's products filled it together.
+func (r *reportRun) countSharedDays(products []*recommend.ProductUsage) error {
+	shared := map[string][]*recommend.PoolUsage{}
+	for _, product := range products {
+		for _, pool := range product.PoolUsages {
+			if pool.Definition == nil && !pool.Watched || len(pool.Definition.GetPool().GetProducts()) > 1 {
+				shared[pool.Pool] = append(shared[pool.Pool], pool)
+			}
+		}
+	}
+	if len(shared) == 0 {
+		return nil
+	}
+	span := core.Span{From: r.question.From, To: r.question.To}
+	scan := &reportRun{source: r.source, question: Question{Span: span}, percent: r.percent}
+	return scan.visitHours(r.question.From, stats.PerPool, func(hour *stats.Hour) {
+		for _, pool := range shared[hour.Pool] {
+			pool.CountFullDay(hour)
+		}
+	})
+}
+
+// readProductUsage reads the hourly statistics of the products that pools still have, in order of name.
+func (r *reportRun) readProductUsage() ([]*recommend.ProductUsage, error) {
+	products := map[recommend.ProductKey]*recommend.ProductUsage{}
+	productOf := func(pool *recommend.PoolUsage) *recommend.ProductUsage {
+		key := recommend.ProductKey{Name: pool.Product, VendorID: contracts.VendorOf(pool.Contract)}
+		if products[key] == nil {
+			products[key] = &recommend.ProductUsage{ProductKey: key, Measure: "seat"}
+		}
+		return products[key]
+	}
+	pools, totals, gaps, err := r.readPoolUsage()
+	if err == nil && len(r.unitPools) > 0 {
+		err = r.readUnitUsage(productOf)
+	}
+	for _, pool := range pools {
+		product := productOf(pool)
+		product.AddPool(pool.DailyUsage)
+		if !pool.Gone && pool.Size > 0 {
+			product.PoolUsages = append(product.PoolUsages, pool)
+			product.HasGaps = gaps
+		} else {
+			product.DeletedPoolsPeak += pool.Peak
+		}
+	}
+	list := slices.SortedFunc(maps.Values(products), func(a, b *recommend.ProductUsage) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.VendorID, b.VendorID))
+	})
+	for _, product := range list {
+		// A product's stored peaks are exact, unless they are mixed with another vendor's product of the same name.
+		total := totals[product.Name]
+		if total != nil && product.Measure == "seat" && !slices.ContainsFunc(list, product.HasSameName) {
+			product.DailyUsage = *total
+		}
+		for _, pool := range product.PoolUsages {
+			pool.InheritedPeak = product.DeletedPoolsPeak
+		}
+		slices.SortFunc(product.PoolUsages, func(a, b *recommend.PoolUsage) int { return cmp.Compare(a.Pool, b.Pool) })
+	}
+	return slices.DeleteFunc(list, func(product *recommend.ProductUsage) bool {
+		return len(product.PoolUsages) == 0 || r.question.Vendor != "" && product.VendorID != r.vendorID(r.question.Vendor)
+	}), err
+}
+
+// readPoolUsage reads the hourly statistics of each product in each pool of seats, and in all pools
+// together. gaps is true if audit entries are missing.
+func (r *reportRun) readPoolUsage() (pools map[poolProduct]*recommend.PoolUsage, totals map[string]*recommend.DailyUsage, gaps bool, err error) {
+	pools = map[poolProduct]*recommend.PoolUsage{}
+	totals = map[string]*recommend.DailyUsage{}
+	levels := stats.PerPoolProduct | stats.PerProduct
+	if r.scoped {
+		// The stored statistics of a product include pools that this user may not see.
+		levels = stats.PerPoolProduct
+		r.notef("the recommendations cover only your pools, and a product's peak is the sum of those pools' peaks")
+	}
+	if r.question.Server != "" {
+		// Other servers may have features of the same names.
+		levels = stats.PerPoolProduct
+	}
+	span := core.Span{Product: r.question.Product, From: r.question.From, To: r.question.To}
+	err = r.runPart(span, statisticsPercent, func(part *reportRun) error {
+		if !r.scoped && r.question.Vendor != "" && r.question.Server == "" {
+			// The vendor's products are picked afterwards, so that their peaks stay exact.
+			part.source.Covers = nil
+			part.monitored = nil
+		}
+		err := part.visitHours(r.question.From, levels, func(hour *stats.Hour) {
+			if hour.Level == stats.PerProduct {
+				if totals[hour.Product] == nil {
+					totals[hour.Product] = new(recommend.DailyUsage)
+				}
+				totals[hour.Product].AddHour(hour)
+				return
+			}
+			pool := pools[poolProduct{hour.Pool, hour.Product}]
+			if pool == nil {
+				pool = recommend.NewPoolUsage(hour.Product)
+				pools[poolProduct{hour.Pool, hour.Product}] = pool
+			}
+			pool.AddHour(hour)
+		})
+		r.From = part.From
+		r.Until = part.Until
+		gaps = part.gaps.Overlap(part.From, part.Until)
+		return err
+	})
+	// A product that takes units has no seats of its own. readUnitUsage handles its pool.
+	maps.DeleteFunc(pools, func(at poolProduct, _ *recommend.PoolUsage) bool { return r.unitPools[at.Pool] != nil })
+	return pools, totals, gaps, err
+}
+
+// simulateDemand replays the demand of each pool, and finds the seats that meet the target.
+func (r *reportRun) simulateDemand(products []*recommend.ProductUsage) error {
+	span := core.Span{Product: r.question.Product, From: r.From, To: r.question.To}
+	err := r.runPart(span, 100, func(part *reportRun) error {
+		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
+			return reader.simulatePools(products)
+		})
+	})
+	if core.IsNoEntries(err) {
+		return nil
+	}
+	return err
+}
+
+// simulatePools replays up to two pools in the background while it reads the next. When Yield pauses the report, the
+// replays pause too.
+func (r *dayReader) simulatePools(products []*recommend.ProductUsage) error {
+	var replays errgroup.Group
+	var mu sync.Mutex
+	yield := r.source.Yield
+	target := r.target()
+	until := r.Until
+	lockedYield := func(percent int) error {
+		mu.Lock()
+		defer mu.Unlock()
+		return yield(percent)
+	}
+	r.source.Yield = lockedYield
+	replays.SetLimit(2)
+	for i, product := range products {
+		r.percent = max(r.percent, 100*i/len(products))
+		for _, pool := range product.PoolUsages {
+			// A replay of a polled pool would lack everybody whom its server denied.
+			if pool.LacksLog() || product.Covered < stats.MinDays*calc.Day {
+				continue
+			}
+			demand, err := r.readDemand(pool.Pool, pool.Product, false)
+			if err != nil {
+				return cmp.Or(err, replays.Wait())
+			}
+			pool.AdaptToServer(demand)
+			demand.Yield = func() error { return lockedYield(0) }
+			replays.Go(func() (failure error) {
+				defer func() {
+					// The API recovers only from panics in its own goroutine, and a report must not stop the node.
+					if cause := recover(); cause != nil {
+						failure = fmt.Errorf("the simulation of pool %s failed: %v", pool.Pool, cause)
+					}
+				}()
+				pool.Simulate(demand, target, until)
+				return nil
+			})
+		}
+	}
+	return replays.Wait()
+}
+
+// settings returns the cluster's settings, or the defaults for a report without a running node.
+func (r *reportRun) settings() base.Settings {
+	if r.source.State == nil {
+		return base.DefaultSettings
+	}
+	return r.source.State.Settings()
+}
+
+func (r *reportRun) target() replay.Target {
+	return replay.Target{MissedPerThousand: r.settings().MissedPerThousand, JobWaitMinutes: r.settings().JobWaitMinutes}
+}
+
+// markProtectedPools marks the hosted customers' pools for which the vendor forbids recommending fewer seats (rule
+// M7).
+func (r *reportRun) markProtectedPools(products []*recommend.ProductUsage) {
+	for _, product := range products {
+		for _, pool := range product.PoolUsages {
+			pool.Protected = r.source.State != nil && slices.ContainsFunc(pool.ContractIDs(), r.source.State.ForbidsFewerSeats)
+		}
+	}
+}
+
+// countOwnedSeats finds out how many seats a product's contracts grant, and how many of them are not allocated to a
+// pool.
+func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
+	if r.source.Unpooled == nil {
+		return
+	}
+	product.Unallocated = map[string]uint64{}
+	for _, pool := range product.PoolUsages {
+		for _, contract := range slices.DeleteFunc(pool.ContractIDs(), contracts.IsOwn) {
+			product.Unallocated[contract] = r.source.Unpooled(contract, product.Name)
+		}
+	}
+	// The state knows only the present.
+	if view := r.source.State; view != nil && !r.isPastEnd(r.source.Now.Add(-calc.Day)) {
+		product.CountBought(view)
+	}
+}

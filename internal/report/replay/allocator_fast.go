@@ -1,0 +1,69 @@
+package replay
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// fastAllocator replaces the state machine for pools in which only the number of seats matters. A recommendation
+// replays a year dozens of times, which would take the state machine a minute. A test checks that both give the same
+// results.
+type fastAllocator struct {
+	size, used uint64
+	queue      []*Request
+	queueLimit int
+}
+
+// AllowsFastReplay reports whether the pool has no rules but its size: a request gets seats exactly if enough are
+// free and nobody waits.
+func (d *Demand) AllowsFastReplay() bool {
+	pool := d.Definition.GetPool()
+	if pool == nil || d.hasSpecialRequests {
+		return false
+	}
+	hasRules := needsStateMachine(pool) || len(pool.Limits)+len(pool.Seats) > 0
+	if hasRules || len(pool.Products) > 1 && d.resizedProduct() != nil {
+		return false
+	}
+	return !slices.ContainsFunc(pool.Products, func(product *fsmpb.PoolProduct) bool {
+		observed := d.products[product.Name]
+		restricted := len(product.Reservations) > 0 || product.LowWater > 0 || product.Cap != 0 && product.Cap < pool.Size
+		return restricted || observed != nil && (observed.model != signed.Floating || observed.terms.Seat != "")
+	})
+}
+
+func newFastAllocator(pool *fsmpb.Pool) *fastAllocator {
+	return &fastAllocator{size: pool.Size, queueLimit: int(pool.QueueLimit)}
+}
+
+func (a *fastAllocator) checkOut(request *Request, checkout *fsmpb.Checkout) (refusals.Code, bool) {
+	switch {
+	case len(a.queue) == 0 && a.used+request.seatsWanted <= a.size:
+		a.used += request.seatsWanted
+		return "", false
+	case !checkout.Queue || checkout.BorrowDays > 0 || request.seatsWanted > a.size || len(a.queue) >= a.queueLimit:
+		return refusals.PoolFull, false
+	}
+	a.queue = append(a.queue, request)
+	return refusals.PoolFull, true
+}
+
+func (a *fastAllocator) release(request *Request) {
+	if request != nil && request.acquiredMs != 0 {
+		a.used -= request.seatsWanted
+	} else {
+		a.queue = slices.DeleteFunc(a.queue, func(other *Request) bool { return other == request })
+	}
+}
+
+func (a *fastAllocator) serveNext() (request *Request) {
+	if len(a.queue) > 0 && a.used+a.queue[0].seatsWanted <= a.size {
+		request = a.queue[0]
+		a.queue = a.queue[1:]
+		a.used += request.seatsWanted
+	}
+	return request
+}

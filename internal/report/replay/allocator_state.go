@@ -1,0 +1,238 @@
+package replay
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// replayName is the name of the cluster, the contract and the actor in a replay.
+const replayName = "replay"
+
+// renewalMs is how often a replay renews its leases, which have the longest possible lease time.
+const renewalMs = 29 * 24 * calc.HourMs
+
+// stateAllocator replays requests in a private instance of licet's state machine, so that all of the pool's rules
+// apply. Its first error ends the replay.
+type stateAllocator struct {
+	run      *simulation
+	state    *fsm.State
+	index    uint64
+	holder   []byte
+	distinct *distinctSeats
+	// leases and tickets are the active ones, by ID. renewedMs is when they were last renewed.
+	leases, tickets map[uint64]*Request
+	renewedMs       int64
+	// queueChanged is true if serveNext has to look for new offers.
+	queueChanged bool
+}
+
+// newStateAllocator creates a state machine that has only the given pool and a contract for it.
+func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
+	a := &stateAllocator{
+		run:       run,
+		state:     fsm.New(),
+		holder:    make([]byte, seats.HolderSize),
+		distinct:  run.distinctSeats(),
+		leases:    map[uint64]*Request{},
+		tickets:   map[uint64]*Request{},
+		renewedMs: run.nowMs,
+	}
+	// Nothing expires in a replay, and restrictions and tokens have already allowed its requests.
+	pool.Contract = replayName
+	pool.MoreContracts = nil
+	pool.ValidUntilMs = 0
+	pool.Follow = nil
+	pool.Restriction = nil
+	pool.TtlMax = base.MaxTTL
+	pool.TtlDefault = base.MaxTTL
+	overrideSettings(pool)
+	pool.TrustCallerGroups = new((&seats.Pool{Pool: pool}).TrustsCaller())
+	for _, product := range pool.Products {
+		// The replay's contract has the terms that were in effect, which already include the pool's stricter ones.
+		product.Seat = ""
+		product.Sessions = 0
+		product.Restriction = nil
+		product.BorrowRestriction = nil
+		product.MaxCheckoutDays = seats.MaxCheckoutDays
+	}
+	a.distinct.listSeats(pool, run.Definition.Pool.Size)
+	vendor := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	document, err := run.replayContract(calc.TimeFromMs(run.nowMs), calc.TimeFromMs(run.untilMs)).Sign(vendor)
+	public := vendor.Public().(ed25519.PublicKey)
+	run.err = err
+	initialise := &fsmpb.Initialise{
+		ClusterId:  replayName,
+		VendorKeys: [][]byte{public},
+		SigningKey: public,
+		Rules:      rules.Newest,
+	}
+	settings := &fsmpb.Settings{RequestLimit: base.MinRequestLimit}
+	for _, body := range []*fsmpb.Body{
+		{Kind: &fsmpb.Body_Initialise{Initialise: initialise}},
+		{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: settings}}},
+		{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}},
+		{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: pool, Create: true}}},
+		{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: pool.Name, Active: true}}},
+	} {
+		if refusal := a.execute(body).GetRefusal(); refusal != nil {
+			run.err = fmt.Errorf("with %+d seats, the pool's definition would be invalid: %s", run.More, refusals.Detail(refusal))
+		}
+	}
+	return a
+}
+
+// replayContract returns an unlimited contract for the pool's products, with the terms that their usage has shown.
+func (d *Demand) replayContract(begin, end time.Time) *signed.Contract {
+	contract := &signed.Contract{
+		ID: replayName, Revision: 1, Customer: replayName, Email: "replay@localhost.invalid",
+		Start: begin.AddDate(0, 0, -1).Truncate(time.Second), Expiry: end.AddDate(100, 0, 0).Truncate(time.Second),
+		Products: map[string]signed.Product{}, Terms: map[string]signed.Terms{},
+	}
+	for _, listed := range d.Definition.Pool.Products {
+		observed := cmp.Or(d.products[listed.Name], &productTerms{model: signed.Floating})
+		product := signed.Product{Model: observed.model, Quantity: signed.MaxQuantity}
+		terms := observed.terms
+		terms.Cost = d.unitsPerSeat(listed.Name)
+		if terms.Cost != 0 {
+			terms.Uses = replayUnitsProduct
+			product.Quantity = 0
+			contract.Products[replayUnitsProduct] = signed.Product{Model: signed.Floating, Quantity: signed.MaxQuantity}
+		}
+		contract.Products[listed.Name] = product
+		if terms.Seat != "" || terms.Cost != 0 {
+			contract.Terms[listed.Name] = terms
+		}
+	}
+	if len(contract.Terms) == 0 {
+		contract.Terms = nil
+	}
+	return contract
+}
+
+// execute applies a command at the replay's current time, after any renewals that are due. It returns nil after an
+// error.
+func (a *stateAllocator) execute(body *fsmpb.Body) *fsmpb.Outcome {
+	for a.renewedMs+renewalMs <= a.run.nowMs {
+		a.renewedMs += renewalMs
+		for _, id := range slices.Sorted(maps.Keys(a.leases)) {
+			renew := &fsmpb.Renew{Lease: id, Holder: a.holder}
+			a.applyAt(a.renewedMs, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renew}})
+		}
+		for _, id := range slices.Sorted(maps.Keys(a.tickets)) {
+			keep := &fsmpb.KeepTicket{Ticket: id, Holder: a.holder}
+			a.applyAt(a.renewedMs, &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: keep}})
+		}
+	}
+	return a.applyAt(a.run.nowMs, body)
+}
+
+func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
+	a.index++
+	command, err := fsm.NewCommand(replayName, strconv.FormatUint(a.index, 10), body)
+	a.run.err = cmp.Or(a.run.err, err)
+	if a.run.err != nil {
+		return nil
+	}
+	// The audit trail has the groups that the pool found, so a replay needs no lists of members.
+	command.Ip = body.GetCheckout().GetIp()
+	command.Groups = body.GetCheckout().GetVouchedGroups()
+	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: at, Commands: []*fsmpb.Command{command}})
+	outcomes, applyErr := a.state.Apply(a.index, 1, data)
+	a.run.err = cmp.Or(err, applyErr)
+	if a.run.err != nil {
+		return nil
+	}
+	a.queueChanged = a.state.Waits() != nil || a.queueChanged
+	return outcomes[0]
+}
+
+func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (refusals.Code, bool) {
+	checkout := events.EssentialFields(recorded)
+	checkout.Pool = a.run.Pool
+	checkout.Holder = a.holder
+	checkout.Seat = a.distinct.seatOf(request)
+	checkout.Replaces = nil
+	checkout.User = cmp.Or(checkout.User, replayName)
+	checkout.Client = cmp.Or(checkout.Client, replayName)
+	if checkout.BorrowDays > 0 {
+		checkout.BorrowDays = seats.MaxCheckoutDays
+	}
+	outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
+	for _, change := range outcome.GetSeatChanges() {
+		if change.Lacks != "" {
+			request.id = outcome.GetTicket().GetTicket().GetId()
+			a.tickets[request.id] = request
+			return refusals.Code(change.Lacks), true
+		}
+	}
+	if a.recordLease(request, outcome) {
+		return "", false
+	}
+	if code := refusals.Code(outcome.GetRefusal().GetCode()); code != refusals.CountAboveLimit {
+		return code, false
+	}
+	// The pool was large enough for the request when it was recorded.
+	return refusals.PoolFull, false
+}
+
+// recordLease reports whether an outcome grants a lease, and links that lease to its request.
+func (a *stateAllocator) recordLease(request *Request, outcome *fsmpb.Outcome) bool {
+	lease := outcome.GetLease().GetLease()
+	if lease != nil {
+		request.id = lease.Id
+		a.leases[lease.Id] = request
+	}
+	return lease != nil
+}
+
+func (a *stateAllocator) release(request *Request) {
+	switch {
+	case request == nil:
+		for more := true; more; {
+			more = a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}}).GetExpired().GetMore()
+		}
+	case request.acquiredMs == 0:
+		leave := &fsmpb.LeaveQueue{Ticket: request.id, Holder: a.holder}
+		a.execute(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}})
+		delete(a.tickets, request.id)
+	default:
+		checkIn := &fsmpb.CheckIn{Lease: request.id, Holder: a.holder}
+		if a.execute(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: checkIn}}).GetRefusal() != nil {
+			// Checking in a borrowed seat takes its token, which a replay doesn't have.
+			a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: request.id}}})
+		}
+		delete(a.leases, request.id)
+	}
+}
+
+func (a *stateAllocator) serveNext() *Request {
+	if !a.queueChanged {
+		return nil
+	}
+	for _, status := range a.state.View().Tickets(a.run.Pool, 0, seats.MaxQueue) {
+		if request := a.tickets[status.Ticket.Id]; status.Ticket.Offered && request != nil {
+			delete(a.tickets, request.id)
+			claim := &fsmpb.ClaimOffer{Ticket: request.id, Holder: a.holder}
+			if a.recordLease(request, a.execute(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}})) {
+				return request
+			}
+		}
+	}
+	a.queueChanged = false
+	return nil
+}

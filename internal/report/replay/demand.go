@@ -1,0 +1,334 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// MaxRequests bounds the requests that a report keeps for one pool.
+const MaxRequests = 1_000_000
+
+// maxRepeats bounds the checkouts that one compacted audit entry stands for.
+const maxRepeats = 1 << 32
+
+// maxReplaced bounds Demand.justEnded.
+const maxReplaced = 100
+
+// Demand is the history of one pool's requests: who wanted seats, when and for how long. Feed it the pool's events
+// with Add. Then count its denials, or replay it with another number of seats.
+type Demand struct {
+	core.Span
+	// Within is how soon a request must get a seat to count as served.
+	Within time.Duration
+	// Yield, if it is set, is called between the steps of a replay. Its error ends the replay.
+	Yield func() error
+
+	// StartMs is where the events begin. Earlier events only describe the leases and tickets that were active then.
+	StartMs int64
+	// OnlyDenied leaves out the requests that got a seat at once. That is enough for counting denials, but not for a
+	// replay.
+	OnlyDenied bool
+	Gaps       core.Gaps
+
+	// Definition is the pool's latest definition.
+	Definition      *fsmpb.PoolRecord
+	Requests        []*Request
+	AttemptCount    int
+	requesters      map[requesterKey]*requester
+	leases, tickets map[uint64]*Request
+	// serverQueue has each user's requests in a monitored server's queue, the oldest first.
+	serverQueue map[requesterKey][]*Request
+	// justEnded has the leases that ended in the latest millisecond, because a new lease may be replacing one of
+	// them.
+	justEnded  []endedLease
+	queueHosts map[string]*queueHosts
+	products   map[string]*productTerms
+	// exhaustedMs is when a checkout last found the pool's contracts used up, or 0 if the pool's size or contracts
+	// have changed since. contractLimit is how many seats they supplied then.
+	exhaustedMs   int64
+	contractLimit uint64
+	// hasSpecialRequests is true if a request has asked for a specific seat or for priority.
+	hasSpecialRequests bool
+	finalised          bool
+	// InUse counts the seats of the active leases, and LargestLease is the most seats that one lease has had.
+	inUse, LargestLease uint64
+	// RetriesAcrossHosts is true if a user's attempt on another host can count as a retry.
+	RetriesAcrossHosts bool
+}
+
+type endedLease struct {
+	id uint64
+	*Request
+}
+
+// productTerms is what a product's events have shown about its license terms.
+type productTerms struct {
+	model signed.Model
+	terms signed.Terms
+	// cost is the number of units per seat that the audit trail last recorded.
+	cost uint64
+}
+
+// queueHosts has the hosts from which one user has asked to queue on one day.
+type queueHosts struct {
+	day   int64
+	hosts []string
+}
+
+func (q *queueHosts) isFarm() bool { return q != nil && len(q.hosts) >= farmHosts }
+
+// Add processes an event. It ignores a lease or a ticket that it already knows.
+func (d *Demand) Add(event *events.Event) {
+	if d.requesters == nil {
+		d.requesters = map[requesterKey]*requester{}
+		d.leases = map[uint64]*Request{}
+		d.tickets = map[uint64]*Request{}
+		d.queueHosts = map[string]*queueHosts{}
+		d.products = map[string]*productTerms{}
+	}
+	if event.Pool != d.Pool || d.AttemptCount > MaxRequests {
+		return
+	}
+	d.finalised = false
+	switch event.Kind {
+	case events.Defined:
+		d.setDefinition(event.Definition)
+	case events.Granted:
+		d.addLease(event)
+	case events.Returned:
+		d.endLease(event)
+	case events.Queued, events.Moved:
+		d.addTicket(event.AsQueued())
+	case events.Dequeued:
+		if request := d.tickets[event.Ticket]; request != nil {
+			request.dequeuedMs = event.At.UnixMilli()
+			request.moved = event.Code == events.CodeMoved
+		}
+	case events.Denied:
+		d.addDenial(event)
+	case events.ServerQueued:
+		d.joinServerQueue(event)
+	case events.ServerDequeued:
+		d.leaveServerQueue(event)
+	default:
+	}
+}
+
+func (d *Demand) setDefinition(next *fsmpb.PoolRecord) {
+	previous := d.Definition.GetPool()
+	if d.exhaustedMs != 0 && !next.Pool.Shared &&
+		(previous.GetSize() != next.Pool.Size || !slices.Equal(contractsOf(previous), contractsOf(next.Pool))) {
+		d.exhaustedMs = 0
+	}
+	d.Definition = next
+}
+
+func contractsOf(pool *fsmpb.Pool) []string {
+	return append([]string{pool.GetContract()}, pool.GetMoreContracts()...)
+}
+
+func (d *Demand) addTicket(event *events.Event) {
+	if known := d.tickets[event.Ticket]; known == nil || known.dequeuedMs != 0 {
+		request := d.addAttempt(event)
+		request.queuedMs = request.lastAttempt().AtMs
+		d.tickets[event.Ticket] = request
+	}
+}
+
+// addLease records that a request got its seats, either at once or from a queue.
+func (d *Demand) addLease(event *events.Event) {
+	if d.leases[event.Lease] != nil || event.CarriedOver && d.OnlyDenied {
+		return
+	}
+	// Borrows share no seat under any terms (rule H1).
+	if lease := event.LeaseRecord; !lease.GetBorrow() {
+		d.learnTerms(event).terms = signed.Terms{Seat: signed.SeatKind(lease.GetSeat()), Sessions: lease.GetSessions()}
+	}
+	for _, ended := range d.justEnded {
+		if ended.id == event.Checkout.GetReplaces().GetLease() {
+			// The new lease kept the seat, so the request goes on.
+			ended.endedMs = 0
+			d.leases[event.Lease] = ended.Request
+			d.inUse += ended.lastAttempt().checkout.Count
+			return
+		}
+	}
+	request := d.tickets[event.Ticket]
+	if len(d.serverQueue) > 0 && request == nil {
+		request = d.takeFromServerQueue(event)
+	}
+	if request == nil {
+		request = d.addAttempt(event)
+		if request == nil {
+			return
+		}
+	}
+	request.grantedMs = max(event.At.UnixMilli(), d.StartMs)
+	request.seatNumbers = event.LeaseRecord.GetSeatNumbers()
+	d.leases[event.Lease] = request
+	d.inUse += request.lastAttempt().checkout.Count
+	d.LargestLease = max(d.LargestLease, request.lastAttempt().checkout.Count)
+	primary := cmp.Or(request.primary, request)
+	primary.servedMs = cmp.Or(primary.servedMs, request.grantedMs)
+}
+
+func (d *Demand) endLease(event *events.Event) {
+	request := d.leases[event.Lease]
+	if request == nil {
+		return
+	}
+	request.endedMs = event.At.UnixMilli()
+	d.inUse = calc.SubOrZero(d.inUse, request.lastAttempt().checkout.Count)
+	if len(d.justEnded) > 0 && d.justEnded[0].endedMs != request.endedMs || len(d.justEnded) > maxReplaced {
+		d.justEnded = d.justEnded[:0]
+	}
+	d.justEnded = append(d.justEnded, endedLease{event.Lease, request})
+	delete(d.leases, event.Lease)
+}
+
+// keyOf returns who made an event's request.
+func (d *Demand) keyOf(event *events.Event) requesterKey {
+	key := requesterKey{event.Product, event.User, event.Checkout.Project, event.Checkout.Seat, event.Checkout.Job}
+	if key.job == "" && !d.OnlyDenied {
+		// Not all jobs have names. A replay that took a farm's jobs for one user's retries would lose demand.
+		key.job = event.Client
+	}
+	return key
+}
+
+// addAttempt adds a checkout to the request that its user still has open, or else starts a new request. It returns
+// nil if the request is left out.
+func (d *Demand) addAttempt(event *events.Event) *Request {
+	current := attempt{
+		checkout: event.Checkout, AtMs: event.At.UnixMilli(), repeats: int64(min(event.Repeats, maxRepeats)), code: event.Code,
+		gotTicket: event.Kind == events.Queued || event.Kind == events.ServerQueued,
+	}
+	d.learnTerms(event)
+	if current.AtMs < d.StartMs {
+		atStart := attempt{checkout: asInSnapshot(event), AtMs: d.StartMs, gotTicket: current.gotTicket}
+		return d.appendRequest(&Request{attempt: atStart, predatesStart: true})
+	}
+	d.noteQueueHost(event)
+	history := d.requesterOf(event)
+	if history.open != nil && (history.open.moved || !history.open.isContinuedBy(event, max(d.Within, promptRetry))) {
+		history.open = nil
+	}
+	if request := history.open; request != nil && request.queuedMs == 0 {
+		current.intervalMs = max(0, current.AtMs-request.lastAttempt().AtMs) / (1 + current.repeats)
+		request.laterAttempts = append(request.laterAttempts, current)
+		d.AttemptCount++
+		history.lastAttemptMs = current.AtMs
+		return request
+	}
+	failed, pause := history.notePause(event)
+	history.latest = nil
+	history.lastAttemptMs = current.AtMs
+	if d.OnlyDenied && current.code == "" && history.open == nil {
+		return nil
+	}
+	history.latest = &Request{attempt: current, primary: history.open, site: event.Site, requester: history, previousFailed: failed, pause: pause, InUse: d.inUse}
+	if history.open == nil && current.code != "" {
+		history.open = history.latest
+	}
+	return d.appendRequest(history.latest)
+}
+
+func (d *Demand) appendRequest(request *Request) *Request {
+	if request.code != "" || !d.OnlyDenied {
+		d.Requests = append(d.Requests, request)
+		d.AttemptCount++
+	}
+	return request
+}
+
+// asInSnapshot keeps only the fields of a checkout that a seat snapshot also has, so that a replay gives the same
+// result wherever reading started.
+func asInSnapshot(event *events.Event) *fsmpb.Checkout {
+	checkout := event.Checkout
+	if event.Kind == events.Queued || event.Kind == events.ServerQueued {
+		return checkout
+	}
+	return &fsmpb.Checkout{
+		Product: checkout.Product,
+		User:    event.User,
+		Client:  checkout.Client,
+		Machine: checkout.Machine,
+		Project: checkout.Project,
+		Count:   max(checkout.Count, 1),
+	}
+}
+
+// learnTerms updates what is known about the license terms of an event's product.
+func (d *Demand) learnTerms(event *events.Event) *productTerms {
+	product := d.products[event.Product]
+	if product == nil {
+		product = &productTerms{model: signed.Floating}
+		d.products[event.Product] = product
+	}
+	d.hasSpecialRequests = d.hasSpecialRequests || event.Checkout.Seat != "" || event.Checkout.HeadStart > 0
+	if event.Code == refusals.QuantityReached && d.includesProduct(event.Product) {
+		d.exhaustedMs = event.At.UnixMilli()
+	}
+	product.cost = cmp.Or(event.Cost, product.cost)
+	switch {
+	case event.Code == refusals.ProjectBusy:
+		product.model = signed.Mono
+	case event.Checkout.Project != "" && product.model == signed.Floating && dependsOnUsage(event.Code):
+		product.model = signed.Team
+	}
+	return product
+}
+
+// noteQueueHost counts the hosts from which a user queues on one day, to recognise compute farms.
+func (d *Demand) noteQueueHost(event *events.Event) {
+	if !event.Checkout.Queue || event.Checkout.Job != "" || d.queueHosts[event.Checkout.User].isFarm() {
+		return
+	}
+	user := d.queueHosts[event.Checkout.User]
+	today := event.At.UnixMilli() / calc.Day.Milliseconds()
+	if user == nil || user.day != today {
+		user = &queueHosts{day: today}
+		d.queueHosts[event.Checkout.User] = user
+	}
+	if !slices.Contains(user.hosts, event.Client) {
+		user.hosts = append(user.hosts, event.Client)
+	}
+}
+
+// includes reports whether an attempt is in the report's period, and for its product.
+func (d *Demand) includes(attempted *attempt) bool {
+	at := calc.TimeFromMs(attempted.AtMs)
+	return d.ContainsTime(at) && !d.Gaps.Overlap(at, at) && d.includesProduct(attempted.checkout.Product)
+}
+
+// finalise works out what can only be known after the last event, such as which requests are jobs and which are
+// retries.
+func (d *Demand) finalise() error {
+	if d.AttemptCount > MaxRequests {
+		return core.Faultf(core.TooLong, "pool %s has more than %d requests in this period", d.Pool, MaxRequests)
+	}
+	if !d.finalised {
+		d.Requests = slices.DeleteFunc(d.Requests, func(r *Request) bool { return r.moved })
+		slices.SortStableFunc(d.Requests, func(a, b *Request) int { return cmp.Compare(a.AtMs, b.AtMs) })
+		d.markJobs()
+		d.LinkRetries()
+		if !d.OnlyDenied {
+			d.RetriesAcrossHosts = d.retriesChangeHosts() && d.LinkRetriesAcrossHosts() > 0
+			d.FillInAssumptions()
+			d.contractLimit = d.findContractLimit()
+		}
+		d.finalised = true
+	}
+	return nil
+}
+
+// DefaultWithin is how soon a denied user must get a seat. Otherwise the denial counts as a true denial.
+const DefaultWithin = 10 * time.Minute

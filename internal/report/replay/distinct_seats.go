@@ -1,0 +1,90 @@
+package replay
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+)
+
+// distinctSeats handles a pool of shared resources, such as test rigs, whose seats are not interchangeable: some are
+// requested by name, or are out of service (rules V6, V7). A replay refers to them by number, because a seat can't be
+// renamed while it is in use, and in a replay it is in use at other times.
+type distinctSeats struct {
+	// requested holds the names and numbers that requests have named.
+	requested map[string]bool
+	// numbers maps each seat's current name to its number.
+	numbers map[string]string
+}
+
+// distinctSeats returns nil if the pool's seats are interchangeable.
+func (d *Demand) distinctSeats() *distinctSeats {
+	if !contracts.IsOwn(d.Definition.Pool.Contract) {
+		return nil
+	}
+	distinct := &distinctSeats{requested: map[string]bool{}}
+	for _, request := range d.Requests {
+		if request.checkout.Seat != "" {
+			distinct.requested[request.checkout.Seat] = true
+		}
+	}
+	if len(d.Definition.Pool.Seats) == 0 && len(distinct.requested) == 0 {
+		return nil
+	}
+	return distinct
+}
+
+// listSeats rewrites the list of seats for a resized pool. If the pool has grown, the new seats have no names. If it
+// has shrunk, it keeps the seats that were requested by name first. s may be nil.
+func (s *distinctSeats) listSeats(pool *fsmpb.Pool, realSize uint64) {
+	list := pool.Seats
+	pool.Seats = nil
+	if s == nil {
+		return
+	}
+	pool.Contract = contracts.OwnContract(pool.Name)
+	if pool.Size > seats.MaxListedSeats && len(list) == 0 {
+		return
+	}
+	if len(list) == 0 {
+		for n := uint32(1); uint64(n) <= realSize; n++ {
+			list = append(list, &fsmpb.OwnSeat{Number: n})
+		}
+	}
+	s.numbers = map[string]string{}
+	var named, others []*fsmpb.OwnSeat
+	for _, original := range list {
+		number := fmt.Sprint(original.Number)
+		seat := &fsmpb.OwnSeat{Number: original.Number, OutOfService: new(original.GetOutOfService())}
+		s.numbers[original.Name] = number
+		if s.requested[original.Name] || s.requested[number] {
+			named = append(named, seat)
+		} else {
+			others = append(others, seat)
+		}
+	}
+	pool.Seats = slices.Concat(named, others)
+	// Additional seats get the highest free numbers.
+	for n := uint32(seats.MaxOwnSeats); uint64(len(pool.Seats)) < min(pool.Size, seats.MaxListedSeats); n-- {
+		if !slices.ContainsFunc(list, func(original *fsmpb.OwnSeat) bool { return original.Number == n }) {
+			pool.Seats = append(pool.Seats, &fsmpb.OwnSeat{Number: n})
+		}
+	}
+	pool.Seats = pool.Seats[:min(pool.Size, uint64(len(pool.Seats)))]
+}
+
+// seatOf returns the seat that a request asks for in the replay, or "". A lease from before the replay keeps its seat.
+func (s *distinctSeats) seatOf(request *Request) string {
+	switch {
+	case s == nil:
+		return ""
+	case request.predatesStart && len(request.seatNumbers) == 1:
+		return fmt.Sprint(request.seatNumbers[0])
+	case request.checkout.Seat == "":
+		return ""
+	}
+	return cmp.Or(s.numbers[request.checkout.Seat], request.checkout.Seat)
+}

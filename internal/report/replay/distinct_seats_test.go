@@ -1,0 +1,28 @@
+package replay_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/reporttest"
+	"github.com/licet/licet/internal/report/replay"
+)
+
+// V6, V7: further seats help nobody who wants a certain one, and a seat that is out of service helps nobody.
+func TestWhatIfKnowsOwnSeats(t *testing.T) {
+	t.Parallel()
+	d := &replay.Demand{Span: core.Span{Pool: "lab"}}
+	c := followed(t, []*replay.Demand{d}, &fsmpb.Pool{Name: "design", Size: 1})
+	c.Do(reporttest.LabPool())
+	for i, seat := range []string{"c", "3", "", ""} {
+		c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lab", Product: "rig", User: "ci", Seat: seat, Job: string(rune('a' + i))}))
+		c.Wait(time.Second)
+	}
+	for more, unmet := range map[int64]uint64{-2: 3, 0: 2, 1: 1, 2: 1} {
+		if got, err := d.WhatIf(more, c.Now); err != nil || got.Needs != 4 || got.Unmet+got.Held != unmet {
+			t.Errorf("WhatIf(%+d) = %+v, %v; want 4 requests, %d unserved or blocked", more, got, err, unmet)
+		}
+	}
+}

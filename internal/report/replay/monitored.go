@@ -1,0 +1,135 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/fsm/monitoring"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// This file handles the requests in the log of a monitored server, such as FlexNet. They differ from licet's own:
+// queued requests have no ticket numbers, and a denial may not say how many seats it was for (rule O8).
+
+// grantedWithinMs is how soon a checkout follows if a request left the server's queue because it was served.
+const grantedWithinMs = 2000
+
+// addDenial adds a denial. If the program got another feature instead, the user went on working, and wanted no seat here.
+func (d *Demand) addDenial(event *events.Event) {
+	if event.Code != monitoring.Substituted {
+		d.addAttempt(event)
+		return
+	}
+	if !d.OnlyDenied {
+		return
+	}
+	request := d.addAttempt(event)
+	if primary := cmp.Or(request.primary, request); primary.servedMs == 0 {
+		primary.servedMs = event.At.UnixMilli()
+	}
+}
+
+// joinServerQueue records that a request has joined the monitored server's queue.
+func (d *Demand) joinServerQueue(event *events.Event) {
+	if d.serverQueue == nil {
+		d.serverQueue = map[requesterKey][]*Request{}
+	}
+	request := d.addAttempt(event)
+	request.queuedMs = request.lastAttempt().AtMs
+	d.serverQueue[d.keyOf(event)] = append(d.stillInServerQueue(event), request)
+}
+
+// leaveServerQueue records that the user's oldest queued request has left the monitored server's queue.
+func (d *Demand) leaveServerQueue(event *events.Event) {
+	for _, request := range d.serverQueue[d.keyOf(event)] {
+		if request.dequeuedMs == 0 {
+			request.dequeuedMs = event.At.UnixMilli()
+			return
+		}
+	}
+}
+
+// stillInServerQueue returns a user's queued requests, without those at the front that have given up.
+func (d *Demand) stillInServerQueue(event *events.Event) []*Request {
+	queue := d.serverQueue[d.keyOf(event)]
+	i := slices.IndexFunc(queue, func(r *Request) bool {
+		return r.dequeuedMs == 0 || event.At.UnixMilli()-r.dequeuedMs <= grantedWithinMs
+	})
+	if i < 0 {
+		return nil
+	}
+	return queue[i:]
+}
+
+// takeFromServerQueue removes and returns the queued request that a checkout serves, or returns nil.
+func (d *Demand) takeFromServerQueue(event *events.Event) *Request {
+	queue := d.stillInServerQueue(event)
+	delete(d.serverQueue, d.keyOf(event))
+	if len(queue) == 0 {
+		return nil
+	}
+	if len(queue) > 1 {
+		d.serverQueue[d.keyOf(event)] = queue[1:]
+	}
+	request := queue[0]
+	request.dequeuedMs = cmp.Or(request.dequeuedMs, event.At.UnixMilli())
+	if last := request.lastAttempt(); last.checkout.Count != event.Checkout.Count {
+		last.checkout = proto.CloneOf(last.checkout)
+		last.checkout.Count = event.Checkout.Count
+	}
+	return request
+}
+
+// assumeCounts guesses the size of each denied request for which the log has none. The request must have been larger
+// than the free seats, so it gets the latest such size that its user has checked out, or else that anybody has.
+func (d *Demand) assumeCounts() {
+	var sizes recentSizes
+	var held schedule
+	var used uint64
+	capacity := d.peakSince(0)
+	sizesByUser := map[string]recentSizes{}
+	for _, request := range d.Requests {
+		for len(held) > 0 && held.nextTime() <= request.AtMs {
+			used -= held.pop().request.lastAttempt().Weight
+		}
+		if request.grantedMs != 0 {
+			sizesByUser[request.checkout.User] = sizesByUser[request.checkout.User].add(request.lastAttempt().Weight)
+			sizes = sizes.add(request.lastAttempt().Weight)
+		}
+		free := calc.SubOrZero(capacity, used)
+		for k := range len(request.laterAttempts) + 1 {
+			if attempt := request.attemptAt(k); attempt.checkout.Count == 0 && attempt.code == refusals.PoolFull {
+				ownSize := sizesByUser[request.checkout.User].latestAbove(free)
+				attempt.Weight = cmp.Or(ownSize, sizes.latestAbove(free), sizes.latestAbove(0), 1)
+			}
+		}
+		if request.grantedMs != 0 {
+			used += request.lastAttempt().Weight
+			held.push(cmp.Or(request.endedMs, calc.EndOfTimeMs), request)
+		}
+	}
+}
+
+// recentSizes is a stack of checkout sizes. The latest is on top, and below it is each earlier one that was larger.
+type recentSizes []uint64
+
+func (s recentSizes) add(size uint64) recentSizes {
+	for len(s) > 0 && s[len(s)-1] <= size {
+		s = s[:len(s)-1]
+	}
+	return append(s, size)
+}
+
+// latestAbove returns the size of the latest checkout that was larger than some seats, or 0.
+func (s recentSizes) latestAbove(seats uint64) uint64 {
+	for _, size := range slices.Backward(s) {
+		if size > seats {
+			return size
+		}
+	}
+	return 0
+}

@@ -1,0 +1,94 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Repeated denials of one user on one host normally count as retries of one request. They could also be separate jobs
+// that were started in parallel. This file builds the demand for that case, which gives a recommendation its upper
+// bound.
+
+const (
+	// pollingDenials is the average number of denials per checkout above which jobs are assumed to poll for a seat.
+	pollingDenials = 3
+	// maxParallel bounds the jobs that AsParallelJobs adds.
+	maxParallel = MaxRequests / 10
+)
+
+// jobStream summarises the denials of a requester who often starts several programs at once.
+type jobStream struct {
+	// waits counts the requests that were denied and then served, and denials their attempts.
+	waits, denials int64
+	// from and until are the times of the current shortage.
+	from, until int64
+}
+
+// AsParallelJobs returns the demand as it would be if repeated denials were parallel jobs. It only changes requesters
+// who often start several programs at once, and returns nil if there are none.
+func (d *Demand) AsParallelJobs() *Demand {
+	streams := d.jobStreams()
+	if len(streams) == 0 {
+		return nil
+	}
+	parallel := *d
+	parallel.Requests = nil
+	addJob := func(request *Request, at int64) {
+		job := &Request{attempt: *request.lastAttempt(), replayState: request.replayState, isJob: request.isJob}
+		job.AtMs = at
+		job.repeats = 0
+		job.Counted = d.includes(&request.attempt)
+		parallel.Requests = append(parallel.Requests, job)
+	}
+	for _, request := range d.Requests {
+		switch stream := streams[request.requester]; {
+		case stream == nil || len(parallel.Requests) > len(d.Requests)+maxParallel:
+			parallel.Requests = append(parallel.Requests, request)
+		case stream.denials > pollingDenials*stream.waits && stream.waits > 0 && !request.gaveUp():
+			// The jobs poll for a seat, so this one may have waited since the shortage began.
+			if at := stream.shortageStart(request); !request.retried {
+				addJob(request, at)
+			}
+		default:
+			// Each attempt becomes a job, evenly spread between the first attempt and the last.
+			checkouts := request.countCheckouts()
+			lengthMs := request.lastAttempt().AtMs - request.AtMs
+			for i := range min(checkouts, maxParallel) {
+				addJob(request, request.AtMs+lengthMs*i/max(checkouts-1, 1))
+			}
+		}
+	}
+	slices.SortStableFunc(parallel.Requests, func(a, b *Request) int { return cmp.Compare(a.AtMs, b.AtMs) })
+	return &parallel
+}
+
+// jobStreams finds the requesters who were denied repeatedly, and who often start several programs at once.
+func (d *Demand) jobStreams() map[*requester]*jobStream {
+	streams := map[*requester]*jobStream{}
+	for _, request := range d.Requests {
+		history := request.requester
+		if len(request.laterAttempts) == 0 && request.retryOf == nil || !history.isFrequent(history.bursts) {
+			continue
+		}
+		streams[history] = cmp.Or(streams[history], new(jobStream))
+		if !request.gaveUp() {
+			streams[history].denials += request.countCheckouts() - 1
+		}
+		if request.grantedMs != 0 {
+			streams[history].waits++
+		}
+	}
+	return streams
+}
+
+// shortageStart returns the start of the shortage in which a request was made, or else the request's own time. Call
+// it in order of time.
+func (s *jobStream) shortageStart(request *Request) int64 {
+	if request.retryOf == nil && request.AtMs > s.until+promptRetry.Milliseconds() {
+		s.from = request.AtMs
+	}
+	if request.code != "" || request.retryOf != nil {
+		s.until = request.lastAttempt().AtMs
+	}
+	return s.from
+}

@@ -1,0 +1,153 @@
+package replay
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// Request is one user's wish for seats. Somebody who is denied and promptly tries again makes several attempts for
+// the same request. Times are Unix milliseconds, and 0 for what has not happened.
+type Request struct {
+	attempt
+	// laterAttempts are the attempts after the first.
+	laterAttempts []attempt
+	// grantedMs and endedMs are the times of its lease. queuedMs and dequeuedMs are the times of its ticket.
+	grantedMs, endedMs, queuedMs, dequeuedMs int64
+	// primary is an earlier request of the same user that was still waiting, or nil. Each ticket wants its own seat,
+	// but a person waits only once, so only the primary request counts. Its servedMs is when any of them got a seat.
+	primary  *Request
+	servedMs int64
+	site     string
+	// requester is nil if the request predates the replay. previousFailed is the requester's previous request if that
+	// got no seat, and pause is the time between the two.
+	requester      *requester
+	previousFailed *Request
+	pause          time.Duration
+	// retryOf is the failed request that this one repeats, and retried is set on the failed one. Such a chain counts
+	// as one request, and gets its seats only once.
+	retryOf *Request
+	retried bool
+	// firstAttemptMs is the time of the first attempt in the chain of retries.
+	firstAttemptMs int64
+	// InUse is how many seats were checked out at its first attempt, as if none were shared.
+	InUse uint64
+	// seatNumbers identify the shared resources that the request got.
+	seatNumbers []uint32
+	// predatesStart is true if the request was already active when the events began. moved is true if its ticket went
+	// to another pool.
+	predatesStart, moved bool
+	// isJob is true for a batch job, whose waiting keeps nobody from working.
+	isJob bool
+	replayState
+}
+
+// attempt is one checkout, together with the identical denied checkouts that the audit trail has compacted into the
+// same entry.
+type attempt struct {
+	checkout *fsmpb.Checkout
+	// AtMs is the time of the last checkout. The repeats came before it, intervalMs apart.
+	AtMs, intervalMs, repeats int64
+	// Weight is how many of the pool's seats or units the checkout takes.
+	Weight uint64
+	// code says why the checkout got no seat at once. It is empty if it got one.
+	code      refusals.Code
+	gotTicket bool
+}
+
+// requesterKey is the key that distinguishes the requests that a user can have open at the same time.
+type requesterKey struct{ product, user, project, seat, job string }
+
+func (r *Request) attemptAt(i int) *attempt {
+	if i == 0 {
+		return &r.attempt
+	}
+	return &r.laterAttempts[i-1]
+}
+
+func (r *Request) lastAttempt() *attempt { return r.attemptAt(len(r.laterAttempts)) }
+
+// countCheckouts counts the checkouts of all attempts, including the compacted repeats.
+func (r *Request) countCheckouts() (count int64) {
+	for i := range len(r.laterAttempts) + 1 {
+		count += 1 + r.attemptAt(i).repeats
+	}
+	return count
+}
+
+// leasePeriod returns when the request had its seats. from is 0 if it got none.
+func (r *Request) leasePeriod() (from, to int64) {
+	return r.grantedMs, cmp.Or(r.endedMs, calc.EndOfTimeMs)
+}
+
+// failed reports whether the request got no seat, and doesn't wait in a queue.
+func (r *Request) failed() bool {
+	return r.code != "" && r.grantedMs == 0 && r.servedMs == 0 && !r.moved && (r.queuedMs == 0 || r.dequeuedMs != 0)
+}
+
+// gaveUp reports whether the request lacked seats, and was never repeated.
+func (r *Request) gaveUp() bool { return r.failed() && !r.retried && events.IsShortage(r.code) }
+
+// isContinuedBy reports whether the user was still waiting for this request when they made an event's checkout.
+func (r *Request) isContinuedBy(event *events.Event, within time.Duration) bool {
+	if r.servedMs != 0 {
+		return false
+	}
+	stillQueued := r.queuedMs != 0 && r.dequeuedMs == 0
+	lastSeen := calc.TimeFromMs(max(r.lastAttempt().AtMs, r.dequeuedMs))
+	return stillQueued || event.Interval(lastSeen) <= within
+}
+
+// farmHosts is the number of hosts from which a user must queue on one day to count as a compute farm.
+const farmHosts = 5
+
+// markJobs finds the requests of batch jobs, which are meant to wait: they ask to queue, and either name a job or
+// come from a compute farm.
+func (d *Demand) markJobs() {
+	for _, request := range d.Requests {
+		if checkout := request.lastAttempt().checkout; checkout.Queue {
+			request.isJob = checkout.Job != "" || d.queueHosts[checkout.User].isFarm()
+		}
+	}
+}
+
+// ShouldCount reports whether a request counts in the results. Retries, and requests outside the report's period,
+// don't.
+func (d *Demand) ShouldCount(request *Request) bool {
+	return !request.predatesStart && request.retryOf == nil && (request.primary == nil || request.isJob) && d.includes(&request.attempt)
+}
+
+// outcome says whether a person's request got a seat in time.
+type outcome int
+
+const (
+	// served means in time, unserved means too late or never, and undecided means that the report ends too early to
+	// tell.
+	served outcome = iota
+	unserved
+	undecided
+)
+
+// outcomeOf classifies a request that got a seat at servedMs, or none until endMs if servedMs is 0. The request is
+// unserved unless it got the seat within the allowed time from its first attempt.
+func (d *Demand) outcomeOf(request *Request, servedMs, endMs int64) outcome {
+	switch deadline := request.AtMs + d.Within.Milliseconds(); {
+	case servedMs != 0 && servedMs <= deadline:
+		return served
+	case endMs > deadline:
+		return unserved
+	}
+	return undecided
+}
+
+// IsTrueDenial reports whether a person's recorded request went unserved for lack of seats.
+func (d *Demand) IsTrueDenial(request *Request, until time.Time) bool {
+	if !request.Counted || request.isJob || !events.IsShortage(request.code) {
+		return false
+	}
+	return d.outcomeOf(request, request.servedMs, until.UnixMilli()) == unserved
+}

@@ -1,0 +1,221 @@
+package replay
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// This file decides whether an attempt after a denial is a retry or new work. New work comes as often after a checkout
+// as after a denial, so a pause that is much more common after denials points to a retry.
+
+const (
+	// An attempt within promptRetry of a denial is always a retry. One within usualRetry is a retry unless the
+	// history shows otherwise.
+	promptRetry, usualRetry = 10 * time.Minute, time.Hour
+	// spareRequesters bounds the requesters without a stored request that a Demand remembers.
+	spareRequesters = 100_000
+)
+
+// pauseLimits divides the pauses between attempts into classes. No retry comes after a longer pause than the last.
+var pauseLimits = [...]time.Duration{
+	promptRetry, 20 * time.Minute, 40 * time.Minute, usualRetry,
+	2 * time.Hour, 3 * time.Hour, 5 * time.Hour, 8 * time.Hour,
+}
+
+// pauseCounts counts, for each class, the pauses of that class or a longer one.
+type pauseCounts [len(pauseLimits) + 1]int32
+
+func pauseClass(pause time.Duration) int {
+	class, _ := slices.BinarySearch(pauseLimits[:], pause)
+	return class
+}
+
+func (p *pauseCounts) add(pause time.Duration) {
+	for class := range pauseClass(pause) + 1 {
+		p[class]++
+	}
+}
+
+// requester is the history of one requesterKey: how long they pause after denials and after checkouts.
+type requester struct {
+	// open is the request that a prompt retry continues. latest is the last request, or nil if the Demand left it out.
+	open, latest *Request
+	// lastAttemptMs is the time of the last attempt.
+	lastAttemptMs              int64
+	afterDenial, afterCheckout pauseCounts
+	// overlaps counts the requests that were made while the previous one had its seats, and bursts those of them
+	// that came as promptly as a retry.
+	overlaps, bursts int32
+}
+
+// requesterOf finds or adds the history of whoever made an event's request.
+func (d *Demand) requesterOf(event *events.Event) *requester {
+	history := d.requesters[d.keyOf(event)]
+	if history == nil {
+		if len(d.requesters) > 2*len(d.Requests)+spareRequesters {
+			maps.DeleteFunc(d.requesters, func(_ requesterKey, h *requester) bool { return h.open == nil })
+		}
+		history = new(requester)
+		d.requesters[d.keyOf(event)] = history
+	}
+	return history
+}
+
+// notePause counts the pause before a new request. It returns the previous request if that ended without a seat.
+func (r *requester) notePause(event *events.Event) (failed *Request, pause time.Duration) {
+	previous := r.latest
+	if previous != nil && previous.failed() {
+		pause = event.Interval(calc.TimeFromMs(max(r.lastAttemptMs, previous.dequeuedMs)))
+		r.afterDenial.add(pause)
+		return previous, pause
+	}
+	pause = event.Interval(calc.TimeFromMs(r.lastAttemptMs))
+	r.afterCheckout.add(pause)
+	if previous != nil && previous.endedMs == 0 {
+		r.overlaps++
+		if pause <= promptRetry {
+			r.bursts++
+		}
+	}
+	return nil, 0
+}
+
+// isFrequent reports whether something happened after more than a fifth of the requester's checkouts.
+func (r *requester) isFrequent(times int32) bool { return 5*times > r.afterCheckout[0] }
+
+// retryEvidence counts the attempts that followed a denial after one class of pause, and how many of them new work
+// alone would explain. Both are integers in thousandths, so that a sum doesn't depend on its order.
+type retryEvidence struct{ observed, expected int64 }
+
+// retryEvidence compares the pauses of one class after denials with those after checkouts.
+func (r *requester) retryEvidence(class int) retryEvidence {
+	inClass := r.afterCheckout[class] - r.afterCheckout[class+1]
+	share := 1000 * int64(inClass) / int64(max(r.afterCheckout[class], 1))
+	return retryEvidence{
+		observed: 1000 * int64(r.afterDenial[class]-r.afterDenial[class+1]),
+		expected: share * int64(r.afterDenial[class]),
+	}
+}
+
+// showsRetries reports whether most of the attempts were retries. It returns assumed if that may be chance.
+func (e retryEvidence) showsRetries(assumed bool) bool {
+	observed := float64(e.observed) / 1000
+	threshold := 2 * float64(e.expected) / 1000
+	// A difference within two standard deviations may be chance.
+	if math.Abs(observed-threshold) <= 2*math.Sqrt(max(observed, threshold)) {
+		return assumed
+	}
+	return observed > threshold
+}
+
+// LinkRetries finds the requests that only repeat an earlier one. A requester with little history is assumed to
+// behave like the others.
+func (d *Demand) LinkRetries() {
+	var overall [len(pauseLimits)]retryEvidence
+	for _, history := range d.requesters {
+		for class := range overall {
+			own := history.retryEvidence(class)
+			overall[class].observed += own.observed
+			overall[class].expected += own.expected
+		}
+	}
+	for _, request := range d.Requests {
+		request.retryOf = nil
+		request.retried = false
+		request.firstAttemptMs = request.AtMs
+		class := pauseClass(request.pause)
+		if request.previousFailed == nil || class == len(overall) || !request.mayBeRetryOf(request.previousFailed) {
+			continue
+		}
+		usual := overall[class].showsRetries(request.pause <= usualRetry)
+		if class == 0 || request.requester.retryEvidence(class).showsRetries(usual) {
+			request.markAsRetryOf(request.previousFailed)
+		}
+	}
+}
+
+func (r *Request) markAsRetryOf(earlier *Request) {
+	r.retryOf = earlier
+	r.firstAttemptMs = earlier.firstAttemptMs
+	earlier.retried = true
+}
+
+// mayBeRetryOf is false if the two requests were denied for different kinds of reason, because linking them would
+// hide one reason. A chain of retries also ends after a day, or an hourly job that never runs would count only once.
+func (r *Request) mayBeRetryOf(earlier *Request) bool {
+	inTime := earlier.AtMs <= r.AtMs && r.AtMs-earlier.firstAttemptMs < calc.Day.Milliseconds()
+	return inTime && !r.predatesStart && !r.isJob && (r.code == "" || events.IsShortage(r.code) == events.IsShortage(earlier.code))
+}
+
+// LinkRetriesAcrossHosts treats a request as a retry if its user has just given up on another host, as happens when a
+// scheduler restarts a job. It returns how many retries it found.
+func (d *Demand) LinkRetriesAcrossHosts() (linked int) {
+	failed := map[requesterKey][]*Request{}
+	for _, request := range d.Requests {
+		user := request.userKey()
+		waiting := failed[user]
+		for len(waiting) > 0 && request.AtMs-waiting[0].lastAttempt().AtMs > usualRetry.Milliseconds() {
+			waiting = waiting[1:]
+		}
+		if len(waiting) > 0 && request.retryOf == nil && request.mayBeRetryFromOtherHost(waiting[0]) {
+			request.markAsRetryOf(waiting[0])
+			waiting = waiting[1:]
+			linked++
+		}
+		if request.gaveUp() {
+			waiting = append(waiting, request)
+		}
+		if waiting != nil {
+			failed[user] = waiting
+		}
+	}
+	return linked
+}
+
+func (r *Request) mayBeRetryFromOtherHost(earlier *Request) bool {
+	gaveUpMs := max(earlier.lastAttempt().AtMs, earlier.dequeuedMs)
+	return r.requester != earlier.requester && gaveUpMs <= r.AtMs && r.mayBeRetryOf(earlier)
+}
+
+// UserKey returns the requester's key without the host.
+func (r *Request) userKey() requesterKey {
+	return requesterKey{r.checkout.Product, r.checkout.User, r.checkout.Project, r.checkout.Seat, r.checkout.Job}
+}
+
+// retriesChangeHosts reports whether users ask again twice as soon after giving up on a host as after a checkout.
+func (d *Demand) retriesChangeHosts() bool {
+	type sum struct{ count, ms float64 }
+	type history struct {
+		next           int64
+		failed, served sum
+	}
+	var users []*history
+	byName := map[string]*history{}
+	for _, request := range slices.Backward(d.Requests) {
+		user := byName[request.checkout.User]
+		if user == nil {
+			user = &history{next: calc.EndOfTimeMs}
+			byName[request.checkout.User] = user
+			users = append(users, user)
+		}
+		pause := float64(min(user.next-request.AtMs, usualRetry.Milliseconds()))
+		if request.gaveUp() {
+			user.failed = sum{user.failed.count + 1, user.failed.ms + pause}
+		} else if request.code == "" {
+			user.served = sum{user.served.count + 1, user.served.ms + pause}
+		}
+		user.next = request.AtMs
+	}
+	var seen, expected float64
+	for _, user := range users {
+		seen += user.failed.ms
+		expected += user.failed.count * user.served.ms / cmp.Or(user.served.count, 1)
+	}
+	return 2*seen < expected
+}

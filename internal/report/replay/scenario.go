@@ -1,0 +1,64 @@
+package replay
+
+// Scenario is the result of one replay: what would have happened to the recorded requests with a given number of
+// seats.
+type Scenario struct {
+	// More is the change from today's seats, and Size is the resulting size of the pool or cap of the product.
+	More int64  `json:"more"`
+	Size uint64 `json:"size"`
+	// Needs counts the requests that began within the period. Unmet counts people's requests that went
+	// unserved for lack of seats, and Held those that went unserved because of a rule.
+	Needs uint64 `json:"needs"`
+	Unmet uint64 `json:"unmet"`
+	Held  uint64 `json:"held"`
+	// Denials counts the denied checkouts.
+	Denials uint64 `json:"denials"`
+	// Vanished is how many fewer denials there are than with today's seats. It is negative if there are more.
+	Vanished int64 `json:"vanished"`
+	// Waited counts the requests that were served from the queue, and Wait is their average wait in seconds.
+	Waited uint64  `json:"waited"`
+	Wait   float64 `json:"wait_seconds"`
+	// PeopleWait is the total time that people waited or kept retrying for lack of seats.
+	PeopleWait float64 `json:"people_wait_seconds"`
+	// Jobs counts the requests of batch jobs, which are meant to wait. JobWait is their average wait for lack of seats, and
+	// JobsLost counts those that were denied or gave up.
+	Jobs     uint64  `json:"jobs"`
+	JobWait  float64 `json:"job_wait_seconds"`
+	JobsLost uint64  `json:"jobs_lost"`
+
+	// The remaining fields are not part of the API. The methods below describe them.
+	blockedByReservation, blockedByLimit uint64
+	recent                               ServiceLevel
+	peak                                 uint64
+	shortDays                            int
+}
+
+// BlockedByReservation is the part of Held that found only reserved seats.
+func (s Scenario) BlockedByReservation() uint64 { return s.blockedByReservation }
+
+// BlockedByLimit is the part of Held that exceeded a limit.
+func (s Scenario) BlockedByLimit() uint64 { return s.blockedByLimit }
+
+// RecentService is the service level of the last RecentWeeks.
+func (s Scenario) RecentService() ServiceLevel { return s.recent }
+
+// PeakSeats is the most seats that the requests held at once, as if none were shared.
+func (s Scenario) PeakSeats() uint64 { return s.peak }
+
+// DaysWithShortage counts the days on which somebody got no seat at once.
+func (s Scenario) DaysWithShortage() int { return s.shortDays }
+
+// IgnoringReservations returns the scenario without the requests that a reservation blocked.
+func (s Scenario) IgnoringReservations() Scenario {
+	s.blockedByReservation = 0
+	s.recent.reserved = 0
+	return s
+}
+
+// ServiceLevel returns how well the requests of the whole period were served.
+func (s Scenario) ServiceLevel() ServiceLevel {
+	return ServiceLevel{
+		Requests: s.Needs - s.Jobs - s.Held, Unserved: s.Unmet, reserved: s.blockedByReservation,
+		jobs: s.Jobs, JobsLost: s.JobsLost, JobWait: s.JobWait,
+	}
+}

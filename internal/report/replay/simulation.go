@@ -1,0 +1,322 @@
+package replay
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// ErrNoPool means that the audit trail does not contain the pool's definition.
+var ErrNoPool = errors.New("the audit trail does not contain the pool's definition")
+
+// yieldEvery is the number of requests between two calls of Demand.Yield.
+const yieldEvery = 1024
+
+// replayState is what a replay needs to know about a request, beyond what was recorded.
+type replayState struct {
+	// holdMs is how long the request keeps its seats, or 0 if it keeps them until the end.
+	holdMs int64
+	// retryMs is the pause with which the request is assumed to keep retrying, or 0. The audit trail can't show that,
+	// because the request got a seat.
+	retryMs int64
+	// Counted is true if the request counts in the results.
+	Counted bool
+	progress
+}
+
+// progress is how far a request has come in the current replay.
+type progress struct {
+	// attemptIndex is the current attempt, and checkoutsSent is how many of its checkouts are done.
+	attemptIndex, checkoutsSent int64
+	// firstDenial is why it got no seat at first.
+	firstDenial refusals.Code
+	// acquiredMs is when the request got seats, and userServedMs is when it or another request with the same primary
+	// did. waitingSinceMs is when it got a ticket, and stoppedMs is when it gave up or checked in.
+	acquiredMs, userServedMs, waitingSinceMs, stoppedMs int64
+	// id is the ID of its ticket or lease, and seatsWanted is the weight of its latest checkout.
+	id, seatsWanted uint64
+}
+
+// allocator decides who gets seats in a replay.
+type allocator interface {
+	// checkOut returns why a request gets no seats at once, or "" if it does, and whether it was queued instead.
+	checkOut(request *Request, checkout *fsmpb.Checkout) (reason refusals.Code, queued bool)
+	// release checks in a request's seats, or gives up its ticket. With nil, it ends the linger times that are over.
+	release(request *Request)
+	// serveNext gives seats to the next ticket that can have them. It returns nil if there is none.
+	serveNext() *Request
+}
+
+// dependsOnUsage reports whether a checkout with this result could have ended differently with other seats in use. A
+// replay decides only such checkouts again.
+func dependsOnUsage(code refusals.Code) bool {
+	return code == "" || code == refusals.PoolFull || code.Is(refusals.Scarce) ||
+		code == refusals.LimitReached || code == refusals.SeatInUse || code == refusals.SeatOutOfService
+}
+
+// simulation is one replay. It sends the recorded requests to an allocator in order of time, and sums up the results
+// in a Scenario.
+type simulation struct {
+	*Demand
+	Scenario
+	allocator allocator
+	// releases schedules everything that can free seats, and retries schedules the denied requests that will try
+	// again.
+	releases, retries schedule
+	nowMs, untilMs    int64
+	// seatsHeld is the number of seats that the requests hold now.
+	seatsHeld uint64
+	// lastShortDay is the last day that shortDays has counted.
+	lastShortDay int64
+	err          error
+}
+
+// WhatIf replays the demand up to a time. The pool has its latest definition throughout, with its seats changed by
+// more.
+func (d *Demand) WhatIf(more int64, until time.Time) (Scenario, error) {
+	return d.Simulate(more, until, d.AllowsFastReplay())
+}
+
+// Simulate is like WhatIf, but lets the caller choose the fast allocator, which ignores the pool's rules.
+func (d *Demand) Simulate(more int64, until time.Time, fast bool) (Scenario, error) {
+	if err := d.finalise(); err != nil || d.Definition == nil {
+		return Scenario{}, cmp.Or(err, ErrNoPool)
+	}
+	size := int64(d.CurrentSeats()) + more //nolint:gosec // G115: a quantity is far below 2^63
+	if size < 1 {
+		return Scenario{}, fmt.Errorf("a change of %+d would leave none of the %d seats", more, d.CurrentSeats())
+	}
+	run := &simulation{Demand: d, Scenario: Scenario{More: more, Size: uint64(size)}, untilMs: until.UnixMilli()}
+	if len(d.Requests) == 0 {
+		return run.Scenario, nil
+	}
+	run.nowMs = d.Requests[0].AtMs
+	if fast {
+		run.allocator = newFastAllocator(d.resizedPool(run.Size))
+	} else {
+		run.allocator = newStateAllocator(run, d.resizedPool(run.Size))
+	}
+	for i, request := range d.Requests {
+		run.advanceTo(request.AtMs)
+		if i%yieldEvery == 0 && d.Yield != nil {
+			run.err = cmp.Or(run.err, d.Yield())
+		}
+		request.progress = progress{}
+		if request.retryOf != nil && request.retryOf.acquiredMs != 0 {
+			// The earlier request succeeded in this replay, so its retry never happens.
+			request.acquiredMs = request.retryOf.acquiredMs
+			continue
+		}
+		run.tryCheckout(request)
+	}
+	run.advanceTo(run.untilMs)
+	run.sumResults()
+	return run.Scenario, run.err
+}
+
+// advanceTo runs the releases and retries that are due by a time. At the same moment, releases come first.
+func (s *simulation) advanceTo(at int64) {
+	for s.err == nil && min(s.releases.nextTime(), s.retries.nextTime()) <= at {
+		s.nowMs = max(s.nowMs, min(s.releases.nextTime(), s.retries.nextTime()))
+		if s.retries.nextTime() < s.releases.nextTime() {
+			s.tryCheckout(s.retries.pop().request)
+		} else {
+			s.release(s.releases.pop())
+		}
+	}
+	s.nowMs = max(s.nowMs, at)
+}
+
+// release ends a lease, a wait in the queue or a linger time, and gives the freed seats to the queue.
+func (s *simulation) release(entry scheduled) {
+	switch request := entry.request; {
+	case request == nil:
+	// A linger time has ended.
+	case request.stoppedMs != 0:
+		return
+	case request.acquiredMs != 0 && (request.holdMs == 0 || entry.at != request.acquiredMs+request.holdMs):
+		return // the request would have left the queue now, but has got its seats
+	default:
+		if request.acquiredMs != 0 {
+			s.seatsHeld -= request.seatsWanted
+		}
+		request.stoppedMs = s.nowMs
+		if request.acquiredMs != 0 && s.Definition.Pool.Linger > 0 {
+			s.releases.push(s.nowMs+1000*int64(s.Definition.Pool.Linger), nil)
+		}
+	}
+	s.allocator.release(entry.request)
+	s.serveQueue()
+}
+
+func (s *simulation) serveQueue() {
+	for request := s.allocator.serveNext(); request != nil; request = s.allocator.serveNext() {
+		s.startLease(request)
+	}
+}
+
+// startLease notes that a request has got its seats, and schedules their release.
+func (s *simulation) startLease(request *Request) {
+	primary := cmp.Or(request.primary, request)
+	s.seatsHeld += request.seatsWanted
+	s.peak = max(s.peak, s.seatsHeld)
+	request.acquiredMs = s.nowMs
+	primary.userServedMs = cmp.Or(primary.userServedMs, s.nowMs)
+	if request.holdMs > 0 {
+		s.releases.push(s.nowMs+request.holdMs, request)
+	}
+}
+
+// nextAttempt returns the attempt that a request has reached in the replay, or nil if its user gives up. recorded is
+// false for the retries that the replay assumes after the recorded attempts.
+func (r *Request) nextAttempt() (next *attempt, recorded bool) {
+	switch last := int64(len(r.laterAttempts)); {
+	case r.attemptIndex <= last:
+		return r.attemptAt(int(r.attemptIndex)), true
+	case r.attemptIndex == last+1 && r.retryMs > 0:
+		retries := max(2, patienceMs/r.retryMs)
+		return &attempt{
+			checkout:   r.lastAttempt().checkout,
+			Weight:     r.lastAttempt().Weight,
+			AtMs:       r.lastAttempt().AtMs + (retries-1)*r.retryMs,
+			intervalMs: r.retryMs,
+			repeats:    retries - 2,
+		}, false
+	}
+	return nil, false
+}
+
+// tryCheckout makes one attempt to get a request's seats.
+func (s *simulation) tryCheckout(request *Request) {
+	attempt, _ := request.nextAttempt()
+	code := attempt.code
+	queued := false
+	request.seatsWanted = attempt.Weight
+	if attempt.gotTicket || dependsOnUsage(code) {
+		code, queued = s.allocator.checkOut(request, attempt.checkout)
+	}
+	request.firstDenial = cmp.Or(request.firstDenial, code)
+	switch {
+	case queued:
+		request.waitingSinceMs = s.nowMs
+		if request.grantedMs == 0 && request.dequeuedMs != 0 {
+			// The user gave up waiting, and does so after the same time in the replay.
+			s.releases.push(s.nowMs+max(request.dequeuedMs-request.queuedMs, 1), request)
+		}
+	case code == "":
+		s.startLease(request)
+	default:
+		s.scheduleRetry(request, dependsOnUsage(code))
+	}
+	s.serveQueue()
+}
+
+// scheduleRetry schedules the next checkout of a denied request, or lets it give up. If it can only succeed after a
+// release, the checkouts before the next release are counted as denials without being sent.
+func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
+	earliestChance := s.nowMs
+	if needsRelease {
+		earliestChance = min(s.releases.nextTime(), s.untilMs+1)
+	}
+	stopped := s.nowMs
+	for justDenied := true; ; justDenied = false {
+		attempt, recorded := request.nextAttempt()
+		if attempt == nil {
+			request.stoppedMs = stopped
+			return
+		}
+		// An attempt stands for 1+repeats checkouts. Find out how many of them are still worth sending.
+		remaining := attempt.repeats + 1 - request.checkoutsSent
+		if justDenied {
+			remaining--
+		}
+		switch {
+		case !justDenied && attempt.checkout != request.attemptAt(int(request.attemptIndex-1)).checkout:
+		// A different checkout may succeed at any time.
+		case attempt.AtMs < earliestChance || justDenied && !needsRelease:
+			remaining = 0
+		case attempt.intervalMs > 0:
+			remaining = min(remaining, (attempt.AtMs-earliestChance)/attempt.intervalMs+1)
+		}
+		if recorded && dependsOnUsage(attempt.code) && s.includes(attempt) {
+			s.Denials += uint64(max(0, attempt.repeats+1-remaining-request.checkoutsSent))
+		}
+		request.checkoutsSent = attempt.repeats + 1 - remaining
+		stopped = min(attempt.AtMs, s.untilMs)
+		if remaining > 0 {
+			s.retries.push(attempt.AtMs-(remaining-1)*attempt.intervalMs, request)
+			return
+		}
+		request.attemptIndex++
+		request.checkoutsSent = 0
+	}
+}
+
+// sumResults fills in the Scenario. It goes backwards in time, so that a retry's result reaches the request that it
+// repeats, and so that the running totals first cover the recent weeks.
+func (s *simulation) sumResults() {
+	for _, request := range slices.Backward(s.Requests) {
+		if earlier := request.retryOf; earlier != nil && earlier.userServedMs == 0 {
+			earlier.userServedMs = request.userServedMs
+			earlier.stoppedMs = request.stoppedMs
+		}
+		if request.waitingSinceMs != 0 && request.acquiredMs != 0 && (request.Counted || request.retryOf != nil) {
+			s.Waited++
+			s.Wait += float64(request.acquiredMs-request.waitingSinceMs) / 1000
+		}
+		if !request.Counted {
+			continue
+		}
+		s.Needs++
+		s.Jobs += calc.OneIf(request.isJob)
+		if request.firstDenial != "" {
+			s.countDelayed(request)
+		}
+		if s.untilMs-request.AtMs < core.RecentWeeks*calc.Week.Milliseconds() {
+			s.recent = s.ServiceLevel()
+		}
+	}
+	s.Wait /= float64(max(s.Waited, 1))
+	s.JobWait /= float64(max(s.Jobs, 1))
+	s.recent.JobWait /= float64(max(s.recent.jobs, 1))
+}
+
+// countDelayed adds a request that got no seat at once to the results.
+func (s *simulation) countDelayed(request *Request) {
+	date := request.AtMs / calc.Day.Milliseconds()
+	if date != s.lastShortDay && (request.waitingSinceMs != 0 || events.IsShortage(request.firstDenial)) {
+		s.lastShortDay = date
+		s.shortDays++
+	}
+	waited := func(servedMs int64) float64 {
+		return float64(cmp.Or(servedMs, request.stoppedMs, s.untilMs)-request.AtMs) / 1000
+	}
+	shortage := events.IsShortage(request.firstDenial)
+	unservedCount := calc.OneIf(s.outcomeOf(request, request.userServedMs, s.untilMs) == unserved)
+	switch {
+	case request.isJob && (shortage || request.firstDenial == refusals.SeatsReserved):
+		s.JobWait += waited(request.acquiredMs)
+		s.JobsLost += calc.OneIf(request.acquiredMs == 0 && request.stoppedMs != 0)
+	case request.isJob:
+	case shortage:
+		s.Unmet += unservedCount
+		s.PeopleWait += waited(request.userServedMs)
+	default:
+		s.Held += unservedCount
+		switch request.firstDenial {
+		case refusals.SeatsReserved, refusals.BorrowLowWater:
+			s.blockedByReservation += unservedCount
+		case refusals.LimitReached, refusals.LimitTooSmall, refusals.CountAboveLimit:
+			s.blockedByLimit += unservedCount
+		default:
+		}
+	}
+}

@@ -1,0 +1,166 @@
+package replay
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// resizedProduct returns the product whose seats a replay changes, or nil if it changes the whole pool.
+func (d *Demand) resizedProduct() *fsmpb.PoolProduct {
+	for _, product := range d.Definition.Pool.Products {
+		if product.Name == d.Product && (product.Cap != 0 || d.Definition.Stock.GetUnits() == "") {
+			return product
+		}
+	}
+	return nil
+}
+
+// CurrentSeats returns today's number of seats: the lowest of the pool's size, the product's cap and what the
+// contracts supply.
+func (d *Demand) CurrentSeats() uint64 {
+	productCap := cmp.Or(d.resizedProduct().GetCap(), math.MaxUint64)
+	contractLimit := cmp.Or(d.contractLimit, math.MaxUint64)
+	return min(d.Definition.Pool.Size, productCap, contractLimit)
+}
+
+// resizedPool returns the pool's definition with another number of seats, minus those that a monitored server
+// reserves. For one product, the size and the caps change as they do when seats are moved.
+func (d *Demand) resizedPool(size uint64) *fsmpb.Pool {
+	current := d.Definition.Pool
+	size -= min(size-1, d.Definition.Watch.GetReserved())
+	if d.resizedProduct() != nil {
+		return seats.Resized(current, d.Product, d.CurrentSeats(), size, false)
+	}
+	pool := proto.CloneOf(current)
+	for _, product := range pool.Products {
+		if product.Cap >= min(current.Size, size) {
+			product.Cap = 0
+		}
+	}
+	pool.Size = size
+	return pool
+}
+
+// findContractLimit returns the most seats that the pool got from its contracts, if they were used up before the pool
+// was full, and otherwise 0. That happens when a contract ends, or when other pools leave too little for a shared
+// pool.
+func (d *Demand) findContractLimit() uint64 {
+	if d.exhaustedMs == 0 {
+		return 0
+	}
+	if d.Definition.GetPool().GetShared() {
+		return d.peakSince(0)
+	}
+	return d.peakSince(d.exhaustedMs)
+}
+
+// peakSince returns the most seats in use at once, counting only the leases that had not ended by a time.
+func (d *Demand) peakSince(since int64) (peak uint64) {
+	period := func(request *Request) (from, to int64) {
+		if cmp.Or(request.endedMs, calc.EndOfTimeMs) <= since {
+			return 0, 0
+		}
+		return request.leasePeriod()
+	}
+	for _, daily := range d.dailyPeaks(period) {
+		peak = max(peak, daily)
+	}
+	return peak
+}
+
+// dailyPeaks returns the most seats that the requests hold at once, keyed by the midnight of each day on which usage
+// changes. period returns when a request holds its seats, or 0 if it never does. That must not be before its first
+// attempt.
+func (d *Demand) dailyPeaks(period func(*Request) (from, to int64)) map[int64]uint64 {
+	// Times are doubled in the schedule, and starts get 1 added, so that the ends of the same moment come first.
+	var changes schedule
+	var used uint64
+	peaks := map[int64]uint64{}
+	advance := func(to int64) {
+		for changes.nextTime() < 2*to {
+			change := changes.pop()
+			at := change.at / 2
+			isStart := change.at%2 == 1
+			if isStart {
+				used += change.request.lastAttempt().Weight
+			}
+			date := at - at%calc.Day.Milliseconds()
+			peaks[date] = max(peaks[date], used)
+			if !isStart {
+				used -= change.request.lastAttempt().Weight
+			}
+		}
+	}
+	for _, request := range d.Requests {
+		if from, to := period(request); from > 0 && d.includesProduct(request.checkout.Product) {
+			advance(request.AtMs)
+			changes.push(2*from+1, request)
+			changes.push(2*max(to, from+1), request)
+		}
+	}
+	advance(calc.EndOfTimeMs)
+	return peaks
+}
+
+// ReservedSeats is how many seats the pool's own rules reserve.
+func (d *Demand) ReservedSeats() (seats uint64) {
+	for _, product := range d.Definition.Pool.Products {
+		if d.includesProduct(product.Name) {
+			seats += product.LowWater
+			for _, reservation := range product.Reservations {
+				seats += reservation.Seats
+			}
+		}
+	}
+	return seats
+}
+
+// MinimumSeats is how many seats a pool must keep in any case: enough for its reservations, for the seats that were
+// requested by name, and for the largest request that it served.
+func (d *Demand) MinimumSeats() (seats uint64) {
+	seats = d.ReservedSeats()
+	named := map[uint32]bool{}
+	for _, request := range d.Requests {
+		if request.checkout.Seat != "" && len(request.seatNumbers) > 0 {
+			named[request.seatNumbers[0]] = true
+		}
+		if request.grantedMs != 0 && request.Counted {
+			seats = max(seats, request.lastAttempt().Weight, uint64(len(named)))
+		}
+	}
+	return min(max(seats, 1), d.CurrentSeats())
+}
+
+// KeepLatest drops old requests, and keeps the whole days that contain the latest limit requests.
+func (d *Demand) KeepLatest(limit int) {
+	if len(d.Requests) > limit {
+		d.From = calc.Later(d.From, calc.TimeFromMs(d.Requests[len(d.Requests)-limit].AtMs).Truncate(calc.Day))
+		start := d.From.Add(-calc.Day).UnixMilli()
+		d.Requests = slices.DeleteFunc(d.Requests, func(request *Request) bool {
+			return request.AtMs < start && (request.grantedMs == 0 || cmp.Or(request.endedMs, start) < start)
+		})
+		d.finalised = false
+	}
+}
+
+// HiddenDemand returns by how much each day's peak would have been higher if nobody had lacked a seat.
+func (d *Demand) HiddenDemand() map[int64]uint64 {
+	peaks := d.dailyPeaks(func(request *Request) (from, to int64) {
+		if request.retryOf != nil || request.grantedMs == 0 && !events.IsShortage(request.code) {
+			return 0, 0
+		}
+		return request.AtMs, min(request.AtMs+cmp.Or(request.holdMs, calc.EndOfTimeMs), calc.EndOfTimeMs)
+	})
+	for date, used := range d.dailyPeaks((*Request).leasePeriod) {
+		peaks[date] = calc.SubOrZero(peaks[date], used)
+	}
+	return peaks
+}

@@ -1,0 +1,58 @@
+package replay
+
+import (
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// Target says how much waiting a recommendation accepts.
+type Target struct {
+	// MissedPerThousand limits people's unserved requests, and likewise the jobs that never run.
+	MissedPerThousand uint64 `json:"missed_per_thousand"`
+	JobWaitMinutes    uint64 `json:"job_wait_minutes"`
+}
+
+// ServiceLevel is how well some requests were served, as far as the number of seats decides that.
+type ServiceLevel struct {
+	// Requests counts people's requests that no rule blocked, and Unserved is a part of them. reserved counts the
+	// requests that a reservation blocked.
+	Requests, Unserved, reserved uint64
+	jobs, JobsLost               uint64
+	// JobWait is the average, in seconds.
+	JobWait float64
+}
+
+// Allows reports whether the share of failed requests is within the target.
+func (t Target) Allows(failed, total uint64) bool { return 1000*failed <= t.MissedPerThousand*total }
+
+// Accepts reports whether a service level meets the target. Requests that a reservation blocked count as unserved, or
+// a pool could be cut down to its reserved seats.
+func (t Target) Accepts(level ServiceLevel) bool {
+	return t.Allows(level.Unserved+level.reserved, level.Requests+level.reserved) &&
+		t.Allows(level.JobsLost, level.jobs) && level.JobWait <= 60*float64(t.JobWaitMinutes)
+}
+
+// MetBy reports whether a scenario meets the target, both over the whole period and in the recent weeks.
+func (t Target) MetBy(s Scenario) bool { return t.Accepts(s.ServiceLevel()) && t.Accepts(s.recent) }
+
+// SafelyMetBy keeps a margin of a fifth in the recent weeks. The replay has to guess who would retry, and is off by
+// about that much for any number of seats but today's.
+func (t Target) SafelyMetBy(scenario Scenario) bool {
+	return t.MetBy(scenario) && t.Allows(5*scenario.recent.Unserved, 4*(scenario.recent.Requests+scenario.recent.reserved))
+}
+
+// DefaultTarget returns the target of a cluster with the default settings.
+func DefaultTarget() Target {
+	return Target{base.DefaultSettings.MissedPerThousand, base.DefaultSettings.JobWaitMinutes}
+}
+
+// AddPool adds a pool's scenario. It uses only fields that the API has, so that the console gets the same result as
+// the node.
+func (s *ServiceLevel) AddPool(scenario, today Scenario) {
+	s.Requests += scenario.Needs - scenario.Jobs
+	// In a smaller pool, reservations block more requests.
+	s.Unserved += scenario.Unmet + calc.SubOrZero(scenario.Held, today.Held)
+	s.JobWait = (s.JobWait*float64(s.jobs) + scenario.JobWait*float64(scenario.Jobs)) / float64(max(s.jobs+scenario.Jobs, 1))
+	s.jobs += scenario.Jobs
+	s.JobsLost += scenario.JobsLost
+}

@@ -1,0 +1,397 @@
+package stats
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// change is the part of an event that matters for the statistics. It has no names of people.
+type change struct {
+	pool, product string
+	atMs          int64
+	// seats and tickets are the changes in seats in use and in the length of the queue.
+	seats, tickets         int64
+	denials, earlierSeatMs uint64
+	definition             *fsmpb.PoolRecord
+	shortage, queued       bool
+	deleted                bool
+}
+
+// ChangeOf converts an event. ok is false if the event doesn't affect the statistics.
+func ChangeOf(event *events.Event) (c change, ok bool) {
+	c = change{pool: event.Pool, product: event.Product, atMs: event.At.UnixMilli()}
+	switch event.Kind {
+	case events.Defined:
+		c.definition = event.Definition
+		c.deleted = event.Deleted
+	case events.UsageChanged:
+		c.seats = event.Seats
+		c.earlierSeatMs = event.EarlierSeatMs
+	case events.Queued:
+		c.tickets = 1
+		c.queued = events.IsShortage(event.Code)
+	case events.ServerQueued:
+		c.queued = true
+	case events.Moved:
+		c.tickets = 1
+	case events.Dequeued:
+		c.tickets = -1
+	case events.Denied:
+		c.denials = 1 + event.Repeats
+		c.shortage = events.IsShortage(event.Code)
+	default:
+		return c, false
+	}
+	return c, c.pool != ""
+}
+
+// Aggregator turns a stream of changes into Hours. It has one counter for each Label. Each pool, and each product in
+// a pool, contributes to several counters: its own, and the sums for its site and its product.
+type Aggregator struct {
+	// Span chooses the pool and product. Changes before its From only set up the seats in use.
+	core.Span
+	Levels Level
+	// Covers reports whether to count a pool. If it is nil, all pools count.
+	Covers func(*fsmpb.Pool, time.Time) bool
+	// Visit is called with each finished Hour, which is valid only during the call.
+	Visit func(*Hour)
+	// AfterHour, if set, is called after each whole hour. Its error stops the aggregator, and is kept in Err.
+	AfterHour func(end time.Time) error
+	Err       error
+
+	pools    map[string]*trackedPool
+	counters map[Label]*hourCounter
+	// order has the counters, the oldest first.
+	order []*hourCounter
+	// nowMs is the time of the last change. hourEndMs is the end of the current hour, or 0 before From.
+	nowMs, hourEndMs int64
+}
+
+// hourCounter counts the current hour of one Label.
+type hourCounter struct {
+	Hour
+	seats, tickets, countedUntilMs int64
+	// attached counts the contributions to this counter, and existing those whose pool or product still exists.
+	attached, existing int
+	changed            bool
+	// byOrigin counts the existing contributions by Origin, and logged those whose server's log is read.
+	byOrigin [OriginStale + 1]int
+	logged   int
+	// watch is the monitoring state of the counter's pool. It means nothing for sums.
+	watch *fsmpb.Watch
+}
+
+type trackedPool struct {
+	// definition has only a name if no audit entry has defined the pool.
+	definition      *fsmpb.PoolRecord
+	deleted, hidden bool
+	// contributions are by product. The whole pool's is under "".
+	contributions map[string]*contribution
+}
+
+// contribution is what a pool, or one of its products, adds to its counters.
+type contribution struct {
+	seats, tickets int64
+	size           uint64
+	exists, logged bool
+	origin         Origin
+	counters       []*hourCounter
+}
+
+// AddEvent counts an event. Events must come in order of time.
+func (a *Aggregator) AddEvent(event *events.Event) {
+	if change, ok := ChangeOf(event); ok {
+		a.AddChange(&change)
+	}
+}
+
+// ignores reports whether a change is in another pool, or after the end of the period.
+func (a *Aggregator) ignores(c *change) bool {
+	return a.Pool != "" && a.Pool != c.pool || !a.To.IsZero() && c.atMs >= a.To.UnixMilli()
+}
+
+// AddChange counts a change. Changes must come in order of time.
+func (a *Aggregator) AddChange(c *change) {
+	if a.ignores(c) {
+		return
+	}
+	// A ticket from a seat snapshot was queued earlier, and doesn't count again.
+	queued := c.queued && (c.atMs >= a.nowMs || c.tickets == 0)
+	a.Advance(c.atMs)
+	if c.definition != nil {
+		a.definePool(c.pool, c.definition, c.deleted, c.atMs)
+		return
+	}
+	// The audit trail may begin after the pool was defined. A denial alone doesn't prove that it exists.
+	if pool := a.pools[c.pool]; pool == nil || pool.deleted && pool.definition.Pool.Contract == "" && c.denials == 0 {
+		a.definePool(c.pool, &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: c.pool}}, c.denials > 0, c.atMs)
+	}
+	pool := a.pools[c.pool]
+	a.addToCounters(pool.contributions[""], c, queued)
+	if pool.contributions[c.product] == nil && c.denials == 0 {
+		pool.contributions[c.product] = new(contribution)
+		a.attach(pool, c.product)
+	}
+	if part := pool.contributions[c.product]; part != nil && c.product != "" {
+		a.addToCounters(part, c, queued)
+	}
+}
+
+func (a *Aggregator) addToCounters(part *contribution, c *change, queued bool) {
+	part.seats += c.seats
+	part.tickets += c.tickets
+	for _, counter := range part.counters {
+		counter.adjust(a.nowMs, c.seats, c.tickets)
+		counter.SeatMs += c.earlierSeatMs
+		counter.Denials += c.denials
+		if c.shortage {
+			counter.Scarce += c.denials
+		}
+		if queued {
+			counter.Queued++
+		}
+	}
+}
+
+// adjust changes the seats in use and the length of the queue.
+func (c *hourCounter) adjust(now, seats, tickets int64) {
+	c.accumulate(now)
+	c.seats += seats
+	c.tickets += tickets
+	c.changed = true
+	c.Peak = max(c.Peak, uint64(max(c.seats, 0)))
+}
+
+// accumulate adds the seat time and the waiting time up to a moment.
+func (c *hourCounter) accumulate(until int64) {
+	c.SeatMs += uint64(max(c.seats*(until-c.countedUntilMs), 0))
+	c.WaitMs += uint64(max(c.tickets*(until-c.countedUntilMs), 0))
+	if c.byOrigin[OriginLicet] < c.existing {
+		c.accumulateMonitored(uint64(max(until-c.countedUntilMs, 0)))
+	}
+	c.countedUntilMs = until
+}
+
+// accumulateMonitored adds time in which at least one of the counter's pools was monitored.
+func (c *hourCounter) accumulateMonitored(ms uint64) {
+	c.Origin = max(c.Origin, OriginMonitored)
+	if c.byOrigin[OriginStale] > 0 && ms > 0 {
+		c.Origin = OriginStale
+	}
+	if c.byOrigin[OriginStale] == c.existing {
+		c.StaleMs += ms
+		return
+	}
+	if c.logged == c.existing-c.byOrigin[OriginLicet] {
+		c.LoggedMs += ms
+	}
+	allInUse := c.seats > 0 && uint64(c.seats)+c.watch.GetReserved() >= c.Size
+	if c.Level&SumLevels == 0 && (allInUse || c.watch.GetNoRoom()) {
+		c.FullMs += ms
+	}
+}
+
+// definePool moves a pool's seats to the counters of its new definition.
+func (a *Aggregator) definePool(name string, definition *fsmpb.PoolRecord, deleted bool, ms int64) {
+	if a.pools == nil {
+		a.pools = map[string]*trackedPool{}
+		a.counters = map[Label]*hourCounter{}
+	}
+	pool := a.pools[name]
+	if pool == nil {
+		pool = &trackedPool{contributions: map[string]*contribution{"": {}}}
+		a.pools[name] = pool
+	}
+	for _, part := range pool.contributions {
+		a.detach(part)
+	}
+	pool.definition = definition
+	pool.deleted = deleted
+	pool.hidden = a.Covers != nil && !a.Covers(definition.Pool, calc.TimeFromMs(ms))
+	for _, product := range definition.Pool.Products {
+		if pool.contributions[product.Name] == nil {
+			pool.contributions[product.Name] = new(contribution)
+		}
+	}
+	for _, product := range slices.Sorted(maps.Keys(pool.contributions)) {
+		a.attach(pool, product)
+	}
+}
+
+// attach connects the contribution of a product, or of the whole pool if product is empty, to its counters.
+func (a *Aggregator) attach(pool *trackedPool, product string) {
+	definition := pool.definition.Pool
+	part := pool.contributions[product]
+	isProduct := func(p *fsmpb.PoolProduct) bool { return p.Name == product }
+	inPool := product == "" || definition.Contract == "" || slices.ContainsFunc(definition.Products, isProduct)
+	part.size = seats.UsableSeats(definition, product)
+	if pool.definition.Watch != nil {
+		// The product's cap doesn't apply to the users of a monitored server.
+		part.size = definition.Size
+	}
+	part.exists = inPool && !pool.deleted
+	if pool.hidden || a.Product != "" && a.Product != product {
+		return
+	}
+	for _, label := range LabelsOf(pool.definition, product) {
+		if a.Levels&label.Level == 0 {
+			continue
+		}
+		counter := a.counterFor(label)
+		counter.adjust(a.nowMs, part.seats, part.tickets)
+		counter.attached++
+		switch {
+		case label.Level&SumLevels == 0 && inPool:
+			counter.Size = part.size
+		case part.exists:
+			counter.Size += part.size
+		}
+		if part.exists {
+			counter.watch = pool.definition.Watch
+			part.origin = originOf(pool.definition)
+			part.logged = counter.watch.GetLogged()
+			counter.countExisting(part, 1)
+		}
+		part.counters = append(part.counters, counter)
+	}
+}
+
+// countExisting adds a contribution to the counts of existing ones, or takes it out if delta is -1.
+func (c *hourCounter) countExisting(part *contribution, delta int) {
+	c.existing += delta
+	c.byOrigin[part.origin] += delta
+	if part.logged {
+		c.logged += delta
+	}
+}
+
+// detach takes a contribution out of its counters.
+func (a *Aggregator) detach(part *contribution) {
+	for _, counter := range part.counters {
+		counter.adjust(a.nowMs, -part.seats, -part.tickets)
+		counter.attached--
+		if part.exists {
+			counter.countExisting(part, -1)
+		}
+		if part.exists && counter.Level&SumLevels != 0 {
+			counter.Size -= part.size
+		}
+	}
+	part.counters = nil
+}
+
+// LabelsOf returns the labels under which a product of a pool counts, or the whole pool if product is empty. The
+// pool's own label is first, and the sums follow.
+func LabelsOf(record *fsmpb.PoolRecord, product string) []Label {
+	site := record.Pool.Site
+	own := Label{Level: PerPool, Pool: record.Pool.Name, Product: product, Site: site, Contract: record.Pool.Contract, CreatedMs: record.CreatedMs}
+	if product == "" {
+		return []Label{own, {Level: PerSite, Site: site}}
+	}
+	own.Level = PerPoolProduct
+	return []Label{own, {Level: PerProduct, Product: product}, {Level: PerSiteProduct, Product: product, Site: site}}
+}
+
+func (a *Aggregator) counterFor(label Label) *hourCounter {
+	counter := a.counters[label]
+	if counter == nil {
+		counter = &hourCounter{Hour: Hour{Label: label, From: calc.TimeFromMs(a.nowMs)}, countedUntilMs: a.nowMs}
+		a.counters[label] = counter
+		a.order = append(a.order, counter)
+	}
+	return counter
+}
+
+// Advance closes the hours that end at or before a time.
+func (a *Aggregator) Advance(ms int64) {
+	if from := a.From.UnixMilli(); a.hourEndMs == 0 && ms >= from {
+		if a.pools == nil {
+			from = ms
+		}
+		a.prune()
+		a.openHour(max(from, a.nowMs))
+	}
+	for a.hourEndMs != 0 && a.hourEndMs <= ms && a.Err == nil {
+		end := a.hourEndMs
+		a.closeHour(end)
+		if a.AfterHour != nil {
+			a.Err = a.AfterHour(calc.TimeFromMs(end))
+		}
+	}
+	a.nowMs = max(a.nowMs, ms)
+}
+
+// SkipSilence jumps to the hour of a time without reporting the hours in between, if it is more than limit ahead.
+func (a *Aggregator) SkipSilence(to time.Time, limit time.Duration) {
+	if a.hourEndMs != 0 && to.Sub(calc.TimeFromMs(a.nowMs)) > limit {
+		a.Advance(a.hourEndMs)
+		a.openHour(to.Truncate(time.Hour).UnixMilli())
+	} else if a.hourEndMs == 0 && a.pools != nil && to.Sub(a.From) > limit {
+		a.From = to.Truncate(time.Hour)
+	}
+}
+
+// Finish closes the last hour, which may be incomplete.
+func (a *Aggregator) Finish(until time.Time) error {
+	a.Advance(until.UnixMilli())
+	if a.hourEndMs != 0 && a.Err == nil {
+		a.closeHour(a.nowMs)
+	}
+	return a.Err
+}
+
+// closeHour visits the current hour of all counters, and opens the next one.
+func (a *Aggregator) closeHour(at int64) {
+	a.nowMs = at
+	for _, counter := range a.order {
+		counter.accumulate(at)
+		counter.To = calc.TimeFromMs(at)
+		counter.Gone = counter.existing == 0
+		if counter.changed || counter.To.After(counter.From) {
+			a.Visit(&counter.Hour)
+		}
+	}
+	a.prune()
+	a.openHour(at)
+}
+
+// openHour resets the counters for the hour, or the rest of the hour, that starts at a time.
+func (a *Aggregator) openHour(at int64) {
+	a.nowMs = at
+	a.hourEndMs = at - at%calc.HourMs + calc.HourMs
+	for _, counter := range a.order {
+		counter.Hour = Hour{Label: counter.Label, From: calc.TimeFromMs(at), Peak: uint64(max(counter.seats, 0)), Size: counter.Size}
+		counter.countedUntilMs = at
+		counter.changed = false
+	}
+}
+
+// prune forgets deleted pools and products once their last seat is free.
+func (a *Aggregator) prune() {
+	if !slices.ContainsFunc(a.order, func(c *hourCounter) bool { return c.existing < max(c.attached, 1) }) {
+		return
+	}
+	for name, pool := range a.pools {
+		for product, part := range pool.contributions {
+			if !part.exists && part.seats == 0 && part.tickets == 0 {
+				a.detach(part)
+				delete(pool.contributions, product)
+			}
+		}
+		if pool.contributions[""] == nil {
+			for _, part := range pool.contributions {
+				a.detach(part)
+			}
+			delete(a.pools, name)
+		}
+	}
+	maps.DeleteFunc(a.counters, func(_ Label, c *hourCounter) bool { return c.attached == 0 })
+	a.order = slices.DeleteFunc(a.order, func(c *hourCounter) bool { return c.attached == 0 })
+}

@@ -1,0 +1,331 @@
+package stats
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/atomicfile"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/internal/varint"
+)
+
+// The statistics of a day are stored as a zip file. Its member "day.json" is a DayHeader. Each Level has a member of
+// its own, so that a report unpacks only the levels that it needs.
+//
+// A level's member is a list of series. A series consists of the four strings of its Label, the label's CreatedMs,
+// and its hours. Each string, and the block of hours, is prefixed with its length. An hour is a bit mask of the fields
+// that differ from the previous hour, followed by these fields. All numbers are unsigned varints.
+const (
+	// Directory is the subdirectory of the audit trail that has the statistics.
+	Directory     = "figures"
+	dayFileLayout = time.DateOnly + ".zip"
+	headerMember  = "day.json"
+	dayFormat     = 1
+)
+
+// DayHeader describes a day's file.
+type DayHeader struct {
+	Format int `json:"format"`
+	// From and To are the part of the day that the file covers. To is a whole hour.
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
+	// Setback is the audit entry of the newest clock setback that the times have been corrected for.
+	Setback uint64        `json:"setback,omitempty"`
+	Remarks []core.Remark `json:"remarks,omitempty"`
+}
+
+func levelMember(level Level) string {
+	return map[Level]string{
+		PerPool: "pools", PerPoolProduct: "pool-products", PerProduct: "products", PerSite: "sites", PerSiteProduct: "site-products",
+	}[level]
+}
+
+// DayPath returns the file with a day's statistics, given the directory of the audit trail.
+func DayPath(dir string, date time.Time) string {
+	return filepath.Join(dir, Directory, date.UTC().Format(dayFileLayout))
+}
+
+// StoredDays lists the days that have a file, the oldest first. An exported audit trail has none.
+func StoredDays(dir string) (list []time.Time) {
+	entries, _ := os.ReadDir(filepath.Join(dir, Directory)) // without statistics, reports read the audit entries
+	for _, entry := range entries {
+		if date, err := time.Parse(dayFileLayout, entry.Name()); err == nil {
+			list = append(list, date)
+		}
+	}
+	return list
+}
+
+// hourFields are the numbers of an Hour as they are stored.
+type hourFields [fieldCount]uint64
+
+// The positions of an hour's numbers in the file.
+const (
+	fieldPeak = iota
+	fieldSeatMs
+	fieldDenials
+	fieldScarce
+	fieldQueued
+	fieldWaitMs
+	fieldSize
+	fieldGone
+	// The hours skipped before this one, and the milliseconds by which it starts late and ends early.
+	fieldSkippedHours
+	fieldLateStartMs
+	fieldEarlyEndMs
+	// The rest are 0 without monitored pools, so a version that can't monitor pools never sees them.
+	fieldStaleMs
+	fieldFullMs
+	fieldOrigin
+	fieldLoggedMs
+	fieldCount
+)
+
+// skippedHoursMask keeps a damaged fieldSkippedHours small.
+const skippedHoursMask = 31
+
+// Series has the encoded hours of one Label in one day.
+type Series struct {
+	Label
+	data []byte
+}
+
+// openSeries is a Series that is being written.
+type openSeries struct {
+	Series
+	last hourFields
+	// nextHour is the hour of the day that follows the last one written.
+	nextHour int64
+}
+
+// DayWriter collects the hours of a day, and writes them to the day's file.
+type DayWriter struct {
+	DayHeader
+	series []*openSeries
+	// current has the newest series of each pool, product or sum. A pool that changes its site or contract starts a
+	// new series, so that its hours stay in order.
+	current map[Label]*openSeries
+}
+
+// Add encodes an hour, and appends it to its series.
+func (w *DayWriter) Add(hour *Hour) {
+	key := hour.Label
+	if hour.Level&SumLevels == 0 {
+		key = Label{Level: hour.Level, Pool: hour.Pool, Product: hour.Product}
+	}
+	start := hour.From.Truncate(time.Hour)
+	series := w.current[key]
+	hourOfDay := int64(start.Hour())
+	if series == nil || series.Label != hour.Label || hourOfDay < series.nextHour {
+		if w.current == nil {
+			w.current = map[Label]*openSeries{}
+		}
+		series = &openSeries{Series: Series{Label: hour.Label}}
+		w.current[key] = series
+		w.series = append(w.series, series)
+	}
+	values := hourFields{
+		fieldPeak:         hour.Peak,
+		fieldSeatMs:       hour.SeatMs,
+		fieldDenials:      hour.Denials,
+		fieldScarce:       hour.Scarce,
+		fieldQueued:       hour.Queued,
+		fieldWaitMs:       hour.WaitMs,
+		fieldSize:         hour.Size,
+		fieldGone:         calc.OneIf(hour.Gone),
+		fieldSkippedHours: uint64(max(hourOfDay-series.nextHour, 0)),
+		fieldLateStartMs:  uint64(max(hour.From.Sub(start).Milliseconds(), 0)),
+		fieldEarlyEndMs:   uint64(max(calc.HourMs-hour.To.Sub(start).Milliseconds(), 0)),
+		fieldStaleMs:      hour.StaleMs,
+		fieldFullMs:       hour.FullMs,
+		fieldOrigin:       uint64(hour.Origin),
+		fieldLoggedMs:     hour.LoggedMs,
+	}
+	var mask uint64
+	var changed []byte
+	for i, n := range values {
+		if n != series.last[i] {
+			mask |= 1 << i
+			changed = binary.AppendUvarint(changed, n)
+		}
+	}
+	series.data = append(binary.AppendUvarint(series.data, mask), changed...)
+	series.last = values
+	series.nextHour = hourOfDay + 1
+}
+
+func (w *DayWriter) encodeLevel(level Level) (b []byte) {
+	for _, series := range w.series {
+		if series.Level != level {
+			continue
+		}
+		for _, text := range []string{series.Pool, series.Product, series.Site, series.Contract} {
+			b = varint.AppendText(b, text)
+		}
+		b = binary.AppendUvarint(b, uint64(max(series.CreatedMs, 0)))
+		b = varint.AppendText(b, series.data)
+	}
+	return b
+}
+
+// Write replaces the day's file in one step.
+func (w *DayWriter) Write(trailDir string) error {
+	var packed bytes.Buffer
+	archive := zip.NewWriter(&packed)
+	put := func(name string, data []byte) error {
+		file, err := archive.Create(name)
+		if err == nil {
+			_, err = file.Write(data)
+		}
+		return err
+	}
+	w.Format = dayFormat
+	header, err := json.Marshal(w.DayHeader)
+	err = errors.Join(err, put(headerMember, header))
+	for level := range AllLevels.All {
+		err = errors.Join(err, put(levelMember(level), w.encodeLevel(level)))
+	}
+	dir := filepath.Join(trailDir, Directory)
+	if err := errors.Join(err, archive.Close(), os.MkdirAll(dir, 0o700)); err != nil {
+		return err
+	}
+	return atomicfile.Write(DayPath(trailDir, w.From), packed.Bytes())
+}
+
+// StoredDay is a day's file with some of its levels unpacked.
+type StoredDay struct {
+	DayHeader
+	Series []Series
+}
+
+// ReadLevel reads one level from a day's file. The series are sorted by pool.
+func ReadLevel(dir string, date time.Time, level Level) (*StoredDay, error) {
+	archive, err := zip.OpenReader(DayPath(dir, date))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = archive.Close() }() // it was only read
+	stored := new(StoredDay)
+	header, err := readMember(archive, headerMember)
+	if err == nil {
+		err = json.Unmarshal(header, &stored.DayHeader)
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case stored.Format != dayFormat:
+		return nil, fmt.Errorf("the file has format %d, and this version reads %d", stored.Format, dayFormat)
+	case !stored.From.Truncate(calc.Day).Equal(date) || !stored.From.Before(stored.To) || stored.To.After(date.Add(calc.Day)):
+		return nil, varint.ErrDamaged
+	}
+	data, err := readMember(archive, levelMember(level))
+	in := varint.Reader{Data: data}
+	for len(in.Data) > 0 && err == nil {
+		label := Label{
+			Level:     level,
+			Pool:      string(in.Bytes()),
+			Product:   string(in.Bytes()),
+			Site:      string(in.Bytes()),
+			Contract:  string(in.Bytes()),
+			CreatedMs: in.Int48(),
+		}
+		stored.Series = append(stored.Series, Series{label, in.Bytes()})
+	}
+	if in.Damaged {
+		return nil, varint.ErrDamaged
+	}
+	slices.SortStableFunc(stored.Series, func(a, b Series) int { return strings.Compare(a.Pool, b.Pool) })
+	return stored, err
+}
+
+// readMember unpacks a member and checks its checksum.
+func readMember(archive *zip.ReadCloser, name string) ([]byte, error) {
+	file, err := archive.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	info, err := file.Stat()
+	if err != nil || info.Size() < 0 || info.Size() > varint.MaxDataSize {
+		return nil, varint.ErrDamaged
+	}
+	data := bytes.NewBuffer(make([]byte, 0, info.Size()+bytes.MinRead))
+	_, err = io.Copy(data, file)
+	return data.Bytes(), err
+}
+
+// VisitHours decodes and visits the hours that begin at or after from and before to. The Hour is valid only during
+// the call.
+func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
+	midnight := d.From.Truncate(calc.Day).UnixMilli()
+	first := from.UnixMilli()
+	end := to.UnixMilli()
+	var hour Hour
+	for _, series := range d.Series {
+		var values hourFields
+		in := varint.Reader{Data: series.data}
+		for start := midnight; len(in.Data) > 0; start += calc.HourMs {
+			values.readChanges(&in)
+			start += int64(values[fieldSkippedHours]&skippedHoursMask) * calc.HourMs
+			fromMs := start + int64(values[fieldLateStartMs]&calc.Mask48)
+			if first <= fromMs && fromMs < end {
+				hour.Label = series.Label
+				hour.From = calc.TimeFromMs(fromMs)
+				hour.To = calc.TimeFromMs(start + calc.HourMs - int64(values[fieldEarlyEndMs]&calc.Mask48))
+				values.copyCountsTo(&hour)
+				visit(&hour)
+			}
+		}
+	}
+}
+
+// readChanges advances to the next hour of a series, by overwriting the fields that its mask names.
+func (f *hourFields) readChanges(in *varint.Reader) {
+	mask := in.Uint64()
+	for i := 0; mask != 0 && i < len(f); i++ {
+		if mask&1 != 0 {
+			f[i] = in.Uint64()
+		}
+		mask >>= 1
+	}
+}
+
+func (f *hourFields) copyCountsTo(hour *Hour) {
+	hour.Peak = f[fieldPeak]
+	hour.SeatMs = f[fieldSeatMs]
+	hour.Denials = f[fieldDenials]
+	hour.Scarce = f[fieldScarce]
+	hour.Queued = f[fieldQueued]
+	hour.WaitMs = f[fieldWaitMs]
+	hour.Size = f[fieldSize]
+	hour.Gone = f[fieldGone] != 0
+	hour.StaleMs = f[fieldStaleMs]
+	hour.FullMs = f[fieldFullMs]
+	hour.Origin = Origin(f[fieldOrigin])
+	hour.LoggedMs = f[fieldLoggedMs]
+}
+
+// CustomerSeries returns the series of a customer's pools, from a list that is sorted by pool.
+func CustomerSeries(own core.CustomerPools, all []Series) (list []Series) {
+	if own == nil {
+		return all
+	}
+	for _, name := range own {
+		i, _ := slices.BinarySearchFunc(all, name, func(s Series, name string) int { return strings.Compare(s.Pool, name) })
+		for ; i < len(all) && all[i].Pool == name; i++ {
+			list = append(list, all[i])
+		}
+	}
+	return list
+}

@@ -1,0 +1,122 @@
+package stats
+
+import (
+	"cmp"
+	"math"
+	"time"
+
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+const (
+	// MinDays is how many whole days a trend needs: three of each day of the week.
+	MinDays = 3 * calc.DaysPerWeek
+	// recentDays is the number of latest days that decide whether a pool is already full.
+	recentDays = 4 * calc.DaysPerWeek
+	// HorizonFactor limits how far a forecast looks ahead, as a multiple of the length of its history.
+	HorizonFactor = 2
+)
+
+// Outlook says whether a pool is expected to run out of seats.
+type Outlook string
+
+// The outlooks.
+const (
+	// Unknown: there are too few days to tell.
+	Unknown Outlook = "unknown"
+	// Full: all seats were in use within the last four weeks. Usage can't grow further, so a trend would be
+	// meaningless.
+	Full Outlook = "full"
+	// Grows: the seats will be used up.
+	Grows Outlook = "grows"
+	// Enough: usage isn't growing, or grows too slowly to predict from the available days when seats will
+	// run out.
+	Enough Outlook = "enough"
+)
+
+// Forecast is when a pool, or a product of it, will have no seats left on its busiest day of the week.
+type Forecast struct {
+	Pool    string  `json:"pool"`
+	Product string  `json:"product,omitempty"`
+	Size    uint64  `json:"size"`
+	Outlook Outlook `json:"outlook"`
+	// Days is the number of whole days that the forecast is based on. Peak is the highest usage in the last 28 days,
+	// and FullDays counts those of them on which the pool was full.
+	Days     int    `json:"days"`
+	Peak     uint64 `json:"peak"`
+	FullDays int    `json:"full_days"`
+	// Change is by how many percent the daily peak has grown, from the first weeks to the last.
+	Change float64 `json:"change_percent,omitempty"`
+	// PerWeek is the daily peak's growth in seats per week. Slowest and Fastest are one standard error away.
+	PerWeek float64 `json:"per_week"`
+	Slowest float64 `json:"slowest"`
+	Fastest float64 `json:"fastest"`
+	// Exhausted is when the seats run out. Earliest and Latest are the dates for the Fastest and the Slowest growth.
+	// A date beyond the Horizon is nil.
+	Exhausted *time.Time `json:"exhausted,omitempty"`
+	Earliest  *time.Time `json:"earliest,omitempty"`
+	Latest    *time.Time `json:"latest,omitempty"`
+}
+
+// Horizon is how far the forecast looks ahead.
+func (f Forecast) Horizon() time.Duration { return time.Duration(HorizonFactor*f.Days) * calc.Day }
+
+// Forecasts returns a forecast for each pool or product. days must be sorted as Usage.WholeDays returns them.
+func Forecasts(days []Point) []Forecast {
+	list := []Forecast{}
+	for len(days) > 0 {
+		n := 1
+		for n < len(days) && days[n].Pool == days[0].Pool && days[n].Product == days[0].Product {
+			n++
+		}
+		list = append(list, forecastSeries(days[:n]))
+		days = days[n:]
+	}
+	return list
+}
+
+// forecastSeries makes the forecast for the days of one pool or product.
+func forecastSeries(days []Point) Forecast {
+	last := days[len(days)-1]
+	f := Forecast{Pool: last.Pool, Product: last.Product, Size: cmp.Or(last.SizeNow, last.Size), Outlook: Unknown, Days: len(days)}
+	for _, point := range days[max(0, len(days)-recentDays):] {
+		f.Peak = max(f.Peak, point.Peak)
+		f.FullDays += point.FullDays
+		// A pool that has grown since is not full any more.
+		if seats.Full(point.Peak, f.Size) || point.FullDays > 0 && point.Size >= f.Size {
+			f.Outlook = Full
+		}
+	}
+	if f.Outlook == Full || f.Days < MinDays || f.Size == 0 {
+		return f
+	}
+	growth := TrendOf(days)
+	f.Outlook = Enough
+	f.Change = growth.Percent()
+	f.PerWeek = growth.PerWeek
+	f.Slowest = growth.PerWeek - growth.stdErr
+	f.Fastest = growth.PerWeek + growth.stdErr
+	if growth.IsSignificant() {
+		f.Exhausted = f.exhaustionDate(days, growth, f.PerWeek)
+		f.Earliest = f.exhaustionDate(days, growth, f.Fastest)
+		f.Latest = f.exhaustionDate(days, growth, f.Slowest)
+	}
+	if f.Exhausted != nil {
+		f.Outlook = Grows
+	}
+	return f
+}
+
+// exhaustionDate returns the day on which the weekly peak reaches the size, or nil if that is too far away.
+func (f Forecast) exhaustionDate(days []Point, growth Trend, perWeek float64) *time.Time {
+	if perWeek <= 0 {
+		return nil
+	}
+	today := typicalPeak(weeklyPeaks(days, perWeek)[:growth.Weeks])
+	daysAhead := math.Ceil(max(0, calc.DaysPerWeek*(float64(f.Size)-today)/perWeek))
+	if daysAhead > float64(HorizonFactor*len(days)) {
+		return nil
+	}
+	return new(days[len(days)-1].From.Add(time.Duration(daysAhead) * calc.Day))
+}

@@ -1,0 +1,140 @@
+package stats
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+const (
+	// RecentTime is how far back a node remembers single changes.
+	RecentTime = 25 * time.Hour
+	// maxRecent bounds the remembered changes, of 80 bytes each.
+	maxRecent = 400_000
+)
+
+// RecentChanges remembers each pool's latest changes, so that a report on the last hours needs to read neither audit
+// entries nor the seats of other pools. Its lists are only appended to or replaced, so a copy of one stays valid.
+type RecentChanges struct {
+	pools map[string][]numberedChange
+	// From is the time since which every single change is known, and End is the time of the last audit entry.
+	// complete is true if nothing happened earlier.
+	From, End time.Time
+	Complete  bool
+	Remarks   []core.Remark
+	// lastNumber is the number of the newest change. count is how many changes have not been collapsed yet.
+	lastNumber, count int
+}
+
+// numberedChange is a Change with its position among the changes of all pools.
+type numberedChange struct {
+	change
+	number int
+}
+
+// NewRecentChanges starts remembering changes at a time. complete says that nothing happened earlier.
+func NewRecentChanges(from time.Time, complete bool) *RecentChanges {
+	return &RecentChanges{pools: map[string][]numberedChange{}, From: from, Complete: complete}
+}
+
+// HasPool reports whether anything is known about a pool.
+func (r *RecentChanges) HasPool(name string) bool { return len(r.pools[name]) > 0 }
+
+// Add remembers a change.
+func (r *RecentChanges) Add(c *change) {
+	r.lastNumber++
+	r.pools[c.pool] = append(r.pools[c.pool], numberedChange{*c, r.lastNumber})
+	r.count++
+	if r.count > maxRecent {
+		r.Trim(calc.Later(r.End, calc.TimeFromMs(c.atMs)).Add(time.Millisecond))
+	}
+}
+
+// Trim collapses the changes before a time into the state at that time.
+func (r *RecentChanges) Trim(before time.Time) {
+	if !before.After(r.From) {
+		return
+	}
+	r.From = before
+	r.Complete = false
+	r.count = 0
+	for pool, list := range r.pools {
+		old := slices.IndexFunc(list, func(c numberedChange) bool { return c.atMs >= before.UnixMilli() })
+		if old < 0 {
+			old = len(list)
+		}
+		r.count += len(list) - old
+		r.pools[pool] = slices.Concat(collapse(list[:old]), list[old:])
+		if len(r.pools[pool]) == 0 {
+			delete(r.pools, pool)
+		}
+	}
+}
+
+// collapse reduces a pool's changes to its definition and to what is in use of each product.
+func collapse(list []numberedChange) (sum []numberedChange) {
+	products := map[string]numberedChange{}
+	for _, c := range list {
+		if c.definition != nil {
+			sum = []numberedChange{{change: c.change}}
+			continue
+		}
+		previous := products[c.product]
+		products[c.product] = numberedChange{change: change{
+			pool:    c.pool,
+			product: c.product,
+			atMs:    c.atMs,
+			seats:   previous.seats + c.seats,
+			tickets: previous.tickets + c.tickets,
+		}}
+	}
+	for _, product := range slices.Sorted(maps.Keys(products)) {
+		if change := products[product]; change.seats != 0 || change.tickets != 0 {
+			sum = append(sum, change)
+		}
+	}
+	if len(sum) == 1 && sum[0].deleted {
+		return nil
+	}
+	return sum
+}
+
+// CopyFor returns a copy with one pool, or with all of own if pool is empty.
+func (r *RecentChanges) CopyFor(pool string, own core.CustomerPools) *RecentChanges {
+	clone := *r
+	clone.pools = map[string][]numberedChange{pool: r.pools[pool]}
+	if pool == "" {
+		clone.pools = maps.Collect(core.OnlyPools(own, r.pools))
+	}
+	return &clone
+}
+
+// Covers reports whether every change since a time is known. r may be nil.
+func (r *RecentChanges) Covers(from time.Time) bool {
+	return r != nil && (r.Complete || !from.Before(r.From))
+}
+
+// Feed applies the changes to an Aggregator, in their original order.
+func (r *RecentChanges) Feed(aggregator *Aggregator) {
+	var deferred []*numberedChange
+	for _, list := range r.pools {
+		for i := range list {
+			// The order across pools matters only for the peaks of sums, and so only after From.
+			change := &list[i]
+			followsDeferred := len(deferred) > 0 && deferred[len(deferred)-1].pool == change.pool
+			if change.atMs < aggregator.From.UnixMilli() && !followsDeferred {
+				aggregator.AddChange(&change.change)
+			} else {
+				deferred = append(deferred, change)
+			}
+		}
+	}
+	slices.SortFunc(deferred, func(a, b *numberedChange) int { return cmp.Compare(a.number, b.number) })
+	for _, change := range deferred {
+		aggregator.AddChange(&change.change)
+	}
+}

@@ -1,0 +1,97 @@
+package stats
+
+import (
+	"math"
+	"slices"
+
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// Trend is how the peak of a working day has changed. The forecast and the recommendation both use it.
+type Trend struct {
+	// First and Last are the typical peaks at the start and at the end of the period, each taken over this many
+	// weeks.
+	First, Last float64
+	Weeks       int
+	// PerWeek is the growth in seats, and stdErr its standard error.
+	PerWeek, stdErr float64
+}
+
+// TrendOf computes the trend of consecutive whole days, of which there must be at least MinDays.
+func TrendOf(days []Point) Trend {
+	peaks := workingPeaks(days)
+	t := Trend{Weeks: min(core.RecentWeeks, len(peaks)/2)}
+	distance := len(peaks) - t.Weeks
+	t.First = typicalPeak(peaks[distance:])
+	t.Last = typicalPeak(peaks[:t.Weeks])
+	t.PerWeek = (t.Last - t.First) / float64(distance)
+	// Estimate the weekly standard deviation from the changes between weeks that the growth doesn't explain.
+	var jumps []float64
+	for i := 1; i < len(peaks); i++ {
+		jumps = append(jumps, math.Abs(peaks[i-1]-peaks[i]-t.PerWeek))
+	}
+	slices.Sort(jumps)
+	// The upper quartile ignores odd weeks, and errs on the side of no trend.
+	deviation := 0.85 * jumps[3*len(jumps)/4]
+	// A few weeks can be alike by chance, but the peaks of independent users vary by at least this much.
+	deviation = max(deviation, math.Sqrt(t.Last)/4, 1)
+	t.stdErr = deviation * math.Sqrt(2/float64(t.Weeks)) / float64(distance)
+	return t
+}
+
+// Plus returns the trend of two pools together, which must cover the same weeks.
+func (t Trend) Plus(other Trend) Trend {
+	return Trend{
+		First: t.First + other.First, Last: t.Last + other.Last, Weeks: other.Weeks,
+		PerWeek: t.PerWeek + other.PerWeek, stdErr: math.Hypot(t.stdErr, other.stdErr),
+	}
+}
+
+// IsSignificant reports whether the change is more than chance.
+func (t Trend) IsSignificant() bool { return math.Abs(t.PerWeek) > 2.5*t.stdErr }
+
+// Percent is the change from the first weeks to the last. Less than one seat counts as one.
+func (t Trend) Percent() float64 { return 100 * (t.Last - t.First) / max(t.First, 1) }
+
+// weeklyPeaks returns the peak of each whole week, the latest first. Each day is first projected to today with a
+// weekly growth.
+func weeklyPeaks(days []Point, perWeek float64) []float64 {
+	peaks := make([]float64, len(days)/calc.DaysPerWeek)
+	for age := range calc.DaysPerWeek * len(peaks) {
+		peak := float64(days[len(days)-1-age].Peak) + perWeek*float64(age)/calc.DaysPerWeek
+		peaks[age/calc.DaysPerWeek] = max(peaks[age/calc.DaysPerWeek], peak)
+	}
+	return peaks
+}
+
+// workingPeaks returns the average peak of each whole week's working days, the latest week first. A working day is
+// one that reaches half of its week's peak.
+func workingPeaks(days []Point) []float64 {
+	peaks := weeklyPeaks(days, 0)
+	for i, highest := range peaks {
+		var sum, count float64
+		for _, point := range days[len(days)-calc.DaysPerWeek*(i+1):][:calc.DaysPerWeek] {
+			if 2*float64(point.Peak) >= highest {
+				sum += float64(point.Peak)
+				count++
+			}
+		}
+		peaks[i] = sum / count
+	}
+	return peaks
+}
+
+// typicalPeak is the average of the middle half of some weeks, without holidays.
+func typicalPeak(weeks []float64) (average float64) {
+	weeks = slices.Sorted(slices.Values(weeks))
+	median := (weeks[(len(weeks)-1)/2] + weeks[len(weeks)/2]) / 2
+	const holidayShare = 0.7 // a week below this share of the median counts as a holiday
+	weeks = slices.DeleteFunc(weeks, func(peak float64) bool { return peak < holidayShare*median })
+	quarter := (len(weeks) + 1) / 4
+	weeks = weeks[quarter : len(weeks)-quarter]
+	for _, peak := range weeks {
+		average += peak
+	}
+	return average / float64(len(weeks))
+}

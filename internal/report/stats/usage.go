@@ -1,0 +1,211 @@
+package stats
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// MaxPoints bounds how many points a report of usage has.
+const MaxPoints = 1_000_000
+
+// Split says how usage is broken down.
+type Split string
+
+// The ways to break usage down.
+const (
+	ByPool    Split = "pool"
+	ByProduct Split = "product"
+	BySite    Split = "site"
+	// Total adds up all pools. The peak of a product is exact unless pools are left out; any other
+	// is the sum of the pools' peaks in an hour.
+	Total Split = "total"
+)
+
+// Point is the usage of a pool, product or site in one hour or day.
+type Point struct {
+	Pool    string    `json:"pool,omitempty"`
+	Product string    `json:"product,omitempty"`
+	Site    string    `json:"site,omitempty"`
+	From    time.Time `json:"from"`
+	// Peak is the most seats in use at once, including offers and lingering seats. Average is weighted by time.
+	Peak    uint64  `json:"peak"`
+	Average float64 `json:"average"`
+	// Size is the pool's size or the product's cap at the end. Sites have none.
+	Size    uint64 `json:"size,omitempty"`
+	Denials uint64 `json:"denials"`
+	// SizeNow is set on the last day of a forecast, if the size has changed since.
+	SizeNow uint64 `json:"size_now,omitempty"`
+	// FullDays counts the days of UTC on which all seats were in use at some moment of the point's time.
+	FullDays int `json:"full_days,omitempty"`
+}
+
+// Level returns the level of statistics that a split is read from. Total has none.
+func (s Split) Level() Level {
+	return map[Split]Level{ByPool: PerPool, ByProduct: PerPoolProduct, BySite: PerSite}[s]
+}
+
+// Usage sums up Hours to the Points of the usage report, for each hour or each day of UTC.
+type Usage struct {
+	// Step is an hour or a day.
+	Step time.Duration
+	// SinglePoint asks for one point over the whole period for each pool, product or site.
+	SinglePoint bool
+	// Until is where the report will end, if that is known. It lets CheckSize detect an oversized report early.
+	Until time.Time
+
+	series map[seriesKey]*pointSeries
+	// last is the series of the previous hour, which saves a lookup for most hours.
+	last                      *pointSeries
+	pointCount, expectedCount int
+}
+
+type seriesKey struct{ pool, product, site string }
+
+// pointSeries has the points of one pool, product or site. Its last point is still being summed up.
+type pointSeries struct {
+	seriesKey
+	points []Point
+	// existsSince is where the current unbroken history starts. gone is true if the pool or product didn't exist at
+	// lastHourEnd.
+	existsSince, lastHourEnd time.Time
+	gone                     bool
+	// pointStart and pointEnd are the period of the last point.
+	pointStart, pointEnd time.Time
+	// seatMs is the seat time of the last point. length is the time that it covers, if SinglePoint is set.
+	seatMs uint64
+	length time.Duration
+	// stale is the time of the last point in which its pools were stale.
+	stale time.Duration
+	// lastFullDay is the last day that FullDays has counted.
+	lastFullDay time.Time
+}
+
+// Add adds an hour.
+func (u *Usage) Add(hour *Hour) {
+	series := u.seriesOf(hour)
+	if series.gone && hour.From.After(series.lastHourEnd) {
+		series.existsSince = hour.From
+	}
+	if len(series.points) == 0 || !u.SinglePoint && !hour.From.Before(series.pointEnd) {
+		u.pointCount++
+		if u.pointCount > MaxPoints {
+			return
+		}
+		u.finishPoint(series, series.pointEnd)
+		from := hour.From.Truncate(u.Step)
+		series.points = append(series.points, Point{Pool: series.pool, Product: series.product, Site: series.site, From: from})
+		series.pointStart = hour.From
+		series.pointEnd = from.Add(u.Step)
+		series.seatMs = 0
+		series.stale = 0
+	}
+	point := &series.points[len(series.points)-1]
+	point.Peak = max(point.Peak, hour.Peak)
+	point.Denials += hour.Denials
+	if hour.Level != PerSite {
+		point.Size = hour.Size
+	}
+	if hour.WasFull() && (point.FullDays == 0 || hour.From.Sub(series.lastFullDay) >= calc.Day) {
+		point.FullDays++
+		series.lastFullDay = hour.From.Truncate(calc.Day)
+	}
+	if u.SinglePoint {
+		fromMs := max(hour.From.UnixMilli(), series.lastHourEnd.UnixMilli())
+		series.length += time.Duration(hour.To.UnixMilli()-fromMs) * time.Millisecond
+	}
+	series.seatMs += hour.SeatMs
+	series.lastHourEnd = hour.To
+	series.gone = hour.Gone
+	series.stale += hour.StaleTime()
+}
+
+func (u *Usage) seriesOf(hour *Hour) *pointSeries {
+	key := seriesKey{pool: hour.Pool, product: hour.Product}
+	if hour.Level == PerSite {
+		key = seriesKey{site: hour.Site}
+	}
+	if u.last != nil && u.last.seriesKey == key {
+		return u.last
+	}
+	u.last = u.series[key]
+	if u.last == nil {
+		if u.series == nil {
+			u.series = map[seriesKey]*pointSeries{}
+		}
+		u.last = &pointSeries{seriesKey: key, existsSince: hour.From}
+		u.series[key] = u.last
+		if !u.SinglePoint && u.Until.After(hour.From) {
+			u.expectedCount += int(u.Until.Sub(hour.From) / u.Step)
+		}
+	}
+	return u.last
+}
+
+// finishPoint computes the average of the last point of a series.
+func (u *Usage) finishPoint(series *pointSeries, end time.Time) {
+	length := series.length
+	if !u.SinglePoint {
+		length = end.Sub(series.pointStart)
+	}
+	length -= series.stale
+	switch {
+	case len(series.points) == 0:
+	case series.stale > 0 && length.Milliseconds() <= 0:
+		// The pool was stale throughout. The point would suggest that nobody worked, so drop it. A trend can't
+		// reach across the hole either.
+		series.points = series.points[:len(series.points)-1]
+		series.existsSince = series.pointEnd
+	case length.Milliseconds() > 0:
+		series.points[len(series.points)-1].Average = float64(series.seatMs) / float64(length.Milliseconds())
+	}
+}
+
+// CheckSize returns an error if the report has, or will have, more than MaxPoints.
+func (u *Usage) CheckSize() error {
+	if n := max(u.pointCount, u.expectedCount); n > MaxPoints {
+		return core.Faultf(core.TooLong, "the report is too long: it would have at least %d rows; %d is the limit", n, MaxPoints)
+	}
+	return nil
+}
+
+// Points returns the points by pool, product, site and time. The last ones end at until.
+func (u *Usage) Points(until time.Time) ([]Point, error) {
+	if err := u.CheckSize(); err != nil {
+		return nil, err
+	}
+	all := make([]Point, 0, u.pointCount)
+	keys := slices.SortedFunc(maps.Keys(u.series), func(a, b seriesKey) int {
+		return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.product, b.product), cmp.Compare(a.site, b.site))
+	})
+	for _, key := range keys {
+		series := u.series[key]
+		u.finishPoint(series, calc.TimeFromMs(min(series.pointEnd.UnixMilli(), until.UnixMilli())))
+		all = append(all, series.points...)
+		series.points = nil
+	}
+	return all, nil
+}
+
+// WholeDays returns the points for a forecast: only days that were recorded from start to end, of pools and products
+// that still exist. Step must be a day.
+func (u *Usage) WholeDays(until time.Time) ([]Point, error) {
+	points, err := u.Points(until)
+	for i, point := range points {
+		if i == 0 || !point.From.Add(u.Step).After(until) {
+			continue
+		}
+		previous := &points[i-1]
+		if previous.Pool == point.Pool && previous.Product == point.Product && previous.Size != point.Size {
+			previous.SizeNow = point.Size
+		}
+	}
+	return slices.DeleteFunc(points, func(point Point) bool {
+		series := u.series[seriesKey{point.Pool, point.Product, point.Site}]
+		return series.gone || point.From.Before(series.existsSince) || point.From.Add(u.Step).After(until)
+	}), err
+}

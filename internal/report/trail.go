@@ -1,0 +1,205 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// This file reads the audit trail into a report's ledger. Beside the trail, a node stores seat snapshots, each with all
+// pools, leases and tickets as of one audit entry. They let a report start in the middle of the trail, and recover
+// after a gap or a restored backup.
+
+// listSnapshots lists the seat snapshots, with their times corrected for clock setbacks.
+func (r *reportRun) listSnapshots() {
+	r.snapshots = audit.Saves(r.source.Path)
+	for i, snapshot := range r.snapshots {
+		r.snapshots[i] = snapshot.Dated(r.source.Setbacks)
+	}
+}
+
+// snapshotFrom returns the first snapshot at or after an audit entry. It returns nil if there is none before the
+// report's end.
+func (r *reportRun) snapshotFrom(seq uint64) *audit.Save {
+	i := slices.IndexFunc(r.snapshots, func(s audit.Save) bool { return s.Row >= seq })
+	if i < 0 || r.isPastEnd(calc.TimeFromMs(r.snapshots[i].WallMs)) || r.source.Last != 0 && r.snapshots[i].Row > r.source.Last {
+		return nil
+	}
+	return &r.snapshots[i]
+}
+
+// firstEntry returns the oldest audit entry, or nil if there is none.
+func (s Source) firstEntry() (*trail.Write, error) {
+	if s.Figures == nil {
+		return new(audit.Beginning).Row(s.Path)
+	}
+	return s.Figures.beginning.Row(s.Path)
+}
+
+// seek chooses where to start reading: at the last snapshot before a time, or else at the first audit entry. If the
+// audit trail doesn't reach back that far, the report starts later.
+func (r *reportRun) seek(needed time.Time) error {
+	first, err := r.source.firstEntry()
+	if err == nil && r.source.Last == 0 {
+		r.source.Setbacks, err = audit.Setbacks(r.source.Path)
+	}
+	switch {
+	case err != nil:
+		return err
+	case first == nil:
+		return core.Faultf(core.NoRows, "the audit trail is empty")
+	}
+	first = audit.Dated(first, r.source.Setbacks)
+	if r.isPastEnd(calc.TimeFromMs(first.WallMs)) {
+		return core.Faultf(core.NoRows, "the audit trail has no entries for this period; it begins at %s",
+			calc.FormatTime(calc.TimeFromMs(first.WallMs)))
+	}
+	r.From = calc.Later(r.question.From, calc.TimeFromMs(first.WallMs))
+	r.startAfter = first.FirstSeq() - 1
+	r.listSnapshots()
+	if r.startAfter > 0 {
+		r.seekInTrimmedTrail(first, needed)
+	}
+	for i, snapshot := range r.snapshots {
+		if snapshot.Row >= r.startAfter && snapshot.Row <= r.source.Last && calc.TimeFromMs(snapshot.WallMs).Before(needed) {
+			r.pendingSnapshot = &r.snapshots[i]
+		}
+	}
+	if r.pendingSnapshot != nil {
+		r.startAfter = r.pendingSnapshot.Row
+	}
+	return nil
+}
+
+// seekInTrimmedTrail handles an audit trail whose first entries were deleted. Only a snapshot can say who had seats
+// then.
+func (r *reportRun) seekInTrimmedTrail(first *trail.Write, needed time.Time) {
+	r.pendingSnapshot = r.snapshotFrom(r.startAfter)
+	if r.pendingSnapshot == nil {
+		r.remarkf(time.Time{}, calc.TimeFromMs(calc.EndOfTimeMs),
+			"the trail begins with row %d, at %s; seats that were taken before are not counted, "+
+				"so more may have been in use",
+			first.Seq, calc.FormatTime(calc.TimeFromMs(first.WallMs)))
+	} else if at := calc.TimeFromMs(r.pendingSnapshot.WallMs); at.After(needed) {
+		r.From = calc.Later(r.question.From, at)
+		r.question.From = r.From
+		r.remarkf(time.Time{}, at, "the report knows nothing before %s: older history was deleted, or this node never had it", calc.FormatTime(at))
+	}
+}
+
+// readEvents reads the audit entries and visits the events of all pools, whether the user may see them or not. A
+// later call continues with the new entries.
+func (r *reportRun) readEvents(visit func(*events.Event)) error {
+	if r.ledger == nil {
+		r.ledger = events.NewLedger(visit)
+	}
+	r.startAfter = max(r.startAfter, r.ledger.Last)
+	now := r.source.Now
+	failure := r.loadDueSnapshot(r.startAfter)
+	err := audit.Walk(r.source.Path, r.startAfter, func(entry *trail.Write, _ *audit.Hash) bool {
+		if failure != nil || r.source.Last != 0 && entry.Seq > r.source.Last {
+			return false
+		}
+		entry = audit.Dated(entry, r.source.Setbacks)
+		if entry.Fold != nil {
+			r.lastCompacted = calc.TimeFromMs(entry.WallMs)
+		}
+		now = calc.Later(now, calc.TimeFromMs(entry.WallMs))
+		if r.isPastEnd(calc.TimeFromMs(entry.WallMs)) {
+			return false
+		}
+		failure = r.applyEntry(entry)
+		return failure == nil
+	})
+	r.rememberPools(r.ledger)
+	r.Until = r.endTime(calc.Later(now, r.ledger.End))
+	r.poolFound = r.poolFound || r.ledger.Pools[r.question.Pool] != nil
+	return cmp.Or(failure, err)
+}
+
+// snapshotNeeded returns 0 if the ledger can go on with an entry. After a gap or a restored backup, it returns the
+// audit entry at or after which the ledger needs a snapshot.
+func (r *reportRun) snapshotNeeded(entry *trail.Write) uint64 {
+	switch last := r.ledger.Last; {
+	case entry.Kind == events.KindRestore:
+		return entry.Seq
+	case r.ledger.Incomplete:
+		return last
+	case last != 0 && entry.FirstSeq() > last+1:
+		return entry.FirstSeq() - 1
+	}
+	return 0
+}
+
+// applyEntry passes an audit entry to the ledger, and adds a remark about any break in the history.
+func (r *reportRun) applyEntry(entry *trail.Write) error {
+	switch last := r.ledger.Last; {
+	case last != 0 && entry.FirstSeq() > last+1:
+		why := fmt.Sprintf("%d rows are missing", entry.FirstSeq()-last-1)
+		r.skipToSnapshot(entry.FirstSeq()-1, calc.TimeFromMs(entry.WallMs), why, ". Another node may have them")
+	case r.ledger.Incomplete:
+		why := fmt.Sprintf("row %d changed more seats than it lists, so seats are unknown", last)
+		r.skipToSnapshot(last, r.ledger.End, why, "")
+	}
+	if err := cmp.Or(r.loadDueSnapshot(entry.Seq-1), r.ledger.Apply(entry)); err != nil {
+		return err
+	}
+	now := r.ledger.End
+	if entry.Kind == events.KindRestore {
+		r.pendingSnapshot = r.snapshotFrom(entry.Seq)
+		until, caveat := r.effectOfBreak(now)
+		r.remarkf(now, until, "a backup was restored at %s%s", calc.FormatTime(now), caveat)
+	}
+	if setback := entry.ClockSetback(); setback != nil && !now.Before(r.From) {
+		r.remarkf(now, now,
+			"the cluster's time was set back from %s to %s; "+
+				"what happened at a later time before that counts for that moment",
+			calc.FormatTime(calc.TimeFromMs(setback.FromMs)), calc.FormatTime(calc.TimeFromMs(setback.ToMs)))
+	}
+	r.Rows++
+	if r.source.Last > r.startAfter {
+		r.percent = int(min(100, 100*(entry.Seq-r.startAfter)/(r.source.Last-r.startAfter)))
+	}
+	return cmp.Or(r.loadDueSnapshot(entry.Seq), r.yield())
+}
+
+// skipToSnapshot leaves out the time up to the first snapshot at or after an audit entry, or up to next if there is
+// none.
+func (r *reportRun) skipToSnapshot(seq uint64, next time.Time, why, advice string) {
+	r.pendingSnapshot = r.snapshotFrom(seq)
+	if r.pendingSnapshot != nil {
+		next = calc.TimeFromMs(r.pendingSnapshot.WallMs)
+	}
+	from := r.ledger.End
+	until, caveat := r.effectOfBreak(next)
+	r.addRemark(core.Remark{
+		From: from, To: next, Gap: true, Lasts: until,
+		Text: fmt.Sprintf("%s from %s to %s; the report leaves that time out%s%s", why, calc.FormatTime(from), calc.FormatTime(next), caveat, advice),
+	})
+}
+
+// effectOfBreak returns until when a break in the history affects the numbers, and a warning if no snapshot follows
+// it.
+func (r *reportRun) effectOfBreak(at time.Time) (until time.Time, text string) {
+	if r.pendingSnapshot != nil {
+		return calc.Later(at, calc.TimeFromMs(r.pendingSnapshot.WallMs)), ""
+	}
+	return calc.TimeFromMs(calc.EndOfTimeMs), ", and seats that were out then may not be counted"
+}
+
+// loadDueSnapshot loads the pending snapshot into the ledger, once reading has reached its audit entry.
+func (r *reportRun) loadDueSnapshot(seq uint64) error {
+	if r.pendingSnapshot == nil || r.pendingSnapshot.Row > seq {
+		return nil
+	}
+	snapshot := *r.pendingSnapshot
+	r.pendingSnapshot = nil
+	return r.ledger.LoadSnapshot(snapshot, r.yield)
+}
