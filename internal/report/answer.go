@@ -227,7 +227,11 @@ func (r *reportRun) sumHours() ([]*stats.Hour, error) {
 		start := hour.From.Truncate(time.Hour).Unix()
 		sum := sums[start]
 		if sum == nil {
-			sum = &stats.Hour{Label: stats.Label{Level: stats.PerProduct, Product: r.question.Product + r.unitsProduct}, From: hour.From, StaleMs: hour.StaleMs}
+			sum = &stats.Hour{
+				Label:   stats.Label{Level: stats.PerProduct, Product: r.question.Product + r.unitsProduct},
+				From:    hour.From,
+				StaleMs: hour.StaleMs,
+			}
 			sums[start] = sum
 		}
 		if hour.From.Before(sum.From) {

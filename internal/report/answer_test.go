@@ -29,7 +29,8 @@ func TestReportBeginsLaterWhereHistoryIsGone(t *testing.T) {
 	r := reporttest.NewRecorder(t, 16<<10)
 	r.RunHours(20, true)
 	a := r.CheckUsage(reporttest.Epoch)
-	if a.From.Sub(reporttest.Epoch) < 10*time.Hour || !strings.Contains(fmt.Sprint(a.Notes), "no data before "+a.From.Format(time.RFC3339)) {
+	if a.From.Sub(reporttest.Epoch) < 10*time.Hour ||
+		!strings.Contains(fmt.Sprint(a.Notes), "no data before "+a.From.Format(time.RFC3339)) {
 		t.Errorf("from %s; %q", a.From, a.Notes)
 	}
 }
@@ -39,7 +40,8 @@ func TestReportLeavesOutAGap(t *testing.T) {
 	r.RunHours(3, true)
 	r.RunHours(5, false)
 	r.RunHours(3, true)
-	if a := r.CheckUsage(reporttest.Epoch); len(a.Points) != 5 || !strings.Contains(fmt.Sprint(a.Notes), "leaves that period out") {
+	if a := r.CheckUsage(reporttest.Epoch); len(a.Points) != 5 ||
+		!strings.Contains(fmt.Sprint(a.Notes), "leaves that period out") {
 		t.Errorf("usage across a gap is %+v, want 5 points and a note on the gap", a)
 	}
 }
@@ -51,16 +53,22 @@ func TestSnapshotsChangeNoAnswer(t *testing.T) {
 		r := reporttest.NewRecorder(t, 1<<30)
 		r.T = rt
 		r.KeepAllEntries()
-		r.PutPool(reporttest.Definition("design", 4))
-		r.PutPool(reporttest.Definition("lab", 2))
+		r.PutPool(reporttest.PoolDefinition("design", 4))
+		r.PutPool(reporttest.PoolDefinition("lab", 2))
 		for range rapid.IntRange(20, 90).Draw(rt, "commands") {
 			if rapid.IntRange(0, 40).Draw(rt, "delete") == 0 {
 				r.Do(reporttest.DeletePool("lab"))
 			}
-			if body := reporttest.RandomCommand(rt, r.Cluster); body.GetBulk() == nil { // long ones are recorded without users
+			// Long bulk commands are recorded without users.
+			if body := reporttest.RandomCommand(rt, r.Cluster); body.GetBulk() == nil {
 				r.Do(body)
 			}
-			r.Wait(rapid.SampledFrom([]time.Duration{time.Second, time.Minute, time.Hour, 4 * time.Hour}).Draw(rt, "wait"))
+			r.Wait(rapid.SampledFrom([]time.Duration{
+				time.Second,
+				time.Minute,
+				time.Hour,
+				4 * time.Hour,
+			}).Draw(rt, "wait"))
 			if rapid.IntRange(0, 9).Draw(rt, "save") == 0 {
 				r.Flush()
 			}
@@ -87,11 +95,12 @@ func TestSnapshotsChangeNoAnswer(t *testing.T) {
 func TestDeletedPoolEnds(t *testing.T) {
 	r := reporttest.NewRecorder(t, 1<<30)
 	r.KeepAllEntries()
-	r.PutPool(reporttest.Definition("lab", 2))
+	r.PutPool(reporttest.PoolDefinition("lab", 2))
 	r.Wait(90 * time.Minute)
 	r.Do(reporttest.DeletePool("lab"))
 	r.RunHours(3, true)
-	if a := r.Answer(report.Question{Kind: "usage", By: "hour", Span: core.Span{Pool: "lab"}}, 0); len(a.Points) != 2 || a.Notes != nil {
+	if a := r.Answer(report.Question{Kind: "usage", By: "hour", Span: core.Span{Pool: "lab"}}, 0); len(a.Points) != 2 ||
+		a.Notes != nil {
 		t.Errorf("usage of the deleted pool is %+v, want 2 points and no note", a)
 	}
 	a := r.Answer(report.Question{Kind: "usage", Span: core.Span{Pool: "lap"}}, 0)
@@ -103,10 +112,10 @@ func TestDeletedPoolEnds(t *testing.T) {
 // The office opens at 8:00 UTC all year, and Paris changes to summer time on 29 March.
 func TestWeek(t *testing.T) {
 	t.Parallel()
-	r := reporttest.Firm(t)
+	r := reporttest.NewCompany(t)
 	r.AddSite("lyon", 4)
 	r.AddSite("paris", 10)
-	r.Work(35, 5, 2)
+	r.RunWorkdays(35, 5, 2)
 	paris, err := report.Zone("Europe/Paris")
 	if err != nil {
 		t.Fatal(err)

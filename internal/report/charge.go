@@ -58,7 +58,8 @@ func (r *reportRun) answerSeatHours() error {
 		return err
 	}
 	if len(b.seatMs) > stats.MaxPoints {
-		return core.Faultf(core.TooLong, "the report is too long: it would have %d rows; %d is the limit", len(b.seatMs), stats.MaxPoints)
+		return core.Faultf(core.TooLong, "the report is too long: it would have %d rows; %d is the limit",
+			len(b.seatMs), stats.MaxPoints)
 	}
 	if b.hasNames && b.hasPseudonyms {
 		r.notef("users appear under a pseudonym for their older usage and under their name for recent usage; " +
@@ -158,7 +159,9 @@ func (b *bill) charges(rates map[poolProduct]float64) []Charge {
 	}
 	list := slices.AppendSeq([]Charge{}, maps.Values(merged))
 	totals := map[string]float64{}
-	slices.SortFunc(list, func(a, b Charge) int { return cmp.Or(cmp.Compare(a.Of, b.Of), cmp.Compare(a.Product, b.Product)) })
+	slices.SortFunc(list, func(a, b Charge) int {
+		return cmp.Or(cmp.Compare(a.Of, b.Of), cmp.Compare(a.Product, b.Product))
+	})
 	for _, charge := range list {
 		totals[charge.Product] += charge.SeatHours
 	}

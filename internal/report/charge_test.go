@@ -24,7 +24,7 @@ import (
 // last 90. The day records of the whole days are stored.
 func payers(t *testing.T) reporttest.Recorder {
 	t.Helper()
-	r := reporttest.Firm(t)
+	r := reporttest.NewCompany(t)
 	r.AddSite("lyon", 4)
 	r.AddSite("paris", 4)
 	r.Do(reporttest.Checkout(&fsmpb.Checkout{
@@ -77,8 +77,14 @@ func TestSeatHours(t *testing.T) {
 		{"cost-centre", core.Span{}, "=90 4711=210"},
 		{"user", core.Span{Pool: "paris"}, "cho=90"},
 		{"user", core.Span{Product: "sim"}, ""},
-		{"user", core.Span{From: reporttest.Epoch.Add(570 * time.Minute), To: reporttest.Epoch.Add(70 * time.Hour)}, "ann=121 bob=0.5 cho=60"},
-		{"user", core.Span{From: reporttest.Epoch.Add(16 * time.Hour), To: reporttest.Epoch.Add(64 * time.Hour)}, "ann=96 cho=48"},
+		{"user", core.Span{
+			From: reporttest.Epoch.Add(570 * time.Minute),
+			To:   reporttest.Epoch.Add(70 * time.Hour),
+		}, "ann=121 bob=0.5 cho=60"},
+		{"user", core.Span{
+			From: reporttest.Epoch.Add(16 * time.Hour),
+			To:   reporttest.Epoch.Add(64 * time.Hour),
+		}, "ann=96 cho=48"},
 	} {
 		for name, s := range map[string]report.Source{"sheets": r.Source(), "rows": rows} {
 			if got, a := charged(t, s, tt.by, tt.span); got != tt.want || (a.Notes != nil) != (got == "") {
@@ -93,8 +99,12 @@ func TestSeatHours(t *testing.T) {
 
 func TestDayRecordsSpareTheEntriesOfWholeDays(t *testing.T) {
 	t.Parallel()
-	r, days := payers(t), core.Span{From: reporttest.Epoch.Add(16 * time.Hour), To: reporttest.Epoch.Add(88 * time.Hour)}
-	if got, a := charged(t, r.Source(), "user", days); got != "ann=144 cho=72" || a.Rows != 0 || !a.Until.Equal(days.To) {
+	r, days := payers(t), core.Span{
+		From: reporttest.Epoch.Add(16 * time.Hour),
+		To:   reporttest.Epoch.Add(88 * time.Hour),
+	}
+	if got, a := charged(t, r.Source(), "user", days); got != "ann=144 cho=72" || a.Rows != 0 ||
+		!a.Until.Equal(days.To) {
 		t.Errorf("charges are %s in %+v, want ann=144 cho=72 up to the span's end, without reading entries", got, a)
 	}
 	if err := os.Truncate(filepath.Join(r.Files.Dir, "seat-hours", "2026-03-04.0.sheet"), 100); err != nil {
@@ -126,7 +136,7 @@ func TestSeatHoursKeepToTheReadersRights(t *testing.T) {
 // R5
 func TestAGroupNamedAfterItsUserIsHidden(t *testing.T) {
 	t.Parallel()
-	r := reporttest.Firm(t)
+	r := reporttest.NewCompany(t)
 	r.AddSite("lyon", 4)
 	r.Do(reporttest.Checkout(&fsmpb.Checkout{
 		Pool: "lyon", Product: "cad", User: "ann@acme.example", Groups: []string{"ann", "wings"},
@@ -145,13 +155,17 @@ func TestAGroupNamedAfterItsUserIsHidden(t *testing.T) {
 // R3, R4
 func TestDayRecordsAreErased(t *testing.T) {
 	t.Parallel()
-	r, days := payers(t), core.Span{From: reporttest.Epoch.Add(40 * time.Hour), To: reporttest.Epoch.Add(88 * time.Hour)}
+	r, days := payers(t), core.Span{
+		From: reporttest.Epoch.Add(40 * time.Hour),
+		To:   reporttest.Epoch.Add(88 * time.Hour),
+	}
 	err := report.EraseDayRecords(r.Files.Dir, trail.EraserOf([]string{"ann@acme.example"}, nil),
 		reporttest.Epoch.Add(17*time.Hour).UnixMilli(), t.Context().Err)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, _ := charged(t, r.Source(), "user", days); strings.Contains(got, "ann") || !strings.Contains(got, ".invalid=96") {
+	if got, _ := charged(t, r.Source(), "user", days); strings.Contains(got, "ann") ||
+		!strings.Contains(got, ".invalid=96") {
 		t.Errorf("charges after the erasure are %s, want the 96 hours of ann under another name", got)
 	}
 	if left, _ := filepath.Glob(filepath.Join(r.Files.Dir, "seat-hours", "*")); len(left) != 2 {
@@ -162,7 +176,7 @@ func TestDayRecordsAreErased(t *testing.T) {
 // A node that stops does not wait for the day records of all the days between two audit entries.
 func TestKeepingDayRecordsStopsBetweenDays(t *testing.T) {
 	t.Parallel()
-	r := reporttest.Firm(t)
+	r := reporttest.NewCompany(t)
 	r.AddSite("lyon", 4)
 	r.Wait(30 * 24 * time.Hour)
 	r.Do(reporttest.Activate("lyon", true))
@@ -202,10 +216,10 @@ func TestSeatHoursLeaveOutAGap(t *testing.T) {
 func TestSeatHoursAddUp(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		r := reporttest.Firm(t)
+		r := reporttest.NewCompany(t)
 		r.T = rt
-		r.PutPool(reporttest.Definition("design", 4))
-		r.PutPool(reporttest.Definition("lab", 2))
+		r.PutPool(reporttest.PoolDefinition("design", 4))
+		r.PutPool(reporttest.PoolDefinition("lab", 2))
 		for range rapid.IntRange(20, 50).Draw(rt, "commands") {
 			r.Do(reporttest.RandomCommand(rt, r.Cluster))
 			r.Wait(rapid.SampledFrom([]time.Duration{time.Second, time.Minute, 9 * time.Hour}).Draw(rt, "wait"))
@@ -231,7 +245,10 @@ func TestSeatHoursAddUp(t *testing.T) {
 func TestDayRecordsAreErasedForOneCustomer(t *testing.T) {
 	t.Parallel()
 	for from, sheets := range map[uint64]int{0: 3, 1000: 0} {
-		r, days := payers(t), core.Span{From: reporttest.Epoch.Add(40 * time.Hour), To: reporttest.Epoch.Add(88 * time.Hour)}
+		r, days := payers(t), core.Span{
+			From: reporttest.Epoch.Add(40 * time.Hour),
+			To:   reporttest.Epoch.Add(88 * time.Hour),
+		}
 		hers := &fsmpb.Belongings{Customer: "rose", Pools: []*fsmpb.Tenure{{Pool: "lyon", From: from}}}
 		err := report.EraseDayRecords(r.Files.Dir,
 			trail.EraserWithin(hers, []string{"ann@acme.example", "cho@acme.example"}, nil), 0, t.Context().Err)

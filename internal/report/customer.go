@@ -55,11 +55,14 @@ func (r *reportRun) remarkText(note core.Remark) string {
 	case r.source.ownPools == nil:
 		return remarkWording.Replace(note.Text)
 	case note.Gap:
-		return fmt.Sprintf("history is missing from %s to %s; the report leaves that period out", calc.FormatTime(note.From), calc.FormatTime(note.To))
+		return fmt.Sprintf("history is missing from %s to %s; the report leaves that period out",
+			calc.FormatTime(note.From), calc.FormatTime(note.To))
 	case note.From.IsZero():
-		return "the report has no data before " + calc.FormatTime(r.From) + ", and may miss seats that were checked out earlier"
+		return "the report has no data before " + calc.FormatTime(r.From) +
+			", and may miss seats that were checked out earlier"
 	}
-	return "history has a break at " + calc.FormatTime(note.From) + ", such as a restored backup, so later statistics may be inexact"
+	return "history has a break at " + calc.FormatTime(note.From) +
+		", such as a restored backup, so later statistics may be inexact"
 }
 
 // hideOtherCustomers removes everything about other customers from a customer's report.
@@ -69,7 +72,8 @@ func (r *reportRun) hideOtherCustomers(err error) error {
 	}
 	r.Rows = 0
 	if failure, ok := errors.AsType[*core.Fault](err); ok && failure.Code == core.Unreadable {
-		return core.Faultf(core.Unreadable, "licet could not read the audit trail; an operator can run this report to see why")
+		return core.Faultf(core.Unreadable,
+			"licet could not read the audit trail; an operator can run this report to see why")
 	}
 	return err
 }

@@ -39,7 +39,12 @@ func hosting(t *testing.T, others, days int) *node {
 		p := sited(fmt.Sprint("other-", i), "", 3)
 		p.Contract, p.Products, pools = p.Name, p.Products[:1], append(pools, p.Name)
 		document, err := (&signed.Contract{
-			ID: p.Name, Revision: 1, Customer: p.Name, Email: "it@example.com", Start: reporttest.Epoch, Expiry: reporttest.Epoch.AddDate(1, 0, 0),
+			ID:       p.Name,
+			Revision: 1,
+			Customer: p.Name,
+			Email:    "it@example.com",
+			Start:    reporttest.Epoch,
+			Expiry:   reporttest.Epoch.AddDate(1, 0, 0),
 			Products: map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 3}},
 		}).Sign(reporttest.VendorKey)
 		if err != nil {
@@ -176,11 +181,18 @@ func TestTheFirstCustomerAfterAStartPaysNoMore(t *testing.T) {
 func TestCustomerUsageHasWholeHours(t *testing.T) {
 	n := hosting(t, 1, 4)
 	for _, customer := range []string{"Acme", "other-0"} {
-		n.Do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: &fsmpb.ChangeGroup{Group: "all", Customer: customer, Replace: true}}})
+		n.Do(&fsmpb.Body{
+			Kind: &fsmpb.Body_ChangeGroup{
+				ChangeGroup: &fsmpb.ChangeGroup{Group: "all", Customer: customer, Replace: true},
+			},
+		})
 	}
 	n.upkeep()
 	hour := reporttest.Epoch.Add(day).Truncate(time.Hour)
-	a := answer(t, n.sourceOf("Acme"), report.Question{Kind: "usage", Span: core.Span{From: hour.Add(30 * time.Minute)}})
+	a := answer(t, n.sourceOf("Acme"), report.Question{
+		Kind: "usage",
+		Span: core.Span{From: hour.Add(30 * time.Minute)},
+	})
 	if !a.From.Equal(hour) || !strings.Contains(fmt.Sprint(a.Notes), "counts the whole hour") {
 		t.Errorf("from %s: %q", a.From, a.Notes)
 	}
@@ -201,7 +213,8 @@ func TestCustomerReportTellsOfNoEntriesOrFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := n.sourceOf("Acme").Answer(report.Question{Kind: "usage"}); err == nil || strings.Contains(err.Error(), "seats-") {
+	if _, err := n.sourceOf("Acme").Answer(report.Question{Kind: "usage"}); err == nil ||
+		strings.Contains(err.Error(), "seats-") {
 		t.Error(err)
 	}
 }
@@ -209,7 +222,9 @@ func TestCustomerReportTellsOfNoEntriesOrFiles(t *testing.T) {
 // M7.
 func TestCustomerIsToldToDropSeatsOnlyIfTheVendorAllows(t *testing.T) {
 	n := hosting(t, 1, 40)
-	n.Do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: &fsmpb.ChangeGroup{Customer: "Acme", Group: "staff", Replace: true}}})
+	n.Do(&fsmpb.Body{
+		Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: &fsmpb.ChangeGroup{Customer: "Acme", Group: "staff", Replace: true}},
+	})
 	for _, allowed := range []bool{false, true} {
 		change := &fsmpb.ChangeCustomer{Customer: "Acme", RecommendFewerSeats: &allowed}
 		n.Do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeCustomer{ChangeCustomer: change}})

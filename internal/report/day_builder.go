@@ -21,7 +21,7 @@ type dayBuilder struct {
 	// that day's first one.
 	date           time.Time
 	dayStartsAfter uint64
-	// LastSeq is an audit entry at or before that of the last event.
+	// lastSeq is an audit entry at or before that of the last event.
 	lastSeq uint64
 	pools   map[string]*poolDay
 	onDay   func(*dayrecord.Record) error
@@ -66,7 +66,8 @@ func (b *dayBuilder) readNewEntries() error {
 }
 
 func (b *dayBuilder) addEvent(event *events.Event) {
-	if event.Pool == "" || cmp.Or(b.question.Pool, event.Pool) != event.Pool || !b.source.ownPools.Contains([]byte(event.Pool)) {
+	if event.Pool == "" || cmp.Or(b.question.Pool, event.Pool) != event.Pool ||
+		!b.source.ownPools.Contains([]byte(event.Pool)) {
 		return
 	}
 	b.advance(b.ledger.End)
@@ -163,7 +164,12 @@ func (b *dayBuilder) encodeSeatTime(pool *poolDay, until time.Time) []byte {
 				CostCentre: key.costCentre,
 				Groups:     strings.Split(key.groups, groupSeparator),
 			}
-			encoded = dayrecord.AppendEvent(encoded, b.date, &events.Event{Kind: events.SeatTimeUsed, At: b.date, Seats: total.ms, Checkout: checkout})
+			encoded = dayrecord.AppendEvent(encoded, b.date, &events.Event{
+				Kind:     events.SeatTimeUsed,
+				At:       b.date,
+				Seats:    total.ms,
+				Checkout: checkout,
+			})
 			pool.products[key.product] = true
 		}
 	}
@@ -202,7 +208,11 @@ func (b *dayBuilder) openDay(at time.Time) {
 		pool.products = map[string]bool{}
 		pool.denied = false
 		if pool.definition != nil && !pool.definition.Deleted {
-			pool.appendToPages(b.date, &events.Event{Kind: events.Defined, At: at, Definition: pool.definition.Definition})
+			pool.appendToPages(b.date, &events.Event{
+				Kind:       events.Defined,
+				At:         at,
+				Definition: pool.definition.Definition,
+			})
 		} else if len(pool.leases)+len(pool.tickets)+len(pool.accounts) == 0 {
 			delete(b.pools, name)
 		}
@@ -217,7 +227,11 @@ func (b *dayBuilder) openDay(at time.Time) {
 // record returns the current day up to a moment. The record has the pages that reader wants, or all pages if reader
 // is nil.
 func (b *dayBuilder) record(until time.Time, reader *dayReader) *dayrecord.Record {
-	record := &dayrecord.Record{Date: b.date, StartsAfter: b.dayStartsAfter, Pages: map[dayrecord.PageKey]dayrecord.Page{}}
+	record := &dayrecord.Record{
+		Date:        b.date,
+		StartsAfter: b.dayStartsAfter,
+		Pages:       map[dayrecord.PageKey]dayrecord.Page{},
+	}
 	record.HasRemarks = slices.ContainsFunc(b.remarks, func(r core.Remark) bool { return r.Overlaps(b.date, until) })
 	var own core.CustomerPools
 	if reader != nil {
@@ -227,10 +241,17 @@ func (b *dayBuilder) record(until time.Time, reader *dayReader) *dayrecord.Recor
 		if reader != nil && reader.question.Product != "" && !pool.products[reader.question.Product] {
 			continue
 		}
-		pages := [dayrecord.PageKinds][]byte{dayrecord.RequestsPage: pool.pages[dayrecord.RequestsPage], dayrecord.SeatTimePage: b.encodeSeatTime(pool, until)}
+		pages := [dayrecord.PageKinds][]byte{
+			dayrecord.RequestsPage: pool.pages[dayrecord.RequestsPage],
+			dayrecord.SeatTimePage: b.encodeSeatTime(pool, until),
+		}
 		for kind, encoded := range pages {
 			products := " " + strings.Join(slices.Sorted(maps.Keys(pool.products)), " ") + " "
-			record.Pages[dayrecord.PageKey{Pool: name, Kind: kind}] = dayrecord.Page{Products: products, HasDenials: pool.denied, Compressed: dayrecord.Compress(encoded)}
+			record.Pages[dayrecord.PageKey{Pool: name, Kind: kind}] = dayrecord.Page{
+				Products:   products,
+				HasDenials: pool.denied,
+				Compressed: dayrecord.Compress(encoded),
+			}
 		}
 	}
 	return record

@@ -115,7 +115,9 @@ func EraseDayRecords(trail string, names *trail.Eraser, beforeMs int64, yield fu
 // eraseDayRecord rewrites one file without the forgotten names. It deletes the file if it is too old, is damaged, or
 // can't be erased with certainty.
 func eraseDayRecord(path string, names *trail.Eraser, beforeMs int64, yield func() error) error {
-	record, err := dayrecord.Open(path, new([]byte), dayrecord.GroupMask(nil), func(_, _ []byte, _ int) bool { return true })
+	record, err := dayrecord.Open(path, new([]byte), dayrecord.GroupMask(nil), func(_, _ []byte, _ int) bool {
+		return true
+	})
 	if err != nil {
 		return os.Remove(path)
 	}

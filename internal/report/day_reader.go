@@ -36,7 +36,12 @@ func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 	if err := cmp.Or(r.seek(r.question.From), oldest.seek(time.Time{})); err != nil {
 		return err
 	}
-	reader := &dayReader{reportRun: r, kind: kind, start: r.From, productPattern: []byte(" " + r.question.Product + " ")}
+	reader := &dayReader{
+		reportRun:      r,
+		kind:           kind,
+		start:          r.From,
+		productPattern: []byte(" " + r.question.Product + " "),
+	}
 	if oldest.startAfter == 0 {
 		reader.clusterCreated = oldest.From
 	}
@@ -58,7 +63,8 @@ func (r *dayReader) wantsPage(pool, products []byte, kind int) bool {
 	if r.question.Pool != "" {
 		return kind == r.kind && string(pool) == r.question.Pool
 	}
-	return kind == r.kind && r.source.ownPools.Contains(pool) && (r.question.Product == "" || bytes.Contains(products, r.productPattern))
+	return kind == r.kind && r.source.ownPools.Contains(pool) &&
+		(r.question.Product == "" || bytes.Contains(products, r.productPattern))
 }
 
 // openRecords opens the stored records of the period, and builds the records for the time before, between and after
@@ -216,8 +222,12 @@ func (r *dayReader) loadPage(i int, key dayrecord.PageKey) (err error) {
 // readDemand collects the requests of a pool.
 func (r *dayReader) readDemand(pool, product string, onlyDenied bool) (*replay.Demand, error) {
 	demand := &replay.Demand{
-		Span: core.Span{Pool: pool, Product: product, From: r.From, To: r.question.To}, Within: r.question.Within, Yield: r.yield,
-		StartMs: r.start.UnixMilli(), OnlyDenied: onlyDenied, Gaps: r.gaps,
+		Span:       core.Span{Pool: pool, Product: product, From: r.From, To: r.question.To},
+		Within:     r.question.Within,
+		Yield:      r.yield,
+		StartMs:    r.start.UnixMilli(),
+		OnlyDenied: onlyDenied,
+		Gaps:       r.gaps,
 	}
 	return demand, r.visitEvents(pool, demand.Add)
 }

@@ -25,8 +25,13 @@ func WriteBusyYear(trail string, from time.Time, pools int) error {
 		for i := range pools * 24 {
 			at := date.Add(time.Duration(i%24) * time.Hour)
 			d.Add(&stats.Hour{
-				Label: stats.Label{Level: stats.PerPool, Pool: fmt.Sprint("pool-", i/24)}, From: at, To: at.Add(time.Hour),
-				Peak: draw.Uint64N(50), Size: 50, SeatMs: draw.Uint64N(1e8), Denials: draw.Uint64N(9),
+				Label:   stats.Label{Level: stats.PerPool, Pool: fmt.Sprint("pool-", i/24)},
+				From:    at,
+				To:      at.Add(time.Hour),
+				Peak:    draw.Uint64N(50),
+				Size:    50,
+				SeatMs:  draw.Uint64N(1e8),
+				Denials: draw.Uint64N(9),
 			})
 		}
 		if err := d.Write(trail); err != nil {

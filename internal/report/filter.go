@@ -58,7 +58,8 @@ func isMonitored(view *fsm.View, server string) bool {
 // matchesVendor reports whether a pool exists in the node's state, and passes the question's vendor filter.
 func (r *reportRun) matchesVendor(pool string) bool {
 	definition, refusal := r.source.State.Pool(pool)
-	return refusal == nil && (r.question.Vendor == "" || contracts.VendorOf(definition.Contract) == r.vendorID(r.question.Vendor))
+	return refusal == nil &&
+		(r.question.Vendor == "" || contracts.VendorOf(definition.Contract) == r.vendorID(r.question.Vendor))
 }
 
 // restrictTo hides all pools that wanted rejects.
@@ -67,7 +68,7 @@ func (r *reportRun) restrictTo(wanted func(*fsmpb.Pool) bool) {
 	r.source.Covers = func(p *fsmpb.Pool, at time.Time) bool { return wanted(p) && (covers == nil || covers(p, at)) }
 }
 
-// VendorID returns the prefix of a vendor's contract IDs (rule V2).
+// vendorID returns the prefix of a vendor's contract IDs (rule V2).
 func (r *reportRun) vendorID(name string) string {
 	if name == contracts.FirstVendor {
 		return ""

@@ -17,9 +17,14 @@ import (
 // V2, U2: another vendor's product of the same name has its own statistics, also if it takes units.
 func TestReportsTellVendorsApart(t *testing.T) {
 	t.Parallel()
-	r, key := reporttest.Firm(t), ed25519.NewKeyFromSeed([]byte("the seed of the vendor up north!"))
+	r, key := reporttest.NewCompany(t), ed25519.NewKeyFromSeed([]byte("the seed of the vendor up north!"))
 	document, err := (&signed.Contract{
-		ID: "acme", Revision: 1, Customer: "Acme", Email: "it@example.com", Start: reporttest.Epoch.AddDate(0, -1, 0), Expiry: reporttest.Epoch.AddDate(5, 0, 0),
+		ID:       "acme",
+		Revision: 1,
+		Customer: "Acme",
+		Email:    "it@example.com",
+		Start:    reporttest.Epoch.AddDate(0, -1, 0),
+		Expiry:   reporttest.Epoch.AddDate(5, 0, 0),
 		Products: map[string]signed.Product{
 			"cad": {Model: signed.Floating, Quantity: 50}, "tokens": {Model: signed.Floating, Quantity: 50},
 			"sim": {Model: signed.Floating},
@@ -44,7 +49,7 @@ func TestReportsTellVendorsApart(t *testing.T) {
 		})
 		r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: pool, Product: product, User: "ola"}))
 	}
-	r.Work(22, 7, 2)
+	r.RunWorkdays(22, 7, 2)
 	answer := func(q report.Question) *report.Answer {
 		s := r.Source()
 		s.State = r.State.View()
@@ -56,7 +61,8 @@ func TestReportsTellVendorsApart(t *testing.T) {
 	}
 	verdicts := func() (got []string) {
 		for _, x := range answer(report.Question{Kind: "verdict"}).Verdicts {
-			got = append(got, fmt.Sprintf("%s/%s %s %d of %d %v", x.Product, x.Vendor, x.Advice, x.Peak, x.Seats, x.Units))
+			got = append(got,
+				fmt.Sprintf("%s/%s %s %d of %d %v", x.Product, x.Vendor, x.Advice, x.Peak, x.Seats, x.Units))
 		}
 		return got
 	}
@@ -68,8 +74,15 @@ func TestReportsTellVendorsApart(t *testing.T) {
 	for of, want := range map[[2]string]string{
 		{"cad", ""}: "7 of 64", {"cad", "first"}: "6 of 14", {"cad", "north"}: "1 of 50", {"tokens", ""}: "7 of 50",
 	} {
-		a := answer(report.Question{Kind: "usage", By: "all", Per: "total", Vendor: of[1], Span: core.Span{Product: of[0]}})
-		if len(a.Points) != 1 || fmt.Sprint(a.Points[0].Peak, " of ", a.Points[0].Size) != want || a.Points[0].Product != of[0] {
+		a := answer(report.Question{
+			Kind:   "usage",
+			By:     "all",
+			Per:    "total",
+			Vendor: of[1],
+			Span:   core.Span{Product: of[0]},
+		})
+		if len(a.Points) != 1 || fmt.Sprint(a.Points[0].Peak, " of ", a.Points[0].Size) != want ||
+			a.Points[0].Product != of[0] {
 			t.Errorf("%v: %+v instead of %s", of, a.Points, want)
 		}
 	}

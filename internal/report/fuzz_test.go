@@ -16,16 +16,23 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// A file may hold anything: an audit entry that the state machine would never write is an error, or counts for something, and ends no report.
+// A file may hold anything: an audit entry that the state machine would never write is an error, or counts for
+// something, and ends no report.
 func FuzzRow(f *testing.F) {
 	var rows []*trail.Write
 	c := reporttest.NewCluster(f, func(w *trail.Write) {
 		rows = append(rows, w)
 		f.Add(w.Kind, w.Body(), w.Outcome(), w.WallMs)
 	})
-	c.PutPool(reporttest.Definition("design", 2))
+	c.PutPool(reporttest.PoolDefinition("design", 2))
 	ask := func(user, product, project string) {
-		c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "design", Product: product, User: user, Project: project, Queue: true}))
+		c.Do(reporttest.Checkout(&fsmpb.Checkout{
+			Pool:    "design",
+			Product: product,
+			User:    user,
+			Project: project,
+			Queue:   true,
+		}))
 	}
 	ask("ann", "cad", "")
 	ask("bob", "reven", "atlas")
@@ -34,7 +41,11 @@ func FuzzRow(f *testing.F) {
 		Kind: &fsmpb.Body_Bulk{
 			Bulk: &fsmpb.Bulk{
 				Items: []*fsmpb.Body{
-					reporttest.CheckIn(1), reporttest.Checkout(&fsmpb.Checkout{Pool: "design", Product: "sim", User: "dan"}),
+					reporttest.CheckIn(1), reporttest.Checkout(&fsmpb.Checkout{
+						Pool:    "design",
+						Product: "sim",
+						User:    "dan",
+					}),
 				},
 			},
 		},
@@ -55,7 +66,8 @@ func FuzzRow(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, kind uint32, body, outcome []byte, at int64) {
 		// Counting each hour of thousands of years would take minutes.
-		if at > reporttest.Epoch.AddDate(10, 0, 0).UnixMilli() && at < reporttest.Epoch.AddDate(7900, 0, 0).UnixMilli() {
+		if at > reporttest.Epoch.AddDate(10, 0, 0).UnixMilli() &&
+			at < reporttest.Epoch.AddDate(7900, 0, 0).UnixMilli() {
 			at = reporttest.Epoch.AddDate(10, 0, 0).UnixMilli()
 		}
 		w, err := trail.WriteFromProto(&fsmpb.WriteRecord{
@@ -65,7 +77,8 @@ func FuzzRow(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		usage, denials, holders := reporttest.NewCounter(24*time.Hour, stats.ByProduct), new(replay.DenialCounter), &report.HolderList{Idle: time.Hour}
+		usage, denials, holders := reporttest.NewCounter(24*time.Hour,
+			stats.ByProduct), new(replay.DenialCounter), &report.HolderList{Idle: time.Hour}
 		demand := &replay.Demand{Span: core.Span{Pool: "design"}, Within: time.Hour}
 		ledger := events.NewLedger(func(e *events.Event) {
 			usage.Add(e)

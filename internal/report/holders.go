@@ -82,8 +82,15 @@ func (h *HolderList) List(ledger *events.Ledger, at time.Time) []Holder {
 			continue
 		}
 		holder := Holder{
-			Lease: lease.ID, Pool: lease.Pool, Product: lease.Product, User: lease.User, Client: lease.Client, Project: lease.Project, Seats: lease.Seats,
-			Since: lease.Since, Sign: lease.Renewed,
+			Lease:   lease.ID,
+			Pool:    lease.Pool,
+			Product: lease.Product,
+			User:    lease.User,
+			Client:  lease.Client,
+			Project: lease.Project,
+			Seats:   lease.Seats,
+			Since:   lease.Since,
+			Sign:    lease.Renewed,
 		}
 		if lease.IsSession() {
 			perSession, total := ledger.SharedSeats(lease)
@@ -144,7 +151,8 @@ func (r *reportRun) markIdleLeases() {
 	}
 	for _, lease := range r.ledger.Leases {
 		status, _ := r.source.State.Lease(lease.ID)
-		lease.ReportedIdle = status.GetLease().GetOverdue() && (r.question.To.IsZero() || !calc.TimeFromMs(status.Lease.HeardMs).After(r.question.To))
+		lease.ReportedIdle = status.GetLease().GetOverdue() &&
+			(r.question.To.IsZero() || !calc.TimeFromMs(status.Lease.HeardMs).After(r.question.To))
 	}
 }
 

@@ -42,11 +42,19 @@ func TestSecondWindowIsNoSecondSeat(t *testing.T) {
 // H1, U2, L1: sessions share a seat that costs units, and a holder is idle if its program says so.
 func TestHoldersOfUnitsAndIdleSeats(t *testing.T) {
 	t.Parallel()
-	r := reporttest.Firm(t)
+	r := reporttest.NewCompany(t)
 	document, err := (&signed.Contract{
-		ID: "acme", Revision: 2, Customer: "Acme", Email: "it@example.com", Start: reporttest.Epoch.AddDate(0, -1, 0), Expiry: reporttest.Epoch.AddDate(5, 0, 0),
-		Products: map[string]signed.Product{"tokens": {Model: signed.Floating, Quantity: 50}, "cad": {Model: signed.Floating}},
-		Terms:    map[string]signed.Terms{"cad": {Uses: "tokens", Cost: 21, Seat: signed.SeatPerson}},
+		ID:       "acme",
+		Revision: 2,
+		Customer: "Acme",
+		Email:    "it@example.com",
+		Start:    reporttest.Epoch.AddDate(0, -1, 0),
+		Expiry:   reporttest.Epoch.AddDate(5, 0, 0),
+		Products: map[string]signed.Product{
+			"tokens": {Model: signed.Floating, Quantity: 50},
+			"cad":    {Model: signed.Floating},
+		},
+		Terms: map[string]signed.Terms{"cad": {Uses: "tokens", Cost: 21, Seat: signed.SeatPerson}},
 	}).Sign(reporttest.VendorKey)
 	if err != nil {
 		t.Fatal(err)
@@ -70,7 +78,8 @@ func TestHoldersOfUnitsAndIdleSeats(t *testing.T) {
 		t.Fatal(err)
 	}
 	list := a.Holders
-	if len(list) != 2 || list[0].Seats != 1 || list[1].Seats != 0 || list[0].Idle != "" || list[1].Idle != report.Unused {
+	if len(list) != 2 || list[0].Seats != 1 || list[1].Seats != 0 || list[0].Idle != "" ||
+		list[1].Idle != report.Unused {
 		t.Errorf("holders are %+v, want an active one with 1 seat and an unused one with 0", list)
 	}
 }
@@ -91,7 +100,14 @@ func TestHolders(t *testing.T) {
 	c.Do(reporttest.CheckIn(c.Request("dan", "cad")))
 	var got []report.Holder
 	for _, x := range h.List(ledger, c.Now) {
-		got = append(got, report.Holder{Lease: x.Lease, User: x.User, Since: x.Since, Sign: x.Sign, Idle: x.Idle, Elsewhere: x.Elsewhere})
+		got = append(got, report.Holder{
+			Lease:     x.Lease,
+			User:      x.User,
+			Since:     x.Since,
+			Sign:      x.Sign,
+			Idle:      x.Idle,
+			Elsewhere: x.Elsewhere,
+		})
 	}
 	late, now := reporttest.Epoch.Add(11*time.Hour), reporttest.Epoch.Add(12*time.Hour)
 	want := []report.Holder{

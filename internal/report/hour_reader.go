@@ -34,7 +34,7 @@ type hourReader struct {
 	notedMixed bool
 }
 
-// VisitHours visits the hourly statistics from a time to the report's end, except hours that overlap a gap. Each
+// visitHours visits the hourly statistics from a time to the report's end, except hours that overlap a gap. Each
 // series is visited in order of time. The Hour is valid only during the call.
 func (r *reportRun) visitHours(from time.Time, levels stats.Level, visit func(*stats.Hour)) error {
 	reader := &hourReader{reportRun: r, wantedLevels: levels, visit: visit, position: from}
@@ -102,7 +102,8 @@ func (r *hourReader) visitDay(date time.Time) error {
 	}
 	if err != nil {
 		if !r.entriesCover(date) {
-			r.notef("the statistics of %s can't be read%s", date.Format(time.DateOnly), r.unlessCustomer(": "+err.Error()))
+			r.notef("the statistics of %s can't be read%s",
+				date.Format(time.DateOnly), r.unlessCustomer(": "+err.Error()))
 		}
 		return nil
 	}
@@ -196,7 +197,12 @@ func (r *hourReader) compute(to time.Time) (err error) {
 	part := &reportRun{source: r.source, question: r.question, percent: r.percent, unitPools: r.unitPools}
 	part.question.From = r.position
 	part.question.To = to
-	aggregator := &stats.Aggregator{Span: part.question.Span, Levels: r.storedLevels, Covers: r.source.Covers, AfterHour: func(time.Time) error { return r.yield() }}
+	aggregator := &stats.Aggregator{
+		Span:      part.question.Span,
+		Levels:    r.storedLevels,
+		Covers:    r.source.Covers,
+		AfterHour: func(time.Time) error { return r.yield() },
+	}
 	if r.recent.Covers(r.position) && !part.isPastEnd(r.recent.From) {
 		r.noteStart(calc.Later(r.position, r.recent.From))
 		r.addRemarks(r.recent.Remarks, r.position, to)
@@ -285,7 +291,8 @@ func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
 		}
 		visible := scope.check(label)
 		r.poolFound = r.poolFound || visible
-		return visible && label.Level&r.storedLevels != 0 && (r.question.Product == "" || label.Product == r.question.Product)
+		return visible && label.Level&r.storedLevels != 0 &&
+			(r.question.Product == "" || label.Product == r.question.Product)
 	})
 	if err != nil || covers == nil {
 		return stored, err

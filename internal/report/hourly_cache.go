@@ -21,7 +21,9 @@ const (
 )
 
 // readDay returns a stored day's series of some levels that pass a filter. h may be nil.
-func (h *HourlyStats) readDay(dir string, date time.Time, levels stats.Level, own core.CustomerPools, keep func(*stats.Label) bool) (*stats.StoredDay, error) {
+func (h *HourlyStats) readDay(
+	dir string, date time.Time, levels stats.Level, own core.CustomerPools, keep func(*stats.Label) bool,
+) (*stats.StoredDay, error) {
 	info, err := os.Stat(stats.DayPath(dir, date))
 	if err != nil {
 		return nil, err

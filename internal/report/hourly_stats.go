@@ -42,7 +42,7 @@ type HourlyStats struct {
 	Outcomes *audit.Outcomes
 
 	dir string
-	// LastSeq is the last audit entry that was counted. snapshotWanted is the entry for which a seat snapshot is
+	// lastSeq is the last audit entry that was counted. snapshotWanted is the entry for which a seat snapshot is
 	// missing.
 	lastSeq, snapshotWanted atomic.Uint64
 	currentDays             atomic.Pointer[currentDays]
@@ -140,7 +140,12 @@ func (h *HourlyStats) start(source Source) error {
 				calc.FormatTime(resume), calc.FormatTime(run.From))
 		}
 	}
-	h.aggregator = &stats.Aggregator{Span: core.Span{From: resume}, Levels: stats.AllLevels, Visit: h.addHour, AfterHour: h.finishHour}
+	h.aggregator = &stats.Aggregator{
+		Span:      core.Span{From: resume},
+		Levels:    stats.AllLevels,
+		Visit:     h.addHour,
+		AfterHour: h.finishHour,
+	}
 	run.ledger = events.NewLedger(func(event *events.Event) {
 		if change, ok := stats.ChangeOf(event); ok {
 			h.advance(event.At)
@@ -185,7 +190,8 @@ func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
 	return h.save()
 }
 
-// readNewEntries processes the new audit entries. It stops before an audit entry that needs a seat snapshot which doesn't exist yet.
+// readNewEntries processes the new audit entries. It stops before an audit entry that needs a seat snapshot which
+// doesn't exist yet.
 func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 	run := h.run
 	snapshotsListed := false
@@ -230,7 +236,7 @@ func (h *HourlyStats) advance(to time.Time) {
 	h.recent.End = calc.Later(h.recent.End, to)
 }
 
-// AddHour puts an hour into its day.
+// addHour puts an hour into its day.
 func (h *HourlyStats) addHour(hour *stats.Hour) {
 	h.switchDay(hour.From.Truncate(time.Hour))
 	h.today.Add(hour)

@@ -51,15 +51,20 @@ func (n *node) restart() { n.figures = report.NewHourlyStats(n.Files.Dir) }
 func (n *node) upkeep() {
 	n.T.Helper()
 	n.Flush()
-	if err := n.figures.Update(n.State.View(), n.Files.Last(), n.State.View().ClockSetbacks(), context.Background().Err); err != nil {
+	if err := n.figures.Update(n.State.View(), n.Files.Last(), n.State.View().ClockSetbacks(),
+		context.Background().Err); err != nil {
 		n.T.Fatal(err)
 	}
 }
 
 func (n *node) source() report.Source {
 	return report.Source{
-		Path: n.Files.Dir, Last: n.Files.Last(), Now: n.Now, Setbacks: n.State.View().ClockSetbacks(), Figures: n.figures,
-		Yield: func(int) error { return nil },
+		Path:     n.Files.Dir,
+		Last:     n.Files.Last(),
+		Now:      n.Now,
+		Setbacks: n.State.View().ClockSetbacks(),
+		Figures:  n.figures,
+		Yield:    func(int) error { return nil },
 	}
 }
 
@@ -96,7 +101,7 @@ func (n *node) loseRows() {
 }
 
 func sited(pool, site string, size uint64) *fsmpb.Pool {
-	p := reporttest.Definition(pool, size)
+	p := reporttest.PoolDefinition(pool, size)
 	p.Site, p.TtlDefault = site, 24*3600
 	return p
 }
@@ -124,7 +129,13 @@ func TestStatisticsAreThoseOfTheEntries(t *testing.T) {
 		n.PutPool(sited("lab", "lyon", 2))
 		for range rapid.IntRange(10, 50).Draw(rt, "commands") {
 			n.Do(reporttest.RandomCommand(rt, n.Cluster))
-			n.Wait(rapid.SampledFrom([]time.Duration{0, time.Second, 7 * time.Minute, time.Hour, 11 * time.Hour}).Draw(rt, "wait"))
+			n.Wait(rapid.SampledFrom([]time.Duration{
+				0,
+				time.Second,
+				7 * time.Minute,
+				time.Hour,
+				11 * time.Hour,
+			}).Draw(rt, "wait"))
 			switch rapid.IntRange(0, 30).Draw(rt, "upkeep") {
 			case 0, 1:
 				n.upkeep()
@@ -229,8 +240,11 @@ func TestUsageOutlivesTheEntries(t *testing.T) {
 			}
 		}
 	}
-	a := answer(t, n.source(), report.Question{Span: core.Span{Pool: "lab", From: reporttest.Epoch.Add(9*time.Hour + 30*time.Minute)}})
-	if !a.From.Equal(reporttest.Epoch.Add(9*time.Hour)) || !strings.Contains(fmt.Sprint(a.Notes), "counts that whole hour") {
+	a := answer(t, n.source(), report.Question{
+		Span: core.Span{Pool: "lab", From: reporttest.Epoch.Add(9*time.Hour + 30*time.Minute)},
+	})
+	if !a.From.Equal(reporttest.Epoch.Add(9*time.Hour)) ||
+		!strings.Contains(fmt.Sprint(a.Notes), "counts that whole hour") {
 		t.Errorf("from %s: %q", a.From, a.Notes)
 	}
 }
@@ -245,7 +259,8 @@ func TestFromIsExact(t *testing.T) {
 		for _, s := range []report.Source{n.source(), n.rowsAlone()} {
 			a := answer(t, s, report.Question{Span: core.Span{Pool: "lab", From: from}})
 			// Two seats for half an hour of the 6.5 hours that are left of the day.
-			if p := a.Points[0]; p.Denials != 0 || p.Peak != 2 || p.Average != 1/6.5 || !a.From.Equal(from) || a.Notes != nil {
+			if p := a.Points[0]; p.Denials != 0 || p.Peak != 2 || p.Average != 1/6.5 || !a.From.Equal(from) ||
+				a.Notes != nil {
 				t.Errorf("from %s: %+v, %q", a.From, p, a.Notes)
 			}
 		}
@@ -345,7 +360,8 @@ func TestStatisticsRememberAGap(t *testing.T) {
 	if _, err := n.Files.Append(n.State.View()); err != nil {
 		t.Fatal(err)
 	}
-	if err := n.figures.Update(n.State.View(), n.Files.Last(), nil, t.Context().Err); err != nil || n.figures.NeedsSave() == 0 {
+	if err := n.figures.Update(n.State.View(), n.Files.Last(), nil, t.Context().Err); err != nil ||
+		n.figures.NeedsSave() == 0 {
 		t.Fatal("the figures went on without knowing who has seats", err)
 	}
 	for range 40 {
@@ -435,7 +451,8 @@ func TestDamagedStatistics(t *testing.T) {
 	}
 	n.loseRows()
 	a := answer(t, n.source(), q)
-	if !slices.Equal(a.Points, slices.Delete(want, 2, 3)) || !strings.Contains(fmt.Sprint(a.Notes), "2026-03-04 can't be read") {
+	if !slices.Equal(a.Points, slices.Delete(want, 2, 3)) ||
+		!strings.Contains(fmt.Sprint(a.Notes), "2026-03-04 can't be read") {
 		t.Errorf("without rows: %+v", a)
 	}
 }
@@ -447,7 +464,8 @@ func TestStatisticsAreBounded(t *testing.T) {
 	n.upkeep()
 	dir := filepath.Join(n.Files.Dir, "figures")
 	for i := 1; i < report.MaxDays; i++ {
-		if err := os.WriteFile(filepath.Join(dir, reporttest.Epoch.AddDate(0, 0, -i).Format(time.DateOnly)+".zip"), nil, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, reporttest.Epoch.AddDate(0, 0, -i).Format(time.DateOnly)+".zip"), nil,
+			0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -455,7 +473,8 @@ func TestStatisticsAreBounded(t *testing.T) {
 		n.RunHours(10, true)
 		n.upkeep()
 		days, _ := os.ReadDir(dir)
-		if len(days) != report.MaxDays || !strings.HasPrefix(days[0].Name(), reporttest.Epoch.AddDate(0, 0, oldest).Format(time.DateOnly)) {
+		if len(days) != report.MaxDays ||
+			!strings.HasPrefix(days[0].Name(), reporttest.Epoch.AddDate(0, 0, oldest).Format(time.DateOnly)) {
 			t.Errorf("%d days from %s", len(days), days[0].Name())
 		}
 	}
@@ -465,8 +484,13 @@ func TestStatisticsAreBounded(t *testing.T) {
 func TestCompactionChangesNoReport(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.PutPool(reporttest.Definition("design", 1))
-	lease := n.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "ann", Ttl: 300})).GetLease().Lease.Id
+	n.PutPool(reporttest.PoolDefinition("design", 1))
+	lease := n.Do(reporttest.Checkout(&fsmpb.Checkout{
+		Pool:    "design",
+		Product: "cad",
+		User:    "ann",
+		Ttl:     300,
+	})).GetLease().Lease.Id
 	if err := n.Files.Rotate(); err != nil {
 		t.Fatal(err)
 	}
@@ -482,7 +506,11 @@ func TestCompactionChangesNoReport(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.Request("bob", "cad")
-	questions := []report.Question{{By: "hour"}, {Kind: "denials"}, {Kind: "what-if", More: []int64{1}, Span: core.Span{Pool: "design"}}}
+	questions := []report.Question{{By: "hour"}, {Kind: "denials"}, {
+		Kind: "what-if",
+		More: []int64{1},
+		Span: core.Span{Pool: "design"},
+	}}
 	var want []*report.Answer
 	for _, q := range questions {
 		want = append(want, answer(t, n.rowsAlone(), q))
@@ -506,7 +534,10 @@ func TestCompactionChangesNoReport(t *testing.T) {
 	if c := want[1].Denials[0]; c.Requests != 51 || c.True != 1 {
 		t.Errorf("denials are %+v, want 51 with 1 true denial", c)
 	}
-	a := answer(t, n.rowsAlone(), report.Question{Kind: "holders", Span: core.Span{To: reporttest.Epoch.Add(3 * time.Hour)}})
+	a := answer(t, n.rowsAlone(), report.Question{
+		Kind: "holders",
+		Span: core.Span{To: reporttest.Epoch.Add(3 * time.Hour)},
+	})
 	if len(a.Holders) != 1 || !strings.Contains(fmt.Sprint(a.Notes), "renewed later") {
 		t.Errorf("holders are %+v, want one, and a note on compacted renewals", a)
 	}

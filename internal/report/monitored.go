@@ -46,11 +46,13 @@ func (r *reportRun) noteMonitored() {
 		// The report has not read any hourly statistics, which say when a pool was stale. It is valid without them.
 		scan := &reportRun{source: r.source, question: r.question, percent: r.percent, monitored: r.monitored}
 		if err := scan.visitHours(r.From, stats.PerPoolProduct, func(*stats.Hour) {}); err != nil {
-			r.notef("licet could not tell whether a monitored pool was stale in this period%s", r.unlessCustomer(": "+err.Error()))
+			r.notef("licet could not tell whether a monitored pool was stale in this period%s",
+				r.unlessCustomer(": "+err.Error()))
 		}
 	}
 	for _, server := range slices.Sorted(maps.Keys(lastUpdates)) {
-		r.notef("the pools of server %s are monitored, and were last updated at %s", server, calc.FormatTime(lastUpdates[server]))
+		r.notef("the pools of server %s are monitored, and were last updated at %s",
+			server, calc.FormatTime(lastUpdates[server]))
 	}
 	if r.monitored.polled {
 		r.notef("without its log (`licet observe --log`), licet can't see a monitored server's denials, " +

@@ -37,7 +37,11 @@ func TestStaleTimeIsUnknown(t *testing.T) {
 	live.State = n.State.View()
 	for name, source := range map[string]report.Source{"a node": live, "the rows": n.rowsAlone()} {
 		ask := func(kind, by string) *report.Answer {
-			a := reporttest.MustAnswer(t, source, report.Question{Kind: kind, By: by, Span: core.Span{Pool: "cae.fem", From: reporttest.Epoch, To: n.Now}})
+			a := reporttest.MustAnswer(t, source, report.Question{
+				Kind: kind,
+				By:   by,
+				Span: core.Span{Pool: "cae.fem", From: reporttest.Epoch, To: n.Now},
+			})
 			notes := fmt.Sprint(a.Notes)
 			if !strings.Contains(notes, "is unknown") ||
 				source.State != nil && !strings.Contains(notes, "cae are monitored, and were last updated") {
@@ -66,12 +70,19 @@ func TestStaleTimeIsUnknown(t *testing.T) {
 func TestRecommendationOnAMonitoredPool(t *testing.T) {
 	t.Parallel()
 	for busy, want := range map[uint64]string{
-		4: "full on 30 days, for about 60 hours in total", 3: "was never seen at capacity", 0: "can't tell how many seats",
+		4: "full on 30 days, for about 60 hours in total",
+		3: "was never seen at capacity",
+		0: "can't tell how many seats",
 	} {
 		n := newNode(t)
 		// A cap binds only jobs, and doesn't make the server full.
 		n.see(0, 0)
-		capped := &fsmpb.Pool{Name: "cae.fem", Contract: "own:cae.fem", Size: 5, Products: []*fsmpb.PoolProduct{{Name: "fem", Cap: 2}}}
+		capped := &fsmpb.Pool{
+			Name:     "cae.fem",
+			Contract: "own:cae.fem",
+			Size:     5,
+			Products: []*fsmpb.PoolProduct{{Name: "fem", Cap: 2}},
+		}
 		if o := n.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: capped}}}); o.Refusal != nil {
 			t.Fatalf("capping the pool was rejected: %v", o.Refusal)
 		}
@@ -80,7 +91,10 @@ func TestRecommendationOnAMonitoredPool(t *testing.T) {
 			n.see(busy, 2)
 			n.see(min(busy, 2), 21)
 		}
-		v := reporttest.MustAnswer(t, n.source(), report.Question{Kind: "verdict", Span: core.Span{Product: "fem", From: reporttest.Epoch}}).Verdicts[0]
+		v := reporttest.MustAnswer(t, n.source(), report.Question{
+			Kind: "verdict",
+			Span: core.Span{Product: "fem", From: reporttest.Epoch},
+		}).Verdicts[0]
 		if !strings.Contains(v.Sentence, want) || !strings.Contains(v.Why, "is only polled") || v.Drop != 0 {
 			t.Errorf("the recommendation is %+v, want %q, a warning about polling and no seats to drop", v, want)
 		}
@@ -93,7 +107,8 @@ func TestUnchangedObservationIsAHeartbeat(t *testing.T) {
 	n := newNode(t)
 	for i, want := range []bool{false, true, false, true} {
 		n.see(uint64(i/2), 0)
-		if row := n.State.View().WritesAfter(n.Files.Last()-1, 1)[0]; row.KindName() != "observe" || audit.Heartbeat(row) != want {
+		if row := n.State.View().WritesAfter(n.Files.Last()-1, 1)[0]; row.KindName() != "observe" ||
+			audit.Heartbeat(row) != want {
 			t.Errorf("observation %d: the row of kind %s is a heartbeat: %t", i, row.KindName(), !want)
 		}
 	}

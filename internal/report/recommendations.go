@@ -152,13 +152,16 @@ func (r *reportRun) readProductUsage() ([]*recommend.ProductUsage, error) {
 		slices.SortFunc(product.PoolUsages, func(a, b *recommend.PoolUsage) int { return cmp.Compare(a.Pool, b.Pool) })
 	}
 	return slices.DeleteFunc(list, func(product *recommend.ProductUsage) bool {
-		return len(product.PoolUsages) == 0 || r.question.Vendor != "" && product.VendorID != r.vendorID(r.question.Vendor)
+		return len(product.PoolUsages) == 0 ||
+			r.question.Vendor != "" && product.VendorID != r.vendorID(r.question.Vendor)
 	}), err
 }
 
 // readPoolUsage reads the hourly statistics of each product in each pool of seats, and in all pools
 // together. gaps is true if audit entries are missing.
-func (r *reportRun) readPoolUsage() (pools map[poolProduct]*recommend.PoolUsage, totals map[string]*recommend.DailyUsage, gaps bool, err error) {
+func (r *reportRun) readPoolUsage() (
+	pools map[poolProduct]*recommend.PoolUsage, totals map[string]*recommend.DailyUsage, gaps bool, err error,
+) {
 	pools = map[poolProduct]*recommend.PoolUsage{}
 	totals = map[string]*recommend.DailyUsage{}
 	levels := stats.PerPoolProduct | stats.PerProduct
@@ -277,7 +280,8 @@ func (r *reportRun) target() replay.Target {
 func (r *reportRun) markProtectedPools(products []*recommend.ProductUsage) {
 	for _, product := range products {
 		for _, pool := range product.PoolUsages {
-			pool.Protected = r.source.State != nil && slices.ContainsFunc(pool.ContractIDs(), r.source.State.ForbidsFewerSeats)
+			pool.Protected = r.source.State != nil &&
+				slices.ContainsFunc(pool.ContractIDs(), r.source.State.ForbidsFewerSeats)
 		}
 	}
 }

@@ -41,16 +41,52 @@ func DayRecordText(path string) (string, error) {
 // eventText names the kind, because a day record stores its number, and leaves out the fields that are empty.
 func eventText(e *events.Event, date time.Time) string {
 	kinds := map[events.Kind]string{
-		events.Granted: "granted", events.Denied: "denied", events.Queued: "queued", events.Returned: "returned", events.Defined: "defined",
-		events.Dequeued: "dequeued", events.SeatTimeUsed: "used", events.ServerQueued: "queued-there", events.ServerDequeued: "dequeued-there",
+		events.Granted:        "granted",
+		events.Denied:         "denied",
+		events.Queued:         "queued",
+		events.Returned:       "returned",
+		events.Defined:        "defined",
+		events.Dequeued:       "dequeued",
+		events.SeatTimeUsed:   "used",
+		events.ServerQueued:   "queued-there",
+		events.ServerDequeued: "dequeued-there",
 	}
 	text := fmt.Sprintf("  %s %s", e.At.Sub(date), kinds[e.Kind])
 	fields := []any{
-		"lease", e.Lease, "ticket", e.Ticket, "repeats", e.Repeats, "ms", e.Seats, "cost", e.Cost, "code", e.Code,
-		"size", e.Definition.GetPool().GetSize(), "site", e.Definition.GetPool().GetSite(),
-		"product", e.Product, "user", e.User, "client", e.Client, "count", e.Checkout.GetCount(),
-		"groups", e.Checkout.GetGroups(), "centre", e.Checkout.GetCostCentre(), "seat", e.Checkout.GetSeat(), "job", e.Checkout.GetJob(),
-		"numbers", e.LeaseRecord.GetSeatNumbers(),
+		"lease",
+		e.Lease,
+		"ticket",
+		e.Ticket,
+		"repeats",
+		e.Repeats,
+		"ms",
+		e.Seats,
+		"cost",
+		e.Cost,
+		"code",
+		e.Code,
+		"size",
+		e.Definition.GetPool().GetSize(),
+		"site",
+		e.Definition.GetPool().GetSite(),
+		"product",
+		e.Product,
+		"user",
+		e.User,
+		"client",
+		e.Client,
+		"count",
+		e.Checkout.GetCount(),
+		"groups",
+		e.Checkout.GetGroups(),
+		"centre",
+		e.Checkout.GetCostCentre(),
+		"seat",
+		e.Checkout.GetSeat(),
+		"job",
+		e.Checkout.GetJob(),
+		"numbers",
+		e.LeaseRecord.GetSeatNumbers(),
 	}
 	for field := range slices.Chunk(fields, 2) {
 		if !reflect.ValueOf(field[1]).IsZero() {
@@ -62,7 +98,11 @@ func eventText(e *events.Event, date time.Time) string {
 
 // Observed returns the parts of an hour in which a monitored pool was stale and full, and the hour's origin.
 func Observed(h *stats.Hour) (stale, full time.Duration, source string) {
-	sources := map[stats.Origin]string{stats.OriginLicet: "granted", stats.OriginMonitored: "observed", stats.OriginStale: "lost"}
+	sources := map[stats.Origin]string{
+		stats.OriginLicet:     "granted",
+		stats.OriginMonitored: "observed",
+		stats.OriginStale:     "lost",
+	}
 	return h.StaleTime(), time.Duration(h.FullMs&calc.Mask48) * time.Millisecond, sources[h.Origin]
 }
 

@@ -183,8 +183,8 @@ func releasedHour(h *stats.Hour) string {
 	return text
 }
 
-// A report silently falls back on the audit entries if it can't read a day record, so this test reads the day record itself. Page 0 of a
-// pool has its requests, and page 1 its seat time.
+// A report silently falls back on the audit entries if it can't read a day record, so this test reads the day record
+// itself. Page 0 of a pool has its requests, and page 1 its seat time.
 func TestDayRecordOfReleases(t *testing.T) {
 	t.Parallel()
 	for release, want := range map[string]string{"a773668": sheetOfA773668, "bebea40": sheetOfBebea40} {

@@ -24,11 +24,11 @@ import (
 // A line has the statistics of its own size, whatever size the pool had at the time.
 func TestWhatIfAcrossAResize(t *testing.T) {
 	t.Parallel()
-	r := reporttest.Firm(t)
+	r := reporttest.NewCompany(t)
 	r.AddSite("lyon", 1)
-	r.Work(2, 3, 0)
+	r.RunWorkdays(2, 3, 0)
 	r.AddSite("lyon", 3)
-	r.Work(1, 3, 0)
+	r.RunWorkdays(1, 3, 0)
 	for i, x := range r.Answer(report.Question{Kind: "what-if", More: []int64{-2, -1}, Span: core.Span{Pool: "lyon"}},
 		r.Files.Last()).Scenarios {
 		if x.Size != uint64(i+1) || x.Unmet != 3*(3-x.Size) {
@@ -41,10 +41,10 @@ func TestWhatIfAcrossAResize(t *testing.T) {
 func TestDayRecordsTellWhatEntriesDo(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		r := reporttest.Firm(t)
+		r := reporttest.NewCompany(t)
 		r.T = rt
-		r.PutPool(reporttest.Definition("design", 4))
-		r.PutPool(reporttest.Definition("lab", 2))
+		r.PutPool(reporttest.PoolDefinition("design", 4))
+		r.PutPool(reporttest.PoolDefinition("lab", 2))
 		figures := report.NewHourlyStats(r.Files.Dir)
 		for range 3 {
 			for range rapid.IntRange(1, 20).Draw(rt, "commands") {
@@ -57,7 +57,8 @@ func TestDayRecordsTellWhatEntriesDo(t *testing.T) {
 			if report.UpdateDayRecords(s) != nil {
 				rt.Fatal("no sheets")
 			}
-			if files, _ := filepath.Glob(filepath.Join(s.Path, "seat-hours", "*")); len(files) > 0 && rapid.Bool().Draw(rt, "damage") {
+			if files, _ := filepath.Glob(filepath.Join(s.Path, "seat-hours", "*")); len(files) > 0 &&
+				rapid.Bool().Draw(rt, "damage") {
 				if info, err := os.Stat(files[0]); err != nil || os.Truncate(files[0], info.Size()-9) != nil {
 					rt.Fatal(err)
 				}
@@ -81,10 +82,15 @@ func TestDayRecordsTellWhatEntriesDo(t *testing.T) {
 // Four seats at 876 a year cost 4 in ten hours. Those who used them share that.
 func TestCostCentresShareTheCost(t *testing.T) {
 	t.Parallel()
-	r := reporttest.Firm(t)
+	r := reporttest.NewCompany(t)
 	r.AddSite("lyon", 4)
 	for i, centre := range []string{"r&d", "R&D", "Sales"} {
-		r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lyon", Product: "cad", User: fmt.Sprint("user", i), CostCentre: centre}))
+		r.Do(reporttest.Checkout(&fsmpb.Checkout{
+			Pool:       "lyon",
+			Product:    "cad",
+			User:       fmt.Sprint("user", i),
+			CostCentre: centre,
+		}))
 	}
 	r.Wait(10 * time.Hour)
 	s := r.Source()
@@ -98,17 +104,20 @@ func TestCostCentresShareTheCost(t *testing.T) {
 // R4
 func TestForgottenPeopleLeaveTheDenials(t *testing.T) {
 	t.Parallel()
-	r := reporttest.Firm(t)
+	r := reporttest.NewCompany(t)
 	r.AddSite("lyon", 1)
-	r.Work(4, 2, 0)
+	r.RunWorkdays(4, 2, 0)
 	if err := report.UpdateDayRecords(r.Source()); err != nil {
 		t.Fatal(err)
 	}
-	if err := report.EraseDayRecords(r.Files.Dir, trail.EraserOf([]string{"user1"}, nil), 0, t.Context().Err); err != nil {
+	if err := report.EraseDayRecords(r.Files.Dir, trail.EraserOf([]string{"user1"}, nil), 0,
+		t.Context().Err); err != nil {
 		t.Fatal(err)
 	}
 	a := r.Answer(report.Question{
-		Kind: "denials", By: "user", Span: core.Span{From: reporttest.Epoch.Add(16 * time.Hour), To: reporttest.Epoch.Add(64 * time.Hour)},
+		Kind: "denials",
+		By:   "user",
+		Span: core.Span{From: reporttest.Epoch.Add(16 * time.Hour), To: reporttest.Epoch.Add(64 * time.Hour)},
 	}, r.Files.Last())
 	if len(a.Denials) != 1 || !strings.HasPrefix(a.Denials[0].Of, "forgotten-") || a.Denials[0].True != 2 {
 		t.Errorf("denials are %+v, want 2 true denials of one forgotten user", a.Denials)

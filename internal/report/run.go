@@ -112,7 +112,13 @@ func (r *reportRun) noteRemarks() {
 // runPart calls read with a separate reportRun for one span, and adds that run's notes to this report. Meanwhile, the
 // progress moves from its current value to donePercent.
 func (r *reportRun) runPart(span core.Span, donePercent int, read func(*reportRun) error) error {
-	part := &reportRun{source: r.source, question: r.question, visiblePools: map[string]bool{}, unitPools: r.unitPools, monitored: r.monitored}
+	part := &reportRun{
+		source:       r.source,
+		question:     r.question,
+		visiblePools: map[string]bool{},
+		unitPools:    r.unitPools,
+		monitored:    r.monitored,
+	}
 	before := r.percent
 	part.question.Span = span
 	part.source.Yield = func(percent int) error {

@@ -29,7 +29,8 @@ func (r *reportRun) listSnapshots() {
 // report's end.
 func (r *reportRun) snapshotFrom(seq uint64) *audit.Save {
 	i := slices.IndexFunc(r.snapshots, func(s audit.Save) bool { return s.Row >= seq })
-	if i < 0 || r.isPastEnd(calc.TimeFromMs(r.snapshots[i].WallMs)) || r.source.Last != 0 && r.snapshots[i].Row > r.source.Last {
+	if i < 0 || r.isPastEnd(calc.TimeFromMs(r.snapshots[i].WallMs)) ||
+		r.source.Last != 0 && r.snapshots[i].Row > r.source.Last {
 		return nil
 	}
 	return &r.snapshots[i]
@@ -68,7 +69,8 @@ func (r *reportRun) seek(needed time.Time) error {
 		r.seekInTrimmedTrail(first, needed)
 	}
 	for i, snapshot := range r.snapshots {
-		if snapshot.Row >= r.startAfter && snapshot.Row <= r.source.Last && calc.TimeFromMs(snapshot.WallMs).Before(needed) {
+		if snapshot.Row >= r.startAfter && snapshot.Row <= r.source.Last &&
+			calc.TimeFromMs(snapshot.WallMs).Before(needed) {
 			r.pendingSnapshot = &r.snapshots[i]
 		}
 	}
@@ -90,7 +92,9 @@ func (r *reportRun) seekInTrimmedTrail(first *trail.Write, needed time.Time) {
 	} else if at := calc.TimeFromMs(r.pendingSnapshot.WallMs); at.After(needed) {
 		r.From = calc.Later(r.question.From, at)
 		r.question.From = r.From
-		r.remarkf(time.Time{}, at, "the report knows nothing before %s: older history was deleted, or this node never had it", calc.FormatTime(at))
+		r.remarkf(time.Time{}, at,
+			"the report knows nothing before %s: older history was deleted, or this node never had it",
+			calc.FormatTime(at))
 	}
 }
 
@@ -181,7 +185,8 @@ func (r *reportRun) skipToSnapshot(seq uint64, next time.Time, why, advice strin
 	until, caveat := r.effectOfBreak(next)
 	r.addRemark(core.Remark{
 		From: from, To: next, Gap: true, Lasts: until,
-		Text: fmt.Sprintf("%s from %s to %s; the report leaves that time out%s%s", why, calc.FormatTime(from), calc.FormatTime(next), caveat, advice),
+		Text: fmt.Sprintf("%s from %s to %s; the report leaves that time out%s%s",
+			why, calc.FormatTime(from), calc.FormatTime(next), caveat, advice),
 	})
 }
 

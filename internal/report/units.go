@@ -26,7 +26,8 @@ func (r *reportRun) rememberPools(ledger *events.Ledger) {
 	}
 	for name, pool := range core.OnlyPools(r.source.ownPools, ledger.Pools) {
 		// An earlier pool of this name may have been another customer's.
-		foreign := r.source.ownPools != nil && r.source.State.CustomerOf(pool.Pool.Contract) != r.source.State.Customer()
+		foreign := r.source.ownPools != nil &&
+			r.source.State.CustomerOf(pool.Pool.Contract) != r.source.State.Customer()
 		if pool.Stock.GetUnits() != "" && !pool.Deleted && !foreign {
 			r.unitPools[name] = pool.Stock
 		}
@@ -52,7 +53,9 @@ func unitPoolsOf(view *fsm.View) map[string]*fsmpb.Stock {
 // noteUnits says which of the pools in an answer count units (rule U2).
 func (r *reportRun) noteUnits() {
 	for _, name := range slices.Sorted(maps.Keys(r.unitPools)) {
-		shown := r.source.Covers == nil || slices.ContainsFunc(r.Points, func(p stats.Point) bool { return p.Pool == name })
+		shown := r.source.Covers == nil || slices.ContainsFunc(r.Points, func(p stats.Point) bool {
+			return p.Pool == name
+		})
 		costs := base.QuantitiesFromProto(r.unitPools[name].Costs)
 		otherPool := cmp.Or(r.question.Pool, name) != name || r.question.Pool == "" && !shown
 		otherProduct := r.question.Product != "" && costs.Get(r.question.Product) == 0
@@ -63,6 +66,7 @@ func (r *reportRun) noteUnits() {
 		for _, cost := range costs {
 			perProduct = append(perProduct, fmt.Sprint(cost.Name, " ", cost.N))
 		}
-		r.notef("the numbers for pool %s are units, not seats (units per seat: %s)", name, strings.Join(perProduct, ", "))
+		r.notef("the numbers for pool %s are units, not seats (units per seat: %s)",
+			name, strings.Join(perProduct, ", "))
 	}
 }

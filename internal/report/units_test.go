@@ -20,11 +20,15 @@ import (
 // U1, U2: reports count in units and know the product, in a pool of two purchases.
 func TestReportsOfUnits(t *testing.T) {
 	t.Parallel()
-	r := reporttest.Firm(t)
+	r := reporttest.NewCompany(t)
 	for id, revision := range map[string]uint64{"acme": 2, "more": 1} {
 		document, err := (&signed.Contract{
-			ID: id, Revision: revision, Customer: "Acme", Email: "it@example.com", Start: reporttest.Epoch.AddDate(0, -1, 0),
-			Expiry: reporttest.Epoch.AddDate(5, 0, 0),
+			ID:       id,
+			Revision: revision,
+			Customer: "Acme",
+			Email:    "it@example.com",
+			Start:    reporttest.Epoch.AddDate(0, -1, 0),
+			Expiry:   reporttest.Epoch.AddDate(5, 0, 0),
 			Products: map[string]signed.Product{
 				"tokens": {Model: signed.Floating, Quantity: 50}, "cad": {Model: signed.Floating},
 				"sim": {Model: signed.Floating},
@@ -45,7 +49,8 @@ func TestReportsOfUnits(t *testing.T) {
 	for range days {
 		var leases []uint64
 		for i, product := range []string{"sim", "sim", "cad"} {
-			if got := r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "cae", Product: product, User: fmt.Sprint("user", i)})).GetLease(); got != nil {
+			if got := r.Do(reporttest.Checkout(
+				&fsmpb.Checkout{Pool: "cae", Product: product, User: fmt.Sprint("user", i)})).GetLease(); got != nil {
 				leases = append(leases, got.Lease.Id)
 			}
 		}
@@ -61,13 +66,18 @@ func TestReportsOfUnits(t *testing.T) {
 	a := r.Answer(report.Question{
 		Kind: "usage", By: "all", Per: "product", Span: core.Span{From: r.Now.Add(-22 * time.Hour)},
 	}, r.Files.Last())
-	if i := slices.IndexFunc(a.Points, func(p stats.Point) bool { return p.Product == "sim" }); i < 0 || a.Points[i].Peak != 84 {
+	if i := slices.IndexFunc(a.Points, func(p stats.Point) bool { return p.Product == "sim" }); i < 0 ||
+		a.Points[i].Peak != 84 {
 		t.Errorf("usage: %+v", a.Points)
 	}
 	if !slices.Contains(a.Notes, "the numbers for pool cae are units, not seats (units per seat: cad 21, sim 42)") {
 		t.Errorf("notes: %q", a.Notes)
 	}
-	a = r.Answer(report.Question{Kind: "what-if", More: []int64{4, 5}, Span: core.Span{Pool: "cae", From: reporttest.Epoch}}, r.Files.Last())
+	a = r.Answer(report.Question{
+		Kind: "what-if",
+		More: []int64{4, 5},
+		Span: core.Span{Pool: "cae", From: reporttest.Epoch},
+	}, r.Files.Last())
 	for _, x := range a.Scenarios {
 		if want := map[int64]uint64{0: days, 4: days, 5: 0}[x.More]; x.Unmet != want || len(a.Scenarios) != 3 {
 			t.Errorf("what-if: %+v", a.Scenarios)
@@ -88,13 +98,16 @@ func TestReportsOfUnits(t *testing.T) {
 // U2, R2: a renewal that moves a seat to another cost is no mere heartbeat, so reports follow it.
 func TestReportsFollowAChangeOfCost(t *testing.T) {
 	t.Parallel()
-	r := reporttest.Firm(t)
+	r := reporttest.NewCompany(t)
 	for i, id := range []string{"more", "acme"} {
 		document, err := (&signed.Contract{
 			ID: id, Revision: 2, Customer: "Acme", Email: "it@example.com", Start: reporttest.Epoch.AddDate(0, -1, 0),
-			Expiry:   r.Now.AddDate(0, 0, []int{900, 2}[i]),
-			Products: map[string]signed.Product{"tokens": {Model: signed.Floating, Quantity: 50}, "cad": {Model: signed.Floating}},
-			Terms:    map[string]signed.Terms{"cad": {Uses: "tokens", Cost: []uint64{30, 20}[i]}},
+			Expiry: r.Now.AddDate(0, 0, []int{900, 2}[i]),
+			Products: map[string]signed.Product{
+				"tokens": {Model: signed.Floating, Quantity: 50},
+				"cad":    {Model: signed.Floating},
+			},
+			Terms: map[string]signed.Terms{"cad": {Uses: "tokens", Cost: []uint64{30, 20}[i]}},
 		}).Sign(reporttest.VendorKey)
 		if err != nil {
 			t.Fatal(err)
@@ -118,7 +131,12 @@ func TestReportsFollowAChangeOfCost(t *testing.T) {
 	}
 	r.Wait(time.Hour)
 	r.Do(reporttest.CheckIn(lease.Id))
-	a := r.Answer(report.Question{Kind: "usage", By: "all", Per: "product", Span: core.Span{From: reporttest.Epoch}}, r.Files.Last())
+	a := r.Answer(report.Question{
+		Kind: "usage",
+		By:   "all",
+		Per:  "product",
+		Span: core.Span{From: reporttest.Epoch},
+	}, r.Files.Last())
 	if len(a.Points) != 1 || a.Points[0].Peak != 30 {
 		t.Errorf("usage: %+v", a.Points)
 	}

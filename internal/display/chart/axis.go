@@ -60,7 +60,10 @@ func maxTime(a, b time.Time) time.Time {
 // value.
 func countAxis(name string, highest uint64) chartdraw.YAxis {
 	interval, _ := axisScale(highest+1, 10)
-	axis := chartdraw.YAxis{Name: name, GridMajorStyle: chartdraw.Style{StrokeColor: grey.WithAlpha(50), StrokeWidth: 1}}
+	axis := chartdraw.YAxis{
+		Name:           name,
+		GridMajorStyle: chartdraw.Style{StrokeColor: grey.WithAlpha(50), StrokeWidth: 1},
+	}
 	for n := uint64(0); n <= highest+interval; n += interval {
 		axis.Ticks = append(axis.Ticks, chartdraw.Tick{Value: float64(n), Label: noun.Number(n)})
 	}

@@ -84,7 +84,12 @@ func (c *Bars) Figure() *Figure {
 		figure.Boxes = append(figure.Boxes,
 			Box{Class: "track", Width: 100, Y: y + 21, Height: 12},
 			Box{Class: class, Width: x(bar.Value), Y: y + 21, Height: 12})
-		figure.Texts = append(figure.Texts, Text{Class: "name", Text: name, Y: y + 15}, Text{Class: "end", Text: value, X: 100, Y: y + 15})
+		figure.Texts = append(figure.Texts, Text{Class: "name", Text: name, Y: y + 15}, Text{
+			Class: "end",
+			Text:  value,
+			X:     100,
+			Y:     y + 15,
+		})
 		figure.addSpot(Box{Width: 100, Y: y, Height: row}, y, name, c.Unit+": "+value)
 	}
 	return figure

@@ -24,7 +24,9 @@ func TestPictureLeavesAGapEmpty(t *testing.T) {
 // A group has a row for each reason, and one bar.
 func TestDenialsAddUpTheirGroups(t *testing.T) {
 	counts := []*replay.DenialCount{{Of: "ann", Requests: 1}, {Of: "ann", Requests: 2}, {Of: "bob", Requests: 4}}
-	if got, want := Denials(counts, "user").Bars, []Bar{{Name: "bob", Value: 4}, {Name: "ann", Value: 3}}; !slices.Equal(got, want) {
+	if got, want := Denials(counts,
+		"user").Bars, []Bar{{Name: "bob", Value: 4}, {Name: "ann", Value: 3}}; !slices.Equal(
+		got, want) {
 		t.Errorf("by user, the longest first: %v", got)
 	}
 	if got := Denials(counts, "day").Bars; got[0].Name != "ann" {

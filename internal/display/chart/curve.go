@@ -54,7 +54,12 @@ func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Fig
 	left := func(seats uint64) Percent { return (100 - width) * Percent(seats-first) / Percent(max(span, 5)) }
 	interval, _ = axisScale(span+1, 9)
 	for n := (first + interval - 1) / interval * interval; n <= first+span; n += interval {
-		figure.Texts = append(figure.Texts, Text{Class: "middle", Text: formatTick(n), X: left(n) + width/2, Y: bottom + 18})
+		figure.Texts = append(figure.Texts, Text{
+			Class: "middle",
+			Text:  formatTick(n),
+			X:     left(n) + width/2,
+			Y:     bottom + 18,
+		})
 	}
 	for _, scenario := range points {
 		column := Box{Class: "peak", X: left(scenario.Size) + width/10, Width: width * 0.8, Y: y(height(scenario))}

@@ -12,7 +12,12 @@ import (
 
 func hoursFrom(from time.Time, n int) (hours []stats.Point) {
 	for i := range n {
-		hours = append(hours, stats.Point{From: from.Add(time.Duration(i) * time.Hour), Peak: 4, Average: 2.5, Size: 10})
+		hours = append(hours, stats.Point{
+			From:    from.Add(time.Duration(i) * time.Hour),
+			Peak:    4,
+			Average: 2.5,
+			Size:    10,
+		})
 	}
 	return hours
 }
@@ -57,7 +62,8 @@ func TestTimelineSumsTheReadersDays(t *testing.T) {
 		hours[i].Size = 12
 	}
 	f := Timeline(slices.Delete(hours, 3*24, 4*24), zone(t, "Europe/Paris"), "unit")
-	if got := strings.Join(f.Spots[1].Words, "|"); got != "Tue 3 Mar 2026|peak 10 of 10|2.5 on average|3 denials" || len(f.Spots) != 6 {
+	if got := strings.Join(f.Spots[1].Words, "|"); got != "Tue 3 Mar 2026|peak 10 of 10|2.5 on average|3 denials" ||
+		len(f.Spots) != 6 {
 		t.Errorf("%d days, the second with %s", len(f.Spots), got)
 	}
 	if len(f.Lines) != 4 || f.Lines[0].X2 >= f.Lines[1].X1 || f.Lines[3].Y1 >= f.Lines[1].Y1 {
@@ -78,8 +84,10 @@ func TestWeekLeavesUnknownHoursEmpty(t *testing.T) {
 	}
 	week[9].Hours, week[10].Hours, week[10].Average, week[10].Denials = 1, 1, 3, 2
 	f := Week(week, "seat")
-	if len(f.Spots) != 2 || len(f.Dots) != 1 || f.Boxes[9].Shade != 0.1 || f.Boxes[10].Shade != 1 || f.Boxes[11].Class != "cell unknown" {
-		t.Errorf("got spots %+v, dots %+v and cells %+v; want 2 spots, 1 dot, and a light, a dark and an unknown cell", f.Spots, f.Dots, f.Boxes[9:12])
+	if len(f.Spots) != 2 || len(f.Dots) != 1 || f.Boxes[9].Shade != 0.1 || f.Boxes[10].Shade != 1 ||
+		f.Boxes[11].Class != "cell unknown" {
+		t.Errorf("got spots %+v, dots %+v and cells %+v; want 2 spots, 1 dot, and a light, a dark and an unknown cell",
+			f.Spots, f.Dots, f.Boxes[9:12])
 	}
 }
 

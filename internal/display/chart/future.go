@@ -108,7 +108,8 @@ func (f *forecastFigure) addRow(forecast stats.Forecast) {
 	f.Texts = append(f.Texts,
 		Text{Class: "name", Text: name, Y: y + 15},
 		Text{Class: class, Text: outlook, X: 100, Y: y + 15})
-	f.addSpot(Box{Width: 100, Y: y, Height: height}, y, name, outlook, fmt.Sprintf("recent peak %d of %d", forecast.Peak, forecast.Size))
+	f.addSpot(Box{Width: 100, Y: y, Height: height}, y, name, outlook,
+		fmt.Sprintf("recent peak %d of %d", forecast.Peak, forecast.Size))
 }
 
 // addTimeAxis labels up to seven months, or weeks if the forecast is short. Narrow screens leave out every other one.

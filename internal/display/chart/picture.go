@@ -10,9 +10,10 @@ import (
 
 // People who confuse red and green can tell these colours apart.
 var (
-	blue, vermilion, grey = drawing.ColorFromHex("0072b2"), drawing.ColorFromHex("d55e00"), drawing.ColorFromHex("555555")
-	dashes                = []float64{6, 4}
-	lineColours           = []drawing.Color{
+	blue, vermilion, grey = drawing.ColorFromHex("0072b2"), drawing.ColorFromHex("d55e00"), drawing.ColorFromHex(
+		"555555")
+	dashes      = []float64{6, 4}
+	lineColours = []drawing.Color{
 		blue, drawing.ColorFromHex("009e73"), drawing.ColorFromHex("cc79a7"), drawing.ColorFromHex("e69f00"),
 		drawing.ColorFromHex("56b4e9"), grey,
 	}
@@ -40,7 +41,13 @@ func (p Picture) Draw(w io.Writer, format Format, notes []string) error {
 	chart.Height = 480 + noteHeight*len(notes)
 	chart.TitleStyle.FontSize = 14
 	chart.TitleStyle.FontColor = drawing.ColorBlack
-	chart.Background.Padding = chartdraw.Box{Top: 70, Left: 25, Right: 30, Bottom: 15 + noteHeight*len(notes), IsSet: true}
+	chart.Background.Padding = chartdraw.Box{
+		Top:    70,
+		Left:   25,
+		Right:  30,
+		Bottom: 15 + noteHeight*len(notes),
+		IsSet:  true,
+	}
 	if chart.XAxis.TickStyle.TextRotationDegrees != 0 {
 		chart.Background.Padding.Right = 100
 	}

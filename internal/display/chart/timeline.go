@@ -232,7 +232,9 @@ func (t *timeline) addColumn(i int, point stats.Point) {
 	addBar("peak", t.y(float64(point.Peak)), plotBottom)
 	addBar("mean", t.y(point.Average), plotBottom)
 	tooltip := []string{
-		t.step.title(point.From), fmt.Sprintf("peak %d of %d", point.Peak, point.Size), formatDecimal(point.Average, 1) + " on average",
+		t.step.title(point.From),
+		fmt.Sprintf("peak %d of %d", point.Peak, point.Size),
+		formatDecimal(point.Average, 1) + " on average",
 	}
 	if point.Denials > 0 {
 		height := max(2, (stripBottom-stripTop)*float64(point.Denials)/float64(t.maxDenials))

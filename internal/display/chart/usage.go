@@ -39,7 +39,9 @@ func Usage(points []stats.Point, step time.Duration, split stats.Split) Picture 
 		chart.Series = append(chart.Series, stepLine("in use", style, line, step, peak)...)
 		if line[0].Size > 0 {
 			style = chartdraw.Style{StrokeColor: grey, StrokeWidth: 1.5, StrokeDashArray: dashes}
-			chart.Series = append(chart.Series, stepLine("size", style, line, step, func(p stats.Point) uint64 { return p.Size })...)
+			chart.Series = append(chart.Series, stepLine("size", style, line, step, func(p stats.Point) uint64 {
+				return p.Size
+			})...)
 		}
 		chart.Series = append(chart.Series, denialDots(line, step)...)
 	}
@@ -72,8 +74,13 @@ func stepLine(
 // denialDots mark when checkouts were denied.
 func denialDots(line []stats.Point, step time.Duration) []chartdraw.Series {
 	dots := chartdraw.ContinuousSeries{
-		Name:  "denials",
-		Style: chartdraw.Style{StrokeColor: vermilion.WithAlpha(1), StrokeWidth: 0.01, DotColor: vermilion, DotWidth: 4},
+		Name: "denials",
+		Style: chartdraw.Style{
+			StrokeColor: vermilion.WithAlpha(1),
+			StrokeWidth: 0.01,
+			DotColor:    vermilion,
+			DotWidth:    4,
+		},
 	}
 	for _, point := range line {
 		if point.Denials > 0 {
@@ -90,7 +97,8 @@ func denialDots(line []stats.Point, step time.Duration) []chartdraw.Series {
 // splitIntoLines groups sorted points by pool, product and site, with the busiest group first.
 func splitIntoLines(points []stats.Point) (lines [][]stats.Point) {
 	for i, point := range points {
-		if i == 0 || point.Pool != points[i-1].Pool || point.Product != points[i-1].Product || point.Site != points[i-1].Site {
+		if i == 0 || point.Pool != points[i-1].Pool || point.Product != points[i-1].Product ||
+			point.Site != points[i-1].Site {
 			lines = append(lines, nil)
 		}
 		lines[len(lines)-1] = append(lines[len(lines)-1], point)
@@ -114,7 +122,9 @@ func Forecast(days []stats.Point, list []stats.Forecast, split stats.Split) Pict
 	if next.Exhausted == nil {
 		return Usage(days, 24*time.Hour, split)
 	}
-	days = slices.DeleteFunc(slices.Clone(days), func(p stats.Point) bool { return p.Pool != next.Pool || p.Product != next.Product })
+	days = slices.DeleteFunc(slices.Clone(days), func(p stats.Point) bool {
+		return p.Pool != next.Pool || p.Product != next.Product
+	})
 	chart := Usage(days, 24*time.Hour, split).chart
 	chart.Title = reportnoun.Whose(split, days[0]) + ": all seats will be in use around " +
 		next.Exhausted.Format(time.DateOnly)

@@ -77,8 +77,9 @@ func LogPeriod(result *logreport.Report) string {
 
 // LogAim states what the recommendations for a log are based on.
 func LogAim(t replay.Target) string {
-	return fmt.Sprintf("licet recommends the fewest seats with which at most %g %% of the requests in the last 12 months "+
-		"would have gone without a seat for more than 10 minutes. The last 13 weeks must meet that target too.",
+	return fmt.Sprintf(
+		"licet recommends the fewest seats with which at most %g %% of the requests in the last 12 months "+
+			"would have gone without a seat for more than 10 minutes. The last 13 weeks must meet that target too.",
 		float64(t.MissedPerThousand)/10)
 }
 

@@ -37,7 +37,9 @@ var Verdicts = newTable([]column[recommendation]{
 	{"price", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.Price)) }},
 	{"cost", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.Cost)) }},
 	{"saving", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.Saving)) }},
-	{"unused cost", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.UnusedCost)) }},
+	{"unused cost", inList | ifUsed, "", func(x recommendation) any {
+		return showIf(x.Price > 0, twoDecimals(x.UnusedCost))
+	}},
 })
 
 // twoDecimals formats a number with two decimals, as amounts of money and their inputs need.
@@ -75,7 +77,8 @@ var pricePattern = lazy.Regexp(`^(\d{1,9})(?:[.,](\d\d?))?$`)
 func Cents(text string) (uint64, error) {
 	match := pricePattern().FindStringSubmatch(strings.Join(strings.Fields(text), ""))
 	if match == nil {
-		return 0, fmt.Errorf("%.40q is not a price such as 4200 or 4200.50, without a currency or a thousands separator", text)
+		return 0, fmt.Errorf(
+			"%.40q is not a price such as 4200 or 4200.50, without a currency or a thousands separator", text)
 	}
 	cents := (match[2] + "00")[:2]
 	return strconv.ParseUint(match[1]+cents, 10, 64)
@@ -151,7 +154,12 @@ func Curves(list []recommend.Recommendation) (header []string, rows [][]string) 
 		for _, pool := range product.Pools {
 			for _, point := range cmp.Or(pool.Trial, new(recommend.Trial)).Curve {
 				points = append(points, point)
-				subjects = append(subjects, []string{Judged(product), pool.Pool, scenarioLabel(pool, point, "advised"), Mark(pool, point)})
+				subjects = append(subjects, []string{
+					Judged(product),
+					pool.Pool,
+					scenarioLabel(pool, point, "advised"),
+					Mark(pool, point),
+				})
 			}
 		}
 	}

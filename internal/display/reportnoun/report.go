@@ -51,7 +51,9 @@ func subjectColumns[T any](split stats.Split, pointOf func(T) point) noun.Table[
 	case stats.BySite:
 		return newTable([]column[T]{{"site", inList, "", func(x T) any { return pointOf(x).Site }}})
 	case stats.Total:
-		return newTable([]column[T]{{"product", inList, "", func(x T) any { return cmp.Or(pointOf(x).Product, "all") }}})
+		return newTable([]column[T]{{"product", inList, "", func(x T) any {
+			return cmp.Or(pointOf(x).Product, "all")
+		}}})
 	case stats.ByProduct:
 		return newTable([]column[T]{pool, {"product", inList, "", func(x T) any { return pointOf(x).Product }}})
 	}
@@ -67,7 +69,9 @@ func Denials(by string) noun.Table[denial] {
 	}
 	return newTable([]column[denial]{
 		{by, groupShown, "", func(x denial) any { return x.Of }},
-		{"reason", inList, "Reason", func(x denial) any { return codeWithText(string(x.Reason), noun.Spoken(x.Reason)) }},
+		{"reason", inList, "Reason", func(x denial) any {
+			return codeWithText(string(x.Reason), noun.Spoken(x.Reason))
+		}},
 		{"requests|denials", inList, "Denials", func(x denial) any { return x.Requests }},
 		{"true|true denials", inList, "True denials", func(x denial) any { return x.True }},
 		{"later|served later", inList, "Served within 10 minutes", func(x denial) any { return x.Later }},
@@ -165,10 +169,14 @@ var Scenarios = newTable([]column[scenario]{
 	{"denials", inList, "Denials", func(x scenario) any { return x.Denials }},
 	{"vanished|denials avoided", inList, "", func(x scenario) any { return x.Vanished }},
 	{"waited|served from queue", inList, "Served from the queue", func(x scenario) any { return x.Waited }},
-	{"average wait", inList, "", func(x scenario) any { return time.Duration(x.Wait * float64(time.Second)).Round(time.Second) }},
+	{"average wait", inList, "", func(x scenario) any {
+		return time.Duration(x.Wait * float64(time.Second)).Round(time.Second)
+	}},
 	{"", inConsole, "Average wait in minutes", func(x scenario) any { return x.Wait / 60 }},
 	{"hours lost|hours waited", inList, "Hours that users wait", func(x scenario) any { return x.PeopleWait / 3600 }},
-	{"held|blocked by rules", inList | ifUsed, "Blocked by rules", func(x scenario) any { return showIf(x.Held > 0, x.Held) }},
+	{"held|blocked by rules", inList | ifUsed, "Blocked by rules", func(x scenario) any {
+		return showIf(x.Held > 0, x.Held)
+	}},
 	{"jobs", inList | ifUsed, "Jobs", func(x scenario) any { return showIf(x.Jobs > 0, x.Jobs) }},
 	{"job minutes|job wait (min)", inList | ifUsed, "Average job wait in minutes", func(x scenario) any {
 		return showIf(x.Jobs > 0, x.JobWait/60)

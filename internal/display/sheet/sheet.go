@@ -44,19 +44,63 @@ var workbookParts = []struct{ name, text string }{
 	{"xl/workbook.xml", `<workbook xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main" ` +
 		`xmlns:r="http://schemas.openxmlformats.org/officeDocument/2006/relationships">` +
 		`<sheets><sheet name="licet" sheetId="1" r:id="rId1"/></sheets></workbook>`},
-	{"xl/_rels/workbook.xml.rels", `<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships">` +
-		`<Relationship Id="rId1" ` +
-		`Type="http://schemas.openxmlformats.org/officeDocument/2006/relationships/worksheet" ` +
-		`Target="worksheets/sheet1.xml"/></Relationships>`},
+	{
+		"xl/_rels/workbook.xml.rels",
+		`<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships">` +
+			`<Relationship Id="rId1" ` +
+			`Type="http://schemas.openxmlformats.org/officeDocument/2006/relationships/worksheet" ` +
+			`Target="worksheets/sheet1.xml"/></Relationships>`,
+	},
 }
 
 // textColumns are the lower-case headers of the columns that hold names or free text. Their cells stay text even if
 // they look like numbers, because 4100.1 and 4100.10 are different cost centres.
 var textColumns = []string{
-	"account", "actor", "area", "asked by", "by", "client", "contract", "cost centre", "customer", "feature", "for", "from node",
-	"group", "host", "id", "instance", "job", "leader", "limit", "machine", "member", "name", "node", "note", "of", "person",
-	"pool", "pools", "product", "products", "program", "project", "reason", "reservation", "seat", "server", "site", "subject",
-	"taken by", "to", "user", "vendor", "version", "webhook", "who waits",
+	"account",
+	"actor",
+	"area",
+	"asked by",
+	"by",
+	"client",
+	"contract",
+	"cost centre",
+	"customer",
+	"feature",
+	"for",
+	"from node",
+	"group",
+	"host",
+	"id",
+	"instance",
+	"job",
+	"leader",
+	"limit",
+	"machine",
+	"member",
+	"name",
+	"node",
+	"note",
+	"of",
+	"person",
+	"pool",
+	"pools",
+	"product",
+	"products",
+	"program",
+	"project",
+	"reason",
+	"reservation",
+	"seat",
+	"server",
+	"site",
+	"subject",
+	"taken by",
+	"to",
+	"user",
+	"vendor",
+	"version",
+	"webhook",
+	"who waits",
 }
 
 // writeTable writes rows as worksheet XML. The first row has the headers.

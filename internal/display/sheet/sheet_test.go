@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// What spreadsheets would compute is a text in CSV, also where they take semicolons for separators. Numbers stay numbers.
+// What spreadsheets would compute is a text in CSV, also where they take semicolons for separators. Numbers stay
+// numbers.
 func TestHarmless(t *testing.T) {
 	for cell, want := range map[string]string{
 		"=1+1": "'=1+1", "@SUM(A1)": "'@SUM(A1)", "+cmd|' /C calc'!A0": "'+cmd|' /C calc'!A0", "-inf": "'-inf",

@@ -1,3 +1,5 @@
+// Package core has the types that all stages of a report share: what the report is about, its errors, and remarks
+// about flaws in the history.
 package core
 
 import (

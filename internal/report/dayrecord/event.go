@@ -26,7 +26,12 @@ func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
 		lease := event.LeaseRecord
 		// A machine without a name shares no seat, like a borrow.
 		unshared := lease.Borrow || lease.Seat == "" && names.Machine(event.Client) == "localhost"
-		record := &fsmpb.LeaseRecord{Seat: lease.Seat, Sessions: lease.Sessions, SeatNumbers: lease.SeatNumbers, Borrow: unshared}
+		record := &fsmpb.LeaseRecord{
+			Seat:        lease.Seat,
+			Sessions:    lease.Sessions,
+			SeatNumbers: lease.SeatNumbers,
+			Borrow:      unshared,
+		}
 		leaseMessage, _ = record.MarshalVTStrict()
 		fallthrough
 	case events.Denied, events.Queued, events.ServerQueued, events.ServerDequeued:

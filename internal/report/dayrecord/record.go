@@ -80,7 +80,8 @@ type Page struct {
 // Creating the encoder and the decoder can't fail with these options.
 var (
 	zstdEncoder = sync.OnceValue(func() *zstd.Encoder {
-		x, _ := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<17), zstd.WithEncoderLevel(zstd.SpeedFastest))
+		x, _ := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<17),
+			zstd.WithEncoderLevel(zstd.SpeedFastest))
 		return x
 	})
 	zstdDecoder = sync.OnceValue(func() *zstd.Decoder {
@@ -101,7 +102,8 @@ func (r *Record) Write(path string) error {
 		group := &groups[groupOf(key.Pool)]
 		*group = varint.AppendText(*group, key.Pool)
 		*group = varint.AppendText(*group, page.Products)
-		*group = varint.AppendNumbers(*group, calc.OneIf(key.Kind == SeatTimePage), calc.OneIf(page.HasDenials), uint64(len(pages)), uint64(len(page.Compressed)))
+		*group = varint.AppendNumbers(*group, calc.OneIf(key.Kind == SeatTimePage), calc.OneIf(page.HasDenials),
+			uint64(len(pages)), uint64(len(page.Compressed)))
 		pages = append(pages, page.Compressed...)
 	}
 	for _, group := range &groups {
@@ -113,7 +115,9 @@ func (r *Record) Write(path string) error {
 
 // Open reads a file's index, using buffer as scratch space. The record has the pages in the masked groups that wanted
 // accepts. The caller must close it.
-func Open(path string, buffer *[]byte, groups uint64, wanted func(pool, products []byte, kind int) bool) (*Record, error) {
+func Open(
+	path string, buffer *[]byte, groups uint64, wanted func(pool, products []byte, kind int) bool,
+) (*Record, error) {
 	file, err := os.Open(path) //nolint:gosec // G304: licet made the name
 	if err != nil {
 		return nil, err

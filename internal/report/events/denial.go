@@ -17,17 +17,24 @@ var notDenials = []refusals.Code{
 func (l *Ledger) emitDenial(checkout *fsmpb.Checkout, body *fsmpb.Body, refusal *fsmpb.Refusal) {
 	if !slices.Contains(notDenials, refusals.Code(refusal.Code)) {
 		l.emitRequest(Denied, checkout, &Event{
-			Code: refusals.Code(refusal.Code), Ticket: body.GetClaimOffer().GetTicket(), Repeats: l.repeats, Cost: costOf(refusal),
+			Code:    refusals.Code(refusal.Code),
+			Ticket:  body.GetClaimOffer().GetTicket(),
+			Repeats: l.repeats,
+			Cost:    costOf(refusal),
 		})
 	}
 }
 
 // SettingByDenial maps each denial that a pool's rule causes to the setting that has the rule.
 var SettingByDenial = map[refusals.Code]string{
-	refusals.LimitReached: "limits", refusals.LimitTooSmall: "limits", refusals.UserQueueFull: "queue_limit_each",
-	refusals.SeatsReserved: "reservations",
-	refusals.UserBarred:    "restriction", refusals.BorrowBarred: "borrow_restriction",
-	refusals.BorrowLowWater: "low_water", refusals.CountAboveLimit: "size",
+	refusals.LimitReached:    "limits",
+	refusals.LimitTooSmall:   "limits",
+	refusals.UserQueueFull:   "queue_limit_each",
+	refusals.SeatsReserved:   "reservations",
+	refusals.UserBarred:      "restriction",
+	refusals.BorrowBarred:    "borrow_restriction",
+	refusals.BorrowLowWater:  "low_water",
+	refusals.CountAboveLimit: "size",
 }
 
 // IsShortage reports whether a checkout was denied or queued for lack of seats, rather than because of a rule.

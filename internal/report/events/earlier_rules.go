@@ -86,7 +86,10 @@ func (l *Ledger) inferRefusal(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 	checkout := l.checkoutOf(body, outcome)
 	if checkout == nil {
 		// The body was too long for the audit trail.
-		checkout = &fsmpb.Checkout{Pool: findFact(outcome.Refusal, "pool").GetText(), Product: findFact(outcome.Refusal, "product").GetText()}
+		checkout = &fsmpb.Checkout{
+			Pool:    findFact(outcome.Refusal, "pool").GetText(),
+			Product: findFact(outcome.Refusal, "product").GetText(),
+		}
 	}
 	l.emitDenial(checkout, body, outcome.Refusal)
 }
@@ -134,7 +137,9 @@ func (l *Ledger) inferCheckIn(id uint64, checkedIn bool) {
 
 func (s *inferenceState) noteLingering(lease *Lease) {
 	key := lease.UserKey()
-	i, _ := slices.BinarySearchFunc(s.lingering[key], lease.ID, func(l *Lease, id uint64) int { return cmp.Compare(l.ID, id) })
+	i, _ := slices.BinarySearchFunc(s.lingering[key], lease.ID, func(l *Lease, id uint64) int {
+		return cmp.Compare(l.ID, id)
+	})
 	s.lingering[key] = slices.Insert(s.lingering[key], i, lease)
 }
 
@@ -155,7 +160,8 @@ func (l *Ledger) inferTicket(status *fsmpb.TicketStatus) {
 	if l.tickets[record.Id] == nil {
 		// Under the first rules, a new ticket replaced the user's expired ticket for the same product.
 		for _, queued := range slices.Clone(l.pool(record.Ask.Pool).tickets) {
-			if queued.checkout.User == record.Ask.User && queued.checkout.Product == record.Ask.Product && !queued.ends.After(l.End) {
+			if queued.checkout.User == record.Ask.User && queued.checkout.Product == record.Ask.Product &&
+				!queued.ends.After(l.End) {
 				l.removeTicket(queued.id)
 			}
 		}
@@ -185,7 +191,9 @@ func (l *Ledger) inferExpiry(expired *fsmpb.Expired) {
 			ends = append(ends, end{ticket: id, at: queued.ends})
 		}
 	}
-	slices.SortFunc(ends, func(a, b end) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.lease+a.ticket, b.lease+b.ticket)) })
+	slices.SortFunc(ends, func(a, b end) int {
+		return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.lease+a.ticket, b.lease+b.ticket))
+	})
 	for _, e := range ends {
 		l.endLease(e.lease)
 		l.removeTicket(e.ticket)
@@ -209,10 +217,9 @@ func (l *Ledger) inferPool(body *fsmpb.Body, changed *fsmpb.PoolChanged) {
 	l.definePool(changed.Pool, changed.Deleted)
 }
 
-// inferOffers holds free seats for waiting requests (rules Q1, Q2). The audit entries don't record who got an offer, but
-// one must have been made, because no request waits while seats are free. That inference doesn't hold for
-// shared pools or pools with reservations, so their offers count only from the first audit entry that mentions
-// them.
+// inferOffers holds free seats for waiting requests (rules Q1, Q2). The audit entries don't record who got an offer,
+// but one must have been made, because no request waits while seats are free. That inference doesn't hold for shared
+// pools or pools with reservations, so their offers count only from the first audit entry that mentions them.
 func (l *Ledger) inferOffers() {
 	reserves := func(p *fsmpb.PoolProduct) bool { return len(p.Reservations) > 0 }
 	for pool := range l.offersDue {

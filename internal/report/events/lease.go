@@ -123,9 +123,26 @@ func (l *Ledger) beginLease(status *fsmpb.LeaseStatus, count int64, checkout *fs
 	record := status.Lease
 	since := l.clampTime(status.Lease.SinceMs)
 	lease := &Lease{
-		ID: record.Id, Pool: record.Pool, Product: record.Product, User: record.User, Client: record.Client, Project: record.Project, Seats: record.Count,
-		Since: since, Renewed: since, Ends: calc.TimeFromMs(status.EndsMs), Borrowed: record.Borrow, External: record.Outside, SharedKey: sharedKeyOf(record),
-		held: holding{pool: record.Pool, product: record.Product, user: record.User, costCentre: record.CostCentre, groups: record.Groups},
+		ID:        record.Id,
+		Pool:      record.Pool,
+		Product:   record.Product,
+		User:      record.User,
+		Client:    record.Client,
+		Project:   record.Project,
+		Seats:     record.Count,
+		Since:     since,
+		Renewed:   since,
+		Ends:      calc.TimeFromMs(status.EndsMs),
+		Borrowed:  record.Borrow,
+		External:  record.Outside,
+		SharedKey: sharedKeyOf(record),
+		held: holding{
+			pool:       record.Pool,
+			product:    record.Product,
+			user:       record.User,
+			costCentre: record.CostCentre,
+			groups:     record.Groups,
+		},
 	}
 	if lease.held.groups == nil {
 		// Leases of earlier rules don't keep their groups.
@@ -143,7 +160,13 @@ func (l *Ledger) beginLease(status *fsmpb.LeaseStatus, count int64, checkout *fs
 	}
 	held := l.holdingOf(lease)
 	l.setSeats(held, held.seats+count)
-	l.emitRequest(Granted, checkout, &Event{At: since, Cost: record.Charge.GetCost(), Lease: record.Id, Ticket: ticket, LeaseRecord: record})
+	l.emitRequest(Granted, checkout, &Event{
+		At:          since,
+		Cost:        record.Charge.GetCost(),
+		Lease:       record.Id,
+		Ticket:      ticket,
+		LeaseRecord: record,
+	})
 	return lease
 }
 

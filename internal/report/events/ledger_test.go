@@ -14,9 +14,19 @@ import (
 
 func TestLongQueueCostsNothingForEachRow(t *testing.T) {
 	c, ledger := reporttest.NewOfficeWith(t, 0, 10)
-	c.PutPool(&fsmpb.Pool{Name: "design", Size: 10, QueueLimit: 1000, Products: []*fsmpb.PoolProduct{{Name: "cad"}, {Name: "sim", Cap: 1}}})
+	c.PutPool(&fsmpb.Pool{
+		Name:       "design",
+		Size:       10,
+		QueueLimit: 1000,
+		Products:   []*fsmpb.PoolProduct{{Name: "cad"}, {Name: "sim", Cap: 1}},
+	})
 	for i := range 1000 {
-		c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "design", Product: "sim", User: fmt.Sprint("u", i), Queue: true}))
+		c.Do(reporttest.Checkout(&fsmpb.Checkout{
+			Pool:    "design",
+			Product: "sim",
+			User:    fmt.Sprint("u", i),
+			Queue:   true,
+		}))
 	}
 	before := ledger.TicketsExamined()
 	c.Do(reporttest.CheckIn(c.Request("ann", "cad")))
@@ -25,13 +35,19 @@ func TestLongQueueCostsNothingForEachRow(t *testing.T) {
 	}
 }
 
-// A trail need not begin with its first audit entry, and audit entries may be missing: what ended in them ends by itself.
+// A trail need not begin with its first audit entry, and audit entries may be missing: what ended in them ends by
+// itself.
 func TestMissingEntries(t *testing.T) {
 	t.Parallel()
 	var rows []*trail.Write
 	c := reporttest.NewCluster(t, func(w *trail.Write) { rows = append(rows, w) })
-	c.PutPool(reporttest.Definition("design", 4))
-	early := c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "ann", Ttl: 3600})).GetLease().Lease.Id
+	c.PutPool(reporttest.PoolDefinition("design", 4))
+	early := c.Do(reporttest.Checkout(&fsmpb.Checkout{
+		Pool:    "design",
+		Product: "cad",
+		User:    "ann",
+		Ttl:     3600,
+	})).GetLease().Lease.Id
 	from := len(rows)
 	c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "bob", Ttl: 3600}))
 	c.Do(reporttest.CheckIn(early))
@@ -44,7 +60,8 @@ func TestMissingEntries(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if list := ledger.SortedLeases(); len(list) != 1 || list[0].User != "eve" || ledger.Missing != 1 || ledger.First != uint64(from+1) {
+	if list := ledger.SortedLeases(); len(list) != 1 || list[0].User != "eve" || ledger.Missing != 1 ||
+		ledger.First != uint64(from+1) {
 		t.Errorf("%d leases, %d rows missing after row %d", len(list), ledger.Missing, ledger.First)
 	}
 }

@@ -34,14 +34,27 @@ func (l *Ledger) applyMonitoredPools(outcome *fsmpb.Outcome, created bool) {
 // beginExternalLease adds a lease that a monitored server, or an isolated node, has granted.
 func (l *Ledger) beginExternalLease(change *fsmpb.SeatChange) {
 	status := &fsmpb.LeaseStatus{EndsMs: calc.EndOfTimeMs, Lease: &fsmpb.LeaseRecord{
-		Id: change.Lease, Pool: change.Pool, Product: change.Product, User: change.User, Client: change.Client, Count: uint64(max(change.Seats, 0)),
-		SinceMs: change.SinceMs, Outside: change.Event == fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN, CostCentre: change.CostCentre,
+		Id:         change.Lease,
+		Pool:       change.Pool,
+		Product:    change.Product,
+		User:       change.User,
+		Client:     change.Client,
+		Count:      uint64(max(change.Seats, 0)),
+		SinceMs:    change.SinceMs,
+		Outside:    change.Event == fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN,
+		CostCentre: change.CostCentre,
 	}}
 	if !status.Lease.Outside {
 		status.EndsMs = l.End.UnixMilli()
 		status.Lease.Count = 1
 	}
-	checkout := &fsmpb.Checkout{Pool: change.Pool, Product: change.Product, User: change.User, Client: change.Client, Count: status.Lease.Count}
+	checkout := &fsmpb.Checkout{
+		Pool:    change.Pool,
+		Product: change.Product,
+		User:    change.User,
+		Client:  change.Client,
+		Count:   status.Lease.Count,
+	}
 	l.beginLease(status, change.Seats, checkout, 0)
 }
 
@@ -66,7 +79,12 @@ var LoggedKinds = map[fsmpb.SeatEvent]Kind{
 func (l *Ledger) emitExternalRequest(change *fsmpb.SeatChange) {
 	kind := LoggedKinds[change.Event]
 	checkout := &fsmpb.Checkout{
-		Pool: change.Pool, Product: change.Product, User: change.User, Client: change.Client, Count: change.Asked, Queue: kind != Denied,
+		Pool:    change.Pool,
+		Product: change.Product,
+		User:    change.User,
+		Client:  change.Client,
+		Count:   change.Asked,
+		Queue:   kind != Denied,
 	}
 	l.emitRequest(kind, checkout, &Event{At: l.clampTime(change.SinceMs), Code: refusals.Code(change.Lacks)})
 }

@@ -40,7 +40,14 @@ func (l *Ledger) definePool(record *fsmpb.PoolRecord, deleted bool) {
 	pool.PoolRecord = record
 	pool.Deleted = deleted || record.Deleting || record.Watch.GetIgnored()
 	l.markOfferDue(pool)
-	l.emit(&Event{Kind: Defined, At: l.End, Pool: record.Pool.Name, Site: record.Pool.Site, Definition: record, Deleted: pool.Deleted})
+	l.emit(&Event{
+		Kind:       Defined,
+		At:         l.End,
+		Pool:       record.Pool.Name,
+		Site:       record.Pool.Site,
+		Definition: record,
+		Deleted:    pool.Deleted,
+	})
 	for held, seats := range moved {
 		l.setSeats(held, seats)
 	}

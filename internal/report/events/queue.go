@@ -44,7 +44,13 @@ func (l *Ledger) enqueue(status *fsmpb.TicketStatus, reason refusals.Code) {
 	checkout := record.Ask
 	queued := &ticket{
 		id: record.Id, checkout: checkout, ends: calc.TimeFromMs(status.EndsMs),
-		offer: holding{pool: checkout.Pool, product: checkout.Product, user: checkout.User, costCentre: checkout.CostCentre, groups: checkout.Groups},
+		offer: holding{
+			pool:       checkout.Pool,
+			product:    checkout.Product,
+			user:       checkout.User,
+			costCentre: checkout.CostCentre,
+			groups:     checkout.Groups,
+		},
 	}
 	queued.reason = reason
 	if reason == "" {

@@ -39,7 +39,8 @@ func (l *Ledger) SwitchToTotals(view *fsm.View) {
 	l.Leases = map[uint64]*Lease{}
 	l.shared = map[SharedKey]*sharedHolding{}
 	l.lingering = map[UserKey][]*Lease{}
-	// Seat snapshots and the audit entries of earlier rules can be a little off, and a sum would carry that along for ever.
+	// Seat snapshots and the audit entries of earlier rules can be a little off, and a sum would carry that along for
+	// ever.
 	actual := map[*holding]int64{}
 	//nolint:gosec // G115: a quantity is far below 2^63
 	view.EachGrantedCount(func(pool, product string, seats uint64) { actual[l.totalOf(pool, product)] = int64(seats) })
@@ -60,7 +61,9 @@ func (l *Ledger) sortedTotals() (list []*holding) {
 	for _, pool := range l.Pools {
 		list = slices.AppendSeq(list, maps.Values(pool.totals))
 	}
-	slices.SortFunc(list, func(a, b *holding) int { return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.product, b.product)) })
+	slices.SortFunc(list, func(a, b *holding) int {
+		return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.product, b.product))
+	})
 	return list
 }
 
@@ -91,7 +94,8 @@ func (l *Ledger) addToTotal(change *fsmpb.SeatChange, outcome *fsmpb.Outcome) bo
 	}
 	names := seats.NamesOf(change, outcome)
 	pending := &l.pending
-	sameTotal := pending.total != nil && pending.total.pool == names.GetPool() && pending.total.product == names.GetProduct()
+	sameTotal := pending.total != nil && pending.total.pool == names.GetPool() &&
+		pending.total.product == names.GetProduct()
 	sameDirection := (pending.seats < 0) == (change.Seats < 0)
 	if !sameTotal || !sameDirection {
 		l.Flush()

@@ -39,7 +39,7 @@ type loggedFeature struct {
 	// keeps them within the server's seats.
 	sharing      serverlog.Sharing
 	exceedsSeats bool
-	// InUse is true if the server's status shows a checkout.
+	// inUse is true if the server's status shows a checkout.
 	inUse bool
 	// unmatched counts the check-ins for which the log has no checkout.
 	unmatched int
@@ -95,14 +95,18 @@ func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Loca
 		usage.Step = time.Hour
 	}
 	var hours stats.WeekSums
-	aggregator := &stats.Aggregator{Span: core.Span{From: from}, Levels: stats.PerPoolProduct, Visit: func(hour *stats.Hour) {
-		f.Peak = max(f.Peak, hour.Peak)
-		usage.Add(hour)
-		hours.Add(hour, zone)
-		if hour.To.After(f.year.From) {
-			f.usage.AddHour(hour)
-		}
-	}}
+	aggregator := &stats.Aggregator{
+		Span:   core.Span{From: from},
+		Levels: stats.PerPoolProduct,
+		Visit: func(hour *stats.Hour) {
+			f.Peak = max(f.Peak, hour.Peak)
+			usage.Add(hour)
+			hours.Add(hour, zone)
+			if hour.To.After(f.year.From) {
+				f.usage.AddHour(hour)
+			}
+		},
+	}
 	denials := &batchedDenials{Span: core.Span{Pool: f.Feature, From: from}, until: until}
 	users := map[uint32]bool{}
 	player := &logPlayer{loggedFeature: f, size: f.Seats}
@@ -189,11 +193,14 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 		return recommend.Check, "The log has no check-ins at all, so the peak is too high. " +
 			"If the options file has NOLOG IN, remove that."
 	case f.stuck >= fewCheckouts && 20*f.stuck > f.Checkouts:
-		return recommend.Check, fmt.Sprintf("%d checkouts have no check-in after weeks, so the peak is probably too high. "+
-			"Add any missing files, and check the options file for NOLOG IN.", f.stuck)
+		return recommend.Check, fmt.Sprintf(
+			"%d checkouts have no check-in after weeks, so the peak is probably too high. "+
+				"Add any missing files, and check the options file for NOLOG IN.", f.stuck)
 	case f.exceedsSeats && f.license.Sharing == nil:
-		return recommend.Check, fmt.Sprintf("The log shows up to %d seats in use, but the server has only %d. Add the vendor's "+
-			"license file, which says whether sessions share seats, and any missing log files.", f.usage.Peak, f.Seats)
+		return recommend.Check, fmt.Sprintf(
+			"The log shows up to %d seats in use, but the server has only %d. Add the vendor's "+
+				"license file, which says whether sessions share seats, and any missing log files.", f.usage.Peak,
+			f.Seats)
 	case f.usage.Peak > 0:
 	case f.usage.Denials+f.usage.Refusals > 0:
 		return "", "All requests were denied, so the log can't tell how many seats you need."

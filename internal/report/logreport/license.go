@@ -139,12 +139,16 @@ func (f *loggedFeature) followBusiestComponent() {
 	if f.license.Suite || len(f.components) == 0 {
 		return
 	}
-	hasOtherSeats := func(component *loggedFeature) bool { return len(component.packages) > 1 || component.license.Seats > 0 }
+	hasOtherSeats := func(component *loggedFeature) bool {
+		return len(component.packages) > 1 || component.license.Seats > 0
+	}
 	if slices.ContainsFunc(f.components, hasOtherSeats) {
 		f.clearRecommendation("Its components also have seats from other licenses, so see their recommendations.")
 		return
 	}
-	seatsPerLicense := func(component *loggedFeature) uint64 { return f.license.Components[strings.ToLower(component.name)] }
+	seatsPerLicense := func(component *loggedFeature) uint64 {
+		return f.license.Components[strings.ToLower(component.name)]
+	}
 	licensesFor := func(component *loggedFeature, seats uint64) uint64 {
 		return (seats + seatsPerLicense(component) - 1) / seatsPerLicense(component)
 	}
@@ -158,7 +162,8 @@ func (f *loggedFeature) followBusiestComponent() {
 	result.Feature = f.Feature
 	result.Seats = licensesFor(busiest, result.Seats)
 	result.Peak = licensesFor(busiest, result.Peak)
-	result.Sentence = fmt.Sprintf("Each license of this package has %s of %s, its busiest component. For that component: %s",
+	result.Sentence = fmt.Sprintf(
+		"Each license of this package has %s of %s, its busiest component. For that component: %s",
 		phrase.CountOf(seatsPerLicense(busiest), "seat"), busiest.name, result.Sentence)
 	if result.Needed != nil {
 		result.Needed = new(licensesNeeded(busiest))

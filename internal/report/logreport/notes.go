@@ -20,10 +20,13 @@ func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (n
 	notef(log.Unreadable.Lines > 0, "%d of %s could not be read, and were left out",
 		log.Unreadable.Lines, phrase.CountOf(log.Lines, "line"))
 	notef(log.Replaced > 0, "licet left out the debug log of each ISV server that also has a report log")
-	notef(len(log.Truncated) > 0, "compressed data ends early, and the rest is missing: %s", abbreviateList(log.Truncated))
-	notef(log.Repeated > 0, "the files overlap; licet counted %s only once", phrase.CountOf(log.Repeated, "repeated line"))
-	notef(len(log.Guessed) > 0, "the dates in %s are incomplete, so licet took the rest from the time at which the file "+
-		"was last written", abbreviateList(log.Guessed))
+	notef(len(log.Truncated) > 0, "compressed data ends early, and the rest is missing: %s",
+		abbreviateList(log.Truncated))
+	notef(log.Repeated > 0, "the files overlap; licet counted %s only once",
+		phrase.CountOf(log.Repeated, "repeated line"))
+	notef(len(log.Guessed) > 0,
+		"the dates in %s are incomplete, so licet took the rest from the time at which the file "+
+			"was last written", abbreviateList(log.Guessed))
 	var unmatched, unlicensed []string
 	seen := map[*loggedDaemon]bool{}
 	for _, feature := range features {
@@ -43,8 +46,9 @@ func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (n
 			}
 		}
 	}
-	notef(len(unmatched) > 0, "the log has check-ins without a checkout, as a rotated log does at its beginning, so the "+
-		"real peaks of %s may be higher", abbreviateList(unmatched))
+	notef(len(unmatched) > 0,
+		"the log has check-ins without a checkout, as a rotated log does at its beginning, so the "+
+			"real peaks of %s may be higher", abbreviateList(unmatched))
 	notef(len(unlicensed) > 0, "licet found no valid, counted license for %s; check that you have included "+
 		"all of this server's license files, and that they are current", abbreviateList(unlicensed))
 	notef(len(absent) > 0, "the log has no lines about %s; check that they are this server's features, and whether "+

@@ -100,7 +100,10 @@ func (p *logPlayer) emit(at int64, event events.Event) {
 
 func (p *logPlayer) emitDefinition(at int64, stale bool) {
 	watch := &fsmpb.Watch{Reserved: p.reserved, Logged: true, Stale: stale}
-	p.emit(at, events.Event{Kind: events.Defined, Definition: recommend.ServerPool(p.Feature, p.Feature, p.size, watch)})
+	p.emit(at, events.Event{
+		Kind:       events.Defined,
+		Definition: recommend.ServerPool(p.Feature, p.Feature, p.size, watch),
+	})
 }
 
 // checkoutFor returns the checkout for an event. Equal checkouts share one message, to save memory.
@@ -111,7 +114,13 @@ func (p *logPlayer) checkoutFor(holder uint32, seats uint64, queue bool) *fsmpb.
 	key := checkoutKey{holder, seats, queue}
 	if p.messages[key] == nil {
 		who := p.log.Holders[holder]
-		p.messages[key] = &fsmpb.Checkout{Product: p.Feature, User: events.LowerUser(who.User), Client: who.Host, Count: seats, Queue: queue}
+		p.messages[key] = &fsmpb.Checkout{
+			Product: p.Feature,
+			User:    events.LowerUser(who.User),
+			Client:  who.Host,
+			Count:   seats,
+			Queue:   queue,
+		}
 	}
 	return p.messages[key]
 }
@@ -132,7 +141,11 @@ func (p *logPlayer) playEntry(entry serverlog.Entry) {
 	default:
 		seatEvent, code := monitoring.LoggedRequest(entry.Kind.Name())
 		kind := events.LoggedKinds[seatEvent]
-		p.emit(entry.At, events.Event{Kind: kind, Code: code, Checkout: p.checkoutFor(entry.Holder, count, kind != events.Denied)})
+		p.emit(entry.At, events.Event{
+			Kind:     kind,
+			Code:     code,
+			Checkout: p.checkoutFor(entry.Holder, count, kind != events.Denied),
+		})
 	}
 	if p.visitEntry != nil {
 		p.visitEntry(entry, p.used)
@@ -148,10 +161,15 @@ func (p *logPlayer) checkOut(at int64, holder uint32, seats uint64) {
 	holding := p.held[holder]
 	p.held[holder] = loggedHolding{append(holding.checkouts, heldSeats{p.lastLease, seats}), append(holding.since, at)}
 	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: int64(seats & math.MaxUint32)})
-	p.emit(at, events.Event{Kind: events.Granted, Lease: p.lastLease, Checkout: p.checkoutFor(holder, seats, false), LeaseRecord: noLeaseDetails})
+	p.emit(at, events.Event{
+		Kind:        events.Granted,
+		Lease:       p.lastLease,
+		Checkout:    p.checkoutFor(holder, seats, false),
+		LeaseRecord: noLeaseDetails,
+	})
 }
 
-// CheckIn frees at most as many seats as the holder has. It prefers a checkout of that size, and else the oldest.
+// checkIn frees at most as many seats as the holder has. It prefers a checkout of that size, and else the oldest.
 func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
 	const searchLimit = 64
 	held := p.held[holder].checkouts

@@ -36,7 +36,10 @@ func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Ta
 	f.checkReservations(reserved)
 	f.checkPrerequisite()
 	product := &recommend.ProductUsage{
-		ProductKey: recommend.ProductKey{Name: f.Feature}, Measure: "seat", PoolUsages: []*recommend.PoolUsage{usage}, DailyUsage: usage.DailyUsage,
+		ProductKey:  recommend.ProductKey{Name: f.Feature},
+		Measure:     "seat",
+		PoolUsages:  []*recommend.PoolUsage{usage},
+		DailyUsage:  usage.DailyUsage,
 		Unallocated: map[string]uint64{},
 	}
 	result := product.Recommend(recommend.Recommendation{Target: target}, until)
@@ -89,8 +92,10 @@ func (f *loggedFeature) checkMissingLines() {
 			phrase.CountOf(f.stuck, "checkout"))
 	}
 	if 100*f.Substituted > f.Checkouts {
-		f.usage.AddDoubtf(recommend.MediumCertainty, "licet has left out %s after which the program went on to another feature or server. "+
-			"If users couldn't do their work that way, you need more seats.", phrase.CountOf(f.Substituted, "denial"))
+		f.usage.AddDoubtf(recommend.MediumCertainty,
+			"licet has left out %s after which the program went on to another feature or server. "+
+				"If users couldn't do their work that way, you need more seats.",
+			phrase.CountOf(f.Substituted, "denial"))
 	}
 }
 
@@ -104,8 +109,10 @@ func (f *loggedFeature) checkLicenseFiles(until time.Time) {
 	evidence := f.gatherEvidence(f.sharing, until)
 	switch i, _ := slices.BinarySearch(sizes, evidence.peak); {
 	case i < len(sizes) && until.Sub(time.Unix(evidence.lastDenial, 0)) < core.RecentWeeks*calc.Week:
-		f.usage.AddDoubtf(recommend.MediumCertainty, "The license files add up to %d seats, but users were denied with at most %d in use, "+
-			"so licet counts only the file with %d. If that is wrong, add --seats.", f.Seats, evidence.peak, sizes[i])
+		f.usage.AddDoubtf(recommend.MediumCertainty,
+			"The license files add up to %d seats, but users were denied with at most %d in use, "+
+				"so licet counts only the file with %d. If that is wrong, add --seats.", f.Seats, evidence.peak,
+			sizes[i])
 		f.Seats = sizes[i]
 	case evidence.peak <= f.Seats-sizes[0]:
 		f.usage.AddDoubtf(recommend.MediumCertainty, "The %d seats are the sum of %d license files. "+
@@ -142,14 +149,16 @@ func (f *loggedFeature) checkReservations(logged uint64) {
 	switch usage := f.usage; {
 	case usage.Peak == 0:
 	case logged+f.reserved > 0:
-		usage.AddDoubtf(recommend.HighCertainty, "The number includes %s.", phrase.CountOf(max(logged, f.reserved), "reserved seat"))
+		usage.AddDoubtf(recommend.HighCertainty, "The number includes %s.",
+			phrase.CountOf(max(logged, f.reserved), "reserved seat"))
 		if seats := max(calc.SubOrZero(usage.Needed(), f.reserved), logged); logged > 0 {
 			why := fmt.Sprintf("If the reserved seats are in use at busy times, you need %d. "+
 				"To settle that, add --status with the server's status at such a time.", seats)
 			usage.AddAlternative(seats, why, "reservations")
 		}
 	case usage.Spare > 0 && !f.hasStatus && !f.log.CountsSeats(f.daemon.name):
-		usage.AddDoubtf(recommend.HighCertainty, "Any seats that are reserved but idle come on top; add --status to include them.")
+		usage.AddDoubtf(recommend.HighCertainty,
+			"Any seats that are reserved but idle come on top; add --status to include them.")
 	}
 }
 

@@ -177,6 +177,7 @@ func compareFeatures(a, b *FeatureUsage) int {
 		}
 		return result
 	}
-	return cmp.Or(cmp.Compare(a.Package, b.Package), recommend.ByUrgency(asRecommendation(a), asRecommendation(b)), cmp.Compare(b.Scarce, a.Scarce),
+	return cmp.Or(cmp.Compare(a.Package, b.Package), recommend.ByUrgency(asRecommendation(a), asRecommendation(b)),
+		cmp.Compare(b.Scarce, a.Scarce),
 		cmp.Compare(b.Peak, a.Peak), cmp.Compare(a.Feature, b.Feature))
 }

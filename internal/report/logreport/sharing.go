@@ -86,8 +86,8 @@ func (p *logPlayer) applySharing(entry serverlog.Entry) (holder uint32, seats ui
 // sharingEvidence is what the last 12 months of a log look like under one rule.
 type sharingEvidence struct {
 	peak uint64
-	// lastExcess is when more seats were last in use than the server has today. lastDenial is the time of the last denial for
-	// lack of seats.
+	// lastExcess is when more seats were last in use than the server has today. lastDenial is the time of the last
+	// denial for lack of seats.
 	lastExcess, lastDenial int64
 	// denialsByUsage counts those denials by the seats in use, and holdersDenied those of holders who had a seat.
 	denialsByUsage map[uint64]int
@@ -174,7 +174,8 @@ func (f *loggedFeature) compareSharing(unshared, shared sharingEvidence, until t
 	switch {
 	case unshared.impossible(until), shared.explainsDenials(unshared):
 		return true, true
-	case unshared.holdersDenied >= minEvidence && !unshared.multiSeat, unshared.explainsDenials(shared), unshared.peak == shared.peak:
+	case unshared.holdersDenied >= minEvidence && !unshared.multiSeat, unshared.explainsDenials(shared),
+		unshared.peak == shared.peak:
 		return false, true
 	case f.Seats > 0:
 		return unshared.lastExcess > shared.lastExcess, false
@@ -209,7 +210,9 @@ func (f *loggedFeature) findParallelUsers() {
 }
 
 // addSharingAlternative adds the recommendation under another rule to the range.
-func (f *loggedFeature) addSharingAlternative(ctx context.Context, rule serverlog.Sharing, target replay.Target, until time.Time) error {
+func (f *loggedFeature) addSharingAlternative(
+	ctx context.Context, rule serverlog.Sharing, target replay.Target, until time.Time,
+) error {
 	variant := *f
 	variant.sharing = rule
 	variant.usage = recommend.NewPoolUsage(f.Feature)

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// highCertaintyDays is how many days of history a recommendation needs for high certainty. Less could miss a busy season.
+	// highCertaintyDays is how many days of history a recommendation needs for high certainty. Less could miss a busy
+	// season.
 	highCertaintyDays = 48 * calc.DaysPerWeek
 	// idleDays is for how long nobody must have used a product before licet recommends dropping it.
 	idleDays = 26 * calc.DaysPerWeek
@@ -26,7 +27,7 @@ const (
 const (
 	HighCertainty = iota
 	MediumCertainty
-	lowCertainty
+	LowCertainty
 )
 
 // builder puts together the Recommendation for one product: its numbers, its sentence, and the reasons for its
@@ -72,7 +73,8 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 	}
 	b.explainHistory()
 	if b.Days < stats.MinDays {
-		b.setAdvicef(TooEarly, "There is not enough history yet: a recommendation needs %d days of data, and licet has %d.",
+		b.setAdvicef(TooEarly,
+			"There is not enough history yet: a recommendation needs %d days of data, and licet has %d.",
 			stats.MinDays, b.Days)
 	} else {
 		b.planOrder()
@@ -94,11 +96,13 @@ func (b *builder) chooseAdvice() {
 	unexplained := b.poolsWhere((*PoolUsage).hasUnexplainedDenials)
 	switch {
 	case b.Buy > 0 && len(short) == 0:
-		b.setAdvicef(Buy, "The contracts grant only %s, and the pools need more. %s", phrase.CountOf(b.Owned, b.Measure), b.describeActions())
+		b.setAdvicef(Buy, "The contracts grant only %s, and the pools need more. %s",
+			phrase.CountOf(b.Owned, b.Measure), b.describeActions())
 	case b.Buy > 0:
 		b.setAdvicef(Buy, "%s too few %ss. %s", poolsWithVerb(short, "has", "have"), b.Measure, b.describeActions())
 	case b.ownedElsewhere > 0 && b.moved == 0:
-		b.setAdvicef(Check, "%s too few %ss, but you own enough. %s", poolsWithVerb(short, "has", "have"), b.Measure, b.describeActions())
+		b.setAdvicef(Check, "%s too few %ss, but you own enough. %s",
+			poolsWithVerb(short, "has", "have"), b.Measure, b.describeActions())
 	case len(short) > 0:
 		b.setAdvicef(Move, "%s too few %ss, but there are enough elsewhere. %s",
 			poolsWithVerb(short, "has", "have"), b.Measure, b.describeActions())
@@ -179,7 +183,8 @@ func (p *PoolUsage) hasUnexplainedDenials() bool {
 // mayShrink reports whether licet may recommend fewer seats. A shared pool has none of its own, and a new or only
 // polled pool hasn't shown its real peak.
 func (p *PoolUsage) mayShrink() bool {
-	return p.Covered >= stats.MinDays*calc.Day && !p.isShared() && !p.LacksLog() && !p.Definition.GetEnded() && !p.Protected
+	return p.Covered >= stats.MinDays*calc.Day && !p.isShared() && !p.LacksLog() && !p.Definition.GetEnded() &&
+		!p.Protected
 }
 
 // seatsAbovePeak returns the seats that were never in use. A pool keeps at least one seat.
@@ -214,7 +219,8 @@ func (b *builder) adviseSufficient() {
 		b.setAdvicef(HardlyUsed, "This product is hardly used: it was in use on %s, and %s. %s",
 			phrase.CountOf(used, "day"), peak, b.describeActions())
 	case b.Drop > 0:
-		b.setAdvicef(Drop, "This product's %s, and fewer %ss would still meet the target. %s", peak, b.Measure, b.describeActions())
+		b.setAdvicef(Drop, "This product's %s, and fewer %ss would still meet the target. %s",
+			peak, b.Measure, b.describeActions())
 	default:
 		b.adviseKeep(peak)
 	}
@@ -239,7 +245,7 @@ func (b *builder) adviseUnused() {
 	if b.brieflyIdle() {
 		b.setAdvicef(TooEarly, "Nobody has used %s in %d days, but it may be needed at other times of the year. "+
 			"licet recommends dropping it only after %d idle days.", subject, b.Days, idleDays)
-		b.certainty = lowCertainty
+		b.certainty = LowCertainty
 		return
 	}
 	b.setAdvicef(HardlyUsed, "Nobody has used %s in %d days. %s", subject, b.Days, b.describeActions())

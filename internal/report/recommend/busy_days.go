@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// A few exceptional days, such as a training course, can decide how many seats a pool seems to need. This file finds
+// such days, so that the recommendation can name them and say what the other days would need.
+
 // maxBusyDays is how many days can count as exceptions: one for each month.
 const maxBusyDays = 12
 
@@ -57,7 +60,8 @@ func (p *PoolUsage) exceptionalDays(demand *replay.Demand, floor, wanted uint64)
 	var steepest float64
 	for n := maxCount; n > 0; n-- {
 		seatsWith := min(seatsWithout(n-1), ceiling)
-		if step := float64(seatsWith) / float64(seatsWithout(n)); step > steepest && farAbove(seatsWith, seatsWithout(n)) {
+		step := float64(seatsWith) / float64(seatsWithout(n))
+		if step > steepest && farAbove(seatsWith, seatsWithout(n)) {
 			count = n
 			steepest = step
 		}
@@ -85,7 +89,10 @@ func (p *PoolUsage) findBusyDays(demand *replay.Demand, seatsFor func(*replay.De
 	}
 	// Replay without counting the requests of the exceptional days, and then count them again.
 	for _, request := range demand.Requests {
-		request.Counted = request.Counted && !slices.ContainsFunc(dates, calc.TimeFromMs(request.AtMs).Truncate(calc.Day).Equal)
+		date := calc.TimeFromMs(request.AtMs).Truncate(calc.Day)
+		if slices.ContainsFunc(dates, date.Equal) {
+			request.Counted = false
+		}
 	}
 	busy := &BusyDays{Pool: p.Pool, Enough: max(min(seatsFor(demand), rest), floor)}
 	for _, request := range demand.Requests {
@@ -96,8 +103,9 @@ func (p *PoolUsage) findBusyDays(demand *replay.Demand, seatsFor func(*replay.De
 	}
 	days := phrase.CountOf(len(dates), "day") + ": " + phrase.JoinAnd(busy.Days)
 	if !farAbove(wanted, busy.Enough) {
-		p.AddDoubtf(MediumCertainty, "The demand for %s was far higher than usual on %s. To serve everybody on such a day, "+
-			"you would need %d.", p.title(), days, nthPeak(p.dailyDemand(), 1))
+		p.AddDoubtf(MediumCertainty,
+			"The demand for %s was far higher than usual on %s. To serve everybody on such a day, "+
+				"you would need %d.", p.title(), days, nthPeak(p.dailyDemand(), 1))
 		return
 	}
 	why := fmt.Sprintf("The number for %s depends on only %s. On the other days, %d would have met the target. "+

@@ -43,7 +43,7 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 	}
 	slices.Sort(free)
 	if unusable := free[(len(free)-1)/2]; unusable > 0 {
-		p.AddDoubtf(lowCertainty, "Users were denied while the log shows %s free.", phrase.CountOf(unusable, "seat"))
+		p.AddDoubtf(LowCertainty, "Users were denied while the log shows %s free.", phrase.CountOf(unusable, "seat"))
 		why := fmt.Sprintf("If all seats are open to everybody, you need %d. "+
 			"If the free ones are reserved or of another version, you need %d. "+
 			"The server's options file and license file settle that.", simulated, simulated+unusable)
@@ -56,6 +56,7 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 func (p *PoolUsage) currentDenials(demand *replay.Demand, until time.Time) (denied []*replay.Request) {
 	from := until.Add(-core.RecentWeeks * calc.Week)
 	dayIndex := -1
+	// The highest usage up to the current denial's day, and whether several later days have exceeded it.
 	ceiling := uint64(0)
 	surpassed := false
 	for _, request := range demand.Requests {

@@ -15,13 +15,16 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file writes the sentences that explain a recommendation. Each reason can also lower its certainty.
+
 // explainHistory says how much history the recommendation is based on.
 func (b *builder) explainHistory() {
 	switch {
 	case b.Days < stats.MinDays:
-		b.addReasonf(lowCertainty, "Run the report again in %s.", phrase.CountOf(stats.MinDays-b.Days, "day"))
+		b.addReasonf(LowCertainty, "Run the report again in %s.", phrase.CountOf(stats.MinDays-b.Days, "day"))
 	case b.Days < highCertaintyDays:
-		b.addReasonf(MediumCertainty, "The recommendation is based on only %d days of data, and other months may differ.", b.Days)
+		b.addReasonf(MediumCertainty,
+			"The recommendation is based on only %d days of data, and other months may differ.", b.Days)
 	default:
 		b.addReasonf(HighCertainty, "The recommendation is based on %d days of data.", b.Days)
 	}
@@ -38,17 +41,20 @@ func (b *builder) explain() {
 			b.Pools[i].Why = b.compareScenarios(pool)
 			b.explainSimulation(pool)
 		case pool.hasUnexplainedDenials():
-			b.addReasonf(lowCertainty, "Pool %s could not be simulated, because %s.", pool.Pool, pool.whyNotSimulated)
+			b.addReasonf(LowCertainty, "Pool %s could not be simulated, because %s.", pool.Pool, pool.whyNotSimulated)
 		case !pool.LacksLog():
-			b.addReasonf(MediumCertainty, "Pool %s could not be simulated, because %s.", pool.Pool, pool.whyNotSimulated)
+			b.addReasonf(MediumCertainty, "Pool %s could not be simulated, because %s.",
+				pool.Pool, pool.whyNotSimulated)
 		}
 		for _, setting := range slices.Sorted(maps.Keys(pool.Held)) {
-			b.addReasonf(MediumCertainty, "The setting %q of pool %s blocked %s, for which the recommendation includes no seats.",
+			b.addReasonf(MediumCertainty,
+				"The setting %q of pool %s blocked %s, for which the recommendation includes no seats.",
 				setting, pool.Pool, phrase.CountOf(pool.Held[setting], "request"))
 		}
 	}
 	if b.Unused > 0 && b.Price > 0 {
-		b.addReasonf(HighCertainty, "You pay %s a year for %s that nobody used.", Money(b.UnusedCost, b.Currency), phrase.CountOf(b.Unused, b.Measure))
+		b.addReasonf(HighCertainty, "You pay %s a year for %s that nobody used.",
+			Money(b.UnusedCost, b.Currency), phrase.CountOf(b.Unused, b.Measure))
 	}
 	if b.Advice == HardlyUsed && b.Days < 52*calc.DaysPerWeek {
 		b.addReasonf(MediumCertainty, "Check that nobody needs it in the rest of the year.")
@@ -60,7 +66,8 @@ func (b *builder) explain() {
 // explainOwned adds the reasons that concern deleted pools and unallocated seats.
 func (b *builder) explainOwned() {
 	if b.DeletedPoolsPeak > 0 {
-		b.addReasonf(MediumCertainty, "Pools that no longer exist had up to %s in use, so the others keep room for their users.",
+		b.addReasonf(MediumCertainty,
+			"Pools that no longer exist had up to %s in use, so the others keep room for their users.",
 			phrase.CountOf(b.DeletedPoolsPeak, b.Measure))
 	}
 	if b.ownedElsewhere > 0 {
@@ -68,7 +75,8 @@ func (b *builder) explainOwned() {
 			"and add the contract that has them if its terms are compatible.")
 	}
 	if b.Drop > 0 && b.Owned > b.Seats {
-		b.addReasonf(HighCertainty, "You own %s, and have allocated only %d to pools.", phrase.CountOf(b.Owned, b.Measure), b.Seats)
+		b.addReasonf(HighCertainty, "You own %s, and have allocated only %d to pools.",
+			phrase.CountOf(b.Owned, b.Measure), b.Seats)
 	}
 	if b.Buy > 0 && b.Unallocated == nil {
 		b.addReasonf(MediumCertainty, "Before you buy, check for spare seats that are not allocated to a pool, "+
@@ -85,17 +93,20 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 			pool.title(), simulation.From.Format(time.DateOnly))
 	}
 	if today := simulation.At(0); 5*min(today.Unmet, pool.Refusals) > today.Needs {
-		b.addReasonf(MediumCertainty, "So many requests for %s went unserved that some users may have stopped trying.", pool.title())
+		b.addReasonf(MediumCertainty, "So many requests for %s went unserved that some users may have stopped trying.",
+			pool.title())
 	}
 	switch {
 	case pool.sufficientSize > 0:
 		b.addReasonf(HighCertainty, "The products in pool %s compete for its seats. "+
-			"Cap each product at the number of seats that it has now, and raise the pool's size to %d.", pool.Pool, pool.sufficientSize)
+			"Cap each product at the number of seats that it has now, and raise the pool's size to %d.", pool.Pool,
+			pool.sufficientSize)
 	case pool.Covered < highCertaintyDays*calc.Day && b.Days >= highCertaintyDays:
 		b.addReasonf(MediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.Covered/calc.Day)
 	case pool.More == 0:
 	case definition.Linger > 0:
-		b.addReasonf(MediumCertainty, "Seats in pool %s linger after check-in, so a shorter linger time may also help.", pool.Pool)
+		b.addReasonf(MediumCertainty, "Seats in pool %s linger after check-in, so a shorter linger time may also help.",
+			pool.Pool)
 	case definition.Shared || len(definition.Products) > 1 && b.Measure == "seat":
 		b.addReasonf(MediumCertainty, "Pool %s shares its seats with other pools or products, "+
 			"so more seats for them may also help.", pool.Pool)
@@ -114,10 +125,13 @@ func (b *builder) compareScenarios(pool *PoolUsage) string {
 	}
 	var sentences []string
 	if !pool.AssumedSize {
-		sentences = []string{fmt.Sprintf("With today's %s, %s.", phrase.CountOf(today.Size, b.Measure), b.describeWaiting(pool, today))}
+		sentences = []string{
+			fmt.Sprintf("With today's %s, %s.", phrase.CountOf(today.Size, b.Measure), b.describeWaiting(pool, today)),
+		}
 	}
 	if pool.Change() != 0 || pool.AssumedSize {
-		sentences = append(sentences, fmt.Sprintf("With %s, %s.", phrase.CountOf(advised.Size, b.Measure), b.describeWaiting(pool, advised)))
+		sentences = append(sentences,
+			fmt.Sprintf("With %s, %s.", phrase.CountOf(advised.Size, b.Measure), b.describeWaiting(pool, advised)))
 	}
 	text := strings.Join(sentences, " ")
 	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", b.Measure, b.withPrice("save %s a year, but ", b.Price))
@@ -149,7 +163,8 @@ func (b *builder) describeWaiting(pool *PoolUsage, scenario replay.Scenario) str
 		parts = append(parts, fmt.Sprintf("jobs would wait %.1f minutes on average", scenario.JobWait/60))
 	}
 	if scenario.JobsLost > 0 {
-		parts = append(parts, fmt.Sprintf("%d of %s would never run", scenario.JobsLost, phrase.CountOf(scenario.Jobs, "job")))
+		parts = append(parts,
+			fmt.Sprintf("%d of %s would never run", scenario.JobsLost, phrase.CountOf(scenario.Jobs, "job")))
 	}
 	return strings.Join(parts, ", and ")
 }

@@ -169,7 +169,7 @@ func fromLog(t *testing.T, record []step, owned int) recommendation {
 // fromPool sends the recorded requests to the state machine, which must decide them as the simulation did.
 func fromPool(t *testing.T, record []step, seatsAt func(time.Duration) int) recommendation {
 	t.Helper()
-	r, leases, size := reporttest.Firm(t), map[*task]uint64{}, 0
+	r, leases, size := reporttest.NewCompany(t), map[*task]uint64{}, 0
 	for _, s := range record {
 		r.Now = reporttest.Epoch.Add(s.at)
 		if size != seatsAt(s.at) {
@@ -354,11 +354,11 @@ func TestBusyDayWithinTheTarget(t *testing.T) {
 
 func TestHighCertaintyTakes48Weeks(t *testing.T) {
 	t.Parallel()
-	r := reporttest.Firm(t)
+	r := reporttest.NewCompany(t)
 	r.AddSite("lyon", 1)
-	r.Work(334, 1, 0)
+	r.RunWorkdays(334, 1, 0)
 	for _, want := range []string{"medium", "high"} {
-		r.Work(1, 1, 0)
+		r.RunWorkdays(1, 1, 0)
 		if v := r.Answer(report.Question{Kind: "verdict"}, r.Files.Last()).Verdicts[0]; v.Sure != want {
 			t.Errorf("the recommendation is %+v, want the certainty %s", v, want)
 		}
@@ -400,7 +400,7 @@ func TestDenialsKeepSeats(t *testing.T) {
 func TestIdleProduct(t *testing.T) {
 	t.Parallel()
 	for days, drop := range map[int]uint64{181: 0, 182: 4} {
-		r := reporttest.Firm(t)
+		r := reporttest.NewCompany(t)
 		r.AddSite("lyon", 4)
 		r.Wait(time.Duration(days) * oneDay)
 		v := r.Answer(report.Question{Kind: "verdict"}, r.Files.Last()).Verdicts[0]
@@ -413,11 +413,11 @@ func TestIdleProduct(t *testing.T) {
 // One more person comes each week, so the last three weeks have three more than the first three.
 func TestForecastAgreesWithRecommendation(t *testing.T) {
 	t.Parallel()
-	r := reporttest.Firm(t)
+	r := reporttest.NewCompany(t)
 	r.AddSite("lyon", 12)
-	r.Work(1, 3, 0)
+	r.RunWorkdays(1, 3, 0)
 	for week := range 6 {
-		r.Work(7, 3+week, 0)
+		r.RunWorkdays(7, 3+week, 0)
 	}
 	f := r.Answer(report.Question{Kind: "forecast"}, r.Files.Last()).Forecasts[0]
 	if f.Outlook != stats.Grows || f.PerWeek != 1 || f.Change != 75 {

@@ -14,9 +14,9 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// A monitored pool mirrors a feature of another license server. It gets the same recommendation as any other once licet has read its server's log for long enough.
-// Until then only the server's status is polled: licet may have missed any number of denials and checkouts, and claims nothing about
-// them (rule O7).
+// A monitored pool mirrors a feature of another license server. It gets the same recommendation as any other once licet
+// has read its server's log for long enough. Until then only the server's status is polled: licet may have missed any
+// number of denials and checkouts, and claims nothing about them (rule O7).
 
 // logCoverage tracks for how long licet has read a monitored pool's log. A break of more than a day resets it.
 type logCoverage struct {
@@ -75,14 +75,16 @@ func (b *builder) explainMonitored() {
 		switch {
 		case !pool.LacksLog() || b.Advice == TooEarly:
 		case pool.log.length > 0:
-			b.addReasonf(lowCertainty, "licet has read the log of pool %s for only %d of the %d days that it needs.",
+			b.addReasonf(LowCertainty, "licet has read the log of pool %s for only %d of the %d days that it needs.",
 				pool.Pool, pool.log.length/calc.Day, stats.MinDays)
 		default:
-			b.addReasonf(lowCertainty, "Pool %s is only polled, and was full for %s. Add --log to `licet observe`, "+
-				"or run `licet report logs` on the server's debug log.", pool.Pool, phrase.CountOf(pool.roundedFullHours(), "hour"))
+			b.addReasonf(LowCertainty, "Pool %s is only polled, and was full for %s. Add --log to `licet observe`, "+
+				"or run `licet report logs` on the server's debug log.", pool.Pool,
+				phrase.CountOf(pool.roundedFullHours(), "hour"))
 		}
 		if pool.stale >= max(time.Hour, pool.Covered/50) {
-			b.addReasonf(MediumCertainty, "The usage of %s is unknown for %s.", pool.title(), phrase.CountOf(int(pool.stale/time.Hour), "hour"))
+			b.addReasonf(MediumCertainty, "The usage of %s is unknown for %s.",
+				pool.title(), phrase.CountOf(int(pool.stale/time.Hour), "hour"))
 		}
 	}
 }

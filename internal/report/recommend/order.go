@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/phrase"
 )
 
+// This file turns the needs of a product's pools into an order: how many seats to move between pools, to buy and to
+// drop. A company buys seats in contracts, and allocates them to pools.
+
 // ContractIDs lists the contracts that the pool draws on.
 func (p *PoolUsage) ContractIDs() []string {
 	return append([]string{p.Contract}, p.Definition.GetPool().GetMoreContracts()...)
@@ -31,7 +34,8 @@ func (p *ProductUsage) CountBought(view *fsm.View) {
 		return
 	}
 	for _, purchase := range view.Contracts("", math.MaxInt) {
-		if purchase.Vendor == p.VendorID && customers[purchase.Customer()] && !purchase.Ended && !purchase.Doc.Start.After(view.Clock().Wall()) {
+		if purchase.Vendor == p.VendorID && customers[purchase.Customer()] && !purchase.Ended &&
+			!purchase.Doc.Start.After(view.Clock().Wall()) {
 			p.bought += purchase.Doc.Products[p.Name].Quantity
 			p.overdraft += purchase.Doc.Products[p.Name].Overdraft
 		}
@@ -53,7 +57,9 @@ func (b *builder) spareSources() (list []*spareSource) {
 	slices.SortStableFunc(list, func(x, y *spareSource) int { return cmp.Compare(y.seats, x.seats) })
 	for _, contract := range slices.Sorted(maps.Keys(b.Unallocated)) {
 		// The unallocated seats of a contract are not spare if a shared pool draws on them.
-		drawsOnContract := func(pool *PoolUsage) bool { return pool.isShared() && slices.Contains(pool.ContractIDs(), contract) }
+		drawsOnContract := func(pool *PoolUsage) bool {
+			return pool.isShared() && slices.Contains(pool.ContractIDs(), contract)
+		}
 		if !slices.ContainsFunc(b.PoolUsages, drawsOnContract) {
 			list = slices.Insert(list, 0, &spareSource{"", contract, b.Unallocated[contract]})
 		}
@@ -123,14 +129,18 @@ func (b *builder) reconcileWithContracts() {
 	case b.Peak == 0 && denials == 0 && !slices.ContainsFunc(b.PoolUsages, (*PoolUsage).LacksLog):
 		b.Drop = b.Owned
 		b.Unused = b.Owned
-	case b.Drop > 0 && slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.blockedByRules || p.hasUnexplainedDenials() }):
-		b.addReasonf(MediumCertainty, "At the recorded usage you could drop %s, but the users who were denied may need more.",
+	case b.Drop > 0 && slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool {
+		return p.blockedByRules || p.hasUnexplainedDenials()
+	}):
+		b.addReasonf(MediumCertainty,
+			"At the recorded usage you could drop %s, but the users who were denied may need more.",
 			phrase.CountOf(b.Drop, b.Measure))
 		b.Drop = 0
 	}
 }
 
-// hasProtectedSeats reports whether the product has a hosted customer's seats, which only its vendor may suggest giving up.
+// hasProtectedSeats reports whether the product has a hosted customer's seats, which only its vendor may suggest giving
+// up.
 func (b *builder) hasProtectedSeats() bool {
 	return slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.Protected })
 }

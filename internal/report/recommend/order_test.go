@@ -19,31 +19,34 @@ func TestRecommendationKnowsWhatIsOwned(t *testing.T) {
 	}{
 		"a purchase in no pool yet": {func(r reporttest.Recorder) {
 			r.AddSite("lyon", 10)
-			r.Work(21, 13, 0)
+			r.RunWorkdays(21, 13, 0)
 			r.Purchase("more", 3, 900)
 		}, "check 13 +0 -0"},
 		"a purchase has ended": {func(r reporttest.Recorder) {
 			r.Purchase("more", 6, 10)
 			r.PutLyon(&fsmpb.Pool{Size: 16, MoreContracts: []string{"more"}})
-			r.Work(21, 13, 0)
+			r.RunWorkdays(21, 13, 0)
 		}, "buy 10 +3 -0"},
-		"a shared pool is too small": {func(r reporttest.Recorder) { r.PutLyon(&fsmpb.Pool{Size: 4, Shared: true}); r.Work(21, 7, 0) }, "check 10 +0 -3"},
+		"a shared pool is too small": {func(r reporttest.Recorder) {
+			r.PutLyon(&fsmpb.Pool{Size: 4, Shared: true})
+			r.RunWorkdays(21, 7, 0)
+		}, "check 10 +0 -3"},
 		"a shared pool gets what is left": {func(r reporttest.Recorder) {
 			r.AddSite("paris", 8)
 			r.PutLyon(&fsmpb.Pool{Size: 10, Shared: true})
-			r.Work(21, 7, 8)
+			r.RunWorkdays(21, 7, 8)
 		}, "buy 10 +5 -0"},
 		"two pools are merged": {func(r reporttest.Recorder) {
 			r.AddSite("lyon", 5)
 			r.AddSite("paris", 5)
-			r.Work(21, 4, 4)
+			r.RunWorkdays(21, 4, 4)
 			r.Do(reporttest.DeletePool("paris"))
 			r.AddSite("lyon", 10)
 		}, "drop 10 +0 -2"},
 		"nobody is let in": {func(r reporttest.Recorder) {
 			r.AddSite("lyon", 10)
 			r.Do(reporttest.Activate("lyon", false))
-			r.Work(21, 7, 0)
+			r.RunWorkdays(21, 7, 0)
 		}, "check 10 +0 -0"},
 		"rigs are asked for by name": {func(r reporttest.Recorder) {
 			r.PutLyon(&fsmpb.Pool{Contract: "own:lyon", Size: 4})
@@ -58,7 +61,7 @@ func TestRecommendationKnowsWhatIsOwned(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := reporttest.Firm(t)
+			r := reporttest.NewCompany(t)
 			r.Purchase("acme", 10, 900)
 			tt.history(r)
 			s := r.Source()

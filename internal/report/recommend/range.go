@@ -81,7 +81,7 @@ func CertaintyBetween(a, b uint64) int {
 	case gap <= min(a, b)/7:
 		return MediumCertainty
 	}
-	return lowCertainty
+	return LowCertainty
 }
 
 // addRange adds the pools' doubts to the reasons, and gives the recommendation a range if their alternatives differ
@@ -98,7 +98,8 @@ func (b *builder) addRange() {
 		var fewer, more uint64
 		for _, other := range pool.alternatives {
 			// A hosted customer gets no hint to give up seats (rule M7).
-			if CertaintyBetween(other.seats, pool.Needed()) == HighCertainty || pool.Protected && other.seats < pool.Size {
+			if CertaintyBetween(other.seats, pool.Needed()) == HighCertainty ||
+				pool.Protected && other.seats < pool.Size {
 				continue
 			}
 			fewer = max(fewer, calc.SubOrZero(pool.Needed(), other.seats))

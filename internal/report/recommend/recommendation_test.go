@@ -29,9 +29,10 @@ func TestRecommendation(t *testing.T) {
 		moves          moves
 	}{
 		"move": {
-			history: func(r reporttest.Recorder) { r.Work(80, 3, 2); r.Work(14, 7, 2) },
-			advice:  recommend.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 3 seats and drop 5 seats.",
-			sure: "medium",
+			history:  func(r reporttest.Recorder) { r.RunWorkdays(80, 3, 2); r.RunWorkdays(14, 7, 2) },
+			advice:   recommend.Move,
+			sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 3 seats and drop 5 seats.",
+			sure:     "medium",
 			why: "With today's 4 seats, somebody would wait for more than 10 minutes about 42 times in 94 days " +
 				"(12.4 % of 338 requests). With 7 seats, nobody would wait for more than 10 minutes. " +
 				"One seat fewer than that would leave 14 more requests unserved. " +
@@ -39,90 +40,104 @@ func TestRecommendation(t *testing.T) {
 			moves: moves{{From: "paris", To: "lyon", Seats: 3}},
 		},
 		"one busy day counts against the giver": {
-			history: func(r reporttest.Recorder) { r.Work(1, 0, 9); r.Work(21, 7, 2) },
+			history: func(r reporttest.Recorder) { r.RunWorkdays(1, 0, 9); r.RunWorkdays(21, 7, 2) },
 			advice:  recommend.Buy, sentence: "Pool lyon has too few seats. Move 1 seat and buy 2 more seats.",
 			sure: "low", span: "9 to 16", moves: moves{{From: "paris", To: "lyon", Seats: 1}},
 		},
 		"reserved seats stay": {
 			history: func(r reporttest.Recorder) {
 				r.AddSite("paris", 10, &fsmpb.Reservation{Name: "board", Seats: 8, Groups: []string{"board"}})
-				r.Work(21, 5, 2)
+				r.RunWorkdays(21, 5, 2)
 			},
 			advice: recommend.Buy, sentence: "Pool lyon has too few seats. Buy 1 more seat.", sure: "medium",
 		},
 		"a reservation is no shortage": {
 			history: func(r reporttest.Recorder) {
 				r.AddSite("lyon", 4, &fsmpb.Reservation{Name: "board", Seats: 2, Groups: []string{"board"}})
-				r.Work(21, 4, 2)
+				r.RunWorkdays(21, 4, 2)
 			},
 			advice:   recommend.Check,
 			sentence: "Pool lyon has settings that make users wait. Change the settings before you buy or drop any seats.",
 			sure:     "medium", why: `The setting "reservations" of pool lyon blocked 42 requests`,
 		},
 		"both are full": {
-			history: func(r reporttest.Recorder) { r.Work(21, 6, 11) },
-			advice:  recommend.Buy, sentence: "Pools lyon and paris have too few seats. Buy 3 more seats.", sure: "medium",
+			history:  func(r reporttest.Recorder) { r.RunWorkdays(21, 6, 11) },
+			advice:   recommend.Buy,
+			sentence: "Pools lyon and paris have too few seats. Buy 3 more seats.",
+			sure:     "medium",
 		},
 		"seats in no pool go first": {
-			history: func(r reporttest.Recorder) { r.Work(21, 7, 2) }, unpooled: 2,
-			advice: recommend.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 3 seats and drop 7 seats.",
-			sure: "medium", moves: moves{{To: "lyon", Seats: 2}, {From: "paris", To: "lyon", Seats: 1}},
+			history:  func(r reporttest.Recorder) { r.RunWorkdays(21, 7, 2) },
+			unpooled: 2,
+			advice:   recommend.Move,
+			sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 3 seats and drop 7 seats.",
+			sure:     "medium",
+			moves:    moves{{To: "lyon", Seats: 2}, {From: "paris", To: "lyon", Seats: 1}},
 		},
 		"already enlarged": {
-			history: func(r reporttest.Recorder) { r.Work(21, 6, 2); r.AddSite("lyon", 6); r.Work(1, 5, 2) },
-			advice:  recommend.Drop, sure: "medium",
+			history: func(r reporttest.Recorder) {
+				r.RunWorkdays(21, 6, 2)
+				r.AddSite("lyon", 6)
+				r.RunWorkdays(1, 5, 2)
+			},
+			advice: recommend.Drop, sure: "medium",
 			sentence: "This product's usage peaked at 7 of 16 seats, and fewer seats would still meet the target. Drop 8 seats.",
 		},
 		"a busy season counts": {
-			history: func(r reporttest.Recorder) { r.Work(3, 6, 2); r.Work(57, 1, 1) },
-			advice:  recommend.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 2 seats and drop 6 seats.",
-			sure: "low", span: "3 to 8", moves: moves{{From: "paris", To: "lyon", Seats: 2}},
+			history:  func(r reporttest.Recorder) { r.RunWorkdays(3, 6, 2); r.RunWorkdays(57, 1, 1) },
+			advice:   recommend.Move,
+			sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 2 seats and drop 6 seats.",
+			sure:     "low",
+			span:     "3 to 8",
+			moves:    moves{{From: "paris", To: "lyon", Seats: 2}},
 		},
 		"seldom": {
-			history: func(r reporttest.Recorder) { r.Work(20, 1, 1); r.Work(2, 6, 10) },
-			advice:  recommend.Keep, sentence: "Pool lyon was short of seats on only a few days. You don't need to buy more.",
-			sure: "low", span: "2 to 16",
+			history:  func(r reporttest.Recorder) { r.RunWorkdays(20, 1, 1); r.RunWorkdays(2, 6, 10) },
+			advice:   recommend.Keep,
+			sentence: "Pool lyon was short of seats on only a few days. You don't need to buy more.",
+			sure:     "low",
+			span:     "2 to 16",
 		},
 		"enough": {
-			history: func(r reporttest.Recorder) { r.Work(21, 4, 10) },
+			history: func(r reporttest.Recorder) { r.RunWorkdays(21, 4, 10) },
 			advice:  recommend.Keep, sure: "medium",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
 		},
 		"hardly used": {
-			history: func(r reporttest.Recorder) { r.Work(2, 1, 3); r.Work(20, 0, 0) },
+			history: func(r reporttest.Recorder) { r.RunWorkdays(2, 1, 3); r.RunWorkdays(20, 0, 0) },
 			advice:  recommend.HardlyUsed, sure: "low", span: "2 to 4",
 			sentence: "This product is hardly used: it was in use on 2 days, and usage peaked at 4 of 14 seats. Drop 10 seats.",
 		},
 		"quiet months don't make up for the last ones": {
-			history: func(r reporttest.Recorder) { r.Work(135, 4, 10); r.Work(5, 5, 10) },
+			history: func(r reporttest.Recorder) { r.RunWorkdays(135, 4, 10); r.RunWorkdays(5, 5, 10) },
 			advice:  recommend.Buy, sentence: "Pool lyon has too few seats. Buy 1 more seat.", sure: "medium",
 			why: "One seat fewer than that would miss the target in the last 13 weeks.",
 		},
 		"demand grows": {
-			history: func(r reporttest.Recorder) { r.Work(49, 3, 8); r.Work(49, 4, 10) },
+			history: func(r reporttest.Recorder) { r.RunWorkdays(49, 3, 8); r.RunWorkdays(49, 4, 10) },
 			advice:  recommend.Keep, sure: "medium",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
 			why:      "Demand is growing: its daily peak was 27 % higher in the last 6 weeks than in the first 6.",
 		},
 		"demand halves": {
-			history: func(r reporttest.Recorder) { r.Work(49, 4, 10); r.Work(49, 2, 5) },
+			history: func(r reporttest.Recorder) { r.RunWorkdays(49, 4, 10); r.RunWorkdays(49, 2, 5) },
 			advice:  recommend.Keep, sure: "low", why: "Demand is falling: its daily peak was 50 % lower",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
 		},
 		"holidays are no trend": {
-			history: func(r reporttest.Recorder) { r.Work(315, 4, 10); r.Work(21, 1, 1) },
+			history: func(r reporttest.Recorder) { r.RunWorkdays(315, 4, 10); r.RunWorkdays(21, 1, 1) },
 			advice:  recommend.Keep, sure: "high",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
 		},
 		"too little history": {
-			history: func(r reporttest.Recorder) { r.Work(20, 7, 2) },
+			history: func(r reporttest.Recorder) { r.RunWorkdays(20, 7, 2) },
 			advice:  recommend.TooEarly, sure: "low", why: "Run the report again in 1 day.",
 			sentence: "There is not enough history yet: a recommendation needs 21 days of data, and licet has 20.",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := reporttest.Firm(t)
+			r := reporttest.NewCompany(t)
 			r.AddSite("lyon", 4)
 			r.AddSite("paris", 10)
 			tt.history(r)
@@ -176,10 +191,10 @@ func TestTradeOff(t *testing.T) {
 
 func TestRecommendationOfOneSite(t *testing.T) {
 	t.Parallel()
-	r := reporttest.Firm(t)
+	r := reporttest.NewCompany(t)
 	r.AddSite("lyon", 4)
 	r.AddSite("paris", 10)
-	r.Work(21, 7, 2)
+	r.RunWorkdays(21, 7, 2)
 	source := r.Source()
 	source.Covers = func(p *fsmpb.Pool, _ time.Time) bool { return p.Name == "lyon" }
 	a, err := source.Answer(report.Question{Kind: "verdict"})
@@ -193,15 +208,16 @@ func TestRecommendationOfOneSite(t *testing.T) {
 // Two products fill a pool together. That makes it full, but each has seats enough.
 func TestRecommendationOnProductsThatShareAPool(t *testing.T) {
 	t.Parallel()
-	r := reporttest.Firm(t)
+	r := reporttest.NewCompany(t)
 	r.PutPool(&fsmpb.Pool{
 		Name: "lyon", Size: 4, TtlDefault: base.MaxTTL, TtlMax: base.MaxTTL,
 		Products: []*fsmpb.PoolProduct{{Name: "cad"}, {Name: "sim", Cap: 1}},
 	})
 	r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lyon", Product: "sim", User: "ann"}))
-	r.Work(21, 4, 0)
+	r.RunWorkdays(21, 4, 0)
 	v := r.Answer(report.Question{Kind: "verdict", Span: core.Span{Product: "cad"}}, r.Files.Last()).Verdicts[0]
-	if v.Advice != recommend.Check || v.Buy != 0 || v.Pools[0].FullDays != 21 || !strings.Contains(v.Why, "raise the pool's size to 5") {
+	if v.Advice != recommend.Check || v.Buy != 0 || v.Pools[0].FullDays != 21 ||
+		!strings.Contains(v.Why, "raise the pool's size to 5") {
 		t.Errorf("the recommendation is %+v, want 21 full days, no purchase and a hint to raise the size to 5", v)
 	}
 }

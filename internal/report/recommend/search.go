@@ -24,7 +24,13 @@ type seatSearch struct {
 
 // newSeatSearch returns a search that uses fast replays, and tries no change below minChange.
 func newSeatSearch(demand *replay.Demand, until time.Time, minChange int64) *seatSearch {
-	return &seatSearch{Demand: demand, until: until, fast: true, minChange: minChange, scenarios: map[int64]replay.Scenario{}}
+	return &seatSearch{
+		Demand:    demand,
+		until:     until,
+		fast:      true,
+		minChange: minChange,
+		scenarios: map[int64]replay.Scenario{},
+	}
 }
 
 func (s *seatSearch) scenario(more int64) replay.Scenario {
@@ -76,7 +82,14 @@ func (s *seatSearch) curve(advised, best, enough int64, extraPoints int) (list [
 	margin := max(2, int64(s.CurrentSeats()&calc.Mask48)/20)
 	from := max(s.minChange, min(0, best)-margin)
 	to := max(enough, best)
-	wanted := map[int64]bool{from: true, to: true, 0: true, advised: true, max(s.minChange, advised-1): true, best: true}
+	wanted := map[int64]bool{
+		from:                        true,
+		to:                          true,
+		0:                           true,
+		advised:                     true,
+		max(s.minChange, advised-1): true,
+		best:                        true,
+	}
 	for more := from; more < to; more += 1 + (to-from)/int64(max(extraPoints, 1)) {
 		wanted[more] = true
 	}

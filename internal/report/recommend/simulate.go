@@ -85,7 +85,8 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	search := newSeatSearch(demand, until, minChange)
 	// With unlimited seats, the peak shows roughly how many would serve everybody, as the zero Target demands.
 	unlimited := search.scenario(signed.MaxQuantity / 2)
-	enough := search.smallestChange(replay.Target{}.MetBy, calc.SignedDiff(unlimited.PeakSeats(), demand.CurrentSeats()))
+	enough := search.smallestChange(replay.Target{}.MetBy,
+		calc.SignedDiff(unlimited.PeakSeats(), demand.CurrentSeats()))
 	best := search.recommendedChange(target, min(0, enough))
 	fastBest := best
 	if !fast {

@@ -23,7 +23,8 @@ func (b *builder) demandTrend() (sum stats.Trend, days int) {
 		until := b.until
 		if pool.Peak > 0 && pool.lastDenied.Sub(pool.lastUsed) > calc.Week {
 			until = pool.lastUsed
-			b.addReasonf(MediumCertainty, "All requests for %s after %s were denied.", pool.title(), until.Format(time.DateOnly))
+			b.addReasonf(MediumCertainty, "All requests for %s after %s were denied.",
+				pool.title(), until.Format(time.DateOnly))
 		}
 		if pool.Trial != nil && pool.Refusals > 0 {
 			from = calc.Later(from, pool.Trial.From)
@@ -46,14 +47,15 @@ func (b *builder) explainTrend() {
 	growth, days := b.demandTrend()
 	if !growth.IsSignificant() {
 		if b.Drop+b.Buy+b.moved > 0 {
-			b.addReasonf(HighCertainty, "The numbers assume that future demand will be like past demand, with no margin for growth.")
+			b.addReasonf(HighCertainty,
+				"The numbers assume that future demand will be like past demand, with no margin for growth.")
 		}
 		return
 	}
 	level := HighCertainty
 	switch lower, higher := min(growth.First, growth.Last), max(growth.First, growth.Last); {
 	case higher >= greatChange*lower:
-		level = lowCertainty
+		level = LowCertainty
 	case higher >= someChange*lower:
 		level = MediumCertainty
 	}

@@ -10,11 +10,13 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// DailyUsage has the peak and the size for each day. It also has the total time with statistics, and the time in
-// which monitored pools were stale.
+// DailyUsage has the peak and the size of a pool or product for each day.
 type DailyUsage struct {
-	days           []stats.Point
-	Covered, stale time.Duration
+	days []stats.Point
+	// Covered is the total time with statistics.
+	Covered time.Duration
+	// stale is the total time in which monitored pools had no current data.
+	stale time.Duration
 }
 
 // ProductKey distinguishes the products of different vendors (rule V2). It has the vendor's ID.
@@ -61,7 +63,7 @@ type PoolUsage struct {
 	whyNotSimulated string
 	// bestChange is the smallest change of seats that meets the target. It may be negative.
 	bestChange int64
-	// since is where the statistics begin. HiddenDemand is the result of replay.Demand.HiddenDemand.
+	// since is where the statistics begin. hiddenDemand is the result of replay.Demand.HiddenDemand.
 	since        time.Time
 	hiddenDemand map[int64]uint64
 	busyDays     *BusyDays

@@ -30,7 +30,8 @@ func (d *Demand) AllowsFastReplay() bool {
 	}
 	return !slices.ContainsFunc(pool.Products, func(product *fsmpb.PoolProduct) bool {
 		observed := d.products[product.Name]
-		restricted := len(product.Reservations) > 0 || product.LowWater > 0 || product.Cap != 0 && product.Cap < pool.Size
+		restricted := len(product.Reservations) > 0 || product.LowWater > 0 ||
+			product.Cap != 0 && product.Cap < pool.Size
 		return restricted || observed != nil && (observed.model != signed.Floating || observed.terms.Seat != "")
 	})
 }

@@ -90,7 +90,8 @@ func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 		{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: pool.Name, Active: true}}},
 	} {
 		if refusal := a.execute(body).GetRefusal(); refusal != nil {
-			run.err = fmt.Errorf("with %+d seats, the pool's definition would be invalid: %s", run.More, refusals.Detail(refusal))
+			run.err = fmt.Errorf("with %+d seats, the pool's definition would be invalid: %s",
+				run.More, refusals.Detail(refusal))
 		}
 	}
 	return a

@@ -17,13 +17,16 @@ import (
 func TestReplaysAgree(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		d, pool := &replay.Demand{Span: core.Span{Pool: "design"}, Within: time.Minute}, &fsmpb.Pool{Name: "design", Size: 4}
+		d, pool := &replay.Demand{
+			Span:   core.Span{Pool: "design"},
+			Within: time.Minute,
+		}, &fsmpb.Pool{Name: "design", Size: 4}
 		limited := rapid.Bool().Draw(rt, "limited")
 		if limited {
 			pool.Limits = []*fsmpb.Limit{{Name: "ann", Seats: 2, Users: []string{"ann"}}}
 		}
 		c := followed(t, []*replay.Demand{d}, pool)
-		reporttest.Crowd(rt, c)
+		reporttest.RunRandomTraffic(rt, c)
 		missed := map[bool]uint64{}
 		var refused uint64
 		for _, x := range countDenials(t, d, c.Now) {
@@ -32,7 +35,8 @@ func TestReplaysAgree(t *testing.T) {
 				refused += x.Requests
 			}
 		}
-		if x, err := d.WhatIf(0, c.Now); err != nil || x.Unmet != missed[true] || x.Held != missed[false] || x.Denials != refused {
+		if x, err := d.WhatIf(0, c.Now); err != nil || x.Unmet != missed[true] || x.Held != missed[false] ||
+			x.Denials != refused {
 			rt.Fatalf("missed %v, refused %d; replayed %+v, %v", missed, refused, x, err)
 		}
 		plain, state, isPlain, err := d.WithBothAllocators(rapid.Int64Range(-3, 4).Draw(rt, "more"), c.Now)

@@ -58,7 +58,7 @@ type Demand struct {
 	// hasSpecialRequests is true if a request has asked for a specific seat or for priority.
 	hasSpecialRequests bool
 	finalised          bool
-	// InUse counts the seats of the active leases, and LargestLease is the most seats that one lease has had.
+	// inUse counts the seats of the active leases, and LargestLease is the most seats that one lease has had.
 	inUse, LargestLease uint64
 	// RetriesAcrossHosts is true if a user's attempt on another host can count as a retry.
 	RetriesAcrossHosts bool
@@ -208,7 +208,10 @@ func (d *Demand) keyOf(event *events.Event) requesterKey {
 // nil if the request is left out.
 func (d *Demand) addAttempt(event *events.Event) *Request {
 	current := attempt{
-		checkout: event.Checkout, AtMs: event.At.UnixMilli(), repeats: int64(min(event.Repeats, maxRepeats)), code: event.Code,
+		checkout:  event.Checkout,
+		AtMs:      event.At.UnixMilli(),
+		repeats:   int64(min(event.Repeats, maxRepeats)),
+		code:      event.Code,
 		gotTicket: event.Kind == events.Queued || event.Kind == events.ServerQueued,
 	}
 	d.learnTerms(event)
@@ -234,7 +237,15 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 	if d.OnlyDenied && current.code == "" && history.open == nil {
 		return nil
 	}
-	history.latest = &Request{attempt: current, primary: history.open, site: event.Site, requester: history, previousFailed: failed, pause: pause, InUse: d.inUse}
+	history.latest = &Request{
+		attempt:        current,
+		primary:        history.open,
+		site:           event.Site,
+		requester:      history,
+		previousFailed: failed,
+		pause:          pause,
+		InUse:          d.inUse,
+	}
 	if history.open == nil && current.code != "" {
 		history.open = history.latest
 	}

@@ -88,20 +88,36 @@ func (c *DenialCount) addOutcome(outcome outcome) {
 
 // countAttempt adds an attempt to the count for its group and reason, and returns that count.
 func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *attempt) *DenialCount {
-	key := denialKey{reason: attempt.code, setting: events.SettingByDenial[attempt.code], scarce: events.IsShortage(attempt.code)}
+	key := denialKey{
+		reason:  attempt.code,
+		setting: events.SettingByDenial[attempt.code],
+		scarce:  events.IsShortage(attempt.code),
+	}
 	user := events.LowerUser(attempt.checkout.User)
 	if attempt.gotTicket {
 		key.reason = Queueing
 	}
 	if c.By != nil {
-		key.group = c.By(&events.Event{At: calc.TimeFromMs(attempt.AtMs), Pool: demand.Pool, Product: attempt.checkout.Product, Site: request.site, User: user})
+		key.group = c.By(&events.Event{
+			At:      calc.TimeFromMs(attempt.AtMs),
+			Pool:    demand.Pool,
+			Product: attempt.checkout.Product,
+			Site:    request.site,
+			User:    user,
+		})
 	}
 	if c.counts == nil {
 		c.counts = map[denialKey]*DenialCount{}
 	}
 	count := c.counts[key]
 	if count == nil {
-		count = &DenialCount{Of: key.group, Reason: key.reason, Scarce: key.scarce, Setting: key.setting, users: map[string]struct{}{}}
+		count = &DenialCount{
+			Of:      key.group,
+			Reason:  key.reason,
+			Scarce:  key.scarce,
+			Setting: key.setting,
+			users:   map[string]struct{}{},
+		}
 		c.counts[key] = count
 	}
 	count.users[user] = struct{}{}

@@ -15,7 +15,8 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// Ann waits at her own limit with three tickets. That is one missed need, and no lack of seats, also in earlier audit entries.
+// Ann waits at her own limit with three tickets. That is one missed need, and no lack of seats, also in earlier audit
+// entries.
 func TestALimitIsNoShortage(t *testing.T) {
 	t.Parallel()
 	for _, rules := range []uint32{rules.OfYears, rules.Newest} {
@@ -29,7 +30,8 @@ func TestALimitIsNoShortage(t *testing.T) {
 			c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lab", Product: "cad", User: "ann", Queue: true}))
 		}
 		want := []*replay.DenialCount{{Reason: replay.Queueing, Setting: "limits", Requests: 3, True: 1, Users: 1}}
-		if diff := cmp.Diff(want, countDenials(t, d, c.Now.Add(time.Hour)), cmpopts.IgnoreUnexported(replay.DenialCount{})); diff != "" {
+		if diff := cmp.Diff(want, countDenials(t, d, c.Now.Add(time.Hour)),
+			cmpopts.IgnoreUnexported(replay.DenialCount{})); diff != "" {
 			t.Errorf("denials under the rules %d (-want +got):\n%s", rules, diff)
 		}
 	}
@@ -48,7 +50,10 @@ func countDenials(t *testing.T, d *replay.Demand, until time.Time) []*replay.Den
 func TestTrueDenials(t *testing.T) {
 	t.Parallel()
 	d := &replay.Demand{Span: core.Span{Pool: "design"}, Within: 10 * time.Minute}
-	late := &replay.Demand{Span: core.Span{Pool: "design", From: reporttest.Epoch.Add(time.Hour)}, Within: 10 * time.Minute}
+	late := &replay.Demand{
+		Span:   core.Span{Pool: "design", From: reporttest.Epoch.Add(time.Hour)},
+		Within: 10 * time.Minute,
+	}
 	c, _ := reporttest.NewOffice(t, 1, d.Add, late.Add)
 	lease := c.Request("ann", "cad")
 	for range 3 {
@@ -65,7 +70,10 @@ func TestTrueDenials(t *testing.T) {
 	c.Request("eve", "nothing")
 	c.Wait(9 * time.Minute)
 	c.Do(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: lease}}})
-	if o := c.Do(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: 1, Holder: reporttest.Handle}}}); o.GetLease() == nil {
+	if o := c.Do(
+		&fsmpb.Body{
+			Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: 1, Holder: reporttest.Handle}},
+		}); o.GetLease() == nil {
 		t.Fatalf("claiming the offer returned %v, want a lease", o)
 	}
 	c.Request("fay", "cad")

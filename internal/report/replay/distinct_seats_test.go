@@ -15,9 +15,15 @@ func TestWhatIfKnowsOwnSeats(t *testing.T) {
 	t.Parallel()
 	d := &replay.Demand{Span: core.Span{Pool: "lab"}}
 	c := followed(t, []*replay.Demand{d}, &fsmpb.Pool{Name: "design", Size: 1})
-	c.Do(reporttest.LabPool())
+	c.Do(reporttest.CreateLabPool())
 	for i, seat := range []string{"c", "3", "", ""} {
-		c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lab", Product: "rig", User: "ci", Seat: seat, Job: string(rune('a' + i))}))
+		c.Do(reporttest.Checkout(&fsmpb.Checkout{
+			Pool:    "lab",
+			Product: "rig",
+			User:    "ci",
+			Seat:    seat,
+			Job:     string(rune('a' + i)),
+		}))
 		c.Wait(time.Second)
 	}
 	for more, unmet := range map[int64]uint64{-2: 3, 0: 2, 1: 1, 2: 1} {

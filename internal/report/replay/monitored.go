@@ -18,7 +18,8 @@ import (
 // grantedWithinMs is how soon a checkout follows if a request left the server's queue because it was served.
 const grantedWithinMs = 2000
 
-// addDenial adds a denial. If the program got another feature instead, the user went on working, and wanted no seat here.
+// addDenial adds a denial. If the program got another feature instead, the user went on working, and wanted no seat
+// here.
 func (d *Demand) addDenial(event *events.Event) {
 	if event.Code != monitoring.Substituted {
 		d.addAttempt(event)

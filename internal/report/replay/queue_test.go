@@ -37,9 +37,15 @@ func followed(t *testing.T, demands []*replay.Demand, pools ...*fsmpb.Pool) *rep
 func TestWhatIfKnowsTheChosenPool(t *testing.T) {
 	t.Parallel()
 	east, west := &replay.Demand{Span: core.Span{Pool: "east"}}, &replay.Demand{Span: core.Span{Pool: "west"}}
-	c := followed(t, []*replay.Demand{east, west}, &fsmpb.Pool{Name: "east", Size: 1}, &fsmpb.Pool{Name: "west", Size: 1})
+	c := followed(t, []*replay.Demand{east, west}, &fsmpb.Pool{Name: "east", Size: 1},
+		&fsmpb.Pool{Name: "west", Size: 1})
 	ask := func(user string) *fsmpb.Outcome {
-		return c.Do(reporttest.Checkout(&fsmpb.Checkout{Choice: new(fsmpb.Choice), Product: "cad", User: user, Queue: true}))
+		return c.Do(reporttest.Checkout(&fsmpb.Checkout{
+			Choice:  new(fsmpb.Choice),
+			Product: "cad",
+			User:    user,
+			Queue:   true,
+		}))
 	}
 	ask("ann")
 	bob := ask("bob").GetLease().Lease.Id
@@ -56,7 +62,8 @@ func TestWhatIfKnowsTheChosenPool(t *testing.T) {
 	}{{east, 0, 1, 0, 0}, {west, 0, 2, 1, 600}, {west, 1, 2, 0, 0}} {
 		got, err := tt.of.WhatIf(tt.more, c.Now)
 		if err != nil || got.Needs != tt.needs || got.Waited != tt.waited || got.Wait != tt.wait {
-			t.Errorf("%s: WhatIf(%+d) = %+v, %v; want %v requests, of which %v waited %v s", tt.of.Pool, tt.more, got, err, tt.needs, tt.waited, tt.wait)
+			t.Errorf("%s: WhatIf(%+d) = %+v, %v; want %v requests, of which %v waited %v s",
+				tt.of.Pool, tt.more, got, err, tt.needs, tt.waited, tt.wait)
 		}
 	}
 }
@@ -67,7 +74,13 @@ func TestWhatIfLetsRequestsPass(t *testing.T) {
 	d := &replay.Demand{Span: core.Span{Pool: "farm"}}
 	c := followed(t, []*replay.Demand{d}, &fsmpb.Pool{Name: "farm", Size: 2, PassFor: 600})
 	ask := func(user string, count uint64) *fsmpb.Outcome {
-		return c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "farm", Product: "cad", User: user, Count: count, Queue: count > 1}))
+		return c.Do(reporttest.Checkout(&fsmpb.Checkout{
+			Pool:    "farm",
+			Product: "cad",
+			User:    user,
+			Count:   count,
+			Queue:   count > 1,
+		}))
 	}
 	ask("ann", 1)
 	ask("big", 2)
@@ -111,7 +124,12 @@ func TestWhatIfFollowsReplacedLeases(t *testing.T) {
 	c.Wait(time.Minute)
 	c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "farm", Product: "cad", User: "bob", Queue: true}))
 	c.Wait(time.Minute)
-	c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "farm", Product: "cad", User: "ann", Replaces: &fsmpb.Replaced{Lease: ann, Holder: first.Holder}}))
+	c.Do(reporttest.Checkout(&fsmpb.Checkout{
+		Pool:     "farm",
+		Product:  "cad",
+		User:     "ann",
+		Replaces: &fsmpb.Replaced{Lease: ann, Holder: first.Holder},
+	}))
 	c.Wait(time.Minute)
 	if got, err := d.WhatIf(0, c.Now); err != nil || got.Needs != 2 || got.Unmet != 1 || got.Waited != 0 {
 		t.Errorf("WhatIf(0) = %+v, %v; want 2 requests, 1 unserved and none served from the queue", got, err)

@@ -118,7 +118,8 @@ func (d *Demand) markJobs() {
 // ShouldCount reports whether a request counts in the results. Retries, and requests outside the report's period,
 // don't.
 func (d *Demand) ShouldCount(request *Request) bool {
-	return !request.predatesStart && request.retryOf == nil && (request.primary == nil || request.isJob) && d.includes(&request.attempt)
+	return !request.predatesStart && request.retryOf == nil && (request.primary == nil || request.isJob) &&
+		d.includes(&request.attempt)
 }
 
 // outcome says whether a person's request got a seat in time.

@@ -150,7 +150,8 @@ func (r *Request) markAsRetryOf(earlier *Request) {
 // hide one reason. A chain of retries also ends after a day, or an hourly job that never runs would count only once.
 func (r *Request) mayBeRetryOf(earlier *Request) bool {
 	inTime := earlier.AtMs <= r.AtMs && r.AtMs-earlier.firstAttemptMs < calc.Day.Milliseconds()
-	return inTime && !r.predatesStart && !r.isJob && (r.code == "" || events.IsShortage(r.code) == events.IsShortage(earlier.code))
+	return inTime && !r.predatesStart && !r.isJob &&
+		(r.code == "" || events.IsShortage(r.code) == events.IsShortage(earlier.code))
 }
 
 // LinkRetriesAcrossHosts treats a request as a retry if its user has just given up on another host, as happens when a
@@ -183,7 +184,7 @@ func (r *Request) mayBeRetryFromOtherHost(earlier *Request) bool {
 	return r.requester != earlier.requester && gaveUpMs <= r.AtMs && r.mayBeRetryOf(earlier)
 }
 
-// UserKey returns the requester's key without the host.
+// userKey returns the requester's key without the host.
 func (r *Request) userKey() requesterKey {
 	return requesterKey{r.checkout.Product, r.checkout.User, r.checkout.Project, r.checkout.Seat, r.checkout.Job}
 }

@@ -20,8 +20,8 @@ type Scenario struct {
 	Wait   float64 `json:"wait_seconds"`
 	// PeopleWait is the total time that people waited or kept retrying for lack of seats.
 	PeopleWait float64 `json:"people_wait_seconds"`
-	// Jobs counts the requests of batch jobs, which are meant to wait. JobWait is their average wait for lack of seats, and
-	// JobsLost counts those that were denied or gave up.
+	// Jobs counts the requests of batch jobs, which are meant to wait. JobWait is their average wait for lack of seats,
+	// and JobsLost counts those that were denied or gave up.
 	Jobs     uint64  `json:"jobs"`
 	JobWait  float64 `json:"job_wait_seconds"`
 	JobsLost uint64  `json:"jobs_lost"`

@@ -35,7 +35,9 @@ func TestWhatIf(t *testing.T) {
 		}
 		c.Wait(time.Minute)
 		if hour == 3 {
-			c.Do(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: 1, Holder: reporttest.Handle}}})
+			c.Do(&fsmpb.Body{
+				Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: 1, Holder: reporttest.Handle}},
+			})
 		}
 		c.Wait(79 * time.Minute)
 	}
@@ -78,7 +80,8 @@ func TestWhatIfKnowsGroupsAndLimits(t *testing.T) {
 		c.Wait(time.Second)
 	}
 	for more, want := range [][2]uint64{{2, 0}, {0, 1}, {0, 1}} {
-		if got, err := d.WhatIf(int64(more), c.Now); err != nil || got.Needs != 3 || [2]uint64{got.Unmet, got.Held} != want {
+		if got, err := d.WhatIf(int64(more), c.Now); err != nil || got.Needs != 3 ||
+			[2]uint64{got.Unmet, got.Held} != want {
 			t.Errorf("WhatIf(%+d) = %+v, %v; want 3 requests, with unserved and blocked %v", more, got, err, want)
 		}
 	}

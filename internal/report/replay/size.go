@@ -13,6 +13,8 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// This file works out the numbers of seats that replays start from: today's, the lowest possible, and the peaks.
+
 // resizedProduct returns the product whose seats a replay changes, or nil if it changes the whole pool.
 func (d *Demand) resizedProduct() *fsmpb.PoolProduct {
 	for _, product := range d.Definition.Pool.Products {

@@ -38,7 +38,8 @@ func (t Target) MetBy(s Scenario) bool { return t.Accepts(s.ServiceLevel()) && t
 // SafelyMetBy keeps a margin of a fifth in the recent weeks. The replay has to guess who would retry, and is off by
 // about that much for any number of seats but today's.
 func (t Target) SafelyMetBy(scenario Scenario) bool {
-	return t.MetBy(scenario) && t.Allows(5*scenario.recent.Unserved, 4*(scenario.recent.Requests+scenario.recent.reserved))
+	return t.MetBy(scenario) &&
+		t.Allows(5*scenario.recent.Unserved, 4*(scenario.recent.Requests+scenario.recent.reserved))
 }
 
 // DefaultTarget returns the target of a cluster with the default settings.
@@ -52,7 +53,8 @@ func (s *ServiceLevel) AddPool(scenario, today Scenario) {
 	s.Requests += scenario.Needs - scenario.Jobs
 	// In a smaller pool, reservations block more requests.
 	s.Unserved += scenario.Unmet + calc.SubOrZero(scenario.Held, today.Held)
-	s.JobWait = (s.JobWait*float64(s.jobs) + scenario.JobWait*float64(scenario.Jobs)) / float64(max(s.jobs+scenario.Jobs, 1))
+	s.JobWait = (s.JobWait*float64(s.jobs) + scenario.JobWait*float64(scenario.Jobs)) / float64(
+		max(s.jobs+scenario.Jobs, 1))
 	s.jobs += scenario.Jobs
 	s.JobsLost += scenario.JobsLost
 }

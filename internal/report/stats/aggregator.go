@@ -291,7 +291,14 @@ func (a *Aggregator) detach(part *contribution) {
 // pool's own label is first, and the sums follow.
 func LabelsOf(record *fsmpb.PoolRecord, product string) []Label {
 	site := record.Pool.Site
-	own := Label{Level: PerPool, Pool: record.Pool.Name, Product: product, Site: site, Contract: record.Pool.Contract, CreatedMs: record.CreatedMs}
+	own := Label{
+		Level:     PerPool,
+		Pool:      record.Pool.Name,
+		Product:   product,
+		Site:      site,
+		Contract:  record.Pool.Contract,
+		CreatedMs: record.CreatedMs,
+	}
 	if product == "" {
 		return []Label{own, {Level: PerSite, Site: site}}
 	}
@@ -367,7 +374,12 @@ func (a *Aggregator) openHour(at int64) {
 	a.nowMs = at
 	a.hourEndMs = at - at%calc.HourMs + calc.HourMs
 	for _, counter := range a.order {
-		counter.Hour = Hour{Label: counter.Label, From: calc.TimeFromMs(at), Peak: uint64(max(counter.seats, 0)), Size: counter.Size}
+		counter.Hour = Hour{
+			Label: counter.Label,
+			From:  calc.TimeFromMs(at),
+			Peak:  uint64(max(counter.seats, 0)),
+			Size:  counter.Size,
+		}
 		counter.countedUntilMs = at
 		counter.changed = false
 	}

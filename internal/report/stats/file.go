@@ -47,7 +47,11 @@ type DayHeader struct {
 
 func levelMember(level Level) string {
 	return map[Level]string{
-		PerPool: "pools", PerPoolProduct: "pool-products", PerProduct: "products", PerSite: "sites", PerSiteProduct: "site-products",
+		PerPool:        "pools",
+		PerPoolProduct: "pool-products",
+		PerProduct:     "products",
+		PerSite:        "sites",
+		PerSiteProduct: "site-products",
 	}[level]
 }
 
@@ -226,7 +230,8 @@ func ReadLevel(dir string, date time.Time, level Level) (*StoredDay, error) {
 		return nil, err
 	case stored.Format != dayFormat:
 		return nil, fmt.Errorf("the file has format %d, and this version reads %d", stored.Format, dayFormat)
-	case !stored.From.Truncate(calc.Day).Equal(date) || !stored.From.Before(stored.To) || stored.To.After(date.Add(calc.Day)):
+	case !stored.From.Truncate(calc.Day).Equal(date) || !stored.From.Before(stored.To) ||
+		stored.To.After(date.Add(calc.Day)):
 		return nil, varint.ErrDamaged
 	}
 	data, err := readMember(archive, levelMember(level))
@@ -322,7 +327,9 @@ func CustomerSeries(own core.CustomerPools, all []Series) (list []Series) {
 		return all
 	}
 	for _, name := range own {
-		i, _ := slices.BinarySearchFunc(all, name, func(s Series, name string) int { return strings.Compare(s.Pool, name) })
+		i, _ := slices.BinarySearchFunc(all, name, func(s Series, name string) int {
+			return strings.Compare(s.Pool, name)
+		})
 		for ; i < len(all) && all[i].Pool == name; i++ {
 			list = append(list, all[i])
 		}

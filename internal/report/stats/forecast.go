@@ -79,7 +79,13 @@ func Forecasts(days []Point) []Forecast {
 // forecastSeries makes the forecast for the days of one pool or product.
 func forecastSeries(days []Point) Forecast {
 	last := days[len(days)-1]
-	f := Forecast{Pool: last.Pool, Product: last.Product, Size: cmp.Or(last.SizeNow, last.Size), Outlook: Unknown, Days: len(days)}
+	f := Forecast{
+		Pool:    last.Pool,
+		Product: last.Product,
+		Size:    cmp.Or(last.SizeNow, last.Size),
+		Outlook: Unknown,
+		Days:    len(days),
+	}
 	for _, point := range days[max(0, len(days)-recentDays):] {
 		f.Peak = max(f.Peak, point.Peak)
 		f.FullDays += point.FullDays

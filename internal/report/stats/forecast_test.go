@@ -13,7 +13,10 @@ import (
 func days(n int, size uint64, peak func(week, weekday int) uint64) (list []stats.Point) {
 	for i := range n {
 		list = append(list, stats.Point{
-			Pool: "design", From: reporttest.Epoch.Truncate(24*time.Hour).AddDate(0, 0, i), Size: size, Peak: peak(i/7, i%7),
+			Pool: "design",
+			From: reporttest.Epoch.Truncate(24*time.Hour).AddDate(0, 0, i),
+			Size: size,
+			Peak: peak(i/7, i%7),
 		})
 	}
 	return list
@@ -46,11 +49,13 @@ func TestForecast(t *testing.T) {
 	} {
 		f := stats.Forecasts(tt.days)[0]
 		if f.Outlook != tt.outlook || (f.Exhausted != nil) != (tt.exhausted > 0) {
-			t.Errorf("%s: the forecast is %+v, want the outlook %s (with a date: %t)", name, f, tt.outlook, tt.exhausted > 0)
+			t.Errorf("%s: the forecast is %+v, want the outlook %s (with a date: %t)",
+				name, f, tt.outlook, tt.exhausted > 0)
 			continue
 		}
 		if f.Exhausted != nil {
-			if got := int(math.Round(f.Exhausted.Sub(tt.days[0].From).Hours() / 24)); got < tt.exhausted-3 || got > tt.exhausted+3 {
+			if got := int(math.Round(f.Exhausted.Sub(tt.days[0].From).Hours() / 24)); got < tt.exhausted-3 ||
+				got > tt.exhausted+3 {
 				t.Errorf("%s: exhausted after %d days instead of %d", name, got, tt.exhausted)
 			}
 		}

@@ -111,8 +111,8 @@ func originOf(record *fsmpb.PoolRecord) Origin {
 	return OriginMonitored
 }
 
-// OnlyPolled reports whether the hour has a monitored pool whose log was not read. Its events arrive later if the log is
-// missed for a moment, so a part of an hour doesn't count.
+// OnlyPolled reports whether the hour has a monitored pool whose log was not read. Its events arrive later if the log
+// is missed for a moment, so a part of an hour doesn't count.
 func (h *Hour) OnlyPolled() bool {
 	return h.Origin != OriginLicet && h.LoggedMs == 0 && h.CoveredTime() > 0
 }

@@ -98,7 +98,12 @@ func (u *Usage) Add(hour *Hour) {
 		}
 		u.finishPoint(series, series.pointEnd)
 		from := hour.From.Truncate(u.Step)
-		series.points = append(series.points, Point{Pool: series.pool, Product: series.product, Site: series.site, From: from})
+		series.points = append(series.points, Point{
+			Pool:    series.pool,
+			Product: series.product,
+			Site:    series.site,
+			From:    from,
+		})
 		series.pointStart = hour.From
 		series.pointEnd = from.Add(u.Step)
 		series.seatMs = 0
@@ -168,7 +173,8 @@ func (u *Usage) finishPoint(series *pointSeries, end time.Time) {
 // CheckSize returns an error if the report has, or will have, more than MaxPoints.
 func (u *Usage) CheckSize() error {
 	if n := max(u.pointCount, u.expectedCount); n > MaxPoints {
-		return core.Faultf(core.TooLong, "the report is too long: it would have at least %d rows; %d is the limit", n, MaxPoints)
+		return core.Faultf(core.TooLong, "the report is too long: it would have at least %d rows; %d is the limit",
+			n, MaxPoints)
 	}
 	return nil
 }

@@ -39,8 +39,8 @@ func TestUsageIsThatOfTheState(t *testing.T) {
 		if rules != 0 {
 			c.SellPerPerson(rapid.SampledFrom([]string{"sim", "cad"}).Draw(t, "sold per person"), 2)
 		}
-		c.PutPool(reporttest.Definition("design", 4))
-		lab := reporttest.Definition("lab", 2)
+		c.PutPool(reporttest.PoolDefinition("design", 4))
+		lab := reporttest.PoolDefinition("lab", 2)
 		if rules != 0 {
 			// Offers in such a pool can't be inferred.
 			lab.Products[0].Reservations = []*fsmpb.Reservation{{Name: "ann", Seats: 1, Users: []string{"ann"}}}
@@ -56,7 +56,8 @@ func TestUsageIsThatOfTheState(t *testing.T) {
 				for _, product := range list {
 					n := c.SeatsInUse(pool, product)
 					if got := used[[2]string{pool, product}]; got != int64(n) {
-						t.Fatalf("row %d: %d seats of %q in %s are in use by the rows, %d by the state", c.LastSeq, got, product, pool, n)
+						t.Fatalf("row %d: %d seats of %q in %s are in use by the rows, %d by the state",
+							c.LastSeq, got, product, pool, n)
 					}
 					at, last := hour{pool, product, c.Now.Truncate(time.Hour)}, hour{pool: pool, product: product}
 					// Until now there were as many as after the command before.
@@ -93,10 +94,12 @@ func TestUsageIsThatOfTheState(t *testing.T) {
 					t.Errorf("%s, %q, %s: the peak is %d, and was %d", p.Pool, p.Product, p.From, p.Peak, want)
 				}
 				if p.Average > float64(p.Peak) {
-					t.Errorf("%s, %q, %s: the average of %v is above the peak of %d", p.Pool, p.Product, p.From, p.Average, p.Peak)
+					t.Errorf("%s, %q, %s: the average of %v is above the peak of %d",
+						p.Pool, p.Product, p.From, p.Average, p.Peak)
 				}
 				if n := denied(row); p.Product != "" && !long && p.Denials != n {
-					t.Errorf("%s, %s, %s: %d denials by the rows, %d by the state", p.Pool, p.Product, p.From, p.Denials, n)
+					t.Errorf("%s, %s, %s: %d denials by the rows, %d by the state",
+						p.Pool, p.Product, p.From, p.Denials, n)
 				}
 			}
 		}
@@ -122,7 +125,7 @@ func TestUsageCountsSeatsInService(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
-	c.Do(reporttest.LabPool())
+	c.Do(reporttest.CreateLabPool())
 	c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lab", Product: "rig", User: "ci"}))
 	c.Wait(time.Minute)
 	if points, err := counter.Points(c.Now); err != nil || len(points) != 1 || points[0].Size != 2 {

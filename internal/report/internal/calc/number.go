@@ -1,3 +1,4 @@
+// Package calc has the arithmetic on times and seat counts that the stages of a report share.
 package calc
 
 // Mask48 keeps the low 48 bits of a number. Any real time or quantity fits, and the result converts safely to int64.

@@ -1,3 +1,4 @@
+// Package phrase builds parts of the sentences in reports.
 package phrase
 
 import (

@@ -1,3 +1,4 @@
+// Package reporttest drives a real state machine to produce the audit entries that the tests of reports read.
 package reporttest
 
 import (
@@ -49,76 +50,6 @@ type Cluster struct {
 // BothRules are the first rules, whose audit entries don't list changes of seats, and the newest.
 var BothRules = []uint32{0, rules.Newest}
 
-// DeletePool returns the command that deletes a pool.
-func DeletePool(name string) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: name}}}
-}
-
-// RequestSeats checks out seats of cad in a pool. It returns the lease's ID, or 0 after a denial.
-func (c *Cluster) RequestSeats(pool, user string, count uint64) uint64 {
-	c.T.Helper()
-	return c.Do(Checkout(&fsmpb.Checkout{Pool: pool, Product: "cad", User: user, Count: count})).GetLease().GetLease().GetId()
-}
-
-// SellPerPerson revises the contract, so that a person's sessions of a product share a seat.
-func (c *Cluster) SellPerPerson(product string, sessions uint32) {
-	c.T.Helper()
-	old, _ := c.State.View().Contract("acme")
-	contract := *old.Doc
-	contract.Revision, contract.Terms = 2, map[string]signed.Terms{product: {Seat: signed.SeatPerson, Sessions: sessions}}
-	document, err := contract.Sign(VendorKey)
-	if err != nil {
-		c.T.Fatal(err)
-	}
-	if o := c.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}}); o.Refusal != nil {
-		c.T.Fatalf("the contract was rejected: %s", refusals.Detail(o.Refusal))
-	}
-}
-
-// Claim returns the command that claims a ticket's offer.
-func Claim(ticket uint64) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: ticket, Holder: Handle}}}
-}
-
-func LabPool() *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: &fsmpb.Pool{
-		Name: "lab", Contract: "own:lab", Size: 3, Products: []*fsmpb.PoolProduct{{Name: "rig"}},
-		Seats: []*fsmpb.OwnSeat{{Name: "a", OutOfService: new("broken")}, {Name: "b"}, {Name: "c"}},
-	}}}}
-}
-
-// NewOffice returns a cluster with the pool "design", and a ledger that passes its events to some listeners.
-func NewOffice(t *testing.T, size uint64, listeners ...func(*events.Event)) (*Cluster, *events.Ledger) {
-	t.Helper()
-	return NewOfficeWith(t, rules.Newest, size, listeners...)
-}
-
-// NewOfficeWith is like NewOffice, for a given revision of the rules.
-func NewOfficeWith(t *testing.T, rules uint32, size uint64, listeners ...func(*events.Event)) (*Cluster, *events.Ledger) {
-	t.Helper()
-	ledger := events.NewLedger(func(e *events.Event) {
-		for _, take := range listeners {
-			take(e)
-		}
-	})
-	c := NewClusterWith(t, rules, func(w *trail.Write) {
-		if err := ledger.Apply(w); err != nil {
-			t.Fatal(err)
-		}
-	})
-	c.PutPool(&fsmpb.Pool{
-		Name: "design", Size: size, QueueLimit: 5, TtlDefault: 24 * 3600, TicketTtl: 24 * 3600, Linger: 60,
-		Products: []*fsmpb.PoolProduct{{Name: "cad", MaxCheckoutDays: 30}, {Name: "sim", Cap: 1}},
-	})
-	return c, ledger
-}
-
-// Request checks out a seat of the pool "design". It returns the lease's ID, or 0 after a denial.
-func (c *Cluster) Request(user, product string) uint64 {
-	c.T.Helper()
-	return c.Do(Checkout(&fsmpb.Checkout{Pool: "design", Product: product, User: user})).GetLease().GetLease().GetId()
-}
-
 // NewCluster returns a cluster that follows the newest rules.
 func NewCluster(t TB, onEntry func(*trail.Write)) *Cluster {
 	t.Helper()
@@ -131,7 +62,12 @@ func NewClusterWith(t TB, rules uint32, onEntry func(*trail.Write)) *Cluster {
 	c := &Cluster{T: t, State: fsm.New(), Now: Epoch, OnEntry: onEntry}
 	public := VendorKey.Public().(ed25519.PublicKey)
 	contract := &signed.Contract{
-		ID: "acme", Revision: 1, Customer: "Acme", Email: "it@example.com", Start: Epoch.AddDate(0, -1, 0), Expiry: Epoch.AddDate(5, 0, 0),
+		ID:       "acme",
+		Revision: 1,
+		Customer: "Acme",
+		Email:    "it@example.com",
+		Start:    Epoch.AddDate(0, -1, 0),
+		Expiry:   Epoch.AddDate(5, 0, 0),
 		Products: map[string]signed.Product{
 			"cad": {Model: signed.Floating, Quantity: 100}, "sim": {Model: signed.Floating, Quantity: 100},
 			"reven": {Model: signed.Team, Quantity: 100},
@@ -168,9 +104,9 @@ func (c *Cluster) Do(body *fsmpb.Body) *fsmpb.Outcome {
 	if err != nil {
 		c.T.Fatal(err)
 	}
-	for _, w := range c.State.View().WritesAfter(c.LastSeq, 10) {
-		c.OnEntry(w)
-		c.LastSeq = w.Seq
+	for _, entry := range c.State.View().WritesAfter(c.LastSeq, 10) {
+		c.OnEntry(entry)
+		c.LastSeq = entry.Seq
 	}
 	return outcomes[0]
 }
@@ -191,32 +127,17 @@ func (c *Cluster) Wait(d time.Duration) {
 }
 
 // PutPool creates or changes a pool, and activates it.
-func (c *Cluster) PutPool(p *fsmpb.Pool) {
+func (c *Cluster) PutPool(pool *fsmpb.Pool) {
 	c.T.Helper()
-	if p.Contract == "" {
-		p.Contract = "acme"
+	if pool.Contract == "" {
+		pool.Contract = "acme"
 	}
-	_, missing := c.State.View().Pool(p.Name)
-	if o := c.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: p, Create: missing != nil}}}); o.Refusal != nil {
-		c.T.Fatalf("the pool was rejected: %s", refusals.Detail(o.Refusal))
+	_, missing := c.State.View().Pool(pool.Name)
+	put := &fsmpb.PutPool{Pool: pool, Create: missing != nil}
+	if outcome := c.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: put}}); outcome.Refusal != nil {
+		c.T.Fatalf("the pool was rejected: %s", refusals.Detail(outcome.Refusal))
 	}
-	c.Do(Activate(p.Name, true))
-}
-
-// Activate returns the command that activates or deactivates a pool.
-func Activate(pool string, active bool) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: pool, Active: active}}}
-}
-
-// Checkout returns the command for a checkout.
-func Checkout(ask *fsmpb.Checkout) *fsmpb.Body {
-	ask.Holder, ask.Client = Handle, "host"
-	return &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}}
-}
-
-// CheckIn returns the command that checks in a lease.
-func CheckIn(lease uint64) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: lease, Holder: Handle}}}
+	c.Do(Activate(pool.Name, true))
 }
 
 // SeatsInUse returns the seats in use according to the state machine.
@@ -231,14 +152,72 @@ func (c *Cluster) SeatsInUse(pool, product string) uint64 {
 }
 
 // UsageInState returns the state machine's own count for the hour of a point.
-func (c *Cluster) UsageInState(p stats.Point) *seats.Usage {
-	if p.Pool == "lab" {
-		// Its only product's use is its own.
-		p.Product = "cad"
+func (c *Cluster) UsageInState(point stats.Point) *seats.Usage {
+	if point.Pool == "lab" {
+		// The pool's usage is that of its only product.
+		point.Product = "cad"
 	}
-	hour := p.From.Unix() / 3600
-	for _, row := range c.State.View().Usage(p.Pool, p.Product, hour, hour+1, 1) {
+	hour := point.From.Unix() / 3600
+	for _, row := range c.State.View().Usage(point.Pool, point.Product, hour, hour+1, 1) {
 		return row
 	}
 	return nil
+}
+
+// Request checks out a seat of the pool "design". It returns the lease's ID, or 0 after a denial.
+func (c *Cluster) Request(user, product string) uint64 {
+	c.T.Helper()
+	return c.Do(Checkout(&fsmpb.Checkout{Pool: "design", Product: product, User: user})).GetLease().GetLease().GetId()
+}
+
+// RequestSeats checks out seats of cad in a pool. It returns the lease's ID, or 0 after a denial.
+func (c *Cluster) RequestSeats(pool, user string, count uint64) uint64 {
+	c.T.Helper()
+	checkout := &fsmpb.Checkout{Pool: pool, Product: "cad", User: user, Count: count}
+	return c.Do(Checkout(checkout)).GetLease().GetLease().GetId()
+}
+
+// SellPerPerson revises the contract, so that a person's sessions of a product share a seat.
+func (c *Cluster) SellPerPerson(product string, sessions uint32) {
+	c.T.Helper()
+	old, _ := c.State.View().Contract("acme")
+	contract := *old.Doc
+	contract.Revision = 2
+	contract.Terms = map[string]signed.Terms{product: {Seat: signed.SeatPerson, Sessions: sessions}}
+	document, err := contract.Sign(VendorKey)
+	if err != nil {
+		c.T.Fatal(err)
+	}
+	put := &fsmpb.PutContract{Document: document}
+	if outcome := c.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: put}}); outcome.Refusal != nil {
+		c.T.Fatalf("the contract was rejected: %s", refusals.Detail(outcome.Refusal))
+	}
+}
+
+// NewOffice returns a cluster with the pool "design", and a ledger that passes its events to some listeners.
+func NewOffice(t *testing.T, size uint64, listeners ...func(*events.Event)) (*Cluster, *events.Ledger) {
+	t.Helper()
+	return NewOfficeWith(t, rules.Newest, size, listeners...)
+}
+
+// NewOfficeWith is like NewOffice, for a given revision of the rules.
+func NewOfficeWith(
+	t *testing.T, rules uint32, size uint64, listeners ...func(*events.Event),
+) (*Cluster, *events.Ledger) {
+	t.Helper()
+	ledger := events.NewLedger(func(e *events.Event) {
+		for _, listener := range listeners {
+			listener(e)
+		}
+	})
+	c := NewClusterWith(t, rules, func(entry *trail.Write) {
+		if err := ledger.Apply(entry); err != nil {
+			t.Fatal(err)
+		}
+	})
+	c.PutPool(&fsmpb.Pool{
+		Name: "design", Size: size, QueueLimit: 5, TtlDefault: 24 * 3600, TicketTtl: 24 * 3600, Linger: 60,
+		Products: []*fsmpb.PoolProduct{{Name: "cad", MaxCheckoutDays: 30}, {Name: "sim", Cap: 1}},
+	})
+	return c, ledger
 }

@@ -16,7 +16,8 @@ type Counter struct {
 // NewCounter returns a Counter for points of one hour or one day.
 func NewCounter(step time.Duration, split stats.Split) *Counter {
 	c := &Counter{usage: stats.Usage{Step: step}}
-	c.Levels, c.Visit = split.Level(), c.usage.Add
+	c.Levels = split.Level()
+	c.Visit = c.usage.Add
 	return c
 }
 

@@ -9,8 +9,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// Crowd has people and jobs ask, wait, give up and return seats. They take offers at once.
-func Crowd(rt *rapid.T, c *Cluster) {
+// RunRandomTraffic lets people and jobs check out seats, queue, give up and check in at random. They claim offers at
+// once.
+func RunRandomTraffic(rt *rapid.T, c *Cluster) {
 	var leases, tickets []uint64
 	for range rapid.IntRange(10, 80).Draw(rt, "steps") {
 		switch step := rapid.IntRange(0, 9).Draw(rt, "step"); {
@@ -25,12 +26,13 @@ func Crowd(rt *rapid.T, c *Cluster) {
 				},
 			})
 		default:
-			o := c.Do(Checkout(&fsmpb.Checkout{
+			outcome := c.Do(Checkout(&fsmpb.Checkout{
 				Pool: "design", Product: "cad", User: rapid.SampledFrom([]string{"ann", "bob", "cho"}).Draw(rt, "user"),
 				Count: rapid.Uint64Range(1, 2).Draw(rt, "count"),
 				Queue: rapid.Bool().Draw(rt, "queue"), Job: rapid.SampledFrom([]string{"", "", "7"}).Draw(rt, "job"),
 			}))
-			leases, tickets = append(leases, o.GetLease().GetLease().GetId()), append(tickets, o.GetTicket().GetTicket().GetId())
+			leases = append(leases, outcome.GetLease().GetLease().GetId())
+			tickets = append(tickets, outcome.GetTicket().GetTicket().GetId())
 		}
 		for _, x := range c.State.View().Tickets("design", 0, 100) {
 			if x.Ticket.Offered {
@@ -41,7 +43,8 @@ func Crowd(rt *rapid.T, c *Cluster) {
 	}
 }
 
-// RandomCommand draws a command.
+// RandomCommand draws a command for the pool "design" or "lab". Some commands name a lease or ticket that doesn't
+// exist.
 func RandomCommand(t *rapid.T, c *Cluster) *fsmpb.Body {
 	pool := rapid.SampledFrom([]string{"design", "lab"}).Draw(t, "pool")
 	view := c.State.View()
@@ -52,62 +55,72 @@ func RandomCommand(t *rapid.T, c *Cluster) *fsmpb.Body {
 	for _, x := range view.Tickets(pool, 0, 100) {
 		tickets = append(tickets, x.Ticket.Id)
 	}
-	one := func(name string, ids []uint64) uint64 { return rapid.SampledFrom(append(ids, 999)).Draw(t, name) }
+	drawID := func(name string, ids []uint64) uint64 { return rapid.SampledFrom(append(ids, 999)).Draw(t, name) }
 	switch rapid.IntRange(0, 19).Draw(t, "what") {
 	case 0:
-		return &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: one("lease", leases), Holder: Handle}}}
+		return &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: drawID("lease", leases), Holder: Handle}}}
 	case 1, 2, 3, 4:
-		return CheckIn(one("lease", leases))
+		return CheckIn(drawID("lease", leases))
 	case 5:
-		return &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: one("lease", leases)}}}
+		return &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: drawID("lease", leases)}}}
 	case 6, 7:
-		return &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: one("ticket", tickets), Holder: Handle}}}
+		return Claim(drawID("ticket", tickets))
 	case 8:
-		return &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: one("ticket", tickets), Holder: Handle}}}
+		return &fsmpb.Body{
+			Kind: &fsmpb.Body_LeaveQueue{
+				LeaveQueue: &fsmpb.LeaveQueue{Ticket: drawID("ticket", tickets), Holder: Handle},
+			},
+		}
 	case 9:
-		return &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: one("ticket", tickets), Holder: Handle}}}
+		return &fsmpb.Body{
+			Kind: &fsmpb.Body_KeepTicket{
+				KeepTicket: &fsmpb.KeepTicket{Ticket: drawID("ticket", tickets), Holder: Handle},
+			},
+		}
 	case 10:
 		return Activate(pool, rapid.IntRange(0, 3).Draw(t, "active") > 0)
 	case 11:
-		p := Definition(pool, rapid.Uint64Range(2, 8).Draw(t, "size"))
+		p := PoolDefinition(pool, rapid.Uint64Range(2, 8).Draw(t, "size"))
 		p.Contract = "acme"
 		return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: p}}}
 	case 12:
 		items := make([]*fsmpb.Body, rapid.IntRange(1, 20).Draw(t, "items"))
 		for i := range items {
-			items[i] = Checkout(randomAsk(t, pool))
+			items[i] = Checkout(randomCheckout(t, pool))
 			if len(leases) > 0 && i%3 == 0 {
-				items[i] = CheckIn(one("lease", leases))
+				items[i] = CheckIn(drawID("lease", leases))
 			}
 		}
 		return &fsmpb.Body{Kind: &fsmpb.Body_Bulk{Bulk: &fsmpb.Bulk{Items: items}}}
 	}
-	return Checkout(randomAsk(t, pool))
+	return Checkout(randomCheckout(t, pool))
 }
 
-func Definition(pool string, size uint64) *fsmpb.Pool {
+// PoolDefinition returns the pool "design" or "lab" for RandomCommand.
+func PoolDefinition(pool string, size uint64) *fsmpb.Pool {
 	p := &fsmpb.Pool{Name: pool, Size: size, QueueLimit: 5, TtlMin: 30, TicketTtl: 600, Products: []*fsmpb.PoolProduct{
 		{Name: "cad", MaxCheckoutDays: 3}, {Name: "reven"}, {Name: "sim", Cap: 2},
 	}}
 	if pool == "lab" {
-		p.Linger, p.Products = 300, p.Products[:1]
+		p.Linger = 300
+		p.Products = p.Products[:1]
 	}
 	return p
 }
 
-func randomAsk(t *rapid.T, pool string) *fsmpb.Checkout {
-	ask := &fsmpb.Checkout{
+func randomCheckout(t *rapid.T, pool string) *fsmpb.Checkout {
+	checkout := &fsmpb.Checkout{
 		Pool: pool, User: rapid.SampledFrom([]string{"ann", "Bob", "eve", "joe", "kim"}).Draw(t, "user"),
 		Product: rapid.SampledFrom([]string{"cad", "cad", "sim", "reven", "nothing"}).Draw(t, "product"),
 		Queue:   rapid.Bool().Draw(t, "queue"), Ttl: rapid.SampledFrom([]uint32{0, 3600}).Draw(t, "ttl"),
 	}
 	switch {
-	case ask.Product == "reven":
-		ask.Project = rapid.SampledFrom([]string{"atlas", "zeus"}).Draw(t, "project")
+	case checkout.Product == "reven":
+		checkout.Project = rapid.SampledFrom([]string{"atlas", "zeus"}).Draw(t, "project")
 	case rapid.IntRange(0, 9).Draw(t, "borrow") == 0:
-		ask.BorrowDays = 1
+		checkout.BorrowDays = 1
 	default:
-		ask.Count = rapid.Uint64Range(0, 3).Draw(t, "count")
+		checkout.Count = rapid.Uint64Range(0, 3).Draw(t, "count")
 	}
-	return ask
+	return checkout
 }

@@ -25,24 +25,29 @@ type Recorder struct {
 func NewRecorder(t *testing.T, totalBytes int64) Recorder {
 	t.Helper()
 	c, _ := NewOffice(t, 90)
-	files, _, err := audit.Open(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 4 << 10, TotalBytes: totalBytes})
+	files, _, err := audit.Open(audit.Options{
+		Dir:        t.TempDir(),
+		Node:       "lyon",
+		FileBytes:  4 << 10,
+		TotalBytes: totalBytes,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { files.Close() })
+	t.Cleanup(func() { _ = files.Close() }) // the test is over
 	r := Recorder{c, files}
 	r.Flush()
 	return r
 }
 
-// RunHours has one more person keep a seat each hour, while another comes and goes.
-func (r Recorder) RunHours(n int, written bool) {
+// RunHours simulates n hours. In each, one user keeps another seat, one checks a seat out and in, and one is denied.
+func (r Recorder) RunHours(n int, flush bool) {
 	for range n {
 		r.Wait(59 * time.Minute)
 		r.Request("stays", "cad")
 		r.Do(CheckIn(r.Request("goes", "cad")))
 		r.Request("denied", "nothing")
-		if written {
+		if flush {
 			r.Flush()
 		}
 		r.Wait(time.Minute)
@@ -51,9 +56,10 @@ func (r Recorder) RunHours(n int, written bool) {
 
 // Flush writes the new audit entries and a seat snapshot.
 func (r Recorder) Flush() {
-	_, unwritten := r.Files.Append(r.State.View())
-	if _, err := audit.SaveSeats(r.Files.Dir, r.State.View(), context.Background().Err); err != nil || unwritten != nil {
-		r.T.Fatalf("saving the seats: %v; appending the entries: %v", err, unwritten)
+	_, appendErr := r.Files.Append(r.State.View())
+	if _, err := audit.SaveSeats(r.Files.Dir, r.State.View(), context.Background().Err); err != nil ||
+		appendErr != nil {
+		r.T.Fatalf("saving the seats: %v; appending the entries: %v", err, appendErr)
 	}
 }
 
@@ -61,14 +67,13 @@ func (r Recorder) Flush() {
 func (r Recorder) CheckUsage(from time.Time) *report.Answer {
 	r.T.Helper()
 	r.Flush()
-	a, err := report.Source{Path: r.Files.Dir, Last: r.Files.Last(), Now: r.Now, Yield: func(int) error { return nil }}.
-		Answer(report.Question{Kind: "usage", By: "hour", Span: core.Span{From: from, Product: "cad"}})
+	a, err := r.Source().Answer(report.Question{Kind: "usage", By: "hour", Span: core.Span{From: from, Product: "cad"}})
 	if err != nil || len(a.Points) == 0 {
 		r.T.Fatalf("the usage report is %+v, %v; want some points", a, err)
 	}
-	for _, p := range a.Points {
-		if want := r.UsageInState(p); p.Peak != want.HighWater {
-			r.T.Fatalf("%+v, and the state has %+v", p, want)
+	for _, point := range a.Points {
+		if want := r.UsageInState(point); point.Peak != want.HighWater {
+			r.T.Fatalf("the point is %+v, want the peak of the state's count %+v", point, want)
 		}
 	}
 	return a
@@ -94,38 +99,44 @@ func (r Recorder) Answer(q report.Question, last uint64) *report.Answer {
 	return a
 }
 
+// Purchase stores a contract for seats of cad, which expires some days after Epoch.
 func (r Recorder) Purchase(id string, seats uint64, days int) {
 	document, err := (&signed.Contract{
 		ID: id, Revision: r.index, Customer: "Acme", Email: "it@example.com", Start: Epoch.AddDate(0, -1, 0),
 		Expiry:   Epoch.AddDate(0, 0, days),
 		Products: map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: seats}},
 	}).Sign(VendorKey)
-	o := r.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
-	if err != nil || o.Refusal != nil {
-		r.T.Fatalf("signing the contract: %v; storing it: %v", err, o.Refusal)
+	outcome := r.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+	if err != nil || outcome.Refusal != nil {
+		r.T.Fatalf("signing the contract: %v; storing it: %v", err, outcome.Refusal)
 	}
 }
 
-func (r Recorder) PutLyon(p *fsmpb.Pool) {
-	p.Name, p.TtlDefault, p.TtlMax, p.Products = "lyon", base.MaxTTL, base.MaxTTL, []*fsmpb.PoolProduct{{Name: "cad"}}
-	r.PutPool(p)
+// PutLyon stores a definition as the pool "lyon", with the product cad and long leases.
+func (r Recorder) PutLyon(pool *fsmpb.Pool) {
+	pool.Name = "lyon"
+	pool.TtlDefault = base.MaxTTL
+	pool.TtlMax = base.MaxTTL
+	pool.Products = []*fsmpb.PoolProduct{{Name: "cad"}}
+	r.PutPool(pool)
 }
 
-// Firm is a cluster with the newest rules and no pools, whose audit entries go into files. It begins on
-// Monday, 2 March 2026, at 8:00 UTC.
-func Firm(t *testing.T) Recorder {
+// NewCompany returns a cluster with the newest rules and no pools, which writes every audit entry to its files. Its
+// clock starts on Monday, 2 March 2026, at 8:00 UTC.
+func NewCompany(t *testing.T) Recorder {
 	t.Helper()
 	files, _, err := audit.Open(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { files.Close() })
+	t.Cleanup(func() { _ = files.Close() }) // the test is over
 	r := Recorder{NewCluster(t, func(*trail.Write) {}), files}
 	r.KeepAllEntries()
 	r.Flush()
 	return r
 }
 
+// AddSite creates a pool of cad that is named after its site.
 func (r Recorder) AddSite(name string, size uint64, reservations ...*fsmpb.Reservation) {
 	r.PutPool(&fsmpb.Pool{
 		Name: name, Site: name, Size: size, TtlDefault: base.MaxTTL, TtlMax: base.MaxTTL,
@@ -133,16 +144,17 @@ func (r Recorder) AddSite(name string, size uint64, reservations ...*fsmpb.Reser
 	})
 }
 
-// Work has so many people ask in Lyon and Paris each morning, and keep what they get for four hours.
-func (r Recorder) Work(days, lyon, paris int) {
+// RunWorkdays simulates days on which some users of the pools "lyon" and "paris" request a seat in the morning, and
+// keep it for four hours.
+func (r Recorder) RunWorkdays(days, lyon, paris int) {
 	for range days {
 		var leases []uint64
 		for i := range lyon + paris {
-			ask := &fsmpb.Checkout{Pool: "lyon", Product: "cad", User: fmt.Sprint("user", i)}
+			checkout := &fsmpb.Checkout{Pool: "lyon", Product: "cad", User: fmt.Sprint("user", i)}
 			if i >= lyon {
-				ask.Pool = "paris"
+				checkout.Pool = "paris"
 			}
-			if got := r.Do(Checkout(ask)).GetLease(); got != nil {
+			if got := r.Do(Checkout(checkout)).GetLease(); got != nil {
 				leases = append(leases, got.Lease.Id)
 			}
 		}

@@ -1,3 +1,4 @@
+// Package varint encodes and decodes the numbers and strings in the files of hourly statistics and day records.
 package varint
 
 import (
