@@ -62,9 +62,9 @@ func TestTwoChangesOfOneRevision(t *testing.T) {
 
 // Earlier releases reject the task slurm, so a cluster must not create such a token while one of them is a member.
 func TestSlurmTokenNeedsNewRules(t *testing.T) {
-	create := tokenBody("slurm", roles.Auditor, &fsmpb.TokenScope{Only: roles.OnlySlurm})
-	equal(t, "the rules that it needs", RulesFor(create), rules.OfEntitlements)
-	equal(t, "refusal", newTokenRun(t).do(create).GetRefusal().GetCode(), "")
+	create := TokenBody("slurm", roles.Auditor, &fsmpb.TokenScope{Only: roles.OnlySlurm})
+	Equal(t, "the rules that it needs", fsm.RulesFor(create), rules.OfEntitlements)
+	Equal(t, "refusal", NewBareReplica(t).Do(create).GetRefusal().GetCode(), "")
 }
 
 // R1, R4: a person's role survives a restart, and ends when they are forgotten.
