@@ -37,7 +37,7 @@ func (s *service) listOptions(c *call, serial uint64) (accountlist.Options, erro
 	o := accountlist.Options{
 		Area: c.query.name(string(accountlist.OptionArea), signed.CheckName),
 		Name: column(accountlist.OptionName), ID: column(accountlist.OptionID), State: column(accountlist.OptionState),
-		Spell: func(option accountlist.Option) string { return "the parameter " + string(option) },
+		DisplayName: func(option accountlist.Option) string { return "the parameter " + string(option) },
 		Areas: func() (areas []string, err error) {
 			v, _, err := s.Node.Read(c.ctx, Read{})
 			if err != nil {
@@ -130,12 +130,12 @@ func (s *service) exportAccounts(c *call) (*answer, error) {
 
 func writeAccounts(w io.Writer, v *fsm.View, serial uint64) error {
 	out := bufio.NewWriter(w) // Flush returns any write error
-	_, _ = out.WriteString(text.Row(accountlist.Columns) + "\r\n")
+	_, _ = out.WriteString(text.FormatCSVRow(accountlist.Columns) + "\r\n")
 	for after := ""; ; {
 		page, _ := v.Accounts(serial, after, maxLimit)
 		for _, a := range page {
 			row := accountlist.Account{Name: a.Name, Area: a.Area, Blocked: !a.Active()}
-			_, _ = out.WriteString(text.Row(row.Record()) + "\r\n")
+			_, _ = out.WriteString(text.FormatCSVRow(row.Record()) + "\r\n")
 		}
 		if len(page) < maxLimit {
 			return out.Flush()

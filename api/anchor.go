@@ -28,7 +28,7 @@ func (s *service) anchor(c *call, command *fsmpb.Command) {
 	}
 	if v := s.Node.View(); v.Follows(rules.LeasesRideOutCuts) {
 		home, known := s.isHome(c)
-		command.Anchor = s.Node.Anchor()
+		command.Anchor = s.Node.HomeNodeName()
 		command.Away = known && !home && v.Follows(rules.AnchorsKnowSites)
 	}
 }
@@ -40,7 +40,7 @@ func (s *service) isHome(c *call) (home, known bool) {
 	if site == "" {
 		return false, false
 	}
-	own, _, _ := seats.SplitAnchor(s.Node.Anchor())
+	own, _, _ := seats.SplitAnchor(s.Node.HomeNodeName())
 	return strings.EqualFold(site, own), true
 }
 
@@ -173,7 +173,7 @@ func isolationOf(err error) (site string, since time.Duration) {
 func (s *service) declareDark(c *call) (*answer, error) {
 	site := c.PathValue("site")
 	for _, anchor := range s.Node.View().DarkAnchors(site) {
-		if _, node, _ := seats.SplitAnchor(anchor); s.Node.AnchorAnswers(c.ctx, anchor) {
+		if _, node, _ := seats.SplitAnchor(anchor); s.Node.IsHomeNodeReachable(c.ctx, anchor) {
 			return nil, problemf(apiv1.CodeSiteAnswers,
 				"Site %s can't be marked as down: its node %s is reachable, so programs may still be running there.",
 				site, node)

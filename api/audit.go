@@ -18,7 +18,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
+	"github.com/licet/licet/internal/audit/auditindex"
+	"github.com/licet/licet/internal/audit/fold"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -30,7 +33,7 @@ const (
 	// include heartbeats.
 	maxSkipped = 1_000_000
 	// scanRows is the number of rows read at a time. It equals one block of the index.
-	scanRows = audit.Block
+	scanRows = auditindex.BlockEntries
 	// maxRowBytes limits the size of a page, because one row can list thousands of seats.
 	maxRowBytes = 4 << 20
 )
@@ -99,13 +102,13 @@ type auditScan struct {
 	// floor is the last row that a backward scan need not look at.
 	floor uint64
 	// sighted lets a backward scan skip the rows of other customers.
-	sighted audit.Sighted
+	sighted auditindex.UserEntries
 	// whole means that the page also includes each row in its raw, chained form. bytes is the size
 	// of the rows collected so far.
 	whole  bool
 	bytes  int
 	read   func(after uint64, limit int) ([]*trail.Write, error)
-	search *audit.Search
+	search *auditindex.Search
 	yield  func() error
 	view   *fsm.View
 	// oldest and last are the numbers of the first and last row in the view.
@@ -126,7 +129,7 @@ func (s *auditScan) forward(after uint64) error {
 	s.begin, s.end = after+1, after
 	for s.end < s.last && s.shouldContinue() {
 		part := s.part(s.end + 1)
-		if part.Lacks {
+		if part.CanSkip {
 			s.end = part.To
 			continue
 		}
@@ -141,10 +144,10 @@ func (s *auditScan) forward(after uint64) error {
 				s.take(w)
 			}
 		}
-		if len(rows) == 0 && part.Rows == nil {
+		if len(rows) == 0 && part.ReadEntries == nil {
 			part.To = s.last
 		}
-		if !s.full() && (len(rows) == 0 || part.Rows != nil) {
+		if !s.full() && (len(rows) == 0 || part.ReadEntries != nil) {
 			s.gap(s.end+1, part.To)
 			s.end = part.To
 		}
@@ -159,7 +162,7 @@ func (s *auditScan) backward(before uint64) error {
 	s.begin = s.end + 1
 	for s.begin > s.floor+1 && s.shouldContinue() {
 		part := s.sighted.Part(s.begin-1, s.part)
-		if part.Lacks {
+		if part.CanSkip {
 			s.begin = part.From
 			continue
 		}
@@ -200,40 +203,40 @@ func (s *auditScan) terms() []string {
 	t := s.topic
 	terms := []string{f.requestID, f.kind, f.actor, strings.TrimPrefix(f.outcome, "refused"), t.pool, t.user}
 	if t.lease != 0 {
-		terms = append(terms, audit.LeaseTerm(t.lease))
+		terms = append(terms, auditfile.LeaseTerm(t.lease))
 	}
 	return terms
 }
 
 // part returns the part of the trail around a row. It prefers the state's rows, because the files
 // may have folded them.
-func (s *auditScan) part(row uint64) audit.Part {
+func (s *auditScan) part(row uint64) auditindex.Part {
 	p := s.search.Part(row)
 	switch {
-	case p.Rows == nil || p.To < s.oldest:
+	case p.ReadEntries == nil || p.To < s.oldest:
 	case row < s.oldest:
-		p = audit.Part{From: p.From, To: s.oldest - 1}
+		p = auditindex.Part{From: p.From, To: s.oldest - 1}
 	default:
 		from := (row-1)/scanRows*scanRows + 1
-		p = audit.Part{From: max(from, s.oldest), To: from + scanRows - 1}
+		p = auditindex.Part{From: max(from, s.oldest), To: from + scanRows - 1}
 	}
 	p.To = min(p.To, s.last)
 	return p
 }
 
 // rowsOf returns the rows of a part that cover the range from..to. It may return more.
-func (s *auditScan) rowsOf(p audit.Part, from, to uint64) ([]*trail.Write, error) {
-	if p.Rows == nil {
+func (s *auditScan) rowsOf(p auditindex.Part, from, to uint64) ([]*trail.Write, error) {
+	if p.ReadEntries == nil {
 		return s.read(from-1, int(min(to-from+1, scanRows)))
 	}
-	rows, err := p.Rows(from, to)
+	rows, err := p.ReadEntries(from, to)
 	return rows, cmp.Or(err, s.yield())
 }
 
 // lastBefore returns the number of the last row that this node has before the given one. It lets a
 // scan jump over a gap, which may be millions of rows long.
 func (s *auditScan) lastBefore(row uint64) uint64 {
-	switch w, err := audit.LastBefore(math.MaxInt64, row-1, nil, s.read); {
+	switch w, err := auditdir.LastBefore(math.MaxInt64, row-1, nil, s.read); {
 	case err != nil:
 		return row - 1 // the next read will report the error
 	case w != nil:
@@ -244,12 +247,12 @@ func (s *auditScan) lastBefore(row uint64) uint64 {
 
 func (s *auditScan) take(w *trail.Write) {
 	switch {
-	case s.collector != nil && !audit.Heartbeat(w):
+	case s.collector != nil && !fold.IsHeartbeat(w):
 		s.collector.take(w)
 	case s.collector == nil && s.filter.fits(w) && s.topic.fits(w):
 		s.rows = append(s.rows, w)
 		s.bytes += len(w.Body()) + len(w.Outcome())
-	case audit.Heartbeat(w):
+	case fold.IsHeartbeat(w):
 		s.skipped++
 		return
 	}
@@ -306,7 +309,7 @@ func (s *service) listAudit(c *call) (*answer, error) {
 	s.beginScan(c, v, scan, s.Node.Pacer().Job(c.ctx))
 	defer scan.search.Close()
 	if !from.IsZero() {
-		earlier, err := audit.LastBefore(from.UnixMilli(), last, v.ClockSetbacks(), scan.read)
+		earlier, err := auditdir.LastBefore(from.UnixMilli(), last, v.ClockSetbacks(), scan.read)
 		if err != nil {
 			return nil, err
 		}

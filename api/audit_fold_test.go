@@ -13,6 +13,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
 )
 
 // newFoldedFixture has a packed file in which 300 people were refused five times each. The state
@@ -24,8 +26,8 @@ func newFoldedFixture(t *testing.T) *fixture {
 		ask := &fsmpb.Checkout{Pool: "design", Product: "cad", User: fmt.Sprint("person-", person)}
 		f.node.propose(t, slices.Repeat([]*fsmpb.Body{{Kind: &fsmpb.Body_Checkout{Checkout: ask}}}, 5)...)
 	}
-	o := audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 <<
-		30, Seal: func(row, index uint64, chain, kept audit.Hash) (string, error) {
+	o := auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 <<
+		30, Seal: func(row, index uint64, chain, kept auditfile.Hash) (string, error) {
 		return (&signed.Checkpoint{
 			Cluster: "c", Node: "lyon", Issued: epoch, Index: index, Row: row, Chain: hex.EncodeToString(chain[:]),
 			Kept: hex.EncodeToString(kept[:]),
@@ -42,7 +44,7 @@ func newFoldedFixture(t *testing.T) *fixture {
 			f.node.trailIndex.Update(o.Dir, nil, w.Last(), t.Context().Err))
 	}
 	if err == nil {
-		f.node.files, err = audit.Rows(o.Dir, 0, 10_000)
+		f.node.files, err = auditdir.ReadEntries(o.Dir, 0, 10_000)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // addStory adds what a row did to seats, what it changed, and who signed in to send it.
@@ -29,7 +29,7 @@ func addStory(row *apiv1.AuditRow, w *trail.Write) error {
 		// A command about several pools has an outcome for each.
 		if pool := d.Outcome.GetPool().GetPool().GetPool(); pool != nil && d.Outcome != own {
 			if d.Outcome.Before == nil && d.Outcome.GetPool().Pool.CreatedMs == w.WallMs {
-				created := apiv1.AuditChange{Field: "pools." + pool.Name + ".size", After: noun.Number(pool.Size)}
+				created := apiv1.AuditChange{Field: "pools." + pool.Name + ".size", After: humanize.FormatUint(pool.Size)}
 				row.Changes = append(row.Changes, created)
 			}
 			for _, c := range subject.Changes(d.Outcome) {

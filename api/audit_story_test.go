@@ -30,7 +30,7 @@ func (f *fixture) stories(query string) string {
 	f.t.Helper()
 	var lines []string
 	for _, row := range f.audit(query).Rows {
-		lines = append(lines, row.Kind+": "+noun.Story(row, func(t time.Time) string { return f.node.now.Sub(t).String() + " ago" }))
+		lines = append(lines, row.Kind+": "+noun.SummariseEntry(row, func(t time.Time) string { return f.node.now.Sub(t).String() + " ago" }))
 	}
 	return strings.Join(lines, "\n")
 }

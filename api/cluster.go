@@ -162,7 +162,7 @@ func (s *service) getStatus(c *call) (*answer, error) {
 		},
 		Brief: true,
 	}
-	if !noun.CanRideOut(x) {
+	if !noun.SupportsPartitionGrace(x) {
 		shown.History = &apiv1.HistoryReach{KeepsRenewals: true}
 	}
 	return ok(shown), nil

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // exportCustomer streams all that a customer has, with its usage by day (rule M9).
@@ -71,7 +72,7 @@ func (s *service) addUsage(r *trailStream, v *fsm.View, out *apiv1.CustomerExpor
 	source.Path = r.dir
 	source.Last = r.last
 	source.Yield = func(int) error { return r.yield(func() { r.text(" ") }) }
-	usage, err := source.Answer(report.Question{Kind: "usage", By: "day", Per: string(report.ByPool)})
+	usage, err := source.Answer(report.Question{Kind: "usage", By: "day", Per: string(stats.ByPool)})
 	if err != nil {
 		return err
 	}

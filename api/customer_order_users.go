@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // userWarnings says where the order's named users may not reach the installation that the vendor means (rule I8).
@@ -26,13 +26,13 @@ func (o *order) userWarnings() (list []string) {
 			next = "finalise the cluster's upgrade. A purchase then takes over from a trial; otherwise " + next
 		}
 		warn("The instances of %s can't use the named users of %s. If they should, %s.",
-			noun.Some(separate), c.Key(), next)
+			humanize.AbbreviateList(separate), c.Key(), next)
 	}
 	group := o.state.GroupOf(c.Key())
 	others := slices.DeleteFunc(group.Keys(), func(key string) bool { return key == c.Key() })
 	if len(others) > 0 && c.Doc.Application == "" {
 		warn("The named users of %s add up with those of %s. If they are for different applications, "+
-			"sign revisions that set application.", c.Key(), noun.Some(others))
+			"sign revisions that set application.", c.Key(), humanize.AbbreviateList(others))
 	}
 	for _, first := range group {
 		end := bindingEnd(first)
@@ -41,12 +41,12 @@ func (o *order) userWarnings() (list []string) {
 		}
 		if c.Binding == "" {
 			warn("Contract %s isn't bound to this cluster, so an application that verifies your key can't use it "+
-				"after %s. Sign it again with cluster_key.", c.Key(), noun.LastDay(end))
+				"after %s. Sign it again with cluster_key.", c.Key(), humanize.LastDay(end))
 			continue
 		}
 		warn("An application that verifies your key with the client of licet 0.5.0 or earlier works only until %s. "+
 			"Update the application, or extend contract %s with 0 users and no trial_days.",
-			noun.LastDay(end), first.Key())
+			humanize.LastDay(end), first.Key())
 	}
 	return list
 }
@@ -70,7 +70,7 @@ func (o *order) waitingWarnings() (list []string) {
 			if n := contracts.Excess(served, o.state.CountAccounts(i.Serial, accounts.QueuedIn, free.Name)); n > 0 {
 				list = append(list, fmt.Sprintf("In area %s of instance %s, %s can now get a license, "+
 					"with the next sync or with \"Activate waiting users\" in the console.",
-					free.Name, i.Name, noun.Count(n, "waiting user")))
+					free.Name, i.Name, humanize.Plural(n, "waiting user")))
 			}
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/notify"
 )
 
@@ -81,7 +81,7 @@ func TestApplicationOutlivesItsTrial(t *testing.T) {
 		p.daysPass(13)
 		logIn("cid", nil)
 		warnings := p.orderUsers("paid", 1, 2)
-		until := "0.5.0 or earlier works only until " + noun.LastDay(epoch.AddDate(0, 0, 15))
+		until := "0.5.0 or earlier works only until " + humanize.LastDay(epoch.AddDate(0, 0, 15))
 		if !strings.Contains(warnings, "add up with those of trial") || !strings.Contains(warnings, until) {
 			t.Errorf("the order warns: %s", warnings)
 		}
@@ -172,7 +172,7 @@ func TestExcessOverContractsThatAddUp(t *testing.T) {
 	f.post(&fsmpb.PostNotices{Areas: []*fsmpb.AreaSubject{{Serial: 1, Area: "primary"}}})
 	var told []string
 	for _, n := range f.node.view().Notices(0, 10) {
-		if strings.Contains(notify.Word(n).Subject, "1 user must be blocked") {
+		if strings.Contains(notify.Compose(n).Subject, "1 user must be blocked") {
 			told = append(told, n.Address)
 		}
 	}

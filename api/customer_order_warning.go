@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // warnings says why the customer may not get all that the order's contract grants. An order doesn't undo what people
@@ -57,7 +57,7 @@ func (o *order) poolWarnings() (list []string) {
 			warn("Pool %s is inactive, so it grants no seats until somebody activates it.", p.Name)
 		case p.ValidUntilMs != 0 && p.ValidUntilMs < o.contract.Doc.Expiry.UnixMilli() && o.requested.ValidUntilMs == 0:
 			warn("Pool %s expires on %s, before the contract does.",
-				p.Name, noun.LastDay(time.UnixMilli(p.ValidUntilMs)))
+				p.Name, humanize.LastDay(time.UnixMilli(p.ValidUntilMs)))
 		}
 		if other := o.earlierPoolLike(p.Pool); other != nil && o.requested.Pool == "" {
 			warn("The seats don't fit into pool %s, so they are in the new pool %s. "+
@@ -85,7 +85,7 @@ func (o *order) earlierPoolLike(p *seats.Pool) *seats.Pool {
 func (o *order) seatWarnings() (list []string) {
 	if missing := o.withoutPool(); len(missing) > 0 {
 		const text = "Nobody can use %s until you or the customer add it to a pool."
-		list = append(list, fmt.Sprintf(text, noun.Some(missing)))
+		list = append(list, fmt.Sprintf(text, humanize.AbbreviateList(missing)))
 	}
 	start := max(o.contract.StartMs(), o.state.Now.WallMs)
 	for _, x := range pooling.ShortfallsAt(&o.state.Tables, o.customer, start) {

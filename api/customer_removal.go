@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // removal deletes what a customer has (rule M9). It reads from the state what is left, so it can be repeated.
@@ -131,8 +131,8 @@ func (r *removal) noteBorrows() {
 		}
 	}
 	if borrows > 0 {
-		r.remains("borrowed_seats", noun.Count(borrows, "borrowed seat"),
-			"A borrowed seat works offline until it expires. The last one expires on "+noun.LastDay(last)+".")
+		r.remains("borrowed_seats", humanize.Plural(borrows, "borrowed seat"),
+			"A borrowed seat works offline until it expires. The last one expires on "+humanize.LastDay(last)+".")
 	}
 }
 
@@ -146,7 +146,7 @@ func (r *removal) noteRecords() {
 	}
 	kept := "It is kept for ever, unless you set a retention period."
 	if days := r.state.Settings().RetentionDays; days != base.ForEver {
-		kept = "It is deleted after the retention period of " + noun.Count(days, "day") + "."
+		kept = "It is deleted after the retention period of " + humanize.Plural(days, "day") + "."
 	}
 	r.remains("history", "The history in the audit trail and in backups, with the users' names",
 		kept+" To erase a user now, run `licet person forget` with --customer.")

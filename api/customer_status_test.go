@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func withTwoCam(c *signed.Contract) {
@@ -17,7 +18,7 @@ func withTwoCam(c *signed.Contract) {
 // wantOrderText places an order, and looks for some words in what `customer add` prints.
 func (f *fixture) wantOrderText(x shopOrder, words ...string) {
 	f.t.Helper()
-	text := strings.Join(noun.Setup(f.onboard(x), x, f.node.Wall()), "\n")
+	text := strings.Join(noun.DescribeSetup(f.onboard(x), x, f.node.Wall()), "\n")
 	for _, want := range words {
 		if !strings.Contains(text, want) {
 			f.t.Errorf("%q is missing in\n%s", want, text)
@@ -29,10 +30,10 @@ func (f *fixture) wantOrderText(x shopOrder, words ...string) {
 func (f *fixture) poolAlarms() string {
 	var list []string
 	for _, p := range into[apiv1.PoolList](f.get("/v1/pools").want(200)).Pools {
-		for _, w := range append(noun.PoolWarnings(p, f.node.Wall()), noun.Stopped(p)...) {
+		for _, w := range append(noun.PoolWarnings(p, f.node.Wall()), noun.StoppedPoolWarnings(p)...) {
 			list = append(list, w.What)
 		}
-		list = append(list, noun.Refusals(p)...)
+		list = append(list, noun.DenialReasons(p)...)
 	}
 	for _, p := range into[apiv1.PoolList](f.get("/v1/pools?full=true").want(200)).Pools {
 		list = append(list, p.Definition.Name)
@@ -96,7 +97,7 @@ func TestOrderTexts(t *testing.T) {
 	f.wantOrderText(shopOrder{Document: x.Document, ValidUntil: &start}, "`licet pool update bolt`")
 	x.Document = purchase(t, "bolt", 2, "Bolt", 3, withTwoCam, func(c *signed.Contract) { c.Start = start })
 	f.wantOrderText(x, "has 6 seats of cad today", "already has sign-in credentials",
-		"starts on "+noun.FirstDay(start)+", and is for 3 seats of cad, 2 seats of cam.")
+		"starts on "+humanize.FirstDay(start)+", and is for 3 seats of cad, 2 seats of cam.")
 }
 
 func portalOf(customer string) func(*signed.Contract) {
@@ -119,14 +120,14 @@ func TestDryRunCountsUsersToRemove(t *testing.T) {
 	wantText(t, reduce(1, -1), "You will have to block or delete 2 active users in primary.")
 	f.putContract("b", 1, map[string]uint64{"primary": 1}, portalOf("Acme"))
 	wantText(t, reduce(1, 9),
-		"You will have to block or delete 1 active user in primary by "+noun.FirstDay(epoch.AddDate(0, 0, 9))+".")
+		"You will have to block or delete 1 active user in primary by "+humanize.FirstDay(epoch.AddDate(0, 0, 9))+".")
 }
 
 // I8, M1
 func TestHintAtDifferentlySpeltCustomer(t *testing.T) {
 	f := newFixture(t)
 	hint := func(id string, revision uint64, customer string) string {
-		return strings.Join(noun.SharedUsers(f.putContract(id, revision, someUsers, portalOf(customer))), "\n")
+		return strings.Join(noun.SharedUserNotes(f.putContract(id, revision, someUsers, portalOf(customer))), "\n")
 	}
 	f.onboard(shopOrder{Document: contractDoc(t, "hosted", 1, someUsers, portalOf("Bolt"))})
 	wantText(t, hint("a", 1, "Acme SA"))

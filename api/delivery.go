@@ -49,7 +49,7 @@ func deliveryOf(x *notices.Delivery, v *fsm.View) apiv1.Delivery {
 	}
 	if n := v.Notices(x.Notice-1, 1); len(n) == 1 {
 		out.Kind = string(n[0].Kind)
-		out.Subject = notify.Word(n[0]).Subject
+		out.Subject = notify.Compose(n[0]).Subject
 	}
 	if x.State == notices.DeliveryWaiting {
 		out.Next = momentOf(x.NextMs)

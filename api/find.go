@@ -13,7 +13,8 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditindex"
+	"github.com/licet/licet/internal/audit/fold"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -99,7 +100,7 @@ func (s *service) find(c *call) (*answer, error) {
 // also is another text that may match, such as the full name.
 func (f *nameSearch) person(name, also string) *apiv1.FoundPerson {
 	rank, found := f.pattern.Rank(name)
-	if !found && (also == "" || !f.pattern.Finds(also)) || audit.Erased(name) {
+	if !found && (also == "" || !f.pattern.Matches(also)) || auditindex.IsErasedName(name) {
 		return nil
 	}
 	return f.people.at(rank, names.Key(name))
@@ -109,10 +110,10 @@ func (f *nameSearch) person(name, also string) *apiv1.FoundPerson {
 // It returns the user's entry, or nil.
 func (f *nameSearch) asker(user, client, pool string) *apiv1.FoundPerson {
 	rank, onMachine := f.pattern.Rank(client)
-	if !onMachine && !f.pattern.Finds(user) || !f.seesSeats(f.isSelf(user), pool) {
+	if !onMachine && !f.pattern.Matches(user) || !f.seesSeats(f.isSelf(user), pool) {
 		return nil
 	}
-	if onMachine && !audit.Erased(user) {
+	if onMachine && !auditindex.IsErasedName(user) {
 		if users := f.machines.at(rank, names.LowerASCII(client)); users != nil {
 			users.at(0, names.Key(user))
 		}
@@ -154,7 +155,7 @@ func (f *nameSearch) inHistory() {
 	}
 	others := f.since(false).UnixMilli()
 	own := f.since(true).UnixMilli()
-	note := func(a audit.Asker, ms int64) {
+	note := func(a auditindex.Requester, ms int64) {
 		if ms < own || ms < others && !f.isSelf(a.User) || f.predates(a.Pool, ms) {
 			return
 		}
@@ -162,12 +163,12 @@ func (f *nameSearch) inHistory() {
 			p.LastSeen = new(time.UnixMilli(ms).UTC())
 		}
 	}
-	known := f.Node.TrailIndex().Askers(f.view.VisiblePoolNames(), note)
+	known := f.Node.TrailIndex().VisitRequesters(f.view.VisiblePoolNames(), note)
 	last, _, _ := f.view.Chain()
 	for _, w := range f.view.WritesAfter(max(known, last-min(last, maxScan)), maxScan) {
-		if !audit.Heartbeat(w) {
+		if !fold.IsHeartbeat(w) {
 			o, _ := w.DecodeOutcome() // a row that can't be read names nobody
-			audit.Askers(w, o, func(a audit.Asker) { note(a, w.WallMs) })
+			auditindex.VisitRequesters(w, o, func(a auditindex.Requester) { note(a, w.WallMs) })
 		}
 	}
 }
@@ -233,7 +234,7 @@ func (f *nameSearch) inPools() {
 		seesAllUse := covered && (f.seesOthers || f.may(roles.MayReport))
 		whole := seesAllUse || f.view.MayReach(f.call.principal, fsm.Reach{Right: roles.MayReadPool, Pool: p.Name})
 		for _, x := range p.Products {
-			if (f.pattern.Finds(p.Name) || f.pattern.Finds(x.Name)) && (whole || f.mayUse(p, x.Name)) {
+			if (f.pattern.Matches(p.Name) || f.pattern.Matches(x.Name)) && (whole || f.mayUse(p, x.Name)) {
 				f.add(&f.pools, p.Name)
 				f.add(&f.products, x.Name)
 			}

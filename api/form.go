@@ -108,7 +108,7 @@ func (f *form) checked(name string, check func(field, text string) error) string
 // pastedNote is like checked, for a note that may be pasted from a web page. It turns special
 // spaces into plain ones.
 func (f *form) pastedNote(name string, check func(field, note string) error) string {
-	return text.Spaces(f.checked(name, func(field, note string) error { return check(field, text.Spaces(note)) }))
+	return text.NormaliseSpaces(f.checked(name, func(field, note string) error { return check(field, text.NormaliseSpaces(note)) }))
 }
 
 // has reports whether a field is present, and marks it as read.

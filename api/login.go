@@ -72,7 +72,7 @@ func (s *service) loginOf(v *fsm.View, serial uint64, a *accounts.Account) *apiv
 // other logins, this one fails if it can't be committed. Otherwise two people could get the last
 // seat.
 func (s *service) wake(c *call, a *accounts.Account) (*fsm.View, error) {
-	if err := s.Node.Note(c.ctx, loginNote(a)); err != nil {
+	if err := s.Node.ProposeBody(c.ctx, loginNote(a)); err != nil {
 		p := problemf(apiv1.CodeNotReady, "The user is dormant, and the cluster can't reactivate them at the moment.")
 		p.cause = err
 		return nil, p
@@ -93,7 +93,7 @@ func (s *service) noteLogin(ctx context.Context, a *accounts.Account) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, noteLoginTimeout)
 	defer cancel()
-	if err := s.Node.Note(ctx, loginNote(a)); err != nil {
+	if err := s.Node.ProposeBody(ctx, loginNote(a)); err != nil {
 		s.Log.Debug("failed to record the date of a login", "instance", a.Serial, "error", err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditindex"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/system/pace"
 )
@@ -29,10 +29,10 @@ type Node interface {
 	ProposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error)
 	// ProposePatiently is like ProposeFor, but a renewal may wait for others (rule K2).
 	ProposePatiently(ctx context.Context, p roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error)
-	// Anchor returns the name that identifies this node as the home node of leases (rule S1).
-	Anchor() string
-	// AnchorAnswers reports whether this node can reach the home node with the given name (rule S5).
-	AnchorAnswers(ctx context.Context, anchor string) bool
+	// HomeNodeName returns the name that identifies this node as the home node of leases (rule S1).
+	HomeNodeName() string
+	// IsHomeNodeReachable reports whether this node can reach the home node with the given name (rule S5).
+	IsHomeNodeReachable(ctx context.Context, anchor string) bool
 	// Extend answers a renewal that could not be committed, or returns nil if it may not (rule S2).
 	Extend(renewal *fsmpb.Renew) *fsmpb.Outcome
 	// MayResume reports whether the node can be sure that it has not given up a lease before a restart (rule S7).
@@ -42,8 +42,8 @@ type Node interface {
 	GrantStandby(origin *fsmpb.Command, ask *fsmpb.Checkout) (o *fsmpb.Outcome, handle string)
 	// GrantedStandby returns the standby leases that this node has granted, but not yet reported.
 	GrantedStandby() []uint64
-	// Note proposes a command on the node's own behalf.
-	Note(ctx context.Context, body *fsmpb.Body) error
+	// ProposeBody proposes a command on the node's own behalf.
+	ProposeBody(ctx context.Context, body *fsmpb.Body) error
 	// View returns the state that this node has applied so far. It never blocks.
 	View() *fsm.View
 	// TokenSecret derives the secret for the API token that a request creates. Every node derives
@@ -60,9 +60,9 @@ type Node interface {
 	// History waits until the audit files hold all rows of a view, and returns their directory.
 	History(ctx context.Context, v *fsm.View) (string, error)
 	// TrailIndex returns the index that lets a search skip blocks of audit rows.
-	TrailIndex() *audit.Index
-	// Figures returns the hourly statistics on which usage reports are based. It may be nil.
-	Figures() *report.Figures
+	TrailIndex() *auditindex.Index
+	// HourlyStats returns the hourly statistics on which usage reports are based. It may be nil.
+	HourlyStats() *report.HourlyStats
 	// Pacer returns the pacer that makes long jobs yield to the node's writes.
 	Pacer() *pace.Pacer
 	// SignLicenseKey signs a license key with the cluster's signing key.

@@ -25,6 +25,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditindex"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/system/pace"
 )
@@ -79,7 +81,7 @@ type fakeNode struct {
 	// files are the audit rows that the node has in addition to those in the state.
 	files []*trail.Write
 	// trailIndex knows nothing unless a test updates it.
-	trailIndex audit.Index
+	trailIndex auditindex.Index
 
 	// These fields inject faults. fail makes every method fail, signFail only signing, and
 	// trailFail only reads of the audit trail. refuse is returned as each command's refusal. hang
@@ -236,7 +238,7 @@ func (n *fakeNode) ProposePatiently(ctx context.Context, p roles.Principal, c *f
 	return n.ProposeFor(ctx, p, c)
 }
 
-func (n *fakeNode) Note(ctx context.Context, body *fsmpb.Body) error {
+func (n *fakeNode) ProposeBody(ctx context.Context, body *fsmpb.Body) error {
 	if n.noteFault != nil {
 		return n.noteFault
 	}
@@ -475,15 +477,15 @@ func (n *fakeNode) Restore(ctx context.Context, backup io.Reader, into, from, ac
 	return apiv1.Restored{Cluster: from, Node: "lyon", Created: epoch, Digest: "d", NowDigest: "e"}, nil
 }
 
-func (n *fakeNode) Anchor() string { return seats.AnchorName("", n.ID(), 0) }
+func (n *fakeNode) HomeNodeName() string { return seats.AnchorName("", n.ID(), 0) }
 
-func (n *fakeNode) AnchorAnswers(context.Context, string) bool { return n.anchorsAnswer }
+func (n *fakeNode) IsHomeNodeReachable(context.Context, string) bool { return n.anchorsAnswer }
 
 func (n *fakeNode) MayResume(uint64) bool { return true }
 
 func (n *fakeNode) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	v := n.View()
-	o, _ := v.Extend(renewal, seats.Extension{Node: n.Anchor(), LeaseMs: n.now.UnixMilli() - v.Clock().PauseMs, WallMs: n.now.UnixMilli()})
+	o, _ := v.Extend(renewal, seats.Extension{Node: n.HomeNodeName(), LeaseMs: n.now.UnixMilli() - v.Clock().PauseMs, WallMs: n.now.UnixMilli()})
 	if x := o.GetLease(); x != nil {
 		x.EndsMs, x.Anchor.UntilMs = n.now.UnixMilli()+int64(x.Lease.Ttl)*1000, n.now.UnixMilli()+int64(x.Anchor.RideFor)*1000
 	}
@@ -504,7 +506,7 @@ func (e codedError) Next() string              { return "Do something." }
 func (e codedError) RetryAfter() time.Duration { return e.after }
 
 func (n *fakeNode) History(ctx context.Context, v *fsm.View) (string, error) {
-	w, _, err := audit.Open(audit.Options{Dir: n.dir(), Node: n.ID(), FileBytes: 1 << 20, TotalBytes: 1 << 30})
+	w, _, err := audit.Open(auditdir.Options{Dir: n.dir(), Node: n.ID(), FileBytes: 1 << 20, TotalBytes: 1 << 30})
 	if err != nil {
 		return "", err
 	}
@@ -512,8 +514,8 @@ func (n *fakeNode) History(ctx context.Context, v *fsm.View) (string, error) {
 	return w.Dir, errors.Join(err, w.Close(), n.fault(ctx, "trail"))
 }
 
-func (n *fakeNode) TrailIndex() *audit.Index { return &n.trailIndex }
+func (n *fakeNode) TrailIndex() *auditindex.Index { return &n.trailIndex }
 
-func (n *fakeNode) Figures() *report.Figures { return report.NewFigures(n.dir()) }
+func (n *fakeNode) HourlyStats() *report.HourlyStats { return report.NewHourlyStats(n.dir()) }
 
 func (n *fakeNode) Pacer() *pace.Pacer { return nil }

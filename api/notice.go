@@ -26,7 +26,7 @@ func (s *service) listNotices(c *call) (*answer, error) {
 }
 
 func noticeOf(x *notices.Notice) apiv1.Notice {
-	text := notify.Word(x)
+	text := notify.Compose(x)
 	return apiv1.Notice{
 		ID:         x.ID,
 		Time:       time.UnixMilli(x.WallMs).UTC(),

@@ -13,14 +13,14 @@ import (
 // post queues notices for delivery as the leader would. note records a delivery attempt.
 func (f *fixture) post(cmd *fsmpb.PostNotices) {
 	f.t.Helper()
-	if err := f.node.Note(f.t.Context(), &fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: cmd}}); err != nil {
+	if err := f.node.ProposeBody(f.t.Context(), &fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: cmd}}); err != nil {
 		f.t.Fatal(err)
 	}
 }
 
 func (f *fixture) note(delivery uint64, a notices.Attempt) {
 	f.t.Helper()
-	if err := f.node.Note(f.t.Context(), a.Command(delivery)); err != nil {
+	if err := f.node.ProposeBody(f.t.Context(), a.Command(delivery)); err != nil {
 		f.t.Fatal(err)
 	}
 }

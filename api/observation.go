@@ -34,7 +34,7 @@ func (s *service) observeServer(c *call) (*answer, error) {
 	slices.SortFunc(x.Features, func(a, b apiv1.ObservedFeature) int { return cmp.Compare(a.Name, b.Name) })
 	if x.Log == nil && !s.Node.View().Follows(rules.ObservationsSayMore) {
 		// The observer sends these details unasked, so they must not finalise an upgrade.
-		x = serverstatus.Basic(x)
+		x = serverstatus.LegacyObservation(x)
 	}
 	o, err := s.decide(c, serverstatus.Command(x))
 	if err != nil {

@@ -51,7 +51,7 @@ func readPeopleLists(given, before proto.Message) []fault {
 	eachPeopleList(given, func(field string, list protoreflect.List) {
 		for i := range list.Len() {
 			if entry := list.Get(i).String(); !known[names.Key(entry)] {
-				people, err := accountlist.Entry(entry)
+				people, err := accountlist.ParseEntry(entry)
 				faults = append(faults, faultOf(field, err)...)
 				list.Set(i, protoreflect.ValueOfString(people[0]))
 				for _, name := range people[1:] {

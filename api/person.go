@@ -27,7 +27,8 @@ import (
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -262,7 +263,7 @@ func (f *personFile) is(name string) bool {
 func (f *personFile) history() []apiv1.AuditRange {
 	missing := []apiv1.AuditRange{}
 	last := uint64(0)
-	err := audit.Walk(f.dir, 0, func(w *trail.Write, _ *audit.Hash) bool {
+	err := auditdir.Walk(f.dir, 0, func(w *trail.Write, _ *auditfile.Hash) bool {
 		if w.FirstSeq() > last+1 {
 			missing = append(missing, apiv1.AuditRange{From: last + 1, To: w.FirstSeq() - 1})
 		}

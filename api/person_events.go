@@ -43,12 +43,12 @@ func (x *summary) addEvents(before uint64) error {
 	collector := &eventCollector{summary: x, traces: traces{spellings: x.spellings}, pools: x.view.VisiblePoolNames()}
 	scan := &auditScan{collector: collector, topic: topic{user: x.Name}}
 	if collector.pools != nil {
-		scan.sighted = x.Node.TrailIndex().Sighted(collector.pools, x.Name)
+		scan.sighted = x.Node.TrailIndex().EntriesOfUser(collector.pools, x.Name)
 	}
 	x.beginScan(x.call, x.view, scan, x.call.ctx.Err)
 	defer scan.search.Close()
 	scan.search.Expect(scan.sighted)
-	scan.floor = scan.search.RowsBefore(x.Since.UnixMilli())
+	scan.floor = scan.search.SeqBefore(x.Since.UnixMilli())
 	if err := scan.backward(before); err != nil {
 		return err
 	}

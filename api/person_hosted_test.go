@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
 )
 
 // M1: another customer's namesake neither costs her rows nor crowds out her person's events.
@@ -30,7 +31,7 @@ func TestHerPersonAmongNamesakes(t *testing.T) {
 		}
 		f.node.propose(t, slices.Repeat([]*fsmpb.Body{{Kind: &fsmpb.Body_Checkout{Checkout: ask}}}, 60)...)
 	}
-	w, _, err := audit.Open(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 26, TotalBytes: 1 << 30})
+	w, _, err := audit.Open(auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 26, TotalBytes: 1 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}

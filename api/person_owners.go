@@ -7,7 +7,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditindex"
 )
 
 // ownerHistory collects from the audit trail which customer owned each pool and instance (rule R4).
@@ -23,7 +23,7 @@ type ownerHistory struct {
 func (s *service) readOwnerHistory(c *call, v *fsm.View, d *ownerHistory, yield func() error) error {
 	d.SetView(v)
 	kinds := d.Kinds()
-	searches := make([]*audit.Search, len(kinds))
+	searches := make([]*auditindex.Search, len(kinds))
 	for i, kind := range kinds {
 		searches[i] = s.Node.TrailIndex().Search(kind)
 	}
@@ -38,13 +38,13 @@ func (s *service) readOwnerHistory(c *call, v *fsm.View, d *ownerHistory, yield 
 		for _, x := range searches {
 			part := x.Part(d.searched + 1)
 			to = min(to, part.To)
-			lacks = lacks && part.Lacks
+			lacks = lacks && part.CanSkip
 		}
 		if lacks {
 			d.searched = to
 			continue
 		}
-		rows, err := s.Node.Trail(c.ctx, v, d.searched, audit.Block)
+		rows, err := s.Node.Trail(c.ctx, v, d.searched, auditindex.BlockEntries)
 		if err := cmp.Or(err, yield()); err != nil {
 			return err
 		}

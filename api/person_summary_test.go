@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // newWeekFixture has the full pool lab at Lyon, and the pool far at Paris. eve was refused three
@@ -108,11 +108,11 @@ func (f *fixture) told(token, query string) string {
 	x := into[apiv1.PersonSummary](f.getAs(token, "/v1/person?name="+query).want(200))
 	var lines []string
 	for _, e := range x.Events {
-		lines = append(lines, noun.Joined(" ", fmt.Sprint(e.Times), e.Seat.Event, e.Seat.Cause, e.Seat.Pool, e.By,
+		lines = append(lines, humanize.JoinNonEmpty(" ", fmt.Sprint(e.Times), e.Seat.Event, e.Seat.Cause, e.Seat.Pool, e.By,
 			e.Note, e.Facts["limit"].String()))
 	}
 	for _, c := range x.Chances {
-		lines = append(lines, noun.Joined(" ", c.Product, c.Pool, fmt.Sprint(c.Granted), string(c.Code), c.OtherPool))
+		lines = append(lines, humanize.JoinNonEmpty(" ", c.Product, c.Pool, fmt.Sprint(c.Granted), string(c.Code), c.OtherPool))
 	}
 	return strings.Join(lines, "\n")
 }

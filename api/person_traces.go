@@ -13,7 +13,8 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -56,7 +57,7 @@ func (t *traces) find(dir string, spellings []string, goOn func() bool) error {
 	for {
 		known := len(t.spellings)
 		going := true
-		err := audit.Walk(dir, 0, func(w *trail.Write, _ *audit.Hash) bool {
+		err := auditdir.Walk(dir, 0, func(w *trail.Write, _ *auditfile.Hash) bool {
 			t.take(w)
 			t.searched = w.Seq
 			going = goOn()

@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -50,7 +50,7 @@ func offlineWarnings(v *fsm.View, x *fsmpb.BlockChanged, out apiv1.BlockChange, 
 		s.addIf(!l.Borrow, "Only the monitored server can end their seat of %s on %s.", l.Product, l.Client)
 	}
 	s.addIf(x.GetWithdrawn() > 0, "The seats of %s stay in use until the program has stopped. At an isolated site, "+
-		"that can take until the end of the partition grace period.", noun.Count(x.GetWithdrawn(), "lease"))
+		"that can take until the end of the partition grace period.", humanize.Plural(x.GetWithdrawn(), "lease"))
 	offline := time.Duration(v.Settings().OfflineHours) * time.Hour //nolint:gosec // G115: the setting is bounded
 	// Round up, because the console asks for a new confirmation whenever the text changes.
 	permitsEnd := now.Add(offline + time.Hour).Truncate(time.Hour)
@@ -107,7 +107,7 @@ func namesakeWarnings(v *fsm.View, login string) (s sentences) {
 	}
 	found = sortedOnce(found)
 	s.addIf(len(found) > 1, "The login %s can stand for each of %s. If these are different people, block only the "+
-		"leaver's address instead.", login, noun.Some(found))
+		"leaver's address instead.", login, humanize.AbbreviateList(found))
 	return s
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // simContract is a revision of contract "site" with so many seats of sim.
@@ -31,14 +32,14 @@ func (f *fixture) takeSim(pool string, count int) *reply {
 func (f *fixture) poolSays(name, want string) {
 	f.t.Helper()
 	x := into[apiv1.Pool](f.get("/v1/pools/" + name).want(200))
-	if got := fmt.Sprintf("%d of %d, %s", x.Use.Used, noun.Has(x), noun.PoolState(x).Words); got != want {
+	if got := fmt.Sprintf("%d of %d, %s", x.Use.Used, noun.PoolCapacity(x), noun.PoolState(x).Words); got != want {
 		f.t.Errorf("pool %s says %q instead of %q", name, got, want)
 	}
 }
 
 func wantLosses(t *testing.T, all []apiv1.PoolLoss, want ...string) {
 	t.Helper()
-	if got := slices.DeleteFunc(noun.Losses(all), func(line string) bool { return line[:4] != "Pool" }); !slices.Equal(got, want) {
+	if got := slices.DeleteFunc(noun.DescribeLosses(all), func(line string) bool { return line[:4] != "Pool" }); !slices.Equal(got, want) {
 		t.Errorf("the dry run says\n%q\ninstead of\n%q", got, want)
 	}
 }
@@ -73,7 +74,7 @@ func TestPoolsSayWhatTheyCanGive(t *testing.T) {
 		return into[apiv1.Contract](f.send("POST", "/v1/contracts?dry_run=true", simContract(t, 2, seats, start)).want(200)).Losses
 	}
 	wantLosses(t, revised(40, begun))
-	for start, from := range map[time.Time]string{begun: "", later: " from " + noun.FirstDay(later)} {
+	for start, from := range map[time.Time]string{begun: "", later: " from " + humanize.FirstDay(later)} {
 		wantLosses(t, revised(15, start),
 			"Pool lyon will stop granting sim"+from+": more seats are in use than the contract grants. "+
 				"It will have 7 seats instead of 10, with 7 in use.",

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func (s *service) listPrices(c *call) (*answer, error) {
@@ -72,7 +72,7 @@ func (s *service) putPrice(c *call) (*answer, error) {
 	switch {
 	case len(keys) == 0:
 		p := problemf(apiv1.CodeNoPool,
-			"No contract or pool has seats of product %s.", noun.Joined(" from ", product, vendor))
+			"No contract or pool has seats of product %s.", humanize.JoinNonEmpty(" from ", product, vendor))
 		p.next = "Check the name. If the product costs units, set the price on the product that grants the units."
 		return nil, p
 	case len(keys) > 1:

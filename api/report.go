@@ -19,6 +19,7 @@ import (
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
 )
 
 // reportPart is the number of report rows in one line of the response.
@@ -51,7 +52,7 @@ func (s *service) getReport(c *call) (*answer, error) {
 		source.Last = r.last
 		source.Yield = func(percent int) error { return r.yield(func() { r.line(report.Line{Percent: percent}) }) }
 		a, err := source.Answer(q)
-		if fault, ok := errors.AsType[*report.Fault](err); ok {
+		if fault, ok := errors.AsType[*core.Fault](err); ok {
 			r.line(report.Line{Fault: fault})
 			return
 		}
@@ -76,7 +77,7 @@ func (s *service) getReport(c *call) (*answer, error) {
 }
 
 func (s *service) reportSource(v *fsm.View) report.Source {
-	return report.Source{Now: s.Node.Wall(), Setbacks: v.ClockSetbacks(), Figures: s.Node.Figures(), State: v}
+	return report.Source{Now: s.Node.Wall(), Setbacks: v.ClockSetbacks(), Stats: s.Node.HourlyStats(), State: v}
 }
 
 func (c *call) question() report.Question {
@@ -95,7 +96,7 @@ func (c *call) question() report.Question {
 		Per:    p.name("per", oneOf(per)),
 		Within: seconds("within"),
 		Idle:   seconds("idle"),
-		Span: report.Span{
+		Span: core.Span{
 			Pool:    p.name("pool", signed.CheckName),
 			Product: p.name("product", signed.CheckName),
 			From:    p.moment("from", time.Time{}),
@@ -106,7 +107,7 @@ func (c *call) question() report.Question {
 		Server: p.name("server", signed.CheckName),
 	}
 	p.name("seats", func(field, text string) (err error) {
-		if q.More, err = report.Scenarios(text); err != nil {
+		if q.More, err = report.ParseChanges(text); err != nil {
 			return fmt.Errorf("%s: %w", field, err)
 		}
 		return nil

@@ -7,7 +7,7 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/fold"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -27,7 +27,7 @@ type topic struct {
 }
 
 func (t topic) fits(w *trail.Write) bool {
-	if t.withoutRenewals && audit.Heartbeat(w) {
+	if t.withoutRenewals && fold.IsHeartbeat(w) {
 		return false
 	}
 	if t.pool == "" && t.user == "" && t.lease == 0 {

@@ -16,7 +16,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditindex"
 )
 
 func TestForgottenUsageIsNotInvented(t *testing.T) {
@@ -133,7 +133,7 @@ func TestATimeIsFoundWithoutAWalk(t *testing.T) {
 		f.node.propose(t, slices.Repeat([]*fsmpb.Body{{Kind: &fsmpb.Body_Expire{Expire: new(fsmpb.Expire)}}}, 1000)...)
 	}
 	page := f.audit("?limit=1&from=" + f.node.now.UTC().Format(time.RFC3339))
-	if read := f.node.rowsRead.Load(); page.Rows[0].Seq != page.Last-999 || read > 2*audit.Block {
+	if read := f.node.rowsRead.Load(); page.Rows[0].Seq != page.Last-999 || read > 2*auditindex.BlockEntries {
 		t.Errorf("row %d of %d was found by reading %d", page.Rows[0].Seq, page.Last, read)
 	}
 }

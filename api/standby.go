@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // maxRecalls is how often one request waits for standby seats. In a burst, others may take those that it has recalled.
@@ -88,7 +89,7 @@ func (s *service) standbyWarnings(c *call, put *fsmpb.PutPool, p *fsmpb.Pool) (l
 		for _, site := range x.Standby {
 			if why := s.whyNoStandby(c, p, x, site); why != "" {
 				list = append(list, fmt.Sprintf("Site %s won't get %s of %s, because %s.",
-					site.Name, noun.Count(site.N, "standby seat"), x.Name, why))
+					site.Name, humanize.Plural(site.N, "standby seat"), x.Name, why))
 			}
 		}
 		if x.Cap != 0 && x.Cap < p.Size {
@@ -124,7 +125,7 @@ func (s *service) whyNoStandby(c *call, p *fsmpb.Pool, x *fsmpb.PoolProduct, sit
 	}
 	switch {
 	case err == nil && !slices.Contains(sites, site.Name):
-		return "no node is at that site. The cluster's sites are: " + noun.Some(sites)
+		return "no node is at that site. The cluster's sites are: " + humanize.AbbreviateList(sites)
 	case p.RideOut == 0:
 		return "the pool has no partition grace period. Set one with `licet pool update " + p.Name + " --ride-out 24h`"
 	case model == signed.Mono || model == signed.Team:

@@ -65,7 +65,7 @@ func (u *tokenUses) flush(s *service) {
 		slices.Sort(batch)
 		ctx, cancel := context.WithTimeout(context.Background(), s.RequestTimeout)
 		command := &fsmpb.NoteTokenUses{Tokens: batch}
-		err := s.Node.Note(ctx, &fsmpb.Body{Kind: &fsmpb.Body_NoteTokenUses{NoteTokenUses: command}})
+		err := s.Node.ProposeBody(ctx, &fsmpb.Body{Kind: &fsmpb.Body_NoteTokenUses{NoteTokenUses: command}})
 		cancel()
 		if err != nil {
 			s.Log.Debug("failed to record when tokens were last used", "tokens", len(batch), "error", err)

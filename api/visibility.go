@@ -6,7 +6,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditindex"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -71,7 +71,7 @@ func (x *visibility) seesInstance(serial uint64) bool {
 // pseudonyms, the history of others is only for callers who may read the audit trail (rule R5).
 func (x *visibility) since(own bool) time.Time {
 	const day = 24 * time.Hour
-	reach := audit.Recent
+	reach := auditindex.RecentPeriod
 	if days := x.view.Settings().PseudonymDays; !own && !x.may(roles.MayRead) && days != base.ForEver {
 		reach = min(reach, time.Duration(days)*day) //nolint:gosec // G115: the setting is at most ForEver
 	}

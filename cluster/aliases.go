@@ -85,8 +85,8 @@ type Store = core.Store
 // Gossip holds a node's gossip addresses, seeds and key.
 type Gossip = core.Gossip
 
-// DefaultFoundAfter is how long empty nodes wait to hear from an existing cluster before they create a new one.
-const DefaultFoundAfter = core.DefaultFoundAfter
+// DefaultCreateAfter is how long empty nodes wait to hear from an existing cluster before they create a new one.
+const DefaultCreateAfter = core.DefaultCreateAfter
 
 // Options configure a node.
 type Options = core.Options

@@ -19,7 +19,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/verify"
 	"github.com/licet/licet/internal/backup"
 )
 
@@ -63,13 +64,13 @@ func (s *site) names() (names []string) {
 }
 
 // soundTrails checks that each node's audit files match the chain and agree with the other nodes.
-func soundTrails(t *testing.T, list []*site) *audit.Sum {
+func soundTrails(t *testing.T, list []*site) *verify.Summary {
 	t.Helper()
 	var dirs []string
 	for _, s := range list {
-		dirs = append(dirs, audit.Directory(s.options.DataDir))
+		dirs = append(dirs, auditdir.Directory(s.options.DataDir))
 	}
-	sum, err := audit.Verify(dirs, nil)
+	sum, err := verify.All(dirs, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -199,7 +200,7 @@ func TestRestoreIntoTheRunningCluster(t *testing.T) {
 		for _, s := range list {
 			s.stop()
 		}
-		rows, err := audit.Rows(soundTrails(t, list).Reports[i].Dir, last, 1)
+		rows, err := auditdir.ReadEntries(soundTrails(t, list).Reports[i].Dir, last, 1)
 		if err != nil || len(rows) != 1 || rows[0].KindName() != "restore_backup" || rows[0].Actor() != "operator" {
 			t.Errorf("the row after row %d: %+v, %v", last, rows, err)
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditindex"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/system/pace"
 )
@@ -45,9 +45,9 @@ func (n *Node) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, erro
 	return n.reader.Read(ctx, r)
 }
 
-// Anchor returns the name that identifies this node as a lease's home node, for fsmpb.Command (rule S1). A home
+// HomeNodeName returns the name that identifies this node as a lease's home node, for fsmpb.Command (rule S1). A home
 // node keeps its leases working through a network partition.
-func (n *Node) Anchor() string { return n.grace.HomeNodeName() }
+func (n *Node) HomeNodeName() string { return n.grace.HomeNodeName() }
 
 // Extend answers a renewal that could not be committed, from this node's own state (rule S2).
 func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.standby.Extend(renewal) }
@@ -63,14 +63,14 @@ func (n *Node) GrantStandby(origin *fsmpb.Command, checkout *fsmpb.Checkout) (o 
 	return n.standby.Grant(origin, checkout)
 }
 
-// AnchorAnswers reports whether the home node with this name is reachable.
-func (n *Node) AnchorAnswers(ctx context.Context, homeNode string) bool {
+// IsHomeNodeReachable reports whether the home node with this name is reachable.
+func (n *Node) IsHomeNodeReachable(ctx context.Context, homeNode string) bool {
 	return n.grace.IsReachable(ctx, homeNode)
 }
 
-// Riding returns the sites whose seats are in the partition grace period, as far as this node knows. selfIsolated
+// SitesInGracePeriod returns the sites whose seats are in the partition grace period, as far as this node knows. selfIsolated
 // is true if this node is isolated itself.
-func (n *Node) Riding() (sites []partitiongrace.Site, selfIsolated bool) {
+func (n *Node) SitesInGracePeriod() (sites []partitiongrace.Site, selfIsolated bool) {
 	return n.grace.SitesInGracePeriod()
 }
 
@@ -90,8 +90,8 @@ func (n *Node) ProposePatiently(ctx context.Context, p roles.Principal, c *fsmpb
 	return n.writer.ProposePatiently(ctx, p, c)
 }
 
-// Note proposes a command on the node's own behalf.
-func (n *Node) Note(ctx context.Context, body *fsmpb.Body) error {
+// ProposeBody proposes a command on the node's own behalf.
+func (n *Node) ProposeBody(ctx context.Context, body *fsmpb.Body) error {
 	return n.writer.ProposeBody(ctx, body)
 }
 
@@ -195,10 +195,10 @@ func (n *Node) History(ctx context.Context, v *fsm.View) (string, error) {
 }
 
 // TrailIndex returns the index that lets a search skip blocks of audit entries.
-func (n *Node) TrailIndex() *audit.Index { return n.archive.Keeper.Index() }
+func (n *Node) TrailIndex() *auditindex.Index { return n.archive.Keeper.Index() }
 
-// Figures returns the hourly statistics from which usage reports are computed.
-func (n *Node) Figures() *report.Figures { return n.archive.Keeper.Figures() }
+// HourlyStats returns the hourly statistics from which usage reports are computed.
+func (n *Node) HourlyStats() *report.HourlyStats { return n.archive.Keeper.HourlyStats() }
 
 // Erased returns the index of the last erasure completed on this node's disk, or 0.
 func (n *Node) Erased() uint64 { return n.archive.Keeper.Erased() }

@@ -16,7 +16,8 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/verify"
 )
 
 // flood proposes n writes at once, so that they share a few entries.
@@ -38,7 +39,7 @@ func flood(t *testing.T, list []*site, n int) {
 }
 
 // sameFiles stops all nodes, and compares their audit files with each other and with the state.
-func sameFiles(t *testing.T, list []*site) *audit.Sum {
+func sameFiles(t *testing.T, list []*site) *verify.Summary {
 	t.Helper()
 	sameDigests(t, list)
 	view := list[0].node.Status().View
@@ -46,9 +47,9 @@ func sameFiles(t *testing.T, list []*site) *audit.Sum {
 	var dirs []string
 	for _, s := range list {
 		s.stop()
-		dirs = append(dirs, audit.Directory(s.options.DataDir))
+		dirs = append(dirs, auditdir.Directory(s.options.DataDir))
 	}
-	sum, err := audit.Verify(dirs, &audit.Anchors{Keys: view.SigningKeys()})
+	sum, err := verify.All(dirs, &verify.Anchors{Keys: view.SigningKeys()})
 	if err != nil || sum.Damaged() || sum.First != 1 {
 		t.Fatalf("Verify returned %+v, %v; want an intact trail from entry 1", sum, err)
 	}
@@ -177,7 +178,7 @@ func TestTrailThatCannotBeWrittenEndsTheNode(t *testing.T) {
 		list[0].propose(putContract(t, 1000))
 		broken := followers(t, list)[1]
 		others := followersOf(list, broken)
-		dir := audit.Directory(broken.options.DataDir)
+		dir := auditdir.Directory(broken.options.DataDir)
 		if err := os.RemoveAll(dir); err != nil {
 			t.Fatal(err)
 		}

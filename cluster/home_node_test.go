@@ -30,7 +30,7 @@ func (s *site) anchor(body *fsmpb.Body) *fsmpb.LeaseStatus {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	c.Anchor = s.node.Anchor()
+	c.Anchor = s.node.HomeNodeName()
 	var o *fsmpb.Outcome
 	eventually(s.t, "an outcome", func() error {
 		o, err = s.node.Propose(s.t.Context(), c)
@@ -101,7 +101,7 @@ func TestAnchorRidesOutTheLossOfTheMajority(t *testing.T) {
 		lyon.stop()
 		lyon.start()
 		extend("after a restart")
-		if sites, here := lyon.node.Riding(); len(sites) != 1 || sites[0].Site != "lyon" || sites[0].Seats != 1 ||
+		if sites, here := lyon.node.SitesInGracePeriod(); len(sites) != 1 || sites[0].Site != "lyon" || sites[0].Seats != 1 ||
 			!here {
 			t.Errorf("Lyon shows %+v, %t", sites, here)
 		}
@@ -133,7 +133,7 @@ func TestSeatsOfAReplacedNode(t *testing.T) {
 		}
 		kept := func(gone bool) func() error {
 			return func() error {
-				if sites, _ := leader.node.Riding(); len(sites) != 1 || sites[0].Seats != 2 || sites[0].Gone != gone {
+				if sites, _ := leader.node.SitesInGracePeriod(); len(sites) != 1 || sites[0].Seats != 2 || sites[0].Gone != gone {
 					return fmt.Errorf("the leader shows %+v", sites)
 				}
 				return nil

@@ -53,7 +53,7 @@ func TestEveryNodeKnowsOfABrokenLink(t *testing.T) {
 				return slices.Equal(m.Links.GetUnreachable(), []string{a.options.ID}) && (s != a || m.HealthyElsewhere)
 			})
 		}
-		if !a.node.AnchorAnswers(t.Context(), b.node.Anchor()) { // S5
+		if !a.node.IsHomeNodeReachable(t.Context(), b.node.HomeNodeName()) { // S5
 			t.Error("the site could be marked as down, although the leader reaches it")
 		}
 		b.stop()
@@ -81,7 +81,7 @@ func TestNodeThatCannotForwardIsNotReady(t *testing.T) {
 		firewalled.Store(s, true)
 		networkOf(t).Reset(s.listen, leaderOf(t, list).listen)
 		eventually(t, "the node is isolated and not ready", func() error {
-			if x := s.node.Status(); x.Alone == 0 || !strings.Contains(fmt.Sprint(x.Fault), "to forward writes") {
+			if x := s.node.Status(); x.IsolatedFor == 0 || !strings.Contains(fmt.Sprint(x.Fault), "to forward writes") {
 				return errors.Join(errors.New("it doesn't say so"), x.Fault)
 			}
 			return nil
@@ -124,7 +124,7 @@ func TestHealedSiteIsNotIsolated(t *testing.T) {
 		isolated := func(want int) func() error {
 			return func() error {
 				for _, asked := range list {
-					if got, _ := asked.node.Riding(); len(got) != want {
+					if got, _ := asked.node.SitesInGracePeriod(); len(got) != want {
 						return fmt.Errorf("%s shows %+v", asked.options.ID, got)
 					}
 				}

@@ -11,29 +11,29 @@ func (n *Node) Sample() metrics.Sample {
 	status := n.Status()
 	vitals := n.Vitals()
 	sample := metrics.Sample{
-		Version:       status.Version,
-		Ready:         status.Fault == nil,
-		Leads:         vitals.Leads,
-		LeaderKnown:   status.Leader != "",
-		Voter:         status.Voter,
-		ContactAge:    status.Age,
-		Voters:        vitals.Voters,
-		Nonvoters:     vitals.Nonvoters,
-		ClockBelieved: vitals.ClockFault == nil,
-		ClockLimit:    vitals.ClockLimit,
-		Term:          status.Term,
-		LastIndex:     status.LastIndex,
-		CommitIndex:   status.CommitIndex,
-		Snapshot:      metrics.Snapshot(vitals.Snapshot),
-		Proposals:     vitals.Proposals,
-		Forwards:      vitals.Forwards,
-		Reads:         vitals.Reads,
-		QueueLimit:    status.QueueLimit,
-		TimeAhead:     status.TimeAhead,
-		DiskFree:      vitals.Disk.Free,
-		DiskSize:      vitals.Disk.Size,
-		TrailLast:     vitals.TrailLast,
-		View:          status.View,
+		Version:      status.Version,
+		Ready:        status.Fault == nil,
+		IsLeader:     vitals.Leads,
+		LeaderKnown:  status.Leader != "",
+		Voter:        status.Voter,
+		ContactAge:   status.Age,
+		Voters:       vitals.Voters,
+		Nonvoters:    vitals.Nonvoters,
+		ClockTrusted: vitals.ClockFault == nil,
+		ClockLimit:   vitals.ClockLimit,
+		Term:         status.Term,
+		LastIndex:    status.LastIndex,
+		CommitIndex:  status.CommitIndex,
+		Snapshot:     metrics.Snapshot(vitals.Snapshot),
+		Proposals:    vitals.Proposals,
+		Forwards:     vitals.Forwards,
+		Reads:        vitals.Reads,
+		QueueLimit:   status.QueueLimit,
+		TimeAhead:    status.TimeAhead,
+		DiskFree:     vitals.Disk.Free,
+		DiskSize:     vitals.Disk.Size,
+		TrailLast:    vitals.TrailLast,
+		View:         status.View,
 		Store: metrics.Store{
 			FileBytes:     vitals.StoreBytes,
 			FreePages:     vitals.Store.FreePageN,
@@ -55,7 +55,7 @@ func (n *Node) Sample() metrics.Sample {
 	}
 	sites, _ := n.grace.SitesInGracePeriod()
 	for _, site := range sites {
-		sample.RidingSeats += site.Seats
+		sample.IsolatedSeats += site.Seats
 		if site.FirstLossMs != 0 {
 			sample.GraceLeft[site.Site] = max(0, time.UnixMilli(site.FirstLossMs).Sub(n.Wall()))
 		}

@@ -66,13 +66,13 @@ func TestMetricsOfACluster(t *testing.T) {
 	}
 	// The libraries of all three nodes report to the first node's metrics. Each node's own counters
 	// are separate.
-	if err := measured[0].TakeLibraries(); err != nil {
+	if err := measured[0].InstallGlobalSink(); err != nil {
 		t.Fatal(err)
 	}
 	for i, s := range list {
 		s.options.Gossip.Seeds = seeds
 		s.start()
-		measured[i].Watch(func() metrics.Sample {
+		measured[i].RegisterNode(func() metrics.Sample {
 			sample := s.node.Sample()
 			sample.Backup, sample.BackupCopy, sample.BackupEvery = time.Now(), time.Now(), time.Hour // the server adds these
 			sample.CopiesBackups = true
@@ -118,7 +118,7 @@ func TestMetricsOfACluster(t *testing.T) {
 	measured[0].Began()
 	measured[0].Served("GET /v1/status", 200, 1)
 	measured[0].Refused("waits")
-	measured[0].GaveUp("timeout")
+	measured[0].CountFailure("timeout")
 	eventually(t, "every figure moves", func() error { return missing(t, measured) })
 	eventually(t, "one leads and all are ready", func() error {
 		leaders, ready := 0.0, 0.0

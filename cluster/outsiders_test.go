@@ -91,7 +91,7 @@ func TestFoundersDoNotFoundAgain(t *testing.T) {
 		survivor.ready()
 		for _, s := range founders {
 			s.wipe()
-			s.options.FoundAfter = 10 * time.Second
+			s.options.CreateAfter = 10 * time.Second
 			s.start()
 		}
 		for _, s := range founders {
@@ -114,7 +114,7 @@ func TestFirstNodeLosesItsDisk(t *testing.T) {
 			first := list[0]
 			first.stop()
 			first.wipe()
-			first.options.FoundAfter = 10 * time.Second
+			first.options.CreateAfter = 10 * time.Second
 			first.start()
 			eventually(t, "it waits to be taken in", first.saysLost)
 			first.bringBack(list[1])

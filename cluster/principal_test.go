@@ -150,7 +150,7 @@ func TestLeaderJudgesAgain(t *testing.T) {
 			if _, err := s.node.ProposeFor(t.Context(), token("1", roles.Operator), command); codeOf(err) != cluster.Forbidden {
 				t.Errorf("under another's name: %v", err)
 			}
-			err := s.node.Note(t.Context(), &fsmpb.Body{
+			err := s.node.ProposeBody(t.Context(), &fsmpb.Body{
 				Kind: &fsmpb.Body_NoteTokenUses{NoteTokenUses: &fsmpb.NoteTokenUses{Tokens: []uint64{1}}},
 			})
 			if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/cluster/internal/inspection"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/replica"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
 )
 
 // Inspect reads the data directory of a stopped node without changing it. entries says how many of
@@ -82,8 +82,8 @@ func recoverAsOnlyMember(o Options, admission uint64, broken []InspectedEntry, f
 	if err != nil {
 		return err
 	}
-	auditTrail, err := history.Start(audit.Options{
-		Dir:        audit.Directory(o.DataDir),
+	auditTrail, err := history.Start(auditdir.Options{
+		Dir:        auditdir.Directory(o.DataDir),
 		Node:       o.ID,
 		FileBytes:  o.TrailFileBytes,
 		TotalBytes: o.TrailTotalBytes,

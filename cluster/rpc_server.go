@@ -136,7 +136,7 @@ func (s *server) HandOverSeats(
 		v, _, err := s.node.Read(ctx, Read{})
 		return v, err
 	}
-	err := partitiongrace.TakeOverSeats(ctx, request.GetConfirmed(), current, s.node.Note)
+	err := partitiongrace.TakeOverSeats(ctx, request.GetConfirmed(), current, s.node.ProposeBody)
 	return &clusterpb.HandOverSeatsReply{}, err
 }
 

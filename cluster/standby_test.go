@@ -18,7 +18,7 @@ func TestStandbySeatsAreGrantedOnce(t *testing.T) {
 		lyon := list[1]
 		lyon.ready()
 		lyon.putSeats()
-		site, _, _ := seats.SplitAnchor(lyon.node.Anchor())
+		site, _, _ := seats.SplitAnchor(lyon.node.HomeNodeName())
 		pool := &fsmpb.Pool{
 			Name: "far", Contract: "seats", Size: 3, RideOut: 3600,
 			Restriction: &fsmpb.Restriction{ExcludeUsers: []string{"eve"}},
@@ -78,7 +78,7 @@ func TestStandbySeatsAreGrantedOnce(t *testing.T) {
 		// Ann's and Bob's extensions may still be running, so the node confirms no expiry. It has to release lease 3.
 		list[0].start()
 		eventually(t, "Lyon replaces its unused seat", func() error {
-			if own := lyon.node.View().StandbyAt(lyon.node.Anchor()); len(own) != 1 || own[0].ID == 3 {
+			if own := lyon.node.View().StandbyAt(lyon.node.HomeNodeName()); len(own) != 1 || own[0].ID == 3 {
 				return fmt.Errorf("it has %v", own)
 			}
 			return nil

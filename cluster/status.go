@@ -45,8 +45,8 @@ type Status struct {
 	Term, LastIndex, CommitIndex, SnapshotIndex uint64
 	// Age is the time since the node last heard from a leader.
 	Age time.Duration
-	// Alone is how long the node has been without a leader, or 0 if that is less than ten seconds.
-	Alone time.Duration
+	// IsolatedFor is how long the node has been without a leader, or 0 if that is less than ten seconds.
+	IsolatedFor time.Duration
 	// Waiting is the number of queued writes, and QueueLimit the size of a queue.
 	Waiting, QueueLimit int
 	// Replica is set if the node never votes.
@@ -93,7 +93,7 @@ func (n *Node) Status() Status {
 		Lost:          n.guard.DataLossError() != nil,
 	}
 	s.TimeAhead = n.timekeeper.TimeAhead()
-	s.Alone = n.grace.IsolatedFor()
+	s.IsolatedFor = n.grace.IsolatedFor()
 	if fault, ok := errors.AsType[*failure.Error](s.Fault); ok {
 		s.QuorumLost = fault.QuorumLost
 	}

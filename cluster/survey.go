@@ -13,8 +13,8 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// Surveyed is one node's reply to Survey, or the error if it didn't reply.
-type Surveyed struct {
+// SurveyResult is one node's reply to Survey, or the error if it didn't reply.
+type SurveyResult struct {
 	// Address is the address that was probed.
 	Address string
 	// Err is nil if the node replied. The fields below come from its reply.
@@ -37,7 +37,7 @@ type Surveyed struct {
 // Survey probes the nodes at addresses, and returns the results in the same order. It needs a node
 // certificate but no running node, so it can check a setup before the start. It returns when all
 // have answered or ctx ends.
-func Survey(ctx context.Context, certificates *transport.Certificates, addresses []string) ([]Surveyed, error) {
+func Survey(ctx context.Context, certificates *transport.Certificates, addresses []string) ([]SurveyResult, error) {
 	pool := peers.New(certificates, peers.NewRefusals(hclog.NewNullLogger()), peers.AnyNodeAt, time.Now)
 	results := make([]peers.ProbeResult, len(addresses))
 	var probes sync.WaitGroup
@@ -49,11 +49,11 @@ func Survey(ctx context.Context, certificates *transport.Certificates, addresses
 		})
 	}
 	probes.Wait()
-	list := make([]Surveyed, len(addresses))
+	list := make([]SurveyResult, len(addresses))
 	for i, result := range results {
-		list[i] = Surveyed{Address: result.Address, Err: result.Err}
+		list[i] = SurveyResult{Address: result.Address, Err: result.Err}
 		if r := result.Reply; result.Err == nil {
-			list[i] = Surveyed{
+			list[i] = SurveyResult{
 				Address:         result.Address,
 				Node:            r.Node,
 				Site:            r.Site,

@@ -49,8 +49,8 @@ func (l *loader) eachPair(m *yamlfile.Node, section string, f func(name string, 
 		if section != "" {
 			name = section + "." + name
 		}
-		if pair.First != 0 {
-			l.problem(from.place(plain(name)), knownOrNone(name), "duplicate key, first set on line %d", pair.First)
+		if pair.FirstLine != 0 {
+			l.problem(from.place(plain(name)), knownOrNone(name), "duplicate key, first set on line %d", pair.FirstLine)
 			// A section's second half is read all the same, lest its keys be called missing.
 			if section != "" {
 				continue

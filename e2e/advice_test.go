@@ -12,12 +12,15 @@ import (
 
 	"github.com/licet/licet/e2e/company"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
 )
 
 var companies = flag.Uint64("companies", 1, "for how many seeds TestAdviceComesTrue plays a year")
 
 // withAdvice plays a year again with the seats that the verdicts advise, less so many in each pool that can spare them.
-func withAdvice(t *testing.T, year *company.History, verdicts []report.Verdict, less int64) map[string]*company.Pool {
+func withAdvice(t *testing.T, year *company.History, verdicts []recommend.Recommendation, less int64) map[string]*company.Pool {
 	t.Helper()
 	sizes, pools := map[string]uint64{}, map[string]*company.Pool{}
 	for _, v := range verdicts {
@@ -54,7 +57,7 @@ func followAdvice(t *testing.T, o company.Options) {
 	c := startCluster(t, setup{nodes: sites[:1]})
 	year := c.fill(o)
 	c.startAll()
-	verdicts := c.ask(report.Question{Kind: "verdict", Span: report.Span{From: o.From, To: o.Until}}).Verdicts
+	verdicts := c.ask(report.Question{Kind: "verdict", Span: core.Span{From: o.From, To: o.Until}}).Verdicts
 	if len(verdicts) != company.Small.Products {
 		t.Fatal(verdicts)
 	}
@@ -73,11 +76,11 @@ func followAdvice(t *testing.T, o company.Options) {
 func lost(x company.Service) float64 { return float64(x.Missed) + x.JobWait.Minutes() }
 
 // ofTarget is 1 for a service that just meets the target, and more for one that misses it.
-func ofTarget(x company.Service, target report.Target) float64 {
+func ofTarget(x company.Service, target replay.Target) float64 {
 	return lost(x) / (float64(x.Needs*target.MissedPerThousand)/1000 + float64(x.Jobs*target.JobWaitMinutes))
 }
 
-func checkAdvice(t *testing.T, v report.Verdict, advised, fewer map[string]*company.Pool) {
+func checkAdvice(t *testing.T, v recommend.Recommendation, advised, fewer map[string]*company.Pool) {
 	t.Helper()
 	var promised, lived, quarters, tight, pools float64
 	for _, p := range v.Pools {
@@ -143,7 +146,7 @@ func TestFiguresAgree(t *testing.T) {
 	says(fmt.Sprintf("render,buy,%d,%d,%d,", v.Seats, v.Peak, v.Buy), "report", "verdict", "--vendor", "first", "-o", "csv")
 	says(v.Sentence, "report", "verdict")
 	for _, path := range []string{"/products", "/", "/reports/renewal"} {
-		page.reads(path, "costs "+report.Money(v.Cost, "CHF"))
+		page.reads(path, "costs "+recommend.Money(v.Cost, "CHF"))
 	}
 	a.totalsAgree(page, says)
 	c.on(n, "report", "renewal", c.path("renewal.html"), "--contract", "gamma")
@@ -165,15 +168,15 @@ func (a audited) totalsAgree(page *visitor, says func(string, ...string)) {
 	for _, v := range a.ask(report.Question{Kind: "verdict"}).Verdicts {
 		net += v.Saving - v.Cost
 		if v.Product == "mesh" {
-			saving, tradeOff := report.Money(v.Saving, "CHF"), report.TradeOff(v)
+			saving, tradeOff := recommend.Money(v.Saving, "CHF"), recommend.TradeOff(v)
 			page.reads("/reports/renewal", "saves "+saving, tradeOff)
 			page.reads("/products/mesh", saving+" a year. In return, ", tradeOff)
 			says(saving+" a year. "+tradeOff, "report", "recommend")
 		}
 	}
-	page.reads("/", "You could save "+report.Money(net, "CHF"), "of requests would wait")
-	page.reads("/reports/renewal", report.Money(net, "CHF"))
-	says("saves "+report.Money(net, "CHF"), "report", "recommend")
+	page.reads("/", "You could save "+recommend.Money(net, "CHF"), "of requests would wait")
+	page.reads("/reports/renewal", recommend.Money(net, "CHF"))
+	says("saves "+recommend.Money(net, "CHF"), "report", "recommend")
 }
 
 // cellsOf returns the cells of a page's tables, with bars between them.
@@ -181,7 +184,7 @@ func cellsOf(page string) string {
 	return anyTag.ReplaceAllString(strings.Join(regexp.MustCompile(`<td.*?</td>`).FindAllString(page, -1), "|"), "") + "|"
 }
 
-func (a audited) poolAgrees(p report.PoolVerdict, page *visitor, says func(string, ...string)) {
+func (a audited) poolAgrees(p recommend.PoolResult, page *visitor, says func(string, ...string)) {
 	shows := func(path, format string, args ...any) {
 		a.t.Helper()
 		cells, want := cellsOf(page.send(path+"pool="+p.Pool, "").body), fmt.Sprintf(format, args...)
@@ -194,7 +197,7 @@ func (a audited) poolAgrees(p report.PoolVerdict, page *visitor, says func(strin
 		says(want, append([]string{"report", args[0], "--pool", p.Pool, "-o", "csv"}, args[1:]...)...)
 	}
 	today := p.Trial.At(0)
-	for _, x := range []report.Scenario{today, p.Trial.At(p.Change())} {
+	for _, x := range []replay.Scenario{today, p.Trial.At(p.Change())} {
 		line := fmt.Sprintf("%+d,%d,%d,%d,%d,", x.More, x.Size, x.Needs, x.Unmet, x.Denials)
 		csv(line, "what-if", "--seats", fmt.Sprint(x.More))
 		says(line, "report", "verdict", "--curve", "-o", "csv")
@@ -230,5 +233,5 @@ func (a audited) poolAgrees(p report.PoolVerdict, page *visitor, says func(strin
 	x := a.ask(report.Question{Kind: "seat-hours", By: "site"}).Charges[0]
 	csv(fmt.Sprintf("%.2f,100.00,%.2f", x.SeatHours, x.Amount), "seat-hours", "--from", a.From.Format(time.RFC3339),
 		"--to", a.To.Format(time.RFC3339))
-	shows("/products/render?time=last-month&by=site&", "100.0 %%|%s|", report.Money(x.Amount, "CHF"))
+	shows("/products/render?time=last-month&by=site&", "100.0 %%|%s|", recommend.Money(x.Amount, "CHF"))
 }

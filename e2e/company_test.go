@@ -15,6 +15,8 @@ import (
 	"github.com/licet/licet/e2e/company"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/recommend"
 )
 
 // fill stops the nodes of a new cluster, and gives them the history of a company.
@@ -54,7 +56,7 @@ type figures map[string]float64
 // report. They cover one span of time.
 type books struct {
 	*company.History
-	report.Span
+	core.Span
 }
 
 // key says to which line of a report a request belongs at a time.
@@ -234,8 +236,8 @@ func (a audited) week(zone *time.Location) {
 }
 
 // verdict checks the figures of the verdicts, and returns them by product.
-func (a audited) verdict() map[string]report.Verdict {
-	verdicts, peaks, refusals, fullDays := map[string]report.Verdict{}, figures{}, figures{}, figures{}
+func (a audited) verdict() map[string]recommend.Recommendation {
+	verdicts, peaks, refusals, fullDays := map[string]recommend.Recommendation{}, figures{}, figures{}, figures{}
 	for _, v := range a.ask(report.Question{Kind: "verdict"}).Verdicts {
 		a.t.Logf("%s (%s: %s)", v.Sentence, v.Sure, v.Why)
 		verdicts[v.Product], peaks[v.Product] = v, float64(v.Peak)
@@ -290,7 +292,7 @@ func TestReportsOfACompany(t *testing.T) {
 	if history.Renewals < 30_000 {
 		t.Errorf("%d renewals were played", history.Renewals)
 	}
-	whole := audited{books{history, report.Span{From: from, To: to}}, t, c}
+	whole := audited{books{history, core.Span{From: from, To: to}}, t, c}
 	part, pool, product := whole, whole, whole
 	part.From, part.To = from.Add(60*time.Hour+30*time.Minute), to.Add(-9*time.Hour-15*time.Minute)
 	pool.Pool, product.Product = "cad-lyon", "cad"
@@ -315,7 +317,7 @@ func TestReportsOfACompany(t *testing.T) {
 	whole.forecast()
 	pool.whatIf()
 	verdicts := whole.verdict()
-	for product, want := range map[string]report.Advice{"cad": "move", "render": "buy", "mesh": "drop", "plotter": "hardly_used"} {
+	for product, want := range map[string]recommend.Advice{"cad": "move", "render": "buy", "mesh": "drop", "plotter": "hardly_used"} {
 		if v := verdicts[product]; v.Advice != want {
 			t.Errorf("the advice for %s is %s instead of %s: %s", product, v.Advice, want, v.Sentence)
 		}

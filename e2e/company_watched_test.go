@@ -8,11 +8,12 @@ import (
 	"github.com/licet/licet/e2e/company"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
 )
 
 // blurred returns the books of a feature in which each seat is held for so much longer at both ends.
-func blurred(f *company.Feature, span report.Span, by time.Duration) books {
-	b := books{&company.History{}, report.Span{From: span.From, To: span.To}}
+func blurred(f *company.Feature, span core.Span, by time.Duration) books {
+	b := books{&company.History{}, core.Span{From: span.From, To: span.To}}
 	for _, s := range f.Seats {
 		x := &company.Seat{Request: s.Request, From: s.From.Add(-by)}
 		if !s.Until.IsZero() {
@@ -34,7 +35,7 @@ func watchWeek(t *testing.T, direct bool) *company.Feature {
 	history := c.fill(company.Options{Size: company.Small, From: until.Add(-week), Until: until, Watched: week, Direct: direct})
 	c.startAll()
 	for _, f := range history.Features {
-		span := report.Span{Pool: seats.MonitoredPoolName(company.Server, f.Name), From: until.Add(-week), To: until}
+		span := core.Span{Pool: seats.MonitoredPoolName(company.Server, f.Name), From: until.Add(-week), To: until}
 		a := audited{books{history, span}, t, c}
 		leastPeaks, leastHours := blurred(f, span, -time.Minute).use(keys["hour"])
 		mostPeaks, mostHours := blurred(f, span, time.Minute).use(keys["hour"])

@@ -14,7 +14,10 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/logreport"
 	"github.com/licet/licet/internal/report/remote"
+	"github.com/licet/licet/internal/report/replay"
 )
 
 // unserved returns how many requests the simulated server saw, and how many of them got no seat in time. A user's
@@ -27,8 +30,8 @@ func unserved(f *company.Feature) (requests, missed int) {
 	for _, x := range f.Denials {
 		own, before := grants[x.User], lastDenial[x.User]
 		next, _ := slices.BinarySearchFunc(own, x.At, time.Time.Compare)
-		isRetry := x.At.Sub(before) <= report.UsualWithin && (next == 0 || own[next-1].Before(before))
-		if !isRetry && (next == len(own) || own[next].Sub(x.At) > report.UsualWithin) {
+		isRetry := x.At.Sub(before) <= replay.DefaultWithin && (next == 0 || own[next-1].Before(before))
+		if !isRetry && (next == len(own) || own[next].Sub(x.At) > replay.DefaultWithin) {
 			missed++
 		}
 		lastDenial[x.User] = x.At
@@ -53,7 +56,7 @@ func (c *Cluster) reportedFromFiles(log string, features []*company.Feature) map
 	t := c.t
 	t.Helper()
 	args := []string{"report", "logs", log + "*", "--status", c.statusOf(features), "-o", "json"}
-	var a report.LogReport
+	var a logreport.Report
 	if err := json.Unmarshal([]byte(mustRun(t, args...)), &a); err != nil || len(a.Notes) > 0 {
 		t.Fatal(err, a.Notes)
 	}
@@ -76,7 +79,7 @@ func (c *Cluster) ask(q report.Question) *report.Answer {
 	return a
 }
 
-func (c *Cluster) reportedFromHistory(span report.Span) map[string]loggedFigures {
+func (c *Cluster) reportedFromHistory(span core.Span) map[string]loggedFigures {
 	c.t.Helper()
 	all := map[string]loggedFigures{}
 	for _, v := range c.ask(report.Question{Kind: "verdict", Span: span, Server: company.Server}).Verdicts {
@@ -95,7 +98,7 @@ func (c *Cluster) reportedFromHistory(span report.Span) map[string]loggedFigures
 func TestYearOfLog(t *testing.T) {
 	t.Parallel()
 	from := time.Date(2025, 3, 10, 0, 0, 0, 0, time.UTC)
-	span, c := report.Span{From: from, To: from.AddDate(1, 0, 0)}, startCluster(t, setup{nodes: sites[:1]})
+	span, c := core.Span{From: from, To: from.AddDate(1, 0, 0)}, startCluster(t, setup{nodes: sites[:1]})
 	log := c.path("lmgrd.log")
 	// The play ends right after its last observation.
 	year := c.fill(company.Options{From: from, Until: span.To.Add(time.Millisecond), Direct: true, Log: log})
@@ -196,7 +199,7 @@ func TestObserveFollowsTheLog(t *testing.T) {
 	if len(counts) != 1 || counts[0].Requests != 3000 || counts[0].Users != 3000 || !counts[0].Scarce {
 		t.Errorf("denials: %+v", counts[0])
 	}
-	usage := c.ask(report.Question{Kind: "usage", By: "all", Span: report.Span{Pool: "cae.solver"}})
+	usage := c.ask(report.Question{Kind: "usage", By: "all", Span: core.Span{Pool: "cae.solver"}})
 	if usage.Points[0].Peak != 3 {
 		t.Errorf("usage: %+v", usage.Points)
 	}

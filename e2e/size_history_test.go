@@ -16,7 +16,7 @@ import (
 
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/e2e/company"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
 )
 
 var smaller = flag.Bool("small", false, "measure the history of the small company")
@@ -24,7 +24,7 @@ var smaller = flag.Bool("small", false, "measure the history of the small compan
 // historyBytes sums up the files that stay. Plain files are left out, as they will be packed.
 func historyBytes(t *testing.T, n *Node) (total float64, kinds map[string]int64) {
 	kinds = map[string]int64{}
-	dir := audit.Directory(n.dataDir())
+	dir := auditdir.Directory(n.dataDir())
 	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() || filepath.Ext(path) == ".jsonl" {
 			return err

@@ -16,7 +16,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // nodeTimeout is how long each node has to answer.
@@ -160,7 +160,7 @@ func askToken(ctx context.Context, c *client.Client) checkResult {
 		detail += " for " + strings.Join(a.Value.Pools, ", ")
 	}
 	if t := a.Value.Token; t != nil && t.Expires != nil {
-		detail += ", until " + noun.When(*t.Expires)
+		detail += ", until " + humanize.FormatTime(*t.Expires)
 	}
 	return newCheckResult("token", detail+".", nil)
 }

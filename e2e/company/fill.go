@@ -17,6 +17,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
 	"github.com/licet/licet/internal/report"
 )
 
@@ -64,7 +66,7 @@ type node struct {
 	found   *cluster.Inspection
 	key     ed25519.PrivateKey
 	packer  audit.Packer
-	figures *report.Figures
+	figures *report.HourlyStats
 	// view is the last one taken from views. ended is closed once err is set.
 	view  *fsm.View
 	views chan *fsm.View
@@ -82,15 +84,15 @@ func openNode(dir string) (*node, error) {
 	}
 	n := &node{dir: dir, found: found, views: make(chan *fsm.View, 16), ended: make(chan struct{})}
 	limits := config.Defaults().Audit
-	trail := audit.Directory(dir)
-	n.packer.Options = audit.Options{
+	trail := auditdir.Directory(dir)
+	n.packer.Options = auditdir.Options{
 		Dir:        trail,
 		Node:       found.Node,
 		FileBytes:  int64(limits.FileBytes),
 		TotalBytes: int64(limits.TotalBytes),
 		Seal:       n.seal,
 	}
-	n.figures = report.NewFigures(trail)
+	n.figures = report.NewHourlyStats(trail)
 	pem, err := os.ReadFile(filepath.Join(dir, "signing.key"))
 	if err == nil {
 		n.key, err = signed.ParsePrivateKey(pem)
@@ -98,7 +100,7 @@ func openNode(dir string) (*node, error) {
 	return n, err
 }
 
-func (n *node) seal(row, index uint64, chain, kept audit.Hash) (string, error) {
+func (n *node) seal(row, index uint64, chain, kept auditfile.Hash) (string, error) {
 	c := &signed.Checkpoint{
 		Cluster: n.found.Cluster, Node: n.found.Node, Issued: n.view.Clock().Wall().Truncate(time.Second),
 		Index: index, Row: row, Chain: hex.EncodeToString(chain[:]), Kept: hex.EncodeToString(kept[:]),
@@ -143,7 +145,7 @@ func (n *node) follow() (err error) {
 
 func (n *node) keepSheets() error {
 	last, _, _ := n.view.Chain()
-	return report.KeepSheets(report.Source{
+	return report.UpdateDayRecords(report.Source{
 		Path:  n.packer.Dir,
 		Last:  last,
 		Now:   n.view.Clock().Wall(),

@@ -55,7 +55,7 @@ func startNode(t *testing.T) *node {
 	t.Helper()
 	const address = "127.0.0.1:7101"
 	dir, d, measured := t.TempDir(), config.Defaults(), metrics.New()
-	check(t, measured.TakeLibraries())
+	check(t, measured.InstallGlobalSink())
 	files := transport.Files{
 		CA: filepath.Join(dir, "ca.pem"), Certificate: filepath.Join(dir, "lyon.pem"),
 		Key: filepath.Join(dir, "lyon-key.pem"),

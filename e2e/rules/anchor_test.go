@@ -12,7 +12,7 @@ import (
 
 type rideOutKey struct{}
 
-func (m *machine) Anchor() string { return seats.AnchorName("", m.ID(), 0) }
+func (m *machine) HomeNodeName() string { return seats.AnchorName("", m.ID(), 0) }
 
 func (p *player) cmdRideOut(_ *testscript.TestScript, args []string) {
 	p.ctx = context.WithValue(p.ctx, rideOutKey{}, args[0] == "yes")
@@ -30,7 +30,7 @@ func (p *player) cmdConfirm(ts *testscript.TestScript, _ []string) {
 		return
 	}
 	m := p.machine(ts)
-	confirmed := &fsmpb.Confirmation{Node: m.Anchor(), EndedMs: m.View().Clock().LeaseMs(), Index: m.View().Index()}
+	confirmed := &fsmpb.Confirmation{Node: m.HomeNodeName(), EndedMs: m.View().Clock().LeaseMs(), Index: m.View().Index()}
 	_, err := m.proposeOwn(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{Confirmed: confirmed}}})
 	ts.Check(err)
 }

@@ -132,7 +132,7 @@ func (y *year) mailed(subject string) {
 	y.eventually("one notice says "+subject, func() error {
 		var all string
 		for _, n := range y.leader().node.View().Notices(0, 100) {
-			all += notify.Word(n).Subject + "\n"
+			all += notify.Compose(n).Subject + "\n"
 		}
 		if strings.Count(all, subject) != 1 {
 			return errors.New(all)

@@ -29,7 +29,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditindex"
 	"github.com/licet/licet/internal/backup"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/system/pace"
@@ -237,7 +237,7 @@ func (m *machine) ProposePatiently(_ context.Context, _ roles.Principal, c *fsmp
 	return m.propose(c)
 }
 
-func (m *machine) Note(_ context.Context, body *fsmpb.Body) error {
+func (m *machine) ProposeBody(_ context.Context, body *fsmpb.Body) error {
 	if body.GetNoteTokenUses() != nil {
 		// The API sends these in the background, so that their place in the log would differ from run to run.
 		return errors.New("uses of tokens are not noted")
@@ -271,9 +271,9 @@ func (m *machine) Trail(_ context.Context, v *fsm.View, after uint64, limit int)
 	return v.WritesAfter(after, limit), nil
 }
 
-func (m *machine) Figures() *report.Figures { return nil }
+func (m *machine) HourlyStats() *report.HourlyStats { return nil }
 
-func (m *machine) TrailIndex() *audit.Index { return new(audit.Index) }
+func (m *machine) TrailIndex() *auditindex.Index { return new(auditindex.Index) }
 
 func (m *machine) Pacer() *pace.Pacer { return nil }
 

@@ -10,13 +10,14 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/e2e/rules"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // describeSeats reads seats=a,b,7 and out.SEAT=REASON. It reports whether the setting is one of these.
 func describeSeats(ts *testscript.TestScript, d *apiv1.PoolDefinition, name, value string) bool {
 	if seat, ok := strings.CutPrefix(name, "out."); ok {
-		d.Seats = noun.AllSeats(*d)
-		d.Seats[noun.FindSeat(d.Seats, seat)].OutOfService = &value
+		d.Seats = noun.DefinedResources(*d)
+		d.Seats[noun.FindResource(d.Seats, seat)].OutOfService = &value
 		return true
 	}
 	if name != "seats" {
@@ -40,9 +41,9 @@ func (p *player) cmdOwnSeats(ts *testscript.TestScript, args []string) {
 	leases, err := p.reader(ts).Leases(p.ctx, client.LeasePage{Pool: args[0]})
 	ts.Check(err)
 	var got []string
-	for _, x := range noun.OwnSeatsOf(pool.Value.Definition, leases.Value.Leases) {
+	for _, x := range noun.ResourcesOf(pool.Value.Definition, leases.Value.Leases) {
 		user, _, _ := strings.Cut(x.Lease.User, "@")
-		got = append(got, noun.Joined("!", noun.Joined("=", noun.Joined(":", fmt.Sprint(x.Number), x.Name), user), x.Reason()))
+		got = append(got, humanize.JoinNonEmpty("!", humanize.JoinNonEmpty("=", humanize.JoinNonEmpty(":", fmt.Sprint(x.Number), x.Name), user), x.Reason()))
 	}
 	rules.Expect(ts, "seats of "+args[0], strings.Join(got, " "), strings.Join(args[1:], " "))
 }

@@ -288,7 +288,7 @@ func (h *believer) serve(s *site, n *cluster.Node, id string, body *fsmpb.Body, 
 	}
 	rides := h.habit != earlier && body.GetCheckIn() == nil
 	if rides {
-		command.Anchor = n.Anchor()
+		command.Anchor = n.HomeNodeName()
 	}
 	ctx, cancel := context.WithTimeout(h.world.ctx, timeToAnswer(mayWait)*4/5)
 	defer cancel()

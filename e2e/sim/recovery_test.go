@@ -101,7 +101,7 @@ func (w *world) bringBack(survivor *site, others []*site) {
 	for _, s := range others {
 		back.Go(func() {
 			s.start()
-			w.wait(2 * cluster.DefaultFoundAfter)
+			w.wait(2 * cluster.DefaultCreateAfter)
 			n := s.node()
 			if !s.isMember() || n != nil && n.Status().LastIndex != 0 && n.View().ClusterID() != "" &&
 				n.View().ClusterID() != survivor.node().View().ClusterID() {

@@ -84,7 +84,7 @@ func (s *site) options(p *process) cluster.Options {
 	w := s.world
 	return cluster.Options{
 		ID: s.id, Site: s.id, Version: "sim", DataDir: s.dir, Advertise: s.id, HTTPAdvertise: "http://" + s.id,
-		Expect: w.nodes, Peers: w.founders, FoundAfter: cluster.DefaultFoundAfter,
+		Expect: w.nodes, Peers: w.founders, CreateAfter: cluster.DefaultCreateAfter,
 		Port:         transport.NewPort(w.network.Listen(s.id), transport.Options{Certificates: s.certificates}),
 		Certificates: s.certificates,
 		Dial:         func(ctx context.Context, to string) (net.Conn, error) { return w.network.Dial(ctx, s.id, to) },

@@ -66,7 +66,7 @@ func Open(options auditdir.Options) (*Writer, []Recovery, error) {
 	}
 	// The entries of a process that was killed may not be on disk yet.
 	w.needsSync = w.file != nil
-	return w, repairs, dropSnapshots(options.Dir, func(s SeatSnapshot) bool { return s.Row > w.last })
+	return w, repairs, dropSnapshots(options.Dir, func(s SeatSnapshot) bool { return s.Seq > w.last })
 }
 
 // resumeFile opens the newest file for appending after its last complete entry. A file with an invalid header is

@@ -368,13 +368,13 @@ func TestSavesAreThinned(t *testing.T) {
 			t.Fatal(err)
 		}
 		if day := x.WallMs / 86_400_000; days[day] == 0 {
-			days[day] = x.Row
+			days[day] = x.Seq
 		}
 	}
 	o.PackAll(options)
 	var left []uint64
 	for _, x := range audit.ListSeatSnapshots(options.Dir) {
-		left = append(left, x.Row)
+		left = append(left, x.Seq)
 	}
 	if want := slices.Sorted(maps.Values(days)); !slices.Equal(left, want) {
 		t.Errorf("the saves of the rows %v are left, not those of %v", left, want)

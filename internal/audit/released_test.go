@@ -82,7 +82,7 @@ func TestAStoredPackedFile(t *testing.T) {
 		"person-9": false, auditfile.LeaseTerm(9): false, "check_in": false, "person-99": true,
 	} {
 		search := index.Search(term)
-		if search.Part(1).Lacks != lacks {
+		if search.Part(1).CanSkip != lacks {
 			t.Errorf("the filter is wrong about %s", term)
 		}
 		search.Close()

@@ -28,24 +28,24 @@ const snapshotName = "seats-%020d-%d.gz"
 // SeatSnapshot is a file with the pools, leases and tickets as they were after an audit entry. A report starts from a
 // snapshot, and so needs only the later entries.
 type SeatSnapshot struct {
-	// Row and WallMs are the number and the time of that entry.
-	Row    uint64
+	// Seq and WallMs are the number and the time of that entry.
+	Seq    uint64
 	WallMs int64
 	dir    string
 	// correctionMs is how much later than WallMs the time in the file's name is.
 	correctionMs int64
 }
 
-// Dated returns the snapshot with its time corrected for clock setbacks (rule D5).
-func (s SeatSnapshot) Dated(setbacks base.ClockSetbacks) SeatSnapshot {
-	ms := setbacks.CorrectedMs(s.Row, s.WallMs)
+// WithCorrectedTime returns the snapshot with its time corrected for clock setbacks (rule D5).
+func (s SeatSnapshot) WithCorrectedTime(setbacks base.ClockSetbacks) SeatSnapshot {
+	ms := setbacks.CorrectedMs(s.Seq, s.WallMs)
 	s.correctionMs += s.WallMs - ms
 	s.WallMs = ms
 	return s
 }
 
 func (s SeatSnapshot) path() string {
-	return filepath.Join(s.dir, fmt.Sprintf(snapshotName, s.Row, s.WallMs+s.correctionMs))
+	return filepath.Join(s.dir, fmt.Sprintf(snapshotName, s.Seq, s.WallMs+s.correctionMs))
 }
 
 // ListSeatSnapshots returns the snapshots in a directory, the oldest first. An exported file has none.
@@ -56,7 +56,7 @@ func ListSeatSnapshots(dir string) (list []SeatSnapshot) {
 		if !strings.HasPrefix(e.Name(), "seats-") {
 			continue
 		}
-		_, err := fmt.Sscanf(e.Name(), snapshotName, &snapshot.Row, &snapshot.WallMs)
+		_, err := fmt.Sscanf(e.Name(), snapshotName, &snapshot.Seq, &snapshot.WallMs)
 		if err == nil && filepath.Base(snapshot.path()) == e.Name() {
 			list = append(list, snapshot)
 		}
@@ -68,7 +68,7 @@ func ListSeatSnapshots(dir string) (list []SeatSnapshot) {
 // time as Erase.
 func SaveSeats(dir string, view *fsm.View, yield func() error) (SeatSnapshot, error) {
 	snapshot := SeatSnapshot{WallMs: view.Clock().WallMs, dir: dir}
-	snapshot.Row, _, _ = view.Chain()
+	snapshot.Seq, _, _ = view.Chain()
 	dropErr := dropOldSnapshots(dir)
 	writeErr := snapshot.write(func(put func(*fsmpb.Outcome) error) error {
 		for outcome := range view.Seats {
@@ -131,7 +131,7 @@ func dropOldSnapshots(dir string) error {
 	if err != nil || len(list) == 0 {
 		return err
 	}
-	return dropSnapshots(dir, func(s SeatSnapshot) bool { return s.Row+1 < list[0].First })
+	return dropSnapshots(dir, func(s SeatSnapshot) bool { return s.Seq+1 < list[0].First })
 }
 
 // thinSnapshots keeps one snapshot a day within the range of a packed file, and the snapshots that follow a gap or a
@@ -139,9 +139,9 @@ func dropOldSnapshots(dir string) error {
 func thinSnapshots(dir string, packed *auditfile.Contents) (err error) {
 	var kept SeatSnapshot
 	for _, snapshot := range ListSeatSnapshots(dir) {
-		outsideFile := snapshot.Row < packed.First || snapshot.Row > packed.Last
-		firstOfDay := kept.Row == 0 || dayOf(kept.WallMs) != dayOf(snapshot.WallMs)
-		if outsideFile || firstOfDay || kept.Row < packed.Broken {
+		outsideFile := snapshot.Seq < packed.First || snapshot.Seq > packed.Last
+		firstOfDay := kept.Seq == 0 || dayOf(kept.WallMs) != dayOf(snapshot.WallMs)
+		if outsideFile || firstOfDay || kept.Seq < packed.Broken {
 			kept = snapshot
 		} else {
 			err = errors.Join(err, auditdir.RemoveIfExists(snapshot.path()))
@@ -162,12 +162,12 @@ func dropSnapshots(dir string, drop func(SeatSnapshot) bool) error {
 
 func (e Erasure) eraseNamesInSnapshots(dir string) error {
 	for _, snapshot := range ListSeatSnapshots(dir) {
-		if snapshot.Row >= e.Names.Last() {
+		if snapshot.Seq >= e.Names.Last() {
 			break
 		}
 		if err := snapshot.write(func(put func(*fsmpb.Outcome) error) error {
 			return snapshot.Read(func(outcome *fsmpb.Outcome) error {
-				e.Names.EraseOutcome(outcome, snapshot.Row)
+				e.Names.EraseOutcome(outcome, snapshot.Seq)
 				return cmp.Or(put(outcome), e.Yield())
 			})
 		}); err != nil {

@@ -16,7 +16,7 @@ import (
 
 func (v *visit) accountTable(p *page, serial uint64) {
 	empty := either(v.query.Get("find") == "", "This instance has no users yet.", "No user matches your search.")
-	s := p.table("Named users", empty, noun.Accounts.Titles("")...)
+	s := p.table("Named users", empty, noun.AccountColumns.Titles("")...)
 	here := address("instances", serial)
 	reports := false
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {
@@ -31,7 +31,7 @@ func (v *visit) accountTable(p *page, serial uint64) {
 			actions := v.offer(roles.MayKeepAccounts,
 				link{Text: verb, To: here + "/" + strings.ToLower(verb) + who, Of: x.Name},
 				link{Text: "Delete", To: here + "/delete" + who, Of: x.Name})
-			first := v.add(s, noun.Accounts.Values(x, actions))
+			first := v.add(s, noun.AccountColumns.Values(x, actions))
 			*first = v.person(x.Name)
 		}
 		return a.Value.Next, nil

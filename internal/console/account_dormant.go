@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // suggestedDays is what the pages suggest for an instance without a rule.
@@ -44,7 +45,7 @@ func dormantPage(v *visit) (*page, error) {
 	}
 	p.Actions = []link{{Text: "Back to the instance", To: here}}
 	if x.DormantDays != 0 {
-		p.Lead = "A rule blocks users after " + noun.Count(x.DormantDays, "day") + " without a login. " + dormantEffect
+		p.Lead = "A rule blocks users after " + humanize.Plural(x.DormantDays, "day") + " without a login. " + dormantEffect
 		p.Actions = append(v.offer(roles.MayKeepAccounts, link{Text: "Remove the rule", To: here + "/dormant/remove-rule"}), p.Actions...)
 	}
 	p.Filter.days(&days)
@@ -54,15 +55,15 @@ func dormantPage(v *visit) (*page, error) {
 	p.Actions = append(v.offer(roles.MayKeepAccounts,
 		link{Text: "Block dormant users", To: here + "/dormant/block" + asking("days", fmt.Sprint(days))},
 		link{Text: "Exempt a user", To: here + "/dormant/exempt"}), p.Actions...)
-	s := p.table("Active users who haven't logged in for "+noun.Count(days, "day"),
-		"No users found.", noun.Accounts.Titles()...)
+	s := p.table("Active users who haven't logged in for "+humanize.Plural(days, "day"),
+		"No users found.", noun.AccountColumns.Titles()...)
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {
 		a, err := v.api.Accounts(v.ctx, x.Serial, client.AccountPage{After: after, Limit: limit}, client.DormantFor(days), local)
 		if err != nil {
 			return "", err
 		}
 		for _, account := range a.Value.Accounts {
-			*v.add(s, noun.Accounts.Values(account)) = v.person(account.Name)
+			*v.add(s, noun.AccountColumns.Values(account)) = v.person(account.Name)
 		}
 		return a.Value.Next, nil
 	})
@@ -85,7 +86,7 @@ func blockDormant(v *visit) (*form, error) {
 		revision: x.Revision,
 	}
 	if x.DormantDays != 0 {
-		f.Lead += " The current rule blocks users after " + noun.Count(x.DormantDays, "day") + "."
+		f.Lead += " The current rule blocks users after " + humanize.Plural(x.DormantDays, "day") + "."
 	}
 	f.days(&days)
 	f.tick("rule", "Save this as a rule", &standing).
@@ -97,21 +98,21 @@ func blockDormant(v *visit) (*form, error) {
 		return v.api.BlockDormant(client.WithRevision(ctx, 0), x.Serial, days) // this replaces nothing
 	}
 	rule := func() string {
-		return either(standing, "From now on, users are blocked after "+noun.Count(days, "day")+" without a login.", "")
+		return either(standing, "From now on, users are blocked after "+humanize.Plural(days, "day")+" without a login.", "")
 	}
 	f.try = func(dry context.Context) ([]string, error) {
 		a, err := send(dry)
 		if err != nil {
 			return nil, err
 		}
-		return []string{noun.Joined(" ", dormantOutcome(a.Value), rule(), noun.DormancyWarning(a.Value))}, nil
+		return []string{humanize.JoinNonEmpty(" ", dormantOutcome(a.Value), rule(), noun.DormancyWarning(a.Value))}, nil
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		a, err := send(ctx)
 		if err != nil {
 			return "", err
 		}
-		return noun.Joined(" ", "Blocked "+noun.Count(a.Value.Total, "dormant user")+".", rule()), nil
+		return humanize.JoinNonEmpty(" ", "Blocked "+humanize.Plural(a.Value.Total, "dormant user")+".", rule()), nil
 	}
 	return f, nil
 }
@@ -125,11 +126,11 @@ func dormantOutcome(x apiv1.DormantAccounts) string {
 	if x.Total == 0 {
 		return "No user is dormant at the moment."
 	}
-	names := noun.Joined(", ", x.Accounts[:min(len(x.Accounts), named)]...)
+	names := humanize.JoinNonEmpty(", ", x.Accounts[:min(len(x.Accounts), named)]...)
 	if x.Total > named {
 		names += fmt.Sprintf(" and %d more", x.Total-named)
 	}
-	return fmt.Sprintf("This blocks %s: %s. %s", noun.Count(x.Total, "user"), names, dormantEffect)
+	return fmt.Sprintf("This blocks %s: %s. %s", humanize.Plural(x.Total, "user"), names, dormantEffect)
 }
 
 func exemptAccount(v *visit) (*form, error) {

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -30,8 +31,8 @@ func importAccounts(v *visit) (*form, error) {
 		areas   = sorted(x.Areas)
 		area    = areaOfList
 		options = accountlist.Options{
-			Areas: func() ([]string, error) { return areas, nil },
-			Spell: optionField,
+			Areas:       func() ([]string, error) { return areas, nil },
+			DisplayName: optionField,
 		}
 	)
 	f := &form{
@@ -191,7 +192,7 @@ func syncedWords(done apiv1.Synced) []string {
 	}
 	var parts []string
 	for _, result := range sorted(results) {
-		parts = append(parts, fmt.Sprint(results[result], " ", cmp.Or(syncResults[result], noun.Spoken(result))))
+		parts = append(parts, fmt.Sprint(results[result], " ", cmp.Or(syncResults[result], humanize.CodeToWords(result))))
 	}
 	counts := "Users in the file: " + strings.Join(parts, ", ") + "."
 	if done.MissingTotal == 0 {
@@ -227,8 +228,8 @@ func refusedRows(err error, list []accountlist.Account) error {
 	}
 	lines := []string{e.Detail}
 	for _, row := range e.Rows[:min(len(e.Rows), maxShownRows)] {
-		if a, found := accountlist.InLine(list, int(row.Line)); found {
-			reason := cmp.Or(rowFaults[row.Code], noun.Spoken(row.Code))
+		if a, found := accountlist.FindByLine(list, int(row.Line)); found {
+			reason := cmp.Or(rowFaults[row.Code], humanize.CodeToWords(row.Code))
 			lines = append(lines, fmt.Sprintf("Line %d, %s in %s: %s.", row.Line, a.Name, a.Area, reason))
 		}
 	}

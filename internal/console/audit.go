@@ -11,7 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const (
@@ -61,7 +61,7 @@ func (v *visit) auditSearch() (q *auditSearch, f *form, right bool) {
 	q.all = q.show == everything
 	q.page.Before, q.page.Results, q.page.WithoutRenewals = v.after("before"), true, !q.all
 	q.page.Outcome = either(q.show == onlyRefusals, "refused", "")
-	q.page.Without = noun.Joined(",", either(q.all, "", bookkeeping), either(q.show == deliberate, seatTraffic, ""))
+	q.page.Without = humanize.JoinNonEmpty(",", either(q.all, "", bookkeeping), either(q.show == deliberate, seatTraffic, ""))
 	return q, f, right
 }
 

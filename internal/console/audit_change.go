@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/system/lazy"
 )
 
@@ -159,7 +160,7 @@ func fieldName(path string, amounts bool) (what, field string) {
 			break
 		}
 	}
-	return cmp.Or(fieldWords[field], strings.ReplaceAll(noun.Spoken(field), ".", " ")) + of, field
+	return cmp.Or(fieldWords[field], strings.ReplaceAll(humanize.CodeToWords(field), ".", " ")) + of, field
 }
 
 // fieldChange is a change in words. For a list, before has the removed entries, and after the added ones.
@@ -178,8 +179,8 @@ func (d *decision) change(c apiv1.AuditChange) fieldChange {
 
 func (c fieldChange) String() string {
 	if c.list {
-		some := func(list string) string { return noun.Some(strings.Split(list, ", ")) }
-		return noun.Joined(": ", c.what, noun.Joined(" and ",
+		some := func(list string) string { return humanize.AbbreviateList(strings.Split(list, ", ")) }
+		return humanize.JoinNonEmpty(": ", c.what, humanize.JoinNonEmpty(" and ",
 			either(c.after == "", "", "added "+some(c.after)), either(c.before == "", "", "removed "+some(c.before))))
 	}
 	return c.what + " from " + c.before + " to " + c.after
@@ -193,7 +194,7 @@ func (d *decision) spell(field, value string) string {
 	case value == "":
 		return either(m.Never, "never", "none")
 	case measured && notNumber == nil:
-		return either(n == 0 && !m.Never, "none", m.Spell(n, base.ForEver))
+		return either(n == 0 && !m.Never, "none", m.Format(n, base.ForEver))
 	case field == "time" || field == "start" || field == "expiry" || field == "valid_until":
 		return d.date(field, value)
 	case field == "note" || field == "reason" || field == "out_of_service":
@@ -245,9 +246,9 @@ func (d *decision) date(field, value string) string {
 	case err != nil:
 		return value
 	case contract && field == "start":
-		return noun.FirstDay(t)
+		return humanize.FirstDay(t)
 	case contract:
-		return noun.LastDay(t)
+		return humanize.LastDay(t)
 	}
 	return d.moment(t)
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // fewSentences is how many seats or changes the list shows for one entry.
@@ -69,16 +69,16 @@ func inWords(value any) string {
 		for i, item := range x {
 			list[i] = inWords(item)
 		}
-		return noun.Some(list)
+		return humanize.AbbreviateList(list)
 	case map[string]any:
 		if seats, move := x["seats"]; move && x["to"] != nil {
 			source := either(x["from"] == nil, "unused", "from pool "+inWords(x["from"]))
-			return noun.Joined(" ", inWords(seats), source, "to pool "+inWords(x["to"]))
+			return humanize.JoinNonEmpty(" ", inWords(seats), source, "to pool "+inWords(x["to"]))
 		}
 		if x["name"] != nil {
 			return cmp.Or(inWords(x["n"]), "0") + " in " + inWords(x["name"])
 		}
-		return noun.Joined(", ", inWords(x["users"]), inWords(x["machines"]), inWords(x["networks"]))
+		return humanize.JoinNonEmpty(", ", inWords(x["users"]), inWords(x["machines"]), inWords(x["networks"]))
 	}
 	return fmt.Sprint(value)
 }
@@ -110,7 +110,7 @@ func (d *decision) deed(most int) phrase {
 	what := compose(found.what, d.fill)
 	if d.row.Outcome != "ok" {
 		why := d.reason(refusal{apiv1.Code(d.row.Outcome), d.row.Detail, d.row.Facts}, true)
-		times := either(d.row.Repeats > 0, " "+noun.Count(d.row.Repeats+1, "time"), "")
+		times := either(d.row.Repeats > 0, " "+humanize.Plural(d.row.Repeats+1, "time"), "")
 		return append(d.actor().then(" tried to "+do+" "), what...).then(", but the request was rejected" + times + ". " + why)
 	}
 	var changed []string
@@ -118,7 +118,7 @@ func (d *decision) deed(most int) phrase {
 		changed = append(changed, d.change(c).String())
 	}
 	if more := len(d.row.Changes) - most; more > 0 {
-		changed = append(changed, "and "+noun.Count(more, "more change"))
+		changed = append(changed, "and "+humanize.Plural(more, "more change"))
 	}
 	details := either(len(changed) == 0 || found.tellsAll, "", ": "+strings.Join(changed, "; "))
 	return append(d.actor().then(" "+did+" "), what...).then(details + ".")
@@ -193,7 +193,7 @@ func (d *decision) brief() (out phrase) {
 		out = append(out.then(either(out == nil, "", " ")), d.seat(x)...)
 	}
 	if more := uint64(len(d.row.Seats[len(seats):])) + d.row.SeatsOmitted; more > 0 {
-		out = out.then(" And " + noun.Number(more) + " more.")
+		out = out.then(" And " + humanize.FormatUint(more) + " more.")
 	}
 	return out
 }
@@ -204,7 +204,7 @@ func (d *decision) lines() (lines [][]string) {
 		// Excel takes 32,767 characters in a cell.
 		lines = append(lines, []string{
 			d.row.Time.In(d.zone).Format(time.DateTime), d.actor().String(), fmt.Sprintf("%.16000s", text), x.User,
-			x.Pool, x.Product, noun.YesNo(refused), noun.Number(d.row.Seq),
+			x.Pool, x.Product, humanize.YesNo(refused), humanize.FormatUint(d.row.Seq),
 		})
 	}
 	if !d.seatsTellAll() {
@@ -238,7 +238,7 @@ func (d *decision) seatTable(p *page) {
 	for _, x := range d.row.Seats {
 		story := link{
 			Text: "Lease history",
-			To:   "/audit" + asking("lease", noun.Number(x.Lease)),
+			To:   "/audit" + asking("lease", humanize.FormatUint(x.Lease)),
 			Of:   fmt.Sprint("lease ", x.Lease),
 		}
 		s.add(d.seat(x).cell(), x.CostCentre, either(x.Lease == 0, nil, []link{story}))
@@ -246,7 +246,7 @@ func (d *decision) seatTable(p *page) {
 	s.Ordered = true
 	d.cut(s)
 	if d.row.SeatsOmitted > 0 {
-		p.note("warn", nil, "%s didn't fit into this audit entry.", noun.Count(d.row.SeatsOmitted, "more change"))
+		p.note("warn", nil, "%s didn't fit into this audit entry.", humanize.Plural(d.row.SeatsOmitted, "more change"))
 	}
 }
 
@@ -258,7 +258,7 @@ func (d *decision) requestTable(p *page) {
 	walk = func(path string, value any) {
 		if inner, is := value.(map[string]any); is {
 			for _, name := range sorted(inner) {
-				walk(noun.Joined(".", path, name), inner[name])
+				walk(humanize.JoinNonEmpty(".", path, name), inner[name])
 			}
 			return
 		}

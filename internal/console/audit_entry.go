@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // entryHead has the columns of the audit trail.
@@ -85,7 +85,7 @@ func (d *decision) beyondColumns(x apiv1.AuditSeat) (out phrase) {
 		out = d.withPool(d.reason(refusal{apiv1.Code(x.Cause), d.row.Detail, d.row.Facts}, true), x.Pool)
 	}
 	if d.row.Repeats > 0 {
-		out = out.then(" This happened " + noun.Count(d.row.Repeats+1, "time") + ".")
+		out = out.then(" This happened " + humanize.Plural(d.row.Repeats+1, "time") + ".")
 	}
 	return out
 }

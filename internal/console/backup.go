@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/backup"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // maxBackup is the longest backup that the console restores, as it holds it in memory.
@@ -90,8 +90,8 @@ func (v *visit) describeBackup(file []byte, into string) ([]string, error) {
 	return []string{
 		fmt.Sprintf("Contracts, instances, users, pools, "+
 			"seats and settings will be rolled back to %s, when %s wrote this backup.", v.moment(b.Created), b.Node),
-		fmt.Sprintf("The backup contains %s and %s.", noun.Count(len(state.Instances("", 0, math.MaxInt)), "instance"),
-			noun.Count(len(state.Pools("", "", math.MaxInt)), "pool")),
+		fmt.Sprintf("The backup contains %s and %s.", humanize.Plural(len(state.Instances("", 0, math.MaxInt)), "instance"),
+			humanize.Plural(len(state.Pools("", "", math.MaxInt)), "pool")),
 		"All later changes will be lost, and programs will lose the seats that they have checked out since then. " +
 			"The audit trail is kept.",
 	}, nil

@@ -27,14 +27,14 @@ func clusterPage(v *visit) (*page, error) {
 	p.Actions = append([]link{{Text: "Download a backup", To: "/cluster/backup"}}, restore...)
 	v.noteRides(p, a.Value)
 	v.showSites(p)
-	s := p.table("Nodes", "", noun.Members.Titles()...)
+	s := p.table("Nodes", "", noun.MemberColumns.Titles()...)
 	members, err := v.members()
 	s.failed(err)
 	for _, m := range members {
-		v.add(s, noun.Members.Values(m)).To = m.HTTP
+		v.add(s, noun.MemberColumns.Values(m)).To = m.HTTP
 	}
 	if h := a.Value.History; h != nil && h.Since != nil {
-		what, _ := noun.Reach(a.Value.ID, h)
+		what, _ := noun.AuditCoverage(a.Value.ID, h)
 		s = p.table("History", "")
 		s.fact("Oldest audit entry", v.moment(*h.Since))
 		s.fact("Outlook", what)
@@ -144,7 +144,7 @@ func deliveriesPage(v *visit) (*page, error) {
 		Live:  true,
 	}
 	for _, part := range []struct{ state, title string }{{"dead", "Failed"}, {"waiting", "Pending"}, {"delivered", "Delivered"}} {
-		s := p.table(part.title, "None.", noun.Deliveries.Titles("")...)
+		s := p.table(part.title, "None.", noun.DeliveryColumns.Titles("")...)
 		list(v, s, part.state, pageRows, func(after uint64, limit int) (uint64, error) {
 			wanted := client.DeliveryPage{State: part.state, NumberPage: client.NumberPage{After: after, Limit: limit}}
 			a, err := v.api.Deliveries(v.ctx, wanted, local)
@@ -152,7 +152,7 @@ func deliveriesPage(v *visit) (*page, error) {
 				return 0, err
 			}
 			for _, x := range a.Value.Deliveries {
-				v.add(s, noun.Deliveries.Values(x,
+				v.add(s, noun.DeliveryColumns.Values(x,
 					v.offer(roles.MayAdminister, link{
 						Text: "Send again",
 						To:   address("cluster", "deliveries", x.ID, "resend"),

@@ -7,10 +7,11 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // inTime is a number of seconds with its unit.
-func inTime(seconds uint32) string { return noun.InSeconds.Spell(uint64(seconds), 0) }
+func inTime(seconds uint32) string { return noun.InSeconds.Format(uint64(seconds), 0) }
 
 // gracePeriodWords explains the partition grace period of a new pool, if it has one.
 func gracePeriodWords(seconds uint32) string {
@@ -34,13 +35,13 @@ func riding(status apiv1.NodeStatus) []apiv1.RidingSite {
 func (v *visit) ride(x apiv1.RidingSite) string {
 	if x.Gone {
 		return fmt.Sprintf("A license server at site %s was removed or replaced. It blocks %s until %s.",
-			x.Site, noun.Count(x.Seats, "seat"), v.moment(x.Until))
+			x.Site, humanize.Plural(x.Seats, "seat"), v.moment(x.Until))
 	}
 	words := fmt.Sprintf("Site %s is unreachable. %s valid there until %s.",
-		x.Site, noun.Count(x.Seats, "seat")+either(x.Seats == 1, " stays", " stay"), v.moment(x.Until))
+		x.Site, humanize.Plural(x.Seats, "seat")+either(x.Seats == 1, " stays", " stay"), v.moment(x.Until))
 	if x.Revoked > 0 {
 		words += fmt.Sprintf(" %s when the site reconnects.",
-			noun.Count(x.Revoked, "revoked session")+either(x.Revoked == 1, " ends", " end"))
+			humanize.Plural(x.Revoked, "revoked session")+either(x.Revoked == 1, " ends", " end"))
 	}
 	return words
 }
@@ -64,10 +65,10 @@ func (v *visit) noteRides(p *page, status apiv1.NodeStatus) {
 func (v *visit) cutOffWords() string {
 	if v.hosted() {
 		return "The license server can't save changes at the moment. The data shown is from " +
-			noun.Lasting(v.seen.Age) + " ago."
+			humanize.FormatElapsed(v.seen.Age) + " ago."
 	}
 	words := fmt.Sprintf("Network outage: this license server can't reach enough of the other sites. "+
-		"The data shown is from %s ago, and you can't make changes.", noun.Lasting(v.seen.Age))
+		"The data shown is from %s ago, and you can't make changes.", humanize.FormatElapsed(v.seen.Age))
 	// Users without a role may not read the status. They see the outage on the seats that they hold.
 	if a, err := v.api.Status(v.ctx); err == nil {
 		for _, x := range riding(a.Value) {
@@ -106,7 +107,7 @@ func declareDark(v *visit) (*form, error) {
 			}
 			return []string{
 				fmt.Sprintf("Site %s will lose %s, which the other sites can then use.",
-					site, noun.Count(a.Value.Seats, "seat")),
+					site, humanize.Plural(a.Value.Seats, "seat")),
 				"Programs that are still running at the site won't be notified. " +
 					"More seats may then be in use than your contract allows.",
 				"This action is recorded in the audit trail, and the vendor sees it in the signed usage report.",
@@ -118,7 +119,7 @@ func declareDark(v *visit) (*form, error) {
 				return "", err
 			}
 			return fmt.Sprintf("Site %s is marked as down. This frees %s within one lease time.",
-				site, noun.Count(a.Value.Seats, "seat")), nil
+				site, humanize.Plural(a.Value.Seats, "seat")), nil
 		},
 	}, nil
 }

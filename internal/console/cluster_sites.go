@@ -4,6 +4,7 @@ import (
 	"github.com/licet/licet/internal/display/chart"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health/topology"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // showSites draws the sites and their links. The table below the chart says the same in words.
@@ -29,7 +30,7 @@ func (v *visit) showSites(p *page) {
 		if v.cutOff {
 			loss = cell{Text: "Unknown during a network outage."}
 		}
-		s.add(site, noun.Some(cluster.At(site).IDs()), noun.Joined(", ", links...), loss)
+		s.add(site, humanize.AbbreviateList(cluster.At(site).IDs()), humanize.JoinNonEmpty(", ", links...), loss)
 	}
 }
 

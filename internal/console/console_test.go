@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // scripted is a console in front of an API that answers some paths in its own way, and has nothing otherwise. An operator has signed in.
@@ -132,9 +132,9 @@ func TestCookiesEndAndKeepTheirPurpose(t *testing.T) {
 }
 
 func TestForecastNamesTheDay(t *testing.T) {
-	var days []report.Point
+	var days []stats.Point
 	for i := range 28 {
-		days = append(days, report.Point{Pool: "cad", From: time.Date(2026, 2, 1+i, 0, 0, 0, 0, time.UTC), Peak: uint64(10 + i), Size: 50})
+		days = append(days, stats.Point{Pool: "cad", From: time.Date(2026, 2, 1+i, 0, 0, 0, 0, time.UTC), Peak: uint64(10 + i), Size: 50})
 	}
 	var s section
 	new(visit).forecasts(&s, days)

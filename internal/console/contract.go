@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func (v *visit) loadLink() []link {
@@ -24,14 +25,14 @@ func contractsPage(v *visit) (*page, error) {
 	}
 	p.Actions = append(v.loadLink(), v.offer(roles.MayReadVendorKeys, link{Text: "Vendor keys", To: "/cluster/keys"})...)
 	p.Actions = append(p.Actions, v.offer(roles.MayAdminister, link{Text: "Host a customer", To: "/new/customer"})...)
-	s := p.table("All contracts", "No contract is loaded yet.", slices.Insert(noun.Contracts.Titles(), 1, stateHead)...)
+	s := p.table("All contracts", "No contract is loaded yet.", slices.Insert(noun.ContractColumns.Titles(), 1, stateHead)...)
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {
 		a, err := v.api.Contracts(v.ctx, client.ContractPage{After: after, Limit: limit}, local)
 		if err != nil {
 			return "", err
 		}
 		for _, x := range a.Value.Contracts {
-			row := slices.Insert(noun.Contracts.Values(x), 1, any(v.contractState(x)))
+			row := slices.Insert(noun.ContractColumns.Values(x), 1, any(v.contractState(x)))
 			v.add(s, row).To = address("contracts", x.ID)
 		}
 		return a.Value.Next, nil
@@ -69,13 +70,13 @@ func (v *visit) noteContracts(p *page, contracts ...apiv1.Contract) {
 		v.noteContract(p, x)
 	}
 	slices.SortStableFunc(expiring, func(a, b apiv1.Contract) int { return a.Expiry.Compare(b.Expiry) })
-	for _, same := range grouped(expiring, func(x apiv1.Contract) string { return noun.WithGrace(x.Expiry, x.Ends) }) {
+	for _, same := range grouped(expiring, func(x apiv1.Contract) string { return humanize.LastDayWithGrace(x.Expiry, x.Ends) }) {
 		v.noteExpiry(p, same)
 	}
 }
 
 func graceOf(x apiv1.Contract) string {
-	return either(x.Ends.After(x.Expiry), ", with a grace period until "+noun.LastDay(x.Ends), "")
+	return either(x.Ends.After(x.Expiry), ", with a grace period until "+humanize.LastDay(x.Ends), "")
 }
 
 func (v *visit) noteExpiry(p *page, same []apiv1.Contract) {
@@ -86,14 +87,14 @@ func (v *visit) noteExpiry(p *page, same []apiv1.Contract) {
 	x := same[0]
 	one := len(same) == 1
 	to := renewalLink.To + either(one, asking("contract", x.ID), "")
-	order := v.offer(roles.MayReport, link{Text: "What to order", To: to, Of: noun.Some(ids)})
+	order := v.offer(roles.MayReport, link{Text: "What to order", To: to, Of: humanize.AbbreviateList(ids)})
 	p.note("warn", append(order, v.loadLink()...),
 		either(one, "Contract %s expires", "Contracts %s expire")+" in %s, on %s%s. No renewal has been loaded.",
-		noun.Some(ids), noun.Lasting(x.Expiry.Sub(v.now)), noun.LastDay(x.Expiry), graceOf(x))
+		humanize.AbbreviateList(ids), humanize.FormatElapsed(x.Expiry.Sub(v.now)), humanize.LastDay(x.Expiry), graceOf(x))
 }
 
 func (v *visit) noteEnd(p *page, level string, x apiv1.Contract) {
-	p.note(level, v.loadLink(), "Contract %s has expired. It ran until %s%s.", x.ID, noun.LastDay(x.Expiry), graceOf(x))
+	p.note(level, v.loadLink(), "Contract %s has expired. It ran until %s%s.", x.ID, humanize.LastDay(x.Expiry), graceOf(x))
 }
 
 func (v *visit) noteContract(p *page, x apiv1.Contract) {
@@ -104,10 +105,10 @@ func (v *visit) noteContract(p *page, x apiv1.Contract) {
 	case x.Next != nil && !x.Next.Start.After(x.Ends), left >= endsSoon:
 	case x.Next != nil:
 		p.note("warn", v.loadLink(), "Contract %s runs until %s%s. Its renewal doesn't start until %s.",
-			x.ID, noun.LastDay(x.Expiry), graceOf(x), noun.FirstDay(x.Next.Start))
+			x.ID, humanize.LastDay(x.Expiry), graceOf(x), humanize.FirstDay(x.Next.Start))
 	case left < 0:
 		p.note("fail", v.loadLink(), "Contract %s expired on %s. It keeps working until its grace period ends on %s.",
-			x.ID, noun.LastDay(x.Expiry), noun.LastDay(x.Ends))
+			x.ID, humanize.LastDay(x.Expiry), humanize.LastDay(x.Ends))
 	}
 	if x.OverAllocated {
 		p.note("fail", []link{{Text: "View totals", To: address("contracts", x.ID), Of: x.ID}}, "More is allocated "+
@@ -127,17 +128,17 @@ func contractPage(v *visit) (*page, error) {
 	x := a.Value
 	of := asking("contract", a.Value.ID)
 	p := &page{Title: "Contract " + x.ID, Badges: v.contractState(x).Badges, Lead: term(x), Live: true}
-	p.Lead = noun.Joined(" ", append([]string{p.Lead}, noun.SharedUsers(x)...)...)
+	p.Lead = humanize.JoinNonEmpty(" ", append([]string{p.Lead}, noun.SharedUserNotes(x)...)...)
 	v.noteContracts(p, x)
 	v.noteUsers(p, &x)
 	p.Actions = slices.Concat(v.loadLink(),
 		v.offer(roles.MayOpenRequests, link{Text: "Request more", To: "/new/request" + of}), v.contractLinks(x.ID))
 	if len(x.Areas) > 0 {
-		s := p.table("Users", "", noun.ContractAreas.Titles()...)
+		s := p.table("Users", "", noun.ContractAreaColumns.Titles()...)
 		if totals, err := v.api.ContractTotals(v.ctx, x.ID, local); !s.failed(err) {
 			for _, area := range noun.ContractAreasOf(x, totals.Value.Areas) {
 				area.Free = either(x.Ended, 0, area.Free)
-				v.add(s, noun.ContractAreas.Values(area))
+				v.add(s, noun.ContractAreaColumns.Values(area))
 			}
 		}
 		s.Actions = v.offer(roles.MayList, link{Text: "View instances", To: "/instances" + of})
@@ -147,9 +148,9 @@ func contractPage(v *visit) (*page, error) {
 		}
 	}
 	if len(x.Products) > 0 {
-		s := p.table("Products", "", noun.ContractProducts.Titles()...)
+		s := p.table("Products", "", noun.ContractProductColumns.Titles()...)
 		for _, product := range noun.ContractProductsOf(x) {
-			v.add(s, noun.ContractProducts.Values(product)).To = address("products", product.Name)
+			v.add(s, noun.ContractProductColumns.Values(product)).To = address("products", product.Name)
 		}
 		s.Actions = slices.Concat(v.offer(roles.MayList, link{Text: "View pools", To: "/pools" + of}),
 			v.offer(roles.MayManagePools, link{Text: "Create a pool", To: "/new/pool" + of}))
@@ -172,9 +173,9 @@ func contractPage(v *visit) (*page, error) {
 // term says the days that a contract names, whatever the reader's time zone.
 func term(x apiv1.Contract) string {
 	words := fmt.Sprintf("Revision %d for %s runs from %s until %s.",
-		x.Revision, x.Customer, noun.FirstDay(x.Start), noun.WithGrace(x.Expiry, x.Ends))
-	for _, n := range noun.Waiting(x) {
-		words += fmt.Sprintf(" Revision %d follows from %s until %s.", n.Revision, noun.FirstDay(n.Start), noun.WithGrace(n.Expiry, n.Ends))
+		x.Revision, x.Customer, humanize.FirstDay(x.Start), humanize.LastDayWithGrace(x.Expiry, x.Ends))
+	for _, n := range noun.FutureRevisions(x) {
+		words += fmt.Sprintf(" Revision %d follows from %s until %s.", n.Revision, humanize.FirstDay(n.Start), humanize.LastDayWithGrace(n.Expiry, n.Ends))
 	}
 	return words
 }
@@ -221,7 +222,7 @@ func loadContract(v *visit) (*form, error) {
 		}
 		heading := "Contract " + a.Value.ID + ": " + term(a.Value)
 		lines := slices.Concat([]string{heading},
-			noun.Dropped(a.Value), changes(before, a.Value), noun.Losses(a.Value.Losses), noun.UsersToRemove(a.Value))
+			noun.ReplacedRevisionNotes(a.Value), changes(before, a.Value), noun.DescribeLosses(a.Value.Losses), noun.UsersToRemove(a.Value))
 		for _, line := range noun.ContractTerms(a.Value) {
 			lines = append(lines, "Terms: "+line+".")
 		}
@@ -243,7 +244,7 @@ func changes(before, after apiv1.Contract) (list []string) {
 	describe := func(what, unit string, old, now, over uint64) {
 		previous := either(before.ID != "" && old != now, fmt.Sprint(" instead of ", old), "")
 		excess := either(over > 0, fmt.Sprintf(" You have allocated %d too many.", over), "")
-		list = append(list, fmt.Sprintf("%s has %s%s.%s", what, noun.Count(now, unit), previous, excess))
+		list = append(list, fmt.Sprintf("%s has %s%s.%s", what, humanize.Plural(now, unit), previous, excess))
 	}
 	both := func(a, b []string) []string { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b)))) }
 	for _, name := range both(sorted(before.Areas), sorted(after.Areas)) {

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const (
@@ -35,14 +36,14 @@ func customersPage(v *visit) (*page, error) {
 		options = append(options, v.search(), client.WithRemoved())
 		empty = "No customer matches your search."
 	}
-	s := p.table("All customers", empty, noun.Customers().Titles()...)
+	s := p.table("All customers", empty, noun.CustomerColumns().Titles()...)
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {
 		a, err := v.api.Customers(v.ctx, after, limit, options...)
 		if err != nil {
 			return "", err
 		}
 		for _, x := range a.Value.Customers {
-			v.add(s, noun.Customers().Values(x)).To = address("customers", x.ID)
+			v.add(s, noun.CustomerColumns().Values(x)).To = address("customers", x.ID)
 		}
 		return a.Value.Next, nil
 	})
@@ -75,7 +76,7 @@ func (v *visit) dueCustomers(p *page) error {
 		s.Ordered, s.Half = true, true
 		for _, x := range a.Value.Customers {
 			name := cell{Text: x.Name, To: address("customers", x.ID)}
-			s.add(name, duty.value(v, x), noun.Use{Used: x.Used + x.Active, Size: x.Seats + x.Accounts})
+			s.add(name, duty.value(v, x), noun.Usage{Used: x.Used + x.Active, Size: x.Seats + x.Accounts})
 		}
 		if first || a.Value.Next != "" {
 			s.Actions = []link{{Text: "All customers", To: customersPath, Of: duty.title}}
@@ -88,7 +89,7 @@ func (v *visit) dueCustomers(p *page) error {
 }
 
 func (v *visit) dueDate(x apiv1.Customer) any {
-	c := cell{Text: noun.LastDay(x.Due)}
+	c := cell{Text: humanize.LastDay(x.Due)}
 	if left := x.Due.Sub(v.now); left < endsSoon {
 		c.Level = either(left < 0, "fail", "warn")
 	}
@@ -123,13 +124,13 @@ func customerPage(v *visit) (*page, error) {
 	}
 	p := &page{Title: x.Name, Badges: cell{Text: x.State}.asState().Badges, Actions: v.customerActions(x), Live: true}
 	if x.State == apiv1.CustomerSuspended {
-		p.note("warn", nil, "Suspended since %s. %s", v.momentOr(x.StateSince, ""), noun.WhomToContact(x))
+		p.note("warn", nil, "Suspended since %s. %s", v.momentOr(x.StateSince, ""), noun.ContactNote(x))
 	}
-	p.figure(noun.Text(x.Used)+" of "+noun.Text(x.Seats), "seats in use")
+	p.figure(noun.FormatValue(x.Used)+" of "+noun.FormatValue(x.Seats), "seats in use")
 	if x.Accounts > 0 {
-		p.figure(noun.Text(x.Active)+" of "+noun.Text(x.Accounts), "named users active")
+		p.figure(noun.FormatValue(x.Active)+" of "+noun.FormatValue(x.Accounts), "named users active")
 	}
-	p.figure(noun.Text(x.Refusals), "denials in 30 days")
+	p.figure(noun.FormatValue(x.Refusals), "denials in 30 days")
 	facts := p.table("Details", "")
 	facts.fact("Id", x.ID)
 	facts.fact("Contact address", x.ContactAddress)
@@ -171,7 +172,7 @@ func (v *visit) customerBusiness(p *page, x apiv1.Customer) error {
 			}
 			contracts = append(contracts, c.ID)
 			name := cell{Text: c.ID + either(c.TrialDays > 0, " (trial)", ""), To: address("contracts", c.ID)}
-			s.add(name, noun.LastDay(c.Expiry), poolLinks(pools, c.ID))
+			s.add(name, humanize.LastDay(c.Expiry), poolLinks(pools, c.ID))
 		}
 		after = a.Value.Next
 	}
@@ -202,9 +203,9 @@ func (v *visit) openRequests(p *page, contracts []string) error {
 				continue
 			}
 			if s == nil {
-				s = p.table("Open requests", "", noun.Requests.Titles("")...)
+				s = p.table("Open requests", "", noun.RequestColumns.Titles("")...)
 			}
-			v.add(s, noun.Requests.Values(x, v.closeLink(x, closing)))
+			v.add(s, noun.RequestColumns.Values(x, v.closeLink(x, closing)))
 		}
 	}
 	return nil

@@ -45,7 +45,7 @@ func addCustomer(v *visit) (*form, error) {
 	}
 	f.try = func(dry context.Context) ([]string, error) {
 		setup, err := add(dry)
-		return noun.Setup(setup, x, v.now), err
+		return noun.DescribeSetup(setup, x, v.now), err
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		setup, err := add(ctx)
@@ -59,7 +59,7 @@ func addCustomer(v *visit) (*form, error) {
 			Desktops: secretOf(setup.Desktops),
 		}
 		if shown.Value+shown.Desktops == "" {
-			return noun.Setup(setup, x, v.now)[0], nil
+			return noun.DescribeSetup(setup, x, v.now)[0], nil
 		}
 		shown.Lead = "Send this to the customer. If you lose it, add the same contract again."
 		return "", v.showOnce(f, shown)

@@ -39,7 +39,7 @@ func suspendCustomer(v *visit) (*form, error) {
 	var suspension apiv1.CustomerSuspension
 	f := &form{
 		Title: "Suspend " + x.Name + "?", Verb: "Suspend the customer", Back: address("customers", x.ID),
-		Lead: "Checkouts and logins are denied until you resume the customer. " + noun.SuspendedSeats,
+		Lead: "Checkouts and logins are denied until you resume the customer. " + noun.SuspensionNote,
 	}
 	f.line("contact", "Whom should the users contact?", &suspension.Contact).
 		hint("For example, an e-mail address. If you leave this empty, they see the operators' address, if there is one.")
@@ -78,7 +78,7 @@ func removeCustomer(v *visit) (*form, error) {
 		if err != nil {
 			return nil, err
 		}
-		lines := []string{"licet deletes " + noun.Removed(a.Value) + "."}
+		lines := []string{"licet deletes " + noun.DescribeRemoval(a.Value) + "."}
 		for _, r := range a.Value.Remains {
 			lines = append(lines, "What remains: "+r.What+". "+r.Why)
 		}

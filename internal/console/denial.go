@@ -24,10 +24,10 @@ func (v *visit) addRecentDenials(p *page, pool string) error {
 }
 
 func (v *visit) denialTable(p *page, title string, list apiv1.DenialList) *section {
-	s := p.table(title, either(list.Unavailable, "", "Nobody was denied a seat."), noun.Denials.Titles()...)
-	s.Lead = noun.MissingDenials(list)
+	s := p.table(title, either(list.Unavailable, "", "Nobody was denied a seat."), noun.DenialColumns.Titles()...)
+	s.Lead = noun.MissingDenialsNote(list)
 	for _, x := range list.Denials {
-		row := noun.Denials.Values(x)
+		row := noun.DenialColumns.Values(x)
 		if x.User != "" {
 			row[0] = v.person(x.User)
 		}

@@ -94,7 +94,7 @@ func (v *visit) input(f *form, of *noun.Field, into any) (x *field) {
 	if of.Heading != "" {
 		f.heading(of.Heading)
 	}
-	switch value := of.In(into).Addr().Interface().(type) {
+	switch value := of.ValueIn(into).Addr().Interface().(type) {
 	case *string:
 		x = f.line(of.Name, of.Label, value)
 		if of.Kind == noun.KindName {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/accountlist"
 )
 
@@ -28,13 +28,13 @@ func (v *visit) people(f *form, name, label string, into *[]string) *field {
 				lines[i] = ""
 			}
 		}
-		pasted, notes, err := accountlist.Pasted(strings.Join(lines, "\n"), v.peopleOptions())
+		pasted, notes, err := accountlist.PeopleFromText(strings.Join(lines, "\n"), v.peopleOptions())
 		if err != nil {
 			return sentence(err.Error())
 		}
 		filed, more, err := v.peopleOfFile(x.source)
 		if err != nil {
-			x.source.Error = noun.Joined(" ", say(err), "Then choose the file again.")
+			x.source.Error = humanize.JoinNonEmpty(" ", say(err), "Then choose the file again.")
 			return ""
 		}
 		*into, x.notes = slices.Concat(people, pasted, filed), slices.Concat(notes, more)
@@ -59,12 +59,12 @@ func (v *visit) peopleOfFile(x *field) (people, notes []string, err error) {
 	if people, notes, err = accountlist.People(file, v.peopleOptions()); err != nil {
 		return nil, nil, wrong(x.Name, "%s", sentence(err.Error()))
 	}
-	return people, append([]string{"the file adds " + noun.Count(len(people), "name")}, notes...), nil
+	return people, append([]string{"the file adds " + humanize.Plural(len(people), "name")}, notes...), nil
 }
 
 func (v *visit) peopleOptions() accountlist.Options {
 	sent := func(option accountlist.Option) string { return strings.TrimSpace(v.r.PostForm.Get(string(option))) }
-	return accountlist.Options{Name: sent(accountlist.OptionName), Sheet: sent(accountlist.OptionSheet), Spell: optionField}
+	return accountlist.Options{Name: sent(accountlist.OptionName), Sheet: sent(accountlist.OptionSheet), DisplayName: optionField}
 }
 
 // peopleFiles adds a file for each list of people among some fields, and what settles its columns.

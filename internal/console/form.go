@@ -17,7 +17,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/system/intake"
 )
 
@@ -300,7 +300,7 @@ func (f *form) blame(err error) {
 		words = errFields.Detail
 	}
 	if !strings.Contains(f.Error, words) {
-		f.Error = noun.Joined(" ", f.Error, words)
+		f.Error = humanize.JoinNonEmpty(" ", f.Error, words)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // edit is a field whose value the visitor is about to replace. Of a list, it has the entries that go and that come.
@@ -33,12 +34,12 @@ func (f *form) edits() (all []edit) {
 // shows is a value of the field as a table has it.
 func (x *field) shows(value string) string {
 	if x.Kind == "checkbox" {
-		return noun.YesNo(value != "")
+		return humanize.YesNo(value != "")
 	}
 	return cmp.Or(x.Words[value], value, "not set")
 }
 
 // showsLines leaves nothing out of a change, so that its confirmation covers all of it.
 func (x *field) showsLines(changed []string, kept int) string {
-	return x.shows(noun.Joined(", ", append(changed, either(kept > 0, noun.Text(kept)+" unchanged", ""))...))
+	return x.shows(humanize.JoinNonEmpty(", ", append(changed, either(kept > 0, noun.FormatValue(kept)+" unchanged", ""))...))
 }

@@ -10,19 +10,20 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func groupsPage(v *visit) (*page, error) {
 	p := &page{Title: "Groups", Lead: "Pools can allow, limit and reserve seats by group."}
 	p.Actions = v.offer(roles.MayKeepGroups, link{Text: "Create a group", To: "/new/group", Main: true})
-	s := p.table("All groups", "There are no groups yet.", noun.Groups.Titles()...)
+	s := p.table("All groups", "There are no groups yet.", noun.GroupColumns.Titles()...)
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {
 		a, err := v.api.Groups(v.ctx, client.GroupPage{After: after, Limit: limit}, local)
 		if err != nil {
 			return "", err
 		}
 		for _, x := range a.Value.Groups {
-			v.add(s, noun.Groups.Values(x)).To = address("groups", x.Name)
+			v.add(s, noun.GroupColumns.Values(x)).To = address("groups", x.Name)
 		}
 		return a.Value.Next, nil
 	})
@@ -50,7 +51,7 @@ func groupPage(v *visit) (*page, error) {
 		}
 		v.cut(s)
 	}
-	s := p.table(noun.Count(x.Size, "member"), "The group is empty.", "Member", "Kind")
+	s := p.table(humanize.Plural(x.Size, "member"), "The group is empty.", "Member", "Kind")
 	members := cmp.Or(x.Members, new(apiv1.GroupMembers))
 	for _, name := range members.Users {
 		s.add(v.person(name), "user")
@@ -94,7 +95,7 @@ func (v *visit) groupForm(f *form, name *string, members *apiv1.GroupMembers) *f
 		if err != nil || a.Value.RemovedTotal+a.Value.TicketsTotal == 0 {
 			return nil, taken(err, "group", "A group with this name already exists.")
 		}
-		return noun.GroupChanged(a.Value), nil
+		return noun.DescribeGroupChange(a.Value), nil
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.PutGroup(ctx, *name, *members)
@@ -124,7 +125,7 @@ func deleteGroup(v *visit) (*form, error) {
 			}
 			return []string{
 				either(a.Value.RemovedTotal == 0, "The empty group",
-					"The list of "+noun.Count(a.Value.RemovedTotal, "member")) + " will be permanently deleted.",
+					"The list of "+humanize.Plural(a.Value.RemovedTotal, "member")) + " will be permanently deleted.",
 			}, nil
 		},
 		do: func(ctx context.Context) (string, error) {

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func instancesPage(v *visit) (*page, error) {
@@ -19,8 +20,8 @@ func instancesPage(v *visit) (*page, error) {
 		Live:  true,
 	}
 	p.Actions = v.offer(roles.MayManageInstances, link{Text: "Create an instance", To: "/new/instance" + asking("contract", contract)})
-	s := p.table(noun.Joined(" of ", "All instances", contract),
-		"There are no instances yet.", noun.Instances.Titles()...)
+	s := p.table(humanize.JoinNonEmpty(" of ", "All instances", contract),
+		"There are no instances yet.", noun.InstanceColumns.Titles()...)
 	contracts := map[string]*apiv1.Contract{}
 	list(v, s, "after", pageRows, func(after uint64, limit int) (uint64, error) {
 		a, err := v.api.Instances(v.ctx, client.InstancePage{Contract: contract, After: after, Limit: limit}, local)
@@ -31,7 +32,7 @@ func instancesPage(v *visit) (*page, error) {
 			if len(p.Notes) < pageRows {
 				v.noteShortages(p, x, contracts)
 			}
-			v.add(s, noun.Instances.Values(x)).To = address("instances", x.Serial)
+			v.add(s, noun.InstanceColumns.Values(x)).To = address("instances", x.Serial)
 		}
 		return a.Value.Next, nil
 	})
@@ -42,9 +43,9 @@ func instancesPage(v *visit) (*page, error) {
 func excess(x apiv1.Instance) (list []string) {
 	for _, area := range noun.AreasOf(x) {
 		if area.MustRemove > 0 {
-			bound := either(area.Allowed() == area.Allocation, "its allocation is", "the contracts leave it")
+			bound := either(area.AllowedUsers() == area.Allocation, "its allocation is", "the contracts leave it")
 			list = append(list, fmt.Sprintf("Block or delete %s: %s has %d active in %s, but %s %d.",
-				noun.Count(area.MustRemove, "user"), x.Name, area.Accounts(), area.Name, bound, area.Allowed()))
+				humanize.Plural(area.MustRemove, "user"), x.Name, area.ActiveUsers(), area.Name, bound, area.AllowedUsers()))
 		}
 	}
 	return list
@@ -66,8 +67,8 @@ func instancePage(v *visit) (*page, error) {
 	}
 	p := &page{Title: x.Name, Live: true}
 	here := address("instances", x.Serial)
-	p.Lead = noun.Joined(" ", fmt.Sprintf("Instance %d of %s is %s. It is licensed until %s.",
-		x.Serial, v.licensedBy(x), noun.InstanceState(x).Words, noun.WithGrace(x.Expiry, x.Ends)), x.Note)
+	p.Lead = humanize.JoinNonEmpty(" ", fmt.Sprintf("Instance %d of %s is %s. It is licensed until %s.",
+		x.Serial, v.licensedBy(x), noun.InstanceState(x).Words, humanize.LastDayWithGrace(x.Expiry, x.Ends)), x.Note)
 	p.Badges = cell{Text: noun.InstanceState(x).Words}.asState().Badges
 	for _, words := range excess(x) {
 		p.note("fail", nil, "%s", words)
@@ -75,11 +76,11 @@ func instancePage(v *visit) (*page, error) {
 	p.Actions = slices.Concat(v.offer(roles.MayReadKey, link{Text: "License key", To: here + "/key"}),
 		v.offer(roles.MayManageInstances, link{Text: "Edit", To: here + "/change"},
 			link{Text: "Remove", To: here + "/remove"}))
-	s := p.table("Allocation", "No users are allocated to this instance.", noun.InstanceAreas.Titles()...)
+	s := p.table("Allocation", "No users are allocated to this instance.", noun.InstanceAreaColumns.Titles()...)
 	contracts := map[string]*apiv1.Contract{}
 	for _, area := range noun.AreasOf(x) {
-		v.add(s, noun.InstanceAreas.Values(area))
-		if area.Waiting > 0 || area.Allocation > 0 && area.Accounts() == area.Allowed() {
+		v.add(s, noun.InstanceAreaColumns.Values(area))
+		if area.Waiting > 0 || area.Allocation > 0 && area.ActiveUsers() == area.AllowedUsers() {
 			v.noteArea(p, x, area, contracts)
 		}
 	}
@@ -87,9 +88,9 @@ func instancePage(v *visit) (*page, error) {
 		p.note("warn", nil, "%s", words)
 	}
 	if len(x.Senders) > 0 {
-		s = p.table("Copies of the application that report users", "", noun.Senders.Titles()...)
+		s = p.table("Copies of the application that report users", "", noun.SenderColumns.Titles()...)
 		for _, r := range x.Senders {
-			v.add(s, noun.Senders.Values(r))
+			v.add(s, noun.SenderColumns.Values(r))
 		}
 	}
 	v.accountTable(p, x.Serial)
@@ -104,7 +105,7 @@ func (v *visit) licensedBy(x apiv1.Instance) string {
 			ids = append(ids, current.ID)
 		}
 	}
-	return either(len(ids) > 1, "contracts ", "contract ") + either(ids == nil, x.Contract, noun.Some(ids))
+	return either(len(ids) > 1, "contracts ", "contract ") + either(ids == nil, x.Contract, humanize.AbbreviateList(ids))
 }
 
 // groupInForce returns the contracts in force among c and those that add up with it. It returns nil if c is alone.
@@ -304,7 +305,7 @@ func removeInstance(v *visit) (*form, error) {
 		words := []string{"The instance's license key will stop working permanently."}
 		for _, area := range noun.AreasOf(x) {
 			words = append(words, fmt.Sprintf("Contract %s will get back %s in %s, where the instance has %s.",
-				x.Contract, noun.Count(area.Allocation, "user"), area.Name, noun.Count(area.Accounts(), "active user")))
+				x.Contract, humanize.Plural(area.Allocation, "user"), area.Name, humanize.Plural(area.ActiveUsers(), "active user")))
 		}
 		_, err := v.api.RemoveInstance(dry, x.Serial)
 		return words, err

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // noteShortages names the areas of an instance that keep people out (rules A3, A6). contracts keeps
@@ -26,7 +27,7 @@ func (v *visit) noteShortages(p *page, x apiv1.Instance, contracts map[string]*a
 }
 
 func room(area noun.InstanceArea) uint64 {
-	return area.Allowed() - min(area.Allowed(), area.Accounts())
+	return area.AllowedUsers() - min(area.AllowedUsers(), area.ActiveUsers())
 }
 
 // noteArea says that an area is full or that people wait in it, and offers the cheapest cure.
@@ -41,7 +42,7 @@ func (v *visit) noteArea(p *page, x apiv1.Instance, area noun.InstanceArea, cont
 	of := x.Name + ", " + area.Name
 	free := c.Areas[area.Name].Free
 	form := link{To: address("instances", x.Serial, "admit") + asking("area", area.Name), Of: of, Main: true}
-	space := either(room(area) == 0, "is full", "has room for "+noun.Number(room(area)))
+	space := either(room(area) == 0, "is full", "has room for "+humanize.FormatUint(room(area)))
 	words := fmt.Sprintf("Area %s of %s %s. ", area.Name, x.Name, space)
 	switch {
 	case area.Waiting > 0:
@@ -57,7 +58,7 @@ func (v *visit) noteArea(p *page, x apiv1.Instance, area noun.InstanceArea, cont
 	case area.Limit != nil:
 		words += " All licenses of the contract are in use, here or in other instances."
 	case free > 0 && !c.Ended:
-		words += " The contract has " + noun.Count(free, "unallocated user") + "."
+		words += " The contract has " + humanize.Plural(free, "unallocated user") + "."
 		form.Text = either(area.Waiting > 0, "Allocate more and activate waiting users", "Allocate more users")
 	case c.Revision == 0:
 		form.Text = "Allocate more users"
@@ -99,8 +100,8 @@ func admit(v *visit) (*form, error) {
 	}
 	c = v.withSharedUsers(c)
 	a := &admission{visit: v, x: x, area: noun.InstanceArea{InstanceArea: area, Name: name}}
-	a.users = max(area.Allocation, a.area.Accounts()+max(area.Waiting, 1))
-	hint := fmt.Sprintf("Currently allocated: %d. Active: %d.", area.Allocation, a.area.Accounts())
+	a.users = max(area.Allocation, a.area.ActiveUsers()+max(area.Waiting, 1))
+	hint := fmt.Sprintf("Currently allocated: %d. Active: %d.", area.Allocation, a.area.ActiveUsers())
 	if c.Revision != 0 {
 		a.users = min(a.users, area.Allocation+c.Areas[name].Free)
 		hint += fmt.Sprintf(" Unallocated in the contract: %d.", c.Areas[name].Free)
@@ -132,7 +133,7 @@ func (a *admission) resize(ctx context.Context) error {
 
 // first lists those who get a seat, as many as one request can name.
 func (a *admission) first() (list []apiv1.ListedAccount, names []string, err error) {
-	free := a.users + a.area.Overdraft - min(a.users+a.area.Overdraft, a.area.Accounts())
+	free := a.users + a.area.Overdraft - min(a.users+a.area.Overdraft, a.area.ActiveUsers())
 	most := min(free, a.area.Waiting, mostListed)
 	if most == 0 {
 		return nil, nil, nil
@@ -158,7 +159,7 @@ func (a *admission) try(dry context.Context) (words []string, err error) {
 	}
 	_, names, err := a.first()
 	if len(names) > 0 {
-		words = append(words, noun.Count(len(names), "user")+" will be activated: "+noun.Some(names)+".")
+		words = append(words, humanize.Plural(len(names), "user")+" will be activated: "+humanize.AbbreviateList(names)+".")
 	}
 	if left := a.area.Waiting - min(a.area.Waiting, uint64(len(names))); left > 0 {
 		words = append(words, fmt.Sprint(left, either(left == 1, " person", " people"), " will still be waiting."))

@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const keysPath = "/cluster/keys"
@@ -31,8 +32,8 @@ func keysPage(v *visit) (*page, error) {
 	s := p.table("Vendor keys", "There are no vendor keys.", "Key", "Name", "State", "Added")
 	if a, err := v.api.VendorKeys(v.ctx, local); !s.failed(err) {
 		for _, x := range a.Value.VendorKeys {
-			state := either(x.State == apiv1.VendorKeyStateInForce, "active", noun.Spoken(x.State))
-			s.add(x.ID, noun.Joined(": ", x.Vendor, x.Name), state+either(x.Limits != nil, ", with limits", ""),
+			state := either(x.State == apiv1.VendorKeyStateInForce, "active", humanize.CodeToWords(x.State))
+			s.add(x.ID, humanize.JoinNonEmpty(": ", x.Vendor, x.Name), state+either(x.Limits != nil, ", with limits", ""),
 				v.momentOr(x.Added, either(x.Vendor == "", "with the cluster", "with the vendor")))
 		}
 	}
@@ -75,7 +76,7 @@ func changeVendorKeys(v *visit) (*form, error) {
 		if x := a.Value.Revoked; x != nil {
 			words = append(words, "The cluster will reject new contracts signed with key "+x.ID+".")
 		}
-		return append(words, noun.DroppedWithKey(a.Value)...), nil
+		return append(words, noun.RevokedRevisionNotes(a.Value)...), nil
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := f.try(ctx)

@@ -7,22 +7,24 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/display/chart"
-	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
-	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/report/logreport"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
 )
 
 // LogReport returns the report on a license server's log as one file of HTML. It names no users or hosts.
-func LogReport(a *report.LogReport) ([]byte, error) {
+func LogReport(a *logreport.Report) ([]byte, error) {
 	p := &page{
 		Title: "License usage from " + reportnoun.LogPeriod(a),
 		Lead:  fmt.Sprintf("From %s lines of the license server's log.", withCommas(fmt.Sprint(a.Lines))),
 	}
-	if slices.ContainsFunc(a.Features, func(x *report.FeatureUsage) bool { return x.Needed != nil }) {
-		p.Lead += " " + reportnoun.LogAim(a.Target)
+	if slices.ContainsFunc(a.Features, func(x *logreport.FeatureUsage) bool { return x.Needed != nil }) {
+		p.Lead += " " + reportnoun.DescribeLogTarget(a.Target)
 	}
 	// A package's entry already covers its components.
-	isComponent := func(x *report.FeatureUsage) bool { return x.Package != "" }
+	isComponent := func(x *logreport.FeatureUsage) bool { return x.Package != "" }
 	features := slices.DeleteFunc(slices.Clone(a.Features), isComponent)
 	logFigures(p, features)
 	logWarnings(p, a)
@@ -30,7 +32,7 @@ func LogReport(a *report.LogReport) ([]byte, error) {
 		p.note("warn", nil, "%s", spokenDates(sentence(note)))
 	}
 	logTable(p, features)
-	used := slices.DeleteFunc(features, func(x *report.FeatureUsage) bool { return x.Peak+x.Denials == 0 })
+	used := slices.DeleteFunc(features, func(x *logreport.FeatureUsage) bool { return x.Peak+x.Denials == 0 })
 	if len(used) > mostDetailed {
 		p.Sections[0].Footnote += fmt.Sprintf(" The first %d features that were used have charts below; "+
 			"choose others with --features.", mostDetailed)
@@ -42,18 +44,18 @@ func LogReport(a *report.LogReport) ([]byte, error) {
 }
 
 // logWarnings says what whoever signs the order must know before they read the numbers.
-func logWarnings(p *page, a *report.LogReport) {
+func logWarnings(p *page, a *logreport.Report) {
 	const halfYear = 182
 	if days := int(a.Until.Sub(a.From) / day); days < halfYear {
-		p.note("warn", nil, "The report covers only %s, and other months may be busier.", noun.Count(days, "day"))
+		p.note("warn", nil, "The report covers only %s, and other months may be busier.", humanize.Plural(days, "day"))
 	}
-	if !slices.ContainsFunc(a.Features, func(x *report.FeatureUsage) bool { return x.Seats > 0 }) {
+	if !slices.ContainsFunc(a.Features, func(x *logreport.FeatureUsage) bool { return x.Seats > 0 }) {
 		p.note("warn", nil, "Before you order, make this report again with the vendor's license file. "+
 			"That file says how many seats you have, and whether a user's sessions share one.")
 	}
 }
 
-func logFigures(p *page, features []*report.FeatureUsage) {
+func logFigures(p *page, features []*logreport.FeatureUsage) {
 	var checkouts, denials, missed, short, spare uint64
 	for _, x := range features {
 		checkouts = checkouts + x.Checkouts
@@ -74,7 +76,7 @@ func logFigures(p *page, features []*report.FeatureUsage) {
 	}
 }
 
-func logTable(p *page, features []*report.FeatureUsage) {
+func logTable(p *page, features []*logreport.FeatureUsage) {
 	titles := append(reportnoun.LoggedFeatures.Titles(), "Certainty", "License expires")
 	s := p.table("What to renew", "The log has no checkouts or denials.", titles...)
 	s.Ordered = true
@@ -84,17 +86,17 @@ func logTable(p *page, features []*report.FeatureUsage) {
 		values := reportnoun.LoggedFeatures.Values(x)
 		s.add(append(values, x.Sure, spokenDates(x.Expires))...)
 		row := s.Rows[len(s.Rows)-1]
-		row[len(values)-1].Level = map[report.Advice]string{report.Buy: "fail", report.Check: "warn"}[x.Advice]
+		row[len(values)-1].Level = map[recommend.Advice]string{recommend.Buy: "fail", recommend.Check: "warn"}[x.Advice]
 	}
 }
 
-func logCharts(p *page, x *report.FeatureUsage, target report.Target) {
+func logCharts(p *page, x *logreport.FeatureUsage, target replay.Target) {
 	s := p.table(x.Feature+": "+reportnoun.LogAdvice(x), "")
 	var toCheck string
 	if x.Range != nil {
 		toCheck = x.Range.Why
 	}
-	s.Lead = spokenDates(noun.Joined(" ", x.Sentence, toCheck, either(x.Sure == "", "", "Certainty: "+x.Sure+".")))
+	s.Lead = spokenDates(humanize.JoinNonEmpty(" ", x.Sentence, toCheck, either(x.Sure == "", "", "Certainty: "+x.Sure+".")))
 	s.Footnote = spokenDates(strings.Replace(x.Why, toCheck, "", 1))
 	s.Figure = chart.Timeline(x.Points, time.UTC, "seat")
 	if s.Figure != nil && x.Seats == 0 {

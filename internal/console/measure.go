@@ -12,19 +12,19 @@ func amount[N uint32 | uint64](f *form, of *noun.Field, into *N) (x *field) {
 	if !has {
 		return number(f, of.Name, of.Label, into).within(of.Min, of.Max)
 	}
-	shown := either(*into == 0 && !scale.Never, "", scale.Spell(uint64(*into), of.Max))
+	shown := either(*into == 0 && !scale.Never, "", scale.Format(uint64(*into), of.Max))
 	x = f.add("text", of.Name, of.Label, shown, func(typed string) string {
-		n, ok := scale.WithUnit(typed, of.Max)
+		n, ok := scale.ParseWithUnit(typed, of.Max)
 		ok = ok || typed == "0" || typed == "" && !scale.Never
 		if ok && n <= of.Max && (n >= of.Min || n == 0 && !x.Required) {
 			*into = N(n)
 			return ""
 		}
-		most := scale.Spell(of.Max, of.Max)
+		most := scale.Format(of.Max, of.Max)
 		if scale.Never {
-			most = scale.Spell(of.Max-365, of.Max) + ", or never"
+			most = scale.Format(of.Max-365, of.Max) + ", or never"
 		}
-		return fmt.Sprintf("Enter a number and a unit, from %s to %s.", scale.Spell(of.Min, of.Max), most)
+		return fmt.Sprintf("Enter a number and a unit, from %s to %s.", scale.Format(of.Min, of.Max), most)
 	})
 	x.Short = true
 	return x

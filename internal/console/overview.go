@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const (
@@ -125,7 +126,7 @@ func (s *survey) denialHeadline() string {
 }
 
 func countAre(n uint64, thing string) string {
-	return noun.Count(n, thing) + either(n == 1, " is", " are")
+	return humanize.Plural(n, thing) + either(n == 1, " is", " are")
 }
 
 // ofCustomer reports whether a contract is a hosted customer's business, and not the visitor's.

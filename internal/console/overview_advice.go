@@ -11,9 +11,11 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/remote"
 )
 
@@ -34,7 +36,7 @@ type advice struct {
 	mu sync.Mutex
 	// basis is that of the options when they were made.
 	basis    uint64
-	verdicts []report.Verdict
+	verdicts []recommend.Recommendation
 	err      error
 	until    time.Time
 	took     time.Duration
@@ -44,7 +46,7 @@ type advice struct {
 
 // keptVerdicts returns the verdicts on the products of a name, or on all.
 // Unless the visitor is patient, they may be a little old, or not ready.
-func (v *visit) keptVerdicts(p *page, name string, patient bool) []report.Verdict {
+func (v *visit) keptVerdicts(p *page, name string, patient bool) []recommend.Recommendation {
 	key := fmt.Sprintln(v.who.Role, v.who.Site, "/", v.who.Customer, "/", v.who.Only, "/", v.who.Vendor, "/", name)
 	basis := v.Basis(v.who.Customer)
 	fresh := new(advice)
@@ -98,7 +100,7 @@ func (x *advice) renew(v *visit, name string, basis uint64) {
 	ctx, cancel := v.untilStop(context.WithoutCancel(v.ctx), adviceTime)
 	defer cancel()
 	began := time.Now()
-	a, err := remote.Ask(ctx, v.api, report.Question{Kind: "verdict", Span: report.Span{Product: name}}, func(int) {}, local)
+	a, err := remote.Ask(ctx, v.api, report.Question{Kind: "verdict", Span: core.Span{Product: name}}, func(int) {}, local)
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	close(x.done)
@@ -116,17 +118,17 @@ func (v *visit) noteAdvice(p *page) error {
 		return nil
 	}
 	all := slices.Clone(v.keptVerdicts(p, "", false))
-	slices.SortStableFunc(all, func(a, b report.Verdict) int { return report.ByUrgency(&a, &b) })
-	where := func(is func(report.Verdict) bool) []report.Verdict {
-		return slices.DeleteFunc(slices.Clone(all), func(x report.Verdict) bool { return !is(x) })
+	slices.SortStableFunc(all, func(a, b recommend.Recommendation) int { return recommend.ByUrgency(&a, &b) })
+	where := func(is func(recommend.Recommendation) bool) []recommend.Recommendation {
+		return slices.DeleteFunc(slices.Clone(all), func(x recommend.Recommendation) bool { return !is(x) })
 	}
-	buy := where(func(x report.Verdict) bool { return x.Buy > 0 })
-	move := where(func(x report.Verdict) bool { return len(x.Moves) > 0 })
-	check := where(func(x report.Verdict) bool { return x.Advice == report.Check })
-	drop := where(func(x report.Verdict) bool { return x.Drop > 0 })
+	buy := where(func(x recommend.Recommendation) bool { return x.Buy > 0 })
+	move := where(func(x recommend.Recommendation) bool { return len(x.Moves) > 0 })
+	check := where(func(x recommend.Recommendation) bool { return x.Advice == recommend.Check })
+	drop := where(func(x recommend.Recommendation) bool { return x.Drop > 0 })
 
 	noteProducts(p, "fail", "Buy more: ", buy, yearly(buy), func(x *product) string {
-		return noun.Count(x.verdict.Buy, x.measure())
+		return humanize.Plural(x.verdict.Buy, x.measure())
 	})
 	noteProducts(p, "warn", "Move between pools: ", move, "", func(x *product) string {
 		return strings.TrimPrefix(x.moving(), "Move ")
@@ -135,9 +137,9 @@ func (v *visit) noteAdvice(p *page) error {
 		_, words := x.action()
 		return strings.ToLower(words[:1]) + words[1:]
 	})
-	tradeOff := noun.Joined(" ", yearly(drop), report.TradeOff(drop...))
+	tradeOff := humanize.JoinNonEmpty(" ", yearly(drop), recommend.TradeOff(drop...))
 	noteProducts(p, "ok", "You could drop: ", drop, tradeOff, func(x *product) string {
-		return noun.Count(x.verdict.Drop, x.measure())
+		return humanize.Plural(x.verdict.Drop, x.measure())
 	})
 	if len(buy)+len(drop) > 0 {
 		p.Verdict = totalVerdict(reportnoun.TotalOf(all...), len(buy), len(drop))
@@ -145,7 +147,7 @@ func (v *visit) noteAdvice(p *page) error {
 	return nil
 }
 
-func yearly(list []report.Verdict) string {
+func yearly(list []recommend.Recommendation) string {
 	if effect := reportnoun.TotalOf(list...).Effect(); effect != "" {
 		return "This " + effect + " a year."
 	}
@@ -153,7 +155,7 @@ func yearly(list []report.Verdict) string {
 }
 
 // noteProducts adds one note that links to the first few products, each with its detail in parentheses.
-func noteProducts(p *page, level, lead string, list []report.Verdict, end string, detail func(*product) string) {
+func noteProducts(p *page, level, lead string, list []recommend.Recommendation, end string, detail func(*product) string) {
 	if len(list) == 0 {
 		return
 	}
@@ -162,21 +164,21 @@ func noteProducts(p *page, level, lead string, list []report.Verdict, end string
 		x := &product{name: j.Product, vendor: j.Vendor, shared: j.Vendor != "", verdict: &j}
 		x.units = either(j.Units, j.Product, "")
 		parts = append(parts,
-			link{Text: reportnoun.Judged(j), To: x.address()},
+			link{Text: reportnoun.ProductName(j), To: x.address()},
 			link{Text: " (" + detail(x) + x.uncertainty() + ")" + either(i+1 < len(list), ", ", "")})
 	}
 	if more := len(list) - fewNotes; more > 0 {
-		parts = append(parts, link{Text: "and "}, link{Text: noun.Count(more, "more product"), To: "/products"})
+		parts = append(parts, link{Text: "and "}, link{Text: humanize.Plural(more, "more product"), To: "/products"})
 	}
-	parts = append(parts, link{Text: noun.Joined(" ", ".", end)})
+	parts = append(parts, link{Text: humanize.JoinNonEmpty(" ", ".", end)})
 	p.Notes = append(p.Notes, note{Level: level, Text: lead, Parts: parts})
 }
 
 // totalVerdict names the net amount, which is also the one on the renewal page.
 func totalVerdict(total reportnoun.Total, tooFew, tooMany int) *verdict {
-	counts := "You have " + noun.Joined(", and ",
-		either(tooFew > 0, "too few seats of "+noun.Count(tooFew, "product"), ""),
-		either(tooMany > 0, "too many seats of "+noun.Count(tooMany, "product"), "")) + "."
+	counts := "You have " + humanize.JoinNonEmpty(", and ",
+		either(tooFew > 0, "too few seats of "+humanize.Plural(tooFew, "product"), ""),
+		either(tooMany > 0, "too many seats of "+humanize.Plural(tooMany, "product"), "")) + "."
 	out := &verdict{Title: counts, Text: total.Parts(), Actions: []link{renewalLink}}
 	switch {
 	case total.Saving > total.Cost:
@@ -186,7 +188,7 @@ func totalVerdict(total reportnoun.Total, tooFew, tooMany int) *verdict {
 	default:
 		return out
 	}
-	out.Text = noun.Joined(" ", cmp.Or(out.Text, counts),
+	out.Text = humanize.JoinNonEmpty(" ", cmp.Or(out.Text, counts),
 		either(total.Unpriced, "Some products have no price yet, so these amounts leave them out.", ""))
 	return out
 }

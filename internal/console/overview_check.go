@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/health/topology"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // checkContracts also finds out which contracts belong to hosted customers.
@@ -53,7 +54,7 @@ func (s *survey) checkPools() (err error) {
 	s.own = slices.DeleteFunc(slices.Clone(s.pools), func(x apiv1.Pool) bool {
 		return s.ofCustomer(x.Definition.Contract)
 	})
-	for _, w := range noun.StaleServers(s.own) {
+	for _, w := range noun.StaleServerWarnings(s.own) {
 		s.blocked.note("fail", []link{{Text: "View pools", To: "/pools"}}, "%s %s", sentence(w.What), w.Next)
 	}
 	var ended []string
@@ -65,7 +66,7 @@ func (s *survey) checkPools() (err error) {
 	}
 	if ended != nil {
 		s.blocked.note("warn", []link{{Text: "View pools", To: "/pools"}},
-			either(len(ended) == 1, "Pool %s has expired.", "Pools %s have expired."), noun.Some(ended))
+			either(len(ended) == 1, "Pool %s has expired.", "Pools %s have expired."), humanize.AbbreviateList(ended))
 	}
 	s.fullPoolTable()
 	s.noteSupplies(&s.due, s.own)
@@ -89,7 +90,7 @@ func fullPools(pools []apiv1.Pool) []apiv1.Pool {
 // waitingIn counts requests, of which one person may have several (rule Q5).
 func waitingIn(pools []apiv1.Pool) (n uint64) {
 	for _, x := range pools {
-		n += either(noun.Monitored(x) || x.Watch == nil, x.Use.Waiting, 0)
+		n += either(noun.IsMonitored(x) || x.Watch == nil, x.Use.Waiting, 0)
 	}
 	return n
 }
@@ -103,10 +104,10 @@ func (s *survey) fullPoolTable() {
 	t.Ordered = true
 	for _, x := range full[:min(len(full), fewNotes)] {
 		name := cell{Text: x.Definition.Name, To: address("pools", x.Definition.Name)}
-		t.add(name, poolState(x), noun.Use{Used: x.Use.Used, Size: noun.Has(x)}, x.Use.Waiting, s.firstWaiting(x))
+		t.add(name, poolState(x), noun.Usage{Used: x.Use.Used, Size: noun.PoolCapacity(x)}, x.Use.Waiting, s.firstWaiting(x))
 	}
 	if len(full) > fewNotes {
-		t.Actions = []link{{Text: "View all " + noun.Count(len(full), "pool"), To: "/pools?full=true"}}
+		t.Actions = []link{{Text: "View all " + humanize.Plural(len(full), "pool"), To: "/pools?full=true"}}
 	}
 }
 
@@ -120,7 +121,7 @@ func (v *visit) firstWaiting(x apiv1.Pool) cell {
 	}
 	for _, t := range a.Value.Tickets {
 		if t.State == apiv1.TicketStateWaiting {
-			return phrase{v.personLink(t.User)}.then(", for " + noun.Lasting(v.now.Sub(t.Since))).cell()
+			return phrase{v.personLink(t.User)}.then(", for " + humanize.FormatElapsed(v.now.Sub(t.Since))).cell()
 		}
 	}
 	return cell{}
@@ -174,7 +175,7 @@ func (s *survey) checkCluster() error {
 
 func countHealthyNodes(members topology.Cluster) keyFigure {
 	healthy := len(members.Healthy())
-	value := noun.Text(healthy) + " of " + noun.Text(len(members))
+	value := noun.FormatValue(healthy) + " of " + noun.FormatValue(len(members))
 	count := keyFigure{Value: value, Of: "nodes healthy", To: "/cluster"}
 	if healthy < len(members) {
 		count.Level = "fail"
@@ -203,7 +204,7 @@ func (s *survey) noteHealth(snapshot *health.Snapshot) {
 		}
 		first := group[0]
 		level := string(first.Result)
-		text := healthHeadings[first.Check] + noun.Joined("; ", details...)
+		text := healthHeadings[first.Check] + humanize.JoinNonEmpty("; ", details...)
 		switch first.Check {
 		case "members":
 			s.alarms.note(level, []link{{Text: "View health checks", To: "/cluster/checks"}},

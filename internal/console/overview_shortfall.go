@@ -13,11 +13,11 @@ func (s *survey) checkShortfalls(list apiv1.ContractList) {
 	var found page
 	for _, c := range list.Contracts {
 		for _, x := range c.Shortfalls {
-			if noun.AsSold(x) {
+			if noun.IsDeliberateShortfall(x) {
 				continue
 			}
 			customer := either(s.ofCustomer(c.ID), "Customer "+c.Customer+": ", "")
-			found.note("warn", s.shortfallLinks(c, x), "%s", sentence(customer+noun.Shortfall(c, x).What))
+			found.note("warn", s.shortfallLinks(c, x), "%s", sentence(customer+noun.ShortfallWarning(c, x).What))
 		}
 	}
 	// The health checks have the whole list.

@@ -11,8 +11,11 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/chart"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/remote"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 const (
@@ -31,7 +34,7 @@ func (s *survey) tiles(p *page) {
 	}
 	used := map[string]uint64{}
 	for _, x := range s.pools {
-		used[noun.Measure(x)] += x.Use.Used
+		used[noun.UnitName(x)] += x.Use.Used
 	}
 	t := p.table("Right now", "")
 	for _, measure := range sorted(used) {
@@ -47,8 +50,8 @@ func (s *survey) tiles(p *page) {
 
 // poolChart is the recent usage of a pool, or of one of its products if that is tighter.
 type poolChart struct {
-	total   report.Point
-	hours   []report.Point
+	total   stats.Point
+	hours   []stats.Point
 	measure string
 }
 
@@ -73,10 +76,10 @@ func (v *visit) recentUsage(p *page, pools []apiv1.Pool) {
 	// The kept hours serve all time zones, so they begin a little early.
 	first := v.chartBegins()
 	for i, x := range kept.charts {
-		name := noun.Joined(", product ", x.total.Pool, x.total.Product)
+		name := humanize.JoinNonEmpty(", product ", x.total.Pool, x.total.Product)
 		s := p.table(either(i == 0, "Tightest pool: ", "Next tightest: ")+name, "No usage has been recorded yet.")
 		s.Half = true
-		shown := slices.DeleteFunc(slices.Clone(x.hours), func(h report.Point) bool { return h.From.Before(first) })
+		shown := slices.DeleteFunc(slices.Clone(x.hours), func(h stats.Point) bool { return h.From.Before(first) })
 		s.Figure = chart.Timeline(shown, v.zone, x.measure)
 		s.Actions = []link{{Text: "Usage and denials", To: address("pools", x.total.Pool, "usage"), Of: name}}
 	}
@@ -119,44 +122,44 @@ func (v *visit) tightestPools(ctx context.Context, pools []apiv1.Pool) (charts [
 		uncharted[x.Definition.Name] = &pools[i]
 	}
 	// A product can reach its cap in a pool that is half empty.
-	var totals []report.Point
-	for _, split := range []report.Split{report.ByPool, report.ByProduct} {
+	var totals []stats.Point
+	for _, split := range []stats.Split{stats.ByPool, stats.ByProduct} {
 		points, err := v.recentPoints(ctx, report.Question{By: "all", Per: string(split)})
 		if err != nil {
 			return nil, err
 		}
 		totals = append(totals, points...)
 	}
-	slices.SortStableFunc(totals, func(a, b report.Point) int { return slices.Compare(tightness(b), tightness(a)) })
+	slices.SortStableFunc(totals, func(a, b stats.Point) int { return slices.Compare(tightness(b), tightness(a)) })
 	for _, x := range totals {
 		pool := uncharted[x.Pool]
 		if pool == nil || len(charts) == chartedPools {
 			continue
 		}
 		delete(uncharted, x.Pool)
-		q := report.Question{By: "hour", Per: string(report.Total), Span: report.Span{Pool: x.Pool, Product: x.Product}}
+		q := report.Question{By: "hour", Per: string(stats.Total), Span: core.Span{Pool: x.Pool, Product: x.Product}}
 		hours, err := v.recentPoints(ctx, q)
 		if err != nil {
 			return nil, err
 		}
-		charts = append(charts, poolChart{x, hours, noun.Measure(*pool)})
+		charts = append(charts, poolChart{x, hours, noun.UnitName(*pool)})
 	}
 	return charts, nil
 }
 
 // tightness is a sort key. A pool that was full and denied requests is tighter than one that was only full.
-func tightness(x report.Point) []float64 {
+func tightness(x stats.Point) []float64 {
 	short := either(x.FullDays > 0 && x.Denials > 0, 1.0, 0)
 	load := min(1, float64(x.Peak)/float64(max(x.Size, 1)))
 	return []float64{short, float64(x.FullDays), load, float64(x.Denials)}
 }
 
 // recentPoints returns a usage report for the charts' period.
-func (v *visit) recentPoints(ctx context.Context, q report.Question) ([]report.Point, error) {
+func (v *visit) recentPoints(ctx context.Context, q report.Question) ([]stats.Point, error) {
 	q.Kind = "usage"
 	q.From = v.now.Add(-chartDays * day).Truncate(time.Hour)
 	a, err := remote.Ask(ctx, v.api, q, func(int) {}, local)
-	if fault, is := errors.AsType[*report.Fault](err); is && fault.Code == report.NoRows {
+	if fault, is := errors.AsType[*core.Fault](err); is && fault.Code == core.NoRows {
 		return nil, nil
 	}
 	if err != nil {

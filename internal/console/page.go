@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/internal/display/chart"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/sheet"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/system/lazy"
 )
 
@@ -54,8 +55,8 @@ type keyFigure struct{ Value, Of, Level, To string }
 
 // counted is a tile such as "1,200 seats in use".
 func counted(n uint64, thing, how, to string) keyFigure {
-	of := noun.Joined(" ", thing+either(n == 1, "", "s"), how)
-	return keyFigure{Value: withCommas(noun.Number(n)), Of: of, To: to}
+	of := humanize.JoinNonEmpty(" ", thing+either(n == 1, "", "s"), how)
+	return keyFigure{Value: withCommas(humanize.FormatUint(n)), Of: of, To: to}
 }
 
 func (p *page) figure(value, of string) {
@@ -91,7 +92,7 @@ var destructive = lazy.Regexp(
 
 // Look is the class of the link's button.
 func (x link) Look() string {
-	return noun.Joined(" ", "button", either(x.Main, "first", ""), either(destructive().MatchString(x.Text), "ends", ""))
+	return humanize.JoinNonEmpty(" ", "button", either(x.Main, "first", ""), either(destructive().MatchString(x.Text), "ends", ""))
 }
 
 // section is a table with what belongs to it.
@@ -160,7 +161,7 @@ func (c cell) Look() string {
 	case len(words) <= 30 && strings.Contains(words, "-") && !strings.Contains(words, " "):
 		kind = "name"
 	}
-	return noun.Joined(" ", kind, c.Level)
+	return humanize.JoinNonEmpty(" ", kind, c.Level)
 }
 
 // words returns the cell's content as plain text.
@@ -228,15 +229,15 @@ func (s *section) add(values ...any) {
 		case []link:
 			row[i].Actions = x
 		case []string:
-			row[i].Text = noun.Some(x)
+			row[i].Text = humanize.AbbreviateList(x)
 		case noun.Code:
 			row[i].Text = x.Words
-		case noun.Use:
+		case noun.Usage:
 			row[i] = cell{Text: fmt.Sprintf("%d of %d", x.Used, x.Size), Used: x.Used, Size: x.Size}
 		case int, int64, uint32, uint64, float64:
-			row[i] = cell{Text: noun.Text(x), Number: true}
+			row[i] = cell{Text: noun.FormatValue(x), Number: true}
 		default:
-			row[i].Text = noun.Text(x)
+			row[i].Text = noun.FormatValue(x)
 		}
 	}
 	s.Rows = append(s.Rows, row)
@@ -254,7 +255,7 @@ func (v *visit) add(s *section, values []any) *cell {
 			values[i] = v.since(time.Time(x))
 		case noun.Day:
 			values[i] = time.Time(x).In(v.zone).Format("2 Jan 2006")
-		case noun.Latest:
+		case noun.AtTheLatest:
 			values[i] = x.Words + v.moment(x.At) + " at the latest"
 		case noun.Until:
 			values[i] = x.Words + v.moment(x.At)
@@ -370,7 +371,7 @@ func (v *visit) name() string {
 	// Who has only one task, such as the help desk, is called by it.
 	role := cmp.Or(strings.ReplaceAll(v.who.Only, "-", " "), v.roleName(v.who.Role))
 	name = cmp.Or(v.who.Person, v.who.Subject, name)
-	return noun.Joined(" · ", name, either(role == name && v.hosted(), v.who.Customer, role), v.who.Site)
+	return humanize.JoinNonEmpty(" · ", name, either(role == name && v.hosted(), v.who.Customer, role), v.who.Site)
 }
 
 func (v *visit) attach(name string) {

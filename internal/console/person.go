@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // portrait is the page of a person, for the help desk or for that person.
@@ -79,9 +80,9 @@ func (x *portrait) holds() string {
 	for _, l := range x.Leases {
 		seats += max(l.Count, 1)
 	}
-	amount := either(seats == 0, "no seats", noun.Count(seats, "seat"))
+	amount := either(seats == 0, "no seats", humanize.Plural(seats, "seat"))
 	if len(x.Leases) > 1 && slices.ContainsFunc(x.Leases, func(l apiv1.Lease) bool { return l.Seat != "" }) {
-		amount = noun.Count(len(x.Leases), "session")
+		amount = humanize.Plural(len(x.Leases), "session")
 	}
 	return either(x.own, "You have ", "Holds ") + amount
 }
@@ -90,13 +91,13 @@ func (x *portrait) seatTables() {
 	if x.More {
 		x.page.note("warn", nil, "This page doesn't list all seats and requests.")
 	}
-	s := x.page.table(x.holds(), "No program has a seat under the name "+x.Name+".", noun.MyLeases.Titles("")...)
+	s := x.page.table(x.holds(), "No program has a seat under the name "+x.Name+".", noun.MyLeaseColumns.Titles("")...)
 	if x.own && len(x.Leases) > 0 {
 		s.Lead = "Did you leave a program open on another machine? " +
 			"Release its seat here so that somebody else can use it."
 	}
 	for _, l := range x.Leases {
-		x.add(s, noun.MyLeases.Values(x.lease(l), x.seatActions(l)))
+		x.add(s, noun.MyLeaseColumns.Values(x.lease(l), x.seatActions(l)))
 		x.linkProduct(s, l.Product)
 	}
 	x.cut(s)
@@ -104,13 +105,13 @@ func (x *portrait) seatTables() {
 		return
 	}
 	s = x.page.table(either(x.own, "Your queued requests", "Queued requests"),
-		"You aren't waiting for a seat.", noun.MyTickets.Titles("")...)
+		"You aren't waiting for a seat.", noun.MyTicketColumns.Titles("")...)
 	if !x.own {
 		s.Head = []string{"Program", "Position", "Estimated wait", ""}
 	}
 	for _, t := range x.Tickets {
 		leave := link{Text: "Stop waiting", To: address("mine", "tickets", t.ID), Of: t.Product}
-		x.add(s, noun.MyTickets.Values(t, either(x.own, []link{leave}, nil)))
+		x.add(s, noun.MyTicketColumns.Values(t, either(x.own, []link{leave}, nil)))
 		x.linkProduct(s, t.Product)
 	}
 	x.cut(s)
@@ -148,8 +149,8 @@ func (x *portrait) chanceTable() {
 	title := either(x.own, "Would you get a seat now?", "Would they get a seat now?")
 	s := x.page.table(title, "Enter a product above to find out.", "Product", "Answer", "Why", "Last request")
 	for _, c := range x.Chances {
-		asked := noun.Joined(", ", either(c.Count > 1, noun.Count(c.Count, "seat"), ""), either(c.Project == "", "", "project "+c.Project),
-			either(c.BorrowDays == 0, "", "to borrow for "+noun.Count(c.BorrowDays, "day")), either(c.Client == "", "", "on "+c.Client))
+		asked := humanize.JoinNonEmpty(", ", either(c.Count > 1, humanize.Plural(c.Count, "seat"), ""), either(c.Project == "", "", "project "+c.Project),
+			either(c.BorrowDays == 0, "", "to borrow for "+humanize.Plural(c.BorrowDays, "day")), either(c.Client == "", "", "on "+c.Client))
 		unlinked := c.Pool == "" || c.Code == apiv1.CodeProductNotInPool || c.Code == apiv1.CodePoolNotFound
 		product := cell{Text: c.Product, To: either(unlinked, "", x.productLink(c.Product).To)}
 		answer := either(c.Granted, badged("Yes", "ok"), badged("No", "fail"))
@@ -188,18 +189,18 @@ func (x *portrait) storyTable() {
 func (x *portrait) accountTables() {
 	var about []string
 	if len(x.Groups) > 0 {
-		about = append(about, either(len(x.Groups) == 1, "Group: ", "Groups: ")+noun.Some(x.Groups))
+		about = append(about, either(len(x.Groups) == 1, "Group: ", "Groups: ")+humanize.AbbreviateList(x.Groups))
 	}
 	if len(x.Accounts) > 0 {
 		s := x.page.table("Named-user licenses", "", "Instance", "Area", "State", "Last login")
 		var instances []string
 		for _, a := range x.Accounts {
 			instances = append(instances, a.Instance)
-			to := x.thing("instance", noun.Number(a.Account.Serial)).To
+			to := x.thing("instance", humanize.FormatUint(a.Account.Serial)).To
 			first := x.add(s, []any{a.Instance, a.Account.Area, accountWords(a.Account), noun.LastLogin(a.Account)})
 			first.To = either(to == "", "", to+asking("find", a.Account.Name))
 		}
-		about = append(about, "Named user on "+noun.Some(instances))
+		about = append(about, "Named user on "+humanize.AbbreviateList(instances))
 	}
 	x.page.Lead = strings.Join(about, " · ")
 }

@@ -59,14 +59,14 @@ func (v *visit) addBlocked(p *page) {
 		return
 	}
 	s := p.table("Blocked people", "Nobody has been blocked. To block somebody who leaves, open their page.",
-		noun.Blocks.Titles()...)
+		noun.BlockColumns.Titles()...)
 	list(v, s, "blocked", pageRows, func(after string, _ int) (string, error) {
 		a, err := v.api.Blocks(v.ctx, after, local)
 		if err != nil {
 			return "", err
 		}
 		for _, x := range a.Value.Blocks {
-			row := noun.Blocks.Values(x)
+			row := noun.BlockColumns.Values(x)
 			row[0] = v.person(x.Name)
 			v.add(s, row)
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // forgetPerson erases a name everywhere, or from what is the visitor's customer's (rule R4).
@@ -49,12 +50,12 @@ func forgetting(name string, x apiv1.PersonForgotten) []string {
 		"The name " + name + " will be erased from the audit trail and the reports.",
 		either(x.Records == 0, "No named user, list, role or token has this name. "+
 			"If you expected one, check the spelling.",
-			"The name will also be erased from "+noun.Count(x.Records, "other place")+". The person "+
+			"The name will also be erased from "+humanize.Plural(x.Records, "other place")+". The person "+
 				"will be deleted from all instances, lose their role, and be removed from groups and lists."),
 	}
 	words = append(words, withoutCommands(x.Warnings)...)
 	if len(x.Customers) > 0 {
-		words = append(words, noun.Namesakes(x.Customers)+" To erase the data at only one customer, "+
+		words = append(words, noun.SameNameWarning(x.Customers)+" To erase the data at only one customer, "+
 			"ask that customer's administrator, or use licet person forget with --customer.")
 	}
 	if len(x.AlsoErased) > 0 {
@@ -66,9 +67,9 @@ func forgetting(name string, x apiv1.PersonForgotten) []string {
 			strings.Join(x.OtherNames, ", ")+".")
 	}
 	for _, kept := range x.KeptMachines {
-		words = append(words, noun.KeptMachine(kept))
+		words = append(words, noun.KeptHostNote(kept))
 	}
-	return append(words, either(x.BackupsWithheld, noun.HostsBackups, noun.ScheduledBackups))
+	return append(words, either(x.BackupsWithheld, noun.HostedBackupsNote, noun.ScheduledBackupsNote))
 }
 
 // forgottenPage says what is left to do.
@@ -92,17 +93,17 @@ func (v *visit) forgottenPage(x apiv1.PersonForgotten) *page {
 	for _, kept := range x.KeptMachines {
 		to := either(kept.Kind == "group", address("groups", kept.Name), address("pools", kept.Name, "access"))
 		p.note("warn", []link{{Text: "View the " + kept.Kind, To: to, Of: kept.Name, NewTab: true}},
-			"%s", noun.KeptMachine(kept))
+			"%s", noun.KeptHostNote(kept))
 	}
 	if x.UnsearchedFrom > 0 {
 		p.note("warn", nil, "The search timed out before it covered the whole history. "+
 			"The name was erased, but recent hosts and former names may remain.")
 	}
 	if x.BackupsWithheld {
-		p.Lead = noun.HostsBackups
+		p.Lead = noun.HostedBackupsNote
 		return p
 	}
-	p.note("warn", nil, "%s", noun.ScheduledBackups)
+	p.note("warn", nil, "%s", noun.ScheduledBackupsNote)
 	s := p.table("Backups that may still contain the name",
 		"The cluster knows of no other backup.", "Taken", "By", "Node")
 	for _, b := range x.Backups {

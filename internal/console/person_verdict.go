@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // verdict returns the problem that the person is most likely calling about, or nil if there is none. If the
@@ -93,8 +93,8 @@ func (x *portrait) waiting(t apiv1.Ticket) *verdict {
 		out.Text = x.answer(c)
 	}
 	if t.EstimatedWait > 0 {
-		out.Text = noun.Joined(" ", out.Text,
-			"The estimated wait is "+noun.Lasting(time.Duration(min(t.EstimatedWait, math.MaxInt32))*time.Second)+".")
+		out.Text = humanize.JoinNonEmpty(" ", out.Text,
+			"The estimated wait is "+humanize.FormatElapsed(time.Duration(min(t.EstimatedWait, math.MaxInt32))*time.Second)+".")
 	}
 	out.Actions = x.remedies(t.Pool, apiv1.CodePoolFull)
 	return out
@@ -104,7 +104,7 @@ func ordinal(n uint64) string {
 	if words := []string{"next", "first", "second", "third"}; n < uint64(len(words)) {
 		return words[n]
 	}
-	return "number " + noun.Number(n)
+	return "number " + humanize.FormatUint(n)
 }
 
 // setback reports a denial or a lost seat, and whether it would work now.
@@ -115,7 +115,7 @@ func (x *portrait) setback(e apiv1.PersonEvent) *verdict {
 	}
 	out.Text = x.seatEvent(e, plainly(e.By), false).String()
 	if e.Seat.Event == "refused" {
-		times := either(e.Times > 1, " "+noun.Count(e.Times, "time")+", most recently", "")
+		times := either(e.Times > 1, " "+humanize.Plural(e.Times, "time")+", most recently", "")
 		out.Title = either(x.own, "You were", x.Name+" was") + " denied " +
 			e.Seat.Product + times + " on " + x.moment(e.Time) + "."
 		out.Text = x.reason(refusal{apiv1.Code(e.Seat.Cause), e.Detail, e.Facts}, true)

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func poolsPage(v *visit) (*page, error) {
@@ -26,13 +27,13 @@ func poolsPage(v *visit) (*page, error) {
 			v.offer(roles.MayManagePools, link{Text: "Create a resource pool", To: "/new/own-pool"})...)
 	}
 	p.Actions = append(p.Actions, v.offer(roles.MayReadSeats, link{Text: "Which pool serves a product?", To: "/choice"})...)
-	v.poolTable(p).Title = noun.Joined(" of ",
+	v.poolTable(p).Title = humanize.JoinNonEmpty(" of ",
 		either(v.query.Has("full"), "Pools that are full or have a queue", "All pools"), v.query.Get("contract"))
 	return p, nil
 }
 
 func (v *visit) poolTable(p *page) *section {
-	s := p.table("Pools", "No pools found.", noun.Pools.Titles()...)
+	s := p.table("Pools", "No pools found.", noun.PoolColumns.Titles()...)
 	options := []client.ReadOption{v.search(), local}
 	if v.query.Has("full") {
 		options = append(options, client.OnlyFull())
@@ -43,7 +44,7 @@ func (v *visit) poolTable(p *page) *section {
 			return "", err
 		}
 		for _, x := range a.Value.Pools {
-			v.add(s, noun.Pools.Values(x)).To = address("pools", x.Definition.Name)
+			v.add(s, noun.PoolColumns.Values(x)).To = address("pools", x.Definition.Name)
 			row := s.Rows[len(s.Rows)-1]
 			row[slices.Index(s.Head, stateHead)] = poolState(x)
 			row[slices.Index(s.Head, "Products")] = productLinks(x)
@@ -73,10 +74,10 @@ func (v *visit) poolTerm(x *apiv1.Pool) string {
 	case x.Ends == nil:
 		return "it expires"
 	case own == nil || own.After(*x.Ends):
-		return noun.WithGrace(*cmp.Or(x.Expiry, x.Ends), *x.Ends)
-	case noun.Midnight(own.UTC()):
-		return noun.LastDay(*own)
-	case noun.Midnight(own.In(v.zone)):
+		return humanize.LastDayWithGrace(*cmp.Or(x.Expiry, x.Ends), *x.Ends)
+	case humanize.IsMidnight(own.UTC()):
+		return humanize.LastDay(*own)
+	case humanize.IsMidnight(own.In(v.zone)):
 		return own.In(v.zone).AddDate(0, 0, -1).Format("2 Jan 2006")
 	}
 	return v.moment(*own)
@@ -84,11 +85,11 @@ func (v *visit) poolTerm(x *apiv1.Pool) string {
 
 // noteMonitoring adds the warnings about a monitored pool.
 func (v *visit) noteMonitoring(p *page, x *apiv1.Pool) {
-	for _, w := range noun.StaleServers([]apiv1.Pool{*x}) {
+	for _, w := range noun.StaleServerWarnings([]apiv1.Pool{*x}) {
 		p.note("fail",
 			nil, "This pool's data is stale: the page shows the last known state, and jobs can't get seats. %s", w.Next)
 	}
-	for _, w := range noun.ExpiringLicenses([]apiv1.Pool{*x}, v.now) {
+	for _, w := range noun.LicenseExpiryWarnings([]apiv1.Pool{*x}, v.now) {
 		p.note("warn", nil, "%s %s", sentence(w.What), w.Next)
 	}
 	if x.Watch != nil && x.Watch.Ignored {
@@ -108,15 +109,15 @@ func (v *visit) noteLimits(p *page, x *apiv1.Pool) {
 			link{Text: "View the contract's pools", To: "/pools" + asking("contract", x.Definition.Contract)})
 	}
 	// The note on its capacity gives this reason, with the numbers.
-	suffix := either(noun.Has(*x) > 0 && len(x.Definition.Products) == 1, ": "+noun.LimitedBy(x.Use.LimitedBy), "")
-	for _, words := range noun.Refusals(*x) {
+	suffix := either(noun.PoolCapacity(*x) > 0 && len(x.Definition.Products) == 1, ": "+noun.CapacityReason(x.Use.LimitedBy), "")
+	for _, words := range noun.DenialReasons(*x) {
 		p.note(cmp.Or(trouble(*x), "warn"), why, "This pool %s.", strings.TrimSuffix(words, suffix))
 		why = nil
 	}
 	for _, product := range noun.ProductsOf(*x) {
-		if most := min(product.PoolSize, cmp.Or(product.Cap, product.PoolSize)); product.LimitedBy != "" && product.Has() > 0 {
+		if most := min(product.PoolSize, cmp.Or(product.Cap, product.PoolSize)); product.LimitedBy != "" && product.CurrentCapacity() > 0 {
 			p.note("warn", why, "This pool can grant only %d of its %s for %s: %s.",
-				product.Has(), noun.Count(most, noun.Measure(*x)), product.Name, noun.LimitedBy(product.LimitedBy))
+				product.CurrentCapacity(), humanize.Plural(most, noun.UnitName(*x)), product.Name, noun.CapacityReason(product.LimitedBy))
 			why = nil
 		}
 	}
@@ -134,7 +135,7 @@ func (v *visit) pool() (*apiv1.Pool, error) {
 // watched says which server a monitored pool belongs to, and how old its data is.
 func (v *visit) watched(x *apiv1.Watch) string {
 	words := "monitored on server " + x.Server + " and last seen " + v.momentOr(x.Seen, "just now")
-	return noun.Joined(". Its licenses are valid: ", words, strings.Join(noun.LicenseTerms(x), "; "))
+	return humanize.JoinNonEmpty(". Its licenses are valid: ", words, strings.Join(noun.LicenseExpiries(x), "; "))
 }
 
 // switchPool is a form that does something to a whole pool.
@@ -162,10 +163,10 @@ func (v *visit) switchPool(
 // affected says whom the change of a pool hits.
 func affected(x apiv1.PoolChange, how string) (words []string) {
 	if x.LeasesTotal > 0 {
-		words = append(words, noun.Joined(": ", how+" "+noun.Count(x.LeasesTotal, "seat")+" in use", noun.Some(x.Users))+".")
+		words = append(words, humanize.JoinNonEmpty(": ", how+" "+humanize.Plural(x.LeasesTotal, "seat")+" in use", humanize.AbbreviateList(x.Users))+".")
 	}
 	if x.TicketsTotal > 0 {
-		words = append(words, noun.Count(x.TicketsTotal, "waiting request")+" will be removed from the queue.")
+		words = append(words, humanize.Plural(x.TicketsTotal, "waiting request")+" will be removed from the queue.")
 	}
 	return words
 }
@@ -177,8 +178,8 @@ func startPool(v *visit) (*form, error) {
 	}
 	effect := "Everybody who has access to the pool will be able to check out seats."
 	done := "is active"
-	if noun.Has(*x) == 0 {
-		why := noun.WhyNone(x.Use.LimitedBy)
+	if noun.PoolCapacity(*x) == 0 {
+		why := noun.NoCapacityReason(x.Use.LimitedBy)
 		effect = "The pool has no seats to grant yet: " + why + "."
 		done = "is active, but has no seats to grant: " + why
 	}

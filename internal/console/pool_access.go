@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const accessRule = "An exclusion overrides an allow rule, but a rule for an address overrides a rule for its domain. " +
@@ -16,7 +17,7 @@ const accessRule = "An exclusion overrides an allow rule, but a rule for an addr
 func (v *visit) poolAccess(p *page, x *apiv1.Pool) error {
 	d := x.Definition
 	here := address("pools", x.Definition.Name)
-	if noun.TrustsCaller(d) && len(noun.GroupsOf(d)) > 0 {
+	if noun.TrustsClientGroups(d) && len(noun.GroupsOf(d)) > 0 {
 		p.note("warn", nil, "This pool trusts the groups sent by clients, so anybody can claim to be in a group.")
 	}
 	v.tryCheckout(p, d)
@@ -26,13 +27,13 @@ func (v *visit) poolAccess(p *page, x *apiv1.Pool) error {
 		v.offer(roles.MayReadGroups, link{Text: "Groups", To: "/groups"}))
 	add := func(name, product, of string, r *apiv1.Restriction) {
 		r = cmp.Or(r, new(apiv1.Restriction))
-		s.add(name, cmp.Or(noun.Joined(", ", noun.Included(r)...),
+		s.add(name, cmp.Or(humanize.JoinNonEmpty(", ", noun.Included(r)...),
 			either(product == "", "everybody", "same as the pool")),
-			noun.Joined(", ", noun.Excluded(r)...),
+			humanize.JoinNonEmpty(", ", noun.Excluded(r)...),
 			v.offer(roles.MayManagePools, link{Text: "Edit", To: here + "/access/change" + asking(of, product), Of: name}))
 	}
 	add("the whole pool", "", "product", d.Restriction)
-	reserved := p.table("Reserved seats", "No seats are reserved.", noun.Reservations.Titles("")...)
+	reserved := p.table("Reserved seats", "No seats are reserved.", noun.ReservationColumns.Titles("")...)
 	reserved.Actions = v.offer(roles.MayManagePools, link{Text: "Reserve seats", To: here + "/reserve"})
 	for _, name := range sorted(d.Products) {
 		product := d.Products[name]
@@ -42,7 +43,7 @@ func (v *visit) poolAccess(p *page, x *apiv1.Pool) error {
 		}
 	}
 	for _, r := range noun.ReservationsOf(*x) {
-		v.add(reserved, noun.Reservations.Values(r, v.offer(roles.MayManagePools,
+		v.add(reserved, noun.ReservationColumns.Values(r, v.offer(roles.MayManagePools,
 			link{Text: "Edit", To: here + "/reserve" + asking("product", r.Product, "name", r.Name), Of: r.Name})))
 	}
 	v.limitTable(p, *x)
@@ -61,7 +62,7 @@ func (v *visit) tryCheckout(p *page, d apiv1.PoolDefinition) {
 	f.line("client", "Host, if it matters", &ask.Client)
 	f.line("address", "IP address, if not yours", &ip)
 	number(f, "borrow_days", "Days to borrow, if any", &ask.BorrowDays)
-	if noun.TrustsCaller(d) {
+	if noun.TrustsClientGroups(d) {
 		f.line("groups", "Group, if any", &group)
 	}
 	p.Filter = f
@@ -107,7 +108,7 @@ func changeAccess(v *visit) (*form, error) {
 	}
 	r := cmp.Or(*lists, new(apiv1.Restriction))
 	f := &form{
-		Title: either(borrow, "Who may borrow ", "Who may use ") + noun.Joined(" of ", name, "pool "+d.Name),
+		Title: either(borrow, "Who may borrow ", "Who may use ") + humanize.JoinNonEmpty(" of ", name, "pool "+d.Name),
 		Lead:  accessRule + " Enter one entry per line.",
 		Back:  address("pools", d.Name, "access"),
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func addContract(v *visit) (*form, error) {
@@ -31,7 +32,7 @@ func addContract(v *visit) (*form, error) {
 	sizeInput(f, x, &size).hint("Leave empty to add all of the contract's unallocated seats.")
 	f.compare = supplyEdits(x)
 	return v.replacing(f, x, func() error {
-		c, err := v.contractNamed(noun.SiblingOf(x.Definition.Contract, id))
+		c, err := v.contractNamed(noun.QualifyContract(x.Definition.Contract, id))
 		if err != nil {
 			return err
 		}
@@ -77,7 +78,7 @@ func removeContract(v *visit) (*form, error) {
 func supplyEdits(x *apiv1.Pool) func() []edit {
 	contracts := func() string { return strings.Join(noun.ContractsOf(x.Definition), ", ") }
 	size := func() string {
-		return either(x.Definition.Size == 0, "follows the contracts", noun.Count(x.Definition.Size, noun.Measure(*x)))
+		return either(x.Definition.Size == 0, "follows the contracts", humanize.Plural(x.Definition.Size, noun.UnitName(*x)))
 	}
 	oldContracts, oldSize := contracts(), size()
 	return func() []edit {
@@ -97,15 +98,15 @@ func (v *visit) supply(p *page, x *apiv1.Pool) {
 		return
 	}
 	s := p.table("Contracts", "All seats are charged to contract "+x.Definition.Contract+".",
-		noun.PoolContracts.Titles()...)
-	s.Actions = v.offer(either(noun.Fixed(x.Definition), roles.MayAdminister, roles.MayManagePools),
+		noun.PoolContractColumns.Titles()...)
+	s.Actions = v.offer(either(noun.IsFixed(x.Definition), roles.MayAdminister, roles.MayManagePools),
 		link{Text: "Add a contract", To: here + "/add-contract"})
 	if x.Supply == nil {
 		s.Half = true
 		return
 	}
 	for _, c := range x.Supply.Contracts {
-		*v.add(s, noun.PoolContracts.Values(c)) = v.linked(roles.MayReadContracts, c.Contract, address("contracts", c.Contract))
+		*v.add(s, noun.PoolContractColumns.Values(c)) = v.linked(roles.MayReadContracts, c.Contract, address("contracts", c.Contract))
 	}
 	s.Actions = append(s.Actions,
 		v.offer(roles.MayManagePools, link{Text: "Remove a contract", To: here + "/remove-contract"})...)
@@ -114,13 +115,13 @@ func (v *visit) supply(p *page, x *apiv1.Pool) {
 // noteSupplies warns of pools that will soon shrink or end.
 func (v *visit) noteSupplies(p *page, pools []apiv1.Pool) {
 	var found page
-	for _, w := range noun.ExpiringLicenses(pools, v.now) {
+	for _, w := range noun.LicenseExpiryWarnings(pools, v.now) {
 		found.note("warn", []link{{Text: "View pools", To: "/pools"}}, "%s %s", sentence(w.What), w.Next)
 	}
 	for _, x := range pools {
-		if d := x.Definition; v.who.Customer != "" && noun.Fixed(d) && d.ValidUntil != nil && d.ValidUntil.Sub(v.now).Abs() < endedLately {
+		if d := x.Definition; v.who.Customer != "" && noun.IsFixed(d) && d.ValidUntil != nil && d.ValidUntil.Sub(v.now).Abs() < endedLately {
 			found.note("warn", nil, "The last day of pool %s is %s. Ask the vendor to extend it.",
-				d.Name, noun.LastDay(*d.ValidUntil))
+				d.Name, humanize.LastDay(*d.ValidUntil))
 		}
 		for _, w := range noun.PoolWarnings(x, time.Now()) {
 			found.note("warn",

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/pooldef"
 )
 
@@ -79,7 +80,7 @@ func (in *poolInputs) followField() {
 	if contracts.IsOwn(in.d.Contract) {
 		return
 	}
-	in.followed = noun.Follows(*in.d)
+	in.followed = noun.FollowsContracts(*in.d)
 	in.follow = in.followed
 	in.size.Required = false
 	in.f.tick("follow", noun.PoolDefinitionFields.Named("follow").Label, &in.follow).hint(either(in.followed,
@@ -89,7 +90,7 @@ func (in *poolInputs) followField() {
 
 // field is visit.input, with choices in place of codes, and with texts that check themselves.
 func (in *poolInputs) field(of *noun.Field, into any) *field {
-	if end := in.d.ValidUntil; of.Name == "valid_until" && end != nil && noun.Midnight(end.UTC()) {
+	if end := in.d.ValidUntil; of.Name == "valid_until" && end != nil && humanize.IsMidnight(end.UTC()) {
 		// The command line's days are those of UTC.
 		x := in.f.lastDay(of.Name, of.Label, time.UTC, &in.d.ValidUntil)
 		x.Hint = of.Hint
@@ -119,9 +120,9 @@ func (in *poolInputs) standbyField(of *noun.Field, x *apiv1.PoolProduct) *field 
 	if !in.offers(of) || contracts.IsOwn(in.d.Contract) {
 		return nil
 	}
-	input := in.f.add("text", of.Name, of.Label, noun.StandbyText(*x), func(typed string) string {
+	input := in.f.add("text", of.Name, of.Label, noun.FormatStandby(*x), func(typed string) string {
 		x.Standby = nil
-		if err := noun.ReadStandby(typed, x); err != nil && typed != "" {
+		if err := noun.ParseStandby(typed, x); err != nil && typed != "" {
 			return sentence(err.Error())
 		}
 		return ""
@@ -155,7 +156,7 @@ func (in *poolInputs) chooseProducts() {
 		if y, known := in.c.Products[x.name]; in.costs(x.name) {
 			line := in.c.Products[y.Terms.Uses]
 			lend.Hint = fmt.Sprintf("A seat costs %s. The contract has %d. Allocated to pools: %d.",
-				noun.Count(y.Terms.Cost, "unit"), line.Quantity, line.Promised)
+				humanize.Plural(y.Terms.Cost, "unit"), line.Quantity, line.Promised)
 		} else if known {
 			lend.Hint = fmt.Sprintf("The contract has %d. Allocated to pools: %d.", y.Quantity, y.Promised)
 		}
@@ -273,5 +274,5 @@ func beyondTerms(err error, d apiv1.PoolDefinition) error {
 		name = "products." + product + "." + name
 	}
 	return wrong(name, "A pool can only be stricter than its contract. For %s, the contract allows %s.",
-		product, noun.Spoken(facts["allowed"].String()))
+		product, humanize.CodeToWords(facts["allowed"].String()))
 }

@@ -31,7 +31,7 @@ func TestPoolFormFollows(t *testing.T) {
 				answers(200, fmt.Sprintf(stored, x.followed))(w, r)
 				return
 			}
-			sent = fmt.Sprint(d.Size, noun.Follows(d))
+			sent = fmt.Sprint(d.Size, noun.FollowsContracts(d))
 			const changed = `{"pool":{"definition":{"size":8,"follow":true}},"warnings":[%q]}`
 			answers(200, fmt.Sprintf(changed, "It no longer follows. Run `licet`."))(w, r)
 		}

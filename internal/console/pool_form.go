@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/pooldef"
 )
 
@@ -25,7 +26,7 @@ func createPool(v *visit) (*form, error) {
 	d := &defaults
 	d.Contract, d.Site = c.ID, v.who.Site
 	f := &form{Title: "Create a pool", Verb: "Create the pool", Back: "/pools"}
-	f.Lead = noun.Joined(" ", "The pool gets its seats from contract "+c.ID+" and is active immediately.",
+	f.Lead = humanize.JoinNonEmpty(" ", "The pool gets its seats from contract "+c.ID+" and is active immediately.",
 		either(v.hosted(), "", gracePeriodWords(d.RideOut)))
 	f.name("name", "Name", &d.Name).about(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
 	in := v.poolFields(f, c, d)
@@ -36,20 +37,20 @@ func createPool(v *visit) (*form, error) {
 			return nil
 		}
 		return in.mistakes(func(dry context.Context, d apiv1.PoolDefinition) error {
-			d, err := pooldef.Fit(v.ctx, v.api, d)
+			d, err := pooldef.FillSizeAndCaps(v.ctx, v.api, d)
 			if err != nil {
 				return err
 			}
 			a, err := v.api.CreatePool(dry, d)
 			if err == nil {
-				losses = noun.Losses(a.Value.Losses)
+				losses = noun.DescribeLosses(a.Value.Losses)
 			}
 			return beyondTerms(err, d)
 		})
 	}
 	f.try = func(context.Context) ([]string, error) { return losses, nil }
 	f.do = func(ctx context.Context) (string, error) {
-		fitted, err := pooldef.Fit(v.ctx, v.api, *d)
+		fitted, err := pooldef.FillSizeAndCaps(v.ctx, v.api, *d)
 		if err != nil {
 			return "", err
 		}
@@ -132,7 +133,7 @@ func changePool(v *visit) (*form, error) {
 	f := &form{Title: "Edit pool " + x.Definition.Name, Back: address("pools", x.Definition.Name, "settings")}
 	in := v.poolFields(f, c, &x.Definition)
 	f.check = in.contradictions
-	fixed := noun.Fixed(x.Definition)
+	fixed := noun.IsFixed(x.Definition)
 	if v.may(roles.MayAdminister) {
 		f.tick("fixed", "Only operators may change the size and expiry date", &fixed)
 	} else if fixed {
@@ -141,7 +142,7 @@ func changePool(v *visit) (*form, error) {
 	}
 	return v.replacing(f, x, func() error {
 		// Saying it needs the newest rules, and would close the way back from an upgrade.
-		if fixed != noun.Fixed(x.Definition) {
+		if fixed != noun.IsFixed(x.Definition) {
 			x.Definition.Fixed = &fixed
 		}
 		return nil
@@ -166,7 +167,7 @@ func (v *visit) replacing(f *form, x *apiv1.Pool, collect func() error) *form {
 			return nil, beyondTerms(err, x.Definition)
 		}
 		excluded := affected(a.Value, "The new rules would no longer allow")
-		return slices.Concat(followEffects(x.Definition, a.Value), noun.Losses(a.Value.Losses), excluded), nil
+		return slices.Concat(followEffects(x.Definition, a.Value), noun.DescribeLosses(a.Value.Losses), excluded), nil
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := f.try(ctx)
@@ -177,9 +178,9 @@ func (v *visit) replacing(f *form, x *apiv1.Pool, collect func() error) *form {
 
 // followEffects returns the size that a pool gets by following its contracts, or the warning that it no longer does.
 func followEffects(sent apiv1.PoolDefinition, x apiv1.PoolChange) []string {
-	if d := x.Pool.Definition; sent.Size == 0 && noun.Follows(d) {
-		size := noun.Count(d.Size, noun.Measure(x.Pool))
-		return []string{"The pool will have " + size + " of " + noun.Some(sorted(d.Products)) + "."}
+	if d := x.Pool.Definition; sent.Size == 0 && noun.FollowsContracts(d) {
+		size := humanize.Plural(d.Size, noun.UnitName(x.Pool))
+		return []string{"The pool will have " + size + " of " + humanize.AbbreviateList(sorted(d.Products)) + "."}
 	}
 	return withoutCommands(x.Warnings)
 }

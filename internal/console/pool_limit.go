@@ -11,10 +11,10 @@ import (
 
 func (v *visit) limitTable(p *page, pool apiv1.Pool) {
 	here := address("pools", pool.Definition.Name, "limit")
-	s := p.table("Limits", "There are no limits, so one user can check out all seats.", noun.SeatLimits.Titles("")...)
+	s := p.table("Limits", "There are no limits, so one user can check out all seats.", noun.SeatLimitColumns.Titles("")...)
 	s.Actions = v.offer(roles.MayManagePools, link{Text: "Add a limit", To: here})
 	for _, x := range noun.LimitsOf(pool) {
-		v.add(s, noun.SeatLimits.Values(x,
+		v.add(s, noun.SeatLimitColumns.Values(x,
 			v.offer(roles.MayManagePools, link{Text: "Edit", To: here + asking("name", x.Name), Of: x.Name})))
 	}
 }
@@ -40,7 +40,7 @@ func changeLimit(v *visit) (*form, error) {
 		Back:  address("pools", d.Name, "access"),
 	}
 	f.name("name", "Limit name", &limit.Name)
-	number(f, "seats", "Maximum "+noun.Measure(*x)+"s", &limit.Seats).required().
+	number(f, "seats", "Maximum "+noun.UnitName(*x)+"s", &limit.Seats).required().
 		hint(either(i >= 0, "Enter 0 to remove the limit.", ""))
 	f.choice("product", "Product", &product, append([]string{allProducts}, sorted(d.Products)...)...)
 	f.choice("each", "Counted per", &each, seats.EachPerson, seats.EachMachine, seats.EachGroup, together)
@@ -72,7 +72,7 @@ func changeTrust(v *visit) (*form, error) {
 		return nil, err
 	}
 	d := &x.Definition
-	trusts := noun.TrustsCaller(x.Definition)
+	trusts := noun.TrustsClientGroups(x.Definition)
 	f := &form{Title: "Logins and groups in pool " + d.Name, Back: address("pools", d.Name, "access")}
 	f.line("login_domain", "Login domain", &d.LoginDomain).
 		hint("With acme.example, the login ann counts as ann@acme.example. " +

@@ -10,10 +10,11 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // ownSeats returns the seats of a resource pool, with their leases.
-func (v *visit) ownSeats(d apiv1.PoolDefinition) ([]noun.OwnSeat, error) {
+func (v *visit) ownSeats(d apiv1.PoolDefinition) ([]noun.Resource, error) {
 	var leases []apiv1.Lease
 	for page := (client.LeasePage{Pool: d.Name, Limit: seats.MaxListedSeats}); ; {
 		a, err := v.api.Leases(v.ctx, page, local)
@@ -23,7 +24,7 @@ func (v *visit) ownSeats(d apiv1.PoolDefinition) ([]noun.OwnSeat, error) {
 		leases = append(leases, a.Value.Leases...)
 		page.After = a.Value.Next
 		if page.After == 0 {
-			return noun.OwnSeatsOf(d, leases), nil
+			return noun.ResourcesOf(d, leases), nil
 		}
 	}
 }
@@ -31,13 +32,13 @@ func (v *visit) ownSeats(d apiv1.PoolDefinition) ([]noun.OwnSeat, error) {
 // ownSeatTable shows which job has each of a pool's resources, and which are out of service (rules V6, V7).
 func (v *visit) ownSeatTable(p *page, pool apiv1.Pool) {
 	d := pool.Definition
-	if !noun.HasOwnSeats(pool) || d.Size > seats.MaxListedSeats {
+	if !noun.HasResources(pool) || d.Size > seats.MaxListedSeats {
 		return
 	}
-	s := p.table("Resources", "", noun.OwnSeats.Titles("")...)
+	s := p.table("Resources", "", noun.ResourceColumns.Titles("")...)
 	list(v, s, "own", pageRows, func(after uint64, limit int) (next uint64, err error) {
 		all, err := v.ownSeats(d)
-		all = slices.DeleteFunc(all, func(x noun.OwnSeat) bool { return uint64(x.Number) <= after })
+		all = slices.DeleteFunc(all, func(x noun.Resource) bool { return uint64(x.Number) <= after })
 		if len(all) > limit {
 			all, next = all[:limit], uint64(all[limit-1].Number)
 		}
@@ -52,14 +53,14 @@ func (v *visit) ownSeatTable(p *page, pool apiv1.Pool) {
 			if x.Removed {
 				links = nil
 			}
-			v.add(s, noun.OwnSeats.Values(x, links))
+			v.add(s, noun.ResourceColumns.Values(x, links))
 		}
 		return next, err
 	})
 }
 
 // serviceForm is a form that gives the seat in the query a reason to be out of service, or an empty one.
-func (v *visit) serviceForm(title, verb string, reason *string) (f *form, seat noun.OwnSeat, err error) {
+func (v *visit) serviceForm(title, verb string, reason *string) (f *form, seat noun.Resource, err error) {
 	x, err := v.pool()
 	if err != nil {
 		return nil, seat, err
@@ -69,8 +70,8 @@ func (v *visit) serviceForm(title, verb string, reason *string) (f *form, seat n
 	if err != nil {
 		return nil, seat, err
 	}
-	i := slices.IndexFunc(all, func(x noun.OwnSeat) bool { return x.Is(v.query.Get("seat")) })
-	if i < 0 || !noun.HasOwnSeats(*x) {
+	i := slices.IndexFunc(all, func(x noun.Resource) bool { return x.HasNameOrNumber(v.query.Get("seat")) })
+	if i < 0 || !noun.HasResources(*x) {
 		return nil, seat, &client.Error{
 			Code:   apiv1.CodeSeatNotFound,
 			Status: http.StatusNotFound,
@@ -78,7 +79,7 @@ func (v *visit) serviceForm(title, verb string, reason *string) (f *form, seat n
 			Next:   "The pool's page shows its seats.",
 		}
 	}
-	d.Seats = noun.AllSeats(*d)
+	d.Seats = noun.DefinedResources(*d)
 	d.Seats[i].OutOfService = reason
 	f = &form{Title: fmt.Sprintf(title, all[i].Title()), Back: address("pools", d.Name), atOnce: true}
 	f = v.replacing(f, x, func() error { return nil })
@@ -89,7 +90,7 @@ func (v *visit) serviceForm(title, verb string, reason *string) (f *form, seat n
 func enableSeat(v *visit) (*form, error) {
 	f, seat, err := v.serviceForm("Return seat %s to service?", "Return to service", new(""))
 	if err == nil {
-		f.Lead = noun.Joined(": ", "The seat was taken out of service", seat.Reason())
+		f.Lead = humanize.JoinNonEmpty(": ", "The seat was taken out of service", seat.Reason())
 	}
 	return f, err
 }

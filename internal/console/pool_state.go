@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // trouble is "fail" for an active pool that denies requests although some of its seats are free. It is "warn" for a
@@ -28,7 +29,7 @@ func trouble(x apiv1.Pool) (level string) {
 
 // busy reports whether a product has no free seat only because of other users, so that waiting helps.
 func busy(p noun.PoolProduct) bool {
-	return noun.Taken(p.ProductUse) || p.NoneFree == "reserved" || p.NoneFree == "queue"
+	return noun.IsFull(p.ProductUse) || p.NoneFree == "reserved" || p.NoneFree == "queue"
 }
 
 // allReserved reports whether a product is meant only for those who have a reservation.
@@ -94,7 +95,7 @@ func poolRoom(x apiv1.Pool) (state badge, why string) {
 // denialReasons shortens a pool's first few refusals to what its badge doesn't say.
 func denialReasons(x apiv1.Pool) string {
 	const few = 3
-	all := noun.Refusals(x)
+	all := noun.DenialReasons(x)
 	reasons := all[:min(len(all), few)]
 	for i, words := range reasons {
 		for _, prefix := range []string{"is full", "can't grant seats:", "has ", ":", " "} {
@@ -102,5 +103,5 @@ func denialReasons(x apiv1.Pool) string {
 		}
 		reasons[i] = words
 	}
-	return noun.Joined("; ", append(reasons, either(len(all) > few, "and so on", ""))...)
+	return humanize.JoinNonEmpty("; ", append(reasons, either(len(all) > few, "and so on", ""))...)
 }

@@ -12,7 +12,9 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/chart"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
 )
 
 // poolView makes a page out of a function that fills one tab of the pool in the path.
@@ -46,7 +48,7 @@ func (v *visit) poolLead(x *apiv1.Pool) string {
 	if x.Watch != nil {
 		from = v.watched(x.Watch)
 	}
-	return fmt.Sprintf("%d of %s in use, %s. %s", x.Use.Used, noun.Count(noun.Has(*x), noun.Measure(*x)), from, d.Note)
+	return fmt.Sprintf("%d of %s in use, %s. %s", x.Use.Used, humanize.Plural(noun.PoolCapacity(*x), noun.UnitName(*x)), from, d.Note)
 }
 
 func (v *visit) poolSeats(p *page, x *apiv1.Pool) error {
@@ -70,9 +72,9 @@ func (v *visit) poolSeats(p *page, x *apiv1.Pool) error {
 	if v.may(roles.MayReadUse) {
 		v.useTables(p, *x)
 	}
-	s := p.table("Products", "", noun.PoolProducts.Titles()...)
+	s := p.table("Products", "", noun.PoolProductColumns.Titles()...)
 	for _, product := range noun.ProductsOf(*x) {
-		v.add(s, noun.PoolProducts.Values(product)).To = v.productLink(product.Name).To
+		v.add(s, noun.PoolProductColumns.Values(product)).To = v.productLink(product.Name).To
 	}
 	return nil
 }
@@ -92,7 +94,7 @@ func (v *visit) useTables(p *page, x apiv1.Pool) {
 func (v *visit) poolUsage(p *page, x *apiv1.Pool) error {
 	name := x.Definition.Name
 	of := asking("pool", x.Definition.Name)
-	r := &reading{visit: v, Span: report.Span{Pool: name, From: v.chartBegins()}}
+	r := &reading{visit: v, Span: core.Span{Pool: name, From: v.chartBegins()}}
 	s := p.table(fmt.Sprintf("Usage in the last %d days", chartDays), "No usage was recorded in this period.")
 	s.Actions = append([]link{
 		{Text: "Choose another period", To: "/reports/usage" + of},
@@ -108,11 +110,11 @@ func (v *visit) poolUsage(p *page, x *apiv1.Pool) error {
 		peak, denials = max(peak, hour.Peak), denials+hour.Denials
 	}
 	s.Footnote = noted(r.notes)
-	s.Figure = chart.Timeline(a.Points, v.zone, noun.Measure(*x))
-	s.Figures = []keyFigure{counted(peak, noun.Measure(*x), "at peak", ""), counted(denials, "denial", "", "")}
+	s.Figure = chart.Timeline(a.Points, v.zone, noun.UnitName(*x))
+	s.Figures = []keyFigure{counted(peak, noun.UnitName(*x), "at peak", ""), counted(denials, "denial", "", "")}
 	s = p.table("Weekly pattern", "No usage was recorded in this period.")
 	if a, err := r.ask(report.Question{Kind: "week", Zone: v.zone}); !s.failed(err) {
-		s.Figure = chart.Week(a.Week, noun.Measure(*x))
+		s.Figure = chart.Week(a.Week, noun.UnitName(*x))
 	}
 	return nil
 }
@@ -144,7 +146,7 @@ func (v *visit) poolSettings(p *page, x *apiv1.Pool) error {
 			p.Sections = append(p.Sections, s)
 		}
 	}
-	if noun.Fixed(x.Definition) {
+	if noun.IsFixed(x.Definition) {
 		p.Sections[0].fact("Only operators may change the size and expiry date", "yes")
 	}
 	v.supply(p, x)
@@ -170,7 +172,7 @@ func (v *visit) closingTable(p *page, x *apiv1.Pool) {
 	case apiv1.PoolStateInactive:
 		offer(roles.MayManagePools, "Activate", "/start", "Grant seats again.")
 	}
-	offer(either(noun.Fixed(x.Definition), roles.MayAdminister, roles.MayManagePools),
+	offer(either(noun.IsFixed(x.Definition), roles.MayAdminister, roles.MayManagePools),
 		"Delete", "/delete", "End all leases, and delete the pool permanently.")
 	if len(s.Rows) == 0 {
 		s.Empty = "Only an operator can delete this pool."

@@ -11,7 +11,8 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/report/recommend"
 )
 
 // product is what a visitor may know of one vendor's product. The API has no such thing: it is put
@@ -26,7 +27,7 @@ type product struct {
 	// contracts are those that have not ended.
 	contracts []apiv1.Contract
 	pools     []apiv1.Pool
-	verdict   *report.Verdict
+	verdict   *recommend.Recommendation
 	// actions go below the table of its pools.
 	actions []link
 }
@@ -60,7 +61,7 @@ func (x *product) bought(v *visit) (all, unpooled uint64) {
 }
 
 // use adds up the pools. Shared ones may together be larger than what was bought.
-func (x *product) use(v *visit) (use noun.Use, waiting uint64) {
+func (x *product) use(v *visit) (use noun.Usage, waiting uint64) {
 	for _, pool := range x.pools {
 		now := useIn(pool, x.name)
 		use.Used = use.Used + now.Used
@@ -74,7 +75,7 @@ func (x *product) use(v *visit) (use noun.Use, waiting uint64) {
 
 // poolUse is the present state of a product in a pool.
 type poolUse struct {
-	noun.Use
+	noun.Usage
 	waiting    uint64
 	free, none string
 }
@@ -82,11 +83,11 @@ type poolUse struct {
 func useIn(x apiv1.Pool, product string) poolUse {
 	for _, p := range noun.ProductsOf(x) {
 		if p.Name == product {
-			free := noun.Count(*cmp.Or(p.Free, new(uint64)), "seat")
-			return poolUse{noun.Use{Used: p.Used, Size: p.Has()}, p.Waiting, free, noun.WhyNoneFree(p.ProductUse)}
+			free := humanize.Plural(*cmp.Or(p.Free, new(uint64)), "seat")
+			return poolUse{noun.Usage{Used: p.Used, Size: p.CurrentCapacity()}, p.Waiting, free, noun.NoneFreeReason(p.ProductUse)}
 		}
 	}
-	return poolUse{noun.Use{Used: x.Use.Used, Size: noun.Has(x)}, x.Use.Waiting, noun.FreeOf(x), noun.WhyPoolGivesNone(x)}
+	return poolUse{noun.Usage{Used: x.Use.Used, Size: noun.PoolCapacity(x)}, x.Use.Waiting, noun.FormatFreeSeats(x), noun.PoolNoneFreeReason(x)}
 }
 
 // catalogue collects the products of one name, or all of them.
@@ -134,9 +135,9 @@ func decisionsFirst(all []*product) {
 	if len(all) <= fewPools {
 		return
 	}
-	undecided := &report.Verdict{Advice: report.TooEarly}
+	undecided := &recommend.Recommendation{Advice: recommend.TooEarly}
 	slices.SortStableFunc(all, func(a, b *product) int {
-		return report.ByUrgency(cmp.Or(a.verdict, undecided), cmp.Or(b.verdict, undecided))
+		return recommend.ByUrgency(cmp.Or(a.verdict, undecided), cmp.Or(b.verdict, undecided))
 	})
 }
 
@@ -159,7 +160,7 @@ func (c *catalogue) addPool(pool apiv1.Pool) {
 
 // addVerdict gives a verdict to the products of its pools. If the visitor may list no pools, it is
 // all that they learn of a product.
-func (c *catalogue) addVerdict(verdict *report.Verdict, listed bool) {
+func (c *catalogue) addVerdict(verdict *recommend.Recommendation, listed bool) {
 	if !listed {
 		x := c.of(cmp.Or(c.only, verdict.Product), cmp.Or(verdict.Vendor, contracts.FirstVendor))
 		x.verdict = verdict
@@ -167,7 +168,7 @@ func (c *catalogue) addVerdict(verdict *report.Verdict, listed bool) {
 		return
 	}
 	judged := func(pool apiv1.Pool) bool {
-		return slices.ContainsFunc(verdict.Pools, func(p report.PoolVerdict) bool { return p.Pool == pool.Definition.Name })
+		return slices.ContainsFunc(verdict.Pools, func(p recommend.PoolResult) bool { return p.Pool == pool.Definition.Name })
 	}
 	for _, x := range c.all {
 		if x.line() == verdict.Product && slices.ContainsFunc(x.pools, judged) {
@@ -177,7 +178,7 @@ func (c *catalogue) addVerdict(verdict *report.Verdict, listed bool) {
 }
 
 // catalogue returns the products of a name, or all if it is empty. judge gives their verdicts.
-func (v *visit) catalogue(name string, judge func() []report.Verdict) ([]*product, error) {
+func (v *visit) catalogue(name string, judge func() []recommend.Recommendation) ([]*product, error) {
 	c := &catalogue{only: name, all: map[[2]string]*product{}, vendors: map[string]string{}}
 	readable, err := v.allContracts()
 	if err != nil {
@@ -244,7 +245,7 @@ func productsPage(v *visit) (*page, error) {
 		Title: "Products",
 		Lead:  "The seats that you own, how many are in use, and whether they were enough over the last 12 months.",
 	}
-	all, err := v.catalogue("", func() []report.Verdict { return v.keptVerdicts(p, "", true) })
+	all, err := v.catalogue("", func() []recommend.Recommendation { return v.keptVerdicts(p, "", true) })
 	if err != nil {
 		return nil, err
 	}
@@ -270,7 +271,7 @@ func (v *visit) productTable(p *page, all []*product) *section {
 		level, advice := x.advice()
 		row := []any{
 			cell{Text: x.name, To: x.address()},
-			cell{Text: noun.Joined(". ", advice, x.tradeOff()), Level: either(level == "ok", "", level)},
+			cell{Text: humanize.JoinNonEmpty(". ", advice, x.tradeOff()), Level: either(level == "ok", "", level)},
 			cell{Text: x.amount(), Number: true},
 			"",
 		}
@@ -302,7 +303,7 @@ func productPage(v *visit) (*page, error) {
 		}
 		return p, nil
 	}
-	all, err := v.catalogue(name, func() []report.Verdict { return v.keptVerdicts(p, name, true) })
+	all, err := v.catalogue(name, func() []recommend.Recommendation { return v.keptVerdicts(p, name, true) })
 	if err != nil {
 		return nil, err
 	}
@@ -321,7 +322,7 @@ func productPage(v *visit) (*page, error) {
 }
 
 func (v *visit) showProduct(p *page, x *product) (*page, error) {
-	p.Title, p.Lead = noun.Joined(" from ", x.name, either(x.shared, x.maker(), "")), v.productTerms(x)
+	p.Title, p.Lead = humanize.JoinNonEmpty(" from ", x.name, either(x.shared, x.maker(), "")), v.productTerms(x)
 	v.judge(p, x)
 	noteUnits(p, x)
 	if use, _ := x.use(v); len(x.pools) > 0 {
@@ -346,7 +347,7 @@ func noteUnits(p *page, x *product) {
 	}
 	if x.cost > 0 {
 		text := fmt.Sprintf("A seat costs %s. The recommendation covers all products that share the units of ",
-			noun.Count(x.cost, "unit"))
+			humanize.Plural(x.cost, "unit"))
 		p.Notes = append(p.Notes, note{Level: "ok", Text: text, Parts: []link{to(x.units), {Text: "."}}})
 		return
 	}
@@ -373,11 +374,11 @@ func (v *visit) productTerms(x *product) string {
 	var words []string
 	if bought, _ := x.bought(v); bought > 0 {
 		vendor := either(x.vendor == contracts.FirstVendor, "", x.maker())
-		words = append(words, noun.Joined(" from ", "You have "+noun.Count(bought, x.measure()), vendor)+".")
+		words = append(words, humanize.JoinNonEmpty(" from ", "You have "+humanize.Plural(bought, x.measure()), vendor)+".")
 	}
 	if len(x.contracts) > 0 {
 		first := slices.MinFunc(x.contracts, func(a, b apiv1.Contract) int { return a.Expiry.Compare(b.Expiry) })
-		words = append(words, fmt.Sprintf("Contract %s runs until %s.", first.ID, noun.WithGrace(first.Expiry, first.Ends)))
+		words = append(words, fmt.Sprintf("Contract %s runs until %s.", first.ID, humanize.LastDayWithGrace(first.Expiry, first.Ends)))
 	}
 	for _, pool := range x.pools {
 		if pool.Watch != nil {
@@ -399,9 +400,9 @@ func (v *visit) productPools(p *page, x *product, full map[string]int) {
 	for _, pool := range x.pools {
 		name, now := pool.Definition.Name, useIn(pool, x.name)
 		free := either(now.none == "", now.free, "none: "+now.none)
-		queued := either(now.waiting > 0, noun.Count(now.waiting, "request")+" waiting", "")
-		gives := noun.Joined("; ", free, queued)
-		row := []any{cell{Text: name, To: address("pools", name)}, now.Use, gives, full[name]}
+		queued := either(now.waiting > 0, humanize.Plural(now.waiting, "request")+" waiting", "")
+		gives := humanize.JoinNonEmpty("; ", free, queued)
+		row := []any{cell{Text: name, To: address("pools", name)}, now.Usage, gives, full[name]}
 		s.add(row[:len(s.Head)]...)
 	}
 	if len(x.pools) == 0 {
@@ -411,7 +412,7 @@ func (v *visit) productPools(p *page, x *product, full map[string]int) {
 	}
 	if _, unpooled := x.bought(v); unpooled > 0 {
 		s.Lead = fmt.Sprintf("%s %s not allocated to any pool.",
-			noun.Count(unpooled, x.measure()), either(unpooled == 1, "is", "are"))
+			humanize.Plural(unpooled, x.measure()), either(unpooled == 1, "is", "are"))
 	}
 	s.Half = true
 	s.Actions = x.actions

@@ -12,9 +12,13 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/chart"
-	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // fewRows is how many rows a table has on a product's page.
@@ -33,7 +37,7 @@ func (v *visit) periods() []period {
 	}
 	last := date(0, month-1, 1).Format("January 2006")
 	return []period{
-		{key: "year", option: "Last 12 months", words: "in the last 12 months", from: report.YearBefore(v.now)},
+		{key: "year", option: "Last 12 months", words: "in the last 12 months", from: core.YearBefore(v.now)},
 		{key: "30-days", option: "Last 30 days", words: "in the last 30 days", from: date(0, month, today-29)},
 		{key: "week", option: "Last 7 days", words: "in the last 7 days", from: date(0, month, today-6)},
 		{key: "today", option: "Today", words: "today", from: date(0, month, today)},
@@ -134,9 +138,9 @@ func (h *history) caveats() string {
 }
 
 func (h *history) timeline() *section {
-	s := h.page.table(noun.Joined(" ", "Usage", either(h.Pool == "", "", "of "+h.Pool), h.period.words),
+	s := h.page.table(humanize.JoinNonEmpty(" ", "Usage", either(h.Pool == "", "", "of "+h.Pool), h.period.words),
 		"No usage was recorded in this period.")
-	a, err := h.ask(report.Question{Kind: "usage", By: "hour", Per: string(report.Total)})
+	a, err := h.ask(report.Question{Kind: "usage", By: "hour", Per: string(stats.Total)})
 	if s.failed(err) || len(a.Points) == 0 {
 		return s
 	}
@@ -155,14 +159,14 @@ func (h *history) timeline() *section {
 	}
 	// The sum can have seats to spare while one pool denies checkouts, which seems to contradict the recommendation.
 	if short := h.neediest(); short != "" && h.Pool == "" && len(h.verdict.Pools) > 1 {
-		s.Lead = noun.Joined(" ", "The chart shows all pools combined. The shortage is in "+short+".", s.Lead)
+		s.Lead = humanize.JoinNonEmpty(" ", "The chart shows all pools combined. The shortage is in "+short+".", s.Lead)
 		if h.page.Filter != nil {
 			s.Actions = []link{{Text: "Show only " + short, To: h.with("pool", short)}}
 		}
 	}
 	s.Footnote = h.caveats()
 	s.Figure = chart.Timeline(a.Points, h.zone, h.measure())
-	h.page.figure(fmt.Sprint(peak), noun.Joined(" ", "at peak", either(h.Pool == "", "", "in "+h.Pool), h.period.words))
+	h.page.figure(fmt.Sprint(peak), humanize.JoinNonEmpty(" ", "at peak", either(h.Pool == "", "", "in "+h.Pool), h.period.words))
 	return s
 }
 
@@ -170,7 +174,7 @@ func (h *history) timeline() *section {
 func (h *history) fullDays() map[string]int {
 	full := map[string]int{}
 	r := h.reading
-	verdicts := []report.Verdict{*cmp.Or(h.verdict, new(report.Verdict))}
+	verdicts := []recommend.Recommendation{*cmp.Or(h.verdict, new(recommend.Recommendation))}
 	r.Pool = ""
 	if h.period.key != "year" {
 		a, _ := r.ask(report.Question{Kind: "verdict"}) // the page then lacks the column
@@ -193,7 +197,7 @@ func (h *history) curve() {
 		}
 		s := h.page.table("Simulated sizes of "+pool.Pool+", in "+h.measure()+"s",
 			"", "Size", "Unserved requests", "Hours that users wait", "Average job wait in minutes", "Note")
-		s.Lead = reportnoun.Aim(h.verdict.Target)
+		s.Lead = reportnoun.DescribeTarget(h.verdict.Target)
 		s.Half = true
 		s.Ordered = true
 		for _, x := range pool.Trial.Curve {
@@ -215,7 +219,7 @@ func (h *history) week() {
 	if h.verdict != nil && len(h.verdict.Pools) > 1 {
 		r.Pool = cmp.Or(r.Pool, h.neediest())
 	}
-	s := h.page.table(noun.Joined(" in ", "Weekly pattern", r.Pool), "No usage was recorded in this period.")
+	s := h.page.table(humanize.JoinNonEmpty(" in ", "Weekly pattern", r.Pool), "No usage was recorded in this period.")
 	s.Half = true
 	if a, err := r.ask(report.Question{Kind: "week", Zone: h.zone}); !s.failed(err) {
 		s.Figure = chart.Week(a.Week, h.measure())
@@ -236,7 +240,7 @@ func (h *history) refusals() (*section, error) {
 		return s, err
 	}
 	// A person's most frequent reason comes first.
-	var people []report.DenialCount
+	var people []replay.DenialCount
 	var missed uint64
 	for _, x := range a.Denials {
 		missed += either(x.Scarce, x.True, 0)
@@ -247,12 +251,12 @@ func (h *history) refusals() (*section, error) {
 			people = append(people, *x)
 		}
 	}
-	slices.SortStableFunc(people, func(a, b report.DenialCount) int {
+	slices.SortStableFunc(people, func(a, b replay.DenialCount) int {
 		return cmp.Or(cmp.Compare(b.True, a.True), cmp.Compare(b.Requests, a.Requests))
 	})
 	for _, x := range people {
-		reason := either(x.Reason == report.Queueing, "had to wait", noun.Spoken(x.Reason))
-		s.add(h.reported(x.Of), x.True, x.Requests, noun.Joined(": see the pool's ", reason, noun.Spoken(x.Setting)))
+		reason := either(x.Reason == replay.Queueing, "had to wait", humanize.CodeToWords(x.Reason))
+		s.add(h.reported(x.Of), x.True, x.Requests, humanize.JoinNonEmpty(": see the pool's ", reason, humanize.CodeToWords(x.Setting)))
 	}
 	if len(people) > 0 {
 		s.Lead = "True denials are requests that got no seat within ten minutes. " +
@@ -300,7 +304,7 @@ func (h *history) seatHours() (*section, error) {
 		}
 		// The longest bar stays short of full, which would look like a shortage.
 		share := cell{Text: fmt.Sprintf("%.1f %%", 100*sums[name]/all), Used: uint64(math.Round(99 * sums[name] / most)), Size: 100}
-		cost := cell{Text: report.Money(amounts[name], a.Currency), Number: true}
+		cost := cell{Text: recommend.Money(amounts[name], a.Currency), Number: true}
 		if h.query.Has("download") {
 			cost.Text = fmt.Sprintf("%.2f", amounts[name])
 		}

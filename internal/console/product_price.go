@@ -29,7 +29,7 @@ func setPrice(v *visit) (*form, error) {
 	f.line("price", "Price per seat or unit per year, in "+settings.Value.Currency, &typed).
 		hint("Leave empty for no price. You can change the currency in the cluster's settings.")
 	f.do = func(ctx context.Context) (_ string, err error) {
-		if change.Cents, err = reportnoun.Cents(cmp.Or(typed, "0")); err != nil {
+		if change.Cents, err = reportnoun.ParseCents(cmp.Or(typed, "0")); err != nil {
 			return "", wrong("price", "%s.", err)
 		}
 		_, err = v.api.PutPrice(ctx, name, change)

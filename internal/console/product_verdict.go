@@ -16,7 +16,8 @@ import (
 	"github.com/licet/licet/internal/display/chart"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
-	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/system/lazy"
 )
 
@@ -41,19 +42,19 @@ func (x *product) action() (level, words string) {
 	switch verdict := x.verdict; {
 	case verdict == nil:
 		return "", either(len(x.pools) == 0, "Not in any pool", "")
-	case verdict.Advice == report.Move:
+	case verdict.Advice == recommend.Move:
 		return "warn", x.moving() + either(verdict.Drop > 0, fmt.Sprint(", and drop ", verdict.Drop), "")
-	case verdict.Advice == report.Buy && len(verdict.Moves) > 0:
+	case verdict.Advice == recommend.Buy && len(verdict.Moves) > 0:
 		return "fail", fmt.Sprintf("%s, and buy %d more", x.moving(), verdict.Buy)
-	case verdict.Advice == report.Buy:
-		return "fail", "Buy " + noun.Count(verdict.Buy, "more "+x.measure())
-	case verdict.Advice == report.HardlyUsed, verdict.Advice == report.Drop:
-		return "", "You could drop " + noun.Count(verdict.Drop, x.measure())
-	case verdict.Advice == report.Keep && x.judgedByPolling():
+	case verdict.Advice == recommend.Buy:
+		return "fail", "Buy " + humanize.Plural(verdict.Buy, "more "+x.measure())
+	case verdict.Advice == recommend.HardlyUsed, verdict.Advice == recommend.Drop:
+		return "", "You could drop " + humanize.Plural(verdict.Drop, x.measure())
+	case verdict.Advice == recommend.Keep && x.judgedByPolling():
 		return "", "No shortage was seen"
-	case verdict.Advice == report.Keep:
+	case verdict.Advice == recommend.Keep:
 		return "ok", "You have enough " + x.measure() + "s"
-	case verdict.Advice == report.TooEarly:
+	case verdict.Advice == recommend.TooEarly:
 		return "", "It is too early for a recommendation"
 	case x.neediest() != "":
 		return "warn", "Allocate more of your " + x.measure() + "s to " + x.neediest()
@@ -64,7 +65,7 @@ func (x *product) action() (level, words string) {
 }
 
 func (x *product) judgedByPolling() bool {
-	return slices.ContainsFunc(x.verdict.Pools, report.PoolVerdict.Polled)
+	return slices.ContainsFunc(x.verdict.Pools, recommend.PoolResult.Polled)
 }
 
 // amount says what the advice costs or saves in a year. Of products that share units, the one that grants them has it.
@@ -81,20 +82,20 @@ func (x *product) tradeOff() string {
 	if x.verdict == nil || x.verdict.Product != x.name {
 		return ""
 	}
-	return report.TradeOff(*x.verdict)
+	return recommend.TradeOff(*x.verdict)
 }
 
 // noteBusyNow explains why more seats can be in use than the recommendation keeps.
 func (x *product) noteBusyNow(p *page, used uint64) {
 	if x.verdict != nil && x.verdict.Product == x.name && x.verdict.Drop > 0 && used > x.verdict.Needed() {
 		p.note("warn", nil, "Current usage (%d) is above the recommended %s. Some requests would have to wait "+
-			"at times like this, which your target allows.", used, noun.Count(x.verdict.Needed(), x.measure()))
+			"at times like this, which your target allows.", used, humanize.Plural(x.verdict.Needed(), x.measure()))
 	}
 }
 
 // curves draws the verdict's curve of one pool, or of the first few, and returns those pools.
-func (x *product) curves(p *page, only string) (drawn []report.PoolVerdict) {
-	for _, pool := range cmp.Or(x.verdict, new(report.Verdict)).Pools {
+func (x *product) curves(p *page, only string) (drawn []recommend.PoolResult) {
+	for _, pool := range cmp.Or(x.verdict, new(recommend.Recommendation)).Pools {
 		if pool.Trial != nil && cmp.Or(only, pool.Pool) == pool.Pool && (len(drawn) < fewRows || pool.More > 0) {
 			s := p.table("How many "+x.measure()+"s "+pool.Pool+" needs", "")
 			s.Lead, s.Half, s.Figure = reportnoun.PoolSentence(pool), true, chart.Curve(pool, x.verdict.Target, x.measure())
@@ -107,7 +108,7 @@ func (x *product) curves(p *page, only string) (drawn []report.PoolVerdict) {
 // reasons is the recommendation in full.
 func (x *product) reasons() string {
 	v := x.verdict
-	return spokenDates(v.Sentence+" "+v.Why) + either(v.Advice == report.TooEarly, "", " Certainty: "+v.Sure+".")
+	return spokenDates(v.Sentence+" "+v.Why) + either(v.Advice == recommend.TooEarly, "", " Certainty: "+v.Sure+".")
 }
 
 // moving says what the verdict moves, and where. People call a pool by its site, if that has no other.
@@ -120,7 +121,7 @@ func (x *product) moving() string {
 	}
 	var names []string
 	for _, pool := range x.verdict.Pools {
-		beside := func(p report.PoolVerdict) bool { return p.Site == pool.Site && p.Pool != pool.Pool }
+		beside := func(p recommend.PoolResult) bool { return p.Site == pool.Site && p.Pool != pool.Pool }
 		switch {
 		case !to[pool.Pool]:
 		case pool.Site == "" || slices.ContainsFunc(x.verdict.Pools, beside):
@@ -129,8 +130,8 @@ func (x *product) moving() string {
 			names = append(names, strings.TrimSuffix(sentence(pool.Site), "."))
 		}
 	}
-	destination := either(len(names) > 2, noun.Count(len(names), "pool"), strings.Join(names, " and "))
-	return fmt.Sprintf("Move %s to %s", noun.Count(seats, x.measure()), destination)
+	destination := either(len(names) > 2, humanize.Plural(len(names), "pool"), strings.Join(names, " and "))
+	return fmt.Sprintf("Move %s to %s", humanize.Plural(seats, x.measure()), destination)
 }
 
 var isoDate = lazy.Regexp(`\b\d{4}-\d\d-\d\d(T[\d:]+Z)?\b`)
@@ -170,9 +171,9 @@ func (v *visit) judge(p *page, x *product) {
 	}
 	p.Actions = v.offer(roles.MayAdminister, price)
 	if x.verdict.Price > 0 {
-		p.Lead = noun.Joined(" ", p.Lead, "A "+x.measure()+" costs "+report.Money(x.verdict.Price, x.verdict.Currency)+" a year.")
+		p.Lead = humanize.JoinNonEmpty(" ", p.Lead, "A "+x.measure()+" costs "+recommend.Money(x.verdict.Price, x.verdict.Currency)+" a year.")
 	}
-	if x.verdict.Advice == report.Move {
+	if x.verdict.Advice == recommend.Move {
 		p.Verdict.Title = fmt.Sprintf("You don't need more %ss. %s.", x.measure(), words)
 	}
 	if len(x.verdict.Moves) > 0 {
@@ -202,7 +203,7 @@ func (v *visit) askForMore(p *page, x *product) []link {
 		for _, r := range a.Value.Requests {
 			if r.State == "open" && r.Product == x.line() {
 				p.note("ok", []link{{Text: "View requests", To: "/requests"}},
-					"You have already asked the vendor for %s.", noun.Count(r.Seats, "more "+x.measure()))
+					"You have already asked the vendor for %s.", humanize.Plural(r.Seats, "more "+x.measure()))
 			}
 		}
 	}
@@ -215,7 +216,7 @@ func (x *product) neediest() string {
 	if x.verdict == nil {
 		return ""
 	}
-	pool := slices.MaxFunc(x.verdict.Pools, func(a, b report.PoolVerdict) int { return cmp.Compare(a.More, b.More) })
+	pool := slices.MaxFunc(x.verdict.Pools, func(a, b recommend.PoolResult) int { return cmp.Compare(a.More, b.More) })
 	return either(pool.More > 0, pool.Pool, "")
 }
 
@@ -292,13 +293,13 @@ func moveSeats(v *visit) (*form, error) {
 // moved says what each pool has after some moves, and had before.
 func moved(product string, moves []apiv1.SeatMove, pools []apiv1.Pool) (words []string) {
 	for _, x := range pools {
-		_, has := noun.ShareOf(x, product)
+		_, has := noun.ProductUsage(x, product)
 		had := has
 		for _, m := range moves {
 			had += either(m.From == x.Definition.Name, m.Seats, 0) - either(m.To == x.Definition.Name, m.Seats, 0)
 		}
 		words = append(words, fmt.Sprintf("Pool %s will have %s of %s instead of %d.",
-			x.Definition.Name, noun.Count(has, noun.Measure(x)), product, had))
+			x.Definition.Name, humanize.Plural(has, noun.UnitName(x)), product, had))
 	}
 	if slices.ContainsFunc(moves, func(m apiv1.SeatMove) bool { return m.From == "" }) {
 		words = append(words, "This uses seats of the contract that aren't allocated to any pool.")

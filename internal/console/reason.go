@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/system/lazy"
 )
 
@@ -103,7 +103,7 @@ func (v *visit) reason(r refusal, past bool) string {
 // retold is the API's own sentence, with dates as the console writes them.
 func (v *visit) retold(r refusal) string {
 	if r.detail == "" {
-		return cmp.Or(bareReasons[r.code], sentence(noun.Spoken(r.code)))
+		return cmp.Or(bareReasons[r.code], sentence(humanize.CodeToWords(r.code)))
 	}
 	return stampPattern().ReplaceAllStringFunc(codePattern().ReplaceAllString(r.detail, ""), func(stamp string) string {
 		t, err := time.Parse(time.RFC3339, stamp)
@@ -111,9 +111,9 @@ func (v *visit) retold(r refusal) string {
 		case err != nil:
 			return stamp
 		case r.code == apiv1.CodeContractEnded:
-			return noun.LastDay(t)
+			return humanize.LastDay(t)
 		case strings.HasPrefix(string(r.code), "contract_"), r.code == apiv1.CodeReleaseNotCovered:
-			return noun.FirstDay(t)
+			return humanize.FirstDay(t)
 		}
 		return v.moment(t)
 	})

@@ -14,7 +14,11 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
 )
 
 // ErrNoProducts says that a page for a renewal would be empty.
@@ -44,7 +48,7 @@ func Renewal(ctx context.Context, c *client.Client, of RenewalOf) ([]byte, error
 
 func renewalPage(v *visit) (*page, error) {
 	p := &page{Title: "Renewal", Filter: &form{Verb: "Show"}}
-	all, err := v.catalogue("", func() []report.Verdict { return nil })
+	all, err := v.catalogue("", func() []recommend.Recommendation { return nil })
 	withUsers, usersErr := v.userContracts()
 	if err := cmp.Or(err, usersErr); err != nil {
 		return nil, err
@@ -96,7 +100,7 @@ func (v *visit) renewal(p *page, of RenewalOf) error {
 	if err != nil {
 		return err
 	}
-	all, err := v.catalogue("", func() []report.Verdict { return a.Verdicts })
+	all, err := v.catalogue("", func() []recommend.Recommendation { return a.Verdicts })
 	all = slices.DeleteFunc(all, func(x *product) bool { return !x.isRenewedWith(of) })
 	areas, areasErr := v.renewedAreas(of)
 	if err := cmp.Or(err, areasErr); err != nil || len(all)+len(areas) == 0 {
@@ -109,19 +113,19 @@ func (v *visit) renewal(p *page, of RenewalOf) error {
 		}
 	}
 	decisionsFirst(all)
-	p.Title = noun.Joined(" of server ", noun.Joined(" of contract ", "Renewal", contract), of.Server)
+	p.Title = humanize.JoinNonEmpty(" of server ", humanize.JoinNonEmpty(" of contract ", "Renewal", contract), of.Server)
 	if len(all) == 0 {
 		renewalUsers(p, areas)
 		return nil
 	}
-	p.Title = noun.Joined(" with ", p.Title, either(vendor == "", "", all[0].maker()))
+	p.Title = humanize.JoinNonEmpty(" with ", p.Title, either(vendor == "", "", all[0].maker()))
 	if slices.ContainsFunc(a.Verdicts, lacksCurves) {
 		p.Lead = "This report came from a node with an earlier version, which doesn't recommend seats to drop. " +
 			"Generate it again after the upgrade."
 	} else if len(a.Verdicts) > 0 {
 		p.Lead = fmt.Sprintf("These recommendations are based on usage from %s to %s. %s",
-			noun.FirstDay(a.From.Truncate(day)),
-			noun.FirstDay(a.Until.Truncate(day)), reportnoun.Aim(a.Verdicts[0].Target))
+			humanize.FirstDay(a.From.Truncate(day)),
+			humanize.FirstDay(a.Until.Truncate(day)), reportnoun.DescribeTarget(a.Verdicts[0].Target))
 	}
 	v.renewalTable(p, all, a.Currency).Footnote = noted(r.notes)
 	renewalUsers(p, areas)
@@ -143,7 +147,7 @@ func (v *visit) renewalDetails(p *page, all []*product, from time.Time, server s
 			}
 		}
 		h := &history{product: x, page: new(page), reading: reading{
-			visit: v, Span: report.Span{Product: x.name, From: from}, ofVendor: either(x.shared, x.vendor, ""), ofServer: server,
+			visit: v, Span: core.Span{Product: x.name, From: from}, ofVendor: either(x.shared, x.vendor, ""), ofServer: server,
 		}}
 		_, advice := x.advice()
 		s := p.table(x.name+": "+strings.ToLower(advice[:1])+advice[1:], "No usage was recorded in this period.")
@@ -159,8 +163,8 @@ func (v *visit) renewalDetails(p *page, all []*product, from time.Time, server s
 func serverOf(x apiv1.Pool) string { return cmp.Or(x.Watch, new(apiv1.Watch)).Server }
 
 // lacksCurves reports whether a verdict comes from a version that knew neither targets nor curves.
-func lacksCurves(x report.Verdict) bool {
-	return x.Target == report.Target{} && x.Advice != report.TooEarly && x.Advice != report.Check && len(reportnoun.PoolWords(x)) == 0
+func lacksCurves(x recommend.Recommendation) bool {
+	return x.Target == replay.Target{} && x.Advice != recommend.TooEarly && x.Advice != recommend.Check && len(reportnoun.PoolSentences(x)) == 0
 }
 
 // isRenewedWith leaves out the products that take another's units. Without contracts and pools, only the verdict's
@@ -180,30 +184,30 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 		"Expiry", "You have", "Peak", "You need", "Price", "Per year", "Trade-off", "Certainty")
 	s.Ordered = true
 	var today float64
-	var verdicts []report.Verdict
+	var verdicts []recommend.Recommendation
 	var unpriced []string
 	for _, x := range all {
 		var ends []string
 		for _, c := range x.contracts {
-			ends = append(ends, c.ID+": "+noun.LastDay(c.Expiry))
+			ends = append(ends, c.ID+": "+humanize.LastDay(c.Expiry))
 		}
 		for _, pool := range x.pools {
-			ends = append(ends, noun.LicenseTerms(cmp.Or(pool.Watch, new(apiv1.Watch)))...)
+			ends = append(ends, noun.LicenseExpiries(cmp.Or(pool.Watch, new(apiv1.Watch)))...)
 		}
-		name := noun.Joined(" from ", x.name, either(x.shared, x.maker(), ""))
+		name := humanize.JoinNonEmpty(" from ", x.name, either(x.shared, x.maker(), ""))
 		j := x.verdict
 		if j == nil {
 			bought, _ := x.bought(v)
 			price := v.priceOf(x.name, x.vendor)
 			s.add(name, ends, bought, "", "not in any pool",
-				cell{Text: either(price > 0, report.Money(price, currency), ""), Number: true}, "", "", "")
+				cell{Text: either(price > 0, recommend.Money(price, currency), ""), Number: true}, "", "", "")
 			today += price * float64(bought)
 			continue
 		}
 		has := cmp.Or(j.Owned, j.Seats)
 		needed := x.toOrder(either(len(all) > fewPools, "undecided", "see below"))
 		s.add(name, ends, has, j.Peak, cell{Text: needed, Number: true},
-			cell{Text: either(j.Price > 0, report.Money(j.Price, currency), ""), Number: true},
+			cell{Text: either(j.Price > 0, recommend.Money(j.Price, currency), ""), Number: true},
 			cell{Text: x.amount(), Number: true}, x.tradeOff(), j.Sure)
 		today += j.Price * float64(has)
 		verdicts = append(verdicts, *j)
@@ -214,12 +218,12 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 	if today > 0 {
 		total := reportnoun.TotalOf(verdicts...)
 		total.Currency = currency
-		p.figure(report.Money(today, currency), "per year now")
-		p.figure(report.Money(max(0, today+total.Cost-total.Saving), currency), "per year as recommended")
+		p.figure(recommend.Money(today, currency), "per year now")
+		p.figure(recommend.Money(max(0, today+total.Cost-total.Saving), currency), "per year as recommended")
 		p.figure(total.Net(), either(total.Cost > total.Saving, "more", "saved")+" per year")
 	}
 	if len(unpriced) > 0 && v.who.Customer == "" {
-		p.Lead += " No price is set for " + noun.Some(unpriced) + "."
+		p.Lead += " No price is set for " + humanize.AbbreviateList(unpriced) + "."
 	}
 	return s
 }
@@ -227,9 +231,9 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 // toOrder is the number of seats to order, or their range. It returns open if the reader has to decide.
 func (x *product) toOrder(open string) string {
 	switch j := x.verdict; {
-	case j.Advice == report.TooEarly, j.Advice == report.Check && j.Drop == 0:
+	case j.Advice == recommend.TooEarly, j.Advice == recommend.Check && j.Drop == 0:
 		return open
-	case j.Advice == report.Keep && x.judgedByPolling():
+	case j.Advice == recommend.Keep && x.judgedByPolling():
 		return "unknown"
 	case j.Range != nil:
 		return j.Range.String()

@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // userContracts returns the contracts that grant named users, in the order of their ends.
@@ -42,7 +42,7 @@ func (v *visit) renewedAreas(of RenewalOf) (rows [][]any, err error) {
 		if err := cmp.Or(totalsErr, peaksErr); err != nil {
 			return nil, err
 		}
-		expiry := noun.LastDay(c.Expiry)
+		expiry := humanize.LastDay(c.Expiry)
 		for _, area := range sorted(c.Areas) {
 			has := c.Areas[area].Max
 			active := totals.Value.Areas[area].Active

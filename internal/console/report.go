@@ -13,8 +13,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/remote"
 )
 
@@ -64,7 +65,7 @@ func reportsPage(*visit) (*page, error) {
 // reading is the state of one report while it is being made from the audit trail.
 type reading struct {
 	*visit
-	report.Span
+	core.Span
 	seats uint32
 	names bool
 	// ofVendor chooses among products of one name.
@@ -136,7 +137,7 @@ func (v *visit) reported(name string) cell {
 // pools that occur in the last week's reports.
 func (r *reading) poolNames() (names []string, err error) {
 	if !r.may(roles.MayList) {
-		lately := &reading{visit: r.visit, Span: report.Span{From: r.now.Add(-7 * day).Truncate(day)}}
+		lately := &reading{visit: r.visit, Span: core.Span{From: r.now.Add(-7 * day).Truncate(day)}}
 		a, err := lately.ask(report.Question{Kind: "usage", By: "all"})
 		if err != nil {
 			return nil, err
@@ -202,7 +203,7 @@ func (s *section) texts() [][]string {
 		}
 		rows = append(rows, row)
 	}
-	if note := noun.Joined(" ", s.Lead, either(s.Footnote == "", "", "Note: "+s.Footnote)); note != "" {
+	if note := humanize.JoinNonEmpty(" ", s.Lead, either(s.Footnote == "", "", "Note: "+s.Footnote)); note != "" {
 		rows = append(rows, nil, []string{note})
 	}
 	return rows
@@ -253,19 +254,19 @@ func (r *reading) ask(q report.Question) (*report.Answer, error) {
 	q.Vendor = r.ofVendor
 	q.Server = r.ofServer
 	a, err := remote.Ask(ctx, r.api, q, func(int) {}, local)
-	switch fault, known := errors.AsType[*report.Fault](err); {
+	switch fault, known := errors.AsType[*core.Fault](err); {
 	case err == nil:
 		r.notes = a.Notes
 	case ctx.Err() != nil:
 		err = refuse(http.StatusGatewayTimeout,
 			"This report takes more than two minutes. Choose fewer days, or ask an operator to run licet report.")
 	case !known:
-	case fault.Code == report.NoRows:
+	case fault.Code == core.NoRows:
 		r.notes = []string{fault.Detail}
 		return new(report.Answer), nil
-	case fault.Code == report.NoPool:
+	case fault.Code == core.NoPool:
 		err = wrong("pool", "No pool with this name existed in that period.")
-	case fault.Code == report.TooLong:
+	case fault.Code == core.TooLong:
 		err = wrong("pool", "This report would be too long. Choose a pool, or fewer days.")
 	}
 	return a, err

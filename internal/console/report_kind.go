@@ -11,6 +11,8 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 func usageReport(r *reading, s *section) error {
@@ -18,7 +20,7 @@ func usageReport(r *reading, s *section) error {
 	if err != nil {
 		return err
 	}
-	columns := reportnoun.Usage(report.ByPool, "hour")
+	columns := reportnoun.Usage(stats.ByPool, "hour")
 	s.Head = append([]string{either(r.Pool == "", "Pool", "Time ("+r.zone.String()+")")}, columns.Titles()...)
 	if r.Pool == "" {
 		for _, x := range a.Points {
@@ -76,9 +78,9 @@ func forecastReport(r *reading, s *section) error {
 	return nil
 }
 
-func (v *visit) forecasts(s *section, days []report.Point) {
-	columns := reportnoun.Forecasts(report.ByPool)
-	list := report.Forecasts(days)
+func (v *visit) forecasts(s *section, days []stats.Point) {
+	columns := reportnoun.Forecasts(stats.ByPool)
+	list := stats.Forecasts(days)
 	if v.query.Has("download") {
 		// Spreadsheets keep their released columns.
 		columns = columns[:len(columns)-1]
@@ -98,7 +100,7 @@ func (v *visit) forecasts(s *section, days []report.Point) {
 }
 
 func whatIfReport(r *reading, s *section) error {
-	q := report.Question{Kind: "what-if", More: report.UsualMore()}
+	q := report.Question{Kind: "what-if", More: replay.DefaultChanges()}
 	a, err := r.ask(q)
 	if err == nil && r.seats > 0 && len(a.Scenarios) > 0 {
 		// Only the answer tells how many seats there were.
@@ -108,7 +110,7 @@ func whatIfReport(r *reading, s *section) error {
 	if err != nil {
 		return err
 	}
-	s.Head, s.Figure = reportnoun.Scenarios.Titles(), chart.Unmet(a.Scenarios).Figure()
+	s.Head, s.Figure = reportnoun.Scenarios.Titles(), chart.Unserved(a.Scenarios).Figure()
 	for _, x := range a.Scenarios {
 		r.add(s, reportnoun.Scenarios.Values(x))
 	}

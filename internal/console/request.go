@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func requestsPage(v *visit) (*page, error) {
@@ -48,7 +49,7 @@ func (v *visit) ownContract() (*apiv1.Contract, error) {
 }
 
 func (v *visit) requestTable(p *page, contract string) {
-	s := p.table("Requests", "There are no requests.", noun.Requests.Titles("")...)
+	s := p.table("Requests", "There are no requests.", noun.RequestColumns.Titles("")...)
 	closing := v.closing()
 	list(v, s, "requests", pageRows, func(after uint64, limit int) (uint64, error) {
 		a, err := v.api.LicenseRequests(v.ctx, contract, client.NumberPage{After: after, Limit: limit}, local)
@@ -60,14 +61,14 @@ func (v *visit) requestTable(p *page, contract string) {
 			if x.State == "open" {
 				actions = v.closeLink(x, closing)
 			}
-			v.add(s, noun.Requests.Values(x, actions))
+			v.add(s, noun.RequestColumns.Values(x, actions))
 		}
 		return a.Value.Next, nil
 	})
 }
 
 func (v *visit) closeLink(x apiv1.LicenseRequest, text string) []link {
-	return v.offer(roles.MayCloseRequests, link{Text: text, To: address("requests", x.ID, "close"), Of: noun.Wish(x)})
+	return v.offer(roles.MayCloseRequests, link{Text: text, To: address("requests", x.ID, "close"), Of: noun.DescribeRequest(x)})
 }
 
 // sells reports whether the visitor is whom the requests go to.
@@ -123,7 +124,7 @@ func openRequest(v *visit) (*form, error) {
 		if err != nil {
 			return "", err
 		}
-		return "Request " + noun.Number(a.Value.ID) + " is recorded. " + delivery, nil
+		return "Request " + humanize.FormatUint(a.Value.ID) + " is recorded. " + delivery, nil
 	}
 	return f, nil
 }
@@ -134,7 +135,7 @@ func closeRequest(v *visit) (*form, error) {
 		return nil, err
 	}
 	x := apiv1.LicenseRequestClosing{As: either(v.sells(), "rejected", "withdrawn")}
-	f := &form{Title: v.closing() + " the request for " + noun.Wish(a.Value) + "?", Verb: v.closing(), Back: "/requests"}
+	f := &form{Title: v.closing() + " the request for " + noun.DescribeRequest(a.Value) + "?", Verb: v.closing(), Back: "/requests"}
 	f.line("note", "Reason", &x.Note)
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.CloseRequest(ctx, v.id(), x)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // A form that replaces something carries the revision and the values that it began with (rule E4).
@@ -151,10 +151,12 @@ func (x *field) changedFrom(was string) string {
 }
 
 func (x *field) changedLines(was string) string {
-	describe := func(verb string, lines []string) string { return either(len(lines) == 0, "", verb+noun.Some(lines)) }
+	describe := func(verb string, lines []string) string {
+		return either(len(lines) == 0, "", verb+humanize.AbbreviateList(lines))
+	}
 	added := describe("added ", linesBeyond(x.Value, was))
 	removed := describe("removed ", linesBeyond(was, x.Value))
-	changes := noun.Joined(", and ", added, removed)
+	changes := humanize.JoinNonEmpty(", and ", added, removed)
 	return fmt.Sprintf("%s: they %s.", x.Label, cmp.Or(changes, "changed the order"))
 }
 

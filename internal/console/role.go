@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -35,7 +35,7 @@ var colleagueRoles = []colleagueRole{
 func roleOf(x apiv1.Token) colleagueRole {
 	i := slices.IndexFunc(colleagueRoles, func(r colleagueRole) bool { return string(r.role) == string(x.Role) && r.only == x.Only })
 	if i < 0 {
-		return colleagueRole{name: noun.Spoken(string(x.Role))}
+		return colleagueRole{name: humanize.CodeToWords(string(x.Role))}
 	}
 	return colleagueRoles[i]
 }
@@ -63,7 +63,7 @@ func rolesPage(v *visit) (*page, error) {
 		for _, x := range a.Value.Tokens {
 			if x.Person != "" {
 				until := cell{Text: v.momentOr(x.Expires, "further notice"), Level: either(x.State == apiv1.TokenStateExpired, "warn", "")}
-				s.add(v.person(x.Person), roleOf(x).name, noun.Joined(", ", x.Site, x.Customer), until, v.momentOr(x.Used, "not yet"),
+				s.add(v.person(x.Person), roleOf(x).name, humanize.JoinNonEmpty(", ", x.Site, x.Customer), until, v.momentOr(x.Used, "not yet"),
 					v.offer(roles.MayMakeTokens,
 						link{Text: "Remove", To: address("cluster", "roles", x.ID, "remove"), Of: x.Person}))
 			}

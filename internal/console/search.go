@@ -6,7 +6,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // searchPage answers the box that every page has.
@@ -77,7 +77,7 @@ func (v *visit) foundPeople(p *page, people []apiv1.FoundPerson) {
 			name.To = address("instances", v.who.Instance) + asking("find", x.Name)
 		}
 		name.Text = either(x.DisplayName == "", x.Name, x.DisplayName+" ("+x.Name+")")
-		now := noun.Joined(", ", either(x.Leases == 0, "", "has seats in "+noun.Count(x.Leases, "program")),
+		now := humanize.JoinNonEmpty(", ", either(x.Leases == 0, "", "has seats in "+humanize.Plural(x.Leases, "program")),
 			either(x.Tickets == 0, "", "is waiting for a seat"),
 			either(x.HasAccount, "is a named user", ""), either(x.Listed, "is in a group or on a pool's list", ""))
 		s.add(name, either(now == "", "holds no seats", now), v.momentOr(x.LastSeen, ""))

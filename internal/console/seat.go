@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // seatsPage is where a help desk finds a stuck seat.
@@ -30,14 +31,14 @@ func seatsPage(v *visit) (*page, error) {
 
 func (v *visit) holderTable(p *page, pool string) {
 	s := p.table("Seats in use", either(v.query.Get("find") == "",
-		"No seats are in use.", "Nobody with a seat matches your search."), noun.Leases.Titles("")...)
+		"No seats are in use.", "Nobody with a seat matches your search."), noun.LeaseColumns.Titles("")...)
 	list(v, s, "seats", pageRows, func(after uint64, limit int) (uint64, error) {
 		a, err := v.api.Leases(v.ctx, client.LeasePage{Pool: pool, After: after, Limit: limit}, v.search(), local)
 		if err != nil {
 			return 0, err
 		}
 		for _, x := range a.Value.Leases {
-			v.add(s, noun.Leases.Values(v.lease(x), v.endLink(x)))
+			v.add(s, noun.LeaseColumns.Values(v.lease(x), v.endLink(x)))
 			v.linkProduct(s, x.Product)
 		}
 		return a.Value.Next, nil
@@ -66,14 +67,14 @@ func (v *visit) endLink(x apiv1.Lease) []link {
 func (v *visit) queueTable(p *page, pool apiv1.Pool) {
 	d := pool.Definition
 	s := p.table("Queue", either(d.QueueLimit == 0, "This pool has no queue.", "Nobody is waiting."),
-		noun.Tickets.Titles()...)
+		noun.TicketColumns.Titles()...)
 	there := queuedAtServer(pool)
 	if n, err := v.peopleWaiting("", pool); err == nil && n > 0 {
 		s.Lead = fmt.Sprint(n, either(n == 1, " person is waiting", " people are waiting"),
-			", with ", noun.Count(pool.Use.Waiting-there, "request"), ".")
+			", with ", humanize.Plural(pool.Use.Waiting-there, "request"), ".")
 	}
 	if there > 0 {
-		s.Lead = noun.Joined(" ", s.Lead, "The monitored server has "+noun.Count(there, "request")+" in its own queue.")
+		s.Lead = humanize.JoinNonEmpty(" ", s.Lead, "The monitored server has "+humanize.Plural(there, "request")+" in its own queue.")
 		s.Empty = "No job is waiting in licet's queue."
 	}
 	list(v, s, "queue", pageRows, func(after uint64, limit int) (uint64, error) {
@@ -82,7 +83,7 @@ func (v *visit) queueTable(p *page, pool apiv1.Pool) {
 			return 0, err
 		}
 		for _, x := range a.Value.Tickets {
-			v.add(s, noun.Tickets.Values(x))
+			v.add(s, noun.TicketColumns.Values(x))
 			v.linkProduct(s, x.Product)
 		}
 		return a.Value.Next, nil
@@ -121,7 +122,7 @@ func (v *visit) peopleWaiting(product string, pools ...apiv1.Pool) (int, error) 
 }
 
 func (v *visit) projectTable(p *page, pool string) {
-	s := p.table("Open projects", "", noun.Projects.Titles("")...)
+	s := p.table("Open projects", "", noun.ProjectColumns.Titles("")...)
 	list(v, s, "projects", pageRows, func(after string, limit int) (string, error) {
 		a, err := v.api.Projects(v.ctx, pool, after, limit, local)
 		if err != nil {
@@ -130,7 +131,7 @@ func (v *visit) projectTable(p *page, pool string) {
 		for _, x := range a.Value.Projects {
 			convert := address("pools", pool, "convert") + asking("project", x.Project, "from", x.Product)
 			actions := v.offer(roles.MayManagePools, link{Text: "Convert", To: convert, Of: x.Project})
-			v.add(s, noun.Projects.Values(x, actions))
+			v.add(s, noun.ProjectColumns.Values(x, actions))
 			v.linkProduct(s, x.Product)
 		}
 		return a.Value.Next, nil
@@ -167,7 +168,7 @@ func endSeat(v *visit) (*form, error) {
 			}, nil
 		}
 		lines := []string{
-			fmt.Sprintf("%s will lose %s on %s.", x.User, noun.Held(x.Product, x.Project, x.Count), x.Client),
+			fmt.Sprintf("%s will lose %s on %s.", x.User, noun.DescribeSeats(x.Product, x.Project, x.Count), x.Client),
 			either(x.Borrow, "The seat is borrowed: the program on that host may still run until "+
 				v.moment(x.Ends)+". Another host can borrow the seat immediately.",
 				"The program may close, and unsaved work may be lost."),

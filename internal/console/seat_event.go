@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // seatEvents say what happened to a seat, by event or by event and cause.
@@ -86,14 +86,14 @@ func (n *narrator) seatGap(gap string, e apiv1.PersonEvent, by phrase) phrase {
 	}
 	return plainly(map[string]string{
 		"machine": x.Client, "note": e.Note, "swapped": either(x.Seats < 0, "released", "checked out"),
-		"times": either(e.Times > 1, " "+noun.Count(e.Times, "time"), ""),
+		"times": either(e.Times > 1, " "+humanize.Plural(e.Times, "time"), ""),
 	}[gap])
 }
 
 // held is "cad", "seat of cad" or "4 seats of cad".
 func (n *narrator) held(x apiv1.AuditSeat, asSeat bool) (out phrase) {
 	if seats := max(x.Seats, -x.Seats); seats > 1 {
-		out = plainly(noun.Count(int(seats), "seat") + " of ")
+		out = plainly(humanize.Plural(int(seats), "seat") + " of ")
 	} else if asSeat {
 		out = plainly("seat of ")
 	}

@@ -214,7 +214,7 @@ func fromIssuer(v *visit) (*page, error) {
 	if v.query.Has("error") {
 		return v.signInFailed(refuse(http.StatusUnauthorized,
 			"Your company's identity provider rejected the sign-in: %s.",
-			oidc.Explanation(v.query.Get("error"), v.query.Get("error_description"))))
+			oidc.FormatOAuthError(v.query.Get("error"), v.query.Get("error_description"))))
 	}
 	in, err := v.Issuer.Redeem(v.ctx, a.Attempt, v.query.Get("code"))
 	if err == nil {

@@ -35,7 +35,7 @@ func (v *visit) signedIn(s session, in oidc.SignIn) session {
 	s.Token = in.Token
 	s.Identity = in.Identity
 	s.Refresh = in.Refresh
-	s.Due = min(in.Identity.Ends, v.Issuer.Now().Add(oidc.CheckEvery).Unix())
+	s.Due = min(in.Identity.Ends, v.Issuer.Now().Add(oidc.RecheckInterval).Unix())
 	return s
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // ofArea marks the lines of a share that count users. The others count seats.
@@ -38,7 +39,7 @@ func sharesPage(v *visit) (*page, error) {
 		s := p.table("Site "+x.Site, "This site can't use anything from this contract.", "Quota", "Used")
 		for _, line := range x.Lines {
 			of := cell{Text: "Seats of ", Parts: []link{{Text: line.Name, To: address("products", line.Name)}}}
-			s.add(either(line.Of == ofArea, cell{Text: "Users in " + line.Name}, of), noun.Use{Used: line.Taken, Size: line.Share})
+			s.add(either(line.Of == ofArea, cell{Text: "Users in " + line.Name}, of), noun.Usage{Used: line.Taken, Size: line.Share})
 		}
 		for _, words := range beyondShare(x) {
 			p.note("warn", nil, "%s", words)
@@ -58,7 +59,7 @@ func sharesPage(v *visit) (*page, error) {
 func beyondShare(x apiv1.Share) (words []string) {
 	for _, line := range x.Lines {
 		if line.Taken > line.Share {
-			has := either(line.Of == ofArea, noun.Count(line.Taken, "user")+" in ", noun.Count(line.Taken, "seat")+" of ") + line.Name
+			has := either(line.Of == ofArea, humanize.Plural(line.Taken, "user")+" in ", humanize.Plural(line.Taken, "seat")+" of ") + line.Name
 			words = append(words, fmt.Sprintf("Site %s has %s, more than its quota of %d. "+
 				"The site keeps them, but can't get more.", x.Site, has, line.Share))
 		}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/system/lazy"
 )
 
@@ -56,7 +56,7 @@ func list[K string | uint64](v *visit, s *section, name string, rows int, read f
 		s.Rows = nil
 		s.Ordered = true
 		after = none
-		s.Lead = noun.Joined(" ", s.Lead, "This list is too long to sort: it has more than 10,000 rows.")
+		s.Lead = humanize.JoinNonEmpty(" ", s.Lead, "This list is too long to sort: it has more than 10,000 rows.")
 	}
 	switch place := any(&after).(type) {
 	case *string:

@@ -8,7 +8,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const (
@@ -65,7 +65,7 @@ func (v *visit) momentOr(t *time.Time, never string) string {
 }
 
 func (v *visit) since(t time.Time) string {
-	return v.moment(t) + " (" + noun.Lasting(v.now.Sub(t)) + ")"
+	return v.moment(t) + " (" + humanize.FormatElapsed(v.now.Sub(t)) + ")"
 }
 
 // withContractDays writes the start or the end in a refusal as the day that the contract names.
@@ -78,6 +78,6 @@ func withContractDays(code apiv1.Code, detail string) string {
 		if err != nil {
 			return stamp
 		}
-		return either(code == apiv1.CodeContractEnded, noun.LastDay(t), noun.FirstDay(t))
+		return either(code == apiv1.CodeContractEnded, humanize.LastDay(t), humanize.FirstDay(t))
 	})
 }

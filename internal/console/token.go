@@ -17,7 +17,7 @@ func tokensPage(v *visit) (*page, error) {
 		Lead:    "A token gives a person or a program access, with a role.",
 		Actions: v.offer(roles.MayMakeTokens, link{Text: "Create a token", To: "/new/token"}),
 	}
-	s := p.table("All tokens", "There are no tokens yet.", noun.Tokens.Titles("")...)
+	s := p.table("All tokens", "There are no tokens yet.", noun.TokenColumns.Titles("")...)
 	list(v, s, "after", pageRows, func(after uint64, limit int) (uint64, error) {
 		a, err := v.api.Tokens(v.ctx, client.NumberPage{After: after, Limit: limit}, local)
 		if err != nil {
@@ -29,7 +29,7 @@ func tokensPage(v *visit) (*page, error) {
 				links = append(links, link{Text: "Edit pools", To: address("cluster", "tokens", x.ID, "pools"), Of: x.Name})
 			}
 			x.Role = apiv1.AccessRole(v.roleName(string(x.Role)))
-			v.add(s, noun.Tokens.Values(x, v.offer(roles.MayMakeTokens, links...)))
+			v.add(s, noun.TokenColumns.Values(x, v.offer(roles.MayMakeTokens, links...)))
 		}
 		return a.Value.Next, nil
 	})

@@ -25,9 +25,9 @@ func vendorsPage(v *visit) (*page, error) {
 		Lead:  "The cluster accepts contracts from these vendors, and keeps each vendor's data separate.",
 	}
 	p.Actions = v.offer(roles.MayAdminister, link{Text: "Add a vendor", To: "/new/vendor", Main: true})
-	s := p.table("All vendors", "No vendor has been added yet.", noun.Vendors.Titles("")...)
+	s := p.table("All vendors", "No vendor has been added yet.", noun.VendorColumns.Titles("")...)
 	for _, x := range a.Value.Vendors {
-		v.add(s, noun.Vendors.Values(x, v.vendorLinks(x))).To = address("vendors", x.Name)
+		v.add(s, noun.VendorColumns.Values(x, v.vendorLinks(x))).To = address("vendors", x.Name)
 	}
 	return p, nil
 }
@@ -132,7 +132,7 @@ func admitVendor(v *visit) (*form, error) {
 		if err != nil {
 			return nil, err
 		}
-		return []string{noun.VendorChange(a.Value)}, nil
+		return []string{noun.DescribeVendorChange(a.Value)}, nil
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := f.try(ctx)
@@ -171,7 +171,7 @@ func removeVendor(v *visit) (*form, error) {
 				return nil, err
 			}
 			return []string{
-				noun.VendorChange(a.Value),
+				noun.DescribeVendorChange(a.Value),
 				"The vendor's license requests and quotas will be deleted. " +
 					"If you add the vendor again, its contracts are restored.",
 			}, nil

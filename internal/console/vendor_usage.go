@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // usageMonths is how many months the usage report offers.
@@ -46,7 +47,7 @@ func usagePage(v *visit) (*page, error) {
 		return nil, err
 	case v.query.Has("download"):
 		name := fmt.Sprintf("usage-%s-%s.signed", strings.ReplaceAll(contract, ":", "-"), month.Format(usageMonth))
-		return v.download(name, noun.SignedUsage(a.Value))
+		return v.download(name, noun.SignedUsageFile(a.Value))
 	}
 	p.Actions = []link{{
 		Text: "Download the signed usage report",
@@ -95,10 +96,10 @@ func usageTables(p *page, u apiv1.ContractUsage, month time.Time) {
 		s := p.table("Seats"+of, "No seat was in use.", "Product", "Peak", "Overdraft", "Seat hours", "Notes")
 		for _, name := range sorted(u.Products) {
 			x := u.Products[name]
-			besides := noun.Joined(" ",
+			besides := humanize.JoinNonEmpty(" ",
 				either(x.PeakUnits == 0, "", fmt.Sprintf(
-					"A peak of %s, and %.1f unit hours.", noun.Count(x.PeakUnits, "unit"), hours(x.UnitSeconds))),
-				either(x.EarlyReturns == 0, "", noun.Count(x.EarlyReturns, "borrowed seat")+" returned early."))
+					"A peak of %s, and %.1f unit hours.", humanize.Plural(x.PeakUnits, "unit"), hours(x.UnitSeconds))),
+				either(x.EarlyReturns == 0, "", humanize.Plural(x.EarlyReturns, "borrowed seat")+" returned early."))
 			seatHours := either[any](u.DetailedFrom == nil, "not counted", hours(x.SeatSeconds))
 			s.add(cell{Text: name, To: address("products", name)}, x.Peak, x.Overdraft, seatHours, besides)
 		}

@@ -13,13 +13,13 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const webhooksPath = "/cluster/webhooks"
 
 func noticeOf(kind string) string {
-	return cmp.Or(notices.NoticeKind(kind).Occasion(), noun.Spoken(kind))
+	return cmp.Or(notices.NoticeKind(kind).Occasion(), humanize.CodeToWords(kind))
 }
 
 func webhooksPage(v *visit) (*page, error) {
@@ -85,7 +85,7 @@ func changeWebhook(v *visit) (*form, error) {
 		return nil, err
 	}
 	f := &form{Title: "Edit webhook " + x.Name, Verb: "Save"}
-	return v.webhookForm(f, &x, noun.Joined(" ", "Enter the whole URL again. It is a secret, so licet never shows it.",
+	return v.webhookForm(f, &x, humanize.JoinNonEmpty(" ", "Enter the whole URL again. It is a secret, so licet never shows it.",
 		either(x.URL == "", "", "The current URL starts with "+x.URL+"."))), nil
 }
 

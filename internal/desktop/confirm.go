@@ -9,7 +9,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // A cluster that lacks a borrow may have lost it in a restore. So the machine presents the token, and deletes it only
@@ -96,7 +96,7 @@ func removeEnded(err error, earlier []Entry) {
 		apiv1.CodeBorrowLowWater, apiv1.CodeContractEnded, apiv1.CodePoolEnded,
 	}, denial.Code)
 	for i, e := range earlier {
-		result := "still works until " + noun.When(e.Lease.Ends)
+		result := "still works until " + humanize.FormatTime(e.Lease.Ends)
 		if e.state == apiv1.BorrowStateEnded || e.state == stateMissing && gone {
 			e.Remove()
 			result = "was moved or ended, and no longer works"

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/atomicfile"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // A computer without a network stops using its borrow and writes the token into a return file, which a connected
@@ -44,7 +44,7 @@ func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) er
 			Code: apiv1.CodeBorrowNotReturnable, Status: http.StatusConflict,
 			Detail: fmt.Sprintf("The contract allows no early return of %s, "+
 				"so the borrowed seat stays on this computer.", l.Product),
-			Next: "Wait until the seat expires on " + noun.When(l.Ends) + ". If the contract has changed, " +
+			Next: "Wait until the seat expires on " + humanize.FormatTime(l.Ends) + ". If the contract has changed, " +
 				"borrow the seat again and then return it.",
 		}
 	}

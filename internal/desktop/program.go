@@ -16,7 +16,7 @@ import (
 
 	"github.com/gofrs/flock"
 
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -48,7 +48,7 @@ type Predecessor struct {
 type fullError struct{ room uint64 }
 
 func (e fullError) Error() string {
-	return "it is in use, and covers " + noun.Count(e.room, "program") + " at a time"
+	return "it is in use, and covers " + humanize.Plural(e.room, "program") + " at a time"
 }
 
 func (fullError) Is(target error) bool { return target == errBusy }

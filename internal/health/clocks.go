@@ -5,6 +5,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const (
@@ -35,7 +36,7 @@ func (p *Problems) checkClocks(s *Snapshot) {
 		if offset := *m.ClockOffsetMs; max(offset, -offset) > limit/SkewWarningDivisor {
 			p.add("Check the time service on both machines (`chronyc tracking`).",
 				"%s's clock differs by %s from the clock of the queried node; the limit is %s", m.ID,
-				noun.Offset(offset), noun.Span(time.Duration(limit)*time.Millisecond))
+				humanize.FormatOffset(offset), humanize.FormatDuration(time.Duration(limit)*time.Millisecond))
 		}
 	}
 }
@@ -49,14 +50,14 @@ func formatClockSpread(members []apiv1.Member) string {
 			latest = max(latest, *m.ClockOffsetMs)
 		}
 	}
-	return noun.Span(time.Duration(latest-earliest) * time.Millisecond)
+	return humanize.FormatDuration(time.Duration(latest-earliest) * time.Millisecond)
 }
 
 // checkClusterTime reports, once, that the time in the cluster's log differs from the nodes' clocks.
 func (p *Problems) checkClusterTime(s *Snapshot) {
 	for _, status := range s.Statuses() {
 		if status.TimeAheadMs != 0 {
-			detail, next := noun.WrongTime(status.TimeAheadMs)
+			detail, next := noun.ClockWarning(status.TimeAheadMs)
 			p.add(next, "%s", detail)
 			return
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // checkContracts warns of contracts whose vendor key was revoked, and of those whose seats the cluster can't prove.
@@ -39,8 +40,8 @@ func (r *Report) checkShortfalls(contracts []apiv1.Contract) {
 	var fixedPools []string
 	for _, contract := range contracts {
 		for _, shortfall := range contract.Shortfalls {
-			switch warning := noun.Shortfall(contract, shortfall); {
-			case noun.AsSold(shortfall):
+			switch warning := noun.ShortfallWarning(contract, shortfall); {
+			case noun.IsDeliberateShortfall(shortfall):
 				fixedPools = append(fixedPools, shortfall.Pool)
 			case contract.CustomerID != "":
 				r.Warn("seats", warning.Next, "customer %s: %s", contract.Customer, warning.What)
@@ -52,6 +53,6 @@ func (r *Report) checkShortfalls(contracts []apiv1.Contract) {
 	if fixedPools != nil {
 		slices.Sort(fixedPools)
 		r.OK("seats", "an operator has fixed these pools at less than their contracts grant: %s",
-			noun.Some(slices.Compact(fixedPools)))
+			humanize.AbbreviateList(slices.Compact(fixedPools)))
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // QueryExposure asks how many of the seats in use would be lost in a network partition (rule S6). It returns nil if
@@ -52,7 +53,7 @@ func (p *Problems) CheckExposure(exposure *apiv1.Exposure) {
 	for _, cause := range causes {
 		if cause.seats > 0 {
 			p.add(cause.next, "%d of %s in use would be lost if a network partition isolated the user's site: %s",
-				cause.seats, noun.Count(inUse, "seat"), cause.reason)
+				cause.seats, humanize.Plural(inUse, "seat"), cause.reason)
 		}
 	}
 }
@@ -70,7 +71,7 @@ func (r *Report) checkSiteNetworks(exposure *apiv1.Exposure, sites []string) {
 	detail := "no seats are in use"
 	caveat := ". To let licet tell which site a program is at, "
 	if exposure.Safe > 0 {
-		detail = "of " + noun.Count(exposure.Safe, "seat") + " in use, none would be lost in a network partition"
+		detail = "of " + humanize.Plural(exposure.Safe, "seat") + " in use, none would be lost in a network partition"
 		caveat = ", assuming that each program's fastest node is at its own site. To be sure, "
 	}
 	if unlisted := subtractSites(sites, exposure.Sites); len(unlisted) > 0 {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // FormatBytes returns a size such as "1.5 GiB".
@@ -36,9 +36,9 @@ func FormatFreeShare(disk *apiv1.DiskSpace) string {
 func FormatExpiry(expiry time.Time) string {
 	left := time.Until(expiry)
 	if left > 0 {
-		return "expires in " + noun.Span(left)
+		return "expires in " + humanize.FormatDuration(left)
 	}
-	return "expired " + noun.Span(-left) + " ago"
+	return "expired " + humanize.FormatDuration(-left) + " ago"
 }
 
 // ShortDigest abbreviates the digest of a node's state.

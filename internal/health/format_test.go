@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func TestSpans(t *testing.T) {
@@ -12,7 +12,7 @@ func TestSpans(t *testing.T) {
 		0: "0 ms", 999 * time.Millisecond: "999 ms", time.Second: "1.0 s", 119 * time.Second: "119.0 s",
 		2 * time.Minute: "2 minutes", 3 * time.Hour: "3 hours", 47 * time.Hour: "47 hours", 72 * time.Hour: "3 days",
 	} {
-		if got := noun.Span(d); got != want {
+		if got := humanize.FormatDuration(d); got != want {
 			t.Errorf("%v: %q, want %q", d, got, want)
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health/topology"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // MemberProblems returns the problems that the list of members shows by itself, for `licet cluster members`.
@@ -43,7 +43,7 @@ func (r *Report) checkMembers(s *Snapshot) {
 
 	clocks.checkClocks(s)
 	r.warnOrOK("clocks", clocks, "%s within %s of each other",
-		noun.Count(len(members), "member"), formatClockSpread(members))
+		humanize.Plural(len(members), "member"), formatClockSpread(members))
 }
 
 // checkPresence reports each member that has lost its data, or doesn't respond to the leader.
@@ -74,7 +74,7 @@ func (r *Report) checkOutage(members topology.Cluster) {
 	case len(down) == 1:
 		r.Fail("members", "", "node %s is unreachable", down[0])
 	case len(down) > 1:
-		r.Fail("members", "", "nodes %s are unreachable", noun.Some(down))
+		r.Fail("members", "", "nodes %s are unreachable", humanize.AbbreviateList(down))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // The thresholds for warnings about a node. The alerts in deploy/prometheus/alerts.yaml have the same ones.
@@ -58,7 +59,7 @@ func (p *Problems) checkReadiness(status *apiv1.NodeStatus) {
 		p.add("Repair the network between the nodes, or start the others. "+
 			"If they are gone for good, use `licet cluster recover`.",
 			"%s has been isolated for %s, and grants no new seats except standby seats: %s",
-			status.ID, noun.Lasting(isolatedFor), status.NotReady)
+			status.ID, humanize.FormatElapsed(isolatedFor), status.NotReady)
 	case !status.Ready:
 		p.add("Wait a moment, then check its log.",
 			"%s is not ready: %s", status.ID, cmp.Or(status.NotReady, "no reason given"))
@@ -81,7 +82,7 @@ func (p *Problems) checkResources(status *apiv1.NodeStatus) {
 	}
 	if ms := status.Consensus.LastContactMs; ms != nil && *ms > MaxContactAgeMs && status.Leader != "" {
 		p.add("Check the network between the node and the leader.",
-			"%s last heard from the leader %s ago", status.ID, noun.Span(time.Duration(*ms)*time.Millisecond))
+			"%s last heard from the leader %s ago", status.ID, humanize.FormatDuration(time.Duration(*ms)*time.Millisecond))
 	}
 	if status.Queue.Limit > 0 && 2*status.Queue.Waiting > status.Queue.Limit {
 		p.add("Find out who is sending so many writes, and run `licet doctor` to see "+
@@ -99,7 +100,7 @@ func (p *Problems) checkResources(status *apiv1.NodeStatus) {
 
 // checkExpiry reports a certificate that expires soon. expiry is nil if there is no such certificate.
 func (p *Problems) checkExpiry(certificate string, expiry *time.Time) {
-	if expiry == nil || time.Until(*expiry) >= noun.CertificateSoon {
+	if expiry == nil || time.Until(*expiry) >= noun.CertificateWarningPeriod {
 		return
 	}
 	// The status doesn't say who issued a certificate, so the next step covers both cases.
@@ -124,7 +125,7 @@ func (r *Report) checkHistory(s *Snapshot) {
 	if shortest == nil {
 		return
 	}
-	if detail, next := noun.Reach(shortest.ID, shortest.History); next != "" {
+	if detail, next := noun.AuditCoverage(shortest.ID, shortest.History); next != "" {
 		r.Warn("history", next, "%s", detail)
 	} else {
 		r.OK("history", "%s", detail)

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health/topology"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // checkPartitions reports the network partitions that are going on, and what another one would do to the seats in
@@ -41,12 +42,12 @@ func (p *Problems) checkOngoingPartitions(s *Snapshot) {
 		case kept.Gone:
 			p.add("If the programs that used the old node have stopped, "+markDown,
 				"a node at site %s was removed or replaced: its leases block %s until %s",
-				site, noun.Count(kept.Seats, "seat"), noun.When(kept.Until))
+				site, humanize.Plural(kept.Seats, "seat"), humanize.FormatTime(kept.Until))
 			continue
 		case QuorumLost(s.Nodes) != nil:
 			p.add("Recover the cluster before then. Tell users to keep their programs open.",
 				"programs at site %s keep %s without a quorum, until %s",
-				site, noun.Count(kept.Seats, "seat"), noun.When(kept.Until))
+				site, humanize.Plural(kept.Seats, "seat"), humanize.FormatTime(kept.Until))
 			continue
 		case alive[site]:
 			next = "Restore the network connection, or start the other nodes. " +
@@ -61,11 +62,11 @@ func (p *Problems) checkOngoingPartitions(s *Snapshot) {
 		}
 		revoked := ""
 		if kept.Revoked > 0 {
-			revoked = fmt.Sprintf("; %s will end when the site reconnects", noun.Count(kept.Revoked, "revoked lease"))
+			revoked = fmt.Sprintf("; %s will end when the site reconnects", humanize.Plural(kept.Revoked, "revoked lease"))
 		}
 		p.add(next,
 			"site %s is unreachable: %s %s in use for the partition grace period, until %s at the latest%s", site,
-			noun.Count(kept.Seats, "seat"), stay, noun.When(kept.Until), revoked)
+			humanize.Plural(kept.Seats, "seat"), stay, humanize.FormatTime(kept.Until), revoked)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // checkPools checks the settings and the supply of all pools. sites are the sites that have a node. It reports nothing
@@ -23,10 +24,10 @@ func (r *Report) checkPools(ctx context.Context, c *client.Client, sites []strin
 		r.checkRestrictions(pool.Definition)
 		r.checkStandby(pool.Definition, sites)
 		r.addPoolWarnings(noun.PoolWarnings(pool, time.Now()))
-		r.addPoolWarnings(noun.Stopped(pool))
+		r.addPoolWarnings(noun.StoppedPoolWarnings(pool))
 	}
-	r.addPoolWarnings(noun.StaleServers(pools))
-	r.addPoolWarnings(noun.ExpiringLicenses(pools, time.Now()))
+	r.addPoolWarnings(noun.StaleServerWarnings(pools))
+	r.addPoolWarnings(noun.LicenseExpiryWarnings(pools, time.Now()))
 	r.checkTrustedGroups(pools)
 	if len(sites) > 1 {
 		r.checkGracePeriods(pools)
@@ -53,7 +54,7 @@ func (r *Report) checkStandby(pool apiv1.PoolDefinition, sites []string) {
 		if len(sites) > 0 && !slices.Contains(sites, site) {
 			r.Warn("pools", "Add a node at that site, or run "+update+" --standby "+site+"=0`.",
 				"pool %s asks for standby seats at site %s, which has no node; the sites are: %s",
-				pool.Name, site, noun.Some(sites))
+				pool.Name, site, humanize.AbbreviateList(sites))
 		}
 	}
 	if len(seatsBySite) > 0 && pool.RideOut < standbyGrace {
@@ -70,7 +71,7 @@ func (r *Report) checkTrustedGroups(pools []apiv1.Pool) {
 	for _, pool := range pools {
 		name := pool.Definition.Name
 		switch groups := noun.GroupsOf(pool.Definition); {
-		case !noun.TrustsCaller(pool.Definition):
+		case !noun.TrustsClientGroups(pool.Definition):
 		case len(groups) == 0:
 			harmless = append(harmless, name)
 		default:

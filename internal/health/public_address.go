@@ -6,6 +6,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health/topology"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // PublicURL returns the cluster's public address (http.public_url), such as a load balancer's, or "".
@@ -49,7 +50,7 @@ func (r *Report) checkPublicAddress(s *Snapshot) {
 		problems.add("If the nodes are in one place, give them the same node.site. If each site must keep working "+
 			"by itself, remove http.public_url, and create new connection files.",
 			"clients of the public address %s won't keep working through a network partition between the sites %s",
-			address, noun.Some(sites))
+			address, humanize.AbbreviateList(sites))
 	}
 	r.warnOrOK("address", problems, "new connection files contain the public address %s", address)
 }

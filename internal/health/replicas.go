@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // checkReplicas compares the nodes' copies of the data. It fails only if they are inconsistent.
@@ -90,7 +90,7 @@ func (r *Report) checkRollback(s *Snapshot) {
 			"Find out which node was started from an old disk image or an old copy of its data. "+
 				"`licet audit list --kind note_setback` shows who detected it.",
 			"on %s, a program detected that the cluster had been rolled back to an older copy of its data; "+
-				"seats may have been granted twice", noun.When(*status.SetBack))
+				"seats may have been granted twice", humanize.FormatTime(*status.SetBack))
 		return
 	}
 }

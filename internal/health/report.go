@@ -85,7 +85,7 @@ func (r *Report) warnOrOK(check string, problems Problems, format string, args .
 }
 
 // addUpkeep adds the results of checks in other packages. A line with a next step is a warning.
-func (r *Report) addUpkeep(lines []noun.Upkeep) {
+func (r *Report) addUpkeep(lines []noun.Finding) {
 	for _, line := range lines {
 		if line.Next == "" {
 			r.OK(line.Check, "%s", line.What)

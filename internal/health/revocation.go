@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // `licet cluster revoke-node` revokes all operators' tokens. But a cluster must keep one such token, or restoring a
@@ -61,11 +61,11 @@ func (r *Report) checkRevocation(ctx context.Context, c *client.Client) {
 	case last.Name == RevocationBegun:
 		r.Warn("keys", "Run the same command again, as root on a node.",
 			"`licet cluster revoke-node` was interrupted at %s, so the lost machine's secrets may still work",
-			noun.When(last.Created))
+			humanize.FormatTime(last.Created))
 	default:
 		r.Warn("keys",
 			"Run `licet cluster revoke-node --finish --dry-run` as root on a node to see what is left to do.",
 			"a node was revoked at %s, but the programs' tokens and the signing key that it knew are still valid",
-			noun.When(last.Created))
+			humanize.FormatTime(last.Created))
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/tokens"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // tokenWarningPeriod is how long before a token expires the doctor starts to warn, at the earliest.
@@ -24,7 +24,7 @@ func (r *Report) checkTokens(ctx context.Context, c *client.Client) {
 		warnFromMs, warns := lifetime.WarnsFrom()
 		if warns && time.Now().UnixMilli() >= warnFromMs && time.Until(*token.Expires) < tokenWarningPeriod {
 			r.Warn("tokens", "Create a new token with `licet token create`, distribute it, and revoke this one.",
-				"token %d (%s) expires at %s", token.ID, token.Name, noun.When(*token.Expires))
+				"token %d (%s) expires at %s", token.ID, token.Name, humanize.FormatTime(*token.Expires))
 		}
 	}
 }

@@ -35,9 +35,9 @@ func New() *Metrics {
 	return &Metrics{Requests: newRequests(registry), Sink: newSink(registry), registry: registry}
 }
 
-// TakeLibraries makes Raft, its log store and memberlist report to m. These libraries have one sink for the whole
+// InstallGlobalSink makes Raft, its log store and memberlist report to m. These libraries have one sink for the whole
 // process, so if it runs several nodes, the last caller gets the values of all.
-func (m *Metrics) TakeLibraries() error {
+func (m *Metrics) InstallGlobalSink() error {
 	_, err := hashicorp.NewGlobal(&hashicorp.Config{FilterDefault: true, TimerGranularity: time.Millisecond}, m.Sink)
 	return err
 }

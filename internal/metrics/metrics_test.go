@@ -17,10 +17,10 @@ func TestMeasuringAllocatesNothing(t *testing.T) {
 	for what, measure := range map[string]func(){
 		"a request over HTTP": func() { m.Began(); m.Served("POST /v1/checkouts", 201, time.Millisecond) },
 		"a refused request":   func() { m.Refused("rate_address") },
-		"a command":           func() { m.Decided("checkout", "ok"); m.Propose.Observe(.001) },
-		"a fault":             func() { m.GaveUp("overloaded") },
+		"a command":           func() { m.CountOutcome("checkout", "ok"); m.Propose.Observe(.001) },
+		"a fault":             func() { m.CountFailure("overloaded") },
 		"a batch": func() {
-			m.Entry.Observe(3)
+			m.EntryCommands.Observe(3)
 			m.EntryBytes.Observe(900)
 			m.QueueWait.Observe(.1)
 		},
@@ -129,12 +129,12 @@ func BenchmarkMeasuring(b *testing.B) {
 	for b.Loop() {
 		m.Began()
 		m.QueueWait.Observe(.0001)
-		m.Entry.Observe(16)
+		m.EntryCommands.Observe(16)
 		m.EntryBytes.Observe(4000)
 		m.Sink.AddSample(commit, 1)
 		m.Apply.Observe(.0001)
 		m.Commit.Observe(.001)
-		m.Decided("checkout", "ok")
+		m.CountOutcome("checkout", "ok")
 		m.Propose.Observe(.001)
 		m.Served("POST /v1/checkouts", 201, time.Millisecond)
 	}

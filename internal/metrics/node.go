@@ -197,12 +197,12 @@ var nodeFamilies = []Family{
 // wait nor block other goroutines.
 type Sample struct {
 	Version                                string
-	Ready, Leads, LeaderKnown, Voter       bool
+	Ready, IsLeader, LeaderKnown, Voter    bool
 	ContactAge                             time.Duration
 	Voters, Nonvoters                      int
 	Peers                                  []Peer
-	ClockBelieved                          bool
-	RidingSeats                            uint64
+	ClockTrusted                           bool
+	IsolatedSeats                          uint64
 	ClockLimit, TimeAhead                  time.Duration
 	Term, LastIndex, CommitIndex           uint64
 	Snapshot                               Snapshot
@@ -266,8 +266,8 @@ type nodeCollector struct {
 
 var _ prometheus.Collector = (*nodeCollector)(nil)
 
-// Watch registers the function that each scrape calls to read the node's state. Call it only once.
-func (m *Metrics) Watch(read func() Sample) {
+// RegisterNode registers the function that each scrape calls to read the node's state. Call it only once.
+func (m *Metrics) RegisterNode(read func() Sample) {
 	descs := descsByName(slices.Concat(nodeFamilies, seatFamilies))
 	m.registry.MustRegister(&nodeCollector{descs: descs, read: read})
 }
@@ -318,7 +318,7 @@ func (e emitter) counter(name string, value float64, labels ...string) {
 
 func (e emitter) emitMembership(s *Sample) {
 	e.gauge("licet_ready", boolToFloat(s.Ready))
-	e.gauge("licet_leader", boolToFloat(s.Leads))
+	e.gauge("licet_leader", boolToFloat(s.IsLeader))
 	e.gauge("licet_leader_known", boolToFloat(s.LeaderKnown))
 	e.gauge("licet_voter", boolToFloat(s.Voter))
 	e.gauge("licet_leader_contact_age_seconds", s.ContactAge.Seconds())
@@ -335,12 +335,12 @@ func (e emitter) emitMembership(s *Sample) {
 			e.gauge("licet_clock_offset_seconds", p.Offset.Seconds(), p.ID)
 		}
 	}
-	if s.Leads && (len(s.Peers) > 0 || s.Voters == 1) {
+	if s.IsLeader && (len(s.Peers) > 0 || s.Voters == 1) {
 		e.gauge("licet_voters_reachable", float64(voters))
 	}
-	e.gauge("licet_clock_believed", boolToFloat(s.ClockBelieved))
+	e.gauge("licet_clock_believed", boolToFloat(s.ClockTrusted))
 	e.gauge("licet_clock_limit_seconds", s.ClockLimit.Seconds())
-	e.gauge("licet_riding_seats", float64(s.RidingSeats))
+	e.gauge("licet_riding_seats", float64(s.IsolatedSeats))
 	for site, left := range s.GraceLeft {
 		e.gauge("licet_grace_period_left_seconds", left.Seconds(), site)
 	}

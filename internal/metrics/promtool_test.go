@@ -71,8 +71,8 @@ func TestPromtoolDashboard(t *testing.T) {
 func TestPromtoolMetrics(t *testing.T) {
 	m := newMachine(t)
 	x := New()
-	x.Watch(func() Sample { return Sample{View: m.state.View(), Peers: []Peer{{ID: "lyon", Reachable: true}}} })
-	x.Decided("checkout", "ok")
+	x.RegisterNode(func() Sample { return Sample{View: m.state.View(), Peers: []Peer{{ID: "lyon", Reachable: true}}} })
+	x.CountOutcome("checkout", "ok")
 	x.Began()
 	x.Served("GET /v1/status", 200, 1)
 	c := exec.CommandContext(t.Context(), "promtool", "check", "metrics")

@@ -94,7 +94,7 @@ type Requests struct {
 	// Times in seconds.
 	Propose, Forward, Commit, Apply, QueueWait, ReadIndex, Snapshot, TicketWait prometheus.Observer
 	// These observe the commands in a log entry, the commands in a forwarded batch, and the size of a log entry.
-	Entry, Frame, EntryBytes prometheus.Observer
+	EntryCommands, ForwardedCommands, EntryBytes prometheus.Observer
 	// requestFamilies explains these counters.
 	SnapshotFaults, Miscounts, LeaderChanges, Extensions prometheus.Counter
 
@@ -109,26 +109,26 @@ func newRequests(registry *prometheus.Registry) Requests {
 	m := factory{requestFamilies, registry}
 	batches := m.histogramVec("licet_batch_commands", batchBuckets)
 	r := Requests{
-		Propose:        m.histogram("licet_propose_seconds", latencyBuckets),
-		Forward:        m.histogram("licet_forward_seconds", latencyBuckets),
-		Commit:         m.histogram("licet_commit_seconds", latencyBuckets),
-		Apply:          m.histogram("licet_apply_seconds", latencyBuckets),
-		QueueWait:      m.histogram("licet_queue_wait_seconds", latencyBuckets),
-		ReadIndex:      m.histogram("licet_read_index_seconds", latencyBuckets),
-		Snapshot:       m.histogram("licet_snapshot_seconds", snapshotBuckets),
-		TicketWait:     m.histogram("licet_ticket_wait_seconds", queueWaitBuckets),
-		Entry:          batches.WithLabelValues("commit"),
-		Frame:          batches.WithLabelValues("forward"),
-		EntryBytes:     m.histogram("licet_batch_bytes", byteBuckets),
-		SnapshotFaults: m.counter("licet_snapshot_faults_total"),
-		LeaderChanges:  m.counter("licet_leader_changes_total"),
-		Extensions:     m.counter("licet_extensions_total"),
-		Miscounts:      m.counter("licet_miscounts_total"),
-		http:           m.histogramVec("licet_http_request_seconds", latencyBuckets),
-		inFlight:       m.gauge("licet_http_requests_underway"),
-		commands:       m.counterVec("licet_commands_total"),
-		faults:         m.counterVec("licet_command_faults_total"),
-		refused:        m.counterVec("licet_refused_total"),
+		Propose:           m.histogram("licet_propose_seconds", latencyBuckets),
+		Forward:           m.histogram("licet_forward_seconds", latencyBuckets),
+		Commit:            m.histogram("licet_commit_seconds", latencyBuckets),
+		Apply:             m.histogram("licet_apply_seconds", latencyBuckets),
+		QueueWait:         m.histogram("licet_queue_wait_seconds", latencyBuckets),
+		ReadIndex:         m.histogram("licet_read_index_seconds", latencyBuckets),
+		Snapshot:          m.histogram("licet_snapshot_seconds", snapshotBuckets),
+		TicketWait:        m.histogram("licet_ticket_wait_seconds", queueWaitBuckets),
+		EntryCommands:     batches.WithLabelValues("commit"),
+		ForwardedCommands: batches.WithLabelValues("forward"),
+		EntryBytes:        m.histogram("licet_batch_bytes", byteBuckets),
+		SnapshotFaults:    m.counter("licet_snapshot_faults_total"),
+		LeaderChanges:     m.counter("licet_leader_changes_total"),
+		Extensions:        m.counter("licet_extensions_total"),
+		Miscounts:         m.counter("licet_miscounts_total"),
+		http:              m.histogramVec("licet_http_request_seconds", latencyBuckets),
+		inFlight:          m.gauge("licet_http_requests_underway"),
+		commands:          m.counterVec("licet_commands_total"),
+		faults:            m.counterVec("licet_command_faults_total"),
+		refused:           m.counterVec("licet_refused_total"),
 	}
 	r.startAtZero()
 	return r
@@ -162,13 +162,13 @@ func (r *Requests) startAtZero() {
 	}
 }
 
-// Decided counts a processed command by its kind and its outcome: ok, queued or an error code.
-func (r *Requests) Decided(kind, outcome string) {
+// CountOutcome counts a processed command by its kind and its outcome: ok, queued or an error code.
+func (r *Requests) CountOutcome(kind, outcome string) {
 	r.commands.WithLabelValues(kind, outcome).Inc()
 }
 
-// GaveUp counts a command that the node could not complete, by error code.
-func (r *Requests) GaveUp(code string) { r.faults.WithLabelValues(code).Inc() }
+// CountFailure counts a command that the node could not complete, by error code.
+func (r *Requests) CountFailure(code string) { r.faults.WithLabelValues(code).Inc() }
 
 // Began counts an HTTP request as in progress, until its completion is recorded.
 func (r *Requests) Began() { r.inFlight.Inc() }

@@ -98,7 +98,7 @@ func checkout(pool, product, user string, count uint64) *fsmpb.Body {
 func (m *machine) text() string {
 	m.t.Helper()
 	x := New()
-	x.Watch(func() Sample { return Sample{View: m.state.View()} })
+	x.RegisterNode(func() Sample { return Sample{View: m.state.View()} })
 	return textOf(m.t, x)
 }
 
@@ -253,7 +253,7 @@ func TestScrapeWalksNoLeases(t *testing.T) {
 	m.do(pool(&fsmpb.Pool{Name: "big", Contract: "big", Size: 100_000}, &fsmpb.PoolProduct{Name: "cad"})...)
 	m.do(checkout("big", "cad", "u", 1))
 	x := New()
-	x.Watch(func() Sample { return Sample{View: m.state.View()} })
+	x.RegisterNode(func() Sample { return Sample{View: m.state.View()} })
 	scrape := func() { textOf(t, x) }
 	few := testing.AllocsPerRun(5, scrape)
 	for i := range 20 {
@@ -278,7 +278,7 @@ func BenchmarkScrape(b *testing.B) {
 		m.do(pool(&fsmpb.Pool{Name: fmt.Sprintf("p%05d", i), Contract: "acme", Size: 5, Shared: true}, &fsmpb.PoolProduct{Name: "cad"})...)
 	}
 	x := New()
-	x.Watch(func() Sample { return Sample{View: m.state.View()} })
+	x.RegisterNode(func() Sample { return Sample{View: m.state.View()} })
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := x.Text(); err != nil {

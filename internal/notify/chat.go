@@ -18,7 +18,7 @@ const slackPath = "/services/T"
 // Slack and Mattermost read "text" and ignore the other fields. Teams needs a card, and Mattermost rejects the
 // card's "type" field, so only Teams gets one.
 func withChatFields(notice []byte, delivery *notices.Letter) ([]byte, error) {
-	words := Word(delivery.Notice)
+	words := Compose(delivery.Notice)
 	// words.Next stays as it is, because it has no user input, and has commands that people copy.
 	subject := disableTriggers(words.Subject)
 	detail := disableTriggers(words.Detail)

@@ -102,7 +102,7 @@ func TestChatsShowTextAsText(t *testing.T) {
 			if chat != "Teams" {
 				text = html.UnescapeString(text)
 			}
-			words := notify.Word(l.Notice)
+			words := notify.Compose(l.Notice)
 			if seen := strings.TrimSpace(strings.ReplaceAll(text, "\u200b", "")); seen != words.Subject+"\n"+words.Detail+"\n"+words.Next {
 				t.Errorf("%s shows %q", chat, seen)
 			}
@@ -120,8 +120,8 @@ func TestNextStepQuotesNobody(t *testing.T) {
 			}
 		}
 		n.Kind = kind
-		if strings.Contains(notify.Word(&n).Next, "typed") {
-			t.Errorf("%s: the next step %q must not quote user input", kind, notify.Word(&n).Next)
+		if strings.Contains(notify.Compose(&n).Next, "typed") {
+			t.Errorf("%s: the next step %q must not quote user input", kind, notify.Compose(&n).Next)
 		}
 	}
 }

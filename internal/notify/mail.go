@@ -168,7 +168,7 @@ func (m *Mail) buildMessage(delivery *notices.Letter, agent string) (*mail.Msg, 
 		return nil, err
 	}
 	id := deliveryID(delivery)
-	text := Word(delivery.Notice)
+	text := Compose(delivery.Notice)
 	_, domain, _ := strings.Cut(m.From, "@")
 	message.SetMessageIDWithValue(id + "@" + strings.TrimSuffix(domain, ">"))
 	// A resent notification gets the date of the resending, because spam filters distrust old mail.

@@ -21,10 +21,10 @@ type Wording struct {
 	Subject, Detail, Next string
 }
 
-// Word says what happened and what to do next. Only notifications for operators mention commands, because
+// Compose says what happened and what to do next. Only notifications for operators mention commands, because
 // other readers have no terminal. The state stores a notification's fields but not its text, so the wording may differ
 // between builds.
-func Word(n *notices.Notice) Wording {
+func Compose(n *notices.Notice) Wording {
 	switch n.Kind {
 	case notices.AreaLimit, notices.AreaOver, notices.AreaFilling:
 		return areaText(n)
@@ -201,7 +201,7 @@ func instanceText(n *notices.Notice) Wording {
 			fmt.Sprintf("Copies of instance %s report different numbers of users", n.Instance),
 			fmt.Sprintf("Several installations report as instance %s (contract %s), and have disagreed "+
 				"for 30 minutes. The highest number counts.", n.Instance, n.Contract),
-			"The instance's page in the console lists the senders. " + noun.SeparateCopies,
+			"The instance's page in the console lists the senders. " + noun.SeparateCopiesHint,
 		}
 	}
 	users := humanize.Plural(n.Blocked, "user")

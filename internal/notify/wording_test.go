@@ -15,7 +15,7 @@ func TestWording(t *testing.T) {
 		for _, n := range []notices.Notice{{}, {Active: 2, Blocked: 1, State: accounts.RequestAnswered}, {Answer: "Too many"}} {
 			n.Kind, n.Contract, n.Instance, n.Area, n.Pool, n.Product, n.Node, n.TokenName = kind, "c", "i", "a", "p", "x", "n", "t"
 			n.Server, n.Customer = "s", "b"
-			words := Word(&n)
+			words := Compose(&n)
 			forOperators := kind == notices.NodeLost || kind == notices.TokenExpires || kind == notices.CertificateExpires ||
 				kind == notices.ServerDown || kind == notices.RequestOpened
 			if strings.Contains(fmt.Sprint(words), "licet") != forOperators {
@@ -34,7 +34,7 @@ func TestWording(t *testing.T) {
 func TestWordingOfRequests(t *testing.T) {
 	for want, n := range map[string]notices.Notice{"for": {}, "for product f of": {Product: "f"}, "for area a of": {Area: "a"}} {
 		n.Kind, n.Request, n.Contract = notices.RequestDone, 1, "acme"
-		if got := Word(&n).Detail; !strings.Contains(got, "request 1 "+want+" contract acme") {
+		if got := Compose(&n).Detail; !strings.Contains(got, "request 1 "+want+" contract acme") {
 			t.Errorf("got detail %q, want %q between the request and the contract", got, want)
 		}
 	}

@@ -15,7 +15,7 @@ func TestWordingWhenOtherContractsContinue(t *testing.T) {
 		notices.ContractOver:    "keep working, with the 7 named users",
 		notices.AreaLimit:       "The trial has ended, so the newest 7 users",
 	} {
-		if got := Word(&notices.Notice{Kind: kind, Size: 7}).Detail; !strings.Contains(got, want) {
+		if got := Compose(&notices.Notice{Kind: kind, Size: 7}).Detail; !strings.Contains(got, want) {
 			t.Errorf("%s: got detail %q, want it to contain %q", kind, got, want)
 		}
 	}

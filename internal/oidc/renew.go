@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// CheckEvery is how often a session with a refresh token is checked with the identity provider, however long its
+// RecheckInterval is how often a session with a refresh token is checked with the identity provider, however long its
 // ID token is valid.
-const CheckEvery = 10 * time.Minute
+const RecheckInterval = 10 * time.Minute
 
 // Now returns the current time of the clock against which tokens are checked.
 func (i *Issuer) Now() time.Time { return i.options.Now() }
@@ -30,7 +30,7 @@ func (i *Issuer) Renew(ctx context.Context, old SignIn) (SignIn, error) {
 	// The response need not have an ID token (OpenID Connect Core 1.0, section 12.2).
 	if tokens.ID == "" {
 		identity := *old.Identity
-		identity.Ends = i.Now().Add(CheckEvery).Unix()
+		identity.Ends = i.Now().Add(RecheckInterval).Unix()
 		old.Identity = &identity
 		return old, nil
 	}

@@ -158,7 +158,7 @@ func noResponseError(err error) *Error {
 func Rejection(code, description string) *Error {
 	failure := unauthorized("Try again. If the problem persists, "+
 		"ask an operator to check oidc.audience and oidc.client_secret_file.",
-		"The identity provider rejected the request: %s.", Explanation(code, description))
+		"The identity provider rejected the request: %s.", FormatOAuthError(code, description))
 	failure.oauthCode = code
 	return failure
 }

@@ -83,8 +83,8 @@ func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn 
 	return SignIn{Identity: i.trimClaims(identity), Token: token, Refresh: tokens.Refresh}, nil
 }
 
-// Explanation puts an issuer's error code and description on one line of bounded length.
-func Explanation(code, description string) string {
+// FormatOAuthError puts an issuer's error code and description on one line of bounded length.
+func FormatOAuthError(code, description string) string {
 	description = strings.Join(strings.Fields(description), " ")
 	if description == "" {
 		return fmt.Sprintf("%.60s", code)

@@ -31,8 +31,8 @@ type Source struct {
 	Now  time.Time
 	// Setbacks are the times at which the cluster's clock was set back. If Last is 0, they are read from the files.
 	Setbacks base.ClockSetbacks
-	// Figures holds the node's hourly statistics and caches, which make reports fast.
-	Figures *HourlyStats
+	// Stats holds the node's hourly statistics and caches, which make reports fast.
+	Stats *HourlyStats
 	// State is the node's state. It has each lease's last renewal, which the audit trail may have compacted. If it is
 	// one hosted customer's view, the report reads only that customer's pools.
 	State *fsm.View

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/reporttest"
@@ -27,7 +28,7 @@ import (
 func hosting(t *testing.T, others, days int) *node {
 	t.Helper()
 	c, _ := reporttest.NewOffice(t, 90)
-	files, _, err := audit.Open(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 26, TotalBytes: 1 << 30})
+	files, _, err := audit.Open(auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 26, TotalBytes: 1 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +102,7 @@ func TestCustomerReportsAreAsIfAlone(t *testing.T) {
 	for _, days := range []int{1, 4} {
 		alone, among := hosting(t, 0, days).sourceOf("Acme"), hosting(t, 410, days).sourceOf("Acme")
 		unaided := alone
-		unaided.State, unaided.Figures = alone.State.Of(""), nil
+		unaided.State, unaided.Stats = alone.State.Of(""), nil
 		questions := customerQuestions
 		if days > 1 {
 			// Today, east of Greenwich.
@@ -132,7 +133,7 @@ func TestCustomerReportLeavesTheOthersWhole(t *testing.T) {
 		q.Pool = strings.Replace(q.Pool, "hers", "other-1", 1)
 		for _, s := range []report.Source{n.sourceOf("other-1"), n.source()} {
 			got := answer(t, s, q)
-			s.Figures = nil
+			s.Stats = nil
 			want := answer(t, s, q)
 			want.Rows = got.Rows
 			if differ(want, got) != "" {
@@ -149,7 +150,7 @@ func TestTheNodeReadsTodaysEntriesForItsCustomers(t *testing.T) {
 		n.RequestSeats("other-0", "eve", 3)
 		n.upkeep()
 		if kept {
-			n.figures.KeepToday(n.source())
+			n.figures.UpdateToday(n.source())
 		}
 		if rows := answer(t, n.source(), q).Rows; (rows == 0) != kept {
 			t.Errorf("the node has read them: %v; the report read %d rows", kept, rows)
@@ -162,7 +163,7 @@ func TestTheFirstCustomerAfterAStartPaysNoMore(t *testing.T) {
 	n := hosting(t, 410, 4)
 	n.restart()
 	n.upkeep()
-	n.figures.Prepare(n.source(), n.State.View())
+	n.figures.WarmCaches(n.source(), n.State.View())
 	cost := func() uint64 {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)

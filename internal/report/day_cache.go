@@ -25,8 +25,8 @@ const (
 	lockAttempts, lockWait = 300, 100 * time.Millisecond
 )
 
-// Release empties the caches that reports share, because day records contain people's names.
-func (h *HourlyStats) Release() {
+// ClearCaches empties the caches that reports share, because day records contain people's names.
+func (h *HourlyStats) ClearCaches() {
 	cache, _ := lru.New[periodKey, *cachedPeriod](maxCachedPeriods) // it fails only for sizes below one
 	// A report that is still running adds to the old cache, so erased names don't come back.
 	h.periodCache.Store(cache)
@@ -50,7 +50,7 @@ type cachedPeriod struct {
 // canShare reports whether the records of a period should be built once for all hosted customers.
 func (r *dayReader) canShare(from, to time.Time) bool {
 	source := r.source
-	if source.ownPools == nil || source.Figures == nil {
+	if source.ownPools == nil || source.Stats == nil {
 		return false
 	}
 	return from.Before(to) && to.Sub(from) <= maxCachedSpan && to.Before(source.State.Clock().Wall())
@@ -83,7 +83,7 @@ func (s Source) unrestricted(yield func() error) Source {
 		Last:     s.Last,
 		Now:      s.Now,
 		Setbacks: s.Setbacks,
-		Figures:  s.Figures,
+		Stats:    s.Stats,
 		Yield:    func(int) error { return yield() },
 	}
 }
@@ -123,9 +123,9 @@ func (c *currentDays) tryLock(waits int, yield func() error) bool {
 
 func (c *currentDays) unlock() { <-c.semaphore }
 
-// KeepToday adds the new audit entries to today's record. Otherwise a hosted customer's report would first have to
+// UpdateToday adds the new audit entries to today's record. Otherwise a hosted customer's report would first have to
 // read what all customers have done since the last report. source is as for UpdateDayRecords.
-func (h *HourlyStats) KeepToday(source Source) {
+func (h *HourlyStats) UpdateToday(source Source) {
 	h.currentDays.CompareAndSwap(nil, newCurrentDays(source.Now.UTC().Truncate(calc.Day), source))
 	current := h.currentDays.Load()
 	if current == nil || current.setbacks != len(source.Setbacks) || source.Now.Sub(current.from) > maxCachedSpan {
@@ -142,11 +142,11 @@ func (h *HourlyStats) KeepToday(source Source) {
 	}
 }
 
-// Prepare fills the caches that all hosted customers share, so that the first customer doesn't have to wait for that.
+// WarmCaches fills the caches that all hosted customers share, so that the first customer doesn't have to wait for that.
 // It does so by running the reports of a customer without pools. source is as for UpdateDayRecords.
-func (h *HourlyStats) Prepare(source Source, view *fsm.View) {
+func (h *HourlyStats) WarmCaches(source Source, view *fsm.View) {
 	const noSuchCustomer = "\x00"
-	source.Figures = h
+	source.Stats = h
 	source.State = view.Of(noSuchCustomer)
 	source.Covers = func(*fsmpb.Pool, time.Time) bool { return false }
 	questions := []Question{

@@ -108,7 +108,7 @@ func (r *dayReader) addRemainingRecords(next time.Time) error {
 			return err
 		}
 	}
-	if !r.isPastEnd(r.source.Now) && r.source.Figures.addCurrentDays(r, next) {
+	if !r.isPastEnd(r.source.Now) && r.source.Stats.addCurrentDays(r, next) {
 		return r.stopErr
 	}
 	rest, err := r.buildRecords(next, r.question.To)
@@ -125,7 +125,7 @@ func (r *dayReader) buildRecords(from, to time.Time) (list []*dayrecord.Record, 
 	donePercent := r.percent + (50-min(r.percent, 50))/2
 	err = r.runPart(core.Span{Pool: r.question.Pool, From: from, To: to}, donePercent, func(part *reportRun) error {
 		if r.canShare(from, to) {
-			list, err = r.source.Figures.sharedDayRecords(part)
+			list, err = r.source.Stats.sharedDayRecords(part)
 		} else {
 			list, err = part.buildDayRecords(r)
 		}

@@ -38,7 +38,7 @@ type hourReader struct {
 // series is visited in order of time. The Hour is valid only during the call.
 func (r *reportRun) visitHours(from time.Time, levels stats.Level, visit func(*stats.Hour)) error {
 	reader := &hourReader{reportRun: r, wantedLevels: levels, visit: visit, position: from}
-	reader.recent = r.source.Figures.recentOf(r.source, r.question.Pool)
+	reader.recent = r.source.Stats.recentOf(r.source, r.question.Pool)
 	for level := range levels.All {
 		reader.sourceLevel[level] = sourceLevelFor(level, r.question.Span)
 		reader.storedLevels |= reader.sourceLevel[level]
@@ -182,9 +182,9 @@ func (r *hourReader) entriesCover(at time.Time) bool {
 		first, _ := r.source.firstEntry() // whoever goes on to read the audit entries reports the error
 		r.trailComplete = first != nil && first.FirstSeq() == 1
 		if first != nil && !r.trailComplete {
-			for _, snapshot := range audit.Saves(r.source.Path) {
-				if snapshot.Row+1 >= first.FirstSeq() && r.entriesFrom.IsZero() {
-					r.entriesFrom = calc.TimeFromMs(snapshot.Dated(r.source.Setbacks).WallMs)
+			for _, snapshot := range audit.ListSeatSnapshots(r.source.Path) {
+				if snapshot.Seq+1 >= first.FirstSeq() && r.entriesFrom.IsZero() {
+					r.entriesFrom = calc.TimeFromMs(snapshot.WithCorrectedTime(r.source.Setbacks).WallMs)
 				}
 			}
 		}
@@ -285,7 +285,7 @@ func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
 		own = nil
 	}
 	scope := sumVisibility{covers, map[stats.Label]bool{}, map[stats.Label]bool{}}
-	stored, err := r.source.Figures.readDay(r.source.Path, date, levels, own, func(label *stats.Label) bool {
+	stored, err := r.source.Stats.readDay(r.source.Path, date, levels, own, func(label *stats.Label) bool {
 		if r.question.Pool != "" && label.Pool != r.question.Pool {
 			return false
 		}

@@ -16,7 +16,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/fold"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
@@ -39,7 +40,7 @@ const (
 // concurrent use.
 type HourlyStats struct {
 	// Outcomes caches decoded outcomes. It may be set before the first update.
-	Outcomes *audit.Outcomes
+	Outcomes *fold.OutcomeCache
 
 	dir string
 	// lastSeq is the last audit entry that was counted. snapshotWanted is the entry for which a seat snapshot is
@@ -51,7 +52,7 @@ type HourlyStats struct {
 	cachedSeries atomic.Int64
 	periodCache  atomic.Pointer[lru.Cache[periodKey, *cachedPeriod]]
 
-	beginning audit.Beginning
+	beginning auditdir.FirstEntryCache
 
 	mu sync.Mutex
 	// run reads the audit trail. It is nil before the first update and after an error.
@@ -68,16 +69,16 @@ func NewHourlyStats(dir string) *HourlyStats {
 	h := &HourlyStats{dir: dir}
 	onEvict := func(_ levelKey, evicted *stats.StoredDay) { h.cachedSeries.Add(-int64(len(evicted.Series))) }
 	h.levelCache, _ = lru.NewWithEvict(maxCachedLevels, onEvict) // it fails only for sizes below one
-	h.Release()
+	h.ClearCaches()
 	return h
 }
 
-// NeedsSave returns the number of an audit entry if the statistics can't go on until there is a seat snapshot at or
+// NeededSnapshot returns the number of an audit entry if the statistics can't go on until there is a seat snapshot at or
 // after it.
-func (h *HourlyStats) NeedsSave() uint64 { return h.snapshotWanted.Load() }
+func (h *HourlyStats) NeededSnapshot() uint64 { return h.snapshotWanted.Load() }
 
 // Update counts the audit entries up to last, and stores the hours that are complete. setbacks must include all clock
-// setbacks up to that entry. view is as for audit.Follow.
+// setbacks up to that entry. view is as for auditdir.Follow.
 func (h *HourlyStats) Update(view *fsm.View, last uint64, setbacks base.ClockSetbacks, yield func() error) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -197,7 +198,7 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 	snapshotsListed := false
 	run.source = source
 	var failure error
-	err := audit.Follow(h.dir, view, h.lastSeq.Load(), func(entry *trail.Write) bool {
+	err := auditdir.Follow(h.dir, view, h.lastSeq.Load(), func(entry *trail.Write) bool {
 		if entry.Seq > source.Last {
 			return false
 		}
@@ -211,7 +212,7 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 				return false
 			}
 		}
-		entry = audit.Dated(entry, source.Setbacks)
+		entry = auditdir.WithCorrectedTime(entry, source.Setbacks)
 		failure = run.applyEntry(entry)
 		if failure == nil {
 			h.advance(calc.TimeFromMs(entry.WallMs))

@@ -19,6 +19,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
@@ -63,7 +65,7 @@ func (n *node) source() report.Source {
 		Last:     n.Files.Last(),
 		Now:      n.Now,
 		Setbacks: n.State.View().ClockSetbacks(),
-		Figures:  n.figures,
+		Stats:    n.figures,
 		Yield:    func(int) error { return nil },
 	}
 }
@@ -71,7 +73,7 @@ func (n *node) source() report.Source {
 // rowsAlone reads every audit entry, and neither saves nor statistics.
 func (n *node) rowsAlone() report.Source {
 	s := n.source()
-	s.Last, s.Figures = 0, nil
+	s.Last, s.Stats = 0, nil
 	return s
 }
 
@@ -361,7 +363,7 @@ func TestStatisticsRememberAGap(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := n.figures.Update(n.State.View(), n.Files.Last(), nil, t.Context().Err); err != nil ||
-		n.figures.NeedsSave() == 0 {
+		n.figures.NeededSnapshot() == 0 {
 		t.Fatal("the figures went on without knowing who has seats", err)
 	}
 	for range 40 {
@@ -407,7 +409,7 @@ func TestStatisticsOfAReplacedNode(t *testing.T) {
 	n := newNode(t)
 	n.PutPool(sited("lab", "lyon", 2))
 	n.workdays("lab", 3)
-	files, _, err := audit.Open(audit.Options{Dir: t.TempDir(), Node: "paris", FileBytes: 1 << 20, TotalBytes: 1 << 30})
+	files, _, err := audit.Open(auditdir.Options{Dir: t.TempDir(), Node: "paris", FileBytes: 1 << 20, TotalBytes: 1 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -516,7 +518,7 @@ func TestCompactionChangesNoReport(t *testing.T) {
 		want = append(want, answer(t, n.rowsAlone(), q))
 	}
 	o := n.Files.Options
-	o.Seal = func(uint64, uint64, audit.Hash, audit.Hash) (string, error) { return "unsigned", nil }
+	o.Seal = func(uint64, uint64, auditfile.Hash, auditfile.Hash) (string, error) { return "unsigned", nil }
 	if err := (&audit.Packer{Options: o}).Pack(n.Now.Add(day).UnixMilli(), t.Context().Err); err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/fold"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/reporttest"
@@ -108,7 +108,7 @@ func TestUnchangedObservationIsAHeartbeat(t *testing.T) {
 	for i, want := range []bool{false, true, false, true} {
 		n.see(uint64(i/2), 0)
 		if row := n.State.View().WritesAfter(n.Files.Last()-1, 1)[0]; row.KindName() != "observe" ||
-			audit.Heartbeat(row) != want {
+			fold.IsHeartbeat(row) != want {
 			t.Errorf("observation %d: the row of kind %s is a heartbeat: %t", i, row.KindName(), !want)
 		}
 	}

@@ -127,7 +127,7 @@ func TestHistoryOfReleases(t *testing.T) {
 
 func (x releasedTrail) checkSaves(t *testing.T, dir string) {
 	t.Helper()
-	saves := audit.Saves(dir)
+	saves := audit.ListSeatSnapshots(dir)
 	if len(saves) != x.saves {
 		t.Fatalf("the saves are %v", saves)
 	}

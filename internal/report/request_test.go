@@ -53,7 +53,7 @@ func TestDayRecordsTellWhatEntriesDo(t *testing.T) {
 			}
 			r.Do(reporttest.Activate("design", true))
 			s := r.Source()
-			s.Figures = figures
+			s.Stats = figures
 			if report.UpdateDayRecords(s) != nil {
 				rt.Fatal("no sheets")
 			}

@@ -20,7 +20,7 @@ type reportRun struct {
 	ledger   *events.Ledger
 	// snapshots lists the seat snapshots beside the audit trail. A snapshot has all pools, leases and tickets as of
 	// one audit entry, so that reading can start there.
-	snapshots []audit.Save
+	snapshots []audit.SeatSnapshot
 	// visiblePools says for each pool whether the user may see it under its current definition.
 	visiblePools map[string]bool
 	// scoped is true if the user may see only some pools.
@@ -32,7 +32,7 @@ type reportRun struct {
 	unitPools map[string]*fsmpb.Stock
 	monitored *monitoredSummary
 	// pendingSnapshot is the snapshot that the ledger loads when it reaches the snapshot's audit entry, or nil.
-	pendingSnapshot *audit.Save
+	pendingSnapshot *audit.SeatSnapshot
 	// startAfter is the audit entry after which reading starts.
 	startAfter uint64
 	percent    int

@@ -8,6 +8,8 @@ import (
 
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
@@ -19,18 +21,18 @@ import (
 
 // listSnapshots lists the seat snapshots, with their times corrected for clock setbacks.
 func (r *reportRun) listSnapshots() {
-	r.snapshots = audit.Saves(r.source.Path)
+	r.snapshots = audit.ListSeatSnapshots(r.source.Path)
 	for i, snapshot := range r.snapshots {
-		r.snapshots[i] = snapshot.Dated(r.source.Setbacks)
+		r.snapshots[i] = snapshot.WithCorrectedTime(r.source.Setbacks)
 	}
 }
 
 // snapshotFrom returns the first snapshot at or after an audit entry. It returns nil if there is none before the
 // report's end.
-func (r *reportRun) snapshotFrom(seq uint64) *audit.Save {
-	i := slices.IndexFunc(r.snapshots, func(s audit.Save) bool { return s.Row >= seq })
+func (r *reportRun) snapshotFrom(seq uint64) *audit.SeatSnapshot {
+	i := slices.IndexFunc(r.snapshots, func(s audit.SeatSnapshot) bool { return s.Seq >= seq })
 	if i < 0 || r.isPastEnd(calc.TimeFromMs(r.snapshots[i].WallMs)) ||
-		r.source.Last != 0 && r.snapshots[i].Row > r.source.Last {
+		r.source.Last != 0 && r.snapshots[i].Seq > r.source.Last {
 		return nil
 	}
 	return &r.snapshots[i]
@@ -38,10 +40,10 @@ func (r *reportRun) snapshotFrom(seq uint64) *audit.Save {
 
 // firstEntry returns the oldest audit entry, or nil if there is none.
 func (s Source) firstEntry() (*trail.Write, error) {
-	if s.Figures == nil {
-		return new(audit.Beginning).Row(s.Path)
+	if s.Stats == nil {
+		return new(auditdir.FirstEntryCache).Entry(s.Path)
 	}
-	return s.Figures.beginning.Row(s.Path)
+	return s.Stats.beginning.Entry(s.Path)
 }
 
 // seek chooses where to start reading: at the last snapshot before a time, or else at the first audit entry. If the
@@ -49,7 +51,7 @@ func (s Source) firstEntry() (*trail.Write, error) {
 func (r *reportRun) seek(needed time.Time) error {
 	first, err := r.source.firstEntry()
 	if err == nil && r.source.Last == 0 {
-		r.source.Setbacks, err = audit.Setbacks(r.source.Path)
+		r.source.Setbacks, err = auditdir.FindSetbacks(r.source.Path)
 	}
 	switch {
 	case err != nil:
@@ -57,7 +59,7 @@ func (r *reportRun) seek(needed time.Time) error {
 	case first == nil:
 		return core.Faultf(core.NoRows, "the audit trail is empty")
 	}
-	first = audit.Dated(first, r.source.Setbacks)
+	first = auditdir.WithCorrectedTime(first, r.source.Setbacks)
 	if r.isPastEnd(calc.TimeFromMs(first.WallMs)) {
 		return core.Faultf(core.NoRows, "the audit trail has no entries for this period; it begins at %s",
 			calc.FormatTime(calc.TimeFromMs(first.WallMs)))
@@ -69,13 +71,13 @@ func (r *reportRun) seek(needed time.Time) error {
 		r.seekInTrimmedTrail(first, needed)
 	}
 	for i, snapshot := range r.snapshots {
-		if snapshot.Row >= r.startAfter && snapshot.Row <= r.source.Last &&
+		if snapshot.Seq >= r.startAfter && snapshot.Seq <= r.source.Last &&
 			calc.TimeFromMs(snapshot.WallMs).Before(needed) {
 			r.pendingSnapshot = &r.snapshots[i]
 		}
 	}
 	if r.pendingSnapshot != nil {
-		r.startAfter = r.pendingSnapshot.Row
+		r.startAfter = r.pendingSnapshot.Seq
 	}
 	return nil
 }
@@ -107,11 +109,11 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 	r.startAfter = max(r.startAfter, r.ledger.Last)
 	now := r.source.Now
 	failure := r.loadDueSnapshot(r.startAfter)
-	err := audit.Walk(r.source.Path, r.startAfter, func(entry *trail.Write, _ *audit.Hash) bool {
+	err := auditdir.Walk(r.source.Path, r.startAfter, func(entry *trail.Write, _ *auditfile.Hash) bool {
 		if failure != nil || r.source.Last != 0 && entry.Seq > r.source.Last {
 			return false
 		}
-		entry = audit.Dated(entry, r.source.Setbacks)
+		entry = auditdir.WithCorrectedTime(entry, r.source.Setbacks)
 		if entry.Fold != nil {
 			r.lastCompacted = calc.TimeFromMs(entry.WallMs)
 		}
@@ -201,7 +203,7 @@ func (r *reportRun) effectOfBreak(at time.Time) (until time.Time, text string) {
 
 // loadDueSnapshot loads the pending snapshot into the ledger, once reading has reached its audit entry.
 func (r *reportRun) loadDueSnapshot(seq uint64) error {
-	if r.pendingSnapshot == nil || r.pendingSnapshot.Row > seq {
+	if r.pendingSnapshot == nil || r.pendingSnapshot.Seq > seq {
 		return nil
 	}
 	snapshot := *r.pendingSnapshot

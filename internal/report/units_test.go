@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/fold"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/reporttest"
@@ -126,7 +126,7 @@ func TestReportsFollowAChangeOfCost(t *testing.T) {
 			Renew: &fsmpb.Renew{Lease: lease.Id, Holder: reporttest.CheckIn(0).GetCheckIn().Holder, Ttl: base.MaxTTL},
 		},
 	})
-	if row := r.State.View().WritesAfter(r.Files.Last()-1, 1)[0]; row.KindName() != "renew" || audit.Heartbeat(row) {
+	if row := r.State.View().WritesAfter(r.Files.Last()-1, 1)[0]; row.KindName() != "renew" || fold.IsHeartbeat(row) {
 		t.Errorf("the row of %s counts as a heartbeat", row.KindName())
 	}
 	r.Wait(time.Hour)

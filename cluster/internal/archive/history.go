@@ -19,7 +19,8 @@ import (
 	"github.com/licet/licet/cluster/internal/writer"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditindex"
 )
 
 // Archive is the part of a node that maintains the audit trail, and writes and restores backups. It is safe for
@@ -50,8 +51,8 @@ func New(
 // OpenHistory opens the audit trail, and starts to write it.
 func (a *Archive) OpenHistory() (err error) {
 	o := a.core.Options
-	a.Keeper, err = history.Start(audit.Options{
-		Dir:        audit.Directory(o.DataDir),
+	a.Keeper, err = history.Start(auditdir.Options{
+		Dir:        auditdir.Directory(o.DataDir),
 		Node:       o.ID,
 		FileBytes:  o.TrailFileBytes,
 		TotalBytes: o.TrailTotalBytes,
@@ -77,7 +78,7 @@ func (a *Archive) MaintainHistory() {
 
 // Reach says how far back this node's audit trail goes, and how far it should.
 type Reach struct {
-	audit.Reach
+	auditindex.Retention
 	// Wanted is retention_days, or a year if there is no age limit.
 	Wanted time.Duration
 }

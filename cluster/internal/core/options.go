@@ -22,9 +22,9 @@ type Store = raftstore.Database
 // Gossip holds a node's gossip addresses, seeds and key.
 type Gossip = gossip.Options
 
-// DefaultFoundAfter is the default of Options.FoundAfter. It is longer than the interval at which a cluster probes
+// DefaultCreateAfter is the default of Options.CreateAfter. It is longer than the interval at which a cluster probes
 // a missing node.
-const DefaultFoundAfter = 3 * time.Second
+const DefaultCreateAfter = 3 * time.Second
 
 // Options configure a node. All fields are required unless their comment says otherwise.
 type Options struct {
@@ -44,9 +44,9 @@ type Options struct {
 	// addresses.
 	Expect int
 	Peers  []string
-	// FoundAfter is how long empty nodes wait for a call from an existing cluster before they create a new one.
-	// Only tests use another value than DefaultFoundAfter.
-	FoundAfter time.Duration
+	// CreateAfter is how long empty nodes wait for a call from an existing cluster before they create a new one.
+	// Only tests use another value than DefaultCreateAfter.
+	CreateAfter time.Duration
 	// VendorKeys are the keys of a new cluster's first vendor. There may be none.
 	VendorKeys []ed25519.PublicKey
 

@@ -49,16 +49,16 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 	source := report.Source{Path: k.dir, Last: last, Now: now, Setbacks: view.ClockSetbacks(), Yield: yieldOrStop}
 	if inputs == k.maintenance.daily {
 		if inputs.hasCustomers {
-			k.maintenance.stats.KeepToday(source)
+			k.maintenance.stats.UpdateToday(source)
 		}
 		return nil
 	}
-	err := report.KeepSheets(source)
+	err := report.UpdateDayRecords(source)
 	if errors.Is(err, errErasurePending) {
 		return nil
 	}
 	if inputs.day() != k.maintenance.daily.day() {
-		k.maintenance.stats.Release()
+		k.maintenance.stats.ClearCaches()
 	}
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 	before := k.maintenance.daily
 	k.maintenance.daily = inputs
 	if inputs.hasCustomers && (!before.hasCustomers || inputs.day() != before.day() || inputs.erased != before.erased) {
-		k.maintenance.stats.Prepare(source, view)
+		k.maintenance.stats.WarmCaches(source, view)
 	}
 	return nil
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
 )
 
 // R4: a node stores the seat hours of whole days, and forgetting a person reaches them.
@@ -91,7 +92,7 @@ func TestSheetsAreKeptAndErased(t *testing.T) {
 				report.Question{
 					Kind: "seat-hours",
 					By:   "user",
-					Span: report.Span{From: date, To: date.AddDate(0, 0, 1)},
+					Span: core.Span{From: date, To: date.AddDate(0, 0, 1)},
 				},
 			)
 		must(err)

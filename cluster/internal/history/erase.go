@@ -45,7 +45,7 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 	if err := k.rotateAfter(ctx, last); err != nil {
 		return err
 	}
-	k.maintenance.index.ForgetAskers()
+	k.maintenance.index.ForgetRequesters()
 	before := k.readErasureProgress()
 	names := view.Eraser(before.Row)
 	lastDeleted, err := audit.Erase(k.dir, audit.Erasure{
@@ -60,13 +60,13 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 		},
 	})
 	// Every step runs, even if an earlier one has failed.
-	sheetsErr := report.EraseSheets(k.dir, names, view.RetainedFrom(), yield)
+	sheetsErr := report.EraseDayRecords(k.dir, names, view.RetainedFrom(), yield)
 	indexErr := k.maintenance.index.Trim(k.dir)
 	logErr := node.EraseLog(index)
 	if err := cmp.Or(err, sheetsErr, indexErr, logErr); err != nil {
 		return err
 	}
-	k.maintenance.stats.Release()
+	k.maintenance.stats.ClearCaches()
 	if lastDeleted > 0 {
 		// Saved seats may have been deleted with the entries, so force a new save.
 		k.maintenance.saveNeededAt.Store(last)

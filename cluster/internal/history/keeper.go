@@ -14,6 +14,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
 	"github.com/licet/licet/internal/report"
 )
 
@@ -64,7 +66,7 @@ type Keeper struct {
 // the chain hash after it.
 type Checkpoint struct {
 	Row, Index uint64
-	Chain      audit.Hash
+	Chain      auditfile.Hash
 	// Cut means that all entries up to this one have been deleted.
 	Cut bool
 	// Kept is the hash of the entries in a packed file. It is nil for other checkpoints.
@@ -73,7 +75,7 @@ type Checkpoint struct {
 
 // trailFiles is the part of audit.Writer that the keeper uses.
 type trailFiles interface {
-	Append(v *fsm.View) (*audit.Gap, error)
+	Append(v *fsm.View) (*auditfile.Gap, error)
 	Rotate() error
 	Sync() error
 	Close() error
@@ -81,10 +83,10 @@ type trailFiles interface {
 
 // Start opens the files, and starts to write and sign the entries that are handed over.
 func Start(
-	o audit.Options, log hclog.Logger, fail func(error), sign func(Checkpoint) (string, error),
+	o auditdir.Options, log hclog.Logger, fail func(error), sign func(Checkpoint) (string, error),
 ) (*Keeper, error) {
 	if sign != nil {
-		o.Seal = func(row, index uint64, chain, kept audit.Hash) (string, error) {
+		o.Seal = func(row, index uint64, chain, kept auditfile.Hash) (string, error) {
 			return sign(Checkpoint{Row: row, Index: index, Chain: chain, Kept: kept[:]})
 		}
 	}
@@ -96,9 +98,9 @@ func Start(
 	return k, err
 }
 
-func openKeeper(o audit.Options, log hclog.Logger, fail func(error)) (*Keeper, error) {
+func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper, error) {
 	state := &maintenanceState{packer: audit.Packer{Options: o}}
-	state.stats = report.NewFigures(o.Dir)
+	state.stats = report.NewHourlyStats(o.Dir)
 	state.stats.Outcomes = &state.outcomes
 	state.index.Outcomes = &state.outcomes
 	o.Broken = state.saveNeededAt.Store
@@ -254,7 +256,7 @@ func (k *Keeper) signCheckpoint(minInterval time.Duration) {
 	}
 	document, err := k.sign(end)
 	if err == nil && document != "" {
-		err = audit.AppendCheckpoint(k.dir, document)
+		err = auditdir.AppendCheckpoint(k.dir, document)
 	}
 	if k.failOnError(err) || document == "" {
 		return

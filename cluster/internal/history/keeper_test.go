@@ -14,7 +14,8 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/verify"
 )
 
 // writer applies entries with the leader's own commands, to produce audit rows.
@@ -51,7 +52,7 @@ func (w *writer) entry(after time.Duration, n int) *fsm.View {
 func idleKeeper(t *testing.T) (k *Keeper, w *writer, failed *error) {
 	t.Helper()
 	failed = new(error)
-	k, err := openKeeper(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 4 << 10, TotalBytes: 1 << 20},
+	k, err := openKeeper(auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 4 << 10, TotalBytes: 1 << 20},
 		hclog.NewNullLogger(), func(err error) { *failed = err })
 	if err != nil {
 		t.Fatal(err)
@@ -96,7 +97,7 @@ func TestApplyWaitsForRowsThatWouldBeForgotten(t *testing.T) {
 		if err := k.files.Close(); err != nil {
 			t.Fatal(err)
 		}
-		r, err := audit.Check(k.dir, nil)
+		r, err := verify.Check(k.dir, nil)
 		if err != nil || len(r.Gaps) > 0 || len(r.Damage) > 0 || r.First != 1 || r.Last != 23 {
 			t.Errorf("Check returned %+v, %v; want intact entries 1 to 23", r, err)
 		}
@@ -262,7 +263,7 @@ func TestStopWritesWhatIsLeft(t *testing.T) {
 		if err := k.Close(); !errors.Is(err, broken) || !errors.Is(*failed, broken) {
 			t.Errorf("stopped with %v, the node was told %v", err, *failed)
 		}
-		if r, err := audit.Check(k.dir, nil); err != nil || r.Last != 5 || len(r.Damage) > 0 {
+		if r, err := verify.Check(k.dir, nil); err != nil || r.Last != 5 || len(r.Damage) > 0 {
 			t.Errorf("Check returned %+v, %v; want 5 intact entries", r, err)
 		}
 	}

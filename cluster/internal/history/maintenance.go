@@ -11,6 +11,8 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditindex"
+	"github.com/licet/licet/internal/audit/fold"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/system/pace"
 )
@@ -37,16 +39,16 @@ const (
 type maintenanceState struct {
 	// outcomes caches the newest commands' outcomes, so that the index and the statistics needn't decode them
 	// again.
-	outcomes audit.Outcomes
-	index    audit.Index
+	outcomes fold.OutcomeCache
+	index    auditindex.Index
 	packer   audit.Packer
-	stats    *report.Figures
+	stats    *report.HourlyStats
 	// daily holds the inputs from the last update of the daily records.
 	daily dailyInputs
 	// compactedUpTo is the last entry at the end of the last round of packing and indexing. reach is how far back
 	// the trail will go, as of estimatedAt.
 	compactedUpTo uint64
-	reach         atomic.Pointer[audit.Reach]
+	reach         atomic.Pointer[auditindex.Retention]
 	estimatedAt   time.Time
 	// saveNeededAt is the last entry at which the seats can't be derived from earlier entries, such as the end of a
 	// gap. saved is the entry of the newest save.
@@ -73,8 +75,8 @@ type Node struct {
 // Maintain updates the statistics and the index, saves the seats, compacts files and carries out erasures, until
 // the node stops. The node can serve without this work, so a failure is only logged and retried.
 func (k *Keeper) Maintain(ctx context.Context, node Node) {
-	if saves := audit.Saves(k.dir); len(saves) > 0 {
-		k.maintenance.saved.Store(saves[len(saves)-1].Row)
+	if saves := audit.ListSeatSnapshots(k.dir); len(saves) > 0 {
+		k.maintenance.saved.Store(saves[len(saves)-1].Seq)
 		k.maintenance.savedMs = saves[len(saves)-1].WallMs
 	}
 	k.maintenance.erased.Store(k.readErasureProgress().Index)
@@ -118,7 +120,7 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 
 // needsSave reports whether the entries since the newest save can't reproduce the seats.
 func (state *maintenanceState) needsSave() bool {
-	return max(state.saveNeededAt.Load(), state.stats.NeedsSave()) > state.saved.Load()
+	return max(state.saveNeededAt.Load(), state.stats.NeededSnapshot()) > state.saved.Load()
 }
 
 // compactAndIndex packs and indexes the files. It does not touch the disk of an idle node.
@@ -140,7 +142,7 @@ func (k *Keeper) compactAndIndex(v *fsm.View, yield func() error) error {
 func (k *Keeper) estimateReach(v *fsm.View) error {
 	state := k.maintenance
 	state.estimatedAt = time.Now()
-	reach, err := state.index.Reach(state.packer.Options, v.Clock().WallMs)
+	reach, err := state.index.EstimateRetention(state.packer.Options, v.Clock().WallMs)
 	if err == nil {
 		state.reach.Store(&reach)
 	}
@@ -164,7 +166,7 @@ func (k *Keeper) saveSeats(v *fsm.View, yield func() error) error {
 	}
 	save, err := audit.SaveSeats(k.dir, v, yield)
 	if err == nil {
-		state.saved.Store(save.Row)
+		state.saved.Store(save.Seq)
 		state.savedMs = save.WallMs
 	}
 	return err

@@ -6,7 +6,8 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditindex"
 	"github.com/licet/licet/internal/report"
 )
 
@@ -20,7 +21,7 @@ func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit i
 	if err := k.awaitWritten(ctx, oldest-1); err != nil {
 		return nil, err
 	}
-	entries, err := audit.Rows(k.dir, after, limit)
+	entries, err := auditdir.ReadEntries(k.dir, after, limit)
 	if err != nil {
 		return nil, fmt.Errorf("can't read the audit trail: %w", err)
 	}
@@ -68,13 +69,13 @@ func (k *Keeper) Dir(ctx context.Context, v *fsm.View) (string, error) {
 }
 
 // Reach returns how far back the history goes, or nil until Maintain has started.
-func (k *Keeper) Reach() *audit.Reach { return k.maintenance.reach.Load() }
+func (k *Keeper) Reach() *auditindex.Retention { return k.maintenance.reach.Load() }
 
 // Index returns the index that lets a search skip audit entries.
-func (k *Keeper) Index() *audit.Index { return &k.maintenance.index }
+func (k *Keeper) Index() *auditindex.Index { return &k.maintenance.index }
 
-// Figures returns the hourly statistics of the trail.
-func (k *Keeper) Figures() *report.Figures { return k.maintenance.stats }
+// HourlyStats returns the hourly statistics of the trail.
+func (k *Keeper) HourlyStats() *report.HourlyStats { return k.maintenance.stats }
 
 // Erased returns the index of the last erasure completed on this node's disk, or 0.
 func (k *Keeper) Erased() uint64 { return k.maintenance.erased.Load() }

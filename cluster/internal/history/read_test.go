@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
 )
 
 func (w *writer) ask(after time.Duration, id string, body *fsmpb.Body) *fsm.View {
@@ -35,7 +35,7 @@ func (w *writer) ask(after time.Duration, id string, body *fsmpb.Body) *fsm.View
 func TestRowsWhereFoldedFilesMeetTheState(t *testing.T) {
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	public := key.Public().(ed25519.PublicKey)
-	k, err := Start(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 << 30},
+	k, err := Start(auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 << 30},
 		hclog.NewNullLogger(), func(err error) { t.Error(err) }, func(end Checkpoint) (string, error) {
 			return (&signed.Checkpoint{
 				Cluster: "c", Node: "lyon", Issued: time.Unix(1e9, 0).UTC(), Index: end.Index, Row: end.Row,

@@ -49,10 +49,10 @@ func (j *Joiner) JoinOrCreate(ctx context.Context) {
 		switch {
 		case state != "" || founders == nil:
 			allPresentSince = time.Time{}
-		case allPresentSince.IsZero() && j.core.Options.FoundAfter > 0:
+		case allPresentSince.IsZero() && j.core.Options.CreateAfter > 0:
 			allPresentSince = j.core.Clock.Steady()
 			state = "all expected nodes are reachable and have no data; checking for an existing cluster"
-		case j.core.Clock.Since(allPresentSince) >= j.core.Options.FoundAfter:
+		case j.core.Clock.Since(allPresentSince) >= j.core.Options.CreateAfter:
 			state = j.createIfLowestID(ctx, founders)
 		}
 		if state != logged && state != "" {

@@ -113,7 +113,7 @@ func (r *Replica) apply(l *raft.Log) any {
 	}
 	// gofail: var afterApply struct{}
 	ended := time.Now()
-	r.Pacer.Busy(ended)
+	r.Pacer.MarkBusy(ended)
 	if r.Metrics != nil {
 		r.Metrics.Apply.Observe(ended.Sub(began).Seconds())
 	}

@@ -175,7 +175,7 @@ func (w *Writer) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 // forwardBatch is the batcher's flush function on a follower. It sends one batch to the leader as a
 // frame, which is a single Forward call.
 func (w *Writer) forwardBatch(batch []*proposal) {
-	batch = w.startBatch(batch, w.core.Metrics.Frame)
+	batch = w.startBatch(batch, w.core.Metrics.ForwardedCommands)
 	if len(batch) == 0 {
 		return
 	}

@@ -10,7 +10,7 @@ import (
 func (w *Writer) recordMetrics(body *fsmpb.Body, o *fsmpb.Outcome, err *failure.Error) {
 	switch {
 	case err != nil:
-		w.core.Metrics.GaveUp(string(err.Kind))
+		w.core.Metrics.CountFailure(string(err.Kind))
 		return
 	case o.GetRepeated():
 		return
@@ -34,5 +34,5 @@ func (w *Writer) countOutcome(body *fsmpb.Body, o *fsmpb.Outcome) {
 	case body.GetCheckout() != nil && o.GetTicket() != nil:
 		outcome = "queued"
 	}
-	w.core.Metrics.Decided(core.KindOf(body), outcome)
+	w.core.Metrics.CountOutcome(core.KindOf(body), outcome)
 }

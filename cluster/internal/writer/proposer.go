@@ -151,7 +151,7 @@ func failAll(batch []*proposal, err *failure.Error) {
 // and sends each caller its outcome.
 func (w *Writer) proposeBatch(batch []*proposal) {
 	w.traceWait(batch)
-	batch = w.dropUnreadable(w.startBatch(batch, w.core.Metrics.Entry))
+	batch = w.dropUnreadable(w.startBatch(batch, w.core.Metrics.EntryCommands))
 	batch = slices.DeleteFunc(batch, func(p *proposal) bool {
 		needsOwnEntry := setsClock(p.command)
 		if needsOwnEntry {

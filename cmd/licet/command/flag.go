@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // FieldFlags are the flags for the fields of a noun, and then more.
@@ -53,7 +54,7 @@ func (s *Session) ReadFields(fields noun.Fields, into any) error {
 
 // TimeOf reads a flag that is a time. A date that ends something means the end of that day.
 func (s *Session) TimeOf(flag string, end bool) (time.Time, error) {
-	at, err := noun.Time(s.String(flag), end)
+	at, err := humanize.ParseTime(s.String(flag), end)
 	if err != nil {
 		return at, s.Usagef("--%s: %v", flag, err)
 	}
@@ -98,7 +99,7 @@ func (s *Session) Duration(flag string, usual, least, most time.Duration) (time.
 	if !s.IsSet(flag) {
 		return usual, nil
 	}
-	d, err := noun.Duration(s.String(flag), least, most)
+	d, err := noun.ParseDuration(s.String(flag), least, most)
 	if err != nil {
 		return 0, s.Usagef("--%s: %v", flag, err)
 	}
@@ -123,8 +124,8 @@ func Items(values []string) (list []string) {
 	for _, value := range values {
 		begin := len(list)
 		for _, part := range strings.Split(value, ",") {
-			if last := len(list) - 1; last >= begin && len(part) == 3 && noun.IsDigits(part) {
-				if _, count, ok := strings.Cut(list[last], "="); ok && noun.IsDigits(noun.Ungrouped(count+","+part)) {
+			if last := len(list) - 1; last >= begin && len(part) == 3 && humanize.IsDigits(part) {
+				if _, count, ok := strings.Cut(list[last], "="); ok && humanize.IsDigits(humanize.StripSeparators(count+","+part)) {
 					list[last] += "," + part
 					continue
 				}

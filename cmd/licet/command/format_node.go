@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/input/yamlfile"
 )
@@ -20,8 +21,8 @@ func (f *reading) fields(pairs []yamlfile.Pair, path string, set func(path, name
 			f.fault(line, "merging (<<) is not supported")
 		case i > 0 && isSplitNumber(pairs[i-1].Value, name, pair.Value):
 			f.fault(line, "%.80s: the number %s,%s has a comma; leave it out", strings.TrimSuffix(path, "."), pairs[i-1].Value.Text, name)
-		case pair.First != 0:
-			f.fault(line, "%.80s: the field is set twice, first in line %d", path+name, pair.First)
+		case pair.FirstLine != 0:
+			f.fault(line, "%.80s: the field is set twice, first in line %d", path+name, pair.FirstLine)
 		default:
 			f.lines[path+name] = line
 			set(path+name, name, pair.Value)
@@ -32,7 +33,7 @@ func (f *reading) fields(pairs []yamlfile.Pair, path string, set func(path, name
 // isSplitNumber reports whether a field is really the end of the previous field's number. Inside braces, YAML reads
 // "size: 1,000" as a size of 1 followed by an empty field named 000.
 func isSplitNumber(previous *yamlfile.Node, name string, value *yamlfile.Node) bool {
-	return previous.Kind == yamlfile.Integer && value.Kind == yamlfile.Nothing && len(name) == 3 && noun.IsDigits(name)
+	return previous.Kind == yamlfile.Integer && value.Kind == yamlfile.Nothing && len(name) == 3 && humanize.IsDigits(name)
 }
 
 // is reports whether a value has one of the kinds, and adds a fault if not.
@@ -53,7 +54,7 @@ func (f *reading) is(path string, value *yamlfile.Node, wanted string, kinds ...
 // pasted names a space or an invisible character that makes a text other than it looks.
 func pasted(typed string) string {
 	for _, r := range typed {
-		if r != '\t' && text.Spaces(string(r)) != string(r) {
+		if r != '\t' && text.NormaliseSpaces(string(r)) != string(r) {
 			return fmt.Sprintf("; it contains the character %U, which is invisible or looks like a space", r)
 		}
 	}
@@ -89,15 +90,15 @@ func (f *reading) number(path string, value *yamlfile.Node, field *noun.Field) u
 		}
 		return n
 	}
-	n, err := noun.Whole(typed, 0, noun.MaxExact)
-	grouped := noun.Ungrouped(typed) != typed
+	n, err := humanize.ParseUint(typed, 0, humanize.MaxSafeInteger)
+	grouped := humanize.StripSeparators(typed) != typed
 	switch {
 	// For YAML, 1.000 is 1.
 	case value.Kind == yamlfile.Fraction, grouped && err != nil:
 		f.fault(value.Line, "%.80s: %.40s is not a whole number; write only digits, such as 1000", path, typed)
 	case !grouped && !f.is(path, value, "a whole number", yamlfile.Integer):
 	case err != nil:
-		field = cmp.Or(field, &noun.Field{Max: noun.MaxExact})
+		field = cmp.Or(field, &noun.Field{Max: humanize.MaxSafeInteger})
 		f.fault(value.Line, "%.80s: %.40s is not a whole number from %d to %d", path, typed, field.Min, field.Max)
 	default:
 		return n

@@ -10,6 +10,7 @@ import (
 
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/yamlfile"
 )
 
@@ -119,10 +120,10 @@ func (f *reading) time(path string, node *yamlfile.Node, options []string) time.
 	switch {
 	case text == "":
 		return time.Time{}
-	case text == noun.Never && slices.Contains(options, "never"):
+	case text == humanize.Never && slices.Contains(options, "never"):
 		return signed.Never
 	}
-	at, err := noun.Time(text, !slices.Contains(options, "begins"))
+	at, err := humanize.ParseTime(text, !slices.Contains(options, "begins"))
 	if err != nil {
 		f.fault(node.Line, "%.80s: %v", path, err)
 	}

@@ -22,7 +22,7 @@ func (format Format[T]) Write(value *T, always ...string) []byte {
 // objectLines writes the fields of the struct to which a value points.
 func objectLines(pointer reflect.Value, fields noun.Fields, always []string) (lines []string) {
 	for _, f := range fields {
-		value := reflect.Indirect(f.In(pointer.Interface()))
+		value := reflect.Indirect(f.ValueIn(pointer.Interface()))
 		empty := !value.IsValid() || value.IsZero() || (f.Kind == noun.KindList || f.Kind == noun.KindMap) && value.Len() == 0
 		if !empty || slices.Contains(always, f.Name) {
 			lines = append(lines, pairLines(f.Name, value, &f)...)
@@ -91,7 +91,7 @@ func scalarText(value reflect.Value, f *noun.Field) string {
 	case value.Kind() == reflect.String:
 		return yamlText(value.String())
 	case hasUnit && !value.IsZero():
-		return scale.Spell(value.Uint(), f.Max)
+		return scale.Format(value.Uint(), f.Max)
 	}
 	return fmt.Sprint(value)
 }

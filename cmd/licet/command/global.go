@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const defaultEndpoints = "http://127.0.0.1:7001,http://127.0.0.1:7002,http://127.0.0.1:7003"
@@ -81,7 +82,7 @@ func (s *Session) Timeout() (time.Duration, error) {
 	if text == "" && !s.IsSet("timeout") {
 		return client.DefaultTimeout, nil
 	}
-	d, err := noun.Duration(text, 1, time.Hour)
+	d, err := noun.ParseDuration(text, 1, time.Hour)
 	if err != nil {
 		return 0, s.Usagef("%s: %v", source, err)
 	}
@@ -120,7 +121,7 @@ func (s *Session) ReadOptions() ([]client.ReadOption, error) {
 		options = append(options, client.Stale())
 	}
 	if s.IsSet("min-index") {
-		n, err := noun.Whole(s.String("min-index"), 0, noun.MaxExact)
+		n, err := humanize.ParseUint(s.String("min-index"), 0, humanize.MaxSafeInteger)
 		if err != nil {
 			return nil, s.Usagef("--min-index: %v", err)
 		}

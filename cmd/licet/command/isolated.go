@@ -7,7 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // onlyReads reports whether the verb has ReadFlags. Any other verb may base a change on what it reads.
@@ -55,6 +55,6 @@ func (s *Session) stayAtIsolated(c *client.Client, e *client.Error) error {
 	}
 	s.isolated = local
 	s.Note("site %s can't reach a quorum; this is the last known state, from %s ago",
-		e.Facts["site"], noun.Lasting(a.Age))
+		e.Facts["site"], humanize.FormatElapsed(a.Age))
 	return nil
 }

@@ -124,9 +124,9 @@ func (s *Session) print(p *Page) error {
 	for _, row := range rows {
 		cells := make([]string, len(row))
 		for i, cell := range row {
-			cells[i] = sheet.Harmless(cell)
+			cells[i] = sheet.EscapeFormula(cell)
 		}
-		fmt.Fprintln(p, text.Row(cells))
+		fmt.Fprintln(p, text.FormatCSVRow(cells))
 	}
 	return s.Write(p.Bytes())
 }

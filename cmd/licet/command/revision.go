@@ -7,7 +7,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // ReplaceFlags are those of verbs that replace something (rule E4).
@@ -25,7 +25,7 @@ func (s *Session) Revision() (uint64, error) {
 	if !s.IsSet("if-revision") {
 		return 0, nil
 	}
-	revision, err := noun.Whole(s.String("if-revision"), 1, noun.MaxExact)
+	revision, err := humanize.ParseUint(s.String("if-revision"), 1, humanize.MaxSafeInteger)
 	if err != nil {
 		return 0, s.Usagef("--if-revision: %v", err)
 	}
@@ -41,7 +41,7 @@ func UnlessChanged[T any](ctx context.Context, s *Session, revision uint64, send
 	answer, err := send(client.WithRevision(ctx, revision))
 	if client.CodeOf(err) == apiv1.CodeOutcomeUnknown && revision != 0 {
 		// A repeated request must be the same, although the object may have a new revision by then.
-		err = RepeatedWith{Err: err, Flags: "--if-revision " + noun.Number(revision)}
+		err = RepeatedWith{Err: err, Flags: "--if-revision " + humanize.FormatUint(revision)}
 	}
 	return answer, err
 }

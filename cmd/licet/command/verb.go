@@ -9,7 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Verb is a command that does something, with a fixed number of arguments.
@@ -114,7 +114,7 @@ func (v Verb) check(s *Session) error {
 	}
 	if !open && len(s.Args) > len(v.Args) {
 		extra := s.Args[len(v.Args)]
-		if len(extra) == 3 && noun.IsDigits(extra) {
+		if len(extra) == 3 && humanize.IsDigits(extra) {
 			return s.Usagef("%s is one argument too many. Write numbers without spaces", extra)
 		}
 		return s.Usagef("%.60q is one argument too many", extra)

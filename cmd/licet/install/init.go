@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/cmd/licet/recovery"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/transport"
 )
 
@@ -157,7 +157,7 @@ func foundingSecrets(s *command.Session, lost *recovery.Contents) (config.Shared
 	if lost != nil {
 		s.Note("the lost nodes did not have the CA key, so this cluster gets a new CA; give clients the new ca.pem")
 	}
-	authority, err := transport.NewAuthority("licet "+noun.When(time.Now()), authorityValidity())
+	authority, err := transport.NewAuthority("licet "+humanize.FormatTime(time.Now()), authorityValidity())
 	if err != nil {
 		return shared, err
 	}
@@ -171,7 +171,7 @@ func found(s *command.Session, c config.Config, lost *recovery.Contents) (string
 	var listen time.Duration
 	if lost != nil {
 		// Nodes of the lost cluster may still run, and they have the same authority.
-		listen = cluster.DefaultFoundAfter
+		listen = cluster.DefaultCreateAfter
 		if err := s.Save(cluster.SigningKeyFile(c.Node.DataDir), lost.SigningKeys, command.SecretMode); err != nil {
 			return "", err
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/transport"
 )
 
@@ -29,7 +29,7 @@ func machinesOf(s *command.Session) (uint64, error) {
 	if !s.IsSet("machines") {
 		return defaultMachines, nil
 	}
-	n, err := noun.Whole(s.String("machines"), 1, maxMachines)
+	n, err := humanize.ParseUint(s.String("machines"), 1, maxMachines)
 	if err != nil {
 		return 0, s.Usagef("--machines: %v", err)
 	}
@@ -75,7 +75,7 @@ type invitation struct {
 
 func (i invitation) show(p *command.Page) {
 	p.Line("Run this join command as root on each additional machine. It is valid until %s, on up to %s. "+
-		"Keep it secret:\n\n  licet join %s", noun.When(i.Expires), noun.Count(i.Machines, "machine"), i.Token)
+		"Keep it secret:\n\n  licet join %s", humanize.FormatTime(i.Expires), humanize.Plural(i.Machines, "machine"), i.Token)
 }
 
 func runInvite(s *command.Session) error {
@@ -111,7 +111,7 @@ func withdraw(s *command.Session, c config.Config) error {
 	}
 	return s.PrintOwn(map[string]int{"withdrawn": n}, func(p *command.Page) {
 		p.Line("Node %s has withdrawn %s. A join command that ends with another node's "+
-			"address must be withdrawn on that node.", c.Node.ID, noun.Count(n, "join command"))
+			"address must be withdrawn on that node.", c.Node.ID, humanize.Plural(n, "join command"))
 		p.Line("`licet audit list --actor invitation` shows which machines have fetched the keys.")
 	})
 }

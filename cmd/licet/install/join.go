@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/transport"
 )
 
@@ -91,7 +91,7 @@ func runJoin(s *command.Session) error {
 			names = append(names, x.ID)
 		}
 		p.Line("Node %s has joined cluster %s, which has %s: %s.",
-			c.Node.ID, w.Cluster, noun.Count(len(members), "member"), strings.Join(names, ", "))
+			c.Node.ID, w.Cluster, humanize.Plural(len(members), "member"), strings.Join(names, ", "))
 		if len(members) == 2 {
 			p.Line("Add a third node: with two, the cluster stops if either one fails.")
 		}
@@ -137,7 +137,7 @@ func ask(ctx context.Context, invitation transport.Invitation, name string) (*se
 				"No secret was sent to it, and nothing was changed.", at)
 	case errors.Is(err, transport.ErrExpired), errors.Is(err, transport.ErrNotYetValid), errors.Is(err, transport.ErrAuthorityInvalid):
 		return nil, command.Failf(command.ExitRefused, "Correct the clock on this machine or on that node.",
-			"this machine's clock shows %s, and on the node at %s the %v", noun.When(time.Now()), at, err)
+			"this machine's clock shows %s, and on the node at %s the %v", humanize.FormatTime(time.Now()), at, err)
 	case err != nil:
 		return nil, command.Failf(command.ExitUnreachable,
 			"Check that the node is running, and that no firewall blocks its port. If the node is gone, "+again,

@@ -18,8 +18,8 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/system/pace"
 )
 
@@ -121,14 +121,14 @@ func (x *shutOut) sayAlreadyRevoked(at time.Time) error {
 		return command.Failf(command.ExitRefused,
 			"`licet cluster revoke-node --finish --dry-run` shows what is left to do. "+again,
 			"node %s was already revoked at %s. The current member %[1]s joined later. Nothing was changed.",
-			x.node, noun.When(at))
+			x.node, humanize.FormatTime(at))
 	}
 	var p plan
 	if x.last.Name != health.RevocationFinished {
 		p = x.plan(only(x.tokens, x.wasKnown), x.keys[1:])
 	}
 	message := fmt.Sprintf("Node %s was already revoked at %s, so nothing was changed. %s",
-		x.node, noun.When(at), again)
+		x.node, humanize.FormatTime(at), again)
 	p.Changes = sentences{message}
 	return x.PrintOwn(p, func(page *command.Page) {
 		page.Line("%s", message)
@@ -195,7 +195,7 @@ func (x *shutOut) replaceAuthority() error {
 		return err
 	}
 	// Clients find an authority by its name.
-	next, err := certificates.Successor("licet "+noun.When(time.Now())+" "+rand.Text()[:6], authorityValidity())
+	next, err := certificates.Successor("licet "+humanize.FormatTime(time.Now())+" "+rand.Text()[:6], authorityValidity())
 	if err != nil {
 		return err
 	}
@@ -304,13 +304,13 @@ func (x *shutOut) finish() error {
 	switch last := x.last; last.Name {
 	case health.RevocationBegun:
 		return command.Failf(command.ExitRefused, "Run it again, without --finish.",
-			"`licet cluster revoke-node` was interrupted at %s. Nothing was changed.", noun.When(last.Created))
+			"`licet cluster revoke-node` was interrupted at %s. Nothing was changed.", humanize.FormatTime(last.Created))
 	case "":
 		return command.Failf(command.ExitRefused, "Begin with `licet cluster revoke-node NODE --dry-run`.",
 			"no node was revoked, so there is nothing to finish")
 	case health.RevocationFinished:
 		return x.PrintOwn(plan{}, func(p *command.Page) {
-			p.Line("The revocation was already finished at %s. Nothing is left to do.", noun.When(last.Created))
+			p.Line("The revocation was already finished at %s. Nothing is left to do.", humanize.FormatTime(last.Created))
 		})
 	}
 	p := x.planToFinish(only(x.tokens, x.wasKnown))

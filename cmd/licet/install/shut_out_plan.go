@@ -8,8 +8,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // lately is for how long a token must have been unused to count as replaced. Desktops are off at night and over a
@@ -113,7 +113,7 @@ func (x *shutOut) plan(tokens []apiv1.Token, keys []string) (p plan) {
 
 func (x *shutOut) planToFinish(stolen []apiv1.Token) (p plan) {
 	used := listOf(x.stillInUse(stolen), func(t apiv1.Token) string {
-		return fmt.Sprintf("%s (id %d, last used at about %s)", t.Name, t.ID, noun.When(*t.Used))
+		return fmt.Sprintf("%s (id %d, last used at about %s)", t.Name, t.ID, humanize.FormatTime(*t.Used))
 	})
 	contracts := x.boundTo(x.keys[1:])
 	p.Changes.add(len(stolen) > 0, "These tokens are revoked: %s.", tokenList(stolen))
@@ -172,7 +172,7 @@ func (x *shutOut) memberList() string {
 }
 
 func tokenList(tokens []apiv1.Token) string {
-	return listOf(tokens, func(t apiv1.Token) string { return t.Name + " (id " + noun.Number(t.ID) + ")" })
+	return listOf(tokens, func(t apiv1.Token) string { return t.Name + " (id " + humanize.FormatUint(t.ID) + ")" })
 }
 
 func listOf[T any](list []T, name func(T) string) string {

@@ -12,8 +12,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/cmd/licet/online/health"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const (
@@ -130,7 +131,7 @@ func (o *overview) addTickets(list []apiv1.Ticket) {
 
 // fullness is how much of a pool is taken, in percent. The seats in use include the offered ones.
 func fullness(x apiv1.Pool) uint64 {
-	return x.Use.Used * 100 / max(noun.Has(x), 1)
+	return x.Use.Used * 100 / max(noun.PoolCapacity(x), 1)
 }
 
 // usageOf reads the last day's usage of the pools in parallel. A pool's entry stays empty if its request fails.
@@ -166,20 +167,20 @@ func (o *overview) show(p *command.Page) {
 					denials += n
 				}
 			}
-			peak, denied = noun.Number(most), noun.Number(denials)
+			peak, denied = humanize.FormatUint(most), humanize.FormatUint(denials)
 			kept = cmp.Or(kept, o.Usage[i].KeptFrom)
 		}
 		rows = append(rows, []string{
 			x.Definition.Name,
 			fmt.Sprintf("%d %%", fullness(x)),
-			noun.Number(x.Use.Used),
-			noun.Amount(x, noun.Has(x)),
+			humanize.FormatUint(x.Use.Used),
+			noun.FormatAmount(x, noun.PoolCapacity(x)),
 			peak,
-			noun.Number(x.Use.Waiting),
+			humanize.FormatUint(x.Use.Waiting),
 			denied,
 			string(x.State),
-			noun.FreeOf(x),
-			noun.WhyPoolGivesNone(x),
+			noun.FormatFreeSeats(x),
+			noun.PoolNoneFreeReason(x),
 		})
 	}
 	if len(rows) > 0 {
@@ -187,7 +188,7 @@ func (o *overview) show(p *command.Page) {
 		p.Table([]string{"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE", "FREE", "WHY NONE|WHY NONE FREE"}, rows)
 	}
 	if kept != nil {
-		p.Line("PEAK and DENIED start at %s: the cluster no longer has data for earlier hours.", noun.When(*kept))
+		p.Line("PEAK and DENIED start at %s: the cluster no longer has data for earlier hours.", humanize.FormatTime(*kept))
 	}
 	if len(o.Tickets) > 0 {
 		p.Line("")
@@ -206,13 +207,13 @@ func (o *overview) headline() string {
 			healthy++
 		}
 	}
-	text := fmt.Sprintf("%s, %d waiting; ", noun.Count(o.all, "pool"), o.waiting)
+	text := fmt.Sprintf("%s, %d waiting; ", humanize.Plural(o.all, "pool"), o.waiting)
 	if len(o.Members) > 0 {
 		text += fmt.Sprintf("%d of %d nodes are healthy, %s; ", healthy, len(o.Members), leader)
 	}
 	text += fmt.Sprintf("index %d", o.meta.Index)
-	if o.meta.Age.Milliseconds() > health.ContactLate {
-		text += fmt.Sprintf(", as seen by node %s %s ago", o.meta.Node, noun.Span(o.meta.Age))
+	if o.meta.Age.Milliseconds() > health.MaxContactAgeMs {
+		text += fmt.Sprintf(", as seen by node %s %s ago", o.meta.Node, humanize.FormatDuration(o.meta.Age))
 	}
 	return command.Clean(text)
 }
@@ -228,9 +229,9 @@ func (o *overview) showMembers(p *command.Page) {
 	for _, m := range o.Members[:o.nodes] {
 		behind := ""
 		if m.Index != nil {
-			behind = noun.Number(newest - *m.Index)
+			behind = humanize.FormatUint(newest - *m.Index)
 		}
-		rows = append(rows, []string{m.ID, noun.MemberRole(m).Code, noun.YesNo(m.Healthy), behind, noun.Contact(m.LastContactMs)})
+		rows = append(rows, []string{m.ID, noun.MemberRole(m).Code, humanize.YesNo(m.Healthy), behind, noun.FormatLastContact(m.LastContactMs)})
 	}
 	p.Table([]string{"NODE", "ROLE", "HEALTHY", "BEHIND", "LAST CONTACT"}, rows)
 }
@@ -243,10 +244,10 @@ func (o *overview) showTickets(p *command.Page) {
 			x.Client,
 			x.Pool,
 			x.Product,
-			noun.Number(noun.SeatCount(x.Count)),
-			cmp.Or(noun.Position(x).Code, string(x.State)),
-			noun.Estimate(x),
-			noun.When(x.Since),
+			humanize.FormatUint(noun.SeatCount(x.Count)),
+			cmp.Or(noun.QueuePosition(x).Code, string(x.State)),
+			noun.FormatEstimatedWait(x),
+			humanize.FormatTime(x.Since),
 		})
 	}
 	p.Table([]string{"WHO WAITS", "CLIENT|HOST", "POOL", "PRODUCT", "COUNT", "POSITION", "ESTIMATED WAIT", "SINCE"}, rows)

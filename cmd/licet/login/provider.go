@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/oidc"
 )
 
@@ -101,7 +101,7 @@ func (x *saved) setToken(token string) {
 // refresh gets a new token. The caller holds the lock, and saves the login afterwards.
 func (x *saved) refresh(ctx context.Context, s *command.Session) error {
 	if x.Provider.RefreshToken == "" {
-		return loginNeeded("your login expired at %s", noun.When(x.Provider.Expires))
+		return loginNeeded("your login expired at %s", humanize.FormatTime(x.Provider.Expires))
 	}
 	t, err := x.providerClient(s).Refresh(ctx, x.Provider.RefreshToken)
 	switch {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Flags say which role somebody gets, and how far it reaches.
@@ -65,7 +65,7 @@ func Read(s *command.Session) (role roles.Role, x roles.Scope, err error) {
 	}
 	slices.Sort(x.Pools)
 	if s.IsSet("instance") {
-		if x.Instance, err = noun.Whole(s.String("instance"), 1, noun.MaxExact); err != nil {
+		if x.Instance, err = humanize.ParseUint(s.String("instance"), 1, humanize.MaxSafeInteger); err != nil {
 			return "", x, s.Usagef("--instance: %v", err)
 		}
 	}

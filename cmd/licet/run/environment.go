@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // prefixOf returns the prefix of the environment variables for one of a job's products.
@@ -27,7 +28,7 @@ func (x *seatSet) environ(inherited []string) []string {
 			environ = withLease(environ, "LICET_", l)
 		}
 		if !l.Borrow || l.SeatNumbers != nil {
-			held = noun.Joined(",", held, outerOf(l).String())
+			held = humanize.JoinNonEmpty(",", held, outerOf(l).String())
 		}
 	}
 	return append(without(environ, heldVariable+"="), heldVariable+"="+held)

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // maxKinds is how many kinds of seats one job can take.
@@ -61,7 +61,7 @@ func alsoOf(text string, ask apiv1.Checkout) (_ apiv1.Checkout, err error) {
 		errs[0] = signed.CheckName("SEAT", seat)
 	} else if rest, count, counted := strings.Cut(text, "="); counted {
 		text = rest
-		ask.Count, errs[0] = noun.Whole(count, 1, signed.MaxQuantity)
+		ask.Count, errs[0] = humanize.ParseUint(count, 1, signed.MaxQuantity)
 	}
 	if pool, rest, named := strings.Cut(text, "/"); named {
 		text = rest

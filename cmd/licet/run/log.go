@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const (
@@ -52,7 +53,7 @@ func (w *waitLog) wanted(seat string) string {
 func (w *waitLog) ticket(ctx context.Context, t apiv1.Ticket) {
 	if t.Position != w.position {
 		w.position = t.Position
-		w.x.s.Note("waiting for %s: position %d in the queue%s", w.wanted(t.Seat), t.Position, seatrequest.Clause(noun.Estimate(t)))
+		w.x.s.Note("waiting for %s: position %d in the queue%s", w.wanted(t.Seat), t.Position, seatrequest.Clause(noun.FormatEstimatedWait(t)))
 	}
 	if time.Since(w.asked) < holdersInterval && t.OutOfService == w.broken || w.brief || w.x.s.JSON() {
 		return
@@ -90,7 +91,7 @@ func (w *waitLog) noteHolders(leases []apiv1.Lease) {
 	w.holders = ids
 	for _, l := range shown {
 		w.x.s.Note("%s on %s has had %s for %s%s",
-			l.User, l.Client, seatsIn(l), noun.Lasting(time.Since(l.Since)), seatrequest.Clause(l.Job))
+			l.User, l.Client, seatsIn(l), humanize.FormatElapsed(time.Since(l.Since)), seatrequest.Clause(l.Job))
 	}
 	if len(leases) > len(shown) {
 		w.x.s.Note("more seats are in use than are listed here")
@@ -131,18 +132,18 @@ func hasSeat(l apiv1.Lease, seat string) bool {
 func seatsIn(l apiv1.Lease) string {
 	switch {
 	case l.SeatNumbers == nil:
-		return noun.Count(max(l.Count, 1), "seat") + " of " + l.Product
+		return humanize.Plural(max(l.Count, 1), "seat") + " of " + l.Product
 	case len(*l.SeatNumbers) == 1:
 		return fmt.Sprintf("seat %s of %s", noun.SeatNames(l), l.Product)
 	}
-	return fmt.Sprintf("the seats %s of %s", noun.Some(strings.Split(noun.SeatNames(l), ",")), l.Product)
+	return fmt.Sprintf("the seats %s of %s", humanize.AbbreviateList(strings.Split(noun.SeatNames(l), ",")), l.Product)
 }
 
 // noteGranted says which seat the job starts with, unless the job didn't wait and the seat has no name.
 func (x *seatSet) noteGranted(l apiv1.Lease) {
 	switch {
 	case !x.since.IsZero():
-		x.s.Note("got %s after %s (lease %d)", seatsIn(l), noun.Lasting(time.Since(x.begun)), l.ID)
+		x.s.Note("got %s after %s (lease %d)", seatsIn(l), humanize.FormatElapsed(time.Since(x.begun)), l.ID)
 	case noun.SeatNames(l) != noun.SeatNumbers(l):
 		x.s.Note("got %s immediately (lease %d)", seatsIn(l), l.ID)
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // withRealCause adds to a refusal what only licet run knows, or what the cluster has left out: a
@@ -91,7 +91,7 @@ func explainToken(ctx context.Context, c *client.Client, ask apiv1.Checkout, e *
 	}
 	switch who := a.Value; {
 	case ask.Pool != "" && len(who.Pools) > 0 && !slices.Contains(who.Pools, ask.Pool):
-		e.Detail = fmt.Sprintf("The token is not valid for pool %s, only for %s.", ask.Pool, noun.Some(who.Pools))
+		e.Detail = fmt.Sprintf("The token is not valid for pool %s, only for %s.", ask.Pool, humanize.AbbreviateList(who.Pools))
 		e.Next = "Check the pool's name, or ask the operator for a token for that pool."
 	case who.User != "" && !strings.EqualFold(who.User, ask.User):
 		e.Detail = fmt.Sprintf("The token is for the user %s, but the seat was requested for %s.", who.User, ask.User)
@@ -112,7 +112,7 @@ func (x *seatSet) timeoutError(waitLimit time.Duration) error {
 		}
 	}
 	return command.Failf(command.ExitRefused, "Try again later.", "%s",
-		noun.Joined(": ", fmt.Sprint("no seat became free within ", waitLimit), cause))
+		humanize.JoinNonEmpty(": ", fmt.Sprint("no seat became free within ", waitLimit), cause))
 }
 
 // explainAsk is Explain for a request of licet run. Earlier versions would refuse its job.

@@ -11,7 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/export"
 )
 
 // copyStop bounds how long a stop waits for copies: what they write to may hang.
@@ -19,10 +20,10 @@ const copyStop = 5 * time.Second
 
 // startCopies begins the running copies of the audit trail that the configuration names, by target. stop has them copy what is left
 // and waits for them, some seconds at most.
-func startCopies(ctx context.Context, c config.Config, log hclog.Logger) (copies map[string]*audit.Copier, stop func(), err error) {
-	copies = make(map[string]*audit.Copier)
+func startCopies(ctx context.Context, c config.Config, log hclog.Logger) (copies map[string]*export.Copier, stop func(), err error) {
+	copies = make(map[string]*export.Copier)
 	if c.Audit.CopyFile != "" {
-		copies["file"] = newCopier(c, "file", c.Audit.CopyFile, &audit.CopyFile{Path: c.Audit.CopyFile, Node: c.Node.ID}, log)
+		copies["file"] = newCopier(c, "file", c.Audit.CopyFile, &export.FileTarget{Path: c.Audit.CopyFile, Node: c.Node.ID}, log)
 	}
 	if c.Audit.CopySyslog != "" {
 		receiver, err := newSyslog(c)
@@ -61,9 +62,9 @@ func awaitCopies(running *sync.WaitGroup) bool {
 	}
 }
 
-func newCopier(c config.Config, name, to string, target audit.Target, log hclog.Logger) *audit.Copier {
-	return &audit.Copier{
-		Dir: audit.Directory(c.Node.DataDir), Name: name, Target: target,
+func newCopier(c config.Config, name, to string, target export.Target, log hclog.Logger) *export.Copier {
+	return &export.Copier{
+		Dir: auditdir.Directory(c.Node.DataDir), Name: name, Target: target,
 		Failed: func(err error) {
 			log.Warn("the audit trail can't be copied; entries stay in this node's files, "+
 				"and are sent when copying works again", "to", to,
@@ -77,12 +78,12 @@ func newCopier(c config.Config, name, to string, target audit.Target, log hclog.
 	}
 }
 
-func newSyslog(c config.Config) (*audit.Syslog, error) {
+func newSyslog(c config.Config) (*export.Syslog, error) {
 	to, err := url.Parse(c.Audit.CopySyslog)
 	if err != nil {
 		return nil, fmt.Errorf("audit.copy_syslog: %w", err)
 	}
-	s := &audit.Syslog{URL: to, Node: c.Node.ID}
+	s := &export.Syslog{URL: to, Node: c.Node.ID}
 	if file := c.Audit.CopySyslogCA; file != "" {
 		authorities, err := readAuthorities("audit.copy_syslog_ca", file)
 		if err != nil {

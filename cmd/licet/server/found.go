@@ -31,7 +31,7 @@ func (p Process) Found(ctx context.Context, c config.Config, listen time.Duratio
 	running, err := p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
 		o.Expect = 1
 		o.Peers = nil
-		o.FoundAfter = listen
+		o.CreateAfter = listen
 	})
 	if err != nil {
 		return "", err

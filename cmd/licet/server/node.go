@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/export"
 	"github.com/licet/licet/internal/metrics"
 )
 
@@ -29,7 +29,7 @@ type Node struct {
 	// APICertificate tells when the API's certificate ends; zero if it speaks plain HTTP.
 	APICertificate func() time.Time
 	// Copies are the running copies of the audit trail, by target.
-	Copies  map[string]*audit.Copier
+	Copies  map[string]*export.Copier
 	backups *backups
 }
 
@@ -184,7 +184,7 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 		status.NotReady = s.Fault.Error()
 	}
 	n.addVitals(&status)
-	status.AloneSeconds, status.Riding = uint64(s.Alone.Seconds()), n.riding()
+	status.AloneSeconds, status.Riding = uint64(s.IsolatedFor.Seconds()), n.riding()
 	if s.Role != cluster.Leader {
 		ms := s.Age.Milliseconds()
 		status.Consensus.LastContactMs = &ms
@@ -194,7 +194,7 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 
 // riding lists the sites that are in their partition grace period. It is nil if there are none.
 func (n Node) riding() *[]apiv1.RidingSite {
-	sites, here := n.Riding()
+	sites, here := n.SitesInGracePeriod()
 	if len(sites) == 0 {
 		return nil
 	}
@@ -342,7 +342,7 @@ func (n Node) Sample() metrics.Sample {
 		if sample.Copies == nil {
 			sample.Copies = make(map[string]metrics.Copy)
 		}
-		sample.Copies[target] = metrics.Copy(c.Copied())
+		sample.Copies[target] = metrics.Copy(c.Progress())
 	}
 	if ends := n.apiCertificate(); !ends.IsZero() {
 		sample.Certificates["http"] = ends

@@ -20,7 +20,7 @@ func nodeOptions(c config.Config, log hclog.Logger) (cluster.Options, error) {
 	o := cluster.Options{
 		ID: c.Node.ID, Site: c.Node.Site, DataDir: c.Node.DataDir,
 		Advertise: c.Node.Advertise.String(), HTTPAdvertise: c.HTTP.Advertise,
-		Expect: c.Cluster.Expect, Peers: Addresses(c.Cluster.Peers), FoundAfter: cluster.DefaultFoundAfter,
+		Expect: c.Cluster.Expect, Peers: Addresses(c.Cluster.Peers), CreateAfter: cluster.DefaultCreateAfter,
 		HeartbeatTimeout: c.Raft.HeartbeatTimeout, ElectionTimeout: c.Raft.ElectionTimeout,
 		SnapshotThreshold: c.Raft.SnapshotThreshold, SnapshotInterval: c.Raft.SnapshotInterval, TrailingLogs: c.Raft.TrailingLogs,
 		TrailFileBytes: int64(c.Audit.FileBytes), TrailTotalBytes: int64(c.Audit.TotalBytes),

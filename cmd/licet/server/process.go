@@ -73,7 +73,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 		return err
 	}
 	measured := metrics.New()
-	if err := measured.TakeLibraries(); err != nil {
+	if err := measured.InstallGlobalSink(); err != nil {
 		return err
 	}
 	traces, err := startTracing(ctx, c, p.Version, log.Named("tracing"))
@@ -110,7 +110,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	// After the node, so that its last rows are copied, too.
 	defer stopCopies()
 	serving := Node{Node: running, Left: left, APICertificate: served.NotAfter, Copies: copies, backups: backups}
-	measured.Watch(serving.Sample)
+	measured.RegisterNode(serving.Sample)
 	handler, err := api.New(withIssuer(apiOptions(c, serving, tokens, measured, traces.tracer(), log), signsIn))
 	if err != nil {
 		return errors.Join(err, listener.Close(), running.Stop(ctx))

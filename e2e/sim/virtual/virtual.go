@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
 )
 
 // Prepare packs and unpacks a sheet in real time. All nodes share one packer and one unpacker, which make their
@@ -22,8 +23,8 @@ func Prepare(root string) error {
 	if err == nil {
 		date := time.Date(2026, 3, 3, 0, 0, 0, 0, time.UTC)
 		s := report.Source{Path: dir, Last: 24, Now: date.Add(49 * time.Hour), Yield: func(int) error { return nil }}
-		kept := report.KeepSheets(s)
-		_, err = s.Answer(report.Question{Kind: "seat-hours", By: "user", Span: report.Span{From: date, To: date.AddDate(0, 0, 1)}})
+		kept := report.UpdateDayRecords(s)
+		_, err = s.Answer(report.Question{Kind: "seat-hours", By: "user", Span: core.Span{From: date, To: date.AddDate(0, 0, 1)}})
 		err = errors.Join(kept, err)
 	}
 	return errors.Join(err, os.RemoveAll(dir))

@@ -18,9 +18,9 @@ type cachedEntry struct {
 	entry *trail.Write
 }
 
-// Row returns the directory's first entry, with only its number, time and fold, or nil if there is none. The caller
+// Entry returns the directory's first entry, with only its number, time and fold, or nil if there is none. The caller
 // must not change it.
-func (c *FirstEntryCache) Row(dir string) (*trail.Write, error) {
+func (c *FirstEntryCache) Entry(dir string) (*trail.Write, error) {
 	var current cachedEntry
 	if list, _, _ := ListFiles(dir); len(list) > 0 { // ReadEntries reports the error below
 		current.file, _ = os.Stat(list[0].Path)

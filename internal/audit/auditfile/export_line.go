@@ -23,16 +23,16 @@ type ExportEncoder struct {
 	Next uint64
 }
 
-// Header appends the first line of a file. It has the first entry's number and the chain before that entry, so that the
+// AppendHeader appends the first line of a file. It has the first entry's number and the chain before that entry, so that the
 // entry can be verified.
-func (c *ExportEncoder) Header(b []byte, first uint64, before Hash) []byte {
+func (c *ExportEncoder) AppendHeader(b []byte, first uint64, before Hash) []byte {
 	h := Header{Version: FirstVersion, Node: c.Node, First: first, Before: HexHash(before), Oldest: first}
 	return AppendHeader(b, h)
 }
 
-// Row appends the line of an entry, preceded by a gap record if entries are missing. before is the chain before
+// AppendEntry appends the line of an entry, preceded by a gap record if entries are missing. before is the chain before
 // entry.FirstSeq(), or nil if it is not known.
-func (c *ExportEncoder) Row(b []byte, entry *trail.Write, before *Hash) ([]byte, error) {
+func (c *ExportEncoder) AppendEntry(b []byte, entry *trail.Write, before *Hash) ([]byte, error) {
 	if c.Next != 0 && entry.FirstSeq() > c.Next {
 		b = AppendGap(b, Gap{From: c.Next, To: entry.FirstSeq() - 1, After: before})
 	}

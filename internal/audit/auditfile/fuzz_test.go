@@ -16,7 +16,7 @@ func FuzzLine(f *testing.F) {
 	}
 	for _, text := range bytes.SplitAfter(audittest.SampleFile(f), []byte("\n")) {
 		if x, err := auditfile.DecodeLine(bytes.TrimSuffix(text, []byte("\n"))); err == nil && x.Entry != nil {
-			copied, err := new(auditfile.ExportEncoder).Row(nil, x.Entry, nil)
+			copied, err := new(auditfile.ExportEncoder).AppendEntry(nil, x.Entry, nil)
 			if err != nil {
 				f.Fatal(err)
 			}
@@ -39,7 +39,7 @@ func FuzzLine(f *testing.F) {
 		default:
 			again = new(auditfile.LineEncoder).Append(nil, x.Entry)
 			if bytes.Contains(text, []byte(`"chain":"`)) && !bytes.Equal(again, auditfile.WithNewline(text)) {
-				if again, err = new(auditfile.ExportEncoder).Row(nil, x.Entry, nil); err != nil {
+				if again, err = new(auditfile.ExportEncoder).AppendEntry(nil, x.Entry, nil); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -33,8 +33,8 @@ func TestSearchesReadLittle(t *testing.T) {
 	defer unknown.Close()
 	for _, w := range rows {
 		if w.Seq%100 <= 1 &&
-			(index.Search(w.RequestID(), w.Actor(), w.KindName()).Part(w.Seq).Lacks ||
-				unknown.Part(w.Seq).Lacks != (w.Seq <= 5*auditindex.BlockEntries)) {
+			(index.Search(w.RequestID(), w.Actor(), w.KindName()).Part(w.Seq).CanSkip ||
+				unknown.Part(w.Seq).CanSkip != (w.Seq <= 5*auditindex.BlockEntries)) {
 			t.Fatalf("the index is wrong about row %d", w.Seq)
 		}
 	}
@@ -64,8 +64,8 @@ func TestSearchPassesOverPackedRows(t *testing.T) {
 		"person-700": 2, "PERSON-700": 2, auditfile.LeaseTerm(700): 2, "design": 3010, "elsewhere": 0,
 	} {
 		search, read, found := index.Search(term), 0, 0
-		for part := search.Part(1); part.Rows != nil; part = search.Part(part.To + 1) {
-			if rows, _ := part.Rows(part.From, part.To); !part.Lacks {
+		for part := search.Part(1); part.ReadEntries != nil; part = search.Part(part.To + 1) {
+			if rows, _ := part.ReadEntries(part.From, part.To); !part.CanSkip {
 				read += len(rows)
 				found += len(slices.DeleteFunc(rows, func(w *trail.Write) bool {
 					return !bytes.Contains(w.Outcome(), []byte("person-700")) && term != "design"
@@ -91,8 +91,8 @@ func TestSearchAfterErasing(t *testing.T) {
 	count := func() (all, named int) {
 		search := index.Search()
 		defer search.Close()
-		for part := search.Part(1); part.Rows != nil; part = search.Part(part.To + 1) {
-			rows, _ := part.Rows(part.From, part.To)
+		for part := search.Part(1); part.ReadEntries != nil; part = search.Part(part.To + 1) {
+			rows, _ := part.ReadEntries(part.From, part.To)
 			all += len(rows)
 			named += len(
 				slices.DeleteFunc(rows,
@@ -141,7 +141,7 @@ func TestReach(t *testing.T) {
 		}
 		err := errors.Join(packer.Pack(o.NowMs, t.Context().Err),
 			index.Update(options.Dir, nil, uint64(len(o.Entries)), t.Context().Err))
-		reach, again := index.Reach(options, o.NowMs)
+		reach, again := index.EstimateRetention(options, o.NowMs)
 		if err := errors.Join(err, again); err != nil {
 			t.Fatal(err)
 		}

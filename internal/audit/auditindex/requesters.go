@@ -266,17 +266,17 @@ func (r *recentRequesters) setProgress(seq uint64, owners func(string) string) {
 // IsErasedName reports whether a name is the placeholder for an erased name (rule R4).
 func IsErasedName(name string) bool { return strings.HasPrefix(name, "forgotten") }
 
-// Askers visits the recent requesters of some pools, or of all pools if pools is nil, with the time of their last
+// VisitRequesters visits the recent requesters of some pools, or of all pools if pools is nil, with the time of their last
 // entry. It returns the number of the newest indexed entry.
-func (x *Index) Askers(pools []string, visit func(a Requester, wallMs int64)) (last uint64) {
+func (x *Index) VisitRequesters(pools []string, visit func(a Requester, wallMs int64)) (last uint64) {
 	x.requesters.mu.RLock()
 	defer x.requesters.mu.RUnlock()
 	x.requesters.forEach(pools, func(a Requester, record requesterRecord) { visit(a, record.lastMs) })
 	return x.requesters.last
 }
 
-// ForgetAskers forgets the recent requesters, because names are about to be erased. Recall reads them again.
-func (x *Index) ForgetAskers() {
+// ForgetRequesters forgets the recent requesters, because names are about to be erased. Recall reads them again.
+func (x *Index) ForgetRequesters() {
 	x.requesters.mu.Lock()
 	defer x.requesters.mu.Unlock()
 	x.requesters.byPool = nil

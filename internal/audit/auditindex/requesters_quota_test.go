@@ -22,11 +22,11 @@ func TestShareOfRecentAskers(t *testing.T) {
 		ask("hers", fmt.Sprint(n))
 	}
 	askers := map[string]int{}
-	x.Askers(nil, func(a Requester, _ int64) { askers[a.Pool]++ })
+	x.VisitRequesters(nil, func(a Requester, _ int64) { askers[a.Pool]++ })
 	if askers["theirs"] != 1 || askers["hers"] != maxRequesters/2 {
 		t.Errorf("requesters by pool: got %v, want 1 in theirs and half the maximum in hers", askers)
 	}
-	if theirs, hers := x.Sighted([]string{"theirs"}, "ann"), x.Sighted(
+	if theirs, hers := x.EntriesOfUser([]string{"theirs"}, "ann"), x.EntriesOfUser(
 		[]string{"hers"},
 		"0",
 	); theirs.after != 0 ||

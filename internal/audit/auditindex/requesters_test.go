@@ -19,7 +19,7 @@ func TestTheIndexKnowsWhoAskedLately(t *testing.T) {
 	audittest.WriteView(t, options, o.Work(1))
 	var index auditindex.Index
 	knows := func(user string) (known bool) {
-		index.Askers(nil, func(a auditindex.Requester, _ int64) { known = known || a.User == user })
+		index.VisitRequesters(nil, func(a auditindex.Requester, _ int64) { known = known || a.User == user })
 		return known
 	}
 	recall := func(nowMs int64) {
@@ -34,9 +34,9 @@ func TestTheIndexKnowsWhoAskedLately(t *testing.T) {
 	if !knows("only-refused") || !knows("script") {
 		t.Error("after a start, somebody is not known")
 	}
-	index.Askers([]string{"another"},
+	index.VisitRequesters([]string{"another"},
 		func(a auditindex.Requester, _ int64) { t.Errorf("%v is of a pool that nobody asked about", a) })
-	index.ForgetAskers()
+	index.ForgetRequesters()
 	if knows("script") {
 		t.Error("a name stays although it may be erased")
 	}

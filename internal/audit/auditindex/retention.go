@@ -34,8 +34,8 @@ func estimatePackedBytes(entry *trail.Write) int64 {
 	return int64(incompressibleBytes + (len(entry.Body())+len(entry.Outcome()))/3)
 }
 
-// Reach estimates the retention of the indexed directory. Only the goroutine that updates the index may call it.
-func (x *Index) Reach(options auditdir.Options, nowMs int64) (Retention, error) {
+// EstimateRetention estimates the retention of the indexed directory. Only the goroutine that updates the index may call it.
+func (x *Index) EstimateRetention(options auditdir.Options, nowMs int64) (Retention, error) {
 	list, _, err := auditdir.ListFiles(options.Dir)
 	if err != nil || len(list) == 0 {
 		return Retention{Expected: maxRetention, Folds: true}, err

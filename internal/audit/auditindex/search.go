@@ -30,11 +30,11 @@ type Search struct {
 // Part is a range of entries that a search reads or skips as a whole.
 type Part struct {
 	From, To uint64
-	// Lacks says that no entry in it has all the terms.
-	Lacks bool
-	// Rows returns the entries of a packed part that cover a range. It is nil for others, and valid until the next
+	// CanSkip says that no entry in it has all the terms.
+	CanSkip bool
+	// ReadEntries returns the entries of a packed part that cover a range. It is nil for others, and valid until the next
 	// Part.
-	Rows func(from, to uint64) ([]*trail.Write, error)
+	ReadEntries func(from, to uint64) ([]*trail.Write, error)
 }
 
 // Search begins a search for entries with all of the terms: request ids, actors, kinds, outcomes,
@@ -63,8 +63,8 @@ func (s *Search) Part(seq uint64) Part {
 	if reader := s.reader; reader != nil {
 		if i := reader.FindBlock(seq); i < len(reader.Blocks) && reader.BlockRange(i).From <= seq {
 			return Part{
-				From: reader.BlockRange(i).From, To: reader.BlockRange(i).To, Lacks: s.canSkipBlock(i, seq),
-				Rows: func(from, to uint64) ([]*trail.Write, error) { return reader.ReadEntries(i, from, to) },
+				From: reader.BlockRange(i).From, To: reader.BlockRange(i).To, CanSkip: s.canSkipBlock(i, seq),
+				ReadEntries: func(from, to uint64) ([]*trail.Write, error) { return reader.ReadEntries(i, from, to) },
 			}
 		}
 	}
@@ -76,9 +76,9 @@ func (s *Search) Part(seq uint64) Part {
 	s.index.mu.RLock()
 	defer s.index.mu.RUnlock()
 	return Part{
-		From:  from,
-		To:    (blockNumber + 1) * BlockEntries,
-		Lacks: s.index.blocks[blockNumber].Lacks(s.indexProbes),
+		From:    from,
+		To:      (blockNumber + 1) * BlockEntries,
+		CanSkip: s.index.blocks[blockNumber].Lacks(s.indexProbes),
 	}
 }
 
@@ -145,6 +145,6 @@ func lastSeqOfFilesBefore(list []auditdir.File, ms int64, cache *auditfile.Layou
 	return list[later-1].First - 1
 }
 
-// RowsBefore returns a number up to which all entries are older than a time. Some later entries may be older too,
+// SeqBefore returns a number up to which all entries are older than a time. Some later entries may be older too,
 // because it reads only the beginnings of a few files.
-func (s *Search) RowsBefore(ms int64) uint64 { return lastSeqOfFilesBefore(s.files, ms, s.layouts) }
+func (s *Search) SeqBefore(ms int64) uint64 { return lastSeqOfFilesBefore(s.files, ms, s.layouts) }

@@ -14,8 +14,8 @@ type UserEntries struct {
 	after, last uint64
 }
 
-// Sighted returns the recent entries of a user, whose name is a names.Key.
-func (x *Index) Sighted(pools []string, user string) UserEntries {
+// EntriesOfUser returns the recent entries of a user, whose name is a names.Key.
+func (x *Index) EntriesOfUser(pools []string, user string) UserEntries {
 	recent := &x.requesters
 	recent.mu.RLock()
 	defer recent.mu.RUnlock()
@@ -46,7 +46,7 @@ func (s *Search) Expect(known UserEntries) { s.expected = known.seqs }
 func (s UserEntries) Part(seq uint64, partOf func(uint64) Part) Part {
 	i, listed := slices.BinarySearch(s.seqs, seq)
 	if !listed && s.after < seq && seq <= s.last {
-		part := Part{From: s.after + 1, To: seq, Lacks: true}
+		part := Part{From: s.after + 1, To: seq, CanSkip: true}
 		if i > 0 {
 			part.From = max(part.From, s.seqs[i-1]+1)
 		}

@@ -65,10 +65,10 @@ func ExportRange(t testing.TB, dir string, after, last uint64, header bool) []by
 			return false
 		}
 		if header && text == nil {
-			text = c.Header(text, w.FirstSeq(), *before)
+			text = c.AppendHeader(text, w.FirstSeq(), *before)
 		}
 		var err error
-		if text, err = c.Row(text, w, before); err != nil {
+		if text, err = c.AppendEntry(text, w, before); err != nil {
 			t.Fatal(err)
 		}
 		return true

@@ -101,8 +101,8 @@ type Progress struct {
 	Failing bool
 }
 
-// Copied returns the copier's progress. It is safe for concurrent use.
-func (c *Copier) Copied() Progress {
+// Progress returns the copier's progress. It is safe for concurrent use.
+func (c *Copier) Progress() Progress {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.progress

@@ -95,7 +95,7 @@ func TestCopyToAFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "audit.jsonl")
 	audittest.WriteView(t, o, h.AddDenials(9))
 	c := startCopying(t, o.Dir, "file", &export.FileTarget{Path: path, Node: "lyon"})
-	waitUntil(t, "10 rows", func() bool { return c.Copied().Sent == 10 })
+	waitUntil(t, "10 rows", func() bool { return c.Progress().Sent == 10 })
 	copyOf(t, path, 1, 10)
 	audittest.WriteView(t, o, h.AddDenials(600))
 	c.end() // what is left is copied at the end
@@ -111,7 +111,7 @@ func TestCopyToAFile(t *testing.T) {
 	}
 	audittest.WriteView(t, o, h.AddDenials(5))
 	c = startCopying(t, o.Dir, "file", &export.FileTarget{Path: path, Node: "lyon"})
-	waitUntil(t, "615 rows", func() bool { return c.Copied().Sent == 615 })
+	waitUntil(t, "615 rows", func() bool { return c.Progress().Sent == 615 })
 	copyOf(t, path, 1, 615)
 
 	// logrotate: moved away, and cut to nothing.
@@ -119,14 +119,14 @@ func TestCopyToAFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	audittest.WriteView(t, o, h.AddDenials(5))
-	waitUntil(t, "620 rows", func() bool { return c.Copied().Sent == 620 })
+	waitUntil(t, "620 rows", func() bool { return c.Progress().Sent == 620 })
 	copyOf(t, path+".1", 1, 615)
 	copyOf(t, path, 616, 620)
 	if err := os.Truncate(path, 0); err != nil {
 		t.Fatal(err)
 	}
 	audittest.WriteView(t, o, h.AddDenials(5))
-	waitUntil(t, "625 rows", func() bool { return c.Copied().Sent == 625 })
+	waitUntil(t, "625 rows", func() bool { return c.Progress().Sent == 625 })
 	copyOf(t, path, 621, 625)
 	c.end()
 
@@ -136,10 +136,10 @@ func TestCopyToAFile(t *testing.T) {
 	}
 	audittest.WriteView(t, o, h.AddDenials(5))
 	c = startCopying(t, o.Dir, "file", &export.FileTarget{Path: path, Node: "lyon"})
-	waitUntil(t, "630 rows", func() bool { return c.Copied().Sent == 630 })
+	waitUntil(t, "630 rows", func() bool { return c.Progress().Sent == 630 })
 	copyOf(t, path, 626, 630)
-	if said := c.reports(); said != "" || c.Copied().Lost != 0 {
-		t.Errorf("the copier reported %q with progress %+v, want no report or loss", said, c.Copied())
+	if said := c.reports(); said != "" || c.Progress().Lost != 0 {
+		t.Errorf("the copier reported %q with progress %+v, want no report or loss", said, c.Progress())
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("mode of the copy: got %v, %v; want 0600", info.Mode(), err)
@@ -157,7 +157,7 @@ func TestCopyLeavesOtherFilesAlone(t *testing.T) {
 			}
 			audittest.WriteView(t, o, h.AddDenials(9))
 			c := startCopying(t, o.Dir, "file", &export.FileTarget{Path: path, Node: "lyon"})
-			waitUntil(t, "a failure", func() bool { return c.Copied().Failing })
+			waitUntil(t, "a failure", func() bool { return c.Progress().Failing })
 			if now, err := os.ReadFile(path); err != nil || string(now) != text {
 				t.Fatalf("the foreign file has %q, %v; want %q unchanged", now, err, text)
 			}
@@ -181,7 +181,7 @@ func TestCopyTellsOfLostRows(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "audit.jsonl")
 	audittest.WriteView(t, o, h.AddDenials(9))
 	c := startCopying(t, o.Dir, "file", &export.FileTarget{Path: path, Node: "lyon"})
-	waitUntil(t, "10 rows", func() bool { return c.Copied().Sent == 10 })
+	waitUntil(t, "10 rows", func() bool { return c.Progress().Sent == 10 })
 	c.end()
 	audittest.WriteView(t, o, h.AddDenials(60))
 	files := audittest.FileNames(t, o.Dir)
@@ -191,14 +191,14 @@ func TestCopyTellsOfLostRows(t *testing.T) {
 		}
 	}
 	c = startCopying(t, o.Dir, "file", &export.FileTarget{Path: path, Node: "lyon"})
-	waitUntil(t, "70 rows", func() bool { return c.Copied().Sent == 70 })
+	waitUntil(t, "70 rows", func() bool { return c.Progress().Sent == 70 })
 	r, err := verify.Check(path, nil)
 	if err != nil || len(r.Damage) > 0 || len(r.Gaps) != 1 || r.Gaps[0].From != 11 || r.Last != 70 {
 		t.Fatalf("verification: got %+v, %v; want no damage, one gap from 11, and last entry 70", r, err)
 	}
 	lost := r.Gaps[0].To - 10
-	if c.Copied().Lost != lost || c.reports() != fmt.Sprintf("lost 11 to %d", r.Gaps[0].To) {
-		t.Errorf("want %d entries from 11 reported as lost, got %+v and %q", lost, c.Copied(), c.reports())
+	if c.Progress().Lost != lost || c.reports() != fmt.Sprintf("lost 11 to %d", r.Gaps[0].To) {
+		t.Errorf("want %d entries from 11 reported as lost, got %+v and %q", lost, c.Progress(), c.reports())
 	}
 }
 
@@ -318,7 +318,7 @@ func TestCopyToSyslog(t *testing.T) {
 	// The receiver goes. What is decided meanwhile waits in the files.
 	r.end()
 	audittest.WriteView(t, o, h.AddDenials(300))
-	waitUntil(t, "a failure", func() bool { return c.Copied().Failing })
+	waitUntil(t, "a failure", func() bool { return c.Progress().Failing })
 	back := startReceiver(t, address.String(), true)
 	waitUntil(t, "310 rows", back.has(t, 310))
 	lines, _ = back.rows(t)
@@ -360,7 +360,7 @@ func TestHungSyslogHoldsUpNobody(t *testing.T) {
 	if took := time.Since(began); took > 20*time.Second {
 		t.Errorf("20,000 rows took %s", took)
 	}
-	waitUntil(t, "the failure is told", func() bool { return c.Copied().Failing })
+	waitUntil(t, "the failure is told", func() bool { return c.Progress().Failing })
 	if !strings.Contains(c.reports(), "i/o timeout") {
 		t.Errorf("the copier reported %q, want a timeout", c.reports())
 	}
@@ -440,7 +440,7 @@ func TestDatagramsToNobody(t *testing.T) {
 	c := startCopying(t, o.Dir, "syslog", &export.Syslog{URL: &to, Node: "lyon"})
 	waitUntil(t, "a failure, as the machine says that nobody listens", func() bool {
 		audittest.WriteView(t, o, h.AddDenials(1))
-		return c.Copied().Failing
+		return c.Progress().Failing
 	})
 	if !strings.Contains(c.reports(), "refused") {
 		t.Errorf("the copier reported %q, want a refused connection", c.reports())
@@ -455,7 +455,7 @@ func TestSyslogGetsNoHeartbeats(t *testing.T) {
 		), startReceiver(t, "127.0.0.1:0", true)
 		audittest.WriteView(t, options, o.Work(150))
 		c := startCopying(t, options.Dir, "syslog", syslogTo(r.Addr()))
-		waitUntil(t, "no rows wait", func() bool { return c.Copied().Sent == uint64(len(o.Entries)) })
+		waitUntil(t, "no rows wait", func() bool { return c.Progress().Sent == uint64(len(o.Entries)) })
 		o.Work(150)
 		o.WriteAndRotate(options)
 		waitUntil(t, "the last row has come", r.has(t, uint64(len(o.Entries))))

@@ -109,11 +109,11 @@ func (f *FileTarget) Write(entries []Outgoing, _ time.Duration) error {
 	}
 	var text []byte
 	if first := entries[0]; info.Size() == 0 && first.Before != nil {
-		text = f.encoder.Header(text, first.FirstSeq(), *first.Before)
+		text = f.encoder.AppendHeader(text, first.FirstSeq(), *first.Before)
 		f.encoder.Next = first.FirstSeq()
 	}
 	for _, entry := range entries {
-		if text, err = f.encoder.Row(text, entry.Write, entry.Before); err != nil {
+		if text, err = f.encoder.AppendEntry(text, entry.Write, entry.Before); err != nil {
 			return err
 		}
 	}

@@ -126,7 +126,7 @@ func (s *Syslog) Write(entries []Outgoing, timeout time.Duration) error {
 // the message or start another.
 func (s *Syslog) formatMessage(entry *trail.Write) ([]byte, error) {
 	s.encoder.Next = 0
-	text, err := s.encoder.Row(nil, entry, nil)
+	text, err := s.encoder.AppendEntry(nil, entry, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -85,7 +85,7 @@ func TestCopyOverTLSToAStranger(t *testing.T) {
 		{"another name", net.JoinHostPort("localhost", port), authority, "not localhost"},
 	} {
 		c := copyOverTLS(t, o.Dir, x.host, x.authority)
-		waitUntil(t, x.what+" is told", func() bool { return c.Copied().Failing })
+		waitUntil(t, x.what+" is told", func() bool { return c.Progress().Failing })
 		c.end()
 		if _, all := r.rows(t); all != 0 || !strings.Contains(c.reports(), x.fault) {
 			t.Errorf("%s: %d messages, %s", x.what, all, c.reports())
@@ -119,7 +119,7 @@ func TestCopyOverTLSNeverGoesInTheClear(t *testing.T) {
 		}
 	})
 	c := copyOverTLS(t, o.Dir, l.Addr().String(), nil)
-	waitUntil(t, "the failure is told", func() bool { return c.Copied().Failing })
+	waitUntil(t, "the failure is told", func() bool { return c.Progress().Failing })
 	c.end()
 	_ = l.Close()
 	readers.Wait()

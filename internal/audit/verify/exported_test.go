@@ -131,7 +131,7 @@ func TestGapOfACopy(t *testing.T) {
 	c := auditfile.ExportEncoder{Node: "lyon", Next: 5}
 	err := auditdir.Walk(dir, 9, func(w *trail.Write, before *auditfile.Hash) (more bool) {
 		var err error
-		if text, err = c.Row(text, w, before); err != nil {
+		if text, err = c.AppendEntry(text, w, before); err != nil {
 			t.Fatal(err)
 		}
 		return true

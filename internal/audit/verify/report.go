@@ -68,8 +68,8 @@ type Report struct {
 	packs    []packSummary
 }
 
-// Copied reports whether an exported file was verified, rather than a directory.
-func (r *Report) Copied() bool { return r.exported }
+// IsExported reports whether an exported file was verified, rather than a directory.
+func (r *Report) IsExported() bool { return r.exported }
 
 func (r *Report) addFault(f Fault) {
 	if len(r.Damage) == maxFaults {

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/desktop"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // words are those with which a request can begin.
@@ -95,7 +95,7 @@ func (r *request) set(name, value string) (err error) {
 	case "group":
 		ask.Groups = append(ask.Groups, value)
 	case "count":
-		ask.Count, err = noun.Whole(value, 1, signed.MaxQuantity)
+		ask.Count, err = humanize.ParseUint(value, 1, signed.MaxQuantity)
 	case "ttl":
 		ask.TTL, err = small(value, 30*24*3600)
 	case "days":
@@ -106,7 +106,7 @@ func (r *request) set(name, value string) (err error) {
 		ask.Move, err = flag(value)
 	case "released":
 		var at time.Time
-		at, err = noun.Time(value, false)
+		at, err = humanize.ParseTime(value, false)
 		ask.Released = &at
 	default:
 		if texts[name] == nil {
@@ -125,7 +125,7 @@ func flag(value string) (bool, error) {
 }
 
 func small(value string, most uint32) (uint32, error) {
-	n, err := noun.Whole(value, 1, uint64(most))
+	n, err := humanize.ParseUint(value, 1, uint64(most))
 	return uint32(n), err //nolint:gosec // G115: it was held to its bounds when it was read
 }
 

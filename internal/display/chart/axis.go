@@ -5,7 +5,7 @@ import (
 
 	"github.com/go-analyze/charts/chartdraw"
 
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/stats"
 )
 
@@ -65,7 +65,7 @@ func countAxis(name string, highest uint64) chartdraw.YAxis {
 		GridMajorStyle: chartdraw.Style{StrokeColor: grey.WithAlpha(50), StrokeWidth: 1},
 	}
 	for n := uint64(0); n <= highest+interval; n += interval {
-		axis.Ticks = append(axis.Ticks, chartdraw.Tick{Value: float64(n), Label: noun.Number(n)})
+		axis.Ticks = append(axis.Ticks, chartdraw.Tick{Value: float64(n), Label: humanize.FormatUint(n)})
 	}
 	return axis
 }

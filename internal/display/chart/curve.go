@@ -3,7 +3,7 @@ package chart
 import (
 	"math"
 
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
 )
@@ -70,7 +70,7 @@ func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Fig
 		column.Height = rounded(bottom-column.Y, 1)
 		figure.Boxes = append(figure.Boxes, column)
 		hover := Box{X: left(scenario.Size), Width: width, Y: top, Height: bottom - top}
-		figure.addSpot(hover, top, noun.Count(scenario.Size, measure), formatDecimal(height(scenario), 1)+unit)
+		figure.addSpot(hover, top, humanize.Plural(scenario.Size, measure), formatDecimal(height(scenario), 1)+unit)
 	}
 	return figure
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
@@ -18,7 +18,7 @@ func Denials(counts []*replay.DenialCount, by string) *Bars {
 		Unit:          "requests",
 		chronological: by == "hour" || by == "day",
 	}
-	name := func(c *replay.DenialCount) string { return cmp.Or(c.Of, noun.Spoken(c.Reason)) }
+	name := func(c *replay.DenialCount) string { return cmp.Or(c.Of, humanize.CodeToWords(c.Reason)) }
 	var requests uint64
 	for i, count := range counts {
 		requests += count.Requests
@@ -42,12 +42,12 @@ func Denied(pool string, list []replay.Scenario) *Bars {
 	return bars
 }
 
-// Unmet compares the unserved requests for each number of seats. Unlike Denied, it counts a user who retries only
+// Unserved compares the unserved requests for each number of seats. Unlike Denied, it counts a user who retries only
 // once.
-func Unmet(list []replay.Scenario) *Bars {
+func Unserved(list []replay.Scenario) *Bars {
 	bars := &Bars{Label: "Unserved requests", Unit: "requests"}
 	for _, scenario := range list {
-		bars.Add(noun.Count(scenario.Size, "seat"), scenario.Unmet, 0)
+		bars.Add(humanize.Plural(scenario.Size, "seat"), scenario.Unmet, 0)
 	}
 	return bars
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/stats"
 )
 
@@ -239,7 +239,7 @@ func (t *timeline) addColumn(i int, point stats.Point) {
 	if point.Denials > 0 {
 		height := max(2, (stripBottom-stripTop)*float64(point.Denials)/float64(t.maxDenials))
 		addBar("refused", rounded(stripBottom-height, 1), stripBottom)
-		tooltip = append(tooltip, noun.Count(point.Denials, "denial"))
+		tooltip = append(tooltip, humanize.Plural(point.Denials, "denial"))
 	}
 	t.extendCapacityLine(left, right, t.y(float64(point.Size)))
 	t.addSpot(Box{X: left, Width: right - left, Y: plotTop, Height: t.bottom - plotTop}, plotTop+12, tooltip...)

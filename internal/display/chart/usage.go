@@ -24,7 +24,7 @@ func Usage(points []stats.Point, step time.Duration, split stats.Split) Picture 
 	lines := splitIntoLines(points)
 	var highest uint64
 	for i, line := range lines[:min(len(lines), maxLines)] {
-		name := reportnoun.Whose(split, line[0])
+		name := reportnoun.SubjectOf(split, line[0])
 		style := chartdraw.Style{StrokeColor: lineColours[i], StrokeWidth: 2}
 		peak := func(p stats.Point) uint64 { return p.Peak }
 		for _, point := range line {
@@ -126,7 +126,7 @@ func Forecast(days []stats.Point, list []stats.Forecast, split stats.Split) Pict
 		return p.Pool != next.Pool || p.Product != next.Product
 	})
 	chart := Usage(days, 24*time.Hour, split).chart
-	chart.Title = reportnoun.Whose(split, days[0]) + ": all seats will be in use around " +
+	chart.Title = reportnoun.SubjectOf(split, days[0]) + ": all seats will be in use around " +
 		next.Exhausted.Format(time.DateOnly)
 	chart.XAxis = timeAxis(append(days, stats.Point{From: *next.Exhausted}), 24*time.Hour)
 	last := days[len(days)-1].From

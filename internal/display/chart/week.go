@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/stats"
 )
 
@@ -64,7 +64,7 @@ func Week(week []stats.WeekHour, measure string) *Figure {
 		if hour.Denials > 0 {
 			radius := 1.5 + 3.5*math.Sqrt(float64(hour.Denials)/float64(maxDenials))
 			figure.Dots = append(figure.Dots, Dot{area.X + width/2, area.Y + row/2, rounded(radius, 1)})
-			tooltip = append(tooltip, noun.Count(hour.Denials, "denial"))
+			tooltip = append(tooltip, humanize.Plural(hour.Denials, "denial"))
 		}
 		figure.addSpot(area, area.Y, tooltip...)
 	}

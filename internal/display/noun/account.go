@@ -9,16 +9,16 @@ import (
 
 type account = apiv1.Account
 
-// Accounts defines how the named users of an instance are displayed. Each [Column] has a name for the command
+// AccountColumns defines how the named users of an instance are displayed. Each [Column] has a name for the command
 // line, its visibility there, a title for the console, and a value. If a name has a "|", scripts see its left side
 // and people its right.
-var Accounts = Table[account]{
+var AccountColumns = Table[account]{
 	{"name", inList, "Name", func(x account) any { return Person(x.Name) }},
 	{"area", inList, "Area", func(x account) any { return x.Area }},
 	{"state", inList, "State", func(x account) any { return AccountState(x) }},
 	{"changed", inList | wideOnly, "", func(x account) any { return x.Changed }},
 	{"last login", inList, "Last login", LastLogin},
-	{"exempt|never dormant", inList | ifUsed, "Never dormant", func(x account) any { return Exemption(x) }},
+	{"exempt|never dormant", inList | ifUsed, "Never dormant", func(x account) any { return DormancyExemption(x) }},
 }
 
 // AccountState says whether an account is blocked, and why.
@@ -50,8 +50,8 @@ func SyncResults(x apiv1.Synced) []string {
 // LastLogin returns the [Day] of the user's last login, or nil if they have never logged in.
 func LastLogin(x apiv1.Account) any { return valueOr((*Day)(x.LastLogin), nil) }
 
-// Exemption says for how long a user is exempt from being blocked as dormant. It is empty if they aren't.
-func Exemption(x apiv1.Account) string {
+// DormancyExemption says for how long a user is exempt from being blocked as dormant. It is empty if they aren't.
+func DormancyExemption(x apiv1.Account) string {
 	if x.ExemptUntil != nil {
 		return "until " + humanize.FormatTime(*x.ExemptUntil)
 	}

@@ -80,8 +80,8 @@ func SeatEvent(entry apiv1.AuditSeat, formatTime func(time.Time) string) string 
 	return text
 }
 
-// SeatNumber names the lease or ticket of a seat; it is empty if there is neither.
-func SeatNumber(entry apiv1.AuditSeat) string {
+// LeaseOrTicket names the lease or ticket of a seat; it is empty if there is neither.
+func LeaseOrTicket(entry apiv1.AuditSeat) string {
 	switch {
 	case entry.Lease != 0:
 		return "lease " + humanize.FormatUint(entry.Lease)
@@ -99,26 +99,26 @@ func describeChange(entry apiv1.AuditChange) string {
 // maxSummaryParts is how many changes and seat events a summary lists.
 const maxSummaryParts = 3
 
-// Story summarises the changes and the seat events of an audit entry on one line.
-func Story(entry apiv1.AuditRow, formatTime func(time.Time) string) string {
+// SummariseEntry summarises the changes and the seat events of an audit entry on one line.
+func SummariseEntry(entry apiv1.AuditRow, formatTime func(time.Time) string) string {
 	var parts []string
 	for _, c := range entry.Changes[:min(len(entry.Changes), maxSummaryParts)] {
 		parts = append(parts, describeChange(c))
 	}
 	for _, s := range entry.Seats[:min(len(entry.Seats), maxSummaryParts-len(parts))] {
 		product := humanize.JoinNonEmpty(" in ", s.Product, s.Pool)
-		event := humanize.JoinNonEmpty(" ", SeatNumber(s), SeatEvent(s, formatTime))
+		event := humanize.JoinNonEmpty(" ", LeaseOrTicket(s), SeatEvent(s, formatTime))
 		parts = append(parts, fmt.Sprintf("%s, %s: %s", s.User, product, event))
 	}
 	unlisted := uint64(len(entry.Changes) + len(entry.Seats) - len(parts)) //nolint:gosec // G115: never negative
 	if omitted := unlisted + entry.SeatsOmitted; omitted > 0 {
 		parts = append(parts, "and "+humanize.FormatUint(omitted)+" more")
 	}
-	return humanize.JoinNonEmpty("; ", strings.Join(parts, "; "), Repeated(entry))
+	return humanize.JoinNonEmpty("; ", strings.Join(parts, "; "), RepeatedDenials(entry))
 }
 
-// Repeated says how many earlier denials were compacted into an audit entry; it is empty for none.
-func Repeated(entry apiv1.AuditRow) string {
+// RepeatedDenials says how many earlier denials were compacted into an audit entry; it is empty for none.
+func RepeatedDenials(entry apiv1.AuditRow) string {
 	if entry.Repeats == 0 {
 		return ""
 	}

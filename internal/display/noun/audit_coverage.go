@@ -10,9 +10,9 @@ import (
 // tenYearsInDays is the coverage above which the exact number of days is of no interest.
 const tenYearsInDays = 3653
 
-// Reach says how many days of history will fit into a node's audit trail. If they are too few, next says
+// AuditCoverage says how many days of history will fit into a node's audit trail. If they are too few, next says
 // what to do.
-func Reach(node string, coverage *apiv1.HistoryReach) (summary, next string) {
+func AuditCoverage(node string, coverage *apiv1.HistoryReach) (summary, next string) {
 	days := humanize.Plural(coverage.ReachDays, "day")
 	switch {
 	case coverage.ReachDays == 0:

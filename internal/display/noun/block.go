@@ -7,9 +7,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Blocks defines how blocked users are displayed. Each [Column] has a name for the command line, its
+// BlockColumns defines how blocked users are displayed. Each [Column] has a name for the command line, its
 // visibility there, a title for the console, and a value.
-var Blocks = Table[apiv1.Block]{
+var BlockColumns = Table[apiv1.Block]{
 	{"user", inBoth, "User", func(x apiv1.Block) any { return x.Name }},
 	{"since", inBoth, "Since", func(x apiv1.Block) any { return x.Since }},
 	{"customer", inBoth, "Customer", func(x apiv1.Block) any { return x.Customer }},

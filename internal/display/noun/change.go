@@ -92,7 +92,7 @@ func indexByName(list []any) (names []string, entries map[string]any) {
 		if fields[key] == nil {
 			key = "number"
 		}
-		name := Text(fields[key])
+		name := FormatValue(fields[key])
 		fields = maps.Clone(fields)
 		delete(fields, key)
 		names = append(names, name)
@@ -109,11 +109,11 @@ func formatList(list, other []any) string {
 	}
 	inOther := map[string]bool{}
 	for _, entry := range other {
-		inOther[Text(entry)] = true
+		inOther[FormatValue(entry)] = true
 	}
 	var shown []string
 	for _, entry := range list {
-		if len(list) <= maxShortList || !inOther[Text(entry)] {
+		if len(list) <= maxShortList || !inOther[FormatValue(entry)] {
 			shown = append(shown, formatValue("", entry))
 		}
 	}
@@ -143,8 +143,8 @@ func formatValue(path string, value any) string {
 		n, err := strconv.ParseUint(x.String(), 10, 64)
 		field := path[strings.LastIndexByte(path, '.')+1:]
 		if scale, hasUnit := Scales[field]; hasUnit && err == nil {
-			return scale.Spell(n, neverDays)
+			return scale.Format(n, neverDays)
 		}
 	}
-	return Text(value)
+	return FormatValue(value)
 }

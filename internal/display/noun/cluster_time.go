@@ -7,9 +7,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// WrongTime warns that the cluster's time, by which contracts expire, differs from the clocks of its
+// ClockWarning warns that the cluster's time, by which contracts expire, differs from the clocks of its
 // nodes, and says what to do. aheadMs is negative if the cluster's time is behind.
-func WrongTime(aheadMs int64) (what, next string) {
+func ClockWarning(aheadMs int64) (what, next string) {
 	// A clock in the wrong time zone is off by slightly less than whole hours, which would be rounded
 	// down.
 	off := humanize.FormatDuration((time.Duration(aheadMs) * time.Millisecond).Abs().Round(10 * time.Second))

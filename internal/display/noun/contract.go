@@ -11,9 +11,9 @@ import (
 
 type contract = apiv1.Contract
 
-// Contracts defines how contracts are displayed. Each [Column] has a name for the command line, its visibility
+// ContractColumns defines how contracts are displayed. Each [Column] has a name for the command line, its visibility
 // there, a title for the console, and a value. If a name has a "|", scripts see its left side and people its right.
-var Contracts = Table[contract]{
+var ContractColumns = Table[contract]{
 	{"id", inList, "Contract", func(x contract) any { return x.ID }},
 	{"contract", inDetails, "", func(x contract) any { return x.ID }},
 	{"vendor", inDetails, "", func(x contract) any { return x.Vendor }},
@@ -39,12 +39,12 @@ var Contracts = Table[contract]{
 		return humanize.LastDayWithGrace(x.Expiry, x.Ends)
 	}},
 	{"application", inDetails, "", func(x contract) any { return x.Application }},
-	{"values", inDetails, "", func(x contract) any { return Values(x.Values) }},
-	{"trial", inDetails, "", func(x contract) any { return Trial(x.TrialDays) }},
+	{"values", inDetails, "", func(x contract) any { return FormatCustomValues(x.Values) }},
+	{"trial", inDetails, "", func(x contract) any { return DescribeTrial(x.TrialDays) }},
 	{"state|", inBoth, "", func(x contract) any { return contractState(x, "in force", "waits for") }},
 	{"|state", inBoth, "", func(x contract) any { return contractState(x, "active", "starts") }},
 	{"allocated", inList | wideOnly, "", func(x contract) any { return contractAllocations(x) }},
-	{"grants", notInPlainList, "", func(x contract) any { return humanize.AbbreviateList(Grants(x)) }},
+	{"grants", notInPlainList, "", func(x contract) any { return humanize.AbbreviateList(DescribeGrants(x)) }},
 	{"vendor key", inDetails, "", func(x contract) any {
 		if x.VendorKeyRevoked {
 			return x.VendorKey + " (revoked)"
@@ -70,11 +70,11 @@ func ContractAreasOf(x apiv1.Contract, totals map[string]apiv1.AreaTotals) (list
 	return list
 }
 
-// ContractAreas are the columns of a contract's area.
-var ContractAreas = Table[ContractArea]{
+// ContractAreaColumns are the columns of a contract's area.
+var ContractAreaColumns = Table[ContractArea]{
 	{"area", inList, "Area", func(x ContractArea) any { return x.Name }},
 	{"max", inList, "", func(x ContractArea) any { return x.Max }},
-	{"allocated", inList, "Allocated", func(x ContractArea) any { return Use{x.Allocated, x.Max} }},
+	{"allocated", inList, "Allocated", func(x ContractArea) any { return Usage{x.Allocated, x.Max} }},
 	{"free", inList, "Free", func(x ContractArea) any { return x.Free }},
 	{"over|over-allocated", inList, "", func(x ContractArea) any { return x.Over }},
 	{"", inConsole, "Active users", func(x ContractArea) any { return x.Accounts.Active }},
@@ -95,8 +95,8 @@ func ContractProductsOf(x apiv1.Contract) (list []ContractProduct) {
 	return list
 }
 
-// ContractProducts are the columns of a contract's product.
-var ContractProducts = Table[ContractProduct]{
+// ContractProductColumns are the columns of a contract's product.
+var ContractProductColumns = Table[ContractProduct]{
 	{"product", inList, "Product", func(x ContractProduct) any { return x.Name }},
 	{"model", inList, "License model", func(x ContractProduct) any { return string(x.Model) }},
 	{"quantity", inList, "", func(x ContractProduct) any { return x.Quantity }},
@@ -107,28 +107,28 @@ var ContractProducts = Table[ContractProduct]{
 		if x.Quantity == 0 && x.Terms != nil && x.Terms.Uses != "" {
 			return x.Used
 		}
-		return Use{x.Used, x.Quantity}
+		return Usage{x.Used, x.Quantity}
 	}},
 	{"over|over-allocated", inList, "", func(x ContractProduct) any { return x.Over }},
 	{"overdrawn", inList, "", func(x ContractProduct) any { return x.Overdrawn }},
 }
 
-// Trial says how long a trial lasts; it is empty for other contracts.
-func Trial(days uint32) string {
+// DescribeTrial says how long a trial lasts; it is empty for other contracts.
+func DescribeTrial(days uint32) string {
 	if days == 0 {
 		return ""
 	}
 	return fmt.Sprintf("%d days from when it is loaded", days)
 }
 
-// Extra describes additional seats that a contract grants for a limited period.
-func Extra(product string, quantity uint64, start, expiry time.Time) string {
+// DescribeExtraSeats describes additional seats that a contract grants for a limited period.
+func DescribeExtraSeats(product string, quantity uint64, start, expiry time.Time) string {
 	return fmt.Sprintf("%d more seats of %s from %s to %s",
 		quantity, product, humanize.FirstDay(start), humanize.LastDay(expiry))
 }
 
-// Updates says which releases of a product a contract covers.
-func Updates(product string, until time.Time) string {
+// DescribeUpdates says which releases of a product a contract covers.
+func DescribeUpdates(product string, until time.Time) string {
 	return fmt.Sprintf("the contract covers releases of %s up to %s", product, humanize.LastDay(until))
 }
 
@@ -156,22 +156,22 @@ func contractState(c contract, active, starts string) string {
 	case c.VendorKeyRevoked:
 		state += ", its vendor key revoked"
 	}
-	for _, x := range Waiting(c) {
+	for _, x := range FutureRevisions(c) {
 		state += "; revision " + humanize.FormatUint(x.Revision) + " from " + humanize.FormatTime(x.Start)
 	}
 	return state
 }
 
-// Waiting lists the revisions of a contract that haven't started yet, earliest first.
-func Waiting(c contract) []apiv1.NextRevision {
+// FutureRevisions lists the revisions of a contract that haven't started yet, earliest first.
+func FutureRevisions(c contract) []apiv1.NextRevision {
 	if c.Next == nil {
 		return nil
 	}
 	return append([]apiv1.NextRevision{*c.Next}, c.Later...)
 }
 
-// Grants says how many seats and named users a contract has.
-func Grants(c contract) (list []string) {
+// DescribeGrants says how many seats and named users a contract has.
+func DescribeGrants(c contract) (list []string) {
 	for _, x := range ContractProductsOf(c) {
 		grant := x.Name
 		if x.Quantity > 0 {
@@ -193,9 +193,9 @@ func contractAllocations(c contract) (areas []string) {
 	return areas
 }
 
-// SharedUsers says which contracts' named users add up with those of c, or why they don't (rule I8).
+// SharedUserNotes says which contracts' named users add up with those of c, or why they don't (rule I8).
 // It also names the overdrafts, which the instances share (rule I15).
-func SharedUsers(c apiv1.Contract) (lines []string) {
+func SharedUserNotes(c apiv1.Contract) (lines []string) {
 	for _, a := range ContractAreasOf(c, nil) {
 		if a.Overdraft > 0 {
 			lines = append(lines, fmt.Sprintf("Area %s has an overdraft of %s, which its instances can use "+

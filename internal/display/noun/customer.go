@@ -14,12 +14,12 @@ import (
 
 type customer = apiv1.Customer
 
-// Customers defines how the customers that a vendor hosts on its cluster are displayed. Each [Column] has a
+// CustomerColumns defines how the customers that a vendor hosts on its cluster are displayed. Each [Column] has a
 // name for the command line, its visibility there, a title for the console, and a value. If a name has a "|", scripts
 // see its left side and people its right.
 //
 // It is a function, so that the linker can leave it out of the desktop program.
-func Customers() Table[customer] {
+func CustomerColumns() Table[customer] {
 	return Table[customer]{
 		{"customer", inBoth, "Customer", func(x customer) any { return x.Name }},
 		{"id", inDetails, "", func(x customer) any { return x.ID }},
@@ -33,13 +33,13 @@ func Customers() Table[customer] {
 		{"to renew", inBoth, "To renew", func(x customer) any { return showIf(x.Contract != "", renewalSubject(x)) }},
 		{"seats", inBoth, "", func(x customer) any { return x.Seats }},
 		{"used|in use", inBoth, "Seats in use", func(x customer) any {
-			return showIf(x.Seats+x.Used > 0, Use{x.Used, x.Seats})
+			return showIf(x.Seats+x.Used > 0, Usage{x.Used, x.Seats})
 		}},
 		{"accounts|named users", inBoth | ifUsed, "", func(x customer) any {
 			return showIf(x.Accounts > 0, x.Accounts)
 		}},
 		{"active", inBoth | ifUsed, "Active users", func(x customer) any {
-			return showIf(x.Accounts > 0, Use{x.Active, x.Accounts})
+			return showIf(x.Accounts > 0, Usage{x.Active, x.Accounts})
 		}},
 		{"refusals|denials", inBoth, "Denials in 30 days", func(x customer) any { return x.Refusals }},
 		{"requests", inDetails | notInPlainList, "Open requests", func(x customer) any {
@@ -76,16 +76,16 @@ func CustomerChanges(before, after customer) []Change {
 	return Changes(fields(before), fields(after))
 }
 
-// SuspendedSeats says what a suspension does to the seats in use.
-const SuspendedSeats = "Running programs lose their seats when their leases expire. Borrowed seats keep working."
+// SuspensionNote says what a suspension does to the seats in use.
+const SuspensionNote = "Running programs lose their seats when their leases expire. Borrowed seats keep working."
 
-// WhomToContact says what the users of a suspended customer are told.
-func WhomToContact(x customer) string {
+// ContactNote says what the users of a suspended customer are told.
+func ContactNote(x customer) string {
 	return "Users are told to contact " + cmp.Or(x.VendorContact, "their license administrator") + "."
 }
 
-// Removed names a customer and everything that is deleted with it.
-func Removed(x apiv1.CustomerRemoval) string {
+// DescribeRemoval names a customer and everything that is deleted with it.
+func DescribeRemoval(x apiv1.CustomerRemoval) string {
 	var pools, instances string
 	if len(x.Pools) > 0 {
 		pools = humanize.PluralWord(len(x.Pools), "pool", "pools") + " " + humanize.AbbreviateList(x.Pools)
@@ -98,9 +98,9 @@ func Removed(x apiv1.CustomerRemoval) string {
 	return withRemark("customer "+x.Name, deleted)
 }
 
-// Setup describes the contract, pools and credentials that a customer has after an order. It shows no
+// DescribeSetup describes the contract, pools and credentials that a customer has after an order. It shows no
 // secrets.
-func Setup(x apiv1.CustomerSetup, order apiv1.CustomerOrder, now time.Time) []string {
+func DescribeSetup(x apiv1.CustomerSetup, order apiv1.CustomerOrder, now time.Time) []string {
 	name := cmp.Or(x.Name, x.Customer)
 	if x.State == apiv1.CustomerRemoved {
 		return []string{fmt.Sprintf("%s was removed after this order, so nothing changes. "+
@@ -154,7 +154,7 @@ func ignoredLimitsHint(x apiv1.CustomerSetup, order apiv1.CustomerOrder) string 
 	asOrdered := func(p apiv1.Pool) bool {
 		d := p.Definition
 		sameEnd := order.ValidUntil == nil || d.ValidUntil != nil && d.ValidUntil.Equal(*order.ValidUntil)
-		return sameEnd && cmp.Or(order.Size, d.Size) == d.Size && (!order.Fixed || Fixed(d))
+		return sameEnd && cmp.Or(order.Size, d.Size) == d.Size && (!order.Fixed || IsFixed(d))
 	}
 	if len(x.Pools) == 0 || slices.ContainsFunc(x.Pools, asOrdered) {
 		return ""
@@ -178,7 +178,7 @@ func describeFutureOrder(doc *signed.Contract) string {
 		c.Areas[name] = apiv1.ContractArea{Max: users}
 	}
 	return fmt.Sprintf("This order starts on %s, and is for %s.",
-		humanize.FirstDay(doc.Start), cmp.Or(humanize.AbbreviateList(Grants(c)), "no seats"))
+		humanize.FirstDay(doc.Start), cmp.Or(humanize.AbbreviateList(DescribeGrants(c)), "no seats"))
 }
 
 // describeOrderedPool describes a pool as it is today. If the order starts later, it may change the pool then.
@@ -187,15 +187,15 @@ func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bo
 	until := ""
 	if p.Ends != nil {
 		until = " until " + humanize.LastDay(*p.Ends)
-		if startsLater && Has(p) > 0 {
+		if startsLater && PoolCapacity(p) > 0 {
 			until = " today, and is valid" + until
 		}
 	}
 	fixed := ""
-	if Fixed(d) {
+	if IsFixed(d) {
 		fixed = ", fixed"
 	}
-	seats := humanize.Plural(d.Size, Measure(p))
+	seats := humanize.Plural(d.Size, UnitName(p))
 	current := slices.DeleteFunc(sortedKeys(d.Products), func(name string) bool { return p.Use.Products[name].Dropped })
 	if len(current) == 0 {
 		return []string{fmt.Sprintf("Pool %s (%s%s) has no seats.", d.Name, p.State, fixed)}
@@ -208,7 +208,7 @@ func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bo
 		lines = append(lines, "It draws on the contracts "+list+", each until it expires.")
 	}
 	if n := p.Use.Capacity; n != nil && *n < d.Size && state != apiv1.CustomerSuspended {
-		reason := LimitedBy(p.Use.LimitedBy)
+		reason := CapacityReason(p.Use.LimitedBy)
 		lines = append(lines, fmt.Sprintf("Today, the pool can grant %d of them: %s.", *n, reason))
 	}
 	return lines

@@ -9,10 +9,10 @@ import (
 
 type delivery = apiv1.Delivery
 
-// Deliveries defines how the delivery of a notification to one e-mail address or webhook is displayed. Each
+// DeliveryColumns defines how the delivery of a notification to one e-mail address or webhook is displayed. Each
 // [Column] has a name for the command line, its visibility there, a title for the console, and a value. If a name has
 // a "|", scripts see its left side and people its right.
-var Deliveries = Table[delivery]{
+var DeliveryColumns = Table[delivery]{
 	{"delivery", inList, "", func(x delivery) any { return x.ID }},
 	{"notice|notification", inList, "", func(x delivery) any { return x.Notice }},
 	{"kind", inList, "About", func(x delivery) any {

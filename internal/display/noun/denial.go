@@ -8,9 +8,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Denials defines how recently denied requests for a seat are displayed. Each [Column] has a name for the
+// DenialColumns defines how recently denied requests for a seat are displayed. Each [Column] has a name for the
 // command line, its visibility there, a title for the console, and a value.
-var Denials = Table[apiv1.Denial]{
+var DenialColumns = Table[apiv1.Denial]{
 	{"user", inList, "User", func(x apiv1.Denial) any { return cmp.Or(x.User, "(hidden)") }},
 	{"product", inList, "Product", func(x apiv1.Denial) any { return x.Product }},
 	{"pool", inList, "Pool", func(x apiv1.Denial) any { return x.Pool }},
@@ -29,8 +29,8 @@ var Denials = Table[apiv1.Denial]{
 	}},
 }
 
-// MissingDenials says what a list of denials leaves out, or returns "".
-func MissingDenials(list apiv1.DenialList) string {
+// MissingDenialsNote says what a list of denials leaves out, or returns "".
+func MissingDenialsNote(list apiv1.DenialList) string {
 	switch {
 	case list.Unavailable:
 		return "licet lists denials once the cluster's upgrade is finalised."

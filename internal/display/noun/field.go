@@ -102,8 +102,8 @@ func (f *Field) Parse(label, input string) (value any, err error) {
 		value, err = humanize.ParseUint(input, f.Min, f.Max)
 	case f.Kind == KindTime:
 		value, err = humanize.ParseTime(input, true)
-	case f.Kind == KindNote && text.Spaces(input) != input:
-		return f.Parse(label, text.Spaces(input))
+	case f.Kind == KindNote && text.NormaliseSpaces(input) != input:
+		return f.Parse(label, text.NormaliseSpaces(input))
 	case input == "" && !f.Required:
 		return input, nil
 	default:
@@ -119,8 +119,8 @@ func (f *Field) Parse(label, input string) (value any, err error) {
 // an unknown name causes a panic instead of selecting the first field.
 var fieldIndexes sync.Map
 
-// In finds the field in object, which must point to a struct of package apiv1 that has this field.
-func (f *Field) In(object any) reflect.Value {
+// ValueIn finds the field in object, which must point to a struct of package apiv1 that has this field.
+func (f *Field) ValueIn(object any) reflect.Value {
 	v := reflect.ValueOf(object).Elem()
 	indexes, ok := fieldIndexes.Load(v.Type())
 	if !ok {
@@ -135,12 +135,12 @@ func (f *Field) In(object any) reflect.Value {
 }
 
 // Get returns the field's value in the struct that object points to.
-func (f *Field) Get(object any) any { return f.In(object).Interface() }
+func (f *Field) Get(object any) any { return f.ValueIn(object).Interface() }
 
 // Set stores a value in the struct that object points to, and allocates the field if it is a pointer. The
 // value must be within the field's bounds.
 func (f *Field) Set(object, value any) {
-	target := f.In(object)
+	target := f.ValueIn(object)
 	if target.Kind() == reflect.Pointer {
 		target.Set(reflect.New(target.Type().Elem()))
 		target = target.Elem()

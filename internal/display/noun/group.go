@@ -9,9 +9,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Groups defines how groups of users, hosts and networks are displayed. Each [Column] has a name for the
+// GroupColumns defines how groups of users, hosts and networks are displayed. Each [Column] has a name for the
 // command line, its visibility there, a title for the console, and a value.
-var Groups = Table[apiv1.Group]{
+var GroupColumns = Table[apiv1.Group]{
 	{"group", inBoth, "Group", func(x apiv1.Group) any { return x.Name }},
 	{"members", inBoth, "Members", func(x apiv1.Group) any { return x.Size }},
 	{"pools", inBoth, "Used by pools", func(x apiv1.Group) any { return x.Pools }},
@@ -23,8 +23,8 @@ func MembersOf(m *apiv1.GroupMembers) []string {
 	return labelMembers(m.Users, nil, m.Machines, m.Networks)
 }
 
-// GroupChanged describes the effects of a change to a group, with one sentence for each.
-func GroupChanged(x apiv1.GroupChange) (sentences []string) {
+// DescribeGroupChange describes the effects of a change to a group, with one sentence for each.
+func DescribeGroupChange(x apiv1.GroupChange) (sentences []string) {
 	if x.AddedTotal > 0 {
 		sentences = append(sentences, "Group "+x.Name+" gains "+summariseMembers(x.AddedTotal, x.Added)+".")
 	}
@@ -88,8 +88,8 @@ func LimitsOf(x apiv1.Pool) (list []SeatLimit) {
 	return list
 }
 
-// SeatLimits are the columns of a pool's limit.
-var SeatLimits = Table[SeatLimit]{
+// SeatLimitColumns are the columns of a pool's limit.
+var SeatLimitColumns = Table[SeatLimit]{
 	{"limit", inList, "Limit", func(x SeatLimit) any { return x.Name }},
 	{"product", inList, "Product", func(x SeatLimit) any { return cmp.Or(x.Product, "all together") }},
 	{"seats|max seats", inList, "Maximum seats", func(x SeatLimit) any { return seatsOrUnits(x.Seats, x.units) }},
@@ -102,9 +102,9 @@ var SeatLimits = Table[SeatLimit]{
 	}},
 }
 
-// TrustsCaller reports whether a pool trusts the groups that clients send. Older nodes omit the setting,
+// TrustsClientGroups reports whether a pool trusts the groups that clients send. Older nodes omit the setting,
 // and always trust them.
-func TrustsCaller(d apiv1.PoolDefinition) bool {
+func TrustsClientGroups(d apiv1.PoolDefinition) bool {
 	return d.TrustCallerGroups == nil || *d.TrustCallerGroups
 }
 

@@ -11,10 +11,10 @@ import (
 
 type instance = apiv1.Instance
 
-// Instances defines how instances are displayed. An instance is an installation of an application that has
+// InstanceColumns defines how instances are displayed. An instance is an installation of an application that has
 // named users. Each [Column] has a name for the command line, its visibility there, a title for the console, and a
 // value. If a name has a "|", scripts see its left side and people its right.
-var Instances = Table[instance]{
+var InstanceColumns = Table[instance]{
 	{"", inConsole, "Instance", func(x instance) any { return x.Name }},
 	{"serial", inBoth, "", func(x instance) any { return x.Serial }},
 	{"contract", inBoth, "Contract", func(x instance) any { return x.Contract }},
@@ -25,7 +25,7 @@ var Instances = Table[instance]{
 	{"", inConsole, "Allocated users", func(x instance) any {
 		return sumAreas(x, func(a InstanceArea) uint64 { return a.Allocation })
 	}},
-	{"", inConsole, "Active users", func(x instance) any { return sumAreas(x, InstanceArea.Accounts) }},
+	{"", inConsole, "Active users", func(x instance) any { return sumAreas(x, InstanceArea.ActiveUsers) }},
 	{"key|key revision", inList | wideOnly, "", func(x instance) any { return x.KeyRevision }},
 	{"key revision", inDetails, "", func(x instance) any { return x.KeyRevision }},
 	{"created", inDetails, "", func(x instance) any { return x.Created }},
@@ -50,11 +50,11 @@ type InstanceArea struct {
 	Name string
 }
 
-// Accounts returns the number of active users, or 0 if it is unknown.
-func (a InstanceArea) Accounts() uint64 { return *cmp.Or(a.Active, new(uint64)) }
+// ActiveUsers returns the number of active users, or 0 if it is unknown.
+func (a InstanceArea) ActiveUsers() uint64 { return *cmp.Or(a.Active, new(uint64)) }
 
-// Allowed is how many users may be active.
-func (a InstanceArea) Allowed() uint64 { return *cmp.Or(a.Limit, &a.Allocation) + a.Overdraft }
+// AllowedUsers is how many users may be active.
+func (a InstanceArea) AllowedUsers() uint64 { return *cmp.Or(a.Limit, &a.Allocation) + a.Overdraft }
 
 // AreasOf lists the areas of an instance.
 func AreasOf(x apiv1.Instance) (list []InstanceArea) {
@@ -64,24 +64,24 @@ func AreasOf(x apiv1.Instance) (list []InstanceArea) {
 	return list
 }
 
-// InstanceAreas are the columns of an instance's area.
-var InstanceAreas = Table[InstanceArea]{
+// InstanceAreaColumns are the columns of an instance's area.
+var InstanceAreaColumns = Table[InstanceArea]{
 	{"area", inList, "Area", func(x InstanceArea) any { return x.Name }},
 	{"allocation", inList, "", func(x InstanceArea) any { return x.Allocation }},
 	{"active", inList, "", func(x InstanceArea) any { return valueOr(x.Active, nil) }},
-	{"", inConsole, "Active", func(x InstanceArea) any { return Use{x.Accounts(), x.Allowed()} }},
+	{"", inConsole, "Active", func(x InstanceArea) any { return Usage{x.ActiveUsers(), x.AllowedUsers()} }},
 	{"", inConsole, "Blocked", func(x InstanceArea) any { return x.Blocked }},
 	{"", inConsole, "Blocked and waiting", func(x InstanceArea) any { return x.Waiting }},
 	{"must remove|over limit", inList, "", func(x InstanceArea) any { return x.MustRemove }},
 }
 
-// SeparateCopies says what to do if several copies of an application (senders) report different numbers
+// SeparateCopiesHint says what to do if several copies of an application (senders) report different numbers
 // of users for one instance (rules I13, I14).
-const SeparateCopies = "Give a test or staging copy an instance of its own. " +
+const SeparateCopiesHint = "Give a test or staging copy an instance of its own. " +
 	"If you don't know a sender, replace the license key and the instance's tokens."
 
-// Senders are the columns of a report by one copy of an application.
-var Senders = Table[apiv1.SenderReport]{
+// SenderColumns are the columns of a report by one copy of an application.
+var SenderColumns = Table[apiv1.SenderReport]{
 	{"sender", inList, "Sender", func(x apiv1.SenderReport) any { return cmp.Or(x.Sender, "(unnamed)") }},
 	{"active", inList, "Active users", func(x apiv1.SenderReport) any { return formatCounts(x.Active) }},
 	{"reported", inList, "Last report", func(x apiv1.SenderReport) any { return x.Reported }},
@@ -90,15 +90,15 @@ var Senders = Table[apiv1.SenderReport]{
 // InstanceWarnings says where an instance uses an overdraft, and whether its senders disagree.
 func InstanceWarnings(x apiv1.Instance) (lines []string) {
 	for _, a := range AreasOf(x) {
-		if a.Overdraft > 0 && a.Accounts() > a.Allocation {
+		if a.Overdraft > 0 && a.ActiveUsers() > a.Allocation {
 			lines = append(lines, fmt.Sprintf("Area %s has %s beyond its allocation, and may have %d. "+
 				"The vendor can bill this overdraft.",
-				a.Name, humanize.Plural(a.Accounts()-a.Allocation, "user"), a.Overdraft))
+				a.Name, humanize.Plural(a.ActiveUsers()-a.Allocation, "user"), a.Overdraft))
 		}
 	}
 	if x.SendersDisagree {
 		lines = append(lines, "The senders keep reporting different numbers, "+
-			"and the highest counts. "+SeparateCopies)
+			"and the highest counts. "+SeparateCopiesHint)
 	}
 	return lines
 }

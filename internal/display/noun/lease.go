@@ -9,10 +9,10 @@ import (
 
 type lease = apiv1.Lease
 
-// Leases defines how leases, which are checked-out seats, are displayed. Each [Column] has a name for the
+// LeaseColumns defines how leases, which are checked-out seats, are displayed. Each [Column] has a name for the
 // command line, its visibility there, a title for the console, and a value. If a name has a "|", scripts see its left
 // side and people its right.
-var Leases = Table[lease]{
+var LeaseColumns = Table[lease]{
 	{"", inConsole, "User", func(x lease) any { return Person(x.User) }},
 	{"lease", inBoth, "", func(x lease) any { return x.ID }},
 	{"state|", inDetails, "", func(x lease) any { return LeaseState(x) }},
@@ -50,16 +50,16 @@ var Leases = Table[lease]{
 	{"job", inBoth | ifUsed, "", func(x lease) any { return x.Job }},
 }
 
-// MyLeases are the columns of a lease for its holder.
-var MyLeases = Table[lease]{
+// MyLeaseColumns are the columns of a lease for its holder.
+var MyLeaseColumns = Table[lease]{
 	{"", inConsole, "Program", func(x lease) any { return describeLease(x) }},
 	{"", inConsole, "Host", func(x lease) any { return x.Client }},
 	{"", inConsole, "Since", func(x lease) any { return Since(x.Since) }},
 	{"", inConsole, "Ends", leaseEnd},
 }
 
-// Projects are the columns of an open project.
-var Projects = Table[apiv1.Project]{
+// ProjectColumns are the columns of an open project.
+var ProjectColumns = Table[apiv1.Project]{
 	{"project", inBoth, "Project", func(x apiv1.Project) any { return x.Project }},
 	{"pool", inDetails, "", func(x apiv1.Project) any { return x.Pool }},
 	{"product", inBoth, "Token", func(x apiv1.Project) any { return x.Product }},
@@ -99,7 +99,7 @@ func leaseLabel(x lease) any {
 func LeaseState(x apiv1.Lease) string {
 	switch {
 	case x.Revoked && x.RideUntil != nil:
-		return "revoked, ends " + Text(leaseEnd(x))
+		return "revoked, ends " + FormatValue(leaseEnd(x))
 	case x.Revoked && x.Borrow:
 		return "borrowed, revoked"
 	case x.Revoked:
@@ -139,8 +139,8 @@ var sharedWith = map[string]string{
 	"machine":        "with the other sessions on this host",
 }
 
-// Held describes the seats of a lease or a ticket, as in "cad, project bridge (2 seats)".
-func Held(product, project string, seats uint64) string {
+// DescribeSeats describes the seats of a lease or a ticket, as in "cad, project bridge (2 seats)".
+func DescribeSeats(product, project string, seats uint64) string {
 	text := humanize.JoinNonEmpty(", project ", product, project)
 	if seats > 1 {
 		return withRemark(text, humanize.Plural(seats, "seat"))
@@ -149,7 +149,7 @@ func Held(product, project string, seats uint64) string {
 }
 
 func describeLease(x lease) string {
-	seats := withCost(Held(x.Product, x.Project, x.Count), x.Units)
+	seats := withCost(DescribeSeats(x.Product, x.Project, x.Count), x.Units)
 	return withSeatAndJob(seats, SeatNames(x), x.Job)
 }
 
@@ -163,9 +163,9 @@ func withSeatAndJob(held, seat, job string) string {
 func leaseEnd(x lease) any {
 	switch {
 	case x.Revoked && x.RideUntil != nil:
-		return Latest{"when node " + x.Anchor + " is reachable again, at ", *x.RideUntil}
+		return AtTheLatest{"when node " + x.Anchor + " is reachable again, at ", *x.RideUntil}
 	case x.Revoked && !x.Borrow:
-		return Latest{"when its job has stopped, at ", x.Ends}
+		return AtTheLatest{"when its job has stopped, at ", x.Ends}
 	case x.Riding && x.RideUntil != nil:
 		return Until{"kept during the network outage of node " + x.Anchor + " until ", *x.RideUntil}
 	case x.Outside:

@@ -9,10 +9,10 @@ import (
 
 type member = apiv1.Member
 
-// Members defines how the nodes of a cluster are displayed. Each [Column] has a name for the command line, its
+// MemberColumns defines how the nodes of a cluster are displayed. Each [Column] has a name for the command line, its
 // visibility there, a title for the console, and a value. If a name has a "|", scripts see its left side and people
 // its right.
-var Members = Table[member]{
+var MemberColumns = Table[member]{
 	{"id", inList, "Node", func(x member) any { return x.ID }},
 	{"site", inList, "Site", func(x member) any { return x.Site }},
 	{"role", inList, "Role", func(x member) any { return MemberRole(x) }},
@@ -23,7 +23,7 @@ var Members = Table[member]{
 		return Code{"no", "unhealthy"}
 	}},
 	{"index", inList, "", func(x member) any { return valueOr(x.Index, nil) }},
-	{"last contact", inList, "", func(x member) any { return Contact(x.LastContactMs) }},
+	{"last contact", inList, "", func(x member) any { return FormatLastContact(x.LastContactMs) }},
 	{"clock|clock offset", inList, "", func(x member) any {
 		if x.ClockOffsetMs == nil {
 			return nil
@@ -48,8 +48,8 @@ func MemberRole(x apiv1.Member) Code {
 	return Code{"non-voter", "non-voter"}
 }
 
-// Contact formats the time since a node last heard from the leader. It returns "" if the time is unknown.
-func Contact(ms *int64) string {
+// FormatLastContact formats the time since a node last heard from the leader. It returns "" if the time is unknown.
+func FormatLastContact(ms *int64) string {
 	if ms == nil {
 		return ""
 	}

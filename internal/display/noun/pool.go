@@ -10,9 +10,9 @@ import (
 
 type pool = apiv1.Pool
 
-// Pools defines how pools of seats are displayed. Each [Column] has a name for the command line, its visibility
+// PoolColumns defines how pools of seats are displayed. Each [Column] has a name for the command line, its visibility
 // there, a title for the console, and a value. If a name has a "|", scripts see its left side and people its right.
-var Pools = withSettingColumns(basePoolColumns, "restriction")
+var PoolColumns = withSettingColumns(basePoolColumns, "restriction")
 
 // basePoolColumns has the hand-written columns, and the generated columns that need a particular position.
 var basePoolColumns = Table[pool]{
@@ -26,7 +26,7 @@ var basePoolColumns = Table[pool]{
 		if x.Watch != nil && x.Watch.Ignored {
 			return "ignored"
 		}
-		if Monitored(x) && x.Watch.Stale {
+		if IsMonitored(x) && x.Watch.Stale {
 			return "stale"
 		}
 		return string(x.State)
@@ -34,11 +34,11 @@ var basePoolColumns = Table[pool]{
 	{"size", inBoth, "", func(x pool) any { return x.Definition.Size }},
 	{"counts", inDetails, "", func(x pool) any { return showIf(x.Units != "", "units of product "+x.Units) }},
 	{"has now|current capacity", inDetails, "", func(x pool) any {
-		capacity := humanize.JoinNonEmpty(": ", Amount(x, Has(x)), LimitedBy(x.Use.LimitedBy))
-		return showIf(Has(x) < x.Definition.Size, capacity)
+		capacity := humanize.JoinNonEmpty(": ", FormatAmount(x, PoolCapacity(x)), CapacityReason(x.Use.LimitedBy))
+		return showIf(PoolCapacity(x) < x.Definition.Size, capacity)
 	}},
-	{"used|in use", inList, "In use", func(x pool) any { return Use{x.Use.Used, Has(x)} }},
-	{"", inConsole, "Free", func(x pool) any { return FreeOf(x) }},
+	{"used|in use", inList, "In use", func(x pool) any { return Usage{x.Use.Used, PoolCapacity(x)} }},
+	{"", inConsole, "Free", func(x pool) any { return FormatFreeSeats(x) }},
 	{"offered", inList | wideOnly, "", func(x pool) any { return x.Use.Offered }},
 	{"waiting", inList, "Waiting", func(x pool) any { return x.Use.Waiting }},
 	{"products", inList, "Products", func(x pool) any { return productsAndCosts(x) }},
@@ -47,15 +47,15 @@ var basePoolColumns = Table[pool]{
 	{"valid until", inDetails, "", func(x pool) any { return valueOr(x.Definition.ValidUntil, nil) }},
 	{"ends", inBoth | wideOnly, "", poolEnds},
 	{"note", inBoth | wideOnly, "", func(x pool) any { return x.Definition.Note }},
-	{"free", inList, "", func(x pool) any { return FreeOf(x) }},
-	{"why none|why none free", inList | wideOnly, "", func(x pool) any { return WhyPoolGivesNone(x) }},
+	{"free", inList, "", func(x pool) any { return FormatFreeSeats(x) }},
+	{"why none|why none free", inList | wideOnly, "", func(x pool) any { return PoolNoneFreeReason(x) }},
 	{"order", inBoth | wideOnly, "Order", func(x pool) any {
 		return showIf(x.Definition.Order != 0, x.Definition.Order)
 	}},
 	{"watches|monitors", inDetails, "", monitoredServer},
 	{"last seen", inBoth | ifUsed, "", ifMonitored(func(x *apiv1.Watch) any { return valueOr(x.Seen, nil) })},
 	{"licenses valid", inDetails, "", ifMonitored(func(x *apiv1.Watch) any {
-		return strings.Join(LicenseTerms(x), "; ")
+		return strings.Join(LicenseExpiries(x), "; ")
 	})},
 	{"server log", inDetails, "", ifMonitored(func(x *apiv1.Watch) any {
 		if x.Logged {
@@ -67,10 +67,10 @@ var basePoolColumns = Table[pool]{
 		return showIf(x.Queued > 0, humanize.Plural(x.Queued, "request")+" waiting")
 	})},
 	{"follow", inDetails, "", func(x pool) any {
-		return showIf(Follows(x.Definition), "the size and the products follow the contracts")
+		return showIf(FollowsContracts(x.Definition), "the size and the products follow the contracts")
 	}},
 	{"fixed", inDetails, "", func(x pool) any {
-		return showIf(Fixed(x.Definition), "only operators can change the size and the end date")
+		return showIf(IsFixed(x.Definition), "only operators can change the size and the end date")
 	}},
 	{"ttl|lease time", inDetails, "", func(x pool) any {
 		return fmt.Sprintf("%d s (%d to %d s)", x.Definition.TTLDefault, x.Definition.TTLMin, x.Definition.TTLMax)
@@ -89,7 +89,7 @@ var basePoolColumns = Table[pool]{
 	{"groups|", inDetails, "", callerGroups("it believes the caller", "it doesn't believe the caller")},
 	{"|groups sent by clients", inDetails, "", callerGroups("trusted", "ignored")},
 	{"in use", inDetails, "", func(x pool) any {
-		return fmt.Sprintf("%d of %s, %d offered", x.Use.Used, Amount(x, Has(x)), x.Use.Offered)
+		return fmt.Sprintf("%d of %s, %d offered", x.Use.Used, FormatAmount(x, PoolCapacity(x)), x.Use.Offered)
 	}},
 }
 
@@ -99,15 +99,15 @@ func callerGroups(trusted, ignored string) func(pool) any {
 		switch {
 		case len(GroupsOf(x.Definition)) == 0:
 			return nil
-		case TrustsCaller(x.Definition):
+		case TrustsClientGroups(x.Definition):
 			return trusted
 		}
 		return ignored
 	}
 }
 
-// Fixed reports whether only operators may change a pool's size and end (rule M5).
-func Fixed(d apiv1.PoolDefinition) bool { return d.Fixed != nil && *d.Fixed }
+// IsFixed reports whether only operators may change a pool's size and end (rule M5).
+func IsFixed(d apiv1.PoolDefinition) bool { return d.Fixed != nil && *d.Fixed }
 
 // idleSeats says when a pool releases idle seats.
 func idleSeats(d apiv1.PoolDefinition) string {

@@ -41,14 +41,14 @@ var capacityReasons = map[string]string{
 	"out_of_service": "the rest is out of service",
 }
 
-// LimitedBy explains why a pool's capacity is less than its size or a product's cap. It returns "" for an
+// CapacityReason explains why a pool's capacity is less than its size or a product's cap. It returns "" for an
 // empty code.
-func LimitedBy(code string) string {
+func CapacityReason(code string) string {
 	return cmp.Or(capacityReasons[code], noneFreeReasons[code], humanize.CodeToWords(code))
 }
 
-// WhyNone says why a capacity is 0.
-func WhyNone(code string) string { return cmp.Or(noneFreeReasons[code], LimitedBy(code)) }
+// NoCapacityReason says why a capacity is 0.
+func NoCapacityReason(code string) string { return cmp.Or(noneFreeReasons[code], CapacityReason(code)) }
 
 // PoolState describes a pool with a phrase that follows its name, such as "is active". If an active pool
 // denies checkouts, the phrase gives the reason (rule P9).
@@ -63,10 +63,10 @@ func PoolState(x apiv1.Pool) Code {
 // stateClauses returns the first few reasons why a pool denies checkouts, or else its state.
 func stateClauses(x apiv1.Pool) []string {
 	const maxReasons = 3
-	switch reasons := Refusals(x); {
+	switch reasons := DenialReasons(x); {
 	case x.Watch != nil && x.Watch.Ignored:
 		return []string{"is left out by --features"}
-	case len(reasons) == 0 && Monitored(x) && x.Watch.NoRoom:
+	case len(reasons) == 0 && IsMonitored(x) && x.Watch.NoRoom:
 		return []string{"is full: its free seats are too few for a request"}
 	case len(reasons) > maxReasons:
 		return append(reasons[:maxReasons], "and so on")
@@ -84,9 +84,9 @@ func CurrentProducts(x apiv1.Pool) []PoolProduct {
 	return slices.DeleteFunc(ProductsOf(x), func(p PoolProduct) bool { return p.Dropped })
 }
 
-// Refusals explains which products of an active pool have no free seat, and why. Each phrase follows the
+// DenialReasons explains which products of an active pool have no free seat, and why. Each phrase follows the
 // pool's name, and covers all products with the same cause.
-func Refusals(x apiv1.Pool) (list []string) {
+func DenialReasons(x apiv1.Pool) (list []string) {
 	if x.State != apiv1.PoolStateActive {
 		return nil
 	}
@@ -97,9 +97,9 @@ func Refusals(x apiv1.Pool) (list []string) {
 		if p.NoneFree == "" {
 			continue
 		}
-		cause := denialCause{full: Taken(p.ProductUse), reason: WhyNoneFree(p.ProductUse)}
+		cause := denialCause{full: IsFull(p.ProductUse), reason: NoneFreeReason(p.ProductUse)}
 		if cause.full {
-			cause.reason = LimitedBy(p.LimitedBy)
+			cause.reason = CapacityReason(p.LimitedBy)
 		}
 		if products[cause] == nil {
 			causes = append(causes, cause)
@@ -134,15 +134,15 @@ func (c denialCause) describe(products []string, wholePool bool) string {
 	return humanize.JoinNonEmpty(": ", state, c.reason)
 }
 
-// Stopped warns of an active pool that denies checkouts of a product until an operator or the vendor
+// StoppedPoolWarnings warns of an active pool that denies checkouts of a product until an operator or the vendor
 // acts, or until other pools have released seats.
-func Stopped(x apiv1.Pool) []Warning {
+func StoppedPoolWarnings(x apiv1.Pool) []Warning {
 	lastingCauses := []string{"promised", "not_granted", "share", "overdrawn"}
 	for _, p := range CurrentProducts(x) {
 		if x.State == apiv1.PoolStateActive && slices.Contains(lastingCauses, p.NoneFree) {
 			return []Warning{{
 				fmt.Sprintf("pool %s can't grant seats of %s: %s",
-					x.Definition.Name, p.Name, WhyNoneFree(p.ProductUse)),
+					x.Definition.Name, p.Name, NoneFreeReason(p.ProductUse)),
 				"Make the contract's other pools smaller, or ask the vendor for more seats.",
 			}}
 		}
@@ -150,12 +150,12 @@ func Stopped(x apiv1.Pool) []Warning {
 	return nil
 }
 
-// Taken reports whether all of a product's seats in the pool are in use, or offered to queued requests.
-func Taken(x apiv1.ProductUse) bool { return x.NoneFree == "in_use" || x.NoneFree == "offered" }
+// IsFull reports whether all of a product's seats in the pool are in use, or offered to queued requests.
+func IsFull(x apiv1.ProductUse) bool { return x.NoneFree == "in_use" || x.NoneFree == "offered" }
 
-// Losses describes the capacity that pools lose through a change. Pools that stop granting seats come
+// DescribeLosses describes the capacity that pools lose through a change. Pools that stop granting seats come
 // first.
-func Losses(losses []apiv1.PoolLoss) []string {
+func DescribeLosses(losses []apiv1.PoolLoss) []string {
 	var stopping, shrinking []string
 	for _, loss := range losses {
 		if loss.Stops {
@@ -177,9 +177,9 @@ func describeLoss(x apiv1.PoolLoss) string {
 	if x.At != nil {
 		start = " from " + humanize.FirstDay(*x.At)
 	}
-	reason := LimitedBy(x.Why)
+	reason := CapacityReason(x.Why)
 	if x.To == 0 {
-		reason = WhyNone(x.Why)
+		reason = NoCapacityReason(x.Why)
 	}
 	capacity := fmt.Sprintf("%s instead of %d, with %d in use",
 		humanize.Plural(x.To, seatOrUnit(x.Units)), x.From, x.Used)
@@ -194,13 +194,13 @@ func describeLoss(x apiv1.PoolLoss) string {
 	return fmt.Sprintf("Pool %s will stop granting %s%s: %s.", x.Pool, x.Product, start, reason)
 }
 
-// WhyNoneFree says why no seat of a product is free. It is empty if some are.
-func WhyNoneFree(x apiv1.ProductUse) string {
+// NoneFreeReason says why no seat of a product is free. It is empty if some are.
+func NoneFreeReason(x apiv1.ProductUse) string {
 	if x.Dropped {
 		return "no longer in a contract"
 	}
 	if x.NoneFree == "in_use" && x.LimitedBy != "" {
-		return LimitedBy(x.LimitedBy)
+		return CapacityReason(x.LimitedBy)
 	}
 	if x.NoneFree == "in_use" && x.Cost != 0 {
 		return "too few units are left"
@@ -208,12 +208,12 @@ func WhyNoneFree(x apiv1.ProductUse) string {
 	return cmp.Or(noneFreeReasons[x.NoneFree], humanize.CodeToWords(x.NoneFree))
 }
 
-// WhyPoolGivesNone says why no seat of any product is free. It is empty if some are.
-func WhyPoolGivesNone(x apiv1.Pool) string {
+// PoolNoneFreeReason says why no seat of any product is free. It is empty if some are.
+func PoolNoneFreeReason(x apiv1.Pool) string {
 	why := ""
 	hasProducts := len(CurrentProducts(x)) > 0
 	for _, name := range sortedKeys(x.Use.Products) {
-		switch productReason := WhyNoneFree(x.Use.Products[name]); {
+		switch productReason := NoneFreeReason(x.Use.Products[name]); {
 		case hasProducts && x.Use.Products[name].Dropped:
 		case productReason == "":
 			return ""
@@ -226,13 +226,13 @@ func WhyPoolGivesNone(x apiv1.Pool) string {
 	return why
 }
 
-// FreeOf formats the number of a pool's free seats. It returns "" if the API's response lacks the number.
-func FreeOf(x apiv1.Pool) string { return freeSeats(x.Use.Free, x.Units != "") }
+// FormatFreeSeats formats the number of a pool's free seats. It returns "" if the API's response lacks the number.
+func FormatFreeSeats(x apiv1.Pool) string { return freeSeats(x.Use.Free, x.Units != "") }
 
 // freeSeats formats a number of free seats. It adds the word "seats" if the numbers beside it count units.
 func freeSeats(n *uint64, amongUnits bool) string {
 	if n != nil && *n > 0 && amongUnits {
 		return humanize.Plural(*n, "seat")
 	}
-	return Text(valueOr(n, nil))
+	return FormatValue(valueOr(n, nil))
 }

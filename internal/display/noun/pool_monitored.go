@@ -15,17 +15,17 @@ import (
 // warnAfterExpiry is for how long licenses that have expired get a warning.
 const warnAfterExpiry = 30 * 24 * time.Hour
 
-// Monitored reports whether a pool is active and mirrors a feature that the operator hasn't chosen to
+// IsMonitored reports whether a pool is active and mirrors a feature that the operator hasn't chosen to
 // ignore.
-func Monitored(x apiv1.Pool) bool {
+func IsMonitored(x apiv1.Pool) bool {
 	return x.Watch != nil && !x.Watch.Ignored && x.State == apiv1.PoolStateActive
 }
 
-// StaleServers has one warning for each monitored server that has stale pools (rule O5).
-func StaleServers(pools []apiv1.Pool) (list []Warning) {
+// StaleServerWarnings has one warning for each monitored server that has stale pools (rule O5).
+func StaleServerWarnings(pools []apiv1.Pool) (list []Warning) {
 	stale := map[string][]string{}
 	for _, x := range pools {
-		if Monitored(x) && x.Watch.Stale {
+		if IsMonitored(x) && x.Watch.Stale {
 			stale[x.Watch.Server] = append(stale[x.Watch.Server], x.Definition.Name)
 		}
 	}
@@ -40,9 +40,9 @@ func StaleServers(pools []apiv1.Pool) (list []Warning) {
 	return list
 }
 
-// ExpiringLicenses has one warning for each date on which licenses of a monitored server expire soon, or have just
+// LicenseExpiryWarnings has one warning for each date on which licenses of a monitored server expire soon, or have just
 // expired (rule O9).
-func ExpiringLicenses(pools []apiv1.Pool, now time.Time) (list []Warning) {
+func LicenseExpiryWarnings(pools []apiv1.Pool, now time.Time) (list []Warning) {
 	type expiry struct {
 		server string
 		ends   time.Time
@@ -50,7 +50,7 @@ func ExpiringLicenses(pools []apiv1.Pool, now time.Time) (list []Warning) {
 	var order []expiry
 	expiring := map[expiry][]string{}
 	for _, x := range pools {
-		if !Monitored(x) {
+		if !IsMonitored(x) {
 			continue
 		}
 		for _, date := range expiriesOf(x.Watch) {
@@ -79,8 +79,8 @@ func ExpiringLicenses(pools []apiv1.Pool, now time.Time) (list []Warning) {
 	return list
 }
 
-// LicenseTerms says until when a monitored pool's licenses are valid, such as "4 seats until 31 Dec 2026".
-func LicenseTerms(x *apiv1.Watch) (list []string) {
+// LicenseExpiries says until when a monitored pool's licenses are valid, such as "4 seats until 31 Dec 2026".
+func LicenseExpiries(x *apiv1.Watch) (list []string) {
 	for _, date := range expiriesOf(x) {
 		seats := countIfAny(date.Seats, "seat")
 		list = append(list, humanize.JoinNonEmpty(" ", seats, "until", humanize.LastDay(date.Ends)))

@@ -22,8 +22,8 @@ type PoolProduct struct {
 // Title is the product's name, with the units that a seat takes.
 func (x PoolProduct) Title() string { return withCost(x.Name, x.Cost) }
 
-// Has returns the product's cap or the pool's size, or less if the pool can grant less at present.
-func (x PoolProduct) Has() uint64 {
+// CurrentCapacity returns the product's cap or the pool's size, or less if the pool can grant less at present.
+func (x PoolProduct) CurrentCapacity() uint64 {
 	if x.Capacity != nil {
 		return *x.Capacity
 	}
@@ -38,15 +38,15 @@ func ProductsOf(x apiv1.Pool) (list []PoolProduct) {
 	return list
 }
 
-// PoolProducts defines how the products of a pool are displayed. Each [Column] has a name for the command line,
+// PoolProductColumns defines how the products of a pool are displayed. Each [Column] has a name for the command line,
 // its visibility there, a title for the console, and a value. If a name has a "|", scripts see its left side and
 // people its right.
-var PoolProducts = Table[PoolProduct]{
+var PoolProductColumns = Table[PoolProduct]{
 	{"product", inList, "Product", func(x PoolProduct) any { return x.Title() }},
 	{"cap", inList, "", func(x PoolProduct) any { return showIf(x.Cap != 0, x.Cap) }},
-	{"used|in use", inList, "In use", func(x PoolProduct) any { return Use{x.Used, x.Has()} }},
+	{"used|in use", inList, "In use", func(x PoolProduct) any { return Usage{x.Used, x.CurrentCapacity()} }},
 	{"", inConsole, "Free", func(x PoolProduct) any {
-		if reason := WhyNoneFree(x.ProductUse); reason != "" {
+		if reason := NoneFreeReason(x.ProductUse); reason != "" {
 			return "none: " + reason
 		}
 		return freeSeats(x.Free, x.Cost != 0)
@@ -71,7 +71,7 @@ var PoolProducts = Table[PoolProduct]{
 	}},
 	{"free", inList, "", func(x PoolProduct) any { return freeSeats(x.Free, x.Cost != 0) }},
 	{"reserved", inList, "Reserved, unused", func(x PoolProduct) any { return showIf(x.Free != nil, x.Reserved) }},
-	{"why none|why none free", inList, "", func(x PoolProduct) any { return WhyNoneFree(x.ProductUse) }},
+	{"why none|why none free", inList, "", func(x PoolProduct) any { return NoneFreeReason(x.ProductUse) }},
 }
 
 // Reservation is a reservation with its product.
@@ -91,8 +91,8 @@ func ReservationsOf(x apiv1.Pool) (list []Reservation) {
 	return list
 }
 
-// Reservations are the columns of a reservation.
-var Reservations = Table[Reservation]{
+// ReservationColumns are the columns of a reservation.
+var ReservationColumns = Table[Reservation]{
 	{"product", inList, "Product", func(x Reservation) any { return x.Product }},
 	{"reservation", inList, "Reservation", func(x Reservation) any { return x.Name }},
 	{"seats", inList, "Seats", func(x Reservation) any { return seatsOrUnits(x.Seats, x.units) }},
@@ -117,8 +117,8 @@ func formatRestriction(r *apiv1.Restriction) string {
 	return strings.Join(entries, " ")
 }
 
-// ShareOf returns how much of a product is in use in a pool, and how much the pool's definition allows.
-func ShareOf(x apiv1.Pool, product string) (used, size uint64) {
+// ProductUsage returns how much of a product is in use in a pool, and how much the pool's definition allows.
+func ProductUsage(x apiv1.Pool, product string) (used, size uint64) {
 	size = x.Definition.Size
 	if x.Units == product {
 		// The pool counts units of this product, which all of its other products consume.

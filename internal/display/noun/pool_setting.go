@@ -19,7 +19,7 @@ type settingLine struct {
 
 func (line settingLine) column() Column[pool] {
 	return Column[pool]{Name: line.name, In: inDetails, Value: func(x pool) any {
-		value := PoolDefinitionFields.Named(line.field).In(&x.Definition)
+		value := PoolDefinitionFields.Named(line.field).ValueIn(&x.Definition)
 		text := strings.ReplaceAll(line.text, "%d", fmt.Sprint(value.Interface()))
 		return showIf(line.always || !value.IsZero(), text)
 	}}

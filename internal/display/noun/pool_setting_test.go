@@ -12,13 +12,13 @@ func TestEverySettingIsShown(t *testing.T) {
 	for _, line := range settingLines {
 		var x pool
 		field := PoolDefinitionFields.Named(line.field)
-		unset := Pools.Details(x)
+		unset := PoolColumns.Details(x)
 		var value any = field.Max
 		if field.Kind == KindBool {
 			value = true
 		}
 		field.Set(&x.Definition, value)
-		set := Pools.Details(x)
+		set := PoolColumns.Details(x)
 		name := slices.Index(set, line.name)
 		want := strings.ReplaceAll(line.text, "%d", fmt.Sprint(field.Max))
 		if name < 0 || set[name+1] != want {

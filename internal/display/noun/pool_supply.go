@@ -17,9 +17,9 @@ func ContractsOf(d apiv1.PoolDefinition) []string {
 	return append([]string{d.Contract}, d.MoreContracts...)
 }
 
-// Measure returns the word for what a pool counts: "seat" or "unit". In a pool of units, a seat of each
+// UnitName returns the word for what a pool counts: "seat" or "unit". In a pool of units, a seat of each
 // product costs a certain number of them.
-func Measure(x apiv1.Pool) string { return seatOrUnit(x.Units != "") }
+func UnitName(x apiv1.Pool) string { return seatOrUnit(x.Units != "") }
 
 func seatOrUnit(countsUnits bool) string {
 	if countsUnits {
@@ -28,15 +28,15 @@ func seatOrUnit(countsUnits bool) string {
 	return "seat"
 }
 
-// Amount formats a quantity, with the word "units" if the pool counts units.
-func Amount(x apiv1.Pool, n uint64) string {
-	return Text(seatsOrUnits(n, x.Units != ""))
+// FormatAmount formats a quantity, with the word "units" if the pool counts units.
+func FormatAmount(x apiv1.Pool, n uint64) string {
+	return FormatValue(seatsOrUnits(n, x.Units != ""))
 }
 
-// PoolContracts defines how the contracts that supply a pool with seats are displayed. Each [Column] has a name
+// PoolContractColumns defines how the contracts that supply a pool with seats are displayed. Each [Column] has a name
 // for the command line, its visibility there, a title for the console, and a value. If a name has a "|", scripts see
 // its left side and people its right.
-var PoolContracts = Table[apiv1.PoolContract]{
+var PoolContractColumns = Table[apiv1.PoolContract]{
 	{"contract", inList, "Contract", func(x apiv1.PoolContract) any { return x.Contract }},
 	{"gives|allocated", inList, "Allocated", func(x apiv1.PoolContract) any { return formatCounts(x.Allotted) }},
 	{"used|in use", inList, "In use", func(x apiv1.PoolContract) any { return formatCounts(x.Used) }},
@@ -128,7 +128,7 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 		}
 		list = append(list, Warning{
 			fmt.Sprintf("pool %s will shrink from %d to %s of %s after the end of contract %s, which is valid until %s",
-				name, s.From, humanize.Plural(s.To, Measure(x)), s.Product, s.Contract, until),
+				name, s.From, humanize.Plural(s.To, UnitName(x)), s.Product, s.Contract, until),
 			"Ask the vendor to renew the contract, or add another contract to the pool.",
 		})
 	}
@@ -163,7 +163,7 @@ func WithContract(x apiv1.Pool, c apiv1.Contract) apiv1.PoolDefinition {
 	d := x.Definition
 	d.MoreContracts = append(slices.Clone(d.MoreContracts), c.ID)
 	d.Products = maps.Clone(d.Products)
-	if Follows(d) {
+	if FollowsContracts(d) {
 		// The pool takes its size from its contracts, and an explicit size would turn that off (rule
 		// P11).
 		d.Size = 0
@@ -223,17 +223,17 @@ func WithoutContract(x apiv1.Pool, contract string, now time.Time) (apiv1.PoolDe
 	return d, nil
 }
 
-// SiblingOf adds the vendor prefix of key ("vendor:id") to a contract id that the user entered without
+// QualifyContract adds the vendor prefix of key ("vendor:id") to a contract id that the user entered without
 // one.
-func SiblingOf(key, input string) string {
+func QualifyContract(key, input string) string {
 	if vendor, _, named := strings.Cut(key, ":"); named && !strings.Contains(input, ":") {
 		return vendor + ":" + input
 	}
 	return input
 }
 
-// Has returns a pool's size, or less if the pool can grant less at present (rule P9).
-func Has(x apiv1.Pool) uint64 { return *cmp.Or(x.Use.Capacity, &x.Definition.Size) }
+// PoolCapacity returns a pool's size, or less if the pool can grant less at present (rule P9).
+func PoolCapacity(x apiv1.Pool) uint64 { return *cmp.Or(x.Use.Capacity, &x.Definition.Size) }
 
 // seatsOrUnits returns the value for a column of seats, with the word "units" if n counts units instead.
 func seatsOrUnits(n uint64, countsUnits bool) any {

@@ -9,11 +9,11 @@ import (
 
 type request = apiv1.LicenseRequest
 
-// Requests defines how a customer's requests to the vendor for more licenses are displayed. Each [Column]
+// RequestColumns defines how a customer's requests to the vendor for more licenses are displayed. Each [Column]
 // has a name for the command line, its visibility there, a title for the console, and a value.
-var Requests = Table[request]{
+var RequestColumns = Table[request]{
 	{"request", inBoth, "Number", func(x request) any { return humanize.FormatUint(x.ID) }},
-	{"", inConsole, "Requested", func(x request) any { return Wish(x) }},
+	{"", inConsole, "Requested", func(x request) any { return DescribeRequest(x) }},
 	{"contract", inBoth, "Contract", func(x request) any { return x.Contract }},
 	{"area", inBoth, "", func(x request) any { return showIf(x.Product == "", x.Area) }},
 	{"product", inDetails, "", func(x request) any { return x.Product }},
@@ -33,8 +33,8 @@ var Requests = Table[request]{
 	}},
 }
 
-// Wish says what a request asks for.
-func Wish(x apiv1.LicenseRequest) string {
+// DescribeRequest says what a request asks for.
+func DescribeRequest(x apiv1.LicenseRequest) string {
 	switch {
 	case x.From != "":
 		return fmt.Sprintf("%s moved from %s to %s", humanize.Plural(x.Seats, "user"), x.From, x.Area)

@@ -37,33 +37,33 @@ func SeatNames(x apiv1.Lease) string {
 	return strings.Join(texts, ",")
 }
 
-// OwnSeat is a shared resource with the lease that holds it. Lease.ID is 0 if there is no such lease.
-type OwnSeat struct {
+// Resource is a shared resource with the lease that holds it. Lease.ID is 0 if there is no such lease.
+type Resource struct {
 	apiv1.OwnSeat
 	Lease apiv1.Lease `json:"lease,omitzero"`
 	// Removed says that the pool has shrunk, and the seat is there only until its lease ends.
 	Removed bool `json:"removed,omitempty"`
 }
 
-// Is reports whether name is the seat's name or its number.
-func (x OwnSeat) Is(name string) bool {
+// HasNameOrNumber reports whether name is the seat's name or its number.
+func (x Resource) HasNameOrNumber(name string) bool {
 	return name != "" && x.Name == name || fmt.Sprint(x.Number) == name
 }
 
 // Title is the seat's name, or else its number.
-func (x OwnSeat) Title() string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
+func (x Resource) Title() string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
 
 // Reason says why the seat is out of service. It is empty if the seat is in service.
-func (x OwnSeat) Reason() string { return *cmp.Or(x.OutOfService, new("")) }
+func (x Resource) Reason() string { return *cmp.Or(x.OutOfService, new("")) }
 
-// HasOwnSeats reports whether a pool manages shared resources (rule V4).
-func HasOwnSeats(x apiv1.Pool) bool {
+// HasResources reports whether a pool manages shared resources (rule V4).
+func HasResources(x apiv1.Pool) bool {
 	return x.Definition.Contract == "own:"+x.Definition.Name && x.Watch == nil
 }
 
-// AllSeats returns a pool's shared resources. If the definition only has a size, they are numbered from
+// DefinedResources returns a pool's shared resources. If the definition only has a size, they are numbered from
 // 1.
-func AllSeats(d apiv1.PoolDefinition) []apiv1.OwnSeat {
+func DefinedResources(d apiv1.PoolDefinition) []apiv1.OwnSeat {
 	list := slices.Clone(d.Seats)
 	for n := uint32(1); len(d.Seats) == 0 && uint64(n) <= min(d.Size, plain.MaxOwnSeats); n++ {
 		list = append(list, apiv1.OwnSeat{Number: n})
@@ -71,53 +71,53 @@ func AllSeats(d apiv1.PoolDefinition) []apiv1.OwnSeat {
 	return list
 }
 
-// FindSeat returns the index of the seat with the given name or number, or -1.
-func FindSeat(list []apiv1.OwnSeat, name string) int {
-	return slices.IndexFunc(list, func(x apiv1.OwnSeat) bool { return OwnSeat{OwnSeat: x}.Is(name) })
+// FindResource returns the index of the seat with the given name or number, or -1.
+func FindResource(list []apiv1.OwnSeat, name string) int {
+	return slices.IndexFunc(list, func(x apiv1.OwnSeat) bool { return Resource{OwnSeat: x}.HasNameOrNumber(name) })
 }
 
-// OwnSeatsOf pairs the seats of a pool with its leases.
-func OwnSeatsOf(d apiv1.PoolDefinition, leases []apiv1.Lease) (list []OwnSeat) {
+// ResourcesOf pairs the seats of a pool with its leases.
+func ResourcesOf(d apiv1.PoolDefinition, leases []apiv1.Lease) (list []Resource) {
 	holders := map[uint32]apiv1.Lease{}
 	for _, l := range leases {
 		for _, n := range *cmp.Or(l.SeatNumbers, new([]uint32)) {
 			holders[n] = l
 		}
 	}
-	for _, x := range AllSeats(d) {
-		list = append(list, OwnSeat{OwnSeat: x, Lease: holders[x.Number]})
+	for _, x := range DefinedResources(d) {
+		list = append(list, Resource{OwnSeat: x, Lease: holders[x.Number]})
 		delete(holders, x.Number)
 	}
 	for n, l := range holders {
-		list = append(list, OwnSeat{OwnSeat: apiv1.OwnSeat{Number: n}, Lease: l, Removed: true})
+		list = append(list, Resource{OwnSeat: apiv1.OwnSeat{Number: n}, Lease: l, Removed: true})
 	}
-	slices.SortStableFunc(list, func(a, b OwnSeat) int { return cmp.Compare(a.Number, b.Number) })
+	slices.SortStableFunc(list, func(a, b Resource) int { return cmp.Compare(a.Number, b.Number) })
 	return list
 }
 
-// OwnSeats defines how shared resources and their holders are displayed. Each [Column] has a name for the
+// ResourceColumns defines how shared resources and their holders are displayed. Each [Column] has a name for the
 // command line, its visibility there, a title for the console, and a value.
-var OwnSeats = Table[OwnSeat]{
-	{"number", inList, "Number", func(x OwnSeat) any { return x.Number }},
-	{"name", inList, "Name", func(x OwnSeat) any { return x.Name }},
-	{"state", inList, "State", func(x OwnSeat) any { return seatState(x) }},
-	{"lease", inList, "", func(x OwnSeat) any { return showIf(x.Lease.ID != 0, x.Lease.ID) }},
-	{"user", inList, "User", func(x OwnSeat) any { return showIf(x.Lease.ID != 0, Person(x.Lease.User)) }},
-	{"client|host", inList, "Host", func(x OwnSeat) any { return x.Lease.Client }},
-	{"job", inList, "Job", func(x OwnSeat) any { return x.Lease.Job }},
-	{"since", inList, "Since", func(x OwnSeat) any { return showIf(x.Lease.ID != 0, Since(x.Lease.Since)) }},
+var ResourceColumns = Table[Resource]{
+	{"number", inList, "Number", func(x Resource) any { return x.Number }},
+	{"name", inList, "Name", func(x Resource) any { return x.Name }},
+	{"state", inList, "State", func(x Resource) any { return seatState(x) }},
+	{"lease", inList, "", func(x Resource) any { return showIf(x.Lease.ID != 0, x.Lease.ID) }},
+	{"user", inList, "User", func(x Resource) any { return showIf(x.Lease.ID != 0, Person(x.Lease.User)) }},
+	{"client|host", inList, "Host", func(x Resource) any { return x.Lease.Client }},
+	{"job", inList, "Job", func(x Resource) any { return x.Lease.Job }},
+	{"since", inList, "Since", func(x Resource) any { return showIf(x.Lease.ID != 0, Since(x.Lease.Since)) }},
 	{"values", inList, "Values", seatValues},
 }
 
-// ListedSeats are the columns of a shared resource in the definition of its pool.
-var ListedSeats = Table[OwnSeat]{
-	{"number", inList, "", func(x OwnSeat) any { return x.Number }},
-	{"name", inList, "", func(x OwnSeat) any { return x.Name }},
-	{"out of service", inList, "", func(x OwnSeat) any { return x.Reason() }},
+// ResourceDefinitionColumns are the columns of a shared resource in the definition of its pool.
+var ResourceDefinitionColumns = Table[Resource]{
+	{"number", inList, "", func(x Resource) any { return x.Number }},
+	{"name", inList, "", func(x Resource) any { return x.Name }},
+	{"out of service", inList, "", func(x Resource) any { return x.Reason() }},
 	{"values", inList, "", seatValues},
 }
 
-func seatValues(x OwnSeat) any {
+func seatValues(x Resource) any {
 	var pairs []string
 	for _, name := range sortedKeys(x.Values) {
 		pairs = append(pairs, name+"="+x.Values[name])
@@ -125,7 +125,7 @@ func seatValues(x OwnSeat) any {
 	return strings.Join(pairs, " ")
 }
 
-func seatState(x OwnSeat) string {
+func seatState(x Resource) string {
 	switch {
 	case x.Removed:
 		return LeaseState(x.Lease) + ", then removed"

@@ -10,41 +10,41 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Upkeep is the result of a health check on a cluster's backups, or on the recovery file that holds its
+// Finding is the result of a health check on a cluster's backups, or on the recovery file that holds its
 // keys.
-type Upkeep struct {
+type Finding struct {
 	Check string // the name of the check
 	What  string // the finding
 	Next  string // what to do, or "" if all is well
 }
 
-// CertificateSoon is how long before its end a certificate needs attention. The alert
+// CertificateWarningPeriod is how long before its end a certificate needs attention. The alert
 // LicetCertificateExpires has the same bound.
-const CertificateSoon = 30 * 24 * time.Hour
+const CertificateWarningPeriod = 30 * 24 * time.Hour
 
 // rollbackNoticePeriod is for how long licet mentions that an upgrade can no longer be rolled back.
 const rollbackNoticePeriod = 30 * 24 * time.Hour
 
-// Safeguards reports the age of the newest backup and of its copy, and whether the recovery file is
+// CheckSafeguards reports the age of the newest backup and of its copy, and whether the recovery file is
 // current. It ignores nodes that are unreachable, or whose version doesn't report this.
-func Safeguards(members []apiv1.Member, now time.Time) (lines []Upkeep) {
+func CheckSafeguards(members []apiv1.Member, now time.Time) (lines []Finding) {
 	for _, m := range members {
 		if s := m.Safeguards; s != nil && s.BackupFault != "" {
-			lines = append(lines, Upkeep{
+			lines = append(lines, Finding{
 				"backups",
 				fmt.Sprintf("%s could not write its backup: %s", m.ID, s.BackupFault),
 				"Check the node's backup.dir. The node retries every hour.",
 			})
 		}
 		if s := m.Safeguards; s != nil && s.CopyFault != "" {
-			lines = append(lines, Upkeep{
+			lines = append(lines, Finding{
 				"backups",
 				fmt.Sprintf("%s could not copy its backup: %s", m.ID, s.CopyFault),
 				"Check that the node's user can reach and write to the destination. The node retries every minute.",
 			})
 		}
 	}
-	findings := []Upkeep{checkLastBackup(members, now), checkLastCopy(members, now), checkRecoveryFile(members)}
+	findings := []Finding{checkLastBackup(members, now), checkLastCopy(members, now), checkRecoveryFile(members)}
 	for _, line := range findings {
 		if line.What != "" {
 			lines = append(lines, line)
@@ -66,7 +66,7 @@ func memberWithLatest(members []apiv1.Member, timeOf func(*apiv1.Safeguards) *ti
 	return found
 }
 
-func checkLastBackup(members []apiv1.Member, now time.Time) Upkeep {
+func checkLastBackup(members []apiv1.Member, now time.Time) Finding {
 	var interval time.Duration
 	known := false
 	for _, m := range members {
@@ -78,20 +78,20 @@ func checkLastBackup(members []apiv1.Member, now time.Time) Upkeep {
 	m := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.Backup })
 	switch {
 	case !known:
-		return Upkeep{}
+		return Finding{}
 	case interval == 0:
-		return Upkeep{Check: "backups", What: "no node writes backups: backup.every is 0s"}
+		return Finding{Check: "backups", What: "no node writes backups: backup.every is 0s"}
 	case m == nil && anyMember(members, func(s *apiv1.Safeguards) bool { return s.BackupFault != "" }):
-		return Upkeep{} // the failure has a line of its own
+		return Finding{} // the failure has a line of its own
 	case m == nil:
-		return Upkeep{
+		return Finding{
 			Check: "backups",
 			What:  "there is no backup yet; a node writes its first one a minute after it starts",
 		}
 	}
 	age := max(0, now.Sub(*m.Safeguards.Backup))
 	ageText := humanize.FormatDuration(age.Round(time.Second))
-	line := Upkeep{Check: "backups", What: fmt.Sprintf("the newest backup is %s old, on %s", ageText, m.ID)}
+	line := Finding{Check: "backups", What: fmt.Sprintf("the newest backup is %s old, on %s", ageText, m.ID)}
 	if age > 2*interval {
 		line.Next = "Look for `backup` in the nodes' logs. Meanwhile write one with `licet cluster backup FILE`."
 	}
@@ -101,24 +101,24 @@ func checkLastBackup(members []apiv1.Member, now time.Time) Upkeep {
 const noRecoveryFile = "no reachable node has a record of a recovery file; " +
 	"without one, losing the cluster's machines also loses its keys"
 
-// NotCopied returns a warning if nodes write backups, but none is set up to copy them elsewhere.
-func NotCopied(members []apiv1.Member) []Upkeep {
+// CheckBackupCopying returns a warning if nodes write backups, but none is set up to copy them elsewhere.
+func CheckBackupCopying(members []apiv1.Member) []Finding {
 	writes := anyMember(members, func(s *apiv1.Safeguards) bool { return s.BackupEverySeconds > 0 })
 	if !writes || anyMember(members, func(s *apiv1.Safeguards) bool { return s.Copies }) {
 		return nil
 	}
-	return []Upkeep{{
+	return []Finding{{
 		"backups", "no reachable node copies its backups elsewhere, so losing the machines also loses the backups",
 		"Set `backup.copy_dir` or `backup.copy_command` in the configuration of a node, and reload it.",
 	}}
 }
 
-// NotSetUp warns if the copying of backups or the recovery file was never set up.
-func NotSetUp(members []apiv1.Member) []Upkeep {
-	lines := NotCopied(members)
+// MissingSafeguards warns if the copying of backups or the recovery file was never set up.
+func MissingSafeguards(members []apiv1.Member) []Finding {
+	lines := CheckBackupCopying(members)
 	lacksCA := func(s *apiv1.Safeguards) bool { return !s.HasAuthority }
 	if checkRecoveryFile(members).What == "" && anyMember(members, lacksCA) {
-		lines = append(lines, Upkeep{
+		lines = append(lines, Finding{
 			"recovery", noRecoveryFile,
 			"Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else. " +
 				"If the cluster was installed without `licet init`, run `licet cluster convert`, " +
@@ -133,21 +133,21 @@ func anyMember(members []apiv1.Member, test func(*apiv1.Safeguards) bool) bool {
 	return slices.ContainsFunc(members, func(m apiv1.Member) bool { return m.Safeguards != nil && test(m.Safeguards) })
 }
 
-func checkLastCopy(members []apiv1.Member, now time.Time) Upkeep {
+func checkLastCopy(members []apiv1.Member, now time.Time) Finding {
 	m := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.Copy })
 	switch {
 	case !anyMember(members, func(s *apiv1.Safeguards) bool { return s.Copies }):
-		return Upkeep{}
+		return Finding{}
 	case m == nil && anyMember(members, func(s *apiv1.Safeguards) bool { return s.CopyFault != "" }):
-		return Upkeep{} // the failure has a line of its own
+		return Finding{} // the failure has a line of its own
 	case m == nil:
-		return Upkeep{
+		return Finding{
 			Check: "backups",
 			What:  "no backup has been copied yet; a node copies each backup as soon as it has written it",
 		}
 	}
 	age := max(0, now.Sub(*m.Safeguards.Copy))
-	line := Upkeep{Check: "backups", What: fmt.Sprintf("%s last copied a backup %s ago, at %s",
+	line := Finding{Check: "backups", What: fmt.Sprintf("%s last copied a backup %s ago, at %s",
 		m.ID, humanize.FormatDuration(age.Round(time.Second)), humanize.FormatTime(*m.Safeguards.Copy))}
 	if age.Seconds() > 2*float64(m.Safeguards.BackupEverySeconds) {
 		line.Next = "Look for `backup` in that node's log, " +
@@ -156,25 +156,25 @@ func checkLastCopy(members []apiv1.Member, now time.Time) Upkeep {
 	return line
 }
 
-func checkRecoveryFile(members []apiv1.Member) Upkeep {
+func checkRecoveryFile(members []apiv1.Member) Finding {
 	const next = "Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else."
 	if m := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.RecoveryFile }); m != nil {
 		what := fmt.Sprintf("the recovery file was written on %s at %s",
 			m.ID, humanize.FormatTime(*m.Safeguards.RecoveryFile))
 		if m.Safeguards.RecoveryFileOutdated {
-			return Upkeep{"recovery", what + ", and is outdated: keys have changed since", next}
+			return Finding{"recovery", what + ", and is outdated: keys have changed since", next}
 		}
-		return Upkeep{Check: "recovery", What: what + ", and has the current keys"}
+		return Finding{Check: "recovery", What: what + ", and has the current keys"}
 	}
 	if anyMember(members, func(s *apiv1.Safeguards) bool { return s.HasAuthority }) {
-		return Upkeep{"recovery", noRecoveryFile, next}
+		return Finding{"recovery", noRecoveryFile, next}
 	}
-	return Upkeep{}
+	return Finding{}
 }
 
-// Rollback says whether the last upgrade can be rolled back, or why not. It is empty if
+// DescribeRollback says whether the last upgrade can be rolled back, or why not. It is empty if
 // there is no recent upgrade.
-func Rollback(members []apiv1.Member, now time.Time) string {
+func DescribeRollback(members []apiv1.Member, now time.Time) string {
 	var open, closed *apiv1.Rollback
 	for _, m := range members {
 		switch r := m.Rollback; {

@@ -23,7 +23,7 @@ func TestSafeguardsBeforeTheFirstSuccess(t *testing.T) {
 	} {
 		c.state.BackupEverySeconds = 3600
 		fine, warnings := "", 0
-		for _, line := range Safeguards([]apiv1.Member{{ID: "lyon", Safeguards: &c.state}}, now) {
+		for _, line := range CheckSafeguards([]apiv1.Member{{ID: "lyon", Safeguards: &c.state}}, now) {
 			switch {
 			case line.Next != "":
 				warnings++

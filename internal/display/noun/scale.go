@@ -70,8 +70,8 @@ var otherScales = map[string]Scale{
 
 func (s Scale) isDuration() bool { return s.units[0] == timeUnits[0] }
 
-// Spell formats a value in the largest unit that divides it. maximum is the field's largest value.
-func (s Scale) Spell(n, maximum uint64) string {
+// Format formats a value in the largest unit that divides it. maximum is the field's largest value.
+func (s Scale) Format(n, maximum uint64) string {
 	if s.Never && n == maximum {
 		return humanize.Never
 	}
@@ -88,9 +88,9 @@ func (s Scale) Spell(n, maximum uint64) string {
 	return ""
 }
 
-// WithUnit parses a value that has a unit, such as 30m, 1h30m, 7d or "10 min". It fails if the unit is
+// ParseWithUnit parses a value that has a unit, such as 30m, 1h30m, 7d or "10 min". It fails if the unit is
 // missing, or if the value is not a multiple of the stored unit.
-func (s Scale) WithUnit(input string, maximum uint64) (n uint64, ok bool) {
+func (s Scale) ParseWithUnit(input string, maximum uint64) (n uint64, ok bool) {
 	input = strings.ToLower(input)
 	if input == humanize.Never {
 		return maximum, s.Never
@@ -108,7 +108,7 @@ func (s Scale) Parse(input string, minimum, maximum uint64) (uint64, error) {
 	n, err := humanize.ParseUint(input, 0, humanize.MaxSafeInteger)
 	ok := err == nil
 	if !ok {
-		n, ok = s.WithUnit(input, maximum)
+		n, ok = s.ParseWithUnit(input, maximum)
 	}
 	if ok && minimum <= n && n <= maximum {
 		return n, nil
@@ -123,7 +123,7 @@ func (s Scale) Parse(input string, minimum, maximum uint64) (uint64, error) {
 		example = "30d"
 	}
 	return 0, fmt.Errorf("%.40q is not %s from %s to %s, such as %s",
-		input, kind, s.Spell(minimum, maximum), s.Spell(maximum, maximum), example)
+		input, kind, s.Format(minimum, maximum), s.Format(maximum, maximum), example)
 }
 
 // parseAmount reads a number and the beginning of a unit's name, and returns seconds or bytes.
@@ -147,8 +147,8 @@ func parseAmount(input string, units []unit) (uint64, bool) {
 	return 0, false
 }
 
-// Duration reads a duration that can be finer than a second. A bare number counts seconds.
-func Duration(input string, minimum, maximum time.Duration) (time.Duration, error) {
+// ParseDuration reads a duration that can be finer than a second. A bare number counts seconds.
+func ParseDuration(input string, minimum, maximum time.Duration) (time.Duration, error) {
 	d, err := time.ParseDuration(input)
 	if err != nil {
 		var seconds uint64
@@ -166,5 +166,5 @@ func Duration(input string, minimum, maximum time.Duration) (time.Duration, erro
 }
 
 func formatBound(d time.Duration) string {
-	return InSeconds.Spell(uint64(d/time.Second), 0) //nolint:gosec // G115: bounds are not negative
+	return InSeconds.Format(uint64(d/time.Second), 0) //nolint:gosec // G115: bounds are not negative
 }

@@ -30,7 +30,7 @@ func TestScalesReadUnits(t *testing.T) {
 		if err != nil || got != c.want {
 			t.Errorf("%s: %q is %d, %v; want %d", c.field, c.typed, got, err, c.want)
 		}
-		spelled := scale.Spell(c.want, 1<<30)
+		spelled := scale.Format(c.want, 1<<30)
 		if again, err := scale.Parse(spelled, 0, 1<<30); err != nil || again != c.want {
 			t.Errorf("%s: %d is spelled %q, which is %d, %v", c.field, c.want, spelled, again, err)
 		}
@@ -57,7 +57,7 @@ func TestDuration(t *testing.T) {
 	for typed, want := range map[string]time.Duration{
 		"30": 30 * time.Second, "500ms": 500 * time.Millisecond, "2d": 48 * time.Hour, "0": 0, "-1s": 0, "8d": 0, "soon": 0,
 	} {
-		got, err := Duration(typed, 1, 7*24*time.Hour)
+		got, err := ParseDuration(typed, 1, 7*24*time.Hour)
 		if got != want || (err == nil) != (want != 0) {
 			t.Errorf("parsing %q gave %s, %v; want %s, where 0s means an error", typed, got, err, want)
 		}

@@ -7,11 +7,11 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Follows reports whether a pool takes its size and products from its contracts automatically (rule P11).
-func Follows(d apiv1.PoolDefinition) bool { return d.Follow != nil && *d.Follow }
+// FollowsContracts reports whether a pool takes its size and products from its contracts automatically (rule P11).
+func FollowsContracts(d apiv1.PoolDefinition) bool { return d.Follow != nil && *d.Follow }
 
-// Shortfall warns about purchased seats that no pool can grant, and names the command that fixes this.
-func Shortfall(c apiv1.Contract, x apiv1.Shortfall) Warning {
+// ShortfallWarning warns about purchased seats that no pool can grant, and names the command that fixes this.
+func ShortfallWarning(c apiv1.Contract, x apiv1.Shortfall) Warning {
 	var why, next string
 	update := "licet pool update " + x.Pool
 	switch x.Cause {
@@ -45,6 +45,6 @@ func Shortfall(c apiv1.Contract, x apiv1.Shortfall) Warning {
 	return Warning{fmt.Sprintf("pools can grant %s of %s of %s, because %s", usable, bought, x.Product, why), next}
 }
 
-// AsSold reports whether a shortfall is deliberate, because the vendor has fixed a pool's size or
+// IsDeliberateShortfall reports whether a shortfall is deliberate, because the vendor has fixed a pool's size or
 // expiry (rule M5).
-func AsSold(x apiv1.Shortfall) bool { return x.Cause == "fixed" }
+func IsDeliberateShortfall(x apiv1.Shortfall) bool { return x.Cause == "fixed" }

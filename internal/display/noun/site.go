@@ -7,13 +7,13 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// UsualRideOut is the partition grace period (`ride_out`) of a new pool, in seconds: how long programs at
+// DefaultPartitionGrace is the partition grace period (`ride_out`) of a new pool, in seconds: how long programs at
 // an isolated site keep their seats (rule S1).
-const UsualRideOut = 4 * 3600
+const DefaultPartitionGrace = 4 * 3600
 
-// CanRideOut reports whether a new pool can have a partition grace period. It is false during an upgrade
+// SupportsPartitionGrace reports whether a new pool can have a partition grace period. It is false during an upgrade
 // from a version without that setting, because using the setting would prevent a rollback.
-func CanRideOut(status apiv1.NodeStatus) bool {
+func SupportsPartitionGrace(status apiv1.NodeStatus) bool {
 	// A node keeps lease renewals in its audit trail only until that upgrade is finalised.
 	return status.History == nil || !status.History.KeepsRenewals
 }

@@ -12,8 +12,8 @@ import (
 
 // Standby seats are set aside for a site, so that its node can grant them during a network partition.
 
-// ReadStandby applies a text such as "lyon=3, paris=0" to a product's standby seats.
-func ReadStandby(input string, x *apiv1.PoolProduct) error {
+// ParseStandby applies a text such as "lyon=3, paris=0" to a product's standby seats.
+func ParseStandby(input string, x *apiv1.PoolProduct) error {
 	for item := range strings.SplitSeq(input, ",") {
 		site, number, found := strings.Cut(item, "=")
 		site = strings.TrimSpace(site)
@@ -35,8 +35,8 @@ func ReadStandby(input string, x *apiv1.PoolProduct) error {
 	return nil
 }
 
-// StandbyText formats a product's standby seats, as in "lyon=3, paris=1".
-func StandbyText(x apiv1.PoolProduct) string {
+// FormatStandby formats a product's standby seats, as in "lyon=3, paris=1".
+func FormatStandby(x apiv1.PoolProduct) string {
 	var items []string
 	for _, site := range sortedKeys(x.Standby) {
 		items = append(items, fmt.Sprintf("%s=%d", site, x.Standby[site]))

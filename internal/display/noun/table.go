@@ -50,7 +50,7 @@ type Column[T any] struct {
 
 // hasValues reports whether any of the objects has a value in the column.
 func (c Column[T]) hasValues(objects []T) bool {
-	return slices.ContainsFunc(objects, func(x T) bool { return Text(c.Value(x)) != "" })
+	return slices.ContainsFunc(objects, func(x T) bool { return FormatValue(c.Value(x)) != "" })
 }
 
 // NameFor picks one side of a name such as "client|host". Scripts parse the released name on the left, so pipes and
@@ -77,7 +77,7 @@ func (t Table[T]) List(objects []T) (header []string, rows [][]string) {
 		}
 		header = append(header, strings.ToUpper(c.Name))
 		for i, x := range objects {
-			rows[i] = append(rows[i], Text(c.Value(x)))
+			rows[i] = append(rows[i], FormatValue(c.Value(x)))
 		}
 	}
 	return header, rows
@@ -105,7 +105,7 @@ func (t Table[T]) Short(objects []T) Table[T] {
 func (t Table[T]) Details(x T) (pairs []string) {
 	for _, c := range t {
 		if c.In&inDetails != 0 {
-			pairs = append(pairs, c.Name, Text(c.Value(x)))
+			pairs = append(pairs, c.Name, FormatValue(c.Value(x)))
 		}
 	}
 	return pairs

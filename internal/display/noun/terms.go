@@ -34,8 +34,8 @@ var seatKinds = map[signed.SeatKind]string{
 	signed.SeatPersonMachine: "user on a host", signed.SeatPerson: "user", signed.SeatMachine: "host",
 }
 
-// Terms describes the license terms of a product, with one line for each. t may be nil.
-func Terms(product string, t *apiv1.Terms) (lines []string) {
+// DescribeTerms describes the license terms of a product, with one line for each. t may be nil.
+func DescribeTerms(product string, t *apiv1.Terms) (lines []string) {
 	if t == nil {
 		return nil
 	}
@@ -69,13 +69,13 @@ func Terms(product string, t *apiv1.Terms) (lines []string) {
 			product, humanize.Plural(*t.BorrowDays, "day"))
 	}
 	if len(t.Values) > 0 {
-		addLine("%s has the custom values %s", product, Values(t.Values))
+		addLine("%s has the custom values %s", product, FormatCustomValues(t.Values))
 	}
 	return lines
 }
 
-// Values formats a vendor's custom values as name="value" pairs, sorted by name.
-func Values(values map[string]string) string {
+// FormatCustomValues formats a vendor's custom values as name="value" pairs, sorted by name.
+func FormatCustomValues(values map[string]string) string {
 	var pairs []string
 	for _, name := range sortedKeys(values) {
 		pairs = append(pairs, fmt.Sprintf("%s=%q", name, values[name]))
@@ -88,19 +88,19 @@ func ContractTerms(c apiv1.Contract) (lines []string) {
 	for _, x := range ContractProductsOf(c) {
 		if x.Extra != nil {
 			for _, extra := range *x.Extra {
-				lines = append(lines, Extra(x.Name, extra.Quantity, extra.Start, extra.Expiry))
+				lines = append(lines, DescribeExtraSeats(x.Name, extra.Quantity, extra.Start, extra.Expiry))
 			}
 		}
 		if x.UpdatesUntil != nil {
-			lines = append(lines, Updates(x.Name, *x.UpdatesUntil))
+			lines = append(lines, DescribeUpdates(x.Name, *x.UpdatesUntil))
 		}
-		lines = append(lines, Terms(x.Name, x.Terms)...)
+		lines = append(lines, DescribeTerms(x.Name, x.Terms)...)
 	}
 	return lines
 }
 
-// Dropped warns about each future revision that a newly loaded revision replaces (rule C3).
-func Dropped(c apiv1.Contract) (lines []string) {
+// ReplacedRevisionNotes warns about each future revision that a newly loaded revision replaces (rule C3).
+func ReplacedRevisionNotes(c apiv1.Contract) (lines []string) {
 	reason := "had not started yet"
 	if c.Ended {
 		reason = "was for a later period"
@@ -113,8 +113,8 @@ func Dropped(c apiv1.Contract) (lines []string) {
 	return lines
 }
 
-// DroppedWithKey says which future revisions were dropped because their key was revoked.
-func DroppedWithKey(x apiv1.VendorKeyChange) (lines []string) {
+// RevokedRevisionNotes says which future revisions were dropped because their key was revoked.
+func RevokedRevisionNotes(x apiv1.VendorKeyChange) (lines []string) {
 	if x.Dropped == nil {
 		return nil
 	}

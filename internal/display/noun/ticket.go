@@ -10,17 +10,17 @@ import (
 
 type ticket = apiv1.Ticket
 
-// Tickets defines how tickets, which are requests that wait in a pool's queue, are displayed. Each [Column] has
+// TicketColumns defines how tickets, which are requests that wait in a pool's queue, are displayed. Each [Column] has
 // a name for the command line, its visibility there, a title for the console, and a value. If a name has a "|",
 // scripts see its left side and people its right.
-var Tickets = Table[ticket]{
+var TicketColumns = Table[ticket]{
 	{"ticket", inBoth, "", func(x ticket) any { return x.ID }},
 	{"state", inDetails, "", func(x ticket) any { return x.State }},
-	{"position", inBoth, "Position", func(x ticket) any { return Position(x) }},
+	{"position", inBoth, "Position", func(x ticket) any { return QueuePosition(x) }},
 	{"", inConsole, "User", func(x ticket) any { return Person(x.User) }},
 	{"head start|priority", inDetails, "", ticketPriority},
 	{"ahead|requests ahead", inDetails, "", func(x ticket) any { return x.Ahead }},
-	{"estimated wait", inBoth, "", func(x ticket) any { return Estimate(x) }},
+	{"estimated wait", inBoth, "", func(x ticket) any { return FormatEstimatedWait(x) }},
 	{"state", inList, "", func(x ticket) any { return x.State }},
 	{"pool", inDetails, "", func(x ticket) any {
 		if x.AnyPool && x.State == apiv1.TicketStateWaiting {
@@ -50,7 +50,7 @@ func ticketPriority(x ticket) any {
 }
 
 func describeTicket(x ticket) string {
-	seats := withCost(Held(x.Product, x.Project, x.Count), x.Units)
+	seats := withCost(DescribeSeats(x.Product, x.Project, x.Count), x.Units)
 	text := withSeatAndJob(seats, x.Seat, x.Job)
 	if x.HeadStart != 0 {
 		text += ", with a priority of " + humanize.FormatElapsed(time.Duration(x.HeadStart)*time.Second)
@@ -58,23 +58,23 @@ func describeTicket(x ticket) string {
 	return text
 }
 
-// MyTickets are the columns of a ticket for the person who waits.
-var MyTickets = Table[ticket]{
+// MyTicketColumns are the columns of a ticket for the person who waits.
+var MyTicketColumns = Table[ticket]{
 	{"", inConsole, "Program", func(x ticket) any { return describeTicket(x) }},
-	{"", inConsole, "Your position", func(x ticket) any { return Position(x) }},
+	{"", inConsole, "Your position", func(x ticket) any { return QueuePosition(x) }},
 	{"", inConsole, "Expected", expectedOffer},
 }
 
-// Position returns a ticket's position in its queue. A ticket that has been offered seats has no number.
-func Position(x apiv1.Ticket) Code {
+// QueuePosition returns a ticket's position in its queue. A ticket that has been offered seats has no number.
+func QueuePosition(x apiv1.Ticket) Code {
 	if x.Position == 0 {
 		return Code{"", "next"}
 	}
 	return Code{humanize.FormatUint(x.Position), humanize.FormatUint(x.Position)}
 }
 
-// Estimate formats a ticket's estimated remaining wait. It returns "" if there is no estimate.
-func Estimate(x apiv1.Ticket) string {
+// FormatEstimatedWait formats a ticket's estimated remaining wait. It returns "" if there is no estimate.
+func FormatEstimatedWait(x apiv1.Ticket) string {
 	if x.EstimatedWait == 0 {
 		return ""
 	}

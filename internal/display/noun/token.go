@@ -9,14 +9,14 @@ import (
 
 type token = apiv1.Token
 
-// Tokens defines how API tokens are displayed. Each [Column] has a name for the command line, its visibility
+// TokenColumns defines how API tokens are displayed. Each [Column] has a name for the command line, its visibility
 // there, a title for the console, and a value. If a name has a "|", scripts see its left side and people its right.
-var Tokens = Table[token]{
+var TokenColumns = Table[token]{
 	{"token", inBoth, "", func(x token) any { return x.ID }},
 	{"name", inBoth, "Name", func(x token) any { return x.Name }},
 	{"", inConsole, "Name in the audit trail", func(x token) any { return "token-" + humanize.FormatUint(x.ID) }},
 	{"role", inBoth, "Role", func(x token) any { return string(x.Role) }},
-	{"scope", inBoth, "Scope", func(x token) any { return Scope(x) }},
+	{"scope", inBoth, "Scope", func(x token) any { return TokenScope(x) }},
 	{"state", inBoth, "State", func(x token) any {
 		if x.Revoked != nil {
 			return "revoked"
@@ -38,8 +38,8 @@ var Tokens = Table[token]{
 	}},
 }
 
-// Scope describes what a token is limited to. It is empty for a token without limits.
-func Scope(x apiv1.Token) string {
+// TokenScope describes what a token is limited to. It is empty for a token without limits.
+func TokenScope(x apiv1.Token) string {
 	var serial, readOnly, withNames string
 	if x.Instance != 0 {
 		serial = humanize.FormatUint(x.Instance)

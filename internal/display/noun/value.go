@@ -11,8 +11,8 @@ import (
 
 // The types in this file are values of table cells, which the command line and the web console render differently.
 
-// Use is the used part of a capacity. A terminal shows the number, and the console shows a bar.
-type Use struct{ Used, Size uint64 }
+// Usage is the used part of a capacity. A terminal shows the number, and the console shows a bar.
+type Usage struct{ Used, Size uint64 }
 
 // Code is a value with two wordings. A terminal shows Code, as the API has it, and the console shows
 // Words.
@@ -33,12 +33,12 @@ type Until struct {
 	At    time.Time
 }
 
-// Latest is a phrase followed by a time and the words "at the latest".
-type Latest Until
+// AtTheLatest is a phrase followed by a time and the words "at the latest".
+type AtTheLatest Until
 
-// Text formats a cell for a terminal or a CSV file. It accepts the types above, strings, string slices,
+// FormatValue formats a cell for a terminal or a CSV file. It accepts the types above, strings, string slices,
 // numbers, booleans, times and nil.
-func Text(value any) string {
+func FormatValue(value any) string {
 	switch x := value.(type) {
 	case nil:
 		return ""
@@ -56,9 +56,9 @@ func Text(value any) string {
 		return time.Time(x).Format(time.DateOnly)
 	case Until:
 		return x.Words + humanize.FormatTime(x.At)
-	case Latest:
+	case AtTheLatest:
 		return x.Words + humanize.FormatTime(x.At) + " at the latest"
-	case Use:
+	case Usage:
 		return humanize.FormatUint(x.Used)
 	case Code:
 		return x.Code

@@ -10,25 +10,25 @@ import (
 
 type vendor = apiv1.Vendor
 
-// Vendors defines how the software vendors whose contracts a cluster accepts are displayed. Each [Column] has a
+// VendorColumns defines how the software vendors whose contracts a cluster accepts are displayed. Each [Column] has a
 // name for the command line, its visibility there, a title for the console, and a value. If a name has a "|", scripts
 // see its left side and people its right.
-var Vendors = Table[vendor]{
+var VendorColumns = Table[vendor]{
 	{"name", inList, "Vendor", func(x vendor) any { return x.Name }},
 	{"admitted|added", inList, "Added", func(x vendor) any { return valueOr(x.Admitted, "with the cluster") }},
 	{"removed", inList, "Removed", func(x vendor) any { return valueOr(x.Removed, "") }},
 	{"keys in force|active keys", inList, "Active keys", func(x vendor) any { return x.Keys }},
 }
 
-// SignedUsage returns a signed usage report as a file with one document on each line. The vendor checks
+// SignedUsageFile returns a signed usage report as a file with one document on each line. The vendor checks
 // it with `licet verify`.
-func SignedUsage(u apiv1.ContractUsage) []byte {
+func SignedUsageFile(u apiv1.ContractUsage) []byte {
 	documents := strings.Fields(u.Document + " " + u.Proof + " " + u.FullDocument)
 	return []byte(strings.Join(documents, "\n") + "\n")
 }
 
-// VendorChange returns the confirmation after a vendor was added, restored or removed.
-func VendorChange(x apiv1.Vendor) string {
+// DescribeVendorChange returns the confirmation after a vendor was added, restored or removed.
+func DescribeVendorChange(x apiv1.Vendor) string {
 	if x.Removed != nil {
 		return fmt.Sprintf("Vendor %s is removed, along with %s and %s.",
 			x.Name, humanize.Plural(x.Contracts, "contract"), humanize.Plural(x.Tokens, "token"))

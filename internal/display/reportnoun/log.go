@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/logreport"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
@@ -41,7 +41,7 @@ var LoggedDetails = newTable([]column[feature]{
 	{"queued", inList, "", func(x feature) any { return x.Queued }},
 	{"first", inList, "", func(x feature) any { return showIf(!x.First.IsZero(), x.First.Format(time.DateOnly)) }},
 	{"last", inList, "", func(x feature) any { return showIf(!x.Last.IsZero(), x.Last.Format(time.DateOnly)) }},
-	{"why", inList, "", func(x feature) any { return noun.Joined(" ", x.Sentence, x.Why) }},
+	{"why", inList, "", func(x feature) any { return humanize.JoinNonEmpty(" ", x.Sentence, x.Why) }},
 })
 
 // LogAdvice is the recommendation for a feature in a few words.
@@ -75,8 +75,8 @@ func LogPeriod(result *logreport.Report) string {
 	return result.From.Format(layout) + " to " + result.Until.Format(layout)
 }
 
-// LogAim states what the recommendations for a log are based on.
-func LogAim(t replay.Target) string {
+// DescribeLogTarget states what the recommendations for a log are based on.
+func DescribeLogTarget(t replay.Target) string {
 	return fmt.Sprintf(
 		"licet recommends the fewest seats with which at most %g %% of the requests in the last 12 months "+
 			"would have gone without a seat for more than 10 minutes. The last 13 weeks must meet that target too.",

@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
@@ -21,9 +22,9 @@ type (
 	charge         = report.Charge
 )
 
-// Verdicts are the columns of the recommendation.
-var Verdicts = newTable([]column[recommendation]{
-	{"product", inList, "", func(x recommendation) any { return Judged(x) }},
+// Recommendations are the columns of the recommendation.
+var Recommendations = newTable([]column[recommendation]{
+	{"product", inList, "", func(x recommendation) any { return ProductName(x) }},
 	{"advice|action", inList, "", func(x recommendation) any { return x.Advice }},
 	{"seats", inList, "", func(x recommendation) any { return x.Seats }},
 	{"peak", inList, "", func(x recommendation) any { return x.Peak }},
@@ -31,7 +32,7 @@ var Verdicts = newTable([]column[recommendation]{
 	{"move", inList, "", func(x recommendation) any { return Moves(x.Moves) }},
 	{"verdict|recommendation", inList, "", func(x recommendation) any { return x.Sentence }},
 	{"sure|certainty", inList, "", func(x recommendation) any { return x.Sure }},
-	{"why", inList, "", func(x recommendation) any { return strings.Join(append(PoolWords(x), x.Why), " ") }},
+	{"why", inList, "", func(x recommendation) any { return strings.Join(append(PoolSentences(x), x.Why), " ") }},
 	{"drop", inList, "", func(x recommendation) any { return x.Drop }},
 	{"unused", inList, "", func(x recommendation) any { return x.Unused }},
 	{"price", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.Price)) }},
@@ -45,8 +46,8 @@ var Verdicts = newTable([]column[recommendation]{
 // twoDecimals formats a number with two decimals, as amounts of money and their inputs need.
 func twoDecimals(x float64) string { return strconv.FormatFloat(x, 'f', 2, 64) }
 
-// PoolWords returns the PoolSentence of each pool that was simulated.
-func PoolWords(x recommend.Recommendation) (lines []string) {
+// PoolSentences returns the PoolSentence of each pool that was simulated.
+func PoolSentences(x recommend.Recommendation) (lines []string) {
 	for _, pool := range x.Pools {
 		if pool.Why != "" {
 			lines = append(lines, PoolSentence(pool))
@@ -59,22 +60,22 @@ func PoolWords(x recommend.Recommendation) (lines []string) {
 func PoolSentence(x recommend.PoolResult) string {
 	full := "never had all its seats in use"
 	if x.FullDays != 0 {
-		full = "was full on " + noun.Count(x.FullDays, "day")
+		full = "was full on " + humanize.Plural(x.FullDays, "day")
 	}
 	return fmt.Sprintf("Pool %s %s. %s", x.Pool, full, x.Why)
 }
 
-// Aim states the target of the recommendations.
-func Aim(t replay.Target) string {
+// DescribeTarget states the target of the recommendations.
+func DescribeTarget(t replay.Target) string {
 	return fmt.Sprintf("The target is that at most %g %% of requests wait for more than 10 minutes, "+
 		"and that jobs wait for at most %s on average. The last 13 weeks must meet it too.",
-		float64(t.MissedPerThousand)/10, noun.Count(t.JobWaitMinutes, "minute"))
+		float64(t.MissedPerThousand)/10, humanize.Plural(t.JobWaitMinutes, "minute"))
 }
 
 var pricePattern = lazy.Regexp(`^(\d{1,9})(?:[.,](\d\d?))?$`)
 
-// Cents parses a price. It rejects 4,200 and 4.200, which mean different things in different countries.
-func Cents(text string) (uint64, error) {
+// ParseCents parses a price. It rejects 4,200 and 4.200, which mean different things in different countries.
+func ParseCents(text string) (uint64, error) {
 	match := pricePattern().FindStringSubmatch(strings.Join(strings.Fields(text), ""))
 	if match == nil {
 		return 0, fmt.Errorf(
@@ -92,8 +93,10 @@ var Prices = newTable([]column[apiv1.Price]{
 	{"currency", inList, "", func(x apiv1.Price) any { return x.Currency }},
 })
 
-// Judged names a recommendation's product, with its vendor if other vendors use the same name.
-func Judged(x recommend.Recommendation) string { return noun.Joined(" of ", x.Product, x.Vendor) }
+// ProductName names a recommendation's product, with its vendor if other vendors use the same name.
+func ProductName(x recommend.Recommendation) string {
+	return humanize.JoinNonEmpty(" of ", x.Product, x.Vendor)
+}
 
 // Moves says which seats to move, such as "6 from paris to lyon".
 func Moves(list []recommend.Transfer) string {
@@ -126,7 +129,7 @@ func WeekGrid(week []stats.WeekHour) (header []string, rows [][]string) {
 		if i%24 == 0 {
 			header = append(header, strings.ToUpper(x.Weekday))
 		}
-		cell := noun.Text(showIf(x.Hours > 0, x.Average))
+		cell := noun.FormatValue(showIf(x.Hours > 0, x.Average))
 		if x.Denials > 0 {
 			cell += "*"
 		}
@@ -155,7 +158,7 @@ func Curves(list []recommend.Recommendation) (header []string, rows [][]string) 
 			for _, point := range cmp.Or(pool.Trial, new(recommend.Trial)).Curve {
 				points = append(points, point)
 				subjects = append(subjects, []string{
-					Judged(product),
+					ProductName(product),
 					pool.Pool,
 					scenarioLabel(pool, point, "advised"),
 					Mark(pool, point),

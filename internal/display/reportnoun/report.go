@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
@@ -38,10 +39,10 @@ func Usage(split stats.Split, by string) noun.Table[point] {
 	}))
 }
 
-// Whose names the pool, product or site of a point.
-func Whose(split stats.Split, x stats.Point) string {
+// SubjectOf names the pool, product or site of a point.
+func SubjectOf(split stats.Split, x stats.Point) string {
 	_, rows := subjectColumns(split, func(x point) point { return x }).List([]point{x})
-	return noun.Text(rows[0])
+	return noun.FormatValue(rows[0])
 }
 
 // subjectColumns returns the columns that say which pool, product or site a row is about.
@@ -70,7 +71,7 @@ func Denials(by string) noun.Table[denial] {
 	return newTable([]column[denial]{
 		{by, groupShown, "", func(x denial) any { return x.Of }},
 		{"reason", inList, "Reason", func(x denial) any {
-			return codeWithText(string(x.Reason), noun.Spoken(x.Reason))
+			return codeWithText(string(x.Reason), humanize.CodeToWords(x.Reason))
 		}},
 		{"requests|denials", inList, "Denials", func(x denial) any { return x.Requests }},
 		{"true|true denials", inList, "True denials", func(x denial) any { return x.True }},
@@ -80,7 +81,7 @@ func Denials(by string) noun.Table[denial] {
 		{"scarce|seat shortage", inList, "Seat shortage", func(x denial) any { return x.Scarce }},
 		{"jobs", inList | ifUsed, "Jobs", func(x denial) any { return showIf(x.Jobs > 0, x.Jobs) }},
 		{"setting", inList | ifUsed, "Setting to change", func(x denial) any {
-			return showIf(x.Setting != "", codeWithText(x.Setting, noun.Spoken(x.Setting)))
+			return showIf(x.Setting != "", codeWithText(x.Setting, humanize.CodeToWords(x.Setting)))
 		}},
 	})
 }
@@ -101,7 +102,7 @@ func Holders(at time.Time) noun.Table[holder] {
 		{"", inConsole, "Hours held", func(x holder) any { return max(0, at.Sub(x.Since).Hours()) }},
 		{"last sign|last renewed", inList, "", func(x holder) any { return x.Sign }},
 		{"idle|why idle", inList, "Why it seems idle", func(x holder) any {
-			return codeWithText(noun.Joined(": ", string(x.Idle), x.Elsewhere), map[report.Idleness]string{
+			return codeWithText(humanize.JoinNonEmpty(": ", string(x.Idle), x.Elsewhere), map[report.Idleness]string{
 				report.Unbroken:  "held for 12 hours without a break",
 				report.Elsewhere: "the user has since checked out a seat on " + x.Elsewhere,
 				report.Lingers:   "checked in, but still kept for the user",
@@ -128,7 +129,7 @@ func Forecasts(split stats.Split) noun.Table[forecast] {
 		if t == nil {
 			return ""
 		}
-		return noun.Text(noun.Day(*t))
+		return noun.FormatValue(noun.Day(*t))
 	}
 	subject := func(x forecast) point { return point{Pool: x.Pool, Product: x.Product} }
 	return slices.Concat(subjectColumns(split, subject), newTable([]column[forecast]{

@@ -22,8 +22,8 @@ var (
 	formulaPattern = lazy.Regexp(`(^|;)([=+\-@＝＋－＠])`)
 )
 
-// Harmless escapes a CSV cell, so that no spreadsheet treats it as a formula.
-func Harmless(cell string) string {
+// EscapeFormula escapes a CSV cell, so that no spreadsheet treats it as a formula.
+func EscapeFormula(cell string) string {
 	if numberPattern().MatchString(strings.TrimPrefix(cell, "+")) {
 		return cell
 	}

@@ -17,7 +17,7 @@ func TestHarmless(t *testing.T) {
 		"ann;=1+1": "ann;'=1+1", "＝1": "'＝1",
 		"-5": "-5", "+2": "+2", "-0.25": "-0.25", "a=b": "a=b", "ann-marie": "ann-marie", "": "",
 	} {
-		if got := Harmless(cell); got != want {
+		if got := EscapeFormula(cell); got != want {
 			t.Errorf("%q became %q instead of %q", cell, got, want)
 		}
 	}

@@ -7,21 +7,22 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Findings describes the links, and what the loss of each site would mean. Problems have a next step.
-func (c Cluster) Findings() []noun.Upkeep {
+func (c Cluster) Findings() []noun.Finding {
 	lines := c.BrokenLinks()
 	if running := c.Where(Running); lines == nil && len(running) > 1 {
-		lines = append(lines, noun.Upkeep{Check: "links", What: running.describeLinks()})
+		lines = append(lines, noun.Finding{Check: "links", What: running.describeLinks()})
 	}
 	return append(lines, c.losses()...)
 }
 
 // BrokenLinks has a line for each pair of running members of which one can't reach the other.
-func (c Cluster) BrokenLinks() (lines []noun.Upkeep) {
+func (c Cluster) BrokenLinks() (lines []noun.Finding) {
 	add := func(format string, from, to apiv1.Member) {
-		lines = append(lines, noun.Upkeep{
+		lines = append(lines, noun.Finding{
 			Check: "links", What: fmt.Sprintf(format, from.ID, to.ID),
 			Next: fmt.Sprintf("Check the routes and firewalls between %s and %s. "+
 				"Each node must be able to connect to every other node.", from.Address, to.Address),
@@ -47,20 +48,20 @@ func (c Cluster) describeLinks() string {
 		return slices.ContainsFunc(c, func(to apiv1.Member) bool { return !reaches(from, to) })
 	})
 	if len(unknown) == 0 {
-		return "nodes " + noun.Some(c.IDs()) + " all reach each other"
+		return "nodes " + humanize.AbbreviateList(c.IDs()) + " all reach each other"
 	}
-	return "no link is known to be broken, but some links of " + noun.Some(unknown.IDs()) +
+	return "no link is known to be broken, but some links of " + humanize.AbbreviateList(unknown.IDs()) +
 		" are unknown (not measured yet, or a release before 0.6.0)"
 }
 
 // losses has one line for all the sites whose loss has the same effect.
-func (c Cluster) losses() (lines []noun.Upkeep) {
+func (c Cluster) losses() (lines []noun.Finding) {
 	if len(noun.Sites(c)) < 2 {
 		return nil
 	}
-	sites := map[noun.Upkeep][]string{}
+	sites := map[noun.Finding][]string{}
 	for _, site := range noun.Sites(c.Where(Running)) {
-		line := noun.Upkeep{Check: "sites"}
+		line := noun.Finding{Check: "sites"}
 		line.What, line.Next = c.Loss(site)
 		if sites[line] == nil {
 			lines = append(lines, line)
@@ -85,7 +86,7 @@ func (c Cluster) Loss(site string) (effect, next string) {
 	case !quorum:
 		return noQuorum, repair
 	case stranded != nil:
-		return "the cluster keeps its quorum, but " + noun.Some(stranded) + " may be unable to grant seats", repair
+		return "the cluster keeps its quorum, but " + humanize.AbbreviateList(stranded) + " may be unable to grant seats", repair
 	}
 	return "the other sites keep granting seats", ""
 }

@@ -122,8 +122,8 @@ func ReadAny(file []byte, o Options) (*List, error) {
 	return t.readList()
 }
 
-// InLine finds the account on a line. If the line has several, the result has a placeholder as its name.
-func InLine(list []Account, line int) (a Account, found bool) {
+// FindByLine finds the account on a line. If the line has several, the result has a placeholder as its name.
+func FindByLine(list []Account, line int) (a Account, found bool) {
 	i := slices.IndexFunc(list, func(a Account) bool { return a.Line == line })
 	if i < 0 {
 		return a, false
@@ -140,14 +140,14 @@ func InLine(list []Account, line int) (a Account, found bool) {
 // are at least 2, which is not so for the recipients of a mail.
 func Write(list []Account) []byte {
 	var out strings.Builder
-	out.WriteString(text.Row(Columns) + ",externalId\n")
+	out.WriteString(text.FormatCSVRow(Columns) + ",externalId\n")
 	line := 2
 	for _, a := range list {
 		if a.Line < line {
 			return nil
 		}
 		out.WriteString(strings.Repeat("\n", a.Line-line))
-		out.WriteString(text.Row(append(a.Record(), a.ExternalID)) + "\n")
+		out.WriteString(text.FormatCSVRow(append(a.Record(), a.ExternalID)) + "\n")
 		line = a.Line + 1
 	}
 	return []byte(out.String())

@@ -30,13 +30,13 @@ func decodeHexText(cell string) string {
 // decodeHexGUID returns the GUID in a hexadecimal cell, and any other cell unchanged.
 func decodeHexGUID(cell string) string {
 	if value, ok := decodeHexCell(cell); ok && len(value) == 16 {
-		return GUID([16]byte(value))
+		return FormatGUID([16]byte(value))
 	}
 	return cell
 }
 
-// GUID writes an objectGUID as PowerShell does, so that a person has the same id from every source.
-func GUID(g [16]byte) string {
+// FormatGUID writes an objectGUID as PowerShell does, so that a person has the same id from every source.
+func FormatGUID(g [16]byte) string {
 	// The first three groups are little-endian.
 	return fmt.Sprintf("%x-%x-%x-%x-%x",
 		[]byte{g[3], g[2], g[1], g[0]}, []byte{g[5], g[4]}, []byte{g[7], g[6]}, g[8:10], g[10:])

@@ -10,8 +10,8 @@ import (
 // permanentLockTime is the time of a lock that only an administrator lifts, in LDAP's password policy.
 const permanentLockTime = "000001010000Z"
 
-// Marks are the attributes by which LDAP directories say that somebody has left.
-var Marks = []string{
+// LeaverAttributes are the attributes by which LDAP directories say that somebody has left.
+var LeaverAttributes = []string{
 	"userAccountControl",
 	"accountExpires",
 	"msDS-UserAccountDisabled",

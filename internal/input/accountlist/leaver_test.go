@@ -132,7 +132,7 @@ func TestDatesOfAWorkbook(t *testing.T) {
 func TestColumnsOfTheManual(t *testing.T) {
 	_, rows, _ := strings.Cut(manual.Read(t, "reference/user-lists.md"), "| Column | Comes from |")
 	rows, _, _ = strings.Cut(rows, "\n\n")
-	for _, mark := range Marks {
+	for _, mark := range LeaverAttributes {
 		if !strings.Contains(rows, mark) {
 			t.Errorf("the table lacks %s", mark)
 		}

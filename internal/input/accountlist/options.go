@@ -41,8 +41,8 @@ type Options struct {
 
 	// Areas returns the instance's areas. It is called only if neither the list nor Area names one.
 	Areas func() ([]string, error)
-	// Spell returns an option's name for messages, such as "--name-column".
-	Spell func(Option) string
+	// DisplayName returns an option's name for messages, such as "--name-column".
+	DisplayName func(Option) string
 
 	// namesOnly ignores areas, ids and states. See People.
 	namesOnly bool
@@ -51,10 +51,10 @@ type Options struct {
 }
 
 func (o Options) displayName(option Option) string {
-	if o.Spell == nil {
+	if o.DisplayName == nil {
 		return string(option)
 	}
-	return o.Spell(option)
+	return o.DisplayName(option)
 }
 
 // defaultArea returns the area for a list without an area column: the Area option, or the instance's only area.

@@ -14,13 +14,13 @@ func People(file []byte, o Options) (people, notes []string, err error) {
 	return readPeople(ReadAny, file, o)
 }
 
-// Pasted is like People, but doesn't accept workbooks, which are expensive to read.
-func Pasted(text string, o Options) (people, notes []string, err error) {
+// PeopleFromText is like People, but doesn't accept workbooks, which are expensive to read.
+func PeopleFromText(text string, o Options) (people, notes []string, err error) {
 	return readPeople(Read, []byte(text), o)
 }
 
 func readPeople(read func([]byte, Options) (*List, error), file []byte, o Options) (people, notes []string, err error) {
-	list, err := read(file, Options{Name: o.Name, Sheet: o.Sheet, Spell: o.Spell, ID: noColumn, namesOnly: true})
+	list, err := read(file, Options{Name: o.Name, Sheet: o.Sheet, DisplayName: o.DisplayName, ID: noColumn, namesOnly: true})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -33,8 +33,8 @@ func readPeople(read func([]byte, Options) (*List, error), file []byte, o Option
 	return people, append(notes, list.Notes...), nil
 }
 
-// Unlikely returns the first name that is more likely a full name, or a guest's name in Entra ID, than a login.
-func Unlikely(people []string) string {
+// FindUnlikelyLogin returns the first name that is more likely a full name, or a guest's name in Entra ID, than a login.
+func FindUnlikelyLogin(people []string) string {
 	for _, name := range people {
 		if strings.Contains(name, " ") || isGuest(name) {
 			return name

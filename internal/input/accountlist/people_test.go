@@ -81,7 +81,7 @@ func TestEntry(t *testing.T) {
 		"ann": "[ann]", "Front Desk": "[Front Desk]", "Adler, Ann": "[Adler, Ann]", "Ann <a@x>; b@x": "[a@x b@x]",
 		"ann, bob": "refused", "1,a@x,user": "refused", "Bob; Ann <a@x>": "refused", ";": "refused",
 	} {
-		people, err := Entry(entry)
+		people, err := ParseEntry(entry)
 		if got := fmt.Sprint(people); err == nil && got != want || err != nil && want != "refused" {
 			t.Errorf("entry %s: got %s, %v; want %s", entry, got, err, want)
 		}
@@ -102,7 +102,7 @@ func TestAccountsWithoutAHeader(t *testing.T) {
 		}
 	}
 	shared := []Account{{Name: "a@x", Line: 2}, {Name: "b@x", Line: 2}}
-	if a, _ := InLine(shared, 2); a.Name == "a@x" || Write(shared) != nil {
+	if a, _ := FindByLine(shared, 2); a.Name == "a@x" || Write(shared) != nil {
 		t.Errorf("a refusal for line 2 would be blamed on %s", a.Name)
 	}
 }

@@ -20,8 +20,8 @@ func PatternOf(typed string) Pattern {
 	return Pattern{text, strings.Fields(text)}
 }
 
-// Finds reports whether a name has all words of the pattern.
-func (p Pattern) Finds(name string) bool {
+// Matches reports whether a name has all words of the pattern.
+func (p Pattern) Matches(name string) bool {
 	_, found := p.Rank(name)
 	return found
 }

@@ -11,11 +11,11 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// Fit fills in the size and the product caps that a new pool's definition omits. The size defaults to the contract's
+// FillSizeAndCaps fills in the size and the product caps that a new pool's definition omits. The size defaults to the contract's
 // unallocated seats. A product gets a cap if the contract has fewer of its seats left than the size.
-func Fit(ctx context.Context, c *client.Client, pool apiv1.PoolDefinition) (apiv1.PoolDefinition, error) {
-	needsCaps := len(pool.Products) > 1 && !pool.Shared && !noun.HasOwnSeats(apiv1.Pool{Definition: pool})
-	if noun.Follows(pool) || pool.Size != 0 && !needsCaps {
+func FillSizeAndCaps(ctx context.Context, c *client.Client, pool apiv1.PoolDefinition) (apiv1.PoolDefinition, error) {
+	needsCaps := len(pool.Products) > 1 && !pool.Shared && !noun.HasResources(apiv1.Pool{Definition: pool})
+	if noun.FollowsContracts(pool) || pool.Size != 0 && !needsCaps {
 		return pool, nil
 	}
 	pool.Products = maps.Clone(pool.Products)

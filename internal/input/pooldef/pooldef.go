@@ -28,8 +28,8 @@ func Defaults(ctx context.Context, c *client.Client) (apiv1.PoolDefinition, erro
 		return pool, err
 	}
 	status, err := c.Status(ctx)
-	if err == nil && noun.CanRideOut(status.Value) {
-		pool.RideOut = noun.UsualRideOut
+	if err == nil && noun.SupportsPartitionGrace(status.Value) {
+		pool.RideOut = noun.DefaultPartitionGrace
 	}
 	return pool, err
 }

@@ -2,9 +2,9 @@ package text
 
 import "strings"
 
-// Row formats a row of CSV (RFC 4180) without its line ending. It also quotes cells with a semicolon: in some countries
+// FormatCSVRow formats a row of CSV (RFC 4180) without its line ending. It also quotes cells with a semicolon: in some countries
 // Excel would start a new cell there, and could run the rest as a formula.
-func Row(cells []string) string {
+func FormatCSVRow(cells []string) string {
 	var row strings.Builder
 	for i, cell := range cells {
 		if i > 0 {

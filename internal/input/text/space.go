@@ -10,9 +10,9 @@ func Trim(pasted string) string {
 	return strings.TrimFunc(pasted, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
 }
 
-// Spaces replaces tabs and typographic spaces with plain spaces, and drops invisible characters such as soft hyphens.
+// NormaliseSpaces replaces tabs and typographic spaces with plain spaces, and drops invisible characters such as soft hyphens.
 // It keeps line endings, and returns invalid UTF-8 unchanged.
-func Spaces(pasted string) string {
+func NormaliseSpaces(pasted string) string {
 	if strings.ToValidUTF8(pasted, "") != pasted {
 		return pasted
 	}

@@ -122,7 +122,7 @@ func TestOtherBytesStay(t *testing.T) {
 
 func TestRow(t *testing.T) {
 	cells := []string{"ann", "Doe, Jane", "a;=1+1", `"x"`, " y", "1\n2", ""}
-	row := text.Row(cells)
+	row := text.FormatCSVRow(cells)
 	if want := `ann,"Doe, Jane","a;=1+1","""x"""," y","1` + "\n" + `2",`; row != want {
 		t.Errorf("%s instead of %s", row, want)
 	}

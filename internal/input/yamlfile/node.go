@@ -51,8 +51,8 @@ type Node struct {
 // Pair is one entry of a mapping.
 type Pair struct {
 	Key, Value *Node
-	// First is the line of the key's first occurrence if this pair is a duplicate, and otherwise 0.
-	First int
+	// FirstLine is the line of the key's first occurrence if this pair is a duplicate, and otherwise 0.
+	FirstLine int
 }
 
 // convertNode converts the YAML library's syntax tree to a Node.

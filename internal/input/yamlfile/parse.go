@@ -31,7 +31,7 @@ type Fault struct {
 
 // Parse returns the file's only document, or nil if the file is empty. The caller bounds its size.
 func Parse(content []byte) (root *Node, fault *Fault) {
-	plainSpaces := func(spaces []byte) []byte { return []byte(text.Spaces(string(spaces))) }
+	plainSpaces := func(spaces []byte) []byte { return []byte(text.NormaliseSpaces(string(spaces))) }
 	data := structuralSpaces().ReplaceAllFunc(text.Decode(content), plainSpaces)
 	lines := bytes.Split(data, []byte("\n"))
 	for i, line := range lines {

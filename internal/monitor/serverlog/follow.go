@@ -24,8 +24,8 @@ const (
 	SilentAfter = maxSilence * time.Second
 )
 
-// News has the entries that a license server has appended to its debug log since a cursor.
-type News struct {
+// Update has the entries that a license server has appended to its debug log since a cursor.
+type Update struct {
 	Names
 	// Entries have their real times, in the order of each file.
 	Entries    []Entry
@@ -67,8 +67,8 @@ func (f logFile) rotated() bool { return f.suffix != "" }
 // Follow reads the complete lines that some files have gained since a cursor. Patterns are as for filepath.Glob. The
 // cursor knows files by their content, so they can be renamed, copied, compressed, truncated and replaced. Without
 // a cursor, Follow starts at their ends.
-func Follow(patterns []string, from string, now time.Time) (*News, error) {
-	u := &News{From: from, now: now}
+func Follow(patterns []string, from string, now time.Time) (*Update, error) {
+	u := &Update{From: from, now: now}
 	if json.Unmarshal([]byte(from), &u.before) != nil || u.before.Written == 0 {
 		u.before = cursor{}
 		u.First = true
@@ -96,7 +96,7 @@ func Follow(patterns []string, from string, now time.Time) (*News, error) {
 }
 
 // Daemons returns the vendor daemons whose checkouts are in the log, or none if the log is no longer written.
-func (u *News) Daemons() []string {
+func (u *Update) Daemons() []string {
 	if u.now.Sub(u.Written) > SilentAfter {
 		return nil
 	}
@@ -104,7 +104,7 @@ func (u *News) Daemons() []string {
 }
 
 // CursorBefore returns a cursor that resumes reading at Entries[index], or after all entries for len(Entries).
-func (u *News) CursorBefore(index int) string {
+func (u *Update) CursorBefore(index int) string {
 	if index == len(u.Entries) {
 		return u.after.String()
 	}
@@ -160,7 +160,7 @@ func suffixOf(name string, matching []string) string {
 }
 
 // readFile adds the new lines of one file.
-func (u *News) readFile(f logFile) error {
+func (u *Update) readFile(f logFile) error {
 	file, err := os.Open(f.name)
 	if errors.Is(err, os.ErrNotExist) || err != nil && f.rotated() {
 		return nil // it is being rotated, or belongs to somebody else
@@ -191,7 +191,7 @@ func (u *News) readFile(f logFile) error {
 }
 
 // startOffset returns the offset of a file's first new line, and false if the file can't have any.
-func (u *News) startOffset(f logFile, head fileHead, compressed bool) (int64, bool) {
+func (u *Update) startOffset(f logFile, head fileHead, compressed bool) (int64, bool) {
 	if offset := u.after.offsetIn(head); offset > 0 {
 		return offset, true
 	}
@@ -201,7 +201,7 @@ func (u *News) startOffset(f logFile, head fileHead, compressed bool) (int64, bo
 	return head.hole, isSameLog && !isOlderCopy && (!compressed || writtenSinceLastRun)
 }
 
-func (u *News) readFrom(f logFile, file *os.File, head fileHead, start int64) error {
+func (u *Update) readFrom(f logFile, file *os.File, head fileHead, start int64) error {
 	size, err := file.Seek(0, io.SeekEnd)
 	if err != nil {
 		return err
@@ -213,7 +213,7 @@ func (u *News) readFrom(f logFile, file *os.File, head fileHead, start int64) er
 }
 
 // parse adds the entries in content, which begins at the file offset start, and advances the cursor.
-func (u *News) parse(f logFile, content io.Reader, head fileHead, start int64) error {
+func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64) error {
 	p := &debugParser{names: &u.Names, listedAfter: map[uint32]int{}}
 	end := start
 	lines := 0
@@ -254,7 +254,7 @@ func (u *News) parse(f logFile, content io.Reader, head fileHead, start int64) e
 
 // assignTimes shifts the entries so that the last one has the file's modification time. This needs neither a date
 // in the log nor the server's time zone.
-func (u *News) assignTimes(entries []Entry, written time.Time) {
+func (u *Update) assignTimes(entries []Entry, written time.Time) {
 	if written.UnixNano() == u.before.Written || written.After(u.now) {
 		// Windows doesn't always update the time of a file that stays open.
 		written = u.now

@@ -31,8 +31,8 @@ var (
 	licenseDate    = lazy.Regexp(`(?i)^(?:permanent|(\d\d?-[a-z]{3})-(\d{1,4})\b)`)
 )
 
-// LicenseDate reads a date such as 31-dec-2026 at the start of a text. It returns the zero time for never.
-func LicenseDate(text string) (time.Time, bool) {
+// ParseLicenseDate reads a date such as 31-dec-2026 at the start of a text. It returns the zero time for never.
+func ParseLicenseDate(text string) (time.Time, bool) {
 	m := licenseDate().FindStringSubmatch(text)
 	if m == nil {
 		at, err := time.Parse("2006-1-2", text)
@@ -116,13 +116,13 @@ func readLicenseLine(keyword string, fields []string) (license licenseLine, ok b
 		license.options[strings.ToUpper(key)] = strings.Trim(value, `"`)
 	}
 	license.version, _ = strconv.ParseFloat(fields[3], 64) // a package needs no version
-	license.start, _ = LicenseDate(license.options["START"])
-	license.issued, _ = LicenseDate(cmp.Or(license.options["ISSUED"], license.options["START"]))
+	license.start, _ = ParseLicenseDate(license.options["START"])
+	license.issued, _ = ParseLicenseDate(cmp.Or(license.options["ISSUED"], license.options["START"]))
 	if keyword == "PACKAGE" || len(fields) < 6 {
 		return license, license.options["COMPONENTS"] != ""
 	}
 	license.seats = uint64(parseSeats(fields[5]))
-	license.lastDay, ok = LicenseDate(fields[4])
+	license.lastDay, ok = ParseLicenseDate(fields[4])
 	return license, ok && licenseCount().MatchString(fields[5])
 }
 

@@ -10,9 +10,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// Basic reduces an observation to the fields that release 0.4.0 knows. It omits ignored features, so
+// LegacyObservation reduces an observation to the fields that release 0.4.0 knows. It omits ignored features, so
 // their pools become stale.
-func Basic(x apiv1.Observation) apiv1.Observation {
+func LegacyObservation(x apiv1.Observation) apiv1.Observation {
 	basic := apiv1.Observation{Server: x.Server, ValidFor: x.ValidFor, From: x.From, Before: x.Before}
 	for _, f := range x.Features {
 		if !f.Ignored {

@@ -18,7 +18,7 @@ func (f *Feature) addExpiry(day time.Time, seats int64) {
 // parseExpiry notes the date that follows a label in a line, if there is one.
 func (f *Feature) parseExpiry(label, line string, seats int64) {
 	_, rest, _ := strings.Cut(line, label)
-	if day, ok := serverlog.LicenseDate(rest); ok {
+	if day, ok := serverlog.ParseLicenseDate(rest); ok {
 		f.addExpiry(day, seats)
 	}
 }
@@ -58,7 +58,7 @@ func (p *parser) parseTableLine(line string, truncated bool) bool {
 		}
 		return ""
 	}
-	day, ok := serverlog.LicenseDate(cell("Expires"))
+	day, ok := serverlog.ParseLicenseDate(cell("Expires"))
 	if !ok || truncated && day.IsZero() {
 		return false
 	}

@@ -13,7 +13,7 @@ import (
 
 // Logs converts the new entries of a server's debug log to batches of events, each of which fits into one request
 // to the cluster. There is always at least one batch, and they must be sent in order.
-func (s Status) Logs(server string, update *serverlog.News) []*apiv1.ObservedLog {
+func (s Status) Logs(server string, update *serverlog.Update) []*apiv1.ObservedLog {
 	// Each event counts as at least eventBytes, which keeps a batch within monitoring.MaxLogEvents.
 	const eventBytes = logBytes/monitoring.MaxLogEvents + 1
 	const bytesPerLog = logBytes - 2*monitoring.MaxLogCursor

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/fold"
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
@@ -35,7 +35,7 @@ type Ledger struct {
 	totalsOnly bool
 	pending    pendingChange
 	// Outcomes caches decoded outcomes. It may be nil.
-	Outcomes *audit.Outcomes
+	Outcomes *fold.OutcomeCache
 
 	// First and Last are the numbers of the first and the last audit entry, and Begin and End are their times.
 	// Missing counts the entries between them that were not there.

@@ -13,14 +13,14 @@ import (
 
 // LoadSnapshot makes the ledger continue from a seat snapshot, which lists all pools, leases and tickets as of one
 // audit entry. It ends the leases that the snapshot lacks, and begins those that only the snapshot has.
-func (l *Ledger) LoadSnapshot(snapshot audit.Save, yield func() error) error {
+func (l *Ledger) LoadSnapshot(snapshot audit.SeatSnapshot, yield func() error) error {
 	l.Flush()
 	l.End = calc.TimeFromMs(snapshot.WallMs)
-	l.Last = snapshot.Row
+	l.Last = snapshot.Seq
 	l.lastGap = time.Time{}
 	l.Incomplete = false
 	if l.First == 0 {
-		l.First = snapshot.Row + 1
+		l.First = snapshot.Seq + 1
 		l.Begin = l.End
 		l.lastSweep = l.End
 	}
@@ -95,7 +95,7 @@ func (l *Ledger) restoreTicket(status *fsmpb.TicketStatus) {
 }
 
 // removeAbsent ends the leases, tickets and pools that a seat snapshot lacks.
-func (l *Ledger) removeAbsent(snapshot audit.Save, yield func() error) error {
+func (l *Ledger) removeAbsent(snapshot audit.SeatSnapshot, yield func() error) error {
 	if len(l.Pools) == 0 {
 		return nil
 	}

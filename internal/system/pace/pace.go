@@ -24,8 +24,8 @@ type Pacer struct {
 	next time.Time
 }
 
-// Busy records that the node has just served a write.
-func (p *Pacer) Busy(now time.Time) {
+// MarkBusy records that the node has just served a write.
+func (p *Pacer) MarkBusy(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.busyUntil = now.Add(busyFor)

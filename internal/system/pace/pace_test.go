@@ -20,7 +20,7 @@ func TestLongWorkSharesHalfAProcessor(t *testing.T) {
 			var jobs sync.WaitGroup
 			began := time.Now()
 			if x.busy {
-				p.Busy(began)
+				p.MarkBusy(began)
 			}
 			for range x.jobs {
 				jobs.Go(func() {

@@ -17,7 +17,7 @@ import (
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/transport"
 )
 
@@ -63,10 +63,10 @@ func debugBackup(s *command.Session) error {
 		p.Fields(
 			"cluster", b.Cluster,
 			"written by", fmt.Sprintf("node %s, version %s", b.Node, b.Version),
-			"at", noun.When(b.Created),
-			"index", noun.Number(b.Index),
-			"term", noun.Number(b.Term),
-			"state's clock", noun.When(summary.Clock),
+			"at", humanize.FormatTime(b.Created),
+			"index", humanize.FormatUint(b.Index),
+			"term", humanize.FormatUint(b.Term),
+			"state's clock", humanize.FormatTime(summary.Clock),
 			"digest", b.Digest,
 			"sha256", b.SHA256,
 			"seal|signature", map[string]string{
@@ -84,7 +84,7 @@ func showCounts(p *command.Page, counts []fsm.Count) {
 	var rows [][]string
 	for _, c := range counts {
 		n := uint64(c.N) //nolint:gosec // G115: a count or a length is not negative
-		rows = append(rows, []string{p.Word(c.Name + renamed[c.Name]), noun.Number(n)})
+		rows = append(rows, []string{p.Word(c.Name + renamed[c.Name]), humanize.FormatUint(n)})
 	}
 	p.Table([]string{"HOLDS|CONTENTS", "NUMBER"}, rows)
 }
@@ -143,7 +143,7 @@ func debugData(s *command.Session) error {
 	last := uint64(10)
 	if s.IsSet("last") {
 		var err error
-		if last, err = noun.Whole(s.String("last"), 0, 1000); err != nil {
+		if last, err = humanize.ParseUint(s.String("last"), 0, 1000); err != nil {
 			return s.Usagef("--last: %v", err)
 		}
 	}
@@ -232,12 +232,12 @@ func showData(p *command.Page, d dataSummary) {
 		"node", d.Node,
 		"cluster", d.Cluster,
 		"left", left,
-		"term", noun.Number(d.Term),
+		"term", humanize.FormatUint(d.Term),
 		"voted", voted,
 		"log", fmt.Sprintf("entries %d to %d", d.First, d.Last),
 		"state", fmt.Sprintf("at index %d", d.Index),
 		"digest", d.Digest,
-		"state's clock", noun.When(d.Clock),
+		"state's clock", humanize.FormatTime(d.Clock),
 	)
 	var rows [][]string
 	for _, m := range d.Members {
@@ -251,7 +251,7 @@ func showData(p *command.Page, d dataSummary) {
 		if f.Fault != "" {
 			state = f.Fault
 		}
-		rows = append(rows, []string{f.ID, noun.Number(f.Index), command.Mebibytes(f.Bytes), state})
+		rows = append(rows, []string{f.ID, humanize.FormatUint(f.Index), command.Mebibytes(f.Bytes), state})
 	}
 	p.Line("")
 	p.Table([]string{"SNAPSHOT", "INDEX", "SIZE", "STATE"}, rows)
@@ -261,9 +261,9 @@ func showData(p *command.Page, d dataSummary) {
 	for _, e := range d.Entries {
 		at := ""
 		if e.Time != nil {
-			at = noun.When(*e.Time)
+			at = humanize.FormatTime(*e.Time)
 		}
-		rows = append(rows, []string{noun.Number(e.Index), noun.Number(e.Term), at, entryText(e)})
+		rows = append(rows, []string{humanize.FormatUint(e.Index), humanize.FormatUint(e.Term), at, entryText(e)})
 	}
 	p.Line("")
 	p.Table([]string{"ENTRY", "TERM", "TIME", "WHAT"}, rows)
@@ -405,14 +405,14 @@ func showLoss(p *command.Page, d dataSummary) {
 	p.Fields(
 		"node", d.Node,
 		"cluster", d.Cluster,
-		"term", noun.Number(d.Term),
-		"log up to", noun.Number(d.Last),
-		"state", fmt.Sprintf("index %d at %s", d.Index, noun.When(d.Clock)),
+		"term", humanize.FormatUint(d.Term),
+		"log up to", humanize.FormatUint(d.Last),
+		"state", fmt.Sprintf("index %d at %s", d.Index, humanize.FormatTime(d.Clock)),
 	)
 	p.Line("")
 	p.Line("If you recover from this node:")
 	p.Line("- Writes that reached only %s are lost, even if they were acknowledged. "+
-		"This node has nothing after index %d (%s).", orNobody(others), d.Last, noun.When(d.Clock))
+		"This node has nothing after index %d (%s).", orNobody(others), d.Last, humanize.FormatTime(d.Clock))
 	p.Line("- If this data directory is a copy, never start a node from the original again.")
 	p.Line("- This node's last log entries are treated as committed, even if they never reached a quorum.")
 	showBroken(p, d, "- Entry %d (%s) triggers a bug in this version of licet and will be skipped.")

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // tokenSummary is a token as a state has it, without its hash.
@@ -31,7 +32,7 @@ func tokensOf(v *fsm.View) []tokenSummary {
 			ID:   x.ID,
 			Name: x.Name,
 			Role: x.Role,
-			Scope: noun.Scope(apiv1.Token{
+			Scope: noun.TokenScope(apiv1.Token{
 				Vendor:   x.Scope.Vendor,
 				Site:     x.Scope.Site,
 				Instance: x.Scope.Instance,
@@ -56,12 +57,12 @@ func showTokens(p *command.Page, list []tokenSummary) {
 	var rows [][]string
 	for _, x := range list {
 		rows = append(rows, []string{
-			noun.Number(x.ID),
+			humanize.FormatUint(x.ID),
 			x.Name,
 			string(x.Role),
 			x.Scope,
-			noun.When(x.Created),
-			noun.WhenOr(x.Expires, "never"),
+			humanize.FormatTime(x.Created),
+			humanize.FormatTimeOr(x.Expires, "never"),
 		})
 	}
 	p.Line("")

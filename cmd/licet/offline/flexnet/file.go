@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // flexnet is one reading of a FlexNet options file.
@@ -228,7 +228,7 @@ func (f *flexnet) takeAccess(l flexnetLine) {
 
 // share reads the seats and the feature of RESERVE or MAX. The feature is nil if the line is of no use.
 func (f *flexnet) share(l flexnetLine, least uint64) (*flexnetFeature, flexnetShare) {
-	seats, err := noun.Whole(l.words[1], least, signed.MaxQuantity)
+	seats, err := humanize.ParseUint(l.words[1], least, signed.MaxQuantity)
 	if err != nil {
 		f.fault(l.number, "%v", err)
 		return nil, flexnetShare{}
@@ -334,7 +334,7 @@ func (x *flexnetFeature) limit(share flexnetShare, entries []entry) {
 
 // takeNumber takes what is one number of a feature, or of all. The last one holds.
 func (f *flexnet) takeNumber(l flexnetLine) {
-	n, err := noun.Whole(l.words[len(l.words)-1], 0, signed.MaxQuantity)
+	n, err := humanize.ParseUint(l.words[len(l.words)-1], 0, signed.MaxQuantity)
 	if err != nil {
 		f.fault(l.number, "%v", err)
 		return

@@ -17,7 +17,7 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Import is `licet pool from-flexnet`.
@@ -147,7 +147,7 @@ func (f *flexnet) noteUnsaid(base, d *apiv1.PoolDefinition) {
 		"so add them with --product", strings.Join(products, ", "))
 	if len(products) > 1 && slices.ContainsFunc(products, func(name string) bool { return base.Products[name].Cap == 0 }) {
 		f.note("each feature has its own %s; to give a feature a different count, use --product NAME=SEATS",
-			noun.Count(base.Size, "seat"))
+			humanize.Plural(base.Size, "seat"))
 	}
 	f.note("the conversion doesn't read PACKAGE, BORROW or DUP_GROUP from the license file; if yours uses them, " +
 		"see docs/migration.md")

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // The words that begin the lines of files which people mistake for an options file.
@@ -42,7 +42,7 @@ func otherKind(lines []flexnetLine) error {
 	}
 	// RLM has the seconds of TIMEOUT before the product.
 	swapped := func(l flexnetLine) bool {
-		return l.keyword() == "TIMEOUT" && len(l.words) == 3 && noun.IsDigits(l.words[1]) && !noun.IsDigits(l.words[2])
+		return l.keyword() == "TIMEOUT" && len(l.words) == 3 && humanize.IsDigits(l.words[1]) && !humanize.IsDigits(l.words[2])
 	}
 	if n, line := count(func(l flexnetLine) bool { return begins(rlmKeywords)(l) || swapped(l) }); n > 0 {
 		return fmt.Errorf("line %d: this is an RLM options file, whose lines look like FlexNet's but have different "+

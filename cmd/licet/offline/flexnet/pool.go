@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // definition is the pool that the options come to. As in FlexNet, each feature has its own count:
@@ -197,7 +197,7 @@ func (f *flexnet) borrow(x *flexnetFeature, product *apiv1.PoolProduct, name str
 		days := min(h.n/24, seats.MaxCheckoutDays)
 		if h.n%24 != 0 || h.n/24 > seats.MaxCheckoutDays {
 			f.fault(h.line, "licet counts whole days, up to %[2]d; the pool turns %[1]d hours into %[3]s",
-				h.n, seats.MaxCheckoutDays, noun.Count(days, "day"))
+				h.n, seats.MaxCheckoutDays, humanize.Plural(days, "day"))
 		}
 		product.MaxCheckoutDays = uint32(days)
 	case product.BorrowRestriction != nil || x.lowWater.line != 0:

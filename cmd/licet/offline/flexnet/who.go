@@ -252,7 +252,7 @@ func (f *flexnet) user(line int, user string) string {
 
 // isPerson reports whether a name, as the file spells it and as the pool would, is one person's. It notes why not.
 func (f *flexnet) isPerson(line int, user, email string) bool {
-	switch people, err := accountlist.Entry(email); {
+	switch people, err := accountlist.ParseEntry(email); {
 	case strings.ContainsAny(user, "*?"):
 		f.fault(line,
 			"%.80s matches several users, but licet needs each name; a restriction can name a whole domain instead",

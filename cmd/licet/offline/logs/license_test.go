@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/licet/licet/cmd/licet/command/commandtest"
-	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/logreport"
 )
 
 // morning returns the lines of sessions that last from 10:00 to 12:00.
@@ -31,7 +31,7 @@ func byTime(lines []string) []string {
 func needs(t *testing.T, args ...string) string {
 	t.Helper()
 	got := licet(t, nil, append([]string{"report", "logs", "-o", "json"}, args...)...)
-	var a report.LogReport
+	var a logreport.Report
 	if err := json.Unmarshal([]byte(got.Out), &a); err != nil {
 		t.Fatal(got)
 	}

@@ -20,6 +20,8 @@ import (
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/monitor/serverstatus"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/logreport"
 )
 
 // Command is the verb.
@@ -80,10 +82,10 @@ func run(s *command.Session) error {
 	return show(s, a)
 }
 
-func noteUnusedPatterns(s *command.Session, a *report.LogReport) {
+func noteUnusedPatterns(s *command.Session, a *logreport.Report) {
 	patterns, _ := s.Features() // questionOf has checked them
 	for _, pattern := range patterns {
-		matches := func(x *report.FeatureUsage) bool {
+		matches := func(x *logreport.FeatureUsage) bool {
 			return serverstatus.Matches([]string{pattern}, strings.TrimPrefix(x.Feature, x.Daemon+"."))
 		}
 		if !slices.ContainsFunc(a.Features, matches) {
@@ -100,7 +102,7 @@ func inZone(at time.Time, zone *time.Location) time.Time {
 	return time.Date(at.Year(), at.Month(), at.Day(), 0, 0, 0, 0, zone)
 }
 
-func questionOf(s *command.Session) (q report.LogQuestion, err error) {
+func questionOf(s *command.Session) (q logreport.Options, err error) {
 	page := s.String("html")
 	if s.IsSet("html") && !slices.Contains([]string{".html", ".htm"}, strings.ToLower(filepath.Ext(page))) {
 		return q, s.Usagef("--html: %.60q must end in .html; a browser can save that as PDF", page)
@@ -196,7 +198,7 @@ func (r interruptible) Read(b []byte) (int, error) {
 	return r.Reader.Read(b)
 }
 
-func analyse(s *command.Session, log *serverlog.Log, q report.LogQuestion) (*report.LogReport, error) {
+func analyse(s *command.Session, log *serverlog.Log, q logreport.Options) (*logreport.Report, error) {
 	total := max(int64(len(log.Entries)), 1)
 	progress := s.ProgressOf("analysing", 0, func(n int64) string { return fmt.Sprint(100*n/total, " %") })
 	var turn sync.Mutex
@@ -208,7 +210,7 @@ func analyse(s *command.Session, log *serverlog.Log, q report.LogQuestion) (*rep
 		progress.Add(int64(entries))
 	}
 	q.Progress(0)
-	a, err := report.AnalyseLog(s.Ctx(), log, q)
+	a, err := logreport.Analyse(s.Ctx(), log, q)
 	if err == nil {
 		progress.Add(total - done)
 	}
@@ -227,7 +229,7 @@ func failure(s *command.Session, err error) error {
 		return command.Failf(command.ExitRefused,
 			"Leave out the older files, or make a separate report for each vendor daemon.", "%v", err)
 	}
-	if fault, ok := errors.AsType[*report.Fault](err); ok {
+	if fault, ok := errors.AsType[*core.Fault](err); ok {
 		return command.Failf(command.ExitNotFound, "Choose another period with --from and --to.", "%v", fault)
 	}
 	return command.Failf(command.ExitRefused,

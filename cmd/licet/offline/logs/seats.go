@@ -6,13 +6,13 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/monitor/serverstatus"
-	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/logreport"
 )
 
 // ownedOf reads --status and --seats. Those of --seats come last, and so win.
-func ownedOf(s *command.Session) (list []report.Owned, err error) {
+func ownedOf(s *command.Session) (list []logreport.Owned, err error) {
 	if s.IsSet("status") {
 		if list, err = ownedInStatus(s); err != nil {
 			return nil, err
@@ -20,16 +20,16 @@ func ownedOf(s *command.Session) (list []report.Owned, err error) {
 	}
 	for _, item := range command.Items(s.StringSlice("seats")) {
 		name, count, _ := strings.Cut(item, "=")
-		seats, err := noun.Whole(count, 1, signed.MaxQuantity)
+		seats, err := humanize.ParseUint(count, 1, signed.MaxQuantity)
 		if err != nil || name == "" {
 			return nil, s.Usagef("--seats: %.80q is not a feature with its number of seats, such as solver=20", item)
 		}
-		list = append(list, report.Owned{Name: name, Seats: seats})
+		list = append(list, logreport.Owned{Name: name, Seats: seats})
 	}
 	return list, nil
 }
 
-func ownedInStatus(s *command.Session) (list []report.Owned, err error) {
+func ownedInStatus(s *command.Session) (list []logreport.Owned, err error) {
 	file, err := os.Open(s.String("status"))
 	if err != nil {
 		return nil, s.Usagef("--status: %v", command.PathError(err))
@@ -40,7 +40,7 @@ func ownedInStatus(s *command.Session) (list []report.Owned, err error) {
 		return nil, command.Failf(command.ExitRefused, "", "--status: %v", err)
 	}
 	for _, f := range status.Features {
-		list = append(list, report.Owned{
+		list = append(list, logreport.Owned{
 			Daemons: f.Daemons, Name: f.Name, Seats: uint64(max(f.Issued, 0)), Reserved: uint64(max(f.Reserved, 0)),
 			InUse: f.InUse > 0, FromStatus: true,
 		})

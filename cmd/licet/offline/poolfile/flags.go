@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Topic is the help topic of a pool's less common flags.
@@ -110,9 +111,9 @@ func capOf(s *command.Session, product, typed string) (uint64, error) {
 	if one, rest, two := strings.Cut(typed, ","); two {
 		return 0, s.Usagef("--product: %s=%s is ambiguous: it could mean a cap of %s, "+
 			"or a cap of %s and a product %s; write the number without commas, or repeat --product",
-			product, typed, noun.Ungrouped(typed), one, rest)
+			product, typed, humanize.StripSeparators(typed), one, rest)
 	}
-	most, err := noun.Whole(typed, 0, signed.MaxQuantity)
+	most, err := humanize.ParseUint(typed, 0, signed.MaxQuantity)
 	if err != nil {
 		return 0, s.Usagef("--product: %s: %v", product, err)
 	}
@@ -127,7 +128,7 @@ func checkProduct(s *command.Session, flag string, d *apiv1.PoolDefinition, name
 }
 
 func productNames(d *apiv1.PoolDefinition) string {
-	return noun.Some(slices.Sorted(maps.Keys(d.Products)))
+	return humanize.AbbreviateList(slices.Sorted(maps.Keys(d.Products)))
 }
 
 // eachPerson names the limit that --limit-each sets.
@@ -138,7 +139,7 @@ func flagLimit(s *command.Session, d *apiv1.PoolDefinition) error {
 	if !s.IsSet("limit-each") {
 		return nil
 	}
-	seats, err := noun.Whole(s.String("limit-each"), 0, signed.MaxQuantity)
+	seats, err := humanize.ParseUint(s.String("limit-each"), 0, signed.MaxQuantity)
 	if err != nil {
 		return s.Usagef("--limit-each: %v", err)
 	}

@@ -20,7 +20,7 @@ var Example = exampleFile[strings.IndexByte(exampleFile, '\n')+1:]
 // Format reads the file of a pool.
 var Format = command.Format[apiv1.PoolDefinition]{
 	What: "a pool", Fields: noun.PoolDefinitionFields,
-	Waives: func(d *apiv1.PoolDefinition, field string) bool { return field == "size" && noun.Follows(*d) },
+	Waives: func(d *apiv1.PoolDefinition, field string) bool { return field == "size" && noun.FollowsContracts(*d) },
 }
 
 // Read reads a pool's file. The fields that it leaves out get the values of defaults.
@@ -46,7 +46,7 @@ func Read(s *command.Session, name string, defaults apiv1.PoolDefinition) (*apiv
 // Print writes the file of a pool. It leaves out which seats are out of service, as it leaves out
 // whether the pool is active: applying a file must not put a broken rig back into service.
 func Print(d apiv1.PoolDefinition) []byte {
-	d.TrustCallerGroups = new(noun.TrustsCaller(d))
+	d.TrustCallerGroups = new(noun.TrustsClientGroups(d))
 	d.Seats = slices.Clone(d.Seats)
 	for i := range d.Seats {
 		d.Seats[i].OutOfService = nil

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -87,7 +88,7 @@ func flagStandby(s *command.Session, d *apiv1.PoolDefinition) error {
 			continue
 		}
 		x.Standby = maps.Clone(x.Standby)
-		if err := noun.ReadStandby(strings.Join(s.StringSlice("standby"), ","), &x); err != nil {
+		if err := noun.ParseStandby(strings.Join(s.StringSlice("standby"), ","), &x); err != nil {
 			return s.Usagef("--standby: %v", err)
 		}
 		d.Products[name] = x
@@ -99,7 +100,7 @@ func flagBorrowDays(s *command.Session, d *apiv1.PoolDefinition) error {
 	if !s.IsSet("borrow-days") {
 		return nil
 	}
-	days, err := noun.Whole(s.String("borrow-days"), 0, noun.PoolProductFields.Named("max_checkout_days").Max)
+	days, err := humanize.ParseUint(s.String("borrow-days"), 0, noun.PoolProductFields.Named("max_checkout_days").Max)
 	if err != nil {
 		return s.Usagef("--borrow-days: %v", err)
 	}
@@ -184,7 +185,7 @@ func restrict(lists **apiv1.Restriction, action string, who party) error {
 
 // reserve sets the number of seats in the reservation that is for this party alone.
 func reserve(d *apiv1.PoolDefinition, product string, who party, typed string) error {
-	seats, err := noun.Whole(typed, 0, signed.MaxQuantity)
+	seats, err := humanize.ParseUint(typed, 0, signed.MaxQuantity)
 	if err != nil {
 		return err
 	}

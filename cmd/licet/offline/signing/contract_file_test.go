@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // C1: everything that is wrong with a contract is said, with its line.
@@ -137,7 +137,7 @@ func TestExamplesOfTheHelp(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 	c, _, err = parseContract("c.yaml", []byte(strings.Replace(text, "expiry: 2026-12-31", "expiry: never", 1)))
-	if err != nil || noun.When(c.Expiry) != "never" || noun.When(c.Ends()) != "never" {
+	if err != nil || humanize.FormatTime(c.Expiry) != "never" || humanize.FormatTime(c.Ends()) != "never" {
 		t.Errorf("%+v, %v", c, err)
 	}
 }

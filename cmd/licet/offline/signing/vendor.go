@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Vendor is `licet vendor`.
@@ -252,16 +253,16 @@ func vendorVerify(s *command.Session) error {
 func showDocument(p *command.Page, c *signed.Contract, keyID, cluster string) {
 	p.Fields(
 		"contract", c.ID,
-		"revision", noun.Number(c.Revision),
+		"revision", humanize.FormatUint(c.Revision),
 		"customer", c.Customer,
 		"e-mail", c.Email,
-		"start", noun.When(c.Start),
-		"expiry", noun.When(c.Expiry),
+		"start", humanize.FormatTime(c.Start),
+		"expiry", humanize.FormatTime(c.Expiry),
 		"grace", strconv.Itoa(int(c.GraceDays))+" days",
-		"ends", noun.When(c.Ends()),
+		"ends", humanize.FormatTime(c.Ends()),
 		"application", c.Application,
-		"values", noun.Values(c.Values),
-		"trial", noun.Trial(c.TrialDays),
+		"values", noun.FormatCustomValues(c.Values),
+		"trial", noun.DescribeTrial(c.TrialDays),
 		"vendor key", keyID,
 		"cluster", cluster,
 		"signature", "genuine",
@@ -269,7 +270,7 @@ func showDocument(p *command.Page, c *signed.Contract, keyID, cluster string) {
 	if len(c.Users) > 0 {
 		var rows [][]string
 		for _, area := range slices.Sorted(maps.Keys(c.Users)) {
-			rows = append(rows, []string{area, noun.Number(c.Users[area])})
+			rows = append(rows, []string{area, humanize.FormatUint(c.Users[area])})
 		}
 		p.Line("")
 		p.Table([]string{"AREA", "MAX"}, rows)
@@ -278,19 +279,19 @@ func showDocument(p *command.Page, c *signed.Contract, keyID, cluster string) {
 		var rows [][]string
 		for _, name := range slices.Sorted(maps.Keys(c.Products)) {
 			x := c.Products[name]
-			rows = append(rows, []string{name, string(x.Model), noun.Number(x.Quantity), noun.Number(x.Overdraft)})
+			rows = append(rows, []string{name, string(x.Model), humanize.FormatUint(x.Quantity), humanize.FormatUint(x.Overdraft)})
 		}
 		p.Line("")
 		p.Table([]string{"PRODUCT", "MODEL", "QUANTITY", "OVERDRAFT"}, rows)
 	}
 	for _, x := range c.Extra {
-		p.Line("%s", noun.Extra(x.Product, x.Quantity, x.Start, x.Expiry))
+		p.Line("%s", noun.DescribeExtraSeats(x.Product, x.Quantity, x.Start, x.Expiry))
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Updates)) {
-		p.Line("%s", noun.Updates(name, c.Updates[name]))
+		p.Line("%s", noun.DescribeUpdates(name, c.Updates[name]))
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Terms)) {
-		for _, line := range noun.Terms(name, noun.TermsOf(c.Terms[name])) {
+		for _, line := range noun.DescribeTerms(name, noun.TermsOf(c.Terms[name])) {
 			p.Line("%s", line)
 		}
 	}

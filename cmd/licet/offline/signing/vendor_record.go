@@ -16,7 +16,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // A vendor's record is a directory with each contract's text in NAME.yaml, and beside it what was signed last, in NAME.contract.
@@ -101,7 +101,7 @@ func saveSigned(s *command.Session, name string, c *signed.Contract, document st
 			return err
 		}
 		s.Note("revision %d of contract %s begins on %s, and was moved to %s; "+
-			"delete that file if the renewal is cancelled", before.Revision, c.ID, noun.When(before.Start), kept)
+			"delete that file if the renewal is cancelled", before.Revision, c.ID, humanize.FormatTime(before.Start), kept)
 	}
 	return s.Save(name, []byte(document+"\n"), command.PublicMode)
 }
@@ -146,7 +146,7 @@ type listed struct {
 func (x listed) state() string {
 	var states []string
 	if x.TrialDays > 0 {
-		states = append(states, "trial of "+noun.Count(x.TrialDays, "day"))
+		states = append(states, "trial of "+humanize.Plural(x.TrialDays, "day"))
 	}
 	switch {
 	case x.FollowedBy != 0:
@@ -198,11 +198,11 @@ func vendorList(s *command.Session) error {
 		for _, x := range list {
 			rows = append(rows, []string{
 				x.ID,
-				noun.Number(x.Revision),
+				humanize.FormatUint(x.Revision),
 				x.Customer,
-				noun.When(x.Start),
-				noun.When(x.Expiry),
-				noun.When(x.Ends()),
+				humanize.FormatTime(x.Start),
+				humanize.FormatTime(x.Expiry),
+				humanize.FormatTime(x.Ends()),
 				updatesCell(x.Contract),
 				x.File,
 				x.state(),
@@ -222,7 +222,7 @@ func updatesCell(c *signed.Contract) string {
 	if len(c.Updates) == 0 {
 		return "-"
 	}
-	return noun.When(slices.MinFunc(slices.Collect(maps.Values(c.Updates)), time.Time.Compare))
+	return humanize.FormatTime(slices.MinFunc(slices.Collect(maps.Values(c.Updates)), time.Time.Compare))
 }
 
 // inRecord are the files of a directory that end in some way.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const renewHelp = `LIST is a file in which each line has a contract id and its new expiry date, such as
@@ -75,7 +75,7 @@ func vendorRenew(s *command.Session) error {
 		for _, x := range renewed {
 			c := x.contract
 			rows = append(rows, []string{
-				c.ID, noun.Number(c.Revision), noun.When(c.Expiry), updatesCell(c), x.signedFile(),
+				c.ID, humanize.FormatUint(c.Revision), humanize.FormatTime(c.Expiry), updatesCell(c), x.signedFile(),
 			})
 		}
 		p.Table([]string{"ID", "REVISION", "EXPIRY", "UPDATES", "FILE"}, rows)
@@ -130,7 +130,7 @@ func (r recorded) renew(w renewal, key crypto.Signer) (next recorded, document s
 	}
 	if days := r.contract.TrialDays; expiry && days > 0 {
 		return next, "", fmt.Errorf("contract %s is a trial, which expires after %s regardless of its expiry date; "+
-			"to turn it into a purchase, remove trial_days from %s", r.contract.ID, noun.Count(days, "day"), r.file)
+			"to turn it into a purchase, remove trial_days from %s", r.contract.ID, humanize.Plural(days, "day"), r.file)
 	}
 	text := withField(r.text, "revision", strconv.FormatUint(revision+1, 10))
 	if expiry {
@@ -144,11 +144,11 @@ func (r recorded) renew(w renewal, key crypto.Signer) (next recorded, document s
 		return next, "", faults
 	}
 	if expiry && !c.Expiry.After(r.contract.Expiry) {
-		return next, "", fmt.Errorf("contract %s is already valid until %s", c.ID, noun.When(r.contract.Expiry))
+		return next, "", fmt.Errorf("contract %s is already valid until %s", c.ID, humanize.FormatTime(r.contract.Expiry))
 	}
 	for _, name := range products {
 		if had := r.contract.Updates[name]; !c.Updates[name].After(had) {
-			return next, "", fmt.Errorf("contract %s already has updates of %s until %s", c.ID, name, noun.When(had))
+			return next, "", fmt.Errorf("contract %s already has updates of %s until %s", c.ID, name, humanize.FormatTime(had))
 		}
 	}
 	document, err = signBound(c, cluster, key)
@@ -172,7 +172,7 @@ func (w renewal) moves(c *signed.Contract) (expiry bool, products []string, err 
 	switch {
 	case len(w.products) > 0:
 		return false, w.products, nil
-	case w.until == noun.Never:
+	case w.until == humanize.Never:
 		return true, nil, nil
 	case c.Expiry.Before(signed.Never) || len(all) == 0:
 		return true, endingAt(c.Expiry), nil

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Verify is `licet verify`.
@@ -158,20 +159,20 @@ func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.
 	err := s.PrintOwn(result, func(p *command.Page) {
 		p.Fields(
 			"valid", fmt.Sprint(result.Valid),
-			"lease", noun.Number(b.Lease),
+			"lease", humanize.FormatUint(b.Lease),
 			"pool", b.Pool,
 			"product", b.Product,
 			"user", b.User,
 			"client", b.Client,
-			"count", noun.Number(b.Count),
+			"count", humanize.FormatUint(b.Count),
 			"cluster", b.Cluster,
-			"issued", noun.When(b.Issued),
-			"expiry", noun.When(b.Expiry),
+			"issued", humanize.FormatTime(b.Issued),
+			"expiry", humanize.FormatTime(b.Expiry),
 		)
 		if result.UpdatesUntil != nil {
-			p.Line("%s", noun.Updates(b.Product, *result.UpdatesUntil))
+			p.Line("%s", noun.DescribeUpdates(b.Product, *result.UpdatesUntil))
 		}
-		for _, line := range noun.Terms(b.Product, &apiv1.Terms{Values: result.Values}) {
+		for _, line := range noun.DescribeTerms(b.Product, &apiv1.Terms{Values: result.Values}) {
 			p.Line("%s", line)
 		}
 	})
@@ -255,17 +256,17 @@ func checkedAt(s *command.Session) (time.Time, error) {
 func showVerdict(p *command.Page, v verdict) {
 	p.Fields(
 		"state", string(v.State),
-		"instance", noun.Number(v.Serial),
+		"instance", humanize.FormatUint(v.Serial),
 		"contract", v.Contract,
 		"cluster", v.Cluster,
-		"key revision", noun.Number(v.Revision),
-		"expiry", noun.When(v.Expiry),
+		"key revision", humanize.FormatUint(v.Revision),
+		"expiry", humanize.FormatTime(v.Expiry),
 		"grace", fmt.Sprintf("%d days", v.GraceDays),
-		"ends", noun.When(v.Ends),
+		"ends", humanize.FormatTime(v.Ends),
 	)
 	var rows [][]string
 	for _, area := range slices.Sorted(maps.Keys(v.Allocation)) {
-		rows = append(rows, []string{area, noun.Number(v.Allocation[area])})
+		rows = append(rows, []string{area, humanize.FormatUint(v.Allocation[area])})
 	}
 	p.Line("")
 	p.Table([]string{"AREA", "ALLOCATION"}, rows)
@@ -273,7 +274,7 @@ func showVerdict(p *command.Page, v verdict) {
 
 // ShowUsage shows a month of a contract, with more names and values at the top.
 func ShowUsage(p *command.Page, u apiv1.ContractUsage, more ...string) {
-	p.Fields(append([]string{"contract", u.Contract, "from", noun.When(u.From), "until", noun.When(u.Until)}, more...)...)
+	p.Fields(append([]string{"contract", u.Contract, "from", humanize.FormatTime(u.From), "until", humanize.FormatTime(u.Until)}, more...)...)
 	titles := []string{"PRODUCT", "PEAK", "OVERDRAFT"}
 	if u.DetailedFrom != nil {
 		titles = append(titles, "SEAT HOURS")
@@ -284,25 +285,25 @@ func ShowUsage(p *command.Page, u apiv1.ContractUsage, more ...string) {
 		if x := u.Products[name]; x.EarlyReturns > 0 {
 			p.Line("Early returns of %s: %s with %.1f days left in total. "+
 				"Copies of their tokens keep working until they expire.",
-				name, noun.Count(x.EarlyReturns, "borrowed seat"), float64(x.ReturnedSeconds)/86400)
+				name, humanize.Plural(x.EarlyReturns, "borrowed seat"), float64(x.ReturnedSeconds)/86400)
 		}
 		if n := u.Products[name].FreedDark; n > 0 {
 			p.Line("An operator marked a site as down, which freed %s of %s. "+
-				"Programs at that site may have kept using them.", noun.Count(n, "seat"), name)
+				"Programs at that site may have kept using them.", humanize.Plural(n, "seat"), name)
 		}
 	}
 	switch {
 	case u.DetailedFrom == nil:
 		p.Line("This report doesn't include seat hours, named users or early returns.")
 	case u.DetailedFrom.After(u.From):
-		p.Line("Seat hours and named users are counted from %s.", noun.When(*u.DetailedFrom))
+		p.Line("Seat hours and named users are counted from %s.", humanize.FormatTime(*u.DetailedFrom))
 	}
 	if u.SetBack != nil {
 		p.Line("On %s, the cluster's clock was set back, or a program detected that the cluster was running from an "+
-			"older copy of its data. More seats may have been in use than this report shows.", noun.When(*u.SetBack))
+			"older copy of its data. More seats may have been in use than this report shows.", humanize.FormatTime(*u.SetBack))
 	}
 	for _, x := range u.ClockSetbacks {
-		p.Line("The clock was set back from %s to %s (audit entry %d).", noun.When(x.From), noun.When(x.To), x.Row)
+		p.Line("The clock was set back from %s to %s (audit entry %d).", humanize.FormatTime(x.From), humanize.FormatTime(x.To), x.Row)
 	}
 }
 
@@ -311,7 +312,7 @@ func showPeaks(p *command.Page, titles []string, lines map[string]apiv1.PeakUsag
 	var rows [][]string
 	for _, name := range slices.Sorted(maps.Keys(lines)) {
 		x := lines[name]
-		row := []string{name, noun.Number(x.Peak), noun.Number(x.Overdraft), fmt.Sprintf("%.1f", float64(x.SeatSeconds)/3600)}
+		row := []string{name, humanize.FormatUint(x.Peak), humanize.FormatUint(x.Overdraft), fmt.Sprintf("%.1f", float64(x.SeatSeconds)/3600)}
 		rows = append(rows, row[:len(titles)])
 	}
 	if len(rows) > 0 {
@@ -320,7 +321,7 @@ func showPeaks(p *command.Page, titles []string, lines map[string]apiv1.PeakUsag
 	}
 	for _, name := range slices.Sorted(maps.Keys(lines)) {
 		if x := lines[name]; x.PeakUnits > 0 {
-			p.Line("The seats of %s used a peak of %s, and %.1f unit hours.", name, noun.Count(x.PeakUnits, "unit"),
+			p.Line("The seats of %s used a peak of %s, and %.1f unit hours.", name, humanize.Plural(x.PeakUnits, "unit"),
 				float64(x.UnitSeconds)/3600)
 		}
 	}

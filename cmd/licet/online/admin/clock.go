@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func setClockVerb() command.Verb {
@@ -45,13 +45,13 @@ func setClock(s *command.Session) error {
 				unchanged)
 			return
 		}
-		p.Line("The cluster's time moves %s from %s to %s.", way, noun.When(x.From), noun.When(x.To))
+		p.Line("The cluster's time moves %s from %s to %s.", way, humanize.FormatTime(x.From), humanize.FormatTime(x.To))
 		if len(x.Contracts) > 0 {
 			p.Line("These contracts %s: %s.", contracts, command.Clean(strings.Join(x.Contracts, ", ")))
 		}
 		if x.Borrows > 0 {
 			p.Line("The wrong date remains on %s. Have each one returned and borrowed again; "+
-				"`licet lease list` shows them.", noun.Count(x.Borrows, "borrowed seat"))
+				"`licet lease list` shows them.", humanize.Plural(x.Borrows, "borrowed seat"))
 		}
 	})
 }

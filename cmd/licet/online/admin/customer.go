@@ -90,7 +90,7 @@ func customerList(s *command.Session) error {
 		return command.Pages(page, func(l *apiv1.CustomerList) string { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.CustomerList) {
-		command.List(p, noun.Customers(), list.Customers)
+		command.List(p, noun.CustomerColumns(), list.Customers)
 	})
 }
 
@@ -99,7 +99,7 @@ func customerShow(s *command.Session) error {
 		return c.Customer(s.Ctx(), s.Args[0], o...)
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.Customer) {
-		pairs := noun.Customers().Details(x)
+		pairs := noun.CustomerColumns().Details(x)
 		// The list's released names are for scripts, and this command has none.
 		for i := 0; i < len(pairs); i += 2 {
 			pairs[i] = noun.NameFor(pairs[i], true)
@@ -181,7 +181,7 @@ func customerSuspend(s *command.Session) error {
 	}
 	return command.ChangeAndPrint(s, send, unlessIgnored(func(p *command.Page, x apiv1.Customer) {
 		p.Done("suspend", "customer %s", x.Name)
-		p.Line("%s\n%s", noun.SuspendedSeats, command.Clean(noun.WhomToContact(x)))
+		p.Line("%s\n%s", noun.SuspensionNote, command.Clean(noun.ContactNote(x)))
 		if x.VendorContact == "" {
 			p.Line("To have them contact you instead, run the command again with --contact.")
 		}
@@ -216,7 +216,7 @@ func customerRemove(s *command.Session) error {
 		return c.RemoveCustomer(ctx, s.Args[0])
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.CustomerRemoval) {
-		p.Done("remove", "%s", noun.Removed(x))
+		p.Done("remove", "%s", noun.DescribeRemoval(x))
 		p.Line("\nWhat remains:")
 		for _, r := range x.Remains {
 			p.Line("- %s. %s", command.Clean(r.What), command.Clean(r.Why))

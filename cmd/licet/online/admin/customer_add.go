@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/cmd/licet/online/contracts"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func customerAddVerb() command.Verb {
@@ -64,7 +65,7 @@ func readOrder(s *command.Session) (x apiv1.CustomerOrder, err error) {
 		return x, s.Usagef("--person creates no secret, so it can't be combined with --out")
 	}
 	if s.IsSet("size") {
-		if x.Size, err = noun.Whole(s.String("size"), 1, signed.MaxQuantity); err != nil {
+		if x.Size, err = humanize.ParseUint(s.String("size"), 1, signed.MaxQuantity); err != nil {
 			return x, s.Usagef("--size: %v", err)
 		}
 	}
@@ -110,7 +111,7 @@ func customerAdd(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	lines := noun.Setup(a.Value, order, time.Now())
+	lines := noun.DescribeSetup(a.Value, order, time.Now())
 	if a.DryRun {
 		return command.PrintAnswer(s, a, func(p *command.Page, _ apiv1.CustomerSetup) { showSetup(p, lines) })
 	}

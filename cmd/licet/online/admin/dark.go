@@ -9,9 +9,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/cmd/licet/online/health"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func declareDarkVerb() command.Verb {
@@ -50,7 +50,7 @@ func declareDark(s *command.Session) error {
 		if a.DryRun {
 			words = "Marking site %s as down would free %s held by %s."
 		}
-		p.Line(words, command.Clean(x.Site), noun.Count(x.Seats, "seat"), noun.Count(x.Leases, "lease"))
+		p.Line(words, command.Clean(x.Site), humanize.Plural(x.Seats, "seat"), humanize.Plural(x.Leases, "lease"))
 	})
 }
 
@@ -61,7 +61,7 @@ func refuseLivingSite(s *command.Session, c *client.Client, site string) error {
 		return nil
 	}
 	here := func(x apiv1.RidingSite) bool { return x.Here }
-	for _, x := range health.AskAll(s.Ctx(), c, c.Nodes()) {
+	for _, x := range health.QueryNodes(s.Ctx(), c, c.Nodes()) {
 		v := x.Value
 		if v == nil || v.LostData || v.Site != site && v.ID != site {
 			continue

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // testTime is how long a test waits for its notification to arrive.
@@ -24,7 +25,7 @@ func noticeDeliveries(s *command.Session) error {
 	}
 	if s.IsSet("notice") {
 		var err error
-		if wanted.Notice, err = noun.Whole(s.String("notice"), 1, noun.MaxExact); err != nil {
+		if wanted.Notice, err = humanize.ParseUint(s.String("notice"), 1, humanize.MaxSafeInteger); err != nil {
 			return s.Usagef("--notice: %v", err)
 		}
 	}
@@ -38,7 +39,7 @@ func noticeDeliveries(s *command.Session) error {
 }
 
 func showDeliveries(p *command.Page, list apiv1.DeliveryList) {
-	command.List(p, noun.Deliveries, list.Deliveries)
+	command.List(p, noun.DeliveryColumns, list.Deliveries)
 }
 
 func noticeResend(s *command.Session) error {
@@ -48,7 +49,7 @@ func noticeResend(s *command.Session) error {
 		if dead {
 			break
 		}
-		id, err := noun.Whole(text, 1, noun.MaxExact)
+		id, err := humanize.ParseUint(text, 1, humanize.MaxSafeInteger)
 		if err != nil {
 			return s.Usagef("DELIVERY: %v; to resend all dead deliveries, use the word dead as the only argument", err)
 		}
@@ -126,7 +127,7 @@ func arrival(ctx context.Context, c *client.Client, notice uint64) (*client.Answ
 	a, err := c.AwaitDelivery(ctx, notice)
 	if err != nil && ctx.Err() != nil {
 		return nil, command.Failf(command.ExitUnknown,
-			"`licet settings notification deliveries --notice "+noun.Number(notice)+"` shows the result.",
+			"`licet settings notification deliveries --notice "+humanize.FormatUint(notice)+"` shows the result.",
 			"notification %d was not sent within %s", notice, testTime)
 	}
 	return a, err

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/certs"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Gossip is `licet cluster gossip-key`.
@@ -60,7 +60,7 @@ func gossipKeyShow(s *command.Session) error {
 			if !m.Answers {
 				key = "does not answer"
 			}
-			rows = append(rows, []string{m.ID, key, m.Other, noun.Number(m.Generation)})
+			rows = append(rows, []string{m.ID, key, m.Other, humanize.FormatUint(m.Generation)})
 		}
 		p.Table([]string{"NODE", "KEY", "ALSO ACCEPTS", "GENERATION"}, rows)
 		p.Line("\n%s", gossipKeysSummary(list.Members))

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/cmd/licet/online/directory"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -96,7 +97,7 @@ func groupList(s *command.Session) error {
 		}, func(l *apiv1.GroupList) string { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.GroupList) {
-		command.List(p, noun.Groups, x.Groups)
+		command.List(p, noun.GroupColumns, x.Groups)
 	})
 }
 
@@ -105,7 +106,7 @@ func groupShow(s *command.Session) error {
 		return c.Group(s.Ctx(), s.Args[0], o...)
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.Group) {
-		p.Fields(noun.Groups.Details(x)...)
+		p.Fields(noun.GroupColumns.Details(x)...)
 		var rows [][]string
 		for _, member := range noun.MembersOf(x.Members) {
 			rows = append(rows, []string{member})
@@ -128,7 +129,7 @@ func membersOf(s *command.Session) (*apiv1.GroupMembers, error) {
 		if err != nil || len(people) == 0 {
 			return nil, s.Usagef("--user: %v", cmp.Or(err, errors.New("the value is missing")))
 		}
-		if odd := accountlist.Unlikely(people); odd != "" {
+		if odd := accountlist.FindUnlikelyLogin(people); odd != "" {
 			s.Note("--user: %.80q is treated as a login, but doesn't look like one", odd)
 		}
 		m.Users = append(m.Users, people...)
@@ -189,9 +190,9 @@ func usersInFile(s *command.Session) ([]string, error) {
 		return nil, err
 	}
 	people, notes, err := accountlist.People(file, accountlist.Options{
-		Name:  s.String("name-column"),
-		Sheet: s.String("sheet"),
-		Spell: accountlist.Option.Flag,
+		Name:        s.String("name-column"),
+		Sheet:       s.String("sheet"),
+		DisplayName: accountlist.Option.Flag,
 	})
 	if err != nil {
 		return nil, command.Usagef("docs/reference/user-lists.md describes the supported list formats.",
@@ -217,15 +218,15 @@ func changeGroup(s *command.Session, send func(context.Context, *client.Client) 
 }
 
 func showGroupChange(p *command.Page, x apiv1.GroupChange) {
-	sentences := noun.GroupChanged(x)
+	sentences := noun.DescribeGroupChange(x)
 	if p.Brief && len(sentences) > 0 {
-		p.Line("%s It has %s.", command.Clean(strings.Join(sentences, " ")), noun.Count(x.Size, "member"))
+		p.Line("%s It has %s.", command.Clean(strings.Join(sentences, " ")), humanize.Plural(x.Size, "member"))
 		return
 	}
 	for _, sentence := range sentences {
 		p.Line("%s", command.Clean(sentence))
 	}
-	p.Line("Group %s has %s.", command.Clean(x.Name), noun.Count(x.Size, "member"))
+	p.Line("Group %s has %s.", command.Clean(x.Name), humanize.Plural(x.Size, "member"))
 }
 
 func groupCreate(s *command.Session) (err error) {
@@ -293,7 +294,7 @@ func groupImport(s *command.Session) error {
 	// The groups are set one after the other, so a node's refusal would come halfway.
 	for _, name := range slices.Sorted(maps.Keys(file.Groups)) {
 		for _, user := range file.Groups[name].Users {
-			if _, err := accountlist.Entry(user); err != nil {
+			if _, err := accountlist.ParseEntry(user); err != nil {
 				return s.Usagef("%s: group %s: %v", s.Args[0], name, err)
 			}
 		}
@@ -351,6 +352,6 @@ func groupDelete(s *command.Session) error {
 		return c.DeleteGroup(ctx, s.Args[0])
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.GroupChange) {
-		p.Line("Group %s was deleted; it had %s.", command.Clean(x.Name), noun.Count(x.RemovedTotal, "member"))
+		p.Line("Group %s was deleted; it had %s.", command.Clean(x.Name), humanize.Plural(x.RemovedTotal, "member"))
 	})
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Keys is `licet cluster keys`.
@@ -48,7 +48,7 @@ func showKeys(s *command.Session) error {
 			signs = "license keys, formerly"
 		}
 		for _, key := range k.VendorKeys {
-			rows = append(rows, []string{key.ID, noun.Joined(" of ", "contracts", key.Vendor), command.PemLine(key.Pem)})
+			rows = append(rows, []string{key.ID, humanize.JoinNonEmpty(" of ", "contracts", key.Vendor), command.PemLine(key.Pem)})
 		}
 		p.Table([]string{"ID", "SIGNS", "PUBLIC KEY"}, rows)
 		if len(k.SigningKeys) > 0 {

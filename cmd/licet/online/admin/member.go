@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/datadir"
 	"github.com/licet/licet/cmd/licet/online/health"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Cluster is `licet cluster`.
@@ -118,7 +119,7 @@ func clusterJoinToken(s *command.Session) error {
 		return err
 	}
 	return s.PrintOwn(map[string]any{"node": id, "expires": a.Value.Expires, "file": file}, func(p *command.Page) {
-		p.Line("The token in %s lets %s join until %s.", file, id, noun.When(a.Value.Expires))
+		p.Line("The token in %s lets %s join until %s.", file, id, humanize.FormatTime(a.Value.Expires))
 	})
 }
 

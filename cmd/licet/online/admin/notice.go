@@ -6,7 +6,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Notice is `licet settings notification`.
@@ -45,7 +45,7 @@ func noticeList(s *command.Session) error {
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.NoticeList) {
 		var rows [][]string
 		for _, n := range list.Notices {
-			rows = append(rows, []string{noun.Number(n.ID), noun.When(n.Time), n.Kind, n.Contract, n.Address, n.Subject})
+			rows = append(rows, []string{humanize.FormatUint(n.ID), humanize.FormatTime(n.Time), n.Kind, n.Contract, n.Address, n.Subject})
 		}
 		p.Table([]string{"NOTICE|NOTIFICATION", "TIME", "KIND", "CONTRACT", "MAILED TO", "SUBJECT"}, rows)
 	})

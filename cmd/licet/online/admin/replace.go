@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/cmd/licet/online/health"
+	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/system/pace"
 )
 
@@ -111,7 +111,7 @@ func (r *replacement) members(ctx context.Context) (list apiv1.MemberList, err e
 		return list, err
 	}
 	// Not ctx: a node that is not ready may have used it up.
-	nodes := health.AskAll(r.Ctx(), r.client, r.EachNode(r.client))
+	nodes := health.QueryNodes(r.Ctx(), r.client, r.EachNode(r.client))
 	if lost := health.QuorumLost(nodes); lost != nil {
 		return list, &command.Failure{
 			Exit: command.ExitUnreachable, Code: string(apiv1.CodeNoLeader), Detail: lost.NotReady,

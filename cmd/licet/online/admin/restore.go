@@ -16,7 +16,7 @@ import (
 	"github.com/licet/licet/cmd/licet/recovery"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/backup"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Restore is `licet cluster restore`.
@@ -88,7 +88,7 @@ func restore(s *command.Session) error {
 		"and restart provisioning at your identity provider or repeat your last sync")
 	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.Restored) {
 		p.Line("Cluster %s was restored from the backup that node %s wrote at %s.", command.Clean(into),
-			command.Clean(r.Node), noun.When(r.Created))
+			command.Clean(r.Node), humanize.FormatTime(r.Created))
 		p.Line("The cluster continues at index %d with digest %s.", r.NowIndex, r.NowDigest)
 	})
 }

@@ -68,7 +68,7 @@ func settingsSet(s *command.Session) error {
 		if field == nil {
 			return s.Usagef("there is no setting %.60q; the settings are %s", name, strings.Join(settingsNames(), ", "))
 		}
-		if !field.In(&wanted).IsNil() {
+		if !field.ValueIn(&wanted).IsNil() {
 			return s.Usagef("%s is given twice", name)
 		}
 		parsed, err := field.Parse(name, value)
@@ -102,7 +102,7 @@ func showSettings(p *command.Page, x apiv1.Settings) {
 	}
 	var rows [][]string
 	for _, field := range noun.SettingsChangeFields {
-		rows = append(rows, []string{field.Name, noun.Text(field.Get(&x))})
+		rows = append(rows, []string{field.Name, noun.FormatValue(field.Get(&x))})
 	}
 	p.Table([]string{"SETTING", "VALUE"}, rows)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func signingKeyCommand() *cli.Command {
@@ -48,7 +48,7 @@ func signingKeyShow(s *command.Session) error {
 		}
 		missing := false
 		for _, m := range list.Members {
-			can := noun.YesNo(m.Current)
+			can := humanize.YesNo(m.Current)
 			if !m.Answers {
 				can = "does not answer"
 			}

@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Token is `licet token`.
@@ -212,7 +213,7 @@ func wantedToken(s *command.Session) (wanted apiv1.TokenCreation, err error) {
 // resolveInstance replaces a name in --instance by its serial number.
 func resolveInstance(s *command.Session) error {
 	name := s.String("instance")
-	isName := signed.CheckName("", name) == nil && !noun.IsDigits(name)
+	isName := signed.CheckName("", name) == nil && !humanize.IsDigits(name)
 	if !isName {
 		return nil
 	}
@@ -220,7 +221,7 @@ func resolveInstance(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return s.Set("instance", noun.Number(serial))
+	return s.Set("instance", humanize.FormatUint(serial))
 }
 
 // checkPerson rejects an empty --person, which would create a secret, and flags that need one.
@@ -290,7 +291,7 @@ func tokenList(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.TokenList) {
-		command.List(p, noun.Tokens, list.Tokens)
+		command.List(p, noun.TokenColumns, list.Tokens)
 	})
 }
 
@@ -321,7 +322,7 @@ func tokenSelf(s *command.Session) error {
 		return c.Principal(s.Ctx(), o...)
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.Principal) {
-		scope := noun.Scope(apiv1.Token{
+		scope := noun.TokenScope(apiv1.Token{
 			Site:     x.Site,
 			Instance: x.Instance,
 			Pools:    x.Pools,
@@ -362,10 +363,10 @@ func tokenNumber(s *command.Session) (uint64, error) {
 		return 0, s.Usagef("TOKEN must be the name or number of a token, not the token itself. " +
 			"Other users of this machine may have seen the token now, so revoke it")
 	}
-	if !noun.IsDigits(s.Args[0]) && signed.CheckName("", s.Args[0]) == nil {
+	if !humanize.IsDigits(s.Args[0]) && signed.CheckName("", s.Args[0]) == nil {
 		return tokenNamed(s, s.Args[0])
 	}
-	n, err := noun.Whole(s.Args[0], 1, noun.MaxExact)
+	n, err := humanize.ParseUint(s.Args[0], 1, humanize.MaxSafeInteger)
 	if err != nil {
 		return 0, s.Usagef("TOKEN: %v", err)
 	}
@@ -382,7 +383,7 @@ func tokenNamed(s *command.Session, name string) (uint64, error) {
 	for _, x := range all.Value.Tokens {
 		if x.Name == name {
 			id = x.ID
-			numbers = append(numbers, noun.Number(x.ID))
+			numbers = append(numbers, humanize.FormatUint(x.ID))
 		}
 	}
 	const next = "`licet token list` shows the tokens with their names and numbers."
@@ -394,14 +395,14 @@ func tokenNamed(s *command.Session, name string) (uint64, error) {
 		return id, nil
 	}
 	return 0, command.Usagef(next,
-		"%s: the tokens %s are all named %s; use one of these numbers instead", s.Name(), noun.Some(numbers), name)
+		"%s: the tokens %s are all named %s; use one of these numbers instead", s.Name(), humanize.AbbreviateList(numbers), name)
 }
 
-func showToken(p *command.Page, x apiv1.Token) { p.Fields(noun.Tokens.Details(x)...) }
+func showToken(p *command.Page, x apiv1.Token) { p.Fields(noun.TokenColumns.Details(x)...) }
 
 func showNewToken(p *command.Page, x apiv1.Token) {
 	if p.Brief {
-		p.Done("create", "token %s (number %d) with the role %s", x.Name, x.ID, noun.Joined(", for ", string(x.Role), noun.Scope(x)))
+		p.Done("create", "token %s (number %d) with the role %s", x.Name, x.ID, humanize.JoinNonEmpty(", for ", string(x.Role), noun.TokenScope(x)))
 	} else {
 		showToken(p, x)
 	}
@@ -415,7 +416,7 @@ func tokenUpdate(s *command.Session) error {
 	var limits apiv1.TokenLimits
 	for flag, limit := range map[string]**uint64{"max-leases": &limits.MaxLeases, "max-tickets": &limits.MaxTickets} {
 		if s.IsSet(flag) {
-			n, err := noun.Whole(s.String(flag), 0, tokens.MaxTokenLimit)
+			n, err := humanize.ParseUint(s.String(flag), 0, tokens.MaxTokenLimit)
 			if err != nil {
 				return s.Usagef("--%s: %v", flag, err)
 			}
@@ -458,7 +459,7 @@ func showMade(s *command.Session, p *command.Page, x apiv1.Token) {
 			made.ID, command.Clean(made.Name), command.Clean(made.Role))
 	}
 	var all apiv1.AuditList
-	actor := "token-" + noun.Number(x.ID)
+	actor := "token-" + humanize.FormatUint(x.ID)
 	for _, kind := range []string{
 		"create_token", "put_webhook", "create_instance", "put_pool", "put_pools", "put_share", "note_access",
 	} {
@@ -520,6 +521,6 @@ func readTokenLimits(s *command.Session, wanted *apiv1.TokenCreation) error {
 
 func noteEarlierEnd(s *command.Session, wanted, given *time.Time) {
 	if given != nil && (wanted == nil || wanted.Sub(*given) > time.Second) {
-		s.Note("the token expires at %s, because it can't outlive the token that created it", noun.When(*given))
+		s.Note("the token expires at %s, because it can't outlive the token that created it", humanize.FormatTime(*given))
 	}
 }

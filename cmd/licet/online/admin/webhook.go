@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Webhook is `licet settings webhook`.
@@ -152,7 +153,7 @@ func webhookDelete(s *command.Session) error {
 }
 
 func showWebhook(p *command.Page, w apiv1.Webhook) {
-	p.Fields("webhook", w.Name, "url", w.URL, "kinds", kindsText(w.Kinds), "changed", noun.When(w.Changed))
+	p.Fields("webhook", w.Name, "url", w.URL, "kinds", kindsText(w.Kinds), "changed", humanize.FormatTime(w.Changed))
 }
 
 func kindsText(kinds []string) string {
@@ -171,7 +172,7 @@ func webhookList(s *command.Session) error {
 		for _, w := range list.Webhooks {
 			ended := "-"
 			if w.Ended != nil {
-				ended = noun.When(*w.Ended)
+				ended = humanize.FormatTime(*w.Ended)
 			}
 			rows = append(rows, []string{w.Name, w.URL, kindsText(w.Kinds), ended})
 		}

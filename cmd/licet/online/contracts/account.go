@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -260,7 +261,7 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 		return err
 	}
 	fields := func(x apiv1.Account) any {
-		return map[string]string{"name": x.Name, "area": x.Area, "state": noun.AccountState(x).Code, "exempt": noun.Exemption(x)}
+		return map[string]string{"name": x.Name, "area": x.Area, "state": noun.AccountState(x).Code, "exempt": noun.DormancyExemption(x)}
 	}
 	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.AccountChanged) {
 		p.Updated("user "+before.Name, noun.Changes(fields(before), fields(x.Account)))
@@ -287,22 +288,22 @@ func showAccount(p *command.Page, a apiv1.Account, deleted bool) {
 		state = "deleted"
 	}
 	fields := []string{
-		"instance", noun.Number(a.Serial),
+		"instance", humanize.FormatUint(a.Serial),
 		"account", a.Name,
 		"area", a.Area,
 		"state", state,
-		"created", noun.When(a.Created),
-		"changed", noun.When(a.Changed),
+		"created", humanize.FormatTime(a.Created),
+		"changed", humanize.FormatTime(a.Changed),
 	}
 	if a.Exempt {
-		fields = append(fields, "never dormant", noun.Exemption(a))
+		fields = append(fields, "never dormant", noun.DormancyExemption(a))
 	}
 	if a.Login != nil {
 		may := "allowed"
 		if !a.Login.Allowed {
 			may = p.Word("refused|denied") + " (" + a.Login.Reason + ")"
 		}
-		fields = append(fields, "login", may, "last login", noun.Text(noun.LastLogin(a)))
+		fields = append(fields, "login", may, "last login", noun.FormatValue(noun.LastLogin(a)))
 	}
 	p.Fields(fields...)
 }
@@ -311,7 +312,7 @@ func showTotals(p *command.Page, areas map[string]apiv1.AreaTotals) {
 	var rows [][]string
 	for _, name := range slices.Sorted(maps.Keys(areas)) {
 		x := areas[name]
-		rows = append(rows, []string{name, noun.Number(x.Maximum), noun.Number(x.Active), noun.Number(x.Blocked)})
+		rows = append(rows, []string{name, humanize.FormatUint(x.Maximum), humanize.FormatUint(x.Active), humanize.FormatUint(x.Blocked)})
 	}
 	p.Table([]string{"AREA", "MAXIMUM", "ACTIVE", "BLOCKED"}, rows)
 }
@@ -345,7 +346,7 @@ func printAccounts(s *command.Session, serial uint64, only ...client.ReadOption)
 		for n := range list.Accounts {
 			nameProvider(p, &list.Accounts[n])
 		}
-		command.List(p, noun.Accounts, list.Accounts)
+		command.List(p, noun.AccountColumns, list.Accounts)
 	})
 }
 

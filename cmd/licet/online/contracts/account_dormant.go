@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // accountDormant is `licet account dormant`.
@@ -97,7 +98,7 @@ func dormantRule(s *command.Session) error {
 		return c.SetDormancyRule(ctx, serial, days)
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.DormantAccounts) {
-		p.Line("Instance %d blocks users after %s without a login.", serial, noun.Count(days, "day"))
+		p.Line("Instance %d blocks users after %s without a login.", serial, humanize.Plural(days, "day"))
 		showDormant(p, x)
 	})
 }
@@ -139,7 +140,7 @@ func dormantExempt(s *command.Session) error {
 }
 
 func showDormant(p *command.Page, x apiv1.DormantAccounts) {
-	p.Fields("blocked as dormant", noun.Number(x.Total))
+	p.Fields("blocked as dormant", humanize.FormatUint(x.Total))
 	if warning := noun.DormancyWarning(x); warning != "" {
 		p.Line("\nWarning: %s", warning)
 	}

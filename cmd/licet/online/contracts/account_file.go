@@ -61,8 +61,8 @@ func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.
 	}
 	list, err := accountlist.ReadAny(file, accountlist.Options{
 		Area: area, Name: s.String("name-column"), ID: s.String("id-column"), State: s.String("state-column"), Sheet: s.String("sheet"),
-		Areas: func() ([]string, error) { return areasOf(s, serial) },
-		Spell: accountlist.Option.Flag,
+		Areas:       func() ([]string, error) { return areasOf(s, serial) },
+		DisplayName: accountlist.Option.Flag,
 	})
 	var faults accountlist.Faults
 	if errors.As(err, &faults) {
@@ -179,7 +179,7 @@ func withRows(err error, list []accountlist.Account) error {
 
 // wrongWith says why an account of the list can't be created.
 func wrongWith(row apiv1.RejectedRow, list []accountlist.Account) string {
-	a, found := accountlist.InLine(list, int(row.Line))
+	a, found := accountlist.FindByLine(list, int(row.Line))
 	if !found {
 		return string(row.Code)
 	}

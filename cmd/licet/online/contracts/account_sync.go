@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/cmd/licet/online/directory"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/accountlist"
 )
 
@@ -51,7 +52,7 @@ func accountSync(s *command.Session) error {
 	}
 	missing := uint64(0)
 	if s.IsSet("block-missing") {
-		if missing, err = noun.Whole(s.String("block-missing"), 1, signed.MaxQuantity); err != nil {
+		if missing, err = humanize.ParseUint(s.String("block-missing"), 1, signed.MaxQuantity); err != nil {
 			return s.Usagef("--block-missing: %v", err)
 		}
 	}
@@ -242,7 +243,7 @@ func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced, dryRu
 		fields = append(fields, result, fmt.Sprint(counts[result]))
 	}
 	if x.MissingTotal > 0 {
-		fields = append(fields, "blocked, not listed", noun.Number(x.MissingTotal))
+		fields = append(fields, "blocked, not listed", humanize.FormatUint(x.MissingTotal))
 	}
 	for _, name := range x.Missing {
 		rows = append(rows, []string{name, "", "not_listed"})

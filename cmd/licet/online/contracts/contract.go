@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/signing"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Contract is `licet contract`.
@@ -99,7 +100,7 @@ func showShortfalls(s *command.Session, p *command.Page, id string) {
 	}
 	for _, c := range all.Value.Contracts {
 		for _, x := range c.Shortfalls {
-			if w := noun.Shortfall(c, x); c.ID == id && x.Pool != "" && !noun.AsSold(x) {
+			if w := noun.ShortfallWarning(c, x); c.ID == id && x.Pool != "" && !noun.IsDeliberateShortfall(x) {
 				p.Line("Warning: %s. %s", w.What, w.Next)
 			}
 		}
@@ -107,8 +108,8 @@ func showShortfalls(s *command.Session, p *command.Page, id string) {
 }
 
 func confirmContract(p *command.Page, c apiv1.Contract) {
-	p.Done("load", "contract %s. Revision %d grants %s until %s", c.ID, c.Revision, noun.Some(noun.Grants(c)),
-		noun.LastDay(c.Expiry))
+	p.Done("load", "contract %s. Revision %d grants %s until %s", c.ID, c.Revision, humanize.AbbreviateList(noun.DescribeGrants(c)),
+		humanize.LastDay(c.Expiry))
 	for _, line := range contractNotes(c) {
 		p.Line("%s", line)
 	}
@@ -116,7 +117,7 @@ func confirmContract(p *command.Page, c apiv1.Contract) {
 }
 
 func contractNotes(c apiv1.Contract) []string {
-	return slices.Concat(noun.ContractTerms(c), noun.Dropped(c), noun.Losses(c.Losses), noun.UsersToRemove(c))
+	return slices.Concat(noun.ContractTerms(c), noun.ReplacedRevisionNotes(c), noun.DescribeLosses(c.Losses), noun.UsersToRemove(c))
 }
 
 // showSharedUsers prints only on a terminal, because scripts parse what goes into a pipe.
@@ -124,7 +125,7 @@ func showSharedUsers(p *command.Page, c apiv1.Contract) {
 	if !p.Brief {
 		return
 	}
-	for _, line := range noun.SharedUsers(c) {
+	for _, line := range noun.SharedUserNotes(c) {
 		p.Line("%s", line)
 	}
 }
@@ -154,20 +155,20 @@ func contractList(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.ContractList) {
-		command.List(p, noun.Contracts, list.Contracts)
+		command.List(p, noun.ContractColumns, list.Contracts)
 	})
 }
 
 func showContract(p *command.Page, c apiv1.Contract) {
-	p.Fields(noun.Contracts.Details(c)...)
+	p.Fields(noun.ContractColumns.Details(c)...)
 	if len(c.Areas) > 0 {
 		p.Line("")
-		command.List(p, noun.ContractAreas, noun.ContractAreasOf(c, nil))
+		command.List(p, noun.ContractAreaColumns, noun.ContractAreasOf(c, nil))
 	}
 	products := noun.ContractProductsOf(c)
 	if len(products) > 0 {
 		p.Line("")
-		command.List(p, noun.ContractProducts, products)
+		command.List(p, noun.ContractProductColumns, products)
 	}
 	for _, line := range contractNotes(c) {
 		p.Line("%s", line)
@@ -198,7 +199,7 @@ func contractUsage(s *command.Session) error {
 		return err
 	}
 	if s.IsSet("out") {
-		if err := s.Save(s.String("out"), noun.SignedUsage(a.Value), command.PublicMode); err != nil {
+		if err := s.Save(s.String("out"), noun.SignedUsageFile(a.Value), command.PublicMode); err != nil {
 			return err
 		}
 	}

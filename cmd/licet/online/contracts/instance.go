@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Instance is `licet instance`.
@@ -124,7 +125,7 @@ func quantitiesOf(s *command.Session, flag string) (apiv1.Quantities, error) {
 		if err := signed.CheckName(what, area); err != nil {
 			return nil, s.Usagef("--%s: %v", flag, err)
 		}
-		n, err := noun.Whole(count, 0, signed.MaxQuantity)
+		n, err := humanize.ParseUint(count, 0, signed.MaxQuantity)
 		if err != nil {
 			return nil, s.Usagef("--%s: %s: %v", flag, area, err)
 		}
@@ -221,7 +222,7 @@ func showExcess(p *command.Page, x apiv1.Instance) {
 	for _, area := range noun.AreasOf(x) {
 		if area.MustRemove > 0 {
 			p.Line("Warning: area %s has %s too many.", command.Clean(area.Name),
-				noun.Count(area.MustRemove, "active user"))
+				humanize.Plural(area.MustRemove, "active user"))
 		}
 	}
 }
@@ -298,7 +299,7 @@ func instanceList(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.InstanceList) {
-		command.List(p, noun.Instances, list.Instances)
+		command.List(p, noun.InstanceColumns, list.Instances)
 	})
 }
 
@@ -367,13 +368,13 @@ func activate(s *command.Session) error {
 }
 
 func showInstance(p *command.Page, x apiv1.Instance) {
-	fields := noun.Instances.Details(x)
+	fields := noun.InstanceColumns.Details(x)
 	if x.DormantDays != 0 {
-		fields = append(fields, "dormant after", noun.Count(x.DormantDays, "day"))
+		fields = append(fields, "dormant after", humanize.Plural(x.DormantDays, "day"))
 	}
 	p.Fields(fields...)
 	p.Line("")
-	command.List(p, noun.InstanceAreas, noun.AreasOf(x))
+	command.List(p, noun.InstanceAreaColumns, noun.AreasOf(x))
 	for _, area := range noun.AreasOf(x) {
 		if p.Brief && area.Limit != nil {
 			p.Line("In area %s, the contracts leave this instance only %d of the %d licenses that are allocated to it.",
@@ -382,7 +383,7 @@ func showInstance(p *command.Page, x apiv1.Instance) {
 	}
 	if len(x.Senders) > 0 && (p.Brief || x.SendersDisagree) {
 		p.Line("")
-		command.List(p, noun.Senders, x.Senders)
+		command.List(p, noun.SenderColumns, x.Senders)
 	}
 	for _, line := range noun.InstanceWarnings(x) {
 		p.Line("%s", line)

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const listInstances = "`licet instance list` shows the instances with their names and serial numbers."
@@ -21,8 +21,8 @@ func serialOf(s *command.Session) (uint64, error) { return SerialOf(s, s.Args[0]
 
 // SerialOf finds the instance that a name or a serial number stands for.
 func SerialOf(s *command.Session, typed string) (uint64, error) {
-	if noun.IsDigits(noun.Ungrouped(typed)) || signed.CheckName("", typed) != nil {
-		n, err := noun.Whole(typed, 1, noun.MaxExact)
+	if humanize.IsDigits(humanize.StripSeparators(typed)) || signed.CheckName("", typed) != nil {
+		n, err := humanize.ParseUint(typed, 1, humanize.MaxSafeInteger)
 		if err != nil {
 			return 0, command.Usagef(listInstances, "%s: INSTANCE: %.40q is neither a name nor a serial number", s.Name(), typed)
 		}
@@ -54,7 +54,7 @@ func serialByName(s *command.Session, all []apiv1.Instance, name string) (uint64
 		choices = append(choices, fmt.Sprintf("%d (%s of contract %s)", x.Serial, x.Name, x.Contract))
 	}
 	return 0, s.Usagef("%d instances are named %s; use one of the serial numbers %s", len(named), name,
-		noun.Some(choices))
+		humanize.AbbreviateList(choices))
 }
 
 func allInstances(s *command.Session, contract string) (*client.Answer[apiv1.InstanceList], error) {
@@ -75,7 +75,7 @@ func readInstance(s *command.Session, serial uint64) (*client.Answer[apiv1.Insta
 func onlyArea[V any](s *command.Session, flag string, areas map[string]V) (string, error) {
 	names := slices.Sorted(maps.Keys(areas))
 	if len(names) != 1 {
-		return "", s.Usagef("%s must name an area; available areas: %s", flag, cmp.Or(noun.Some(names), "none"))
+		return "", s.Usagef("%s must name an area; available areas: %s", flag, cmp.Or(humanize.AbbreviateList(names), "none"))
 	}
 	return names[0], nil
 }
@@ -91,10 +91,10 @@ func onlyAreaOfInstance(s *command.Session, flag string, serial uint64) (string,
 // allocationOf reads --allocate. area finds the area for a bare number.
 func allocationOf(s *command.Session, area func() (string, error)) (apiv1.Quantities, error) {
 	typed := s.StringSlice("allocate")
-	if len(typed) != 1 || !noun.IsDigits(noun.Ungrouped(typed[0])) {
+	if len(typed) != 1 || !humanize.IsDigits(humanize.StripSeparators(typed[0])) {
 		return quantitiesOf(s, "allocate")
 	}
-	n, err := noun.Whole(typed[0], 0, signed.MaxQuantity)
+	n, err := humanize.ParseUint(typed[0], 0, signed.MaxQuantity)
 	if err != nil {
 		return nil, s.Usagef("--allocate: %v", err)
 	}

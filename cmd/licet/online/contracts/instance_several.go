@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // dividedInstances reads the arguments NAME=NUMBER, which divide a contract's only area among instances.
@@ -25,7 +26,7 @@ func dividedInstances(s *command.Session) (list []apiv1.InstanceCreation, err er
 	}
 	for _, word := range s.Args[1:] {
 		name, typed, _ := strings.Cut(word, "=")
-		n, notWhole := noun.Whole(typed, 0, signed.MaxQuantity)
+		n, notWhole := humanize.ParseUint(typed, 0, signed.MaxQuantity)
 		if err := cmp.Or(signed.CheckName("NAME", name), notWhole); err != nil {
 			return nil, s.Usagef("%.80q is not of the form NAME=NUMBER: %v", word, err)
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/directory"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -68,7 +68,7 @@ func askDirectory(s *command.Session, serial uint64) (list []apiv1.StagedAccount
 	}
 	if l.disabled > 0 && !s.IsSet("block-missing") {
 		s.Note("%s in the directory. Disabled accounts get no seat; use --block-missing N to also block those that "+
-			"already have one", noun.Count(l.disabled, "disabled account"))
+			"already have one", humanize.Plural(l.disabled, "disabled account"))
 	}
 	if len(l.accounts)+len(l.emptied) == 0 {
 		return nil, nil, d.Nobody()

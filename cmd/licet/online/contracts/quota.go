@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func quotaGroup() *cli.Command {
@@ -115,7 +116,7 @@ func showShares(p *command.Page, list ...apiv1.Share) {
 	var rows [][]string
 	for _, x := range list {
 		for _, line := range x.Lines {
-			rows = append(rows, []string{x.Site, line.Of, line.Name, noun.Number(line.Share), noun.Number(line.Taken)})
+			rows = append(rows, []string{x.Site, line.Of, line.Name, humanize.FormatUint(line.Share), humanize.FormatUint(line.Taken)})
 		}
 	}
 	p.Table([]string{"SITE", "OF", "NAME", "SHARE|QUOTA", "TAKEN"}, rows)

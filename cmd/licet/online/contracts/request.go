@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func requestGroup() *cli.Command {
@@ -76,7 +77,7 @@ func requestOpen(s *command.Session) error {
 	case err != nil:
 		return s.Usagef("%v", err)
 	}
-	seats, err := noun.Whole(s.String("seats"), 1, signed.MaxQuantity)
+	seats, err := humanize.ParseUint(s.String("seats"), 1, signed.MaxQuantity)
 	if err != nil {
 		return s.Usagef("--seats: %v", err)
 	}
@@ -101,7 +102,7 @@ func requestOpen(s *command.Session) error {
 
 // requestID reads the number of a request.
 func requestID(s *command.Session) (uint64, error) {
-	n, err := noun.Whole(s.Args[0], 1, noun.MaxExact)
+	n, err := humanize.ParseUint(s.Args[0], 1, humanize.MaxSafeInteger)
 	if err != nil {
 		return 0, s.Usagef("REQUEST: %v", err)
 	}
@@ -138,9 +139,9 @@ func printRequest(s *command.Session, a *client.Answer[apiv1.LicenseRequest], er
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.LicenseRequest) {
 		if p.Brief && s.Command.Name != "show" {
-			p.Done(s.Command.Name, "request %d for %s", r.ID, noun.Wish(r))
+			p.Done(s.Command.Name, "request %d for %s", r.ID, noun.DescribeRequest(r))
 		} else {
-			p.Fields(noun.Requests.Details(r)...)
+			p.Fields(noun.RequestColumns.Details(r)...)
 		}
 	})
 }
@@ -158,6 +159,6 @@ func requestList(s *command.Session) error {
 		}, func(l *apiv1.LicenseRequestList) uint64 { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.LicenseRequestList) {
-		command.List(p, noun.Requests, list.Requests)
+		command.List(p, noun.RequestColumns, list.Requests)
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func vendorKeyGroup() *cli.Command {
@@ -62,7 +63,7 @@ func vendorKeyApply(s *command.Session) error {
 		if k := changed.Revoked; k != nil {
 			p.Line("The cluster rejects new contracts signed with key %s.", k.ID)
 		}
-		for _, line := range noun.DroppedWithKey(changed) {
+		for _, line := range noun.RevokedRevisionNotes(changed) {
 			p.Line("%s", line)
 		}
 	})
@@ -87,14 +88,14 @@ func vendorKeyList(s *command.Session) error {
 				state = active + ", with limits"
 			}
 			if k.Added != nil {
-				since = noun.When(*k.Added)
+				since = humanize.FormatTime(*k.Added)
 				by = k.AddedBy
 				with = k.AddedWith
 			}
 			if k.Revoked != nil {
-				state, since, by, with = "revoked", noun.When(*k.Revoked), k.RevokedBy, k.RevokedWith
+				state, since, by, with = "revoked", humanize.FormatTime(*k.Revoked), k.RevokedBy, k.RevokedWith
 			}
-			rank := noun.Joined(" of ", strconv.Itoa(ranks[k.Vendor]), k.Vendor)
+			rank := humanize.JoinNonEmpty(" of ", strconv.Itoa(ranks[k.Vendor]), k.Vendor)
 			rows = append(rows, []string{rank, k.ID, k.Name, state, since, by, with, command.PemLine(k.Pem)})
 		}
 		p.Table([]string{"RANK", "ID", "NAME", "STATE", "SINCE", "BY", "SIGNED WITH", "PUBLIC KEY"}, rows)

@@ -93,7 +93,7 @@ func changeVendor(s *command.Session, send func(context.Context, *client.Client)
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Vendor) { p.Line("%s", command.Clean(noun.VendorChange(x))) })
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Vendor) { p.Line("%s", command.Clean(noun.DescribeVendorChange(x))) })
 }
 
 func vendorsList(s *command.Session) error {
@@ -101,6 +101,6 @@ func vendorsList(s *command.Session) error {
 		return c.Vendors(s.Ctx(), o...)
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.VendorList) {
-		command.List(p, noun.Vendors, list.Vendors)
+		command.List(p, noun.VendorColumns, list.Vendors)
 	})
 }

@@ -64,7 +64,7 @@ func nameOf(entry *ldap.Entry, attribute string) (string, error) {
 
 // furtherAttributes are asked for besides the name: the kind of entry, the permanent ids of RFC 4530
 // and of Active Directory, and the marks of leavers. Directories ignore those that they don't know.
-var furtherAttributes = append([]string{"objectClass", "entryUUID", "objectGUID"}, accountlist.Marks...)
+var furtherAttributes = append([]string{"objectClass", "entryUUID", "objectGUID"}, accountlist.LeaverAttributes...)
 
 func isFurther(a *ldap.EntryAttribute) bool {
 	return slices.ContainsFunc(furtherAttributes, func(name string) bool { return strings.EqualFold(name, a.Name) })
@@ -73,7 +73,7 @@ func isFurther(a *ldap.EntryAttribute) bool {
 // isEnabled reports that an entry has no mark of a leaver. A filter for that can't be the default: it
 // matches nothing in directories that don't know the attributes.
 func isEnabled(entry *ldap.Entry) bool {
-	return !slices.ContainsFunc(accountlist.Marks, func(mark string) bool {
+	return !slices.ContainsFunc(accountlist.LeaverAttributes, func(mark string) bool {
 		value := entry.GetEqualFoldAttributeValue(mark)
 		return value != "" && accountlist.HasLeft(mark, value, time.Now())
 	})
@@ -82,7 +82,7 @@ func isEnabled(entry *ldap.Entry) bool {
 // permanentID is an entry's id as the directory's own exports write it; empty if it has none.
 func permanentID(entry *ldap.Entry) string {
 	if g := entry.GetEqualFoldRawAttributeValue("objectGUID"); len(g) == 16 {
-		return accountlist.GUID([16]byte(g))
+		return accountlist.FormatGUID([16]byte(g))
 	}
 	return entry.GetEqualFoldAttributeValue("entryUUID")
 }

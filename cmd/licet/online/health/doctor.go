@@ -9,8 +9,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Doctor is `licet doctor`.
@@ -129,8 +129,8 @@ func (d *doctor) show(p *command.Page) {
 			p.Line("      next: %s", command.Clean(finding.Next))
 		}
 	}
-	p.Line("\n%s: %d ok, %s, %d failed", noun.Count(len(d.Findings), "check"),
-		d.Count(health.Passed), noun.Count(d.Count(health.Warning), "warning"), d.Count(health.Failed))
+	p.Line("\n%s: %d ok, %s, %d failed", humanize.Plural(len(d.Findings), "check"),
+		d.Count(health.Passed), humanize.Plural(d.Count(health.Warning), "warning"), d.Count(health.Failed))
 }
 
 // checkEndpoints checks the cluster at the endpoints, including the members that are not among them.

@@ -78,7 +78,7 @@ func (d *doctor) checkHTTPCertificate(c config.HTTP) {
 	case left <= 0:
 		d.Fail("certificates", "Issue a new certificate for the API.",
 			"%s %s", c.Cert, health.FormatExpiry(expiry))
-	case left < noun.CertificateSoon:
+	case left < noun.CertificateWarningPeriod:
 		d.Warn("certificates", "Issue a new certificate for the API.",
 			"%s %s", c.Cert, health.FormatExpiry(expiry))
 	default:
@@ -93,12 +93,12 @@ func (d *doctor) checkCertificate(c config.Config, certificates *transport.Certi
 	case name != c.Node.ID:
 		d.Fail("certificates", "Correct tls.cert or node.id.",
 			"%s is the certificate of node %s, not of %s", c.TLS.Cert, name, c.Node.ID)
-	case c.TLS.CaKey != "" && time.Until(expiry) < noun.CertificateSoon:
+	case c.TLS.CaKey != "" && time.Until(expiry) < noun.CertificateWarningPeriod:
 		d.Warn("certificates", "Switch to a new CA, as described in docs/tls.md.",
 			"the CA certificate in %s %s", c.TLS.CA, health.FormatExpiry(expiry))
 	case c.TLS.CaKey != "":
 		d.OK("certificates", "the node issues its own certificate with %s, and renews it every day", c.TLS.CaKey)
-	case time.Until(expiry) < noun.CertificateSoon:
+	case time.Until(expiry) < noun.CertificateWarningPeriod:
 		d.Warn("certificates", "Issue a new certificate and replace the file.",
 			"%s, or a CA certificate in its chain, %s", c.TLS.Cert, health.FormatExpiry(expiry))
 	default:

@@ -17,8 +17,8 @@ import (
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/transport"
 )
 
@@ -53,7 +53,7 @@ func (d *doctor) surveyNodes(c config.Config, certificates *transport.Certificat
 
 // apiAddress returns where this machine reaches a node's API. A container may advertise a port that its host publishes
 // on the loopback address. Other containers reach it under its name instead, at the port that they all listen on.
-func apiAddress(node cluster.Surveyed, listen config.HostPort) string {
+func apiAddress(node cluster.SurveyResult, listen config.HostPort) string {
 	advertised, err := url.Parse(node.HTTP)
 	host := config.HostPort(node.Address).Host()
 	if err != nil || !health.IsLoopback(advertised.Hostname()) ||
@@ -64,14 +64,14 @@ func apiAddress(node cluster.Surveyed, listen config.HostPort) string {
 }
 
 // noneHasCluster reports whether neither the data directory nor any of the nodes belongs to a cluster.
-func noneHasCluster(dir string, nodes []cluster.Surveyed) bool {
+func noneHasCluster(dir string, nodes []cluster.SurveyResult) bool {
 	owner, err := cluster.DirectoryOf(dir)
 	return err == nil && owner.Cluster == "" &&
-		!slices.ContainsFunc(nodes, func(s cluster.Surveyed) bool { return s.Formed })
+		!slices.ContainsFunc(nodes, func(s cluster.SurveyResult) bool { return s.Formed })
 }
 
 // checkPeer checks that another node responds, and compares its clock with this machine's.
-func (d *doctor) checkPeer(c config.Config, peer cluster.Surveyed) {
+func (d *doctor) checkPeer(c config.Config, peer cluster.SurveyResult) {
 	limit := c.Limits.MaxClockSkew
 	switch skew := peer.ClockDifference.Abs(); {
 	case peer.Err != nil && d.noClusterYet:
@@ -86,19 +86,19 @@ func (d *doctor) checkPeer(c config.Config, peer cluster.Surveyed) {
 	case skew > limit:
 		d.Fail("clocks", "Correct the wrong clock, and check its time service (`chronyc tracking`).",
 			"%s's clock differs by %s from this machine's; the limit is %s", peer.Node,
-			noun.Offset(peer.ClockDifference.Milliseconds()), limit)
+			humanize.FormatOffset(peer.ClockDifference.Milliseconds()), limit)
 	case skew > limit/health.SkewWarningDivisor:
 		d.Warn("clocks", "Check the time service on both machines (`chronyc tracking`).",
 			"%s's clock differs by %s from this machine's; the limit is %s", peer.Node,
-			noun.Offset(peer.ClockDifference.Milliseconds()), limit)
+			humanize.FormatOffset(peer.ClockDifference.Milliseconds()), limit)
 	default:
 		d.OK("peers", "%s responds at %s (version %s, clock offset %s)", peer.Node, peer.Address, peer.Version,
-			noun.Offset(peer.ClockDifference.Milliseconds()))
+			humanize.FormatOffset(peer.ClockDifference.Milliseconds()))
 	}
 }
 
 // checkIdentities checks that all nodes belong to the same cluster, or agree on the size of the one they will create.
-func (d *doctor) checkIdentities(c config.Config, nodes []cluster.Surveyed) {
+func (d *doctor) checkIdentities(c config.Config, nodes []cluster.SurveyResult) {
 	owner, err := cluster.DirectoryOf(c.Node.DataDir)
 	if err != nil {
 		return
@@ -107,7 +107,7 @@ func (d *doctor) checkIdentities(c config.Config, nodes []cluster.Surveyed) {
 	if owner.Cluster != "" {
 		nodeByCluster[owner.Cluster] = c.Node.ID
 	}
-	isMember := slices.ContainsFunc(nodes, func(node cluster.Surveyed) bool { return node.Formed && node.Member })
+	isMember := slices.ContainsFunc(nodes, func(node cluster.SurveyResult) bool { return node.Formed && node.Member })
 	if owner.Cluster == "" && isMember {
 		d.Fail("data", lostDataAdvice(c.Node.ID, nodes),
 			"node %s is a member of the cluster, but has lost its data: %s contains none", c.Node.ID, c.Node.DataDir)
@@ -131,8 +131,8 @@ func (d *doctor) checkIdentities(c config.Config, nodes []cluster.Surveyed) {
 }
 
 // lostDataAdvice says how to bring back a member that has lost its data.
-func lostDataAdvice(id string, nodes []cluster.Surveyed) string {
-	if slices.ContainsFunc(nodes, func(s cluster.Surveyed) bool { return s.QuorumLost }) {
+func lostDataAdvice(id string, nodes []cluster.SurveyResult) string {
+	if slices.ContainsFunc(nodes, func(s cluster.SurveyResult) bool { return s.QuorumLost }) {
 		return health.RecoverAdvice
 	}
 	return "Make sure that the node is running. Then run `licet cluster replace " + id + "`."

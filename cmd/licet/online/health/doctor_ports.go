@@ -10,13 +10,13 @@ import (
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/transport"
 )
 
 // checkPorts checks that a running node responds at its advertised address, or that a stopped node's ports are free.
 // self is the result of querying the advertised address.
-func (d *doctor) checkPorts(c config.Config, certificates *transport.Certificates, self cluster.Surveyed) {
+func (d *doctor) checkPorts(c config.Config, certificates *transport.Certificates, self cluster.SurveyResult) {
 	if self.Err == nil {
 		d.OK("ports", "node %s is running version %s, and responds at %s", self.Node, self.Version, self.Address)
 		if self.Node != c.Node.ID {
@@ -74,7 +74,7 @@ func (d *doctor) checkStopped(c config.Config) {
 		d.Fail("process",
 			"Fix that cause, and then start the node. `journalctl -u licet` shows its log, and "+
 				"docs/troubleshooting.md explains the messages.",
-			"node %s stopped at %s: %s", c.Node.ID, noun.When(last.At), strings.ReplaceAll(last.Reason, "\n", "; "))
+			"node %s stopped at %s: %s", c.Node.ID, humanize.FormatTime(last.At), strings.ReplaceAll(last.Reason, "\n", "; "))
 		return
 	}
 	d.Warn("process",

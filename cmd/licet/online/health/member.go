@@ -25,7 +25,7 @@ func listMembers(s *command.Session) error {
 		return c.Members(s.Ctx())
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.MemberList) {
-		p.Table(noun.Members.List(list.Members))
+		p.Table(noun.MemberColumns.List(list.Members))
 		problems := health.MemberProblems(list.Members)
 		if len(problems) > 0 {
 			p.Line("")

@@ -60,7 +60,7 @@ func showStatus(s *command.Session) error {
 		output["exposure"] = exposure
 		diagnosis.Problems.CheckExposure(exposure)
 	}
-	rollback := noun.Rollback(snapshot.Members, time.Now())
+	rollback := noun.DescribeRollback(snapshot.Members, time.Now())
 	if rollback != "" {
 		output["rollback"] = rollback
 	}

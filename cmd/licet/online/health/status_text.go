@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/health/topology"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // showCluster prints the text form of `licet status`: two tables of nodes, a summary, and the problems.
@@ -54,10 +55,10 @@ func showNodes(p *command.Page, nodes []health.Node) {
 			status.Site,
 			string(status.Role),
 			status.Leader,
-			noun.Number(status.Consensus.Term),
-			noun.Number(status.State.Index),
+			humanize.FormatUint(status.Consensus.Term),
+			humanize.FormatUint(status.State.Index),
 			health.ShortDigest(status.State.Digest),
-			noun.YesNo(status.Ready),
+			humanize.YesNo(status.Ready),
 		})
 	}
 	p.Table([]string{"NODE", "ENDPOINT", "SITE", "ROLE", "LEADER", "TERM", "INDEX", "DIGEST", "READY"}, rows)
@@ -79,8 +80,8 @@ func showResources(p *command.Page, statuses []*apiv1.NodeStatus) {
 		}
 		pipeClock, terminalClock := describeClock(status.Clock)
 		rows = append(rows, []string{
-			status.ID, status.Version, noun.Number(health.Unapplied(status.Consensus)),
-			noun.Contact(status.Consensus.LastContactMs), strconv.Itoa(status.Queue.Waiting),
+			status.ID, status.Version, humanize.FormatUint(health.Unapplied(status.Consensus)),
+			noun.FormatLastContact(status.Consensus.LastContactMs), strconv.Itoa(status.Queue.Waiting),
 			pipeClock, terminalClock, disk, certificate,
 		})
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Audit is `licet audit`.
@@ -91,7 +92,7 @@ func auditPage(s *command.Session) (page client.AuditPage, err error) {
 		if flag == "after" {
 			least = 0
 		}
-		n, err := noun.Whole(s.String(flag), least, noun.MaxExact)
+		n, err := humanize.ParseUint(s.String(flag), least, humanize.MaxSafeInteger)
 		if err != nil {
 			return page, s.Usagef("--%s: %v", flag, err)
 		}
@@ -139,14 +140,14 @@ func ShowAuditList(p *command.Page, x apiv1.AuditList) {
 	var rows [][]string
 	for _, row := range x.Rows {
 		rows = append(rows, []string{
-			noun.Number(row.Seq),
-			noun.When(row.Time),
+			humanize.FormatUint(row.Seq),
+			humanize.FormatTime(row.Time),
 			noun.Actor(row),
 			row.Kind,
 			string(row.Subject),
 			row.Outcome,
 			noun.ActorToken(row),
-			noun.Story(row, noun.When),
+			noun.SummariseEntry(row, humanize.FormatTime),
 		})
 	}
 	if p.Short {
@@ -175,7 +176,7 @@ func showShortAudit(p *command.Page, rows [][]string) {
 
 func auditShow(s *command.Session) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditRow], error) {
-		if seq, err := noun.Whole(s.Args[0], 1, noun.MaxExact); err == nil {
+		if seq, err := humanize.ParseUint(s.Args[0], 1, humanize.MaxSafeInteger); err == nil {
 			return c.AuditRow(s.Ctx(), seq, o...)
 		}
 		if err := client.CheckRequestID(s.Args[0]); err != nil {
@@ -206,9 +207,9 @@ func findRequest(ctx context.Context, c *client.Client, id string, o []client.Re
 }
 
 func showAuditRow(p *command.Page, x apiv1.AuditRow) {
-	p.Fields("row|entry", noun.Number(x.Seq), "time", noun.When(x.Time), "index", noun.Number(x.Index),
+	p.Fields("row|entry", humanize.FormatUint(x.Seq), "time", humanize.FormatTime(x.Time), "index", humanize.FormatUint(x.Index),
 		"actor", noun.Actor(x), "token", noun.ActorToken(x), "request id", x.RequestID,
-		"kind", x.Kind, "subject", string(x.Subject), "outcome", x.Outcome, "repeats", noun.Repeated(x),
+		"kind", x.Kind, "subject", string(x.Subject), "outcome", x.Outcome, "repeats", noun.RepeatedDenials(x),
 		"chain|chain hash", x.Chain, "source", string(x.Source))
 	if x.Detail == "" {
 		showStory(p, x)
@@ -230,14 +231,14 @@ func showStory(p *command.Page, x apiv1.AuditRow) {
 	}
 	for _, s := range x.Seats {
 		seats = append(seats, []string{
-			noun.SeatNumber(s),
+			noun.LeaseOrTicket(s),
 			s.User,
 			s.Client,
 			s.Pool,
 			s.Product,
 			s.CostCentre,
 			fmt.Sprintf("%+d", s.Seats),
-			noun.SeatEvent(s, noun.When),
+			noun.SeatEvent(s, humanize.FormatTime),
 		})
 	}
 	if len(changes) > 0 {
@@ -251,6 +252,6 @@ func showStory(p *command.Page, x apiv1.AuditRow) {
 		}, seats)
 	}
 	if x.SeatsOmitted > 0 {
-		p.Line("\n%s did not fit into the audit entry.", noun.Count(x.SeatsOmitted, "more change"))
+		p.Line("\n%s did not fit into the audit entry.", humanize.Plural(x.SeatsOmitted, "more change"))
 	}
 }

@@ -16,8 +16,9 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // exportRows is how many rows are asked for at once.
@@ -42,7 +43,7 @@ func auditExportVerb() command.Verb {
 // export writes rows as they come.
 type export struct {
 	out      io.Writer
-	lines    audit.Copy
+	lines    auditfile.ExportEncoder
 	from, to time.Time
 	// setbacks correct the times that from and to are compared with.
 	setbacks base.ClockSetbacks
@@ -56,7 +57,7 @@ type export struct {
 }
 
 // row takes a row, and says whether those behind it are wanted.
-func (e *export) row(w *trail.Write, before *audit.Hash) (more bool) {
+func (e *export) row(w *trail.Write, before *auditfile.Hash) (more bool) {
 	at := time.UnixMilli(e.setbacks.CorrectedMs(w.Seq, w.WallMs))
 	if at.Before(e.from) {
 		e.lines.Next = w.Seq + 1
@@ -71,9 +72,9 @@ func (e *export) row(w *trail.Write, before *audit.Hash) (more bool) {
 	}
 	e.buffer = e.buffer[:0]
 	if gap := e.lines.Next != 0 && w.FirstSeq() > e.lines.Next; e.first == 0 && !gap && before != nil {
-		e.buffer = e.lines.Header(e.buffer, w.FirstSeq(), *before)
+		e.buffer = e.lines.AppendHeader(e.buffer, w.FirstSeq(), *before)
 	}
-	e.buffer, e.err = e.lines.Row(e.buffer, w, before)
+	e.buffer, e.err = e.lines.AppendEntry(e.buffer, w, before)
 	if e.err != nil {
 		return false
 	}
@@ -138,14 +139,14 @@ func (e *export) printSummary(s *command.Session) {
 	}
 	if e.missing > 0 {
 		s.Note("entries from before %s are missing (%d in total); another node may have them, "+
-			"unless they were deleted because of their age", noun.When(e.completeFrom), e.missing)
+			"unless they were deleted because of their age", humanize.FormatTime(e.completeFrom), e.missing)
 	}
 }
 
 func newExport(s *command.Session) (e *export, after uint64, err error) {
 	e = new(export)
 	if s.IsSet("after") {
-		if after, err = noun.Whole(s.String("after"), 0, noun.MaxExact-1); err != nil {
+		if after, err = humanize.ParseUint(s.String("after"), 0, humanize.MaxSafeInteger-1); err != nil {
 			return nil, 0, s.Usagef("--after: %v", err)
 		}
 		e.lines.Next = after + 1
@@ -169,11 +170,11 @@ func newExport(s *command.Session) (e *export, after uint64, err error) {
 // fileRows visits the rows of a directory that come after one.
 func (e *export) fileRows(dir string, after uint64) (err error) {
 	if !e.from.IsZero() || !e.to.IsZero() {
-		if e.setbacks, err = audit.Setbacks(dir); err != nil {
+		if e.setbacks, err = auditdir.FindSetbacks(dir); err != nil {
 			return err
 		}
 	}
-	return audit.Walk(dir, after, e.row)
+	return auditdir.Walk(dir, after, e.row)
 }
 
 // clusterRows has the rows of the cluster visited that come after one, up to the one that is the newest now, as trail.Walk does with files.
@@ -230,8 +231,8 @@ func (e *export) skip(ctx context.Context, c *client.Client, after uint64, o []c
 // visitPage visits the rows of a page up to the last one, behind the row after, at which the chain is before. It returns the same of the
 // row that it came to, and whether those behind it are wanted.
 func visitPage(
-	a *client.Answer[apiv1.AuditList], before *audit.Hash, after, last uint64, visit func(*trail.Write, *audit.Hash) bool,
-) (*audit.Hash, uint64, bool, error) {
+	a *client.Answer[apiv1.AuditList], before *auditfile.Hash, after, last uint64, visit func(*trail.Write, *auditfile.Hash) bool,
+) (*auditfile.Hash, uint64, bool, error) {
 	for i := range a.Value.Rows {
 		row := &a.Value.Rows[i]
 		w, err := wholeRow(row)
@@ -249,7 +250,7 @@ func visitPage(
 }
 
 // chainAfter is the chain before a row, if the row that before belongs to is the one before it.
-func chainAfter(before *audit.Hash, after uint64, w *trail.Write) *audit.Hash {
+func chainAfter(before *auditfile.Hash, after uint64, w *trail.Write) *auditfile.Hash {
 	if w.FirstSeq() == after+1 {
 		return before
 	}
@@ -257,19 +258,19 @@ func chainAfter(before *audit.Hash, after uint64, w *trail.Write) *audit.Hash {
 }
 
 // chainBefore is the chain at a row, nil if nobody has it any more.
-func chainBefore(s *command.Session, c *client.Client, row uint64, o []client.ReadOption) *audit.Hash {
+func chainBefore(s *command.Session, c *client.Client, row uint64, o []client.ReadOption) *auditfile.Hash {
 	if row == 0 {
-		return new(audit.Hash)
+		return new(auditfile.Hash)
 	}
 	a, err := c.AuditRow(s.Ctx(), row, o...)
 	if err != nil {
 		return nil
 	}
 	chain, err := hex.DecodeString(a.Value.Chain)
-	if err != nil || len(chain) != len(audit.Hash{}) {
+	if err != nil || len(chain) != len(auditfile.Hash{}) {
 		return nil
 	}
-	return (*audit.Hash)(chain)
+	return (*auditfile.Hash)(chain)
 }
 
 // wholeRow decodes an entry in the form that the hash chain covers. The entry's other fields must agree with it.
@@ -277,7 +278,7 @@ func wholeRow(row *apiv1.AuditRow) (*trail.Write, error) {
 	if len(row.Row) == 0 {
 		return nil, errors.New("the node's version is too old to return complete entries")
 	}
-	w, err := audit.DecodeRow(row.Row)
+	w, err := auditfile.DecodeEntry(row.Row)
 	switch {
 	case err != nil:
 		return nil, err

@@ -13,8 +13,10 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
+	"github.com/licet/licet/internal/audit/verify"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func auditVerifyVerb() command.Verb {
@@ -53,7 +55,7 @@ func auditVerifyVerb() command.Verb {
 // verdictOfTrail is what is said of the audit trail.
 type verdictOfTrail struct {
 	State string `json:"state"`
-	*audit.Sum
+	*verify.Summary
 	// Nodes are what the cluster's nodes say, if they were asked.
 	Nodes []nodeChain `json:"nodes,omitempty"`
 	// anchored is true if the files were compared with checkpoints.
@@ -99,11 +101,11 @@ func auditVerify(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	sum, err := audit.Verify(dirs, anchors)
+	sum, err := verify.All(dirs, anchors)
 	if err != nil {
 		return command.Failf(command.ExitInternal, "", "the files can't be verified: %v", command.PathError(err))
 	}
-	v := verdictOfTrail{Sum: sum, anchored: anchors != nil}
+	v := verdictOfTrail{Summary: sum, anchored: anchors != nil}
 	if s.Bool("server") {
 		if v.Nodes, err = nodeChains(s); err != nil {
 			return err
@@ -119,7 +121,7 @@ func auditVerify(s *command.Session) error {
 }
 
 // readAnchors are nil without --public-key.
-func readAnchors(s *command.Session) (*audit.Anchors, error) {
+func readAnchors(s *command.Session) (*verify.Anchors, error) {
 	file := s.String("public-key")
 	kept := s.String("checkpoints")
 	switch {
@@ -134,18 +136,18 @@ func readAnchors(s *command.Session) (*audit.Anchors, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := new(audit.Anchors)
+	a := new(verify.Anchors)
 	if a.Keys, err = client.ParsePublicKeys(text); err != nil {
 		return nil, s.Usagef("--public-key: %s: %v", file, err)
 	}
 	if kept == "" {
 		return a, nil
 	}
-	text, err = s.ReadFile("--checkpoints", kept, audit.MaxCheckpointFile)
+	text, err = s.ReadFile("--checkpoints", kept, auditdir.MaxCheckpointFile)
 	if err != nil {
 		return nil, err
 	}
-	a.Kept = audit.SplitCheckpoints(string(text))
+	a.Kept = auditdir.SplitCheckpoints(string(text))
 	if len(a.Kept) == 0 {
 		return nil, s.Usagef("--checkpoints: %s is empty", kept)
 	}
@@ -154,13 +156,13 @@ func readAnchors(s *command.Session) (*audit.Anchors, error) {
 
 // trailIn finds the files in a data directory, or in what already is that of the trail.
 func trailIn(dir string) (string, error) {
-	below := audit.Directory(dir)
+	below := auditdir.Directory(dir)
 	if info, err := os.Stat(below); err == nil && info.IsDir() {
 		return below, nil
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrInvalid) {
 		return "", err
 	}
-	found, err := audit.HasFiles(dir)
+	found, err := auditdir.HasFiles(dir)
 	if _, readErr := os.ReadDir(dir); readErr != nil {
 		err = readErr
 	}
@@ -271,16 +273,16 @@ func (v *verdictOfTrail) compareNodes(s *command.Session, first, n *nodeChain) {
 	}
 }
 
-func (v *verdictOfTrail) compareFiles(s *command.Session, first *nodeChain, r *audit.Report) error {
+func (v *verdictOfTrail) compareFiles(s *command.Session, first *nodeChain, r *verify.Report) error {
 	row := first.kept(s, min(first.Last, r.Last))
 	if row == 0 {
 		return nil
 	}
 	gap := r.Last+1 < first.Oldest && r.Last == v.Last
 	if gap {
-		v.Gaps = append(v.Gaps, audit.Gap{From: r.Last + 1, To: first.Oldest - 1})
+		v.Gaps = append(v.Gaps, auditfile.Gap{From: r.Last + 1, To: first.Oldest - 1})
 	}
-	ours, known, err := audit.ChainAt(r.Dir, row)
+	ours, known, err := verify.ChainAt(r.Dir, row)
 	if err != nil || !known {
 		return err
 	}
@@ -308,7 +310,7 @@ func (v *verdictOfTrail) conflict(row uint64, a, chainA, b, chainB string) {
 	if chainA != chainB {
 		text := fmt.Sprintf("%s and %s have different entries up to entry %d: their chain hashes are %.16s… and %.16s…",
 			a, b, row, chainA, chainB)
-		v.Conflicts = append(v.Conflicts, audit.Fault{Row: row, Text: text})
+		v.Conflicts = append(v.Conflicts, verify.Fault{Row: row, Text: text})
 	}
 }
 
@@ -348,11 +350,11 @@ func showTrailVerdict(p *command.Page, v *verdictOfTrail) {
 		rows = append(rows, []string{
 			r.Dir,
 			r.Node,
-			noun.Number(r.First),
-			noun.Number(r.Last),
-			noun.Number(r.Rows),
-			noun.Number(uint64(len(r.Gaps))),
-			noun.Number(damaged),
+			humanize.FormatUint(r.First),
+			humanize.FormatUint(r.Last),
+			humanize.FormatUint(r.Rows),
+			humanize.FormatUint(uint64(len(r.Gaps))),
+			humanize.FormatUint(damaged),
 		})
 	}
 	if len(rows) > 0 {
@@ -360,7 +362,7 @@ func showTrailVerdict(p *command.Page, v *verdictOfTrail) {
 	}
 	rows = nil
 	for _, n := range v.Nodes {
-		rows = append(rows, []string{n.Endpoint, n.Node, noun.Number(n.Last), n.Chain, n.Problem})
+		rows = append(rows, []string{n.Endpoint, n.Node, humanize.FormatUint(n.Last), n.Chain, n.Problem})
 	}
 	if len(rows) > 0 {
 		p.Table([]string{"ENDPOINT", "NODE", "LAST", "CHAIN|CHAIN HASH", "PROBLEM"}, rows)
@@ -389,12 +391,12 @@ func showTrailVerdict(p *command.Page, v *verdictOfTrail) {
 	p.Line("%s", state)
 }
 
-func showFolded(p *command.Page, r *audit.Report, anchored bool) {
+func showFolded(p *command.Page, r *verify.Report, anchored bool) {
 	if r.Folded == 0 {
 		return
 	}
 	proof := ""
-	if r.Copied() {
+	if r.IsExported() {
 		proof = "; a checkpoint proves nothing about earlier entries, so compare the copy with a node's files (--dir)"
 	} else if !anchored {
 		proof = "; use --public-key to prove that the cluster itself compacted them"
@@ -408,19 +410,19 @@ func entries(n uint64) string {
 	if n == 1 {
 		return "1 entry"
 	}
-	return noun.Number(n) + " entries"
+	return humanize.FormatUint(n) + " entries"
 }
 
-func showSigned(p *command.Page, r *audit.Report) {
+func showSigned(p *command.Page, r *verify.Report) {
 	if r.Signed == nil {
 		p.Line("note: %s: no checkpoint covers its entries", command.Clean(r.Dir))
 		return
 	}
 	p.Line("signed: %s: up to entry %d, by node %s at %s (checkpoints: %d)",
-		command.Clean(r.Dir), r.Signed.Row, r.Signed.Node, noun.When(r.Signed.Issued), r.Signed.Checkpoints)
+		command.Clean(r.Dir), r.Signed.Row, r.Signed.Node, humanize.FormatTime(r.Signed.Issued), r.Signed.Checkpoints)
 }
 
-func showReport(p *command.Page, r *audit.Report) {
+func showReport(p *command.Page, r *verify.Report) {
 	for _, f := range r.Damage {
 		p.Line("damage: %s: %s", command.Clean(r.Dir), command.Clean(f.String()))
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Events is `licet audit events`.
@@ -51,7 +51,7 @@ func showEvents(s *command.Session) error {
 		if !s.IsSet(x.flag) {
 			continue
 		}
-		n, err := noun.Whole(s.String(x.flag), x.least, noun.MaxExact)
+		n, err := humanize.ParseUint(s.String(x.flag), x.least, humanize.MaxSafeInteger)
 		if err != nil {
 			return s.Usagef("--%s: %v", x.flag, err)
 		}
@@ -77,7 +77,7 @@ func showEvents(s *command.Session) error {
 func writeEvent(s *command.Session, x apiv1.AuditRow) error {
 	return s.PrintOwn(x, func(p *command.Page) {
 		p.Line("%-8d %s  %-18s %-12s %s",
-			x.Seq, noun.When(x.Time), command.Clean(x.Event), command.Clean(x.Actor), command.Clean(aboutEvent(x)))
+			x.Seq, humanize.FormatTime(x.Time), command.Clean(x.Event), command.Clean(x.Actor), command.Clean(aboutEvent(x)))
 	})
 }
 

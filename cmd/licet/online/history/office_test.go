@@ -17,7 +17,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditfile"
 )
 
 // officeTrail is ten weeks of an office that grows, as `licet audit export` would write them: the state machine decides what the people
@@ -43,7 +43,7 @@ type office struct {
 	index  uint64
 	plans  plans
 	rows   bytes.Buffer
-	lines  audit.Copy
+	lines  auditfile.ExportEncoder
 	read   uint64
 	err    error
 }
@@ -112,7 +112,7 @@ func (o *office) do(body *fsmpb.Body) *fsmpb.Outcome {
 
 func (o *office) write() {
 	for _, w := range o.state.View().WritesAfter(o.read, 10) {
-		line, err := o.lines.Row(nil, w, nil)
+		line, err := o.lines.AppendEntry(nil, w, nil)
 		if err != nil {
 			o.err = err
 		}

@@ -12,8 +12,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/cmd/licet/online/health"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // eraseTimeout is how long the command waits for the nodes to clear their disks. They go on without it.
@@ -79,7 +80,7 @@ func personForget(s *command.Session) error {
 			also = "also erased|would also erase"
 		}
 		p.Fields(erased, s.Args[0], "customer", x.Customer, also, strings.Join(x.AlsoErased, ", "),
-			"records", noun.Number(x.Records)+", besides the audit trail",
+			"records", humanize.FormatUint(x.Records)+", besides the audit trail",
 			"disks cleared|erased from nodes", strings.Join(cleared, ", "))
 		p.Line("")
 		if x.Records == 0 {
@@ -90,7 +91,7 @@ func personForget(s *command.Session) error {
 		}
 		printWarnings(p, x.Warnings)
 		if len(x.Customers) > 0 {
-			p.Line("\n%s Use --customer to erase it for only one.", command.Clean(noun.Namesakes(x.Customers)))
+			p.Line("\n%s Use --customer to erase it for only one.", command.Clean(noun.SameNameWarning(x.Customers)))
 		}
 		if len(x.OtherNames) > 0 {
 			p.Line("\nThe person is also known by other names. Run this command for each, unless it is somebody else's: %s",
@@ -102,7 +103,7 @@ func personForget(s *command.Session) error {
 				command.Clean(strings.Join(x.NotErased, ", ")))
 		}
 		for _, kept := range x.KeptMachines {
-			p.Line("\n%s", command.Clean(noun.KeptMachine(kept)))
+			p.Line("\n%s", command.Clean(noun.KeptHostNote(kept)))
 		}
 		if x.UnsearchedFrom > 0 {
 			p.Line("\nThe search timed out at audit entry %d. Former names and hosts that appear only in later entries "+
@@ -123,15 +124,15 @@ func printLogin(p *command.Page, name string, x apiv1.PersonForgotten) {
 // printCopies says where the name remains after the command.
 func printCopies(p *command.Page, x apiv1.PersonForgotten) {
 	if x.BackupsWithheld {
-		p.Line("\n%s", noun.HostsBackups)
+		p.Line("\n%s", noun.HostedBackupsNote)
 		return
 	}
 	p.Line("\nAny other node erases the name from its disk automatically, as soon as it is running. " +
 		"Exports and copies of the audit trail still contain the name.")
-	p.Line("%s See backup.dir, backup.copy_dir and backup.copy_command.", noun.ScheduledBackups)
+	p.Line("%s See backup.dir, backup.copy_dir and backup.copy_command.", noun.ScheduledBackupsNote)
 	var rows [][]string
 	for _, b := range x.Backups {
-		rows = append(rows, []string{noun.When(b.Time), b.Actor, b.Node})
+		rows = append(rows, []string{humanize.FormatTime(b.Time), b.Actor, b.Node})
 	}
 	if len(rows) == 0 {
 		p.Line("The cluster knows of no other backup.")
@@ -147,7 +148,7 @@ func awaitErasure(ctx context.Context, c *client.Client, index uint64) (cleared 
 	defer cancel()
 	for {
 		waits := false
-		for _, x := range health.AskAll(ctx, c, c.Nodes()) {
+		for _, x := range health.QueryNodes(ctx, c, c.Nodes()) {
 			switch {
 			case x.Value == nil || slices.Contains(cleared, x.Value.ID):
 			case x.Value.Erased >= index:

@@ -38,7 +38,7 @@ func personBlocked(s *command.Session) error {
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.BlockList) {
 		slices.SortStableFunc(x.Blocks, func(a, b apiv1.Block) int { return strings.Compare(a.Name, b.Name) })
-		command.List(p, noun.Blocks, x.Blocks)
+		command.List(p, noun.BlockColumns, x.Blocks)
 	})
 }
 

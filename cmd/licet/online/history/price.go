@@ -40,7 +40,7 @@ func priceSet(s *command.Session) error {
 	if err := signed.CheckName("PRODUCT", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
 	}
-	cents, err := reportnoun.Cents(s.Args[1])
+	cents, err := reportnoun.ParseCents(s.Args[1])
 	if err != nil {
 		return s.Usagef("PRICE: %v", err)
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/licet/licet/internal/display/chart"
 	"github.com/licet/licet/internal/display/reportnoun"
 	reports "github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // usualMore is with how many more seats demand is replayed.
@@ -123,7 +125,7 @@ func ReportFlags(pictured bool, more ...cli.Flag) []cli.Flag {
 }
 
 func reportUsage(s *command.Session, q reports.Question, a *reports.Answer) error {
-	split := reports.Split(q.Per)
+	split := stats.Split(q.Per)
 	if err := draw(s, chart.Usage(a.Points, q.Step(), split), a.Notes); err != nil {
 		return err
 	}
@@ -137,7 +139,7 @@ func reportUsage(s *command.Session, q reports.Question, a *reports.Answer) erro
 
 func reportDenials(s *command.Session, q reports.Question, a *reports.Answer) error {
 	if user := strings.ToLower(s.String("user")); user != "" {
-		a.Denials = slices.DeleteFunc(a.Denials, func(x *reports.DenialCount) bool {
+		a.Denials = slices.DeleteFunc(a.Denials, func(x *replay.DenialCount) bool {
 			return x.Of != user && !strings.HasPrefix(x.Of, user+"@")
 		})
 	}
@@ -161,7 +163,7 @@ func reportHolders(s *command.Session, _ reports.Question, a *reports.Answer) er
 }
 
 func reportForecast(s *command.Session, q reports.Question, a *reports.Answer) error {
-	split := reports.Split(q.Per)
+	split := stats.Split(q.Per)
 	if err := draw(s, chart.Forecast(a.Points, a.Forecasts, split), a.Notes); err != nil {
 		return err
 	}

@@ -13,10 +13,12 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/verify"
 	"github.com/licet/licet/internal/display/noun"
 	reports "github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/remote"
+	"github.com/licet/licet/internal/report/replay"
 )
 
 const longestSpan = 366 * 24 * time.Hour
@@ -36,8 +38,8 @@ func questionOf(s *command.Session) (q reports.Question, err error) {
 	if per != nil {
 		q.Per, errs[2] = oneOf(s, "per", per...)
 	}
-	q.Within, errs[3] = s.Duration("within", reports.UsualWithin, 1, longestSpan)
-	q.Idle, errs[4] = s.Duration("idle", reports.UsualIdle, 1, longestSpan)
+	q.Within, errs[3] = s.Duration("within", replay.DefaultWithin, 1, longestSpan)
+	q.Idle, errs[4] = s.Duration("idle", reports.DefaultIdle, 1, longestSpan)
 	// It is read when there is something to draw; what is wrong with it is said before.
 	_, errs[5] = pictureFormat(s)
 	q.Zone, errs[6] = zoneOf(s)
@@ -58,7 +60,7 @@ func questionOf(s *command.Session) (q reports.Question, err error) {
 	if s.IsSet("seats") {
 		text = s.String("seats")
 	}
-	if q.More, err = reports.Scenarios(text); err != nil {
+	if q.More, err = reports.ParseChanges(text); err != nil {
 		return q, s.Usagef("--seats: %v", err)
 	}
 	return q, nil
@@ -74,8 +76,8 @@ func zoneOf(s *command.Session) (zone *time.Location, err error) {
 	return zone, err
 }
 
-func spanOf(s *command.Session) (x reports.Span, err error) {
-	x = reports.Span{Pool: s.String("pool"), Product: s.String("product")}
+func spanOf(s *command.Session) (x core.Span, err error) {
+	x = core.Span{Pool: s.String("pool"), Product: s.String("product")}
 	for _, flag := range []string{"pool", "product", "vendor", "server"} {
 		if err := signed.CheckName("--"+flag, s.String(flag)); err != nil && s.IsSet(flag) {
 			return x, s.Usagef("%v", err)
@@ -90,11 +92,11 @@ var reportFaults = map[string]struct {
 	exit int
 	next string
 }{
-	reports.NoRows:     {command.ExitNotFound, "Choose a later period, or other files."},
-	reports.NoPool:     {command.ExitNotFound, "`licet pool list` shows the pools."},
-	reports.TooLong:    {command.ExitUsage, "Use --by day or --pool, or choose a shorter period with --from and --to."},
-	reports.NoReplay:   {command.ExitRefused, "Choose a different number of seats, pool or period."},
-	reports.Unreadable: {command.ExitInternal, "`licet audit verify` shows whether the audit trail is intact."},
+	core.NoRows:     {command.ExitNotFound, "Choose a later period, or other files."},
+	core.NoPool:     {command.ExitNotFound, "`licet pool list` shows the pools."},
+	core.TooLong:    {command.ExitUsage, "Use --by day or --pool, or choose a shorter period with --from and --to."},
+	core.NoReplay:   {command.ExitRefused, "Choose a different number of seats, pool or period."},
+	core.Unreadable: {command.ExitInternal, "`licet audit verify` shows whether the audit trail is intact."},
 }
 
 // reporting is a verb that has the question of its flags answered, by files or by the cluster, and shows the answer.
@@ -105,7 +107,7 @@ func reporting(show func(*command.Session, reports.Question, *reports.Answer) er
 			return err
 		}
 		a, err := answerTo(s, q)
-		switch fault, known := errors.AsType[*reports.Fault](err); {
+		switch fault, known := errors.AsType[*core.Fault](err); {
 		case s.Ctx().Err() != nil:
 			return command.Failf(command.ExitInternal, "Choose a shorter period with --from, or one pool with --pool.",
 				"the report was interrupted")
@@ -178,7 +180,7 @@ func printPage(s *command.Session, a *reports.Answer, value map[string]any, fill
 
 // mustBeWhole rejects files that were altered or truncated: their statistics would be wrong, and nobody would notice.
 func mustBeWhole(path string) error {
-	sum, err := audit.Verify([]string{path}, nil)
+	sum, err := verify.All([]string{path}, nil)
 	switch {
 	case err != nil:
 		return command.Failf(command.ExitInternal, "", "licet could not read the files: %v", command.PathError(err))

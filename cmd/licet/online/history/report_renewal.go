@@ -12,9 +12,10 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/console"
-	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
+	"github.com/licet/licet/internal/humanize"
 	reports "github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/recommend"
 )
 
 func verdictCommand() *cli.Command {
@@ -115,7 +116,7 @@ func reportVerdict(s *command.Session, _ reports.Question, a *reports.Answer) er
 			return
 		}
 		if p.Sheet || len(a.Verdicts) == 0 {
-			p.Table(reportnoun.Verdicts.List(a.Verdicts))
+			p.Table(reportnoun.Recommendations.List(a.Verdicts))
 			return
 		}
 		shown, quiet := decisionsFirst(a.Verdicts)
@@ -123,33 +124,33 @@ func reportVerdict(s *command.Session, _ reports.Question, a *reports.Answer) er
 			if i > 0 {
 				p.Line("")
 			}
-			p.Line("%s: %s", command.Clean(reportnoun.Judged(x)), command.Clean(x.Sentence))
+			p.Line("%s: %s", command.Clean(reportnoun.ProductName(x)), command.Clean(x.Sentence))
 			if len(x.Moves) > 0 {
 				p.Line("  Move %s.", command.Clean(reportnoun.Moves(x.Moves)))
 			}
-			for _, words := range reportnoun.PoolWords(x) {
+			for _, words := range reportnoun.PoolSentences(x) {
 				p.Line("  %s", strings.ReplaceAll(command.Clean(words), ". ", ".\n    "))
 			}
 			p.Line("  Certainty: %s. %s", command.Clean(x.Sure), strings.ReplaceAll(command.Clean(x.Why), ". ", ".\n  "))
 		}
 		if len(quiet) > 0 {
 			p.Line("\nNo decision is due for %s: %s. Use --product to see one, or -o csv for all.",
-				noun.Count(len(quiet), "monitored feature"), command.Clean(noun.Some(quiet)))
+				humanize.Plural(len(quiet), "monitored feature"), command.Clean(humanize.AbbreviateList(quiet)))
 		}
 		if total := reportnoun.TotalOf(a.Verdicts...); len(a.Verdicts) > 1 && total.Effect() != "" {
 			sum := "In total, following these recommendations " + total.Effect() + " a year."
-			p.Line("\n%s", command.Clean(noun.Joined(" ", sum, total.Parts())))
+			p.Line("\n%s", command.Clean(humanize.JoinNonEmpty(" ", sum, total.Parts())))
 		}
-		if i := slices.IndexFunc(a.Verdicts, func(x reports.Verdict) bool { return len(reportnoun.PoolWords(x)) > 0 }); i >= 0 {
-			p.Line("\n%s", reportnoun.Aim(a.Verdicts[i].Target))
+		if i := slices.IndexFunc(a.Verdicts, func(x recommend.Recommendation) bool { return len(reportnoun.PoolSentences(x)) > 0 }); i >= 0 {
+			p.Line("\n%s", reportnoun.DescribeTarget(a.Verdicts[i].Target))
 		}
 	})
 }
 
 // decisionsFirst shortens the long list of a monitored server. quiet names its features that need no decision.
-func decisionsFirst(all []reports.Verdict) (shown []reports.Verdict, quiet []string) {
+func decisionsFirst(all []recommend.Recommendation) (shown []recommend.Recommendation, quiet []string) {
 	const few = 15
-	notMonitored := func(pool reports.PoolVerdict) bool { return !pool.Watched }
+	notMonitored := func(pool recommend.PoolResult) bool { return !pool.Watched }
 	for _, x := range all {
 		if len(all) <= few || x.NeedsDecision() || slices.ContainsFunc(x.Pools, notMonitored) {
 			shown = append(shown, x)
@@ -158,7 +159,7 @@ func decisionsFirst(all []reports.Verdict) (shown []reports.Verdict, quiet []str
 		}
 	}
 	if len(all) > few {
-		slices.SortStableFunc(shown, func(a, b reports.Verdict) int { return reports.ByUrgency(&a, &b) })
+		slices.SortStableFunc(shown, func(a, b recommend.Recommendation) int { return recommend.ByUrgency(&a, &b) })
 	}
 	return shown, quiet
 }

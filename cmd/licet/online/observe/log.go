@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
@@ -72,7 +72,7 @@ func (x *sender) sendNews(ctx context.Context, c *client.Client) (sum summary, e
 	return sum, err
 }
 
-func (x *sender) summaryOf(news *serverlog.News) *logSummary {
+func (x *sender) summaryOf(news *serverlog.Update) *logSummary {
 	sum := &logSummary{
 		First: news.First, Written: news.Written.UTC(), Unreadable: news.Unreadable.Lines, examples: news.Unreadable.Examples,
 	}
@@ -99,7 +99,7 @@ func (sum *logSummary) fields() []string {
 	if sum == nil {
 		return nil
 	}
-	fields := []string{"log", fmt.Sprintf("%s, %s", noun.Count(sum.Checkouts, "new checkout"), noun.Count(sum.Denials, "new denial"))}
+	fields := []string{"log", fmt.Sprintf("%s, %s", humanize.Plural(sum.Checkouts, "new checkout"), humanize.Plural(sum.Denials, "new denial"))}
 	if sum.First {
 		fields[1] = "followed from now on"
 	}
@@ -108,10 +108,10 @@ func (sum *logSummary) fields() []string {
 		fields = append(fields, "not logged", "the log was last written on "+sum.Written.Format(time.DateOnly)+
 			"; check that the server still writes to it")
 	case len(sum.Lacking) > 0:
-		fields = append(fields, "not logged", noun.Some(sum.Lacking)+": the log has no checkout of that vendor daemon yet")
+		fields = append(fields, "not logged", humanize.AbbreviateList(sum.Lacking)+": the log has no checkout of that vendor daemon yet")
 	}
 	if sum.Unreadable > 0 {
-		fields = append(fields, "unreadable", noun.Count(sum.Unreadable, "line")+": "+strings.Join(sum.examples, "; "))
+		fields = append(fields, "unreadable", humanize.Plural(sum.Unreadable, "line")+": "+strings.Join(sum.examples, "; "))
 	}
 	return fields
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/fsm/monitoring"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
@@ -108,26 +109,26 @@ func (sum *summary) effect(s *command.Session) string {
 		return "Nothing has changed."
 	}
 	return fmt.Sprintf("Server %s now has %s. Jobs that need those seats wait until an observation succeeds.",
-		sum.Server, noun.Count(sum.Stale, "stale pool"))
+		sum.Server, humanize.Plural(sum.Stale, "stale pool"))
 }
 
 // report prints what was skipped with the result and not as a warning, so that cron need not mail it each minute.
 func report(s *command.Session, x summary) error {
 	if x.Pools+len(x.Foreign) == 0 {
 		return command.Failf(command.ExitRefused, x.effect(s),
-			"the status output has no feature that licet can monitor (%s)", noun.Some(x.Skipped))
+			"the status output has no feature that licet can monitor (%s)", humanize.AbbreviateList(x.Skipped))
 	}
 	err := s.PrintOwn(x, func(p *command.Page) {
 		fields := []string{
 			"server", x.Server,
 			"pools", fmt.Sprint(x.Pools),
-			"in use", fmt.Sprintf("%d of %s", x.InUse, noun.Count(x.Issued, "seat")),
+			"in use", fmt.Sprintf("%d of %s", x.InUse, humanize.Plural(x.Issued, "seat")),
 		}
 		if x.Stale > 0 {
-			fields = append(fields, "stale", noun.Count(x.Stale, "pool")+" whose feature is missing or skipped")
+			fields = append(fields, "stale", humanize.Plural(x.Stale, "pool")+" whose feature is missing or skipped")
 		}
 		if x.Ignored > 0 {
-			fields = append(fields, "ignored", noun.Count(x.Ignored, "feature")+" not chosen by --features")
+			fields = append(fields, "ignored", humanize.Plural(x.Ignored, "feature")+" not chosen by --features")
 		}
 		fields = append(fields, x.Log.fields()...)
 		for _, line := range x.Skipped {
@@ -144,6 +145,6 @@ func report(s *command.Session, x summary) error {
 	return cmp.Or(err,
 		command.Failf(command.ExitRefused,
 			"Monitor the server under a different NAME, or delete the conflicting pools.",
-			"licet skipped %s not created by monitoring server %s: %s", noun.Count(len(x.Foreign), "pool"), x.Server,
-			noun.Some(x.Foreign)))
+			"licet skipped %s not created by monitoring server %s: %s", humanize.Plural(len(x.Foreign), "pool"), x.Server,
+			humanize.AbbreviateList(x.Foreign)))
 }

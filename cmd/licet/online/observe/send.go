@@ -91,7 +91,7 @@ func (x *sender) sendPart(
 	a, err := c.Observe(ctx, part)
 	if client.CodeOf(err) == apiv1.CodeBadRequest && log == nil {
 		// A node of an earlier release rejects the fields that it doesn't know.
-		a, err = c.Observe(ctx, serverstatus.Basic(part))
+		a, err = c.Observe(ctx, serverstatus.LegacyObservation(part))
 	}
 	switch {
 	case client.CodeOf(err) == apiv1.CodeRouteNotFound:

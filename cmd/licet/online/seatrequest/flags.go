@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/desktop"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // maxWait is the largest value of --wait.
@@ -110,7 +111,7 @@ func FromFlags(s *command.Session) (ask apiv1.Checkout, err error) {
 		}
 	}
 	if s.IsSet("count") {
-		if ask.Count, err = noun.Whole(s.String("count"), 1, signed.MaxQuantity); err != nil {
+		if ask.Count, err = humanize.ParseUint(s.String("count"), 1, signed.MaxQuantity); err != nil {
 			return ask, s.Usagef("--count: %v", err)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Checkin is `licet checkin`.
@@ -29,7 +29,7 @@ func Checkin() *cli.Command {
 func checkin(s *command.Session) error {
 	_, missing := os.Stat(s.Args[0])
 	// A token's file may have a number for its name.
-	if noun.IsDigits(noun.Ungrouped(s.Args[0])) && (hasHandle(s) || missing != nil) {
+	if humanize.IsDigits(humanize.StripSeparators(s.Args[0])) && (hasHandle(s) || missing != nil) {
 		return checkinLease(s)
 	}
 	text, err := s.ReadGiven("TOKEN", s.Args[0])
@@ -61,7 +61,7 @@ func checkinLease(s *command.Session) error {
 	}
 	if !hasHandle(s) {
 		return command.Usagef("Pass the handle with --handle-file or LICET_HANDLE. If you don't have it, "+
-			"an administrator can run `licet lease revoke "+noun.Number(id)+"`.",
+			"an administrator can run `licet lease revoke "+humanize.FormatUint(id)+"`.",
 			"%s: --handle-file is missing; checking in lease %d requires the handle from its checkout", s.Name(), id)
 	}
 	handle, err := handleOf(s)

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func askFlags() []cli.Flag {
@@ -187,10 +188,10 @@ func showSecret(s *command.Session, p *command.Page, x apiv1.CheckoutDone) {
 }
 
 func confirmLease(p *command.Page, x apiv1.Lease) {
-	what := noun.Joined(", seat ", noun.Held(x.Product, x.Project, x.Count), noun.SeatNames(x))
-	until := noun.When(x.Ends) + " unless it is renewed"
+	what := humanize.JoinNonEmpty(", seat ", noun.DescribeSeats(x.Product, x.Project, x.Count), noun.SeatNames(x))
+	until := humanize.FormatTime(x.Ends) + " unless it is renewed"
 	if x.Borrow {
-		until = noun.When(x.Ends) + ", for offline use"
+		until = humanize.FormatTime(x.Ends) + ", for offline use"
 	}
 	p.Done("grant", "%s from pool %s to %s as lease %d, until %s", what, x.Pool, x.User, x.ID, until)
 }
@@ -198,7 +199,7 @@ func confirmLease(p *command.Page, x apiv1.Lease) {
 // wantedSeats says what is still missing after a checkout: the seats, or the proof that was asked for.
 func wantedSeats(s *command.Session, a *client.Answer[apiv1.CheckoutDone], file string) error {
 	if x := a.Value.Lease; x != nil && x.Token != "" && x.Proof == "" && s.Bool("proof") {
-		return command.Unproven("the token of lease " + noun.Number(x.ID))
+		return command.Unproven("the token of lease " + humanize.FormatUint(x.ID))
 	}
 	if t := a.Value.Ticket; t != nil && t.State == apiv1.TicketStateWaiting && !a.DryRun {
 		next := fmt.Sprintf("Wait with `licet queue wait %d`, "+
@@ -206,7 +207,7 @@ func wantedSeats(s *command.Session, a *client.Answer[apiv1.CheckoutDone], file 
 			t.ID, t.ID, cmp.Or(command.Clean(file), "FILE"))
 		return command.Failf(command.ExitQueued, next,
 			"no seats yet: ticket %d is waiting in the queue with %d ahead of it%s", t.ID, t.Ahead,
-			seatrequest.Clause(noun.Estimate(*t)))
+			seatrequest.Clause(noun.FormatEstimatedWait(*t)))
 	}
 	return nil
 }

@@ -27,8 +27,8 @@ func denialList(s *command.Session) error {
 		return c.Denials(s.Ctx(), q, o...)
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.DenialList) {
-		command.List(p, noun.Denials, list.Denials)
-		if note := noun.MissingDenials(list); note != "" {
+		command.List(p, noun.DenialColumns, list.Denials)
+		if note := noun.MissingDenialsNote(list); note != "" {
 			s.Note("%s", note)
 		}
 	})

@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/desktop"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // The commands in this file are those of licet-seat. They work with a token that all desktops
@@ -142,7 +143,7 @@ func borrowOf(s *command.Session) (desktop.Request, error) {
 		return r, s.Usagef("--move-from: the host name is empty")
 	}
 	if s.IsSet("count") {
-		if r.Ask.Count, err = noun.Whole(s.String("count"), 1, signed.MaxQuantity); err != nil {
+		if r.Ask.Count, err = humanize.ParseUint(s.String("count"), 1, signed.MaxQuantity); err != nil {
 			return r, s.Usagef("--count: %v", err)
 		}
 	}
@@ -179,7 +180,7 @@ func desktopBorrow(s *command.Session) error {
 	if days := r.Ask.BorrowDays; days != client.Longest && !r.IsLongEnough(lease.Ends.Sub(lease.Since)) {
 		s.Note("the seat is borrowed for less than the %s that you asked for, because its pool, its contract or the "+
 			"contract's extra seats expire sooner. If you need it for longer, ask your license administrator",
-			noun.Count(days, "day"))
+			humanize.Plural(days, "day"))
 	}
 	if lease.Locked && !r.IsForHere() {
 		s.Note("the borrowed seat is locked to the machine that you are on, which its contract may require. To " +
@@ -225,7 +226,7 @@ func printBorrow(s *command.Session, lease apiv1.Lease, next string) error {
 	}
 	return s.PrintOwn(withoutSecrets(lease), func(p *command.Page) {
 		p.Line("%s has borrowed %s of %s on %s until %s, from pool %s.",
-			lease.User, noun.Count(lease.Count, "seat"), lease.Product, lease.Client, noun.When(lease.Ends), lease.Pool)
+			lease.User, humanize.Plural(lease.Count, "seat"), lease.Product, lease.Client, humanize.FormatTime(lease.Ends), lease.Pool)
 		if lease.Moved {
 			p.Line("The seat was moved from another machine, whose lease %d has ended.", lease.Replaced)
 		}
@@ -234,7 +235,7 @@ func printBorrow(s *command.Session, lease apiv1.Lease, next string) error {
 			if v.Trial {
 				kind = "trial"
 			}
-			p.Line("The %s is valid until %s.", kind, noun.When(*v.Ends))
+			p.Line("The %s is valid until %s.", kind, humanize.FormatTime(*v.Ends))
 		}
 		if next != "" {
 			p.Line("%s", next)
@@ -285,7 +286,7 @@ func listOf(leases []apiv1.Lease) apiv1.LeaseList {
 func printReturned(s *command.Session, leases []apiv1.Lease) error {
 	return s.PrintOwn(listOf(leases), func(p *command.Page) {
 		for _, l := range leases {
-			p.Line("You have returned %s of %s (lease %d) to pool %s.", noun.Count(l.Count, "seat"), l.Product, l.ID, l.Pool)
+			p.Line("You have returned %s of %s (lease %d) to pool %s.", humanize.Plural(l.Count, "seat"), l.Product, l.ID, l.Pool)
 		}
 	})
 }
@@ -334,7 +335,7 @@ func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, e
 			s.Note("your borrowed seat of %s (lease %d) was moved or ended. Borrow it again", l.Product, l.ID)
 		case apiv1.BorrowStateUncounted:
 			s.Note("the license server has no record of your borrowed seat of %s (lease %d), which works until %s",
-				l.Product, l.ID, noun.When(l.Ends))
+				l.Product, l.ID, humanize.FormatTime(l.Ends))
 		default:
 		}
 	}
@@ -358,11 +359,11 @@ func listEntries(ctx context.Context, s *command.Session, c *client.Client, entr
 		own.Leases = append(own.Leases, l)
 		borrowedUntil := ""
 		if l.Borrow {
-			borrowedUntil = noun.When(l.Ends)
+			borrowedUntil = humanize.FormatTime(l.Ends)
 		}
 		rows = append(rows, []string{
-			noun.Number(l.ID), l.Pool, l.Product, noun.Number(l.Count),
-			noun.When(l.Since), borrowedUntil, noun.SeatNames(l), l.Job,
+			humanize.FormatUint(l.ID), l.Pool, l.Product, humanize.FormatUint(l.Count),
+			humanize.FormatTime(l.Since), borrowedUntil, noun.SeatNames(l), l.Job,
 		})
 	}
 	return s.PrintOwn(own, func(p *command.Page) {

@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/internal/desktop"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // These steps of `licet-seat borrow` and `licet-seat return` serve a computer without a network.
@@ -135,7 +135,7 @@ func sendReturn(s *command.Session) error {
 	if len(returned) == 0 && len(ended) > 0 {
 		s.Note("lease %s had already ended, so this file freed no seat. If the offline computer has not loaded its "+
 			"latest response file, the seat is still borrowed: load that file, and return the seat again",
-			noun.Number(ended[0].ID))
+			humanize.FormatUint(ended[0].ID))
 	}
 	return printReturned(s, returned)
 }

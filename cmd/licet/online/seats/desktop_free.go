@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // freeProduct is what anybody may know of a product in a pool. Free is missing if the nodes are
@@ -46,10 +46,10 @@ func desktopFree(s *command.Session) error {
 			use := pool.Use.Products[name]
 			free := ""
 			if use.Free != nil {
-				free = noun.Number(*use.Free)
+				free = humanize.FormatUint(*use.Free)
 			}
 			products = append(products, freeProduct{pool.Definition.Name, name, use.Free, use.Used, use.Waiting})
-			rows = append(rows, []string{pool.Definition.Name, name, free, noun.Number(use.Used), noun.Number(use.Waiting)})
+			rows = append(rows, []string{pool.Definition.Name, name, free, humanize.FormatUint(use.Used), humanize.FormatUint(use.Waiting)})
 		}
 	}
 	return s.PrintOwn(map[string]any{"products": products}, func(p *command.Page) {

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Explain is `licet explain`.
@@ -98,7 +98,7 @@ func showFailures(p *command.Page, ask apiv1.Checkout, x apiv1.Explanation) {
 func showConditions(p *command.Page, x apiv1.Explanation) {
 	rows := make([][]string, len(x.Conditions))
 	for i, c := range x.Conditions {
-		rows[i] = []string{c.Name, noun.Spoken(c.Outcome), string(c.Code), c.Detail}
+		rows[i] = []string{c.Name, humanize.CodeToWords(c.Outcome), string(c.Code), c.Detail}
 	}
 	p.Table([]string{"CONDITION", "OUTCOME", "CODE", "WHY"}, rows)
 	if x.Granted {

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/text"
 )
 
@@ -81,7 +82,7 @@ func handleOf(s *command.Session) (string, error) {
 
 // idOf reads the number that the first argument is.
 func idOf(s *command.Session, what string) (uint64, error) {
-	n, err := noun.Whole(s.Args[0], 1, noun.MaxExact)
+	n, err := humanize.ParseUint(s.Args[0], 1, humanize.MaxSafeInteger)
 	if err != nil {
 		return 0, s.Usagef("%s: %v", what, err)
 	}
@@ -138,9 +139,11 @@ func leasesOfProduct(s *command.Session, product string) (*client.Answer[apiv1.L
 	return all, err
 }
 
-func showLeases(p *command.Page, list apiv1.LeaseList) { command.List(p, noun.Leases, list.Leases) }
+func showLeases(p *command.Page, list apiv1.LeaseList) {
+	command.List(p, noun.LeaseColumns, list.Leases)
+}
 
-func showLease(p *command.Page, x apiv1.Lease) { p.Fields(noun.Leases.Details(x)...) }
+func showLease(p *command.Page, x apiv1.Lease) { p.Fields(noun.LeaseColumns.Details(x)...) }
 
 func leaseShow(s *command.Session) error {
 	id, err := idOf(s, "LEASE")
@@ -179,13 +182,13 @@ func leaseRenew(s *command.Session) error {
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.Renewed) {
 		if p.Brief {
-			p.Done("renew", "lease %d until %s", x.Lease, noun.When(x.Ends))
+			p.Done("renew", "lease %d until %s", x.Lease, humanize.FormatTime(x.Ends))
 		} else {
 			p.Fields(
-				"lease", noun.Number(x.Lease),
-				"ttl", noun.Number(uint64(x.TTL))+" s",
-				"renewals", noun.Number(x.Renewals),
-				"ends", noun.When(x.Ends),
+				"lease", humanize.FormatUint(x.Lease),
+				"ttl", humanize.FormatUint(uint64(x.TTL))+" s",
+				"renewals", humanize.FormatUint(x.Renewals),
+				"ends", humanize.FormatTime(x.Ends),
 			)
 		}
 		if x.Warned {
@@ -214,11 +217,11 @@ func endedWords(a *client.Answer[apiv1.LeaseEnded]) string {
 		return fmt.Sprintf("Lease %d would end.", x.Lease)
 	case x.EndsBy != nil:
 		return fmt.Sprintf("Lease %d will end when %s is reachable again, or at %s at the latest.", x.Lease,
-			command.Clean(x.WaitsFor), noun.When(*x.EndsBy))
+			command.Clean(x.WaitsFor), humanize.FormatTime(*x.EndsBy))
 	case x.HeldUntil != nil:
 		return fmt.Sprintf("Lease %d has ended. Its seats become free when its job stops, or at %s at the latest. "+
 			"If the job has already stopped, `licet lease revoke %[1]d --force` frees them now.",
-			x.Lease, noun.When(*x.HeldUntil))
+			x.Lease, humanize.FormatTime(*x.HeldUntil))
 	case x.Already:
 		return fmt.Sprintf("Lease %d had already ended.", x.Lease)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // describeTimeout limits a request whose answer is only needed for a message.
@@ -94,7 +94,7 @@ func describeLease(s *command.Session, id uint64) string {
 		return ""
 	}
 	x := a.Value
-	return "the lease of " + noun.Joined(" on ", x.User, x.Client) + " for " + x.Product + " in pool " + x.Pool
+	return "the lease of " + humanize.JoinNonEmpty(" on ", x.User, x.Client) + " for " + x.Product + " in pool " + x.Pool
 }
 
 // noteForce says what --force did, could not do, or would do.

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Mine is `licet lease mine`.
@@ -67,14 +68,14 @@ func mineList(s *command.Session) error {
 		var rows [][]string
 		for _, x := range own.Leases {
 			rows = append(rows, []string{
-				noun.Number(x.ID), "", x.Pool, x.Product, x.Client,
-				noun.LeaseState(x), "", noun.When(x.Since), noun.SeatNames(x), x.Job,
+				humanize.FormatUint(x.ID), "", x.Pool, x.Product, x.Client,
+				noun.LeaseState(x), "", humanize.FormatTime(x.Since), noun.SeatNames(x), x.Job,
 			})
 		}
 		for _, x := range own.Tickets {
 			rows = append(rows, []string{
-				"", noun.Number(x.ID), x.Pool, x.Product, x.Client,
-				string(x.State), noun.Position(x).Code, noun.When(x.Since), x.Seat, x.Job,
+				"", humanize.FormatUint(x.ID), x.Pool, x.Product, x.Client,
+				string(x.State), noun.QueuePosition(x).Code, humanize.FormatTime(x.Since), x.Seat, x.Job,
 			})
 		}
 		p.Table(withSeatAndJob([]string{"LEASE", "TICKET", "POOL", "PRODUCT", "CLIENT|HOST", "STATE", "POSITION", "SINCE"}, rows))
@@ -104,7 +105,7 @@ func mineFree(s *command.Session) error {
 		for _, pool := range list.Pools {
 			for _, x := range pool.Products {
 				rows = append(rows, []string{
-					pool.Name, x.Name, noun.YesNo(x.Free), noun.Number(x.Used), noun.Number(x.Waiting),
+					pool.Name, x.Name, humanize.YesNo(x.Free), humanize.FormatUint(x.Used), humanize.FormatUint(x.Waiting),
 				})
 			}
 		}

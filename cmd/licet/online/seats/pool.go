@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Pool is `licet pool`.
@@ -122,7 +123,7 @@ func poolList(s *command.Session) error {
 		}, func(l *apiv1.PoolList) string { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.PoolList) {
-		command.List(p, noun.Pools, list.Pools)
+		command.List(p, noun.PoolColumns, list.Pools)
 		for _, note := range noun.StandbyNotes(list.Pools) {
 			s.Note("%s", note)
 		}
@@ -150,13 +151,13 @@ func poolUsage(s *command.Session) error {
 		for _, h := range u.Hours {
 			var denials []string
 			for _, code := range slices.Sorted(maps.Keys(h.Denials)) {
-				denials = append(denials, code+" "+noun.Number(h.Denials[code]))
+				denials = append(denials, code+" "+humanize.FormatUint(h.Denials[code]))
 			}
-			rows = append(rows, []string{noun.When(h.Hour), noun.Number(h.HighWater), strings.Join(denials, ", ")})
+			rows = append(rows, []string{humanize.FormatTime(h.Hour), humanize.FormatUint(h.HighWater), strings.Join(denials, ", ")})
 		}
 		p.Table([]string{"HOUR", "HIGH WATER|PEAK", "DENIALS"}, rows)
 		if u.KeptFrom != nil {
-			s.Caveats(p, "hours before "+noun.When(*u.KeptFrom)+" are no longer kept "+
+			s.Caveats(p, "hours before "+humanize.FormatTime(*u.KeptFrom)+" are no longer kept "+
 				"(settings usage_hours, usage_limit); `licet report usage` may still have them")
 		}
 	})

@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/pooldef"
 )
 
@@ -84,10 +85,10 @@ func poolApply(s *command.Session) error {
 // leaveSizeToContracts ignores the size in a following pool's file, which may be older than the last purchase (rule
 // P11). The size of a fixed pool is what the vendor has sold, so it counts.
 func (x *step) leaveSizeToContracts(s *command.Session) {
-	if !noun.Follows(x.wanted) || noun.Fixed(x.wanted) || x.wanted.Size == 0 {
+	if !noun.FollowsContracts(x.wanted) || noun.IsFixed(x.wanted) || x.wanted.Size == 0 {
 		return
 	}
-	if x.current == nil || !noun.Follows(x.current.Definition) || x.current.Definition.Size != x.wanted.Size {
+	if x.current == nil || !noun.FollowsContracts(x.current.Definition) || x.current.Definition.Size != x.wanted.Size {
 		s.Note("%s: licet ignores `size: %d`, because pool %s follows its contracts. To set the size, "+
 			"write `follow: false`", x.file, x.wanted.Size, x.wanted.Name)
 	}
@@ -192,7 +193,7 @@ func (x *step) dependsOn(other *step) bool {
 		theirs = append(theirs, noun.ContractsOf(other.current.Definition)...)
 	}
 	return slices.ContainsFunc(noun.ContractsOf(x.current.Definition), func(own string) bool {
-		return slices.ContainsFunc(theirs, func(name string) bool { return noun.SiblingOf(own, name) == own })
+		return slices.ContainsFunc(theirs, func(name string) bool { return noun.QualifyContract(own, name) == own })
 	})
 }
 
@@ -327,14 +328,14 @@ func withExplicitTrust(d apiv1.PoolDefinition) apiv1.PoolDefinition {
 
 // spellOutRemovals names what the API would keep although the file no longer has it.
 func spellOutRemovals(d *apiv1.PoolDefinition, current apiv1.PoolDefinition) {
-	if d.Fixed == nil && noun.Fixed(current) {
+	if d.Fixed == nil && noun.IsFixed(current) {
 		d.Fixed = new(false)
 	}
-	if d.TrustCallerGroups == nil && noun.TrustsCaller(current) {
+	if d.TrustCallerGroups == nil && noun.TrustsClientGroups(current) {
 		d.TrustCallerGroups = new(false)
 	}
 	if len(d.Seats) == 0 && len(current.Seats) > 0 {
-		d.Seats = noun.AllSeats(*d)
+		d.Seats = noun.DefinedResources(*d)
 	}
 }
 
@@ -365,7 +366,7 @@ func unfinished(err error, remaining int) error {
 		e.RequestID, e.Next = "", "Apply the file again."
 	}
 	if remaining > 0 {
-		e.Next += " licet stopped here, with " + noun.Count(remaining, "file") + " left; applying all files again is safe."
+		e.Next += " licet stopped here, with " + humanize.Plural(remaining, "file") + " left; applying all files again is safe."
 	}
 	return err
 }
@@ -404,7 +405,7 @@ func printSteps(s *command.Session, steps []*step, losses ...apiv1.PoolLoss) (er
 		for _, x := range steps {
 			x.show(p)
 		}
-		if lines := noun.Losses(losses); len(lines) > 0 {
+		if lines := noun.DescribeLosses(losses); len(lines) > 0 {
 			p.Paragraph("%s", strings.Join(lines, "\n"))
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func addContractVerb() *cli.Command {
@@ -30,7 +31,7 @@ func addContractVerb() *cli.Command {
 					d.MoreContracts = append(d.MoreContracts, s.Args[1])
 					return d, nil
 				}
-				contract, err := c.Contract(ctx, noun.SiblingOf(x.Definition.Contract, s.Args[1]))
+				contract, err := c.Contract(ctx, noun.QualifyContract(x.Definition.Contract, s.Args[1]))
 				if err != nil {
 					return x.Definition, err
 				}
@@ -73,7 +74,7 @@ func changeContracts(s *command.Session, change func(context.Context, *client.Cl
 	}
 	size := uint64(0)
 	if s.IsSet("size") {
-		if size, err = noun.Whole(s.String("size"), 1, signed.MaxQuantity); err != nil {
+		if size, err = humanize.ParseUint(s.String("size"), 1, signed.MaxQuantity); err != nil {
 			return s.Usagef("--size: %v", err)
 		}
 	}
@@ -89,7 +90,7 @@ func changeContracts(s *command.Session, change func(context.Context, *client.Cl
 func showSupply(p *command.Page, x apiv1.Pool) {
 	if x.Supply != nil {
 		p.Line("")
-		command.List(p, noun.PoolContracts, x.Supply.Contracts)
+		command.List(p, noun.PoolContractColumns, x.Supply.Contracts)
 	}
 	for _, w := range noun.PoolWarnings(x, time.Now()) {
 		p.Line("\nWarning: %s. %s", w.What, w.Next)

@@ -21,6 +21,7 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/pooldef"
 )
 
@@ -129,7 +130,7 @@ func newPool(s *command.Session, c *client.Client, d apiv1.PoolDefinition) (apiv
 	if err := poolfile.FromFlags(s, &d); err != nil {
 		return d, err
 	}
-	d, err = pooldef.Fit(s.Ctx(), c, d)
+	d, err = pooldef.FillSizeAndCaps(s.Ctx(), c, d)
 	if client.CodeOf(err) == apiv1.CodeForbidden {
 		return d, s.Usagef("--size is missing, and your role may not look it up in the contract")
 	}
@@ -182,18 +183,18 @@ func chooseContract(s *command.Session, all []apiv1.Contract, d *apiv1.PoolDefin
 		}
 	}
 	slices.Sort(offered)
-	have := "the contracts have " + cmp.Or(noun.Some(slices.Compact(offered)), "no products")
+	have := "the contracts have " + cmp.Or(humanize.AbbreviateList(slices.Compact(offered)), "no products")
 	switch {
 	case len(fitting) == 1:
 		d.Contract = fitting[0]
 		return nil
 	case len(fitting) > 1:
-		return s.Usagef("--contract is missing; the contracts %s grant %s", noun.Some(fitting), noun.Some(wanted))
+		return s.Usagef("--contract is missing; the contracts %s grant %s", humanize.AbbreviateList(fitting), humanize.AbbreviateList(wanted))
 	case !s.IsSet("product"):
 		return command.Usagef(resourcesHint(d.Name), "%s: --product is missing; %s", s.Name(), have)
 	}
 	return command.Failf(command.ExitNotFound, "Load the vendor's contract with `licet contract apply FILE`.",
-		"no current contract grants %s; %s", noun.Some(wanted), have)
+		"no current contract grants %s; %s", humanize.AbbreviateList(wanted), have)
 }
 
 // readResources reads a number of resources, or their names. A mistyped number such as 3x is not taken for a name.
@@ -205,7 +206,7 @@ func readResources(s *command.Session, d *apiv1.PoolDefinition) (err error) {
 	typed := s.String("resources")
 	firstLetter := strings.IndexFunc(typed, unicode.IsLetter)
 	if firstLetter < 0 || firstLetter > 0 && !strings.Contains(typed, ",") {
-		if d.Size, err = noun.Whole(typed, 1, plain.MaxOwnSeats); err != nil {
+		if d.Size, err = humanize.ParseUint(typed, 1, plain.MaxOwnSeats); err != nil {
 			return s.Usagef("--resources: %v", err)
 		}
 		return nil
@@ -232,7 +233,7 @@ func createInactive(s *command.Session) (err error) {
 	if err := poolfile.FromFlags(s, d); err != nil {
 		return err
 	}
-	if d.Name == "" || d.Contract == "" || d.Size == 0 && !noun.Follows(*d) || len(d.Products) == 0 {
+	if d.Name == "" || d.Contract == "" || d.Size == 0 && !noun.FollowsContracts(*d) || len(d.Products) == 0 {
 		return s.Usagef("--name needs --contract, --size and --product; `licet pool create NAME` can look some of them up")
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {

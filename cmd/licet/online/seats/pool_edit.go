@@ -101,9 +101,9 @@ func applyDraft(s *command.Session, c *client.Client, file string, opened *apiv1
 	}
 	x := steps[0]
 	x.current = opened
-	if noun.Follows(opened.Definition) {
+	if noun.FollowsContracts(opened.Definition) {
 		// The draft can't be outdated, so a changed size or a deleted line is meant to end following.
-		x.wanted.Follow = new(noun.Follows(x.wanted))
+		x.wanted.Follow = new(noun.FollowsContracts(x.wanted))
 	} else {
 		x.leaveSizeToContracts(s)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func moveSeatsVerb() *cli.Command {
@@ -28,7 +29,7 @@ func moveSeatsVerb() *cli.Command {
 }
 
 func moveSeats(s *command.Session) error {
-	n, err := noun.Whole(s.Args[0], 1, signed.MaxQuantity)
+	n, err := humanize.ParseUint(s.Args[0], 1, signed.MaxQuantity)
 	if err != nil {
 		return s.Usagef("N: %v", err)
 	}
@@ -46,8 +47,8 @@ func moveSeats(s *command.Session) error {
 	return command.ChangeAndPrint(s, send, func(p *command.Page, changed apiv1.PoolList) {
 		var rows [][]string
 		for _, x := range changed.Pools {
-			used, size := noun.ShareOf(x, product)
-			rows = append(rows, []string{x.Definition.Name, product, noun.Amount(x, size), noun.Number(used), noun.Number(x.Use.Waiting)})
+			used, size := noun.ProductUsage(x, product)
+			rows = append(rows, []string{x.Definition.Name, product, noun.FormatAmount(x, size), humanize.FormatUint(used), humanize.FormatUint(x.Use.Waiting)})
 		}
 		p.Table([]string{"POOL", "PRODUCT", "HAS|CAPACITY", "USED", "WAITING"}, rows)
 		showWarnings(p, changed.Warnings)

@@ -95,11 +95,11 @@ func poolSeats(s *command.Session) error {
 	if a.Raw, err = json.Marshal(a.Value); err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x seatList) { command.List(p, noun.OwnSeats, x.Seats) })
+	return command.PrintAnswer(s, a, func(p *command.Page, x seatList) { command.List(p, noun.ResourceColumns, x.Seats) })
 }
 
 type seatList struct {
-	Seats []noun.OwnSeat `json:"seats"`
+	Seats []noun.Resource `json:"seats"`
 }
 
 func readSeats(s *command.Session, c *client.Client, pool string, o ...client.ReadOption) (*client.Answer[seatList], error) {
@@ -116,11 +116,11 @@ func readSeats(s *command.Session, c *client.Client, pool string, o ...client.Re
 	if err != nil {
 		return nil, err
 	}
-	return &client.Answer[seatList]{Meta: all.Meta, Value: seatList{noun.OwnSeatsOf(x.Value.Definition, all.Value.Leases)}}, nil
+	return &client.Answer[seatList]{Meta: all.Meta, Value: seatList{noun.ResourcesOf(x.Value.Definition, all.Value.Leases)}}, nil
 }
 
 func checkOwn(s *command.Session, x apiv1.Pool) error {
-	if !noun.HasOwnSeats(x) {
+	if !noun.HasResources(x) {
 		return s.Usagef("POOL: %s has a vendor's seats, which have no names or numbers; to create a resource pool, "+
 			"use `licet pool create NAME --resources LIST`", x.Definition.Name)
 	}
@@ -141,7 +141,7 @@ func editSeats(s *command.Session, edit func([]apiv1.OwnSeat) ([]apiv1.OwnSeat, 
 		if err := checkOwn(s, apiv1.Pool{Definition: d}); err != nil {
 			return d, err
 		}
-		d.Seats, err = edit(noun.AllSeats(d))
+		d.Seats, err = edit(noun.DefinedResources(d))
 		d.Size = uint64(len(d.Seats))
 		return d, err
 	})
@@ -149,7 +149,7 @@ func editSeats(s *command.Session, edit func([]apiv1.OwnSeat) ([]apiv1.OwnSeat, 
 
 // findSeat returns the place of the seat that the arguments name.
 func findSeat(s *command.Session, list []apiv1.OwnSeat) (int, error) {
-	i := noun.FindSeat(list, s.Args[1])
+	i := noun.FindResource(list, s.Args[1])
 	if i < 0 {
 		return 0, &client.Error{
 			Code: apiv1.CodeSeatNotFound, Status: http.StatusNotFound,
@@ -256,7 +256,7 @@ func disableSeat(s *command.Session) error {
 		if err != nil {
 			return nil, err
 		}
-		i := slices.IndexFunc(all.Value.Seats, func(x noun.OwnSeat) bool { return x.Is(s.Args[1]) && x.Lease.ID != 0 })
+		i := slices.IndexFunc(all.Value.Seats, func(x noun.Resource) bool { return x.HasNameOrNumber(s.Args[1]) && x.Lease.ID != 0 })
 		if i < 0 {
 			return nil, nil //nolint:nilnil // There is no lease to end.
 		}
@@ -281,7 +281,7 @@ func disableSeat(s *command.Session) error {
 // printSeats prints the update of a pool's seats.
 func printSeats(s *command.Session, u update, err error) error {
 	return printUpdate(s, u, err, func(p *command.Page, x apiv1.PoolChange) {
-		command.List(p, noun.ListedSeats, noun.OwnSeatsOf(x.Pool.Definition, nil))
+		command.List(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(x.Pool.Definition, nil))
 		showDropped(p, x)
 	})
 }

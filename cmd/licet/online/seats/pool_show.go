@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // printPoolChange prints the answer to a verb such as create, activate or delete.
@@ -41,21 +42,21 @@ func showCreated(p *command.Page, x apiv1.PoolChange) {
 	names := slices.Sorted(maps.Keys(d.Products))
 	for i, name := range names {
 		if limit := d.Products[name].Cap; limit != 0 {
-			names[i] += " (cap " + noun.Number(limit) + ")"
+			names[i] += " (cap " + humanize.FormatUint(limit) + ")"
 		}
 	}
-	products := noun.Some(names)
-	contracts := noun.Some(noun.ContractsOf(d))
-	what := noun.Count(d.Size, noun.Measure(x.Pool)) + " of " + products + " from contract " + contracts
-	if noun.HasOwnSeats(x.Pool) {
-		what = noun.Count(d.Size, "shared resource")
+	products := humanize.AbbreviateList(names)
+	contracts := humanize.AbbreviateList(noun.ContractsOf(d))
+	what := humanize.Plural(d.Size, noun.UnitName(x.Pool)) + " of " + products + " from contract " + contracts
+	if noun.HasResources(x.Pool) {
+		what = humanize.Plural(d.Size, "shared resource")
 	}
 	var reserved uint64
 	for _, r := range noun.ReservationsOf(x.Pool) {
 		reserved += r.Seats
 	}
 	if reserved > 0 {
-		what += ", " + noun.Number(reserved) + " of them reserved"
+		what += ", " + humanize.FormatUint(reserved) + " of them reserved"
 	}
 	p.Done("create", "pool %s with %s", d.Name, what)
 	showInactive(p, x.Pool)
@@ -86,16 +87,16 @@ func showEffects(p *command.Page, x apiv1.PoolChange) {
 	showWarnings(p, x.Warnings)
 	showDropped(p, x)
 	if x.LeasesTotal > 0 {
-		p.Paragraph("%s %s: %s", noun.Count(x.LeasesTotal, "lease"), verb, numbers(x.Leases))
+		p.Paragraph("%s %s: %s", humanize.Plural(x.LeasesTotal, "lease"), verb, numbers(x.Leases))
 	}
 	if x.UsersTotal > 0 {
-		p.Line("Held by %s: %s", noun.Count(x.UsersTotal, "user"), command.Clean(strings.Join(x.Users, ", ")))
+		p.Line("Held by %s: %s", humanize.Plural(x.UsersTotal, "user"), command.Clean(strings.Join(x.Users, ", ")))
 	}
-	if lines := noun.Losses(x.Losses); len(lines) > 0 {
+	if lines := noun.DescribeLosses(x.Losses); len(lines) > 0 {
 		p.Paragraph("%s", strings.Join(lines, "\n"))
 	} else if u := x.Pool.Use.Used; u > x.Pool.Definition.Size && !x.Deleted {
 		p.Paragraph("Warning: %s are in use. The pool grants no seat until fewer than %d are.",
-			noun.Amount(x.Pool, u), x.Pool.Definition.Size)
+			noun.FormatAmount(x.Pool, u), x.Pool.Definition.Size)
 	}
 	if x.NoClient && !p.Brief {
 		p.Paragraph("No client token can use this pool yet. To change a token's pools, run " +
@@ -106,7 +107,7 @@ func showEffects(p *command.Page, x apiv1.PoolChange) {
 	if x.Deleted && !p.Brief {
 		p.Paragraph("The pool is deleted.")
 	}
-	if x.Deleted && x.LeasesTotal > 0 && noun.HasOwnSeats(x.Pool) {
+	if x.Deleted && x.LeasesTotal > 0 && noun.HasResources(x.Pool) {
 		p.Line("You can reuse the pool's name once its jobs have stopped; "+
 			"`licet lease list --pool %s` shows the jobs that are still running.", x.Pool.Definition.Name)
 	}
@@ -120,33 +121,33 @@ func showWarnings(p *command.Page, warnings []string) {
 
 func showDropped(p *command.Page, x apiv1.PoolChange) {
 	if x.TicketsTotal > 0 {
-		p.Paragraph("Dropping %s from the queue: %s", noun.Count(x.TicketsTotal, "ticket"), numbers(x.Tickets))
+		p.Paragraph("Dropping %s from the queue: %s", humanize.Plural(x.TicketsTotal, "ticket"), numbers(x.Tickets))
 	}
 }
 
 func numbers(list []uint64) string {
 	texts := make([]string, len(list))
 	for i, n := range list {
-		texts[i] = noun.Number(n)
+		texts[i] = humanize.FormatUint(n)
 	}
 	return strings.Join(texts, ", ")
 }
 
 func showPool(p *command.Page, x apiv1.Pool) {
-	p.Fields(noun.Pools.Details(x)...)
+	p.Fields(noun.PoolColumns.Details(x)...)
 	p.Line("")
-	command.List(p, noun.PoolProducts, noun.ProductsOf(x))
+	command.List(p, noun.PoolProductColumns, noun.ProductsOf(x))
 	if len(x.Definition.Seats) > 0 {
 		p.Line("")
-		command.List(p, noun.ListedSeats, noun.OwnSeatsOf(x.Definition, nil))
+		command.List(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(x.Definition, nil))
 	}
 	if reserved := noun.ReservationsOf(x); len(reserved) > 0 {
 		p.Line("")
-		command.List(p, noun.Reservations, reserved)
+		command.List(p, noun.ReservationColumns, reserved)
 	}
 	if limits := noun.LimitsOf(x); len(limits) > 0 {
 		p.Line("")
-		command.List(p, noun.SeatLimits, limits)
+		command.List(p, noun.SeatLimitColumns, limits)
 	}
 	showSupply(p, x)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func updateVerb() *cli.Command {
@@ -118,9 +119,9 @@ func (u update) changes() []noun.Change { return poolChanges(u.before, u.Value.P
 // poolChanges compares two definitions. It spells out the fields whose absence has a meaning.
 func poolChanges(before, after apiv1.PoolDefinition) []noun.Change {
 	for _, d := range []*apiv1.PoolDefinition{&before, &after} {
-		d.Follow = new(noun.Follows(*d))
-		d.Fixed = new(noun.Fixed(*d))
-		d.TrustCallerGroups = new(noun.TrustsCaller(*d))
+		d.Follow = new(noun.FollowsContracts(*d))
+		d.Fixed = new(noun.IsFixed(*d))
+		d.TrustCallerGroups = new(noun.TrustsClientGroups(*d))
 	}
 	return noun.Changes(before, after)
 }
@@ -152,7 +153,7 @@ func updatePool(
 			a, err := c.ReplacePool(ctx, d, client.IfRevision(expected))
 			switch {
 			case client.CodeOf(err) == apiv1.CodeOutcomeUnknown && expected != 0:
-				return nil, command.RepeatedWith{Err: err, Flags: "--if-revision " + noun.Number(expected)}
+				return nil, command.RepeatedWith{Err: err, Flags: "--if-revision " + humanize.FormatUint(expected)}
 			case client.CodeOf(err) != apiv1.CodePoolChanged, s.IsSet("if-revision"), s.IsSet("request-id"), attempt == poolAttempts:
 				return a, err
 			}

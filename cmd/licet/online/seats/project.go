@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Project is `licet lease project`.
@@ -43,7 +44,7 @@ func projectList(s *command.Session) error {
 		}, func(l *apiv1.ProjectList) string { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.ProjectList) {
-		command.List(p, noun.Projects, list.Projects)
+		command.List(p, noun.ProjectColumns, list.Projects)
 	})
 }
 
@@ -57,7 +58,7 @@ func projectConvert(s *command.Session) error {
 	}
 	to := apiv1.Conversion{Project: s.Args[1], Product: s.Args[2]}
 	if s.IsSet("lease") || s.IsSet("handle-file") {
-		if to.Lease, err = noun.Whole(s.String("lease"), 1, noun.MaxExact); err != nil {
+		if to.Lease, err = humanize.ParseUint(s.String("lease"), 1, humanize.MaxSafeInteger); err != nil {
 			return s.Usagef("--lease: %v", err)
 		}
 		if to.Handle, err = handleOf(s); err != nil {
@@ -71,7 +72,7 @@ func projectConvert(s *command.Session) error {
 		if p.Brief {
 			p.Done("convert", "project %s to product %s", x.Project, x.Product)
 		} else {
-			p.Fields(noun.Projects.Details(x)...)
+			p.Fields(noun.ProjectColumns.Details(x)...)
 		}
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Queue is `licet queue`.
@@ -64,11 +65,11 @@ func queueList(s *command.Session) error {
 		}, func(l *apiv1.TicketList) uint64 { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.TicketList) {
-		command.List(p, noun.Tickets, list.Tickets)
+		command.List(p, noun.TicketColumns, list.Tickets)
 	})
 }
 
-func showTicket(p *command.Page, x apiv1.Ticket) { p.Fields(noun.Tickets.Details(x)...) }
+func showTicket(p *command.Page, x apiv1.Ticket) { p.Fields(noun.TicketColumns.Details(x)...) }
 
 func queueShow(s *command.Session) error {
 	return readTicket(s, func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
@@ -129,7 +130,7 @@ func queueKeep(s *command.Session) error {
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Ticket) {
 		if p.Brief {
-			p.Done("renew", "ticket %d until %s; it is %s, with %d ahead of it", x.ID, noun.When(x.Ends), x.State, x.Ahead)
+			p.Done("renew", "ticket %d until %s; it is %s, with %d ahead of it", x.ID, humanize.FormatTime(x.Ends), x.State, x.Ahead)
 		} else {
 			showTicket(p, x)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // jobLabel begins the label that `licet run` gives to the lease of a Slurm job. The job's id follows.
@@ -158,7 +158,7 @@ func (c *cluster) readPool(name, product string) (usage, error) {
 	switch {
 	case !found:
 		return usage{}, command.Failf(command.ExitUsage, "Name one of them, as in LICENSE="+name+"/PRODUCT.",
-			"pool %s has the products %s", name, noun.Some(products))
+			"pool %s has the products %s", name, humanize.AbbreviateList(products))
 	case pool.Watch != nil && pool.Watch.Stale:
 		return usage{}, command.Failf(command.ExitRefused,
 			fmt.Sprintf("Check that the license server is up, and that `licet observe %s` runs.", pool.Watch.Server),

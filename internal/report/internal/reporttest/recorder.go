@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 )
@@ -25,7 +26,7 @@ type Recorder struct {
 func NewRecorder(t *testing.T, totalBytes int64) Recorder {
 	t.Helper()
 	c, _ := NewOffice(t, 90)
-	files, _, err := audit.Open(audit.Options{
+	files, _, err := audit.Open(auditdir.Options{
 		Dir:        t.TempDir(),
 		Node:       "lyon",
 		FileBytes:  4 << 10,
@@ -125,7 +126,7 @@ func (r Recorder) PutLyon(pool *fsmpb.Pool) {
 // clock starts on Monday, 2 March 2026, at 8:00 UTC.
 func NewCompany(t *testing.T) Recorder {
 	t.Helper()
-	files, _, err := audit.Open(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 << 30})
+	files, _, err := audit.Open(auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}
