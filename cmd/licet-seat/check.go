@@ -22,7 +22,7 @@ import (
 // nodeTimeout is how long each node has to answer.
 const nodeTimeout = 4 * time.Second
 
-func check() *cli.Command {
+func checkCommand() *cli.Command {
 	return command.Verb{
 		Name: "check", Usage: "check the connection to the license server, and report any problems", Run: runCheck,
 		Flags: []cli.Flag{&cli.StringFlag{
@@ -43,13 +43,13 @@ type checkResult struct {
 	err    error
 }
 
-func newCheckResult(check, fine string, err error) checkResult {
-	f := checkResult{Check: check, OK: err == nil, Detail: fine, err: err}
+func newCheckResult(check, successDetail string, err error) checkResult {
+	result := checkResult{Check: check, OK: err == nil, Detail: successDetail, err: err}
 	if err != nil {
 		failure, _ := command.AsFailure(err)
-		f.Detail, f.Next = failure.Detail, failure.Next
+		result.Detail, result.Next = failure.Detail, failure.Next
 	}
-	return f
+	return result
 }
 
 func runCheck(s *command.Session) error {
@@ -63,20 +63,20 @@ func runCheck(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	checks, decisive := askCluster(s.Ctx(), c)
+	checks, decisive := checkCluster(s.Ctx(), c)
 	source := cmp.Or(file.Path, "from flags and environment variables")
-	all := append([]checkResult{newCheckResult("connection", source, nil)}, checks...)
-	err = s.PrintOwn(map[string]any{"checks": all}, func(p *command.Page) {
+	results := append([]checkResult{newCheckResult("connection", source, nil)}, checks...)
+	err = s.PrintOwn(map[string]any{"checks": results}, func(p *command.Page) {
 		var rows [][]string
 		var advice []string
-		for _, f := range all {
+		for _, check := range results {
 			result := "FAILED"
-			if f.OK {
+			if check.OK {
 				result = "ok"
 			}
-			rows = append(rows, []string{f.Check, result, f.Detail})
-			if f.Next != "" && !slices.Contains(advice, f.Next) {
-				advice = append(advice, f.Next)
+			rows = append(rows, []string{check.Check, result, check.Detail})
+			if check.Next != "" && !slices.Contains(advice, check.Next) {
+				advice = append(advice, check.Next)
 			}
 		}
 		e, ok := errors.AsType[*client.Error](decisive.err)
@@ -96,43 +96,43 @@ func runCheck(s *command.Session) error {
 	return command.Ended{Code: failure.Exit}
 }
 
-// askCluster checks each node and the token. decisive is the result that determines the exit status.
-func askCluster(ctx context.Context, c *client.Client) (all []checkResult, decisive checkResult) {
-	asked := c.Nodes()
-	all = askNodes(ctx, c, asked)
-	if !slices.ContainsFunc(all, func(f checkResult) bool { return f.OK }) {
-		return all, all[0]
+// checkCluster checks each node and the token. decisive is the result that determines the exit status.
+func checkCluster(ctx context.Context, c *client.Client) (results []checkResult, decisive checkResult) {
+	knownNodes := c.Nodes()
+	results = checkNodes(ctx, c, knownNodes)
+	if !slices.ContainsFunc(results, func(f checkResult) bool { return f.OK }) {
+		return results, results[0]
 	}
-	decisive = askToken(ctx, c)
+	decisive = checkToken(ctx, c)
 	// The response to that request may have named other members.
 	nodes := c.Nodes()
-	all = slices.DeleteFunc(all, func(f checkResult) bool { return !slices.Contains(nodes, f.Check) })
-	learned := slices.DeleteFunc(nodes, func(endpoint string) bool { return slices.Contains(asked, endpoint) })
-	return slices.Concat(all, askNodes(ctx, c, learned), []checkResult{decisive}), decisive
+	results = slices.DeleteFunc(results, func(f checkResult) bool { return !slices.Contains(nodes, f.Check) })
+	newNodes := slices.DeleteFunc(nodes, func(endpoint string) bool { return slices.Contains(knownNodes, endpoint) })
+	return slices.Concat(results, checkNodes(ctx, c, newNodes), []checkResult{decisive}), decisive
 }
 
-// askNodes asks all nodes at once whether they are ready.
-func askNodes(ctx context.Context, c *client.Client, endpoints []string) []checkResult {
+// checkNodes asks all nodes at once whether they are ready.
+func checkNodes(ctx context.Context, c *client.Client, endpoints []string) []checkResult {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
-	all := make([]checkResult, len(endpoints))
-	var asking sync.WaitGroup
+	results := make([]checkResult, len(endpoints))
+	var group sync.WaitGroup
 	for i, endpoint := range endpoints {
-		asking.Go(func() {
+		group.Go(func() {
 			node, err := c.At(endpoint)
 			if err == nil {
 				_, err = node.Ready(ctx)
 			}
-			all[i] = newCheckResult(endpoint, "The node is ready.", err)
-			all[i].Detail += proxyOf(endpoint)
+			results[i] = newCheckResult(endpoint, "The node is ready.", err)
+			results[i].Detail += describeProxy(endpoint)
 		})
 	}
-	asking.Wait()
-	return all
+	group.Wait()
+	return results
 }
 
-// proxyOf names the proxy in front of an endpoint. People forget that they have set one.
-func proxyOf(endpoint string) string {
+// describeProxy names the proxy in front of an endpoint. People forget that they have set one.
+func describeProxy(endpoint string) string {
 	target, err := url.Parse(endpoint)
 	if err != nil {
 		return ""
@@ -143,24 +143,24 @@ func proxyOf(endpoint string) string {
 	return ""
 }
 
-func askToken(ctx context.Context, c *client.Client) checkResult {
-	a, err := c.Principal(ctx)
+func checkToken(ctx context.Context, c *client.Client) checkResult {
+	principal, err := c.Principal(ctx)
 	if err != nil {
-		f := newCheckResult("token", "", err)
+		result := newCheckResult("token", "", err)
 		if e := (*client.Error)(nil); errors.As(err, &e) && e.Code == apiv1.CodeUnauthorized {
-			f.Next = "Ask your license administrator for a new connection file."
+			result.Next = "Ask your license administrator for a new connection file."
 		}
-		return f
+		return result
 	}
-	if a.Value.Suspension != "" {
-		return newCheckResult("token", "", command.Failf(command.ExitRefused, "", "%s", a.Value.Suspension))
+	if principal.Value.Suspension != "" {
+		return newCheckResult("token", "", command.Failf(command.ExitRefused, "", "%s", principal.Value.Suspension))
 	}
-	detail := "The token has the role " + a.Value.Role
-	if len(a.Value.Pools) > 0 {
-		detail += " for " + strings.Join(a.Value.Pools, ", ")
+	detail := "The token has the role " + principal.Value.Role
+	if len(principal.Value.Pools) > 0 {
+		detail += " for " + strings.Join(principal.Value.Pools, ", ")
 	}
-	if t := a.Value.Token; t != nil && t.Expires != nil {
-		detail += ", until " + humanize.FormatTime(*t.Expires)
+	if t := principal.Value.Token; t != nil && t.Expires != nil {
+		detail += ", until " + noun.When(*t.Expires)
 	}
 	return newCheckResult("token", detail+".", nil)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/internal/desktop/keeper"
 )
 
-func keep() *cli.Command {
+func keepCommand() *cli.Command {
 	return command.Verb{
 		Name: "keep", Usage: "hold a seat for the application that starts this program", Args: []string{"PROTOCOL"},
 		About: "The licet client libraries for C, Python, Java and C# run this command for you.\n" +

@@ -45,7 +45,7 @@ func program() command.Program {
 		Examples: examples,
 		Commands: []func() *cli.Command{
 			run.Command, seats.DesktopBorrow, seats.DesktopReturn, seats.DesktopMine, seats.DesktopFree,
-			signing.Verify, check, keep, serve, command.Version,
+			signing.Verify, checkCommand, keepCommand, serveCommand, command.Version,
 		},
 	}
 }

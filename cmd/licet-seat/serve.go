@@ -19,10 +19,10 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// minSecret is the length of the shortest secret for --listen.
-const minSecret = 16
+// minSecretLength is the length of the shortest secret for --listen.
+const minSecretLength = 16
 
-func serve() *cli.Command {
+func serveCommand() *cli.Command {
 	return command.Verb{
 		Name: "serve", Usage: "check the named users of a web application, as a local HTTP service", Run: runServe,
 		Flags: []cli.Flag{
@@ -136,9 +136,9 @@ func listenOnLoopback(s *command.Session) (_ net.Listener, secret string, _ erro
 		return nil, "", err
 	}
 	secret = text.Word(saved)
-	if len(secret) < minSecret {
+	if len(secret) < minSecretLength {
 		return nil, "", s.Usagef("--secret-file: the secret has %d characters, but needs at least %d; "+
-			"`openssl rand -hex 16` prints one", len(secret), minSecret)
+			"`openssl rand -hex 16` prints one", len(secret), minSecretLength)
 	}
 	listener, err := new(net.ListenConfig).Listen(s.Ctx(), "tcp", address.String())
 	return listener, secret, err

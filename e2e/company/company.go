@@ -79,8 +79,8 @@ type History struct {
 	// Rows counts all commands, and Renewals those that renewed a seat.
 	Rows, Renewals int
 
-	like    *fsm.View
-	options Options
+	template *fsm.View
+	options  Options
 }
 
 // Request says who asks for which seats.

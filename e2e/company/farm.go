@@ -9,12 +9,12 @@ import (
 )
 
 const (
-	// mostSeats is the size of the farm's largest job.
-	mostSeats = 16
-	// keepEvery is how often a waiting job keeps its ticket alive, as the client does by default.
-	keepEvery = seats.DefaultTicketTTL * time.Second / 3
-	// claimAfter is how long a job takes to claim an offer.
-	claimAfter = time.Second
+	// maxJobSeats is the size of the farm's largest job.
+	maxJobSeats = 16
+	// keepAliveInterval is how often a waiting job keeps its ticket alive, as the client does by default.
+	keepAliveInterval = seats.DefaultTicketTTL * time.Second / 3
+	// claimDelay is how long a job takes to claim an offer.
+	claimDelay = time.Second
 )
 
 // job is a program of the farm. Its ticket is 0 unless it waits.
@@ -25,38 +25,38 @@ type job struct {
 
 // runFarm submits a job to a pool, and plans the next one.
 func (c *company) runFarm(p *Pool) {
-	c.submit(p, uint64(1+c.random.IntN(mostSeats)))
-	jobsAnHour := 20 * float64(c.People) / 1000 / float64(len(c.farm)) / ((1 + mostSeats) / 2.0)
-	c.after(time.Duration(c.random.ExpFloat64()/jobsAnHour*float64(time.Hour)), func() { c.runFarm(p) })
+	c.submitJob(p, uint64(1+c.random.IntN(maxJobSeats)))
+	jobsAnHour := 20 * float64(c.People) / 1000 / float64(len(c.farmPools)) / ((1 + maxJobSeats) / 2.0)
+	c.scheduleAfter(time.Duration(c.random.ExpFloat64()/jobsAnHour*float64(time.Hour)), func() { c.runFarm(p) })
 }
 
-func (c *company) submit(p *Pool, seats uint64) {
+func (c *company) submitJob(p *Pool, seats uint64) {
 	x := &job{program: program{
 		Request: Request{Pool: p, User: "farm", Group: "simulation", CostCentre: "cc-farm", Count: seats},
-		machine: fmt.Sprint("node-", c.random.IntN(100)), runs: c.between(20*time.Minute, 3*time.Hour),
+		machine: fmt.Sprint("node-", c.random.IntN(100)), duration: c.randomBetween(20*time.Minute, 3*time.Hour),
 	}}
-	ask := c.checkout(&x.program)
+	ask := c.newCheckout(&x.program)
 	ask.Queue = true
-	x.asked = c.now
-	c.count(&x.program, func(s *Service) { s.Jobs++ })
-	o := c.must(c.request(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}}))
+	x.firstRequest = c.now
+	c.updateStats(&x.program, func(s *Service) { s.Jobs++ })
+	o := c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}}))
 	if o.GetLease() != nil {
 		p.used += seats
-		c.runJob(x, o, c.take(x.Request))
+		c.runJob(x, o, c.recordSeat(x.Request))
 		return
 	}
-	c.deny(x.Request, true)
+	c.recordDenial(x.Request, true)
 	x.ticket, p.queue = o.GetTicket().GetTicket().GetId(), append(p.queue, x)
-	if c.beating() {
-		c.keep(x)
+	if c.sendsHeartbeats() {
+		c.keepTicketAlive(x)
 	}
 }
 
-func (c *company) keep(x *job) {
-	c.after(keepEvery, func() {
+func (c *company) keepTicketAlive(x *job) {
+	c.scheduleAfter(keepAliveInterval, func() {
 		if x.ticket != 0 {
-			c.must(c.request(&fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: x.ticket, Holder: x.holder}}}))
-			c.keep(x)
+			c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: x.ticket, Holder: x.holder}}}))
+			c.keepTicketAlive(x)
 		}
 	})
 }
@@ -65,26 +65,26 @@ func (c *company) keep(x *job) {
 // (rule Q2), so the play fails if the state machine decides otherwise.
 func (c *company) runJob(x *job, grant *fsmpb.Outcome, seat *Seat) {
 	p := x.Pool
-	c.run(&x.program, grant.GetLease(), seat, func() {
+	c.holdLease(&x.program, grant.GetLease(), seat, func() {
 		p.used -= x.Count
 		for len(p.queue) > 0 && p.used+p.queue[0].Count <= p.Size {
 			next := p.queue[0]
 			claim := &fsmpb.ClaimOffer{Ticket: next.ticket, Holder: next.holder}
-			offered := c.take(next.Request)
+			offered := c.recordSeat(next.Request)
 			p.queue = p.queue[1:]
 			p.used += next.Count
 			next.ticket = 0
-			c.count(&next.program, func(s *Service) { s.JobWait += c.now.Sub(next.asked) })
-			c.after(claimAfter, func() {
-				c.runJob(next, c.must(c.request(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}})), offered)
+			c.updateStats(&next.program, func(s *Service) { s.JobWait += c.now.Sub(next.firstRequest) })
+			c.scheduleAfter(claimDelay, func() {
+				c.runJob(next, c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}})), offered)
 			})
 		}
 	})
 }
 
-// flood submits more jobs than the farm's first pool can run.
-func (c *company) flood() {
-	for range c.farm[0].Size/mostSeats + 3 {
-		c.submit(c.farm[0], mostSeats)
+// overloadFarm submits more jobs than the farm's first pool can run.
+func (c *company) overloadFarm() {
+	for range c.farmPools[0].Size/maxJobSeats + 3 {
+		c.submitJob(c.farmPools[0], maxJobSeats)
 	}
 }

@@ -37,10 +37,10 @@ func Fill(o Options, dirs ...string) (*History, error) {
 	for _, n := range nodes {
 		go func() {
 			defer close(n.ended)
-			n.err = n.follow()
+			n.err = n.writeHistory()
 		}()
 	}
-	history, err := play(o, nodes[0].found.View, func(v *fsm.View) error {
+	history, err := simulate(o, nodes[0].inspection.View, func(v *fsm.View) error {
 		for _, n := range nodes {
 			select {
 			case n.views <- v:
@@ -62,11 +62,11 @@ func Fill(o Options, dirs ...string) (*History, error) {
 
 // node does a stopped node's work on its files.
 type node struct {
-	dir     string
-	found   *cluster.Inspection
-	key     ed25519.PrivateKey
-	packer  audit.Packer
-	figures *report.HourlyStats
+	dir        string
+	inspection *cluster.Inspection
+	key        ed25519.PrivateKey
+	packer     audit.Packer
+	stats      *report.Figures
 	// view is the last one taken from views. ended is closed once err is set.
 	view  *fsm.View
 	views chan *fsm.View
@@ -75,24 +75,24 @@ type node struct {
 }
 
 func openNode(dir string) (*node, error) {
-	found, err := cluster.Inspect(dir, 0)
+	inspection, err := cluster.Inspect(dir, 0)
 	if err != nil {
 		return nil, err
 	}
-	if found.View.ClusterID() == "" || len(found.View.Contracts("", 1)) > 0 {
+	if inspection.View.ClusterID() == "" || len(inspection.View.Contracts("", 1)) > 0 {
 		return nil, fmt.Errorf("%s: only a newly founded cluster without contracts can be filled", dir)
 	}
-	n := &node{dir: dir, found: found, views: make(chan *fsm.View, 16), ended: make(chan struct{})}
+	n := &node{dir: dir, inspection: inspection, views: make(chan *fsm.View, 16), ended: make(chan struct{})}
 	limits := config.Defaults().Audit
 	trail := auditdir.Directory(dir)
 	n.packer.Options = auditdir.Options{
 		Dir:        trail,
-		Node:       found.Node,
+		Node:       inspection.Node,
 		FileBytes:  int64(limits.FileBytes),
 		TotalBytes: int64(limits.TotalBytes),
-		Seal:       n.seal,
+		Seal:       n.signCheckpoint,
 	}
-	n.figures = report.NewHourlyStats(trail)
+	n.stats = report.NewFigures(trail)
 	pem, err := os.ReadFile(filepath.Join(dir, "signing.key"))
 	if err == nil {
 		n.key, err = signed.ParsePrivateKey(pem)
@@ -100,16 +100,16 @@ func openNode(dir string) (*node, error) {
 	return n, err
 }
 
-func (n *node) seal(row, index uint64, chain, kept auditfile.Hash) (string, error) {
+func (n *node) signCheckpoint(row, index uint64, chain, kept audit.Hash) (string, error) {
 	c := &signed.Checkpoint{
-		Cluster: n.found.Cluster, Node: n.found.Node, Issued: n.view.Clock().Wall().Truncate(time.Second),
+		Cluster: n.inspection.Cluster, Node: n.inspection.Node, Issued: n.view.Clock().Wall().Truncate(time.Second),
 		Index: index, Row: row, Chain: hex.EncodeToString(chain[:]), Kept: hex.EncodeToString(kept[:]),
 	}
 	return c.Sign(n.key)
 }
 
-// follow replaces the audit trail by the rows of the views, and the state by the last view.
-func (n *node) follow() (err error) {
+// writeHistory replaces the audit trail by the rows of the views, and the state by the last view.
+func (n *node) writeHistory() (err error) {
 	if err := os.RemoveAll(n.packer.Dir); err != nil {
 		return err
 	}
@@ -118,15 +118,15 @@ func (n *node) follow() (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, trail.Close()) }()
-	var kept time.Time
+	var lastMaintenance time.Time
 	for n.view = range n.views {
 		if _, err := trail.Append(n.view); err != nil {
 			return err
 		}
 		// A day's file is packed an hour after midnight at the earliest.
-		if date := n.view.Clock().Wall().Add(-2 * time.Hour).Truncate(day); date.After(kept) {
-			kept = date
-			if err := n.upkeep(); err != nil {
+		if date := n.view.Clock().Wall().Add(-2 * time.Hour).Truncate(day); date.After(lastMaintenance) {
+			lastMaintenance = date
+			if err := n.maintainFiles(); err != nil {
 				return err
 			}
 		}
@@ -134,16 +134,16 @@ func (n *node) follow() (err error) {
 	if n.view == nil {
 		return nil
 	}
-	if err := n.upkeep(); err != nil {
+	if err := n.maintainFiles(); err != nil {
 		return err
 	}
-	if err := n.keepSheets(); err != nil {
+	if err := n.writeDayRecords(); err != nil {
 		return err
 	}
-	return n.snapshot()
+	return n.writeSnapshot()
 }
 
-func (n *node) keepSheets() error {
+func (n *node) writeDayRecords() error {
 	last, _, _ := n.view.Chain()
 	return report.UpdateDayRecords(report.Source{
 		Path:  n.packer.Dir,
@@ -153,22 +153,22 @@ func (n *node) keepSheets() error {
 	})
 }
 
-// upkeep does once a day what a running node does all the time.
-func (n *node) upkeep() error {
+// maintainFiles does once a day what a running node does all the time.
+func (n *node) maintainFiles() error {
 	yield := func() error { return nil }
 	last, _, _ := n.view.Chain()
 	_, err := audit.SaveSeats(n.packer.Dir, n.view, yield)
-	return errors.Join(err, n.packer.Pack(n.view.Clock().WallMs, yield), n.figures.Update(n.view, last, nil, yield))
+	return errors.Join(err, n.packer.Pack(n.view.Clock().WallMs, yield), n.stats.Update(n.view, last, nil, yield))
 }
 
-// snapshot stores the state as a snapshot that is newer than the node's log.
-func (n *node) snapshot() error {
+// writeSnapshot stores the state as a snapshot that is newer than the node's log.
+func (n *node) writeSnapshot() error {
 	store, err := raft.NewFileSnapshotStore(n.dir, 1, io.Discard)
 	if err != nil {
 		return err
 	}
 	var members raft.Configuration
-	for _, m := range n.found.Members {
+	for _, m := range n.inspection.Members {
 		members.Servers = append(members.Servers, raft.Server{ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.Address)})
 	}
 	_, addresses := raft.NewInmemTransport("")

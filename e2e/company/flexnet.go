@@ -52,7 +52,7 @@ func (c *company) startFlexNet() {
 	if c.Log != "" {
 		compile := &Feature{Name: "compile", Issued: 32}
 		c.history.Features = append(c.history.Features, compile)
-		s.every(2*time.Hour, func() { s.build(compile) })
+		s.repeatRandomly(2*time.Hour, func() { s.startBuild(compile) })
 		s.startLog()
 	}
 	for _, f := range c.history.Features {
@@ -61,21 +61,21 @@ func (c *company) startFlexNet() {
 	if c.Log != os.DevNull {
 		s.observe()
 	}
-	s.every(12*time.Minute, func() { s.open(stress) })
-	s.every(30*time.Minute, func() { s.open(flow) })
-	s.every(20*time.Minute, func() { s.submit(stress) })
+	s.repeatRandomly(12*time.Minute, func() { s.startProgram(stress) })
+	s.repeatRandomly(30*time.Minute, func() { s.startProgram(flow) })
+	s.repeatRandomly(20*time.Minute, func() { s.submitFeatureJob(stress) })
 }
 
-func (s *flexNet) every(mean time.Duration, do func()) {
-	s.after(time.Duration(s.demand.ExpFloat64()*float64(mean)), func() { do(); s.every(mean, do) })
+func (s *flexNet) repeatRandomly(mean time.Duration, do func()) {
+	s.scheduleAfter(time.Duration(s.demand.ExpFloat64()*float64(mean)), func() { do(); s.repeatRandomly(mean, do) })
 }
 
-func (s *flexNet) lasting(most time.Duration) time.Duration {
-	return time.Duration(s.demand.Int64N(int64(most)))
+func (s *flexNet) randomDuration(limit time.Duration) time.Duration {
+	return time.Duration(s.demand.Int64N(int64(limit)))
 }
 
 // grant gives seats for a time if they are free, and calls then after their return.
-func (s *flexNet) grant(f *Feature, user, machine string, count uint64, lasts time.Duration, then func()) bool {
+func (s *flexNet) grant(f *Feature, user, machine string, count uint64, lasts time.Duration, onReturn func()) bool {
 	if f.used+f.Reserved+count > f.Issued {
 		f.Denials = append(f.Denials, Denial{Request: Request{User: user, Count: count}, At: s.now})
 		s.logf(`DENIED: %q %s@%s  (Licensed number of users already reached. (-4,342))`, f.Name, user, machine)
@@ -89,46 +89,46 @@ func (s *flexNet) grant(f *Feature, user, machine string, count uint64, lasts ti
 	f.lines = append(f.lines, line)
 	f.used += count
 	f.Peak = max(f.Peak, f.used)
-	s.after(lasts, func() {
+	s.scheduleAfter(lasts, func() {
 		s.logf(`IN: %q %s@%s  (%d licenses)`, f.Name, user, machine, count)
 		seat.Until = s.now
 		f.used = f.used - count
 		f.lines = slices.DeleteFunc(f.lines, func(x string) bool { return x == line })
-		then()
+		onReturn()
 	})
 	return true
 }
 
-// open has somebody start a program, if it is a time for work.
-func (s *flexNet) open(f *Feature) {
+// startProgram has somebody start a program, if it is a time for work.
+func (s *flexNet) startProgram(f *Feature) {
 	who := s.demand.IntN(40)
-	lasts := s.lasting(3 * time.Hour)
+	lasts := s.randomDuration(3 * time.Hour)
 	works := s.now.Weekday()%time.Saturday != 0 && s.now.Hour() >= 7 && s.now.Hour() < 17 || s.Busy && s.Until.Sub(s.now) < 4*time.Hour
 	if works && !s.grant(f, fmt.Sprint("engineer", who), fmt.Sprint("cae-", who), 1, lasts, func() {}) {
 		f.RefusedPeople++
 	}
 }
 
-// build has somebody compile some files side by side, each of which takes seconds.
-func (s *flexNet) build(f *Feature) {
+// startBuild has somebody compile some files side by side, each of which takes seconds.
+func (s *flexNet) startBuild(f *Feature) {
 	who := s.demand.IntN(40)
 	for range 1 + s.demand.IntN(12) {
-		starts := s.lasting(10 * time.Second)
-		lasts := time.Second + s.lasting(20*time.Second)
-		s.after(starts, func() { s.grant(f, fmt.Sprint("engineer", who), fmt.Sprint("cae-", who), 1, lasts, func() {}) })
+		starts := s.randomDuration(10 * time.Second)
+		lasts := time.Second + s.randomDuration(20*time.Second)
+		s.scheduleAfter(starts, func() { s.grant(f, fmt.Sprint("engineer", who), fmt.Sprint("cae-", who), 1, lasts, func() {}) })
 	}
 }
 
-// submit starts a job. Its program needs some seconds before it asks the server, and fails if it is refused.
-func (s *flexNet) submit(f *Feature) {
+// submitFeatureJob starts a job. Its program needs some seconds before it asks the server, and fails if it is refused.
+func (s *flexNet) submitFeatureJob(f *Feature) {
 	ask := &fsmpb.Checkout{
 		Pool: seats.MonitoredPoolName(Server, f.Name), Product: f.Name, User: "farm", Client: fmt.Sprint("node-", s.demand.IntN(8)),
-		Count: 1 + s.demand.Uint64N(4), Ttl: seats.DefaultTTLMax, Queue: true, Holder: s.secret(seats.HolderSize),
+		Count: 1 + s.demand.Uint64N(4), Ttl: seats.DefaultTTLMax, Queue: true, Holder: s.randomBytes(seats.HolderSize),
 	}
-	starts := s.lasting(10 * time.Second)
-	lasts := s.lasting(2 * time.Hour)
+	starts := s.randomDuration(10 * time.Second)
+	lasts := s.randomDuration(2 * time.Hour)
 	run := func(done func()) {
-		s.after(starts, func() {
+		s.scheduleAfter(starts, func() {
 			f.Jobs++
 			if !s.grant(f, ask.User, ask.Client, ask.Count, lasts, done) {
 				f.RefusedJobs = append(f.RefusedJobs, Denial{Request: Request{Count: ask.Count}, At: s.now})
@@ -140,28 +140,28 @@ func (s *flexNet) submit(f *Feature) {
 		run(func() {})
 		return
 	}
-	leased := func(o *fsmpb.Outcome) {
+	onGrant := func(o *fsmpb.Outcome) {
 		back := &fsmpb.CheckIn{Lease: o.GetLease().GetLease().GetId(), Holder: ask.Holder}
-		run(func() { s.tell(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: back}}) })
+		run(func() { s.sendAndClaimOffers(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: back}}) })
 	}
-	o := s.tell(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}})
+	o := s.sendAndClaimOffers(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}})
 	if o.GetTicket() == nil {
-		leased(o)
+		onGrant(o)
 		return
 	}
 	x := &job{program: program{holder: ask.Holder}, ticket: o.GetTicket().Ticket.Id}
-	s.keep(x)
+	s.keepTicketAlive(x)
 	s.waiting[x.ticket] = func() {
 		claim := &fsmpb.ClaimOffer{Ticket: x.ticket, Holder: ask.Holder}
 		delete(s.waiting, x.ticket)
 		x.ticket = 0
-		leased(s.tell(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}}))
+		onGrant(s.sendAndClaimOffers(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}}))
 	}
 }
 
-// tell sends a command to licet, and has jobs claim the offers that come of it.
-func (s *flexNet) tell(body *fsmpb.Body) *fsmpb.Outcome {
-	o := s.must(s.request(body))
+// sendAndClaimOffers sends a command to licet, and has jobs claim the offers that come of it.
+func (s *flexNet) sendAndClaimOffers(body *fsmpb.Body) *fsmpb.Outcome {
+	o := s.must(s.sendAsProgram(body))
 	for _, c := range seats.SeatChanges(o) {
 		if c.Event == fsmpb.SeatEvent_SEAT_EVENT_OFFER_MADE {
 			s.waiting[c.Ticket]()
@@ -183,17 +183,17 @@ func (s *flexNet) observe() {
 	}
 	status, err := serverstatus.Read(strings.NewReader(text.String()))
 	s.fail(err)
-	every := time.Minute
+	interval := time.Minute
 	if s.Log != "" {
-		every = LoggedPolls
+		interval = LoggedPolls
 	}
-	o := serverstatus.Options{Server: Server, ValidFor: uint32(5 * every / time.Second)}
-	if s.Until.Sub(s.now) <= 2*every {
+	o := serverstatus.Options{Server: Server, ValidFor: uint32(5 * interval / time.Second)}
+	if s.Until.Sub(s.now) <= 2*interval {
 		o.ValidFor = monitoring.MaxValidFor
 	}
-	for _, o.Log = range s.newLines(status, &o) {
+	for _, o.Log = range s.readNewLogLines(status, &o) {
 		parts, _ := status.Parts(o)
-		s.tell(serverstatus.Command(parts[0]))
+		s.sendAndClaimOffers(serverstatus.Command(parts[0]))
 	}
-	s.after(every, s.observe)
+	s.scheduleAfter(interval, s.observe)
 }

@@ -23,12 +23,12 @@ type flexLog struct {
 func (s *flexNet) startLog() {
 	s.log.month = s.now.Month()
 	s.logf("FlexNet Licensing version v11.19.0.0")
-	s.stamp()
+	s.logTimestamps()
 }
 
-func (s *flexNet) stamp() {
+func (s *flexNet) logTimestamps() {
 	s.logf("TIMESTAMP %s", s.now.Format("1/2/2006"))
-	s.after(6*time.Hour, s.stamp)
+	s.scheduleAfter(6*time.Hour, s.logTimestamps)
 }
 
 func (s *flexNet) logf(format string, args ...any) {
@@ -58,8 +58,8 @@ func (s *flexNet) writeLog() error {
 	return s.writeLog()
 }
 
-// newLines does what `licet observe --log` does. Without a log, it returns one nil.
-func (s *flexNet) newLines(status serverstatus.Status, o *serverstatus.Options) []*apiv1.ObservedLog {
+// readNewLogLines does what `licet observe --log` does. Without a log, it returns one nil.
+func (s *flexNet) readNewLogLines(status serverstatus.Status, o *serverstatus.Options) []*apiv1.ObservedLog {
 	if s.Log == "" {
 		return []*apiv1.ObservedLog{nil}
 	}

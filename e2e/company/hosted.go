@@ -11,9 +11,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// host gives each customer a contract and a pool with their name, a token, and the same user names. A tenth of the
+// setUpCustomers gives each customer a contract and a pool with their name, a token, and the same user names. A tenth of the
 // people work each day. In the last hours, all of them check out a seat, and one more person is denied.
-func (c *company) host() {
+func (c *company) setUpCustomers() {
 	for i := range c.Customers {
 		name := fmt.Sprintf("customer-%03d", i)
 		document, err := (&signed.Contract{
@@ -26,35 +26,35 @@ func (c *company) host() {
 			Products: map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: uint64(c.People)}},
 		}).Sign(c.Vendor)
 		c.fail(err)
-		c.operate(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
-		c.operate(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: &fsmpb.Pool{
+		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: &fsmpb.Pool{
 			Name: name, Contract: name, Size: uint64(c.People), Products: []*fsmpb.PoolProduct{{Name: "cad"}}, TtlMax: base.MaxTTL,
 		}}}})
-		c.operate(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: name, Active: true}}})
-		c.operate(&fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
-			Name: "admin", Role: string(roles.SiteOperator), Hash: c.secret(32), Scope: &fsmpb.TokenScope{Customer: name},
+		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: name, Active: true}}})
+		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
+			Name: "admin", Role: string(roles.SiteOperator), Hash: c.randomBytes(32), Scope: &fsmpb.TokenScope{Customer: name},
 		}}})
 		for person := range c.People + 1 {
 			last := c.Until.Add(-4*time.Hour + 3*time.Hour*time.Duration(person)/time.Duration(c.People))
-			c.at(last, func() { c.visit(name, person) })
+			c.scheduleAt(last, func() { c.holdSeatForDay(name, person) })
 			for at := last.Add(-day); person%10 == 0 && at.After(c.From); at = at.Add(-day) {
-				c.at(at, func() { c.visit(name, person) })
+				c.scheduleAt(at, func() { c.holdSeatForDay(name, person) })
 			}
 		}
 	}
 }
 
-// visit has somebody keep a seat for eight hours.
-func (c *company) visit(pool string, person int) {
+// holdSeatForDay has somebody keep a seat for eight hours.
+func (c *company) holdSeatForDay(pool string, person int) {
 	ask := &fsmpb.Checkout{
 		Pool:    pool,
 		Product: "cad",
 		User:    fmt.Sprint("user-", person),
 		Client:  fmt.Sprint("ws-", person),
 		Ttl:     base.MaxTTL,
-		Holder:  c.secret(seats.HolderSize),
+		Holder:  c.randomBytes(seats.HolderSize),
 	}
 	back := &fsmpb.CheckIn{Holder: ask.Holder}
-	back.Lease = c.request(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}}).GetLease().GetLease().GetId()
-	c.after(8*time.Hour, func() { c.must(c.request(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: back}})) })
+	back.Lease = c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}}).GetLease().GetLease().GetId()
+	c.scheduleAfter(8*time.Hour, func() { c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: back}})) })
 }

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	renewEvery = 100 * time.Second
-	// patience is how long a refused person keeps trying.
-	patience = 30 * time.Minute
+	renewInterval = 100 * time.Second
+	// retryPeriod is how long a refused person keeps trying.
+	retryPeriod = 30 * time.Minute
 )
 
 var groups = []string{"design", "simulation", "testing", "sales"}
@@ -29,21 +29,21 @@ type person struct {
 // program is one run of a program that needs a seat.
 type program struct {
 	Request
-	machine string
-	runs    time.Duration
-	crashes bool
+	machine  string
+	duration time.Duration
+	crashes  bool
 	// borrowDays is 0 for an ordinary seat.
 	borrowDays uint32
-	// retry is the pause after a refusal, until givesUp.
-	retry   time.Duration
-	givesUp time.Time
-	holder  []byte
-	// asked is when it first did.
-	asked  time.Time
-	served bool
+	// retryInterval is the pause after a refusal, until retryUntil.
+	retryInterval time.Duration
+	retryUntil    time.Time
+	holder        []byte
+	// firstRequest is when it first did.
+	firstRequest time.Time
+	served       bool
 }
 
-func (c *company) hire() {
+func (c *company) createPeople() {
 	for i := range c.People {
 		p := &person{site: sites[i%len(sites)], group: groups[c.random.IntN(len(groups))], retries: i%2 == 0, borrows: i%20 == 0}
 		// Some programs don't name a cost centre.
@@ -51,27 +51,27 @@ func (c *company) hire() {
 			p.costCentre = fmt.Sprint("cc-", 4100+c.random.IntN(4+c.People/100))
 		}
 		for j := range p.pools {
-			p.pools[j] = c.local[p.site][c.random.IntN(len(c.local[p.site]))]
+			p.pools[j] = c.sitePools[p.site][c.random.IntN(len(c.sitePools[p.site]))]
 			p.pools[j].users += 1 / float64(len(p.pools))
 		}
-		c.name(p)
+		c.assignNewUser(p)
 		c.people = append(c.people, p)
 	}
 }
 
-// name gives a job to somebody new.
-func (c *company) name(p *person) {
+// assignNewUser gives a job to somebody new.
+func (c *company) assignNewUser(p *person) {
 	c.hired++
 	p.user = fmt.Sprintf("user-%d@acme.example", c.hired)
 	p.machine = fmt.Sprint("ws-", c.hired)
 }
 
-// synchronise sends each site's people to its instance, after a few have left and others come.
-func (c *company) synchronise() {
+// syncDirectory sends each site's people to its instance, after a few have left and others come.
+func (c *company) syncDirectory() {
 	lists := make([][]*fsmpb.ListedAccount, len(sites))
 	for _, p := range c.people {
 		if c.chance(0.005 / 30) {
-			c.name(p)
+			c.assignNewUser(p)
 		}
 		i := slices.Index(sites, p.site)
 		lists[i] = append(lists[i], &fsmpb.ListedAccount{Name: p.user, Area: area})
@@ -95,8 +95,8 @@ func (c *company) attendance(date time.Time) float64 {
 	return 0.9
 }
 
-// work plans the programs of the day that begins now.
-func (c *company) work(share float64) {
+// planWorkday plans the programs of the day that begins now.
+func (c *company) planWorkday(share float64) {
 	// Two programs a day are the average over the whole history.
 	middle := c.From.Add(c.Until.Sub(c.From) / 2)
 	programs := 2 * math.Pow(1+cmp.Or(c.Growth, 0.2), c.now.Sub(middle).Hours()/(365*24))
@@ -104,19 +104,19 @@ func (c *company) work(share float64) {
 		if !c.chance(share) {
 			continue
 		}
-		starts := c.between(7*time.Hour, 10*time.Hour)
+		starts := c.randomBetween(7*time.Hour, 10*time.Hour)
 		for range int(programs + c.random.Float64()) {
-			c.plan(p, starts)
-			starts += c.between(time.Hour, 4*time.Hour)
+			c.planProgram(p, starts)
+			starts += c.randomBetween(time.Hour, 4*time.Hour)
 		}
 		if p.borrows && c.chance(12.0/220) {
 			x := p.program(p.pools[0])
 			x.borrowDays = uint32(1 + c.random.IntN(3))
-			c.after(c.between(15*time.Hour, 17*time.Hour), func() { c.start(x) })
+			c.scheduleAfter(c.randomBetween(15*time.Hour, 17*time.Hour), func() { c.requestSeat(x) })
 		}
 	}
 	if share > 0 {
-		c.after(13*time.Hour, c.script)
+		c.scheduleAfter(13*time.Hour, c.startExportScript)
 	}
 }
 
@@ -124,46 +124,46 @@ func (p *person) program(pool *Pool) *program {
 	return &program{Request: Request{Pool: pool, User: p.user, Group: p.group, CostCentre: p.costCentre, Count: 1}, machine: p.machine}
 }
 
-// plan has a person open a program at a time of the day.
-func (c *company) plan(p *person, starts time.Duration) {
+// planProgram has a person open a program at a time of the day.
+func (c *company) planProgram(p *person, starts time.Duration) {
 	x := p.program(p.pools[c.random.IntN(len(p.pools))])
 	if c.chance(0.2 / float64(c.People)) {
-		x.Pool = c.rare[c.random.IntN(len(c.rare))]
+		x.Pool = c.rarePools[c.random.IntN(len(c.rarePools))]
 	}
 	// The exponent makes the average four hours.
-	x.runs = (20*time.Minute + time.Duration(math.Pow(c.random.Float64(), 1.364)*float64(520*time.Minute))).Truncate(time.Millisecond)
+	x.duration = (20*time.Minute + time.Duration(math.Pow(c.random.Float64(), 1.364)*float64(520*time.Minute))).Truncate(time.Millisecond)
 	if c.chance(0.1) {
-		x.runs = day + c.between(7*time.Hour, 10*time.Hour) - starts
+		x.duration = day + c.randomBetween(7*time.Hour, 10*time.Hour) - starts
 	}
 	x.crashes = c.chance(0.02)
 	if p.retries {
-		x.retry = time.Minute
-		x.givesUp = c.now.Add(starts + patience)
+		x.retryInterval = time.Minute
+		x.retryUntil = c.now.Add(starts + retryPeriod)
 	}
-	c.after(starts, func() { c.start(x) })
+	c.scheduleAfter(starts, func() { c.requestSeat(x) })
 }
 
-// script needs a seat of a full pool each afternoon, and asks until it gets one.
-func (c *company) script() {
-	pool := c.history.Pools[len(c.farm)]
-	x := &program{Request: Request{Pool: pool, User: "export-script", Count: 1}, machine: "build-1", runs: 20 * time.Minute}
-	x.retry = 5 * time.Minute
-	x.givesUp = c.now.Add(5 * time.Hour)
-	if c.beating() {
-		x.retry = time.Second
+// startExportScript needs a seat of a full pool each afternoon, and asks until it gets one.
+func (c *company) startExportScript() {
+	pool := c.history.Pools[len(c.farmPools)]
+	x := &program{Request: Request{Pool: pool, User: "export-script", Count: 1}, machine: "build-1", duration: 20 * time.Minute}
+	x.retryInterval = 5 * time.Minute
+	x.retryUntil = c.now.Add(5 * time.Hour)
+	if c.sendsHeartbeats() {
+		x.retryInterval = time.Second
 	}
-	c.start(x)
+	c.requestSeat(x)
 }
 
-// forget starts a program that nobody closes.
-func (c *company) forget() {
-	c.start(&program{Request: Request{Pool: c.rare[0], User: "display-wall", Count: 1}, machine: "lobby", runs: 30 * day})
+// startForgottenProgram starts a program that nobody closes.
+func (c *company) startForgottenProgram() {
+	c.requestSeat(&program{Request: Request{Pool: c.rarePools[0], User: "display-wall", Count: 1}, machine: "lobby", duration: 30 * day})
 }
 
-// checkout builds a request with a new handle. Without heartbeats, its lease must last for the
+// newCheckout builds a request with a new handle. Without heartbeats, its lease must last for the
 // whole run.
-func (c *company) checkout(x *program) *fsmpb.Checkout {
-	x.holder = c.secret(seats.HolderSize)
+func (c *company) newCheckout(x *program) *fsmpb.Checkout {
+	x.holder = c.randomBytes(seats.HolderSize)
 	ask := &fsmpb.Checkout{
 		Pool: x.Pool.Name, Product: x.Pool.Product, User: x.User, Client: x.machine, Count: x.Count,
 		CostCentre: x.CostCentre, BorrowDays: x.borrowDays, Holder: x.holder,
@@ -172,66 +172,66 @@ func (c *company) checkout(x *program) *fsmpb.Checkout {
 		ask.Groups = []string{x.Group}
 	}
 	switch {
-	case x.borrowDays > 0 || c.beating():
-	case c.Busy && c.now.Add(x.runs).After(c.Until):
+	case x.borrowDays > 0 || c.sendsHeartbeats():
+	case c.Busy && c.now.Add(x.duration).After(c.Until):
 		ask.Ttl = uint32(c.Until.Add(7*day).Sub(c.now) / time.Second)
 	default:
-		ask.Ttl = uint32(x.runs/time.Second) + seats.DefaultTTL
+		ask.Ttl = uint32(x.duration/time.Second) + seats.DefaultTTL
 	}
 	return ask
 }
 
-// start asks for a program's seat.
-func (c *company) start(x *program) {
-	o := c.request(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: c.checkout(x)}})
+// requestSeat asks for a program's seat.
+func (c *company) requestSeat(x *program) {
+	o := c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: c.newCheckout(x)}})
 	x.served = o.GetRefusal().GetCode() != string(refusals.PoolFull)
-	if x.asked.IsZero() {
-		x.asked = c.now
-		c.count(x, func(s *Service) { s.Needs++ })
-		c.after(10*time.Minute+time.Millisecond, func() {
+	if x.firstRequest.IsZero() {
+		x.firstRequest = c.now
+		c.updateStats(x, func(s *Service) { s.Needs++ })
+		c.scheduleAfter(10*time.Minute+time.Millisecond, func() {
 			if !x.served {
-				c.count(x, func(s *Service) { s.Missed++ })
+				c.updateStats(x, func(s *Service) { s.Missed++ })
 			}
 		})
 	}
 	if x.served {
-		c.run(x, c.must(o).GetLease(), c.take(x.Request), func() {})
+		c.holdLease(x, c.must(o).GetLease(), c.recordSeat(x.Request), func() {})
 		return
 	}
-	c.deny(x.Request, false)
-	if c.now.Add(x.retry).Before(x.givesUp) {
-		c.after(x.retry, func() { c.start(x) })
+	c.recordDenial(x.Request, false)
+	if c.now.Add(x.retryInterval).Before(x.retryUntil) {
+		c.scheduleAfter(x.retryInterval, func() { c.requestSeat(x) })
 	}
 }
 
-// run holds a lease until its program ends, and then calls ended.
-func (c *company) run(x *program, lease *fsmpb.LeaseStatus, seat *Seat, ended func()) {
+// holdLease holds a lease until its program ends, and then calls ended.
+func (c *company) holdLease(x *program, lease *fsmpb.LeaseStatus, seat *Seat, onEnd func()) {
 	id := lease.GetLease().GetId()
-	stops := c.now.Add(x.runs)
+	stops := c.now.Add(x.duration)
 	renews := lease.GetLease().GetTtl() == seats.DefaultTTL
 	end := func(o *fsmpb.Outcome) {
 		c.must(o)
 		seat.Until = c.now
-		ended()
+		onEnd()
 	}
-	var next func()
-	next = func() {
+	var planNextStep func()
+	planNextStep = func() {
 		switch {
-		case renews && c.now.Add(renewEvery).Before(stops):
-			c.after(renewEvery, func() {
-				lease = c.must(c.request(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: id, Holder: x.holder}}})).GetLease()
+		case renews && c.now.Add(renewInterval).Before(stops):
+			c.scheduleAfter(renewInterval, func() {
+				lease = c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: id, Holder: x.holder}}})).GetLease()
 				c.history.Renewals++
-				next()
+				planNextStep()
 			})
 		case x.crashes || x.borrowDays > 0:
-			c.at(time.UnixMilli(lease.GetEndsMs()), func() {
+			c.scheduleAt(time.UnixMilli(lease.GetEndsMs()), func() {
 				end(c.send("", "", &fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}}))
 			})
 		default:
-			c.at(stops, func() {
-				end(c.request(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: id, Holder: x.holder}}}))
+			c.scheduleAt(stops, func() {
+				end(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: id, Holder: x.holder}}}))
 			})
 		}
 	}
-	next()
+	planNextStep()
 }

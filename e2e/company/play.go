@@ -18,8 +18,8 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// publishEvery is shorter than the hour for which the state keeps its rows.
-	publishEvery = 30 * time.Minute
+	// publishInterval is shorter than the hour for which the state keeps its rows.
+	publishInterval = 30 * time.Minute
 )
 
 // company plays its events in order of time. The first error ends the play.
@@ -29,53 +29,53 @@ type company struct {
 	// random decides what people want. secrets is apart, because refused people use up more of them.
 	random, secrets *rand.Rand
 	now             time.Time
-	agenda          agenda
+	events          eventQueue
 	planned         int
 	err             error
 
 	state       *fsm.State
 	index, term uint64
 
-	people     []*person
-	hired      int
-	farm, rare []*Pool
-	// local holds the other pools, by site.
-	local map[string][]*Pool
+	people               []*person
+	hired                int
+	farmPools, rarePools []*Pool
+	// sitePools holds the other pools, by site.
+	sitePools map[string][]*Pool
 }
 
-// play founds a cluster like the given one and plays the history on it. It passes views to publish
+// simulate founds a cluster like the given one and plays the history on it. It passes views to publish
 // often enough that no row is missed. The last view is the final state.
-func play(o Options, like *fsm.View, publish func(*fsm.View) error) (*History, error) {
+func simulate(o Options, template *fsm.View, publish func(*fsm.View) error) (*History, error) {
 	c := &company{
-		Options: o,
-		random:  rand.New(rand.NewPCG(1+o.Seed, 2)),
-		secrets: rand.New(rand.NewPCG(3, 4)),
-		now:     o.From.UTC().Truncate(time.Millisecond),
-		local:   map[string][]*Pool{},
+		Options:   o,
+		random:    rand.New(rand.NewPCG(1+o.Seed, 2)),
+		secrets:   rand.New(rand.NewPCG(3, 4)),
+		now:       o.From.UTC().Truncate(time.Millisecond),
+		sitePools: map[string][]*Pool{},
 		// The entries follow those that any of the nodes has.
 		state: fsm.New(),
-		index: like.Index() + 1000,
-		term:  like.Term(),
+		index: template.Index() + 1000,
+		term:  template.Term(),
 	}
-	founding := &fsmpb.Initialise{ClusterId: like.ClusterID(), SigningKey: like.SigningKeys()[0], Rules: rules.Newest}
-	for _, k := range like.VendorKeys() {
+	initialise := &fsmpb.Initialise{ClusterId: template.ClusterID(), SigningKey: template.SigningKeys()[0], Rules: rules.Newest}
+	for _, k := range template.VendorKeys() {
 		if !k.Revoked() {
-			founding.VendorKeys = append(founding.VendorKeys, k.Key)
+			initialise.VendorKeys = append(initialise.VendorKeys, k.Key)
 		}
 	}
-	c.must(c.send("", "", &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: founding}}))
+	c.must(c.send("", "", &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: initialise}}))
 	switch {
 	case c.Customers > 0:
-		c.host()
+		c.setUpCustomers()
 	case c.People == 0:
 		c.startFlexNet()
 	default:
-		c.found()
+		c.setUpCompany()
 	}
-	for published := c.now; c.err == nil && len(c.agenda) > 0; {
-		e := heap.Pop(&c.agenda).(event)
+	for published := c.now; c.err == nil && len(c.events) > 0; {
+		e := heap.Pop(&c.events).(event)
 		c.now = time.UnixMilli(e.ms).UTC()
-		if c.now.Sub(published) > publishEvery {
+		if c.now.Sub(published) > publishInterval {
 			c.fail(publish(c.state.View()))
 			published = c.now
 		}
@@ -84,27 +84,27 @@ func play(o Options, like *fsm.View, publish func(*fsm.View) error) (*History, e
 	if c.err == nil {
 		c.now = c.Until
 		if c.Customers == 0 && c.People > 0 {
-			c.notePrices()
-			c.askForMore()
+			c.setPrices()
+			c.requestMoreSeats()
 		}
 		c.fail(publish(c.state.View()))
 	}
-	c.history.like = like
+	c.history.template = template
 	c.history.options = o
 	return new(c.history), c.err
 }
 
-func (c *company) found() {
+func (c *company) setUpCompany() {
 	c.planPools()
-	c.hire()
+	c.createPeople()
 	c.sizePools()
 	c.setUp()
-	c.synchronise()
+	c.syncDirectory()
 	c.planDays()
-	for _, p := range c.farm {
+	for _, p := range c.farmPools {
 		c.runFarm(p)
 	}
-	c.at(c.Until.Add(-c.Watched), c.startFlexNet)
+	c.scheduleAt(c.Until.Add(-c.Watched), c.startFlexNet)
 }
 
 // Again plays the same wishes with other sizes of pools, and without nodes.
@@ -115,30 +115,30 @@ func (h *History) Again(sizes map[string]uint64) (*History, error) {
 		// Nobody reads the log, or observes the server.
 		o.Log = os.DevNull
 	}
-	return play(o, h.like, func(*fsm.View) error { return nil })
+	return simulate(o, h.template, func(*fsm.View) error { return nil })
 }
 
 func (c *company) planDays() {
 	last := c.Until
 	if c.Busy {
 		shifted := c.Until.Add(-14 * time.Hour)
-		c.at(shifted, func() { c.work(1) })
-		c.at(c.Until.Add(-10*time.Minute), c.flood)
-		c.at(c.Until.Add(-6*day), c.forget)
+		c.scheduleAt(shifted, func() { c.planWorkday(1) })
+		c.scheduleAt(c.Until.Add(-10*time.Minute), c.overloadFarm)
+		c.scheduleAt(c.Until.Add(-6*day), c.startForgottenProgram)
 		last = shifted.Add(-10 * time.Hour)
 	}
 	for date := c.now.Add(day - 1).Truncate(day); date.Before(c.Until); date = date.Add(day) {
-		c.at(date.Add(2*time.Hour), c.synchronise)
+		c.scheduleAt(date.Add(2*time.Hour), c.syncDirectory)
 		if date.Before(last) {
-			c.at(date, func() { c.work(c.attendance(date)) })
+			c.scheduleAt(date, func() { c.planWorkday(c.attendance(date)) })
 		}
 	}
 }
 
-// beating reports whether a program that starts now sends heartbeats.
-func (c *company) beating() bool { return c.Until.Sub(c.now) <= c.Heartbeats }
+// sendsHeartbeats reports whether a program that starts now sends heartbeats.
+func (c *company) sendsHeartbeats() bool { return c.Until.Sub(c.now) <= c.Heartbeats }
 
-func (c *company) take(r Request) *Seat {
+func (c *company) recordSeat(r Request) *Seat {
 	seat := &Seat{Request: r, From: c.now}
 	if c.Record {
 		c.history.Seats = append(c.history.Seats, seat)
@@ -146,7 +146,7 @@ func (c *company) take(r Request) *Seat {
 	return seat
 }
 
-func (c *company) deny(r Request, queued bool) {
+func (c *company) recordDenial(r Request, queued bool) {
 	if c.Record {
 		c.history.Denials = append(c.history.Denials, Denial{Request: r, At: c.now, Queued: queued})
 	}
@@ -171,12 +171,12 @@ func (c *company) send(actor, id string, body *fsmpb.Body) *fsmpb.Outcome {
 	return outcomes[0]
 }
 
-func (c *company) request(body *fsmpb.Body) *fsmpb.Outcome {
+func (c *company) sendAsProgram(body *fsmpb.Body) *fsmpb.Outcome {
 	return c.send("programs", c.requestID(), body)
 }
 
-// operate sends a command of the administrator. Its request id is setup-N, for row N.
-func (c *company) operate(body *fsmpb.Body) {
+// sendAsOperator sends a command of the administrator. Its request id is setup-N, for row N.
+func (c *company) sendAsOperator(body *fsmpb.Body) {
 	c.must(c.send("operator", fmt.Sprint("setup-", c.history.Rows+1), body))
 }
 
@@ -191,10 +191,10 @@ func (c *company) fail(err error) { c.err = cmp.Or(c.err, err) }
 
 // requestID is as random as a client's, so that the trail compresses no better than a real one.
 func (c *company) requestID() string {
-	return ulid.MustNew(ulid.Timestamp(c.now), bytes.NewReader(c.secret(10))).String()
+	return ulid.MustNew(ulid.Timestamp(c.now), bytes.NewReader(c.randomBytes(10))).String()
 }
 
-func (c *company) secret(size int) []byte {
+func (c *company) randomBytes(size int) []byte {
 	b := make([]byte, size)
 	for i := range b {
 		b[i] = byte(c.secrets.Uint32())
@@ -204,19 +204,19 @@ func (c *company) secret(size int) []byte {
 
 func (c *company) chance(p float64) bool { return c.random.Float64() < p }
 
-func (c *company) between(least, most time.Duration) time.Duration {
-	return (least + time.Duration(c.random.Int64N(int64(most-least)))).Truncate(time.Millisecond)
+func (c *company) randomBetween(shortest, longest time.Duration) time.Duration {
+	return (shortest + time.Duration(c.random.Int64N(int64(longest-shortest)))).Truncate(time.Millisecond)
 }
 
-// at plans an event, unless the history has ended by then.
-func (c *company) at(when time.Time, do func()) {
+// scheduleAt plans an event, unless the history has ended by then.
+func (c *company) scheduleAt(when time.Time, do func()) {
 	if when.Before(c.Until) {
 		c.planned++
-		heap.Push(&c.agenda, event{max(when.UnixMilli(), c.now.UnixMilli()), c.planned, do})
+		heap.Push(&c.events, event{max(when.UnixMilli(), c.now.UnixMilli()), c.planned, do})
 	}
 }
 
-func (c *company) after(d time.Duration, do func()) { c.at(c.now.Add(d), do) }
+func (c *company) scheduleAfter(d time.Duration, do func()) { c.scheduleAt(c.now.Add(d), do) }
 
 type event struct {
 	ms    int64
@@ -224,19 +224,19 @@ type event struct {
 	do    func()
 }
 
-// agenda is a heap of events, the earliest first.
-type agenda []event
+// eventQueue is a heap of events, the earliest first.
+type eventQueue []event
 
-func (a *agenda) Len() int      { return len(*a) }
-func (a *agenda) Swap(i, j int) { (*a)[i], (*a)[j] = (*a)[j], (*a)[i] }
-func (a *agenda) Push(e any)    { *a = append(*a, e.(event)) }
+func (a *eventQueue) Len() int      { return len(*a) }
+func (a *eventQueue) Swap(i, j int) { (*a)[i], (*a)[j] = (*a)[j], (*a)[i] }
+func (a *eventQueue) Push(e any)    { *a = append(*a, e.(event)) }
 
-func (a *agenda) Less(i, j int) bool {
+func (a *eventQueue) Less(i, j int) bool {
 	x, y := &(*a)[i], &(*a)[j]
 	return x.ms < y.ms || x.ms == y.ms && x.order < y.order
 }
 
-func (a *agenda) Pop() any {
+func (a *eventQueue) Pop() any {
 	e := (*a)[len(*a)-1]
 	*a = (*a)[:len(*a)-1]
 	return e

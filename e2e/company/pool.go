@@ -34,8 +34,8 @@ type Pool struct {
 	Size                          uint64
 	// Service covers the whole history, and LastQuarter the requests of its last 13 weeks.
 	Service
-	LastQuarter Service
-	tight, rare bool
+	LastQuarter            Service
+	undersized, rarelyUsed bool
 	// users is how many people's work the pool carries.
 	users float64
 	// used and queue are kept for the farm's pools only.
@@ -51,10 +51,10 @@ type Service struct {
 	JobWait time.Duration
 }
 
-// count adds to the statistics that cover a program's request.
-func (c *company) count(x *program, add func(*Service)) {
+// updateStats adds to the statistics that cover a program's request.
+func (c *company) updateStats(x *program, add func(*Service)) {
 	add(&x.Pool.Service)
-	if c.Until.Sub(x.asked) < 13*7*day {
+	if c.Until.Sub(x.firstRequest) < 13*7*day {
 		add(&x.Pool.LastQuarter)
 	}
 }
@@ -81,29 +81,29 @@ func (c *company) planPools() {
 	for i := range max(1, c.People/1000) {
 		p := add(farmProduct, i)
 		p.Size = 16 + uint64(min(c.People, 1000)/25)
-		c.farm = append(c.farm, p)
+		c.farmPools = append(c.farmPools, p)
 	}
-	for i := range c.Size.Pools - len(c.farm) {
+	for i := range c.Size.Pools - len(c.farmPools) {
 		product, nth := 1+i%(c.Products-1), i/(c.Products-1)
 		p := add(product, nth)
-		p.rare = product == c.Products-1
-		p.tight = product == shortAtOneSite && nth == 0 || product == shortEverywhere || !p.rare && nth == 0 && product < c.Size.Pools/5-1
-		if p.rare {
-			c.rare = append(c.rare, p)
+		p.rarelyUsed = product == c.Products-1
+		p.undersized = product == shortAtOneSite && nth == 0 || product == shortEverywhere || !p.rarelyUsed && nth == 0 && product < c.Size.Pools/5-1
+		if p.rarelyUsed {
+			c.rarePools = append(c.rarePools, p)
 		} else {
-			c.local[p.Site] = append(c.local[p.Site], p)
+			c.sitePools[p.Site] = append(c.sitePools[p.Site], p)
 		}
 	}
 }
 
 // sizePools gives each pool seats for its users' busiest hour, or too few if it is tight.
 func (c *company) sizePools() {
-	for _, p := range c.history.Pools[len(c.farm):] {
+	for _, p := range c.history.Pools[len(c.farmPools):] {
 		busiest := p.users * 1.15
 		switch {
-		case p.rare:
+		case p.rarelyUsed:
 			p.Size = 10
-		case p.tight:
+		case p.undersized:
 			p.Size = uint64(max(1, busiest*0.95))
 		default:
 			p.Size = uint64(busiest*1.3+3*math.Sqrt(busiest)) + 2
@@ -119,24 +119,24 @@ func (c *company) setUp() {
 	// The contracts are coming up for renewal whenever somebody looks.
 	expiry := time.Now().UTC().AddDate(0, 0, 45).Truncate(day)
 	for i := range c.Vendors {
-		x := &signed.Contract{
+		contract := &signed.Contract{
 			ID: nameOf(vendors, i), Revision: 1, Customer: "Acme SA", Email: "licenses@acme.example",
 			Start: c.From.UTC().Truncate(day), Expiry: expiry, GraceDays: 14, Products: map[string]signed.Product{},
 		}
 		if i == 0 {
-			x.Users = map[string]uint64{area: uint64(c.People * 5 / 4)}
+			contract.Users = map[string]uint64{area: uint64(c.People * 5 / 4)}
 		}
 		for _, p := range c.history.Pools {
-			if p.Contract == x.ID {
-				x.Products[p.Product] = signed.Product{Model: signed.Floating, Quantity: x.Products[p.Product].Quantity + p.Size}
+			if p.Contract == contract.ID {
+				contract.Products[p.Product] = signed.Product{Model: signed.Floating, Quantity: contract.Products[p.Product].Quantity + p.Size}
 			}
 		}
-		document, err := x.Sign(c.Vendor)
+		document, err := contract.Sign(c.Vendor)
 		c.fail(err)
-		c.operate(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
 	}
 	for _, p := range c.history.Pools {
-		c.operate(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: &fsmpb.Pool{
+		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: &fsmpb.Pool{
 			Name:       p.Name,
 			Contract:   p.Contract,
 			Site:       p.Site,
@@ -146,34 +146,34 @@ func (c *company) setUp() {
 			TicketTtl:  base.MaxTTL,
 			QueueLimit: 1000,
 		}}}})
-		c.operate(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: p.Name, Active: true}}})
+		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: p.Name, Active: true}}})
 	}
 	for _, site := range sites {
-		c.operate(&fsmpb.Body{Kind: &fsmpb.Body_CreateInstance{CreateInstance: &fsmpb.CreateInstance{
+		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_CreateInstance{CreateInstance: &fsmpb.CreateInstance{
 			Contract:   vendors[0],
 			Name:       "portal-" + site,
 			Site:       site,
 			Allocation: []*fsmpb.Quantity{{Name: area, N: uint64(c.People * 2 / 5)}},
 		}}})
 	}
-	c.operate(&fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
-		Name: "auditors", Role: string(roles.Auditor), Hash: c.secret(32), ExpiryMs: time.Now().Add(2 * day).UnixMilli(),
+	c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
+		Name: "auditors", Role: string(roles.Auditor), Hash: c.randomBytes(32), ExpiryMs: time.Now().Add(2 * day).UnixMilli(),
 	}}})
 }
 
-// notePrices has the administrator note what a seat costs.
-func (c *company) notePrices() {
+// setPrices has the administrator note what a seat costs.
+func (c *company) setPrices() {
 	prices := new(fsmpb.Settings)
 	for i := range c.Products {
 		price := []uint64{6000, 4200, 1800, 2500, 400, 900}[i%6]
 		prices.Prices = append(prices.Prices, &fsmpb.Quantity{Name: nameOf(products, i), N: 100 * price})
 	}
-	c.operate(&fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: prices}}})
+	c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: prices}}})
 }
 
-// askForMore has the administrator ask the vendor for seats of the product that is short everywhere.
-func (c *company) askForMore() {
-	c.operate(&fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: &fsmpb.OpenLicenseRequest{
+// requestMoreSeats has the administrator ask the vendor for seats of the product that is short everywhere.
+func (c *company) requestMoreSeats() {
+	c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: &fsmpb.OpenLicenseRequest{
 		Contract: nameOf(vendors, shortEverywhere%c.Vendors),
 		Product:  products[shortEverywhere],
 		Seats:    5,

@@ -31,33 +31,33 @@ func (r *Recorder) Check(limits Limits) error {
 		return err
 	}
 	return errors.Join(
-		search(first, r.part(false), "pool "+r.setup.Pool, limits),
-		search(first, r.part(true), "instances of "+r.setup.Contract, limits),
+		checkPart(first, r.operations(false), "pool "+r.setup.Pool, limits),
+		checkPart(first, r.operations(true), "instances of "+r.setup.Contract, limits),
 	)
 }
 
-// search checks one part.
-func search(first *state, list []porcupine.Operation, what string, limits Limits) error {
-	m := model(first)
+// checkPart checks one part.
+func checkPart(first *state, list []porcupine.Operation, partName string, limits Limits) error {
+	m := newModel(first)
 	result := porcupine.CheckOperationsTimeout(m, list, limits.Timeout)
 	switch result {
 	case porcupine.Ok:
 		return nil
 	case porcupine.Unknown:
-		return fmt.Errorf("%s: %w, which was %s for %d operations", what, ErrUndecided, limits.Timeout, len(list))
+		return fmt.Errorf("%s: %w, which was %s for %d operations", partName, ErrUndecided, limits.Timeout, len(list))
 	}
 	// How far it came is asked for when it is wanted alone, as that takes longer.
 	_, info := porcupine.CheckOperationsVerbose(m, list, limits.Timeout)
-	text := excerpt(first, list, longest(info))
+	text := describeFailure(first, list, longestOrder(info))
 	if limits.Pictures != "" {
-		path := filepath.Join(limits.Pictures, "licet-"+strings.ReplaceAll(what, " ", "-")+".html")
+		path := filepath.Join(limits.Pictures, "licet-"+strings.ReplaceAll(partName, " ", "-")+".html")
 		text += fmt.Sprintf("\n%s has a picture (%v)", path, porcupine.VisualizePath(m, info, path))
 	}
-	return fmt.Errorf("%s: the history of %d operations is not linearizable\n%s", what, len(list), text)
+	return fmt.Errorf("%s: the history of %d operations is not linearizable\n%s", partName, len(list), text)
 }
 
-// longest is the longest order of some operations that was found.
-func longest(info porcupine.LinearizationInfo) (list []porcupine.Operation) {
+// longestOrder is the longest order of some operations that was found.
+func longestOrder(info porcupine.LinearizationInfo) (list []porcupine.Operation) {
 	for _, part := range info.PartialLinearizationsOperations() {
 		for _, x := range part {
 			if len(x) > len(list) {
@@ -68,13 +68,13 @@ func longest(info porcupine.LinearizationInfo) (list []porcupine.Operation) {
 	return list
 }
 
-// shown is how many operations before the one that fits nowhere are shown.
-const shown = 12
+// excerptLength is how many operations before the one that fits nowhere are shown.
+const excerptLength = 12
 
-// excerpt shows the end of an order that can't go on, and what would have to come next.
-func excerpt(first *state, list, order []porcupine.Operation) string {
+// describeFailure shows the end of an order that can't go on, and what would have to come next.
+func describeFailure(first *state, list, order []porcupine.Operation) string {
 	var text strings.Builder
-	line := func(x porcupine.Operation) {
+	writeOperation := func(x porcupine.Operation) {
 		fmt.Fprintf(&text, "  client %d, %s: %s: %s", x.ClientId, x.Metadata, x.Input.(Input), x.Output.(Output))
 	}
 	s := first
@@ -85,8 +85,8 @@ func excerpt(first *state, list, order []porcupine.Operation) string {
 		if next, fits := s.step(x.Input.(Input), x.Output.(Output)); fits {
 			s = next
 		}
-		if i >= len(order)-shown {
-			line(x)
+		if i >= len(order)-excerptLength {
+			writeOperation(x)
 			text.WriteString("\n")
 		}
 	}
@@ -101,9 +101,9 @@ func excerpt(first *state, list, order []porcupine.Operation) string {
 		if x.Call > until {
 			continue
 		}
-		line(x)
-		if own, known := s.translate(x.Input.(Input)); known {
-			_, want := s.machine.step(own)
+		writeOperation(x)
+		if modelInput, known := s.translate(x.Input.(Input)); known {
+			_, want := s.machine.step(modelInput)
 			fmt.Fprintf(&text, ", where the model says, by ids of its own: %s\n", want)
 		} else {
 			text.WriteString(", of what was not given out yet\n")

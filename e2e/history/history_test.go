@@ -271,7 +271,7 @@ func TestHistories(t *testing.T) {
 	first := start(t)
 	for _, tt := range histories {
 		t.Run(tt.name, func(t *testing.T) {
-			err := search(first, written(tt.events), "the history", limits)
+			err := checkPart(first, written(tt.events), "the history", limits)
 			if (err == nil) != tt.right || errors.Is(err, ErrUndecided) {
 				t.Errorf("right: %v; %v", tt.right, err)
 			}
@@ -293,7 +293,7 @@ func TestSecretsAreOfTheState(t *testing.T) {
 
 // TestExcerpt: whoever reads of a wrong history is shown where it goes wrong.
 func TestExcerpt(t *testing.T) {
-	err := search(start(t), written([]event{{take("a", 1), Output{Lease: 100}, 0}, {readPool, pool(4, 0, 0, 0, 0), 0}}), "the pool", limits)
+	err := checkPart(start(t), written([]event{{take("a", 1), Output{Lease: 100}, 0}, {readPool, pool(4, 0, 0, 0, 0), 0}}), "the pool", limits)
 	for _, want := range []string{
 		"the pool: the history of 2 operations is not linearizable", "checkout 1 of cad for a by a: lease 100",
 		"read-pool: (size 4, 0 offered, 0 waiting, used [0 0]), where the model says, by ids of its own: (size 4, 0 offered, 0 waiting, used [1 0])",
@@ -324,7 +324,7 @@ func TestRecorder(t *testing.T) {
 	if err := r.Check(limits); err == nil || strings.Count(err.Error(), "not linearizable") != 1 {
 		t.Errorf("what was dropped was taken: %v", err)
 	}
-	for range MostOpen - 1 {
+	for range MaxUnknown - 1 {
 		r.Begin(0, take("b", 1)).Leave()
 	}
 	if r.Begin(0, take("b", 1)).Spare() || !r.Begin(0, create("b", 1)).Spare() {
@@ -332,7 +332,7 @@ func TestRecorder(t *testing.T) {
 	}
 	for r.Begin(0, total) != nil {
 	}
-	if n := len(r.part(true)); n != 2 {
+	if n := len(r.operations(true)); n != 2 {
 		t.Errorf("%d operations on instances, of which all but two are reads that were not answered", n)
 	}
 }
@@ -345,7 +345,7 @@ func drawn(t *rapid.T, s *state) Input {
 		}
 		return rapid.SampledFrom(list).Draw(t, "id")
 	}
-	leases, tickets, serials := s.live()
+	leases, tickets, serials := s.liveIDs()
 	user := rapid.SampledFrom([]string{"a", "b", "c", "d"}).Draw(t, "user")
 	in := Input{Kind: rapid.SampledFrom([]Kind{
 		Checkout, Checkout, Checkout, Checkout, Renew, CheckIn, CheckIn, ReturnBorrow, Revoke, Keep, Claim, Claim,
@@ -451,7 +451,7 @@ func TestAlteredAnswerIsFound(t *testing.T) {
 		}
 		at := rapid.IntRange(0, len(list)-1).Draw(t, "altered")
 		list[at].Output = altered(t, list[at].Output.(Output))
-		if search(first, list, "the history", limits) == nil {
+		if checkPart(first, list, "the history", limits) == nil {
 			t.Fatalf("it is taken that %s: %s", list[at].Input, list[at].Output)
 		}
 	})
@@ -464,7 +464,7 @@ func BenchmarkCheck(b *testing.B) {
 	s := first
 	for i := range 1000 {
 		in := take(fmt.Sprint(i%3), 1)
-		if leases, _, _ := s.live(); len(leases) > 2 {
+		if leases, _, _ := s.liveIDs(); len(leases) > 2 {
 			in = onLease(Revoke, "", leases[0])
 		}
 		_, out := s.machine.step(in)
@@ -472,7 +472,7 @@ func BenchmarkCheck(b *testing.B) {
 		list = append(list, porcupine.Operation{Input: in, Output: out, Call: int64(10 * i), Return: int64(10*i + 25), Metadata: span{}})
 	}
 	for b.Loop() {
-		if err := search(first, list, "the history", limits); err != nil {
+		if err := checkPart(first, list, "the history", limits); err != nil {
 			b.Fatal(err)
 		}
 	}

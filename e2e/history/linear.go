@@ -12,7 +12,7 @@ import (
 // state is a machine with the ids that its clients know. It is immutable.
 type state struct {
 	*machine
-	leases, tickets, serials ids
+	leases, tickets, serials idMap
 	key                      string
 	hash                     uint64
 }
@@ -23,14 +23,14 @@ func firstState(setup *Setup) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
-	return (&state{machine: m}).keyed(), nil
+	return (&state{machine: m}).withKey(), nil
 }
 
-// keyed fills in what states are compared by.
-func (s *state) keyed() *state {
+// withKey fills in what states are compared by.
+func (s *state) withKey() *state {
 	var text strings.Builder
 	text.WriteString(s.describe())
-	for _, x := range []*ids{&s.leases, &s.tickets, &s.serials} {
+	for _, x := range []*idMap{&s.leases, &s.tickets, &s.serials} {
 		fmt.Fprintf(&text, "; to %d, ended %v:", x.last, x.ended != 0)
 		for _, p := range x.live {
 			fmt.Fprintf(&text, " %d by %s,", p.real, p.holder)
@@ -48,120 +48,120 @@ func (s *state) keyed() *state {
 func (s *state) translate(in Input) (Input, bool) {
 	known := [3]bool{true, true, true}
 	if in.Lease != 0 {
-		in.Lease, known[0] = s.leases.own(in.Lease)
+		in.Lease, known[0] = s.leases.modelID(in.Lease)
 	}
 	if in.Ticket != 0 {
-		in.Ticket, known[1] = s.tickets.own(in.Ticket)
+		in.Ticket, known[1] = s.tickets.modelID(in.Ticket)
 	}
 	if in.Serial != 0 {
-		in.Serial, known[2] = s.serials.own(in.Serial)
+		in.Serial, known[2] = s.serials.modelID(in.Serial)
 	}
 	return in, known[0] && known[1] && known[2]
 }
 
 // step takes one operation; false if it can't have had this answer now.
 func (s *state) step(in Input, got Output) (*state, bool) {
-	own, known := s.translate(in)
+	modelInput, known := s.translate(in)
 	if !known {
 		return nil, false
 	}
-	m, want := s.machine.step(own)
+	m, want := s.machine.step(modelInput)
 	next := &state{machine: m, leases: s.leases, tickets: s.tickets, serials: s.serials}
 	if !in.Kind.Reads() {
-		leases, tickets, serials := m.live()
-		next.leases = s.leases.after(leases, in.Holder)
-		next.tickets = s.tickets.after(tickets, in.Holder)
-		next.serials = s.serials.after(serials, "")
+		leases, tickets, serials := m.liveIDs()
+		next.leases = s.leases.withLive(leases, in.Holder)
+		next.tickets = s.tickets.withLive(tickets, in.Holder)
+		next.serials = s.serials.withLive(serials, "")
 		if in.Kind == Checkout && want.Ticket != 0 {
 			// A client that asks again holds the ticket with its new secret (rule Q5).
-			next.tickets.hold(want.Ticket, in.Holder)
+			next.tickets.setHolder(want.Ticket, in.Holder)
 		}
 	}
-	if !got.Unknown && !next.answers(in.Kind, want, got) {
+	if !got.Unknown && !next.matchesResponse(in.Kind, want, got) {
 		return nil, false
 	}
-	return next.keyed(), true
+	return next.withKey(), true
 }
 
-// answers reports whether a client's response matches the machine's, and records the real ids in it.
-func (s *state) answers(kind Kind, want, got Output) bool {
+// matchesResponse reports whether a client's response matches the machine's, and records the real ids in it.
+func (s *state) matchesResponse(kind Kind, want, got Output) bool {
 	if want.Code != got.Code || want.Facts != got.Facts || want.N != got.N || want.Offered != got.Offered || want.Ahead != got.Ahead ||
 		want.Already != got.Already || len(want.Rows) != len(got.Rows) {
 		return false
 	}
-	listed := map[Kind]*ids{ReadLeases: &s.leases, ReadTickets: &s.tickets, ReadInstances: &s.serials}[kind]
+	listed := map[Kind]*idMap{ReadLeases: &s.leases, ReadTickets: &s.tickets, ReadInstances: &s.serials}[kind]
 	for i := range want.Rows {
-		if want.Rows[i].Text != got.Rows[i].Text || !listed.same(want.Rows[i].ID, got.Rows[i].ID) {
+		if want.Rows[i].Text != got.Rows[i].Text || !listed.bind(want.Rows[i].ID, got.Rows[i].ID) {
 			return false
 		}
 	}
-	return s.leases.same(want.Lease, got.Lease) && s.tickets.same(want.Ticket, got.Ticket) && s.serials.same(want.Serial, got.Serial)
+	return s.leases.bind(want.Lease, got.Lease) && s.tickets.bind(want.Ticket, got.Ticket) && s.serials.bind(want.Serial, got.Serial)
 }
 
-// pair is an id in force.
-type pair struct {
-	own uint64
+// idPair is an id in force.
+type idPair struct {
+	model uint64
 	// real is what clients know it by, 0 if none has been told; it is above floor.
 	real, floor uint64
 	// holder names the secret that belongs to it.
 	holder string
 }
 
-// ids maps the machine's ids to the real ones. Its slices are shared, and never changed.
-type ids struct {
-	live []pair
+// idMap maps the machine's ids to the real ones. Its slices are shared, and never changed.
+type idMap struct {
+	live []idPair
 	// last is the highest real one that clients were told of.
 	last uint64
 	// ended is any id that is no longer in force, or 0 if there is none. All such ids behave alike.
 	ended uint64
 }
 
-// own is the machine's id for a real one.
-func (x *ids) own(real uint64) (uint64, bool) {
+// modelID is the machine's id for a real one.
+func (x *idMap) modelID(real uint64) (uint64, bool) {
 	for _, p := range x.live {
 		if p.real == real {
-			return p.own, true
+			return p.model, true
 		}
 	}
 	return x.ended, x.ended != 0 && real <= x.last
 }
 
-// after returns the mapping for a machine that has these ids in force.
-func (x ids) after(live []uint64, holder string) ids {
-	if slices.EqualFunc(x.live, live, func(p pair, own uint64) bool { return p.own == own }) {
+// withLive returns the mapping for a machine that has these ids in force.
+func (x idMap) withLive(live []uint64, holder string) idMap {
+	if slices.EqualFunc(x.live, live, func(p idPair, own uint64) bool { return p.model == own }) {
 		return x
 	}
-	next := ids{last: x.last, ended: x.ended, live: make([]pair, 0, len(live))}
+	next := idMap{last: x.last, ended: x.ended, live: make([]idPair, 0, len(live))}
 	for _, p := range x.live {
-		if slices.Contains(live, p.own) {
+		if slices.Contains(live, p.model) {
 			next.live = append(next.live, p)
 		} else {
-			next.ended = p.own
+			next.ended = p.model
 		}
 	}
 	for _, own := range live {
-		if len(next.live) == 0 || own > next.live[len(next.live)-1].own {
-			next.live = append(next.live, pair{own: own, floor: x.last, holder: holder})
+		if len(next.live) == 0 || own > next.live[len(next.live)-1].model {
+			next.live = append(next.live, idPair{model: own, floor: x.last, holder: holder})
 		}
 	}
 	return next
 }
 
-func (x *ids) find(own uint64) int {
-	return slices.IndexFunc(x.live, func(p pair) bool { return p.own == own })
+func (x *idMap) find(own uint64) int {
+	return slices.IndexFunc(x.live, func(p idPair) bool { return p.model == own })
 }
 
-// hold gives an id to the holder of another secret.
-func (x *ids) hold(own uint64, holder string) {
+// setHolder gives an id to the holder of another secret.
+func (x *idMap) setHolder(own uint64, holder string) {
 	x.live = slices.Clone(x.live)
 	if i := x.find(own); i >= 0 {
 		x.live[i].holder = holder
 	}
 }
 
-// same reports whether a real id can stand for one of the machine's, and if so records the pair. Real ids must
+// bind reports whether a real id can stand for one of the machine's, and if so records the pair. Real ids must
 // increase in the order in which they were assigned (rules K6, Q1, I3).
-func (x *ids) same(own, real uint64) bool {
+func (x *idMap) bind(own, real uint64) bool {
 	if own == 0 || real == 0 {
 		return own == real
 	}
@@ -187,8 +187,8 @@ func (x *ids) same(own, real uint64) bool {
 	return true
 }
 
-// model is a machine as porcupine takes it.
-func model(first *state) porcupine.Model {
+// newModel is a machine as porcupine takes it.
+func newModel(first *state) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return first },
 		Step: func(s, in, out any) (bool, any) {

@@ -141,8 +141,8 @@ func (x Output) String() string {
 	return strings.Join(text, " ")
 }
 
-// behind are the facts that a history holds clients' answers to, by the code of the refusal.
-var behind = map[string][]string{
+// checkedFacts are the facts that a history holds clients' answers to, by the code of the refusal.
+var checkedFacts = map[string][]string{
 	"pool_full": {"used", "limit", "offered", "ahead"}, "cap_reached": {"used", "limit", "offered", "ahead"},
 	"queue_ahead": {"used", "limit", "offered", "ahead"}, "queue_full": {"used", "limit", "offered", "ahead"},
 	"count_above_limit": {"max"}, "borrow_too_long": {"max"}, "borrow_low_water": {"borrowed", "limit"},
@@ -152,7 +152,7 @@ var behind = map[string][]string{
 // Refusal is the answer to what was refused.
 func Refusal(code string, fact func(name string) uint64) Output {
 	var text []string
-	for _, name := range behind[code] {
+	for _, name := range checkedFacts[code] {
 		text = append(text, fmt.Sprint(name, " ", fact(name)))
 	}
 	return Output{Code: code, Facts: strings.Join(text, ", ")}

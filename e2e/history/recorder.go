@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	// MostOperations bounds each part of a history: looking through it takes memory by its square.
-	MostOperations = 20_000
-	// MostOpen is how many outcomes of a part clients may leave unknown: each makes more orders possible.
-	MostOpen = 8
+	// MaxOperations bounds each part of a history: looking through it takes memory by its square.
+	MaxOperations = 20_000
+	// MaxUnknown is how many outcomes of a part clients may leave unknown: each makes more orders possible.
+	MaxUnknown = 8
 )
 
 // Recorder records a history. Safe for concurrent use.
@@ -20,12 +20,12 @@ type Recorder struct {
 	setup Setup
 	clock func() time.Duration
 
-	mu    sync.Mutex
-	turns int64
-	calls []*Call
-	done  int
+	mu       sync.Mutex
+	sequence int64
+	calls    []*Call
+	done     int
 	// begun and open count by whether operations are OfInstances.
-	begun, open map[bool]int
+	begun, unknown map[bool]int
 }
 
 // Call is an operation that was begun. What becomes of it is not known until one of its methods says so.
@@ -43,7 +43,7 @@ type Call struct {
 // New returns a recorder of operations on a setup. The clock only labels operations for the reader. Their order is
 // that of the calls to the recorder.
 func New(s Setup, clock func() time.Duration) *Recorder {
-	return &Recorder{setup: s, clock: clock, begun: map[bool]int{}, open: map[bool]int{}}
+	return &Recorder{setup: s, clock: clock, begun: map[bool]int{}, unknown: map[bool]int{}}
 }
 
 // Setup is what the operations are about.
@@ -53,12 +53,12 @@ func (r *Recorder) Setup() *Setup { return &r.setup }
 func (r *Recorder) Begin(client int, in Input) *Call {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.begun[in.Kind.OfInstances()] >= MostOperations {
+	if r.begun[in.Kind.OfInstances()] >= MaxOperations {
 		return nil
 	}
 	r.begun[in.Kind.OfInstances()]++
-	r.turns++
-	c := &Call{recorder: r, client: client, in: in, out: Output{Unknown: true}, called: r.turns, returned: math.MaxInt64, began: r.clock()}
+	r.sequence++
+	c := &Call{recorder: r, client: client, in: in, out: Output{Unknown: true}, called: r.sequence, returned: math.MaxInt64, began: r.clock()}
 	r.calls = append(r.calls, c)
 	return c
 }
@@ -68,10 +68,10 @@ func (c *Call) End(out Output) {
 	r := c.recorder
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.turns++
+	r.sequence++
 	r.done++
 	c.out = out
-	c.returned = r.turns
+	c.returned = r.sequence
 	c.ended = r.clock()
 }
 
@@ -87,14 +87,14 @@ func (c *Call) Leave() {
 	c.recorder.mu.Lock()
 	defer c.recorder.mu.Unlock()
 	c.recorder.done++
-	c.recorder.open[c.in.Kind.OfInstances()]++
+	c.recorder.unknown[c.in.Kind.OfInstances()]++
 }
 
 // Spare reports whether the client may leave the outcome unknown. Too many unknown outcomes make the check too slow.
 func (c *Call) Spare() bool {
 	c.recorder.mu.Lock()
 	defer c.recorder.mu.Unlock()
-	return c.recorder.open[c.in.Kind.OfInstances()] < MostOpen
+	return c.recorder.unknown[c.in.Kind.OfInstances()] < MaxUnknown
 }
 
 // Done returns how many operations have ended, including those with an unknown outcome.
@@ -108,11 +108,11 @@ func (r *Recorder) Done() int {
 func (r *Recorder) Open() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.open[true] + r.open[false]
+	return r.unknown[true] + r.unknown[false]
 }
 
-// part is one of the two parts of the history.
-func (r *Recorder) part(instances bool) (list []porcupine.Operation) {
+// operations is one of the two parts of the history.
+func (r *Recorder) operations(instances bool) (list []porcupine.Operation) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, c := range r.calls {

@@ -25,16 +25,16 @@ type machine struct {
 
 // Keys of the model's own cluster.
 var (
-	vendor  = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	signing = ed25519.NewKeyFromSeed([]byte("the key that signs borrow tokens"))
+	vendorKey  = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	signingKey = ed25519.NewKeyFromSeed([]byte("the key that signs borrow tokens"))
 )
 
-// now is when everything happens in the model: no time passes there.
-var now = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+// modelTime is when everything happens in the model: no time passes there.
+var modelTime = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // newMachine has the setup's contract and pool made.
 func newMachine(setup *Setup) (*machine, error) {
-	document, err := setup.Document().Sign(vendor)
+	document, err := setup.Document().Sign(vendorKey)
 	if err != nil {
 		return nil, err
 	}
@@ -42,8 +42,8 @@ func newMachine(setup *Setup) (*machine, error) {
 	for _, body := range []*fsmpb.Body{
 		{Kind: &fsmpb.Body_Initialise{Initialise: &fsmpb.Initialise{
 			ClusterId:  "model",
-			VendorKeys: [][]byte{vendor.Public().(ed25519.PublicKey)},
-			SigningKey: signing.Public().(ed25519.PublicKey),
+			VendorKeys: [][]byte{vendorKey.Public().(ed25519.PublicKey)},
+			SigningKey: signingKey.Public().(ed25519.PublicKey),
 			Rules:      rules.Newest,
 		}}},
 		{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}},
@@ -68,7 +68,7 @@ func (m *machine) apply(body *fsmpb.Body) (*machine, *fsmpb.Outcome, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	entry, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: now.UnixMilli(), Commands: []*fsmpb.Command{command}})
+	entry, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: modelTime.UnixMilli(), Commands: []*fsmpb.Command{command}})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -85,15 +85,15 @@ func (m *machine) step(in Input) (*machine, Output) {
 	if in.Kind.Reads() {
 		return m, Look(m.setup, in, m.view)
 	}
-	next, o, err := m.apply(Body(m.setup, in, m.token(in)))
+	next, o, err := m.apply(Body(m.setup, in, m.borrowToken(in)))
 	if err != nil {
 		panic(err) // the entry was encoded by this very build
 	}
 	return next, Answer(in, o)
 }
 
-// token returns the token of the borrow that an operation returns, even if that borrow has ended.
-func (m *machine) token(in Input) string {
+// borrowToken returns the token of the borrow that an operation returns, even if that borrow has ended.
+func (m *machine) borrowToken(in Input) string {
 	if in.Kind != ReturnBorrow {
 		return ""
 	}
@@ -105,28 +105,28 @@ func (m *machine) token(in Input) string {
 		User:    "gone",
 		Client:  "gone",
 		Count:   1,
-		Issued:  now,
-		Expiry:  now.Add(24 * time.Hour),
+		Issued:  modelTime,
+		Expiry:  modelTime.Add(24 * time.Hour),
 	}
 	if x, refusal := m.view.Lease(in.Lease); refusal == nil {
 		content = seats.BorrowToken(m.view.ClusterID(), x)
 	}
-	token, err := content.Sign(signing)
+	token, err := content.Sign(signingKey)
 	if err != nil {
 		panic(err) // the state machine takes nothing that a token can't hold
 	}
 	return token
 }
 
-// live are the ids in force, in order.
-func (m *machine) live() (leases, tickets, serials []uint64) {
-	for _, x := range m.view.Leases(seats.LeaseFilter{Limit: mostListed}) {
+// liveIDs are the ids in force, in order.
+func (m *machine) liveIDs() (leases, tickets, serials []uint64) {
+	for _, x := range m.view.Leases(seats.LeaseFilter{Limit: listLimit}) {
 		leases = append(leases, x.Lease.Id)
 	}
-	for _, x := range m.view.Tickets(m.setup.Pool, 0, mostListed) {
+	for _, x := range m.view.Tickets(m.setup.Pool, 0, listLimit) {
 		tickets = append(tickets, x.Ticket.Id)
 	}
-	for _, x := range m.view.Instances(m.setup.Contract, 0, mostListed) {
+	for _, x := range m.view.Instances(m.setup.Contract, 0, listLimit) {
 		serials = append(serials, x.Serial)
 	}
 	return leases, tickets, serials
@@ -142,14 +142,14 @@ func (m *machine) describe() string {
 			text.WriteString("; " + r.Text)
 		}
 	}
-	for _, x := range m.view.Leases(seats.LeaseFilter{Limit: mostListed}) {
+	for _, x := range m.view.Leases(seats.LeaseFilter{Limit: listLimit}) {
 		fmt.Fprint(&text, " ", x.Lease.Renewals)
 	}
 	return text.String()
 }
 
-// mostListed is more than there ever is of anything in a setup.
-const mostListed = 1000
+// listLimit is more than there ever is of anything in a setup.
+const listLimit = 1000
 
 // holderOf is what the state keeps of a secret.
 func holderOf(name string) []byte {
@@ -244,7 +244,7 @@ func refusalOf(r *fsmpb.Refusal) Output {
 func Look(s *Setup, in Input, v *fsm.View) (out Output) {
 	switch in.Kind {
 	case ReadPool:
-		return lookAtPool(s, v)
+		return readPoolStatus(s, v)
 	case ReadLease:
 		x, refusal := v.Lease(in.Lease)
 		if refusal != nil {
@@ -258,20 +258,20 @@ func Look(s *Setup, in Input, v *fsm.View) (out Output) {
 		}
 		out.Facts = ticketText(x)
 	case ReadLeases:
-		for _, x := range v.Leases(seats.LeaseFilter{Pool: s.Pool, Limit: mostListed}) {
+		for _, x := range v.Leases(seats.LeaseFilter{Pool: s.Pool, Limit: listLimit}) {
 			out.Rows = append(out.Rows, Row{x.Lease.Id, leaseText(x)})
 		}
 	case ReadTickets:
-		for _, x := range v.Tickets(s.Pool, 0, mostListed) {
+		for _, x := range v.Tickets(s.Pool, 0, listLimit) {
 			out.Rows = append(out.Rows, Row{x.Ticket.Id, ticketText(x)})
 		}
 	default:
-		return lookAtContract(s, in, v)
+		return readContract(s, in, v)
 	}
 	return out
 }
 
-func lookAtContract(s *Setup, in Input, v *fsm.View) (out Output) {
+func readContract(s *Setup, in Input, v *fsm.View) (out Output) {
 	switch in.Kind {
 	case ReadInstance:
 		x, refusal := v.Instance(in.Serial)
@@ -280,7 +280,7 @@ func lookAtContract(s *Setup, in Input, v *fsm.View) (out Output) {
 		}
 		out.N = x.Allocation.Get(Area)
 	case ReadInstances:
-		for _, x := range v.Instances(s.Contract, 0, mostListed) {
+		for _, x := range v.Instances(s.Contract, 0, listLimit) {
 			out.Rows = append(out.Rows, Row{x.Serial, InstanceText(x.Name, x.Allocation.Get(Area))})
 		}
 	case ReadTotal:
@@ -292,7 +292,7 @@ func lookAtContract(s *Setup, in Input, v *fsm.View) (out Output) {
 	return out
 }
 
-func lookAtPool(s *Setup, v *fsm.View) Output {
+func readPoolStatus(s *Setup, v *fsm.View) Output {
 	p, refusal := v.Pool(s.Pool)
 	if refusal != nil {
 		return refusalOf(refusal)

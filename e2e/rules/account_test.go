@@ -75,7 +75,7 @@ func (p *player) importFile(ts *testscript.TestScript, args []string) send {
 func (p *player) stage(ts *testscript.TestScript, args []string) send {
 	serial, part := p.serialOf(ts, args[0]), int(rules.Number(ts, args[2]))
 	var list []apiv1.StagedAccount
-	for _, row := range rules.Rows(ts, args[3]) {
+	for _, row := range rules.ReadAccountRows(ts, args[3]) {
 		account := apiv1.StagedAccount{Name: row.Name, Area: row.Area, Line: row.Line}
 		if row.Blocked {
 			state := apiv1.AccountStateBlocked
@@ -92,7 +92,7 @@ func (p *player) stage(ts *testscript.TestScript, args []string) send {
 func (p *player) staged(ts *testscript.TestScript, args []string) (serial uint64, list apiv1.StagedList) {
 	var rows []*fsmpb.ListedAccount
 	for _, file := range args[3:] {
-		for _, row := range rules.Rows(ts, file) {
+		for _, row := range rules.ReadAccountRows(ts, file) {
 			rows = append(rows, &fsmpb.ListedAccount{Name: row.Name, Area: row.Area, Blocked: row.Blocked})
 		}
 	}
@@ -105,7 +105,7 @@ func (p *player) staged(ts *testscript.TestScript, args []string) (serial uint64
 // sync lists accounts in one area, first to last: u1..u12 stands for twelve.
 func (p *player) sync(ts *testscript.TestScript, args []string) send {
 	serial, list := p.serialOf(ts, args[0]), []apiv1.ListedAccount{}
-	most, names := rules.Missing(ts, args[2:])
+	most, names := rules.CutMissingLimit(ts, args[2:])
 	for _, name := range names {
 		name, id, _ := strings.Cut(name, ":")
 		list = append(list, apiv1.ListedAccount{Name: name, Area: args[1], ExternalID: id})
@@ -204,7 +204,7 @@ func (p *player) cmdResults(ts *testscript.TestScript, args []string) {
 	if !ok {
 		ts.Fatalf("the last answer is no sync's: %+v", p.last)
 	}
-	rules.Expect(ts, "results", strings.Join(noun.SyncResults(x), " "), strings.Join(rules.Repeated(args), " "))
+	rules.Expect(ts, "results", strings.Join(noun.SyncResults(x), " "), strings.Join(rules.ExpandRepeats(args), " "))
 }
 
 func (p *player) cmdRejected(ts *testscript.TestScript, args []string) {

@@ -32,7 +32,7 @@ func (p *player) cmdAnswers(ts *testscript.TestScript, args []string) {
 	if at < 2 {
 		ts.Fatalf("a colon stands between the checkout and the answers")
 	}
-	ask := p.ask(rules.Checkout(ts, slices.Concat([]string{args[0], "*"}, args[1:at])))
+	ask := p.ask(rules.ParseCheckout(ts, slices.Concat([]string{args[0], "*"}, args[1:at])))
 	p.asked = nil
 	a, err := p.reader(ts).Explain(p.ctx, ask)
 	ts.Check(err)

@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// Document signs what a script spells out: contract ID revision=N area=N … [expiry=] [grace=] [signed-by=] [altered=yes].
-func Document(ts *testscript.TestScript, args []string, keys map[string]ed25519.PrivateKey) string {
+// SignContract signs what a script spells out: contract ID revision=N area=N … [expiry=] [grace=] [signed-by=] [altered=yes].
+func SignContract(ts *testscript.TestScript, args []string, keys map[string]ed25519.PrivateKey) string {
 	c := &signed.Contract{
 		ID: args[0], Revision: 1, Customer: "ProMyze customer", Email: "it@example.com",
 		Start: Epoch, Expiry: Epoch.AddDate(1, 0, 0), Users: map[string]uint64{},
@@ -27,7 +27,7 @@ func Document(ts *testscript.TestScript, args []string, keys map[string]ed25519.
 		case "altered":
 			altered = true
 		default:
-			describeContract(ts, c, name, value)
+			setContractField(ts, c, name, value)
 		}
 	}
 	document, err := c.Sign(KeyOf(signer, keys))
@@ -49,8 +49,8 @@ func KeyOf(name string, keys map[string]ed25519.PrivateKey) ed25519.PrivateKey {
 	return ed25519.NewKeyFromSeed(seed[:])
 }
 
-// Statement signs what a script says of vendor keys: vendor-key [adds=NAME] [revokes=NAME] [signed-by=NAME] [expiry=TIME] [altered=yes].
-func Statement(ts *testscript.TestScript, args []string, keys map[string]ed25519.PrivateKey) string {
+// SignKeyRotation signs what a script says of vendor keys: vendor-key [adds=NAME] [revokes=NAME] [signed-by=NAME] [expiry=TIME] [altered=yes].
+func SignKeyRotation(ts *testscript.TestScript, args []string, keys map[string]ed25519.PrivateKey) string {
 	s := &signed.Statement{Issued: Epoch, Expiry: Epoch.AddDate(0, 6, 0)}
 	signer := "vendor"
 	altered := false
@@ -64,7 +64,7 @@ func Statement(ts *testscript.TestScript, args []string, keys map[string]ed25519
 		case "signed-by":
 			signer = value
 		case "expiry":
-			s.Expiry = Moment(ts, value)
+			s.Expiry = Time(ts, value)
 		case "altered":
 			altered = true
 		default:
@@ -81,7 +81,7 @@ func Statement(ts *testscript.TestScript, args []string, keys map[string]ed25519
 
 func publicOf(key ed25519.PrivateKey) ed25519.PublicKey { return key.Public().(ed25519.PublicKey) }
 
-func describeContract(ts *testscript.TestScript, c *signed.Contract, name, value string) {
+func setContractField(ts *testscript.TestScript, c *signed.Contract, name, value string) {
 	switch name {
 	case "revision":
 		c.Revision = Number(ts, value)
@@ -90,9 +90,9 @@ func describeContract(ts *testscript.TestScript, c *signed.Contract, name, value
 	case "email":
 		c.Email = value
 	case "start":
-		c.Start = Moment(ts, value)
+		c.Start = Time(ts, value)
 	case "expiry":
-		c.Expiry = Moment(ts, value)
+		c.Expiry = Time(ts, value)
 	case "grace":
 		c.GraceDays = uint32(Number(ts, value))
 	case "application":
@@ -106,12 +106,12 @@ func describeContract(ts *testscript.TestScript, c *signed.Contract, name, value
 			c.Answers = append(c.Answers, Number(ts, id))
 		}
 	default:
-		describeGrant(ts, c, name, value)
+		setGrant(ts, c, name, value)
 	}
 }
 
-// describeSeat reads seat.PRODUCT=KIND[:SESSIONS] and idle.PRODUCT=MINUTES.
-func describeSeat(ts *testscript.TestScript, c *signed.Contract, name, value string) bool {
+// setSeatTerms reads seat.PRODUCT=KIND[:SESSIONS] and idle.PRODUCT=MINUTES.
+func setSeatTerms(ts *testscript.TestScript, c *signed.Contract, name, value string) bool {
 	term, product, _ := strings.Cut(name, ".")
 	terms := c.Terms[product]
 	switch kind, sessions, limited := strings.Cut(value, ":"); {
@@ -134,7 +134,7 @@ func describeSeat(ts *testscript.TestScript, c *signed.Contract, name, value str
 
 func addProduct(ts *testscript.TestScript, c *signed.Contract, name, value string) {
 	parts := strings.Split(value, ":")
-	need(ts, parts, 2, "product.NAME=MODEL:QUANTITY[:OVERDRAFT]")
+	requireArgs(ts, parts, 2, "product.NAME=MODEL:QUANTITY[:OVERDRAFT]")
 	p := signed.Product{Model: signed.Model(parts[0]), Quantity: Number(ts, parts[1])}
 	if len(parts) == 3 {
 		p.Overdraft = Number(ts, parts[2])
@@ -167,8 +167,8 @@ func alterPayload(document string) string {
 	return document[:at] + string(other) + document[at+1:]
 }
 
-// describeGrant reads a word about a product or an area.
-func describeGrant(ts *testscript.TestScript, c *signed.Contract, name, value string) {
+// setGrant reads a word about a product or an area.
+func setGrant(ts *testscript.TestScript, c *signed.Contract, name, value string) {
 	switch kind, product, _ := strings.Cut(name, "."); {
 	case kind == "product" && product != "":
 		addProduct(ts, c, product, value)
@@ -183,9 +183,9 @@ func describeGrant(ts *testscript.TestScript, c *signed.Contract, name, value st
 			terms.Borrow.Moves = new(uint32(Number(ts, returns)))
 		}
 		c.Terms[product] = terms
-	case describeSeat(ts, c, name, value):
+	case setSeatTerms(ts, c, name, value):
 	case kind == "updates" && product != "":
-		c.Updates = map[string]time.Time{product: Moment(ts, value)}
+		c.Updates = map[string]time.Time{product: Time(ts, value)}
 	case kind == "cost" && product != "":
 		addCost(ts, c, product, value)
 	default:

@@ -16,7 +16,7 @@ import (
 )
 
 func (p *player) putContract(ts *testscript.TestScript, args []string) send {
-	document := rules.Document(ts, args, p.signers())
+	document := rules.SignContract(ts, args, p.signers())
 	return func(ctx context.Context, c *client.Client) (reply, error) {
 		return replied(c.PutContract(ctx, document))
 	}
@@ -28,7 +28,7 @@ func (p *player) signers() map[string]ed25519.PrivateKey {
 }
 
 func (p *player) changeVendorKeys(ts *testscript.TestScript, args []string) send {
-	statement := rules.Statement(ts, args, p.signers())
+	statement := rules.SignKeyRotation(ts, args, p.signers())
 	return func(ctx context.Context, c *client.Client) (reply, error) {
 		return replied(c.ChangeVendorKeys(ctx, statement))
 	}
@@ -196,7 +196,7 @@ func (p *player) cmdKey(ts *testscript.TestScript, args []string) {
 		case "revision":
 			rules.Expect(ts, "key revision", k.Revision, rules.Number(ts, value))
 		case "expiry":
-			rules.Expect(ts, "expiry in the key", k.Expiry, rules.Moment(ts, value))
+			rules.Expect(ts, "expiry in the key", k.Expiry, rules.Time(ts, value))
 		case "grace":
 			rules.Expect(ts, "grace in the key", uint64(k.GraceDays), rules.Number(ts, value))
 		default:

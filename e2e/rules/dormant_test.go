@@ -46,7 +46,7 @@ func (p *player) cmdDormant(ts *testscript.TestScript, args []string) {
 func (p *player) exemptAccount(ts *testscript.TestScript, args []string) send {
 	serial, change := p.serialOf(ts, args[0]), apiv1.AccountChange{Exempt: new(args[2] != "off")}
 	if args[2] != "off" && args[2] != "always" {
-		change.ExemptUntil = new(rules.Moment(ts, args[2]))
+		change.ExemptUntil = new(rules.Time(ts, args[2]))
 	}
 	return func(ctx context.Context, c *client.Client) (reply, error) {
 		return replied(c.ChangeAccount(ctx, serial, args[1], change))

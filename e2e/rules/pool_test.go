@@ -118,7 +118,7 @@ func describePool(ts *testscript.TestScript, d *apiv1.PoolDefinition, args []str
 		case "valid-until":
 			d.ValidUntil = nil
 			if value != "never" {
-				at := rules.Moment(ts, value)
+				at := rules.Time(ts, value)
 				d.ValidUntil = &at
 			}
 		default:

@@ -23,7 +23,7 @@ type seat struct {
 	lease, ticket uint64
 	// handle is the secret one, token that of a borrow.
 	handle, token string
-	ask           rules.Ask
+	ask           rules.CheckoutArgs
 }
 
 // strangersHandle fits nothing.
@@ -66,17 +66,17 @@ func (p *player) noteSeat(value any) {
 	}
 }
 
-func (p *player) ask(x rules.Ask) apiv1.Checkout {
-	p.asked = &seat{name: x.Who, ask: x}
+func (p *player) ask(x rules.CheckoutArgs) apiv1.Checkout {
+	p.asked = &seat{name: x.Label, ask: x}
 	return apiv1.Checkout{
 		Pool: x.Pool, Product: x.Product, User: x.User, Client: x.Client, Project: x.Project, Groups: x.Groups,
-		Count: x.Count, TTL: x.TTL, BorrowDays: x.Days, Released: x.Released, Queue: x.Queue, Seat: x.Seat, HeadStart: x.HeadStart,
+		Count: x.Count, TTL: x.TTL, BorrowDays: x.Days, Released: x.Released, Queue: x.Queue, Seat: x.Seat, HeadStart: x.Priority,
 		Fingerprint: x.Fingerprint, Move: x.Move, MoveFrom: x.MoveFrom,
 	}
 }
 
 func (p *player) checkout(ts *testscript.TestScript, args []string) send {
-	x := rules.Checkout(ts, args)
+	x := rules.ParseCheckout(ts, args)
 	ask := p.ask(x)
 	if x.Replaces != "" {
 		old, handle, _ := p.who(ts, strings.Split(x.Replaces, ","))
@@ -198,7 +198,7 @@ func (p *player) leave(ts *testscript.TestScript, args []string) send {
 func (p *player) cmdCrowd(ts *testscript.TestScript, args []string) {
 	seats, items := []*seat{}, []apiv1.BulkItem{}
 	for i := range rules.Number(ts, args[1]) {
-		ask := p.ask(rules.Checkout(ts, append([]string{fmt.Sprint(args[0], i+1)}, args[2:]...)))
+		ask := p.ask(rules.ParseCheckout(ts, append([]string{fmt.Sprint(args[0], i+1)}, args[2:]...)))
 		items, seats = append(items, apiv1.BulkItem{Checkout: &ask}), append(seats, p.asked)
 	}
 	p.asked = nil
@@ -309,7 +309,7 @@ func (p *player) cmdEnds(ts *testscript.TestScript, args []string) {
 	if x := p.seat(ts, args[0]); x.lease != 0 {
 		a, err := p.reader(ts).Lease(p.ctx, x.lease)
 		if err == nil {
-			rules.Expect(ts, "end of "+args[0], a.Value.Ends, rules.Moment(ts, args[1]))
+			rules.Expect(ts, "end of "+args[0], a.Value.Ends, rules.Time(ts, args[1]))
 			return
 		}
 	}
@@ -317,12 +317,12 @@ func (p *player) cmdEnds(ts *testscript.TestScript, args []string) {
 	if t == nil {
 		ts.Fatalf("%s has neither a lease nor a ticket", args[0])
 	}
-	rules.Expect(ts, "end of "+args[0], t.Ends, rules.Moment(ts, args[1]))
+	rules.Expect(ts, "end of "+args[0], t.Ends, rules.Time(ts, args[1]))
 }
 
 // cmdTold says which end the last answer told its caller.
 func (p *player) cmdTold(ts *testscript.TestScript, args []string) {
-	want := rules.Moment(ts, args[0])
+	want := rules.Time(ts, args[0])
 	switch x := p.last.value.(type) {
 	case apiv1.CheckoutDone:
 		if x.Lease != nil {
@@ -376,7 +376,7 @@ func (p *player) cmdExplain(ts *testscript.TestScript, args []string) {
 		ts.Fatalf("a colon stands between the checkout and its conditions")
 	}
 	got, want := map[string]string{}, map[string]string{}
-	for _, c := range p.conditions(ts, rules.Checkout(ts, args[:at])) {
+	for _, c := range p.conditions(ts, rules.ParseCheckout(ts, args[:at])) {
 		switch {
 		case c.Outcome == apiv1.ConditionOutcomeNotChecked:
 			got["rest"] = "unchecked"
@@ -392,7 +392,7 @@ func (p *player) cmdExplain(ts *testscript.TestScript, args []string) {
 	rules.Expect(ts, "explain", fmt.Sprint(got), fmt.Sprint(want))
 }
 
-func (p *player) conditions(ts *testscript.TestScript, x rules.Ask) []apiv1.Condition {
+func (p *player) conditions(ts *testscript.TestScript, x rules.CheckoutArgs) []apiv1.Condition {
 	ask := p.ask(x)
 	p.asked = nil
 	a, err := p.reader(ts).Explain(p.ctx, ask)
@@ -407,7 +407,7 @@ func (p *player) cmdConditions(ts *testscript.TestScript, _ []string) {
 	_, documented, _ := strings.Cut(string(manual), "Conditions, in order: ")
 	documented, _, _ = strings.Cut(documented, ".")
 	names := []string{}
-	for _, c := range p.conditions(ts, rules.Checkout(ts, []string{"anybody", "any-pool", "any-product"})) {
+	for _, c := range p.conditions(ts, rules.ParseCheckout(ts, []string{"anybody", "any-pool", "any-product"})) {
 		names = append(names, c.Name)
 	}
 	rules.Expect(ts, "conditions", strings.Join(names, ", "), documented)

@@ -16,12 +16,12 @@ import (
 )
 
 func (p *player) cmdAt(ts *testscript.TestScript, args []string) {
-	p.advance(ts, rules.Moment(ts, args[0]), p.outage)
+	p.advance(ts, rules.Time(ts, args[0]), p.outage)
 	p.outage = 0
 }
 
 func (p *player) cmdNodeClock(ts *testscript.TestScript, args []string) {
-	p.setClock(ts, rules.Moment(ts, args[0]))
+	p.setClock(ts, rules.Time(ts, args[0]))
 }
 
 func (p *player) cmdOutage(ts *testscript.TestScript, args []string) {
@@ -116,9 +116,9 @@ func (p *player) cmdClock(ts *testscript.TestScript, args []string) {
 	for name, value := range rules.Pairs(ts, args) {
 		switch name {
 		case "wall":
-			rules.Expect(ts, "wall clock", clock.Clock.UTC(), rules.Moment(ts, value))
+			rules.Expect(ts, "wall clock", clock.Clock.UTC(), rules.Time(ts, value))
 		case "lease":
-			rules.Expect(ts, "lease clock", time.UnixMilli(clock.LeaseClockMs).UTC(), rules.Moment(ts, value))
+			rules.Expect(ts, "lease clock", time.UnixMilli(clock.LeaseClockMs).UTC(), rules.Time(ts, value))
 		default:
 			ts.Fatalf("clock %s", name)
 		}
@@ -132,7 +132,7 @@ func (p *player) cmdDue(ts *testscript.TestScript, args []string) {
 		got = time.UnixMilli(ms).UTC().Format(time.RFC3339)
 	}
 	if want != "nothing" {
-		want = rules.Moment(ts, want).Format(time.RFC3339)
+		want = rules.Time(ts, want).Format(time.RFC3339)
 	}
 	rules.Expect(ts, "next due", got, want)
 }

@@ -12,8 +12,8 @@ import (
 // Epoch is when scripts begin.
 var Epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// need wants n arguments at least.
-func need(ts *testscript.TestScript, args []string, n int, usage string) {
+// requireArgs wants n arguments at least.
+func requireArgs(ts *testscript.TestScript, args []string, n int, usage string) {
 	if len(args) < n {
 		ts.Fatalf("usage: %s", usage)
 	}
@@ -48,8 +48,8 @@ func Quantities(ts *testscript.TestScript, args []string) map[string]uint64 {
 	return m
 }
 
-// Moment reads 2026-01-01 or 2026-01-01T00:00:00Z.
-func Moment(ts *testscript.TestScript, text string) time.Time {
+// Time reads 2026-01-01 or 2026-01-01T00:00:00Z.
+func Time(ts *testscript.TestScript, text string) time.Time {
 	if !strings.Contains(text, "T") {
 		text += "T00:00:00Z"
 	}
@@ -83,8 +83,8 @@ func YesNo(b bool) string {
 	return "no"
 }
 
-// Names spells out u1..u12, which stands for twelve names.
-func Names(ts *testscript.TestScript, args []string) (names []string) {
+// ExpandNames spells out u1..u12, which stands for twelve names.
+func ExpandNames(ts *testscript.TestScript, args []string) (names []string) {
 	for _, name := range args {
 		first, last, isRange := strings.Cut(name, "..")
 		if !isRange {
@@ -99,17 +99,17 @@ func Names(ts *testscript.TestScript, args []string) (names []string) {
 	return names
 }
 
-// Missing takes missing=N off the front of a sync's names: how many accounts that it does not list it may block.
-func Missing(ts *testscript.TestScript, args []string) (most uint32, names []string) {
+// CutMissingLimit takes missing=N off the front of a sync's names: how many accounts that it does not list it may block.
+func CutMissingLimit(ts *testscript.TestScript, args []string) (limit uint32, names []string) {
 	text, given := strings.CutPrefix(args[0], "missing=")
 	if !given {
-		return 0, Names(ts, args)
+		return 0, ExpandNames(ts, args)
 	}
-	return uint32(Number(ts, text)), Names(ts, args[1:])
+	return uint32(Number(ts, text)), ExpandNames(ts, args[1:])
 }
 
-// Repeated spells out word*3, which stands for three in a row.
-func Repeated(args []string) (words []string) {
+// ExpandRepeats spells out word*3, which stands for three in a row.
+func ExpandRepeats(args []string) (words []string) {
 	for _, word := range args {
 		word, times, _ := strings.Cut(word, "*")
 		n, _ := strconv.Atoi(times)
@@ -120,21 +120,21 @@ func Repeated(args []string) (words []string) {
 	return words
 }
 
-// Row is a line of a list of accounts.
-type Row struct {
+// AccountRow is a line of a list of accounts.
+type AccountRow struct {
 	Name, Area string
 	Blocked    bool
 	// Line is where it stands in the file; the header is line 1.
 	Line uint32
 }
 
-// Rows reads a file of the script: lines of name,area,Yes or No after a header.
-func Rows(ts *testscript.TestScript, file string) (list []Row) {
+// ReadAccountRows reads a file of the script: lines of name,area,Yes or No after a header.
+func ReadAccountRows(ts *testscript.TestScript, file string) (list []AccountRow) {
 	for n, line := range strings.Split(strings.TrimSpace(ts.ReadFile(file)), "\n") {
 		fields := strings.Split(line, ",")
-		need(ts, fields, 2, "name,area[,Yes|No]")
+		requireArgs(ts, fields, 2, "name,area[,Yes|No]")
 		if n > 0 {
-			list = append(list, Row{Name: fields[0], Area: fields[1], Blocked: len(fields) > 2 && fields[2] == "No", Line: uint32(n + 1)})
+			list = append(list, AccountRow{Name: fields[0], Area: fields[1], Blocked: len(fields) > 2 && fields[2] == "No", Line: uint32(n + 1)})
 		}
 	}
 	return list

@@ -30,29 +30,29 @@ func Open(ctx context.Context, c *client.Client, o client.InstallationOptions) (
 	if err := os.MkdirAll(a.accounts, 0o700); err != nil {
 		return nil, err
 	}
-	if a.License, err = c.OpenHeadcount(ctx, o, a.count); err != nil {
+	if a.License, err = c.OpenHeadcount(ctx, o, a.countUsers); err != nil {
 		return nil, err
 	}
 	a.HandleFunc("POST /login/{name}", a.logIn)
-	a.HandleFunc("GET /admin", a.status)
-	a.HandleFunc("PUT /admin/accounts/{name}", a.add)
-	a.HandleFunc("DELETE /admin/accounts/{name}", a.remove)
+	a.HandleFunc("GET /admin", a.showStatus)
+	a.HandleFunc("PUT /admin/accounts/{name}", a.addAccount)
+	a.HandleFunc("DELETE /admin/accounts/{name}", a.removeAccount)
 	return a, nil
 }
 
-func (a *App) count(context.Context) (apiv1.Quantities, error) {
+func (a *App) countUsers(context.Context) (apiv1.Quantities, error) {
 	files, err := os.ReadDir(a.accounts)
 	return apiv1.Quantities{"primary": uint64(len(files))}, err
 }
 
-func (a *App) account(r *http.Request) (file string, exists bool) {
+func (a *App) accountFile(r *http.Request) (file string, exists bool) {
 	file = filepath.Join(a.accounts, hex.EncodeToString([]byte(r.PathValue("name"))))
 	_, err := os.Stat(file) //nolint:gosec // G703: the name is in hex
 	return file, err == nil
 }
 
 func (a *App) logIn(w http.ResponseWriter, r *http.Request) {
-	if _, exists := a.account(r); !exists {
+	if _, exists := a.accountFile(r); !exists {
 		http.Error(w, "You have no account in this application.", http.StatusForbidden)
 		return
 	}
@@ -63,13 +63,13 @@ func (a *App) logIn(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintln(w, "Welcome.")
 }
 
-func (a *App) status(w http.ResponseWriter, _ *http.Request) {
+func (a *App) showStatus(w http.ResponseWriter, _ *http.Request) {
 	fmt.Fprintln(w, strings.Join(a.License.Status().Text, "\n"))
 }
 
-func (a *App) add(w http.ResponseWriter, r *http.Request) {
+func (a *App) addAccount(w http.ResponseWriter, r *http.Request) {
 	var err error
-	if file, exists := a.account(r); !exists {
+	if file, exists := a.accountFile(r); !exists {
 		err = a.License.Add(r.Context(), "primary", func() error { return os.WriteFile(file, nil, 0o600) })
 	}
 	switch refusal, refused := errors.AsType[*client.Error](err); {
@@ -78,16 +78,16 @@ func (a *App) add(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 	default:
-		a.status(w, r)
+		a.showStatus(w, r)
 	}
 }
 
-func (a *App) remove(w http.ResponseWriter, r *http.Request) {
-	file, _ := a.account(r)
+func (a *App) removeAccount(w http.ResponseWriter, r *http.Request) {
+	file, _ := a.accountFile(r)
 	if err := os.RemoveAll(file); err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
 	_ = a.License.Renew(r.Context()) // if it fails, a later renewal reports the free seat
-	a.status(w, r)
+	a.showStatus(w, r)
 }

@@ -27,9 +27,9 @@ func Open(ctx context.Context, c *client.Client, o client.InstallationOptions) (
 	}
 	a := &App{License: license, licet: c}
 	a.HandleFunc("POST /login/{name}", a.logIn)
-	a.HandleFunc("GET /admin", a.status)
-	a.HandleFunc("GET /admin/accounts", a.accounts)
-	a.HandleFunc("POST /admin/more", a.askForMore)
+	a.HandleFunc("GET /admin", a.showStatus)
+	a.HandleFunc("GET /admin/accounts", a.listAccounts)
+	a.HandleFunc("POST /admin/more", a.requestSeats)
 	return a, nil
 }
 
@@ -41,14 +41,14 @@ func (a *App) logIn(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintln(w, "Welcome.")
 }
 
-func (a *App) status(w http.ResponseWriter, _ *http.Request) {
+func (a *App) showStatus(w http.ResponseWriter, _ *http.Request) {
 	fmt.Fprintln(w, strings.Join(a.License.Status().Text, "\n"))
 }
 
-// accounts shows who is blocked and why, and whose seat could be freed.
-func (a *App) accounts(w http.ResponseWriter, r *http.Request) {
+// listAccounts shows who is blocked and why, and whose seat could be freed.
+func (a *App) listAccounts(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	why := map[string]string{
+	reasons := map[string]string{
 		"limit":     "is waiting for a seat",
 		"admin":     "was blocked by an administrator",
 		"directory": "is not in the directory",
@@ -58,7 +58,7 @@ func (a *App) accounts(w http.ResponseWriter, r *http.Request) {
 		case err != nil:
 			http.Error(w, err.Error(), http.StatusBadGateway)
 		case account.Reason != "":
-			fmt.Fprintln(w, account.Name, why[account.Reason])
+			fmt.Fprintln(w, account.Name, reasons[account.Reason])
 		case account.LastLogin == nil:
 			fmt.Fprintln(w, account.Name, "has never logged in")
 		default:
@@ -67,7 +67,7 @@ func (a *App) accounts(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (a *App) askForMore(w http.ResponseWriter, r *http.Request) {
+func (a *App) requestSeats(w http.ResponseWriter, r *http.Request) {
 	if _, err := a.License.RequestSeats(r.Context(), "primary", 5, "for the intranet"); err != nil {
 		http.Error(w, err.Error(), http.StatusBadGateway)
 		return

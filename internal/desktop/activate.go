@@ -14,22 +14,22 @@ import (
 // An activated seat is a borrow for the longest period, which the programs that use it extend.
 
 const (
-	// extendEvery is how often a running program extends its borrow. A trial asks more often, to learn of a purchase.
-	extendEvery      = day
-	extendTrialEvery = time.Hour
+	// extendInterval is how often a running program extends its borrow. A trial asks more often, to learn of a purchase.
+	extendInterval      = day
+	trialExtendInterval = time.Hour
 	// extendRetry is the pause after an attempt that has failed.
 	extendRetry = 10 * time.Minute
 	// A program that ends at once must still extend its borrow, but must not be slow without a network. So it waits
-	// until reachWithin after its start for a first response, and only after one for the extension.
-	reachWithin  = 500 * time.Millisecond
-	finishWithin = 3 * time.Second
+	// until reachTimeout after its start for a first response, and only after one for the extension.
+	reachTimeout  = 500 * time.Millisecond
+	finishTimeout = 3 * time.Second
 )
 
 // Connect returns a new client, which the caller closes.
 type Connect func() (*client.Client, error)
 
-// longest returns the request for the borrow that activates this machine.
-func (r Request) longest() Request {
+// forActivation returns the request for the borrow that activates this machine.
+func (r Request) forActivation() Request {
 	r.Ask.BorrowDays = client.Longest
 	r.Ask.TTL = 0
 	r.Ask.Queue = false
@@ -45,7 +45,7 @@ func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat
 	case errors.Is(unusable, errBusy):
 		return s.Take(ctx, c, r)
 	}
-	if _, err := s.Borrow(ctx, c, r.longest()); err != nil {
+	if _, err := s.Borrow(ctx, c, r.forActivation()); err != nil {
 		if e, ok := errors.AsType[*client.Error](err); ok && e.Facts["movable"] != (apiv1.Fact{}) {
 			// The cluster suggests a command, which would lack the application's user and connection.
 			e.Next = "If you no longer need the seat there, return it, or move it to this computer."
@@ -64,7 +64,7 @@ const CodeMoveAmbiguous apiv1.Code = "move_ambiguous"
 
 // Move activates this machine with the user's seat from another one. It doesn't guess which, because moves are limited.
 func (s Store) Move(ctx context.Context, c *client.Client, r Request) (apiv1.Lease, error) {
-	r = r.longest()
+	r = r.forActivation()
 	r.Ask.Move = true
 	if r.Ask.MoveFrom == "" {
 		if hosts := s.MoveChoices(ctx, c, r); hosts != "" {
@@ -81,20 +81,20 @@ func (s Store) Move(ctx context.Context, c *client.Client, r Request) (apiv1.Lea
 // extender extends the borrow of a running program. The program's Note then moves its seat on to the new borrow.
 type extender struct {
 	store   Store
-	r       Request
+	request Request
 	seat    *Seat
 	connect Connect
-	// begun is true once the cluster has decided the activation that the program has asked for.
-	begun bool
+	// activationDecided is true once the cluster has decided the activation that the program has asked for.
+	activationDecided bool
 	// reached is true while an attempt is under way to which the cluster has responded.
 	reached atomic.Bool
 }
 
 // Extend extends a seat's borrow in the background, now and from time to time, until stop is called.
 func (s Store) Extend(seat *Seat, r Request, connect Connect) (stop func()) {
-	x := &extender{store: s, r: r.longest(), seat: seat, connect: connect, begun: seat.justBorrowed}
-	x.r.extends = true
-	x.r.Ask.Count = max(r.Ask.Count, 1) // the user's other programs must not enlarge the borrow
+	x := &extender{store: s, request: r.forActivation(), seat: seat, connect: connect, activationDecided: seat.justBorrowed}
+	x.request.onlyExtend = true
+	x.request.Ask.Count = max(r.Ask.Count, 1) // the user's other programs must not enlarge the borrow
 	ctx, cancel := context.WithCancel(context.WithoutCancel(seat.Context()))
 	running, end := context.WithCancel(seat.Context())
 	finished, finish := context.WithCancel(ctx)
@@ -106,8 +106,8 @@ func (s Store) Extend(seat *Seat, r Request, connect Connect) (stop func()) {
 	return func() {
 		defer cancel()
 		end()
-		if pause(finished, reachWithin-time.Since(started)) && x.reached.Load() {
-			pause(finished, finishWithin)
+		if pause(finished, reachTimeout-time.Since(started)) && x.reached.Load() {
+			pause(finished, finishTimeout)
 		}
 	}
 }
@@ -115,7 +115,7 @@ func (s Store) Extend(seat *Seat, r Request, connect Connect) (stop func()) {
 // run makes attempts until running ends. ctx may last a little longer, for the last attempt.
 func (x *extender) run(ctx, running context.Context) {
 	var err error
-	if !x.begun {
+	if !x.activationDecided {
 		err = x.attempt(ctx)
 	}
 	// Timers stop while a laptop sleeps, so this reads the wall clock.
@@ -130,14 +130,14 @@ func (x *extender) run(ctx, running context.Context) {
 // extendAfter returns the pause after an attempt. It shrinks towards the borrow's end, so that a late purchase or
 // a short time online still keeps the program running.
 func extendAfter(l apiv1.Lease, attempt time.Time, failed bool) time.Duration {
-	usual := extendEvery
+	interval := extendInterval
 	switch {
 	case failed:
-		usual = extendRetry
+		interval = extendRetry
 	case l.Validity != nil && l.Validity.Trial:
-		usual = extendTrialEvery
+		interval = trialExtendInterval
 	}
-	return min(usual, l.Ends.Sub(attempt)/2)
+	return min(interval, l.Ends.Sub(attempt)/2)
 }
 
 func (x *extender) attempt(ctx context.Context) error {
@@ -155,27 +155,27 @@ func (x *extender) attempt(ctx context.Context) error {
 	}
 	x.reached.Store(true)
 	defer x.reached.Store(false)
-	r := x.r
+	r := x.request
 	r.Endpoints = c.Endpoints()
-	if x.begun {
+	if x.activationDecided {
 		if err := x.store.dropEnded(ctx, c, r); err != nil {
 			return err
 		}
 	}
 	_, err = x.store.Borrow(ctx, c, r)
-	x.begun = x.begun || !inDoubt(err)
+	x.activationDecided = x.activationDecided || !isInconclusive(err)
 	return err
 }
 
 // dropEnded removes the borrows that were revoked or moved. To borrow again unasked would undo that.
 func (s Store) dropEnded(ctx context.Context, c *client.Client, r Request) error {
-	for _, e := range slices.DeleteFunc(s.running(&r), Entry.isLockedElsewhere) {
+	for _, e := range slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere) {
 		state := e.Confirm(ctx, c)
 		if state != apiv1.BorrowStateEnded && state != stateMissing {
 			continue
 		}
 		// The cluster still has a seat for this machine if a response was lost, or the license was restored.
-		switch recovered, err := s.recoverBorrow(ctx, c, r.about(e), e.Lease.ID-1); {
+		switch recovered, err := s.recoverBorrow(ctx, c, r.forEntry(e), e.Lease.ID-1); {
 		case err != nil:
 			return err
 		case state == stateMissing && !recovered:

@@ -20,7 +20,7 @@ func (s Store) SaveRequest(ctx context.Context, r Request, path string) error {
 	for _, key := range keys {
 		r.Ask.VendorKeys = append(r.Ask.VendorKeys, signed.KeyID(key))
 	}
-	file, err := s.WriteRequest(ctx, r.longest())
+	file, err := s.WriteRequest(ctx, r.forActivation())
 	if err != nil {
 		return err
 	}
@@ -33,11 +33,11 @@ func (s Store) LoadResponse(ctx context.Context, r Request, path string, connect
 	if err != nil {
 		return apiv1.Lease{}, badFile("Choose the response file again.", "The response file can't be read: %v.", err)
 	}
-	var x response
-	if err := unpack(responseFormat, file, &x); err != nil {
+	var response responseFile
+	if err := decodeFile(responseFormat, file, &response); err != nil {
 		return apiv1.Lease{}, err
 	}
-	if err := s.checkUsable(r, x.Entry); err != nil {
+	if err := s.checkUsable(r, response.Entry); err != nil {
 		return apiv1.Lease{}, err
 	}
 	var endpoints []string
@@ -54,13 +54,13 @@ func (s Store) checkUsable(r Request, e Entry) error {
 	e.path = s.pathOf(e.Lease)
 	v := r.verifier(e)
 	v.Mark = noMark{}
-	e.signed, _ = v.VerifyBorrow(e.text())
+	e.signed, _ = v.VerifyBorrow(e.borrowText())
 	switch {
 	case e.Lease.Product != r.Ask.Product:
 		return badFile(next, "The response file is for %.60s, not for %s.", e.Lease.Product, r.Ask.Product)
 	case e.signed == nil:
 		return badFile(next, "The response file contains no seat from a contract of this application's vendor.")
-	case e.isLockedHere() && !r.means(e):
+	case e.isLockedHere() && !r.matches(e):
 		return badFile(next, "The response file is for %s in pool %s, which the application has not asked for.",
 			e.signed.User, e.signed.Pool)
 	}

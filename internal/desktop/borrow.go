@@ -29,32 +29,32 @@ const day = 24 * time.Hour
 // lasts into the last day asked for is enough.
 func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.Lease, error) {
 	// The vendor may forbid an early return, so all that can fail comes before the checkout.
-	file, err := s.begin()
+	file, err := s.createTemp()
 	if err != nil {
-		return apiv1.Lease{}, notStored(err)
+		return apiv1.Lease{}, storageError(err)
 	}
-	defer discard(file)
+	defer discardTemp(file)
 	allowCheckouts := s.awaitCheckouts(ctx, r)
 	defer allowCheckouts()
-	done := s.awaitTurn(ctx)
+	done := s.lockBorrowing(ctx)
 	defer done()
 	if err := s.identify(&r); err != nil {
-		return apiv1.Lease{}, notStored(err)
+		return apiv1.Lease{}, storageError(err)
 	}
-	found, err := s.borrowsAt(ctx, c, &r)
+	found, err := s.findClusterBorrows(ctx, c, &r)
 	if err != nil {
 		return apiv1.Lease{}, err
 	}
 	earlier := slices.DeleteFunc(slices.Clone(found), Entry.isLockedElsewhere)
 	if len(earlier) > 0 {
-		r.Ask.Count = cmp.Or(r.Ask.Count, s.inUse(r))
+		r.Ask.Count = cmp.Or(r.Ask.Count, s.largestRunningCount(r))
 	}
-	if enough := r.survey(ctx, c, earlier); enough != nil {
-		return *enough, nil
+	if existing := r.confirmBorrows(ctx, c, earlier); existing != nil {
+		return *existing, nil
 	}
-	running, err := r.ofVendor(ctx, c, s.leases(r))
+	running, err := r.filterByVendor(ctx, c, s.replaceableLeases(r))
 	if err == nil {
-		err = r.oneVendor(ctx, c, slices.Concat(earlier, running))
+		err = r.checkSingleVendor(ctx, c, slices.Concat(earlier, running))
 	}
 	if err != nil {
 		return apiv1.Lease{}, err
@@ -64,24 +64,24 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 		return apiv1.Lease{}, err
 	}
 	// A checkout that is cancelled gives its seats back, and with them those that it has replaced.
-	lease, old, err := r.replace(context.WithoutCancel(ctx), c, slices.Concat(earlier, running))
+	lease, old, err := r.borrowReplacing(context.WithoutCancel(ctx), c, slices.Concat(earlier, running))
 	if err != nil {
 		removeEnded(err, earlier)
 		return apiv1.Lease{}, err
 	}
-	e := r.entryOf(*lease, old, c.Endpoints(), keys.Value.SigningKeys)
+	e := r.newBorrowEntry(*lease, old, c.Endpoints(), keys.Value.SigningKeys)
 	superseded := slices.DeleteFunc(slices.Clone(earlier), func(x Entry) bool { return !e.supersedes(x) })
-	e.inherit(append(superseded, old))
-	if err := s.commit(file, &e); err != nil {
+	e.inheritSlots(append(superseded, old))
+	if err := s.commitEntry(file, &e); err != nil {
 		if len(earlier) == 0 && lease.Replaced == 0 {
 			// Otherwise an earlier token goes on working, and needs the seat.
 			_, _ = c.ReturnBorrow(context.WithoutCancel(ctx), e.Lease.Token) // else it ends by itself
 		}
-		return apiv1.Lease{}, notStored(err)
+		return apiv1.Lease{}, storageError(err)
 	}
 	removeAll(superseded)
 	elsewhere := slices.DeleteFunc(found, func(x Entry) bool { return !x.isLockedElsewhere() })
-	e.succeed(ctx, c, old, slices.Concat(earlier, elsewhere))
+	e.removeReplaced(ctx, c, old, slices.Concat(earlier, elsewhere))
 	s.learnVendor(ctx, c, r, e)
 	return *lease, nil
 }
@@ -92,8 +92,8 @@ func removeAll(entries []Entry) {
 	}
 }
 
-// succeed clears away the entry that a new borrow has replaced, and the user's earlier borrows of its pool.
-func (e Entry) succeed(ctx context.Context, c *client.Client, old Entry, earlier []Entry) {
+// removeReplaced clears away the entry that a new borrow has replaced, and the user's earlier borrows of its pool.
+func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, earlier []Entry) {
 	if e.Predecessor == nil {
 		old.Remove()
 	} else {
@@ -101,22 +101,22 @@ func (e Entry) succeed(ctx context.Context, c *client.Client, old Entry, earlier
 	}
 	for _, x := range earlier {
 		switch {
-		case x.path == old.path || x.Lease.Pool != e.Lease.Pool || x.isLacking():
+		case x.path == old.path || x.Lease.Pool != e.Lease.Pool || x.isMissingInCluster():
 		case x.Lease.ID == e.Lease.Replaced && x.Of(e.Endpoints):
 			x.Remove()
 		case !x.isLockedElsewhere():
-			_ = giveBack(ctx, c, x) // else it ends by itself
+			_ = returnAndRemove(ctx, c, x) // else it ends by itself
 		}
 	}
 }
 
-// entryOf makes the entry of a new borrow. old is the entry that it replaces, or empty.
-func (r Request) entryOf(lease apiv1.Lease, old Entry, endpoints []string, keys []apiv1.PublicKey) Entry {
+// newBorrowEntry makes the entry of a new borrow. old is the entry that it replaces, or empty.
+func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string, keys []apiv1.PublicKey) Entry {
 	e := Entry{
-		Endpoints: endpoints, Lease: lease, Vendor: old.Vendor, Machine: r.seal(lease.Handle),
-		Groups: r.inPlaceOf(old).Groups, Own: r.Child || r.UserUnsaid || old.Own,
+		Endpoints: endpoints, Lease: lease, Vendor: old.Vendor, Machine: r.machineDigest(lease.Handle),
+		Groups: r.replacementFor(old).Groups, Own: r.Child || r.UserUnsaid || old.Own,
 	}
-	if lock := old.beside(".lock"); old.Follows && isHeld(lock) {
+	if lock := old.siblingPath(".lock"); old.Follows && isFileLocked(lock) {
 		e.Predecessor = &Predecessor{filepath.Base(lock), old.Lease.Count}
 	}
 	if r.Ask.Pool == "" { // beside a pool, the cluster has not checked the vendor
@@ -128,16 +128,16 @@ func (r Request) entryOf(lease apiv1.Lease, old Entry, endpoints []string, keys 
 	return e
 }
 
-// borrowsAt returns the request's borrows, including those that its cluster granted under other addresses.
+// findClusterBorrows returns the request's borrows, including those that its cluster granted under other addresses.
 // If the request names no user, it fills one in.
-func (s Store) borrowsAt(ctx context.Context, c *client.Client, r *Request) ([]Entry, error) {
-	anywhere := *r
-	anywhere.Endpoints = nil
-	for _, e := range s.ofProduct(anywhere) {
+func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Request) ([]Entry, error) {
+	anyCluster := *r
+	anyCluster.Endpoints = nil
+	for _, e := range s.productEntries(anyCluster) {
 		if !e.Lease.Borrow || e.Of(c.Endpoints()) || time.Now().After(e.Lease.Ends) {
 			continue
 		}
-		brief, cancel := context.WithTimeout(ctx, glance)
+		brief, cancel := context.WithTimeout(ctx, briefTimeout)
 		keys, err := c.Keys(brief)
 		cancel()
 		isKnown := func(k apiv1.PublicKey) bool { return strings.Contains(e.Keys, k.Pem) }
@@ -147,32 +147,32 @@ func (s Store) borrowsAt(ctx context.Context, c *client.Client, r *Request) ([]E
 		}
 	}
 	if r.UserUnsaid {
-		r.Ask.User = s.userOf(*r)
+		r.Ask.User = s.defaultUser(*r)
 	}
-	found, err := r.ofVendor(ctx, c, s.borrows(*r))
+	found, err := r.filterByVendor(ctx, c, s.borrows(*r))
 	if err != nil {
 		return nil, err
 	}
-	if r.extends && len(found) == 0 {
+	if r.onlyExtend && len(found) == 0 {
 		return nil, r.notBorrowed()
 	}
-	return found, r.oneVendor(ctx, c, found)
+	return found, r.checkSingleVendor(ctx, c, found)
 }
 
-// inUse returns how many seats the largest of the user's running programs has.
-func (s Store) inUse(r Request) (most uint64) {
-	for _, e := range s.leases(r) {
+// largestRunningCount returns how many seats the largest of the user's running programs has.
+func (s Store) largestRunningCount(r Request) (largest uint64) {
+	for _, e := range s.replaceableLeases(r) {
 		if r.isOfVendor(e) && !e.isAbandoned() {
-			most = max(most, e.Lease.Count)
+			largest = max(largest, e.Lease.Count)
 		}
 	}
-	return most
+	return largest
 }
 
 // isMetBy reports whether a borrow is large and long enough. Only the cluster knows what is longest today.
 func (r Request) isMetBy(e Entry) bool {
-	b, err := r.verifier(e).VerifyBorrow(e.text())
-	if err != nil || r.Ask.Seat != "" && len(r.rigsFor(e)) == 0 {
+	b, err := r.verifier(e).VerifyBorrow(e.borrowText())
+	if err != nil || r.Ask.Seat != "" && len(r.resourcesFor(e)) == 0 {
 		return false
 	}
 	return b.Count >= r.Ask.Count && r.Ask.BorrowDays != client.Longest && r.IsLongEnough(time.Until(b.Expiry))
@@ -183,45 +183,45 @@ func (r Request) IsLongEnough(lasts time.Duration) bool {
 	return lasts > time.Duration(r.Ask.BorrowDays)*day-time.Hour
 }
 
-// replace borrows in the place of the first entry that the cluster still has, and returns that entry.
+// borrowReplacing borrows in the place of the first entry that the cluster still has, and returns that entry.
 // It is empty if the borrow has replaced nothing.
-func (r Request) replace(ctx context.Context, c *client.Client, own []Entry) (*apiv1.Lease, Entry, error) {
-	for i, old := range own {
+func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries []Entry) (*apiv1.Lease, Entry, error) {
+	for i, old := range entries {
 		l := old.Lease
-		if r.isTooSmallFor(old) || old.isLacking() {
+		if r.isTooSmallFor(old) || old.isMissingInCluster() {
 			continue
 		}
 		if _, err := c.Lease(ctx, l.ID, client.WithHandle(l.Handle)); isGone(err) {
 			continue
 		}
-		ask := r.inPlaceOf(old)
+		ask := r.replacementFor(old)
 		ask.Pool = r.bestPool(ctx, c, ask)
-		lease, err := checkout(ctx, c, ask)
+		lease, err := requestBorrow(ctx, c, ask)
 		switch code := client.CodeOf(err); {
 		case isTooOld(err):
-			lease, err = borrowBeside(ctx, c, ask, old)
+			lease, err = borrowSecondSeat(ctx, c, ask, old)
 			return lease, Entry{}, err
-		case !l.Borrow && r.mayPassOver(code):
-		case l.Borrow && isScarce(err) &&
-			slices.ContainsFunc(own[i:], func(e Entry) bool { return e.Follows && e.Lease.Count == ask.Count }):
+		case !l.Borrow && r.maySkipLease(code):
+		case l.Borrow && isSeatShortage(err) &&
+			slices.ContainsFunc(entries[i:], func(e Entry) bool { return e.Follows && e.Lease.Count == ask.Count }):
 			r.Ask.BorrowDays = ask.BorrowDays // a program has the seats that the borrow lacks
 		default:
 			return lease, old, err
 		}
 	}
-	lease, err := checkout(ctx, c, r.afresh(own))
-	if at := slices.IndexFunc(own, r.isTooSmallFor); at >= 0 && isScarce(err) {
-		err = advise(err, fmt.Sprintf("Your program is using %d seats on this computer. "+
-			"Borrow at least that many, or close the program first.", own[at].Lease.Count))
+	lease, err := requestBorrow(ctx, c, r.plainCheckout(entries))
+	if at := slices.IndexFunc(entries, r.isTooSmallFor); at >= 0 && isSeatShortage(err) {
+		err = withNextStep(err, fmt.Sprintf("Your program is using %d seats on this computer. "+
+			"Borrow at least that many, or close the program first.", entries[at].Lease.Count))
 	}
 	return lease, Entry{}, err
 }
 
-// afresh returns the request for a borrow that names no lease to replace. A borrow whose response was lost may have
+// plainCheckout returns the request for a borrow that names no lease to replace. A borrow whose response was lost may have
 // taken the place of the newest entry, and the cluster finds it only under that entry's names.
-func (r Request) afresh(own []Entry) apiv1.Checkout {
-	if len(own) > 0 && own[0].isLocked() && !own[0].hasExpired() {
-		return namedAs(r.Ask, own[0])
+func (r Request) plainCheckout(entries []Entry) apiv1.Checkout {
+	if len(entries) > 0 && entries[0].isLocked() && !entries[0].hasExpired() {
+		return withNamesOf(r.Ask, entries[0])
 	}
 	return r.Ask
 }
@@ -240,7 +240,7 @@ func (r Request) bestPool(ctx context.Context, c *client.Client, ask apiv1.Check
 	}
 	var ends time.Time
 	for _, ask.Pool = range append([]string{best}, others...) {
-		lease, err := checkout(client.WithDryRun(ctx), c, ask)
+		lease, err := requestBorrow(client.WithDryRun(ctx), c, ask)
 		// Each dry run counts its days from a later moment.
 		if err == nil && lease.Ends.After(ends.Add(time.Hour)) {
 			best = ask.Pool
@@ -258,15 +258,15 @@ func (r Request) isTooSmallFor(e Entry) bool {
 	return !e.Lease.Borrow && r.Ask.Count != 0 && r.Ask.Count < e.Lease.Count
 }
 
-// mayPassOver reports whether borrowing may continue after this refusal to replace a lease. Another pool
+// maySkipLease reports whether borrowing may continue after this refusal to replace a lease. Another pool
 // may grant the seat.
-func (r Request) mayPassOver(code apiv1.Code) bool {
+func (r Request) maySkipLease(code apiv1.Code) bool {
 	return code == apiv1.CodeLeaseNotReplaced || r.Ask.Pool == "" && (code == apiv1.CodeBorrowNotAllowed || code == apiv1.CodeBorrowBarred)
 }
 
-// inPlaceOf returns the request for a borrow that covers all that an entry does.
-func (r Request) inPlaceOf(old Entry) apiv1.Checkout {
-	ask := namedAs(r.Ask, old)
+// replacementFor returns the request for a borrow that covers all that an entry does.
+func (r Request) replacementFor(old Entry) apiv1.Checkout {
+	ask := withNamesOf(r.Ask, old)
 	l := old.Lease
 	ask.Pool, ask.Vendor = l.Pool, ""
 	ask.Count = max(ask.Count, l.Count)
@@ -278,8 +278,8 @@ func (r Request) inPlaceOf(old Entry) apiv1.Checkout {
 	return ask
 }
 
-// namedAs gives a request the user and machine of an entry, and its cost centre and groups unless it has its own.
-func namedAs(ask apiv1.Checkout, old Entry) apiv1.Checkout {
+// withNamesOf gives a request the user and machine of an entry, and its cost centre and groups unless it has its own.
+func withNamesOf(ask apiv1.Checkout, old Entry) apiv1.Checkout {
 	ask.User, ask.Client = old.Lease.User, old.Lease.Client
 	ask.CostCentre = cmp.Or(ask.CostCentre, old.Lease.CostCentre)
 	if old.isLockedHere() {
@@ -291,20 +291,20 @@ func namedAs(ask apiv1.Checkout, old Entry) apiv1.Checkout {
 	return ask
 }
 
-// borrowBeside is for a cluster that is too old to replace a lease. The user has two seats for a
+// borrowSecondSeat is for a cluster that is too old to replace a lease. The user has two seats for a
 // moment, so the first must be one that can be given back.
-func borrowBeside(ctx context.Context, c *client.Client, ask apiv1.Checkout, old Entry) (*apiv1.Lease, error) {
+func borrowSecondSeat(ctx context.Context, c *client.Client, ask apiv1.Checkout, old Entry) (*apiv1.Lease, error) {
 	if old.Lease.Borrow {
 		if _, err := c.ReturnBorrow(client.WithDryRun(ctx), old.Lease.Token); client.CodeOf(err) == apiv1.CodeBorrowNotReturnable {
-			return nil, advise(err, "Borrow again after the seat expires. "+
+			return nil, withNextStep(err, "Borrow again after the seat expires. "+
 				"The license server must be upgraded before it can extend a borrowed seat.")
 		}
 	}
 	ask.Replaces = nil
-	lease, err := checkout(ctx, c, ask)
-	if isScarce(err) {
+	lease, err := requestBorrow(ctx, c, ask)
+	if isSeatShortage(err) {
 		what := map[bool]string{false: "Close the program", true: "Return your borrowed seat"}[old.Lease.Borrow]
-		err = advise(err, what+" and borrow again. "+
+		err = withNextStep(err, what+" and borrow again. "+
 			"The license server must be upgraded before it can swap one seat for another.")
 	}
 	return lease, err
@@ -316,9 +316,9 @@ func isTooOld(err error) bool {
 	return code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
 }
 
-// checkout borrows. A cluster that is too old for fingerprints grants a borrow for the host name, as it always has.
-func checkout(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*apiv1.Lease, error) {
-	lease, err := checkoutAsIs(ctx, c, ask)
+// requestBorrow borrows. A cluster that is too old for fingerprints grants a borrow for the host name, as it always has.
+func requestBorrow(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*apiv1.Lease, error) {
+	lease, err := requestBorrowOnce(ctx, c, ask)
 	switch {
 	case !isTooOld(err):
 		return lease, err
@@ -327,7 +327,7 @@ func checkout(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*apiv1
 	}
 	ask.Fingerprint = ""
 	ask.Portable = false
-	return checkoutAsIs(ctx, c, ask)
+	return requestBorrowOnce(ctx, c, ask)
 }
 
 // explainTooOld rewords the refusal of a cluster that knows no fingerprints, for a request that needs one.
@@ -351,7 +351,7 @@ func explainTooOld(err error) error {
 	}
 }
 
-func checkoutAsIs(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*apiv1.Lease, error) {
+func requestBorrowOnce(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*apiv1.Lease, error) {
 	a, err := c.Checkout(ctx, ask)
 	switch {
 	case err != nil:
@@ -364,21 +364,21 @@ func checkoutAsIs(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*a
 	return a.Value.Lease, nil
 }
 
-func isScarce(err error) bool {
+func isSeatShortage(err error) bool {
 	return slices.Contains([]apiv1.Code{
 		apiv1.CodePoolFull, apiv1.CodeCapReached, apiv1.CodeSeatsReserved, apiv1.CodeQuantityReached,
 		apiv1.CodeQueueAhead, apiv1.CodeLimitReached,
 	}, client.CodeOf(err))
 }
 
-func advise(err error, next string) error {
+func withNextStep(err error, next string) error {
 	if e := (*client.Error)(nil); errors.As(err, &e) {
 		e.Next = next
 	}
 	return err
 }
 
-func notStored(err error) error {
+func storageError(err error) error {
 	return &client.Error{
 		Code: CodeStorage, Detail: fmt.Sprintf("The borrowed seat can't be saved: %v.", err),
 		Next: "Check that your home directory is writable and that the disk isn't full.",

@@ -25,14 +25,14 @@ const (
 // Confirm asks the cluster briefly what has become of the entry's borrow. A cluster that has forgotten the borrow
 // counts it again if it can.
 func (e Entry) Confirm(ctx context.Context, c *client.Client) apiv1.BorrowState {
-	brief, cancel := context.WithTimeout(ctx, glance)
+	brief, cancel := context.WithTimeout(ctx, briefTimeout)
 	defer cancel()
 	// A read is enough for nearly all borrows, and leaves no audit entry.
-	a, read := c.Lease(brief, e.Lease.ID, client.WithHandle(e.Lease.Handle))
+	lease, readErr := c.Lease(brief, e.Lease.ID, client.WithHandle(e.Lease.Handle))
 	switch {
-	case read == nil && a.Value.Ends.Unix() == e.Lease.Ends.Unix():
+	case readErr == nil && lease.Value.Ends.Unix() == e.Lease.Ends.Unix():
 		return apiv1.BorrowStateCounted
-	case inDoubt(read):
+	case isInconclusive(readErr):
 		return stateUnknown
 	}
 	status, err := c.ConfirmBorrow(ctx, e.confirmation())
@@ -40,7 +40,7 @@ func (e Entry) Confirm(ctx context.Context, c *client.Client) apiv1.BorrowState 
 	case err == nil:
 		return status.Value.State
 	// Another cluster of the vendor may have had a lease of the same number.
-	case client.CodeOf(read) != apiv1.CodeLeaseEnded || !e.Of(c.Endpoints()):
+	case client.CodeOf(readErr) != apiv1.CodeLeaseEnded || !e.Of(c.Endpoints()):
 		return stateUnknown
 	case lacksRoute(err):
 		return stateMissing
@@ -55,16 +55,16 @@ func lacksRoute(err error) bool {
 
 func (e Entry) confirmation() apiv1.BorrowConfirmation {
 	l := e.Lease
-	x := apiv1.BorrowConfirmation{Token: e.text(), Handle: l.Handle, Groups: e.Groups, CostCentre: l.CostCentre}
+	confirmation := apiv1.BorrowConfirmation{Token: e.borrowText(), Handle: l.Handle, Groups: e.Groups, CostCentre: l.CostCentre}
 	if e.path != "" {
-		x.Fingerprint = e.store().fingerprint(l.Product)
+		confirmation.Fingerprint = e.store().fingerprint(l.Product)
 	}
-	x.SeatNumbers = l.SeatNumbers
-	return x
+	confirmation.SeatNumbers = l.SeatNumbers
+	return confirmation
 }
 
-// survey confirms the user's borrows, and notes their states. It returns the first that meets the request, or nil.
-func (r Request) survey(ctx context.Context, c *client.Client, earlier []Entry) *apiv1.Lease {
+// confirmBorrows confirms the user's borrows, and notes their states. It returns the first that meets the request, or nil.
+func (r Request) confirmBorrows(ctx context.Context, c *client.Client, earlier []Entry) *apiv1.Lease {
 	usable := []apiv1.BorrowState{apiv1.BorrowStateCounted, stateUnknown}
 	if !asksToMove(r.Ask) {
 		usable = append(usable, apiv1.BorrowStateUncounted)
@@ -79,8 +79,8 @@ func (r Request) survey(ctx context.Context, c *client.Client, earlier []Entry) 
 	return nil
 }
 
-// isLacking reports whether the survey has found that the cluster doesn't have the entry's own lease.
-func (e Entry) isLacking() bool {
+// isMissingInCluster reports whether the survey has found that the cluster doesn't have the entry's own lease.
+func (e Entry) isMissingInCluster() bool {
 	return e.state != apiv1.BorrowStateCounted && e.state != stateUnknown
 }
 
@@ -88,11 +88,11 @@ func (e Entry) isLacking() bool {
 // error what has become of the newest.
 func removeEnded(err error, earlier []Entry) {
 	denial, ok := errors.AsType[*client.Error](err)
-	if !ok || inDoubt(err) {
+	if !ok || isInconclusive(err) {
 		return // after a lost response, they may be all that the user has
 	}
 	// An older cluster records no ends, but its denial shows if the seat has gone to others or the license has ended.
-	gone := isScarce(err) || slices.Contains([]apiv1.Code{
+	gone := isSeatShortage(err) || slices.Contains([]apiv1.Code{
 		apiv1.CodeBorrowLowWater, apiv1.CodeContractEnded, apiv1.CodePoolEnded,
 	}, denial.Code)
 	for i, e := range earlier {
@@ -101,7 +101,7 @@ func removeEnded(err error, earlier []Entry) {
 			e.Remove()
 			result = "was moved or ended, and no longer works"
 		}
-		if i == 0 && e.isLacking() && !e.hasExpired() {
+		if i == 0 && e.isMissingInCluster() && !e.hasExpired() {
 			denial.Detail += fmt.Sprintf(" The borrowed seat on this computer (lease %d) %s.", e.Lease.ID, result)
 		}
 	}
@@ -110,7 +110,7 @@ func removeEnded(err error, earlier []Entry) {
 // supersedes reports whether a new borrow makes an entry needless whose lease the cluster lacks.
 func (e Entry) supersedes(old Entry) bool {
 	if old.state != apiv1.BorrowStateUncounted {
-		return old.isLacking()
+		return old.isMissingInCluster()
 	}
 	return e.isOfCluster(old) && e.Lease.Count >= old.Lease.Count && !e.Lease.Ends.Before(old.Lease.Ends)
 }

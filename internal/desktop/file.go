@@ -20,8 +20,8 @@ const (
 	returnFormat   = "licet-return-v1"
 )
 
-// steps says what each kind of file is called, and what to do with it.
-var steps = map[string]struct{ name, use, again string }{
+// fileKinds says what each kind of file is called, and what to do with it.
+var fileKinds = map[string]struct{ name, use, again string }{
 	requestFormat: {
 		"request", "On a computer that can reach the license server, " +
 			"run `licet-seat borrow --for FILE --out RESPONSE`.",
@@ -44,7 +44,7 @@ type envelope struct {
 	SHA256  string          `json:"sha256"`
 }
 
-func pack(format string, content any) ([]byte, error) {
+func encodeFile(format string, content any) ([]byte, error) {
 	text, err := json.Marshal(content)
 	if err != nil {
 		return nil, err
@@ -53,12 +53,12 @@ func pack(format string, content any) ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-func unpack(format string, file []byte, content any) error {
+func decodeFile(format string, file []byte, content any) error {
 	var x envelope
 	var text bytes.Buffer
-	want := steps[format]
+	want := fileKinds[format]
 	err := json.Unmarshal(file, &x)
-	switch is, known := steps[x.Format]; {
+	switch is, known := fileKinds[x.Format]; {
 	case err != nil || !known:
 		return badFile(want.again,
 			"This is not a %s file that this version of licet-seat can read, or it is incomplete.", want.name)

@@ -19,27 +19,27 @@ import (
 // machine sends. The entry stays beside the others until it expires, so that a lost file can be written again, and its
 // response file can't be loaded again.
 
-const returnedEnding = ".returned"
+const returnedExtension = ".returned"
 
 // returnFile is the content of a return file.
 type returnFile struct {
 	Leases []apiv1.Lease `json:"borrows"`
 }
 
-func (e Entry) isReturned() bool { return filepath.Ext(e.path) == returnedEnding }
+func (e Entry) isReturned() bool { return filepath.Ext(e.path) == returnedExtension }
 
-// returned is like running, for the borrows that went into a return file.
-func (s Store) returned(r Request) []Entry {
-	return slices.DeleteFunc(r.ofProduct(s.entries(returnedEnding)), func(e Entry) bool { return !r.means(e) })
+// returnedBorrows is like running, for the borrows that went into a return file.
+func (s Store) returnedBorrows(r Request) []Entry {
+	return slices.DeleteFunc(r.filterByProduct(s.entries(returnedExtension)), func(e Entry) bool { return !r.matches(e) })
 }
 
 // WriteReturn ends the request's borrows on this machine, once write has saved their return file.
 func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) error) ([]apiv1.Lease, error) {
-	done := s.awaitTurn(ctx)
+	done := s.lockBorrowing(ctx)
 	defer done()
-	running := s.running(&r)
-	if at := slices.IndexFunc(running, func(e Entry) bool { return e.isLocked() && e.signed.Lock.Final }); at >= 0 {
-		l := running[at].Lease
+	borrows := s.unexpiredBorrows(&r)
+	if at := slices.IndexFunc(borrows, func(e Entry) bool { return e.isLocked() && e.signed.Lock.Final }); at >= 0 {
+		l := borrows[at].Lease
 		return nil, &client.Error{
 			Code: apiv1.CodeBorrowNotReturnable, Status: http.StatusConflict,
 			Detail: fmt.Sprintf("The contract allows no early return of %s, "+
@@ -48,22 +48,22 @@ func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) er
 				"borrow the seat again and then return it.",
 		}
 	}
-	var x returnFile
-	for _, e := range slices.Concat(running, s.returned(r)) {
-		x.Leases = append(x.Leases, e.Lease)
+	var content returnFile
+	for _, e := range slices.Concat(borrows, s.returnedBorrows(r)) {
+		content.Leases = append(content.Leases, e.Lease)
 	}
-	if x.Leases == nil {
+	if content.Leases == nil {
 		return nil, r.notBorrowed()
 	}
-	file, err := pack(returnFormat, x)
+	file, err := encodeFile(returnFormat, content)
 	if err != nil {
 		return nil, err
 	}
 	if err := write(file); err != nil {
 		return nil, err
 	}
-	for _, e := range running {
-		if err := atomicfile.Rename(e.path, e.beside(returnedEnding)); err != nil {
+	for _, e := range borrows {
+		if err := atomicfile.Rename(e.path, e.siblingPath(returnedExtension)); err != nil {
 			return nil, &client.Error{
 				Code:   CodeStorage,
 				Detail: fmt.Sprintf("The borrowed seat can't be removed from this computer: %v.", err),
@@ -72,27 +72,27 @@ func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) er
 		}
 		_ = os.Remove(e.markPath()) // it does no harm
 	}
-	return x.Leases, nil
+	return content.Leases, nil
 }
 
 // SendReturn gives back the borrows in a return file. It returns those that the cluster still had, and those that had
 // already ended.
 func SendReturn(ctx context.Context, c *client.Client, file []byte) (returned, ended []apiv1.Lease, err error) {
-	var x returnFile
-	if err := unpack(returnFormat, file, &x); err != nil {
+	var content returnFile
+	if err := decodeFile(returnFormat, file, &content); err != nil {
 		return nil, nil, err
 	}
-	for _, l := range x.Leases {
+	for _, l := range content.Leases {
 		if (Entry{Lease: l}).Confirm(ctx, c) == apiv1.BorrowStateExtended {
 			ended = append(ended, l)
 			continue
 		}
-		switch a, failed := c.ReturnBorrow(ctx, l.Token); {
-		case client.CodeOf(failed) == apiv1.CodeBorrowNotReturnable:
+		switch a, returnErr := c.ReturnBorrow(ctx, l.Token); {
+		case client.CodeOf(returnErr) == apiv1.CodeBorrowNotReturnable:
 			again := "To use it on that computer again, start over with a new request file."
-			err = errors.Join(err, advise(failed, "The seat is still borrowed. "+again))
-		case failed != nil:
-			err = errors.Join(err, failed)
+			err = errors.Join(err, withNextStep(returnErr, "The seat is still borrowed. "+again))
+		case returnErr != nil:
+			err = errors.Join(err, returnErr)
 		case a.Value.Already:
 			ended = append(ended, l)
 		default:

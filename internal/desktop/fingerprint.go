@@ -43,13 +43,13 @@ func (s Store) fingerprint(product string) string { return client.Fingerprint(s.
 // identify gives the volume an id if it needs one, and then calls addFingerprint. The caller must have its turn.
 func (s Store) identify(r *Request) error {
 	if usesVolume() && s.volumeID() == "" {
-		file, err := s.begin()
+		file, err := s.createTemp()
 		if err != nil {
 			return err
 		}
 		// With the image's id, a container keeps the seat of an earlier release, and gets it back without its volume.
 		id := cmp.Or(systemID(), rand.Text())
-		if err := finish(file, []byte(id+"\n"), s.idPath(), true); err != nil {
+		if err := commitTemp(file, []byte(id+"\n"), s.idPath(), true); err != nil {
 			return err
 		}
 	}

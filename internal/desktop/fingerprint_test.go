@@ -33,9 +33,9 @@ func responseFor(t *testing.T, s Store, r Request) []byte {
 		}
 		return text
 	}
-	var x request
+	var x requestFile
 	file, err := s.WriteRequest(t.Context(), r)
-	must("", errors.Join(err, unpack(requestFormat, file, &x)))
+	must("", errors.Join(err, decodeFile(requestFormat, file, &x)))
 	public, key, _ := ed25519.GenerateKey(nil)
 	now := time.Now().UTC().Truncate(time.Second)
 	b := &signed.Borrow{
@@ -48,7 +48,7 @@ func responseFor(t *testing.T, s Store, r Request) []byte {
 	lock := &signed.Lock{SHA256: signed.Sum([]byte(l.Token)), Fingerprint: x.Checkout.Fingerprint, Sessions: 2}
 	l.SignedValidity = must(lock.Sign(key))
 	keys, err := signed.EncodePublicKey(public)
-	file, packed := pack(responseFormat, response{Entry: Entry{Lease: l, Keys: string(keys)}})
+	file, packed := encodeFile(responseFormat, responseFile{Entry: Entry{Lease: l, Keys: string(keys)}})
 	must("", errors.Join(err, packed))
 	return file
 }
@@ -112,7 +112,7 @@ func TestProgramsShareABorrow(t *testing.T) {
 	holds(t, s, r, nil)
 	holds(t, s, r, errBusy)
 	// A program that crashes leaves its file behind.
-	if err := first.place.Load().lock.Close(); err != nil {
+	if err := first.slot.Load().lock.Close(); err != nil {
 		t.Fatal(err)
 	}
 	holds(t, s, r, nil)
@@ -164,19 +164,19 @@ func TestOnlyAReturnStopsAProgram(t *testing.T) {
 	s, _ := activated(t, r)
 	old := s.borrows(r)[0]
 	next := Entry{Lease: apiv1.Lease{ID: 2, Pool: "other", Borrow: true}}
-	next.inherit([]Entry{old})
+	next.inheritSlots([]Entry{old})
 	if err := s.save(&next, false); err != nil {
 		t.Fatal(err)
 	}
 	old.Remove()
-	if s.wasGivenBack(old) {
+	if s.wasReturned(old) {
 		t.Error("a borrow that was extended in another pool counts as given back")
 	}
 	next.Remove()
-	if !s.wasGivenBack(old) {
+	if !s.wasReturned(old) {
 		t.Error("the borrow goes on after its successor was returned")
 	}
-	if err := os.RemoveAll(s.dir); err != nil || s.wasGivenBack(old) {
+	if err := os.RemoveAll(s.dir); err != nil || s.wasReturned(old) {
 		t.Errorf("a borrow whose directory is out of reach counts as given back (%v)", err)
 	}
 }

@@ -47,29 +47,29 @@ var Host = sync.OnceValue(func() string {
 	return name
 })
 
-// machine stays the same when the machine gets another name, as a Mac does on each network.
-var machine = sync.OnceValue(func() string {
+// stableMachineName stays the same when the machine gets another name, as a Mac does on each network.
+var stableMachineName = sync.OnceValue(func() string {
 	label, _, _ := strings.Cut(names.Machine(Host()), ".")
 	return cmp.Or(machineID(), label)
 })
 
-// seal ties a lease to this machine, because a user's directory may roam. It is empty for a request
+// machineDigest ties a lease to this machine, because a user's directory may roam. It is empty for a request
 // that names another client.
-func (r Request) seal(handle string) string {
+func (r Request) machineDigest(handle string) string {
 	if r.Ask.Client != Host() {
 		return ""
 	}
-	sum := sha256.Sum256([]byte(machine() + handle))
+	sum := sha256.Sum256([]byte(stableMachineName() + handle))
 	return hex.EncodeToString(sum[:])
 }
 
-// isMine reports whether an entry is that of the request's user and machine, under today's names or earlier ones.
-func (r Request) isMine(e Entry) bool {
+// matchesOwner reports whether an entry is that of the request's user and machine, under today's names or earlier ones.
+func (r Request) matchesOwner(e Entry) bool {
 	login, account := logins()
 	user := names.Key(e.Lease.User)
 	if user != names.Key(r.Ask.User) && (r.Ask.User != login || user != names.Key(account)) {
 		return false
 	}
 	return names.Machine(e.Lease.Client) == names.Machine(r.Ask.Client) ||
-		e.Machine != "" && e.Machine == r.seal(e.Lease.Handle) || r.IsForHere() && e.isLockedHere()
+		e.Machine != "" && e.Machine == r.machineDigest(e.Lease.Handle) || r.IsForHere() && e.isLockedHere()
 }

@@ -24,14 +24,14 @@ func TestBorrowFollowsTheMachine(t *testing.T) {
 	here := Request{Ask: apiv1.Checkout{User: "ann", Client: Host()}}
 	other := Request{Ask: apiv1.Checkout{User: "ann", Client: "ws-2"}}
 	lease := apiv1.Lease{User: "ann", Client: "name-of-last-week", Handle: "h"}
-	e := Entry{Lease: lease, Machine: here.seal("h")}
-	if !here.isMine(e) || other.isMine(e) || other.isMine(Entry{Lease: lease, Machine: other.seal("h")}) {
-		t.Errorf("it serves here: %v, and for another client: %v", here.isMine(e), other.isMine(e))
+	e := Entry{Lease: lease, Machine: here.machineDigest("h")}
+	if !here.matchesOwner(e) || other.matchesOwner(e) || other.matchesOwner(Entry{Lease: lease, Machine: other.machineDigest("h")}) {
+		t.Errorf("it serves here: %v, and for another client: %v", here.matchesOwner(e), other.matchesOwner(e))
 	}
-	own := machine
-	defer func() { machine = own }()
-	machine = func() string { return "another" }
-	if here.isMine(e) {
+	own := stableMachineName
+	defer func() { stableMachineName = own }()
+	stableMachineName = func() string { return "another" }
+	if here.matchesOwner(e) {
 		t.Error("it serves on another machine")
 	}
 }

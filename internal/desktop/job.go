@@ -31,35 +31,35 @@ type Seat struct {
 	*client.Seat
 	// From is the client that has checked the seat out. It is nil for a seat from the store.
 	From *client.Client
-	// endTurn is set if borrows wait for the seat's lease to be stored.
-	endTurn func()
+	// unlockProduct is set if borrows wait for the seat's lease to be stored.
+	unlockProduct func()
 	// justBorrowed is true if Activate has borrowed the seat, which then needs no extension yet.
 	justBorrowed bool
-	// rigs are the shared resources of a borrow that the job or the application has to itself.
-	rigs  []apiv1.LentSeat
-	locks []*flock.Flock
-	// place is its part of a borrow that limits its programs, or nil.
-	place atomic.Pointer[place]
+	// resources are the shared resources of a borrow that the job or the application has to itself.
+	resources []apiv1.LentSeat
+	locks     []*flock.Flock
+	// slot is its part of a borrow that limits its programs, or nil.
+	slot atomic.Pointer[programSlot]
 }
 
 // Lease also returns the shared resources of a borrow, which its token doesn't list.
 func (s *Seat) Lease() apiv1.Lease {
 	l := s.Seat.Lease()
-	if s.rigs != nil {
+	if s.resources != nil {
 		var numbers []uint32
-		for _, x := range s.rigs {
+		for _, x := range s.resources {
 			numbers = append(numbers, x.Number)
 		}
 		l.Count = uint64(len(numbers))
 		l.SeatNumbers = &numbers
-		l.OwnSeats = &s.rigs
+		l.OwnSeats = &s.resources
 	}
 	return l
 }
 
 func (s *Seat) allowBorrows() {
-	if s.endTurn != nil {
-		s.endTurn()
+	if s.unlockProduct != nil {
+		s.unlockProduct()
 	}
 }
 
@@ -67,26 +67,26 @@ func (s *Seat) allowBorrows() {
 func (s *Seat) Close() error {
 	defer s.allowBorrows()
 	for _, lock := range s.locks {
-		_ = os.Remove(inUse(lock)) // else the next job starts later
+		_ = os.Remove(usedMarkerPath(lock)) // else the next job starts later
 	}
-	unlock(s.locks)
+	unlockAll(s.locks)
 	s.locks = nil // a second call must leave the next job's files alone
-	s.place.Swap(nil).leave()
+	s.slot.Swap(nil).release()
 	return s.Seat.Close()
 }
 
-// inUse names a file that stays if the holder of a lock is killed.
-func inUse(lock *flock.Flock) string { return lock.Path() + ".used" }
+// usedMarkerPath names a file that stays if the holder of a lock is killed.
+func usedMarkerPath(lock *flock.Flock) string { return lock.Path() + ".used" }
 
-func unlock(locks []*flock.Flock) {
+func unlockAll(locks []*flock.Flock) {
 	for _, lock := range locks {
 		_ = lock.Close()
 	}
 }
 
-// lockRigs locks so many of a borrow's seats, all or none. Without locks in the file system, all count as free.
-func (e Entry) lockRigs(among []apiv1.LentSeat, count uint64) (rigs []apiv1.LentSeat, locks []*flock.Flock) {
-	for _, x := range among {
+// lockResources locks so many of a borrow's seats, all or none. Without locks in the file system, all count as free.
+func (e Entry) lockResources(candidates []apiv1.LentSeat, count uint64) (rigs []apiv1.LentSeat, locks []*flock.Flock) {
+	for _, x := range candidates {
 		lock := flock.New(filepath.Join(filepath.Dir(e.path), fmt.Sprintf("seat-%d-of-%s.lock", x.Number, e.Lease.Pool)))
 		if locked, err := lock.TryLock(); locked || err != nil {
 			rigs = append(rigs, x)
@@ -96,15 +96,15 @@ func (e Entry) lockRigs(among []apiv1.LentSeat, count uint64) (rigs []apiv1.Lent
 			}
 		}
 	}
-	unlock(locks)
+	unlockAll(locks)
 	return nil, nil
 }
 
 // ReturnBorrow checks the entry's borrow in, unless a job is running on one of its shared resources.
 func (e Entry) ReturnBorrow(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 	all := rig.Of(e.Lease)
-	rigs, locks := e.lockRigs(all, uint64(len(all)))
-	defer unlock(locks)
+	rigs, locks := e.lockResources(all, uint64(len(all)))
+	defer unlockAll(locks)
 	if len(rigs) < len(all) {
 		return nil, &client.Error{
 			Code: apiv1.CodeSeatInUse, Status: http.StatusConflict,
@@ -115,53 +115,53 @@ func (e Entry) ReturnBorrow(ctx context.Context, c *client.Client) (*client.Answ
 	return c.ReturnBorrow(ctx, e.Lease.Token)
 }
 
-// rigsFor returns the shared resources of an entry that a request could use.
-func (r Request) rigsFor(e Entry) []apiv1.LentSeat {
+// resourcesFor returns the shared resources of an entry that a request could use.
+func (r Request) resourcesFor(e Entry) []apiv1.LentSeat {
 	return slices.DeleteFunc(slices.Clone(rig.Of(e.Lease)), func(x apiv1.LentSeat) bool {
 		return r.Ask.Seat != "" && r.Ask.Seat != x.Name && r.Ask.Seat != fmt.Sprint(x.Number)
 	})
 }
 
-// occupy gives a job exclusive use of a borrow's shared resources. The error says why they are unavailable.
-func (r Request) occupy(ctx context.Context, c *client.Client, e Entry, seat *Seat) error {
+// acquireResources gives a job exclusive use of a borrow's shared resources. The error says why they are unavailable.
+func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry, seat *Seat) error {
 	count := max(r.Ask.Count, 1)
 	// This first try spares the cluster the questions of a job that waits.
-	_, locks := e.lockRigs(r.rigsFor(e), count)
-	unlock(locks)
+	_, locks := e.lockResources(r.resourcesFor(e), count)
+	unlockAll(locks)
 	if locks == nil {
 		return errBusy
 	}
-	usable, err := e.inService(ctx, c, r.rigsFor(e))
+	usable, err := e.filterInService(ctx, c, r.resourcesFor(e))
 	if uint64(len(usable)) < count {
 		return err
 	}
-	rigs, locks := e.lockRigs(usable, count)
+	rigs, locks := e.lockResources(usable, count)
 	if rigs == nil {
 		return errBusy
 	}
-	if slices.ContainsFunc(locks, func(lock *flock.Flock) bool { _, err := os.Stat(inUse(lock)); return err == nil }) {
+	if slices.ContainsFunc(locks, func(lock *flock.Flock) bool { _, err := os.Stat(usedMarkerPath(lock)); return err == nil }) {
 		if r.Waits != nil {
 			r.Waits()
 		}
 		if !pause(ctx, AfterKill) {
-			unlock(locks)
+			unlockAll(locks)
 			return ctx.Err()
 		}
 	}
 	for _, lock := range locks {
-		_ = os.WriteFile(inUse(lock), nil, 0o600) // it matters only after a kill
+		_ = os.WriteFile(usedMarkerPath(lock), nil, 0o600) // it matters only after a kill
 	}
-	seat.rigs = rigs
+	seat.resources = rigs
 	seat.locks = locks
 	return nil
 }
 
-// inService drops the seats that the cluster has taken from a borrow, if it answers. The error says why.
-func (e Entry) inService(ctx context.Context, c *client.Client, rigs []apiv1.LentSeat) (_ []apiv1.LentSeat, why error) {
+// filterInService drops the seats that the cluster has taken from a borrow, if it answers. The error says why.
+func (e Entry) filterInService(ctx context.Context, c *client.Client, rigs []apiv1.LentSeat) (_ []apiv1.LentSeat, reason error) {
 	if c == nil {
 		return rigs, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, glance)
+	ctx, cancel := context.WithTimeout(ctx, briefTimeout)
 	defer cancel()
 	switch e.Confirm(ctx, c) {
 	case apiv1.BorrowStateEnded, stateMissing:
@@ -175,11 +175,11 @@ func (e Entry) inService(ctx context.Context, c *client.Client, rigs []apiv1.Len
 		for _, x := range a.Value.Definition.Seats {
 			i := slices.IndexFunc(rigs, func(y apiv1.LentSeat) bool { return y.Number == x.Number })
 			if i >= 0 && x.OutOfService != nil && *x.OutOfService != "" {
-				rigs, why = slices.Delete(rigs, i, i+1), errors.New("it is out of service: "+*x.OutOfService)
+				rigs, reason = slices.Delete(rigs, i, i+1), errors.New("it is out of service: "+*x.OutOfService)
 			}
 		}
 	}
-	return rigs, why
+	return rigs, reason
 }
 
 // pause reports whether the time has passed before the context ended.

@@ -23,16 +23,16 @@ import (
 // A locked borrow runs as many programs as its seats would online (rule K12). Each program locks a file that says how
 // many seats it uses, so a crash leaves nothing taken.
 
-// place is a program's part of a borrow.
-type place struct {
-	// of is the same for a borrow and for those that prolong it.
-	of   string
-	lock *flock.Flock
+// programSlot is a program's part of a borrow.
+type programSlot struct {
+	// borrowKey is the same for a borrow and for those that prolong it.
+	borrowKey string
+	lock      *flock.Flock
 }
 
-func (p *place) leave() {
+func (p *programSlot) release() {
 	if p != nil && p.lock != nil {
-		// Errors are harmless: the lock ends with the process, and usedIn removes files that nobody has locked.
+		// Errors are harmless: the lock ends with the process, and countUsedSeats removes files that nobody has locked.
 		_, _ = p.lock.Close(), os.Remove(p.lock.Path())
 	}
 }
@@ -45,16 +45,16 @@ type Predecessor struct {
 }
 
 // fullError says that other programs use all of a borrow.
-type fullError struct{ room uint64 }
+type fullError struct{ capacity uint64 }
 
 func (e fullError) Error() string {
-	return "it is in use, and covers " + humanize.Plural(e.room, "program") + " at a time"
+	return "it is in use, and covers " + noun.Count(e.capacity, "program") + " at a time"
 }
 
 func (fullError) Is(target error) bool { return target == errBusy }
 
-// placeKey returns what the places on a verified borrow are named after.
-func (e Entry) placeKey() string {
+// slotKey returns what the places on a verified borrow are named after.
+func (e Entry) slotKey() string {
 	b := e.signed
 	prefix := ""
 	owner := fmt.Appendln(nil, b.Cluster, b.Pool, b.Product, names.Key(b.User), b.Client)
@@ -66,27 +66,27 @@ func (e Entry) placeKey() string {
 	return fmt.Sprintf("%s%x", prefix, sum[:8])
 }
 
-// placeKeys adds the keys of the borrows that the entry has replaced.
-func (e Entry) placeKeys() []string { return append([]string{e.placeKey()}, e.Continues...) }
+// slotKeys adds the keys of the borrows that the entry has replaced.
+func (e Entry) slotKeys() []string { return append([]string{e.slotKey()}, e.Continues...) }
 
-// inherit makes the programs on replaced borrows count for a new one.
-func (e *Entry) inherit(replaced []Entry) {
+// inheritSlots makes the programs on replaced borrows count for a new one.
+func (e *Entry) inheritSlots(replaced []Entry) {
 	for _, old := range replaced {
 		if old.signed != nil {
-			e.Continues = append(e.Continues, old.placeKeys()...)
+			e.Continues = append(e.Continues, old.slotKeys()...)
 		}
 	}
 	slices.Sort(e.Continues)
 	e.Continues = slices.Compact(e.Continues)
 }
 
-// wasGivenBack reports whether a borrow whose file is missing has ended. It hasn't if another borrow has replaced it,
+// wasReturned reports whether a borrow whose file is missing has ended. It hasn't if another borrow has replaced it,
 // even one that its programs can't switch to, or if the whole directory is out of reach.
-func (s Store) wasGivenBack(e Entry) bool {
-	if _, err := os.ReadDir(s.dir); err != nil || isHeld(filepath.Join(s.dir, "borrow.lock")) {
+func (s Store) wasReturned(e Entry) bool {
+	if _, err := os.ReadDir(s.dir); err != nil || isFileLocked(filepath.Join(s.dir, "borrow.lock")) {
 		return false
 	}
-	continues := func(x Entry) bool { return slices.Contains(x.Continues, e.placeKey()) }
+	continues := func(x Entry) bool { return slices.Contains(x.Continues, e.slotKey()) }
 	return e.signed == nil || !slices.ContainsFunc(s.All(), continues)
 }
 
@@ -98,56 +98,56 @@ func machineDirectory() string {
 	return "/tmp"
 }
 
-// admit gives a program with count seats its place on a borrow, or nil if the borrow has no limit. from is the entry
+// acquireSlot gives a program with count seats its place on a borrow, or nil if the borrow has no limit. from is the entry
 // that the program has used so far, if any, and has is its place on that.
-func (e Entry) admit(ctx context.Context, count uint64, from Entry, has *place) (*place, error) {
+func (e Entry) acquireSlot(ctx context.Context, count uint64, previous Entry, current *programSlot) (*programSlot, error) {
 	if !e.isLocked() || e.signed.Lock.Sessions == 0 {
 		return nil, nil
 	}
-	b := e.signed
+	borrow := e.signed
 	count = max(count, 1)
-	p := &place{of: e.placeKey()}
+	slot := &programSlot{borrowKey: e.slotKey()}
 	dir := filepath.Join(e.store().dir, "programs")
-	if has != nil && slices.Contains(e.placeKeys(), has.of) {
-		return has, nil
+	if current != nil && slices.Contains(e.slotKeys(), current.borrowKey) {
+		return current, nil
 	}
 	_ = os.Mkdir(dir, 0o700) // as for rigs, all places count as free if the file system has no locks
 	done := awaitLock(ctx, filepath.Join(dir, "turn.lock"), 5*time.Second)
 	defer done()
 	// The predecessor takes its place before it lets go of its lock, so this order never misses it.
-	used := e.keptFor(from) + usedIn(dir, e.placeKeys())
+	used := e.reservedForPredecessor(previous) + countUsedSeats(dir, e.slotKeys())
 	if e.Lease.AllLogins {
 		dir = machineDirectory()
-		used += usedIn(dir, e.placeKeys())
+		used += countUsedSeats(dir, e.slotKeys())
 	}
-	if room := b.Count * uint64(b.Lock.Sessions); used+count > room {
-		return nil, fullError{room}
+	if capacity := borrow.Count * uint64(borrow.Lock.Sessions); used+count > capacity {
+		return nil, fullError{capacity}
 	}
-	p.lock = flock.New(filepath.Join(dir, fmt.Sprintf("%s-%d-%s.lock", p.of, count, rand.Text())))
+	slot.lock = flock.New(filepath.Join(dir, fmt.Sprintf("%s-%d-%s.lock", slot.borrowKey, count, rand.Text())))
 	// The name is new, so only the file system can make this fail. The program then runs without being counted,
 	// which is better than denying a valid borrowed seat while offline.
-	if locked, _ := p.lock.TryLock(); locked && e.Lease.AllLogins {
-		_ = os.Chmod(p.lock.Path(), 0o666) //nolint:gosec // G302: the file is empty, and other logins probe its lock
+	if locked, _ := slot.lock.TryLock(); locked && e.Lease.AllLogins {
+		_ = os.Chmod(slot.lock.Path(), 0o666) //nolint:gosec // G302: the file is empty, and other logins probe its lock
 	}
-	return p, nil
+	return slot, nil
 }
 
-// keptFor returns how many seats of a borrow are kept for its predecessor, unless that is the one who asks.
-func (e Entry) keptFor(asker Entry) uint64 {
+// reservedForPredecessor returns how many seats of a borrow are kept for its predecessor, unless that is the one who asks.
+func (e Entry) reservedForPredecessor(caller Entry) uint64 {
 	x := e.Predecessor
-	if x == nil || x.Lock == filepath.Base(asker.beside(".lock")) || !isHeld(filepath.Join(e.store().dir, x.Lock)) {
+	if x == nil || x.Lock == filepath.Base(caller.siblingPath(".lock")) || !isFileLocked(filepath.Join(e.store().dir, x.Lock)) {
 		return 0
 	}
 	return x.Count
 }
 
-// usedIn adds up the seats of the programs on a borrow. It removes the files of programs that have died.
-func usedIn(dir string, keys []string) (used uint64) {
+// countUsedSeats adds up the seats of the programs on a borrow. It removes the files of programs that have died.
+func countUsedSeats(dir string, keys []string) (used uint64) {
 	files, _ := os.ReadDir(dir) // without a directory there are no programs
 	for _, file := range files {
 		switch parts, path := strings.Split(file.Name(), "-"), filepath.Join(dir, file.Name()); {
 		case len(parts) != 3 || !slices.Contains(keys, parts[0]):
-		case !isHeld(path):
+		case !isFileLocked(path):
 			_ = os.Remove(path) // the next call tries again
 		default:
 			n, _ := strconv.ParseUint(parts[1], 10, 32) // a file that admit didn't create counts as 0
@@ -157,8 +157,8 @@ func usedIn(dir string, keys []string) (used uint64) {
 	return used
 }
 
-// isHeld reports whether a process has locked a file.
-func isHeld(path string) bool {
+// isFileLocked reports whether a process has locked a file.
+func isFileLocked(path string) bool {
 	lock := flock.New(path, flock.SetFlag(os.O_RDWR))
 	locked, err := lock.TryLock()
 	_ = lock.Close() // the lock was only a probe

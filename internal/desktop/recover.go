@@ -13,7 +13,7 @@ import (
 
 // recoverBorrow gets such a borrow back if its lease number is above known. It reports whether it
 // has. It fails if the cluster doesn't respond, because there may still be a borrow to recover.
-func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, known uint64) (bool, error) {
+func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, knownLease uint64) (bool, error) {
 	r.Ask = apiv1.Checkout{
 		Pool: r.Ask.Pool, Product: r.Ask.Product, Vendor: r.Ask.Vendor,
 		User: r.Ask.User, Client: r.Ask.Client, Groups: r.Ask.Groups, CostCentre: r.Ask.CostCentre,
@@ -23,17 +23,17 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 		return false, nil // a machine without an id has no locked borrow
 	}
 	s.addFingerprint(&r)
-	brief, cancel := context.WithTimeout(ctx, glance)
+	brief, cancel := context.WithTimeout(ctx, briefTimeout)
 	defer cancel()
-	next, err := checkoutAsIs(client.WithDryRun(brief), c, r.Ask)
-	if inDoubt(err) {
+	preview, err := requestBorrowOnce(client.WithDryRun(brief), c, r.Ask)
+	if isInconclusive(err) {
 		return false, err
 	}
 	// A denial means that there is no borrow to recover.
-	if next == nil || next.Replaced <= known {
+	if preview == nil || preview.Replaced <= knownLease {
 		return false, nil
 	}
-	r.Ask.Pool = next.Pool
+	r.Ask.Pool = preview.Pool
 	_, err = s.Borrow(ctx, c, r)
 	return err == nil, err
 }
@@ -43,12 +43,12 @@ func (s Store) recoverSuccessor(ctx context.Context, c *client.Client, r Request
 	if e.Confirm(ctx, c) == apiv1.BorrowStateCounted || !e.isLockedHere() {
 		return false, nil
 	}
-	return s.recoverBorrow(ctx, c, r.about(e), e.Lease.ID)
+	return s.recoverBorrow(ctx, c, r.forEntry(e), e.Lease.ID)
 }
 
-// about returns the request with an entry's pool and names.
-func (r Request) about(e Entry) Request {
-	r.Ask = namedAs(r.Ask, e)
+// forEntry returns the request with an entry's pool and names.
+func (r Request) forEntry(e Entry) Request {
+	r.Ask = withNamesOf(r.Ask, e)
 	r.Ask.Pool = e.Lease.Pool
 	return r
 }
@@ -58,17 +58,17 @@ func (r Request) about(e Entry) Request {
 func (s Store) takeOrRecover(
 	ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket),
 ) (*Seat, error) {
-	waiting, leaveQueue := context.WithCancel(ctx)
+	queueCtx, leaveQueue := context.WithCancel(ctx)
 	var tried, recovered bool
-	try := func() {
+	recoverOnce := func() {
 		if !tried {
 			tried = true
 			recovered, _ = s.recoverBorrow(ctx, c, r, 0) // else the request waits or is denied like any other
 		}
 	}
-	seat, err := s.take(waiting, c, r, func(t apiv1.Ticket) {
+	seat, err := s.acquireSeat(queueCtx, c, r, func(t apiv1.Ticket) {
 		if t.State == apiv1.TicketStateWaiting {
-			try()
+			recoverOnce()
 		}
 		if recovered {
 			leaveQueue()
@@ -83,16 +83,16 @@ func (s Store) takeOrRecover(
 			// Another login may have activated the machine, which must not count twice.
 			seat.allowBorrows()
 			r.Ask.Pool = l.Pool
-			try() // Follow then switches to the borrow
+			recoverOnce() // Follow then switches to the borrow
 		}
 		return seat, nil // it is held for as long as its context lasts
 	}
 	leaveQueue()
-	if isScarce(err) {
-		try()
+	if isSeatShortage(err) {
+		recoverOnce()
 	}
 	if recovered {
-		return s.take(ctx, c, r, onTicket...)
+		return s.acquireSeat(ctx, c, r, onTicket...)
 	}
 	return nil, err
 }

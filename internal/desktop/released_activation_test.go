@@ -53,7 +53,7 @@ func unpackReleased(t *testing.T, name, format string, content any) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := unpack(format, file, content); err != nil {
+	if err := decodeFile(format, file, content); err != nil {
 		t.Fatal(err)
 	}
 	return file
@@ -65,12 +65,12 @@ func TestLockedBorrowOfReleases(t *testing.T) {
 }
 
 func TestRequestFileOfReleases(t *testing.T) {
-	want := request{Checkout: apiv1.Checkout{
+	want := requestFile{Checkout: apiv1.Checkout{
 		Product: "cad", User: "ann", Client: "ws-1", Count: 1, CostCentre: "4711", BorrowDays: 3,
 		Fingerprint: releasedFingerprint,
 		Replaces:    &apiv1.Replaced{Lease: 4, Handle: "xFmT60LL8lHo15UgOsSS7NUwod-DR1Hl"},
 	}}
-	var got request
+	var got requestFile
 	unpackReleased(t, "cad.request", requestFormat, &got)
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
@@ -79,7 +79,7 @@ func TestRequestFileOfReleases(t *testing.T) {
 
 // The response can be loaded, except into the store that has returned its seat.
 func TestResponseFileOfReleases(t *testing.T) {
-	var got response
+	var got responseFile
 	file := unpackReleased(t, "cad.response", responseFormat, &got)
 	if diff := entryDiff(borrowOfBebea40().entry, got.Entry); diff != "" || got.Replaces != 4 {
 		t.Errorf("it replaces lease %d, -want +got:\n%s", got.Replaces, diff)
@@ -97,7 +97,7 @@ func TestResponseFileOfReleases(t *testing.T) {
 }
 
 func TestReturnFileOfReleases(t *testing.T) {
-	var borrowed response
+	var borrowed responseFile
 	unpackReleased(t, "cad.response", responseFormat, &borrowed)
 	var got returnFile
 	unpackReleased(t, "cad.return", returnFormat, &got)

@@ -123,7 +123,7 @@ func checkReleasedBorrow(t *testing.T, release string, want releasedBorrow) {
 			t.Fatalf("with the keys %q, the borrows are %+v", keys, found)
 		}
 		e := found[0]
-		got, err := r.verifier(e).VerifyBorrow(e.text())
+		got, err := r.verifier(e).VerifyBorrow(e.borrowText())
 		if diff := entryDiff(want.entry, e) + cmp.Diff(want.borrow, got); err != nil || diff != "" {
 			t.Errorf("%v, -want +got:\n%s", err, diff)
 		}
@@ -136,10 +136,10 @@ func checkReleasedBorrow(t *testing.T, release string, want releasedBorrow) {
 // A program of a773668 ended on ws-1 and left its lease and its lock file in the store. After an upgrade, the next
 // program finds the lease, even though the host has another name by then.
 func TestAbandonedLeaseOfReleases(t *testing.T) {
-	ownHost, ownMachine := Host, machine
-	t.Cleanup(func() { Host, machine = ownHost, ownMachine })
+	ownHost, ownMachine := Host, stableMachineName
+	t.Cleanup(func() { Host, stableMachineName = ownHost, ownMachine })
 	Host = func() string { return "renamed" }
-	machine = func() string { return "machine-1" }
+	stableMachineName = func() string { return "machine-1" }
 	since := time.Date(2026, 12, 30, 3, 45, 34, 389e6, time.UTC)
 	want := Entry{
 		Endpoints: trialEndpoints, Vendor: "acme", Groups: []string{"wings"}, Own: true, Follows: true,
@@ -153,7 +153,7 @@ func TestAbandonedLeaseOfReleases(t *testing.T) {
 	}
 	atTime(t, since, func(t *testing.T) {
 		r := Request{Ask: apiv1.Checkout{Product: "sim", User: "ann", Client: Host()}, Endpoints: trialEndpoints}
-		found := releasedStore(t, "a773668").leases(r)
+		found := releasedStore(t, "a773668").replaceableLeases(r)
 		if len(found) != 1 || !found[0].isAbandoned() {
 			t.Fatalf("the leases are %+v", found)
 		}

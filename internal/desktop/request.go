@@ -27,11 +27,11 @@ type Request struct {
 	Offline bool
 	// Waits is called when a job waits for a borrowed seat that another job has. Without it, the job asks the cluster.
 	Waits func()
-	// extends says that a borrow may only extend a stored one, because the user may have returned theirs meanwhile.
-	extends bool
+	// onlyExtend says that a borrow may only extend a stored one, because the user may have returned theirs meanwhile.
+	onlyExtend bool
 }
 
-func (e Entry) text() string { return client.BorrowText(e.Lease) }
+func (e Entry) borrowText() string { return client.BorrowText(e.Lease) }
 
 func (r Request) verifier(e Entry) *client.Verifier {
 	trusted := r.VendorKeys
@@ -40,24 +40,24 @@ func (r Request) verifier(e Entry) *client.Verifier {
 	}
 	keys, _ := client.ParsePublicKeys(trusted) // without keys, the Verifier refuses
 	v := &client.Verifier{Keys: keys, User: r.Ask.User, Client: r.Ask.Client, Mark: client.FileMark(e.markPath())}
-	if r.isMine(e) {
+	if r.matchesOwner(e) {
 		v.User, v.Client = e.Lease.User, e.Lease.Client
 	}
 	v.Fingerprint = e.fingerprint(r.Ask.Product)
 	return v
 }
 
-// ofProduct returns all users' entries for the request's product, the newest first. Borrows are genuine,
+// productEntries returns all users' entries for the request's product, the newest first. Borrows are genuine,
 // but may have ended.
-func (s Store) ofProduct(r Request) []Entry { return r.ofProduct(s.All()) }
+func (s Store) productEntries(r Request) []Entry { return r.filterByProduct(s.All()) }
 
-func (r Request) ofProduct(entries []Entry) (found []Entry) {
+func (r Request) filterByProduct(entries []Entry) (found []Entry) {
 	for _, e := range slices.Backward(entries) {
 		if e.Lease.Product != r.Ask.Product || r.Ask.Vendor != "" && e.Vendor != "" && e.Vendor != r.Ask.Vendor ||
 			(r.VendorKeys == nil || !e.Lease.Borrow) && r.Endpoints != nil && !e.Of(r.Endpoints) {
 			continue
 		}
-		e.signed, _ = r.verifier(e).VerifyBorrow(e.text())
+		e.signed, _ = r.verifier(e).VerifyBorrow(e.borrowText())
 		if e.signed != nil || !e.Lease.Borrow {
 			found = append(found, e)
 		}
@@ -65,17 +65,17 @@ func (r Request) ofProduct(entries []Entry) (found []Entry) {
 	return found
 }
 
-func (r Request) means(e Entry) bool { return r.meansPool(e) && r.isMine(e) }
+func (r Request) matches(e Entry) bool { return r.matchesPool(e) && r.matchesOwner(e) }
 
-func (r Request) meansPool(e Entry) bool { return r.Ask.Pool == "" || e.Lease.Pool == r.Ask.Pool }
+func (r Request) matchesPool(e Entry) bool { return r.Ask.Pool == "" || e.Lease.Pool == r.Ask.Pool }
 
 // borrows returns the borrows of the request's product, pool, user and machine.
 func (s Store) borrows(r Request) []Entry { return r.borrowsIn(s.All()) }
 
 func (r Request) borrowsIn(entries []Entry) []Entry {
 	// Verifying is the slow part, so it comes last.
-	entries = slices.DeleteFunc(entries, func(e Entry) bool { return !e.Lease.Borrow || !r.meansPool(e) })
-	return slices.DeleteFunc(r.ofProduct(entries), func(e Entry) bool { return !r.isMine(e) })
+	entries = slices.DeleteFunc(entries, func(e Entry) bool { return !e.Lease.Borrow || !r.matchesPool(e) })
+	return slices.DeleteFunc(r.filterByProduct(entries), func(e Entry) bool { return !r.matchesOwner(e) })
 }
 
 // EndpointsOf returns the cluster's addresses from the request's newest borrow, even if that doesn't serve, or nil.
@@ -86,11 +86,11 @@ func (s Store) EndpointsOf(r Request) []string {
 	return nil
 }
 
-// leases is like borrows, for the ordinary leases whose place another may take. It leaves out the shared resources of a
+// replaceableLeases is like borrows, for the ordinary leases whose place another may take. It leaves out the shared resources of a
 // licet-seat that has died, because its application may still be using them.
-func (s Store) leases(r Request) []Entry {
-	return slices.DeleteFunc(s.ofProduct(r), func(e Entry) bool {
-		return !e.Follows || !r.means(e) || e.Lease.SeatNumbers != nil && e.isAbandoned()
+func (s Store) replaceableLeases(r Request) []Entry {
+	return slices.DeleteFunc(s.productEntries(r), func(e Entry) bool {
+		return !e.Follows || !r.matches(e) || e.Lease.SeatNumbers != nil && e.isAbandoned()
 	})
 }
 
@@ -99,22 +99,22 @@ func (r Request) isOfVendor(e Entry) bool {
 	return r.Ask.Pool != "" || (r.Ask.Vendor == "" || e.Vendor != "") && (r.VendorKeys == nil || e.Lease.Borrow)
 }
 
-// ofVendor drops the entries of other vendors. It asks the cluster only if it is in doubt.
-func (r Request) ofVendor(
+// filterByVendor drops the entries of other vendors. It asks the cluster only if it is in doubt.
+func (r Request) filterByVendor(
 	ctx context.Context, c *client.Client, entries []Entry, options ...client.ReadOption,
 ) ([]Entry, error) {
 	if !slices.ContainsFunc(entries, func(e Entry) bool { return !r.isOfVendor(e) }) {
 		return entries, nil
 	}
 	pools, err := poolsFor(ctx, c, r.Ask, r.Ask.Vendor, options...)
-	if inDoubt(err) {
+	if isInconclusive(err) {
 		return entries, err
 	}
 	return slices.DeleteFunc(entries, func(e Entry) bool { return !r.isOfVendor(e) && !slices.Contains(pools, e.Lease.Pool) }), nil
 }
 
-// oneVendor refuses a request that leaves open which of two vendors' seats it means.
-func (r Request) oneVendor(ctx context.Context, c *client.Client, entries []Entry) error {
+// checkSingleVendor refuses a request that leaves open which of two vendors' seats it means.
+func (r Request) checkSingleVendor(ctx context.Context, c *client.Client, entries []Entry) error {
 	if r.VendorKeys != nil || !slices.ContainsFunc(entries, func(e Entry) bool { return e.Lease.Pool != entries[0].Lease.Pool }) {
 		return nil
 	}
@@ -124,21 +124,21 @@ func (r Request) oneVendor(ctx context.Context, c *client.Client, entries []Entr
 	return nil
 }
 
-// userOf returns whom a person means who names no user. That is the login of the request, unless only
+// defaultUser returns whom a person means who names no user. That is the login of the request, unless only
 // a program has the product here, and knows the person by another name.
-func (s Store) userOf(r Request) string {
+func (s Store) defaultUser(r Request) string {
 	login := r.Ask.User
 	others := map[string]bool{}
-	for _, e := range s.ofProduct(r) {
+	for _, e := range s.productEntries(r) {
 		if e.Lease.Borrow && time.Now().After(e.Lease.Ends) || !e.Lease.Borrow && (!e.Follows || e.isAbandoned()) {
 			continue
 		}
 		r.Ask.User = login
-		if r.means(e) {
+		if r.matches(e) {
 			return login
 		}
 		r.Ask.User = e.Lease.User
-		if e.Own && r.means(e) {
+		if e.Own && r.matches(e) {
 			others[e.Lease.User] = true
 		}
 	}

@@ -13,7 +13,7 @@ import (
 
 // Return gives borrowed seats back early, and returns their leases.
 func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returned []apiv1.Lease, err error) {
-	found, err := s.borrowsAt(ctx, c, &r)
+	found, err := s.findClusterBorrows(ctx, c, &r)
 	if err != nil {
 		return nil, err
 	}
@@ -28,7 +28,7 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 		return nil, err
 	}
 	// A running program may be extending the borrow.
-	done := s.awaitTurn(ctx)
+	done := s.lockBorrowing(ctx)
 	defer done()
 	if recovered || slices.ContainsFunc(found, func(e Entry) bool { return !e.Exists() }) {
 		found = s.borrows(r)
@@ -37,8 +37,8 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 		return nil, r.notBorrowed()
 	}
 	for _, e := range found {
-		if failed := giveBack(ctx, c, e); failed != nil {
-			err = errors.Join(err, failed)
+		if returnErr := returnAndRemove(ctx, c, e); returnErr != nil {
+			err = errors.Join(err, returnErr)
 		} else {
 			returned = append(returned, e.Lease)
 		}
@@ -52,7 +52,7 @@ func (s Store) Newest(ctx context.Context, c *client.Client, e Entry) (Entry, er
 	l := e.Lease
 	ask := apiv1.Checkout{Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client}
 	r := Request{Ask: ask, Endpoints: c.Endpoints()}
-	e.signed, _ = r.verifier(e).VerifyBorrow(e.text()) // the cluster rejects an invalid token
+	e.signed, _ = r.verifier(e).VerifyBorrow(e.borrowText()) // the cluster rejects an invalid token
 	recovered, err := s.recoverSuccessor(ctx, c, r, e)
 	if found := s.borrows(r); recovered && len(found) > 0 {
 		return found[0], nil
@@ -67,7 +67,7 @@ func (r Request) notBorrowed() error {
 	}
 }
 
-func giveBack(ctx context.Context, c *client.Client, e Entry) error {
+func returnAndRemove(ctx context.Context, c *client.Client, e Entry) error {
 	_, err := e.ReturnBorrow(ctx, c)
 	if err != nil && time.Now().Before(e.Lease.Ends) {
 		return err

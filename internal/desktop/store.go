@@ -86,7 +86,7 @@ func (e Entry) Remove() {
 		// What stays behind is removed once it is stale.
 		_ = atomicfile.Remove(e.path)
 		e.unlock()
-		_, _ = atomicfile.Remove(e.markPath()), os.Remove(e.beside(".lock"))
+		_, _ = atomicfile.Remove(e.markPath()), os.Remove(e.siblingPath(".lock"))
 	}
 }
 
@@ -96,33 +96,33 @@ func (e Entry) unlock() {
 	}
 }
 
-func (e Entry) beside(extension string) string {
+func (e Entry) siblingPath(extension string) string {
 	return strings.TrimSuffix(e.path, filepath.Ext(e.path)) + extension
 }
 
-func (e Entry) markPath() string { return e.beside(".mark") }
+func (e Entry) markPath() string { return e.siblingPath(".mark") }
 
-// stale is how long an entry stays after the end of its lease as it was checked out. Only a process
+// staleAfter is how long an entry stays after the end of its lease as it was checked out. Only a process
 // that was killed leaves one behind.
-const stale = 90 * 24 * time.Hour
+const staleAfter = 90 * 24 * time.Hour
 
 // All returns the entries, oldest first. It passes over files that it can't read.
 func (s Store) All() []Entry { return s.entries(".json") }
 
-func (s Store) entries(ending string) []Entry {
+func (s Store) entries(extension string) []Entry {
 	files, _ := os.ReadDir(s.dir) // without a directory there are no seats
 	var all []Entry
 	for _, file := range files {
 		e := Entry{path: filepath.Join(s.dir, file.Name())}
-		if filepath.Ext(e.path) != ending {
+		if filepath.Ext(e.path) != extension {
 			continue
 		}
 		switch saved, err := text.ReadFile(e.path); {
-		case errors.Is(err, os.ErrNotExist) && !slices.Contains(s.files(), file.Name()):
+		case errors.Is(err, os.ErrNotExist) && !slices.Contains(s.fileNames(), file.Name()):
 			// A borrow may just have been extended, and the list lacks its successor.
-			return s.entries(ending)
+			return s.entries(extension)
 		case err != nil || json.Unmarshal(saved, &e) != nil:
-		case !e.Lease.Borrow && time.Since(e.Lease.Ends) > stale, e.isReturned() && e.hasExpired():
+		case !e.Lease.Borrow && time.Since(e.Lease.Ends) > staleAfter, e.isReturned() && e.hasExpired():
 			e.Remove()
 		default:
 			all = append(all, e)
@@ -135,28 +135,28 @@ func (s Store) entries(ending string) []Entry {
 }
 
 // save writes an entry. With held, a lock beside it tells others whether this process is alive.
-func (s Store) save(e *Entry, held bool) error {
-	file, err := s.begin()
+func (s Store) save(e *Entry, withLock bool) error {
+	file, err := s.createTemp()
 	if err != nil {
 		return err
 	}
 	// The lock comes first, because an entry whose lock is free counts as abandoned.
 	e.path = s.pathOf(e.Lease)
-	if held && !e.tryLock(os.O_CREATE) {
-		_ = os.Remove(e.beside(".lock"))
+	if withLock && !e.tryLock(os.O_CREATE) {
+		_ = os.Remove(e.siblingPath(".lock"))
 	}
-	return s.commit(file, e)
+	return s.commitEntry(file, e)
 }
 
 func (e *Entry) tryLock(flag int) bool {
-	e.lock = flock.New(e.beside(".lock"), flock.SetFlag(os.O_RDWR|flag))
+	e.lock = flock.New(e.siblingPath(".lock"), flock.SetFlag(os.O_RDWR|flag))
 	locked, _ := e.lock.TryLock()
 	return locked
 }
 
-// awaitTurn waits until no other process borrows, and keeps others from it until the result is called.
+// lockBorrowing waits until no other process borrows, and keeps others from it until the result is called.
 // It waits for a minute at most, and not at all if the file system has no locks.
-func (s Store) awaitTurn(ctx context.Context) func() {
+func (s Store) lockBorrowing(ctx context.Context) func() {
 	if s.dir == "" {
 		return func() {}
 	}
@@ -164,8 +164,8 @@ func (s Store) awaitTurn(ctx context.Context) func() {
 }
 
 // awaitLock tries to lock a file for a time, and returns the function that unlocks it.
-func awaitLock(ctx context.Context, path string, within time.Duration) func() {
-	ctx, cancel := context.WithTimeout(ctx, within)
+func awaitLock(ctx context.Context, path string, timeout time.Duration) func() {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	lock := flock.New(path)
 	_, _ = lock.TryLockContext(ctx, 50*time.Millisecond)
@@ -178,8 +178,8 @@ func (s Store) pathOf(l apiv1.Lease) string {
 	return filepath.Join(s.dir, fmt.Sprintf("%d-%x.json", l.ID, sum[:6]))
 }
 
-// begin makes a file for a new entry, which only the user can read.
-func (s Store) begin() (*os.File, error) {
+// createTemp makes a file for a new entry, which only the user can read.
+func (s Store) createTemp() (*os.File, error) {
 	if err := s.makeDirectory(); err != nil {
 		return nil, err
 	}
@@ -193,30 +193,30 @@ func (s Store) makeDirectory() error {
 	return os.MkdirAll(s.dir, 0o700)
 }
 
-// commit writes an entry into a file from begin, and gives the file its name.
-func (s Store) commit(file *os.File, e *Entry) error {
+// commitEntry writes an entry into a file from begin, and gives the file its name.
+func (s Store) commitEntry(file *os.File, e *Entry) error {
 	e.path = s.pathOf(e.Lease)
 	content, err := json.Marshal(e)
 	if err != nil {
-		discard(file)
+		discardTemp(file)
 		return err
 	}
-	return finish(file, append(content, '\n'), e.path, e.Lease.Borrow)
+	return commitTemp(file, append(content, '\n'), e.path, e.Lease.Borrow)
 }
 
-// finish fills a file from begin, and gives it its name. A lasting one survives a loss of power.
-func finish(file *os.File, content []byte, path string, lasting bool) error {
+// commitTemp fills a file from begin, and gives it its name. A lasting one survives a loss of power.
+func commitTemp(file *os.File, content []byte, path string, durable bool) error {
 	_, err := file.Write(content)
-	if err == nil && lasting {
+	if err == nil && durable {
 		err = file.Sync()
 	}
 	if err = errors.Join(err, file.Close()); err == nil {
 		err = atomicfile.Rename(file.Name(), path)
 	}
 	if err != nil {
-		discard(file)
+		discardTemp(file)
 	}
 	return err
 }
 
-func discard(file *os.File) { _, _ = file.Close(), os.Remove(file.Name()) }
+func discardTemp(file *os.File) { _, _ = file.Close(), os.Remove(file.Name()) }

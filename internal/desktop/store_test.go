@@ -20,7 +20,7 @@ func TestProgramsShareTheStore(t *testing.T) {
 	defer func() {
 		kept.Remove()
 		if err := os.Remove(s.dir); err != nil {
-			t.Errorf("%v; it has %q", err, s.files())
+			t.Errorf("%v; it has %q", err, s.fileNames())
 		}
 	}()
 	for range 40 {

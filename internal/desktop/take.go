@@ -15,11 +15,11 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
-// glance is how long a borrow that may be another vendor's waits for the cluster to say so.
-const glance = 2 * time.Second
+// briefTimeout is how long a borrow that may be another vendor's waits for the cluster to say so.
+const briefTimeout = 2 * time.Second
 
-// askEvery is how often a job that waits for a borrowed seat asks the cluster for another.
-const askEvery = 30 * time.Second
+// checkoutRetryInterval is how often a job that waits for a borrowed seat asks the cluster for another.
+const checkoutRetryInterval = 30 * time.Second
 
 // Take gives a job or an application a borrowed seat if there is one, and otherwise asks the cluster.
 // The caller passes the seat to Follow at once.
@@ -27,54 +27,54 @@ func (s Store) Take(ctx context.Context, c *client.Client, r Request, onTicket .
 	if len(slices.DeleteFunc(s.borrows(r), Entry.hasExpired)) == 0 {
 		return s.takeOrRecover(ctx, c, r, onTicket...)
 	}
-	return s.take(ctx, c, r, onTicket...)
+	return s.acquireSeat(ctx, c, r, onTicket...)
 }
 
-func (s Store) take(ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
-	for asked := (time.Time{}); ; {
-		known := s.files()
-		borrowed, unusable := s.borrowed(ctx, c, r)
-		if s.resetMarks(ctx, c, r, unusable) {
-			borrowed, unusable = s.borrowed(ctx, c, r)
+func (s Store) acquireSeat(ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
+	for lastAttempt := (time.Time{}); ; {
+		known := s.fileNames()
+		borrowed, unusable := s.holdStoredBorrow(ctx, c, r)
+		if s.resetClockMarks(ctx, c, r, unusable) {
+			borrowed, unusable = s.holdStoredBorrow(ctx, c, r)
 		}
 		if borrowed != nil {
 			return borrowed, nil
 		}
 		// In the cluster's queue, the job might wait for the end of its own borrow.
 		waits := r.Waits != nil && r.Ask.Queue && errors.Is(unusable, errBusy)
-		now := r
-		now.Ask.Queue = r.Ask.Queue && !waits
-		if !waits || time.Since(asked) > askEvery {
-			switch seat, err := s.checkoutInTurn(ctx, c, now, known, onTicket...); {
+		attempt := r
+		attempt.Ask.Queue = r.Ask.Queue && !waits
+		if !waits || time.Since(lastAttempt) > checkoutRetryInterval {
+			switch seat, err := s.checkoutWithLock(ctx, c, attempt, known, onTicket...); {
 			case err == nil:
 				return seat, nil
 			case errors.Is(err, errNewBorrow):
 				continue
-			case !waits || !mayPass(err):
+			case !waits || !isTemporary(err):
 				return nil, WithBorrow(err, unusable)
 			}
-			asked = time.Now()
+			lastAttempt = time.Now()
 			r.Waits()
 		}
-		if !pause(ctx, lookEvery) {
+		if !pause(ctx, pollInterval) {
 			return nil, ctx.Err()
 		}
 	}
 }
 
-// mayPass reports whether a checkout that has failed is worth repeating later.
-func mayPass(err error) bool {
+// isTemporary reports whether a checkout that has failed is worth repeating later.
+func isTemporary(err error) bool {
 	var e *client.Error
 	return Unanswered(err) || errors.As(err, &e) && e.Status == http.StatusConflict
 }
 
-// resetMarks gives the request's borrows the cluster's time as the latest that they have seen, if they are valid. A
+// resetClockMarks gives the request's borrows the cluster's time as the latest that they have seen, if they are valid. A
 // clock that was once ahead would otherwise block them until that time comes. It reports whether it has reset any.
-func (s Store) resetMarks(ctx context.Context, c *client.Client, r Request, unusable error) (some bool) {
+func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request, unusable error) (anyReset bool) {
 	if !errors.Is(unusable, client.ErrClockTurnedBack) && !errors.Is(unusable, client.ErrMarkUnreadable) {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, glance)
+	ctx, cancel := context.WithTimeout(ctx, briefTimeout)
 	defer cancel()
 	for _, e := range s.borrows(r) {
 		if slices.Contains([]apiv1.BorrowState{stateUnknown, stateMissing, apiv1.BorrowStateEnded}, e.Confirm(ctx, c)) {
@@ -82,27 +82,27 @@ func (s Store) resetMarks(ctx context.Context, c *client.Client, r Request, unus
 		}
 		a, err := c.Keys(ctx)
 		if err == nil && !a.Date.IsZero() && r.verifier(e).Trust(a.Date) == nil {
-			some = true
+			anyReset = true
 		}
 	}
-	return some
+	return anyReset
 }
 
-// borrowed is like Hold. If the request is a job's, it also asks the cluster briefly about the borrow.
-func (s Store) borrowed(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
+// holdStoredBorrow is like Hold. If the request is a job's, it also asks the cluster briefly about the borrow.
+func (s Store) holdStoredBorrow(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
 	if r.Child {
 		return s.Hold(ctx, r)
 	}
-	brief, cancel := context.WithTimeout(ctx, glance)
+	brief, cancel := context.WithTimeout(ctx, briefTimeout)
 	defer cancel()
-	entries, _ := r.ofVendor(brief, c, slices.DeleteFunc(s.ofProduct(r), func(e Entry) bool { return !e.Lease.Borrow }))
-	return r.hold(ctx, c, entries)
+	entries, _ := r.filterByVendor(brief, c, slices.DeleteFunc(s.productEntries(r), func(e Entry) bool { return !e.Lease.Borrow }))
+	return r.holdFirstUsable(ctx, c, entries)
 }
 
 // Hold returns a seat that was borrowed before, and contacts no node. If there is none, the seat is
 // nil. The error then says why the newest borrow does not serve, if there is a borrow at all.
 func (s Store) Hold(ctx context.Context, r Request) (*Seat, error) {
-	return r.hold(ctx, nil, s.ofProduct(r))
+	return r.holdFirstUsable(ctx, nil, s.productEntries(r))
 }
 
 // BorrowedFrom returns the pool of a borrow that serves the request, even if it is in use, or "".
@@ -116,22 +116,22 @@ func (s Store) BorrowedFrom(ctx context.Context, r Request) string {
 }
 
 func (r Request) isCoveredBy(ctx context.Context, e Entry) bool {
-	seat, err := r.verifier(e).Hold(ctx, r.Ask, e.text())
+	seat, err := r.verifier(e).Hold(ctx, r.Ask, e.borrowText())
 	if err == nil {
 		_ = seat.Close() // the borrow stays
 	}
 	return err == nil
 }
 
-// hold uses the first borrow that serves. No other program gets the shared resources that it returns. c may be nil.
-func (r Request) hold(ctx context.Context, c *client.Client, entries []Entry) (_ *Seat, unusable error) {
+// holdFirstUsable uses the first borrow that serves. No other program gets the shared resources that it returns. c may be nil.
+func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries []Entry) (_ *Seat, unusable error) {
 	for _, e := range entries {
 		if !e.Lease.Borrow {
 			continue
 		}
-		held, err := r.verifier(e).Hold(ctx, r.Ask, e.text())
+		held, err := r.verifier(e).Hold(ctx, r.Ask, e.borrowText())
 		if seat := (&Seat{Seat: held}); err == nil {
-			if err = r.enter(ctx, c, e, seat); err == nil {
+			if err = r.attachToBorrow(ctx, c, e, seat); err == nil {
 				return seat, nil
 			}
 			_ = seat.Close() // the borrow stays
@@ -143,20 +143,20 @@ func (r Request) hold(ctx context.Context, c *client.Client, entries []Entry) (_
 	return nil, unusable
 }
 
-// enter gives a seat its part of a valid borrow.
-func (r Request) enter(ctx context.Context, c *client.Client, e Entry, seat *Seat) error {
+// attachToBorrow gives a seat its part of a valid borrow.
+func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, seat *Seat) error {
 	switch {
-	case !r.IsForHere() && !r.isMine(e):
+	case !r.IsForHere() && !r.matchesOwner(e):
 		return fmt.Errorf("%w: %s", client.ErrOtherClient, e.Lease.Client)
-	case r.Ask.Seat != "" && len(r.rigsFor(e)) == 0:
+	case r.Ask.Seat != "" && len(r.resourcesFor(e)) == 0:
 		return errors.New("it is not seat " + r.Ask.Seat)
 	case e.Lease.SeatNumbers != nil:
-		if err := r.occupy(ctx, c, e, seat); err != nil {
+		if err := r.acquireResources(ctx, c, e, seat); err != nil {
 			return err
 		}
 	}
-	p, err := e.admit(ctx, r.Ask.Count, Entry{}, nil)
-	seat.place.Store(p)
+	p, err := e.acquireSlot(ctx, r.Ask.Count, Entry{}, nil)
+	seat.slot.Store(p)
 	return err
 }
 
@@ -167,9 +167,9 @@ func WithBorrow(err, unusable error) error {
 	if unusable == nil || !errors.As(err, &e) {
 		return err
 	}
-	why := strings.ReplaceAll(unusable.Error(), "\n", "; ") + "."
+	reason := strings.ReplaceAll(unusable.Error(), "\n", "; ") + "."
 	if !Unanswered(err) || errors.Is(unusable, client.ErrOtherUser) {
-		e.Detail += " Also, the " + why
+		e.Detail += " Also, the " + reason
 		return err
 	}
 	next := "Borrow again when you are on the company network or its VPN."
@@ -183,14 +183,14 @@ func WithBorrow(err, unusable error) error {
 	case errors.Is(unusable, errBusy):
 		next = "Try again when that job has finished."
 	}
-	return &client.Error{Code: CodeBorrowUnusable, Status: http.StatusServiceUnavailable, Detail: "Your " + why, Next: next}
+	return &client.Error{Code: CodeBorrowUnusable, Status: http.StatusServiceUnavailable, Detail: "Your " + reason, Next: next}
 }
 
 // BorrowEnded explains to a user why their program can't go on with its borrow.
-func BorrowEnded(why error) error {
+func BorrowEnded(cause error) error {
 	return &client.Error{
-		Code: apiv1.CodeLeaseEnded, Detail: "The borrowed seat can't be used any more: " + why.Error() + ".",
-		Next: cmp.Or(AfterLicense(why), "Borrow or activate again while you are connected to the license server."),
+		Code: apiv1.CodeLeaseEnded, Detail: "The borrowed seat can't be used any more: " + cause.Error() + ".",
+		Next: cmp.Or(AfterLicense(cause), "Borrow or activate again while you are connected to the license server."),
 	}
 }
 
@@ -198,11 +198,11 @@ func BorrowEnded(why error) error {
 const CodeNoConnection apiv1.Code = "no_connection"
 
 // NoConnection explains to a user why an application has no client.
-func NoConnection(why error) error {
+func NoConnection(cause error) error {
 	return &client.Error{
 		Code: CodeNoConnection,
 		Detail: "The connection to the license server is not set up: " +
-			strings.ReplaceAll(why.Error(), "\n", "; ") + ".",
+			strings.ReplaceAll(cause.Error(), "\n", "; ") + ".",
 		Next: "Ask your license administrator for a connection file.",
 	}
 }
@@ -234,8 +234,10 @@ func Unanswered(err error) bool {
 	return unavailable || e.Code == client.CodeBadAnswer || e.Code == apiv1.CodeOutcomeUnknown
 }
 
-// inDoubt also covers a token that is refused, as it is by a node of an earlier release that has just started.
-func inDoubt(err error) bool { return Unanswered(err) || client.CodeOf(err) == apiv1.CodeUnauthorized }
+// isInconclusive also covers a token that is refused, as it is by a node of an earlier release that has just started.
+func isInconclusive(err error) bool {
+	return Unanswered(err) || client.CodeOf(err) == apiv1.CodeUnauthorized
+}
 
 // isGone reports whether a lease has ended, or its number is now another's.
 func isGone(err error) bool {
@@ -272,7 +274,7 @@ func (s Store) checkout(
 // replaceAbandoned gets a seat in place of a lease whose process has died. At an isolated site, the client resumes a
 // lease instead, if it may. There is neither a seat nor an error if an ordinary checkout is worth trying.
 func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request) (*client.Seat, error) {
-	dead, err := r.ofVendor(ctx, c, s.abandoned(r), client.Stale())
+	dead, err := r.filterByVendor(ctx, c, s.abandonedLeases(r), client.Stale())
 	if err != nil {
 		return nil, err
 	}
@@ -289,7 +291,7 @@ func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request
 			continue
 		}
 		if mayNeedRoom(err) {
-			if _, err = c.Return(ctx, e.Lease.ID, e.Lease.Handle); !inDoubt(err) {
+			if _, err = c.Return(ctx, e.Lease.ID, e.Lease.Handle); !isInconclusive(err) {
 				err = nil
 			}
 		}
@@ -309,12 +311,12 @@ func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request
 // cluster is too old for that, or the request is too different. An isolated node's denial has no index.
 func mayNeedRoom(err error) bool {
 	e, failed := errors.AsType[*client.Error](err)
-	return failed && !inDoubt(err) && (isTooOld(err) || e.Meta.Index != 0)
+	return failed && !isInconclusive(err) && (isTooOld(err) || e.Meta.Index != 0)
 }
 
-// abandoned returns the request's leases whose process has died.
-func (s Store) abandoned(r Request) []Entry {
-	return slices.DeleteFunc(s.leases(r), func(e Entry) bool { return !e.isAbandoned() })
+// abandonedLeases returns the request's leases whose process has died.
+func (s Store) abandonedLeases(r Request) []Entry {
+	return slices.DeleteFunc(s.replaceableLeases(r), func(e Entry) bool { return !e.isAbandoned() })
 }
 
 func (e Entry) isAbandoned() bool {

@@ -20,8 +20,8 @@ import (
 // share a lock until their leases are stored, and a borrow has that lock to itself. A program that starts on a stored
 // seat never needs the lock.
 
-// turnWithin bounds the wait for a product's lock, whose holder may be suspended.
-const turnWithin = client.DefaultTimeout
+// productLockTimeout bounds the wait for a product's lock, whose holder may be suspended.
+const productLockTimeout = client.DefaultTimeout
 
 // errNewBorrow means that a checkout was given up, because the user has borrowed a seat meanwhile.
 var errNewBorrow = errors.New("the user has borrowed a seat")
@@ -34,7 +34,7 @@ func (s Store) productLock(r Request) string {
 
 // awaitCheckouts waits until the product's checkouts are stored, and holds up further ones until the result is called.
 func (s Store) awaitCheckouts(ctx context.Context, r Request) func() {
-	return awaitLock(ctx, s.productLock(r), turnWithin)
+	return awaitLock(ctx, s.productLock(r), productLockTimeout)
 }
 
 // awaitBorrows waits until the product's borrow is stored, and holds up further ones until the result is called.
@@ -42,42 +42,42 @@ func (s Store) awaitBorrows(ctx context.Context, r Request) func() {
 	if s.makeDirectory() != nil {
 		return func() {} // nobody can borrow either
 	}
-	ctx, cancel := context.WithTimeout(ctx, turnWithin)
+	ctx, cancel := context.WithTimeout(ctx, productLockTimeout)
 	defer cancel()
 	lock := flock.New(s.productLock(r))
 	_, _ = lock.TryRLockContext(ctx, 50*time.Millisecond) // a checkout out of turn is better than none
 	return func() { _ = lock.Close() }
 }
 
-// checkoutInTurn asks the cluster for a seat, whose turn lasts until Follow has stored it. It fails with errNewBorrow
+// checkoutWithLock asks the cluster for a seat, whose turn lasts until Follow has stored it. It fails with errNewBorrow
 // if a borrow appears that is not among the known files.
-func (s Store) checkoutInTurn(
+func (s Store) checkoutWithLock(
 	ctx context.Context, c *client.Client, r Request, known []string, onTicket ...func(apiv1.Ticket),
 ) (*Seat, error) {
-	endTurn := s.awaitBorrows(ctx, r)
+	unlockProduct := s.awaitBorrows(ctx, r)
 	if s.hasNewBorrow(ctx, r, known) {
-		endTurn()
+		unlockProduct()
 		return nil, errNewBorrow
 	}
-	asking, giveUp := context.WithCancelCause(ctx)
+	checkoutCtx, cancel := context.WithCancelCause(ctx)
 	stopWatching := s.onChange(func() {
 		// In the queue, the program might wait for the end of its own borrow.
 		if s.hasNewBorrow(ctx, r, known) {
-			giveUp(errNewBorrow)
+			cancel(errNewBorrow)
 		}
 	})
-	queued := []func(apiv1.Ticket){func(apiv1.Ticket) { endTurn() }}
-	seat, err := s.checkout(asking, c, r, slices.Concat(queued, onTicket)...)
+	queued := []func(apiv1.Ticket){func(apiv1.Ticket) { unlockProduct() }}
+	seat, err := s.checkout(checkoutCtx, c, r, slices.Concat(queued, onTicket)...)
 	stopWatching()
-	if ctx.Err() == nil && asking.Err() != nil {
+	if ctx.Err() == nil && checkoutCtx.Err() != nil {
 		err = errNewBorrow // a seat that came just now has ended with its context
 	}
 	if err != nil {
-		giveUp(err)
-		endTurn()
+		cancel(err)
+		unlockProduct()
 		return nil, err
 	}
-	return &Seat{Seat: seat, From: c, endTurn: endTurn}, nil
+	return &Seat{Seat: seat, From: c, unlockProduct: unlockProduct}, nil
 }
 
 // hasNewBorrow reports whether a borrow outside the known files covers the request.
@@ -95,9 +95,9 @@ func (s Store) onChange(f func()) (stop func()) {
 			select {
 			case <-stopped:
 				return
-			case <-time.After(lookEvery):
+			case <-time.After(pollInterval):
 			}
-			if files := s.files(); !slices.Equal(files, seen) {
+			if files := s.fileNames(); !slices.Equal(files, seen) {
 				seen = files
 				f()
 			}

@@ -22,8 +22,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// mark is the file that tells the demo's own directory from one that must not be deleted.
-const mark = "made-by-make-demo"
+// markerFile is the file that tells the demo's own directory from one that must not be deleted.
+const markerFile = "made-by-make-demo"
 
 var (
 	program = flag.String("licet", "./licet", "the `PROGRAM` that runs the nodes")
@@ -62,7 +62,7 @@ func main() {
 
 func run() error {
 	if _, err := os.Stat(*dir); err == nil {
-		if _, err := os.Stat(filepath.Join(*dir, mark)); err != nil {
+		if _, err := os.Stat(filepath.Join(*dir, markerFile)); err != nil {
 			return fmt.Errorf("%s is not from an earlier demo; remove it, or choose another with DEVFLAGS='--dir DIRECTORY'", *dir)
 		}
 	}
@@ -73,24 +73,24 @@ func run() error {
 		return err
 	}
 	fmt.Println("Founding a cluster of three nodes…")
-	err := dev(func(stop func()) { stop() })
-	if err := errors.Join(err, os.MkdirAll(*dir, 0o700), os.WriteFile(filepath.Join(*dir, mark), nil, 0o600)); err != nil {
+	err := runDevCluster(func(stop func()) { stop() })
+	if err := errors.Join(err, os.MkdirAll(*dir, 0o700), os.WriteFile(filepath.Join(*dir, markerFile), nil, 0o600)); err != nil {
 		return err
 	}
 	fmt.Println("Playing a year of a company's work…")
-	if err := fill(); err != nil {
+	if err := fillCluster(); err != nil {
 		return err
 	}
 	token, err := os.ReadFile(filepath.Join(*dir, "token"))
 	if err != nil {
 		return err
 	}
-	return dev(func(func()) {
+	return runDevCluster(func(func()) {
 		fmt.Printf(welcome, company.Small.People, company.Small.Pools, *port, strings.TrimSpace(string(token)), *dir, *program)
 	})
 }
 
-func fill() error {
+func fillCluster() error {
 	pem, err := os.ReadFile(filepath.Join(*dir, "vendor.key"))
 	if err != nil {
 		return err
@@ -104,9 +104,9 @@ func fill() error {
 	return err
 }
 
-// dev runs `licet dev` until Ctrl-C, or until ready calls stop. It hides the introduction, which is
+// runDevCluster runs `licet dev` until Ctrl-C, or until ready calls stop. It hides the introduction, which is
 // about another example.
-func dev(ready func(stop func())) error {
+func runDevCluster(ready func(stop func())) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	c := exec.CommandContext(ctx, *program, "dev", "--dir", *dir, "--base-port", fmt.Sprint(*port))

@@ -22,16 +22,16 @@ type Network struct {
 	mu        sync.Mutex
 	rng       *rand.Rand
 	listeners map[string]*listener
-	// cut are the directions in which nothing arrives.
-	cut map[Link]bool
-	// slow is how much longer everything takes from and to a host.
-	slow map[string]time.Duration
-	// narrow limits each of a host's connections, in bytes per second. Other hosts have no limit.
-	narrow map[string]int
+	// blocked are the directions in which nothing arrives.
+	blocked map[Link]bool
+	// latency is how much longer everything takes from and to a host.
+	latency map[string]time.Duration
+	// bandwidth limits each of a host's connections, in bytes per second. Other hosts have no limit.
+	bandwidth map[string]int
 	// conns are the ends of all connections that are open, in the order in which they were made.
 	conns []*conn
-	// flawless is set if no packet gets lost. packets counts all that were sent.
-	flawless bool
+	// lossless is set if no packet gets lost. packets counts all that were sent.
+	lossless bool
 	packets  int
 }
 
@@ -43,43 +43,43 @@ func New(rng *rand.Rand) *Network {
 	return &Network{
 		rng:       rng,
 		listeners: map[string]*listener{},
-		cut:       map[Link]bool{},
-		slow:      map[string]time.Duration{},
-		narrow:    map[string]int{},
+		blocked:   map[Link]bool{},
+		latency:   map[string]time.Duration{},
+		bandwidth: map[string]int{},
 	}
 }
 
-// resend is how long at most a host takes to send again what was lost.
-const resend = 300 * time.Millisecond
+// maxResendDelay is how long at most a host takes to send again what was lost.
+const maxResendDelay = 300 * time.Millisecond
 
 // delay is how long something takes that is sent now. The network is locked.
 func (n *Network) delay(l Link) time.Duration {
 	d := 200*time.Microsecond + time.Duration(n.rng.Int64N(int64(2*time.Millisecond)))
-	if n.rng.IntN(200) == 0 && !n.flawless {
-		d += time.Duration(n.rng.Int64N(int64(resend))) // it was lost, and is sent again
+	if n.rng.IntN(200) == 0 && !n.lossless {
+		d += time.Duration(n.rng.Int64N(int64(maxResendDelay))) // it was lost, and is sent again
 	}
-	return d + n.slow[l.From] + n.slow[l.To]
+	return d + n.latency[l.From] + n.latency[l.To]
 }
 
 // SetCut cuts or heals directions. What was sent meanwhile arrives after healing.
-func (n *Network) SetCut(cut bool, links ...Link) {
+func (n *Network) SetCut(blocked bool, links ...Link) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, l := range links {
-		if cut {
-			n.cut[l] = true
+		if blocked {
+			n.blocked[l] = true
 			continue
 		}
-		delete(n.cut, l)
+		delete(n.blocked, l)
 		for _, c := range n.conns {
-			if c.in != l {
+			if c.inbound != l {
 				continue
 			}
-			at := time.Now().Add(time.Duration(n.rng.Int64N(int64(resend))))
+			at := time.Now().Add(time.Duration(n.rng.Int64N(int64(maxResendDelay))))
 			for i := range c.packets {
-				c.packets[i].at = Later(c.packets[i].at, at)
+				c.packets[i].arrival = Later(c.packets[i].arrival, at)
 			}
-			c.rouse()
+			c.scheduleWake()
 		}
 	}
 }
@@ -96,7 +96,7 @@ func Later(a, b time.Time) time.Time {
 func (n *Network) SetFlawless() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.flawless = true
+	n.lossless = true
 }
 
 // Packets returns how many packets were sent.
@@ -107,23 +107,23 @@ func (n *Network) Packets() int {
 }
 
 // SetSlow has everything from and to a host take so much longer.
-func (n *Network) SetSlow(host string, by time.Duration) {
+func (n *Network) SetSlow(host string, latency time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.slow[host] = by
+	n.latency[host] = latency
 }
 
 // SetNarrow has each connection from and to a host take so many bytes a second; 0: all at once.
 func (n *Network) SetNarrow(host string, rate int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.narrow[host] = rate
+	n.bandwidth[host] = rate
 }
 
-// sending is how long it takes to send so many bytes, on one connection. The network is locked.
-func (n *Network) sending(l Link, bytes int) (d time.Duration) {
+// transferTime is how long it takes to send so many bytes, on one connection. The network is locked.
+func (n *Network) transferTime(l Link, bytes int) (d time.Duration) {
 	for _, host := range []string{l.From, l.To} {
-		if rate := n.narrow[host]; rate > 0 {
+		if rate := n.bandwidth[host]; rate > 0 {
 			d = max(d, time.Duration(bytes)*time.Second/time.Duration(rate))
 		}
 	}
@@ -134,14 +134,14 @@ func (n *Network) sending(l Link, bytes int) (d time.Duration) {
 func (n *Network) Open(a, b string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return !n.cut[Link{a, b}] && !n.cut[Link{b, a}] && n.slow[a]+n.slow[b] == 0 && n.narrow[a]+n.narrow[b] == 0
+	return !n.blocked[Link{a, b}] && !n.blocked[Link{b, a}] && n.latency[a]+n.latency[b] == 0 && n.bandwidth[a]+n.bandwidth[b] == 0
 }
 
 // Passes reports whether anything arrives in a direction.
 func (n *Network) Passes(l Link) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return !n.cut[l]
+	return !n.blocked[l]
 }
 
 // Reset ends the connections that a host has with others, or with one of them, as firewalls do that forget.
@@ -149,11 +149,11 @@ func (n *Network) Reset(host, other string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, c := range n.conns {
-		if l := c.in; l.To == host && (other == "" || l.From == other) || l.From == host && (other == "" || l.To == other) {
+		if l := c.inbound; l.To == host && (other == "" || l.From == other) || l.From == host && (other == "" || l.To == other) {
 			c.fail(syscall.ECONNRESET)
 		}
 	}
-	n.forget()
+	n.dropFailedConns()
 }
 
 // Lose removes a host's connections and listener. With reset, its peers get a connection reset at once, as if only
@@ -163,19 +163,19 @@ func (n *Network) Lose(host string, reset bool) {
 	defer n.mu.Unlock()
 	delete(n.listeners, host)
 	for _, c := range n.conns {
-		if c.in.To == host {
+		if c.inbound.To == host {
 			c.fail(net.ErrClosed)
-			c.other.orphan = true
+			c.peer.peerGone = true
 			if reset {
-				c.other.push(packet{end: syscall.ECONNRESET})
+				c.peer.push(packet{end: syscall.ECONNRESET})
 			}
 		}
 	}
-	n.forget()
+	n.dropFailedConns()
 }
 
-// forget drops the ends that have failed. The network is locked.
-func (n *Network) forget() {
+// dropFailedConns drops the ends that have failed. The network is locked.
+func (n *Network) dropFailedConns() {
 	kept := n.conns[:0]
 	for _, c := range n.conns {
 		if c.err == nil {
@@ -191,7 +191,7 @@ func (n *Network) Listen(host string) net.Listener {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, c := range n.conns {
-		if c.in.From == host && c.orphan {
+		if c.inbound.From == host && c.peerGone {
 			c.push(packet{end: syscall.ECONNRESET})
 		}
 	}
@@ -202,19 +202,19 @@ func (n *Network) Listen(host string) net.Listener {
 
 // Dial connects a host to another one. Where nothing arrives it tries again until ctx ends.
 func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
-	there, back := Link{from, to}, Link{to, from}
+	outbound, inbound := Link{from, to}, Link{to, from}
 	for {
 		n.mu.Lock()
-		wait := n.delay(there) + n.delay(back)
+		wait := n.delay(outbound) + n.delay(inbound)
 		n.mu.Unlock()
 		if !pace.Sleep(ctx, wait) {
 			return nil, ctx.Err()
 		}
 		n.mu.Lock()
 		l := n.listeners[to]
-		cut := n.cut[there] || n.cut[back]
-		if !cut {
-			conn, err := n.connect(there, l)
+		blocked := n.blocked[outbound] || n.blocked[inbound]
+		if !blocked {
+			conn, err := n.connect(outbound, l)
 			n.mu.Unlock()
 			return conn, err
 		}
@@ -226,20 +226,20 @@ func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
 }
 
 // connect makes a connection's two ends. The network is locked.
-func (n *Network) connect(l Link, at *listener) (net.Conn, error) {
-	if at == nil || at.closed {
+func (n *Network) connect(l Link, target *listener) (net.Conn, error) {
+	if target == nil || target.closed {
 		return nil, &net.OpError{Op: "dial", Net: "sim", Addr: address(l.To), Err: syscall.ECONNREFUSED}
 	}
-	mine := newConn(n, Link{l.To, l.From})
-	theirs := newConn(n, l)
-	mine.other, theirs.other = theirs, mine
+	local := newConn(n, Link{l.To, l.From})
+	remote := newConn(n, l)
+	local.peer, remote.peer = remote, local
 	select {
-	case at.waiting <- theirs:
+	case target.waiting <- remote:
 	default:
 		return nil, syscall.ECONNREFUSED
 	}
-	n.conns = append(n.conns, mine, theirs)
-	return mine, nil
+	n.conns = append(n.conns, local, remote)
+	return local, nil
 }
 
 // address is a host; each has one port.
@@ -280,18 +280,18 @@ func (l *listener) Close() error {
 // conn is an end of a connection. Its network's lock guards it.
 type conn struct {
 	network *Network
-	// in is the direction in which packets come to this end.
-	in      Link
-	other   *conn
+	// inbound is the direction in which packets come to this end.
+	inbound Link
+	peer    *conn
 	packets []packet
-	// first is room for a packet, as there is one at a time as a rule.
-	first [1]packet
-	// sent is when all will be sent that was written at the other end.
-	sent time.Time
+	// buffer is room for a packet, as there is one at a time as a rule.
+	buffer [1]packet
+	// busyUntil is when all will be sent that was written at the other end.
+	busyUntil time.Time
 	// err is why nothing can be written or read any more.
 	err error
-	// orphan is set where the other end is gone without a word.
-	orphan   bool
+	// peerGone is set where the other end is gone without a word.
+	peerGone bool
 	deadline time.Time
 	// wake fires when there is something to read. The sender sets it, which takes fewer goroutine switches than if
 	// the reader did.
@@ -301,32 +301,32 @@ type conn struct {
 }
 
 func newConn(n *Network, in Link) *conn {
-	c := &conn{network: n, in: in, wake: time.NewTimer(0), failed: make(chan struct{})}
+	c := &conn{network: n, inbound: in, wake: time.NewTimer(0), failed: make(chan struct{})}
 	c.wake.Stop()
 	return c
 }
 
 // packet is what arrives at a time: bytes, or the end.
 type packet struct {
-	at   time.Time
-	data []byte
-	end  error
+	arrival time.Time
+	data    []byte
+	end     error
 }
 
-// next is when there is something to read, or the deadline; zero if neither is known.
-func (c *conn) next() time.Time {
-	if len(c.packets) == 0 || c.network.cut[c.in] {
+// nextWakeTime is when there is something to read, or the deadline; zero if neither is known.
+func (c *conn) nextWakeTime() time.Time {
+	if len(c.packets) == 0 || c.network.blocked[c.inbound] {
 		return c.deadline
 	}
-	if at := c.packets[0].at; c.deadline.IsZero() || at.Before(c.deadline) {
+	if at := c.packets[0].arrival; c.deadline.IsZero() || at.Before(c.deadline) {
 		return at
 	}
 	return c.deadline
 }
 
-// rouse sets when the reader looks again.
-func (c *conn) rouse() {
-	if at := c.next(); at.IsZero() {
+// scheduleWake sets when the reader looks again.
+func (c *conn) scheduleWake() {
+	if at := c.nextWakeTime(); at.IsZero() {
 		c.wake.Stop()
 	} else {
 		c.wake.Reset(time.Until(at))
@@ -342,20 +342,20 @@ func (c *conn) fail(err error) {
 
 // push sends a packet to this end.
 func (c *conn) push(p packet) {
-	c.sent = Later(c.sent, time.Now()).Add(c.network.sending(c.in, len(p.data)))
-	p.at = c.sent.Add(c.network.delay(c.in))
+	c.busyUntil = Later(c.busyUntil, time.Now()).Add(c.network.transferTime(c.inbound, len(p.data)))
+	p.arrival = c.busyUntil.Add(c.network.delay(c.inbound))
 	if last := len(c.packets) - 1; last >= 0 {
-		p.at = Later(p.at, c.packets[last].at)
+		p.arrival = Later(p.arrival, c.packets[last].arrival)
 	}
 	c.packets = append(c.packets, p)
 	if len(c.packets) == 1 {
-		c.rouse()
+		c.scheduleWake()
 	}
 }
 
 func (c *conn) Read(b []byte) (int, error) {
 	for {
-		if n, err := c.arrived(b); n > 0 || err != nil {
+		if n, err := c.tryRead(b); n > 0 || err != nil {
 			return n, err
 		}
 		select {
@@ -365,8 +365,8 @@ func (c *conn) Read(b []byte) (int, error) {
 	}
 }
 
-// arrived takes what is there, or has the reader woken when there is something.
-func (c *conn) arrived(b []byte) (int, error) {
+// tryRead takes what is there, or has the reader woken when there is something.
+func (c *conn) tryRead(b []byte) (int, error) {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
 	now := time.Now()
@@ -375,15 +375,15 @@ func (c *conn) arrived(b []byte) (int, error) {
 		return 0, c.err
 	case !c.deadline.IsZero() && !now.Before(c.deadline):
 		return 0, os.ErrDeadlineExceeded
-	case len(c.packets) == 0 || c.network.cut[c.in] || now.Before(c.packets[0].at):
-		c.rouse()
+	case len(c.packets) == 0 || c.network.blocked[c.inbound] || now.Before(c.packets[0].arrival):
+		c.scheduleWake()
 		return 0, nil
 	}
 	p := &c.packets[0]
 	if p.end != nil {
 		if !errors.Is(p.end, io.EOF) {
 			c.fail(p.end)
-			c.network.forget()
+			c.network.dropFailedConns()
 		}
 		return 0, p.end
 	}
@@ -394,7 +394,7 @@ func (c *conn) arrived(b []byte) (int, error) {
 	}
 	c.packets = c.packets[1:]
 	if len(c.packets) == 0 {
-		c.packets = c.first[:0]
+		c.packets = c.buffer[:0]
 	}
 	return n, nil
 }
@@ -406,8 +406,8 @@ func (c *conn) Write(b []byte) (int, error) {
 		return 0, c.err
 	}
 	c.network.packets++
-	if !c.orphan && c.other.err == nil {
-		c.other.push(packet{data: append([]byte(nil), b...)})
+	if !c.peerGone && c.peer.err == nil {
+		c.peer.push(packet{data: append([]byte(nil), b...)})
 	}
 	return len(b), nil
 }
@@ -419,22 +419,22 @@ func (c *conn) Close() error {
 		return c.err
 	}
 	c.fail(net.ErrClosed)
-	c.network.forget()
-	if !c.orphan && c.other.err == nil {
-		c.other.push(packet{end: io.EOF})
-		c.other.orphan = true
+	c.network.dropFailedConns()
+	if !c.peerGone && c.peer.err == nil {
+		c.peer.push(packet{end: io.EOF})
+		c.peer.peerGone = true
 	}
 	return nil
 }
 
-func (c *conn) LocalAddr() net.Addr  { return address(c.in.To) }
-func (c *conn) RemoteAddr() net.Addr { return address(c.in.From) }
+func (c *conn) LocalAddr() net.Addr  { return address(c.inbound.To) }
+func (c *conn) RemoteAddr() net.Addr { return address(c.inbound.From) }
 
 func (c *conn) SetReadDeadline(t time.Time) error {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
 	c.deadline = t
-	c.rouse()
+	c.scheduleWake()
 	return nil
 }
 

@@ -35,8 +35,8 @@ var smallBounds = map[string]int{
 	"MaxListed": 7, "MaxInline": 5, "MaxParts": 3, "MaxStagings": 2, "MaxStagedBytes": 200,
 }
 
-// shrink gives the constants in the package at dir and in those below it their small values.
-func shrink(dir string, texts map[string]string) error {
+// shrinkBounds gives the constants in the package at dir and in those below it their small values.
+func shrinkBounds(dir string, texts map[string]string) error {
 	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil {
 		return err

@@ -34,19 +34,19 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: overlay -mutations | overlay [-small] [-mutation NAME] DIRECTORY")
 		os.Exit(2)
 	}
-	if err := write(flag.Arg(0), *mutation, *small); err != nil {
+	if err := buildOverlay(flag.Arg(0), *mutation, *small); err != nil {
 		fmt.Fprintln(os.Stderr, "overlay:", err)
 		os.Exit(1)
 	}
 }
 
-// ask has the go command answer.
-func ask(args ...string) (string, error) {
+// runGo has the go command answer.
+func runGo(args ...string) (string, error) {
 	output, err := exec.Command("go", args...).Output() //nolint:noctx // the arguments are ours, and it ends with this process
 	return strings.TrimSpace(string(output)), err
 }
 
-func write(dir, mutation string, small bool) error {
+func buildOverlay(dir, mutation string, small bool) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return err
@@ -54,22 +54,22 @@ func write(dir, mutation string, small bool) error {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return err
 	}
-	own, err := ask("list", "-m", "-f", "{{.Dir}}")
+	root, err := runGo("list", "-m", "-f", "{{.Dir}}")
 	if err != nil {
 		return err
 	}
 	texts := map[string]string{}
 	if mutation != "" {
-		if err := mutate(dir, own, texts, mutation); err != nil {
+		if err := mutate(dir, root, texts, mutation); err != nil {
 			return err
 		}
 	}
 	if small {
-		if err := shrink(filepath.Join(own, "fsm"), texts); err != nil {
+		if err := shrinkBounds(filepath.Join(root, "fsm"), texts); err != nil {
 			return err
 		}
 	}
-	return save(dir, texts)
+	return saveOverlay(dir, texts)
 }
 
 // apply changes a file's text, which it reads if nobody has changed it yet.
@@ -90,20 +90,20 @@ func (e edit) apply(texts map[string]string, path string) error {
 
 // mutate applies a mutation to the repository's files. An overlay can't replace a module's files, so mutate changes
 // a copy of the module, and writes a go.mod for -modfile that names the copy.
-func mutate(dir, own string, texts map[string]string, name string) error {
+func mutate(dir, root string, texts map[string]string, name string) error {
 	i := slices.IndexFunc(mutations, func(m mutation) bool { return m.name == name })
 	if i < 0 {
 		return fmt.Errorf("there is no mutation %q", name)
 	}
 	for _, e := range mutations[i].edits {
-		module, file, other := strings.Cut(e.file, " ")
-		if other {
+		module, file, inDependency := strings.Cut(e.file, " ")
+		if inDependency {
 			if err := mutateModule(dir, module, edit{file, e.old, e.next}); err != nil {
 				return err
 			}
 			continue
 		}
-		if err := e.apply(texts, filepath.Join(own, e.file)); err != nil {
+		if err := e.apply(texts, filepath.Join(root, e.file)); err != nil {
 			return err
 		}
 	}
@@ -126,22 +126,22 @@ func mutateModule(dir, module string, e edit) error {
 }
 
 func copyModule(dir, module, copied string) error {
-	root, err := ask("list", "-m", "-f", "{{.Dir}}", module)
+	root, err := runGo("list", "-m", "-f", "{{.Dir}}", module)
 	if err != nil {
 		return err
 	}
 	if err := os.CopyFS(copied, os.DirFS(root)); err != nil {
 		return err
 	}
-	own, err := ask("env", "GOMOD")
+	goMod, err := runGo("env", "GOMOD")
 	if err != nil {
 		return err
 	}
-	text, err := os.ReadFile(own)
+	text, err := os.ReadFile(goMod)
 	if err != nil {
 		return err
 	}
-	sums, err := os.ReadFile(filepath.Join(filepath.Dir(own), "go.sum"))
+	sums, err := os.ReadFile(filepath.Join(filepath.Dir(goMod), "go.sum"))
 	if err != nil {
 		return err
 	}
@@ -149,15 +149,15 @@ func copyModule(dir, module, copied string) error {
 	return errors.Join(os.WriteFile(filepath.Join(dir, "go.mod"), text, 0o600), os.WriteFile(filepath.Join(dir, "go.sum"), sums, 0o600))
 }
 
-// save writes the texts and the overlay that names them.
-func save(dir string, texts map[string]string) error {
+// saveOverlay writes the texts and the overlay that names them.
+func saveOverlay(dir string, texts map[string]string) error {
 	replace := map[string]string{}
 	for path, text := range texts {
-		kept := filepath.Join(dir, strings.ReplaceAll(strings.Trim(path, "/"), "/", "_"))
-		if err := os.WriteFile(kept, []byte(text), 0o600); err != nil {
+		copyPath := filepath.Join(dir, strings.ReplaceAll(strings.Trim(path, "/"), "/", "_"))
+		if err := os.WriteFile(copyPath, []byte(text), 0o600); err != nil {
 			return err
 		}
-		replace[path] = kept
+		replace[path] = copyPath
 	}
 	text, err := json.MarshalIndent(map[string]any{"Replace": replace}, "", "  ")
 	if err != nil {

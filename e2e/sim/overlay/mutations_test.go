@@ -23,7 +23,7 @@ func TestMutationsFitTheCode(t *testing.T) {
 
 func TestSmallBoundsFitTheCode(t *testing.T) {
 	texts := map[string]string{}
-	if err := shrink("../../../fsm", texts); err != nil {
+	if err := shrinkBounds("../../../fsm", texts); err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(texts["../../../fsm/base/deadline.go"], "ExpireLimit = 1\n") {

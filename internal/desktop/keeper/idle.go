@@ -15,34 +15,34 @@ var noticeCodes = map[client.SeatEventKind]string{
 	client.SeatLicenseEnding: "license_ending",
 }
 
-// active notes that the user works. It also counts for seats that are taken later.
-func (k *keeper) active() {
+// recordActivity notes that the user works. It also counts for seats that are taken later.
+func (k *keeper) recordActivity() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.used = time.Now()
+	k.lastActivity = time.Now()
 	if k.seat != nil {
 		k.seat.Active()
 	}
 }
 
-// follow passes the user's activity on to a new seat. If the application has never reported any activity,
+// trackActivity passes the user's activity on to a new seat. If the application has never reported any activity,
 // the seat is never idle (rule L1).
-func (k *keeper) follow(seat *client.Seat) {
+func (k *keeper) trackActivity(seat *client.Seat) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.seat = seat
-	if !k.used.IsZero() {
-		seat.IdleFor(time.Since(k.used))
+	if !k.lastActivity.IsZero() {
+		seat.IdleFor(time.Since(k.lastActivity))
 	}
 }
 
-// pass tells the application what happens to a seat that is idle (rule L2) or in a network partition.
-func (k *keeper) pass(h *holding, e client.SeatEvent) {
+// reportEvent tells the application what happens to a seat that is idle (rule L2) or in a network partition.
+func (k *keeper) reportEvent(h *heldSeat, e client.SeatEvent) {
 	switch {
 	case e.Message != "":
 		// Send the state first, so that the application can read cut_until when it gets the notification.
 		if h.Left() > 0 {
-			k.sayHeld(h)
+			k.reportHeld(h)
 		}
 		k.out.send(line{"notice", "code", noticeCodes[e.Kind], "message", e.Message})
 	case e.Kind == client.SeatWarned:
@@ -50,13 +50,13 @@ func (k *keeper) pass(h *holding, e client.SeatEvent) {
 	case e.Kind == client.SeatKept:
 		k.out.send(line{"idle", "in", "0"})
 	case e.Kind == client.SeatReleased:
-		k.sayLost(&client.Error{
-			Code: codeIdle, Detail: sentence(e.Err),
+		k.reportLost(&client.Error{
+			Code: codeIdle, Detail: asSentence(e.Err),
 			Next: "Continue working, and the program will check out a seat again.",
 		}, true)
 	case e.Ticket != nil:
-		k.sayTicket(*e.Ticket)
+		k.reportTicket(*e.Ticket)
 	case e.Err != nil:
-		k.sayLost(e.Err, true)
+		k.reportLost(e.Err, true)
 	}
 }

@@ -21,15 +21,15 @@ import (
 // Protocol is the version of the protocol. Words and fields may be added within a version.
 const Protocol = "1"
 
-// closeWithin is how long an application that closes waits for a cluster that doesn't answer. The
+// closeTimeout is how long an application that closes waits for a cluster that doesn't answer. The
 // seat is then free after its TTL.
-const closeWithin = 5 * time.Second
+const closeTimeout = 5 * time.Second
 
 // Serve answers one request. It returns when that is done, or when the application closes or ends, and
 // reports whether the request went well. It also returns when signalled ends, unless the application has
 // shared resources. That application may have got the same signal, and needs them while it cleans up.
 func Serve(signalled context.Context, protocol string, in io.Reader, out io.Writer) bool {
-	k := &keeper{out: newSender(out), store: desktop.Open(os.Getenv), again: make(chan struct{}, 1)}
+	k := &keeper{out: newSender(out), store: desktop.Open(os.Getenv), retryRequested: make(chan struct{}, 1)}
 	ctx, stop := context.WithCancel(context.WithoutCancel(signalled))
 	defer stop()
 	ignoreSignal := context.AfterFunc(signalled, func() {
@@ -46,17 +46,17 @@ func Serve(signalled context.Context, protocol string, in io.Reader, out io.Writ
 	case <-ctx.Done():
 		select {
 		case l = <-last:
-		case <-time.After(closeWithin):
+		case <-time.After(closeTimeout):
 		}
 	}
 	k.out.finish(l)
-	return l.word() != "error"
+	return l.verb() != "error"
 }
 
 // serve returns the last line.
 func (k *keeper) serve(ctx context.Context, stop func(), protocol string, in io.Reader) line {
 	if protocol != Protocol {
-		return problem("error", &client.Error{
+		return errorLine("error", &client.Error{
 			Code: apiv1.CodeUnsupported,
 			Detail: fmt.Sprintf("The application uses protocol version %.20s, but licet-seat supports version %s.",
 				protocol, Protocol),
@@ -67,80 +67,80 @@ func (k *keeper) serve(ctx context.Context, stop func(), protocol string, in io.
 	lines.Buffer(nil, maxLine)
 	switch more := lines.Scan(); {
 	case errors.Is(lines.Err(), bufio.ErrTooLong):
-		return problem("error", badRequest(fmt.Errorf("it is longer than %d bytes", maxLine)))
+		return errorLine("error", badRequest(fmt.Errorf("it is longer than %d bytes", maxLine)))
 	case !more || lines.Text() == "close":
 		return line{"closed"}
 	}
 	var err error
 	if k.request, err = readRequest(lines.Text()); err != nil {
-		return problem("error", badRequest(err))
+		return errorLine("error", badRequest(err))
 	}
 	go func() {
 		// A borrow or a return goes on when the input ends, so that a script can pipe one line in.
-		if closed := k.listen(lines); closed || k.holds() {
+		if closed := k.readCommands(lines); closed || k.holdsSeat() {
 			stop()
 		}
 	}()
-	l, err := k.answer(ctx)
+	l, err := k.handleRequest(ctx)
 	switch {
 	case err == nil:
 		return l
 	case ctx.Err() != nil:
 		return line{"closed"}
 	}
-	return problem("error", err)
+	return errorLine("error", err)
 }
 
-// listen follows the application's later lines. It reports whether one of them said close.
-func (k *keeper) listen(lines *bufio.Scanner) bool {
+// readCommands follows the application's later lines. It reports whether one of them said close.
+func (k *keeper) readCommands(lines *bufio.Scanner) bool {
 	for lines.Scan() {
 		// A line that this version doesn't understand is no reason to end a seat.
-		switch l, _ := parse(lines.Text()); l.word() {
+		switch l, _ := parseLine(lines.Text()); l.verb() {
 		case "close":
 			return true
 		case "status":
-			k.repeat()
+			k.repeatState()
 		case "active":
-			k.active()
+			k.recordActivity()
 		case "again":
-			k.wake()
+			k.requestRetry()
 		}
 	}
 	return false
 }
 
-func (k *keeper) answer(ctx context.Context) (line, error) {
-	switch k.word {
+func (k *keeper) handleRequest(ctx context.Context) (line, error) {
+	switch k.verb {
 	case "take", "activate":
-		return line{"closed"}, k.keep(ctx)
+		return line{"closed"}, k.keepSeat(ctx)
 	case "write_request":
 		return line{"written"}, k.store.SaveRequest(ctx, k.Request, k.file)
 	case "write_return":
 		return line{"written"}, k.store.SaveReturn(ctx, k.Request, k.file)
 	case "load_response":
 		lease, err := k.store.LoadResponse(ctx, k.Request, k.file, k.newClient)
-		return append(line{"borrowed"}, about(lease)...), err
+		return append(line{"borrowed"}, leaseFields(lease)...), err
 	}
 	c, err := k.connect()
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	if k.word == "return" {
+	if k.verb == "return" {
 		_, err := k.store.Return(ctx, c, k.Request)
 		return line{"returned"}, err
 	}
 	borrow := k.store.Borrow
-	if k.word == "move" {
+	if k.verb == "move" {
 		borrow = k.store.Move
 	}
 	lease, err := borrow(ctx, c, k.Request)
-	return append(line{"borrowed"}, about(lease)...), err
+	return append(line{"borrowed"}, leaseFields(lease)...), err
 }
 
-// about returns the fields that describe a lease.
-func about(l apiv1.Lease) []string {
-	fields := []string{"lease", number(l.ID), "pool", l.Pool, "product", l.Product, "count", number(l.Count)}
+// leaseFields returns the fields that describe a lease.
+func leaseFields(l apiv1.Lease) []string {
+	fields := []string{"lease", formatNumber(l.ID), "pool", l.Pool, "product", l.Product, "count", formatNumber(l.Count)}
 	if l.Borrow {
 		fields = append(fields, "borrowed", "1", "expires", l.Ends.UTC().Format(time.RFC3339))
 	}
@@ -157,11 +157,11 @@ func about(l apiv1.Lease) []string {
 	return fields
 }
 
-func number(n uint64) string { return strconv.FormatUint(n, 10) }
+func formatNumber(n uint64) string { return strconv.FormatUint(n, 10) }
 
-// problem returns a line with an error in words for the application's user.
-func problem(word string, err error) line {
-	e := &client.Error{Code: apiv1.CodeInternal, Detail: sentence(err)}
+// errorLine returns a line with an error in words for the application's user.
+func errorLine(verb string, err error) line {
+	e := &client.Error{Code: apiv1.CodeInternal, Detail: asSentence(err)}
 	errors.As(err, &e)
 	message, advice := e.Detail, e.Advice()
 	switch e.Code {
@@ -171,10 +171,10 @@ func problem(word string, err error) line {
 		// The user has no say in the request.
 		advice = "Tell your license administrator, or the application's vendor."
 	}
-	return line{word, "code", string(e.Code), "message", message, "advice", advice}
+	return line{verb, "code", string(e.Code), "message", message, "advice", advice}
 }
 
-func sentence(err error) string {
+func asSentence(err error) string {
 	text := err.Error()
 	return strings.ToUpper(text[:1]) + strings.TrimSuffix(text[1:], ".") + "."
 }

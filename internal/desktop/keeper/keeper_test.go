@@ -139,8 +139,8 @@ func (a *application) say(text string) { _, _ = io.WriteString(a.in, text+"\r\n"
 func (a *application) hears(word string, fields ...string) map[string]string {
 	a.t.Helper()
 	for a.lines.Scan() {
-		l, err := parse(a.lines.Text())
-		if l.word() == "held" && word != "held" {
+		l, err := parseLine(a.lines.Text())
+		if l.verb() == "held" && word != "held" {
 			continue
 		}
 		got := map[string]string{}
@@ -152,7 +152,7 @@ func (a *application) hears(word string, fields ...string) map[string]string {
 				err = fmt.Errorf("%s lacks %q", pair[0], pair[1])
 			}
 		}
-		if err != nil || l.word() != word {
+		if err != nil || l.verb() != word {
 			a.t.Fatalf("wanted %s, heard %q: %v", word, l, err)
 		}
 		return got

@@ -16,16 +16,16 @@ const maxLine = 64 << 10
 // line is one message: a word, and then names and values in turn.
 type line []string
 
-func (l line) word() string { return l[0] }
+func (l line) verb() string { return l[0] }
 
 // isLast reports whether the program ends after this line.
 func (l line) isLast() bool {
-	return slices.Contains([]string{"borrowed", "returned", "written", "error", "closed"}, l.word())
+	return slices.Contains([]string{"borrowed", "returned", "written", "error", "closed"}, l.verb())
 }
 
 func (l line) String() string {
 	var b strings.Builder
-	b.WriteString(l.word())
+	b.WriteString(l.verb())
 	for i, part := range l[1:] {
 		b.WriteByte("\t="[i%2])
 		for _, c := range []byte(part) {
@@ -39,7 +39,7 @@ func (l line) String() string {
 	return b.String() + "\n"
 }
 
-func parse(text string) (line, error) {
+func parseLine(text string) (line, error) {
 	// .NET writes a byte order mark unless it is told not to.
 	fields := strings.Split(strings.TrimPrefix(text, "\ufeff"), "\t")
 	l := line{fields[0]}
@@ -62,7 +62,7 @@ func parse(text string) (line, error) {
 type sender struct {
 	mu      sync.Mutex
 	pending []line
-	more    chan struct{}
+	wake    chan struct{}
 	done    chan struct{}
 }
 
@@ -70,10 +70,10 @@ type sender struct {
 const maxPending = 16
 
 func newSender(w io.Writer) *sender {
-	s := &sender{more: make(chan struct{}, 1), done: make(chan struct{})}
+	s := &sender{wake: make(chan struct{}, 1), done: make(chan struct{})}
 	go func() {
 		defer close(s.done)
-		for range s.more {
+		for range s.wake {
 			s.mu.Lock()
 			lines := s.pending
 			s.pending = nil
@@ -100,7 +100,7 @@ func (s *sender) send(l line) {
 	}
 	s.pending = append(s.pending, l)
 	select {
-	case s.more <- struct{}{}:
+	case s.wake <- struct{}{}:
 	default:
 	}
 }

@@ -15,21 +15,21 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// words are those with which a request can begin.
-var words = []string{"take", "borrow", "return", "activate", "move", "write_request", "load_response", "write_return"}
+// requestVerbs are those with which a request can begin.
+var requestVerbs = []string{"take", "borrow", "return", "activate", "move", "write_request", "load_response", "write_return"}
 
 // request is the first line of the application.
 type request struct {
 	desktop.Request
-	word string
+	verb string
 	// connection is a connection file or string, and vendor chooses one in the usual places.
 	connection, vendor string
 	// file is the path of a request, response or return file.
 	file string
 }
 
-// holds reports whether the request lasts until the application closes its seat.
-func (r *request) holds() bool { return r.word == "take" || r.word == "activate" }
+// holdsSeat reports whether the request lasts until the application closes its seat.
+func (r *request) holdsSeat() bool { return r.verb == "take" || r.verb == "activate" }
 
 func badRequest(err error) error {
 	return &client.Error{
@@ -38,14 +38,14 @@ func badRequest(err error) error {
 }
 
 func readRequest(text string) (request, error) {
-	l, err := parse(text)
-	r := request{word: l.word()}
-	if !slices.Contains(words, r.word) {
+	l, err := parseLine(text)
+	r := request{verb: l.verb()}
+	if !slices.Contains(requestVerbs, r.verb) {
 		// The libraries recognise a licet-seat that is too old by the beginning of this text.
-		return r, fmt.Errorf("%.40q is not %s", r.word, strings.Join(words, " or "))
+		return r, fmt.Errorf("%.40q is not %s", r.verb, strings.Join(requestVerbs, " or "))
 	}
 	for i := 1; i < len(l) && err == nil; i += 2 {
-		if err = r.set(l[i], l[i+1]); err != nil {
+		if err = r.setField(l[i], l[i+1]); err != nil {
 			err = fmt.Errorf("%.40s: %w", l[i], err)
 		}
 	}
@@ -72,7 +72,7 @@ func (r *request) checkFields() error {
 		{"move_from", r.Ask.MoveFrom != "", false, []string{"borrow", "move", "write_request"}},
 		{"wait", r.Ask.Queue, false, []string{"take"}},
 	} {
-		switch suits := slices.Contains(field.words, r.word); {
+		switch suits := slices.Contains(field.words, r.verb); {
 		case suits && field.required && !field.given:
 			return fmt.Errorf("%s: the value is missing", field.name)
 		case !suits && field.given:
@@ -82,7 +82,7 @@ func (r *request) checkFields() error {
 	return nil
 }
 
-func (r *request) set(name, value string) (err error) {
+func (r *request) setField(name, value string) (err error) {
 	ask := &r.Ask
 	texts := map[string]*string{
 		"product": &ask.Product, "pool": &ask.Pool, "user": &ask.User, "client": &ask.Client, "project": &ask.Project,
@@ -91,19 +91,19 @@ func (r *request) set(name, value string) (err error) {
 	}
 	switch name {
 	case "vendor_key":
-		err = r.trust(value)
+		err = r.addVendorKey(value)
 	case "group":
 		ask.Groups = append(ask.Groups, value)
 	case "count":
 		ask.Count, err = humanize.ParseUint(value, 1, signed.MaxQuantity)
 	case "ttl":
-		ask.TTL, err = small(value, 30*24*3600)
+		ask.TTL, err = parseUint32(value, 30*24*3600)
 	case "days":
-		ask.BorrowDays, err = small(value, 3650)
+		ask.BorrowDays, err = parseUint32(value, 3650)
 	case "wait":
-		ask.Queue, err = flag(value)
+		ask.Queue, err = parseFlag(value)
 	case "move":
-		ask.Move, err = flag(value)
+		ask.Move, err = parseFlag(value)
 	case "released":
 		var at time.Time
 		at, err = humanize.ParseTime(value, false)
@@ -117,20 +117,20 @@ func (r *request) set(name, value string) (err error) {
 	return err
 }
 
-func flag(value string) (bool, error) {
+func parseFlag(value string) (bool, error) {
 	if value != "0" && value != "1" {
 		return false, errors.New("must be 0 or 1")
 	}
 	return value == "1", nil
 }
 
-func small(value string, most uint32) (uint32, error) {
-	n, err := humanize.ParseUint(value, 1, uint64(most))
+func parseUint32(value string, limit uint32) (uint32, error) {
+	n, err := noun.Whole(value, 1, uint64(limit))
 	return uint32(n), err //nolint:gosec // G115: it was held to its bounds when it was read
 }
 
-// trust adds a vendor's key. An empty one is an error, so that a slip can't switch the proof off.
-func (r *request) trust(key string) error {
+// addVendorKey adds a vendor's key. An empty one is an error, so that a slip can't switch the proof off.
+func (r *request) addVendorKey(key string) error {
 	if !strings.Contains(key, "-----BEGIN") {
 		key = "-----BEGIN PUBLIC KEY-----\n" + key + "\n-----END PUBLIC KEY-----"
 	}

@@ -16,20 +16,20 @@ import (
 // An application may use its shared resources until it closes its seat, even after it has heard of a loss. So the
 // keeper doesn't check them in before that (rule V8), and never hands the application other ones.
 
-// begin records the application's first lease, if that has shared resources.
-func (k *keeper) begin(l apiv1.Lease) {
+// recordFirstLease records the application's first lease, if that has shared resources.
+func (k *keeper) recordFirstLease(l apiv1.Lease) {
 	if l.SeatNumbers != nil {
-		k.began.Store(&l)
+		k.firstLease.Store(&l)
 	}
 }
 
 // hasResources reports whether the application was given shared resources, even if it has lost them since.
-func (k *keeper) hasResources() bool { return k.began.Load() != nil }
+func (k *keeper) hasResources() bool { return k.firstLease.Load() != nil }
 
 // withResources adds the application's shared resources to a line. It leaves them out if the line would become too
 // long for the libraries to read.
 func (k *keeper) withResources(l line) line {
-	began := k.began.Load()
+	began := k.firstLease.Load()
 	if began == nil {
 		return l
 	}
@@ -47,11 +47,11 @@ func (k *keeper) withResources(l line) line {
 	return full
 }
 
-// wanted returns the request for the next seat. It asks for the shared resources that the application knows.
-func (k *keeper) wanted() desktop.Request {
+// nextRequest returns the request for the next seat. It asks for the shared resources that the application knows.
+func (k *keeper) nextRequest() desktop.Request {
 	r := k.Request
-	r.Waits = k.sayBorrowBusy
-	if began := k.began.Load(); began != nil {
+	r.Waits = k.reportBorrowBusy
+	if began := k.firstLease.Load(); began != nil {
 		r.Ask = rig.Again(r.Ask, *began)
 	}
 	return r
@@ -71,24 +71,24 @@ func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Reque
 		seat, err := k.store.Activate(ctx, c, r)
 		// A program that is running goes on with an ordinary seat if it may no longer borrow.
 		if err == nil || !k.started || desktop.Unanswered(err) {
-			return k.onlySame(seat, err)
+			return k.requireSameResources(seat, err)
 		}
 	}
-	report := &waitReport{k: k}
-	ctx = client.WithOutageHandler(ctx, report.outage)
-	seat, err := k.store.Take(ctx, c, r, report.ticket)
+	report := &waitReport{keeper: k}
+	ctx = client.WithOutageHandler(ctx, report.onOutage)
+	seat, err := k.store.Take(ctx, c, r, report.onTicket)
 	if (r.Ask.Seat != k.Ask.Seat || r.Ask.Replaces != nil) && rig.CannotName(client.CodeOf(err)) {
 		r.Ask.Seat = k.Ask.Seat
 		r.Ask.Replaces = nil
-		seat, err = k.store.Take(ctx, c, r, report.ticket)
+		seat, err = k.store.Take(ctx, c, r, report.onTicket)
 	}
-	return k.onlySame(seat, err)
+	return k.requireSameResources(seat, err)
 }
 
-// onlySame passes on the result of getting a seat, unless the seat has other shared resources than the application
+// requireSameResources passes on the result of getting a seat, unless the seat has other shared resources than the application
 // knows. It releases such a seat.
-func (k *keeper) onlySame(seat *desktop.Seat, err error) (*desktop.Seat, error) {
-	began := k.began.Load()
+func (k *keeper) requireSameResources(seat *desktop.Seat, err error) (*desktop.Seat, error) {
+	began := k.firstLease.Load()
 	if seat == nil || began == nil {
 		return seat, err
 	}

@@ -127,7 +127,7 @@ func TestSignalReleasesOnlyAVendorsSeat(t *testing.T) {
 // The libraries end a seat whose line is longer than their buffer.
 func TestResourcesNeverOverfillALine(t *testing.T) {
 	k := &keeper{}
-	k.begin(apiv1.Lease{SeatNumbers: new(make([]uint32, 10000))})
+	k.recordFirstLease(apiv1.Lease{SeatNumbers: new(make([]uint32, 10000))})
 	if text := k.withResources(line{"held"}).String(); strings.Contains(text, "resource.") {
 		t.Errorf("the line has %d bytes", len(text))
 	}

@@ -11,28 +11,28 @@ const outageMessage = "The license servers are unavailable, possibly because of 
 
 // waitReport tells the application why one request for a seat has to wait.
 type waitReport struct {
-	k *keeper
-	// last is the latest ticket, if there was one. inOutage is true if an outage was reported since.
-	last     apiv1.Ticket
-	inOutage bool
+	keeper *keeper
+	// lastTicket is the latest ticket, if there was one. inOutage is true if an outage was reported since.
+	lastTicket apiv1.Ticket
+	inOutage   bool
 }
 
-func (w *waitReport) ticket(t apiv1.Ticket) {
-	w.last = t
+func (w *waitReport) onTicket(t apiv1.Ticket) {
+	w.lastTicket = t
 	w.inOutage = false
-	w.k.sayTicket(t)
+	w.keeper.reportTicket(t)
 }
 
-// outage is a handler for client.WithOutageHandler. It sends no notice, because an application's callback for
+// onOutage is a handler for client.WithOutageHandler. It sends no notice, because an application's callback for
 // those may expect to have a seat.
-func (w *waitReport) outage(err error) bool {
+func (w *waitReport) onOutage(err error) bool {
 	if !w.inOutage {
 		w.inOutage = true
 		log.Print("Waiting for the license servers to be available again: ", err)
 		// Without a position, the C library wouldn't let the user cancel.
-		position := max(w.last.Position, 1)
-		l := line{"waiting", "position", number(position), "ahead", number(w.last.Ahead), "message", outageMessage}
-		w.k.say(func() line { return l })
+		position := max(w.lastTicket.Position, 1)
+		l := line{"waiting", "position", formatNumber(position), "ahead", formatNumber(w.lastTicket.Ahead), "message", outageMessage}
+		w.keeper.reportState(func() line { return l })
 	}
 	return true
 }

@@ -18,15 +18,15 @@ func TestWaitingApplicationHearsOfAnOutage(t *testing.T) {
 }
 
 func TestEachOutageIsReportedOnce(t *testing.T) {
-	w := waitReport{k: &keeper{out: new(sender)}}
+	w := waitReport{keeper: &keeper{out: new(sender)}}
 	for range 2 {
-		w.ticket(apiv1.Ticket{State: apiv1.TicketStateWaiting, Position: 3, Ahead: 2})
-		w.outage(io.EOF)
-		w.outage(io.EOF)
+		w.onTicket(apiv1.Ticket{State: apiv1.TicketStateWaiting, Position: 3, Ahead: 2})
+		w.onOutage(io.EOF)
+		w.onOutage(io.EOF)
 	}
 	queued := line{"waiting", "position", "3", "ahead", "2"}
 	delayed := slices.Concat(queued, line{"message", outageMessage})
-	got, want := w.k.out.pending, []line{queued, delayed, queued, delayed}
+	got, want := w.keeper.out.pending, []line{queued, delayed, queued, delayed}
 	if !slices.EqualFunc(got, want, slices.Equal) {
 		t.Errorf("sent %q, want %q", got, want)
 	}

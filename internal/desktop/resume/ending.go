@@ -18,7 +18,7 @@ type Ending map[string]*Mark
 // BeforeCheckIn must be called before a lease is checked in.
 func (s Store) BeforeCheckIn(handle string) Ending {
 	e := Ending{}
-	if !s.isOff() {
+	if !s.isDisabled() {
 		e.suspend(s.markOf(handle))
 	}
 	return e
@@ -35,7 +35,7 @@ func (s Store) BeforeCheckout(ask apiv1.Checkout) Ending {
 	}
 	// A borrow also ends the sessions that share the replaced seat, without their handles. A mark can be unreadable
 	// because its owner is writing it.
-	for _, m := range s.all() {
+	for _, m := range s.listMarks() {
 		if !m.read() || m.Seat != "" && m.Product == ask.Product {
 			e.suspend(m)
 		}

@@ -11,10 +11,10 @@ import (
 
 // Search finds the leases that one checkout may resume, and owns their handles until it is closed.
 type Search struct {
-	store Store
-	ask   apiv1.Checkout
-	nodes []string
-	owned []*Mark
+	store    Store
+	checkout apiv1.Checkout
+	nodes    []string
+	owned    []*Mark
 	// replaced is the mark of the lease that the checkout replaces, until Next has considered it.
 	replaced *Mark
 }
@@ -22,8 +22,8 @@ type Search struct {
 // Search begins a search among the leases from the cluster that has these nodes. It fails with ErrInUse if the
 // checkout would replace a lease that another program has resumed.
 func (s Store) Search(ask apiv1.Checkout, nodes []string) (*Search, error) {
-	x := &Search{store: s, ask: ask, nodes: nodes}
-	if ask.Replaces == nil || s.isOff() {
+	x := &Search{store: s, checkout: ask, nodes: nodes}
+	if ask.Replaces == nil || s.isDisabled() {
 		return x, nil
 	}
 	m := s.markOf(ask.Replaces.Handle)
@@ -39,7 +39,7 @@ func (s Store) Search(ask apiv1.Checkout, nodes []string) (*Search, error) {
 
 // Has reports whether a search would find a mark now.
 func (s Store) Has(ask apiv1.Checkout, nodes []string) bool {
-	x := &Search{store: s, ask: ask, nodes: nodes}
+	x := &Search{store: s, checkout: ask, nodes: nodes}
 	defer x.Close()
 	return x.Next() != nil
 }
@@ -51,7 +51,7 @@ func (x *Search) Next() *Mark {
 	if first != nil && first.isValid() && first.hasStopped() {
 		return first
 	}
-	for _, m := range x.store.all() {
+	for _, m := range x.store.listMarks() {
 		// The lock also fails for the marks that this search already owns.
 		if !m.read() || !x.matches(m) || m.tryLock(0) != nil {
 			continue
@@ -67,7 +67,7 @@ func (x *Search) Next() *Mark {
 
 // matches reports whether a lease is worth offering. The node makes the decision.
 func (x *Search) matches(m *Mark) bool {
-	ask := x.ask
+	ask := x.checkout
 	known := func(node string) bool { return slices.Contains(x.nodes, node) }
 	return m.Product == ask.Product && m.Count == max(ask.Count, 1) && (ask.Pool == "" || m.Pool == ask.Pool) &&
 		names.Key(m.User) == names.Key(ask.User) && names.Machine(m.Client) == names.Machine(ask.Client) &&

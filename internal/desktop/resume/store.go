@@ -42,7 +42,7 @@ type Store struct {
 // Boot identifies the current boot of this machine. It returns "" if the system doesn't say.
 var Boot = sync.OnceValue(bootID)
 
-func (s Store) isOff() bool { return s.Dir == "" || s.Boot == "" }
+func (s Store) isDisabled() bool { return s.Dir == "" || s.Boot == "" }
 
 func (s Store) bootDir() string { return filepath.Join(s.Dir, "resume", digest(s.Boot)) }
 
@@ -55,9 +55,9 @@ func digest(text string) string {
 	return hex.EncodeToString(sum[:12])
 }
 
-// all returns this boot's marks, which are neither read nor locked yet.
-func (s Store) all() (marks []*Mark) {
-	if s.isOff() {
+// listMarks returns this boot's marks, which are neither read nor locked yet.
+func (s Store) listMarks() (marks []*Mark) {
+	if s.isDisabled() {
 		return nil
 	}
 	dir := s.bootDir()
@@ -71,7 +71,7 @@ func (s Store) all() (marks []*Mark) {
 // Keep marks a lease that the caller's program is about to use. nodes are the addresses of its cluster, and delay is
 // how long the program may outlive this process. The result is nil if the lease can't be resumed.
 func (s Store) Keep(l apiv1.Lease, nodes []string, delay time.Duration) *Mark {
-	if s.isOff() || l.Project != "" || l.Watched || !s.makeRoom() {
+	if s.isDisabled() || l.Project != "" || l.Watched || !s.makeRoom() {
 		return nil
 	}
 	m := s.markOf(l.Handle)
@@ -86,7 +86,7 @@ func (s Store) Keep(l apiv1.Lease, nodes []string, delay time.Duration) *Mark {
 
 // makeRoom reports whether a further mark fits. If the store is full, it removes one that has no owner.
 func (s Store) makeRoom() bool {
-	marks := s.all()
+	marks := s.listMarks()
 	if len(marks) == 0 {
 		s.removeStaleBoots()
 	}

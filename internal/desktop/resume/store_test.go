@@ -124,7 +124,7 @@ func TestStoreIsBounded(t *testing.T) {
 	for i := range 300 {
 		s.Keep(leaseOf(fmt.Sprint(i)), nodes, 0).Stop()
 	}
-	if n := len(s.all()); n != 256 || !running.isValid() {
+	if n := len(s.listMarks()); n != 256 || !running.isValid() {
 		t.Errorf("%d marks, want 256, including the running program's", n)
 	}
 }

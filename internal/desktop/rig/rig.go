@@ -56,13 +56,13 @@ func CheckSame(old, next apiv1.Lease) error {
 	if had == nil || slices.EqualFunc(had, got, same) {
 		return nil
 	}
-	return fmt.Errorf("the program had %s of %s, and would now get %s", words(had), old.Product, words(got))
+	return fmt.Errorf("the program had %s of %s, and would now get %s", describeSeats(had), old.Product, describeSeats(got))
 }
 
-func words(seats []apiv1.LentSeat) string {
-	var each []string
+func describeSeats(seats []apiv1.LentSeat) string {
+	var descriptions []string
 	for _, x := range seats {
-		each = append(each, strings.TrimSuffix(fmt.Sprintf("seat %d (%s)", x.Number, x.Name), " ()"))
+		descriptions = append(descriptions, strings.TrimSuffix(fmt.Sprintf("seat %d (%s)", x.Number, x.Name), " ()"))
 	}
-	return cmp.Or(strings.Join(each, " and "), "a seat without a number")
+	return cmp.Or(strings.Join(descriptions, " and "), "a seat without a number")
 }

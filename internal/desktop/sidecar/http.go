@@ -50,7 +50,7 @@ func (s *Service) respond(r *http.Request) (code int, body any) {
 		return http.StatusMethodNotAllowed, rejection(apiv1.CodeMethodNotAllowed,
 			fmt.Sprintf("%s doesn't accept %.20s.", r.URL.Path, r.Method), "Use POST.")
 	}
-	asked, err := readRequest(r.Body, op.fields)
+	input, err := readRequest(r.Body, op.fields)
 	if err != nil {
 		return http.StatusBadRequest, rejection(apiv1.CodeBadRequest, fmt.Sprintf("The request is invalid: %v.", err),
 			"Send a JSON object with these fields: "+cmp.Or(strings.Join(op.fields, ", "), "none")+".")
@@ -58,8 +58,8 @@ func (s *Service) respond(r *http.Request) (code int, body any) {
 	// A worker that hangs up must not make a renewal fail, which would look like an outage.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), clusterTimeout)
 	defer cancel()
-	if body, err = op.run(ctx, asked); err != nil {
-		return s.failure(err)
+	if body, err = op.run(ctx, input); err != nil {
+		return s.errorResponse(err)
 	}
 	return http.StatusOK, body
 }
@@ -68,8 +68,8 @@ func rejection(code apiv1.Code, message, next string) result {
 	return result{Code: string(code), Message: message, Next: next}
 }
 
-// failure never returns status 200, so an application that checks only the status lets nobody in by mistake.
-func (s *Service) failure(err error) (int, result) {
+// errorResponse never returns status 200, so an application that checks only the status lets nobody in by mistake.
+func (s *Service) errorResponse(err error) (int, result) {
 	if denial, ok := errors.AsType[signed.Denial](err); ok {
 		permit := s.Status().Permit
 		return http.StatusForbidden, result{Code: string(denial), Message: permit.Explain(denial)}
@@ -107,7 +107,7 @@ func readRequest(body io.Reader, fields []string) (r request, err error) {
 		}
 	}
 	for _, name := range fields {
-		err = cmp.Or(err, r.read(name, given[name]))
+		err = cmp.Or(err, r.readField(name, given[name]))
 	}
 	if _, counted := r.active[r.area]; err == nil && r.active != nil && r.area != "" && !counted {
 		// A misspelt area would report 0 users for the real one.
@@ -127,7 +127,7 @@ func readObject(body io.Reader) (fields map[string]json.RawMessage, err error) {
 	return fields, err
 }
 
-func (r *request) read(field string, value json.RawMessage) error {
+func (r *request) readField(field string, value json.RawMessage) error {
 	if value == nil || string(value) == "null" || string(value) == `""` {
 		return fmt.Errorf("the field %q is missing", field)
 	}

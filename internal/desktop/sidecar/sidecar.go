@@ -31,11 +31,11 @@ type operation struct {
 	run    func(context.Context, request) (any, error)
 }
 
-func newService(x *client.Installation, operations map[string]operation) *Service {
-	s := &Service{Installation: x, operations: operations}
+func newService(installation *client.Installation, operations map[string]operation) *Service {
+	s := &Service{Installation: installation, operations: operations}
 	operations[statusPath] = operation{nil, func(context.Context, request) (any, error) { return s.status(), nil }}
 	operations["/v1/renew"] = operation{nil, func(ctx context.Context, _ request) (any, error) {
-		err := x.Renew(ctx)
+		err := installation.Renew(ctx)
 		return s.status(), err
 	}}
 	return s
@@ -101,28 +101,28 @@ type areaStatus struct {
 }
 
 func (s *Service) status() status {
-	x := s.Status()
-	out := status{licenseOf(s.Purchase(), ""), x.Serial, x.Expiry, x.Until, map[string]areaStatus{}, ""}
-	out.result = result{Allowed: x.Denial == "", Code: string(x.Denial), Message: strings.Join(x.Text, "\n")}
-	terms := cmp.Or(x.Terms, new(signed.PermitTerms))
-	for name, area := range x.Areas {
+	current := s.Status()
+	out := status{licenseOf(s.Purchase(), ""), current.Serial, current.Expiry, current.Until, map[string]areaStatus{}, ""}
+	out.result = result{Allowed: current.Denial == "", Code: string(current.Denial), Message: strings.Join(current.Text, "\n")}
+	terms := cmp.Or(current.Terms, new(signed.PermitTerms))
+	for name, area := range current.Areas {
 		area.Allocation -= terms.Overdraft[name]
 		out.Areas[name] = areaStatus{area, terms.Overdraft[name]}
 	}
-	if x.Problem != nil {
-		out.Problem = x.Problem.Error()
+	if current.Problem != nil {
+		out.Problem = current.Problem.Error()
 	}
 	return out
 }
 
-// countsLast is how long the service passes on an application's counts. Older ones may be wrong, because a replica on
+// maxCountAge is how long the service passes on an application's counts. Older ones may be wrong, because a replica on
 // another host can have changed the users.
-const countsLast = time.Minute
+const maxCountAge = time.Minute
 
 // OpenHeadcount starts a service for an application that keeps its own users.
 func OpenHeadcount(ctx context.Context, c *client.Client, o client.InstallationOptions) (*Service, error) {
-	last := new(counts)
-	headcount, err := c.OpenHeadcount(ctx, o, last.get)
+	lastCounts := new(counts)
+	headcount, err := c.OpenHeadcount(ctx, o, lastCounts.get)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func OpenHeadcount(ctx context.Context, c *client.Client, o client.InstallationO
 			if err := checkAreas(r.active, headcount.Status().Areas); err != nil {
 				return nil, err
 			}
-			last.raise(r.active)
+			lastCounts.raise(r.active)
 			if err := headcount.Renew(ctx); err != nil {
 				return nil, err
 			}
@@ -145,7 +145,7 @@ func OpenHeadcount(ctx context.Context, c *client.Client, o client.InstallationO
 			if err := checkAreas(r.active, headcount.Status().Areas); err != nil {
 				return nil, err
 			}
-			last.set(r.active)
+			lastCounts.set(r.active)
 			return allowed, headcount.Renew(ctx)
 		}},
 	}), nil
@@ -172,15 +172,15 @@ func checkAreas(active apiv1.Quantities, areas map[string]signed.PermitArea) err
 
 // counts are the numbers of active users that the application has last sent.
 type counts struct {
-	mu     sync.Mutex
-	active apiv1.Quantities
-	at     time.Time
+	mu      sync.Mutex
+	active  apiv1.Quantities
+	updated time.Time
 }
 
 func (c *counts) get(context.Context) (apiv1.Quantities, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.at) >= countsLast {
+	if time.Since(c.updated) >= maxCountAge {
 		return nil, client.ErrCountUnknown
 	}
 	return c.active, nil
@@ -190,19 +190,19 @@ func (c *counts) set(active apiv1.Quantities) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.active = active
-	c.at = time.Now()
+	c.updated = time.Now()
 }
 
 // raise is like set, but lowers no recent count: a worker may have counted just before another took the last license.
 func (c *counts) raise(active apiv1.Quantities) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	at := time.Now()
+	updated := time.Now()
 	for area, n := range c.active {
-		if n > active[area] && time.Since(c.at) < countsLast {
-			active[area], at = n, c.at
+		if n > active[area] && time.Since(c.updated) < maxCountAge {
+			active[area], updated = n, c.updated
 		}
 	}
 	c.active = active
-	c.at = at
+	c.updated = updated
 }
