@@ -10,24 +10,25 @@ import (
 )
 
 const (
-	// area is the only one of the contract.
+	// area is the contract's only area.
 	area = "everybody"
-	// syncChanges are the accounts of a list that the one before did not have.
+	// syncChanges is the number of new accounts in each sync.
 	syncChanges = 500
 )
 
-// sync has a directory list its accounts again and again, each time with some new ones.
-func (l *licet) sync(at string) (operation, error) {
+// syncOperation returns the operation that measures directory syncs. Each call sends a full list of accounts, some of
+// which are new.
+func (l *licet) syncOperation(endpoint string) (operation, error) {
 	ctx := context.Background()
-	c, err := client.New(client.Options{Endpoints: []string{at}, Token: l.reach.Token, Timeout: time.Minute})
+	c, err := client.New(client.Options{Endpoints: []string{endpoint}, Token: l.options.Token, Timeout: time.Minute})
 	if err != nil {
 		return nil, err
 	}
-	made, err := c.CreateInstance(ctx, "bench", "directory", apiv1.Quantities{area: 10_000_000})
+	instance, err := c.CreateInstance(ctx, "bench", "directory", apiv1.Quantities{area: 10_000_000})
 	if err != nil {
 		return nil, err
 	}
-	l.instance = made.Value.Serial
+	l.instance = instance.Value.Serial
 	return func(ctx context.Context, _, n int) error {
 		list := make([]apiv1.StagedAccount, syncAccounts)
 		for i := range list {

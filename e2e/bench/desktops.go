@@ -20,18 +20,21 @@ import (
 // desktops are programs that each have a client and a connection of their own, over TLS. Each holds one lease, which
 // its client renews by itself.
 type desktops interface {
-	// join starts desktop n at node n modulo nodes. It is safe for concurrent use.
-	join(ctx context.Context, n int) error
-	// renewals is how many have been carried out so far. It fails if a lease was lost.
+	// start starts desktop n at node n modulo nodes. It is safe for concurrent use.
+	start(ctx context.Context, n int) error
+	// renewals returns the number of renewals so far. It fails if a lease was lost.
 	renewals(ctx context.Context) (int, error)
-	// leave ends all desktops.
-	leave() error
+	// stopAll ends all desktops.
+	stopAll() error
 }
 
 // desktopsRound measures the desktops of all systems at the same time: they leave the machine mostly idle, and take
 // minutes.
 func (s settings) desktopsRound(ctx context.Context, round int, into *results) error {
-	names := slices.DeleteFunc([]string{licetName, etcdName}, func(name string) bool { return len(s.chosen(name, morning, day)) == 0 })
+	names := slices.DeleteFunc(
+		[]string{licetName, etcdName},
+		func(name string) bool { return len(s.selectLoads(name, desktopMorning, desktopDay)) == 0 },
+	)
 	errs := make([]error, len(names))
 	mornings := make([]sample, len(names))
 	days := make([]sample, len(names))
@@ -43,8 +46,9 @@ func (s settings) desktopsRound(ctx context.Context, round int, into *results) e
 		all.Go(func() {
 			done := sync.OnceFunc(measuring.Done)
 			defer done()
-			errs[i] = s.with(ctx, name, true, func(sys system) error {
-				// 5,000 have licet's default lease of five minutes. Fewer have a shorter one, and ask as often between them.
+			errs[i] = s.withSystem(ctx, name, true, func(sys system) error {
+				// 5,000 desktops get licet's default TTL of five minutes. Fewer get a shorter one, so that the total
+				// rate of renewals stays the same.
 				ttl := time.Duration(s.desktops) * 60 * time.Millisecond
 				d, err := sys.desktops(ctx, s.desktops, uint32(ttl.Seconds()))
 				if err != nil {
@@ -53,42 +57,53 @@ func (s settings) desktopsRound(ctx context.Context, round int, into *results) e
 				mornings[i], days[i], err = measureDesktops(ctx, sys, d, s.desktops, ttl)
 				done()
 				measuring.Wait()
-				return errors.Join(err, d.leave())
+				return errors.Join(err, d.stopAll())
 			})
 		})
 	}
 	all.Wait()
 	for i, name := range names {
 		if errs[i] == nil {
-			into.add(name, round, morning, mornings[i])
-			into.add(name, round, day, days[i])
+			into.add(name, round, desktopMorning, mornings[i])
+			into.add(name, round, desktopDay, days[i])
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// measureDesktops has desktops arrive within a fifth of their lease time. Their day is the next third of it, in which
-// each renews.
-func measureDesktops(ctx context.Context, sys system, all desktops, count int, ttl time.Duration) (arrived, held sample, err error) {
-	arrivals := load{Callers: min(count, 256), Rate: float64(count) / (ttl / 5).Seconds(), For: ttl, Most: count}
-	arrived, err = metered(sys, func() (sample, error) {
-		// The load's own context ends with the arrivals, and a seat with its context.
-		return arrivals.run(ctx, func(_ context.Context, _, n int) error { return all.join(ctx, n) })
+// measureDesktops measures two phases. In the "morning", a fifth of the TTL, all desktops start. In the "day", the
+// following third of the TTL, each renews its lease.
+func measureDesktops(
+	ctx context.Context,
+	sys system,
+	all desktops,
+	count int,
+	ttl time.Duration,
+) (arrived, held sample, err error) {
+	arrivals := load{
+		Callers:       min(count, 256),
+		Rate:          float64(count) / (ttl / 5).Seconds(),
+		Duration:      ttl,
+		MaxOperations: count,
+	}
+	arrived, err = withUsage(sys, func() (sample, error) {
+		// Use the outer context: a seat ends with its context, and the load's ends after the last start.
+		return arrivals.run(ctx, func(_ context.Context, _, n int) error { return all.start(ctx, n) })
 	})
 	if err != nil {
 		return arrived, held, err
 	}
-	if held, err = watch(ctx, sys, ttl/3); err != nil {
+	if held, err = measureIdle(ctx, sys, ttl/3); err != nil {
 		return arrived, held, err
 	}
-	// None renews during the morning: that takes a quarter of the lease time at least.
+	// All renewals belong to the day, because no client renews before a quarter of the TTL.
 	held.Done, err = all.renewals(ctx)
 	return arrived, held, err
 }
 
-// seatHolders hold seats of licet.
-type seatHolders struct {
-	of      *licet
+// licetDesktops hold seats of licet.
+type licetDesktops struct {
+	cluster *licet
 	options client.Options
 	clients []*client.Client
 	seats   []*client.Seat
@@ -96,22 +111,26 @@ type seatHolders struct {
 
 const heldPool = "held"
 
-// desktops of licet have a client's token, and check the proof of each answer.
+// desktops prepares desktops that use a client token, and verify the proof of each response.
 func (l *licet) desktops(ctx context.Context, count int, ttl uint32) (desktops, error) {
-	if err := l.servePool(apiv1.PoolDefinition{Name: heldPool, Size: uint64(count), TTLMin: ttl, TTLDefault: ttl}); err != nil {
+	pool := apiv1.PoolDefinition{Name: heldPool, Size: uint64(count), TTLMin: ttl, TTLDefault: ttl}
+	if err := l.servePool(pool); err != nil {
 		return nil, err
 	}
-	token, err := l.client.CreateToken(ctx, apiv1.TokenCreation{Name: "desktops", Role: apiv1.AccessRoleClient, Pools: []string{heldPool}})
+	token, err := l.client.CreateToken(
+		ctx,
+		apiv1.TokenCreation{Name: "desktops", Role: apiv1.AccessRoleClient, Pools: []string{heldPool}},
+	)
 	if err != nil {
 		return nil, err
 	}
-	o := l.reach
+	o := l.options
 	o.Token = token.Value.Token
 	o.VendorKeys, err = os.ReadFile(filepath.Join(l.dir, "vendor.pub"))
-	return &seatHolders{l, o, make([]*client.Client, count), make([]*client.Seat, count)}, err
+	return &licetDesktops{l, o, make([]*client.Client, count), make([]*client.Seat, count)}, err
 }
 
-func (h *seatHolders) join(ctx context.Context, n int) (err error) {
+func (h *licetDesktops) start(ctx context.Context, n int) (err error) {
 	o := h.options
 	o.Endpoints = slices.Concat(o.Endpoints[n%nodes:], o.Endpoints[:n%nodes])
 	if h.clients[n], err = client.New(o); err != nil {
@@ -127,28 +146,28 @@ func (h *seatHolders) join(ctx context.Context, n int) (err error) {
 	return err
 }
 
-func (h *seatHolders) renewals(ctx context.Context) (sum int, err error) {
+func (h *licetDesktops) renewals(ctx context.Context) (sum int, err error) {
 	for n, seat := range h.seats {
 		if err := seat.Err(); err != nil {
 			return 0, fmt.Errorf("holder %d: %w", n, err)
 		}
 	}
-	there := 0
-	for lease, err := range h.of.client.AllLeases(ctx, client.LeasePage{Pool: heldPool, Limit: 1000}) {
+	leases := 0
+	for lease, err := range h.cluster.client.AllLeases(ctx, client.LeasePage{Pool: heldPool, Limit: 1000}) {
 		if err != nil {
 			return 0, err
 		}
-		there++
+		leases++
 		sum += int(lease.Renewals)
 	}
-	if there != len(h.seats) {
-		return 0, fmt.Errorf("%d seats are held, %d are there", len(h.seats), there)
+	if leases != len(h.seats) {
+		return 0, fmt.Errorf("%d seats are held, %d are there", len(h.seats), leases)
 	}
 	return sum, nil
 }
 
-func (h *seatHolders) leave() error {
-	all := load{Callers: 64, For: time.Hour, Most: len(h.seats)}
+func (h *licetDesktops) stopAll() error {
+	all := load{Callers: 64, Duration: time.Hour, MaxOperations: len(h.seats)}
 	_, err := all.run(context.Background(), func(_ context.Context, _, n int) error {
 		if h.seats[n] == nil {
 			return nil
@@ -159,9 +178,9 @@ func (h *seatHolders) leave() error {
 	return err
 }
 
-// leaseHolders keep leases of etcd alive. Its leader renews them in memory, and writes nothing.
-type leaseHolders struct {
-	of      *etcd
+// etcdDesktops keep leases of etcd alive. Its leader renews them in memory, and writes nothing.
+type etcdDesktops struct {
+	cluster *etcd
 	ttl     int64
 	clients []*clientv3.Client
 	// answers counts the renewals that were answered, lost the leases whose answers have ended.
@@ -169,11 +188,11 @@ type leaseHolders struct {
 }
 
 func (e *etcd) desktops(_ context.Context, count int, ttl uint32) (desktops, error) {
-	return &leaseHolders{of: e, ttl: int64(ttl), clients: make([]*clientv3.Client, count)}, nil
+	return &etcdDesktops{cluster: e, ttl: int64(ttl), clients: make([]*clientv3.Client, count)}, nil
 }
 
-func (h *leaseHolders) join(ctx context.Context, n int) (err error) {
-	if h.clients[n], err = h.of.client(h.of.endpoints[n%nodes]); err != nil {
+func (h *etcdDesktops) start(ctx context.Context, n int) (err error) {
+	if h.clients[n], err = h.cluster.client(h.cluster.endpoints[n%nodes]); err != nil {
 		return err
 	}
 	lease, err := h.clients[n].Grant(ctx, h.ttl)
@@ -195,14 +214,14 @@ func (h *leaseHolders) join(ctx context.Context, n int) (err error) {
 	return nil
 }
 
-func (h *leaseHolders) renewals(context.Context) (int, error) {
+func (h *etcdDesktops) renewals(context.Context) (int, error) {
 	if lost := h.lost.Load(); lost > 0 {
 		return 0, fmt.Errorf("%d leases were lost", lost)
 	}
 	return int(h.answers.Load()), nil
 }
 
-func (h *leaseHolders) leave() error {
+func (h *etcdDesktops) stopAll() error {
 	var errs []error
 	for _, c := range h.clients {
 		if c != nil {

@@ -24,25 +24,25 @@ import (
 type etcd struct {
 	nodes   []*process
 	clients []*clientv3.Client
-	// leader and follower are addresses of clients.
+	// leader and follower are client endpoints.
 	leader, follower string
 	endpoints        []string
 	// tls is nil for plain connections.
 	tls *tls.Config
 }
 
-// etcdConnections are how many connections callers share: with one, its client's own lock is what is measured.
+// etcdConnections is the number of connections that callers share. With only one, the client's lock is the bottleneck.
 const etcdConnections = 8
 
 const etcdPort = 23790
 
-// etcdKinds are what etcd has something like.
+// etcdKinds are the kinds of load that have an equivalent in etcd.
 var etcdKinds = []kind{checkout, read, staleRead, arrival, hold}
 
 // The files with which a node serves its clients over TLS, if they are there.
 const etcdCert, etcdKey = "etcd.pem", "etcd-key.pem"
 
-// serveEtcd is one node, in a process of its own.
+// serveEtcd runs one node. The benchmark starts a copy of itself for each.
 func serveEtcd(dir string, number int) error {
 	c := embed.NewConfig()
 	c.Name = etcdNode(number)
@@ -50,7 +50,8 @@ func serveEtcd(dir string, number int) error {
 	c.LogLevel = "error"
 	c.ListenClientUrls = []url.URL{etcdURL(number)}
 	if _, err := os.Stat(filepath.Join(dir, etcdCert)); err == nil {
-		c.ClientTLSInfo.CertFile, c.ClientTLSInfo.KeyFile = filepath.Join(dir, etcdCert), filepath.Join(dir, etcdKey)
+		c.ClientTLSInfo.CertFile = filepath.Join(dir, etcdCert)
+		c.ClientTLSInfo.KeyFile = filepath.Join(dir, etcdKey)
 		c.ListenClientUrls[0].Scheme = "https"
 		// Without a port for HTTP, gRPC over TLS would go through net/http, which costs etcd more.
 		c.ListenClientHttpUrls = []url.URL{etcdURL(20 + number)}
@@ -79,7 +80,7 @@ func etcdURL(offset int) url.URL {
 	return url.URL{Scheme: "http", Host: fmt.Sprintf("127.0.0.1:%d", etcdPort+offset)}
 }
 
-// certifyEtcd gives the nodes a certificate such as licet's have, and returns how clients trust it.
+// certifyEtcd gives the nodes the same kind of certificate as licet's, and returns the clients' TLS configuration.
 func certifyEtcd(dir string) (*tls.Config, error) {
 	authority, err := transport.NewAuthority("bench", transport.Validity{For: 2 * time.Hour})
 	if err != nil {
@@ -167,36 +168,36 @@ func (e *etcd) stop() {
 	for _, c := range e.clients {
 		_ = c.Close() // nothing is under way
 	}
-	stop(e.nodes)
+	killAll(e.nodes)
 }
 
-// operation is what etcd does for a load.
-func (e *etcd) operation(of loadName) (operation, error) {
-	at := e.leader
-	if of.at == follower {
-		at = e.follower
+// operation returns etcd's equivalent of a load's operation.
+func (e *etcd) operation(spec loadSpec) (operation, error) {
+	endpoint := e.leader
+	if spec.target == follower {
+		endpoint = e.follower
 	}
 	clients := make([]*clientv3.Client, etcdConnections)
 	for i := range clients {
-		c, err := e.client(at)
+		c, err := e.client(endpoint)
 		if err != nil {
 			return nil, err
 		}
 		clients[i] = c
 		e.clients = append(e.clients, c)
 	}
-	prefix := of.String() + "/"
-	switch of.what {
+	prefix := spec.String() + "/"
+	switch spec.kind {
 	case checkout:
 		return func(ctx context.Context, caller, n int) error {
-			return create(ctx, clients[caller%len(clients)], prefix+strconv.Itoa(n))
+			return createKey(ctx, clients[caller%len(clients)], prefix+strconv.Itoa(n))
 		}, nil
 	case read, staleRead:
-		if err := create(context.Background(), clients[0], "read"); err != nil {
+		if err := createKey(context.Background(), clients[0], "read"); err != nil {
 			return nil, err
 		}
 		var options []clientv3.OpOption
-		if of.what == staleRead {
+		if spec.kind == staleRead {
 			options = append(options, clientv3.WithSerializable())
 		}
 		return func(ctx context.Context, caller, _ int) error {
@@ -210,21 +211,22 @@ func (e *etcd) operation(of loadName) (operation, error) {
 	return nil, errNotComparable
 }
 
-// create puts a key that must not be there.
-func create(ctx context.Context, c *clientv3.Client, key string) error {
-	r, err := c.Txn(ctx).If(clientv3.Compare(clientv3.CreateRevision(key), "=", 0)).Then(clientv3.OpPut(key, leaseSizedValue)).Commit()
+// createKey puts a key that must not exist yet.
+func createKey(ctx context.Context, c *clientv3.Client, key string) error {
+	isNew := clientv3.Compare(clientv3.CreateRevision(key), "=", 0)
+	r, err := c.Txn(ctx).If(isNew).Then(clientv3.OpPut(key, leaseSizedValue)).Commit()
 	if err == nil && !r.Succeeded && key != "read" {
 		err = fmt.Errorf("key %s is there already", key)
 	}
 	return err
 }
 
-// leaseSizedValue is as long as what licet is told of a checkout.
+// leaseSizedValue is as long as the body of a checkout request to licet.
 const leaseSizedValue = `{"pool":"bench","product":"cad","user":"user-000000","client":"workstation-17"}`
 
-// count is how many keys of a load are there.
-func (e *etcd) count(ctx context.Context, of loadName) (int, error) {
-	r, err := e.clients[0].Get(ctx, of.String()+"/", clientv3.WithPrefix(), clientv3.WithCountOnly())
+// count returns the number of keys that a load has created.
+func (e *etcd) count(ctx context.Context, spec loadSpec) (int, error) {
+	r, err := e.clients[0].Get(ctx, spec.String()+"/", clientv3.WithPrefix(), clientv3.WithCountOnly())
 	if err != nil {
 		return 0, err
 	}

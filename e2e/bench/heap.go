@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// weighed adds to a sample by how much the leader's live heap grew while it was taken.
-func (l *licet) weighed(ctx context.Context, take func() (sample, error)) (sample, error) {
+// withHeapGrowth takes a sample, and records how much the leader's live heap grew meanwhile.
+func (l *licet) withHeapGrowth(ctx context.Context, takeSample func() (sample, error)) (sample, error) {
 	before, err := l.liveHeap(ctx)
 	if err != nil {
 		return sample{}, err
 	}
-	got, err := take()
+	got, err := takeSample()
 	if err != nil {
 		return sample{}, err
 	}
@@ -22,15 +22,15 @@ func (l *licet) weighed(ctx context.Context, take func() (sample, error)) (sampl
 	return got, err
 }
 
-// liveHeap is how many bytes live at the leader. No release collects garbage on request, so it makes some by asking for
-// metrics. After two collections, pools of buffers are empty too.
+// liveHeap returns the size of the leader's live heap. licet can't be told to collect garbage, so liveHeap requests
+// metrics until that has caused two collections. The second one empties the buffer pools.
 func (l *licet) liveHeap(ctx context.Context) (int64, error) {
-	at, err := l.client.At(l.leader)
+	node, err := l.client.At(l.leader)
 	if err != nil {
 		return 0, err
 	}
 	for first := 0.0; ; {
-		a, err := at.Metrics(ctx)
+		response, err := node.Metrics(ctx)
 		if err != nil {
 			return 0, err
 		}
@@ -41,7 +41,7 @@ func (l *licet) liveHeap(ctx context.Context) (int64, error) {
 			"go_gc_gogc_percent":           &growth,
 		}
 		for name, into := range metrics {
-			_, text, _ := strings.Cut(string(a.Value), "\n"+name+" ")
+			_, text, _ := strings.Cut(string(response.Value), "\n"+name+" ")
 			text, _, _ = strings.Cut(text, "\n")
 			if *into, err = strconv.ParseFloat(text, 64); err != nil {
 				return 0, fmt.Errorf("metric %s: %w", name, err)
@@ -51,7 +51,7 @@ func (l *licet) liveHeap(ctx context.Context) (int64, error) {
 			first = collections
 		}
 		if collections >= first+2 {
-			// The goal of the next collection is what lived at the last, and its growth in percent.
+			// The next collection's goal is the live heap plus GOGC percent.
 			return int64(goal * 100 / (100 + growth)), nil
 		}
 	}

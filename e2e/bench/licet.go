@@ -14,30 +14,30 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// licet is three nodes of the built program with its default configuration: mutual TLS between nodes, and the audit
-// trail on every node. `licet dev` does not start them, because its nodes spend time on watching for a cut.
+// licet is a cluster of three nodes with the default configuration: mutual TLS between nodes, and the audit trail on
+// every node. It doesn't use `licet dev`, whose nodes spend time on checking for simulated partitions.
 type licet struct {
 	nodes  []*process
 	client *client.Client
-	// dir has the cluster's files, and reach is how clients reach it.
-	dir   string
-	reach client.Options
+	// dir has the cluster's files, and options connect a client to it.
+	dir     string
+	options client.Options
 	// leader and follower are URLs.
 	leader, follower string
-	pools            map[loadName]string
-	// last is the caller of the load before.
-	last *caller
-	// instance is the one whose accounts follow a directory, 0 if there is none yet.
+	pools            map[loadSpec]string
+	// lastCaller is the caller of the previous load.
+	lastCaller *caller
+	// instance is the serial of the instance for directory syncs, or 0.
 	instance uint64
 }
 
 const licetPort = 27001
 
-// programOf returns the file of a program. what names a file, or a commit to build, or nothing for the module around
-// this one. What is built goes into the given file.
-func programOf(ctx context.Context, what, file string) (_ string, err error) {
-	if info, err := os.Stat(what); err == nil && !info.IsDir() {
-		return filepath.Abs(what)
+// findOrBuildProgram returns the path of a licet executable. version is an existing executable, a commit to build, or
+// empty to build the working tree. A build is written to file.
+func findOrBuildProgram(ctx context.Context, version, file string) (_ string, err error) {
+	if info, err := os.Stat(version); err == nil && !info.IsDir() {
+		return filepath.Abs(version)
 	}
 	out, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/licet/licet").Output()
 	if err != nil {
@@ -45,10 +45,10 @@ func programOf(ctx context.Context, what, file string) (_ string, err error) {
 	}
 	tree := strings.TrimSpace(string(out))
 	var steps [][]string
-	if what != "" {
+	if version != "" {
 		source := file + ".source"
 		steps = [][]string{
-			{"git", "-C", tree, "archive", "-o", source + ".tar", what},
+			{"git", "-C", tree, "archive", "-o", source + ".tar", version},
 			{"mkdir", source},
 			{"tar", "-xf", source + ".tar", "-C", source},
 		}
@@ -85,13 +85,13 @@ limits: {connections_each: 8192}
 `
 
 func startLicet(ctx context.Context, program, dir string, overTLS bool) (system, error) {
-	l := &licet{dir: dir, pools: map[loadName]string{}, reach: client.Options{Token: rand.Text() + rand.Text()}}
+	l := &licet{dir: dir, pools: map[loadSpec]string{}, options: client.Options{Token: rand.Text() + rand.Text()}}
 	for _, args := range [][]string{{"tls", "init", "--nodes", "node0,node1,node2", "--hosts", "127.0.0.1"}, {"vendor", "keygen"}} {
 		if out, err := exec.CommandContext(ctx, program, append(args, "--dir", dir)...).CombinedOutput(); err != nil {
 			return nil, fmt.Errorf("licet %s: %w\n%s", strings.Join(args, " "), err, out)
 		}
 	}
-	err := os.WriteFile(filepath.Join(dir, "token"), []byte(l.reach.Token), 0o600)
+	err := os.WriteFile(filepath.Join(dir, "token"), []byte(l.options.Token), 0o600)
 	for i := 0; i < nodes && err == nil; i++ {
 		err = l.startNode(program, i, overTLS)
 	}
@@ -107,15 +107,26 @@ func startLicet(ctx context.Context, program, dir string, overTLS bool) (system,
 
 func (l *licet) startNode(program string, number int, overTLS bool) error {
 	const peers, gossip = licetPort + 100, licetPort + 200
-	from := func(port int) string {
+	addresses := func(port int) string {
 		return fmt.Sprintf(`"127.0.0.1:%d", "127.0.0.1:%d", "127.0.0.1:%d"`, port, port+1, port+2)
 	}
-	name, scheme := fmt.Sprint("node", number), "http"
-	config := fmt.Appendf(nil, licetConfig, number, licetPort+number, peers+number, gossip+number, from(peers), from(gossip))
+	name := fmt.Sprint("node", number)
+	scheme := "http"
+	config := fmt.Appendf(
+		nil,
+		licetConfig,
+		number,
+		licetPort+number,
+		peers+number,
+		gossip+number,
+		addresses(peers),
+		addresses(gossip),
+	)
 	if overTLS {
-		config, scheme = fmt.Appendf(config, licetTLS, number), "https"
+		config = fmt.Appendf(config, licetTLS, number)
+		scheme = "https"
 	}
-	l.reach.Endpoints = append(l.reach.Endpoints, fmt.Sprintf("%s://127.0.0.1:%d", scheme, licetPort+number))
+	l.options.Endpoints = append(l.options.Endpoints, fmt.Sprintf("%s://127.0.0.1:%d", scheme, licetPort+number))
 	if err := os.WriteFile(filepath.Join(l.dir, name+".yaml"), config, 0o600); err != nil {
 		return err
 	}
@@ -128,26 +139,26 @@ func (l *licet) startNode(program string, number int, overTLS bool) error {
 
 // prepare waits until the nodes serve, and puts a contract.
 func (l *licet) prepare(ctx context.Context, program string) (err error) {
-	if l.reach.CA, err = os.ReadFile(filepath.Join(l.dir, "ca.pem")); err != nil {
+	if l.options.CA, err = os.ReadFile(filepath.Join(l.dir, "ca.pem")); err != nil {
 		return err
 	}
-	if l.client, err = client.New(l.reach); err != nil {
+	if l.client, err = client.New(l.options); err != nil {
 		return err
 	}
-	if err := l.nodes[0].await(ctx, "licet's start", func() error { return l.roles(ctx) }); err != nil {
+	if err := l.nodes[0].await(ctx, "licet's start", func() error { return l.findLeader(ctx) }); err != nil {
 		return err
 	}
 	return l.putContract(ctx, program)
 }
 
-// roles finds out which node leads.
-func (l *licet) roles(ctx context.Context) error {
-	for _, endpoint := range l.reach.Endpoints {
-		at, err := l.client.At(endpoint)
+// findLeader finds out which node leads.
+func (l *licet) findLeader(ctx context.Context) error {
+	for _, endpoint := range l.options.Endpoints {
+		node, err := l.client.At(endpoint)
 		if err != nil {
 			return err
 		}
-		s, err := at.Status(ctx)
+		s, err := node.Status(ctx)
 		switch {
 		case err != nil:
 			return err
@@ -185,12 +196,13 @@ func (l *licet) putContract(ctx context.Context, program string) error {
 	if err != nil {
 		return err
 	}
-	// As `licet keys` prints it.
+	// The key is the base64 line of the PEM block, as `licet keys` prints it.
 	key := strings.Join(strings.Split(strings.TrimSpace(keys.Value.SigningKeys[0].Pem), "\n")[1:2], "")
 	if err := os.WriteFile(file, []byte(benchContract+"cluster_key: "+key+"\n"), 0o600); err != nil {
 		return err
 	}
-	document, err := exec.CommandContext(ctx, program, "vendor", "sign", file, "--key", filepath.Join(l.dir, "vendor.key")).Output()
+	vendorKey := filepath.Join(l.dir, "vendor.key")
+	document, err := exec.CommandContext(ctx, program, "vendor", "sign", file, "--key", vendorKey).Output()
 	if err != nil {
 		return fmt.Errorf("licet vendor sign: %w", err)
 	}
@@ -200,42 +212,44 @@ func (l *licet) putContract(ctx context.Context, program string) error {
 
 func (l *licet) pids() []int { return pidsOf(l.nodes) }
 
-func (l *licet) stop() { stop(l.nodes) }
+func (l *licet) stop() { killAll(l.nodes) }
 
-// operation is what licet does for a load. Each load that takes seats has a pool of its own.
-func (l *licet) operation(of loadName) (operation, error) {
-	at := l.leader
-	if of.at == follower {
-		at = l.follower
+// operation returns the operation of a load. Each load that checks seats out gets a pool of its own.
+func (l *licet) operation(spec loadSpec) (operation, error) {
+	node := l.leader
+	if spec.target == follower {
+		node = l.follower
 	}
-	if l.last != nil {
+	if l.lastCaller != nil {
 		// A node bounds the connections of one address.
-		l.last.http.CloseIdleConnections()
+		l.lastCaller.http.CloseIdleConnections()
 	}
-	c, err := newCaller(at, l.reach.Token, of.callers)
+	c, err := newCaller(node, l.options.Token, spec.callers)
 	if err != nil {
 		return nil, err
 	}
-	l.last = c
-	if of.what == listed {
-		return l.sync(at)
+	l.lastCaller = c
+	if spec.kind == accountSync {
+		return l.syncOperation(node)
 	}
 	pool := fmt.Sprintf("pool-%d", len(l.pools)+1)
-	l.pools[of] = pool
+	l.pools[spec] = pool
 	d := apiv1.PoolDefinition{Name: pool, Size: 10_000_000, TTLDefault: 3600}
-	if of.what == turn {
-		d.Size, d.QueueLimit = queueSeats, uint32(of.callers)
+	if spec.kind == queuedCheckout {
+		d.Size = queueSeats
+		d.QueueLimit = uint32(spec.callers)
 	}
 	if err := l.servePool(d); err != nil {
 		return nil, err
 	}
-	return c.operation(of, pool)
+	return c.operation(spec, pool)
 }
 
 // servePool creates a pool and activates it.
 func (l *licet) servePool(d apiv1.PoolDefinition) error {
 	ctx := context.Background()
-	d.Contract, d.Products = "bench", map[string]apiv1.PoolProduct{"cad": {}}
+	d.Contract = "bench"
+	d.Products = map[string]apiv1.PoolProduct{"cad": {}}
 	_, err := l.client.CreatePool(ctx, d)
 	if err == nil {
 		_, err = l.client.ActivatePool(ctx, d.Name)
@@ -243,16 +257,16 @@ func (l *licet) servePool(d apiv1.PoolDefinition) error {
 	return err
 }
 
-// count is how many seats a load has out, or accounts there are.
-func (l *licet) count(ctx context.Context, of loadName) (int, error) {
-	if of.what == listed {
+// count returns the number of seats in use in a load's pool, or the number of accounts after a sync.
+func (l *licet) count(ctx context.Context, spec loadSpec) (int, error) {
+	if spec.kind == accountSync {
 		a, err := l.client.InstanceTotals(ctx, l.instance)
 		if err != nil {
 			return 0, err
 		}
 		return int(a.Value.Areas[area].Active), nil
 	}
-	a, err := l.client.Pool(ctx, l.pools[of])
+	a, err := l.client.Pool(ctx, l.pools[spec])
 	if err != nil {
 		return 0, err
 	}

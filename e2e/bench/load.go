@@ -9,24 +9,24 @@ import (
 	"time"
 )
 
-// operation does one thing and returns when its outcome is known. Its caller's number is from 0; n is from 0 too, and
-// no two operations of a load have the same.
+// operation performs one unit of measured work, and returns when its outcome is known. caller is the index of the
+// goroutine, and n is unique within the load. Both count from 0.
 type operation func(ctx context.Context, caller, n int) error
 
-// load is how operations are asked for.
+// load is a load generator: it says how many operations run, how fast and for how long.
 type load struct {
-	// Callers wait for one answer each.
+	// Callers is the number of concurrent operations.
 	Callers int
-	// Rate is how many operations a second are begun, whatever becomes of those before; 0 has each caller begin the next
-	// when it has the answer to the last (a closed loop). At a fixed rate a wait is counted from when the operation should
-	// have begun, so that a system that stalls can't hide who would have waited meanwhile (coordinated omission).
+	// Rate is the number of operations to start per second. With 0, each caller starts the next when the last has ended
+	// (a closed loop). At a fixed rate, latency counts from the planned start, so that a system that stalls can't hide
+	// the delay of later operations (coordinated omission).
 	Rate float64
-	// For is how long operations are begun, Most how many; 0 is as many as there is time for.
-	For  time.Duration
-	Most int
+	// No operation starts after Duration, or after MaxOperations unless that is 0.
+	Duration      time.Duration
+	MaxOperations int
 }
 
-// sample is what came of a load.
+// sample is the measurement of one load.
 type sample struct {
 	Done    int
 	Elapsed time.Duration
@@ -34,11 +34,10 @@ type sample struct {
 	P99     time.Duration
 	P999    time.Duration
 	Longest time.Duration
-	// Processor is the time that all nodes took, Written the bytes that they gave to the disk.
+	// Processor is the processor time of all nodes, and Written the bytes that they wrote to disk.
 	Processor time.Duration
 	Written   int64
-	// Resident is the most memory that a node has had so far. Heap is by how much a node's live heap grew, if it was
-	// weighed.
+	// Resident is the peak memory of the largest node. Heap is the growth of the leader's live heap, if measured.
 	Resident, Heap int64
 }
 
@@ -48,28 +47,28 @@ func (s sample) rate() float64 { return float64(s.Done) / s.Elapsed.Seconds() }
 // processorMillis is how many milliseconds of processor time the system took in a second.
 func (s sample) processorMillis() float64 { return 1000 * s.Processor.Seconds() / s.Elapsed.Seconds() }
 
-// paying adds the work that the nodes put off until after the load. Had they done it meanwhile, it would have kept
-// all processors from the load for its share of time.
-func (s sample) paying(owed sample, processors int) sample {
-	s.Elapsed += owed.Processor / time.Duration(processors)
-	s.Processor += owed.Processor
-	s.Written += owed.Written
+// withDeferredWork adds the work that the nodes postponed until after the load. The elapsed time grows as if all
+// processors had done that work during the load.
+func (s sample) withDeferredWork(deferred sample, processors int) sample {
+	s.Elapsed += deferred.Processor / time.Duration(processors)
+	s.Processor += deferred.Processor
+	s.Written += deferred.Written
 	return s
 }
 
-// run asks as the load says. The first operation that fails ends it.
+// run generates the load and measures it. It stops at the first operation that fails.
 func (l load) run(ctx context.Context, do operation) (sample, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var next atomic.Int64
-	each := make([][]time.Duration, l.Callers)
-	begun := time.Now()
+	latencies := make([][]time.Duration, l.Callers)
+	start := time.Now()
 	var callers sync.WaitGroup
 	for c := range l.Callers {
 		callers.Go(func() {
 			for ctx.Err() == nil {
 				n := int(next.Add(1) - 1)
-				due, more := l.due(ctx, begun, n)
+				due, more := l.awaitStart(ctx, start, n)
 				if !more {
 					return
 				}
@@ -77,29 +76,29 @@ func (l load) run(ctx context.Context, do operation) (sample, error) {
 					cancel(fmt.Errorf("operation %d: %w", n, err))
 					return
 				}
-				each[c] = append(each[c], time.Since(due))
+				latencies[c] = append(latencies[c], time.Since(due))
 			}
 		})
 	}
 	callers.Wait()
-	elapsed := time.Since(begun)
-	return summarise(slices.Concat(each...), elapsed), context.Cause(ctx)
+	elapsed := time.Since(start)
+	return summarise(slices.Concat(latencies...), elapsed), context.Cause(ctx)
 }
 
-// due waits until operation n is to begin and says when that was, or that there are no more.
-func (l load) due(ctx context.Context, begun time.Time, n int) (time.Time, bool) {
-	if l.Most > 0 && n >= l.Most {
+// awaitStart waits until operation n is due, and returns its planned start. It returns false if the load is over.
+func (l load) awaitStart(ctx context.Context, start time.Time, n int) (time.Time, bool) {
+	if l.MaxOperations > 0 && n >= l.MaxOperations {
 		return time.Time{}, false
 	}
 	if l.Rate == 0 {
 		now := time.Now()
-		return now, now.Sub(begun) < l.For
+		return now, now.Sub(start) < l.Duration
 	}
 	after := time.Duration(float64(n) / l.Rate * float64(time.Second))
-	if after >= l.For {
+	if after >= l.Duration {
 		return time.Time{}, false
 	}
-	due := begun.Add(after)
+	due := start.Add(after)
 	if wait := time.Until(due); wait > 0 {
 		timer := time.NewTimer(wait)
 		defer timer.Stop()
@@ -112,13 +111,15 @@ func (l load) due(ctx context.Context, begun time.Time, n int) (time.Time, bool)
 	return due, true
 }
 
-func summarise(waits []time.Duration, elapsed time.Duration) sample {
-	s := sample{Done: len(waits), Elapsed: elapsed}
-	if len(waits) == 0 {
+func summarise(latencies []time.Duration, elapsed time.Duration) sample {
+	s := sample{Done: len(latencies), Elapsed: elapsed}
+	if len(latencies) == 0 {
 		return s
 	}
-	slices.Sort(waits)
-	at := func(of, in int) time.Duration { return waits[len(waits)*of/in] }
-	s.P50, s.P99, s.P999, s.Longest = at(1, 2), at(99, 100), at(999, 1000), waits[len(waits)-1]
+	slices.Sort(latencies)
+	s.P50 = latencies[len(latencies)/2]
+	s.P99 = latencies[len(latencies)*99/100]
+	s.P999 = latencies[len(latencies)*999/1000]
+	s.Longest = latencies[len(latencies)-1]
 	return s
 }

@@ -15,7 +15,7 @@ import (
 // else.
 func TestClosedLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, err := load{Callers: 1, For: 10 * time.Second}.run(t.Context(), stallsOnce(time.Second))
+		s, err := load{Callers: 1, Duration: 10 * time.Second}.run(t.Context(), stallsOnce(time.Second))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -31,7 +31,7 @@ func TestClosedLoop(t *testing.T) {
 // At a fixed rate who should have asked during a stall has waited as well.
 func TestFixedRateCountsWhoeverWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, err := load{Callers: 1, Rate: 50, For: 10 * time.Second}.run(t.Context(), stallsOnce(time.Second))
+		s, err := load{Callers: 1, Rate: 50, Duration: 10 * time.Second}.run(t.Context(), stallsOnce(time.Second))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -63,7 +63,7 @@ func stallsOnce(stall time.Duration) operation {
 
 func TestMostOperations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, err := load{Callers: 4, For: time.Hour, Most: 10}.run(t.Context(), stallsOnce(time.Second))
+		s, err := load{Callers: 4, Duration: time.Hour, MaxOperations: 10}.run(t.Context(), stallsOnce(time.Second))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -77,7 +77,7 @@ func TestMostOperations(t *testing.T) {
 func TestFailedOperation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		broken := errors.New("broken")
-		_, err := load{Callers: 4, For: time.Hour}.run(t.Context(), func(_ context.Context, _, n int) error {
+		_, err := load{Callers: 4, Duration: time.Hour}.run(t.Context(), func(_ context.Context, _, n int) error {
 			time.Sleep(time.Millisecond)
 			if n == 100 {
 				return broken
@@ -103,7 +103,8 @@ func TestSummary(t *testing.T) {
 }
 
 func TestLoadPaysForWhatWasPutOff(t *testing.T) {
-	s := sample{Done: 1200, Elapsed: 10 * time.Second, Processor: 15 * time.Second}.paying(sample{Processor: 4 * time.Second}, 2)
+	s := sample{Done: 1200, Elapsed: 10 * time.Second, Processor: 15 * time.Second}
+	s = s.withDeferredWork(sample{Processor: 4 * time.Second}, 2)
 	if s.rate() != 100 || s.Processor != 19*time.Second {
 		t.Errorf("%v a second for %s, want 100 for 19s", s.rate(), s.Processor)
 	}
@@ -118,7 +119,7 @@ func (noNodes) pids() []int { return nil }
 func TestWarmUpUsesNoNumberTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var used sync.Map
-		l := load{Callers: 4, For: time.Second}
+		l := load{Callers: 4, Duration: time.Second}
 		do, err := warmUp(t.Context(), noNodes{}, l, func(_ context.Context, _, n int) error {
 			time.Sleep(time.Millisecond)
 			if _, again := used.LoadOrStore(n, true); again {

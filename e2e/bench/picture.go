@@ -7,27 +7,28 @@ import (
 	"github.com/go-analyze/charts"
 )
 
-// drawn are the loads that a picture has: those that two systems can do.
-var drawn = []loadName{
+// chartLoads are the loads in the chart. Both licet and etcd can run them.
+var chartLoads = []loadSpec{
 	{checkout, leader, 64},
 	checkouts,
 	{read, follower, 64},
 	staleReads,
 }
 
-// draw writes a picture of the median rates, as SVG.
-func (r results) draw(path string) error {
+// writeChart writes a bar chart of the median rates, as SVG.
+func (r results) writeChart(path string) error {
 	systems := []string{licetName, etcdName}
-	rates, names := make([][]float64, len(systems)), []string{}
+	rates := make([][]float64, len(systems))
+	names := []string{}
 	// A horizontal chart begins at its bottom.
-	for _, load := range slices.Backward(drawn) {
-		if len(r.of(licetName, load)) == 0 {
+	for _, load := range slices.Backward(chartLoads) {
+		if len(r.samples(licetName, load)) == 0 {
 			continue
 		}
 		names = append(names, load.String())
 		for i, system := range systems {
 			rates[i] = append(rates[i], charts.GetNullValue())
-			if list := r.of(system, load); len(list) > 0 {
+			if list := r.samples(system, load); len(list) > 0 {
 				rates[i][len(rates[i])-1] = median(list, sample.rate)
 			}
 		}

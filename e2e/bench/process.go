@@ -18,7 +18,7 @@ type process struct {
 	ended   chan struct{}
 }
 
-// startProcess starts a program that Ctrl-C does not reach: this one stops it.
+// startProcess starts a program in its own process group, so that Ctrl-C reaches only the benchmark.
 func startProcess(dir, name string, argv ...string) (*process, error) {
 	log := filepath.Join(dir, name+".out")
 	out, err := os.Create(log)
@@ -27,7 +27,9 @@ func startProcess(dir, name string, argv ...string) (*process, error) {
 	}
 	defer out.Close()
 	c := exec.Command(argv[0], argv[1:]...)
-	c.Dir, c.Stdout, c.Stderr = dir, out, out
+	c.Dir = dir
+	c.Stdout = out
+	c.Stderr = out
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := c.Start(); err != nil {
 		return nil, err
@@ -43,23 +45,22 @@ func startProcess(dir, name string, argv ...string) (*process, error) {
 
 func (p *process) pid() int { return p.command.Process.Pid }
 
-// stop kills processes. Their data is of no more use, and a leader that stops in order waits for seconds for a
-// successor.
-func stop(processes []*process) {
+// killAll kills processes. Their data is no longer needed, and a graceful stop would take a leader several seconds.
+func killAll(processes []*process) {
 	for _, p := range processes {
 		_ = p.command.Process.Kill() // it may have ended
 		<-p.ended
 	}
 }
 
-// await returns when a condition holds, or an error with the last reason why not.
-func (p *process) await(ctx context.Context, what string, holds func() error) error {
+// await polls until condition returns nil. It fails after a minute, or if the process exits.
+func (p *process) await(ctx context.Context, what string, condition func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		err := holds()
+		err := condition()
 		if err == nil {
 			return nil
 		}

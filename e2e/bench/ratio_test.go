@@ -9,11 +9,11 @@ import (
 
 // A ratio of loads that nobody runs would not be in the table, and nobody would miss it.
 func TestEveryRatioIsMeasured(t *testing.T) {
-	measured := append(slices.Concat(groups...), day)
+	measured := append(slices.Concat(groups...), desktopDay)
 	for _, r := range ratios {
-		for _, s := range []side{r.of, r.to} {
+		for _, s := range []series{r.numerator, r.denominator} {
 			if s.system != "" && !slices.Contains(measured, s.load) {
-				t.Errorf("%s: nothing measures %s of %s", r.what, s.load, s.system)
+				t.Errorf("%s: nothing measures %s of %s", r.title, s.load, s.system)
 			}
 		}
 	}
@@ -27,11 +27,11 @@ func TestRatioOfRounds(t *testing.T) {
 		all = append(all, result{licetName, round, load, sample{Done: rates[0], Elapsed: time.Second}},
 			result{etcdName, round, load, sample{Done: rates[1], Elapsed: time.Second}})
 	}
-	r := against(etcdName, "x", load, sample.rate, 3.5, 0)
+	r := compareWith(etcdName, "x", load, sample.rate, 3.5, 0)
 	if v, rounds := r.value(all); v != 3 || rounds != 3 {
 		t.Errorf("%v over %d rounds, want 3 over 3", v, rounds)
 	}
-	alone := ratio{what: "x", of: r.of, least: 1}
+	alone := ratio{title: "x", numerator: r.numerator, atLeast: 1}
 	if v, _ := alone.value(all); v != 200 {
 		t.Errorf("%v, want the median 200", v)
 	}
@@ -43,7 +43,7 @@ func TestVerdicts(t *testing.T) {
 		{licetName, 1, staleReads, sample{Done: 110, Elapsed: time.Second, Processor: time.Second}},
 		{earlierName, 1, staleReads, sample{Done: 100, Elapsed: time.Second, Processor: time.Second}},
 		{etcdName, 1, staleReads, sample{Done: 100, Elapsed: time.Second}},
-		{licetName, 1, keptLeases, sample{Done: 1, Heap: 81 << 10}},
+		{licetName, 1, heapLoad, sample{Done: 1, Heap: 81 << 10}},
 	}
 	all.printRatios(&text)
 	for line, want := range map[string]bool{"stale reads": true, "for a stale read": false, "for a lease": true} {
@@ -60,16 +60,16 @@ func TestVerdicts(t *testing.T) {
 
 func TestOnlyWhatIsComparedRunsUnasked(t *testing.T) {
 	all := slices.Concat(groups...)
-	if got := (settings{}).chosen(earlierName, all...); len(got) > 0 {
+	if got := (settings{}).selectLoads(earlierName, all...); len(got) > 0 {
 		t.Errorf("without an earlier release, it runs %v", got)
 	}
 	s := settings{programs: map[string]string{earlierName: "licet"}}
-	for system, want := range map[string][]loadName{
-		licetName:   {checkouts, staleReads, keptLeases, visits, bulkVisits},
-		earlierName: {staleReads, visits, bulkVisits},
+	for system, want := range map[string][]loadSpec{
+		licetName:   {checkouts, staleReads, heapLoad, roundTrips, bulkRoundTrips},
+		earlierName: {staleReads, roundTrips, bulkRoundTrips},
 		etcdName:    {checkouts, staleReads},
 	} {
-		if got := s.chosen(system, all...); !slices.Equal(got, want) {
+		if got := s.selectLoads(system, all...); !slices.Equal(got, want) {
 			t.Errorf("%s runs %v, want %v", system, got, want)
 		}
 	}

@@ -12,56 +12,56 @@ import (
 	"time"
 )
 
-// result is one sample and where it is from.
+// result is one sample, with the system, round and load that it measures.
 type result struct {
 	system string
 	round  int
-	load   loadName
+	load   loadSpec
 	sample sample
 }
 
 // results are all samples of a run.
 type results []result
 
-func (r *results) add(system string, round int, of loadName, s sample) {
-	*r = append(*r, result{system, round, of, s})
+func (r *results) add(system string, round int, spec loadSpec, s sample) {
+	*r = append(*r, result{system, round, spec, s})
 	fmt.Fprintf(os.Stderr, "round %d  %-8s %-48s %9.0f/s  p50 %8s  p99 %8s  p99.9 %8s\n",
-		round, system, of, s.rate(), short(s.P50), short(s.P99), short(s.P999))
+		round, system, spec, s.rate(), formatDuration(s.P50), formatDuration(s.P99), formatDuration(s.P999))
 }
 
-// keys are the systems and loads of which there are samples, in the order in which they were taken first.
+// keys returns each combination of system and load once, in the order of measurement.
 func (r results) keys() []result {
 	var keys []result
-	for _, each := range r {
-		if !slices.ContainsFunc(keys, func(k result) bool { return k.system == each.system && k.load == each.load }) {
-			keys = append(keys, result{system: each.system, load: each.load})
+	for _, entry := range r {
+		if !slices.ContainsFunc(keys, func(k result) bool { return k.system == entry.system && k.load == entry.load }) {
+			keys = append(keys, result{system: entry.system, load: entry.load})
 		}
 	}
 	return keys
 }
 
-// of are the samples of a system and a load, by round.
-func (r results) of(system string, load loadName) []sample {
+// samples returns the samples of a system under a load, one for each round.
+func (r results) samples(system string, load loadSpec) []sample {
 	var list []sample
-	for _, each := range r {
-		if each.system == system && each.load == load {
-			list = append(list, each.sample)
+	for _, entry := range r {
+		if entry.system == system && entry.load == load {
+			list = append(list, entry.sample)
 		}
 	}
 	return list
 }
 
-// median of what samples are measured by.
-func median(list []sample, by func(sample) float64) float64 {
+// median returns the median of a metric over the samples.
+func median(list []sample, metric func(sample) float64) float64 {
 	values := make([]float64, len(list))
 	for i, s := range list {
-		values[i] = by(s)
+		values[i] = metric(s)
 	}
-	return middle(values)
+	return lowerMedian(values)
 }
 
-// middle is the median; of an even number of values the lower one of the two in the middle, of none 0.
-func middle(values []float64) float64 {
+// lowerMedian returns the median, or the lower of the two middle values. It returns 0 for an empty list.
+func lowerMedian(values []float64) float64 {
 	if len(values) == 0 {
 		return 0
 	}
@@ -69,13 +69,13 @@ func middle(values []float64) float64 {
 	return values[(len(values)-1)/2]
 }
 
-func micros(of func(sample) time.Duration) func(sample) float64 {
-	return func(s sample) float64 { return float64(of(s).Nanoseconds()) / 1000 }
+func micros(metric func(sample) time.Duration) func(sample) float64 {
+	return func(s sample) float64 { return float64(metric(s).Nanoseconds()) / 1000 }
 }
 
-// perOperation is not finite for a sample without operations.
-func perOperation(of func(sample) float64) func(sample) float64 {
-	return func(s sample) float64 { return of(s) / float64(s.Done) }
+// perOperation divides a metric by the number of operations. The result is not finite if there were none.
+func perOperation(metric func(sample) float64) func(sample) float64 {
+	return func(s sample) float64 { return metric(s) / float64(s.Done) }
 }
 
 func bytesWritten(s sample) float64 { return float64(s.Written) }
@@ -86,24 +86,25 @@ func (r results) print(w io.Writer) {
 	fmt.Fprintln(t, "load\tsystem\tper second\tp50 ms\tp99 ms\tp99.9 ms\t"+
 		"nodes' CPU µs\tbytes written\tnodes' CPU ms a second\ta node's MiB\trounds\t")
 	for _, key := range r.keys() {
-		list := r.of(key.system, key.load)
+		list := r.samples(key.system, key.load)
 		ms := func(d func(sample) time.Duration) float64 { return median(list, micros(d)) / 1000 }
-		each := func(of func(sample) float64) string {
+		formatPerOp := func(metric func(sample) float64) string {
 			if list[0].Done == 0 {
 				return "-"
 			}
-			return fmt.Sprintf("%.0f", median(list, perOperation(of)))
+			return fmt.Sprintf("%.0f", median(list, perOperation(metric)))
 		}
-		fmt.Fprintf(t, "%s\t%s\t%.0f\t%.2f\t%.2f\t%.2f\t%s\t%s\t%.0f\t%.0f\t%d\t\n", key.load, key.system, median(list, sample.rate),
+		fmt.Fprintf(t, "%s\t%s\t%.0f\t%.2f\t%.2f\t%.2f\t%s\t%s\t%.0f\t%.0f\t%d\t\n",
+			key.load, key.system, median(list, sample.rate),
 			ms(p50), ms(p99), ms(func(s sample) time.Duration { return s.P999 }),
-			each(micros(processor)), each(bytesWritten), median(list, sample.processorMillis),
+			formatPerOp(micros(processor)), formatPerOp(bytesWritten), median(list, sample.processorMillis),
 			median(list, func(s sample) float64 { return float64(s.Resident >> 20) }), len(list))
 	}
 	_ = t.Flush()
 }
 
-// short writes a duration with three digits or so.
-func short(d time.Duration) string { return d.Round(10 * time.Microsecond).String() }
+// formatDuration writes a duration with three digits or so.
+func formatDuration(d time.Duration) string { return d.Round(10 * time.Microsecond).String() }
 
 // writeCSV writes one line a sample.
 func (r results) writeCSV(path string) (err error) {
@@ -117,14 +118,25 @@ func (r results) writeCSV(path string) (err error) {
 		"system", "round", "load", "place", "callers", "done", "seconds", "p50_us", "p99_us", "p999_us", "longest_us",
 		"nodes_cpu_us", "written_bytes", "resident_bytes", "heap_bytes",
 	}}
-	for _, each := range r {
-		s := each.sample
+	for _, entry := range r {
+		s := entry.sample
 		us := func(d time.Duration) string { return strconv.FormatInt(d.Microseconds(), 10) }
 		lines = append(lines, []string{
-			each.system, strconv.Itoa(each.round), string(each.load.what), string(each.load.at),
-			strconv.Itoa(each.load.callers), strconv.Itoa(s.Done), strconv.FormatFloat(s.Elapsed.Seconds(), 'f', 3, 64),
-			us(s.P50), us(s.P99), us(s.P999), us(s.Longest), us(s.Processor), strconv.FormatInt(s.Written, 10),
-			strconv.FormatInt(s.Resident, 10), strconv.FormatInt(s.Heap, 10),
+			entry.system,
+			strconv.Itoa(entry.round),
+			string(entry.load.kind),
+			string(entry.load.target),
+			strconv.Itoa(entry.load.callers),
+			strconv.Itoa(s.Done),
+			strconv.FormatFloat(s.Elapsed.Seconds(), 'f', 3, 64),
+			us(s.P50),
+			us(s.P99),
+			us(s.P999),
+			us(s.Longest),
+			us(s.Processor),
+			strconv.FormatInt(s.Written, 10),
+			strconv.FormatInt(s.Resident, 10),
+			strconv.FormatInt(s.Heap, 10),
 		})
 	}
 	return w.WriteAll(lines)

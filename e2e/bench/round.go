@@ -11,53 +11,53 @@ import (
 
 // The loads that ratios compare.
 var (
-	checkouts  = loadName{checkout, leader, 256}
-	staleReads = loadName{staleRead, follower, 64}
-	visits     = loadName{visit, leader, 256}
-	bulkVisits = loadName{bulkVisit, leader, 64}
-	keptLeases = loadName{kept, leader, 8}
-	morning    = loadName{what: arrival, at: everywhere}
-	day        = loadName{what: hold, at: everywhere}
+	checkouts      = loadSpec{checkout, leader, 256}
+	staleReads     = loadSpec{staleRead, follower, 64}
+	roundTrips     = loadSpec{roundTrip, leader, 256}
+	bulkRoundTrips = loadSpec{bulkRoundTrip, leader, 64}
+	heapLoad       = loadSpec{heapBulk, leader, 8}
+	desktopMorning = loadSpec{kind: arrival, target: everywhere}
+	desktopDay     = loadSpec{kind: hold, target: everywhere}
 )
 
-// groups are the loads apart from the desktops'. Each group gets new nodes, so that what is compared begins alike, and
-// is measured close in time.
-var groups = [][]loadName{
+// groups lists all loads except the desktops'. Each group runs on new nodes of each system in turn, so that compared
+// samples start from the same state and are close in time.
+var groups = [][]loadSpec{
 	{checkouts},
-	{staleReads, keptLeases},
-	{visits},
-	{bulkVisits},
+	{staleReads, heapLoad},
+	{roundTrips},
+	{bulkRoundTrips},
 	{
 		{checkout, leader, 1},
 		{read, leader, 64},
 		{read, follower, 64},
 		{staleRead, leader, 64},
 		{renewal, leader, 64},
-		{turn, leader, 200},
+		{queuedCheckout, leader, 200},
 		{checkout, leader, 64},
-		{proven, leader, 64},
+		{provenCheckout, leader, 64},
 		{checkout, follower, 256},
 		{bulk, leader, 64},
-		{renewals, leader, 64},
-		{listed, leader, 1},
+		{bulkRenewal, leader, 64},
+		{accountSync, leader, 1},
 	},
 }
 
-// round measures each load once.
-func (s settings) round(ctx context.Context, round int, into *results) error {
+// runRound measures each load once.
+func (s settings) runRound(ctx context.Context, round int, into *results) error {
 	for _, group := range groups {
 		for _, name := range systems {
-			loads := s.chosen(name, group...)
+			loads := s.selectLoads(name, group...)
 			if len(loads) == 0 {
 				continue
 			}
-			err := s.with(ctx, name, false, func(sys system) error {
-				for _, of := range loads {
-					got, err := measure(ctx, sys, of, s.asked(of))
+			err := s.withSystem(ctx, name, false, func(sys system) error {
+				for _, spec := range loads {
+					got, err := measure(ctx, sys, spec, s.loadFor(spec))
 					if err != nil {
-						return fmt.Errorf("%s: %w", of, err)
+						return fmt.Errorf("%s: %w", spec, err)
 					}
-					into.add(name, round, of, got)
+					into.add(name, round, spec, got)
 				}
 				return nil
 			})
@@ -69,8 +69,8 @@ func (s settings) round(ctx context.Context, round int, into *results) error {
 	return s.desktopsRound(ctx, round, into)
 }
 
-// with starts a system in a directory of its own, has something done, and stops it.
-func (s settings) with(ctx context.Context, name string, overTLS bool, do func(system) error) error {
+// withSystem starts a system in a directory of its own, calls do, and stops the system.
+func (s settings) withSystem(ctx context.Context, name string, overTLS bool, do func(system) error) error {
 	dir, err := os.MkdirTemp(s.dir, name)
 	if err != nil {
 		return err
@@ -86,128 +86,137 @@ func (s settings) with(ctx context.Context, name string, overTLS bool, do func(s
 		sys.stop()
 	}
 	if err != nil {
-		// What it left is for whoever looks for the reason.
+		// Keep the directory for debugging.
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	return os.RemoveAll(dir)
 }
 
-// chosen are those of some loads that a system is to run.
-func (s settings) chosen(system string, list ...loadName) []loadName {
-	if s.only != nil && !s.only.MatchString(system) || system == earlierName && s.programs[earlierName] == "" {
+// selectLoads returns the loads from list that the flags select for a system.
+func (s settings) selectLoads(system string, list ...loadSpec) []loadSpec {
+	if s.systemFilter != nil && !s.systemFilter.MatchString(system) ||
+		system == earlierName && s.programs[earlierName] == "" {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(list), func(of loadName) bool {
-		if s.load == nil {
-			return !compared(system, of)
+	return slices.DeleteFunc(slices.Clone(list), func(spec loadSpec) bool {
+		if s.loadFilter == nil {
+			return !isCompared(system, spec)
 		}
-		return !s.load.MatchString(of.String()) || system == etcdName && !slices.Contains(etcdKinds, of.what)
+		return !s.loadFilter.MatchString(spec.String()) || system == etcdName && !slices.Contains(etcdKinds, spec.kind)
 	})
 }
 
-// asked is what a name means in this run.
-func (s settings) asked(of loadName) load {
-	switch of {
+// loadFor returns the load generator for a spec.
+func (s settings) loadFor(spec loadSpec) load {
+	switch spec {
 	case checkouts:
-		// That is longer than any release puts off its history.
-		return load{Callers: of.callers, For: 4 * s.each}
-	case keptLeases:
-		return load{Callers: of.callers, For: time.Hour, Most: s.leases / bulkItems}
+		// This is longer than any release defers writing its history.
+		return load{Callers: spec.callers, Duration: 4 * s.duration}
+	case heapLoad:
+		return load{Callers: spec.callers, Duration: time.Hour, MaxOperations: s.leases / bulkItems}
 	}
-	return load{Callers: of.callers, For: s.each}
+	return load{Callers: spec.callers, Duration: s.duration}
 }
 
-// measure takes one sample, and checks that what was acknowledged is there.
-func measure(ctx context.Context, sys system, of loadName, l load) (sample, error) {
-	do, err := sys.operation(of)
+// measure takes one sample, and checks that all acknowledged operations were stored.
+func measure(ctx context.Context, sys system, spec loadSpec, l load) (sample, error) {
+	do, err := sys.operation(spec)
 	if err != nil {
 		return sample{}, err
 	}
-	if leavesNothing(of) {
+	if isSteady(spec) {
 		if do, err = warmUp(ctx, sys, l, do); err != nil {
 			return sample{}, err
 		}
 	}
-	take := func() (sample, error) {
-		got, err := metered(sys, func() (sample, error) { return l.run(ctx, do) })
-		if err != nil || of.what == read || of.what == staleRead {
+	takeSample := func() (sample, error) {
+		got, err := withUsage(sys, func() (sample, error) { return l.run(ctx, do) })
+		if err != nil || spec.kind == read || spec.kind == staleRead {
 			return got, err
 		}
-		owed, err := settle(ctx, sys, min(l.For, resumeTime))
-		return got.paying(owed, runtime.NumCPU()), err
+		deferred, err := awaitIdle(ctx, sys, min(l.Duration, resumeTime))
+		return got.withDeferredWork(deferred, runtime.NumCPU()), err
 	}
 	var got sample
-	if of == keptLeases {
-		got, err = sys.(*licet).weighed(ctx, take)
+	if spec == heapLoad {
+		got, err = sys.(*licet).withHeapGrowth(ctx, takeSample)
 	} else {
-		got, err = take()
+		got, err = takeSample()
 	}
 	if err != nil {
 		return sample{}, err
 	}
-	return got, account(ctx, sys, of, got.Done)
+	return got, verifyCount(ctx, sys, spec, got.Done)
 }
 
-// leavesNothing says whether a load leaves as many seats out as it found. The others never get steady.
-func leavesNothing(of loadName) bool {
-	return slices.Contains([]kind{read, staleRead, renewal, renewals, turn, visit, bulkVisit}, of.what)
+// isSteady reports whether a load leaves the number of leases unchanged. Only such loads can be warmed up.
+func isSteady(spec loadSpec) bool {
+	return slices.Contains(
+		[]kind{read, staleRead, renewal, bulkRenewal, queuedCheckout, roundTrip, bulkRoundTrip},
+		spec.kind,
+	)
 }
 
-// warmUp runs a load in short stretches until the nodes' memory has stopped growing, but for four times its length at
-// most. Fresh memory is a tenth of the first seconds' cost, and a node pays for it once. The operation that warmUp
-// returns goes on with the next numbers.
+// warmUp repeats a load in short runs until the nodes' memory has stopped growing, for at most four times its duration.
+// Growing the heap is a tenth of the cost of the first seconds, and happens only once. The returned operation continues
+// with unused operation numbers.
 func warmUp(ctx context.Context, sys system, l load, do operation) (operation, error) {
-	const stretches, steady = 16, 1.02
-	from := 0
+	const maxRuns = 16
+	const maxGrowth = 1.02
+	offset := 0
 	resident := int64(0)
-	pause := min(l.For, resumeTime)
-	next := func(ctx context.Context, caller, n int) error { return do(ctx, caller, from+n) }
-	l.For /= 4
-	for stretch := range stretches {
-		got, err := metered(sys, func() (sample, error) { return l.run(ctx, next) })
+	pause := min(l.Duration, resumeTime)
+	next := func(ctx context.Context, caller, n int) error { return do(ctx, caller, offset+n) }
+	l.Duration /= 4
+	for run := range maxRuns {
+		got, err := withUsage(sys, func() (sample, error) { return l.run(ctx, next) })
 		if err != nil {
 			return nil, err
 		}
 		// Each caller may have drawn a number that it didn't use.
-		from += got.Done + l.Callers
-		if float64(got.Resident) < steady*float64(resident) {
+		offset += got.Done + l.Callers
+		if float64(got.Resident) < maxGrowth*float64(resident) {
 			break
 		}
 		resident = got.Resident
-		if stretch == stretches-1 {
+		if run == maxRuns-1 {
 			fmt.Fprintf(os.Stderr,
 				"bench: the nodes' memory still grows after %s of warming up; the next figure pays for that.\n",
-				stretches*l.For)
+				maxRuns*l.Duration)
 		}
 	}
-	_, err := settle(ctx, sys, pause)
+	_, err := awaitIdle(ctx, sys, pause)
 	return next, err
 }
 
-// resumeTime is how long after a rush a node may begin the work that it has put off.
+// resumeTime is how long after a burst of requests a node may begin its deferred work.
 const resumeTime = 2500 * time.Millisecond
 
-// settle waits for a time and then until the nodes are calm. It returns what they used while they were not.
-func settle(ctx context.Context, sys system, atLeast time.Duration) (owed sample, _ error) {
-	const step, calm, longest = 250 * time.Millisecond, 200, time.Minute // calm is in ms of processor time a second
-	for waited := step; waited < longest; waited += step {
-		s, err := watch(ctx, sys, step)
+// awaitIdle waits for a minimum time, and then until the nodes are idle. It returns their usage while they were busy.
+func awaitIdle(ctx context.Context, sys system, atLeast time.Duration) (deferred sample, _ error) {
+	const (
+		step      = 250 * time.Millisecond
+		idleLimit = 200 // milliseconds of processor time per second
+		timeout   = time.Minute
+	)
+	for waited := step; waited < timeout; waited += step {
+		s, err := measureIdle(ctx, sys, step)
 		switch {
 		case err != nil:
-			return owed, err
-		case s.processorMillis() >= calm:
-			owed.Processor += s.Processor
-			owed.Written += s.Written
+			return deferred, err
+		case s.processorMillis() >= idleLimit:
+			deferred.Processor += s.Processor
+			deferred.Written += s.Written
 		case waited >= atLeast:
-			return owed, nil
+			return deferred, nil
 		}
 	}
-	return owed, fmt.Errorf("the nodes are still busy %s after the load", longest)
+	return deferred, fmt.Errorf("the nodes are still busy %s after the load", timeout)
 }
 
-// watch measures a system for a time without asking it anything.
-func watch(ctx context.Context, sys system, length time.Duration) (sample, error) {
-	return metered(sys, func() (sample, error) {
+// measureIdle measures a system for a time without asking it anything.
+func measureIdle(ctx context.Context, sys system, length time.Duration) (sample, error) {
+	return withUsage(sys, func() (sample, error) {
 		begun := time.Now()
 		select {
 		case <-time.After(length):
@@ -217,13 +226,13 @@ func watch(ctx context.Context, sys system, length time.Duration) (sample, error
 	})
 }
 
-// metered adds to a sample what the nodes used while it was taken.
-func metered(sys system, take func() (sample, error)) (sample, error) {
+// withUsage takes a sample, and adds the nodes' processor time, disk writes and memory.
+func withUsage(sys system, takeSample func() (sample, error)) (sample, error) {
 	before, err := usageOf(sys.pids())
 	if err != nil {
 		return sample{}, err
 	}
-	got, err := take()
+	got, err := takeSample()
 	if err != nil {
 		return sample{}, err
 	}
@@ -234,21 +243,21 @@ func metered(sys system, take func() (sample, error)) (sample, error) {
 	return got, err
 }
 
-// account compares the acknowledged operations with the stored ones. A rate means nothing if an operation was lost
+// verifyCount compares the acknowledged operations with the stored ones. A rate means nothing if an operation was lost
 // or applied twice.
-func account(ctx context.Context, sys system, of loadName, done int) error {
+func verifyCount(ctx context.Context, sys system, spec loadSpec, done int) error {
 	want := done
-	switch of.what {
-	case bulk, kept:
+	switch spec.kind {
+	case bulk, heapBulk:
 		want *= bulkItems
-	case turn, visit, bulkVisit:
+	case queuedCheckout, roundTrip, bulkRoundTrip:
 		want = 0
-	case read, staleRead, renewal, renewals:
+	case read, staleRead, renewal, bulkRenewal:
 		return nil
-	case listed:
+	case accountSync:
 		want = syncAccounts + (done-1)*syncChanges
 	}
-	got, err := sys.count(ctx, of)
+	got, err := sys.count(ctx, spec)
 	if err == nil && got != want {
 		err = fmt.Errorf("%d were acknowledged, %d are there", want, got)
 	}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-// Names of systems in what is printed.
+// The names of the systems in the output.
 const (
 	licetName = "licet"
 	etcdName  = "etcd"
@@ -20,51 +20,51 @@ var systems = []string{licetName, earlierName, etcdName}
 // nodes is how many nodes every system has.
 const nodes = 3
 
-// system is three nodes that are measured.
+// system is a three-node cluster under measurement: licet or etcd.
 type system interface {
-	// operation is what the system does for a load, or errNotComparable.
-	operation(of loadName) (operation, error)
-	// desktops prepares for so many, whose leases last for the given seconds.
+	// operation returns the system's operation for a load, or errNotComparable.
+	operation(spec loadSpec) (operation, error)
+	// desktops prepares count desktops, whose leases last for ttl seconds.
 	desktops(ctx context.Context, count int, ttl uint32) (desktops, error)
-	// count is how many of the load's operations had an effect that is there.
-	count(ctx context.Context, of loadName) (int, error)
+	// count returns how many objects the load has left in the system.
+	count(ctx context.Context, spec loadSpec) (int, error)
 	// pids are the processes whose processor time and writes count.
 	pids() []int
 	stop()
 }
 
-// errNotComparable says that a system has nothing like a load.
+// errNotComparable means that a system has no equivalent of a load.
 var errNotComparable = errors.New("this system does nothing like it")
 
-// kind is what operations do.
+// kind is the type of a load's operations.
 type kind string
 
 const (
-	// arrival starts a desktop, which connects and takes a seat; of etcd: a lease.
+	// arrival starts a desktop, which connects and checks out a seat. In etcd, it gets a lease.
 	arrival kind = "morning of desktops"
-	// hold has desktops keep their seats through the Go client; of etcd: keep leases alive through its client.
+	// hold has desktops renew their leases through the system's Go client.
 	hold kind = "day of desktops"
-	// checkout takes a seat; of a store of keys and values: puts a key that must not be there.
+	// checkout checks out a seat. In etcd, it creates a key.
 	checkout kind = "checkout"
-	// proven takes a seat whose answer leads back to the vendor (rule C6).
-	proven kind = "checkout with its proof"
+	// provenCheckout also asks for the proof that the seat comes from the vendor (rule C6).
+	provenCheckout kind = "checkout with its proof"
 	// bulk takes bulkItems seats with one request.
 	bulk kind = "bulk of 100 checkouts"
-	// kept is the same, until a number of leases are out whose memory is weighed.
-	kept kind = "bulk of 100 leases to weigh"
-	// visit takes a seat and returns it, bulkVisit bulkItems seats with two requests.
-	visit     kind = "checkout and return"
-	bulkVisit kind = "bulk of 100 checkouts and returns"
-	// renewal renews a lease of the caller's, renewals bulkItems of them with one request.
-	renewal  kind = "renewal"
-	renewals kind = "bulk of 100 renewals"
-	// turn waits in a queue for one of queueSeats seats, takes it and returns it.
-	turn kind = "turn in a queue for 10 seats"
-	// read is a linearizable read, staleRead one of what the node has.
+	// heapBulk is like bulk, but creates a fixed number of leases and measures their memory.
+	heapBulk kind = "bulk of 100 leases to weigh"
+	// roundTrip checks a seat out and in. bulkRoundTrip does so for bulkItems seats with two requests.
+	roundTrip     kind = "checkout and return"
+	bulkRoundTrip kind = "bulk of 100 checkouts and returns"
+	// renewal renews one lease. bulkRenewal renews bulkItems leases with one request.
+	renewal     kind = "renewal"
+	bulkRenewal kind = "bulk of 100 renewals"
+	// queuedCheckout waits in a queue for one of queueSeats seats, takes it and returns it.
+	queuedCheckout kind = "turn in a queue for 10 seats"
+	// read is a linearizable read. staleRead reads the node's local state.
 	read      kind = "linearizable read"
 	staleRead kind = "stale read"
-	// listed brings an instance to a directory's list of syncAccounts accounts.
-	listed kind = "sync of 50,000 accounts"
+	// accountSync synchronises an instance with a list of syncAccounts accounts.
+	accountSync kind = "sync of 50,000 accounts"
 )
 
 const (
@@ -73,28 +73,28 @@ const (
 	syncAccounts = 50_000
 )
 
-// place is which node is asked.
-type place string
+// target is the node that receives a load's requests.
+type target string
 
 const (
-	leader   place = "leader"
-	follower place = "follower"
-	// everywhere is all nodes alike.
-	everywhere place = "all nodes"
+	leader   target = "leader"
+	follower target = "follower"
+	// everywhere spreads the requests over all nodes.
+	everywhere target = "all nodes"
 )
 
-// loadName names a load of one run.
-type loadName struct {
-	what    kind
-	at      place
+// loadSpec identifies a load by its operation, its target and its concurrency.
+type loadSpec struct {
+	kind    kind
+	target  target
 	callers int
 }
 
-func (n loadName) String() string {
-	if n.at == everywhere {
-		return string(n.what)
+func (n loadSpec) String() string {
+	if n.target == everywhere {
+		return string(n.kind)
 	}
-	return fmt.Sprintf("%s/%s/%d", n.what, n.at, n.callers)
+	return fmt.Sprintf("%s/%s/%d", n.kind, n.target, n.callers)
 }
 
 func pidsOf(processes []*process) []int {

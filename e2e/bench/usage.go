@@ -10,11 +10,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// usage is what processes have used since they started.
+// usage is the processor time, disk writes and memory of processes since their start. It is read from Linux.
 type usage struct {
 	processor time.Duration
 	written   int64
-	// resident is the most memory that one of them has had.
+	// resident is the peak memory of the largest process.
 	resident int64
 }
 
