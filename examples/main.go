@@ -27,8 +27,8 @@ func main() {
 	flag.Parse()
 	err := run(context.Background())
 	fmt.Fprintln(os.Stderr, err)
-	if refusal, ok := errors.AsType[*client.Error](err); ok {
-		fmt.Fprintln(os.Stderr, refusal.Advice())
+	if clientErr, ok := errors.AsType[*client.Error](err); ok {
+		fmt.Fprintln(os.Stderr, clientErr.Advice())
 	}
 	os.Exit(1) //nolint:forbidigo // this is main
 }

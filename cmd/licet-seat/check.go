@@ -22,6 +22,7 @@ import (
 // nodeTimeout is how long each node has to answer.
 const nodeTimeout = 4 * time.Second
 
+// checkCommand returns `licet-seat check`, which helps a user to find out why they can't reach the license server.
 func checkCommand() *cli.Command {
 	return command.Verb{
 		Name: "check", Usage: "check the connection to the license server, and report any problems", Run: runCheck,
@@ -81,7 +82,7 @@ func runCheck(s *command.Session) error {
 		}
 		e, ok := errors.AsType[*client.Error](decisive.err)
 		if ok && e.Code != apiv1.CodeUnauthorized && !slices.Contains(advice, e.Advice()) {
-			// The rest may be for the cluster's operator.
+			// The other advice may be meant for the cluster's operator, so the user's comes first.
 			advice = append([]string{e.Advice()}, advice...)
 		}
 		p.Table([]string{"CHECK", "RESULT", "DETAIL"}, rows)
@@ -104,7 +105,7 @@ func checkCluster(ctx context.Context, c *client.Client) (results []checkResult,
 		return results, results[0]
 	}
 	decisive = checkToken(ctx, c)
-	// The response to that request may have named other members.
+	// The response to the token check may have named further nodes.
 	nodes := c.Nodes()
 	results = slices.DeleteFunc(results, func(f checkResult) bool { return !slices.Contains(nodes, f.Check) })
 	newNodes := slices.DeleteFunc(nodes, func(endpoint string) bool { return slices.Contains(knownNodes, endpoint) })

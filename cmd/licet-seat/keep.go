@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/internal/desktop/keeper"
 )
 
+// keepCommand returns `licet-seat keep`, which client libraries start as a child process (see package keeper).
 func keepCommand() *cli.Command {
 	return command.Verb{
 		Name: "keep", Usage: "hold a seat for the application that starts this program", Args: []string{"PROTOCOL"},

@@ -19,9 +19,13 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// minSecretLength is the length of the shortest secret for --listen.
-const minSecretLength = 16
+const (
+	// minSecretLength is the length of the shortest secret for --listen.
+	minSecretLength    = 16
+	maxSecretFileBytes = 1 << 10
+)
 
+// serveCommand returns `licet-seat serve`, which runs the HTTP service of package sidecar.
 func serveCommand() *cli.Command {
 	return command.Verb{
 		Name: "serve", Usage: "check the named users of a web application, as a local HTTP service", Run: runServe,
@@ -104,6 +108,7 @@ func openService(s *command.Session) (*sidecar.Service, error) {
 	return service, err
 }
 
+// listen opens the Unix socket or the loopback port that the flags name. Only a port has a secret.
 func listen(s *command.Session) (_ net.Listener, secret string, _ error) {
 	switch {
 	case s.IsSet("listen") != s.IsSet("secret-file"):
@@ -131,7 +136,7 @@ func listenOnLoopback(s *command.Session) (_ net.Listener, secret string, _ erro
 	if err != nil || !address.Addr().IsLoopback() {
 		return nil, "", s.Usagef("--listen: %q is not a loopback address such as 127.0.0.1:7010", s.String("listen"))
 	}
-	saved, err := s.ReadFile("--secret-file", s.String("secret-file"), 1<<10)
+	saved, err := s.ReadFile("--secret-file", s.String("secret-file"), maxSecretFileBytes)
 	if err != nil {
 		return nil, "", err
 	}

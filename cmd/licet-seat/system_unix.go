@@ -17,17 +17,17 @@ import (
 
 // listenOnSocket creates a socket that only this user can open, and the members of a group if one is named.
 func listenOnSocket(ctx context.Context, path, group string) (net.Listener, error) {
-	if most := len(syscall.RawSockaddrUnix{}.Path) - 1; len(path) > most || path[0] == '@' {
+	if maxLength := len(syscall.RawSockaddrUnix{}.Path) - 1; len(path) > maxLength || path[0] == '@' {
 		// With @, Linux would make an abstract socket, which has no permissions.
-		return nil, fmt.Errorf("its path must have at most %d bytes, and not begin with @", most)
+		return nil, fmt.Errorf("its path must have at most %d bytes, and not begin with @", maxLength)
 	}
 	if err := removeStaleSocket(ctx, path); err != nil {
 		return nil, err
 	}
 	// Changing the mode afterwards would leave a moment in which anybody can connect.
-	before := syscall.Umask(0o177)
+	oldMask := syscall.Umask(0o177)
 	listener, err := new(net.ListenConfig).Listen(ctx, "unix", path)
-	syscall.Umask(before)
+	syscall.Umask(oldMask)
 	if err != nil || group == "" {
 		return listener, err
 	}
@@ -68,8 +68,8 @@ func shareWith(group, path string) error {
 	return os.Chmod(path, 0o660) //nolint:gosec // G302: the group must be able to connect.
 }
 
-// detach leaves the application's process group and terminal. What stops or kills the whole group
-// then spares this process, which must give the seat back.
+// detach leaves the application's process group and terminal. A signal to the whole group then doesn't reach this
+// process, which must still check the seat in.
 func detach() {
 	_, _ = syscall.Setsid() // it fails if the process has a group of its own already
 	signal.Ignore(syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGPIPE, syscall.SIGTSTP)

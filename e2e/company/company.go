@@ -11,7 +11,7 @@
 //   - A farm asks for 20 seats an hour for each 1,000 people, 1 to 16 at once, and queues.
 //   - One pool in five is full on most afternoons. One product is short at one site and idle at the
 //     others, one is short everywhere, and one is hardly used.
-//   - Half of the refused people try again each minute. One script tries every second.
+//   - Half of the denied people try again each minute. One script tries every second.
 //   - Use grows by a fifth in a year. August and the last week of December are quiet.
 //   - A directory is synchronised each night. One person in a hundred comes or leaves each month.
 package company
@@ -32,16 +32,16 @@ var (
 	Large = Size{People: 5000, Vendors: 12, Products: 60, Pools: 220}
 )
 
-// LoggedPolls is the time between two observations of a server with a log. The log makes up for it, and a year takes
-// less time to play.
+// LoggedPolls is the interval between observations of a server that has a debug log. The log fills the gaps, and a long
+// interval makes the simulation faster.
 const LoggedPolls = time.Hour
 
-// Options say which history is played.
+// Options describe the history to simulate.
 type Options struct {
 	// Without people, the company has only the FlexNet server.
 	Size
-	// Customers, if set, plays a vendor who hosts so many in place of a company. Of Size, only People counts then:
-	// each customer has so many.
+	// Customers, if set, simulates a vendor who hosts this many customers, instead of a company. Each customer has
+	// Size.People users, and the other sizes are ignored.
 	Customers   int
 	From, Until time.Time
 	// Heartbeats is how long before Until programs begin to renew their seats and keep their
@@ -50,7 +50,7 @@ type Options struct {
 	// Busy makes Until the afternoon of a working day, with full pools and a queue. Without
 	// heartbeats, the seats that are then in use stay for a week.
 	Busy bool
-	// Watched is how long before Until licet begins to watch a FlexNet server, or 0 if there is none. With Direct,
+	// Watched is how long before Until licet begins to monitor a FlexNet server, or 0 if there is none. With Direct,
 	// that server's jobs don't ask licet first.
 	Watched time.Duration
 	Direct  bool
@@ -59,7 +59,7 @@ type Options struct {
 	Log string
 	// Growth is by how much people's use grows in a year. It is a fifth unless it is set.
 	Growth float64
-	// Seed chooses the people and what they want. Sizes replaces those of some pools, and changes nobody's wishes.
+	// Seed determines the people and their demand. Sizes overrides the sizes of pools without changing the demand.
 	Seed  uint64
 	Sizes map[string]uint64
 	// Record keeps the seats and denials in the History.
@@ -68,7 +68,8 @@ type Options struct {
 	Vendor ed25519.PrivateKey
 }
 
-// History is what happened, as the company's programs saw it. It owes nothing to the audit trail.
+// History records the events as the company's programs saw them. It is independent of the audit trail, so tests can
+// check reports against it.
 type History struct {
 	Pools []*Pool
 	// Seats and Denials are empty without Options.Record. Both are in order of time.
@@ -97,7 +98,7 @@ type Seat struct {
 	From, Until time.Time
 }
 
-// Denial is a request that was refused or queued.
+// Denial is a request that was denied or queued.
 type Denial struct {
 	Request
 	At     time.Time

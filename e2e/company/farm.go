@@ -15,68 +15,75 @@ const (
 	keepAliveInterval = seats.DefaultTicketTTL * time.Second / 3
 	// claimDelay is how long a job takes to claim an offer.
 	claimDelay = time.Second
+	// seatsPerHour is the farm's demand for each 1,000 people.
+	seatsPerHour = 20
 )
 
-// job is a program of the farm. Its ticket is 0 unless it waits.
+// job is a batch job on the company's compute farm. Jobs queue for their seats; ticket is 0 unless the job waits.
 type job struct {
 	program
 	ticket uint64
 }
 
 // runFarm submits a job to a pool, and plans the next one.
-func (c *company) runFarm(p *Pool) {
-	c.submitJob(p, uint64(1+c.random.IntN(maxJobSeats)))
-	jobsAnHour := 20 * float64(c.People) / 1000 / float64(len(c.farmPools)) / ((1 + maxJobSeats) / 2.0)
-	c.scheduleAfter(time.Duration(c.random.ExpFloat64()/jobsAnHour*float64(time.Hour)), func() { c.runFarm(p) })
+func (c *company) runFarm(pool *Pool) {
+	c.submitJob(pool, uint64(1+c.random.IntN(maxJobSeats)))
+	const meanJobSeats = (1 + maxJobSeats) / 2.0
+	jobsPerHour := seatsPerHour * float64(c.People) / 1000 / float64(len(c.farmPools)) / meanJobSeats
+	delay := time.Duration(c.random.ExpFloat64() / jobsPerHour * float64(time.Hour))
+	c.scheduleAfter(delay, func() { c.runFarm(pool) })
 }
 
-func (c *company) submitJob(p *Pool, seats uint64) {
-	x := &job{program: program{
-		Request: Request{Pool: p, User: "farm", Group: "simulation", CostCentre: "cc-farm", Count: seats},
+func (c *company) submitJob(pool *Pool, seats uint64) {
+	j := &job{program: program{
+		Request: Request{Pool: pool, User: "farm", Group: "simulation", CostCentre: "cc-farm", Count: seats},
 		machine: fmt.Sprint("node-", c.random.IntN(100)), duration: c.randomBetween(20*time.Minute, 3*time.Hour),
 	}}
-	ask := c.newCheckout(&x.program)
-	ask.Queue = true
-	x.firstRequest = c.now
-	c.updateStats(&x.program, func(s *Service) { s.Jobs++ })
-	o := c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}}))
-	if o.GetLease() != nil {
-		p.used += seats
-		c.runJob(x, o, c.recordSeat(x.Request))
+	checkout := c.newCheckout(&j.program)
+	checkout.Queue = true
+	j.firstRequest = c.now
+	c.updateStats(&j.program, func(s *Service) { s.Jobs++ })
+	outcome := c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}}))
+	if outcome.GetLease() != nil {
+		pool.used += seats
+		c.runJob(j, outcome, c.recordSeat(j.Request))
 		return
 	}
-	c.recordDenial(x.Request, true)
-	x.ticket, p.queue = o.GetTicket().GetTicket().GetId(), append(p.queue, x)
+	c.recordDenial(j.Request, true)
+	j.ticket = outcome.GetTicket().GetTicket().GetId()
+	pool.queue = append(pool.queue, j)
 	if c.sendsHeartbeats() {
-		c.keepTicketAlive(x)
+		c.keepTicketAlive(j)
 	}
 }
 
-func (c *company) keepTicketAlive(x *job) {
+func (c *company) keepTicketAlive(j *job) {
 	c.scheduleAfter(keepAliveInterval, func() {
-		if x.ticket != 0 {
-			c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: x.ticket, Holder: x.holder}}}))
-			c.keepTicketAlive(x)
+		if j.ticket != 0 {
+			keep := &fsmpb.KeepTicket{Ticket: j.ticket, Holder: j.holder}
+			c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: keep}}))
+			c.keepTicketAlive(j)
 		}
 	})
 }
 
-// runJob runs a job, and then has those that fit claim their offers. It works the offers out itself
-// (rule Q2), so the play fails if the state machine decides otherwise.
-func (c *company) runJob(x *job, grant *fsmpb.Outcome, seat *Seat) {
-	p := x.Pool
-	c.holdLease(&x.program, grant.GetLease(), seat, func() {
-		p.used -= x.Count
-		for len(p.queue) > 0 && p.used+p.queue[0].Count <= p.Size {
-			next := p.queue[0]
+// runJob runs a job. When the job ends, the waiting jobs that now fit claim their offers. runJob predicts the offers
+// itself (rule Q2), so the simulation fails if the state machine decides otherwise.
+func (c *company) runJob(j *job, grant *fsmpb.Outcome, seat *Seat) {
+	pool := j.Pool
+	c.holdLease(&j.program, grant.GetLease(), seat, func() {
+		pool.used -= j.Count
+		for len(pool.queue) > 0 && pool.used+pool.queue[0].Count <= pool.Size {
+			next := pool.queue[0]
 			claim := &fsmpb.ClaimOffer{Ticket: next.ticket, Holder: next.holder}
 			offered := c.recordSeat(next.Request)
-			p.queue = p.queue[1:]
-			p.used += next.Count
+			pool.queue = pool.queue[1:]
+			pool.used += next.Count
 			next.ticket = 0
 			c.updateStats(&next.program, func(s *Service) { s.JobWait += c.now.Sub(next.firstRequest) })
 			c.scheduleAfter(claimDelay, func() {
-				c.runJob(next, c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}})), offered)
+				claimed := c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}}))
+				c.runJob(next, claimed, offered)
 			})
 		}
 	})

@@ -22,9 +22,8 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// Fill gives a newly founded cluster the history of a company. dirs are the data directories of all
-// its nodes, which must be stopped. Each gets the files that it would have written in that time.
-// After an error, the directories are of no use.
+// Fill gives a new cluster the history of a company. dirs are the data directories of all its nodes, which must be
+// stopped. Each gets the files that it would have written in that time. After an error, the directories are unusable.
 func Fill(o Options, dirs ...string) (*History, error) {
 	var nodes []*node
 	for _, dir := range dirs {
@@ -60,7 +59,7 @@ func Fill(o Options, dirs ...string) (*History, error) {
 	return history, err
 }
 
-// node does a stopped node's work on its files.
+// node writes the audit trail, the statistics and the snapshot of one stopped node.
 type node struct {
 	dir        string
 	inspection *cluster.Inspection
@@ -108,7 +107,8 @@ func (n *node) signCheckpoint(row, index uint64, chain, kept audit.Hash) (string
 	return c.Sign(n.key)
 }
 
-// writeHistory replaces the audit trail by the rows of the views, and the state by the last view.
+// writeHistory replaces the audit trail with the entries of the views that it receives, and the state with the last
+// view.
 func (n *node) writeHistory() (err error) {
 	if err := os.RemoveAll(n.packer.Dir); err != nil {
 		return err
@@ -153,7 +153,7 @@ func (n *node) writeDayRecords() error {
 	})
 }
 
-// maintainFiles does once a day what a running node does all the time.
+// maintainFiles saves the seats in use, packs old audit files and updates the statistics, as a running node would.
 func (n *node) maintainFiles() error {
 	yield := func() error { return nil }
 	last, _, _ := n.view.Chain()
@@ -169,7 +169,10 @@ func (n *node) writeSnapshot() error {
 	}
 	var members raft.Configuration
 	for _, m := range n.inspection.Members {
-		members.Servers = append(members.Servers, raft.Server{ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.Address)})
+		members.Servers = append(
+			members.Servers,
+			raft.Server{ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.Address)},
+		)
 	}
 	_, addresses := raft.NewInmemTransport("")
 	sink, err := store.Create(raft.SnapshotVersionMax, n.view.Index(), n.view.Term(), members, 1, addresses)

@@ -15,31 +15,33 @@ import (
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
-// Server is the name under which licet watches the FlexNet server.
+// Server is the name under which licet monitors the FlexNet server.
 const Server = "cae"
 
-// Feature is what happened to a feature of the FlexNet server, as that server saw it.
+// Feature is the history of one feature of the FlexNet server, as that server saw it.
 type Feature struct {
 	Name             string
 	Issued, Reserved uint64
 	Seats            []*Seat
-	// Jobs counts those that asked the server. It refused RefusedJobs of them, and RefusedPeople requests of people.
+	// Jobs counts the jobs that asked the server. RefusedJobs lists the denied jobs, and RefusedPeople counts the
+	// denied requests of people.
 	Jobs, RefusedPeople int
 	RefusedJobs         []Denial
 	// Denials has all of its denials, and Peak the most seats that were in use.
 	Denials []Denial
 	Peak    uint64
 
-	used  uint64
+	used uint64
+	// lines has lmstat's line for each current checkout.
 	lines []string
 }
 
-// flexNet is a license server that knows nothing of licet. People go to it directly, and so may jobs.
+// flexNet simulates a FlexNet license server that licet monitors. People use it directly, and so may jobs.
 type flexNet struct {
 	*company
-	// demand is apart from the company's dice, so that the same people and jobs come with licet in front and without.
+	// demand is a separate generator, so that the demand is the same whether or not jobs queue in licet first.
 	demand *rand.Rand
-	// waiting has what each job with a ticket does with its offer.
+	// waiting maps each ticket to the function that claims its offer.
 	waiting map[uint64]func()
 	log     flexLog
 }
@@ -67,15 +69,19 @@ func (c *company) startFlexNet() {
 }
 
 func (s *flexNet) repeatRandomly(mean time.Duration, do func()) {
-	s.scheduleAfter(time.Duration(s.demand.ExpFloat64()*float64(mean)), func() { do(); s.repeatRandomly(mean, do) })
+	delay := time.Duration(s.demand.ExpFloat64() * float64(mean))
+	s.scheduleAfter(delay, func() {
+		do()
+		s.repeatRandomly(mean, do)
+	})
 }
 
 func (s *flexNet) randomDuration(limit time.Duration) time.Duration {
 	return time.Duration(s.demand.Int64N(int64(limit)))
 }
 
-// grant gives seats for a time if they are free, and calls then after their return.
-func (s *flexNet) grant(f *Feature, user, machine string, count uint64, lasts time.Duration, onReturn func()) bool {
+// grant checks seats out for a duration, and reports whether they were free. It calls onReturn after the check-in.
+func (s *flexNet) grant(f *Feature, user, machine string, count uint64, duration time.Duration, onReturn func()) bool {
 	if f.used+f.Reserved+count > f.Issued {
 		f.Denials = append(f.Denials, Denial{Request: Request{User: user, Count: count}, At: s.now})
 		s.logf(`DENIED: %q %s@%s  (Licensed number of users already reached. (-4,342))`, f.Name, user, machine)
@@ -89,49 +95,59 @@ func (s *flexNet) grant(f *Feature, user, machine string, count uint64, lasts ti
 	f.lines = append(f.lines, line)
 	f.used += count
 	f.Peak = max(f.Peak, f.used)
-	s.scheduleAfter(lasts, func() {
+	s.scheduleAfter(duration, func() {
 		s.logf(`IN: %q %s@%s  (%d licenses)`, f.Name, user, machine, count)
 		seat.Until = s.now
-		f.used = f.used - count
-		f.lines = slices.DeleteFunc(f.lines, func(x string) bool { return x == line })
+		f.used -= count
+		f.lines = slices.DeleteFunc(f.lines, func(other string) bool { return other == line })
 		onReturn()
 	})
 	return true
 }
 
-// startProgram has somebody start a program, if it is a time for work.
+// startProgram has an engineer start a program, during working hours only.
 func (s *flexNet) startProgram(f *Feature) {
-	who := s.demand.IntN(40)
-	lasts := s.randomDuration(3 * time.Hour)
-	works := s.now.Weekday()%time.Saturday != 0 && s.now.Hour() >= 7 && s.now.Hour() < 17 || s.Busy && s.Until.Sub(s.now) < 4*time.Hour
-	if works && !s.grant(f, fmt.Sprint("engineer", who), fmt.Sprint("cae-", who), 1, lasts, func() {}) {
+	engineer := s.demand.IntN(40)
+	duration := s.randomDuration(3 * time.Hour)
+	isWeekday := s.now.Weekday() != time.Saturday && s.now.Weekday() != time.Sunday
+	inOfficeHours := isWeekday && s.now.Hour() >= 7 && s.now.Hour() < 17
+	works := inOfficeHours || s.Busy && s.Until.Sub(s.now) < 4*time.Hour
+	if works && !s.grant(f, fmt.Sprint("engineer", engineer), fmt.Sprint("cae-", engineer), 1, duration, func() {}) {
 		f.RefusedPeople++
 	}
 }
 
 // startBuild has somebody compile some files side by side, each of which takes seconds.
 func (s *flexNet) startBuild(f *Feature) {
-	who := s.demand.IntN(40)
+	engineer := s.demand.IntN(40)
 	for range 1 + s.demand.IntN(12) {
-		starts := s.randomDuration(10 * time.Second)
-		lasts := time.Second + s.randomDuration(20*time.Second)
-		s.scheduleAfter(starts, func() { s.grant(f, fmt.Sprint("engineer", who), fmt.Sprint("cae-", who), 1, lasts, func() {}) })
+		delay := s.randomDuration(10 * time.Second)
+		duration := time.Second + s.randomDuration(20*time.Second)
+		s.scheduleAfter(delay, func() {
+			s.grant(f, fmt.Sprint("engineer", engineer), fmt.Sprint("cae-", engineer), 1, duration, func() {})
+		})
 	}
 }
 
 // submitFeatureJob starts a job. Its program needs some seconds before it asks the server, and fails if it is refused.
 func (s *flexNet) submitFeatureJob(f *Feature) {
-	ask := &fsmpb.Checkout{
-		Pool: seats.MonitoredPoolName(Server, f.Name), Product: f.Name, User: "farm", Client: fmt.Sprint("node-", s.demand.IntN(8)),
-		Count: 1 + s.demand.Uint64N(4), Ttl: seats.DefaultTTLMax, Queue: true, Holder: s.randomBytes(seats.HolderSize),
+	checkout := &fsmpb.Checkout{
+		Pool:    seats.MonitoredPoolName(Server, f.Name),
+		Product: f.Name,
+		User:    "farm",
+		Client:  fmt.Sprint("node-", s.demand.IntN(8)),
+		Count:   1 + s.demand.Uint64N(4),
+		Ttl:     seats.DefaultTTLMax,
+		Queue:   true,
+		Holder:  s.randomBytes(seats.HolderSize),
 	}
-	starts := s.randomDuration(10 * time.Second)
-	lasts := s.randomDuration(2 * time.Hour)
+	delay := s.randomDuration(10 * time.Second)
+	duration := s.randomDuration(2 * time.Hour)
 	run := func(done func()) {
-		s.scheduleAfter(starts, func() {
+		s.scheduleAfter(delay, func() {
 			f.Jobs++
-			if !s.grant(f, ask.User, ask.Client, ask.Count, lasts, done) {
-				f.RefusedJobs = append(f.RefusedJobs, Denial{Request: Request{Count: ask.Count}, At: s.now})
+			if !s.grant(f, checkout.User, checkout.Client, checkout.Count, duration, done) {
+				f.RefusedJobs = append(f.RefusedJobs, Denial{Request: Request{Count: checkout.Count}, At: s.now})
 				done()
 			}
 		})
@@ -141,20 +157,20 @@ func (s *flexNet) submitFeatureJob(f *Feature) {
 		return
 	}
 	onGrant := func(o *fsmpb.Outcome) {
-		back := &fsmpb.CheckIn{Lease: o.GetLease().GetLease().GetId(), Holder: ask.Holder}
-		run(func() { s.sendAndClaimOffers(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: back}}) })
+		checkIn := &fsmpb.CheckIn{Lease: o.GetLease().GetLease().GetId(), Holder: checkout.Holder}
+		run(func() { s.sendAndClaimOffers(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: checkIn}}) })
 	}
-	o := s.sendAndClaimOffers(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}})
+	o := s.sendAndClaimOffers(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
 	if o.GetTicket() == nil {
 		onGrant(o)
 		return
 	}
-	x := &job{program: program{holder: ask.Holder}, ticket: o.GetTicket().Ticket.Id}
-	s.keepTicketAlive(x)
-	s.waiting[x.ticket] = func() {
-		claim := &fsmpb.ClaimOffer{Ticket: x.ticket, Holder: ask.Holder}
-		delete(s.waiting, x.ticket)
-		x.ticket = 0
+	j := &job{program: program{holder: checkout.Holder}, ticket: o.GetTicket().Ticket.Id}
+	s.keepTicketAlive(j)
+	s.waiting[j.ticket] = func() {
+		claim := &fsmpb.ClaimOffer{Ticket: j.ticket, Holder: checkout.Holder}
+		delete(s.waiting, j.ticket)
+		j.ticket = 0
 		onGrant(s.sendAndClaimOffers(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}}))
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
-// flexLog holds the lines of the debug log that are not in its file yet.
+// flexLog buffers the debug log of the simulated FlexNet server until writeLog appends it to the file.
 type flexLog struct {
 	lines bytes.Buffer
 	// last is the time of the last line. month is that of the current file.
@@ -58,17 +58,18 @@ func (s *flexNet) writeLog() error {
 	return s.writeLog()
 }
 
-// readNewLogLines does what `licet observe --log` does. Without a log, it returns one nil.
+// readNewLogLines reads the log's new lines, as `licet observe --log` does. Without a log, it returns one nil element,
+// so that the caller still sends one observation.
 func (s *flexNet) readNewLogLines(status serverstatus.Status, o *serverstatus.Options) []*apiv1.ObservedLog {
 	if s.Log == "" {
 		return []*apiv1.ObservedLog{nil}
 	}
 	s.fail(s.writeLog())
-	news, err := serverlog.Follow([]string{s.Log}, s.state.View().LogCursor(Server), s.now)
+	update, err := serverlog.Follow([]string{s.Log}, s.state.View().LogCursor(Server), s.now)
 	if err != nil {
 		s.fail(err)
 		return nil
 	}
-	o.Logged = news.Daemons()
-	return status.Logs(Server, news)
+	o.Logged = update.Daemons()
+	return status.Logs(Server, update)
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// setUpCustomers gives each customer a contract and a pool with their name, a token, and the same user names. A tenth of the
-// people work each day. In the last hours, all of them check out a seat, and one more person is denied.
+// setUpCustomers simulates a vendor who hosts licet. Each customer gets a contract, a pool and a token, and all have
+// the same user names. A tenth of the people work each day. In the last hours, all of them check out a seat, and one
+// more person is denied.
 func (c *company) setUpCustomers() {
 	for i := range c.Customers {
 		name := fmt.Sprintf("customer-%03d", i)
@@ -26,13 +27,24 @@ func (c *company) setUpCustomers() {
 			Products: map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: uint64(c.People)}},
 		}).Sign(c.Vendor)
 		c.fail(err)
-		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+		c.sendAsOperator(
+			&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}},
+		)
 		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: &fsmpb.Pool{
-			Name: name, Contract: name, Size: uint64(c.People), Products: []*fsmpb.PoolProduct{{Name: "cad"}}, TtlMax: base.MaxTTL,
+			Name:     name,
+			Contract: name,
+			Size:     uint64(c.People),
+			Products: []*fsmpb.PoolProduct{{Name: "cad"}},
+			TtlMax:   base.MaxTTL,
 		}}}})
-		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: name, Active: true}}})
+		c.sendAsOperator(
+			&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: name, Active: true}}},
+		)
 		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
-			Name: "admin", Role: string(roles.SiteOperator), Hash: c.randomBytes(32), Scope: &fsmpb.TokenScope{Customer: name},
+			Name:  "admin",
+			Role:  string(roles.SiteOperator),
+			Hash:  c.randomBytes(32),
+			Scope: &fsmpb.TokenScope{Customer: name},
 		}}})
 		for person := range c.People + 1 {
 			last := c.Until.Add(-4*time.Hour + 3*time.Hour*time.Duration(person)/time.Duration(c.People))
@@ -46,7 +58,7 @@ func (c *company) setUpCustomers() {
 
 // holdSeatForDay has somebody keep a seat for eight hours.
 func (c *company) holdSeatForDay(pool string, person int) {
-	ask := &fsmpb.Checkout{
+	checkout := &fsmpb.Checkout{
 		Pool:    pool,
 		Product: "cad",
 		User:    fmt.Sprint("user-", person),
@@ -54,7 +66,10 @@ func (c *company) holdSeatForDay(pool string, person int) {
 		Ttl:     base.MaxTTL,
 		Holder:  c.randomBytes(seats.HolderSize),
 	}
-	back := &fsmpb.CheckIn{Holder: ask.Holder}
-	back.Lease = c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}}).GetLease().GetLease().GetId()
-	c.scheduleAfter(8*time.Hour, func() { c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: back}})) })
+	outcome := c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
+	checkIn := &fsmpb.CheckIn{Lease: outcome.GetLease().GetLease().GetId(), Holder: checkout.Holder}
+	c.scheduleAfter(
+		8*time.Hour,
+		func() { c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: checkIn}})) },
+	)
 }

@@ -14,12 +14,19 @@ import (
 
 const (
 	renewInterval = 100 * time.Second
-	// retryPeriod is how long a refused person keeps trying.
+	// retryPeriod is how long a person keeps trying after a denial.
 	retryPeriod = 30 * time.Minute
+
+	// The probabilities behind the assumptions in the package comment.
+	dailyLeaveChance  = 0.005 / 30
+	dailyBorrowChance = 12.0 / 220
+	overnightChance   = 0.1
+	crashChance       = 0.02
 )
 
 var groups = []string{"design", "simulation", "testing", "sales"}
 
+// person is a simulated employee, who runs programs from three pools at their site.
 type person struct {
 	user, machine, site, group, costCentre string
 	pools                                  [3]*Pool
@@ -34,18 +41,23 @@ type program struct {
 	crashes  bool
 	// borrowDays is 0 for an ordinary seat.
 	borrowDays uint32
-	// retryInterval is the pause after a refusal, until retryUntil.
+	// After a denial, the program tries again every retryInterval until retryUntil.
 	retryInterval time.Duration
 	retryUntil    time.Time
 	holder        []byte
-	// firstRequest is when it first did.
+	// firstRequest is when the program first asked for its seat.
 	firstRequest time.Time
 	served       bool
 }
 
 func (c *company) createPeople() {
 	for i := range c.People {
-		p := &person{site: sites[i%len(sites)], group: groups[c.random.IntN(len(groups))], retries: i%2 == 0, borrows: i%20 == 0}
+		p := &person{
+			site:    sites[i%len(sites)],
+			group:   groups[c.random.IntN(len(groups))],
+			retries: i%2 == 0,
+			borrows: i%20 == 0,
+		}
 		// Some programs don't name a cost centre.
 		if i%10 != 9 {
 			p.costCentre = fmt.Sprint("cc-", 4100+c.random.IntN(4+c.People/100))
@@ -59,7 +71,7 @@ func (c *company) createPeople() {
 	}
 }
 
-// assignNewUser gives a job to somebody new.
+// assignNewUser gives a position to a new employee, who has a new user name and machine.
 func (c *company) assignNewUser(p *person) {
 	c.hired++
 	p.user = fmt.Sprintf("user-%d@acme.example", c.hired)
@@ -70,7 +82,7 @@ func (c *company) assignNewUser(p *person) {
 func (c *company) syncDirectory() {
 	lists := make([][]*fsmpb.ListedAccount, len(sites))
 	for _, p := range c.people {
-		if c.chance(0.005 / 30) {
+		if c.chance(dailyLeaveChance) {
 			c.assignNewUser(p)
 		}
 		i := slices.Index(sites, p.site)
@@ -109,10 +121,10 @@ func (c *company) planWorkday(share float64) {
 			c.planProgram(p, starts)
 			starts += c.randomBetween(time.Hour, 4*time.Hour)
 		}
-		if p.borrows && c.chance(12.0/220) {
-			x := p.program(p.pools[0])
-			x.borrowDays = uint32(1 + c.random.IntN(3))
-			c.scheduleAfter(c.randomBetween(15*time.Hour, 17*time.Hour), func() { c.requestSeat(x) })
+		if p.borrows && c.chance(dailyBorrowChance) {
+			run := p.program(p.pools[0])
+			run.borrowDays = uint32(1 + c.random.IntN(3))
+			c.scheduleAfter(c.randomBetween(15*time.Hour, 17*time.Hour), func() { c.requestSeat(run) })
 		}
 	}
 	if share > 0 {
@@ -121,96 +133,110 @@ func (c *company) planWorkday(share float64) {
 }
 
 func (p *person) program(pool *Pool) *program {
-	return &program{Request: Request{Pool: pool, User: p.user, Group: p.group, CostCentre: p.costCentre, Count: 1}, machine: p.machine}
+	return &program{
+		Request: Request{Pool: pool, User: p.user, Group: p.group, CostCentre: p.costCentre, Count: 1},
+		machine: p.machine,
+	}
 }
 
 // planProgram has a person open a program at a time of the day.
 func (c *company) planProgram(p *person, starts time.Duration) {
-	x := p.program(p.pools[c.random.IntN(len(p.pools))])
+	run := p.program(p.pools[c.random.IntN(len(p.pools))])
 	if c.chance(0.2 / float64(c.People)) {
-		x.Pool = c.rarePools[c.random.IntN(len(c.rarePools))]
+		run.Pool = c.rarePools[c.random.IntN(len(c.rarePools))]
 	}
 	// The exponent makes the average four hours.
-	x.duration = (20*time.Minute + time.Duration(math.Pow(c.random.Float64(), 1.364)*float64(520*time.Minute))).Truncate(time.Millisecond)
-	if c.chance(0.1) {
-		x.duration = day + c.randomBetween(7*time.Hour, 10*time.Hour) - starts
+	extra := time.Duration(math.Pow(c.random.Float64(), 1.364) * float64(520*time.Minute))
+	run.duration = (20*time.Minute + extra).Truncate(time.Millisecond)
+	if c.chance(overnightChance) {
+		run.duration = day + c.randomBetween(7*time.Hour, 10*time.Hour) - starts
 	}
-	x.crashes = c.chance(0.02)
+	run.crashes = c.chance(crashChance)
 	if p.retries {
-		x.retryInterval = time.Minute
-		x.retryUntil = c.now.Add(starts + retryPeriod)
+		run.retryInterval = time.Minute
+		run.retryUntil = c.now.Add(starts + retryPeriod)
 	}
-	c.scheduleAfter(starts, func() { c.requestSeat(x) })
+	c.scheduleAfter(starts, func() { c.requestSeat(run) })
 }
 
-// startExportScript needs a seat of a full pool each afternoon, and asks until it gets one.
+// startExportScript starts a script that needs a seat from a full pool, and retries until it gets one.
 func (c *company) startExportScript() {
 	pool := c.history.Pools[len(c.farmPools)]
-	x := &program{Request: Request{Pool: pool, User: "export-script", Count: 1}, machine: "build-1", duration: 20 * time.Minute}
-	x.retryInterval = 5 * time.Minute
-	x.retryUntil = c.now.Add(5 * time.Hour)
-	if c.sendsHeartbeats() {
-		x.retryInterval = time.Second
+	run := &program{
+		Request:  Request{Pool: pool, User: "export-script", Count: 1},
+		machine:  "build-1",
+		duration: 20 * time.Minute,
 	}
-	c.requestSeat(x)
+	run.retryInterval = 5 * time.Minute
+	run.retryUntil = c.now.Add(5 * time.Hour)
+	if c.sendsHeartbeats() {
+		run.retryInterval = time.Second
+	}
+	c.requestSeat(run)
 }
 
 // startForgottenProgram starts a program that nobody closes.
 func (c *company) startForgottenProgram() {
-	c.requestSeat(&program{Request: Request{Pool: c.rarePools[0], User: "display-wall", Count: 1}, machine: "lobby", duration: 30 * day})
+	c.requestSeat(
+		&program{
+			Request:  Request{Pool: c.rarePools[0], User: "display-wall", Count: 1},
+			machine:  "lobby",
+			duration: 30 * day,
+		},
+	)
 }
 
 // newCheckout builds a request with a new handle. Without heartbeats, its lease must last for the
 // whole run.
-func (c *company) newCheckout(x *program) *fsmpb.Checkout {
-	x.holder = c.randomBytes(seats.HolderSize)
-	ask := &fsmpb.Checkout{
-		Pool: x.Pool.Name, Product: x.Pool.Product, User: x.User, Client: x.machine, Count: x.Count,
-		CostCentre: x.CostCentre, BorrowDays: x.borrowDays, Holder: x.holder,
+func (c *company) newCheckout(run *program) *fsmpb.Checkout {
+	run.holder = c.randomBytes(seats.HolderSize)
+	checkout := &fsmpb.Checkout{
+		Pool: run.Pool.Name, Product: run.Pool.Product, User: run.User, Client: run.machine, Count: run.Count,
+		CostCentre: run.CostCentre, BorrowDays: run.borrowDays, Holder: run.holder,
 	}
-	if x.Group != "" {
-		ask.Groups = []string{x.Group}
+	if run.Group != "" {
+		checkout.Groups = []string{run.Group}
 	}
 	switch {
-	case x.borrowDays > 0 || c.sendsHeartbeats():
-	case c.Busy && c.now.Add(x.duration).After(c.Until):
-		ask.Ttl = uint32(c.Until.Add(7*day).Sub(c.now) / time.Second)
+	case run.borrowDays > 0 || c.sendsHeartbeats():
+	case c.Busy && c.now.Add(run.duration).After(c.Until):
+		checkout.Ttl = uint32(c.Until.Add(7*day).Sub(c.now) / time.Second)
 	default:
-		ask.Ttl = uint32(x.duration/time.Second) + seats.DefaultTTL
+		checkout.Ttl = uint32(run.duration/time.Second) + seats.DefaultTTL
 	}
-	return ask
+	return checkout
 }
 
 // requestSeat asks for a program's seat.
-func (c *company) requestSeat(x *program) {
-	o := c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: c.newCheckout(x)}})
-	x.served = o.GetRefusal().GetCode() != string(refusals.PoolFull)
-	if x.firstRequest.IsZero() {
-		x.firstRequest = c.now
-		c.updateStats(x, func(s *Service) { s.Needs++ })
+func (c *company) requestSeat(run *program) {
+	outcome := c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: c.newCheckout(run)}})
+	run.served = outcome.GetRefusal().GetCode() != string(refusals.PoolFull)
+	if run.firstRequest.IsZero() {
+		run.firstRequest = c.now
+		c.updateStats(run, func(s *Service) { s.Needs++ })
 		c.scheduleAfter(10*time.Minute+time.Millisecond, func() {
-			if !x.served {
-				c.updateStats(x, func(s *Service) { s.Missed++ })
+			if !run.served {
+				c.updateStats(run, func(s *Service) { s.Missed++ })
 			}
 		})
 	}
-	if x.served {
-		c.holdLease(x, c.must(o).GetLease(), c.recordSeat(x.Request), func() {})
+	if run.served {
+		c.holdLease(run, c.must(outcome).GetLease(), c.recordSeat(run.Request), func() {})
 		return
 	}
-	c.recordDenial(x.Request, false)
-	if c.now.Add(x.retryInterval).Before(x.retryUntil) {
-		c.scheduleAfter(x.retryInterval, func() { c.requestSeat(x) })
+	c.recordDenial(run.Request, false)
+	if c.now.Add(run.retryInterval).Before(run.retryUntil) {
+		c.scheduleAfter(run.retryInterval, func() { c.requestSeat(run) })
 	}
 }
 
-// holdLease holds a lease until its program ends, and then calls ended.
-func (c *company) holdLease(x *program, lease *fsmpb.LeaseStatus, seat *Seat, onEnd func()) {
+// holdLease holds a lease until its program ends, and then calls onEnd.
+func (c *company) holdLease(run *program, lease *fsmpb.LeaseStatus, seat *Seat, onEnd func()) {
 	id := lease.GetLease().GetId()
-	stops := c.now.Add(x.duration)
+	stops := c.now.Add(run.duration)
 	renews := lease.GetLease().GetTtl() == seats.DefaultTTL
-	end := func(o *fsmpb.Outcome) {
-		c.must(o)
+	end := func(outcome *fsmpb.Outcome) {
+		c.must(outcome)
 		seat.Until = c.now
 		onEnd()
 	}
@@ -219,17 +245,19 @@ func (c *company) holdLease(x *program, lease *fsmpb.LeaseStatus, seat *Seat, on
 		switch {
 		case renews && c.now.Add(renewInterval).Before(stops):
 			c.scheduleAfter(renewInterval, func() {
-				lease = c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: id, Holder: x.holder}}})).GetLease()
+				renew := &fsmpb.Renew{Lease: id, Holder: run.holder}
+				lease = c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renew}})).GetLease()
 				c.history.Renewals++
 				planNextStep()
 			})
-		case x.crashes || x.borrowDays > 0:
+		case run.crashes || run.borrowDays > 0:
 			c.scheduleAt(time.UnixMilli(lease.GetEndsMs()), func() {
 				end(c.send("", "", &fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}}))
 			})
 		default:
 			c.scheduleAt(stops, func() {
-				end(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: id, Holder: x.holder}}}))
+				checkIn := &fsmpb.CheckIn{Lease: id, Holder: run.holder}
+				end(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: checkIn}}))
 			})
 		}
 	}

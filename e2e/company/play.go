@@ -18,15 +18,17 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// publishInterval is shorter than the hour for which the state keeps its rows.
+	// publishInterval is shorter than the hour for which the state keeps its audit entries.
 	publishInterval = 30 * time.Minute
 )
 
-// company plays its events in order of time. The first error ends the play.
+// company is a discrete-event simulation. It runs scheduled events in order of time, and applies their commands to a
+// real state machine. The first error ends the simulation.
 type company struct {
 	Options
 	history History
-	// random decides what people want. secrets is apart, because refused people use up more of them.
+	// random determines the demand. secrets is a separate generator for ids and handles, so that retries after a denial
+	// don't change the demand.
 	random, secrets *rand.Rand
 	now             time.Time
 	events          eventQueue
@@ -43,8 +45,8 @@ type company struct {
 	sitePools map[string][]*Pool
 }
 
-// simulate founds a cluster like the given one and plays the history on it. It passes views to publish
-// often enough that no row is missed. The last view is the final state.
+// simulate creates a state with the template's cluster id and keys, and runs the history on it. It passes views to
+// publish often enough that no audit entry is missed. The last view is the final state.
 func simulate(o Options, template *fsm.View, publish func(*fsm.View) error) (*History, error) {
 	c := &company{
 		Options:   o,
@@ -52,12 +54,16 @@ func simulate(o Options, template *fsm.View, publish func(*fsm.View) error) (*Hi
 		secrets:   rand.New(rand.NewPCG(3, 4)),
 		now:       o.From.UTC().Truncate(time.Millisecond),
 		sitePools: map[string][]*Pool{},
-		// The entries follow those that any of the nodes has.
+		// Start well after the last log entry of any node.
 		state: fsm.New(),
 		index: template.Index() + 1000,
 		term:  template.Term(),
 	}
-	initialise := &fsmpb.Initialise{ClusterId: template.ClusterID(), SigningKey: template.SigningKeys()[0], Rules: rules.Newest}
+	initialise := &fsmpb.Initialise{
+		ClusterId:  template.ClusterID(),
+		SigningKey: template.SigningKeys()[0],
+		Rules:      rules.Newest,
+	}
 	for _, k := range template.VendorKeys() {
 		if !k.Revoked() {
 			initialise.VendorKeys = append(initialise.VendorKeys, k.Key)
@@ -107,7 +113,7 @@ func (c *company) setUpCompany() {
 	c.scheduleAt(c.Until.Add(-c.Watched), c.startFlexNet)
 }
 
-// Again plays the same wishes with other sizes of pools, and without nodes.
+// Again repeats the simulation with the same demand and other pool sizes. It writes no files.
 func (h *History) Again(sizes map[string]uint64) (*History, error) {
 	o := h.options
 	o.Sizes = sizes
@@ -159,7 +165,9 @@ func (c *company) send(actor, id string, body *fsmpb.Body) *fsmpb.Outcome {
 	if c.err != nil {
 		return nil
 	}
-	entry, err := fsm.EncodeEntry(&fsmpb.Entry{Term: c.term, WallMs: c.now.UnixMilli(), Commands: []*fsmpb.Command{command}})
+	entry, err := fsm.EncodeEntry(
+		&fsmpb.Entry{Term: c.term, WallMs: c.now.UnixMilli(), Commands: []*fsmpb.Command{command}},
+	)
 	c.fail(err)
 	c.index++
 	c.history.Rows++
@@ -180,6 +188,7 @@ func (c *company) sendAsOperator(body *fsmpb.Body) {
 	c.must(c.send("operator", fmt.Sprint("setup-", c.history.Rows+1), body))
 }
 
+// must fails the simulation if a command was denied.
 func (c *company) must(o *fsmpb.Outcome) *fsmpb.Outcome {
 	if o.GetRefusal() != nil {
 		c.fail(fmt.Errorf("row %d of %s was refused: %v", c.history.Rows, c.now.Format(time.RFC3339), o.Refusal))

@@ -18,14 +18,14 @@ var (
 	products = []string{"solver", "cad", "render", "mesh", "viewer", "plotter"}
 )
 
-// The products with a part of their own, by number. The last product is hardly used.
+// The indexes of the products that have a special role. In addition, the last product is hardly used.
 const (
 	farmProduct = iota
 	shortAtOneSite
 	shortEverywhere
 )
 
-// area holds the accounts, in the first vendor's contract.
+// area is the area of the named users, in the first vendor's contract.
 const area = "staff"
 
 // Pool is one of the company's pools.
@@ -36,7 +36,7 @@ type Pool struct {
 	Service
 	LastQuarter            Service
 	undersized, rarelyUsed bool
-	// users is how many people's work the pool carries.
+	// users is the number of people who use the pool. A person with three pools counts as a third in each.
 	users float64
 	// used and queue are kept for the farm's pools only.
 	used  uint64
@@ -45,7 +45,7 @@ type Pool struct {
 
 // Service says how well a pool's requests were served.
 type Service struct {
-	// Needs counts the programs of people, and Missed those that had no seat after ten minutes.
+	// Needs counts the programs of people. A program is unserved if it has no seat after ten minutes.
 	Needs, Missed, Jobs uint64
 	// JobWait is the time that all jobs waited together.
 	JobWait time.Duration
@@ -70,7 +70,11 @@ func nameOf(names []string, i int) string {
 // planPools spreads the products over the sites. The farm has a pool for each 1,000 people.
 func (c *company) planPools() {
 	add := func(product, nth int) *Pool {
-		p := &Pool{Product: nameOf(products, product), Contract: nameOf(vendors, product%c.Vendors), Site: sites[(product+nth)%len(sites)]}
+		p := &Pool{
+			Product:  nameOf(products, product),
+			Contract: nameOf(vendors, product%c.Vendors),
+			Site:     sites[(product+nth)%len(sites)],
+		}
 		p.Name = p.Product + "-" + p.Site
 		if nth >= len(sites) {
 			p.Name += fmt.Sprint("-", nth/len(sites)+1)
@@ -84,10 +88,13 @@ func (c *company) planPools() {
 		c.farmPools = append(c.farmPools, p)
 	}
 	for i := range c.Size.Pools - len(c.farmPools) {
-		product, nth := 1+i%(c.Products-1), i/(c.Products-1)
+		product := 1 + i%(c.Products-1)
+		nth := i / (c.Products - 1)
 		p := add(product, nth)
 		p.rarelyUsed = product == c.Products-1
-		p.undersized = product == shortAtOneSite && nth == 0 || product == shortEverywhere || !p.rarelyUsed && nth == 0 && product < c.Size.Pools/5-1
+		// Further products are short at their first site, so that about one pool in five is too small.
+		alsoShort := !p.rarelyUsed && product < c.Size.Pools/5-1
+		p.undersized = product == shortEverywhere || nth == 0 && (product == shortAtOneSite || alsoShort)
 		if p.rarelyUsed {
 			c.rarePools = append(c.rarePools, p)
 		} else {
@@ -96,7 +103,7 @@ func (c *company) planPools() {
 	}
 }
 
-// sizePools gives each pool seats for its users' busiest hour, or too few if it is tight.
+// sizePools gives each pool enough seats for its busiest hour, unless it is meant to be undersized.
 func (c *company) sizePools() {
 	for _, p := range c.history.Pools[len(c.farmPools):] {
 		busiest := p.users * 1.15
@@ -116,7 +123,7 @@ func (c *company) sizePools() {
 
 // setUp loads the contracts and creates the pools, the instances and a token.
 func (c *company) setUp() {
-	// The contracts are coming up for renewal whenever somebody looks.
+	// The contracts always end soon, so that the demo shows an upcoming renewal.
 	expiry := time.Now().UTC().AddDate(0, 0, 45).Truncate(day)
 	for i := range c.Vendors {
 		contract := &signed.Contract{
@@ -128,12 +135,17 @@ func (c *company) setUp() {
 		}
 		for _, p := range c.history.Pools {
 			if p.Contract == contract.ID {
-				contract.Products[p.Product] = signed.Product{Model: signed.Floating, Quantity: contract.Products[p.Product].Quantity + p.Size}
+				contract.Products[p.Product] = signed.Product{
+					Model:    signed.Floating,
+					Quantity: contract.Products[p.Product].Quantity + p.Size,
+				}
 			}
 		}
 		document, err := contract.Sign(c.Vendor)
 		c.fail(err)
-		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+		c.sendAsOperator(
+			&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}},
+		)
 	}
 	for _, p := range c.history.Pools {
 		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: &fsmpb.Pool{
@@ -146,7 +158,9 @@ func (c *company) setUp() {
 			TicketTtl:  base.MaxTTL,
 			QueueLimit: 1000,
 		}}}})
-		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: p.Name, Active: true}}})
+		c.sendAsOperator(
+			&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: p.Name, Active: true}}},
+		)
 	}
 	for _, site := range sites {
 		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_CreateInstance{CreateInstance: &fsmpb.CreateInstance{
@@ -157,7 +171,10 @@ func (c *company) setUp() {
 		}}})
 	}
 	c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
-		Name: "auditors", Role: string(roles.Auditor), Hash: c.randomBytes(32), ExpiryMs: time.Now().Add(2 * day).UnixMilli(),
+		Name:     "auditors",
+		Role:     string(roles.Auditor),
+		Hash:     c.randomBytes(32),
+		ExpiryMs: time.Now().Add(2 * day).UnixMilli(),
 	}}})
 }
 

@@ -15,16 +15,17 @@ import (
 // ErrUndecided means that the check timed out before it found an order or ruled one out.
 var ErrUndecided = errors.New("it was not found out in time whether the history is linearizable")
 
-// Limits of a check.
+// Limits are the options of a check.
 type Limits struct {
-	// Timeout bounds the search in each part.
+	// Timeout limits the search, separately for the pool and for the instances.
 	Timeout time.Duration
-	// Pictures is the directory that a picture is written into of a part that is not linearizable; empty: none is.
+	// Pictures, if set, is the directory for an HTML visualisation of a history that is not linearizable.
 	Pictures string
 }
 
-// Check looks for an order of each part of the history in which every answer is right. Its error says where there is none, or wraps
-// ErrUndecided. It starts goroutines that end before it returns; the recorder must not be used meanwhile.
+// Check verifies that the history is linearizable: its operations have an order in which every response is correct. The
+// pool and the instances are checked separately. The error shows where no order exists, or wraps ErrUndecided. The
+// recorder must not be used during the check, whose goroutines end before it returns.
 func (r *Recorder) Check(limits Limits) error {
 	first, err := firstState(&r.setup)
 	if err != nil {
@@ -36,73 +37,79 @@ func (r *Recorder) Check(limits Limits) error {
 	)
 }
 
-// checkPart checks one part.
-func checkPart(first *state, list []porcupine.Operation, partName string, limits Limits) error {
+// checkPart checks the operations on the pool, or those on the instances.
+func checkPart(first *state, operations []porcupine.Operation, partName string, limits Limits) error {
 	m := newModel(first)
-	result := porcupine.CheckOperationsTimeout(m, list, limits.Timeout)
+	result := porcupine.CheckOperationsTimeout(m, operations, limits.Timeout)
 	switch result {
 	case porcupine.Ok:
 		return nil
 	case porcupine.Unknown:
-		return fmt.Errorf("%s: %w, which was %s for %d operations", partName, ErrUndecided, limits.Timeout, len(list))
+		return fmt.Errorf(
+			"%s: %w, which was %s for %d operations",
+			partName,
+			ErrUndecided,
+			limits.Timeout,
+			len(operations),
+		)
 	}
-	// How far it came is asked for when it is wanted alone, as that takes longer.
-	_, info := porcupine.CheckOperationsVerbose(m, list, limits.Timeout)
-	text := describeFailure(first, list, longestOrder(info))
+	// The verbose check is slower, so it runs only after a failure.
+	_, info := porcupine.CheckOperationsVerbose(m, operations, limits.Timeout)
+	text := describeFailure(first, operations, longestOrder(info))
 	if limits.Pictures != "" {
 		path := filepath.Join(limits.Pictures, "licet-"+strings.ReplaceAll(partName, " ", "-")+".html")
 		text += fmt.Sprintf("\n%s has a picture (%v)", path, porcupine.VisualizePath(m, info, path))
 	}
-	return fmt.Errorf("%s: the history of %d operations is not linearizable\n%s", partName, len(list), text)
+	return fmt.Errorf("%s: the history of %d operations is not linearizable\n%s", partName, len(operations), text)
 }
 
-// longestOrder is the longest order of some operations that was found.
-func longestOrder(info porcupine.LinearizationInfo) (list []porcupine.Operation) {
+// longestOrder returns the longest valid sequence of operations that porcupine has found.
+func longestOrder(info porcupine.LinearizationInfo) (operations []porcupine.Operation) {
 	for _, part := range info.PartialLinearizationsOperations() {
-		for _, x := range part {
-			if len(x) > len(list) {
-				list = x
+		for _, order := range part {
+			if len(order) > len(operations) {
+				operations = order
 			}
 		}
 	}
-	return list
+	return operations
 }
 
-// excerptLength is how many operations before the one that fits nowhere are shown.
+// excerptLength is the number of operations that are shown before the point of failure.
 const excerptLength = 12
 
-// describeFailure shows the end of an order that can't go on, and what would have to come next.
-func describeFailure(first *state, list, order []porcupine.Operation) string {
+// describeFailure shows the end of the longest valid order, and why none of the remaining operations can follow.
+func describeFailure(first *state, operations, order []porcupine.Operation) string {
 	var text strings.Builder
-	writeOperation := func(x porcupine.Operation) {
-		fmt.Fprintf(&text, "  client %d, %s: %s: %s", x.ClientId, x.Metadata, x.Input.(Input), x.Output.(Output))
+	writeOperation := func(op porcupine.Operation) {
+		fmt.Fprintf(&text, "  client %d, %s: %s: %s", op.ClientId, op.Metadata, op.Input.(Input), op.Output.(Output))
 	}
 	s := first
 	placed := map[int64]bool{}
 	fmt.Fprintf(&text, "%d operations have an order, which ends with\n", len(order))
-	for i, x := range order {
-		placed[x.Call] = true
-		if next, fits := s.step(x.Input.(Input), x.Output.(Output)); fits {
+	for i, op := range order {
+		placed[op.Call] = true
+		if next, fits := s.step(op.Input.(Input), op.Output.(Output)); fits {
 			s = next
 		}
 		if i >= len(order)-excerptLength {
-			writeOperation(x)
+			writeOperation(op)
 			text.WriteString("\n")
 		}
 	}
 	fmt.Fprintf(&text, "then is\n  %s\nand none of these fits, of which one must be next:\n", s.key)
-	rest := slices.DeleteFunc(slices.Clone(list), func(x porcupine.Operation) bool { return placed[x.Call] })
+	rest := slices.DeleteFunc(slices.Clone(operations), func(op porcupine.Operation) bool { return placed[op.Call] })
 	if len(rest) == 0 {
 		return text.String()
 	}
 	byReturn := func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) }
 	until := slices.MinFunc(rest, byReturn).Return
-	for _, x := range rest {
-		if x.Call > until {
+	for _, op := range rest {
+		if op.Call > until {
 			continue
 		}
-		writeOperation(x)
-		if modelInput, known := s.translate(x.Input.(Input)); known {
+		writeOperation(op)
+		if modelInput, known := s.translate(op.Input.(Input)); known {
 			_, want := s.machine.step(modelInput)
 			fmt.Fprintf(&text, ", where the model says, by ids of its own: %s\n", want)
 		} else {

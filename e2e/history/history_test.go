@@ -293,7 +293,8 @@ func TestSecretsAreOfTheState(t *testing.T) {
 
 // TestExcerpt: whoever reads of a wrong history is shown where it goes wrong.
 func TestExcerpt(t *testing.T) {
-	err := checkPart(start(t), written([]event{{take("a", 1), Output{Lease: 100}, 0}, {readPool, pool(4, 0, 0, 0, 0), 0}}), "the pool", limits)
+	staleRead := written([]event{{take("a", 1), Output{Lease: 100}, 0}, {readPool, pool(4, 0, 0, 0, 0), 0}})
+	err := checkPart(start(t), staleRead, "the pool", limits)
 	for _, want := range []string{
 		"the pool: the history of 2 operations is not linearizable", "checkout 1 of cad for a by a: lease 100",
 		"read-pool: (size 4, 0 offered, 0 waiting, used [0 0]), where the model says, by ids of its own: (size 4, 0 offered, 0 waiting, used [1 0])",

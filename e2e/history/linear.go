@@ -9,7 +9,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// state is a machine with the ids that its clients know. It is immutable.
+// state is one immutable state of the model in which porcupine searches for an order. The model's state machine assigns
+// other ids than the real cluster did, so the state also maps between the two.
 type state struct {
 	*machine
 	leases, tickets, serials idMap
@@ -17,7 +18,7 @@ type state struct {
 	hash                     uint64
 }
 
-// firstState is that of a setup of which nothing has been asked.
+// firstState returns the state before any operation.
 func firstState(setup *Setup) (*state, error) {
 	m, err := newMachine(setup)
 	if err != nil {
@@ -26,14 +27,14 @@ func firstState(setup *Setup) (*state, error) {
 	return (&state{machine: m}).withKey(), nil
 }
 
-// withKey fills in what states are compared by.
+// withKey computes the key and the hash by which states are compared.
 func (s *state) withKey() *state {
 	var text strings.Builder
 	text.WriteString(s.describe())
 	for _, x := range []*idMap{&s.leases, &s.tickets, &s.serials} {
 		fmt.Fprintf(&text, "; to %d, ended %v:", x.last, x.ended != 0)
 		for _, p := range x.live {
-			fmt.Fprintf(&text, " %d by %s,", p.real, p.holder)
+			fmt.Fprintf(&text, " %d by %s,", p.realID, p.holder)
 		}
 	}
 	sum := fnv.New64a()
@@ -59,7 +60,7 @@ func (s *state) translate(in Input) (Input, bool) {
 	return in, known[0] && known[1] && known[2]
 }
 
-// step takes one operation; false if it can't have had this answer now.
+// step applies one operation. It returns false if the recorded response is impossible in this state.
 func (s *state) step(in Input, got Output) (*state, bool) {
 	modelInput, known := s.translate(in)
 	if !known {
@@ -85,8 +86,8 @@ func (s *state) step(in Input, got Output) (*state, bool) {
 
 // matchesResponse reports whether a client's response matches the machine's, and records the real ids in it.
 func (s *state) matchesResponse(kind Kind, want, got Output) bool {
-	if want.Code != got.Code || want.Facts != got.Facts || want.N != got.N || want.Offered != got.Offered || want.Ahead != got.Ahead ||
-		want.Already != got.Already || len(want.Rows) != len(got.Rows) {
+	if want.Code != got.Code || want.Facts != got.Facts || want.N != got.N || want.Offered != got.Offered ||
+		want.Ahead != got.Ahead || want.Already != got.Already || len(want.Rows) != len(got.Rows) {
 		return false
 	}
 	listed := map[Kind]*idMap{ReadLeases: &s.leases, ReadTickets: &s.tickets, ReadInstances: &s.serials}[kind]
@@ -95,14 +96,15 @@ func (s *state) matchesResponse(kind Kind, want, got Output) bool {
 			return false
 		}
 	}
-	return s.leases.bind(want.Lease, got.Lease) && s.tickets.bind(want.Ticket, got.Ticket) && s.serials.bind(want.Serial, got.Serial)
+	return s.leases.bind(want.Lease, got.Lease) && s.tickets.bind(want.Ticket, got.Ticket) &&
+		s.serials.bind(want.Serial, got.Serial)
 }
 
-// idPair is an id in force.
+// idPair has the two ids of an existing lease, ticket or instance.
 type idPair struct {
 	model uint64
-	// real is what clients know it by, 0 if none has been told; it is above floor.
-	real, floor uint64
+	// realID is the cluster's id, or 0 if no client has seen it yet. It must be above floor.
+	realID, floor uint64
 	// holder names the secret that belongs to it.
 	holder string
 }
@@ -110,25 +112,25 @@ type idPair struct {
 // idMap maps the machine's ids to the real ones. Its slices are shared, and never changed.
 type idMap struct {
 	live []idPair
-	// last is the highest real one that clients were told of.
+	// last is the highest real id that a client has seen.
 	last uint64
-	// ended is any id that is no longer in force, or 0 if there is none. All such ids behave alike.
+	// ended is the model id of any object that has ended, or 0 if there is none. All such ids behave alike.
 	ended uint64
 }
 
-// modelID is the machine's id for a real one.
-func (x *idMap) modelID(real uint64) (uint64, bool) {
+// modelID translates a real id. It returns false if the id can't have been assigned yet.
+func (x *idMap) modelID(realID uint64) (uint64, bool) {
 	for _, p := range x.live {
-		if p.real == real {
+		if p.realID == realID {
 			return p.model, true
 		}
 	}
-	return x.ended, x.ended != 0 && real <= x.last
+	return x.ended, x.ended != 0 && realID <= x.last
 }
 
-// withLive returns the mapping for a machine that has these ids in force.
+// withLive returns the mapping for a machine in which exactly these model ids exist. New ones belong to holder.
 func (x idMap) withLive(live []uint64, holder string) idMap {
-	if slices.EqualFunc(x.live, live, func(p idPair, own uint64) bool { return p.model == own }) {
+	if slices.EqualFunc(x.live, live, func(p idPair, modelID uint64) bool { return p.model == modelID }) {
 		return x
 	}
 	next := idMap{last: x.last, ended: x.ended, live: make([]idPair, 0, len(live))}
@@ -139,55 +141,55 @@ func (x idMap) withLive(live []uint64, holder string) idMap {
 			next.ended = p.model
 		}
 	}
-	for _, own := range live {
-		if len(next.live) == 0 || own > next.live[len(next.live)-1].model {
-			next.live = append(next.live, idPair{model: own, floor: x.last, holder: holder})
+	for _, modelID := range live {
+		if len(next.live) == 0 || modelID > next.live[len(next.live)-1].model {
+			next.live = append(next.live, idPair{model: modelID, floor: x.last, holder: holder})
 		}
 	}
 	return next
 }
 
-func (x *idMap) find(own uint64) int {
-	return slices.IndexFunc(x.live, func(p idPair) bool { return p.model == own })
+func (x *idMap) find(modelID uint64) int {
+	return slices.IndexFunc(x.live, func(p idPair) bool { return p.model == modelID })
 }
 
 // setHolder gives an id to the holder of another secret.
-func (x *idMap) setHolder(own uint64, holder string) {
+func (x *idMap) setHolder(modelID uint64, holder string) {
 	x.live = slices.Clone(x.live)
-	if i := x.find(own); i >= 0 {
+	if i := x.find(modelID); i >= 0 {
 		x.live[i].holder = holder
 	}
 }
 
 // bind reports whether a real id can stand for one of the machine's, and if so records the pair. Real ids must
 // increase in the order in which they were assigned (rules K6, Q1, I3).
-func (x *idMap) bind(own, real uint64) bool {
-	if own == 0 || real == 0 {
-		return own == real
+func (x *idMap) bind(modelID, realID uint64) bool {
+	if modelID == 0 || realID == 0 {
+		return modelID == realID
 	}
-	at := x.find(own)
+	at := x.find(modelID)
 	if at < 0 {
 		return false
 	}
 	p := x.live[at]
-	if p.real != 0 {
-		return p.real == real
+	if p.realID != 0 {
+		return p.realID == realID
 	}
-	if real <= p.floor {
+	if realID <= p.floor {
 		return false
 	}
 	for i, other := range x.live {
-		if other.real != 0 && (i < at) != (other.real < real) {
+		if other.realID != 0 && (i < at) != (other.realID < realID) {
 			return false
 		}
 	}
 	x.live = slices.Clone(x.live)
-	x.live[at].real = real
-	x.last = max(x.last, real)
+	x.live[at].realID = realID
+	x.last = max(x.last, realID)
 	return true
 }
 
-// newModel is a machine as porcupine takes it.
+// newModel adapts state to porcupine.
 func newModel(first *state) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return first },

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Kind is what an operation does.
+// Kind is the type of an operation in a recorded history.
 type Kind string
 
 // Operations on the pool.
@@ -48,10 +48,10 @@ func (k Kind) OfInstances() bool {
 	return false
 }
 
-// Input is what a client asks. Ids are those that it was told.
+// Input is a client's request. Its ids come from earlier responses of the cluster.
 type Input struct {
 	Kind Kind
-	// Holder names the secret of a lease or ticket: that of the checkout that made it, or asked for it last (rules K6, Q5).
+	// Holder names the secret of a lease or ticket, from the last checkout that asked for it (rules K6, Q5).
 	Holder string
 	// User asks for Count seats of Product, or borrows them for Days; users have one client each.
 	Product, User string
@@ -59,18 +59,18 @@ type Input struct {
 	Days          uint32
 	Queue         bool
 	Lease, Ticket uint64
-	// Size is what the pool is to have.
+	// Size is the pool's new size.
 	Size uint64
-	// Name is an instance's, N its allocation.
+	// Name and Serial identify an instance, and N is its allocation.
 	Name      string
 	Serial, N uint64
 }
 
-// String has what is there.
+// String describes the fields that are set.
 func (x Input) String() string {
 	text := []string{string(x.Kind)}
-	add := func(there bool, format string, args ...any) {
-		if there {
+	add := func(present bool, format string, args ...any) {
+		if present {
 			text = append(text, fmt.Sprintf(format, args...))
 		}
 	}
@@ -88,39 +88,39 @@ func (x Input) String() string {
 	return strings.Join(text, " ")
 }
 
-// Output is what a client is told.
+// Output is the response that a client got.
 type Output struct {
-	// Unknown: the client was never told, and the operation took place once or never, at any time after it was asked for.
+	// Unknown is true if no response arrived. The operation was then applied at any time after the request, or never.
 	Unknown bool
-	// Code is that of a refusal, empty for a success. Facts are the numbers behind it, or what was read.
+	// Code is the error code, or empty after a success. Facts has the numbers of a denial, or the result of a read.
 	Code, Facts string
-	// Lease, Ticket and Serial were given out.
+	// Lease, Ticket and Serial are the ids that the operation has assigned.
 	Lease, Ticket, Serial uint64
 	// N counts a lease's renewals, or an instance's users.
 	N uint64
 	// Offered and Ahead are a ticket's state.
 	Offered bool
 	Ahead   uint64
-	// Already: what was to be ended had ended.
+	// Already is true if the lease or ticket had already ended.
 	Already bool
-	// Rows are a list that was read, by id.
+	// Rows is the result of a listing, in order of id.
 	Rows []Row
 }
 
-// Row is one of a list.
+// Row is an item of a listing.
 type Row struct {
 	ID   uint64
 	Text string
 }
 
-// String has what is there.
+// String describes the fields that are set.
 func (x Output) String() string {
 	if x.Unknown {
 		return "nobody knows"
 	}
 	var text []string
-	add := func(there bool, format string, args ...any) {
-		if there {
+	add := func(present bool, format string, args ...any) {
+		if present {
 			text = append(text, fmt.Sprintf(format, args...))
 		}
 	}
@@ -141,7 +141,7 @@ func (x Output) String() string {
 	return strings.Join(text, " ")
 }
 
-// checkedFacts are the facts that a history holds clients' answers to, by the code of the refusal.
+// checkedFacts lists, by error code, the facts of a denial that must match the model's.
 var checkedFacts = map[string][]string{
 	"pool_full": {"used", "limit", "offered", "ahead"}, "cap_reached": {"used", "limit", "offered", "ahead"},
 	"queue_ahead": {"used", "limit", "offered", "ahead"}, "queue_full": {"used", "limit", "offered", "ahead"},
@@ -149,7 +149,7 @@ var checkedFacts = map[string][]string{
 	"contract_exhausted": {"free"}, "not_offered": {"ahead"},
 }
 
-// Refusal is the answer to what was refused.
+// Refusal returns the Output for a denial. fact looks up a number in the denial.
 func Refusal(code string, fact func(name string) uint64) Output {
 	var text []string
 	for _, name := range checkedFacts[code] {
@@ -158,12 +158,12 @@ func Refusal(code string, fact func(name string) uint64) Output {
 	return Output{Code: code, Facts: strings.Join(text, ", ")}
 }
 
-// PoolText is a pool as it is read: used has seats by product, in the setup's order.
+// PoolText formats the result of reading a pool. used has the seats of each product, in the setup's order.
 func PoolText(size, offered, waiting uint64, used []uint64) string {
 	return fmt.Sprintf("size %d, %d offered, %d waiting, used %v", size, offered, waiting, used)
 }
 
-// LeaseText is a lease as it is read.
+// LeaseText formats the result of reading a lease.
 func LeaseText(product, user string, count uint64, borrow bool) string {
 	if borrow {
 		return fmt.Sprintf("%d of %s borrowed by %s", count, product, user)
@@ -171,7 +171,7 @@ func LeaseText(product, user string, count uint64, borrow bool) string {
 	return fmt.Sprintf("%d of %s for %s", count, product, user)
 }
 
-// TicketText is a ticket as it is read.
+// TicketText formats the result of reading a ticket.
 func TicketText(product, user string, count uint64, offered bool, ahead uint64) string {
 	if offered {
 		return fmt.Sprintf("%d of %s offered to %s", count, product, user)
@@ -179,5 +179,5 @@ func TicketText(product, user string, count uint64, offered bool, ahead uint64) 
 	return fmt.Sprintf("%s waits for %d of %s behind %d", user, count, product, ahead)
 }
 
-// InstanceText is an instance as it is listed.
+// InstanceText formats an instance in a listing.
 func InstanceText(name string, n uint64) string { return fmt.Sprintf("%s has %d", name, n) }

@@ -9,13 +9,14 @@ import (
 )
 
 const (
-	// MaxOperations bounds each part of a history: looking through it takes memory by its square.
+	// MaxOperations limits each part of a history, because the check needs memory in proportion to its square.
 	MaxOperations = 20_000
-	// MaxUnknown is how many outcomes of a part clients may leave unknown: each makes more orders possible.
+	// MaxUnknown limits the unknown outcomes in each part, because each one makes more orders possible.
 	MaxUnknown = 8
 )
 
-// Recorder records a history. Safe for concurrent use.
+// Recorder records the requests and responses of concurrent clients for a linearizability check. A history has two
+// independent parts: the operations on the pool, and those on instances. It is safe for concurrent use.
 type Recorder struct {
 	setup Setup
 	clock func() time.Duration
@@ -24,17 +25,17 @@ type Recorder struct {
 	sequence int64
 	calls    []*Call
 	done     int
-	// begun and open count by whether operations are OfInstances.
+	// begun and unknown count operations for each part. The key is Kind.OfInstances.
 	begun, unknown map[bool]int
 }
 
-// Call is an operation that was begun. What becomes of it is not known until one of its methods says so.
+// Call is an operation that has begun. Its outcome is unknown until End or Drop is called.
 type Call struct {
 	recorder *Recorder
 	client   int
 	in       Input
 	out      Output
-	// called and returned are turns of the recorder; began and ended are what its clock said then.
+	// called and returned are the recorder's sequence numbers; began and ended are the times on its clock.
 	called, returned int64
 	began, ended     time.Duration
 	dropped          bool
@@ -46,10 +47,11 @@ func New(s Setup, clock func() time.Duration) *Recorder {
 	return &Recorder{setup: s, clock: clock, begun: map[bool]int{}, unknown: map[bool]int{}}
 }
 
-// Setup is what the operations are about.
+// Setup returns the contract and the pool that the operations use.
 func (r *Recorder) Setup() *Setup { return &r.setup }
 
-// Begin notes that a client, numbered from 0, asks. It is nil if the history is long enough: nothing may be asked then.
+// Begin records the start of a request. Clients are numbered from 0. It returns nil if the history is full, and the
+// client must then not send the request.
 func (r *Recorder) Begin(client int, in Input) *Call {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -58,12 +60,20 @@ func (r *Recorder) Begin(client int, in Input) *Call {
 	}
 	r.begun[in.Kind.OfInstances()]++
 	r.sequence++
-	c := &Call{recorder: r, client: client, in: in, out: Output{Unknown: true}, called: r.sequence, returned: math.MaxInt64, began: r.clock()}
+	c := &Call{
+		recorder: r,
+		client:   client,
+		in:       in,
+		out:      Output{Unknown: true},
+		called:   r.sequence,
+		returned: math.MaxInt64,
+		began:    r.clock(),
+	}
 	r.calls = append(r.calls, c)
 	return c
 }
 
-// End notes the answer.
+// End records the response.
 func (c *Call) End(out Output) {
 	r := c.recorder
 	r.mu.Lock()
@@ -75,7 +85,7 @@ func (c *Call) End(out Output) {
 	c.ended = r.clock()
 }
 
-// Drop notes that surely nothing was done.
+// Drop records that the request was certainly not applied.
 func (c *Call) Drop() {
 	c.recorder.mu.Lock()
 	defer c.recorder.mu.Unlock()
@@ -104,30 +114,35 @@ func (r *Recorder) Done() int {
 	return r.done
 }
 
-// Open is how many operations were left unknown.
+// Open returns how many operations have ended with an unknown outcome.
 func (r *Recorder) Open() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.unknown[true] + r.unknown[false]
 }
 
-// operations is one of the two parts of the history.
+// operations returns the operations on instances, or those on the pool.
 func (r *Recorder) operations(instances bool) (list []porcupine.Operation) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, c := range r.calls {
-		// A read of which nobody was told says nothing.
+		// A read without a response doesn't constrain the order.
 		if c.in.Kind.OfInstances() != instances || c.dropped || c.out.Unknown && c.in.Kind.Reads() {
 			continue
 		}
 		list = append(list, porcupine.Operation{
-			ClientId: c.client, Input: c.in, Output: c.out, Call: c.called, Return: c.returned, Metadata: span{c.began, c.ended},
+			ClientId: c.client,
+			Input:    c.in,
+			Output:   c.out,
+			Call:     c.called,
+			Return:   c.returned,
+			Metadata: span{c.began, c.ended},
 		})
 	}
 	return list
 }
 
-// span is when an operation was under way, for whoever reads of it.
+// span is the time during which an operation ran. It appears only in failure messages.
 type span struct{ began, ended time.Duration }
 
 // String leaves out an end that was not seen.

@@ -13,11 +13,11 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// Setup is what the operations of a history are about: a contract with instances, and its one pool, which is active.
+// Setup describes the objects that a history uses: a contract with instances, and its one active pool.
 type Setup struct {
 	// Contract and Pool are names. Each is a part of the history that is linearizable by itself.
 	Contract, Pool string
-	// Users is what the instances share, in the area Area.
+	// Users is the number of named users that the instances share.
 	Users uint64
 	// Size and QueueLimit are the pool's; no product's Quantity is less than Size.
 	Size       uint64
@@ -29,18 +29,18 @@ type Setup struct {
 type Product struct {
 	Name          string
 	Quantity, Cap uint64
-	// Days is for how long it can be borrowed.
+	// Days is the longest borrow period.
 	Days uint32
 }
 
 const (
-	// Area is the only one of the contract.
+	// Area is the contract's only area.
 	Area = "primary"
-	// TTL is that of leases, offers and tickets, in seconds: histories are shorter.
+	// TTL is the lifetime of leases, offers and tickets in seconds. It is longer than any history.
 	TTL = 24 * 3600
 )
 
-// Default is a setup in which clients get into each other's way.
+// Default returns a setup that is small enough for clients to compete for seats.
 func Default() Setup {
 	return Setup{
 		Contract: "history", Pool: "history", Users: 12, Size: 4, QueueLimit: 4,
@@ -48,7 +48,7 @@ func Default() Setup {
 	}
 }
 
-// Document is the contract, to be signed by a vendor.
+// Document returns the unsigned contract.
 func (s *Setup) Document() *signed.Contract {
 	c := &signed.Contract{
 		ID: s.Contract, Revision: 1, Customer: "ACME", Email: "licenses@acme.example",
@@ -61,7 +61,7 @@ func (s *Setup) Document() *signed.Contract {
 	return c
 }
 
-// PutPool makes the pool, or makes it another size.
+// PutPool returns the command that creates or resizes the pool.
 func (s *Setup) PutPool(size uint64, create bool) *fsmpb.Body {
 	p := &fsmpb.Pool{
 		Name: s.Pool, Contract: s.Contract, Size: size, QueueLimit: s.QueueLimit,
@@ -73,7 +73,7 @@ func (s *Setup) PutPool(size uint64, create bool) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: p, Create: create}}}
 }
 
-// ActivatePool lets the pool serve.
+// ActivatePool returns the command that activates the pool.
 func (s *Setup) ActivatePool() *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: s.Pool, Active: true}}}
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// machine is an immutable state machine with a setup's pool and instances. It assigns ids of its own, in increasing
-// order.
+// machine is the reference model: an immutable copy of licet's state machine, which gives the correct response to each
+// operation. It assigns ids of its own, in increasing order.
 type machine struct {
 	setup *Setup
 	view  *fsm.View
@@ -32,7 +32,7 @@ var (
 // modelTime is when everything happens in the model: no time passes there.
 var modelTime = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// newMachine has the setup's contract and pool made.
+// newMachine returns a machine that has the setup's contract and pool.
 func newMachine(setup *Setup) (*machine, error) {
 	document, err := setup.Document().Sign(vendorKey)
 	if err != nil {
@@ -61,14 +61,16 @@ func newMachine(setup *Setup) (*machine, error) {
 	return m, nil
 }
 
-// apply has a fork of the state go through one more entry.
+// apply applies one command to a copy of the state.
 func (m *machine) apply(body *fsmpb.Body) (*machine, *fsmpb.Outcome, error) {
 	index := m.view.Index() + 1
 	command, err := fsm.NewCommand("history", fmt.Sprint(index), body)
 	if err != nil {
 		return nil, nil, err
 	}
-	entry, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: modelTime.UnixMilli(), Commands: []*fsmpb.Command{command}})
+	entry, err := fsm.EncodeEntry(
+		&fsmpb.Entry{Term: 1, WallMs: modelTime.UnixMilli(), Commands: []*fsmpb.Command{command}},
+	)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -80,7 +82,7 @@ func (m *machine) apply(body *fsmpb.Body) (*machine, *fsmpb.Outcome, error) {
 	return &machine{setup: m.setup, view: s.View()}, outcomes[0], nil
 }
 
-// step returns what follows an operation, and its answer.
+// step returns the machine after an operation, and the correct response.
 func (m *machine) step(in Input) (*machine, Output) {
 	if in.Kind.Reads() {
 		return m, Look(m.setup, in, m.view)
@@ -118,7 +120,7 @@ func (m *machine) borrowToken(in Input) string {
 	return token
 }
 
-// liveIDs are the ids in force, in order.
+// liveIDs returns the ids of the existing leases, tickets and instances, in order.
 func (m *machine) liveIDs() (leases, tickets, serials []uint64) {
 	for _, x := range m.view.Leases(seats.LeaseFilter{Limit: listLimit}) {
 		leases = append(leases, x.Lease.Id)
@@ -132,7 +134,7 @@ func (m *machine) liveIDs() (leases, tickets, serials []uint64) {
 	return leases, tickets, serials
 }
 
-// describe has all that later answers depend on but ids and secrets: leases, tickets and instances in the order of their ids.
+// describe returns a text with everything that later responses depend on, except ids and secrets.
 func (m *machine) describe() string {
 	var text strings.Builder
 	for _, kind := range []Kind{ReadPool, ReadLeases, ReadTickets, ReadInstances} {
@@ -148,16 +150,16 @@ func (m *machine) describe() string {
 	return text.String()
 }
 
-// listLimit is more than there ever is of anything in a setup.
+// listLimit is large enough to list all objects of a setup at once.
 const listLimit = 1000
 
-// holderOf is what the state keeps of a secret.
+// holderOf returns the hash of a secret, as the state stores it.
 func holderOf(name string) []byte {
 	sum := sha256.Sum256([]byte(name))
 	return sum[:seats.HolderSize]
 }
 
-// Body is the command of an operation that writes. The token is that of a borrow that is returned.
+// Body returns the command for a write operation. token is needed only to return a borrow.
 func Body(s *Setup, in Input, token string) *fsmpb.Body {
 	holder := holderOf(in.Holder)
 	allocation := []*fsmpb.Quantity{{Name: Area, N: in.N}}
@@ -182,11 +184,17 @@ func Body(s *Setup, in Input, token string) *fsmpb.Body {
 	case Revoke:
 		return &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: in.Lease}}}
 	case Keep:
-		return &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: in.Ticket, Holder: holder}}}
+		return &fsmpb.Body{
+			Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: in.Ticket, Holder: holder}},
+		}
 	case Claim:
-		return &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: in.Ticket, Holder: holder}}}
+		return &fsmpb.Body{
+			Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: in.Ticket, Holder: holder}},
+		}
 	case Leave:
-		return &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: in.Ticket, Holder: holder}}}
+		return &fsmpb.Body{
+			Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: in.Ticket, Holder: holder}},
+		}
 	case ResizePool:
 		return s.PutPool(in.Size, false)
 	case Create:

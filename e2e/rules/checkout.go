@@ -10,9 +10,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// CheckoutArgs is what a checkout asks for.
+// CheckoutArgs are the arguments of the checkout command in a rule script.
 type CheckoutArgs struct {
-	// Label is what the script calls the seat from then on.
+	// Label is the name by which later lines of the script refer to the seat.
 	Label                                string
 	Pool, Product, User, Client, Project string
 	Seat                                 string
@@ -27,7 +27,8 @@ type CheckoutArgs struct {
 	Fingerprint string
 }
 
-// ParseCheckout reads WHO POOL PRODUCT [NAME=VALUE...]. WHO is the user, too. The pool * is none.
+// ParseCheckout parses WHO POOL PRODUCT [NAME=VALUE...]. WHO is the label and the default user. The pool * lets the
+// cluster choose.
 func ParseCheckout(ts *testscript.TestScript, args []string) CheckoutArgs {
 	requireArgs(ts, args, 3, "checkout WHO POOL PRODUCT [NAME=VALUE...]")
 	checkout := CheckoutArgs{Label: args[0], Pool: args[1], Product: args[2], User: args[0], Client: "host"}
@@ -35,7 +36,7 @@ func ParseCheckout(ts *testscript.TestScript, args []string) CheckoutArgs {
 		checkout.Pool = ""
 	}
 	login := ""
-	texts := map[string]*string{
+	textFields := map[string]*string{
 		"user":      &checkout.User,
 		"login":     &login,
 		"client":    &checkout.Client,
@@ -65,10 +66,10 @@ func ParseCheckout(ts *testscript.TestScript, args []string) CheckoutArgs {
 		case "move":
 			checkout.Move = value == "yes"
 		default:
-			if texts[name] == nil {
+			if textFields[name] == nil {
 				ts.Fatalf("a checkout has no %s", name)
 			}
-			*texts[name] = value
+			*textFields[name] = value
 		}
 	}
 	if !strings.Contains(checkout.User, "@") {

@@ -12,7 +12,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// SignContract signs what a script spells out: contract ID revision=N area=N … [expiry=] [grace=] [signed-by=] [altered=yes].
+// SignContract builds and signs the contract that a line of a rule script describes:
+//
+// contract ID revision=N AREA=N … [expiry=TIME] [grace=DAYS] [signed-by=NAME] [altered=yes].
 func SignContract(ts *testscript.TestScript, args []string, keys map[string]ed25519.PrivateKey) string {
 	c := &signed.Contract{
 		ID: args[0], Revision: 1, Customer: "ProMyze customer", Email: "it@example.com",
@@ -40,7 +42,7 @@ func SignContract(ts *testscript.TestScript, args []string, keys map[string]ed25
 	return document
 }
 
-// KeyOf is the key that scripts call by a name: one of those that are given, or one of the vendor's that belongs to the name.
+// KeyOf returns the key with a name. If keys has none, it derives a vendor key from the name.
 func KeyOf(name string, keys map[string]ed25519.PrivateKey) ed25519.PrivateKey {
 	if key, ok := keys[name]; ok {
 		return key
@@ -49,7 +51,9 @@ func KeyOf(name string, keys map[string]ed25519.PrivateKey) ed25519.PrivateKey {
 	return ed25519.NewKeyFromSeed(seed[:])
 }
 
-// SignKeyRotation signs what a script says of vendor keys: vendor-key [adds=NAME] [revokes=NAME] [signed-by=NAME] [expiry=TIME] [altered=yes].
+// SignKeyRotation builds and signs the key rotation record that a line of a rule script describes:
+//
+// vendor-key [adds=NAME] [revokes=NAME] [signed-by=NAME] [expiry=TIME] [altered=yes].
 func SignKeyRotation(ts *testscript.TestScript, args []string, keys map[string]ed25519.PrivateKey) string {
 	s := &signed.Statement{Issued: Epoch, Expiry: Epoch.AddDate(0, 6, 0)}
 	signer := "vendor"
@@ -110,7 +114,7 @@ func setContractField(ts *testscript.TestScript, c *signed.Contract, name, value
 	}
 }
 
-// setSeatTerms reads seat.PRODUCT=KIND[:SESSIONS] and idle.PRODUCT=MINUTES.
+// setSeatTerms applies seat.PRODUCT=KIND[:SESSIONS] or idle.PRODUCT=MINUTES. It returns false for other arguments.
 func setSeatTerms(ts *testscript.TestScript, c *signed.Contract, name, value string) bool {
 	term, product, _ := strings.Cut(name, ".")
 	terms := c.Terms[product]
@@ -157,7 +161,7 @@ func addCost(ts *testscript.TestScript, c *signed.Contract, product, value strin
 	c.Terms[product] = terms
 }
 
-// alterPayload changes one character of what was signed.
+// alterPayload changes one character of the payload, which makes the signature invalid.
 func alterPayload(document string) string {
 	at := strings.LastIndexByte(document, '.') - 8
 	other := byte('A')
@@ -167,7 +171,7 @@ func alterPayload(document string) string {
 	return document[:at] + string(other) + document[at+1:]
 }
 
-// setGrant reads a word about a product or an area.
+// setGrant applies an argument about a product (TERM.PRODUCT=VALUE) or an area (AREA=N).
 func setGrant(ts *testscript.TestScript, c *signed.Contract, name, value string) {
 	switch kind, product, _ := strings.Cut(name, "."); {
 	case kind == "product" && product != "":

@@ -70,7 +70,8 @@ func (p *player) ask(x rules.CheckoutArgs) apiv1.Checkout {
 	p.asked = &seat{name: x.Label, ask: x}
 	return apiv1.Checkout{
 		Pool: x.Pool, Product: x.Product, User: x.User, Client: x.Client, Project: x.Project, Groups: x.Groups,
-		Count: x.Count, TTL: x.TTL, BorrowDays: x.Days, Released: x.Released, Queue: x.Queue, Seat: x.Seat, HeadStart: x.Priority,
+		Count: x.Count, TTL: x.TTL, BorrowDays: x.Days, Released: x.Released, Queue: x.Queue, Seat: x.Seat,
+		HeadStart:   x.Priority,
 		Fingerprint: x.Fingerprint, Move: x.Move, MoveFrom: x.MoveFrom,
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// Epoch is when scripts begin.
+// Epoch is the simulated time at which every rule script begins.
 var Epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// requireArgs wants n arguments at least.
+// requireArgs fails the script unless there are at least n arguments.
 func requireArgs(ts *testscript.TestScript, args []string, n int, usage string) {
 	if len(args) < n {
 		ts.Fatalf("usage: %s", usage)
@@ -68,14 +68,14 @@ func Seconds(ts *testscript.TestScript, text string) uint32 {
 	return uint32(d / time.Second)
 }
 
-// Expect holds what is so against what should be.
+// Expect fails the script if got differs from want.
 func Expect[T comparable](ts *testscript.TestScript, what string, got, want T) {
 	if got != want {
 		ts.Fatalf("%s: %v instead of %v", what, got, want)
 	}
 }
 
-// YesNo is how scripts write a truth.
+// YesNo formats a boolean as scripts write it.
 func YesNo(b bool) string {
 	if b {
 		return "yes"
@@ -83,7 +83,7 @@ func YesNo(b bool) string {
 	return "no"
 }
 
-// ExpandNames spells out u1..u12, which stands for twelve names.
+// ExpandNames expands ranges: u1..u12 stands for twelve names.
 func ExpandNames(ts *testscript.TestScript, args []string) (names []string) {
 	for _, name := range args {
 		first, last, isRange := strings.Cut(name, "..")
@@ -99,7 +99,7 @@ func ExpandNames(ts *testscript.TestScript, args []string) (names []string) {
 	return names
 }
 
-// CutMissingLimit takes missing=N off the front of a sync's names: how many accounts that it does not list it may block.
+// CutMissingLimit parses the arguments of a sync: [missing=N] NAME.... N is how many unlisted accounts it may block.
 func CutMissingLimit(ts *testscript.TestScript, args []string) (limit uint32, names []string) {
 	text, given := strings.CutPrefix(args[0], "missing=")
 	if !given {
@@ -108,7 +108,7 @@ func CutMissingLimit(ts *testscript.TestScript, args []string) (limit uint32, na
 	return uint32(Number(ts, text)), ExpandNames(ts, args[1:])
 }
 
-// ExpandRepeats spells out word*3, which stands for three in a row.
+// ExpandRepeats expands repetitions: word*3 stands for the word three times.
 func ExpandRepeats(args []string) (words []string) {
 	for _, word := range args {
 		word, times, _ := strings.Cut(word, "*")
@@ -124,7 +124,7 @@ func ExpandRepeats(args []string) (words []string) {
 type AccountRow struct {
 	Name, Area string
 	Blocked    bool
-	// Line is where it stands in the file; the header is line 1.
+	// Line is the line number in the file; the header is line 1.
 	Line uint32
 }
 
@@ -134,7 +134,15 @@ func ReadAccountRows(ts *testscript.TestScript, file string) (list []AccountRow)
 		fields := strings.Split(line, ",")
 		requireArgs(ts, fields, 2, "name,area[,Yes|No]")
 		if n > 0 {
-			list = append(list, AccountRow{Name: fields[0], Area: fields[1], Blocked: len(fields) > 2 && fields[2] == "No", Line: uint32(n + 1)})
+			list = append(
+				list,
+				AccountRow{
+					Name:    fields[0],
+					Area:    fields[1],
+					Blocked: len(fields) > 2 && fields[2] == "No",
+					Line:    uint32(n + 1),
+				},
+			)
 		}
 	}
 	return list

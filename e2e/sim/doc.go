@@ -1,5 +1,5 @@
-// Package sim is a cluster in one process under virtual time: three or five nodes with the code of packages cluster and
-// fsm and the Raft that they use, on a network, on disks and with clocks that fail as a seed says.
+// Package sim simulates a cluster in one process under virtual time. Three or five nodes run the real cluster, fsm and
+// Raft code, while a random seed decides how their network, disks and clocks fail.
 //
-// All of it is in tests; docs/internals/testing.md says what is injected, and what is checked.
+// The package consists of tests. docs/internals/testing.md lists the faults and the checks.
 package sim

@@ -72,9 +72,9 @@ func (a *App) addAccount(w http.ResponseWriter, r *http.Request) {
 	if file, exists := a.accountFile(r); !exists {
 		err = a.License.Add(r.Context(), "primary", func() error { return os.WriteFile(file, nil, 0o600) })
 	}
-	switch refusal, refused := errors.AsType[*client.Error](err); {
-	case refused:
-		http.Error(w, refusal.Detail+"\n"+refusal.Advice(), http.StatusConflict)
+	switch denial, denied := errors.AsType[*client.Error](err); {
+	case denied:
+		http.Error(w, denial.Detail+"\n"+denial.Advice(), http.StatusConflict)
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 	default:

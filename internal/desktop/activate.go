@@ -11,16 +11,19 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// An activated seat is a borrow for the longest period, which the programs that use it extend.
+// Activation gives an application a seat that works offline: it borrows the seat for the longest period that the pool
+// allows, and extends the borrow in the background while the application runs.
 
 const (
-	// extendInterval is how often a running program extends its borrow. A trial asks more often, to learn of a purchase.
+	// extendInterval is how often a running program extends its borrow. A trial is extended more often, so that the
+	// program soon notices a purchase.
 	extendInterval      = day
 	trialExtendInterval = time.Hour
 	// extendRetry is the pause after an attempt that has failed.
 	extendRetry = 10 * time.Minute
-	// A program that ends at once must still extend its borrow, but must not be slow without a network. So it waits
-	// until reachTimeout after its start for a first response, and only after one for the extension.
+	// A short-lived program must still extend its borrow, but must not be slow to exit without a network. So it waits
+	// for a first response until reachTimeout after its start. If one has arrived, it waits up to finishTimeout for the
+	// extension.
 	reachTimeout  = 500 * time.Millisecond
 	finishTimeout = 3 * time.Second
 )
@@ -62,7 +65,8 @@ func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat
 // CodeMoveAmbiguous means that a move names no machine, although the user has seats on several.
 const CodeMoveAmbiguous apiv1.Code = "move_ambiguous"
 
-// Move activates this machine with the user's seat from another one. It doesn't guess which, because moves are limited.
+// Move activates this machine with the user's seat from another machine. If there are several, the request must name
+// one, because the number of moves is limited.
 func (s Store) Move(ctx context.Context, c *client.Client, r Request) (apiv1.Lease, error) {
 	r = r.forActivation()
 	r.Ask.Move = true
@@ -78,13 +82,13 @@ func (s Store) Move(ctx context.Context, c *client.Client, r Request) (apiv1.Lea
 	return s.Borrow(ctx, c, r)
 }
 
-// extender extends the borrow of a running program. The program's Note then moves its seat on to the new borrow.
+// extender extends the borrow of a running program. The seat's Tracker then switches to the new borrow.
 type extender struct {
 	store   Store
 	request Request
 	seat    *Seat
 	connect Connect
-	// activationDecided is true once the cluster has decided the activation that the program has asked for.
+	// activationDecided is true once the cluster has granted or denied the program's own request for activation.
 	activationDecided bool
 	// reached is true while an attempt is under way to which the cluster has responded.
 	reached atomic.Bool
@@ -92,7 +96,13 @@ type extender struct {
 
 // Extend extends a seat's borrow in the background, now and from time to time, until stop is called.
 func (s Store) Extend(seat *Seat, r Request, connect Connect) (stop func()) {
-	x := &extender{store: s, request: r.forActivation(), seat: seat, connect: connect, activationDecided: seat.justBorrowed}
+	x := &extender{
+		store:             s,
+		request:           r.forActivation(),
+		seat:              seat,
+		connect:           connect,
+		activationDecided: seat.justBorrowed,
+	}
 	x.request.onlyExtend = true
 	x.request.Ask.Count = max(r.Ask.Count, 1) // the user's other programs must not enlarge the borrow
 	ctx, cancel := context.WithCancel(context.WithoutCancel(seat.Context()))
@@ -140,6 +150,7 @@ func extendAfter(l apiv1.Lease, attempt time.Time, failed bool) time.Duration {
 	return min(interval, l.Ends.Sub(attempt)/2)
 }
 
+// attempt tries once to extend the borrow.
 func (x *extender) attempt(ctx context.Context) error {
 	if !x.seat.Lease().Borrow {
 		return nil // another program uses the borrow
@@ -167,7 +178,7 @@ func (x *extender) attempt(ctx context.Context) error {
 	return err
 }
 
-// dropEnded removes the borrows that were revoked or moved. To borrow again unasked would undo that.
+// dropEnded removes the borrows that were revoked or moved, because an automatic extension would bring them back.
 func (s Store) dropEnded(ctx context.Context, c *client.Client, r Request) error {
 	for _, e := range slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere) {
 		state := e.Confirm(ctx, c)

@@ -11,7 +11,8 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// These are the steps of activation by file as applications take them: with a path, and for their own product.
+// Applications activate an offline computer through these functions. They wrap the steps in file_borrow.go and
+// file_return.go, take file paths, and accept only seats of the application's own product.
 
 // SaveRequest writes the request file that activates this machine.
 func (s Store) SaveRequest(ctx context.Context, r Request, path string) error {
@@ -73,7 +74,7 @@ func (s Store) SaveReturn(ctx context.Context, r Request, path string) error {
 	return err
 }
 
-// saveFile keeps the file from other users, because its token can return a seat.
+// saveFile writes a file that only the user can read, because the token in it is enough to return a seat.
 func saveFile(path string, content []byte) error {
 	if err := os.WriteFile(path, content, 0o600); err != nil {
 		return &client.Error{

@@ -24,11 +24,11 @@ const (
 
 const day = 24 * time.Hour
 
-// Borrow borrows seats and stores them (rule K4). It takes the place of the borrow that the user has,
-// or else of the seat that a program of theirs has here, so that they never tie up two. A borrow that
-// lasts into the last day asked for is enough.
+// Borrow borrows seats for offline use and stores them (rule K4). The new borrow replaces the user's current borrow, or
+// else the lease of a program that they run here, so that they never tie up two seats. If a stored borrow already
+// covers the request, Borrow returns that one.
 func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.Lease, error) {
-	// The vendor may forbid an early return, so all that can fail comes before the checkout.
+	// The vendor may forbid an early return, so every step that can fail comes before the checkout.
 	file, err := s.createTemp()
 	if err != nil {
 		return apiv1.Lease{}, storageError(err)
@@ -63,14 +63,14 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	if err != nil {
 		return apiv1.Lease{}, err
 	}
-	// A checkout that is cancelled gives its seats back, and with them those that it has replaced.
+	// Cancelling the checkout would release the new seats, and with them the replaced ones.
 	lease, old, err := r.borrowReplacing(context.WithoutCancel(ctx), c, slices.Concat(earlier, running))
 	if err != nil {
 		removeEnded(err, earlier)
 		return apiv1.Lease{}, err
 	}
 	e := r.newBorrowEntry(*lease, old, c.Endpoints(), keys.Value.SigningKeys)
-	superseded := slices.DeleteFunc(slices.Clone(earlier), func(x Entry) bool { return !e.supersedes(x) })
+	superseded := slices.DeleteFunc(slices.Clone(earlier), func(other Entry) bool { return !e.supersedes(other) })
 	e.inheritSlots(append(superseded, old))
 	if err := s.commitEntry(file, &e); err != nil {
 		if len(earlier) == 0 && lease.Replaced == 0 {
@@ -80,7 +80,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 		return apiv1.Lease{}, storageError(err)
 	}
 	removeAll(superseded)
-	elsewhere := slices.DeleteFunc(found, func(x Entry) bool { return !x.isLockedElsewhere() })
+	elsewhere := slices.DeleteFunc(found, func(other Entry) bool { return !other.isLockedElsewhere() })
 	e.removeReplaced(ctx, c, old, slices.Concat(earlier, elsewhere))
 	s.learnVendor(ctx, c, r, e)
 	return *lease, nil
@@ -92,20 +92,21 @@ func removeAll(entries []Entry) {
 	}
 }
 
-// removeReplaced clears away the entry that a new borrow has replaced, and the user's earlier borrows of its pool.
+// removeReplaced removes the entry that the new borrow e has replaced, and returns the user's earlier borrows from the
+// same pool to the cluster.
 func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, earlier []Entry) {
 	if e.Predecessor == nil {
 		old.Remove()
 	} else {
 		_ = atomicfile.Remove(old.path) // its program removes the rest
 	}
-	for _, x := range earlier {
+	for _, other := range earlier {
 		switch {
-		case x.path == old.path || x.Lease.Pool != e.Lease.Pool || x.isMissingInCluster():
-		case x.Lease.ID == e.Lease.Replaced && x.Of(e.Endpoints):
-			x.Remove()
-		case !x.isLockedElsewhere():
-			_ = returnAndRemove(ctx, c, x) // else it ends by itself
+		case other.path == old.path || other.Lease.Pool != e.Lease.Pool || other.isMissingInCluster():
+		case other.Lease.ID == e.Lease.Replaced && other.Of(e.Endpoints):
+			other.Remove()
+		case !other.isLockedElsewhere():
+			_ = returnAndRemove(ctx, c, other) // else it ends by itself
 		}
 	}
 }
@@ -119,7 +120,7 @@ func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string
 	if lock := old.siblingPath(".lock"); old.Follows && isFileLocked(lock) {
 		e.Predecessor = &Predecessor{filepath.Base(lock), old.Lease.Count}
 	}
-	if r.Ask.Pool == "" { // beside a pool, the cluster has not checked the vendor
+	if r.Ask.Pool == "" { // the cluster doesn't check the vendor of a request that names a pool
 		e.Vendor = cmp.Or(e.Vendor, r.Ask.Vendor)
 	}
 	for _, key := range keys {
@@ -137,8 +138,8 @@ func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Requ
 		if !e.Lease.Borrow || e.Of(c.Endpoints()) || time.Now().After(e.Lease.Ends) {
 			continue
 		}
-		brief, cancel := context.WithTimeout(ctx, briefTimeout)
-		keys, err := c.Keys(brief)
+		briefCtx, cancel := context.WithTimeout(ctx, briefTimeout)
+		keys, err := c.Keys(briefCtx)
 		cancel()
 		isKnown := func(k apiv1.PublicKey) bool { return strings.Contains(e.Keys, k.Pem) }
 		if err == nil && slices.ContainsFunc(keys.Value.SigningKeys, isKnown) {
@@ -169,13 +170,15 @@ func (s Store) largestRunningCount(r Request) (largest uint64) {
 	return largest
 }
 
-// isMetBy reports whether a borrow is large and long enough. Only the cluster knows what is longest today.
+// isMetBy reports whether a borrow has enough seats and days for the request. A request for the longest period is never
+// met, because only the cluster knows that period.
 func (r Request) isMetBy(e Entry) bool {
 	b, err := r.verifier(e).VerifyBorrow(e.borrowText())
 	if err != nil || r.Ask.Seat != "" && len(r.resourcesFor(e)) == 0 {
 		return false
 	}
-	return b.Count >= r.Ask.Count && r.Ask.BorrowDays != client.Longest && r.IsLongEnough(time.Until(b.Expiry))
+	return b.Count >= r.Ask.Count && r.Ask.BorrowDays != client.Longest &&
+		r.IsLongEnough(time.Until(b.Expiry))
 }
 
 // IsLongEnough reports whether a time covers the days that were asked for, give or take an hour.
@@ -183,8 +186,8 @@ func (r Request) IsLongEnough(lasts time.Duration) bool {
 	return lasts > time.Duration(r.Ask.BorrowDays)*day-time.Hour
 }
 
-// borrowReplacing borrows in the place of the first entry that the cluster still has, and returns that entry.
-// It is empty if the borrow has replaced nothing.
+// borrowReplacing borrows in place of the first entry whose lease the cluster still has. It returns the new lease and
+// the replaced entry, which is empty if nothing was replaced.
 func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries []Entry) (*apiv1.Lease, Entry, error) {
 	for i, old := range entries {
 		l := old.Lease
@@ -194,17 +197,18 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 		if _, err := c.Lease(ctx, l.ID, client.WithHandle(l.Handle)); isGone(err) {
 			continue
 		}
-		ask := r.replacementFor(old)
-		ask.Pool = r.bestPool(ctx, c, ask)
-		lease, err := requestBorrow(ctx, c, ask)
+		checkout := r.replacementFor(old)
+		checkout.Pool = r.bestPool(ctx, c, checkout)
+		lease, err := requestBorrow(ctx, c, checkout)
+		hasSeats := func(e Entry) bool { return e.Follows && e.Lease.Count == checkout.Count }
 		switch code := client.CodeOf(err); {
 		case isTooOld(err):
-			lease, err = borrowSecondSeat(ctx, c, ask, old)
+			lease, err = borrowSecondSeat(ctx, c, checkout, old)
 			return lease, Entry{}, err
 		case !l.Borrow && r.maySkipLease(code):
-		case l.Borrow && isSeatShortage(err) &&
-			slices.ContainsFunc(entries[i:], func(e Entry) bool { return e.Follows && e.Lease.Count == ask.Count }):
-			r.Ask.BorrowDays = ask.BorrowDays // a program has the seats that the borrow lacks
+			// Try the next entry.
+		case l.Borrow && isSeatShortage(err) && slices.ContainsFunc(entries[i:], hasSeats):
+			r.Ask.BorrowDays = checkout.BorrowDays // a program has the seats that the borrow lacks
 		default:
 			return lease, old, err
 		}
@@ -217,8 +221,8 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 	return lease, Entry{}, err
 }
 
-// plainCheckout returns the request for a borrow that names no lease to replace. A borrow whose response was lost may have
-// taken the place of the newest entry, and the cluster finds it only under that entry's names.
+// plainCheckout returns the request for a borrow that names no lease to replace. A borrow whose response was lost
+// may have taken the place of the newest entry, and the cluster finds it only under that entry's names.
 func (r Request) plainCheckout(entries []Entry) apiv1.Checkout {
 	if len(entries) > 0 && entries[0].isLocked() && !entries[0].hasExpired() {
 		return withNamesOf(r.Ask, entries[0])
@@ -228,8 +232,8 @@ func (r Request) plainCheckout(entries []Entry) apiv1.Checkout {
 
 // bestPool returns the pool for a request that replaces a lease. That is the lease's own, unless only another can grant
 // the borrow, or the borrow is to be the longest and another grants more, as when a trial was followed by a purchase.
-func (r Request) bestPool(ctx context.Context, c *client.Client, ask apiv1.Checkout) string {
-	best := ask.Pool
+func (r Request) bestPool(ctx context.Context, c *client.Client, checkout apiv1.Checkout) string {
+	best := checkout.Pool
 	if r.Ask.Pool != "" {
 		return best
 	}
@@ -239,11 +243,11 @@ func (r Request) bestPool(ctx context.Context, c *client.Client, ask apiv1.Check
 		return best
 	}
 	var ends time.Time
-	for _, ask.Pool = range append([]string{best}, others...) {
-		lease, err := requestBorrow(client.WithDryRun(ctx), c, ask)
+	for _, checkout.Pool = range append([]string{best}, others...) {
+		lease, err := requestBorrow(client.WithDryRun(ctx), c, checkout)
 		// Each dry run counts its days from a later moment.
 		if err == nil && lease.Ends.After(ends.Add(time.Hour)) {
-			best = ask.Pool
+			best = checkout.Pool
 			ends = lease.Ends
 		}
 		if err == nil && r.Ask.BorrowDays != client.Longest {
@@ -253,58 +257,67 @@ func (r Request) bestPool(ctx context.Context, c *client.Client, ask apiv1.Check
 	return best
 }
 
-// isTooSmallFor reports whether a running program could not go on with the borrow.
+// isTooSmallFor reports whether the requested borrow has fewer seats than the entry's running program uses.
 func (r Request) isTooSmallFor(e Entry) bool {
 	return !e.Lease.Borrow && r.Ask.Count != 0 && r.Ask.Count < e.Lease.Count
 }
 
-// maySkipLease reports whether borrowing may continue after this refusal to replace a lease. Another pool
-// may grant the seat.
+// maySkipLease reports whether borrowing may continue after the cluster has denied replacing a lease with this code.
+// Another pool may grant the seat.
 func (r Request) maySkipLease(code apiv1.Code) bool {
-	return code == apiv1.CodeLeaseNotReplaced || r.Ask.Pool == "" && (code == apiv1.CodeBorrowNotAllowed || code == apiv1.CodeBorrowBarred)
+	poolDenies := code == apiv1.CodeBorrowNotAllowed || code == apiv1.CodeBorrowBarred
+	return code == apiv1.CodeLeaseNotReplaced || r.Ask.Pool == "" && poolDenies
 }
 
-// replacementFor returns the request for a borrow that covers all that an entry does.
+// replacementFor returns the checkout that replaces an entry, with at least its seats and its remaining days.
 func (r Request) replacementFor(old Entry) apiv1.Checkout {
-	ask := withNamesOf(r.Ask, old)
+	checkout := withNamesOf(r.Ask, old)
 	l := old.Lease
-	ask.Pool, ask.Vendor = l.Pool, ""
-	ask.Count = max(ask.Count, l.Count)
-	ask.Released = cmp.Or(ask.Released, old.Released)
+	checkout.Pool = l.Pool
+	checkout.Vendor = ""
+	checkout.Count = max(checkout.Count, l.Count)
+	checkout.Released = cmp.Or(checkout.Released, old.Released)
 	if l.Borrow {
-		ask.BorrowDays = max(ask.BorrowDays, uint32(max(time.Until(l.Ends)+day-1, 0)/day)) //nolint:gosec // G115: a Duration has fewer days
+		left := max(time.Until(l.Ends), 0)
+		daysLeft := uint32((left + day - 1) / day) //nolint:gosec // G115: a Duration has fewer days
+		checkout.BorrowDays = max(checkout.BorrowDays, daysLeft)
 	}
-	ask.Replaces = &apiv1.Replaced{Lease: l.ID, Handle: l.Handle}
-	return ask
+	checkout.Replaces = &apiv1.Replaced{Lease: l.ID, Handle: l.Handle}
+	return checkout
 }
 
 // withNamesOf gives a request the user and machine of an entry, and its cost centre and groups unless it has its own.
-func withNamesOf(ask apiv1.Checkout, old Entry) apiv1.Checkout {
-	ask.User, ask.Client = old.Lease.User, old.Lease.Client
-	ask.CostCentre = cmp.Or(ask.CostCentre, old.Lease.CostCentre)
+func withNamesOf(checkout apiv1.Checkout, old Entry) apiv1.Checkout {
+	checkout.User = old.Lease.User
+	checkout.Client = old.Lease.Client
+	checkout.CostCentre = cmp.Or(checkout.CostCentre, old.Lease.CostCentre)
 	if old.isLockedHere() {
-		ask.Fingerprint = old.signed.Lock.Fingerprint
+		checkout.Fingerprint = old.signed.Lock.Fingerprint
 	}
-	if ask.Groups == nil {
-		ask.Groups = old.Groups
+	if checkout.Groups == nil {
+		checkout.Groups = old.Groups
 	}
-	return ask
+	return checkout
 }
 
-// borrowSecondSeat is for a cluster that is too old to replace a lease. The user has two seats for a
-// moment, so the first must be one that can be given back.
-func borrowSecondSeat(ctx context.Context, c *client.Client, ask apiv1.Checkout, old Entry) (*apiv1.Lease, error) {
+// borrowSecondSeat borrows from a cluster that is too old to replace a lease. The user has two seats for a moment, so
+// the old one must be returnable.
+func borrowSecondSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout, old Entry) (*apiv1.Lease, error) {
 	if old.Lease.Borrow {
-		if _, err := c.ReturnBorrow(client.WithDryRun(ctx), old.Lease.Token); client.CodeOf(err) == apiv1.CodeBorrowNotReturnable {
+		_, err := c.ReturnBorrow(client.WithDryRun(ctx), old.Lease.Token)
+		if client.CodeOf(err) == apiv1.CodeBorrowNotReturnable {
 			return nil, withNextStep(err, "Borrow again after the seat expires. "+
 				"The license server must be upgraded before it can extend a borrowed seat.")
 		}
 	}
-	ask.Replaces = nil
-	lease, err := requestBorrow(ctx, c, ask)
+	checkout.Replaces = nil
+	lease, err := requestBorrow(ctx, c, checkout)
 	if isSeatShortage(err) {
-		what := map[bool]string{false: "Close the program", true: "Return your borrowed seat"}[old.Lease.Borrow]
-		err = withNextStep(err, what+" and borrow again. "+
+		action := "Close the program"
+		if old.Lease.Borrow {
+			action = "Return your borrowed seat"
+		}
+		err = withNextStep(err, action+" and borrow again. "+
 			"The license server must be upgraded before it can swap one seat for another.")
 	}
 	return lease, err
@@ -316,26 +329,28 @@ func isTooOld(err error) bool {
 	return code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
 }
 
-// requestBorrow borrows. A cluster that is too old for fingerprints grants a borrow for the host name, as it always has.
-func requestBorrow(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*apiv1.Lease, error) {
-	lease, err := requestBorrowOnce(ctx, c, ask)
+// requestBorrow sends the checkout for a borrow. If the cluster is too old for fingerprints, it tries again without
+// one, and the borrow is then bound to the host name.
+func requestBorrow(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (*apiv1.Lease, error) {
+	lease, err := requestBorrowOnce(ctx, c, checkout)
 	switch {
 	case !isTooOld(err):
 		return lease, err
-	case asksToMove(ask):
+	case asksToMove(checkout):
 		return nil, explainTooOld(err)
 	}
-	ask.Fingerprint = ""
-	ask.Portable = false
-	return requestBorrowOnce(ctx, c, ask)
+	checkout.Fingerprint = ""
+	checkout.Portable = false
+	return requestBorrowOnce(ctx, c, checkout)
 }
 
-// explainTooOld rewords the refusal of a cluster that knows no fingerprints, for a request that needs one.
+// explainTooOld rewords the error of a cluster that doesn't support fingerprints or moves yet.
 func explainTooOld(err error) error {
 	var e *client.Error
 	if errors.As(err, &e) && (strings.Contains(e.Detail, `"move_from"`) || strings.Contains(e.Detail, "named host")) {
 		return &client.Error{
-			Code: apiv1.CodeUnsupported, Status: e.Status,
+			Code:   apiv1.CodeUnsupported,
+			Status: e.Status,
 			Detail: "The license server is too old to move a seat from a named computer. Nothing was borrowed.",
 			Next:   "Ask your license administrator to revoke that computer's seat, and then borrow without a move.",
 		}
@@ -351,19 +366,20 @@ func explainTooOld(err error) error {
 	}
 }
 
-func requestBorrowOnce(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*apiv1.Lease, error) {
-	a, err := c.Checkout(ctx, ask)
+func requestBorrowOnce(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (*apiv1.Lease, error) {
+	response, err := c.Checkout(ctx, checkout)
 	switch {
 	case err != nil:
 		return nil, err
-	case a.Value.Lease == nil:
+	case response.Value.Lease == nil:
 		return nil, &client.Error{
 			Code: client.CodeBadAnswer, Detail: "The license server's response contains no borrowed seat.",
 		}
 	}
-	return a.Value.Lease, nil
+	return response.Value.Lease, nil
 }
 
+// isSeatShortage reports whether a request was denied because no seat is available to the user at the moment.
 func isSeatShortage(err error) bool {
 	return slices.Contains([]apiv1.Code{
 		apiv1.CodePoolFull, apiv1.CodeCapReached, apiv1.CodeSeatsReserved, apiv1.CodeQuantityReached,
@@ -371,6 +387,7 @@ func isSeatShortage(err error) bool {
 	}, client.CodeOf(err))
 }
 
+// withNextStep replaces the advice in a client error.
 func withNextStep(err error, next string) error {
 	if e := (*client.Error)(nil); errors.As(err, &e) {
 		e.Next = next

@@ -22,13 +22,13 @@ const (
 	stateMissing apiv1.BorrowState = "missing"
 )
 
-// Confirm asks the cluster briefly what has become of the entry's borrow. A cluster that has forgotten the borrow
-// counts it again if it can.
+// Confirm asks the cluster for the state of the entry's borrow. A cluster that has forgotten the borrow counts it again
+// if it can.
 func (e Entry) Confirm(ctx context.Context, c *client.Client) apiv1.BorrowState {
-	brief, cancel := context.WithTimeout(ctx, briefTimeout)
+	briefCtx, cancel := context.WithTimeout(ctx, briefTimeout)
 	defer cancel()
 	// A read is enough for nearly all borrows, and leaves no audit entry.
-	lease, readErr := c.Lease(brief, e.Lease.ID, client.WithHandle(e.Lease.Handle))
+	lease, readErr := c.Lease(briefCtx, e.Lease.ID, client.WithHandle(e.Lease.Handle))
 	switch {
 	case readErr == nil && lease.Value.Ends.Unix() == e.Lease.Ends.Unix():
 		return apiv1.BorrowStateCounted
@@ -55,7 +55,12 @@ func lacksRoute(err error) bool {
 
 func (e Entry) confirmation() apiv1.BorrowConfirmation {
 	l := e.Lease
-	confirmation := apiv1.BorrowConfirmation{Token: e.borrowText(), Handle: l.Handle, Groups: e.Groups, CostCentre: l.CostCentre}
+	confirmation := apiv1.BorrowConfirmation{
+		Token:      e.borrowText(),
+		Handle:     l.Handle,
+		Groups:     e.Groups,
+		CostCentre: l.CostCentre,
+	}
 	if e.path != "" {
 		confirmation.Fingerprint = e.store().fingerprint(l.Product)
 	}
@@ -63,7 +68,8 @@ func (e Entry) confirmation() apiv1.BorrowConfirmation {
 	return confirmation
 }
 
-// confirmBorrows confirms the user's borrows, and notes their states. It returns the first that meets the request, or nil.
+// confirmBorrows asks the cluster about each borrow, and records its state in the entry. It stops at the first borrow
+// that meets the request and returns its lease, or else nil.
 func (r Request) confirmBorrows(ctx context.Context, c *client.Client, earlier []Entry) *apiv1.Lease {
 	usable := []apiv1.BorrowState{apiv1.BorrowStateCounted, stateUnknown}
 	if !asksToMove(r.Ask) {
@@ -79,13 +85,13 @@ func (r Request) confirmBorrows(ctx context.Context, c *client.Client, earlier [
 	return nil
 }
 
-// isMissingInCluster reports whether the survey has found that the cluster doesn't have the entry's own lease.
+// isMissingInCluster reports whether confirmBorrows has found that the cluster doesn't have the entry's lease.
 func (e Entry) isMissingInCluster() bool {
 	return e.state != apiv1.BorrowStateCounted && e.state != stateUnknown
 }
 
-// removeEnded deletes the surveyed borrows that have ended, after a request to borrow has failed. It adds to the
-// error what has become of the newest.
+// removeEnded is called after a request to borrow has failed, and deletes the entries that confirmBorrows found to have
+// ended. It adds the state of the newest borrow to the error.
 func removeEnded(err error, earlier []Entry) {
 	denial, ok := errors.AsType[*client.Error](err)
 	if !ok || isInconclusive(err) {
@@ -107,7 +113,7 @@ func removeEnded(err error, earlier []Entry) {
 	}
 }
 
-// supersedes reports whether a new borrow makes an entry needless whose lease the cluster lacks.
+// supersedes reports whether the new borrow e makes an old entry obsolete whose lease is missing in the cluster.
 func (e Entry) supersedes(old Entry) bool {
 	if old.state != apiv1.BorrowStateUncounted {
 		return old.isMissingInCluster()

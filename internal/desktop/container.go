@@ -11,16 +11,20 @@ import (
 // idIsOfImage reports whether the system's id comes from a container's image, and so changes with every build.
 var idIsOfImage = sync.OnceValue(func() bool { return hasImageID(os.DirFS("/"), os.Getenv) })
 
+// hasImageID reports whether the process runs in a container whose /etc/machine-id is not mounted from the host.
 func hasImageID(root fs.FS, getenv func(string) string) bool {
+	const mountPoint = 4                                 // the index of this field in a line of mountinfo
 	table, _ := fs.ReadFile(root, "proc/self/mountinfo") // only Linux has it
 	var mounts []string
 	for line := range strings.Lines(string(table)) {
-		if fields := strings.Fields(line); len(fields) > 4 && strings.HasPrefix(fields[4]+"/", "/etc/") {
-			mounts = append(mounts, fields[4])
+		fields := strings.Fields(line)
+		if len(fields) > mountPoint && strings.HasPrefix(fields[mountPoint]+"/", "/etc/") {
+			mounts = append(mounts, fields[mountPoint])
 		}
 	}
-	// Container engines mount files into /etc. A machine that was installed from an image has only their marks.
-	// A mounted id is the host's, as in Flatpak or Toolbx, and must not get into the user's directory.
+	// Container engines mount files into /etc. A real machine that was installed from an image may have marker files
+	// such as .dockerenv, but no such mounts. A mounted id belongs to the host, as in Flatpak or Toolbx, and must not
+	// be copied into the user's directory.
 	if len(mounts) == 0 || slices.Contains(mounts, "/etc/machine-id") {
 		return false
 	}

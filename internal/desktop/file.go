@@ -20,8 +20,8 @@ const (
 	returnFormat   = "licet-return-v1"
 )
 
-// fileKinds says what each kind of file is called, and what to do with it.
-var fileKinds = map[string]struct{ name, use, again string }{
+// fileKinds has the name of each format, and the advice for error messages about it.
+var fileKinds = map[string]struct{ name, howToUse, howToReplace string }{
 	requestFormat: {
 		"request", "On a computer that can reach the license server, " +
 			"run `licet-seat borrow --for FILE --out RESPONSE`.",
@@ -37,7 +37,8 @@ var fileKinds = map[string]struct{ name, use, again string }{
 	},
 }
 
-// envelope is such a file. Its checksum notices damage, which could otherwise lock a seat to no machine at all.
+// envelope is the outer JSON object of these files. The checksum detects damage, which could otherwise lock a seat to a
+// machine that doesn't exist.
 type envelope struct {
 	Format  string          `json:"format"`
 	Content json.RawMessage `json:"content"`
@@ -54,19 +55,19 @@ func encodeFile(format string, content any) ([]byte, error) {
 }
 
 func decodeFile(format string, file []byte, content any) error {
-	var x envelope
+	var wrapper envelope
 	var text bytes.Buffer
 	want := fileKinds[format]
-	err := json.Unmarshal(file, &x)
-	switch is, known := fileKinds[x.Format]; {
+	err := json.Unmarshal(file, &wrapper)
+	switch got, known := fileKinds[wrapper.Format]; {
 	case err != nil || !known:
-		return badFile(want.again,
+		return badFile(want.howToReplace,
 			"This is not a %s file that this version of licet-seat can read, or it is incomplete.", want.name)
-	case x.Format != format:
-		return badFile(is.use, "This is a %s file, not a %s file.", is.name, want.name)
-	case json.Compact(&text, x.Content) != nil || signed.Sum(text.Bytes()) != x.SHA256 ||
-		json.Unmarshal(x.Content, content) != nil:
-		return badFile(want.again, "The %s file was changed or damaged.", want.name)
+	case wrapper.Format != format:
+		return badFile(got.howToUse, "This is a %s file, not a %s file.", got.name, want.name)
+	case json.Compact(&text, wrapper.Content) != nil || signed.Sum(text.Bytes()) != wrapper.SHA256 ||
+		json.Unmarshal(wrapper.Content, content) != nil:
+		return badFile(want.howToReplace, "The %s file was changed or damaged.", want.name)
 	}
 	return nil
 }

@@ -12,13 +12,14 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// A computer without a network borrows in three steps: it writes a request, a connected machine sends that and writes
-// the response, and the computer loads it. The request needs no signature, because the response is locked.
+// A computer without a network borrows in three steps: it writes a request file, a connected machine sends the request
+// and writes a response file, and the computer loads the response. The request needs no signature, because the borrow
+// is locked to the computer's fingerprint.
 
 // requestFile is the content of a request file.
 type requestFile struct {
 	Checkout apiv1.Checkout `json:"checkout"`
-	// Own is as in Entry.
+	// Own is true unless the seat is borrowed for somebody else.
 	Own bool `json:"own,omitempty"`
 	// CurrentBorrow is the borrow that the computer has, in case the cluster has forgotten it.
 	CurrentBorrow *apiv1.BorrowConfirmation `json:"has,omitempty"`
@@ -31,7 +32,7 @@ type responseFile struct {
 	Replaces uint64 `json:"replaces,omitempty"`
 }
 
-// WriteRequest returns the request file for a borrow on this machine. It asks to prolong the one that the user has.
+// WriteRequest returns the request file for a borrow on this machine. It extends the user's current borrow, if any.
 func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 	if err := s.makeDirectory(); err != nil {
 		return nil, storageError(err)
@@ -70,7 +71,7 @@ func Respond(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, [
 		return apiv1.Lease{}, nil, err
 	}
 	if request.Checkout.Fingerprint == "" || request.Checkout.BorrowDays == 0 {
-		return apiv1.Lease{}, nil, badFile(fileKinds[requestFormat].again,
+		return apiv1.Lease{}, nil, badFile(fileKinds[requestFormat].howToReplace,
 			"The request file doesn't ask to borrow a seat for a specific computer.")
 	}
 	keys, err := c.Keys(ctx)
@@ -80,7 +81,7 @@ func Respond(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, [
 	if request.CurrentBorrow != nil {
 		_, _ = c.ConfirmBorrow(ctx, *request.CurrentBorrow) // the checkout reports what is wrong
 	}
-	// A checkout that is cancelled gives its seats back, and with them those that it has replaced.
+	// Cancelling the checkout would release the new seats, and with them the replaced ones.
 	lease, err := requestBorrowOnce(context.WithoutCancel(ctx), c, request.Checkout)
 	if err != nil {
 		return apiv1.Lease{}, nil, explainTooOld(err)
@@ -130,7 +131,10 @@ func (s Store) replacedBy(r Request, e Entry, named uint64) (replaced []Entry, e
 		switch samePool := old.Lease.Pool == e.Lease.Pool; {
 		case !old.isOfCluster(e) || old.isLockedElsewhere():
 		case samePool && old.isReturned() && !e.Lease.Since.After(old.Lease.Since):
-			return nil, badFile(fileKinds[requestFormat].again, "The borrowed seat in this response file was returned.")
+			return nil, badFile(
+				fileKinds[requestFormat].howToReplace,
+				"The borrowed seat in this response file was returned.",
+			)
 		case samePool && old.Lease.Since.After(e.Lease.Since) && !old.hasExpired():
 			return nil, badFile("Keep using that seat.", "This computer already has a newer borrowed seat.")
 		case old.path != e.path && (samePool || old.Lease.ID == named):
@@ -144,12 +148,16 @@ func (s Store) replacedBy(r Request, e Entry, named uint64) (replaced []Entry, e
 func (r Request) checkResponse(e Entry) error {
 	v := r.verifier(e)
 	v.Mark = noMark{}
-	b, err := v.VerifyBorrow(e.borrowText())
+	borrow, err := v.VerifyBorrow(e.borrowText())
 	switch {
-	case b == nil || b.Lock == nil || !e.Lease.Borrow:
-		return badFile(fileKinds[responseFormat].again, "The response file contains no valid borrowed seat.")
+	case borrow == nil || borrow.Lock == nil || !e.Lease.Borrow:
+		return badFile(fileKinds[responseFormat].howToReplace, "The response file contains no valid borrowed seat.")
 	case errors.Is(err, client.ErrOtherClient):
-		return badFile(fileKinds[responseFormat].use, "The response file is for a different computer named %s.", b.Client)
+		return badFile(
+			fileKinds[responseFormat].howToUse,
+			"The response file is for a different computer named %s.",
+			borrow.Client,
+		)
 	case err != nil:
 		next := "Check this computer's date and time. If they are correct, send a new request."
 		reason := strings.ReplaceAll(err.Error(), "\n", "; ")
@@ -158,14 +166,14 @@ func (r Request) checkResponse(e Entry) error {
 	return nil
 }
 
-// isOfCluster reports whether the keys that came with an entry have also signed another.
+// isOfCluster reports whether two borrows come from the same cluster: the keys of e verify the other's token.
 func (e Entry) isOfCluster(other Entry) bool {
 	keys, _ := client.ParsePublicKeys([]byte(e.Keys)) // without keys, nothing verifies
 	_, err := signed.VerifyBorrow(other.Lease.Token, keys)
 	return err == nil
 }
 
-// noMark lets a borrow be verified without a trace in the store.
+// noMark is a clock mark that stores nothing, so that verifying a borrow doesn't change the store.
 type noMark struct{}
 
 func (noMark) Load() ([]byte, error) { return nil, nil }

@@ -28,9 +28,12 @@ type returnFile struct {
 
 func (e Entry) isReturned() bool { return filepath.Ext(e.path) == returnedExtension }
 
-// returnedBorrows is like running, for the borrows that went into a return file.
+// returnedBorrows returns the request's borrows that were written into a return file.
 func (s Store) returnedBorrows(r Request) []Entry {
-	return slices.DeleteFunc(r.filterByProduct(s.entries(returnedExtension)), func(e Entry) bool { return !r.matches(e) })
+	return slices.DeleteFunc(
+		r.filterByProduct(s.entries(returnedExtension)),
+		func(e Entry) bool { return !r.matches(e) },
+	)
 }
 
 // WriteReturn ends the request's borrows on this machine, once write has saved their return file.
@@ -38,7 +41,8 @@ func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) er
 	done := s.lockBorrowing(ctx)
 	defer done()
 	borrows := s.unexpiredBorrows(&r)
-	if at := slices.IndexFunc(borrows, func(e Entry) bool { return e.isLocked() && e.signed.Lock.Final }); at >= 0 {
+	isFinal := func(e Entry) bool { return e.isLocked() && e.signed.Lock.Final }
+	if at := slices.IndexFunc(borrows, isFinal); at >= 0 {
 		l := borrows[at].Lease
 		return nil, &client.Error{
 			Code: apiv1.CodeBorrowNotReturnable, Status: http.StatusConflict,
@@ -87,13 +91,13 @@ func SendReturn(ctx context.Context, c *client.Client, file []byte) (returned, e
 			ended = append(ended, l)
 			continue
 		}
-		switch a, returnErr := c.ReturnBorrow(ctx, l.Token); {
+		switch response, returnErr := c.ReturnBorrow(ctx, l.Token); {
 		case client.CodeOf(returnErr) == apiv1.CodeBorrowNotReturnable:
 			again := "To use it on that computer again, start over with a new request file."
 			err = errors.Join(err, withNextStep(returnErr, "The seat is still borrowed. "+again))
 		case returnErr != nil:
 			err = errors.Join(err, returnErr)
-		case a.Value.Already:
+		case response.Value.Already:
 			ended = append(ended, l)
 		default:
 			returned = append(returned, l)

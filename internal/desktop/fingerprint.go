@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
+// A borrow is locked to one machine by a fingerprint, which is derived from the machine's id and the product. A
+// container has no lasting id, so it keeps one in the store's directory, which is normally on a volume.
+
 // systemID is the id to which borrows are locked. It is empty if the system has none.
 var systemID = sync.OnceValue(func() string {
 	// systemd writes this word into images that have never booted.
@@ -24,7 +27,7 @@ var systemID = sync.OnceValue(func() string {
 // usesVolume reports whether the store's directory identifies the machine, because the system has no lasting id.
 func usesVolume() bool { return systemID() == "" || idIsOfImage() }
 
-// idPath names the file with the id of such a machine.
+// idPath returns the path of the file that holds the volume's id.
 func (s Store) idPath() string { return filepath.Join(s.dir, "machine-id") }
 
 func (s Store) volumeID() string {
@@ -40,14 +43,16 @@ func (s Store) id() string { return cmp.Or(s.volumeID(), systemID()) }
 // fingerprint identifies this machine for a product (rule K12).
 func (s Store) fingerprint(product string) string { return client.Fingerprint(s.id(), product) }
 
-// identify gives the volume an id if it needs one, and then calls addFingerprint. The caller must have its turn.
+// identify gives the volume an id if it needs one, and adds the fingerprint to the request. The caller must have called
+// lockBorrowing.
 func (s Store) identify(r *Request) error {
 	if usesVolume() && s.volumeID() == "" {
 		file, err := s.createTemp()
 		if err != nil {
 			return err
 		}
-		// With the image's id, a container keeps the seat of an earlier release, and gets it back without its volume.
+		// Prefer the image's id: the container then keeps a seat that an earlier release has borrowed, and can recover
+		// its seat if the volume is lost.
 		id := cmp.Or(systemID(), rand.Text())
 		if err := commitTemp(file, []byte(id+"\n"), s.idPath(), true); err != nil {
 			return err
@@ -59,7 +64,8 @@ func (s Store) identify(r *Request) error {
 
 // addFingerprint adds this machine's fingerprint to the request for a borrow.
 func (s Store) addFingerprint(r *Request) {
-	r.Ask.Fingerprint, r.Ask.Portable = s.fingerprint(r.Ask.Product), !r.IsForHere()
+	r.Ask.Fingerprint = s.fingerprint(r.Ask.Product)
+	r.Ask.Portable = !r.IsForHere()
 }
 
 // fingerprint returns this machine's fingerprint for an entry. Earlier releases locked a seat to the image's id even
@@ -76,7 +82,7 @@ func (r Request) IsForHere() bool { return names.Machine(r.Ask.Client) == names.
 
 func (e Entry) store() Store { return Store{filepath.Dir(e.path)} }
 
-// isLocked reports whether an entry from ofProduct is a borrow that is locked to some machine.
+// isLocked reports whether an entry from productEntries is a borrow that is locked to some machine.
 func (e Entry) isLocked() bool { return e.signed != nil && e.signed.Lock != nil }
 
 func (e Entry) isLockedHere() bool {

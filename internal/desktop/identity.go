@@ -13,14 +13,14 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// Login returns the name of the user. A user id without a name, as containers have, is called what
-// the environment says, or else by its number.
+// Login returns the name of the current user. If the user id has no name, as is common in containers, the name comes
+// from the environment, or else from the id's number.
 func Login() string {
 	login, _ := logins()
 	return login
 }
 
-// logins also returns the name of the user's account, which was the login in earlier releases.
+// logins returns the user's login and the name of their account, which earlier releases used as the login.
 var logins = sync.OnceValues(func() (login, account string) {
 	if u, err := user.Current(); err == nil && u.Username != "" {
 		return namesOf(u.Username)
@@ -29,8 +29,8 @@ var logins = sync.OnceValues(func() (login, account string) {
 	return name, name
 })
 
-// windowsNames leaves out the domain, so that a person has the same name on every machine. Entra ID
-// makes an account's name from the display name, which no list has; its people go by their user
+// windowsNames removes the domain from DOMAIN\name, so that a person has the same name on every machine. Entra ID
+// derives account names from display names, which appear in no user list, so the login of its users is their user
 // principal name.
 func windowsNames(full string, principal func() string) (login, account string) {
 	account = full[strings.LastIndexByte(full, '\\')+1:]
@@ -40,21 +40,21 @@ func windowsNames(full string, principal func() string) (login, account string) 
 	return account, account
 }
 
-// Host returns the name that this machine had when it was first asked for. Without one, the cluster
-// says that the client is missing.
+// Host returns this machine's host name, which is read only once. If it is empty, the cluster rejects a checkout
+// because the client is missing.
 var Host = sync.OnceValue(func() string {
 	name, _ := os.Hostname()
 	return name
 })
 
-// stableMachineName stays the same when the machine gets another name, as a Mac does on each network.
+// stableMachineName identifies this machine even if its host name changes, as a Mac's does on each network.
 var stableMachineName = sync.OnceValue(func() string {
 	label, _, _ := strings.Cut(names.Machine(Host()), ".")
 	return cmp.Or(machineID(), label)
 })
 
-// machineDigest ties a lease to this machine, because a user's directory may roam. It is empty for a request
-// that names another client.
+// machineDigest returns a hash that ties a lease to this machine, because a user's directory may roam. It is empty for
+// a request that names another host.
 func (r Request) machineDigest(handle string) string {
 	if r.Ask.Client != Host() {
 		return ""
@@ -63,7 +63,7 @@ func (r Request) machineDigest(handle string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// matchesOwner reports whether an entry is that of the request's user and machine, under today's names or earlier ones.
+// matchesOwner reports whether an entry belongs to the request's user and machine, under current or earlier names.
 func (r Request) matchesOwner(e Entry) bool {
 	login, account := logins()
 	user := names.Key(e.Lease.User)
@@ -71,5 +71,6 @@ func (r Request) matchesOwner(e Entry) bool {
 		return false
 	}
 	return names.Machine(e.Lease.Client) == names.Machine(r.Ask.Client) ||
-		e.Machine != "" && e.Machine == r.machineDigest(e.Lease.Handle) || r.IsForHere() && e.isLockedHere()
+		e.Machine != "" && e.Machine == r.machineDigest(e.Lease.Handle) ||
+		r.IsForHere() && e.isLockedHere()
 }

@@ -25,7 +25,8 @@ func TestBorrowFollowsTheMachine(t *testing.T) {
 	other := Request{Ask: apiv1.Checkout{User: "ann", Client: "ws-2"}}
 	lease := apiv1.Lease{User: "ann", Client: "name-of-last-week", Handle: "h"}
 	e := Entry{Lease: lease, Machine: here.machineDigest("h")}
-	if !here.matchesOwner(e) || other.matchesOwner(e) || other.matchesOwner(Entry{Lease: lease, Machine: other.machineDigest("h")}) {
+	if !here.matchesOwner(e) || other.matchesOwner(e) ||
+		other.matchesOwner(Entry{Lease: lease, Machine: other.machineDigest("h")}) {
 		t.Errorf("it serves here: %v, and for another client: %v", here.matchesOwner(e), other.matchesOwner(e))
 	}
 	own := stableMachineName

@@ -21,7 +21,11 @@ func principalName() string {
 
 // machineID returns the system's id of this machine, or "".
 func machineID() string {
-	key, err := registry.OpenKey(registry.LOCAL_MACHINE, `SOFTWARE\Microsoft\Cryptography`, registry.QUERY_VALUE|registry.WOW64_64KEY)
+	key, err := registry.OpenKey(
+		registry.LOCAL_MACHINE,
+		`SOFTWARE\Microsoft\Cryptography`,
+		registry.QUERY_VALUE|registry.WOW64_64KEY,
+	)
 	if err != nil {
 		return ""
 	}
@@ -33,19 +37,20 @@ func machineID() string {
 // firmwareID returns the UUID of the hardware, or "". Unlike machineID, it survives a reinstallation, and disk images
 // don't copy it.
 func firmwareID() string {
-	const rawSMBIOS, header = 'R'<<24 | 'S'<<16 | 'M'<<8 | 'B', 8
+	const rawSMBIOS = 'R'<<24 | 'S'<<16 | 'M'<<8 | 'B'
+	const headerSize = 8
 	read := windows.NewLazySystemDLL("kernel32.dll").NewProc("GetSystemFirmwareTable")
 	if read.Find() != nil {
 		return ""
 	}
 	size, _, _ := read.Call(rawSMBIOS, 0, 0, 0)
-	if size <= header {
+	if size <= headerSize {
 		return ""
 	}
 	table := make([]byte, size)
 	n, _, _ := read.Call(rawSMBIOS, 0, uintptr(unsafe.Pointer(&table[0])), size) //nolint:gosec // G103: it is filled
-	if n <= header || n > size {
+	if n <= headerSize || n > size {
 		return ""
 	}
-	return systemUUID(table[header:n])
+	return systemUUID(table[headerSize:n])
 }

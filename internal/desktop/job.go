@@ -18,8 +18,9 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
-// The cluster can't keep the jobs on a borrow apart, so each shared resource has a lock in the store. The
-// lock belongs to the resource and not to the entry, because a borrow may be extended while a job runs.
+// A borrow can include shared resources, such as test rigs. The cluster can't stop two local jobs from using the same
+// one, so each resource has a lock file in the store. The lock belongs to the resource and not to the entry, because a
+// borrow may be extended while a job runs.
 
 // AfterKill is how long a job may outlive a `run` that was killed.
 const AfterKill = 11 * time.Second
@@ -31,24 +32,24 @@ type Seat struct {
 	*client.Seat
 	// From is the client that has checked the seat out. It is nil for a seat from the store.
 	From *client.Client
-	// unlockProduct is set if borrows wait for the seat's lease to be stored.
+	// unlockProduct, if set, releases the lock that makes borrows wait until the seat's lease is stored.
 	unlockProduct func()
 	// justBorrowed is true if Activate has borrowed the seat, which then needs no extension yet.
 	justBorrowed bool
 	// resources are the shared resources of a borrow that the job or the application has to itself.
 	resources []apiv1.LentSeat
 	locks     []*flock.Flock
-	// slot is its part of a borrow that limits its programs, or nil.
+	// slot is set if the seat comes from a borrow that limits the number of programs.
 	slot atomic.Pointer[programSlot]
 }
 
-// Lease also returns the shared resources of a borrow, which its token doesn't list.
+// Lease returns the seat's lease. For a borrow, it adds the shared resources, which the token doesn't list.
 func (s *Seat) Lease() apiv1.Lease {
 	l := s.Seat.Lease()
 	if s.resources != nil {
 		var numbers []uint32
-		for _, x := range s.resources {
-			numbers = append(numbers, x.Number)
+		for _, resource := range s.resources {
+			numbers = append(numbers, resource.Number)
 		}
 		l.Count = uint64(len(numbers))
 		l.SeatNumbers = &numbers
@@ -63,7 +64,7 @@ func (s *Seat) allowBorrows() {
 	}
 }
 
-// Close also lets the next job have the seats of a borrow.
+// Close releases the seat, and lets the next job use its part of a borrow.
 func (s *Seat) Close() error {
 	defer s.allowBorrows()
 	for _, lock := range s.locks {
@@ -75,8 +76,13 @@ func (s *Seat) Close() error {
 	return s.Seat.Close()
 }
 
-// usedMarkerPath names a file that stays if the holder of a lock is killed.
+// usedMarkerPath names a file that exists while a resource is in use. Unlike the lock, it stays after a kill.
 func usedMarkerPath(lock *flock.Flock) string { return lock.Path() + ".used" }
+
+func hasUsedMarker(lock *flock.Flock) bool {
+	_, err := os.Stat(usedMarkerPath(lock))
+	return err == nil
+}
 
 func unlockAll(locks []*flock.Flock) {
 	for _, lock := range locks {
@@ -84,15 +90,20 @@ func unlockAll(locks []*flock.Flock) {
 	}
 }
 
-// lockResources locks so many of a borrow's seats, all or none. Without locks in the file system, all count as free.
-func (e Entry) lockResources(candidates []apiv1.LentSeat, count uint64) (rigs []apiv1.LentSeat, locks []*flock.Flock) {
-	for _, x := range candidates {
-		lock := flock.New(filepath.Join(filepath.Dir(e.path), fmt.Sprintf("seat-%d-of-%s.lock", x.Number, e.Lease.Pool)))
+// lockResources locks count of the candidates, or none if too few are free. If the file system has no locks, all count
+// as free.
+func (e Entry) lockResources(
+	candidates []apiv1.LentSeat,
+	count uint64,
+) (resources []apiv1.LentSeat, locks []*flock.Flock) {
+	for _, resource := range candidates {
+		name := fmt.Sprintf("seat-%d-of-%s.lock", resource.Number, e.Lease.Pool)
+		lock := flock.New(filepath.Join(filepath.Dir(e.path), name))
 		if locked, err := lock.TryLock(); locked || err != nil {
-			rigs = append(rigs, x)
+			resources = append(resources, resource)
 			locks = append(locks, lock)
-			if uint64(len(rigs)) == count {
-				return rigs, locks
+			if uint64(len(resources)) == count {
+				return resources, locks
 			}
 		}
 	}
@@ -103,9 +114,9 @@ func (e Entry) lockResources(candidates []apiv1.LentSeat, count uint64) (rigs []
 // ReturnBorrow checks the entry's borrow in, unless a job is running on one of its shared resources.
 func (e Entry) ReturnBorrow(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 	all := rig.Of(e.Lease)
-	rigs, locks := e.lockResources(all, uint64(len(all)))
+	resources, locks := e.lockResources(all, uint64(len(all)))
 	defer unlockAll(locks)
-	if len(rigs) < len(all) {
+	if len(resources) < len(all) {
 		return nil, &client.Error{
 			Code: apiv1.CodeSeatInUse, Status: http.StatusConflict,
 			Detail: "A job is using your borrowed seat of " + e.Lease.Product + ".",
@@ -117,15 +128,16 @@ func (e Entry) ReturnBorrow(ctx context.Context, c *client.Client) (*client.Answ
 
 // resourcesFor returns the shared resources of an entry that a request could use.
 func (r Request) resourcesFor(e Entry) []apiv1.LentSeat {
-	return slices.DeleteFunc(slices.Clone(rig.Of(e.Lease)), func(x apiv1.LentSeat) bool {
-		return r.Ask.Seat != "" && r.Ask.Seat != x.Name && r.Ask.Seat != fmt.Sprint(x.Number)
+	return slices.DeleteFunc(slices.Clone(rig.Of(e.Lease)), func(resource apiv1.LentSeat) bool {
+		return r.Ask.Seat != "" && r.Ask.Seat != resource.Name &&
+			r.Ask.Seat != fmt.Sprint(resource.Number)
 	})
 }
 
 // acquireResources gives a job exclusive use of a borrow's shared resources. The error says why they are unavailable.
 func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry, seat *Seat) error {
 	count := max(r.Ask.Count, 1)
-	// This first try spares the cluster the questions of a job that waits.
+	// Probe the locks first, so that a waiting job doesn't query the cluster on every attempt.
 	_, locks := e.lockResources(r.resourcesFor(e), count)
 	unlockAll(locks)
 	if locks == nil {
@@ -135,11 +147,12 @@ func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry
 	if uint64(len(usable)) < count {
 		return err
 	}
-	rigs, locks := e.lockResources(usable, count)
-	if rigs == nil {
+	resources, locks := e.lockResources(usable, count)
+	if resources == nil {
 		return errBusy
 	}
-	if slices.ContainsFunc(locks, func(lock *flock.Flock) bool { _, err := os.Stat(usedMarkerPath(lock)); return err == nil }) {
+	if slices.ContainsFunc(locks, hasUsedMarker) {
+		// The last holder was killed, and its job may still be running.
 		if r.Waits != nil {
 			r.Waits()
 		}
@@ -151,15 +164,20 @@ func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry
 	for _, lock := range locks {
 		_ = os.WriteFile(usedMarkerPath(lock), nil, 0o600) // it matters only after a kill
 	}
-	seat.resources = rigs
+	seat.resources = resources
 	seat.locks = locks
 	return nil
 }
 
-// filterInService drops the seats that the cluster has taken from a borrow, if it answers. The error says why.
-func (e Entry) filterInService(ctx context.Context, c *client.Client, rigs []apiv1.LentSeat) (_ []apiv1.LentSeat, reason error) {
+// filterInService removes the resources that the cluster no longer allows the borrow to use, and returns the reason. If
+// the cluster doesn't respond, all of them stay.
+func (e Entry) filterInService(
+	ctx context.Context,
+	c *client.Client,
+	resources []apiv1.LentSeat,
+) (_ []apiv1.LentSeat, reason error) {
 	if c == nil {
-		return rigs, nil
+		return resources, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, briefTimeout)
 	defer cancel()
@@ -171,18 +189,19 @@ func (e Entry) filterInService(ctx context.Context, c *client.Client, rigs []api
 		return nil, errors.New("the license server has no record of it, and may have granted it to somebody else")
 	default:
 	}
-	if a, err := c.Pool(ctx, e.Lease.Pool); err == nil {
-		for _, x := range a.Value.Definition.Seats {
-			i := slices.IndexFunc(rigs, func(y apiv1.LentSeat) bool { return y.Number == x.Number })
-			if i >= 0 && x.OutOfService != nil && *x.OutOfService != "" {
-				rigs, reason = slices.Delete(rigs, i, i+1), errors.New("it is out of service: "+*x.OutOfService)
+	if pool, err := c.Pool(ctx, e.Lease.Pool); err == nil {
+		for _, resource := range pool.Value.Definition.Seats {
+			i := slices.IndexFunc(resources, func(other apiv1.LentSeat) bool { return other.Number == resource.Number })
+			if i >= 0 && resource.OutOfService != nil && *resource.OutOfService != "" {
+				resources = slices.Delete(resources, i, i+1)
+				reason = errors.New("it is out of service: " + *resource.OutOfService)
 			}
 		}
 	}
-	return rigs, reason
+	return resources, reason
 }
 
-// pause reports whether the time has passed before the context ended.
+// pause waits for a duration. It returns false if the context ends first.
 func pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

@@ -8,9 +8,10 @@ import (
 	"github.com/licet/licet/client"
 )
 
-func asksToMove(ask apiv1.Checkout) bool { return ask.Move || ask.MoveFrom != "" }
+func asksToMove(checkout apiv1.Checkout) bool { return checkout.Move || checkout.MoveFrom != "" }
 
-// MoveChoices names the machines among which a move would choose, or returns "" if there aren't several (rule K13).
+// MoveChoices lists the machines from which the user could move a seat to this one (rule K13). It returns "" unless
+// there are several.
 func (s Store) MoveChoices(ctx context.Context, c *client.Client, r Request) string {
 	borrows := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere)
 	s.addFingerprint(&r)

@@ -10,64 +10,69 @@ import (
 	"time"
 )
 
-// pollInterval is how soon a seat that is held notices a new borrow.
+// pollInterval is how often a program looks for new borrows in the store.
 const pollInterval = 500 * time.Millisecond
 
-// Note keeps a seat that is held in the store, and moves the seat on to the user's next borrow.
+// Note records a running program's seat in the store, and watches the store. When the user borrows the product or
+// extends a borrow, it switches the seat to the new borrow without interrupting the program.
 type Note struct {
 	store   Store
 	request Request
 	seat    *Seat
 	gone    chan struct{}
 
-	mu      sync.Mutex
+	mu sync.Mutex
+	// entry is the lease or borrow that the seat uses, and files are the store's file names at the last poll.
 	entry   Entry
 	files   []string
 	stopped bool
 }
 
-// Follow makes the Note of a seat. r is the request that got it.
+// Follow starts tracking a seat. r is the request that got the seat.
 func (s Store) Follow(seat *Seat, r Request) *Note {
-	n := &Note{store: s, request: r, seat: seat, gone: make(chan struct{})}
+	t := &Note{store: s, request: r, seat: seat, gone: make(chan struct{})}
 	if lease := seat.Lease(); lease.Borrow {
-		n.entry.Lease = lease
+		t.entry.Lease = lease
 		for _, e := range s.borrows(r) {
 			if e.borrowText() == lease.Token {
-				n.entry = e
+				t.entry = e
 			}
 		}
 	}
-	seat.BeforeLoss(n.findBorrow)
-	n.syncWithStore()
+	seat.BeforeLoss(t.findBorrow)
+	t.syncWithStore()
 	seat.allowBorrows()
 	go func() {
 		for {
 			select {
 			case <-time.After(pollInterval):
-				n.syncWithStore()
+				t.syncWithStore()
 			case <-seat.Lost():
 				return
 			}
 		}
 	}()
-	return n
+	return t
 }
 
-// findBorrow looks for a borrow that has replaced the seat's lease. If it finds one, ctx ends.
-func (n *Note) findBorrow(ctx context.Context) {
-	n.store.lockBorrowing(ctx)()
-	n.mu.Lock()
-	n.files = nil // a borrow that was full may have room by now
-	follows := n.entry.Follows
-	n.mu.Unlock()
-	n.syncWithStore()
-	stored := slices.DeleteFunc(n.store.borrows(n.request), Entry.hasExpired)
-	if !follows || n.seat.From == nil || len(stored) > 0 {
+// findBorrow runs just before the seat would be lost, and looks for a borrow that has replaced its lease. Switching to
+// such a borrow ends ctx.
+func (t *Note) findBorrow(ctx context.Context) {
+	// Wait for a borrow that is under way.
+	unlock := t.store.lockBorrowing(ctx)
+	unlock()
+	t.mu.Lock()
+	t.files = nil // a borrow that was full may have room by now
+	follows := t.entry.Follows
+	t.mu.Unlock()
+	t.syncWithStore()
+	stored := slices.DeleteFunc(t.store.borrows(t.request), Entry.hasExpired)
+	if !follows || t.seat.From == nil || len(stored) > 0 {
 		return
 	}
 	// The process that borrowed may have died, or lost the response.
-	if recovered, _ := n.store.recoverBorrow(ctx, n.seat.From, n.request, n.seat.Lease().ID); recovered {
-		n.syncWithStore()
+	if recovered, _ := t.store.recoverBorrow(ctx, t.seat.From, t.request, t.seat.Lease().ID); recovered {
+		t.syncWithStore()
 	}
 }
 
@@ -75,100 +80,118 @@ func (n *Note) findBorrow(ctx context.Context) {
 var ErrGivenBack = errors.New("the seat was returned, moved or ended")
 
 // Gone returns a channel that is closed when the seat's borrow was returned, and no other has taken its place.
-func (n *Note) Gone() <-chan struct{} { return n.gone }
+func (t *Note) Gone() <-chan struct{} { return t.gone }
 
 // GivenBack reports whether Gone is closed.
-func (n *Note) GivenBack() bool {
+func (t *Note) GivenBack() bool {
 	select {
-	case <-n.gone:
+	case <-t.gone:
 		return true
 	default:
 		return false
 	}
 }
 
-// Stop takes the seat's lease out of the store. A borrow stays. So does a lease that the cluster may still have, as if
-// its process had died: kept is the error that its return or its last renewal ended with. Further calls do nothing.
-func (n *Note) Stop(releaseErr error) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+// Stop ends the tracking, and removes an ordinary lease from the store. releaseErr is the error of the check-in or the
+// last renewal. If it shows that the cluster may still have the lease, the entry stays, as if its process had died. A
+// borrow always stays. Further calls do nothing.
+func (t *Note) Stop(releaseErr error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	switch {
-	case n.stopped || n.entry.Lease.Borrow:
-	case releaseErr != nil && !isGone(releaseErr) && n.entry.Follows:
-		n.entry.unlock()
+	case t.stopped || t.entry.Lease.Borrow:
+	case releaseErr != nil && !isGone(releaseErr) && t.entry.Follows:
+		t.entry.unlock()
 	default:
-		n.entry.Remove()
+		t.entry.Remove()
 	}
-	n.stopped = true
+	t.stopped = true
 }
 
-func (n *Note) syncWithStore() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.stopped || n.GivenBack() {
+// syncWithStore saves the seat's lease if it is new, and reacts to borrows that have appeared or disappeared.
+func (t *Note) syncWithStore() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.stopped || t.GivenBack() {
 		return
 	}
 	// After a restore, a new lease may have the number of the old one.
-	if lease := n.seat.Lease(); !n.entry.Lease.Borrow && n.store.pathOf(lease) != n.store.pathOf(n.entry.Lease) {
-		n.entry.Remove()
-		for _, e := range n.store.borrows(n.request) {
-			// By the cluster's clock it is over, so errors need not speak of it any more.
+	if lease := t.seat.Lease(); !t.entry.Lease.Borrow && t.store.pathOf(lease) != t.store.pathOf(t.entry.Lease) {
+		t.entry.Remove()
+		for _, e := range t.store.borrows(t.request) {
+			// The borrow has expired by the cluster's clock, so error messages need not mention it any more.
 			if e.Lease.Ends.Before(lease.Since) {
 				e.Remove()
 			}
 		}
-		// A job keeps its rig as a lease, which can't be freed under it as a borrow can. It may also outlive
-		// this process, and the next must not get its rig before the lease runs out.
-		follows := n.request.Child || lease.SeatNumbers == nil
-		n.entry = Entry{
-			Endpoints: n.request.Endpoints, Lease: lease, Vendor: n.request.Ask.Vendor, Machine: n.request.machineDigest(lease.Handle),
-			Follows: follows, Released: n.request.Ask.Released, Groups: n.request.Ask.Groups, Own: true,
+		// A job with shared resources keeps its lease, because a borrow could be returned while the job runs. The job
+		// may also outlive this process, so the next job must wait until the lease expires.
+		follows := t.request.Child || lease.SeatNumbers == nil
+		t.entry = Entry{
+			Endpoints: t.request.Endpoints,
+			Lease:     lease,
+			Vendor:    t.request.Ask.Vendor,
+			Machine:   t.request.machineDigest(lease.Handle),
+			Follows:   follows,
+			Released:  t.request.Ask.Released,
+			Groups:    t.request.Ask.Groups,
+			Own:       true,
 		}
-		// A seat is no worse for not being listed, so errors are dropped.
-		_ = n.store.save(&n.entry, follows)
+		// The seat works without its entry, so errors are ignored.
+		_ = t.store.save(&t.entry, follows)
 	}
 	// A longer borrow is stored before the shorter one is removed.
-	gone := n.entry.Lease.Borrow && !n.entry.Exists()
-	if files := n.store.fileNames(); gone || !slices.Equal(files, n.files) {
-		n.files = files
-		givenBack := gone && n.store.wasReturned(n.entry)
-		if !n.switchToBestBorrow(gone) && givenBack {
-			close(n.gone)
+	gone := t.entry.Lease.Borrow && !t.entry.Exists()
+	if files := t.store.fileNames(); gone || !slices.Equal(files, t.files) {
+		t.files = files
+		returned := gone && t.store.wasReturned(t.entry)
+		if !t.switchToBestBorrow(gone) && returned {
+			close(t.gone)
 		}
 	}
 }
 
-// switchToBestBorrow has the seat use the newest borrow that serves it, unless its own borrow is as good.
-func (n *Note) switchToBestBorrow(gone bool) bool {
-	now := n.entry.Lease
-	if !now.Borrow && !n.entry.Follows {
+// switchToBestBorrow switches the seat to the newest suitable borrow, unless its current borrow lasts as long. gone
+// means that the current borrow has left the store. It reports whether it has switched.
+func (t *Note) switchToBestBorrow(gone bool) bool {
+	current := t.entry.Lease
+	if !current.Borrow && !t.entry.Follows {
 		return false
 	}
-	for _, e := range n.store.borrows(n.request) {
-		if now.Borrow && !gone && !e.Lease.Ends.After(now.Ends) || !reflect.DeepEqual(e.Lease.SeatNumbers, now.SeatNumbers) ||
-			e.Lease.Pool != now.Pool && (!n.request.isOfVendor(e) || now.SeatNumbers != nil) || !n.switchToBorrow(e) {
+	for _, e := range t.store.borrows(t.request) {
+		isBetter := !current.Borrow || gone || e.Lease.Ends.After(current.Ends)
+		if !isBetter || !t.isCompatible(e) || !t.switchToBorrow(e) {
 			continue
 		}
-		if !now.Borrow {
-			n.entry.Remove()
+		if !current.Borrow {
+			t.entry.Remove()
 		}
-		n.entry = e
+		t.entry = e
 		return true
 	}
 	return false
 }
 
+// isCompatible reports whether a borrow has the same vendor and shared resources as the seat's current lease.
+func (t *Note) isCompatible(e Entry) bool {
+	current := t.entry.Lease
+	if !reflect.DeepEqual(e.Lease.SeatNumbers, current.SeatNumbers) {
+		return false
+	}
+	return e.Lease.Pool == current.Pool || t.request.isOfVendor(e) && current.SeatNumbers == nil
+}
+
 // switchToBorrow switches the seat to a borrow, if the borrow covers the request and has room for the program.
-func (n *Note) switchToBorrow(e Entry) bool {
-	current := n.seat.slot.Load()
-	next, err := e.acquireSlot(n.seat.Context(), n.request.Ask.Count, n.entry, current)
+func (t *Note) switchToBorrow(e Entry) bool {
+	current := t.seat.slot.Load()
+	next, err := e.acquireSlot(t.seat.Context(), t.request.Ask.Count, t.entry, current)
 	if err != nil {
 		return false
 	}
-	used := n.seat.UseBorrow(n.request.verifier(e), e.borrowText()) == nil
+	used := t.seat.UseBorrow(t.request.verifier(e), e.borrowText()) == nil
 	spare := next
 	if used {
-		spare = n.seat.slot.Swap(next)
+		spare = t.seat.slot.Swap(next)
 	}
 	if next != current {
 		spare.release()

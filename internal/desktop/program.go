@@ -20,26 +20,27 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// A locked borrow runs as many programs as its seats would online (rule K12). Each program locks a file that says how
-// many seats it uses, so a crash leaves nothing taken.
+// A borrow that is locked to a machine allows as many programs at once as its seats would online (rule K12). Each
+// program holds a slot: it locks a file named KEY-SEATS-RANDOM.lock. A crash releases the lock, and so frees the slot.
 
 // programSlot is a program's part of a borrow.
 type programSlot struct {
-	// borrowKey is the same for a borrow and for those that prolong it.
+	// borrowKey is the same for a borrow and its extensions.
 	borrowKey string
 	lock      *flock.Flock
 }
 
 func (p *programSlot) release() {
 	if p != nil && p.lock != nil {
-		// Errors are harmless: the lock ends with the process, and countUsedSeats removes files that nobody has locked.
-		_, _ = p.lock.Close(), os.Remove(p.lock.Path())
+		// Errors are harmless: the lock ends with the process, and countUsedSeats removes unlocked files.
+		_ = p.lock.Close()
+		_ = os.Remove(p.lock.Path())
 	}
 }
 
-// Predecessor is a running program whose lease a borrow has replaced. Its part of the borrow is kept for it.
+// Predecessor is a running program whose lease a borrow has replaced. A slot on the borrow is reserved for it.
 type Predecessor struct {
-	// Lock is the name of the file that it locks until it has gone on with the borrow.
+	// Lock names the file that the program keeps locked until it has switched to the borrow.
 	Lock  string `json:"lock"`
 	Count uint64 `json:"count"`
 }
@@ -53,7 +54,7 @@ func (e fullError) Error() string {
 
 func (fullError) Is(target error) bool { return target == errBusy }
 
-// slotKey returns what the places on a verified borrow are named after.
+// slotKey returns the prefix of the slot files of a verified borrow.
 func (e Entry) slotKey() string {
 	b := e.signed
 	prefix := ""
@@ -66,7 +67,7 @@ func (e Entry) slotKey() string {
 	return fmt.Sprintf("%s%x", prefix, sum[:8])
 }
 
-// slotKeys adds the keys of the borrows that the entry has replaced.
+// slotKeys returns the entry's slot key, and the keys of the borrows that it has replaced.
 func (e Entry) slotKeys() []string { return append([]string{e.slotKey()}, e.Continues...) }
 
 // inheritSlots makes the programs on replaced borrows count for a new one.
@@ -98,9 +99,14 @@ func machineDirectory() string {
 	return "/tmp"
 }
 
-// acquireSlot gives a program with count seats its place on a borrow, or nil if the borrow has no limit. from is the entry
-// that the program has used so far, if any, and has is its place on that.
-func (e Entry) acquireSlot(ctx context.Context, count uint64, previous Entry, current *programSlot) (*programSlot, error) {
+// acquireSlot takes a slot of count seats on a borrow. It returns nil if the borrow has no limit. previous and current
+// are the entry and the slot that the program has used so far, if any.
+func (e Entry) acquireSlot(
+	ctx context.Context,
+	count uint64,
+	previous Entry,
+	current *programSlot,
+) (*programSlot, error) {
 	if !e.isLocked() || e.signed.Lock.Sessions == 0 {
 		return nil, nil
 	}
@@ -111,10 +117,10 @@ func (e Entry) acquireSlot(ctx context.Context, count uint64, previous Entry, cu
 	if current != nil && slices.Contains(e.slotKeys(), current.borrowKey) {
 		return current, nil
 	}
-	_ = os.Mkdir(dir, 0o700) // as for rigs, all places count as free if the file system has no locks
+	_ = os.Mkdir(dir, 0o700) // all slots count as free if the file system has no locks
 	done := awaitLock(ctx, filepath.Join(dir, "turn.lock"), 5*time.Second)
 	defer done()
-	// The predecessor takes its place before it lets go of its lock, so this order never misses it.
+	// The predecessor takes its slot before it releases its lock, so counting in this order never misses it.
 	used := e.reservedForPredecessor(previous) + countUsedSeats(dir, e.slotKeys())
 	if e.Lease.AllLogins {
 		dir = machineDirectory()
@@ -132,25 +138,30 @@ func (e Entry) acquireSlot(ctx context.Context, count uint64, previous Entry, cu
 	return slot, nil
 }
 
-// reservedForPredecessor returns how many seats of a borrow are kept for its predecessor, unless that is the one who asks.
+// reservedForPredecessor returns how many seats are reserved for the predecessor, or 0 if the caller is that program.
 func (e Entry) reservedForPredecessor(caller Entry) uint64 {
-	x := e.Predecessor
-	if x == nil || x.Lock == filepath.Base(caller.siblingPath(".lock")) || !isFileLocked(filepath.Join(e.store().dir, x.Lock)) {
+	predecessor := e.Predecessor
+	if predecessor == nil || predecessor.Lock == filepath.Base(caller.siblingPath(".lock")) {
 		return 0
 	}
-	return x.Count
+	if !isFileLocked(filepath.Join(e.store().dir, predecessor.Lock)) {
+		return 0
+	}
+	return predecessor.Count
 }
 
 // countUsedSeats adds up the seats of the programs on a borrow. It removes the files of programs that have died.
 func countUsedSeats(dir string, keys []string) (used uint64) {
 	files, _ := os.ReadDir(dir) // without a directory there are no programs
 	for _, file := range files {
-		switch parts, path := strings.Split(file.Name(), "-"), filepath.Join(dir, file.Name()); {
+		parts := strings.Split(file.Name(), "-")
+		path := filepath.Join(dir, file.Name())
+		switch {
 		case len(parts) != 3 || !slices.Contains(keys, parts[0]):
 		case !isFileLocked(path):
 			_ = os.Remove(path) // the next call tries again
 		default:
-			n, _ := strconv.ParseUint(parts[1], 10, 32) // a file that admit didn't create counts as 0
+			n, _ := strconv.ParseUint(parts[1], 10, 32) // a file that acquireSlot didn't create counts as 0
 			used += n
 		}
 	}

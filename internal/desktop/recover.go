@@ -11,8 +11,8 @@ import (
 // The cluster may have a borrow for this machine that the store lacks, because a response was lost or the user's
 // directory was deleted. Borrowing again gets its token back, and takes no second seat (rule K11).
 
-// recoverBorrow gets such a borrow back if its lease number is above known. It reports whether it
-// has. It fails if the cluster doesn't respond, because there may still be a borrow to recover.
+// recoverBorrow restores a missing borrow whose lease number is above knownLease, and reports whether there was one. It
+// fails if the cluster doesn't respond, because there may still be a borrow to recover.
 func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, knownLease uint64) (bool, error) {
 	r.Ask = apiv1.Checkout{
 		Pool: r.Ask.Pool, Product: r.Ask.Product, Vendor: r.Ask.Vendor,
@@ -23,9 +23,9 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 		return false, nil // a machine without an id has no locked borrow
 	}
 	s.addFingerprint(&r)
-	brief, cancel := context.WithTimeout(ctx, briefTimeout)
+	briefCtx, cancel := context.WithTimeout(ctx, briefTimeout)
 	defer cancel()
-	preview, err := requestBorrowOnce(client.WithDryRun(brief), c, r.Ask)
+	preview, err := requestBorrowOnce(client.WithDryRun(briefCtx), c, r.Ask)
 	if isInconclusive(err) {
 		return false, err
 	}
@@ -38,7 +38,7 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 	return err == nil, err
 }
 
-// recoverSuccessor is like recoverBorrow, for the borrow that has prolonged an entry's.
+// recoverSuccessor restores the missing borrow that has extended the entry's borrow, if there is one.
 func (s Store) recoverSuccessor(ctx context.Context, c *client.Client, r Request, e Entry) (bool, error) {
 	if e.Confirm(ctx, c) == apiv1.BorrowStateCounted || !e.isLockedHere() {
 		return false, nil
@@ -53,8 +53,8 @@ func (r Request) forEntry(e Entry) Request {
 	return r
 }
 
-// takeOrRecover is like take. If no seat is free, the user's own lost borrow may be in the way. It then gets that
-// back, and uses it.
+// takeOrRecover is like acquireSeat. If no seat is free, the user's own missing borrow may be occupying one, so it
+// tries to recover and use that borrow.
 func (s Store) takeOrRecover(
 	ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket),
 ) (*Seat, error) {

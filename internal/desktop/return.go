@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// Return gives borrowed seats back early, and returns their leases.
+// Return checks the request's borrowed seats in before they expire. The result lists their leases.
 func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returned []apiv1.Lease, err error) {
 	found, err := s.findClusterBorrows(ctx, c, &r)
 	if err != nil {
@@ -50,8 +50,8 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 // by another login, or if the response was lost.
 func (s Store) Newest(ctx context.Context, c *client.Client, e Entry) (Entry, error) {
 	l := e.Lease
-	ask := apiv1.Checkout{Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client}
-	r := Request{Ask: ask, Endpoints: c.Endpoints()}
+	checkout := apiv1.Checkout{Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client}
+	r := Request{Ask: checkout, Endpoints: c.Endpoints()}
 	e.signed, _ = r.verifier(e).VerifyBorrow(e.borrowText()) // the cluster rejects an invalid token
 	recovered, err := s.recoverSuccessor(ctx, c, r, e)
 	if found := s.borrows(r); recovered && len(found) > 0 {
@@ -67,6 +67,7 @@ func (r Request) notBorrowed() error {
 	}
 }
 
+// returnAndRemove checks a borrow in and deletes its entry. An expired borrow is deleted even if the check-in fails.
 func returnAndRemove(ctx context.Context, c *client.Client, e Entry) error {
 	_, err := e.ReturnBorrow(ctx, c)
 	if err != nil && time.Now().Before(e.Lease.Ends) {

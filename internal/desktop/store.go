@@ -1,5 +1,6 @@
-// Package desktop remembers the seats that a user has on this machine. Borrowed seats are then
-// found without a network, and the user can list the others although all desktops share a token.
+// Package desktop gets seats for the programs on a user's machine, and records them in a directory, the Store. Borrowed
+// seats are then found without a network, and users can list their leases although all desktops share a token. The
+// command line, package keeper and client/activation build on it.
 package desktop
 
 import (
@@ -45,7 +46,7 @@ type Entry struct {
 	Keys string `json:"keys,omitempty"`
 	// Vendor is the cluster's name for the vendor, if it is known.
 	Vendor string `json:"vendor,omitempty"`
-	// Machine is the seal of the machine that took the seat for itself.
+	// Machine is the machineDigest of the machine that checked the seat out for its own use.
 	Machine string `json:"machine,omitempty"`
 	// Follows is true if the holder switches to a borrow that replaces its lease. Holders of earlier
 	// releases don't. Released is copied from the holder's request.
@@ -58,20 +59,23 @@ type Entry struct {
 	Own bool `json:"own,omitempty"`
 	// Predecessor is set if the borrow has replaced the lease of a running program.
 	Predecessor *Predecessor `json:"predecessor,omitempty"`
-	// Continues has the place keys of the borrows that this one has replaced, whose programs may still be running.
+	// Continues has the slot keys of the borrows that this one has replaced, whose programs may still be running.
 	Continues []string `json:"continues,omitempty"`
 
 	path string
 	lock *flock.Flock
-	// signed is the content of a borrow's token, once ofProduct has verified it.
+	// signed is the content of a borrow's token, once filterByProduct has verified it.
 	signed *signed.Borrow
-	// state is what the cluster has said of a borrow, once survey has asked.
+	// state is the borrow's state in the cluster, once confirmBorrows has asked.
 	state apiv1.BorrowState
 }
 
 // Of reports whether the seat is from the cluster with these addresses.
 func (e Entry) Of(endpoints []string) bool {
-	return slices.ContainsFunc(endpoints, func(x string) bool { return slices.Contains(e.Endpoints, strings.TrimSuffix(x, "/")) })
+	return slices.ContainsFunc(
+		endpoints,
+		func(x string) bool { return slices.Contains(e.Endpoints, strings.TrimSuffix(x, "/")) },
+	)
 }
 
 // Exists reports whether the entry is still in the store.
@@ -83,10 +87,11 @@ func (e Entry) Exists() bool {
 // Remove takes the entry out of the store.
 func (e Entry) Remove() {
 	if e.path != "" {
-		// What stays behind is removed once it is stale.
+		// An entry that can't be removed now is removed once it is stale.
 		_ = atomicfile.Remove(e.path)
 		e.unlock()
-		_, _ = atomicfile.Remove(e.markPath()), os.Remove(e.siblingPath(".lock"))
+		_ = atomicfile.Remove(e.markPath())
+		_ = os.Remove(e.siblingPath(".lock"))
 	}
 }
 
@@ -100,10 +105,11 @@ func (e Entry) siblingPath(extension string) string {
 	return strings.TrimSuffix(e.path, filepath.Ext(e.path)) + extension
 }
 
+// markPath names a borrow's clock mark. That file has the latest time seen, which reveals a clock that was set back.
 func (e Entry) markPath() string { return e.siblingPath(".mark") }
 
-// staleAfter is how long an entry stays after the end of its lease as it was checked out. Only a process
-// that was killed leaves one behind.
+// staleAfter is how long an entry stays after the original end of its lease. Only a process that was killed leaves an
+// entry behind.
 const staleAfter = 90 * 24 * time.Hour
 
 // All returns the entries, oldest first. It passes over files that it can't read.
@@ -134,7 +140,7 @@ func (s Store) entries(extension string) []Entry {
 	return all
 }
 
-// save writes an entry. With held, a lock beside it tells others whether this process is alive.
+// save writes an entry. With withLock, it also locks a file that shows others that this process is alive.
 func (s Store) save(e *Entry, withLock bool) error {
 	file, err := s.createTemp()
 	if err != nil {
@@ -154,8 +160,8 @@ func (e *Entry) tryLock(flag int) bool {
 	return locked
 }
 
-// lockBorrowing waits until no other process borrows, and keeps others from it until the result is called.
-// It waits for a minute at most, and not at all if the file system has no locks.
+// lockBorrowing takes the lock that lets one process borrow at a time, and returns the function that unlocks it. It
+// waits for a minute at most, and not at all if the file system has no locks.
 func (s Store) lockBorrowing(ctx context.Context) func() {
 	if s.dir == "" {
 		return func() {}
@@ -178,7 +184,8 @@ func (s Store) pathOf(l apiv1.Lease) string {
 	return filepath.Join(s.dir, fmt.Sprintf("%d-%x.json", l.ID, sum[:6]))
 }
 
-// createTemp makes a file for a new entry, which only the user can read.
+// createTemp creates a temporary file that only the user can read. atomicfile.Create doesn't fit here: a borrow's name
+// is not known before its checkout, and an ordinary checkout should not wait for a sync.
 func (s Store) createTemp() (*os.File, error) {
 	if err := s.makeDirectory(); err != nil {
 		return nil, err
@@ -193,7 +200,7 @@ func (s Store) makeDirectory() error {
 	return os.MkdirAll(s.dir, 0o700)
 }
 
-// commitEntry writes an entry into a file from begin, and gives the file its name.
+// commitEntry writes an entry into a file from createTemp, and gives the file its final name.
 func (s Store) commitEntry(file *os.File, e *Entry) error {
 	e.path = s.pathOf(e.Lease)
 	content, err := json.Marshal(e)
@@ -204,7 +211,7 @@ func (s Store) commitEntry(file *os.File, e *Entry) error {
 	return commitTemp(file, append(content, '\n'), e.path, e.Lease.Borrow)
 }
 
-// commitTemp fills a file from begin, and gives it its name. A lasting one survives a loss of power.
+// commitTemp writes a file from createTemp, and renames it to path. With durable, it syncs the content first.
 func commitTemp(file *os.File, content []byte, path string, durable bool) error {
 	_, err := file.Write(content)
 	if err == nil && durable {
@@ -219,4 +226,7 @@ func commitTemp(file *os.File, content []byte, path string, durable bool) error 
 	return err
 }
 
-func discardTemp(file *os.File) { _, _ = file.Close(), os.Remove(file.Name()) }
+func discardTemp(file *os.File) {
+	_ = file.Close()
+	_ = os.Remove(file.Name())
+}

@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
-// briefTimeout is how long a borrow that may be another vendor's waits for the cluster to say so.
+// briefTimeout limits optional queries to the cluster, so that a borrowed seat starts quickly without a network.
 const briefTimeout = 2 * time.Second
 
 // checkoutRetryInterval is how often a job that waits for a borrowed seat asks the cluster for another.
@@ -30,9 +30,17 @@ func (s Store) Take(ctx context.Context, c *client.Client, r Request, onTicket .
 	return s.acquireSeat(ctx, c, r, onTicket...)
 }
 
-func (s Store) acquireSeat(ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
-	for lastAttempt := (time.Time{}); ; {
-		known := s.fileNames()
+// acquireSeat tries the stored borrows and then the cluster. If another job is using the borrow and the request may
+// wait, it repeats both until one has a seat.
+func (s Store) acquireSeat(
+	ctx context.Context,
+	c *client.Client,
+	r Request,
+	onTicket ...func(apiv1.Ticket),
+) (*Seat, error) {
+	var lastAttempt time.Time
+	for {
+		knownFiles := s.fileNames()
 		borrowed, unusable := s.holdStoredBorrow(ctx, c, r)
 		if s.resetClockMarks(ctx, c, r, unusable) {
 			borrowed, unusable = s.holdStoredBorrow(ctx, c, r)
@@ -41,16 +49,16 @@ func (s Store) acquireSeat(ctx context.Context, c *client.Client, r Request, onT
 			return borrowed, nil
 		}
 		// In the cluster's queue, the job might wait for the end of its own borrow.
-		waits := r.Waits != nil && r.Ask.Queue && errors.Is(unusable, errBusy)
+		waitsLocally := r.Waits != nil && r.Ask.Queue && errors.Is(unusable, errBusy)
 		attempt := r
-		attempt.Ask.Queue = r.Ask.Queue && !waits
-		if !waits || time.Since(lastAttempt) > checkoutRetryInterval {
-			switch seat, err := s.checkoutWithLock(ctx, c, attempt, known, onTicket...); {
+		attempt.Ask.Queue = r.Ask.Queue && !waitsLocally
+		if !waitsLocally || time.Since(lastAttempt) > checkoutRetryInterval {
+			switch seat, err := s.checkoutWithLock(ctx, c, attempt, knownFiles, onTicket...); {
 			case err == nil:
 				return seat, nil
 			case errors.Is(err, errNewBorrow):
 				continue
-			case !waits || !isTemporary(err):
+			case !waitsLocally || !isTemporary(err):
 				return nil, WithBorrow(err, unusable)
 			}
 			lastAttempt = time.Now()
@@ -68,8 +76,8 @@ func isTemporary(err error) bool {
 	return Unanswered(err) || errors.As(err, &e) && e.Status == http.StatusConflict
 }
 
-// resetClockMarks gives the request's borrows the cluster's time as the latest that they have seen, if they are valid. A
-// clock that was once ahead would otherwise block them until that time comes. It reports whether it has reset any.
+// resetClockMarks sets the clock marks of the request's valid borrows to the cluster's time. If the local clock was
+// once ahead, the marks would otherwise block the borrows until that time. It reports whether it has reset any.
 func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request, unusable error) (anyReset bool) {
 	if !errors.Is(unusable, client.ErrClockTurnedBack) && !errors.Is(unusable, client.ErrMarkUnreadable) {
 		return false
@@ -80,8 +88,8 @@ func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request,
 		if slices.Contains([]apiv1.BorrowState{stateUnknown, stateMissing, apiv1.BorrowStateEnded}, e.Confirm(ctx, c)) {
 			continue
 		}
-		a, err := c.Keys(ctx)
-		if err == nil && !a.Date.IsZero() && r.verifier(e).Trust(a.Date) == nil {
+		response, err := c.Keys(ctx)
+		if err == nil && !response.Date.IsZero() && r.verifier(e).Trust(response.Date) == nil {
 			anyReset = true
 		}
 	}
@@ -93,14 +101,15 @@ func (s Store) holdStoredBorrow(ctx context.Context, c *client.Client, r Request
 	if r.Child {
 		return s.Hold(ctx, r)
 	}
-	brief, cancel := context.WithTimeout(ctx, briefTimeout)
+	briefCtx, cancel := context.WithTimeout(ctx, briefTimeout)
 	defer cancel()
-	entries, _ := r.filterByVendor(brief, c, slices.DeleteFunc(s.productEntries(r), func(e Entry) bool { return !e.Lease.Borrow }))
+	borrows := slices.DeleteFunc(s.productEntries(r), func(e Entry) bool { return !e.Lease.Borrow })
+	entries, _ := r.filterByVendor(briefCtx, c, borrows)
 	return r.holdFirstUsable(ctx, c, entries)
 }
 
-// Hold returns a seat that was borrowed before, and contacts no node. If there is none, the seat is
-// nil. The error then says why the newest borrow does not serve, if there is a borrow at all.
+// Hold returns a seat from a stored borrow, and contacts no node. If no borrow is usable, the seat is nil. The error
+// then gives the reason, or is nil if there is no borrow at all.
 func (s Store) Hold(ctx context.Context, r Request) (*Seat, error) {
 	return r.holdFirstUsable(ctx, nil, s.productEntries(r))
 }
@@ -123,14 +132,15 @@ func (r Request) isCoveredBy(ctx context.Context, e Entry) bool {
 	return err == nil
 }
 
-// holdFirstUsable uses the first borrow that serves. No other program gets the shared resources that it returns. c may be nil.
+// holdFirstUsable returns a seat from the first usable borrow, and locks its shared resources. c may be nil.
 func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries []Entry) (_ *Seat, unusable error) {
 	for _, e := range entries {
 		if !e.Lease.Borrow {
 			continue
 		}
 		held, err := r.verifier(e).Hold(ctx, r.Ask, e.borrowText())
-		if seat := (&Seat{Seat: held}); err == nil {
+		if err == nil {
+			seat := &Seat{Seat: held}
 			if err = r.attachToBorrow(ctx, c, e, seat); err == nil {
 				return seat, nil
 			}
@@ -143,7 +153,7 @@ func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries 
 	return nil, unusable
 }
 
-// attachToBorrow gives a seat its part of a valid borrow.
+// attachToBorrow acquires the shared resources and the program slot that a seat needs from a valid borrow.
 func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, seat *Seat) error {
 	switch {
 	case !r.IsForHere() && !r.matchesOwner(e):
@@ -155,13 +165,13 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 			return err
 		}
 	}
-	p, err := e.acquireSlot(ctx, r.Ask.Count, Entry{}, nil)
-	seat.slot.Store(p)
+	slot, err := e.acquireSlot(ctx, r.Ask.Count, Entry{}, nil)
+	seat.slot.Store(slot)
 	return err
 }
 
-// WithBorrow adds to the cluster's error why a borrow did not serve. A user who has borrowed knows
-// that there is no network, and hears only of the borrow.
+// WithBorrow adds to the cluster's error why a stored borrow was unusable. If the cluster was unreachable, it reports
+// only the borrow's problem, because a user who has borrowed expects to be offline.
 func WithBorrow(err, unusable error) error {
 	var e *client.Error
 	if unusable == nil || !errors.As(err, &e) {
@@ -183,7 +193,12 @@ func WithBorrow(err, unusable error) error {
 	case errors.Is(unusable, errBusy):
 		next = "Try again when that job has finished."
 	}
-	return &client.Error{Code: CodeBorrowUnusable, Status: http.StatusServiceUnavailable, Detail: "Your " + reason, Next: next}
+	return &client.Error{
+		Code:   CodeBorrowUnusable,
+		Status: http.StatusServiceUnavailable,
+		Detail: "Your " + reason,
+		Next:   next,
+	}
 }
 
 // BorrowEnded explains to a user why their program can't go on with its borrow.
@@ -223,30 +238,32 @@ func AfterLicense(err error) string {
 	return ""
 }
 
-// Unanswered reports whether the cluster has given no answer that counts. A hotel's network may give
-// one of its own.
+// Unanswered reports whether a request got no valid response from the cluster. That includes a response from something
+// else, such as a hotel's login page.
 func Unanswered(err error) bool {
 	var e *client.Error
-	if !errors.As(err, &e) || slices.Contains([]apiv1.Code{apiv1.CodeUnsupported, apiv1.CodeBadRequest, client.CodeUnproven}, e.Code) {
+	definite := []apiv1.Code{apiv1.CodeUnsupported, apiv1.CodeBadRequest, client.CodeUnproven}
+	if !errors.As(err, &e) || slices.Contains(definite, e.Code) {
 		return false
 	}
 	unavailable := e.Status == 0 || e.Status >= 500 || e.Status == http.StatusTooManyRequests
 	return unavailable || e.Code == client.CodeBadAnswer || e.Code == apiv1.CodeOutcomeUnknown
 }
 
-// isInconclusive also covers a token that is refused, as it is by a node of an earlier release that has just started.
+// isInconclusive reports whether an error says nothing about the seat: there was no valid response, or the token was
+// rejected. A node of an earlier release rejects all tokens just after it starts.
 func isInconclusive(err error) bool {
 	return Unanswered(err) || client.CodeOf(err) == apiv1.CodeUnauthorized
 }
 
-// isGone reports whether a lease has ended, or its number is now another's.
+// isGone reports whether a lease has ended, or its number now belongs to another lease.
 func isGone(err error) bool {
 	gone := []apiv1.Code{apiv1.CodeLeaseEnded, apiv1.CodeLeaseNotFound, apiv1.CodeNotHolder, apiv1.CodeForbidden}
 	return slices.Contains(gone, client.CodeOf(err))
 }
 
-// checkout asks the cluster for a seat. If a process of the user's has died here with such a seat,
-// the new lease takes its place. It is not just renewed, because the user can change the store.
+// checkout asks the cluster for a seat. If one of the user's processes has died here with such a seat, the new lease
+// replaces the old one. Renewing the old lease would be unsafe, because the user can edit the store.
 func (s Store) checkout(
 	ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket),
 ) (*client.Seat, error) {
@@ -282,10 +299,10 @@ func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request
 		if !e.tryLock(0) {
 			continue // another program was quicker
 		}
-		ask := r.Ask
-		ask.Queue = false
-		ask.Replaces = &apiv1.Replaced{Lease: e.Lease.ID, Handle: e.Lease.Handle}
-		seat, err := c.Hold(ctx, ask)
+		checkout := r.Ask
+		checkout.Queue = false
+		checkout.Replaces = &apiv1.Replaced{Lease: e.Lease.ID, Handle: e.Lease.Handle}
+		seat, err := c.Hold(ctx, checkout)
 		if errors.Is(err, resume.ErrInUse) {
 			e.unlock()
 			continue

@@ -45,24 +45,24 @@ func (s Store) awaitBorrows(ctx context.Context, r Request) func() {
 	ctx, cancel := context.WithTimeout(ctx, productLockTimeout)
 	defer cancel()
 	lock := flock.New(s.productLock(r))
-	_, _ = lock.TryRLockContext(ctx, 50*time.Millisecond) // a checkout out of turn is better than none
+	_, _ = lock.TryRLockContext(ctx, 50*time.Millisecond) // a checkout without the lock is better than none
 	return func() { _ = lock.Close() }
 }
 
-// checkoutWithLock asks the cluster for a seat, whose turn lasts until Follow has stored it. It fails with errNewBorrow
-// if a borrow appears that is not among the known files.
+// checkoutWithLock asks the cluster for a seat. It shares the product's lock until Follow has stored the seat, or until
+// the request is queued. It fails with errNewBorrow if a borrow appears that is not among the known files.
 func (s Store) checkoutWithLock(
-	ctx context.Context, c *client.Client, r Request, known []string, onTicket ...func(apiv1.Ticket),
+	ctx context.Context, c *client.Client, r Request, knownFiles []string, onTicket ...func(apiv1.Ticket),
 ) (*Seat, error) {
 	unlockProduct := s.awaitBorrows(ctx, r)
-	if s.hasNewBorrow(ctx, r, known) {
+	if s.hasNewBorrow(ctx, r, knownFiles) {
 		unlockProduct()
 		return nil, errNewBorrow
 	}
 	checkoutCtx, cancel := context.WithCancelCause(ctx)
 	stopWatching := s.onChange(func() {
 		// In the queue, the program might wait for the end of its own borrow.
-		if s.hasNewBorrow(ctx, r, known) {
+		if s.hasNewBorrow(ctx, r, knownFiles) {
 			cancel(errNewBorrow)
 		}
 	})
@@ -81,8 +81,11 @@ func (s Store) checkoutWithLock(
 }
 
 // hasNewBorrow reports whether a borrow outside the known files covers the request.
-func (s Store) hasNewBorrow(ctx context.Context, r Request, known []string) bool {
-	added := slices.DeleteFunc(s.All(), func(e Entry) bool { return slices.Contains(known, filepath.Base(e.path)) })
+func (s Store) hasNewBorrow(ctx context.Context, r Request, knownFiles []string) bool {
+	added := slices.DeleteFunc(
+		s.All(),
+		func(e Entry) bool { return slices.Contains(knownFiles, filepath.Base(e.path)) },
+	)
 	return slices.ContainsFunc(r.borrowsIn(added), func(e Entry) bool { return r.isCoveredBy(ctx, e) })
 }
 

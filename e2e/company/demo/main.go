@@ -22,7 +22,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// markerFile is the file that tells the demo's own directory from one that must not be deleted.
+// markerFile marks a directory as the demo's own. The demo deletes no directory without it.
 const markerFile = "made-by-make-demo"
 
 var (
@@ -63,7 +63,10 @@ func main() {
 func run() error {
 	if _, err := os.Stat(*dir); err == nil {
 		if _, err := os.Stat(filepath.Join(*dir, markerFile)); err != nil {
-			return fmt.Errorf("%s is not from an earlier demo; remove it, or choose another with DEVFLAGS='--dir DIRECTORY'", *dir)
+			return fmt.Errorf(
+				"%s is not from an earlier demo; remove it, or choose another with DEVFLAGS='--dir DIRECTORY'",
+				*dir,
+			)
 		}
 	}
 	if running, _ := filepath.Glob(filepath.Join(*dir, "*.pid")); len(running) > 0 {
@@ -74,7 +77,11 @@ func run() error {
 	}
 	fmt.Println("Founding a cluster of three nodes…")
 	err := runDevCluster(func(stop func()) { stop() })
-	if err := errors.Join(err, os.MkdirAll(*dir, 0o700), os.WriteFile(filepath.Join(*dir, markerFile), nil, 0o600)); err != nil {
+	if err := errors.Join(
+		err,
+		os.MkdirAll(*dir, 0o700),
+		os.WriteFile(filepath.Join(*dir, markerFile), nil, 0o600),
+	); err != nil {
 		return err
 	}
 	fmt.Println("Playing a year of a company's work…")
@@ -86,7 +93,15 @@ func run() error {
 		return err
 	}
 	return runDevCluster(func(func()) {
-		fmt.Printf(welcome, company.Small.People, company.Small.Pools, *port, strings.TrimSpace(string(token)), *dir, *program)
+		fmt.Printf(
+			welcome,
+			company.Small.People,
+			company.Small.Pools,
+			*port,
+			strings.TrimSpace(string(token)),
+			*dir,
+			*program,
+		)
 	})
 }
 
@@ -96,7 +111,13 @@ func fillCluster() error {
 		return err
 	}
 	now := time.Now()
-	o := company.Options{Size: company.Small, From: now.AddDate(-1, 0, -1), Until: now, Busy: true, Watched: 5 * 7 * 24 * time.Hour}
+	o := company.Options{
+		Size:    company.Small,
+		From:    now.AddDate(-1, 0, -1),
+		Until:   now,
+		Busy:    true,
+		Watched: 5 * 7 * 24 * time.Hour,
+	}
 	if o.Vendor, err = signed.ParsePrivateKey(pem); err != nil {
 		return err
 	}

@@ -15,16 +15,16 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// Network carries connections between hosts like TCP: bytes arrive whole, once and in order, or not at all. Writing never waits,
-// as a goroutine that holds a mutex meanwhile would stop virtual time; what is under way is not bounded.
-// It is safe for concurrent use.
+// Network carries connections between hosts like TCP: bytes arrive once and in order, or not at all. Buffers are
+// unlimited and writes never block, because a goroutine that blocks while holding a mutex would stop virtual time. It
+// is safe for concurrent use.
 type Network struct {
 	mu        sync.Mutex
 	rng       *rand.Rand
 	listeners map[string]*listener
 	// blocked are the directions in which nothing arrives.
 	blocked map[Link]bool
-	// latency is how much longer everything takes from and to a host.
+	// latency is the extra delay of packets from and to each host.
 	latency map[string]time.Duration
 	// bandwidth limits each of a host's connections, in bytes per second. Other hosts have no limit.
 	bandwidth map[string]int
@@ -49,10 +49,10 @@ func New(rng *rand.Rand) *Network {
 	}
 }
 
-// maxResendDelay is how long at most a host takes to send again what was lost.
+// maxResendDelay is the longest time until a lost packet is sent again.
 const maxResendDelay = 300 * time.Millisecond
 
-// delay is how long something takes that is sent now. The network is locked.
+// delay returns a random travel time for a packet. The caller holds the lock.
 func (n *Network) delay(l Link) time.Duration {
 	d := 200*time.Microsecond + time.Duration(n.rng.Int64N(int64(2*time.Millisecond)))
 	if n.rng.IntN(200) == 0 && !n.lossless {
@@ -61,7 +61,7 @@ func (n *Network) delay(l Link) time.Duration {
 	return d + n.latency[l.From] + n.latency[l.To]
 }
 
-// SetCut cuts or heals directions. What was sent meanwhile arrives after healing.
+// SetCut blocks or unblocks links. Packets that were sent on a blocked link arrive after it is unblocked.
 func (n *Network) SetCut(blocked bool, links ...Link) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -106,21 +106,21 @@ func (n *Network) Packets() int {
 	return n.packets
 }
 
-// SetSlow has everything from and to a host take so much longer.
+// SetSlow adds a delay to all packets from and to a host.
 func (n *Network) SetSlow(host string, latency time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.latency[host] = latency
 }
 
-// SetNarrow has each connection from and to a host take so many bytes a second; 0: all at once.
+// SetNarrow limits each of a host's connections to rate bytes per second. 0 removes the limit.
 func (n *Network) SetNarrow(host string, rate int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.bandwidth[host] = rate
 }
 
-// transferTime is how long it takes to send so many bytes, on one connection. The network is locked.
+// transferTime returns how long one connection needs to send the bytes. The caller holds the lock.
 func (n *Network) transferTime(l Link, bytes int) (d time.Duration) {
 	for _, host := range []string{l.From, l.To} {
 		if rate := n.bandwidth[host]; rate > 0 {
@@ -130,11 +130,12 @@ func (n *Network) transferTime(l Link, bytes int) (d time.Duration) {
 	return d
 }
 
-// Open reports whether two hosts reach each other as they should.
+// Open reports whether two hosts reach each other without extra latency or a bandwidth limit.
 func (n *Network) Open(a, b string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return !n.blocked[Link{a, b}] && !n.blocked[Link{b, a}] && n.latency[a]+n.latency[b] == 0 && n.bandwidth[a]+n.bandwidth[b] == 0
+	return !n.blocked[Link{a, b}] && !n.blocked[Link{b, a}] && n.latency[a]+n.latency[b] == 0 &&
+		n.bandwidth[a]+n.bandwidth[b] == 0
 }
 
 // Passes reports whether anything arrives in a direction.
@@ -144,12 +145,15 @@ func (n *Network) Passes(l Link) bool {
 	return !n.blocked[l]
 }
 
-// Reset ends the connections that a host has with others, or with one of them, as firewalls do that forget.
+// Reset resets a host's connections to other, or to all hosts if other is empty, like a firewall that loses its state.
 func (n *Network) Reset(host, other string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, c := range n.conns {
-		if l := c.inbound; l.To == host && (other == "" || l.From == other) || l.From == host && (other == "" || l.To == other) {
+		link := c.inbound
+		toHost := link.To == host && (other == "" || link.From == other)
+		fromHost := link.From == host && (other == "" || link.To == other)
+		if toHost || fromHost {
 			c.fail(syscall.ECONNRESET)
 		}
 	}
@@ -186,7 +190,7 @@ func (n *Network) dropFailedConns() {
 	n.conns = kept
 }
 
-// Listen opens a host's one port. Those who still have connections with an earlier process there learn that it is gone.
+// Listen opens a host's only port. Connections to an earlier process on the host are reset.
 func (n *Network) Listen(host string) net.Listener {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -200,7 +204,7 @@ func (n *Network) Listen(host string) net.Listener {
 	return l
 }
 
-// Dial connects a host to another one. Where nothing arrives it tries again until ctx ends.
+// Dial connects one host to another. While the link is blocked, it retries until ctx ends.
 func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
 	outbound, inbound := Link{from, to}, Link{to, from}
 	for {
@@ -284,19 +288,19 @@ type conn struct {
 	inbound Link
 	peer    *conn
 	packets []packet
-	// buffer is room for a packet, as there is one at a time as a rule.
+	// buffer backs packets in the usual case of one packet at a time, which saves an allocation.
 	buffer [1]packet
-	// busyUntil is when all will be sent that was written at the other end.
+	// busyUntil is when the peer will have sent everything that was written so far.
 	busyUntil time.Time
 	// err is why nothing can be written or read any more.
 	err error
-	// peerGone is set where the other end is gone without a word.
+	// peerGone is true if the other end no longer exists. Writes are then discarded.
 	peerGone bool
 	deadline time.Time
 	// wake fires when there is something to read. The sender sets it, which takes fewer goroutine switches than if
 	// the reader did.
 	wake *time.Timer
-	// failed is closed with err: it has to be known at once, and timers fire only when nobody has anything left to do.
+	// failed is closed when err is set. A timer would be too late, because it fires only when all goroutines wait.
 	failed chan struct{}
 }
 
@@ -306,7 +310,7 @@ func newConn(n *Network, in Link) *conn {
 	return c
 }
 
-// packet is what arrives at a time: bytes, or the end.
+// packet carries data, or the error that ends the connection.
 type packet struct {
 	arrival time.Time
 	data    []byte
@@ -324,7 +328,7 @@ func (c *conn) nextWakeTime() time.Time {
 	return c.deadline
 }
 
-// scheduleWake sets when the reader looks again.
+// scheduleWake sets the timer that wakes the reader.
 func (c *conn) scheduleWake() {
 	if at := c.nextWakeTime(); at.IsZero() {
 		c.wake.Stop()
@@ -365,7 +369,7 @@ func (c *conn) Read(b []byte) (int, error) {
 	}
 }
 
-// tryRead takes what is there, or has the reader woken when there is something.
+// tryRead reads data that has arrived. If there is none, it returns 0 and sets the reader's timer.
 func (c *conn) tryRead(b []byte) (int, error) {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()

@@ -73,7 +73,7 @@ func shrinkBounds(dir string, texts map[string]string) error {
 	return nil
 }
 
-// shrinkFile replaces the values of the constants in bounds, and deletes those from bounds.
+// shrinkFile replaces the values of the constants that bounds names, and deletes each one that it finds from bounds.
 func shrinkFile(text string, bounds map[string]int) (string, error) {
 	file, err := parser.ParseFile(token.NewFileSet(), "", text, parser.SkipObjectResolution)
 	if err != nil {

@@ -40,12 +40,13 @@ func main() {
 	}
 }
 
-// runGo has the go command answer.
+// runGo runs the go command and returns its output.
 func runGo(args ...string) (string, error) {
-	output, err := exec.Command("go", args...).Output() //nolint:noctx // the arguments are ours, and it ends with this process
+	output, err := exec.Command("go", args...).Output() //nolint:noctx // it ends with this process
 	return strings.TrimSpace(string(output)), err
 }
 
+// buildOverlay writes the changed source files and overlay.json into dir.
 func buildOverlay(dir, mutation string, small bool) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -72,7 +73,7 @@ func buildOverlay(dir, mutation string, small bool) error {
 	return saveOverlay(dir, texts)
 }
 
-// apply changes a file's text, which it reads if nobody has changed it yet.
+// apply makes the edit in texts, which maps paths to changed contents. It reads a file that is not there yet.
 func (e edit) apply(texts map[string]string, path string) error {
 	if texts[path] == "" {
 		text, err := os.ReadFile(path)
@@ -146,7 +147,10 @@ func copyModule(dir, module, copied string) error {
 		return err
 	}
 	text = fmt.Appendf(text, "\nreplace %s => %s\n", module, copied)
-	return errors.Join(os.WriteFile(filepath.Join(dir, "go.mod"), text, 0o600), os.WriteFile(filepath.Join(dir, "go.sum"), sums, 0o600))
+	return errors.Join(
+		os.WriteFile(filepath.Join(dir, "go.mod"), text, 0o600),
+		os.WriteFile(filepath.Join(dir, "go.sum"), sums, 0o600),
+	)
 }
 
 // saveOverlay writes the texts and the overlay that names them.

@@ -11,9 +11,9 @@ import (
 	"github.com/licet/licet/internal/report/core"
 )
 
-// Prepare packs and unpacks a sheet in real time. All nodes share one packer and one unpacker, which make their
-// channels at the first use, and a channel that was made under virtual time belongs to that test alone. root is the
-// directory of the repository.
+// Prepare writes and reads a report's day record once, in real time. All nodes share one compressor and one
+// decompressor, which create their channels on first use, and a channel that is created under virtual time works only
+// in that one test. root is the directory of the repository.
 func Prepare(root string) error {
 	dir, err := os.MkdirTemp("", "licet-virtual-")
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// codeIdle is the reason of a loss that ends when the user comes back.
+// codeIdle is the error code for a seat that was released as idle. It is checked out again when the user is back.
 const codeIdle = "idle"
 
 var noticeCodes = map[client.SeatEventKind]string{
@@ -15,7 +15,7 @@ var noticeCodes = map[client.SeatEventKind]string{
 	client.SeatLicenseEnding: "license_ending",
 }
 
-// recordActivity notes that the user works. It also counts for seats that are taken later.
+// recordActivity records that the user is working. The time also applies to seats that are checked out later.
 func (k *keeper) recordActivity() {
 	k.mu.Lock()
 	defer k.mu.Unlock()

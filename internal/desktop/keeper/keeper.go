@@ -1,5 +1,5 @@
-// Package keeper keeps a seat for an application, as its child process. The two talk in lines on a
-// pipe, as docs/internals/pipe-protocol.md describes. So proofs, clocks and retries exist once, for all languages.
+// Package keeper holds a seat for an application, as its child process. The two exchange lines of text on a pipe, as
+// docs/internals/pipe-protocol.md describes. Proofs, clocks and retries are thus implemented once for all languages.
 package keeper
 
 import (
@@ -25,9 +25,9 @@ const Protocol = "1"
 // seat is then free after its TTL.
 const closeTimeout = 5 * time.Second
 
-// Serve answers one request. It returns when that is done, or when the application closes or ends, and
-// reports whether the request went well. It also returns when signalled ends, unless the application has
-// shared resources. That application may have got the same signal, and needs them while it cleans up.
+// Serve handles one request, and reports whether it succeeded. It returns when the request is done, or when the
+// application closes its seat or exits. It also returns when the context signalled ends, unless the application has
+// shared resources: the application may have got the same signal, and needs them while it cleans up.
 func Serve(signalled context.Context, protocol string, in io.Reader, out io.Writer) bool {
 	k := &keeper{out: newSender(out), store: desktop.Open(os.Getenv), retryRequested: make(chan struct{}, 1)}
 	ctx, stop := context.WithCancel(context.WithoutCancel(signalled))
@@ -38,14 +38,14 @@ func Serve(signalled context.Context, protocol string, in io.Reader, out io.Writ
 		}
 	})
 	defer ignoreSignal()
-	last := make(chan line, 1)
-	go func() { last <- k.serve(ctx, stop, protocol, in) }()
+	lastLine := make(chan line, 1)
+	go func() { lastLine <- k.serve(ctx, stop, protocol, in) }()
 	l := line{"closed"}
 	select {
-	case l = <-last:
+	case l = <-lastLine:
 	case <-ctx.Done():
 		select {
-		case l = <-last:
+		case l = <-lastLine:
 		case <-time.After(closeTimeout):
 		}
 	}
@@ -53,7 +53,7 @@ func Serve(signalled context.Context, protocol string, in io.Reader, out io.Writ
 	return l.verb() != "error"
 }
 
-// serve returns the last line.
+// serve reads and handles the application's request. It returns the final line to send.
 func (k *keeper) serve(ctx context.Context, stop func(), protocol string, in io.Reader) line {
 	if protocol != Protocol {
 		return errorLine("error", &client.Error{
@@ -91,7 +91,7 @@ func (k *keeper) serve(ctx context.Context, stop func(), protocol string, in io.
 	return errorLine("error", err)
 }
 
-// readCommands follows the application's later lines. It reports whether one of them said close.
+// readCommands handles the lines that follow the request. It returns true after "close", and false at the end of input.
 func (k *keeper) readCommands(lines *bufio.Scanner) bool {
 	for lines.Scan() {
 		// A line that this version doesn't understand is no reason to end a seat.
@@ -109,6 +109,7 @@ func (k *keeper) readCommands(lines *bufio.Scanner) bool {
 	return false
 }
 
+// handleRequest carries out the request, and returns the line that reports its success.
 func (k *keeper) handleRequest(ctx context.Context) (line, error) {
 	switch k.verb {
 	case "take", "activate":
@@ -140,19 +141,25 @@ func (k *keeper) handleRequest(ctx context.Context) (line, error) {
 
 // leaseFields returns the fields that describe a lease.
 func leaseFields(l apiv1.Lease) []string {
-	fields := []string{"lease", formatNumber(l.ID), "pool", l.Pool, "product", l.Product, "count", formatNumber(l.Count)}
+	fields := []string{
+		"lease", formatNumber(l.ID),
+		"pool", l.Pool,
+		"product", l.Product,
+		"count", formatNumber(l.Count),
+	}
 	if l.Borrow {
 		fields = append(fields, "borrowed", "1", "expires", l.Ends.UTC().Format(time.RFC3339))
 	}
-	v := l.Validity
-	if v != nil && v.Trial {
+	validity := l.Validity
+	if validity != nil && validity.Trial {
 		fields = append(fields, "trial", "1")
 	}
-	if v != nil && v.Ends != nil {
-		// C has no portable way to read a time.
+	if validity != nil && validity.Ends != nil {
+		// Send the days too, because C has no portable way to parse a time.
 		const day = 24 * 60 * 60
-		left := max(v.Ends.Unix()-time.Now().Unix()+day-1, 0) / day
-		fields = append(fields, "contract_ends", v.Ends.UTC().Format(time.RFC3339), "days_left", strconv.FormatInt(left, 10))
+		left := max(validity.Ends.Unix()-time.Now().Unix()+day-1, 0) / day
+		fields = append(fields, "contract_ends", validity.Ends.UTC().Format(time.RFC3339))
+		fields = append(fields, "days_left", strconv.FormatInt(left, 10))
 	}
 	return fields
 }
@@ -163,12 +170,17 @@ func formatNumber(n uint64) string { return strconv.FormatUint(n, 10) }
 func errorLine(verb string, err error) line {
 	e := &client.Error{Code: apiv1.CodeInternal, Detail: asSentence(err)}
 	errors.As(err, &e)
-	message, advice := e.Detail, e.Advice()
+	message := e.Detail
+	advice := e.Advice()
 	switch e.Code {
 	case client.CodeUnreachable, apiv1.CodeOutcomeUnknown:
 		message = "The license server can't be reached. " + message
-	case apiv1.CodeBadRequest, apiv1.CodeInvalid, apiv1.CodeProjectNotAllowed, apiv1.CodeTTLOutOfBounds, apiv1.CodeProductAmbiguous:
-		// The user has no say in the request.
+	case apiv1.CodeBadRequest,
+		apiv1.CodeInvalid,
+		apiv1.CodeProjectNotAllowed,
+		apiv1.CodeTTLOutOfBounds,
+		apiv1.CodeProductAmbiguous:
+		// The application has built the request, so the user can't correct it.
 		advice = "Tell your license administrator, or the application's vendor."
 	}
 	return line{verb, "code", string(e.Code), "message", message, "advice", advice}

@@ -236,7 +236,7 @@ func TestApplicationHearsOfACut(t *testing.T) {
 	n.refusal.Store(nil)
 	a.hears("notice", "code", "all_well")
 	if held := a.hears("held", "lease", "1"); held["cut_until"] != "" {
-		t.Errorf("%v", held)
+		t.Errorf("cut_until is %q after the partition has ended, want none", held["cut_until"])
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 // maxLine bounds a line in either direction, in bytes.
 const maxLine = 64 << 10
 
-// line is one message: a word, and then names and values in turn.
+// line is one message of the pipe protocol: a verb, followed by alternating field names and values.
 type line []string
 
 func (l line) verb() string { return l[0] }
@@ -23,13 +23,19 @@ func (l line) isLast() bool {
 	return slices.Contains([]string{"borrowed", "returned", "written", "error", "closed"}, l.verb())
 }
 
+// String encodes the line as the verb and tab-separated NAME=VALUE fields, with percent escapes.
 func (l line) String() string {
 	var b strings.Builder
 	b.WriteString(l.verb())
 	for i, part := range l[1:] {
-		b.WriteByte("\t="[i%2])
+		isName := i%2 == 0
+		if isName {
+			b.WriteByte('\t')
+		} else {
+			b.WriteByte('=')
+		}
 		for _, c := range []byte(part) {
-			if c < ' ' || c == '%' || c == '=' && i%2 == 0 {
+			if c < ' ' || c == '%' || c == '=' && isName {
 				fmt.Fprintf(&b, "%%%02X", c)
 			} else {
 				b.WriteByte(c)
@@ -82,7 +88,7 @@ func newSender(w io.Writer) *sender {
 			for _, l := range lines {
 				text.WriteString(l.String())
 			}
-			_, _ = io.WriteString(w, text.String()) // the end of the input tells that nobody listens
+			_, _ = io.WriteString(w, text.String()) // if the application has gone, the input ends too
 			if slices.ContainsFunc(lines, line.isLast) {
 				return
 			}
@@ -91,7 +97,7 @@ func newSender(w io.Writer) *sender {
 	return s
 }
 
-// send queues a line. If the pipe is full, the oldest lines give way.
+// send queues a line. If the queue is full, it drops the oldest line.
 func (s *sender) send(l line) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

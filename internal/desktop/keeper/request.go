@@ -15,10 +15,24 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// requestVerbs are those with which a request can begin.
-var requestVerbs = []string{"take", "borrow", "return", "activate", "move", "write_request", "load_response", "write_return"}
+const (
+	maxTTLSeconds = 30 * 24 * 3600
+	maxBorrowDays = 3650
+)
 
-// request is the first line of the application.
+// requestVerbs are the verbs with which a request can begin.
+var requestVerbs = []string{
+	"take",
+	"borrow",
+	"return",
+	"activate",
+	"move",
+	"write_request",
+	"load_response",
+	"write_return",
+}
+
+// request is the parsed first line from the application, which says what the keeper is to do.
 type request struct {
 	desktop.Request
 	verb string
@@ -55,16 +69,17 @@ func readRequest(text string) (request, error) {
 	if r.Ask.User == "" {
 		r.Ask.User = desktop.Login()
 	}
-	r.Ask.Client, r.Child = cmp.Or(r.Ask.Client, desktop.Host()), true
+	r.Ask.Client = cmp.Or(r.Ask.Client, desktop.Host())
+	r.Child = true
 	return r, signed.CheckName("product", r.Ask.Product)
 }
 
-// checkFields refuses the fields that don't suit the request's word.
+// checkFields checks that the request has the fields that its verb requires, and none that belong to other verbs.
 func (r *request) checkFields() error {
 	for _, field := range []struct {
 		name            string
 		given, required bool
-		words           []string
+		verbs           []string
 	}{
 		{"days", r.Ask.BorrowDays != 0, true, []string{"borrow"}},
 		{"file", r.file != "", true, []string{"write_request", "load_response", "write_return"}},
@@ -72,47 +87,56 @@ func (r *request) checkFields() error {
 		{"move_from", r.Ask.MoveFrom != "", false, []string{"borrow", "move", "write_request"}},
 		{"wait", r.Ask.Queue, false, []string{"take"}},
 	} {
-		switch suits := slices.Contains(field.words, r.verb); {
-		case suits && field.required && !field.given:
+		switch allowed := slices.Contains(field.verbs, r.verb); {
+		case allowed && field.required && !field.given:
 			return fmt.Errorf("%s: the value is missing", field.name)
-		case !suits && field.given:
-			return fmt.Errorf("%s: allowed only with %s", field.name, strings.Join(field.words, " or "))
+		case !allowed && field.given:
+			return fmt.Errorf("%s: allowed only with %s", field.name, strings.Join(field.verbs, " or "))
 		}
 	}
 	return nil
 }
 
 func (r *request) setField(name, value string) (err error) {
-	ask := &r.Ask
-	texts := map[string]*string{
-		"product": &ask.Product, "pool": &ask.Pool, "user": &ask.User, "client": &ask.Client, "project": &ask.Project,
-		"cost_centre": &ask.CostCentre, "seat": &ask.Seat, "job": &ask.Job, "move_from": &ask.MoveFrom,
-		"connection": &r.connection, "vendor": &r.vendor, "file": &r.file,
+	checkout := &r.Ask
+	textFields := map[string]*string{
+		"product":     &checkout.Product,
+		"pool":        &checkout.Pool,
+		"user":        &checkout.User,
+		"client":      &checkout.Client,
+		"project":     &checkout.Project,
+		"cost_centre": &checkout.CostCentre,
+		"seat":        &checkout.Seat,
+		"job":         &checkout.Job,
+		"move_from":   &checkout.MoveFrom,
+		"connection":  &r.connection,
+		"vendor":      &r.vendor,
+		"file":        &r.file,
 	}
 	switch name {
 	case "vendor_key":
 		err = r.addVendorKey(value)
 	case "group":
-		ask.Groups = append(ask.Groups, value)
+		checkout.Groups = append(checkout.Groups, value)
 	case "count":
-		ask.Count, err = humanize.ParseUint(value, 1, signed.MaxQuantity)
+		checkout.Count, err = noun.Whole(value, 1, signed.MaxQuantity)
 	case "ttl":
-		ask.TTL, err = parseUint32(value, 30*24*3600)
+		checkout.TTL, err = parseUint32(value, maxTTLSeconds)
 	case "days":
-		ask.BorrowDays, err = parseUint32(value, 3650)
+		checkout.BorrowDays, err = parseUint32(value, maxBorrowDays)
 	case "wait":
-		ask.Queue, err = parseFlag(value)
+		checkout.Queue, err = parseFlag(value)
 	case "move":
-		ask.Move, err = parseFlag(value)
+		checkout.Move, err = parseFlag(value)
 	case "released":
 		var at time.Time
-		at, err = humanize.ParseTime(value, false)
-		ask.Released = &at
+		at, err = noun.Time(value, false)
+		checkout.Released = &at
 	default:
-		if texts[name] == nil {
+		if textFields[name] == nil {
 			return errors.New("unknown field")
 		}
-		*texts[name] = value
+		*textFields[name] = value
 	}
 	return err
 }
@@ -129,7 +153,7 @@ func parseUint32(value string, limit uint32) (uint32, error) {
 	return uint32(n), err //nolint:gosec // G115: it was held to its bounds when it was read
 }
 
-// addVendorKey adds a vendor's key. An empty one is an error, so that a slip can't switch the proof off.
+// addVendorKey trusts a vendor's public key. An empty key is an error, so that a mistake can't turn verification off.
 func (r *request) addVendorKey(key string) error {
 	if !strings.Contains(key, "-----BEGIN") {
 		key = "-----BEGIN PUBLIC KEY-----\n" + key + "\n-----END PUBLIC KEY-----"
@@ -150,8 +174,8 @@ func (r *request) connect() (*client.Client, error) {
 	return c, err
 }
 
-// newClient reads the connection file. It does so for every attempt, so that a new file helps an
-// application that runs.
+// newClient creates a client from the connection file. It reads the file on every attempt, so that a running
+// application picks up a new one.
 func (r *request) newClient() (*client.Client, error) {
 	var o client.Options
 	var err error

@@ -29,16 +29,16 @@ func (k *keeper) hasResources() bool { return k.firstLease.Load() != nil }
 // withResources adds the application's shared resources to a line. It leaves them out if the line would become too
 // long for the libraries to read.
 func (k *keeper) withResources(l line) line {
-	began := k.firstLease.Load()
-	if began == nil {
+	first := k.firstLease.Load()
+	if first == nil {
 		return l
 	}
 	full := slices.Clone(l)
-	for i, x := range rig.Of(*began) {
+	for i, resource := range rig.Of(*first) {
 		prefix := fmt.Sprintf("resource.%d.", i)
-		full = append(full, prefix+"number", fmt.Sprint(x.Number), prefix+"name", rig.Name(x))
-		for _, name := range slices.Sorted(maps.Keys(x.Values)) {
-			full = append(full, prefix+"value."+name, x.Values[name])
+		full = append(full, prefix+"number", fmt.Sprint(resource.Number), prefix+"name", rig.Name(resource))
+		for _, name := range slices.Sorted(maps.Keys(resource.Values)) {
+			full = append(full, prefix+"value."+name, resource.Values[name])
 		}
 	}
 	if len(full.String()) > maxLine {
@@ -51,8 +51,8 @@ func (k *keeper) withResources(l line) line {
 func (k *keeper) nextRequest() desktop.Request {
 	r := k.Request
 	r.Waits = k.reportBorrowBusy
-	if began := k.firstLease.Load(); began != nil {
-		r.Ask = rig.Again(r.Ask, *began)
+	if first := k.firstLease.Load(); first != nil {
+		r.Ask = rig.Again(r.Ask, *first)
 	}
 	return r
 }
@@ -85,14 +85,14 @@ func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Reque
 	return k.requireSameResources(seat, err)
 }
 
-// requireSameResources passes on the result of getting a seat, unless the seat has other shared resources than the application
-// knows. It releases such a seat.
+// requireSameResources passes on the result of getting a seat, unless the seat has other shared resources than
+// the application knows. It releases such a seat.
 func (k *keeper) requireSameResources(seat *desktop.Seat, err error) (*desktop.Seat, error) {
-	began := k.firstLease.Load()
-	if seat == nil || began == nil {
+	first := k.firstLease.Load()
+	if seat == nil || first == nil {
 		return seat, err
 	}
-	if err := rig.CheckSame(*began, seat.Lease()); err != nil {
+	if err := rig.CheckSame(*first, seat.Lease()); err != nil {
 		_ = seat.Close() // if this fails, the lease expires
 		return nil, &client.Error{
 			Code: apiv1.CodeLeaseEnded, Detail: "The seat can't be checked out again: " + err.Error() + ".",

@@ -19,10 +19,10 @@ import (
 const (
 	// pollInterval is how soon the application hears of a renewal. The shortest TTL is ten seconds.
 	pollInterval = 500 * time.Millisecond
-	// minDeadlineChange is the least change of a deadline that is worth a line.
+	// minDeadlineChange is the smallest change of a deadline that is reported to the application.
 	minDeadlineChange = 250 * time.Millisecond
-	// maxBorrowDeadline bounds the deadline of a borrowed seat. A child that is stopped must not count as
-	// a seat for days.
+	// maxBorrowDeadline limits the deadline that is reported for a borrowed seat. Otherwise an application could keep
+	// its seat for days while the keeper is suspended.
 	maxBorrowDeadline = 30 * time.Second
 	// maxPause is the longest pause between two attempts to get a lost seat back.
 	maxPause = 30 * time.Second
@@ -31,6 +31,7 @@ const (
 	lossReportDelay = 2 * time.Second
 )
 
+// keeper holds one application's seat. It reports each change of state, and tries to get a lost seat back.
 type keeper struct {
 	request
 	out   *sender
@@ -43,9 +44,9 @@ type keeper struct {
 	activates, started bool
 
 	mu sync.Mutex
-	// state makes the line that says how things stand. It is nil before the first answer.
+	// state builds the line that describes the current state. It is nil before the first report.
 	state func() line
-	// seat is the latest seat, and used is when the user last worked.
+	// seat is the latest seat, and lastActivity is when the user last worked.
 	seat         *client.Seat
 	lastActivity time.Time
 }
@@ -73,7 +74,7 @@ func (k *keeper) requestRetry() {
 	}
 }
 
-// heldSeat is a seat with what belongs to it.
+// heldSeat is a seat together with the client and the background work that must be stopped with it.
 type heldSeat struct {
 	*desktop.Seat
 	// client is nil if there is no connection file, and the seat is borrowed.
@@ -96,8 +97,8 @@ func (k *keeper) keepSeat(ctx context.Context) error {
 		k.recordFirstLease(h.Lease())
 	}
 	for err == nil {
-		why := k.watchSeat(ctx, h)
-		h.mayStillExist = !h.Lease().Borrow && errors.Is(h.Err(), client.ErrLost) && !endedOnPurpose(why)
+		cause := k.watchSeat(ctx, h)
+		h.mayStillExist = !h.Lease().Borrow && errors.Is(h.Err(), client.ErrLost) && !endedOnPurpose(cause)
 		if ctx.Err() != nil {
 			h.release(context.WithoutCancel(ctx))
 			return ctx.Err()
@@ -107,24 +108,24 @@ func (k *keeper) keepSeat(ctx context.Context) error {
 		default:
 		}
 		if h.Lease().Borrow {
-			h, err = k.replaceBorrow(ctx, h, why)
+			h, err = k.replaceBorrow(ctx, h, cause)
 		} else {
-			h, err = k.regainSeat(ctx, h, why)
+			h, err = k.regainSeat(ctx, h, cause)
 		}
 	}
 	return err
 }
 
-// replaceBorrow is like regain, but the application hears of no loss if another seat is free.
-func (k *keeper) replaceBorrow(ctx context.Context, old *heldSeat, why error) (*heldSeat, error) {
-	if errors.Is(why, desktop.ErrGivenBack) {
+// replaceBorrow gets a seat after a borrow has ended. Unlike regainSeat, it reports no loss if it succeeds quickly.
+func (k *keeper) replaceBorrow(ctx context.Context, old *heldSeat, cause error) (*heldSeat, error) {
+	if errors.Is(cause, desktop.ErrGivenBack) {
 		k.activates = false // to activate again unasked would undo the return
 	}
-	why = desktop.BorrowEnded(why)
+	cause = desktop.BorrowEnded(cause)
 	reported := make(chan struct{})
 	reportTimer := time.AfterFunc(lossReportDelay, func() {
 		defer close(reported)
-		k.reportLost(why, true)
+		k.reportLost(cause, true)
 	})
 	old.release(ctx)
 	r := k.nextRequest()
@@ -134,7 +135,7 @@ func (k *keeper) replaceBorrow(ctx context.Context, old *heldSeat, why error) (*
 		<-reported
 	}
 	if err != nil {
-		return k.regainSeat(ctx, old, why)
+		return k.regainSeat(ctx, old, cause)
 	}
 	return h, nil
 }
@@ -151,7 +152,7 @@ func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSe
 		r.Ask.Replaces = sameResources(old.Lease())
 	}
 	if seat == nil && err == nil {
-		// Its error says why a borrow doesn't serve.
+		// The checkout's error already explains why a borrow is unusable.
 		seat, err = k.checkout(ctx, c, r)
 		unusable = nil
 	}
@@ -164,12 +165,12 @@ func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSe
 	return nil, desktop.WithBorrow(err, unusable)
 }
 
-// resumeLease renews a lost lease, because to give it back and ask again would let the queue have it. It returns neither
-// a seat nor an error if a checkout is worth trying.
+// resumeLease renews a lost lease, because checking it in and out again would give the seat to the queue. It returns
+// neither a seat nor an error if a checkout is worth trying.
 func (k *keeper) resumeLease(ctx context.Context, c *client.Client, old *heldSeat) (*desktop.Seat, error) {
 	resumed, err := c.Resume(ctx, k.Ask, old.Lease())
 	old.forgotten = client.IsForgotten(err)
-	// Other refusals may pass: a node that has just started knows no tokens yet.
+	// Other errors may be temporary: a node that has just started knows no tokens yet.
 	old.mayStillExist = err != nil && !endedOnPurpose(err) && !old.forgotten
 	if !old.mayStillExist {
 		old.tracker.Stop(nil)
@@ -207,8 +208,12 @@ func (k *keeper) reportBorrowBusy() {
 	k.reportTicket(apiv1.Ticket{State: apiv1.TicketStateWaiting, Position: 1})
 }
 
-func (k *keeper) reportLost(why error, retry bool) {
-	l := append(errorLine("lost", why), "retry", map[bool]string{false: "0", true: "1"}[retry])
+func (k *keeper) reportLost(cause error, retry bool) {
+	retryFlag := "0"
+	if retry {
+		retryFlag = "1"
+	}
+	l := append(errorLine("lost", cause), "retry", retryFlag)
 	k.reportState(func() line { return l })
 }
 
@@ -230,7 +235,11 @@ func (h *heldSeat) deadline() (time.Duration, time.Time) {
 
 func (h *heldSeat) heldLine() line {
 	left, until := h.deadline()
-	l := line{"held", "for", strconv.FormatInt(left.Milliseconds(), 10), "until", strconv.FormatInt(until.UnixMilli(), 10)}
+	l := line{
+		"held",
+		"for", strconv.FormatInt(left.Milliseconds(), 10),
+		"until", strconv.FormatInt(until.UnixMilli(), 10),
+	}
 	l = append(l, leaseFields(h.Lease())...)
 	if end := h.CutUntil(); !end.IsZero() {
 		l = append(l, "cut_until", end.UTC().Format(time.RFC3339))
@@ -252,7 +261,9 @@ func (k *keeper) watchSeat(ctx context.Context, h *heldSeat) error {
 	for {
 		// After a sleep no time is left, and nothing is reported until the seat is back or lost.
 		left, until := h.deadline()
-		if lease := h.Lease().ID; left > 0 && (lease != reportedLease || until.Sub(reportedEnd).Abs() > minDeadlineChange) {
+		lease := h.Lease().ID
+		changed := lease != reportedLease || until.Sub(reportedEnd).Abs() > minDeadlineChange
+		if left > 0 && changed {
 			reportedEnd = until
 			reportedLease = lease
 			k.reportHeld(h)
@@ -294,19 +305,20 @@ func (h *heldSeat) release(ctx context.Context) {
 }
 
 // regainSeat reports a loss and gets a seat again. It fails only when ctx ends.
-func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, why error) (*heldSeat, error) {
-	retry := old.Lease().Borrow || !endedOnPurpose(why) && !k.resourcesGone(why)
+func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*heldSeat, error) {
+	retry := old.Lease().Borrow || !endedOnPurpose(cause) && !k.resourcesGone(cause)
 	if k.releasesAtLoss(old) {
 		old.release(ctx)
 	}
-	for pause, lastCode := time.Duration(0), apiv1.Code(""); ; pause = min(2*pause+time.Second, maxPause) {
+	var lastCode apiv1.Code // of the last loss that was reported; clearing it forces a new report
+	for pause := time.Duration(0); ; pause = min(2*pause+time.Second, maxPause) {
 		if old.mayStillExist {
 			// The lease lasts for part of a TTL once the cluster is back.
 			pause = min(pause, time.Duration(old.Lease().TTL)*time.Second/6)
 		}
 		retryDue := retryTimer(retry, pause)
-		if code := client.CodeOf(why); code != lastCode && ctx.Err() == nil {
-			k.reportLost(why, retry)
+		if code := client.CodeOf(cause); code != lastCode && ctx.Err() == nil {
+			k.reportLost(cause, retry)
 			lastCode = code
 		}
 		select {
@@ -322,8 +334,8 @@ func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, why error) (*hel
 			go old.release(ctx)
 			return h, nil
 		}
-		why = err
-		if k.resourcesGone(why) {
+		cause = err
+		if k.resourcesGone(cause) {
 			retry = false
 			lastCode = ""
 		}
@@ -351,7 +363,7 @@ func retryTimer(retry bool, pause time.Duration) <-chan time.Time {
 	return time.After(pause/2 + rand.N(pause/2+1)) //nolint:gosec // G404: it is no secret.
 }
 
-// isWaiting reports whether the application last heard that it waits.
+// isWaiting reports whether the last state sent to the application was "waiting".
 func (k *keeper) isWaiting() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -360,6 +372,6 @@ func (k *keeper) isWaiting() bool {
 
 // endedOnPurpose reports whether the cluster ended a lease that was renewed in time. To take the
 // seat again unasked would undo what an operator did.
-func endedOnPurpose(why error) bool {
-	return client.CodeOf(why) == apiv1.CodeLeaseEnded && !client.IsForgotten(why)
+func endedOnPurpose(cause error) bool {
+	return client.CodeOf(cause) == apiv1.CodeLeaseEnded && !client.IsForgotten(cause)
 }

@@ -23,15 +23,20 @@ func (w *waitReport) onTicket(t apiv1.Ticket) {
 	w.keeper.reportTicket(t)
 }
 
-// onOutage is a handler for client.WithOutageHandler. It sends no notice, because an application's callback for
-// those may expect to have a seat.
+// onOutage is a handler for client.WithOutageHandler. It sends "waiting" and not "notice", because an application's
+// notification callback may expect to have a seat.
 func (w *waitReport) onOutage(err error) bool {
 	if !w.inOutage {
 		w.inOutage = true
 		log.Print("Waiting for the license servers to be available again: ", err)
 		// Without a position, the C library wouldn't let the user cancel.
 		position := max(w.lastTicket.Position, 1)
-		l := line{"waiting", "position", formatNumber(position), "ahead", formatNumber(w.lastTicket.Ahead), "message", outageMessage}
+		l := line{
+			"waiting",
+			"position", formatNumber(position),
+			"ahead", formatNumber(w.lastTicket.Ahead),
+			"message", outageMessage,
+		}
 		w.keeper.reportState(func() line { return l })
 	}
 	return true

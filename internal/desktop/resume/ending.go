@@ -11,8 +11,9 @@ import (
 // endingPrefix begins the name of a file that suspends a mark. Each request has its own, because two may overlap.
 const endingPrefix = "ending-"
 
-// Ending keeps leases from being resumed while a request that ends them is under way. If the process dies meanwhile,
-// they stay that way. It maps each file that suspends a mark to that mark.
+// Ending prevents leases from being resumed while a request that ends them is under way. It suspends each lease's Mark
+// by creating a file in the mark's directory, and maps those files to their marks. If the process dies during the
+// request, the marks stay suspended.
 type Ending map[string]*Mark
 
 // BeforeCheckIn must be called before a lease is checked in.

@@ -2,4 +2,5 @@
 
 package resume
 
+// fileID is not available on this system, so no lease can be resumed.
 func fileID(string) string { return "" }

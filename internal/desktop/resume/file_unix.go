@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fileID tells a file from its copies. A copy may reuse the inode's number, but can't set its change time.
+// fileID distinguishes a file from its copies. A copy may reuse the inode number, but can't set its change time.
 func fileID(path string) string {
 	var info unix.Stat_t
 	if unix.Stat(path, &info) != nil {

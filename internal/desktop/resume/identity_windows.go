@@ -19,7 +19,7 @@ func bootID() string {
 	return fmt.Sprint(info.boot - info.corrections)
 }
 
-// fileID tells a file from its copies.
+// fileID distinguishes a file from its copies.
 func fileID(path string) string {
 	file, err := atomicfile.Open(path)
 	if err != nil {

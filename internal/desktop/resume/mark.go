@@ -19,8 +19,10 @@ import (
 // ErrInUse means that another program owns a lease's handle.
 var ErrInUse = errors.New("another program is using the lease")
 
-// Mark is the right to start a program with a lease. Its methods are not safe for concurrent use. Stop, Unlock and
-// Forget do nothing on a nil Mark.
+// Mark is the local record of a lease that may be resumed: a directory with a lock file and lease.json. Only the
+// process that holds the lock may start a program with the lease.
+//
+// Its methods are not safe for concurrent use. Stop, Unlock and Forget do nothing on a nil Mark.
 type Mark struct {
 	record
 	store Store
@@ -32,7 +34,7 @@ type Mark struct {
 type record struct {
 	apiv1.Lease `json:"lease"`
 	Nodes       []string `json:"nodes"`
-	// Boot and LockID tell the mark from its copies.
+	// Boot and LockID distinguish the mark from its copies.
 	Boot   string `json:"boot"`
 	LockID string `json:"lock_id"`
 	// Stopped is true if the program is known to have stopped. Otherwise it may outlive the mark's owner by Delay.
@@ -74,14 +76,16 @@ func (m *Mark) write(flag int) bool {
 func (m *Mark) isValid() bool {
 	files, err := os.ReadDir(m.dir)
 	suspends := func(file os.DirEntry) bool { return strings.HasPrefix(file.Name(), endingPrefix) }
-	return err == nil && !slices.ContainsFunc(files, suspends) && m.read() &&
-		m.Boot == m.store.Boot && m.LockID != "" && m.LockID == fileID(m.lockPath())
+	if err != nil || slices.ContainsFunc(files, suspends) || !m.read() {
+		return false
+	}
+	return m.Boot == m.store.Boot && m.LockID != "" && m.LockID == fileID(m.lockPath())
 }
 
 // hasStopped reports whether the last program can't be running any more. The caller has the lock.
 func (m *Mark) hasStopped() bool {
 	if m.Stopped || m.SeatNumbers != nil {
-		// What a job has started on a rig may go on without the job.
+		// Work that a job has started on a shared resource may continue after the job has died.
 		return m.Stopped
 	}
 	if m.Abandoned == nil {
@@ -100,7 +104,7 @@ func (m *Mark) Stop() {
 	}
 }
 
-// Unlock leaves the mark as the death of its owner would.
+// Unlock releases the mark without recording that the program has stopped, as if its owner had died.
 func (m *Mark) Unlock() {
 	if m != nil && m.lock != nil {
 		_ = m.lock.Close()

@@ -9,7 +9,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// Search finds the leases that one checkout may resume, and owns their handles until it is closed.
+// Search finds the stored leases that a checkout may resume at an isolated site. It keeps their marks locked until it
+// is closed, so that no other program resumes them.
 type Search struct {
 	store    Store
 	checkout apiv1.Checkout
@@ -21,43 +22,43 @@ type Search struct {
 
 // Search begins a search among the leases from the cluster that has these nodes. It fails with ErrInUse if the
 // checkout would replace a lease that another program has resumed.
-func (s Store) Search(ask apiv1.Checkout, nodes []string) (*Search, error) {
-	x := &Search{store: s, checkout: ask, nodes: nodes}
-	if ask.Replaces == nil || s.isDisabled() {
-		return x, nil
+func (s Store) Search(checkout apiv1.Checkout, nodes []string) (*Search, error) {
+	search := &Search{store: s, checkout: checkout, nodes: nodes}
+	if checkout.Replaces == nil || s.isDisabled() {
+		return search, nil
 	}
-	m := s.markOf(ask.Replaces.Handle)
+	m := s.markOf(checkout.Replaces.Handle)
 	switch err := m.tryLock(0); {
 	case errors.Is(err, ErrInUse):
 		return nil, err
 	case err == nil:
-		x.replaced = m
-		x.owned = append(x.owned, m)
+		search.replaced = m
+		search.owned = append(search.owned, m)
 	}
-	return x, nil
+	return search, nil
 }
 
 // Has reports whether a search would find a mark now.
-func (s Store) Has(ask apiv1.Checkout, nodes []string) bool {
-	x := &Search{store: s, checkout: ask, nodes: nodes}
-	defer x.Close()
-	return x.Next() != nil
+func (s Store) Has(checkout apiv1.Checkout, nodes []string) bool {
+	search := &Search{store: s, checkout: checkout, nodes: nodes}
+	defer search.Close()
+	return search.Next() != nil
 }
 
 // Next returns a further mark whose program has stopped, or nil if there is none at the moment.
-func (x *Search) Next() *Mark {
-	first := x.replaced
-	x.replaced = nil
+func (search *Search) Next() *Mark {
+	first := search.replaced
+	search.replaced = nil
 	if first != nil && first.isValid() && first.hasStopped() {
 		return first
 	}
-	for _, m := range x.store.listMarks() {
+	for _, m := range search.store.listMarks() {
 		// The lock also fails for the marks that this search already owns.
-		if !m.read() || !x.matches(m) || m.tryLock(0) != nil {
+		if !m.read() || !search.matches(m) || m.tryLock(0) != nil {
 			continue
 		}
 		if m.isValid() && m.hasStopped() {
-			x.owned = append(x.owned, m)
+			search.owned = append(search.owned, m)
 			return m
 		}
 		m.Unlock()
@@ -65,18 +66,20 @@ func (x *Search) Next() *Mark {
 	return nil
 }
 
-// matches reports whether a lease is worth offering. The node makes the decision.
-func (x *Search) matches(m *Mark) bool {
-	ask := x.checkout
-	known := func(node string) bool { return slices.Contains(x.nodes, node) }
-	return m.Product == ask.Product && m.Count == max(ask.Count, 1) && (ask.Pool == "" || m.Pool == ask.Pool) &&
-		names.Key(m.User) == names.Key(ask.User) && names.Machine(m.Client) == names.Machine(ask.Client) &&
+// matches reports whether a lease fits the checkout well enough to offer it to the node, which decides.
+func (search *Search) matches(m *Mark) bool {
+	checkout := search.checkout
+	known := func(node string) bool { return slices.Contains(search.nodes, node) }
+	return m.Product == checkout.Product && m.Count == max(checkout.Count, 1) &&
+		(checkout.Pool == "" || m.Pool == checkout.Pool) &&
+		names.Key(m.User) == names.Key(checkout.User) &&
+		names.Machine(m.Client) == names.Machine(checkout.Client) &&
 		slices.ContainsFunc(m.Nodes, known)
 }
 
 // Start reports whether the program may start with a mark from Next, whose lease a node has extended. The caller then
 // owns the mark. delay is as for Store.Keep.
-func (x *Search) Start(m *Mark, delay time.Duration) bool {
+func (search *Search) Start(m *Mark, delay time.Duration) bool {
 	if !m.isValid() {
 		return false
 	}
@@ -86,20 +89,20 @@ func (x *Search) Start(m *Mark, delay time.Duration) bool {
 	if !m.write(0) {
 		return false
 	}
-	x.owned = slices.DeleteFunc(x.owned, func(other *Mark) bool { return other == m })
+	search.owned = slices.DeleteFunc(search.owned, func(other *Mark) bool { return other == m })
 	return true
 }
 
 // Forget removes the marks that the search owns.
-func (x *Search) Forget() {
-	for _, m := range x.owned {
+func (search *Search) Forget() {
+	for _, m := range search.owned {
 		m.Forget()
 	}
 }
 
 // Close leaves the marks that the search owns to other programs.
-func (x *Search) Close() {
-	for _, m := range x.owned {
+func (search *Search) Close() {
+	for _, m := range search.owned {
 		m.Unlock()
 	}
 }

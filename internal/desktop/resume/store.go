@@ -7,7 +7,7 @@
 // Each lease has a directory, which is called its mark:
 //
 //	lock        is locked by the process that owns the handle
-//	lease.json  has the handle, and the identity of the file lock, which no copy shares
+//	lease.json  has the handle, and the identity of the lock file, which no copy shares
 //	ending-*    exists from before a request that ends the lease until that request has certainly failed
 //
 // Marks count only until the machine restarts. An old disk image therefore has none, and no write needs a sync. The

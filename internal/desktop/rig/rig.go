@@ -1,4 +1,5 @@
-// Package rig says which shared resources a lease has, and whether a job has got the same ones again.
+// Package rig lists the shared resources of a lease, such as test rigs, and helps a job that has lost its lease to get
+// the same resources again.
 package rig
 
 import (
@@ -16,34 +17,36 @@ func Of(l apiv1.Lease) (seats []apiv1.LentSeat) {
 	if l.OwnSeats != nil {
 		return *l.OwnSeats
 	}
-	for _, n := range *cmp.Or(l.SeatNumbers, new([]uint32)) {
+	if l.SeatNumbers == nil {
+		return nil
+	}
+	for _, n := range *l.SeatNumbers {
 		seats = append(seats, apiv1.LentSeat{Number: n})
 	}
 	return seats
 }
 
 // Name returns a shared resource's name, or its number if it has none.
-func Name(x apiv1.LentSeat) string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
+func Name(seat apiv1.LentSeat) string { return cmp.Or(seat.Name, fmt.Sprint(seat.Number)) }
 
 // Again returns the request for the seats of an earlier lease. A request can name only one seat.
-func Again(ask apiv1.Checkout, old apiv1.Lease) apiv1.Checkout {
+func Again(checkout apiv1.Checkout, old apiv1.Lease) apiv1.Checkout {
 	seats := Of(old)
 	if len(seats) > 0 {
-		ask.Pool = old.Pool
+		checkout.Pool = old.Pool
 	}
 	if len(seats) == 1 {
-		ask.Seat = Name(seats[0])
+		checkout.Seat = Name(seats[0])
 	}
 	if old.Watched && old.Handle != "" {
 		// The program still has its seats at the other server, and must not wait for those (rule O4).
-		ask.Pool = old.Pool
-		ask.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle}
+		checkout.Pool = old.Pool
+		checkout.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle}
 	}
-	return ask
+	return checkout
 }
 
-// CannotName reports whether a request from Again may have failed because the cluster is too old to be asked for a
-// particular resource.
+// CannotName reports whether an error code may mean that the cluster is too old to be asked for a particular resource.
 func CannotName(code apiv1.Code) bool {
 	return code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
 }
@@ -56,13 +59,19 @@ func CheckSame(old, next apiv1.Lease) error {
 	if had == nil || slices.EqualFunc(had, got, same) {
 		return nil
 	}
-	return fmt.Errorf("the program had %s of %s, and would now get %s", describeSeats(had), old.Product, describeSeats(got))
+	return fmt.Errorf(
+		"the program had %s of %s, and would now get %s",
+		describeSeats(had),
+		old.Product,
+		describeSeats(got),
+	)
 }
 
 func describeSeats(seats []apiv1.LentSeat) string {
 	var descriptions []string
-	for _, x := range seats {
-		descriptions = append(descriptions, strings.TrimSuffix(fmt.Sprintf("seat %d (%s)", x.Number, x.Name), " ()"))
+	for _, seat := range seats {
+		description := fmt.Sprintf("seat %d (%s)", seat.Number, seat.Name)
+		descriptions = append(descriptions, strings.TrimSuffix(description, " ()"))
 	}
 	return cmp.Or(strings.Join(descriptions, " and "), "a seat without a number")
 }

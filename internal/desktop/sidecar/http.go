@@ -28,6 +28,7 @@ const (
 	maxBody = 16 << 10
 )
 
+// ServeHTTP authenticates an application's request, runs the operation for its path, and responds with JSON.
 func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	code, body := s.respond(r)
 	w.Header().Set("Content-Type", "application/json")
@@ -68,7 +69,8 @@ func rejection(code apiv1.Code, message, next string) result {
 	return result{Code: string(code), Message: message, Next: next}
 }
 
-// errorResponse never returns status 200, so an application that checks only the status lets nobody in by mistake.
+// errorResponse converts an error into a status and a body. The status is never 200, so an application that checks only
+// the status lets nobody in by mistake.
 func (s *Service) errorResponse(err error) (int, result) {
 	if denial, ok := errors.AsType[signed.Denial](err); ok {
 		permit := s.Status().Permit
@@ -134,7 +136,8 @@ func (r *request) readField(field string, value json.RawMessage) error {
 	if field == "active" {
 		return r.readCounts(value)
 	}
-	if json.Unmarshal(value, map[string]*string{"user": &r.user, "area": &r.area}[field]) != nil {
+	textFields := map[string]*string{"user": &r.user, "area": &r.area}
+	if json.Unmarshal(value, textFields[field]) != nil {
 		return fmt.Errorf("the field %q is not a string", field)
 	}
 	return nil

@@ -25,7 +25,7 @@ type Service struct {
 	operations map[string]operation
 }
 
-// operation is what a path does. Its requests must have exactly the listed fields.
+// operation handles one path. Its requests must have exactly the listed fields.
 type operation struct {
 	fields []string
 	run    func(context.Context, request) (any, error)
@@ -71,7 +71,7 @@ type result struct {
 
 var allowed = result{Allowed: true}
 
-// license has no optional fields, so that an application can read them without checking.
+// license is the response to a login. Its own fields are always present, so that applications need not check.
 type license struct {
 	result
 	Area        string            `json:"area"`
@@ -102,8 +102,18 @@ type areaStatus struct {
 
 func (s *Service) status() status {
 	current := s.Status()
-	out := status{licenseOf(s.Purchase(), ""), current.Serial, current.Expiry, current.Until, map[string]areaStatus{}, ""}
-	out.result = result{Allowed: current.Denial == "", Code: string(current.Denial), Message: strings.Join(current.Text, "\n")}
+	out := status{
+		license:      licenseOf(s.Purchase(), ""),
+		Serial:       current.Serial,
+		Expiry:       current.Expiry,
+		OfflineUntil: current.Until,
+		Areas:        map[string]areaStatus{},
+	}
+	out.result = result{
+		Allowed: current.Denial == "",
+		Code:    string(current.Denial),
+		Message: strings.Join(current.Text, "\n"),
+	}
 	terms := cmp.Or(current.Terms, new(signed.PermitTerms))
 	for name, area := range current.Areas {
 		area.Allocation -= terms.Overdraft[name]
@@ -200,7 +210,8 @@ func (c *counts) raise(active apiv1.Quantities) {
 	updated := time.Now()
 	for area, n := range c.active {
 		if n > active[area] && time.Since(c.updated) < maxCountAge {
-			active[area], updated = n, c.updated
+			active[area] = n
+			updated = c.updated
 		}
 	}
 	c.active = active
