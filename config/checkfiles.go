@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"slices"
-	"syscall"
 )
 
 // CheckFiles looks at every file that the configuration names: whether it is there, a regular file, readable by this
@@ -59,18 +57,6 @@ func checkFile(kind fileKind, name string) error {
 		return fmt.Errorf("%s: %w", name, bare(err))
 	}
 	return f.Close()
-}
-
-// mounted reports whether a file looks like a secret that Kubernetes has mounted: owned by root, and
-// read-only for one of this process's groups. For root any group will do, because root may be checking
-// the configuration for another user.
-func mounted(info fs.FileInfo) bool {
-	owner, ok := info.Sys().(*syscall.Stat_t)
-	groups, _ := os.Getgroups() // without them, the process's own group counts
-	if !ok || owner.Uid != 0 || info.Mode().Perm() != 0o440 {
-		return false
-	}
-	return os.Geteuid() == 0 || slices.Contains(append(groups, os.Getegid()), int(owner.Gid))
 }
 
 // bare is the system's error without the file's name.

@@ -1,5 +1,3 @@
-//go:build !windows
-
 package catalog
 
 import "github.com/licet/licet/cmd/licet/command"

@@ -1,8 +1,7 @@
-//go:build !windows
-
 package catalog
 
 import (
+	"runtime"
 	"slices"
 
 	"github.com/urfave/cli/v2"
@@ -37,7 +36,7 @@ func Program(release string) command.Program {
 	}
 	return command.Program{
 		Version: command.VersionOf(release), Roles: roleNames, Show: live.Show, Login: login.Saved,
-		Commands: commands(), Aliases: aliases, Examples: examples,
+		Commands: commandsFor(runtime.GOOS), Aliases: aliases, Examples: examples,
 	}
 }
 

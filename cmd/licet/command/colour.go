@@ -32,7 +32,7 @@ func (s Streams) colours(w io.Writer) bool { return s.Terminal(w) != nil && s.Ge
 // Terminal returns the terminal that w writes to. It returns nil if w is something else, or if the terminal can't move its cursor.
 func (s Streams) Terminal(w io.Writer) *os.File {
 	file, ok := w.(*os.File)
-	if name := s.Getenv("TERM"); !ok || name == "" || name == "dumb" || !term.IsTerminal(int(file.Fd())) {
+	if !ok || s.Getenv("TERM") == "dumb" || !term.IsTerminal(int(file.Fd())) || !s.acceptsEscapes(file) {
 		return nil
 	}
 	return file

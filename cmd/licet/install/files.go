@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/licet/licet/cmd/licet/command"
@@ -111,20 +110,3 @@ func (m *machine) moveIn(stage string, files map[string][]byte) error {
 // handOver gives what root has written to the owner of the configuration's directory, who runs the
 // node.
 func (m *machine) handOver(path string) error { return chownLike(m.dir, path) }
-
-func chownLike(model, path string) error {
-	info, err := os.Stat(model)
-	if err != nil {
-		return err
-	}
-	owner, ok := info.Sys().(*syscall.Stat_t)
-	if !ok || os.Geteuid() != 0 || owner.Uid == 0 {
-		return nil
-	}
-	return filepath.WalkDir(path, func(path string, _ fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		return os.Lchown(path, int(owner.Uid), int(owner.Gid)) //nolint:gosec // G122: links are not followed
-	})
-}

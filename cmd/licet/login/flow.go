@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os/exec"
 	"runtime"
 	"strconv"
 	"time"
@@ -179,6 +178,8 @@ func browserOf(s *command.Session) string {
 		return ""
 	case runtime.GOOS == "darwin":
 		return "open"
+	case runtime.GOOS == "windows":
+		return `start ""` // the first quoted word is a window's title
 	case s.Getenv("DISPLAY") != "" || s.Getenv("WAYLAND_DISPLAY") != "":
 		return "xdg-open"
 	}
@@ -190,8 +191,6 @@ func openBrowser(ctx context.Context, s *command.Session, link string) {
 		return
 	}
 	// The browser outlives the command.
-	//nolint:gosec // G204: the user has chosen this browser, and the link is an argument of its own.
-	c := exec.CommandContext(context.WithoutCancel(ctx), "/bin/sh", "-c", browserOf(s)+` "$1"`, "sh", link)
-	c.Env = s.Environ
+	c := s.Shell(context.WithoutCancel(ctx), browserOf(s), link)
 	go func() { _ = c.Run() }() // the user has the link if it fails
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/gofrs/flock"
 
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/connection"
 )
 
@@ -29,7 +30,8 @@ type saved struct {
 func pathOf(s *command.Session) (string, error) {
 	dir := connection.UserDirectory(s.Getenv)
 	if dir == "" {
-		return "", s.Usagef("there is no directory to save the login in; set HOME or XDG_CONFIG_HOME")
+		return "", s.Usagef("there is no directory to save the login in; " +
+			"set HOME or XDG_CONFIG_HOME, or APPDATA on Windows")
 	}
 	return filepath.Join(dir, fileName), nil
 }
@@ -84,7 +86,7 @@ func remove(s *command.Session, path string) (*saved, error) {
 		defer func() { _ = l.Close() }() // the lock ends with the process anyway
 	}
 	x, _ := load(s)
-	return x, os.Remove(path)
+	return x, atomicfile.Remove(path)
 }
 
 // Saved is [command.Program.Login].

@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -153,8 +152,7 @@ func copyWith(ctx context.Context, command string, s backup.Stored) error {
 	run.Stdout = &output
 	run.Stderr = &output
 	run.WaitDelay = time.Second
-	run.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	run.Cancel = func() error { return syscall.Kill(-run.Process.Pid, syscall.SIGKILL) }
+	killGroupOnCancel(run)
 	if err := run.Run(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
 		return fmt.Errorf("backup.copy_command: %w: %s", errors.Join(ctx.Err(), err), output)
 	}

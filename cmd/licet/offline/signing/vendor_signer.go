@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 
 	"github.com/urfave/cli/v2"
 
@@ -89,11 +88,10 @@ func (k outsideKey) Sign(_ io.Reader, message []byte, _ crypto.SignerOpts) ([]by
 		return nil, err
 	}
 	var out bytes.Buffer
-	c := exec.CommandContext(k.s.Ctx(), "sh", "-c", k.command) //nolint:gosec // G204: whoever runs licet names the command.
+	c := k.s.Shell(k.s.Ctx(), k.command, "")
 	c.Stdin = text
 	c.Stdout = &out
 	c.Stderr = k.s.Err
-	c.Env = k.s.Environ
 	if err := c.Run(); err != nil {
 		return nil, fmt.Errorf("--sign-with: the command failed: %w", err)
 	}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"os/exec"
 
 	"github.com/urfave/cli/v2"
 
@@ -25,7 +24,8 @@ func editVerb() *cli.Command {
 	return command.Verb{
 		Name: "edit", Usage: "open a pool's file in your editor, and apply your changes", Args: []string{"POOL"},
 		Flags: []cli.Flag{command.DryRunFlag()}, Run: poolEdit, New: true,
-		About: "The editor is $VISUAL, $EDITOR or vi. If the changes can't be applied, licet keeps the file and tells you where.",
+		About: "The editor is $VISUAL, $EDITOR or vi (on Windows, Notepad). If the changes can't be applied,\n" +
+			"licet keeps the file and tells you where.",
 	}.Command()
 }
 
@@ -75,14 +75,12 @@ func writeDraft(pool string, text []byte) (string, error) {
 }
 
 func runEditor(s *command.Session, file string) error {
-	editor := cmp.Or(s.Getenv("VISUAL"), s.Getenv("EDITOR"), "vi")
+	editor := cmp.Or(s.Getenv("VISUAL"), s.Getenv("EDITOR"), command.DefaultEditor)
 	// The variable may have arguments, as in "code --wait". Ctrl-C belongs to the editor.
-	//nolint:gosec // G204: the user has chosen this editor.
-	c := exec.CommandContext(context.WithoutCancel(s.Ctx()), "/bin/sh", "-c", editor+` "$1"`, "sh", file)
+	c := s.Shell(context.WithoutCancel(s.Ctx()), editor, file)
 	c.Stdin = s.In
 	c.Stdout = s.Out
 	c.Stderr = s.Err
-	c.Env = s.Environ
 	if err := c.Run(); err != nil {
 		return command.Usagef("Set EDITOR to your editor, such as nano.",
 			"%s: the editor %.80q failed (%v), so nothing was changed", s.Name(), editor, err)

@@ -1,0 +1,6 @@
+package dev
+
+import "syscall"
+
+// withParent sets no attributes, because no node runs on Windows.
+func withParent() *syscall.SysProcAttr { return nil }

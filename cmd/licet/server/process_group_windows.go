@@ -1,0 +1,6 @@
+package server
+
+import "os/exec"
+
+// killGroupOnCancel does nothing, because no node runs on Windows.
+func killGroupOnCancel(*exec.Cmd) {}
