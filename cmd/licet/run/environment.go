@@ -1,11 +1,10 @@
 package run
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
-	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -21,66 +20,15 @@ func (x *seatSet) environ(inherited []string) []string {
 	for _, k := range x.kinds {
 		l := k.began
 		prefix := prefixOf(k.ask.Product)
-		environ = withLease(environ, prefix, l)
-		environ = without(environ, prefix+"POOL=")
+		environ = seatrequest.WithLease(environ, prefix, l)
+		environ = seatrequest.WithoutVariables(environ, prefix+"POOL=")
 		environ = append(environ, prefix+"POOL="+l.Pool)
 		if k.ask.Product == x.first {
-			environ = withLease(environ, "LICET_", l)
+			environ = seatrequest.WithLease(environ, "LICET_", l)
 		}
 		if !l.Borrow || l.SeatNumbers != nil {
 			held = humanize.JoinNonEmpty(",", held, outerOf(l).String())
 		}
 	}
-	return append(without(environ, heldVariable+"="), heldVariable+"="+held)
-}
-
-// withLease sets the variables for the vendor's values (rule C8), and for the job's shared resources (rule V5). A
-// vendor's seats have no numbers, so they leave the seat variables of an outer `licet run` unchanged.
-func withLease(environ []string, prefix string, l apiv1.Lease) []string {
-	environ = without(environ, prefix+"VALUE_")
-	if l.Values != nil {
-		environ = withValues(environ, prefix+"VALUE_", *l.Values)
-	}
-	if l.SeatNumbers == nil {
-		return environ
-	}
-	environ = without(environ, prefix+"SEAT=", prefix+"SEAT_NAME=", prefix+"SEAT_VALUE_")
-	environ = append(environ, prefix+"SEAT="+noun.SeatNumbers(l), prefix+"SEAT_NAME="+noun.SeatNames(l))
-	if l.OwnSeats == nil {
-		return environ
-	}
-	return withValues(environ, prefix+"SEAT_VALUE_", seatValues(*l.OwnSeats))
-}
-
-// seatValues has a line for each seat in each value. A value may have commas, but no line break.
-func seatValues(seats []apiv1.LentSeat) map[string]string {
-	lines := map[string][]string{}
-	for i, seat := range seats {
-		for name, value := range seat.Values {
-			name = strings.ToUpper(name)
-			if lines[name] == nil {
-				lines[name] = make([]string, len(seats))
-			}
-			lines[name][i] = value
-		}
-	}
-	values := map[string]string{}
-	for name, each := range lines {
-		values[name] = strings.Join(each, "\n")
-	}
-	return values
-}
-
-func withValues(environ []string, prefix string, values map[string]string) []string {
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		environ = append(environ, prefix+strings.ToUpper(name)+"="+values[name])
-	}
-	return environ
-}
-
-// without removes the variables that begin in one of these ways.
-func without(environ []string, prefixes ...string) []string {
-	return slices.DeleteFunc(environ, func(x string) bool {
-		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(x, prefix) })
-	})
+	return append(seatrequest.WithoutVariables(environ, heldVariable+"="), heldVariable+"="+held)
 }

@@ -61,7 +61,7 @@ func asksOf(s *command.Session) (asks []apiv1.Checkout, waitLimit time.Duration,
 		}
 	}
 	if ask.Job == "" {
-		ask.Job = ciJob(s.Getenv)
+		ask.Job = seatrequest.CIJob(s.Getenv)
 	}
 	seatrequest.ChooseVendor(s, &ask)
 	asks, err = withAlso(s, ask)

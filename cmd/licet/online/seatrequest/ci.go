@@ -1,10 +1,9 @@
-package run
+package seatrequest
 
 import (
 	"os"
 	"strings"
 
-	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/fsm/plain"
 )
 
@@ -23,8 +22,8 @@ var ciJobs = []string{
 	"$SYSTEM_COLLECTIONURI$SYSTEM_TEAMPROJECTID/_build/results?buildId=$BUILD_BUILDID", // Azure Pipelines
 }
 
-// ciJob names the job that licet runs in, or is empty. A name that the cluster would refuse must not fail the job.
-func ciJob(getenv func(string) string) string {
+// CIJob names the job that licet runs in, or is empty. A name that the cluster would refuse must not fail the job.
+func CIJob(getenv func(string) string) string {
 	for _, form := range ciJobs {
 		complete := true
 		name := os.Expand(form, func(variable string) string {
@@ -35,7 +34,7 @@ func ciJob(getenv func(string) string) string {
 			// The number of the build is at the end.
 			name = strings.ToValidUTF8(name[:half]+"…"+name[len(name)-half:], "")
 		}
-		if complete && seatrequest.CheckJob(name) == nil {
+		if complete && CheckJob(name) == nil {
 			return name
 		}
 	}

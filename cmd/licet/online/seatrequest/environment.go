@@ -1,0 +1,61 @@
+package seatrequest
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/display/noun"
+)
+
+// WithLease sets the variables for the vendor's values (rule C8), and for the job's shared resources (rule V5). A
+// vendor's seats have no numbers, so they leave the seat variables of an outer `licet run` unchanged.
+func WithLease(environ []string, prefix string, l apiv1.Lease) []string {
+	environ = WithoutVariables(environ, prefix+"VALUE_")
+	if l.Values != nil {
+		environ = withValues(environ, prefix+"VALUE_", *l.Values)
+	}
+	if l.SeatNumbers == nil {
+		return environ
+	}
+	environ = WithoutVariables(environ, prefix+"SEAT=", prefix+"SEAT_NAME=", prefix+"SEAT_VALUE_")
+	environ = append(environ, prefix+"SEAT="+noun.SeatNumbers(l), prefix+"SEAT_NAME="+noun.SeatNames(l))
+	if l.OwnSeats == nil {
+		return environ
+	}
+	return withValues(environ, prefix+"SEAT_VALUE_", seatValues(*l.OwnSeats))
+}
+
+// seatValues has a line for each seat in each value. A value may have commas, but no line break.
+func seatValues(seats []apiv1.LentSeat) map[string]string {
+	lines := map[string][]string{}
+	for i, seat := range seats {
+		for name, value := range seat.Values {
+			name = strings.ToUpper(name)
+			if lines[name] == nil {
+				lines[name] = make([]string, len(seats))
+			}
+			lines[name][i] = value
+		}
+	}
+	values := map[string]string{}
+	for name, each := range lines {
+		values[name] = strings.Join(each, "\n")
+	}
+	return values
+}
+
+func withValues(environ []string, prefix string, values map[string]string) []string {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		environ = append(environ, prefix+strings.ToUpper(name)+"="+values[name])
+	}
+	return environ
+}
+
+// WithoutVariables removes the variables that begin in one of these ways.
+func WithoutVariables(environ []string, prefixes ...string) []string {
+	return slices.DeleteFunc(environ, func(x string) bool {
+		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(x, prefix) })
+	})
+}
