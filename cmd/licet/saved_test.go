@@ -27,7 +27,8 @@ type input struct {
 
 // notRead are flags and arguments that name a file that is written, or that only licet writes.
 var notRead = map[string]bool{
-	"--out": true, "--picture": true, "--mark": true, "cluster backup FILE": true,
+	"checkout --env-file": true,
+	"--out":               true, "--picture": true, "--mark": true, "cluster backup FILE": true,
 	"cluster gossip-key create FILE": true, "cluster restore FILE": true, "cluster debug backup FILE": true,
 	// These are read as others are, by the same function, and need a backup or a directory.
 	"cluster restore --public-key": true, "cluster debug backup --public-key": true,

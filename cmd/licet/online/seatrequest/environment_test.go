@@ -13,7 +13,8 @@ func TestJobsOfCISystems(t *testing.T) {
 	for environ, want := range map[string]string{
 		"":                                       "",
 		"CI_JOB_URL=https://ci.example/-/jobs/7": "https://ci.example/-/jobs/7",
-		"GITHUB_SERVER_URL=https://git.example GITHUB_REPOSITORY=a/b GITHUB_RUN_ID=7 GITHUB_JOB=test": "https://git.example/a/b/actions/runs/7 test",
+		"GITHUB_SERVER_URL=https://git.example GITHUB_REPOSITORY=a/b " +
+			"GITHUB_RUN_ID=7 GITHUB_JOB=test": "https://git.example/a/b/actions/runs/7 test",
 		"GITHUB_REPOSITORY=a/b":                          "",
 		"BUILD_URL=https://ci.example/7 SLURM_JOB_ID=12": "Slurm job 12",
 		"BUILD_URL=\x1b[2J BUILD_TAG=jenkins-a-7":        "jenkins-a-7",

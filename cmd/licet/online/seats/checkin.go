@@ -17,22 +17,33 @@ import (
 // Checkin is `licet checkin`.
 func Checkin() *cli.Command {
 	return command.Verb{
-		Name: "checkin", Usage: "check in a seat that you checked out or borrowed", Args: []string{"LEASE|TOKEN"},
+		Name: "checkin", Usage: "check in a seat that you checked out or borrowed", Args: []string{"[LEASE|TOKEN]"},
 		Flags: command.WriteFlags(handleFlag()), Run: checkin, New: true,
-		About: "To check in a lease, pass its number and the handle from `licet checkout`. It is not an error\n" +
-			"if the lease has already ended.\n" +
+		About: "Pass the --handle-file that you gave to `licet checkout`. licet ends the lease, or leaves the\n" +
+			"queue if the checkout was still waiting. It is not an error if there is nothing left to check in.\n" +
+			"With any other handle, such as one from --out, also pass the lease's number.\n" +
 			"To return a borrowed seat, pass its token or a file that contains it (- reads standard input).\n" +
 			"To take back somebody else's seat, use `licet lease revoke`.",
 	}.Command()
 }
 
 func checkin(s *command.Session) error {
+	if len(s.Args) == 0 {
+		handle, err := readNumberedHandle(s)
+		if err != nil {
+			return err
+		}
+		return checkinHandle(s, handle)
+	}
 	_, missing := os.Stat(s.Args[0])
 	// A token's file may have a number for its name.
 	if humanize.IsDigits(humanize.StripSeparators(s.Args[0])) && (hasHandle(s) || missing != nil) {
 		return checkinLease(s)
 	}
 	text, err := s.ReadGiven("TOKEN", s.Args[0])
+	if handle := parseHandle([]byte(text)); handle.kind != kindBare {
+		return checkinHandle(s, handle)
+	}
 	if !s.Released && !strings.Contains(text, "licet-") {
 		return command.Usagef("Pass the lease number from `licet lease list` and the handle: "+
 			"`licet checkin LEASE --handle-file FILE`.",
@@ -55,21 +66,35 @@ func checkin(s *command.Session) error {
 }
 
 func checkinLease(s *command.Session) error {
-	id, err := idOf(s, "LEASE")
+	lease, err := readLease(s)
 	if err != nil {
 		return err
 	}
 	if !hasHandle(s) {
 		return command.Usagef("Pass the handle with --handle-file or LICET_HANDLE. If you don't have it, "+
-			"an administrator can run `licet lease revoke "+humanize.FormatUint(id)+"`.",
-			"%s: --handle-file is missing; checking in lease %d requires the handle from its checkout", s.Name(), id)
+			"an administrator can run `licet lease revoke "+noun.Number(lease.id)+"`.",
+			"%s: --handle-file is missing; checking in lease %d requires the handle from its checkout",
+			s.Name(), lease.id)
 	}
-	handle, err := handleOf(s)
-	if err != nil {
-		return err
+	return checkinHandle(s, lease)
+}
+
+// checkinHandle releases whatever a checkout has got, so that a pipeline needs only one command to clean up.
+func checkinHandle(s *command.Session, handle savedHandle) error {
+	switch handle.kind {
+	case kindNone:
+		return s.PrintOwn(map[string]bool{"already": true}, func(p *command.Page) {
+			p.Line("There is nothing to check in, because the checkout saved no lease or ticket.")
+		})
+	case kindTicket:
+		leave := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.TicketLeft], error) {
+			return c.LeaveQueue(ctx, handle.id, handle.secret)
+		}
+		a, err := command.Change(s, leave)
+		return printLeft(s, a, err)
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
-		return c.Return(ctx, id, handle)
+		return c.Return(ctx, handle.id, handle.secret)
 	})
 	return printEnded(s, a, err)
 }

@@ -37,15 +37,23 @@ func Checkout() *cli.Command {
 				Usage: "join the queue, wait up to `DURATION` (such as 10m) for seats, and check them out",
 			},
 			&cli.StringFlag{
+				Name:  "handle-file",
+				Usage: "write the lease's number and secret handle to `FILE`, which is all that `licet checkin` needs",
+			},
+			&cli.StringFlag{
+				Name:  "env-file",
+				Usage: "write the seat's variables, such as LICET_SEAT_NAME, to `FILE` as a script for sh",
+			},
+			&cli.StringFlag{
 				Name:  "out",
-				Usage: "write the secret handle, or the token of borrowed seats, to `FILE`, which only you can read",
+				Usage: "write the token of borrowed seats, or the bare handle, to `FILE`, which only you can read",
 			},
 			command.ProofFlag(),
 		)...),
 		About: "Without POOL, licet chooses among the pools that you may use, and a queued request waits in all\n" +
 			"of them.\n" +
 			"The output includes a secret handle, which you need to renew the lease or to check it in. Save\n" +
-			"it with --out and pass that file as --handle-file later, or set LICET_HANDLE to the handle.\n" +
+			"it with --handle-file and pass the same flag later, or set LICET_HANDLE to the handle.\n" +
 			"Without the handle, only an operator can end the lease.\n" +
 			"Exits with status 7 if no seats are free and your request is waiting in the queue.",
 	}.Command()
@@ -74,6 +82,9 @@ func checkout(s *command.Session) error {
 		return err
 	}
 	ask.Queue = s.Bool("queue") || waitLimit > 0
+	if err := prepareHandleFile(s, &ask); err != nil {
+		return err
+	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CheckoutDone], error) {
 		if waitLimit == 0 || s.Bool("dry-run") {
 			return c.Checkout(ctx, ask)
@@ -85,6 +96,9 @@ func checkout(s *command.Session) error {
 	}
 	if err != nil {
 		return seatrequest.ExplainOlderNode(err)
+	}
+	if err := savePipelineFiles(s, a); err != nil {
+		return err
 	}
 	return printDone(s, a)
 }
@@ -104,6 +118,10 @@ func waitAndClaim(
 		a, err := c.Checkout(ctx, ask)
 		if err != nil || a.Value.Ticket == nil {
 			return a, err
+		}
+		// A pipeline that is cancelled during the wait needs the ticket to leave the queue.
+		if err := savePipelineFiles(s, a); err != nil {
+			return nil, err
 		}
 		done, err := c.Await(limited, *a.Value.Ticket)
 		switch code := client.CodeOf(err); {
@@ -150,7 +168,7 @@ func printDone(s *command.Session, a *client.Answer[apiv1.CheckoutDone]) error {
 	if err != nil {
 		return err
 	}
-	return wantedSeats(s, a, file)
+	return wantedSeats(s, a, cmp.Or(file, s.String("handle-file")))
 }
 
 func showDone(p *command.Page, x apiv1.CheckoutDone) {
@@ -172,14 +190,19 @@ func showSecret(s *command.Session, p *command.Page, x apiv1.CheckoutDone) {
 	// A user who claims an offer already has the handle, possibly in a file.
 	file := command.Clean(s.String("out"))
 	held := command.Clean(s.String("handle-file"))
+	isNumbered := peekHandleFile(s).kind != kindBare
 	advises := p.Brief && x.Lease != nil && !x.Lease.Borrow
 	switch {
+	case advises && isNumbered:
+		p.Line("Check it in with: licet checkin --handle-file %s", held)
 	case advises && file+held != "":
 		p.Line("Check it in with: licet checkin %d --handle-file %s", x.Lease.ID, cmp.Or(file, held))
 	case advises:
 		p.Line("Check it in with: LICET_HANDLE=%s licet checkin %d", secret, x.Lease.ID)
 	case file != "":
 		p.Paragraph("The %s is in %s.", what, file)
+	case isNumbered:
+		p.Paragraph("The %s is in %s.", what, held)
 	case held != "":
 		p.Paragraph("The %s is in %s, as before.", what, held)
 	default:

@@ -14,9 +14,9 @@ import (
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/humanize"
-	"github.com/licet/licet/internal/input/text"
 )
+
+const aboutOptionalLease = "You can leave out LEASE if the handle comes from `licet checkout --handle-file`."
 
 // Lease is `licet lease`.
 func Lease() *cli.Command {
@@ -32,12 +32,14 @@ func Lease() *cli.Command {
 		command.Verb{
 			Name:  "show",
 			Usage: "show a lease",
-			Args:  []string{"LEASE"},
+			Args:  []string{"[LEASE]"},
 			Flags: command.ViewFlags(handleFlag()),
 			Run:   leaseShow,
+			About: aboutOptionalLease,
 		}.Command(),
 		command.Verb{
-			Name: "renew", Usage: "renew a lease", Args: []string{"LEASE"}, Run: leaseRenew,
+			Name: "renew", Usage: "renew a lease", Args: []string{"[LEASE]"}, Run: leaseRenew,
+			About: aboutOptionalLease,
 			Flags: command.WriteFlags(
 				handleFlag(),
 				&cli.StringFlag{
@@ -49,35 +51,6 @@ func Lease() *cli.Command {
 		}.Command(),
 		revokeVerb(),
 	)
-}
-
-// handleFlag names a file, as other users of a machine can see arguments.
-func handleFlag() cli.Flag {
-	return &cli.StringFlag{
-		Name:  "handle-file",
-		Usage: "`FILE` with the secret handle; - reads standard input (or set LICET_HANDLE to the handle)",
-	}
-}
-
-func hasHandle(s *command.Session) bool {
-	return s.IsSet("handle-file") || s.Getenv("LICET_HANDLE") != ""
-}
-
-func handleOf(s *command.Session) (string, error) {
-	if !s.IsSet("handle-file") {
-		if handle := text.Word([]byte(s.Getenv("LICET_HANDLE"))); handle != "" {
-			return handle, nil
-		}
-		return "", s.Usagef("--handle-file is missing")
-	}
-	saved, err := s.ReadFile("--handle-file", s.String("handle-file"), 4<<10)
-	if err != nil {
-		return "", err
-	}
-	if handle := text.Word(saved); handle != "" {
-		return handle, nil
-	}
-	return "", s.Usagef("--handle-file: %s is empty", s.String("handle-file"))
 }
 
 // idOf reads the number that the first argument is.
@@ -146,22 +119,21 @@ func showLeases(p *command.Page, list apiv1.LeaseList) {
 func showLease(p *command.Page, x apiv1.Lease) { p.Fields(noun.LeaseColumns.Details(x)...) }
 
 func leaseShow(s *command.Session) error {
-	id, err := idOf(s, "LEASE")
+	lease, err := readLease(s)
 	if err != nil {
 		return err
 	}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Lease], error) {
-		o, err := withHandle(s, o)
-		if err != nil {
-			return nil, err
+		if lease.secret != "" {
+			o = append(o, client.WithHandle(lease.secret))
 		}
-		return c.Lease(s.Ctx(), id, o...)
+		return c.Lease(s.Ctx(), lease.id, o...)
 	}
 	return command.ReadAndPrint(s, read, showLease)
 }
 
 func leaseRenew(s *command.Session) error {
-	id, err := idOf(s, "LEASE")
+	lease, err := readLease(s)
 	if err != nil {
 		return err
 	}
@@ -173,12 +145,11 @@ func leaseRenew(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	handle, err := handleOf(s)
-	if err != nil {
-		return err
+	if lease.secret == "" {
+		return s.Usagef("--handle-file is missing")
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Renewed], error) {
-		return c.RenewWith(ctx, id, apiv1.Renewal{Handle: handle, TTL: ttl, Idle: idle})
+		return c.RenewWith(ctx, lease.id, apiv1.Renewal{Handle: lease.secret, TTL: ttl, Idle: idle})
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.Renewed) {
 		if p.Brief {
@@ -226,13 +197,4 @@ func endedWords(a *client.Answer[apiv1.LeaseEnded]) string {
 		return fmt.Sprintf("Lease %d had already ended.", x.Lease)
 	}
 	return fmt.Sprintf("Lease %d has ended.", a.Value.Lease)
-}
-
-// withHandle adds the handle to a read, if one is given.
-func withHandle(s *command.Session, o []client.ReadOption) ([]client.ReadOption, error) {
-	if !hasHandle(s) {
-		return o, nil
-	}
-	handle, err := handleOf(s)
-	return append(o, client.WithHandle(handle)), err
 }

@@ -61,7 +61,7 @@ func projectConvert(s *command.Session) error {
 		if to.Lease, err = humanize.ParseUint(s.String("lease"), 1, humanize.MaxSafeInteger); err != nil {
 			return s.Usagef("--lease: %v", err)
 		}
-		if to.Handle, err = handleOf(s); err != nil {
+		if to.Handle, err = readSecret(s); err != nil {
 			return err
 		}
 	}

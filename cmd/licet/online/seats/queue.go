@@ -114,7 +114,7 @@ func changeTicket[T any](
 	if err != nil {
 		return nil, err
 	}
-	handle, err := handleOf(s)
+	handle, err := readSecret(s)
 	if err != nil {
 		return nil, err
 	}
@@ -141,6 +141,12 @@ func queueClaim(s *command.Session) error {
 	a, err := changeTicket(s, (*client.Client).ClaimOffer)
 	if err != nil {
 		return err
+	}
+	// A file that names the ticket must name the lease from now on.
+	if peekHandleFile(s).kind == kindTicket {
+		if err := savePipelineFiles(s, a); err != nil {
+			return err
+		}
 	}
 	return printDone(s, a)
 }
