@@ -428,7 +428,9 @@ var bounds = []bound{
 	{"FewLeases", (*boundsRun).crowd, func(x crossing) bool {
 		return x.did("checkout") && len(x.now.Leases(seats.LeaseFilter{Pool: x.body.GetCheckout().Pool, Limit: 10})) > seats.FewLeases
 	}},
-	{"sweepLimit", (*boundsRun).removeInstance, func(x crossing) bool { return x.did("expire") && x.now.Orphans.Len() > 0 }},
+	{"sweepLimit", (*boundsRun).removeInstance, func(x crossing) bool {
+		return x.did("expire") && x.now.Orphans.Len() > 0
+	}},
 	{"erasureBatch", (*boundsRun).forget, func(x crossing) bool { return x.did("expire") && x.now.Meta.Erasure.GetRunning() }},
 	{"MaxEndings", (*boundsRun).crowd, func(x crossing) bool {
 		return replaced(x.did("revoke"), x.was.EndingTable.Len(), seats.MaxEndings)

@@ -54,7 +54,8 @@ func withoutStandby(out []seatsOfRow) []seatsOfRow {
 // sumOf adds up the seats that match. An empty name matches all.
 func sumOf(out []seatsOfRow, pool, contract, line string) (n uint64) {
 	for _, x := range out {
-		if cmp.Or(pool, x.pool) == x.pool && cmp.Or(contract, x.contract) == x.contract && cmp.Or(line, x.line) == x.line {
+		if cmp.Or(pool, x.pool) == x.pool && cmp.Or(contract, x.contract) == x.contract &&
+			cmp.Or(line, x.line) == x.line {
 			n += x.n
 		}
 	}

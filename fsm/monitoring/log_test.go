@@ -140,7 +140,9 @@ func TestRemindersOfExpiringLicenses(t *testing.T) {
 	t.Parallel()
 	x := newObserver(t)
 	soon := []*fsmpb.Expiry{{EndsMs: x.Now.UnixMilli() + 10*base.DayMs}}
-	features := []*fsmpb.ObservedFeature{{Dated: true, Expiries: soon}, {}, {Dated: true}, {Dated: true, Expiries: soon}}
+	features := []*fsmpb.ObservedFeature{
+		{Dated: true, Expiries: soon}, {}, {Dated: true}, {Dated: true, Expiries: soon},
+	}
 	for _, f := range features {
 		f.Name, f.Issued = "fem", 1
 		x.do(ObserveBody("cae", f, &fsmpb.ObservedFeature{
