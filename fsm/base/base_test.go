@@ -1,4 +1,4 @@
-package base
+package base_test
 
 import (
 	"bytes"
@@ -6,15 +6,16 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 )
 
-func newState() *State {
-	t := new(Tables)
+func newState() *base.State {
+	t := new(base.Tables)
 	t.Init(t.Each)
-	return t.BaseState(new(Current))
+	return t.BaseState(new(base.Current))
 }
 
 // D2: the wall clock never goes back, and the lease clock stands still while there is no leader.
@@ -47,13 +48,13 @@ func TestPutSettings(t *testing.T) {
 	if _, refusal := s.PutSettings(&fsmpb.PutSettings{Settings: given}); refusal != nil {
 		t.Fatalf("change the settings: %v", refusal)
 	}
-	want := DefaultSettings
+	want := base.DefaultSettings
 	want.WarnPercent = 50
 	want.PseudonymDays = 0
 	if s.Settings() != want || s.Prices().Get("cad") != 100 || s.Digest() == initial {
 		t.Errorf("the settings are %+v and the prices %v, or the digest is unchanged", s.Settings(), s.Prices())
 	}
-	if got := SettingsFromProto(want.Proto()); got != want {
+	if got := base.SettingsFromProto(want.Proto()); got != want {
 		t.Errorf("after a round trip, the settings are %+v", got)
 	}
 }
@@ -87,13 +88,13 @@ func TestRetiredSigningKeyStaysRetired(t *testing.T) {
 }
 
 func TestQuantities(t *testing.T) {
-	a := Quantities{{"a", 1}, {"c", 3}}
-	b := Quantities{{"b", 2}, {"c", 1}}
-	for name, x := range map[string]struct{ got, want Quantities }{
-		"Plus":  {a.Plus(b), Quantities{{"a", 1}, {"b", 2}, {"c", 4}}},
+	a := base.Quantities{{"a", 1}, {"c", 3}}
+	b := base.Quantities{{"b", 2}, {"c", 1}}
+	for name, x := range map[string]struct{ got, want base.Quantities }{
+		"Plus":  {a.Plus(b), base.Quantities{{"a", 1}, {"b", 2}, {"c", 4}}},
 		"Minus": {a.Plus(b).Minus(b), a},
-		"Above": {a.Above(b), Quantities{{"a", 1}, {"c", 2}}},
-		"With":  {a.With(Quantities{{"b", 0}, {"c", 0}}), Quantities{{"a", 1}, {"c", 0}}},
+		"Above": {a.Above(b), base.Quantities{{"a", 1}, {"c", 2}}},
+		"With":  {a.With(base.Quantities{{"b", 0}, {"c", 0}}), base.Quantities{{"a", 1}, {"c", 0}}},
 	} {
 		if !slices.Equal(x.got, x.want) {
 			t.Errorf("%s: got %v, want %v", name, x.got, x.want)

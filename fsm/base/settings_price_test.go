@@ -15,7 +15,8 @@ func TestPricesAreBounded(t *testing.T) {
 		_, refusal := s.BaseState(&s.Current).PutSettings(PriceBody(product, cents).GetPutSettings())
 		return refusal != nil
 	}
-	for i := range base.MaxPrices {
+	const maxPrices = 1000
+	for i := range maxPrices {
 		Equal(t, "within the limits", refused(fmt.Sprint("north:p", i), base.MaxPrice), false)
 	}
 	Equal(t, "refused", []bool{

@@ -101,7 +101,8 @@ func TestOvertakenRevisions(t *testing.T) {
 func TestOvertakenRenewalConflicts(t *testing.T) {
 	for name, overtake := range map[string]func(*Replica){
 		"too many revisions": func(r *Replica) {
-			for i := range uint64(contracts.MaxBacklog + 1) {
+			const maxBacklog = 16
+			for i := range uint64(maxBacklog + 1) {
 				r.Must(Term{3 + i, 0, 10}.Body(r.T))
 			}
 		},

@@ -1,4 +1,4 @@
-package contracts
+package contracts_test
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -20,16 +21,16 @@ var (
 
 func day(n int) time.Time { return epoch.AddDate(0, 0, n) }
 
-func admit(s *State, name string) *fsmpb.Refusal {
+func admit(s *contracts.State, name string) *fsmpb.Refusal {
 	public := vendorKey.Public().(ed25519.PublicKey)
 	_, refusal := s.AdmitVendor(&fsmpb.AdmitVendor{Name: name, Keys: [][]byte{public}})
 	return refusal
 }
 
 // newState returns a state on day 0 that has the vendor acme.
-func newState(t *testing.T) *State {
+func newState(t *testing.T) *contracts.State {
 	t.Helper()
-	tables := new(Tables)
+	tables := new(contracts.Tables)
 	tables.Init(tables.Each)
 	tables.Meta.Rules = rules.Newest
 	tables.Now.WallMs = epoch.UnixMilli()
@@ -39,7 +40,7 @@ func newState(t *testing.T) *State {
 }
 
 // newRevision returns a verified revision of the contract acme:cad, which runs from one day to another.
-func newRevision(t *testing.T, s *State, number uint64, start, expiry int) *Contract {
+func newRevision(t *testing.T, s *contracts.State, number uint64, start, expiry int) *contracts.Contract {
 	t.Helper()
 	doc := &signed.Contract{
 		ID: "cad", Revision: number, Customer: "Example", Email: "it@example.com",
@@ -106,7 +107,7 @@ func TestContractTerm(t *testing.T) {
 // M6: a quota of 10 shrinks as the others use up a total of 100, and is 0 only when nothing is left.
 func TestScaledQuota(t *testing.T) {
 	for usedByOthers, want := range map[int]int{0: 10, 50: 5, 99: 1, 100: 0, 150: 0} {
-		if got := ScaledQuota(10, 100, usedByOthers); got != want {
+		if got := contracts.ScaledQuota(10, 100, usedByOthers); got != want {
 			t.Errorf("with %d used by others, the quota is %d, want %d", usedByOthers, got, want)
 		}
 	}

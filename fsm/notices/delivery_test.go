@@ -1,4 +1,4 @@
-package notices
+package notices_test
 
 import (
 	"slices"
@@ -6,27 +6,31 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/rules"
 )
 
+// firstPause is the expected pause after the first failed attempt.
+const firstPause = 1000
+
 // stateWith returns a state with one posted notification for each address. Ids count from 1.
-func stateWith(addresses ...string) *State {
-	tables := new(Tables)
+func stateWith(addresses ...string) *notices.State {
+	tables := new(notices.Tables)
 	tables.Init(tables.Each)
 	tables.Meta.Rules = rules.Newest
 	tables.Now.WallMs = base.DayMs
 	s := tables.NoticeState(new(base.Current))
 	for _, address := range addresses {
-		s.PostNotice(s.AddNotice(&Notice{Kind: NodeLost, Address: address}))
+		s.PostNotice(s.AddNotice(&notices.Notice{Kind: notices.NodeLost, Address: address}))
 	}
 	return s
 }
 
-func record(s *State, delivery uint64, attempt Attempt) {
+func record(s *notices.State, delivery uint64, attempt notices.Attempt) {
 	s.NoteDelivery(new(fsmpb.Outcome), attempt.Command(delivery).GetNoteDelivery())
 }
 
-func expectDue(t *testing.T, s *State, want ...uint64) {
+func expectDue(t *testing.T, s *notices.State, want ...uint64) {
 	t.Helper()
 	var got []uint64
 	for _, letter := range s.DueLetters(s.Now.WallMs, 10) {
@@ -41,14 +45,14 @@ func expectDue(t *testing.T, s *State, want ...uint64) {
 func TestFailedDelivery(t *testing.T) {
 	s := stateWith("a@example.com", "a@example.com", "b@example.com")
 	expectDue(t, s, 1, 3)
-	record(s, 1, Attempt{Reason: "busy"})
+	record(s, 1, notices.Attempt{Reason: "busy"})
 	expectDue(t, s, 3)
-	record(s, 3, Attempt{Delivered: true})
+	record(s, 3, notices.Attempt{Delivered: true})
 	s.Now.WallMs += firstPause
 	expectDue(t, s, 1)
 
-	s.Now.WallMs += DeliveryTime
-	record(s, 1, Attempt{Reason: "busy"})
+	s.Now.WallMs += notices.DeliveryTime
+	record(s, 1, notices.Attempt{Reason: "busy"})
 	expectDue(t, s, 2)
 	if waiting, dead := s.DeliveryCounts(); waiting != 1 || dead != 1 {
 		t.Errorf("%d deliveries are waiting and %d dead, want 1 of each", waiting, dead)

@@ -193,7 +193,8 @@ func TestTokensAreBounded(t *testing.T) {
 	if o := r.Do(TokenBody("n", roles.Auditor, nil)); o.Refusal.GetCode() != "token_limit_reached" {
 		t.Errorf("one token too many: got %v, want token_limit_reached", o)
 	}
-	for _, n := range []int{0, tokens.TokenUsesAtOnce + 1} {
+	const tokenUsesAtOnce = 1000
+	for _, n := range []int{0, tokenUsesAtOnce + 1} {
 		if o := r.Do(TokenUsesBody(make([]uint64, n)...)); o.Refusal.GetCode() != "invalid" {
 			t.Errorf("%d uses: %v", n, o)
 		}

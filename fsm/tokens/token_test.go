@@ -1,4 +1,4 @@
-package tokens
+package tokens_test
 
 import (
 	"crypto/sha256"
@@ -9,11 +9,12 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/tokens"
 )
 
 // stateWith returns a state with the given tokens, and numbers them from 1.
-func stateWith(list ...*Token) *State {
-	tables := new(Tables)
+func stateWith(list ...*tokens.Token) *tokens.State {
+	tables := new(tokens.Tables)
 	tables.Init(tables.Each)
 	tables.Meta.Rules = rules.Newest
 	tables.Now.WallMs = base.DayMs
@@ -27,7 +28,7 @@ func stateWith(list ...*Token) *State {
 }
 
 // revoke revokes a token, and checks the code of the refusal. An empty code means success.
-func revoke(t *testing.T, s *State, id uint64, want refusals.Code) {
+func revoke(t *testing.T, s *tokens.State, id uint64, want refusals.Code) {
 	t.Helper()
 	_, refusal := s.RevokeToken(&fsmpb.RevokeToken{Token: id})
 	if refusal.GetCode() != string(want) {
@@ -38,10 +39,10 @@ func revoke(t *testing.T, s *State, id uint64, want refusals.Code) {
 // Tokens that expire or belong to a person don't count as a way back in.
 func TestLastPermanentOperatorStays(t *testing.T) {
 	s := stateWith(
-		&Token{Role: roles.Operator},
-		&Token{Role: roles.Operator},
-		&Token{Role: roles.Operator, ExpiryMs: 2 * base.DayMs},
-		&Token{Role: roles.Operator, Person: "ann"},
+		&tokens.Token{Role: roles.Operator},
+		&tokens.Token{Role: roles.Operator},
+		&tokens.Token{Role: roles.Operator, ExpiryMs: 2 * base.DayMs},
+		&tokens.Token{Role: roles.Operator, Person: "ann"},
 	)
 	revoke(t, s, 1, "")
 	revoke(t, s, 1, refusals.TokenNotFound)
@@ -51,7 +52,7 @@ func TestLastPermanentOperatorStays(t *testing.T) {
 
 // R1: a revoked token can still be identified, but has lost its hash.
 func TestRevokedTokenIsRemembered(t *testing.T) {
-	token := &Token{Name: "ci", Role: roles.Client, Hash: sha256.Sum256([]byte("secret"))}
+	token := &tokens.Token{Name: "ci", Role: roles.Client, Hash: sha256.Sum256([]byte("secret"))}
 	s := stateWith(token)
 	revoke(t, s, 1, "")
 	got := s.TokenOfActor(token.Principal().Actor())
@@ -61,7 +62,7 @@ func TestRevokedTokenIsRemembered(t *testing.T) {
 }
 
 func TestPersonHasOneRoleAtATime(t *testing.T) {
-	s := stateWith(&Token{Role: roles.Auditor, Person: "Ann", ExpiryMs: 2 * base.DayMs})
+	s := stateWith(&tokens.Token{Role: roles.Auditor, Person: "Ann", ExpiryMs: 2 * base.DayMs})
 	if refusal := s.CheckPersonHasNoRole("ANN"); refusal.GetCode() != string(refusals.PersonHasRole) {
 		t.Errorf("while the token is valid: got refusal %v", refusal)
 	}
