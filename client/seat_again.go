@@ -147,7 +147,7 @@ func (s *Seat) checkOutAgain(
 	ask := s.ask
 	old := s.Lease()
 	ask.Queue = len(onTicket) > 0
-	named := rig.Again(ask, old)
+	named := rig.RequestSame(ask, old)
 	plain := named
 	plain.Seat = ask.Seat
 	// Older clusters reject the numbers, so a single resource goes by its name unless the cluster is known to be newer.
@@ -156,7 +156,7 @@ func (s *Seat) checkOutAgain(
 		named.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle, SeatNumbers: old.SeatNumbers}
 	}
 	lease, sent, err := s.c.obtain(ctx, named, onTicket)
-	if (numbered || named.Seat != ask.Seat) && rig.CannotName(CodeOf(err)) {
+	if (numbered || named.Seat != ask.Seat) && rig.IsUnsupported(CodeOf(err)) {
 		lease, sent, err = s.c.obtain(withoutRequestID(ctx), plain, onTicket)
 	}
 	if err != nil {

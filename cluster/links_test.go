@@ -27,7 +27,7 @@ func networkOf(t *testing.T) *network.Network {
 func (s *site) setCut(t *testing.T, cut bool, others ...*site) {
 	for _, other := range others {
 		link := network.Link{From: s.listen, To: other.listen}
-		networkOf(t).SetCut(cut, link, network.Link{From: link.To, To: link.From})
+		networkOf(t).SetBlocked(cut, link, network.Link{From: link.To, To: link.From})
 	}
 }
 
@@ -98,7 +98,7 @@ func TestNodeThatCannotForwardIsNotReady(t *testing.T) {
 func TestSlowLinkIsNotBroken(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		s := followers(t, startAll(t, 3))[0]
-		networkOf(t).SetSlow(s.listen, 280*time.Millisecond) // a round trip outlasts an ordinary probe
+		networkOf(t).SetLatency(s.listen, 280*time.Millisecond) // a round trip outlasts an ordinary probe
 		for second := range 30 {
 			pace.Sleep(t.Context(), time.Second)
 			if err := s.node.Ready(); err != nil {

@@ -38,7 +38,7 @@ func virtually(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, func(t *testing.T) {
 		pace.Sleep(t.Context(), time.Until(today)) // virtual time begins in the year 2000
 		simulated := network.New(seed.Rand(t.Name()))
-		simulated.SetFlawless()
+		simulated.SetLossless()
 		networks.Store(t, simulated)
 		t.Cleanup(func() {
 			// Time stops with the test, so what ends at a timeout gets its time here.

@@ -26,7 +26,7 @@ func TestRestartedNodeIsReadyOnlyWithItsWholeLog(t *testing.T) {
 		simulated, _ := networks.Load(t)
 		for _, s := range list {
 			s.stop()
-			simulated.(*network.Network).SetSlow(s.listen, 20*time.Millisecond)
+			simulated.(*network.Network).SetLatency(s.listen, 20*time.Millisecond)
 		}
 		for _, s := range list {
 			s.start()

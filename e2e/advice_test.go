@@ -28,7 +28,7 @@ func withAdvice(t *testing.T, year *company.History, verdicts []recommend.Recomm
 			sizes[p.Pool] = p.Trial.At(p.Change() - less).Size
 		}
 	}
-	again, err := year.Again(sizes)
+	again, err := year.Replay(sizes)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,11 +73,11 @@ func followAdvice(t *testing.T, o company.Options) {
 }
 
 // lost is the unserved requests. A farm has only jobs, whose minutes of waiting stand in for them.
-func lost(x company.Service) float64 { return float64(x.Missed) + x.JobWait.Minutes() }
+func lost(x company.Service) float64 { return float64(x.Unserved) + x.JobWait.Minutes() }
 
 // ofTarget is 1 for a service that just meets the target, and more for one that misses it.
 func ofTarget(x company.Service, target replay.Target) float64 {
-	return lost(x) / (float64(x.Needs*target.MissedPerThousand)/1000 + float64(x.Jobs*target.JobWaitMinutes))
+	return lost(x) / (float64(x.Requests*target.MissedPerThousand)/1000 + float64(x.Jobs*target.JobWaitMinutes))
 }
 
 func checkAdvice(t *testing.T, v recommend.Recommendation, advised, fewer map[string]*company.Pool) {

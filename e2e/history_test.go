@@ -105,8 +105,8 @@ func (h *clientHistory) check() {
 		last.read(history.Input{Kind: kind})
 	}
 	began := time.Now()
-	err := h.recorder.Check(history.Limits{Timeout: patience, Pictures: os.TempDir()})
-	t.Logf("%d operations, %d of them of unknown outcome, looked through in %s", h.recorder.Done(), h.recorder.Open(),
+	err := h.recorder.Check(history.Limits{Timeout: patience, HTMLDir: os.TempDir()})
+	t.Logf("%d operations, %d of them of unknown outcome, looked through in %s", h.recorder.Done(), h.recorder.Unknown(),
 		time.Since(began).Round(time.Millisecond))
 	if err != nil {
 		t.Error(err)
@@ -206,8 +206,8 @@ func (p *player) ask(in history.Input, do done) (history.Output, bool) {
 			// Nothing was done; were that not true, the rest of the history would not fit.
 			call.Drop()
 			return history.Output{}, false
-		case p.draw.IntN(2) == 0 && call.Spare(), late == 20:
-			call.Leave()
+		case p.draw.IntN(2) == 0 && call.MayGiveUp(), late == 20:
+			call.GiveUp()
 			return history.Output{}, false
 		}
 		doubt = true

@@ -134,7 +134,7 @@ func checkRecommendedSeats(t *testing.T, command string, year *company.History, 
 			}
 			sizes[seats.MonitoredPoolName(company.Server, name)] = x.needed
 		}
-		again, err := year.Again(sizes)
+		again, err := year.Replay(sizes)
 		if err != nil {
 			t.Fatal(err)
 		}

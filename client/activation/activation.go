@@ -66,7 +66,7 @@ func Activate(ctx context.Context, r Request) (*Seat, error) {
 		defer close(seat.released)
 		select {
 		case <-note.Gone():
-			end(fmt.Errorf("%w: %w", client.ErrLost, desktop.BorrowEnded(desktop.ErrGivenBack)))
+			end(fmt.Errorf("%w: %w", client.ErrLost, desktop.BorrowEnded(desktop.ErrReturned)))
 		case <-held.Lost():
 			end(held.Err())
 		}
@@ -99,7 +99,7 @@ func (r Request) take(ctx context.Context, store desktop.Store, ask *desktop.Req
 // from is that machine's host name. It may be empty if the user has only one. Call Activate afterwards.
 func Move(ctx context.Context, r Request, from string) (ends time.Time, err error) {
 	err = r.online(func(store desktop.Store, c *client.Client, ask desktop.Request) error {
-		ask.Ask.MoveFrom = from
+		ask.Checkout.MoveFrom = from
 		lease, err := store.Move(ctx, c, ask)
 		ends = lease.Ends
 		return err
@@ -123,7 +123,7 @@ func WriteRequest(ctx context.Context, r Request, path, moveFrom string) error {
 	if err != nil {
 		return err
 	}
-	ask.Ask.MoveFrom = moveFrom
+	ask.Checkout.MoveFrom = moveFrom
 	return store.SaveRequest(ctx, ask, path)
 }
 
@@ -166,7 +166,7 @@ func (r Request) open() (desktop.Store, desktop.Request, error) {
 			Code: apiv1.CodeBadRequest, Detail: err.Error(), Next: "Correct the request; nothing was sent.",
 		}
 	}
-	return desktop.Open(os.Getenv), desktop.Request{Ask: ask, VendorKeys: keys, Child: true}, err
+	return desktop.Open(os.Getenv), desktop.Request{Checkout: ask, VendorKeys: keys, Child: true}, err
 }
 
 func (r Request) online(step func(desktop.Store, *client.Client, desktop.Request) error) error {

@@ -161,7 +161,7 @@ func checkToken(ctx context.Context, c *client.Client) checkResult {
 		detail += " for " + strings.Join(principal.Value.Pools, ", ")
 	}
 	if t := principal.Value.Token; t != nil && t.Expires != nil {
-		detail += ", until " + noun.When(*t.Expires)
+		detail += ", until " + humanize.FormatTime(*t.Expires)
 	}
 	return newCheckResult("token", detail+".", nil)
 }

@@ -65,7 +65,7 @@ type node struct {
 	inspection *cluster.Inspection
 	key        ed25519.PrivateKey
 	packer     audit.Packer
-	stats      *report.Figures
+	stats      *report.HourlyStats
 	// view is the last one taken from views. ended is closed once err is set.
 	view  *fsm.View
 	views chan *fsm.View
@@ -91,7 +91,7 @@ func openNode(dir string) (*node, error) {
 		TotalBytes: int64(limits.TotalBytes),
 		Seal:       n.signCheckpoint,
 	}
-	n.stats = report.NewFigures(trail)
+	n.stats = report.NewHourlyStats(trail)
 	pem, err := os.ReadFile(filepath.Join(dir, "signing.key"))
 	if err == nil {
 		n.key, err = signed.ParsePrivateKey(pem)
@@ -99,7 +99,7 @@ func openNode(dir string) (*node, error) {
 	return n, err
 }
 
-func (n *node) signCheckpoint(row, index uint64, chain, kept audit.Hash) (string, error) {
+func (n *node) signCheckpoint(row, index uint64, chain, kept auditfile.Hash) (string, error) {
 	c := &signed.Checkpoint{
 		Cluster: n.inspection.Cluster, Node: n.inspection.Node, Issued: n.view.Clock().Wall().Truncate(time.Second),
 		Index: index, Row: row, Chain: hex.EncodeToString(chain[:]), Kept: hex.EncodeToString(kept[:]),

@@ -213,10 +213,10 @@ func (c *company) requestSeat(run *program) {
 	run.served = outcome.GetRefusal().GetCode() != string(refusals.PoolFull)
 	if run.firstRequest.IsZero() {
 		run.firstRequest = c.now
-		c.updateStats(run, func(s *Service) { s.Needs++ })
+		c.updateStats(run, func(s *Service) { s.Requests++ })
 		c.scheduleAfter(10*time.Minute+time.Millisecond, func() {
 			if !run.served {
-				c.updateStats(run, func(s *Service) { s.Missed++ })
+				c.updateStats(run, func(s *Service) { s.Unserved++ })
 			}
 		})
 	}

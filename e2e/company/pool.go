@@ -45,8 +45,8 @@ type Pool struct {
 
 // Service says how well a pool's requests were served.
 type Service struct {
-	// Needs counts the programs of people. A program is unserved if it has no seat after ten minutes.
-	Needs, Missed, Jobs uint64
+	// Requests counts the programs of people. A program is unserved if it has no seat after ten minutes.
+	Requests, Unserved, Jobs uint64
 	// JobWait is the time that all jobs waited together.
 	JobWait time.Duration
 }

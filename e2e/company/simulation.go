@@ -113,8 +113,8 @@ func (c *company) setUpCompany() {
 	c.scheduleAt(c.Until.Add(-c.Watched), c.startFlexNet)
 }
 
-// Again repeats the simulation with the same demand and other pool sizes. It writes no files.
-func (h *History) Again(sizes map[string]uint64) (*History, error) {
+// Replay repeats the simulation with the same demand and other pool sizes. It writes no files.
+func (h *History) Replay(sizes map[string]uint64) (*History, error) {
 	o := h.options
 	o.Sizes = sizes
 	if o.Log != "" {

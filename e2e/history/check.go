@@ -20,7 +20,7 @@ type Limits struct {
 	// Timeout limits the search, separately for the pool and for the instances.
 	Timeout time.Duration
 	// Pictures, if set, is the directory for an HTML visualisation of a history that is not linearizable.
-	Pictures string
+	HTMLDir string
 }
 
 // Check verifies that the history is linearizable: its operations have an order in which every response is correct. The
@@ -56,8 +56,8 @@ func checkPart(first *state, operations []porcupine.Operation, partName string, 
 	// The verbose check is slower, so it runs only after a failure.
 	_, info := porcupine.CheckOperationsVerbose(m, operations, limits.Timeout)
 	text := describeFailure(first, operations, longestOrder(info))
-	if limits.Pictures != "" {
-		path := filepath.Join(limits.Pictures, "licet-"+strings.ReplaceAll(partName, " ", "-")+".html")
+	if limits.HTMLDir != "" {
+		path := filepath.Join(limits.HTMLDir, "licet-"+strings.ReplaceAll(partName, " ", "-")+".html")
 		text += fmt.Sprintf("\n%s has a picture (%v)", path, porcupine.VisualizePath(m, info, path))
 	}
 	return fmt.Errorf("%s: the history of %d operations is not linearizable\n%s", partName, len(operations), text)

@@ -310,10 +310,10 @@ func TestRecorder(t *testing.T) {
 	now := time.Duration(0)
 	r := New(Default(), func() time.Duration { now++; return now })
 	r.Begin(0, take("a", 1)).Drop()
-	r.Begin(0, take("b", 1)).Leave()
+	r.Begin(0, take("b", 1)).GiveUp()
 	r.Begin(1, take("c", 2))
-	if r.Done() != 1 || r.Open() != 1 {
-		t.Errorf("%d done, %d open", r.Done(), r.Open())
+	if r.Done() != 1 || r.Unknown() != 1 {
+		t.Errorf("%d done, %d open", r.Done(), r.Unknown())
 	}
 	r.Begin(2, readPool).End(pool(4, 0, 0, 2, 0))
 	r.Begin(2, readPool).End(pool(4, 0, 0, 3, 0))
@@ -326,9 +326,9 @@ func TestRecorder(t *testing.T) {
 		t.Errorf("what was dropped was taken: %v", err)
 	}
 	for range MaxUnknown - 1 {
-		r.Begin(0, take("b", 1)).Leave()
+		r.Begin(0, take("b", 1)).GiveUp()
 	}
-	if r.Begin(0, take("b", 1)).Spare() || !r.Begin(0, create("b", 1)).Spare() {
+	if r.Begin(0, take("b", 1)).MayGiveUp() || !r.Begin(0, create("b", 1)).MayGiveUp() {
 		t.Error("outcomes may stay unknown without end, or one half's keep the other's from it")
 	}
 	for r.Begin(0, total) != nil {

@@ -92,16 +92,16 @@ func (c *Call) Drop() {
 	c.dropped = true
 }
 
-// Leave records that the client has given up without knowing the outcome.
-func (c *Call) Leave() {
+// GiveUp records that the client has given up without knowing the outcome.
+func (c *Call) GiveUp() {
 	c.recorder.mu.Lock()
 	defer c.recorder.mu.Unlock()
 	c.recorder.done++
 	c.recorder.unknown[c.in.Kind.OfInstances()]++
 }
 
-// Spare reports whether the client may leave the outcome unknown. Too many unknown outcomes make the check too slow.
-func (c *Call) Spare() bool {
+// MayGiveUp reports whether the client may leave the outcome unknown. Too many unknown outcomes make the check too slow.
+func (c *Call) MayGiveUp() bool {
 	c.recorder.mu.Lock()
 	defer c.recorder.mu.Unlock()
 	return c.recorder.unknown[c.in.Kind.OfInstances()] < MaxUnknown
@@ -114,8 +114,8 @@ func (r *Recorder) Done() int {
 	return r.done
 }
 
-// Open returns how many operations have ended with an unknown outcome.
-func (r *Recorder) Open() int {
+// Unknown returns how many operations have ended with an unknown outcome.
+func (r *Recorder) Unknown() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.unknown[true] + r.unknown[false]

@@ -85,13 +85,13 @@ func (m *machine) apply(body *fsmpb.Body) (*machine, *fsmpb.Outcome, error) {
 // step returns the machine after an operation, and the correct response.
 func (m *machine) step(in Input) (*machine, Output) {
 	if in.Kind.Reads() {
-		return m, Look(m.setup, in, m.view)
+		return m, Read(m.setup, in, m.view)
 	}
 	next, o, err := m.apply(Body(m.setup, in, m.borrowToken(in)))
 	if err != nil {
 		panic(err) // the entry was encoded by this very build
 	}
-	return next, Answer(in, o)
+	return next, OutputOf(in, o)
 }
 
 // borrowToken returns the token of the borrow that an operation returns, even if that borrow has ended.
@@ -138,7 +138,7 @@ func (m *machine) liveIDs() (leases, tickets, serials []uint64) {
 func (m *machine) describe() string {
 	var text strings.Builder
 	for _, kind := range []Kind{ReadPool, ReadLeases, ReadTickets, ReadInstances} {
-		out := Look(m.setup, Input{Kind: kind}, m.view)
+		out := Read(m.setup, Input{Kind: kind}, m.view)
 		text.WriteString(out.Facts)
 		for _, r := range out.Rows {
 			text.WriteString("; " + r.Text)
@@ -209,8 +209,8 @@ func Body(s *Setup, in Input, token string) *fsmpb.Body {
 	panic("an operation of kind " + in.Kind + " writes nothing")
 }
 
-// Answer returns the response that a client gets for an outcome.
-func Answer(in Input, o *fsmpb.Outcome) Output {
+// OutputOf returns the response that a client gets for an outcome.
+func OutputOf(in Input, o *fsmpb.Outcome) Output {
 	if o.Refusal != nil {
 		return refusalOf(o.Refusal)
 	}
@@ -248,8 +248,8 @@ func refusalOf(r *fsmpb.Refusal) Output {
 	})
 }
 
-// Look returns the response to a read from a view.
-func Look(s *Setup, in Input, v *fsm.View) (out Output) {
+// Read returns the response to a read from a view.
+func Read(s *Setup, in Input, v *fsm.View) (out Output) {
 	switch in.Kind {
 	case ReadPool:
 		return readPoolStatus(s, v)

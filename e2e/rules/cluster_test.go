@@ -85,7 +85,7 @@ func virtually(t *testing.T, test func(*testing.T)) {
 func startSites(t testing.TB, telling bool, edits ...func(*cluster.Options)) *sites {
 	t.Helper()
 	s := &sites{t: t, clock: newDriven(), fatalf: t.Fatalf, network: network.New(seed.Rand(t.Name()))}
-	s.network.SetFlawless()
+	s.network.SetLossless()
 	s.transport = &http.Transport{
 		MaxIdleConnsPerHost: 64,
 		DialContext:         func(ctx context.Context, _, to string) (net.Conn, error) { return s.network.Dial(ctx, desk, to) },

@@ -65,9 +65,9 @@ func TestWritesGoOnWhenNodesAreRestarted(t *testing.T) {
 	}{
 		{"stopped", func(_ *world, s *site) { s.stop() }, func(_ *world, s *site) { s.start() }},
 		{"cut off", func(w *world, s *site) {
-			w.network.SetCut(true, between([]*site{s}, w.members(), true, true)...)
+			w.network.SetBlocked(true, between([]*site{s}, w.members(), true, true)...)
 		}, func(w *world, s *site) {
-			w.network.SetCut(false, between([]*site{s}, w.members(), true, true)...)
+			w.network.SetBlocked(false, between([]*site{s}, w.members(), true, true)...)
 		}},
 	} {
 		t.Run(way.name, func(t *testing.T) {
@@ -125,7 +125,7 @@ func TestCatchesUpOverASlowLink(t *testing.T) {
 			}
 		}
 		last := leader.node().Status().View.Index()
-		w.network.SetNarrow(away.id, 10e6/8)
+		w.network.SetBandwidth(away.id, 10e6/8)
 		away.start()
 		w.ready(t, away, 30*time.Second)
 		if has := away.node().Status().View.Index(); has < last {

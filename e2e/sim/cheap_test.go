@@ -25,7 +25,7 @@ var itself = roles.Principal{Kind: roles.ByProcess, ID: "test", Role: roles.Root
 const quick = 80 * time.Millisecond
 
 // flawless keeps the network from losing packets, for stories that measure time.
-func flawless(s *site, _ int) { s.world.network.SetFlawless() }
+func flawless(s *site, _ int) { s.world.network.SetLossless() }
 
 // takeSeat returns the renewal of a new lease of a minute.
 func takeSeat(t *testing.T, c *client) *fsmpb.Body {
@@ -219,14 +219,14 @@ func TestReadsPassASlowVoter(t *testing.T) {
 	inWorld(t, flawless, func(t *testing.T, w *world, _ *client) {
 		leader := w.leader()
 		for _, silent := range w.followers() {
-			w.network.SetSlow(silent.id, w.load.heartbeat/3)
+			w.network.SetLatency(silent.id, w.load.heartbeat/3)
 			for range 3 {
 				began := time.Now()
 				if _, _, err := leader.node().Read(t.Context(), cluster.Read{}); err != nil || time.Since(began) > quick {
 					t.Errorf("while %s is slow, a read took %s: %v", silent.id, time.Since(began), err)
 				}
 			}
-			w.network.SetSlow(silent.id, 0)
+			w.network.SetLatency(silent.id, 0)
 			w.wait(time.Second)
 		}
 	})
@@ -238,7 +238,7 @@ func TestFarLeaderKeepsLeading(t *testing.T) {
 		leader := w.leader()
 		term := leader.node().Status().Term
 		for i := range 10 {
-			w.network.SetSlow(leader.id, time.Duration(i+1)*w.load.heartbeat/40)
+			w.network.SetLatency(leader.id, time.Duration(i+1)*w.load.heartbeat/40)
 			w.wait(time.Second)
 		}
 		w.wait(20 * time.Second)

@@ -102,8 +102,8 @@ func (o *outage) troubleLine(f fault, s *site) {
 // sever cuts a site off from others until heal is called.
 func (o *outage) sever(s *site, others ...*site) (heal func()) {
 	links := between([]*site{s}, others, true, true)
-	o.network.SetCut(true, links...)
-	return func() { o.network.SetCut(false, links...) }
+	o.network.SetBlocked(true, links...)
+	return func() { o.network.SetBlocked(false, links...) }
 }
 
 // cutAtAnEnd has the site's programs fall silent until the cluster frees a seat of theirs. The site
@@ -155,13 +155,13 @@ func (o *outage) comeAndGo(f fault, s *site) {
 	rng := o.draws("line")
 	for end := time.Now().Add(f.lasts); time.Now().Before(end) && !o.over(); {
 		links := between([]*site{s}, o.members(), true, true)
-		o.network.SetCut(true, links...)
+		o.network.SetBlocked(true, links...)
 		o.wait(time.Duration(rng.Int64N(int64(2 * leaseTime))))
 		back := between([]*site{s}, o.members(), true, rng.IntN(3) > 0)
-		o.network.SetCut(false, back...)
+		o.network.SetBlocked(false, back...)
 		o.wait(time.Duration(rng.Int64N(int64(100*time.Millisecond))) << rng.IntN(7))
 	}
-	o.network.SetCut(false, between([]*site{s}, o.members(), true, true)...)
+	o.network.SetBlocked(false, between([]*site{s}, o.members(), true, true)...)
 }
 
 // loseMajority has all other nodes be down.

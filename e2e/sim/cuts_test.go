@@ -75,7 +75,7 @@ func (w *world) rideOut(r run) {
 		return
 	}
 	for _, s := range w.members() {
-		w.network.SetSlow(s.id, time.Duration(10+rng.IntN(30))*time.Millisecond)
+		w.network.SetLatency(s.id, time.Duration(10+rng.IntN(30))*time.Millisecond)
 	}
 	for i, h := range o.believers() {
 		go func() {

@@ -141,13 +141,13 @@ func (c *company) siteLinks(in, out bool) []network.Link {
 // isolate breaks links, and returns once the branch's node has noticed.
 func (c *company) isolate(links []network.Link) {
 	c.note("%d links fail", len(links))
-	c.network.SetCut(true, links...)
+	c.network.SetBlocked(true, links...)
 	c.wait(noticeWithin)
 }
 
 func (c *company) reconnect() {
 	c.note("the links are back")
-	c.network.SetCut(false, c.siteLinks(true, true)...)
+	c.network.SetBlocked(false, c.siteLinks(true, true)...)
 }
 
 // copyDisk copies the disk of the branch's node, and returns a function that restarts the node from that copy.
@@ -160,7 +160,7 @@ func (c *company) copyDisk() (rollBack func()) {
 	log := s.disk.copy()
 	return func() {
 		c.rolledBack.Store(true)
-		c.network.SetCut(true, c.siteLinks(true, true)...)
+		c.network.SetBlocked(true, c.siteLinks(true, true)...)
 		s.crash(true)
 		s.disk.put(log)
 		c.must(writeFiles(s.dir, files))

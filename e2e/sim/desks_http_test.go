@@ -39,7 +39,7 @@ func (s *site) serveAPI(p *process) {
 	go func() { _ = web.Serve(listener) }()
 	go func() {
 		<-p.ended
-		s.world.network.Lose(s.apiHost(), true)
+		s.world.network.CrashHost(s.apiHost(), true)
 		_ = web.Close()
 	}()
 }

@@ -41,7 +41,7 @@ type program struct {
 
 	seat *desktop.Seat
 	// note is nil at a plain desk.
-	note *desktop.Note
+	note *desktop.Tracker
 }
 
 // spawn creates a process that has no seat yet.
@@ -69,7 +69,7 @@ func (d *desk) spawn() *program {
 
 func (p *program) request() desktop.Request {
 	ask := apiv1.Checkout{Pool: deskPool, Product: "f", User: p.desk.user, Client: p.desk.user + "-pc"}
-	return desktop.Request{Ask: ask, Endpoints: p.client.Endpoints(), Child: true}
+	return desktop.Request{Checkout: ask, Endpoints: p.client.Endpoints(), Child: true}
 }
 
 // start starts a program. The user kills it if it has no seat within a time.
@@ -93,9 +93,9 @@ func (d *desk) start(within time.Duration) (*program, error) {
 func (p *program) take() (err error) {
 	ctx := licet.WithOutageHandler(p.wire.alive, func(error) bool { return true })
 	r := p.request()
-	r.Ask.Queue = p.desk.queues
+	r.Checkout.Queue = p.desk.queues
 	if p.desk.plain {
-		seat, err := p.client.Hold(ctx, r.Ask)
+		seat, err := p.client.Hold(ctx, r.Checkout)
 		if err == nil {
 			p.seat = &desktop.Seat{Seat: seat}
 		}
@@ -158,7 +158,7 @@ func (d *desk) borrow() error {
 	p := d.spawn()
 	defer p.exit()
 	r := p.request()
-	r.Ask.BorrowDays = 1
+	r.Checkout.BorrowDays = 1
 	d.borrows.Store(true)
 	lease, err := p.store.Borrow(p.wire.alive, p.client, r)
 	d.note("%s borrows lease %d: %v", d.user, lease.ID, err)

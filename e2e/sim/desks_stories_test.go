@@ -22,7 +22,7 @@ func inCompany(t *testing.T, bought purchase, want map[string]int, story func(*c
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.network.SetFlawless()
+		w.network.SetLossless()
 		c := newCompany(w, bought)
 		story(c)
 		c.closeDown()

@@ -112,16 +112,16 @@ func (c *company) partition(f fault) {
 	links := c.siteLinks(f.kind != "cut-out", f.kind != "cut-in")
 	if f.kind == "cut-node-first" {
 		// The desks still reach the quorum, so their node misses check-ins and borrows.
-		c.network.SetCut(true, c.nodeLinks(true, true)...)
+		c.network.SetBlocked(true, c.nodeLinks(true, true)...)
 		wait(f.lasts)
 	}
 	for f.kind == "flap" && time.Now().Before(end) && !c.over() {
-		c.network.SetCut(true, links...)
+		c.network.SetBlocked(true, links...)
 		wait(2 * noticeWithin)
 		c.reconnect()
 		wait(100 * time.Millisecond << rng.IntN(6))
 	}
-	c.network.SetCut(true, links...)
+	c.network.SetBlocked(true, links...)
 	c.wait(time.Until(end))
 }
 

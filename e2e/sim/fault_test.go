@@ -151,17 +151,17 @@ func between(some, others []*site, in, out bool) (list []network.Link) {
 
 func (w *world) cutOff(f fault, s *site) {
 	links := between([]*site{s}, w.members(), f.kind != "cut-out", f.kind != "cut-in")
-	w.network.SetCut(true, links...)
+	w.network.SetBlocked(true, links...)
 	w.wait(f.lasts)
-	w.network.SetCut(false, links...)
+	w.network.SetBlocked(false, links...)
 }
 
 func (w *world) cutPair(f fault, s *site) {
 	list := w.members()
 	links := between([]*site{s}, []*site{list[f.other%len(list)]}, true, f.by < 0.7)
-	w.network.SetCut(true, links...)
+	w.network.SetBlocked(true, links...)
 	w.wait(f.lasts)
-	w.network.SetCut(false, links...)
+	w.network.SetBlocked(false, links...)
 }
 
 // split parts the sites into two.
@@ -170,25 +170,25 @@ func (w *world) split(f fault, _ *site) {
 	at := 1 + f.other%max(1, len(list)-1)
 	list = append(slices.Clone(list[f.pick%len(list):]), list[:f.pick%len(list)]...)
 	links := between(list[:at], list[at:], true, true)
-	w.network.SetCut(true, links...)
+	w.network.SetBlocked(true, links...)
 	w.wait(f.lasts)
-	w.network.SetCut(false, links...)
+	w.network.SetBlocked(false, links...)
 }
 
 func (w *world) flap(f fault, s *site) {
 	links := between([]*site{s}, w.members(), true, true)
 	for range 5 {
-		w.network.SetCut(true, links...)
+		w.network.SetBlocked(true, links...)
 		w.wait(f.lasts / 10)
-		w.network.SetCut(false, links...)
+		w.network.SetBlocked(false, links...)
 		w.wait(f.lasts / 10)
 	}
 }
 
 func (w *world) slowNet(f fault, s *site) {
-	w.network.SetSlow(s.id, time.Duration(f.by*float64(200*time.Millisecond)))
+	w.network.SetLatency(s.id, time.Duration(f.by*float64(200*time.Millisecond)))
 	w.wait(f.lasts)
-	w.network.SetSlow(s.id, 0)
+	w.network.SetLatency(s.id, 0)
 }
 
 func (w *world) crash(f fault, s *site) {
@@ -243,7 +243,7 @@ func (w *world) narrow(f fault, s *site) {
 			break
 		}
 	}
-	w.network.SetNarrow(s.id, narrowRate)
+	w.network.SetBandwidth(s.id, narrowRate)
 	s.start()
 }
 
@@ -251,14 +251,14 @@ func (w *world) narrow(f fault, s *site) {
 // keep entries that no majority had.
 func (w *world) forget(f fault, s *site) {
 	links := between([]*site{s}, w.members(), true, true)
-	w.network.SetCut(true, links...)
+	w.network.SetBlocked(true, links...)
 	person := &fsmpb.ForgetPerson{Marks: trail.NameMarks([]string{"somebody"})}
 	o, err := newClient(w, fmt.Sprint("forget", f.number)).write(&fsmpb.Body{Kind: &fsmpb.Body_ForgetPerson{ForgetPerson: person}})
 	if err == nil && o.Refusal != nil {
 		w.violate("nobody is forgotten: %s", o.Refusal.Code)
 	}
 	w.wait(f.lasts)
-	w.network.SetCut(false, links...)
+	w.network.SetBlocked(false, links...)
 }
 
 func (w *world) slowDisk(f fault, s *site) {
@@ -281,11 +281,11 @@ func (w *world) stallCut(f fault, s *site) {
 	links := between([]*site{s}, w.members(), true, true)
 	s.disk.set(f.lasts, false, false)
 	w.wait(200 * time.Millisecond)
-	w.network.SetCut(true, links...)
+	w.network.SetBlocked(true, links...)
 	w.wait(f.lasts)
 	s.disk.set(0, false, false)
 	w.wait(f.lasts / 8)
-	w.network.SetCut(false, links...)
+	w.network.SetBlocked(false, links...)
 }
 
 // stepClock moves a wall clock: by less than is noticed, or by hours. It is set right at last.

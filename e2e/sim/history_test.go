@@ -61,7 +61,7 @@ func (h *chronicle) check() {
 	begun := time.Now()
 	err := h.recorder.Check(history.Limits{Timeout: mostChecking})
 	fmt.Printf("seed %d: a history of %d operations, %d of them unknown, checked in %s\n", w.seed, h.recorder.Done(),
-		h.recorder.Open(), time.Since(begun).Round(time.Millisecond))
+		h.recorder.Unknown(), time.Since(begun).Round(time.Millisecond))
 	switch {
 	case err == nil:
 		w.count("histories checked")
@@ -148,11 +148,11 @@ func (c *chronicler) ask(in history.Input) (history.Output, *fsmpb.Outcome) {
 	if c.rng.IntN(10) == 0 {
 		patience = 500 * time.Millisecond
 	}
-	for until := time.Now().Add(patience); (time.Now().Before(until) || doubt && !call.Spare()) && !c.world.over(); {
+	for until := time.Now().Add(patience); (time.Now().Before(until) || doubt && !call.MayGiveUp()) && !c.world.over(); {
 		s, o, err := c.attempt(command)
 		switch fault, _ := errors.AsType[*cluster.Error](err); {
 		case o != nil:
-			out := history.Answer(in, o)
+			out := history.OutputOf(in, o)
 			call.End(out)
 			c.world.note("%s/%s: %s at %s: index %d %s", c.name, key, in, s.id, o.Index, out)
 			c.world.witness.acknowledged(s.id, c.name+"/"+key, floor, o)
@@ -169,7 +169,7 @@ func (c *chronicler) ask(in history.Input) (history.Output, *fsmpb.Outcome) {
 	}
 	if doubt {
 		c.world.count("unknown")
-		call.Leave()
+		call.GiveUp()
 	} else {
 		// Nothing was done; were that not true, the rest of the history would not fit.
 		call.Drop()
@@ -209,7 +209,7 @@ func (c *chronicler) read(call *history.Call, in history.Input) history.Output {
 		call.Drop()
 		return history.Output{}
 	}
-	out := history.Look(c.h.recorder.Setup(), in, v)
+	out := history.Read(c.h.recorder.Setup(), in, v)
 	call.End(out)
 	c.world.note("%s: %s at %s: index %d %s", c.name, in, s.id, v.Index(), out)
 	c.world.witness.read(s.id, floor, v)

@@ -97,7 +97,7 @@ func (w *world) turnBack(s *site, age time.Duration) {
 	knows := func() bool {
 		// One that started anew may not have asked since, and it knows nothing of a node that was removed.
 		return !s.removed.Load() && seen > older.last && leads != nil && leader != s && leader == w.leader() &&
-			leader.node() == leads && w.network.Open(s.id, leader.id)
+			leader.node() == leads && w.network.IsHealthy(s.id, leader.id)
 	}
 	// A packet that is lost may keep it from being told in time.
 	for range 5 {

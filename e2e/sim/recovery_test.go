@@ -65,12 +65,12 @@ func (w *world) writeThrough(list []*site) *site {
 // powerReturns starts the sites that were left behind. They may be cut off at first, and elect a leader.
 func (w *world) powerReturns(survivor *site, others []*site, apart time.Duration) {
 	links := between([]*site{survivor}, others, true, true)
-	w.network.SetCut(true, links...)
+	w.network.SetBlocked(true, links...)
 	for _, s := range others {
 		s.start()
 	}
 	w.wait(apart)
-	w.network.SetCut(false, links...)
+	w.network.SetBlocked(false, links...)
 	w.within(recovery, "nodes that the recovery left behind go on", func() bool {
 		return !slices.ContainsFunc(others, func(s *site) bool { return s.isMember() || s.node() != nil })
 	})

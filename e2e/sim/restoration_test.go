@@ -55,9 +55,9 @@ func (w *world) cutShort(f fault, s *site) {
 		w.transfer(f, s)
 	case 1, 2:
 		links := between([]*site{s}, w.members(), true, true)
-		w.network.SetCut(true, links...)
+		w.network.SetBlocked(true, links...)
 		w.wait(f.lasts)
-		w.network.SetCut(false, links...)
+		w.network.SetBlocked(false, links...)
 	case 3:
 		w.crash(fault{kind: "power", lasts: f.lasts / 4}, s)
 	case 4:

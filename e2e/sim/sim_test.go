@@ -123,9 +123,9 @@ func TestComebackUnseatsNobody(t *testing.T) {
 			away = list[1]
 		}
 		links := between([]*site{away}, list, true, true)
-		w.network.SetCut(true, links...)
+		w.network.SetBlocked(true, links...)
 		w.wait(5 * time.Second)
-		w.network.SetCut(false, links...)
+		w.network.SetBlocked(false, links...)
 		w.wait(5 * time.Second)
 		if is := w.leader(); is != leader || is.node().Status().Term != term {
 			t.Errorf("%s led in term %d; after a follower came back, %s leads in term %d", leader.id, term, is.id, is.node().Status().Term)

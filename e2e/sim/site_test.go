@@ -226,7 +226,7 @@ func (s *site) stop() {
 	}
 	s.voted.Store(p.node.Status().Voter)
 	err := p.node.Stop(context.Background())
-	s.world.network.Lose(s.id, true)
+	s.world.network.CrashHost(s.id, true)
 	s.world.note("%s has stopped: %v", s.id, err)
 	p.store.closed.wait()
 }
@@ -244,7 +244,7 @@ func (s *site) crash(power bool) {
 	s.voted.Store(p.node.Status().Voter)
 	// First the files: losing its network and its disk wakes the node.
 	kept, err := readFiles(s.dir)
-	s.world.network.Lose(s.id, !power)
+	s.world.network.CrashHost(s.id, !power)
 	s.disk.crash(p.store)
 	if err == nil && power {
 		s.loseUnsynced(kept)

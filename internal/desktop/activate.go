@@ -33,9 +33,9 @@ type Connect func() (*client.Client, error)
 
 // forActivation returns the request for the borrow that activates this machine.
 func (r Request) forActivation() Request {
-	r.Ask.BorrowDays = client.Longest
-	r.Ask.TTL = 0
-	r.Ask.Queue = false
+	r.Checkout.BorrowDays = client.Longest
+	r.Checkout.TTL = 0
+	r.Checkout.Queue = false
 	return r
 }
 
@@ -69,12 +69,12 @@ const CodeMoveAmbiguous apiv1.Code = "move_ambiguous"
 // one, because the number of moves is limited.
 func (s Store) Move(ctx context.Context, c *client.Client, r Request) (apiv1.Lease, error) {
 	r = r.forActivation()
-	r.Ask.Move = true
-	if r.Ask.MoveFrom == "" {
+	r.Checkout.Move = true
+	if r.Checkout.MoveFrom == "" {
 		if hosts := s.MoveChoices(ctx, c, r); hosts != "" {
 			return apiv1.Lease{}, &client.Error{
 				Code: CodeMoveAmbiguous, Next: "Name the machine that gives up its seat.",
-				Detail: "You have activated " + r.Ask.Product + " on several machines: " + hosts +
+				Detail: "You have activated " + r.Checkout.Product + " on several machines: " + hosts +
 					". Nothing was moved.",
 			}
 		}
@@ -104,7 +104,7 @@ func (s Store) Extend(seat *Seat, r Request, connect Connect) (stop func()) {
 		activationDecided: seat.justBorrowed,
 	}
 	x.request.onlyExtend = true
-	x.request.Ask.Count = max(r.Ask.Count, 1) // the user's other programs must not enlarge the borrow
+	x.request.Checkout.Count = max(r.Checkout.Count, 1) // the user's other programs must not enlarge the borrow
 	ctx, cancel := context.WithCancel(context.WithoutCancel(seat.Context()))
 	running, end := context.WithCancel(seat.Context())
 	finished, finish := context.WithCancel(ctx)

@@ -19,7 +19,7 @@ func (s Store) SaveRequest(ctx context.Context, r Request, path string) error {
 	// The machine that sends the request doesn't know which vendor's seat the application accepts.
 	keys, _ := client.ParsePublicKeys(r.VendorKeys) // without keys, any vendor's will do
 	for _, key := range keys {
-		r.Ask.VendorKeys = append(r.Ask.VendorKeys, signed.KeyID(key))
+		r.Checkout.VendorKeys = append(r.Checkout.VendorKeys, signed.KeyID(key))
 	}
 	file, err := s.WriteRequest(ctx, r.forActivation())
 	if err != nil {
@@ -57,8 +57,8 @@ func (s Store) checkUsable(r Request, e Entry) error {
 	v.Mark = noMark{}
 	e.signed, _ = v.VerifyBorrow(e.borrowText())
 	switch {
-	case e.Lease.Product != r.Ask.Product:
-		return badFile(next, "The response file is for %.60s, not for %s.", e.Lease.Product, r.Ask.Product)
+	case e.Lease.Product != r.Checkout.Product:
+		return badFile(next, "The response file is for %.60s, not for %s.", e.Lease.Product, r.Checkout.Product)
 	case e.signed == nil:
 		return badFile(next, "The response file contains no seat from a contract of this application's vendor.")
 	case e.isLockedHere() && !r.matches(e):

@@ -47,7 +47,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	}
 	earlier := slices.DeleteFunc(slices.Clone(found), Entry.isLockedElsewhere)
 	if len(earlier) > 0 {
-		r.Ask.Count = cmp.Or(r.Ask.Count, s.largestRunningCount(r))
+		r.Checkout.Count = cmp.Or(r.Checkout.Count, s.largestRunningCount(r))
 	}
 	if existing := r.confirmBorrows(ctx, c, earlier); existing != nil {
 		return *existing, nil
@@ -103,7 +103,7 @@ func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, 
 	for _, other := range earlier {
 		switch {
 		case other.path == old.path || other.Lease.Pool != e.Lease.Pool || other.isMissingInCluster():
-		case other.Lease.ID == e.Lease.Replaced && other.Of(e.Endpoints):
+		case other.Lease.ID == e.Lease.Replaced && other.IsFrom(e.Endpoints):
 			other.Remove()
 		case !other.isLockedElsewhere():
 			_ = returnAndRemove(ctx, c, other) // else it ends by itself
@@ -115,13 +115,13 @@ func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, 
 func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string, keys []apiv1.PublicKey) Entry {
 	e := Entry{
 		Endpoints: endpoints, Lease: lease, Vendor: old.Vendor, Machine: r.machineDigest(lease.Handle),
-		Groups: r.replacementFor(old).Groups, Own: r.Child || r.UserUnsaid || old.Own,
+		Groups: r.replacementFor(old).Groups, Own: r.Child || r.UserOmitted || old.Own,
 	}
 	if lock := old.siblingPath(".lock"); old.Follows && isFileLocked(lock) {
 		e.Predecessor = &Predecessor{filepath.Base(lock), old.Lease.Count}
 	}
-	if r.Ask.Pool == "" { // the cluster doesn't check the vendor of a request that names a pool
-		e.Vendor = cmp.Or(e.Vendor, r.Ask.Vendor)
+	if r.Checkout.Pool == "" { // the cluster doesn't check the vendor of a request that names a pool
+		e.Vendor = cmp.Or(e.Vendor, r.Checkout.Vendor)
 	}
 	for _, key := range keys {
 		e.Keys += key.Pem
@@ -135,7 +135,7 @@ func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Requ
 	anyCluster := *r
 	anyCluster.Endpoints = nil
 	for _, e := range s.productEntries(anyCluster) {
-		if !e.Lease.Borrow || e.Of(c.Endpoints()) || time.Now().After(e.Lease.Ends) {
+		if !e.Lease.Borrow || e.IsFrom(c.Endpoints()) || time.Now().After(e.Lease.Ends) {
 			continue
 		}
 		briefCtx, cancel := context.WithTimeout(ctx, briefTimeout)
@@ -147,8 +147,8 @@ func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Requ
 			_ = s.save(&e, false) // else it counts as another cluster's
 		}
 	}
-	if r.UserUnsaid {
-		r.Ask.User = s.defaultUser(*r)
+	if r.UserOmitted {
+		r.Checkout.User = s.defaultUser(*r)
 	}
 	found, err := r.filterByVendor(ctx, c, s.borrows(*r))
 	if err != nil {
@@ -174,16 +174,16 @@ func (s Store) largestRunningCount(r Request) (largest uint64) {
 // met, because only the cluster knows that period.
 func (r Request) isMetBy(e Entry) bool {
 	b, err := r.verifier(e).VerifyBorrow(e.borrowText())
-	if err != nil || r.Ask.Seat != "" && len(r.resourcesFor(e)) == 0 {
+	if err != nil || r.Checkout.Seat != "" && len(r.resourcesFor(e)) == 0 {
 		return false
 	}
-	return b.Count >= r.Ask.Count && r.Ask.BorrowDays != client.Longest &&
+	return b.Count >= r.Checkout.Count && r.Checkout.BorrowDays != client.Longest &&
 		r.IsLongEnough(time.Until(b.Expiry))
 }
 
 // IsLongEnough reports whether a time covers the days that were asked for, give or take an hour.
 func (r Request) IsLongEnough(lasts time.Duration) bool {
-	return lasts > time.Duration(r.Ask.BorrowDays)*day-time.Hour
+	return lasts > time.Duration(r.Checkout.BorrowDays)*day-time.Hour
 }
 
 // borrowReplacing borrows in place of the first entry whose lease the cluster still has. It returns the new lease and
@@ -208,7 +208,7 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 		case !l.Borrow && r.maySkipLease(code):
 			// Try the next entry.
 		case l.Borrow && isSeatShortage(err) && slices.ContainsFunc(entries[i:], hasSeats):
-			r.Ask.BorrowDays = checkout.BorrowDays // a program has the seats that the borrow lacks
+			r.Checkout.BorrowDays = checkout.BorrowDays // a program has the seats that the borrow lacks
 		default:
 			return lease, old, err
 		}
@@ -225,19 +225,19 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 // may have taken the place of the newest entry, and the cluster finds it only under that entry's names.
 func (r Request) plainCheckout(entries []Entry) apiv1.Checkout {
 	if len(entries) > 0 && entries[0].isLocked() && !entries[0].hasExpired() {
-		return withNamesOf(r.Ask, entries[0])
+		return withNamesOf(r.Checkout, entries[0])
 	}
-	return r.Ask
+	return r.Checkout
 }
 
 // bestPool returns the pool for a request that replaces a lease. That is the lease's own, unless only another can grant
 // the borrow, or the borrow is to be the longest and another grants more, as when a trial was followed by a purchase.
 func (r Request) bestPool(ctx context.Context, c *client.Client, checkout apiv1.Checkout) string {
 	best := checkout.Pool
-	if r.Ask.Pool != "" {
+	if r.Checkout.Pool != "" {
 		return best
 	}
-	pools, _ := poolsFor(ctx, c, r.Ask, r.Ask.Vendor) // the checkout itself reports what is wrong
+	pools, _ := poolsFor(ctx, c, r.Checkout, r.Checkout.Vendor) // the checkout itself reports what is wrong
 	others := slices.DeleteFunc(pools, func(pool string) bool { return pool == best })
 	if len(others) == 0 {
 		return best
@@ -250,7 +250,7 @@ func (r Request) bestPool(ctx context.Context, c *client.Client, checkout apiv1.
 			best = checkout.Pool
 			ends = lease.Ends
 		}
-		if err == nil && r.Ask.BorrowDays != client.Longest {
+		if err == nil && r.Checkout.BorrowDays != client.Longest {
 			break
 		}
 	}
@@ -259,19 +259,19 @@ func (r Request) bestPool(ctx context.Context, c *client.Client, checkout apiv1.
 
 // isTooSmallFor reports whether the requested borrow has fewer seats than the entry's running program uses.
 func (r Request) isTooSmallFor(e Entry) bool {
-	return !e.Lease.Borrow && r.Ask.Count != 0 && r.Ask.Count < e.Lease.Count
+	return !e.Lease.Borrow && r.Checkout.Count != 0 && r.Checkout.Count < e.Lease.Count
 }
 
 // maySkipLease reports whether borrowing may continue after the cluster has denied replacing a lease with this code.
 // Another pool may grant the seat.
 func (r Request) maySkipLease(code apiv1.Code) bool {
 	poolDenies := code == apiv1.CodeBorrowNotAllowed || code == apiv1.CodeBorrowBarred
-	return code == apiv1.CodeLeaseNotReplaced || r.Ask.Pool == "" && poolDenies
+	return code == apiv1.CodeLeaseNotReplaced || r.Checkout.Pool == "" && poolDenies
 }
 
 // replacementFor returns the checkout that replaces an entry, with at least its seats and its remaining days.
 func (r Request) replacementFor(old Entry) apiv1.Checkout {
-	checkout := withNamesOf(r.Ask, old)
+	checkout := withNamesOf(r.Checkout, old)
 	l := old.Lease
 	checkout.Pool = l.Pool
 	checkout.Vendor = ""

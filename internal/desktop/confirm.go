@@ -40,7 +40,7 @@ func (e Entry) Confirm(ctx context.Context, c *client.Client) apiv1.BorrowState 
 	case err == nil:
 		return status.Value.State
 	// Another cluster of the vendor may have had a lease of the same number.
-	case client.CodeOf(readErr) != apiv1.CodeLeaseEnded || !e.Of(c.Endpoints()):
+	case client.CodeOf(readErr) != apiv1.CodeLeaseEnded || !e.IsFrom(c.Endpoints()):
 		return stateUnknown
 	case lacksRoute(err):
 		return stateMissing
@@ -72,7 +72,7 @@ func (e Entry) confirmation() apiv1.BorrowConfirmation {
 // that meets the request and returns its lease, or else nil.
 func (r Request) confirmBorrows(ctx context.Context, c *client.Client, earlier []Entry) *apiv1.Lease {
 	usable := []apiv1.BorrowState{apiv1.BorrowStateCounted, stateUnknown}
-	if !asksToMove(r.Ask) {
+	if !asksToMove(r.Checkout) {
 		usable = append(usable, apiv1.BorrowStateUncounted)
 	}
 	for i := range earlier {

@@ -43,12 +43,12 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 		return nil, storageError(err)
 	}
 	// The request is for this machine, whatever it calls itself.
-	r.Ask.Portable = false
-	request := requestFile{Checkout: r.Ask, Own: r.Child || r.UserUnsaid}
+	r.Checkout.Portable = false
+	request := requestFile{Checkout: r.Checkout, Own: r.Child || r.UserOmitted}
 	if borrows := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere); len(borrows) > 0 {
 		request.Checkout = r.replacementFor(borrows[0])
-		request.Checkout.Pool = r.Ask.Pool
-		request.Checkout.Vendor = r.Ask.Vendor
+		request.Checkout.Pool = r.Checkout.Pool
+		request.Checkout.Vendor = r.Checkout.Vendor
 		request.CurrentBorrow = new(borrows[0].confirmation())
 	}
 	return encodeFile(requestFormat, request)
@@ -56,8 +56,8 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 
 // unexpiredBorrows returns the request's borrows that have not expired. If the request names no user, it fills one in.
 func (s Store) unexpiredBorrows(r *Request) []Entry {
-	if r.UserUnsaid {
-		r.Ask.User = s.defaultUser(*r)
+	if r.UserOmitted {
+		r.Checkout.User = s.defaultUser(*r)
 	}
 	return slices.DeleteFunc(s.borrows(*r), Entry.hasExpired)
 }
@@ -86,7 +86,7 @@ func Respond(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, [
 	if err != nil {
 		return apiv1.Lease{}, nil, explainTooOld(err)
 	}
-	r := Request{Ask: request.Checkout, UserUnsaid: request.Own}
+	r := Request{Checkout: request.Checkout, UserOmitted: request.Own}
 	response := responseFile{Entry: r.newBorrowEntry(*lease, Entry{}, c.Endpoints(), keys.Value.SigningKeys)}
 	response.Entry.Machine = ""
 	if old := request.Checkout.Replaces; old != nil {
@@ -108,7 +108,7 @@ func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1
 	e := response.Entry
 	e.path = s.pathOf(e.Lease)
 	e.Endpoints = slices.Concat(e.Endpoints, endpoints)
-	r := Request{Ask: apiv1.Checkout{Product: e.Lease.Product, User: e.Lease.User, Client: e.Lease.Client}}
+	r := Request{Checkout: apiv1.Checkout{Product: e.Lease.Product, User: e.Lease.User, Client: e.Lease.Client}}
 	if err := r.checkResponse(e); err != nil {
 		return apiv1.Lease{}, err
 	}

@@ -64,8 +64,8 @@ func (s Store) identify(r *Request) error {
 
 // addFingerprint adds this machine's fingerprint to the request for a borrow.
 func (s Store) addFingerprint(r *Request) {
-	r.Ask.Fingerprint = s.fingerprint(r.Ask.Product)
-	r.Ask.Portable = !r.IsForHere()
+	r.Checkout.Fingerprint = s.fingerprint(r.Checkout.Product)
+	r.Checkout.Portable = !r.IsForHere()
 }
 
 // fingerprint returns this machine's fingerprint for an entry. Earlier releases locked a seat to the image's id even
@@ -78,7 +78,7 @@ func (e Entry) fingerprint(product string) string {
 }
 
 // IsForHere reports whether the request's client is this machine.
-func (r Request) IsForHere() bool { return names.Machine(r.Ask.Client) == names.Machine(Host()) }
+func (r Request) IsForHere() bool { return names.Machine(r.Checkout.Client) == names.Machine(Host()) }
 
 func (e Entry) store() Store { return Store{filepath.Dir(e.path)} }
 

@@ -20,7 +20,7 @@ func beOn(t *testing.T, id, host string) Request {
 	t.Cleanup(func() { systemID, Host, idIsOfImage = ownID, ownHost, ownImage })
 	idIsOfImage = func() bool { return strings.HasPrefix(id, "image") }
 	systemID, Host = func() string { return id }, func() string { return host }
-	return Request{Ask: apiv1.Checkout{Product: "cad", User: "ann", Client: host}}
+	return Request{Checkout: apiv1.Checkout{Product: "cad", User: "ann", Client: host}}
 }
 
 // responseFor answers a store's request as a cluster would, with two seats that run two programs each.
@@ -39,7 +39,7 @@ func responseFor(t *testing.T, s Store, r Request) []byte {
 	public, key, _ := ed25519.GenerateKey(nil)
 	now := time.Now().UTC().Truncate(time.Second)
 	b := &signed.Borrow{
-		Cluster: "c", Lease: 1, Pool: "desk", Product: "cad", User: "ann", Client: r.Ask.Client, Count: 2,
+		Cluster: "c", Lease: 1, Pool: "desk", Product: "cad", User: "ann", Client: r.Checkout.Client, Count: 2,
 		Issued: now, Expiry: now.Add(day),
 	}
 	b.RequireLock()
@@ -67,7 +67,7 @@ func holds(t *testing.T, s Store, r Request, want error) *Seat {
 	t.Helper()
 	seat, err := s.Hold(t.Context(), r)
 	if !errors.Is(err, want) || (seat == nil) != (want != nil) {
-		t.Fatalf("on %s: %v, want %v", r.Ask.Client, err, want)
+		t.Fatalf("on %s: %v, want %v", r.Checkout.Client, err, want)
 	}
 	if seat != nil {
 		t.Cleanup(func() { _ = seat.Close() })
@@ -105,7 +105,7 @@ func TestProgramsShareABorrow(t *testing.T) {
 	r := beOn(t, "one", "laptop")
 	s, _ := activated(t, r)
 	two := r
-	two.Ask.Count = 2
+	two.Checkout.Count = 2
 	first := holds(t, s, r, nil)
 	holds(t, s, two, nil)
 	holds(t, s, two, errBusy)

@@ -56,7 +56,7 @@ var stableMachineName = sync.OnceValue(func() string {
 // machineDigest returns a hash that ties a lease to this machine, because a user's directory may roam. It is empty for
 // a request that names another host.
 func (r Request) machineDigest(handle string) string {
-	if r.Ask.Client != Host() {
+	if r.Checkout.Client != Host() {
 		return ""
 	}
 	sum := sha256.Sum256([]byte(stableMachineName() + handle))
@@ -67,10 +67,10 @@ func (r Request) machineDigest(handle string) string {
 func (r Request) matchesOwner(e Entry) bool {
 	login, account := logins()
 	user := names.Key(e.Lease.User)
-	if user != names.Key(r.Ask.User) && (r.Ask.User != login || user != names.Key(account)) {
+	if user != names.Key(r.Checkout.User) && (r.Checkout.User != login || user != names.Key(account)) {
 		return false
 	}
-	return names.Machine(e.Lease.Client) == names.Machine(r.Ask.Client) ||
+	return names.Machine(e.Lease.Client) == names.Machine(r.Checkout.Client) ||
 		e.Machine != "" && e.Machine == r.machineDigest(e.Lease.Handle) ||
 		r.IsForHere() && e.isLockedHere()
 }

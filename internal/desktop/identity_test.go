@@ -21,8 +21,8 @@ func TestWindowsNames(t *testing.T) {
 
 // K4: a borrow stays with its machine when that gets another name, and doesn't roam with the user's directory.
 func TestBorrowFollowsTheMachine(t *testing.T) {
-	here := Request{Ask: apiv1.Checkout{User: "ann", Client: Host()}}
-	other := Request{Ask: apiv1.Checkout{User: "ann", Client: "ws-2"}}
+	here := Request{Checkout: apiv1.Checkout{User: "ann", Client: Host()}}
+	other := Request{Checkout: apiv1.Checkout{User: "ann", Client: "ws-2"}}
 	lease := apiv1.Lease{User: "ann", Client: "name-of-last-week", Handle: "h"}
 	e := Entry{Lease: lease, Machine: here.machineDigest("h")}
 	if !here.matchesOwner(e) || other.matchesOwner(e) ||

@@ -28,7 +28,7 @@ var errNewBorrow = errors.New("the user has borrowed a seat")
 
 // productLock names a lock for each product, so that one vendor's outage doesn't delay another's programs.
 func (s Store) productLock(r Request) string {
-	sum := sha256.Sum256([]byte(r.Ask.Product))
+	sum := sha256.Sum256([]byte(r.Checkout.Product))
 	return filepath.Join(s.dir, fmt.Sprintf("product-%x.lock", sum[:6]))
 }
 

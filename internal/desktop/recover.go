@@ -14,9 +14,9 @@ import (
 // recoverBorrow restores a missing borrow whose lease number is above knownLease, and reports whether there was one. It
 // fails if the cluster doesn't respond, because there may still be a borrow to recover.
 func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, knownLease uint64) (bool, error) {
-	r.Ask = apiv1.Checkout{
-		Pool: r.Ask.Pool, Product: r.Ask.Product, Vendor: r.Ask.Vendor,
-		User: r.Ask.User, Client: r.Ask.Client, Groups: r.Ask.Groups, CostCentre: r.Ask.CostCentre,
+	r.Checkout = apiv1.Checkout{
+		Pool: r.Checkout.Pool, Product: r.Checkout.Product, Vendor: r.Checkout.Vendor,
+		User: r.Checkout.User, Client: r.Checkout.Client, Groups: r.Checkout.Groups, CostCentre: r.Checkout.CostCentre,
 		BorrowDays: 1, // the borrow keeps its end if that is later
 	}
 	if s.id() == "" {
@@ -25,7 +25,7 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 	s.addFingerprint(&r)
 	briefCtx, cancel := context.WithTimeout(ctx, briefTimeout)
 	defer cancel()
-	preview, err := requestBorrowOnce(client.WithDryRun(briefCtx), c, r.Ask)
+	preview, err := requestBorrowOnce(client.WithDryRun(briefCtx), c, r.Checkout)
 	if isInconclusive(err) {
 		return false, err
 	}
@@ -33,7 +33,7 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 	if preview == nil || preview.Replaced <= knownLease {
 		return false, nil
 	}
-	r.Ask.Pool = preview.Pool
+	r.Checkout.Pool = preview.Pool
 	_, err = s.Borrow(ctx, c, r)
 	return err == nil, err
 }
@@ -48,8 +48,8 @@ func (s Store) recoverSuccessor(ctx context.Context, c *client.Client, r Request
 
 // forEntry returns the request with an entry's pool and names.
 func (r Request) forEntry(e Entry) Request {
-	r.Ask = withNamesOf(r.Ask, e)
-	r.Ask.Pool = e.Lease.Pool
+	r.Checkout = withNamesOf(r.Checkout, e)
+	r.Checkout.Pool = e.Lease.Pool
 	return r
 }
 
@@ -82,7 +82,7 @@ func (s Store) takeOrRecover(
 		if l := seat.Lease(); l.Seat == string(signed.SeatMachine) && !l.Riding {
 			// Another login may have activated the machine, which must not count twice.
 			seat.allowBorrows()
-			r.Ask.Pool = l.Pool
+			r.Checkout.Pool = l.Pool
 			recoverOnce() // Follow then switches to the borrow
 		}
 		return seat, nil // it is held for as long as its context lasts

@@ -117,7 +117,7 @@ func checkReleasedBorrow(t *testing.T, release string, want releasedBorrow) {
 	store := releasedStore(t, release)
 	for _, keys := range [][]byte{vendor, nil} {
 		ask := apiv1.Checkout{Product: "cad", User: "ann", Client: "ws-1"}
-		r := Request{Ask: ask, VendorKeys: keys, Endpoints: want.entry.Endpoints}
+		r := Request{Checkout: ask, VendorKeys: keys, Endpoints: want.entry.Endpoints}
 		found := store.borrows(r)
 		if len(found) != 1 {
 			t.Fatalf("with the keys %q, the borrows are %+v", keys, found)
@@ -152,7 +152,7 @@ func TestAbandonedLeaseOfReleases(t *testing.T) {
 		},
 	}
 	atTime(t, since, func(t *testing.T) {
-		r := Request{Ask: apiv1.Checkout{Product: "sim", User: "ann", Client: Host()}, Endpoints: trialEndpoints}
+		r := Request{Checkout: apiv1.Checkout{Product: "sim", User: "ann", Client: Host()}, Endpoints: trialEndpoints}
 		found := releasedStore(t, "a773668").replaceableLeases(r)
 		if len(found) != 1 || !found[0].isAbandoned() {
 			t.Fatalf("the leases are %+v", found)

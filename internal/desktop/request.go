@@ -14,19 +14,19 @@ import (
 // Request describes the seats that a program or a user wants. It selects entries in the store, and has the checkout
 // that is sent to the cluster.
 type Request struct {
-	Ask apiv1.Checkout
+	Checkout apiv1.Checkout
 	// VendorKeys are as in client.Options. With them, only this vendor's seats count.
 	VendorKeys []byte
 	// Endpoints identify the cluster. For borrows, the vendor keys identify it too. Nil means any cluster.
 	Endpoints []string
 	// Child is true if this process is a child of the application, which notices at once if the process dies.
 	Child bool
-	// UserUnsaid is true if no user name was given, so that the checkout has the login instead.
-	UserUnsaid bool
+	// UserOmitted is true if no user name was given, so that the checkout has the login instead.
+	UserOmitted bool
 	// Offline is true if there is no connection file, so that only a borrow can be used.
 	Offline bool
-	// Waits is called when a job waits for a borrowed seat that another job has. Without it, the job asks the cluster.
-	Waits func()
+	// OnWait is called when a job waits for a borrowed seat that another job has. Without it, the job asks the cluster.
+	OnWait func()
 	// onlyExtend forbids a new borrow unless one is stored, because the user may have returned theirs meanwhile.
 	onlyExtend bool
 }
@@ -42,14 +42,14 @@ func (r Request) verifier(e Entry) *client.Verifier {
 	keys, _ := client.ParsePublicKeys(trusted) // without keys, the Verifier refuses
 	v := &client.Verifier{
 		Keys:   keys,
-		User:   r.Ask.User,
-		Client: r.Ask.Client,
+		User:   r.Checkout.User,
+		Client: r.Checkout.Client,
 		Mark:   client.FileMark(e.markPath()),
 	}
 	if r.matchesOwner(e) {
 		v.User, v.Client = e.Lease.User, e.Lease.Client
 	}
-	v.Fingerprint = e.fingerprint(r.Ask.Product)
+	v.Fingerprint = e.fingerprint(r.Checkout.Product)
 	return v
 }
 
@@ -59,10 +59,10 @@ func (s Store) productEntries(r Request) []Entry { return r.filterByProduct(s.Al
 
 func (r Request) filterByProduct(entries []Entry) (found []Entry) {
 	for _, e := range slices.Backward(entries) {
-		otherVendor := r.Ask.Vendor != "" && e.Vendor != "" && e.Vendor != r.Ask.Vendor
+		otherVendor := r.Checkout.Vendor != "" && e.Vendor != "" && e.Vendor != r.Checkout.Vendor
 		identifiedByKeys := r.VendorKeys != nil && e.Lease.Borrow
-		otherCluster := !identifiedByKeys && r.Endpoints != nil && !e.Of(r.Endpoints)
-		if e.Lease.Product != r.Ask.Product || otherVendor || otherCluster {
+		otherCluster := !identifiedByKeys && r.Endpoints != nil && !e.IsFrom(r.Endpoints)
+		if e.Lease.Product != r.Checkout.Product || otherVendor || otherCluster {
 			continue
 		}
 		e.signed, _ = r.verifier(e).VerifyBorrow(e.borrowText())
@@ -76,7 +76,7 @@ func (r Request) filterByProduct(entries []Entry) (found []Entry) {
 func (r Request) matches(e Entry) bool { return r.matchesPool(e) && r.matchesOwner(e) }
 
 func (r Request) matchesPool(e Entry) bool {
-	return r.Ask.Pool == "" || e.Lease.Pool == r.Ask.Pool
+	return r.Checkout.Pool == "" || e.Lease.Pool == r.Checkout.Pool
 }
 
 // borrows returns the borrows of the request's product, pool, user and machine.
@@ -106,8 +106,8 @@ func (s Store) replaceableLeases(r Request) []Entry {
 
 // isOfVendor reports whether an entry from productEntries certainly belongs to the request's vendor.
 func (r Request) isOfVendor(e Entry) bool {
-	return r.Ask.Pool != "" ||
-		(r.Ask.Vendor == "" || e.Vendor != "") && (r.VendorKeys == nil || e.Lease.Borrow)
+	return r.Checkout.Pool != "" ||
+		(r.Checkout.Vendor == "" || e.Vendor != "") && (r.VendorKeys == nil || e.Lease.Borrow)
 }
 
 // filterByVendor drops the entries of other vendors. It asks the cluster only if it is in doubt.
@@ -117,7 +117,7 @@ func (r Request) filterByVendor(
 	if !slices.ContainsFunc(entries, func(e Entry) bool { return !r.isOfVendor(e) }) {
 		return entries, nil
 	}
-	pools, err := poolsFor(ctx, c, r.Ask, r.Ask.Vendor, options...)
+	pools, err := poolsFor(ctx, c, r.Checkout, r.Checkout.Vendor, options...)
 	if isInconclusive(err) {
 		return entries, err
 	}
@@ -131,7 +131,7 @@ func (r Request) checkSingleVendor(ctx context.Context, c *client.Client, entrie
 	if r.VendorKeys != nil || !slices.ContainsFunc(entries, inOtherPool) {
 		return nil
 	}
-	if _, err := poolsFor(ctx, c, r.Ask, r.Ask.Vendor); client.CodeOf(err) == apiv1.CodeProductAmbiguous {
+	if _, err := poolsFor(ctx, c, r.Checkout, r.Checkout.Vendor); client.CodeOf(err) == apiv1.CodeProductAmbiguous {
 		return err
 	}
 	return nil
@@ -140,7 +140,7 @@ func (r Request) checkSingleVendor(ctx context.Context, c *client.Client, entrie
 // defaultUser returns the user for a request that names none. That is normally the login. But an application may know
 // the person by another name: if all of their seats here have that one name, it is used instead.
 func (s Store) defaultUser(r Request) string {
-	login := r.Ask.User
+	login := r.Checkout.User
 	others := map[string]bool{}
 	for _, e := range s.productEntries(r) {
 		expiredBorrow := e.Lease.Borrow && e.hasExpired()
@@ -148,11 +148,11 @@ func (s Store) defaultUser(r Request) string {
 		if expiredBorrow || unusableLease {
 			continue
 		}
-		r.Ask.User = login
+		r.Checkout.User = login
 		if r.matches(e) {
 			return login
 		}
-		r.Ask.User = e.Lease.User
+		r.Checkout.User = e.Lease.User
 		if e.Own && r.matches(e) {
 			others[e.Lease.User] = true
 		}
@@ -191,12 +191,12 @@ func (s Store) learnVendor(ctx context.Context, c *client.Client, r Request, e E
 		return
 	}
 	var denial *client.Error
-	_, err := poolsFor(ctx, c, r.Ask, "")
+	_, err := poolsFor(ctx, c, r.Checkout, "")
 	if !errors.As(err, &denial) || denial.Code != apiv1.CodeProductAmbiguous {
 		return
 	}
 	for e.Vendor = range strings.SplitSeq(denial.Facts["vendors"].String(), ", ") {
-		if pools, _ := poolsFor(ctx, c, r.Ask, e.Vendor); slices.Contains(pools, e.Lease.Pool) {
+		if pools, _ := poolsFor(ctx, c, r.Checkout, e.Vendor); slices.Contains(pools, e.Lease.Pool) {
 			_ = s.save(&e, false) // the borrow also works without its vendor
 			return
 		}

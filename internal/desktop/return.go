@@ -51,7 +51,7 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 func (s Store) Newest(ctx context.Context, c *client.Client, e Entry) (Entry, error) {
 	l := e.Lease
 	checkout := apiv1.Checkout{Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client}
-	r := Request{Ask: checkout, Endpoints: c.Endpoints()}
+	r := Request{Checkout: checkout, Endpoints: c.Endpoints()}
 	e.signed, _ = r.verifier(e).VerifyBorrow(e.borrowText()) // the cluster rejects an invalid token
 	recovered, err := s.recoverSuccessor(ctx, c, r, e)
 	if found := s.borrows(r); recovered && len(found) > 0 {
@@ -63,7 +63,7 @@ func (s Store) Newest(ctx context.Context, c *client.Client, e Entry) (Entry, er
 func (r Request) notBorrowed() error {
 	return &client.Error{
 		Code: CodeNotBorrowed, Next: "There is nothing to return.",
-		Detail: fmt.Sprintf("%s has no borrowed seat of %s on this computer.", r.Ask.User, r.Ask.Product),
+		Detail: fmt.Sprintf("%s has no borrowed seat of %s on this computer.", r.Checkout.User, r.Checkout.Product),
 	}
 }
 

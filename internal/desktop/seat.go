@@ -22,8 +22,8 @@ import (
 // one, so each resource has a lock file in the store. The lock belongs to the resource and not to the entry, because a
 // borrow may be extended while a job runs.
 
-// AfterKill is how long a job may outlive a `run` that was killed.
-const AfterKill = 11 * time.Second
+// KillGrace is how long a job may outlive a `run` that was killed.
+const KillGrace = 11 * time.Second
 
 var errBusy = errors.New("another job is using it")
 
@@ -129,14 +129,14 @@ func (e Entry) ReturnBorrow(ctx context.Context, c *client.Client) (*client.Answ
 // resourcesFor returns the shared resources of an entry that a request could use.
 func (r Request) resourcesFor(e Entry) []apiv1.LentSeat {
 	return slices.DeleteFunc(slices.Clone(rig.Of(e.Lease)), func(resource apiv1.LentSeat) bool {
-		return r.Ask.Seat != "" && r.Ask.Seat != resource.Name &&
-			r.Ask.Seat != fmt.Sprint(resource.Number)
+		return r.Checkout.Seat != "" && r.Checkout.Seat != resource.Name &&
+			r.Checkout.Seat != fmt.Sprint(resource.Number)
 	})
 }
 
 // acquireResources gives a job exclusive use of a borrow's shared resources. The error says why they are unavailable.
 func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry, seat *Seat) error {
-	count := max(r.Ask.Count, 1)
+	count := max(r.Checkout.Count, 1)
 	// Probe the locks first, so that a waiting job doesn't query the cluster on every attempt.
 	_, locks := e.lockResources(r.resourcesFor(e), count)
 	unlockAll(locks)
@@ -153,10 +153,10 @@ func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry
 	}
 	if slices.ContainsFunc(locks, hasUsedMarker) {
 		// The last holder was killed, and its job may still be running.
-		if r.Waits != nil {
-			r.Waits()
+		if r.OnWait != nil {
+			r.OnWait()
 		}
-		if !pause(ctx, AfterKill) {
+		if !pause(ctx, KillGrace) {
 			unlockAll(locks)
 			return ctx.Err()
 		}

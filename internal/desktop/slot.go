@@ -49,7 +49,7 @@ type Predecessor struct {
 type fullError struct{ capacity uint64 }
 
 func (e fullError) Error() string {
-	return "it is in use, and covers " + noun.Count(e.capacity, "program") + " at a time"
+	return "it is in use, and covers " + humanize.Plural(e.capacity, "program") + " at a time"
 }
 
 func (fullError) Is(target error) bool { return target == errBusy }

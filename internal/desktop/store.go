@@ -70,8 +70,8 @@ type Entry struct {
 	state apiv1.BorrowState
 }
 
-// Of reports whether the seat is from the cluster with these addresses.
-func (e Entry) Of(endpoints []string) bool {
+// IsFrom reports whether the seat is from the cluster with these addresses.
+func (e Entry) IsFrom(endpoints []string) bool {
 	return slices.ContainsFunc(
 		endpoints,
 		func(x string) bool { return slices.Contains(e.Endpoints, strings.TrimSuffix(x, "/")) },

@@ -49,9 +49,9 @@ func (s Store) acquireSeat(
 			return borrowed, nil
 		}
 		// In the cluster's queue, the job might wait for the end of its own borrow.
-		waitsLocally := r.Waits != nil && r.Ask.Queue && errors.Is(unusable, errBusy)
+		waitsLocally := r.OnWait != nil && r.Checkout.Queue && errors.Is(unusable, errBusy)
 		attempt := r
-		attempt.Ask.Queue = r.Ask.Queue && !waitsLocally
+		attempt.Checkout.Queue = r.Checkout.Queue && !waitsLocally
 		if !waitsLocally || time.Since(lastAttempt) > checkoutRetryInterval {
 			switch seat, err := s.checkoutWithLock(ctx, c, attempt, knownFiles, onTicket...); {
 			case err == nil:
@@ -62,7 +62,7 @@ func (s Store) acquireSeat(
 				return nil, WithBorrow(err, unusable)
 			}
 			lastAttempt = time.Now()
-			r.Waits()
+			r.OnWait()
 		}
 		if !pause(ctx, pollInterval) {
 			return nil, ctx.Err()
@@ -125,7 +125,7 @@ func (s Store) BorrowedFrom(ctx context.Context, r Request) string {
 }
 
 func (r Request) isCoveredBy(ctx context.Context, e Entry) bool {
-	seat, err := r.verifier(e).Hold(ctx, r.Ask, e.borrowText())
+	seat, err := r.verifier(e).Hold(ctx, r.Checkout, e.borrowText())
 	if err == nil {
 		_ = seat.Close() // the borrow stays
 	}
@@ -138,7 +138,7 @@ func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries 
 		if !e.Lease.Borrow {
 			continue
 		}
-		held, err := r.verifier(e).Hold(ctx, r.Ask, e.borrowText())
+		held, err := r.verifier(e).Hold(ctx, r.Checkout, e.borrowText())
 		if err == nil {
 			seat := &Seat{Seat: held}
 			if err = r.attachToBorrow(ctx, c, e, seat); err == nil {
@@ -147,7 +147,7 @@ func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries 
 			_ = seat.Close() // the borrow stays
 		}
 		if unusable == nil || errors.Is(unusable, client.ErrOtherUser) || errors.Is(err, errBusy) {
-			unusable = fmt.Errorf("borrowed seat of %s can't be used: %w", r.Ask.Product, err)
+			unusable = fmt.Errorf("borrowed seat of %s can't be used: %w", r.Checkout.Product, err)
 		}
 	}
 	return nil, unusable
@@ -158,14 +158,14 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 	switch {
 	case !r.IsForHere() && !r.matchesOwner(e):
 		return fmt.Errorf("%w: %s", client.ErrOtherClient, e.Lease.Client)
-	case r.Ask.Seat != "" && len(r.resourcesFor(e)) == 0:
-		return errors.New("it is not seat " + r.Ask.Seat)
+	case r.Checkout.Seat != "" && len(r.resourcesFor(e)) == 0:
+		return errors.New("it is not seat " + r.Checkout.Seat)
 	case e.Lease.SeatNumbers != nil:
 		if err := r.acquireResources(ctx, c, e, seat); err != nil {
 			return err
 		}
 	}
-	slot, err := e.acquireSlot(ctx, r.Ask.Count, Entry{}, nil)
+	slot, err := e.acquireSlot(ctx, r.Checkout.Count, Entry{}, nil)
 	seat.slot.Store(slot)
 	return err
 }
@@ -187,7 +187,7 @@ func WithBorrow(err, unusable error) error {
 	case errors.Is(unusable, client.ErrClockTurnedBack):
 		next = "Check this computer's date and time. If they are correct, connect to the license server once."
 	case errors.Is(unusable, client.ErrLicenseEnded):
-		next = AfterLicense(unusable)
+		next = LicenseAdvice(unusable)
 	case errors.As(unusable, new(fullError)):
 		next = "Close another program that uses it, and try again."
 	case errors.Is(unusable, errBusy):
@@ -205,7 +205,7 @@ func WithBorrow(err, unusable error) error {
 func BorrowEnded(cause error) error {
 	return &client.Error{
 		Code: apiv1.CodeLeaseEnded, Detail: "The borrowed seat can't be used any more: " + cause.Error() + ".",
-		Next: cmp.Or(AfterLicense(cause), "Borrow or activate again while you are connected to the license server."),
+		Next: cmp.Or(LicenseAdvice(cause), "Borrow or activate again while you are connected to the license server."),
 	}
 }
 
@@ -222,8 +222,8 @@ func NoConnection(cause error) error {
 	}
 }
 
-// AfterLicense returns the advice for a seat that has ended with its license or by its user's block, or else "".
-func AfterLicense(err error) string {
+// LicenseAdvice returns the advice for a seat that has ended with its license or by its user's block, or else "".
+func LicenseAdvice(err error) string {
 	var e *client.Error
 	switch {
 	case errors.Is(err, client.ErrLicenseEnded):
@@ -276,7 +276,7 @@ func (s Store) checkout(
 		return err
 	}
 	var err error
-	if r.Ask.Queue {
+	if r.Checkout.Queue {
 		// The requests that replace a lease don't queue, and so would not wait for an outage to end.
 		err = c.RetryInOutage(ctx, replace)
 	} else {
@@ -285,7 +285,7 @@ func (s Store) checkout(
 	if seat != nil || err != nil {
 		return seat, err
 	}
-	return c.Hold(ctx, r.Ask, onTicket...)
+	return c.Hold(ctx, r.Checkout, onTicket...)
 }
 
 // replaceAbandoned gets a seat in place of a lease whose process has died. At an isolated site, the client resumes a
@@ -299,7 +299,7 @@ func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request
 		if !e.tryLock(0) {
 			continue // another program was quicker
 		}
-		checkout := r.Ask
+		checkout := r.Checkout
 		checkout.Queue = false
 		checkout.Replaces = &apiv1.Replaced{Lease: e.Lease.ID, Handle: e.Lease.Handle}
 		seat, err := c.Hold(ctx, checkout)

@@ -13,9 +13,9 @@ import (
 // pollInterval is how often a program looks for new borrows in the store.
 const pollInterval = 500 * time.Millisecond
 
-// Note records a running program's seat in the store, and watches the store. When the user borrows the product or
+// Tracker records a running program's seat in the store, and watches the store. When the user borrows the product or
 // extends a borrow, it switches the seat to the new borrow without interrupting the program.
-type Note struct {
+type Tracker struct {
 	store   Store
 	request Request
 	seat    *Seat
@@ -29,8 +29,8 @@ type Note struct {
 }
 
 // Follow starts tracking a seat. r is the request that got the seat.
-func (s Store) Follow(seat *Seat, r Request) *Note {
-	t := &Note{store: s, request: r, seat: seat, gone: make(chan struct{})}
+func (s Store) Follow(seat *Seat, r Request) *Tracker {
+	t := &Tracker{store: s, request: r, seat: seat, gone: make(chan struct{})}
 	if lease := seat.Lease(); lease.Borrow {
 		t.entry.Lease = lease
 		for _, e := range s.borrows(r) {
@@ -57,7 +57,7 @@ func (s Store) Follow(seat *Seat, r Request) *Note {
 
 // findBorrow runs just before the seat would be lost, and looks for a borrow that has replaced its lease. Switching to
 // such a borrow ends ctx.
-func (t *Note) findBorrow(ctx context.Context) {
+func (t *Tracker) findBorrow(ctx context.Context) {
 	// Wait for a borrow that is under way.
 	unlock := t.store.lockBorrowing(ctx)
 	unlock()
@@ -76,14 +76,14 @@ func (t *Note) findBorrow(ctx context.Context) {
 	}
 }
 
-// ErrGivenBack is why a program must stop using a borrow that has left the store.
-var ErrGivenBack = errors.New("the seat was returned, moved or ended")
+// ErrReturned is why a program must stop using a borrow that has left the store.
+var ErrReturned = errors.New("the seat was returned, moved or ended")
 
 // Gone returns a channel that is closed when the seat's borrow was returned, and no other has taken its place.
-func (t *Note) Gone() <-chan struct{} { return t.gone }
+func (t *Tracker) Gone() <-chan struct{} { return t.gone }
 
-// GivenBack reports whether Gone is closed.
-func (t *Note) GivenBack() bool {
+// WasReturned reports whether Gone is closed.
+func (t *Tracker) WasReturned() bool {
 	select {
 	case <-t.gone:
 		return true
@@ -95,7 +95,7 @@ func (t *Note) GivenBack() bool {
 // Stop ends the tracking, and removes an ordinary lease from the store. releaseErr is the error of the check-in or the
 // last renewal. If it shows that the cluster may still have the lease, the entry stays, as if its process had died. A
 // borrow always stays. Further calls do nothing.
-func (t *Note) Stop(releaseErr error) {
+func (t *Tracker) Stop(releaseErr error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
@@ -109,10 +109,10 @@ func (t *Note) Stop(releaseErr error) {
 }
 
 // syncWithStore saves the seat's lease if it is new, and reacts to borrows that have appeared or disappeared.
-func (t *Note) syncWithStore() {
+func (t *Tracker) syncWithStore() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.stopped || t.GivenBack() {
+	if t.stopped || t.WasReturned() {
 		return
 	}
 	// After a restore, a new lease may have the number of the old one.
@@ -130,11 +130,11 @@ func (t *Note) syncWithStore() {
 		t.entry = Entry{
 			Endpoints: t.request.Endpoints,
 			Lease:     lease,
-			Vendor:    t.request.Ask.Vendor,
+			Vendor:    t.request.Checkout.Vendor,
 			Machine:   t.request.machineDigest(lease.Handle),
 			Follows:   follows,
-			Released:  t.request.Ask.Released,
-			Groups:    t.request.Ask.Groups,
+			Released:  t.request.Checkout.Released,
+			Groups:    t.request.Checkout.Groups,
 			Own:       true,
 		}
 		// The seat works without its entry, so errors are ignored.
@@ -153,7 +153,7 @@ func (t *Note) syncWithStore() {
 
 // switchToBestBorrow switches the seat to the newest suitable borrow, unless its current borrow lasts as long. gone
 // means that the current borrow has left the store. It reports whether it has switched.
-func (t *Note) switchToBestBorrow(gone bool) bool {
+func (t *Tracker) switchToBestBorrow(gone bool) bool {
 	current := t.entry.Lease
 	if !current.Borrow && !t.entry.Follows {
 		return false
@@ -173,7 +173,7 @@ func (t *Note) switchToBestBorrow(gone bool) bool {
 }
 
 // isCompatible reports whether a borrow has the same vendor and shared resources as the seat's current lease.
-func (t *Note) isCompatible(e Entry) bool {
+func (t *Tracker) isCompatible(e Entry) bool {
 	current := t.entry.Lease
 	if !reflect.DeepEqual(e.Lease.SeatNumbers, current.SeatNumbers) {
 		return false
@@ -182,9 +182,9 @@ func (t *Note) isCompatible(e Entry) bool {
 }
 
 // switchToBorrow switches the seat to a borrow, if the borrow covers the request and has room for the program.
-func (t *Note) switchToBorrow(e Entry) bool {
+func (t *Tracker) switchToBorrow(e Entry) bool {
 	current := t.seat.slot.Load()
-	next, err := e.acquireSlot(t.seat.Context(), t.request.Ask.Count, t.entry, current)
+	next, err := e.acquireSlot(t.seat.Context(), t.request.Checkout.Count, t.entry, current)
 	if err != nil {
 		return false
 	}

@@ -173,7 +173,7 @@ func (j *job) run(seat held) error {
 	switch status := r.all.Status(); {
 	case r.lost:
 		if gone := seat.poolGone(); gone != "" {
-			next := cmp.Or(desktop.AfterLicense(r.seat.Err()), "Ask the operator which pool to use now.")
+			next := cmp.Or(desktop.LicenseAdvice(r.seat.Err()), "Ask the operator which pool to use now.")
 			return command.Failf(command.ExitSeatLost, next, "%s, and %s; the program was terminated", r.loss(), gone)
 		}
 		return command.Failf(command.ExitSeatLost, r.afterLoss(), "%s; the program was terminated", r.loss())
@@ -198,7 +198,7 @@ func (r *running) afterLoss() string {
 	if client.CodeOf(r.seat.Err()) == apiv1.CodeUnauthorized {
 		return "Ask your administrator for a new connection file or token, and start the program again."
 	}
-	return cmp.Or(desktop.AfterLicense(r.seat.Err()), "Start the program again.")
+	return cmp.Or(desktop.LicenseAdvice(r.seat.Err()), "Start the program again.")
 }
 
 // watch passes signals on, and keeps the job within its seat's time.

@@ -49,7 +49,7 @@ func inLab(t *testing.T, test func(*lab)) {
 		// Time stops with the test, so what ends at a timeout gets its time here, after all other cleanups.
 		t.Cleanup(func() { pass(time.Minute) })
 		l, wires := &lab{t: t}, network.New(seed.Rand(t.Name()))
-		wires.SetFlawless()
+		wires.SetLossless()
 		const address, token = "127.0.0.1:7001", "the-token-of-the-operator"
 		node := l.startNode(wires)
 		handler, err := api.New(api.Options{

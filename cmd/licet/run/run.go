@@ -111,7 +111,7 @@ func jobClient(s *command.Session, ask apiv1.Checkout) (*client.Client, error) {
 	if !isOffline(s) {
 		return s.Client()
 	}
-	endpoints := desktop.Open(s.Getenv).EndpointsOf(desktop.Request{Ask: ask})
+	endpoints := desktop.Open(s.Getenv).EndpointsOf(desktop.Request{Checkout: ask})
 	if endpoints == nil {
 		return s.Client() // its error asks for a connection file
 	}

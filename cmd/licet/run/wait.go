@@ -29,7 +29,7 @@ func (x *seatSet) await(signals <-chan os.Signal, begun time.Time, waitLimit tim
 	case <-x.Lost():
 		x.close()
 		if x.started {
-			next := cmp.Or(desktop.AfterLicense(x.Err()), "Start the program again.")
+			next := cmp.Or(desktop.LicenseAdvice(x.Err()), "Start the program again.")
 			return command.Failf(command.ExitSeatLost, next, "%s; the program was not started",
 				withoutStop(x.Err().Error()))
 		}
@@ -50,7 +50,7 @@ func (x *seatSet) await(signals <-chan os.Signal, begun time.Time, waitLimit tim
 
 // begin starts the goroutine that checks out a seat, forwards its updates, and releases it when stopped.
 func (x *seatSet) begin(ctx context.Context, k *seatKind) {
-	ask := rig.Again(k.ask, k.began)
+	ask := rig.RequestSame(k.ask, k.began)
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	k.stop = func() { cancel(); <-done }
@@ -111,10 +111,10 @@ func (x *seatSet) followBorrow(
 // hold forwards a seat's updates until it is stopped, and then releases the seat. It ends earlier, with true, if the
 // seat was borrowed, and was returned or has expired.
 func (x *seatSet) hold(ctx context.Context, k *seatKind, seat *desktop.Seat, log *waitLog, send func(seatNews)) bool {
-	var note *desktop.Note
+	var note *desktop.Tracker
 	var looks <-chan time.Time
 	if x.s.Program.Desktop {
-		note = desktop.Open(x.s.Getenv).Follow(seat, desktop.Request{Ask: k.ask, Endpoints: x.c.Endpoints()})
+		note = desktop.Open(x.s.Getenv).Follow(seat, desktop.Request{Checkout: k.ask, Endpoints: x.c.Endpoints()})
 		looks = time.Tick(pollInterval)
 	}
 	defer func() {
@@ -140,7 +140,7 @@ func (x *seatSet) hold(ctx context.Context, k *seatKind, seat *desktop.Seat, log
 			send(seatNews{of: k, event: e})
 			log.handleEvent(ctx, e)
 		case <-looks:
-			if note.GivenBack() {
+			if note.WasReturned() {
 				return true
 			}
 		case <-seat.Lost():
@@ -160,7 +160,7 @@ func (x *seatSet) take(
 	ctx context.Context, ask apiv1.Checkout, log *waitLog, send func(seatNews),
 ) (*desktop.Seat, error) {
 	ctx, refuse := context.WithCancelCause(client.WithOutageHandler(ctx, x.outage))
-	ctx = resume.WithDelay(ctx, desktop.AfterKill)
+	ctx = resume.WithDelay(ctx, desktop.KillGrace)
 	if x.s.String("on-loss") == lossWarn {
 		ctx = resume.WithDelay(ctx, resume.Never)
 	}
@@ -228,11 +228,11 @@ func holdSeat(
 		}
 		return &desktop.Seat{Seat: seat}, nil
 	}
-	r := desktop.Request{Ask: ask, Endpoints: c.Endpoints(), Offline: isOffline(s)}
+	r := desktop.Request{Checkout: ask, Endpoints: c.Endpoints(), Offline: isOffline(s)}
 	// An enclosing job would never free the borrowed seat, so don't wait for it.
 	holdsProduct := func(o outerSeat) bool { return o.product == ask.Product && processExists(o.pid) }
 	if !slices.ContainsFunc(namedOuter(s), holdsProduct) {
-		r.Waits = waits
+		r.OnWait = waits
 	}
 	return desktop.Open(s.Getenv).Take(ctx, c, r, onTicket)
 }
@@ -242,7 +242,7 @@ func borrowedFrom(s *command.Session, c *client.Client, ask apiv1.Checkout) stri
 	if !s.Program.Desktop {
 		return ""
 	}
-	return desktop.Open(s.Getenv).BorrowedFrom(s.Ctx(), desktop.Request{Ask: ask, Endpoints: c.Endpoints()})
+	return desktop.Open(s.Getenv).BorrowedFrom(s.Ctx(), desktop.Request{Checkout: ask, Endpoints: c.Endpoints()})
 }
 
 // leases returns the job's current leases.

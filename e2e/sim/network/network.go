@@ -61,8 +61,8 @@ func (n *Network) delay(l Link) time.Duration {
 	return d + n.latency[l.From] + n.latency[l.To]
 }
 
-// SetCut blocks or unblocks links. Packets that were sent on a blocked link arrive after it is unblocked.
-func (n *Network) SetCut(blocked bool, links ...Link) {
+// SetBlocked blocks or unblocks links. Packets that were sent on a blocked link arrive after it is unblocked.
+func (n *Network) SetBlocked(blocked bool, links ...Link) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, l := range links {
@@ -92,8 +92,8 @@ func Later(a, b time.Time) time.Time {
 	return b
 }
 
-// SetFlawless keeps the network from losing packets.
-func (n *Network) SetFlawless() {
+// SetLossless keeps the network from losing packets.
+func (n *Network) SetLossless() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.lossless = true
@@ -106,15 +106,15 @@ func (n *Network) Packets() int {
 	return n.packets
 }
 
-// SetSlow adds a delay to all packets from and to a host.
-func (n *Network) SetSlow(host string, latency time.Duration) {
+// SetLatency adds a delay to all packets from and to a host.
+func (n *Network) SetLatency(host string, latency time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.latency[host] = latency
 }
 
-// SetNarrow limits each of a host's connections to rate bytes per second. 0 removes the limit.
-func (n *Network) SetNarrow(host string, rate int) {
+// SetBandwidth limits each of a host's connections to rate bytes per second. 0 removes the limit.
+func (n *Network) SetBandwidth(host string, rate int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.bandwidth[host] = rate
@@ -130,8 +130,8 @@ func (n *Network) transferTime(l Link, bytes int) (d time.Duration) {
 	return d
 }
 
-// Open reports whether two hosts reach each other without extra latency or a bandwidth limit.
-func (n *Network) Open(a, b string) bool {
+// IsHealthy reports whether two hosts reach each other without extra latency or a bandwidth limit.
+func (n *Network) IsHealthy(a, b string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return !n.blocked[Link{a, b}] && !n.blocked[Link{b, a}] && n.latency[a]+n.latency[b] == 0 &&
@@ -160,9 +160,9 @@ func (n *Network) Reset(host, other string) {
 	n.dropFailedConns()
 }
 
-// Lose removes a host's connections and listener. With reset, its peers get a connection reset at once, as if only
+// CrashHost removes a host's connections and listener. With reset, its peers get a connection reset at once, as if only
 // the process had died. Otherwise they notice nothing until the host is back.
-func (n *Network) Lose(host string, reset bool) {
+func (n *Network) CrashHost(host string, reset bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.listeners, host)

@@ -66,12 +66,12 @@ func readRequest(text string) (request, error) {
 	if err := cmp.Or(err, r.checkFields()); err != nil {
 		return r, err
 	}
-	if r.Ask.User == "" {
-		r.Ask.User = desktop.Login()
+	if r.Checkout.User == "" {
+		r.Checkout.User = desktop.Login()
 	}
-	r.Ask.Client = cmp.Or(r.Ask.Client, desktop.Host())
+	r.Checkout.Client = cmp.Or(r.Checkout.Client, desktop.Host())
 	r.Child = true
-	return r, signed.CheckName("product", r.Ask.Product)
+	return r, signed.CheckName("product", r.Checkout.Product)
 }
 
 // checkFields checks that the request has the fields that its verb requires, and none that belong to other verbs.
@@ -81,11 +81,11 @@ func (r *request) checkFields() error {
 		given, required bool
 		verbs           []string
 	}{
-		{"days", r.Ask.BorrowDays != 0, true, []string{"borrow"}},
+		{"days", r.Checkout.BorrowDays != 0, true, []string{"borrow"}},
 		{"file", r.file != "", true, []string{"write_request", "load_response", "write_return"}},
-		{"move", r.Ask.Move, false, []string{"borrow", "write_request"}},
-		{"move_from", r.Ask.MoveFrom != "", false, []string{"borrow", "move", "write_request"}},
-		{"wait", r.Ask.Queue, false, []string{"take"}},
+		{"move", r.Checkout.Move, false, []string{"borrow", "write_request"}},
+		{"move_from", r.Checkout.MoveFrom != "", false, []string{"borrow", "move", "write_request"}},
+		{"wait", r.Checkout.Queue, false, []string{"take"}},
 	} {
 		switch allowed := slices.Contains(field.verbs, r.verb); {
 		case allowed && field.required && !field.given:
@@ -98,7 +98,7 @@ func (r *request) checkFields() error {
 }
 
 func (r *request) setField(name, value string) (err error) {
-	checkout := &r.Ask
+	checkout := &r.Checkout
 	textFields := map[string]*string{
 		"product":     &checkout.Product,
 		"pool":        &checkout.Pool,
@@ -119,7 +119,7 @@ func (r *request) setField(name, value string) (err error) {
 	case "group":
 		checkout.Groups = append(checkout.Groups, value)
 	case "count":
-		checkout.Count, err = noun.Whole(value, 1, signed.MaxQuantity)
+		checkout.Count, err = humanize.ParseUint(value, 1, signed.MaxQuantity)
 	case "ttl":
 		checkout.TTL, err = parseUint32(value, maxTTLSeconds)
 	case "days":
@@ -130,7 +130,7 @@ func (r *request) setField(name, value string) (err error) {
 		checkout.Move, err = parseFlag(value)
 	case "released":
 		var at time.Time
-		at, err = noun.Time(value, false)
+		at, err = humanize.ParseTime(value, false)
 		checkout.Released = &at
 	default:
 		if textFields[name] == nil {
@@ -149,7 +149,7 @@ func parseFlag(value string) (bool, error) {
 }
 
 func parseUint32(value string, limit uint32) (uint32, error) {
-	n, err := noun.Whole(value, 1, uint64(limit))
+	n, err := humanize.ParseUint(value, 1, uint64(limit))
 	return uint32(n), err //nolint:gosec // G115: it was held to its bounds when it was read
 }
 

@@ -50,9 +50,9 @@ func (k *keeper) withResources(l line) line {
 // nextRequest returns the request for the next seat. It asks for the shared resources that the application knows.
 func (k *keeper) nextRequest() desktop.Request {
 	r := k.Request
-	r.Waits = k.reportBorrowBusy
+	r.OnWait = k.reportBorrowBusy
 	if first := k.firstLease.Load(); first != nil {
-		r.Ask = rig.Again(r.Ask, *first)
+		r.Checkout = rig.RequestSame(r.Checkout, *first)
 	}
 	return r
 }
@@ -77,9 +77,9 @@ func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Reque
 	report := &waitReport{keeper: k}
 	ctx = client.WithOutageHandler(ctx, report.onOutage)
 	seat, err := k.store.Take(ctx, c, r, report.onTicket)
-	if (r.Ask.Seat != k.Ask.Seat || r.Ask.Replaces != nil) && rig.CannotName(client.CodeOf(err)) {
-		r.Ask.Seat = k.Ask.Seat
-		r.Ask.Replaces = nil
+	if (r.Checkout.Seat != k.Checkout.Seat || r.Checkout.Replaces != nil) && rig.IsUnsupported(client.CodeOf(err)) {
+		r.Checkout.Seat = k.Checkout.Seat
+		r.Checkout.Replaces = nil
 		seat, err = k.store.Take(ctx, c, r, report.onTicket)
 	}
 	return k.requireSameResources(seat, err)

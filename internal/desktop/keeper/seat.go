@@ -79,7 +79,7 @@ type heldSeat struct {
 	*desktop.Seat
 	// client is nil if there is no connection file, and the seat is borrowed.
 	client  *client.Client
-	tracker *desktop.Note
+	tracker *desktop.Tracker
 	// mayStillExist is true while the cluster may have kept the lease of a lost seat.
 	mayStillExist bool
 	// forgotten is true if the cluster has no record of that lease (rule K14).
@@ -118,7 +118,7 @@ func (k *keeper) keepSeat(ctx context.Context) error {
 
 // replaceBorrow gets a seat after a borrow has ended. Unlike regainSeat, it reports no loss if it succeeds quickly.
 func (k *keeper) replaceBorrow(ctx context.Context, old *heldSeat, cause error) (*heldSeat, error) {
-	if errors.Is(cause, desktop.ErrGivenBack) {
+	if errors.Is(cause, desktop.ErrReturned) {
 		k.activates = false // to activate again unasked would undo the return
 	}
 	cause = desktop.BorrowEnded(cause)
@@ -129,7 +129,7 @@ func (k *keeper) replaceBorrow(ctx context.Context, old *heldSeat, cause error) 
 	})
 	old.release(ctx)
 	r := k.nextRequest()
-	r.Ask.Queue = false
+	r.Checkout.Queue = false
 	h, err := k.acquireSeat(ctx, r, old)
 	if !reportTimer.Stop() {
 		<-reported
@@ -149,7 +149,7 @@ func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSe
 		seat, err = k.resumeLease(ctx, c, old)
 	}
 	if old.forgotten {
-		r.Ask.Replaces = sameResources(old.Lease())
+		r.Checkout.Replaces = sameResources(old.Lease())
 	}
 	if seat == nil && err == nil {
 		// The checkout's error already explains why a borrow is unusable.
@@ -168,7 +168,7 @@ func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSe
 // resumeLease renews a lost lease, because checking it in and out again would give the seat to the queue. It returns
 // neither a seat nor an error if a checkout is worth trying.
 func (k *keeper) resumeLease(ctx context.Context, c *client.Client, old *heldSeat) (*desktop.Seat, error) {
-	resumed, err := c.Resume(ctx, k.Ask, old.Lease())
+	resumed, err := c.Resume(ctx, k.Checkout, old.Lease())
 	old.forgotten = client.IsForgotten(err)
 	// Other errors may be temporary: a node that has just started knows no tokens yet.
 	old.mayStillExist = err != nil && !endedOnPurpose(err) && !old.forgotten
@@ -283,7 +283,7 @@ func (k *keeper) watchSeat(ctx context.Context, h *heldSeat) error {
 				k.recordActivity()
 			}
 		case <-h.tracker.Gone():
-			return desktop.ErrGivenBack
+			return desktop.ErrReturned
 		case <-tick.C:
 		}
 	}

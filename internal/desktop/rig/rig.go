@@ -29,8 +29,8 @@ func Of(l apiv1.Lease) (seats []apiv1.LentSeat) {
 // Name returns a shared resource's name, or its number if it has none.
 func Name(seat apiv1.LentSeat) string { return cmp.Or(seat.Name, fmt.Sprint(seat.Number)) }
 
-// Again returns the request for the seats of an earlier lease. A request can name only one seat.
-func Again(checkout apiv1.Checkout, old apiv1.Lease) apiv1.Checkout {
+// RequestSame returns the request for the seats of an earlier lease. A request can name only one seat.
+func RequestSame(checkout apiv1.Checkout, old apiv1.Lease) apiv1.Checkout {
 	seats := Of(old)
 	if len(seats) > 0 {
 		checkout.Pool = old.Pool
@@ -46,8 +46,8 @@ func Again(checkout apiv1.Checkout, old apiv1.Lease) apiv1.Checkout {
 	return checkout
 }
 
-// CannotName reports whether an error code may mean that the cluster is too old to be asked for a particular resource.
-func CannotName(code apiv1.Code) bool {
+// IsUnsupported reports whether an error code may mean that the cluster is too old to be asked for a particular resource.
+func IsUnsupported(code apiv1.Code) bool {
 	return code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
 }
 

@@ -72,7 +72,7 @@ func checkinLease(s *command.Session) error {
 	}
 	if !hasHandle(s) {
 		return command.Usagef("Pass the handle with --handle-file or LICET_HANDLE. If you don't have it, "+
-			"an administrator can run `licet lease revoke "+noun.Number(lease.id)+"`.",
+			"an administrator can run `licet lease revoke "+humanize.FormatUint(lease.id)+"`.",
 			"%s: --handle-file is missing; checking in lease %d requires the handle from its checkout",
 			s.Name(), lease.id)
 	}

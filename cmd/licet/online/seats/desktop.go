@@ -104,22 +104,22 @@ func requestOf(s *command.Session) (r desktop.Request, err error) {
 	if err := signed.CheckName("PRODUCT", s.Args[0]); err != nil {
 		return r, s.Usagef("%v", err)
 	}
-	r.Ask = apiv1.Checkout{
+	r.Checkout = apiv1.Checkout{
 		Pool:       s.String("pool"),
 		Product:    s.Args[0],
 		User:       s.String("user"),
 		Client:     s.String("client"),
 		CostCentre: s.String("cost-centre"),
 	}
-	seatrequest.ChooseVendor(s, &r.Ask)
-	r.UserUnsaid = !s.IsSet("user")
-	if r.UserUnsaid {
-		r.Ask.User = desktop.Login()
+	seatrequest.ChooseVendor(s, &r.Checkout)
+	r.UserOmitted = !s.IsSet("user")
+	if r.UserOmitted {
+		r.Checkout.User = desktop.Login()
 	}
 	if !s.IsSet("client") {
-		r.Ask.Client = desktop.Host()
+		r.Checkout.Client = desktop.Host()
 	}
-	r.Ask.Groups, err = s.List("groups")
+	r.Checkout.Groups, err = s.List("groups")
 	return r, err
 }
 
@@ -134,16 +134,16 @@ func borrowOf(s *command.Session) (desktop.Request, error) {
 	case s.IsSet("out"):
 		return r, s.Usagef("--out needs --for; to write a request file, use --request")
 	}
-	if r.Ask.BorrowDays, err = seatrequest.ParseBorrowDays(s.String("days")); err != nil {
+	if r.Checkout.BorrowDays, err = seatrequest.ParseBorrowDays(s.String("days")); err != nil {
 		return r, s.Usagef("--days: %v", err)
 	}
-	r.Ask.Move = s.Bool("move")
-	r.Ask.MoveFrom = s.String("move-from")
-	if s.IsSet("move-from") && r.Ask.MoveFrom == "" {
+	r.Checkout.Move = s.Bool("move")
+	r.Checkout.MoveFrom = s.String("move-from")
+	if s.IsSet("move-from") && r.Checkout.MoveFrom == "" {
 		return r, s.Usagef("--move-from: the host name is empty")
 	}
 	if s.IsSet("count") {
-		if r.Ask.Count, err = humanize.ParseUint(s.String("count"), 1, signed.MaxQuantity); err != nil {
+		if r.Checkout.Count, err = humanize.ParseUint(s.String("count"), 1, signed.MaxQuantity); err != nil {
 			return r, s.Usagef("--count: %v", err)
 		}
 	}
@@ -177,7 +177,7 @@ func desktopBorrow(s *command.Session) error {
 	if err != nil {
 		return adviseMove(seatrequest.ForEndUser(err), "add %s to this command.")
 	}
-	if days := r.Ask.BorrowDays; days != client.Longest && !r.IsLongEnough(lease.Ends.Sub(lease.Since)) {
+	if days := r.Checkout.BorrowDays; days != client.Longest && !r.IsLongEnough(lease.Ends.Sub(lease.Since)) {
 		s.Note("the seat is borrowed for less than the %s that you asked for, because its pool, its contract or the "+
 			"contract's extra seats expire sooner. If you need it for longer, ask your license administrator",
 			humanize.Plural(days, "day"))
@@ -191,7 +191,7 @@ func desktopBorrow(s *command.Session) error {
 
 // checkMoveIsClear has a user at a terminal choose among several machines. Scripts get the oldest seat, as released.
 func checkMoveIsClear(s *command.Session, c *client.Client, r desktop.Request) error {
-	if !r.Ask.Move || r.Ask.MoveFrom != "" || !s.Interactive() {
+	if !r.Checkout.Move || r.Checkout.MoveFrom != "" || !s.Interactive() {
 		return nil
 	}
 	hosts := desktop.Open(s.Getenv).MoveChoices(s.Ctx(), c, r)
@@ -199,7 +199,7 @@ func checkMoveIsClear(s *command.Session, c *client.Client, r desktop.Request) e
 		return nil
 	}
 	return command.Usagef("Name the machine that gives up its seat with --move-from HOST.",
-		"You have borrowed %s on several machines: %s. Nothing was moved", r.Ask.Product, hosts)
+		"You have borrowed %s on several machines: %s. Nothing was moved", r.Checkout.Product, hosts)
 }
 
 // adviseMove replaces the cluster's advice to move a borrow, whose command lacks the flags that the user gave.
@@ -327,7 +327,7 @@ func desktopMine(s *command.Session) error {
 func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, entries []desktop.Entry) {
 	for _, e := range entries {
 		l := e.Lease
-		if !l.Borrow || !e.Of(c.Endpoints()) || time.Now().After(l.Ends) {
+		if !l.Borrow || !e.IsFrom(c.Endpoints()) || time.Now().After(l.Ends) {
 			continue
 		}
 		switch e.Confirm(ctx, c) {
@@ -350,7 +350,7 @@ func listEntries(ctx context.Context, s *command.Session, c *client.Client, entr
 		if l.Borrow && time.Now().After(l.Ends) {
 			continue
 		}
-		if c != nil && e.Of(c.Endpoints()) && !l.Borrow {
+		if c != nil && e.IsFrom(c.Endpoints()) && !l.Borrow {
 			if _, err := c.Lease(ctx, l.ID, client.WithHandle(e.Lease.Handle)); client.CodeOf(err) == apiv1.CodeLeaseEnded {
 				e.Remove()
 				continue
@@ -373,7 +373,7 @@ func listEntries(ctx context.Context, s *command.Session, c *client.Client, entr
 
 func returnEntry(s *command.Session, c *client.Client, entries []desktop.Entry) error {
 	at := slices.IndexFunc(entries, func(e desktop.Entry) bool {
-		return e.Of(c.Endpoints()) && strconv.FormatUint(e.Lease.ID, 10) == s.String("return")
+		return e.IsFrom(c.Endpoints()) && strconv.FormatUint(e.Lease.ID, 10) == s.String("return")
 	})
 	if at < 0 {
 		return s.Usagef("--return: %.40q is not one of the numbers that `licet lease mine` lists", s.String("return"))

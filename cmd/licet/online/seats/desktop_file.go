@@ -114,7 +114,7 @@ func writeReturn(s *command.Session, r desktop.Request) error {
 	return s.PrintOwn(listOf(leases), func(p *command.Page) {
 		p.Line("This computer no longer uses %s. To free the seat, "+
 			"run `licet-seat return --for %s` on a connected machine.",
-			r.Ask.Product, name)
+			r.Checkout.Product, name)
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const aboutOptionalLease = "You can leave out LEASE if the handle comes from `licet checkout --handle-file`."
