@@ -31,9 +31,11 @@ var foreignNames = []string{
 	"MonotonicLogStore",                                  // hashicorp/raft
 	"SendAsApp", "ServicePrincipal", "MailboxPermission", // Exchange Online
 	"AppData", "MaxRetentionSec", "SupplementaryGroups", "madvise", "perf", // Windows and Linux
-	"lastconsumed",       // Slurm
-	"licet_applications", // Compose puts the project's name before the network's
-	"FarSites",           // a pattern that finds BenchmarkFarSites
+	"lastconsumed",                          // Slurm
+	"licet_applications",                    // Compose puts the project's name before the network's
+	"FarSites",                              // a pattern that finds BenchmarkFarSites
+	"LoadBalancer", "externalTrafficPolicy", // Kubernetes
+	"UnzipSizeLimit", "UnzipXMLSizeLimit", // excelize
 }
 
 // TestDocsNameWhatExists: the identifiers and paths that the docs set in backticks are in the repository.

@@ -3,15 +3,7 @@
 package licet_test
 
 import (
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"go/types"
-	"io/fs"
-	"os"
 	"os/exec"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -67,7 +59,15 @@ var rules = []struct {
 		never: "github.com/hashicorp/raft/... github.com/hashicorp/raft-autopilot github.com/hashicorp/raft-boltdb/... github.com/hashicorp/memberlist",
 		why:   "only the cluster knows Raft and gossip; the generator of a company writes a snapshot",
 	},
-	{packages: "cmd/...", never: "e2e/... internal/testsupport/fsmtest", why: "tests and their generators are not shipped"},
+	{
+		packages: "cmd/...", except: "cmd/licet/command/commandtest",
+		never: "e2e/... internal/testsupport/... internal/audit/audittest",
+		why:   "tests and their generators are not shipped",
+	},
+	{
+		packages: "cmd/licet/online/health", never: "internal/console/...", direct: true,
+		why: "the checks that doctor shares with the console belong in internal/health",
+	},
 	{packages: "...", never: "github.com/armon/go-metrics", why: "Raft's metrics would go there, where nobody reads them"},
 }
 
@@ -104,128 +104,4 @@ func TestImports(t *testing.T) {
 			t.Errorf("no package matches %q", r.packages)
 		}
 	}
-}
-
-// sourceFiles returns the files of a package and of those below it, without tests, by the name of their directory.
-// It includes the files for other systems, and leaves out generated ones.
-func sourceFiles(t *testing.T, root string) map[string][]*ast.File {
-	t.Helper()
-	files := map[string][]*ast.File{}
-	err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
-			return err
-		}
-		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ParseComments)
-		if err == nil && !ast.IsGenerated(file) {
-			name := filepath.Base(filepath.Dir(path))
-			files[name] = append(files[name], file)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return files
-}
-
-// pictureRows returns the rows of the picture in docs/internals/architecture.md that has a package.
-func pictureRows(t *testing.T, name string) (rows []string) {
-	t.Helper()
-	text, err := os.ReadFile("docs/internals/architecture.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	picture := regexp.MustCompile(`┌[^└]*│ ` + name + ` [^└]*`).FindString(string(text))
-	for _, row := range regexp.MustCompile(`(?m)^│ ([a-z ]+)│$`).FindAllStringSubmatch(picture, -1) {
-		rows = append(rows, row[1])
-	}
-	return rows
-}
-
-// The pictures of the node and of the state machine have each package once, and imports only go down in them.
-func TestPackagesAreAsPictured(t *testing.T) {
-	for root, pictured := range map[string]string{"cluster": "cluster cluster/internal/...", "fsm": "fsm/..."} {
-		files := sourceFiles(t, root)
-		rows := map[string]int{}
-		for i, row := range pictureRows(t, root) {
-			for name := range strings.FieldsSeq(row) {
-				if files[name] == nil || rows[name] != 0 {
-					t.Errorf("the picture of %s has %s twice, or there is no such package", root, name)
-				}
-				rows[name] = i + 1
-			}
-		}
-		for name, list := range files {
-			if rows[name] == 0 {
-				t.Errorf("the picture of %s lacks %s", root, name)
-			}
-			for _, file := range list {
-				for _, spec := range file.Imports {
-					path, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), module)
-					other := filepath.Base(path)
-					if ours && matches(pictured, path) && rows[other] <= rows[name] {
-						t.Errorf("%s imports %s, which is not below it in the picture of %s", name, other, root)
-					}
-				}
-			}
-		}
-	}
-}
-
-// A type with too many methods has more than one job. Embedding another of the node's types hides
-// nothing, because its methods count too.
-func TestNodeHasNoLargeType(t *testing.T) {
-	const most = 60
-	own, embeds := map[string]int{}, map[string][]string{}
-	for pkg, list := range sourceFiles(t, "cluster") {
-		for _, file := range list {
-			for node := range ast.Preorder(file) {
-				switch x := node.(type) {
-				case *ast.FuncDecl:
-					if x.Recv != nil {
-						own[typeName(pkg, x.Recv.List[0].Type)]++
-					}
-				case *ast.TypeSpec:
-					embeds[typeName(pkg, x.Name)] = embedded(pkg, x.Type)
-				}
-			}
-		}
-	}
-	if own["cluster.Node"] == 0 {
-		t.Fatal("no methods of cluster.Node were found")
-	}
-	var methods func(name string) int
-	methods = func(name string) int {
-		count := own[name]
-		for _, inner := range embeds[name] {
-			count += methods(inner)
-		}
-		return count
-	}
-	for name := range embeds {
-		if count := methods(name); count > most {
-			t.Errorf("%s has %d methods, more than %d: give a part of its work a type of its own", name, count, most)
-		}
-	}
-}
-
-// embedded returns the types that a struct embeds.
-func embedded(pkg string, typ ast.Expr) (names []string) {
-	if s, ok := typ.(*ast.StructType); ok {
-		for _, field := range s.Fields.List {
-			if field.Names == nil {
-				names = append(names, typeName(pkg, field.Type))
-			}
-		}
-	}
-	return names
-}
-
-// typeName returns a type's name with its package, and without a star or type parameters.
-func typeName(pkg string, typ ast.Expr) string {
-	name, _, _ := strings.Cut(strings.TrimPrefix(types.ExprString(typ), "*"), "[")
-	if strings.Contains(name, ".") {
-		return name
-	}
-	return pkg + "." + name
 }

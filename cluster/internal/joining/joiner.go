@@ -41,7 +41,7 @@ const retryInterval = 250 * time.Millisecond
 // The node with the lowest id is the founder. It needs a promise to join from each of the others, saved on their
 // disks, so that nodes with different peer lists can't create two clusters. A node with data never promises, so a
 // founder can't start afresh beside a surviving minority (hashicorp/raft #122). The survivors may not be among its
-// peers, so the founder first waits Options.FoundAfter for them to call (see guard.Outsiders).
+// peers, so the founder first waits Options.CreateAfter for them to call (see guard.Outsiders).
 func (j *Joiner) JoinOrCreate(ctx context.Context) {
 	var allPresentSince time.Time // when all expected nodes were first present
 	for logged := ""; !j.core.HasClusterData(); {

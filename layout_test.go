@@ -1,0 +1,179 @@
+package licet_test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+var positions = token.NewFileSet()
+
+// sourceFiles returns the files of a package and of those below it, without tests, by their directory.
+// It includes the files for other systems, and leaves out generated ones.
+func sourceFiles(t *testing.T, root string) map[string][]*ast.File {
+	t.Helper()
+	files := map[string][]*ast.File{}
+	err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+			return err
+		}
+		file, err := parser.ParseFile(positions, path, nil, parser.ParseComments)
+		if err == nil && !ast.IsGenerated(file) {
+			name := filepath.ToSlash(filepath.Dir(path))
+			files[name] = append(files[name], file)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+// diagram is a diagram of docs/internals/architecture.md, whose title is the directory that it shows.
+type diagram struct {
+	root string
+	// rows has the row of each name, counted from 1 at the top.
+	rows map[string]int
+}
+
+func readDiagram(t *testing.T, root string) diagram {
+	t.Helper()
+	page, err := os.ReadFile("docs/internals/architecture.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	d := diagram{root: root, rows: map[string]int{}}
+	box := regexp.MustCompile(`┌─ ` + root + ` [^└]*`).FindString(string(page))
+	for i, row := range regexp.MustCompile(`(?m)^│ ([a-z0-9 ]+)│$`).FindAllStringSubmatch(box, -1) {
+		for name := range strings.FieldsSeq(row[1]) {
+			if d.rows[name] != 0 {
+				t.Errorf("the diagram of %s has %s twice", root, name)
+			}
+			d.rows[name] = i + 1
+		}
+	}
+	return d
+}
+
+// nameOf returns the name that stands for a package in the diagram, or "" if the package is outside its directory.
+func (d diagram) nameOf(pkg string) string {
+	if pkg == d.root {
+		return filepath.Base(pkg)
+	}
+	below, ok := strings.CutPrefix(pkg, d.root+"/")
+	if !ok {
+		return ""
+	}
+	name, _, _ := strings.Cut(strings.TrimPrefix(below, "internal/"), "/")
+	return name
+}
+
+// The diagrams have each package once, and imports only go down in them.
+func TestPackagesAreAsPictured(t *testing.T) {
+	roots := []string{"api", "cluster", "fsm", "internal", "internal/audit", "internal/console", "internal/report"}
+	for _, root := range roots {
+		d := readDiagram(t, root)
+		unseen := maps.Clone(d.rows)
+		for pkg, files := range sourceFiles(t, root) {
+			name := d.nameOf(pkg)
+			delete(unseen, name)
+			if d.rows[name] == 0 {
+				t.Errorf("the diagram of %s lacks %s", root, name)
+			}
+			for _, file := range files {
+				for _, spec := range file.Imports {
+					other := d.nameOf(strings.TrimPrefix(strings.Trim(spec.Path.Value, `"`), module))
+					if other != name && d.rows[other] != 0 && d.rows[other] <= d.rows[name] {
+						t.Errorf("%s imports %s, which is not below it in the diagram of %s", pkg, other, root)
+					}
+				}
+			}
+		}
+		for name := range unseen {
+			t.Errorf("the diagram of %s has %s, but there is no such package", root, name)
+		}
+	}
+}
+
+func TestNoPackageIsTooLarge(t *testing.T) {
+	const maxLines = 15_000
+	for _, root := range []string{"api", "client", "cluster", "cmd", "config", "e2e", "fsm", "internal", "transport"} {
+		for pkg, files := range sourceFiles(t, root) {
+			lines := 0
+			for _, file := range files {
+				lines += positions.File(file.Pos()).LineCount()
+			}
+			if lines > maxLines && pkg != "fsm/seats" {
+				t.Errorf("%s has %d lines, want at most %d: move a part into its own package", pkg, lines, maxLines)
+			}
+		}
+	}
+}
+
+// A type with too many methods has more than one job. Embedding another of the node's types hides
+// nothing, because its methods count too.
+func TestNodeHasNoLargeType(t *testing.T) {
+	const most = 60
+	own, embeds := map[string]int{}, map[string][]string{}
+	for dir, list := range sourceFiles(t, "cluster") {
+		pkg := filepath.Base(dir)
+		for _, file := range list {
+			for node := range ast.Preorder(file) {
+				switch x := node.(type) {
+				case *ast.FuncDecl:
+					if x.Recv != nil {
+						own[typeName(pkg, x.Recv.List[0].Type)]++
+					}
+				case *ast.TypeSpec:
+					embeds[typeName(pkg, x.Name)] = embedded(pkg, x.Type)
+				}
+			}
+		}
+	}
+	if own["cluster.Node"] == 0 {
+		t.Fatal("no methods of cluster.Node were found")
+	}
+	var methods func(name string) int
+	methods = func(name string) int {
+		count := own[name]
+		for _, inner := range embeds[name] {
+			count += methods(inner)
+		}
+		return count
+	}
+	for name := range embeds {
+		if count := methods(name); count > most {
+			t.Errorf("%s has %d methods, more than %d: give a part of its work a type of its own", name, count, most)
+		}
+	}
+}
+
+// embedded returns the types that a struct embeds.
+func embedded(pkg string, typ ast.Expr) (names []string) {
+	if s, ok := typ.(*ast.StructType); ok {
+		for _, field := range s.Fields.List {
+			if field.Names == nil {
+				names = append(names, typeName(pkg, field.Type))
+			}
+		}
+	}
+	return names
+}
+
+// typeName returns a type's name with its package, and without a star or type parameters.
+func typeName(pkg string, typ ast.Expr) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(types.ExprString(typ), "*"), "[")
+	if strings.Contains(name, ".") {
+		return name
+	}
+	return pkg + "." + name
+}
