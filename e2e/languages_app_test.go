@@ -58,6 +58,8 @@ type application struct {
 	env []string
 	// together runs a function once, when the applications of all languages have come to it.
 	together func(func())
+	// releaseStartSlot lets the next application start. Only the first call has an effect.
+	releaseStartSlot func()
 
 	input io.WriteCloser
 	mu    sync.Mutex
@@ -98,8 +100,12 @@ func (a *application) launch(command []string, env ...string) {
 		}
 	}()
 	a.t.Cleanup(func() {
+		// Wine's desktop inherits the mark of the application that needs it first, but serves all of them.
+		shared := a.pids("explorer.exe")
 		for _, pid := range a.pids("") {
-			_ = syscall.Kill(pid, syscall.SIGKILL)
+			if !slices.Contains(shared, pid) {
+				_ = syscall.Kill(pid, syscall.SIGKILL)
+			}
 		}
 		p.kill()
 		input.Close()
@@ -190,6 +196,7 @@ func (a *application) expect(begin string) (rest string) {
 		a.heard = slices.Delete(a.heard, i, i+1)
 		return nil
 	})
+	a.releaseStartSlot()
 	// Every error and loss has a message and advice.
 	if parts := strings.Split(rest, "|"); len(parts) == 3 && (parts[1] == "" || parts[2] == "") {
 		a.t.Errorf("%s%s lacks its message or advice", begin, rest)
@@ -224,6 +231,9 @@ func (a *application) finish() {
 		a.t.Errorf("the application also said %q", a.heard)
 	}
 	if a.t.Failed() {
+		if a.process != nil && !a.alive() {
+			a.t.Logf("the application has ended: %v", a.cmd.ProcessState)
+		}
 		a.t.Log("\n" + strings.Join(a.log, "\n"))
 	}
 }

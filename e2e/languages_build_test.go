@@ -80,6 +80,8 @@ type workshop struct {
 	// earlier has the applications of the releases twice: with their own libraries, and rebuilt. These run
 	// today's licet-seat. It also has today's applications with the licet-seat of each release.
 	earlier []*language
+	// wineProcess is the server that all Windows programs share.
+	wineProcess *process
 }
 
 // buildScript installs each package of LIBRARIES as its users would, and builds the programs of SOURCE
@@ -255,15 +257,40 @@ func (w *workshop) shell(t *testing.T, dir, script string, env ...string) string
 // startWine makes a Windows of the test's own, and keeps it running.
 func (w *workshop) startWine(t *testing.T, dir, source string) {
 	t.Helper()
-	w.shell(t, dir, "mkdir wine; "+wineServer+" --persistent=600 2>wineserver.log")
-	t.Cleanup(func() {
-		// --kill fails without a word if the server is gone already. That is no fault of licet's, and a trial
-		// that it has disturbed fails by itself.
-		const gone = ` || { echo "Wine's server had ended by itself"; cat wineserver.log; }; `
-		if said := w.shell(t, dir, wineServer+" --kill"+gone+wineServer+" --wait"); said != "" {
-			t.Log(said)
-		}
-	})
+	w.shell(t, dir, "mkdir wine")
+	w.startWineServer(t, dir)
+	t.Cleanup(func() { w.stopWineServer(t, dir) })
 	w.shell(t, dir, wine+` wineboot --init
 		x86_64-w64-mingw32-gcc -shared "$SOURCE/e2e/testdata/languages/random.c" -o wine/drive_c/windows/system32/bcryptprimitives.dll`, "SOURCE="+source)
+}
+
+// startWineServer starts Wine's server as a child of the test, with no idle timeout. If the server ended during the
+// long builds, the next application would start another one. That server would count as one of the application's
+// processes, and be killed with it while other applications are still using it.
+func (w *workshop) startWineServer(t *testing.T, dir string) {
+	t.Helper()
+	cmd := exec.Command("sh", "-c", "exec "+wineServer+" --foreground --persistent 2>>wineserver.log")
+	cmd.Dir = dir
+	server, err := start("wineserver", cmd, w.env...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.wineProcess = server
+	eventually(t, "Wine's server runs", func() error {
+		probe := exec.Command(wineServer, "--kill=0") // signal 0 only checks that the server exists
+		probe.Env = cmd.Env
+		return probe.Run()
+	})
+}
+
+// stopWineServer ends Wine's server and all Windows programs.
+func (w *workshop) stopWineServer(t *testing.T, dir string) {
+	t.Helper()
+	if !w.wineProcess.alive() {
+		log := w.shell(t, dir, "cat wineserver.log")
+		t.Errorf("Wine's server ended during the test (%v): %s", w.wineProcess.cmd.ProcessState, log)
+		return
+	}
+	w.shell(t, dir, wineServer+" --kill")
+	<-w.wineProcess.ended
 }

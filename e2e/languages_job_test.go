@@ -11,10 +11,11 @@ import (
 )
 
 // TestWindowsJob: what works without `licet-seat run` works under it. It has a Wine of its own, which
-// can open windows without a screen.
+// can open windows without a screen. An administrator then works with licet.exe in the same Wine.
 func TestWindowsJob(t *testing.T) {
 	t.Parallel()
-	c, dir := startCluster(t, setup{}), t.TempDir()
+	c := startCluster(t, busyMachine)
+	dir := t.TempDir()
 	source, err := filepath.Abs("..")
 	if err == nil {
 		_, err = c.http.CreatePool(t.Context(), client.OwnPool("rigs", 1))
@@ -31,8 +32,10 @@ func TestWindowsJob(t *testing.T) {
 		"DISPLAY=", "LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "TOKEN_FILE=" + c.path("token"), "WINE=" + wine,
 	}
 	w.startWine(t, dir, source)
-	w.shell(t, dir, `$WINE reg add 'HKCU\Software\Wine\Drivers' /v Graphics /d null /f
-		$WINESERVER --kill; $WINESERVER --wait; $WINESERVER --persistent=600; $WINE wineboot
+	w.shell(t, dir, `$WINE reg add 'HKCU\Software\Wine\Drivers' /v Graphics /d null /f`)
+	w.stopWineServer(t, dir)
+	w.startWineServer(t, dir)
+	w.shell(t, dir, `$WINE wineboot
 		printf '@echo off\r\necho opens "%%~1" "%%~2"\r\nexit /b 4\r\n' > 'R&D start.bat'; cp 'R&D start.bat' start.bat`)
 	const run = "$WINE licet-seat.exe run rigs -- "
 	for _, tt := range []struct{ name, command, want string }{
@@ -63,4 +66,7 @@ func TestWindowsJob(t *testing.T) {
 			t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
 		}
 	}
+	t.Run("administration", func(t *testing.T) {
+		w.shell(t, dir, `bash "$SOURCE/e2e/testdata/languages/administration.sh"`, "SOURCE="+source)
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -337,6 +338,14 @@ func TestLanguages(t *testing.T) {
 	}
 }
 
+// busyMachine sets up nodes that share their processors with compilers and dozens of applications. Longer timeouts
+// would let the leases of the trial leader-killed expire during the election.
+var busyMachine = setup{set: map[string]string{"raft.heartbeat_timeout": "2s", "raft.election_timeout": "2s"}}
+
+// startSlots limits how many applications start at once, over all trials. A start takes much processor time, and a
+// hundred at once starve the nodes and the renewals of other trials. A running application mostly waits.
+var startSlots = make(chan struct{}, 2*runtime.GOMAXPROCS(0))
+
 // languageOffice is a cluster with a vendor's contract, and the applications of that vendor.
 type languageOffice struct {
 	*Cluster
@@ -348,7 +357,7 @@ type languageOffice struct {
 func startLanguageOffice(t *testing.T) *languageOffice {
 	t.Helper()
 	w := newWorkshop(t)
-	c := startCluster(t, setup{})
+	c := startCluster(t, busyMachine)
 	contract := contractYAML("acme", 1, 1) + regexp.MustCompile(`cluster_key: \S+`).FindString(c.fails(0, "keys")) + fmt.Sprintf(`
 products:
   editor: {model: floating, quantity: 1}
@@ -404,6 +413,7 @@ func (o *languageOffice) startAll() {
 func (o *languageOffice) application(t *testing.T, l *language, pool string) *application {
 	return &application{
 		language: l, t: t, o: o, pool: pool, user: "zoë%41", key: o.key, connection: o.connectionFile(pool), seatProgram: l.olderChild,
+		releaseStartSlot: func() {},
 	}
 }
 
@@ -423,7 +433,11 @@ func (o *languageOffice) try(t *testing.T, tr trial, languages []*language) {
 			met := 0
 			t.Run(l.name, func(t *testing.T) {
 				a := o.application(t, l, tr.name+"-"+l.name)
+				startSlots <- struct{}{}
+				a.releaseStartSlot = sync.OnceFunc(func() { <-startSlots })
+				defer a.releaseStartSlot()
 				a.together = func(f func()) {
+					a.releaseStartSlot()
 					m := &meetings[met]
 					met++
 					m.arrived.Done()
