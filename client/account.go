@@ -14,8 +14,8 @@ import (
 
 // The size limits for one part of a staged list. They are well below what a node accepts.
 const (
-	partAccounts = 5000
-	partBytes    = 256 << 10
+	maxPartAccounts = 5000
+	maxPartBytes    = 256 << 10
 )
 
 // AccountPage selects one page of named users, in name order.
@@ -50,7 +50,7 @@ func (c *Client) ExportAccounts(ctx context.Context, serial uint64, options ...R
 func (c *Client) ImportAccounts(ctx context.Context, serial uint64, csv []byte) (*Answer[apiv1.Imported], error) {
 	r := routeImportAccounts.write(ctx, serial)
 	r.body = csv
-	r.kind = csvType
+	r.contentType = csvType
 	return call[apiv1.Imported](ctx, c, r)
 }
 
@@ -59,7 +59,7 @@ func (c *Client) ImportAccounts(ctx context.Context, serial uint64, csv []byte) 
 func (c *Client) SyncAccounts(
 	ctx context.Context, serial uint64, list []apiv1.ListedAccount, options ...SyncOption,
 ) (*Answer[apiv1.Synced], error) {
-	return c.sync(ctx, routeSyncAccounts.write(ctx, serial).with(apiv1.SyncList{Accounts: list}), options)
+	return c.sendSync(ctx, routeSyncAccounts.write(ctx, serial).with(apiv1.SyncList{Accounts: list}), options)
 }
 
 // SyncOption is an option for SyncAccounts and SyncStaged.
@@ -68,10 +68,10 @@ type SyncOption func(*request)
 // BlockMissing makes a sync block the active users who are missing from its list. It applies only
 // to areas that appear in the list. If more users are missing than the given limit, the whole sync
 // fails with apiv1.CodeTooManyMissing. With a limit of 0, missing users stay unchanged.
-func BlockMissing(most uint32) SyncOption {
+func BlockMissing(limit uint32) SyncOption {
 	return func(r *request) {
-		if most != 0 {
-			r.query.Set("block_missing", strconv.FormatUint(uint64(most), 10))
+		if limit != 0 {
+			r.query.Set("block_missing", strconv.FormatUint(uint64(limit), 10))
 		}
 	}
 }
@@ -85,7 +85,7 @@ func EmptiedAreas(areas ...string) SyncOption {
 	}
 }
 
-func (c *Client) sync(ctx context.Context, r *request, options []SyncOption) (*Answer[apiv1.Synced], error) {
+func (c *Client) sendSync(ctx context.Context, r *request, options []SyncOption) (*Answer[apiv1.Synced], error) {
 	for _, option := range options {
 		option(r)
 	}
@@ -96,7 +96,7 @@ func (c *Client) sync(ctx context.Context, r *request, options []SyncOption) (*A
 func (c *Client) SyncStaged(
 	ctx context.Context, serial uint64, list apiv1.StagedList, options ...SyncOption,
 ) (*Answer[apiv1.Synced], error) {
-	return c.sync(ctx, routeSyncStaged.write(ctx, serial).with(list), options)
+	return c.sendSync(ctx, routeSyncStaged.write(ctx, serial).with(list), options)
 }
 
 // StageAccounts uploads one part of a list for a later import or sync. Parts are numbered from 1.
@@ -113,9 +113,9 @@ func (c *Client) StageAccounts(
 func (c *Client) Stage(
 	ctx context.Context, serial uint64, list []apiv1.StagedAccount, progress ...func(accounts int),
 ) (apiv1.StagedList, error) {
-	sum := accountSum(list)
+	sum := accountChecksum(list)
 	staged := apiv1.StagedList{Staging: "list-" + sum[:32], Sha256: sum}
-	ctx = forReal(ctx)
+	ctx = withoutWriteOptions(ctx)
 	for len(list) > 0 {
 		n := partLength(list)
 		staged.Parts++
@@ -133,11 +133,11 @@ func (c *Client) Stage(
 // DropStaged deletes a staged list, for example after a dry run or a rejected import. Like Stage,
 // it ignores WithDryRun.
 func (c *Client) DropStaged(ctx context.Context, serial uint64, staging string) (*Answer[struct{}], error) {
-	return call[struct{}](ctx, c, routeDropStaged.write(forReal(ctx), serial, staging))
+	return call[struct{}](ctx, c, routeDropStaged.write(withoutWriteOptions(ctx), serial, staging))
 }
 
-// forReal returns a context without the caller's dry-run flag, request id and revision.
-func forReal(ctx context.Context) context.Context {
+// withoutWriteOptions returns a context without the caller's dry-run flag, request id and revision.
+func withoutWriteOptions(ctx context.Context) context.Context {
 	return context.WithValue(context.WithValue(WithRevision(ctx, 0), requestIDKey{}, nil), dryRunKey{}, false)
 }
 
@@ -146,14 +146,14 @@ func partLength(list []apiv1.StagedAccount) int {
 	bytes := 0
 	for n, a := range list {
 		bytes += len(a.Name) + len(a.Area) + len(a.ExternalID) + 64
-		if n == partAccounts || bytes > partBytes && n > 0 {
+		if n == maxPartAccounts || bytes > maxPartBytes && n > 0 {
 			return n
 		}
 	}
 	return len(list)
 }
 
-func accountSum(list []apiv1.StagedAccount) string {
+func accountChecksum(list []apiv1.StagedAccount) string {
 	hash := sha256.New()
 	for _, a := range list {
 		state := "Yes"
@@ -176,7 +176,7 @@ type NumberPage struct {
 
 func (p NumberPage) request(rt route, options []ReadOption) *request {
 	r := rt.list(p.Limit, options)
-	r.number("after", p.After)
+	r.setNumber("after", p.After)
 	return r
 }
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-const adviceOnAuthority = "Set --ca, LICET_CA or Options.CA to the certificate of the CA that issued " +
+const unknownCAAdvice = "Set --ca, LICET_CA or Options.CA to the certificate of the CA that issued " +
 	"the node's certificate. On a desktop, ask for a connection file that includes the CA."
 
 // adviseNoQueue corrects the advice in a denied request to borrow, which can't wait in the queue.
@@ -19,34 +19,34 @@ func adviseNoQueue(err error) {
 	}
 }
 
-// unknownAuthority reports whether a connection failed because no trusted authority issued the
+// isUnknownCA reports whether a connection failed because no trusted authority issued the
 // node's certificate. macOS has no type for that error, so this rules out the other reasons.
-func unknownAuthority(err error) bool {
-	var refused *tls.CertificateVerificationError
+func isUnknownCA(err error) bool {
+	var verifyErr *tls.CertificateVerificationError
 	return errors.As(err, new(x509.UnknownAuthorityError)) ||
-		errors.As(err, &refused) && !errors.As(err, new(x509.HostnameError)) && !errors.As(err, new(x509.CertificateInvalidError))
+		errors.As(err, &verifyErr) && !errors.As(err, new(x509.HostnameError)) && !errors.As(err, new(x509.CertificateInvalidError))
 }
 
-// adviceOn returns advice for a call that no node answered, based on the connection error.
-func adviceOn(err error) string {
-	var name x509.HostnameError
+// connectionAdvice returns advice for a call that no node answered, based on the connection error.
+func connectionAdvice(err error) string {
+	var hostnameErr x509.HostnameError
 	var invalid x509.CertificateInvalidError
-	var plain tls.RecordHeaderError
+	var notTLS tls.RecordHeaderError
 	var alert *net.OpError
 	switch {
 	case err == nil:
 	case errors.Is(err, errOtherCluster):
 		return "If the cluster was rebuilt or replaced, ask your license administrator for a new connection file."
-	case unknownAuthority(err):
-		return adviceOnAuthority
-	case errors.As(err, &name):
+	case isUnknownCA(err):
+		return unknownCAAdvice
+	case errors.As(err, &hostnameErr):
 		return "Use an address that is listed in the node's certificate, " +
 			"or give the node a certificate for this address."
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return "Check this machine's clock. If it is correct, renew the node's certificate and send the node SIGHUP."
 	case errors.As(err, &invalid):
 		return "Replace the node's certificate. `licet cluster tls check` shows what is wrong with it."
-	case errors.As(err, &plain), strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
+	case errors.As(err, &notTLS), strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
 		return "This port does not use TLS. Use http:// instead of https://, or correct the port."
 	case errors.As(err, &alert) && alert.Op == "remote error":
 		return "The node requires a valid client certificate. " +

@@ -44,7 +44,7 @@ type Meta struct {
 	Date time.Time
 }
 
-func metaOf(h http.Header) Meta {
+func parseMeta(h http.Header) Meta {
 	index, _ := strconv.ParseUint(h.Get("Licet-Index"), 10, 64)
 	term, _ := strconv.ParseUint(h.Get("Licet-Term"), 10, 64)
 	age, _ := strconv.ParseUint(h.Get("Licet-Age-Ms"), 10, 32)

@@ -22,8 +22,8 @@ import (
 
 // The most bytes that the client reads of a successful answer and of an error.
 const (
-	maxAnswer  = 64 << 20
-	maxProblem = 64 << 10
+	maxResponseBytes = 64 << 20
+	maxProblemBytes  = 64 << 10
 )
 
 // reply is a successful answer before decoding.
@@ -32,83 +32,83 @@ type reply struct {
 	body []byte
 }
 
-// fault describes a failed attempt.
-type fault struct {
+// attemptFailure describes a failed attempt.
+type attemptFailure struct {
 	*Error
-	// unknown is true if the request may have been carried out.
-	unknown bool
-	// again is true if another attempt may succeed.
-	again bool
-	// elsewhere is true if the call should not try this endpoint again.
-	elsewhere bool
+	// outcomeUnknown is true if the request may have been carried out.
+	outcomeUnknown bool
+	// retryable is true if another attempt may succeed.
+	retryable bool
+	// skipEndpoint is true if the call should not try this endpoint again.
+	skipEndpoint bool
 	// decided is true if the cluster has refused this request id, which settles any earlier doubt.
 	decided bool
-	// after is the wait that the node asked for in Retry-After.
-	after time.Duration
+	// retryAfter is the wait that the node asked for in Retry-After.
+	retryAfter time.Duration
 }
 
-// try makes one attempt at one endpoint.
-func (c *Client) try(ctx context.Context, endpoint string, r *request) (*reply, *fault) {
-	if r.streams() {
+// tryEndpoint makes one attempt at one endpoint.
+func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (*reply, *attemptFailure) {
+	if r.isStreamed() {
 		return c.tryStream(ctx, endpoint, r)
 	}
-	limit := c.attempt
-	if r.once {
+	limit := c.attemptTimeout
+	if r.noRetryInDoubt {
 		limit = c.timeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit+r.wait)
 	defer cancel()
-	ctx, end := context.WithCancelCause(ctx)
-	defer end(nil)
-	c.watch(ctx, endpoint, r, end)
-	hr, err := c.build(ctx, endpoint, r)
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	c.cancelIfUnresponsive(ctx, endpoint, r, abort)
+	httpRequest, err := c.newHTTPRequest(ctx, endpoint, r)
 	if err != nil {
-		return nil, &fault{Error: refused(err)}
+		return nil, &attemptFailure{Error: invalidRequest(err)}
 	}
-	answer, nothingSent, err := c.send(hr)
+	response, nothingSent, err := c.send(httpRequest)
 	if err != nil {
-		return nil, broken(endpoint, r, silent(ctx, err), nothingSent)
+		return nil, connectionFailure(endpoint, r, unresponsiveCause(ctx, err), nothingSent)
 	}
 	defer func() {
 		// Drain the body, so that the connection can be reused.
-		_, _ = io.CopyN(io.Discard, answer.Body, maxProblem)
-		_ = answer.Body.Close()
+		_, _ = io.CopyN(io.Discard, response.Body, maxProblemBytes)
+		_ = response.Body.Close()
 	}()
-	got, f := read(endpoint, r, answer)
-	c.see(r, hr, metaOf(answer.Header))
-	if f == nil {
-		f = c.prove(r, answer.Header, got)
+	result, failure := readResponse(endpoint, r, response)
+	c.trackIndex(r, httpRequest, parseMeta(response.Header))
+	if failure == nil {
+		failure = c.verifyResponse(r, response.Header, result)
 	}
-	if f != nil {
-		return nil, f
+	if failure != nil {
+		return nil, failure
 	}
-	return got, nil
+	return result, nil
 }
 
-// see tracks the highest log index that the client has seen. A new write always gets a higher index
+// trackIndex tracks the highest log index that the client has seen. A new write always gets a higher index
 // than an earlier answer. A lower one means that the cluster went back to older data, so see calls
 // Options.SetBack.
-func (c *Client) see(r *request, sent *http.Request, m Meta) {
-	if r.key == "" || m.Index == 0 || m.Repeated || m.DryRun {
+func (c *Client) trackIndex(r *request, sent *http.Request, m Meta) {
+	if r.id == "" || m.Index == 0 || m.Repeated || m.DryRun {
 		return
 	}
 	before, _ := strconv.ParseUint(sent.Header.Get("Licet-Seen"), 10, 64) // 0 if the header is absent
 	if m.Index < before {
-		if c.seen.CompareAndSwap(before, m.Index) && c.setBack != nil {
-			c.setBack(before, m.Index)
+		if c.highestIndex.CompareAndSwap(before, m.Index) && c.onRollback != nil {
+			c.onRollback(before, m.Index)
 		}
 		return
 	}
-	for now := c.seen.Load(); now < m.Index && !c.seen.CompareAndSwap(now, m.Index); now = c.seen.Load() {
+	for now := c.highestIndex.Load(); now < m.Index && !c.highestIndex.CompareAndSwap(now, m.Index); now = c.highestIndex.Load() {
 	}
 }
 
-func (c *Client) build(ctx context.Context, endpoint string, r *request) (*http.Request, error) {
+func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request) (*http.Request, error) {
 	var body io.Reader
 	if r.body != nil {
 		body = bytes.NewReader(r.body)
 	}
-	hr, err := http.NewRequestWithContext(ctx, r.method, r.url(endpoint), body)
+	httpRequest, err := http.NewRequestWithContext(ctx, r.method, r.url(endpoint), body)
 	if err != nil {
 		return nil, err
 	}
@@ -117,44 +117,44 @@ func (c *Client) build(ctx context.Context, endpoint string, r *request) (*http.
 		token = c.currentToken()
 	}
 	if token != "" {
-		hr.Header.Set("Authorization", "Bearer "+token)
+		httpRequest.Header.Set("Authorization", "Bearer "+token)
 	}
 	if r.body != nil || r.source != nil {
-		hr.Header.Set("Content-Type", cmp.Or(r.kind, jsonType))
+		httpRequest.Header.Set("Content-Type", cmp.Or(r.contentType, jsonType))
 	}
 	for _, h := range [][2]string{
-		{"Idempotency-Key", r.key}, {"If-Match", r.match}, {"Licet-Handle", r.handle}, {"Licet-Sender", r.sender},
+		{"Idempotency-Key", r.id}, {"If-Match", r.ifMatch}, {"Licet-Handle", r.handle}, {"Licet-Sender", r.sender},
 	} {
 		if h[1] != "" {
-			hr.Header.Set(h[0], h[1])
+			httpRequest.Header.Set(h[0], h[1])
 		}
 	}
-	c.nameCluster(hr.Header, endpoint, r)
-	c.askForProofs(hr.Header, r)
-	c.askForAnchor(ctx, hr.Header, r)
-	if r.patient {
-		hr.Header.Set("Licet-May-Wait", "true")
+	c.setClusterHeader(httpRequest.Header, endpoint, r)
+	c.setProofHeaders(httpRequest.Header, r)
+	c.setHomeNodeHeaders(ctx, httpRequest.Header, r)
+	if r.mayBatch {
+		httpRequest.Header.Set("Licet-May-Wait", "true")
 	}
-	if deadline, ok := ctx.Deadline(); ok && (!r.here || r.changes) {
+	if deadline, ok := ctx.Deadline(); ok && (!r.nodeLocal || r.mutates) {
 		// Make the node time out before the client does, because its error says more.
 		left := time.Until(deadline)
 		left -= min(left/10, 250*time.Millisecond)
-		hr.Header.Set("Licet-Timeout-Ms", strconv.FormatInt(min(max(left.Milliseconds(), 1), 3600_000), 10))
+		httpRequest.Header.Set("Licet-Timeout-Ms", strconv.FormatInt(min(max(left.Milliseconds(), 1), 3600_000), 10))
 	}
-	return hr, nil
+	return httpRequest, nil
 }
 
-// broken returns the fault for an attempt that got no answer. Its Detail holds only the bare
+// connectionFailure returns the fault for an attempt that got no answer. Its Detail holds only the bare
 // reason.
-func broken(endpoint string, r *request, err error, nothingSent bool) *fault {
-	f := &fault{Error: &Error{Code: CodeUnreachable, Detail: reason(err), Meta: Meta{Endpoint: endpoint}, cause: err}}
-	f.unknown = r.changes && !nothingSent
-	f.again = !f.unknown || !r.once
+func connectionFailure(endpoint string, r *request, err error, nothingSent bool) *attemptFailure {
+	f := &attemptFailure{Error: &Error{Code: CodeUnreachable, Detail: describeNetworkError(err), Meta: Meta{Endpoint: endpoint}, cause: err}}
+	f.outcomeUnknown = r.mutates && !nothingSent
+	f.retryable = !f.outcomeUnknown || !r.noRetryInDoubt
 	return f
 }
 
-// reason returns a short text for a network error, without the method, address and system call.
-func reason(err error) string {
+// describeNetworkError returns a short text for a network error, without the method, address and system call.
+func describeNetworkError(err error) string {
 	var timeout net.Error
 	if errors.Is(err, context.DeadlineExceeded) || errors.As(err, &timeout) && timeout.Timeout() {
 		return "timed out"
@@ -174,31 +174,31 @@ func reason(err error) string {
 	return err.Error()
 }
 
-// read turns an HTTP response into a reply or a fault.
-func read(endpoint string, r *request, answer *http.Response) (*reply, *fault) {
-	meta := metaOf(answer.Header)
+// readResponse turns an HTTP response into a reply or a fault.
+func readResponse(endpoint string, r *request, response *http.Response) (*reply, *attemptFailure) {
+	meta := parseMeta(response.Header)
 	meta.Endpoint = endpoint
-	if answer.StatusCode/100 != 2 {
-		return nil, readProblem(r, answer, meta)
+	if response.StatusCode/100 != 2 {
+		return nil, readProblem(r, response, meta)
 	}
-	body, err := readBody(answer.Body, maxAnswer)
+	body, err := readBody(response.Body, maxResponseBytes)
 	switch {
 	case errors.Is(err, errTooLong):
-		return nil, badAnswer(r, answer, meta, err.Error())
+		return nil, badResponse(r, response, meta, err.Error())
 	case err != nil:
-		return nil, broken(endpoint, r, err, false)
-	case answer.StatusCode == http.StatusNoContent && len(body) == 0:
+		return nil, connectionFailure(endpoint, r, err, false)
+	case response.StatusCode == http.StatusNoContent && len(body) == 0:
 		return &reply{meta: meta}, nil
 	}
 	want := r.accept
 	if want == "" {
 		want = jsonType
 	}
-	if kind := mediaType(answer.Header); kind != want {
-		return nil, badAnswer(r, answer, meta, fmt.Sprintf("%.60q instead of %s", kind, want))
+	if kind := mediaType(response.Header); kind != want {
+		return nil, badResponse(r, response, meta, fmt.Sprintf("%.60q instead of %s", kind, want))
 	}
 	if want == jsonType && !json.Valid(body) {
-		return nil, badAnswer(r, answer, meta, "malformed JSON")
+		return nil, badResponse(r, response, meta, "malformed JSON")
 	}
 	return &reply{meta: meta, body: body}, nil
 }
@@ -220,59 +220,59 @@ func mediaType(h http.Header) string {
 
 // readProblem decodes an error response, and decides from its code and status whether a retry can
 // help.
-func readProblem(r *request, answer *http.Response, meta Meta) *fault {
-	body, err := readBody(answer.Body, maxProblem)
-	var p apiv1.Problem
-	switch kind := mediaType(answer.Header); {
+func readProblem(r *request, response *http.Response, meta Meta) *attemptFailure {
+	body, err := readBody(response.Body, maxProblemBytes)
+	var problem apiv1.Problem
+	switch kind := mediaType(response.Header); {
 	case kind != problemType:
-		return badAnswer(r, answer, meta, fmt.Sprintf("%.60q instead of %s", kind, problemType))
-	case err != nil || json.Unmarshal(body, &p) != nil || p.Code == "":
-		return badAnswer(r, answer, meta, "an unreadable error document")
+		return badResponse(r, response, meta, fmt.Sprintf("%.60q instead of %s", kind, problemType))
+	case err != nil || json.Unmarshal(body, &problem) != nil || problem.Code == "":
+		return badResponse(r, response, meta, "an unreadable error document")
 	}
-	meta.RequestID = r.key
-	f := &fault{Error: &Error{
-		Code:      p.Code,
-		Status:    answer.StatusCode,
-		Detail:    p.Detail,
-		Next:      p.Next,
-		RequestID: r.key,
-		Facts:     p.Facts,
-		Rows:      p.Rows,
+	meta.RequestID = r.id
+	f := &attemptFailure{Error: &Error{
+		Code:      problem.Code,
+		Status:    response.StatusCode,
+		Detail:    problem.Detail,
+		Next:      problem.Next,
+		RequestID: r.id,
+		Facts:     problem.Facts,
+		Rows:      problem.Rows,
 		Meta:      meta,
 		Raw:       body,
 	}}
-	f.after = retryAfter(answer.Header)
+	f.retryAfter = retryAfter(response.Header)
 	switch {
-	case p.Code == apiv1.CodeOutcomeUnknown, p.Code == apiv1.CodeInternal:
-		f.unknown = r.changes
-		f.again = !f.unknown || !r.once
-	case answer.StatusCode == http.StatusServiceUnavailable, answer.StatusCode == http.StatusTooManyRequests,
-		p.Code == apiv1.CodeTimeout, p.Code == apiv1.CodeIndexTimeout:
-		f.again = true
-	case answer.StatusCode >= 500 && p.Code != apiv1.CodeUnsupported:
+	case problem.Code == apiv1.CodeOutcomeUnknown, problem.Code == apiv1.CodeInternal:
+		f.outcomeUnknown = r.mutates
+		f.retryable = !f.outcomeUnknown || !r.noRetryInDoubt
+	case response.StatusCode == http.StatusServiceUnavailable, response.StatusCode == http.StatusTooManyRequests,
+		problem.Code == apiv1.CodeTimeout, problem.Code == apiv1.CodeIndexTimeout:
+		f.retryable = true
+	case response.StatusCode >= 500 && problem.Code != apiv1.CodeUnsupported:
 		// This may be a newer node's code, so assume that the write may have happened.
-		f.unknown = r.changes
+		f.outcomeUnknown = r.mutates
 	default:
-		f.decided = r.key != "" && answer.Header.Get("Idempotency-Key") == r.key
+		f.decided = r.id != "" && response.Header.Get("Idempotency-Key") == r.id
 	}
 	return f
 }
 
-// badAnswer returns the fault for a response that no licet node would send, such as a proxy's error
+// badResponse returns the fault for a response that no licet node would send, such as a proxy's error
 // page.
-func badAnswer(r *request, answer *http.Response, meta Meta, what string) *fault {
-	f := &fault{Error: &Error{
-		Code: CodeBadAnswer, Status: answer.StatusCode, RequestID: r.key, Meta: meta,
-		Detail: fmt.Sprintf("%s responded with status %d and %s.", meta.Endpoint, answer.StatusCode, what),
+func badResponse(r *request, response *http.Response, meta Meta, description string) *attemptFailure {
+	f := &attemptFailure{Error: &Error{
+		Code: CodeBadAnswer, Status: response.StatusCode, RequestID: r.id, Meta: meta,
+		Detail: fmt.Sprintf("%s responded with status %d and %s.", meta.Endpoint, response.StatusCode, description),
 		Next:   "Check that the endpoint is a licet node, and that no proxy modifies its responses.",
 	}}
 	if strings.HasPrefix(meta.Endpoint, "http://") {
 		f.Next += " If the node uses TLS, use https://."
 	}
-	passed := answer.StatusCode < 300 || answer.StatusCode >= 500
-	f.unknown = r.changes && passed
-	f.again = !f.unknown || !r.once
-	f.elsewhere = !passed
+	mayHaveReachedNode := response.StatusCode < 300 || response.StatusCode >= 500
+	f.outcomeUnknown = r.mutates && mayHaveReachedNode
+	f.retryable = !f.outcomeUnknown || !r.noRetryInDoubt
+	f.skipEndpoint = !mayHaveReachedNode
 	return f
 }
 
@@ -285,26 +285,26 @@ func retryAfter(h http.Header) time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
-// askForAnchor has a Seat's checkouts, claims and renewals anchor its lease at the node (rule S1).
-func (c *Client) askForAnchor(ctx context.Context, header http.Header, r *request) {
-	if c.anchors && r.checks != nil && !awaitsStart(ctx) {
+// setHomeNodeHeaders has a Seat's checkouts, claims and renewals anchor its lease at the node (rule S1).
+func (c *Client) setHomeNodeHeaders(ctx context.Context, header http.Header, r *request) {
+	if c.wantsHomeNode && r.checkResponse != nil && !awaitsStart(ctx) {
 		header.Set("Licet-Ride-Out", "true")
 	}
-	if m := r.resumes; m != nil {
+	if m := r.resumeMark; m != nil {
 		header.Set("Licet-Resume", fmt.Sprintf("%d.%s", m.ID, m.Handle))
 	}
 }
 
-// askForProofs sets the headers with which the client checks the cluster.
-func (c *Client) askForProofs(header http.Header, r *request) {
-	if r.checks != nil && (len(c.vendors) > 0 || c.provable) {
+// setProofHeaders sets the headers with which the client checks the cluster.
+func (c *Client) setProofHeaders(header http.Header, r *request) {
+	if r.checkResponse != nil && (len(c.vendorKeys) > 0 || c.provable) {
 		header.Set("Licet-Prove", "true")
 	}
-	if len(c.vendors) > 0 || r.borrows || r.method == http.MethodGet || strings.HasSuffix(r.path, "/logins") {
+	if len(c.vendorKeys) > 0 || r.borrows || r.method == http.MethodGet || strings.HasSuffix(r.path, "/logins") {
 		// Only these answers can have a proof, so the others save the header.
 		header.Set("Licet-Proof-Version", "3")
 	}
-	if seen := c.seen.Load(); r.checks != nil && seen > 0 {
+	if seen := c.highestIndex.Load(); r.checkResponse != nil && seen > 0 {
 		header.Set("Licet-Seen", strconv.FormatUint(seen, 10))
 	}
 }

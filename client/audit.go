@@ -44,18 +44,18 @@ func (c *Client) Audit(ctx context.Context, page AuditPage, options ...ReadOptio
 	if page.After != nil {
 		r.query.Set("after", strconv.FormatUint(*page.After, 10))
 	}
-	r.number("before", page.Before)
+	r.setNumber("before", page.Before)
 	r.set("actor", page.Actor)
 	r.set("kind", page.Kind)
 	r.set("outcome", page.Outcome)
 	r.set("request_id", page.RequestID)
 	r.set("pool", page.Pool)
 	r.set("user", page.User)
-	r.number("lease", page.Lease)
+	r.setNumber("lease", page.Lease)
 	if page.WithoutRenewals {
 		r.query.Set("renewals", "false")
 	}
-	r.moment("from", page.From)
+	r.setTime("from", page.From)
 	r.set("without", page.Without)
 	if page.Results {
 		r.query.Set("results", "true")
@@ -72,7 +72,7 @@ func (c *Client) SearchAudit(ctx context.Context, page AuditPage, options ...Rea
 	a, err := c.Audit(ctx, page, options...)
 	want := cmp.Or(page.Limit, 100)
 	forward := page.After != nil || !page.From.IsZero()
-	for err == nil && len(a.Value.Rows) < want && page.turn(&a.Value, forward) {
+	for err == nil && len(a.Value.Rows) < want && page.advance(&a.Value, forward) {
 		page.Limit = want - len(a.Value.Rows)
 		var more *Answer[apiv1.AuditList]
 		if more, err = c.Audit(ctx, page, options...); err != nil {
@@ -92,9 +92,9 @@ func (c *Client) SearchAudit(ctx context.Context, page AuditPage, options ...Rea
 	return a, err
 }
 
-// turn moves p to the page after list, or before it if forward is false. It reports whether that
+// advance moves p to the page after list, or before it if forward is false. It reports whether that
 // page exists.
-func (p *AuditPage) turn(list *apiv1.AuditList, forward bool) (more bool) {
+func (p *AuditPage) advance(list *apiv1.AuditList, forward bool) (more bool) {
 	if forward {
 		more = list.Next > *cmp.Or(p.After, new(uint64))
 		p.After = new(list.Next)

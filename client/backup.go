@@ -13,10 +13,10 @@ import (
 
 const (
 	backupType = "application/vnd.licet.backup"
-	// maxSilence is how long a streamed body may stall before the transfer is aborted.
-	maxSilence = 30 * time.Second
-	// maxRestore is how long a node may take to restore a backup after the upload.
-	maxRestore = 10 * time.Minute
+	// stallTimeout is how long a streamed body may stall before the transfer is aborted.
+	stallTimeout = 30 * time.Second
+	// restoreTimeout is how long a node may take to restore a backup after the upload.
+	restoreTimeout = 10 * time.Minute
 )
 
 // Backup streams a backup of the cluster to w, from the first endpoint that responds. The timeout
@@ -45,99 +45,99 @@ type RestoreOf struct {
 // current leader with the same request id. The backup is restored at most once.
 func (c *Client) Restore(ctx context.Context, o RestoreOf) (*Answer[apiv1.Restored], error) {
 	if len(c.endpoints) != 1 {
-		return nil, refused(fmt.Errorf("a restore needs only the leader's endpoint, but %d endpoints are set",
+		return nil, invalidRequest(fmt.Errorf("a restore needs only the leader's endpoint, but %d endpoints are set",
 			len(c.endpoints)))
 	}
 	r := routeRestoreBackup.change(ctx)
-	r.identify(ctx)
-	r.once, r.here = true, true
+	r.setID(ctx)
+	r.noRetryInDoubt, r.nodeLocal = true, true
 	r.query.Set("into", o.Into)
 	r.set("from", o.From)
-	r.kind = backupType
+	r.contentType = backupType
 	r.source = o.Backup
 	r.length = o.Bytes
-	return call[apiv1.Restored](ctx, c.only(c.endpoints), r)
+	return call[apiv1.Restored](ctx, c.withEndpoints(c.endpoints), r)
 }
 
-// streams reports whether the request or its answer has a streamed body.
-func (r *request) streams() bool { return r.sink != nil || r.source != nil }
+// isStreamed reports whether the request or its answer has a streamed body.
+func (r *request) isStreamed() bool { return r.sink != nil || r.source != nil }
 
-// stall cancels an attempt when its stream stops making progress.
-type stall struct {
+// stallTimer cancels an attempt when its stream stops making progress.
+type stallTimer struct {
 	timer *time.Timer
 	// bytes counts the bytes transferred so far.
 	bytes int64
 }
 
-// newStall starts the timer, which ends the attempt with a timeout.
-func newStall(first time.Duration, end context.CancelCauseFunc) *stall {
-	return &stall{timer: time.AfterFunc(first, func() { end(context.DeadlineExceeded) })}
+// newStallTimer starts the timer, which ends the attempt with a timeout.
+func newStallTimer(first time.Duration, end context.CancelCauseFunc) *stallTimer {
+	return &stallTimer{timer: time.AfterFunc(first, func() { end(context.DeadlineExceeded) })}
 }
 
 // tryStream is like try, but for a streamed body. It times out only if the stream stalls.
-func (c *Client) tryStream(parent context.Context, endpoint string, r *request) (*reply, *fault) {
-	ctx, end := context.WithCancelCause(parent)
-	defer end(nil)
-	s := newStall(c.timeout, end)
-	defer s.timer.Stop()
-	begun, began := context.WithCancel(ctx)
-	defer began()
-	c.watch(begun, endpoint, r, end)
-	hr, err := c.build(ctx, endpoint, r)
+func (c *Client) tryStream(parent context.Context, endpoint string, r *request) (*reply, *attemptFailure) {
+	ctx, abort := context.WithCancelCause(parent)
+	defer abort(nil)
+	stall := newStallTimer(c.timeout, abort)
+	defer stall.timer.Stop()
+	watchCtx, stopWatching := context.WithCancel(ctx)
+	defer stopWatching()
+	c.cancelIfUnresponsive(watchCtx, endpoint, r, abort)
+	httpRequest, err := c.newHTTPRequest(ctx, endpoint, r)
 	if err != nil {
-		return nil, &fault{Error: refused(err)}
+		return nil, &attemptFailure{Error: invalidRequest(err)}
 	}
 	if r.source != nil {
-		hr.Body = io.NopCloser(&moving{s, r.source, maxRestore})
-		hr.ContentLength = r.length
+		httpRequest.Body = io.NopCloser(&progressReader{stall, r.source, restoreTimeout})
+		httpRequest.ContentLength = r.length
 	}
-	answer, nothingSent, err := c.send(hr)
-	began()
+	response, nothingSent, err := c.send(httpRequest)
+	stopWatching()
 	if err != nil {
-		return nil, broken(endpoint, r, silenced(parent, ctx, silent(ctx, err)), nothingSent)
+		return nil, connectionFailure(endpoint, r, timeoutIfStalled(parent, ctx, unresponsiveCause(ctx, err)), nothingSent)
 	}
-	defer func() { _ = answer.Body.Close() }() // the rest of the body is not needed
-	if r.sink == nil || answer.StatusCode != http.StatusOK {
-		s.timer.Reset(maxSilence)
-		return read(endpoint, r, answer)
+	defer func() { _ = response.Body.Close() }() // the rest of the body is not needed
+	if r.sink == nil || response.StatusCode != http.StatusOK {
+		stall.timer.Reset(stallTimeout)
+		return readResponse(endpoint, r, response)
 	}
-	meta := metaOf(answer.Header)
+	meta := parseMeta(response.Header)
 	meta.Endpoint = endpoint
-	if kind := mediaType(answer.Header); kind != r.accept {
-		return nil, badAnswer(r, answer, meta, fmt.Sprintf("%.60q instead of %s", kind, r.accept))
+	if kind := mediaType(response.Header); kind != r.accept {
+		return nil, badResponse(r, response, meta, fmt.Sprintf("%.60q instead of %s", kind, r.accept))
 	}
-	if _, err := io.Copy(r.sink, &moving{s, answer.Body, maxSilence}); err != nil {
-		f := broken(endpoint, r, silenced(parent, ctx, err), false)
+	if _, err := io.Copy(r.sink, &progressReader{stall, response.Body, stallTimeout}); err != nil {
+		f := connectionFailure(endpoint, r, timeoutIfStalled(parent, ctx, err), false)
 		// Retry only if the sink is still empty. Another attempt would append to a partial body.
-		f.again = s.bytes == 0
-		f.Detail = fmt.Sprintf("The response from %s was interrupted after %d bytes (%s).", endpoint, s.bytes, f.Detail)
+		f.retryable = stall.bytes == 0
+		f.Detail = fmt.Sprintf("The response from %s was interrupted after %d bytes (%s).", endpoint, stall.bytes, f.Detail)
 		return nil, f
 	}
 	return &reply{meta: meta}, nil
 }
 
-// silenced marks err as a timeout if the stall timer cancelled the attempt.
-func silenced(parent, ctx context.Context, err error) error {
+// timeoutIfStalled marks err as a timeout if the stall timer cancelled the attempt.
+func timeoutIfStalled(parent, ctx context.Context, err error) error {
 	if ctx.Err() != nil && parent.Err() == nil {
 		return errors.Join(context.DeadlineExceeded, err)
 	}
 	return err
 }
 
-// moving is a reader that resets the stall timer on every read. After the final read, it sets the
+// progressReader is a reader that resets the stall timer on every read. After the final read, it sets the
 // timer to last.
-type moving struct {
-	stall *stall
-	r     io.Reader
-	last  time.Duration
+type progressReader struct {
+	stall        *stallTimer
+	reader       io.Reader
+	finalTimeout time.Duration
 }
 
-func (m *moving) Read(b []byte) (int, error) {
-	m.stall.timer.Reset(maxSilence)
-	n, err := m.r.Read(b)
+func (m *progressReader) Read(b []byte) (int, error) {
+	m.stall.timer.Reset(stallTimeout)
+	n, err := m.reader.Read(b)
 	m.stall.bytes += int64(n)
 	if err != nil {
-		m.stall.timer.Reset(m.last)
+		m.stall.timer.Reset(m.finalTimeout)
 	}
 	return n, err
 }

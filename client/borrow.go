@@ -46,9 +46,9 @@ var (
 	ErrReleaseNotCovered = errors.New("the license does not cover this version of the program")
 )
 
-// borrowFaults checks a verified borrow against the user, client and time. It returns all
+// checkBorrow checks a verified borrow against the user, client and time. It returns all
 // mismatches.
-func (v *Verifier) borrowFaults(b *signed.Borrow, now time.Time) error {
+func (v *Verifier) checkBorrow(b *signed.Borrow, now time.Time) error {
 	var errs []error
 	if names.Key(v.User) != names.Key(b.User) {
 		errs = append(errs, fmt.Errorf("%w: %s", ErrOtherUser, b.User))

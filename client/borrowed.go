@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// borrowEvery is how often a borrowed Seat verifies its token again.
-const borrowEvery = time.Minute
+// borrowCheckInterval is how often a borrowed Seat verifies its token again.
+const borrowCheckInterval = time.Minute
 
 // HoldBorrowed is like Hold, for a program that must also run offline. If token is a valid borrow
 // token that covers ask for v's user and host, the Seat uses the borrowed seat and contacts no
@@ -21,33 +21,33 @@ const borrowEvery = time.Minute
 // A borrowed Seat is lost when the borrowing period ends. Closing it does not return the borrowed
 // seat to its pool; use ReturnBorrow for that.
 func (c *Client) HoldBorrowed(
-	ctx context.Context, ask apiv1.Checkout, v *Verifier, token string, onTicket ...func(apiv1.Ticket),
+	ctx context.Context, checkout apiv1.Checkout, v *Verifier, token string, onTicket ...func(apiv1.Ticket),
 ) (*Seat, error) {
-	if seat, err := v.Hold(ctx, ask, token); err == nil {
+	if seat, err := v.Hold(ctx, checkout, token); err == nil {
 		return seat, nil
 	}
-	return c.Hold(ctx, ask, onTicket...)
+	return c.Hold(ctx, checkout, onTicket...)
 }
 
 // Hold returns a Seat for a valid borrow token that covers ask. It works like HoldBorrowed, but
 // needs no Client. If the token can't be used, the error says why. If ask has a release date, the
 // token's proof must show that the contract covers that release (rule C7).
-func (v *Verifier) Hold(ctx context.Context, ask apiv1.Checkout, token string) (*Seat, error) {
-	lease, err := v.leaseFor(ask, token)
+func (v *Verifier) Hold(ctx context.Context, checkout apiv1.Checkout, token string) (*Seat, error) {
+	lease, err := v.leaseFor(checkout, token)
 	if err != nil {
 		return nil, err
 	}
-	s := seatFor(ctx, ask, lease)
+	s := newOfflineSeat(ctx, checkout, lease)
 	go func() {
-		defer close(s.over)
+		defer close(s.done)
 		defer close(s.idle.events)
-		s.keepBorrow(borrowed{v, lease})
+		s.keepBorrow(borrowedLease{v, lease})
 	}()
 	return s, nil
 }
 
 // leaseFor returns the lease of a valid borrow that covers ask.
-func (v *Verifier) leaseFor(ask apiv1.Checkout, token string) (*apiv1.Lease, error) {
+func (v *Verifier) leaseFor(checkout apiv1.Checkout, token string) (*apiv1.Lease, error) {
 	if token == "" {
 		return nil, errors.New("there is no borrow token")
 	}
@@ -55,9 +55,9 @@ func (v *Verifier) leaseFor(ask apiv1.Checkout, token string) (*apiv1.Lease, err
 	if err != nil {
 		return nil, err
 	}
-	if count := max(ask.Count, 1); ask.Pool != "" && b.Pool != ask.Pool || b.Product != ask.Product || b.Count < count {
+	if count := max(checkout.Count, 1); checkout.Pool != "" && b.Pool != checkout.Pool || b.Product != checkout.Product || b.Count < count {
 		return nil, fmt.Errorf("you borrowed %d of %s from pool %s, but the program needs %d of %s from pool %s",
-			b.Count, b.Product, b.Pool, count, ask.Product, cmp.Or(ask.Pool, b.Pool))
+			b.Count, b.Product, b.Pool, count, checkout.Product, cmp.Or(checkout.Pool, b.Pool))
 	}
 	lease := &apiv1.Lease{
 		ID:      b.Lease,
@@ -74,11 +74,11 @@ func (v *Verifier) leaseFor(ask apiv1.Checkout, token string) (*apiv1.Lease, err
 	lease.Validity = validityOf(b)
 	lease.Locked = b.Lock != nil
 	switch g := b.Grant; {
-	case g == nil && ask.Released != nil && proven:
+	case g == nil && checkout.Released != nil && proven:
 		return nil, fmt.Errorf("%w: the borrowed seat does not say which versions it covers; "+
 			"borrow again once the license server is upgraded", signed.ErrUnproven)
 	case g == nil:
-	case ask.Released != nil && !g.Covers(*ask.Released):
+	case checkout.Released != nil && !g.Covers(*checkout.Released):
 		return nil, fmt.Errorf("%w: the borrowed seat covers versions released before %s",
 			ErrReleaseNotCovered, g.UpdatesUntil.Format(time.RFC3339))
 	case len(g.Values) > 0:
@@ -94,10 +94,10 @@ func validityOf(b *signed.Borrow) *apiv1.Validity {
 	return &apiv1.Validity{Trial: b.Validity.Trial, Ends: b.Validity.Ends}
 }
 
-// borrowed is a borrow with what verifies it.
-type borrowed struct {
-	v     *Verifier
-	lease *apiv1.Lease
+// borrowedLease is a borrow with what verifies it.
+type borrowedLease struct {
+	verifier *Verifier
+	lease    *apiv1.Lease
 }
 
 // UseBorrow switches the Seat to a borrowed seat without interrupting the program. The Seat checks
@@ -106,13 +106,13 @@ type borrowed struct {
 //
 // UseBorrow returns the same errors as Verifier.Hold. After an error, the Seat is unchanged.
 func (s *Seat) UseBorrow(v *Verifier, token string) error {
-	lease, err := v.leaseFor(s.ask, token)
+	lease, err := v.leaseFor(s.checkout, token)
 	if err != nil {
 		return err
 	}
 	select {
-	case s.borrows <- borrowed{v, lease}:
-		s.leave()
+	case s.borrows <- borrowedLease{v, lease}:
+		s.cancelLease()
 		return nil
 	case <-s.ctx.Done():
 		return s.Err()
@@ -129,7 +129,7 @@ func (s *Seat) BeforeLoss(f func(context.Context)) { s.beforeLoss.Store(&f) }
 
 func (s *Seat) awaitBorrow(within time.Duration) {
 	if f := s.beforeLoss.Load(); f != nil {
-		ctx, cancel := context.WithTimeout(s.leased, within)
+		ctx, cancel := context.WithTimeout(s.leaseCtx, within)
 		go func() {
 			defer cancel()
 			(*f)(ctx)
@@ -138,52 +138,52 @@ func (s *Seat) awaitBorrow(within time.Duration) {
 	}
 }
 
-// leaveLease puts the borrow that UseBorrow has sent in the place of the lease.
-func (s *Seat) leaveLease() borrowed {
+// switchToBorrow puts the borrow that UseBorrow has sent in the place of the lease.
+func (s *Seat) switchToBorrow() borrowedLease {
 	b := <-s.borrows
 	old := s.lease.Swap(b.lease)
 	s.idle.limit.Store(0)
-	s.cut.end.Store(0)
+	s.partition.graceEnd.Store(0)
 	if s.idle.warned {
 		s.emit(SeatEvent{Kind: SeatKept})
 	}
-	s.back()
-	s.drop(*old)
+	s.markRegained()
+	s.releaseLease(*old)
 	return b
 }
 
 // keepBorrow verifies the seat's borrow again and again, until the seat ends.
-func (s *Seat) keepBorrow(b borrowed) {
+func (s *Seat) keepBorrow(b borrowedLease) {
 	// A running program can measure the time that is left, so a wrong clock or a full disk needn't stop it.
-	deadline := time.Now().Add(b.left())
+	deadline := time.Now().Add(b.timeLeft())
 	for s.ctx.Err() == nil {
 		s.lease.Store(b.lease)
-		content, err := b.v.VerifyBorrow(b.lease.Token)
+		content, err := b.verifier.VerifyBorrow(b.lease.Token)
 		switch {
 		case err == nil:
-			deadline = time.Now().Add(b.left())
+			deadline = time.Now().Add(b.timeLeft())
 		case content == nil || errors.Is(err, ErrBorrowEnded):
-			s.end(fmt.Errorf("%w: %w", ErrLost, err))
+			s.cancel(fmt.Errorf("%w: %w", ErrLost, err))
 			return
 		case !time.Now().Before(deadline):
-			s.end(fmt.Errorf("%w: %w, and %w", ErrLost, ErrBorrowEnded, err))
+			s.cancel(fmt.Errorf("%w: %w, and %w", ErrLost, ErrBorrowEnded, err))
 			return
 		}
 		s.warnOfLicense(b.now())
 		select {
 		case b = <-s.borrows:
-			deadline = time.Now().Add(b.left())
-		case <-time.After(min(borrowEvery, max(time.Until(deadline), time.Second))):
+			deadline = time.Now().Add(b.timeLeft())
+		case <-time.After(min(borrowCheckInterval, max(time.Until(deadline), time.Second))):
 		case <-s.ctx.Done():
 		}
 	}
 }
 
-func (b borrowed) now() time.Time {
-	if b.v.Now != nil {
-		return b.v.Now()
+func (b borrowedLease) now() time.Time {
+	if b.verifier.Now != nil {
+		return b.verifier.Now()
 	}
 	return time.Now()
 }
 
-func (b borrowed) left() time.Duration { return b.lease.Ends.Sub(b.now()) }
+func (b borrowedLease) timeLeft() time.Duration { return b.lease.Ends.Sub(b.now()) }

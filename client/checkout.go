@@ -21,51 +21,51 @@ import (
 //
 // If ask.Queue is set and ctx comes from WithOutageHandler, Checkout waits for an outage to end. It
 // then sends the request again if the lease of an earlier attempt has expired meanwhile.
-func (c *Client) Checkout(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
-	_, own := ctx.Value(requestIDKey{}).(string)
-	waits := ask.Queue && outageHandler(ctx) != nil && !isDryRun(ctx)
+func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
+	_, hasRequestID := ctx.Value(requestIDKey{}).(string)
+	waits := checkout.Queue && outageHandler(ctx) != nil && !isDryRun(ctx)
 	for ; ; ctx = withoutRequestID(ctx) {
-		cut := c.cutShort(ctx)
-		a, sent, err := c.takeInOutage(ctx, ask)
-		if !own && (waits || cut()) {
-			c.undo(ctx, ask, err)
+		isAbandoned := c.abandonedCheck(ctx)
+		a, sent, err := c.checkOutThroughOutage(ctx, checkout)
+		if !hasRequestID && (waits || isAbandoned()) {
+			c.undoCheckout(ctx, checkout, err)
 		}
 		if err != nil || !waits || a.Value.Lease == nil {
 			return a, err
 		}
-		switch _, err := c.refresh(ctx, a.Value.Lease, sent); {
+		switch _, err := c.renewIfOld(ctx, a.Value.Lease, sent); {
 		case err == nil:
 			return a, nil
-		case !ended(err):
+		case !isLeaseGone(err):
 			return nil, err
 		}
 	}
 }
 
-// cutShort returns a function that reports whether ctx, and not the client's Timeout, ended a call.
+// abandonedCheck returns a function that reports whether ctx, and not the client's Timeout, ended a call.
 // It can't rely on ctx.Err alone, because nodes give up a few milliseconds before the deadline.
-func (c *Client) cutShort(ctx context.Context) func() bool {
+func (c *Client) abandonedCheck(ctx context.Context) func() bool {
 	deadline, limited := ctx.Deadline()
 	limited = limited && deadline.Before(time.Now().Add(c.timeout))
 	return func() bool { return limited || ctx.Err() != nil }
 }
 
-// undo returns the seats of an abandoned checkout whose outcome is unknown. It repeats the request
+// undoCheckout returns the seats of an abandoned checkout whose outcome is unknown. It repeats the request
 // to learn what was taken.
-func (c *Client) undo(ctx context.Context, ask apiv1.Checkout, err error) {
+func (c *Client) undoCheckout(ctx context.Context, checkout apiv1.Checkout, err error) {
 	var e *Error
 	if !errors.As(err, &e) || e.Code != apiv1.CodeOutcomeUnknown {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveWithin)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	if a, err := c.take(WithRequestID(ctx, e.RequestID), ask); err == nil {
-		c.putBack(withoutRequestID(ctx), a.Value)
+	if a, err := c.checkOutOnce(WithRequestID(ctx, e.RequestID), checkout); err == nil {
+		c.releaseCheckout(withoutRequestID(ctx), a.Value)
 	}
 }
 
-// putBack returns a checkout's lease or borrow, or gives up its ticket.
-func (c *Client) putBack(ctx context.Context, done apiv1.CheckoutDone) {
+// releaseCheckout returns a checkout's lease or borrow, or gives up its ticket.
+func (c *Client) releaseCheckout(ctx context.Context, done apiv1.CheckoutDone) {
 	switch {
 	case done.Lease != nil && done.Lease.Replaced != 0:
 		// The user had the seat before, and the machine gets it back by borrowing again (rule K11).
@@ -78,59 +78,59 @@ func (c *Client) putBack(ctx context.Context, done apiv1.CheckoutDone) {
 	}
 }
 
-// sendAsk sends a request for seats with the ids of the client's vendor keys, so that it gets seats which they can
+// sendWithVendorKeys sends a request for seats with the ids of the client's vendor keys, so that it gets seats which they can
 // prove (rule C6). Nodes of release b008f8e and earlier refuse that field. They have only one contract in a pool, so a
 // request that names its pool goes to them again without it.
-func sendAsk[T any](ctx context.Context, c *Client, ask apiv1.Checkout, r *request) (*Answer[T], error) {
-	withKeys := ask
-	if ask.VendorKeys == nil {
-		for _, key := range c.vendors {
+func sendWithVendorKeys[T any](ctx context.Context, c *Client, checkout apiv1.Checkout, r *request) (*Answer[T], error) {
+	withKeys := checkout
+	if checkout.VendorKeys == nil {
+		for _, key := range c.vendorKeys {
 			withKeys.VendorKeys = append(withKeys.VendorKeys, signed.KeyID(key))
 		}
 	}
 	a, err := call[T](ctx, c, r.with(withKeys))
 	var e *Error
-	if errors.As(err, &e) && e.Facts["field"] == apiv1.Text("vendor_keys") && ask.Pool != "" && ask.VendorKeys == nil {
-		return call[T](ctx, c, r.with(ask))
+	if errors.As(err, &e) && e.Facts["field"] == apiv1.Text("vendor_keys") && checkout.Pool != "" && checkout.VendorKeys == nil {
+		return call[T](ctx, c, r.with(checkout))
 	}
 	return a, err
 }
 
-func (c *Client) take(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
+func (c *Client) checkOutOnce(ctx context.Context, checkout apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
 	r := routeCheckout.write(ctx)
-	r.checks = seatsOf(ask).checks
-	r.borrows = ask.BorrowDays > 0
-	r.hurried = true
-	a, err := c.resumeOrCheckOut(ctx, ask, r)
-	c.giveBack(ctx, err)
-	if ask.BorrowDays > 0 {
+	r.checkResponse = specOfCheckout(checkout).checkResponse
+	r.borrows = checkout.BorrowDays > 0
+	r.failIfIsolated = true
+	a, err := c.resumeOrCheckOut(ctx, checkout, r)
+	c.releaseUnproven(ctx, err)
+	if checkout.BorrowDays > 0 {
 		adviseNoQueue(err)
 	}
-	if err == nil && r.changes && a.Value.Ticket != nil && a.Value.Asked == "" {
-		c.older.add(a.Value.Ticket.ID)
+	if err == nil && r.mutates && a.Value.Ticket != nil && a.Value.Asked == "" {
+		c.olderTickets.add(a.Value.Ticket.ID)
 	}
 	return a, err
 }
 
 // Explain evaluates a checkout without performing it, and reports which of its conditions pass and
 // which fail (rule K7).
-func (c *Client) Explain(ctx context.Context, ask apiv1.Checkout, options ...ReadOption) (*Answer[apiv1.Explanation], error) {
-	return sendAsk[apiv1.Explanation](ctx, c, ask, routeExplainCheckout.read(options))
+func (c *Client) Explain(ctx context.Context, checkout apiv1.Checkout, options ...ReadOption) (*Answer[apiv1.Explanation], error) {
+	return sendWithVendorKeys[apiv1.Explanation](ctx, c, checkout, routeExplainCheckout.read(options))
 }
 
 // Bulk sends up to 1,000 checkouts, renewals and check-ins as one write. Each item succeeds or
 // fails on its own, and the response has a result or an error for each, in order. The response
 // carries no proof, so a client with VendorKeys can use Bulk only for check-ins.
 func (c *Client) Bulk(ctx context.Context, items []apiv1.BulkItem) (*Answer[apiv1.BulkDone], error) {
-	if len(c.vendors) > 0 && slices.ContainsFunc(items, func(x apiv1.BulkItem) bool { return x.CheckIn == nil }) {
-		return nil, refused(errors.New("a bulk response has no proof for a client with vendor keys; " +
+	if len(c.vendorKeys) > 0 && slices.ContainsFunc(items, func(x apiv1.BulkItem) bool { return x.CheckIn == nil }) {
+		return nil, invalidRequest(errors.New("a bulk response has no proof for a client with vendor keys; " +
 			"check out and renew seats one at a time"))
 	}
 	r := routeBulk.write(ctx).with(apiv1.Bulk{Items: items})
 	r.borrows = slices.ContainsFunc(items, func(x apiv1.BulkItem) bool { return x.Checkout != nil && x.Checkout.BorrowDays > 0 })
 	for _, x := range items {
 		switch {
-		case !r.changes:
+		case !r.mutates:
 		case x.CheckIn != nil:
 			c.marks.BeforeCheckIn(x.CheckIn.Handle).Finish(true)
 		case x.Checkout != nil:

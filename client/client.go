@@ -27,10 +27,10 @@ const (
 	DefaultAttempt = 5 * time.Second
 )
 
-// keptFor is how long an idle connection stays open. That outlasts the 100 s between a desktop's
+// idleConnTimeout is how long an idle connection stays open. That outlasts the 100 s between a desktop's
 // renewals, which saves a TLS handshake for each; resuming a session saves next to nothing. It is
 // less than a node's two minutes, so that the node never closes one just as a request begins.
-const keptFor = 110 * time.Second
+const idleConnTimeout = 110 * time.Second
 
 // Options configures a Client.
 type Options struct {
@@ -107,39 +107,39 @@ type Options struct {
 // Client sends requests to the nodes of a licet cluster. It is safe for concurrent use. Create one
 // and share it, because it keeps connections open.
 type Client struct {
-	endpoints []string
-	token     string
-	timeout   time.Duration
-	attempt   time.Duration
-	http      *http.Client
-	waiting   func(string, time.Duration)
+	endpoints      []string
+	token          string
+	timeout        time.Duration
+	attemptTimeout time.Duration
+	http           *http.Client
+	onDelay        func(string, time.Duration)
 	// currentToken is Options.CurrentToken, or reads the token file.
 	currentToken   func() string
 	reauthenticate func(context.Context) error
 	// discovery is nil if the client stays with its endpoints. known and startedOver are set only in
 	// the copy for one call; see current.
 	discovery   *discovery
-	known       *membership
+	members     *membership
 	startedOver bool
 	// preferred is the endpoint that answered last.
 	preferred *atomic.Pointer[string]
 	clock     clock
-	// seen is the highest log index in any answer to a write.
-	seen    *atomic.Uint64
-	setBack func(seen, met uint64)
-	// answered is true once any node has responded, which shows that the endpoints are right.
-	answered *atomic.Bool
-	// vendors holds the parsed Options.VendorKeys.
-	vendors []ed25519.PublicKey
-	older   *olderTickets
+	// highestIndex is the highest log index in any answer to a write.
+	highestIndex *atomic.Uint64
+	onRollback   func(seen, met uint64)
+	// hasResponse is true once any node has responded, which shows that the endpoints are right.
+	hasResponse *atomic.Bool
+	// vendorKeys holds the parsed Options.VendorKeys.
+	vendorKeys   []ed25519.PublicKey
+	olderTickets *olderTickets
 	// provable is Options.ProvableSeats.
 	provable bool
-	// anchors is true for the client of a Seat, which knows what to do with extensions (rule S1).
-	anchors bool
+	// wantsHomeNode is true for the client of a Seat, which knows what to do with extensions (rule S1).
+	wantsHomeNode bool
 	// marks has the leases that can be resumed. resumed is set only in the copy with which Hold gets its first
 	// lease, and receives the mark of a lease that was resumed (rule S7).
 	marks   resume.Store
-	resumed *resuming
+	resumed *resumeState
 	// oneRound is true if a call tries each endpoint only once.
 	oneRound bool
 }
@@ -163,7 +163,7 @@ func New(o Options) (*Client, error) {
 		}
 	}
 	members := newDiscovery(o, endpoints)
-	hc, err := newHTTP(o, members)
+	hc, err := newHTTPClient(o, members)
 	if err := errors.Join(append(errs, err)...); err != nil {
 		return nil, err
 	}
@@ -172,10 +172,10 @@ func New(o Options) (*Client, error) {
 	dir := cmp.Or(o.ResumeDir, connection.UserDirectory(os.Getenv))
 	marks := resume.Store{Dir: dir, Boot: resume.Boot(), Now: newClock()}
 	return &Client{
-		endpoints: endpoints, token: token, timeout: timeout, attempt: min(cmp.Or(o.Attempt, DefaultAttempt), timeout),
-		http: hc, waiting: o.Waiting, clock: newClock(), vendors: vendors, provable: o.ProvableSeats,
-		seen: new(atomic.Uint64), setBack: o.SetBack, older: new(olderTickets), currentToken: currentToken,
-		answered: new(atomic.Bool), preferred: new(atomic.Pointer[string]), discovery: members,
+		endpoints: endpoints, token: token, timeout: timeout, attemptTimeout: min(cmp.Or(o.Attempt, DefaultAttempt), timeout),
+		http: hc, onDelay: o.Waiting, clock: newClock(), vendorKeys: vendors, provable: o.ProvableSeats,
+		highestIndex: new(atomic.Uint64), onRollback: o.SetBack, olderTickets: new(olderTickets), currentToken: currentToken,
+		hasResponse: new(atomic.Bool), preferred: new(atomic.Pointer[string]), discovery: members,
 		reauthenticate: o.Reauthenticate, marks: marks,
 	}, nil
 }
@@ -190,20 +190,20 @@ func (c *Client) At(endpoint string) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.only(endpoints), nil
+	return c.withEndpoints(endpoints), nil
 }
 
-// only returns a client that uses exactly these endpoints.
-func (c *Client) only(endpoints []string) *Client {
-	one := *c
-	one.endpoints = endpoints
-	one.preferred = new(atomic.Pointer[string])
-	one.discovery = nil
-	return &one
+// withEndpoints returns a client that uses exactly these endpoints.
+func (c *Client) withEndpoints(endpoints []string) *Client {
+	clone := *c
+	clone.endpoints = endpoints
+	clone.preferred = new(atomic.Pointer[string])
+	clone.discovery = nil
+	return &clone
 }
 
-// first returns the index of the endpoint that a call tries first.
-func (c *Client) first() int {
+// preferredIndex returns the index of the endpoint that a call tries first.
+func (c *Client) preferredIndex() int {
 	preferred := c.preferred.Load()
 	if preferred == nil {
 		return 0
@@ -249,13 +249,13 @@ func checkToken(token string) error {
 	return nil
 }
 
-func newHTTP(o Options, members *discovery) (*http.Client, error) {
+func newHTTPClient(o Options, members *discovery) (*http.Client, error) {
 	// Never follow redirects: they could send the token or a write to the wrong server.
-	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	if o.HTTPClient != nil {
-		own := *o.HTTPClient
-		own.CheckRedirect = stay
-		return &own, nil
+		custom := *o.HTTPClient
+		custom.CheckRedirect = noRedirect
+		return &custom, nil
 	}
 	t := &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
@@ -263,20 +263,20 @@ func newHTTP(o Options, members *discovery) (*http.Client, error) {
 		TLSHandshakeTimeout: 5 * time.Second,
 		ForceAttemptHTTP2:   true,
 		MaxIdleConnsPerHost: 256,
-		IdleConnTimeout:     keptFor,
+		IdleConnTimeout:     idleConnTimeout,
 	}
 	if o.Certificate != nil {
 		// A node checks a certificate only when a connection begins, so each renewal begins one.
 		t.IdleConnTimeout = 10 * time.Second
 	}
 	var err error
-	if t.TLSClientConfig, err = tlsOf(o); err != nil {
+	if t.TLSClientConfig, err = newTLSConfig(o); err != nil {
 		return nil, err
 	}
-	return &http.Client{Transport: t, CheckRedirect: stay}, nil
+	return &http.Client{Transport: t, CheckRedirect: noRedirect}, nil
 }
 
-func tlsOf(o Options) (*tls.Config, error) {
+func newTLSConfig(o Options) (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if o.CA != nil {
 		config.RootCAs = x509.NewCertPool()

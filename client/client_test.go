@@ -142,7 +142,7 @@ func TestListsEnd(t *testing.T) {
 
 func TestConcurrentUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newNetwork(t, map[string][]step{"a:1": {problem(503, "no_leader"), broken, fine(instance)}, "b:1": {fine(instance)}})
+		n := newNetwork(t, map[string][]step{"a:1": {problem(503, "no_leader"), connectionFailure, fine(instance)}, "b:1": {fine(instance)}})
 		c := n.client(t, client.Options{}, "a:1", "b:1")
 		var all sync.WaitGroup
 		for range 32 {

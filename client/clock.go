@@ -20,24 +20,24 @@ func newClock() clock {
 		}
 	}
 	begin := time.Now()
-	return guarded(func() time.Duration { return time.Since(begin) }, func() time.Time { return time.Now().Round(0) })
+	return combineClocks(func() time.Duration { return time.Since(begin) }, func() time.Time { return time.Now().Round(0) })
 }
 
-// guarded builds a clock from two unreliable ones: a monotonic clock that may stop during sleep,
+// combineClocks builds a clock from two unreliable ones: a monotonic clock that may stop during sleep,
 // and the wall clock, which may be set. Each reading advances by the larger of their two steps, so
 // the result is never slow. Setting the wall clock forward makes it fast.
-func guarded(steady func() time.Duration, wall func() time.Time) clock {
+func combineClocks(monotonic func() time.Duration, wall func() time.Time) clock {
 	var mu sync.Mutex
 	var total time.Duration
-	lastSteady := steady()
+	lastMonotonic := monotonic()
 	lastWall := wall()
 	return func() time.Duration {
 		mu.Lock()
 		defer mu.Unlock()
-		nowSteady := steady()
+		nowMonotonic := monotonic()
 		nowWall := wall()
-		total += max(nowSteady-lastSteady, nowWall.Sub(lastWall))
-		lastSteady = nowSteady
+		total += max(nowMonotonic-lastMonotonic, nowWall.Sub(lastWall))
+		lastMonotonic = nowMonotonic
 		lastWall = nowWall
 		return total
 	}

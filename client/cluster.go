@@ -19,12 +19,12 @@ func (c *Client) TransferLeadership(ctx context.Context, to string) (*Answer[str
 	var body apiv1.Transfer
 	if to != "" {
 		if err := checkNodeID(to); err != nil {
-			return nil, refused(err)
+			return nil, invalidRequest(err)
 		}
 		body.To = &to
 	}
 	r := routeTransferLeadership.change(ctx).with(body)
-	r.once = true
+	r.noRetryInDoubt = true
 	return call[struct{}](ctx, c, r)
 }
 
@@ -32,7 +32,7 @@ func (c *Client) TransferLeadership(ctx context.Context, to string) (*Answer[str
 // an unknown outcome is not retried, because that could create a second key.
 func (c *Client) RotateGossipKey(ctx context.Context) (*Answer[apiv1.GossipKeyRotation], error) {
 	r := routeRotateGossipKey.change(ctx)
-	r.once = true
+	r.noRetryInDoubt = true
 	return call[apiv1.GossipKeyRotation](ctx, c, r)
 }
 
@@ -41,11 +41,11 @@ func (c *Client) RotateGossipKey(ctx context.Context) (*Answer[apiv1.GossipKeyRo
 // does not store it.
 func (c *Client) CreateJoinToken(ctx context.Context, node string, lasts time.Duration) (*Answer[apiv1.JoinToken], error) {
 	if err := checkNodeID(node); err != nil {
-		return nil, refused(err)
+		return nil, invalidRequest(err)
 	}
 	body := apiv1.JoinTokenRequest{Node: node}
 	if lasts != 0 && lasts < time.Second {
-		return nil, refused(fmt.Errorf("lasts: %s is less than a second", lasts))
+		return nil, invalidRequest(fmt.Errorf("lasts: %s is less than a second", lasts))
 	}
 	if lasts != 0 {
 		seconds := uint64(lasts / time.Second) //nolint:gosec // G115: a duration or a time after 1970, which is not negative
@@ -58,12 +58,12 @@ func (c *Client) CreateJoinToken(ctx context.Context, node string, lasts time.Du
 // other node leaves; see At. Leave makes a single attempt.
 func (c *Client) Leave(ctx context.Context) (*Answer[struct{}], error) {
 	if len(c.endpoints) != 1 {
-		return nil, refused(fmt.Errorf("%d endpoints are set, so it is not clear which node should leave",
+		return nil, invalidRequest(fmt.Errorf("%d endpoints are set, so it is not clear which node should leave",
 			len(c.endpoints)))
 	}
 	r := routeLeaveCluster.change(ctx)
-	r.once, r.here = true, true
-	return call[struct{}](ctx, c.only(c.endpoints), r)
+	r.noRetryInDoubt, r.nodeLocal = true, true
+	return call[struct{}](ctx, c.withEndpoints(c.endpoints), r)
 }
 
 // Status returns the status of the first node that responds. It tries each endpoint once. Use At to

@@ -17,7 +17,7 @@ type ContractPage struct {
 	Limit int
 }
 
-func limit(n int) ReadOption {
+func withLimit(n int) ReadOption {
 	return func(q url.Values) {
 		if n != 0 {
 			q.Set("limit", strconv.Itoa(n))

@@ -19,7 +19,7 @@ type DenialQuery struct {
 func (c *Client) Denials(ctx context.Context, q DenialQuery, options ...ReadOption) (*Answer[apiv1.DenialList], error) {
 	r := routeListDenials.read(options)
 	r.set("pool", q.Pool)
-	r.number("limit", q.Limit)
+	r.setNumber("limit", q.Limit)
 	if q.Unserved {
 		r.set("unserved", "true")
 	}

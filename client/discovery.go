@@ -19,11 +19,11 @@ import (
 // discovery follows the cluster's members through the headers of its responses (rule E5). It is
 // safe for concurrent use.
 type discovery struct {
-	// given is Options.Endpoints, and file is where the members are remembered, or "".
-	given []string
-	file  string
+	// configured is Options.Endpoints, and file is where the members are remembered, or "".
+	configured []string
+	file       string
 
-	learning sync.Mutex
+	updateMu sync.Mutex
 	latest   atomic.Pointer[membership]
 }
 
@@ -42,7 +42,7 @@ func newDiscovery(o Options, given []string) *discovery {
 	if len(given) == 1 && !o.Discover {
 		return nil
 	}
-	d := &discovery{given: given, file: connection.MembersFile(o.MembersDir, given, o.CA)}
+	d := &discovery{configured: given, file: connection.MembersFile(o.MembersDir, given, o.CA)}
 	m := &membership{version: connection.Unknown, changed: make(chan struct{})}
 	if d.file != "" {
 		m.Members = connection.ReadMembers(d.file, given)
@@ -55,20 +55,20 @@ func newDiscovery(o Options, given []string) *discovery {
 	return d
 }
 
-// learn takes the members from the response to a request for target, if it lists them.
-func (d *discovery) learn(target *url.URL, h http.Header) {
+// updateMembers takes the members from the response to a request for target, if it lists them.
+func (d *discovery) updateMembers(target *url.URL, h http.Header) {
 	version := h.Get(connection.ClusterHeader)
 	if version == "" {
 		return
 	}
 	cluster, _, _ := strings.Cut(version, "/")
 	listed := strings.FieldsFunc(h.Get(connection.EndpointsHeader), func(r rune) bool { return r == ',' || r == ' ' })
-	d.learning.Lock()
-	defer d.learning.Unlock()
+	d.updateMu.Lock()
+	defer d.updateMu.Unlock()
 	old := d.latest.Load()
-	members := old.Update(d.given, target.Scheme+"://"+target.Host, cluster, listed)
+	members := old.Update(d.configured, target.Scheme+"://"+target.Host, cluster, listed)
 	m := &membership{Members: members, version: version, changed: old.changed}
-	m.endpoints = m.InOrder(d.given)
+	m.endpoints = m.InOrder(d.configured)
 	if !slices.Equal(m.endpoints, old.endpoints) {
 		m.changed = make(chan struct{})
 		defer close(old.changed)
@@ -82,46 +82,46 @@ func (d *discovery) learn(target *url.URL, h http.Header) {
 
 // Nodes returns the addresses that the client tries now: its Endpoints, without those of nodes that
 // have left the cluster, and then those of the other members that it has learned of.
-func (c *Client) Nodes() []string { return slices.Clone(c.current().endpoints) }
+func (c *Client) Nodes() []string { return slices.Clone(c.withCurrentMembers().endpoints) }
 
-// current returns the client for one call, whose endpoints are the nodes that are known now.
-func (c *Client) current() *Client {
-	if c.discovery == nil || c.known != nil {
+// withCurrentMembers returns the client for one call, whose endpoints are the nodes that are known now.
+func (c *Client) withCurrentMembers() *Client {
+	if c.discovery == nil || c.members != nil {
 		return c
 	}
-	now := *c
-	now.known = c.discovery.latest.Load()
-	now.endpoints = now.known.endpoints
-	return &now
+	snapshot := *c
+	snapshot.members = c.discovery.latest.Load()
+	snapshot.endpoints = snapshot.members.endpoints
+	return &snapshot
 }
 
 // startOver returns the client and the rotation with which a call continues. If no known node has
 // responded, the learned addresses may be out of reach, or the cluster may have been rebuilt. The
 // call then tries all the given addresses as if the client had learned nothing.
-func (c *Client) startOver(t *rotation, h *history) (*Client, *rotation) {
-	if c.known == nil || c.startedOver || c.oneRound {
-		return c, t
+func (c *Client) startOver(order *rotation, history *callHistory) (*Client, *rotation) {
+	if c.members == nil || c.startedOver || c.oneRound {
+		return c, order
 	}
-	if len(h.silent) < len(c.endpoints) || h.lastProblem != nil || h.doubt != nil {
-		return c, t
+	if len(history.unreachable) < len(c.endpoints) || history.lastProblem != nil || history.inDoubt != nil {
+		return c, order
 	}
-	if len(c.known.Former) == 0 && !h.otherCluster {
-		return c, t
+	if len(c.members.Former) == 0 && !history.otherCluster {
+		return c, order
 	}
-	again := *c
-	again.startedOver = true
-	again.endpoints = slices.Concat(c.known.Former, c.endpoints)
-	return &again, newRotation(again.endpoints, 0)
+	restarted := *c
+	restarted.startedOver = true
+	restarted.endpoints = slices.Concat(c.members.Former, c.endpoints)
+	return &restarted, newRotation(restarted.endpoints, 0)
 }
 
-// nameCluster tells the node which cluster and members the client knows.
-func (c *Client) nameCluster(header http.Header, endpoint string, r *request) {
+// setClusterHeader tells the node which cluster and members the client knows.
+func (c *Client) setClusterHeader(header http.Header, endpoint string, r *request) {
 	switch {
-	case c.known == nil, r.here:
-	case c.startedOver && slices.Contains(c.discovery.given, endpoint):
+	case c.members == nil, r.nodeLocal:
+	case c.startedOver && slices.Contains(c.discovery.configured, endpoint):
 		header.Set(connection.ClusterHeader, connection.Unknown)
 	default:
-		header.Set(connection.ClusterHeader, c.known.version)
+		header.Set(connection.ClusterHeader, c.members.version)
 	}
 }
 
@@ -131,19 +131,19 @@ var (
 	errFormerMember = errors.New("no longer a member of the cluster")
 )
 
-// dismissStranger treats a failure at such an address like no response, so that whoever has the
+// ignoreNonMember treats a failure at such an address like no response, so that whoever has the
 // address now can't end the call.
-func (c *Client) dismissStranger(endpoint string, f *fault) *fault {
-	if f == nil || c.known == nil || f.unknown {
+func (c *Client) ignoreNonMember(endpoint string, f *attemptFailure) *attemptFailure {
+	if f == nil || c.members == nil || f.outcomeUnknown {
 		return f
 	}
 	_, otherCluster := f.Facts[connection.OtherClusterFact]
 	rejected := f.Code == apiv1.CodeUnauthorized
 	var cause error
 	switch {
-	case otherCluster, rejected && c.startedOver && c.answered.Load():
+	case otherCluster, rejected && c.startedOver && c.hasResponse.Load():
 		cause = errOtherCluster
-	case !slices.Contains(c.known.Former, endpoint):
+	case !slices.Contains(c.members.Former, endpoint):
 		return f
 	case rejected, f.Raw == nil && f.Code != CodeUnproven:
 		cause = errFormerMember
@@ -151,7 +151,7 @@ func (c *Client) dismissStranger(endpoint string, f *fault) *fault {
 		return f
 	}
 	e := &Error{Code: CodeUnreachable, Detail: cause.Error(), Meta: Meta{Endpoint: endpoint}, cause: cause}
-	return &fault{Error: e, again: true, elsewhere: true}
+	return &attemptFailure{Error: e, retryable: true, skipEndpoint: true}
 }
 
 // lookupHost is replaced in tests.

@@ -27,7 +27,7 @@ func FromEnvironment() (Options, error) { return ForVendor("") }
 func ForVendor(name string) (Options, error) {
 	var e environment
 	var o Options
-	for endpoint := range strings.SplitSeq(variable("LICET_ENDPOINTS"), ",") {
+	for endpoint := range strings.SplitSeq(trimmedEnv("LICET_ENDPOINTS"), ",") {
 		endpoint = strings.TrimSpace(endpoint)
 		if endpoint != "" {
 			o.Endpoints = append(o.Endpoints, endpoint)
@@ -42,17 +42,17 @@ func ForVendor(name string) (Options, error) {
 		o.Endpoints = file.Endpoints
 		o.Discover = true
 	}
-	o.Token = text.Word([]byte(variable("LICET_TOKEN")))
+	o.Token = text.Word([]byte(trimmedEnv("LICET_TOKEN")))
 	if o.Token == "" {
-		o.Token = text.Word(e.file("LICET_TOKEN_FILE"))
-		o.FollowTokenFile(variable("LICET_TOKEN_FILE"))
+		o.Token = text.Word(e.readFile("LICET_TOKEN_FILE"))
+		o.FollowTokenFile(trimmedEnv("LICET_TOKEN_FILE"))
 	}
 	o.Token = cmp.Or(o.Token, file.Token)
-	o.CA = e.file("LICET_CA")
+	o.CA = e.readFile("LICET_CA")
 	if o.CA == nil {
 		o.CA = file.Authority()
 	}
-	return e.complete(o)
+	return e.completeOptions(o)
 }
 
 // FromFile builds Options from a connection file. It reads only the client certificate and the
@@ -61,17 +61,17 @@ func ForVendor(name string) (Options, error) {
 func FromFile(path string) (Options, error) {
 	file, err := connection.Read(path)
 	e := environment{errs: []error{err}}
-	return e.complete(Options{Endpoints: file.Endpoints, Discover: true, Token: file.Token, CA: file.Authority()})
+	return e.completeOptions(Options{Endpoints: file.Endpoints, Discover: true, Token: file.Token, CA: file.Authority()})
 }
 
 // environment reads variables, and collects what is wrong with them.
 type environment struct{ errs []error }
 
-func variable(name string) string { return strings.TrimSpace(os.Getenv(name)) }
+func trimmedEnv(name string) string { return strings.TrimSpace(os.Getenv(name)) }
 
-// file reads the file that a variable names. It returns nil if the variable is not set.
-func (e *environment) file(name string) []byte {
-	path := variable(name)
+// readFile reads the file that a variable names. It returns nil if the variable is not set.
+func (e *environment) readFile(name string) []byte {
+	path := trimmedEnv(name)
 	if path == "" {
 		return nil
 	}
@@ -82,10 +82,10 @@ func (e *environment) file(name string) []byte {
 	return saved
 }
 
-func (e *environment) complete(o Options) (Options, error) {
+func (e *environment) completeOptions(o Options) (Options, error) {
 	o.MembersDir = connection.MembersDirectory(os.Getenv)
-	o.Certificate, o.Key = e.file("LICET_CLIENT_CERT"), e.file("LICET_CLIENT_KEY")
-	if given := variable("LICET_TIMEOUT"); given != "" {
+	o.Certificate, o.Key = e.readFile("LICET_CLIENT_CERT"), e.readFile("LICET_CLIENT_KEY")
+	if given := trimmedEnv("LICET_TIMEOUT"); given != "" {
 		var err error
 		if o.Timeout, err = time.ParseDuration(given); err != nil || o.Timeout <= 0 {
 			e.errs = append(e.errs, fmt.Errorf("LICET_TIMEOUT: %q is not a duration such as 15s", given))

@@ -82,7 +82,7 @@ func CodeOf(err error) apiv1.Code {
 	return ""
 }
 
-// refused returns the error for an invalid request that the client does not send.
-func refused(cause error) *Error {
+// invalidRequest returns the error for an invalid request that the client does not send.
+func invalidRequest(cause error) *Error {
 	return &Error{Code: apiv1.CodeBadRequest, Detail: cause.Error(), Next: "Correct the request; nothing was sent.", cause: cause}
 }

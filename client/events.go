@@ -18,8 +18,8 @@ import (
 
 const (
 	eventType = "text/event-stream"
-	// maxEvent is the maximum length of a line in an event stream, in bytes.
-	maxEvent = 16 << 20
+	// maxEventBytes is the maximum length of a line in an event stream, in bytes.
+	maxEventBytes = 16 << 20
 )
 
 // EventFilter selects events. An empty field matches every event.
@@ -48,11 +48,11 @@ func (c *Client) Events(ctx context.Context, f EventFilter) iter.Seq2[apiv1.Audi
 		for name, value := range map[string]string{"pool": f.Pool, "user": f.User, "actor": f.Actor, "kind": f.Kind, "outcome": f.Outcome} {
 			r.set(name, value)
 		}
-		r.number("ticket", f.Ticket)
+		r.setNumber("ticket", f.Ticket)
 		if f.After != nil {
 			r.query.Set("after", strconv.FormatUint(*f.After, 10))
 		}
-		e := &eventReader{c: c, request: r, yield: yield}
+		e := &eventReader{client: c, request: r, yield: yield}
 		if err := e.follow(ctx); err != nil && ctx.Err() == nil {
 			yield(apiv1.AuditRow{}, err)
 		}
@@ -61,103 +61,103 @@ func (c *Client) Events(ctx context.Context, f EventFilter) iter.Seq2[apiv1.Audi
 
 // eventReader reads the event stream, and reconnects to another node when it breaks.
 type eventReader struct {
-	c *Client
+	client *Client
 	// request keeps the id of the last received event in its query.
 	request *request
 	yield   func(apiv1.AuditRow, error) bool
-	// left is true once the caller has left the loop.
-	left bool
+	// stopped is true once the caller has left the loop.
+	stopped bool
 }
 
 // follow streams events until it has to give up, and returns the reason. It returns nil if the
 // caller stops.
 func (e *eventReader) follow(ctx context.Context) error {
-	c := e.c.current()
-	t := newRotation(c.endpoints, c.first())
-	h := new(history)
-	began := time.Now()
+	c := e.client.withCurrentMembers()
+	order := newRotation(c.endpoints, c.preferredIndex())
+	history := new(callHistory)
+	start := time.Now()
 	// Once a node has answered, wait out any outage. The exception is missing rows: don't wait for
 	// ever for a node that might have them.
-	patient := false
-	var missing *fault
+	hasStreamed := false
+	var missingEntries *attemptFailure
 	for {
-		s, wait := t.next(time.Now())
-		late := (!patient || missing != nil) && time.Since(began)+wait >= e.c.timeout
+		node, wait := order.next(time.Now())
+		timedOut := (!hasStreamed || missingEntries != nil) && time.Since(start)+wait >= e.client.timeout
 		switch {
-		case (s == nil || late) && missing != nil:
-			return missing.Error
-		case s == nil || late:
-			return h.verdict(ctx, e.request, c)
+		case (node == nil || timedOut) && missingEntries != nil:
+			return missingEntries.Error
+		case node == nil || timedOut:
+			return history.giveUpError(ctx, e.request, c)
 		case !sleep(ctx, wait):
 			return nil
 		}
-		h.attempts++
-		f := c.dismissStranger(s.endpoint, e.attempt(ctx, c, s.endpoint))
-		if e.left {
+		history.attempts++
+		failure := c.ignoreNonMember(node.endpoint, e.streamFrom(ctx, c, node.endpoint))
+		if e.stopped {
 			return nil
 		}
-		if f == nil {
+		if failure == nil {
 			// The stream worked and then ended. Try the other nodes first.
-			c = e.c.current()
-			c.preferred.Store(&s.endpoint)
-			at := c.first()
-			t = newRotation(c.endpoints, at+1)
-			h = new(history)
-			began = time.Now()
-			t.stops[at].failure(began, 0)
-			patient = true
-			missing = nil
+			c = e.client.withCurrentMembers()
+			c.preferred.Store(&node.endpoint)
+			index := c.preferredIndex()
+			order = newRotation(c.endpoints, index+1)
+			history = new(callHistory)
+			start = time.Now()
+			order.endpoints[index].recordFailure(start, 0)
+			hasStreamed = true
+			missingEntries = nil
 			continue
 		}
-		h.add(s.endpoint, f)
-		s.failure(time.Now(), f.after)
-		s.out = f.elsewhere
-		if f.Code == apiv1.CodeAuditRowNotFound {
+		history.add(node.endpoint, failure)
+		node.recordFailure(time.Now(), failure.retryAfter)
+		node.excluded = failure.skipEndpoint
+		if failure.Code == apiv1.CodeAuditRowNotFound {
 			// Each node keeps old rows in its own files, so another node may have them.
-			s.out = true
-			missing = f
-		} else if !f.again {
-			return f.Error
+			node.excluded = true
+			missingEntries = failure
+		} else if !failure.retryable {
+			return failure.Error
 		}
-		c, t = c.startOver(t, h)
+		c, order = c.startOver(order, history)
 	}
 }
 
-// attempt reads one node's stream until it ends or breaks. It returns a fault if the stream did not
+// streamFrom reads one node's stream until it ends or breaks. It returns a fault if the stream did not
 // start or can't be decoded.
-func (e *eventReader) attempt(parent context.Context, c *Client, endpoint string) *fault {
+func (e *eventReader) streamFrom(parent context.Context, c *Client, endpoint string) *attemptFailure {
 	ctx, end := context.WithCancelCause(parent)
 	defer end(nil)
-	silence := newStall(c.attempt, end)
-	defer silence.timer.Stop()
-	hr, err := c.build(ctx, endpoint, e.request)
+	stall := newStallTimer(c.attemptTimeout, end)
+	defer stall.timer.Stop()
+	httpRequest, err := c.newHTTPRequest(ctx, endpoint, e.request)
 	if err != nil {
-		return &fault{Error: refused(err)}
+		return &attemptFailure{Error: invalidRequest(err)}
 	}
-	answer, _, err := c.send(hr)
+	response, _, err := c.send(httpRequest)
 	if err != nil {
-		return broken(endpoint, e.request, silenced(parent, ctx, err), false)
+		return connectionFailure(endpoint, e.request, timeoutIfStalled(parent, ctx, err), false)
 	}
-	defer func() { _ = answer.Body.Close() }() // the rest of the body is not needed
-	meta := metaOf(answer.Header)
+	defer func() { _ = response.Body.Close() }() // the rest of the body is not needed
+	meta := parseMeta(response.Header)
 	meta.Endpoint = endpoint
-	if answer.StatusCode != http.StatusOK {
-		return readProblem(e.request, answer, meta)
+	if response.StatusCode != http.StatusOK {
+		return readProblem(e.request, response, meta)
 	}
-	if kind := mediaType(answer.Header); kind != eventType {
-		return badAnswer(e.request, answer, meta, fmt.Sprintf("%.60q instead of %s", kind, eventType))
+	if kind := mediaType(response.Header); kind != eventType {
+		return badResponse(e.request, response, meta, fmt.Sprintf("%.60q instead of %s", kind, eventType))
 	}
-	if err := e.pass(&moving{silence, answer.Body, maxSilence}); err != nil {
-		return &fault{Error: undecodable(e.request, meta, err)}
+	if err := e.yieldEvents(&progressReader{stall, response.Body, stallTimeout}); err != nil {
+		return &attemptFailure{Error: decodeError(e.request, meta, err)}
 	}
 	return nil
 }
 
-// pass yields events as they arrive. It returns an error only for an unreadable event. A broken
+// yieldEvents yields events as they arrive. It returns an error only for an unreadable event. A broken
 // stream is not an error, because the next one resumes after the last complete event.
-func (e *eventReader) pass(body io.Reader) error {
+func (e *eventReader) yieldEvents(body io.Reader) error {
 	lines := bufio.NewScanner(body)
-	lines.Buffer(nil, maxEvent)
+	lines.Buffer(nil, maxEventBytes)
 	id, data := "", ""
 	for lines.Scan() {
 		field, value, _ := strings.Cut(lines.Text(), ":")
@@ -183,7 +183,7 @@ func (e *eventReader) pass(body io.Reader) error {
 		}
 		id, data = "", ""
 		if !e.yield(row, nil) {
-			e.left = true
+			e.stopped = true
 			return nil
 		}
 	}

@@ -86,7 +86,7 @@ func TestEventsGiveUp(t *testing.T) {
 		apiv1.CodeAuditRowNotFound: {problem(404, "audit_row_not_found")},
 		apiv1.CodeForbidden:        {problem(403, "forbidden")},
 		apiv1.CodeNoLeader:         {problem(503, "no_leader")},
-		client.CodeUnreachable:     {refused},
+		client.CodeUnreachable:     {invalidRequest},
 		client.CodeBadAnswer:       {tells(true, "id: 3\ndata: [\n\n")},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -99,7 +99,7 @@ func TestEventsGiveUp(t *testing.T) {
 	}
 	// The only node that might have the next rows is down.
 	synctest.Test(t, func(t *testing.T) {
-		n := newNetwork(t, map[string][]step{"a:1": {tells(false, event(1)), problem(404, "audit_row_not_found")}, "b:1": {refused}})
+		n := newNetwork(t, map[string][]step{"a:1": {tells(false, event(1)), problem(404, "audit_row_not_found")}, "b:1": {invalidRequest}})
 		got, err := collect(t, n.client(t, client.Options{}, "a:1", "b:1"), client.EventFilter{}, 6)
 		if client.CodeOf(err) != apiv1.CodeAuditRowNotFound || len(got) != 1 {
 			t.Errorf("%v, %v", got, err)

@@ -13,6 +13,6 @@ func (c *Client) Transport() *http.Transport { return c.http.Transport.(*http.Tr
 
 // Guarded and NewClock export the clock constructors for tests.
 var (
-	Guarded  = guarded
+	Guarded  = combineClocks
 	NewClock = newClock
 )

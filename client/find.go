@@ -30,6 +30,6 @@ func (c *Client) PersonSummary(ctx context.Context, q PersonQuery, options ...Re
 	r := routeGetPerson.read(options)
 	r.query.Set("name", q.Name)
 	r.set("product", q.Product)
-	r.number("before", q.Before)
+	r.setNumber("before", q.Before)
 	return call[apiv1.PersonSummary](ctx, c, r)
 }

@@ -32,7 +32,7 @@ func (c *Client) OpenHeadcount(
 	if count == nil {
 		return nil, errors.New("count: the value is missing")
 	}
-	h := &Headcount{Installation{client: c, count: count, sender: senderOf(o.Dir)}}
+	h := &Headcount{Installation{client: c, count: count, sender: senderName(o.Dir)}}
 	if err := h.open(ctx, o); err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func (c *Client) OpenHeadcount(
 // MayLogIn returns nil if the application's active users may log in. Any error is a signed.Denial
 // with a message for the user. MayLogIn never contacts the cluster.
 func (h *Headcount) MayLogIn() error {
-	if denial := h.denies(h.permit.Load()); denial != "" {
+	if denial := h.currentDenial(h.permit.Load()); denial != "" {
 		return denial
 	}
 	return nil
@@ -54,7 +54,7 @@ func (h *Headcount) MayLogIn() error {
 // gets it and the others get an *Error with apiv1.CodeSeatLimitReached. If create fails, Add
 // returns its error and the seat is free again after a minute.
 func (h *Headcount) Add(ctx context.Context, area string, create func() error) error {
-	if a, err := h.licensee().AddReported(ctx, h.Serial(), area); err != nil || a.DryRun {
+	if a, err := h.instanceClient().AddReported(ctx, h.Serial(), area); err != nil || a.DryRun {
 		return err
 	}
 	err := create()
@@ -62,9 +62,9 @@ func (h *Headcount) Add(ctx context.Context, area string, create func() error) e
 	return err
 }
 
-// senderOf names a copy of an application by its host and directory. The name is never stored, because a staging
+// senderName names a copy of an application by its host and directory. The name is never stored, because a staging
 // copy would then inherit it.
-func senderOf(dir string) string {
+func senderName(dir string) string {
 	// Whatever is missing here only makes the name less distinctive.
 	host, _ := os.Hostname()
 	machine, _ := os.ReadFile("/etc/machine-id")

@@ -7,7 +7,7 @@ import (
 )
 
 func TestSenderIsStableAndTellsCopiesApart(t *testing.T) {
-	production, restarted, staging := senderOf("data"), senderOf("./data/"), senderOf("staging/data")
+	production, restarted, staging := senderName("data"), senderName("./data/"), senderName("staging/data")
 	if err := signed.CheckName("sender", production); err != nil || production != restarted || production == staging {
 		t.Errorf("got %q, %q and %q, %v; want only the last to differ", production, restarted, staging, err)
 	}

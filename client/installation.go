@@ -19,8 +19,8 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// askWithin is how long to wait for the cluster when there is a permit to fall back on.
-const askWithin = 2 * time.Second
+// onlineCheckTimeout is how long to wait for the cluster when there is a permit to fall back on.
+const onlineCheckTimeout = 2 * time.Second
 
 // InstallationOptions configures a Roster or a Headcount.
 type InstallationOptions struct {
@@ -53,12 +53,12 @@ type Installation struct {
 	// sender names this copy of a Headcount in its reports.
 	sender string
 	// byToken is true if the client's token is the only credential.
-	byToken   bool
-	given     string
-	instance  *signed.LicenseKey
-	file      string
-	verifier  *Verifier
-	onProblem func(error)
+	byToken    bool
+	initialKey string
+	instance   *signed.LicenseKey
+	file       string
+	verifier   *Verifier
+	onProblem  func(error)
 
 	permit  atomic.Pointer[permit]
 	renewal atomic.Pointer[permitRenewal]
@@ -74,58 +74,58 @@ type Installation struct {
 }
 
 // open loads the stored permit and tries to renew it. It fails only if neither yields a permit.
-func (x *Installation) open(ctx context.Context, o InstallationOptions) error {
-	if err := x.configure(o); err != nil {
+func (inst *Installation) open(ctx context.Context, o InstallationOptions) error {
+	if err := inst.configure(o); err != nil {
 		return err
 	}
-	unread := x.load()
-	if x.permit.Load() != nil {
+	loadErr := inst.loadPermit()
+	if inst.permit.Load() != nil {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, askWithin)
+		ctx, cancel = context.WithTimeout(ctx, onlineCheckTimeout)
 		defer cancel()
 	}
-	if err := x.identify(ctx); err != nil && x.permit.Load() == nil {
-		return errors.Join(err, unread)
+	if err := inst.fetchLicenseKey(ctx); err != nil && inst.permit.Load() == nil {
+		return errors.Join(err, loadErr)
 	}
-	stored := x.permit.Load() != nil
+	stored := inst.permit.Load() != nil
 	// With a stored permit, Status reports the error.
-	if err := x.Renew(ctx); err != nil && !stored {
-		return errors.Join(err, unread)
+	if err := inst.Renew(ctx); err != nil && !stored {
+		return errors.Join(err, loadErr)
 	}
 	return nil
 }
 
-func (x *Installation) configure(o InstallationOptions) (err error) {
-	x.byToken = o.LicenseKey == nil
-	x.onProblem = o.OnProblem
-	if !x.byToken {
-		if err := x.useKey(string(text.Decode(o.LicenseKey))); err != nil {
+func (inst *Installation) configure(o InstallationOptions) (err error) {
+	inst.byToken = o.LicenseKey == nil
+	inst.onProblem = o.OnProblem
+	if !inst.byToken {
+		if err := inst.useKey(string(text.Decode(o.LicenseKey))); err != nil {
 			return err
 		}
 	}
-	x.verifier = &Verifier{Keys: x.client.vendors, Mark: FileMark(filepath.Join(o.Dir, "clock")), Now: o.Now}
+	inst.verifier = &Verifier{Keys: inst.client.vendorKeys, Mark: FileMark(filepath.Join(o.Dir, "clock")), Now: o.Now}
 	if o.Now == nil {
 		// Strip the monotonic reading, which would hide a clock that was turned back.
-		x.verifier.Now = func() time.Time { return time.Now().Round(0) }
+		inst.verifier.Now = func() time.Time { return time.Now().Round(0) }
 	}
-	if o.Keys != nil || x.verifier.Keys == nil {
-		if x.verifier.Keys, err = ParsePublicKeys(o.Keys); err != nil {
+	if o.Keys != nil || inst.verifier.Keys == nil {
+		if inst.verifier.Keys, err = ParsePublicKeys(o.Keys); err != nil {
 			return err
 		}
 	}
 	if o.Dir == "" {
 		return errors.New("dir: the value is missing; set a directory for the offline permit")
 	}
-	x.file = filepath.Join(o.Dir, "permit.json")
-	x.renewing = make(chan struct{}, 1)
-	x.outdated = make(chan struct{}, 1)
-	x.renewal.Store(new(permitRenewal))
+	inst.file = filepath.Join(o.Dir, "permit.json")
+	inst.renewing = make(chan struct{}, 1)
+	inst.outdated = make(chan struct{}, 1)
+	inst.renewal.Store(new(permitRenewal))
 	return os.MkdirAll(o.Dir, 0o700)
 }
 
-// load reads and verifies the permit from an earlier run, if there is one.
-func (x *Installation) load() error {
-	content, err := text.ReadFile(x.file)
+// loadPermit reads and verifies the permit from an earlier run, if there is one.
+func (inst *Installation) loadPermit() error {
+	content, err := text.ReadFile(inst.file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -133,49 +133,49 @@ func (x *Installation) load() error {
 	if err == nil {
 		err = json.Unmarshal(content, &saved)
 	}
-	if err == nil && x.byToken {
-		err = x.useKey(saved.Key)
+	if err == nil && inst.byToken {
+		err = inst.useKey(saved.Key)
 	}
-	if saved.Given != x.given {
-		saved.Given, saved.Key = x.given, x.given
+	if saved.Given != inst.initialKey {
+		saved.Given, saved.Key = inst.initialKey, inst.initialKey
 	}
 	var p *permit
 	if err == nil && saved.Document != "" { // a removed instance has no permit
-		p, err = verifyPermit(saved, x.verifier.Keys, x.instance)
+		p, err = verifyPermit(saved, inst.verifier.Keys, inst.instance)
 	}
 	if err != nil {
-		return fmt.Errorf("the offline permit in %s can't be used: %w", x.file, err)
+		return fmt.Errorf("the offline permit in %s can't be used: %w", inst.file, err)
 	}
-	x.permit.Store(p)
+	inst.permit.Store(p)
 	return nil
 }
 
 // start runs each job in its own goroutine until Close.
-func (x *Installation) start(jobs ...func(context.Context)) {
+func (inst *Installation) start(jobs ...func(context.Context)) {
 	var ctx context.Context
-	ctx, x.stop = context.WithCancel(context.Background())
+	ctx, inst.stop = context.WithCancel(context.Background())
 	for _, job := range jobs {
-		x.running.Go(func() { job(ctx) })
+		inst.running.Go(func() { job(ctx) })
 	}
 }
 
 // Close stops the renewals. The offline permit stays on disk for the next start.
-func (x *Installation) Close() {
-	x.stop()
-	x.running.Wait()
+func (inst *Installation) Close() {
+	inst.stop()
+	inst.running.Wait()
 }
 
 // Serial returns the instance's serial number, for use with Client.Accounts and related methods.
-func (x *Installation) Serial() uint64 { return x.instance.Serial }
+func (inst *Installation) Serial() uint64 { return inst.instance.Serial }
 
-// denies returns why a permit lets nobody log in right now, or "" if it is valid. It ignores a
+// currentDenial returns why a permit lets nobody log in right now, or "" if it is valid. It ignores a
 // failure to store the clock mark, so that a full disk locks nobody out.
-func (x *Installation) denies(p *permit) signed.Denial {
-	now, err := x.verifier.observe(time.Time{})
+func (inst *Installation) currentDenial(p *permit) signed.Denial {
+	now, err := inst.verifier.checkClock(time.Time{})
 	if errors.Is(err, ErrClockTurnedBack) || errors.Is(err, ErrMarkUnreadable) {
 		return signed.DeniedClock
 	}
-	if denial := p.Denies(now); denial != "" || p.Reports == (x.count != nil) {
+	if denial := p.Denies(now); denial != "" || p.Reports == (inst.count != nil) {
 		return denial
 	}
 	return signed.DeniedNotActivated // activated with the other way of counting
@@ -183,8 +183,8 @@ func (x *Installation) denies(p *permit) signed.Denial {
 
 // Purchase says whether the license is a trial, and has the vendor's custom values, such as the edition (rule I11).
 // It comes from the offline permit, and is empty while the nodes run licet 0.5.0 or earlier.
-func (x *Installation) Purchase() (purchase signed.Purchase) {
-	if terms := x.permit.Load().Terms; terms != nil {
+func (inst *Installation) Purchase() (purchase signed.Purchase) {
+	if terms := inst.permit.Load().Terms; terms != nil {
 		purchase = terms.Purchase
 		purchase.Values = maps.Clone(terms.Values)
 	}
@@ -202,37 +202,37 @@ type InstallationStatus struct {
 }
 
 // Status returns the current license status without contacting the cluster.
-func (x *Installation) Status() InstallationStatus {
-	p := x.permit.Load()
-	s := InstallationStatus{Permit: *p.Permit, Problem: x.renewal.Load().err}
-	s.Areas, s.Denial = maps.Clone(s.Areas), x.denies(p)
+func (inst *Installation) Status() InstallationStatus {
+	p := inst.permit.Load()
+	s := InstallationStatus{Permit: *p.Permit, Problem: inst.renewal.Load().err}
+	s.Areas, s.Denial = maps.Clone(s.Areas), inst.currentDenial(p)
 	if s.Terms != nil {
 		s.Terms = &signed.PermitTerms{
-			Purchase: x.Purchase(), Users: slices.Clone(s.Terms.Users),
+			Purchase: inst.Purchase(), Users: slices.Clone(s.Terms.Users),
 			Overdraft: maps.Clone(s.Terms.Overdraft), Contact: s.Terms.Contact,
 		}
 	}
 	if s.Problem != nil && s.Denial == "" {
 		s.Text = []string{"The license could not be renewed. Logins work until " + s.Until.Format("2006-01-02 15:04 UTC") + "."}
 	}
-	s.Text = append(s.Text, s.Messages(x.verifier.Now())...)
+	s.Text = append(s.Text, s.Messages(inst.verifier.Now())...)
 	return s
 }
 
 // RequestSeats asks the vendor for more seats in an area. The minimum is five (rule A7).
-func (x *Installation) RequestSeats(ctx context.Context, area string, seats uint64, note string) (*Answer[apiv1.LicenseRequest], error) {
-	return x.licensee().OpenRequest(ctx, apiv1.LicenseRequestOpening{Contract: x.instance.Contract, Area: area, Seats: seats, Note: note})
+func (inst *Installation) RequestSeats(ctx context.Context, area string, seats uint64, note string) (*Answer[apiv1.LicenseRequest], error) {
+	return inst.instanceClient().OpenRequest(ctx, apiv1.LicenseRequestOpening{Contract: inst.instance.Contract, Area: area, Seats: seats, Note: note})
 }
 
 // Requests lists the license requests of the instance's contract, with the vendor's replies.
-func (x *Installation) Requests(ctx context.Context) (*Answer[apiv1.LicenseRequestList], error) {
-	return x.licensee().LicenseRequests(ctx, x.instance.Contract, NumberPage{Limit: 1000}) // one page is always enough
+func (inst *Installation) Requests(ctx context.Context) (*Answer[apiv1.LicenseRequestList], error) {
+	return inst.instanceClient().LicenseRequests(ctx, inst.instance.Contract, NumberPage{Limit: 1000}) // one page is always enough
 }
 
 // useKey makes a license key say which instance this is.
-func (x *Installation) useKey(key string) (err error) {
-	if x.given, err = signed.Received(key, signed.LicenseKeyKind); err == nil {
-		x.instance, _, err = signed.ReadLicenseKey(x.given)
+func (inst *Installation) useKey(key string) (err error) {
+	if inst.initialKey, err = signed.Received(key, signed.LicenseKeyKind); err == nil {
+		inst.instance, _, err = signed.ReadLicenseKey(inst.initialKey)
 	}
 	if err != nil {
 		return fmt.Errorf("license key: %w", err)
@@ -240,13 +240,13 @@ func (x *Installation) useKey(key string) (err error) {
 	return nil
 }
 
-// identify fetches the license key if a token is the only credential (rule I12). It drops a stored permit that
+// fetchLicenseKey fetches the license key if a token is the only credential (rule I12). It drops a stored permit that
 // belongs to another instance.
-func (x *Installation) identify(ctx context.Context) error {
-	if !x.byToken {
+func (inst *Installation) fetchLicenseKey(ctx context.Context) error {
+	if !inst.byToken {
 		return nil
 	}
-	self, err := x.client.Principal(ctx)
+	self, err := inst.client.Principal(ctx)
 	if err != nil {
 		return err
 	}
@@ -258,33 +258,33 @@ func (x *Installation) identify(ctx context.Context) error {
 				"`licet token create NAME --role instance --instance INSTANCE --connection FILE`.",
 		}
 	}
-	current, err := x.licensee().InstanceKey(ctx, self.Value.Instance)
+	current, err := inst.instanceClient().InstanceKey(ctx, self.Value.Instance)
 	if err != nil {
 		return err
 	}
-	before := x.instance
-	err = x.useKey(current.Value.Key)
-	if err != nil || before == nil || before.Serial != x.Serial() || before.Cluster != x.instance.Cluster {
-		x.permit.Store(nil)
+	before := inst.instance
+	err = inst.useKey(current.Value.Key)
+	if err != nil || before == nil || before.Serial != inst.Serial() || before.Cluster != inst.instance.Cluster {
+		inst.permit.Store(nil)
 	}
 	return err
 }
 
-// key returns the newest license key that the installation knows.
-func (x *Installation) key() string {
-	if p := x.permit.Load(); p != nil {
+// currentKey returns the newest license key that the installation knows.
+func (inst *Installation) currentKey() string {
+	if p := inst.permit.Load(); p != nil {
 		return p.saved.Key
 	}
-	return x.given
+	return inst.initialKey
 }
 
-// licensee returns a client that may activate the instance and report its counts. It does not ask for proofs,
+// instanceClient returns a client that may activate the instance and report its counts. It does not ask for proofs,
 // because only permits grant anything and Installation verifies those itself.
-func (x *Installation) licensee() *Client {
-	c := *x.client
-	c.vendors = nil
-	if !x.byToken {
-		c.token = x.key()
+func (inst *Installation) instanceClient() *Client {
+	c := *inst.client
+	c.vendorKeys = nil
+	if !inst.byToken {
+		c.token = inst.currentKey()
 	}
 	return &c
 }

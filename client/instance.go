@@ -51,11 +51,11 @@ func (c *Client) activate(
 // InstanceKey returns an instance's current license key (rule I4).
 func (c *Client) InstanceKey(ctx context.Context, serial uint64, options ...ReadOption) (*Answer[apiv1.LicenseKey], error) {
 	a, err := call[apiv1.LicenseKey](ctx, c, routeGetInstanceKey.read(options, serial))
-	if err != nil || len(c.vendors) == 0 {
+	if err != nil || len(c.vendorKeys) == 0 {
 		return a, err
 	}
-	if err := provenBy(c.vendors, a.Value.Proof, "", []byte(a.Value.Key), time.Now()); err != nil {
-		return nil, unproven("", a.Meta, nil, err)
+	if err := verifyVendorProof(c.vendorKeys, a.Value.Proof, "", []byte(a.Value.Key), time.Now()); err != nil {
+		return nil, unprovenError("", a.Meta, nil, err)
 	}
 	return a, nil
 }
@@ -63,6 +63,6 @@ func (c *Client) InstanceKey(ctx context.Context, serial uint64, options ...Read
 // Instances lists one page of instances, without their keys.
 func (c *Client) Instances(ctx context.Context, page InstancePage, options ...ReadOption) (*Answer[apiv1.InstanceList], error) {
 	r := routeListInstances.list(page.Limit, options).ofContract(page.Contract)
-	r.number("after", page.After)
+	r.setNumber("after", page.After)
 	return call[apiv1.InstanceList](ctx, c, r)
 }

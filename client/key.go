@@ -11,7 +11,7 @@ import (
 // valid. An attempt with an unknown outcome is not retried, because that could create a second key.
 func (c *Client) RotateSigningKey(ctx context.Context) (*Answer[apiv1.SigningKeyRotation], error) {
 	r := routeRotateSigningKey.change(ctx)
-	r.once = true
+	r.noRetryInDoubt = true
 	return call[apiv1.SigningKeyRotation](ctx, c, r)
 }
 

@@ -22,7 +22,7 @@ func (c *Client) Leases(ctx context.Context, page LeasePage, options ...ReadOpti
 	r.set("pool", page.Pool)
 	r.set("user", page.User)
 	r.set("project", page.Project)
-	r.number("after", page.After)
+	r.setNumber("after", page.After)
 	return call[apiv1.LeaseList](ctx, c, r)
 }
 
@@ -38,10 +38,10 @@ func (c *Client) RenewWith(ctx context.Context, id uint64, renewal apiv1.Renewal
 	return c.renew(ctx, id, renewal, false)
 }
 
-func (c *Client) renew(ctx context.Context, id uint64, renewal apiv1.Renewal, patient bool) (*Answer[apiv1.Renewed], error) {
+func (c *Client) renew(ctx context.Context, id uint64, renewal apiv1.Renewal, mayBatch bool) (*Answer[apiv1.Renewed], error) {
 	r := routeRenewLease.write(ctx, id).with(renewal)
-	r.checks = renews(id)
-	r.patient = patient
+	r.checkResponse = requireRenewalOf(id)
+	r.mayBatch = mayBatch
 	return call[apiv1.Renewed](ctx, c, r)
 }
 
@@ -49,8 +49,8 @@ func (c *Client) renew(ctx context.Context, id uint64, renewal apiv1.Renewal, pa
 // the lease has already ended.
 func (c *Client) Return(ctx context.Context, id uint64, handle string) (*Answer[apiv1.LeaseEnded], error) {
 	r := routeReturnLease.write(ctx, id).with(apiv1.Held{Handle: handle})
-	r.hurried = true
-	if r.changes {
+	r.failIfIsolated = true
+	if r.mutates {
 		r.ending = c.marks.BeforeCheckIn(handle)
 	}
 	a, err := call[apiv1.LeaseEnded](ctx, c, r)

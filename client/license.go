@@ -62,10 +62,10 @@ func VerifyLicenseKey(key string, publicKeyPEM []byte, now time.Time) (*signed.L
 	if err != nil {
 		return nil, err
 	}
-	return k, licenseFault(k, now)
+	return k, checkLicenseEnded(k, now)
 }
 
-func licenseFault(k *signed.LicenseKey, now time.Time) error {
+func checkLicenseEnded(k *signed.LicenseKey, now time.Time) error {
 	if PhaseOf(k, now) == PhaseEnded {
 		return fmt.Errorf("%w at %s, %d days after its expiry", ErrLicenseEnded, k.Ends().Format(time.RFC3339), k.GraceDays)
 	}

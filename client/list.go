@@ -10,10 +10,10 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// follow returns an iterator over all pages of a list, starting after the cursor after. fetch gets
+// paginate returns an iterator over all pages of a list, starting after the cursor after. fetch gets
 // one page. split returns a page's items and the next cursor, which is zero on the last page.
 // compare orders cursors, to detect a list that does not advance.
-func follow[T, L any, K comparable](
+func paginate[T, L any, K comparable](
 	after K, fetch func(K) (*Answer[L], error), split func(*L) ([]T, K), compare func(a, b K) int,
 ) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
@@ -35,7 +35,7 @@ func follow[T, L any, K comparable](
 			case next == end:
 				return
 			case compare(next, after) <= 0:
-				yield(none, endless(a.Meta))
+				yield(none, repeatedPageError(a.Meta))
 				return
 			}
 			after = next
@@ -43,8 +43,8 @@ func follow[T, L any, K comparable](
 	}
 }
 
-// endless returns the error for a list whose cursor does not advance.
-func endless(meta Meta) *Error {
+// repeatedPageError returns the error for a list whose cursor does not advance.
+func repeatedPageError(meta Meta) *Error {
 	return &Error{
 		Code: CodeBadAnswer, Meta: meta,
 		Detail: fmt.Sprintf("%s returned a page of the list that was already read.", meta.Endpoint),
@@ -69,7 +69,7 @@ func (c *Client) AllContracts(ctx context.Context, options ...ReadOption) iter.S
 	fetch := func(after string) (*Answer[apiv1.ContractList], error) {
 		return c.Contracts(ctx, ContractPage{After: after}, options...)
 	}
-	return follow("", fetch, func(l *apiv1.ContractList) ([]apiv1.Contract, string) { return l.Contracts, l.Next }, cmp.Compare)
+	return paginate("", fetch, func(l *apiv1.ContractList) ([]apiv1.Contract, string) { return l.Contracts, l.Next }, cmp.Compare)
 }
 
 // AllInstances iterates over a contract's instances, or over all instances if contract is empty. It
@@ -78,7 +78,7 @@ func (c *Client) AllInstances(ctx context.Context, contract string, options ...R
 	fetch := func(after uint64) (*Answer[apiv1.InstanceList], error) {
 		return c.Instances(ctx, InstancePage{Contract: contract, After: after}, options...)
 	}
-	return follow(0, fetch, func(l *apiv1.InstanceList) ([]apiv1.Instance, uint64) { return l.Instances, l.Next }, cmp.Compare)
+	return paginate(0, fetch, func(l *apiv1.InstanceList) ([]apiv1.Instance, uint64) { return l.Instances, l.Next }, cmp.Compare)
 }
 
 // AllPools iterates over a contract's pools, or over all pools if contract is empty. It fetches a
@@ -87,7 +87,7 @@ func (c *Client) AllPools(ctx context.Context, contract string, options ...ReadO
 	fetch := func(after string) (*Answer[apiv1.PoolList], error) {
 		return c.Pools(ctx, PoolPage{Contract: contract, After: after}, options...)
 	}
-	return follow("", fetch, func(l *apiv1.PoolList) ([]apiv1.Pool, string) { return l.Pools, l.Next }, cmp.Compare)
+	return paginate("", fetch, func(l *apiv1.PoolList) ([]apiv1.Pool, string) { return l.Pools, l.Next }, cmp.Compare)
 }
 
 // AllLeases iterates over the leases that match page, starting after page.After. It fetches
@@ -98,7 +98,7 @@ func (c *Client) AllLeases(ctx context.Context, page LeasePage, options ...ReadO
 		page.After = after
 		return c.Leases(ctx, page, options...)
 	}
-	return follow(page.After, fetch, func(l *apiv1.LeaseList) ([]apiv1.Lease, uint64) { return l.Leases, l.Next }, cmp.Compare)
+	return paginate(page.After, fetch, func(l *apiv1.LeaseList) ([]apiv1.Lease, uint64) { return l.Leases, l.Next }, cmp.Compare)
 }
 
 // AllTickets iterates over a pool's tickets in queue order. It fetches a page at a time, so later
@@ -107,7 +107,7 @@ func (c *Client) AllTickets(ctx context.Context, pool string, options ...ReadOpt
 	fetch := func(after uint64) (*Answer[apiv1.TicketList], error) {
 		return c.Tickets(ctx, pool, after, 0, options...)
 	}
-	return follow(0, fetch, func(l *apiv1.TicketList) ([]apiv1.Ticket, uint64) { return l.Tickets, l.Next }, cmp.Compare)
+	return paginate(0, fetch, func(l *apiv1.TicketList) ([]apiv1.Ticket, uint64) { return l.Tickets, l.Next }, cmp.Compare)
 }
 
 // AllProjects iterates over a pool's open projects. It fetches a page at a time, so later pages may
@@ -116,7 +116,7 @@ func (c *Client) AllProjects(ctx context.Context, pool string, options ...ReadOp
 	fetch := func(after string) (*Answer[apiv1.ProjectList], error) {
 		return c.Projects(ctx, pool, after, 0, options...)
 	}
-	return follow("", fetch, func(l *apiv1.ProjectList) ([]apiv1.Project, string) { return l.Projects, l.Next }, cmp.Compare)
+	return paginate("", fetch, func(l *apiv1.ProjectList) ([]apiv1.Project, string) { return l.Projects, l.Next }, cmp.Compare)
 }
 
 // AllAccounts iterates over an instance's named users. It fetches a page at a time, so later pages
@@ -125,7 +125,7 @@ func (c *Client) AllAccounts(ctx context.Context, serial uint64, options ...Read
 	fetch := func(after string) (*Answer[apiv1.AccountList], error) {
 		return c.Accounts(ctx, serial, AccountPage{After: after}, options...)
 	}
-	return follow("", fetch, func(l *apiv1.AccountList) ([]apiv1.Account, string) { return l.Accounts, l.Next }, compareAccounts)
+	return paginate("", fetch, func(l *apiv1.AccountList) ([]apiv1.Account, string) { return l.Accounts, l.Next }, compareAccounts)
 }
 
 // AllNotices iterates over all notifications, oldest first. It fetches a page at a time, so later
@@ -134,7 +134,7 @@ func (c *Client) AllNotices(ctx context.Context, options ...ReadOption) iter.Seq
 	fetch := func(after uint64) (*Answer[apiv1.NoticeList], error) {
 		return c.Notices(ctx, NumberPage{After: after}, options...)
 	}
-	return follow(0, fetch, func(l *apiv1.NoticeList) ([]apiv1.Notice, uint64) { return l.Notices, l.Next }, cmp.Compare)
+	return paginate(0, fetch, func(l *apiv1.NoticeList) ([]apiv1.Notice, uint64) { return l.Notices, l.Next }, cmp.Compare)
 }
 
 // AllLicenseRequests iterates over a contract's license requests, or over all requests if contract
@@ -144,7 +144,7 @@ func (c *Client) AllLicenseRequests(ctx context.Context, contract string, option
 	fetch := func(after uint64) (*Answer[apiv1.LicenseRequestList], error) {
 		return c.LicenseRequests(ctx, contract, NumberPage{After: after}, options...)
 	}
-	return follow(0, fetch, func(l *apiv1.LicenseRequestList) ([]apiv1.LicenseRequest, uint64) { return l.Requests, l.Next }, cmp.Compare)
+	return paginate(0, fetch, func(l *apiv1.LicenseRequestList) ([]apiv1.LicenseRequest, uint64) { return l.Requests, l.Next }, cmp.Compare)
 }
 
 // AllAuditRows iterates over the audit entries that match page, oldest first. It starts after
@@ -159,7 +159,7 @@ func (c *Client) AllAuditRows(ctx context.Context, page AuditPage, options ...Re
 		page.After = &after
 		return c.Audit(ctx, page, options...)
 	}
-	return follow(first, fetch, func(l *apiv1.AuditList) ([]apiv1.AuditRow, uint64) { return l.Rows, l.Next }, cmp.Compare)
+	return paginate(first, fetch, func(l *apiv1.AuditList) ([]apiv1.AuditRow, uint64) { return l.Rows, l.Next }, cmp.Compare)
 }
 
 // AllDeliveries iterates over the deliveries that match page, in id order. It fetches a page at a
@@ -169,5 +169,5 @@ func (c *Client) AllDeliveries(ctx context.Context, page DeliveryPage, options .
 		page.After = after
 		return c.Deliveries(ctx, page, options...)
 	}
-	return follow(page.After, fetch, func(l *apiv1.DeliveryList) ([]apiv1.Delivery, uint64) { return l.Deliveries, l.Next }, cmp.Compare)
+	return paginate(page.After, fetch, func(l *apiv1.DeliveryList) ([]apiv1.Delivery, uint64) { return l.Deliveries, l.Next }, cmp.Compare)
 }

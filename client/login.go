@@ -15,7 +15,7 @@ func (c *Client) CompleteLogin(ctx context.Context, t apiv1.ProviderTokens) (*An
 // RelayLogin has a node add the client's secret to a request, and send it to the identity provider. It needs no token.
 func (c *Client) RelayLogin(ctx context.Context, r apiv1.ProviderRequest) (*Answer[apiv1.ProviderResponse], error) {
 	// A code or a refresh token works only once, so a slow provider must not cause a second attempt.
-	patient := *c
-	patient.attempt = c.timeout
-	return call[apiv1.ProviderResponse](ctx, &patient, routeRelayLogin.read(nil).with(r))
+	slowClient := *c
+	slowClient.attemptTimeout = c.timeout
+	return call[apiv1.ProviderResponse](ctx, &slowClient, routeRelayLogin.read(nil).with(r))
 }

@@ -33,8 +33,8 @@ func FileMark(path string) ClockMark { return fileMark(path) }
 
 type fileMark string
 
-// maxMark is an upper bound on the length of a mark, in bytes.
-const maxMark = 128
+// maxMarkBytes is an upper bound on the length of a mark, in bytes.
+const maxMarkBytes = 128
 
 // Load implements ClockMark.
 func (f fileMark) Load() ([]byte, error) {
@@ -46,7 +46,7 @@ func (f fileMark) Load() ([]byte, error) {
 		return nil, err
 	}
 	defer func() { _ = file.Close() }() // the file was only read
-	text, err := io.ReadAll(io.LimitReader(file, maxMark+1))
+	text, err := io.ReadAll(io.LimitReader(file, maxMarkBytes+1))
 	if err == nil && text == nil {
 		text = []byte{}
 	}

@@ -24,7 +24,7 @@ type DeliveryPage struct {
 // Deliveries lists one page of notification deliveries, in id order.
 func (c *Client) Deliveries(ctx context.Context, page DeliveryPage, options ...ReadOption) (*Answer[apiv1.DeliveryList], error) {
 	r := page.request(routeListDeliveries, options)
-	r.number("notice", page.Notice)
+	r.setNumber("notice", page.Notice)
 	r.set("state", page.State)
 	return call[apiv1.DeliveryList](ctx, c, r)
 }

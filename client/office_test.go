@@ -249,7 +249,7 @@ func mustLose(t *testing.T, s *client.Seat, within time.Duration) time.Time {
 }
 
 func dead(w http.ResponseWriter, r *http.Request) bool {
-	broken(w, r)
+	connectionFailure(w, r)
 	return true
 }
 

@@ -47,57 +47,57 @@ func (c *Client) RetryInOutage(ctx context.Context, try func() error) error {
 	handle := outageHandler(withOutageLog(ctx))
 	for failed := 0; ; failed++ {
 		err := try()
-		if !isTemporary(err) || !c.answered.Load() || ctx.Err() != nil || !handle(err) || !sleep(ctx, backOff(failed)) {
+		if !isTemporary(err) || !c.hasResponse.Load() || ctx.Err() != nil || !handle(err) || !sleep(ctx, backOff(failed)) {
 			return err
 		}
 	}
 }
 
-// takeInOutage is like take, but a request that may queue waits for an outage to end. It also
+// checkOutThroughOutage is like take, but a request that may queue waits for an outage to end. It also
 // returns when the checkout that the response belongs to was first sent, on the client's clock.
-func (c *Client) takeInOutage(
-	ctx context.Context, ask apiv1.Checkout,
+func (c *Client) checkOutThroughOutage(
+	ctx context.Context, checkout apiv1.Checkout,
 ) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
 	var a *Answer[apiv1.CheckoutDone]
 	var sent time.Duration
-	// doubt is the error of an attempt that may have been applied. Later attempts repeat its request id (rule E2).
-	var doubt *Error
+	// inDoubt is the error of an attempt that may have been applied. Later attempts repeat its request id (rule E2).
+	var inDoubt *Error
 	try := func() (err error) {
-		if doubt != nil {
-			a, err = c.take(WithRequestID(ctx, doubt.RequestID), ask)
+		if inDoubt != nil {
+			a, err = c.checkOutOnce(WithRequestID(ctx, inDoubt.RequestID), checkout)
 			return err
 		}
 		sent = c.clock()
-		a, err = c.take(ctx, ask)
+		a, err = c.checkOutOnce(ctx, checkout)
 		if CodeOf(err) == apiv1.CodeOutcomeUnknown {
-			doubt, _ = errors.AsType[*Error](err)
+			inDoubt, _ = errors.AsType[*Error](err)
 		}
 		return err
 	}
 	var err error
-	if ask.Queue && outageHandler(ctx) != nil {
+	if checkout.Queue && outageHandler(ctx) != nil {
 		err = c.RetryInOutage(ctx, try)
 	} else {
 		err = try()
 	}
-	if doubt != nil && isTemporary(err) {
-		err = doubt
+	if inDoubt != nil && isTemporary(err) {
+		err = inDoubt
 	}
 	return a, sent, err
 }
 
-// refresh renews a lease that was granted long before its response arrived, because an outage came
+// renewIfOld renews a lease that was granted long before its response arrived, because an outage came
 // in between. It returns when the request was sent from which the lease time now counts.
-func (c *Client) refresh(ctx context.Context, lease *apiv1.Lease, sent time.Duration) (time.Duration, error) {
+func (c *Client) renewIfOld(ctx context.Context, lease *apiv1.Lease, sent time.Duration) (time.Duration, error) {
 	if lease.Borrow || c.clock()-sent <= seconds(lease.TTL)/2 {
 		return sent, nil
 	}
 	// An extension may be shorter than the lease time, so it will do only for a lease that began with one.
-	plain := *c
-	plain.anchors = lease.Riding
+	renewer := *c
+	renewer.wantsHomeNode = lease.Riding
 	err := c.RetryInOutage(ctx, func() error {
 		sent = c.clock()
-		a, err := plain.Renew(withoutRequestID(ctx), lease.ID, lease.Handle, 0)
+		a, err := renewer.Renew(withoutRequestID(ctx), lease.ID, lease.Handle, 0)
 		if err == nil && lease.Riding {
 			lease.TTL = a.Value.TTL
 			lease.Ends = a.Value.Ends
@@ -105,9 +105,9 @@ func (c *Client) refresh(ctx context.Context, lease *apiv1.Lease, sent time.Dura
 		return err
 	})
 	if err != nil {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(withoutRequestID(ctx)), leaveWithin)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(withoutRequestID(ctx)), cleanupTimeout)
 		defer cancel()
-		c.putBack(ctx, apiv1.CheckoutDone{Lease: lease})
+		c.releaseCheckout(ctx, apiv1.CheckoutDone{Lease: lease})
 	}
 	return sent, err
 }

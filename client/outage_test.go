@@ -59,7 +59,7 @@ func TestHoldRepeatsAnUnknownCheckout(t *testing.T) {
 					return leaderless(w, r)
 				}
 				o.decide(r)
-				broken(w, r)
+				connectionFailure(w, r)
 				return true
 			}
 			s := o.holdThrough(t, lasts)

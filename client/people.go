@@ -12,19 +12,19 @@ import (
 )
 
 var (
-	// aside matches a remark in brackets that names a licet command.
-	aside = regexp.MustCompile(` \([^()]*` + "`" + `[^()]*\)`)
-	// fullStop matches the end of a sentence.
-	fullStop = regexp.MustCompile(`[.!?] `)
-	// forOperators matches a sentence with a command, an option or a header.
-	forOperators = regexp.MustCompile("`|--|LICET_|Options\\.|Licet-|/v1/")
-	// toVendor matches the advice to talk to the vendor, which is not for a user to do.
-	toVendor = regexp.MustCompile(`sk the vendor [^.]*`)
+	// commandRemark matches a remark in brackets that names a licet command.
+	commandRemark = regexp.MustCompile(` \([^()]*` + "`" + `[^()]*\)`)
+	// sentenceEnd matches the end of a sentence.
+	sentenceEnd = regexp.MustCompile(`[.!?] `)
+	// operatorSyntax matches a sentence with a command, an option or a header.
+	operatorSyntax = regexp.MustCompile("`|--|LICET_|Options\\.|Licet-|/v1/")
+	// vendorAdvice matches the advice to talk to the vendor, which is not for a user to do.
+	vendorAdvice = regexp.MustCompile(`sk the vendor [^.]*`)
 )
 
 const (
-	ifItGoesOn = " If that doesn't help, tell your license administrator."
-	newFile    = "Ask your license administrator for a new connection file or token."
+	escalationAdvice    = " If that doesn't help, tell your license administrator."
+	newConnectionAdvice = "Ask your license administrator for a new connection file or token."
 	// waitForNetwork is already advice for end users, so Advice keeps it.
 	waitForNetwork = "Wait until the network outage is over."
 )
@@ -32,52 +32,52 @@ const (
 // Advice returns what an end user can do about the error. It is based on Next, but leaves out
 // commands and other steps that are meant for programmers or for the cluster's operator.
 func (e *Error) Advice() string {
-	if own := e.adviceOnServer(); own != "" {
-		return own
+	if advice := e.serverProblemAdvice(); advice != "" {
+		return advice
 	}
 	if e.Facts["movable"] != (apiv1.Fact{}) || e.Code == apiv1.CodeCustomerSuspended {
 		return e.Next // it is written for users
 	}
-	var kept []string
-	for s := range strings.SplitSeq(fullStop.ReplaceAllString(aside.ReplaceAllString(e.Next, ""), "$0\n"), "\n") {
-		if s == "" || forOperators.MatchString(s) {
+	var sentences []string
+	for s := range strings.SplitSeq(sentenceEnd.ReplaceAllString(commandRemark.ReplaceAllString(e.Next, ""), "$0\n"), "\n") {
+		if s == "" || operatorSyntax.MatchString(s) {
 			continue
 		}
 		// Whoever adds accounts to an application can send the vendor a request from there.
 		if e.Code != apiv1.CodeSeatLimitReached {
-			s = toVendor.ReplaceAllString(s, "sk your license administrator to talk to the vendor")
+			s = vendorAdvice.ReplaceAllString(s, "sk your license administrator to talk to the vendor")
 		}
-		kept = append(kept, strings.TrimSpace(s))
+		sentences = append(sentences, strings.TrimSpace(s))
 	}
-	if kept == nil && (e.Code == apiv1.CodeUnauthorized || e.Code == apiv1.CodeForbidden) {
-		return newFile
+	if sentences == nil && (e.Code == apiv1.CodeUnauthorized || e.Code == apiv1.CodeForbidden) {
+		return newConnectionAdvice
 	}
-	return cmp.Or(strings.Join(kept, " "), "Tell your license administrator.")
+	return cmp.Or(strings.Join(sentences, " "), "Tell your license administrator.")
 }
 
-// adviceOnServer is for the errors whose Next speaks of nodes, logs and request ids. It is "" for others.
-func (e *Error) adviceOnServer() string {
+// serverProblemAdvice is for the errors whose Next speaks of nodes, logs and request ids. It is "" for others.
+func (e *Error) serverProblemAdvice() string {
 	var certificate x509.CertificateInvalidError
 	switch e.Code {
 	case CodeUntrusted:
-		return "If you are on a guest network, sign in to it first. " + newFile
+		return "If you are on a guest network, sign in to it first. " + newConnectionAdvice
 	case CodeUnreachable, CodeBadAnswer, apiv1.CodeOutcomeUnknown, apiv1.CodeTimeout:
 		if errors.As(e.cause, &certificate) && certificate.Reason == x509.Expired {
-			return "Check this computer's date and time." + ifItGoesOn
+			return "Check this computer's date and time." + escalationAdvice
 		}
-		return "Check your network or VPN connection, and try again." + ifItGoesOn
+		return "Check your network or VPN connection, and try again." + escalationAdvice
 	}
-	if causeOf(e) == "license_ended" {
+	if leaseEndCause(e) == "license_ended" {
 		return "Save your work, and ask your license administrator to renew the license."
 	}
-	if e.Status != 0 && ended(e) && e.Facts["user_blocked"] == (apiv1.Fact{}) {
+	if e.Status != 0 && isLeaseGone(e) && e.Facts["user_blocked"] == (apiv1.Fact{}) {
 		return "Save your work, and start the program again."
 	}
 	if e.Code == apiv1.CodeUnsupported || e.Isolated() || e.Next == waitForNetwork {
 		return ""
 	}
 	if e.Code.Valid() && (e.Status >= 500 || e.Status == http.StatusTooManyRequests) {
-		return "Try again in a few minutes." + ifItGoesOn
+		return "Try again in a few minutes." + escalationAdvice
 	}
 	return ""
 }

@@ -34,33 +34,33 @@ type permit struct {
 
 // verifyPermit verifies a permit and its account list, and checks that it belongs to the license
 // key's instance. It does not check the time.
-func verifyPermit(saved savedPermit, keys []ed25519.PublicKey, of *signed.LicenseKey) (*permit, error) {
+func verifyPermit(saved savedPermit, keys []ed25519.PublicKey, licenseKey *signed.LicenseKey) (*permit, error) {
 	keys, saved.Successors = withSuccessors(keys, saved.Successors)
-	from, err := (&Verifier{Keys: keys}).origin(saved.Proof, saved.Document)
+	trusted, err := (&Verifier{Keys: keys}).findSigners(saved.Proof, saved.Document)
 	if err != nil {
 		return nil, err
 	}
 	p := &permit{saved: saved}
-	p.Permit, p.signer, err = signed.VerifyPermit(saved.Document, from.keys)
+	p.Permit, p.signer, err = signed.VerifyPermit(saved.Document, trusted.keys)
 	switch {
 	case err != nil:
 		return nil, err
-	case p.Serial != of.Serial || p.Contract != of.Contract:
+	case p.Serial != licenseKey.Serial || p.Contract != licenseKey.Contract:
 		return nil, fmt.Errorf("the permit is for instance %d of contract %s, "+
-			"but the license key is for instance %d of %s", p.Serial, p.Contract, of.Serial, of.Contract)
+			"but the license key is for instance %d of %s", p.Serial, p.Contract, licenseKey.Serial, licenseKey.Contract)
 	case p.Accounts != signed.AccountsSum(saved.Accounts):
 		return nil, fmt.Errorf("%w: the list of users was altered", signed.ErrSignature)
 	}
-	if from.proof != nil {
+	if trusted.proof != nil {
 		// The permit must not outlast the vendor's binding. The binding may be that of a later purchase, because
 		// an instance outlives its first contract (rule I8).
-		p.Until = slices.MinFunc([]time.Time{p.Until, from.proof.Expiry}, time.Time.Compare)
+		p.Until = slices.MinFunc([]time.Time{p.Until, trusted.proof.Expiry}, time.Time.Compare)
 	}
-	return p, p.index(saved.Accounts)
+	return p, p.indexAccounts(saved.Accounts)
 }
 
-// index fills p.accounts.
-func (p *permit) index(accounts []string) error {
+// indexAccounts fills p.accounts.
+func (p *permit) indexAccounts(accounts []string) error {
 	// An older node's permit doesn't say who is in which area.
 	areas := []signed.PermitUsers{{Count: uint64(len(accounts)), Ends: p.Ends}}
 	if p.Terms != nil {

@@ -38,7 +38,7 @@ type ReplaceOption func(*request)
 func IfRevision(revision uint64) ReplaceOption {
 	return func(r *request) {
 		if revision != 0 {
-			r.match = entityTag(revision)
+			r.ifMatch = entityTag(revision)
 		}
 	}
 }

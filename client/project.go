@@ -8,8 +8,8 @@ import (
 
 // Projects lists one page of a pool's open projects, in name order. An empty after selects the
 // first page. most is the page size, and 0 means the node's default.
-func (c *Client) Projects(ctx context.Context, pool, after string, most int, options ...ReadOption) (*Answer[apiv1.ProjectList], error) {
-	r := routeListProjects.list(most, options, pool)
+func (c *Client) Projects(ctx context.Context, pool, after string, pageSize int, options ...ReadOption) (*Answer[apiv1.ProjectList], error) {
+	r := routeListProjects.list(pageSize, options, pool)
 	r.set("after", after)
 	return call[apiv1.ProjectList](ctx, c, r)
 }
@@ -19,6 +19,6 @@ func (c *Client) Projects(ctx context.Context, pool, after string, most int, opt
 // a proof of the conversion, which nodes of release 0.2.0 and earlier don't supply.
 func (c *Client) ConvertProject(ctx context.Context, pool string, to apiv1.Conversion) (*Answer[apiv1.Project], error) {
 	r := routeConvertProject.write(ctx, pool).with(to)
-	r.checks = anyAnswer
+	r.checkResponse = requireProof
 	return call[apiv1.Project](ctx, c, r)
 }

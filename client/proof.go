@@ -17,45 +17,45 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// provenFor is the longest time that a seat is used on one proof. Without this limit, an operator could set
+// proofLifetime is the longest time that a seat is used on one proof. Without this limit, an operator could set
 // a long TTL, revoke the lease and grant the seat again unnoticed.
-const provenFor = 5 * time.Minute
+const proofLifetime = 5 * time.Minute
 
 // newRequestID returns an unpredictable id, because a proof is tied to its request id. ulid.Make
 // would seed its randomness from the clock.
 func newRequestID() string { return ulid.MustNew(ulid.Now(), rand.Reader).String() }
 
-// seats describes the seats that a program asked for, with normalised names.
-type seats struct {
+// seatSpec describes the seats that a program asked for, with normalised names.
+type seatSpec struct {
 	pool, product, user, client string
 	count                       uint64
 	project                     string
 	borrow                      bool
 }
 
-func seatsOf(ask apiv1.Checkout) seats {
-	return seats{ask.Pool, ask.Product, names.Key(ask.User), names.Machine(ask.Client), max(ask.Count, 1), ask.Project, ask.BorrowDays > 0}
+func specOfCheckout(checkout apiv1.Checkout) seatSpec {
+	return seatSpec{checkout.Pool, checkout.Product, names.Key(checkout.User), names.Machine(checkout.Client), max(checkout.Count, 1), checkout.Project, checkout.BorrowDays > 0}
 }
 
-func seatsOfTicket(t apiv1.Ticket) seats {
+func specOfTicket(t apiv1.Ticket) seatSpec {
 	if t.AnyPool {
 		t.Pool = ""
 	}
-	return seats{t.Pool, t.Product, names.Key(t.User), names.Machine(t.Client), t.Count, t.Project, false}
+	return seatSpec{t.Pool, t.Product, names.Key(t.User), names.Machine(t.Client), t.Count, t.Project, false}
 }
 
-func seatsOfLease(l *apiv1.Lease) seats {
+func specOfLease(l *apiv1.Lease) seatSpec {
 	count := l.Count
 	if l.Project != "" {
 		// The project's token holds the seat.
 		count = 1
 	}
-	return seats{l.Pool, l.Product, names.Key(l.User), names.Machine(l.Client), count, l.Project, l.Borrow}
+	return seatSpec{l.Pool, l.Product, names.Key(l.User), names.Machine(l.Client), count, l.Project, l.Borrow}
 }
 
-// given rejects seats that differ from the requested ones. The proof alone is not enough, because
+// checkGranted rejects seats that differ from the requested ones. The proof alone is not enough, because
 // other seats may have a valid proof too.
-func (s seats) given(got seats) error {
+func (s seatSpec) checkGranted(got seatSpec) error {
 	if s.pool == "" {
 		// The request left the pool to the cluster.
 		s.pool = got.pool
@@ -66,7 +66,7 @@ func (s seats) given(got seats) error {
 	return nil
 }
 
-func (s seats) String() string {
+func (s seatSpec) String() string {
 	text := fmt.Sprintf("%d of %s from %s for %s on %s", s.count, s.product, s.pool, s.user, s.client)
 	if s.project != "" {
 		text += " in project " + s.project
@@ -77,29 +77,29 @@ func (s seats) String() string {
 	return text
 }
 
-// checks validates an answer for a client with vendor keys. It reports whether the answer needs a
+// responseCheck validates an answer for a client with vendor keys. It reports whether the answer needs a
 // proof.
-type checks func(body []byte) (needsProof bool, err error)
+type responseCheck func(body []byte) (needsProof bool, err error)
 
-func (s seats) checks(body []byte) (bool, error) {
+func (s seatSpec) checkResponse(body []byte) (bool, error) {
 	var done apiv1.CheckoutDone
 	if err := json.Unmarshal(body, &done); err != nil {
 		return false, err
 	}
 	switch {
 	case done.Lease != nil:
-		return true, s.given(seatsOfLease(done.Lease))
+		return true, s.checkGranted(specOfLease(done.Lease))
 	case done.Ticket != nil && done.Ticket.Handle != "":
-		return false, s.given(seatsOfTicket(*done.Ticket))
+		return false, s.checkGranted(specOfTicket(*done.Ticket))
 	}
 	return false, nil
 }
 
-// anyAnswer is the check for an answer that needs a proof and nothing else.
-func anyAnswer([]byte) (bool, error) { return true, nil }
+// requireProof is the check for an answer that needs a proof and nothing else.
+func requireProof([]byte) (bool, error) { return true, nil }
 
-// renews returns a check that the answer renews the given lease.
-func renews(id uint64) checks {
+// requireRenewalOf returns a check that the answer renews the given lease.
+func requireRenewalOf(id uint64) responseCheck {
 	return func(body []byte) (bool, error) {
 		var done apiv1.Renewed
 		if err := json.Unmarshal(body, &done); err != nil {
@@ -112,45 +112,45 @@ func renews(id uint64) checks {
 	}
 }
 
-// prove verifies an answer's proof, and returns a fault if it is missing or invalid. The call then
+// verifyResponse verifies an answer's proof, and returns a fault if it is missing or invalid. The call then
 // tries another node with the same request id: an older node sends no proofs, and a new member may
 // not have the signing key yet.
-func (c *Client) prove(r *request, h http.Header, got *reply) *fault {
-	if len(c.vendors) == 0 || r.checks == nil || !r.changes {
+func (c *Client) verifyResponse(r *request, h http.Header, got *reply) *attemptFailure {
+	if len(c.vendorKeys) == 0 || r.checkResponse == nil || !r.mutates {
 		return nil
 	}
-	if err := c.checkAnswer(r, h.Get("Licet-Proof"), got.body); err != nil {
-		return &fault{again: true, elsewhere: true, Error: unproven(r.key, got.meta, got.body, err)}
+	if err := c.checkProof(r, h.Get("Licet-Proof"), got.body); err != nil {
+		return &attemptFailure{retryable: true, skipEndpoint: true, Error: unprovenError(r.id, got.meta, got.body, err)}
 	}
 	return nil
 }
 
-// checkAnswer verifies that the vendor's cluster gave this answer to exactly this request (rule C6).
-func (c *Client) checkAnswer(r *request, proof string, body []byte) error {
+// checkProof verifies that the vendor's cluster gave this answer to exactly this request (rule C6).
+func (c *Client) checkProof(r *request, proof string, body []byte) error {
 	var answer struct{ Asked string }
-	needed, err := r.checks(body)
+	needed, err := r.checkResponse(body)
 	if err == nil {
 		err = json.Unmarshal(body, &answer)
 	}
 	if err == nil && answer.Asked == "" {
-		err = checkOlder(r)
+		err = checkOlderNodeFields(r)
 	}
 	if err == nil && (needed || answer.Asked != "") {
-		err = provenBy(c.vendors, proof, r.key, body, time.Now())
+		err = verifyVendorProof(c.vendorKeys, proof, r.id, body, time.Now())
 	}
 	switch {
 	case err != nil || answer.Asked == "":
 		return err
 	case answer.Asked != signed.Question(r.method, r.url(""), r.body):
-		return fmt.Errorf("%w: %w", signed.ErrUnproven, errChanged)
+		return fmt.Errorf("%w: %w", signed.ErrUnproven, errRequestModified)
 	}
-	return c.older.checkClaim(r.claims)
+	return c.olderTickets.checkClaim(r.claimedTicket)
 }
 
-// errChanged is the error for a genuine answer to another request than the one that was sent.
-var errChanged = errors.New("the request was modified in transit")
+// errRequestModified is the error for a genuine answer to another request than the one that was sent.
+var errRequestModified = errors.New("the request was modified in transit")
 
-func provenBy(vendors []ed25519.PublicKey, proof, request string, content []byte, now time.Time) error {
+func verifyVendorProof(vendors []ed25519.PublicKey, proof, request string, content []byte, now time.Time) error {
 	from, err := signed.VerifyProof(proof, vendors, request, content)
 	if err == nil && !now.Before(from.Expiry) {
 		err = fmt.Errorf("%w: contract %s expired on %s",
@@ -159,12 +159,12 @@ func provenBy(vendors []ed25519.PublicKey, proof, request string, content []byte
 	return err
 }
 
-func unproven(key string, meta Meta, body []byte, err error) *Error {
+func unprovenError(key string, meta Meta, body []byte, err error) *Error {
 	next := "Ask the vendor to sign the contract for this cluster: `licet cluster keys` shows the key that the vendor needs."
 	switch {
 	case errors.Is(err, errOlderNode):
 		next = "Ask the operator to upgrade the cluster, and to check that no proxy removes the Licet-Prove header."
-	case errors.Is(err, errChanged), errors.Is(err, errOlderTicket):
+	case errors.Is(err, errRequestModified), errors.Is(err, errOlderTicket):
 		next = "Ask your license administrator to check that no proxy modifies requests or responses."
 	}
 	return &Error{
@@ -173,14 +173,14 @@ func unproven(key string, meta Meta, body []byte, err error) *Error {
 	}
 }
 
-// giveBack returns the seats of an unproven answer, so that they are free before their TTL ends.
-func (c *Client) giveBack(ctx context.Context, err error) {
+// releaseUnproven returns the seats of an unproven answer, so that they are free before their TTL ends.
+func (c *Client) releaseUnproven(ctx context.Context, err error) {
 	var e *Error
 	var done apiv1.CheckoutDone
 	if !errors.As(err, &e) || e.unprovenBody == nil || json.Unmarshal(e.unprovenBody, &done) != nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(withoutRequestID(ctx)), leaveWithin)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(withoutRequestID(ctx)), cleanupTimeout)
 	defer cancel()
-	c.putBack(ctx, done)
+	c.releaseCheckout(ctx, done)
 }

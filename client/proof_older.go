@@ -29,9 +29,9 @@ var olderFields = []string{
 	"cost_centre", "vendor", "vendor_keys",
 }
 
-// checkOlder refuses an older node's answer to a request with any other field, such as released or
+// checkOlderNodeFields refuses an older node's answer to a request with any other field, such as released or
 // the lease of a conversion.
-func checkOlder(r *request) error {
+func checkOlderNodeFields(r *request) error {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(r.body, &fields); err != nil {
 		return err

@@ -25,10 +25,10 @@ func (c *Client) WaitTicket(ctx context.Context, id uint64, wait time.Duration, 
 // Tickets lists one page of a pool's tickets, in queue order. An after of 0 selects the first page.
 // most is the page size, and 0 means the node's default.
 func (c *Client) Tickets(
-	ctx context.Context, pool string, after uint64, most int, options ...ReadOption,
+	ctx context.Context, pool string, after uint64, pageSize int, options ...ReadOption,
 ) (*Answer[apiv1.TicketList], error) {
-	r := routeListTickets.list(most, options, pool)
-	r.number("after", after)
+	r := routeListTickets.list(pageSize, options, pool)
+	r.setNumber("after", after)
 	return call[apiv1.TicketList](ctx, c, r)
 }
 
@@ -39,14 +39,14 @@ func (c *Client) ClaimOffer(ctx context.Context, id uint64, handle string) (*Ans
 }
 
 // claim claims an offer. If wanted is set, a client with vendor keys also rejects any other seats.
-func (c *Client) claim(ctx context.Context, id uint64, handle string, wanted *seats) (*Answer[apiv1.CheckoutDone], error) {
+func (c *Client) claim(ctx context.Context, id uint64, handle string, wanted *seatSpec) (*Answer[apiv1.CheckoutDone], error) {
 	r := routeClaimOffer.write(ctx, id).with(apiv1.Held{Handle: handle})
-	r.checks = anyAnswer
-	r.claims = id
+	r.checkResponse = requireProof
+	r.claimedTicket = id
 	if wanted != nil {
-		r.checks = wanted.checks
+		r.checkResponse = wanted.checkResponse
 	}
 	a, err := call[apiv1.CheckoutDone](ctx, c, r)
-	c.giveBack(ctx, err)
+	c.releaseUnproven(ctx, err)
 	return a, err
 }

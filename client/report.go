@@ -36,8 +36,8 @@ func (c *Client) Report(ctx context.Context, q ReportQuestion, w io.Writer, opti
 	r := routeGetReport.read(options, q.Kind)
 	r.accept = "application/x-ndjson"
 	r.sink = w
-	r.moment("from", q.From)
-	r.moment("to", q.To)
+	r.setTime("from", q.From)
+	r.setTime("to", q.To)
 	seats := strings.ReplaceAll(strings.Trim(fmt.Sprint(q.Seats), "[]"), " ", ",")
 	r.set("pool", q.Pool)
 	r.set("product", q.Product)

@@ -19,48 +19,48 @@ type request struct {
 	method, path string
 	query        url.Values
 	body         []byte
-	// key is the request id of a write.
-	key string
-	// match is the entity tag for If-Match. It may be empty.
-	match string
+	// id is the request id of a write.
+	id string
+	// ifMatch is the entity tag for If-Match. It may be empty.
+	ifMatch string
 	// handle is the secret handle of the lease or ticket to read.
 	handle string
 	// sender names the copy of an application that reports its user counts.
 	sender string
-	// kind is the media type of the request body. Empty means JSON.
-	kind string
+	// contentType is the media type of the request body. Empty means JSON.
+	contentType string
 	// accept is the expected media type of a successful answer. Empty means JSON.
 	accept string
-	// changes is true if the request may change something. A broken attempt then has an unknown
+	// mutates is true if the request may change something. A broken attempt then has an unknown
 	// outcome.
-	changes bool
-	// once is true if an attempt with an unknown outcome must not be retried.
-	once bool
-	// here is true if the request concerns the node itself. Each endpoint is then tried only once.
-	here bool
-	// hurried is true if a person is waiting for the answer. Such a request doesn't wait for an isolated
+	mutates bool
+	// noRetryInDoubt is true if an attempt with an unknown outcome must not be retried.
+	noRetryInDoubt bool
+	// nodeLocal is true if the request concerns the node itself. Each endpoint is then tried only once.
+	nodeLocal bool
+	// failIfIsolated is true if a person is waiting for the answer. Such a request doesn't wait for an isolated
 	// node.
-	hurried bool
-	// patient is true if the node may hold a renewal for up to gathering. Only the first attempt is.
-	patient bool
+	failIfIsolated bool
+	// mayBatch is true if the node may hold a renewal for up to gathering. Only the first attempt is.
+	mayBatch bool
 	// wait is how long the node may hold the request. It is added to the timeouts.
 	wait time.Duration
-	// checks validates the answer for a client with vendor keys. It is nil if there is nothing to
+	// checkResponse validates the answer for a client with vendor keys. It is nil if there is nothing to
 	// prove.
-	checks checks
-	// claims is the ticket whose offer the request claims, or 0.
-	claims uint64
+	checkResponse responseCheck
+	// claimedTicket is the ticket whose offer the request claims, or 0.
+	claimedTicket uint64
 	// borrows is true if the answer may have a borrow token.
 	borrows bool
 	// sink receives a streamed answer. source supplies a streamed request body of length bytes.
 	sink   io.Writer
 	source io.Reader
 	length int64
-	// refusal is the first fault of the arguments. With one, nothing is sent.
-	refusal *Error
-	// resumes is the lease that a checkout offers to resume, and ending has the leases that the request may end.
-	resumes *resume.Mark
-	ending  resume.Ending
+	// argumentErr is the first fault of the arguments. With one, nothing is sent.
+	argumentErr *Error
+	// resumeMark is the lease that a checkout offers to resume, and ending has the leases that the request may end.
+	resumeMark *resume.Mark
+	ending     resume.Ending
 
 	// inDoubt is set once an attempt that has failed may have been applied. isolated collects the endpoints that
 	// have rejected a hurried request because they are isolated.
@@ -74,10 +74,10 @@ const (
 	csvType     = "text/csv"
 )
 
-// refuse notes a fault of the arguments, unless err is nil.
-func (r *request) refuse(err error) {
-	if err != nil && r.refusal == nil {
-		r.refusal = refused(err)
+// recordInvalid notes a fault of the arguments, unless err is nil.
+func (r *request) recordInvalid(err error) {
+	if err != nil && r.argumentErr == nil {
+		r.argumentErr = invalidRequest(err)
 	}
 }
 
@@ -85,18 +85,18 @@ func (r *request) refuse(err error) {
 func (r *request) with(body any) *request {
 	var err error
 	r.body, err = json.Marshal(body)
-	r.refuse(err)
+	r.recordInvalid(err)
 	return r
 }
 
-// identify sets the request id from the context, or generates a new one.
-func (r *request) identify(ctx context.Context) {
+// setID sets the request id from the context, or generates a new one.
+func (r *request) setID(ctx context.Context) {
 	id, given := ctx.Value(requestIDKey{}).(string)
 	if !given {
 		id = newRequestID()
 	}
-	r.refuse(CheckRequestID(id))
-	r.key = id
+	r.recordInvalid(CheckRequestID(id))
+	r.id = id
 }
 
 func (r *request) url(endpoint string) string {
@@ -121,7 +121,7 @@ func CheckRequestID(id string) error {
 // ofContract limits a list to a contract, unless that is empty.
 func (r *request) ofContract(contract string) *request {
 	if contract != "" {
-		r.refuse(signed.CheckContractName("contract", contract))
+		r.recordInvalid(signed.CheckContractName("contract", contract))
 		r.query.Set("contract", contract)
 	}
 	return r
@@ -134,13 +134,13 @@ func (r *request) set(name, value string) {
 	}
 }
 
-func (r *request) number(name string, n uint64) {
+func (r *request) setNumber(name string, n uint64) {
 	if n != 0 {
 		r.query.Set(name, strconv.FormatUint(n, 10))
 	}
 }
 
-func (r *request) moment(name string, at time.Time) {
+func (r *request) setTime(name string, at time.Time) {
 	if !at.IsZero() {
 		r.query.Set(name, at.UTC().Format(time.RFC3339Nano))
 	}

@@ -55,13 +55,13 @@ func (r *Roster) MayLogIn(ctx context.Context, name string) error {
 // earlier.
 func (r *Roster) LogIn(ctx context.Context, name string) (area string, err error) {
 	key := names.Key(name)
-	login := r.decide(r.permit.Load(), key)
+	login := r.decideOffline(r.permit.Load(), key)
 	switch {
 	case r.offline.Load():
-	case login.denial == "" && r.age() < 2*permitEvery:
+	case login.denial == "" && r.renewalAge() < 2*permitRenewalInterval:
 		r.reportLogin(key)
 	default:
-		if answer, err := r.ask(ctx, key); err == nil {
+		if answer, err := r.askCluster(ctx, key); err == nil {
 			login = answer
 		}
 	}
@@ -77,10 +77,10 @@ type loginResult struct {
 	denial signed.Denial
 }
 
-// decide answers a login from a permit alone.
-func (r *Roster) decide(p *permit, key string) loginResult {
+// decideOffline answers a login from a permit alone.
+func (r *Roster) decideOffline(p *permit, key string) loginResult {
 	area := p.areaOf(key)
-	switch denial := r.denies(p); {
+	switch denial := r.currentDenial(p); {
 	case denial != "" || area == nil:
 		return loginResult{denial: cmp.Or(denial, signed.DeniedUnconfirmed)}
 	case !r.verifier.Now().Before(area.Ends):
@@ -89,12 +89,12 @@ func (r *Roster) decide(p *permit, key string) loginResult {
 	return loginResult{area: area.Area}
 }
 
-// ask asks the cluster about a login, and caches the answer until the next permit.
-func (r *Roster) ask(ctx context.Context, key string) (loginResult, error) {
+// askCluster asks the cluster about a login, and caches the answer until the next permit.
+func (r *Roster) askCluster(ctx context.Context, key string) (loginResult, error) {
 	p := r.permit.Load()
-	short, cancel := context.WithTimeout(ctx, askWithin)
+	requestCtx, cancel := context.WithTimeout(ctx, onlineCheckTimeout)
 	defer cancel()
-	a, err := r.client.LogIn(short, r.Serial(), key)
+	a, err := r.client.LogIn(requestCtx, r.Serial(), key)
 	switch code := CodeOf(err); {
 	case code == apiv1.CodeBadRequest, code == apiv1.CodeBodyTooLarge:
 		return loginResult{denial: signed.DeniedNoAccount}, nil // no account can have that name
@@ -104,7 +104,7 @@ func (r *Roster) ask(ctx context.Context, key string) (loginResult, error) {
 		}
 		return loginResult{}, err
 	case !a.Value.Allowed:
-		if r.decide(p, key).denial == "" {
+		if r.decideOffline(p, key).denial == "" {
 			r.renewSoon()
 		}
 		p.accounts.Delete(key)
@@ -112,16 +112,16 @@ func (r *Roster) ask(ctx context.Context, key string) (loginResult, error) {
 	case a.Value.Permit == nil || names.Key(a.Value.Account) != key:
 		return loginResult{}, errors.New("the license server allowed the login, but sent no offline permit for it")
 	}
-	own, err := r.verify(savedPermit{SignedPermit: *a.Value.Permit, Accounts: []string{a.Value.Account}})
+	userPermit, err := r.verify(savedPermit{SignedPermit: *a.Value.Permit, Accounts: []string{a.Value.Account}})
 	if err != nil {
 		return loginResult{}, err
 	}
-	login := r.decide(own, key)
+	login := r.decideOffline(userPermit, key)
 	if login.denial == "" {
-		if login != r.decide(p, key) {
+		if login != r.decideOffline(p, key) {
 			r.renewSoon()
 		}
-		p.accounts.Store(key, own.areaOf(key))
+		p.accounts.Store(key, userPermit.areaOf(key))
 		r.setReported(key, true)
 	}
 	return login, nil
@@ -189,7 +189,7 @@ func (r *Roster) keepReporting(ctx context.Context) {
 	for {
 		select {
 		case key := <-r.unreported:
-			if _, err := r.ask(ctx, key); err != nil {
+			if _, err := r.askCluster(ctx, key); err != nil {
 				r.setReported(key, false)
 			}
 		case <-ctx.Done():

@@ -19,17 +19,17 @@ type route string
 func (rt route) request(ids []any) *request {
 	method, rest, _ := strings.Cut(string(rt), " ")
 	r := &request{method: method, query: url.Values{}}
-	var faults error
+	var errs error
 	for _, id := range ids {
 		var before, name string
 		before, rest, _ = strings.Cut(rest, "{")
 		name, rest, _ = strings.Cut(rest, "}")
 		text := fmt.Sprint(id)
-		faults = errors.Join(faults, checkID(before, name, text))
+		errs = errors.Join(errs, checkID(before, name, text))
 		r.path += before + url.PathEscape(text)
 	}
 	r.path += rest
-	r.refuse(faults)
+	r.recordInvalid(errs)
 	return r
 }
 
@@ -74,31 +74,31 @@ func (rt route) read(options []ReadOption, ids ...any) *request {
 	// Move the secret out of the URL, because proxies log URLs.
 	r.handle = r.query.Get("handle")
 	r.query.Del("handle")
-	r.hurried = r.query.Has("hurried")
+	r.failIfIsolated = r.query.Has("hurried")
 	r.query.Del("hurried")
 	return r
 }
 
 // list begins a request for a page of most items. 0 means the node's default.
-func (rt route) list(most int, options []ReadOption, ids ...any) *request {
-	return rt.read(append([]ReadOption{limit(most)}, options...), ids...)
+func (rt route) list(pageSize int, options []ReadOption, ids ...any) *request {
+	return rt.read(append([]ReadOption{withLimit(pageSize)}, options...), ids...)
 }
 
 // local begins a request about the node itself.
 func (rt route) local(ids ...any) *request {
 	r := rt.request(ids)
-	r.here = true
+	r.nodeLocal = true
 	return r
 }
 
 // write begins a request that has a request id and honours WithDryRun.
 func (rt route) write(ctx context.Context, ids ...any) *request {
 	r := rt.request(ids)
-	r.identify(ctx)
+	r.setID(ctx)
 	revision, _ := ctx.Value(revisionKey{}).(uint64)
-	r.match = entityTag(revision)
-	r.changes = !isDryRun(ctx)
-	if !r.changes {
+	r.ifMatch = entityTag(revision)
+	r.mutates = !isDryRun(ctx)
+	if !r.mutates {
 		r.query.Set("dry_run", "true")
 	}
 	return r
@@ -107,9 +107,9 @@ func (rt route) write(ctx context.Context, ids ...any) *request {
 // change begins a request that administers the cluster itself. It has no request id and no dry run.
 func (rt route) change(ctx context.Context, ids ...any) *request {
 	r := rt.request(ids)
-	r.changes = true
+	r.mutates = true
 	if isDryRun(ctx) {
-		r.refuse(fmt.Errorf("%s %s does not support a dry run", r.method, r.path))
+		r.recordInvalid(fmt.Errorf("%s %s does not support a dry run", r.method, r.path))
 	}
 	return r
 }

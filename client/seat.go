@@ -23,63 +23,63 @@ var (
 
 const (
 	// A seat is renewed after a third of its TTL, which leaves time for retries.
-	renewals = 3
+	renewalsPerTTL = 3
 	// The holder stops a tenth of the TTL early, because clocks drift and stopping takes time.
-	margins = 10
+	marginDivisor = 10
 	// Each node gets a sixth of the TTL to answer a renewal. If three nodes hang, there is still
 	// time to ask a fourth.
-	answers = 6
-	// gathering is how long a node may hold a renewal, to write it together with others (rule K2).
-	gathering = time.Second
-	// watchEvery is how often a seat reads the clock, to notice that the machine has slept. Timers
+	attemptsPerTTL = 6
+	// renewalBatchDelay is how long a node may hold a renewal, to write it together with others (rule K2).
+	renewalBatchDelay = time.Second
+	// clockCheckInterval is how often a seat reads the clock, to notice that the machine has slept. Timers
 	// stop during sleep.
-	watchEvery = time.Second
-	// lastWord is how long a seat outlasts its pool or contract at most. A renewal then learns
+	clockCheckInterval = time.Second
+	// expiryLeeway is how long a seat outlasts its pool or contract at most. A renewal then learns
 	// whether that was prolonged.
-	lastWord = 2 * time.Second
+	expiryLeeway = 2 * time.Second
 )
 
 // Seat is a lease that renews itself until it is closed, its context is done, or it is lost. Its
 // methods are safe for concurrent use.
 type Seat struct {
-	c     *Client
-	ask   apiv1.Checkout
-	lease atomic.Pointer[apiv1.Lease]
-	// until is a copy of ends for other goroutines.
-	until atomic.Int64
-	ctx   context.Context
-	end   context.CancelCauseFunc
-	// leased ends with ctx, or when leave says that borrows has one to go on with.
-	leased  context.Context
-	leave   context.CancelFunc
-	borrows chan borrowed
+	client   *Client
+	checkout apiv1.Checkout
+	lease    atomic.Pointer[apiv1.Lease]
+	// sharedDeadline is a copy of ends for other goroutines.
+	sharedDeadline atomic.Int64
+	ctx            context.Context
+	cancel         context.CancelCauseFunc
+	// leaseCtx ends with ctx, or when leave says that borrows has one to go on with.
+	leaseCtx    context.Context
+	cancelLease context.CancelFunc
+	borrows     chan borrowedLease
 	// beforeLoss is the function that BeforeLoss has set.
 	beforeLoss atomic.Pointer[func(context.Context)]
-	// over is closed when the seat's goroutine has finished. returned then holds the error from
+	// done is closed when the seat's goroutine has finished. returned then holds the error from
 	// returning the lease.
-	over     chan struct{}
-	returned error
-	cleared  sync.Once
-	idle     idling
-	cut      riding
-	sleeps   sleeping
-	license  licenseWatch
-	again    replacing
-	resuming *resuming
+	done        chan struct{}
+	checkInErr  error
+	releaseOnce sync.Once
+	idle        idleState
+	partition   partitionState
+	sleep       sleepState
+	license     licenseWarningState
+	replacement replacementState
+	resume      *resumeState
 
 	// Only the keep goroutine uses the remaining fields. Their times are on the client's clock.
 
-	// due is when to renew, and ends is when to stop using the seat.
-	due, ends time.Duration
-	// confirmed is when the last request was sent that the cluster granted.
-	confirmed time.Duration
-	term      term
-	// id is the request id of the pending renewal, and sent is when it was first sent.
-	id   string
-	sent time.Duration
-	// failed counts the failed renewals since the last success, and last is the latest error.
-	failed int
-	last   error
+	// renewAt is when to renew, and ends is when to stop using the seat.
+	renewAt, deadline time.Duration
+	// confirmedAt is when the last request was sent that the cluster granted.
+	confirmedAt  time.Duration
+	clusterClock clusterClock
+	// renewalID is the request id of the pending renewal, and sent is when it was first sent.
+	renewalID     string
+	renewalSentAt time.Duration
+	// failures counts the failed renewals since the last success, and last is the latest error.
+	failures int
+	lastErr  error
 	// leaseGone is true if the seat is a monitored server's, and has outlasted its lease.
 	leaseGone bool
 }
@@ -101,40 +101,40 @@ type Seat struct {
 //
 // The error is an *Error, joined with the context's error if ctx is done. Hold does not support dry
 // runs or borrowing; use Checkout for those.
-func (c *Client) Hold(ctx context.Context, ask apiv1.Checkout, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
+func (c *Client) Hold(ctx context.Context, checkout apiv1.Checkout, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
 	switch {
-	case ask.BorrowDays != 0:
-		return nil, refused(errors.New("a borrowed seat needs no renewal, so use Checkout instead of Hold"))
+	case checkout.BorrowDays != 0:
+		return nil, invalidRequest(errors.New("a borrowed seat needs no renewal, so use Checkout instead of Hold"))
 	case isDryRun(ctx):
 		return nil, errDryHold()
 	}
-	anchoring := *c
-	anchoring.anchors = true
-	anchoring.resumed = new(resuming)
-	lease, sent, err := anchoring.obtain(ctx, ask, onTicket)
+	holder := *c
+	holder.wantsHomeNode = true
+	holder.resumed = new(resumeState)
+	lease, sent, err := holder.obtainLease(ctx, checkout, onTicket)
 	if err != nil {
-		anchoring.resumed.mark.Stop()
+		holder.resumed.mark.Stop()
 		return nil, err
 	}
-	s := c.newSeat(ctx, ask, lease)
-	s.resuming = anchoring.resumed
-	s.sleeps.seen = sent
-	s.adopt(sent, lease)
-	go s.keep()
+	s := c.newSeat(ctx, checkout, lease)
+	s.resume = holder.resumed
+	s.sleep.lastReading = sent
+	s.adoptLease(sent, lease)
+	go s.run()
 	return s, nil
 }
 
-// obtain takes seats, and waits for them if the request queues. It returns the lease, and when the
+// obtainLease takes seats, and waits for them if the request queues. It returns the lease, and when the
 // request that got it was sent.
-func (c *Client) obtain(
-	ctx context.Context, ask apiv1.Checkout, onTicket []func(apiv1.Ticket),
+func (c *Client) obtainLease(
+	ctx context.Context, checkout apiv1.Checkout, onTicket []func(apiv1.Ticket),
 ) (*apiv1.Lease, time.Duration, error) {
-	again := false
-	if ask.Queue {
+	requeued := false
+	if checkout.Queue {
 		ctx = withOutageLog(ctx)
 	}
-	for first := ctx; ; first = withoutRequestID(ctx) {
-		a, sent, err := c.takeOrWait(first, ask, onTicket)
+	for attemptCtx := ctx; ; attemptCtx = withoutRequestID(ctx) {
+		a, sent, err := c.checkOutOrWait(attemptCtx, checkout, onTicket)
 		switch {
 		case err == nil && a.Value.Lease == nil:
 			return nil, 0, &Error{
@@ -145,42 +145,42 @@ func (c *Client) obtain(
 			return a.Value.Lease, sent, nil
 		case ctx.Err() != nil && !errors.Is(err, ctx.Err()):
 			return nil, 0, errors.Join(context.Cause(ctx), err)
-		case errors.Is(err, errOlderTicket) && !again:
+		case errors.Is(err, errOlderTicket) && !requeued:
 			// The cluster may have been upgraded during the wait. A new ticket will have its proof.
-			again = true
-		case !ask.Queue || !expired(err):
+			requeued = true
+		case !checkout.Queue || !isLeaseOrTicketGone(err):
 			return nil, 0, err
 		}
 	}
 }
 
-// takeOrWait makes one checkout, and follows its ticket if it gets one.
-func (c *Client) takeOrWait(
-	ctx context.Context, ask apiv1.Checkout, onTicket []func(apiv1.Ticket),
+// checkOutOrWait makes one checkout, and follows its ticket if it gets one.
+func (c *Client) checkOutOrWait(
+	ctx context.Context, checkout apiv1.Checkout, onTicket []func(apiv1.Ticket),
 ) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
-	cut := c.cutShort(ctx)
-	a, sent, err := c.takeInOutage(ctx, ask)
-	if cut() || ask.Queue && c.answered.Load() {
-		c.undo(ctx, ask, err)
+	isAbandoned := c.abandonedCheck(ctx)
+	a, sent, err := c.checkOutThroughOutage(ctx, checkout)
+	if isAbandoned() || checkout.Queue && c.hasResponse.Load() {
+		c.undoCheckout(ctx, checkout, err)
 	}
 	ctx = withoutRequestID(ctx)
 	if err == nil && a.Value.Ticket != nil {
-		w := waiting{c: c, ticket: *a.Value.Ticket, wanted: seatsOf(ask), onTicket: onTicket}
-		if a, err = w.waitOrResume(ctx, ask); err != nil {
-			w.leave(ctx)
+		w := ticketWaiter{client: c, ticket: *a.Value.Ticket, spec: specOfCheckout(checkout), onTicket: onTicket}
+		if a, err = w.waitOrResume(ctx, checkout); err != nil {
+			w.leaveQueue(ctx)
 			w.letHoldersGoFirst(ctx, err)
 		}
-		sent = w.sent
+		sent = w.claimSentAt
 	}
-	if err == nil && a.Value.Lease != nil && (ask.Queue || isLocal(a)) {
-		sent, err = c.refresh(ctx, a.Value.Lease, sent)
+	if err == nil && a.Value.Lease != nil && (checkout.Queue || isFromIsolatedNode(a)) {
+		sent, err = c.renewIfOld(ctx, a.Value.Lease, sent)
 	}
 	return a, sent, err
 }
 
-// expired reports whether a ticket or a lease was gone before the caller could use it.
-func expired(err error) bool {
-	return ended(err) || CodeOf(err) == apiv1.CodeTicketGone || CodeOf(err) == apiv1.CodeTicketNotFound
+// isLeaseOrTicketGone reports whether a ticket or a lease was gone before the caller could use it.
+func isLeaseOrTicketGone(err error) bool {
+	return isLeaseGone(err) || CodeOf(err) == apiv1.CodeTicketGone || CodeOf(err) == apiv1.CodeTicketNotFound
 }
 
 // withoutRequestID removes the caller's request id from ctx, because it is meant only for the
@@ -197,68 +197,70 @@ func withoutRequestID(ctx context.Context) context.Context {
 //
 // A renewal does not prove which product a lease is for. With VendorKeys, take lease only from
 // Seat.Lease, and never from a file.
-func (c *Client) Resume(ctx context.Context, ask apiv1.Checkout, lease apiv1.Lease) (*Seat, error) {
+func (c *Client) Resume(ctx context.Context, checkout apiv1.Checkout, lease apiv1.Lease) (*Seat, error) {
 	if isDryRun(ctx) {
 		return nil, errDryHold()
 	}
-	s := c.newSeat(ctx, ask, &lease)
+	s := c.newSeat(ctx, checkout, &lease)
 	sent := c.clock()
-	a, err := s.c.Renew(s.ctx, lease.ID, lease.Handle, 0)
+	a, err := s.client.Renew(s.ctx, lease.ID, lease.Handle, 0)
 	if err != nil {
-		s.end(err)
+		s.cancel(err)
 		return nil, err
 	}
-	unreturned.Delete(lease.Handle)
+	pendingCheckIns.Delete(lease.Handle)
 	// A process that has died may have left a mark, with which a second program could start.
 	c.marks.BeforeCheckIn(lease.Handle).Finish(true)
-	s.sleeps.seen = sent
-	s.renewed(sent, a.Value)
-	go s.keep()
+	s.sleep.lastReading = sent
+	s.applyRenewal(sent, a.Value)
+	go s.run()
 	return s, nil
 }
 
-func errDryHold() error { return refused(errors.New("holding a seat does not support a dry run")) }
+func errDryHold() error {
+	return invalidRequest(errors.New("holding a seat does not support a dry run"))
+}
 
 // newSeat makes the Seat for a lease, and doesn't start it.
-func (c *Client) newSeat(ctx context.Context, ask apiv1.Checkout, lease *apiv1.Lease) *Seat {
-	own := *c
-	own.anchors = true
-	own.attempt = min(c.attempt, seconds(lease.TTL)/answers)
+func (c *Client) newSeat(ctx context.Context, checkout apiv1.Checkout, lease *apiv1.Lease) *Seat {
+	seatClient := *c
+	seatClient.wantsHomeNode = true
+	seatClient.attemptTimeout = min(c.attemptTimeout, seconds(lease.TTL)/attemptsPerTTL)
 	// The seat stays with its node, whichever the client's other calls use.
-	own.preferred = new(atomic.Pointer[string])
-	own.preferred.Store(c.preferred.Load())
-	s := seatFor(ctx, ask, lease)
-	s.c = &own
-	s.idle.poked = make(chan struct{}, 1)
+	seatClient.preferred = new(atomic.Pointer[string])
+	seatClient.preferred.Store(c.preferred.Load())
+	s := newOfflineSeat(ctx, checkout, lease)
+	s.client = &seatClient
+	s.idle.wakeUp = make(chan struct{}, 1)
 	return s
 }
 
-func seatFor(ctx context.Context, ask apiv1.Checkout, lease *apiv1.Lease) *Seat {
-	ask.Replaces = nil
-	s := &Seat{ask: ask, over: make(chan struct{}), borrows: make(chan borrowed, 1), resuming: new(resuming)}
+func newOfflineSeat(ctx context.Context, checkout apiv1.Checkout, lease *apiv1.Lease) *Seat {
+	checkout.Replaces = nil
+	s := &Seat{checkout: checkout, done: make(chan struct{}), borrows: make(chan borrowedLease, 1), resume: new(resumeState)}
 	s.lease.Store(lease)
-	s.idle.events = make(chan SeatEvent, keptEvents)
-	s.ctx, s.end = context.WithCancelCause(withoutRequestID(ctx))
-	s.leased, s.leave = context.WithCancel(s.ctx)
+	s.idle.events = make(chan SeatEvent, eventBufferSize)
+	s.ctx, s.cancel = context.WithCancelCause(withoutRequestID(ctx))
+	s.leaseCtx, s.cancelLease = context.WithCancel(s.ctx)
 	return s
 }
 
-// adopt takes a new lease. sent is when its request was sent.
-func (s *Seat) adopt(sent time.Duration, lease *apiv1.Lease) {
-	s.id = ""
-	s.failed = 0
-	s.last = nil
+// adoptLease takes a new lease. sent is when its request was sent.
+func (s *Seat) adoptLease(sent time.Duration, lease *apiv1.Lease) {
+	s.renewalID = ""
+	s.failures = 0
+	s.lastErr = nil
 	s.lease.Store(lease)
 	s.idle.limit.Store(lease.IdleAfter)
-	s.extend(sent, seconds(lease.TTL))
-	s.term = term{}
-	s.endBy(lease.Ends, lease.Since, seconds(lease.TTL))
+	s.extendDeadline(sent, seconds(lease.TTL))
+	s.clusterClock = clusterClock{}
+	s.limitDeadline(lease.Ends, lease.Since, seconds(lease.TTL))
 	if lease.Riding {
-		s.adoptLocal(sent, lease)
+		s.adoptIsolatedLease(sent, lease)
 	} else {
-		s.allWell()
+		s.clearOutage()
 	}
-	s.settle(lease.Anchor != "" || awaitsStart(s.ctx))
+	s.prepareForPartition(lease.Anchor != "" || awaitsStart(s.ctx))
 }
 
 func seconds(n uint32) time.Duration { return time.Duration(n) * time.Second }
@@ -335,7 +337,7 @@ func (s *Seat) Left() time.Duration {
 	case lease.Borrow:
 		return max(time.Until(lease.Ends), 0)
 	}
-	return max(time.Duration(s.until.Load())-s.c.clock(), 0)
+	return max(time.Duration(s.sharedDeadline.Load())-s.client.clock(), 0)
 }
 
 // Confirm sends an extra renewal to check that the lease is still active. Call it before work that
@@ -348,14 +350,14 @@ func (s *Seat) Confirm(ctx context.Context) error {
 	}
 	idle := uint32(min(s.idleTime(), maxIdle) / time.Second) //nolint:gosec // G115: at most maxIdle
 	// A lease that has run out meanwhile is taken again.
-	_, err := s.c.RenewWith(ctx, lease.ID, apiv1.Renewal{Handle: lease.Handle, Idle: idle})
-	s.resuming.renewals.Store(0)
+	_, err := s.client.RenewWith(ctx, lease.ID, apiv1.Renewal{Handle: lease.Handle, Idle: idle})
+	s.resume.renewals.Store(0)
 	if IsForgotten(err) {
-		s.cut.moves.Store(true)
-		s.poke()
+		s.partition.renewNow.Store(true)
+		s.wake()
 		return nil
 	}
-	if ended(err) && !s.outlasts(err) && s.Left() > 0 && s.Lease().ID == lease.ID {
+	if isLeaseGone(err) && !s.survivesLeaseEnd(err) && s.Left() > 0 && s.Lease().ID == lease.ID {
 		return fmt.Errorf("%w: %w", ErrLost, err)
 	}
 	return nil
@@ -373,15 +375,15 @@ func (s *Seat) Err() error { return context.Cause(s.ctx) }
 // resource only after Close, or when the lease expires (rule V8). So call Close as soon as the
 // program has stopped using the resource, and no earlier.
 func (s *Seat) Close() error {
-	s.end(ErrReturned)
-	<-s.over
-	s.cleared.Do(s.returnResources)
-	return s.returned
+	s.cancel(ErrReturned)
+	<-s.done
+	s.releaseOnce.Do(s.returnResources)
+	return s.checkInErr
 }
 
-// drop returns a lease that the seat has no use for. If that fails, the lease runs out.
-func (s *Seat) drop(lease apiv1.Lease) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), leaveWithin)
+// releaseLease returns a lease that the seat has no use for. If that fails, the lease runs out.
+func (s *Seat) releaseLease(lease apiv1.Lease) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), cleanupTimeout)
 	defer cancel()
-	_, _ = s.c.Return(ctx, lease.ID, lease.Handle)
+	_, _ = s.client.Return(ctx, lease.ID, lease.Handle)
 }

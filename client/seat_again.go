@@ -16,78 +16,78 @@ import (
 // does that by itself.
 func IsForgotten(err error) bool {
 	code := CodeOf(err)
-	return causeOf(err) == "forgotten" || code == apiv1.CodeLeaseNotFound || code == apiv1.CodeNotHolder
+	return leaseEndCause(err) == "forgotten" || code == apiv1.CodeLeaseNotFound || code == apiv1.CodeNotHolder
 }
 
-// replacing is the part of a Seat that gets a new lease while the program keeps working. Only the pending renewal
+// replacementState is the part of a Seat that gets a new lease while the program keeps working. Only the pending renewal
 // uses it.
-type replacing struct {
-	// lease is the one to replace, id is the checkout's request id, and sent is when that was first sent.
-	lease uint64
-	id    string
-	sent  time.Duration
-	// before lists the last leases that were replaced. The restore of a newer backup can bring one of them back.
-	before []apiv1.Lease
+type replacementState struct {
+	// leaseID is the one to replace, id is the checkout's request id, and sent is when that was first sent.
+	leaseID   uint64
+	requestID string
+	sentAt    time.Duration
+	// replaced lists the last leases that were replaced. The restore of a newer backup can bring one of them back.
+	replaced []apiv1.Lease
 }
 
-// keptLeases is how many replaced leases a Seat remembers.
-const keptLeases = 8
+// maxReplacedLeases is how many replaced leases a Seat remembers.
+const maxReplacedLeases = 8
 
-func (x *replacing) remember(old apiv1.Lease) {
-	x.before = append(x.before, old)
-	x.before = x.before[max(len(x.before)-keptLeases, 0):]
+func (x *replacementState) remember(old apiv1.Lease) {
+	x.replaced = append(x.replaced, old)
+	x.replaced = x.replaced[max(len(x.replaced)-maxReplacedLeases, 0):]
 }
 
 // mayReplace reports whether a renewal has failed for a reason that needn't cost the program its seat. If a license
 // has ended, another pool may have its successor.
 func (s *Seat) mayReplace(err error) bool {
-	return !s.outlasts(err) && (IsForgotten(err) || causeOf(err) == "license_ended" && s.ask.Pool == "")
+	return !s.survivesLeaseEnd(err) && (IsForgotten(err) || leaseEndCause(err) == "license_ended" && s.checkout.Pool == "")
 }
 
-// replace finds a lease in place of one that could not be renewed for the reason why.
-func (s *Seat) replace(ctx context.Context, why error) renewal {
+// replaceLease finds a lease in place of one that could not be renewed for the reason why.
+func (s *Seat) replaceLease(ctx context.Context, renewalErr error) renewalResult {
 	old := s.Lease()
-	x := &s.again
-	for _, earlier := range x.before {
-		sent := s.c.clock()
-		a, err := s.c.Renew(withoutRequestID(ctx), earlier.ID, earlier.Handle, 0)
+	state := &s.replacement
+	for _, earlier := range state.replaced {
+		sent := s.client.clock()
+		a, err := s.client.Renew(withoutRequestID(ctx), earlier.ID, earlier.Handle, 0)
 		if err == nil && a.Value.CutOff == "" {
-			x.remember(old)
+			state.remember(old)
 			earlier.TTL = a.Value.TTL
 			earlier.Ends = a.Value.Ends
 			earlier.Riding = false
-			return renewal{lease: &earlier, sent: sent}
+			return renewalResult{lease: &earlier, sent: sent}
 		}
 	}
-	if x.lease != old.ID {
-		*x = replacing{lease: old.ID, id: newRequestID(), sent: s.c.clock(), before: x.before}
+	if state.leaseID != old.ID {
+		*state = replacementState{leaseID: old.ID, requestID: newRequestID(), sentAt: s.client.clock(), replaced: state.replaced}
 	}
-	lease, _, err := s.checkOutAgain(WithRequestID(ctx, x.id), causeOf(why) == "forgotten", nil)
+	lease, _, err := s.checkOutAgain(WithRequestID(ctx, state.requestID), leaseEndCause(renewalErr) == "forgotten", nil)
 	if !isTemporary(err) {
 		// The outcome is known, so a further attempt is a new request (rule E2).
-		x.lease = 0
+		state.leaseID = 0
 	}
 	switch {
 	case err == nil:
-		x.remember(old)
-		return renewal{lease: lease, sent: x.sent}
-	case !IsForgotten(why):
-		return renewal{err: why}
+		state.remember(old)
+		return renewalResult{lease: lease, sent: state.sentAt}
+	case !IsForgotten(renewalErr):
+		return renewalResult{err: renewalErr}
 	}
-	return renewal{err: notRegranted(old.ID, err), denied: !mayBeRepaired(err)}
+	return renewalResult{err: notRegrantedError(old.ID, err), denied: !mayBeRepaired(err)}
 }
 
 // errNotRegranted is a cause of each failure to replace a forgotten lease.
 var errNotRegranted = errors.New("the forgotten lease was not replaced")
 
-// notRegranted adds the restore to the error of a checkout.
-func notRegranted(lease uint64, err error) error {
+// notRegrantedError adds the restore to the error of a checkout.
+func notRegrantedError(lease uint64, err error) error {
 	e := Error{Code: apiv1.CodeSeatInUse, Status: http.StatusConflict}
 	if denial, ok := errors.AsType[*Error](err); ok {
 		e = *denial
 	}
-	const words = "The license server was restored to a time before lease %d, and can't grant its seat again: %v"
-	e.Detail = fmt.Sprintf(words, lease, err)
+	const format = "The license server was restored to a time before lease %d, and can't grant its seat again: %v"
+	e.Detail = fmt.Sprintf(format, lease, err)
 	e.Raw = nil
 	e.cause = errors.Join(errNotRegranted, err)
 	return &e
@@ -101,40 +101,40 @@ func mayBeRepaired(err error) bool {
 		code == apiv1.CodePoolNotFound || code == apiv1.CodeNoPool
 }
 
-// giveWay stops using a forgotten lease that could not be replaced. A program that can pause waits for
+// pauseOrLose stops using a forgotten lease that could not be replaced. A program that can pause waits for
 // another seat, but a job doesn't go back to a shared resource that another job has used under it.
-func (s *Seat) giveWay(denial error) {
+func (s *Seat) pauseOrLose(denial error) {
 	if !s.mayPause() {
-		s.awaitBorrow(min(leaveWithin, s.Left()))
-		s.lose(denial)
+		s.awaitBorrow(min(cleanupTimeout, s.Left()))
+		s.markLost(denial)
 		return
 	}
-	s.until.Store(0)
-	s.lapse()
-	s.whileAwake(func() { s.queueUp(s.isLeased) })
+	s.sharedDeadline.Store(0)
+	s.markLapsed()
+	s.runWatchingClock(func() { s.waitForSeat(s.isLeased) })
 }
 
-func (s *Seat) mayPause() bool { return s.sleeps.waits.Load() && s.Lease().SeatNumbers == nil }
+func (s *Seat) mayPause() bool { return s.sleep.waitForSeat.Load() && s.Lease().SeatNumbers == nil }
 
-// outlivesItsEnd reports whether the Seat asks for another seat when its time is up, instead of being lost.
-func (s *Seat) outlivesItsEnd(slept bool) bool {
-	return slept || s.idle.warned || s.mayPause() && errors.Is(s.last, errNotRegranted)
+// recoversAfterDeadline reports whether the Seat asks for another seat when its time is up, instead of being lost.
+func (s *Seat) recoversAfterDeadline(slept bool) bool {
+	return slept || s.idle.warned || s.mayPause() && errors.Is(s.lastErr, errNotRegranted)
 }
 
-func (s *Seat) isLeased() bool { return s.leased.Err() == nil }
+func (s *Seat) isLeased() bool { return s.leaseCtx.Err() == nil }
 
-// discard releases the new lease of a renewal that came too late.
-func (s *Seat) discard(r renewal) {
+// discardResult releases the new lease of a renewal that came too late.
+func (s *Seat) discardResult(r renewalResult) {
 	if r.lease != nil {
-		s.drop(*r.lease)
+		s.releaseLease(*r.lease)
 	}
 }
 
-// retake checks out a new lease, and continues with it.
-func (s *Seat) retake(ctx context.Context, onTicket ...func(apiv1.Ticket)) error {
+// acquireNewLease checks out a new lease, and continues with it.
+func (s *Seat) acquireNewLease(ctx context.Context, onTicket ...func(apiv1.Ticket)) error {
 	lease, sent, err := s.checkOutAgain(ctx, false, onTicket)
 	if err == nil {
-		s.adopt(sent, lease)
+		s.adoptLease(sent, lease)
 	}
 	return err
 }
@@ -144,26 +144,26 @@ func (s *Seat) retake(ctx context.Context, onTicket ...func(apiv1.Ticket)) error
 func (s *Seat) checkOutAgain(
 	ctx context.Context, forgotten bool, onTicket []func(apiv1.Ticket),
 ) (*apiv1.Lease, time.Duration, error) {
-	ask := s.ask
+	checkout := s.checkout
 	old := s.Lease()
-	ask.Queue = len(onTicket) > 0
-	named := rig.RequestSame(ask, old)
+	checkout.Queue = len(onTicket) > 0
+	named := rig.RequestSame(checkout, old)
 	plain := named
-	plain.Seat = ask.Seat
+	plain.Seat = checkout.Seat
 	// Older clusters reject the numbers, so a single resource goes by its name unless the cluster is known to be newer.
 	numbered := len(rig.Of(old)) > 1 || forgotten && old.SeatNumbers != nil
 	if numbered {
 		named.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle, SeatNumbers: old.SeatNumbers}
 	}
-	lease, sent, err := s.c.obtain(ctx, named, onTicket)
-	if (numbered || named.Seat != ask.Seat) && rig.IsUnsupported(CodeOf(err)) {
-		lease, sent, err = s.c.obtain(withoutRequestID(ctx), plain, onTicket)
+	lease, sent, err := s.client.obtainLease(ctx, named, onTicket)
+	if (numbered || named.Seat != checkout.Seat) && rig.IsUnsupported(CodeOf(err)) {
+		lease, sent, err = s.client.obtainLease(withoutRequestID(ctx), plain, onTicket)
 	}
 	if err != nil {
 		return nil, 0, err
 	}
 	if err := rig.CheckSame(old, *lease); err != nil {
-		s.drop(*lease)
+		s.releaseLease(*lease)
 		return nil, 0, err
 	}
 	return lease, sent, nil

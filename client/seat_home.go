@@ -9,48 +9,48 @@ import (
 )
 
 const (
-	// settleIn spares programs that end at once the search for the nearest node.
-	settleIn = 2 * time.Second
-	// searchEvery is how often the search is repeated, because laptops travel.
-	searchEvery = 30 * time.Minute
-	// missEvery is how often a node that didn't answer the search is asked again, unless the lease is shorter.
-	missEvery = time.Minute
+	// homeSearchDelay spares programs that end at once the search for the nearest node.
+	homeSearchDelay = 2 * time.Second
+	// homeSearchInterval is how often the search is repeated, because laptops travel.
+	homeSearchInterval = 30 * time.Minute
+	// missingNodeInterval is how often a node that didn't answer the search is asked again, unless the lease is shorter.
+	missingNodeInterval = time.Minute
 )
 
-// settle marks the lease as resumable and starts keepHome, once the seat is known to have a partition grace period,
+// prepareForPartition marks the lease as resumable and starts trackHomeNode, once the seat is known to have a partition grace period,
 // or Start will need the result.
-func (s *Seat) settle(ridesOut bool) {
-	s.markLease(ridesOut)
-	if ridesOut && s.cut.settled == nil && s.c.discovery != nil {
-		s.cut.settled = make(chan struct{})
-		go s.keepHome()
+func (s *Seat) prepareForPartition(hasGracePeriod bool) {
+	s.markLease(hasGracePeriod)
+	if hasGracePeriod && s.partition.trackerDone == nil && s.client.discovery != nil {
+		s.partition.trackerDone = make(chan struct{})
+		go s.trackHomeNode()
 	}
 }
 
-// keepHome renews the seat through a node of its own site, for as long as it is held. The node that renews
+// trackHomeNode renews the seat through a node of its own site, for as long as it is held. The node that renews
 // a lease becomes its home node, and during a network partition a desktop can reach only its own site. A
 // connection file can't name that node, because all sites get the same file.
-func (s *Seat) keepHome() {
-	defer close(s.cut.settled)
-	for goesOn := sleep(s.ctx, settleIn); goesOn; {
-		c := s.c.current()
-		goesOn = s.awaitSearch(c, s.findHome(c))
+func (s *Seat) trackHomeNode() {
+	defer close(s.partition.trackerDone)
+	for held := sleep(s.ctx, homeSearchDelay); held; {
+		c := s.client.withCurrentMembers()
+		held = s.awaitSearch(c, s.findHomeNode(c))
 	}
 }
 
-// findHome moves the renewals to the nearest of c's endpoints. It returns those that didn't respond.
-func (s *Seat) findHome(c *Client) (missing []int) {
+// findHomeNode moves the renewals to the nearest of c's endpoints. It returns those that didn't respond.
+func (s *Seat) findHomeNode(c *Client) (missing []int) {
 	if len(c.endpoints) == 1 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(s.ctx, c.attempt)
+	ctx, cancel := context.WithTimeout(s.ctx, c.attemptTimeout)
 	defer cancel()
-	at := c.first()
-	home, missing := nearest.Find(len(c.endpoints), at, func(i int) (bool, bool) { return c.greet(ctx, c.endpoints[i]) })
-	s.cut.home.Store(&c.endpoints[home])
-	if home != at {
-		s.cut.moves.Store(true)
-		s.poke()
+	current := c.preferredIndex()
+	home, missing := nearest.Find(len(c.endpoints), current, func(i int) (bool, bool) { return c.probeHealth(ctx, c.endpoints[i]) })
+	s.partition.home.Store(&c.endpoints[home])
+	if home != current {
+		s.partition.renewNow.Store(true)
+		s.wake()
 	}
 	return missing
 }
@@ -58,24 +58,24 @@ func (s *Seat) findHome(c *Client) (missing []int) {
 // awaitSearch waits until the next search is due, a missing node is back, or the members have changed. It returns
 // false if the seat has ended.
 func (s *Seat) awaitSearch(c *Client, missing []int) bool {
-	pause := searchEvery
+	pause := homeSearchInterval
 	if len(missing) > 0 {
-		pause = min(missEvery, max(settleIn, seconds(s.Lease().TTL)/renewals))
+		pause = min(missingNodeInterval, max(homeSearchDelay, seconds(s.Lease().TTL)/renewalsPerTTL))
 	}
-	back := func(i int) bool {
-		ctx, cancel := context.WithTimeout(s.ctx, c.attempt)
+	isBack := func(i int) bool {
+		ctx, cancel := context.WithTimeout(s.ctx, c.attemptTimeout)
 		defer cancel()
-		return c.isThere(ctx, c.endpoints[i])
+		return c.isReachable(ctx, c.endpoints[i])
 	}
-	for left := searchEvery; left > 0; left -= pause {
+	for left := homeSearchInterval; left > 0; left -= pause {
 		select {
 		case <-s.ctx.Done():
 			return false
-		case <-c.known.changed:
+		case <-c.members.changed:
 			return true
 		case <-time.After(pause):
 		}
-		if slices.ContainsFunc(missing, back) {
+		if slices.ContainsFunc(missing, isBack) {
 			break
 		}
 	}

@@ -67,19 +67,19 @@ type SeatEvent struct {
 const (
 	// maxIdle is the longest idle time that a renewal can report.
 	maxIdle = 366 * 24 * time.Hour
-	// askAgainAfter is the pause between a returning person's requests, if they can't queue.
-	askAgainAfter = 10 * time.Second
-	keptEvents    = 16
+	// checkoutRetryInterval is the pause between a returning person's requests, if they can't queue.
+	checkoutRetryInterval = 10 * time.Second
+	eventBufferSize       = 16
 )
 
-// idling is the part of a Seat that reports idleness and acts on the pool's answer.
-type idling struct {
-	// used is the time of the last use, on the client's clock. It is nil until the program reports.
-	used     atomic.Pointer[time.Duration]
+// idleState is the part of a Seat that reports idleness and acts on the pool's answer.
+type idleState struct {
+	// lastUse is the time of the last use, on the client's clock. It is nil until the program reports.
+	lastUse  atomic.Pointer[time.Duration]
 	released atomic.Bool
 	// limit is the pool's idle time in seconds, or 0 if it takes no seats back.
 	limit  atomic.Uint32
-	poked  chan struct{}
+	wakeUp chan struct{}
 	events chan SeatEvent
 
 	// Only the keep goroutine uses these. reported is the idle time in the pending renewal.
@@ -97,18 +97,18 @@ func (s *Seat) Active() { s.IdleFor(0) }
 
 // IdleFor is like Active, but records that the program was last used d ago.
 func (s *Seat) IdleFor(d time.Duration) {
-	if s.c == nil {
+	if s.client == nil {
 		return // a borrow is never idle
 	}
-	used := s.c.clock() - min(max(d, 0), maxIdle)
-	s.idle.used.Store(&used)
-	s.poke()
+	used := s.client.clock() - min(max(d, 0), maxIdle)
+	s.idle.lastUse.Store(&used)
+	s.wake()
 }
 
-// poke wakes the keep goroutine.
-func (s *Seat) poke() {
+// wake wakes the keep goroutine.
+func (s *Seat) wake() {
 	select {
-	case s.idle.poked <- struct{}{}:
+	case s.idle.wakeUp <- struct{}{}:
 	default:
 	}
 }
@@ -121,7 +121,7 @@ func (s *Seat) IdleAfter() time.Duration { return seconds(s.idle.limit.Load()) }
 // Unlike Lost, it also reflects temporary gaps: it is false from SeatReleased or SeatLapsed until
 // SeatRegained.
 func (s *Seat) Held() bool {
-	return s.ctx.Err() == nil && !s.idle.released.Load() && !s.sleeps.lapsed.Load()
+	return s.ctx.Err() == nil && !s.idle.released.Load() && !s.sleep.lapsed.Load()
 }
 
 // Events returns the channel on which the Seat reports idle warnings, the release of an idle seat,
@@ -132,12 +132,12 @@ func (s *Seat) Held() bool {
 // Until Events is called, messages about network outages go to the standard logger, so that the
 // user still sees them.
 func (s *Seat) Events() <-chan SeatEvent {
-	s.cut.followed.Store(true)
+	s.partition.hasListener.Store(true)
 	return s.idle.events
 }
 
 func (s *Seat) emit(e SeatEvent) {
-	if len(s.idle.events) == keptEvents {
+	if len(s.idle.events) == eventBufferSize {
 		select {
 		case <-s.idle.events:
 		default:
@@ -149,65 +149,65 @@ func (s *Seat) emit(e SeatEvent) {
 // idleTime returns for how long nobody has used the program. It is 0 if the pool doesn't ask, because
 // nodes of earlier versions refuse a renewal that says so.
 func (s *Seat) idleTime() time.Duration {
-	used := s.idle.used.Load()
+	used := s.idle.lastUse.Load()
 	if used == nil || s.IdleAfter() == 0 {
 		return 0
 	}
-	return s.c.clock() - *used
+	return s.client.clock() - *used
 }
 
 // inUse reports whether the program was used within the pool's idle time.
 func (s *Seat) inUse() bool { return s.idleTime() < max(s.IdleAfter(), 1) }
 
-// cameBack reports whether the program was used since the pool's warning, which the pool must hear at
+// usedSinceWarning reports whether the program was used since the pool's warning, which the pool must hear at
 // once. After a failure the renewal waits for its turn.
-func (s *Seat) cameBack() bool {
-	return s.idle.warned && s.failed == 0 && s.idle.reported >= s.IdleAfter() && s.inUse()
+func (s *Seat) usedSinceWarning() bool {
+	return s.idle.warned && s.failures == 0 && s.idle.reported >= s.IdleAfter() && s.inUse()
 }
 
-// renewed takes the answer to a renewal that was sent at the given time.
-func (s *Seat) renewed(sent time.Duration, x apiv1.Renewed) {
-	s.id = ""
-	s.failed = 0
-	s.last = nil
-	ends := s.ends
-	was := s.idle.warned
+// applyRenewal takes the answer to a renewal that was sent at the given time.
+func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
+	s.renewalID = ""
+	s.failures = 0
+	s.lastErr = nil
+	oldDeadline := s.deadline
+	wasWarned := s.idle.warned
 	lease := s.Lease()
-	if x.Values != nil {
-		lease.Values = x.Values
-		if len(*x.Values) == 0 {
+	if renewal.Values != nil {
+		lease.Values = renewal.Values
+		if len(*renewal.Values) == 0 {
 			lease.Values = nil
 		}
 	}
-	if x.Validity != nil {
-		lease.Validity = x.Validity
+	if renewal.Validity != nil {
+		lease.Validity = renewal.Validity
 	}
 	s.lease.Store(&lease)
-	s.extend(sent, seconds(x.TTL))
-	if x.CutOff != "" {
-		s.ride(sent, x)
+	s.extendDeadline(sent, seconds(renewal.TTL))
+	if renewal.CutOff != "" {
+		s.applyExtension(sent, renewal)
 		return
 	}
-	if !x.Warned {
-		s.endBy(x.Ends, time.Time{}, seconds(x.TTL))
+	if !renewal.Warned {
+		s.limitDeadline(renewal.Ends, time.Time{}, seconds(renewal.TTL))
 	}
-	s.allWell()
-	s.settle(x.Anchor != "")
-	s.idle.limit.Store(x.IdleAfter)
-	s.idle.warned = x.Warned
+	s.clearOutage()
+	s.prepareForPartition(renewal.Anchor != "")
+	s.idle.limit.Store(renewal.IdleAfter)
+	s.idle.warned = renewal.Warned
 	switch {
-	case x.Warned && was:
-		s.ends = min(s.ends, ends)
-		s.until.Store(int64(s.ends))
-	case x.Warned:
-		s.emit(SeatEvent{Kind: SeatWarned, Left: max(s.ends-s.c.clock(), 0)})
-	case was:
+	case renewal.Warned && wasWarned:
+		s.deadline = min(s.deadline, oldDeadline)
+		s.sharedDeadline.Store(int64(s.deadline))
+	case renewal.Warned:
+		s.emit(SeatEvent{Kind: SeatWarned, Left: max(s.deadline-s.client.clock(), 0)})
+	case wasWarned:
 		s.emit(SeatEvent{Kind: SeatKept})
 	}
 }
 
-// causeOf returns why the cluster ended a lease against its holder's will, or "".
-func causeOf(err error) string {
+// leaseEndCause returns why the cluster ended a lease against its holder's will, or "".
+func leaseEndCause(err error) string {
 	var e *Error
 	if !errors.As(err, &e) || e.Code != apiv1.CodeLeaseEnded || e.Facts["cause"] == (apiv1.Fact{}) {
 		return ""
@@ -215,87 +215,87 @@ func causeOf(err error) string {
 	return e.Facts["cause"].String()
 }
 
-// release tells the program that it has no seat.
-func (s *Seat) release() {
+// markReleased tells the program that it has no seat.
+func (s *Seat) markReleased() {
 	s.idle.warned = false
-	s.until.Store(0)
+	s.sharedDeadline.Store(0)
 	s.idle.released.Store(true)
-	why := fmt.Errorf("%w because the program was idle for %s", ErrIdle, s.idle.reported.Truncate(time.Second))
-	s.emit(SeatEvent{Kind: SeatReleased, Err: why})
+	cause := fmt.Errorf("%w because the program was idle for %s", ErrIdle, s.idle.reported.Truncate(time.Second))
+	s.emit(SeatEvent{Kind: SeatReleased, Err: cause})
 }
 
-// regain returns the idle lease, waits until the program is used, and takes a seat again. A lease
+// regainAfterIdle returns the idle lease, waits until the program is used, and takes a seat again. A lease
 // of shared resources is left to expire, because the program needs time to stop using them.
-func (s *Seat) regain() {
+func (s *Seat) regainAfterIdle() {
 	if lease := s.Lease(); lease.SeatNumbers == nil {
 		// If this fails, the lease runs out in a moment.
-		_, _ = s.c.Return(s.leased, lease.ID, lease.Handle)
+		_, _ = s.client.Return(s.leaseCtx, lease.ID, lease.Handle)
 	} else if s.renewIdle() {
 		return
 	}
-	s.queueUp(s.awaitUse)
+	s.waitForSeat(s.awaitUse)
 }
 
-// queueUp waits for a seat, and asks for one whenever wanted returns true.
-func (s *Seat) queueUp(wanted func() bool) {
+// waitForSeat waits for a seat, and asks for one whenever wanted returns true.
+func (s *Seat) waitForSeat(wantsSeat func() bool) {
 	var last apiv1.Ticket
-	queued := func(t apiv1.Ticket) {
+	reportPosition := func(t apiv1.Ticket) {
 		if t.State == apiv1.TicketStateWaiting && (t.Position != last.Position || t.OutOfService != last.OutOfService) {
 			last = t
 			s.emit(SeatEvent{Kind: SeatWaiting, Ticket: &t})
 		}
 	}
 	var lastCode apiv1.Code
-	delayed := func(err error) bool {
+	reportDelay := func(err error) bool {
 		if CodeOf(err) != lastCode {
 			lastCode = CodeOf(err)
 			s.emit(SeatEvent{Kind: SeatWaiting, Err: err})
 		}
 		return true
 	}
-	for ctx := WithOutageHandler(s.leased, delayed); wanted(); sleep(s.leased, askAgainAfter) {
-		switch err := s.retake(ctx, queued); {
+	for ctx := WithOutageHandler(s.leaseCtx, reportDelay); wantsSeat(); sleep(s.leaseCtx, checkoutRetryInterval) {
+		switch err := s.acquireNewLease(ctx, reportPosition); {
 		case err == nil:
-			s.back()
+			s.markRegained()
 			return
-		case s.leased.Err() != nil:
-		case !s.mayPass(err):
-			s.lose(err)
+		case s.leaseCtx.Err() != nil:
+		case !s.isWorthWaiting(err):
+			s.markLost(err)
 		default:
-			delayed(err)
+			reportDelay(err)
 		}
 	}
 }
 
-// mayPass reports whether a refusal is worth waiting out. A person can wait for a contract to be
+// isWorthWaiting reports whether a refusal is worth waiting out. A person can wait for a contract to be
 // prolonged, but a job would hang.
-func (s *Seat) mayPass(err error) bool {
+func (s *Seat) isWorthWaiting(err error) bool {
 	var e *Error
-	if !errors.As(err, &e) || s.sleeps.lapsed.Load() && (e.Code == apiv1.CodeContractEnded || e.Code == apiv1.CodePoolEnded) {
+	if !errors.As(err, &e) || s.sleep.lapsed.Load() && (e.Code == apiv1.CodeContractEnded || e.Code == apiv1.CodePoolEnded) {
 		return false
 	}
 	// A user whose sign-in has expired overnight can sign in again.
-	signedOut := e.Code == apiv1.CodeUnauthorized && s.c.reauthenticate != nil
+	signedOut := e.Code == apiv1.CodeUnauthorized && s.client.reauthenticate != nil
 	return isTemporary(err) || e.Status == http.StatusConflict || signedOut
 }
 
-// back tells a program that had to stop that it may work again.
-func (s *Seat) back() {
+// markRegained tells a program that had to stop that it may work again.
+func (s *Seat) markRegained() {
 	if s.Left() == 0 {
 		return // it has slept again
 	}
-	if released, lapsed := s.idle.released.Swap(false), s.sleeps.lapsed.Swap(false); released || lapsed {
+	if released, lapsed := s.idle.released.Swap(false), s.sleep.lapsed.Swap(false); released || lapsed {
 		s.emit(SeatEvent{Kind: SeatRegained})
 	}
 }
 
 // awaitUse waits until somebody uses the program. It returns false if the Seat ends first.
 func (s *Seat) awaitUse() bool {
-	for s.leased.Err() == nil && !s.inUse() {
+	for s.leaseCtx.Err() == nil && !s.inUse() {
 		select {
-		case <-s.idle.poked:
-		case <-s.leased.Done():
+		case <-s.idle.wakeUp:
+		case <-s.leaseCtx.Done():
 		}
 	}
-	return s.leased.Err() == nil
+	return s.leaseCtx.Err() == nil
 }

@@ -9,13 +9,13 @@ import (
 
 // licenseWarnings say how long before the end of its license the user hears of it. The first outlasts a weekend, and
 // the second leaves time to save. The contact address is notified much earlier.
-var licenseWarnings = []time.Duration{3 * 24 * time.Hour, warnBefore}
+var licenseWarnings = []time.Duration{3 * 24 * time.Hour, finalWarningTime}
 
-// licenseWatch is the part of a Seat that warns of the end of its license. Only the keep goroutine uses it.
-type licenseWatch struct {
+// licenseWarningState is the part of a Seat that warns of the end of its license. Only the keep goroutine uses it.
+type licenseWarningState struct {
 	// ends is the end that the user was last warned of, and given is how many of the warnings were due then.
-	ends  time.Time
-	given int
+	ends     time.Time
+	warnings int
 	// suspended is set once the user has been told of a suspension.
 	suspended bool
 }
@@ -31,16 +31,16 @@ func (s *Seat) warnOfLicense(now time.Time) {
 	for due < len(licenseWarnings) && left <= licenseWarnings[due] {
 		due++
 	}
-	if due == 0 || ends.Equal(s.license.ends) && due <= s.license.given {
+	if due == 0 || ends.Equal(s.license.ends) && due <= s.license.warnings {
 		return
 	}
 	s.license.ends = ends
-	s.license.given = due
+	s.license.warnings = due
 	message := "The license for this seat expires "
 	if s.Trial() {
 		message = "Your trial expires "
 	}
-	if left > warnBefore {
+	if left > finalWarningTime {
 		message += "on " + ends.Local().Format("Monday 2 January, 15:04") + ". Tell your license administrator."
 	} else {
 		message += "at " + timeOfDay(now, left) + ". Save your work."
@@ -49,9 +49,9 @@ func (s *Seat) warnOfLicense(now time.Time) {
 	s.emit(SeatEvent{Kind: SeatLicenseEnding, Left: left, Message: message})
 }
 
-// followSuspension tells the user when the vendor has suspended the license, and when it works again (rule M8). err is
+// reportSuspension tells the user when the vendor has suspended the license, and when it works again (rule M8). err is
 // the result of a renewal.
-func (s *Seat) followSuspension(err error) {
+func (s *Seat) reportSuspension(err error) {
 	var e *Error
 	switch {
 	case err == nil && s.license.suspended:

@@ -6,13 +6,15 @@ import "time"
 // outage of licet is no reason to stop the program. If the lease expires meanwhile, the cluster goes on counting the
 // seat from that server's status (rule O4).
 
-// outlastIfMonitored keeps a seat in a monitored pool valid, whether or not its renewals succeed.
-func (s *Seat) outlastIfMonitored(now time.Duration) {
+// extendIfMonitored keeps a seat in a monitored pool valid, whether or not its renewals succeed.
+func (s *Seat) extendIfMonitored(now time.Duration) {
 	if lease := s.lease.Load(); lease.Watched {
-		s.ends = max(s.ends, now+seconds(lease.TTL))
-		s.until.Store(int64(s.ends))
+		s.deadline = max(s.deadline, now+seconds(lease.TTL))
+		s.sharedDeadline.Store(int64(s.deadline))
 	}
 }
 
-// outlasts reports whether the program may go on after an error that says that its lease has ended.
-func (s *Seat) outlasts(err error) bool { return s.lease.Load().Watched && causeOf(err) != "revoked" }
+// survivesLeaseEnd reports whether the program may go on after an error that says that its lease has ended.
+func (s *Seat) survivesLeaseEnd(err error) bool {
+	return s.lease.Load().Watched && leaseEndCause(err) != "revoked"
+}

@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// renewal is the result of one renewal request.
-type renewal struct {
+// renewalResult is the result of one renewal request.
+type renewalResult struct {
 	answer *Answer[apiv1.Renewed]
 	err    error
 	// lease is the new lease if the old one had to be replaced, and sent is when its checkout was sent.
@@ -21,94 +21,94 @@ type renewal struct {
 	denied bool
 }
 
-// keep holds the seat, and then returns it unless it was lost.
-func (s *Seat) keep() {
-	defer close(s.over)
+// run holds the seat, and then returns it unless it was lost.
+func (s *Seat) run() {
+	defer close(s.done)
 	defer close(s.idle.events)
 	// The holder of a lost seat may still renew its lease with Resume, so no other program gets it.
-	defer s.resuming.forget()
+	defer s.resume.forget()
 	s.keepLease()
 	if s.ctx.Err() == nil {
-		s.keepBorrow(s.leaveLease())
+		s.keepBorrow(s.switchToBorrow())
 	}
-	if s.cut.settled != nil {
-		<-s.cut.settled
+	if s.partition.trackerDone != nil {
+		<-s.partition.trackerDone
 	}
 	switch lease := s.Lease(); {
 	case errors.Is(s.Err(), ErrLost) || lease.Borrow || s.leaseGone:
 	case s.idle.released.Load():
 		s.returnAtClose()
 	default:
-		s.returned = s.checkIn(lease)
+		s.checkInErr = s.checkIn(lease)
 	}
 }
 
 // keepLease renews the lease until the seat ends or a borrow takes its place.
 func (s *Seat) keepLease() {
-	heard := make(chan renewal, 1)
-	asking := false
-	timer := time.NewTimer(watchEvery)
+	results := make(chan renewalResult, 1)
+	pending := false
+	timer := time.NewTimer(clockCheckInterval)
 	defer timer.Stop()
-	for s.leased.Err() == nil {
+	for s.leaseCtx.Err() == nil {
 		now, slept := s.justWoke()
-		s.outlastIfMonitored(now)
-		if now >= s.ends && s.outlivesItsEnd(slept) {
-			again := s.takeAgain
+		s.extendIfMonitored(now)
+		if now >= s.deadline && s.recoversAfterDeadline(slept) {
+			regain := s.regainAfterSleep
 			if s.idle.warned {
-				s.release()
-				again = s.regain
+				s.markReleased()
+				regain = s.regainAfterIdle
 			} else {
-				s.lapse()
+				s.markLapsed()
 			}
-			if asking {
-				s.whileAwake(func() { s.discard(<-heard) })
-				asking = false
+			if pending {
+				s.runWatchingClock(func() { s.discardResult(<-results) })
+				pending = false
 			}
-			s.whileAwake(again)
+			s.runWatchingClock(regain)
 			continue
 		}
-		if now >= s.ends {
-			s.lose(s.tooLate())
+		if now >= s.deadline {
+			s.markLost(s.notRenewedError())
 			break
 		}
 		s.warnIfDue(now)
 		s.warnOfLicense(time.Now())
-		if !asking && s.renewalDue(now) {
-			asking = true
-			s.begin(now)
-			ctx := WithRequestID(s.leased, s.id)
-			patient := s.canWait(now)
-			go func() { heard <- s.renew(ctx, patient) }()
+		if !pending && s.renewalDue(now) {
+			pending = true
+			s.prepareRenewal(now)
+			ctx := WithRequestID(s.leaseCtx, s.renewalID)
+			mayBatch := s.mayBatchRenewal(now)
+			go func() { results <- s.renew(ctx, mayBatch) }()
 		}
-		timer.Reset(s.nextLook(now, asking))
+		timer.Reset(s.timeToNextCheck(now, pending))
 		select {
 		case <-timer.C:
-		case <-s.idle.poked:
-		case <-s.leased.Done():
-		case r := <-heard:
-			asking = false
-			s.hear(r)
+		case <-s.idle.wakeUp:
+		case <-s.leaseCtx.Done():
+		case r := <-results:
+			pending = false
+			s.handleRenewal(r)
 		}
 	}
-	if asking {
-		s.discard(<-heard)
+	if pending {
+		s.discardResult(<-results)
 	}
 }
 
 func (s *Seat) renewalDue(now time.Duration) bool {
-	return !s.leaseGone && (s.cut.moves.Swap(false) || now >= s.due || s.cameBack())
+	return !s.leaseGone && (s.partition.renewNow.Swap(false) || now >= s.renewAt || s.usedSinceWarning())
 }
 
-// nextLook returns how long keep may sleep.
-func (s *Seat) nextLook(now time.Duration, asking bool) time.Duration {
-	if asking || s.leaseGone {
-		return min(watchEvery, s.ends-now)
+// timeToNextCheck returns how long keep may sleep.
+func (s *Seat) timeToNextCheck(now time.Duration, pending bool) time.Duration {
+	if pending || s.leaseGone {
+		return min(clockCheckInterval, s.deadline-now)
 	}
-	return min(watchEvery, s.ends-now, s.due-now)
+	return min(clockCheckInterval, s.deadline-now, s.renewAt-now)
 }
 
-// ended reports whether a renewal failed because the lease no longer exists.
-func ended(err error) bool {
+// isLeaseGone reports whether a renewal failed because the lease no longer exists.
+func isLeaseGone(err error) bool {
 	switch CodeOf(err) {
 	case apiv1.CodeLeaseEnded, apiv1.CodeLeaseNotFound, apiv1.CodeNotHolder:
 		return true
@@ -116,114 +116,114 @@ func ended(err error) bool {
 	return false
 }
 
-// begin picks a request id for a renewal. It keeps the previous id if that renewal's outcome is
+// prepareRenewal picks a request id for a renewal. It keeps the previous id if that renewal's outcome is
 // unknown (rule E2).
-func (s *Seat) begin(now time.Duration) {
-	if s.id == "" {
-		s.id, s.sent, s.idle.reported = newRequestID(), now, min(s.idleTime(), maxIdle)
+func (s *Seat) prepareRenewal(now time.Duration) {
+	if s.renewalID == "" {
+		s.renewalID, s.renewalSentAt, s.idle.reported = newRequestID(), now, min(s.idleTime(), maxIdle)
 	}
 }
 
-// canWait reports whether all is well and there is time to spare: the wait is a small part of an
+// mayBatchRenewal reports whether all is well and there is time to spare: the wait is a small part of an
 // attempt, and three attempts fit before the seat ends.
-func (s *Seat) canWait(now time.Duration) bool {
-	return s.failed == 0 && s.cut.since == nil && !s.idle.warned &&
-		s.c.attempt >= 3*gathering && s.ends-now >= 3*s.c.attempt
+func (s *Seat) mayBatchRenewal(now time.Duration) bool {
+	return s.failures == 0 && s.partition.since == nil && !s.idle.warned &&
+		s.client.attemptTimeout >= 3*renewalBatchDelay && s.deadline-now >= 3*s.client.attemptTimeout
 }
 
-func (s *Seat) renew(ctx context.Context, patient bool) renewal {
+func (s *Seat) renew(ctx context.Context, mayBatch bool) renewalResult {
 	lease := s.Lease()
 	idle := uint32(s.idle.reported / time.Second) //nolint:gosec // G115: at most maxIdle
-	if home := s.cut.home.Load(); home != nil {
-		s.c.preferred.Store(home)
+	if home := s.partition.home.Load(); home != nil {
+		s.client.preferred.Store(home)
 	}
-	ask := apiv1.Renewal{Handle: lease.Handle, Idle: idle}
-	a, err := s.c.renew(ctx, lease.ID, ask, patient)
-	r := renewal{answer: a, err: err}
+	renewal := apiv1.Renewal{Handle: lease.Handle, Idle: idle}
+	a, err := s.client.renew(ctx, lease.ID, renewal, mayBatch)
+	r := renewalResult{answer: a, err: err}
 	if err == nil && a.Value.CutOff != "" {
-		r = s.preferCluster(ctx, r, ask)
+		r = s.preferCluster(ctx, r, renewal)
 	}
 	if s.mayReplace(r.err) {
-		return s.replace(ctx, r.err)
+		return s.replaceLease(ctx, r.err)
 	}
 	return r
 }
 
-// hear updates the seat with the result of a renewal.
-func (s *Seat) hear(r renewal) {
-	defer s.followSuspension(r.err)
+// handleRenewal updates the seat with the result of a renewal.
+func (s *Seat) handleRenewal(r renewalResult) {
+	defer s.reportSuspension(r.err)
 	if r.lease != nil {
-		s.adopt(r.sent, r.lease)
+		s.adoptLease(r.sent, r.lease)
 		return
 	}
 	if r.denied {
-		s.giveWay(r.err)
+		s.pauseOrLose(r.err)
 		return
 	}
 	if r.err == nil {
-		s.renewed(s.sent, r.answer.Value)
+		s.applyRenewal(s.renewalSentAt, r.answer.Value)
 		s.checkSoleHolder(r.answer.Value)
 		return
 	}
-	if causeOf(r.err) == "idle" {
-		s.idle.warned, s.ends = true, 0
+	if leaseEndCause(r.err) == "idle" {
+		s.idle.warned, s.deadline = true, 0
 		return
 	}
-	if ended(r.err) && s.outlasts(r.err) {
+	if isLeaseGone(r.err) && s.survivesLeaseEnd(r.err) {
 		s.leaseGone = true
 		return
 	}
-	if now, slept := s.justWoke(); ended(r.err) && (now < s.ends || !slept) {
-		s.awaitBorrow(s.ends - now)
-		s.lose(r.err)
+	if now, slept := s.justWoke(); isLeaseGone(r.err) && (now < s.deadline || !slept) {
+		s.awaitBorrow(s.deadline - now)
+		s.markLost(r.err)
 		return
 	}
 	if CodeOf(r.err) != apiv1.CodeOutcomeUnknown {
 		// The renewal certainly failed, so the next one gets a new request id.
-		s.id = ""
+		s.renewalID = ""
 	}
-	s.last = r.err
-	s.due = s.c.clock() + backOff(s.failed)
-	s.failed++
+	s.lastErr = r.err
+	s.renewAt = s.client.clock() + backOff(s.failures)
+	s.failures++
 }
 
-// extend sets the seat's next renewal and its end. It counts from sent, because the cluster can't
+// extendDeadline sets the seat's next renewal and its end. It counts from sent, because the cluster can't
 // have started the TTL earlier.
-func (s *Seat) extend(sent, ttl time.Duration) {
-	if len(s.c.vendors) > 0 {
-		ttl = min(ttl, provenFor)
+func (s *Seat) extendDeadline(sent, ttl time.Duration) {
+	if len(s.client.vendorKeys) > 0 {
+		ttl = min(ttl, proofLifetime)
 	}
-	s.confirmed, s.ends = sent, sent+ttl-ttl/margins
-	s.until.Store(int64(s.ends))
+	s.confirmedAt, s.deadline = sent, sent+ttl-ttl/marginDivisor
+	s.sharedDeadline.Store(int64(s.deadline))
 	// Add jitter, so that programs that start together don't renew together.
-	s.due = sent + ttl/renewals - jitter(ttl/renewals/4)
+	s.renewAt = sent + ttl/renewalsPerTTL - jitter(ttl/renewalsPerTTL/4)
 }
 
-// tooLate returns the error for a seat that was not renewed in time. It includes the last renewal
+// notRenewedError returns the error for a seat that was not renewed in time. It includes the last renewal
 // error, if there is one.
-func (s *Seat) tooLate() error {
-	if end := time.Duration(s.cut.end.Load()); end != 0 && s.ends >= end-election {
+func (s *Seat) notRenewedError() error {
+	if end := time.Duration(s.partition.graceEnd.Load()); end != 0 && s.deadline >= end-maxElectionTime {
 		return &Error{
-			Code: apiv1.CodeNoLeader, Status: http.StatusServiceUnavailable, cause: s.last,
-			Detail: "The network outage at site " + s.cut.site + " has lasted too long, " +
+			Code: apiv1.CodeNoLeader, Status: http.StatusServiceUnavailable, cause: s.lastErr,
+			Detail: "The network outage at site " + s.partition.site + " has lasted too long, " +
 				"and your seat can't be extended any further.",
 			Next: waitForNetwork,
 		}
 	}
-	why := s.last
-	if why == nil {
-		why = &Error{
+	cause := s.lastErr
+	if cause == nil {
+		cause = &Error{
 			Code: CodeUnreachable, Detail: "No license server responded to the renewal in time.",
 			Next: "Check your network connection, and whether the computer was asleep.",
 		}
 	}
-	return fmt.Errorf("lease %d was not renewed in time: %w", s.Lease().ID, why)
+	return fmt.Errorf("lease %d was not renewed in time: %w", s.Lease().ID, cause)
 }
 
-// lose ends the seat, unless a borrow has taken the place of its lease.
-func (s *Seat) lose(why error) {
-	if s.leased.Err() == nil {
+// markLost ends the seat, unless a borrow has taken the place of its lease.
+func (s *Seat) markLost(cause error) {
+	if s.leaseCtx.Err() == nil {
 		s.returnAtClose()
-		s.end(fmt.Errorf("%w: %w", ErrLost, why))
+		s.cancel(fmt.Errorf("%w: %w", ErrLost, cause))
 	}
 }

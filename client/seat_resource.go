@@ -8,10 +8,10 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
-// unreturned maps the handle of each lost lease of shared resources to the Seat that checks the lease in when it is
+// pendingCheckIns maps the handle of each lost lease of shared resources to the Seat that checks the lease in when it is
 // closed. Resume removes the entry, because closing the lost Seat would otherwise free the resources under the resumed
 // one. The map is not part of a Client, because another Client may resume the lease.
-var unreturned sync.Map
+var pendingCheckIns sync.Map
 
 // Resources returns the shared resources that the seat has, such as test rigs, with their names, numbers and values
 // (rules V5, V6). A resource without a name has its number as its name. To ask for one particular resource, set
@@ -29,14 +29,14 @@ func (s *Seat) Resources() (resources []apiv1.LentSeat) {
 // renewing the lease (rule V8). The channel stands for the Seat, so that a Seat that is never closed can be collected.
 func (s *Seat) returnAtClose() {
 	if lease := s.Lease(); lease.SeatNumbers != nil {
-		unreturned.Store(lease.Handle, s.over)
+		pendingCheckIns.Store(lease.Handle, s.done)
 	}
 }
 
 // returnResources checks in a lease that returnAtClose has noted, unless another Seat has resumed it.
 func (s *Seat) returnResources() {
-	if lease := s.Lease(); unreturned.CompareAndDelete(lease.Handle, s.over) {
-		s.drop(lease)
+	if lease := s.Lease(); pendingCheckIns.CompareAndDelete(lease.Handle, s.done) {
+		s.releaseLease(lease)
 	}
 }
 
@@ -47,14 +47,14 @@ func (s *Seat) renewIdle() bool {
 		return true
 	}
 	lease := s.Lease()
-	sent := s.c.clock()
-	a, err := s.c.Renew(s.leased, lease.ID, lease.Handle, 0)
+	sent := s.client.clock()
+	a, err := s.client.Renew(s.leaseCtx, lease.ID, lease.Handle, 0)
 	switch {
 	case err == nil:
-		s.renewed(sent, a.Value)
-		s.back()
-	case causeOf(err) == "revoked":
-		s.lose(err)
+		s.applyRenewal(sent, a.Value)
+		s.markRegained()
+	case leaseEndCause(err) == "revoked":
+		s.markLost(err)
 	default:
 		return false
 	}

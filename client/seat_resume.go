@@ -15,8 +15,8 @@ import (
 // A Seat leaves a mark on its machine, with which the user's next program can have the same lease while the site is
 // isolated (rule S7). Package resume says when that is safe.
 
-// resuming is the part of a Seat that owns its lease's handle.
-type resuming struct {
+// resumeState is the part of a Seat that owns its lease's handle.
+type resumeState struct {
 	// mark belongs to the lease with this handle. It is nil if that lease can't be resumed.
 	mark   *resume.Mark
 	handle string
@@ -32,25 +32,25 @@ const maxGaps = 3
 // resumeOrCheckOut sends a checkout. For a new Seat, it first offers the leases of the user's stopped programs, so that
 // the user doesn't take a standby seat while their own is idle.
 func (c *Client) resumeOrCheckOut(
-	ctx context.Context, ask apiv1.Checkout, r *request,
+	ctx context.Context, checkout apiv1.Checkout, r *request,
 ) (*Answer[apiv1.CheckoutDone], error) {
 	if c.resumed == nil {
-		return c.sendCheckout(ctx, ask, r)
+		return c.sendCheckout(ctx, checkout, r)
 	}
-	search, err := c.marks.Search(ask, c.Nodes())
+	search, err := c.marks.Search(checkout, c.Nodes())
 	if err != nil {
-		return nil, refused(err)
+		return nil, invalidRequest(err)
 	}
 	defer search.Close()
-	a, err := c.offerEach(ctx, ask, r, search)
+	a, err := c.tryResumableLeases(ctx, checkout, r, search)
 	if !decidedByQuorum(a, err) {
 		return a, err
 	}
 	search.Forget()
-	freed := c.finishCheckIn(ctx, r.resumes)
+	freed := c.finishCheckIn(ctx, r.resumeMark)
 	// A caller's own request id would only bring the same denial again (rule E1).
 	if err != nil && freed && ctx.Value(requestIDKey{}) == nil {
-		return c.take(ctx, ask)
+		return c.checkOutOnce(ctx, checkout)
 	}
 	return a, err
 }
@@ -59,7 +59,7 @@ func decidedByQuorum(a *Answer[apiv1.CheckoutDone], err error) bool {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Meta.Index != 0 && e.Code != CodeUnproven && !isTemporary(err)
 	}
-	return err == nil && !isLocal(a)
+	return err == nil && !isFromIsolatedNode(a)
 }
 
 // finishCheckIn releases the lease of a program that was closed during a partition, so that the lease doesn't keep its
@@ -68,24 +68,24 @@ func (c *Client) finishCheckIn(ctx context.Context, m *resume.Mark) bool {
 	if m == nil || !m.Stopped || isDryRun(ctx) {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(withoutRequestID(ctx), leaveWithin)
+	ctx, cancel := context.WithTimeout(withoutRequestID(ctx), cleanupTimeout)
 	defer cancel()
 	_, err := c.Return(ctx, m.ID, m.Handle)
 	return err == nil
 }
 
-// offerEach repeats a checkout with each lease of a search, and then with none, while only isolated nodes reject it.
-func (c *Client) offerEach(
-	ctx context.Context, ask apiv1.Checkout, r *request, search *resume.Search,
+// tryResumableLeases repeats a checkout with each lease of a search, and then with none, while only isolated nodes reject it.
+func (c *Client) tryResumableLeases(
+	ctx context.Context, checkout apiv1.Checkout, r *request, search *resume.Search,
 ) (*Answer[apiv1.CheckoutDone], error) {
 	var failure error
-	for r.resumes = search.Next(); ; {
-		offered := r.resumes
+	for r.resumeMark = search.Next(); ; {
+		offered := r.resumeMark
 		r.isolated = nil
-		a, err := c.sendCheckout(ctx, ask, r)
+		a, err := c.sendCheckout(ctx, checkout, r)
 		switch {
 		case isTemporary(err):
-		case err != nil || offered == nil || !isLocal(a):
+		case err != nil || offered == nil || !isFromIsolatedNode(a):
 			return a, err
 		case search.Start(offered, resume.DelayOf(ctx)):
 			c.resumed.mark = offered
@@ -99,80 +99,82 @@ func (c *Client) offerEach(
 			failure = err
 		}
 		// Look again even if there was no lease, because a program that was just closed may have left one by now.
-		r.resumes = search.Next()
-		if r.isolated == nil || r.resumes == nil && offered == nil {
+		r.resumeMark = search.Next()
+		if r.isolated == nil || r.resumeMark == nil && offered == nil {
 			return nil, failure
 		}
-		near := c.only(r.isolated)
-		near.preferred = c.preferred
-		c = near
+		isolatedClient := c.withEndpoints(r.isolated)
+		isolatedClient.preferred = c.preferred
+		c = isolatedClient
 	}
 }
 
 // waitOrResume is like wait. No offer reaches an isolated site, so it leaves the queue for a lease that it can resume.
-func (w *waiting) waitOrResume(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
-	ask.Queue = false
-	ask.Replaces = nil
+func (w *ticketWaiter) waitOrResume(ctx context.Context, checkout apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
+	checkout.Queue = false
+	checkout.Replaces = nil
 	handle := outageHandler(ctx)
 	var resumed *Answer[apiv1.CheckoutDone]
 	var sent time.Duration
 	a, err := w.wait(WithOutageHandler(ctx, func(outage error) bool {
-		if w.c.resumed != nil && w.c.marks.Has(ask, w.c.Nodes()) {
-			sent = w.c.clock()
-			resumed, _ = w.c.take(ctx, ask) // else the ticket keeps waiting
+		if w.client.resumed != nil && w.client.marks.Has(checkout, w.client.Nodes()) {
+			sent = w.client.clock()
+			resumed, _ = w.client.checkOutOnce(ctx, checkout) // else the ticket keeps waiting
 		}
 		return resumed == nil && (handle == nil || handle(outage))
 	}))
 	if resumed == nil {
 		return a, err
 	}
-	go w.leave(ctx) // this is likely to time out, and the ticket then expires
-	w.sent = sent
+	go w.leaveQueue(ctx) // this is likely to time out, and the ticket then expires
+	w.claimSentAt = sent
 	return resumed, nil
 }
 
 // sendCheckout sends a checkout, and keeps programs from resuming the leases that it may have replaced.
 func (c *Client) sendCheckout(
-	ctx context.Context, ask apiv1.Checkout, r *request,
+	ctx context.Context, checkout apiv1.Checkout, r *request,
 ) (*Answer[apiv1.CheckoutDone], error) {
-	if r.changes {
-		r.ending = c.marks.BeforeCheckout(ask)
+	if r.mutates {
+		r.ending = c.marks.BeforeCheckout(checkout)
 	}
-	a, err := sendAsk[apiv1.CheckoutDone](ctx, c, ask, r)
-	r.ending.Finish(r.inDoubt || err == nil && !isLocal(a))
+	a, err := sendWithVendorKeys[apiv1.CheckoutDone](ctx, c, checkout, r)
+	r.ending.Finish(r.inDoubt || err == nil && !isFromIsolatedNode(a))
 	return a, err
 }
 
-// isLocal reports whether an isolated node has served a checkout by extending a lease.
-func isLocal(a *Answer[apiv1.CheckoutDone]) bool { return a.Value.Lease != nil && a.Value.Lease.Riding }
+// isFromIsolatedNode reports whether an isolated node has served a checkout by extending a lease.
+func isFromIsolatedNode(a *Answer[apiv1.CheckoutDone]) bool {
+	return a.Value.Lease != nil && a.Value.Lease.Riding
+}
 
-// adoptLocal is the part of adopt for a lease from an isolated node.
-func (s *Seat) adoptLocal(sent time.Duration, lease *apiv1.Lease) {
+// adoptIsolatedLease is the part of adopt for a lease from an isolated node.
+func (s *Seat) adoptIsolatedLease(sent time.Duration, lease *apiv1.Lease) {
 	left := seconds(lease.TTL)
 	if lease.RideUntil != nil {
 		left += max(lease.RideUntil.Sub(lease.Ends), 0)
 	}
 	// The node has been isolated for longer than an election takes, so the user hears of it at once.
-	s.cut.since = new(sent - election)
+	s.partition.since = new(sent - maxElectionTime)
 	rideFor := uint32(left / time.Second) //nolint:gosec // G115: a grace period is at most seven days
-	s.ride(sent, apiv1.Renewed{CutOff: lease.Anchor, RideFor: rideFor})
+	s.applyExtension(sent, apiv1.Renewed{CutOff: lease.Anchor, RideFor: rideFor})
 }
 
 // markLease replaces the mark of the Seat's previous lease. Only a lease with a home node gets one.
 func (s *Seat) markLease(hasHome bool) {
 	lease := s.Lease()
-	x := s.resuming
-	if lease.Handle == x.handle {
+	state := s.resume
+	if lease.Handle == state.handle {
 		return
 	}
-	x.forget()
+	state.forget()
 	if hasHome {
-		x.mark = s.c.marks.Keep(lease, s.c.Nodes(), resume.DelayOf(s.ctx))
-		x.handle = lease.Handle
+		state.mark = s.client.marks.Keep(lease, s.client.Nodes(), resume.DelayOf(s.ctx))
+		state.handle = lease.Handle
 	}
 }
 
-func (x *resuming) forget() {
+func (x *resumeState) forget() {
 	x.mark.Forget()
 	x.mark = nil
 	x.handle = ""
@@ -180,14 +182,14 @@ func (x *resuming) forget() {
 
 // checkIn releases the lease of a program that has stopped. If that certainly fails, the next program can resume it.
 func (s *Seat) checkIn(lease apiv1.Lease) error {
-	if home := s.cut.home.Load(); home != nil {
+	if home := s.partition.home.Load(); home != nil {
 		// A request to another site could get lost, and would then be in doubt.
-		s.c.preferred.Store(home)
+		s.client.preferred.Store(home)
 	}
-	_, err := s.c.Return(context.WithoutCancel(s.ctx), lease.ID, lease.Handle)
+	_, err := s.client.Return(context.WithoutCancel(s.ctx), lease.ID, lease.Handle)
 	if err != nil {
-		s.resuming.mark.Stop()
-		s.resuming.mark = nil
+		s.resume.mark.Stop()
+		s.resume.mark = nil
 	}
 	return err
 }
@@ -196,17 +198,17 @@ func (s *Seat) checkIn(lease apiv1.Lease) error {
 // has extracted a handle could keep any number of programs running on one lease long after the partition. A proof
 // covers the count of renewals, so a proxy can't hide the others.
 func (s *Seat) checkSoleHolder(renewed apiv1.Renewed) {
-	x := s.resuming
+	state := s.resume
 	if !s.Lease().Riding || renewed.CutOff != "" {
 		return
 	}
-	if before := x.renewals.Swap(renewed.Renewals); before == 0 || renewed.Renewals <= before+1 {
-		x.gaps = 0
+	if before := state.renewals.Swap(renewed.Renewals); before == 0 || renewed.Renewals <= before+1 {
+		state.gaps = 0
 		return
 	}
-	x.gaps++
-	if x.gaps >= maxGaps {
-		s.lose(&Error{
+	state.gaps++
+	if state.gaps >= maxGaps {
+		s.markLost(&Error{
 			Code: apiv1.CodeLeaseEnded, Status: http.StatusGone, Next: "Start the program again.",
 			Detail: fmt.Sprintf("Another program is using lease %d, which covers only one.", renewed.Lease),
 		})

@@ -29,15 +29,15 @@ func (s *Seat) Start(ctx context.Context) error {
 	if lease.Borrow || !awaitsStart(s.ctx) {
 		return s.Confirm(ctx)
 	}
-	if home := s.cut.home.Load(); home != nil {
-		s.c.preferred.Store(home)
+	if home := s.partition.home.Load(); home != nil {
+		s.client.preferred.Store(home)
 	}
 	ctx = context.WithValue(withoutRequestID(ctx), deferredKey{}, nil)
-	switch a, err := s.c.Renew(ctx, lease.ID, lease.Handle, 0); {
+	switch a, err := s.client.Renew(ctx, lease.ID, lease.Handle, 0); {
 	case err == nil:
-		s.noteHome(lease.ID, a.Value.Anchor)
-	case s.outlasts(err):
-	case ended(err):
+		s.recordHomeSite(lease.ID, a.Value.Anchor)
+	case s.survivesLeaseEnd(err):
+	case isLeaseGone(err):
 		return fmt.Errorf("%w: %w", ErrLost, err)
 	default:
 		return err
@@ -46,8 +46,8 @@ func (s *Seat) Start(ctx context.Context) error {
 	return s.Err()
 }
 
-// noteHome records the site of a lease's home node, unless the seat has another lease by now.
-func (s *Seat) noteHome(id uint64, site string) {
+// recordHomeSite records the site of a lease's home node, unless the seat has another lease by now.
+func (s *Seat) recordHomeSite(id uint64, site string) {
 	old := s.lease.Load()
 	if lease := *old; lease.ID == id {
 		lease.Anchor = site

@@ -250,7 +250,7 @@ func TestSeatRepeatsUnknownRenewals(t *testing.T) {
 			o.weather = func(w http.ResponseWriter, r *http.Request) bool {
 				o.decide(r)
 				o.set(func() { keys = append(keys, r.Header.Get("Idempotency-Key")) })
-				broken(w, r)
+				connectionFailure(w, r)
 				return true
 			}
 		})

@@ -10,37 +10,37 @@ import (
 	"time"
 )
 
-// restTime is how long a connection must have been idle to be suspect: meanwhile a laptop may have
+// staleIdleTime is how long a connection must have been idle to be suspect: meanwhile a laptop may have
 // changed its network, or a NAT may have forgotten it.
-const restTime = 10 * time.Second
+const staleIdleTime = 10 * time.Second
 
 // send sends one HTTP request. If its connection has gone silent, the next request gets a new one.
 // nothingSent is true if the request certainly never left, which only a transport with tracing can tell.
-func (c *Client) send(hr *http.Request) (_ *http.Response, nothingSent bool, _ error) {
-	var wanted atomic.Bool
-	var got atomic.Pointer[httptrace.GotConnInfo]
-	ctx := httptrace.WithClientTrace(hr.Context(), &httptrace.ClientTrace{
-		GetConn: func(string) { wanted.Store(true) },
-		GotConn: func(info httptrace.GotConnInfo) { got.Store(&info) },
+func (c *Client) send(httpRequest *http.Request) (_ *http.Response, nothingSent bool, _ error) {
+	var connRequested atomic.Bool
+	var connInfo atomic.Pointer[httptrace.GotConnInfo]
+	ctx := httptrace.WithClientTrace(httpRequest.Context(), &httptrace.ClientTrace{
+		GetConn: func(string) { connRequested.Store(true) },
+		GotConn: func(info httptrace.GotConnInfo) { connInfo.Store(&info) },
 	})
-	begun := time.Now()
-	answer, err := c.http.Do(hr.WithContext(ctx))
+	start := time.Now()
+	response, err := c.http.Do(httpRequest.WithContext(ctx))
 	if err == nil {
 		if c.discovery != nil {
-			c.discovery.learn(hr.URL, answer.Header)
+			c.discovery.updateMembers(httpRequest.URL, response.Header)
 		}
-		return answer, false, nil
+		return response, false, nil
 	}
-	info := got.Load()
+	info := connInfo.Load()
 	if info == nil {
-		return nil, wanted.Load(), err
+		return nil, connRequested.Load(), err
 	}
 	cause := context.Cause(ctx)
-	timedOut := errors.Is(cause, context.DeadlineExceeded) || errors.As(cause, new(silentError))
-	if timedOut && time.Since(begun) >= silence {
+	timedOut := errors.Is(cause, context.DeadlineExceeded) || errors.As(cause, new(unresponsiveError))
+	if timedOut && time.Since(start) >= healthCheckDelay {
 		closeHTTP2(info)
 	}
-	if info.IdleTime >= restTime && !errors.Is(cause, context.Canceled) {
+	if info.IdleTime >= staleIdleTime && !errors.Is(cause, context.Canceled) {
 		// The other idle connections may be as dead, and each would cost an attempt.
 		c.http.CloseIdleConnections()
 	}

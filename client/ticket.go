@@ -10,9 +10,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// leaveWithin limits the clean-up after a cancelled call. It can be short, because an abandoned
+// cleanupTimeout limits the clean-up after a cancelled call. It can be short, because an abandoned
 // ticket or lease expires anyway.
-const leaveWithin = 3 * time.Second
+const cleanupTimeout = 3 * time.Second
 
 // longestPoll limits a poll for an offer, because a node reports that it is isolated only when a poll begins.
 const longestPoll = 15 * time.Second
@@ -24,29 +24,29 @@ const longestPoll = 15 * time.Second
 func (c *Client) Await(
 	ctx context.Context, ticket apiv1.Ticket, onTicket ...func(apiv1.Ticket),
 ) (*Answer[apiv1.CheckoutDone], error) {
-	w := waiting{c: c, ticket: ticket, wanted: seatsOfTicket(ticket), onTicket: onTicket}
+	w := ticketWaiter{client: c, ticket: ticket, spec: specOfTicket(ticket), onTicket: onTicket}
 	return w.wait(ctx)
 }
 
-// waiting holds the state of a wait for a ticket's offer.
-type waiting struct {
-	c        *Client
+// ticketWaiter holds the state of a wait for a ticket's offer.
+type ticketWaiter struct {
+	client   *Client
 	ticket   apiv1.Ticket
-	wanted   seats
+	spec     seatSpec
 	onTicket []func(apiv1.Ticket)
-	// each is the time between keep-alives. kept is when the last one was sent, on the client's
+	// keepAliveInterval is the time between keep-alives. kept is when the last one was sent, on the client's
 	// clock.
-	each, kept time.Duration
+	keepAliveInterval, lastKeepAlive time.Duration
 	// leaseTime is the pool's default lease time.
 	leaseTime time.Duration
-	// claim is the request id of the pending claim. sent is when it was first sent, on the client's
+	// claimID is the request id of the pending claim. sent is when it was first sent, on the client's
 	// clock.
-	claim string
-	sent  time.Duration
-	done  *Answer[apiv1.CheckoutDone]
+	claimID     string
+	claimSentAt time.Duration
+	result      *Answer[apiv1.CheckoutDone]
 }
 
-func (w *waiting) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], error) {
+func (w *ticketWaiter) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], error) {
 	if w.ticket.Handle == "" {
 		return nil, &Error{
 			Code: apiv1.CodeNotTicketHolder, Status: http.StatusForbidden,
@@ -55,17 +55,17 @@ func (w *waiting) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], error)
 			Next: "Wait for the seat on that host, or leave the queue from there.",
 		}
 	}
-	w.kept = w.c.clock()
-	w.say()
+	w.lastKeepAlive = w.client.clock()
+	w.reportTicket()
 	handle := outageHandler(ctx)
 	for failed := 0; ; {
 		err := w.step(ctx)
 		switch {
-		case err == nil && w.done != nil:
-			return w.done, nil
+		case err == nil && w.result != nil:
+			return w.result, nil
 		case err == nil:
 			failed = 0
-			w.say()
+			w.reportTicket()
 		case !isTemporary(err), ctx.Err() != nil, handle != nil && !handle(err), !sleep(ctx, backOff(failed)):
 			return nil, err
 		default:
@@ -74,8 +74,8 @@ func (w *waiting) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], error)
 	}
 }
 
-// say passes the ticket to the onTicket functions, without its secret handle.
-func (w *waiting) say() {
+// reportTicket passes the ticket to the onTicket functions, without its secret handle.
+func (w *ticketWaiter) reportTicket() {
 	shown := w.ticket
 	shown.Handle = ""
 	for _, report := range w.onTicket {
@@ -85,53 +85,53 @@ func (w *waiting) say() {
 
 // step makes the next request for the ticket: it reads the TTL, claims the offer, polls, or sends a
 // keep-alive.
-func (w *waiting) step(ctx context.Context) error {
-	if w.each == 0 {
-		return w.learn(ctx)
+func (w *ticketWaiter) step(ctx context.Context) error {
+	if w.keepAliveInterval == 0 {
+		return w.readPoolTimes(ctx)
 	}
 	if w.ticket.State == apiv1.TicketStateOffered {
-		return w.take(ctx)
+		return w.claimOffer(ctx)
 	}
-	if left := min(w.each-(w.c.clock()-w.kept), longestPoll); left >= time.Second {
+	if left := min(w.keepAliveInterval-(w.client.clock()-w.lastKeepAlive), longestPoll); left >= time.Second {
 		// Time out early, so that a hung node can't make us miss the keep-alive.
-		ctx, cancel := context.WithTimeout(ctx, left+w.each/2)
+		ctx, cancel := context.WithTimeout(ctx, left+w.keepAliveInterval/2)
 		defer cancel()
-		return w.now(w.c.WaitTicket(ctx, w.ticket.ID, left, WithHandle(w.ticket.Handle), FailIfIsolated()))
+		return w.updateTicket(w.client.WaitTicket(ctx, w.ticket.ID, left, WithHandle(w.ticket.Handle), FailIfIsolated()))
 	}
-	sent := w.c.clock()
+	sent := w.client.clock()
 	keep := routeKeepTicket.write(ctx, w.ticket.ID).with(apiv1.Held{Handle: w.ticket.Handle})
-	keep.hurried = true
-	err := w.now(call[apiv1.Ticket](ctx, w.c, keep))
+	keep.failIfIsolated = true
+	err := w.updateTicket(call[apiv1.Ticket](ctx, w.client, keep))
 	if err == nil {
-		w.kept = sent
+		w.lastKeepAlive = sent
 	}
 	return err
 }
 
-// learn reads the pool's ticket TTL. Keep-alives go out every third of it, so a late one still
+// readPoolTimes reads the pool's ticket TTL. Keep-alives go out every third of it, so a late one still
 // arrives in time.
-func (w *waiting) learn(ctx context.Context) error {
-	pool, err := w.c.Pool(ctx, w.ticket.Pool)
+func (w *ticketWaiter) readPoolTimes(ctx context.Context) error {
+	pool, err := w.client.Pool(ctx, w.ticket.Pool)
 	if e, ok := errors.AsType[*Error](err); ok && e.Meta.Endpoint != "" && isTemporary(err) {
 		// Reading the pool needs a valid sign-in, but keeping the ticket doesn't (rule K6).
-		_, _ = w.c.KeepTicket(ctx, w.ticket.ID, w.ticket.Handle)
+		_, _ = w.client.KeepTicket(ctx, w.ticket.ID, w.ticket.Handle)
 	}
 	if err != nil {
 		return err
 	}
-	w.each = max(seconds(pool.Value.Definition.TicketTTL)/3, time.Second)
+	w.keepAliveInterval = max(seconds(pool.Value.Definition.TicketTTL)/3, time.Second)
 	w.leaseTime = seconds(pool.Value.Definition.TTLDefault)
-	own := *w.c
-	own.attempt = min(own.attempt, w.each/2)
-	w.c = &own
+	clone := *w.client
+	clone.attemptTimeout = min(clone.attemptTimeout, w.keepAliveInterval/2)
+	w.client = &clone
 	return nil
 }
 
-func (w *waiting) now(a *Answer[apiv1.Ticket], err error) error {
+func (w *ticketWaiter) updateTicket(a *Answer[apiv1.Ticket], err error) error {
 	if err == nil {
 		if a.Value.Pool != w.ticket.Pool && a.Value.State == apiv1.TicketStateWaiting {
 			// The ticket has moved to a pool that may have another ticket TTL (rule Q7).
-			w.each = 0
+			w.keepAliveInterval = 0
 		}
 		handle := w.ticket.Handle
 		w.ticket = a.Value
@@ -140,49 +140,49 @@ func (w *waiting) now(a *Answer[apiv1.Ticket], err error) error {
 	return err
 }
 
-// take claims the offer. It reuses the request id until the outcome is known (rule E2).
-func (w *waiting) take(ctx context.Context) error {
-	if w.claim == "" {
-		w.claim, w.sent = newRequestID(), w.c.clock()
+// claimOffer claims the offer. It reuses the request id until the outcome is known (rule E2).
+func (w *ticketWaiter) claimOffer(ctx context.Context) error {
+	if w.claimID == "" {
+		w.claimID, w.claimSentAt = newRequestID(), w.client.clock()
 	}
-	a, err := w.c.claim(WithRequestID(ctx, w.claim), w.ticket.ID, w.ticket.Handle, &w.wanted)
+	a, err := w.client.claim(WithRequestID(ctx, w.claimID), w.ticket.ID, w.ticket.Handle, &w.spec)
 	switch {
 	case err == nil:
-		w.done = a
+		w.result = a
 	case CodeOf(err) == apiv1.CodeNotOffered:
 		// The pool was deactivated or changed. The offer is withdrawn, but the ticket keeps its
 		// place.
-		w.claim = ""
+		w.claimID = ""
 		w.ticket.State = apiv1.TicketStateWaiting
 		err = nil
 	}
 	return err
 }
 
-// leave tries to give up the ticket or decline its offer. If a pending claim has succeeded, it
+// leaveQueue tries to give up the ticket or decline its offer. If a pending claim has succeeded, it
 // returns the seats instead.
-func (w *waiting) leave(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveWithin)
+func (w *ticketWaiter) leaveQueue(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	if w.claim != "" {
-		if a, err := w.c.claim(WithRequestID(ctx, w.claim), w.ticket.ID, w.ticket.Handle, &w.wanted); err == nil {
-			w.c.putBack(ctx, a.Value)
+	if w.claimID != "" {
+		if a, err := w.client.claim(WithRequestID(ctx, w.claimID), w.ticket.ID, w.ticket.Handle, &w.spec); err == nil {
+			w.client.releaseCheckout(ctx, a.Value)
 			return
 		}
 	}
 	if w.ticket.Handle != "" {
-		_, _ = w.c.LeaveQueue(ctx, w.ticket.ID, w.ticket.Handle)
+		_, _ = w.client.LeaveQueue(ctx, w.ticket.ID, w.ticket.Handle)
 	}
 }
 
 // letHoldersGoFirst pauses if a restore has lost the ticket. The seats that it waited for look free until their
 // programs have checked out again, which they do with their next renewal (rule K14). Tickets further back pause a
 // little longer, so that the queue keeps its order.
-func (w *waiting) letHoldersGoFirst(ctx context.Context, err error) {
+func (w *ticketWaiter) letHoldersGoFirst(ctx context.Context, err error) {
 	const perTicket, longest = 200 * time.Millisecond, 20 * time.Minute
 	if e, ok := errors.AsType[*Error](err); ok && e.Facts["cause"] == apiv1.Text("forgotten") {
 		ahead := time.Duration(min(w.ticket.Ahead, 300)) * perTicket
-		sleep(ctx, min(w.leaseTime/renewals, longest)+election+ahead)
+		sleep(ctx, min(w.leaseTime/renewalsPerTTL, longest)+maxElectionTime+ahead)
 	}
 }
 

@@ -116,7 +116,7 @@ func TestHoldRepeatsUnknownClaims(t *testing.T) {
 				claims := strings.HasSuffix(r.URL.Path, "/claim")
 				if claims {
 					o.decide(r)
-					broken(w, r)
+					connectionFailure(w, r)
 				}
 				return claims
 			}

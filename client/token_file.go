@@ -20,13 +20,13 @@ func (o *Options) FollowTokenFile(path string) {
 	// The program may change its working directory.
 	path, err := filepath.Abs(path)
 	if err == nil && o.Token != "" {
-		o.tokenFile = &tokenFile{path: path, first: o.Token, last: o.Token}
+		o.tokenFile = &tokenFile{path: path, initialToken: o.Token, lastToken: o.Token}
 	}
 }
 
 // tokens returns the client's fixed token, and the function that it calls if there is none.
 func (o *Options) tokens() (fixed string, current func() string) {
-	if o.tokenFile != nil && o.tokenFile.first == o.Token {
+	if o.tokenFile != nil && o.tokenFile.initialToken == o.Token {
 		return "", o.tokenFile.current
 	}
 	return o.Token, o.CurrentToken
@@ -34,10 +34,10 @@ func (o *Options) tokens() (fixed string, current func() string) {
 
 // tokenFile is a file whose token may be replaced. It is safe for concurrent use.
 type tokenFile struct {
-	path, first string
+	path, initialToken string
 
-	mu   sync.Mutex
-	last string
+	mu        sync.Mutex
+	lastToken string
 }
 
 func (f *tokenFile) current() string {
@@ -46,12 +46,12 @@ func (f *tokenFile) current() string {
 	// A pipe can be read only once, and opening it again would block.
 	info, err := os.Stat(f.path)
 	if err != nil || !info.Mode().IsRegular() || info.Size() > maxTokenFile {
-		return f.last
+		return f.lastToken
 	}
 	saved, err := os.ReadFile(f.path)
 	token := text.Word(saved)
 	if err == nil && token != "" && checkToken(token) == nil {
-		f.last = token
+		f.lastToken = token
 	}
-	return f.last
+	return f.lastToken
 }

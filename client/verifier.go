@@ -88,32 +88,32 @@ func (v *Verifier) VerifyBorrow(text string) (*signed.Borrow, error) {
 
 // verifyBorrow also reports whether the token was verified through its proof.
 func (v *Verifier) verifyBorrow(text string) (b *signed.Borrow, proven bool, err error) {
-	if err := errors.Join(v.complete(), v.bound()); err != nil {
+	if err := errors.Join(v.checkRequiredFields(), v.checkUserAndClient()); err != nil {
 		return nil, false, err
 	}
 	token, err := signed.Received(text, signed.BorrowKind)
 	if err != nil {
 		return nil, false, err
 	}
-	from, err := v.origin(text, token)
+	trusted, err := v.findSigners(text, token)
 	if err != nil {
 		return nil, false, err
 	}
-	if b, err = signed.VerifyBorrow(token, from.keys); err != nil {
+	if b, err = signed.VerifyBorrow(token, trusted.keys); err != nil {
 		return nil, false, err
 	}
-	grant, err := from.grant(text, token)
+	grant, err := trusted.verifyGrant(text, token)
 	if err != nil {
 		return nil, false, err
 	}
-	if !b.Attach(grant) && from.proof != nil {
+	if !b.Attach(grant) && trusted.proof != nil {
 		return nil, false, fmt.Errorf("%w: the part of the proof with the contract's custom values is missing",
 			signed.ErrUnproven)
 	}
-	if b.Validity, err = from.validity(text, token); err != nil {
+	if b.Validity, err = trusted.verifyValidity(text, token); err != nil {
 		return nil, false, err
 	}
-	lock, err := from.lock(text, token)
+	lock, err := trusted.verifyLock(text, token)
 	if err != nil {
 		return nil, false, err
 	}
@@ -121,8 +121,8 @@ func (v *Verifier) verifyBorrow(text string) (b *signed.Borrow, proven bool, err
 		return nil, false, fmt.Errorf("%w: the part that locks the borrowed seat to a computer is missing",
 			signed.ErrMalformed)
 	}
-	now, clock := v.observe(b.Issued)
-	return b, from.proof != nil, errors.Join(v.borrowFaults(b, now), from.fault(ErrBorrowEnded, now), clock)
+	now, clockErr := v.checkClock(b.Issued)
+	return b, trusted.proof != nil, errors.Join(v.checkBorrow(b, now), trusted.checkExpiry(ErrBorrowEnded, now), clockErr)
 }
 
 // VerifyLicenseKey verifies a license key, and returns its content and current phase. It can't tell
@@ -134,23 +134,23 @@ func (v *Verifier) verifyBorrow(text string) (b *signed.Borrow, proven bool, err
 // signed.ErrUnknownKey, signed.ErrSignature or signed.ErrUnproven, or name a missing field of the
 // Verifier.
 func (v *Verifier) VerifyLicenseKey(text string) (*signed.LicenseKey, Phase, error) {
-	if err := v.complete(); err != nil {
+	if err := v.checkRequiredFields(); err != nil {
 		return nil, PhaseEnded, err
 	}
 	key, err := signed.Received(text, signed.LicenseKeyKind)
 	if err != nil {
 		return nil, PhaseEnded, err
 	}
-	from, err := v.origin(text, key)
+	trusted, err := v.findSigners(text, key)
 	if err != nil {
 		return nil, PhaseEnded, err
 	}
-	k, err := signed.VerifyLicenseKey(key, from.keys)
+	k, err := signed.VerifyLicenseKey(key, trusted.keys)
 	if err != nil {
 		return nil, PhaseEnded, err
 	}
-	now, clock := v.observe(time.Time{})
-	return k, PhaseOf(k, now), errors.Join(licenseFault(k, now), from.fault(ErrLicenseEnded, now), clock)
+	now, clockErr := v.checkClock(time.Time{})
+	return k, PhaseOf(k, now), errors.Join(checkLicenseEnded(k, now), trusted.checkExpiry(ErrLicenseEnded, now), clockErr)
 }
 
 // VerifyUsage verifies a signed usage report from Client.ContractUsage and returns its content, for
@@ -158,110 +158,110 @@ func (v *Verifier) VerifyLicenseKey(text string) (*signed.LicenseKey, Phase, err
 // result includes seat hours and named users. VerifyUsage does not check the time, and returns the
 // same errors as VerifyBorrow does for an invalid document.
 func (v *Verifier) VerifyUsage(text string) (*signed.Usage, error) {
-	if err := v.complete(); err != nil {
+	if err := v.checkRequiredFields(); err != nil {
 		return nil, err
 	}
-	page, err := signed.Received(text, signed.UsageKind)
+	report, err := signed.Received(text, signed.UsageKind)
 	if err != nil {
 		return nil, err
 	}
-	from, err := v.origin(text, page)
+	trusted, err := v.findSigners(text, report)
 	if err != nil {
 		return nil, err
 	}
-	u, err := signed.VerifyUsage(page, from.keys)
+	u, err := signed.VerifyUsage(report, trusted.keys)
 	if err != nil {
 		return nil, err
 	}
-	if from.proof != nil && from.proof.Contract != u.Contract {
+	if trusted.proof != nil && trusted.proof.Contract != u.Contract {
 		return nil, fmt.Errorf("%w: the proof is for contract %s, but the usage report is for %s",
-			signed.ErrUnproven, from.proof.Contract, u.Contract)
+			signed.ErrUnproven, trusted.proof.Contract, u.Contract)
 	}
-	return fullUsage(text, u, from.keys)
+	return fullUsage(text, u, trusted.keys)
 }
 
 // fullUsage returns the full page in text, or plain if there is none. The two must agree.
 func fullUsage(text string, plain *signed.Usage, keys []ed25519.PublicKey) (*signed.Usage, error) {
-	page, err := signed.ReceivedBeside(text, signed.FullUsageKind)
+	report, err := signed.ReceivedBeside(text, signed.FullUsageKind)
 	if err != nil {
 		return nil, err
 	}
-	if page == "" {
+	if report == "" {
 		return plain, nil
 	}
-	full, err := signed.VerifyUsage(page, keys)
+	full, err := signed.VerifyUsage(report, keys)
 	if err == nil && !reflect.DeepEqual(full.Plain(), plain) {
 		return nil, fmt.Errorf("%w: the seat hours and named users belong to another usage report", signed.ErrMalformed)
 	}
 	return full, err
 }
 
-// origin holds the keys that may have signed a document.
-type origin struct {
+// signers holds the keys that may have signed a document.
+type signers struct {
 	keys []ed25519.PublicKey
 	// proof is nil if the keys are trusted directly.
 	proof *signed.Origin
 }
 
-// fault returns an error that wraps kind if the proof's contract has ended, whatever the document's
+// checkExpiry returns an error that wraps kind if the proof's contract has ended, whatever the document's
 // own expiry is.
-func (o origin) fault(kind error, now time.Time) error {
-	if o.proof == nil || now.Before(o.proof.Expiry) {
+func (s signers) checkExpiry(kind error, now time.Time) error {
+	if s.proof == nil || now.Before(s.proof.Expiry) {
 		return nil
 	}
-	return fmt.Errorf("%w: contract %s expired on %s", kind, o.proof.Contract, o.proof.Expiry.Format(time.RFC3339))
+	return fmt.Errorf("%w: contract %s expired on %s", kind, s.proof.Contract, s.proof.Expiry.Format(time.RFC3339))
 }
 
-// grant returns the grant for a borrow token, or nil if text has none.
-func (o origin) grant(text, token string) (*signed.Grant, error) {
+// verifyGrant returns the grant for a borrow token, or nil if text has none.
+func (s signers) verifyGrant(text, token string) (*signed.Grant, error) {
 	document, err := signed.ReceivedBeside(text, signed.GrantKind)
 	if err != nil || document == "" {
 		return nil, err
 	}
-	return signed.VerifyGrant(document, o.keys, token)
+	return signed.VerifyGrant(document, s.keys, token)
 }
 
-// validity returns the validity for a borrow token, or nil if text has none.
-func (o origin) validity(text, token string) (*signed.Validity, error) {
+// verifyValidity returns the validity for a borrow token, or nil if text has none.
+func (s signers) verifyValidity(text, token string) (*signed.Validity, error) {
 	document, err := signed.ReceivedBeside(text, signed.ValidityKind)
 	if err != nil || document == "" {
 		return nil, err
 	}
-	return signed.VerifyValidity(document, o.keys, token)
+	return signed.VerifyValidity(document, s.keys, token)
 }
 
-// lock returns the lock for a borrow token, or nil if text has none.
-func (o origin) lock(text, token string) (*signed.Lock, error) {
+// verifyLock returns the lock for a borrow token, or nil if text has none.
+func (s signers) verifyLock(text, token string) (*signed.Lock, error) {
 	document, err := signed.ReceivedBeside(text, signed.LockKind)
 	if err != nil || document == "" {
 		return nil, err
 	}
-	return signed.VerifyLock(document, o.keys, token)
+	return signed.VerifyLock(document, s.keys, token)
 }
 
-// origin returns the cluster key that the proof in text establishes. It returns the Verifier's own
+// findSigners returns the cluster key that the proof in text establishes. It returns the Verifier's own
 // keys if there is no proof or an unknown key signed it, because a program that trusts the
 // cluster's keys needs none.
-func (v *Verifier) origin(text, document string) (origin, error) {
+func (v *Verifier) findSigners(text, document string) (signers, error) {
 	proof := signed.ReceivedProof(text)
 	if proof == "" {
-		return origin{keys: v.Keys}, nil
+		return signers{keys: v.Keys}, nil
 	}
 	from, err := signed.VerifyProof(proof, v.Keys, "", []byte(document))
 	switch {
 	case errors.Is(err, signed.ErrUnknownKey):
-		return origin{keys: v.Keys}, nil
+		return signers{keys: v.Keys}, nil
 	case err != nil:
-		return origin{}, err
+		return signers{}, err
 	}
-	return origin{[]ed25519.PublicKey{from.Key}, from}, nil
+	return signers{[]ed25519.PublicKey{from.Key}, from}, nil
 }
 
 // Trust sets the mark to a time from a trusted source, such as the cluster. It works even if that
 // time is earlier or the mark is unreadable. Use it to recover from a clock that was ahead, or from
 // a damaged mark.
 func (v *Verifier) Trust(now time.Time) error {
-	if err := v.complete(); err != nil {
+	if err := v.checkRequiredFields(); err != nil {
 		return err
 	}
 	v.mu.Lock()
@@ -269,10 +269,10 @@ func (v *Verifier) Trust(now time.Time) error {
 	v.latest = now
 	v.stored = time.Time{}
 	v.loaded = true
-	return v.store()
+	return v.storeMark()
 }
 
-func (v *Verifier) complete() error {
+func (v *Verifier) checkRequiredFields() error {
 	switch {
 	case len(v.Keys) == 0:
 		return errors.New("verifier: Keys is missing")
@@ -284,8 +284,8 @@ func (v *Verifier) complete() error {
 	return nil
 }
 
-// bound requires User and Client, because a borrow is valid only for one user on one device.
-func (v *Verifier) bound() error {
+// checkUserAndClient requires User and Client, because a borrow is valid only for one user on one device.
+func (v *Verifier) checkUserAndClient() error {
 	switch {
 	case v.User == "":
 		return errors.New("verifier: User is missing; set it to the user who borrowed the seat")
@@ -295,9 +295,9 @@ func (v *Verifier) bound() error {
 	return nil
 }
 
-// observe returns the time to check documents against, and any problem with the clock. It first
+// checkClock returns the time to check documents against, and any problem with the clock. It first
 // advances the mark to the clock and to proved, a time taken from a signed document.
-func (v *Verifier) observe(proved time.Time) (time.Time, error) {
+func (v *Verifier) checkClock(signedAt time.Time) (time.Time, error) {
 	now := time.Now
 	if v.Now != nil {
 		now = v.Now
@@ -309,24 +309,24 @@ func (v *Verifier) observe(proved time.Time) (time.Time, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	at := now()
-	if err := v.load(); err != nil {
+	if err := v.loadMark(); err != nil {
 		return at, err
 	}
-	if proved.After(v.latest) {
-		v.latest = proved
+	if signedAt.After(v.latest) {
+		v.latest = signedAt
 	}
-	var turned error
+	var clockErr error
 	if back := v.latest.Sub(at); back > tolerance {
-		turned = fmt.Errorf("%w: it shows %s, which is %s before the last known time, %s", ErrClockTurnedBack,
+		clockErr = fmt.Errorf("%w: it shows %s, which is %s before the last known time, %s", ErrClockTurnedBack,
 			at.UTC().Format(time.RFC3339), back.Round(time.Second), v.latest.UTC().Format(time.RFC3339))
 	}
 	if at.After(v.latest) {
 		v.latest = at
 	}
-	return v.latest, errors.Join(turned, v.store())
+	return v.latest, errors.Join(clockErr, v.storeMark())
 }
 
-func (v *Verifier) load() error {
+func (v *Verifier) loadMark() error {
 	if v.loaded {
 		return nil
 	}
@@ -342,7 +342,7 @@ func (v *Verifier) load() error {
 	return nil
 }
 
-func (v *Verifier) store() error {
+func (v *Verifier) storeMark() error {
 	if !v.stored.IsZero() && v.latest.Sub(v.stored) < markStep {
 		return nil
 	}

@@ -32,12 +32,12 @@ const (
 		"and port is from 1 to 65535"
 )
 
-func address(at func(*Config) *HostPort, parse func(string) (HostPort, bool), allowed string) kind {
-	return one(at, parse, HostPort.String, allowed)
+func address(field func(*Config) *HostPort, parse func(string) (HostPort, bool), allowed string) kind {
+	return scalar(field, parse, HostPort.String, allowed)
 }
 
-func addresses(at func(*Config) *[]HostPort) kind {
-	return many(at, parseReachable, HostPort.String, reachableAllowed, 64)
+func addresses(field func(*Config) *[]HostPort) kind {
+	return listOf(field, parseReachable, HostPort.String, reachableAllowed, 64)
 }
 
 // parseListen reads an address to listen on.
@@ -54,7 +54,7 @@ func parseListen(text string) (HostPort, bool) {
 		return HostPort(net.JoinHostPort(ip.Unmap().String(), port)), true
 	}
 	host = strings.ToLower(host)
-	if host != "" && !isName(host) {
+	if host != "" && !isHostName(host) {
 		return "", false
 	}
 	return HostPort(net.JoinHostPort(host, port)), true
@@ -63,7 +63,7 @@ func parseListen(text string) (HostPort, bool) {
 // parseReachable reads an address that another machine can dial.
 func parseReachable(text string) (HostPort, bool) {
 	h, ok := parseListen(text)
-	if !ok || h.unspecified() {
+	if !ok || h.isUnspecified() {
 		return "", false
 	}
 	// A zone means something on one machine only, and nobody listens on a multicast address.
@@ -83,9 +83,9 @@ func onlyIP(parse func(string) (HostPort, bool)) func(string) (HostPort, bool) {
 	}
 }
 
-// isName tells whether host can be a machine's name. One that ends in a number cannot: it is a mistyped address,
+// isHostName tells whether host can be a machine's name. One that ends in a number cannot: it is a mistyped address,
 // and some resolvers read "0" or "127.1" as one.
-func isName(host string) bool {
+func isHostName(host string) bool {
 	labels := strings.Split(host, ".")
 	for _, label := range labels {
 		if label == "" || len(label) > 63 || strings.Trim(label, "abcdefghijklmnopqrstuvwxyz0123456789-_") != "" ||
@@ -97,8 +97,8 @@ func isName(host string) bool {
 	return len(host) <= 253 && strings.Trim(last, "0123456789") != "" && !strings.HasPrefix(last, "0x")
 }
 
-// unspecified tells whether the address stands for all of a machine's addresses.
-func (h HostPort) unspecified() bool {
+// isUnspecified tells whether the address stands for all of a machine's addresses.
+func (h HostPort) isUnspecified() bool {
 	if h == "" {
 		return false
 	}
@@ -106,8 +106,8 @@ func (h HostPort) unspecified() bool {
 	return h.Host() == "" || (err == nil && ip.IsUnspecified())
 }
 
-// loopback tells whether the address certainly is reachable from its own machine only.
-func (h HostPort) loopback() bool {
+// isLoopback tells whether the address certainly is reachable from its own machine only.
+func (h HostPort) isLoopback() bool {
 	ip, err := netip.ParseAddr(h.Host())
 	return h.Host() == "localhost" || (err == nil && ip.IsLoopback())
 }
@@ -120,7 +120,7 @@ func (h HostPort) overlaps(o HostPort) bool {
 		}
 		return h.Host()
 	}
-	return h.Port() == o.Port() && (local(h) == local(o) || h.unspecified() || o.unspecified())
+	return h.Port() == o.Port() && (local(h) == local(o) || h.isUnspecified() || o.isUnspecified())
 }
 
 func isIP(h HostPort) bool { _, err := netip.ParseAddr(h.Host()); return err == nil }

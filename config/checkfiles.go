@@ -12,22 +12,22 @@ import (
 // It reads no contents. The data directory may be absent, but not something else than a directory. All that is
 // wrong is joined in one error, each on a line with its key; nil if nothing is.
 func (c Config) CheckFiles() error {
-	var all []error
+	var errs []error
 	for i := range keys {
 		k := &keys[i]
 		if k.file == notAFile {
 			continue
 		}
 		for _, name := range k.get(&c) {
-			if name == "" && !k.needed(&c) {
+			if name == "" && !k.isRequired(&c) {
 				continue
 			}
 			if err := checkFile(k.file, name); err != nil {
-				all = append(all, fmt.Errorf("%s: %w", k.name, err))
+				errs = append(errs, fmt.Errorf("%s: %w", k.name, err))
 			}
 		}
 	}
-	return errors.Join(all...)
+	return errors.Join(errs...)
 }
 
 func checkFile(kind fileKind, name string) error {
@@ -38,9 +38,9 @@ func checkFile(kind fileKind, name string) error {
 	case err != nil && kind == secretFile:
 		// Where no file is, the name may be the secret itself, pasted into the wrong place.
 		return fmt.Errorf("%w (the value is not shown, in case it is the secret itself; "+
-			"this setting takes a file name, relative to the configuration file)", bare(err))
+			"this setting takes a file name, relative to the configuration file)", withoutPath(err))
 	case err != nil:
-		return fmt.Errorf("%s: %w", name, bare(err))
+		return fmt.Errorf("%s: %w", name, withoutPath(err))
 	case kind == directory && !info.IsDir():
 		return fmt.Errorf("%s: not a directory", name)
 	case kind == directory:
@@ -54,16 +54,16 @@ func checkFile(kind fileKind, name string) error {
 	}
 	f, err := os.Open(name)
 	if err != nil {
-		return fmt.Errorf("%s: %w", name, bare(err))
+		return fmt.Errorf("%s: %w", name, withoutPath(err))
 	}
 	return f.Close()
 }
 
-// bare is the system's error without the file's name.
-func bare(err error) error {
-	var at *fs.PathError
-	if errors.As(err, &at) {
-		return at.Err
+// withoutPath is the system's error without the file's name.
+func withoutPath(err error) error {
+	var pathErr *fs.PathError
+	if errors.As(err, &pathErr) {
+		return pathErr.Err
 	}
 	return err
 }

@@ -7,75 +7,75 @@ import (
 	"strings"
 )
 
-// contradictions reports values that are each allowed and cannot be together. Values that only look unwise together
+// checkContradictions reports values that are each allowed and cannot be together. Values that only look unwise together
 // are not among them: trailing_logs below snapshot_threshold, or batch_commands above queue, are bounds that can
 // both hold.
-func (l *loader) contradictions() {
-	l.pairOfFiles()
-	l.inTheClear()
-	l.listeners()
-	l.advertised()
-	l.formation()
-	l.swappedLists()
-	l.unreachable()
-	l.issuer()
-	l.mail()
+func (l *loader) checkContradictions() {
+	l.checkCertificates()
+	l.checkEncryption()
+	l.checkListeners()
+	l.checkAdvertised()
+	l.checkClusterSize()
+	l.checkSwappedLists()
+	l.checkReachable()
+	l.checkOIDC()
+	l.checkMail()
 	c := &l.config
-	l.contradiction(c.Raft.ElectionTimeout < c.Raft.HeartbeatTimeout,
+	l.rejectIf(c.Raft.ElectionTimeout < c.Raft.HeartbeatTimeout,
 		[]string{"raft.election_timeout", "raft.heartbeat_timeout"}, "the first must not be shorter than the second")
-	l.contradiction(c.Limits.RequestTimeout <= c.Raft.ElectionTimeout,
+	l.rejectIf(c.Limits.RequestTimeout <= c.Raft.ElectionTimeout,
 		[]string{"limits.request_timeout", "raft.election_timeout"},
 		"the first must be longer than the second, or every request would time out during an election")
-	l.contradiction(c.Limits.BodyBytes > c.Limits.BatchBytes,
+	l.rejectIf(c.Limits.BodyBytes > c.Limits.BatchBytes,
 		[]string{"limits.body_bytes", "limits.batch_bytes"},
 		"the first must not be larger than the second, because a request must fit into one Raft entry")
-	l.contradiction(c.Audit.TotalBytes < 2*c.Audit.FileBytes,
+	l.rejectIf(c.Audit.TotalBytes < 2*c.Audit.FileBytes,
 		[]string{"audit.total_bytes", "audit.file_bytes"},
 		"the first must be at least twice the second, or each new file would replace all older ones")
-	l.contradiction(c.Audit.CopySyslogCA != "" && !strings.HasPrefix(c.Audit.CopySyslog, "tls://"),
+	l.rejectIf(c.Audit.CopySyslogCA != "" && !strings.HasPrefix(c.Audit.CopySyslog, "tls://"),
 		[]string{"audit.copy_syslog_ca", "audit.copy_syslog"}, "a CA file is only used with a tls:// address")
 	within, _ := filepath.Rel(c.Node.DataDir, c.Backup.CopyDir) // an error leaves it empty, which is not local
-	l.contradiction(c.Backup.CopyDir != "" && filepath.IsLocal(within), []string{"backup.copy_dir", "node.data_dir"},
+	l.rejectIf(c.Backup.CopyDir != "" && filepath.IsLocal(within), []string{"backup.copy_dir", "node.data_dir"},
 		"a copy inside the data directory would be lost with the node; use a directory on a network share")
 }
 
-// contradiction records one, unless one of the values is wrong by itself. It stands at the first of the keys that
+// rejectIf records one, unless one of the values is wrong by itself. It stands at the first of the keys that
 // somebody set: defaults do not contradict each other.
-func (l *loader) contradiction(is bool, keys []string, why string) {
-	wrong := func(k string) bool { return l.bad[k] }
-	if !is || slices.ContainsFunc(keys, wrong) {
+func (l *loader) rejectIf(contradicts bool, keys []string, reason string) {
+	isInvalid := func(k string) bool { return l.invalid[k] }
+	if !contradicts || slices.ContainsFunc(keys, isInvalid) {
 		return
 	}
-	place, placed := l.source()+": "+keys[0], ""
-	cited := make([]string, 0, len(keys))
+	place, placeKey := l.fileLabel()+": "+keys[0], ""
+	settings := make([]string, 0, len(keys))
 	for _, k := range keys {
-		if l.given(k) && placed == "" {
-			place, placed = l.origins[k].place(k), k
+		if l.isSet(k) && placeKey == "" {
+			place, placeKey = l.origins[k].place(k), k
 		}
-		cited = append(cited, l.cite(k))
+		settings = append(settings, l.describeSetting(k))
 	}
-	l.report(place, placed, strings.Join(cited, " and ")+": "+why)
+	l.addContradiction(place, placeKey, strings.Join(settings, " and ")+": "+reason)
 }
 
-// report records a problem without making its key one that is wrong by itself.
-func (l *loader) report(place, key, text string) {
-	was := l.bad[key]
-	l.problem(place, key, "%s", text)
-	l.bad[key] = was
+// addContradiction records a problem without making its key one that is wrong by itself.
+func (l *loader) addContradiction(place, key, text string) {
+	wasInvalid := l.invalid[key]
+	l.addProblem(place, key, "%s", text)
+	l.invalid[key] = wasInvalid
 }
 
-// cite names a key with its value and where that comes from.
-func (l *loader) cite(name string) string {
+// describeSetting names a key with its value and where that comes from.
+func (l *loader) describeSetting(name string) string {
 	k := keyNamed(name)
 	source := "the default"
-	if l.given(name) {
+	if l.isSet(name) {
 		source = l.origins[name].source
 	} else if k.derived != "" {
 		source = "derived"
 	}
 	texts := k.get(&l.config)
 	value := strings.Join(texts, ", ")
-	if k.file != notAFile && value != "" || k.shown(value) == hidden {
+	if k.file != notAFile && value != "" || k.displayValue(value) == hiddenValue {
 		value = "given" // somebody may have pasted the contents instead of the file name
 	}
 	if len(value) > 200 {
@@ -87,73 +87,73 @@ func (l *loader) cite(name string) string {
 	return fmt.Sprintf("%s (%s, %s)", name, value, source)
 }
 
-// issuer wants all of an issuer or nothing.
-func (l *loader) issuer() {
+// checkOIDC wants all of an issuer or nothing.
+func (l *loader) checkOIDC() {
 	o := &l.config.OIDC
-	l.contradiction(o.Issuer != "" && o.Audience == "", []string{"oidc.issuer", "oidc.audience"},
+	l.rejectIf(o.Issuer != "" && o.Audience == "", []string{"oidc.issuer", "oidc.audience"},
 		"an identity provider needs an audience, to check that its tokens are meant for licet")
-	l.contradiction(o.Issuer != "" && len(o.Roles) == 0, []string{"oidc.issuer", "oidc.roles"},
+	l.rejectIf(o.Issuer != "" && len(o.Roles) == 0, []string{"oidc.issuer", "oidc.roles"},
 		"without roles, nobody who signs in through the identity provider could do anything")
-	l.contradiction(o.Issuer == "" && (o.Audience != "" || len(o.Roles) > 0 || o.CA != ""),
+	l.rejectIf(o.Issuer == "" && (o.Audience != "" || len(o.Roles) > 0 || o.CA != ""),
 		[]string{"oidc.audience", "oidc.roles", "oidc.ca", "oidc.issuer"},
 		"these settings need an identity provider; set oidc.issuer, or remove them")
 }
 
-func (l *loader) mail() {
+func (l *loader) checkMail() {
 	m := &l.config.Mail
-	l.contradiction(m.Server != "" && m.From == "", []string{"mail.server", "mail.from"},
+	l.rejectIf(m.Server != "" && m.From == "", []string{"mail.server", "mail.from"},
 		"a mail server needs a sender address")
 	oauth := m.OAuthTokenURL+m.OAuthClientID+m.OAuthSecretFile != ""
 	oauthKeys := []string{"mail.oauth_token_url", "mail.oauth_client_id", "mail.oauth_secret_file", "mail.user"}
-	l.contradiction(oauth && (m.OAuthTokenURL == "" || m.OAuthClientID == "" || m.OAuthSecretFile == "" || m.User == ""),
+	l.rejectIf(oauth && (m.OAuthTokenURL == "" || m.OAuthClientID == "" || m.OAuthSecretFile == "" || m.User == ""),
 		oauthKeys, "OAuth needs all four settings")
-	l.contradiction(m.OAuthTokenURL != "" && m.PasswordFile != "", []string{"mail.password_file", "mail.oauth_token_url"},
+	l.rejectIf(m.OAuthTokenURL != "" && m.PasswordFile != "", []string{"mail.password_file", "mail.oauth_token_url"},
 		"use either a password or OAuth, not both")
-	l.contradiction(!oauth && (m.User == "") != (m.PasswordFile == ""), []string{"mail.user", "mail.password_file"},
+	l.rejectIf(!oauth && (m.User == "") != (m.PasswordFile == ""), []string{"mail.user", "mail.password_file"},
 		"set both or neither")
-	l.contradiction(m.User != "" && m.Security == "none" && !m.Server.loopback(), []string{"mail.security", "mail.user", "mail.server"},
+	l.rejectIf(m.User != "" && m.Security == "none" && !m.Server.isLoopback(), []string{"mail.security", "mail.user", "mail.server"},
 		"a password must not be sent unencrypted to another machine")
 }
 
-func (l *loader) pairOfFiles() {
-	h := &l.config.HTTP
-	own := &l.config.TLS
-	l.contradiction(own.CaKey != "" && own.Cert+own.Key != "", []string{"tls.ca_key", "tls.cert", "tls.key"},
+func (l *loader) checkCertificates() {
+	api := &l.config.HTTP
+	nodeTLS := &l.config.TLS
+	l.rejectIf(nodeTLS.CaKey != "" && nodeTLS.Cert+nodeTLS.Key != "", []string{"tls.ca_key", "tls.cert", "tls.key"},
 		"a node with the CA's key issues its own certificate; remove tls.cert and tls.key")
-	l.contradiction(own.CaKey == "" && len(own.Hosts) > 0, []string{"tls.hosts", "tls.ca_key"},
+	l.rejectIf(nodeTLS.CaKey == "" && len(nodeTLS.Hosts) > 0, []string{"tls.hosts", "tls.ca_key"},
 		"tls.hosts only applies to a certificate that the node issues itself, which needs tls.ca_key")
-	l.contradiction((h.Cert == "") != (h.Key == ""), []string{"http.cert", "http.key"}, "set both or neither")
-	l.contradiction((h.ConsoleCert == "") != (h.ConsoleKey == ""), []string{"http.console_cert", "http.console_key"},
+	l.rejectIf((api.Cert == "") != (api.Key == ""), []string{"http.cert", "http.key"}, "set both or neither")
+	l.rejectIf((api.ConsoleCert == "") != (api.ConsoleKey == ""), []string{"http.console_cert", "http.console_key"},
 		"set both or neither")
-	l.contradiction(h.ConsoleCert != "" && !l.config.APIUsesOwnCertificate(), []string{"http.console_cert", "tls.ca_key", "http.cert"},
+	l.rejectIf(api.ConsoleCert != "" && !l.config.APIUsesOwnCertificate(), []string{"http.console_cert", "tls.ca_key", "http.cert"},
 		"http.console_cert only works together with a certificate that the node issues itself; "+
 			"otherwise add the console's host name to http.cert")
-	l.contradiction(h.ClientCA != "" && !l.config.apiEncrypted(), []string{"http.client_ca", "http.cert"},
+	l.rejectIf(api.ClientCA != "" && !l.config.apiEncrypted(), []string{"http.client_ca", "http.cert"},
 		"client certificates need the API to use TLS")
-	l.contradiction(l.config.apiEncrypted() && strings.HasPrefix(h.Advertise, "http://"), []string{"http.advertise", "http.cert"},
+	l.rejectIf(l.config.apiEncrypted() && strings.HasPrefix(api.Advertise, "http://"), []string{"http.advertise", "http.cert"},
 		"with a certificate the API uses HTTPS, so the advertised URL must start with https://")
-	l.contradiction(l.config.apiEncrypted() && strings.HasPrefix(h.PublicURL, "http://"), []string{"http.public_url"},
+	l.rejectIf(l.config.apiEncrypted() && strings.HasPrefix(api.PublicURL, "http://"), []string{"http.public_url"},
 		"the API uses HTTPS, so the public address must start with https://")
 }
 
-// inTheClear refuses what other machines could listen in on, unless that is asked for.
-func (l *loader) inTheClear() {
+// checkEncryption refuses what other machines could listen in on, unless that is asked for.
+func (l *loader) checkEncryption() {
 	c := &l.config
-	h := []string{"http.listen", "http.cert", "http.insecure"}
-	g := []string{"gossip.listen", "gossip.key_file", "gossip.insecure"}
-	l.contradiction(!c.HTTP.Listen.loopback() && !c.apiEncrypted() && !c.HTTP.Insecure, h,
+	httpKeys := []string{"http.listen", "http.cert", "http.insecure"}
+	gossipKeys := []string{"gossip.listen", "gossip.key_file", "gossip.insecure"}
+	l.rejectIf(!c.HTTP.Listen.isLoopback() && !c.apiEncrypted() && !c.HTTP.Insecure, httpKeys,
 		"tokens must not be sent unencrypted on an address that other machines can reach; "+
 			"set http.cert and http.key, or set http.insecure to true")
-	l.contradiction(!c.Gossip.Listen.loopback() && c.Gossip.KeyFile == "" && !c.Gossip.Insecure, g,
+	l.rejectIf(!c.Gossip.Listen.isLoopback() && c.Gossip.KeyFile == "" && !c.Gossip.Insecure, gossipKeys,
 		"gossip must be encrypted on an address that other machines can reach; "+
 			"set gossip.key_file, or set gossip.insecure to true")
-	l.contradiction(c.HTTP.Cert != "" && c.HTTP.Insecure, h[1:],
+	l.rejectIf(c.HTTP.Cert != "" && c.HTTP.Insecure, httpKeys[1:],
 		"a certificate and http.insecure contradict each other; remove one of the two")
-	l.contradiction(c.Gossip.KeyFile != "" && c.Gossip.Insecure, g[1:],
+	l.rejectIf(c.Gossip.KeyFile != "" && c.Gossip.Insecure, gossipKeys[1:],
 		"a key and gossip.insecure contradict each other; remove one of the two")
 }
 
-func (l *loader) listeners() {
+func (l *loader) checkListeners() {
 	c := &l.config
 	all := []struct {
 		key    string
@@ -161,57 +161,57 @@ func (l *loader) listeners() {
 	}{{"node.listen", c.Node.Listen}, {"http.listen", c.HTTP.Listen}, {"gossip.listen", c.Gossip.Listen}}
 	for i, a := range all {
 		for _, b := range all[:i] {
-			l.contradiction(a.listen.overlaps(b.listen), []string{a.key, b.key}, "two listeners cannot share an address")
+			l.rejectIf(a.listen.overlaps(b.listen), []string{a.key, b.key}, "two listeners cannot share an address")
 		}
 	}
 }
 
-// advertised catches a line that was copied and not changed. The same address as a consequence of the same
+// checkAdvertised catches a line that was copied and not changed. The same address as a consequence of the same
 // listener is reported there.
-func (l *loader) advertised() {
+func (l *loader) checkAdvertised() {
 	c := &l.config
-	l.contradiction(c.Node.Advertise == c.Gossip.Advertise && !c.Node.Listen.overlaps(c.Gossip.Listen),
+	l.rejectIf(c.Node.Advertise == c.Gossip.Advertise && !c.Node.Listen.overlaps(c.Gossip.Listen),
 		[]string{"gossip.advertise", "node.advertise"}, "two listeners cannot advertise the same address")
 }
 
-// formation compares the expected size with the means of finding anybody. Only other nodes count: lists are shared
+// checkClusterSize compares the expected size with the means of finding anybody. Only other nodes count: lists are shared
 // by all nodes and hold this one too.
-func (l *loader) formation() {
+func (l *loader) checkClusterSize() {
 	c := &l.config
-	if l.bad["node.advertise"] || l.bad["gossip.advertise"] {
+	if l.invalid["node.advertise"] || l.invalid["gossip.advertise"] {
 		return // which addresses are this node's own is not known
 	}
-	other := func(list []HostPort, own HostPort) bool {
+	hasOther := func(list []HostPort, own HostPort) bool {
 		return slices.ContainsFunc(list, func(h HostPort) bool { return h != own })
 	}
-	alone := !other(c.Cluster.Peers, c.Node.Advertise) && !other(c.Cluster.GossipSeeds, c.Gossip.Advertise)
-	means := []string{"cluster.expect", "cluster.peers", "cluster.gossip_seeds"}
-	l.contradiction(c.Cluster.Expect > 1 && alone, means,
+	alone := !hasOther(c.Cluster.Peers, c.Node.Advertise) && !hasOther(c.Cluster.GossipSeeds, c.Gossip.Advertise)
+	involvedKeys := []string{"cluster.expect", "cluster.peers", "cluster.gossip_seeds"}
+	l.rejectIf(c.Cluster.Expect > 1 && alone, involvedKeys,
 		"a node that expects other nodes needs the address of at least one of them")
-	l.contradiction(c.Cluster.Expect == 1 && !alone, means,
+	l.rejectIf(c.Cluster.Expect == 1 && !alone, involvedKeys,
 		"a node that expects only itself creates its own cluster, separate from the listed nodes; "+
 			"to join them, set cluster.expect to 3 or more")
 }
 
-// swappedLists catches node addresses among gossip addresses.
-func (l *loader) swappedLists() {
+// checkSwappedLists catches node addresses among gossip addresses.
+func (l *loader) checkSwappedLists() {
 	c := &l.config
-	both := func(h HostPort) bool { return slices.Contains(c.Cluster.Peers, h) }
-	l.contradiction(slices.ContainsFunc(c.Cluster.GossipSeeds, both),
+	isPeer := func(h HostPort) bool { return slices.Contains(c.Cluster.Peers, h) }
+	l.rejectIf(slices.ContainsFunc(c.Cluster.GossipSeeds, isPeer),
 		[]string{"cluster.gossip_seeds", "cluster.peers"},
 		"no address can be in both lists, because the first is for gossip and the second for Raft")
-	l.contradiction(slices.Contains(c.Cluster.Peers, c.Gossip.Advertise),
+	l.rejectIf(slices.Contains(c.Cluster.Peers, c.Gossip.Advertise),
 		[]string{"cluster.peers", "gossip.advertise"}, "peers are node addresses, not gossip addresses")
-	l.contradiction(slices.Contains(c.Cluster.GossipSeeds, c.Node.Advertise),
+	l.rejectIf(slices.Contains(c.Cluster.GossipSeeds, c.Node.Advertise),
 		[]string{"cluster.gossip_seeds", "node.advertise"}, "gossip seeds are gossip addresses, not node addresses")
 }
 
-// unreachable catches the default address left in place on a node whose peers are on other machines.
-func (l *loader) unreachable() {
+// checkReachable catches the default address left in place on a node whose peers are on other machines.
+func (l *loader) checkReachable() {
 	c := &l.config
-	elsewhere := func(h HostPort) bool { return isIP(h) && !h.loopback() }
-	l.contradiction(c.Node.Advertise.loopback() && slices.ContainsFunc(c.Cluster.Peers, elsewhere),
+	isRemote := func(h HostPort) bool { return isIP(h) && !h.isLoopback() }
+	l.rejectIf(c.Node.Advertise.isLoopback() && slices.ContainsFunc(c.Cluster.Peers, isRemote),
 		[]string{"node.advertise", "cluster.peers"}, "peers on other machines cannot reach a loopback address")
-	l.contradiction(c.Gossip.Advertise.loopback() && slices.ContainsFunc(c.Cluster.GossipSeeds, elsewhere),
+	l.rejectIf(c.Gossip.Advertise.isLoopback() && slices.ContainsFunc(c.Cluster.GossipSeeds, isRemote),
 		[]string{"gossip.advertise", "cluster.gossip_seeds"}, "seeds on other machines cannot reach a loopback address")
 }

@@ -41,9 +41,9 @@ func (e *Error) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// problem records a problem with key, which may be empty.
-func (l *loader) problem(place, key, format string, args ...any) {
-	l.bad[key] = true
+// addProblem records a problem with key, which may be empty.
+func (l *loader) addProblem(place, key, format string, args ...any) {
+	l.invalid[key] = true
 	if len(l.problems) == maxProblems {
 		l.omitted++
 		return
@@ -51,29 +51,29 @@ func (l *loader) problem(place, key, format string, args ...any) {
 	l.problems = append(l.problems, Problem{Place: place, Key: key, Text: fmt.Sprintf(format, args...)})
 }
 
-// hidden replaces a value that may contain a secret: the value of a setting that names a secret file, a URL
+// hiddenValue replaces a value that may contain a secret: the value of a setting that names a secret file, a URL
 // with user information, or a pasted PEM block.
-const hidden = "a hidden value (it may be a secret)"
+const hiddenValue = "a hidden value (it may be a secret)"
 
-// shown quotes a value for an error.
-func (k *key) shown(text string) string {
+// displayValue quotes a value for an error.
+func (k *key) displayValue(text string) string {
 	if text == "" {
 		return `""`
 	}
 	if k.file == secretFile || strings.Contains(text, "@") || strings.Contains(text, "-----BEGIN") {
-		return hidden
+		return hiddenValue
 	}
-	return quoted(text)
+	return quoteTruncated(text)
 }
 
-// quoted is text on one line, of bounded length.
-func quoted(text string) string {
-	const most = 64
-	if len(text) <= most {
+// quoteTruncated is text on one line, of bounded length.
+func quoteTruncated(text string) string {
+	const maxBytes = 64
+	if len(text) <= maxBytes {
 		return fmt.Sprintf("%q", text)
 	}
-	cut := most
-	for !utf8.RuneStart(text[cut]) && cut > most-utf8.UTFMax {
+	cut := maxBytes
+	for !utf8.RuneStart(text[cut]) && cut > maxBytes-utf8.UTFMax {
 		cut--
 	}
 	return fmt.Sprintf("%q and %d more bytes", text[:cut], len(text)-cut)

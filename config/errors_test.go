@@ -338,14 +338,14 @@ func TestNoSecretInErrors(t *testing.T) {
 			if k.file != secretFile && !strings.Contains(value, "@") && value != pem {
 				continue
 			}
-			text := k.yaml([]string{value})
+			text := k.formatYAML([]string{value})
 			if k.list {
-				text = k.yaml([]string{value, value})
+				text = k.formatYAML([]string{value, value})
 			}
-			doc := k.section() + ":\n  " + k.short() + ": " + text + "\n"
+			doc := k.section() + ":\n  " + k.shortName() + ": " + text + "\n"
 			for source, err := range map[string]error{
 				"file":        loadError([]byte(doc), nil, nil),
-				"environment": loadError(nil, []string{k.env() + "=" + value}, nil),
+				"environment": loadError(nil, []string{k.envName() + "=" + value}, nil),
 				"override":    loadError(nil, nil, []string{k.name + "=" + value}),
 			} {
 				if err == nil || strings.Contains(err.Error(), secret) {

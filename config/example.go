@@ -43,7 +43,7 @@ func writeYAML(b *strings.Builder, comments bool, value func(*key) []string) {
 	for _, s := range sections {
 		b.WriteString("\n")
 		if comments {
-			comment(b, "", s.doc)
+			writeComment(b, "", s.doc)
 		}
 		fmt.Fprintf(b, "%s:\n", s.name)
 		gap := ""
@@ -55,16 +55,16 @@ func writeYAML(b *strings.Builder, comments bool, value func(*key) []string) {
 			if comments {
 				b.WriteString(gap)
 				gap = "\n"
-				comment(b, "  ", k.doc)
-				comment(b, "  ", k.standing()+" Allowed: "+k.allowed+"."+k.reloaded())
+				writeComment(b, "  ", k.doc)
+				writeComment(b, "  ", k.describeDefault()+" Allowed: "+k.allowed+"."+k.describeReload())
 			}
-			fmt.Fprintf(b, "  %s: %s\n", k.short(), k.yaml(value(k)))
+			fmt.Fprintf(b, "  %s: %s\n", k.shortName(), k.formatYAML(value(k)))
 		}
 	}
 }
 
-// standing says what holds when the key is left out.
-func (k *key) standing() string {
+// describeDefault says what holds when the key is left out.
+func (k *key) describeDefault() string {
 	switch {
 	case k.unless != "":
 		return "Mandatory unless " + k.unless + " is set."
@@ -78,16 +78,16 @@ func (k *key) standing() string {
 	return "Default: " + k.def + "."
 }
 
-// reloaded says whether a running node takes a new value.
-func (k *key) reloaded() string {
+// describeReload says whether a running node takes a new value.
+func (k *key) describeReload() string {
 	if k.reload {
 		return " Reloaded on SIGHUP, without a restart."
 	}
 	return ""
 }
 
-// comment breaks a text into lines of some 110 characters.
-func comment(b *strings.Builder, indent, text string) {
+// writeComment breaks a text into lines of some 110 characters.
+func writeComment(b *strings.Builder, indent, text string) {
 	line := indent + "#"
 	for _, word := range strings.Fields(text) {
 		if len(line)+1+len(word) > 110 {
@@ -102,8 +102,8 @@ func comment(b *strings.Builder, indent, text string) {
 // safePlain matches what means the same to every YAML reader without quotes.
 var safePlain = lazy.Regexp(`^[A-Za-z0-9/][A-Za-z0-9/._-]*(:[0-9]+)?( [KMG]?i?B)?$`)
 
-// yaml writes a value. JSON's strings are YAML's double-quoted ones.
-func (k *key) yaml(texts []string) string {
+// formatYAML writes a value. JSON's strings are YAML's double-quoted ones.
+func (k *key) formatYAML(texts []string) string {
 	written := make([]string, len(texts))
 	for i, text := range texts {
 		written[i] = text

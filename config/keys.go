@@ -15,7 +15,7 @@ type key struct {
 	derived   string // what an empty value stands for, where it is derived from other keys
 	mandatory bool
 	unless    string // a key that, if it is set, makes a mandatory one needless
-	own       bool   // the value is one node's alone; see Shared
+	perNode   bool   // the value is one node's alone; see Shared
 	reload    bool   // a running node takes a new value at SIGHUP
 	example   string // value in Example where that cannot be the default
 	kind             // how to read, check, write and describe the value
@@ -95,16 +95,18 @@ func knownOrNone(name string) string {
 	return name
 }
 
-// needed reports whether the key must have a value in this configuration.
-func (k *key) needed(c *Config) bool {
+// isRequired reports whether the key must have a value in this configuration.
+func (k *key) isRequired(c *Config) bool {
 	return k.mandatory && (k.unless == "" || keyNamed(k.unless).get(c)[0] == "")
 }
 
-func (k *key) section() string { s, _, _ := strings.Cut(k.name, "."); return s }
-func (k *key) short() string   { _, s, _ := strings.Cut(k.name, "."); return s }
+func (k *key) section() string   { s, _, _ := strings.Cut(k.name, "."); return s }
+func (k *key) shortName() string { _, s, _ := strings.Cut(k.name, "."); return s }
 
-// env is the variable that overrides the key.
-func (k *key) env() string { return envPrefix + strings.ToUpper(strings.ReplaceAll(k.name, ".", "_")) }
+// envName is the variable that overrides the key.
+func (k *key) envName() string {
+	return envPrefix + strings.ToUpper(strings.ReplaceAll(k.name, ".", "_"))
+}
 
 // split takes a value apart as it stands in the environment or an override. An empty list has no items.
 func (k *key) split(text string) []string {
@@ -121,12 +123,12 @@ func (k *key) split(text string) []string {
 	return items
 }
 
-// within lists a section's keys, for errors.
-func within(section string) string {
+// keyNamesIn lists a section's keys, for errors.
+func keyNamesIn(section string) string {
 	var names []string
 	for i := range keys {
 		if keys[i].section() == section {
-			names = append(names, keys[i].short())
+			names = append(names, keys[i].shortName())
 		}
 	}
 	return strings.Join(names, ", ")
@@ -140,9 +142,9 @@ func sectionNames() string {
 	return strings.Join(names, ", ")
 }
 
-// unknown says what is allowed instead of section.key.
-func unknown(section string) string {
-	if names := within(section); names != "" {
+// unknownKeyMessage says what is allowed instead of section.key.
+func unknownKeyMessage(section string) string {
+	if names := keyNamesIn(section); names != "" {
 		return fmt.Sprintf("unknown key; allowed in %s: %s", section, names)
 	}
 	return "unknown section; allowed: " + sectionNames()

@@ -8,48 +8,48 @@ import (
 // nodeKeys configure a node's addresses, certificates and membership: the sections node to autopilot.
 var nodeKeys = []key{
 	{
-		name: "node.id", own: true, mandatory: true, example: "bordeaux",
+		name: "node.id", perNode: true, mandatory: true, example: "bordeaux",
 		doc:  "Name of the node. It must be unique in the cluster, and match the name in the node's certificate.",
 		kind: nodeName(func(c *Config) *string { return &c.Node.ID }, false),
 	},
 	{
-		name: "node.site", own: true, derived: "node.id",
+		name: "node.site", perNode: true, derived: "node.id",
 		doc:  "Name of the site, such as an office or a data centre, where the node runs.",
 		kind: nodeName(func(c *Config) *string { return &c.Node.Site }, true),
 	},
 	{
-		name: "node.voter", own: true, def: "true",
+		name: "node.voter", perNode: true, def: "true",
 		doc: "Whether the node is a voter. If false, it is a read replica: it joins the cluster, serves reads and " +
 			"forwards writes, but doesn't count towards the quorum (the majority of voters that must confirm each " +
 			"write). Changing false to true makes the node a voter. To turn a voter into a replica, run " +
 			"`licet cluster leave`, empty its data directory, start it and run `licet cluster replace`.",
-		kind: truth(func(c *Config) *bool { return &c.Node.Voter }),
+		kind: boolean(func(c *Config) *bool { return &c.Node.Voter }),
 	},
 	{
-		name: "node.data_dir", own: true, mandatory: true, example: "/var/lib/licet",
+		name: "node.data_dir", perNode: true, mandatory: true, example: "/var/lib/licet",
 		doc: "Directory for the node's Raft log, snapshots, audit trail and identity. " +
 			"licet creates it if it doesn't exist. Only one process can use it at a time.",
 		kind: fileName(func(c *Config) *string { return &c.Node.DataDir }, directory, false),
 	},
 	{
-		name: "node.listen", own: true, def: "127.0.0.1:7101",
+		name: "node.listen", perNode: true, def: "127.0.0.1:7101",
 		doc:  "Address on which the node listens for other nodes.",
 		kind: address(func(c *Config) *HostPort { return &c.Node.Listen }, parseListen, listenAllowed),
 	},
 	{
-		name: "node.advertise", own: true, derived: "node.listen",
+		name: "node.advertise", perNode: true, derived: "node.listen",
 		doc: "Address at which other nodes reach this node.",
 		kind: address(func(c *Config) *HostPort { return &c.Node.Advertise },
 			optional(parseReachable), reachableAllowed),
 	},
 
 	{
-		name: "http.listen", own: true, def: "127.0.0.1:7001",
+		name: "http.listen", perNode: true, def: "127.0.0.1:7001",
 		doc:  "Address on which the API listens for clients.",
 		kind: address(func(c *Config) *HostPort { return &c.HTTP.Listen }, parseListen, listenAllowed),
 	},
 	{
-		name: "http.advertise", own: true, derived: "http.listen, with https if the API has a certificate and http " +
+		name: "http.advertise", perNode: true, derived: "http.listen, with https if the API has a certificate and http " +
 			"otherwise",
 		doc:  "URL at which clients reach this node. Other nodes pass this URL on to clients.",
 		kind: baseURL(func(c *Config) *string { return &c.HTTP.Advertise }),
@@ -61,14 +61,14 @@ var nodeKeys = []key{
 		kind: baseURL(func(c *Config) *string { return &c.HTTP.PublicURL }),
 	},
 	{
-		name: "http.cert", own: true,
+		name: "http.cert", perNode: true,
 		doc: "PEM file with the API's certificate chain. The certificate must include the host names or addresses " +
 			"that clients use; you can reuse tls.cert if it includes them. If neither http.cert nor tls.ca_key is " +
 			"set, the API uses plain HTTP, which is only allowed on a loopback address or with http.insecure.",
 		kind: fileName(func(c *Config) *string { return &c.HTTP.Cert }, publicFile, true),
 	},
 	{
-		name: "http.key", own: true,
+		name: "http.key", perNode: true,
 		doc:  "PEM file with the private key of http.cert. It must be readable only by its owner.",
 		kind: fileName(func(c *Config) *string { return &c.HTTP.Key }, secretFile, true),
 	},
@@ -95,35 +95,35 @@ var nodeKeys = []key{
 		name: "http.insecure", def: "false",
 		doc: "Whether to allow plain HTTP on an address that other machines can reach. " +
 			"Anyone on the network can then read tokens and license keys, and use them.",
-		kind: truth(func(c *Config) *bool { return &c.HTTP.Insecure }),
+		kind: boolean(func(c *Config) *bool { return &c.HTTP.Insecure }),
 	},
 	{
 		name: "http.console", def: "true",
 		doc:  "Whether to serve the web console at /, where people manage licenses and release their own seats.",
-		kind: truth(func(c *Config) *bool { return &c.HTTP.Console }),
+		kind: boolean(func(c *Config) *bool { return &c.HTTP.Console }),
 	},
 	{
 		name: "http.profiling", def: "false",
 		doc: "Whether to serve Go profiles at /debug/pprof/ to operators. " +
 			"Profiles show functions and memory use, but no user data.",
-		kind: truth(func(c *Config) *bool { return &c.HTTP.Profiling }),
+		kind: boolean(func(c *Config) *bool { return &c.HTTP.Profiling }),
 	},
 	{
 		name: "http.trusted_proxies",
 		doc: "Networks of your reverse proxies. For a request from one of them, a pool's network rules use the " +
 			"client address in X-Forwarded-For. Use the same list on all nodes.",
-		kind: many(func(c *Config) *[]netip.Prefix { return &c.HTTP.TrustedProxies },
+		kind: listOf(func(c *Config) *[]netip.Prefix { return &c.HTTP.TrustedProxies },
 			parseNetwork, netip.Prefix.String, "an IP address, or a network such as 192.0.2.0/24", 64),
 	},
 
 	{
-		name: "gossip.listen", own: true, def: "127.0.0.1:7201",
+		name: "gossip.listen", perNode: true, def: "127.0.0.1:7201",
 		doc: "Address on which the node listens for gossip.",
 		kind: address(func(c *Config) *HostPort { return &c.Gossip.Listen }, onlyIP(parseListen),
 			"ip:port with a port from 1 to 65535; gossip doesn't accept host names"),
 	},
 	{
-		name: "gossip.advertise", own: true, derived: "gossip.listen",
+		name: "gossip.advertise", perNode: true, derived: "gossip.listen",
 		doc: "Address at which other nodes reach this node's gossip port.",
 		kind: address(func(c *Config) *HostPort { return &c.Gossip.Advertise }, optional(onlyIP(parseReachable)),
 			"ip:port with a port from 1 to 65535 and a specific address, not 0.0.0.0 or ::; "+
@@ -142,7 +142,7 @@ var nodeKeys = []key{
 		name: "gossip.insecure", def: "false",
 		doc: "Whether to allow unencrypted gossip on an address that other machines can reach. " +
 			"Anyone on the network can then make a node appear alive or down, but can't join the cluster.",
-		kind: truth(func(c *Config) *bool { return &c.Gossip.Insecure }),
+		kind: boolean(func(c *Config) *bool { return &c.Gossip.Insecure }),
 	},
 
 	{
@@ -163,49 +163,49 @@ var nodeKeys = []key{
 		doc: "Additional host names and addresses for the certificate that the node " +
 			"issues with tls.ca_key. The certificate always includes localhost and the hosts of node.advertise, " +
 			"http.advertise and http.public_url.",
-		kind: many(func(c *Config) *[]string { return &c.TLS.Hosts },
-			parseHost, itself, "a host name, which may begin with *., or an IP address", 16),
+		kind: listOf(func(c *Config) *[]string { return &c.TLS.Hosts },
+			parseHost, formatString, "a host name, which may begin with *., or an IP address", 16),
 	},
 	{
-		name: "tls.cert", own: true, mandatory: true, unless: "tls.ca_key", example: "bordeaux.pem",
+		name: "tls.cert", perNode: true, mandatory: true, unless: "tls.ca_key", example: "bordeaux.pem",
 		doc: "PEM file with this node's certificate. It must contain the URI licet:node:<node.id>, and can contain " +
 			"licet-site:<node.site> to restrict it to that site. Check it with `licet cluster tls check`.",
 		kind: fileName(func(c *Config) *string { return &c.TLS.Cert }, publicFile, true),
 	},
 	{
-		name: "tls.key", own: true, mandatory: true, unless: "tls.ca_key", example: "bordeaux-key.pem",
+		name: "tls.key", perNode: true, mandatory: true, unless: "tls.ca_key", example: "bordeaux-key.pem",
 		doc:  "PEM file with the private key of tls.cert. It must be readable only by its owner.",
 		kind: fileName(func(c *Config) *string { return &c.TLS.Key }, secretFile, true),
 	},
 
 	{
-		name: "cluster.expect", own: true, mandatory: true, example: "3",
+		name: "cluster.expect", perNode: true, mandatory: true, example: "3",
 		doc: "Number of nodes that create the cluster together when they first start. Use the same value on all of " +
 			"them. It has no effect once the cluster exists. With 0, the node only joins an existing cluster and " +
 			"never creates one. There is no default, because a mistaken 1 would create a second cluster.",
-		kind: formation(func(c *Config) *int { return &c.Cluster.Expect }),
+		kind: clusterSize(func(c *Config) *int { return &c.Cluster.Expect }),
 	},
 	{
-		name: "cluster.peers", own: true, example: "127.0.0.1:7101, 127.0.0.1:7102, 127.0.0.1:7103",
+		name: "cluster.peers", perNode: true, example: "127.0.0.1:7101, 127.0.0.1:7102, 127.0.0.1:7103",
 		doc: "Addresses of other nodes (their node.advertise), which this node contacts to find the cluster. " +
 			"The list can include this node, so all nodes can use the same list.",
 		kind: addresses(func(c *Config) *[]HostPort { return &c.Cluster.Peers }),
 	},
 	{
-		name: "cluster.gossip_seeds", own: true, example: "127.0.0.1:7201, 127.0.0.1:7202, 127.0.0.1:7203",
+		name: "cluster.gossip_seeds", perNode: true, example: "127.0.0.1:7201, 127.0.0.1:7202, 127.0.0.1:7203",
 		doc: "Gossip addresses of other nodes (their gossip.advertise), which this node contacts to find the " +
 			"cluster. All nodes can use the same list.",
 		kind: addresses(func(c *Config) *[]HostPort { return &c.Cluster.GossipSeeds }),
 	},
 	{
-		name: "cluster.vendor_keys", own: true, example: "vendor.pub",
+		name: "cluster.vendor_keys", perNode: true, example: "vendor.pub",
 		doc: "Files with the public keys of one vendor, the most senior key first (a senior key can revoke the keys " +
 			"after it). They are only used when the cluster is created. " +
 			"To add vendors later, use `licet vendors add`.",
 		kind: fileNames(func(c *Config) *[]string { return &c.Cluster.VendorKeys }, 16),
 	},
 	{
-		name: "cluster.join_token_file", own: true,
+		name: "cluster.join_token_file", perNode: true,
 		doc: "File with this node's join token from `licet cluster join-token`. It must be readable only by its " +
 			"owner. The node needs the token only once, so remove this setting and the file after it has joined.",
 		kind: fileName(func(c *Config) *string { return &c.Cluster.JoinTokenFile }, secretFile, true),
@@ -214,7 +214,7 @@ var nodeKeys = []key{
 		name: "cluster.require_join_token", def: "false", reload: true,
 		doc: "Whether a new node needs a join token in addition to its certificate. " +
 			"Use the same value on all nodes, because the leader's value applies.",
-		kind: truth(func(c *Config) *bool { return &c.Cluster.RequireJoinToken }),
+		kind: boolean(func(c *Config) *bool { return &c.Cluster.RequireJoinToken }),
 	},
 	{
 		name: "cluster.rejoin", def: "false",
@@ -223,14 +223,14 @@ var nodeKeys = []key{
 			"If a quorum of the voters have copied directories, they continue with their data instead. " +
 			"While this node is the leader, " +
 			"it adds such nodes, and nodes that have lost their data, without `licet cluster replace`.",
-		kind: truth(func(c *Config) *bool { return &c.Cluster.Rejoin }),
+		kind: boolean(func(c *Config) *bool { return &c.Cluster.Rejoin }),
 	},
 	{
 		name: "cluster.preferred_sites", reload: true,
 		doc: "Sites where the leader should be, in order of preference. " +
 			"If the list is empty, the leader can be at any site. Use the same list on all nodes, because leadership " +
 			"only moves to a node that has the same list.",
-		kind: many(func(c *Config) *[]string { return &c.Cluster.PreferredSites }, parseName, itself, nameAllowed, 16),
+		kind: listOf(func(c *Config) *[]string { return &c.Cluster.PreferredSites }, parseName, formatString, nameAllowed, 16),
 	},
 
 	{

@@ -18,7 +18,7 @@ var outputKeys = []key{
 		kind: size(func(c *Config) *ByteSize { return &c.Audit.TotalBytes }, 128<<10, 1<<40),
 	},
 	{
-		name: "audit.copy_file", own: true,
+		name: "audit.copy_file", perNode: true,
 		doc: "File to which this node also writes each audit entry, as a line of JSON. " +
 			"If logrotate moves the file, the node starts a new one. Check it with `licet audit verify --file`.",
 		kind: fileName(func(c *Config) *string { return &c.Audit.CopyFile }, notAFile, true),
@@ -27,7 +27,7 @@ var outputKeys = []key{
 		name: "audit.copy_syslog",
 		doc: "Syslog server to which this node sends audit entries (RFC 5424). Over tls and tcp, messages are " +
 			"framed by octet counting (RFC 6587). Over udp or a local socket, messages can be lost.",
-		kind: syslog(func(c *Config) *string { return &c.Audit.CopySyslog }),
+		kind: syslogURL(func(c *Config) *string { return &c.Audit.CopySyslog }),
 	},
 	{
 		name: "audit.copy_syslog_ca",
@@ -38,11 +38,11 @@ var outputKeys = []key{
 		name: "audit.copy_syslog_heartbeats", def: "false",
 		doc: "Whether the syslog server also gets the entries for lease renewals, ticket keep-alives and every " +
 			"repeat of a denied request.",
-		kind: truth(func(c *Config) *bool { return &c.Audit.CopySyslogHeartbeats }),
+		kind: boolean(func(c *Config) *bool { return &c.Audit.CopySyslogHeartbeats }),
 	},
 
 	{
-		name: "backup.dir", own: true,
+		name: "backup.dir", perNode: true,
 		doc: "Directory for the backups. If empty, they go to backups/ in node.data_dir. licet creates the " +
 			"directory. Several nodes and clusters can share one, because each node deletes only its own files.",
 		kind: fileName(func(c *Config) *string { return &c.Backup.Dir }, directory, true),
@@ -57,14 +57,14 @@ var outputKeys = []key{
 		doc: "Directory on a network share that gets a copy of each backup, and keeps as many as backup.dir does. " +
 			"licet doesn't create it: use a subdirectory of the share, so that the copy fails if the share is not " +
 			"mounted. The Debian service can write to directories under /mnt.",
-		kind: one(func(c *Config) *string { return &c.Backup.CopyDir }, optional(parseAbsolute), itself,
+		kind: scalar(func(c *Config) *string { return &c.Backup.CopyDir }, optional(parseAbsolute), formatString,
 			"an absolute path, starting with /"),
 	},
 	{
 		name: "backup.copy_command", reload: true,
 		doc: "Shell command that copies a backup off the machine. /bin/sh runs it as the node's user, with the " +
 			"backup's file name in $1. It must exit with status 0 within an hour.",
-		kind: claimText(func(c *Config) *string { return &c.Backup.CopyCommand }, true),
+		kind: shortText(func(c *Config) *string { return &c.Backup.CopyCommand }, true),
 	},
 
 	{
@@ -82,7 +82,7 @@ var outputKeys = []key{
 	{
 		name: "mail.user",
 		doc:  "User name for the mail server, if it requires a login.",
-		kind: claimText(func(c *Config) *string { return &c.Mail.User }, true),
+		kind: shortText(func(c *Config) *string { return &c.Mail.User }, true),
 	},
 	{
 		name: "mail.password_file",
@@ -93,12 +93,12 @@ var outputKeys = []key{
 		name: "mail.oauth_token_url",
 		doc: "URL from which nodes get OAuth 2.0 tokens for mail.user, instead of using a password. " +
 			"For Microsoft 365, it is https://login.microsoftonline.com/TENANT/oauth2/v2.0/token.",
-		kind: issuerName(func(c *Config) *string { return &c.Mail.OAuthTokenURL }),
+		kind: httpsURL(func(c *Config) *string { return &c.Mail.OAuthTokenURL }),
 	},
 	{
 		name: "mail.oauth_client_id",
 		doc:  "Client id of the application that requests tokens from mail.oauth_token_url.",
-		kind: claimText(func(c *Config) *string { return &c.Mail.OAuthClientID }, true),
+		kind: shortText(func(c *Config) *string { return &c.Mail.OAuthClientID }, true),
 	},
 	{
 		name: "mail.oauth_secret_file",
@@ -108,7 +108,7 @@ var outputKeys = []key{
 	{
 		name: "mail.oauth_scope", def: "https://outlook.office365.com/.default",
 		doc:  "Scope of the tokens requested from mail.oauth_token_url. The default is for Microsoft 365.",
-		kind: claimText(func(c *Config) *string { return &c.Mail.OAuthScope }, false),
+		kind: shortText(func(c *Config) *string { return &c.Mail.OAuthScope }, false),
 	},
 	{
 		name: "mail.from",
@@ -116,7 +116,7 @@ var outputKeys = []key{
 		kind: mailAddress(func(c *Config) *string { return &c.Mail.From }),
 	},
 	{
-		name: "mail.hello", own: true,
+		name: "mail.hello", perNode: true,
 		doc: "Name that this node sends to the mail server in EHLO, such as node1.example.com. " +
 			"If empty, the node uses the machine's fully qualified name, or its address in brackets.",
 		kind: mailHello(func(c *Config) *string { return &c.Mail.Hello }),
@@ -150,7 +150,7 @@ var outputKeys = []key{
 		doc: "URL of the OpenTelemetry collector (OTLP over HTTP). licet adds /v1/traces if the URL has no path. " +
 			"To set headers and the collector's CA, use the environment variables OTEL_EXPORTER_OTLP_HEADERS and " +
 			"OTEL_EXPORTER_OTLP_CERTIFICATE.",
-		kind: collector(func(c *Config) *string { return &c.Tracing.Endpoint }),
+		kind: collectorURL(func(c *Config) *string { return &c.Tracing.Endpoint }),
 	},
 	{
 		name: "tracing.ratio", def: "1",

@@ -23,13 +23,13 @@ var serviceKeys = []key{
 		doc: "Issuer URL of the identity provider, exactly as it appears in its tokens and its discovery document. " +
 			"Nodes fetch the provider's keys when they need them. If the provider is down, everything except sign-in " +
 			"keeps working.",
-		kind: issuerName(func(c *Config) *string { return &c.OIDC.Issuer }),
+		kind: httpsURL(func(c *Config) *string { return &c.OIDC.Issuer }),
 	},
 	{
 		name: "oidc.audience",
 		doc: "Audience (aud) that the identity provider's tokens must have. Choose a value that the provider uses " +
 			"only for licet, or licet would also accept tokens meant for other applications.",
-		kind: claimText(func(c *Config) *string { return &c.OIDC.Audience }, true),
+		kind: shortText(func(c *Config) *string { return &c.OIDC.Audience }, true),
 	},
 	{
 		name: "oidc.ca",
@@ -41,14 +41,14 @@ var serviceKeys = []key{
 		name: "oidc.group_claim", def: "groups",
 		doc: "Token claim that holds a person's groups, as a string or a list. " +
 			"Use dots for nested claims, as in realm_access.roles.",
-		kind: claimText(func(c *Config) *string { return &c.OIDC.GroupClaim }, false),
+		kind: shortText(func(c *Config) *string { return &c.OIDC.GroupClaim }, false),
 	},
 	{
 		name: "oidc.user_claim", def: "email",
 		doc: "Token claim that holds the user name under which a person checks out seats. " +
 			"People can see and release the seats of that name, so choose a claim that they can't change. " +
 			"The email claim is only accepted together with email_verified.",
-		kind: claimText(func(c *Config) *string { return &c.OIDC.UserClaim }, false),
+		kind: shortText(func(c *Config) *string { return &c.OIDC.UserClaim }, false),
 	},
 	{
 		name: "oidc.client_secret_file",
@@ -60,14 +60,14 @@ var serviceKeys = []key{
 		name: "oidc.login_client_id",
 		doc: "Client id of a separate, public client for `licet login`. If empty, `licet login` uses the client in " +
 			"oidc.audience. Nodes accept tokens for both clients.",
-		kind: claimText(func(c *Config) *string { return &c.OIDC.LoginClientID }, true),
+		kind: shortText(func(c *Config) *string { return &c.OIDC.LoginClientID }, true),
 	},
 	{
 		name: "oidc.roles",
 		doc: "Maps the identity provider's groups to licet roles. Each item is ROLE GROUP, or ROLE?SCOPE GROUP. A " +
 			"scope consists of site=, instance=, pool=, user= or user_claim=, joined by &. The first match applies. " +
 			"docs/reference/roles.md has examples. In environment variables and with --set, a group name can't contain a comma.",
-		kind: many(func(c *Config) *[]string { return &c.OIDC.Roles }, parseGrant, itself, grantAllowed, 64),
+		kind: listOf(func(c *Config) *[]string { return &c.OIDC.Roles }, parseRoleMapping, formatString, roleMappingAllowed, 64),
 	},
 
 	{

@@ -112,12 +112,12 @@ func TestTableRows(t *testing.T) {
 		if k.derived != "" && k.def != "" {
 			t.Errorf("%s: default and derived", k.name)
 		}
-		if len(within(k.section())) == 0 ||
+		if len(keyNamesIn(k.section())) == 0 ||
 			!slices.ContainsFunc(sections, func(s struct{ name, doc string }) bool { return s.name == k.section() }) {
 			t.Errorf("%s: unknown section", k.name)
 		}
-		if strings.Contains(k.section(), "_") || slices.Contains(ClientEnvironment, k.env()) {
-			t.Errorf("%s: ambiguous variable %s", k.name, k.env())
+		if strings.Contains(k.section(), "_") || slices.Contains(ClientEnvironment, k.envName()) {
+			t.Errorf("%s: ambiguous variable %s", k.name, k.envName())
 		}
 		for _, text := range append(k.split(k.def), k.split(k.example)...) {
 			canonical, ok := k.canonical(text)
@@ -223,10 +223,10 @@ func TestEveryKeyFromEverySource(t *testing.T) {
 	for i := range keys {
 		k := &keys[i]
 		value := k.example + k.def
-		doc := k.section() + ":\n  " + k.short() + ": " + k.yaml(k.split(value)) + "\n"
+		doc := k.section() + ":\n  " + k.shortName() + ": " + k.formatYAML(k.split(value)) + "\n"
 		sources := map[string]error{
 			"file":        loadError([]byte(doc), nil, nil),
-			"environment": loadError(nil, []string{k.env() + "=" + value}, nil),
+			"environment": loadError(nil, []string{k.envName() + "=" + value}, nil),
 			"override":    loadError(nil, nil, []string{k.name + "=" + value}),
 		}
 		for source, err := range sources {

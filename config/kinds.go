@@ -18,7 +18,7 @@ import (
 type kind struct {
 	allowed   string
 	list      bool
-	max       int // items of a list
+	maxItems  int // items of a list
 	file      fileKind
 	canonical func(text string) (string, bool)     // checks one value (an item, in a list)
 	set       func(c *Config, canonical []string)  // one text, or a list's items
@@ -35,33 +35,33 @@ const (
 	directory           // made when absent
 )
 
-// one makes the kind of a single value of type T.
-func one[T any](at func(*Config) *T, parse func(string) (T, bool), format func(T) string, allowed string) kind {
+// scalar makes the kind of a single value of type T.
+func scalar[T any](field func(*Config) *T, parse func(string) (T, bool), format func(T) string, allowed string) kind {
 	return kind{
 		allowed:   allowed,
-		canonical: canonical(parse, format),
-		set:       func(c *Config, texts []string) { *at(c), _ = parse(texts[0]) },
-		get:       func(c *Config) []string { return []string{format(*at(c))} },
+		canonical: canonicaliser(parse, format),
+		set:       func(c *Config, texts []string) { *field(c), _ = parse(texts[0]) },
+		get:       func(c *Config) []string { return []string{format(*field(c))} },
 	}
 }
 
-// many makes the kind of a list of T.
-func many[T any](at func(*Config) *[]T, parse func(string) (T, bool), format func(T) string, allowed string, most int) kind {
+// listOf makes the kind of a list of T.
+func listOf[T any](field func(*Config) *[]T, parse func(string) (T, bool), format func(T) string, allowed string, maxItems int) kind {
 	return kind{
-		allowed:   fmt.Sprintf("a list of up to %d items, each %s", most, allowed),
+		allowed:   fmt.Sprintf("a list of up to %d items, each %s", maxItems, allowed),
 		list:      true,
-		max:       most,
-		canonical: canonical(parse, format),
+		maxItems:  maxItems,
+		canonical: canonicaliser(parse, format),
 		set: func(c *Config, texts []string) {
-			*at(c) = nil
+			*field(c) = nil
 			for _, text := range texts {
 				v, _ := parse(text)
-				*at(c) = append(*at(c), v)
+				*field(c) = append(*field(c), v)
 			}
 		},
 		get: func(c *Config) []string {
 			var texts []string
-			for _, v := range *at(c) {
+			for _, v := range *field(c) {
 				texts = append(texts, format(v))
 			}
 			return texts
@@ -69,7 +69,7 @@ func many[T any](at func(*Config) *[]T, parse func(string) (T, bool), format fun
 	}
 }
 
-func canonical[T any](parse func(string) (T, bool), format func(T) string) func(string) (string, bool) {
+func canonicaliser[T any](parse func(string) (T, bool), format func(T) string) func(string) (string, bool) {
 	return func(text string) (string, bool) {
 		v, ok := parse(text)
 		if !ok {
@@ -79,7 +79,7 @@ func canonical[T any](parse func(string) (T, bool), format func(T) string) func(
 	}
 }
 
-func itself(s string) string { return s }
+func formatString(s string) string { return s }
 
 // optional lets a value be empty.
 func optional[T any](parse func(string) (T, bool)) func(string) (T, bool) {
@@ -92,39 +92,39 @@ func optional[T any](parse func(string) (T, bool)) func(string) (T, bool) {
 	}
 }
 
-func number[T int | uint64](at func(*Config) *T, least, most T, unit string) kind {
+func number[T int | uint64](field func(*Config) *T, minimum, maximum T, unit string) kind {
 	parse := func(text string) (T, bool) {
 		// A leading zero would be octal to some YAML readers.
 		if len(text) > 1 && text[0] == '0' {
 			return 0, false
 		}
 		n, err := strconv.ParseUint(text, 10, 31)
-		return T(n), err == nil && T(n) >= least && T(n) <= most
+		return T(n), err == nil && T(n) >= minimum && T(n) <= maximum
 	}
 	format := func(n T) string { return fmt.Sprint(n) }
-	return one(at, parse, format, fmt.Sprintf("a whole number from %d to %d (%s)", least, most, unit))
+	return scalar(field, parse, format, fmt.Sprintf("a whole number from %d to %d (%s)", minimum, maximum, unit))
 }
 
-// formation accepts 0 and the odd cluster sizes. An even size tolerates no additional failure.
-func formation(at func(*Config) *int) kind {
+// clusterSize accepts 0 and the odd cluster sizes. An even size tolerates no additional failure.
+func clusterSize(field func(*Config) *int) kind {
 	parse := func(text string) (int, bool) {
 		if !slices.Contains([]string{"0", "1", "3", "5", "7", "9"}, text) {
 			return 0, false
 		}
 		return int(text[0] - '0'), true
 	}
-	return one(at, parse, strconv.Itoa,
+	return scalar(field, parse, strconv.Itoa,
 		"0, 1, 3, 5, 7 or 9 (an even number tolerates no more failures than the odd number below it, and more than 9 "+
 			"nodes only slow down writes)")
 }
 
-func duration(at func(*Config) *time.Duration, least, most time.Duration) kind {
+func duration(field func(*Config) *time.Duration, minimum, maximum time.Duration) kind {
 	parse := func(text string) (time.Duration, bool) {
 		d, err := time.ParseDuration(text)
-		return d, err == nil && d >= least && d <= most
+		return d, err == nil && d >= minimum && d <= maximum
 	}
-	return one(at, parse, formatDuration,
-		fmt.Sprintf("a duration with a unit (ms, s, m, h), from %s to %s", formatDuration(least), formatDuration(most)))
+	return scalar(field, parse, formatDuration,
+		fmt.Sprintf("a duration with a unit (ms, s, m, h), from %s to %s", formatDuration(minimum), formatDuration(maximum)))
 }
 
 // formatDuration leaves out the zeros that time.Duration writes at the end: 1m instead of 1m0s.
@@ -171,38 +171,38 @@ func parseSize(text string) (ByteSize, bool) {
 	return ByteSize(n) * unit, err == nil && n <= uint64(math.MaxInt64/unit) && (len(text) == 1 || text[0] != '0')
 }
 
-func size(at func(*Config) *ByteSize, least, most ByteSize) kind {
+func size(field func(*Config) *ByteSize, minimum, maximum ByteSize) kind {
 	parse := func(text string) (ByteSize, bool) {
 		b, ok := parseSize(text)
-		return b, ok && b >= least && b <= most
+		return b, ok && b >= minimum && b <= maximum
 	}
 	units := "KiB or MiB"
-	if most >= 1<<30 {
+	if maximum >= 1<<30 {
 		units = "KiB, MiB or GiB"
 	}
-	return one(at, parse, ByteSize.String, fmt.Sprintf("bytes, or a whole number of %s, from %s to %s", units, least, most))
+	return scalar(field, parse, ByteSize.String, fmt.Sprintf("bytes, or a whole number of %s, from %s to %s", units, minimum, maximum))
 }
 
 // durationOrNever also takes no time at all.
-func durationOrNever(at func(*Config) *time.Duration, least, most time.Duration) kind {
+func durationOrNever(field func(*Config) *time.Duration, minimum, maximum time.Duration) kind {
 	parse := func(text string) (time.Duration, bool) {
 		d, err := time.ParseDuration(text)
-		return d, err == nil && (d == 0 || d >= least && d <= most)
+		return d, err == nil && (d == 0 || d >= minimum && d <= maximum)
 	}
-	return one(at, parse, formatDuration,
+	return scalar(field, parse, formatDuration,
 		fmt.Sprintf("0s, or a duration with a unit (ms, s, m, h), from %s to %s",
-			formatDuration(least), formatDuration(most)))
+			formatDuration(minimum), formatDuration(maximum)))
 }
 
-func choice(at func(*Config) *string, words ...string) kind {
+func choice(field func(*Config) *string, words ...string) kind {
 	parse := func(text string) (string, bool) { return text, slices.Contains(words, text) }
 	last := len(words) - 1
-	return one(at, parse, itself, strings.Join(words[:last], ", ")+" or "+words[last])
+	return scalar(field, parse, formatString, strings.Join(words[:last], ", ")+" or "+words[last])
 }
 
-func truth(at func(*Config) *bool) kind {
+func boolean(field func(*Config) *bool) kind {
 	parse := func(text string) (bool, bool) { return text == "true", text == "true" || text == "false" }
-	return one(at, parse, strconv.FormatBool, "true or false")
+	return scalar(field, parse, strconv.FormatBool, "true or false")
 }
 
 const nameAllowed = "1 to 63 characters from a-z, 0-9 and -, not starting with -"
@@ -213,12 +213,12 @@ func parseName(text string) (string, bool) {
 	return text, len(text) >= 1 && len(text) <= 63 && text[0] != '-' && !strings.ContainsFunc(text, bad)
 }
 
-func nodeName(at func(*Config) *string, empty bool) kind {
+func nodeName(field func(*Config) *string, allowEmpty bool) kind {
 	parse := parseName
-	if empty {
+	if allowEmpty {
 		parse = optional(parse)
 	}
-	return one(at, parse, itself, nameAllowed)
+	return scalar(field, parse, formatString, nameAllowed)
 }
 
 const fileAllowed = "a path of 1 to 4096 bytes, without control characters, leading or trailing spaces, or a leading ~"
@@ -235,57 +235,57 @@ func parseAbsolute(text string) (string, bool) {
 	return name, ok && filepath.IsAbs(name)
 }
 
-func fileName(at func(*Config) *string, file fileKind, empty bool) kind {
+func fileName(field func(*Config) *string, file fileKind, allowEmpty bool) kind {
 	parse := parsePath
-	if empty {
+	if allowEmpty {
 		parse = optional(parse)
 	}
-	k := one(at, parse, itself, fileAllowed)
+	k := scalar(field, parse, formatString, fileAllowed)
 	k.file = file
 	return k
 }
 
-func fileNames(at func(*Config) *[]string, most int) kind {
-	k := many(at, parsePath, itself, fileAllowed, most)
+func fileNames(field func(*Config) *[]string, maxItems int) kind {
+	k := listOf(field, parsePath, formatString, fileAllowed, maxItems)
 	k.file = publicFile
 	return k
 }
 
-func baseURL(at func(*Config) *string) kind {
+func baseURL(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
-		u, ok := webURL(text)
+		u, ok := parseWebURL(text)
 		if !ok || strings.TrimSuffix(u.Path, "/") != "" {
 			return "", false
 		}
 		return u.Scheme + "://" + u.Host, true
 	}
-	return one(at, optional(parse), itself,
+	return scalar(field, optional(parse), formatString,
 		"an http:// or https:// URL with a host (not 0.0.0.0 or ::), an optional port and no path")
 }
 
-// webURL takes what a client could ask, its host as [HostPort] writes it.
-func webURL(text string) (*url.URL, bool) {
+// parseWebURL takes what a client could ask, its host as [HostPort] writes it.
+func parseWebURL(text string) (*url.URL, bool) {
 	u, err := url.Parse(text)
 	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.User != nil || strings.ContainsAny(text, "?#") {
 		return nil, false
 	}
 	hostPort := u.Host
-	port := u.Port() != ""
-	if !port {
+	hasPort := u.Port() != ""
+	if !hasPort {
 		hostPort += ":443" // only to be checked along with the host
 	}
 	h, ok := parseReachable(hostPort)
-	if !port {
+	if !hasPort {
 		h = HostPort(strings.TrimSuffix(string(h), ":443"))
 	}
 	u.Host = string(h)
 	return u, ok
 }
 
-// collector parses the URL of a trace collector. A URL without a path gets OTLP's default path.
-func collector(at func(*Config) *string) kind {
+// collectorURL parses the URL of a trace collector. A URL without a path gets OTLP's default path.
+func collectorURL(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
-		u, ok := webURL(text)
+		u, ok := parseWebURL(text)
 		if !ok || len(text) > 2048 {
 			return "", false
 		}
@@ -295,12 +295,12 @@ func collector(at func(*Config) *string) kind {
 		}
 		return u.Scheme + "://" + u.Host + path, true
 	}
-	return one(at, optional(parse), itself,
+	return scalar(field, optional(parse), formatString,
 		"an http:// or https:// URL with a host (not 0.0.0.0 or ::), and an optional port and path")
 }
 
-// syslog takes the address of a receiver of syslog.
-func syslog(at func(*Config) *string) kind {
+// syslogURL takes the address of a receiver of syslog.
+func syslogURL(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
 		if path, local := strings.CutPrefix(text, "unix://"); local {
 			path, ok := parsePath(path)
@@ -310,66 +310,66 @@ func syslog(at func(*Config) *string) kind {
 		h, ok := parseReachable(host)
 		return scheme + "://" + h.String(), found && ok && slices.Contains([]string{"tls", "tcp", "udp"}, scheme)
 	}
-	return one(at, optional(parse), itself, "tls://host:port, tcp://host:port, udp://host:port or unix:///path/of/socket")
+	return scalar(field, optional(parse), formatString, "tls://host:port, tcp://host:port, udp://host:port or unix:///path/of/socket")
 }
 
-func ratio(at func(*Config) *float64) kind {
+func ratio(field func(*Config) *float64) kind {
 	parse := func(text string) (float64, bool) {
 		digits := strings.Trim(text, "0123456789.") == "" && text != "" && len(text) <= 12
 		x, err := strconv.ParseFloat(text, 64)
 		return x, digits && text[0] != '.' && err == nil && x <= 1
 	}
 	format := func(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
-	return one(at, parse, format, "a number from 0 to 1, such as 0.05")
+	return scalar(field, parse, format, "a number from 0 to 1, such as 0.05")
 }
 
-// issuerName keeps a URL as it stands: issuers are compared byte by byte (OpenID Connect Discovery 1.0, section 4.3).
-func issuerName(at func(*Config) *string) kind {
+// httpsURL keeps a URL as it stands: issuers are compared byte by byte (OpenID Connect Discovery 1.0, section 4.3).
+func httpsURL(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
-		_, ok := webURL(text)
+		_, ok := parseWebURL(text)
 		return text, ok && strings.HasPrefix(text, "https://") && len(text) <= 256
 	}
-	return one(at, optional(parse), itself,
+	return scalar(field, optional(parse), formatString,
 		"an https:// URL of up to 256 bytes with a host, and an optional port and path")
 }
 
-// claimText takes what a claim of a token can be, or be called.
-func claimText(at func(*Config) *string, empty bool) kind {
-	if empty {
-		return one(at, optional(parseClaim), itself, claimAllowed)
+// shortText takes what a claim of a token can be, or be called.
+func shortText(field func(*Config) *string, allowEmpty bool) kind {
+	if allowEmpty {
+		return scalar(field, optional(parseShortText), formatString, shortTextAllowed)
 	}
-	return one(at, parseClaim, itself, claimAllowed)
+	return scalar(field, parseShortText, formatString, shortTextAllowed)
 }
 
-const claimAllowed = "1 to 256 bytes of text, without control characters or leading or trailing spaces"
+const shortTextAllowed = "1 to 256 bytes of text, without control characters or leading or trailing spaces"
 
-func parseClaim(text string) (string, bool) {
+func parseShortText(text string) (string, bool) {
 	printable := utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl)
 	return text, text != "" && len(text) <= 256 && printable && strings.TrimSpace(text) == text
 }
 
 // mailAddress takes a plain address, or none.
-func mailAddress(at func(*Config) *string) kind {
+func mailAddress(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
 		local, domain, _ := strings.Cut(text, "@")
-		unfit := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`@",;:<>()[]\`, r) }
-		return text, len(text) <= 254 && local != "" && domain != "" && !strings.ContainsFunc(local+domain, unfit)
+		isForbidden := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`@",;:<>()[]\`, r) }
+		return text, len(text) <= 254 && local != "" && domain != "" && !strings.ContainsFunc(local+domain, isForbidden)
 	}
-	return one(at, optional(parse), itself, "an e-mail address without a display name, such as licet@example.com")
+	return scalar(field, optional(parse), formatString, "an e-mail address without a display name, such as licet@example.com")
 }
 
 // mailHello takes what a client of a mail server calls itself (RFC 5321, 4.1.1.1), or nothing.
-func mailHello(at func(*Config) *string) kind {
+func mailHello(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
 		if literal, ok := strings.CutPrefix(text, "["); ok {
 			literal, closed := strings.CutSuffix(literal, "]")
-			literal, six := strings.CutPrefix(literal, "IPv6:")
+			literal, isIPv6 := strings.CutPrefix(literal, "IPv6:")
 			ip, err := netip.ParseAddr(literal)
-			return text, closed && err == nil && ip.Is6() == six && ip.Zone() == ""
+			return text, closed && err == nil && ip.Is6() == isIPv6 && ip.Zone() == ""
 		}
-		return text, strings.Contains(text, ".") && len(text) <= 253 && !slices.ContainsFunc(strings.Split(text, "."), noLabel)
+		return text, strings.Contains(text, ".") && len(text) <= 253 && !slices.ContainsFunc(strings.Split(text, "."), isInvalidLabel)
 	}
-	return one(at, optional(parse), itself,
+	return scalar(field, optional(parse), formatString,
 		"a fully qualified domain name, such as node1.example.com, or an address in brackets, such as [192.0.2.1]")
 }
 
@@ -378,20 +378,20 @@ func parseHost(text string) (string, bool) {
 	if ip, err := netip.ParseAddr(text); err == nil {
 		return ip.String(), ip.Zone() == ""
 	}
-	return text, len(text) <= 253 && !slices.ContainsFunc(strings.Split(strings.TrimPrefix(text, "*."), "."), noLabel)
+	return text, len(text) <= 253 && !slices.ContainsFunc(strings.Split(strings.TrimPrefix(text, "*."), "."), isInvalidLabel)
 }
 
-// noLabel reports what is no part of a domain name.
-func noLabel(text string) bool {
+// isInvalidLabel reports what is no part of a domain name.
+func isInvalidLabel(text string) bool {
 	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 	return text == "" || len(text) > 63 || strings.Trim(text, letters+"-") != "" || strings.Trim(text, "-") != text
 }
 
-const grantAllowed = "a role, a space and a group (" + claimAllowed + "), such as `operator licet-admins`"
+const roleMappingAllowed = "a role, a space and a group (" + shortTextAllowed + "), such as `operator licet-admins`"
 
-func parseGrant(text string) (string, bool) {
+func parseRoleMapping(text string) (string, bool) {
 	role, group, _ := strings.Cut(text, " ")
-	_, ok := parseClaim(group)
+	_, ok := parseShortText(group)
 	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-?=&_.+%~"
 	return text, ok && role != "" && len(role) <= 4096 && strings.Trim(role, allowed) == ""
 }

@@ -48,15 +48,15 @@ func readBounded(path string) ([]byte, error) {
 
 // load is Load on a file that was read.
 func load(path string, data []byte, environ, overrides []string) (Config, error) {
-	l := &loader{path: path, config: Defaults(), origins: map[string]origin{}, bad: map[string]bool{}}
-	whole := l.file(data)
-	l.environment(environ)
-	l.overrides(overrides)
+	l := &loader{path: path, config: Defaults(), origins: map[string]origin{}, invalid: map[string]bool{}}
+	parsed := l.loadFile(data)
+	l.loadEnvironment(environ)
+	l.loadOverrides(overrides)
 	// What a broken file would have said is unknown, so nothing can be called missing or contradictory.
-	if whole {
-		l.missing()
-		l.derive()
-		l.contradictions()
+	if parsed {
+		l.checkMandatory()
+		l.deriveValues()
+		l.checkContradictions()
 	}
 	if len(l.problems) > 0 {
 		return Config{}, &Error{Problems: l.problems, Omitted: l.omitted}
@@ -69,7 +69,7 @@ type loader struct {
 	path     string
 	config   Config
 	origins  map[string]origin // by key: where its value comes from; no entry for a default
-	bad      map[string]bool   // keys with a problem; what depends on them is not judged
+	invalid  map[string]bool   // keys with a problem; what depends on them is not judged
 	problems []Problem
 	omitted  int
 }
@@ -100,8 +100,8 @@ type item struct {
 // assign checks the items and sets the key to them.
 func (l *loader) assign(k *key, items []item, from origin) {
 	l.origins[k.name] = from
-	if k.list && len(items) > k.max {
-		l.problem(from.place(k.name), k.name, "found %d items; allowed: %s", len(items), k.allowed)
+	if k.list && len(items) > k.maxItems {
+		l.addProblem(from.place(k.name), k.name, "found %d items; allowed: %s", len(items), k.allowed)
 		return
 	}
 	texts := make([]string, 0, len(items))
@@ -109,47 +109,47 @@ func (l *loader) assign(k *key, items []item, from origin) {
 		canonical, ok := k.canonical(it.text)
 		switch {
 		case !ok:
-			l.problem(it.from.place(k.name), k.name, "found %s; allowed: %s", k.shown(it.text), k.allowed)
+			l.addProblem(it.from.place(k.name), k.name, "found %s; allowed: %s", k.displayValue(it.text), k.allowed)
 		case slices.Contains(texts, canonical):
-			l.problem(it.from.place(k.name), k.name, "found %s twice", k.shown(it.text))
+			l.addProblem(it.from.place(k.name), k.name, "found %s twice", k.displayValue(it.text))
 		default:
 			texts = append(texts, canonical)
 		}
 	}
-	if !l.bad[k.name] {
+	if !l.invalid[k.name] {
 		k.set(&l.config, texts)
 	}
 }
 
-// missing reports the mandatory keys that nobody set.
-func (l *loader) missing() {
+// checkMandatory reports the mandatory keys that nobody set.
+func (l *loader) checkMandatory() {
 	for i := range keys {
 		k := &keys[i]
 		empty := strings.Join(k.get(&l.config), "") == ""
-		if !k.needed(&l.config) || k.unless != "" && l.bad[k.unless] || l.bad[k.name] || (l.given(k.name) && !empty) {
+		if !k.isRequired(&l.config) || k.unless != "" && l.invalid[k.unless] || l.invalid[k.name] || (l.isSet(k.name) && !empty) {
 			continue
 		}
-		place := l.source() + ": " + k.name
-		if l.given(k.name) {
+		place := l.fileLabel() + ": " + k.name
+		if l.isSet(k.name) {
 			place = l.origins[k.name].place(k.name)
 		}
-		l.problem(place, k.name, "missing; set it in the file, as %s or with --set %s=...; allowed: %s",
-			k.env(), k.name, k.allowed)
+		l.addProblem(place, k.name, "missing; set it in the file, as %s or with --set %s=...; allowed: %s",
+			k.envName(), k.name, k.allowed)
 	}
 }
 
-func (l *loader) given(key string) bool { _, ok := l.origins[key]; return ok }
+func (l *loader) isSet(key string) bool { _, ok := l.origins[key]; return ok }
 
-// source names the file where no line is to be named.
-func (l *loader) source() string {
+// fileLabel names the file where no line is to be named.
+func (l *loader) fileLabel() string {
 	if l.path == "" {
 		return "configuration"
 	}
 	return l.path
 }
 
-// derive fills in what follows from other keys, and resolves file names.
-func (l *loader) derive() {
+// deriveValues fills in what follows from other keys, and resolves file names.
+func (l *loader) deriveValues() {
 	c := &l.config
 	if c.Node.Site == "" {
 		c.Node.Site = c.Node.ID
@@ -165,15 +165,15 @@ func (l *loader) derive() {
 		}
 		c.HTTP.Advertise = scheme + string(host)
 	}
-	l.resolve(filepath.Dir(l.path)) // "." without a file
+	l.resolvePaths(filepath.Dir(l.path)) // "." without a file
 }
 
-// resolve makes relative file names begin at dir.
-func (l *loader) resolve(dir string) {
+// resolvePaths makes relative file names begin at dir.
+func (l *loader) resolvePaths(dir string) {
 	c := &l.config
 	for i := range keys {
 		k := &keys[i]
-		if k.file == notAFile || l.bad[k.name] {
+		if k.file == notAFile || l.invalid[k.name] {
 			continue
 		}
 		texts := k.get(c)
@@ -189,14 +189,14 @@ func (l *loader) resolve(dir string) {
 // deriveAdvertise makes the advertised address of a section the one it listens on, which must be one address then.
 func (l *loader) deriveAdvertise(section string, listen HostPort, advertise *HostPort) {
 	listenKey, key := section+".listen", section+".advertise"
-	if l.bad[listenKey] {
-		l.bad[key] = true
+	if l.invalid[listenKey] {
+		l.invalid[key] = true
 	}
-	if *advertise != "" || l.bad[key] {
+	if *advertise != "" || l.invalid[key] {
 		return
 	}
-	if listen.unspecified() {
-		l.problem(l.origins[listenKey].place(listenKey), key,
+	if listen.isUnspecified() {
+		l.addProblem(l.origins[listenKey].place(listenKey), key,
 			"listens on all addresses (%s), so set %s to the address at which others reach this node", listen, key)
 		return
 	}

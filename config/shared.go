@@ -20,7 +20,7 @@ func (s Settings) Set(override string) error {
 	case !ok:
 		return fmt.Errorf("%.80q is not KEY=VALUE", name)
 	case k == nil:
-		return fmt.Errorf("%.80q: %s", name, unknown(section))
+		return fmt.Errorf("%.80q: %s", name, unknownKeyMessage(section))
 	}
 	s[name] = k.split(text)
 	return nil
@@ -40,7 +40,7 @@ func (s Settings) YAML() string {
 				section = k.section()
 				fmt.Fprintf(&b, "%s:\n", section)
 			}
-			fmt.Fprintf(&b, "  %s: %s\n", k.short(), k.yaml(texts))
+			fmt.Fprintf(&b, "  %s: %s\n", k.shortName(), k.formatYAML(texts))
 		}
 	}
 	return b.String()
@@ -48,13 +48,13 @@ func (s Settings) YAML() string {
 
 // Own returns the values that are this node's alone and differ from the defaults: its name, its
 // addresses and the like.
-func (c Config) Own() Settings { return c.changed(true) }
+func (c Config) Own() Settings { return c.nonDefaultSettings(true) }
 
-func (c Config) changed(own bool) Settings {
+func (c Config) nonDefaultSettings(perNode bool) Settings {
 	s := Settings{}
 	defaults := Defaults()
 	for i := range keys {
-		if k := &keys[i]; k.own == own && !slices.Equal(k.get(&c), k.get(&defaults)) {
+		if k := &keys[i]; k.perNode == perNode && !slices.Equal(k.get(&c), k.get(&defaults)) {
 			s[k.name] = k.get(&c)
 		}
 	}
@@ -71,7 +71,7 @@ type Shared struct {
 
 // Shared reads what another node of the cluster needs of this configuration.
 func (c Config) Shared() (Shared, error) {
-	s := Shared{Settings: c.changed(false), Files: map[string][]byte{}}
+	s := Shared{Settings: c.nonDefaultSettings(false), Files: map[string][]byte{}}
 	for name, texts := range s.Settings {
 		if keyNamed(name).file == notAFile {
 			continue
@@ -86,8 +86,8 @@ func (c Config) Shared() (Shared, error) {
 	return s, nil
 }
 
-// usualNames are the names of files that the manual mentions. Other files are named after their keys.
-var usualNames = map[string]string{
+// standardFileNames are the names of files that the manual mentions. Other files are named after their keys.
+var standardFileNames = map[string]string{
 	"http.console_cert": "console.pem", "http.console_key": "console-key.pem",
 	"tls.ca": "ca.pem", "tls.ca_key": "ca-key.pem", "gossip.key_file": "gossip.key", "auth.operator_token_file": "token",
 	"auth.metrics_token_file": "metrics.token",
@@ -100,7 +100,7 @@ func (s Shared) Unpack() (Settings, map[string][]byte, error) {
 	files := map[string][]byte{}
 	maps.Copy(settings, s.Settings)
 	for name, contents := range s.Files {
-		file := usualNames[name]
+		file := standardFileNames[name]
 		if file == "" {
 			file = strings.NewReplacer("_file", "", ".", "-", "_", "-").Replace(name)
 		}

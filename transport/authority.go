@@ -36,10 +36,10 @@ type Validity struct {
 const backdating = 5 * time.Minute
 
 var (
-	errNotPositive = errors.New("validity must be positive")
-	errEmptyName   = errors.New("the CA needs a name")
-	errNotSigner   = errors.New("key cannot sign")
-	errBeyond      = errors.New("the CA is not valid at that time")
+	errNotPositive   = errors.New("validity must be positive")
+	errEmptyName     = errors.New("the CA needs a name")
+	errNotSigner     = errors.New("key cannot sign")
+	errAfterCAExpiry = errors.New("the CA is not valid at that time")
 
 	hostNameGrammar = lazy.Regexp(`^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?)*$`)
 )
@@ -65,7 +65,7 @@ func NewAuthority(name string, validity Validity) (*Authority, error) {
 }
 
 // makeAuthority makes one that can have so many authorities below it.
-func makeAuthority(name string, validity Validity, below int) (*Authority, error) {
+func makeAuthority(name string, validity Validity, maxPathLen int) (*Authority, error) {
 	if name == "" {
 		return nil, errEmptyName
 	}
@@ -84,14 +84,14 @@ func makeAuthority(name string, validity Validity, below int) (*Authority, error
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		BasicConstraintsValid: true,
 		IsCA:                  true,
-		MaxPathLen:            below,
-		MaxPathLenZero:        below == 0,
+		MaxPathLen:            maxPathLen,
+		MaxPathLenZero:        maxPathLen == 0,
 	}
-	pair, err := sign(template, template, key, key)
+	pair, err := signCertificate(template, template, key, key)
 	if err != nil {
 		return nil, err
 	}
-	return pair.authority(key)
+	return pair.toAuthority(key)
 }
 
 // LoadAuthority reads an authority from the PEM files that Pair.Write has
@@ -102,34 +102,34 @@ func LoadAuthority(certificateFile, keyFile string) (*Authority, error) {
 		return nil, err
 	}
 	if !loaded.Leaf.IsCA || !loaded.Leaf.BasicConstraintsValid {
-		return nil, fmt.Errorf("%s: %w", certificateFile, refuse(loaded.Leaf, errNotAuthority))
+		return nil, fmt.Errorf("%s: %w", certificateFile, newCertificateError(loaded.Leaf, errNotAuthority))
 	}
-	authority, err := loadedAuthority(loaded)
+	authority, err := authorityFromTLS(loaded)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", keyFile, err)
 	}
 	return authority, nil
 }
 
-// authorityOf reads the first certificate and the first key of two texts in PEM.
-func authorityOf(certificate, key []byte) (*Authority, error) {
+// authorityFromPEM reads the first certificate and the first key of two texts in PEM.
+func authorityFromPEM(certificate, key []byte) (*Authority, error) {
 	loaded, err := tls.X509KeyPair(certificate, key)
 	if err != nil {
 		return nil, err
 	}
-	return loadedAuthority(loaded)
+	return authorityFromTLS(loaded)
 }
 
-func loadedAuthority(loaded tls.Certificate) (*Authority, error) {
+func authorityFromTLS(loaded tls.Certificate) (*Authority, error) {
 	key, ok := loaded.PrivateKey.(crypto.Signer)
 	if !ok {
 		return nil, errNotSigner
 	}
-	pair, err := encode("CERTIFICATE", loaded.Leaf.Raw, key)
+	pair, err := encodePair("CERTIFICATE", loaded.Leaf.Raw, key)
 	if err != nil {
 		return nil, err
 	}
-	return pair.authority(key)
+	return pair.toAuthority(key)
 }
 
 // Pair returns the authority's own certificate and key, for Pair.Write.
@@ -147,10 +147,10 @@ func (a *Authority) IssueNode(id string, validity Validity, hosts ...string) (Pa
 // say which argument is wrong, or that the authority is not valid at the beginning
 // of validity.
 func (a *Authority) Issue(identity Identity, validity Validity, hosts ...string) (Pair, error) {
-	template, err := certificateOf(identity, hosts)
+	template, err := newTemplate(identity, hosts)
 	var pair Pair
 	if err == nil {
-		pair, err = a.certify(template, validity)
+		pair, err = a.issueWithNewKey(template, validity)
 	}
 	if err != nil {
 		return Pair{}, fmt.Errorf("issue certificate of %s: %w", identity, err)
@@ -158,9 +158,9 @@ func (a *Authority) Issue(identity Identity, validity Validity, hosts ...string)
 	return pair, nil
 }
 
-// certificateOf has all but what the authority decides.
-func certificateOf(identity Identity, hosts []string) (*x509.Certificate, error) {
-	names, addresses, err := sortHosts(hosts)
+// newTemplate has all but what the authority decides.
+func newTemplate(identity Identity, hosts []string) (*x509.Certificate, error) {
+	names, addresses, err := splitHosts(hosts)
 	if err != nil {
 		return nil, err
 	}
@@ -178,27 +178,27 @@ func certificateOf(identity Identity, hosts []string) (*x509.Certificate, error)
 	}, nil
 }
 
-// certify fills in what the caller has no say in.
-func (a *Authority) certify(template *x509.Certificate, validity Validity) (Pair, error) {
-	if err := a.limit(template, validity); err != nil {
+// issueWithNewKey fills in what the caller has no say in.
+func (a *Authority) issueWithNewKey(template *x509.Certificate, validity Validity) (Pair, error) {
+	if err := a.applyConstraints(template, validity); err != nil {
 		return Pair{}, err
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return Pair{}, fmt.Errorf("generate key: %w", err)
 	}
-	return sign(template, a.certificate, key, a.key)
+	return signCertificate(template, a.certificate, key, a.key)
 }
 
-// limit has a certificate end with its authority and be none itself.
-func (a *Authority) limit(template *x509.Certificate, validity Validity) error {
+// applyConstraints has a certificate end with its authority and be none itself.
+func (a *Authority) applyConstraints(template *x509.Certificate, validity Validity) error {
 	from, until, err := validity.bounds()
 	if err != nil {
 		return err
 	}
 	end := a.certificate.NotAfter
 	if from.After(end) {
-		return fmt.Errorf("%w: it expires at %s", errBeyond, end.Format(time.RFC3339))
+		return fmt.Errorf("%w: it expires at %s", errAfterCAExpiry, end.Format(time.RFC3339))
 	}
 	if until.After(end) {
 		until = end
@@ -210,16 +210,16 @@ func (a *Authority) limit(template *x509.Certificate, validity Validity) error {
 	return nil
 }
 
-// sign leaves the serial number to the library, which takes a random one.
-func sign(template, parent *x509.Certificate, key, signer crypto.Signer) (Pair, error) {
+// signCertificate leaves the serial number to the library, which takes a random one.
+func signCertificate(template, parent *x509.Certificate, key, signer crypto.Signer) (Pair, error) {
 	raw, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer)
 	if err != nil {
 		return Pair{}, fmt.Errorf("sign certificate: %w", err)
 	}
-	return encode("CERTIFICATE", raw, key)
+	return encodePair("CERTIFICATE", raw, key)
 }
 
-func sortHosts(hosts []string) (names []string, addresses []net.IP, err error) {
+func splitHosts(hosts []string) (names []string, addresses []net.IP, err error) {
 	for _, host := range hosts {
 		switch address := net.ParseIP(host); {
 		case address != nil:

@@ -102,15 +102,15 @@ func (b *backlog) Close() error {
 	}
 }
 
-// borrowed is a listener that takes from a backlog for a while, and leaves it open.
-type borrowed struct {
+// temporaryListener is a listener that takes from a backlog for a while, and leaves it open.
+type temporaryListener struct {
 	*backlog
 	ctx    context.Context
 	cancel context.CancelFunc
 }
 
 // Accept implements net.Listener.
-func (b borrowed) Accept() (net.Conn, error) {
+func (b temporaryListener) Accept() (net.Conn, error) {
 	conn, err := b.nextUntil(b.ctx.Done())
 	if err != nil {
 		return nil, err // not a typed nil
@@ -119,7 +119,7 @@ func (b borrowed) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (b borrowed) Close() error {
+func (b temporaryListener) Close() error {
 	b.cancel()
 	return nil
 }
@@ -127,6 +127,6 @@ func (b borrowed) Close() error {
 // abort closes without saying goodbye, which could wait for seconds on a peer
 // that has stopped reading.
 func (c *nodeConn) abort() error {
-	c.forget()
+	c.untrack()
 	return ignoreClosed(c.NetConn().Close())
 }

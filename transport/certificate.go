@@ -34,16 +34,16 @@ type Files struct {
 // replaced while the node runs. A handshake uses the certificates that were current at its start, and an
 // open connection lasts as long as its peer's CA is trusted. Certificates is safe for concurrent use.
 type Certificates struct {
-	files   Files
-	reload  sync.Mutex
-	site    string // guarded by reload; empty until Bind
-	current atomic.Pointer[material]
-	open    sync.Map // of *nodeConn
+	files     Files
+	reloadMu  sync.Mutex
+	site      string // guarded by reload; empty until Bind
+	current   atomic.Pointer[certState]
+	openConns sync.Map // of *nodeConn
 }
 
-// material never changes once made, so that one handshake cannot see the
+// certState never changes once made, so that one handshake cannot see the
 // certificate of before a reload and the authorities of after it.
-type material struct {
+type certState struct {
 	authorities []*x509.Certificate
 	roots       *x509.CertPool
 	own         tls.Certificate
@@ -54,18 +54,18 @@ type material struct {
 	// self, authority and issued are set if the node issues its own certificate.
 	self      *SelfIssue
 	authority *Authority
-	issued    time.Time
+	issuedAt  time.Time
 	// former are the earlier CAs that clients may still trust, the oldest first. api is the certificate
 	// that clients are shown.
 	former []*Authority
 	api    tls.Certificate
 }
 
-func (m *material) now() time.Time {
-	if m.clock == nil {
+func (s *certState) now() time.Time {
+	if s.clock == nil {
 		return time.Now().Round(0) // the monotonic clock stands still while a machine is suspended
 	}
-	return m.clock()
+	return s.clock()
 }
 
 // LoadCertificates reads the files. The node's certificate must match its key, chain to a certificate in
@@ -73,7 +73,7 @@ func (m *material) now() time.Time {
 // would trust fails when it starts. Errors name the file; those about the certificate itself wrap a
 // *CertificateError.
 func LoadCertificates(files Files) (*Certificates, error) {
-	loaded, err := readMaterial(files)
+	loaded, err := loadCertState(files)
 	if err != nil {
 		return nil, err
 	}
@@ -85,8 +85,8 @@ func LoadCertificates(files Files) (*Certificates, error) {
 // Bind checks that the certificate belongs to the node id and allows it to run at site, now and at each
 // reload. The error is a *CertificateError with ErrWrongNode or ErrWrongSite.
 func (c *Certificates) Bind(id, site string) error {
-	c.reload.Lock()
-	defer c.reload.Unlock()
+	c.reloadMu.Lock()
+	defer c.reloadMu.Unlock()
 	leaf := c.current.Load().own.Leaf
 	if err := checkNode(leaf, id); err != nil {
 		return fmt.Errorf("%s: %w", c.files.Certificate, err)
@@ -102,9 +102,9 @@ func (c *Certificates) Bind(id, site string) error {
 // which is as LoadCertificates's or says that the certificate is now another
 // node's or for another site, everything stays as it was.
 func (c *Certificates) Reload() error {
-	c.reload.Lock()
-	defer c.reload.Unlock()
-	loaded, err := readMaterial(c.files)
+	c.reloadMu.Lock()
+	defer c.reloadMu.Unlock()
+	loaded, err := loadCertState(c.files)
 	if err != nil {
 		return fmt.Errorf("can't reload the certificates, so the current ones stay in use: %w", err)
 	}
@@ -117,9 +117,9 @@ func (c *Certificates) Reload() error {
 			c.files.Certificate, err)
 	}
 	c.current.Store(loaded)
-	for conn := range c.open.Range {
+	for conn := range c.openConns.Range {
 		if conn, ok := conn.(*nodeConn); ok {
-			c.judge(conn)
+			c.closeIfUntrusted(conn)
 		}
 	}
 	return nil
@@ -133,36 +133,36 @@ func (c *Certificates) Identity() Identity {
 // NotAfter returns the moment after which other nodes refuse this one: when the
 // first certificate on the way from its own to the authority's expires.
 func (c *Certificates) NotAfter() time.Time {
-	return c.fresh().notAfter
+	return c.renewedState().notAfter
 }
 
-func readMaterial(files Files) (*material, error) {
-	loaded, err := readPresented(files)
+func loadCertState(files Files) (*certState, error) {
+	loaded, err := readCertState(files)
 	if err != nil {
 		return nil, err
 	}
-	if err := loaded.check(); err != nil {
+	if err := loaded.loadIdentity(); err != nil {
 		return nil, fmt.Errorf("%s: %w", cmp.Or(files.Certificate, files.CA), err)
 	}
 	return loaded, nil
 }
 
-// check examines the node's own certificate, and keeps what it found.
-func (m *material) check() (err error) {
-	m.identity, m.notAfter, err = m.examine()
+// loadIdentity examines the node's own certificate, and keeps what it found.
+func (s *certState) loadIdentity() (err error) {
+	s.identity, s.notAfter, err = s.verifyOwn()
 	return err
 }
 
-// examine holds the node's own certificate against what its peers ask of it.
-func (m *material) examine() (identity Identity, notAfter time.Time, err error) {
+// verifyOwn holds the node's own certificate against what its peers ask of it.
+func (s *certState) verifyOwn() (identity Identity, notAfter time.Time, err error) {
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
-		chain, err := m.verifyNode(m.presented, usage, "")
+		chain, err := s.verifyNode(s.presented, usage, "")
 		if err != nil {
 			return Identity{}, time.Time{}, err
 		}
 		notAfter = firstExpiry(chain)
 	}
-	identity, err = IdentityOf(m.presented[0])
+	identity, err = IdentityOf(s.presented[0])
 	return identity, notAfter, err
 }
 
@@ -225,7 +225,7 @@ func parseAuthority(block *pem.Block) (*x509.Certificate, error) {
 		return nil, err
 	}
 	if !authority.IsCA || !authority.BasicConstraintsValid {
-		return nil, refuse(authority, errNotAuthority)
+		return nil, newCertificateError(authority, errNotAuthority)
 	}
 	return authority, nil
 }

@@ -124,7 +124,7 @@ func reissued(t *testing.T, authority *Authority, validity Validity, pair Pair, 
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	must(t, err)
 	template := leaf(t, custom(t, authority, validity, nil, uris...))
-	renewed, err := sign(template, authority.certificate, key.(crypto.Signer), authority.key)
+	renewed, err := signCertificate(template, authority.certificate, key.(crypto.Signer), authority.key)
 	must(t, err)
 	return renewed
 }
@@ -154,16 +154,16 @@ func TestExpiryIsTheFirstOfTheChain(t *testing.T) {
 }
 
 // connected is a pair of connected ends, the first of which dialled.
-func connected(t *testing.T, layer *RaftLayer[address], port *Port) (*setConn, *setConn) {
+func connected(t *testing.T, layer *RaftLayer[address], port *Port) (*trackedConn, *trackedConn) {
 	t.Helper()
 	dialled, err := layer.Dial(port.Addr().String(), testTimeout)
 	must(t, err)
 	accepted, err := layer.Accept()
 	must(t, err)
-	return dialled.(*setConn), accepted.(*setConn)
+	return dialled.(*trackedConn), accepted.(*trackedConn)
 }
 
-func peerSerial(conn *setConn) string {
+func peerSerial(conn *trackedConn) string {
 	return conn.ConnectionState().PeerCertificates[0].SerialNumber.String()
 }
 
@@ -184,7 +184,7 @@ func TestReloadServesNewConnectionsAndLeavesTheOld(t *testing.T) {
 	must(t, certificates.Reload())
 
 	newDialled, newAccepted := connected(t, layer, port)
-	for _, end := range []*setConn{newDialled, newAccepted} { // each sees the other's
+	for _, end := range []*trackedConn{newDialled, newAccepted} { // each sees the other's
 		if got, want := peerSerial(end), leaf(t, second).SerialNumber.String(); got != want {
 			t.Errorf("new connection saw %s, want %s", got, want)
 		}

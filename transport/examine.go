@@ -24,14 +24,14 @@ type Examined struct {
 // all that nodes ask of it; Files.Key may be empty. Errors name the file; those about the
 // certificate wrap a *CertificateError.
 func Examine(files Files) (Examined, error) {
-	m, err := readPresented(files)
+	state, err := readCertState(files)
 	if err != nil {
 		return Examined{}, err
 	}
-	leaf := m.presented[0]
+	leaf := state.presented[0]
 	identity, err := IdentityOf(leaf)
 	if err != nil {
-		return Examined{}, fmt.Errorf("%s: %w", files.Certificate, refuse(leaf, err))
+		return Examined{}, fmt.Errorf("%s: %w", files.Certificate, newCertificateError(leaf, err))
 	}
 	usages := []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	if identity.Role == RoleNode {
@@ -42,7 +42,7 @@ func Examine(files Files) (Examined, error) {
 		NotBefore: leaf.NotBefore, Hosts: append([]string(nil), leaf.DNSNames...),
 	}
 	for _, usage := range usages {
-		chain, err := m.verify(m.presented, usage)
+		chain, err := state.verifyChain(state.presented, usage)
 		if err != nil {
 			return Examined{}, fmt.Errorf("%s: %w", files.Certificate, err)
 		}
@@ -54,24 +54,24 @@ func Examine(files Files) (Examined, error) {
 	return found, nil
 }
 
-// readPresented reads the files and judges nothing; the key is read only if it is named.
-func readPresented(files Files) (*material, error) {
+// readCertState reads the files and judges nothing; the key is read only if it is named.
+func readCertState(files Files) (*certState, error) {
 	authorities, err := readAuthorities(files.CA)
 	if err != nil {
 		return nil, err
 	}
-	m := &material{authorities: authorities, roots: x509.NewCertPool(), clock: files.Now, self: files.Self}
+	state := &certState{authorities: authorities, roots: x509.NewCertPool(), clock: files.Now, self: files.Self}
 	for _, authority := range authorities {
-		m.roots.AddCert(authority)
+		state.roots.AddCert(authority)
 	}
-	if m.self != nil {
-		if err := m.readAuthorityKey(files.CA); err != nil {
+	if state.self != nil {
+		if err := state.readAuthorityKey(files.CA); err != nil {
 			return nil, err
 		}
-		return m, m.issue()
+		return state, state.issue()
 	}
 	if files.Key != "" {
-		if m.own, err = readPair(files.Certificate, files.Key); err != nil {
+		if state.own, err = readPair(files.Certificate, files.Key); err != nil {
 			return nil, err
 		}
 	}
@@ -92,10 +92,10 @@ func readPresented(files Files) (*material, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", files.Certificate, err)
 		}
-		m.presented = append(m.presented, certificate)
+		state.presented = append(state.presented, certificate)
 	}
-	if len(m.presented) == 0 {
+	if len(state.presented) == 0 {
 		return nil, fmt.Errorf("%s: contains no PEM certificate", files.Certificate)
 	}
-	return m, nil
+	return state, nil
 }

@@ -36,47 +36,47 @@ type nodeConn struct {
 	*tls.Conn
 	chain []*x509.Certificate
 	// own, if set, ends the connection once it no longer trusts the peer's CA.
-	own *Certificates
-	// judged is called with the first read error. It is nil at the server's end.
-	judged func(error) error
+	tracker *Certificates
+	// onReadError is called with the first read error. It is nil at the server's end.
+	onReadError func(error) error
 }
 
 // Read implements net.Conn. In TLS 1.3 the client is done before the server has judged
 // its certificate: when the server refuses it, the first read says so.
 func (c *nodeConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	if err != nil && c.judged != nil {
-		err = c.judged(err)
+	if err != nil && c.onReadError != nil {
+		err = c.onReadError(err)
 	}
 	return n, err
 }
 
 // Close implements net.Conn.
 func (c *nodeConn) Close() error {
-	c.forget()
+	c.untrack()
 	return c.Conn.Close()
 }
 
-func (c *nodeConn) forget() {
-	if c.own != nil {
-		c.own.open.Delete(c)
+func (c *nodeConn) untrack() {
+	if c.tracker != nil {
+		c.tracker.openConns.Delete(c)
 	}
 }
 
 // accept does the server's half of the handshake. With invites, it also lets invited machines in:
 // their connections have ProtocolInvited and no chain. The caller closes raw on error.
-func (m *material) accept(ctx context.Context, raw net.Conn, invites bool) (*nodeConn, error) {
+func (s *certState) accept(ctx context.Context, raw net.Conn, allowInvited bool) (*nodeConn, error) {
 	accepted := &nodeConn{}
-	config := m.config(func(presented []*x509.Certificate) (err error) {
-		accepted.chain, err = m.verifyNode(presented, x509.ExtKeyUsageClientAuth, "")
+	config := s.tlsConfig(func(presented []*x509.Certificate) (err error) {
+		accepted.chain, err = s.verifyNode(presented, x509.ExtKeyUsageClientAuth, "")
 		return err
 	}, ProtocolRaft, ProtocolRPC)
-	if invites {
-		config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) { return m.invitedConfig(hello), nil }
+	if allowInvited {
+		config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) { return s.invitedConfig(hello), nil }
 	}
 	accepted.Conn = tls.Server(raw, config)
 	if err := accepted.HandshakeContext(ctx); err != nil {
-		return nil, fmt.Errorf("TLS handshake: %w", m.explain(err))
+		return nil, fmt.Errorf("TLS handshake: %w", s.explainAlert(err))
 	}
 	return accepted, nil
 }
@@ -84,7 +84,7 @@ func (m *material) accept(ctx context.Context, raw net.Conn, invites bool) (*nod
 // dialer opens connections to other nodes.
 type dialer struct {
 	certificates *Certificates
-	refused      Refused
+	onRefused    Refused
 	// open opens connections, over TCP if nil.
 	open Dial
 	// hello is sent to the other end as the TLS server name. It is not encrypted, and not verified as a
@@ -98,63 +98,63 @@ type Dial func(ctx context.Context, address string) (net.Conn, error)
 
 // handshake is connect, with what is refused reported.
 func (d dialer) handshake(ctx context.Context, raw net.Conn, address, protocol, want string) (*nodeConn, error) {
-	current := d.certificates.fresh()
+	current := d.certificates.renewedState()
 	connected, err := current.connect(ctx, raw, protocol, want, d.hello)
 	if err != nil {
-		d.report(address, err)
+		d.reportRefusal(address, err)
 		return nil, errors.Join(err, ignoreClosed(raw.Close()))
 	}
-	d.certificates.watch(connected)
-	connected.judged = func(err error) error {
-		err = current.explain(err)
-		d.report(address, err)
+	d.certificates.trackConn(connected)
+	connected.onReadError = func(err error) error {
+		err = current.explainAlert(err)
+		d.reportRefusal(address, err)
 		return err
 	}
 	return connected, nil
 }
 
-// report leaves out what only says that nobody is there.
-func (d dialer) report(address string, err error) {
+// reportRefusal leaves out what only says that nobody is there.
+func (d dialer) reportRefusal(address string, err error) {
 	var certificate *CertificateError
 	var record tls.RecordHeaderError
-	telling := errors.As(err, &certificate) || errors.As(err, &record) ||
+	isRefusal := errors.As(err, &certificate) || errors.As(err, &record) ||
 		errors.Is(err, ErrRefusedByPeer) || errors.Is(err, ErrProtocol) || errors.Is(err, ErrNoCertificate)
-	if telling && d.refused != nil {
-		d.refused(address, err)
+	if isRefusal && d.onRefused != nil {
+		d.onRefused(address, err)
 	}
 }
 
-// explain says what an alert of the other end means. What this end knows to be wrong
+// explainAlert says what an alert of the other end means. What this end knows to be wrong
 // with its certificate by now is the likely reason.
-func (m *material) explain(err error) error {
+func (s *certState) explainAlert(err error) error {
 	var alert *net.OpError
 	if !errors.As(err, &alert) || alert.Op != "remote error" || errors.Is(err, ErrRefusedByPeer) {
 		return err
 	}
-	if alert.Err.Error() == noProtocol {
+	if alert.Err.Error() == noProtocolAlert {
 		return fmt.Errorf("%w: %w", ErrProtocol, err)
 	}
-	if _, _, own := m.examine(); own != nil {
-		err = fmt.Errorf("%w; this node's %w", err, own)
+	if _, _, ownErr := s.verifyOwn(); ownErr != nil {
+		err = fmt.Errorf("%w; this node's %w", err, ownErr)
 	}
 	return fmt.Errorf("%w (%w)", ErrRefusedByPeer, err)
 }
 
-// noProtocol is the alert of a server that speaks none of the client's protocols.
-const noProtocol = "tls: no application protocol"
+// noProtocolAlert is the alert of a server that speaks none of the client's protocols.
+const noProtocolAlert = "tls: no application protocol"
 
 // connect does the client's half. An empty want accepts any node. The caller
 // closes raw on error.
-func (m *material) connect(ctx context.Context, raw net.Conn, protocol, want, hello string) (*nodeConn, error) {
+func (s *certState) connect(ctx context.Context, raw net.Conn, protocol, want, hello string) (*nodeConn, error) {
 	connected := &nodeConn{}
-	config := m.config(func(presented []*x509.Certificate) (err error) {
-		connected.chain, err = m.verifyNode(presented, x509.ExtKeyUsageServerAuth, want)
+	config := s.tlsConfig(func(presented []*x509.Certificate) (err error) {
+		connected.chain, err = s.verifyNode(presented, x509.ExtKeyUsageServerAuth, want)
 		return err
 	}, protocol)
 	config.ServerName = hello
 	connected.Conn = tls.Client(raw, config)
 	if err := connected.HandshakeContext(ctx); err != nil {
-		return nil, fmt.Errorf("TLS handshake: %w", m.explain(err))
+		return nil, fmt.Errorf("TLS handshake: %w", s.explainAlert(err))
 	}
 	if agreed := connected.ConnectionState().NegotiatedProtocol; agreed != protocol {
 		return nil, fmt.Errorf("%w: wanted %q, got %q", ErrProtocol, protocol, agreed)
@@ -162,17 +162,17 @@ func (m *material) connect(ctx context.Context, raw net.Conn, protocol, want, he
 	return connected, nil
 }
 
-// config is made anew for each connection, from one material, for verify to
+// tlsConfig is made anew for each connection, from one material, for verify to
 // leave its findings with the connection that they are about.
-func (m *material) config(verify func([]*x509.Certificate) error, protocols ...string) *tls.Config {
+func (s *certState) tlsConfig(verify func([]*x509.Certificate) error, protocols ...string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		NextProtos: protocols,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return &m.own, nil
+			return &s.own, nil
 		},
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			return &m.own, nil
+			return &s.own, nil
 		},
 		// The library's verification knows neither roles nor what to tell the
 		// operator, and on the client's side insists on host names. It is

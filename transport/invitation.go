@@ -38,12 +38,12 @@ const (
 	pinBytes    = 16
 	signedBytes = pinBytes + 8
 	secretBytes = signedBytes + 16
-	// maxQuestion bounds what a stranger can make a node read, and maxAnswer the reverse.
-	maxQuestion = 1 << 10
-	maxAnswer   = 16 << 20
+	// maxJoinRequestBytes bounds what a stranger can make a node read, and maxJoinResponseBytes the reverse.
+	maxJoinRequestBytes  = 1 << 10
+	maxJoinResponseBytes = 16 << 20
 )
 
-var invitationText = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
+var invitationEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
 // Invitation lets a machine without a certificate ask one question at a node's port. It also lets
 // that machine check that the node belongs to the inviting cluster.
@@ -74,7 +74,7 @@ func pinOf(authority *x509.Certificate) []byte {
 	return sum[:pinBytes]
 }
 
-func (a *Authority) prove(signed []byte) ([]byte, error) {
+func (a *Authority) invitationMAC(signed []byte) ([]byte, error) {
 	key, err := x509.MarshalPKCS8PrivateKey(a.key)
 	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte(ProtocolInvited))
@@ -84,14 +84,14 @@ func (a *Authority) prove(signed []byte) ([]byte, error) {
 
 // Token is the invitation as one word: SECRET@HOST:PORT.
 func (i Invitation) Token() string {
-	return invitationText.EncodeToString(i.secret[:]) + "@" + i.Address
+	return invitationEncoding.EncodeToString(i.secret[:]) + "@" + i.Address
 }
 
 // ParseInvitation reads what Token wrote. Its error never quotes the text.
 func ParseInvitation(token string) (Invitation, error) {
 	text, address, _ := strings.Cut(strings.TrimSpace(token), "@")
-	secret, err := invitationText.DecodeString(text)
-	if _, port, bad := net.SplitHostPort(address); err != nil || bad != nil || port == "" || len(secret) != secretBytes {
+	secret, err := invitationEncoding.DecodeString(text)
+	if _, port, addressErr := net.SplitHostPort(address); err != nil || addressErr != nil || port == "" || len(secret) != secretBytes {
 		return Invitation{}, ErrInvitationText
 	}
 	return Invitation{address, [secretBytes]byte(secret)}, nil
@@ -106,12 +106,12 @@ type Declined string
 
 func (d Declined) Error() string { return string(d) }
 
-type invitedQuestion struct {
+type joinRequest struct {
 	Secret []byte `json:"secret"`
 	Name   string `json:"name"`
 }
 
-type invitedAnswer struct {
+type joinResponse struct {
 	Declined Declined        `json:"declined,omitempty"`
 	Answer   json.RawMessage `json:"answer,omitempty"`
 }
@@ -124,14 +124,14 @@ func (i Invitation) Accept(ctx context.Context, name string) (json.RawMessage, e
 		MinVersion: tls.VersionTLS13, NextProtos: []string{ProtocolInvited},
 		InsecureSkipVerify: true, //nolint:gosec // G402: VerifyConnection checks the pinned authority instead
 		VerifyConnection: func(state tls.ConnectionState) error {
-			m := &material{roots: x509.NewCertPool()}
+			pinned := &certState{roots: x509.NewCertPool()}
 			for _, certificate := range state.PeerCertificates {
 				if bytes.Equal(pinOf(certificate), i.secret[:pinBytes]) {
-					m.authorities = append(m.authorities, certificate)
-					m.roots.AddCert(certificate)
+					pinned.authorities = append(pinned.authorities, certificate)
+					pinned.roots.AddCert(certificate)
 				}
 			}
-			_, err := m.verifyNode(state.PeerCertificates, x509.ExtKeyUsageServerAuth, "")
+			_, err := pinned.verifyNode(state.PeerCertificates, x509.ExtKeyUsageServerAuth, "")
 			return err
 		},
 	}}
@@ -140,31 +140,31 @@ func (i Invitation) Accept(ctx context.Context, name string) (json.RawMessage, e
 		return nil, err
 	}
 	defer func() { _ = conn.Close() }() // the answer is complete, or there is an error already
-	keep := context.AfterFunc(ctx, func() { _ = conn.Close() })
-	defer keep()
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stop()
 	//nolint:gosec // G117: the node has proved who it is
-	if err := json.NewEncoder(conn).Encode(invitedQuestion{i.secret[:], name}); err != nil {
+	if err := json.NewEncoder(conn).Encode(joinRequest{i.secret[:], name}); err != nil {
 		return nil, err
 	}
-	var got invitedAnswer
-	if err := json.NewDecoder(io.LimitReader(conn, maxAnswer)).Decode(&got); err != nil {
+	var response joinResponse
+	if err := json.NewDecoder(io.LimitReader(conn, maxJoinResponseBytes)).Decode(&response); err != nil {
 		return nil, fmt.Errorf("read the node's response: %w", err)
 	}
-	if got.Declined != "" {
-		return nil, got.Declined
+	if response.Declined != "" {
+		return nil, response.Declined
 	}
-	return got.Answer, nil
+	return response.Answer, nil
 }
 
 // invitedConfig returns the server's side for a machine that offers ProtocolInvited, and nil for
 // all others. It offers no other protocol, so a caller without a certificate reaches neither Raft
 // nor the RPC.
-func (m *material) invitedConfig(hello *tls.ClientHelloInfo) *tls.Config {
-	if m.authority == nil || !slices.Contains(hello.SupportedProtos, ProtocolInvited) {
+func (s *certState) invitedConfig(hello *tls.ClientHelloInfo) *tls.Config {
+	if s.authority == nil || !slices.Contains(hello.SupportedProtos, ProtocolInvited) {
 		return nil
 	}
-	own := m.own
-	own.Certificate = append(slices.Clone(own.Certificate), m.authority.certificate.Raw)
+	own := s.own
+	own.Certificate = append(slices.Clone(own.Certificate), s.authority.certificate.Raw)
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		NextProtos:             []string{ProtocolInvited},
@@ -175,33 +175,33 @@ func (m *material) invitedConfig(hello *tls.ClientHelloInfo) *tls.Config {
 
 // answerInvited reads a machine's question, checks its invitation, and answers. It returns the
 // reason if it declined.
-func (m *material) answerInvited(ctx context.Context, conn net.Conn, welcome Welcome) error {
-	keep := context.AfterFunc(ctx, func() { _ = conn.Close() })
-	defer keep()
-	var asked invitedQuestion
-	if err := json.NewDecoder(io.LimitReader(conn, maxQuestion)).Decode(&asked); err != nil {
+func (s *certState) answerInvited(ctx context.Context, conn net.Conn, welcome Welcome) error {
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stop()
+	var request joinRequest
+	if err := json.NewDecoder(io.LimitReader(conn, maxJoinRequestBytes)).Decode(&request); err != nil {
 		return fmt.Errorf("read an invitation: %w", err)
 	}
-	var given invitedAnswer
-	id, err := m.checkInvitation(asked.Secret)
+	var response joinResponse
+	id, err := s.checkInvitation(request.Secret)
 	if err == nil {
-		given.Answer, err = welcome(ctx, id, asked.Name)
+		response.Answer, err = welcome(ctx, id, request.Name)
 	}
 	if err != nil {
-		given = invitedAnswer{Declined: Declined(err.Error())}
+		response = joinResponse{Declined: Declined(err.Error())}
 	}
-	return errors.Join(err, json.NewEncoder(conn).Encode(given))
+	return errors.Join(err, json.NewEncoder(conn).Encode(response))
 }
 
-func (m *material) checkInvitation(secret []byte) (id string, _ error) {
-	if len(secret) != secretBytes || !bytes.Equal(secret[:pinBytes], pinOf(m.authority.certificate)) {
+func (s *certState) checkInvitation(secret []byte) (id string, _ error) {
+	if len(secret) != secretBytes || !bytes.Equal(secret[:pinBytes], pinOf(s.authority.certificate)) {
 		return "", ErrInvitationForged
 	}
 	until := time.Unix(int64(binary.BigEndian.Uint64(secret[pinBytes:])), 0) //nolint:gosec // G115: Invite wrote it from an int64
-	if !m.now().Before(until) {
+	if !s.now().Before(until) {
 		return "", fmt.Errorf("%w: it was valid until %s", ErrInvitationExpired, until.UTC().Format(time.RFC3339))
 	}
-	if proof, err := m.authority.prove(secret[:signedBytes]); err == nil && hmac.Equal(proof, secret[signedBytes:]) {
+	if proof, err := s.authority.invitationMAC(secret[:signedBytes]); err == nil && hmac.Equal(proof, secret[signedBytes:]) {
 		return "", nil
 	}
 	return Invitation{secret: [secretBytes]byte(secret)}.ID(), nil

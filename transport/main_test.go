@@ -63,7 +63,7 @@ func custom(t *testing.T, authority *Authority, validity Validity, edit func(*x5
 	if edit != nil {
 		edit(template)
 	}
-	pair, err := authority.certify(template, validity)
+	pair, err := authority.issueWithNewKey(template, validity)
 	must(t, err)
 	return pair
 }

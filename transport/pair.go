@@ -45,7 +45,7 @@ func (p Pair) String() string { return "certificate and key" }
 // GoString is as String.
 func (p Pair) GoString() string { return p.String() }
 
-func (p Pair) authority(key crypto.Signer) (*Authority, error) {
+func (p Pair) toAuthority(key crypto.Signer) (*Authority, error) {
 	block, _ := pem.Decode(p.Certificate)
 	certificate, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
@@ -63,7 +63,7 @@ func writeNew(file string, content []byte, mode fs.FileMode) (err error) {
 		return fmt.Errorf("write %s: %w", file, err)
 	}
 	defer func() { err = errors.Join(err, os.Remove(temporary.Name())) }()
-	if err := fill(temporary, content, mode); err != nil {
+	if err := writeAndClose(temporary, content, mode); err != nil {
 		return fmt.Errorf("write %s: %w", file, err)
 	}
 	if err := os.Link(temporary.Name(), file); err != nil {
@@ -72,7 +72,7 @@ func writeNew(file string, content []byte, mode fs.FileMode) (err error) {
 	return atomicfile.SyncDir(directory)
 }
 
-func fill(file *os.File, content []byte, mode fs.FileMode) error {
+func writeAndClose(file *os.File, content []byte, mode fs.FileMode) error {
 	_, err := file.Write(content)
 	return errors.Join(err, file.Chmod(mode), file.Sync(), file.Close())
 }

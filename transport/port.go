@@ -39,11 +39,11 @@ type Port struct {
 	rpc      *backlog
 	slots    chan struct{}
 
-	ctx     context.Context // ends when the port closes
-	cancel  context.CancelFunc
-	running sync.WaitGroup
-	closing sync.Once
-	failure error
+	ctx       context.Context // ends when the port closes
+	cancel    context.CancelFunc
+	running   sync.WaitGroup
+	closeOnce sync.Once
+	closeErr  error
 }
 
 // NewPort serves a listener that is already open, which it takes over, until Close.
@@ -80,7 +80,7 @@ func (p *Port) RPC() net.Listener { return p.rpc }
 // BorrowRPC is RPC for a server that runs before the real one. Closing it leaves RPC's listener open.
 func (p *Port) BorrowRPC() net.Listener {
 	ctx, cancel := context.WithCancel(p.ctx)
-	return borrowed{p.rpc, ctx, cancel}
+	return temporaryListener{p.rpc, ctx, cancel}
 }
 
 // Close stops listening, ends the handshakes that run, closes both protocols'
@@ -88,16 +88,16 @@ func (p *Port) BorrowRPC() net.Listener {
 // has accepted are that server's to close, those of a RaftLayer the layer's.
 // The error is that of the first call.
 func (p *Port) Close() error {
-	p.closing.Do(func() {
+	p.closeOnce.Do(func() {
 		p.cancel()
-		p.failure = errors.Join(ignoreClosed(p.listener.Close()), p.raft.Close(), p.rpc.Close())
+		p.closeErr = errors.Join(ignoreClosed(p.listener.Close()), p.raft.Close(), p.rpc.Close())
 	})
 	p.running.Wait()
-	return p.failure
+	return p.closeErr
 }
 
 func (p *Port) acceptAll() {
-	defer p.stopHandingOn()
+	defer p.closeBacklogs()
 	var pause time.Duration
 	for p.takeSlot() {
 		raw, err := p.listener.Accept()
@@ -105,7 +105,7 @@ func (p *Port) acceptAll() {
 			pause = 0
 			p.running.Go(func() {
 				defer p.freeSlot()
-				p.admit(raw)
+				p.handleConn(raw)
 			})
 			continue
 		}
@@ -125,18 +125,18 @@ func (p *Port) acceptAll() {
 	}
 }
 
-// stopHandingOn lets both servers know that nobody will come any more.
-func (p *Port) stopHandingOn() {
+// closeBacklogs lets both servers know that nobody will come any more.
+func (p *Port) closeBacklogs() {
 	if err := errors.Join(p.raft.Close(), p.rpc.Close()); err != nil {
 		p.options.Rejected(nil, err)
 	}
 }
 
-// admit sees one connection through its handshake.
-func (p *Port) admit(raw net.Conn) {
+// handleConn sees one connection through its handshake.
+func (p *Port) handleConn(raw net.Conn) {
 	ctx, cancel := context.WithTimeout(p.ctx, p.options.HandshakeTimeout)
 	defer cancel()
-	current := p.options.Certificates.fresh()
+	current := p.options.Certificates.renewedState()
 	conn, err := current.accept(ctx, raw, p.options.Welcome != nil)
 	switch {
 	case err != nil:
@@ -145,7 +145,7 @@ func (p *Port) admit(raw net.Conn) {
 		err = current.answerInvited(ctx, conn, p.options.Welcome)
 		_ = conn.Close() // the machine may have closed first
 	default:
-		if err = p.handOn(conn); err != nil {
+		if err = p.dispatch(conn); err != nil {
 			err = errors.Join(err, ignoreClosed(conn.Close()))
 		}
 	}
@@ -158,8 +158,8 @@ func (p *Port) admit(raw net.Conn) {
 	p.options.Rejected(raw.RemoteAddr(), err)
 }
 
-func (p *Port) handOn(conn *nodeConn) error {
-	p.options.Certificates.watch(conn)
+func (p *Port) dispatch(conn *nodeConn) error {
+	p.options.Certificates.trackConn(conn)
 	switch agreed := conn.ConnectionState().NegotiatedProtocol; agreed {
 	case ProtocolRaft:
 		return p.raft.push(conn)

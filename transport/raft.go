@@ -44,7 +44,7 @@ type RaftLayer[Address ~string] struct {
 // share the incoming connections by chance.
 func NewRaftLayer[Address ~string](port *Port, options RaftOptions) *RaftLayer[Address] {
 	layer := &RaftLayer[Address]{
-		dialer:    dialer{certificates: port.options.Certificates, refused: options.Refused, open: options.Dial},
+		dialer:    dialer{certificates: port.options.Certificates, onRefused: options.Refused, open: options.Dial},
 		backlog:   port.raft,
 		advertise: port.Addr(),
 		greet:     options.Greet,
@@ -118,7 +118,7 @@ func (l *RaftLayer[Address]) Close() error {
 
 // Drop closes the connections to nodes that are not wanted any more, in either direction.
 func (l *RaftLayer[Address]) Drop(unwanted func(node string) bool) {
-	l.open.drop(func(conn *setConn) bool {
+	l.open.drop(func(conn *trackedConn) bool {
 		identity, err := IdentityOf(conn.chain[0])
 		return err != nil || unwanted(identity.Name)
 	})
@@ -134,17 +134,17 @@ func (h hostPort) String() string { return string(h) }
 // connSet knows the connections that are in use.
 type connSet struct {
 	mu     sync.Mutex
-	conns  map[*setConn]struct{}
+	conns  map[*trackedConn]struct{}
 	closed bool
 }
 
-// setConn leaves its set when it is closed.
-type setConn struct {
+// trackedConn leaves its set when it is closed.
+type trackedConn struct {
 	*nodeConn
 	set *connSet
 }
 
-func (c *setConn) Close() error {
+func (c *trackedConn) Close() error {
 	c.set.mu.Lock()
 	delete(c.set.conns, c)
 	c.set.mu.Unlock()
@@ -158,14 +158,14 @@ func (s *connSet) add(conn *nodeConn) (net.Conn, error) {
 		return nil, errors.Join(net.ErrClosed, conn.abort())
 	}
 	if s.conns == nil {
-		s.conns = make(map[*setConn]struct{})
+		s.conns = make(map[*trackedConn]struct{})
 	}
-	member := &setConn{nodeConn: conn, set: s}
+	member := &trackedConn{nodeConn: conn, set: s}
 	s.conns[member] = struct{}{}
 	return member, nil
 }
 
-func (s *connSet) drop(unwanted func(*setConn) bool) {
+func (s *connSet) drop(unwanted func(*trackedConn) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for conn := range s.conns {

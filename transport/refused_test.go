@@ -17,7 +17,7 @@ func unchecked(t *testing.T, authority *Authority, pair Pair) *Certificates {
 	t.Helper()
 	own, err := tls.X509KeyPair(pair.Certificate, pair.Key)
 	must(t, err)
-	m := &material{roots: x509.NewCertPool(), own: own, presented: []*x509.Certificate{own.Leaf}}
+	m := &certState{roots: x509.NewCertPool(), own: own, presented: []*x509.Certificate{own.Leaf}}
 	m.authorities = append(m.authorities, authority.certificate)
 	m.roots.AddCert(authority.certificate)
 	certificates := &Certificates{}
@@ -36,7 +36,7 @@ func TestBothEndsAreToldOfARefusal(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			port, rejections := openPort(t, nodeCertificates(t, authority, "paris"), nil)
 			told := make(chan rejection, 16)
-			d := dialer{certificates: unchecked(t, authority, test.pair), refused: func(address string, err error) {
+			d := dialer{certificates: unchecked(t, authority, test.pair), onRefused: func(address string, err error) {
 				if address != port.Addr().String() {
 					t.Errorf("told of %q", address)
 				}

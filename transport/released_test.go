@@ -61,11 +61,11 @@ func TestInvitationOfReleases(t *testing.T) {
 	if invitation.Token() != token {
 		t.Errorf("the token is now %s", invitation.Token())
 	}
-	inTime := releasedCertificates(t, invitationEnds.Add(-time.Second)).fresh()
+	inTime := releasedCertificates(t, invitationEnds.Add(-time.Second)).renewedState()
 	if id, err := inTime.checkInvitation(invitation.secret[:]); err != nil || id != want {
 		t.Errorf("the ID is %q, %v", id, err)
 	}
-	late := releasedCertificates(t, invitationEnds).fresh()
+	late := releasedCertificates(t, invitationEnds).renewedState()
 	if _, err := late.checkInvitation(invitation.secret[:]); !errors.Is(err, ErrInvitationExpired) {
 		t.Errorf("at its expiry: %v", err)
 	}

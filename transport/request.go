@@ -20,7 +20,7 @@ var (
 	errNoRequest = errors.New("contains no PEM certificate request")
 
 	usageExtension = asn1.ObjectIdentifier{2, 5, 29, 37}
-	usageNames     = map[x509.ExtKeyUsage]asn1.ObjectIdentifier{
+	usageOIDs      = map[x509.ExtKeyUsage]asn1.ObjectIdentifier{
 		x509.ExtKeyUsageServerAuth: {1, 3, 6, 1, 5, 5, 7, 3, 1},
 		x509.ExtKeyUsageClientAuth: {1, 3, 6, 1, 5, 5, 7, 3, 2},
 	}
@@ -30,13 +30,13 @@ var (
 // with a new ECDSA P-256 key: another authority can sign it, and the key never travels.
 // The pair's Certificate is the request.
 func NewRequest(identity Identity, hosts ...string) (Pair, error) {
-	template, err := certificateOf(identity, hosts)
+	template, err := newTemplate(identity, hosts)
 	if err != nil {
 		return Pair{}, fmt.Errorf("request certificate of %s: %w", identity, err)
 	}
 	usages := make([]asn1.ObjectIdentifier, len(template.ExtKeyUsage))
 	for i, usage := range template.ExtKeyUsage {
-		usages[i] = usageNames[usage]
+		usages[i] = usageOIDs[usage]
 	}
 	value, err := asn1.Marshal(usages)
 	if err != nil {
@@ -53,7 +53,7 @@ func NewRequest(identity Identity, hosts ...string) (Pair, error) {
 	if err != nil {
 		return Pair{}, fmt.Errorf("request certificate of %s: %w", identity, err)
 	}
-	return encode(requestType, raw, key)
+	return encodePair(requestType, raw, key)
 }
 
 // Sign issues a certificate of the identity for the key of a request in PEM. Of what the
@@ -63,35 +63,35 @@ func (a *Authority) Sign(request []byte, identity Identity, validity Validity) (
 	if block == nil || block.Type != requestType {
 		return nil, errNoRequest
 	}
-	asked, err := x509.ParseCertificateRequest(block.Bytes)
+	csr, err := x509.ParseCertificateRequest(block.Bytes)
 	if err != nil {
 		return nil, err
 	}
-	if err := asked.CheckSignature(); err != nil {
+	if err := csr.CheckSignature(); err != nil {
 		return nil, fmt.Errorf("the request is not signed with its own key: %w", err)
 	}
-	claimed := &x509.Certificate{URIs: asked.URIs}
-	if is, err := IdentityOf(claimed); !errors.Is(err, ErrNoRole) && (err != nil || is != identity) {
+	claimed := &x509.Certificate{URIs: csr.URIs}
+	if requested, err := IdentityOf(claimed); !errors.Is(err, ErrNoRole) && (err != nil || requested != identity) {
 		roles := slices.Concat(urisOf(claimed, roleScheme), urisOf(claimed, siteScheme), urisOf(claimed, accessScheme))
 		return nil, fmt.Errorf("the request is for %s, not for %s", describeRoles(roles), identity)
 	}
-	template, err := certificateOf(identity, nil)
+	template, err := newTemplate(identity, nil)
 	if err != nil {
 		return nil, err
 	}
-	template.DNSNames = asked.DNSNames
-	template.IPAddresses = asked.IPAddresses
-	if err := a.limit(template, validity); err != nil {
+	template.DNSNames = csr.DNSNames
+	template.IPAddresses = csr.IPAddresses
+	if err := a.applyConstraints(template, validity); err != nil {
 		return nil, fmt.Errorf("sign certificate of %s: %w", identity, err)
 	}
-	raw, err := x509.CreateCertificate(rand.Reader, template, a.certificate, asked.PublicKey, a.key)
+	raw, err := x509.CreateCertificate(rand.Reader, template, a.certificate, csr.PublicKey, a.key)
 	if err != nil {
 		return nil, fmt.Errorf("sign certificate of %s: %w", identity, err)
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: raw}), nil
 }
 
-func encode(kind string, raw []byte, key crypto.Signer) (Pair, error) {
+func encodePair(kind string, raw []byte, key crypto.Signer) (Pair, error) {
 	secret, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		return Pair{}, fmt.Errorf("encode key: %w", err)

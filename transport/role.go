@@ -89,14 +89,14 @@ func IdentityOf(certificate *x509.Certificate) (Identity, error) {
 		if identity, err = identity.withAccess(urisOf(certificate, accessScheme)); err != nil {
 			return Identity{}, err
 		}
-		return identity.with(urisOf(certificate, siteScheme))
+		return identity.withSite(urisOf(certificate, siteScheme))
 	default:
 		return Identity{}, ErrSeveralRoles
 	}
 }
 
-// with adds the site, which only nodes have.
-func (i Identity) with(sites []string) (Identity, error) {
+// withSite adds the site, which only nodes have.
+func (i Identity) withSite(sites []string) (Identity, error) {
 	if len(sites) == 0 {
 		return i, nil
 	}

@@ -82,7 +82,7 @@ func TestRefusalStaysOneShortLine(t *testing.T) {
 }
 
 func TestNoCertificateIsNoNode(t *testing.T) {
-	if _, err := new(material).verifyNode(nil, x509.ExtKeyUsageClientAuth, ""); !errors.Is(err, ErrNoCertificate) {
+	if _, err := new(certState).verifyNode(nil, x509.ExtKeyUsageClientAuth, ""); !errors.Is(err, ErrNoCertificate) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -27,7 +27,7 @@ func ServerCredentials() credentials.TransportCredentials { return serverCredent
 // a refusal is in the text of the call's error, and is passed to refused, if that is not nil. Safe for
 // concurrent use.
 func (c *Certificates) ClientCredentials(want string, refused Refused) credentials.TransportCredentials {
-	return clientCredentials{dialer: dialer{certificates: c, refused: refused}, want: want}
+	return clientCredentials{dialer: dialer{certificates: c, onRefused: refused}, want: want}
 }
 
 // PeerNode returns the id of the node that makes the call a gRPC handler is
@@ -79,7 +79,7 @@ func (c *nodeConn) authInfo() credentials.TLSInfo {
 	}
 }
 
-type serverCredentials struct{ common }
+type serverCredentials struct{ baseCredentials }
 
 func (serverCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	conn, ok := raw.(*nodeConn)
@@ -96,7 +96,7 @@ func (serverCredentials) ClientHandshake(context.Context, string, net.Conn) (net
 func (s serverCredentials) Clone() credentials.TransportCredentials { return s }
 
 type clientCredentials struct {
-	common
+	baseCredentials
 	dialer dialer
 	want   string
 }
@@ -115,11 +115,11 @@ func (clientCredentials) ServerHandshake(net.Conn) (net.Conn, credentials.AuthIn
 
 func (c clientCredentials) Clone() credentials.TransportCredentials { return c }
 
-type common struct{}
+type baseCredentials struct{}
 
-func (common) Info() credentials.ProtocolInfo {
+func (baseCredentials) Info() credentials.ProtocolInfo {
 	return credentials.ProtocolInfo{SecurityProtocol: "tls"}
 }
 
 // OverrideServerName has nothing to override: host names are not verified.
-func (common) OverrideServerName(string) error { return nil }
+func (baseCredentials) OverrideServerName(string) error { return nil }

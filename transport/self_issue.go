@@ -21,61 +21,61 @@ type SelfIssue struct {
 }
 
 const (
-	// selfIssuedFor is longer than any warning of a certificate's end looks ahead.
-	selfIssuedFor = 180 * 24 * time.Hour
-	reissueAfter  = 24 * time.Hour
+	// selfIssuedLifetime is longer than any warning of a certificate's end looks ahead.
+	selfIssuedLifetime = 180 * 24 * time.Hour
+	reissueAfter       = 24 * time.Hour
 	// Leeway is how far back such certificates are dated, because the clocks of desktops can be
 	// days behind.
 	Leeway = 7 * 24 * time.Hour
 )
 
-// fresh returns the material for a handshake. It first renews a self-issued certificate that is due.
-func (c *Certificates) fresh() *material {
-	if m := c.current.Load(); !m.due() {
-		return m
+// renewedState returns the material for a handshake. It first renews a self-issued certificate that is due.
+func (c *Certificates) renewedState() *certState {
+	if state := c.current.Load(); !state.isRenewalDue() {
+		return state
 	}
-	c.reload.Lock()
-	defer c.reload.Unlock()
-	m := c.current.Load()
-	if !m.due() {
-		return m
+	c.reloadMu.Lock()
+	defer c.reloadMu.Unlock()
+	state := c.current.Load()
+	if !state.isRenewalDue() {
+		return state
 	}
-	next := *m
-	if next.issue() != nil || next.check() != nil {
+	next := *state
+	if next.issue() != nil || next.loadIdentity() != nil {
 		// The CA has expired, or the clock is far off. Keep the old certificate, whose dates show the
 		// problem.
-		next = *m
-		next.issued = m.now()
+		next = *state
+		next.issuedAt = state.now()
 	}
 	c.current.Store(&next)
 	return &next
 }
 
-func (m *material) due() bool {
-	return m.authority != nil && m.now().Sub(m.issued).Abs() >= reissueAfter
+func (s *certState) isRenewalDue() bool {
+	return s.authority != nil && s.now().Sub(s.issuedAt).Abs() >= reissueAfter
 }
 
 // Own returns the certificate that the node has issued for its API.
-func (c *Certificates) Own() *tls.Certificate { return &c.fresh().api }
+func (c *Certificates) Own() *tls.Certificate { return &c.renewedState().api }
 
 // issue gives m new certificates with new keys.
-func (m *material) issue() (err error) {
-	m.issued = m.now()
-	if m.own, err = m.issueBy(m.authority); err != nil {
+func (s *certState) issue() (err error) {
+	s.issuedAt = s.now()
+	if s.own, err = s.issueBy(s.authority); err != nil {
 		return err
 	}
-	m.presented = []*x509.Certificate{m.own.Leaf}
-	m.api, err = m.issueForClients()
+	s.presented = []*x509.Certificate{s.own.Leaf}
+	s.api, err = s.issueForClients()
 	return err
 }
 
-func (m *material) issueBy(a *Authority) (tls.Certificate, error) {
+func (s *certState) issueBy(a *Authority) (tls.Certificate, error) {
 	// With a clock from before the authority, the certificate is not valid yet, and the node waits.
-	from := m.issued.Add(-Leeway)
+	from := s.issuedAt.Add(-Leeway)
 	if first := a.certificate.NotBefore.Add(backdating); from.Before(first) {
 		from = first
 	}
-	pair, err := a.Issue(m.self.Identity, Validity{From: from, For: Leeway + selfIssuedFor}, m.self.Hosts...)
+	pair, err := a.Issue(s.self.Identity, Validity{From: from, For: Leeway + selfIssuedLifetime}, s.self.Hosts...)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
@@ -85,7 +85,7 @@ func (m *material) issueBy(a *Authority) (tls.Certificate, error) {
 // HasKey reports whether a private key belongs to one of some authorities. Both are in PEM.
 func HasKey(authorities, key []byte) bool {
 	for block, rest := pem.Decode(text.PEM(authorities)); block != nil; block, rest = pem.Decode(rest) {
-		if _, err := authorityOf(pem.EncodeToMemory(block), key); err == nil {
+		if _, err := authorityFromPEM(pem.EncodeToMemory(block), key); err == nil {
 			return true
 		}
 	}
@@ -93,18 +93,18 @@ func HasKey(authorities, key []byte) bool {
 }
 
 // readAuthorityKey finds the authority to which the key of m.self belongs.
-func (m *material) readAuthorityKey(authorities string) error {
-	key, err := text.ReadPEM(m.self.AuthorityKey)
+func (s *certState) readAuthorityKey(authorities string) error {
+	key, err := text.ReadPEM(s.self.AuthorityKey)
 	if err != nil {
 		return fmt.Errorf("read the CA's private key: %w", err)
 	}
-	if m.former, err = readFormer(key); err != nil {
-		return fmt.Errorf("%s: %w", m.self.AuthorityKey, err)
+	if s.former, err = parseFormerCAs(key); err != nil {
+		return fmt.Errorf("%s: %w", s.self.AuthorityKey, err)
 	}
-	for _, certificate := range m.authorities {
-		if m.authority, err = authorityOf(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}), key); err == nil {
+	for _, certificate := range s.authorities {
+		if s.authority, err = authorityFromPEM(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}), key); err == nil {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s is not the private key of any CA in %s", m.self.AuthorityKey, authorities)
+	return fmt.Errorf("%s is not the private key of any CA in %s", s.self.AuthorityKey, authorities)
 }

@@ -30,11 +30,11 @@ var ErrManyFormer = errors.New("too many previous CAs are still kept for clients
 // Successor makes a new authority, and returns the contents of its two files. The key's file also has this
 // node's present and former authorities.
 func (c *Certificates) Successor(name string, validity Validity) (Pair, error) {
-	m := c.current.Load()
+	state := c.current.Load()
 	switch {
-	case m.authority == nil:
+	case state.authority == nil:
 		return Pair{}, ErrNoAuthorityKey
-	case len(m.former) >= MaxFormer:
+	case len(state.former) >= MaxFormer:
 		return Pair{}, ErrManyFormer
 	}
 	next, err := makeAuthority(name, validity, 1)
@@ -42,7 +42,7 @@ func (c *Certificates) Successor(name string, validity Validity) (Pair, error) {
 		return Pair{}, err
 	}
 	files := next.Pair()
-	for _, a := range append(slices.Clone(m.former), m.authority) {
+	for _, a := range append(slices.Clone(state.former), state.authority) {
 		block := &pem.Block{Type: formerBlock, Bytes: slices.Concat(a.pair.Certificate, a.pair.Key)}
 		files.Key = append(files.Key, pem.EncodeToMemory(block)...)
 	}
@@ -60,12 +60,12 @@ func (c *Certificates) AuthorityKey() []byte {
 // HasFormerAuthority reports whether the node still serves clients that trust only a former authority.
 func (c *Certificates) HasFormerAuthority() bool { return len(c.current.Load().former) > 0 }
 
-func readFormer(keyFile []byte) (list []*Authority, _ error) {
+func parseFormerCAs(keyFile []byte) (list []*Authority, _ error) {
 	for block, rest := pem.Decode(keyFile); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != formerBlock {
 			continue
 		}
-		a, err := authorityOf(block.Bytes, block.Bytes)
+		a, err := authorityFromPEM(block.Bytes, block.Bytes)
 		if err != nil {
 			return nil, fmt.Errorf("a previous CA is damaged: %w", err)
 		}
@@ -76,22 +76,22 @@ func readFormer(keyFile []byte) (list []*Authority, _ error) {
 
 // issueForClients returns a certificate that chains to the current CA, and to each former CA that has not
 // expired.
-func (m *material) issueForClients() (tls.Certificate, error) {
-	all := slices.DeleteFunc(slices.Clone(m.former), func(a *Authority) bool { return m.issued.Add(Leeway).After(a.certificate.NotAfter) })
-	if len(all) == 0 {
-		return m.own, nil
+func (s *certState) issueForClients() (tls.Certificate, error) {
+	former := slices.DeleteFunc(slices.Clone(s.former), func(a *Authority) bool { return s.issuedAt.Add(Leeway).After(a.certificate.NotAfter) })
+	if len(former) == 0 {
+		return s.own, nil
 	}
-	chain, err := m.issueBy(all[0])
+	chain, err := s.issueBy(former[0])
 	if err != nil {
 		return chain, err
 	}
-	oldest := all[0].certificate
-	for _, later := range append(all[1:], m.authority) {
+	oldest := former[0].certificate
+	for _, later := range append(former[1:], s.authority) {
 		bridge, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{
 			RawSubject:            oldest.RawSubject,
 			SubjectKeyId:          oldest.SubjectKeyId,
-			NotBefore:             m.issued.Add(-Leeway),
-			NotAfter:              m.issued.Add(Leeway),
+			NotBefore:             s.issuedAt.Add(-Leeway),
+			NotAfter:              s.issuedAt.Add(Leeway),
 			KeyUsage:              x509.KeyUsageCertSign,
 			ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 			BasicConstraintsValid: true,
@@ -110,16 +110,16 @@ func isBridge(c *x509.Certificate) bool {
 	return slices.Equal(c.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth})
 }
 
-// watch ends a connection as soon as the node drops the peer's authority. If an idle one stayed, its next call would fail.
-func (c *Certificates) watch(conn *nodeConn) {
-	conn.own = c
-	c.open.Store(conn, nil)
-	c.judge(conn) // a reload may have overtaken the handshake
+// trackConn ends a connection as soon as the node drops the peer's authority. If an idle one stayed, its next call would fail.
+func (c *Certificates) trackConn(conn *nodeConn) {
+	conn.tracker = c
+	c.openConns.Store(conn, nil)
+	c.closeIfUntrusted(conn) // a reload may have overtaken the handshake
 }
 
-// judge ends a connection unless the peer's authority is still one of the node's. A renewed certificate of an
+// closeIfUntrusted ends a connection unless the peer's authority is still one of the node's. A renewed certificate of an
 // authority counts, because it has the same key.
-func (c *Certificates) judge(conn *nodeConn) {
+func (c *Certificates) closeIfUntrusted(conn *nodeConn) {
 	if !slices.ContainsFunc(c.current.Load().authorities, func(a *x509.Certificate) bool {
 		return bytes.Equal(a.RawSubjectPublicKeyInfo, conn.chain[len(conn.chain)-1].RawSubjectPublicKeyInfo)
 	}) {

@@ -29,10 +29,10 @@ func TestBridgeVouchesForNoNode(t *testing.T) {
 	must(t, err)
 	bridges := x509.NewCertPool()
 	bridges.AddCert(chain[1])
-	_, err = chain[0].Verify(x509.VerifyOptions{Roots: c.fresh().roots, Intermediates: bridges})
+	_, err = chain[0].Verify(x509.VerifyOptions{Roots: c.renewedState().roots, Intermediates: bridges})
 	must(t, err)
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
-		if _, err := c.fresh().verifyNode(chain, usage, ""); !errors.Is(err, ErrForeignAuthority) {
+		if _, err := c.renewedState().verifyNode(chain, usage, ""); !errors.Is(err, ErrForeignAuthority) {
 			t.Errorf("for usage %d: %v", usage, err)
 		}
 	}

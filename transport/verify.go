@@ -69,7 +69,7 @@ func (e *CertificateError) Unwrap() []error {
 	return []error{e.Reason, e.Cause}
 }
 
-func refuse(certificate *x509.Certificate, reason error) *CertificateError {
+func newCertificateError(certificate *x509.Certificate, reason error) *CertificateError {
 	return &CertificateError{
 		Reason:    reason,
 		Subject:   certificate.Subject.String(),
@@ -81,14 +81,14 @@ func refuse(certificate *x509.Certificate, reason error) *CertificateError {
 }
 
 func describeRoles(roles []string) string {
-	const most = 3
+	const maxRoles = 3
 	if len(roles) == 0 {
 		return "none"
 	}
-	quoted := make([]string, 0, most+1)
+	quoted := make([]string, 0, maxRoles+1)
 	for i, role := range roles {
-		if i == most {
-			quoted = append(quoted, fmt.Sprintf("and %d more", len(roles)-most))
+		if i == maxRoles {
+			quoted = append(quoted, fmt.Sprintf("and %d more", len(roles)-maxRoles))
 			break
 		}
 		quoted = append(quoted, quote(role))
@@ -99,9 +99,9 @@ func describeRoles(roles []string) string {
 // quote keeps what a stranger wrote on one line and short: a certificate may be
 // 256 KiB of somebody's choosing.
 func quote(text string) string {
-	const most = 200
-	if len(text) > most {
-		text = text[:most] + "..."
+	const maxBytes = 200
+	if len(text) > maxBytes {
+		text = text[:maxBytes] + "..."
 	}
 	return fmt.Sprintf("%q", text)
 }
@@ -109,8 +109,8 @@ func quote(text string) string {
 // verifyNode decides whether the peer that presented these certificates (its
 // own first) is a node of this cluster, and the node want unless that is
 // empty. It returns the chain from the peer's certificate to the authority's.
-func (m *material) verifyNode(presented []*x509.Certificate, usage x509.ExtKeyUsage, want string) ([]*x509.Certificate, error) {
-	chain, err := m.verify(presented, usage)
+func (s *certState) verifyNode(presented []*x509.Certificate, usage x509.ExtKeyUsage, want string) ([]*x509.Certificate, error) {
+	chain, err := s.verifyChain(presented, usage)
 	if err == nil || errors.Is(err, ErrUsage) {
 		// Who has another role lacks the usage for that reason.
 		if fault := checkNode(presented[0], want); fault != nil {
@@ -123,13 +123,13 @@ func (m *material) verifyNode(presented []*x509.Certificate, usage x509.ExtKeyUs
 	return chain, nil
 }
 
-// verify is verifyNode for whatever role.
-func (m *material) verify(presented []*x509.Certificate, usage x509.ExtKeyUsage) ([]*x509.Certificate, error) {
+// verifyChain is verifyNode for whatever role.
+func (s *certState) verifyChain(presented []*x509.Certificate, usage x509.ExtKeyUsage) ([]*x509.Certificate, error) {
 	if len(presented) == 0 {
 		return nil, ErrNoCertificate
 	}
 	leaf := presented[0]
-	now := m.now()
+	now := s.now()
 	intermediates := x509.NewCertPool()
 	for _, certificate := range presented[1:] {
 		if !isBridge(certificate) {
@@ -137,13 +137,13 @@ func (m *material) verify(presented []*x509.Certificate, usage x509.ExtKeyUsage)
 		}
 	}
 	chains, err := leaf.Verify(x509.VerifyOptions{
-		Roots:         m.roots,
+		Roots:         s.roots,
 		Intermediates: intermediates,
 		CurrentTime:   now,
 		KeyUsages:     []x509.ExtKeyUsage{usage},
 	})
 	if err != nil {
-		refusal := refuse(leaf, m.whyUnverified(leaf, now, err))
+		refusal := newCertificateError(leaf, s.rejectionReason(leaf, now, err))
 		refusal.Cause = err
 		return nil, refusal
 	}
@@ -154,11 +154,11 @@ func checkNode(leaf *x509.Certificate, want string) error {
 	identity, err := IdentityOf(leaf)
 	switch {
 	case err != nil:
-		return refuse(leaf, err)
+		return newCertificateError(leaf, err)
 	case identity.Role != RoleNode:
-		return refuse(leaf, ErrWrongRole)
+		return newCertificateError(leaf, ErrWrongRole)
 	case want != "" && identity.Name != want:
-		refusal := refuse(leaf, ErrWrongNode)
+		refusal := newCertificateError(leaf, ErrWrongNode)
 		refusal.Want = want
 		return refusal
 	}
@@ -169,25 +169,25 @@ func checkNode(leaf *x509.Certificate, want string) error {
 func checkSite(leaf *x509.Certificate, site string) error {
 	identity, err := IdentityOf(leaf)
 	if err != nil {
-		return refuse(leaf, err)
+		return newCertificateError(leaf, err)
 	}
 	if !identity.At(site) {
-		refusal := refuse(leaf, ErrWrongSite)
+		refusal := newCertificateError(leaf, ErrWrongSite)
 		refusal.Want = site
 		return refusal
 	}
 	return nil
 }
 
-// whyUnverified only names the reason. The decision to refuse has been taken.
-func (m *material) whyUnverified(leaf *x509.Certificate, now time.Time, cause error) error {
+// rejectionReason only names the reason. The decision to refuse has been taken.
+func (s *certState) rejectionReason(leaf *x509.Certificate, now time.Time, cause error) error {
 	var invalid x509.CertificateInvalidError
 	switch {
 	case now.Before(leaf.NotBefore):
 		return ErrNotYetValid
 	case now.After(leaf.NotAfter):
 		return ErrExpired
-	case m.issuedOutOfSeason(leaf, now):
+	case s.isIssuerOutsideValidity(leaf, now):
 		return ErrAuthorityInvalid
 	case errors.As(cause, &invalid) && invalid.Reason == x509.IncompatibleUsage:
 		return ErrUsage
@@ -196,8 +196,8 @@ func (m *material) whyUnverified(leaf *x509.Certificate, now time.Time, cause er
 	}
 }
 
-func (m *material) issuedOutOfSeason(leaf *x509.Certificate, now time.Time) bool {
-	for _, authority := range m.authorities {
+func (s *certState) isIssuerOutsideValidity(leaf *x509.Certificate, now time.Time) bool {
+	for _, authority := range s.authorities {
 		if (now.Before(authority.NotBefore) || now.After(authority.NotAfter)) && leaf.CheckSignatureFrom(authority) == nil {
 			return true
 		}

@@ -49,58 +49,58 @@ func (s *Seat) Close() error {
 // Activate activates this machine, and holds its seat until the Seat is closed or ctx is done. Only the first call
 // needs the cluster. Later ones return at once with the stored seat, which is then extended in the background.
 func Activate(ctx context.Context, r Request) (*Seat, error) {
-	store, ask, err := r.open()
+	store, request, err := r.prepare()
 	if err != nil {
 		return nil, err
 	}
 	ctx, end := context.WithCancelCause(ctx)
-	held, err := r.take(ctx, store, &ask)
+	held, err := r.holdSeat(ctx, store, &request)
 	if err != nil {
 		end(err)
 		return nil, err
 	}
-	note := store.Follow(held, ask)
-	stopExtending := store.Extend(held, ask, r.connect)
+	watcher := store.Follow(held, request)
+	stopExtending := store.Extend(held, request, r.connect)
 	seat := &Seat{Seat: held.Seat, released: make(chan struct{})}
 	go func() {
 		defer close(seat.released)
 		select {
-		case <-note.Gone():
+		case <-watcher.Gone():
 			end(fmt.Errorf("%w: %w", client.ErrLost, desktop.BorrowEnded(desktop.ErrReturned)))
 		case <-held.Lost():
 			end(held.Err())
 		}
 		seat.err = held.Close()
 		if errors.Is(held.Err(), client.ErrLost) {
-			note.Stop(held.Err())
+			watcher.Stop(held.Err())
 		} else {
-			note.Stop(seat.err)
+			watcher.Stop(seat.err)
 		}
 		stopExtending()
 	}()
 	return seat, nil
 }
 
-func (r Request) take(ctx context.Context, store desktop.Store, ask *desktop.Request) (*desktop.Seat, error) {
+func (r Request) holdSeat(ctx context.Context, store desktop.Store, request *desktop.Request) (*desktop.Seat, error) {
 	c, err := r.connect()
 	if err != nil {
-		seat, unusable := store.Hold(ctx, *ask)
+		seat, borrowErr := store.Hold(ctx, *request)
 		if seat != nil {
 			return seat, nil
 		}
-		return nil, desktop.WithBorrow(err, unusable)
+		return nil, desktop.WithBorrow(err, borrowErr)
 	}
 	defer c.Close()
-	ask.Endpoints = c.Endpoints()
-	return store.Activate(ctx, c, *ask)
+	request.Endpoints = c.Endpoints()
+	return store.Activate(ctx, c, *request)
 }
 
 // Move activates this machine with the seat that the user has on another one, and returns the end of its period.
 // from is that machine's host name. It may be empty if the user has only one. Call Activate afterwards.
 func Move(ctx context.Context, r Request, from string) (ends time.Time, err error) {
-	err = r.online(func(store desktop.Store, c *client.Client, ask desktop.Request) error {
-		ask.Checkout.MoveFrom = from
-		lease, err := store.Move(ctx, c, ask)
+	err = r.withClient(func(store desktop.Store, c *client.Client, request desktop.Request) error {
+		request.Checkout.MoveFrom = from
+		lease, err := store.Move(ctx, c, request)
 		ends = lease.Ends
 		return err
 	})
@@ -109,8 +109,8 @@ func Move(ctx context.Context, r Request, from string) (ends time.Time, err erro
 
 // Return gives this machine's seat back, so that another machine can be activated.
 func Return(ctx context.Context, r Request) error {
-	return r.online(func(store desktop.Store, c *client.Client, ask desktop.Request) error {
-		_, err := store.Return(ctx, c, ask)
+	return r.withClient(func(store desktop.Store, c *client.Client, request desktop.Request) error {
+		_, err := store.Return(ctx, c, request)
 		return err
 	})
 }
@@ -119,45 +119,45 @@ func Return(ctx context.Context, r Request) error {
 // connected machine, `licet-seat borrow --for FILE --out RESPONSE` turns it into a response file. If moveFrom is
 // not empty, the user's seat moves here from the machine with that host name.
 func WriteRequest(ctx context.Context, r Request, path, moveFrom string) error {
-	store, ask, err := r.open()
+	store, request, err := r.prepare()
 	if err != nil {
 		return err
 	}
-	ask.Checkout.MoveFrom = moveFrom
-	return store.SaveRequest(ctx, ask, path)
+	request.Checkout.MoveFrom = moveFrom
+	return store.SaveRequest(ctx, request, path)
 }
 
 // LoadResponse stores the seat in a response file, and returns the end of its period. Call Activate afterwards.
 func LoadResponse(ctx context.Context, r Request, path string) (time.Time, error) {
-	store, ask, err := r.open()
+	store, request, err := r.prepare()
 	if err != nil {
 		return time.Time{}, err
 	}
-	lease, err := store.LoadResponse(ctx, ask, path, r.connect)
+	lease, err := store.LoadResponse(ctx, request, path, r.connect)
 	return lease.Ends, err
 }
 
 // WriteReturn gives up this machine's seat, and writes a return file. On a connected machine,
 // `licet-seat return --for FILE` then frees the seat.
 func WriteReturn(ctx context.Context, r Request, path string) error {
-	store, ask, err := r.open()
+	store, request, err := r.prepare()
 	if err != nil {
 		return err
 	}
-	return store.SaveReturn(ctx, ask, path)
+	return store.SaveReturn(ctx, request, path)
 }
 
-// open checks the request, and fills in its defaults.
-func (r Request) open() (desktop.Store, desktop.Request, error) {
-	ask := r.Checkout
-	ask.User = cmp.Or(ask.User, desktop.Login())
-	ask.Client = cmp.Or(ask.Client, desktop.Host())
-	ask.BorrowDays = 0
-	ask.Queue = false
-	ask.Move = false
-	ask.MoveFrom = ""
+// prepare checks the request, and fills in its defaults.
+func (r Request) prepare() (desktop.Store, desktop.Request, error) {
+	checkout := r.Checkout
+	checkout.User = cmp.Or(checkout.User, desktop.Login())
+	checkout.Client = cmp.Or(checkout.Client, desktop.Host())
+	checkout.BorrowDays = 0
+	checkout.Queue = false
+	checkout.Move = false
+	checkout.MoveFrom = ""
 	keys := r.Options.VendorKeys
-	err := signed.CheckName("product", ask.Product)
+	err := signed.CheckName("product", checkout.Product)
 	if err == nil && keys != nil {
 		_, err = client.ParsePublicKeys(keys)
 	}
@@ -166,11 +166,11 @@ func (r Request) open() (desktop.Store, desktop.Request, error) {
 			Code: apiv1.CodeBadRequest, Detail: err.Error(), Next: "Correct the request; nothing was sent.",
 		}
 	}
-	return desktop.Open(os.Getenv), desktop.Request{Checkout: ask, VendorKeys: keys, Child: true}, err
+	return desktop.Open(os.Getenv), desktop.Request{Checkout: checkout, VendorKeys: keys, Child: true}, err
 }
 
-func (r Request) online(step func(desktop.Store, *client.Client, desktop.Request) error) error {
-	store, ask, err := r.open()
+func (r Request) withClient(step func(desktop.Store, *client.Client, desktop.Request) error) error {
+	store, request, err := r.prepare()
 	if err != nil {
 		return err
 	}
@@ -179,8 +179,8 @@ func (r Request) online(step func(desktop.Store, *client.Client, desktop.Request
 		return err
 	}
 	defer c.Close()
-	ask.Endpoints = c.Endpoints()
-	return step(store, c, ask)
+	request.Endpoints = c.Endpoints()
+	return step(store, c, request)
 }
 
 func (r Request) connect() (*client.Client, error) {

@@ -32,12 +32,12 @@ func Read(path string) (File, error) {
 	if IsLine(path) {
 		return parseLine(path)
 	}
-	return read(path, text.ReadFile)
+	return readWith(path, text.ReadFile)
 }
 
 type reader = func(path string) ([]byte, error)
 
-func read(path string, readFile reader) (File, error) {
+func readWith(path string, readFile reader) (File, error) {
 	f := File{Path: path}
 	saved, err := readFile(path)
 	if err != nil {
@@ -54,7 +54,7 @@ func read(path string, readFile reader) (File, error) {
 	switch err := json.Unmarshal(saved, &f); {
 	case err != nil || len(f.Endpoints) == 0:
 		return f, fmt.Errorf("%s is not a connection file: it must be JSON with a list of endpoints", path)
-	case f.CA != "" && certificates([]byte(f.CA)) == "":
+	case f.CA != "" && extractCertificates([]byte(f.CA)) == "":
 		return f, fmt.Errorf("the connection file %s is damaged: its ca field contains no certificate", path)
 	}
 	return f, nil
@@ -72,13 +72,13 @@ func (f File) Authority() []byte {
 // it, which may be those of a proxy; the members' own follow. Addresses that work only on one
 // machine are left out if there are others. Of ca, only the certificates are taken.
 func New(known []string, members []apiv1.Member, ca []byte, token string) File {
-	f := File{CA: certificates(ca), Token: token}
+	f := File{CA: extractCertificates(ca), Token: token}
 	all := slices.Clone(known)
 	for _, m := range members {
 		all = append(all, m.HTTP)
 	}
 	for _, endpoint := range all {
-		if endpoint != "" && !slices.Contains(f.Endpoints, endpoint) && !downgrades(known, endpoint) {
+		if endpoint != "" && !slices.Contains(f.Endpoints, endpoint) && !isDowngrade(known, endpoint) {
 			f.Endpoints = append(f.Endpoints, endpoint)
 		}
 	}
@@ -88,9 +88,9 @@ func New(known []string, members []apiv1.Member, ca []byte, token string) File {
 	return f
 }
 
-// downgrades reports whether an endpoint has no TLS although the caller uses it, as behind a proxy.
+// isDowngrade reports whether an endpoint has no TLS although the caller uses it, as behind a proxy.
 // The token must not go there.
-func downgrades(known []string, endpoint string) bool {
+func isDowngrade(known []string, endpoint string) bool {
 	return len(known) > 0 && hasTLS(known[0]) && !hasTLS(endpoint)
 }
 
@@ -115,9 +115,9 @@ func (f File) Text() []byte {
 	return append(saved, '\n')
 }
 
-// certificates returns the certificates of a PEM text. A private key may stand beside them, and
+// extractCertificates returns the certificates of a PEM text. A private key may stand beside them, and
 // must not reach a desktop.
-func certificates(saved []byte) string {
+func extractCertificates(saved []byte) string {
 	var kept []byte
 	for block, rest := pem.Decode(text.PEM(saved)); block != nil; block, rest = pem.Decode(rest) {
 		if _, err := x509.ParseCertificate(block.Bytes); err == nil {

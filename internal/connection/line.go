@@ -24,10 +24,10 @@ func (f File) Line() string {
 func checksum(content []byte) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE(content)) }
 
 // IsLine reports whether a text is meant as a connection string, even a damaged one.
-func IsLine(text string) bool { return strings.HasPrefix(unwrapped(text), linePrefix) }
+func IsLine(text string) bool { return strings.HasPrefix(cleanPasted(text), linePrefix) }
 
-// unwrapped removes what mail programs add to a long line, and the quotes that people copy with it.
-func unwrapped(text string) string {
+// cleanPasted removes what mail programs add to a long line, and the quotes that people copy with it.
+func cleanPasted(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.In(r, unicode.White_Space, unicode.Cf, unicode.Quotation_Mark) || r == '>' || r == '`' {
 			return -1
@@ -37,7 +37,7 @@ func unwrapped(text string) string {
 }
 
 func parseLine(text string) (f File, err error) {
-	encoded, rest, _ := strings.Cut(strings.TrimPrefix(unwrapped(text), linePrefix), ".")
+	encoded, rest, _ := strings.Cut(strings.TrimPrefix(cleanPasted(text), linePrefix), ".")
 	content, err := base64.RawURLEncoding.DecodeString(encoded)
 	// The line may have ended a sentence.
 	if err != nil || strings.TrimSuffix(rest, ".") != checksum(content) {

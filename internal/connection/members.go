@@ -46,7 +46,7 @@ func (m Members) Update(given []string, from, cluster string, listed []string) M
 	if slices.Contains(listed, Unknown) {
 		listed = slices.Concat(listed, m.Endpoints)
 	}
-	next := Members{Cluster: cluster, Endpoints: usable(given, listed)}
+	next := Members{Cluster: cluster, Endpoints: usableEndpoints(given, listed)}
 	direct := false
 	for _, endpoint := range given {
 		switch {
@@ -68,16 +68,16 @@ func (m Members) Update(given []string, from, cluster string, listed []string) M
 	return next
 }
 
-// usable returns the listed addresses that a client may use, sorted, and spelled as they were given.
+// usableEndpoints returns the listed addresses that a client may use, sorted, and spelled as they were given.
 // It leaves out those without TLS if the client uses TLS, and those that work only on a node's own machine.
-func usable(given, listed []string) []string {
+func usableEndpoints(given, listed []string) []string {
 	var kept []string
 	for _, endpoint := range listed {
-		i := slices.IndexFunc(given, func(g string) bool { return canonical(g) == canonical(endpoint) })
+		i := slices.IndexFunc(given, func(g string) bool { return canonicalEndpoint(g) == canonicalEndpoint(endpoint) })
 		switch {
 		case i >= 0:
 			kept = append(kept, given[i])
-		case !isOrigin(endpoint), downgrades(given, endpoint):
+		case !isOrigin(endpoint), isDowngrade(given, endpoint):
 		case !isLocal(endpoint), slices.ContainsFunc(given, isLocal):
 			kept = append(kept, endpoint)
 		}
@@ -91,7 +91,7 @@ func isOrigin(endpoint string) bool {
 	return err == nil && u.Hostname() != "" && (endpoint == "http://"+u.Host || endpoint == "https://"+u.Host)
 }
 
-func canonical(endpoint string) string {
+func canonicalEndpoint(endpoint string) string {
 	if hasTLS(endpoint) {
 		return strings.TrimSuffix(strings.ToLower(endpoint), ":443")
 	}
@@ -131,7 +131,7 @@ func MembersFile(dir string, given []string, ca []byte) string {
 	if dir == "" {
 		return ""
 	}
-	sum := sha256.Sum256([]byte(strings.Join(slices.Sorted(slices.Values(given)), " ") + "\n" + certificates(ca)))
+	sum := sha256.Sum256([]byte(strings.Join(slices.Sorted(slices.Values(given)), " ") + "\n" + extractCertificates(ca)))
 	return filepath.Join(dir, fmt.Sprintf("%x.json", sum[:12]))
 }
 

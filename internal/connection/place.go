@@ -22,7 +22,7 @@ const DefaultName = "default.licet"
 // Find reads the connection file for the programs of a vendor, whose name may be empty. addressed
 // says that the caller has addresses from elsewhere. Find then reads only a file that Variable
 // names, because the token of a file that merely lies there must not go to another cluster.
-func Find(getenv func(string) string, vendor string, addressed bool) (File, error) {
+func Find(getenv func(string) string, vendor string, hasEndpoints bool) (File, error) {
 	names := []string{DefaultName}
 	if vendor != "" {
 		if err := signed.CheckName("vendor", vendor); err != nil {
@@ -31,37 +31,37 @@ func Find(getenv func(string) string, vendor string, addressed bool) (File, erro
 		names = []string{vendor + ".licet", DefaultName}
 	}
 	dirs := directories(runtime.GOOS, getenv)
-	named := strings.TrimSpace(getenv(Variable))
+	location := strings.TrimSpace(getenv(Variable))
 	switch {
-	case named != "":
-		if info, err := os.Stat(named); err != nil || !info.IsDir() {
-			f, err := Read(named)
+	case location != "":
+		if info, err := os.Stat(location); err != nil || !info.IsDir() {
+			f, err := Read(location)
 			if err != nil {
 				err = fmt.Errorf("%s: %w", Variable, err)
 			}
 			return f, err
 		}
-		dirs = []string{named}
-	case addressed:
+		dirs = []string{location}
+	case hasEndpoints:
 		return File{}, nil
 	}
-	f, tried, err := first(dirs, names)
+	f, tried, err := readFirst(dirs, names)
 	switch {
 	case tried == nil:
 		return f, err
-	case named != "":
-		return f, fmt.Errorf("%s: the directory %s has no %s", Variable, named, strings.Join(names, " and no "))
+	case location != "":
+		return f, fmt.Errorf("%s: the directory %s has no %s", Variable, location, strings.Join(names, " and no "))
 	}
 	return f, fmt.Errorf("%w at %s", ErrNone, strings.Join(tried, " or "))
 }
 
-// machines is the place of the machine's directory among the directories.
-const machines = 1
+// machineDirIndex is the place of the machine's directory among the directories.
+const machineDirIndex = 1
 
-var errPlanted = errors.New("ignored because it is not owned by an administrator")
+var errUntrustedOwner = errors.New("ignored because it is not owned by an administrator")
 
-// first reads the first file that counts. If there is none, it returns where it has looked.
-func first(dirs, names []string) (_ File, tried []string, _ error) {
+// readFirst reads the first file that counts. If there is none, it returns where it has looked.
+func readFirst(dirs, names []string) (_ File, tried []string, _ error) {
 	for _, name := range names {
 		for i, dir := range dirs {
 			if dir == "" {
@@ -70,12 +70,12 @@ func first(dirs, names []string) (_ File, tried []string, _ error) {
 			path := filepath.Join(dir, name)
 			// Any error counts as absence: on a node, /etc/licet is closed to most users.
 			if _, err := os.Stat(path); err == nil {
-				f, err := read(path, map[bool]reader{false: text.ReadFile, true: readShared}[i == machines])
-				if !errors.Is(err, errPlanted) {
+				f, err := readWith(path, map[bool]reader{false: text.ReadFile, true: readShared}[i == machineDirIndex])
+				if !errors.Is(err, errUntrustedOwner) {
 					return f, nil, err
 				}
 				// Passing it over keeps a user from locking the others out.
-				path += " (" + errPlanted.Error() + ")"
+				path += " (" + errUntrustedOwner.Error() + ")"
 			}
 			tried = append(tried, path)
 		}
@@ -88,7 +88,7 @@ func UserDirectory(getenv func(string) string) string { return directories(runti
 
 // directories returns the user's directory and the machine's.
 func directories(system string, getenv func(string) string) []string {
-	below := func(variable string, path ...string) string {
+	licetDirIn := func(variable string, path ...string) string {
 		if getenv(variable) == "" {
 			return ""
 		}
@@ -96,9 +96,9 @@ func directories(system string, getenv func(string) string) []string {
 	}
 	switch system {
 	case "windows":
-		return []string{below("APPDATA"), cmp.Or(below("ProgramData"), `C:\ProgramData\licet`)}
+		return []string{licetDirIn("APPDATA"), cmp.Or(licetDirIn("ProgramData"), `C:\ProgramData\licet`)}
 	case "darwin":
-		return []string{below("HOME", "Library", "Application Support"), "/Library/Application Support/licet"}
+		return []string{licetDirIn("HOME", "Library", "Application Support"), "/Library/Application Support/licet"}
 	}
-	return []string{cmp.Or(below("XDG_CONFIG_HOME"), below("HOME", ".config")), "/etc/licet"}
+	return []string{cmp.Or(licetDirIn("XDG_CONFIG_HOME"), licetDirIn("HOME", ".config")), "/etc/licet"}
 }

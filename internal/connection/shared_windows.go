@@ -25,7 +25,7 @@ func readShared(path string) ([]byte, error) {
 		return nil, err
 	}
 	if owner, _, err := about.Owner(); err != nil || owner == nil || !isAdministrator(owner) {
-		return nil, errPlanted
+		return nil, errUntrustedOwner
 	}
 	return io.ReadAll(io.LimitReader(f, text.MaxFile))
 }

@@ -25,10 +25,10 @@ func TokenText(id uint64, secret []byte) string {
 // ParseToken parses a token's text, and returns false if it is malformed. It accepts only the exact
 // form that TokenText returns.
 func ParseToken(text string) (id uint64, secret []byte, ok bool) {
-	number, letters, _ := strings.Cut(strings.TrimPrefix(text, tokenPrefix), "_")
+	number, secretHex, _ := strings.Cut(strings.TrimPrefix(text, tokenPrefix), "_")
 	// Whatever is malformed comes out differently when it is formatted again.
 	id, _ = strconv.ParseUint(number, 10, 64)
-	secret, _ = hex.DecodeString(letters)
+	secret, _ = hex.DecodeString(secretHex)
 	if id == 0 || len(secret) != TokenSecret+crc32.Size || TokenText(id, secret[:TokenSecret]) != text {
 		return 0, nil, false
 	}

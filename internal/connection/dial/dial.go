@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	// patience is how long a dial waits for DNS if it knows the host, and for one address before it also tries
+	// fallbackDelay is how long a dial waits for DNS if it knows the host, and for one address before it also tries
 	// the next.
-	patience = 200 * time.Millisecond
-	// timeout limits a dial. A lookup may take longer, because its result serves the next dial.
-	timeout, lookupTimeout = 3 * time.Second, 20 * time.Second
+	fallbackDelay = 200 * time.Millisecond
+	// dialTimeout limits a dial. A lookup may take longer, because its result serves the next dial.
+	dialTimeout, lookupTimeout = 3 * time.Second, 20 * time.Second
 )
 
 // Dialer remembers the addresses of hosts, and uses them when DNS is slow or fails. It only makes the TCP connection,
@@ -34,20 +34,20 @@ type Dialer struct {
 	// exists, as a public server does that stands in for the company's.
 	Verified bool
 
-	// known maps hosts to their addresses. prepared has the hosts that Prepare has seen.
-	known, prepared sync.Map
+	// cache maps hosts to their addresses. prepared has the hosts that Prepare has seen.
+	cache, prepared sync.Map
 }
 
 // Prepare looks up a host once, in the background. The client may first need that host during a partition.
 func (d *Dialer) Prepare(ctx context.Context, host string) {
 	if _, seen := d.prepared.LoadOrStore(host, true); !seen && net.ParseIP(host) == nil {
-		d.lookUp(ctx, host)
+		d.startLookup(ctx, host)
 	}
 }
 
 // DialContext is like that of net.Dialer.
 func (d *Dialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || net.ParseIP(host) != nil {
@@ -57,7 +57,7 @@ func (d *Dialer) DialContext(ctx context.Context, network, address string) (net.
 	if err != nil {
 		return nil, err
 	}
-	return connect(ctx, network, addresses, port)
+	return connectToAny(ctx, network, addresses, port)
 }
 
 type result[T any] struct {
@@ -65,15 +65,15 @@ type result[T any] struct {
 	err   error
 }
 
-// lookUp starts a lookup that outlasts ctx, and remembers what it finds.
-func (d *Dialer) lookUp(ctx context.Context, host string) <-chan result[[]string] {
+// startLookup starts a lookup that outlasts ctx, and remembers what it finds.
+func (d *Dialer) startLookup(ctx context.Context, host string) <-chan result[[]string] {
 	done := make(chan result[[]string], 1)
 	go func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookupTimeout)
 		defer cancel()
 		addresses, err := d.Lookup(ctx, host)
 		if err == nil {
-			d.remember(host, addresses)
+			d.cacheAddresses(host, addresses)
 		}
 		done <- result[[]string]{addresses, err}
 	}()
@@ -82,13 +82,13 @@ func (d *Dialer) lookUp(ctx context.Context, host string) <-chan result[[]string
 
 // resolve returns the host's current addresses, or else the remembered ones.
 func (d *Dialer) resolve(ctx context.Context, host string) ([]string, error) {
-	known := d.recall(host)
+	known := d.cachedAddresses(host)
 	var slow <-chan time.Time
 	if len(known) > 0 {
-		slow = time.After(patience)
+		slow = time.After(fallbackDelay)
 	}
 	select {
-	case found := <-d.lookUp(ctx, host):
+	case found := <-d.startLookup(ctx, host):
 		e, ok := errors.AsType[*net.DNSError](found.err)
 		retired := ok && e.IsNotFound && !d.Verified
 		if found.err == nil || len(known) == 0 || retired {
@@ -103,8 +103,8 @@ func (d *Dialer) resolve(ctx context.Context, host string) ([]string, error) {
 
 var tcp = net.Dialer{KeepAlive: 30 * time.Second}
 
-// connect returns the first connection to any of the addresses. The caller must cancel ctx afterwards.
-func connect(ctx context.Context, network string, addresses []string, port string) (_ net.Conn, first error) {
+// connectToAny returns the first connection to any of the addresses. The caller must cancel ctx afterwards.
+func connectToAny(ctx context.Context, network string, addresses []string, port string) (_ net.Conn, firstErr error) {
 	results := make(chan result[net.Conn])
 	try := func(address string) {
 		conn, err := tcp.DialContext(ctx, network, net.JoinHostPort(address, port))
@@ -125,38 +125,38 @@ func connect(ctx context.Context, network string, addresses []string, port strin
 			if r.err == nil {
 				return r.value, nil
 			}
-			first = cmp.Or(first, r.err)
+			firstErr = cmp.Or(firstErr, r.err)
 			failed++
-		case <-time.After(patience):
+		case <-time.After(fallbackDelay):
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
 	}
-	return nil, first
+	return nil, firstErr
 }
 
-func (d *Dialer) file(host string) string {
+func (d *Dialer) cacheFile(host string) string {
 	return filepath.Join(d.Dir, "host-"+url.QueryEscape(host)+".txt")
 }
 
-// recall returns the addresses that a host had last.
-func (d *Dialer) recall(host string) []string {
-	if addresses, ok := d.known.Load(host); ok {
+// cachedAddresses returns the addresses that a host had last.
+func (d *Dialer) cachedAddresses(host string) []string {
+	if addresses, ok := d.cache.Load(host); ok {
 		return addresses.([]string)
 	}
 	if d.Dir == "" {
 		return nil
 	}
-	saved, _ := os.ReadFile(d.file(host)) // a file that is missing or damaged counts as empty
+	saved, _ := os.ReadFile(d.cacheFile(host)) // a file that is missing or damaged counts as empty
 	return slices.DeleteFunc(strings.Fields(string(saved)), func(a string) bool { return net.ParseIP(a) == nil })
 }
 
-// remember records a host's addresses. If the file can't be written, only this process knows them.
-func (d *Dialer) remember(host string, addresses []string) {
+// cacheAddresses records a host's addresses. If the file can't be written, only this process knows them.
+func (d *Dialer) cacheAddresses(host string, addresses []string) {
 	addresses = slices.Sorted(slices.Values(addresses))
-	if d.Dir != "" && !slices.Equal(addresses, d.recall(host)) {
+	if d.Dir != "" && !slices.Equal(addresses, d.cachedAddresses(host)) {
 		_ = os.MkdirAll(d.Dir, 0o700)
-		_ = os.WriteFile(d.file(host), []byte(strings.Join(addresses, "\n")+"\n"), 0o600)
+		_ = os.WriteFile(d.cacheFile(host), []byte(strings.Join(addresses, "\n")+"\n"), 0o600)
 	}
-	d.known.Store(host, addresses)
+	d.cache.Store(host, addresses)
 }

@@ -12,10 +12,10 @@ const (
 	// samples is how many health checks measure a distance. The first also opens the connection, and on Wi-Fi
 	// most of the others are late.
 	samples = 6
-	// sameSite is a difference of round trips that says nothing about sites.
-	sameSite = 500 * time.Microsecond
-	// elsewhere and silent rank a node behind all that are at home, and behind all that answer.
-	elsewhere, silent = time.Hour, 2 * time.Hour
+	// noiseMargin is a difference of round trips that says nothing about sites.
+	noiseMargin = 500 * time.Microsecond
+	// otherSitePenalty and silent rank a node behind all that are at home, and behind all that answer.
+	otherSitePenalty, unreachableRank = time.Hour, 2 * time.Hour
 )
 
 // Probe asks one node whether it is there, and whether it knows the caller to be at its own site. It is called for
@@ -24,38 +24,38 @@ type Probe func(node int) (there, home bool)
 
 // Find chooses one of n nodes: one that knows the caller to be at its site, or else the one that answers fastest. It
 // stays with the node at unless another is better. missing are the silent nodes that may be better when they are back.
-func Find(n, at int, probe Probe) (best int, missing []int) {
+func Find(n, current int, probe Probe) (best int, missing []int) {
 	ranks := make([]time.Duration, n)
-	var all sync.WaitGroup
+	var probes sync.WaitGroup
 	for node := range n {
-		all.Go(func() { ranks[node] = rank(node, probe) })
+		probes.Go(func() { ranks[node] = rankNode(node, probe) })
 	}
-	all.Wait()
-	least := slices.Min(ranks)
+	probes.Wait()
+	bestRank := slices.Min(ranks)
 	for node, r := range ranks {
-		if r == silent && least >= elsewhere {
+		if r == unreachableRank && bestRank >= otherSitePenalty {
 			missing = append(missing, node)
 		}
 	}
-	if least+sameSite < ranks[at] {
-		at = slices.Index(ranks, least)
+	if bestRank+noiseMargin < ranks[current] {
+		current = slices.Index(ranks, bestRank)
 	}
-	return at, missing
+	return current, missing
 }
 
-func rank(node int, probe Probe) time.Duration {
-	trip, penalty := silent, time.Duration(0)
+func rankNode(node int, probe Probe) time.Duration {
+	roundTrip, penalty := unreachableRank, time.Duration(0)
 	for range samples {
-		begun := time.Now()
-		there, home := probe(node)
-		if !there {
+		start := time.Now()
+		reachable, sameSite := probe(node)
+		if !reachable {
 			break
 		}
 		// Behind a load balancer, only some of the answers come from home.
-		trip = min(trip, time.Since(begun))
-		if !home {
-			penalty = elsewhere
+		roundTrip = min(roundTrip, time.Since(start))
+		if !sameSite {
+			penalty = otherSitePenalty
 		}
 	}
-	return trip + penalty
+	return roundTrip + penalty
 }
