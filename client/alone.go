@@ -8,15 +8,16 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// A checkout that reaches an isolated node looks for other nodes until isolatedSearchTime after its start, and for
-// at least minIsolatedSearchTime. So the user gets an answer within two seconds.
+// A checkout that reaches an isolated node looks for other nodes until isolatedSearchTime after its start, but
+// for at least minIsolatedSearchTime. So the user gets an answer within two seconds.
 const (
 	isolatedSearchTime    = 1400 * time.Millisecond
 	minIsolatedSearchTime = 500 * time.Millisecond
 )
 
-// skipUnreachable records a refusal by an isolated node. The first time, it takes all nodes that don't answer
-// out of the rotation: they are on the other side of the partition, and waiting for them won't help.
+// skipUnreachable records that an isolated node, one that can't reach a quorum, has rejected a request. The
+// first time, it probes all endpoints and excludes the unreachable ones from the call: they are on the other
+// side of the network partition, and waiting for them won't help.
 func (c *Client) skipUnreachable(ctx context.Context, order *rotation, history *callHistory) {
 	first := history.lastIsolated == nil
 	history.lastIsolated = history.last

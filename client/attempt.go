@@ -32,16 +32,17 @@ type reply struct {
 	body []byte
 }
 
-// attemptFailure describes a failed attempt.
+// attemptFailure describes why one attempt of a call failed, and whether the call may be retried.
 type attemptFailure struct {
 	*Error
-	// outcomeUnknown is true if the request may have been carried out.
+	// outcomeUnknownError is true if the request may have been carried out.
 	outcomeUnknown bool
 	// retryable is true if another attempt may succeed.
 	retryable bool
 	// skipEndpoint is true if the call should not try this endpoint again.
 	skipEndpoint bool
-	// decided is true if the cluster has refused this request id, which settles any earlier doubt.
+	// decided is true if the cluster has rejected this request id, which shows that no earlier attempt was
+	// applied either.
 	decided bool
 	// retryAfter is the wait that the node asked for in Retry-After.
 	retryAfter time.Duration
@@ -85,8 +86,8 @@ func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (
 	return result, nil
 }
 
-// trackIndex tracks the highest log index that the client has seen. A new write always gets a higher index
-// than an earlier answer. A lower one means that the cluster went back to older data, so see calls
+// trackIndex records the highest Raft log index that the client has seen. A new write always gets a higher index
+// than an earlier one. A lower index means that the cluster was rolled back to older data, so trackIndex calls
 // Options.SetBack.
 func (c *Client) trackIndex(r *request, sent *http.Request, m Meta) {
 	if r.id == "" || m.Index == 0 || m.Repeated || m.DryRun {
@@ -144,8 +145,7 @@ func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request
 	return httpRequest, nil
 }
 
-// connectionFailure returns the fault for an attempt that got no answer. Its Detail holds only the bare
-// reason.
+// connectionFailure describes an attempt that got no response. Its Detail holds only the bare reason.
 func connectionFailure(endpoint string, r *request, err error, nothingSent bool) *attemptFailure {
 	f := &attemptFailure{Error: &Error{Code: CodeUnreachable, Detail: describeNetworkError(err), Meta: Meta{Endpoint: endpoint}, cause: err}}
 	f.outcomeUnknown = r.mutates && !nothingSent
@@ -174,7 +174,7 @@ func describeNetworkError(err error) string {
 	return err.Error()
 }
 
-// readResponse turns an HTTP response into a reply or a fault.
+// readResponse turns an HTTP response into a reply or a failure.
 func readResponse(endpoint string, r *request, response *http.Response) (*reply, *attemptFailure) {
 	meta := parseMeta(response.Header)
 	meta.Endpoint = endpoint
@@ -258,8 +258,7 @@ func readProblem(r *request, response *http.Response, meta Meta) *attemptFailure
 	return f
 }
 
-// badResponse returns the fault for a response that no licet node would send, such as a proxy's error
-// page.
+// badResponse returns the failure for a response that no licet node would send, such as a proxy's error page.
 func badResponse(r *request, response *http.Response, meta Meta, description string) *attemptFailure {
 	f := &attemptFailure{Error: &Error{
 		Code: CodeBadAnswer, Status: response.StatusCode, RequestID: r.id, Meta: meta,
@@ -285,7 +284,8 @@ func retryAfter(h http.Header) time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
-// setHomeNodeHeaders has a Seat's checkouts, claims and renewals anchor its lease at the node (rule S1).
+// setHomeNodeHeaders asks the node to become the home node of a Seat's lease: the node that can extend the lease
+// during a network partition (rule S1). It also names the lease that a checkout wants to resume.
 func (c *Client) setHomeNodeHeaders(ctx context.Context, header http.Header, r *request) {
 	if c.wantsHomeNode && r.checkResponse != nil && !awaitsStart(ctx) {
 		header.Set("Licet-Ride-Out", "true")
@@ -301,7 +301,7 @@ func (c *Client) setProofHeaders(header http.Header, r *request) {
 		header.Set("Licet-Prove", "true")
 	}
 	if len(c.vendorKeys) > 0 || r.borrows || r.method == http.MethodGet || strings.HasSuffix(r.path, "/logins") {
-		// Only these answers can have a proof, so the others save the header.
+		// Only these responses can contain a proof, so other requests omit the header.
 		header.Set("Licet-Proof-Version", "3")
 	}
 	if seen := c.highestIndex.Load(); r.checkResponse != nil && seen > 0 {

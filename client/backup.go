@@ -74,7 +74,7 @@ func newStallTimer(first time.Duration, end context.CancelCauseFunc) *stallTimer
 	return &stallTimer{timer: time.AfterFunc(first, func() { end(context.DeadlineExceeded) })}
 }
 
-// tryStream is like try, but for a streamed body. It times out only if the stream stalls.
+// tryStream is like tryEndpoint, but for a streamed body. It times out only if the stream stalls.
 func (c *Client) tryStream(parent context.Context, endpoint string, r *request) (*reply, *attemptFailure) {
 	ctx, abort := context.WithCancelCause(parent)
 	defer abort(nil)
@@ -124,8 +124,8 @@ func timeoutIfStalled(parent, ctx context.Context, err error) error {
 	return err
 }
 
-// progressReader is a reader that resets the stall timer on every read. After the final read, it sets the
-// timer to last.
+// progressReader is a reader that resets the stall timer on every read. After the final read, it sets the timer
+// to finalTimeout.
 type progressReader struct {
 	stall        *stallTimer
 	reader       io.Reader

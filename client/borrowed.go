@@ -15,7 +15,7 @@ import (
 const borrowCheckInterval = time.Minute
 
 // HoldBorrowed is like Hold, for a program that must also run offline. If token is a valid borrow
-// token that covers ask for v's user and host, the Seat uses the borrowed seat and contacts no
+// token that covers checkout for v's user and host, the Seat uses the borrowed seat and contacts no
 // node. If token is empty or does not apply, HoldBorrowed calls Hold.
 //
 // A borrowed Seat is lost when the borrowing period ends. Closing it does not return the borrowed
@@ -29,8 +29,8 @@ func (c *Client) HoldBorrowed(
 	return c.Hold(ctx, checkout, onTicket...)
 }
 
-// Hold returns a Seat for a valid borrow token that covers ask. It works like HoldBorrowed, but
-// needs no Client. If the token can't be used, the error says why. If ask has a release date, the
+// Hold returns a Seat for a valid borrow token that covers checkout. It works like HoldBorrowed, but
+// needs no Client. If the token can't be used, the error says why. If checkout has a release date, the
 // token's proof must show that the contract covers that release (rule C7).
 func (v *Verifier) Hold(ctx context.Context, checkout apiv1.Checkout, token string) (*Seat, error) {
 	lease, err := v.leaseFor(checkout, token)
@@ -46,7 +46,7 @@ func (v *Verifier) Hold(ctx context.Context, checkout apiv1.Checkout, token stri
 	return s, nil
 }
 
-// leaseFor returns the lease of a valid borrow that covers ask.
+// leaseFor returns the lease of a valid borrow that covers checkout.
 func (v *Verifier) leaseFor(checkout apiv1.Checkout, token string) (*apiv1.Lease, error) {
 	if token == "" {
 		return nil, errors.New("there is no borrow token")
@@ -94,7 +94,7 @@ func validityOf(b *signed.Borrow) *apiv1.Validity {
 	return &apiv1.Validity{Trial: b.Validity.Trial, Ends: b.Validity.Ends}
 }
 
-// borrowedLease is a borrow with what verifies it.
+// borrowedLease is a lease for offline use, together with the Verifier that checks its token.
 type borrowedLease struct {
 	verifier *Verifier
 	lease    *apiv1.Lease
@@ -138,7 +138,8 @@ func (s *Seat) awaitBorrow(within time.Duration) {
 	}
 }
 
-// switchToBorrow puts the borrow that UseBorrow has sent in the place of the lease.
+// switchToBorrow replaces the Seat's lease with the borrowed one that UseBorrow has sent, and checks the old
+// lease in.
 func (s *Seat) switchToBorrow() borrowedLease {
 	b := <-s.borrows
 	old := s.lease.Swap(b.lease)
@@ -152,7 +153,7 @@ func (s *Seat) switchToBorrow() borrowedLease {
 	return b
 }
 
-// keepBorrow verifies the seat's borrow again and again, until the seat ends.
+// keepBorrow verifies the borrow token periodically, until the seat ends.
 func (s *Seat) keepBorrow(b borrowedLease) {
 	// A running program can measure the time that is left, so a wrong clock or a full disk needn't stop it.
 	deadline := time.Now().Add(b.timeLeft())

@@ -21,7 +21,8 @@ func call[T any](ctx context.Context, c *Client, r *request) (_ *Answer[T], err 
 	return a, nil
 }
 
-// callInto is the part of call that needs no type. A program has a copy of the rest for each type of answer.
+// callInto does the work of call. It is not generic, so that the compiler doesn't copy it for each response
+// type.
 func (c *Client) callInto(ctx context.Context, r *request, meta *Meta, value any) (raw []byte, _ error) {
 	if r.argumentErr != nil {
 		return nil, r.argumentErr
@@ -64,15 +65,15 @@ type callHistory struct {
 	attempts, internalErrors int
 	// inDoubt is the last attempt that may have been carried out.
 	inDoubt *attemptFailure
-	// last is the latest fault. lastProblem is the latest fault that came with an answer.
+	// last is the latest failure. lastProblem is the latest failure that came with a response.
 	last, lastProblem *attemptFailure
-	// lastIsolated is the latest refusal by an isolated node.
+	// lastIsolated is the latest rejection by a node that can't reach a quorum.
 	lastIsolated *attemptFailure
 	// unreachable maps each endpoint that did not answer to the reason.
 	unreachable map[string]string
 	// connectionErr is the latest connection error. A timeout never replaces an earlier error.
 	connectionErr error
-	// unknownCA are the endpoints whose certificate comes from an unknown authority.
+	// unknownCA holds the endpoints whose certificate comes from an unknown CA.
 	unknownCA map[string]bool
 	// otherCluster is true if a node of another cluster has responded.
 	otherCluster bool
@@ -163,13 +164,14 @@ func (c *Client) reportDelay(h *callHistory, deadline time.Time) {
 	}
 }
 
-// scheduleRetry decides when the stop that has just failed is tried again, and which comes next.
+// scheduleRetry decides when the node that has just failed is tried again, and which node comes next.
 func (c *Client) scheduleRetry(ctx context.Context, order *rotation, node *endpointState, r *request, history *callHistory) {
 	f := history.last
 	node.recordFailure(time.Now(), f.retryAfter)
 	node.excluded = f.skipEndpoint || c.oneRound
 	if len(r.ending) > 0 {
-		// A request into a dead connection would be in doubt, but a connection that can't be opened leaves none.
+		// The request may end leases, so its outcome must be known. Sending it into a dead connection would
+		// leave the outcome in doubt, whereas a failure to open a new connection doesn't.
 		c.http.CloseIdleConnections()
 	}
 	var unresponsive unresponsiveError
@@ -185,8 +187,8 @@ func (c *Client) scheduleRetry(ctx context.Context, order *rotation, node *endpo
 	}
 }
 
-// lacksCA reports whether the client lacks the nodes' authority, so that waiting won't help. One
-// stranger among nodes that are down may just have a wrong certificate.
+// lacksCA reports whether the client doesn't trust the nodes' CA, so that waiting won't help. At least half of
+// the endpoints must show this, because a single node may just have a wrong certificate.
 func (h *callHistory) lacksCA(c *Client) bool {
 	return h.lastProblem == nil && h.inDoubt == nil && 2*len(h.unknownCA) >= len(c.endpoints)
 }
@@ -203,7 +205,7 @@ func (h *callHistory) minAttemptTime(r *request, c *Client) time.Duration {
 // reportDelayAfter is how long a call tries before it calls Options.Waiting.
 const reportDelayAfter = 2 * time.Second
 
-// finalResult returns the result of a call whose last fault is not worth a retry.
+// finalResult returns the result of a call whose last failure is not retryable.
 func (h *callHistory) finalResult(r *request) (*reply, *Error) {
 	f := h.last
 	f.Meta.Attempts = h.attempts

@@ -12,14 +12,14 @@ import (
 
 // Checkout checks out seats (rules K1 to K6). The response has a lease, or a ticket if no seats are
 // free and the request may queue. Keep the secret handle: it is the only proof that you hold the
-// lease or ticket. If ask.Pool is empty, the cluster chooses a pool (rule K8). For a client with
+// lease or ticket. If checkout.Pool is empty, the cluster chooses a pool (rule K8). For a client with
 // VendorKeys, it chooses only among the pools with that vendor's product.
 //
 // If ctx is done before the response arrives, Checkout spends up to three more seconds releasing
 // any seats that were granted. It does not do that if you set a request id with WithRequestID,
 // because you can then repeat the request and get the seats.
 //
-// If ask.Queue is set and ctx comes from WithOutageHandler, Checkout waits for an outage to end. It
+// If checkout.Queue is set and ctx comes from WithOutageHandler, Checkout waits for an outage to end. It
 // then sends the request again if the lease of an earlier attempt has expired meanwhile.
 func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
 	_, hasRequestID := ctx.Value(requestIDKey{}).(string)
@@ -50,8 +50,8 @@ func (c *Client) abandonedCheck(ctx context.Context) func() bool {
 	return func() bool { return limited || ctx.Err() != nil }
 }
 
-// undoCheckout returns the seats of an abandoned checkout whose outcome is unknown. It repeats the request
-// to learn what was taken.
+// undoCheckout releases the seats of an abandoned checkout whose outcome is unknown. It repeats the request to
+// learn what was granted.
 func (c *Client) undoCheckout(ctx context.Context, checkout apiv1.Checkout, err error) {
 	var e *Error
 	if !errors.As(err, &e) || e.Code != apiv1.CodeOutcomeUnknown {
@@ -64,11 +64,12 @@ func (c *Client) undoCheckout(ctx context.Context, checkout apiv1.Checkout, err 
 	}
 }
 
-// releaseCheckout returns a checkout's lease or borrow, or gives up its ticket.
+// releaseCheckout checks in the lease or borrowed seat that a checkout has got, or gives up its ticket.
 func (c *Client) releaseCheckout(ctx context.Context, done apiv1.CheckoutDone) {
 	switch {
 	case done.Lease != nil && done.Lease.Replaced != 0:
-		// The user had the seat before, and the machine gets it back by borrowing again (rule K11).
+		// Keep a borrowed seat that replaced one the user already had. The machine gets it by borrowing again
+		// (rule K11).
 	case done.Lease != nil && done.Lease.Token != "":
 		_, _ = c.ReturnBorrow(ctx, done.Lease.Token)
 	case done.Lease != nil:
@@ -78,9 +79,9 @@ func (c *Client) releaseCheckout(ctx context.Context, done apiv1.CheckoutDone) {
 	}
 }
 
-// sendWithVendorKeys sends a request for seats with the ids of the client's vendor keys, so that it gets seats which they can
-// prove (rule C6). Nodes of release b008f8e and earlier refuse that field. They have only one contract in a pool, so a
-// request that names its pool goes to them again without it.
+// sendWithVendorKeys sends a checkout with the ids of the client's vendor keys, so that the cluster picks seats
+// from that vendor's contracts (rule C6). Nodes of release b008f8e and earlier reject that field. Their pools
+// have only one contract, so a request that names its pool is repeated without the field.
 func sendWithVendorKeys[T any](ctx context.Context, c *Client, checkout apiv1.Checkout, r *request) (*Answer[T], error) {
 	withKeys := checkout
 	if checkout.VendorKeys == nil {

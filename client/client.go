@@ -116,8 +116,8 @@ type Client struct {
 	// currentToken is Options.CurrentToken, or reads the token file.
 	currentToken   func() string
 	reauthenticate func(context.Context) error
-	// discovery is nil if the client stays with its endpoints. known and startedOver are set only in
-	// the copy for one call; see current.
+	// discovery is nil if the client uses only its configured endpoints. members and startedOver are set only in
+	// the copy for one call; see withCurrentMembers.
 	discovery   *discovery
 	members     *membership
 	startedOver bool
@@ -134,10 +134,11 @@ type Client struct {
 	olderTickets *olderTickets
 	// provable is Options.ProvableSeats.
 	provable bool
-	// wantsHomeNode is true for the client of a Seat, which knows what to do with extensions (rule S1).
+	// wantsHomeNode is true for the client of a Seat. Its leases get a home node, which can extend them during a
+	// network partition (rule S1).
 	wantsHomeNode bool
-	// marks has the leases that can be resumed. resumed is set only in the copy with which Hold gets its first
-	// lease, and receives the mark of a lease that was resumed (rule S7).
+	// marks records on disk which leases a restarted program can resume during a partition (rule S7). resumed is
+	// set only in the copy with which Hold gets its first lease, and receives the record of a resumed lease.
 	marks   resume.Store
 	resumed *resumeState
 	// oneRound is true if a call tries each endpoint only once.
@@ -266,7 +267,8 @@ func newHTTPClient(o Options, members *discovery) (*http.Client, error) {
 		IdleConnTimeout:     idleConnTimeout,
 	}
 	if o.Certificate != nil {
-		// A node checks a certificate only when a connection begins, so each renewal begins one.
+		// A node checks a client certificate only during the handshake, so make each renewal open a new
+		// connection.
 		t.IdleConnTimeout = 10 * time.Second
 	}
 	var err error

@@ -19,7 +19,7 @@ import (
 // discovery follows the cluster's members through the headers of its responses (rule E5). It is
 // safe for concurrent use.
 type discovery struct {
-	// configured is Options.Endpoints, and file is where the members are remembered, or "".
+	// configured is Options.Endpoints. file stores the members for later runs, and may be "".
 	configured []string
 	file       string
 
@@ -27,7 +27,7 @@ type discovery struct {
 	latest   atomic.Pointer[membership]
 }
 
-// membership is what a client knows at one moment. It is immutable.
+// membership is an immutable snapshot of what the client knows about the cluster's members.
 type membership struct {
 	connection.Members
 	// version is the value for connection.ClusterHeader.
@@ -55,7 +55,8 @@ func newDiscovery(o Options, given []string) *discovery {
 	return d
 }
 
-// updateMembers takes the members from the response to a request for target, if it lists them.
+// updateMembers updates the members from the headers of a response, if they list any. target is the request's
+// URL.
 func (d *discovery) updateMembers(target *url.URL, h http.Header) {
 	version := h.Get(connection.ClusterHeader)
 	if version == "" {
@@ -84,7 +85,7 @@ func (d *discovery) updateMembers(target *url.URL, h http.Header) {
 // have left the cluster, and then those of the other members that it has learned of.
 func (c *Client) Nodes() []string { return slices.Clone(c.withCurrentMembers().endpoints) }
 
-// withCurrentMembers returns the client for one call, whose endpoints are the nodes that are known now.
+// withCurrentMembers returns a copy of the client for one call. Its endpoints are the nodes that are known now.
 func (c *Client) withCurrentMembers() *Client {
 	if c.discovery == nil || c.members != nil {
 		return c
@@ -125,14 +126,14 @@ func (c *Client) setClusterHeader(header http.Header, endpoint string, r *reques
 	}
 }
 
-// The causes of a failed attempt at an address where the client's cluster is no longer.
+// The causes of a failed attempt at an address that no longer belongs to the client's cluster.
 var (
 	errOtherCluster = errors.New("belongs to another cluster")
 	errFormerMember = errors.New("no longer a member of the cluster")
 )
 
-// ignoreNonMember treats a failure at such an address like no response, so that whoever has the
-// address now can't end the call.
+// ignoreNonMember treats an error from a former member or from another cluster like no response. The call then
+// continues with the other nodes, whatever the new owner of the address has said.
 func (c *Client) ignoreNonMember(endpoint string, f *attemptFailure) *attemptFailure {
 	if f == nil || c.members == nil || f.outcomeUnknown {
 		return f

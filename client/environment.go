@@ -64,7 +64,7 @@ func FromFile(path string) (Options, error) {
 	return e.completeOptions(Options{Endpoints: file.Endpoints, Discover: true, Token: file.Token, CA: file.Authority()})
 }
 
-// environment reads variables, and collects what is wrong with them.
+// environment reads environment variables, and collects the errors.
 type environment struct{ errs []error }
 
 func trimmedEnv(name string) string { return strings.TrimSpace(os.Getenv(name)) }

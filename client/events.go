@@ -76,8 +76,8 @@ func (e *eventReader) follow(ctx context.Context) error {
 	order := newRotation(c.endpoints, c.preferredIndex())
 	history := new(callHistory)
 	start := time.Now()
-	// Once a node has answered, wait out any outage. The exception is missing rows: don't wait for
-	// ever for a node that might have them.
+	// Once a node has streamed, wait out any outage. The exception is missing audit entries: don't wait for ever
+	// for a node that might have them.
 	hasStreamed := false
 	var missingEntries *attemptFailure
 	for {
@@ -123,8 +123,8 @@ func (e *eventReader) follow(ctx context.Context) error {
 	}
 }
 
-// streamFrom reads one node's stream until it ends or breaks. It returns a fault if the stream did not
-// start or can't be decoded.
+// streamFrom reads one node's stream until it ends or breaks. It returns a failure if the stream did not start
+// or can't be decoded.
 func (e *eventReader) streamFrom(parent context.Context, c *Client, endpoint string) *attemptFailure {
 	ctx, end := context.WithCancelCause(parent)
 	defer end(nil)

@@ -229,7 +229,7 @@ func (inst *Installation) Requests(ctx context.Context) (*Answer[apiv1.LicenseRe
 	return inst.instanceClient().LicenseRequests(ctx, inst.instance.Contract, NumberPage{Limit: 1000}) // one page is always enough
 }
 
-// useKey makes a license key say which instance this is.
+// useKey parses the license key that identifies the instance.
 func (inst *Installation) useKey(key string) (err error) {
 	if inst.initialKey, err = signed.Received(key, signed.LicenseKeyKind); err == nil {
 		inst.instance, _, err = signed.ReadLicenseKey(inst.initialKey)

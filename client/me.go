@@ -7,7 +7,7 @@ import (
 )
 
 // MyPools lists one page of the pools that the caller may use, and whether each has a free seat.
-// The page starts after the given name. most is the page size, and 0 means the node's default.
+// The page starts after the given name. A pageSize of 0 means the node's default.
 func (c *Client) MyPools(ctx context.Context, after string, pageSize int, options ...ReadOption) (*Answer[apiv1.MyPoolList], error) {
 	r := routeListMyPools.list(pageSize, options)
 	r.set("after", after)

@@ -43,7 +43,8 @@ func (e *Error) Advice() string {
 		if s == "" || operatorSyntax.MatchString(s) {
 			continue
 		}
-		// Whoever adds accounts to an application can send the vendor a request from there.
+		// At the user limit, the advice stays: an application's administrator can ask the vendor from within the
+		// application.
 		if e.Code != apiv1.CodeSeatLimitReached {
 			s = vendorAdvice.ReplaceAllString(s, "sk your license administrator to talk to the vendor")
 		}
@@ -55,7 +56,8 @@ func (e *Error) Advice() string {
 	return cmp.Or(strings.Join(sentences, " "), "Tell your license administrator.")
 }
 
-// serverProblemAdvice is for the errors whose Next speaks of nodes, logs and request ids. It is "" for others.
+// serverProblemAdvice returns advice for end users in place of a Next that mentions nodes, logs or request ids.
+// It returns "" for all other errors.
 func (e *Error) serverProblemAdvice() string {
 	var certificate x509.CertificateInvalidError
 	switch e.Code {

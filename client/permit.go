@@ -23,7 +23,8 @@ type savedPermit struct {
 	Key   string `json:"key"`
 }
 
-// permit is a verified permit. Only its accounts field changes.
+// permit is a verified offline permit: a signed document that says who may log in while the cluster is
+// unreachable. Only its accounts field changes.
 type permit struct {
 	*signed.Permit
 	saved  savedPermit
@@ -52,8 +53,8 @@ func verifyPermit(saved savedPermit, keys []ed25519.PublicKey, licenseKey *signe
 		return nil, fmt.Errorf("%w: the list of users was altered", signed.ErrSignature)
 	}
 	if trusted.proof != nil {
-		// The permit must not outlast the vendor's binding. The binding may be that of a later purchase, because
-		// an instance outlives its first contract (rule I8).
+		// The permit must not outlast the vendor's contract in its proof. That contract may be a later purchase,
+		// because an instance outlives its first contract (rule I8).
 		p.Until = slices.MinFunc([]time.Time{p.Until, trusted.proof.Expiry}, time.Time.Compare)
 	}
 	return p, p.indexAccounts(saved.Accounts)
@@ -67,7 +68,7 @@ func (p *permit) indexAccounts(accounts []string) error {
 		areas = p.Terms.Users
 	}
 	for _, area := range areas {
-		// Two names joined by a line feed have the same hash as the two names.
+		// The checksum misses one alteration: two names that were joined by a line feed. The count detects it.
 		if area.Count > uint64(len(accounts)) {
 			return fmt.Errorf("%w: the list of users was altered", signed.ErrSignature)
 		}

@@ -7,7 +7,7 @@ import (
 )
 
 // Projects lists one page of a pool's open projects, in name order. An empty after selects the
-// first page. most is the page size, and 0 means the node's default.
+// first page. A pageSize of 0 means the node's default.
 func (c *Client) Projects(ctx context.Context, pool, after string, pageSize int, options ...ReadOption) (*Answer[apiv1.ProjectList], error) {
 	r := routeListProjects.list(pageSize, options, pool)
 	r.set("after", after)

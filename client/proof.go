@@ -17,6 +17,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// A proof is a chain of signatures, from the vendor's key through a contract to one response of the cluster. A
+// client with Options.VendorKeys accepts seats only with a valid proof (rule C6).
+
 // proofLifetime is the longest time that a seat is used on one proof. Without this limit, an operator could set
 // a long TTL, revoke the lease and grant the seat again unnoticed.
 const proofLifetime = 5 * time.Minute
@@ -47,7 +50,7 @@ func specOfTicket(t apiv1.Ticket) seatSpec {
 func specOfLease(l *apiv1.Lease) seatSpec {
 	count := l.Count
 	if l.Project != "" {
-		// The project's token holds the seat.
+		// A connection to a project counts as one, because the seats belong to the project token.
 		count = 1
 	}
 	return seatSpec{l.Pool, l.Product, names.Key(l.User), names.Machine(l.Client), count, l.Project, l.Borrow}
@@ -112,9 +115,9 @@ func requireRenewalOf(id uint64) responseCheck {
 	}
 }
 
-// verifyResponse verifies an answer's proof, and returns a fault if it is missing or invalid. The call then
-// tries another node with the same request id: an older node sends no proofs, and a new member may
-// not have the signing key yet.
+// verifyResponse verifies a response's proof, and returns a failure if it is missing or invalid. The call then
+// tries another node with the same request id: an older node sends no proofs, and a new member may not have the
+// signing key yet.
 func (c *Client) verifyResponse(r *request, h http.Header, got *reply) *attemptFailure {
 	if len(c.vendorKeys) == 0 || r.checkResponse == nil || !r.mutates {
 		return nil
@@ -173,7 +176,8 @@ func unprovenError(key string, meta Meta, body []byte, err error) *Error {
 	}
 }
 
-// releaseUnproven returns the seats of an unproven answer, so that they are free before their TTL ends.
+// releaseUnproven releases the seats of a response without a valid proof, so that they are free before their TTL
+// ends.
 func (c *Client) releaseUnproven(ctx context.Context, err error) {
 	var e *Error
 	var done apiv1.CheckoutDone

@@ -11,26 +11,27 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// Nodes of release b008f8e and earlier prove their answers, but not the requests, and they prove
-// neither tickets nor conversions. This file says what a client with vendor keys accepts from them.
-// Later nodes name the request in every signed answer, so nobody can pass one off as older.
+// Nodes of release b008f8e and earlier ("older nodes") sign their responses, but the signature doesn't cover the
+// request, and they sign neither tickets nor project conversions. This file limits what a client with vendor
+// keys accepts from them. Newer nodes name the request in every signed response, so nobody can pass such a
+// response off as an older node's.
 
-// errOlderNode is the error for a request that only a later node can prove.
+// errOlderNode is the error for a request that only a newer node can prove.
 var errOlderNode = errors.New("the license server is too old to confirm what was requested")
 
-// errOlderTicket is the error for a claim that a later node granted, although its ticket came
-// without a proof. Something may have changed the checkout, and then removed the ticket's proof.
+// errOlderTicket is the error for a claim that a newer node granted, although its ticket came without a proof. A
+// proxy may have changed the checkout, and then removed the ticket's proof.
 var errOlderTicket = errors.New("the request was queued without a proof")
 
-// olderFields are the fields of a request that an older node may leave unproven. Its answer repeats
-// them, or they are the customer's to choose, or the proof's key stands for them.
+// olderFields are the request fields that are safe without a proof. For each of them, either the signed response
+// repeats the value, or the customer may choose it freely, or the proof's key implies it.
 var olderFields = []string{
 	"pool", "product", "user", "client", "count", "project", "borrow_days", "handle", "ttl", "queue", "groups",
 	"cost_centre", "vendor", "vendor_keys",
 }
 
-// checkOlderNodeFields refuses an older node's answer to a request with any other field, such as released or
-// the lease of a conversion.
+// checkOlderNodeFields rejects an older node's response if the request has a field that is not in olderFields,
+// such as "released".
 func checkOlderNodeFields(r *request) error {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(r.body, &fields); err != nil {
@@ -53,8 +54,8 @@ func (o *olderTickets) add(id uint64) {
 	}
 }
 
-// checkClaim refuses a later node's answer to the claim of such a ticket. id is 0 for other
-// requests.
+// checkClaim rejects a newer node's response to a claim if the ticket with this id was accepted without a proof.
+// id is 0 for requests that are not claims.
 func (o *olderTickets) checkClaim(id uint64) error {
 	if id != 0 && id <= o.highest.Load() {
 		return fmt.Errorf("%w: %w", signed.ErrUnproven, errOlderTicket)

@@ -23,7 +23,7 @@ func (c *Client) WaitTicket(ctx context.Context, id uint64, wait time.Duration, 
 }
 
 // Tickets lists one page of a pool's tickets, in queue order. An after of 0 selects the first page.
-// most is the page size, and 0 means the node's default.
+// A pageSize of 0 means the node's default.
 func (c *Client) Tickets(
 	ctx context.Context, pool string, after uint64, pageSize int, options ...ReadOption,
 ) (*Answer[apiv1.TicketList], error) {

@@ -14,12 +14,12 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
-// request describes one API call. All attempts send the same.
+// request describes one API call. Every attempt of the call sends the same request.
 type request struct {
 	method, path string
 	query        url.Values
 	body         []byte
-	// id is the request id of a write.
+	// id is the request id (idempotency key) of a write.
 	id string
 	// ifMatch is the entity tag for If-Match. It may be empty.
 	ifMatch string
@@ -41,7 +41,8 @@ type request struct {
 	// failIfIsolated is true if a person is waiting for the answer. Such a request doesn't wait for an isolated
 	// node.
 	failIfIsolated bool
-	// mayBatch is true if the node may hold a renewal for up to gathering. Only the first attempt is.
+	// mayBatch is true if the node may delay a renewal by up to renewalBatchDelay. It applies only to the first
+	// attempt.
 	mayBatch bool
 	// wait is how long the node may hold the request. It is added to the timeouts.
 	wait time.Duration
@@ -56,14 +57,15 @@ type request struct {
 	sink   io.Writer
 	source io.Reader
 	length int64
-	// argumentErr is the first fault of the arguments. With one, nothing is sent.
+	// argumentErr is the error for the first invalid argument. If it is set, nothing is sent.
 	argumentErr *Error
-	// resumeMark is the lease that a checkout offers to resume, and ending has the leases that the request may end.
+	// resumeMark is the stored lease that a checkout offers to resume. ending has the stored leases that the
+	// request may end.
 	resumeMark *resume.Mark
 	ending     resume.Ending
 
-	// inDoubt is set once an attempt that has failed may have been applied. isolated collects the endpoints that
-	// have rejected a hurried request because they are isolated.
+	// inDoubt is set once a failed attempt may have been applied. isolated collects the endpoints that have
+	// rejected a failIfIsolated request because they can't reach a quorum.
 	inDoubt  bool
 	isolated []string
 }
@@ -74,7 +76,7 @@ const (
 	csvType     = "text/csv"
 )
 
-// recordInvalid notes a fault of the arguments, unless err is nil.
+// recordInvalid records an invalid argument, unless err is nil.
 func (r *request) recordInvalid(err error) {
 	if err != nil && r.argumentErr == nil {
 		r.argumentErr = invalidRequest(err)
@@ -127,7 +129,7 @@ func (r *request) ofContract(contract string) *request {
 	return r
 }
 
-// set, number and moment add a parameter to the query, unless its value is zero.
+// set, setNumber and setTime add a parameter to the query, unless its value is zero.
 func (r *request) set(name, value string) {
 	if value != "" {
 		r.query.Set(name, value)

@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// route is a method and a path, as api/spec has them. Its methods begin a request; their ids fill the
-// path's parameters in order.
+// route is an HTTP method and a path from api/spec, such as "GET /v1/audit/{seq}". Its methods create a request.
+// Their ids arguments fill the path's parameters in order.
 type route string
 
 func (rt route) request(ids []any) *request {
@@ -33,7 +33,8 @@ func (rt route) request(ids []any) *request {
 	return r
 }
 
-// checkID refuses a parameter of a path that is missing, or that would lead to another route.
+// checkID rejects a path parameter that is missing, or that would lead to another route. before is the part of
+// the path in front of the parameter.
 func checkID(before, name, id string) error {
 	switch name {
 	case "id":
@@ -79,7 +80,7 @@ func (rt route) read(options []ReadOption, ids ...any) *request {
 	return r
 }
 
-// list begins a request for a page of most items. 0 means the node's default.
+// list begins a request for one page of a list. A pageSize of 0 means the node's default.
 func (rt route) list(pageSize int, options []ReadOption, ids ...any) *request {
 	return rt.read(append([]ReadOption{withLimit(pageSize)}, options...), ids...)
 }

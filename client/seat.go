@@ -34,8 +34,8 @@ const (
 	// clockCheckInterval is how often a seat reads the clock, to notice that the machine has slept. Timers
 	// stop during sleep.
 	clockCheckInterval = time.Second
-	// expiryLeeway is how long a seat outlasts its pool or contract at most. A renewal then learns
-	// whether that was prolonged.
+	// expiryLeeway is how long a seat may outlast its pool or contract. In that time, a renewal finds out
+	// whether the pool or contract was extended.
 	expiryLeeway = 2 * time.Second
 )
 
@@ -45,18 +45,17 @@ type Seat struct {
 	client   *Client
 	checkout apiv1.Checkout
 	lease    atomic.Pointer[apiv1.Lease]
-	// sharedDeadline is a copy of ends for other goroutines.
+	// sharedDeadline is a copy of deadline for other goroutines.
 	sharedDeadline atomic.Int64
 	ctx            context.Context
 	cancel         context.CancelCauseFunc
-	// leaseCtx ends with ctx, or when leave says that borrows has one to go on with.
+	// leaseCtx ends with ctx, or when UseBorrow has sent a borrowed lease to borrows and called cancelLease.
 	leaseCtx    context.Context
 	cancelLease context.CancelFunc
 	borrows     chan borrowedLease
 	// beforeLoss is the function that BeforeLoss has set.
 	beforeLoss atomic.Pointer[func(context.Context)]
-	// done is closed when the seat's goroutine has finished. returned then holds the error from
-	// returning the lease.
+	// done is closed when the seat's goroutine has finished. checkInErr then holds the result of the check-in.
 	done        chan struct{}
 	checkInErr  error
 	releaseOnce sync.Once
@@ -67,20 +66,21 @@ type Seat struct {
 	replacement replacementState
 	resume      *resumeState
 
-	// Only the keep goroutine uses the remaining fields. Their times are on the client's clock.
+	// Only the goroutine of Seat.run uses the remaining fields. Their times are on the client's clock.
 
-	// renewAt is when to renew, and ends is when to stop using the seat.
+	// renewAt is when to renew, and deadline is when to stop using the seat.
 	renewAt, deadline time.Duration
-	// confirmedAt is when the last request was sent that the cluster granted.
+	// confirmedAt is when the last successful checkout or renewal was sent.
 	confirmedAt  time.Duration
 	clusterClock clusterClock
-	// renewalID is the request id of the pending renewal, and sent is when it was first sent.
+	// renewalID is the request id of the pending renewal, and renewalSentAt is when it was first sent.
 	renewalID     string
 	renewalSentAt time.Duration
-	// failures counts the failed renewals since the last success, and last is the latest error.
+	// failures counts the failed renewals since the last success, and lastErr is the latest error.
 	failures int
 	lastErr  error
-	// leaseGone is true if the seat is a monitored server's, and has outlasted its lease.
+	// leaseGone is true if the lease has ended, but the program may continue because its pool is monitored; see
+	// seat_monitored.go.
 	leaseGone bool
 }
 
@@ -124,8 +124,8 @@ func (c *Client) Hold(ctx context.Context, checkout apiv1.Checkout, onTicket ...
 	return s, nil
 }
 
-// obtainLease takes seats, and waits for them if the request queues. It returns the lease, and when the
-// request that got it was sent.
+// obtainLease checks out seats, and waits for them if the request is queued. It returns the lease, and when the
+// successful request was sent.
 func (c *Client) obtainLease(
 	ctx context.Context, checkout apiv1.Checkout, onTicket []func(apiv1.Ticket),
 ) (*apiv1.Lease, time.Duration, error) {
@@ -191,7 +191,7 @@ func withoutRequestID(ctx context.Context) context.Context {
 
 // Resume returns a new Seat for a lease whose Seat was lost because no node could renew it. The
 // cluster keeps leases through an outage, so the program can continue without losing its seat to a
-// queued request. ask is the request that obtained the lease. If the error says that the lease has
+// queued request. checkout is the request that obtained the lease. If the error says that the lease has
 // ended, call Hold instead. Once Resume has succeeded, closing the lost Seat doesn't affect the
 // lease.
 //
@@ -209,7 +209,8 @@ func (c *Client) Resume(ctx context.Context, checkout apiv1.Checkout, lease apiv
 		return nil, err
 	}
 	pendingCheckIns.Delete(lease.Handle)
-	// A process that has died may have left a mark, with which a second program could start.
+	// A crashed process may have recorded the lease as resumable. Remove that record, or a second program could
+	// start on the same lease.
 	c.marks.BeforeCheckIn(lease.Handle).Finish(true)
 	s.sleep.lastReading = sent
 	s.applyRenewal(sent, a.Value)
@@ -245,7 +246,7 @@ func newOfflineSeat(ctx context.Context, checkout apiv1.Checkout, lease *apiv1.L
 	return s
 }
 
-// adoptLease takes a new lease. sent is when its request was sent.
+// adoptLease makes the Seat use a new lease. sent is when its checkout was sent.
 func (s *Seat) adoptLease(sent time.Duration, lease *apiv1.Lease) {
 	s.renewalID = ""
 	s.failures = 0
@@ -349,7 +350,7 @@ func (s *Seat) Confirm(ctx context.Context) error {
 		return s.Err()
 	}
 	idle := uint32(min(s.idleTime(), maxIdle) / time.Second) //nolint:gosec // G115: at most maxIdle
-	// A lease that has run out meanwhile is taken again.
+	// If the lease has expired meanwhile, the Seat checks out again, so that is not a loss.
 	_, err := s.client.RenewWith(ctx, lease.ID, apiv1.Renewal{Handle: lease.Handle, Idle: idle})
 	s.resume.renewals.Store(0)
 	if IsForgotten(err) {
@@ -381,7 +382,7 @@ func (s *Seat) Close() error {
 	return s.checkInErr
 }
 
-// releaseLease returns a lease that the seat has no use for. If that fails, the lease runs out.
+// releaseLease checks in a lease that the Seat no longer needs. If that fails, the lease expires.
 func (s *Seat) releaseLease(lease apiv1.Lease) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), cleanupTimeout)
 	defer cancel()

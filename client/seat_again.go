@@ -19,10 +19,11 @@ func IsForgotten(err error) bool {
 	return leaseEndCause(err) == "forgotten" || code == apiv1.CodeLeaseNotFound || code == apiv1.CodeNotHolder
 }
 
-// replacementState is the part of a Seat that gets a new lease while the program keeps working. Only the pending renewal
-// uses it.
+// replacementState is the part of a Seat that gets a new lease while the program keeps working, after a restore
+// has lost the old lease or its license has ended. Only the goroutine of the pending renewal uses it.
 type replacementState struct {
-	// leaseID is the one to replace, id is the checkout's request id, and sent is when that was first sent.
+	// leaseID is the lease to replace. requestID identifies the new checkout, and sentAt is when it was first
+	// sent.
 	leaseID   uint64
 	requestID string
 	sentAt    time.Duration
@@ -44,7 +45,8 @@ func (s *Seat) mayReplace(err error) bool {
 	return !s.survivesLeaseEnd(err) && (IsForgotten(err) || leaseEndCause(err) == "license_ended" && s.checkout.Pool == "")
 }
 
-// replaceLease finds a lease in place of one that could not be renewed for the reason why.
+// replaceLease gets another lease after a renewal has failed with renewalErr. It first tries to renew the Seat's
+// earlier leases, and then checks out a new one.
 func (s *Seat) replaceLease(ctx context.Context, renewalErr error) renewalResult {
 	old := s.Lease()
 	state := &s.replacement
@@ -80,7 +82,7 @@ func (s *Seat) replaceLease(ctx context.Context, renewalErr error) renewalResult
 // errNotRegranted is a cause of each failure to replace a forgotten lease.
 var errNotRegranted = errors.New("the forgotten lease was not replaced")
 
-// notRegrantedError adds the restore to the error of a checkout.
+// notRegrantedError wraps the error of a checkout, to explain that a restore made the checkout necessary.
 func notRegrantedError(lease uint64, err error) error {
 	e := Error{Code: apiv1.CodeSeatInUse, Status: http.StatusConflict}
 	if denial, ok := errors.AsType[*Error](err); ok {
@@ -102,7 +104,7 @@ func mayBeRepaired(err error) bool {
 }
 
 // pauseOrLose stops using a forgotten lease that could not be replaced. A program that can pause waits for
-// another seat, but a job doesn't go back to a shared resource that another job has used under it.
+// another seat. A shared resource is always lost, because another job may have used it meanwhile.
 func (s *Seat) pauseOrLose(denial error) {
 	if !s.mayPause() {
 		s.awaitBorrow(min(cleanupTimeout, s.Left()))
@@ -150,7 +152,8 @@ func (s *Seat) checkOutAgain(
 	named := rig.RequestSame(checkout, old)
 	plain := named
 	plain.Seat = checkout.Seat
-	// Older clusters reject the numbers, so a single resource goes by its name unless the cluster is known to be newer.
+	// Older clusters reject seat numbers, so a single resource is requested by name, unless the cluster is known
+	// to be newer.
 	numbered := len(rig.Of(old)) > 1 || forgotten && old.SeatNumbers != nil
 	if numbered {
 		named.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle, SeatNumbers: old.SeatNumbers}

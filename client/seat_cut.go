@@ -18,32 +18,34 @@ const (
 	finalWarningTime = 15 * time.Minute
 	// minWarningTime is the shortest time that is worth a warning when renewals fail.
 	minWarningTime = 10 * time.Second
-	// maxGraceMargin bounds how much earlier than the last extension the seat is said to end.
+	// maxGraceMargin limits the safety margin that is subtracted from the end of the grace period.
 	maxGraceMargin = 30 * time.Second
 )
 
 // partitionState is the part of a Seat that keeps it working through a network partition, and informs the user.
+// A node without a quorum can't renew a lease. The lease's home node can still grant short extensions, until the
+// pool's partition grace period is over.
 type partitionState struct {
-	// graceEnd is when the extensions run out, on the client's clock. It is 0 while there is no cut.
+	// graceEnd is when the grace period ends, on the client's clock. It is 0 while there is no partition.
 	graceEnd atomic.Int64
 	// hasListener is true once the program has asked for the Seat's events.
 	hasListener atomic.Bool
 
-	// home is the nearest endpoint, or nil if it is not known. moves asks for a renewal at once,
-	// such as the first one there.
+	// home is the nearest endpoint, or nil if it is not known. renewNow requests an immediate renewal, for
+	// example after home has changed.
 	home     atomic.Pointer[string]
 	renewNow atomic.Bool
 
-	// Only the keep goroutine uses the rest.
+	// Only the goroutine of Seat.run uses the remaining fields.
 
-	// trackerDone is closed when trackHomeNode has ended. It is nil until that starts.
+	// trackerDone is closed when trackHomeNode has returned. It is nil until trackHomeNode starts.
 	trackerDone chan struct{}
-	// since is when the first of the extensions in a row was asked for.
+	// since is when the first extension of this partition was requested.
 	since *time.Duration
 	// site is the isolated site, and warnAt is when to warn that the seat will end.
 	site   string
 	warnAt time.Duration
-	// announced is the last that the user heard of this outage, or 0.
+	// announced is the last event that the user got about this outage, or 0.
 	announced SeatEventKind
 }
 
@@ -61,7 +63,8 @@ func (s *Seat) CutUntil() time.Time {
 // applyExtension records an extension (rule S2). The user is notified only once the partition has lasted a
 // while, because nodes also extend leases during an election.
 func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
-	// RideFor counts from the answer, which can be much younger than a repeated request.
+	// RideFor, the rest of the grace period, counts from the response. After retries, that can be much later
+	// than sent.
 	answered := max(sent, s.client.clock()-s.client.attemptTimeout)
 	end := max(answered+seconds(extension.RideFor)-min(seconds(s.Lease().TTL)/marginDivisor, maxGraceMargin), s.deadline)
 	if s.partition.since == nil {
@@ -72,7 +75,8 @@ func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 		return
 	}
 	if before := time.Duration(s.partition.graceEnd.Load()); before != 0 {
-		// The user has been told. If the end comes nearer, so does the warning.
+		// The user already knows of the partition. If the grace period now ends earlier, move the warning by as
+		// much.
 		s.partition.graceEnd.Store(int64(min(end, before)))
 		s.partition.warnAt -= max(before-end, 0)
 		return
@@ -104,7 +108,7 @@ func (s *Seat) warnIfDue(now time.Duration) {
 		s.announceDeadline(SeatEnding, end, "The network outage at site "+s.partition.site+" is not over yet. "+
 			"Save your work: you can work only until ")
 	case s.failures > 0 && left >= minWarningTime && left < min(seconds(s.Lease().TTL), proofLifetime)/4:
-		// If an extension comes after all, it is news.
+		// Reset graceEnd, so that the user is notified again if an extension still arrives.
 		s.partition.graceEnd.Store(0)
 		s.announceDeadline(SeatEnding, s.deadline,
 			"Your seat can't be renewed by any license server. Save your work: you can work only until ")
@@ -129,7 +133,7 @@ func (s *Seat) announce(e SeatEvent) {
 	s.emit(e)
 }
 
-// timeOfDay writes the time that is left ahead as a person would say it. It rounds down.
+// timeOfDay formats now+left for a message, with less precision for a later time. It rounds down.
 func timeOfDay(now time.Time, left time.Duration) string {
 	then := now.Add(left)
 	switch {
@@ -141,8 +145,8 @@ func timeOfDay(now time.Time, left time.Duration) string {
 	return then.Format("Monday 2 January, 15:04")
 }
 
-// preferCluster asks the other nodes once, after an extension. A desktop that still reaches the
-// majority then notices nothing, and hears if its seat was revoked.
+// preferCluster sends the renewal to the other nodes once, after an isolated node has granted an extension. A
+// desktop that still reaches a quorum then notices no outage, and learns if its seat was revoked.
 func (s *Seat) preferCluster(ctx context.Context, extended renewalResult, renewal apiv1.Renewal) renewalResult {
 	others := *s.client.withCurrentMembers()
 	others.endpoints = slices.DeleteFunc(others.Nodes(), func(e string) bool { return e == extended.answer.Endpoint })
@@ -152,7 +156,7 @@ func (s *Seat) preferCluster(ctx context.Context, extended renewalResult, renewa
 	if len(others.endpoints) == 0 {
 		return extended
 	}
-	// The extension must be taken before the seat ends.
+	// Leave enough time to apply the extension before the seat's deadline.
 	ctx, cancel := context.WithTimeout(ctx, min(s.client.attemptTimeout, s.Left()/2))
 	defer cancel()
 	a, err := others.RenewWith(ctx, s.Lease().ID, renewal)

@@ -9,16 +9,17 @@ import (
 )
 
 const (
-	// homeSearchDelay spares programs that end at once the search for the nearest node.
+	// homeSearchDelay delays the first search for the nearest node, so that short-lived programs skip it.
 	homeSearchDelay = 2 * time.Second
 	// homeSearchInterval is how often the search is repeated, because laptops travel.
 	homeSearchInterval = 30 * time.Minute
-	// missingNodeInterval is how often a node that didn't answer the search is asked again, unless the lease is shorter.
+	// missingNodeInterval is how often a node that didn't respond to the search is probed again. A short lease
+	// time reduces it.
 	missingNodeInterval = time.Minute
 )
 
-// prepareForPartition marks the lease as resumable and starts trackHomeNode, once the seat is known to have a partition grace period,
-// or Start will need the result.
+// prepareForPartition records the lease as resumable and starts trackHomeNode. hasGracePeriod is true if the
+// lease has a partition grace period, or may get one from Start.
 func (s *Seat) prepareForPartition(hasGracePeriod bool) {
 	s.markLease(hasGracePeriod)
 	if hasGracePeriod && s.partition.trackerDone == nil && s.client.discovery != nil {

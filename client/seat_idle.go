@@ -67,22 +67,25 @@ type SeatEvent struct {
 const (
 	// maxIdle is the longest idle time that a renewal can report.
 	maxIdle = 366 * 24 * time.Hour
-	// checkoutRetryInterval is the pause between a returning person's requests, if they can't queue.
+	// checkoutRetryInterval is the pause between checkouts while the Seat waits for a seat but can't queue.
 	checkoutRetryInterval = 10 * time.Second
 	eventBufferSize       = 16
 )
 
-// idleState is the part of a Seat that reports idleness and acts on the pool's answer.
+// idleState is the part of a Seat that tracks idleness. Each renewal reports how long the program has been
+// unused. The pool may respond with a warning and then reclaim the seat, and the Seat checks out again when the
+// user is back.
 type idleState struct {
 	// lastUse is the time of the last use, on the client's clock. It is nil until the program reports.
 	lastUse  atomic.Pointer[time.Duration]
 	released atomic.Bool
-	// limit is the pool's idle time in seconds, or 0 if it takes no seats back.
+	// limit is the pool's idle timeout in seconds, or 0 if the pool doesn't reclaim idle seats.
 	limit  atomic.Uint32
 	wakeUp chan struct{}
 	events chan SeatEvent
 
-	// Only the keep goroutine uses these. reported is the idle time in the pending renewal.
+	// Only the goroutine of Seat.run uses these fields. warned is true after the pool's idle warning. reported
+	// is the idle time in the pending renewal.
 	warned   bool
 	reported time.Duration
 }
@@ -105,7 +108,7 @@ func (s *Seat) IdleFor(d time.Duration) {
 	s.wake()
 }
 
-// wake wakes the keep goroutine.
+// wake wakes the goroutine of Seat.run.
 func (s *Seat) wake() {
 	select {
 	case s.idle.wakeUp <- struct{}{}:
@@ -146,8 +149,8 @@ func (s *Seat) emit(e SeatEvent) {
 	s.idle.events <- e
 }
 
-// idleTime returns for how long nobody has used the program. It is 0 if the pool doesn't ask, because
-// nodes of earlier versions refuse a renewal that says so.
+// idleTime returns how long the program has been unused. It is 0 if the pool has no idle timeout, because nodes
+// of earlier versions reject a renewal that reports idle time.
 func (s *Seat) idleTime() time.Duration {
 	used := s.idle.lastUse.Load()
 	if used == nil || s.IdleAfter() == 0 {
@@ -159,13 +162,13 @@ func (s *Seat) idleTime() time.Duration {
 // inUse reports whether the program was used within the pool's idle time.
 func (s *Seat) inUse() bool { return s.idleTime() < max(s.IdleAfter(), 1) }
 
-// usedSinceWarning reports whether the program was used since the pool's warning, which the pool must hear at
-// once. After a failure the renewal waits for its turn.
+// usedSinceWarning reports whether the program was used since the pool's idle warning, which calls for an
+// immediate renewal. It is false after a failed renewal, so that the back-off applies.
 func (s *Seat) usedSinceWarning() bool {
 	return s.idle.warned && s.failures == 0 && s.idle.reported >= s.IdleAfter() && s.inUse()
 }
 
-// applyRenewal takes the answer to a renewal that was sent at the given time.
+// applyRenewal updates the Seat from the response to a renewal that was sent at the given time.
 func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 	s.renewalID = ""
 	s.failures = 0
@@ -224,8 +227,8 @@ func (s *Seat) markReleased() {
 	s.emit(SeatEvent{Kind: SeatReleased, Err: cause})
 }
 
-// regainAfterIdle returns the idle lease, waits until the program is used, and takes a seat again. A lease
-// of shared resources is left to expire, because the program needs time to stop using them.
+// regainAfterIdle checks in the idle lease, waits until the program is used, and checks out again. A lease of
+// shared resources is left to expire, because the program needs time to stop using them.
 func (s *Seat) regainAfterIdle() {
 	if lease := s.Lease(); lease.SeatNumbers == nil {
 		// If this fails, the lease runs out in a moment.
@@ -236,7 +239,8 @@ func (s *Seat) regainAfterIdle() {
 	s.waitForSeat(s.awaitUse)
 }
 
-// waitForSeat waits for a seat, and asks for one whenever wanted returns true.
+// waitForSeat checks out a new lease, through the queue if necessary. It retries for as long as wantsSeat
+// returns true.
 func (s *Seat) waitForSeat(wantsSeat func() bool) {
 	var last apiv1.Ticket
 	reportPosition := func(t apiv1.Ticket) {
@@ -267,8 +271,8 @@ func (s *Seat) waitForSeat(wantsSeat func() bool) {
 	}
 }
 
-// isWorthWaiting reports whether a refusal is worth waiting out. A person can wait for a contract to be
-// prolonged, but a job would hang.
+// isWorthWaiting reports whether a denied checkout may succeed later. An expired contract or pool is final only
+// after sleep: a person who returns to an idle program can wait for a renewed license, but a job would hang.
 func (s *Seat) isWorthWaiting(err error) bool {
 	var e *Error
 	if !errors.As(err, &e) || s.sleep.lapsed.Load() && (e.Code == apiv1.CodeContractEnded || e.Code == apiv1.CodePoolEnded) {

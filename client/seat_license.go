@@ -7,13 +7,15 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// licenseWarnings say how long before the end of its license the user hears of it. The first outlasts a weekend, and
-// the second leaves time to save. The contact address is notified much earlier.
+// licenseWarnings lists how long before the license expires the user is warned. The first warning allows for a
+// weekend, and the second leaves time to save. The contact address is notified much earlier.
 var licenseWarnings = []time.Duration{3 * 24 * time.Hour, finalWarningTime}
 
-// licenseWarningState is the part of a Seat that warns of the end of its license. Only the keep goroutine uses it.
+// licenseWarningState is the part of a Seat that warns of the end of its license. Only the goroutine of Seat.run
+// uses it.
 type licenseWarningState struct {
-	// ends is the end that the user was last warned of, and given is how many of the warnings were due then.
+	// ends is the expiry that the user was last warned of, and warnings is how many of licenseWarnings were due
+	// then.
 	ends     time.Time
 	warnings int
 	// suspended is set once the user has been told of a suspension.
@@ -45,7 +47,7 @@ func (s *Seat) warnOfLicense(now time.Time) {
 	} else {
 		message += "at " + timeOfDay(now, left) + ". Save your work."
 	}
-	// This may come before the program has asked for the events, so it doesn't go to the log as announce would have it.
+	// Use emit instead of announce, which would log the message if the program has not called Events yet.
 	s.emit(SeatEvent{Kind: SeatLicenseEnding, Left: left, Message: message})
 }
 

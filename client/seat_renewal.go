@@ -21,7 +21,8 @@ type renewalResult struct {
 	denied bool
 }
 
-// run holds the seat, and then returns it unless it was lost.
+// run is the Seat's background goroutine. It keeps the lease alive, and finally checks it in unless the seat was
+// lost.
 func (s *Seat) run() {
 	defer close(s.done)
 	defer close(s.idle.events)
@@ -43,7 +44,8 @@ func (s *Seat) run() {
 	}
 }
 
-// keepLease renews the lease until the seat ends or a borrow takes its place.
+// keepLease renews the lease until the seat ends or a borrowed seat takes its place. Each renewal runs in its
+// own goroutine, so that a slow node can't make the Seat miss its deadline.
 func (s *Seat) keepLease() {
 	results := make(chan renewalResult, 1)
 	pending := false
@@ -99,7 +101,7 @@ func (s *Seat) renewalDue(now time.Duration) bool {
 	return !s.leaseGone && (s.partition.renewNow.Swap(false) || now >= s.renewAt || s.usedSinceWarning())
 }
 
-// timeToNextCheck returns how long keep may sleep.
+// timeToNextCheck returns how long keepLease may sleep. pending is true while a renewal is in flight.
 func (s *Seat) timeToNextCheck(now time.Duration, pending bool) time.Duration {
 	if pending || s.leaseGone {
 		return min(clockCheckInterval, s.deadline-now)
@@ -124,8 +126,8 @@ func (s *Seat) prepareRenewal(now time.Duration) {
 	}
 }
 
-// mayBatchRenewal reports whether all is well and there is time to spare: the wait is a small part of an
-// attempt, and three attempts fit before the seat ends.
+// mayBatchRenewal reports whether the node may delay the renewal to batch it with others. The seat must be
+// healthy, the delay a small part of the attempt timeout, and three attempts must fit before the deadline.
 func (s *Seat) mayBatchRenewal(now time.Duration) bool {
 	return s.failures == 0 && s.partition.since == nil && !s.idle.warned &&
 		s.client.attemptTimeout >= 3*renewalBatchDelay && s.deadline-now >= 3*s.client.attemptTimeout

@@ -8,9 +8,9 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
-// pendingCheckIns maps the handle of each lost lease of shared resources to the Seat that checks the lease in when it is
-// closed. Resume removes the entry, because closing the lost Seat would otherwise free the resources under the resumed
-// one. The map is not part of a Client, because another Client may resume the lease.
+// pendingCheckIns maps the handle of each lost lease of shared resources to the Seat that checks the lease in
+// when it is closed. Resume removes the entry, because closing the lost Seat would otherwise free the resources
+// under the resumed one. The map is not part of a Client, because another Client may resume the lease.
 var pendingCheckIns sync.Map
 
 // Resources returns the shared resources that the seat has, such as test rigs, with their names, numbers and values
@@ -25,8 +25,9 @@ func (s *Seat) Resources() (resources []apiv1.LentSeat) {
 	return resources
 }
 
-// returnAtClose notes that the program may still be using the lease's shared resources, although the Seat has stopped
-// renewing the lease (rule V8). The channel stands for the Seat, so that a Seat that is never closed can be collected.
+// returnAtClose defers the check-in of shared resources until Close, because the program may still be using them
+// although the Seat has stopped renewing (rule V8). The map holds the Seat's done channel instead of the Seat,
+// so that a Seat that is never closed can be garbage collected.
 func (s *Seat) returnAtClose() {
 	if lease := s.Lease(); lease.SeatNumbers != nil {
 		pendingCheckIns.Store(lease.Handle, s.done)

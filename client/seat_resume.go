@@ -12,10 +12,11 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
-// A Seat leaves a mark on its machine, with which the user's next program can have the same lease while the site is
-// isolated (rule S7). Package resume says when that is safe.
+// During a network partition, an isolated site can't grant ordinary new leases. So a Seat records its lease in a
+// local file, called a mark, and the user's next program can resume that lease (rule S7). Package resume decides
+// when that is safe.
 
-// resumeState is the part of a Seat that owns its lease's handle.
+// resumeState is the part of a Seat that maintains the mark, and detects other programs that use the same lease.
 type resumeState struct {
 	// mark belongs to the lease with this handle. It is nil if that lease can't be resumed.
 	mark   *resume.Mark
@@ -29,8 +30,8 @@ type resumeState struct {
 // maxGaps is how many gaps show that another program renews the lease. A delayed request can cause a single one.
 const maxGaps = 3
 
-// resumeOrCheckOut sends a checkout. For a new Seat, it first offers the leases of the user's stopped programs, so that
-// the user doesn't take a standby seat while their own is idle.
+// resumeOrCheckOut sends a checkout. For a new Seat, it first offers to resume the leases of the user's stopped
+// programs. Otherwise the user would take one of the site's standby seats while their own lease is unused.
 func (c *Client) resumeOrCheckOut(
 	ctx context.Context, checkout apiv1.Checkout, r *request,
 ) (*Answer[apiv1.CheckoutDone], error) {
@@ -74,7 +75,8 @@ func (c *Client) finishCheckIn(ctx context.Context, m *resume.Mark) bool {
 	return err == nil
 }
 
-// tryResumableLeases repeats a checkout with each lease of a search, and then with none, while only isolated nodes reject it.
+// tryResumableLeases sends the checkout with each resumable lease in turn, and finally without one. It continues
+// only while isolated nodes reject the request.
 func (c *Client) tryResumableLeases(
 	ctx context.Context, checkout apiv1.Checkout, r *request, search *resume.Search,
 ) (*Answer[apiv1.CheckoutDone], error) {
@@ -109,7 +111,8 @@ func (c *Client) tryResumableLeases(
 	}
 }
 
-// waitOrResume is like wait. No offer reaches an isolated site, so it leaves the queue for a lease that it can resume.
+// waitOrResume is like wait, but leaves the queue during an outage if it can resume a lease, because an isolated
+// site gets no offers.
 func (w *ticketWaiter) waitOrResume(ctx context.Context, checkout apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
 	checkout.Queue = false
 	checkout.Replaces = nil
@@ -148,7 +151,7 @@ func isFromIsolatedNode(a *Answer[apiv1.CheckoutDone]) bool {
 	return a.Value.Lease != nil && a.Value.Lease.Riding
 }
 
-// adoptIsolatedLease is the part of adopt for a lease from an isolated node.
+// adoptIsolatedLease starts the grace period for a new lease that came from an isolated node.
 func (s *Seat) adoptIsolatedLease(sent time.Duration, lease *apiv1.Lease) {
 	left := seconds(lease.TTL)
 	if lease.RideUntil != nil {

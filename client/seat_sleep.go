@@ -20,7 +20,7 @@ type sleepState struct {
 	waitForSeat, lapsed atomic.Bool
 
 	mu sync.Mutex
-	// lastReading is the last reading of the clock, and woke the first after the last sleep.
+	// lastReading is the latest reading of the clock. wokeAt is the first reading after the last sleep.
 	lastReading, wokeAt time.Duration
 }
 
@@ -54,7 +54,7 @@ func (s *Seat) markLapsed() {
 	}
 }
 
-// runWatchingClock runs f, and reads the clock meanwhile, so that only a sleep leaves a gap.
+// runWatchingClock runs f and keeps reading the clock, so that a slow f is not mistaken for sleep.
 func (s *Seat) runWatchingClock(f func()) {
 	done := make(chan struct{})
 	go func() {
@@ -86,7 +86,7 @@ func (s *Seat) regainAfterSleep() {
 			s.applyRenewal(sent, renewed.Value)
 		case !isLeaseGone(err):
 		case lease.SeatNumbers != nil && leaseEndCause(err) == "revoked":
-			// An operator wanted the job off its rig.
+			// An operator has revoked the shared resource, so don't check it out again.
 		case s.sleep.lapsed.Load():
 			s.waitForSeat(s.isLeased)
 			return
@@ -97,7 +97,7 @@ func (s *Seat) regainAfterSleep() {
 			s.markRegained()
 			return
 		}
-		// A laptop that wakes for a moment in its bag gets a new minute when it is opened.
+		// The timeout counts from the latest wake-up, because a laptop may wake briefly and sleep again.
 		if now, woke := s.sleep.readClock(s.client.clock); !isTemporary(err) || now-woke >= reconnectTimeout {
 			s.markLost(fmt.Errorf("lease %d ended while the program was suspended or the computer was asleep: %w",
 				lease.ID, err))

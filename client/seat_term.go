@@ -2,17 +2,19 @@ package client
 
 import "time"
 
-// clusterClock tells where the cluster's times are on the client's clock.
+// clusterClock converts the cluster's timestamps to the client's clock, which measures time from an arbitrary
+// start. The machine's wall clock can't be used for this, because it may be wrong.
 type clusterClock struct {
-	// leaseEnd is the end that the cluster gave last.
+	// leaseEnd is the lease's expiry in the cluster's latest response.
 	leaseEnd time.Time
-	// epoch and before are the cluster's time at the clock's zero, or earlier. They come from the last
-	// two answers that moved the end, because the last may have been cut short.
+	// epoch and previousEpoch are lower bounds for the cluster's time when the client's clock read zero. They
+	// come from the last two responses that changed leaseEnd. Two are kept because the latest lease may have
+	// been shortened by the contract's expiry, which makes its bound too low.
 	epoch, previousEpoch time.Time
 }
 
-// limitDeadline brings the seat's end forward if its pool or contract ends within the TTL (rule C5). since is
-// a time that the cluster's clock has passed. The machine's wall clock may be wrong, so it has no say.
+// limitDeadline brings the seat's deadline forward if its pool or contract expires within the TTL (rule C5).
+// leaseEnd is the lease's expiry on the cluster's clock. since is a past time on that clock, or zero.
 func (s *Seat) limitDeadline(leaseEnd, since time.Time, ttl time.Duration) {
 	if leaseEnd.IsZero() {
 		return
@@ -24,7 +26,7 @@ func (s *Seat) limitDeadline(leaseEnd, since time.Time, ttl time.Duration) {
 		estimate.previousEpoch = estimate.epoch
 		estimate.epoch = later(since, leaseEnd.Add(-ttl)).Add(-now)
 	}
-	// An end that has passed means that the cluster's clock was set back.
+	// Ignore an expiry that seems to be in the past: it means that the cluster's clock was set back.
 	if localEnd := leaseEnd.Sub(later(estimate.epoch, estimate.previousEpoch)); localEnd > now {
 		s.renewAt = min(s.renewAt, localEnd)
 		s.deadline = min(s.deadline, localEnd+expiryLeeway)

@@ -39,8 +39,8 @@ func (c *Client) cancelIfUnresponsive(ctx context.Context, endpoint string, r *r
 	}()
 }
 
-// findAlternative sends a health check to all endpoints. If this one stays silent for clearly longer than
-// another, it returns the first that answered. Otherwise it returns "".
+// findAlternative sends a health check to all endpoints. If endpoint stays silent for clearly longer than
+// another one, it returns the first that responded. Otherwise it returns "".
 func (c *Client) findAlternative(ctx context.Context, endpoint string) (first string) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -78,7 +78,8 @@ func (c *Client) isReachable(ctx context.Context, endpoint string) bool {
 	return reachable
 }
 
-// probeHealth sends GET /healthz, which needs no token. home is true if the node knows this machine to be at its site.
+// probeHealth sends GET /healthz, which needs no token. sameSite is true if the node knows that this machine is
+// at the node's site.
 func (c *Client) probeHealth(ctx context.Context, endpoint string) (reachable, sameSite bool) {
 	httpRequest, err := http.NewRequestWithContext(ctx, http.MethodGet, endpoint+"/healthz", nil)
 	if err != nil {
@@ -94,7 +95,8 @@ func (c *Client) probeHealth(ctx context.Context, endpoint string) (reachable, s
 	return true, json.Unmarshal(body, &health) == nil && health.Home
 }
 
-// unresponsiveCause returns the unresponsiveError if watch cancelled the attempt, and err otherwise.
+// unresponsiveCause returns the unresponsiveError if cancelIfUnresponsive has cancelled the attempt, and err
+// otherwise.
 func unresponsiveCause(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); errors.As(cause, new(unresponsiveError)) {
 		return cause

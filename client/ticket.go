@@ -28,18 +28,19 @@ func (c *Client) Await(
 	return w.wait(ctx)
 }
 
-// ticketWaiter holds the state of a wait for a ticket's offer.
+// ticketWaiter waits in a pool's queue. A ticket is a place in the queue, and must be kept alive. When seats are
+// free, the ticket gets an offer, which the waiter claims to get a lease.
 type ticketWaiter struct {
 	client   *Client
 	ticket   apiv1.Ticket
 	spec     seatSpec
 	onTicket []func(apiv1.Ticket)
-	// keepAliveInterval is the time between keep-alives. kept is when the last one was sent, on the client's
-	// clock.
+	// keepAliveInterval is 0 until the pool's ticket TTL is known. lastKeepAlive is when the last keep-alive was
+	// sent, on the client's clock.
 	keepAliveInterval, lastKeepAlive time.Duration
 	// leaseTime is the pool's default lease time.
 	leaseTime time.Duration
-	// claimID is the request id of the pending claim. sent is when it was first sent, on the client's
+	// claimID is the request id of the pending claim. claimSentAt is when it was first sent, on the client's
 	// clock.
 	claimID     string
 	claimSentAt time.Duration

@@ -7,7 +7,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// tryRefreshing is like try, but calls Options.Reauthenticate if the node rejects the token.
+// tryRefreshing is like tryEndpoint, but calls Options.Reauthenticate if the node rejects the token.
 func (c *Client) tryRefreshing(ctx context.Context, endpoint string, r *request) (*reply, *attemptFailure) {
 	got, f := c.tryEndpoint(ctx, endpoint, r)
 	f = c.ignoreNonMember(endpoint, f)

@@ -16,7 +16,7 @@ const (
 // take turns meanwhile.
 type rotation struct {
 	endpoints []endpointState
-	// nextIndex is the index of the stop that comes next.
+	// nextIndex is the index of the endpoint whose turn is next.
 	nextIndex int
 }
 
@@ -25,7 +25,7 @@ type endpointState struct {
 	// retryAt is the earliest time for the next attempt. Zero means at once.
 	retryAt  time.Time
 	failures int
-	// excluded is true if the endpoint is excluded for the rest of the call.
+	// excluded is true if the endpoint is not tried again during this call.
 	excluded bool
 }
 
@@ -37,8 +37,8 @@ func newRotation(endpoints []string, first int) *rotation {
 	return t
 }
 
-// next returns the stop that is available soonest, and how long to wait for it. Available stops
-// take turns. It returns nil if all stops are out.
+// next returns the endpoint that is available soonest, and how long to wait for it. Available endpoints take
+// turns. It returns nil if all are excluded.
 func (r *rotation) next(now time.Time) (best *endpointState, wait time.Duration) {
 	bestIndex := 0
 	for i := range r.endpoints {
@@ -55,8 +55,8 @@ func (r *rotation) next(now time.Time) (best *endpointState, wait time.Duration)
 	return best, wait
 }
 
-// recordFailure pauses a stop for the time that its node asked for, or else for a growing back-off.
-// Jitter keeps clients from all returning to a recovered node at once.
+// recordFailure pauses an endpoint for the time that its node asked for, or else for a growing back-off. Jitter
+// keeps clients from all returning to a recovered node at once.
 func (s *endpointState) recordFailure(now time.Time, after time.Duration) {
 	wait := backOff(s.failures)
 	s.failures++

@@ -180,7 +180,7 @@ func (v *Verifier) VerifyUsage(text string) (*signed.Usage, error) {
 	return fullUsage(text, u, trusted.keys)
 }
 
-// fullUsage returns the full page in text, or plain if there is none. The two must agree.
+// fullUsage returns the detailed usage report in text, or plain if there is none. The two must agree.
 func fullUsage(text string, plain *signed.Usage, keys []ed25519.PublicKey) (*signed.Usage, error) {
 	report, err := signed.ReceivedBeside(text, signed.FullUsageKind)
 	if err != nil {
@@ -295,8 +295,8 @@ func (v *Verifier) checkUserAndClient() error {
 	return nil
 }
 
-// checkClock returns the time to check documents against, and any problem with the clock. It first
-// advances the mark to the clock and to proved, a time taken from a signed document.
+// checkClock returns the time to check documents against, and any problem with the clock. It first advances the
+// mark to the clock and to signedAt, a time taken from a signed document.
 func (v *Verifier) checkClock(signedAt time.Time) (time.Time, error) {
 	now := time.Now
 	if v.Now != nil {

@@ -12,7 +12,7 @@ import (
 // means every address. Within one Config equal addresses are therefore equal strings.
 type HostPort string
 
-// String is the address as net.Dial and net.Listen take it.
+// String returns the address in the form that net.Dial and net.Listen accept.
 func (h HostPort) String() string { return string(h) }
 
 // Host returns the part before the port, an IPv6 address without its brackets.
@@ -46,7 +46,7 @@ func parseListen(text string) (HostPort, bool) {
 	if err != nil {
 		return "", false
 	}
-	// This refuses port 0 too: the others could not know the port that the system would choose.
+	// This also rejects port 0, because other nodes can't know which port the system would choose.
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil || port[0] == '0' {
 		return "", false
 	}
@@ -66,12 +66,12 @@ func parseReachable(text string) (HostPort, bool) {
 	if !ok || h.isUnspecified() {
 		return "", false
 	}
-	// A zone means something on one machine only, and nobody listens on a multicast address.
+	// An IPv6 zone is valid on one machine only, and a multicast address can't be dialled.
 	ip, err := netip.ParseAddr(h.Host())
 	return h, err != nil || (ip.Zone() == "" && !ip.IsMulticast())
 }
 
-// onlyIP refuses names.
+// onlyIP wraps a parser so that it rejects host names.
 func onlyIP(parse func(string) (HostPort, bool)) func(string) (HostPort, bool) {
 	return func(text string) (HostPort, bool) {
 		h, ok := parse(text)
@@ -83,8 +83,8 @@ func onlyIP(parse func(string) (HostPort, bool)) func(string) (HostPort, bool) {
 	}
 }
 
-// isHostName tells whether host can be a machine's name. One that ends in a number cannot: it is a mistyped address,
-// and some resolvers read "0" or "127.1" as one.
+// isHostName reports whether host is a valid host name. A name that ends in a number is not: it is a mistyped IP
+// address, and some resolvers treat "0" or "127.1" as an address.
 func isHostName(host string) bool {
 	labels := strings.Split(host, ".")
 	for _, label := range labels {
@@ -97,7 +97,7 @@ func isHostName(host string) bool {
 	return len(host) <= 253 && strings.Trim(last, "0123456789") != "" && !strings.HasPrefix(last, "0x")
 }
 
-// isUnspecified tells whether the address stands for all of a machine's addresses.
+// isUnspecified reports whether the address stands for all of a machine's addresses.
 func (h HostPort) isUnspecified() bool {
 	if h == "" {
 		return false
@@ -106,13 +106,13 @@ func (h HostPort) isUnspecified() bool {
 	return h.Host() == "" || (err == nil && ip.IsUnspecified())
 }
 
-// isLoopback tells whether the address certainly is reachable from its own machine only.
+// isLoopback reports whether the address is known to be reachable only from its own machine.
 func (h HostPort) isLoopback() bool {
 	ip, err := netip.ParseAddr(h.Host())
 	return h.Host() == "localhost" || (err == nil && ip.IsLoopback())
 }
 
-// overlaps tells whether listening on both addresses is impossible.
+// overlaps reports whether listeners on the two addresses would conflict.
 func (h HostPort) overlaps(o HostPort) bool {
 	local := func(h HostPort) string {
 		if h.Host() == "localhost" {

@@ -7,10 +7,10 @@ import (
 	"os"
 )
 
-// CheckFiles looks at every file that the configuration names: whether it is there, a regular file, readable by this
-// process and, for secrets (private keys, the operator's token, the gossip key), readable by nobody but its owner, or mounted.
-// It reads no contents. The data directory may be absent, but not something else than a directory. All that is
-// wrong is joined in one error, each on a line with its key; nil if nothing is.
+// CheckFiles checks that every file that the configuration names exists, is a regular file and is readable. A
+// secret (a private key, a token, the gossip key) must also be readable only by its owner, or be mounted by
+// Kubernetes. A directory may be missing. CheckFiles reads no contents. Its error has one line for each problem,
+// with the key.
 func (c Config) CheckFiles() error {
 	var errs []error
 	for i := range keys {
@@ -36,7 +36,7 @@ func checkFile(kind fileKind, name string) error {
 	case err != nil && kind == directory && errors.Is(err, fs.ErrNotExist):
 		return nil
 	case err != nil && kind == secretFile:
-		// Where no file is, the name may be the secret itself, pasted into the wrong place.
+		// If the file doesn't exist, its name may be the secret itself, pasted into the wrong place.
 		return fmt.Errorf("%w (the value is not shown, in case it is the secret itself; "+
 			"this setting takes a file name, relative to the configuration file)", withoutPath(err))
 	case err != nil:

@@ -46,14 +46,14 @@ type Node struct {
 	Voter   bool   // false for a read replica
 	DataDir string
 	Listen  HostPort
-	// Advertise is what the other nodes dial; it never is an unspecified address.
+	// Advertise is the address that other nodes dial. It is never an unspecified address such as 0.0.0.0.
 	Advertise HostPort
 }
 
-// HTTP is the port of the API.
+// HTTP configures the API's listener.
 type HTTP struct {
 	Listen HostPort
-	// Advertise is the base URL that nodes tell clients, without a slash at its end.
+	// Advertise is the base URL at which clients reach this node, without a trailing slash.
 	Advertise string
 	// PublicURL is the base URL of a load balancer in front of all nodes, or empty.
 	PublicURL string
@@ -62,7 +62,7 @@ type HTTP struct {
 	Key  string
 	// ConsoleCert and ConsoleKey are for the names at which browsers open the console; both given or both empty.
 	ConsoleCert, ConsoleKey string
-	// ClientCA is a PEM file; if not empty, clients need a certificate that leads to it.
+	// ClientCA is a PEM file of CAs. If it is set, clients need a certificate from one of them.
 	ClientCA string
 	// Insecure allows plain HTTP on an address that other machines reach.
 	Insecure bool
@@ -70,7 +70,7 @@ type HTTP struct {
 	Console bool
 	// Profiling serves profiles of the process to operators.
 	Profiling bool
-	// TrustedProxies are the networks whose X-Forwarded-For is believed.
+	// TrustedProxies are the networks whose X-Forwarded-For header is trusted.
 	TrustedProxies []netip.Prefix
 }
 
@@ -84,7 +84,7 @@ type Gossip struct {
 	Insecure bool
 }
 
-// TLS names the PEM files with which nodes prove themselves to each other.
+// TLS names the PEM files with which nodes authenticate each other.
 type TLS struct {
 	CA string
 	// CaKey is the authority's private key. With it, Cert and Key are empty: the node issues its
@@ -103,9 +103,9 @@ func (c Config) APIUsesOwnCertificate() bool {
 // apiEncrypted reports whether the API speaks https.
 func (c Config) apiEncrypted() bool { return c.HTTP.Cert != "" || c.APIUsesOwnCertificate() }
 
-// Cluster is how a node finds the others, and what they form the first time.
+// Cluster configures how nodes find each other and create the cluster.
 type Cluster struct {
-	// Expect is the number of nodes of the first formation: 1, 3, 5, 7 or 9. With 0 the node only joins.
+	// Expect is the number of nodes that create the cluster: 1, 3, 5, 7 or 9. With 0 the node only joins.
 	Expect int
 	// Peers are node addresses ([Node.Advertise] of others; the node's own may be among them).
 	Peers []HostPort
@@ -113,16 +113,16 @@ type Cluster struct {
 	GossipSeeds []HostPort
 	// VendorKeys are files of public keys, read only when the cluster is formed.
 	VendorKeys []string
-	// JoinTokenFile holds what lets this node join where a token is required; empty if none is.
+	// JoinTokenFile holds this node's join token. It is empty if the cluster requires none.
 	JoinTokenFile    string
 	RequireJoinToken bool
-	// Rejoin has nodes come back under their names without an operator.
+	// Rejoin lets nodes rejoin the cluster under their old names, without an operator.
 	Rejoin bool
-	// PreferredSites should have the leader, best first; empty for no preference.
+	// PreferredSites lists the sites where the leader should be, best first. Empty means no preference.
 	PreferredSites []string
 }
 
-// Autopilot is what the leader does by itself about the members.
+// Autopilot configures how the leader promotes and removes members automatically.
 type Autopilot struct {
 	Stabilisation   time.Duration // of a node before it becomes a voter
 	PreferredAfter  time.Duration // of a better site before it gets the leader
@@ -130,20 +130,20 @@ type Autopilot struct {
 	MinVoters       int
 }
 
-// Auth is what admits to the API.
+// Auth names the files with the node's static API tokens.
 type Auth struct {
 	OperatorTokenFile string
-	// MetricsTokenFile is of a token that opens /metrics alone; empty means that there is none.
+	// MetricsTokenFile holds a token that gives access only to /metrics. It may be empty.
 	MetricsTokenFile string
 }
 
-// OIDC is the issuer of OpenID Connect whose tokens the API takes.
+// OIDC configures the OpenID Connect identity provider whose tokens the API accepts.
 type OIDC struct {
 	// Issuer is an https URL, exactly as the issuer writes it; empty means that there is none.
 	Issuer string
-	// Audience is what tokens must be for; given if Issuer is.
+	// Audience is the aud claim that tokens must have. It is required with Issuer.
 	Audience string
-	// CA is a PEM file of the authorities that the issuer's certificate leads to; empty means the system's.
+	// CA is a PEM file of the CAs that verify the issuer's certificate. Empty means the system's CAs.
 	CA string
 	// GroupClaim is the claim that names groups.
 	GroupClaim string
@@ -153,7 +153,8 @@ type OIDC struct {
 	LoginClientID string
 	// ClientSecretFile is for signing in to the console; empty for a public client.
 	ClientSecretFile string
-	// Roles are "ROLE GROUP" or "ROLE?SCOPE GROUP", whose parts this package does not know; at least one if Issuer is given.
+	// Roles maps groups to roles, as "ROLE GROUP" or "ROLE?SCOPE GROUP". This package doesn't interpret the
+	// parts. At least one is required with Issuer.
 	Roles []string
 }
 
@@ -172,7 +173,7 @@ type Raft struct {
 // heartbeat timeout.)
 func (r Raft) LeaderLeaseTimeout() time.Duration { return r.HeartbeatTimeout / 2 }
 
-// Limits bounds what one node takes on.
+// Limits bounds the load that one node accepts.
 type Limits struct {
 	Queue          int // proposals waiting
 	BatchCommands  int // commands in one Raft entry
@@ -181,7 +182,7 @@ type Limits struct {
 	MaxClockSkew   time.Duration
 	RequestTimeout time.Duration // always above Raft.ElectionTimeout
 
-	// Requests a second, 0 for no limit, and how many at once.
+	// Rate limits in requests per second (0 for no limit), and their burst sizes.
 	RatePrincipal, RatePrincipalBurst int
 	RateAddress, RateAddressBurst     int
 	RateUnknown, RateUnknownBurst     int
@@ -196,12 +197,13 @@ type Limits struct {
 type Audit struct {
 	FileBytes  ByteSize
 	TotalBytes ByteSize // at least twice FileBytes
-	// CopyFile is a file that rows are copied to, CopySyslog the URL of a receiver of syslog; empty means none.
+	// CopyFile is a file, and CopySyslog the URL of a syslog server, that get a copy of each entry. Both may be
+	// empty.
 	CopyFile   string
 	CopySyslog string
-	// CopySyslogCA is a PEM file of the authorities of a receiver with TLS; empty means those of the system.
+	// CopySyslogCA is a PEM file of the CAs that verify the syslog server. Empty means the system's CAs.
 	CopySyslogCA string
-	// CopySyslogHeartbeats also sends renewals, kept tickets and repeated refusals.
+	// CopySyslogHeartbeats also sends renewals, ticket keep-alives and repeated denials.
 	CopySyslogHeartbeats bool
 }
 
@@ -218,7 +220,7 @@ func (c Config) BackupDir() string {
 	return cmp.Or(c.Backup.Dir, filepath.Join(c.Node.DataDir, "backups"))
 }
 
-// Mail is the server that takes notices for people.
+// Mail configures the SMTP server for notifications.
 type Mail struct {
 	Server HostPort // empty means that there is none
 	// Security is starttls, tls or none.
@@ -228,15 +230,15 @@ type Mail struct {
 	PasswordFile string
 	From         string // an e-mail address; given if Server is
 	Hello        string // a domain name or an address in brackets; empty means that the machine has one
-	// CA is a PEM file of the authorities that the server's certificate leads to; empty means the system's.
+	// CA is a PEM file of the CAs that verify the server's certificate. Empty means the system's CAs.
 	CA string
 
 	OAuthTokenURL, OAuthClientID, OAuthSecretFile, OAuthScope string
 }
 
-// Webhooks is how notices reach receivers of the customer.
+// Webhooks configures the connections to webhooks that receive notifications.
 type Webhooks struct {
-	// CA is a PEM file of the authorities that the receivers' certificates lead to; empty means the system's.
+	// CA is a PEM file of the CAs that verify the webhooks' certificates. Empty means the system's CAs.
 	CA string
 }
 
@@ -250,7 +252,7 @@ type Log struct {
 type Tracing struct {
 	// Endpoint is a URL with its path; empty means that there is no tracing.
 	Endpoint string
-	// Ratio is how many of the requests are traced whose sender says nothing of it, from 0 to 1.
+	// Ratio is the fraction of requests to trace, from 0 to 1. A request's traceparent header overrides it.
 	Ratio float64
 }
 
@@ -266,8 +268,8 @@ func Defaults() Config {
 	return c
 }
 
-// Changed names the keys whose values differ: those that a running node takes over, and those that need a restart. What
-// files hold is not compared, only their names.
+// Changed returns the keys whose values differ. A running node can apply the keys in reloaded, and needs a
+// restart for the keys in fixed. Files are compared by name, not by content.
 func Changed(from, to Config) (reloaded, fixed []string) {
 	for i := range keys {
 		k := &keys[i]
@@ -282,13 +284,13 @@ func Changed(from, to Config) (reloaded, fixed []string) {
 	return reloaded, fixed
 }
 
-// ClientEnvironment are the variables that begin with LICET_ and yet are no keys: the client reads them, and [Load]
-// passes them by.
+// ClientEnvironment lists the LICET_ variables that are meant for clients. [Load] ignores them.
 var ClientEnvironment = []string{
 	"LICET_TOKEN", "LICET_TOKEN_FILE", "LICET_ENDPOINTS", "LICET_OUTPUT", "LICET_TIMEOUT", "LICET_CA",
 	"LICET_CLIENT_CERT", "LICET_CLIENT_KEY", "LICET_HANDLE", "LICET_KEY_PASSWORD", "LICET_CONNECTION", "LICET_SEAT",
 	"LICET_SEAT_NAME", "LICET_HELD",
 }
 
-// jobPrefixes begin the variables that tell a job of its seats. `licet run` sets them, like LICET_SEAT.
+// jobPrefixes are the prefixes of the variables in which `licet run` describes a job's seats. [Load] ignores
+// them too.
 var jobPrefixes = []string{"LICET_VALUE_", "LICET_SEAT_VALUE_", "LICET_OF_"}

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// checkContradictions reports values that are each allowed and cannot be together. Values that only look unwise together
-// are not among them: trailing_logs below snapshot_threshold, or batch_commands above queue, are bounds that can
-// both hold.
+// checkContradictions reports values that are valid on their own, but not in combination. It accepts
+// combinations that are merely unusual, such as trailing_logs below snapshot_threshold, or batch_commands above
+// queue.
 func (l *loader) checkContradictions() {
 	l.checkCertificates()
 	l.checkEncryption()
@@ -39,8 +39,9 @@ func (l *loader) checkContradictions() {
 		"a copy inside the data directory would be lost with the node; use a directory on a network share")
 }
 
-// rejectIf records one, unless one of the values is wrong by itself. It stands at the first of the keys that
-// somebody set: defaults do not contradict each other.
+// rejectIf records a contradiction between keys if contradicts is true, unless one of the keys is already
+// invalid. The error points at the first key that was set explicitly, because defaults never contradict each
+// other.
 func (l *loader) rejectIf(contradicts bool, keys []string, reason string) {
 	isInvalid := func(k string) bool { return l.invalid[k] }
 	if !contradicts || slices.ContainsFunc(keys, isInvalid) {
@@ -57,14 +58,15 @@ func (l *loader) rejectIf(contradicts bool, keys []string, reason string) {
 	l.addContradiction(place, placeKey, strings.Join(settings, " and ")+": "+reason)
 }
 
-// addContradiction records a problem without making its key one that is wrong by itself.
+// addContradiction records a problem without marking its key as invalid, so that later checks still cover the
+// key.
 func (l *loader) addContradiction(place, key, text string) {
 	wasInvalid := l.invalid[key]
 	l.addProblem(place, key, "%s", text)
 	l.invalid[key] = wasInvalid
 }
 
-// describeSetting names a key with its value and where that comes from.
+// describeSetting formats a key with its value and the value's source.
 func (l *loader) describeSetting(name string) string {
 	k := keyNamed(name)
 	source := "the default"
@@ -87,7 +89,7 @@ func (l *loader) describeSetting(name string) string {
 	return fmt.Sprintf("%s (%s, %s)", name, value, source)
 }
 
-// checkOIDC wants all of an issuer or nothing.
+// checkOIDC requires the identity provider's settings to be complete or absent.
 func (l *loader) checkOIDC() {
 	o := &l.config.OIDC
 	l.rejectIf(o.Issuer != "" && o.Audience == "", []string{"oidc.issuer", "oidc.audience"},
@@ -136,7 +138,8 @@ func (l *loader) checkCertificates() {
 		"the API uses HTTPS, so the public address must start with https://")
 }
 
-// checkEncryption refuses what other machines could listen in on, unless that is asked for.
+// checkEncryption rejects unencrypted listeners that other machines can reach, unless their insecure setting
+// allows it.
 func (l *loader) checkEncryption() {
 	c := &l.config
 	httpKeys := []string{"http.listen", "http.cert", "http.insecure"}
@@ -166,16 +169,16 @@ func (l *loader) checkListeners() {
 	}
 }
 
-// checkAdvertised catches a line that was copied and not changed. The same address as a consequence of the same
-// listener is reported there.
+// checkAdvertised rejects the same advertised address for Raft and gossip, which is usually a copied line. If
+// the listening addresses conflict too, only checkListeners reports it.
 func (l *loader) checkAdvertised() {
 	c := &l.config
 	l.rejectIf(c.Node.Advertise == c.Gossip.Advertise && !c.Node.Listen.overlaps(c.Gossip.Listen),
 		[]string{"gossip.advertise", "node.advertise"}, "two listeners cannot advertise the same address")
 }
 
-// checkClusterSize compares the expected size with the means of finding anybody. Only other nodes count: lists are shared
-// by all nodes and hold this one too.
+// checkClusterSize checks that cluster.expect agrees with the lists of peers and seeds. This node's own
+// addresses don't count, because all nodes may share the same lists.
 func (l *loader) checkClusterSize() {
 	c := &l.config
 	if l.invalid["node.advertise"] || l.invalid["gossip.advertise"] {

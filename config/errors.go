@@ -9,24 +9,24 @@ import (
 // maxProblems bounds an [Error]: nobody reads more, and a wrong file can have thousands.
 const maxProblems = 20
 
-// Error is all that is wrong with a configuration: the file's problems by line, then the environment's by name,
-// then the overrides' in order, then what is missing or contradictory. It never holds a secret.
+// Error lists the problems of a configuration: first the file's by line, then the environment's by name, then
+// the overrides' in order, and finally missing or contradictory keys. It never contains a secret.
 type Error struct {
 	Problems []Problem // 1 to 20
 	Omitted  int       // problems beyond those
 }
 
-// Problem is one thing that is wrong.
+// Problem is one mistake in a configuration.
 type Problem struct {
 	// Place is "file:line: section.key", "environment NAME" or "--set section.key".
 	Place string
-	// Key is section.key, or empty where the problem is with no known key.
+	// Key is section.key, or empty if the problem concerns no known key.
 	Key string
 	// Text says what was found and what is allowed.
 	Text string
 }
 
-// String is the problem on one line.
+// String formats the problem on one line.
 func (p Problem) String() string { return p.Place + ": " + p.Text }
 
 // Error has one line for each problem.
@@ -41,7 +41,7 @@ func (e *Error) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// addProblem records a problem with key, which may be empty.
+// addProblem records a problem and marks key as invalid. key may be empty.
 func (l *loader) addProblem(place, key, format string, args ...any) {
 	l.invalid[key] = true
 	if len(l.problems) == maxProblems {
@@ -66,7 +66,7 @@ func (k *key) displayValue(text string) string {
 	return quoteTruncated(text)
 }
 
-// quoteTruncated is text on one line, of bounded length.
+// quoteTruncated quotes text on one line, and shortens it at a character boundary if it is long.
 func quoteTruncated(text string) string {
 	const maxBytes = 64
 	if len(text) <= maxBytes {

@@ -63,7 +63,7 @@ func writeYAML(b *strings.Builder, comments bool, value func(*key) []string) {
 	}
 }
 
-// describeDefault says what holds when the key is left out.
+// describeDefault returns a sentence with the key's default, or says that the key is mandatory.
 func (k *key) describeDefault() string {
 	switch {
 	case k.unless != "":
@@ -78,7 +78,7 @@ func (k *key) describeDefault() string {
 	return "Default: " + k.def + "."
 }
 
-// describeReload says whether a running node takes a new value.
+// describeReload returns a sentence for a key that a running node can reload, and "" for other keys.
 func (k *key) describeReload() string {
 	if k.reload {
 		return " Reloaded on SIGHUP, without a restart."
@@ -86,7 +86,7 @@ func (k *key) describeReload() string {
 	return ""
 }
 
-// writeComment breaks a text into lines of some 110 characters.
+// writeComment writes text as a YAML comment, wrapped at commentWidth.
 func writeComment(b *strings.Builder, indent, text string) {
 	line := indent + "#"
 	for _, word := range strings.Fields(text) {
@@ -99,10 +99,10 @@ func writeComment(b *strings.Builder, indent, text string) {
 	b.WriteString(line + "\n")
 }
 
-// safePlain matches what means the same to every YAML reader without quotes.
+// safePlain matches the values that every YAML parser reads correctly without quotes.
 var safePlain = lazy.Regexp(`^[A-Za-z0-9/][A-Za-z0-9/._-]*(:[0-9]+)?( [KMG]?i?B)?$`)
 
-// formatYAML writes a value. JSON's strings are YAML's double-quoted ones.
+// formatYAML formats a key's value. It quotes with JSON, because a JSON string is also a valid YAML string.
 func (k *key) formatYAML(texts []string) string {
 	written := make([]string, len(texts))
 	for i, text := range texts {

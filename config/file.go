@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/internal/input/yamlfile"
 )
 
-// loadFile takes the keys of the YAML file and reports whether it could be read to its end.
+// loadFile applies the keys of the YAML file, and reports whether the file could be parsed.
 func (l *loader) loadFile(data []byte) bool {
 	if len(text.Decode(data)) > maxFileBytes {
 		l.addProblem(l.fileLabel(), "", "the file has more than %d bytes", maxFileBytes)
@@ -16,7 +16,7 @@ func (l *loader) loadFile(data []byte) bool {
 	}
 	switch root, fault := yamlfile.Parse(data); {
 	case fault != nil:
-		// What the message quotes from the file may be a password.
+		// Drop the part of the message that quotes the file, because it may contain a password.
 		message, _, _ := strings.Cut(fault.Text, `"`)
 		l.addProblem(l.originAt(fault.Line).source, "", "%s", strings.TrimSpace(message))
 		return false
@@ -37,7 +37,8 @@ func (l *loader) originAt(line int) origin {
 	return origin{source: fmt.Sprintf("%s:%d", l.fileLabel(), line), inFile: true}
 }
 
-// eachPair calls f for each key of a mapping, and reports what cannot be a key and what stands there twice.
+// eachPair calls f for each key of a mapping, and reports malformed and duplicate keys. section is empty at the
+// top level.
 func (l *loader) eachPair(m *yamlfile.Node, section string, f func(name string, from origin, value *yamlfile.Node)) {
 	for _, pair := range m.Pairs {
 		from := l.originAt(pair.Key.Line)
@@ -51,7 +52,7 @@ func (l *loader) eachPair(m *yamlfile.Node, section string, f func(name string, 
 		}
 		if pair.FirstLine != 0 {
 			l.addProblem(from.place(quoteIfNeeded(name)), knownOrNone(name), "duplicate key, first set on line %d", pair.FirstLine)
-			// A section's second half is read all the same, lest its keys be called missing.
+			// A duplicate section is still read, so that its keys are not also reported as missing.
 			if section != "" {
 				continue
 			}
@@ -83,7 +84,7 @@ func (l *loader) loadSection(section string, from origin, value *yamlfile.Node) 
 	})
 }
 
-// loadValue takes one key's value: a scalar, or a sequence of scalars for a list.
+// loadValue applies one key's value: a scalar, or a sequence of scalars for a list.
 func (l *loader) loadValue(k *key, from origin, value *yamlfile.Node) {
 	nodes := []*yamlfile.Node{value}
 	if k.list {
@@ -105,13 +106,13 @@ func (l *loader) loadValue(k *key, from origin, value *yamlfile.Node) {
 	l.assign(k, items, from)
 }
 
-// describeNode names what a node is, without its contents.
+// describeNode names the type of a YAML node for an error message, without its contents.
 func describeNode(node *yamlfile.Node) string {
 	switch node.Kind {
 	case yamlfile.Nothing:
 		return `nothing (write "" for an empty value, or leave the key out)`
 	case yamlfile.Mapping:
-		// The library takes h:1 for a mapping when it stands in [ ] inside { }, against YAML's rules.
+		// The YAML library wrongly parses host:1 as a mapping in {key: [host:1]}.
 		return "a mapping (in a list inside { }, put quotes around values that contain a colon)"
 	}
 	return node.Kind.String()

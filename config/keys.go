@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// key is one row of the table: all there is to know about one key.
+// key describes one configuration setting. Parsing, defaults and documentation are all derived from it.
 type key struct {
 	name      string // section.key
 	doc       string // meaning, and what follows from it
@@ -74,10 +74,10 @@ var sections = []struct{ name, doc string }{
 	},
 }
 
-// keys is the table, in the order of Example.
+// keys lists all settings, in the order in which Example prints them.
 var keys = slices.Concat(nodeKeys, serviceKeys, outputKeys)
 
-// keyNamed finds a row; the table is short enough to walk.
+// keyNamed returns the key with this name, or nil.
 func keyNamed(name string) *key {
 	for i := range keys {
 		if keys[i].name == name {
@@ -87,7 +87,7 @@ func keyNamed(name string) *key {
 	return nil
 }
 
-// knownOrNone is name if that is a key.
+// knownOrNone returns name if such a key exists, and "" otherwise.
 func knownOrNone(name string) string {
 	if keyNamed(name) == nil {
 		return ""
@@ -108,7 +108,7 @@ func (k *key) envName() string {
 	return envPrefix + strings.ToUpper(strings.ReplaceAll(k.name, ".", "_"))
 }
 
-// split takes a value apart as it stands in the environment or an override. An empty list has no items.
+// split splits a value from the environment or an override into its items. An empty list has none.
 func (k *key) split(text string) []string {
 	if !k.list {
 		return []string{text}
@@ -142,7 +142,7 @@ func sectionNames() string {
 	return strings.Join(names, ", ")
 }
 
-// unknownKeyMessage says what is allowed instead of section.key.
+// unknownKeyMessage returns the error text for an unknown key in a section, with the names that are allowed.
 func unknownKeyMessage(section string) string {
 	if names := keyNamesIn(section); names != "" {
 		return fmt.Sprintf("unknown key; allowed in %s: %s", section, names)

@@ -14,7 +14,10 @@ import (
 	"unicode/utf8"
 )
 
-// kind reads and writes the values of a key. All text is as it stands in any source: the three share one grammar.
+// kind is the type of a key's value: it validates, stores and formats the value. The file, the environment and
+// overrides all use the same syntax.
+//
+// The constructors in this file take a function, field, that returns a pointer to the key's field in a Config.
 type kind struct {
 	allowed   string
 	list      bool
@@ -25,7 +28,7 @@ type kind struct {
 	get       func(c *Config) (canonical []string) // the inverse
 }
 
-// fileKind tells what a value that names a file is good for.
+// fileKind says what sort of file a value names, and so how CheckFiles checks it.
 type fileKind int
 
 const (
@@ -35,7 +38,7 @@ const (
 	directory           // made when absent
 )
 
-// scalar makes the kind of a single value of type T.
+// scalar returns the kind of a single value of type T.
 func scalar[T any](field func(*Config) *T, parse func(string) (T, bool), format func(T) string, allowed string) kind {
 	return kind{
 		allowed:   allowed,
@@ -45,7 +48,7 @@ func scalar[T any](field func(*Config) *T, parse func(string) (T, bool), format 
 	}
 }
 
-// listOf makes the kind of a list of T.
+// listOf returns the kind of a list of T.
 func listOf[T any](field func(*Config) *[]T, parse func(string) (T, bool), format func(T) string, allowed string, maxItems int) kind {
 	return kind{
 		allowed:   fmt.Sprintf("a list of up to %d items, each %s", maxItems, allowed),
@@ -183,7 +186,7 @@ func size(field func(*Config) *ByteSize, minimum, maximum ByteSize) kind {
 	return scalar(field, parse, ByteSize.String, fmt.Sprintf("bytes, or a whole number of %s, from %s to %s", units, minimum, maximum))
 }
 
-// durationOrNever also takes no time at all.
+// durationOrNever is like duration, but also accepts 0s, which means never.
 func durationOrNever(field func(*Config) *time.Duration, minimum, maximum time.Duration) kind {
 	parse := func(text string) (time.Duration, bool) {
 		d, err := time.ParseDuration(text)
@@ -263,7 +266,7 @@ func baseURL(field func(*Config) *string) kind {
 		"an http:// or https:// URL with a host (not 0.0.0.0 or ::), an optional port and no path")
 }
 
-// parseWebURL takes what a client could ask, its host as [HostPort] writes it.
+// parseWebURL parses an http or https URL that a client can reach, and normalises its host like a [HostPort].
 func parseWebURL(text string) (*url.URL, bool) {
 	u, err := url.Parse(text)
 	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.User != nil || strings.ContainsAny(text, "?#") {
@@ -299,7 +302,7 @@ func collectorURL(field func(*Config) *string) kind {
 		"an http:// or https:// URL with a host (not 0.0.0.0 or ::), and an optional port and path")
 }
 
-// syslogURL takes the address of a receiver of syslog.
+// syslogURL accepts the address of a syslog server.
 func syslogURL(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
 		if path, local := strings.CutPrefix(text, "unix://"); local {
@@ -323,7 +326,8 @@ func ratio(field func(*Config) *float64) kind {
 	return scalar(field, parse, format, "a number from 0 to 1, such as 0.05")
 }
 
-// httpsURL keeps a URL as it stands: issuers are compared byte by byte (OpenID Connect Discovery 1.0, section 4.3).
+// httpsURL accepts an https URL and doesn't normalise it, because issuers are compared byte by byte (OpenID
+// Connect Discovery 1.0, section 4.3).
 func httpsURL(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
 		_, ok := parseWebURL(text)
@@ -333,7 +337,7 @@ func httpsURL(field func(*Config) *string) kind {
 		"an https:// URL of up to 256 bytes with a host, and an optional port and path")
 }
 
-// shortText takes what a claim of a token can be, or be called.
+// shortText accepts one line of text, such as the name of a claim or of a user.
 func shortText(field func(*Config) *string, allowEmpty bool) kind {
 	if allowEmpty {
 		return scalar(field, optional(parseShortText), formatString, shortTextAllowed)
@@ -348,7 +352,7 @@ func parseShortText(text string) (string, bool) {
 	return text, text != "" && len(text) <= 256 && printable && strings.TrimSpace(text) == text
 }
 
-// mailAddress takes a plain address, or none.
+// mailAddress accepts an e-mail address without a display name, or an empty value.
 func mailAddress(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
 		local, domain, _ := strings.Cut(text, "@")
@@ -358,7 +362,7 @@ func mailAddress(field func(*Config) *string) kind {
 	return scalar(field, optional(parse), formatString, "an e-mail address without a display name, such as licet@example.com")
 }
 
-// mailHello takes what a client of a mail server calls itself (RFC 5321, 4.1.1.1), or nothing.
+// mailHello accepts a name for SMTP's EHLO command (RFC 5321, 4.1.1.1), or an empty value.
 func mailHello(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
 		if literal, ok := strings.CutPrefix(text, "["); ok {
@@ -373,7 +377,7 @@ func mailHello(field func(*Config) *string) kind {
 		"a fully qualified domain name, such as node1.example.com, or an address in brackets, such as [192.0.2.1]")
 }
 
-// parseHost takes what a certificate can be issued for.
+// parseHost accepts a host for a certificate: an IP address, or a name that may begin with a wildcard.
 func parseHost(text string) (string, bool) {
 	if ip, err := netip.ParseAddr(text); err == nil {
 		return ip.String(), ip.Zone() == ""
@@ -381,7 +385,7 @@ func parseHost(text string) (string, bool) {
 	return text, len(text) <= 253 && !slices.ContainsFunc(strings.Split(strings.TrimPrefix(text, "*."), "."), isInvalidLabel)
 }
 
-// isInvalidLabel reports what is no part of a domain name.
+// isInvalidLabel reports whether text is not a valid label of a domain name.
 func isInvalidLabel(text string) bool {
 	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 	return text == "" || len(text) > 63 || strings.Trim(text, letters+"-") != "" || strings.Trim(text, "-") != text

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// maxFileBytes bounds the configuration file. The commented example has a seventh of it; the YAML parser takes time
-// that grows with the square of hostile input.
+// maxFileBytes limits the size of the configuration file, because the YAML parser takes quadratic time on
+// hostile input. The commented example is far smaller.
 const maxFileBytes = 64 << 10
 
 // Load reads the file at path (none if path is empty), then the variables of environ ("NAME=value", as
@@ -46,13 +46,13 @@ func readBounded(path string) ([]byte, error) {
 	return data, nil
 }
 
-// load is Load on a file that was read.
+// load is like Load, but takes the file's contents.
 func load(path string, data []byte, environ, overrides []string) (Config, error) {
 	l := &loader{path: path, config: Defaults(), origins: map[string]origin{}, invalid: map[string]bool{}}
 	parsed := l.loadFile(data)
 	l.loadEnvironment(environ)
 	l.loadOverrides(overrides)
-	// What a broken file would have said is unknown, so nothing can be called missing or contradictory.
+	// If the file can't be parsed, its keys are unknown, so don't report any as missing or contradictory.
 	if parsed {
 		l.checkMandatory()
 		l.deriveValues()
@@ -80,7 +80,7 @@ type origin struct {
 	inFile bool
 }
 
-// place is how a problem with key from this origin begins.
+// place returns the Problem.Place for a key from this origin.
 func (o origin) place(key string) string {
 	switch {
 	case o.inFile:
@@ -140,7 +140,7 @@ func (l *loader) checkMandatory() {
 
 func (l *loader) isSet(key string) bool { _, ok := l.origins[key]; return ok }
 
-// fileLabel names the file where no line is to be named.
+// fileLabel names the file in errors that have no line number.
 func (l *loader) fileLabel() string {
 	if l.path == "" {
 		return "configuration"
@@ -148,7 +148,7 @@ func (l *loader) fileLabel() string {
 	return l.path
 }
 
-// deriveValues fills in what follows from other keys, and resolves file names.
+// deriveValues fills in the defaults that depend on other keys, and resolves file names.
 func (l *loader) deriveValues() {
 	c := &l.config
 	if c.Node.Site == "" {
@@ -168,7 +168,7 @@ func (l *loader) deriveValues() {
 	l.resolvePaths(filepath.Dir(l.path)) // "." without a file
 }
 
-// resolvePaths makes relative file names begin at dir.
+// resolvePaths resolves relative file names against dir.
 func (l *loader) resolvePaths(dir string) {
 	c := &l.config
 	for i := range keys {
@@ -186,7 +186,8 @@ func (l *loader) resolvePaths(dir string) {
 	}
 }
 
-// deriveAdvertise makes the advertised address of a section the one it listens on, which must be one address then.
+// deriveAdvertise defaults a section's advertised address to its listening address, which must then be a
+// specific address.
 func (l *loader) deriveAdvertise(section string, listen HostPort, advertise *HostPort) {
 	listenKey, key := section+".listen", section+".advertise"
 	if l.invalid[listenKey] {

@@ -8,11 +8,11 @@ import (
 	"strings"
 )
 
-// Settings holds the values of some keys, as a file would have them. A key that is no list has one
-// text.
+// Settings is a partial configuration. It maps key names to their values as text: the items of a list, or else a
+// single element.
 type Settings map[string][]string
 
-// Set takes an override, section.key=value. [Load] checks the value once it stands in a file.
+// Set applies an override, section.key=value. The value is not validated until [Load] reads it from a file.
 func (s Settings) Set(override string) error {
 	name, text, ok := strings.Cut(override, "=")
 	k := keyNamed(name)
@@ -26,10 +26,10 @@ func (s Settings) Set(override string) error {
 	return nil
 }
 
-// Get returns the value of a key that is no list, or "".
+// Get returns the value of a key that is not a list, or "".
 func (s Settings) Get(name string) string { return strings.Join(s[name], "") }
 
-// YAML writes a configuration file with these keys alone.
+// YAML returns a configuration file that contains only these keys.
 func (s Settings) YAML() string {
 	var b strings.Builder
 	section := ""
@@ -46,8 +46,7 @@ func (s Settings) YAML() string {
 	return b.String()
 }
 
-// Own returns the values that are this node's alone and differ from the defaults: its name, its
-// addresses and the like.
+// Own returns the per-node settings that differ from the defaults, such as the node's name and addresses.
 func (c Config) Own() Settings { return c.nonDefaultSettings(true) }
 
 func (c Config) nonDefaultSettings(perNode bool) Settings {
@@ -61,15 +60,16 @@ func (c Config) nonDefaultSettings(perNode bool) Settings {
 	return s
 }
 
-// Shared is what all nodes of a cluster have in common. It holds secrets.
+// Shared is the configuration that all nodes of a cluster have in common, which a joining node receives. It
+// contains secrets.
 type Shared struct {
-	// Settings are those that differ from the defaults and name no file.
+	// Settings holds the values that differ from the defaults, except file names.
 	Settings Settings `json:"settings"`
 	// Files maps a key to the contents of the file that it names.
 	Files map[string][]byte `json:"files"`
 }
 
-// Shared reads what another node of the cluster needs of this configuration.
+// Shared returns the cluster-wide part of the configuration, with the contents of the files that it names.
 func (c Config) Shared() (Shared, error) {
 	s := Shared{Settings: c.nonDefaultSettings(false), Files: map[string][]byte{}}
 	for name, texts := range s.Settings {

@@ -10,7 +10,8 @@ const (
 	overrideSource = "--set"
 )
 
-// loadEnvironment takes the variables that begin with LICET_, by name, so that errors have one order.
+// loadEnvironment applies the variables that begin with LICET_. It sorts them, so that errors have a stable
+// order.
 func (l *loader) loadEnvironment(environ []string) {
 	sorted := slices.Sorted(slices.Values(environ))
 	seen := map[string]bool{}
@@ -51,8 +52,8 @@ func unknownVariableMessage(variable string) string {
 	return "unknown variable; variables are named LICET_<SECTION>_<KEY>: " + unknownKeyMessage(strings.ToLower(section))
 }
 
-// serviceLinkHint helps where Kubernetes, for a service named licet, puts variables into every pod that look like
-// ours. They are refused like any other: LICET_HTTP_PORT may as well be a mistake.
+// serviceLinkHint returns a hint if the variable looks like one that Kubernetes sets in every pod for a Service
+// named licet. Such variables are still rejected, because LICET_HTTP_PORT could also be a mistake.
 func serviceLinkHint(variable string) string {
 	linked := strings.HasSuffix(variable, "_PORT") || strings.HasSuffix(variable, "_SERVICE_HOST") ||
 		strings.Contains(variable, "_SERVICE_PORT") || strings.Contains(variable, "_TCP") || strings.Contains(variable, "_UDP")
@@ -63,7 +64,7 @@ func serviceLinkHint(variable string) string {
 		"false in the pod spec)"
 }
 
-// loadOverrides takes "section.key=value" one by one.
+// loadOverrides applies each "section.key=value" in order.
 func (l *loader) loadOverrides(overrides []string) {
 	seen := map[string]bool{}
 	for _, override := range overrides {
@@ -74,7 +75,7 @@ func (l *loader) loadOverrides(overrides []string) {
 		section, _, _ := strings.Cut(name, ".")
 		switch {
 		case !found && k == nil:
-			// What has no = may be anything, a token put into the wrong place too.
+			// Don't quote the text, because it could be a misplaced token.
 			l.addProblem(overrideSource, "", "found an override without =; allowed: section.key=value")
 		case !found:
 			l.addProblem(place, k.name, "found no value; allowed: %s=value", k.name)
@@ -89,7 +90,7 @@ func (l *loader) loadOverrides(overrides []string) {
 	}
 }
 
-// assignText assigns a value that is written in one text.
+// assignText assigns a value that is given as one string, with commas between the items of a list.
 func (l *loader) assignText(k *key, text string, from origin) {
 	var items []item
 	for _, t := range k.split(text) {
@@ -98,7 +99,8 @@ func (l *loader) assignText(k *key, text string, from origin) {
 	l.assign(k, items, from)
 }
 
-// quoteIfNeeded is a name as it was found, quoted only if it holds more than a name's characters or is long.
+// quoteIfNeeded formats a name for an error message. It quotes the name only if it is empty, long or has unusual
+// characters.
 func quoteIfNeeded(name string) string {
 	needsQuotes := func(r rune) bool {
 		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-", r))

@@ -17,14 +17,15 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// Authority issues certificates. It is safe for concurrent use.
+// Authority is a certificate authority (CA) that issues certificates for nodes and clients. It is safe for
+// concurrent use.
 type Authority struct {
 	pair        Pair
 	certificate *x509.Certificate
 	key         crypto.Signer
 }
 
-// Validity is the time in which a certificate is to be valid.
+// Validity is a certificate's validity period.
 type Validity struct {
 	// From is when it begins; the zero time means now. The certificate is dated
 	// 5 minutes earlier, for nodes whose clocks are behind.
@@ -57,14 +58,13 @@ func (v Validity) bounds() (from, until time.Time, err error) {
 	return from, from.Add(v.For), nil
 }
 
-// NewAuthority makes an authority with a new ECDSA P-256 key and a certificate
-// of its own, which can issue certificates but no further authorities. The name
-// is its common name.
+// NewAuthority creates a self-signed CA with a new ECDSA P-256 key and the given common name. The CA can't issue
+// intermediate CAs.
 func NewAuthority(name string, validity Validity) (*Authority, error) {
 	return makeAuthority(name, validity, 0)
 }
 
-// makeAuthority makes one that can have so many authorities below it.
+// makeAuthority creates a self-signed CA that allows maxPathLen levels of intermediate CAs.
 func makeAuthority(name string, validity Validity, maxPathLen int) (*Authority, error) {
 	if name == "" {
 		return nil, errEmptyName
@@ -111,7 +111,7 @@ func LoadAuthority(certificateFile, keyFile string) (*Authority, error) {
 	return authority, nil
 }
 
-// authorityFromPEM reads the first certificate and the first key of two texts in PEM.
+// authorityFromPEM parses a CA from the first certificate and the first key of two PEM texts.
 func authorityFromPEM(certificate, key []byte) (*Authority, error) {
 	loaded, err := tls.X509KeyPair(certificate, key)
 	if err != nil {
@@ -140,12 +140,10 @@ func (a *Authority) IssueNode(id string, validity Validity, hosts ...string) (Pa
 	return a.Issue(Identity{Role: RoleNode, Name: id}, validity, hosts...)
 }
 
-// Issue issues a certificate that carries the identity, with a new ECDSA P-256
-// key: a node's for use as server and as client, a client's for use as client.
-// Nodes verify no hosts (names or IP addresses, without port) of each other;
-// clients of the API do. It ends with the authority if it would outlive it. Errors
-// say which argument is wrong, or that the authority is not valid at the beginning
-// of validity.
+// Issue issues a certificate for the identity, with a new ECDSA P-256 key. A node's certificate is valid for
+// servers and clients, and a client's only for clients. hosts are names or IP addresses without a port; API
+// clients verify them, but nodes don't. The certificate expires no later than the CA. Errors say which argument
+// is invalid, or that the CA has expired by the start of validity.
 func (a *Authority) Issue(identity Identity, validity Validity, hosts ...string) (Pair, error) {
 	template, err := newTemplate(identity, hosts)
 	var pair Pair
@@ -158,7 +156,7 @@ func (a *Authority) Issue(identity Identity, validity Validity, hosts ...string)
 	return pair, nil
 }
 
-// newTemplate has all but what the authority decides.
+// newTemplate returns a certificate template without the fields that applyConstraints sets.
 func newTemplate(identity Identity, hosts []string) (*x509.Certificate, error) {
 	names, addresses, err := splitHosts(hosts)
 	if err != nil {
@@ -178,7 +176,7 @@ func newTemplate(identity Identity, hosts []string) (*x509.Certificate, error) {
 	}, nil
 }
 
-// issueWithNewKey fills in what the caller has no say in.
+// issueWithNewKey generates a key, and signs a certificate for it from the template.
 func (a *Authority) issueWithNewKey(template *x509.Certificate, validity Validity) (Pair, error) {
 	if err := a.applyConstraints(template, validity); err != nil {
 		return Pair{}, err
@@ -190,7 +188,8 @@ func (a *Authority) issueWithNewKey(template *x509.Certificate, validity Validit
 	return signCertificate(template, a.certificate, key, a.key)
 }
 
-// applyConstraints has a certificate end with its authority and be none itself.
+// applyConstraints sets the template's validity, which ends no later than the CA's, and marks it as not being a
+// CA.
 func (a *Authority) applyConstraints(template *x509.Certificate, validity Validity) error {
 	from, until, err := validity.bounds()
 	if err != nil {
@@ -210,7 +209,7 @@ func (a *Authority) applyConstraints(template *x509.Certificate, validity Validi
 	return nil
 }
 
-// signCertificate leaves the serial number to the library, which takes a random one.
+// signCertificate signs a certificate for key with signer. The x509 package chooses a random serial number.
 func signCertificate(template, parent *x509.Certificate, key, signer crypto.Signer) (Pair, error) {
 	raw, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer)
 	if err != nil {

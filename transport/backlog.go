@@ -8,16 +8,16 @@ import (
 	"sync"
 )
 
-// ErrBacklogFull says that a node's connection was closed because as many as
-// are kept were already waiting for Raft or for the RPC server to accept them.
+// ErrBacklogFull means that a node's connection was closed because too many were already waiting for Raft or the
+// RPC server to accept them.
 var ErrBacklogFull = errors.New("too many connections are waiting to be accepted")
 
 // maxBacklog is far above what the nodes of one cluster open at a time.
 const maxBacklog = 64
 
-// backlog is the net.Listener of one protocol: what the port has verified and
-// the protocol's server has not accepted yet. Handing on never blocks, so that
-// a server that is not up yet, or hangs, takes nothing from the other one.
+// backlog is the net.Listener of one protocol. It queues the connections that the Port has verified until the
+// protocol's server accepts them. Adding a connection never blocks, so a server that hangs or has not started
+// can't delay the other protocol.
 type backlog struct {
 	address net.Addr
 	waiting chan *nodeConn
@@ -35,7 +35,7 @@ func newBacklog(address net.Addr) *backlog {
 	}
 }
 
-// push takes the connection over unless it returns an error.
+// push queues a connection. After an error, the caller must close the connection.
 func (b *backlog) push(conn *nodeConn) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -102,7 +102,7 @@ func (b *backlog) Close() error {
 	}
 }
 
-// temporaryListener is a listener that takes from a backlog for a while, and leaves it open.
+// temporaryListener accepts connections from a backlog. Closing it leaves the backlog open.
 type temporaryListener struct {
 	*backlog
 	ctx    context.Context
@@ -124,8 +124,8 @@ func (b temporaryListener) Close() error {
 	return nil
 }
 
-// abort closes without saying goodbye, which could wait for seconds on a peer
-// that has stopped reading.
+// abort closes the connection without a TLS close alert, which could block for seconds if the peer has stopped
+// reading.
 func (c *nodeConn) abort() error {
 	c.untrack()
 	return ignoreClosed(c.NetConn().Close())

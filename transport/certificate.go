@@ -16,17 +16,16 @@ import (
 
 // Files names the PEM files of a node.
 type Files struct {
-	// CA holds the certificates of the authorities that are believed: one, or
-	// several while the cluster moves from one to another.
+	// CA holds the trusted CA certificates: usually one, or several while the cluster changes its CA.
 	CA string
 	// Certificate holds the node's own certificate, followed by intermediate
 	// ones if there are any.
 	Certificate string
 	// Key holds the private key of the node's own certificate.
 	Key string
-	// Self, if set, stands in for Certificate and Key.
+	// Self, if set, makes the node issue its own certificate instead of reading Certificate and Key.
 	Self *SelfIssue
-	// Now is the clock by which certificates are issued and judged; nil means the system's.
+	// Now is the clock for issuing and verifying certificates. Nil means the system's clock.
 	Now func() time.Time
 }
 
@@ -41,8 +40,8 @@ type Certificates struct {
 	openConns sync.Map // of *nodeConn
 }
 
-// certState never changes once made, so that one handshake cannot see the
-// certificate of before a reload and the authorities of after it.
+// certState is a snapshot of a node's certificate and trusted CAs. It is immutable once in use, so a handshake
+// never mixes data from before and after a reload.
 type certState struct {
 	authorities []*x509.Certificate
 	roots       *x509.CertPool
@@ -51,7 +50,7 @@ type certState struct {
 	identity    Identity
 	notAfter    time.Time
 	clock       func() time.Time
-	// self, authority and issued are set if the node issues its own certificate.
+	// self, authority and issuedAt are set if the node issues its own certificate.
 	self      *SelfIssue
 	authority *Authority
 	issuedAt  time.Time
@@ -98,9 +97,9 @@ func (c *Certificates) Bind(id, site string) error {
 	return nil
 }
 
-// Reload reads the files again. New connections use what was read. On error,
-// which is as LoadCertificates's or says that the certificate is now another
-// node's or for another site, everything stays as it was.
+// Reload reads the files again for new connections, and closes connections whose CA is no longer trusted. It
+// fails like LoadCertificates, or if the new certificate is for another node or site. After an error, nothing
+// has changed.
 func (c *Certificates) Reload() error {
 	c.reloadMu.Lock()
 	defer c.reloadMu.Unlock()
@@ -130,8 +129,8 @@ func (c *Certificates) Identity() Identity {
 	return c.current.Load().identity
 }
 
-// NotAfter returns the moment after which other nodes refuse this one: when the
-// first certificate on the way from its own to the authority's expires.
+// NotAfter returns the earliest expiry in the node's certificate chain. After that time, other nodes reject this
+// one.
 func (c *Certificates) NotAfter() time.Time {
 	return c.renewedState().notAfter
 }
@@ -147,13 +146,13 @@ func loadCertState(files Files) (*certState, error) {
 	return loaded, nil
 }
 
-// loadIdentity examines the node's own certificate, and keeps what it found.
+// loadIdentity verifies the node's own certificate, and stores its identity and expiry.
 func (s *certState) loadIdentity() (err error) {
 	s.identity, s.notAfter, err = s.verifyOwn()
 	return err
 }
 
-// verifyOwn holds the node's own certificate against what its peers ask of it.
+// verifyOwn verifies the node's own certificate in the same way as its peers will.
 func (s *certState) verifyOwn() (identity Identity, notAfter time.Time, err error) {
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		chain, err := s.verifyNode(s.presented, usage, "")

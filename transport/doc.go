@@ -1,13 +1,11 @@
-// Package transport carries everything that nodes say to each other over one
-// TLS port: Raft's stream and the RPC between nodes, told apart by ALPN.
+// Package transport carries Raft and the RPCs between nodes over one TLS port. ALPN selects the protocol. The
+// package also issues and verifies the certificates.
 //
-// Raft's own decoder authenticates nobody, so certificates are all that stands
-// between the network and the log (CVE-2021-37219: any certificate of the CA
-// could speak Raft). A connection is therefore handed on, in either direction,
-// only after mutual TLS 1.3 in which the peer proved a certificate that chains
-// to the cluster's authority, is in its validity and carries the role node.
-// Host names are not verified: addresses of nodes may change, their ids do not.
+// Raft does not authenticate its peers, so only certificates protect the log (see CVE-2021-37219, where any
+// certificate from the CA could speak Raft). Both incoming and outgoing connections therefore need mutual TLS
+// 1.3. The peer's certificate must chain to the cluster's CA, be valid now, and have the role node. Host names
+// are not verified, because a node's address may change while its id does not.
 //
-// The one exception is a machine with an Invitation. It gets one answer, and is
-// never handed on.
+// The one exception is a joining machine with an Invitation. It gets a single response, and never reaches Raft
+// or the RPC server.
 package transport

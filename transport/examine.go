@@ -9,20 +9,19 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// Examined is what a certificate is good for.
+// Examined describes a certificate that Examine has verified.
 type Examined struct {
 	Identity Identity
 	// Subject and Issuer are distinguished names.
 	Subject, Issuer string
 	// NotBefore is the certificate's own. NotAfter is the earliest expiry in the chain up to the CA.
 	NotBefore, NotAfter time.Time
-	// Hosts are the names and addresses that clients of the API can find a server at with it.
+	// Hosts are the host names and IP addresses for which the certificate is valid.
 	Hosts []string
 }
 
-// Examine holds a certificate of a node or a client, from whatever authority, against
-// all that nodes ask of it; Files.Key may be empty. Errors name the file; those about the
-// certificate wrap a *CertificateError.
+// Examine verifies a node or client certificate in the same way as nodes do, whichever tool has issued it.
+// Files.Key may be empty. Errors name the file, and wrap a *CertificateError if they concern the certificate.
 func Examine(files Files) (Examined, error) {
 	state, err := readCertState(files)
 	if err != nil {
@@ -54,7 +53,7 @@ func Examine(files Files) (Examined, error) {
 	return found, nil
 }
 
-// readCertState reads the files and judges nothing; the key is read only if it is named.
+// readCertState reads the files without verifying the certificate. It reads the key only if Files.Key is set.
 func readCertState(files Files) (*certState, error) {
 	authorities, err := readAuthorities(files.CA)
 	if err != nil {

@@ -10,14 +10,13 @@ import (
 	"time"
 )
 
-// The ALPN names of what shares the port.
+// The ALPN names of the protocols that share the port.
 const (
 	ProtocolRaft = "licet-raft/1"
 	ProtocolRPC  = "h2"
 )
 
-// ErrProtocol says that the two ends agreed on no protocol that this end serves
-// or asked for.
+// ErrProtocol means that ALPN did not select a protocol that this end serves or asked for.
 var ErrProtocol = errors.New("the two ends did not agree on a licet protocol")
 
 const defaultHandshakeTimeout = 10 * time.Second
@@ -30,19 +29,19 @@ var ErrRefusedByPeer = errors.New("the other node rejected this node's certifica
 // node of its cluster. It is called from many goroutines at a time and must not block.
 type Refused func(address string, err error)
 
-// nodeConn is a connection whose peer has proved to be a node. Only accept and
-// connect make one, so that holding one is the proof.
+// nodeConn is a connection whose peer is a verified node. Only accept and connect create one, so code that
+// receives a nodeConn needs no further check.
 type nodeConn struct {
 	*tls.Conn
 	chain []*x509.Certificate
-	// own, if set, ends the connection once it no longer trusts the peer's CA.
+	// tracker, if set, closes the connection once it no longer trusts the peer's CA.
 	tracker *Certificates
-	// onReadError is called with the first read error. It is nil at the server's end.
+	// onReadError explains and reports read errors. It is nil at the server's end.
 	onReadError func(error) error
 }
 
-// Read implements net.Conn. In TLS 1.3 the client is done before the server has judged
-// its certificate: when the server refuses it, the first read says so.
+// Read implements net.Conn. In TLS 1.3, the client finishes its handshake before the server has verified the
+// client's certificate. A rejection therefore appears as an error of the first read.
 func (c *nodeConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if err != nil && c.onReadError != nil {
@@ -63,8 +62,8 @@ func (c *nodeConn) untrack() {
 	}
 }
 
-// accept does the server's half of the handshake. With invites, it also lets invited machines in:
-// their connections have ProtocolInvited and no chain. The caller closes raw on error.
+// accept performs the server's side of the handshake. With allowInvited, it also accepts machines that have an
+// invitation: their connections have ProtocolInvited and no chain. The caller closes raw on error.
 func (s *certState) accept(ctx context.Context, raw net.Conn, allowInvited bool) (*nodeConn, error) {
 	accepted := &nodeConn{}
 	config := s.tlsConfig(func(presented []*x509.Certificate) (err error) {
@@ -92,11 +91,12 @@ type dialer struct {
 	hello string
 }
 
-// Dial opens a connection to an address, host:port, that nothing is said on yet. It is called from many goroutines at
-// a time and returns when ctx ends at the latest.
+// Dial opens a plain connection to host:port, before any TLS. It is called concurrently, and must return when
+// ctx ends.
 type Dial func(ctx context.Context, address string) (net.Conn, error)
 
-// handshake is connect, with what is refused reported.
+// handshake performs the client's side of the handshake on raw, and reports rejections to onRefused. It closes
+// raw on error.
 func (d dialer) handshake(ctx context.Context, raw net.Conn, address, protocol, want string) (*nodeConn, error) {
 	current := d.certificates.renewedState()
 	connected, err := current.connect(ctx, raw, protocol, want, d.hello)
@@ -113,7 +113,7 @@ func (d dialer) handshake(ctx context.Context, raw net.Conn, address, protocol, 
 	return connected, nil
 }
 
-// reportRefusal leaves out what only says that nobody is there.
+// reportRefusal passes certificate and protocol errors to onRefused. It ignores ordinary network errors.
 func (d dialer) reportRefusal(address string, err error) {
 	var certificate *CertificateError
 	var record tls.RecordHeaderError
@@ -124,8 +124,8 @@ func (d dialer) reportRefusal(address string, err error) {
 	}
 }
 
-// explainAlert says what an alert of the other end means. What this end knows to be wrong
-// with its certificate by now is the likely reason.
+// explainAlert turns a TLS alert from the peer into ErrProtocol or ErrRefusedByPeer. If this node's own
+// certificate is no longer valid, the error includes that as the likely reason.
 func (s *certState) explainAlert(err error) error {
 	var alert *net.OpError
 	if !errors.As(err, &alert) || alert.Op != "remote error" || errors.Is(err, ErrRefusedByPeer) {
@@ -143,8 +143,8 @@ func (s *certState) explainAlert(err error) error {
 // noProtocolAlert is the alert of a server that speaks none of the client's protocols.
 const noProtocolAlert = "tls: no application protocol"
 
-// connect does the client's half. An empty want accepts any node. The caller
-// closes raw on error.
+// connect performs the client's side of the TLS handshake. want is the expected node id, or empty for any node.
+// The caller closes raw on error.
 func (s *certState) connect(ctx context.Context, raw net.Conn, protocol, want, hello string) (*nodeConn, error) {
 	connected := &nodeConn{}
 	config := s.tlsConfig(func(presented []*x509.Certificate) (err error) {
@@ -162,8 +162,8 @@ func (s *certState) connect(ctx context.Context, raw net.Conn, protocol, want, h
 	return connected, nil
 }
 
-// tlsConfig is made anew for each connection, from one material, for verify to
-// leave its findings with the connection that they are about.
+// tlsConfig returns the TLS configuration for one connection. Each connection needs its own, because verify
+// stores the verified chain in that connection.
 func (s *certState) tlsConfig(verify func([]*x509.Certificate) error, protocols ...string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
@@ -174,17 +174,14 @@ func (s *certState) tlsConfig(verify func([]*x509.Certificate) error, protocols 
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			return &s.own, nil
 		},
-		// The library's verification knows neither roles nor what to tell the
-		// operator, and on the client's side insists on host names. It is
-		// replaced, not dropped: VerifyConnection runs in every handshake,
-		// before either end is handed the connection.
+		// The standard verification doesn't check roles, gives unhelpful errors, and requires host names.
+		// VerifyConnection replaces it, and runs in every handshake before either end can use the connection.
 		ClientAuth:         tls.RequireAnyClientCert,
 		InsecureSkipVerify: true, //nolint:gosec // G402: VerifyConnection runs in every handshake instead
 		VerifyConnection: func(state tls.ConnectionState) error {
 			return verify(state.PeerCertificates)
 		},
-		// A resumed session would outlive the certificate and the authority
-		// that it was begun with.
+		// A resumed session could outlive the certificate and the CA that authenticated it.
 		SessionTicketsDisabled: true,
 	}
 }
@@ -204,8 +201,8 @@ func (d dialer) dial(ctx context.Context, address, protocol, want string) (*node
 	return d.handshake(ctx, raw, address, protocol, want)
 }
 
-// ignoreClosed drops the one error of Close that says nothing new: a handshake
-// that is cancelled has closed its connection.
+// ignoreClosed drops net.ErrClosed, which is expected because a cancelled handshake has already closed its
+// connection.
 func ignoreClosed(err error) error {
 	if errors.Is(err, net.ErrClosed) {
 		return nil

@@ -32,28 +32,30 @@ var (
 	ErrInvitationExpired = errors.New("the token has expired")
 )
 
-// An invitation's secret is the start of the authority's hash, the expiry in Unix seconds, and 128
-// random bits. Release 552d427 kept no list of its invitations, and put a MAC of the rest there.
+// An invitation's secret has three parts: the start of the CA certificate's hash (the pin), the expiry in Unix
+// seconds, and 128 random bits. Release 552d427 kept no list of its invitations, and used a MAC of the first two
+// parts as the third.
 const (
 	pinBytes    = 16
 	signedBytes = pinBytes + 8
 	secretBytes = signedBytes + 16
-	// maxJoinRequestBytes bounds what a stranger can make a node read, and maxJoinResponseBytes the reverse.
+	// Size limits for the request, which comes from an unauthenticated machine, and for the response.
 	maxJoinRequestBytes  = 1 << 10
 	maxJoinResponseBytes = 16 << 20
 )
 
 var invitationEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
-// Invitation lets a machine without a certificate ask one question at a node's port. It also lets
-// that machine check that the node belongs to the inviting cluster.
+// Invitation is the token of a join command. It lets a machine without a certificate send one request to a
+// node's port, and verify that the node belongs to the inviting cluster.
 type Invitation struct {
 	// Address is the node's port, host:port.
 	Address string
 	secret  [secretBytes]byte
 }
 
-// Invite makes an invitation that is good until a time. The caller must note its ID for the node's Welcome.
+// Invite creates an invitation that is valid until the given time. The caller must store its ID, so that the
+// node's Welcome function recognises it.
 func (c *Certificates) Invite(address string, until time.Time) (Invitation, error) {
 	authority := c.current.Load().authority
 	if authority == nil {
@@ -97,11 +99,12 @@ func ParseInvitation(token string) (Invitation, error) {
 	return Invitation{address, [secretBytes]byte(secret)}, nil
 }
 
-// Welcome answers an invited machine that wants to be the node with this name. It must check that it
-// knows the invitation's ID, which is empty for one that has a valid MAC. Its error is shown there.
+// Welcome handles the request of an invited machine that wants to join under name. It must check that invitation
+// is a known ID. The ID is empty for an older invitation with a valid MAC. An error is shown on the joining
+// machine.
 type Welcome func(ctx context.Context, invitation, name string) (json.RawMessage, error)
 
-// Declined is the reason that a node gave to an invited machine.
+// Declined is the error with which a node has rejected an invited machine.
 type Declined string
 
 func (d Declined) Error() string { return string(d) }
@@ -116,9 +119,9 @@ type joinResponse struct {
 	Answer   json.RawMessage `json:"answer,omitempty"`
 }
 
-// Accept asks the inviting node to take this machine in under a name, and returns the answer. It
-// sends the secret only after the node has proved that it has a certificate of the right authority.
-// The error is Declined if the node said no, and a *CertificateError if it is not the right one.
+// Accept asks the inviting node to add this machine under a name, and returns the response. It sends the secret
+// only after verifying that the node's certificate comes from the pinned CA. The error is Declined if the node
+// rejects the request, and a *CertificateError if the verification fails.
 func (i Invitation) Accept(ctx context.Context, name string) (json.RawMessage, error) {
 	dialer := tls.Dialer{Config: &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{ProtocolInvited},
@@ -173,8 +176,8 @@ func (s *certState) invitedConfig(hello *tls.ClientHelloInfo) *tls.Config {
 	}
 }
 
-// answerInvited reads a machine's question, checks its invitation, and answers. It returns the
-// reason if it declined.
+// answerInvited reads a join request, checks its invitation, and responds. If it declines the request, it
+// returns the reason.
 func (s *certState) answerInvited(ctx context.Context, conn net.Conn, welcome Welcome) error {
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()

@@ -33,16 +33,16 @@ func (p Pair) Write(certificateFile, keyFile string) error {
 	return nil
 }
 
-// WriteNew writes a public file under the terms of Pair.Write.
+// WriteNew creates a file that anybody may read. Like Pair.Write, it is atomic and never overwrites a file.
 func WriteNew(file string, content []byte) error { return writeNew(file, content, 0o644) }
 
-// WriteSecret writes a file that only the owner may read, under the same terms.
+// WriteSecret is like WriteNew, but only the owner may read the file.
 func WriteSecret(file string, content []byte) error { return writeNew(file, content, 0o600) }
 
 // String keeps the key out of logs.
 func (p Pair) String() string { return "certificate and key" }
 
-// GoString is as String.
+// GoString keeps the key out of %#v output.
 func (p Pair) GoString() string { return p.String() }
 
 func (p Pair) toAuthority(key crypto.Signer) (*Authority, error) {

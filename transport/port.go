@@ -11,19 +11,18 @@ import (
 
 const defaultMaxHandshakes = 64
 
-// Options says how a port treats those who connect to it.
+// Options configures a Port.
 type Options struct {
 	// Certificates is required.
 	Certificates *Certificates
 	// HandshakeTimeout bounds a handshake from the acceptance of its
 	// connection to its end. Zero means 10 seconds.
 	HandshakeTimeout time.Duration
-	// MaxHandshakes bounds the handshakes that run at a time. Those who come
-	// beyond it wait in the operating system's queue. Zero means 64.
+	// MaxHandshakes limits concurrent handshakes. Further connections wait in the operating system's queue. Zero
+	// means 64.
 	MaxHandshakes int
-	// Rejected, if set, is called with the reason for every connection that was not handed on. remote is
-	// nil if Accept itself failed. It is called from many goroutines at a time, must not block, and must
-	// not call Port.Close.
+	// Rejected, if set, is called with the reason for every rejected connection. remote is nil if Accept itself
+	// failed. It is called concurrently, must not block, and must not call Port.Close.
 	Rejected func(remote net.Addr, err error)
 	// Welcome, if set, answers machines that show an invitation, within HandshakeTimeout.
 	Welcome Welcome
@@ -46,7 +45,7 @@ type Port struct {
 	closeErr  error
 }
 
-// NewPort serves a listener that is already open, which it takes over, until Close.
+// NewPort takes ownership of an open listener, and serves it until Close.
 func NewPort(listener net.Listener, options Options) *Port {
 	if options.HandshakeTimeout <= 0 {
 		options.HandshakeTimeout = defaultHandshakeTimeout
@@ -77,16 +76,16 @@ func (p *Port) Addr() net.Addr { return p.listener.Addr() }
 // Raft's side open. Every call returns the same listener.
 func (p *Port) RPC() net.Listener { return p.rpc }
 
-// BorrowRPC is RPC for a server that runs before the real one. Closing it leaves RPC's listener open.
+// BorrowRPC is like RPC, for a temporary server that runs before the real one. Closing the result leaves RPC's
+// listener open.
 func (p *Port) BorrowRPC() net.Listener {
 	ctx, cancel := context.WithCancel(p.ctx)
 	return temporaryListener{p.rpc, ctx, cancel}
 }
 
-// Close stops listening, ends the handshakes that run, closes both protocols'
-// listeners and waits for the port's goroutines. Connections that a gRPC server
-// has accepted are that server's to close, those of a RaftLayer the layer's.
-// The error is that of the first call.
+// Close stops listening, aborts running handshakes, closes both protocols' listeners and waits for the port's
+// goroutines. The gRPC server and the RaftLayer must close the connections that they have accepted. Further
+// calls return the same error.
 func (p *Port) Close() error {
 	p.closeOnce.Do(func() {
 		p.cancel()
@@ -117,7 +116,7 @@ func (p *Port) acceptAll() {
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
-		// Out of file descriptors, most likely: it passes, and must not spin.
+		// The process is probably out of file descriptors. That is temporary, so back off and retry.
 		pause = min(max(2*pause, 5*time.Millisecond), time.Second)
 		if !p.wait(pause) {
 			return
@@ -125,14 +124,14 @@ func (p *Port) acceptAll() {
 	}
 }
 
-// closeBacklogs lets both servers know that nobody will come any more.
+// closeBacklogs tells both servers that no more connections will arrive.
 func (p *Port) closeBacklogs() {
 	if err := errors.Join(p.raft.Close(), p.rpc.Close()); err != nil {
 		p.options.Rejected(nil, err)
 	}
 }
 
-// handleConn sees one connection through its handshake.
+// handleConn performs the handshake of an incoming connection, and then dispatches or rejects the connection.
 func (p *Port) handleConn(raw net.Conn) {
 	ctx, cancel := context.WithTimeout(p.ctx, p.options.HandshakeTimeout)
 	defer cancel()

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// RaftOptions says how a node speaks Raft.
+// RaftOptions configures a RaftLayer.
 type RaftOptions struct {
 	// Advertise is the address, host:port, under which the other nodes reach
 	// this one. Empty means the port's own.
@@ -18,7 +18,7 @@ type RaftOptions struct {
 	// Greet, if set, returns the network address for a Raft address, and the unencrypted greeting to send
 	// there as the TLS server name.
 	Greet func(address string) (dialled, hello string)
-	// Detour, if set, returns where to connect instead, to reach the node that should answer at an address.
+	// Detour, if set, maps a node's network address to the address to dial instead.
 	Detour func(address string) string
 	// Refused, if set, is called with the reason when one of Dial's connections is refused.
 	Refused Refused
@@ -40,8 +40,8 @@ type RaftLayer[Address ~string] struct {
 	open   connSet
 }
 
-// NewRaftLayer returns Raft's side of a port. A port has one: two layers would
-// share the incoming connections by chance.
+// NewRaftLayer returns Raft's side of a port. Create only one for each port, because two layers would compete
+// for the incoming connections.
 func NewRaftLayer[Address ~string](port *Port, options RaftOptions) *RaftLayer[Address] {
 	layer := &RaftLayer[Address]{
 		dialer:    dialer{certificates: port.options.Certificates, onRefused: options.Refused, open: options.Dial},
@@ -70,7 +70,7 @@ func (l *RaftLayer[Address]) Accept() (net.Conn, error) {
 	return l.open.add(conn)
 }
 
-// NodeAddress is an address for Dial at which only one node may answer.
+// NodeAddress returns "node@address", which makes Dial accept only that node at the address.
 func NodeAddress[ID, Address ~string](node ID, address Address) Address {
 	return Address(node) + "@" + address
 }
@@ -108,9 +108,8 @@ func (l *RaftLayer[Address]) Dial(address Address, timeout time.Duration) (net.C
 // Addr returns the address that this node advertises.
 func (l *RaftLayer[Address]) Addr() net.Addr { return l.advertise }
 
-// Close ends Accept and Dial and closes every connection of the layer, whoever
-// opened it: Raft's transport leaves its own open, and a node that has stopped
-// must not go on answering on them. The port stays open for the RPC.
+// Close aborts Accept and Dial, and closes all incoming and outgoing Raft connections. Raft's transport would
+// leave them open, and a stopped node must not keep responding. The port stays open for RPCs.
 func (l *RaftLayer[Address]) Close() error {
 	l.cancel()
 	return errors.Join(l.backlog.Close(), l.open.close())
@@ -124,14 +123,14 @@ func (l *RaftLayer[Address]) Drop(unwanted func(node string) bool) {
 	})
 }
 
-// hostPort is an address as it is advertised: names in it are not resolved,
-// because what they stand for may change.
+// hostPort is an advertised address as a net.Addr. Its host name is not resolved, because the IP address may
+// change.
 type hostPort string
 
 func (hostPort) Network() string  { return "tcp" }
 func (h hostPort) String() string { return string(h) }
 
-// connSet knows the connections that are in use.
+// connSet tracks the open connections, so that the layer can close them.
 type connSet struct {
 	mu     sync.Mutex
 	conns  map[*trackedConn]struct{}

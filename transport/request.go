@@ -26,9 +26,9 @@ var (
 	}
 )
 
-// NewRequest makes a request (PKCS #10) for a certificate as Issue would issue it,
-// with a new ECDSA P-256 key: another authority can sign it, and the key never travels.
-// The pair's Certificate is the request.
+// NewRequest creates a new ECDSA P-256 key and a certificate signing request (PKCS #10), with the same contents
+// as Issue uses. An external CA can sign the request without seeing the key. The pair's Certificate field holds
+// the request.
 func NewRequest(identity Identity, hosts ...string) (Pair, error) {
 	template, err := newTemplate(identity, hosts)
 	if err != nil {
@@ -56,8 +56,8 @@ func NewRequest(identity Identity, hosts ...string) (Pair, error) {
 	return encodePair(requestType, raw, key)
 }
 
-// Sign issues a certificate of the identity for the key of a request in PEM. Of what the
-// request asks for only the hosts are taken; an identity that it carries must be this one.
+// Sign issues a certificate for the identity from a PEM signing request. It copies only the public key and the
+// hosts from the request. If the request contains an identity, the two must match.
 func (a *Authority) Sign(request []byte, identity Identity, validity Validity) ([]byte, error) {
 	block, _ := pem.Decode(request)
 	if block == nil || block.Type != requestType {

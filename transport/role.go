@@ -10,26 +10,26 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// Role says what the holder of a certificate is to the cluster.
+// Role says whether a certificate belongs to a node or to a client.
 type Role string
 
 // The roles that a certificate can carry.
 const (
-	// RoleNode admits to Raft and to the RPC between nodes.
+	// RoleNode gives access to Raft and to the RPCs between nodes.
 	RoleNode Role = "node"
-	// RoleClient admits to neither.
+	// RoleClient is for clients of the HTTP API, and gives no access to the nodes' port.
 	RoleClient Role = "client"
 )
 
 const (
 	roleScheme = "licet"
-	// siteScheme is another one, for builds that know no sites to pass over.
+	// siteScheme is a separate URI scheme, so that versions without sites ignore it.
 	siteScheme = "licet-site"
 	// accessScheme says what a client may do with the API.
 	accessScheme = "licet-role"
 )
 
-// The reasons, besides the chain's, for which a certificate's role is rejected.
+// The errors for a certificate whose licet URIs are missing or invalid.
 var (
 	ErrNoRole       = errors.New("certificate has no licet role")
 	ErrSeveralRoles = errors.New("certificate has more than one licet role")
@@ -40,24 +40,24 @@ var (
 		"and it must be well-formed and the only one")
 )
 
-// accessGrammar leaves to others what the roles are.
+// accessGrammar checks only the syntax of an API role and its scope. The API checks their meaning.
 var accessGrammar = lazy.Regexp(`^[a-z-]{1,32}(\?[A-Za-z0-9=&%+._~-]+)?$`)
 
 var nameGrammar = lazy.Regexp(`^[a-z0-9][a-z0-9-]{0,62}$`)
 
-// Identity is what a certificate says of its holder: in its one URI SAN of the
-// form licet:node:<id> or licet:client:<name>, and for nodes in one of the form
-// licet-site:<site>, if there is one.
+// Identity describes the holder of a certificate. It is stored in URI subject alternative names: exactly one
+// licet:node:<id> or licet:client:<name>, and optionally licet-site:<site> for a node or licet-role:<role> for a
+// client.
 type Identity struct {
 	Role Role
 	Name string
 	// Site is the site at which the node may run. It is empty if the certificate allows any.
 	Site string
-	// Access is the role that a client has at the API, with its scope, as it stands after licet-role:; empty if it has none.
+	// Access is a client's API role with its scope: the text after "licet-role:". It may be empty.
 	Access string
 }
 
-// String returns the identity as it stands in the certificate.
+// String returns the identity's URIs, separated by spaces.
 func (i Identity) String() string {
 	text := roleScheme + ":" + string(i.Role) + ":" + i.Name
 	if i.Site != "" {
@@ -69,13 +69,12 @@ func (i Identity) String() string {
 	return text
 }
 
-// At reports whether the certificate lets its holder stand at a site.
+// At reports whether the certificate allows its node to run at a site.
 func (i Identity) At(site string) bool { return i.Site == "" || i.Site == site }
 
-// IdentityOf reads the identity from a certificate. It says nothing of whether
-// the certificate is to be believed. URIs of other schemes are ignored. The
-// error is ErrNoRole, ErrSeveralRoles (also when one is repeated), ErrUnknownRole
-// ErrSite or ErrAccess.
+// IdentityOf reads the identity from a certificate, without verifying the certificate. URIs of other schemes are
+// ignored. The error is ErrNoRole, ErrSeveralRoles (also for a repeated role), ErrUnknownRole, ErrSite or
+// ErrAccess.
 func IdentityOf(certificate *x509.Certificate) (Identity, error) {
 	roles := urisOf(certificate, roleScheme)
 	switch len(roles) {
@@ -138,7 +137,7 @@ func urisOf(certificate *x509.Certificate, scheme string) []string {
 	return texts
 }
 
-// uris are what a certificate of this identity carries.
+// uris validates the identity, and returns the URIs for its certificate.
 func (i Identity) uris() ([]*url.URL, error) {
 	if !nameGrammar().MatchString(i.Name) {
 		return nil, fmt.Errorf("invalid %s name %q: use 1 to 63 characters from a-z, 0-9 and -, not starting with -",

@@ -17,9 +17,9 @@ var (
 	errServerOnly  = errors.New("credentials are for serving only")
 )
 
-// ServerCredentials returns the credentials of a gRPC server that serves
-// Port.RPC, whose connections have their handshake behind them; it refuses any
-// others. Handlers learn who calls from PeerNode. Safe for concurrent use.
+// ServerCredentials returns the credentials for a gRPC server on Port.RPC. The Port has already done the TLS
+// handshake, and the credentials reject connections from anywhere else. Handlers identify the caller with
+// PeerNode. The credentials are safe for concurrent use.
 func ServerCredentials() credentials.TransportCredentials { return serverCredentials{} }
 
 // ClientCredentials returns the credentials for a gRPC connection to the node want, or to any node of the
@@ -46,9 +46,8 @@ func PeerNode(ctx context.Context) (id string, ok bool) {
 	return identity.Name, err == nil
 }
 
-// CheckPeer says whether the certificate of the other end of a call lets it claim to be
-// the node id at a site. The error is a *CertificateError, or ErrNoCertificate if nobody
-// has verified one.
+// CheckPeer checks that the peer's certificate belongs to the node id, and is valid for the site. The error is a
+// *CertificateError, or ErrNoCertificate if the peer has no verified certificate.
 func CheckPeer(other *peer.Peer, id, site string) error {
 	leaf := verifiedLeaf(other.AuthInfo)
 	if leaf == nil {

@@ -21,7 +21,7 @@ type SelfIssue struct {
 }
 
 const (
-	// selfIssuedLifetime is longer than any warning of a certificate's end looks ahead.
+	// selfIssuedLifetime is long enough that a self-issued certificate never triggers an expiry warning.
 	selfIssuedLifetime = 180 * 24 * time.Hour
 	reissueAfter       = 24 * time.Hour
 	// Leeway is how far back such certificates are dated, because the clocks of desktops can be
@@ -29,7 +29,7 @@ const (
 	Leeway = 7 * 24 * time.Hour
 )
 
-// renewedState returns the material for a handshake. It first renews a self-issued certificate that is due.
+// renewedState returns the certificates for a handshake. It first renews a self-issued certificate that is due.
 func (c *Certificates) renewedState() *certState {
 	if state := c.current.Load(); !state.isRenewalDue() {
 		return state
@@ -58,7 +58,7 @@ func (s *certState) isRenewalDue() bool {
 // Own returns the certificate that the node has issued for its API.
 func (c *Certificates) Own() *tls.Certificate { return &c.renewedState().api }
 
-// issue gives m new certificates with new keys.
+// issue issues new certificates with new keys, for the nodes' port and for the API.
 func (s *certState) issue() (err error) {
 	s.issuedAt = s.now()
 	if s.own, err = s.issueBy(s.authority); err != nil {
@@ -70,7 +70,8 @@ func (s *certState) issue() (err error) {
 }
 
 func (s *certState) issueBy(a *Authority) (tls.Certificate, error) {
-	// With a clock from before the authority, the certificate is not valid yet, and the node waits.
+	// Never start before the CA does. If the clock is earlier than that, the certificate is not valid yet and
+	// the node waits.
 	from := s.issuedAt.Add(-Leeway)
 	if first := a.certificate.NotBefore.Add(backdating); from.Before(first) {
 		from = first
@@ -82,7 +83,7 @@ func (s *certState) issueBy(a *Authority) (tls.Certificate, error) {
 	return tls.X509KeyPair(pair.Certificate, pair.Key)
 }
 
-// HasKey reports whether a private key belongs to one of some authorities. Both are in PEM.
+// HasKey reports whether a private key belongs to one of the CA certificates in authorities. Both are PEM.
 func HasKey(authorities, key []byte) bool {
 	for block, rest := pem.Decode(text.PEM(authorities)); block != nil; block, rest = pem.Decode(rest) {
 		if _, err := authorityFromPEM(pem.EncodeToMemory(block), key); err == nil {
@@ -92,7 +93,8 @@ func HasKey(authorities, key []byte) bool {
 	return false
 }
 
-// readAuthorityKey finds the authority to which the key of m.self belongs.
+// readAuthorityKey reads the CA's private key, and finds the trusted CA that it belongs to. authorities names
+// the CA file in errors.
 func (s *certState) readAuthorityKey(authorities string) error {
 	key, err := text.ReadPEM(s.self.AuthorityKey)
 	if err != nil {

@@ -11,10 +11,10 @@ import (
 	"slices"
 )
 
-// Nodes drop a stolen authority at once, but it takes days to reach every desktop. Meanwhile the API's certificate
-// still comes from the old authority, and the new one vouches for the old in a short-lived certificate, a bridge.
-// So a desktop needs only one of the two, and gets a new file once. A bridge is for servers alone, which keeps it
-// from vouching for a node.
+// This file replaces a CA whose key was stolen. Nodes stop trusting the old CA at once, but it takes days to
+// update every desktop. Meanwhile the API's certificate still comes from the old CA, and the new CA cross-signs
+// the old one in a short-lived certificate, called a bridge. So a desktop can trust either CA, and needs a new
+// connection file only once. A bridge is valid only for server authentication, so it can't authenticate a node.
 
 const (
 	// formerBlock is the type of the PEM blocks that follow the authority's key in its file. Each holds the
@@ -27,8 +27,8 @@ const (
 // ErrManyFormer says that MaxFormer is reached.
 var ErrManyFormer = errors.New("too many previous CAs are still kept for clients")
 
-// Successor makes a new authority, and returns the contents of its two files. The key's file also has this
-// node's present and former authorities.
+// Successor creates a new CA, and returns the contents of its certificate file and key file. The key file also
+// contains this node's current and former CAs.
 func (c *Certificates) Successor(name string, validity Validity) (Pair, error) {
 	state := c.current.Load()
 	switch {
@@ -49,7 +49,8 @@ func (c *Certificates) Successor(name string, validity Validity) (Pair, error) {
 	return files, nil
 }
 
-// AuthorityKey returns the content of the key's file without the former authorities, or nil if the node has none.
+// AuthorityKey returns the current CA's private key as PEM, without the former CAs. It is nil if the node
+// doesn't have the key.
 func (c *Certificates) AuthorityKey() []byte {
 	if a := c.current.Load().authority; a != nil {
 		return a.pair.Key
@@ -110,15 +111,16 @@ func isBridge(c *x509.Certificate) bool {
 	return slices.Equal(c.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth})
 }
 
-// trackConn ends a connection as soon as the node drops the peer's authority. If an idle one stayed, its next call would fail.
+// trackConn registers a connection, so that Reload closes it when the peer's CA is no longer trusted. If an idle
+// connection stayed open, its next call would fail.
 func (c *Certificates) trackConn(conn *nodeConn) {
 	conn.tracker = c
 	c.openConns.Store(conn, nil)
 	c.closeIfUntrusted(conn) // a reload may have overtaken the handshake
 }
 
-// closeIfUntrusted ends a connection unless the peer's authority is still one of the node's. A renewed certificate of an
-// authority counts, because it has the same key.
+// closeIfUntrusted closes a connection unless the node still trusts the peer's CA. It compares public keys, so a
+// renewed CA certificate still matches.
 func (c *Certificates) closeIfUntrusted(conn *nodeConn) {
 	if !slices.ContainsFunc(c.current.Load().authorities, func(a *x509.Certificate) bool {
 		return bytes.Equal(a.RawSubjectPublicKeyInfo, conn.chain[len(conn.chain)-1].RawSubjectPublicKeyInfo)

@@ -22,9 +22,8 @@ var (
 	ErrWrongSite        = errors.New("certificate is for another site")
 )
 
-// CertificateError says why a certificate was refused and which one it was.
-// All but Reason and Want is what the certificate claims, which a stranger may
-// have made up; Error quotes and shortens it, so that it is safe to log.
+// CertificateError says which certificate was rejected, and why. All fields except Reason and Want come from the
+// untrusted certificate. Error quotes and shortens them, so that its result is safe to log.
 type CertificateError struct {
 	// Reason is one of this package's errors and is never nil.
 	Reason error
@@ -37,7 +36,7 @@ type CertificateError struct {
 	// Want is the node id, or with ErrWrongSite the site, that was expected; empty
 	// when any node would do.
 	Want string
-	// Cause is what the X.509 library said, nil if it had no objection.
+	// Cause is the error from the x509 package, or nil if there was none.
 	Cause error
 }
 
@@ -96,8 +95,7 @@ func describeRoles(roles []string) string {
 	return strings.Join(quoted, ", ")
 }
 
-// quote keeps what a stranger wrote on one line and short: a certificate may be
-// 256 KiB of somebody's choosing.
+// quote quotes and shortens untrusted text. A certificate can contain up to 256 KiB that the peer has chosen.
 func quote(text string) string {
 	const maxBytes = 200
 	if len(text) > maxBytes {
@@ -106,13 +104,12 @@ func quote(text string) string {
 	return fmt.Sprintf("%q", text)
 }
 
-// verifyNode decides whether the peer that presented these certificates (its
-// own first) is a node of this cluster, and the node want unless that is
-// empty. It returns the chain from the peer's certificate to the authority's.
+// verifyNode checks that the presented certificates, leaf first, belong to a node of this cluster. want is the
+// expected node id, or empty for any node. It returns the chain from the leaf to the CA.
 func (s *certState) verifyNode(presented []*x509.Certificate, usage x509.ExtKeyUsage, want string) ([]*x509.Certificate, error) {
 	chain, err := s.verifyChain(presented, usage)
 	if err == nil || errors.Is(err, ErrUsage) {
-		// Who has another role lacks the usage for that reason.
+		// A client certificate also lacks the server key usage, but its role is the more helpful error.
 		if fault := checkNode(presented[0], want); fault != nil {
 			err = fault
 		}
@@ -123,7 +120,7 @@ func (s *certState) verifyNode(presented []*x509.Certificate, usage x509.ExtKeyU
 	return chain, nil
 }
 
-// verifyChain is verifyNode for whatever role.
+// verifyChain verifies the presented certificates against the trusted CAs, without checking their role.
 func (s *certState) verifyChain(presented []*x509.Certificate, usage x509.ExtKeyUsage) ([]*x509.Certificate, error) {
 	if len(presented) == 0 {
 		return nil, ErrNoCertificate
@@ -165,7 +162,7 @@ func checkNode(leaf *x509.Certificate, want string) error {
 	return nil
 }
 
-// checkSite is for a leaf that checkNode has passed.
+// checkSite checks that a node's certificate is valid for the site. Call checkNode first.
 func checkSite(leaf *x509.Certificate, site string) error {
 	identity, err := IdentityOf(leaf)
 	if err != nil {
@@ -179,7 +176,7 @@ func checkSite(leaf *x509.Certificate, site string) error {
 	return nil
 }
 
-// rejectionReason only names the reason. The decision to refuse has been taken.
+// rejectionReason chooses the error for a certificate that has already failed verification.
 func (s *certState) rejectionReason(leaf *x509.Certificate, now time.Time, cause error) error {
 	var invalid x509.CertificateInvalidError
 	switch {

@@ -20,10 +20,10 @@ import (
 	"github.com/licet/licet/internal/desktop"
 )
 
-// Request says which seat is meant.
+// Request identifies the cluster and the product to activate.
 type Request struct {
-	// Options say where the cluster is, and whose contracts count (VendorKeys). A computer without a network needs
-	// no endpoints.
+	// Options has the cluster's endpoints and the vendor's keys. A computer without a network needs no
+	// endpoints.
 	Options client.Options
 	// Checkout needs only a Product. User and Client default to the login and the host name. BorrowDays, Queue,
 	// Move and MoveFrom are ignored.

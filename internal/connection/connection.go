@@ -19,7 +19,7 @@ import (
 // File is the content of a connection file. Readers ignore fields that they don't know.
 type File struct {
 	Endpoints []string `json:"endpoints"`
-	// CA has the authorities as PEM. If it is empty, those of the system count.
+	// CA holds the trusted CA certificates as PEM. Empty means the system's CAs.
 	CA    string `json:"ca,omitempty"`
 	Token string `json:"token,omitempty"`
 	// Path is where the file was read. It is empty for a connection string.
@@ -68,9 +68,9 @@ func (f File) Authority() []byte {
 	return []byte(f.CA)
 }
 
-// New describes a cluster for other machines. known are the addresses at which the caller reaches
-// it, which may be those of a proxy; the members' own follow. Addresses that work only on one
-// machine are left out if there are others. Of ca, only the certificates are taken.
+// New creates a connection file for other machines. It lists known, the addresses at which the caller reaches
+// the cluster (perhaps through a proxy), and then the members' own addresses. Loopback addresses are left out if
+// there are others. Only the certificates in ca are copied.
 func New(known []string, members []apiv1.Member, ca []byte, token string) File {
 	f := File{CA: extractCertificates(ca), Token: token}
 	all := slices.Clone(known)
@@ -99,7 +99,7 @@ func hasTLS(endpoint string) bool {
 	return err == nil && u.Scheme == "https"
 }
 
-// Local reports whether the file works only on the machine of the nodes.
+// Local reports whether all endpoints are loopback addresses, so that the file works only on the nodes' machine.
 func (f File) Local() bool {
 	return !slices.ContainsFunc(f.Endpoints, func(endpoint string) bool { return !isLocal(endpoint) })
 }
@@ -115,8 +115,8 @@ func (f File) Text() []byte {
 	return append(saved, '\n')
 }
 
-// extractCertificates returns the certificates of a PEM text. A private key may stand beside them, and
-// must not reach a desktop.
+// extractCertificates returns only the certificates of a PEM text. The text may also contain a private key,
+// which must not reach a desktop.
 func extractCertificates(saved []byte) string {
 	var kept []byte
 	for block, rest := pem.Decode(text.PEM(saved)); block != nil; block, rest = pem.Decode(rest) {

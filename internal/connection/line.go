@@ -39,7 +39,7 @@ func cleanPasted(text string) string {
 func parseLine(text string) (f File, err error) {
 	encoded, rest, _ := strings.Cut(strings.TrimPrefix(cleanPasted(text), linePrefix), ".")
 	content, err := base64.RawURLEncoding.DecodeString(encoded)
-	// The line may have ended a sentence.
+	// Allow a trailing full stop, in case the string was copied from the end of a sentence.
 	if err != nil || strings.TrimSuffix(rest, ".") != checksum(content) {
 		return f, errDamagedLine
 	}

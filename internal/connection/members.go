@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// The words with which a client and a node talk about the cluster's members (rule E5).
+// The headers and values with which nodes tell clients about the cluster's members (rule E5).
 const (
 	// ClusterHeader has the cluster's id, a slash, and a digest of its members' addresses. A client
 	// sends the value that it last received, or Unknown.
@@ -37,8 +37,9 @@ type Members struct {
 	Former []string `json:"former,omitempty"`
 }
 
-// Update returns what a client knows after the node at the address from has listed the members. It learns
-// nothing unless one of its given addresses is or was a member's own, because all the others may be proxies.
+// Update returns the members after a response. given are the client's configured addresses, from is the address
+// that responded, and cluster and listed come from the response's headers. The client learns nothing unless a
+// configured address is or was a member's own, because it may otherwise be behind a proxy.
 func (m Members) Update(given []string, from, cluster string, listed []string) Members {
 	if cluster != m.Cluster {
 		m = Members{}
@@ -53,7 +54,7 @@ func (m Members) Update(given []string, from, cluster string, listed []string) M
 		case slices.Contains(next.Endpoints, endpoint):
 			direct = true
 		case endpoint == from:
-			// It still leads to the cluster, whichever address its node advertises now.
+			// This address has just responded, so keep it even though its node now advertises another.
 		case slices.Contains(m.Endpoints, endpoint), slices.Contains(m.Former, endpoint):
 			direct = true
 			next.Former = append(next.Former, endpoint)

@@ -13,15 +13,16 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// Variable names a connection file or a directory of them, or has a connection string.
+// Variable is the environment variable that names a connection file or a directory of them, or holds a
+// connection string.
 const Variable = "LICET_CONNECTION"
 
 // DefaultName is the file for all programs whose vendor has none of its own.
 const DefaultName = "default.licet"
 
-// Find reads the connection file for the programs of a vendor, whose name may be empty. addressed
-// says that the caller has addresses from elsewhere. Find then reads only a file that Variable
-// names, because the token of a file that merely lies there must not go to another cluster.
+// Find reads the connection file for a vendor's programs. vendor may be empty. hasEndpoints says that the caller
+// already has endpoints from elsewhere. Find then skips the standard directories, because the token in a file
+// there could belong to another cluster.
 func Find(getenv func(string) string, vendor string, hasEndpoints bool) (File, error) {
 	names := []string{DefaultName}
 	if vendor != "" {
@@ -55,12 +56,13 @@ func Find(getenv func(string) string, vendor string, hasEndpoints bool) (File, e
 	return f, fmt.Errorf("%w at %s", ErrNone, strings.Join(tried, " or "))
 }
 
-// machineDirIndex is the place of the machine's directory among the directories.
+// machineDirIndex is the index of the machine-wide directory in the result of directories.
 const machineDirIndex = 1
 
 var errUntrustedOwner = errors.New("ignored because it is not owned by an administrator")
 
-// readFirst reads the first file that counts. If there is none, it returns where it has looked.
+// readFirst reads the first trusted file with one of the names in one of dirs. If there is none, it returns the
+// paths that it has tried.
 func readFirst(dirs, names []string) (_ File, tried []string, _ error) {
 	for _, name := range names {
 		for i, dir := range dirs {
@@ -74,7 +76,7 @@ func readFirst(dirs, names []string) (_ File, tried []string, _ error) {
 				if !errors.Is(err, errUntrustedOwner) {
 					return f, nil, err
 				}
-				// Passing it over keeps a user from locking the others out.
+				// Skip the file instead of failing, so that one user can't lock the others out.
 				path += " (" + errUntrustedOwner.Error() + ")"
 			}
 			tried = append(tried, path)

@@ -4,5 +4,6 @@ package connection
 
 import "github.com/licet/licet/internal/input/text"
 
-// readShared reads a file for everybody. Only administrators can put one there.
+// readShared reads a connection file in the machine-wide directory. Unlike on Windows, only administrators can
+// write there, so the owner needs no check.
 var readShared = text.ReadFile

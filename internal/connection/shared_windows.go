@@ -11,15 +11,15 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// readShared reads a file for everybody. Any user can create one under ProgramData, and so send the
-// others to a server of their own.
+// readShared reads a connection file in the machine-wide directory, if an administrator owns the file. Any user
+// can create files under ProgramData, and could otherwise direct other users to a rogue server.
 func readShared(path string) ([]byte, error) {
 	f, err := os.Open(path) //nolint:gosec // G304: it is one of the usual places.
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close() //nolint:errcheck // it was only read
-	// The owner is that of the open file, so that nobody can swap it meanwhile.
+	// Check the owner through the open handle, so that nobody can swap the file meanwhile.
 	about, err := windows.GetSecurityInfo(windows.Handle(f.Fd()), windows.SE_FILE_OBJECT, windows.OWNER_SECURITY_INFORMATION)
 	if err != nil {
 		return nil, err
@@ -33,8 +33,8 @@ func readShared(path string) ([]byte, error) {
 // administrators matches Administrators, SYSTEM, the built-in administrator and Domain Admins.
 var administrators = regexp.MustCompile(`^S-1-5-(32-544|18|21(-\d+){3}-(500|512))$`)
 
-// isAdministrator knows the owners that installers and elevated copies give a file. Of the other members
-// of Administrators it knows only this user, because that takes no domain controller.
+// isAdministrator reports whether owner is one of the accounts that installers and elevated copies use, or is
+// the current user and a member of Administrators. Checking other users would need a domain controller.
 func isAdministrator(owner *windows.SID) bool {
 	if administrators.MatchString(owner.String()) {
 		return true

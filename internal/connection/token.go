@@ -26,7 +26,7 @@ func TokenText(id uint64, secret []byte) string {
 // form that TokenText returns.
 func ParseToken(text string) (id uint64, secret []byte, ok bool) {
 	number, secretHex, _ := strings.Cut(strings.TrimPrefix(text, tokenPrefix), "_")
-	// Whatever is malformed comes out differently when it is formatted again.
+	// Parse errors can be ignored, because a malformed token fails the comparison with TokenText below.
 	id, _ = strconv.ParseUint(number, 10, 64)
 	secret, _ = hex.DecodeString(secretHex)
 	if id == 0 || len(secret) != TokenSecret+crc32.Size || TokenText(id, secret[:TokenSecret]) != text {

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// fallbackDelay is how long a dial waits for DNS if it knows the host, and for one address before it also tries
-	// the next.
+	// fallbackDelay is how long a dial waits for DNS before it uses cached addresses, and for one address before
+	// it also tries the next.
 	fallbackDelay = 200 * time.Millisecond
 	// dialTimeout limits a dial. A lookup may take longer, because its result serves the next dial.
 	dialTimeout, lookupTimeout = 3 * time.Second, 20 * time.Second
@@ -30,8 +30,8 @@ type Dialer struct {
 	Dir string
 	// Lookup resolves a name, like net.Resolver.LookupHost.
 	Lookup func(ctx context.Context, host string) ([]string, error)
-	// Verified says that all connections use TLS. Only then is an address used although DNS denies that its name
-	// exists, as a public server does that stands in for the company's.
+	// Verified says that all connections use TLS. Only then is a cached address used when DNS says that the name
+	// doesn't exist. That happens when a public DNS server stands in for the company's.
 	Verified bool
 
 	// cache maps hosts to their addresses. prepared has the hosts that Prepare has seen.

@@ -9,21 +9,23 @@ import (
 )
 
 const (
-	// samples is how many health checks measure a distance. The first also opens the connection, and on Wi-Fi
-	// most of the others are late.
+	// samples is how many health checks measure a node's round-trip time. The fastest one counts, because the
+	// first also opens the connection, and Wi-Fi delays most of the others.
 	samples = 6
-	// noiseMargin is a difference of round trips that says nothing about sites.
+	// noiseMargin is the largest difference between round-trip times that is ignored.
 	noiseMargin = 500 * time.Microsecond
-	// otherSitePenalty and silent rank a node behind all that are at home, and behind all that answer.
+	// A node's rank is its round-trip time, and the lowest rank wins. otherSitePenalty ranks a node behind all
+	// nodes at the caller's site, and unreachableRank behind all that respond.
 	otherSitePenalty, unreachableRank = time.Hour, 2 * time.Hour
 )
 
-// Probe asks one node whether it is there, and whether it knows the caller to be at its own site. It is called for
-// all nodes at once.
+// Probe reports whether a node is reachable, and whether the node knows that the caller is at its site. It is
+// called concurrently for all nodes.
 type Probe func(node int) (there, home bool)
 
-// Find chooses one of n nodes: one that knows the caller to be at its site, or else the one that answers fastest. It
-// stays with the node at unless another is better. missing are the silent nodes that may be better when they are back.
+// Find returns the index of the best of n nodes: one at the caller's site, or else the fastest. It keeps the
+// current node unless another is clearly better. missing lists the unreachable nodes that may be better when
+// they are back.
 func Find(n, current int, probe Probe) (best int, missing []int) {
 	ranks := make([]time.Duration, n)
 	var probes sync.WaitGroup
@@ -51,7 +53,8 @@ func rankNode(node int, probe Probe) time.Duration {
 		if !reachable {
 			break
 		}
-		// Behind a load balancer, only some of the answers come from home.
+		// Behind a load balancer, only some responses come from the caller's site, so any other response incurs
+		// the penalty.
 		roundTrip = min(roundTrip, time.Since(start))
 		if !sameSite {
 			penalty = otherSitePenalty
