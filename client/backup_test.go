@@ -61,7 +61,8 @@ func TestBackupComesWholeOrNot(t *testing.T) {
 	b.Reset()
 	_, err = streaming(t, halfOf, whole).Backup(t.Context(), &b)
 	if err == nil || !strings.Contains(err.Error(), "was interrupted after 4 bytes") || b.String() != "half" {
-		t.Errorf("%q, %v", b.String(), err)
+		t.Errorf("interrupted backup wrote %q with error %v; want half and an interruption after 4 bytes",
+			b.String(), err)
 	}
 	full := errors.New("the disk is full")
 	if _, err := streaming(t, whole).Backup(t.Context(), failing{full}); err == nil {

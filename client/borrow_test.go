@@ -36,7 +36,8 @@ func TestVerifyBorrow(t *testing.T) {
 		v.User, v.Client = c.user, c.client
 		b, err := v.VerifyBorrow(c.token)
 		if (b != nil) != c.genuine || (err == nil) != (c.want == nil) || b != nil && b.Lease != 7 {
-			t.Errorf("%s: %+v, %v", c.name, b, err)
+			t.Errorf("%s: VerifyBorrow = %+v, %v; want lease 7 if genuine (%t), and errors %v",
+				c.name, b, err, c.genuine, c.want)
 		}
 		for _, want := range c.want {
 			if !errors.Is(err, want) {
@@ -44,7 +45,7 @@ func TestVerifyBorrow(t *testing.T) {
 			}
 		}
 		if incomplete := c.user == "" || c.client == ""; incomplete != (err != nil && strings.Contains(err.Error(), "is missing")) {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: got error %v; want a missing field to be reported: %t", c.name, err, incomplete)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func TestHoldBorrowed(t *testing.T) {
 		}
 		s, err := c.HoldBorrowed(t.Context(), askAnn, v, sign(t, &borrow, seeded(1)))
 		if err != nil || s.Lease().ID != 41 {
-			t.Fatalf("%v, %v", s, err)
+			t.Fatalf("HoldBorrowed = %v, %v; want lease 41", s, err)
 		}
 		pass(23 * time.Hour)
 		mustHeld(t, s, "an hour before its end")
@@ -50,7 +50,7 @@ func TestHoldBorrowed(t *testing.T) {
 		} {
 			s, err := c.HoldBorrowed(t.Context(), askAnn, v, token)
 			if err != nil || s.Lease().Borrow {
-				t.Errorf("%s: %v, %v", name, s, err)
+				t.Errorf("%s: HoldBorrowed = %v, %v; want a seat that is not borrowed", name, s, err)
 				continue
 			}
 			_ = s.Close()
@@ -100,7 +100,7 @@ func TestSeatMovesToABorrow(t *testing.T) {
 		mustHeld(t, s, "on the third day")
 		mustLose(t, s, time.Hour)
 		if !errors.Is(s.Err(), client.ErrBorrowEnded) {
-			t.Error(s.Err())
+			t.Errorf("seat ended with %v, want ErrBorrowEnded", s.Err())
 		}
 	})
 }

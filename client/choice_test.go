@@ -39,7 +39,7 @@ func TestEarlyNodeGetsNoVendorKeys(t *testing.T) {
 			t.Fatal(err)
 		}
 		if calls := n.seen(); len(calls) != 2 || calls[0].key != calls[1].key || strings.Contains(calls[1].body, "vendor_keys") {
-			t.Errorf("%+v", calls)
+			t.Errorf("got calls %+v, want two with one request id, the second without vendor_keys", calls)
 		}
 	})
 }

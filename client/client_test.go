@@ -46,7 +46,7 @@ func TestNew(t *testing.T) {
 	}
 	c, err := client.New(client.Options{Endpoints: []string{"http://a:1/", "https://[::1]:2"}})
 	if err != nil || !slices.Equal(c.Endpoints(), []string{"http://a:1", "https://[::1]:2"}) {
-		t.Errorf("%v, %v", c, err)
+		t.Errorf("New = %v, %v; want the endpoints http://a:1 and https://[::1]:2", c, err)
 	}
 }
 
@@ -59,7 +59,7 @@ func TestErrorTellsWhatTheNodeSaid(t *testing.T) {
 		if e.Code != "contract_exhausted" || e.Status != 409 || e.Error() != "Because of contract_exhausted." || e.Next != "Do." ||
 			e.RequestID != "mine" || free != 3 || e.Facts["area"].String() != "primary" || e.Meta.Index != 9 ||
 			!e.Meta.Repeated || e.Meta.Node != "a:1" {
-			t.Errorf("%+v", e)
+			t.Errorf("got error %#v, want every field of the node's contract_exhausted response", e)
 		}
 		if !strings.Contains(string(e.JSON()), `"title":"T"`) {
 			t.Errorf("JSON %s", e.JSON())
@@ -142,7 +142,7 @@ func TestListsEnd(t *testing.T) {
 
 func TestConcurrentUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newNetwork(t, map[string][]step{"a:1": {problem(503, "no_leader"), connectionFailure, fine(instance)}, "b:1": {fine(instance)}})
+		n := newNetwork(t, map[string][]step{"a:1": {problem(503, "no_leader"), broken, fine(instance)}, "b:1": {fine(instance)}})
 		c := n.client(t, client.Options{}, "a:1", "b:1")
 		var all sync.WaitGroup
 		for range 32 {
@@ -209,7 +209,7 @@ func TestVerifyLicenseKey(t *testing.T) {
 	}
 	for _, bad := range []string{"", "no PEM", strings.Replace(string(pem), "PUBLIC", "PRIVATE", 2)} {
 		if _, err := client.VerifyLicenseKey(text, []byte(bad), expiry); err == nil || !strings.HasPrefix(err.Error(), "public key: ") {
-			t.Errorf("%.20q: %v", bad, err)
+			t.Errorf("public key %.20q: got %v, want an error about the public key", bad, err)
 		}
 	}
 }

@@ -70,7 +70,7 @@ func (f *fleet) serve(w http.ResponseWriter, r *http.Request) {
 	known, version := r.Header.Get("Licet-Cluster"), n.cluster+"/"+n.members
 	switch {
 	case n.serve == nil:
-		connectionFailure(w, r)
+		broken(w, r)
 	case r.URL.Path == "/healthz":
 		fine(`{"status":"ok"}`)(w, r)
 	case strings.Contains(known, "/") && !strings.HasPrefix(known, n.cluster+"/"):

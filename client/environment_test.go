@@ -30,11 +30,11 @@ func TestFromEnvironment(t *testing.T) {
 	o, err := client.FromEnvironment()
 	if err != nil || !slices.Equal(o.Endpoints, []string{"https://a:1", "https://b:1"}) || o.Token != "secret" ||
 		string(o.CA) != "PEM" || o.Certificate != nil || o.Timeout != 3*time.Second {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("FromEnvironment = %+v, %v; want the endpoints, token, CA and timeout that were set", o, err)
 	}
 	t.Setenv("LICET_TOKEN", "other")
 	if o, err := client.FromEnvironment(); err != nil || o.Token != "other" {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("FromEnvironment = %+v, %v; want the token from LICET_TOKEN", o, err)
 	}
 	t.Setenv("LICET_ENDPOINTS", "")
 	t.Setenv("LICET_CA", filepath.Join(dir, "nowhere"))

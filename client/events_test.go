@@ -66,7 +66,7 @@ func TestEventsGoOn(t *testing.T) {
 		})
 		got, err := collect(t, n.client(t, client.Options{}, "a:1", "b:1"), client.EventFilter{Pool: "design"}, 6)
 		if err != nil || fmt.Sprint(got) != "[2 3 5 6]" {
-			t.Errorf("%v, %v", got, err)
+			t.Errorf("got events %v and error %v, want [2 3 5 6]", got, err)
 		}
 		uris := map[string]bool{}
 		for _, x := range n.seen() {
@@ -86,23 +86,23 @@ func TestEventsGiveUp(t *testing.T) {
 		apiv1.CodeAuditRowNotFound: {problem(404, "audit_row_not_found")},
 		apiv1.CodeForbidden:        {problem(403, "forbidden")},
 		apiv1.CodeNoLeader:         {problem(503, "no_leader")},
-		client.CodeUnreachable:     {invalidRequest},
+		client.CodeUnreachable:     {refused},
 		client.CodeBadAnswer:       {tells(true, "id: 3\ndata: [\n\n")},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			n := newNetwork(t, map[string][]step{"a:1": steps, "b:1": steps})
 			got, err := collect(t, n.client(t, client.Options{}, "a:1", "b:1"), client.EventFilter{}, 6)
 			if client.CodeOf(err) != want || len(got) > 0 {
-				t.Errorf("%s: %v, %v", want, got, err)
+				t.Errorf("want code %s and no events, got events %v and error %v", want, got, err)
 			}
 		})
 	}
 	// The only node that might have the next rows is down.
 	synctest.Test(t, func(t *testing.T) {
-		n := newNetwork(t, map[string][]step{"a:1": {tells(false, event(1)), problem(404, "audit_row_not_found")}, "b:1": {invalidRequest}})
+		n := newNetwork(t, map[string][]step{"a:1": {tells(false, event(1)), problem(404, "audit_row_not_found")}, "b:1": {refused}})
 		got, err := collect(t, n.client(t, client.Options{}, "a:1", "b:1"), client.EventFilter{}, 6)
 		if client.CodeOf(err) != apiv1.CodeAuditRowNotFound || len(got) != 1 {
-			t.Errorf("%v, %v", got, err)
+			t.Errorf("got events %v and error %v, want one event and audit_row_not_found", got, err)
 		}
 	})
 	synctest.Test(t, func(t *testing.T) {
@@ -113,7 +113,7 @@ func TestEventsGiveUp(t *testing.T) {
 		for row, err := range n.client(t, client.Options{}, "a:1").Events(ctx, client.EventFilter{After: &after}) {
 			count++
 			if err != nil || row.Seq != 1 {
-				t.Errorf("%+v, %v", row, err)
+				t.Errorf("got event %+v and error %v, want event 1", row, err)
 			}
 		}
 		if count == 0 || ctx.Err() == nil {

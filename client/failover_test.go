@@ -128,8 +128,8 @@ var failovers = []struct {
 	{
 		"in doubt, then limits", "write",
 		map[string][]step{
-			"a:1": {connectionFailure, problem(429, "rate_limited", "Retry-After", "60")},
-			"b:1": {problem(429, "rate_limited", "Retry-After", "60")}, "c:1": {invalidRequest},
+			"a:1": {broken, problem(429, "rate_limited", "Retry-After", "60")},
+			"b:1": {problem(429, "rate_limited", "Retry-After", "60")}, "c:1": {refused},
 		},
 		outcome{code: "outcome_unknown", most: 10 * time.Second},
 	},
@@ -144,7 +144,7 @@ var failovers = []struct {
 	},
 	{
 		"E1 E2 a broken connection", "write",
-		map[string][]step{"a:1": {connectionFailure}, "b:1": {fine(instance, "Licet-Repeated", "true")}},
+		map[string][]step{"a:1": {broken}, "b:1": {fine(instance, "Licet-Repeated", "true")}},
 		outcome{hosts: "a:1 b:1"},
 	},
 	{
@@ -169,20 +169,20 @@ var failovers = []struct {
 	},
 	{
 		"E2 broken, then refused with the same id", "write",
-		map[string][]step{"a:1": {connectionFailure}, "b:1": {problem(409, "contract_exhausted")}},
+		map[string][]step{"a:1": {broken}, "b:1": {problem(409, "contract_exhausted")}},
 		outcome{code: "contract_exhausted", hosts: "a:1 b:1"},
 	},
 	{
 		"E2 broken, then no leader to the end", "write",
 		map[string][]step{
-			"a:1": {connectionFailure, problem(503, "no_leader", "Retry-After", "60")},
-			"b:1": {problem(503, "no_leader", "Retry-After", "60")}, "c:1": {invalidRequest},
+			"a:1": {broken, problem(503, "no_leader", "Retry-After", "60")},
+			"b:1": {problem(503, "no_leader", "Retry-After", "60")}, "c:1": {refused},
 		},
 		outcome{code: "outcome_unknown", hosts: "a:1 b:1 a:1", least: 1, most: 10 * time.Second},
 	},
 	{
 		"E2 broken, then a refusal that is not of the id", "write",
-		map[string][]step{"a:1": {connectionFailure}, "b:1": {problem(401, "unauthorized", "Idempotency-Key", "")}},
+		map[string][]step{"a:1": {broken}, "b:1": {problem(401, "unauthorized", "Idempotency-Key", "")}},
 		outcome{code: "outcome_unknown", hosts: "a:1 b:1"},
 	},
 	{
@@ -248,7 +248,7 @@ var failovers = []struct {
 	},
 	{
 		"a read is repeated", "read",
-		map[string][]step{"a:1": {connectionFailure}, "b:1": {hang}, "c:1": {fine(instance)}},
+		map[string][]step{"a:1": {broken}, "b:1": {hang}, "c:1": {fine(instance)}},
 		outcome{hosts: "a:1 b:1 c:1", least: 600 * time.Millisecond, most: 600 * time.Millisecond},
 	},
 	{
@@ -259,14 +259,14 @@ var failovers = []struct {
 	{
 		"a dry run changes nothing", "dry run",
 		map[string][]step{
-			"a:1": {connectionFailure}, "b:1": {problem(503, "no_leader", "Retry-After", "60")},
+			"a:1": {broken}, "b:1": {problem(503, "no_leader", "Retry-After", "60")},
 			"c:1": {problem(503, "no_leader", "Retry-After", "60")},
 		},
 		outcome{code: "no_leader", least: 5 * time.Second, most: 10 * time.Second},
 	},
 	{
 		"a removal that broke and was done", "removal",
-		map[string][]step{"a:1": {connectionFailure}, "b:1": {problem(404, "member_not_found")}},
+		map[string][]step{"a:1": {broken}, "b:1": {problem(404, "member_not_found")}},
 		outcome{hosts: "a:1 b:1"},
 	},
 	{
@@ -276,7 +276,7 @@ var failovers = []struct {
 	},
 	{
 		"a transfer is not repeated blindly", "transfer",
-		map[string][]step{"a:1": {connectionFailure}, "b:1": {fine("{}")}},
+		map[string][]step{"a:1": {broken}, "b:1": {fine("{}")}},
 		outcome{code: "outcome_unknown", hosts: "a:1"},
 	},
 	{
@@ -291,7 +291,7 @@ var failovers = []struct {
 	},
 	{
 		"status asks each once", "status",
-		map[string][]step{"b:1": {problem(503, "not_ready", "Retry-After", "1")}, "c:1": {connectionFailure}},
+		map[string][]step{"b:1": {problem(503, "not_ready", "Retry-After", "1")}, "c:1": {broken}},
 		outcome{code: "not_ready", hosts: "b:1 c:1"},
 	},
 	{
@@ -338,7 +338,7 @@ func checkKeys(t *testing.T, n *network, call string, err error) {
 			t.Errorf("request id %q with body %s; the first had %q with %s", c.key, c.body, n.seen()[0].key, n.seen()[0].body)
 		}
 		if call == "dry run" != strings.Contains(c.uri, "dry_run=true") {
-			t.Errorf("%s: %s", call, c.uri)
+			t.Errorf("%s: got URI %s, want dry_run=true exactly for a dry run", call, c.uri)
 		}
 	}
 	if err == nil || len(n.seen()) == 0 {
@@ -417,11 +417,11 @@ func TestCancel(t *testing.T) {
 // If the call times out during an attempt, the error gives the reason for the previous failure.
 func TestReasonOutlivesTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newNetwork(t, map[string][]step{"a:1": {invalidRequest, hang}})
+		n := newNetwork(t, map[string][]step{"a:1": {refused, hang}})
 		c := n.client(t, client.Options{Timeout: time.Second}, "a:1")
 		_, err := c.Instance(t.Context(), 7)
 		if err == nil || !strings.Contains(err.Error(), "http://a:1 is not responding (connection refused)") {
-			t.Errorf("%v", err)
+			t.Errorf("got error %v, want it to say that a:1 refused the connection", err)
 		}
 		if len(n.seen()) == 0 {
 			t.Error("the node was not asked a second time")
@@ -432,7 +432,7 @@ func TestReasonOutlivesTheDeadline(t *testing.T) {
 // A client from At never fails over to another endpoint.
 func TestAt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newNetwork(t, map[string][]step{"a:1": {fine("{}")}, "b:1": {answer(204, "", "")}, "c:1": {connectionFailure}})
+		n := newNetwork(t, map[string][]step{"a:1": {fine("{}")}, "b:1": {answer(204, "", "")}, "c:1": {broken}})
 		c := n.client(t, client.Options{}, "a:1")
 		b, err := c.At("http://b:1")
 		if err != nil {

@@ -124,7 +124,7 @@ func checkList(t *testing.T, list func(context.Context, *client.Client) (string,
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(t, map[string][]step{"a:1": {problem(404, "pool_not_found")}})
 		if got, err := list(t.Context(), n.client(t, client.Options{}, "a:1")); client.CodeOf(err) != apiv1.CodePoolNotFound || got != "" {
-			t.Errorf("%v, %q", err, got)
+			t.Errorf("got error %v and items %q, want pool_not_found and no items", err, got)
 		}
 	})
 }
@@ -137,13 +137,13 @@ func TestListsBeginAnew(t *testing.T) {
 		for range 2 {
 			for x, err := range leases {
 				if err != nil || x.ID != 3 {
-					t.Errorf("%v, %v", x.ID, err)
+					t.Errorf("got lease %v and error %v, want lease 3", x.ID, err)
 				}
 				break
 			}
 		}
 		if seen := n.seen(); len(seen) != 2 || seen[1].uri != "/v1/leases" {
-			t.Errorf("%+v", seen)
+			t.Errorf("got requests %+v, want two, the second for the first page again", seen)
 		}
 	})
 }

@@ -46,8 +46,8 @@ type node struct {
 
 type step func(http.ResponseWriter, *http.Request)
 
-// invalidRequest is the step of a node that refuses connections.
-var invalidRequest step
+// refused is the step of a node that refuses connections.
+var refused step
 
 func newNetwork(t *testing.T, script map[string][]step) *network {
 	t.Helper()
@@ -201,8 +201,8 @@ func problem(status int, code string, header ...string) step {
 			`","request_id":"X","next":"Do.","facts":{"free":3,"area":"primary"}}`, header...)
 }
 
-// connectionFailure receives the request and hangs up without an answer.
-func connectionFailure(w http.ResponseWriter, _ *http.Request) {
+// broken receives the request and hangs up without an answer.
+func broken(w http.ResponseWriter, _ *http.Request) {
 	conn, _, err := http.NewResponseController(w).Hijack()
 	if err == nil {
 		_ = conn.Close()

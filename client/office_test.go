@@ -228,10 +228,10 @@ func mustHeld(t *testing.T, s *client.Seat, when string) {
 	synctest.Wait()
 	select {
 	case <-s.Lost():
-		t.Fatalf("%s: %v", when, s.Err())
+		t.Fatalf("%s: seat was lost (%v), want it held", when, s.Err())
 	default:
 		if s.Err() != nil {
-			t.Fatalf("%s: %v", when, s.Err())
+			t.Fatalf("%s: held seat has error %v, want none", when, s.Err())
 		}
 	}
 }
@@ -249,7 +249,7 @@ func mustLose(t *testing.T, s *client.Seat, within time.Duration) time.Time {
 }
 
 func dead(w http.ResponseWriter, r *http.Request) bool {
-	connectionFailure(w, r)
+	broken(w, r)
 	return true
 }
 

@@ -59,7 +59,7 @@ func TestHoldRepeatsAnUnknownCheckout(t *testing.T) {
 					return leaderless(w, r)
 				}
 				o.decide(r)
-				connectionFailure(w, r)
+				broken(w, r)
 				return true
 			}
 			s := o.holdThrough(t, lasts)
@@ -86,7 +86,7 @@ func TestRequestsThatDontWaitForAnOutage(t *testing.T) {
 			_, err := c.Hold(client.WithOutageHandler(ctx, func(error) bool { return x.wait }), ask)
 			code := client.CodeOf(err)
 			if ctx.Err() != nil || code != apiv1.CodeNoLeader && code != apiv1.CodeOutcomeUnknown {
-				t.Errorf("%+v: %v", x, err)
+				t.Errorf("%+v: got error %v, want no_leader or outcome_unknown before the context ends", x, err)
 			}
 		})
 	}

@@ -18,7 +18,8 @@ func TestAdviceIsForPeople(t *testing.T) {
 		text := e.Advice()
 		if strings.ContainsAny(text, "`") || strings.Contains(text, "--") || strings.Contains(text, " licet ") ||
 			!strings.HasSuffix(text, ".") || strings.Contains(e.Detail, "`") {
-			t.Errorf("%s: %q, %q", code, e.Detail, text)
+			t.Errorf("%s: got detail %q and advice %q, want sentences without commands or options",
+				code, e.Detail, text)
 		}
 	}
 	for next, want := range map[string]string{
@@ -45,7 +46,7 @@ func TestAdviceSendsNobodyToTheNodes(t *testing.T) {
 	} {
 		e := &client.Error{Code: code, Status: status, Next: "Look for the request id in the node's log."}
 		if text := e.Advice(); strings.Contains(text, "node") || text == "" {
-			t.Errorf("%s: %q", code, text)
+			t.Errorf("%s: got advice %q, want some that doesn't mention nodes", code, text)
 		}
 	}
 }

@@ -122,7 +122,7 @@ func TestAnotherNodeMayProve(t *testing.T) {
 			t.Error(err)
 		}
 		if calls := n.seen(); len(calls) != 2 || calls[0].key != calls[1].key {
-			t.Errorf("%+v", calls)
+			t.Errorf("got calls %+v, want two with the same request id", calls)
 		}
 	})
 }
@@ -153,7 +153,7 @@ func TestSeatIsHeldOnProofs(t *testing.T) {
 		}
 		pass(time.Hour)
 		if seat.Err() != nil {
-			t.Fatal(seat.Err())
+			t.Fatalf("seat ended with %v, want it still held after an hour", seat.Err())
 		}
 		revoked.Store(true)
 		begun := time.Now()

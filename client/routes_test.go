@@ -35,7 +35,7 @@ func (d *described) RoundTrip(r *http.Request) (*http.Response, error) {
 	r.URL.Scheme, r.URL.Host = "", ""
 	route, params, err := d.router.FindRoute(r)
 	if err != nil {
-		d.t.Errorf("%s %s: %v", r.Method, r.URL, err)
+		d.t.Errorf("%s %s matches no route of the OpenAPI document: %v", r.Method, r.URL, err)
 		return nil, err
 	}
 	err = openapi3filter.ValidateRequest(r.Context(), &openapi3filter.RequestValidationInput{
@@ -48,7 +48,7 @@ func (d *described) RoundTrip(r *http.Request) (*http.Response, error) {
 		}},
 	})
 	if err != nil {
-		d.t.Errorf("%s: %v", route.Operation.OperationID, err)
+		d.t.Errorf("request for %s violates the OpenAPI document: %v", route.Operation.OperationID, err)
 	}
 	d.seen[route.Operation.OperationID] = true
 	if d.onRequest != nil {

@@ -90,7 +90,7 @@ func TestForgottenLeaseIsReplacedOnce(t *testing.T) {
 		s := o.hold(t, c)
 		o.respond(leaseForgotten, func(w http.ResponseWriter, r *http.Request) {
 			o.decide(r)
-			connectionFailure(w, r)
+			broken(w, r)
 		})
 		pass(200 * time.Second)
 		o.respond(leaseForgotten, nil)

@@ -105,7 +105,7 @@ func mustBeTold(t *testing.T, s *client.Seat, kinds ...client.SeatEventKind) (ev
 // S1, S2: the seat finds the node of its site, though another gave it, and rides out a cut there.
 func TestSeatRidesOutACut(t *testing.T) {
 	for name, beyond := range map[string]step{
-		"the line is down": hang, "the others are down": connectionFailure, "no majority": problem(503, "no_leader"),
+		"the line is down": hang, "the others are down": broken, "no majority": problem(503, "no_leader"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -136,7 +136,7 @@ func TestSeatWarnsBeforeTheBound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		x, s := workAtLyon(t)
 		mustBeTold(t, s)
-		bound := x.line(true, connectionFailure)
+		bound := x.line(true, broken)
 		pass(time.Until(bound) - 14*time.Minute)
 		mustBeTold(t, s, client.SeatCutOff, client.SeatEnding)
 		promised := s.CutUntil()
@@ -145,7 +145,7 @@ func TestSeatWarnsBeforeTheBound(t *testing.T) {
 		}
 		mustBeTold(t, s)
 		if !errors.Is(s.Err(), client.ErrLost) || !strings.Contains(s.Err().Error(), "outage at site lyon has lasted too long") {
-			t.Error(s.Err())
+			t.Errorf("seat ended with %v, want ErrLost because the outage at lyon lasted too long", s.Err())
 		}
 	})
 }
@@ -217,7 +217,7 @@ func TestExtensionsAreProven(t *testing.T) {
 func TestCheckoutAtACutOffSiteIsRefusedAtOnce(t *testing.T) {
 	five := []string{"a:1", "b:1", "c:1", "d:1", "e:1"}
 	for at := range five {
-		for name, beyond := range map[string]step{"hang": hang, "refuse": invalidRequest} {
+		for name, beyond := range map[string]step{"hang": hang, "refuse": refused} {
 			t.Run(fmt.Sprint(at, name), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					script := map[string][]step{}

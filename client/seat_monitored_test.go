@@ -18,7 +18,7 @@ func TestMonitoredSeatEndsOnlyWhenRevoked(t *testing.T) {
 		return answer(410, "application/problem+json", `{"code":"lease_ended","facts":{"cause":"`+cause+`"}}`)
 	}
 	for name, renewal := range map[string]step{
-		"unreachable": connectionFailure, "expired": ended("expired"), "unknown": problem(404, "lease_not_found"),
+		"unreachable": broken, "expired": ended("expired"), "unknown": problem(404, "lease_not_found"),
 		"revoked": ended("revoked"),
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -161,7 +161,7 @@ func TestSeatEndsWithItsContract(t *testing.T) {
 			}
 			mustLose(t, s, 3100*time.Millisecond)
 			if !x.cut && client.CodeOf(s.Err()) != apiv1.CodeLeaseEnded {
-				t.Errorf("%s: %v", name, s.Err())
+				t.Errorf("%s: seat ended with %v, want lease_ended", name, s.Err())
 			}
 		})
 	}

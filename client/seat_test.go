@@ -60,7 +60,7 @@ func TestSeatIsLostInTime(t *testing.T) {
 				}
 				if !errors.Is(s.Err(), client.ErrLost) ||
 					!strings.Contains(s.Err().Error(), "was not renewed in time: ") || client.CodeOf(s.Err()) == "" {
-					t.Errorf("%v", s.Err())
+					t.Errorf("seat ended with %v, want ErrLost with a code, for a late renewal", s.Err())
 				}
 				before := time.Now()
 				if err := s.Close(); err != nil || time.Since(before) > time.Second {
@@ -174,7 +174,7 @@ func TestInterruptedCheckoutLeavesNothing(t *testing.T) {
 				return true
 			}
 			if _, err := c.Hold(ctx, askAnn); !errors.Is(err, context.Canceled) {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("%s: Hold returned %v, want context.Canceled", name, err)
 			}
 			if given := get(o, func() int { return len(o.returned) + o.left }); given != 1 {
 				t.Errorf("%s was given back %d times", name, given)
@@ -250,7 +250,7 @@ func TestSeatRepeatsUnknownRenewals(t *testing.T) {
 			o.weather = func(w http.ResponseWriter, r *http.Request) bool {
 				o.decide(r)
 				o.set(func() { keys = append(keys, r.Header.Get("Idempotency-Key")) })
-				connectionFailure(w, r)
+				broken(w, r)
 				return true
 			}
 		})
@@ -287,7 +287,7 @@ func TestSeatThatEndedIsLost(t *testing.T) {
 			mustLose(t, s, 10*time.Second)
 			if !errors.Is(s.Err(), client.ErrLost) || client.CodeOf(s.Err()) != apiv1.Code(code) ||
 				!errors.Is(context.Cause(s.Context()), client.ErrLost) {
-				t.Errorf("%v", s.Err())
+				t.Errorf("seat ended with %v, want ErrLost with code %s, also in its context", s.Err(), code)
 			}
 			if err := s.Close(); err != nil || len(o.returned) > 0 {
 				t.Errorf("closing: %v, returned %v", err, o.returned)
@@ -327,7 +327,7 @@ func TestSeatOutlivesARefusal(t *testing.T) {
 		})
 		mustLose(t, s, time.Minute)
 		if client.CodeOf(s.Err()) != apiv1.CodeUnauthorized {
-			t.Errorf("%v", s.Err())
+			t.Errorf("seat ended with %v, want unauthorized", s.Err())
 		}
 	})
 }
@@ -346,7 +346,7 @@ func TestSeatOutlivesNodes(t *testing.T) {
 					mustHeld(t, s, "with two nodes of three "+name)
 				}
 				if err := s.Close(); err != nil || len(o.returned) != 1 {
-					t.Errorf("%v, %v", err, o.returned)
+					t.Errorf("Close returned %v after check-ins %v, want no error and one check-in", err, o.returned)
 				}
 			})
 		})

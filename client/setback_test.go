@@ -51,6 +51,6 @@ func TestSetBack(t *testing.T) {
 		}
 	}
 	if len(told) == 1 && told[0] != [2]uint64{121, 50} {
-		t.Errorf("%v", told)
+		t.Errorf("SetBack was called with %v, want [121 50]", told)
 	}
 }

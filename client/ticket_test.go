@@ -53,7 +53,7 @@ func (q *queued) had(t *testing.T) *client.Seat {
 	select {
 	case s := <-q.seat:
 		if q.err != nil {
-			t.Fatal(q.err)
+			t.Fatalf("Hold returned %v, want a seat", q.err)
 		}
 		t.Cleanup(func() { _ = s.Close() })
 		return s
@@ -116,7 +116,7 @@ func TestHoldRepeatsUnknownClaims(t *testing.T) {
 				claims := strings.HasSuffix(r.URL.Path, "/claim")
 				if claims {
 					o.decide(r)
-					connectionFailure(w, r)
+					broken(w, r)
 				}
 				return claims
 			}
@@ -239,7 +239,7 @@ func TestAwaitNeedsTheHandle(t *testing.T) {
 		c, _ := o.open(t)
 		_, err := c.Await(t.Context(), apiv1.Ticket{ID: 7, User: "ann", Client: "elsewhere"})
 		if e := asError(t, err); e.Code != apiv1.CodeNotTicketHolder || e.Detail != "Ticket 7 of ann was queued from host elsewhere." {
-			t.Errorf("%v", err)
+			t.Errorf("Await returned %v, want not_ticket_holder with the ticket's host", err)
 		}
 	})
 }

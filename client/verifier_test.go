@@ -63,7 +63,7 @@ func TestVerifierNoticesATurnedBackClock(t *testing.T) {
 	token, mark, now := borrowToken(t), client.FileMark(filepath.Join(t.TempDir(), "mark")), issued.Add(time.Hour)
 	v := appVerifier(mark, &now)
 	if b, err := v.VerifyBorrow(token); err != nil || b.Lease != 7 {
-		t.Fatal(b, err)
+		t.Fatalf("VerifyBorrow = %+v, %v; want lease 7", b, err)
 	}
 	now = issued.AddDate(0, 0, 4)
 	if _, err := v.VerifyBorrow(token); !errors.Is(err, client.ErrBorrowEnded) || errors.Is(err, client.ErrClockTurnedBack) {
@@ -74,7 +74,7 @@ func TestVerifierNoticesATurnedBackClock(t *testing.T) {
 		b, err := v.VerifyBorrow(token)
 		if b == nil || !errors.Is(err, client.ErrClockTurnedBack) || !errors.Is(err, client.ErrBorrowEnded) ||
 			!strings.Contains(err.Error(), "94h0m0s before the last known time, 2026-06-05T12:00:00Z") {
-			t.Errorf("%+v %v", b, err)
+			t.Errorf("VerifyBorrow = %+v, %v; want an ended borrow and a clock turned back by 94h", b, err)
 		}
 	}
 	// Within the tolerance the clock is accepted, but the latest time seen still counts.
@@ -120,7 +120,7 @@ func TestVerifierBelievesTheTimeOfADocument(t *testing.T) {
 	}
 	k, phase, err := appVerifier(mark, &now).VerifyLicenseKey(key + "\n")
 	if k == nil || phase != client.PhaseValid || !errors.Is(err, client.ErrClockTurnedBack) {
-		t.Error(k, phase, err)
+		t.Errorf("VerifyLicenseKey = %+v, %s, %v; want a valid key and ErrClockTurnedBack", k, phase, err)
 	}
 	for _, tt := range []struct {
 		at    time.Time
@@ -134,7 +134,7 @@ func TestVerifierBelievesTheTimeOfADocument(t *testing.T) {
 		now = tt.at
 		k, phase, err := v.VerifyLicenseKey(key)
 		if k.Serial != 7 || phase != tt.phase || errors.Is(err, client.ErrLicenseEnded) != tt.ended || (err != nil) != tt.ended {
-			t.Error(tt.at, phase, err)
+			t.Errorf("at %v: got phase %s and error %v, want %s (ended: %t)", tt.at, phase, err, tt.phase, tt.ended)
 		}
 	}
 	if _, _, err := v.VerifyLicenseKey(borrowToken(t)); !errors.Is(err, signed.ErrMalformed) {
@@ -148,7 +148,7 @@ func TestVerifierNeverForgetsTheMarkSilently(t *testing.T) {
 	now := issued.Add(time.Hour)
 	good := &memory{}
 	if _, err := appVerifier(good, &now).VerifyBorrow(borrowToken(t)); err != nil || good.stores != 1 {
-		t.Fatal(err, good.stores)
+		t.Fatalf("got error %v and %d stored marks, want no error and 1", err, good.stores)
 	}
 	for i := range good.mark {
 		damaged := bytes.Clone(good.mark)
@@ -157,7 +157,7 @@ func TestVerifierNeverForgetsTheMarkSilently(t *testing.T) {
 			m := &memory{mark: mark}
 			b, err := appVerifier(m, &now).VerifyBorrow(borrowToken(t))
 			if b == nil || !errors.Is(err, client.ErrMarkUnreadable) || m.stores != 0 {
-				t.Fatalf("%q: %v", mark, err)
+				t.Fatalf("mark %q: got %v, want the borrow, ErrMarkUnreadable and an unchanged mark", mark, err)
 			}
 		}
 	}
@@ -189,7 +189,7 @@ func TestVerifierNeverForgetsTheMarkSilently(t *testing.T) {
 		t.Error("files are left over", entries, err)
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
-		t.Error(info.Mode(), err)
+		t.Errorf("mark file has mode %v (error %v), want 0600", info.Mode(), err)
 	}
 }
 
@@ -214,7 +214,7 @@ func TestVerifierBindsToUserAndDevice(t *testing.T) {
 		b, err := v.VerifyBorrow(borrowToken(t))
 		if err == nil || tt.want != nil && !errors.Is(err, tt.want) || (b == nil) != (tt.want == nil) ||
 			!strings.Contains(err.Error(), tt.say) {
-			t.Errorf("%v %v", b, err)
+			t.Errorf("VerifyBorrow = %v, %v; want an error that wraps %v and contains %q", b, err, tt.want, tt.say)
 		}
 	}
 }
@@ -239,7 +239,7 @@ func TestVerifierIsSharedAndSparing(t *testing.T) {
 	}
 	now = now.Add(time.Minute)
 	if _, err := v.VerifyBorrow(borrowToken(t)); err != nil || mark.stores != 2 {
-		t.Error(err, mark.stores)
+		t.Errorf("got error %v and %d stored marks, want no error and 2", err, mark.stores)
 	}
 }
 

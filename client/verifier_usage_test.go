@@ -43,7 +43,7 @@ func TestVerifyFullUsage(t *testing.T) {
 		{"details that are cut off", plain + sign(full, key)[:200], nil, signed.ErrMalformed},
 	} {
 		if got, err := v.VerifyUsage(c.text); !errors.Is(err, c.err) || !reflect.DeepEqual(got, c.want) {
-			t.Errorf("%s: %+v, %v", c.name, got, err)
+			t.Errorf("%s: VerifyUsage = %+v, %v; want %+v, %v", c.name, got, err, c.want, c.err)
 		}
 	}
 }

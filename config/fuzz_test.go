@@ -26,7 +26,7 @@ func FuzzConfig(f *testing.F) {
 		}
 		again, err := load("/etc/licet/licet.yaml", []byte(c.YAML()), nil, nil)
 		if err != nil {
-			t.Fatalf("%v\n%s", err, c.YAML())
+			t.Fatalf("the written configuration doesn't load: %v\n%s", err, c.YAML())
 		}
 		if diff := cmp.Diff(c, again); diff != "" {
 			t.Errorf("-once +again:\n%s", diff)

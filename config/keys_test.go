@@ -182,7 +182,7 @@ func TestEarlierFileLoads(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := load("/etc/licet/licet.yaml", text, nil, nil); err != nil {
-			t.Errorf("%s: %v", release, err)
+			t.Errorf("the configuration of release %s doesn't load: %v", release, err)
 		}
 	}
 }
@@ -247,7 +247,7 @@ func TestYAMLLoadsBack(t *testing.T) {
 	want.Cluster.VendorKeys = []string{"/a, b", "/~", "/c"}
 	got, err := load("/etc/licet/other.yaml", []byte(want.YAML()), nil, nil)
 	if err != nil {
-		t.Fatalf("%v\n%s", err, want.YAML())
+		t.Fatalf("the written configuration doesn't load: %v\n%s", err, want.YAML())
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)

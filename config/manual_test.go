@@ -12,7 +12,8 @@ func TestManualConfiguration(t *testing.T) {
 		page += "## " + s.name + "\n\n" + s.doc + "\n\n" + manual.Table("Key", "Description", "Values")
 		for _, k := range keys {
 			if k.section() == s.name {
-				page += manual.Row("`"+k.name+"`", k.doc+k.describeReload(), k.describeDefault()+" Allowed: "+k.allowed+".")
+				page += manual.Row("`"+k.name+"`", k.doc+k.describeReload(),
+					k.describeDefault()+" Allowed: "+k.allowed+".")
 			}
 		}
 		page += "\n"

@@ -72,7 +72,12 @@ func TestIssuingRefuses(t *testing.T) {
 		{"id with a role in it", "lyon:client:x", hour, nil, "lyon:client:x"},
 		{"no validity", "lyon", Validity{}, nil, errNotPositive.Error()},
 		{"negative validity", "lyon", Validity{For: -time.Hour}, nil, errNotPositive.Error()},
-		{"after the authority's end", "lyon", Validity{From: end.Add(time.Second), For: time.Hour}, nil, errAfterCAExpiry.Error()},
+		{
+			"after the authority's end", "lyon",
+			Validity{From: end.Add(time.Second), For: time.Hour},
+			nil,
+			errAfterCAExpiry.Error(),
+		},
 		{"host with port", "lyon", hour, []string{"lyon:7101"}, "lyon:7101"},
 		{"empty host", "lyon", hour, []string{"a", ""}, `host ""`},
 		{"host with a space", "lyon", hour, []string{"a b"}, "a b"},

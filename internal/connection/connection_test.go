@@ -68,7 +68,7 @@ func TestUsualPlaces(t *testing.T) {
 		"windows": {"APPDATA/licet", "ProgramData/licet"},
 	} {
 		if got := directories(system, func(name string) string { return name }); !slices.Equal(got, want) {
-			t.Errorf("%s: %q", system, got)
+			t.Errorf("directories on %s = %q, want %q", system, got, want)
 		}
 	}
 }
@@ -83,9 +83,9 @@ func TestNewLeavesOutWhatMustNotReachADesktop(t *testing.T) {
 	f, err := Read(write(t, filepath.Join(t.TempDir(), DefaultName), string(made.Text())))
 	if err != nil || !slices.Equal(f.Endpoints, []string{"https://c:1", "https://a:1"}) || f.CA != string(ca) ||
 		f.Token != "t" || f.Local() {
-		t.Errorf("%+v, %v", f, err)
+		t.Errorf("Read = %+v, %v; want the endpoints c:1 and a:1, the CA and the token", f, err)
 	}
 	if f := New([]string{"http://127.0.0.1:1"}, nil, nil, "t"); !f.Local() || len(f.Endpoints) != 1 || f.Authority() != nil {
-		t.Errorf("%+v", f)
+		t.Errorf("New = %+v, want one local endpoint and no CA", f)
 	}
 }

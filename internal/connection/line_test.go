@@ -19,13 +19,13 @@ func TestConnectionString(t *testing.T) {
 	} {
 		f, err := Find(func(string) string { return pasted }, "acme", false)
 		if err != nil || f.Token != want.Token || !slices.Equal(f.Endpoints, want.Endpoints) || IsLine(f.Path) {
-			t.Errorf("%s: %+v, %v", name, f, err)
+			t.Errorf("%s: Find = %+v, %v; want %+v, without the string as its path", name, f, err, want)
 		}
 	}
 	for _, damaged := range []string{line[:len(line)-1], line[:60], line[:40] + line[44:], line + line, File{}.Line()} {
 		_, err := Read(damaged)
 		if err == nil || !strings.Contains(err.Error(), "copy all of it") || strings.Contains(err.Error(), damaged[:30]) {
-			t.Errorf("%s: %v", damaged, err)
+			t.Errorf("Read(%q) returned %v, want advice to copy it again that doesn't quote it", damaged, err)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func TestWhichAddressesAreLearned(t *testing.T) {
 		given := strings.Fields(x.given)
 		got := Members{}.Update(given, given[0], "ours", strings.Fields(x.listed)).InOrder(given)
 		if !slices.Equal(got, strings.Fields(x.want)) {
-			t.Errorf("%s: %v", x.name, got)
+			t.Errorf("%s: got endpoints %v, want %s", x.name, got, x.want)
 		}
 	}
 }

@@ -59,7 +59,7 @@ func TestTokenText(t *testing.T) {
 		secret := rapid.SliceOfN(rapid.Byte(), TokenSecret, TokenSecret).Draw(t, "secret")
 		text := TokenText(id, secret)
 		if gotID, got, ok := ParseToken(text); !ok || gotID != id || !bytes.Equal(got, secret) {
-			t.Fatalf("%q: %d, %x, %t", text, gotID, got, ok)
+			t.Fatalf("ParseToken(%q) = %d, %x, %t; want %d, %x, true", text, gotID, got, ok, id, secret)
 		}
 		at := rapid.IntRange(0, len(text)-1).Draw(t, "at")
 		letter := rapid.ByteRange(0, 127).Draw(t, "letter")
