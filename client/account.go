@@ -27,7 +27,9 @@ type AccountPage struct {
 }
 
 // Accounts lists one page of an instance's named users.
-func (c *Client) Accounts(ctx context.Context, serial uint64, page AccountPage, options ...ReadOption) (*Answer[apiv1.AccountList], error) {
+func (c *Client) Accounts(
+	ctx context.Context, serial uint64, page AccountPage, options ...ReadOption,
+) (*Answer[apiv1.AccountList], error) {
 	r := routeListAccounts.list(page.Limit, options, serial)
 	r.set("after", page.After)
 	return call[apiv1.AccountList](ctx, c, r)
@@ -103,7 +105,8 @@ func (c *Client) SyncStaged(
 func (c *Client) StageAccounts(
 	ctx context.Context, serial uint64, staging string, part int, list []apiv1.StagedAccount,
 ) (*Answer[apiv1.Staged], error) {
-	return call[apiv1.Staged](ctx, c, routeStageAccounts.write(ctx, serial, staging, part).with(apiv1.AccountPart{Accounts: list}))
+	r := routeStageAccounts.write(ctx, serial, staging, part).with(apiv1.AccountPart{Accounts: list})
+	return call[apiv1.Staged](ctx, c, r)
 }
 
 // Stage uploads a long list in parts, and returns a reference for ImportStaged or SyncStaged. The
@@ -138,14 +141,16 @@ func (c *Client) DropStaged(ctx context.Context, serial uint64, staging string) 
 
 // withoutWriteOptions returns a context without the caller's dry-run flag, request id and revision.
 func withoutWriteOptions(ctx context.Context) context.Context {
-	return context.WithValue(context.WithValue(WithRevision(ctx, 0), requestIDKey{}, nil), dryRunKey{}, false)
+	ctx = withoutRequestID(WithRevision(ctx, 0))
+	return context.WithValue(ctx, dryRunKey{}, false)
 }
 
 // partLength returns how many accounts from the start of list fit into one part.
 func partLength(list []apiv1.StagedAccount) int {
+	const jsonOverhead = 64 // an account's field names and punctuation
 	bytes := 0
 	for n, a := range list {
-		bytes += len(a.Name) + len(a.Area) + len(a.ExternalID) + 64
+		bytes += len(a.Name) + len(a.Area) + len(a.ExternalID) + jsonOverhead
 		if n == maxPartAccounts || bytes > maxPartBytes && n > 0 {
 			return n
 		}
@@ -153,6 +158,7 @@ func partLength(list []apiv1.StagedAccount) int {
 	return len(list)
 }
 
+// accountChecksum returns the SHA-256 of a list, with which the cluster checks that it has received all parts.
 func accountChecksum(list []apiv1.StagedAccount) string {
 	hash := sha256.New()
 	for _, a := range list {

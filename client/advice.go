@@ -13,7 +13,7 @@ const unknownCAAdvice = "Set --ca, LICET_CA or Options.CA to the certificate of 
 
 // adviseNoQueue corrects the advice in a denied request to borrow, which can't wait in the queue.
 func adviseNoQueue(err error) {
-	if e := (*Error)(nil); errors.As(err, &e) && strings.Contains(e.Next, "--queue") {
+	if e, ok := errors.AsType[*Error](err); ok && strings.Contains(e.Next, "--queue") {
 		e.Next = "A request to borrow can't wait in the queue. Try again when a seat is free."
 		e.Raw = nil
 	}
@@ -23,8 +23,8 @@ func adviseNoQueue(err error) {
 // node's certificate. macOS has no type for that error, so this rules out the other reasons.
 func isUnknownCA(err error) bool {
 	var verifyErr *tls.CertificateVerificationError
-	return errors.As(err, new(x509.UnknownAuthorityError)) ||
-		errors.As(err, &verifyErr) && !errors.As(err, new(x509.HostnameError)) && !errors.As(err, new(x509.CertificateInvalidError))
+	otherReason := errors.As(err, new(x509.HostnameError)) || errors.As(err, new(x509.CertificateInvalidError))
+	return errors.As(err, new(x509.UnknownAuthorityError)) || errors.As(err, &verifyErr) && !otherReason
 }
 
 // connectionAdvice returns advice for a call that no node answered, based on the connection error.

@@ -51,9 +51,15 @@ func parseMeta(h http.Header) Meta {
 	revision, _ := strconv.ParseUint(strings.Trim(h.Get("ETag"), `W/"`), 10, 64)
 	date, _ := http.ParseTime(h.Get("Date"))
 	return Meta{
-		Revision: revision, Date: date,
-		Index: index, Term: term, Node: h.Get("Licet-Node"),
-		RequestID: h.Get("Idempotency-Key"), ExchangeID: h.Get("Licet-Request-Id"),
-		Age: time.Duration(age) * time.Millisecond, Repeated: h.Get("Licet-Repeated") == "true", DryRun: h.Get("Licet-Dry-Run") == "true",
+		Revision:   revision,
+		Date:       date,
+		Index:      index,
+		Term:       term,
+		Node:       h.Get("Licet-Node"),
+		RequestID:  h.Get("Idempotency-Key"),
+		ExchangeID: h.Get("Licet-Request-Id"),
+		Age:        time.Duration(age) * time.Millisecond,
+		Repeated:   h.Get("Licet-Repeated") == "true",
+		DryRun:     h.Get("Licet-Dry-Run") == "true",
 	}
 }

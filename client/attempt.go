@@ -15,6 +15,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -100,10 +101,20 @@ func (c *Client) trackIndex(r *request, sent *http.Request, m Meta) {
 		}
 		return
 	}
-	for now := c.highestIndex.Load(); now < m.Index && !c.highestIndex.CompareAndSwap(now, m.Index); now = c.highestIndex.Load() {
+	storeMax(c.highestIndex, m.Index)
+}
+
+// storeMax atomically raises highest to n, unless it is at least n already.
+func storeMax(highest *atomic.Uint64, n uint64) {
+	for {
+		old := highest.Load()
+		if old >= n || highest.CompareAndSwap(old, n) {
+			return
+		}
 	}
 }
 
+// newHTTPRequest builds the HTTP request for one attempt, with all its headers.
 func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request) (*http.Request, error) {
 	var body io.Reader
 	if r.body != nil {
@@ -140,14 +151,16 @@ func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request
 		// Make the node time out before the client does, because its error says more.
 		left := time.Until(deadline)
 		left -= min(left/10, 250*time.Millisecond)
-		httpRequest.Header.Set("Licet-Timeout-Ms", strconv.FormatInt(min(max(left.Milliseconds(), 1), 3600_000), 10))
+		milliseconds := min(max(left.Milliseconds(), 1), time.Hour.Milliseconds())
+		httpRequest.Header.Set("Licet-Timeout-Ms", strconv.FormatInt(milliseconds, 10))
 	}
 	return httpRequest, nil
 }
 
 // connectionFailure describes an attempt that got no response. Its Detail holds only the bare reason.
 func connectionFailure(endpoint string, r *request, err error, nothingSent bool) *attemptFailure {
-	f := &attemptFailure{Error: &Error{Code: CodeUnreachable, Detail: describeNetworkError(err), Meta: Meta{Endpoint: endpoint}, cause: err}}
+	e := &Error{Code: CodeUnreachable, Detail: describeNetworkError(err), Meta: Meta{Endpoint: endpoint}, cause: err}
+	f := &attemptFailure{Error: e}
 	f.outcomeUnknown = r.mutates && !nothingSent
 	f.retryable = !f.outcomeUnknown || !r.noRetryInDoubt
 	return f

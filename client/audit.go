@@ -68,7 +68,9 @@ func (c *Client) Audit(ctx context.Context, page AuditPage, options ...ReadOptio
 
 // SearchAudit calls Audit until the page is full or the trail ends. A single request searches only
 // part of the trail.
-func (c *Client) SearchAudit(ctx context.Context, page AuditPage, options ...ReadOption) (*Answer[apiv1.AuditList], error) {
+func (c *Client) SearchAudit(
+	ctx context.Context, page AuditPage, options ...ReadOption,
+) (*Answer[apiv1.AuditList], error) {
 	a, err := c.Audit(ctx, page, options...)
 	want := cmp.Or(page.Limit, 100)
 	forward := page.After != nil || !page.From.IsZero()

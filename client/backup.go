@@ -94,7 +94,8 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 	response, nothingSent, err := c.send(httpRequest)
 	stopWatching()
 	if err != nil {
-		return nil, connectionFailure(endpoint, r, timeoutIfStalled(parent, ctx, unresponsiveCause(ctx, err)), nothingSent)
+		cause := timeoutIfStalled(parent, ctx, unresponsiveCause(ctx, err))
+		return nil, connectionFailure(endpoint, r, cause, nothingSent)
 	}
 	defer func() { _ = response.Body.Close() }() // the rest of the body is not needed
 	if r.sink == nil || response.StatusCode != http.StatusOK {
@@ -110,7 +111,8 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 		f := connectionFailure(endpoint, r, timeoutIfStalled(parent, ctx, err), false)
 		// Retry only if the sink is still empty. Another attempt would append to a partial body.
 		f.retryable = stall.bytes == 0
-		f.Detail = fmt.Sprintf("The response from %s was interrupted after %d bytes (%s).", endpoint, stall.bytes, f.Detail)
+		f.Detail = fmt.Sprintf("The response from %s was interrupted after %d bytes (%s).",
+			endpoint, stall.bytes, f.Detail)
 		return nil, f
 	}
 	return &reply{meta: meta}, nil

@@ -55,7 +55,9 @@ func (v *Verifier) leaseFor(checkout apiv1.Checkout, token string) (*apiv1.Lease
 	if err != nil {
 		return nil, err
 	}
-	if count := max(checkout.Count, 1); checkout.Pool != "" && b.Pool != checkout.Pool || b.Product != checkout.Product || b.Count < count {
+	count := max(checkout.Count, 1)
+	otherPool := checkout.Pool != "" && b.Pool != checkout.Pool
+	if otherPool || b.Product != checkout.Product || b.Count < count {
 		return nil, fmt.Errorf("you borrowed %d of %s from pool %s, but the program needs %d of %s from pool %s",
 			b.Count, b.Product, b.Pool, count, checkout.Product, cmp.Or(checkout.Pool, b.Pool))
 	}
@@ -127,6 +129,7 @@ func (s *Seat) UseBorrow(v *Verifier, token string) error {
 // after three seconds if the machine has just woken from sleep.
 func (s *Seat) BeforeLoss(f func(context.Context)) { s.beforeLoss.Store(&f) }
 
+// awaitBorrow calls the function from BeforeLoss, if there is one, and waits for it for a limited time.
 func (s *Seat) awaitBorrow(within time.Duration) {
 	if f := s.beforeLoss.Load(); f != nil {
 		ctx, cancel := context.WithTimeout(s.leaseCtx, within)

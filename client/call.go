@@ -50,8 +50,12 @@ func (c *Client) callInto(ctx context.Context, r *request, meta *Meta, value any
 // it reports an unknown outcome instead of a failure.
 func decodeError(r *request, meta Meta, err error) *Error {
 	e := &Error{
-		Code: CodeBadAnswer, Detail: fmt.Sprintf("%s sent an unexpected response: %v.", meta.Endpoint, err),
-		Next: "Check that the client and the nodes have compatible versions.", RequestID: r.id, Meta: meta, cause: err,
+		Code:      CodeBadAnswer,
+		Detail:    fmt.Sprintf("%s sent an unexpected response: %v.", meta.Endpoint, err),
+		Next:      "Check that the client and the nodes have compatible versions.",
+		RequestID: r.id,
+		Meta:      meta,
+		cause:     err,
 	}
 	if r.mutates {
 		e.Code = apiv1.CodeOutcomeUnknown
@@ -81,6 +85,7 @@ type callHistory struct {
 	delayReported bool
 }
 
+// add records a failed attempt at an endpoint.
 func (h *callHistory) add(endpoint string, f *attemptFailure) {
 	h.last = f
 	if f.outcomeUnknown {
@@ -126,7 +131,8 @@ func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *E
 		now := time.Now()
 		node, wait := order.next(now)
 		exhausted := node == nil || r.nodeLocal && node.failures > 0 || history.isHopeless(c)
-		if exhausted || !now.Add(wait+history.minAttemptTime(r, c)).Before(deadline) || !sleep(ctx, wait) {
+		outOfTime := !now.Add(wait + history.minAttemptTime(r, c)).Before(deadline)
+		if exhausted || outOfTime || !sleep(ctx, wait) {
 			return nil, history.giveUpError(parent, r, c)
 		}
 		history.attempts++
@@ -165,7 +171,9 @@ func (c *Client) reportDelay(h *callHistory, deadline time.Time) {
 }
 
 // scheduleRetry decides when the node that has just failed is tried again, and which node comes next.
-func (c *Client) scheduleRetry(ctx context.Context, order *rotation, node *endpointState, r *request, history *callHistory) {
+func (c *Client) scheduleRetry(
+	ctx context.Context, order *rotation, node *endpointState, r *request, history *callHistory,
+) {
 	f := history.last
 	node.recordFailure(time.Now(), f.retryAfter)
 	node.excluded = f.skipEndpoint || c.oneRound
@@ -235,7 +243,11 @@ func (h *callHistory) giveUpError(ctx context.Context, r *request, c *Client) *E
 		return h.lastProblem.Error
 	}
 	e := &Error{
-		Code: CodeUnreachable, Detail: h.describeUnreachable(c), RequestID: r.id, Meta: Meta{RequestID: r.id, Attempts: h.attempts}, cause: ctx.Err(),
+		Code:      CodeUnreachable,
+		Detail:    h.describeUnreachable(c),
+		RequestID: r.id,
+		Meta:      Meta{RequestID: r.id, Attempts: h.attempts},
+		cause:     ctx.Err(),
 	}
 	if h.last != nil {
 		e.cause = errors.Join(e.cause, h.last.cause)
@@ -282,9 +294,13 @@ func (h *callHistory) outcomeUnknownError(r *request) *Error {
 		why = h.inDoubt.Meta.Endpoint + ": " + why
 	}
 	e := &Error{
-		Code: apiv1.CodeOutcomeUnknown, Status: h.inDoubt.Status, RequestID: r.id, Meta: h.inDoubt.Meta, cause: h.inDoubt.Error,
-		Detail: "The request may or may not have been applied (" + why + ").",
-		Next:   "Send the same request again with request id " + r.id + ". It will be applied at most once.",
+		Code:      apiv1.CodeOutcomeUnknown,
+		Status:    h.inDoubt.Status,
+		RequestID: r.id,
+		Meta:      h.inDoubt.Meta,
+		cause:     h.inDoubt.Error,
+		Detail:    "The request may or may not have been applied (" + why + ").",
+		Next:      "Send the same request again with request id " + r.id + ". It will be applied at most once.",
 	}
 	if h.lastIsolated != nil {
 		e.Detail += " " + h.lastIsolated.Detail

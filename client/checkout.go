@@ -82,7 +82,9 @@ func (c *Client) releaseCheckout(ctx context.Context, done apiv1.CheckoutDone) {
 // sendWithVendorKeys sends a checkout with the ids of the client's vendor keys, so that the cluster picks seats
 // from that vendor's contracts (rule C6). Nodes of release b008f8e and earlier reject that field. Their pools
 // have only one contract, so a request that names its pool is repeated without the field.
-func sendWithVendorKeys[T any](ctx context.Context, c *Client, checkout apiv1.Checkout, r *request) (*Answer[T], error) {
+func sendWithVendorKeys[T any](
+	ctx context.Context, c *Client, checkout apiv1.Checkout, r *request,
+) (*Answer[T], error) {
 	withKeys := checkout
 	if checkout.VendorKeys == nil {
 		for _, key := range c.vendorKeys {
@@ -91,12 +93,14 @@ func sendWithVendorKeys[T any](ctx context.Context, c *Client, checkout apiv1.Ch
 	}
 	a, err := call[T](ctx, c, r.with(withKeys))
 	var e *Error
-	if errors.As(err, &e) && e.Facts["field"] == apiv1.Text("vendor_keys") && checkout.Pool != "" && checkout.VendorKeys == nil {
+	keysRejected := errors.As(err, &e) && e.Facts["field"] == apiv1.Text("vendor_keys")
+	if keysRejected && checkout.Pool != "" && checkout.VendorKeys == nil {
 		return call[T](ctx, c, r.with(checkout))
 	}
 	return a, err
 }
 
+// checkOutOnce sends one checkout, without waiting for an outage to end or for a ticket's offer.
 func (c *Client) checkOutOnce(ctx context.Context, checkout apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
 	r := routeCheckout.write(ctx)
 	r.checkResponse = specOfCheckout(checkout).checkResponse
@@ -115,7 +119,9 @@ func (c *Client) checkOutOnce(ctx context.Context, checkout apiv1.Checkout) (*An
 
 // Explain evaluates a checkout without performing it, and reports which of its conditions pass and
 // which fail (rule K7).
-func (c *Client) Explain(ctx context.Context, checkout apiv1.Checkout, options ...ReadOption) (*Answer[apiv1.Explanation], error) {
+func (c *Client) Explain(
+	ctx context.Context, checkout apiv1.Checkout, options ...ReadOption,
+) (*Answer[apiv1.Explanation], error) {
 	return sendWithVendorKeys[apiv1.Explanation](ctx, c, checkout, routeExplainCheckout.read(options))
 }
 
@@ -128,7 +134,8 @@ func (c *Client) Bulk(ctx context.Context, items []apiv1.BulkItem) (*Answer[apiv
 			"check out and renew seats one at a time"))
 	}
 	r := routeBulk.write(ctx).with(apiv1.Bulk{Items: items})
-	r.borrows = slices.ContainsFunc(items, func(x apiv1.BulkItem) bool { return x.Checkout != nil && x.Checkout.BorrowDays > 0 })
+	isBorrow := func(x apiv1.BulkItem) bool { return x.Checkout != nil && x.Checkout.BorrowDays > 0 }
+	r.borrows = slices.ContainsFunc(items, isBorrow)
 	for _, x := range items {
 		switch {
 		case !r.mutates:

@@ -173,11 +173,24 @@ func New(o Options) (*Client, error) {
 	dir := cmp.Or(o.ResumeDir, connection.UserDirectory(os.Getenv))
 	marks := resume.Store{Dir: dir, Boot: resume.Boot(), Now: newClock()}
 	return &Client{
-		endpoints: endpoints, token: token, timeout: timeout, attemptTimeout: min(cmp.Or(o.Attempt, DefaultAttempt), timeout),
-		http: hc, onDelay: o.Waiting, clock: newClock(), vendorKeys: vendors, provable: o.ProvableSeats,
-		highestIndex: new(atomic.Uint64), onRollback: o.SetBack, olderTickets: new(olderTickets), currentToken: currentToken,
-		hasResponse: new(atomic.Bool), preferred: new(atomic.Pointer[string]), discovery: members,
-		reauthenticate: o.Reauthenticate, marks: marks,
+		endpoints:      endpoints,
+		token:          token,
+		timeout:        timeout,
+		attemptTimeout: min(cmp.Or(o.Attempt, DefaultAttempt), timeout),
+		http:           hc,
+		onDelay:        o.Waiting,
+		clock:          newClock(),
+		vendorKeys:     vendors,
+		provable:       o.ProvableSeats,
+		highestIndex:   new(atomic.Uint64),
+		onRollback:     o.SetBack,
+		olderTickets:   new(olderTickets),
+		currentToken:   currentToken,
+		hasResponse:    new(atomic.Bool),
+		preferred:      new(atomic.Pointer[string]),
+		discovery:      members,
+		reauthenticate: o.Reauthenticate,
+		marks:          marks,
 	}, nil
 }
 
@@ -216,6 +229,7 @@ func (c *Client) preferredIndex() int {
 // own Close method.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
+// checkEndpoints validates the endpoints, and normalises them to scheme://host:port.
 func checkEndpoints(list []string) ([]string, error) {
 	if len(list) == 0 {
 		return nil, errors.New("endpoints: at least one is needed")

@@ -20,7 +20,9 @@ func newClock() clock {
 		}
 	}
 	begin := time.Now()
-	return combineClocks(func() time.Duration { return time.Since(begin) }, func() time.Time { return time.Now().Round(0) })
+	monotonic := func() time.Duration { return time.Since(begin) }
+	wall := func() time.Time { return time.Now().Round(0) }
+	return combineClocks(monotonic, wall)
 }
 
 // combineClocks builds a clock from two unreliable ones: a monotonic clock that may stop during sleep,

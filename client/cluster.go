@@ -39,7 +39,9 @@ func (c *Client) RotateGossipKey(ctx context.Context) (*Answer[apiv1.GossipKeyRo
 // CreateJoinToken creates a token that lets the named node join a cluster that requires one. lasts
 // is its lifetime in whole seconds, and 0 means an hour. The token is a secret, and the cluster
 // does not store it.
-func (c *Client) CreateJoinToken(ctx context.Context, node string, lasts time.Duration) (*Answer[apiv1.JoinToken], error) {
+func (c *Client) CreateJoinToken(
+	ctx context.Context, node string, lasts time.Duration,
+) (*Answer[apiv1.JoinToken], error) {
 	if err := checkNodeID(node); err != nil {
 		return nil, invalidRequest(err)
 	}
@@ -48,7 +50,7 @@ func (c *Client) CreateJoinToken(ctx context.Context, node string, lasts time.Du
 		return nil, invalidRequest(fmt.Errorf("lasts: %s is less than a second", lasts))
 	}
 	if lasts != 0 {
-		seconds := uint64(lasts / time.Second) //nolint:gosec // G115: a duration or a time after 1970, which is not negative
+		seconds := uint64(lasts / time.Second) //nolint:gosec // G115: lasts is at least a second
 		body.TTLSeconds = &seconds
 	}
 	return call[apiv1.JoinToken](ctx, c, routeCreateJoinToken.change(ctx).with(body))

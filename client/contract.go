@@ -38,7 +38,9 @@ func (c *Client) ContractUsage(
 }
 
 // Contracts lists one page of contracts, without their documents.
-func (c *Client) Contracts(ctx context.Context, page ContractPage, options ...ReadOption) (*Answer[apiv1.ContractList], error) {
+func (c *Client) Contracts(
+	ctx context.Context, page ContractPage, options ...ReadOption,
+) (*Answer[apiv1.ContractList], error) {
 	r := routeListContracts.list(page.Limit, options)
 	r.set("after", page.After)
 	return call[apiv1.ContractList](ctx, c, r)

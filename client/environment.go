@@ -61,7 +61,8 @@ func ForVendor(name string) (Options, error) {
 func FromFile(path string) (Options, error) {
 	file, err := connection.Read(path)
 	e := environment{errs: []error{err}}
-	return e.completeOptions(Options{Endpoints: file.Endpoints, Discover: true, Token: file.Token, CA: file.Authority()})
+	o := Options{Endpoints: file.Endpoints, Discover: true, Token: file.Token, CA: file.Authority()}
+	return e.completeOptions(o)
 }
 
 // environment reads environment variables, and collects the errors.
@@ -82,9 +83,11 @@ func (e *environment) readFile(name string) []byte {
 	return saved
 }
 
+// completeOptions adds the options that a connection file can't contain, and returns all collected errors.
 func (e *environment) completeOptions(o Options) (Options, error) {
 	o.MembersDir = connection.MembersDirectory(os.Getenv)
-	o.Certificate, o.Key = e.readFile("LICET_CLIENT_CERT"), e.readFile("LICET_CLIENT_KEY")
+	o.Certificate = e.readFile("LICET_CLIENT_CERT")
+	o.Key = e.readFile("LICET_CLIENT_KEY")
 	if given := trimmedEnv("LICET_TIMEOUT"); given != "" {
 		var err error
 		if o.Timeout, err = time.ParseDuration(given); err != nil || o.Timeout <= 0 {

@@ -60,8 +60,15 @@ func (e *Error) JSON() []byte {
 		return e.Raw
 	}
 	p := apiv1.Problem{
-		Type: "urn:licet:problem:" + string(e.Code), Title: http.StatusText(e.Status), Status: e.Status, Detail: e.Detail,
-		Code: e.Code, RequestID: e.Meta.ExchangeID, Next: e.Next, Facts: e.Facts, Rows: e.Rows,
+		Type:      "urn:licet:problem:" + string(e.Code),
+		Title:     http.StatusText(e.Status),
+		Status:    e.Status,
+		Detail:    e.Detail,
+		Code:      e.Code,
+		RequestID: e.Meta.ExchangeID,
+		Next:      e.Next,
+		Facts:     e.Facts,
+		Rows:      e.Rows,
 	}
 	if p.Title == "" {
 		p.Title = "No answer"
@@ -84,5 +91,10 @@ func CodeOf(err error) apiv1.Code {
 
 // invalidRequest returns the error for an invalid request that the client does not send.
 func invalidRequest(cause error) *Error {
-	return &Error{Code: apiv1.CodeBadRequest, Detail: cause.Error(), Next: "Correct the request; nothing was sent.", cause: cause}
+	return &Error{
+		Code:   apiv1.CodeBadRequest,
+		Detail: cause.Error(),
+		Next:   "Correct the request; nothing was sent.",
+		cause:  cause,
+	}
 }

@@ -45,9 +45,11 @@ type EventFilter struct {
 func (c *Client) Events(ctx context.Context, f EventFilter) iter.Seq2[apiv1.AuditRow, error] {
 	return func(yield func(apiv1.AuditRow, error) bool) {
 		r := routeFollowEvents.read(nil)
-		for name, value := range map[string]string{"pool": f.Pool, "user": f.User, "actor": f.Actor, "kind": f.Kind, "outcome": f.Outcome} {
-			r.set(name, value)
-		}
+		r.set("pool", f.Pool)
+		r.set("user", f.User)
+		r.set("actor", f.Actor)
+		r.set("kind", f.Kind)
+		r.set("outcome", f.Outcome)
 		r.setNumber("ticket", f.Ticket)
 		if f.After != nil {
 			r.query.Set("after", strconv.FormatUint(*f.After, 10))

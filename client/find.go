@@ -26,7 +26,9 @@ type PersonQuery struct {
 
 // PersonSummary returns a person's seats, queued requests and recent events, and whether they would
 // get a seat. People can look up themselves, and the help desk can look up anybody.
-func (c *Client) PersonSummary(ctx context.Context, q PersonQuery, options ...ReadOption) (*Answer[apiv1.PersonSummary], error) {
+func (c *Client) PersonSummary(
+	ctx context.Context, q PersonQuery, options ...ReadOption,
+) (*Answer[apiv1.PersonSummary], error) {
 	r := routeGetPerson.read(options)
 	r.query.Set("name", q.Name)
 	r.set("product", q.Product)

@@ -178,7 +178,7 @@ func (inst *Installation) currentDenial(p *permit) signed.Denial {
 	if denial := p.Denies(now); denial != "" || p.Reports == (inst.count != nil) {
 		return denial
 	}
-	return signed.DeniedNotActivated // activated with the other way of counting
+	return signed.DeniedNotActivated // activated as a Roster but opened as a Headcount, or the reverse
 }
 
 // Purchase says whether the license is a trial, and has the vendor's custom values, such as the edition (rule I11).
@@ -205,7 +205,8 @@ type InstallationStatus struct {
 func (inst *Installation) Status() InstallationStatus {
 	p := inst.permit.Load()
 	s := InstallationStatus{Permit: *p.Permit, Problem: inst.renewal.Load().err}
-	s.Areas, s.Denial = maps.Clone(s.Areas), inst.currentDenial(p)
+	s.Areas = maps.Clone(s.Areas)
+	s.Denial = inst.currentDenial(p)
 	if s.Terms != nil {
 		s.Terms = &signed.PermitTerms{
 			Purchase: inst.Purchase(), Users: slices.Clone(s.Terms.Users),
@@ -213,20 +214,25 @@ func (inst *Installation) Status() InstallationStatus {
 		}
 	}
 	if s.Problem != nil && s.Denial == "" {
-		s.Text = []string{"The license could not be renewed. Logins work until " + s.Until.Format("2006-01-02 15:04 UTC") + "."}
+		until := s.Until.Format("2006-01-02 15:04 UTC")
+		s.Text = []string{"The license could not be renewed. Logins work until " + until + "."}
 	}
 	s.Text = append(s.Text, s.Messages(inst.verifier.Now())...)
 	return s
 }
 
 // RequestSeats asks the vendor for more seats in an area. The minimum is five (rule A7).
-func (inst *Installation) RequestSeats(ctx context.Context, area string, seats uint64, note string) (*Answer[apiv1.LicenseRequest], error) {
-	return inst.instanceClient().OpenRequest(ctx, apiv1.LicenseRequestOpening{Contract: inst.instance.Contract, Area: area, Seats: seats, Note: note})
+func (inst *Installation) RequestSeats(
+	ctx context.Context, area string, seats uint64, note string,
+) (*Answer[apiv1.LicenseRequest], error) {
+	opening := apiv1.LicenseRequestOpening{Contract: inst.instance.Contract, Area: area, Seats: seats, Note: note}
+	return inst.instanceClient().OpenRequest(ctx, opening)
 }
 
 // Requests lists the license requests of the instance's contract, with the vendor's replies.
 func (inst *Installation) Requests(ctx context.Context) (*Answer[apiv1.LicenseRequestList], error) {
-	return inst.instanceClient().LicenseRequests(ctx, inst.instance.Contract, NumberPage{Limit: 1000}) // one page is always enough
+	page := NumberPage{Limit: 1000} // one page is always enough
+	return inst.instanceClient().LicenseRequests(ctx, inst.instance.Contract, page)
 }
 
 // useKey parses the license key that identifies the instance.

@@ -33,6 +33,7 @@ func (inst *Installation) renewalAge() time.Duration {
 	return inst.verifier.Now().Sub(inst.renewal.Load().at).Abs()
 }
 
+// keepRenewing renews the offline permit whenever that is due, until ctx is done.
 func (inst *Installation) keepRenewing(ctx context.Context) {
 	// The pause lets many early renewals share one request.
 	for sleep(ctx, permitPause) {
@@ -105,7 +106,8 @@ func (inst *Installation) syncWithCluster(ctx context.Context, report bool) erro
 	}
 	// Also fetch a new license key if the signing key has changed, because the old signing key may
 	// be retired.
-	if _, signer, _ := signed.ReadLicenseKey(inst.currentKey()); !activate && !changed && !report && signer == p.signer {
+	_, signer, _ := signed.ReadLicenseKey(inst.currentKey())
+	if !activate && !changed && !report && signer == p.signer {
 		return nil
 	}
 	current, err := licensee.InstanceKey(ctx, p.Serial)
@@ -153,7 +155,9 @@ func (inst *Installation) verify(saved savedPermit) (*permit, error) {
 
 // countUsers returns the counts to report, and whether they differ from the permit's. It returns nil if
 // the cluster manages the accounts, or if the counts are unknown.
-func (inst *Installation) countUsers(ctx context.Context, p *permit) (counts apiv1.Quantities, changed bool, err error) {
+func (inst *Installation) countUsers(
+	ctx context.Context, p *permit,
+) (counts apiv1.Quantities, changed bool, err error) {
 	if inst.count == nil {
 		if p.Reports {
 			err = fmt.Errorf("instance %d reports its own user counts, so the license server stores no users for it; "+

@@ -19,13 +19,17 @@ type InstancePage struct {
 
 // CreateInstance creates an instance (rules I1, I4). The response has the serial number and the
 // license key.
-func (c *Client) CreateInstance(ctx context.Context, contract, name string, allocation apiv1.Quantities) (*Answer[apiv1.Instance], error) {
+func (c *Client) CreateInstance(
+	ctx context.Context, contract, name string, allocation apiv1.Quantities,
+) (*Answer[apiv1.Instance], error) {
 	return c.CreateInstanceFor(ctx, apiv1.InstanceCreation{Contract: contract, Name: name, Allocation: allocation})
 }
 
 // ResizeInstance changes the allocation of the listed areas (rules I1, I2). The response has the
 // new license key, which supersedes the old one.
-func (c *Client) ResizeInstance(ctx context.Context, serial uint64, allocation apiv1.Quantities) (*Answer[apiv1.Instance], error) {
+func (c *Client) ResizeInstance(
+	ctx context.Context, serial uint64, allocation apiv1.Quantities,
+) (*Answer[apiv1.Instance], error) {
 	return c.ChangeInstance(ctx, serial, apiv1.InstanceChange{Allocation: allocation})
 }
 
@@ -49,7 +53,9 @@ func (c *Client) activate(
 }
 
 // InstanceKey returns an instance's current license key (rule I4).
-func (c *Client) InstanceKey(ctx context.Context, serial uint64, options ...ReadOption) (*Answer[apiv1.LicenseKey], error) {
+func (c *Client) InstanceKey(
+	ctx context.Context, serial uint64, options ...ReadOption,
+) (*Answer[apiv1.LicenseKey], error) {
 	a, err := call[apiv1.LicenseKey](ctx, c, routeGetInstanceKey.read(options, serial))
 	if err != nil || len(c.vendorKeys) == 0 {
 		return a, err
@@ -61,7 +67,9 @@ func (c *Client) InstanceKey(ctx context.Context, serial uint64, options ...Read
 }
 
 // Instances lists one page of instances, without their keys.
-func (c *Client) Instances(ctx context.Context, page InstancePage, options ...ReadOption) (*Answer[apiv1.InstanceList], error) {
+func (c *Client) Instances(
+	ctx context.Context, page InstancePage, options ...ReadOption,
+) (*Answer[apiv1.InstanceList], error) {
 	r := routeListInstances.list(page.Limit, options).ofContract(page.Contract)
 	r.setNumber("after", page.After)
 	return call[apiv1.InstanceList](ctx, c, r)

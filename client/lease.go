@@ -38,7 +38,9 @@ func (c *Client) RenewWith(ctx context.Context, id uint64, renewal apiv1.Renewal
 	return c.renew(ctx, id, renewal, false)
 }
 
-func (c *Client) renew(ctx context.Context, id uint64, renewal apiv1.Renewal, mayBatch bool) (*Answer[apiv1.Renewed], error) {
+func (c *Client) renew(
+	ctx context.Context, id uint64, renewal apiv1.Renewal, mayBatch bool,
+) (*Answer[apiv1.Renewed], error) {
 	r := routeRenewLease.write(ctx, id).with(renewal)
 	r.checkResponse = requireRenewalOf(id)
 	r.mayBatch = mayBatch

@@ -67,7 +67,8 @@ func VerifyLicenseKey(key string, publicKeyPEM []byte, now time.Time) (*signed.L
 
 func checkLicenseEnded(k *signed.LicenseKey, now time.Time) error {
 	if PhaseOf(k, now) == PhaseEnded {
-		return fmt.Errorf("%w at %s, %d days after its expiry", ErrLicenseEnded, k.Ends().Format(time.RFC3339), k.GraceDays)
+		end := k.Ends().Format(time.RFC3339)
+		return fmt.Errorf("%w at %s, %d days after its expiry", ErrLicenseEnded, end, k.GraceDays)
 	}
 	return nil
 }

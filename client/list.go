@@ -69,16 +69,20 @@ func (c *Client) AllContracts(ctx context.Context, options ...ReadOption) iter.S
 	fetch := func(after string) (*Answer[apiv1.ContractList], error) {
 		return c.Contracts(ctx, ContractPage{After: after}, options...)
 	}
-	return paginate("", fetch, func(l *apiv1.ContractList) ([]apiv1.Contract, string) { return l.Contracts, l.Next }, cmp.Compare)
+	split := func(l *apiv1.ContractList) ([]apiv1.Contract, string) { return l.Contracts, l.Next }
+	return paginate("", fetch, split, cmp.Compare)
 }
 
 // AllInstances iterates over a contract's instances, or over all instances if contract is empty. It
 // fetches a page at a time, so later pages may show a newer state. It stops after the first error.
-func (c *Client) AllInstances(ctx context.Context, contract string, options ...ReadOption) iter.Seq2[apiv1.Instance, error] {
+func (c *Client) AllInstances(
+	ctx context.Context, contract string, options ...ReadOption,
+) iter.Seq2[apiv1.Instance, error] {
 	fetch := func(after uint64) (*Answer[apiv1.InstanceList], error) {
 		return c.Instances(ctx, InstancePage{Contract: contract, After: after}, options...)
 	}
-	return paginate(0, fetch, func(l *apiv1.InstanceList) ([]apiv1.Instance, uint64) { return l.Instances, l.Next }, cmp.Compare)
+	split := func(l *apiv1.InstanceList) ([]apiv1.Instance, uint64) { return l.Instances, l.Next }
+	return paginate(0, fetch, split, cmp.Compare)
 }
 
 // AllPools iterates over a contract's pools, or over all pools if contract is empty. It fetches a
@@ -87,7 +91,8 @@ func (c *Client) AllPools(ctx context.Context, contract string, options ...ReadO
 	fetch := func(after string) (*Answer[apiv1.PoolList], error) {
 		return c.Pools(ctx, PoolPage{Contract: contract, After: after}, options...)
 	}
-	return paginate("", fetch, func(l *apiv1.PoolList) ([]apiv1.Pool, string) { return l.Pools, l.Next }, cmp.Compare)
+	split := func(l *apiv1.PoolList) ([]apiv1.Pool, string) { return l.Pools, l.Next }
+	return paginate("", fetch, split, cmp.Compare)
 }
 
 // AllLeases iterates over the leases that match page, starting after page.After. It fetches
@@ -98,7 +103,8 @@ func (c *Client) AllLeases(ctx context.Context, page LeasePage, options ...ReadO
 		page.After = after
 		return c.Leases(ctx, page, options...)
 	}
-	return paginate(page.After, fetch, func(l *apiv1.LeaseList) ([]apiv1.Lease, uint64) { return l.Leases, l.Next }, cmp.Compare)
+	split := func(l *apiv1.LeaseList) ([]apiv1.Lease, uint64) { return l.Leases, l.Next }
+	return paginate(page.After, fetch, split, cmp.Compare)
 }
 
 // AllTickets iterates over a pool's tickets in queue order. It fetches a page at a time, so later
@@ -107,7 +113,8 @@ func (c *Client) AllTickets(ctx context.Context, pool string, options ...ReadOpt
 	fetch := func(after uint64) (*Answer[apiv1.TicketList], error) {
 		return c.Tickets(ctx, pool, after, 0, options...)
 	}
-	return paginate(0, fetch, func(l *apiv1.TicketList) ([]apiv1.Ticket, uint64) { return l.Tickets, l.Next }, cmp.Compare)
+	split := func(l *apiv1.TicketList) ([]apiv1.Ticket, uint64) { return l.Tickets, l.Next }
+	return paginate(0, fetch, split, cmp.Compare)
 }
 
 // AllProjects iterates over a pool's open projects. It fetches a page at a time, so later pages may
@@ -116,16 +123,20 @@ func (c *Client) AllProjects(ctx context.Context, pool string, options ...ReadOp
 	fetch := func(after string) (*Answer[apiv1.ProjectList], error) {
 		return c.Projects(ctx, pool, after, 0, options...)
 	}
-	return paginate("", fetch, func(l *apiv1.ProjectList) ([]apiv1.Project, string) { return l.Projects, l.Next }, cmp.Compare)
+	split := func(l *apiv1.ProjectList) ([]apiv1.Project, string) { return l.Projects, l.Next }
+	return paginate("", fetch, split, cmp.Compare)
 }
 
 // AllAccounts iterates over an instance's named users. It fetches a page at a time, so later pages
 // may show a newer state. It stops after the first error.
-func (c *Client) AllAccounts(ctx context.Context, serial uint64, options ...ReadOption) iter.Seq2[apiv1.Account, error] {
+func (c *Client) AllAccounts(
+	ctx context.Context, serial uint64, options ...ReadOption,
+) iter.Seq2[apiv1.Account, error] {
 	fetch := func(after string) (*Answer[apiv1.AccountList], error) {
 		return c.Accounts(ctx, serial, AccountPage{After: after}, options...)
 	}
-	return paginate("", fetch, func(l *apiv1.AccountList) ([]apiv1.Account, string) { return l.Accounts, l.Next }, compareAccounts)
+	split := func(l *apiv1.AccountList) ([]apiv1.Account, string) { return l.Accounts, l.Next }
+	return paginate("", fetch, split, compareAccounts)
 }
 
 // AllNotices iterates over all notifications, oldest first. It fetches a page at a time, so later
@@ -134,23 +145,29 @@ func (c *Client) AllNotices(ctx context.Context, options ...ReadOption) iter.Seq
 	fetch := func(after uint64) (*Answer[apiv1.NoticeList], error) {
 		return c.Notices(ctx, NumberPage{After: after}, options...)
 	}
-	return paginate(0, fetch, func(l *apiv1.NoticeList) ([]apiv1.Notice, uint64) { return l.Notices, l.Next }, cmp.Compare)
+	split := func(l *apiv1.NoticeList) ([]apiv1.Notice, uint64) { return l.Notices, l.Next }
+	return paginate(0, fetch, split, cmp.Compare)
 }
 
 // AllLicenseRequests iterates over a contract's license requests, or over all requests if contract
 // is empty. It fetches a page at a time, so later pages may show a newer state. It stops after the
 // first error.
-func (c *Client) AllLicenseRequests(ctx context.Context, contract string, options ...ReadOption) iter.Seq2[apiv1.LicenseRequest, error] {
+func (c *Client) AllLicenseRequests(
+	ctx context.Context, contract string, options ...ReadOption,
+) iter.Seq2[apiv1.LicenseRequest, error] {
 	fetch := func(after uint64) (*Answer[apiv1.LicenseRequestList], error) {
 		return c.LicenseRequests(ctx, contract, NumberPage{After: after}, options...)
 	}
-	return paginate(0, fetch, func(l *apiv1.LicenseRequestList) ([]apiv1.LicenseRequest, uint64) { return l.Requests, l.Next }, cmp.Compare)
+	split := func(l *apiv1.LicenseRequestList) ([]apiv1.LicenseRequest, uint64) { return l.Requests, l.Next }
+	return paginate(0, fetch, split, cmp.Compare)
 }
 
 // AllAuditRows iterates over the audit entries that match page, oldest first. It starts after
 // page.After, or else at the first entry, and fetches a page at a time. It skips entries that the
 // node does not have; Audit reports such gaps. It stops after the first error.
-func (c *Client) AllAuditRows(ctx context.Context, page AuditPage, options ...ReadOption) iter.Seq2[apiv1.AuditRow, error] {
+func (c *Client) AllAuditRows(
+	ctx context.Context, page AuditPage, options ...ReadOption,
+) iter.Seq2[apiv1.AuditRow, error] {
 	first := uint64(0)
 	if page.After != nil {
 		first = *page.After
@@ -159,15 +176,19 @@ func (c *Client) AllAuditRows(ctx context.Context, page AuditPage, options ...Re
 		page.After = &after
 		return c.Audit(ctx, page, options...)
 	}
-	return paginate(first, fetch, func(l *apiv1.AuditList) ([]apiv1.AuditRow, uint64) { return l.Rows, l.Next }, cmp.Compare)
+	split := func(l *apiv1.AuditList) ([]apiv1.AuditRow, uint64) { return l.Rows, l.Next }
+	return paginate(first, fetch, split, cmp.Compare)
 }
 
 // AllDeliveries iterates over the deliveries that match page, in id order. It fetches a page at a
 // time, so later pages may show a newer state. It stops after the first error.
-func (c *Client) AllDeliveries(ctx context.Context, page DeliveryPage, options ...ReadOption) iter.Seq2[apiv1.Delivery, error] {
+func (c *Client) AllDeliveries(
+	ctx context.Context, page DeliveryPage, options ...ReadOption,
+) iter.Seq2[apiv1.Delivery, error] {
 	fetch := func(after uint64) (*Answer[apiv1.DeliveryList], error) {
 		page.After = after
 		return c.Deliveries(ctx, page, options...)
 	}
-	return paginate(page.After, fetch, func(l *apiv1.DeliveryList) ([]apiv1.Delivery, uint64) { return l.Deliveries, l.Next }, cmp.Compare)
+	split := func(l *apiv1.DeliveryList) ([]apiv1.Delivery, uint64) { return l.Deliveries, l.Next }
+	return paginate(page.After, fetch, split, cmp.Compare)
 }

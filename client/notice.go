@@ -8,7 +8,9 @@ import (
 )
 
 // Notices lists one page of notifications, oldest first (rule A6).
-func (c *Client) Notices(ctx context.Context, page NumberPage, options ...ReadOption) (*Answer[apiv1.NoticeList], error) {
+func (c *Client) Notices(
+	ctx context.Context, page NumberPage, options ...ReadOption,
+) (*Answer[apiv1.NoticeList], error) {
 	return call[apiv1.NoticeList](ctx, c, page.request(routeListNotices, options))
 }
 
@@ -22,7 +24,9 @@ type DeliveryPage struct {
 }
 
 // Deliveries lists one page of notification deliveries, in id order.
-func (c *Client) Deliveries(ctx context.Context, page DeliveryPage, options ...ReadOption) (*Answer[apiv1.DeliveryList], error) {
+func (c *Client) Deliveries(
+	ctx context.Context, page DeliveryPage, options ...ReadOption,
+) (*Answer[apiv1.DeliveryList], error) {
 	r := page.request(routeListDeliveries, options)
 	r.setNumber("notice", page.Notice)
 	r.set("state", page.State)

@@ -47,7 +47,10 @@ func (c *Client) RetryInOutage(ctx context.Context, try func() error) error {
 	handle := outageHandler(withOutageLog(ctx))
 	for failed := 0; ; failed++ {
 		err := try()
-		if !isTemporary(err) || !c.hasResponse.Load() || ctx.Err() != nil || !handle(err) || !sleep(ctx, backOff(failed)) {
+		if !isTemporary(err) || !c.hasResponse.Load() || ctx.Err() != nil {
+			return err
+		}
+		if !handle(err) || !sleep(ctx, backOff(failed)) {
 			return err
 		}
 	}

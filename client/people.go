@@ -39,7 +39,9 @@ func (e *Error) Advice() string {
 		return e.Next // it is written for users
 	}
 	var sentences []string
-	for s := range strings.SplitSeq(sentenceEnd.ReplaceAllString(commandRemark.ReplaceAllString(e.Next, ""), "$0\n"), "\n") {
+	withoutRemarks := commandRemark.ReplaceAllString(e.Next, "")
+	onePerLine := sentenceEnd.ReplaceAllString(withoutRemarks, "$0\n")
+	for s := range strings.SplitSeq(onePerLine, "\n") {
 		if s == "" || operatorSyntax.MatchString(s) {
 			continue
 		}

@@ -48,7 +48,8 @@ func verifyPermit(saved savedPermit, keys []ed25519.PublicKey, licenseKey *signe
 		return nil, err
 	case p.Serial != licenseKey.Serial || p.Contract != licenseKey.Contract:
 		return nil, fmt.Errorf("the permit is for instance %d of contract %s, "+
-			"but the license key is for instance %d of %s", p.Serial, p.Contract, licenseKey.Serial, licenseKey.Contract)
+			"but the license key is for instance %d of %s",
+			p.Serial, p.Contract, licenseKey.Serial, licenseKey.Contract)
 	case p.Accounts != signed.AccountsSum(saved.Accounts):
 		return nil, fmt.Errorf("%w: the list of users was altered", signed.ErrSignature)
 	}
@@ -95,7 +96,8 @@ func withSuccessors(keys []ed25519.PublicKey, successors string) (all []ed25519.
 	for i := 0; i < len(all); i++ {
 		for document := range strings.FieldsSeq(successors) {
 			next, _, err := signed.VerifySuccessor(document, all[i:i+1])
-			if err == nil && !slices.ContainsFunc(all, func(k ed25519.PublicKey) bool { return k.Equal(next.PublicKey()) }) {
+			isNext := func(k ed25519.PublicKey) bool { return k.Equal(next.PublicKey()) }
+			if err == nil && !slices.ContainsFunc(all, isNext) {
 				all = append(all, next.PublicKey())
 				kept = append(kept, document)
 			}

@@ -9,7 +9,9 @@ import (
 
 // Person writes everything that is stored about a person to w, as a JSON apiv1.PersonFile. The node
 // has to search its audit trail, so this can take a long time.
-func (c *Client) Person(ctx context.Context, name string, w io.Writer, options ...ReadOption) (*Answer[struct{}], error) {
+func (c *Client) Person(
+	ctx context.Context, name string, w io.Writer, options ...ReadOption,
+) (*Answer[struct{}], error) {
 	r := routeShowPerson.read(options).with(apiv1.PersonName{Name: name}).ofCustomer(ctx)
 	r.accept = jsonType
 	r.sink = w

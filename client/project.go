@@ -8,7 +8,9 @@ import (
 
 // Projects lists one page of a pool's open projects, in name order. An empty after selects the
 // first page. A pageSize of 0 means the node's default.
-func (c *Client) Projects(ctx context.Context, pool, after string, pageSize int, options ...ReadOption) (*Answer[apiv1.ProjectList], error) {
+func (c *Client) Projects(
+	ctx context.Context, pool, after string, pageSize int, options ...ReadOption,
+) (*Answer[apiv1.ProjectList], error) {
 	r := routeListProjects.list(pageSize, options, pool)
 	r.set("after", after)
 	return call[apiv1.ProjectList](ctx, c, r)

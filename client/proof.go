@@ -37,7 +37,15 @@ type seatSpec struct {
 }
 
 func specOfCheckout(checkout apiv1.Checkout) seatSpec {
-	return seatSpec{checkout.Pool, checkout.Product, names.Key(checkout.User), names.Machine(checkout.Client), max(checkout.Count, 1), checkout.Project, checkout.BorrowDays > 0}
+	return seatSpec{
+		pool:    checkout.Pool,
+		product: checkout.Product,
+		user:    names.Key(checkout.User),
+		client:  names.Machine(checkout.Client),
+		count:   max(checkout.Count, 1),
+		project: checkout.Project,
+		borrow:  checkout.BorrowDays > 0,
+	}
 }
 
 func specOfTicket(t apiv1.Ticket) seatSpec {
@@ -84,6 +92,7 @@ func (s seatSpec) String() string {
 // proof.
 type responseCheck func(body []byte) (needsProof bool, err error)
 
+// checkResponse is the responseCheck for a checkout or a claim of these seats.
 func (s seatSpec) checkResponse(body []byte) (bool, error) {
 	var done apiv1.CheckoutDone
 	if err := json.Unmarshal(body, &done); err != nil {
@@ -130,6 +139,7 @@ func (c *Client) verifyResponse(r *request, h http.Header, got *reply) *attemptF
 
 // checkProof verifies that the vendor's cluster gave this answer to exactly this request (rule C6).
 func (c *Client) checkProof(r *request, proof string, body []byte) error {
+	// Asked identifies the request that the node received. Older nodes omit it; see proof_older.go.
 	var answer struct{ Asked string }
 	needed, err := r.checkResponse(body)
 	if err == nil {
@@ -153,6 +163,7 @@ func (c *Client) checkProof(r *request, proof string, body []byte) error {
 // errRequestModified is the error for a genuine answer to another request than the one that was sent.
 var errRequestModified = errors.New("the request was modified in transit")
 
+// verifyVendorProof checks that a proof covers the content, and comes from an unexpired contract of the vendor.
 func verifyVendorProof(vendors []ed25519.PublicKey, proof, request string, content []byte, now time.Time) error {
 	from, err := signed.VerifyProof(proof, vendors, request, content)
 	if err == nil && !now.Before(from.Expiry) {
@@ -163,7 +174,8 @@ func verifyVendorProof(vendors []ed25519.PublicKey, proof, request string, conte
 }
 
 func unprovenError(key string, meta Meta, body []byte, err error) *Error {
-	next := "Ask the vendor to sign the contract for this cluster: `licet cluster keys` shows the key that the vendor needs."
+	next := "Ask the vendor to sign the contract for this cluster: " +
+		"`licet cluster keys` shows the key that the vendor needs."
 	switch {
 	case errors.Is(err, errOlderNode):
 		next = "Ask the operator to upgrade the cluster, and to check that no proxy removes the Licet-Prove header."

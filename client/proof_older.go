@@ -50,8 +50,7 @@ func checkOlderNodeFields(r *request) error {
 type olderTickets struct{ highest atomic.Uint64 }
 
 func (o *olderTickets) add(id uint64) {
-	for now := o.highest.Load(); now < id && !o.highest.CompareAndSwap(now, id); now = o.highest.Load() {
-	}
+	storeMax(&o.highest, id)
 }
 
 // checkClaim rejects a newer node's response to a claim if the ticket with this id was accepted without a proof.

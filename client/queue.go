@@ -15,7 +15,9 @@ const MaxWait = 60 * time.Second
 // ticket (rule Q3). It returns at once if there already is an offer, and after wait at the latest.
 // wait is in whole seconds, up to MaxWait. Waiting does not keep the ticket alive, so call
 // KeepTicket in between.
-func (c *Client) WaitTicket(ctx context.Context, id uint64, wait time.Duration, options ...ReadOption) (*Answer[apiv1.Ticket], error) {
+func (c *Client) WaitTicket(
+	ctx context.Context, id uint64, wait time.Duration, options ...ReadOption,
+) (*Answer[apiv1.Ticket], error) {
 	r := routeGetTicket.read(options, id)
 	r.wait = min(max(wait, 0), MaxWait).Truncate(time.Second)
 	r.query.Set("wait", strconv.Itoa(int(r.wait/time.Second)))
@@ -39,7 +41,9 @@ func (c *Client) ClaimOffer(ctx context.Context, id uint64, handle string) (*Ans
 }
 
 // claim claims an offer. If wanted is set, a client with vendor keys also rejects any other seats.
-func (c *Client) claim(ctx context.Context, id uint64, handle string, wanted *seatSpec) (*Answer[apiv1.CheckoutDone], error) {
+func (c *Client) claim(
+	ctx context.Context, id uint64, handle string, wanted *seatSpec,
+) (*Answer[apiv1.CheckoutDone], error) {
 	r := routeClaimOffer.write(ctx, id).with(apiv1.Held{Handle: handle})
 	r.checkResponse = requireProof
 	r.claimedTicket = id

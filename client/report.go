@@ -32,7 +32,9 @@ type ReportQuestion struct {
 
 // Report runs a report on a node and streams it to w as JSON lines. The node stops working on the
 // report when ctx is done.
-func (c *Client) Report(ctx context.Context, q ReportQuestion, w io.Writer, options ...ReadOption) (*Answer[struct{}], error) {
+func (c *Client) Report(
+	ctx context.Context, q ReportQuestion, w io.Writer, options ...ReadOption,
+) (*Answer[struct{}], error) {
 	r := routeGetReport.read(options, q.Kind)
 	r.accept = "application/x-ndjson"
 	r.sink = w

@@ -112,7 +112,8 @@ func (r *request) url(endpoint string) string {
 // CheckRequestID validates a request id. It must have 1 to 64 characters from A-Z a-z 0-9 . _ : -.
 func CheckRequestID(id string) error {
 	bad := func(r rune) bool {
-		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || strings.ContainsRune("._:-", r))
+		alphanumeric := 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9'
+		return !alphanumeric && !strings.ContainsRune("._:-", r)
 	}
 	if len(id) < 1 || len(id) > 64 || strings.ContainsFunc(id, bad) {
 		return fmt.Errorf("%.80q is not a request id (1 to 64 letters, digits and . _ : -)", id)

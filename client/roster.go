@@ -198,6 +198,7 @@ func (r *Roster) keepReporting(ctx context.Context) {
 	}
 }
 
+// setReported records whether today's login of a user has been reported, and returns the previous value.
 func (r *Roster) setReported(key string, reported bool) (before bool) {
 	today := r.verifier.Now().Truncate(24 * time.Hour)
 	r.mu.Lock()
@@ -206,6 +207,7 @@ func (r *Roster) setReported(key string, reported bool) (before bool) {
 		r.reported = map[string]bool{}
 		r.day = today
 	}
-	before, r.reported[key] = r.reported[key], reported
+	before = r.reported[key]
+	r.reported[key] = reported
 	return before
 }

@@ -236,9 +236,15 @@ func (c *Client) newSeat(ctx context.Context, checkout apiv1.Checkout, lease *ap
 	return s
 }
 
+// newOfflineSeat makes a Seat without a client, which is all that a borrowed seat needs.
 func newOfflineSeat(ctx context.Context, checkout apiv1.Checkout, lease *apiv1.Lease) *Seat {
 	checkout.Replaces = nil
-	s := &Seat{checkout: checkout, done: make(chan struct{}), borrows: make(chan borrowedLease, 1), resume: new(resumeState)}
+	s := &Seat{
+		checkout: checkout,
+		done:     make(chan struct{}),
+		borrows:  make(chan borrowedLease, 1),
+		resume:   new(resumeState),
+	}
 	s.lease.Store(lease)
 	s.idle.events = make(chan SeatEvent, eventBufferSize)
 	s.ctx, s.cancel = context.WithCancelCause(withoutRequestID(ctx))

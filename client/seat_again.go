@@ -42,7 +42,8 @@ func (x *replacementState) remember(old apiv1.Lease) {
 // mayReplace reports whether a renewal has failed for a reason that needn't cost the program its seat. If a license
 // has ended, another pool may have its successor.
 func (s *Seat) mayReplace(err error) bool {
-	return !s.survivesLeaseEnd(err) && (IsForgotten(err) || leaseEndCause(err) == "license_ended" && s.checkout.Pool == "")
+	mayChangePool := leaseEndCause(err) == "license_ended" && s.checkout.Pool == ""
+	return !s.survivesLeaseEnd(err) && (IsForgotten(err) || mayChangePool)
 }
 
 // replaceLease gets another lease after a renewal has failed with renewalErr. It first tries to renew the Seat's
@@ -62,7 +63,12 @@ func (s *Seat) replaceLease(ctx context.Context, renewalErr error) renewalResult
 		}
 	}
 	if state.leaseID != old.ID {
-		*state = replacementState{leaseID: old.ID, requestID: newRequestID(), sentAt: s.client.clock(), replaced: state.replaced}
+		*state = replacementState{
+			leaseID:   old.ID,
+			requestID: newRequestID(),
+			sentAt:    s.client.clock(),
+			replaced:  state.replaced,
+		}
 	}
 	lease, _, err := s.checkOutAgain(WithRequestID(ctx, state.requestID), leaseEndCause(renewalErr) == "forgotten", nil)
 	if !isTemporary(err) {
@@ -116,6 +122,7 @@ func (s *Seat) pauseOrLose(denial error) {
 	s.runWatchingClock(func() { s.waitForSeat(s.isLeased) })
 }
 
+// mayPause reports whether the program has called WaitAfterSleep, and holds no shared resource.
 func (s *Seat) mayPause() bool { return s.sleep.waitForSeat.Load() && s.Lease().SeatNumbers == nil }
 
 // recoversAfterDeadline reports whether the Seat asks for another seat when its time is up, instead of being lost.

@@ -66,11 +66,13 @@ func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 	// RideFor, the rest of the grace period, counts from the response. After retries, that can be much later
 	// than sent.
 	answered := max(sent, s.client.clock()-s.client.attemptTimeout)
-	end := max(answered+seconds(extension.RideFor)-min(seconds(s.Lease().TTL)/marginDivisor, maxGraceMargin), s.deadline)
+	margin := min(seconds(s.Lease().TTL)/marginDivisor, maxGraceMargin)
+	end := max(answered+seconds(extension.RideFor)-margin, s.deadline)
 	if s.partition.since == nil {
 		s.partition.since = &sent
 	}
 	if announceAt := *s.partition.since + maxElectionTime; sent < announceAt && end-sent > 4*maxElectionTime {
+		// This may be only an election. Renew again when it should be over, before alarming the user.
 		s.renewAt = min(s.renewAt, announceAt)
 		return
 	}
@@ -82,9 +84,10 @@ func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 		return
 	}
 	s.partition.graceEnd.Store(int64(end))
-	s.partition.site, s.partition.warnAt = extension.CutOff, end-min(finalWarningTime, (end-s.client.clock())/4)
-	s.announceDeadline(SeatCutOff, end, "A network outage has disconnected site "+extension.CutOff+" from the other license servers. "+
-		"Keep the program open: you can work until ")
+	s.partition.site = extension.CutOff
+	s.partition.warnAt = end - min(finalWarningTime, (end-s.client.clock())/4)
+	s.announceDeadline(SeatCutOff, end, "A network outage has disconnected site "+extension.CutOff+
+		" from the other license servers. Keep the program open: you can work until ")
 }
 
 // clearOutage records that the cluster itself has renewed the seat, or granted a new one.
@@ -101,7 +104,8 @@ func (s *Seat) clearOutage() {
 // warnIfDue tells the user once that the seat will end: because the extensions run out, or because
 // renewals have failed for a third of the TTL.
 func (s *Seat) warnIfDue(now time.Duration) {
-	end, left := time.Duration(s.partition.graceEnd.Load()), s.deadline-now
+	end := time.Duration(s.partition.graceEnd.Load())
+	left := s.deadline - now
 	switch {
 	case s.partition.announced == SeatEnding || s.idle.warned:
 	case end != 0 && now >= s.partition.warnAt:
@@ -123,6 +127,7 @@ func (s *Seat) announceDeadline(kind SeatEventKind, end time.Duration, prefix st
 	s.announce(SeatEvent{Kind: kind, Left: left, Message: prefix + timeOfDay(now, left) + "."})
 }
 
+// announce emits an event, and also logs its message if the program doesn't read the events.
 func (s *Seat) announce(e SeatEvent) {
 	// A program that starts during a partition needs a moment to ask for the events.
 	time.AfterFunc(clockCheckInterval, func() {

@@ -139,6 +139,7 @@ func (s *Seat) Events() <-chan SeatEvent {
 	return s.idle.events
 }
 
+// emit sends an event without blocking. If the buffer is full, it drops the oldest event.
 func (s *Seat) emit(e SeatEvent) {
 	if len(s.idle.events) == eventBufferSize {
 		select {
@@ -275,7 +276,10 @@ func (s *Seat) waitForSeat(wantsSeat func() bool) {
 // after sleep: a person who returns to an idle program can wait for a renewed license, but a job would hang.
 func (s *Seat) isWorthWaiting(err error) bool {
 	var e *Error
-	if !errors.As(err, &e) || s.sleep.lapsed.Load() && (e.Code == apiv1.CodeContractEnded || e.Code == apiv1.CodePoolEnded) {
+	if !errors.As(err, &e) {
+		return false
+	}
+	if s.sleep.lapsed.Load() && (e.Code == apiv1.CodeContractEnded || e.Code == apiv1.CodePoolEnded) {
 		return false
 	}
 	// A user whose sign-in has expired overnight can sign in again.
@@ -288,7 +292,9 @@ func (s *Seat) markRegained() {
 	if s.Left() == 0 {
 		return // it has slept again
 	}
-	if released, lapsed := s.idle.released.Swap(false), s.sleep.lapsed.Swap(false); released || lapsed {
+	released := s.idle.released.Swap(false)
+	lapsed := s.sleep.lapsed.Swap(false)
+	if released || lapsed {
 		s.emit(SeatEvent{Kind: SeatRegained})
 	}
 }

@@ -122,7 +122,9 @@ func isLeaseGone(err error) bool {
 // unknown (rule E2).
 func (s *Seat) prepareRenewal(now time.Duration) {
 	if s.renewalID == "" {
-		s.renewalID, s.renewalSentAt, s.idle.reported = newRequestID(), now, min(s.idleTime(), maxIdle)
+		s.renewalID = newRequestID()
+		s.renewalSentAt = now
+		s.idle.reported = min(s.idleTime(), maxIdle)
 	}
 }
 
@@ -133,6 +135,7 @@ func (s *Seat) mayBatchRenewal(now time.Duration) bool {
 		s.client.attemptTimeout >= 3*renewalBatchDelay && s.deadline-now >= 3*s.client.attemptTimeout
 }
 
+// renew sends one renewal, to the home node first. It replaces the lease if the failure allows that.
 func (s *Seat) renew(ctx context.Context, mayBatch bool) renewalResult {
 	lease := s.Lease()
 	idle := uint32(s.idle.reported / time.Second) //nolint:gosec // G115: at most maxIdle
@@ -168,7 +171,9 @@ func (s *Seat) handleRenewal(r renewalResult) {
 		return
 	}
 	if leaseEndCause(r.err) == "idle" {
-		s.idle.warned, s.deadline = true, 0
+		// The pool has reclaimed the idle seat. keepLease handles that once the deadline has passed.
+		s.idle.warned = true
+		s.deadline = 0
 		return
 	}
 	if isLeaseGone(r.err) && s.survivesLeaseEnd(r.err) {
@@ -195,7 +200,8 @@ func (s *Seat) extendDeadline(sent, ttl time.Duration) {
 	if len(s.client.vendorKeys) > 0 {
 		ttl = min(ttl, proofLifetime)
 	}
-	s.confirmedAt, s.deadline = sent, sent+ttl-ttl/marginDivisor
+	s.confirmedAt = sent
+	s.deadline = sent + ttl - ttl/marginDivisor
 	s.sharedDeadline.Store(int64(s.deadline))
 	// Add jitter, so that programs that start together don't renew together.
 	s.renewAt = sent + ttl/renewalsPerTTL - jitter(ttl/renewalsPerTTL/4)

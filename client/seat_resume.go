@@ -56,6 +56,7 @@ func (c *Client) resumeOrCheckOut(
 	return a, err
 }
 
+// decidedByQuorum reports whether the cluster itself has granted or denied a checkout, and not an isolated node.
 func decidedByQuorum(a *Answer[apiv1.CheckoutDone], err error) bool {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Meta.Index != 0 && e.Code != CodeUnproven && !isTemporary(err)

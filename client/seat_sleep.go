@@ -48,6 +48,7 @@ func (s *Seat) justWoke() (now time.Duration, _ bool) {
 // The same applies if a restore has lost the lease of a vendor's seat, and no seat is free.
 func (s *Seat) WaitAfterSleep() { s.sleep.waitForSeat.Store(true) }
 
+// markLapsed tells a program that has called WaitAfterSleep to pause.
 func (s *Seat) markLapsed() {
 	if s.sleep.waitForSeat.Load() && !s.sleep.lapsed.Swap(true) {
 		s.emit(SeatEvent{Kind: SeatLapsed})

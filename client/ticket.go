@@ -47,6 +47,7 @@ type ticketWaiter struct {
 	result      *Answer[apiv1.CheckoutDone]
 }
 
+// wait calls step until the offer is claimed, and retries temporary failures.
 func (w *ticketWaiter) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], error) {
 	if w.ticket.Handle == "" {
 		return nil, &Error{
@@ -97,7 +98,8 @@ func (w *ticketWaiter) step(ctx context.Context) error {
 		// Time out early, so that a hung node can't make us miss the keep-alive.
 		ctx, cancel := context.WithTimeout(ctx, left+w.keepAliveInterval/2)
 		defer cancel()
-		return w.updateTicket(w.client.WaitTicket(ctx, w.ticket.ID, left, WithHandle(w.ticket.Handle), FailIfIsolated()))
+		a, err := w.client.WaitTicket(ctx, w.ticket.ID, left, WithHandle(w.ticket.Handle), FailIfIsolated())
+		return w.updateTicket(a, err)
 	}
 	sent := w.client.clock()
 	keep := routeKeepTicket.write(ctx, w.ticket.ID).with(apiv1.Held{Handle: w.ticket.Handle})
@@ -128,6 +130,7 @@ func (w *ticketWaiter) readPoolTimes(ctx context.Context) error {
 	return nil
 }
 
+// updateTicket stores the ticket from a successful response, and keeps the secret handle. It returns err.
 func (w *ticketWaiter) updateTicket(a *Answer[apiv1.Ticket], err error) error {
 	if err == nil {
 		if a.Value.Pool != w.ticket.Pool && a.Value.State == apiv1.TicketStateWaiting {
@@ -144,7 +147,8 @@ func (w *ticketWaiter) updateTicket(a *Answer[apiv1.Ticket], err error) error {
 // claimOffer claims the offer. It reuses the request id until the outcome is known (rule E2).
 func (w *ticketWaiter) claimOffer(ctx context.Context) error {
 	if w.claimID == "" {
-		w.claimID, w.claimSentAt = newRequestID(), w.client.clock()
+		w.claimID = newRequestID()
+		w.claimSentAt = w.client.clock()
 	}
 	a, err := w.client.claim(WithRequestID(ctx, w.claimID), w.ticket.ID, w.ticket.Handle, &w.spec)
 	switch {
@@ -180,9 +184,13 @@ func (w *ticketWaiter) leaveQueue(ctx context.Context) {
 // programs have checked out again, which they do with their next renewal (rule K14). Tickets further back pause a
 // little longer, so that the queue keeps its order.
 func (w *ticketWaiter) letHoldersGoFirst(ctx context.Context, err error) {
-	const perTicket, longest = 200 * time.Millisecond, 20 * time.Minute
+	const (
+		perTicket = 200 * time.Millisecond
+		maxAhead  = 300
+		longest   = 20 * time.Minute
+	)
 	if e, ok := errors.AsType[*Error](err); ok && e.Facts["cause"] == apiv1.Text("forgotten") {
-		ahead := time.Duration(min(w.ticket.Ahead, 300)) * perTicket
+		ahead := time.Duration(min(w.ticket.Ahead, maxAhead)) * perTicket
 		sleep(ctx, min(w.leaseTime/renewalsPerTTL, longest)+maxElectionTime+ahead)
 	}
 }

@@ -23,7 +23,9 @@ func (c *Client) Tokens(ctx context.Context, page NumberPage, options ...ReadOpt
 }
 
 // RevokedTokens lists one page of revoked tokens, in id order.
-func (c *Client) RevokedTokens(ctx context.Context, page NumberPage, options ...ReadOption) (*Answer[apiv1.TokenList], error) {
+func (c *Client) RevokedTokens(
+	ctx context.Context, page NumberPage, options ...ReadOption,
+) (*Answer[apiv1.TokenList], error) {
 	r := page.request(routeListTokens, options).ofCustomer(ctx)
 	r.query.Set("revoked", "true")
 	return call[apiv1.TokenList](ctx, c, r)

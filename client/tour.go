@@ -20,6 +20,7 @@ type rotation struct {
 	nextIndex int
 }
 
+// endpointState is the back-off state of one endpoint during a call.
 type endpointState struct {
 	endpoint string
 	// retryAt is the earliest time for the next attempt. Zero means at once.

@@ -43,6 +43,10 @@ const resourceQueueLimit = 1000
 // CreatePool. A resource pool needs no contract, and is active immediately.
 func OwnPool(name string, seats uint64) apiv1.PoolDefinition {
 	return apiv1.PoolDefinition{
-		Name: name, Contract: "own:" + name, Size: seats, Products: map[string]apiv1.PoolProduct{name: {}}, QueueLimit: resourceQueueLimit,
+		Name:       name,
+		Contract:   "own:" + name,
+		Size:       seats,
+		Products:   map[string]apiv1.PoolProduct{name: {}},
+		QueueLimit: resourceQueueLimit,
 	}
 }

@@ -122,7 +122,8 @@ func (v *Verifier) verifyBorrow(text string) (b *signed.Borrow, proven bool, err
 			signed.ErrMalformed)
 	}
 	now, clockErr := v.checkClock(b.Issued)
-	return b, trusted.proof != nil, errors.Join(v.checkBorrow(b, now), trusted.checkExpiry(ErrBorrowEnded, now), clockErr)
+	contractErr := trusted.checkExpiry(ErrBorrowEnded, now)
+	return b, trusted.proof != nil, errors.Join(v.checkBorrow(b, now), contractErr, clockErr)
 }
 
 // VerifyLicenseKey verifies a license key, and returns its content and current phase. It can't tell
@@ -150,7 +151,8 @@ func (v *Verifier) VerifyLicenseKey(text string) (*signed.LicenseKey, Phase, err
 		return nil, PhaseEnded, err
 	}
 	now, clockErr := v.checkClock(time.Time{})
-	return k, PhaseOf(k, now), errors.Join(checkLicenseEnded(k, now), trusted.checkExpiry(ErrLicenseEnded, now), clockErr)
+	contractErr := trusted.checkExpiry(ErrLicenseEnded, now)
+	return k, PhaseOf(k, now), errors.Join(checkLicenseEnded(k, now), contractErr, clockErr)
 }
 
 // VerifyUsage verifies a signed usage report from Client.ContractUsage and returns its content, for

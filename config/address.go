@@ -16,7 +16,10 @@ type HostPort string
 func (h HostPort) String() string { return string(h) }
 
 // Host returns the part before the port, an IPv6 address without its brackets.
-func (h HostPort) Host() string { host, _, _ := net.SplitHostPort(string(h)); return host }
+func (h HostPort) Host() string {
+	host, _, _ := net.SplitHostPort(string(h))
+	return host
+}
 
 // Port returns the port; 0 only for the zero value.
 func (h HostPort) Port() int {
@@ -123,4 +126,7 @@ func (h HostPort) overlaps(o HostPort) bool {
 	return h.Port() == o.Port() && (local(h) == local(o) || h.isUnspecified() || o.isUnspecified())
 }
 
-func isIP(h HostPort) bool { _, err := netip.ParseAddr(h.Host()); return err == nil }
+func isIP(h HostPort) bool {
+	_, err := netip.ParseAddr(h.Host())
+	return err == nil
+}

@@ -42,7 +42,7 @@ type Config struct {
 // Node is this node's identity, its data and the TLS port that Raft and node RPC share.
 type Node struct {
 	ID      string // also the Raft server id and the name in the certificate
-	Site    string // where the node stands; the id if not given
+	Site    string // where the node runs; defaults to the id
 	Voter   bool   // false for a read replica
 	DataDir string
 	Listen  HostPort
@@ -124,8 +124,8 @@ type Cluster struct {
 
 // Autopilot configures how the leader promotes and removes members automatically.
 type Autopilot struct {
-	Stabilisation   time.Duration // of a node before it becomes a voter
-	PreferredAfter  time.Duration // of a better site before it gets the leader
+	Stabilisation   time.Duration // how long a node must be healthy to become a voter
+	PreferredAfter  time.Duration // how long a preferred site must be healthy to get the leader
 	RemoveDeadAfter time.Duration // 0: never
 	MinVoters       int
 }
@@ -187,10 +187,10 @@ type Limits struct {
 	RateAddress, RateAddressBurst     int
 	RateUnknown, RateUnknownBurst     int
 
-	WritesPerSeat int // of a hosted customer in a day, 0 for no limit
+	WritesPerSeat int // per day, for a hosted customer, 0 for no limit
 
-	Connections, ConnectionsEach int // open at a time; of one address
-	Waits, WaitsEach             int // requests that wait for a ticket; of one principal, or address
+	Connections, ConnectionsEach int // open connections: in total, and per address
+	Waits, WaitsEach             int // long-running requests: in total, and per principal or address
 }
 
 // Audit bounds the files of the audit trail.
@@ -229,7 +229,7 @@ type Mail struct {
 	User         string
 	PasswordFile string
 	From         string // an e-mail address; given if Server is
-	Hello        string // a domain name or an address in brackets; empty means that the machine has one
+	Hello        string // a domain name or an address in brackets; empty means the machine's own
 	// CA is a PEM file of the CAs that verify the server's certificate. Empty means the system's CAs.
 	CA string
 

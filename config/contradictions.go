@@ -47,11 +47,13 @@ func (l *loader) rejectIf(contradicts bool, keys []string, reason string) {
 	if !contradicts || slices.ContainsFunc(keys, isInvalid) {
 		return
 	}
-	place, placeKey := l.fileLabel()+": "+keys[0], ""
+	place := l.fileLabel() + ": " + keys[0]
+	placeKey := ""
 	settings := make([]string, 0, len(keys))
 	for _, k := range keys {
 		if l.isSet(k) && placeKey == "" {
-			place, placeKey = l.origins[k].place(k), k
+			place = l.origins[k].place(k)
+			placeKey = k
 		}
 		settings = append(settings, l.describeSetting(k))
 	}
@@ -113,7 +115,8 @@ func (l *loader) checkMail() {
 		"use either a password or OAuth, not both")
 	l.rejectIf(!oauth && (m.User == "") != (m.PasswordFile == ""), []string{"mail.user", "mail.password_file"},
 		"set both or neither")
-	l.rejectIf(m.User != "" && m.Security == "none" && !m.Server.isLoopback(), []string{"mail.security", "mail.user", "mail.server"},
+	l.rejectIf(m.User != "" && m.Security == "none" && !m.Server.isLoopback(),
+		[]string{"mail.security", "mail.user", "mail.server"},
 		"a password must not be sent unencrypted to another machine")
 }
 
@@ -127,12 +130,14 @@ func (l *loader) checkCertificates() {
 	l.rejectIf((api.Cert == "") != (api.Key == ""), []string{"http.cert", "http.key"}, "set both or neither")
 	l.rejectIf((api.ConsoleCert == "") != (api.ConsoleKey == ""), []string{"http.console_cert", "http.console_key"},
 		"set both or neither")
-	l.rejectIf(api.ConsoleCert != "" && !l.config.APIUsesOwnCertificate(), []string{"http.console_cert", "tls.ca_key", "http.cert"},
+	l.rejectIf(api.ConsoleCert != "" && !l.config.APIUsesOwnCertificate(),
+		[]string{"http.console_cert", "tls.ca_key", "http.cert"},
 		"http.console_cert only works together with a certificate that the node issues itself; "+
 			"otherwise add the console's host name to http.cert")
 	l.rejectIf(api.ClientCA != "" && !l.config.apiEncrypted(), []string{"http.client_ca", "http.cert"},
 		"client certificates need the API to use TLS")
-	l.rejectIf(l.config.apiEncrypted() && strings.HasPrefix(api.Advertise, "http://"), []string{"http.advertise", "http.cert"},
+	l.rejectIf(l.config.apiEncrypted() && strings.HasPrefix(api.Advertise, "http://"),
+		[]string{"http.advertise", "http.cert"},
 		"with a certificate the API uses HTTPS, so the advertised URL must start with https://")
 	l.rejectIf(l.config.apiEncrypted() && strings.HasPrefix(api.PublicURL, "http://"), []string{"http.public_url"},
 		"the API uses HTTPS, so the public address must start with https://")

@@ -39,6 +39,7 @@ func (c Config) YAML() string {
 	return strings.TrimPrefix(b.String(), "\n")
 }
 
+// writeYAML writes every key with the given value, and optionally with its documentation.
 func writeYAML(b *strings.Builder, comments bool, value func(*key) []string) {
 	for _, s := range sections {
 		b.WriteString("\n")
@@ -86,11 +87,13 @@ func (k *key) describeReload() string {
 	return ""
 }
 
+const commentWidth = 110
+
 // writeComment writes text as a YAML comment, wrapped at commentWidth.
 func writeComment(b *strings.Builder, indent, text string) {
 	line := indent + "#"
 	for _, word := range strings.Fields(text) {
-		if len(line)+1+len(word) > 110 {
+		if len(line)+1+len(word) > commentWidth {
 			b.WriteString(line + "\n")
 			line = indent + "#"
 		}

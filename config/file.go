@@ -22,7 +22,8 @@ func (l *loader) loadFile(data []byte) bool {
 		return false
 	case root == nil:
 	case root.Kind != yamlfile.Mapping:
-		l.addProblem(l.originAt(root.Line).source, "", "found %s; allowed: sections (%s)", describeNode(root), sectionNames())
+		l.addProblem(l.originAt(root.Line).source, "",
+			"found %s; allowed: sections (%s)", describeNode(root), sectionNames())
 		return false
 	default:
 		l.eachPair(root, "", l.loadSection)
@@ -51,7 +52,8 @@ func (l *loader) eachPair(m *yamlfile.Node, section string, f func(name string, 
 			name = section + "." + name
 		}
 		if pair.FirstLine != 0 {
-			l.addProblem(from.place(quoteIfNeeded(name)), knownOrNone(name), "duplicate key, first set on line %d", pair.FirstLine)
+			place := from.place(quoteIfNeeded(name))
+			l.addProblem(place, knownOrNone(name), "duplicate key, first set on line %d", pair.FirstLine)
 			// A duplicate section is still read, so that its keys are not also reported as missing.
 			if section != "" {
 				continue
@@ -71,7 +73,8 @@ func (l *loader) loadSection(section string, from origin, value *yamlfile.Node) 
 		return
 	}
 	if value.Kind != yamlfile.Mapping {
-		l.addProblem(from.place(section), "", "found %s; allowed: the keys %s", describeNode(value), keyNamesIn(section))
+		l.addProblem(from.place(section), "",
+			"found %s; allowed: the keys %s", describeNode(value), keyNamesIn(section))
 		return
 	}
 	l.eachPair(value, section, func(name string, from origin, value *yamlfile.Node) {
@@ -98,7 +101,8 @@ func (l *loader) loadValue(k *key, from origin, value *yamlfile.Node) {
 	var items []item
 	for _, node := range nodes {
 		if !node.Kind.Scalar() {
-			l.addProblem(l.originAt(node.Line).place(k.name), k.name, "found %s; allowed: %s", describeNode(node), k.allowed)
+			place := l.originAt(node.Line).place(k.name)
+			l.addProblem(place, k.name, "found %s; allowed: %s", describeNode(node), k.allowed)
 			continue
 		}
 		items = append(items, item{text: node.Text, from: l.originAt(node.Line)})

@@ -10,12 +10,12 @@ import (
 // key describes one configuration setting. Parsing, defaults and documentation are all derived from it.
 type key struct {
 	name      string // section.key
-	doc       string // meaning, and what follows from it
-	def       string // default as one would write it; a list's items comma-separated; empty also for mandatory keys
-	derived   string // what an empty value stands for, where it is derived from other keys
+	doc       string // description for the example file and the manual
+	def       string // default as text, with commas between a list's items; empty for a mandatory key
+	derived   string // describes the default if it is derived from other keys
 	mandatory bool
-	unless    string // a key that, if it is set, makes a mandatory one needless
-	perNode   bool   // the value is one node's alone; see Shared
+	unless    string // another key that makes this mandatory key optional when it is set
+	perNode   bool   // the value differs between nodes; see Shared
 	reload    bool   // a running node takes a new value at SIGHUP
 	example   string // value in Example where that cannot be the default
 	kind             // how to read, check, write and describe the value
@@ -100,8 +100,15 @@ func (k *key) isRequired(c *Config) bool {
 	return k.mandatory && (k.unless == "" || keyNamed(k.unless).get(c)[0] == "")
 }
 
-func (k *key) section() string   { s, _, _ := strings.Cut(k.name, "."); return s }
-func (k *key) shortName() string { _, s, _ := strings.Cut(k.name, "."); return s }
+func (k *key) section() string {
+	s, _, _ := strings.Cut(k.name, ".")
+	return s
+}
+
+func (k *key) shortName() string {
+	_, s, _ := strings.Cut(k.name, ".")
+	return s
+}
 
 // envName is the variable that overrides the key.
 func (k *key) envName() string {

@@ -49,10 +49,10 @@ var nodeKeys = []key{
 		kind: address(func(c *Config) *HostPort { return &c.HTTP.Listen }, parseListen, listenAllowed),
 	},
 	{
-		name: "http.advertise", perNode: true, derived: "http.listen, with https if the API has a certificate and http " +
-			"otherwise",
-		doc:  "URL at which clients reach this node. Other nodes pass this URL on to clients.",
-		kind: baseURL(func(c *Config) *string { return &c.HTTP.Advertise }),
+		name: "http.advertise", perNode: true,
+		derived: "http.listen, with https if the API has a certificate and http otherwise",
+		doc:     "URL at which clients reach this node. Other nodes pass this URL on to clients.",
+		kind:    baseURL(func(c *Config) *string { return &c.HTTP.Advertise }),
 	},
 	{
 		name: "http.public_url",
@@ -230,7 +230,8 @@ var nodeKeys = []key{
 		doc: "Sites where the leader should be, in order of preference. " +
 			"If the list is empty, the leader can be at any site. Use the same list on all nodes, because leadership " +
 			"only moves to a node that has the same list.",
-		kind: listOf(func(c *Config) *[]string { return &c.Cluster.PreferredSites }, parseName, formatString, nameAllowed, 16),
+		kind: listOf(func(c *Config) *[]string { return &c.Cluster.PreferredSites },
+			parseName, formatString, nameAllowed, 16),
 	},
 
 	{

@@ -66,8 +66,10 @@ var serviceKeys = []key{
 		name: "oidc.roles",
 		doc: "Maps the identity provider's groups to licet roles. Each item is ROLE GROUP, or ROLE?SCOPE GROUP. A " +
 			"scope consists of site=, instance=, pool=, user= or user_claim=, joined by &. The first match applies. " +
-			"docs/reference/roles.md has examples. In environment variables and with --set, a group name can't contain a comma.",
-		kind: listOf(func(c *Config) *[]string { return &c.OIDC.Roles }, parseRoleMapping, formatString, roleMappingAllowed, 64),
+			"docs/reference/roles.md has examples. " +
+			"In environment variables and with --set, a group name can't contain a comma.",
+		kind: listOf(func(c *Config) *[]string { return &c.OIDC.Roles },
+			parseRoleMapping, formatString, roleMappingAllowed, 64),
 	},
 
 	{

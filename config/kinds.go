@@ -21,11 +21,11 @@ import (
 type kind struct {
 	allowed   string
 	list      bool
-	maxItems  int // items of a list
+	maxItems  int // for a list
 	file      fileKind
-	canonical func(text string) (string, bool)     // checks one value (an item, in a list)
-	set       func(c *Config, canonical []string)  // one text, or a list's items
-	get       func(c *Config) (canonical []string) // the inverse
+	canonical func(text string) (string, bool)     // validates and normalises one value or list item
+	set       func(c *Config, canonical []string)  // stores one value, or a list's items
+	get       func(c *Config) (canonical []string) // the inverse of set
 }
 
 // fileKind says what sort of file a value names, and so how CheckFiles checks it.
@@ -34,8 +34,8 @@ type fileKind int
 const (
 	notAFile   fileKind = iota
 	publicFile          // a file that anybody may read
-	secretFile          // a file for its owner's eyes
-	directory           // made when absent
+	secretFile          // a file that only its owner may read
+	directory           // a directory, which is created if it is missing
 )
 
 // scalar returns the kind of a single value of type T.
@@ -49,7 +49,9 @@ func scalar[T any](field func(*Config) *T, parse func(string) (T, bool), format 
 }
 
 // listOf returns the kind of a list of T.
-func listOf[T any](field func(*Config) *[]T, parse func(string) (T, bool), format func(T) string, allowed string, maxItems int) kind {
+func listOf[T any](
+	field func(*Config) *[]T, parse func(string) (T, bool), format func(T) string, allowed string, maxItems int,
+) kind {
 	return kind{
 		allowed:   fmt.Sprintf("a list of up to %d items, each %s", maxItems, allowed),
 		list:      true,
@@ -72,6 +74,7 @@ func listOf[T any](field func(*Config) *[]T, parse func(string) (T, bool), forma
 	}
 }
 
+// canonicaliser returns a function that normalises a text by parsing and formatting it.
 func canonicaliser[T any](parse func(string) (T, bool), format func(T) string) func(string) (string, bool) {
 	return func(text string) (string, bool) {
 		v, ok := parse(text)
@@ -127,7 +130,8 @@ func duration(field func(*Config) *time.Duration, minimum, maximum time.Duration
 		return d, err == nil && d >= minimum && d <= maximum
 	}
 	return scalar(field, parse, formatDuration,
-		fmt.Sprintf("a duration with a unit (ms, s, m, h), from %s to %s", formatDuration(minimum), formatDuration(maximum)))
+		fmt.Sprintf("a duration with a unit (ms, s, m, h), from %s to %s",
+			formatDuration(minimum), formatDuration(maximum)))
 }
 
 // formatDuration leaves out the zeros that time.Duration writes at the end: 1m instead of 1m0s.
@@ -170,7 +174,7 @@ func parseSize(text string) (ByteSize, bool) {
 		}
 	}
 	n, err := strconv.ParseUint(text, 10, 63)
-	//nolint:gosec // G115: it was held to its bounds when it was read
+	//nolint:gosec // G115: n has at most 63 bits
 	return ByteSize(n) * unit, err == nil && n <= uint64(math.MaxInt64/unit) && (len(text) == 1 || text[0] != '0')
 }
 
@@ -183,7 +187,8 @@ func size(field func(*Config) *ByteSize, minimum, maximum ByteSize) kind {
 	if maximum >= 1<<30 {
 		units = "KiB, MiB or GiB"
 	}
-	return scalar(field, parse, ByteSize.String, fmt.Sprintf("bytes, or a whole number of %s, from %s to %s", units, minimum, maximum))
+	allowed := fmt.Sprintf("bytes, or a whole number of %s, from %s to %s", units, minimum, maximum)
+	return scalar(field, parse, ByteSize.String, allowed)
 }
 
 // durationOrNever is like duration, but also accepts 0s, which means never.
@@ -227,9 +232,11 @@ func nodeName(field func(*Config) *string, allowEmpty bool) kind {
 const fileAllowed = "a path of 1 to 4096 bytes, without control characters, leading or trailing spaces, or a leading ~"
 
 func parsePath(text string) (string, bool) {
-	name := filepath.Clean(text) // without the last slash of "a /"
-	ok := text != "" && len(text) <= 4096 && utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl) &&
-		strings.TrimSpace(text) == text && strings.TrimSpace(name) == name && name[0] != '~' && !strings.Contains(text, "-----BEGIN")
+	name := filepath.Clean(text) // this can expose a trailing space, as in "a /"
+	printable := utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl)
+	trimmed := strings.TrimSpace(text) == text && strings.TrimSpace(name) == name
+	isPEM := strings.Contains(text, "-----BEGIN")
+	ok := text != "" && len(text) <= 4096 && printable && trimmed && name[0] != '~' && !isPEM
 	return name, ok
 }
 
@@ -275,7 +282,7 @@ func parseWebURL(text string) (*url.URL, bool) {
 	hostPort := u.Host
 	hasPort := u.Port() != ""
 	if !hasPort {
-		hostPort += ":443" // only to be checked along with the host
+		hostPort += ":443" // parseReachable needs a port, which is removed again below
 	}
 	h, ok := parseReachable(hostPort)
 	if !hasPort {
@@ -313,7 +320,8 @@ func syslogURL(field func(*Config) *string) kind {
 		h, ok := parseReachable(host)
 		return scheme + "://" + h.String(), found && ok && slices.Contains([]string{"tls", "tcp", "udp"}, scheme)
 	}
-	return scalar(field, optional(parse), formatString, "tls://host:port, tcp://host:port, udp://host:port or unix:///path/of/socket")
+	return scalar(field, optional(parse), formatString,
+		"tls://host:port, tcp://host:port, udp://host:port or unix:///path/of/socket")
 }
 
 func ratio(field func(*Config) *float64) kind {
@@ -359,7 +367,8 @@ func mailAddress(field func(*Config) *string) kind {
 		isForbidden := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`@",;:<>()[]\`, r) }
 		return text, len(text) <= 254 && local != "" && domain != "" && !strings.ContainsFunc(local+domain, isForbidden)
 	}
-	return scalar(field, optional(parse), formatString, "an e-mail address without a display name, such as licet@example.com")
+	return scalar(field, optional(parse), formatString,
+		"an e-mail address without a display name, such as licet@example.com")
 }
 
 // mailHello accepts a name for SMTP's EHLO command (RFC 5321, 4.1.1.1), or an empty value.
@@ -371,7 +380,8 @@ func mailHello(field func(*Config) *string) kind {
 			ip, err := netip.ParseAddr(literal)
 			return text, closed && err == nil && ip.Is6() == isIPv6 && ip.Zone() == ""
 		}
-		return text, strings.Contains(text, ".") && len(text) <= 253 && !slices.ContainsFunc(strings.Split(text, "."), isInvalidLabel)
+		labels := strings.Split(text, ".")
+		return text, strings.Contains(text, ".") && len(text) <= 253 && !slices.ContainsFunc(labels, isInvalidLabel)
 	}
 	return scalar(field, optional(parse), formatString,
 		"a fully qualified domain name, such as node1.example.com, or an address in brackets, such as [192.0.2.1]")
@@ -382,7 +392,8 @@ func parseHost(text string) (string, bool) {
 	if ip, err := netip.ParseAddr(text); err == nil {
 		return ip.String(), ip.Zone() == ""
 	}
-	return text, len(text) <= 253 && !slices.ContainsFunc(strings.Split(strings.TrimPrefix(text, "*."), "."), isInvalidLabel)
+	labels := strings.Split(strings.TrimPrefix(text, "*."), ".")
+	return text, len(text) <= 253 && !slices.ContainsFunc(labels, isInvalidLabel)
 }
 
 // isInvalidLabel reports whether text is not a valid label of a domain name.

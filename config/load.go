@@ -39,6 +39,7 @@ func readBounded(path string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("configuration: %w", err)
 	}
+	// The file may be in UTF-16, with a byte order mark. loadFile checks the size after decoding.
 	data, err := io.ReadAll(io.LimitReader(f, 2*maxFileBytes+4))
 	if err := errors.Join(err, f.Close()); err != nil {
 		return nil, fmt.Errorf("configuration %s: %w", path, err)
@@ -69,7 +70,7 @@ type loader struct {
 	path     string
 	config   Config
 	origins  map[string]origin // by key: where its value comes from; no entry for a default
-	invalid  map[string]bool   // keys with a problem; what depends on them is not judged
+	invalid  map[string]bool   // keys with a problem; checks that depend on them are skipped
 	problems []Problem
 	omitted  int
 }
@@ -126,7 +127,8 @@ func (l *loader) checkMandatory() {
 	for i := range keys {
 		k := &keys[i]
 		empty := strings.Join(k.get(&l.config), "") == ""
-		if !k.isRequired(&l.config) || k.unless != "" && l.invalid[k.unless] || l.invalid[k.name] || (l.isSet(k.name) && !empty) {
+		alreadyReported := k.unless != "" && l.invalid[k.unless] || l.invalid[k.name]
+		if !k.isRequired(&l.config) || alreadyReported || (l.isSet(k.name) && !empty) {
 			continue
 		}
 		place := l.fileLabel() + ": " + k.name
@@ -138,7 +140,10 @@ func (l *loader) checkMandatory() {
 	}
 }
 
-func (l *loader) isSet(key string) bool { _, ok := l.origins[key]; return ok }
+func (l *loader) isSet(key string) bool {
+	_, ok := l.origins[key]
+	return ok
+}
 
 // fileLabel names the file in errors that have no line number.
 func (l *loader) fileLabel() string {
@@ -189,7 +194,8 @@ func (l *loader) resolvePaths(dir string) {
 // deriveAdvertise defaults a section's advertised address to its listening address, which must then be a
 // specific address.
 func (l *loader) deriveAdvertise(section string, listen HostPort, advertise *HostPort) {
-	listenKey, key := section+".listen", section+".advertise"
+	listenKey := section + ".listen"
+	key := section + ".advertise"
 	if l.invalid[listenKey] {
 		l.invalid[key] = true
 	}

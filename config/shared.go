@@ -88,9 +88,13 @@ func (c Config) Shared() (Shared, error) {
 
 // standardFileNames are the names of files that the manual mentions. Other files are named after their keys.
 var standardFileNames = map[string]string{
-	"http.console_cert": "console.pem", "http.console_key": "console-key.pem",
-	"tls.ca": "ca.pem", "tls.ca_key": "ca-key.pem", "gossip.key_file": "gossip.key", "auth.operator_token_file": "token",
-	"auth.metrics_token_file": "metrics.token",
+	"http.console_cert":        "console.pem",
+	"http.console_key":         "console-key.pem",
+	"tls.ca":                   "ca.pem",
+	"tls.ca_key":               "ca-key.pem",
+	"gossip.key_file":          "gossip.key",
+	"auth.operator_token_file": "token",
+	"auth.metrics_token_file":  "metrics.token",
 }
 
 // Unpack returns the settings for a new node, and the files that they name, by name. It refuses a
@@ -104,11 +108,13 @@ func (s Shared) Unpack() (Settings, map[string][]byte, error) {
 		if file == "" {
 			file = strings.NewReplacer("_file", "", ".", "-", "_", "-").Replace(name)
 		}
-		settings[name], files[file] = []string{file}, contents
+		settings[name] = []string{file}
+		files[file] = contents
 	}
 	for name := range settings {
 		if keyNamed(name) == nil {
-			return nil, nil, fmt.Errorf("the cluster has the setting %.80q, which this version of licet does not know", name)
+			return nil, nil, fmt.Errorf("the cluster has the setting %.80q, which this version of licet does not know",
+				name)
 		}
 	}
 	return settings, files, nil

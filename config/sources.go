@@ -17,7 +17,8 @@ func (l *loader) loadEnvironment(environ []string) {
 	seen := map[string]bool{}
 	for _, entry := range sorted {
 		variable, value, _ := strings.Cut(entry, "=")
-		isJobVariable := slices.ContainsFunc(jobPrefixes, func(prefix string) bool { return strings.HasPrefix(variable, prefix) })
+		hasPrefix := func(prefix string) bool { return strings.HasPrefix(variable, prefix) }
+		isJobVariable := slices.ContainsFunc(jobPrefixes, hasPrefix)
 		if !strings.HasPrefix(variable, envPrefix) || slices.Contains(ClientEnvironment, variable) || isJobVariable {
 			continue
 		}
@@ -56,7 +57,8 @@ func unknownVariableMessage(variable string) string {
 // named licet. Such variables are still rejected, because LICET_HTTP_PORT could also be a mistake.
 func serviceLinkHint(variable string) string {
 	linked := strings.HasSuffix(variable, "_PORT") || strings.HasSuffix(variable, "_SERVICE_HOST") ||
-		strings.Contains(variable, "_SERVICE_PORT") || strings.Contains(variable, "_TCP") || strings.Contains(variable, "_UDP")
+		strings.Contains(variable, "_SERVICE_PORT") ||
+		strings.Contains(variable, "_TCP") || strings.Contains(variable, "_UDP")
 	if !linked {
 		return ""
 	}

@@ -42,10 +42,13 @@ var (
 	errNotSigner     = errors.New("key cannot sign")
 	errAfterCAExpiry = errors.New("the CA is not valid at that time")
 
-	hostNameGrammar = lazy.Regexp(`^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?)*$`)
+	hostNameGrammar = lazy.Regexp(`^` + hostLabel + `(\.` + hostLabel + `)*$`)
 )
 
-const maxHostNameBytes = 253
+const (
+	maxHostNameBytes = 253
+	hostLabel        = `[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?`
+)
 
 func (v Validity) bounds() (from, until time.Time, err error) {
 	if v.For <= 0 {

@@ -71,7 +71,9 @@ func (s *certState) accept(ctx context.Context, raw net.Conn, allowInvited bool)
 		return err
 	}, ProtocolRaft, ProtocolRPC)
 	if allowInvited {
-		config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) { return s.invitedConfig(hello), nil }
+		config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+			return s.invitedConfig(hello), nil
+		}
 	}
 	accepted.Conn = tls.Server(raw, config)
 	if err := accepted.HandshakeContext(ctx); err != nil {

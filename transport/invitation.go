@@ -76,6 +76,7 @@ func pinOf(authority *x509.Certificate) []byte {
 	return sum[:pinBytes]
 }
 
+// invitationMAC returns the MAC that release 552d427 put at the end of an invitation's secret.
 func (a *Authority) invitationMAC(signed []byte) ([]byte, error) {
 	key, err := x509.MarshalPKCS8PrivateKey(a.key)
 	mac := hmac.New(sha256.New, key)
@@ -93,7 +94,8 @@ func (i Invitation) Token() string {
 func ParseInvitation(token string) (Invitation, error) {
 	text, address, _ := strings.Cut(strings.TrimSpace(token), "@")
 	secret, err := invitationEncoding.DecodeString(text)
-	if _, port, addressErr := net.SplitHostPort(address); err != nil || addressErr != nil || port == "" || len(secret) != secretBytes {
+	_, port, addressErr := net.SplitHostPort(address)
+	if err != nil || addressErr != nil || port == "" || len(secret) != secretBytes {
 		return Invitation{}, ErrInvitationText
 	}
 	return Invitation{address, [secretBytes]byte(secret)}, nil
@@ -196,15 +198,18 @@ func (s *certState) answerInvited(ctx context.Context, conn net.Conn, welcome We
 	return errors.Join(err, json.NewEncoder(conn).Encode(response))
 }
 
+// checkInvitation checks a secret's pin and expiry, and returns the ID to pass to Welcome.
 func (s *certState) checkInvitation(secret []byte) (id string, _ error) {
 	if len(secret) != secretBytes || !bytes.Equal(secret[:pinBytes], pinOf(s.authority.certificate)) {
 		return "", ErrInvitationForged
 	}
-	until := time.Unix(int64(binary.BigEndian.Uint64(secret[pinBytes:])), 0) //nolint:gosec // G115: Invite wrote it from an int64
+	expiry := binary.BigEndian.Uint64(secret[pinBytes:])
+	until := time.Unix(int64(expiry), 0) //nolint:gosec // G115: Invite wrote it from an int64
 	if !s.now().Before(until) {
 		return "", fmt.Errorf("%w: it was valid until %s", ErrInvitationExpired, until.UTC().Format(time.RFC3339))
 	}
-	if proof, err := s.authority.invitationMAC(secret[:signedBytes]); err == nil && hmac.Equal(proof, secret[signedBytes:]) {
+	mac, err := s.authority.invitationMAC(secret[:signedBytes])
+	if err == nil && hmac.Equal(mac, secret[signedBytes:]) {
 		return "", nil
 	}
 	return Invitation{secret: [secretBytes]byte(secret)}.ID(), nil

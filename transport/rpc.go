@@ -100,7 +100,9 @@ type clientCredentials struct {
 	want   string
 }
 
-func (c clientCredentials) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+func (c clientCredentials) ClientHandshake(
+	ctx context.Context, authority string, raw net.Conn,
+) (net.Conn, credentials.AuthInfo, error) {
 	conn, err := c.dialer.handshake(ctx, raw, authority, ProtocolRPC, c.want)
 	if err != nil {
 		return nil, nil, fmt.Errorf("connect to node at %s: %w", authority, err)

@@ -104,7 +104,8 @@ func (s *certState) readAuthorityKey(authorities string) error {
 		return fmt.Errorf("%s: %w", s.self.AuthorityKey, err)
 	}
 	for _, certificate := range s.authorities {
-		if s.authority, err = authorityFromPEM(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}), key); err == nil {
+		encoded := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw})
+		if s.authority, err = authorityFromPEM(encoded, key); err == nil {
 			return nil
 		}
 	}

@@ -78,7 +78,8 @@ func parseFormerCAs(keyFile []byte) (list []*Authority, _ error) {
 // issueForClients returns a certificate that chains to the current CA, and to each former CA that has not
 // expired.
 func (s *certState) issueForClients() (tls.Certificate, error) {
-	former := slices.DeleteFunc(slices.Clone(s.former), func(a *Authority) bool { return s.issuedAt.Add(Leeway).After(a.certificate.NotAfter) })
+	expiresSoon := func(a *Authority) bool { return s.issuedAt.Add(Leeway).After(a.certificate.NotAfter) }
+	former := slices.DeleteFunc(slices.Clone(s.former), expiresSoon)
 	if len(former) == 0 {
 		return s.own, nil
 	}
@@ -122,9 +123,11 @@ func (c *Certificates) trackConn(conn *nodeConn) {
 // closeIfUntrusted closes a connection unless the node still trusts the peer's CA. It compares public keys, so a
 // renewed CA certificate still matches.
 func (c *Certificates) closeIfUntrusted(conn *nodeConn) {
-	if !slices.ContainsFunc(c.current.Load().authorities, func(a *x509.Certificate) bool {
-		return bytes.Equal(a.RawSubjectPublicKeyInfo, conn.chain[len(conn.chain)-1].RawSubjectPublicKeyInfo)
-	}) {
+	peerCA := conn.chain[len(conn.chain)-1]
+	sameKey := func(ca *x509.Certificate) bool {
+		return bytes.Equal(ca.RawSubjectPublicKeyInfo, peerCA.RawSubjectPublicKeyInfo)
+	}
+	if !slices.ContainsFunc(c.current.Load().authorities, sameKey) {
 		_ = conn.abort() // its user closes it, too
 	}
 }

@@ -106,7 +106,9 @@ func quote(text string) string {
 
 // verifyNode checks that the presented certificates, leaf first, belong to a node of this cluster. want is the
 // expected node id, or empty for any node. It returns the chain from the leaf to the CA.
-func (s *certState) verifyNode(presented []*x509.Certificate, usage x509.ExtKeyUsage, want string) ([]*x509.Certificate, error) {
+func (s *certState) verifyNode(
+	presented []*x509.Certificate, usage x509.ExtKeyUsage, want string,
+) ([]*x509.Certificate, error) {
 	chain, err := s.verifyChain(presented, usage)
 	if err == nil || errors.Is(err, ErrUsage) {
 		// A client certificate also lacks the server key usage, but its role is the more helpful error.
@@ -195,7 +197,8 @@ func (s *certState) rejectionReason(leaf *x509.Certificate, now time.Time, cause
 
 func (s *certState) isIssuerOutsideValidity(leaf *x509.Certificate, now time.Time) bool {
 	for _, authority := range s.authorities {
-		if (now.Before(authority.NotBefore) || now.After(authority.NotAfter)) && leaf.CheckSignatureFrom(authority) == nil {
+		invalid := now.Before(authority.NotBefore) || now.After(authority.NotAfter)
+		if invalid && leaf.CheckSignatureFrom(authority) == nil {
 			return true
 		}
 	}

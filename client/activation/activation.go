@@ -41,7 +41,7 @@ type Seat struct {
 
 // Close lets another program use the seat. The machine stays activated. Further calls return the same result.
 func (s *Seat) Close() error {
-	_ = s.Seat.Close() // err has the same result
+	_ = s.Seat.Close() // s.err has the same result
 	<-s.released
 	return s.err
 }
@@ -81,6 +81,7 @@ func Activate(ctx context.Context, r Request) (*Seat, error) {
 	return seat, nil
 }
 
+// holdSeat activates the machine. Without usable connection options, it can only use a stored seat.
 func (r Request) holdSeat(ctx context.Context, store desktop.Store, request *desktop.Request) (*desktop.Seat, error) {
 	c, err := r.connect()
 	if err != nil {
@@ -169,6 +170,7 @@ func (r Request) prepare() (desktop.Store, desktop.Request, error) {
 	return desktop.Open(os.Getenv), desktop.Request{Checkout: checkout, VendorKeys: keys, Child: true}, err
 }
 
+// withClient runs an operation that needs the cluster.
 func (r Request) withClient(step func(desktop.Store, *client.Client, desktop.Request) error) error {
 	store, request, err := r.prepare()
 	if err != nil {

@@ -132,7 +132,8 @@ func MembersFile(dir string, given []string, ca []byte) string {
 	if dir == "" {
 		return ""
 	}
-	sum := sha256.Sum256([]byte(strings.Join(slices.Sorted(slices.Values(given)), " ") + "\n" + extractCertificates(ca)))
+	addresses := strings.Join(slices.Sorted(slices.Values(given)), " ")
+	sum := sha256.Sum256([]byte(addresses + "\n" + extractCertificates(ca)))
 	return filepath.Join(dir, fmt.Sprintf("%x.json", sum[:12]))
 }
 

@@ -72,7 +72,11 @@ func readFirst(dirs, names []string) (_ File, tried []string, _ error) {
 			path := filepath.Join(dir, name)
 			// Any error counts as absence: on a node, /etc/licet is closed to most users.
 			if _, err := os.Stat(path); err == nil {
-				f, err := readWith(path, map[bool]reader{false: text.ReadFile, true: readShared}[i == machineDirIndex])
+				readFile := text.ReadFile
+				if i == machineDirIndex {
+					readFile = readShared
+				}
+				f, err := readWith(path, readFile)
 				if !errors.Is(err, errUntrustedOwner) {
 					return f, nil, err
 				}

@@ -20,11 +20,12 @@ func readShared(path string) ([]byte, error) {
 	}
 	defer f.Close() //nolint:errcheck // it was only read
 	// Check the owner through the open handle, so that nobody can swap the file meanwhile.
-	about, err := windows.GetSecurityInfo(windows.Handle(f.Fd()), windows.SE_FILE_OBJECT, windows.OWNER_SECURITY_INFORMATION)
+	handle := windows.Handle(f.Fd())
+	security, err := windows.GetSecurityInfo(handle, windows.SE_FILE_OBJECT, windows.OWNER_SECURITY_INFORMATION)
 	if err != nil {
 		return nil, err
 	}
-	if owner, _, err := about.Owner(); err != nil || owner == nil || !isAdministrator(owner) {
+	if owner, _, err := security.Owner(); err != nil || owner == nil || !isAdministrator(owner) {
 		return nil, errUntrustedOwner
 	}
 	return io.ReadAll(io.LimitReader(f, text.MaxFile))

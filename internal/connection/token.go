@@ -17,9 +17,12 @@ const tokenPrefix = "licet_"
 // TokenText formats a token as licet_ID_SECRET. SECRET is the secret in hex, followed by a CRC-32
 // of all the text before it. The prefix and checksum let secret scanners recognise real tokens.
 func TokenText(id uint64, secret []byte) string {
-	text := strconv.AppendUint(append(make([]byte, 0, 112), tokenPrefix...), id, 10)
+	const capacity = 112 // enough for the longest token
+	text := append(make([]byte, 0, capacity), tokenPrefix...)
+	text = strconv.AppendUint(text, id, 10)
 	text = hex.AppendEncode(append(text, '_'), secret)
-	return string(hex.AppendEncode(text, binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE(text))))
+	sum := binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE(text))
+	return string(hex.AppendEncode(text, sum))
 }
 
 // ParseToken parses a token's text, and returns false if it is malformed. It accepts only the exact

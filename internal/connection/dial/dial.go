@@ -20,7 +20,8 @@ const (
 	// it also tries the next.
 	fallbackDelay = 200 * time.Millisecond
 	// dialTimeout limits a dial. A lookup may take longer, because its result serves the next dial.
-	dialTimeout, lookupTimeout = 3 * time.Second, 20 * time.Second
+	dialTimeout   = 3 * time.Second
+	lookupTimeout = 20 * time.Second
 )
 
 // Dialer remembers the addresses of hosts, and uses them when DNS is slow or fails. It only makes the TCP connection,

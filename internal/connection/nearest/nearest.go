@@ -16,12 +16,13 @@ const (
 	noiseMargin = 500 * time.Microsecond
 	// A node's rank is its round-trip time, and the lowest rank wins. otherSitePenalty ranks a node behind all
 	// nodes at the caller's site, and unreachableRank behind all that respond.
-	otherSitePenalty, unreachableRank = time.Hour, 2 * time.Hour
+	otherSitePenalty = time.Hour
+	unreachableRank  = 2 * time.Hour
 )
 
 // Probe reports whether a node is reachable, and whether the node knows that the caller is at its site. It is
 // called concurrently for all nodes.
-type Probe func(node int) (there, home bool)
+type Probe func(node int) (reachable, sameSite bool)
 
 // Find returns the index of the best of n nodes: one at the caller's site, or else the fastest. It keeps the
 // current node unless another is clearly better. missing lists the unreachable nodes that may be better when
@@ -46,7 +47,8 @@ func Find(n, current int, probe Probe) (best int, missing []int) {
 }
 
 func rankNode(node int, probe Probe) time.Duration {
-	roundTrip, penalty := unreachableRank, time.Duration(0)
+	roundTrip := unreachableRank
+	var penalty time.Duration
 	for range samples {
 		start := time.Now()
 		reachable, sameSite := probe(node)
