@@ -144,7 +144,8 @@ func TestSeatWarnsBeforeTheBound(t *testing.T) {
 			t.Errorf("lost at %s; it was promised until %s, and the bound is %s", lost, promised, bound)
 		}
 		mustBeTold(t, s)
-		if !errors.Is(s.Err(), client.ErrLost) || !strings.Contains(s.Err().Error(), "outage at site lyon has lasted too long") {
+		if !errors.Is(s.Err(), client.ErrLost) ||
+			!strings.Contains(s.Err().Error(), "outage at site lyon has lasted too long") {
 			t.Errorf("seat ended with %v, want ErrLost because the outage at lyon lasted too long", s.Err())
 		}
 	})
@@ -195,7 +196,8 @@ func TestExtensionsAreProven(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			n := newNetwork(t, map[string][]step{
 				"a:1": {newChain(1).answers(t, seatOf("editor")), func(w http.ResponseWriter, r *http.Request) {
-					fine(extension, "Licet-Proof", newChain(vendor).proof(t, r.Header.Get("Idempotency-Key"), extension))(w, r)
+					proof := newChain(vendor).proof(t, r.Header.Get("Idempotency-Key"), extension)
+					fine(extension, "Licet-Proof", proof)(w, r)
 				}},
 			})
 			c, start := n.client(t, client.Options{VendorKeys: vendorPEM(t)}, "a:1"), time.Now()
@@ -233,7 +235,8 @@ func TestCheckoutAtACutOffSiteIsRefusedAtOnce(t *testing.T) {
 						want = apiv1.CodeOutcomeUnknown
 					}
 					took := time.Since(begun)
-					if took > 1500*time.Millisecond || client.CodeOf(err) != want || !strings.Contains(err.Error(), "Lyon is alone.") {
+					if took > 1500*time.Millisecond || client.CodeOf(err) != want ||
+						!strings.Contains(err.Error(), "Lyon is alone.") {
 						t.Errorf("after %s: %v", took, err)
 					}
 				})
@@ -245,7 +248,10 @@ func TestCheckoutAtACutOffSiteIsRefusedAtOnce(t *testing.T) {
 func TestCheckoutWaitsForAnElectionBeyondTheCut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		electing := problem(503, "no_leader", "Retry-After", "1")
-		n := newNetwork(t, map[string][]step{"a:1": {alone}, "b:1": {electing, electing, electing, fine(seatOf("editor"))}})
+		n := newNetwork(
+			t,
+			map[string][]step{"a:1": {alone}, "b:1": {electing, electing, electing, fine(seatOf("editor"))}},
+		)
 		if _, err := n.client(t, client.Options{}, "a:1", "b:1").Checkout(t.Context(), deskAsk); err != nil {
 			t.Error(err)
 		}

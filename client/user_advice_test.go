@@ -23,11 +23,16 @@ func TestAdviceIsForPeople(t *testing.T) {
 		}
 	}
 	for next, want := range map[string]string{
-		"Wait in the queue (`licet checkout` with --queue), or try again later.":                       "Wait in the queue, or try again later.",
-		"Try again when one of them has its seat. An operator can let more wait: `licet pool update`.": "Try again when one of them has its seat.",
-		"`licet pool list` shows the pools.":                                                           "Tell your license administrator.",
-		"Contract acme.2026 ends. Ask for another.":                                                    "Contract acme.2026 ends. Ask for another.",
-		"Ask for at most 3 days, or ask the vendor for other terms.":                                   "Ask for at most 3 days, or ask your license administrator to talk to the vendor.",
+		"Wait in the queue (`licet checkout` with --queue), or try again later.": "" +
+			"Wait in the queue, or try again later.",
+		"Try again when one of them has its seat. An operator can let more wait: `licet pool update`.": "" +
+			"Try again when one of them has its seat.",
+		"`licet pool list` shows the pools.": "" +
+			"Tell your license administrator.",
+		"Contract acme.2026 ends. Ask for another.": "" +
+			"Contract acme.2026 ends. Ask for another.",
+		"Ask for at most 3 days, or ask the vendor for other terms.": "" +
+			"Ask for at most 3 days, or ask your license administrator to talk to the vendor.",
 		"": "Tell your license administrator.",
 	} {
 		if got := (&client.Error{Next: next}).Advice(); got != want {
