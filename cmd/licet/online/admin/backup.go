@@ -19,7 +19,7 @@ import (
 // Backup is `licet cluster backup`.
 func Backup() *cli.Command {
 	return command.Verb{
-		Name: "backup", Usage: "write a backup of the cluster to a file", Args: []string{"FILE"}, Run: backUp,
+		Name: "backup", Usage: "write a backup of the cluster to a file", Args: []string{"FILE"}, Run: saveBackup,
 		Flags: command.ReadFlags(&cli.BoolFlag{
 			Name: "with-signing-key",
 			Usage: "include the cluster's private signing key; " +
@@ -34,17 +34,17 @@ func Backup() *cli.Command {
 	}.Command()
 }
 
-// backupCheck reads what is written to it as a backup.
-type backupCheck struct {
+// backupVerifier reads what is written to it as a backup.
+type backupVerifier struct {
 	*io.PipeWriter
 	done   chan struct{}
 	backup *backup.Backup
 	err    error
 }
 
-func checkBackup() *backupCheck {
+func newBackupVerifier() *backupVerifier {
 	source, w := io.Pipe()
-	c := &backupCheck{PipeWriter: w, done: make(chan struct{})}
+	c := &backupVerifier{PipeWriter: w, done: make(chan struct{})}
 	go func() {
 		defer close(c.done)
 		c.backup, c.err = backup.Read(source)
@@ -53,14 +53,14 @@ func checkBackup() *backupCheck {
 	return c
 }
 
-// result is what was written up to now.
-func (c *backupCheck) result() (*backup.Backup, error) {
+// finish is what was written up to now.
+func (c *backupVerifier) finish() (*backup.Backup, error) {
 	_ = c.Close() // it never fails
 	<-c.done
 	return c.backup, c.err
 }
 
-func backUp(s *command.Session) error {
+func saveBackup(s *command.Session) error {
 	if _, err := s.ReadOptions(); err != nil {
 		return err
 	}
@@ -73,48 +73,48 @@ func backUp(s *command.Session) error {
 		return command.NotSaved(name, err)
 	}
 	defer file.Discard()
-	notWritten := func(err error) error {
+	writeError := func(err error) error {
 		return command.Failf(command.ExitInternal,
 			file.Left()+" Check whether the disk is full, or choose another location.",
 			"%.200s could not be written: %v", name, command.PathError(err))
 	}
 	sink := &command.Disk{Writer: file}
-	check := checkBackup()
-	shown := s.ProgressOn("backup", 0)
+	verifier := newBackupVerifier()
+	progress := s.ProgressOn("backup", 0)
 	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
 		if s.Bool("with-signing-key") {
 			o = append(o, client.WithSigningKey())
 		}
-		return c.Backup(s.Ctx(), io.MultiWriter(sink, check, shown), o...)
+		return c.Backup(s.Ctx(), io.MultiWriter(sink, verifier, progress), o...)
 	})
-	shown.Done()
-	b, damage := check.result()
+	progress.Done()
+	b, verifyErr := verifier.finish()
 	switch {
 	case sink.Err != nil:
-		return notWritten(sink.Err)
+		return writeError(sink.Err)
 	case err != nil:
 		return err
-	case damage != nil:
+	case verifyErr != nil:
 		return command.Failf(command.ExitInternal, file.Left()+" Try again, through another node.",
-			"node %s sent an incomplete backup: %v", a.Node, damage)
+			"node %s sent an incomplete backup: %v", a.Node, verifyErr)
 	}
-	if err := keepOtherCluster(s.Args[0], b); err != nil {
+	if err := checkSameCluster(s.Args[0], b); err != nil {
 		return err
 	}
 	if err = file.Commit(); err == nil && dir != "" {
 		name, err = addGeneration(dir, name, b)
 	}
 	if err != nil {
-		return notWritten(err)
+		return writeError(err)
 	}
 	return printBackup(s, name, b)
 }
 
 // addGeneration gives a new backup its name in a directory, and deletes the cluster's old ones.
-func addGeneration(dir, fresh string, b *backup.Backup) (string, error) {
+func addGeneration(dir, tempName string, b *backup.Backup) (string, error) {
 	name := filepath.Join(dir, backup.Name(b.BackupHeader))
-	if err := atomicfile.Rename(fresh, name); err != nil {
-		return fresh, err
+	if err := atomicfile.Rename(tempName, name); err != nil {
+		return tempName, err
 	}
 	return name, backup.Prune(dir, func(x backup.Stored) bool { return x.Cluster == b.Cluster })
 }
@@ -135,8 +135,8 @@ func printBackup(s *command.Session, name string, b *backup.Backup) error {
 	})
 }
 
-// keepOtherCluster refuses to replace the backup of another cluster, which may be its only one.
-func keepOtherCluster(name string, b *backup.Backup) error {
+// checkSameCluster refuses to replace the backup of another cluster, which may be its only one.
+func checkSameCluster(name string, b *backup.Backup) error {
 	if old, err := backup.Describe(name); err == nil && name != "-" && old.Cluster != b.Cluster {
 		return command.Failf(command.ExitRefused,
 			"If the cluster has lost its data, restore that backup. Otherwise choose another file, or a directory.",

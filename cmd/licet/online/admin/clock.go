@@ -31,27 +31,27 @@ func setClock(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.ClockSet], error) {
 		return c.SetClusterTime(ctx, apiv1.ClockChange{Forward: s.Bool("forward")})
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.ClockSet) {
-		way := "back"
+	return command.ChangeAndPrint(s, send, func(p *command.Page, result apiv1.ClockSet) {
+		direction := "back"
 		unchanged := "is not ahead of its nodes' clocks"
 		contracts := "are active again"
 		if s.Bool("forward") {
-			way = "forward"
+			direction = "forward"
 			unchanged = "is not behind its nodes' clocks"
 			contracts = "expire, or move to their next revision"
 		}
-		if x.From.Equal(x.To) {
+		if result.From.Equal(result.To) {
 			p.Line("The cluster's time %s, so it was not changed. `licet status` shows whether it is correct.",
 				unchanged)
 			return
 		}
-		p.Line("The cluster's time moves %s from %s to %s.", way, humanize.FormatTime(x.From), humanize.FormatTime(x.To))
-		if len(x.Contracts) > 0 {
-			p.Line("These contracts %s: %s.", contracts, command.Clean(strings.Join(x.Contracts, ", ")))
+		p.Line("The cluster's time moves %s from %s to %s.", direction, humanize.FormatTime(result.From), humanize.FormatTime(result.To))
+		if len(result.Contracts) > 0 {
+			p.Line("These contracts %s: %s.", contracts, command.Clean(strings.Join(result.Contracts, ", ")))
 		}
-		if x.Borrows > 0 {
+		if result.Borrows > 0 {
 			p.Line("The wrong date remains on %s. Have each one returned and borrowed again; "+
-				"`licet lease list` shows them.", humanize.Plural(x.Borrows, "borrowed seat"))
+				"`licet lease list` shows them.", humanize.Plural(result.Borrows, "borrowed seat"))
 		}
 	})
 }

@@ -155,15 +155,15 @@ func eventTime(s *command.Session) (*time.Time, error) {
 	return &at, nil
 }
 
-// unlessIgnored prints the confirmation of a suspension or resumption, or says that a later event has overtaken it.
-func unlessIgnored(confirm func(*command.Page, apiv1.Customer)) func(*command.Page, apiv1.Customer) {
-	return func(p *command.Page, x apiv1.Customer) {
-		if !x.EventIgnored || x.EventTime == nil {
-			confirm(p, x)
+// confirmUnlessIgnored prints the confirmation of a suspension or resumption, or says that a later event has overtaken it.
+func confirmUnlessIgnored(confirm func(*command.Page, apiv1.Customer)) func(*command.Page, apiv1.Customer) {
+	return func(p *command.Page, customer apiv1.Customer) {
+		if !customer.EventIgnored || customer.EventTime == nil {
+			confirm(p, customer)
 			return
 		}
 		p.Line("Customer %s stays %s, because the event of %s has overtaken this one.",
-			command.Clean(x.Name), command.Clean(x.State), x.EventTime.Format(time.RFC3339Nano))
+			command.Clean(customer.Name), command.Clean(customer.State), customer.EventTime.Format(time.RFC3339Nano))
 		p.Line("To make the change anyway, run the command without --event-time.")
 	}
 }
@@ -179,7 +179,7 @@ func customerSuspend(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*customerAnswer, error) {
 		return c.SuspendCustomer(ctx, s.Args[0], apiv1.CustomerSuspension{Contact: s.String("contact"), EventTime: at})
 	}
-	return command.ChangeAndPrint(s, send, unlessIgnored(func(p *command.Page, x apiv1.Customer) {
+	return command.ChangeAndPrint(s, send, confirmUnlessIgnored(func(p *command.Page, x apiv1.Customer) {
 		p.Done("suspend", "customer %s", x.Name)
 		p.Line("%s\n%s", noun.SuspensionNote, command.Clean(noun.ContactNote(x)))
 		if x.VendorContact == "" {
@@ -199,7 +199,7 @@ func customerResume(s *command.Session) error {
 		}
 		return c.ResumeCustomer(ctx, s.Args[0])
 	}
-	return command.ChangeAndPrint(s, send, unlessIgnored(func(p *command.Page, x apiv1.Customer) {
+	return command.ChangeAndPrint(s, send, confirmUnlessIgnored(func(p *command.Page, x apiv1.Customer) {
 		p.Done("resume", "customer %s", x.Name)
 	}))
 }

@@ -54,30 +54,30 @@ func customerAddVerb() command.Verb {
 	}
 }
 
-func readOrder(s *command.Session) (x apiv1.CustomerOrder, err error) {
-	x = apiv1.CustomerOrder{Existing: s.Bool("existing"), Pool: s.String("pool"), Fixed: s.Bool("fixed"), Person: s.String("person")}
+func readOrder(s *command.Session) (order apiv1.CustomerOrder, err error) {
+	order = apiv1.CustomerOrder{Existing: s.Bool("existing"), Pool: s.String("pool"), Fixed: s.Bool("fixed"), Person: s.String("person")}
 	for _, flag := range []string{"pool", "person", "connection", "out"} {
 		if s.IsSet(flag) && s.String(flag) == "" {
-			return x, s.Usagef("--%s is empty", flag)
+			return order, s.Usagef("--%s is empty", flag)
 		}
 	}
-	if x.Person != "" && s.IsSet("out") {
-		return x, s.Usagef("--person creates no secret, so it can't be combined with --out")
+	if order.Person != "" && s.IsSet("out") {
+		return order, s.Usagef("--person creates no secret, so it can't be combined with --out")
 	}
 	if s.IsSet("size") {
-		if x.Size, err = humanize.ParseUint(s.String("size"), 1, signed.MaxQuantity); err != nil {
-			return x, s.Usagef("--size: %v", err)
+		if order.Size, err = humanize.ParseUint(s.String("size"), 1, signed.MaxQuantity); err != nil {
+			return order, s.Usagef("--size: %v", err)
 		}
 	}
 	if s.IsSet("valid-until") {
 		until, err := s.TimeOf("valid-until", true)
 		if err != nil {
-			return x, err
+			return order, err
 		}
-		x.ValidUntil = &until
+		order.ValidUntil = &until
 	}
-	x.Document, err = contracts.ReadSigned(s)
-	return x, err
+	order.Document, err = contracts.ReadSigned(s)
+	return order, err
 }
 
 func customerAdd(s *command.Session) error {
@@ -93,17 +93,17 @@ func customerAdd(s *command.Session) error {
 			name = doc.ID + ".licet"
 		}
 	}
-	file, err := beginConnection(s, name)
+	file, err := prepareConnectionFile(s, name)
 	if err != nil {
 		return err
 	}
-	defer file.saving.Discard()
-	var out *command.Saving
+	defer file.output.Discard()
+	var tokenFile *command.Saving
 	if s.IsSet("out") {
-		if out, err = s.SaveTo(s.String("out"), command.SecretMode); err != nil {
+		if tokenFile, err = s.SaveTo(s.String("out"), command.SecretMode); err != nil {
 			return command.NotSaved(s.String("out"), err)
 		}
-		defer out.Discard()
+		defer tokenFile.Discard()
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CustomerSetup], error) {
 		return c.AddCustomer(ctx, order)
@@ -115,53 +115,53 @@ func customerAdd(s *command.Session) error {
 	if a.DryRun {
 		return command.PrintAnswer(s, a, func(p *command.Page, _ apiv1.CustomerSetup) { showSetup(p, lines) })
 	}
-	return saveSetup(s, a.Value, lines, name, file, out)
+	return saveSetup(s, a.Value, lines, name, file, tokenFile)
 }
 
 // saveSetup writes the secrets that have a file, and shows the rest.
 func saveSetup(
-	s *command.Session, x apiv1.CustomerSetup, lines []string, name string, file *connectionFile, out *command.Saving,
+	s *command.Session, setup apiv1.CustomerSetup, lines []string, name string, file *connectionFile, tokenFile *command.Saving,
 ) (err error) {
-	shown := struct {
+	output := struct {
 		apiv1.CustomerSetup
 		Connection string `json:"connection,omitempty"`
 		File       string `json:"file,omitempty"`
-	}{CustomerSetup: x}
-	if x.Desktops != nil {
-		file.Token, x.Desktops.Token, shown.Connection = x.Desktops.Token, "", name
-		file.learn(x.ConnectionString)
-		shown.ConnectionString = ""
-		replaces := differs(name, file.content(s))
-		err = file.saving.All(name, file.content(s))
+	}{CustomerSetup: setup}
+	if setup.Desktops != nil {
+		file.Token, setup.Desktops.Token, output.Connection = setup.Desktops.Token, "", name
+		file.addEndpoints(setup.ConnectionString)
+		output.ConnectionString = ""
+		replaces := fileDiffers(name, file.content(s))
+		err = file.output.All(name, file.content(s))
 		if err == nil && replaces {
 			s.Note("replaced the existing file %s, which had different content", name)
 		}
 	}
-	if a := x.Administrator; err == nil && a != nil && out != nil {
-		shown.File = s.String("out")
-		err = out.All(shown.File, []byte(a.Token+"\n"))
-		a.Token = ""
+	if admin := setup.Administrator; err == nil && admin != nil && tokenFile != nil {
+		output.File = s.String("out")
+		err = tokenFile.All(output.File, []byte(admin.Token+"\n"))
+		admin.Token = ""
 	}
 	if err != nil {
 		return command.Failf(command.ExitInternal, "The customer was added. Run the command again to get the files.",
 			"%v", err)
 	}
-	return s.PrintOwn(shown, func(p *command.Page) {
+	return s.PrintOwn(output, func(p *command.Page) {
 		showSetup(p, lines)
-		if shown.Connection != "" {
+		if output.Connection != "" {
 			p.Line("\nThe connection file is %s. It points to %s.", command.Clean(name),
 				strings.Join(file.Endpoints, ", "))
 		}
-		if a := x.Administrator; shown.File != "" {
-			p.Line("The administrator's token is in %s.", command.Clean(shown.File))
-		} else if a != nil && a.Token != "" {
-			p.Line("\nthe administrator's token\n%s", command.Clean(a.Token))
+		if admin := setup.Administrator; output.File != "" {
+			p.Line("The administrator's token is in %s.", command.Clean(output.File))
+		} else if admin != nil && admin.Token != "" {
+			p.Line("\nthe administrator's token\n%s", command.Clean(admin.Token))
 		}
 	})
 }
 
-// differs reports whether a regular file exists with content other than text.
-func differs(name string, text []byte) bool {
+// fileDiffers reports whether a regular file exists with content other than text.
+func fileDiffers(name string, text []byte) bool {
 	info, err := os.Stat(name)
 	if name == "-" || err != nil || !info.Mode().IsRegular() {
 		return false

@@ -15,24 +15,24 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// testTime is how long a test waits for its notification to arrive.
-const testTime = time.Minute
+// testTimeout is how long a test waits for its notification to arrive.
+const testTimeout = time.Minute
 
-func noticeDeliveries(s *command.Session) error {
-	wanted := client.DeliveryPage{State: s.String("state")}
-	if states := []string{"waiting", "delivered", "dead"}; s.IsSet("state") && !slices.Contains(states, wanted.State) {
-		return s.Usagef("--state: %.40q is not one of %s", wanted.State, strings.Join(states, ", "))
+func listDeliveries(s *command.Session) error {
+	page := client.DeliveryPage{State: s.String("state")}
+	if states := []string{"waiting", "delivered", "dead"}; s.IsSet("state") && !slices.Contains(states, page.State) {
+		return s.Usagef("--state: %.40q is not one of %s", page.State, strings.Join(states, ", "))
 	}
 	if s.IsSet("notice") {
 		var err error
-		if wanted.Notice, err = humanize.ParseUint(s.String("notice"), 1, humanize.MaxSafeInteger); err != nil {
+		if page.Notice, err = humanize.ParseUint(s.String("notice"), 1, humanize.MaxSafeInteger); err != nil {
 			return s.Usagef("--notice: %v", err)
 		}
 	}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.DeliveryList], error) {
 		return command.Pages(func(after uint64) (*client.Answer[apiv1.DeliveryList], error) {
-			wanted.After = after
-			return c.Deliveries(s.Ctx(), wanted, o...)
+			page.After = after
+			return c.Deliveries(s.Ctx(), page, o...)
 		}, func(l *apiv1.DeliveryList) uint64 { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, showDeliveries)
@@ -42,11 +42,11 @@ func showDeliveries(p *command.Page, list apiv1.DeliveryList) {
 	command.List(p, noun.DeliveryColumns, list.Deliveries)
 }
 
-func noticeResend(s *command.Session) error {
-	dead := len(s.Args) == 1 && s.Args[0] == "dead"
+func notificationResend(s *command.Session) error {
+	allDead := len(s.Args) == 1 && s.Args[0] == "dead"
 	var ids []uint64
 	for _, text := range s.Args {
-		if dead {
+		if allDead {
 			break
 		}
 		id, err := humanize.ParseUint(text, 1, humanize.MaxSafeInteger)
@@ -55,11 +55,11 @@ func noticeResend(s *command.Session) error {
 		}
 		ids = append(ids, id)
 	}
-	if (dead || len(ids) > 1) && s.IsSet("request-id") {
+	if (allDead || len(ids) > 1) && s.IsSet("request-id") {
 		return s.Usagef("--request-id can only be used with a single DELIVERY")
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DeliveryList], error) {
-		if dead {
+		if allDead {
 			for d, err := range c.AllDeliveries(ctx, client.DeliveryPage{State: "dead"}) {
 				if err != nil {
 					return nil, err
@@ -67,13 +67,13 @@ func noticeResend(s *command.Session) error {
 				ids = append(ids, d.ID)
 			}
 		}
-		return resend(ctx, c, ids)
+		return resendDeliveries(ctx, c, ids)
 	}
 	return command.ChangeAndPrint(s, send, showDeliveries)
 }
 
-// resend sends deliveries again, one after the other, and joins the answers.
-func resend(ctx context.Context, c *client.Client, ids []uint64) (*client.Answer[apiv1.DeliveryList], error) {
+// resendDeliveries sends deliveries again, one after the other, and joins the answers.
+func resendDeliveries(ctx context.Context, c *client.Client, ids []uint64) (*client.Answer[apiv1.DeliveryList], error) {
 	all := &client.Answer[apiv1.DeliveryList]{Value: apiv1.DeliveryList{Deliveries: []apiv1.Delivery{}}}
 	for _, id := range ids {
 		a, err := c.ResendDelivery(ctx, id)
@@ -88,15 +88,15 @@ func resend(ctx context.Context, c *client.Client, ids []uint64) (*client.Answer
 	return all, err
 }
 
-func noticeTest(s *command.Session) error {
+func notificationTest(s *command.Session) error {
 	if err := signed.CheckEmail("ADDRESS", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
 	}
-	return testReceiver(s, apiv1.NoticeTest{Address: s.Args[0]})
+	return sendTestNotification(s, apiv1.NoticeTest{Address: s.Args[0]})
 }
 
-// testReceiver sends a notification and waits for the result of its first attempt.
-func testReceiver(s *command.Session, test apiv1.NoticeTest) error {
+// sendTestNotification sends a notification and waits for the result of its first attempt.
+func sendTestNotification(s *command.Session, test apiv1.NoticeTest) error {
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DeliveryList], error) {
 		sent, err := c.TestNotice(ctx, test)
 		if err != nil {
@@ -105,7 +105,7 @@ func testReceiver(s *command.Session, test apiv1.NoticeTest) error {
 		if sent.DryRun {
 			return &client.Answer[apiv1.DeliveryList]{Meta: sent.Meta}, nil
 		}
-		return arrival(ctx, c, sent.Value.ID)
+		return awaitDelivery(ctx, c, sent.Value.ID)
 	})
 	if err != nil {
 		return err
@@ -120,15 +120,15 @@ func testReceiver(s *command.Session, test apiv1.NoticeTest) error {
 	return nil
 }
 
-// arrival waits until a notification with one recipient is delivered, or an attempt has failed.
-func arrival(ctx context.Context, c *client.Client, notice uint64) (*client.Answer[apiv1.DeliveryList], error) {
-	ctx, cancel := context.WithTimeout(ctx, testTime)
+// awaitDelivery waits until a notification with one recipient is delivered, or an attempt has failed.
+func awaitDelivery(ctx context.Context, c *client.Client, notice uint64) (*client.Answer[apiv1.DeliveryList], error) {
+	ctx, cancel := context.WithTimeout(ctx, testTimeout)
 	defer cancel()
 	a, err := c.AwaitDelivery(ctx, notice)
 	if err != nil && ctx.Err() != nil {
 		return nil, command.Failf(command.ExitUnknown,
 			"`licet settings notification deliveries --notice "+humanize.FormatUint(notice)+"` shows the result.",
-			"notification %d was not sent within %s", notice, testTime)
+			"notification %d was not sent within %s", notice, testTimeout)
 	}
 	return a, err
 }

@@ -18,7 +18,7 @@ import (
 func Gossip() *cli.Command {
 	return command.Group("gossip-key", "manage the key that encrypts gossip between nodes",
 		command.Verb{
-			Name: "create", Usage: "create the first key, for gossip.key_file of every node", Args: []string{"FILE"}, Run: gossipKeyMake,
+			Name: "create", Usage: "create the first key, for gossip.key_file of every node", Args: []string{"FILE"}, Run: gossipKeyCreate,
 			About: "`licet cluster tls init` also creates a gossip key. This command never overwrites a file.",
 		}.Command(),
 		command.Verb{
@@ -35,7 +35,7 @@ func Gossip() *cli.Command {
 	)
 }
 
-func gossipKeyMake(s *command.Session) error {
+func gossipKeyCreate(s *command.Session) error {
 	file := s.Args[0]
 	if err := s.Absent(file); err != nil {
 		return err
@@ -70,11 +70,11 @@ func gossipKeyShow(s *command.Session) error {
 // gossipKeysSummary says what is wrong, and what to do.
 func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
 	keys := map[string]bool{}
-	under := false
+	rotating := false
 	for _, m := range members {
 		if m.Answers {
 			keys[m.Key] = true
-			under = under || m.Other != ""
+			rotating = rotating || m.Other != ""
 		}
 	}
 	switch {
@@ -85,7 +85,7 @@ func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
 	case keys[""]:
 		return "Some nodes do not encrypt gossip.\n" +
 			"next: Set gossip.key_file on those nodes, and restart them one at a time."
-	case under:
+	case rotating:
 		return "A key rotation has not finished.\nnext: Run `licet cluster gossip-key rotate` to finish it."
 	case len(keys) > 1:
 		return "The keys differ. The leader corrects this within seconds.\n" +

@@ -23,7 +23,7 @@ import (
 
 // Group is `licet group`.
 func Group() *cli.Command {
-	members := func() []cli.Flag {
+	memberFlags := func() []cli.Flag {
 		return command.ReplaceFlags(append([]cli.Flag{
 			&cli.StringSliceFlag{
 				Name: "user",
@@ -48,7 +48,7 @@ func Group() *cli.Command {
 	return command.Group("group", "manage groups of users and machines, for the access rules of pools",
 		command.Verb{
 			Name: "create", Usage: "create a group", Args: withUsers, Run: groupCreate, New: true,
-			Flags: append(members(), &cli.BoolFlag{Name: "replace", Usage: "if the group exists, replace its members"}),
+			Flags: append(memberFlags(), &cli.BoolFlag{Name: "replace", Usage: "if the group exists, replace its members"}),
 			About: "With --replace, removed members keep their current seats. " +
 				"--dry-run shows who would be added and removed.\n" +
 				"With --ldap, the members are the people whom --filter selects in a directory.",
@@ -65,14 +65,14 @@ func Group() *cli.Command {
 			Name:  "add",
 			Usage: "add members to a group",
 			Args:  withUsers,
-			Flags: members(),
+			Flags: memberFlags(),
 			Run:   groupEdit(true),
 		}.OfCustomer().Command(),
 		command.Verb{
 			Name:  "remove",
 			Usage: "remove members from a group",
 			Args:  withUsers,
-			Flags: members(),
+			Flags: memberFlags(),
 			Run:   groupEdit(false),
 		}.OfCustomer().Command(),
 		command.Verb{
@@ -116,36 +116,36 @@ func groupShow(s *command.Session) error {
 	})
 }
 
-// membersOf reads the members that the flags name. An empty file is no mistake, but no flag is.
-func membersOf(s *command.Session) (*apiv1.GroupMembers, error) {
-	if !namesMembers(s) {
+// readMembers reads the members that the flags name. An empty file is no mistake, but no flag is.
+func readMembers(s *command.Session) (*apiv1.GroupMembers, error) {
+	if !hasMemberArguments(s) {
 		return nil, s.Usagef("--user, --users-from, --ldap, --machine or --network is missing")
 	}
 	items := func(flag string) []string { return command.Items(s.StringSlice(flag)) }
-	m := &apiv1.GroupMembers{Machines: items("machine"), Networks: items("network")}
-	for _, typed := range slices.Concat(s.Args[1:], s.StringSlice("user")) {
+	members := &apiv1.GroupMembers{Machines: items("machine"), Networks: items("network")}
+	for _, value := range slices.Concat(s.Args[1:], s.StringSlice("user")) {
 		// An empty one is mostly a variable that a script has not set, and would empty the group.
-		people, err := accountlist.Recipients(strings.ReplaceAll(typed, "\n", ";"))
+		people, err := accountlist.Recipients(strings.ReplaceAll(value, "\n", ";"))
 		if err != nil || len(people) == 0 {
 			return nil, s.Usagef("--user: %v", cmp.Or(err, errors.New("the value is missing")))
 		}
-		if odd := accountlist.FindUnlikelyLogin(people); odd != "" {
-			s.Note("--user: %.80q is treated as a login, but doesn't look like one", odd)
+		if unlikelyLogin := accountlist.FindUnlikelyLogin(people); unlikelyLogin != "" {
+			s.Note("--user: %.80q is treated as a login, but doesn't look like one", unlikelyLogin)
 		}
-		m.Users = append(m.Users, people...)
+		members.Users = append(members.Users, people...)
 	}
-	for _, read := range []func(*command.Session) ([]string, error){usersInFile, usersInDirectory} {
+	for _, read := range []func(*command.Session) ([]string, error){readFileUsers, readDirectoryUsers} {
 		people, err := read(s)
 		if err != nil {
 			return nil, err
 		}
-		m.Users = append(m.Users, people...)
+		members.Users = append(members.Users, people...)
 	}
-	return m, nil
+	return members, nil
 }
 
-// usersInDirectory includes disabled people, as a file does, because the group may be one to exclude.
-func usersInDirectory(s *command.Session) (users []string, err error) {
+// readDirectoryUsers includes disabled people, as a file does, because the group may be one to exclude.
+func readDirectoryUsers(s *command.Session) (users []string, err error) {
 	if !s.IsSet("ldap") {
 		return nil, directory.CheckUnused(s)
 	}
@@ -161,15 +161,15 @@ func usersInDirectory(s *command.Session) (users []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	var faults []string
+	var skipped []string
 	for _, p := range people {
 		if p.Fault != nil {
-			faults = append(faults, p.DN+": "+p.Fault.Error())
+			skipped = append(skipped, p.DN+": "+p.Fault.Error())
 			continue
 		}
 		users = append(users, p.Name)
 	}
-	directory.NoteAll(s, "entries were skipped", faults)
+	directory.NoteAll(s, "entries were skipped", skipped)
 	// Emptying a group that pools exclude would let its members in.
 	if len(users) == 0 {
 		return nil, d.Nobody()
@@ -177,7 +177,7 @@ func usersInDirectory(s *command.Session) (users []string, err error) {
 	return users, nil
 }
 
-func usersInFile(s *command.Session) ([]string, error) {
+func readFileUsers(s *command.Session) ([]string, error) {
 	if !s.IsSet("users-from") {
 		if s.IsSet("name-column") || s.IsSet("sheet") {
 			return nil, s.Usagef("--name-column and --sheet require --users-from")
@@ -217,23 +217,23 @@ func changeGroup(s *command.Session, send func(context.Context, *client.Client) 
 	return command.PrintAnswer(s, a, showGroupChange)
 }
 
-func showGroupChange(p *command.Page, x apiv1.GroupChange) {
-	sentences := noun.DescribeGroupChange(x)
+func showGroupChange(p *command.Page, change apiv1.GroupChange) {
+	sentences := noun.DescribeGroupChange(change)
 	if p.Brief && len(sentences) > 0 {
-		p.Line("%s It has %s.", command.Clean(strings.Join(sentences, " ")), humanize.Plural(x.Size, "member"))
+		p.Line("%s It has %s.", command.Clean(strings.Join(sentences, " ")), humanize.Plural(change.Size, "member"))
 		return
 	}
 	for _, sentence := range sentences {
 		p.Line("%s", command.Clean(sentence))
 	}
-	p.Line("Group %s has %s.", command.Clean(x.Name), humanize.Plural(x.Size, "member"))
+	p.Line("Group %s has %s.", command.Clean(change.Name), humanize.Plural(change.Size, "member"))
 }
 
 func groupCreate(s *command.Session) (err error) {
 	members := new(apiv1.GroupMembers)
 	// A new group may be empty, but an existing one is not emptied by a forgotten flag.
-	if s.Bool("replace") || namesMembers(s) {
-		if members, err = membersOf(s); err != nil {
+	if s.Bool("replace") || hasMemberArguments(s) {
+		if members, err = readMembers(s); err != nil {
 			return err
 		}
 	}
@@ -243,12 +243,12 @@ func groupCreate(s *command.Session) (err error) {
 			return put(ctx)
 		}
 		a, err := command.UnlessChanged(ctx, s, client.AbsentRevision, put)
-		return a, existsAlready(err, "Group "+s.Args[0], "`licet group add` adds members, and --replace replaces them.")
+		return a, explainAlreadyExists(err, "Group "+s.Args[0], "`licet group add` adds members, and --replace replaces them.")
 	})
 }
 
-// existsAlready explains the refusal of a write that was to create something.
-func existsAlready(err error, what, next string) error {
+// explainAlreadyExists explains the refusal of a write that was to create something.
+func explainAlreadyExists(err error, what, next string) error {
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeChangedMeanwhile {
 		e.Detail = what + " already exists."
 		e.Next = next
@@ -257,14 +257,14 @@ func existsAlready(err error, what, next string) error {
 	return err
 }
 
-func namesMembers(s *command.Session) bool {
+func hasMemberArguments(s *command.Session) bool {
 	return len(s.Args) > 1 || slices.ContainsFunc([]string{"user", "users-from", "machine", "network"}, s.IsSet) ||
 		slices.ContainsFunc(directory.Flags(), func(f cli.Flag) bool { return s.IsSet(f.Names()[0]) })
 }
 
 func groupEdit(adds bool) func(*command.Session) error {
 	return func(s *command.Session) error {
-		m, err := membersOf(s)
+		m, err := readMembers(s)
 		if err != nil {
 			return err
 		}
@@ -299,7 +299,7 @@ func groupImport(s *command.Session) error {
 			}
 		}
 	}
-	if err := checkTwins(s, slices.Sorted(maps.Keys(file.Groups))); err != nil {
+	if err := checkCaseCollisions(s, slices.Sorted(maps.Keys(file.Groups))); err != nil {
 		return err
 	}
 	all := &client.Answer[[]apiv1.GroupChange]{Value: []apiv1.GroupChange{}}
@@ -321,16 +321,16 @@ func groupImport(s *command.Session) error {
 	})
 }
 
-// checkTwins refuses names that differ only in case, because one group would replace the other. They
+// checkCaseCollisions refuses names that differ only in case, because one group would replace the other. They
 // pass if an earlier release has stored both groups.
-func checkTwins(s *command.Session, groups []string) error {
+func checkCaseCollisions(s *command.Session, groups []string) error {
 	spellings := map[string][]string{}
 	for _, name := range groups {
 		spellings[names.Key(name)] = append(spellings[names.Key(name)], name)
 	}
 	for _, name := range groups {
-		twins := spellings[names.Key(name)]
-		if len(twins) == 1 {
+		variants := spellings[names.Key(name)]
+		if len(variants) == 1 {
 			continue
 		}
 		a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.Group], error) {
@@ -341,7 +341,7 @@ func checkTwins(s *command.Session, groups []string) error {
 		}
 		if err != nil || a.Value.Name != name {
 			return s.Usagef("%s: the names %s differ only in case, so they mean the same group; "+
-				"merge the groups, or rename one", s.Args[0], strings.Join(twins, " and "))
+				"merge the groups, or rename one", s.Args[0], strings.Join(variants, " and "))
 		}
 	}
 	return nil

@@ -32,28 +32,28 @@ func showKeys(s *command.Session) error {
 	file := s.String("out")
 	if s.IsSet("out") {
 		var text strings.Builder
-		for _, k := range a.Value.SigningKeys {
-			text.WriteString(strings.TrimSpace(k.Pem) + "\n")
+		for _, keys := range a.Value.SigningKeys {
+			text.WriteString(strings.TrimSpace(keys.Pem) + "\n")
 		}
 		if err := s.Save(file, []byte(text.String()), command.PublicMode); err != nil {
 			return err
 		}
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, k apiv1.Keys) {
-		p.Line("cluster %s\n", command.Clean(k.Cluster))
+	return command.PrintAnswer(s, a, func(p *command.Page, keys apiv1.Keys) {
+		p.Line("cluster %s\n", command.Clean(keys.Cluster))
 		var rows [][]string
-		signs := "license keys"
-		for _, key := range k.SigningKeys {
-			rows = append(rows, []string{key.ID, signs, command.PemLine(key.Pem)})
-			signs = "license keys, formerly"
+		purpose := "license keys"
+		for _, key := range keys.SigningKeys {
+			rows = append(rows, []string{key.ID, purpose, command.PemLine(key.Pem)})
+			purpose = "license keys, formerly"
 		}
-		for _, key := range k.VendorKeys {
+		for _, key := range keys.VendorKeys {
 			rows = append(rows, []string{key.ID, humanize.JoinNonEmpty(" of ", "contracts", key.Vendor), command.PemLine(key.Pem)})
 		}
 		p.Table([]string{"ID", "SIGNS", "PUBLIC KEY"}, rows)
-		if len(k.SigningKeys) > 0 {
+		if len(keys.SigningKeys) > 0 {
 			p.Line("\nTo bind a contract to this cluster, the vendor adds this line to it:\n  cluster_key: %s",
-				command.Clean(command.PemLine(k.SigningKeys[0].Pem)))
+				command.Clean(command.PemLine(keys.SigningKeys[0].Pem)))
 		}
 		if file != "" {
 			p.Line("\nThe public keys for verifying license keys are in %s.", command.Clean(file))

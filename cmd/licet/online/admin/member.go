@@ -35,7 +35,7 @@ func Cluster() *cli.Command {
 				"`licet cluster replace`.",
 		}.Command(),
 		replaceVerb().Command(),
-		declareDarkVerb().Command(),
+		markDownVerb().Command(),
 		setClockVerb().Command(),
 		command.Verb{
 			Name: "join-token", Usage: "create a token that lets a node join", Args: []string{"ID"},
@@ -59,12 +59,12 @@ func Cluster() *cli.Command {
 }
 
 // changeMembers sends a change of the cluster and says what was done.
-func changeMembers(s *command.Session, done string, send func(*client.Client) (*client.Answer[struct{}], error)) error {
+func changeMembers(s *command.Session, confirmation string, send func(*client.Client) (*client.Answer[struct{}], error)) error {
 	a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[struct{}], error) { return send(c) })
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, _ struct{}) { p.Line("%s", done) })
+	return command.PrintAnswer(s, a, func(p *command.Page, _ struct{}) { p.Line("%s", confirmation) })
 }
 
 func clusterTransfer(s *command.Session) error {
@@ -73,11 +73,11 @@ func clusterTransfer(s *command.Session) error {
 		return s.Usagef("--to: %.80q is not a valid node id: use a-z, 0-9 and hyphens, and don't start with a hyphen",
 			to)
 	}
-	done := "Leadership was moved."
+	confirmation := "Leadership was moved."
 	if to != "" {
-		done = "Leadership was moved to " + to + "."
+		confirmation = "Leadership was moved to " + to + "."
 	}
-	return changeMembers(s, done, func(c *client.Client) (*client.Answer[struct{}], error) {
+	return changeMembers(s, confirmation, func(c *client.Client) (*client.Answer[struct{}], error) {
 		return c.TransferLeadership(s.Ctx(), to)
 	})
 }
@@ -87,10 +87,10 @@ func clusterRemove(s *command.Session) error {
 	if !command.IsNodeID(id) {
 		return s.Usagef("ID: %.80q is not a valid node id: use a-z, 0-9 and hyphens, and don't start with a hyphen", id)
 	}
-	done := "Member " + id + " was removed. Its disk still holds the operator token, the signing key and, " +
+	confirmation := "Member " + id + " was removed. Its disk still holds the operator token, the signing key and, " +
 		"if the cluster was created with `licet init`, the key of the certificate authority.\n" +
 		"next: Wipe that disk. If you can't, run `licet cluster revoke-node " + id + "` as root on a node."
-	return changeMembers(s, done, func(c *client.Client) (*client.Answer[struct{}], error) {
+	return changeMembers(s, confirmation, func(c *client.Client) (*client.Answer[struct{}], error) {
 		return c.RemoveMember(s.Ctx(), id)
 	})
 }
@@ -132,8 +132,8 @@ func clusterLeave(s *command.Session) error {
 		return command.Usagef("Specify only that node's address: `licet cluster leave --endpoints http://HOST:PORT`.",
 			"%s: there are %d endpoints, so it is unclear which node should leave", s.Name(), n)
 	}
-	done := "The node at " + o.Endpoints[0] + " left the cluster and is stopping."
-	return changeMembers(s, done, func(c *client.Client) (*client.Answer[struct{}], error) {
+	confirmation := "The node at " + o.Endpoints[0] + " left the cluster and is stopping."
+	return changeMembers(s, confirmation, func(c *client.Client) (*client.Answer[struct{}], error) {
 		return c.Leave(s.Ctx())
 	})
 }

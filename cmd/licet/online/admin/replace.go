@@ -19,12 +19,12 @@ import (
 )
 
 const (
-	// replaceWait is how long a replacement may take to join and catch up, unless --wait says otherwise.
-	replaceWait = 10 * time.Minute
-	// replaceLook is the pause between two looks at the members.
-	replaceLook = 500 * time.Millisecond
-	// strangerLooks is how many of them a node may take to join whose name the leader never heard: it joins by itself.
-	strangerLooks = 10
+	// defaultReplaceWait is how long a replacement may take to join and catch up, unless --wait says otherwise.
+	defaultReplaceWait = 10 * time.Minute
+	// memberPollInterval is the pause between two looks at the members.
+	memberPollInterval = 500 * time.Millisecond
+	// unknownNodePolls is how many of them a node may take to join whose name the leader never heard: it joins by itself.
+	unknownNodePolls = 10
 )
 
 func replaceVerb() command.Verb {
@@ -49,13 +49,13 @@ func clusterReplace(s *command.Session) error {
 				[]string{"ID", "NEW"}[i], id)
 		}
 	}
-	before := s.Args[0]
-	after := s.Args[len(s.Args)-1]
-	if len(s.Args) == 2 && before == after {
+	oldID := s.Args[0]
+	newID := s.Args[len(s.Args)-1]
+	if len(s.Args) == 2 && oldID == newID {
 		return s.Usagef("ID and NEW are both %s; to bring that node back with an empty data directory, leave out NEW",
-			before)
+			oldID)
 	}
-	wait, err := s.Duration("wait", replaceWait, 1, command.LongestDuration)
+	wait, err := s.Duration("wait", defaultReplaceWait, 1, command.LongestDuration)
 	if err != nil {
 		return err
 	}
@@ -64,20 +64,20 @@ func clusterReplace(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	r := replacement{Session: s, client: c, before: before, after: after}
-	if before == after {
-		return r.comeBack(wait)
+	r := replacement{Session: s, client: c, oldID: oldID, newID: newID}
+	if oldID == newID {
+		return r.rejoinNode(wait)
 	}
-	if err := r.run(wait); err != nil {
+	if err := r.replaceNode(wait); err != nil {
 		return err
 	}
-	return s.PrintOwn(map[string]string{"old": before, "new": after}, func(p *command.Page) {
-		if !r.found {
+	return s.PrintOwn(map[string]string{"old": oldID, "new": newID}, func(p *command.Page) {
+		if !r.oldWasMember {
 			p.Line("%s is a member and %s is not, so nothing was removed. The members are %s.",
-				after, before, strings.Join(r.remaining, ", "))
+				newID, oldID, strings.Join(r.remaining, ", "))
 			return
 		}
-		p.Line("%s has replaced %s.", after, before)
+		p.Line("%s has replaced %s.", newID, oldID)
 		if p.Short {
 			p.Line("The members are now %s.", strings.Join(r.remaining, ", "))
 		}
@@ -88,20 +88,20 @@ func clusterReplace(s *command.Session) error {
 type replacement struct {
 	*command.Session
 	client        *client.Client
-	before, after string
+	oldID, newID  string
 	reportedState string
 	// leaderless is set while the cluster has no leader.
 	leaderless bool
-	// found is true if the old node was a member when the command began. remaining has the other members.
-	found     bool
-	remaining []string
+	// oldWasMember is true if the old node was a member when the command began. remaining has the other members.
+	oldWasMember bool
+	remaining    []string
 }
 
 // errNoLeader means that the command has to wait, because only a leader can change the members.
 var errNoLeader = errors.New("waiting for a leader, which takes a quorum of the nodes")
 
-// members returns the members if there is a leader. If there can never be one, the error is final.
-func (r *replacement) members(ctx context.Context) (list apiv1.MemberList, err error) {
+// readMembers returns the members if there is a leader. If there can never be one, the error is final.
+func (r *replacement) readMembers(ctx context.Context) (list apiv1.MemberList, err error) {
 	a, err := r.client.Members(ctx)
 	if err == nil && a.Value.Leader != "" {
 		r.leaderless = false
@@ -119,7 +119,7 @@ func (r *replacement) members(ctx context.Context) (list apiv1.MemberList, err e
 		}
 	}
 	r.leaderless = true
-	r.say(errNoLeader.Error() + ". " + health.IfGoneForGood)
+	r.reportProgress(errNoLeader.Error() + ". " + health.IfGoneForGood)
 	return list, errNoLeader
 }
 
@@ -133,9 +133,9 @@ func isFinal(err error) bool {
 	return errors.As(err, &failure)
 }
 
-// timedOut is the error after --wait. state is what the command was waiting for.
-func (r *replacement) timedOut(result, state string) error {
-	next := "Check the log of " + r.after + ", then run the same command again."
+// timeoutError is the error after --wait. state is what the command was waiting for.
+func (r *replacement) timeoutError(result, state string) error {
+	next := "Check the log of " + r.newID + ", then run the same command again."
 	if r.leaderless {
 		state = "the cluster has no leader"
 		next = "Start the other nodes, and run the same command again. " + health.IfGoneForGood
@@ -143,87 +143,87 @@ func (r *replacement) timedOut(result, state string) error {
 	return command.Failf(command.ExitUnreachable, next, "%s: %s", result, state)
 }
 
-func (r *replacement) run(wait time.Duration) error {
+func (r *replacement) replaceNode(wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(r.Ctx(), wait)
 	defer cancel()
-	old, err := r.caughtUp(ctx)
+	old, err := r.awaitNewNode(ctx)
 	if err != nil || old == nil {
 		return err
 	}
 	if old.Leader {
-		r.say("moving leadership away from " + r.before)
+		r.reportProgress("moving leadership away from " + r.oldID)
 		if _, err := r.client.TransferLeadership(ctx, ""); err != nil {
 			return err
 		}
 	}
-	r.say("removing " + r.before)
-	_, err = r.client.RemoveMember(ctx, r.before)
+	r.reportProgress("removing " + r.oldID)
+	_, err = r.client.RemoveMember(ctx, r.oldID)
 	if client.CodeOf(err) == apiv1.CodeMemberNotFound {
 		return nil
 	}
 	return err
 }
 
-// caughtUp waits until the new node can take the old one's place, and returns the old one; nil if it is gone.
-func (r *replacement) caughtUp(ctx context.Context) (*apiv1.Member, error) {
+// awaitNewNode waits until the new node can take the old one's place, and returns the old one; nil if it is gone.
+func (r *replacement) awaitNewNode(ctx context.Context) (*apiv1.Member, error) {
 	for state := ""; ; {
-		list, err := r.members(ctx)
+		list, err := r.readMembers(ctx)
 		if isFinal(err) {
 			return nil, err
 		}
 		if err == nil {
-			old := memberIn(list, r.before)
-			fresh := memberIn(list, r.after)
-			if old == nil && fresh == nil {
+			old := findMember(list, r.oldID)
+			successor := findMember(list, r.newID)
+			if old == nil && successor == nil {
 				return nil, command.Failf(command.ExitNotFound, "`licet cluster members` shows the members.",
-					"neither %s nor %s is a member", r.before, r.after)
+					"neither %s nor %s is a member", r.oldID, r.newID)
 			}
-			r.see(list)
-			if state, err = standing(old, fresh, r.after); err != nil || state == "" {
+			r.recordMembers(list)
+			if state, err = describeReplacementWait(old, successor, r.newID); err != nil || state == "" {
 				return old, err
 			}
-			r.say(state)
+			r.reportProgress(state)
 		}
-		if pace.Sleep(ctx, replaceLook) {
+		if pace.Sleep(ctx, memberPollInterval) {
 			continue
 		}
 		var problem *client.Error
 		if state == "" && !r.leaderless && errors.As(err, &problem) {
 			return nil, err
 		}
-		return nil, r.timedOut(r.before+" was not removed", state)
+		return nil, r.timeoutError(r.oldID+" was not removed", state)
 	}
 }
 
-func (r *replacement) see(list apiv1.MemberList) {
+func (r *replacement) recordMembers(list apiv1.MemberList) {
 	r.remaining = nil
 	for _, m := range list.Members {
-		if m.ID == r.before {
-			r.found = true
+		if m.ID == r.oldID {
+			r.oldWasMember = true
 		} else {
 			r.remaining = append(r.remaining, m.ID)
 		}
 	}
 }
 
-// standing says what the new node waits for, "" if nothing.
-func standing(old, fresh *apiv1.Member, id string) (string, error) {
-	votes := old == nil || old.Voter
+// describeReplacementWait says what the new node waits for, "" if nothing.
+func describeReplacementWait(old, successor *apiv1.Member, id string) (string, error) {
+	needsVoter := old == nil || old.Voter
 	switch {
-	case fresh == nil:
+	case successor == nil:
 		return "waiting for " + id + " to join", nil
-	case votes && fresh.Replica && !fresh.Voter && old != nil:
+	case needsVoter && successor.Replica && !successor.Voter && old != nil:
 		return "", command.Failf(command.ExitRefused, "Set node.voter to true on "+id+" and restart it.",
 			"%s is a replica and never votes, but %s is a voter", id, old.ID)
-	case !fresh.Healthy:
+	case !successor.Healthy:
 		return fmt.Sprintf("waiting for %s to catch up", id), nil
-	case votes && !fresh.Voter && !fresh.Replica:
+	case needsVoter && !successor.Voter && !successor.Replica:
 		return fmt.Sprintf("waiting for %s to become a voter", id), nil
 	}
 	return "", nil
 }
 
-func memberIn(list apiv1.MemberList, id string) *apiv1.Member {
+func findMember(list apiv1.MemberList, id string) *apiv1.Member {
 	for i := range list.Members {
 		if list.Members[i].ID == id {
 			return &list.Members[i]
@@ -232,47 +232,47 @@ func memberIn(list apiv1.MemberList, id string) *apiv1.Member {
 	return nil
 }
 
-// say tells how it goes, each state once.
-func (r *replacement) say(state string) {
+// reportProgress tells how it goes, each state once.
+func (r *replacement) reportProgress(state string) {
 	if state != r.reportedState {
 		r.reportedState = state
 		r.Note("%s", state)
 	}
 }
 
-// comeBack has a node come back under its name, and waits until it is a member with data.
-func (r *replacement) comeBack(wait time.Duration) error {
+// rejoinNode has a node come back under its name, and waits until it is a member with data.
+func (r *replacement) rejoinNode(wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(r.Ctx(), wait)
 	defer cancel()
-	id := r.after
-	done := r.after + " is a member and has the cluster's data, so there is nothing to replace."
+	id := r.newID
+	confirmation := r.newID + " is a member and has the cluster's data, so there is nothing to replace."
 	state := ""
-	for looks := 1; ; looks++ {
-		list, err := r.members(ctx)
+	for polls := 1; ; polls++ {
+		list, err := r.readMembers(ctx)
 		if err == nil {
-			m := memberIn(list, id)
-			state = returning(m, id)
+			m := findMember(list, id)
+			state = describeRejoinWait(m, id)
 			if state == "" {
-				return r.PrintOwn(map[string]string{"old": id, "new": id}, func(p *command.Page) { p.Line("%s", done) })
+				return r.PrintOwn(map[string]string{"old": id, "new": id}, func(p *command.Page) { p.Line("%s", confirmation) })
 			}
-			r.say(state)
-			done = id + " has rejoined the cluster."
+			r.reportProgress(state)
+			confirmation = id + " has rejoined the cluster."
 			// The leader refuses a node that runs with other data than the cluster, and says what to do.
 			if m == nil || m.Index == nil || health.LostData(*m) || !m.Healthy {
 				_, err = r.client.ReplaceMember(ctx, id)
 			}
 		}
-		if isFinal(err) || client.CodeOf(err) == apiv1.CodeMemberNotFound && looks >= strangerLooks {
+		if isFinal(err) || client.CodeOf(err) == apiv1.CodeMemberNotFound && polls >= unknownNodePolls {
 			return err
 		}
-		if !pace.Sleep(ctx, replaceLook) {
-			return r.timedOut(id+" has not rejoined", cmp.Or(state, "no node returned the list of members"))
+		if !pace.Sleep(ctx, memberPollInterval) {
+			return r.timeoutError(id+" has not rejoined", cmp.Or(state, "no node returned the list of members"))
 		}
 	}
 }
 
-// returning says what a node waits for that is to come back, "" if nothing.
-func returning(m *apiv1.Member, id string) string {
+// describeRejoinWait says what a node waits for that is to come back, "" if nothing.
+func describeRejoinWait(m *apiv1.Member, id string) string {
 	switch {
 	case m == nil || m.Index == nil:
 		return "waiting for " + id + " to start with an empty data directory"

@@ -113,7 +113,7 @@ func TestReplaceInPlace(t *testing.T) {
 			says: "paris has not rejoined: waiting for paris to start",
 		},
 		"nobody knows it": {
-			views: []string{"-"}, refusal: "member_not_found", code: command.ExitNotFound, asked: strangerLooks,
+			views: []string{"-"}, refusal: "member_not_found", code: command.ExitNotFound, asked: unknownNodePolls,
 			says: "why",
 		},
 		"an upgrade goes on": {views: []string{"v0"}, refusal: "member_refused", code: command.ExitRefused, asked: 1, says: "why"},

@@ -22,7 +22,7 @@ import (
 // Restore is `licet cluster restore`.
 func Restore() *cli.Command {
 	return command.Verb{
-		Name: "restore", Usage: "replace the contents of the cluster with a backup", Args: []string{"FILE"}, Run: restore,
+		Name: "restore", Usage: "replace the contents of the cluster with a backup", Args: []string{"FILE"}, Run: restoreBackup,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "into", Usage: "`CLUSTER-ID` of the cluster to overwrite", Required: true},
 			&cli.StringFlag{Name: "from", Usage: "`CLUSTER-ID` of the cluster that wrote the backup, if it was another one"},
@@ -48,20 +48,20 @@ func Restore() *cli.Command {
 	}.Command()
 }
 
-func restore(s *command.Session) error {
-	lost, err := recovery.Open(s)
+func restoreBackup(s *command.Session) error {
+	recoveryFile, err := recovery.Open(s)
 	if err != nil {
 		return err
 	}
 	into, from := s.String("into"), s.String("from")
-	want := wanted{into: into, from: from, lost: lost}
-	b, text, err := want.find(s, s.Args[0])
+	filter := backupFilter{into: into, from: from, recoveryFile: recoveryFile}
+	b, content, err := filter.findBackup(s, s.Args[0])
 	if err != nil {
 		return err
 	}
-	if lost != nil && from == "" {
-		from = lost.Cluster
-		if want.opens(b) {
+	if recoveryFile != nil && from == "" {
+		from = recoveryFile.Cluster
+		if filter.hasSigningKey(b) {
 			from = b.Cluster
 		}
 	}
@@ -73,12 +73,12 @@ func restore(s *command.Session) error {
 		return command.Failf(command.ExitRefused, "Choose the right backup.",
 			"the backup is from cluster %s, not from %s", b.Cluster, from)
 	}
-	if lost != nil {
-		if text, err = withSigningKey(s, b, text, lost.SigningKey(b.State.View().SigningKeys()[0])); err != nil {
+	if recoveryFile != nil {
+		if content, err = withSigningKey(s, b, content, recoveryFile.SigningKey(b.State.View().SigningKeys()[0])); err != nil {
 			return err
 		}
 	}
-	a, err := restoreThroughLeader(s, client.RestoreOf{Into: into, From: from, Bytes: int64(len(text))}, bytes.NewReader(text))
+	a, err := restoreThroughLeader(s, client.RestoreOf{Into: into, From: from, Bytes: int64(len(content))}, bytes.NewReader(content))
 	if err != nil {
 		return err
 	}
@@ -105,25 +105,25 @@ func readBackup(s *command.Session, name string) (*backup.Backup, []byte, error)
 		defer func() { _ = file.Close() }() // it was only read
 		source = file
 	}
-	var text bytes.Buffer
-	b, err := datadir.OpenBackup(s, name, io.TeeReader(source, &text))
-	return b, text.Bytes(), err
+	var content bytes.Buffer
+	b, err := datadir.OpenBackup(s, name, io.TeeReader(source, &content))
+	return b, content.Bytes(), err
 }
 
 // withSigningKey writes a backup anew with its private key, so that the cluster signs with it again.
-func withSigningKey(s *command.Session, b *backup.Backup, text []byte, key ed25519.PrivateKey) ([]byte, error) {
+func withSigningKey(s *command.Session, b *backup.Backup, content []byte, key ed25519.PrivateKey) ([]byte, error) {
 	if key == nil {
 		s.Note("the recovery file does not contain signing key %s, which signed the backup. "+
 			"After the restore, `licet doctor` lists the contracts that vendors must sign again",
 			signed.KeyID(b.State.View().SigningKeys()[0]))
-		return text, nil
+		return content, nil
 	}
-	keyed := bytes.NewBuffer(text[:0])
-	err := backup.Write(keyed, b.State.View(), b.BackupHeader, key, true)
-	return keyed.Bytes(), err
+	buffer := bytes.NewBuffer(content[:0])
+	err := backup.Write(buffer, b.State.View(), b.BackupHeader, key, true)
+	return buffer.Bytes(), err
 }
 
-func restoreThroughLeader(s *command.Session, o client.RestoreOf, file io.Reader) (*client.Answer[apiv1.Restored], error) {
+func restoreThroughLeader(s *command.Session, request client.RestoreOf, file io.Reader) (*client.Answer[apiv1.Restored], error) {
 	ctx, err := s.WriteContext()
 	if err != nil {
 		return nil, err
@@ -133,37 +133,37 @@ func restoreThroughLeader(s *command.Session, o client.RestoreOf, file io.Reader
 		return nil, err
 	}
 	defer c.Close()
-	leader, err := leaderOf(s.Ctx(), s, c)
+	leader, err := findLeader(s.Ctx(), s, c)
 	if err != nil {
 		return nil, err
 	}
-	shown := s.ProgressOn("restore", o.Bytes)
-	o.Backup = io.TeeReader(file, shown)
-	a, err := leader.Restore(ctx, o)
-	shown.Done()
+	progress := s.ProgressOn("restore", request.Bytes)
+	request.Backup = io.TeeReader(file, progress)
+	a, err := leader.Restore(ctx, request)
+	progress.Done()
 	return a, err
 }
 
-// leaderOf finds the leader's endpoint by asking the nodes.
-func leaderOf(ctx context.Context, s *command.Session, c *client.Client) (*client.Client, error) {
-	var last error
+// findLeader finds the leader's endpoint by asking the nodes.
+func findLeader(ctx context.Context, s *command.Session, c *client.Client) (*client.Client, error) {
+	var lastErr error
 	for _, endpoint := range s.EachNode(c) {
-		one, err := c.At(endpoint)
+		node, err := c.At(endpoint)
 		if err != nil {
 			return nil, s.Usagef("%v", err)
 		}
-		a, err := one.Status(ctx)
+		a, err := node.Status(ctx)
 		switch {
 		case err != nil:
-			last = err
+			lastErr = err
 		case a.Value.Role == apiv1.RoleLeader:
-			return one, nil
+			return node, nil
 		case a.Value.LeaderHTTP != "":
-			return one.At(a.Value.LeaderHTTP)
+			return node.At(a.Value.LeaderHTTP)
 		}
 	}
-	if last != nil {
-		return nil, last
+	if lastErr != nil {
+		return nil, lastErr
 	}
 	return nil, command.Failf(command.ExitUnreachable, "`licet status` shows which nodes reach each other.",
 		"no node knows of a leader")

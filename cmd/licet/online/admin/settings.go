@@ -58,7 +58,7 @@ func settingsShow(s *command.Session) error {
 }
 
 func settingsSet(s *command.Session) error {
-	var wanted apiv1.SettingsChange
+	var change apiv1.SettingsChange
 	for _, text := range s.Args {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok {
@@ -68,41 +68,41 @@ func settingsSet(s *command.Session) error {
 		if field == nil {
 			return s.Usagef("there is no setting %.60q; the settings are %s", name, strings.Join(settingsNames(), ", "))
 		}
-		if !field.ValueIn(&wanted).IsNil() {
+		if !field.ValueIn(&change).IsNil() {
 			return s.Usagef("%s is given twice", name)
 		}
 		parsed, err := field.Parse(name, value)
 		if err != nil {
 			return s.Usagef("%v", err)
 		}
-		field.Set(&wanted, parsed)
+		field.Set(&change, parsed)
 	}
 	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Settings], error) { return c.Settings(s.Ctx()) })
 	if err != nil {
 		return err
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Settings], error) {
-		return c.UpdateSettings(ctx, wanted)
+		return c.UpdateSettings(ctx, change)
 	}
 	return command.ChangeAndPrint(s, send, command.BriefOr(func(p *command.Page, x apiv1.Settings) {
 		p.Updated("the cluster", noun.Changes(before, x))
 	}, showSettings))
 }
 
-func showSettings(p *command.Page, x apiv1.Settings) {
-	if x.RetentionDays == 0 {
+func showSettings(p *command.Page, settings apiv1.Settings) {
+	if settings.RetentionDays == 0 {
 		// An older node knows neither.
-		x.RetentionDays = base.ForEver
-		x.PseudonymDays = base.ForEver
+		settings.RetentionDays = base.ForEver
+		settings.PseudonymDays = base.ForEver
 	}
-	if usual := base.DefaultSettings; x.Currency == "" {
-		x.MissedPerThousand = usual.MissedPerThousand
-		x.JobWaitMinutes = usual.JobWaitMinutes
-		x.Currency = usual.Currency
+	if defaults := base.DefaultSettings; settings.Currency == "" {
+		settings.MissedPerThousand = defaults.MissedPerThousand
+		settings.JobWaitMinutes = defaults.JobWaitMinutes
+		settings.Currency = defaults.Currency
 	}
 	var rows [][]string
 	for _, field := range noun.SettingsChangeFields {
-		rows = append(rows, []string{field.Name, noun.FormatValue(field.Get(&x))})
+		rows = append(rows, []string{field.Name, noun.FormatValue(field.Get(&settings))})
 	}
 	p.Table([]string{"SETTING", "VALUE"}, rows)
 }

@@ -48,12 +48,12 @@ func signingKeyShow(s *command.Session) error {
 		}
 		missing := false
 		for _, m := range list.Members {
-			can := humanize.YesNo(m.Current)
+			hasKey := humanize.YesNo(m.Current)
 			if !m.Answers {
-				can = "does not answer"
+				hasKey = "does not answer"
 			}
 			missing = missing || m.Answers && !m.Current
-			members = append(members, []string{m.ID, can})
+			members = append(members, []string{m.ID, hasKey})
 		}
 		p.Table([]string{"KEY", "STATE"}, keys)
 		p.Line("")
@@ -86,13 +86,13 @@ func signingKeyRetire(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, k apiv1.SigningKey) {
-		is, reject := "is", "reject"
+		stateVerb, rejectVerb := "is", "reject"
 		if a.DryRun {
-			is, reject = "would be", "would reject"
+			stateVerb, rejectVerb = "would be", "would reject"
 		}
-		p.Line("Everything signed with key %s %s rejected.", k.ID, is)
+		p.Line("Everything signed with key %s %s rejected.", k.ID, stateVerb)
 		if k.Stops != nil {
-			p.Line("The vendors' programs %s the seats of these contracts, including seats in use: %s.", reject,
+			p.Line("The vendors' programs %s the seats of these contracts, including seats in use: %s.", rejectVerb,
 				command.Clean(strings.Join(*k.Stops, ", ")))
 			p.Line("next: Send the vendors the cluster_key line from `licet cluster keys`, and load the contracts " +
 				"that they sign with it.")

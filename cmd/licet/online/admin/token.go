@@ -144,7 +144,7 @@ func tokenBootstrap(s *command.Session) error {
 }
 
 func tokenCreate(s *command.Session) error {
-	wanted, err := wantedToken(s)
+	request, err := readTokenCreation(s)
 	if err != nil {
 		return err
 	}
@@ -153,42 +153,42 @@ func tokenCreate(s *command.Session) error {
 	}
 	var file *connectionFile
 	if s.IsSet("connection") {
-		if file, err = beginConnection(s, s.String("connection")); err != nil {
+		if file, err = prepareConnectionFile(s, s.String("connection")); err != nil {
 			return err
 		}
-		defer file.saving.Discard()
+		defer file.output.Discard()
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
-		return c.CreateToken(ctx, wanted)
+		return c.CreateToken(ctx, request)
 	})
 	if err == nil {
-		noteEarlierEnd(s, wanted.Expires, a.Value.Expires)
+		noteEarlierExpiry(s, request.Expires, a.Value.Expires)
 	}
-	if err == nil && wanted.Customer != "" {
-		noteUnknownCustomer(s, wanted.Customer)
+	if err == nil && request.Customer != "" {
+		noteUnknownCustomer(s, request.Customer)
 	}
 	if err == nil && file != nil && a.Value.Token != "" {
-		return file.print(s, a.Value)
+		return file.saveAndPrint(s, a.Value)
 	}
 	return printToken(s, a, err)
 }
 
-// wantedToken reads the token to create from the command line.
-func wantedToken(s *command.Session) (wanted apiv1.TokenCreation, err error) {
+// readTokenCreation reads the token to create from the command line.
+func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err error) {
 	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
-		return wanted, s.Usagef("%v", err)
+		return request, s.Usagef("%v", err)
 	}
 	if !s.IsSet("role") && roles.RoleOfTask(s.String("only")) == "" {
-		return wanted, s.Usagef("--role is missing")
+		return request, s.Usagef("--role is missing")
 	}
 	if err := resolveInstance(s); err != nil {
-		return wanted, err
+		return request, err
 	}
 	role, scope, err := role.Read(s)
 	if err != nil {
-		return wanted, err
+		return request, err
 	}
-	wanted = apiv1.TokenCreation{
+	request = apiv1.TokenCreation{
 		Name:     s.Args[0],
 		Role:     apiv1.AccessRole(role),
 		Site:     scope.Site,
@@ -204,10 +204,10 @@ func wantedToken(s *command.Session) (wanted apiv1.TokenCreation, err error) {
 		Person:   s.String("person"),
 	}
 	if err := checkPerson(s); err != nil {
-		return wanted, err
+		return request, err
 	}
-	err = readTokenLimits(s, &wanted)
-	return wanted, err
+	err = readTokenLimits(s, &request)
+	return request, err
 }
 
 // resolveInstance replaces a name in --instance by its serial number.
@@ -259,12 +259,12 @@ func printToken(s *command.Session, a *client.Answer[apiv1.Token], err error) er
 	file := s.String("out")
 	if file != "" && a.Value.Token != "" {
 		if err := s.Save(file, []byte(a.Value.Token+"\n"), command.SecretMode); err != nil {
-			return notStored(a.Value, err)
+			return tokenNotSavedError(a.Value, err)
 		}
-		shown := a.Value
-		shown.Token = ""
-		return s.PrintOwn(map[string]any{"token": shown, "file": file}, func(p *command.Page) {
-			showNewToken(p, shown)
+		redacted := a.Value
+		redacted.Token = ""
+		return s.PrintOwn(map[string]any{"token": redacted, "file": file}, func(p *command.Page) {
+			showNewToken(p, redacted)
 			p.Paragraph("The token is in %s.", command.Clean(file))
 		})
 	}
@@ -276,7 +276,7 @@ func printToken(s *command.Session, a *client.Answer[apiv1.Token], err error) er
 	})
 }
 
-func notStored(x apiv1.Token, err error) error {
+func tokenNotSavedError(x apiv1.Token, err error) error {
 	next := fmt.Sprintf("The token was created, but could not be saved. "+
 		"Revoke it with `licet token revoke %d`, and create another one.", x.ID)
 	return command.Failf(command.ExitInternal, next, "%v", err)
@@ -286,7 +286,7 @@ func tokenList(s *command.Session) error {
 	if s.IsSet("customer") {
 		noteUnknownCustomer(s, s.String("customer"))
 	}
-	all, err := allTokens(s)
+	all, err := readAllTokens(s)
 	if err != nil {
 		return err
 	}
@@ -295,7 +295,7 @@ func tokenList(s *command.Session) error {
 	})
 }
 
-func allTokens(s *command.Session) (*client.Answer[apiv1.TokenList], error) {
+func readAllTokens(s *command.Session) (*client.Answer[apiv1.TokenList], error) {
 	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.TokenList], error) {
 		return command.Pages(func(after uint64) (*client.Answer[apiv1.TokenList], error) {
 			if s.Bool("revoked") {
@@ -307,7 +307,7 @@ func allTokens(s *command.Session) (*client.Answer[apiv1.TokenList], error) {
 }
 
 func tokenShow(s *command.Session) error {
-	id, err := tokenNumber(s)
+	id, err := readTokenID(s)
 	if err != nil {
 		return err
 	}
@@ -321,50 +321,50 @@ func tokenSelf(s *command.Session) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Principal], error) {
 		return c.Principal(s.Ctx(), o...)
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.Principal) {
+	return command.ReadAndPrint(s, read, func(p *command.Page, principal apiv1.Principal) {
 		scope := noun.TokenScope(apiv1.Token{
-			Site:     x.Site,
-			Instance: x.Instance,
-			Pools:    x.Pools,
-			User:     x.User,
-			Customer: x.Customer,
-			Only:     x.Only,
-			Vendor:   x.Vendor,
-			Names:    x.Names,
+			Site:     principal.Site,
+			Instance: principal.Instance,
+			Pools:    principal.Pools,
+			User:     principal.User,
+			Customer: principal.Customer,
+			Only:     principal.Only,
+			Vendor:   principal.Vendor,
+			Names:    principal.Names,
 		})
-		p.Fields("actor", x.Actor, "proved by", string(x.Kind), "role", x.Role, "scope", scope)
-		if x.Issuer != "" {
-			p.Fields("issuer", x.Issuer, "subject", x.Subject)
+		p.Fields("actor", principal.Actor, "proved by", string(principal.Kind), "role", principal.Role, "scope", scope)
+		if principal.Issuer != "" {
+			p.Fields("issuer", principal.Issuer, "subject", principal.Subject)
 		}
-		if x.Token != nil {
+		if principal.Token != nil {
 			p.Line("")
-			showToken(p, *x.Token)
+			showToken(p, *principal.Token)
 		}
 	})
 }
 
 func tokenRevoke(s *command.Session) error {
-	id, err := tokenNumber(s)
+	id, err := readTokenID(s)
 	if err != nil {
 		return err
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
 		return c.RevokeToken(ctx, id)
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.Token) {
-		p.Line("Token %d (%s, %s) is revoked.", x.ID, command.Clean(x.Name), command.Clean(string(x.Role)))
-		showMade(s, p, x)
+	return command.ChangeAndPrint(s, send, func(p *command.Page, token apiv1.Token) {
+		p.Line("Token %d (%s, %s) is revoked.", token.ID, command.Clean(token.Name), command.Clean(string(token.Role)))
+		showCreatedWithToken(s, p, token)
 	})
 }
 
-// tokenNumber reads the number or the name of a token. The token itself does not belong there, and is not repeated.
-func tokenNumber(s *command.Session) (uint64, error) {
+// readTokenID reads the number or the name of a token. The token itself does not belong there, and is not repeated.
+func readTokenID(s *command.Session) (uint64, error) {
 	if strings.HasPrefix(s.Args[0], "licet_") {
 		return 0, s.Usagef("TOKEN must be the name or number of a token, not the token itself. " +
 			"Other users of this machine may have seen the token now, so revoke it")
 	}
 	if !humanize.IsDigits(s.Args[0]) && signed.CheckName("", s.Args[0]) == nil {
-		return tokenNamed(s, s.Args[0])
+		return findTokenByName(s, s.Args[0])
 	}
 	n, err := humanize.ParseUint(s.Args[0], 1, humanize.MaxSafeInteger)
 	if err != nil {
@@ -373,8 +373,8 @@ func tokenNumber(s *command.Session) (uint64, error) {
 	return n, nil
 }
 
-func tokenNamed(s *command.Session, name string) (uint64, error) {
-	all, err := allTokens(s)
+func findTokenByName(s *command.Session, name string) (uint64, error) {
+	all, err := readAllTokens(s)
 	if err != nil {
 		return 0, err
 	}
@@ -400,16 +400,16 @@ func tokenNamed(s *command.Session, name string) (uint64, error) {
 
 func showToken(p *command.Page, x apiv1.Token) { p.Fields(noun.TokenColumns.Details(x)...) }
 
-func showNewToken(p *command.Page, x apiv1.Token) {
+func showNewToken(p *command.Page, token apiv1.Token) {
 	if p.Brief {
-		p.Done("create", "token %s (number %d) with the role %s", x.Name, x.ID, humanize.JoinNonEmpty(", for ", string(x.Role), noun.TokenScope(x)))
+		p.Done("create", "token %s (number %d) with the role %s", token.Name, token.ID, humanize.JoinNonEmpty(", for ", string(token.Role), noun.TokenScope(token)))
 	} else {
-		showToken(p, x)
+		showToken(p, token)
 	}
 }
 
 func tokenUpdate(s *command.Session) error {
-	id, err := tokenNumber(s)
+	id, err := readTokenID(s)
 	if err != nil {
 		return err
 	}
@@ -423,7 +423,7 @@ func tokenUpdate(s *command.Session) error {
 			*limit = &n
 		}
 	}
-	if limits.MaxHeadStart, err = headStartOf(s); err != nil {
+	if limits.MaxHeadStart, err = readMaxPriority(s); err != nil {
 		return err
 	}
 	if pools, err := s.List("pools"); err != nil {
@@ -444,21 +444,21 @@ func tokenUpdate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	fields := func(x apiv1.Token) any {
-		return apiv1.TokenLimits{Pools: &x.Pools, MaxLeases: &x.MaxLeases, MaxTickets: &x.MaxTickets, MaxHeadStart: &x.MaxHeadStart}
+	fields := func(token apiv1.Token) any {
+		return apiv1.TokenLimits{Pools: &token.Pools, MaxLeases: &token.MaxLeases, MaxTickets: &token.MaxTickets, MaxHeadStart: &token.MaxHeadStart}
 	}
-	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.Token) {
-		p.Updated("token "+x.Name, noun.Changes(fields(before), fields(x)))
+	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, token apiv1.Token) {
+		p.Updated("token "+token.Name, noun.Changes(fields(before), fields(token)))
 	}, showToken))
 }
 
-// showMade lists what stays of a revoked token: the state knows its tokens, and the audit trail the rest.
-func showMade(s *command.Session, p *command.Page, x apiv1.Token) {
-	for _, made := range x.Made {
+// showCreatedWithToken lists what stays of a revoked token: the state knows its tokens, and the audit trail the rest.
+func showCreatedWithToken(s *command.Session, p *command.Page, x apiv1.Token) {
+	for _, child := range x.Made {
 		p.Line("It created token %d (%s, %s), which still works. To revoke that one too: `licet token revoke %[1]d`",
-			made.ID, command.Clean(made.Name), command.Clean(made.Role))
+			child.ID, command.Clean(child.Name), command.Clean(child.Role))
 	}
-	var all apiv1.AuditList
+	var entries apiv1.AuditList
 	actor := "token-" + humanize.FormatUint(x.ID)
 	for _, kind := range []string{
 		"create_token", "put_webhook", "create_instance", "put_pool", "put_pools", "put_share", "note_access",
@@ -476,17 +476,17 @@ func showMade(s *command.Session, p *command.Page, x apiv1.Token) {
 			}
 			return
 		}
-		all.Rows = append(all.Rows, a.Value.Rows...)
+		entries.Rows = append(entries.Rows, a.Value.Rows...)
 	}
-	if len(all.Rows) > 0 {
+	if len(entries.Rows) > 0 {
 		p.Line("\nCreated or accessed with this token, up to 100 of each kind "+
 			"(`licet audit list --actor %s` shows everything):", actor)
-		history.ShowAuditList(p, all)
+		history.ShowAuditList(p, entries)
 	}
 }
 
-// headStartOf returns nil if --max-head-start is not set.
-func headStartOf(s *command.Session) (*uint32, error) {
+// readMaxPriority returns nil if --max-head-start is not set.
+func readMaxPriority(s *command.Session) (*uint32, error) {
 	if !s.IsSet("max-head-start") {
 		return nil, nil
 	}
@@ -495,32 +495,32 @@ func headStartOf(s *command.Session) (*uint32, error) {
 }
 
 // readTokenLimits reads the flags that say how much a token may hold, and for how long.
-func readTokenLimits(s *command.Session, wanted *apiv1.TokenCreation) error {
-	for flag, limit := range map[string]**uint64{"max-leases": &wanted.MaxLeases, "max-tickets": &wanted.MaxTickets} {
+func readTokenLimits(s *command.Session, request *apiv1.TokenCreation) error {
+	for flag, limit := range map[string]**uint64{"max-leases": &request.MaxLeases, "max-tickets": &request.MaxTickets} {
 		if s.IsSet(flag) {
 			n := s.Uint64(flag)
 			*limit = &n
 		}
 	}
-	headStart, err := headStartOf(s)
+	headStart, err := readMaxPriority(s)
 	if err != nil {
 		return err
 	}
 	if headStart != nil {
-		wanted.MaxHeadStart = *headStart
+		request.MaxHeadStart = *headStart
 	}
 	if s.IsSet("expires") {
 		until, err := s.TimeOf("expires", true)
 		if err != nil {
 			return err
 		}
-		wanted.Expires = &until
+		request.Expires = &until
 	}
 	return nil
 }
 
-func noteEarlierEnd(s *command.Session, wanted, given *time.Time) {
-	if given != nil && (wanted == nil || wanted.Sub(*given) > time.Second) {
-		s.Note("the token expires at %s, because it can't outlive the token that created it", humanize.FormatTime(*given))
+func noteEarlierExpiry(s *command.Session, requested, granted *time.Time) {
+	if granted != nil && (requested == nil || requested.Sub(*granted) > time.Second) {
+		s.Note("the token expires at %s, because it can't outlive the token that created it", humanize.FormatTime(*granted))
 	}
 }

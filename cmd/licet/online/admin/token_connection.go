@@ -18,7 +18,7 @@ on macOS, and /etc/licet on Linux. For a named-user application, set LICET_CONNE
 // connectionFile is the file of --connection before the token exists.
 type connectionFile struct {
 	connection.File
-	saving *command.Saving
+	output *command.Saving
 }
 
 func oneLineFlag() cli.Flag {
@@ -36,8 +36,8 @@ func (f *connectionFile) content(s *command.Session) []byte {
 	return f.Text()
 }
 
-// learn adds the addresses of a connection string. A shop's token can't list the members by itself.
-func (f *connectionFile) learn(line string) {
+// addEndpoints adds the addresses of a connection string. A shop's token can't list the members by itself.
+func (f *connectionFile) addEndpoints(line string) {
 	if !connection.IsLine(line) {
 		return
 	}
@@ -46,8 +46,8 @@ func (f *connectionFile) learn(line string) {
 	}
 }
 
-// beginConnection does all that can fail before the token is made, so that no token is left over.
-func beginConnection(s *command.Session, name string) (*connectionFile, error) {
+// prepareConnectionFile does all that can fail before the token is made, so that no token is left over.
+func prepareConnectionFile(s *command.Session, name string) (*connectionFile, error) {
 	if name == "" || name == s.String("out") {
 		return nil, s.Usagef("--connection needs a separate file, such as %s", connection.DefaultName)
 	}
@@ -60,20 +60,20 @@ func beginConnection(s *command.Session, name string) (*connectionFile, error) {
 		return nil, err
 	}
 	defer c.Close()
-	saving, err := s.SaveTo(name, command.SecretMode)
+	output, err := s.SaveTo(name, command.SecretMode)
 	if err != nil {
 		return nil, command.NotSaved(name, err)
 	}
 	endpoints, err := desktopEndpoints(s, c)
 	if err != nil {
-		saving.Discard()
+		output.Discard()
 		return nil, err
 	}
 	if o.Certificate != nil {
 		s.Note("a connection file contains no client certificate. " +
 			"If the nodes require one, set LICET_CLIENT_CERT and LICET_CLIENT_KEY on each desktop")
 	}
-	return &connectionFile{connection.New(endpoints, nil, o.CA, ""), saving}, nil
+	return &connectionFile{connection.New(endpoints, nil, o.CA, ""), output}, nil
 }
 
 // desktopEndpoints returns the cluster's public address. Without one, it returns the addresses that this command
@@ -88,39 +88,39 @@ func desktopEndpoints(s *command.Session, c *client.Client) ([]string, error) {
 	}
 	a, err := c.Members(s.Ctx())
 	var members []apiv1.Member
-	known := s.EachNode(c)
+	endpoints := s.EachNode(c)
 	switch {
 	case err == nil:
 		members = a.Value.Members
 	case client.CodeOf(err) == apiv1.CodeForbidden:
 		// A customer's administrator makes tokens, but may not see the members.
 		if more, err := c.MemberEndpoints(s.Ctx()); err == nil {
-			known = append(known, more.Value.Endpoints...)
+			endpoints = append(endpoints, more.Value.Endpoints...)
 		}
 	default:
 		return nil, err
 	}
 	for _, m := range members {
-		known = append(known, m.HTTP)
+		endpoints = append(endpoints, m.HTTP)
 		if m.HTTP == "" {
 			s.Note("member %s is unreachable, so its address may be missing from the file. "+
 				"Add the address, or the desktops at its site can't keep working through a network partition",
 				command.Clean(m.ID))
 		}
 	}
-	return known, nil
+	return endpoints, nil
 }
 
-// print writes the file, and shows the token without its secret.
-func (f *connectionFile) print(s *command.Session, x apiv1.Token) error {
+// saveAndPrint writes the file, and shows the token without its secret.
+func (f *connectionFile) saveAndPrint(s *command.Session, token apiv1.Token) error {
 	name := s.String("connection")
-	f.Token, x.Token = x.Token, ""
-	_, err := f.saving.Write(f.content(s))
+	f.Token, token.Token = token.Token, ""
+	_, err := f.output.Write(f.content(s))
 	if err == nil {
-		err = f.saving.Commit()
+		err = f.output.Commit()
 	}
 	if err != nil {
-		return notStored(x, command.NotSaved(name, err))
+		return tokenNotSavedError(token, command.NotSaved(name, err))
 	}
 	if out := s.String("out"); out != "" {
 		if err := s.Save(out, []byte(f.Token+"\n"), command.SecretMode); err != nil {
@@ -130,8 +130,8 @@ func (f *connectionFile) print(s *command.Session, x apiv1.Token) error {
 	if f.Local() {
 		s.Note("the addresses in the connection file work only on this machine")
 	}
-	return s.PrintOwn(map[string]any{"token": x, "connection": name, "endpoints": f.Endpoints}, func(p *command.Page) {
-		showNewToken(p, x)
+	return s.PrintOwn(map[string]any{"token": token, "connection": name, "endpoints": f.Endpoints}, func(p *command.Page) {
+		showNewToken(p, token)
 		p.Paragraph("The connection file is %s. It points to %s.", command.Clean(name), strings.Join(f.Endpoints, ", "))
 		p.Line("`licet help token create` says where desktops look for it.")
 	})

@@ -18,20 +18,20 @@ import (
 
 // Webhook is `licet settings webhook`.
 func Webhook() *cli.Command {
-	kinds := func(usual string) cli.Flag {
-		return &cli.StringFlag{Name: "kinds", Usage: "send only these notifications: `KIND,...`, or all (default: " + usual + ")"}
+	kindsFlag := func(defaultText string) cli.Flag {
+		return &cli.StringFlag{Name: "kinds", Usage: "send only these notifications: `KIND,...`, or all (default: " + defaultText + ")"}
 	}
 	args := []string{"NAME", "URL"}
 	return command.Group("webhook", "send notifications to a chat service or a program",
 		command.Verb{
 			Name: "create", Usage: "create a webhook", Args: args, Run: webhookPut, New: true,
-			Flags: command.ReplaceFlags(kinds("all"), &cli.BoolFlag{Name: "replace", Usage: "if the webhook exists, replace it"}),
+			Flags: command.ReplaceFlags(kindsFlag("all"), &cli.BoolFlag{Name: "replace", Usage: "if the webhook exists, replace it"}),
 			About: "URL must begin with https://. The cluster signs its requests; docs/reference/events.md shows how you verify them.\n" +
-				"The kinds of notifications are:\n  " + strings.Join(noticeKinds(), "\n  "),
+				"The kinds of notifications are:\n  " + strings.Join(describeNotificationKinds(), "\n  "),
 		}.Command(),
 		command.Verb{
 			Name: "update", Usage: "change a webhook's URL or its kinds of notifications", Args: args, Run: webhookPut, New: true,
-			Flags: command.ReplaceFlags(kinds("as before")),
+			Flags: command.ReplaceFlags(kindsFlag("as before")),
 			About: "The URL is a secret that the cluster never shows, so you must " +
 				"specify it even if it doesn't change.",
 		}.Command(),
@@ -51,7 +51,7 @@ func Webhook() *cli.Command {
 	)
 }
 
-func noticeKinds() (names []string) {
+func describeNotificationKinds() (names []string) {
 	for _, kind := range notices.NoticeKinds() {
 		names = append(names, fmt.Sprintf("%-21s %s", kind, kind.Occasion()))
 	}
@@ -77,27 +77,27 @@ func webhookPut(s *command.Session) error {
 		if before, err = findWebhook(s, c, name); err != nil {
 			return nil, err
 		}
-		wanted := apiv1.WebhookDefinition{URL: s.Args[1]}
+		definition := apiv1.WebhookDefinition{URL: s.Args[1]}
 		put := func(ctx context.Context) (*client.Answer[apiv1.Webhook], error) {
-			return c.PutWebhook(ctx, name, withKinds(s, wanted))
+			return c.PutWebhook(ctx, name, withKinds(s, definition))
 		}
-		switch updates := s.Command.Name == "update"; {
-		case updates && before.Name == "":
+		switch isUpdate := s.Command.Name == "update"; {
+		case isUpdate && before.Name == "":
 			return nil, command.Failf(command.ExitNotFound, "`licet settings webhook list` shows the webhooks.",
 				"there is no webhook %s", name)
-		case updates:
-			wanted.Kinds = before.Kinds
+		case isUpdate:
+			definition.Kinds = before.Kinds
 			return command.UnlessChanged(ctx, s, before.Revision, put)
 		case s.Bool("replace"):
 			return put(ctx)
 		}
 		a, err := command.UnlessChanged(ctx, s, client.AbsentRevision, put)
-		return a, existsAlready(err, "Webhook "+name, "`licet settings webhook update` changes it.")
+		return a, explainAlreadyExists(err, "Webhook "+name, "`licet settings webhook update` changes it.")
 	})
 	if err != nil {
 		return err
 	}
-	fields := func(w apiv1.Webhook) any { return map[string]string{"url": w.URL, "kinds": kindsText(w.Kinds)} }
+	fields := func(w apiv1.Webhook) any { return map[string]string{"url": w.URL, "kinds": formatKinds(w.Kinds)} }
 	changes := noun.Changes(fields(before), fields(a.Value))
 	if before.Name != "" {
 		s.NoteChanges(changes)
@@ -105,7 +105,7 @@ func webhookPut(s *command.Session) error {
 	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, w apiv1.Webhook) {
 		switch {
 		case before.Name == "":
-			p.Done("create", "webhook %s for these notifications: %s", name, kindsText(w.Kinds))
+			p.Done("create", "webhook %s for these notifications: %s", name, formatKinds(w.Kinds))
 		case changes == nil:
 			// Only the secret part of the URL can have changed.
 			p.Done("update", "the URL of webhook %s", name)
@@ -153,10 +153,10 @@ func webhookDelete(s *command.Session) error {
 }
 
 func showWebhook(p *command.Page, w apiv1.Webhook) {
-	p.Fields("webhook", w.Name, "url", w.URL, "kinds", kindsText(w.Kinds), "changed", humanize.FormatTime(w.Changed))
+	p.Fields("webhook", w.Name, "url", w.URL, "kinds", formatKinds(w.Kinds), "changed", humanize.FormatTime(w.Changed))
 }
 
-func kindsText(kinds []string) string {
+func formatKinds(kinds []string) string {
 	if len(kinds) == 0 {
 		return "all"
 	}
@@ -174,7 +174,7 @@ func webhookList(s *command.Session) error {
 			if w.Ended != nil {
 				ended = humanize.FormatTime(*w.Ended)
 			}
-			rows = append(rows, []string{w.Name, w.URL, kindsText(w.Kinds), ended})
+			rows = append(rows, []string{w.Name, w.URL, formatKinds(w.Kinds), ended})
 		}
 		p.Table([]string{"WEBHOOK", "URL", "KINDS", "ENDED"}, rows)
 	})
@@ -185,5 +185,5 @@ func webhookTest(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return testReceiver(s, apiv1.NoticeTest{Webhook: name})
+	return sendTestNotification(s, apiv1.NoticeTest{Webhook: name})
 }

@@ -22,28 +22,28 @@ import (
 
 // Account is `licet account`.
 func Account() *cli.Command {
-	one := []string{"INSTANCE", "NAME"}
-	several := []string{"INSTANCE", "NAME..."}
+	oneUser := []string{"INSTANCE", "NAME"}
+	severalUsers := []string{"INSTANCE", "NAME..."}
 	area := func() cli.Flag { return &cli.StringFlag{Name: "area", Usage: "the user's `AREA`"} }
 	return command.Group("account", "manage the named users of an instance",
 		command.Verb{
-			Name: "create", Usage: "add named users to an instance", Args: several, Run: accountCreate,
+			Name: "create", Usage: "add named users to an instance", Args: severalUsers, Run: accountCreate,
 			Flags: command.WriteFlags(area(),
 				&cli.BoolFlag{Name: "blocked", Usage: "create the user as blocked, so that they take no seat"}),
 			About: "NAME is a user name or an e-mail address. Only active users take a seat, so if no seat is free,\n" +
 				"you can only create a blocked user. With several names, licet creates all users or none.",
 		}.Command(),
 		command.Verb{
-			Name: "block", Usage: "block users, which frees their seats", Args: several, Flags: command.ReplaceFlags(),
-			Run:   accountState(apiv1.AccountStateBlocked),
+			Name: "block", Usage: "block users, which frees their seats", Args: severalUsers, Flags: command.ReplaceFlags(),
+			Run:   setAccountState(apiv1.AccountStateBlocked),
 			About: "If one of the names is unknown, licet blocks nobody.",
 		}.Command(),
 		command.Verb{
-			Name: "unblock", Usage: "activate a blocked user", Args: one, Flags: command.ReplaceFlags(),
-			Run: accountState(apiv1.AccountStateActive),
+			Name: "unblock", Usage: "activate a blocked user", Args: oneUser, Flags: command.ReplaceFlags(),
+			Run: setAccountState(apiv1.AccountStateActive),
 		}.Command(),
 		command.Verb{
-			Name: "update", New: true, Usage: "move a user to another area", Args: one,
+			Name: "update", New: true, Usage: "move a user to another area", Args: oneUser,
 			Flags: command.ReplaceFlags(area()), Run: accountMove,
 			About: "An active user needs a free seat in the new area.",
 		}.Command(),
@@ -57,7 +57,7 @@ func Account() *cli.Command {
 				"fails unless you pass --merge.",
 		}.Command(),
 		command.Verb{
-			Name: "delete", Usage: "delete a user permanently", Args: one, Flags: command.WriteFlags(),
+			Name: "delete", Usage: "delete a user permanently", Args: oneUser, Flags: command.WriteFlags(),
 			Run: accountDelete,
 		}.Command(),
 		command.Verb{
@@ -65,7 +65,7 @@ func Account() *cli.Command {
 			Flags: command.ViewFlags(), Run: accountList,
 		}.Command(),
 		command.Verb{
-			Name: "show", Usage: "show a named user", Args: one, Flags: command.ViewFlags(), Run: accountShow,
+			Name: "show", Usage: "show a named user", Args: oneUser, Flags: command.ViewFlags(), Run: accountShow,
 		}.Command(),
 		command.Verb{
 			Name: "totals", Usage: "count the named users of an instance by area", Args: []string{"INSTANCE"},
@@ -105,8 +105,8 @@ func accountExportVerb() command.Verb {
 	}
 }
 
-// areaFlag reads --area, which must be there.
-func areaFlag(s *command.Session) (string, error) {
+// readArea reads --area, which must be there.
+func readArea(s *command.Session) (string, error) {
 	area := s.String("area")
 	if err := signed.CheckName("--area", area); err != nil {
 		return "", s.Usagef("%v", err)
@@ -115,11 +115,11 @@ func areaFlag(s *command.Session) (string, error) {
 }
 
 func accountCreate(s *command.Session) error {
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
-	area, err := areaFlag(s)
+	area, err := readArea(s)
 	if !s.IsSet("area") {
 		area, err = onlyAreaOfInstance(s, "--area", serial)
 	}
@@ -153,7 +153,7 @@ func createAccounts(s *command.Session, serial uint64, area string) error {
 	if e, ok := errors.AsType[*client.Error](err); ok && len(e.Rows) > 0 {
 		e.Detail = fmt.Sprintf("%d of the %d users can't be created, so nobody was:", len(e.Rows), len(list))
 		for _, row := range e.Rows {
-			e.Detail += "\n" + wrongWith(row, list)
+			e.Detail += "\n" + explainRejectedRow(row, list)
 		}
 		e.Next = "Repeat the command without these names."
 	}
@@ -163,9 +163,9 @@ func createAccounts(s *command.Session, serial uint64, area string) error {
 	return command.PrintAnswer(s, a, showImported)
 }
 
-func accountState(state apiv1.AccountState) func(*command.Session) error {
+func setAccountState(state apiv1.AccountState) func(*command.Session) error {
 	return func(s *command.Session) error {
-		serial, err := serialOf(s)
+		serial, err := readSerial(s)
 		if err != nil {
 			return err
 		}
@@ -203,11 +203,11 @@ func checkAccounts(s *command.Session, serial uint64, users []string) error {
 }
 
 func accountMove(s *command.Session) error {
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
-	area, err := areaFlag(s)
+	area, err := readArea(s)
 	if err != nil {
 		return err
 	}
@@ -215,7 +215,7 @@ func accountMove(s *command.Session) error {
 }
 
 func accountRename(s *command.Session) error {
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
@@ -223,7 +223,7 @@ func accountRename(s *command.Session) error {
 }
 
 func accountDelete(s *command.Session) error {
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
@@ -274,36 +274,36 @@ func showAccountChange(p *command.Page, x apiv1.AccountChanged) {
 	showTotals(p, map[string]apiv1.AreaTotals{x.Account.Area: x.Totals})
 }
 
-// nameProvider tells a SCIM deactivation from an administrator's block on a terminal. Scripts rely on "admin".
-func nameProvider(p *command.Page, a *apiv1.Account) {
+// markProviderBlock tells a SCIM deactivation from an administrator's block on a terminal. Scripts rely on "admin".
+func markProviderBlock(p *command.Page, a *apiv1.Account) {
 	if p.Short && a.Deactivated {
 		a.Reason = "identity provider"
 	}
 }
 
-func showAccount(p *command.Page, a apiv1.Account, deleted bool) {
-	nameProvider(p, &a)
-	state := noun.AccountState(a).Code
+func showAccount(p *command.Page, account apiv1.Account, deleted bool) {
+	markProviderBlock(p, &account)
+	state := noun.AccountState(account).Code
 	if deleted {
 		state = "deleted"
 	}
 	fields := []string{
-		"instance", humanize.FormatUint(a.Serial),
-		"account", a.Name,
-		"area", a.Area,
+		"instance", humanize.FormatUint(account.Serial),
+		"account", account.Name,
+		"area", account.Area,
 		"state", state,
-		"created", humanize.FormatTime(a.Created),
-		"changed", humanize.FormatTime(a.Changed),
+		"created", humanize.FormatTime(account.Created),
+		"changed", humanize.FormatTime(account.Changed),
 	}
-	if a.Exempt {
-		fields = append(fields, "never dormant", noun.DormancyExemption(a))
+	if account.Exempt {
+		fields = append(fields, "never dormant", noun.DormancyExemption(account))
 	}
-	if a.Login != nil {
-		may := "allowed"
-		if !a.Login.Allowed {
-			may = p.Word("refused|denied") + " (" + a.Login.Reason + ")"
+	if account.Login != nil {
+		loginState := "allowed"
+		if !account.Login.Allowed {
+			loginState = p.Word("refused|denied") + " (" + account.Login.Reason + ")"
 		}
-		fields = append(fields, "login", may, "last login", noun.FormatValue(noun.LastLogin(a)))
+		fields = append(fields, "login", loginState, "last login", noun.FormatValue(noun.LastLogin(account)))
 	}
 	p.Fields(fields...)
 }
@@ -318,7 +318,7 @@ func showTotals(p *command.Page, areas map[string]apiv1.AreaTotals) {
 }
 
 func accountShow(s *command.Session) error {
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
@@ -329,29 +329,29 @@ func accountShow(s *command.Session) error {
 }
 
 func accountList(s *command.Session) error {
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
 	return printAccounts(s, serial)
 }
 
-func printAccounts(s *command.Session, serial uint64, only ...client.ReadOption) error {
+func printAccounts(s *command.Session, serial uint64, filters ...client.ReadOption) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AccountList], error) {
 		return command.Pages(func(after string) (*client.Answer[apiv1.AccountList], error) {
-			return c.Accounts(s.Ctx(), serial, client.AccountPage{After: after}, slices.Concat(o, only)...)
+			return c.Accounts(s.Ctx(), serial, client.AccountPage{After: after}, slices.Concat(o, filters)...)
 		}, func(l *apiv1.AccountList) string { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.AccountList) {
 		for n := range list.Accounts {
-			nameProvider(p, &list.Accounts[n])
+			markProviderBlock(p, &list.Accounts[n])
 		}
 		command.List(p, noun.AccountColumns, list.Accounts)
 	})
 }
 
 func accountTotals(s *command.Session) error {
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
@@ -369,8 +369,8 @@ func contractTotals(s *command.Session) error {
 	})
 }
 
-func printTotals(s *command.Session, ask func(*client.Client, []client.ReadOption) (*client.Answer[apiv1.Totals], error)) error {
-	a, err := command.Read(s, ask)
+func printTotals(s *command.Session, read func(*client.Client, []client.ReadOption) (*client.Answer[apiv1.Totals], error)) error {
+	a, err := command.Read(s, read)
 	if err != nil {
 		return err
 	}
@@ -378,7 +378,7 @@ func printTotals(s *command.Session, ask func(*client.Client, []client.ReadOptio
 }
 
 func accountExport(s *command.Session) error {
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
@@ -389,7 +389,7 @@ func accountExport(s *command.Session) error {
 		return err
 	}
 	if file := s.String("out"); file != "" {
-		sheet, err := exported(file, a.Value)
+		sheet, err := formatExport(file, a.Value)
 		if err != nil {
 			return err
 		}
@@ -406,7 +406,7 @@ func accountExport(s *command.Session) error {
 }
 
 func accountImport(s *command.Session) error {
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
@@ -416,7 +416,7 @@ func accountImport(s *command.Session) error {
 	}
 	a, err := importAccounts(s, serial, file.Accounts)
 	if err != nil {
-		return withRows(err, file.Accounts)
+		return withRejectedRows(err, file.Accounts)
 	}
 	a.Raw = withColumns(a.Raw, file)
 	return command.PrintAnswer(s, a, showImported)
@@ -427,10 +427,10 @@ func importAccounts(
 ) (*client.Answer[apiv1.Imported], error) {
 	text := accountlist.Write(list)
 	return command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Imported], error) {
-		if text != nil && len(text) <= maxWholeFile {
+		if text != nil && len(text) <= maxUnstagedBytes {
 			return c.ImportAccounts(ctx, serial, text)
 		}
-		return staged(ctx, s, c, serial, stagedOf(list), func(l apiv1.StagedList) (*client.Answer[apiv1.Imported], error) {
+		return stageAndApply(ctx, s, c, serial, toStagedAccounts(list), func(l apiv1.StagedList) (*client.Answer[apiv1.Imported], error) {
 			return c.ImportStaged(ctx, serial, l)
 		})
 	})

@@ -54,9 +54,9 @@ func accountDormant() *cli.Command {
 	)
 }
 
-// dormancyOf reads INSTANCE and --days.
-func dormancyOf(s *command.Session) (serial uint64, days uint32, err error) {
-	if serial, err = serialOf(s); err != nil {
+// readDormancyArguments reads INSTANCE and --days.
+func readDormancyArguments(s *command.Session) (serial uint64, days uint32, err error) {
+	if serial, err = readSerial(s); err != nil {
 		return 0, 0, err
 	}
 	if !s.IsSet("days") {
@@ -68,7 +68,7 @@ func dormancyOf(s *command.Session) (serial uint64, days uint32, err error) {
 }
 
 func dormantList(s *command.Session) error {
-	serial, days, err := dormancyOf(s)
+	serial, days, err := readDormancyArguments(s)
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func dormantList(s *command.Session) error {
 }
 
 func dormantBlock(s *command.Session) error {
-	serial, days, err := dormancyOf(s)
+	serial, days, err := readDormancyArguments(s)
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func dormantRule(s *command.Session) error {
 	if s.Bool("off") {
 		return dormantRuleOff(s)
 	}
-	serial, days, err := dormancyOf(s)
+	serial, days, err := readDormancyArguments(s)
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func dormantRuleOff(s *command.Session) error {
 	if s.IsSet("days") {
 		return s.Usagef("--off removes the rule, so omit --days")
 	}
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func dormantRuleOff(s *command.Session) error {
 }
 
 func dormantExempt(s *command.Session) error {
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
@@ -139,21 +139,21 @@ func dormantExempt(s *command.Session) error {
 	return updateAccount(s, serial, s.Args[1], change)
 }
 
-func showDormant(p *command.Page, x apiv1.DormantAccounts) {
-	p.Fields("blocked as dormant", humanize.FormatUint(x.Total))
-	if warning := noun.DormancyWarning(x); warning != "" {
+func showDormant(p *command.Page, dormant apiv1.DormantAccounts) {
+	p.Fields("blocked as dormant", humanize.FormatUint(dormant.Total))
+	if warning := noun.DormancyWarning(dormant); warning != "" {
 		p.Line("\nWarning: %s", warning)
 	}
-	if x.Total == 0 {
+	if dormant.Total == 0 {
 		return
 	}
-	rows := make([][]string, len(x.Accounts))
-	for i, name := range x.Accounts {
+	rows := make([][]string, len(dormant.Accounts))
+	for i, name := range dormant.Accounts {
 		rows[i] = []string{name}
 	}
 	p.Line("")
 	p.Table([]string{"ACCOUNT"}, rows)
-	if more := x.Total - uint64(len(x.Accounts)); more > 0 {
+	if more := dormant.Total - uint64(len(dormant.Accounts)); more > 0 {
 		p.Line("and %d more", more)
 	}
 }

@@ -24,8 +24,8 @@ import (
 )
 
 const (
-	// maxWholeFile is up to where a file goes in one request; longer ones are staged.
-	maxWholeFile = 128 << 10
+	// maxUnstagedBytes is up to where a file goes in one request; longer ones are staged.
+	maxUnstagedBytes = 128 << 10
 	// maxShownRows is how many refused rows a person is shown.
 	maxShownRows = 20
 )
@@ -61,17 +61,17 @@ func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.
 	}
 	list, err := accountlist.ReadAny(file, accountlist.Options{
 		Area: area, Name: s.String("name-column"), ID: s.String("id-column"), State: s.String("state-column"), Sheet: s.String("sheet"),
-		Areas:       func() ([]string, error) { return areasOf(s, serial) },
+		Areas:       func() ([]string, error) { return readInstanceAreas(s, serial) },
 		DisplayName: accountlist.Option.Flag,
 	})
 	var faults accountlist.Faults
 	if errors.As(err, &faults) {
-		return nil, malformedFile(s.Args[1], faults)
+		return nil, malformedFileError(s.Args[1], faults)
 	} else if err != nil {
 		return nil, err
 	}
 	for _, note := range append([]string{list.Columns}, list.Notes...) {
-		s.Note("%s: %s", shownName(s.Args[1]), note)
+		s.Note("%s: %s", displayFileName(s.Args[1]), note)
 	}
 	for i := range list.Accounts {
 		list.Accounts[i].Name = names.Person(list.Accounts[i].Name)
@@ -79,7 +79,7 @@ func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.
 	return list, nil
 }
 
-func areasOf(s *command.Session, serial uint64) ([]string, error) {
+func readInstanceAreas(s *command.Session, serial uint64) ([]string, error) {
 	c, err := s.Client()
 	if err != nil {
 		return nil, err
@@ -103,21 +103,21 @@ func withColumns(answer []byte, list *accountlist.List) []byte {
 	if len(list.Notes) > 0 {
 		fields["note"], _ = json.Marshal(strings.Join(list.Notes, "; "))
 	}
-	whole, _ := json.Marshal(fields) // all of it was JSON before
-	return whole
+	encoded, _ := json.Marshal(fields) // all of it was JSON before
+	return encoded
 }
 
-func shownName(file string) string {
+func displayFileName(file string) string {
 	if file == "-" {
 		return "the input"
 	}
 	return file
 }
 
-// malformedFile is what a node would say of such a file, with the file's name.
-func malformedFile(name string, faults accountlist.Faults) error {
+// malformedFileError is what a node would say of such a file, with the file's name.
+func malformedFileError(name string, faults accountlist.Faults) error {
 	e := &client.Error{
-		Code: apiv1.CodeBadRequest, Status: http.StatusBadRequest, Detail: fmt.Sprintf("%s: %v", shownName(name), faults),
+		Code: apiv1.CodeBadRequest, Status: http.StatusBadRequest, Detail: fmt.Sprintf("%s: %v", displayFileName(name), faults),
 		Next: "Fix the file, or add the flag that the message names. " +
 			"docs/reference/user-lists.md describes the supported formats.",
 	}
@@ -132,8 +132,8 @@ func malformedFile(name string, faults accountlist.Faults) error {
 	return e
 }
 
-// stagedOf is a list as it is staged.
-func stagedOf(list []accountlist.Account) []apiv1.StagedAccount {
+// toStagedAccounts is a list as it is staged.
+func toStagedAccounts(list []accountlist.Account) []apiv1.StagedAccount {
 	out := make([]apiv1.StagedAccount, len(list))
 	for i, a := range list {
 		out[i] = apiv1.StagedAccount{
@@ -150,8 +150,8 @@ func stagedOf(list []accountlist.Account) []apiv1.StagedAccount {
 	return out
 }
 
-// listedOf is a list as a sync takes it.
-func listedOf(list []apiv1.StagedAccount) []apiv1.ListedAccount {
+// toListedAccounts is a list as a sync takes it.
+func toListedAccounts(list []apiv1.StagedAccount) []apiv1.ListedAccount {
 	out := make([]apiv1.ListedAccount, len(list))
 	for i, a := range list {
 		out[i] = apiv1.ListedAccount{Name: a.Name, Area: a.Area, ExternalID: a.ExternalID}
@@ -159,8 +159,8 @@ func listedOf(list []apiv1.StagedAccount) []apiv1.ListedAccount {
 	return out
 }
 
-// withRows adds to a refusal which rows of the list it is about.
-func withRows(err error, list []accountlist.Account) error {
+// withRejectedRows adds to a refusal which rows of the list it is about.
+func withRejectedRows(err error, list []accountlist.Account) error {
 	var e *client.Error
 	if !errors.As(err, &e) || len(e.Rows) == 0 {
 		return err
@@ -168,7 +168,7 @@ func withRows(err error, list []accountlist.Account) error {
 	detailed := *e
 	lines := []string{e.Detail}
 	for _, row := range e.Rows[:min(len(e.Rows), maxShownRows)] {
-		lines = append(lines, fmt.Sprintf("line %d: %s", row.Line, wrongWith(row, list)))
+		lines = append(lines, fmt.Sprintf("line %d: %s", row.Line, explainRejectedRow(row, list)))
 	}
 	if more := len(e.Rows) - maxShownRows; more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more; use -o json to see them all", more))
@@ -177,8 +177,8 @@ func withRows(err error, list []accountlist.Account) error {
 	return &detailed
 }
 
-// wrongWith says why an account of the list can't be created.
-func wrongWith(row apiv1.RejectedRow, list []accountlist.Account) string {
+// explainRejectedRow says why an account of the list can't be created.
+func explainRejectedRow(row apiv1.RejectedRow, list []accountlist.Account) string {
 	a, found := accountlist.FindByLine(list, int(row.Line))
 	if !found {
 		return string(row.Code)
@@ -200,9 +200,9 @@ func wrongWith(row apiv1.RejectedRow, list []accountlist.Account) string {
 	return fmt.Sprintf("%s: %s", a.Name, row.Code)
 }
 
-// exported is an export of accounts as a file for people: a workbook if it is called like one. In CSV, a mark has Excel see that
+// formatExport is an export of accounts as a file for people: a workbook if it is called like one. In CSV, a mark has Excel see that
 // accents are in UTF-8; without accents it is left out, as it is in the output and in the API's answer, which are for programs.
-func exported(file string, text []byte) ([]byte, error) {
+func formatExport(file string, text []byte) ([]byte, error) {
 	if command.IsWorkbook(file) {
 		rows, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
 		if err != nil {

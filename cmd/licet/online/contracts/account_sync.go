@@ -46,28 +46,28 @@ func accountSync(s *command.Session) error {
 	if !s.IsSet("ldap") && (len(s.Args) < 2 || s.Args[1] == "") {
 		return s.Usagef("FILE or --ldap URL is missing")
 	}
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
-	missing := uint64(0)
+	maxMissing := uint64(0)
 	if s.IsSet("block-missing") {
-		if missing, err = humanize.ParseUint(s.String("block-missing"), 1, signed.MaxQuantity); err != nil {
+		if maxMissing, err = humanize.ParseUint(s.String("block-missing"), 1, signed.MaxQuantity); err != nil {
 			return s.Usagef("--block-missing: %v", err)
 		}
 	}
-	file, err := syncedFile(s, serial)
+	file, err := readSyncFile(s, serial)
 	if err != nil {
 		return err
 	}
-	list, emptied, err := listedPeople(s, serial, file)
+	list, emptiedAreas, err := readActiveUsers(s, serial, file)
 	if err != nil {
 		return err
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Synced], error) {
 		options := []client.SyncOption{
-			client.BlockMissing(uint32(missing)), //nolint:gosec // G115: it was held to its bounds when it was read
-			client.EmptiedAreas(emptied...),
+			client.BlockMissing(uint32(maxMissing)), //nolint:gosec // G115: it was held to its bounds when it was read
+			client.EmptiedAreas(emptiedAreas...),
 		}
 		a, err := sendSync(ctx, s, c, serial, list, options)
 		if client.CodeOf(err) != apiv1.CodeBadRequest || !strings.Contains(err.Error(), "external_id") {
@@ -91,38 +91,38 @@ func sendSync(
 	ctx context.Context, s *command.Session, c *client.Client, serial uint64,
 	list []apiv1.StagedAccount, options []client.SyncOption,
 ) (*client.Answer[apiv1.Synced], error) {
-	if listBytes(list) <= maxWholeFile {
-		return c.SyncAccounts(ctx, serial, listedOf(list), options...)
+	if estimateRequestSize(list) <= maxUnstagedBytes {
+		return c.SyncAccounts(ctx, serial, toListedAccounts(list), options...)
 	}
-	return staged(ctx, s, c, serial, list, func(l apiv1.StagedList) (*client.Answer[apiv1.Synced], error) {
+	return stageAndApply(ctx, s, c, serial, list, func(l apiv1.StagedList) (*client.Answer[apiv1.Synced], error) {
 		return c.SyncStaged(ctx, serial, l, options...)
 	})
 }
 
-// staged sends a long list in parts, shows its progress, and uses the list. A dry run or a refusal
+// stageAndApply sends a long list in parts, shows its progress, and uses the list. A dry run or a refusal
 // leaves nothing staged.
-func staged[T any](
+func stageAndApply[T any](
 	ctx context.Context, s *command.Session, c *client.Client, serial uint64, list []apiv1.StagedAccount,
-	use func(apiv1.StagedList) (*client.Answer[T], error),
+	apply func(apiv1.StagedList) (*client.Answer[T], error),
 ) (a *client.Answer[T], err error) {
-	shown := s.ProgressOf("users sent", int64(len(list)), plainNumber)
-	whole, err := c.Stage(ctx, serial, list, func(accounts int) { shown.Add(int64(accounts)) })
-	shown.Done()
+	progress := s.ProgressOf("users sent", int64(len(list)), formatCount)
+	upload, err := c.Stage(ctx, serial, list, func(accounts int) { progress.Add(int64(accounts)) })
+	progress.Done()
 	if err == nil {
-		a, err = use(whole)
+		a, err = apply(upload)
 	}
 	var e *client.Error
 	// Where the outcome is unknown, the request may still be on its way to the list.
 	if err == nil && a.DryRun || errors.As(err, &e) && e.Status >= 400 && e.Status < 500 {
-		_, _ = c.DropStaged(ctx, serial, whole.Staging) // otherwise the cluster forgets it in an hour
+		_, _ = c.DropStaged(ctx, serial, upload.Staging) // otherwise the cluster forgets it in an hour
 	}
 	return a, err
 }
 
-func plainNumber(n int64) string { return strconv.FormatInt(n, 10) }
+func formatCount(n int64) string { return strconv.FormatInt(n, 10) }
 
-// syncedFile reads FILE, or returns nil if the sync asks a directory.
-func syncedFile(s *command.Session, serial uint64) (*accountlist.List, error) {
+// readSyncFile reads FILE, or returns nil if the sync asks a directory.
+func readSyncFile(s *command.Session, serial uint64) (*accountlist.List, error) {
 	if s.IsSet("ldap") {
 		if len(s.Args) > 1 {
 			return nil, s.Usagef("pass either FILE or --ldap, not both")
@@ -144,25 +144,25 @@ func syncedFile(s *command.Session, serial uint64) (*accountlist.List, error) {
 	return readAccounts(s, serial, area)
 }
 
-// listedPeople is what a file or a directory lists, and the areas in which it has only people who left.
-func listedPeople(
+// readActiveUsers is what a file or a directory lists, and the areas in which it has only people who left.
+func readActiveUsers(
 	s *command.Session, serial uint64, file *accountlist.List,
 ) (list []apiv1.StagedAccount, emptied []string, err error) {
 	if file != nil {
-		return presentInFile(s, file.Accounts)
+		return selectActiveUsers(s, file.Accounts)
 	}
-	return askDirectory(s, serial)
+	return readDirectoryUsers(s, serial)
 }
 
-// presentInFile returns the people that a file lists as active. The others have left, and count as
+// selectActiveUsers returns the people that a file lists as active. The others have left, and count as
 // missing from the file (rule A3).
-func presentInFile(s *command.Session, all []accountlist.Account) (list []apiv1.StagedAccount, emptied []string, err error) {
+func selectActiveUsers(s *command.Session, all []accountlist.Account) (list []apiv1.StagedAccount, emptiedAreas []string, err error) {
 	lines := map[string]int{}
-	here := map[string]bool{}
+	hasActiveUser := map[string]bool{}
 	var active []accountlist.Account
 	for _, a := range all {
 		key := strings.ToLower(a.Name)
-		if first, again := lines[key]; again {
+		if first, duplicate := lines[key]; duplicate {
 			return nil, nil, &client.Error{
 				Code: apiv1.CodeAccountTwice, Status: http.StatusConflict,
 				Next:   "List each user only once. Names that differ only in case count as the same user.",
@@ -173,24 +173,24 @@ func presentInFile(s *command.Session, all []accountlist.Account) (list []apiv1.
 		if !a.Blocked {
 			active = append(active, a)
 		}
-		here[a.Area] = here[a.Area] || !a.Blocked
+		hasActiveUser[a.Area] = hasActiveUser[a.Area] || !a.Blocked
 	}
 	if err := checkIDs(s.Args[1], active); err != nil {
 		return nil, nil, err
 	}
-	for _, area := range slices.Sorted(maps.Keys(here)) {
-		if !here[area] {
-			emptied = append(emptied, area)
+	for _, area := range slices.Sorted(maps.Keys(hasActiveUser)) {
+		if !hasActiveUser[area] {
+			emptiedAreas = append(emptiedAreas, area)
 		}
 	}
-	if left := len(all) - len(active); left > 0 && !s.IsSet("block-missing") {
+	if inactive := len(all) - len(active); inactive > 0 && !s.IsSet("block-missing") {
 		s.Note("%d of %d people in the list are not active, so licet treats them as missing from the list. "+
-			"Use --block-missing N to block them", left, len(all))
+			"Use --block-missing N to block them", inactive, len(all))
 		if len(active) > 0 {
-			emptied = nil // it is for --block-missing alone
+			emptiedAreas = nil // it is for --block-missing alone
 		}
 	}
-	return stagedOf(active), emptied, nil
+	return toStagedAccounts(active), emptiedAreas, nil
 }
 
 // checkIDs refuses a file in which two people have one permanent id (rule A3). The cluster would
@@ -198,7 +198,7 @@ func presentInFile(s *command.Session, all []accountlist.Account) (list []apiv1.
 func checkIDs(file string, list []accountlist.Account) error {
 	lines := map[string]int{}
 	for _, a := range list {
-		if first, again := lines[a.ExternalID]; again && a.ExternalID != "" {
+		if first, duplicate := lines[a.ExternalID]; duplicate && a.ExternalID != "" {
 			return &client.Error{
 				Code: apiv1.CodeAccountTwice, Status: http.StatusConflict,
 				Detail: fmt.Sprintf("%s: lines %d and %d have the same permanent id: %s", file, first, a.Line, a.ExternalID),
@@ -211,8 +211,8 @@ func checkIDs(file string, list []accountlist.Account) error {
 	return nil
 }
 
-// listBytes is about how long a list is as a request.
-func listBytes(list []apiv1.StagedAccount) (n int) {
+// estimateRequestSize is about how long a list is as a request.
+func estimateRequestSize(list []apiv1.StagedAccount) (n int) {
 	for _, a := range list {
 		n += len(a.Name) + len(a.Area) + len(a.ExternalID) + len(`{"name":"","area":""},`)
 	}
@@ -221,11 +221,11 @@ func listBytes(list []apiv1.StagedAccount) (n int) {
 
 // showSync counts the results, and lists the users who got no seat. In a dry run, it lists those who would change.
 func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced, dryRun bool) {
-	head := "WITHOUT A SEAT"
-	named := []string{"created_blocked", "still_blocked", "not_moved"}
+	heading := "WITHOUT A SEAT"
+	listedResults := []string{"created_blocked", "still_blocked", "not_moved"}
 	if dryRun {
-		head = "WOULD CHANGE"
-		named = []string{"created_active", "created_blocked", "activated", "moved", "renamed"}
+		heading = "WOULD CHANGE"
+		listedResults = []string{"created_active", "created_blocked", "activated", "moved", "renamed"}
 	}
 	counts := map[string]int{}
 	var rows [][]string
@@ -234,7 +234,7 @@ func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced, dryRu
 			result = "renamed"
 		}
 		counts[result]++
-		if i < len(list) && slices.Contains(named, result) {
+		if i < len(list) && slices.Contains(listedResults, result) {
 			rows = append(rows, []string{list[i].Name, list[i].Area, result})
 		}
 	}
@@ -251,7 +251,7 @@ func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced, dryRu
 	p.Fields(fields...)
 	if len(rows) > 0 {
 		p.Line("")
-		p.Table([]string{head, "AREA", "RESULT"}, rows)
+		p.Table([]string{heading, "AREA", "RESULT"}, rows)
 	}
 }
 

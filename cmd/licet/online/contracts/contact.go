@@ -52,9 +52,9 @@ func contractContact(s *command.Session) error {
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, r apiv1.Responsible) {
 		if p.Brief && (address != "" || s.Bool("own")) {
-			was := map[string]string{"contact": before.Address}
-			now := map[string]string{"contact": r.Address}
-			p.Updated("contract "+r.Contract, noun.Changes(was, now))
+			oldFields := map[string]string{"contact": before.Address}
+			newFields := map[string]string{"contact": r.Address}
+			p.Updated("contract "+r.Contract, noun.Changes(oldFields, newFields))
 			return
 		}
 		source := "comes from the signed contract"

@@ -58,11 +58,11 @@ func Contract() *cli.Command {
 
 // ReadSigned returns the signed contract in the file of the first argument, with its binding.
 func ReadSigned(s *command.Session) (string, error) {
-	saved, err := s.ReadFile("FILE", s.Args[0], command.MaxInput)
+	content, err := s.ReadFile("FILE", s.Args[0], command.MaxInput)
 	if err != nil {
 		return "", err
 	}
-	document, binding, err := s.ContractIn(string(saved))
+	document, binding, err := s.ContractIn(string(content))
 	if err != nil {
 		return "", err
 	}

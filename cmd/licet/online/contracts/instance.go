@@ -96,7 +96,7 @@ func Instance() *cli.Command {
 func activateVerb() command.Verb {
 	return command.Verb{
 		Name: "activate", Usage: "activate an instance with its license key, and report its active users",
-		Run: activate,
+		Run: instanceActivate,
 		Flags: command.WriteFlags(
 			&cli.StringFlag{
 				Name: "key", Usage: "the license key, or a `FILE` that contains it; - reads standard input",
@@ -110,34 +110,34 @@ func activateVerb() command.Verb {
 	}
 }
 
-// quantitiesOf reads a flag of the form AREA=NUMBER.
-func quantitiesOf(s *command.Session, flag string) (apiv1.Quantities, error) {
-	q := apiv1.Quantities{}
-	what := "area"
+// readQuantities reads a flag of the form AREA=NUMBER.
+func readQuantities(s *command.Session, flag string) (apiv1.Quantities, error) {
+	quantities := apiv1.Quantities{}
+	kind := "area"
 	if flag == "product" {
-		what = flag
+		kind = flag
 	}
 	for _, text := range command.Items(s.StringSlice(flag)) {
 		area, count, ok := strings.Cut(text, "=")
 		if !ok {
-			return nil, s.Usagef("--%s: %.60q is not of the form %s=NUMBER", flag, text, strings.ToUpper(what))
+			return nil, s.Usagef("--%s: %.60q is not of the form %s=NUMBER", flag, text, strings.ToUpper(kind))
 		}
-		if err := signed.CheckName(what, area); err != nil {
+		if err := signed.CheckName(kind, area); err != nil {
 			return nil, s.Usagef("--%s: %v", flag, err)
 		}
 		n, err := humanize.ParseUint(count, 0, signed.MaxQuantity)
 		if err != nil {
 			return nil, s.Usagef("--%s: %s: %v", flag, area, err)
 		}
-		if _, twice := q[area]; twice {
-			return nil, s.Usagef("--%s: %s %s is given twice", flag, what, area)
+		if _, duplicate := quantities[area]; duplicate {
+			return nil, s.Usagef("--%s: %s %s is given twice", flag, kind, area)
 		}
-		q[area] = n
+		quantities[area] = n
 	}
-	if len(q) == 0 && flag == "allocate" {
+	if len(quantities) == 0 && flag == "allocate" {
 		return nil, s.Usagef("--allocate NUMBER is missing")
 	}
-	return q, nil
+	return quantities, nil
 }
 
 func onlyAreaOfContract(s *command.Session) (string, error) {
@@ -151,30 +151,30 @@ func onlyAreaOfContract(s *command.Session) (string, error) {
 }
 
 func instanceCreate(s *command.Session) error {
-	name, _, divides := strings.Cut(s.Args[1], "=")
+	name, _, hasNumber := strings.Cut(s.Args[1], "=")
 	switch err := cmp.Or(signed.CheckContractName("CONTRACT", s.Args[0]), signed.CheckName("NAME", name)); {
 	case err != nil:
 		return s.Usagef("%v", err)
-	case divides:
+	case hasNumber:
 		return createInstances(s)
 	case len(s.Args) > 2:
 		return s.Usagef("%.60q is one argument too many. Write numbers without spaces, "+
 			"and several instances as NAME=NUMBER", s.Args[2])
 	}
-	allocation, err := allocationOf(s, func() (string, error) { return onlyAreaOfContract(s) })
-	wanted := apiv1.InstanceCreation{Contract: s.Args[0], Name: s.Args[1], Allocation: allocation}
+	allocation, err := readAllocation(s, func() (string, error) { return onlyAreaOfContract(s) })
+	creation := apiv1.InstanceCreation{Contract: s.Args[0], Name: s.Args[1], Allocation: allocation}
 	if err == nil {
-		err = s.ReadFields(noun.InstanceCreationFields, &wanted)
+		err = s.ReadFields(noun.InstanceCreationFields, &creation)
 	}
 	if err != nil {
 		return err
 	}
-	return createInstance(s, wanted)
+	return createInstance(s, creation)
 }
 
-func createInstance(s *command.Session, wanted apiv1.InstanceCreation) error {
+func createInstance(s *command.Session, creation apiv1.InstanceCreation) error {
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
-		return c.CreateInstanceFor(ctx, wanted)
+		return c.CreateInstanceFor(ctx, creation)
 	})
 	return printInstance(s, a, err, func(p *command.Page, x apiv1.Instance) {
 		p.Done("create", "instance %s with the serial number %d", x.Name, x.Serial)
@@ -182,17 +182,17 @@ func createInstance(s *command.Session, wanted apiv1.InstanceCreation) error {
 }
 
 func instanceUpdate(s *command.Session) error {
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
-	var wanted apiv1.InstanceChange
-	if err := s.ReadFields(noun.InstanceChangeFields, &wanted); err != nil {
+	var change apiv1.InstanceChange
+	if err := s.ReadFields(noun.InstanceChangeFields, &change); err != nil {
 		return err
 	}
-	if reflect.ValueOf(wanted).IsZero() || s.IsSet("allocate") {
+	if reflect.ValueOf(change).IsZero() || s.IsSet("allocate") {
 		area := func() (string, error) { return onlyAreaOfInstance(s, "--allocate", serial) }
-		if wanted.Allocation, err = allocationOf(s, area); err != nil {
+		if change.Allocation, err = readAllocation(s, area); err != nil {
 			return err
 		}
 	}
@@ -201,16 +201,16 @@ func instanceUpdate(s *command.Session) error {
 		return err
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
-		return c.ChangeInstance(ctx, serial, wanted)
+		return c.ChangeInstance(ctx, serial, change)
 	})
 	return printInstance(s, a, err, func(p *command.Page, x apiv1.Instance) {
-		p.Updated("instance "+x.Name, noun.Changes(changeable(before), changeable(x)))
-		showExcess(p, x)
+		p.Updated("instance "+x.Name, noun.Changes(updatableFields(before), updatableFields(x)))
+		showExcessUsers(p, x)
 	})
 }
 
-// changeable is the part of an instance that an update can change.
-func changeable(x apiv1.Instance) any {
+// updatableFields is the part of an instance that an update can change.
+func updatableFields(x apiv1.Instance) any {
 	allocation := apiv1.Quantities{}
 	for name, area := range x.Areas {
 		allocation[name] = area.Allocation
@@ -218,7 +218,7 @@ func changeable(x apiv1.Instance) any {
 	return map[string]any{"allocation": allocation, "site": x.Site, "note": x.Note}
 }
 
-func showExcess(p *command.Page, x apiv1.Instance) {
+func showExcessUsers(p *command.Page, x apiv1.Instance) {
 	for _, area := range noun.AreasOf(x) {
 		if area.MustRemove > 0 {
 			p.Line("Warning: area %s has %s too many.", command.Clean(area.Name),
@@ -240,33 +240,33 @@ func printInstance(s *command.Session, a *client.Answer[apiv1.Instance], err err
 				"%v", err)
 		}
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Instance) {
-		command.BriefOr(confirm, showInstance)(p, x)
+	return command.PrintAnswer(s, a, func(p *command.Page, instance apiv1.Instance) {
+		command.BriefOr(confirm, showInstance)(p, instance)
 		switch {
-		case x.Key == "":
+		case instance.Key == "":
 		case file != "":
 			p.Paragraph("The license key is in %s.", command.Clean(file))
 		case p.Brief:
-			p.Line("`licet instance key %s` prints its new license key.", command.Clean(x.Name))
+			p.Line("`licet instance key %s` prints its new license key.", command.Clean(instance.Name))
 		default:
-			p.Line("\nlicense key\n%s", command.Clean(x.Key))
+			p.Line("\nlicense key\n%s", command.Clean(instance.Key))
 		}
 	})
 }
 
 // instanceWrite runs a write that needs nothing but the serial number.
 func instanceWrite(
-	verb, what string, send func(*client.Client, context.Context, uint64) (*client.Answer[apiv1.Instance], error),
+	verb, object string, send func(*client.Client, context.Context, uint64) (*client.Answer[apiv1.Instance], error),
 ) func(*command.Session) error {
 	return func(s *command.Session) error {
-		serial, err := serialOf(s)
+		serial, err := readSerial(s)
 		if err != nil {
 			return err
 		}
 		change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 			return send(c, ctx, serial)
 		}
-		confirm := func(p *command.Page, x apiv1.Instance) { p.Done(verb, "%s %s", what, x.Name) }
+		confirm := func(p *command.Page, x apiv1.Instance) { p.Done(verb, "%s %s", object, x.Name) }
 		if verb != "replace" { // Only a replacement issues a key.
 			return command.ChangeAndPrint(s, change, command.BriefOr(confirm, showInstance))
 		}
@@ -276,7 +276,7 @@ func instanceWrite(
 }
 
 func instanceShow(s *command.Session) error {
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
@@ -294,7 +294,7 @@ func instanceList(s *command.Session) error {
 			return s.Usagef("%v", err)
 		}
 	}
-	all, err := allInstances(s, contract)
+	all, err := readAllInstances(s, contract)
 	if err != nil {
 		return err
 	}
@@ -304,7 +304,7 @@ func instanceList(s *command.Session) error {
 }
 
 func instanceKey(s *command.Session) error {
-	serial, err := serialOf(s)
+	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
@@ -333,14 +333,14 @@ func instanceKey(s *command.Session) error {
 	})
 }
 
-func activate(s *command.Session) error {
+func instanceActivate(s *command.Session) error {
 	if s.String("key") == "" {
 		return s.Usagef("--key is missing")
 	}
 	var active apiv1.Quantities
 	if s.IsSet("active") {
 		var err error
-		if active, err = quantitiesOf(s, "active"); err != nil {
+		if active, err = readQuantities(s, "active"); err != nil {
 			return err
 		}
 	}
@@ -363,29 +363,29 @@ func activate(s *command.Session) error {
 	}
 	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.Instance) {
 		p.Done("activate", "instance %s", x.Name)
-		showExcess(p, x)
+		showExcessUsers(p, x)
 	}, showInstance))
 }
 
-func showInstance(p *command.Page, x apiv1.Instance) {
-	fields := noun.InstanceColumns.Details(x)
-	if x.DormantDays != 0 {
-		fields = append(fields, "dormant after", humanize.Plural(x.DormantDays, "day"))
+func showInstance(p *command.Page, instance apiv1.Instance) {
+	fields := noun.InstanceColumns.Details(instance)
+	if instance.DormantDays != 0 {
+		fields = append(fields, "dormant after", humanize.Plural(instance.DormantDays, "day"))
 	}
 	p.Fields(fields...)
 	p.Line("")
-	command.List(p, noun.InstanceAreaColumns, noun.AreasOf(x))
-	for _, area := range noun.AreasOf(x) {
+	command.List(p, noun.InstanceAreaColumns, noun.AreasOf(instance))
+	for _, area := range noun.AreasOf(instance) {
 		if p.Brief && area.Limit != nil {
 			p.Line("In area %s, the contracts leave this instance only %d of the %d licenses that are allocated to it.",
 				area.Name, *area.Limit, area.Allocation)
 		}
 	}
-	if len(x.Senders) > 0 && (p.Brief || x.SendersDisagree) {
+	if len(instance.Senders) > 0 && (p.Brief || instance.SendersDisagree) {
 		p.Line("")
-		command.List(p, noun.SenderColumns, x.Senders)
+		command.List(p, noun.SenderColumns, instance.Senders)
 	}
-	for _, line := range noun.InstanceWarnings(x) {
+	for _, line := range noun.InstanceWarnings(instance) {
 		p.Line("%s", line)
 	}
 }

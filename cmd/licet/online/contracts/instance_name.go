@@ -14,21 +14,21 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-const listInstances = "`licet instance list` shows the instances with their names and serial numbers."
+const listInstancesHint = "`licet instance list` shows the instances with their names and serial numbers."
 
-// serialOf reads the first argument, which is an instance's serial number or its name.
-func serialOf(s *command.Session) (uint64, error) { return SerialOf(s, s.Args[0]) }
+// readSerial reads the first argument, which is an instance's serial number or its name.
+func readSerial(s *command.Session) (uint64, error) { return SerialOf(s, s.Args[0]) }
 
 // SerialOf finds the instance that a name or a serial number stands for.
-func SerialOf(s *command.Session, typed string) (uint64, error) {
-	if humanize.IsDigits(humanize.StripSeparators(typed)) || signed.CheckName("", typed) != nil {
-		n, err := humanize.ParseUint(typed, 1, humanize.MaxSafeInteger)
+func SerialOf(s *command.Session, text string) (uint64, error) {
+	if humanize.IsDigits(humanize.StripSeparators(text)) || signed.CheckName("", text) != nil {
+		n, err := humanize.ParseUint(text, 1, humanize.MaxSafeInteger)
 		if err != nil {
-			return 0, command.Usagef(listInstances, "%s: INSTANCE: %.40q is neither a name nor a serial number", s.Name(), typed)
+			return 0, command.Usagef(listInstancesHint, "%s: INSTANCE: %.40q is neither a name nor a serial number", s.Name(), text)
 		}
 		return n, nil
 	}
-	all, err := allInstances(s, "")
+	all, err := readAllInstances(s, "")
 	if client.CodeOf(err) == apiv1.CodeForbidden {
 		return 0, s.Usagef("INSTANCE: your role can't look up instances by name, so use the serial number; " +
 			"`licet token self` shows it")
@@ -36,28 +36,28 @@ func SerialOf(s *command.Session, typed string) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return serialByName(s, all.Value.Instances, typed)
+	return serialByName(s, all.Value.Instances, text)
 }
 
 func serialByName(s *command.Session, all []apiv1.Instance, name string) (uint64, error) {
-	named := slices.DeleteFunc(all, func(x apiv1.Instance) bool {
+	matches := slices.DeleteFunc(all, func(x apiv1.Instance) bool {
 		return !strings.EqualFold(x.Name, name) || x.State == apiv1.InstanceStateRemoved
 	})
-	switch len(named) {
+	switch len(matches) {
 	case 0:
-		return 0, command.Usagef(listInstances, "%s: there is no instance %s", s.Name(), name)
+		return 0, command.Usagef(listInstancesHint, "%s: there is no instance %s", s.Name(), name)
 	case 1:
-		return named[0].Serial, nil
+		return matches[0].Serial, nil
 	}
 	var choices []string
-	for _, x := range named {
+	for _, x := range matches {
 		choices = append(choices, fmt.Sprintf("%d (%s of contract %s)", x.Serial, x.Name, x.Contract))
 	}
-	return 0, s.Usagef("%d instances are named %s; use one of the serial numbers %s", len(named), name,
+	return 0, s.Usagef("%d instances are named %s; use one of the serial numbers %s", len(matches), name,
 		humanize.AbbreviateList(choices))
 }
 
-func allInstances(s *command.Session, contract string) (*client.Answer[apiv1.InstanceList], error) {
+func readAllInstances(s *command.Session, contract string) (*client.Answer[apiv1.InstanceList], error) {
 	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.InstanceList], error) {
 		return command.Pages(func(after uint64) (*client.Answer[apiv1.InstanceList], error) {
 			return c.Instances(s.Ctx(), client.InstancePage{Contract: contract, After: after}, o...)
@@ -88,16 +88,16 @@ func onlyAreaOfInstance(s *command.Session, flag string, serial uint64) (string,
 	return onlyArea(s, flag, a.Value.Areas)
 }
 
-// allocationOf reads --allocate. area finds the area for a bare number.
-func allocationOf(s *command.Session, area func() (string, error)) (apiv1.Quantities, error) {
-	typed := s.StringSlice("allocate")
-	if len(typed) != 1 || !humanize.IsDigits(humanize.StripSeparators(typed[0])) {
-		return quantitiesOf(s, "allocate")
+// readAllocation reads --allocate. area finds the area for a bare number.
+func readAllocation(s *command.Session, defaultArea func() (string, error)) (apiv1.Quantities, error) {
+	values := s.StringSlice("allocate")
+	if len(values) != 1 || !humanize.IsDigits(humanize.StripSeparators(values[0])) {
+		return readQuantities(s, "allocate")
 	}
-	n, err := humanize.ParseUint(typed[0], 0, signed.MaxQuantity)
+	n, err := humanize.ParseUint(values[0], 0, signed.MaxQuantity)
 	if err != nil {
 		return nil, s.Usagef("--allocate: %v", err)
 	}
-	name, err := area()
+	name, err := defaultArea()
 	return apiv1.Quantities{name: n}, err
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// dividedInstances reads the arguments NAME=NUMBER, which divide a contract's only area among instances.
-func dividedInstances(s *command.Session) (list []apiv1.InstanceCreation, err error) {
+// readInstanceArguments reads the arguments NAME=NUMBER, which divide a contract's only area among instances.
+func readInstanceArguments(s *command.Session) (list []apiv1.InstanceCreation, err error) {
 	for _, flag := range []string{"allocate", "out", "request-id"} {
 		if s.IsSet(flag) {
 			return nil, s.Usagef("--%s is for one instance; pass only its NAME, and --allocate", flag)
@@ -24,11 +24,11 @@ func dividedInstances(s *command.Session) (list []apiv1.InstanceCreation, err er
 	if err != nil {
 		return nil, err
 	}
-	for _, word := range s.Args[1:] {
-		name, typed, _ := strings.Cut(word, "=")
-		n, notWhole := humanize.ParseUint(typed, 0, signed.MaxQuantity)
-		if err := cmp.Or(signed.CheckName("NAME", name), notWhole); err != nil {
-			return nil, s.Usagef("%.80q is not of the form NAME=NUMBER: %v", word, err)
+	for _, arg := range s.Args[1:] {
+		name, number, _ := strings.Cut(arg, "=")
+		n, numberErr := humanize.ParseUint(number, 0, signed.MaxQuantity)
+		if err := cmp.Or(signed.CheckName("NAME", name), numberErr); err != nil {
+			return nil, s.Usagef("%.80q is not of the form NAME=NUMBER: %v", arg, err)
 		}
 		if slices.ContainsFunc(list, func(x apiv1.InstanceCreation) bool { return x.Name == name }) {
 			return nil, s.Usagef("%s is given twice", name)
@@ -39,11 +39,11 @@ func dividedInstances(s *command.Session) (list []apiv1.InstanceCreation, err er
 		}
 		list = append(list, x)
 	}
-	return list, checkTogether(s, list, area)
+	return list, checkTotalAllocation(s, list, area)
 }
 
-// checkTogether tries each instance in a dry run that also asks for the users of those before it.
-func checkTogether(s *command.Session, list []apiv1.InstanceCreation, area string) error {
+// checkTotalAllocation tries each instance in a dry run that also asks for the users of those before it.
+func checkTotalAllocation(s *command.Session, list []apiv1.InstanceCreation, area string) error {
 	c, err := s.Client()
 	if err != nil {
 		return err
@@ -61,7 +61,7 @@ func checkTogether(s *command.Session, list []apiv1.InstanceCreation, area strin
 }
 
 func createInstances(s *command.Session) error {
-	list, err := dividedInstances(s)
+	list, err := readInstanceArguments(s)
 	if err != nil {
 		return err
 	}

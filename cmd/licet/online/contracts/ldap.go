@@ -22,18 +22,18 @@ type ldapArea struct{ name, filter string }
 // directoryAreas reads who belongs where. Each area's filter narrows the common one.
 func directoryAreas(s *command.Session, common string) (areas []ldapArea, err error) {
 	for _, text := range s.StringSlice("area") {
-		area, filter, own := strings.Cut(text, "=")
+		area, filter, hasFilter := strings.Cut(text, "=")
 		if err := signed.CheckName("--area", area); err != nil {
 			return nil, s.Usagef("%v", err)
 		}
 		if slices.ContainsFunc(areas, func(a ldapArea) bool { return a.name == area }) {
 			return nil, s.Usagef("you set --area for %s twice; put both conditions into one filter: (|(…)(…))", area)
 		}
-		if _, err := ldap.CompileFilter(filter); own && err != nil {
+		if _, err := ldap.CompileFilter(filter); hasFilter && err != nil {
 			return nil, s.Usagef("--area: %s: %.200q is not a filter, such as (ou=sales): %v",
 				area, filter, errors.Unwrap(err))
 		}
-		if own {
+		if hasFilter {
 			filter = "(&" + common + filter + ")"
 		} else {
 			filter = common
@@ -46,9 +46,9 @@ func directoryAreas(s *command.Session, common string) (areas []ldapArea, err er
 	return areas, nil
 }
 
-// askDirectory has a directory list accounts, and says what it left out. As with a file, disabled
+// readDirectoryUsers has a directory list accounts, and says what it left out. As with a file, disabled
 // people count as not listed, and emptied are the areas that have no others (rule A3).
-func askDirectory(s *command.Session, serial uint64) (list []apiv1.StagedAccount, emptied []string, err error) {
+func readDirectoryUsers(s *command.Session, serial uint64) (list []apiv1.StagedAccount, emptiedAreas []string, err error) {
 	d, err := directory.New(s)
 	if err != nil {
 		return nil, nil, err
@@ -57,12 +57,12 @@ func askDirectory(s *command.Session, serial uint64) (list []apiv1.StagedAccount
 	if err != nil {
 		return nil, nil, err
 	}
-	l := newListing()
-	err = d.Read(func() error { return l.read(s, d, serial, areas) })
+	l := newUserListBuilder()
+	err = d.Read(func() error { return l.build(s, d, serial, areas) })
 	if err != nil {
 		return nil, nil, err
 	}
-	directory.NoteAll(s, "entries were skipped", l.faults)
+	directory.NoteAll(s, "entries were skipped", l.skipped)
 	for _, note := range l.notes {
 		s.Note("%s", note)
 	}
@@ -70,22 +70,22 @@ func askDirectory(s *command.Session, serial uint64) (list []apiv1.StagedAccount
 		s.Note("%s in the directory. Disabled accounts get no seat; use --block-missing N to also block those that "+
 			"already have one", humanize.Plural(l.disabled, "disabled account"))
 	}
-	if len(l.accounts)+len(l.emptied) == 0 {
+	if len(l.accounts)+len(l.emptiedAreas) == 0 {
 		return nil, nil, d.Nobody()
 	}
 	for _, area := range areas {
-		l.noteIfNobody(s, area.name)
+		l.noteEmptyArea(s, area.name)
 	}
-	return l.accounts, l.emptied, nil
+	return l.accounts, l.emptiedAreas, nil
 }
 
-func (l *listing) read(s *command.Session, d *directory.Directory, serial uint64, areas []ldapArea) error {
+func (builder *userListBuilder) build(s *command.Session, d *directory.Directory, serial uint64, areas []ldapArea) error {
 	for _, area := range areas {
 		people, err := d.People("area "+area.name, area.filter)
 		if err != nil {
 			return err
 		}
-		l.add(area.name, people)
+		builder.addEntries(area.name, people)
 	}
 	c, err := s.Client()
 	if err != nil {
@@ -97,24 +97,24 @@ func (l *listing) read(s *command.Session, d *directory.Directory, serial uint64
 		if err != nil {
 			return err
 		}
-		l.know(a.Value.Accounts)
+		builder.addExistingAccounts(a.Value.Accounts)
 		page.After = a.Value.Next
 		if page.After == "" {
-			return l.settle(d.Named)
+			return builder.resolveNames(d.Named)
 		}
 	}
 }
 
-// noteIfNobody reports an area that the sync leaves alone, because its filter may have stopped working.
-func (l *listing) noteIfNobody(s *command.Session, area string) {
-	listed := slices.ContainsFunc(l.accounts, func(a apiv1.StagedAccount) bool { return a.Area == area })
-	if listed || slices.Contains(l.emptied, area) {
+// noteEmptyArea reports an area that the sync leaves alone, because its filter may have stopped working.
+func (builder *userListBuilder) noteEmptyArea(s *command.Session, area string) {
+	listed := slices.ContainsFunc(builder.accounts, func(a apiv1.StagedAccount) bool { return a.Area == area })
+	if listed || slices.Contains(builder.emptiedAreas, area) {
 		return
 	}
 	s.Note("the directory lists nobody for area %s, so this sync blocks nobody there. Check the area's filter", area)
 	var unlisted []string
-	for _, a := range l.byName {
-		if a.State == apiv1.AccountStateActive && strings.EqualFold(a.Area, area) && l.entries[names.Key(a.Name)] == nil {
+	for _, a := range builder.byName {
+		if a.State == apiv1.AccountStateActive && strings.EqualFold(a.Area, area) && builder.entries[names.Key(a.Name)] == nil {
 			unlisted = append(unlisted, a.Name)
 		}
 	}

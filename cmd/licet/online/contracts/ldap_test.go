@@ -27,20 +27,20 @@ func people(list ...string) (all []directory.Person) {
 
 // A3: each enabled entry is listed in the first area that has it, and leavers leave their name to a successor.
 func TestListing(t *testing.T) {
-	l := newListing()
-	l.add("gone", people("-1 ann"))
-	l.add("nobody", nil)
-	l.add("extranet", people("2 ann", "3 Eve"))
-	l.add("primary", append(people("2 ann", "4 eve", "-5 bob", "6 fay"),
+	l := newUserListBuilder()
+	l.addEntries("gone", people("-1 ann"))
+	l.addEntries("nobody", nil)
+	l.addEntries("extranet", people("2 ann", "3 Eve"))
+	l.addEntries("primary", append(people("2 ann", "4 eve", "-5 bob", "6 fay"),
 		directory.Person{DN: "7", Enabled: true, Fault: errors.New("no mail")}))
-	err := l.settle(nil)
+	err := l.resolveNames(nil)
 	want := []apiv1.StagedAccount{
 		{Name: "ann", Area: "extranet", ExternalID: "2"},
 		{Name: "Eve", Area: "extranet", ExternalID: "3"},
 		{Name: "fay", Area: "primary", ExternalID: "6"},
 	}
-	if err != nil || !slices.Equal(l.accounts, want) || l.disabled != 2 || !slices.Equal(l.emptied, []string{"gone"}) ||
-		!slices.Equal(l.faults, []string{"7: no mail", "4: 3 has the same name: eve"}) {
+	if err != nil || !slices.Equal(l.accounts, want) || l.disabled != 2 || !slices.Equal(l.emptiedAreas, []string{"gone"}) ||
+		!slices.Equal(l.skipped, []string{"7: no mail", "4: 3 has the same name: eve"}) {
 		t.Errorf("%+v, %v", l, err)
 	}
 }
@@ -60,14 +60,14 @@ func TestTwinEntries(t *testing.T) {
 		"the block was set without id":   {people("1 bob", "2 bob"), nil, ""},
 		"a successor after it's deleted": {people("new emil"), nil, "new"},
 	} {
-		l := newListing()
-		l.add("primary", x.selected)
-		l.know([]apiv1.Account{
+		l := newUserListBuilder()
+		l.addEntries("primary", x.selected)
+		l.addExistingAccounts([]apiv1.Account{
 			{Name: "Emil", ExternalID: "e", Reason: "admin"}, {Name: "ann", ExternalID: "a"}, {Name: "bob", Reason: "admin"},
 		})
-		err := l.settle(func(string) ([]directory.Person, error) { return slices.Concat(x.selected, x.others), nil })
-		if err != nil || len(l.accounts) != 1 || l.accounts[0].ExternalID != x.id || len(l.faults)+len(l.notes) == 0 {
-			t.Errorf("%s: %+v, %q, %q, %v", what, l.accounts, l.faults, l.notes, err)
+		err := l.resolveNames(func(string) ([]directory.Person, error) { return slices.Concat(x.selected, x.others), nil })
+		if err != nil || len(l.accounts) != 1 || l.accounts[0].ExternalID != x.id || len(l.skipped)+len(l.notes) == 0 {
+			t.Errorf("%s: %+v, %q, %q, %v", what, l.accounts, l.skipped, l.notes, err)
 		}
 	}
 }

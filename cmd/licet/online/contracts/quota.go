@@ -48,13 +48,13 @@ func quotaList(s *command.Session) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ShareList], error) {
 		return c.Shares(s.Ctx(), s.Args[0], o...)
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.ShareList) { showShares(p, x.Shares...) })
+	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.ShareList) { showQuotas(p, x.Shares...) })
 }
 
 func quotaSet(s *command.Session) error {
-	areas, badAreas := quantitiesOf(s, "area")
-	products, badProducts := quantitiesOf(s, "product")
-	if err := cmp.Or(badAreas, badProducts); err != nil {
+	areas, areasErr := readQuantities(s, "area")
+	products, productsErr := readQuantities(s, "product")
+	if err := cmp.Or(areasErr, productsErr); err != nil {
 		return err
 	}
 	if len(areas)+len(products) == 0 {
@@ -72,26 +72,26 @@ func quotaSet(s *command.Session) error {
 		if s.Bool("replace") {
 			return c.PutShare(ctx, s.Args[0], s.Args[1], apiv1.ShareChange{Areas: areas, Products: products})
 		}
-		wanted := linesOf(before)
-		maps.Copy(wanted.Areas, areas)
-		maps.Copy(wanted.Products, products)
+		change := quotaLimits(before)
+		maps.Copy(change.Areas, areas)
+		maps.Copy(change.Products, products)
 		return command.UnlessChanged(ctx, s, before.Revision, func(ctx context.Context) (*client.Answer[apiv1.Share], error) {
-			return c.PutShare(ctx, s.Args[0], s.Args[1], wanted)
+			return c.PutShare(ctx, s.Args[0], s.Args[1], change)
 		})
 	})
 	if err != nil {
 		return err
 	}
-	changes := noun.Changes(linesOf(before), linesOf(a.Value))
+	changes := noun.Changes(quotaLimits(before), quotaLimits(a.Value))
 	if len(before.Lines) > 0 {
 		s.NoteChanges(changes)
 	}
 	return command.PrintAnswer(s, a, command.BriefOr(
 		func(p *command.Page, x apiv1.Share) { p.Updated("the quota of site "+x.Site, changes) },
-		func(p *command.Page, x apiv1.Share) { showShares(p, x) }))
+		func(p *command.Page, x apiv1.Share) { showQuotas(p, x) }))
 }
 
-func linesOf(x apiv1.Share) apiv1.ShareChange {
+func quotaLimits(x apiv1.Share) apiv1.ShareChange {
 	lines := apiv1.ShareChange{Areas: apiv1.Quantities{}, Products: apiv1.Quantities{}}
 	for _, line := range x.Lines {
 		if line.Of == "area" {
@@ -112,7 +112,7 @@ func quotaDelete(s *command.Session) error {
 	})
 }
 
-func showShares(p *command.Page, list ...apiv1.Share) {
+func showQuotas(p *command.Page, list ...apiv1.Share) {
 	var rows [][]string
 	for _, x := range list {
 		for _, line := range x.Lines {

@@ -71,7 +71,7 @@ func requestOpen(s *command.Session) error {
 	case s.IsSet("area") == s.IsSet("product"):
 		return s.Usagef("pass either --area or --product")
 	case s.IsSet("area"):
-		if _, err := areaFlag(s); err != nil {
+		if _, err := readArea(s); err != nil {
 			return err
 		}
 	case err != nil:
@@ -109,14 +109,14 @@ func requestID(s *command.Session) (uint64, error) {
 	return n, nil
 }
 
-func requestClose(as string) func(*command.Session) error {
+func requestClose(state string) func(*command.Session) error {
 	return func(s *command.Session) error {
 		id, err := requestID(s)
 		if err != nil {
 			return err
 		}
 		a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LicenseRequest], error) {
-			return c.CloseRequest(ctx, id, apiv1.LicenseRequestClosing{As: as, Note: s.String("note")})
+			return c.CloseRequest(ctx, id, apiv1.LicenseRequestClosing{As: state, Note: s.String("note")})
 		})
 		return printRequest(s, a, err)
 	}

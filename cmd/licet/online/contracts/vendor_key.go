@@ -51,14 +51,14 @@ func vendorKeyApply(s *command.Session) error {
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, changed apiv1.VendorKeyChange) {
 		if k := changed.Added; k != nil {
-			name, within := "", ""
+			name, limits := "", ""
 			if k.Name != "" {
 				name = " (" + command.Clean(k.Name) + ")"
 			}
 			if k.Limits != nil {
-				within = ", within its limits"
+				limits = ", within its limits"
 			}
-			p.Line("The cluster accepts contracts from key %s%s%s.", k.ID, name, within)
+			p.Line("The cluster accepts contracts from key %s%s%s.", k.ID, name, limits)
 		}
 		if k := changed.Revoked; k != nil {
 			p.Line("The cluster rejects new contracts signed with key %s.", k.ID)
@@ -83,20 +83,20 @@ func vendorKeyList(s *command.Session) error {
 		}
 		for _, k := range list.VendorKeys {
 			ranks[k.Vendor]++
-			state, since, by, with := active, atStart, "", ""
+			state, since, actor, signedWith := active, atStart, "", ""
 			if k.Limits != nil {
 				state = active + ", with limits"
 			}
 			if k.Added != nil {
 				since = humanize.FormatTime(*k.Added)
-				by = k.AddedBy
-				with = k.AddedWith
+				actor = k.AddedBy
+				signedWith = k.AddedWith
 			}
 			if k.Revoked != nil {
-				state, since, by, with = "revoked", humanize.FormatTime(*k.Revoked), k.RevokedBy, k.RevokedWith
+				state, since, actor, signedWith = "revoked", humanize.FormatTime(*k.Revoked), k.RevokedBy, k.RevokedWith
 			}
 			rank := humanize.JoinNonEmpty(" of ", strconv.Itoa(ranks[k.Vendor]), k.Vendor)
-			rows = append(rows, []string{rank, k.ID, k.Name, state, since, by, with, command.PemLine(k.Pem)})
+			rows = append(rows, []string{rank, k.ID, k.Name, state, since, actor, signedWith, command.PemLine(k.Pem)})
 		}
 		p.Table([]string{"RANK", "ID", "NAME", "STATE", "SINCE", "BY", "SIGNED WITH", "PUBLIC KEY"}, rows)
 	})

@@ -54,14 +54,14 @@ func vendorsAdd(s *command.Session) error {
 	}
 	var keys []byte
 	for _, file := range s.Args[1:] {
-		saved, err := s.ReadFile("FILE", file, command.MaxInput)
+		content, err := s.ReadFile("FILE", file, command.MaxInput)
 		if err != nil {
 			return err
 		}
-		if _, err := client.ParsePublicKeys(saved); err != nil {
+		if _, err := client.ParsePublicKeys(content); err != nil {
 			return command.Usagef("Ask the vendor for its vendor.pub.", "%s: %s: %v", s.Name(), file, err)
 		}
-		keys = fmt.Appendf(keys, "%s\n", text.PEM(saved))
+		keys = fmt.Appendf(keys, "%s\n", text.PEM(content))
 	}
 	return changeVendor(s, func(ctx context.Context, c *client.Client) (*vendorAnswer, error) {
 		return c.AdmitVendor(ctx, s.Args[0], keys)

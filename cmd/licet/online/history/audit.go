@@ -50,27 +50,27 @@ func Audit() *cli.Command {
 }
 
 func auditList(s *command.Session) error {
-	wanted, err := auditPage(s)
+	page, err := readAuditPage(s)
 	if err != nil {
 		return err
 	}
 	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
-		return c.SearchAudit(s.Ctx(), wanted, o...)
+		return c.SearchAudit(s.Ctx(), page, o...)
 	})
 	if err != nil {
 		return err
 	}
 	if err := command.PrintAnswer(s, a, func(p *command.Page, x apiv1.AuditList) {
 		ShowAuditList(p, x)
-		s.Caveats(p, missingRows(a)...)
+		s.Caveats(p, describeMissingEntries(a)...)
 	}); err != nil {
 		return err
 	}
-	auditNotes(s, a, wanted)
+	printAuditNotes(s, a, page)
 	return nil
 }
 
-func auditPage(s *command.Session) (page client.AuditPage, err error) {
+func readAuditPage(s *command.Session) (page client.AuditPage, err error) {
 	page = client.AuditPage{
 		Actor:     s.String("actor"),
 		Kind:      s.String("kind"),
@@ -78,25 +78,25 @@ func auditPage(s *command.Session) (page client.AuditPage, err error) {
 		RequestID: s.String("request-id"),
 	}
 	page.User, page.Pool = s.String("user"), s.String("pool")
-	numbers := map[string]func(uint64){
+	setters := map[string]func(uint64){
 		"limit":  func(n uint64) { page.Limit = int(min(n, 1<<30)) },
 		"after":  func(n uint64) { page.After = &n },
 		"before": func(n uint64) { page.Before = n },
 		"lease":  func(n uint64) { page.Lease = n },
 	}
-	for _, flag := range slices.Sorted(maps.Keys(numbers)) {
+	for _, flag := range slices.Sorted(maps.Keys(setters)) {
 		if !s.IsSet(flag) {
 			continue
 		}
-		least := uint64(1)
+		minimum := uint64(1)
 		if flag == "after" {
-			least = 0
+			minimum = 0
 		}
-		n, err := humanize.ParseUint(s.String(flag), least, humanize.MaxSafeInteger)
+		n, err := humanize.ParseUint(s.String(flag), minimum, humanize.MaxSafeInteger)
 		if err != nil {
 			return page, s.Usagef("--%s: %v", flag, err)
 		}
-		numbers[flag](n)
+		setters[flag](n)
 	}
 	for _, flag := range []string{"actor", "kind", "outcome", "request-id", "user", "pool"} {
 		if s.IsSet(flag) && s.String(flag) == "" {
@@ -109,7 +109,7 @@ func auditPage(s *command.Session) (page client.AuditPage, err error) {
 	return page, err
 }
 
-func missingRows(a *client.Answer[apiv1.AuditList]) (notes []string) {
+func describeMissingEntries(a *client.Answer[apiv1.AuditList]) (notes []string) {
 	for _, m := range a.Value.Missing {
 		notes = append(notes, fmt.Sprintf("node %s does not have entries %d to %d; "+
 			"another node may have them, unless they were deleted because of their age", a.Node, m.From, m.To))
@@ -117,8 +117,8 @@ func missingRows(a *client.Answer[apiv1.AuditList]) (notes []string) {
 	return notes
 }
 
-// auditNotes says where rows came from, and how to see more.
-func auditNotes(s *command.Session, a *client.Answer[apiv1.AuditList], page client.AuditPage) {
+// printAuditNotes says where rows came from, and how to see more.
+func printAuditNotes(s *command.Session, a *client.Answer[apiv1.AuditList], page client.AuditPage) {
 	if len(a.Value.Rows) == 0 && page.Kind+page.Outcome != "" {
 		s.Note("no entry matches; `licet audit list` shows how kinds and outcomes are spelled")
 	}
@@ -188,7 +188,7 @@ func auditShow(s *command.Session) error {
 		}
 		return c.AuditRow(s.Ctx(), seq, o...)
 	}
-	return command.ReadAndPrint(s, read, showAuditRow)
+	return command.ReadAndPrint(s, read, showAuditEntry)
 }
 
 // findRequest looks for the newest row with a request id.
@@ -199,37 +199,37 @@ func findRequest(ctx context.Context, c *client.Client, id string, o []client.Re
 	}
 	if len(a.Value.Rows) == 0 {
 		reasons := []string{fmt.Sprintf("node %s has no audit entry with request id %s", a.Node, id)}
-		reasons = append(reasons, missingRows(a)...)
+		reasons = append(reasons, describeMissingEntries(a)...)
 		return 0, command.Failf(command.ExitNotFound, "Try the other nodes, because each keeps its own files of older entries.",
 			"%s", strings.Join(reasons, "; "))
 	}
 	return a.Value.Rows[0].Seq, nil
 }
 
-func showAuditRow(p *command.Page, x apiv1.AuditRow) {
-	p.Fields("row|entry", humanize.FormatUint(x.Seq), "time", humanize.FormatTime(x.Time), "index", humanize.FormatUint(x.Index),
-		"actor", noun.Actor(x), "token", noun.ActorToken(x), "request id", x.RequestID,
-		"kind", x.Kind, "subject", string(x.Subject), "outcome", x.Outcome, "repeats", noun.RepeatedDenials(x),
-		"chain|chain hash", x.Chain, "source", string(x.Source))
-	if x.Detail == "" {
-		showStory(p, x)
+func showAuditEntry(p *command.Page, entry apiv1.AuditRow) {
+	p.Fields("row|entry", humanize.FormatUint(entry.Seq), "time", humanize.FormatTime(entry.Time), "index", humanize.FormatUint(entry.Index),
+		"actor", noun.Actor(entry), "token", noun.ActorToken(entry), "request id", entry.RequestID,
+		"kind", entry.Kind, "subject", string(entry.Subject), "outcome", entry.Outcome, "repeats", noun.RepeatedDenials(entry),
+		"chain|chain hash", entry.Chain, "source", string(entry.Source))
+	if entry.Detail == "" {
+		showEntryEffects(p, entry)
 		return
 	}
 	p.Line("")
-	p.Line("%s", command.Clean(x.Detail))
-	for _, name := range slices.Sorted(maps.Keys(x.Facts)) {
-		p.Line("  %s: %s", command.Clean(name), command.Clean(x.Facts[name].String()))
+	p.Line("%s", command.Clean(entry.Detail))
+	for _, name := range slices.Sorted(maps.Keys(entry.Facts)) {
+		p.Line("  %s: %s", command.Clean(name), command.Clean(entry.Facts[name].String()))
 	}
-	p.Line("next: %s", command.Clean(x.Next))
+	p.Line("next: %s", command.Clean(entry.Next))
 }
 
-// showStory lists all that a row changed, and all that it did to seats.
-func showStory(p *command.Page, x apiv1.AuditRow) {
+// showEntryEffects lists all that a row changed, and all that it did to seats.
+func showEntryEffects(p *command.Page, entry apiv1.AuditRow) {
 	var changes, seats [][]string
-	for _, c := range x.Changes {
+	for _, c := range entry.Changes {
 		changes = append(changes, []string{c.Field, c.Before, c.After})
 	}
-	for _, s := range x.Seats {
+	for _, s := range entry.Seats {
 		seats = append(seats, []string{
 			noun.LeaseOrTicket(s),
 			s.User,
@@ -251,7 +251,7 @@ func showStory(p *command.Page, x apiv1.AuditRow) {
 			"SEAT", "USER", "CLIENT|HOST", "POOL", "PRODUCT", "COST CENTRE", "IN USE", "WHAT HAPPENED",
 		}, seats)
 	}
-	if x.SeatsOmitted > 0 {
-		p.Line("\n%s did not fit into the audit entry.", humanize.Plural(x.SeatsOmitted, "more change"))
+	if entry.SeatsOmitted > 0 {
+		p.Line("\n%s did not fit into the audit entry.", humanize.Plural(entry.SeatsOmitted, "more change"))
 	}
 }

@@ -21,8 +21,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// exportRows is how many rows are asked for at once.
-const exportRows = 1000
+// exportPageSize is how many rows are asked for at once.
+const exportPageSize = 1000
 
 func auditExportVerb() command.Verb {
 	return command.Verb{
@@ -40,10 +40,10 @@ func auditExportVerb() command.Verb {
 	}
 }
 
-// export writes rows as they come.
-type export struct {
+// exporter writes rows as they come.
+type exporter struct {
 	out      io.Writer
-	lines    auditfile.ExportEncoder
+	encoder  auditfile.ExportEncoder
 	from, to time.Time
 	// setbacks correct the times that from and to are compared with.
 	setbacks base.ClockSetbacks
@@ -56,44 +56,44 @@ type export struct {
 	err          error
 }
 
-// row takes a row, and says whether those behind it are wanted.
-func (e *export) row(w *trail.Write, before *auditfile.Hash) (more bool) {
-	at := time.UnixMilli(e.setbacks.CorrectedMs(w.Seq, w.WallMs))
+// writeEntry takes a row, and says whether those behind it are wanted.
+func (e *exporter) writeEntry(entry *trail.Write, previousHash *auditfile.Hash) (more bool) {
+	at := time.UnixMilli(e.setbacks.CorrectedMs(entry.Seq, entry.WallMs))
 	if at.Before(e.from) {
-		e.lines.Next = w.Seq + 1
+		e.encoder.Next = entry.Seq + 1
 		return true
 	}
-	if next := max(e.lines.Next, 1); w.FirstSeq() > next {
-		e.missing = e.missing + w.FirstSeq() - next
+	if next := max(e.encoder.Next, 1); entry.FirstSeq() > next {
+		e.missing = e.missing + entry.FirstSeq() - next
 		e.completeFrom = at
 	}
 	if !e.to.IsZero() && !at.Before(e.to) {
 		return false
 	}
 	e.buffer = e.buffer[:0]
-	if gap := e.lines.Next != 0 && w.FirstSeq() > e.lines.Next; e.first == 0 && !gap && before != nil {
-		e.buffer = e.lines.AppendHeader(e.buffer, w.FirstSeq(), *before)
+	if gap := e.encoder.Next != 0 && entry.FirstSeq() > e.encoder.Next; e.first == 0 && !gap && previousHash != nil {
+		e.buffer = e.encoder.AppendHeader(e.buffer, entry.FirstSeq(), *previousHash)
 	}
-	e.buffer, e.err = e.lines.AppendEntry(e.buffer, w, before)
+	e.buffer, e.err = e.encoder.AppendEntry(e.buffer, entry, previousHash)
 	if e.err != nil {
 		return false
 	}
 	if e.first == 0 {
-		e.first = w.Seq
+		e.first = entry.Seq
 	}
-	e.last = w.Seq
+	e.last = entry.Seq
 	_, e.err = e.out.Write(e.buffer)
 	return e.err == nil
 }
 
 func auditExport(s *command.Session) error {
-	e, after, err := newExport(s)
+	e, after, err := newExporter(s)
 	if err != nil {
 		return err
 	}
 	dir := s.String("dir")
 	if dir != "" {
-		if dir, err = trailIn(dir); err != nil {
+		if dir, err = findAuditDirectory(dir); err != nil {
 			return s.Usagef("--dir: %v", command.PathError(err))
 		}
 	}
@@ -108,9 +108,9 @@ func auditExport(s *command.Session) error {
 	buffered := bufio.NewWriterSize(sink, 64<<10)
 	e.out = buffered
 	if dir != "" {
-		err = e.fileRows(dir, after)
+		err = e.exportDirectory(dir, after)
 	} else {
-		err = clusterRows(s, after, e)
+		err = exportCluster(s, after, e)
 	}
 	if err = errors.Join(err, e.err); err == nil {
 		if err = buffered.Flush(); err == nil {
@@ -131,7 +131,7 @@ func auditExport(s *command.Session) error {
 }
 
 // printSummary says what was exported, and what could not be.
-func (e *export) printSummary(s *command.Session) {
+func (e *exporter) printSummary(s *command.Session) {
 	if e.first == 0 {
 		s.Note("no entries match")
 	} else {
@@ -143,13 +143,13 @@ func (e *export) printSummary(s *command.Session) {
 	}
 }
 
-func newExport(s *command.Session) (e *export, after uint64, err error) {
-	e = new(export)
+func newExporter(s *command.Session) (e *exporter, after uint64, err error) {
+	e = new(exporter)
 	if s.IsSet("after") {
 		if after, err = humanize.ParseUint(s.String("after"), 0, humanize.MaxSafeInteger-1); err != nil {
 			return nil, 0, s.Usagef("--after: %v", err)
 		}
-		e.lines.Next = after + 1
+		e.encoder.Next = after + 1
 	}
 	if s.IsSet("from") {
 		if e.from, err = s.TimeOf("from", false); err != nil {
@@ -167,37 +167,37 @@ func newExport(s *command.Session) (e *export, after uint64, err error) {
 	return e, after, nil
 }
 
-// fileRows visits the rows of a directory that come after one.
-func (e *export) fileRows(dir string, after uint64) (err error) {
+// exportDirectory visits the rows of a directory that come after one.
+func (e *exporter) exportDirectory(dir string, after uint64) (err error) {
 	if !e.from.IsZero() || !e.to.IsZero() {
 		if e.setbacks, err = auditdir.FindSetbacks(dir); err != nil {
 			return err
 		}
 	}
-	return auditdir.Walk(dir, after, e.row)
+	return auditdir.Walk(dir, after, e.writeEntry)
 }
 
-// clusterRows has the rows of the cluster visited that come after one, up to the one that is the newest now, as trail.Walk does with files.
-func clusterRows(s *command.Session, after uint64, e *export) error {
+// exportCluster has the rows of the cluster visited that come after one, up to the one that is the newest now, as trail.Walk does with files.
+func exportCluster(s *command.Session, after uint64, e *exporter) error {
 	_, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
-		after = e.skip(s.Ctx(), c, after, o)
-		before := chainBefore(s, c, after, o)
+		after = e.seekStart(s.Ctx(), c, after, o)
+		previousHash := readChainHash(s, c, after, o)
 		last := uint64(0)
 		for {
-			a, err := c.Audit(s.Ctx(), client.AuditPage{After: &after, Limit: exportRows, Whole: true}, o...)
+			a, err := c.Audit(s.Ctx(), client.AuditPage{After: &after, Limit: exportPageSize, Whole: true}, o...)
 			if err != nil {
 				return nil, err
 			}
 			if last == 0 {
 				last = a.Value.Last
-				e.setbacks = setbacksOf(a.Value.ClockSetbacks)
+				e.setbacks = toClockSetbacks(a.Value.ClockSetbacks)
 			}
 			var more bool
-			if before, after, more, err = visitPage(a, before, after, last, e.row); err != nil || !more {
+			if previousHash, after, more, err = visitPage(a, previousHash, after, last, e.writeEntry); err != nil || !more {
 				return a, err
 			}
 			if a.Value.Next > after {
-				before = nil
+				previousHash = nil
 				after = a.Value.Next
 			}
 			if a.Value.Next == 0 || after >= last {
@@ -208,15 +208,15 @@ func clusterRows(s *command.Session, after uint64, e *export) error {
 	return err
 }
 
-func setbacksOf(list []apiv1.ClockSetback) (setbacks base.ClockSetbacks) {
+func toClockSetbacks(list []apiv1.ClockSetback) (setbacks base.ClockSetbacks) {
 	for _, x := range list {
 		setbacks = append(setbacks, &fsmpb.ClockSetback{Row: x.Row, FromMs: x.From.UnixMilli(), ToMs: x.To.UnixMilli()})
 	}
 	return setbacks
 }
 
-// skip is the row after which --from begins. A node that can't tell sends all rows, and the earlier ones are passed over.
-func (e *export) skip(ctx context.Context, c *client.Client, after uint64, o []client.ReadOption) uint64 {
+// seekStart is the row after which --from begins. A node that can't tell sends all rows, and the earlier ones are passed over.
+func (e *exporter) seekStart(ctx context.Context, c *client.Client, after uint64, o []client.ReadOption) uint64 {
 	if e.from.IsZero() {
 		return after
 	}
@@ -224,45 +224,45 @@ func (e *export) skip(ctx context.Context, c *client.Client, after uint64, o []c
 	if err != nil || a.Value.Previous <= after+1 {
 		return after
 	}
-	e.lines.Next = a.Value.Previous
+	e.encoder.Next = a.Value.Previous
 	return a.Value.Previous - 1
 }
 
 // visitPage visits the rows of a page up to the last one, behind the row after, at which the chain is before. It returns the same of the
 // row that it came to, and whether those behind it are wanted.
 func visitPage(
-	a *client.Answer[apiv1.AuditList], before *auditfile.Hash, after, last uint64, visit func(*trail.Write, *auditfile.Hash) bool,
+	a *client.Answer[apiv1.AuditList], previousHash *auditfile.Hash, after, last uint64, visit func(*trail.Write, *auditfile.Hash) bool,
 ) (*auditfile.Hash, uint64, bool, error) {
 	for i := range a.Value.Rows {
 		row := &a.Value.Rows[i]
-		w, err := wholeRow(row)
+		entry, err := decodeFullEntry(row)
 		if err != nil {
 			return nil, 0, false, command.Failf(command.ExitInternal, "Check that the client and the nodes have compatible versions.",
 				"entry %d from node %s: %v", row.Seq, a.Node, err)
 		}
-		if w.Seq > last || !visit(w, chainAfter(before, after, w)) {
+		if entry.Seq > last || !visit(entry, hashIfAdjacent(previousHash, after, entry)) {
 			return nil, 0, false, nil
 		}
-		before = &w.Chain
-		after = w.Seq
+		previousHash = &entry.Chain
+		after = entry.Seq
 	}
-	return before, after, true, nil
+	return previousHash, after, true, nil
 }
 
-// chainAfter is the chain before a row, if the row that before belongs to is the one before it.
-func chainAfter(before *auditfile.Hash, after uint64, w *trail.Write) *auditfile.Hash {
-	if w.FirstSeq() == after+1 {
-		return before
+// hashIfAdjacent is the chain before a row, if the row that before belongs to is the one before it.
+func hashIfAdjacent(previousHash *auditfile.Hash, after uint64, entry *trail.Write) *auditfile.Hash {
+	if entry.FirstSeq() == after+1 {
+		return previousHash
 	}
 	return nil
 }
 
-// chainBefore is the chain at a row, nil if nobody has it any more.
-func chainBefore(s *command.Session, c *client.Client, row uint64, o []client.ReadOption) *auditfile.Hash {
-	if row == 0 {
+// readChainHash is the chain at a row, nil if nobody has it any more.
+func readChainHash(s *command.Session, c *client.Client, seq uint64, o []client.ReadOption) *auditfile.Hash {
+	if seq == 0 {
 		return new(auditfile.Hash)
 	}
-	a, err := c.AuditRow(s.Ctx(), row, o...)
+	a, err := c.AuditRow(s.Ctx(), seq, o...)
 	if err != nil {
 		return nil
 	}
@@ -273,22 +273,22 @@ func chainBefore(s *command.Session, c *client.Client, row uint64, o []client.Re
 	return (*auditfile.Hash)(chain)
 }
 
-// wholeRow decodes an entry in the form that the hash chain covers. The entry's other fields must agree with it.
-func wholeRow(row *apiv1.AuditRow) (*trail.Write, error) {
+// decodeFullEntry decodes an entry in the form that the hash chain covers. The entry's other fields must agree with it.
+func decodeFullEntry(row *apiv1.AuditRow) (*trail.Write, error) {
 	if len(row.Row) == 0 {
 		return nil, errors.New("the node's version is too old to return complete entries")
 	}
-	w, err := auditfile.DecodeEntry(row.Row)
+	entry, err := auditfile.DecodeEntry(row.Row)
 	switch {
 	case err != nil:
 		return nil, err
-	case w.Seq != row.Seq || row.Folded >= w.Seq:
+	case entry.Seq != row.Seq || row.Folded >= entry.Seq:
 		return nil, errors.New("its content belongs to a different entry")
 	case row.Folded == 0 && row.Repeats == 0:
-		return w, nil
+		return entry, nil
 	}
-	w.Fold = &trail.Fold{Rows: row.Folded, Repeats: row.Repeats}
+	entry.Fold = &trail.Fold{Rows: row.Folded, Repeats: row.Repeats}
 	before, err := hex.DecodeString(row.ChainBefore)
-	copy(w.Fold.Before[:], before)
-	return w, err
+	copy(entry.Fold.Before[:], before)
+	return entry, err
 }

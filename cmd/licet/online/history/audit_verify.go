@@ -52,14 +52,14 @@ func auditVerifyVerb() command.Verb {
 	}
 }
 
-// verdictOfTrail is what is said of the audit trail.
-type verdictOfTrail struct {
+// verification is what is said of the audit trail.
+type verification struct {
 	State string `json:"state"`
 	*verify.Summary
 	// Nodes are what the cluster's nodes say, if they were asked.
 	Nodes []nodeChain `json:"nodes,omitempty"`
-	// anchored is true if the files were compared with checkpoints.
-	anchored bool
+	// checkpointsChecked is true if the files were compared with checkpoints.
+	checkpointsChecked bool
 }
 
 // nodeChain is the end of the trail as a node has it.
@@ -79,13 +79,13 @@ func auditVerify(s *command.Session) error {
 	if len(s.StringSlice("dir"))+len(s.StringSlice("file")) == 0 && !s.Bool("server") {
 		return s.Usagef("--dir, --file or --server is missing")
 	}
-	var dirs []string
+	var paths []string
 	for _, dir := range s.StringSlice("dir") {
-		found, err := trailIn(dir)
+		found, err := findAuditDirectory(dir)
 		if err != nil {
 			return s.Usagef("--dir: %v", command.PathError(err))
 		}
-		dirs = append(dirs, found)
+		paths = append(paths, found)
 	}
 	for _, file := range s.StringSlice("file") {
 		info, err := os.Stat(file)
@@ -95,70 +95,70 @@ func auditVerify(s *command.Session) error {
 		if err != nil {
 			return s.Usagef("--file: %v", command.PathError(err))
 		}
-		dirs = append(dirs, file)
+		paths = append(paths, file)
 	}
 	anchors, err := readAnchors(s)
 	if err != nil {
 		return err
 	}
-	sum, err := verify.All(dirs, anchors)
+	summary, err := verify.All(paths, anchors)
 	if err != nil {
 		return command.Failf(command.ExitInternal, "", "the files can't be verified: %v", command.PathError(err))
 	}
-	v := verdictOfTrail{Summary: sum, anchored: anchors != nil}
+	v := verification{Summary: summary, checkpointsChecked: anchors != nil}
 	if s.Bool("server") {
-		if v.Nodes, err = nodeChains(s); err != nil {
+		if v.Nodes, err = readNodeChains(s); err != nil {
 			return err
 		}
 		for i := range v.Nodes {
 			defer v.Nodes[i].client.Close() //nolint:revive // all of them, at the end
 		}
-		if err := v.compare(s); err != nil {
+		if err := v.compareChains(s); err != nil {
 			return err
 		}
 	}
-	return sayVerdict(s, &v)
+	return reportVerification(s, &v)
 }
 
 // readAnchors are nil without --public-key.
 func readAnchors(s *command.Session) (*verify.Anchors, error) {
-	file := s.String("public-key")
-	kept := s.String("checkpoints")
+	keyFile := s.String("public-key")
+	checkpointFile := s.String("checkpoints")
 	switch {
-	case file == "" && kept != "":
+	case keyFile == "" && checkpointFile != "":
 		return nil, s.Usagef("--checkpoints requires --public-key")
-	case file == "":
+	case keyFile == "":
 		return nil, nil
 	case len(s.StringSlice("dir"))+len(s.StringSlice("file")) == 0:
 		return nil, s.Usagef("--public-key requires --dir or --file, because it checks files against checkpoints")
 	}
-	text, err := s.ReadPEM("--public-key", file)
+	text, err := s.ReadPEM("--public-key", keyFile)
 	if err != nil {
 		return nil, err
 	}
-	a := new(verify.Anchors)
-	if a.Keys, err = client.ParsePublicKeys(text); err != nil {
-		return nil, s.Usagef("--public-key: %s: %v", file, err)
+	anchors := new(verify.Anchors)
+	if anchors.Keys, err = client.ParsePublicKeys(text); err != nil {
+		return nil, s.Usagef("--public-key: %s: %v", keyFile, err)
 	}
-	if kept == "" {
-		return a, nil
+	if checkpointFile == "" {
+		return anchors, nil
 	}
-	text, err = s.ReadFile("--checkpoints", kept, auditdir.MaxCheckpointFile)
+	text, err = s.ReadFile("--checkpoints", checkpointFile, auditdir.MaxCheckpointFile)
 	if err != nil {
 		return nil, err
 	}
-	a.Kept = auditdir.SplitCheckpoints(string(text))
-	if len(a.Kept) == 0 {
-		return nil, s.Usagef("--checkpoints: %s is empty", kept)
+	anchors.Kept = auditdir.SplitCheckpoints(string(text))
+	if len(anchors.Kept) == 0 {
+		return nil, s.Usagef("--checkpoints: %s is empty", checkpointFile)
 	}
-	return a, nil
+	return anchors, nil
 }
 
-// trailIn finds the files in a data directory, or in what already is that of the trail.
-func trailIn(dir string) (string, error) {
-	below := auditdir.Directory(dir)
-	if info, err := os.Stat(below); err == nil && info.IsDir() {
-		return below, nil
+// findAuditDirectory finds the files in a data directory, or in what already is that of the trail.
+func findAuditDirectory(dir string) (string, error) {
+	subdirectory := auditdir.Directory(dir)
+	if info, err := os.Stat(subdirectory); err == nil && info.IsDir() {
+		return subdirectory, nil
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrInvalid) {
 		return "", err
 	}
@@ -172,24 +172,24 @@ func trailIn(dir string) (string, error) {
 	return dir, err
 }
 
-// nodeChains asks each endpoint for itself.
-func nodeChains(s *command.Session) ([]nodeChain, error) {
-	all, err := s.Connect(nil)
+// readNodeChains asks each endpoint for itself.
+func readNodeChains(s *command.Session) ([]nodeChain, error) {
+	cluster, err := s.Connect(nil)
 	if err != nil {
 		return nil, err
 	}
 	var list []nodeChain
-	var last error
+	var lastErr error
 	answered := false
-	for _, endpoint := range s.EachNode(all) {
-		c, err := all.At(endpoint)
+	for _, endpoint := range s.EachNode(cluster) {
+		c, err := cluster.At(endpoint)
 		if err != nil {
 			return nil, s.Usagef("%v", err)
 		}
 		n := nodeChain{Endpoint: endpoint, client: c}
 		if a, err := c.Audit(s.Ctx(), client.AuditPage{Limit: 1}, client.Stale()); err != nil {
 			n.Problem = err.Error()
-			last = err
+			lastErr = err
 		} else {
 			n.Node = a.Node
 			n.Last = a.Value.Last
@@ -200,17 +200,17 @@ func nodeChains(s *command.Session) ([]nodeChain, error) {
 		list = append(list, n)
 	}
 	if !answered {
-		return nil, last
+		return nil, lastErr
 	}
 	return list, nil
 }
 
 // chainAt is the chain after a row as a node has it; false if it no longer has the row, or can't say, which is then its problem.
-func (n *nodeChain) chainAt(s *command.Session, row uint64) (string, bool) {
-	if row == n.Last {
+func (n *nodeChain) chainAt(s *command.Session, seq uint64) (string, bool) {
+	if seq == n.Last {
 		return n.Chain, true
 	}
-	a, err := n.client.AuditRow(s.Ctx(), row, client.Stale())
+	a, err := n.client.AuditRow(s.Ctx(), seq, client.Stale())
 	if err != nil {
 		if client.CodeOf(err) != apiv1.CodeAuditRowNotFound {
 			n.Problem = err.Error()
@@ -220,24 +220,24 @@ func (n *nodeChain) chainAt(s *command.Session, row uint64) (string, bool) {
 	return a.Value.Chain, true
 }
 
-// kept returns the last row up to a number that the node has not folded.
-func (n *nodeChain) kept(s *command.Session, row uint64) uint64 {
-	if row == 0 || row >= n.Oldest {
-		return row
+// lastUncompacted returns the last row up to a number that the node has not folded.
+func (n *nodeChain) lastUncompacted(s *command.Session, seq uint64) uint64 {
+	if seq == 0 || seq >= n.Oldest {
+		return seq
 	}
 	// The next row says how many were folded before it.
-	a, err := n.client.Audit(s.Ctx(), client.AuditPage{After: new(row - 1), Limit: 1}, client.Stale())
-	if err != nil || len(a.Value.Rows) == 0 || a.Value.Rows[0].Seq == row || len(a.Value.Missing) > 0 {
-		return row
+	a, err := n.client.Audit(s.Ctx(), client.AuditPage{After: new(seq - 1), Limit: 1}, client.Stale())
+	if err != nil || len(a.Value.Rows) == 0 || a.Value.Rows[0].Seq == seq || len(a.Value.Missing) > 0 {
+		return seq
 	}
-	if a, err = n.client.Audit(s.Ctx(), client.AuditPage{Before: row, Limit: 1}, client.Stale()); err != nil || len(a.Value.Rows) == 0 {
-		return row
+	if a, err = n.client.Audit(s.Ctx(), client.AuditPage{Before: seq, Limit: 1}, client.Stale()); err != nil || len(a.Value.Rows) == 0 {
+		return seq
 	}
 	return a.Value.Rows[0].Seq
 }
 
-// compare holds directories and nodes against the first node that answered, at the last row that both have.
-func (v *verdictOfTrail) compare(s *command.Session) error {
+// compareChains holds directories and nodes against the first node that answered, at the last row that both have.
+func (v *verification) compareChains(s *command.Session) error {
 	var first *nodeChain
 	for i := range v.Nodes {
 		n := &v.Nodes[i]
@@ -257,47 +257,47 @@ func (v *verdictOfTrail) compare(s *command.Session) error {
 	return nil
 }
 
-func (v *verdictOfTrail) compareNodes(s *command.Session, first, n *nodeChain) {
-	row := n.kept(s, first.kept(s, min(first.Last, n.Last)))
-	if row == 0 {
+func (v *verification) compareNodes(s *command.Session, first, n *nodeChain) {
+	seq := n.lastUncompacted(s, first.lastUncompacted(s, min(first.Last, n.Last)))
+	if seq == 0 {
 		return
 	}
-	one, known := first.chainAt(s, row)
-	other, alsoKnown := n.chainAt(s, row)
+	firstHash, firstKnown := first.chainAt(s, seq)
+	otherHash, otherKnown := n.chainAt(s, seq)
 	switch {
-	case known && alsoKnown:
-		v.conflict(row, "node "+first.Node, one, "node "+n.Node, other)
+	case firstKnown && otherKnown:
+		v.compareHashes(seq, "node "+first.Node, firstHash, "node "+n.Node, otherHash)
 	case first.Problem == "" && n.Problem == "":
 		n.Problem = fmt.Sprintf("It can't be compared with node %s: "+
-			"entry %d, the newest on one of the two nodes, is no longer on the other.", first.Node, row)
+			"entry %d, the newest on one of the two nodes, is no longer on the other.", first.Node, seq)
 	}
 }
 
-func (v *verdictOfTrail) compareFiles(s *command.Session, first *nodeChain, r *verify.Report) error {
-	row := first.kept(s, min(first.Last, r.Last))
-	if row == 0 {
+func (v *verification) compareFiles(s *command.Session, first *nodeChain, r *verify.Report) error {
+	seq := first.lastUncompacted(s, min(first.Last, r.Last))
+	if seq == 0 {
 		return nil
 	}
 	gap := r.Last+1 < first.Oldest && r.Last == v.Last
 	if gap {
 		v.Gaps = append(v.Gaps, auditfile.Gap{From: r.Last + 1, To: first.Oldest - 1})
 	}
-	ours, known, err := verify.ChainAt(r.Dir, row)
+	fileHash, known, err := verify.ChainAt(r.Dir, seq)
 	if err != nil || !known {
 		return err
 	}
-	theirs, known := first.chainAt(s, row)
+	nodeHash, known := first.chainAt(s, seq)
 	switch {
 	case known:
-		v.conflict(row, r.Dir, hex.EncodeToString(ours[:]), "node "+first.Node, theirs)
+		v.compareHashes(seq, r.Dir, hex.EncodeToString(fileHash[:]), "node "+first.Node, nodeHash)
 	case !gap && first.Problem == "":
-		first.Problem = fmt.Sprintf("It can't be compared with %s: the node no longer has entry %d.", r.Dir, row)
+		first.Problem = fmt.Sprintf("It can't be compared with %s: the node no longer has entry %d.", r.Dir, seq)
 	}
 	return nil
 }
 
-// unverified are the nodes that did not say what they have.
-func (v *verdictOfTrail) unverified() (list []string) {
+// unverifiedEndpoints are the nodes that did not say what they have.
+func (v *verification) unverifiedEndpoints() (list []string) {
 	for _, n := range v.Nodes {
 		if n.Problem != "" {
 			list = append(list, n.Endpoint)
@@ -306,25 +306,25 @@ func (v *verdictOfTrail) unverified() (list []string) {
 	return list
 }
 
-func (v *verdictOfTrail) conflict(row uint64, a, chainA, b, chainB string) {
+func (v *verification) compareHashes(seq uint64, sourceA, chainA, sourceB, chainB string) {
 	if chainA != chainB {
 		text := fmt.Sprintf("%s and %s have different entries up to entry %d: their chain hashes are %.16s… and %.16s…",
-			a, b, row, chainA, chainB)
-		v.Conflicts = append(v.Conflicts, verify.Fault{Row: row, Text: text})
+			sourceA, sourceB, seq, chainA, chainB)
+		v.Conflicts = append(v.Conflicts, verify.Fault{Row: seq, Text: text})
 	}
 }
 
-func sayVerdict(s *command.Session, v *verdictOfTrail) error {
+func reportVerification(s *command.Session, v *verification) error {
 	v.State = "whole"
 	switch {
 	case v.Damaged():
 		v.State = "damaged"
-	case len(v.unverified()) > 0:
+	case len(v.unverifiedEndpoints()) > 0:
 		v.State = "unverified"
 	case v.Incomplete():
 		v.State = "incomplete"
 	}
-	if err := s.PrintOwn(v, func(p *command.Page) { showTrailVerdict(p, v) }); err != nil {
+	if err := s.PrintOwn(v, func(p *command.Page) { showVerification(p, v) }); err != nil {
 		return err
 	}
 	switch v.State {
@@ -334,7 +334,7 @@ func sayVerdict(s *command.Session, v *verdictOfTrail) error {
 			"the audit trail is damaged")
 	case "unverified":
 		return command.Failf(command.ExitUnreachable, "Try again when those nodes respond, or choose nodes with --endpoints.",
-			"the verification is incomplete: %s could not be checked", strings.Join(v.unverified(), ", "))
+			"the verification is incomplete: %s could not be checked", strings.Join(v.unverifiedEndpoints(), ", "))
 	case "incomplete":
 		return command.Failf(command.ExitNotFound,
 			"Add the other nodes' directories with --dir. They fill the gaps if they have the missing entries.",
@@ -343,7 +343,7 @@ func sayVerdict(s *command.Session, v *verdictOfTrail) error {
 	return nil
 }
 
-func showTrailVerdict(p *command.Page, v *verdictOfTrail) {
+func showVerification(p *command.Page, v *verification) {
 	var rows [][]string
 	for _, r := range v.Reports {
 		damaged := uint64(len(r.Damage) + r.MoreDamage) //nolint:gosec // G115: a count or a length is not negative
@@ -369,12 +369,12 @@ func showTrailVerdict(p *command.Page, v *verdictOfTrail) {
 	}
 	for _, r := range v.Reports {
 		showReport(p, r)
-		if !v.anchored && r.Erased+r.Cut > 0 {
+		if !v.checkpointsChecked && r.Erased+r.Cut > 0 {
 			p.Line("note: %s: use --public-key to prove that the cluster itself deleted entries or erased names",
 				command.Clean(r.Dir))
 		}
-		showFolded(p, r, v.anchored)
-		if v.anchored {
+		showCompacted(p, r, v.checkpointsChecked)
+		if v.checkpointsChecked {
 			showSigned(p, r)
 		}
 	}
@@ -391,22 +391,22 @@ func showTrailVerdict(p *command.Page, v *verdictOfTrail) {
 	p.Line("%s", state)
 }
 
-func showFolded(p *command.Page, r *verify.Report, anchored bool) {
+func showCompacted(p *command.Page, r *verify.Report, checkpointsChecked bool) {
 	if r.Folded == 0 {
 		return
 	}
 	proof := ""
 	if r.IsExported() {
 		proof = "; a checkpoint proves nothing about earlier entries, so compare the copy with a node's files (--dir)"
-	} else if !anchored {
+	} else if !checkpointsChecked {
 		proof = "; use --public-key to prove that the cluster itself compacted them"
 	}
 	p.Line("note: %s: heartbeats and repeated denials were compacted (%s)%s",
-		command.Clean(r.Dir), entries(r.Folded), proof)
+		command.Clean(r.Dir), formatEntryCount(r.Folded), proof)
 }
 
-// entries is a number of audit entries.
-func entries(n uint64) string {
+// formatEntryCount is a number of audit entries.
+func formatEntryCount(n uint64) string {
 	if n == 1 {
 		return "1 entry"
 	}
@@ -436,7 +436,7 @@ func showReport(p *command.Page, r *verify.Report) {
 		p.Line("note: %s: entries up to %d were deleted at the end of their retention period", command.Clean(r.Dir), r.Cut)
 	}
 	if r.Erased > 0 {
-		p.Line("note: %s: names were erased from %s", command.Clean(r.Dir), entries(r.Erased))
+		p.Line("note: %s: names were erased from %s", command.Clean(r.Dir), formatEntryCount(r.Erased))
 	}
 	if r.Unfinished > 0 {
 		p.Line("note: %s: entry %d is unfinished; the node completes it when it resumes writing",

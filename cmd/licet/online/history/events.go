@@ -31,7 +31,7 @@ func Events() *cli.Command {
 }
 
 func showEvents(s *command.Session) error {
-	f := client.EventFilter{
+	filter := client.EventFilter{
 		Pool:    s.String("pool"),
 		User:    s.String("user"),
 		Actor:   s.String("actor"),
@@ -47,7 +47,7 @@ func showEvents(s *command.Session) error {
 		flag  string
 		least uint64
 		take  func(uint64)
-	}{{"ticket", 1, func(n uint64) { f.Ticket = n }}, {"since", 0, func(n uint64) { f.After = &n }}} {
+	}{{"ticket", 1, func(n uint64) { filter.Ticket = n }}, {"since", 0, func(n uint64) { filter.After = &n }}} {
 		if !s.IsSet(x.flag) {
 			continue
 		}
@@ -62,7 +62,7 @@ func showEvents(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	for row, err := range c.Events(s.Ctx(), f) {
+	for row, err := range c.Events(s.Ctx(), filter) {
 		if err != nil {
 			return err
 		}
@@ -74,33 +74,33 @@ func showEvents(s *command.Session) error {
 }
 
 // writeEvent prints an event at once. Columns are of a fixed width, as nobody knows what comes.
-func writeEvent(s *command.Session, x apiv1.AuditRow) error {
-	return s.PrintOwn(x, func(p *command.Page) {
+func writeEvent(s *command.Session, entry apiv1.AuditRow) error {
+	return s.PrintOwn(entry, func(p *command.Page) {
 		p.Line("%-8d %s  %-18s %-12s %s",
-			x.Seq, humanize.FormatTime(x.Time), command.Clean(x.Event), command.Clean(x.Actor), command.Clean(aboutEvent(x)))
+			entry.Seq, humanize.FormatTime(entry.Time), command.Clean(entry.Event), command.Clean(entry.Actor), command.Clean(summariseEvent(entry)))
 	})
 }
 
-// aboutEvent summarises an event: the reason for a denial, or else the request and the number of what was granted. If
+// summariseEvent summarises an event: the reason for a denial, or else the request and the number of what was granted. If
 // there was no request, or the audit trail doesn't keep it, the summary is the result.
-func aboutEvent(x apiv1.AuditRow) string {
-	var got struct {
+func summariseEvent(entry apiv1.AuditRow) string {
+	var result struct {
 		Lease  struct{ ID string } `json:"lease"`
 		Ticket struct{ ID string } `json:"ticket"`
 	}
-	if x.Event == "checkout_granted" || x.Event == "checkout_queued" {
+	if entry.Event == "checkout_granted" || entry.Event == "checkout_queued" {
 		// Of a later version's answer, what was asked is shown alone.
-		_ = json.Unmarshal(x.Result, &got)
+		_ = json.Unmarshal(entry.Result, &result)
 	}
 	switch {
-	case x.Detail != "":
-		return x.Detail
-	case got.Lease.ID != "":
-		return "lease " + got.Lease.ID + " " + string(x.Subject)
-	case got.Ticket.ID != "":
-		return "ticket " + got.Ticket.ID + " " + string(x.Subject)
-	case len(x.Subject) <= len("{}"):
-		return string(x.Result)
+	case entry.Detail != "":
+		return entry.Detail
+	case result.Lease.ID != "":
+		return "lease " + result.Lease.ID + " " + string(entry.Subject)
+	case result.Ticket.ID != "":
+		return "ticket " + result.Ticket.ID + " " + string(entry.Subject)
+	case len(entry.Subject) <= len("{}"):
+		return string(entry.Result)
 	}
-	return string(x.Subject)
+	return string(entry.Subject)
 }

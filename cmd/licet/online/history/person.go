@@ -65,56 +65,56 @@ func personShow(s *command.Session) error {
 }
 
 func personForget(s *command.Session) error {
-	var cleared []string
+	var clearedNodes []string
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PersonForgotten], error) {
 		a, err := c.ForgetPerson(ctx, s.Args[0])
 		if err == nil && !a.DryRun && !a.Value.BackupsWithheld {
-			cleared = awaitErasure(s.Ctx(), c, a.Index)
+			clearedNodes = awaitErasure(s.Ctx(), c, a.Index)
 		}
 		return a, err
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.PersonForgotten) {
-		erased, also := "forgotten|erased", "also erased"
+	return command.ChangeAndPrint(s, send, func(p *command.Page, result apiv1.PersonForgotten) {
+		nameLabel, othersLabel := "forgotten|erased", "also erased"
 		if p.DryRun {
-			erased = "forgotten|would erase"
-			also = "also erased|would also erase"
+			nameLabel = "forgotten|would erase"
+			othersLabel = "also erased|would also erase"
 		}
-		p.Fields(erased, s.Args[0], "customer", x.Customer, also, strings.Join(x.AlsoErased, ", "),
-			"records", humanize.FormatUint(x.Records)+", besides the audit trail",
-			"disks cleared|erased from nodes", strings.Join(cleared, ", "))
+		p.Fields(nameLabel, s.Args[0], "customer", result.Customer, othersLabel, strings.Join(result.AlsoErased, ", "),
+			"records", humanize.FormatUint(result.Records)+", besides the audit trail",
+			"disks cleared|erased from nodes", strings.Join(clearedNodes, ", "))
 		p.Line("")
-		if x.Records == 0 {
+		if result.Records == 0 {
 			p.Line("No named user, list or token has this name. If you expected one, check the spelling.")
 			p.Done("erase", "the name from the audit trail and the reports, if it appears there")
 		} else {
 			p.Done("erase", "the name wherever it appears in the audit trail and the reports")
 		}
-		printWarnings(p, x.Warnings)
-		if len(x.Customers) > 0 {
-			p.Line("\n%s Use --customer to erase it for only one.", command.Clean(noun.SameNameWarning(x.Customers)))
+		printWarnings(p, result.Warnings)
+		if len(result.Customers) > 0 {
+			p.Line("\n%s Use --customer to erase it for only one.", command.Clean(noun.SameNameWarning(result.Customers)))
 		}
-		if len(x.OtherNames) > 0 {
+		if len(result.OtherNames) > 0 {
 			p.Line("\nThe person is also known by other names. Run this command for each, unless it is somebody else's: %s",
-				command.Clean(strings.Join(x.OtherNames, ", ")))
+				command.Clean(strings.Join(result.OtherNames, ", ")))
 		}
-		printLogin(p, s.Args[0], x)
-		if len(x.NotErased) > 0 {
+		printLoginHint(p, s.Args[0], result)
+		if len(result.NotErased) > 0 {
 			p.Line("\nThe upgrade is not finalised yet, so these remain in free text. Run this command for each: %s",
-				command.Clean(strings.Join(x.NotErased, ", ")))
+				command.Clean(strings.Join(result.NotErased, ", ")))
 		}
-		for _, kept := range x.KeptMachines {
+		for _, kept := range result.KeptMachines {
 			p.Line("\n%s", command.Clean(noun.KeptHostNote(kept)))
 		}
-		if x.UnsearchedFrom > 0 {
+		if result.UnsearchedFrom > 0 {
 			p.Line("\nThe search timed out at audit entry %d. Former names and hosts that appear only in later entries "+
-				"remain, so run this command for each of them.", x.UnsearchedFrom)
+				"remain, so run this command for each of them.", result.UnsearchedFrom)
 		}
-		printCopies(p, x)
+		printCopies(p, result)
 	})
 }
 
-// printLogin points out that an address doesn't stand for its login here, as it does in a block.
-func printLogin(p *command.Page, name string, x apiv1.PersonForgotten) {
+// printLoginHint points out that an address doesn't stand for its login here, as it does in a block.
+func printLoginHint(p *command.Page, name string, x apiv1.PersonForgotten) {
 	login, _, isAddress := strings.Cut(name, "@")
 	if p.Brief && isAddress && !slices.Contains(slices.Concat(x.AlsoErased, x.OtherNames), login) {
 		p.Line("\nIf the person also used a login such as %s, run this command for it too.", command.Clean(login))
@@ -147,18 +147,18 @@ func awaitErasure(ctx context.Context, c *client.Client, index uint64) (cleared 
 	ctx, cancel := context.WithTimeout(ctx, eraseTimeout)
 	defer cancel()
 	for {
-		waits := false
-		for _, x := range health.QueryNodes(ctx, c, c.Nodes()) {
+		pending := false
+		for _, node := range health.QueryNodes(ctx, c, c.Nodes()) {
 			switch {
-			case x.Value == nil || slices.Contains(cleared, x.Value.ID):
-			case x.Value.Erased >= index:
-				cleared = append(cleared, x.Value.ID)
-			case x.Value.Leader != "":
-				waits = true
+			case node.Value == nil || slices.Contains(cleared, node.Value.ID):
+			case node.Value.Erased >= index:
+				cleared = append(cleared, node.Value.ID)
+			case node.Value.Leader != "":
+				pending = true
 			}
 		}
 		slices.Sort(cleared)
-		if !waits {
+		if !pending {
 			return cleared
 		}
 		select {

@@ -62,11 +62,11 @@ func priceSet(s *command.Session) error {
 				old = y
 			}
 		}
-		p.Updated("product "+x.Product, noun.Changes(yearly(old), yearly(x)))
+		p.Updated("product "+x.Product, noun.Changes(priceFields(old), priceFields(x)))
 	})
 }
 
-func yearly(x apiv1.Price) map[string]string {
+func priceFields(x apiv1.Price) map[string]string {
 	if x.Cents == 0 {
 		return map[string]string{}
 	}

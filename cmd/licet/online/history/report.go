@@ -15,15 +15,15 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// usualMore is with how many more seats demand is replayed.
-const usualMore = "1,2,5,10"
+// defaultExtraSeats is with how many more seats demand is replayed.
+const defaultExtraSeats = "1,2,5,10"
 
 // Report is `licet report`.
 func Report() *cli.Command {
 	return command.Group("report", "report on usage and denials, and recommend how many seats to buy",
 		command.Verb{
-			Name: "usage", Usage: "show how many seats were in use, and how many checkouts were denied", Run: reporting(reportUsage),
-			Flags: ReportFlags(true,
+			Name: "usage", Usage: "show how many seats were in use, and how many checkouts were denied", Run: reportAction(reportUsage),
+			Flags: reportFlags(true,
 				&cli.StringFlag{Name: "by", Usage: "one row for each `UNIT`: hour or day, in UTC (default: day)"},
 				&cli.StringFlag{
 					Name:  "per",
@@ -33,8 +33,8 @@ func Report() *cli.Command {
 				"average over the whole day or hour.",
 		}.Command(),
 		command.Verb{
-			Name: "denials", Usage: "show why checkouts were denied, and how many requests went unserved", Run: reporting(reportDenials),
-			Flags: ReportFlags(
+			Name: "denials", Usage: "show why checkouts were denied, and how many requests went unserved", Run: reportAction(reportDenials),
+			Flags: reportFlags(
 				true,
 				&cli.StringFlag{Name: "user", Usage: "only the denials of `USER`; this implies --names"},
 				&cli.StringFlag{Name: "within", Usage: "not a true denial if the user gets a seat within `DURATION` (default: 10m)"},
@@ -55,8 +55,8 @@ func Report() *cli.Command {
 				"  SETTING                 the pool's setting that caused the denials, if any",
 		}.Command(),
 		command.Verb{
-			Name: "holders", Usage: "show who has seats, and which seats seem idle", Run: reporting(reportHolders),
-			Flags: ReportFlags(false,
+			Name: "holders", Usage: "show who has seats, and which seats seem idle", Run: reportAction(reportHolders),
+			Flags: reportFlags(false,
 				&cli.StringFlag{
 					Name:  "idle",
 					Usage: "a seat seems idle if somebody holds it for `DURATION` without a break (default: 12h)",
@@ -69,18 +69,18 @@ func Report() *cli.Command {
 				"  lingers    it was checked in, but is still kept for the user",
 		}.Command(),
 		command.Verb{
-			Name: "forecast", Usage: "predict when pools run out of seats", Run: reporting(reportForecast),
-			Flags: ReportFlags(true, &cli.StringFlag{Name: "per", Usage: "one row for each `UNIT`: pool or product (default: pool)"}),
+			Name: "forecast", Usage: "predict when pools run out of seats", Run: reportAction(reportForecast),
+			Flags: reportFlags(true, &cli.StringFlag{Name: "per", Usage: "one row for each `UNIT`: pool or product (default: pool)"}),
 			About: "The forecast follows the trend of daily peaks, and needs three weeks of data. RECENT PEAK and\n" +
 				"DAYS AT CAPACITY cover the last 28 days. EARLIEST and LATEST show how uncertain the date is.",
 		}.Command(),
 		command.Verb{
-			Name: "what-if", Usage: "show how many denials more or fewer seats would have caused", Run: reporting(reportWhatIf),
-			Flags: ReportFlags(true,
+			Name: "what-if", Usage: "show how many denials more or fewer seats would have caused", Run: reportAction(reportWhatIf),
+			Flags: reportFlags(true,
 				&cli.StringFlag{
 					Name: "seats",
 					Usage: "try `N` more seats, or fewer if N is negative; " +
-						"separate several with commas (default: " + usualMore + ")",
+						"separate several with commas (default: " + defaultExtraSeats + ")",
 				},
 				&cli.StringFlag{Name: "within", Usage: "requests may wait for up to `DURATION` (default: 10m)"}),
 			About: "The command simulates the recorded demand of --pool under the pool's current rules, with different numbers\n" +
@@ -89,7 +89,7 @@ func Report() *cli.Command {
 				"The row +0 uses today's seats for the whole period. If the pool has not changed, it agrees with\n" +
 				"`licet report denials`.",
 		}.Command(),
-		verdictCommand(), renewalCommand(), weekCommand(), seatHoursCommand(),
+		recommendCommand(), renewalCommand(), weekCommand(), seatHoursCommand(),
 	)
 }
 
@@ -99,8 +99,8 @@ func namesFlag() cli.Flag {
 	}
 }
 
-// ReportFlags are those that the reports have in common.
-func ReportFlags(pictured bool, more ...cli.Flag) []cli.Flag {
+// reportFlags are those that the reports have in common.
+func reportFlags(hasChart bool, extra ...cli.Flag) []cli.Flag {
 	flags := append([]cli.Flag{
 		&cli.StringFlag{Name: "pool", Usage: "only `POOL`"},
 		&cli.StringFlag{Name: "product", Usage: "only `PRODUCT`"},
@@ -117,8 +117,8 @@ func ReportFlags(pictured bool, more ...cli.Flag) []cli.Flag {
 			Usage: "read a node's data `DIRECTORY`, or a copy of its audit directory, instead of the cluster",
 		},
 		&cli.StringFlag{Name: "file", Category: "report-flags", Usage: "read `FILE` from `licet audit export`, instead of the cluster"},
-	}, more...)
-	if pictured {
+	}, extra...)
+	if hasChart {
 		flags = append(flags, &cli.StringFlag{Name: "picture", Usage: "also draw a chart into `FILE`, .svg or .png"})
 	}
 	return command.ReadFlags(flags...)
@@ -126,7 +126,7 @@ func ReportFlags(pictured bool, more ...cli.Flag) []cli.Flag {
 
 func reportUsage(s *command.Session, q reports.Question, a *reports.Answer) error {
 	split := stats.Split(q.Per)
-	if err := draw(s, chart.Usage(a.Points, q.Step(), split), a.Notes); err != nil {
+	if err := saveChart(s, chart.Usage(a.Points, q.Step(), split), a.Notes); err != nil {
 		return err
 	}
 	return printReport(s, a, map[string]any{
@@ -143,7 +143,7 @@ func reportDenials(s *command.Session, q reports.Question, a *reports.Answer) er
 			return x.Of != user && !strings.HasPrefix(x.Of, user+"@")
 		})
 	}
-	if err := draw(s, chart.Denials(a.Denials, q.By).Picture(), a.Notes); err != nil {
+	if err := saveChart(s, chart.Denials(a.Denials, q.By).Picture(), a.Notes); err != nil {
 		return err
 	}
 	return printReport(s, a, map[string]any{
@@ -164,14 +164,14 @@ func reportHolders(s *command.Session, _ reports.Question, a *reports.Answer) er
 
 func reportForecast(s *command.Session, q reports.Question, a *reports.Answer) error {
 	split := stats.Split(q.Per)
-	if err := draw(s, chart.Forecast(a.Points, a.Forecasts, split), a.Notes); err != nil {
+	if err := saveChart(s, chart.Forecast(a.Points, a.Forecasts, split), a.Notes); err != nil {
 		return err
 	}
 	return printReport(s, a, map[string]any{"until": a.Until, "forecasts": a.Forecasts}, reportnoun.Forecasts(split), a.Forecasts)
 }
 
 func reportWhatIf(s *command.Session, q reports.Question, a *reports.Answer) error {
-	if err := draw(s, chart.Denied(q.Pool, a.Scenarios).Picture(), a.Notes); err != nil {
+	if err := saveChart(s, chart.Denied(q.Pool, a.Scenarios).Picture(), a.Notes); err != nil {
 		return err
 	}
 	return printReport(s, a, map[string]any{
@@ -182,8 +182,8 @@ func reportWhatIf(s *command.Session, q reports.Question, a *reports.Answer) err
 	}, reportnoun.Scenarios, a.Scenarios)
 }
 
-// pictureFormat says how a picture is drawn, by the name of its file; it is empty if none is wanted.
-func pictureFormat(s *command.Session) (chart.Format, error) {
+// readChartFormat says how a picture is drawn, by the name of its file; it is empty if none is wanted.
+func readChartFormat(s *command.Session) (chart.Format, error) {
 	name := s.String("picture")
 	format := chart.Format(strings.ToLower(filepath.Ext(name)))
 	if s.IsSet("picture") && format != chart.SVG && format != chart.PNG {
@@ -192,9 +192,9 @@ func pictureFormat(s *command.Session) (chart.Format, error) {
 	return format, nil
 }
 
-// draw writes a picture, whole or not at all, if one is wanted.
-func draw(s *command.Session, picture chart.Picture, notes []string) error {
-	format, err := pictureFormat(s)
+// saveChart writes a picture, whole or not at all, if one is wanted.
+func saveChart(s *command.Session, picture chart.Picture, notes []string) error {
+	format, err := readChartFormat(s)
 	if err != nil || format == "" {
 		return err
 	}

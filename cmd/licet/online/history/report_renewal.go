@@ -18,13 +18,13 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
-func verdictCommand() *cli.Command {
+func recommendCommand() *cli.Command {
 	return command.Verb{
 		Name:  "recommend",
 		Usage: "recommend for each product whether to buy seats, move them or give them up",
-		Run:   reporting(reportVerdict),
+		Run:   reportAction(reportRecommendations),
 		Flags: slices.DeleteFunc(
-			ReportFlags(false, &cli.BoolFlag{Name: "curve", Usage: "list the simulated results for each pool and number of seats"}),
+			reportFlags(false, &cli.BoolFlag{Name: "curve", Usage: "list the simulated results for each pool and number of seats"}),
 			func(f cli.Flag) bool { return f.Names()[0] == "pool" }),
 		About: "The recommendation covers all pools of a product over the last 12 months, and needs three weeks of data.\n" +
 			"licet simulates each pool as `licet report what-if` does, and recommends the fewest seats that meet the\n" +
@@ -56,11 +56,11 @@ func reportRenewal(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	of := console.RenewalOf{Vendor: s.String("vendor"), Contract: s.String("contract"), Server: s.String("server")}
-	page, err := console.Renewal(s.Ctx(), c, of)
+	scope := console.RenewalOf{Vendor: s.String("vendor"), Contract: s.String("contract"), Server: s.String("server")}
+	page, err := console.Renewal(s.Ctx(), c, scope)
 	if errors.Is(err, console.ErrNoProducts) {
 		next := "`licet contract list` shows the contracts and their vendors."
-		if of.Server != "" {
+		if scope.Server != "" {
 			next = "`licet pool list` shows the monitored pools, whose names begin with their server's."
 		}
 		return command.Failf(command.ExitNotFound, next, "%v", err)
@@ -78,8 +78,8 @@ func reportRenewal(s *command.Session) error {
 
 func weekCommand() *cli.Command {
 	return command.Verb{
-		Name: "week", Usage: "show seat usage by weekday and hour", Run: reporting(reportWeek),
-		Flags: ReportFlags(
+		Name: "week", Usage: "show seat usage by weekday and hour", Run: reportAction(reportWeek),
+		Flags: reportFlags(
 			false,
 			&cli.StringFlag{
 				Name:  "zone",
@@ -93,8 +93,8 @@ func weekCommand() *cli.Command {
 
 func seatHoursCommand() *cli.Command {
 	return command.Verb{
-		Name: "seat-hours", Usage: "show who used each product for how long, for chargeback", Run: reporting(reportSeatHours),
-		Flags: ReportFlags(
+		Name: "seat-hours", Usage: "show who used each product for how long, for chargeback", Run: reportAction(reportSeatHours),
+		Flags: reportFlags(
 			false,
 			&cli.StringFlag{
 				Name:  "by",
@@ -109,7 +109,7 @@ func seatHoursCommand() *cli.Command {
 	}.Command()
 }
 
-func reportVerdict(s *command.Session, _ reports.Question, a *reports.Answer) error {
+func reportRecommendations(s *command.Session, _ reports.Question, a *reports.Answer) error {
 	return printPage(s, a, map[string]any{"until": a.Until, "verdicts": a.Verdicts}, func(p *command.Page) {
 		if s.Bool("curve") {
 			p.Table(reportnoun.Curves(a.Verdicts))
@@ -119,7 +119,7 @@ func reportVerdict(s *command.Session, _ reports.Question, a *reports.Answer) er
 			p.Table(reportnoun.Recommendations.List(a.Verdicts))
 			return
 		}
-		shown, quiet := decisionsFirst(a.Verdicts)
+		shown, omitted := selectRecommendations(a.Verdicts)
 		for i, x := range shown {
 			if i > 0 {
 				p.Line("")
@@ -128,14 +128,14 @@ func reportVerdict(s *command.Session, _ reports.Question, a *reports.Answer) er
 			if len(x.Moves) > 0 {
 				p.Line("  Move %s.", command.Clean(reportnoun.Moves(x.Moves)))
 			}
-			for _, words := range reportnoun.PoolSentences(x) {
-				p.Line("  %s", strings.ReplaceAll(command.Clean(words), ". ", ".\n    "))
+			for _, sentence := range reportnoun.PoolSentences(x) {
+				p.Line("  %s", strings.ReplaceAll(command.Clean(sentence), ". ", ".\n    "))
 			}
 			p.Line("  Certainty: %s. %s", command.Clean(x.Sure), strings.ReplaceAll(command.Clean(x.Why), ". ", ".\n  "))
 		}
-		if len(quiet) > 0 {
+		if len(omitted) > 0 {
 			p.Line("\nNo decision is due for %s: %s. Use --product to see one, or -o csv for all.",
-				humanize.Plural(len(quiet), "monitored feature"), command.Clean(humanize.AbbreviateList(quiet)))
+				humanize.Plural(len(omitted), "monitored feature"), command.Clean(humanize.AbbreviateList(omitted)))
 		}
 		if total := reportnoun.TotalOf(a.Verdicts...); len(a.Verdicts) > 1 && total.Effect() != "" {
 			sum := "In total, following these recommendations " + total.Effect() + " a year."
@@ -147,21 +147,21 @@ func reportVerdict(s *command.Session, _ reports.Question, a *reports.Answer) er
 	})
 }
 
-// decisionsFirst shortens the long list of a monitored server. quiet names its features that need no decision.
-func decisionsFirst(all []recommend.Recommendation) (shown []recommend.Recommendation, quiet []string) {
-	const few = 15
+// selectRecommendations shortens the long list of a monitored server. quiet names its features that need no decision.
+func selectRecommendations(all []recommend.Recommendation) (shown []recommend.Recommendation, omitted []string) {
+	const maxFullList = 15
 	notMonitored := func(pool recommend.PoolResult) bool { return !pool.Watched }
 	for _, x := range all {
-		if len(all) <= few || x.NeedsDecision() || slices.ContainsFunc(x.Pools, notMonitored) {
+		if len(all) <= maxFullList || x.NeedsDecision() || slices.ContainsFunc(x.Pools, notMonitored) {
 			shown = append(shown, x)
 		} else {
-			quiet = append(quiet, x.Product)
+			omitted = append(omitted, x.Product)
 		}
 	}
-	if len(all) > few {
+	if len(all) > maxFullList {
 		slices.SortStableFunc(shown, func(a, b recommend.Recommendation) int { return recommend.ByUrgency(&a, &b) })
 	}
-	return shown, quiet
+	return shown, omitted
 }
 
 func reportWeek(s *command.Session, q reports.Question, a *reports.Answer) error {

@@ -43,7 +43,7 @@ func PoolExists(s *command.Session, pool string) bool {
 }
 
 // IsPerson reports whether a token belongs to one user, rather than being shared.
-func IsPerson(who apiv1.Principal) bool { return who.Person != "" || who.User != "" }
+func IsPerson(caller apiv1.Principal) bool { return caller.Person != "" || caller.User != "" }
 
 // Clause returns text with a leading comma, for the end of a sentence. Empty text stays empty.
 func Clause(text string) string {

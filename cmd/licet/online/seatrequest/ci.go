@@ -7,9 +7,9 @@ import (
 	"github.com/licet/licet/fsm/plain"
 )
 
-// ciJobs are how CI systems and schedulers name a job. A scheduler's job may have inherited the
+// jobNameTemplates are how CI systems and schedulers name a job. A scheduler's job may have inherited the
 // variables of the CI job that submitted it, so the schedulers come first.
-var ciJobs = []string{
+var jobNameTemplates = []string{
 	"Slurm job $SLURM_JOB_ID",
 	"PBS job $PBS_JOBID",
 	"LSF job $LSB_JOBID",
@@ -24,9 +24,9 @@ var ciJobs = []string{
 
 // CIJob names the job that licet runs in, or is empty. A name that the cluster would refuse must not fail the job.
 func CIJob(getenv func(string) string) string {
-	for _, form := range ciJobs {
+	for _, template := range jobNameTemplates {
 		complete := true
-		name := os.Expand(form, func(variable string) string {
+		name := os.Expand(template, func(variable string) string {
 			complete = complete && getenv(variable) != ""
 			return getenv(variable)
 		})

@@ -11,20 +11,20 @@ import (
 
 // WithLease sets the variables for the vendor's values (rule C8), and for the job's shared resources (rule V5). A
 // vendor's seats have no numbers, so they leave the seat variables of an outer `licet run` unchanged.
-func WithLease(environ []string, prefix string, l apiv1.Lease) []string {
+func WithLease(environ []string, prefix string, lease apiv1.Lease) []string {
 	environ = WithoutVariables(environ, prefix+"VALUE_")
-	if l.Values != nil {
-		environ = withValues(environ, prefix+"VALUE_", *l.Values)
+	if lease.Values != nil {
+		environ = withValues(environ, prefix+"VALUE_", *lease.Values)
 	}
-	if l.SeatNumbers == nil {
+	if lease.SeatNumbers == nil {
 		return environ
 	}
 	environ = WithoutVariables(environ, prefix+"SEAT=", prefix+"SEAT_NAME=", prefix+"SEAT_VALUE_")
-	environ = append(environ, prefix+"SEAT="+noun.SeatNumbers(l), prefix+"SEAT_NAME="+noun.SeatNames(l))
-	if l.OwnSeats == nil {
+	environ = append(environ, prefix+"SEAT="+noun.SeatNumbers(lease), prefix+"SEAT_NAME="+noun.SeatNames(lease))
+	if lease.OwnSeats == nil {
 		return environ
 	}
-	return withValues(environ, prefix+"SEAT_VALUE_", seatValues(*l.OwnSeats))
+	return withValues(environ, prefix+"SEAT_VALUE_", seatValues(*lease.OwnSeats))
 }
 
 // seatValues has a line for each seat in each value. A value may have commas, but no line break.
@@ -40,8 +40,8 @@ func seatValues(seats []apiv1.LentSeat) map[string]string {
 		}
 	}
 	values := map[string]string{}
-	for name, each := range lines {
-		values[name] = strings.Join(each, "\n")
+	for name, perSeat := range lines {
+		values[name] = strings.Join(perSeat, "\n")
 	}
 	return values
 }

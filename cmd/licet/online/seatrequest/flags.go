@@ -83,56 +83,56 @@ func SetDefaultUserAndHost(s *command.Session) error {
 }
 
 // FromFlags reads a checkout from arguments and flags.
-func FromFlags(s *command.Session) (ask apiv1.Checkout, err error) {
-	for i, what := range []string{"POOL", "PRODUCT"} {
-		if err := signed.CheckName(what, s.Args[i]); err != nil && s.Args[i] != command.Omitted {
-			return ask, s.Usagef("%v", err)
+func FromFlags(s *command.Session) (request apiv1.Checkout, err error) {
+	for i, argName := range []string{"POOL", "PRODUCT"} {
+		if err := signed.CheckName(argName, s.Args[i]); err != nil && s.Args[i] != command.Omitted {
+			return request, s.Usagef("%v", err)
 		}
 	}
-	ask = apiv1.Checkout{
+	request = apiv1.Checkout{
 		Pool:    s.Args[0],
 		Product: s.Args[1],
 		User:    s.String("user"),
 		Client:  s.String("client"),
 		Project: s.String("project"),
 	}
-	if ask.Pool == command.Omitted {
-		ask.Pool = ""
+	if request.Pool == command.Omitted {
+		request.Pool = ""
 	}
-	ask.Vendor = s.String("vendor")
+	request.Vendor = s.String("vendor")
 	if s.IsSet("vendor") {
-		if err := signed.CheckName("--vendor", ask.Vendor); err != nil {
-			return ask, s.Usagef("%v", err)
+		if err := signed.CheckName("--vendor", request.Vendor); err != nil {
+			return request, s.Usagef("%v", err)
 		}
 	}
 	for _, flag := range []string{"user", "client"} {
 		if s.String(flag) == "" {
-			return ask, s.Usagef("--%s is missing", flag)
+			return request, s.Usagef("--%s is missing", flag)
 		}
 	}
 	if s.IsSet("count") {
-		if ask.Count, err = humanize.ParseUint(s.String("count"), 1, signed.MaxQuantity); err != nil {
-			return ask, s.Usagef("--count: %v", err)
+		if request.Count, err = humanize.ParseUint(s.String("count"), 1, signed.MaxQuantity); err != nil {
+			return request, s.Usagef("--count: %v", err)
 		}
 	}
-	if ask.TTL, err = s.Whole("ttl", noun.InSeconds, 1, MaxTTL); err != nil {
-		return ask, err
+	if request.TTL, err = s.Whole("ttl", noun.InSeconds, 1, MaxTTL); err != nil {
+		return request, err
 	}
-	ask.CostCentre = s.String("cost-centre")
+	request.CostCentre = s.String("cost-centre")
 	if s.IsSet("cost-centre") {
-		if err := signed.CheckText("--cost-centre", ask.CostCentre, 64); err != nil {
-			return ask, s.Usagef("%v", err)
+		if err := signed.CheckText("--cost-centre", request.CostCentre, 64); err != nil {
+			return request, s.Usagef("%v", err)
 		}
 	}
 	if s.IsSet("groups") {
-		ask.Groups = strings.Split(s.String("groups"), ",")
+		request.Groups = strings.Split(s.String("groups"), ",")
 	}
-	return ask, cmp.Or(readBorrowDays(s, &ask), readJobFlags(s, &ask))
+	return request, cmp.Or(readBorrowDays(s, &request), readJobFlags(s, &request))
 }
 
-func readBorrowDays(s *command.Session, ask *apiv1.Checkout) (err error) {
+func readBorrowDays(s *command.Session, request *apiv1.Checkout) (err error) {
 	if s.IsSet("borrow-days") {
-		if ask.BorrowDays, err = ParseBorrowDays(s.String("borrow-days")); err != nil {
+		if request.BorrowDays, err = ParseBorrowDays(s.String("borrow-days")); err != nil {
 			return s.Usagef("--borrow-days: %v", err)
 		}
 	}
@@ -149,24 +149,24 @@ func ParseBorrowDays(text string) (uint32, error) {
 }
 
 // readJobFlags reads --seat, --priority and --job.
-func readJobFlags(s *command.Session, ask *apiv1.Checkout) error {
-	ask.Seat = s.String("seat")
+func readJobFlags(s *command.Session, request *apiv1.Checkout) error {
+	request.Seat = s.String("seat")
 	if s.IsSet("seat") {
-		if err := signed.CheckName("--seat", ask.Seat); err != nil {
+		if err := signed.CheckName("--seat", request.Seat); err != nil {
 			return s.Usagef("%v", err)
 		}
-		if ask.Count > 1 {
-			return s.Usagef("--seat names one seat, so --count can't be %d", ask.Count)
+		if request.Count > 1 {
+			return s.Usagef("--seat names one seat, so --count can't be %d", request.Count)
 		}
 	}
-	ask.Job = s.String("job")
+	request.Job = s.String("job")
 	if s.IsSet("job") {
-		if err := CheckJob(ask.Job); err != nil {
+		if err := CheckJob(request.Job); err != nil {
 			return s.Usagef("%v", err)
 		}
 	}
 	var err error
-	ask.HeadStart, err = s.Whole("priority", noun.InSeconds, 0, MaxTTL)
+	request.HeadStart, err = s.Whole("priority", noun.InSeconds, 0, MaxTTL)
 	return err
 }
 
@@ -180,11 +180,11 @@ func WaitLimit(s *command.Session) (time.Duration, error) {
 
 // ChooseVendor selects the connection file with --vendor. If the vendor has its own file, the request omits the
 // vendor's name, because that file's cluster may not know the name.
-func ChooseVendor(s *command.Session, ask *apiv1.Checkout) {
+func ChooseVendor(s *command.Session, request *apiv1.Checkout) {
 	s.Vendor = s.String("vendor")
 	if file, err := s.Connection(); err == nil && filepath.Base(file.Path) == s.Vendor+".licet" {
-		ask.Vendor = ""
+		request.Vendor = ""
 	} else {
-		ask.Vendor = s.Vendor
+		request.Vendor = s.Vendor
 	}
 }

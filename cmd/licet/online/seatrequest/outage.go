@@ -11,27 +11,27 @@ import (
 // OfflineTimeout is how long a command that also works offline waits for the cluster.
 const OfflineTimeout = 3 * time.Second
 
-// outagesApart is longer than the time between two failures in one outage.
-const outagesApart = 5 * time.Minute
+// minOutageGap is longer than the time between two failures in one outage.
+const minOutageGap = 5 * time.Minute
 
 // OutageNote returns a handler for client.WithOutageHandler that says once in each outage why the command is
 // waiting.
 func OutageNote(s *command.Session) func(error) bool {
 	var mu sync.Mutex
-	var last time.Time
+	var lastFailure time.Time
 	return func(err error) bool {
 		mu.Lock()
 		defer mu.Unlock()
-		if time.Since(last) > outagesApart {
+		if time.Since(lastFailure) > minOutageGap {
 			s.Note("waiting for the cluster to be available again: %s", strings.TrimSuffix(err.Error(), "."))
 		}
-		last = time.Now()
+		lastFailure = time.Now()
 		return true
 	}
 }
 
 // GiveUpAfter makes an outage handler give up once limit has passed from now. A limit of 0 means never.
 func GiveUpAfter(limit time.Duration, handle func(error) bool) func(error) bool {
-	begun := time.Now()
-	return func(err error) bool { return (limit == 0 || time.Since(begun) < limit) && handle(err) }
+	start := time.Now()
+	return func(err error) bool { return (limit == 0 || time.Since(start) < limit) && handle(err) }
 }

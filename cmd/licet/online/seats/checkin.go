@@ -35,9 +35,9 @@ func checkin(s *command.Session) error {
 		}
 		return checkinHandle(s, handle)
 	}
-	_, missing := os.Stat(s.Args[0])
+	_, statErr := os.Stat(s.Args[0])
 	// A token's file may have a number for its name.
-	if humanize.IsDigits(humanize.StripSeparators(s.Args[0])) && (hasHandle(s) || missing != nil) {
+	if humanize.IsDigits(humanize.StripSeparators(s.Args[0])) && (hasHandle(s) || statErr != nil) {
 		return checkinLease(s)
 	}
 	text, err := s.ReadGiven("TOKEN", s.Args[0])
@@ -62,7 +62,7 @@ func checkin(s *command.Session) error {
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 		return c.ReturnBorrow(ctx, token)
 	})
-	return printEnded(s, a, err)
+	return printLeaseEnded(s, a, err)
 }
 
 func checkinLease(s *command.Session) error {
@@ -91,10 +91,10 @@ func checkinHandle(s *command.Session, handle savedHandle) error {
 			return c.LeaveQueue(ctx, handle.id, handle.secret)
 		}
 		a, err := command.Change(s, leave)
-		return printLeft(s, a, err)
+		return printTicketLeft(s, a, err)
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 		return c.Return(ctx, handle.id, handle.secret)
 	})
-	return printEnded(s, a, err)
+	return printLeaseEnded(s, a, err)
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-func askFlags() []cli.Flag {
+func checkoutFlags() []cli.Flag {
 	return append(seatrequest.Flags(),
 		&cli.StringFlag{
 			Name:  "borrow-days",
@@ -30,7 +30,7 @@ func Checkout() *cli.Command {
 	return command.Verb{
 		Name: "checkout", Usage: "check out a seat, or queue for one", Args: []string{"[POOL]", "PRODUCT"}, Run: checkout,
 		Flags: command.WriteFlags(append(
-			askFlags(),
+			checkoutFlags(),
 			&cli.BoolFlag{Name: "queue", Usage: "join the queue if no seats are free"},
 			&cli.StringFlag{
 				Name:  "wait",
@@ -59,21 +59,21 @@ func Checkout() *cli.Command {
 	}.Command()
 }
 
-// strictCheckoutOf is seatrequest.FromFlags for commands whose --vendor chooses no connection file. The cluster
+// readCheckout is seatrequest.FromFlags for commands whose --vendor chooses no connection file. The cluster
 // would ignore it beside a pool, and grant another vendor's seat.
-func strictCheckoutOf(s *command.Session) (apiv1.Checkout, error) {
+func readCheckout(s *command.Session) (apiv1.Checkout, error) {
 	if err := seatrequest.SetDefaultUserAndHost(s); err != nil {
 		return apiv1.Checkout{}, err
 	}
-	ask, err := seatrequest.FromFlags(s)
-	if err == nil && ask.Pool != "" && ask.Vendor != "" {
+	request, err := seatrequest.FromFlags(s)
+	if err == nil && request.Pool != "" && request.Vendor != "" {
 		err = s.Usagef("pass either POOL or --vendor, not both; a pool has only one vendor")
 	}
-	return ask, err
+	return request, err
 }
 
 func checkout(s *command.Session) error {
-	ask, err := strictCheckoutOf(s)
+	request, err := readCheckout(s)
 	if err != nil {
 		return err
 	}
@@ -81,18 +81,18 @@ func checkout(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	ask.Queue = s.Bool("queue") || waitLimit > 0
-	if err := prepareHandleFile(s, &ask); err != nil {
+	request.Queue = s.Bool("queue") || waitLimit > 0
+	if err := prepareHandleFile(s, &request); err != nil {
 		return err
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CheckoutDone], error) {
 		if waitLimit == 0 || s.Bool("dry-run") {
-			return c.Checkout(ctx, ask)
+			return c.Checkout(ctx, request)
 		}
-		return waitAndClaim(ctx, s, c, ask, waitLimit)
+		return waitAndClaim(ctx, s, c, request, waitLimit)
 	})
-	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeNoPool && seatrequest.PoolExists(s, ask.Product) {
-		e.Next = "If you mean the pool " + ask.Product + ", name the product after it: `licet checkout " + ask.Product + " PRODUCT`."
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeNoPool && seatrequest.PoolExists(s, request.Product) {
+		e.Next = "If you mean the pool " + request.Product + ", name the product after it: `licet checkout " + request.Product + " PRODUCT`."
 	}
 	if err != nil {
 		return seatrequest.ExplainOlderNode(err)
@@ -100,22 +100,22 @@ func checkout(s *command.Session) error {
 	if err := savePipelineFiles(s, a); err != nil {
 		return err
 	}
-	return printDone(s, a)
+	return printCheckout(s, a)
 }
 
 // waitAndClaim checks out seats, and waits for them in the queue and through outages. When the time is up, the
 // answer is the one with the ticket.
 func waitAndClaim(
-	ctx context.Context, s *command.Session, c *client.Client, ask apiv1.Checkout, waitLimit time.Duration,
+	ctx context.Context, s *command.Session, c *client.Client, request apiv1.Checkout, waitLimit time.Duration,
 ) (*client.Answer[apiv1.CheckoutDone], error) {
 	note := seatrequest.OutageNote(s)
-	outage := seatrequest.GiveUpAfter(waitLimit, note)
+	onOutage := seatrequest.GiveUpAfter(waitLimit, note)
 	// Only the first checkout has the user's request id.
-	later := client.WithOutageHandler(s.Ctx(), outage)
-	limited, cancel := context.WithTimeout(client.WithOutageHandler(s.Ctx(), note), waitLimit)
+	retryCtx := client.WithOutageHandler(s.Ctx(), onOutage)
+	waitCtx, cancel := context.WithTimeout(client.WithOutageHandler(s.Ctx(), note), waitLimit)
 	defer cancel()
-	for ctx = client.WithOutageHandler(ctx, outage); ; ctx = later {
-		a, err := c.Checkout(ctx, ask)
+	for ctx = client.WithOutageHandler(ctx, onOutage); ; ctx = retryCtx {
+		a, err := c.Checkout(ctx, request)
 		if err != nil || a.Value.Ticket == nil {
 			return a, err
 		}
@@ -123,44 +123,44 @@ func waitAndClaim(
 		if err := savePipelineFiles(s, a); err != nil {
 			return nil, err
 		}
-		done, err := c.Await(limited, *a.Value.Ticket)
+		claimed, err := c.Await(waitCtx, *a.Value.Ticket)
 		switch code := client.CodeOf(err); {
 		case code == apiv1.CodeTicketGone, code == apiv1.CodeTicketNotFound:
 			// The ticket expired during an outage.
-		case err != nil && limited.Err() != nil && s.Ctx().Err() == nil:
+		case err != nil && waitCtx.Err() != nil && s.Ctx().Err() == nil:
 			return a, nil // that the time is up is no error: the ticket is there
 		default:
-			return done, err
+			return claimed, err
 		}
 	}
 }
 
-// secretOf is the secret that came with a lease or ticket, and what it is.
-func secretOf(s *command.Session, x apiv1.CheckoutDone) (secret, what string) {
+// checkoutSecret is the secret that came with a lease or ticket, and what it is.
+func checkoutSecret(s *command.Session, result apiv1.CheckoutDone) (secret, kind string) {
 	switch {
-	case x.Lease != nil && x.Lease.Borrow:
-		return s.WithProof(x.Lease.Proof+" "+x.Lease.SignedValidity, x.Lease.Token), "token"
-	case x.Lease != nil:
-		return command.Clean(x.Lease.Handle), "handle"
-	case x.Ticket != nil:
-		return command.Clean(x.Ticket.Handle), "handle"
+	case result.Lease != nil && result.Lease.Borrow:
+		return s.WithProof(result.Lease.Proof+" "+result.Lease.SignedValidity, result.Lease.Token), "token"
+	case result.Lease != nil:
+		return command.Clean(result.Lease.Handle), "handle"
+	case result.Ticket != nil:
+		return command.Clean(result.Ticket.Handle), "handle"
 	}
 	return "", ""
 }
 
-// printDone shows what a checkout came to, its secrets going to a file if --out is set.
-func printDone(s *command.Session, a *client.Answer[apiv1.CheckoutDone]) error {
-	secret, what := secretOf(s, a.Value)
+// printCheckout shows what a checkout came to, its secrets going to a file if --out is set.
+func printCheckout(s *command.Session, a *client.Answer[apiv1.CheckoutDone]) error {
+	secret, kind := checkoutSecret(s, a.Value)
 	file := s.String("out")
 	if file != "" && secret != "" {
 		if err := s.Save(file, []byte(secret+"\n"), command.SecretMode); err != nil {
 			next := "The checkout itself succeeded. Fix --out, and run the command again with --request-id " +
-				a.RequestID + " to get the " + what + "."
+				a.RequestID + " to get the " + kind + "."
 			return command.Failf(command.ExitInternal, next, "%v", err)
 		}
 	}
 	err := command.PrintAnswer(s, a, func(p *command.Page, x apiv1.CheckoutDone) {
-		showDone(p, x)
+		showCheckout(p, x)
 		if secret != "" {
 			showSecret(s, p, x)
 		}
@@ -168,59 +168,59 @@ func printDone(s *command.Session, a *client.Answer[apiv1.CheckoutDone]) error {
 	if err != nil {
 		return err
 	}
-	return wantedSeats(s, a, cmp.Or(file, s.String("handle-file")))
+	return checkGranted(s, a, cmp.Or(file, s.String("handle-file")))
 }
 
-func showDone(p *command.Page, x apiv1.CheckoutDone) {
+func showCheckout(p *command.Page, result apiv1.CheckoutDone) {
 	switch {
-	case x.Lease != nil && p.Brief:
-		confirmLease(p, *x.Lease)
-	case x.Lease != nil:
-		showLease(p, *x.Lease)
-	case x.Ticket != nil && p.Brief:
-		p.Done("create", "ticket %d in the queue of pool %s", x.Ticket.ID, x.Ticket.Pool)
-	case x.Ticket != nil:
-		showTicket(p, *x.Ticket)
+	case result.Lease != nil && p.Brief:
+		confirmLease(p, *result.Lease)
+	case result.Lease != nil:
+		showLease(p, *result.Lease)
+	case result.Ticket != nil && p.Brief:
+		p.Done("create", "ticket %d in the queue of pool %s", result.Ticket.ID, result.Ticket.Pool)
+	case result.Ticket != nil:
+		showTicket(p, *result.Ticket)
 	}
 }
 
 // showSecret prints the handle or the token, or says where it is.
-func showSecret(s *command.Session, p *command.Page, x apiv1.CheckoutDone) {
-	secret, what := secretOf(s, x)
+func showSecret(s *command.Session, p *command.Page, result apiv1.CheckoutDone) {
+	secret, kind := checkoutSecret(s, result)
 	// A user who claims an offer already has the handle, possibly in a file.
-	file := command.Clean(s.String("out"))
-	held := command.Clean(s.String("handle-file"))
+	outFile := command.Clean(s.String("out"))
+	handleFile := command.Clean(s.String("handle-file"))
 	isNumbered := peekHandleFile(s).kind != kindBare
-	advises := p.Brief && x.Lease != nil && !x.Lease.Borrow
+	showsCheckin := p.Brief && result.Lease != nil && !result.Lease.Borrow
 	switch {
-	case advises && isNumbered:
-		p.Line("Check it in with: licet checkin --handle-file %s", held)
-	case advises && file+held != "":
-		p.Line("Check it in with: licet checkin %d --handle-file %s", x.Lease.ID, cmp.Or(file, held))
-	case advises:
-		p.Line("Check it in with: LICET_HANDLE=%s licet checkin %d", secret, x.Lease.ID)
-	case file != "":
-		p.Paragraph("The %s is in %s.", what, file)
+	case showsCheckin && isNumbered:
+		p.Line("Check it in with: licet checkin --handle-file %s", handleFile)
+	case showsCheckin && outFile+handleFile != "":
+		p.Line("Check it in with: licet checkin %d --handle-file %s", result.Lease.ID, cmp.Or(outFile, handleFile))
+	case showsCheckin:
+		p.Line("Check it in with: LICET_HANDLE=%s licet checkin %d", secret, result.Lease.ID)
+	case outFile != "":
+		p.Paragraph("The %s is in %s.", kind, outFile)
 	case isNumbered:
-		p.Paragraph("The %s is in %s.", what, held)
-	case held != "":
-		p.Paragraph("The %s is in %s, as before.", what, held)
+		p.Paragraph("The %s is in %s.", kind, handleFile)
+	case handleFile != "":
+		p.Paragraph("The %s is in %s, as before.", kind, handleFile)
 	default:
-		p.Paragraph("%s\n%s", what, secret)
+		p.Paragraph("%s\n%s", kind, secret)
 	}
 }
 
-func confirmLease(p *command.Page, x apiv1.Lease) {
-	what := humanize.JoinNonEmpty(", seat ", noun.DescribeSeats(x.Product, x.Project, x.Count), noun.SeatNames(x))
-	until := humanize.FormatTime(x.Ends) + " unless it is renewed"
-	if x.Borrow {
-		until = humanize.FormatTime(x.Ends) + ", for offline use"
+func confirmLease(p *command.Page, lease apiv1.Lease) {
+	what := humanize.JoinNonEmpty(", seat ", noun.DescribeSeats(lease.Product, lease.Project, lease.Count), noun.SeatNames(lease))
+	until := humanize.FormatTime(lease.Ends) + " unless it is renewed"
+	if lease.Borrow {
+		until = humanize.FormatTime(lease.Ends) + ", for offline use"
 	}
-	p.Done("grant", "%s from pool %s to %s as lease %d, until %s", what, x.Pool, x.User, x.ID, until)
+	p.Done("grant", "%s from pool %s to %s as lease %d, until %s", what, lease.Pool, lease.User, lease.ID, until)
 }
 
-// wantedSeats says what is still missing after a checkout: the seats, or the proof that was asked for.
-func wantedSeats(s *command.Session, a *client.Answer[apiv1.CheckoutDone], file string) error {
+// checkGranted says what is still missing after a checkout: the seats, or the proof that was asked for.
+func checkGranted(s *command.Session, a *client.Answer[apiv1.CheckoutDone], file string) error {
 	if x := a.Value.Lease; x != nil && x.Token != "" && x.Proof == "" && s.Bool("proof") {
 		return command.Unproven("the token of lease " + humanize.FormatUint(x.ID))
 	}

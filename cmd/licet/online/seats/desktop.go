@@ -24,14 +24,14 @@ import (
 // The commands in this file are those of licet-seat. They work with a token that all desktops
 // share, and the cluster tells such a token nothing about people.
 
-func fileFlag() cli.Flag {
+func connectionFileFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name: "vendor", Usage: "use the connection file `NAME`.licet, if there is one, instead of default.licet",
 	}
 }
 
 func borrowFlags(more ...cli.Flag) []cli.Flag {
-	return append(more, fileFlag(),
+	return append(more, connectionFileFlag(),
 		&cli.StringFlag{Name: "pool", Usage: "`POOL` of the seats (default: any that has the product)"},
 		&cli.StringFlag{
 			Name: "user", Usage: "`USER` who has the seats (default: your login, or the name that your program uses)",
@@ -84,7 +84,7 @@ func DesktopReturn() *cli.Command {
 func DesktopMine() *cli.Command {
 	c := Mine()
 	return command.Verb{
-		Name: c.Name, Usage: c.Usage, Flags: append(c.Flags, fileFlag()), Run: desktopMine,
+		Name: c.Name, Usage: c.Usage, Flags: append(c.Flags, connectionFileFlag()), Run: desktopMine,
 		About: "If your token identifies you as a user, the command lists your seats on all machines.\n" +
 			"Otherwise, or when you are offline, it lists the seats that you have checked out or borrowed on\n" +
 			"this machine.",
@@ -93,11 +93,11 @@ func DesktopMine() *cli.Command {
 
 // DesktopFree is `licet-seat free`.
 func DesktopFree() *cli.Command {
-	return command.Verb{Name: "free", Usage: "show how many seats are free", Flags: []cli.Flag{fileFlag()}, Run: desktopFree}.Command()
+	return command.Verb{Name: "free", Usage: "show how many seats are free", Flags: []cli.Flag{connectionFileFlag()}, Run: desktopFree}.Command()
 }
 
-// requestOf reads which borrow is meant.
-func requestOf(s *command.Session) (r desktop.Request, err error) {
+// readDesktopRequest reads which borrow is meant.
+func readDesktopRequest(s *command.Session) (r desktop.Request, err error) {
 	if len(s.Args) == 0 {
 		return r, s.Usagef("PRODUCT is missing")
 	}
@@ -123,9 +123,9 @@ func requestOf(s *command.Session) (r desktop.Request, err error) {
 	return r, err
 }
 
-// borrowOf reads what to borrow.
-func borrowOf(s *command.Session) (desktop.Request, error) {
-	r, err := requestOf(s)
+// readBorrowRequest reads what to borrow.
+func readBorrowRequest(s *command.Session) (desktop.Request, error) {
+	r, err := readDesktopRequest(s)
 	switch {
 	case err != nil:
 		return r, err
@@ -153,11 +153,11 @@ func borrowOf(s *command.Session) (desktop.Request, error) {
 func desktopBorrow(s *command.Session) error {
 	switch {
 	case s.IsSet("for"):
-		return respond(s)
+		return sendRequest(s)
 	case s.IsSet("load"):
 		return loadResponse(s)
 	}
-	r, err := borrowOf(s)
+	r, err := readBorrowRequest(s)
 	if err != nil {
 		return err
 	}
@@ -170,7 +170,7 @@ func desktopBorrow(s *command.Session) error {
 	}
 	defer c.Close()
 	r.Endpoints = c.Endpoints()
-	if err := checkMoveIsClear(s, c, r); err != nil {
+	if err := checkMoveUnambiguous(s, c, r); err != nil {
 		return err
 	}
 	lease, err := desktop.Open(s.Getenv).Borrow(s.Ctx(), c, r)
@@ -189,8 +189,8 @@ func desktopBorrow(s *command.Session) error {
 	return printBorrow(s, lease, "")
 }
 
-// checkMoveIsClear has a user at a terminal choose among several machines. Scripts get the oldest seat, as released.
-func checkMoveIsClear(s *command.Session, c *client.Client, r desktop.Request) error {
+// checkMoveUnambiguous has a user at a terminal choose among several machines. Scripts get the oldest seat, as released.
+func checkMoveUnambiguous(s *command.Session, c *client.Client, r desktop.Request) error {
 	if !r.Checkout.Move || r.Checkout.MoveFrom != "" || !s.Interactive() {
 		return nil
 	}
@@ -203,14 +203,14 @@ func checkMoveIsClear(s *command.Session, c *client.Client, r desktop.Request) e
 }
 
 // adviseMove replaces the cluster's advice to move a borrow, whose command lacks the flags that the user gave.
-func adviseMove(err error, how string) error {
+func adviseMove(err error, format string) error {
 	var e *client.Error
 	switch {
 	case !errors.As(err, &e) || e.Facts["movable"] == (apiv1.Fact{}):
 	case strings.Contains(e.Facts["machines"].String(), ", "):
-		e.Next = "If one of them no longer needs its seat, " + fmt.Sprintf(how, "--move-from HOST")
+		e.Next = "If one of them no longer needs its seat, " + fmt.Sprintf(format, "--move-from HOST")
 	default:
-		e.Next = "If you no longer need it there, " + fmt.Sprintf(how, "--move")
+		e.Next = "If you no longer need it there, " + fmt.Sprintf(format, "--move")
 	}
 	return err
 }
@@ -255,7 +255,7 @@ func desktopReturn(s *command.Session) error {
 	if s.IsSet("for") {
 		return sendReturn(s)
 	}
-	r, err := requestOf(s)
+	r, err := readDesktopRequest(s)
 	if err != nil {
 		return err
 	}
@@ -275,7 +275,7 @@ func desktopReturn(s *command.Session) error {
 	return printReturned(s, leases)
 }
 
-func listOf(leases []apiv1.Lease) apiv1.LeaseList {
+func toLeaseList(leases []apiv1.Lease) apiv1.LeaseList {
 	list := apiv1.LeaseList{Leases: []apiv1.Lease{}}
 	for _, l := range leases {
 		list.Leases = append(list.Leases, withoutSecrets(l))
@@ -284,7 +284,7 @@ func listOf(leases []apiv1.Lease) apiv1.LeaseList {
 }
 
 func printReturned(s *command.Session, leases []apiv1.Lease) error {
-	return s.PrintOwn(listOf(leases), func(p *command.Page) {
+	return s.PrintOwn(toLeaseList(leases), func(p *command.Page) {
 		for _, l := range leases {
 			p.Line("You have returned %s of %s (lease %d) to pool %s.", humanize.Plural(l.Count, "seat"), l.Product, l.ID, l.Pool)
 		}
@@ -298,29 +298,29 @@ func desktopMine(s *command.Session) error {
 	}
 	ctx, cancel := context.WithTimeout(s.Ctx(), seatrequest.OfflineTimeout)
 	defer cancel()
-	var who *client.Answer[apiv1.Principal]
+	var principal *client.Answer[apiv1.Principal]
 	c, err := s.Connect(nil)
 	if err == nil {
 		defer c.Close()
-		who, err = c.Principal(ctx)
+		principal, err = c.Principal(ctx)
 	}
 	entries := desktop.Open(s.Getenv).All()
 	if err == nil {
 		confirmBorrows(ctx, s, c, entries)
 	}
 	switch {
-	case err == nil && seatrequest.IsPerson(who.Value), s.IsSet("leave"):
-		return seatrequest.ForEndUser(mine(s))
+	case err == nil && seatrequest.IsPerson(principal.Value), s.IsSet("leave"):
+		return seatrequest.ForEndUser(runMine(s))
 	case err != nil && (len(entries) == 0 || s.IsSet("return")):
 		return seatrequest.ForEndUser(err)
 	case s.IsSet("return"):
-		return returnEntry(s, c, entries)
+		return returnLocalSeat(s, c, entries)
 	case err != nil:
 		s.Note("couldn't check with the license server, so some of these seats may have expired. " +
 			"Run `licet-seat check` to find out why")
 		c = nil
 	}
-	return listEntries(ctx, s, c, entries)
+	return listLocalSeats(ctx, s, c, entries)
 }
 
 // confirmBorrows lets the cluster count forgotten borrows again, and reports those that it doesn't have.
@@ -341,9 +341,9 @@ func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, e
 	}
 }
 
-// listEntries shows the seats on this machine. With a client, it drops those that have ended.
-func listEntries(ctx context.Context, s *command.Session, c *client.Client, entries []desktop.Entry) error {
-	own := apiv1.MySeats{User: desktop.Login(), Leases: []apiv1.Lease{}, Tickets: []apiv1.Ticket{}}
+// listLocalSeats shows the seats on this machine. With a client, it drops those that have ended.
+func listLocalSeats(ctx context.Context, s *command.Session, c *client.Client, entries []desktop.Entry) error {
+	mySeats := apiv1.MySeats{User: desktop.Login(), Leases: []apiv1.Lease{}, Tickets: []apiv1.Ticket{}}
 	var rows [][]string
 	for _, e := range entries {
 		l := withoutSecrets(e.Lease)
@@ -356,7 +356,7 @@ func listEntries(ctx context.Context, s *command.Session, c *client.Client, entr
 				continue
 			}
 		}
-		own.Leases = append(own.Leases, l)
+		mySeats.Leases = append(mySeats.Leases, l)
 		borrowedUntil := ""
 		if l.Borrow {
 			borrowedUntil = humanize.FormatTime(l.Ends)
@@ -366,29 +366,29 @@ func listEntries(ctx context.Context, s *command.Session, c *client.Client, entr
 			humanize.FormatTime(l.Since), borrowedUntil, noun.SeatNames(l), l.Job,
 		})
 	}
-	return s.PrintOwn(own, func(p *command.Page) {
+	return s.PrintOwn(mySeats, func(p *command.Page) {
 		p.Table(withSeatAndJob([]string{"LEASE", "POOL", "PRODUCT", "SEATS", "SINCE", "BORROWED UNTIL"}, rows))
 	})
 }
 
-func returnEntry(s *command.Session, c *client.Client, entries []desktop.Entry) error {
-	at := slices.IndexFunc(entries, func(e desktop.Entry) bool {
+func returnLocalSeat(s *command.Session, c *client.Client, entries []desktop.Entry) error {
+	i := slices.IndexFunc(entries, func(e desktop.Entry) bool {
 		return e.IsFrom(c.Endpoints()) && strconv.FormatUint(e.Lease.ID, 10) == s.String("return")
 	})
-	if at < 0 {
+	if i < 0 {
 		return s.Usagef("--return: %.40q is not one of the numbers that `licet lease mine` lists", s.String("return"))
 	}
 	var a *client.Answer[apiv1.LeaseEnded]
 	var err error
-	if l := entries[at].Lease; l.Borrow {
-		if entries[at], err = desktop.Open(s.Getenv).Newest(s.Ctx(), c, entries[at]); err == nil {
-			a, err = entries[at].ReturnBorrow(s.Ctx(), c)
+	if l := entries[i].Lease; l.Borrow {
+		if entries[i], err = desktop.Open(s.Getenv).Newest(s.Ctx(), c, entries[i]); err == nil {
+			a, err = entries[i].ReturnBorrow(s.Ctx(), c)
 		}
 	} else {
 		a, err = c.Return(s.Ctx(), l.ID, l.Handle)
 	}
 	if err == nil {
-		entries[at].Remove()
+		entries[i].Remove()
 	}
-	return printEnded(s, a, seatrequest.ForEndUser(err))
+	return printLeaseEnded(s, a, seatrequest.ForEndUser(err))
 }

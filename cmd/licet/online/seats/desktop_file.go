@@ -13,11 +13,11 @@ import (
 
 // These steps of `licet-seat borrow` and `licet-seat return` serve a computer without a network.
 
-// fileMode keeps the files from other users, because their tokens can return a seat.
-const fileMode = 0o600
+// transferFileMode keeps the files from other users, because their tokens can return a seat.
+const transferFileMode = 0o600
 
-// readStep reads the file of a flag. The file says which borrow is meant, so only some other flags may be given.
-func readStep(s *command.Session, flag string, allowed ...string) ([]byte, error) {
+// readTransferFile reads the file of a flag. The file says which borrow is meant, so only some other flags may be given.
+func readTransferFile(s *command.Session, flag string, allowed ...string) ([]byte, error) {
 	if len(s.Args) > 0 {
 		return nil, s.Usagef("omit %.60q: the --%s file already names the product", s.Args[0], flag)
 	}
@@ -33,8 +33,8 @@ func readStep(s *command.Session, flag string, allowed ...string) ([]byte, error
 	return s.ReadFile("--"+flag, s.String(flag), command.MaxInput)
 }
 
-// aboutFile is like seatrequest.ForEndUser. It keeps the advice about a bad file, which names the right command.
-func aboutFile(err error) error {
+// explainFileError is like seatrequest.ForEndUser. It keeps the advice about a bad file, which names the right command.
+func explainFileError(err error) error {
 	var e *client.Error
 	if errors.As(err, &e) && e.Code == desktop.CodeBadFile {
 		return &command.Failure{Exit: command.ExitRefused, Code: string(e.Code), Detail: e.Detail, Next: e.Next}
@@ -48,7 +48,7 @@ func writeRequest(s *command.Session, r desktop.Request) error {
 		return seatrequest.ForEndUser(err)
 	}
 	name := s.String("request")
-	if err := s.Save(name, file, fileMode); err != nil {
+	if err := s.Save(name, file, transferFileMode); err != nil {
 		return err
 	}
 	return s.PrintOwn(map[string]string{"file": name}, func(p *command.Page) {
@@ -57,8 +57,8 @@ func writeRequest(s *command.Session, r desktop.Request) error {
 	})
 }
 
-func respond(s *command.Session) error {
-	request, err := readStep(s, "for", "out")
+func sendRequest(s *command.Session) error {
+	request, err := readTransferFile(s, "for", "out")
 	if err != nil {
 		return err
 	}
@@ -72,14 +72,14 @@ func respond(s *command.Session) error {
 	}
 	defer c.Close()
 	// A file that can't be written should fail before a seat is taken.
-	out, err := s.SaveTo(name, fileMode)
+	out, err := s.SaveTo(name, transferFileMode)
 	if err != nil {
 		return command.NotSaved(name, err)
 	}
 	defer out.Discard()
 	lease, response, err := desktop.Respond(s.Ctx(), c, request)
 	if err != nil {
-		return adviseMove(aboutFile(err), "write the request again, with %s added to that command.")
+		return adviseMove(explainFileError(err), "write the request again, with %s added to that command.")
 	}
 	if err := out.All(name, response); err != nil {
 		return err
@@ -88,7 +88,7 @@ func respond(s *command.Session) error {
 }
 
 func loadResponse(s *command.Session) error {
-	response, err := readStep(s, "load")
+	response, err := readTransferFile(s, "load")
 	if err != nil {
 		return err
 	}
@@ -99,19 +99,19 @@ func loadResponse(s *command.Session) error {
 	}
 	lease, err := desktop.Open(s.Getenv).Load(s.Ctx(), response, endpoints)
 	if err != nil {
-		return aboutFile(err)
+		return explainFileError(err)
 	}
 	return printBorrow(s, lease, "")
 }
 
 func writeReturn(s *command.Session, r desktop.Request) error {
 	name := s.String("out")
-	write := func(file []byte) error { return s.Save(name, file, fileMode) }
+	write := func(file []byte) error { return s.Save(name, file, transferFileMode) }
 	leases, err := desktop.Open(s.Getenv).WriteReturn(s.Ctx(), r, write)
 	if err != nil {
 		return seatrequest.ForEndUser(err)
 	}
-	return s.PrintOwn(listOf(leases), func(p *command.Page) {
+	return s.PrintOwn(toLeaseList(leases), func(p *command.Page) {
 		p.Line("This computer no longer uses %s. To free the seat, "+
 			"run `licet-seat return --for %s` on a connected machine.",
 			r.Checkout.Product, name)
@@ -119,7 +119,7 @@ func writeReturn(s *command.Session, r desktop.Request) error {
 }
 
 func sendReturn(s *command.Session) error {
-	file, err := readStep(s, "for")
+	file, err := readTransferFile(s, "for")
 	if err != nil {
 		return err
 	}
@@ -130,7 +130,7 @@ func sendReturn(s *command.Session) error {
 	defer c.Close()
 	returned, ended, err := desktop.SendReturn(s.Ctx(), c, file)
 	if err != nil {
-		return aboutFile(err)
+		return explainFileError(err)
 	}
 	if len(returned) == 0 && len(ended) > 0 {
 		s.Note("lease %s had already ended, so this file freed no seat. If the offline computer has not loaded its "+

@@ -28,14 +28,14 @@ func desktopFree(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	who, err := c.Principal(s.Ctx())
+	principal, err := c.Principal(s.Ctx())
 	if err != nil {
 		return seatrequest.ForEndUser(err)
 	}
-	if seatrequest.IsPerson(who.Value) {
+	if seatrequest.IsPerson(principal.Value) {
 		return seatrequest.ForEndUser(mineFree(s))
 	}
-	pools, err := poolsOf(s, c, who.Value)
+	pools, err := readAccessiblePools(s, c, principal.Value)
 	if err != nil {
 		return seatrequest.ForEndUser(err)
 	}
@@ -57,9 +57,9 @@ func desktopFree(s *command.Session) error {
 	})
 }
 
-// poolsOf returns the pools that a token reaches. A client's token names them, and may not list.
-func poolsOf(s *command.Session, c *client.Client, who apiv1.Principal) (pools []apiv1.Pool, err error) {
-	for _, name := range who.Pools {
+// readAccessiblePools returns the pools that a token reaches. A client's token names them, and may not list.
+func readAccessiblePools(s *command.Session, c *client.Client, principal apiv1.Principal) (pools []apiv1.Pool, err error) {
+	for _, name := range principal.Pools {
 		switch a, err := c.Pool(s.Ctx(), name); {
 		case err == nil:
 			pools = append(pools, a.Value)
@@ -67,7 +67,7 @@ func poolsOf(s *command.Session, c *client.Client, who apiv1.Principal) (pools [
 			return nil, err
 		}
 	}
-	if len(who.Pools) > 0 {
+	if len(principal.Pools) > 0 {
 		return pools, nil
 	}
 	for pool, err := range c.AllPools(s.Ctx(), "") {

@@ -18,7 +18,7 @@ import (
 func Explain() *cli.Command {
 	return command.Verb{
 		Name: "explain", Usage: "show why a checkout is granted or denied", Args: []string{"[POOL]", "PRODUCT"}, Run: explain,
-		Flags: command.ReadFlags(append(askFlags(),
+		Flags: command.ReadFlags(append(checkoutFlags(),
 			&cli.StringFlag{Name: "address", Usage: "assume that the request comes from the address `IP`"})...),
 		About: "Shows the conditions that would deny the checkout now, without changing anything. -o wide also\n" +
 			"shows the conditions that are met.\n" +
@@ -30,32 +30,32 @@ func Explain() *cli.Command {
 
 func explain(s *command.Session) error {
 	guessesHost := s.IsSet("user") && !s.IsSet("client")
-	ask, err := strictCheckoutOf(s)
+	request, err := readCheckout(s)
 	if err != nil {
 		return err
 	}
 	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Explanation], error) {
 		if guessesHost {
-			ask.Client = cmp.Or(lastHost(s, c, ask.User), ask.Client)
+			request.Client = cmp.Or(lastHost(s, c, request.User), request.Client)
 		}
 		if s.IsSet("address") {
 			o = append(o, client.FromAddress(s.String("address")))
 		}
-		return c.Explain(s.Ctx(), ask, o...)
+		return c.Explain(s.Ctx(), request, o...)
 	})
 	if err != nil {
 		return seatrequest.ExplainOlderNode(err)
 	}
 	// No release accepted this call, so no script parses its table.
 	s.Released = s.Released && !guessesHost
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Explanation) {
+	return command.PrintAnswer(s, a, func(p *command.Page, explanation apiv1.Explanation) {
 		switch {
 		case p.Brief:
-			showFailures(p, ask, x)
-		case x.Pool != "":
-			showPoolAnswers(p, x)
+			showFailures(p, request, explanation)
+		case explanation.Pool != "":
+			showPoolAnswers(p, explanation)
 		default:
-			showConditions(p, x)
+			showConditions(p, explanation)
 		}
 	})
 }
@@ -71,25 +71,25 @@ func lastHost(s *command.Session, c *client.Client, user string) string {
 	return subject.Client
 }
 
-func fails(c apiv1.Condition) bool { return c.Outcome == apiv1.ConditionOutcomeFails }
+func isFailed(c apiv1.Condition) bool { return c.Outcome == apiv1.ConditionOutcomeFails }
 
 // showFailures has the answer in one line, and then the conditions that fail.
-func showFailures(p *command.Page, ask apiv1.Checkout, x apiv1.Explanation) {
-	who := command.Clean(ask.User + " on " + ask.Client)
-	if x.Granted {
-		p.Line("%s would be granted %s from pool %s.", who, ask.Product, command.Clean(cmp.Or(x.Pool, ask.Pool)))
+func showFailures(p *command.Page, request apiv1.Checkout, explanation apiv1.Explanation) {
+	requester := command.Clean(request.User + " on " + request.Client)
+	if explanation.Granted {
+		p.Line("%s would be granted %s from pool %s.", requester, request.Product, command.Clean(cmp.Or(explanation.Pool, request.Pool)))
 		return
 	}
-	p.Line("%s would be denied %s:", who, ask.Product)
-	conditions := x.Conditions
-	if len(x.Pools) > 0 {
+	p.Line("%s would be denied %s:", requester, request.Product)
+	conditions := explanation.Conditions
+	if len(explanation.Pools) > 0 {
 		conditions = nil
-		for _, pool := range x.Pools {
+		for _, pool := range explanation.Pools {
 			conditions = slices.Concat(conditions, pool.Conditions)
 		}
 	}
 	for _, c := range conditions {
-		if fails(c) {
+		if isFailed(c) {
 			p.Line("  %s (%s)", command.Clean(c.Detail), command.Clean(string(c.Code)))
 		}
 	}
@@ -110,22 +110,22 @@ func showConditions(p *command.Page, x apiv1.Explanation) {
 
 // showPoolAnswers has a line for each pool that would grant the request, and for each condition that
 // fails in the others.
-func showPoolAnswers(p *command.Page, x apiv1.Explanation) {
+func showPoolAnswers(p *command.Page, explanation apiv1.Explanation) {
 	var rows [][]string
-	for _, pool := range x.Pools {
+	for _, pool := range explanation.Pools {
 		if pool.Granted {
 			rows = append(rows, []string{pool.Pool, "grants", "", ""})
 		}
 		for _, c := range pool.Conditions {
-			if fails(c) {
+			if isFailed(c) {
 				rows = append(rows, []string{pool.Pool, "refuses", string(c.Code), c.Detail})
 			}
 		}
 	}
 	p.Table([]string{"POOL", "ANSWER", "CODE", "WHY"}, rows)
-	if x.Granted {
-		p.Line("\nThe checkout would be granted by pool %s.", command.Clean(x.Pool))
+	if explanation.Granted {
+		p.Line("\nThe checkout would be granted by pool %s.", command.Clean(explanation.Pool))
 	} else {
-		p.Line("\nThe checkout would be denied, with the reason from pool %s.", command.Clean(x.Pool))
+		p.Line("\nThe checkout would be denied, with the reason from pool %s.", command.Clean(explanation.Pool))
 	}
 }

@@ -95,7 +95,7 @@ func readSecret(s *command.Session) (string, error) {
 func readLease(s *command.Session) (lease savedHandle, err error) {
 	if len(s.Args) > 0 {
 		lease.kind = kindLease
-		lease.id, err = idOf(s, "LEASE")
+		lease.id, err = readID(s, "LEASE")
 		if err == nil && hasHandle(s) {
 			lease.secret, err = readSecret(s)
 		}

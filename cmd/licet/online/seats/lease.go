@@ -54,11 +54,11 @@ func Lease() *cli.Command {
 	)
 }
 
-// idOf reads the number that the first argument is.
-func idOf(s *command.Session, what string) (uint64, error) {
+// readID reads the number that the first argument is.
+func readID(s *command.Session, argName string) (uint64, error) {
 	n, err := humanize.ParseUint(s.Args[0], 1, humanize.MaxSafeInteger)
 	if err != nil {
-		return 0, s.Usagef("%s: %v", what, err)
+		return 0, s.Usagef("%s: %v", argName, err)
 	}
 	return n, nil
 }
@@ -152,38 +152,38 @@ func leaseRenew(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Renewed], error) {
 		return c.RenewWith(ctx, lease.id, apiv1.Renewal{Handle: lease.secret, TTL: ttl, Idle: idle})
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.Renewed) {
+	return command.ChangeAndPrint(s, send, func(p *command.Page, renewal apiv1.Renewed) {
 		if p.Brief {
-			p.Done("renew", "lease %d until %s", x.Lease, humanize.FormatTime(x.Ends))
+			p.Done("renew", "lease %d until %s", renewal.Lease, humanize.FormatTime(renewal.Ends))
 		} else {
 			p.Fields(
-				"lease", humanize.FormatUint(x.Lease),
-				"ttl", humanize.FormatUint(uint64(x.TTL))+" s",
-				"renewals", humanize.FormatUint(x.Renewals),
-				"ends", humanize.FormatTime(x.Ends),
+				"lease", humanize.FormatUint(renewal.Lease),
+				"ttl", humanize.FormatUint(uint64(renewal.TTL))+" s",
+				"renewals", humanize.FormatUint(renewal.Renewals),
+				"ends", humanize.FormatTime(renewal.Ends),
 			)
 		}
-		if x.Warned {
+		if renewal.Warned {
 			p.Line("The seat is idle, so the lease was not extended. To keep it, renew it without --idle.")
 		}
 	})
 }
 
-func printEnded(s *command.Session, a *client.Answer[apiv1.LeaseEnded], err error) error {
+func printLeaseEnded(s *command.Session, a *client.Answer[apiv1.LeaseEnded], err error) error {
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, _ apiv1.LeaseEnded) { showEnded(p, a) })
+	return command.PrintAnswer(s, a, func(p *command.Page, _ apiv1.LeaseEnded) { showLeaseEnded(p, a) })
 }
 
-func showEnded(p *command.Page, a *client.Answer[apiv1.LeaseEnded]) {
-	p.Line("%s", endedWords(a))
+func showLeaseEnded(p *command.Page, a *client.Answer[apiv1.LeaseEnded]) {
+	p.Line("%s", describeLeaseEnd(a))
 	if a.Value.Kept {
 		p.Line("The seat was shared, and other sessions are still using it.")
 	}
 }
 
-func endedWords(a *client.Answer[apiv1.LeaseEnded]) string {
+func describeLeaseEnd(a *client.Answer[apiv1.LeaseEnded]) string {
 	switch x := a.Value; {
 	case a.DryRun:
 		return fmt.Sprintf("Lease %d would end.", x.Lease)

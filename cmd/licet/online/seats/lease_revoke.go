@@ -48,16 +48,16 @@ func leaseRevoke(s *command.Session) error {
 	case len(s.Args) == 0 && !s.IsSet("user"):
 		return s.Usagef("LEASE or --user is missing")
 	case len(s.Args) == 0:
-		return revokeOfUser(s)
+		return revokeUserLeases(s)
 	case s.IsSet("user") || s.IsSet("pool"):
 		return s.Usagef("pass either LEASE, or --user with an optional --pool")
 	}
-	id, err := idOf(s, "LEASE")
+	id, err := readID(s, "LEASE")
 	if err != nil {
 		return err
 	}
-	whose := describeLease(s, id)
-	a, err := revoke(s, id)
+	description := describeLease(s, id)
+	a, err := revokeLease(s, id)
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeLeaseEnded {
 		e.Next = "There is nothing left to revoke. `licet lease list` shows who has seats now."
 	}
@@ -65,10 +65,10 @@ func leaseRevoke(s *command.Session) error {
 		return err
 	}
 	err = command.PrintAnswer(s, a, func(p *command.Page, x apiv1.LeaseEnded) {
-		if whose != "" && !x.Already {
-			p.Done("revoke", "%s", whose)
+		if description != "" && !x.Already {
+			p.Done("revoke", "%s", description)
 		}
-		showEnded(p, a)
+		showLeaseEnded(p, a)
 	})
 	if err != nil {
 		return err
@@ -115,7 +115,7 @@ func noteForce(s *command.Session, a *client.Answer[apiv1.LeaseEnded]) {
 	}
 }
 
-func revoke(s *command.Session, id uint64) (*client.Answer[apiv1.LeaseEnded], error) {
+func revokeLease(s *command.Session, id uint64) (*client.Answer[apiv1.LeaseEnded], error) {
 	return command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 		if s.Bool("force") {
 			return c.RevokeByForce(ctx, id, s.String("reason"))
@@ -124,47 +124,47 @@ func revoke(s *command.Session, id uint64) (*client.Answer[apiv1.LeaseEnded], er
 	})
 }
 
-// revokeOfUser revokes one lease after the other. If one fails, it still prints those before it.
-func revokeOfUser(s *command.Session) error {
+// revokeUserLeases revokes one lease after the other. If one fails, it still prints those before it.
+func revokeUserLeases(s *command.Session) error {
 	if s.IsSet("request-id") {
 		return s.Usagef("--request-id can't be used with --user, " +
 			"because each lease is revoked in a separate request; it is safe to repeat the command without it")
 	}
-	held, err := readLeases(s, s.String("pool"))
+	leases, err := readLeases(s, s.String("pool"))
 	if err != nil {
 		return err
 	}
-	if len(held.Value.Leases) == 0 {
+	if len(leases.Value.Leases) == 0 {
 		return command.Failf(command.ExitNotFound, "`licet lease list` shows who has seats.",
 			"%.254s has no matching leases", s.String("user"))
 	}
 	var answers []*client.Answer[apiv1.LeaseEnded]
 	ended := []apiv1.LeaseEnded{}
-	var failed error
-	for _, x := range held.Value.Leases {
-		a, err := revoke(s, x.ID)
+	var revokeErr error
+	for _, x := range leases.Value.Leases {
+		a, err := revokeLease(s, x.ID)
 		if client.CodeOf(err) == apiv1.CodeLeaseEnded {
 			a = &client.Answer[apiv1.LeaseEnded]{Value: apiv1.LeaseEnded{Lease: x.ID, Already: true}}
 			err = nil
 		}
-		failed = err
-		if failed != nil {
+		revokeErr = err
+		if revokeErr != nil {
 			break
 		}
 		answers = append(answers, a)
 		ended = append(ended, a.Value)
 	}
-	if e, ok := errors.AsType[*client.Error](failed); ok && e.Code == apiv1.CodeOutcomeUnknown {
+	if e, ok := errors.AsType[*client.Error](revokeErr); ok && e.Code == apiv1.CodeOutcomeUnknown {
 		e.RequestID, e.Next = "", "Run the same command again."
 	}
 	err = s.PrintOwn(map[string]any{"leases": ended}, func(p *command.Page) {
 		for i, a := range answers {
-			x := held.Value.Leases[i]
-			p.Line("%s on %s: %s", command.Clean(x.Product), command.Clean(x.Client), endedWords(a))
+			x := leases.Value.Leases[i]
+			p.Line("%s on %s: %s", command.Clean(x.Product), command.Clean(x.Client), describeLeaseEnd(a))
 		}
 	})
 	for _, a := range answers {
 		noteForce(s, a)
 	}
-	return cmp.Or(failed, err)
+	return cmp.Or(revokeErr, err)
 }

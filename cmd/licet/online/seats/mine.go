@@ -17,7 +17,7 @@ import (
 // Mine is `licet lease mine`.
 func Mine() *cli.Command {
 	return command.Verb{
-		Name: "mine", Usage: "show your own seats, or check one in", Run: mine,
+		Name: "mine", Usage: "show your own seats, or check one in", Run: runMine,
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "free", Usage: "show which products have a free seat for you"},
 			&cli.StringFlag{Name: "return", Usage: "check in your `LEASE`"},
@@ -28,30 +28,30 @@ func Mine() *cli.Command {
 	}.Command()
 }
 
-func mine(s *command.Session) error {
-	given := slices.DeleteFunc([]string{"free", "return", "leave"}, func(name string) bool { return !s.IsSet(name) })
+func runMine(s *command.Session) error {
+	setFlags := slices.DeleteFunc([]string{"free", "return", "leave"}, func(name string) bool { return !s.IsSet(name) })
 	switch {
-	case len(given) > 1:
+	case len(setFlags) > 1:
 		return s.Usagef("use only one of --free, --return and --leave")
 	case s.Bool("free"):
 		return mineFree(s)
-	case len(given) == 0 || given[0] == "free":
+	case len(setFlags) == 0 || setFlags[0] == "free":
 		return mineList(s)
 	}
-	id, err := strconv.ParseUint(s.String(given[0]), 10, 53)
+	id, err := strconv.ParseUint(s.String(setFlags[0]), 10, 53)
 	if err != nil || id == 0 {
-		return s.Usagef("--%s: %.40q is not one of the numbers that `licet lease mine` lists", given[0], s.String(given[0]))
+		return s.Usagef("--%s: %.40q is not one of the numbers that `licet lease mine` lists", setFlags[0], s.String(setFlags[0]))
 	}
-	if given[0] == "return" {
+	if setFlags[0] == "return" {
 		a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 			return c.ReturnMine(ctx, id)
 		})
-		return printEnded(s, a, err)
+		return printLeaseEnded(s, a, err)
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.TicketLeft], error) {
 		return c.LeaveMine(ctx, id)
 	})
-	return printLeft(s, a, err)
+	return printTicketLeft(s, a, err)
 }
 
 func mineList(s *command.Session) error {

@@ -135,8 +135,8 @@ func poolUsage(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	of := client.UsageOf{Pool: pool, Product: s.String("product")}
-	for flag, at := range map[string]*time.Time{"from": &of.From, "to": &of.To} {
+	query := client.UsageOf{Pool: pool, Product: s.String("product")}
+	for flag, at := range map[string]*time.Time{"from": &query.From, "to": &query.To} {
 		if s.IsSet(flag) {
 			if *at, err = s.TimeOf(flag, flag == "to"); err != nil {
 				return err
@@ -144,7 +144,7 @@ func poolUsage(s *command.Session) error {
 		}
 	}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Usage], error) {
-		return c.Usage(s.Ctx(), of, o...)
+		return c.Usage(s.Ctx(), query, o...)
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, u apiv1.Usage) {
 		var rows [][]string

@@ -44,20 +44,20 @@ func applyVerb() *cli.Command {
 	}.Command()
 }
 
-// step brings one pool in line with its file.
-type step struct {
-	file   string
-	wanted apiv1.PoolDefinition
+// applyStep brings one pool in line with its file.
+type applyStep struct {
+	file    string
+	desired apiv1.PoolDefinition
 	// current is nil if the pool does not exist yet.
 	current *apiv1.Pool
 	// result is that of the dry run, and later of the write. It is nil if nothing changes, or if the step waits.
 	result *client.Answer[apiv1.PoolChange]
-	// waits is the refusal of a dry run for lack of seats, which another step may free.
-	waits error
+	// shortageErr is the refusal of a dry run for lack of seats, which another step may free.
+	shortageErr error
 }
 
 func poolApply(s *command.Session) error {
-	files, err := poolFiles(s, slices.Concat(s.StringSlice("filename"), s.Args))
+	files, err := expandPoolFiles(s, slices.Concat(s.StringSlice("filename"), s.Args))
 	if err != nil {
 		return err
 	}
@@ -70,33 +70,33 @@ func poolApply(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	for _, x := range steps {
-		now, err := c.Pool(s.Ctx(), x.wanted.Name)
+	for _, step := range steps {
+		existing, err := c.Pool(s.Ctx(), step.desired.Name)
 		if err == nil {
-			x.current = &now.Value
+			step.current = &existing.Value
 		} else if client.CodeOf(err) != apiv1.CodePoolNotFound {
-			return x.blame(err)
+			return step.annotateError(err)
 		}
-		x.leaveSizeToContracts(s)
+		step.leaveSizeToContracts(s)
 	}
 	return applySteps(s, c, steps)
 }
 
 // leaveSizeToContracts ignores the size in a following pool's file, which may be older than the last purchase (rule
 // P11). The size of a fixed pool is what the vendor has sold, so it counts.
-func (x *step) leaveSizeToContracts(s *command.Session) {
-	if !noun.FollowsContracts(x.wanted) || noun.IsFixed(x.wanted) || x.wanted.Size == 0 {
+func (step *applyStep) leaveSizeToContracts(s *command.Session) {
+	if !noun.FollowsContracts(step.desired) || noun.IsFixed(step.desired) || step.desired.Size == 0 {
 		return
 	}
-	if x.current == nil || !noun.FollowsContracts(x.current.Definition) || x.current.Definition.Size != x.wanted.Size {
+	if step.current == nil || !noun.FollowsContracts(step.current.Definition) || step.current.Definition.Size != step.desired.Size {
 		s.Note("%s: licet ignores `size: %d`, because pool %s follows its contracts. To set the size, "+
-			"write `follow: false`", x.file, x.wanted.Size, x.wanted.Name)
+			"write `follow: false`", step.file, step.desired.Size, step.desired.Name)
 	}
-	x.wanted.Size = 0
+	step.desired.Size = 0
 }
 
-// poolFiles replaces directories by their files.
-func poolFiles(s *command.Session, names []string) (files []string, err error) {
+// expandPoolFiles replaces directories by their files.
+func expandPoolFiles(s *command.Session, names []string) (files []string, err error) {
 	if len(names) == 0 {
 		return nil, s.Usagef("-f FILE is missing")
 	}
@@ -123,92 +123,92 @@ func poolFiles(s *command.Session, names []string) (files []string, err error) {
 }
 
 // readSteps reports the mistakes of all files at once.
-func readSteps(s *command.Session, c *client.Client, files []string) (steps []*step, err error) {
+func readSteps(s *command.Session, c *client.Client, files []string) (steps []*applyStep, err error) {
 	defaults, err := pooldef.Defaults(s.Ctx(), c)
 	if err != nil {
 		return nil, err
 	}
-	var mistakes []error
-	fileOf := map[string]string{}
+	var errs []error
+	fileByPool := map[string]string{}
 	for _, file := range files {
 		d, err := poolfile.Read(s, file, defaults)
 		switch {
 		case err != nil:
-			mistakes = append(mistakes, err)
-		case fileOf[d.Name] != "":
-			mistakes = append(mistakes,
-				fmt.Errorf("%s: pool %s is already defined in %s", file, d.Name, fileOf[d.Name]))
+			errs = append(errs, err)
+		case fileByPool[d.Name] != "":
+			errs = append(errs,
+				fmt.Errorf("%s: pool %s is already defined in %s", file, d.Name, fileByPool[d.Name]))
 		default:
-			fileOf[d.Name] = file
-			steps = append(steps, &step{file: file, wanted: *d})
+			fileByPool[d.Name] = file
+			steps = append(steps, &applyStep{file: file, desired: *d})
 		}
 	}
-	if mistakes != nil {
+	if errs != nil {
 		return nil, command.Usagef("Nothing was changed. `licet pool example` prints a pool file with every field.",
-			"%v", errors.Join(mistakes...))
+			"%v", errors.Join(errs...))
 	}
 	return steps, nil
 }
 
 // applySteps tries all steps, carries them out unless this is a dry run, and prints what was done.
-func applySteps(s *command.Session, c *client.Client, steps []*step) error {
-	for _, x := range steps {
-		if err := x.try(s.Ctx(), c); err != nil {
-			return x.blame(err)
+func applySteps(s *command.Session, c *client.Client, steps []*applyStep) error {
+	for _, step := range steps {
+		if err := step.dryRun(s.Ctx(), c); err != nil {
+			return step.annotateError(err)
 		}
-		noteUnknownGroups(s, c, cmp.Or(x.current, new(apiv1.Pool)).Definition, x.wanted)
+		noteUnknownGroups(s, c, cmp.Or(step.current, new(apiv1.Pool)).Definition, step.desired)
 	}
-	slices.SortStableFunc(steps, func(a, b *step) int { return cmp.Compare(a.turn(), b.turn()) })
-	changing := slices.DeleteFunc(slices.Clone(steps), func(x *step) bool {
-		return !x.changes() && !slices.ContainsFunc(steps, x.dependsOn)
+	slices.SortStableFunc(steps, func(a, b *applyStep) int { return cmp.Compare(a.sortRank(), b.sortRank()) })
+	changing := slices.DeleteFunc(slices.Clone(steps), func(step *applyStep) bool {
+		return !step.hasChanges() && !slices.ContainsFunc(steps, step.dependsOn)
 	})
 	if len(changing) == 0 || len(changing) == 1 && changing[0].current != nil {
 		// At most one write is needed anyway.
-		return applyInTurn(s, c, steps)
+		return applyOneByOne(s, c, steps)
 	}
-	losses, err := applyTogether(s, c, changing)
+	losses, err := applyBatch(s, c, changing)
 	if err == nil {
 		return printSteps(s, steps, losses...)
 	}
-	reason := whyNotTogether(err)
+	reason := explainBatchFallback(err)
 	if reason == "" {
-		return blameAmong(changing, err)
+		return annotateBatchError(changing, err)
 	}
 	if len(changing) > 1 {
 		s.Note("%s, so licet checks and changes the pools one by one. If one of them fails, "+
 			"the earlier ones stay changed", reason)
 	}
-	return applyInTurn(s, c, steps)
+	return applyOneByOne(s, c, steps)
 }
 
-func (x *step) changes() bool { return x.result != nil || x.waits != nil }
+func (step *applyStep) hasChanges() bool { return step.result != nil || step.shortageErr != nil }
 
 // dependsOn reports whether x is a following pool that is allocated the seats which another step leaves.
-func (x *step) dependsOn(other *step) bool {
-	if x.wanted.Size != 0 || x.wanted.Shared || x.current == nil || !other.changes() {
+func (step *applyStep) dependsOn(other *applyStep) bool {
+	if step.desired.Size != 0 || step.desired.Shared || step.current == nil || !other.hasChanges() {
 		return false
 	}
-	theirs := noun.ContractsOf(other.wanted)
+	otherContracts := noun.ContractsOf(other.desired)
 	if other.current != nil {
-		theirs = append(theirs, noun.ContractsOf(other.current.Definition)...)
+		otherContracts = append(otherContracts, noun.ContractsOf(other.current.Definition)...)
 	}
-	return slices.ContainsFunc(noun.ContractsOf(x.current.Definition), func(own string) bool {
-		return slices.ContainsFunc(theirs, func(name string) bool { return noun.QualifyContract(own, name) == own })
+	return slices.ContainsFunc(noun.ContractsOf(step.current.Definition), func(own string) bool {
+		return slices.ContainsFunc(otherContracts, func(name string) bool { return noun.QualifyContract(own, name) == own })
 	})
 }
 
 var errTooManyPools = fmt.Errorf("more than %d pools change", plain.MaxPoolsAtOnce)
 
-// applyTogether sends all steps in one request (rule P12), and returns what a dry run says that other pools would lose.
-func applyTogether(s *command.Session, c *client.Client, steps []*step) ([]apiv1.PoolLoss, error) {
+// applyBatch sends all steps in one request (rule P12), and returns what a dry run says that other pools would lose.
+func applyBatch(s *command.Session, c *client.Client, steps []*applyStep) ([]apiv1.PoolLoss, error) {
 	if len(steps) > plain.MaxPoolsAtOnce {
 		return nil, errTooManyPools
 	}
 	var items []apiv1.PoolBatchItem
-	for _, x := range steps {
-		item := apiv1.PoolBatchItem{Definition: x.wanted, Create: x.current == nil}
-		if x.current != nil {
-			item.Revision = x.current.Revision
+	for _, step := range steps {
+		item := apiv1.PoolBatchItem{Definition: step.desired, Create: step.current == nil}
+		if step.current != nil {
+			item.Revision = step.current.Revision
 		}
 		items = append(items, item)
 	}
@@ -223,18 +223,18 @@ func applyTogether(s *command.Session, c *client.Client, steps []*step) ([]apiv1
 	if len(a.Value.Pools) != len(steps) {
 		return nil, fmt.Errorf("the node's response has %d pools instead of %d", len(a.Value.Pools), len(steps))
 	}
-	for i, x := range steps {
-		x.result = &client.Answer[apiv1.PoolChange]{Value: a.Value.Pools[i]}
-		x.waits = nil
-		if x.current != nil && poolChanges(x.current.Definition, x.result.Value.Pool.Definition) == nil {
-			x.result = nil
+	for i, step := range steps {
+		step.result = &client.Answer[apiv1.PoolChange]{Value: a.Value.Pools[i]}
+		step.shortageErr = nil
+		if step.current != nil && poolChanges(step.current.Definition, step.result.Value.Pool.Definition) == nil {
+			step.result = nil
 		}
 	}
 	return a.Value.Losses, nil
 }
 
-// whyNotTogether explains an error that only rules out sending the steps in one request. It returns "" for others.
-func whyNotTogether(err error) string {
+// explainBatchFallback explains an error that only rules out sending the steps in one request. It returns "" for others.
+func explainBatchFallback(err error) string {
 	if errors.Is(err, errTooManyPools) {
 		return err.Error()
 	}
@@ -254,69 +254,69 @@ func whyNotTogether(err error) string {
 	return ""
 }
 
-// blameAmong names the file because of which the cluster has rejected all steps.
-func blameAmong(steps []*step, err error) error {
+// annotateBatchError names the file because of which the cluster has rejected all steps.
+func annotateBatchError(steps []*applyStep, err error) error {
 	e, ok := errors.AsType[*client.Error](err)
-	for _, x := range steps {
-		if ok && e.Facts["definition"] == apiv1.Text(x.wanted.Name) {
+	for _, step := range steps {
+		if ok && e.Facts["definition"] == apiv1.Text(step.desired.Name) {
 			if len(steps) > 1 {
 				e.Detail += " This takes the other files into account. No pool was changed."
 			}
-			return x.blame(err)
+			return step.annotateError(err)
 		}
 	}
-	return unfinished(err, 0)
+	return addRetryAdvice(err, 0)
 }
 
-// applyInTurn sends a request for each step, and stops at the first that fails.
-func applyInTurn(s *command.Session, c *client.Client, steps []*step) error {
-	mayFreeSeats := slices.ContainsFunc(steps, func(x *step) bool { return x.result != nil && x.current != nil })
-	if i := slices.IndexFunc(steps, func(x *step) bool { return x.waits != nil }); i >= 0 && !mayFreeSeats {
-		return steps[i].blame(steps[i].waits)
+// applyOneByOne sends a request for each step, and stops at the first that fails.
+func applyOneByOne(s *command.Session, c *client.Client, steps []*applyStep) error {
+	mayFreeSeats := slices.ContainsFunc(steps, func(step *applyStep) bool { return step.result != nil && step.current != nil })
+	if i := slices.IndexFunc(steps, func(step *applyStep) bool { return step.shortageErr != nil }); i >= 0 && !mayFreeSeats {
+		return steps[i].annotateError(steps[i].shortageErr)
 	}
 	if s.Bool("dry-run") {
 		return printSteps(s, steps)
 	}
-	for i, x := range steps {
-		if !x.changes() {
+	for i, step := range steps {
+		if !step.hasChanges() {
 			continue
 		}
 		var err error
-		if x.result, err = x.send(s.Ctx(), c); err != nil {
-			return cmp.Or(printSteps(s, steps[:i]), x.blame(unfinished(err, len(steps)-i-1)))
+		if step.result, err = step.send(s.Ctx(), c); err != nil {
+			return cmp.Or(printSteps(s, steps[:i]), step.annotateError(addRetryAdvice(err, len(steps)-i-1)))
 		}
-		x.waits = nil
+		step.shortageErr = nil
 	}
 	return printSteps(s, steps)
 }
 
-// turn puts the pools that shrink first, so that others can have their seats.
-func (x *step) turn() int {
+// sortRank puts the pools that shrink first, so that others can have their seats.
+func (step *applyStep) sortRank() int {
 	switch {
-	case x.waits != nil:
+	case step.shortageErr != nil:
 		return 2
-	case x.current != nil && x.wanted.Size != 0 && x.wanted.Size < x.current.Definition.Size:
+	case step.current != nil && step.desired.Size != 0 && step.desired.Size < step.current.Definition.Size:
 		return 0
 	}
 	return 1
 }
 
-// try finds out what the step would change. Only the cluster knows a definition's normal form.
-func (x *step) try(ctx context.Context, c *client.Client) error {
-	if x.current != nil {
-		if bytes.Equal(poolfile.Print(x.current.Definition), poolfile.Print(withExplicitTrust(x.wanted))) {
+// dryRun finds out what the step would change. Only the cluster knows a definition's normal form.
+func (step *applyStep) dryRun(ctx context.Context, c *client.Client) error {
+	if step.current != nil {
+		if bytes.Equal(poolfile.Print(step.current.Definition), poolfile.Print(withExplicitTrust(step.desired))) {
 			return nil
 		}
-		spellOutRemovals(&x.wanted, x.current.Definition)
+		spellOutRemovals(&step.desired, step.current.Definition)
 	}
-	a, err := x.send(client.WithDryRun(ctx), c)
+	a, err := step.send(client.WithDryRun(ctx), c)
 	switch code := client.CodeOf(err); {
 	case code == apiv1.CodeContractExhausted, code == apiv1.CodeShareExceeded, code == apiv1.CodeContractInUse:
-		x.waits = err
+		step.shortageErr = err
 	case err != nil:
 		return err
-	case x.current == nil || poolChanges(x.current.Definition, a.Value.Pool.Definition) != nil:
-		x.result = a
+	case step.current == nil || poolChanges(step.current.Definition, a.Value.Pool.Definition) != nil:
+		step.result = a
 	}
 	return nil
 }
@@ -339,24 +339,24 @@ func spellOutRemovals(d *apiv1.PoolDefinition, current apiv1.PoolDefinition) {
 	}
 }
 
-func (x *step) send(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-	if x.current == nil {
-		return pooldef.Create(ctx, c, x.wanted)
+func (step *applyStep) send(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+	if step.current == nil {
+		return pooldef.Create(ctx, c, step.desired)
 	}
-	return c.ReplacePool(ctx, x.wanted, client.IfRevision(x.current.Revision))
+	return c.ReplacePool(ctx, step.desired, client.IfRevision(step.current.Revision))
 }
 
-// blame names the step's file in the cluster's error.
-func (x *step) blame(err error) error {
+// annotateError names the step's file in the cluster's error.
+func (step *applyStep) annotateError(err error) error {
 	if e, ok := errors.AsType[*client.Error](err); ok {
-		e.Detail = x.file + ": " + e.Detail
+		e.Detail = step.file + ": " + e.Detail
 		e.Raw = nil
 	}
 	return err
 }
 
-// unfinished says how to go on after a step has failed.
-func unfinished(err error, remaining int) error {
+// addRetryAdvice says how to go on after a step has failed.
+func addRetryAdvice(err error, remaining int) error {
 	e, ok := errors.AsType[*client.Error](err)
 	if !ok {
 		return err
@@ -371,8 +371,8 @@ func unfinished(err error, remaining int) error {
 	return err
 }
 
-// applied is a step as JSON.
-type applied struct {
+// stepOutput is a step as JSON.
+type stepOutput struct {
 	Pool string `json:"pool"`
 	File string `json:"file"`
 	// Action is create, update or none.
@@ -381,29 +381,29 @@ type applied struct {
 	Warnings []string      `json:"warnings,omitempty"`
 }
 
-func printSteps(s *command.Session, steps []*step, losses ...apiv1.PoolLoss) (err error) {
-	a := &client.Answer[[]*step]{Value: steps}
+func printSteps(s *command.Session, steps []*applyStep, losses ...apiv1.PoolLoss) (err error) {
+	a := &client.Answer[[]*applyStep]{Value: steps}
 	a.DryRun = s.Bool("dry-run")
-	list := []applied{}
-	for _, x := range steps {
-		one := applied{Pool: x.wanted.Name, File: x.file, Action: "none"}
+	list := []stepOutput{}
+	for _, step := range steps {
+		output := stepOutput{Pool: step.desired.Name, File: step.file, Action: "none"}
 		switch {
-		case x.current == nil:
-			one.Action = "create"
-		case x.waits != nil:
-			one.Action = "update"
-		case x.result != nil:
-			one.Action, one.Changes = "update", update{x.result, x.current.Definition}.changes()
-			one.Warnings = x.result.Value.Warnings
+		case step.current == nil:
+			output.Action = "create"
+		case step.shortageErr != nil:
+			output.Action = "update"
+		case step.result != nil:
+			output.Action, output.Changes = "update", updateResult{step.result, step.current.Definition}.changes()
+			output.Warnings = step.result.Value.Warnings
 		}
-		list = append(list, one)
+		list = append(list, output)
 	}
 	if a.Raw, err = json.Marshal(map[string]any{"pools": list}); err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, steps []*step) {
-		for _, x := range steps {
-			x.show(p)
+	return command.PrintAnswer(s, a, func(p *command.Page, steps []*applyStep) {
+		for _, step := range steps {
+			step.show(p)
 		}
 		if lines := noun.DescribeLosses(losses); len(lines) > 0 {
 			p.Paragraph("%s", strings.Join(lines, "\n"))
@@ -411,21 +411,21 @@ func printSteps(s *command.Session, steps []*step, losses ...apiv1.PoolLoss) (er
 	})
 }
 
-func (x *step) show(p *command.Page) {
-	name := x.wanted.Name
+func (step *applyStep) show(p *command.Page) {
+	name := step.desired.Name
 	switch {
-	case x.waits != nil:
-		f, _ := command.AsFailure(x.waits)
+	case step.shortageErr != nil:
+		f, _ := command.AsFailure(step.shortageErr)
 		p.Line("Pool %s can't be checked until the other pools have been changed. With their current settings: %s",
 			name, command.Clean(f.Detail))
-	case x.current == nil:
-		showCreated(p, x.result.Value)
-	case x.result == nil:
+	case step.current == nil:
+		showCreated(p, step.result.Value)
+	case step.result == nil:
 		p.Updated("pool "+name, nil)
 	default:
-		showUpdate(p, update{x.result, x.current.Definition})
+		showUpdate(p, updateResult{step.result, step.current.Definition})
 	}
-	if x.current != nil {
-		showInactive(p, *x.current)
+	if step.current != nil {
+		showInactive(p, *step.current)
 	}
 }

@@ -26,16 +26,16 @@ func addContractVerb() *cli.Command {
 			"If the contract has not started yet, its seats count from its start date. If it starts just as\n" +
 			"the pool expires, it takes over as a renewal, and the pool's size stays the same.",
 		Run: func(s *command.Session) error {
-			return changeContracts(s, func(ctx context.Context, c *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
-				if d := x.Definition; s.IsSet("size") {
+			return changeContracts(s, func(ctx context.Context, c *client.Client, pool apiv1.Pool) (apiv1.PoolDefinition, error) {
+				if d := pool.Definition; s.IsSet("size") {
 					d.MoreContracts = append(d.MoreContracts, s.Args[1])
 					return d, nil
 				}
-				contract, err := c.Contract(ctx, noun.QualifyContract(x.Definition.Contract, s.Args[1]))
+				contract, err := c.Contract(ctx, noun.QualifyContract(pool.Definition.Contract, s.Args[1]))
 				if err != nil {
-					return x.Definition, err
+					return pool.Definition, err
 				}
-				return noun.WithContract(x, contract.Value), nil
+				return noun.WithContract(pool, contract.Value), nil
 			})
 		},
 	}.Command()

@@ -76,28 +76,28 @@ func poolCreate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	wanted := apiv1.PoolDefinition{Name: name}
+	initial := apiv1.PoolDefinition{Name: name}
 	if s.IsSet("resources") {
-		if err := readResources(s, &wanted); err != nil {
+		if err := readResources(s, &initial); err != nil {
 			return err
 		}
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-		d, err := newPool(s, c, wanted)
+		d, err := completeDefinition(s, c, initial)
 		if err != nil {
 			return nil, err
 		}
-		noteUnknownGroups(s, c, wanted, d)
+		noteUnknownGroups(s, c, initial, d)
 		return pooldef.Create(ctx, c, d)
 	})
 	if s.IsSet("size") {
-		err = ifSeatsAreLeft(err, func(string, string) string { return "Omit --size to get all unallocated seats." })
+		err = adviseOnRemainingSeats(err, func(string, string) string { return "Omit --size to get all unallocated seats." })
 	}
 	return printPoolChange(s, "create", a, err)
 }
 
-// ifSeatsAreLeft replaces an error's next step if the contract has some seats of a product, but too few.
-func ifSeatsAreLeft(err error, next func(product, free string) string) error {
+// adviseOnRemainingSeats replaces an error's next step if the contract has some seats of a product, but too few.
+func adviseOnRemainingSeats(err error, next func(product, free string) string) error {
 	e, ok := errors.AsType[*client.Error](err)
 	if ok && e.Code == apiv1.CodeContractExhausted && e.Facts["free"].String() != "0" {
 		e.Next = next(e.Facts["product"].String(), e.Facts["free"].String())
@@ -110,8 +110,8 @@ func resourcesHint(pool string) string {
 		"use `licet pool create " + pool + " --resources rig-a,rig-b`."
 }
 
-// newPool completes a definition with the flags, the contract and the defaults.
-func newPool(s *command.Session, c *client.Client, d apiv1.PoolDefinition) (apiv1.PoolDefinition, error) {
+// completeDefinition completes a definition with the flags, the contract and the defaults.
+func completeDefinition(s *command.Session, c *client.Client, d apiv1.PoolDefinition) (apiv1.PoolDefinition, error) {
 	// Bad flags are reported before the cluster is asked. The rules need a product, so they come later.
 	if err := poolfile.FromSettingFlags(s, &d); err != nil {
 		return d, err
@@ -170,31 +170,31 @@ func findContract(s *command.Session, c *client.Client, d *apiv1.PoolDefinition)
 }
 
 func chooseContract(s *command.Session, all []apiv1.Contract, d *apiv1.PoolDefinition) error {
-	wanted := slices.Sorted(maps.Keys(d.Products))
-	var fitting, offered []string
+	required := slices.Sorted(maps.Keys(d.Products))
+	var candidates, available []string
 	for _, x := range all {
 		if x.Ends.Before(time.Now()) {
 			continue
 		}
 		products := slices.Sorted(maps.Keys(x.Products))
-		offered = append(offered, products...)
-		if !slices.ContainsFunc(wanted, func(name string) bool { return !slices.Contains(products, name) }) {
-			fitting = append(fitting, x.ID)
+		available = append(available, products...)
+		if !slices.ContainsFunc(required, func(name string) bool { return !slices.Contains(products, name) }) {
+			candidates = append(candidates, x.ID)
 		}
 	}
-	slices.Sort(offered)
-	have := "the contracts have " + cmp.Or(humanize.AbbreviateList(slices.Compact(offered)), "no products")
+	slices.Sort(available)
+	availableText := "the contracts have " + cmp.Or(humanize.AbbreviateList(slices.Compact(available)), "no products")
 	switch {
-	case len(fitting) == 1:
-		d.Contract = fitting[0]
+	case len(candidates) == 1:
+		d.Contract = candidates[0]
 		return nil
-	case len(fitting) > 1:
-		return s.Usagef("--contract is missing; the contracts %s grant %s", humanize.AbbreviateList(fitting), humanize.AbbreviateList(wanted))
+	case len(candidates) > 1:
+		return s.Usagef("--contract is missing; the contracts %s grant %s", humanize.AbbreviateList(candidates), humanize.AbbreviateList(required))
 	case !s.IsSet("product"):
-		return command.Usagef(resourcesHint(d.Name), "%s: --product is missing; %s", s.Name(), have)
+		return command.Usagef(resourcesHint(d.Name), "%s: --product is missing; %s", s.Name(), availableText)
 	}
 	return command.Failf(command.ExitNotFound, "Load the vendor's contract with `licet contract apply FILE`.",
-		"no current contract grants %s; %s", humanize.AbbreviateList(wanted), have)
+		"no current contract grants %s; %s", humanize.AbbreviateList(required), availableText)
 }
 
 // readResources reads a number of resources, or their names. A mistyped number such as 3x is not taken for a name.
@@ -203,15 +203,15 @@ func readResources(s *command.Session, d *apiv1.PoolDefinition) (err error) {
 		return s.Usagef("--resources sets the pool's size and needs no contract; omit --size and --contract")
 	}
 	*d = client.OwnPool(d.Name, 0)
-	typed := s.String("resources")
-	firstLetter := strings.IndexFunc(typed, unicode.IsLetter)
-	if firstLetter < 0 || firstLetter > 0 && !strings.Contains(typed, ",") {
-		if d.Size, err = humanize.ParseUint(typed, 1, plain.MaxOwnSeats); err != nil {
+	value := s.String("resources")
+	firstLetter := strings.IndexFunc(value, unicode.IsLetter)
+	if firstLetter < 0 || firstLetter > 0 && !strings.Contains(value, ",") {
+		if d.Size, err = humanize.ParseUint(value, 1, plain.MaxOwnSeats); err != nil {
 			return s.Usagef("--resources: %v", err)
 		}
 		return nil
 	}
-	for name := range strings.SplitSeq(typed, ",") {
+	for name := range strings.SplitSeq(value, ",") {
 		if err := signed.CheckName("--resources", name); err != nil {
 			return s.Usagef("%v", err)
 		}

@@ -39,18 +39,18 @@ func poolEdit(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	now, err := c.Pool(s.Ctx(), pool)
+	current, err := c.Pool(s.Ctx(), pool)
 	if err != nil {
 		return err
 	}
-	original := append([]byte(editHeader), poolfile.Print(now.Value.Definition)...)
+	original := append([]byte(editHeader), poolfile.Print(current.Value.Definition)...)
 	file, err := writeDraft(pool, original)
 	if err != nil {
 		return err
 	}
 	err = runEditor(s, file)
 	if err == nil {
-		err = applyDraft(s, c, file, &now.Value)
+		err = applyDraft(s, c, file, &current.Value)
 	}
 	edited, _ := os.ReadFile(file) // a file that is gone has nothing to keep
 	switch {
@@ -94,16 +94,16 @@ func applyDraft(s *command.Session, c *client.Client, file string, opened *apiv1
 	if err != nil {
 		return err
 	}
-	if name := opened.Definition.Name; steps[0].wanted.Name != name {
+	if name := opened.Definition.Name; steps[0].desired.Name != name {
 		return s.Usagef("pool %s can't be renamed, so nothing was changed", name)
 	}
-	x := steps[0]
-	x.current = opened
+	step := steps[0]
+	step.current = opened
 	if noun.FollowsContracts(opened.Definition) {
 		// The draft can't be outdated, so a changed size or a deleted line is meant to end following.
-		x.wanted.Follow = new(noun.FollowsContracts(x.wanted))
+		step.desired.Follow = new(noun.FollowsContracts(step.desired))
 	} else {
-		x.leaveSizeToContracts(s)
+		step.leaveSizeToContracts(s)
 	}
 	return applySteps(s, c, steps)
 }

@@ -21,11 +21,11 @@ import (
 
 // seatGroup has the verbs for the single seats of a pool of shared resources (rules V6, V7).
 func seatGroup() *cli.Command {
-	value := func(more string) cli.Flag {
+	valueFlag := func(usageSuffix string) cli.Flag {
 		return &cli.StringSliceFlag{
 			Name: "value",
 			Usage: "`KEY=TEXT` to pass to jobs that get the resource, such as address=192.0.2.5; " +
-				"you can repeat the flag" + more,
+				"you can repeat the flag" + usageSuffix,
 		}
 	}
 	flags := command.ReplaceFlags
@@ -33,14 +33,14 @@ func seatGroup() *cli.Command {
 	return command.Group("seat", "manage the individual resources in a resource pool",
 		command.Verb{
 			Name: "list", Usage: "list a pool's shared resources, and which job is using each", Args: args[:1],
-			Flags: command.ViewFlags(), Run: poolSeats,
+			Flags: command.ViewFlags(), Run: listSeats,
 		}.Command(),
 		command.Verb{
 			Name:  "create",
 			New:   true,
 			Usage: "add a named resource to a pool",
 			Args:  []string{"POOL", "NAME"},
-			Flags: flags(value("")),
+			Flags: flags(valueFlag("")),
 			Run:   addSeat,
 			About: "The resource gets the lowest unused number.",
 		}.Command(),
@@ -51,7 +51,7 @@ func seatGroup() *cli.Command {
 				Name:  "name",
 				Usage: "the resource's new `NAME`; an empty NAME removes the name",
 			},
-				value(". An empty TEXT removes the value")),
+				valueFlag(". An empty TEXT removes the value")),
 			About: "SEAT is the resource's name or number. A running job keeps the values that it started with.",
 		}.Command(),
 		command.Verb{
@@ -81,7 +81,7 @@ func seatGroup() *cli.Command {
 	)
 }
 
-func poolSeats(s *command.Session) error {
+func listSeats(s *command.Session) error {
 	pool, err := poolName(s)
 	if err != nil {
 		return err
@@ -107,7 +107,7 @@ func readSeats(s *command.Session, c *client.Client, pool string, o ...client.Re
 	if err != nil {
 		return nil, err
 	}
-	if err := checkOwn(s, x.Value); err != nil {
+	if err := checkResourcePool(s, x.Value); err != nil {
 		return nil, err
 	}
 	all, err := command.Pages(func(after uint64) (*client.Answer[apiv1.LeaseList], error) {
@@ -119,7 +119,7 @@ func readSeats(s *command.Session, c *client.Client, pool string, o ...client.Re
 	return &client.Answer[seatList]{Meta: all.Meta, Value: seatList{noun.ResourcesOf(x.Value.Definition, all.Value.Leases)}}, nil
 }
 
-func checkOwn(s *command.Session, x apiv1.Pool) error {
+func checkResourcePool(s *command.Session, x apiv1.Pool) error {
 	if !noun.HasResources(x) {
 		return s.Usagef("POOL: %s has a vendor's seats, which have no names or numbers; to create a resource pool, "+
 			"use `licet pool create NAME --resources LIST`", x.Definition.Name)
@@ -128,17 +128,17 @@ func checkOwn(s *command.Session, x apiv1.Pool) error {
 }
 
 // editSeats replaces the list of a pool's seats by what edit makes of it.
-func editSeats(s *command.Session, edit func([]apiv1.OwnSeat) ([]apiv1.OwnSeat, error)) (update, error) {
+func editSeats(s *command.Session, edit func([]apiv1.OwnSeat) ([]apiv1.OwnSeat, error)) (updateResult, error) {
 	pool, err := poolName(s)
 	if err != nil {
-		return update{}, err
+		return updateResult{}, err
 	}
 	if err := signed.CheckName("SEAT", s.Args[1]); err != nil {
-		return update{}, s.Usagef("%v", err)
+		return updateResult{}, s.Usagef("%v", err)
 	}
 	return updatePool(s, pool, func(_ *client.Client, x apiv1.Pool) (d apiv1.PoolDefinition, err error) {
 		d = x.Definition
-		if err := checkOwn(s, apiv1.Pool{Definition: d}); err != nil {
+		if err := checkResourcePool(s, apiv1.Pool{Definition: d}); err != nil {
 			return d, err
 		}
 		d.Seats, err = edit(noun.DefinedResources(d))
@@ -161,7 +161,7 @@ func findSeat(s *command.Session, list []apiv1.OwnSeat) (int, error) {
 }
 
 // editSeat is editSeats for the seat that the arguments name.
-func editSeat(s *command.Session, edit func(*apiv1.OwnSeat) error) (update, error) {
+func editSeat(s *command.Session, edit func(*apiv1.OwnSeat) error) (updateResult, error) {
 	return editSeats(s, func(list []apiv1.OwnSeat) ([]apiv1.OwnSeat, error) {
 		i, err := findSeat(s, list)
 		if err != nil {
@@ -268,7 +268,7 @@ func disableSeat(s *command.Session) error {
 		}
 		ended, err := c.Revoke(client.WithRequestID(ctx, rand.Text()), l.ID, reason)
 		if err == nil {
-			s.Note("%s", endedWords(ended))
+			s.Note("%s", describeLeaseEnd(ended))
 		}
 		return ended, err
 	})
@@ -279,9 +279,9 @@ func disableSeat(s *command.Session) error {
 }
 
 // printSeats prints the update of a pool's seats.
-func printSeats(s *command.Session, u update, err error) error {
+func printSeats(s *command.Session, u updateResult, err error) error {
 	return printUpdate(s, u, err, func(p *command.Page, x apiv1.PoolChange) {
 		command.List(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(x.Pool.Definition, nil))
-		showDropped(p, x)
+		showDroppedTickets(p, x)
 	})
 }

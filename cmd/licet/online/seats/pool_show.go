@@ -17,28 +17,28 @@ func printPoolChange(s *command.Session, verb string, a *client.Answer[apiv1.Poo
 	if err != nil {
 		return err
 	}
-	defer noteNoClient(s, a.Value)
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.PoolChange) {
+	defer noteMissingClientToken(s, a.Value)
+	return command.PrintAnswer(s, a, func(p *command.Page, change apiv1.PoolChange) {
 		switch {
 		case !p.Brief:
-			showPoolChange(p, x)
+			showPoolChange(p, change)
 		case verb == "create":
-			showCreated(p, x)
+			showCreated(p, change)
 		default:
-			p.Done(verb, "pool %s", x.Pool.Definition.Name)
-			showEffects(p, x)
+			p.Done(verb, "pool %s", change.Pool.Definition.Name)
+			showEffects(p, change)
 		}
 	})
 }
 
-func noteNoClient(s *command.Session, x apiv1.PoolChange) {
+func noteMissingClientToken(s *command.Session, x apiv1.PoolChange) {
 	if x.NoClient && s.Brief() {
 		s.Note("desktops and jobs need a token for this pool; see `licet help token create`")
 	}
 }
 
-func showCreated(p *command.Page, x apiv1.PoolChange) {
-	d := x.Pool.Definition
+func showCreated(p *command.Page, change apiv1.PoolChange) {
+	d := change.Pool.Definition
 	names := slices.Sorted(maps.Keys(d.Products))
 	for i, name := range names {
 		if limit := d.Products[name].Cap; limit != 0 {
@@ -47,20 +47,20 @@ func showCreated(p *command.Page, x apiv1.PoolChange) {
 	}
 	products := humanize.AbbreviateList(names)
 	contracts := humanize.AbbreviateList(noun.ContractsOf(d))
-	what := humanize.Plural(d.Size, noun.UnitName(x.Pool)) + " of " + products + " from contract " + contracts
-	if noun.HasResources(x.Pool) {
-		what = humanize.Plural(d.Size, "shared resource")
+	contents := humanize.Plural(d.Size, noun.UnitName(change.Pool)) + " of " + products + " from contract " + contracts
+	if noun.HasResources(change.Pool) {
+		contents = humanize.Plural(d.Size, "shared resource")
 	}
 	var reserved uint64
-	for _, r := range noun.ReservationsOf(x.Pool) {
+	for _, r := range noun.ReservationsOf(change.Pool) {
 		reserved += r.Seats
 	}
 	if reserved > 0 {
-		what += ", " + humanize.FormatUint(reserved) + " of them reserved"
+		contents += ", " + humanize.FormatUint(reserved) + " of them reserved"
 	}
-	p.Done("create", "pool %s with %s", d.Name, what)
-	showInactive(p, x.Pool)
-	showEffects(p, x)
+	p.Done("create", "pool %s with %s", d.Name, contents)
+	showInactive(p, change.Pool)
+	showEffects(p, change)
 }
 
 func showInactive(p *command.Page, x apiv1.Pool) {
@@ -70,46 +70,46 @@ func showInactive(p *command.Page, x apiv1.Pool) {
 }
 
 // showPoolChange prints the whole pool, and the effects of its change.
-func showPoolChange(p *command.Page, x apiv1.PoolChange) {
-	if x.Deleted {
-		x.Pool.State = "deleted"
+func showPoolChange(p *command.Page, change apiv1.PoolChange) {
+	if change.Deleted {
+		change.Pool.State = "deleted"
 	}
-	showPool(p, x.Pool)
-	showEffects(p, x)
+	showPool(p, change.Pool)
+	showEffects(p, change)
 }
 
 // showEffects says what a change does to tickets, leases and other pools.
-func showEffects(p *command.Page, x apiv1.PoolChange) {
+func showEffects(p *command.Page, change apiv1.PoolChange) {
 	verb := "ended"
-	if p.DryRun && !x.Deleted {
+	if p.DryRun && !change.Deleted {
 		verb = "would not be granted again"
 	}
-	showWarnings(p, x.Warnings)
-	showDropped(p, x)
-	if x.LeasesTotal > 0 {
-		p.Paragraph("%s %s: %s", humanize.Plural(x.LeasesTotal, "lease"), verb, numbers(x.Leases))
+	showWarnings(p, change.Warnings)
+	showDroppedTickets(p, change)
+	if change.LeasesTotal > 0 {
+		p.Paragraph("%s %s: %s", humanize.Plural(change.LeasesTotal, "lease"), verb, joinNumbers(change.Leases))
 	}
-	if x.UsersTotal > 0 {
-		p.Line("Held by %s: %s", humanize.Plural(x.UsersTotal, "user"), command.Clean(strings.Join(x.Users, ", ")))
+	if change.UsersTotal > 0 {
+		p.Line("Held by %s: %s", humanize.Plural(change.UsersTotal, "user"), command.Clean(strings.Join(change.Users, ", ")))
 	}
-	if lines := noun.DescribeLosses(x.Losses); len(lines) > 0 {
+	if lines := noun.DescribeLosses(change.Losses); len(lines) > 0 {
 		p.Paragraph("%s", strings.Join(lines, "\n"))
-	} else if u := x.Pool.Use.Used; u > x.Pool.Definition.Size && !x.Deleted {
+	} else if u := change.Pool.Use.Used; u > change.Pool.Definition.Size && !change.Deleted {
 		p.Paragraph("Warning: %s are in use. The pool grants no seat until fewer than %d are.",
-			noun.FormatAmount(x.Pool, u), x.Pool.Definition.Size)
+			noun.FormatAmount(change.Pool, u), change.Pool.Definition.Size)
 	}
-	if x.NoClient && !p.Brief {
+	if change.NoClient && !p.Brief {
 		p.Paragraph("No client token can use this pool yet. To change a token's pools, run " +
 			"`licet token update TOKEN --pools LIST`.\n" +
 			"To create a token for all pools, run " +
 			"`licet token create desktops --role client --pools '*' --connection default.licet`.")
 	}
-	if x.Deleted && !p.Brief {
+	if change.Deleted && !p.Brief {
 		p.Paragraph("The pool is deleted.")
 	}
-	if x.Deleted && x.LeasesTotal > 0 && noun.HasResources(x.Pool) {
+	if change.Deleted && change.LeasesTotal > 0 && noun.HasResources(change.Pool) {
 		p.Line("You can reuse the pool's name once its jobs have stopped; "+
-			"`licet lease list --pool %s` shows the jobs that are still running.", x.Pool.Definition.Name)
+			"`licet lease list --pool %s` shows the jobs that are still running.", change.Pool.Definition.Name)
 	}
 }
 
@@ -119,13 +119,13 @@ func showWarnings(p *command.Page, warnings []string) {
 	}
 }
 
-func showDropped(p *command.Page, x apiv1.PoolChange) {
+func showDroppedTickets(p *command.Page, x apiv1.PoolChange) {
 	if x.TicketsTotal > 0 {
-		p.Paragraph("Dropping %s from the queue: %s", humanize.Plural(x.TicketsTotal, "ticket"), numbers(x.Tickets))
+		p.Paragraph("Dropping %s from the queue: %s", humanize.Plural(x.TicketsTotal, "ticket"), joinNumbers(x.Tickets))
 	}
 }
 
-func numbers(list []uint64) string {
+func joinNumbers(list []uint64) string {
 	texts := make([]string, len(list))
 	for i, n := range list {
 		texts[i] = humanize.FormatUint(n)
@@ -133,21 +133,21 @@ func numbers(list []uint64) string {
 	return strings.Join(texts, ", ")
 }
 
-func showPool(p *command.Page, x apiv1.Pool) {
-	p.Fields(noun.PoolColumns.Details(x)...)
+func showPool(p *command.Page, pool apiv1.Pool) {
+	p.Fields(noun.PoolColumns.Details(pool)...)
 	p.Line("")
-	command.List(p, noun.PoolProductColumns, noun.ProductsOf(x))
-	if len(x.Definition.Seats) > 0 {
+	command.List(p, noun.PoolProductColumns, noun.ProductsOf(pool))
+	if len(pool.Definition.Seats) > 0 {
 		p.Line("")
-		command.List(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(x.Definition, nil))
+		command.List(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(pool.Definition, nil))
 	}
-	if reserved := noun.ReservationsOf(x); len(reserved) > 0 {
+	if reserved := noun.ReservationsOf(pool); len(reserved) > 0 {
 		p.Line("")
 		command.List(p, noun.ReservationColumns, reserved)
 	}
-	if limits := noun.LimitsOf(x); len(limits) > 0 {
+	if limits := noun.LimitsOf(pool); len(limits) > 0 {
 		p.Line("")
 		command.List(p, noun.SeatLimitColumns, limits)
 	}
-	showSupply(p, x)
+	showSupply(p, pool)
 }

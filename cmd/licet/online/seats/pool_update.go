@@ -56,8 +56,8 @@ func poolUpdate(s *command.Session) error {
 	if s.Released && len(s.Args) > 0 && isPoolFile(s.Args[0]) {
 		return replaceFromFile(s)
 	}
-	mentionsNothing := !slices.ContainsFunc(s.LocalFlagNames(), func(flag string) bool { return flag != "dry-run" })
-	if len(s.Args) > 0 && isPoolFile(s.Args[0]) && mentionsNothing {
+	noFlags := !slices.ContainsFunc(s.LocalFlagNames(), func(flag string) bool { return flag != "dry-run" })
+	if len(s.Args) > 0 && isPoolFile(s.Args[0]) && noFlags {
 		return command.Usagef("To update a pool from a file, use `licet pool apply -f FILE`.",
 			"%s: %.80s is not the name of a pool", s.Name(), s.Args[0])
 	}
@@ -65,7 +65,7 @@ func poolUpdate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if !s.Released && mentionsNothing {
+	if !s.Released && noFlags {
 		return s.Usagef("nothing to change; pass a flag, or run `licet pool edit %s` to open the pool in an editor",
 			pool)
 	}
@@ -80,7 +80,7 @@ func poolUpdate(s *command.Session) error {
 		return x.Definition, err
 	})
 	if needsCap {
-		err = ifSeatsAreLeft(err, func(product, free string) string {
+		err = adviseOnRemainingSeats(err, func(product, free string) string {
 			return "Cap the product with `--product " + product + "=" + free + "`, or ask the vendor for more."
 		})
 	}
@@ -96,25 +96,25 @@ func replaceFromFile(s *command.Session) error {
 	if err := poolfile.FromFlags(s, d); err != nil {
 		return err
 	}
-	var u update
+	var u updateResult
 	u.Answer, err = command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-		now, err := c.Pool(s.Ctx(), d.Name)
+		current, err := c.Pool(s.Ctx(), d.Name)
 		if err != nil {
 			return nil, err
 		}
-		u.before = now.Value.Definition
+		u.before = current.Value.Definition
 		return c.ReplacePool(ctx, *d)
 	})
 	return printUpdate(s, u, err, showPoolChange)
 }
 
-// update is the answer to an update of a pool, with the definition that it has replaced.
-type update struct {
+// updateResult is the answer to an update of a pool, with the definition that it has replaced.
+type updateResult struct {
 	*client.Answer[apiv1.PoolChange]
 	before apiv1.PoolDefinition
 }
 
-func (u update) changes() []noun.Change { return poolChanges(u.before, u.Value.Pool.Definition) }
+func (u updateResult) changes() []noun.Change { return poolChanges(u.before, u.Value.Pool.Definition) }
 
 // poolChanges compares two definitions. It spells out the fields whose absence has a meaning.
 func poolChanges(before, after apiv1.PoolDefinition) []noun.Change {
@@ -133,23 +133,23 @@ const poolAttempts = 5
 // changes it in between, it tries again, unless the user has named a revision or a request id.
 func updatePool(
 	s *command.Session, pool string, change func(*client.Client, apiv1.Pool) (apiv1.PoolDefinition, error),
-) (u update, err error) {
+) (u updateResult, err error) {
 	revision, err := s.Revision()
 	if err != nil {
 		return u, err
 	}
 	u.Answer, err = command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		for attempt := 1; ; attempt++ {
-			now, err := c.Pool(ctx, pool)
+			current, err := c.Pool(ctx, pool)
 			if err != nil {
 				return nil, err
 			}
-			u.before = deepCopy(now.Value.Definition)
-			d, err := change(c, now.Value)
+			u.before = deepCopy(current.Value.Definition)
+			d, err := change(c, current.Value)
 			if err != nil {
 				return nil, err
 			}
-			expected := cmp.Or(revision, now.Value.Revision)
+			expected := cmp.Or(revision, current.Value.Revision)
 			a, err := c.ReplacePool(ctx, d, client.IfRevision(expected))
 			switch {
 			case client.CodeOf(err) == apiv1.CodeOutcomeUnknown && expected != 0:
@@ -170,7 +170,7 @@ func deepCopy(d apiv1.PoolDefinition) (copied apiv1.PoolDefinition) {
 }
 
 // printUpdate prints the old and the new values. details prints what scripts get instead.
-func printUpdate(s *command.Session, u update, err error, details func(*command.Page, apiv1.PoolChange)) error {
+func printUpdate(s *command.Session, u updateResult, err error, details func(*command.Page, apiv1.PoolChange)) error {
 	if err != nil {
 		return err
 	}
@@ -184,7 +184,7 @@ func printUpdate(s *command.Session, u update, err error, details func(*command.
 	})
 }
 
-func showUpdate(p *command.Page, u update) {
+func showUpdate(p *command.Page, u updateResult) {
 	after := u.Value.Pool.Definition
 	p.Updated("pool "+after.Name, u.changes())
 	noteAllowList(p, "the pool", u.before.Restriction, after.Restriction)
@@ -195,14 +195,14 @@ func showUpdate(p *command.Page, u update) {
 }
 
 // noteAllowList points out the first and the last entry of an allow list, which affect everybody.
-func noteAllowList(p *command.Page, what string, before, after *apiv1.Restriction) {
-	had := len(noun.Included(cmp.Or(before, new(apiv1.Restriction)))) > 0
-	has := len(noun.Included(cmp.Or(after, new(apiv1.Restriction)))) > 0
+func noteAllowList(p *command.Page, subject string, before, after *apiv1.Restriction) {
+	hadList := len(noun.Included(cmp.Or(before, new(apiv1.Restriction)))) > 0
+	hasList := len(noun.Included(cmp.Or(after, new(apiv1.Restriction)))) > 0
 	switch {
-	case has && !had:
-		p.Line("Warning: with an allow list, %s is closed to everybody who is not on it.", what)
-	case had && !has:
-		p.Line("Warning: without an allow list, %s is open to everybody who is not excluded.", what)
+	case hasList && !hadList:
+		p.Line("Warning: with an allow list, %s is closed to everybody who is not on it.", subject)
+	case hadList && !hasList:
+		p.Line("Warning: without an allow list, %s is open to everybody who is not excluded.", subject)
 	}
 }
 

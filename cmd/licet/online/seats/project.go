@@ -56,17 +56,17 @@ func projectConvert(s *command.Session) error {
 	if err := signed.CheckName("PRODUCT", s.Args[2]); err != nil {
 		return s.Usagef("%v", err)
 	}
-	to := apiv1.Conversion{Project: s.Args[1], Product: s.Args[2]}
+	conversion := apiv1.Conversion{Project: s.Args[1], Product: s.Args[2]}
 	if s.IsSet("lease") || s.IsSet("handle-file") {
-		if to.Lease, err = humanize.ParseUint(s.String("lease"), 1, humanize.MaxSafeInteger); err != nil {
+		if conversion.Lease, err = humanize.ParseUint(s.String("lease"), 1, humanize.MaxSafeInteger); err != nil {
 			return s.Usagef("--lease: %v", err)
 		}
-		if to.Handle, err = readSecret(s); err != nil {
+		if conversion.Handle, err = readSecret(s); err != nil {
 			return err
 		}
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Project], error) {
-		return c.ConvertProject(ctx, pool, to)
+		return c.ConvertProject(ctx, pool, conversion)
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.Project) {
 		if p.Brief {

@@ -72,7 +72,7 @@ func queueList(s *command.Session) error {
 func showTicket(p *command.Page, x apiv1.Ticket) { p.Fields(noun.TicketColumns.Details(x)...) }
 
 func queueShow(s *command.Session) error {
-	return readTicket(s, func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
+	return printTicket(s, func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
 		o, err := withHandle(s, o)
 		if err != nil {
 			return nil, err
@@ -89,18 +89,18 @@ func queueWait(s *command.Session) error {
 	if wait%time.Second != 0 {
 		return s.Usagef("--for: %s is not a whole number of seconds", wait)
 	}
-	return readTicket(s, func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
+	return printTicket(s, func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
 		return c.WaitTicket(s.Ctx(), id, wait, o...)
 	})
 }
 
-func readTicket(s *command.Session, ask func(*client.Client, uint64, []client.ReadOption) (*client.Answer[apiv1.Ticket], error)) error {
-	id, err := idOf(s, "TICKET")
+func printTicket(s *command.Session, fetch func(*client.Client, uint64, []client.ReadOption) (*client.Answer[apiv1.Ticket], error)) error {
+	id, err := readID(s, "TICKET")
 	if err != nil {
 		return err
 	}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
-		return ask(c, id, o)
+		return fetch(c, id, o)
 	}
 	return command.ReadAndPrint(s, read, showTicket)
 }
@@ -110,7 +110,7 @@ func changeTicket[T any](
 	s *command.Session,
 	send func(c *client.Client, ctx context.Context, id uint64, handle string) (*client.Answer[T], error),
 ) (*client.Answer[T], error) {
-	id, err := idOf(s, "TICKET")
+	id, err := readID(s, "TICKET")
 	if err != nil {
 		return nil, err
 	}
@@ -148,26 +148,26 @@ func queueClaim(s *command.Session) error {
 			return err
 		}
 	}
-	return printDone(s, a)
+	return printCheckout(s, a)
 }
 
 func queueLeave(s *command.Session) error {
 	a, err := changeTicket(s, (*client.Client).LeaveQueue)
-	return printLeft(s, a, err)
+	return printTicketLeft(s, a, err)
 }
 
-func printLeft(s *command.Session, a *client.Answer[apiv1.TicketLeft], err error) error {
+func printTicketLeft(s *command.Session, a *client.Answer[apiv1.TicketLeft], err error) error {
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.TicketLeft) {
+	return command.PrintAnswer(s, a, func(p *command.Page, result apiv1.TicketLeft) {
 		switch {
-		case x.Already:
-			p.Line("Ticket %d had already left the queue.", x.Ticket)
+		case result.Already:
+			p.Line("Ticket %d had already left the queue.", result.Ticket)
 		case p.DryRun:
-			p.Done("remove", "ticket %d from the queue", x.Ticket)
+			p.Done("remove", "ticket %d from the queue", result.Ticket)
 		default:
-			p.Line("Ticket %d has left the queue.", x.Ticket)
+			p.Line("Ticket %d has left the queue.", result.Ticket)
 		}
 	})
 }

@@ -14,13 +14,13 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-func declareDarkVerb() command.Verb {
+func markDownVerb() command.Verb {
 	return command.Verb{
 		Name: "mark-down", Usage: "mark a site as down after it has lost power, and free its seats", Args: []string{"SITE"},
 		Flags: command.WriteFlags(&cli.BoolFlag{
 			Name: "force", Usage: "continue even if a node at the site is isolated but still running",
 		}),
-		Run: declareDark,
+		Run: markSiteDown,
 		About: "A pool with a partition grace period (ride_out) keeps the seats of an unreachable site in use;\n" +
 			"`licet status` shows them.\n" +
 			"Make sure that no program is running at the site. If the site is only isolated by a network\n" +
@@ -32,12 +32,12 @@ func declareDarkVerb() command.Verb {
 	}
 }
 
-func declareDark(s *command.Session) error {
+func markSiteDown(s *command.Session) error {
 	if err := signed.CheckName("SITE", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DarkSite], error) {
-		if err := refuseLivingSite(s, c, s.Args[0]); err != nil {
+		if err := checkSiteIsDown(s, c, s.Args[0]); err != nil {
 			return nil, err
 		}
 		return c.DeclareDark(ctx, s.Args[0])
@@ -46,31 +46,31 @@ func declareDark(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.DarkSite) {
-		words := "Site %s is marked as down. This frees %s held by %s, as soon as each lease expires."
+		format := "Site %s is marked as down. This frees %s held by %s, as soon as each lease expires."
 		if a.DryRun {
-			words = "Marking site %s as down would free %s held by %s."
+			format = "Marking site %s as down would free %s held by %s."
 		}
-		p.Line(words, command.Clean(x.Site), humanize.Plural(x.Seats, "seat"), humanize.Plural(x.Leases, "lease"))
+		p.Line(format, command.Clean(x.Site), humanize.Plural(x.Seats, "seat"), humanize.Plural(x.Leases, "lease"))
 	})
 }
 
-// refuseLivingSite looks for a node of the site that the operator reaches although the cluster doesn't.
-func refuseLivingSite(s *command.Session, c *client.Client, site string) error {
+// checkSiteIsDown looks for a node of the site that the operator reaches although the cluster doesn't.
+func checkSiteIsDown(s *command.Session, c *client.Client, site string) error {
 	// A single endpoint checks for itself.
 	if s.Bool("force") || len(c.Nodes()) == 1 {
 		return nil
 	}
-	here := func(x apiv1.RidingSite) bool { return x.Here }
+	isOwnSite := func(x apiv1.RidingSite) bool { return x.Here }
 	for _, x := range health.QueryNodes(s.Ctx(), c, c.Nodes()) {
-		v := x.Value
-		if v == nil || v.LostData || v.Site != site && v.ID != site {
+		status := x.Value
+		if status == nil || status.LostData || status.Site != site && status.ID != site {
 			continue
 		}
-		inGracePeriod := v.Riding != nil && slices.ContainsFunc(*v.Riding, here)
-		if !v.Ready || inGracePeriod {
+		inGracePeriod := status.Riding != nil && slices.ContainsFunc(*status.Riding, isOwnSite)
+		if !status.Ready || inGracePeriod {
 			return &command.Failure{
 				Exit: command.ExitRefused, Code: string(apiv1.CodeSiteAnswers),
-				Detail: "Site " + site + " is not down: its node " + v.ID + " responds at " + x.Endpoint +
+				Detail: "Site " + site + " is not down: its node " + status.ID + " responds at " + x.Endpoint +
 					", and programs may be running there.",
 				Next: "Restore the network connection. " +
 					"If you are sure that no program is running there, stop that node or add --force.",

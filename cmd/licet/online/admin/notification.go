@@ -13,11 +13,11 @@ import (
 func Notice() *cli.Command {
 	return command.Group("notification", "list, test and resend the notifications that the cluster sends",
 		command.Verb{
-			Name: "list", Usage: "list the notifications, oldest first", Flags: command.ViewFlags(), Run: noticeList,
+			Name: "list", Usage: "list the notifications, oldest first", Flags: command.ViewFlags(), Run: notificationList,
 		}.Command(),
 		command.Verb{
 			Name: "deliveries", Usage: "show whether notifications were delivered, and why any failed",
-			Run: noticeDeliveries,
+			Run: listDeliveries,
 			Flags: command.ViewFlags(
 				&cli.StringFlag{Name: "state", Usage: "show only deliveries in `STATE`: waiting, delivered or dead"},
 				&cli.StringFlag{Name: "notice", Usage: "show only deliveries of notification number `NOTICE`"}),
@@ -26,17 +26,17 @@ func Notice() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "resend", Usage: "retry deliveries now", Args: []string{"DELIVERY..."}, Flags: command.WriteFlags(),
-			Run:   noticeResend,
+			Run:   notificationResend,
 			About: "DELIVERY is a number, or the word dead for all dead deliveries.",
 		}.Command(),
 		command.Verb{
 			Name: "test", Usage: "send a test email, and wait until it is delivered", Args: []string{"ADDRESS"},
-			Flags: command.WriteFlags(), Run: noticeTest,
+			Flags: command.WriteFlags(), Run: notificationTest,
 		}.Command(),
 	)
 }
 
-func noticeList(s *command.Session) error {
+func notificationList(s *command.Session) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.NoticeList], error) {
 		return command.Pages(func(after uint64) (*client.Answer[apiv1.NoticeList], error) {
 			return c.Notices(s.Ctx(), client.NumberPage{After: after}, o...)

@@ -21,28 +21,28 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-const longestSpan = 366 * 24 * time.Hour
+const maxFlagDuration = 366 * 24 * time.Hour
 
-// questionOf reads the flags of a report.
-func questionOf(s *command.Session) (q reports.Question, err error) {
+// readQuery reads the flags of a report.
+func readQuery(s *command.Session) (q reports.Question, err error) {
 	q = reports.Question{Kind: s.Command.Name, Names: s.Bool("names"), Vendor: s.String("vendor"), Server: s.String("server")}
 	if q.Kind == "recommend" {
 		q.Kind = "verdict" // the API's name
 	}
 	by, per := reports.Choices(q.Kind)
 	var errs [7]error
-	q.Span, errs[0] = spanOf(s)
+	q.Span, errs[0] = readSpan(s)
 	if by != nil {
-		q.By, errs[1] = oneOf(s, "by", slices.DeleteFunc(by, func(word string) bool { return word == "all" })...)
+		q.By, errs[1] = readChoice(s, "by", slices.DeleteFunc(by, func(word string) bool { return word == "all" })...)
 	}
 	if per != nil {
-		q.Per, errs[2] = oneOf(s, "per", per...)
+		q.Per, errs[2] = readChoice(s, "per", per...)
 	}
-	q.Within, errs[3] = s.Duration("within", replay.DefaultWithin, 1, longestSpan)
-	q.Idle, errs[4] = s.Duration("idle", reports.DefaultIdle, 1, longestSpan)
+	q.Within, errs[3] = s.Duration("within", replay.DefaultWithin, 1, maxFlagDuration)
+	q.Idle, errs[4] = s.Duration("idle", reports.DefaultIdle, 1, maxFlagDuration)
 	// It is read when there is something to draw; what is wrong with it is said before.
-	_, errs[5] = pictureFormat(s)
-	q.Zone, errs[6] = zoneOf(s)
+	_, errs[5] = readChartFormat(s)
+	q.Zone, errs[6] = readZone(s)
 	if s.IsSet("user") {
 		if s.String("user") == "" || s.IsSet("by") && q.By != "user" {
 			return q, s.Usagef("--user needs a name, and can only be combined with --by user")
@@ -56,7 +56,7 @@ func questionOf(s *command.Session) (q reports.Question, err error) {
 	if q.Pool == "" {
 		return q, s.Usagef("--pool is missing")
 	}
-	text := usualMore
+	text := defaultExtraSeats
 	if s.IsSet("seats") {
 		text = s.String("seats")
 	}
@@ -66,8 +66,8 @@ func questionOf(s *command.Session) (q reports.Question, err error) {
 	return q, nil
 }
 
-// zoneOf returns nil without the flag.
-func zoneOf(s *command.Session) (zone *time.Location, err error) {
+// readZone returns nil without the flag.
+func readZone(s *command.Session) (zone *time.Location, err error) {
 	if s.IsSet("zone") {
 		if zone, err = reports.Zone(s.String("zone")); err != nil {
 			err = s.Usagef("--zone: %v", err)
@@ -76,15 +76,15 @@ func zoneOf(s *command.Session) (zone *time.Location, err error) {
 	return zone, err
 }
 
-func spanOf(s *command.Session) (x core.Span, err error) {
-	x = core.Span{Pool: s.String("pool"), Product: s.String("product")}
+func readSpan(s *command.Session) (span core.Span, err error) {
+	span = core.Span{Pool: s.String("pool"), Product: s.String("product")}
 	for _, flag := range []string{"pool", "product", "vendor", "server"} {
 		if err := signed.CheckName("--"+flag, s.String(flag)); err != nil && s.IsSet(flag) {
-			return x, s.Usagef("%v", err)
+			return span, s.Usagef("%v", err)
 		}
 	}
-	x.From, x.To, err = s.Period()
-	return x, err
+	span.From, span.To, err = s.Period()
+	return span, err
 }
 
 // reportFaults say what to do about a question without an answer.
@@ -99,14 +99,14 @@ var reportFaults = map[string]struct {
 	core.Unreadable: {command.ExitInternal, "`licet audit verify` shows whether the audit trail is intact."},
 }
 
-// reporting is a verb that has the question of its flags answered, by files or by the cluster, and shows the answer.
-func reporting(show func(*command.Session, reports.Question, *reports.Answer) error) func(*command.Session) error {
+// reportAction is a verb that has the question of its flags answered, by files or by the cluster, and shows the answer.
+func reportAction(show func(*command.Session, reports.Question, *reports.Answer) error) func(*command.Session) error {
 	return func(s *command.Session) error {
-		q, err := questionOf(s)
+		q, err := readQuery(s)
 		if err != nil {
 			return err
 		}
-		a, err := answerTo(s, q)
+		a, err := runQuery(s, q)
 		switch fault, known := errors.AsType[*core.Fault](err); {
 		case s.Ctx().Err() != nil:
 			return command.Failf(command.ExitInternal, "Choose a shorter period with --from, or one pool with --pool.",
@@ -123,14 +123,14 @@ func reporting(show func(*command.Session, reports.Question, *reports.Answer) er
 	}
 }
 
-func answerTo(s *command.Session, q reports.Question) (a *reports.Answer, err error) {
-	path, err := trailPath(s)
+func runQuery(s *command.Session, q reports.Question) (a *reports.Answer, err error) {
+	path, err := readTrailPath(s)
 	if err != nil {
 		return nil, err
 	}
 	if path != "" {
 		verified := make(chan error, 1)
-		go func() { verified <- mustBeWhole(path) }()
+		go func() { verified <- checkTrailIntact(path) }()
 		select {
 		case err = <-verified:
 		case <-s.Ctx().Done():
@@ -141,20 +141,20 @@ func answerTo(s *command.Session, q reports.Question) (a *reports.Answer, err er
 		}
 		return reports.Source{Path: path, Yield: func(int) error { return s.Ctx().Err() }}.Answer(q)
 	}
-	shown := s.ProgressOf("reading history", 0, func(n int64) string { return fmt.Sprint(n, " %") })
-	done := 0
+	progress := s.ProgressOf("reading history", 0, func(n int64) string { return fmt.Sprint(n, " %") })
+	percentShown := 0
 	_, err = command.Read(s, func(c *client.Client, o []client.ReadOption) (_ *client.Answer[struct{}], err error) {
 		a, err = remote.Ask(s.Ctx(), c, q, func(percent int) {
 			// A report that is there at once needs no progress.
-			if percent > done && (percent < 100 || done > 0) {
-				shown.Add(int64(percent - done))
-				done = percent
+			if percent > percentShown && (percent < 100 || percentShown > 0) {
+				progress.Add(int64(percent - percentShown))
+				percentShown = percent
 			}
 		}, o...)
 		return nil, err
 	})
-	if done > 0 {
-		shown.Done()
+	if percentShown > 0 {
+		progress.Done()
 	}
 	return a, err
 }
@@ -178,22 +178,22 @@ func printPage(s *command.Session, a *reports.Answer, value map[string]any, fill
 	})
 }
 
-// mustBeWhole rejects files that were altered or truncated: their statistics would be wrong, and nobody would notice.
-func mustBeWhole(path string) error {
-	sum, err := verify.All([]string{path}, nil)
+// checkTrailIntact rejects files that were altered or truncated: their statistics would be wrong, and nobody would notice.
+func checkTrailIntact(path string) error {
+	summary, err := verify.All([]string{path}, nil)
 	switch {
 	case err != nil:
 		return command.Failf(command.ExitInternal, "", "licet could not read the files: %v", command.PathError(err))
-	case sum.Damaged():
+	case summary.Damaged():
 		return command.Failf(command.ExitRefused,
 			"`licet audit verify` lists all problems. Use another node's files, or run the report against the cluster.",
-			"%s: the audit trail was altered or truncated: %s", path, sum.Reports[0].Damage[0])
+			"%s: the audit trail was altered or truncated: %s", path, summary.Reports[0].Damage[0])
 	}
 	return nil
 }
 
-// trailPath is where the files are that are to be read; empty if the cluster is to be asked.
-func trailPath(s *command.Session) (string, error) {
+// readTrailPath is where the files are that are to be read; empty if the cluster is to be asked.
+func readTrailPath(s *command.Session) (string, error) {
 	dir, file := s.String("dir"), s.String("file")
 	switch {
 	case dir != "" && file != "":
@@ -206,20 +206,20 @@ func trailPath(s *command.Session) (string, error) {
 	case dir == "":
 		return "", nil
 	}
-	path, err := trailIn(dir)
+	path, err := findAuditDirectory(dir)
 	if err != nil {
 		return "", s.Usagef("--dir: %v", command.PathError(err))
 	}
 	return path, nil
 }
 
-// oneOf reads a flag that is one of a few words, the first of which it is without.
-func oneOf(s *command.Session, flag string, words ...string) (string, error) {
+// readChoice reads a flag that is one of a few words, the first of which it is without.
+func readChoice(s *command.Session, flag string, choices ...string) (string, error) {
 	if !s.IsSet(flag) {
-		return words[0], nil
+		return choices[0], nil
 	}
-	if word := s.String(flag); slices.Contains(words, word) {
-		return word, nil
+	if value := s.String(flag); slices.Contains(choices, value) {
+		return value, nil
 	}
-	return "", s.Usagef("--%s: %.40q is not one of %s", flag, s.String(flag), strings.Join(words, ", "))
+	return "", s.Usagef("--%s: %.40q is not one of %s", flag, s.String(flag), strings.Join(choices, ", "))
 }

@@ -1,0 +1,97 @@
+package admin
+
+import (
+	"cmp"
+	"os"
+	"slices"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/recovery"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/backup"
+)
+
+// backupFilter says which backup of a directory to restore. from is empty, and lost nil, without their flags.
+type backupFilter struct {
+	into, from   string
+	recoveryFile *recovery.Contents
+}
+
+// sourceCluster is the one whose backups will do even without their key.
+func (f backupFilter) sourceCluster() string {
+	if f.recoveryFile != nil {
+		return cmp.Or(f.from, f.recoveryFile.Cluster)
+	}
+	return cmp.Or(f.from, f.into)
+}
+
+// hasSigningKey reports whether the recovery file has the key that sealed a backup.
+func (f backupFilter) hasSigningKey(b *backup.Backup) bool {
+	return f.recoveryFile.SigningKey(b.State.View().SigningKeys()[0]) != nil
+}
+
+// isCandidate reports whether a backup is worth reading. A cluster that came back from a disaster has a new id and
+// the old key, so the recovery file fits its backups, too.
+func (f backupFilter) isCandidate(x backup.Stored) bool {
+	return x.Cluster == f.sourceCluster() || f.recoveryFile != nil && f.from == "" && x.Cluster != f.into
+}
+
+// findBackup reads the backup in a file, or the best one in a directory.
+func (f backupFilter) findBackup(s *command.Session, name string) (*backup.Backup, []byte, error) {
+	if info, err := os.Stat(name); name == "-" || err != nil || !info.IsDir() {
+		return readBackup(s, name)
+	}
+	list, err := backup.List(name)
+	if err != nil {
+		return nil, nil, s.Usagef("FILE: %v", command.PathError(err))
+	}
+	best, reasons := f.chooseBackup(s, list)
+	if best < 0 {
+		next := "Specify the directory that contains the backups."
+		if i := slices.IndexFunc(list, func(x backup.Stored) bool { return x.Cluster != f.sourceCluster() && x.Cluster != f.into }); i >= 0 {
+			next = "The directory has backups of cluster " + list[i].Cluster +
+				". To restore one of them, add --from " + list[i].Cluster + "."
+		}
+		return nil, nil, command.Failf(command.ExitRefused, next,
+			"%.200s has no intact backup of cluster %s", name, f.sourceCluster())
+	}
+	for i, reason := range reasons[:best] {
+		if reason != "" && slices.Index(reasons, reason) == i {
+			s.Note("%s is newer, but %s. To use it anyway, restore that file with --from %s",
+				command.Clean(list[i].Path), reason, list[i].Cluster)
+		}
+	}
+	return readBackup(s, list[best].Path)
+}
+
+// chooseBackup returns the index of the best backup or -1, and why it has passed over each newer one.
+func (f backupFilter) chooseBackup(s *command.Session, list []backup.Stored) (best int, reasons []string) {
+	best = -1
+	reasons = make([]string, len(list))
+	for i, x := range list {
+		if !f.isCandidate(x) {
+			reasons[i] = "it is from cluster " + x.Cluster
+			if x.Cluster == f.into {
+				reasons[i] = "it is from the cluster that you are overwriting"
+			}
+			continue
+		}
+		switch b, _, err := readBackup(s, x.Path); {
+		case err != nil:
+			s.Note("skipped a backup: %v", err)
+		case x.Cluster != f.sourceCluster() && isEmpty(b.State.View()):
+			reasons[i] = "it contains no contracts or pools"
+		case f.recoveryFile == nil || f.hasSigningKey(b):
+			return i, reasons
+		default:
+			reasons[i] = "the recovery file does not have its signing key " + signed.KeyID(b.State.View().SigningKeys()[0])
+			if best < 0 && x.Cluster == f.sourceCluster() {
+				best = i
+			}
+		}
+	}
+	return best, reasons
+}
+
+func isEmpty(v *fsm.View) bool { return len(v.Contracts("", 1)) == 0 && len(v.Pools("", "", 1)) == 0 }

@@ -1,0 +1,134 @@
+package contracts
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/online/directory"
+	"github.com/licet/licet/internal/input/names"
+)
+
+// userListBuilder turns the entries of a directory into the list of a sync.
+type userListBuilder struct {
+	// entries has the enabled entries by the key of their name, and order those keys as they came.
+	entries map[string][]areaEntry
+	order   []string
+	// seen are the DNs that were looked at.
+	seen map[string]bool
+	// byName and byID have the instance's accounts, by the key of their name and their id in lower case.
+	byName, byID map[string]*apiv1.Account
+
+	accounts []apiv1.StagedAccount
+	// skipped are the entries that were left out, and why. notes are about administrators' blocks.
+	skipped, notes []string
+	// disabled counts the entries that are disabled or have expired.
+	disabled int
+	// emptiedAreas are the areas in which all entries are disabled.
+	emptiedAreas []string
+}
+
+type areaEntry struct {
+	directory.Person
+	area string
+}
+
+func newUserListBuilder() *userListBuilder {
+	return &userListBuilder{
+		entries: map[string][]areaEntry{}, seen: map[string]bool{},
+		byName: map[string]*apiv1.Account{}, byID: map[string]*apiv1.Account{},
+	}
+}
+
+// addEntries takes an area's entries. An entry that is in several areas belongs to the first.
+func (builder *userListBuilder) addEntries(area string, people []directory.Person) {
+	if len(people) > 0 && !slices.ContainsFunc(people, func(p directory.Person) bool { return p.Enabled }) {
+		builder.emptiedAreas = append(builder.emptiedAreas, area)
+	}
+	for _, p := range people {
+		switch key := names.Key(p.Name); {
+		case builder.seen[p.DN]:
+		case !p.Enabled:
+			builder.disabled++
+		case p.Fault != nil:
+			builder.skipped = append(builder.skipped, fmt.Sprintf("%s: %v", p.DN, p.Fault))
+		default:
+			if builder.entries[key] == nil {
+				builder.order = append(builder.order, key)
+			}
+			builder.entries[key] = append(builder.entries[key], areaEntry{p, area})
+		}
+		builder.seen[p.DN] = true
+	}
+}
+
+// addExistingAccounts takes accounts that the instance has already.
+func (builder *userListBuilder) addExistingAccounts(accounts []apiv1.Account) {
+	for _, a := range accounts {
+		builder.byName[names.Key(a.Name)] = &a
+		if a.ExternalID != "" {
+			builder.byID[strings.ToLower(a.ExternalID)] = &a
+		}
+	}
+}
+
+// resolveNames lists one entry for each name. named finds all entries with a name.
+func (builder *userListBuilder) resolveNames(findByName func(string) ([]directory.Person, error)) error {
+	for _, key := range builder.order {
+		candidates := builder.entries[key]
+		account := builder.byName[key]
+		chosen := slices.MaxFunc(candidates, func(a, b areaEntry) int { return builder.rankEntry(a, account) - builder.rankEntry(b, account) })
+		for _, candidate := range candidates {
+			if candidate.DN != chosen.DN {
+				builder.skipped = append(builder.skipped, fmt.Sprintf("%s: %s has the same name: %s", candidate.DN, chosen.DN, candidate.Name))
+			}
+		}
+		id, err := builder.choosePermanentID(chosen, account, findByName)
+		if err != nil {
+			return err
+		}
+		builder.accounts = append(builder.accounts, apiv1.StagedAccount{Name: chosen.Name, Area: chosen.area, ExternalID: id})
+	}
+	return nil
+}
+
+// rankEntry says how good an entry's claim to its name is, so that the directory's order doesn't decide.
+// account has that name, and may be nil.
+func (builder *userListBuilder) rankEntry(e areaEntry, account *apiv1.Account) int {
+	switch linked := builder.byID[strings.ToLower(e.ID)]; {
+	case linked == nil:
+		return 0
+	case linked == account:
+		return 3
+	case blockedByAdmin(linked):
+		return 2
+	}
+	return 1
+}
+
+// choosePermanentID returns the permanent id to list with an entry. Another id than the account's makes the cluster
+// replace the account and its block (rule A3). That is wrong while the name has a second entry, which
+// may be disabled or no longer match the filter. Without an id, the account stays what it is.
+func (builder *userListBuilder) choosePermanentID(
+	e areaEntry, account *apiv1.Account, findByName func(string) ([]directory.Person, error),
+) (string, error) {
+	if !blockedByAdmin(account) || e.ID == "" || strings.EqualFold(e.ID, account.ExternalID) {
+		return e.ID, nil
+	}
+	matches, err := findByName(e.Name)
+	switch {
+	case err != nil:
+		return "", err
+	case len(matches) > 1 || len(builder.entries[names.Key(e.Name)]) > 1:
+		builder.notes = append(builder.notes, fmt.Sprintf("%s stays blocked, because several entries have that name. "+
+			"If %s is another person, run `licet account unblock`", e.Name, e.DN))
+		return "", nil
+	case account.ExternalID != "":
+		builder.notes = append(builder.notes, fmt.Sprintf("an administrator has blocked %s, but that name now belongs to another "+
+			"entry, %s, which doesn't inherit the block", e.Name, e.DN))
+	}
+	return e.ID, nil
+}
+
+func blockedByAdmin(a *apiv1.Account) bool { return a != nil && a.Reason == "admin" && !a.Dormant }
