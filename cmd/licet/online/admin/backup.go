@@ -34,7 +34,7 @@ func Backup() *cli.Command {
 	}.Command()
 }
 
-// backupVerifier reads what is written to it as a backup.
+// backupVerifier is a writer that parses and verifies a backup while the backup is being downloaded.
 type backupVerifier struct {
 	*io.PipeWriter
 	done   chan struct{}
@@ -48,25 +48,28 @@ func newBackupVerifier() *backupVerifier {
 	go func() {
 		defer close(c.done)
 		c.backup, c.err = backup.Read(source)
-		_, _ = io.Copy(io.Discard, source) // whoever writes is not held up by what is found
+		_, _ = io.Copy(io.Discard, source) // drain the pipe, so that a parse error never blocks the writer
 	}()
 	return c
 }
 
-// finish is what was written up to now.
+// finish ends the input, and returns the backup or the reason why it is invalid.
 func (c *backupVerifier) finish() (*backup.Backup, error) {
 	_ = c.Close() // it never fails
 	<-c.done
 	return c.backup, c.err
 }
 
+// saveBackup downloads a backup to a temporary file, and replaces FILE only if the backup is intact.
 func saveBackup(s *command.Session) error {
 	if _, err := s.ReadOptions(); err != nil {
 		return err
 	}
-	name, dir := s.Args[0], ""
+	name := s.Args[0]
+	dir := ""
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
-		name, dir = filepath.Join(name, ".new"), name // it gets its name once the cluster is known
+		dir = name
+		name = filepath.Join(dir, ".new") // the final name depends on the backup's header
 	}
 	file, err := s.SaveTo(name, command.SecretMode)
 	if err != nil {

@@ -19,7 +19,7 @@ func TestBackupThatIsNone(t *testing.T) {
 	}
 	got := run(t, commandtest.At(f.Server), "backup", name)
 	if got.Code != command.ExitInternal || got.Out != "" || !strings.Contains(got.Err, "incomplete backup") {
-		t.Errorf("%+v", got)
+		t.Errorf("incomplete backup: got %+v, want an internal error that says so, and no output", got)
 	}
 	if text, err := os.ReadFile(name); err != nil || string(text) != "an older one" {
 		t.Errorf("the file has %q, %v", text, err)

@@ -27,6 +27,7 @@ func setClockVerb() command.Verb {
 	}
 }
 
+// setClock corrects the cluster's time after the nodes' clocks were wrong, and lists what the correction affects.
 func setClock(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.ClockSet], error) {
 		return c.SetClusterTime(ctx, apiv1.ClockChange{Forward: s.Bool("forward")})

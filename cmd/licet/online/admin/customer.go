@@ -100,7 +100,7 @@ func customerShow(s *command.Session) error {
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.Customer) {
 		pairs := noun.CustomerColumns().Details(x)
-		// The list's released names are for scripts, and this command has none.
+		// Always use the terminal's labels. Only the list keeps older column names for scripts.
 		for i := 0; i < len(pairs); i += 2 {
 			pairs[i] = noun.NameFor(pairs[i], true)
 		}

@@ -54,6 +54,7 @@ func customerAddVerb() command.Verb {
 	}
 }
 
+// readOrder builds the order from the flags and the signed contract in FILE.
 func readOrder(s *command.Session) (order apiv1.CustomerOrder, err error) {
 	order = apiv1.CustomerOrder{Existing: s.Bool("existing"), Pool: s.String("pool"), Fixed: s.Bool("fixed"), Person: s.String("person")}
 	for _, flag := range []string{"pool", "person", "connection", "out"} {
@@ -80,6 +81,7 @@ func readOrder(s *command.Session) (order apiv1.CustomerOrder, err error) {
 	return order, err
 }
 
+// customerAdd sets up a hosted customer. It opens the output files first, so that a bad path changes nothing.
 func customerAdd(s *command.Session) error {
 	order, err := readOrder(s)
 	if err != nil {
@@ -118,7 +120,7 @@ func customerAdd(s *command.Session) error {
 	return saveSetup(s, a.Value, lines, name, file, tokenFile)
 }
 
-// saveSetup writes the secrets that have a file, and shows the rest.
+// saveSetup writes the connection file and, with --out, the administrator's token. The output omits saved secrets.
 func saveSetup(
 	s *command.Session, setup apiv1.CustomerSetup, lines []string, name string, file *connectionFile, tokenFile *command.Saving,
 ) (err error) {
@@ -128,7 +130,9 @@ func saveSetup(
 		File       string `json:"file,omitempty"`
 	}{CustomerSetup: setup}
 	if setup.Desktops != nil {
-		file.Token, setup.Desktops.Token, output.Connection = setup.Desktops.Token, "", name
+		file.Token = setup.Desktops.Token
+		setup.Desktops.Token = ""
+		output.Connection = name
 		file.addEndpoints(setup.ConnectionString)
 		output.ConnectionString = ""
 		replaces := fileDiffers(name, file.content(s))

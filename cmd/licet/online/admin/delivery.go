@@ -18,6 +18,7 @@ import (
 // testTimeout is how long a test waits for its notification to arrive.
 const testTimeout = time.Minute
 
+// listDeliveries lists deliveries. A delivery is the sending of one notification to one recipient.
 func listDeliveries(s *command.Session) error {
 	page := client.DeliveryPage{State: s.String("state")}
 	if states := []string{"waiting", "delivered", "dead"}; s.IsSet("state") && !slices.Contains(states, page.State) {
@@ -42,6 +43,7 @@ func showDeliveries(p *command.Page, list apiv1.DeliveryList) {
 	command.List(p, noun.DeliveryColumns, list.Deliveries)
 }
 
+// notificationResend retries the given deliveries, or all that the cluster has given up on ("dead").
 func notificationResend(s *command.Session) error {
 	allDead := len(s.Args) == 1 && s.Args[0] == "dead"
 	var ids []uint64

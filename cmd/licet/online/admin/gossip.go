@@ -67,7 +67,7 @@ func gossipKeyShow(s *command.Session) error {
 	})
 }
 
-// gossipKeysSummary says what is wrong, and what to do.
+// gossipKeysSummary says whether the reachable members have the same key, and what to do if they don't.
 func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
 	keys := map[string]bool{}
 	rotating := false

@@ -116,7 +116,8 @@ func groupShow(s *command.Session) error {
 	})
 }
 
-// readMembers reads the members that the flags name. An empty file is no mistake, but no flag is.
+// readMembers collects the members from the arguments, a file and a directory. At least one source is required,
+// but a file may be empty.
 func readMembers(s *command.Session) (*apiv1.GroupMembers, error) {
 	if !hasMemberArguments(s) {
 		return nil, s.Usagef("--user, --users-from, --ldap, --machine or --network is missing")
@@ -124,7 +125,7 @@ func readMembers(s *command.Session) (*apiv1.GroupMembers, error) {
 	items := func(flag string) []string { return command.Items(s.StringSlice(flag)) }
 	members := &apiv1.GroupMembers{Machines: items("machine"), Networks: items("network")}
 	for _, value := range slices.Concat(s.Args[1:], s.StringSlice("user")) {
-		// An empty one is mostly a variable that a script has not set, and would empty the group.
+		// An empty value usually comes from an unset variable in a script, and would empty the group.
 		people, err := accountlist.Recipients(strings.ReplaceAll(value, "\n", ";"))
 		if err != nil || len(people) == 0 {
 			return nil, s.Usagef("--user: %v", cmp.Or(err, errors.New("the value is missing")))
@@ -144,7 +145,8 @@ func readMembers(s *command.Session) (*apiv1.GroupMembers, error) {
 	return members, nil
 }
 
-// readDirectoryUsers includes disabled people, as a file does, because the group may be one to exclude.
+// readDirectoryUsers returns the users that --ldap selects. Like a file, the result includes disabled people,
+// because a pool may use the group to exclude them.
 func readDirectoryUsers(s *command.Session) (users []string, err error) {
 	if !s.IsSet("ldap") {
 		return nil, directory.CheckUnused(s)
@@ -177,6 +179,7 @@ func readDirectoryUsers(s *command.Session) (users []string, err error) {
 	return users, nil
 }
 
+// readFileUsers returns the users in the file of --users-from, or nil without that flag.
 func readFileUsers(s *command.Session) ([]string, error) {
 	if !s.IsSet("users-from") {
 		if s.IsSet("name-column") || s.IsSet("sheet") {
@@ -247,7 +250,7 @@ func groupCreate(s *command.Session) (err error) {
 	})
 }
 
-// explainAlreadyExists explains the refusal of a write that was to create something.
+// explainAlreadyExists rewords the revision conflict that the cluster returns if an object to be created exists.
 func explainAlreadyExists(err error, what, next string) error {
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeChangedMeanwhile {
 		e.Detail = what + " already exists."
@@ -291,7 +294,7 @@ func groupImport(s *command.Session) error {
 	if err != nil {
 		return s.Usagef("%v", err)
 	}
-	// The groups are set one after the other, so a node's refusal would come halfway.
+	// Validate all users first. Each group is a separate request, so a later error would leave a partial import.
 	for _, name := range slices.Sorted(maps.Keys(file.Groups)) {
 		for _, user := range file.Groups[name].Users {
 			if _, err := accountlist.ParseEntry(user); err != nil {

@@ -48,7 +48,8 @@ func showKeys(s *command.Session) error {
 			purpose = "license keys, formerly"
 		}
 		for _, key := range keys.VendorKeys {
-			rows = append(rows, []string{key.ID, humanize.JoinNonEmpty(" of ", "contracts", key.Vendor), command.PemLine(key.Pem)})
+			contracts := humanize.JoinNonEmpty(" of ", "contracts", key.Vendor)
+			rows = append(rows, []string{key.ID, contracts, command.PemLine(key.Pem)})
 		}
 		p.Table([]string{"ID", "SIGNS", "PUBLIC KEY"}, rows)
 		if len(keys.SigningKeys) > 0 {

@@ -32,6 +32,7 @@ func markDownVerb() command.Verb {
 	}
 }
 
+// markSiteDown tells the cluster that nothing runs at an unreachable site, so that its seats can be freed.
 func markSiteDown(s *command.Session) error {
 	if err := signed.CheckName("SITE", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
@@ -54,9 +55,9 @@ func markSiteDown(s *command.Session) error {
 	})
 }
 
-// checkSiteIsDown looks for a node of the site that the operator reaches although the cluster doesn't.
+// checkSiteIsDown fails if the operator can reach a node of the site that is isolated but still running.
 func checkSiteIsDown(s *command.Session, c *client.Client, site string) error {
-	// A single endpoint checks for itself.
+	// With a single endpoint, the node that receives the request makes this check.
 	if s.Bool("force") || len(c.Nodes()) == 1 {
 		return nil
 	}

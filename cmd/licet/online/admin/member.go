@@ -16,6 +16,12 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// The limits of `licet cluster join-token --ttl`.
+const (
+	minJoinTokenSeconds = 60
+	maxJoinTokenSeconds = 24 * 3600
+)
+
 // Cluster is `licet cluster`.
 func Cluster() *cli.Command {
 	return command.Group("cluster", "add and remove nodes, back up and restore, manage certificates and keys",
@@ -58,7 +64,7 @@ func Cluster() *cli.Command {
 	)
 }
 
-// changeMembers sends a change of the cluster and says what was done.
+// changeMembers sends a change of the membership or the leadership, and prints the confirmation.
 func changeMembers(s *command.Session, confirmation string, send func(*client.Client) (*client.Answer[struct{}], error)) error {
 	a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[struct{}], error) { return send(c) })
 	if err != nil {
@@ -100,7 +106,7 @@ func clusterJoinToken(s *command.Session) error {
 	if !command.IsNodeID(id) {
 		return s.Usagef("ID: %.80q is not a valid node id: use a-z, 0-9 and hyphens, and don't start with a hyphen", id)
 	}
-	seconds, err := s.Whole("ttl", noun.InSeconds, 60, 24*3600)
+	seconds, err := s.Whole("ttl", noun.InSeconds, minJoinTokenSeconds, maxJoinTokenSeconds)
 	if err != nil {
 		return err
 	}

@@ -21,9 +21,10 @@ import (
 const (
 	// defaultReplaceWait is how long a replacement may take to join and catch up, unless --wait says otherwise.
 	defaultReplaceWait = 10 * time.Minute
-	// memberPollInterval is the pause between two looks at the members.
+	// memberPollInterval is the pause between two reads of the member list.
 	memberPollInterval = 500 * time.Millisecond
-	// unknownNodePolls is how many of them a node may take to join whose name the leader never heard: it joins by itself.
+	// unknownNodePolls is how many polls the command waits for a node that the leader doesn't know. Such a node joins
+	// by itself.
 	unknownNodePolls = 10
 )
 
@@ -84,7 +85,8 @@ func clusterReplace(s *command.Session) error {
 	})
 }
 
-// replacement is one run of the verb.
+// replacement is the state of one `licet cluster replace`, which polls the member list until the new node is
+// ready. oldID equals newID if a node rejoins under its own name.
 type replacement struct {
 	*command.Session
 	client        *client.Client
@@ -110,7 +112,7 @@ func (r *replacement) readMembers(ctx context.Context) (list apiv1.MemberList, e
 	if err != nil && client.CodeOf(err) != apiv1.CodeNotReady {
 		return list, err
 	}
-	// Not ctx: a node that is not ready may have used it up.
+	// Use the session's context, because ctx may have expired while waiting for a node that is not ready.
 	nodes := health.QueryNodes(r.Ctx(), r.client, r.EachNode(r.client))
 	if lost := health.QuorumLost(nodes); lost != nil {
 		return list, &command.Failure{
@@ -143,6 +145,7 @@ func (r *replacement) timeoutError(result, state string) error {
 	return command.Failf(command.ExitUnreachable, next, "%s: %s", result, state)
 }
 
+// replaceNode waits for the new node, and then removes the old one.
 func (r *replacement) replaceNode(wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(r.Ctx(), wait)
 	defer cancel()
@@ -164,9 +167,11 @@ func (r *replacement) replaceNode(wait time.Duration) error {
 	return err
 }
 
-// awaitNewNode waits until the new node can take the old one's place, and returns the old one; nil if it is gone.
+// awaitNewNode waits until the new node can take over. It returns the old node, or nil if that is no longer a
+// member.
 func (r *replacement) awaitNewNode(ctx context.Context) (*apiv1.Member, error) {
-	for state := ""; ; {
+	state := ""
+	for {
 		list, err := r.readMembers(ctx)
 		if isFinal(err) {
 			return nil, err
@@ -206,7 +211,7 @@ func (r *replacement) recordMembers(list apiv1.MemberList) {
 	}
 }
 
-// describeReplacementWait says what the new node waits for, "" if nothing.
+// describeReplacementWait says why the successor can't take over yet. It returns "" once the successor is ready.
 func describeReplacementWait(old, successor *apiv1.Member, id string) (string, error) {
 	needsVoter := old == nil || old.Voter
 	switch {
@@ -232,7 +237,7 @@ func findMember(list apiv1.MemberList, id string) *apiv1.Member {
 	return nil
 }
 
-// reportProgress tells how it goes, each state once.
+// reportProgress prints the state if it has changed.
 func (r *replacement) reportProgress(state string) {
 	if state != r.reportedState {
 		r.reportedState = state
@@ -240,7 +245,7 @@ func (r *replacement) reportProgress(state string) {
 	}
 }
 
-// rejoinNode has a node come back under its name, and waits until it is a member with data.
+// rejoinNode adds a node again under its own name, and waits until the node has the cluster's data.
 func (r *replacement) rejoinNode(wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(r.Ctx(), wait)
 	defer cancel()
@@ -257,7 +262,7 @@ func (r *replacement) rejoinNode(wait time.Duration) error {
 			}
 			r.reportProgress(state)
 			confirmation = id + " has rejoined the cluster."
-			// The leader refuses a node that runs with other data than the cluster, and says what to do.
+			// If the node's data differs from the cluster's, the leader rejects this request and says what to do.
 			if m == nil || m.Index == nil || health.LostData(*m) || !m.Healthy {
 				_, err = r.client.ReplaceMember(ctx, id)
 			}
@@ -271,7 +276,7 @@ func (r *replacement) rejoinNode(wait time.Duration) error {
 	}
 }
 
-// describeRejoinWait says what a node waits for that is to come back, "" if nothing.
+// describeRejoinWait says why a node has not rejoined yet. It returns "" once the node is a healthy member.
 func describeRejoinWait(m *apiv1.Member, id string) string {
 	switch {
 	case m == nil || m.Index == nil:

@@ -126,7 +126,7 @@ func TestReplaceInPlace(t *testing.T) {
 				if r.Method != http.MethodGet {
 					asked++
 					if r.URL.Path != "/v1/cluster/members/paris/replace" {
-						t.Errorf("%s %s", r.Method, r.URL)
+						t.Errorf("got request %s %s, want no write other than replacing paris", r.Method, r.URL)
 					}
 					status := map[string]int{"": 204, "member_not_found": 404, "member_refused": 409}[c.refusal]
 					if c.refusal != "" {
@@ -165,7 +165,7 @@ func TestReplaceIsCalledRight(t *testing.T) {
 		"", "Paris", "paris nice lyon", "paris paris", "paris Nice", "paris nice --wait soon", "paris nice --wait 0s",
 	} {
 		if got := run(t, nil, append([]string{"cluster", "replace"}, strings.Fields(args)...)...); got.Code != command.ExitUsage {
-			t.Errorf("%s: %+v", args, got)
+			t.Errorf("cluster replace %s: got %+v, want a usage error", args, got)
 		}
 	}
 }

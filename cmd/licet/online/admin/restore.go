@@ -48,6 +48,8 @@ func Restore() *cli.Command {
 	}.Command()
 }
 
+// restoreBackup selects and verifies a backup, checks that it is from the intended cluster, and sends it to the
+// leader.
 func restoreBackup(s *command.Session) error {
 	recoveryFile, err := recovery.Open(s)
 	if err != nil {
@@ -74,11 +76,13 @@ func restoreBackup(s *command.Session) error {
 			"the backup is from cluster %s, not from %s", b.Cluster, from)
 	}
 	if recoveryFile != nil {
-		if content, err = withSigningKey(s, b, content, recoveryFile.SigningKey(b.State.View().SigningKeys()[0])); err != nil {
+		key := recoveryFile.SigningKey(b.State.View().SigningKeys()[0])
+		if content, err = withSigningKey(s, b, content, key); err != nil {
 			return err
 		}
 	}
-	a, err := restoreThroughLeader(s, client.RestoreOf{Into: into, From: from, Bytes: int64(len(content))}, bytes.NewReader(content))
+	request := client.RestoreOf{Into: into, From: from, Bytes: int64(len(content))}
+	a, err := restoreThroughLeader(s, request, bytes.NewReader(content))
 	if err != nil {
 		return err
 	}
@@ -93,8 +97,8 @@ func restoreBackup(s *command.Session) error {
 	})
 }
 
-// readBackup reads a backup and keeps its bytes, because standard input can be read only once. They
-// are fewer than the state that the check builds.
+// readBackup verifies a backup and also returns its bytes, because standard input can be read only once. The bytes
+// take less memory than the state that the verification builds.
 func readBackup(s *command.Session, name string) (*backup.Backup, []byte, error) {
 	source := s.In
 	if name != "-" {
@@ -110,7 +114,8 @@ func readBackup(s *command.Session, name string) (*backup.Backup, []byte, error)
 	return b, content.Bytes(), err
 }
 
-// withSigningKey writes a backup anew with its private key, so that the cluster signs with it again.
+// withSigningKey encodes a backup again with its private key, so that the restored cluster signs with that key. It
+// overwrites content.
 func withSigningKey(s *command.Session, b *backup.Backup, content []byte, key ed25519.PrivateKey) ([]byte, error) {
 	if key == nil {
 		s.Note("the recovery file does not contain signing key %s, which signed the backup. "+
@@ -144,7 +149,7 @@ func restoreThroughLeader(s *command.Session, request client.RestoreOf, file io.
 	return a, err
 }
 
-// findLeader finds the leader's endpoint by asking the nodes.
+// findLeader asks the nodes for the leader, and returns a client for it.
 func findLeader(ctx context.Context, s *command.Session, c *client.Client) (*client.Client, error) {
 	var lastErr error
 	for _, endpoint := range s.EachNode(c) {

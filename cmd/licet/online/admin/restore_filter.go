@@ -12,13 +12,17 @@ import (
 	"github.com/licet/licet/internal/backup"
 )
 
-// backupFilter says which backup of a directory to restore. from is empty, and lost nil, without their flags.
+// backupFilter selects the backup that `licet cluster restore` takes from a directory.
 type backupFilter struct {
-	into, from   string
+	// into is the id of the cluster to overwrite.
+	into string
+	// from is the id of the cluster that wrote the backup. It is empty without --from.
+	from string
+	// recoveryFile has the id and the signing keys of a lost cluster. It is nil without --recovery-file.
 	recoveryFile *recovery.Contents
 }
 
-// sourceCluster is the one whose backups will do even without their key.
+// sourceCluster returns the id of the cluster whose backups are acceptable even without their signing key.
 func (f backupFilter) sourceCluster() string {
 	if f.recoveryFile != nil {
 		return cmp.Or(f.from, f.recoveryFile.Cluster)
@@ -26,7 +30,7 @@ func (f backupFilter) sourceCluster() string {
 	return cmp.Or(f.from, f.into)
 }
 
-// hasSigningKey reports whether the recovery file has the key that sealed a backup.
+// hasSigningKey reports whether the recovery file has the key that signed a backup.
 func (f backupFilter) hasSigningKey(b *backup.Backup) bool {
 	return f.recoveryFile.SigningKey(b.State.View().SigningKeys()[0]) != nil
 }
@@ -34,7 +38,8 @@ func (f backupFilter) hasSigningKey(b *backup.Backup) bool {
 // isCandidate reports whether a backup is worth reading. A cluster that came back from a disaster has a new id and
 // the old key, so the recovery file fits its backups, too.
 func (f backupFilter) isCandidate(x backup.Stored) bool {
-	return x.Cluster == f.sourceCluster() || f.recoveryFile != nil && f.from == "" && x.Cluster != f.into
+	mayShareKey := f.recoveryFile != nil && f.from == "" && x.Cluster != f.into
+	return x.Cluster == f.sourceCluster() || mayShareKey
 }
 
 // findBackup reads the backup in a file, or the best one in a directory.
@@ -49,7 +54,8 @@ func (f backupFilter) findBackup(s *command.Session, name string) (*backup.Backu
 	best, reasons := f.chooseBackup(s, list)
 	if best < 0 {
 		next := "Specify the directory that contains the backups."
-		if i := slices.IndexFunc(list, func(x backup.Stored) bool { return x.Cluster != f.sourceCluster() && x.Cluster != f.into }); i >= 0 {
+		isForeign := func(x backup.Stored) bool { return x.Cluster != f.sourceCluster() && x.Cluster != f.into }
+		if i := slices.IndexFunc(list, isForeign); i >= 0 {
 			next = "The directory has backups of cluster " + list[i].Cluster +
 				". To restore one of them, add --from " + list[i].Cluster + "."
 		}
@@ -65,7 +71,8 @@ func (f backupFilter) findBackup(s *command.Session, name string) (*backup.Backu
 	return readBackup(s, list[best].Path)
 }
 
-// chooseBackup returns the index of the best backup or -1, and why it has passed over each newer one.
+// chooseBackup returns the index of the best backup, or -1, and the reason for skipping each newer one. The list
+// has the newest backup first.
 func (f backupFilter) chooseBackup(s *command.Session, list []backup.Stored) (best int, reasons []string) {
 	best = -1
 	reasons = make([]string, len(list))
@@ -85,7 +92,8 @@ func (f backupFilter) chooseBackup(s *command.Session, list []backup.Stored) (be
 		case f.recoveryFile == nil || f.hasSigningKey(b):
 			return i, reasons
 		default:
-			reasons[i] = "the recovery file does not have its signing key " + signed.KeyID(b.State.View().SigningKeys()[0])
+			keyID := signed.KeyID(b.State.View().SigningKeys()[0])
+			reasons[i] = "the recovery file does not have its signing key " + keyID
 			if best < 0 && x.Cluster == f.sourceCluster() {
 				best = i
 			}

@@ -91,7 +91,7 @@ func settingsSet(s *command.Session) error {
 
 func showSettings(p *command.Page, settings apiv1.Settings) {
 	if settings.RetentionDays == 0 {
-		// An older node knows neither.
+		// An older node has neither setting, and keeps everything.
 		settings.RetentionDays = base.ForEver
 		settings.PseudonymDays = base.ForEver
 	}

@@ -224,7 +224,8 @@ func resolveInstance(s *command.Session) error {
 	return s.Set("instance", humanize.FormatUint(serial))
 }
 
-// checkPerson rejects an empty --person, which would create a secret, and flags that need one.
+// checkPerson rejects an empty --person, which would create a secret. It also rejects --person together with the
+// flags that save a secret.
 func checkPerson(s *command.Session) error {
 	switch {
 	case !s.IsSet("person"):
@@ -236,10 +237,12 @@ func checkPerson(s *command.Session) error {
 	return nil
 }
 
-// noteUnknownCustomer only warns, because the contract may be loaded later.
+// noteUnknownCustomer warns if a customer has no contract. That is not an error, because the contract may be
+// loaded later.
 func noteUnknownCustomer(s *command.Session, name string) {
 	all, err := contracts.AllContracts(s)
-	if err != nil || slices.ContainsFunc(all.Value.Contracts, func(c apiv1.Contract) bool { return c.Customer == name }) {
+	belongsToCustomer := func(c apiv1.Contract) bool { return c.Customer == name }
+	if err != nil || slices.ContainsFunc(all.Value.Contracts, belongsToCustomer) {
 		return
 	}
 	renamed, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*customerAnswer, error) {
@@ -251,7 +254,7 @@ func noteUnknownCustomer(s *command.Session, name string) {
 	}
 }
 
-// printToken shows a token that was made: its secret once, in a file if --out is set.
+// printToken prints a new token. The secret goes to the file of --out, or else to the output.
 func printToken(s *command.Session, a *client.Answer[apiv1.Token], err error) error {
 	if err != nil {
 		return err
@@ -357,7 +360,7 @@ func tokenRevoke(s *command.Session) error {
 	})
 }
 
-// readTokenID reads the number or the name of a token. The token itself does not belong there, and is not repeated.
+// readTokenID resolves the argument TOKEN, which is a number or a name. It rejects a secret without printing it.
 func readTokenID(s *command.Session) (uint64, error) {
 	if strings.HasPrefix(s.Args[0], "licet_") {
 		return 0, s.Usagef("TOKEN must be the name or number of a token, not the token itself. " +
@@ -402,10 +405,23 @@ func showToken(p *command.Page, x apiv1.Token) { p.Fields(noun.TokenColumns.Deta
 
 func showNewToken(p *command.Page, token apiv1.Token) {
 	if p.Brief {
-		p.Done("create", "token %s (number %d) with the role %s", token.Name, token.ID, humanize.JoinNonEmpty(", for ", string(token.Role), noun.TokenScope(token)))
+		access := humanize.JoinNonEmpty(", for ", string(token.Role), noun.TokenScope(token))
+		p.Done("create", "token %s (number %d) with the role %s", token.Name, token.ID, access)
 	} else {
 		showToken(p, token)
 	}
+}
+
+// readNewLimit reads a limit of `licet token update`. It returns nil if the flag is not set.
+func readNewLimit(s *command.Session, flag string) (*uint64, error) {
+	if !s.IsSet(flag) {
+		return nil, nil
+	}
+	limit, err := humanize.ParseUint(s.String(flag), 0, tokens.MaxTokenLimit)
+	if err != nil {
+		return nil, s.Usagef("--%s: %v", flag, err)
+	}
+	return &limit, nil
 }
 
 func tokenUpdate(s *command.Session) error {
@@ -414,14 +430,11 @@ func tokenUpdate(s *command.Session) error {
 		return err
 	}
 	var limits apiv1.TokenLimits
-	for flag, limit := range map[string]**uint64{"max-leases": &limits.MaxLeases, "max-tickets": &limits.MaxTickets} {
-		if s.IsSet(flag) {
-			n, err := humanize.ParseUint(s.String(flag), 0, tokens.MaxTokenLimit)
-			if err != nil {
-				return s.Usagef("--%s: %v", flag, err)
-			}
-			*limit = &n
-		}
+	if limits.MaxLeases, err = readNewLimit(s, "max-leases"); err != nil {
+		return err
+	}
+	if limits.MaxTickets, err = readNewLimit(s, "max-tickets"); err != nil {
+		return err
 	}
 	if limits.MaxHeadStart, err = readMaxPriority(s); err != nil {
 		return err
@@ -452,7 +465,8 @@ func tokenUpdate(s *command.Session) error {
 	}, showToken))
 }
 
-// showCreatedWithToken lists what stays of a revoked token: the state knows its tokens, and the audit trail the rest.
+// showCreatedWithToken lists what was created with a revoked token. The cluster's response names the tokens, and
+// the audit trail has everything else.
 func showCreatedWithToken(s *command.Session, p *command.Page, x apiv1.Token) {
 	for _, child := range x.Made {
 		p.Line("It created token %d (%s, %s), which still works. To revoke that one too: `licet token revoke %[1]d`",
@@ -485,7 +499,7 @@ func showCreatedWithToken(s *command.Session, p *command.Page, x apiv1.Token) {
 	}
 }
 
-// readMaxPriority returns nil if --max-head-start is not set.
+// readMaxPriority returns --max-head-start in seconds, or nil if the flag is not set.
 func readMaxPriority(s *command.Session) (*uint32, error) {
 	if !s.IsSet("max-head-start") {
 		return nil, nil
@@ -496,11 +510,11 @@ func readMaxPriority(s *command.Session) (*uint32, error) {
 
 // readTokenLimits reads the flags that say how much a token may hold, and for how long.
 func readTokenLimits(s *command.Session, request *apiv1.TokenCreation) error {
-	for flag, limit := range map[string]**uint64{"max-leases": &request.MaxLeases, "max-tickets": &request.MaxTickets} {
-		if s.IsSet(flag) {
-			n := s.Uint64(flag)
-			*limit = &n
-		}
+	if s.IsSet("max-leases") {
+		request.MaxLeases = new(s.Uint64("max-leases"))
+	}
+	if s.IsSet("max-tickets") {
+		request.MaxTickets = new(s.Uint64("max-tickets"))
 	}
 	headStart, err := readMaxPriority(s)
 	if err != nil {

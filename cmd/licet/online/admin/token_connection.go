@@ -15,7 +15,8 @@ const connectionHelp = `For desktops, copy the connection file to each one as de
 users read it. The directory is C:\ProgramData\licet on Windows, /Library/Application Support/licet
 on macOS, and /etc/licet on Linux. For a named-user application, set LICET_CONNECTION to the file.`
 
-// connectionFile is the file of --connection before the token exists.
+// connectionFile is a connection file that is being written. Such a file gives desktops the cluster's addresses,
+// its CA certificate and a token. The token is filled in last.
 type connectionFile struct {
 	connection.File
 	output *command.Saving
@@ -36,7 +37,8 @@ func (f *connectionFile) content(s *command.Session) []byte {
 	return f.Text()
 }
 
-// addEndpoints adds the addresses of a connection string. A shop's token can't list the members by itself.
+// addEndpoints adds the addresses from the cluster's connection string. A web shop's token needs this, because it
+// may not list the members.
 func (f *connectionFile) addEndpoints(line string) {
 	if !connection.IsLine(line) {
 		return
@@ -46,7 +48,8 @@ func (f *connectionFile) addEndpoints(line string) {
 	}
 }
 
-// prepareConnectionFile does all that can fail before the token is made, so that no token is left over.
+// prepareConnectionFile opens the file and collects the addresses. It runs before the token is created, so that a
+// failure leaves no unused token behind.
 func prepareConnectionFile(s *command.Session, name string) (*connectionFile, error) {
 	if name == "" || name == s.String("out") {
 		return nil, s.Usagef("--connection needs a separate file, such as %s", connection.DefaultName)
@@ -114,7 +117,8 @@ func desktopEndpoints(s *command.Session, c *client.Client) ([]string, error) {
 // saveAndPrint writes the file, and shows the token without its secret.
 func (f *connectionFile) saveAndPrint(s *command.Session, token apiv1.Token) error {
 	name := s.String("connection")
-	f.Token, token.Token = token.Token, ""
+	f.Token = token.Token
+	token.Token = ""
 	_, err := f.output.Write(f.content(s))
 	if err == nil {
 		err = f.output.Commit()

@@ -115,6 +115,7 @@ func webhookPut(s *command.Session) error {
 	}, showWebhook))
 }
 
+// withKinds applies --kinds to a definition. A webhook without kinds gets all notifications.
 func withKinds(s *command.Session, d apiv1.WebhookDefinition) apiv1.WebhookDefinition {
 	switch kinds := s.String("kinds"); {
 	case kinds == "all":
@@ -125,7 +126,7 @@ func withKinds(s *command.Session, d apiv1.WebhookDefinition) apiv1.WebhookDefin
 	return d
 }
 
-// findWebhook returns a webhook without a name if there is none.
+// findWebhook returns the webhook with a name, or the zero value if there is none.
 func findWebhook(s *command.Session, c *client.Client, name string) (apiv1.Webhook, error) {
 	all, err := c.Webhooks(s.Ctx())
 	if err != nil {

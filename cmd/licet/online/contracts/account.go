@@ -20,7 +20,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// Account is `licet account`.
+// Account is `licet account`. An account is a named user of an instance, which is one installation of an
+// application.
 func Account() *cli.Command {
 	oneUser := []string{"INSTANCE", "NAME"}
 	severalUsers := []string{"INSTANCE", "NAME..."}
@@ -105,7 +106,7 @@ func accountExportVerb() command.Verb {
 	}
 }
 
-// readArea reads --area, which must be there.
+// readArea returns the value of --area, which is required.
 func readArea(s *command.Session) (string, error) {
 	area := s.String("area")
 	if err := signed.CheckName("--area", area); err != nil {
@@ -163,6 +164,7 @@ func createAccounts(s *command.Session, serial uint64, area string) error {
 	return command.PrintAnswer(s, a, showImported)
 }
 
+// setAccountState returns the action of `licet account block` or `licet account unblock`.
 func setAccountState(state apiv1.AccountState) func(*command.Session) error {
 	return func(s *command.Session) error {
 		serial, err := readSerial(s)
@@ -274,7 +276,8 @@ func showAccountChange(p *command.Page, x apiv1.AccountChanged) {
 	showTotals(p, map[string]apiv1.AreaTotals{x.Account.Area: x.Totals})
 }
 
-// markProviderBlock tells a SCIM deactivation from an administrator's block on a terminal. Scripts rely on "admin".
+// markProviderBlock shows on a terminal that the identity provider, not an administrator, has blocked a user.
+// Scripts rely on the reason "admin" for both.
 func markProviderBlock(p *command.Page, a *apiv1.Account) {
 	if p.Short && a.Deactivated {
 		a.Reason = "identity provider"

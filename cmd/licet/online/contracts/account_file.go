@@ -24,13 +24,14 @@ import (
 )
 
 const (
-	// maxUnstagedBytes is up to where a file goes in one request; longer ones are staged.
+	// maxUnstagedBytes is the size of the largest list that is sent in one request. A longer list is staged: it is
+	// uploaded in parts, and then applied at once.
 	maxUnstagedBytes = 128 << 10
-	// maxShownRows is how many refused rows a person is shown.
+	// maxShownRows limits the rejected rows in an error message.
 	maxShownRows = 20
 )
 
-// columnFlags settle what a file of accounts leaves open.
+// columnFlags returns the flags that select the sheet and the columns of a user list.
 func columnFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{
@@ -47,8 +48,8 @@ func columnFlags() []cli.Flag {
 	}
 }
 
-// readAccounts reads a file of accounts, or says by line what is wrong with it. If area is not
-// empty, all accounts are in it.
+// readAccounts reads the user list in FILE. An error names the invalid lines. If area is not empty, all users are
+// assigned to it.
 func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.List, error) {
 	if s.IsSet("area") {
 		if err := signed.CheckName("--area", area); err != nil {
@@ -92,8 +93,8 @@ func readInstanceAreas(s *command.Session, serial uint64) ([]string, error) {
 	return slices.Sorted(maps.Keys(a.Value.Areas)), nil
 }
 
-// withColumns adds to an answer in JSON how the file was read. The node can't tell: it gets the
-// accounts, and not the file.
+// withColumns adds the columns that were read, and any notes, to a JSON response. The node can't report them,
+// because it receives the users and not the file.
 func withColumns(answer []byte, list *accountlist.List) []byte {
 	var fields map[string]json.RawMessage
 	if list == nil || json.Unmarshal(answer, &fields) != nil || fields == nil {
@@ -103,7 +104,7 @@ func withColumns(answer []byte, list *accountlist.List) []byte {
 	if len(list.Notes) > 0 {
 		fields["note"], _ = json.Marshal(strings.Join(list.Notes, "; "))
 	}
-	encoded, _ := json.Marshal(fields) // all of it was JSON before
+	encoded, _ := json.Marshal(fields) // every field is valid JSON
 	return encoded
 }
 
@@ -114,7 +115,7 @@ func displayFileName(file string) string {
 	return file
 }
 
-// malformedFileError is what a node would say of such a file, with the file's name.
+// malformedFileError reports the faults of a file in the same form as a node would, and adds the file's name.
 func malformedFileError(name string, faults accountlist.Faults) error {
 	e := &client.Error{
 		Code: apiv1.CodeBadRequest, Status: http.StatusBadRequest, Detail: fmt.Sprintf("%s: %v", displayFileName(name), faults),
@@ -124,7 +125,7 @@ func malformedFileError(name string, faults accountlist.Faults) error {
 	for _, x := range faults {
 		if x.Line > 0 {
 			e.Rows = append(e.Rows, apiv1.RejectedRow{
-				Line: uint32(x.Line), //nolint:gosec // G115: a length or a place in what is bounded far below 2^32
+				Line: uint32(x.Line), //nolint:gosec // G115: the file's size limits line numbers
 				Code: apiv1.CodeInvalid,
 			})
 		}
@@ -132,7 +133,7 @@ func malformedFileError(name string, faults accountlist.Faults) error {
 	return e
 }
 
-// toStagedAccounts is a list as it is staged.
+// toStagedAccounts converts a file's users for an upload in parts.
 func toStagedAccounts(list []accountlist.Account) []apiv1.StagedAccount {
 	out := make([]apiv1.StagedAccount, len(list))
 	for i, a := range list {
@@ -140,7 +141,7 @@ func toStagedAccounts(list []accountlist.Account) []apiv1.StagedAccount {
 			Name:       a.Name,
 			Area:       a.Area,
 			ExternalID: a.ExternalID,
-			Line:       uint32(a.Line), //nolint:gosec // G115: a length or a place in what is bounded far below 2^32
+			Line:       uint32(a.Line), //nolint:gosec // G115: the file's size limits line numbers
 		}
 		if a.Blocked {
 			blocked := apiv1.AccountStateBlocked
@@ -150,7 +151,7 @@ func toStagedAccounts(list []accountlist.Account) []apiv1.StagedAccount {
 	return out
 }
 
-// toListedAccounts is a list as a sync takes it.
+// toListedAccounts converts users for a sync in a single request.
 func toListedAccounts(list []apiv1.StagedAccount) []apiv1.ListedAccount {
 	out := make([]apiv1.ListedAccount, len(list))
 	for i, a := range list {
@@ -159,7 +160,7 @@ func toListedAccounts(list []apiv1.StagedAccount) []apiv1.ListedAccount {
 	return out
 }
 
-// withRejectedRows adds to a refusal which rows of the list it is about.
+// withRejectedRows adds a line for each rejected row to the cluster's error.
 func withRejectedRows(err error, list []accountlist.Account) error {
 	var e *client.Error
 	if !errors.As(err, &e) || len(e.Rows) == 0 {
@@ -200,8 +201,9 @@ func explainRejectedRow(row apiv1.RejectedRow, list []accountlist.Account) strin
 	return fmt.Sprintf("%s: %s", a.Name, row.Code)
 }
 
-// formatExport is an export of accounts as a file for people: a workbook if it is called like one. In CSV, a mark has Excel see that
-// accents are in UTF-8; without accents it is left out, as it is in the output and in the API's answer, which are for programs.
+// formatExport converts exported CSV for Excel. The result is a workbook if the file's name asks for one.
+// Otherwise, non-ASCII text gets a byte-order mark, so that Excel reads it as UTF-8. Standard output and the API
+// are for programs, and never have the mark.
 func formatExport(file string, text []byte) ([]byte, error) {
 	if command.IsWorkbook(file) {
 		rows, err := csv.NewReader(bytes.NewReader(text)).ReadAll()

@@ -36,14 +36,15 @@ func TestSyncOfThoseWhoLeft(t *testing.T) {
 		got := run(t, commandtest.At(f.Server), strings.Fields("account sync 1 "+peopleFile(t, test.file)+test.flags)...)
 		if got.Code != command.ExitOK || fmt.Sprint(f.Asked) != "[POST /v1/instances/1"+test.request+"]" ||
 			f.Bodies[0] != `{"accounts":`+test.body+`}` {
-			t.Errorf("%s: %+v, %s %s", name, got, f.Asked, f.Bodies)
+			t.Errorf("%s: got %+v after requests %s with %s, want success after %s with accounts %s",
+				name, got, f.Asked, f.Bodies, test.request, test.body)
 		}
 	}
 	f := commandtest.NewFake(t, 200, "{}")
 	got := run(t, commandtest.At(f.Server), "account", "sync", "1",
 		peopleFile(t, "name,area,state\nann,primary,active\n\nANN,primary,inactive\n"))
 	if got.Code != command.ExitRefused || !strings.Contains(got.Err, "line 4 repeats the user from line 2") || len(f.Asked) > 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("duplicate user: got %+v, want a rejection that names lines 4 and 2, before any request", got)
 	}
 }
 

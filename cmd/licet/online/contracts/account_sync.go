@@ -42,6 +42,7 @@ func accountSyncVerb() command.Verb {
 	}
 }
 
+// accountSync makes the named users of an instance match a file or an LDAP directory.
 func accountSync(s *command.Session) error {
 	if !s.IsSet("ldap") && (len(s.Args) < 2 || s.Args[1] == "") {
 		return s.Usagef("FILE or --ldap URL is missing")
@@ -66,7 +67,7 @@ func accountSync(s *command.Session) error {
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Synced], error) {
 		options := []client.SyncOption{
-			client.BlockMissing(uint32(maxMissing)), //nolint:gosec // G115: it was held to its bounds when it was read
+			client.BlockMissing(uint32(maxMissing)), //nolint:gosec // G115: ParseUint has checked the range
 			client.EmptiedAreas(emptiedAreas...),
 		}
 		a, err := sendSync(ctx, s, c, serial, list, options)
@@ -99,8 +100,8 @@ func sendSync(
 	})
 }
 
-// stageAndApply sends a long list in parts, shows its progress, and uses the list. A dry run or a refusal
-// leaves nothing staged.
+// stageAndApply uploads a long list in parts, and then calls apply with it. After a dry run or a rejection, it
+// deletes the upload.
 func stageAndApply[T any](
 	ctx context.Context, s *command.Session, c *client.Client, serial uint64, list []apiv1.StagedAccount,
 	apply func(apiv1.StagedList) (*client.Answer[T], error),
@@ -112,8 +113,9 @@ func stageAndApply[T any](
 		a, err = apply(upload)
 	}
 	var e *client.Error
-	// Where the outcome is unknown, the request may still be on its way to the list.
-	if err == nil && a.DryRun || errors.As(err, &e) && e.Status >= 400 && e.Status < 500 {
+	rejected := errors.As(err, &e) && e.Status >= http.StatusBadRequest && e.Status < http.StatusInternalServerError
+	// Keep the upload if the outcome is unknown, because the cluster may still apply the request.
+	if rejected || err == nil && a.DryRun {
 		_, _ = c.DropStaged(ctx, serial, upload.Staging) // otherwise the cluster forgets it in an hour
 	}
 	return a, err
@@ -144,7 +146,8 @@ func readSyncFile(s *command.Session, serial uint64) (*accountlist.List, error) 
 	return readAccounts(s, serial, area)
 }
 
-// readActiveUsers is what a file or a directory lists, and the areas in which it has only people who left.
+// readActiveUsers returns the active users of the file, or else of the directory, and the areas in which all
+// listed users are inactive.
 func readActiveUsers(
 	s *command.Session, serial uint64, file *accountlist.List,
 ) (list []apiv1.StagedAccount, emptied []string, err error) {
@@ -187,7 +190,7 @@ func selectActiveUsers(s *command.Session, all []accountlist.Account) (list []ap
 		s.Note("%d of %d people in the list are not active, so licet treats them as missing from the list. "+
 			"Use --block-missing N to block them", inactive, len(all))
 		if len(active) > 0 {
-			emptiedAreas = nil // it is for --block-missing alone
+			emptiedAreas = nil // only --block-missing needs these areas
 		}
 	}
 	return toStagedAccounts(active), emptiedAreas, nil
@@ -211,7 +214,7 @@ func checkIDs(file string, list []accountlist.Account) error {
 	return nil
 }
 
-// estimateRequestSize is about how long a list is as a request.
+// estimateRequestSize returns the approximate size of a list as JSON, in bytes.
 func estimateRequestSize(list []apiv1.StagedAccount) (n int) {
 	for _, a := range list {
 		n += len(a.Name) + len(a.Area) + len(a.ExternalID) + len(`{"name":"","area":""},`)

@@ -1,4 +1,5 @@
-// Package contracts has the commands for contracts, and for the instances, accounts, shares and requests that belong to them.
+// Package contracts has the commands for vendors and their contracts, and for the instances, named users, quotas
+// and license requests that belong to a contract.
 package contracts
 
 import (
@@ -108,7 +109,8 @@ func showShortfalls(s *command.Session, p *command.Page, id string) {
 }
 
 func confirmContract(p *command.Page, c apiv1.Contract) {
-	p.Done("load", "contract %s. Revision %d grants %s until %s", c.ID, c.Revision, humanize.AbbreviateList(noun.DescribeGrants(c)),
+	grants := humanize.AbbreviateList(noun.DescribeGrants(c))
+	p.Done("load", "contract %s. Revision %d grants %s until %s", c.ID, c.Revision, grants,
 		humanize.LastDay(c.Expiry))
 	for _, line := range contractNotes(c) {
 		p.Line("%s", line)

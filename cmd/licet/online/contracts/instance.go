@@ -227,7 +227,7 @@ func showExcessUsers(p *command.Page, x apiv1.Instance) {
 	}
 }
 
-// printInstance shows an instance after a write, its key going to a file if --out is set.
+// printInstance prints an instance after a change. With --out, it saves the license key to that file.
 func printInstance(s *command.Session, a *client.Answer[apiv1.Instance], err error, confirm func(*command.Page, apiv1.Instance)) error {
 	if err != nil {
 		return err
@@ -254,7 +254,8 @@ func printInstance(s *command.Session, a *client.Answer[apiv1.Instance], err err
 	})
 }
 
-// instanceWrite runs a write that needs nothing but the serial number.
+// instanceWrite returns the action of a command that needs only the instance's serial number. verb and object make
+// up the confirmation.
 func instanceWrite(
 	verb, object string, send func(*client.Client, context.Context, uint64) (*client.Answer[apiv1.Instance], error),
 ) func(*command.Session) error {

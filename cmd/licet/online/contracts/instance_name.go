@@ -71,11 +71,12 @@ func readInstance(s *command.Session, serial uint64) (*client.Answer[apiv1.Insta
 	})
 }
 
-// onlyArea is the area that a flag means if it names none.
+// onlyArea returns the default for a flag that names no area. It fails unless there is exactly one area.
 func onlyArea[V any](s *command.Session, flag string, areas map[string]V) (string, error) {
 	names := slices.Sorted(maps.Keys(areas))
 	if len(names) != 1 {
-		return "", s.Usagef("%s must name an area; available areas: %s", flag, cmp.Or(humanize.AbbreviateList(names), "none"))
+		available := cmp.Or(humanize.AbbreviateList(names), "none")
+		return "", s.Usagef("%s must name an area; available areas: %s", flag, available)
 	}
 	return names[0], nil
 }
@@ -88,7 +89,7 @@ func onlyAreaOfInstance(s *command.Session, flag string, serial uint64) (string,
 	return onlyArea(s, flag, a.Value.Areas)
 }
 
-// readAllocation reads --allocate. area finds the area for a bare number.
+// readAllocation reads --allocate. If the value is a bare number, defaultArea supplies the area.
 func readAllocation(s *command.Session, defaultArea func() (string, error)) (apiv1.Quantities, error) {
 	values := s.StringSlice("allocate")
 	if len(values) != 1 || !humanize.IsDigits(humanize.StripSeparators(values[0])) {

@@ -42,7 +42,8 @@ func readInstanceArguments(s *command.Session) (list []apiv1.InstanceCreation, e
 	return list, checkTotalAllocation(s, list, area)
 }
 
-// checkTotalAllocation tries each instance in a dry run that also asks for the users of those before it.
+// checkTotalAllocation checks that the contract has room for all instances before any is created. Each instance's
+// dry run includes the allocations of the instances before it.
 func checkTotalAllocation(s *command.Session, list []apiv1.InstanceCreation, area string) error {
 	c, err := s.Client()
 	if err != nil {

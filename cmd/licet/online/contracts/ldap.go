@@ -16,10 +16,13 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// ldapArea is whom to put into an area.
+// accountPageSize is the number of existing accounts that one request reads.
+const accountPageSize = 1000
+
+// ldapArea is an area of an instance, with the LDAP filter that selects its users.
 type ldapArea struct{ name, filter string }
 
-// directoryAreas reads who belongs where. Each area's filter narrows the common one.
+// directoryAreas parses the flags --area AREA[=FILTER]. Each area's filter narrows the common filter.
 func directoryAreas(s *command.Session, common string) (areas []ldapArea, err error) {
 	for _, text := range s.StringSlice("area") {
 		area, filter, hasFilter := strings.Cut(text, "=")
@@ -46,8 +49,8 @@ func directoryAreas(s *command.Session, common string) (areas []ldapArea, err er
 	return areas, nil
 }
 
-// readDirectoryUsers has a directory list accounts, and says what it left out. As with a file, disabled
-// people count as not listed, and emptied are the areas that have no others (rule A3).
+// readDirectoryUsers returns the users that an LDAP directory lists, and reports skipped entries. As in a file,
+// disabled people count as not listed. emptiedAreas are the areas that have only disabled people (rule A3).
 func readDirectoryUsers(s *command.Session, serial uint64) (list []apiv1.StagedAccount, emptiedAreas []string, err error) {
 	d, err := directory.New(s)
 	if err != nil {
@@ -57,28 +60,29 @@ func readDirectoryUsers(s *command.Session, serial uint64) (list []apiv1.StagedA
 	if err != nil {
 		return nil, nil, err
 	}
-	l := newUserListBuilder()
-	err = d.Read(func() error { return l.build(s, d, serial, areas) })
+	builder := newUserListBuilder()
+	err = d.Read(func() error { return builder.build(s, d, serial, areas) })
 	if err != nil {
 		return nil, nil, err
 	}
-	directory.NoteAll(s, "entries were skipped", l.skipped)
-	for _, note := range l.notes {
+	directory.NoteAll(s, "entries were skipped", builder.skipped)
+	for _, note := range builder.notes {
 		s.Note("%s", note)
 	}
-	if l.disabled > 0 && !s.IsSet("block-missing") {
+	if builder.disabled > 0 && !s.IsSet("block-missing") {
 		s.Note("%s in the directory. Disabled accounts get no seat; use --block-missing N to also block those that "+
-			"already have one", humanize.Plural(l.disabled, "disabled account"))
+			"already have one", humanize.Plural(builder.disabled, "disabled account"))
 	}
-	if len(l.accounts)+len(l.emptiedAreas) == 0 {
+	if len(builder.accounts)+len(builder.emptiedAreas) == 0 {
 		return nil, nil, d.Nobody()
 	}
 	for _, area := range areas {
-		l.noteEmptyArea(s, area.name)
+		builder.noteEmptyArea(s, area.name)
 	}
-	return l.accounts, l.emptiedAreas, nil
+	return builder.accounts, builder.emptiedAreas, nil
 }
 
+// build reads the directory's entries and the instance's accounts, and combines them into the user list.
 func (builder *userListBuilder) build(s *command.Session, d *directory.Directory, serial uint64, areas []ldapArea) error {
 	for _, area := range areas {
 		people, err := d.People("area "+area.name, area.filter)
@@ -92,7 +96,8 @@ func (builder *userListBuilder) build(s *command.Session, d *directory.Directory
 		return err
 	}
 	defer c.Close()
-	for page := (client.AccountPage{Limit: 1000}); ; {
+	page := client.AccountPage{Limit: accountPageSize}
+	for {
 		a, err := c.Accounts(s.Ctx(), serial, page)
 		if err != nil {
 			return err
@@ -114,7 +119,8 @@ func (builder *userListBuilder) noteEmptyArea(s *command.Session, area string) {
 	s.Note("the directory lists nobody for area %s, so this sync blocks nobody there. Check the area's filter", area)
 	var unlisted []string
 	for _, a := range builder.byName {
-		if a.State == apiv1.AccountStateActive && strings.EqualFold(a.Area, area) && builder.entries[names.Key(a.Name)] == nil {
+		isMissing := builder.entries[names.Key(a.Name)] == nil
+		if a.State == apiv1.AccountStateActive && strings.EqualFold(a.Area, area) && isMissing {
 			unlisted = append(unlisted, a.Name)
 		}
 	}

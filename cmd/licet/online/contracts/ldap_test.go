@@ -41,7 +41,8 @@ func TestListing(t *testing.T) {
 	}
 	if err != nil || !slices.Equal(l.accounts, want) || l.disabled != 2 || !slices.Equal(l.emptiedAreas, []string{"gone"}) ||
 		!slices.Equal(l.skipped, []string{"7: no mail", "4: 3 has the same name: eve"}) {
-		t.Errorf("%+v, %v", l, err)
+		t.Errorf("got list %+v and error %v, want users %+v, 2 disabled, area gone emptied, entries 7 and 4 skipped",
+			l, err, want)
 	}
 }
 
@@ -67,7 +68,8 @@ func TestTwinEntries(t *testing.T) {
 		})
 		err := l.resolveNames(func(string) ([]directory.Person, error) { return slices.Concat(x.selected, x.others), nil })
 		if err != nil || len(l.accounts) != 1 || l.accounts[0].ExternalID != x.id || len(l.skipped)+len(l.notes) == 0 {
-			t.Errorf("%s: %+v, %q, %q, %v", what, l.accounts, l.skipped, l.notes, err)
+			t.Errorf("%s: got users %+v, skipped %q, notes %q, error %v; want one user with id %q and a message",
+				what, l.accounts, l.skipped, l.notes, err, x.id)
 		}
 	}
 }
@@ -123,7 +125,7 @@ func TestDirectoryAreas(t *testing.T) {
 	})
 	want := []ldapArea{{"extranet", "(&(objectClass=user)(memberOf=CN=a,DC=acme,DC=example))"}, {"primary", "(objectClass=user)"}}
 	if err != nil || !slices.Equal(areas, want) {
-		t.Errorf("%+v, %v", areas, err)
+		t.Errorf("got areas %+v and error %v, want %+v", areas, err, want)
 	}
 }
 
@@ -133,7 +135,7 @@ func TestDirectoryUnreachable(t *testing.T) {
 	if got.Code != command.ExitUnreachable ||
 		!strings.Contains(got.Err, "directory "+commandtest.Nobody+": licet could not connect") ||
 		!strings.Contains(got.Err, "Nothing was changed.") {
-		t.Errorf("%+v", got)
+		t.Errorf("unreachable directory: got %+v, want a connection error saying that nothing was changed", got)
 	}
 }
 
@@ -153,7 +155,7 @@ func TestDirectoriesPage(t *testing.T) {
 		// What is missing is its files.
 		got := run(t, commandtest.At(node.Server), args...)
 		if got.Code != command.ExitUsage || !strings.Contains(got.Err, "/etc/licet/ldap") {
-			t.Errorf("%q: %+v", args, got)
+			t.Errorf("command %q: got %+v, want a usage error about a file in /etc/licet/ldap", args, got)
 		}
 	}
 }

@@ -10,16 +10,18 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// userListBuilder turns the entries of a directory into the list of a sync.
+// userListBuilder turns the entries of an LDAP directory into the user list for `licet account sync`. Call
+// addEntries for each area, then addExistingAccounts, and finally resolveNames.
 type userListBuilder struct {
-	// entries has the enabled entries by the key of their name, and order those keys as they came.
+	// entries has the enabled entries by normalised name. order has those names in the directory's order.
 	entries map[string][]areaEntry
 	order   []string
-	// seen are the DNs that were looked at.
+	// seen has the distinguished names (DNs) of the entries that were already added.
 	seen map[string]bool
 	// byName and byID have the instance's accounts, by the key of their name and their id in lower case.
 	byName, byID map[string]*apiv1.Account
 
+	// accounts is the resulting user list.
 	accounts []apiv1.StagedAccount
 	// skipped are the entries that were left out, and why. notes are about administrators' blocks.
 	skipped, notes []string
@@ -41,7 +43,7 @@ func newUserListBuilder() *userListBuilder {
 	}
 }
 
-// addEntries takes an area's entries. An entry that is in several areas belongs to the first.
+// addEntries records an area's entries. An entry that is in several areas belongs to the first.
 func (builder *userListBuilder) addEntries(area string, people []directory.Person) {
 	if len(people) > 0 && !slices.ContainsFunc(people, func(p directory.Person) bool { return p.Enabled }) {
 		builder.emptiedAreas = append(builder.emptiedAreas, area)
@@ -63,7 +65,7 @@ func (builder *userListBuilder) addEntries(area string, people []directory.Perso
 	}
 }
 
-// addExistingAccounts takes accounts that the instance has already.
+// addExistingAccounts records accounts that the instance already has.
 func (builder *userListBuilder) addExistingAccounts(accounts []apiv1.Account) {
 	for _, a := range accounts {
 		builder.byName[names.Key(a.Name)] = &a
@@ -73,7 +75,8 @@ func (builder *userListBuilder) addExistingAccounts(accounts []apiv1.Account) {
 	}
 }
 
-// resolveNames lists one entry for each name. named finds all entries with a name.
+// resolveNames chooses one entry for each name, and adds it to the list. findByName searches the directory for all
+// entries with a name.
 func (builder *userListBuilder) resolveNames(findByName func(string) ([]directory.Person, error)) error {
 	for _, key := range builder.order {
 		candidates := builder.entries[key]
@@ -93,23 +96,32 @@ func (builder *userListBuilder) resolveNames(findByName func(string) ([]director
 	return nil
 }
 
-// rankEntry says how good an entry's claim to its name is, so that the directory's order doesn't decide.
-// account has that name, and may be nil.
+// An entry's rank depends on the existing account that has the entry's permanent id.
+const (
+	rankNoAccount      = iota
+	rankOtherAccount   // an account with another name
+	rankBlockedAccount // an account with another name, which an administrator has blocked
+	rankSameAccount    // the account with the entry's name
+)
+
+// rankEntry ranks entries that share a name, so that the choice doesn't depend on the directory's order. The
+// highest rank wins. account is the existing account with that name, or nil.
 func (builder *userListBuilder) rankEntry(e areaEntry, account *apiv1.Account) int {
 	switch linked := builder.byID[strings.ToLower(e.ID)]; {
 	case linked == nil:
-		return 0
+		return rankNoAccount
 	case linked == account:
-		return 3
+		return rankSameAccount
 	case blockedByAdmin(linked):
-		return 2
+		return rankBlockedAccount
 	}
-	return 1
+	return rankOtherAccount
 }
 
-// choosePermanentID returns the permanent id to list with an entry. Another id than the account's makes the cluster
-// replace the account and its block (rule A3). That is wrong while the name has a second entry, which
-// may be disabled or no longer match the filter. Without an id, the account stays what it is.
+// choosePermanentID returns the permanent id to send with an entry. If the id differs from the account's, the
+// cluster replaces the account and drops its block (rule A3). The block must stay while a second entry has the
+// same name, even one that is disabled or no longer matches the filter. In that case the result is "", which
+// leaves the account unchanged.
 func (builder *userListBuilder) choosePermanentID(
 	e areaEntry, account *apiv1.Account, findByName func(string) ([]directory.Person, error),
 ) (string, error) {

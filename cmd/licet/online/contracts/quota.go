@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// quotaGroup is `licet contract quota`. The API calls a quota a share.
 func quotaGroup() *cli.Command {
 	site := []string{"CONTRACT", "SITE"}
 	return command.Group("quota", "limit how much of a contract each site can use",
@@ -91,6 +92,7 @@ func quotaSet(s *command.Session) error {
 		func(p *command.Page, x apiv1.Share) { showQuotas(p, x) }))
 }
 
+// quotaLimits returns a quota's limits by area and by product.
 func quotaLimits(x apiv1.Share) apiv1.ShareChange {
 	lines := apiv1.ShareChange{Areas: apiv1.Quantities{}, Products: apiv1.Quantities{}}
 	for _, line := range x.Lines {

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// requestGroup is `licet contract request`.
 func requestGroup() *cli.Command {
 	note := func() cli.Flag { return &cli.StringFlag{Name: "note", Usage: "add a one-line note with `TEXT`"} }
 	return command.Group("request", "ask a vendor for more seats, and track your requests",

@@ -15,6 +15,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// vendorKeyGroup is `licet vendors key`. The cluster accepts only contracts that are signed with one of these
+// keys.
 func vendorKeyGroup() *cli.Command {
 	return command.Group("key", "list and rotate the vendor keys that the cluster accepts",
 		command.Verb{
@@ -83,7 +85,9 @@ func vendorKeyList(s *command.Session) error {
 		}
 		for _, k := range list.VendorKeys {
 			ranks[k.Vendor]++
-			state, since, actor, signedWith := active, atStart, "", ""
+			state := active
+			since := atStart
+			var actor, signedWith string
 			if k.Limits != nil {
 				state = active + ", with limits"
 			}
@@ -93,7 +97,10 @@ func vendorKeyList(s *command.Session) error {
 				signedWith = k.AddedWith
 			}
 			if k.Revoked != nil {
-				state, since, actor, signedWith = "revoked", humanize.FormatTime(*k.Revoked), k.RevokedBy, k.RevokedWith
+				state = "revoked"
+				since = humanize.FormatTime(*k.Revoked)
+				actor = k.RevokedBy
+				signedWith = k.RevokedWith
 			}
 			rank := humanize.JoinNonEmpty(" of ", strconv.Itoa(ranks[k.Vendor]), k.Vendor)
 			rows = append(rows, []string{rank, k.ID, k.Name, state, since, actor, signedWith, command.PemLine(k.Pem)})

@@ -1,4 +1,5 @@
-// Package history has the commands that read what has happened: the audit trail, events, reports, and what is known of a person.
+// Package history has the commands for the audit trail, its live events and the reports computed from it. It also
+// has the commands that block a person, and that export or erase their data.
 package history
 
 import (
@@ -70,14 +71,16 @@ func auditList(s *command.Session) error {
 	return nil
 }
 
+// readAuditPage builds the search from the flags of `licet audit list`.
 func readAuditPage(s *command.Session) (page client.AuditPage, err error) {
 	page = client.AuditPage{
 		Actor:     s.String("actor"),
 		Kind:      s.String("kind"),
 		Outcome:   s.String("outcome"),
 		RequestID: s.String("request-id"),
+		User:      s.String("user"),
+		Pool:      s.String("pool"),
 	}
-	page.User, page.Pool = s.String("user"), s.String("pool")
 	setters := map[string]func(uint64){
 		"limit":  func(n uint64) { page.Limit = int(min(n, 1<<30)) },
 		"after":  func(n uint64) { page.After = &n },
@@ -117,7 +120,7 @@ func describeMissingEntries(a *client.Answer[apiv1.AuditList]) (notes []string) 
 	return notes
 }
 
-// printAuditNotes says where rows came from, and how to see more.
+// printAuditNotes says where the entries came from, and how to see more.
 func printAuditNotes(s *command.Session, a *client.Answer[apiv1.AuditList], page client.AuditPage) {
 	if len(a.Value.Rows) == 0 && page.Kind+page.Outcome != "" {
 		s.Note("no entry matches; `licet audit list` shows how kinds and outcomes are spelled")
@@ -134,7 +137,19 @@ func printAuditNotes(s *command.Session, a *client.Answer[apiv1.AuditList], page
 	}
 }
 
-// ShowAuditList shows rows of the audit trail as a table.
+// The columns of the table in ShowAuditList.
+const (
+	columnEntry = iota
+	columnTime
+	columnActor
+	columnKind
+	columnSubject
+	columnOutcome
+	columnToken
+	columnSummary
+)
+
+// ShowAuditList shows audit entries as a table.
 func ShowAuditList(p *command.Page, x apiv1.AuditList) {
 	header := []string{"ROW|ENTRY", "TIME", "ACTOR", "KIND", "SUBJECT", "OUTCOME", "TOKEN", "WHAT HAPPENED"}
 	var rows [][]string
@@ -155,7 +170,7 @@ func ShowAuditList(p *command.Page, x apiv1.AuditList) {
 		return
 	}
 	// People don't need the last two columns if they are empty.
-	for _, column := range []int{7, 6} {
+	for _, column := range []int{columnSummary, columnToken} {
 		if !p.Sheet && !slices.ContainsFunc(rows, func(row []string) bool { return row[column] != "" }) {
 			header = slices.Delete(header, column, column+1)
 			for i := range rows {
@@ -166,10 +181,13 @@ func ShowAuditList(p *command.Page, x apiv1.AuditList) {
 	p.Table(header, rows)
 }
 
-// showShortAudit shows a row's subject only if there are no words for it.
+// showShortAudit prints the narrow table for terminals. An entry's subject appears only if it has no summary.
 func showShortAudit(p *command.Page, rows [][]string) {
 	for i, row := range rows {
-		rows[i] = []string{row[0], row[1], row[2], row[3], row[5], cmp.Or(row[7], row[4])}
+		summary := cmp.Or(row[columnSummary], row[columnSubject])
+		rows[i] = []string{
+			row[columnEntry], row[columnTime], row[columnActor], row[columnKind], row[columnOutcome], summary,
+		}
 	}
 	p.Table([]string{"ENTRY", "TIME", "ACTOR", "KIND", "OUTCOME", "WHAT HAPPENED"}, rows)
 }
@@ -191,7 +209,7 @@ func auditShow(s *command.Session) error {
 	return command.ReadAndPrint(s, read, showAuditEntry)
 }
 
-// findRequest looks for the newest row with a request id.
+// findRequest returns the number of the newest entry with a request id.
 func findRequest(ctx context.Context, c *client.Client, id string, o []client.ReadOption) (uint64, error) {
 	a, err := c.SearchAudit(ctx, client.AuditPage{RequestID: id, Limit: 1}, o...)
 	if err != nil {
@@ -207,10 +225,20 @@ func findRequest(ctx context.Context, c *client.Client, id string, o []client.Re
 }
 
 func showAuditEntry(p *command.Page, entry apiv1.AuditRow) {
-	p.Fields("row|entry", humanize.FormatUint(entry.Seq), "time", humanize.FormatTime(entry.Time), "index", humanize.FormatUint(entry.Index),
-		"actor", noun.Actor(entry), "token", noun.ActorToken(entry), "request id", entry.RequestID,
-		"kind", entry.Kind, "subject", string(entry.Subject), "outcome", entry.Outcome, "repeats", noun.RepeatedDenials(entry),
-		"chain|chain hash", entry.Chain, "source", string(entry.Source))
+	p.Fields(
+		"row|entry", humanize.FormatUint(entry.Seq),
+		"time", humanize.FormatTime(entry.Time),
+		"index", humanize.FormatUint(entry.Index),
+		"actor", noun.Actor(entry),
+		"token", noun.ActorToken(entry),
+		"request id", entry.RequestID,
+		"kind", entry.Kind,
+		"subject", string(entry.Subject),
+		"outcome", entry.Outcome,
+		"repeats", noun.RepeatedDenials(entry),
+		"chain|chain hash", entry.Chain,
+		"source", string(entry.Source),
+	)
 	if entry.Detail == "" {
 		showEntryEffects(p, entry)
 		return
@@ -223,7 +251,7 @@ func showAuditEntry(p *command.Page, entry apiv1.AuditRow) {
 	p.Line("next: %s", command.Clean(entry.Next))
 }
 
-// showEntryEffects lists all that a row changed, and all that it did to seats.
+// showEntryEffects lists the fields and the seats that an entry has changed.
 func showEntryEffects(p *command.Page, entry apiv1.AuditRow) {
 	var changes, seats [][]string
 	for _, c := range entry.Changes {

@@ -21,7 +21,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// exportPageSize is how many rows are asked for at once.
+const exportBufferSize = 64 << 10
+
+// exportPageSize is the number of entries in one request.
 const exportPageSize = 1000
 
 func auditExportVerb() command.Verb {
@@ -40,23 +42,27 @@ func auditExportVerb() command.Verb {
 	}
 }
 
-// exporter writes rows as they come.
+// exporter writes audit entries as JSON lines, while they are read from the cluster or from a node's files. Each
+// entry has a chain hash, which covers all entries up to it, so the export can be verified later.
 type exporter struct {
 	out      io.Writer
 	encoder  auditfile.ExportEncoder
 	from, to time.Time
-	// setbacks correct the times that from and to are compared with.
+	// setbacks record when the cluster's clock was set back. They correct an entry's time before it is compared with
+	// from and to.
 	setbacks base.ClockSetbacks
 	buffer   []byte
-	// first and last are the rows that were written.
+	// first and last are the numbers of the first and the last entry written.
 	first, last uint64
-	// missing is how many of the rows asked for are not there; completeFrom is the time after the last of them.
+	// missing counts the requested entries that the source lacks. completeFrom is the time of the entry after the last
+	// gap.
 	missing      uint64
 	completeFrom time.Time
 	err          error
 }
 
-// writeEntry takes a row, and says whether those behind it are wanted.
+// writeEntry exports an entry if it is within the period, and reports whether to continue. previousHash is the
+// chain hash before the entry, or nil if that is unknown.
 func (e *exporter) writeEntry(entry *trail.Write, previousHash *auditfile.Hash) (more bool) {
 	at := time.UnixMilli(e.setbacks.CorrectedMs(entry.Seq, entry.WallMs))
 	if at.Before(e.from) {
@@ -71,7 +77,8 @@ func (e *exporter) writeEntry(entry *trail.Write, previousHash *auditfile.Hash) 
 		return false
 	}
 	e.buffer = e.buffer[:0]
-	if gap := e.encoder.Next != 0 && entry.FirstSeq() > e.encoder.Next; e.first == 0 && !gap && previousHash != nil {
+	followsGap := e.encoder.Next != 0 && entry.FirstSeq() > e.encoder.Next
+	if e.first == 0 && !followsGap && previousHash != nil {
 		e.buffer = e.encoder.AppendHeader(e.buffer, entry.FirstSeq(), *previousHash)
 	}
 	e.buffer, e.err = e.encoder.AppendEntry(e.buffer, entry, previousHash)
@@ -105,7 +112,7 @@ func auditExport(s *command.Session) error {
 		defer out.Discard()
 	}
 	sink := &command.Disk{Writer: out}
-	buffered := bufio.NewWriterSize(sink, 64<<10)
+	buffered := bufio.NewWriterSize(sink, exportBufferSize)
 	e.out = buffered
 	if dir != "" {
 		err = e.exportDirectory(dir, after)
@@ -143,6 +150,7 @@ func (e *exporter) printSummary(s *command.Session) {
 	}
 }
 
+// newExporter reads the flags. The export begins after the entry with the returned number.
 func newExporter(s *command.Session) (e *exporter, after uint64, err error) {
 	e = new(exporter)
 	if s.IsSet("after") {
@@ -167,7 +175,7 @@ func newExporter(s *command.Session) (e *exporter, after uint64, err error) {
 	return e, after, nil
 }
 
-// exportDirectory visits the rows of a directory that come after one.
+// exportDirectory exports the entries in a node's files whose numbers are greater than after.
 func (e *exporter) exportDirectory(dir string, after uint64) (err error) {
 	if !e.from.IsZero() || !e.to.IsZero() {
 		if e.setbacks, err = auditdir.FindSetbacks(dir); err != nil {
@@ -177,7 +185,8 @@ func (e *exporter) exportDirectory(dir string, after uint64) (err error) {
 	return auditdir.Walk(dir, after, e.writeEntry)
 }
 
-// exportCluster has the rows of the cluster visited that come after one, up to the one that is the newest now, as trail.Walk does with files.
+// exportCluster exports the cluster's entries whose numbers are greater than after. It stops at the entry that was
+// the newest when it began.
 func exportCluster(s *command.Session, after uint64, e *exporter) error {
 	_, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
 		after = e.seekStart(s.Ctx(), c, after, o)
@@ -193,7 +202,8 @@ func exportCluster(s *command.Session, after uint64, e *exporter) error {
 				e.setbacks = toClockSetbacks(a.Value.ClockSetbacks)
 			}
 			var more bool
-			if previousHash, after, more, err = visitPage(a, previousHash, after, last, e.writeEntry); err != nil || !more {
+			previousHash, after, more, err = visitPage(a, previousHash, after, last, e.writeEntry)
+			if err != nil || !more {
 				return a, err
 			}
 			if a.Value.Next > after {
@@ -215,7 +225,8 @@ func toClockSetbacks(list []apiv1.ClockSetback) (setbacks base.ClockSetbacks) {
 	return setbacks
 }
 
-// seekStart is the row after which --from begins. A node that can't tell sends all rows, and the earlier ones are passed over.
+// seekStart returns the number of the entry after which to read for --from. If the node can't search by time, the
+// result is after, and writeEntry skips the early entries.
 func (e *exporter) seekStart(ctx context.Context, c *client.Client, after uint64, o []client.ReadOption) uint64 {
 	if e.from.IsZero() {
 		return after
@@ -228,8 +239,8 @@ func (e *exporter) seekStart(ctx context.Context, c *client.Client, after uint64
 	return a.Value.Previous - 1
 }
 
-// visitPage visits the rows of a page up to the last one, behind the row after, at which the chain is before. It returns the same of the
-// row that it came to, and whether those behind it are wanted.
+// visitPage calls visit for each entry of a page, up to the number last. previousHash and after identify the entry
+// before the page. It returns the hash and the number of the last visited entry, and whether to continue.
 func visitPage(
 	a *client.Answer[apiv1.AuditList], previousHash *auditfile.Hash, after, last uint64, visit func(*trail.Write, *auditfile.Hash) bool,
 ) (*auditfile.Hash, uint64, bool, error) {
@@ -249,7 +260,8 @@ func visitPage(
 	return previousHash, after, true, nil
 }
 
-// hashIfAdjacent is the chain before a row, if the row that before belongs to is the one before it.
+// hashIfAdjacent returns previousHash if entry directly follows the entry with the number after. It returns nil
+// after a gap.
 func hashIfAdjacent(previousHash *auditfile.Hash, after uint64, entry *trail.Write) *auditfile.Hash {
 	if entry.FirstSeq() == after+1 {
 		return previousHash
@@ -257,7 +269,7 @@ func hashIfAdjacent(previousHash *auditfile.Hash, after uint64, entry *trail.Wri
 	return nil
 }
 
-// readChainHash is the chain at a row, nil if nobody has it any more.
+// readChainHash returns the chain hash of an entry, or nil if the entry is no longer available.
 func readChainHash(s *command.Session, c *client.Client, seq uint64, o []client.ReadOption) *auditfile.Hash {
 	if seq == 0 {
 		return new(auditfile.Hash)

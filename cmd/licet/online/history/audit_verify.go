@@ -52,23 +52,23 @@ func auditVerifyVerb() command.Verb {
 	}
 }
 
-// verification is what is said of the audit trail.
+// verification is the result of `licet audit verify`, and also its JSON output.
 type verification struct {
 	State string `json:"state"`
 	*verify.Summary
-	// Nodes are what the cluster's nodes say, if they were asked.
+	// Nodes has each node's newest entry. It is set only with --server.
 	Nodes []nodeChain `json:"nodes,omitempty"`
 	// checkpointsChecked is true if the files were compared with checkpoints.
 	checkpointsChecked bool
 }
 
-// nodeChain is the end of the trail as a node has it.
+// nodeChain describes the end of the audit trail on one node: the newest entry's number and chain hash.
 type nodeChain struct {
 	Endpoint string `json:"endpoint"`
 	Node     string `json:"node,omitempty"`
 	Last     uint64 `json:"last"`
 	Chain    string `json:"chain,omitempty"`
-	// Oldest is the oldest row that its state has.
+	// Oldest is the oldest entry in the node's state. Earlier entries are only in its files.
 	Oldest  uint64 `json:"oldest"`
 	Problem string `json:"problem,omitempty"`
 
@@ -111,7 +111,7 @@ func auditVerify(s *command.Session) error {
 			return err
 		}
 		for i := range v.Nodes {
-			defer v.Nodes[i].client.Close() //nolint:revive // all of them, at the end
+			defer v.Nodes[i].client.Close() //nolint:revive // the clients are needed until the function returns
 		}
 		if err := v.compareChains(s); err != nil {
 			return err
@@ -120,7 +120,8 @@ func auditVerify(s *command.Session) error {
 	return reportVerification(s, &v)
 }
 
-// readAnchors are nil without --public-key.
+// readAnchors reads the public keys and the checkpoints to verify the files against. It returns nil without
+// --public-key.
 func readAnchors(s *command.Session) (*verify.Anchors, error) {
 	keyFile := s.String("public-key")
 	checkpointFile := s.String("checkpoints")
@@ -154,7 +155,8 @@ func readAnchors(s *command.Session) (*verify.Anchors, error) {
 	return anchors, nil
 }
 
-// findAuditDirectory finds the files in a data directory, or in what already is that of the trail.
+// findAuditDirectory returns the directory with the audit files. dir is a node's data directory, or the audit
+// directory itself.
 func findAuditDirectory(dir string) (string, error) {
 	subdirectory := auditdir.Directory(dir)
 	if info, err := os.Stat(subdirectory); err == nil && info.IsDir() {
@@ -172,7 +174,7 @@ func findAuditDirectory(dir string) (string, error) {
 	return dir, err
 }
 
-// readNodeChains asks each endpoint for itself.
+// readNodeChains asks each node for the end of its own audit trail. It fails if no node responds.
 func readNodeChains(s *command.Session) ([]nodeChain, error) {
 	cluster, err := s.Connect(nil)
 	if err != nil {
@@ -205,7 +207,8 @@ func readNodeChains(s *command.Session) ([]nodeChain, error) {
 	return list, nil
 }
 
-// chainAt is the chain after a row as a node has it; false if it no longer has the row, or can't say, which is then its problem.
+// chainAt returns the node's chain hash for an entry. The result is false if the node no longer has the entry, or
+// if the request fails, which also sets n.Problem.
 func (n *nodeChain) chainAt(s *command.Session, seq uint64) (string, bool) {
 	if seq == n.Last {
 		return n.Chain, true
@@ -220,23 +223,25 @@ func (n *nodeChain) chainAt(s *command.Session, seq uint64) (string, bool) {
 	return a.Value.Chain, true
 }
 
-// lastUncompacted returns the last row up to a number that the node has not folded.
+// lastUncompacted returns the number of the last entry up to seq that the node has not removed by compaction.
 func (n *nodeChain) lastUncompacted(s *command.Session, seq uint64) uint64 {
 	if seq == 0 || seq >= n.Oldest {
 		return seq
 	}
-	// The next row says how many were folded before it.
+	// The next entry says how many were compacted before it.
 	a, err := n.client.Audit(s.Ctx(), client.AuditPage{After: new(seq - 1), Limit: 1}, client.Stale())
 	if err != nil || len(a.Value.Rows) == 0 || a.Value.Rows[0].Seq == seq || len(a.Value.Missing) > 0 {
 		return seq
 	}
-	if a, err = n.client.Audit(s.Ctx(), client.AuditPage{Before: seq, Limit: 1}, client.Stale()); err != nil || len(a.Value.Rows) == 0 {
+	a, err = n.client.Audit(s.Ctx(), client.AuditPage{Before: seq, Limit: 1}, client.Stale())
+	if err != nil || len(a.Value.Rows) == 0 {
 		return seq
 	}
 	return a.Value.Rows[0].Seq
 }
 
-// compareChains holds directories and nodes against the first node that answered, at the last row that both have.
+// compareChains compares the files and the other nodes with the first node that responded, each at the last entry
+// that both have.
 func (v *verification) compareChains(s *command.Session) error {
 	var first *nodeChain
 	for i := range v.Nodes {
@@ -296,7 +301,7 @@ func (v *verification) compareFiles(s *command.Session, first *nodeChain, r *ver
 	return nil
 }
 
-// unverifiedEndpoints are the nodes that did not say what they have.
+// unverifiedEndpoints returns the endpoints of the nodes that could not be checked.
 func (v *verification) unverifiedEndpoints() (list []string) {
 	for _, n := range v.Nodes {
 		if n.Problem != "" {
@@ -306,6 +311,7 @@ func (v *verification) unverifiedEndpoints() (list []string) {
 	return list
 }
 
+// compareHashes records a conflict if two sources have different chain hashes for an entry.
 func (v *verification) compareHashes(seq uint64, sourceA, chainA, sourceB, chainB string) {
 	if chainA != chainB {
 		text := fmt.Sprintf("%s and %s have different entries up to entry %d: their chain hashes are %.16s… and %.16s…",
@@ -314,6 +320,8 @@ func (v *verification) compareHashes(seq uint64, sourceA, chainA, sourceB, chain
 	}
 }
 
+// reportVerification prints the result. Unless the audit trail is intact, it returns an error with the exit
+// status.
 func reportVerification(s *command.Session, v *verification) error {
 	v.State = "whole"
 	switch {
@@ -405,7 +413,7 @@ func showCompacted(p *command.Page, r *verify.Report, checkpointsChecked bool) {
 		command.Clean(r.Dir), formatEntryCount(r.Folded), proof)
 }
 
-// formatEntryCount is a number of audit entries.
+// formatEntryCount returns "1 entry" or "N entries".
 func formatEntryCount(n uint64) string {
 	if n == 1 {
 		return "1 entry"

@@ -67,11 +67,11 @@ func TestAuditVerifyServer(t *testing.T) {
 			environ := []string{"LICET_ENDPOINTS=" + paris + "," + c.other, "LICET_TIMEOUT=300ms"}
 			got := run(t, environ, "audit", "verify", "--server")
 			if got.Code != c.exit || !strings.HasSuffix(got.Out, "\n"+c.state+"\n") || !strings.Contains(got.Out+got.Err, c.say) {
-				t.Errorf("%+v", got)
+				t.Errorf("audit verify: got %+v, want status %d, state %s and message %q", got, c.exit, c.state, c.say)
 			}
 			asJSON := run(t, environ, "audit", "verify", "--server", "-o", "json")
 			if asJSON.Code != c.exit || !strings.HasPrefix(asJSON.Out, `{"state":"`+c.state+`"`) {
-				t.Errorf("%+v", asJSON)
+				t.Errorf("audit verify -o json: got %+v, want status %d and state %s", asJSON, c.exit, c.state)
 			}
 		})
 	}
@@ -82,10 +82,10 @@ func TestAuditVerifyServer(t *testing.T) {
 	}
 	got := run(t, environ, "audit", "verify", "--server")
 	if got.Code != command.ExitRefused || !strings.HasSuffix(got.Out, "\ndamaged\n") {
-		t.Errorf("%+v", got)
+		t.Errorf("conflicting nodes: got %+v, want a failure with the state damaged", got)
 	}
 	environ = []string{"LICET_ENDPOINTS=" + silent.URL, "LICET_TIMEOUT=300ms"}
 	if got := run(t, environ, "audit", "verify", "--server"); got.Code != command.ExitUnreachable || got.Out != "" {
-		t.Errorf("%+v", got)
+		t.Errorf("no node responds: got %+v, want the status for an unreachable cluster, and no output", got)
 	}
 }

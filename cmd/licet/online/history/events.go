@@ -43,19 +43,19 @@ func showEvents(s *command.Session) error {
 			return s.Usagef("--%s is empty", flag)
 		}
 	}
-	for _, x := range []struct {
-		flag  string
-		least uint64
-		take  func(uint64)
-	}{{"ticket", 1, func(n uint64) { filter.Ticket = n }}, {"since", 0, func(n uint64) { filter.After = &n }}} {
-		if !s.IsSet(x.flag) {
-			continue
-		}
-		n, err := humanize.ParseUint(s.String(x.flag), x.least, humanize.MaxSafeInteger)
+	if s.IsSet("ticket") {
+		ticket, err := humanize.ParseUint(s.String("ticket"), 1, humanize.MaxSafeInteger)
 		if err != nil {
-			return s.Usagef("--%s: %v", x.flag, err)
+			return s.Usagef("--ticket: %v", err)
 		}
-		x.take(n)
+		filter.Ticket = ticket
+	}
+	if s.IsSet("since") {
+		since, err := humanize.ParseUint(s.String("since"), 0, humanize.MaxSafeInteger)
+		if err != nil {
+			return s.Usagef("--since: %v", err)
+		}
+		filter.After = &since
 	}
 	c, err := s.Client()
 	if err != nil {
@@ -73,7 +73,7 @@ func showEvents(s *command.Session) error {
 	return nil
 }
 
-// writeEvent prints an event at once. Columns are of a fixed width, as nobody knows what comes.
+// writeEvent prints an event at once. The columns have fixed widths, because later events are not known yet.
 func writeEvent(s *command.Session, entry apiv1.AuditRow) error {
 	return s.PrintOwn(entry, func(p *command.Page) {
 		p.Line("%-8d %s  %-18s %-12s %s",
@@ -89,7 +89,7 @@ func summariseEvent(entry apiv1.AuditRow) string {
 		Ticket struct{ ID string } `json:"ticket"`
 	}
 	if entry.Event == "checkout_granted" || entry.Event == "checkout_queued" {
-		// Of a later version's answer, what was asked is shown alone.
+		// If a later version's result can't be decoded, the summary has only the request.
 		_ = json.Unmarshal(entry.Result, &result)
 	}
 	switch {

@@ -39,6 +39,6 @@ func TestEvents(t *testing.T) {
 	}
 	got = run(t, commandtest.At(f.Server), "events", "--pool", "design", "--since", "6", "-o", "json")
 	if strings.Count(got.Out, "\n") != 3 || !strings.Contains(got.Out, `"event":"checkout_granted"`) {
-		t.Errorf("%+v", got)
+		t.Errorf("events as JSON: got %+v, want 3 lines, including checkout_granted", got)
 	}
 }

@@ -17,7 +17,11 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// eraseTimeout is how long the command waits for the nodes to clear their disks. They go on without it.
+// erasePollInterval is the pause between two checks of the nodes' progress in erasing a name.
+const erasePollInterval = 250 * time.Millisecond
+
+// eraseTimeout is how long the command waits for the nodes to erase a name from their disks. The nodes continue
+// after the timeout.
 const eraseTimeout = 10 * time.Minute
 
 // Person is `licet person`.
@@ -113,7 +117,8 @@ func personForget(s *command.Session) error {
 	})
 }
 
-// printLoginHint points out that an address doesn't stand for its login here, as it does in a block.
+// printLoginHint points out that erasing an e-mail address doesn't erase the matching login, although blocking
+// covers both.
 func printLoginHint(p *command.Page, name string, x apiv1.PersonForgotten) {
 	login, _, isAddress := strings.Cut(name, "@")
 	if p.Brief && isAddress && !slices.Contains(slices.Concat(x.AlsoErased, x.OtherNames), login) {
@@ -142,7 +147,8 @@ func printCopies(p *command.Page, x apiv1.PersonForgotten) {
 	p.Table([]string{"BACKUP", "TAKEN BY", "FROM NODE"}, rows)
 }
 
-// awaitErasure returns the nodes that have cleared their disks up to an index, once all that know a leader have.
+// awaitErasure waits until every node that has a leader has erased its disk up to a Raft index, or until the
+// timeout. It returns the ids of the nodes that have finished.
 func awaitErasure(ctx context.Context, c *client.Client, index uint64) (cleared []string) {
 	ctx, cancel := context.WithTimeout(ctx, eraseTimeout)
 	defer cancel()
@@ -164,7 +170,7 @@ func awaitErasure(ctx context.Context, c *client.Client, index uint64) (cleared 
 		select {
 		case <-ctx.Done():
 			return cleared
-		case <-time.After(250 * time.Millisecond):
+		case <-time.After(erasePollInterval):
 		}
 	}
 }

@@ -66,6 +66,7 @@ func priceSet(s *command.Session) error {
 	})
 }
 
+// priceFields returns a price in the form that noun.Changes compares.
 func priceFields(x apiv1.Price) map[string]string {
 	if x.Cents == 0 {
 		return map[string]string{}

@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// defaultExtraSeats is with how many more seats demand is replayed.
+// defaultExtraSeats is the default of `licet report what-if --seats`.
 const defaultExtraSeats = "1,2,5,10"
 
 // Report is `licet report`.
@@ -99,7 +99,7 @@ func namesFlag() cli.Flag {
 	}
 }
 
-// reportFlags are those that the reports have in common.
+// reportFlags returns the flags that all reports share, followed by extra. hasChart adds --picture.
 func reportFlags(hasChart bool, extra ...cli.Flag) []cli.Flag {
 	flags := append([]cli.Flag{
 		&cli.StringFlag{Name: "pool", Usage: "only `POOL`"},
@@ -167,7 +167,8 @@ func reportForecast(s *command.Session, q reports.Question, a *reports.Answer) e
 	if err := saveChart(s, chart.Forecast(a.Points, a.Forecasts, split), a.Notes); err != nil {
 		return err
 	}
-	return printReport(s, a, map[string]any{"until": a.Until, "forecasts": a.Forecasts}, reportnoun.Forecasts(split), a.Forecasts)
+	value := map[string]any{"until": a.Until, "forecasts": a.Forecasts}
+	return printReport(s, a, value, reportnoun.Forecasts(split), a.Forecasts)
 }
 
 func reportWhatIf(s *command.Session, q reports.Question, a *reports.Answer) error {
@@ -182,7 +183,7 @@ func reportWhatIf(s *command.Session, q reports.Question, a *reports.Answer) err
 	}, reportnoun.Scenarios, a.Scenarios)
 }
 
-// readChartFormat says how a picture is drawn, by the name of its file; it is empty if none is wanted.
+// readChartFormat returns the format that the file extension in --picture selects, or "" without that flag.
 func readChartFormat(s *command.Session) (chart.Format, error) {
 	name := s.String("picture")
 	format := chart.Format(strings.ToLower(filepath.Ext(name)))
@@ -192,7 +193,7 @@ func readChartFormat(s *command.Session) (chart.Format, error) {
 	return format, nil
 }
 
-// saveChart writes a picture, whole or not at all, if one is wanted.
+// saveChart writes a chart atomically to the file of --picture. It does nothing without that flag.
 func saveChart(s *command.Session, picture chart.Picture, notes []string) error {
 	format, err := readChartFormat(s)
 	if err != nil || format == "" {

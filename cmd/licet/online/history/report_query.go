@@ -23,26 +23,26 @@ import (
 
 const maxFlagDuration = 366 * 24 * time.Hour
 
-// readQuery reads the flags of a report.
+// readQuery builds the query of a report from the command's name and flags.
 func readQuery(s *command.Session) (q reports.Question, err error) {
 	q = reports.Question{Kind: s.Command.Name, Names: s.Bool("names"), Vendor: s.String("vendor"), Server: s.String("server")}
 	if q.Kind == "recommend" {
 		q.Kind = "verdict" // the API's name
 	}
 	by, per := reports.Choices(q.Kind)
-	var errs [7]error
-	q.Span, errs[0] = readSpan(s)
+	var spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr error
+	q.Span, spanErr = readSpan(s)
 	if by != nil {
-		q.By, errs[1] = readChoice(s, "by", slices.DeleteFunc(by, func(word string) bool { return word == "all" })...)
+		q.By, byErr = readChoice(s, "by", slices.DeleteFunc(by, func(word string) bool { return word == "all" })...)
 	}
 	if per != nil {
-		q.Per, errs[2] = readChoice(s, "per", per...)
+		q.Per, perErr = readChoice(s, "per", per...)
 	}
-	q.Within, errs[3] = s.Duration("within", replay.DefaultWithin, 1, maxFlagDuration)
-	q.Idle, errs[4] = s.Duration("idle", reports.DefaultIdle, 1, maxFlagDuration)
-	// It is read when there is something to draw; what is wrong with it is said before.
-	_, errs[5] = readChartFormat(s)
-	q.Zone, errs[6] = readZone(s)
+	q.Within, withinErr = s.Duration("within", replay.DefaultWithin, 1, maxFlagDuration)
+	q.Idle, idleErr = s.Duration("idle", reports.DefaultIdle, 1, maxFlagDuration)
+	// Check --picture now, so that a bad file name fails before the report is computed.
+	_, chartErr = readChartFormat(s)
+	q.Zone, zoneErr = readZone(s)
 	if s.IsSet("user") {
 		if s.String("user") == "" || s.IsSet("by") && q.By != "user" {
 			return q, s.Usagef("--user needs a name, and can only be combined with --by user")
@@ -50,7 +50,8 @@ func readQuery(s *command.Session) (q reports.Question, err error) {
 		q.By = "user"
 		q.Names = true
 	}
-	if err := cmp.Or(errs[:]...); err != nil || q.Kind != "what-if" {
+	err = cmp.Or(spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr)
+	if err != nil || q.Kind != "what-if" {
 		return q, err
 	}
 	if q.Pool == "" {
@@ -66,7 +67,7 @@ func readQuery(s *command.Session) (q reports.Question, err error) {
 	return q, nil
 }
 
-// readZone returns nil without the flag.
+// readZone returns the time zone of --zone, or nil without that flag.
 func readZone(s *command.Session) (zone *time.Location, err error) {
 	if s.IsSet("zone") {
 		if zone, err = reports.Zone(s.String("zone")); err != nil {
@@ -76,6 +77,7 @@ func readZone(s *command.Session) (zone *time.Location, err error) {
 	return zone, err
 }
 
+// readSpan reads the period, the pool and the product that a report covers.
 func readSpan(s *command.Session) (span core.Span, err error) {
 	span = core.Span{Pool: s.String("pool"), Product: s.String("product")}
 	for _, flag := range []string{"pool", "product", "vendor", "server"} {
@@ -87,7 +89,7 @@ func readSpan(s *command.Session) (span core.Span, err error) {
 	return span, err
 }
 
-// reportFaults say what to do about a question without an answer.
+// reportFaults has the exit status and the next step for each reason why a report can fail.
 var reportFaults = map[string]struct {
 	exit int
 	next string
@@ -99,7 +101,8 @@ var reportFaults = map[string]struct {
 	core.Unreadable: {command.ExitInternal, "`licet audit verify` shows whether the audit trail is intact."},
 }
 
-// reportAction is a verb that has the question of its flags answered, by files or by the cluster, and shows the answer.
+// reportAction returns the action of a report command, which reads the query, runs it and passes the result to
+// show.
 func reportAction(show func(*command.Session, reports.Question, *reports.Answer) error) func(*command.Session) error {
 	return func(s *command.Session) error {
 		q, err := readQuery(s)
@@ -112,7 +115,8 @@ func reportAction(show func(*command.Session, reports.Question, *reports.Answer)
 			return command.Failf(command.ExitInternal, "Choose a shorter period with --from, or one pool with --pool.",
 				"the report was interrupted")
 		case known:
-			return command.Failf(cmp.Or(reportFaults[fault.Code].exit, command.ExitInternal), reportFaults[fault.Code].next, "%v", fault)
+			advice := reportFaults[fault.Code]
+			return command.Failf(cmp.Or(advice.exit, command.ExitInternal), advice.next, "%v", fault)
 		case client.CodeOf(err) == apiv1.CodeRouteNotFound:
 			return command.Failf(command.ExitNotFound, "Use an upgraded node, or run `licet audit export` and use --file.",
 				"this node's version does not support reports")
@@ -123,6 +127,7 @@ func reportAction(show func(*command.Session, reports.Question, *reports.Answer)
 	}
 }
 
+// runQuery computes a report from the files of --dir or --file, or else requests it from the cluster.
 func runQuery(s *command.Session, q reports.Question) (a *reports.Answer, err error) {
 	path, err := readTrailPath(s)
 	if err != nil {
@@ -145,7 +150,7 @@ func runQuery(s *command.Session, q reports.Question) (a *reports.Answer, err er
 	percentShown := 0
 	_, err = command.Read(s, func(c *client.Client, o []client.ReadOption) (_ *client.Answer[struct{}], err error) {
 		a, err = remote.Ask(s.Ctx(), c, q, func(percent int) {
-			// A report that is there at once needs no progress.
+			// A report that is ready at once needs no progress bar.
 			if percent > percentShown && (percent < 100 || percentShown > 0) {
 				progress.Add(int64(percent - percentShown))
 				percentShown = percent
@@ -159,11 +164,13 @@ func runQuery(s *command.Session, q reports.Question) (a *reports.Answer, err er
 	return a, err
 }
 
-// printReport prints a report with what its numbers lack.
+// printReport prints a report that consists of one table. value is the JSON output.
 func printReport[T any](s *command.Session, a *reports.Answer, value map[string]any, columns noun.Table[T], rows []T) error {
 	return printPage(s, a, value, func(p *command.Page) { p.Table(columns.List(rows)) })
 }
 
+// printPage prints a report, followed by its notes about missing data. value is the JSON output, and fill writes
+// all other formats.
 func printPage(s *command.Session, a *reports.Answer, value map[string]any, fill func(*command.Page)) error {
 	value["from"] = a.From
 	if len(a.Notes) > 0 {
@@ -192,7 +199,7 @@ func checkTrailIntact(path string) error {
 	return nil
 }
 
-// readTrailPath is where the files are that are to be read; empty if the cluster is to be asked.
+// readTrailPath returns the path of the audit files from --dir or --file, or "" if neither flag is set.
 func readTrailPath(s *command.Session) (string, error) {
 	dir, file := s.String("dir"), s.String("file")
 	switch {
@@ -213,7 +220,7 @@ func readTrailPath(s *command.Session) (string, error) {
 	return path, nil
 }
 
-// readChoice reads a flag that is one of a few words, the first of which it is without.
+// readChoice reads a flag that has a fixed set of values. The first choice is the default.
 func readChoice(s *command.Session, flag string, choices ...string) (string, error) {
 	if !s.IsSet(flag) {
 		return choices[0], nil

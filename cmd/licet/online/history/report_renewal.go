@@ -131,7 +131,8 @@ func reportRecommendations(s *command.Session, _ reports.Question, a *reports.An
 			for _, sentence := range reportnoun.PoolSentences(x) {
 				p.Line("  %s", strings.ReplaceAll(command.Clean(sentence), ". ", ".\n    "))
 			}
-			p.Line("  Certainty: %s. %s", command.Clean(x.Sure), strings.ReplaceAll(command.Clean(x.Why), ". ", ".\n  "))
+			reasons := strings.ReplaceAll(command.Clean(x.Why), ". ", ".\n  ")
+			p.Line("  Certainty: %s. %s", command.Clean(x.Sure), reasons)
 		}
 		if len(omitted) > 0 {
 			p.Line("\nNo decision is due for %s: %s. Use --product to see one, or -o csv for all.",
@@ -141,13 +142,15 @@ func reportRecommendations(s *command.Session, _ reports.Question, a *reports.An
 			sum := "In total, following these recommendations " + total.Effect() + " a year."
 			p.Line("\n%s", command.Clean(humanize.JoinNonEmpty(" ", sum, total.Parts())))
 		}
-		if i := slices.IndexFunc(a.Verdicts, func(x recommend.Recommendation) bool { return len(reportnoun.PoolSentences(x)) > 0 }); i >= 0 {
+		hasPoolDetails := func(x recommend.Recommendation) bool { return len(reportnoun.PoolSentences(x)) > 0 }
+		if i := slices.IndexFunc(a.Verdicts, hasPoolDetails); i >= 0 {
 			p.Line("\n%s", reportnoun.DescribeTarget(a.Verdicts[i].Target))
 		}
 	})
 }
 
-// selectRecommendations shortens the long list of a monitored server. quiet names its features that need no decision.
+// selectRecommendations shortens a long list, such as that of a monitored server, and sorts it by urgency. omitted
+// names the monitored features that need no decision.
 func selectRecommendations(all []recommend.Recommendation) (shown []recommend.Recommendation, omitted []string) {
 	const maxFullList = 15
 	notMonitored := func(pool recommend.PoolResult) bool { return !pool.Watched }
@@ -179,5 +182,6 @@ func reportWeek(s *command.Session, q reports.Question, a *reports.Answer) error
 }
 
 func reportSeatHours(s *command.Session, q reports.Question, a *reports.Answer) error {
-	return printReport(s, a, map[string]any{"by": q.By, "until": a.Until, "charges": a.Charges}, reportnoun.Charges(q.By), a.Charges)
+	value := map[string]any{"by": q.By, "until": a.Until, "charges": a.Charges}
+	return printReport(s, a, value, reportnoun.Charges(q.By), a.Charges)
 }

@@ -15,7 +15,7 @@ func TestReportOfTheWeek(t *testing.T) {
 		t.Helper()
 		got := run(t, nil, append([]string{"report", "week", "--file", officeFile(t)}, more...)...)
 		if got.Code != command.ExitOK {
-			t.Fatalf("%+v", got)
+			t.Fatalf("report week %q: got %+v, want success", more, got)
 		}
 		return got.Out, got.Err
 	}
@@ -26,13 +26,14 @@ func TestReportOfTheWeek(t *testing.T) {
 	tokyo, _ := week("--zone", "Asia/Tokyo")
 	if !regexp.MustCompile(`^HOUR +MON +TUE +WED +THU +FRI +SAT +SUN\n`).MatchString(utc) ||
 		row(utc, "10") != row(tokyo, "19") || row(utc, "10") == row(tokyo, "10") || !strings.Contains(utc, "*") {
-		t.Errorf("%s\n%s", utc, tokyo)
+		t.Errorf("want weekday columns, a star, and hour 10 shifted to 19 in Tokyo; got UTC:\n%s\nTokyo:\n%s",
+			utc, tokyo)
 	}
 	if csv, _ := week("-o", "csv"); strings.Count(csv, "\n") != 1+7*24 {
-		t.Error(csv)
+		t.Errorf("want a CSV header and a line for each hour of the week, got:\n%s", csv)
 	}
 	if _, notes := week("--zone", "Asia/Kolkata"); !strings.Contains(notes, "30 minutes later") {
-		t.Error(notes)
+		t.Errorf("got notes %q for Kolkata, want one about its offset of 30 minutes", notes)
 	}
 }
 
@@ -45,12 +46,12 @@ func TestRenewalReportsAsSpreadsheets(t *testing.T) {
 	} {
 		args := append(strings.Fields("report "+args), "--file", officeFile(t), "-o")
 		if got := run(t, nil, append(args, "csv")...); got.Code != command.ExitOK || !strings.Contains(got.Out, want) {
-			t.Errorf("%s: %+v", args, got)
+			t.Errorf("%s csv: got %+v, want success with %q", args, got, want)
 		}
 		workbook := filepath.Join(t.TempDir(), "report.xlsx")
 		got := run(t, nil, append(args, workbook)...)
 		if made, _ := filepath.Glob(workbook); got.Code != command.ExitOK || made == nil {
-			t.Errorf("%s: %+v", args, got)
+			t.Errorf("%s: got %+v and files %q, want success and a workbook", args, got, made)
 		}
 	}
 }

@@ -37,7 +37,7 @@ func TestManualReports(t *testing.T) {
 		// The manual shows what a terminal shows.
 		got := run(t, []string{"LICET_OUTPUT=short"}, args...)
 		if got.Code != command.ExitOK || got.Err != "" {
-			t.Errorf("%s: %+v", parts[1], got)
+			t.Errorf("example %s: got %+v, want success without notes", parts[1], got)
 		}
 		return strings.Replace(example, "```text\n"+parts[2], "```text\n"+got.Out, 1)
 	})
@@ -64,7 +64,7 @@ func TestReportsRefuseWhatWasAltered(t *testing.T) {
 		}
 		got := run(t, nil, "report", "usage", "--file", file)
 		if got.Code != command.ExitRefused || got.Out != "" || !strings.Contains(got.Err, "the audit trail was altered or truncated") {
-			t.Errorf("%s: %+v", what, got)
+			t.Errorf("%s: got %+v, want no report, and an error about the altered audit trail", what, got)
 		}
 	}
 }
@@ -80,11 +80,11 @@ func TestReportPictures(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "picture."+form)
 			got := run(t, nil, append([]string{"report"}, strings.Fields(report+" --picture "+file+" --file "+trail)...)...)
 			if got.Code != command.ExitOK || got.Err != "" {
-				t.Errorf("%s: %+v", report, got)
+				t.Errorf("report %s with a chart: got %+v, want success without notes", report, got)
 				continue
 			}
 			if err := readPicture(file); err != nil {
-				t.Errorf("%s, %s: %v", report, form, err)
+				t.Errorf("the chart of report %s is not a valid %s file: %v", report, form, err)
 			}
 		}
 	}
@@ -122,7 +122,8 @@ func TestReportsOfAYoungTrail(t *testing.T) {
 	drawn, err := os.ReadFile(picture)
 	for form, text := range map[string]string{"table": table.Err, "json": as("json"), "csv": as("csv"), "picture": string(drawn)} {
 		if !strings.Contains(text, "so more may have been in use") {
-			t.Errorf("%s: %v, %.500s", form, err, text)
+			t.Errorf("the %s output lacks the note on missing usage (error reading the chart: %v): %.500s",
+				form, err, text)
 		}
 	}
 }

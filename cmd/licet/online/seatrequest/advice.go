@@ -14,8 +14,9 @@ import (
 func ForEndUser(err error) error {
 	var e *client.Error
 	if errors.As(err, &e) {
-		// These commands can't be given a request id.
-		e.Next, e.RequestID = e.Advice(), ""
+		e.Next = e.Advice()
+		// The commands for end users have no --request-id.
+		e.RequestID = ""
 	}
 	return err
 }
@@ -26,9 +27,11 @@ func ExplainOlderNode(err error) error {
 	if !errors.As(err, &e) || e.Code != apiv1.CodeBadRequest {
 		return err
 	}
-	for _, x := range [][2]string{{"seat", "--seat"}, {"head_start", "--priority"}, {"job", "--job"}} {
-		if strings.Contains(e.Detail, `"`+x[0]+`" is unknown`) {
-			e.Next = "The node runs an earlier version of licet. Omit " + x[1] + " until the cluster has been upgraded."
+	newFields := []struct{ name, flag string }{{"seat", "--seat"}, {"head_start", "--priority"}, {"job", "--job"}}
+	for _, field := range newFields {
+		if strings.Contains(e.Detail, `"`+field.name+`" is unknown`) {
+			e.Next = "The node runs an earlier version of licet. Omit " + field.flag +
+				" until the cluster has been upgraded."
 		}
 	}
 	return err

@@ -7,8 +7,8 @@ import (
 	"github.com/licet/licet/fsm/plain"
 )
 
-// jobNameTemplates are how CI systems and schedulers name a job. A scheduler's job may have inherited the
-// variables of the CI job that submitted it, so the schedulers come first.
+// jobNameTemplates build a job's name from the variables of a CI system or a scheduler. A scheduler's job may have
+// inherited the variables of the CI job that submitted it, so the schedulers come first.
 var jobNameTemplates = []string{
 	"Slurm job $SLURM_JOB_ID",
 	"PBS job $PBS_JOBID",
@@ -22,7 +22,8 @@ var jobNameTemplates = []string{
 	"$SYSTEM_COLLECTIONURI$SYSTEM_TEAMPROJECTID/_build/results?buildId=$BUILD_BUILDID", // Azure Pipelines
 }
 
-// CIJob names the job that licet runs in, or is empty. A name that the cluster would refuse must not fail the job.
+// CIJob returns the name of the job that licet runs in, or "". It skips a name that the cluster would reject, so
+// that the name never fails a checkout.
 func CIJob(getenv func(string) string) string {
 	for _, template := range jobNameTemplates {
 		complete := true
@@ -31,7 +32,7 @@ func CIJob(getenv func(string) string) string {
 			return getenv(variable)
 		})
 		if half := (plain.MaxLine - len("…")) / 2; len(name) > plain.MaxLine {
-			// The number of the build is at the end.
+			// Shorten the middle, because the build's number is at the end.
 			name = strings.ToValidUTF8(name[:half]+"…"+name[len(name)-half:], "")
 		}
 		if complete && CheckJob(name) == nil {

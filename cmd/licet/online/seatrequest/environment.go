@@ -27,7 +27,8 @@ func WithLease(environ []string, prefix string, lease apiv1.Lease) []string {
 	return withValues(environ, prefix+"SEAT_VALUE_", seatValues(*lease.OwnSeats))
 }
 
-// seatValues has a line for each seat in each value. A value may have commas, but no line break.
+// seatValues merges the values of several seats, so that each value has one line per seat. Lines are the separator
+// because a value may contain commas.
 func seatValues(seats []apiv1.LentSeat) map[string]string {
 	lines := map[string][]string{}
 	for i, seat := range seats {
@@ -53,7 +54,7 @@ func withValues(environ []string, prefix string, values map[string]string) []str
 	return environ
 }
 
-// WithoutVariables removes the variables that begin in one of these ways.
+// WithoutVariables removes the variables that begin with one of the prefixes.
 func WithoutVariables(environ []string, prefixes ...string) []string {
 	return slices.DeleteFunc(environ, func(x string) bool {
 		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(x, prefix) })

@@ -21,6 +21,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// maxCostCentre is the maximum length of --cost-centre.
+const maxCostCentre = 64
+
 // maxWait is the largest value of --wait.
 const maxWait = 7 * 24 * time.Hour
 
@@ -120,7 +123,7 @@ func FromFlags(s *command.Session) (request apiv1.Checkout, err error) {
 	}
 	request.CostCentre = s.String("cost-centre")
 	if s.IsSet("cost-centre") {
-		if err := signed.CheckText("--cost-centre", request.CostCentre, 64); err != nil {
+		if err := signed.CheckText("--cost-centre", request.CostCentre, maxCostCentre); err != nil {
 			return request, s.Usagef("%v", err)
 		}
 	}
@@ -145,7 +148,7 @@ func ParseBorrowDays(text string) (uint32, error) {
 		return client.Longest, nil
 	}
 	days, err := noun.InDays.Parse(text, 1, signed.MaxBorrowDays)
-	return uint32(days), err //nolint:gosec // G115: it was held to its bounds when it was read
+	return uint32(days), err //nolint:gosec // G115: Parse has checked the range
 }
 
 // readJobFlags reads --seat, --priority and --job.

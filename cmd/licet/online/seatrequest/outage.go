@@ -11,7 +11,7 @@ import (
 // OfflineTimeout is how long a command that also works offline waits for the cluster.
 const OfflineTimeout = 3 * time.Second
 
-// minOutageGap is longer than the time between two failures in one outage.
+// minOutageGap is the time without failures after which a failure counts as a new outage.
 const minOutageGap = 5 * time.Minute
 
 // OutageNote returns a handler for client.WithOutageHandler that says once in each outage why the command is

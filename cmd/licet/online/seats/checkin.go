@@ -27,6 +27,8 @@ func Checkin() *cli.Command {
 	}.Command()
 }
 
+// checkin releases a seat. The argument is a lease's number, a handle or a borrow token, and can be omitted if
+// --handle-file names the lease.
 func checkin(s *command.Session) error {
 	if len(s.Args) == 0 {
 		handle, err := readNumberedHandle(s)

@@ -59,8 +59,8 @@ func Checkout() *cli.Command {
 	}.Command()
 }
 
-// readCheckout is seatrequest.FromFlags for commands whose --vendor chooses no connection file. The cluster
-// would ignore it beside a pool, and grant another vendor's seat.
+// readCheckout reads the request of `licet checkout` or `licet explain`. It rejects --vendor together with a pool,
+// because the cluster would ignore the vendor and could grant another vendor's seat.
 func readCheckout(s *command.Session) (apiv1.Checkout, error) {
 	if err := seatrequest.SetDefaultUserAndHost(s); err != nil {
 		return apiv1.Checkout{}, err
@@ -91,8 +91,10 @@ func checkout(s *command.Session) error {
 		}
 		return waitAndClaim(ctx, s, c, request, waitLimit)
 	})
-	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeNoPool && seatrequest.PoolExists(s, request.Product) {
-		e.Next = "If you mean the pool " + request.Product + ", name the product after it: `licet checkout " + request.Product + " PRODUCT`."
+	e, ok := errors.AsType[*client.Error](err)
+	if ok && e.Code == apiv1.CodeNoPool && seatrequest.PoolExists(s, request.Product) {
+		e.Next = "If you mean the pool " + request.Product + ", name the product after it: " +
+			"`licet checkout " + request.Product + " PRODUCT`."
 	}
 	if err != nil {
 		return seatrequest.ExplainOlderNode(err)
@@ -103,8 +105,8 @@ func checkout(s *command.Session) error {
 	return printCheckout(s, a)
 }
 
-// waitAndClaim checks out seats, and waits for them in the queue and through outages. When the time is up, the
-// answer is the one with the ticket.
+// waitAndClaim checks out seats, and waits for them in the queue and through outages. If waitLimit passes first,
+// it returns the response with the queue ticket.
 func waitAndClaim(
 	ctx context.Context, s *command.Session, c *client.Client, request apiv1.Checkout, waitLimit time.Duration,
 ) (*client.Answer[apiv1.CheckoutDone], error) {
@@ -128,14 +130,14 @@ func waitAndClaim(
 		case code == apiv1.CodeTicketGone, code == apiv1.CodeTicketNotFound:
 			// The ticket expired during an outage.
 		case err != nil && waitCtx.Err() != nil && s.Ctx().Err() == nil:
-			return a, nil // that the time is up is no error: the ticket is there
+			return a, nil // the wait has timed out, but the ticket is still in the queue
 		default:
 			return claimed, err
 		}
 	}
 }
 
-// checkoutSecret is the secret that came with a lease or ticket, and what it is.
+// checkoutSecret returns the secret of a lease or a ticket, and its kind: "token" or "handle".
 func checkoutSecret(s *command.Session, result apiv1.CheckoutDone) (secret, kind string) {
 	switch {
 	case result.Lease != nil && result.Lease.Borrow:
@@ -148,7 +150,7 @@ func checkoutSecret(s *command.Session, result apiv1.CheckoutDone) (secret, kind
 	return "", ""
 }
 
-// printCheckout shows what a checkout came to, its secrets going to a file if --out is set.
+// printCheckout prints the lease or the ticket that a checkout got. With --out, it saves the secret to that file.
 func printCheckout(s *command.Session, a *client.Answer[apiv1.CheckoutDone]) error {
 	secret, kind := checkoutSecret(s, a.Value)
 	file := s.String("out")
@@ -219,7 +221,7 @@ func confirmLease(p *command.Page, lease apiv1.Lease) {
 	p.Done("grant", "%s from pool %s to %s as lease %d, until %s", what, lease.Pool, lease.User, lease.ID, until)
 }
 
-// checkGranted says what is still missing after a checkout: the seats, or the proof that was asked for.
+// checkGranted returns an error if the request is still in the queue, or if the proof for --proof is missing.
 func checkGranted(s *command.Session, a *client.Answer[apiv1.CheckoutDone], file string) error {
 	if x := a.Value.Lease; x != nil && x.Token != "" && x.Proof == "" && s.Bool("proof") {
 		return command.Unproven("the token of lease " + humanize.FormatUint(x.ID))

@@ -24,10 +24,11 @@ func TestCheckoutQueues(t *testing.T) {
 	if got.Code != command.ExitQueued || !strings.Contains(got.Out, "position        2") ||
 		!strings.Contains(got.Err, "ticket 7 is waiting in the queue with 1 ahead of it, about 1m20s") ||
 		strings.Contains(got.Out, "secret") {
-		t.Errorf("%+v", got)
+		t.Errorf("queued checkout: got %+v, want ticket 7 at position 2 with its estimated wait, and no secret",
+			got)
 	}
 	if text, err := os.ReadFile(file); err != nil || string(text) != "secret\n" {
-		t.Errorf("%q, %v", text, err)
+		t.Errorf("got saved handle %q and error %v, want the ticket's secret", text, err)
 	}
 }
 
@@ -37,11 +38,11 @@ func TestCheckoutWaits(t *testing.T) {
 	f.Config.Handler = commandtest.Queue(2)
 	got := run(t, commandtest.At(f.Server), append(bob, "--wait", "1m")...)
 	if got.Code != command.ExitOK || !strings.Contains(got.Out, "lease     42") {
-		t.Errorf("%+v", got)
+		t.Errorf("checkout --wait 1m: got %+v, want success with lease 42", got)
 	}
 	f.Config.Handler = commandtest.Queue(1_000_000)
 	if got := run(t, commandtest.At(f.Server), append(bob, "--wait", "30ms")...); got.Code != command.ExitQueued {
-		t.Errorf("%+v", got)
+		t.Errorf("checkout whose wait times out: got %+v, want the status for a queued request", got)
 	}
 }
 
@@ -71,7 +72,7 @@ func TestCommandsWaitThroughAPartition(t *testing.T) {
 		})
 		got := run(t, commandtest.At(f.Server), strings.Fields(args)...)
 		if got.Code != want || strings.Count(got.Err, "Lyon is isolated") != 1 {
-			t.Errorf("%s: %+v", args, got)
+			t.Errorf("%s: got %+v, want status %d and one message about the outage", args, got, want)
 		}
 	}
 }

@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
+// maxDenials limits the length of the list.
+const maxDenials = 1000
+
 // Denials is `licet denials`.
 func Denials() *cli.Command {
 	return command.Verb{
@@ -22,7 +25,7 @@ func Denials() *cli.Command {
 }
 
 func denialList(s *command.Session) error {
-	q := client.DenialQuery{Pool: s.String("pool"), Unserved: s.Bool("unserved"), Limit: 1000}
+	q := client.DenialQuery{Pool: s.String("pool"), Unserved: s.Bool("unserved"), Limit: maxDenials}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.DenialList], error) {
 		return c.Denials(s.Ctx(), q, o...)
 	}

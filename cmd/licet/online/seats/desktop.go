@@ -96,7 +96,7 @@ func DesktopFree() *cli.Command {
 	return command.Verb{Name: "free", Usage: "show how many seats are free", Flags: []cli.Flag{connectionFileFlag()}, Run: desktopFree}.Command()
 }
 
-// readDesktopRequest reads which borrow is meant.
+// readDesktopRequest reads the product, the user and the host that identify a borrowed seat.
 func readDesktopRequest(s *command.Session) (r desktop.Request, err error) {
 	if len(s.Args) == 0 {
 		return r, s.Usagef("PRODUCT is missing")
@@ -123,7 +123,7 @@ func readDesktopRequest(s *command.Session) (r desktop.Request, err error) {
 	return r, err
 }
 
-// readBorrowRequest reads what to borrow.
+// readBorrowRequest is readDesktopRequest with the flags that only `licet-seat borrow` has.
 func readBorrowRequest(s *command.Session) (desktop.Request, error) {
 	r, err := readDesktopRequest(s)
 	switch {
@@ -189,7 +189,8 @@ func desktopBorrow(s *command.Session) error {
 	return printBorrow(s, lease, "")
 }
 
-// checkMoveUnambiguous has a user at a terminal choose among several machines. Scripts get the oldest seat, as released.
+// checkMoveUnambiguous makes a user at a terminal name the host if --move could take a seat from several. Scripts
+// get the oldest seat, as in earlier releases.
 func checkMoveUnambiguous(s *command.Session, c *client.Client, r desktop.Request) error {
 	if !r.Checkout.Move || r.Checkout.MoveFrom != "" || !s.Interactive() {
 		return nil
@@ -202,7 +203,8 @@ func checkMoveUnambiguous(s *command.Session, c *client.Client, r desktop.Reques
 		"You have borrowed %s on several machines: %s. Nothing was moved", r.Checkout.Product, hosts)
 }
 
-// adviseMove replaces the cluster's advice to move a borrow, whose command lacks the flags that the user gave.
+// adviseMove replaces the cluster's advice to move a borrowed seat, because the command in that advice lacks the
+// user's flags. format has a %s for the flag to add.
 func adviseMove(err error, format string) error {
 	var e *client.Error
 	switch {
@@ -291,6 +293,8 @@ func printReturned(s *command.Session, leases []apiv1.Lease) error {
 	})
 }
 
+// desktopMine lists or checks in the user's seats. It asks the cluster if the token identifies a person, and
+// otherwise uses the leases stored on this host.
 func desktopMine(s *command.Session) error {
 	s.Vendor = s.String("vendor")
 	if s.Bool("free") && !s.IsSet("return") && !s.IsSet("leave") {
@@ -323,7 +327,8 @@ func desktopMine(s *command.Session) error {
 	return listLocalSeats(ctx, s, c, entries)
 }
 
-// confirmBorrows lets the cluster count forgotten borrows again, and reports those that it doesn't have.
+// confirmBorrows presents this host's borrowed seats to the cluster, which counts them again if it has lost their
+// records. It warns of seats that have ended or remain uncounted.
 func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, entries []desktop.Entry) {
 	for _, e := range entries {
 		l := e.Lease
@@ -341,7 +346,7 @@ func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, e
 	}
 }
 
-// listLocalSeats shows the seats on this machine. With a client, it drops those that have ended.
+// listLocalSeats shows the seats stored on this host. If c is not nil, it also removes the leases that have ended.
 func listLocalSeats(ctx context.Context, s *command.Session, c *client.Client, entries []desktop.Entry) error {
 	mySeats := apiv1.MySeats{User: desktop.Login(), Leases: []apiv1.Lease{}, Tickets: []apiv1.Ticket{}}
 	var rows [][]string
@@ -371,6 +376,7 @@ func listLocalSeats(ctx context.Context, s *command.Session, c *client.Client, e
 	})
 }
 
+// returnLocalSeat checks in the lease of --return, with the secret that is stored on this host.
 func returnLocalSeat(s *command.Session, c *client.Client, entries []desktop.Entry) error {
 	i := slices.IndexFunc(entries, func(e desktop.Entry) bool {
 		return e.IsFrom(c.Endpoints()) && strconv.FormatUint(e.Lease.ID, 10) == s.String("return")

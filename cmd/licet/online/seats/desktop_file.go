@@ -16,7 +16,8 @@ import (
 // transferFileMode keeps the files from other users, because their tokens can return a seat.
 const transferFileMode = 0o600
 
-// readTransferFile reads the file of a flag. The file says which borrow is meant, so only some other flags may be given.
+// readTransferFile reads the request, response or return file that a flag names. The file identifies the seat, so
+// the flags that describe a seat or another step are rejected, except those in allowed.
 func readTransferFile(s *command.Session, flag string, allowed ...string) ([]byte, error) {
 	if len(s.Args) > 0 {
 		return nil, s.Usagef("omit %.60q: the --%s file already names the product", s.Args[0], flag)
@@ -57,6 +58,8 @@ func writeRequest(s *command.Session, r desktop.Request) error {
 	})
 }
 
+// sendRequest runs on the connected computer. It borrows the seat for a request file, and writes the response
+// file.
 func sendRequest(s *command.Session) error {
 	request, err := readTransferFile(s, "for", "out")
 	if err != nil {

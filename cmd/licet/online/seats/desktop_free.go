@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// freeProduct is what anybody may know of a product in a pool. Free is missing if the nodes are
-// too old to say.
+// freeProduct is a product's availability in a pool, without personal data. Free is nil if the nodes' version
+// doesn't report it.
 type freeProduct struct {
 	Pool    string  `json:"pool"`
 	Product string  `json:"product"`
@@ -57,7 +57,8 @@ func desktopFree(s *command.Session) error {
 	})
 }
 
-// readAccessiblePools returns the pools that a token reaches. A client's token names them, and may not list.
+// readAccessiblePools returns the pools that a token can use. If the token names its pools, they are read one by
+// one, because a client token may not list pools.
 func readAccessiblePools(s *command.Session, c *client.Client, principal apiv1.Principal) (pools []apiv1.Pool, err error) {
 	for _, name := range principal.Pools {
 		switch a, err := c.Pool(s.Ctx(), name); {

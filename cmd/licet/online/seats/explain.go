@@ -46,7 +46,7 @@ func explain(s *command.Session) error {
 	if err != nil {
 		return seatrequest.ExplainOlderNode(err)
 	}
-	// No release accepted this call, so no script parses its table.
+	// Earlier releases rejected --user without --client, so no script depends on the old table in that case.
 	s.Released = s.Released && !guessesHost
 	return command.PrintAnswer(s, a, func(p *command.Page, explanation apiv1.Explanation) {
 		switch {
@@ -67,13 +67,13 @@ func lastHost(s *command.Session, c *client.Client, user string) string {
 		return ""
 	}
 	var subject struct{ Client string }
-	_ = json.Unmarshal(a.Value.Rows[0].Subject, &subject) // then the host is unknown
+	_ = json.Unmarshal(a.Value.Rows[0].Subject, &subject) // after an error, the host stays empty
 	return subject.Client
 }
 
 func isFailed(c apiv1.Condition) bool { return c.Outcome == apiv1.ConditionOutcomeFails }
 
-// showFailures has the answer in one line, and then the conditions that fail.
+// showFailures says in one line whether the checkout would be granted, and then lists the conditions that fail.
 func showFailures(p *command.Page, request apiv1.Checkout, explanation apiv1.Explanation) {
 	requester := command.Clean(request.User + " on " + request.Client)
 	if explanation.Granted {

@@ -52,7 +52,8 @@ func (h savedHandle) save(s *command.Session) error {
 	return s.Save(s.String("handle-file"), content, command.SecretMode)
 }
 
-// handleFlag names a file, as other users of a machine can see arguments.
+// handleFlag returns --handle-file. The handle itself is never an argument, because other users of a machine can
+// see arguments.
 func handleFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name:  "handle-file",

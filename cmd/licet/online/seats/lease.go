@@ -54,7 +54,7 @@ func Lease() *cli.Command {
 	)
 }
 
-// readID reads the number that the first argument is.
+// readID parses the first argument as the number of a lease or a ticket. argName appears in the error.
 func readID(s *command.Session, argName string) (uint64, error) {
 	n, err := humanize.ParseUint(s.Args[0], 1, humanize.MaxSafeInteger)
 	if err != nil {

@@ -94,7 +94,8 @@ func describeLease(s *command.Session, id uint64) string {
 		return ""
 	}
 	x := a.Value
-	return "the lease of " + humanize.JoinNonEmpty(" on ", x.User, x.Client) + " for " + x.Product + " in pool " + x.Pool
+	holder := humanize.JoinNonEmpty(" on ", x.User, x.Client)
+	return "the lease of " + holder + " for " + x.Product + " in pool " + x.Pool
 }
 
 // noteForce says what --force did, could not do, or would do.
@@ -124,7 +125,8 @@ func revokeLease(s *command.Session, id uint64) (*client.Answer[apiv1.LeaseEnded
 	})
 }
 
-// revokeUserLeases revokes one lease after the other. If one fails, it still prints those before it.
+// revokeUserLeases revokes the leases of --user one by one. After a failure, it still prints the leases that it
+// has revoked.
 func revokeUserLeases(s *command.Session) error {
 	if s.IsSet("request-id") {
 		return s.Usagef("--request-id can't be used with --user, " +
@@ -155,7 +157,8 @@ func revokeUserLeases(s *command.Session) error {
 		ended = append(ended, a.Value)
 	}
 	if e, ok := errors.AsType[*client.Error](revokeErr); ok && e.Code == apiv1.CodeOutcomeUnknown {
-		e.RequestID, e.Next = "", "Run the same command again."
+		e.RequestID = ""
+		e.Next = "Run the same command again."
 	}
 	err = s.PrintOwn(map[string]any{"leases": ended}, func(p *command.Page) {
 		for i, a := range answers {

@@ -14,6 +14,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// idBits is the size of lease and ticket numbers, which JSON must represent exactly.
+const idBits = 53
+
 // Mine is `licet lease mine`.
 func Mine() *cli.Command {
 	return command.Verb{
@@ -28,6 +31,7 @@ func Mine() *cli.Command {
 	}.Command()
 }
 
+// runMine lists the caller's own seats, or carries out --free, --return or --leave.
 func runMine(s *command.Session) error {
 	setFlags := slices.DeleteFunc([]string{"free", "return", "leave"}, func(name string) bool { return !s.IsSet(name) })
 	switch {
@@ -38,7 +42,7 @@ func runMine(s *command.Session) error {
 	case len(setFlags) == 0 || setFlags[0] == "free":
 		return mineList(s)
 	}
-	id, err := strconv.ParseUint(s.String(setFlags[0]), 10, 53)
+	id, err := strconv.ParseUint(s.String(setFlags[0]), 10, idBits)
 	if err != nil || id == 0 {
 		return s.Usagef("--%s: %.40q is not one of the numbers that `licet lease mine` lists", setFlags[0], s.String(setFlags[0]))
 	}
@@ -78,7 +82,8 @@ func mineList(s *command.Session) error {
 				string(x.State), noun.QueuePosition(x).Code, humanize.FormatTime(x.Since), x.Seat, x.Job,
 			})
 		}
-		p.Table(withSeatAndJob([]string{"LEASE", "TICKET", "POOL", "PRODUCT", "CLIENT|HOST", "STATE", "POSITION", "SINCE"}, rows))
+		header := []string{"LEASE", "TICKET", "POOL", "PRODUCT", "CLIENT|HOST", "STATE", "POSITION", "SINCE"}
+		p.Table(withSeatAndJob(header, rows))
 	})
 }
 

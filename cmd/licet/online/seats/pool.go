@@ -1,4 +1,4 @@
-// Package seats has the commands for pools, and for taking seats, waiting for them and giving them back.
+// Package seats has the commands for pools, and for checking seats out and in, borrowing and queueing.
 package seats
 
 import (
@@ -66,11 +66,11 @@ func poolName(s *command.Session) (string, error) {
 	return s.Args[0], nil
 }
 
-// poolVerb is a verb that names a pool and nothing else.
+// poolVerb builds a command whose only argument is a pool.
 func poolVerb(
 	name, usage string, send func(*client.Client, context.Context, string) (*client.Answer[apiv1.PoolChange], error),
 ) command.Verb {
-	return command.Verb{Name: name, Usage: usage, Args: []string{"POOL"}, Flags: command.WriteFlags(), Run: func(s *command.Session) error {
+	run := func(s *command.Session) error {
 		pool, err := poolName(s)
 		if err != nil {
 			return err
@@ -79,7 +79,8 @@ func poolVerb(
 			return send(c, ctx, pool)
 		})
 		return printPoolChange(s, name, a, err)
-	}}
+	}
+	return command.Verb{Name: name, Usage: usage, Args: []string{"POOL"}, Flags: command.WriteFlags(), Run: run}
 }
 
 func poolDelete(s *command.Session) error {

@@ -44,15 +44,17 @@ func applyVerb() *cli.Command {
 	}.Command()
 }
 
-// applyStep brings one pool in line with its file.
+// applyStep is the change that makes one pool match its file. `licet pool apply` first tries each step in a dry
+// run. It then sends all steps in one request or, if that is not possible, one by one.
 type applyStep struct {
 	file    string
 	desired apiv1.PoolDefinition
 	// current is nil if the pool does not exist yet.
 	current *apiv1.Pool
-	// result is that of the dry run, and later of the write. It is nil if nothing changes, or if the step waits.
+	// result is the response to the dry run, and later to the write. It is nil if nothing changes, or if shortageErr
+	// is set.
 	result *client.Answer[apiv1.PoolChange]
-	// shortageErr is the refusal of a dry run for lack of seats, which another step may free.
+	// shortageErr is set if the dry run failed for lack of seats, which another step may free.
 	shortageErr error
 }
 
@@ -82,8 +84,8 @@ func poolApply(s *command.Session) error {
 	return applySteps(s, c, steps)
 }
 
-// leaveSizeToContracts ignores the size in a following pool's file, which may be older than the last purchase (rule
-// P11). The size of a fixed pool is what the vendor has sold, so it counts.
+// leaveSizeToContracts ignores the file's size if the pool follows its contracts, because the file may be older
+// than the last purchase (rule P11). A fixed pool keeps the file's size, which is what the vendor has sold.
 func (step *applyStep) leaveSizeToContracts(s *command.Session) {
 	if !noun.FollowsContracts(step.desired) || noun.IsFixed(step.desired) || step.desired.Size == 0 {
 		return
@@ -122,7 +124,7 @@ func expandPoolFiles(s *command.Session, names []string) (files []string, err er
 	return files, nil
 }
 
-// readSteps reports the mistakes of all files at once.
+// readSteps parses each file into a step. It reports the errors of all files at once.
 func readSteps(s *command.Session, c *client.Client, files []string) (steps []*applyStep, err error) {
 	defaults, err := pooldef.Defaults(s.Ctx(), c)
 	if err != nil {
@@ -183,7 +185,8 @@ func applySteps(s *command.Session, c *client.Client, steps []*applyStep) error 
 
 func (step *applyStep) hasChanges() bool { return step.result != nil || step.shortageErr != nil }
 
-// dependsOn reports whether x is a following pool that is allocated the seats which another step leaves.
+// dependsOn reports whether the pool takes its size from a contract that it shares with another pool that changes.
+// The pool is then allocated the seats that the other pool leaves.
 func (step *applyStep) dependsOn(other *applyStep) bool {
 	if step.desired.Size != 0 || step.desired.Shared || step.current == nil || !other.hasChanges() {
 		return false
@@ -254,7 +257,7 @@ func explainBatchFallback(err error) string {
 	return ""
 }
 
-// annotateBatchError names the file because of which the cluster has rejected all steps.
+// annotateBatchError adds the name of the file that made the cluster reject the batch.
 func annotateBatchError(steps []*applyStep, err error) error {
 	e, ok := errors.AsType[*client.Error](err)
 	for _, step := range steps {
@@ -271,7 +274,8 @@ func annotateBatchError(steps []*applyStep, err error) error {
 // applyOneByOne sends a request for each step, and stops at the first that fails.
 func applyOneByOne(s *command.Session, c *client.Client, steps []*applyStep) error {
 	mayFreeSeats := slices.ContainsFunc(steps, func(step *applyStep) bool { return step.result != nil && step.current != nil })
-	if i := slices.IndexFunc(steps, func(step *applyStep) bool { return step.shortageErr != nil }); i >= 0 && !mayFreeSeats {
+	lacksSeats := func(step *applyStep) bool { return step.shortageErr != nil }
+	if i := slices.IndexFunc(steps, lacksSeats); i >= 0 && !mayFreeSeats {
 		return steps[i].annotateError(steps[i].shortageErr)
 	}
 	if s.Bool("dry-run") {
@@ -290,7 +294,8 @@ func applyOneByOne(s *command.Session, c *client.Client, steps []*applyStep) err
 	return printSteps(s, steps)
 }
 
-// sortRank puts the pools that shrink first, so that others can have their seats.
+// sortRank puts the pools that shrink first and the pools that lack seats last, so that seats are freed before
+// they are needed.
 func (step *applyStep) sortRank() int {
 	switch {
 	case step.shortageErr != nil:
@@ -326,7 +331,8 @@ func withExplicitTrust(d apiv1.PoolDefinition) apiv1.PoolDefinition {
 	return d
 }
 
-// spellOutRemovals names what the API would keep although the file no longer has it.
+// spellOutRemovals explicitly clears the fields that were deleted from the file, because the API keeps their
+// values if they are omitted.
 func spellOutRemovals(d *apiv1.PoolDefinition, current apiv1.PoolDefinition) {
 	if d.Fixed == nil && noun.IsFixed(current) {
 		d.Fixed = new(false)
@@ -362,16 +368,18 @@ func addRetryAdvice(err error, remaining int) error {
 		return err
 	}
 	if e.Code == apiv1.CodeOutcomeUnknown {
-		// The files say what is wanted, so no request id is needed.
-		e.RequestID, e.Next = "", "Apply the file again."
+		// Applying a file twice is harmless, so no request id is needed.
+		e.RequestID = ""
+		e.Next = "Apply the file again."
 	}
 	if remaining > 0 {
-		e.Next += " licet stopped here, with " + humanize.Plural(remaining, "file") + " left; applying all files again is safe."
+		e.Next += " licet stopped here, with " + humanize.Plural(remaining, "file") +
+			" left; applying all files again is safe."
 	}
 	return err
 }
 
-// stepOutput is a step as JSON.
+// stepOutput is the JSON output for one step.
 type stepOutput struct {
 	Pool string `json:"pool"`
 	File string `json:"file"`
@@ -393,7 +401,8 @@ func printSteps(s *command.Session, steps []*applyStep, losses ...apiv1.PoolLoss
 		case step.shortageErr != nil:
 			output.Action = "update"
 		case step.result != nil:
-			output.Action, output.Changes = "update", updateResult{step.result, step.current.Definition}.changes()
+			output.Action = "update"
+			output.Changes = updateResult{step.result, step.current.Definition}.changes()
 			output.Warnings = step.result.Value.Warnings
 		}
 		list = append(list, output)

@@ -72,10 +72,10 @@ func TestPoolChangeKeepsOthersChanges(t *testing.T) {
 	f, p := newPoolFake(t, 2)
 	got := run(t, commandtest.At(f.Server), limitQueue...)
 	if got.Code != command.ExitOK || !strings.Contains(got.Out, "revision     1745") {
-		t.Errorf("%+v", got)
+		t.Errorf("update after two concurrent changes: got %+v, want success at revision 1745", got)
 	}
 	if d := p.pool.Definition; d.Size != 12 || d.QueueLimit != 7 {
-		t.Errorf("%+v", d)
+		t.Errorf("got definition %+v, want size 12 and queue limit 7", d)
 	}
 	want := []string{`"1742"`, `"1743"`, `"1744"`}
 	if strings.Join(p.matches, " ") != strings.Join(want, " ") || p.requests[0] == p.requests[1] {
@@ -113,7 +113,7 @@ func TestPoolChangeOnce(t *testing.T) {
 		{"--if-revision=1742", command.ExitOK},
 	} {
 		if got := run(t, commandtest.At(f.Server), append(file, c.flag)...); got.Code != c.exit {
-			t.Errorf("%s: %+v", c.flag, got)
+			t.Errorf("update with %s: got %+v, want status %d", c.flag, got, c.exit)
 		}
 	}
 	// A file is all that the pool is to be, so that nothing is read before.
@@ -134,6 +134,6 @@ func TestPoolChangeUnknown(t *testing.T) {
 	got := run(t, append(commandtest.At(f.Server), "LICET_TIMEOUT=300ms"), append(limitQueue, "--request-id", "one")...)
 	if got.Code != command.ExitUnknown ||
 		!strings.Contains(got.Err, "with --request-id one --if-revision 1742. The cluster applies it only once.") {
-		t.Errorf("%+v", got)
+		t.Errorf("unknown outcome: got %+v, want advice to repeat with the request id and the revision", got)
 	}
 }

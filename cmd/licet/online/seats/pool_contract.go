@@ -62,8 +62,8 @@ func removeContractVerb() *cli.Command {
 	}.Command()
 }
 
-// changeContracts replaces a pool by what change makes of it, unless somebody else changes it
-// meanwhile (rule E4).
+// changeContracts updates a pool with the definition that change returns, and applies --size. It never overwrites
+// a concurrent update (rule E4).
 func changeContracts(s *command.Session, change func(context.Context, *client.Client, apiv1.Pool) (apiv1.PoolDefinition, error)) error {
 	pool, err := poolName(s)
 	if err != nil {
@@ -86,7 +86,8 @@ func changeContracts(s *command.Session, change func(context.Context, *client.Cl
 	return printUpdate(s, u, err, showPoolChange)
 }
 
-// showSupply shows what a pool has of each contract, if it has several, and its warnings.
+// showSupply lists the seats that each contract supplies to a pool with several contracts, and then the pool's
+// warnings.
 func showSupply(p *command.Page, x apiv1.Pool) {
 	if x.Supply != nil {
 		p.Line("")

@@ -52,7 +52,8 @@ func withoutFlags(flags []cli.Flag, names ...string) []cli.Flag {
 	return slices.DeleteFunc(flags, func(f cli.Flag) bool { return slices.Contains(names, f.Names()[0]) })
 }
 
-// isPoolFile tells a file from a pool's name, in the commands that took only a file in earlier releases.
+// isPoolFile reports whether an argument is a file rather than a pool's name. Some commands took only a file in
+// earlier releases.
 func isPoolFile(word string) bool {
 	if info, err := os.Stat(word); err == nil && !info.IsDir() {
 		return true
@@ -137,7 +138,8 @@ func completeDefinition(s *command.Session, c *client.Client, d apiv1.PoolDefini
 	return d, err
 }
 
-// findContract fills in the contract if there is only one choice, or else the contract's products.
+// findContract fills in the products if the definition names a contract. Otherwise it looks for the contract that
+// grants the products.
 func findContract(s *command.Session, c *client.Client, d *apiv1.PoolDefinition) error {
 	if d.Contract != "" {
 		a, err := c.Contract(s.Ctx(), d.Contract)
@@ -169,6 +171,8 @@ func findContract(s *command.Session, c *client.Client, d *apiv1.PoolDefinition)
 	return chooseContract(s, all.Value.Contracts, d)
 }
 
+// chooseContract selects the only current contract that grants all of the pool's products. It fails if there are
+// several, or none.
 func chooseContract(s *command.Session, all []apiv1.Contract, d *apiv1.PoolDefinition) error {
 	required := slices.Sorted(maps.Keys(d.Products))
 	var candidates, available []string
@@ -221,8 +225,8 @@ func readResources(s *command.Session, d *apiv1.PoolDefinition) (err error) {
 	return nil
 }
 
-// createInactive is `pool create` with a file or with --name, as the releases had it. The pool has
-// no queue unless it names one, and a file gets no partition grace period either.
+// createInactive keeps the behaviour of earlier releases for `licet pool create` with a file or with --name. The
+// pool is inactive and has no queue by default. A pool from a file has no default partition grace period either.
 func createInactive(s *command.Session) (err error) {
 	d := new(apiv1.PoolDefinition)
 	if len(s.Args) > 0 {
@@ -257,7 +261,7 @@ func noteGracePeriod(s *command.Session, c *client.Client, d *apiv1.PoolDefiniti
 	if d.RideOut != 0 || s.IsSet("ride-out") || s.JSON() {
 		return
 	}
-	// The pool exists, whatever the answer.
+	// The pool has been created, so an error here only suppresses the note.
 	if defaults, _ := pooldef.Defaults(s.Ctx(), c); defaults.RideOut != 0 {
 		s.Note("during a network partition, users at an isolated site will lose their seats in this pool. " +
 			"To keep them working, add `ride_out: 4h` to the file, and run `licet pool apply -f FILE`")

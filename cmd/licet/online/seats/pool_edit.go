@@ -100,7 +100,8 @@ func applyDraft(s *command.Session, c *client.Client, file string, opened *apiv1
 	step := steps[0]
 	step.current = opened
 	if noun.FollowsContracts(opened.Definition) {
-		// The draft can't be outdated, so a changed size or a deleted line is meant to end following.
+		// The draft can't be outdated, so a changed size or a deleted line means that the pool should stop
+		// following its contracts.
 		step.desired.Follow = new(noun.FollowsContracts(step.desired))
 	} else {
 		step.leaveSizeToContracts(s)

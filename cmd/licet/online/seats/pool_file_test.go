@@ -19,16 +19,16 @@ func TestFlagsReplaceWhatIsWrongInAFile(t *testing.T) {
 	}
 	got := run(t, commandtest.At(f.Server), "pool", "create", file, "--name", "a")
 	if got.Code != command.ExitUsage || !strings.Contains(got.Err, "p.yaml:3: size: ") || len(f.Asked) > 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("invalid size in the file: got %+v, want a usage error for line 3, before any request", got)
 	}
 	got = run(t, commandtest.At(f.Server), "pool", "create", file, "--name", "a", "--size", "2")
 	if got.Code != command.ExitOK || !strings.Contains(f.Bodies[0], `"size":2`) {
-		t.Errorf("%+v", got)
+		t.Errorf("--size overriding the file: got %+v, want success after a request with size 2", got)
 	}
 }
 
 func TestPoolExampleIsPrinted(t *testing.T) {
 	if got := run(t, nil, "pool", "example"); got.Out != poolfile.Example || got.Code != command.ExitOK {
-		t.Errorf("%+v", got)
+		t.Errorf("pool example: got %+v, want success with the example file", got)
 	}
 }

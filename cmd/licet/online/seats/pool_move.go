@@ -35,7 +35,8 @@ func moveSeats(s *command.Session) error {
 	}
 	product := s.Args[1]
 	move := apiv1.SeatMove{From: s.String("from"), To: s.Args[2], Seats: n}
-	if err = cmp.Or(signed.CheckName("PRODUCT", product), signed.CheckName("POOL", move.To)); err == nil && s.IsSet("from") {
+	err = cmp.Or(signed.CheckName("PRODUCT", product), signed.CheckName("POOL", move.To))
+	if err == nil && s.IsSet("from") {
 		err = signed.CheckName("--from", move.From)
 	}
 	if err != nil {

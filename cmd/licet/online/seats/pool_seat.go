@@ -19,7 +19,8 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// seatGroup has the verbs for the single seats of a pool of shared resources (rules V6, V7).
+// seatGroup is `licet pool seat`. In a resource pool, each seat is one shared resource, such as a test rig (rules
+// V6, V7). The API calls such a seat an OwnSeat.
 func seatGroup() *cli.Command {
 	valueFlag := func(usageSuffix string) cli.Flag {
 		return &cli.StringSliceFlag{
@@ -116,7 +117,8 @@ func readSeats(s *command.Session, c *client.Client, pool string, o ...client.Re
 	if err != nil {
 		return nil, err
 	}
-	return &client.Answer[seatList]{Meta: all.Meta, Value: seatList{noun.ResourcesOf(x.Value.Definition, all.Value.Leases)}}, nil
+	resources := noun.ResourcesOf(x.Value.Definition, all.Value.Leases)
+	return &client.Answer[seatList]{Meta: all.Meta, Value: seatList{resources}}, nil
 }
 
 func checkResourcePool(s *command.Session, x apiv1.Pool) error {
@@ -127,7 +129,7 @@ func checkResourcePool(s *command.Session, x apiv1.Pool) error {
 	return nil
 }
 
-// editSeats replaces the list of a pool's seats by what edit makes of it.
+// editSeats updates a pool with the list of seats that edit returns.
 func editSeats(s *command.Session, edit func([]apiv1.OwnSeat) ([]apiv1.OwnSeat, error)) (updateResult, error) {
 	pool, err := poolName(s)
 	if err != nil {
@@ -147,7 +149,7 @@ func editSeats(s *command.Session, edit func([]apiv1.OwnSeat) ([]apiv1.OwnSeat, 
 	})
 }
 
-// findSeat returns the place of the seat that the arguments name.
+// findSeat returns the index of the seat that the argument SEAT names.
 func findSeat(s *command.Session, list []apiv1.OwnSeat) (int, error) {
 	i := noun.FindResource(list, s.Args[1])
 	if i < 0 {
@@ -179,7 +181,7 @@ func setValues(s *command.Session, x *apiv1.OwnSeat) error {
 		if !found {
 			return s.Usagef("--value: %.80q is not KEY=TEXT", pair)
 		}
-		// A job sees the keys in capitals, so two that differ in case are one.
+		// A job sees the keys in capitals, so keys that differ only in case are the same key.
 		maps.DeleteFunc(values, func(old, _ string) bool { return strings.EqualFold(old, key) })
 		if text != "" {
 			values[key] = text
@@ -239,7 +241,7 @@ func disableSeat(s *command.Session) error {
 	if reason == "" {
 		return s.Usagef("--reason is missing")
 	}
-	// It may become the reason of a revocation, which is shorter than a note.
+	// With --now, the text is also the reason of a revocation, which has a stricter length limit.
 	if err := plain.CheckLine("--reason", reason); err != nil {
 		return s.Usagef("%v", err)
 	}
@@ -250,7 +252,7 @@ func disableSeat(s *command.Session) error {
 	if err := printSeats(s, a, err); err != nil {
 		return err
 	}
-	// Nobody gets the seat any more, so its lease is the last one.
+	// The seat is now out of service, so no new lease can follow the one that is found here.
 	_, err = command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 		all, err := readSeats(s, c, s.Args[0])
 		if err != nil {

@@ -87,7 +87,8 @@ func poolUpdate(s *command.Session) error {
 	return printUpdate(s, u, err, showPoolChange)
 }
 
-// replaceFromFile is `pool change FILE` of the releases. What the file leaves out gets the API's defaults.
+// replaceFromFile supports `licet pool change FILE` from earlier releases. Fields that the file omits get the
+// API's defaults.
 func replaceFromFile(s *command.Session) error {
 	d, err := poolfile.Read(s, s.Args[0], apiv1.PoolDefinition{})
 	if err != nil {
@@ -129,8 +130,8 @@ func poolChanges(before, after apiv1.PoolDefinition) []noun.Change {
 // poolAttempts is how often licet tries to read and change a pool that somebody else keeps changing.
 const poolAttempts = 5
 
-// updatePool reads a pool, and replaces it by what change makes of it (rule E4). If somebody else
-// changes it in between, it tries again, unless the user has named a revision or a request id.
+// updatePool reads a pool, and replaces its definition with the one that change returns (rule E4). After a
+// concurrent update it tries again, unless the user has given a revision or a request id.
 func updatePool(
 	s *command.Session, pool string, change func(*client.Client, apiv1.Pool) (apiv1.PoolDefinition, error),
 ) (u updateResult, err error) {
@@ -194,7 +195,7 @@ func showUpdate(p *command.Page, u updateResult) {
 	showEffects(p, u.Value)
 }
 
-// noteAllowList points out the first and the last entry of an allow list, which affect everybody.
+// noteAllowList warns if an update creates or removes an allow list, because that affects all users.
 func noteAllowList(p *command.Page, subject string, before, after *apiv1.Restriction) {
 	hadList := len(noun.Included(cmp.Or(before, new(apiv1.Restriction)))) > 0
 	hasList := len(noun.Included(cmp.Or(after, new(apiv1.Restriction)))) > 0
@@ -206,8 +207,8 @@ func noteAllowList(p *command.Page, subject string, before, after *apiv1.Restric
 	}
 }
 
-// noteUnknownGroups names the groups that a pool's rules gain although they don't exist. That is no
-// error, because tokens and logins can bring groups of their own.
+// noteUnknownGroups warns if a pool's new rules name groups that don't exist. That is not an error, because tokens
+// and logins can bring groups of their own.
 func noteUnknownGroups(s *command.Session, c *client.Client, before, after apiv1.PoolDefinition) {
 	for _, group := range noun.GroupsOf(after) {
 		if slices.Contains(noun.GroupsOf(before), group) {

@@ -13,7 +13,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Queue is `licet queue`.
+// Queue is `licet queue`. A waiting request has a ticket. Seats that become free are offered to a ticket, and its
+// owner then claims them.
 func Queue() *cli.Command {
 	out := &cli.StringFlag{
 		Name: "out", Usage: "write the secret handle (the same as the ticket's) to `FILE`, which only you can read",
