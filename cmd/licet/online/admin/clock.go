@@ -46,7 +46,8 @@ func setClock(s *command.Session) error {
 				unchanged)
 			return
 		}
-		p.Line("The cluster's time moves %s from %s to %s.", direction, humanize.FormatTime(result.From), humanize.FormatTime(result.To))
+		p.Line("The cluster's time moves %s from %s to %s.", direction, humanize.FormatTime(result.From),
+			humanize.FormatTime(result.To))
 		if len(result.Contracts) > 0 {
 			p.Line("These contracts %s: %s.", contracts, command.Clean(strings.Join(result.Contracts, ", ")))
 		}

@@ -21,20 +21,28 @@ func Customer() *cli.Command {
 	return command.Group("customer", "host the licenses of your customers",
 		customerAddVerb().Command(),
 		command.Verb{
-			Name: "list", Usage: "list the customers by renewal date", Run: customerList,
-			Flags: command.ViewFlags(&cli.BoolFlag{Name: "removed", Usage: "also list the customers that were removed"}),
+			Name:  "list",
+			Usage: "list the customers by renewal date",
+			Run:   customerList,
+			Flags: command.ViewFlags(
+				&cli.BoolFlag{Name: "removed", Usage: "also list the customers that were removed"},
+			),
 			About: "RENEWAL DUE is when the customer's next contract or pool expires. DENIALS counts the denials of\n" +
 				"the last 30 days. In a pipe, these columns are called DUE and REFUSALS. REQUESTS counts the open\n" +
 				"requests for more seats, which `licet contract request list` shows.",
 		}.Command(),
 		command.Verb{
-			Name: "show", Usage: "show a customer", Args: name, Flags: command.ViewFlags(), Run: customerShow, New: true,
+			Name: "show", Usage: "show a customer", Args: name, Flags: command.ViewFlags(), Run: customerShow,
+			New:   true,
 			About: "CUSTOMER is the customer's current name or its id, which is the name in its first contract.",
 		}.Command(),
 		customerUpdateVerb().Command(),
 		command.Verb{
-			Name: "suspend", Usage: "stop a customer's licenses, such as after a missed payment", Args: name,
-			Run: customerSuspend, New: true,
+			Name:  "suspend",
+			Usage: "stop a customer's licenses, such as after a missed payment",
+			Args:  name,
+			Run:   customerSuspend,
+			New:   true,
 			Flags: command.WriteFlags(&cli.StringFlag{
 				Name:  "contact",
 				Usage: "tell users to contact `WHOM`, such as an e-mail address (default: the setting operator_address)",
@@ -47,14 +55,22 @@ func Customer() *cli.Command {
 			Flags: command.WriteFlags(eventTimeFlag()), Run: customerResume, New: true,
 		}.Command(),
 		command.Verb{
-			Name: "export", Usage: "export a customer's data, as JSON", Args: name, Run: customerExport, New: true,
+			Name:  "export",
+			Usage: "export a customer's data, as JSON",
+			Args:  name,
+			Run:   customerExport,
+			New:   true,
 			Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
 			About: "The file has the customer's contracts, pools, groups, instances, named users, tokens, leases, requests\n" +
 				"and usage by day. It has no secrets and nothing of other customers, so you can hand it over.",
 		}.Command(),
 		command.Verb{
-			Name: "remove", Usage: "remove a customer with its pools, tokens, groups and instances", Args: name,
-			Flags: command.WriteFlags(), Run: customerRemove, New: true,
+			Name:  "remove",
+			Usage: "remove a customer with its pools, tokens, groups and instances",
+			Args:  name,
+			Flags: command.WriteFlags(),
+			Run:   customerRemove,
+			New:   true,
 			About: "You can't undo this, so run `licet customer export` first. --dry-run says what would be deleted, and\n" +
 				"what would remain and why. It is safe to run the command again.",
 		}.Command(),
@@ -155,7 +171,8 @@ func eventTime(s *command.Session) (*time.Time, error) {
 	return &at, nil
 }
 
-// confirmUnlessIgnored prints the confirmation of a suspension or resumption, or says that a later event has overtaken it.
+// confirmUnlessIgnored prints the confirmation of a suspension or resumption, or says that a later event has
+// overtaken it.
 func confirmUnlessIgnored(confirm func(*command.Page, apiv1.Customer)) func(*command.Page, apiv1.Customer) {
 	return func(p *command.Page, customer apiv1.Customer) {
 		if !customer.EventIgnored || customer.EventTime == nil {

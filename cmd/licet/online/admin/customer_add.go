@@ -56,7 +56,12 @@ func customerAddVerb() command.Verb {
 
 // readOrder builds the order from the flags and the signed contract in FILE.
 func readOrder(s *command.Session) (order apiv1.CustomerOrder, err error) {
-	order = apiv1.CustomerOrder{Existing: s.Bool("existing"), Pool: s.String("pool"), Fixed: s.Bool("fixed"), Person: s.String("person")}
+	order = apiv1.CustomerOrder{
+		Existing: s.Bool("existing"),
+		Pool:     s.String("pool"),
+		Fixed:    s.Bool("fixed"),
+		Person:   s.String("person"),
+	}
 	for _, flag := range []string{"pool", "person", "connection", "out"} {
 		if s.IsSet(flag) && s.String(flag) == "" {
 			return order, s.Usagef("--%s is empty", flag)
@@ -107,9 +112,10 @@ func customerAdd(s *command.Session) error {
 		}
 		defer tokenFile.Discard()
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CustomerSetup], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CustomerSetup], error) {
 		return c.AddCustomer(ctx, order)
-	})
+	}
+	a, err := command.Change(s, send)
 	if err != nil {
 		return err
 	}
@@ -122,7 +128,8 @@ func customerAdd(s *command.Session) error {
 
 // saveSetup writes the connection file and, with --out, the administrator's token. The output omits saved secrets.
 func saveSetup(
-	s *command.Session, setup apiv1.CustomerSetup, lines []string, name string, file *connectionFile, tokenFile *command.Saving,
+	s *command.Session, setup apiv1.CustomerSetup, lines []string, name string, file *connectionFile,
+	tokenFile *command.Saving,
 ) (err error) {
 	output := struct {
 		apiv1.CustomerSetup

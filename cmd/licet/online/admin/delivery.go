@@ -99,7 +99,7 @@ func notificationTest(s *command.Session) error {
 
 // sendTestNotification sends a notification and waits for the result of its first attempt.
 func sendTestNotification(s *command.Session, test apiv1.NoticeTest) error {
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DeliveryList], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DeliveryList], error) {
 		sent, err := c.TestNotice(ctx, test)
 		if err != nil {
 			return nil, err
@@ -108,7 +108,8 @@ func sendTestNotification(s *command.Session, test apiv1.NoticeTest) error {
 			return &client.Answer[apiv1.DeliveryList]{Meta: sent.Meta}, nil
 		}
 		return awaitDelivery(ctx, c, sent.Value.ID)
-	})
+	}
+	a, err := command.Change(s, send)
 	if err != nil {
 		return err
 	}

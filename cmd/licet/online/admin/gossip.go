@@ -18,7 +18,8 @@ import (
 func Gossip() *cli.Command {
 	return command.Group("gossip-key", "manage the key that encrypts gossip between nodes",
 		command.Verb{
-			Name: "create", Usage: "create the first key, for gossip.key_file of every node", Args: []string{"FILE"}, Run: gossipKeyCreate,
+			Name: "create", Usage: "create the first key, for gossip.key_file of every node",
+			Args: []string{"FILE"}, Run: gossipKeyCreate,
 			About: "`licet cluster tls init` also creates a gossip key. This command never overwrites a file.",
 		}.Command(),
 		command.Verb{

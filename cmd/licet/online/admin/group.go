@@ -21,39 +21,58 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// memberFlags returns the flags that name a group's members.
+func memberFlags() []cli.Flag {
+	return command.ReplaceFlags(append([]cli.Flag{
+		&cli.StringSliceFlag{
+			Name: "user",
+			Usage: "`USER`, as a login, an email address or a pasted list of email recipients; " +
+				"you can repeat the flag",
+		},
+		&cli.StringFlag{
+			Name:  "users-from",
+			Usage: "`FILE` of users: a directory export, a workbook, or one user per line; - reads standard input",
+		},
+		&cli.StringFlag{
+			Name:  "name-column",
+			Usage: "`COLUMN` of that file that contains the users: its title, or its number starting at 1",
+		},
+		&cli.StringFlag{Name: "sheet", Usage: "`SHEET` of the workbook that contains the users"},
+		&cli.StringSliceFlag{
+			Name:  "machine",
+			Usage: "`MACHINE`, such as ws-17, lab-* or *.lab.example; you can repeat the flag",
+		},
+		&cli.StringSliceFlag{Name: "network", Usage: "`NETWORK`, such as 192.0.2.0/24; you can repeat the flag"},
+	}, directory.Flags()...)...)
+}
+
 // Group is `licet group`.
 func Group() *cli.Command {
-	memberFlags := func() []cli.Flag {
-		return command.ReplaceFlags(append([]cli.Flag{
-			&cli.StringSliceFlag{
-				Name: "user",
-				Usage: "`USER`, as a login, an email address or a pasted list of email recipients; " +
-					"you can repeat the flag",
-			},
-			&cli.StringFlag{
-				Name:  "users-from",
-				Usage: "`FILE` of users: a directory export, a workbook, or one user per line; - reads standard input",
-			},
-			&cli.StringFlag{
-				Name:  "name-column",
-				Usage: "`COLUMN` of that file that contains the users: its title, or its number starting at 1",
-			},
-			&cli.StringFlag{Name: "sheet", Usage: "`SHEET` of the workbook that contains the users"},
-			&cli.StringSliceFlag{Name: "machine", Usage: "`MACHINE`, such as ws-17, lab-* or *.lab.example; you can repeat the flag"},
-			&cli.StringSliceFlag{Name: "network", Usage: "`NETWORK`, such as 192.0.2.0/24; you can repeat the flag"},
-		}, directory.Flags()...)...)
-	}
 	name := []string{"GROUP"}
 	withUsers := []string{"GROUP", "[USER...]"}
-	return command.Group("group", "manage groups of users and machines, for the access rules of pools",
+	return command.Group(
+		"group",
+		"manage groups of users and machines, for the access rules of pools",
 		command.Verb{
-			Name: "create", Usage: "create a group", Args: withUsers, Run: groupCreate, New: true,
-			Flags: append(memberFlags(), &cli.BoolFlag{Name: "replace", Usage: "if the group exists, replace its members"}),
+			Name:  "create",
+			Usage: "create a group",
+			Args:  withUsers,
+			Run:   groupCreate,
+			New:   true,
+			Flags: append(
+				memberFlags(),
+				&cli.BoolFlag{Name: "replace", Usage: "if the group exists, replace its members"},
+			),
 			About: "With --replace, removed members keep their current seats. " +
 				"--dry-run shows who would be added and removed.\n" +
 				"With --ldap, the members are the people whom --filter selects in a directory.",
 		}.OfCustomer().Command(),
-		command.Verb{Name: "list", Usage: "list the groups", Flags: command.ViewFlags(), Run: groupList}.OfCustomer().Command(),
+		command.Verb{
+			Name:  "list",
+			Usage: "list the groups",
+			Flags: command.ViewFlags(),
+			Run:   groupList,
+		}.OfCustomer().Command(),
 		command.Verb{
 			Name:  "show",
 			Usage: "show a group and its members",
@@ -246,7 +265,11 @@ func groupCreate(s *command.Session) (err error) {
 			return put(ctx)
 		}
 		a, err := command.UnlessChanged(ctx, s, client.AbsentRevision, put)
-		return a, explainAlreadyExists(err, "Group "+s.Args[0], "`licet group add` adds members, and --replace replaces them.")
+		return a, explainAlreadyExists(
+			err,
+			"Group "+s.Args[0],
+			"`licet group add` adds members, and --replace replaces them.",
+		)
 	})
 }
 

@@ -16,7 +16,8 @@ import (
 
 func markDownVerb() command.Verb {
 	return command.Verb{
-		Name: "mark-down", Usage: "mark a site as down after it has lost power, and free its seats", Args: []string{"SITE"},
+		Name: "mark-down", Usage: "mark a site as down after it has lost power, and free its seats",
+		Args: []string{"SITE"},
 		Flags: command.WriteFlags(&cli.BoolFlag{
 			Name: "force", Usage: "continue even if a node at the site is isolated but still running",
 		}),

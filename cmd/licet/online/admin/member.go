@@ -65,8 +65,12 @@ func Cluster() *cli.Command {
 }
 
 // changeMembers sends a change of the membership or the leadership, and prints the confirmation.
-func changeMembers(s *command.Session, confirmation string, send func(*client.Client) (*client.Answer[struct{}], error)) error {
-	a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[struct{}], error) { return send(c) })
+func changeMembers(
+	s *command.Session, confirmation string, send func(*client.Client) (*client.Answer[struct{}], error),
+) error {
+	a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[struct{}], error) {
+		return send(c)
+	})
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,8 @@ import (
 func Notice() *cli.Command {
 	return command.Group("notification", "list, test and resend the notifications that the cluster sends",
 		command.Verb{
-			Name: "list", Usage: "list the notifications, oldest first", Flags: command.ViewFlags(), Run: notificationList,
+			Name: "list", Usage: "list the notifications, oldest first", Flags: command.ViewFlags(),
+			Run: notificationList,
 		}.Command(),
 		command.Verb{
 			Name: "deliveries", Usage: "show whether notifications were delivered, and why any failed",
@@ -45,7 +46,9 @@ func notificationList(s *command.Session) error {
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.NoticeList) {
 		var rows [][]string
 		for _, n := range list.Notices {
-			rows = append(rows, []string{humanize.FormatUint(n.ID), humanize.FormatTime(n.Time), n.Kind, n.Contract, n.Address, n.Subject})
+			rows = append(rows, []string{
+				humanize.FormatUint(n.ID), humanize.FormatTime(n.Time), n.Kind, n.Contract, n.Address, n.Subject,
+			})
 		}
 		p.Table([]string{"NOTICE|NOTIFICATION", "TIME", "KIND", "CONTRACT", "MAILED TO", "SUBJECT"}, rows)
 	})

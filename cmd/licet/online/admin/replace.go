@@ -30,9 +30,13 @@ const (
 
 func replaceVerb() command.Verb {
 	return command.Verb{
-		Name: "replace", Usage: "bring back a node that lost its data, or replace it with a new node",
-		Args: []string{"ID", "[NEW]"}, Run: clusterReplace,
-		Flags: []cli.Flag{&cli.StringFlag{Name: "wait", Usage: "wait up to `DURATION` until the node has caught up (default 10m)"}},
+		Name:  "replace",
+		Usage: "bring back a node that lost its data, or replace it with a new node",
+		Args:  []string{"ID", "[NEW]"},
+		Run:   clusterReplace,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "wait", Usage: "wait up to `DURATION` until the node has caught up (default 10m)"},
+		},
 		About: "Use ID alone if the node has lost its data, has left or was removed. Start the node with its\n" +
 			"configuration, its certificate and an empty data directory. It rejoins under the same name.\n" +
 			"With NEW, start the new node. When it has caught up, licet removes ID, which stops if it is\n" +
@@ -258,7 +262,9 @@ func (r *replacement) rejoinNode(wait time.Duration) error {
 			m := findMember(list, id)
 			state = describeRejoinWait(m, id)
 			if state == "" {
-				return r.PrintOwn(map[string]string{"old": id, "new": id}, func(p *command.Page) { p.Line("%s", confirmation) })
+				return r.PrintOwn(map[string]string{"old": id, "new": id}, func(p *command.Page) {
+					p.Line("%s", confirmation)
+				})
 			}
 			r.reportProgress(state)
 			confirmation = id + " has rejoined the cluster."

@@ -22,10 +22,14 @@ import (
 // Restore is `licet cluster restore`.
 func Restore() *cli.Command {
 	return command.Verb{
-		Name: "restore", Usage: "replace the contents of the cluster with a backup", Args: []string{"FILE"}, Run: restoreBackup,
+		Name: "restore", Usage: "replace the contents of the cluster with a backup", Args: []string{"FILE"},
+		Run: restoreBackup,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "into", Usage: "`CLUSTER-ID` of the cluster to overwrite", Required: true},
-			&cli.StringFlag{Name: "from", Usage: "`CLUSTER-ID` of the cluster that wrote the backup, if it was another one"},
+			&cli.StringFlag{
+				Name:  "from",
+				Usage: "`CLUSTER-ID` of the cluster that wrote the backup, if it was another one",
+			},
 			&cli.StringFlag{
 				Name:  "public-key",
 				Usage: "accept the backup only if a key in `FILE` signed it (`licet cluster keys --out FILE`)",
@@ -128,7 +132,9 @@ func withSigningKey(s *command.Session, b *backup.Backup, content []byte, key ed
 	return buffer.Bytes(), err
 }
 
-func restoreThroughLeader(s *command.Session, request client.RestoreOf, file io.Reader) (*client.Answer[apiv1.Restored], error) {
+func restoreThroughLeader(
+	s *command.Session, request client.RestoreOf, file io.Reader,
+) (*client.Answer[apiv1.Restored], error) {
 	ctx, err := s.WriteContext()
 	if err != nil {
 		return nil, err

@@ -29,8 +29,15 @@ func settingsNames() (names []string) {
 
 // Settings is `licet settings`.
 func Settings() *cli.Command {
-	return command.Group("settings", "change the cluster's settings, prices, webhooks and notifications",
-		command.Verb{Name: "show", Usage: "show the settings of the cluster", Flags: command.ViewFlags(), Run: settingsShow}.Command(),
+	return command.Group(
+		"settings",
+		"change the cluster's settings, prices, webhooks and notifications",
+		command.Verb{
+			Name:  "show",
+			Usage: "show the settings of the cluster",
+			Flags: command.ViewFlags(),
+			Run:   settingsShow,
+		}.Command(),
 		command.Verb{
 			Name:  "set",
 			Usage: "change settings of the cluster",
@@ -77,7 +84,9 @@ func settingsSet(s *command.Session) error {
 		}
 		field.Set(&change, parsed)
 	}
-	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Settings], error) { return c.Settings(s.Ctx()) })
+	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Settings], error) {
+		return c.Settings(s.Ctx())
+	})
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,9 @@ import (
 )
 
 func signingKeyCommand() *cli.Command {
-	return command.Group("signing-key", "manage the key that signs license keys, borrow tokens, join tokens and backups",
+	return command.Group(
+		"signing-key",
+		"manage the key that signs license keys, borrow tokens, join tokens and backups",
 		command.Verb{
 			Name: "show", Usage: "show the signing keys, and which members have the current one", Run: signingKeyShow,
 			About: "`licet cluster keys` shows the public keys.",

@@ -33,7 +33,8 @@ func Token() *cli.Command {
 			About: "The time of a token's last use is accurate to the hour.",
 		}.OfCustomer().Command(),
 		command.Verb{
-			Name: "show", Usage: "show a token, without its secret", Args: []string{"TOKEN"}, Flags: command.ViewFlags(), Run: tokenShow,
+			Name: "show", Usage: "show a token, without its secret", Args: []string{"TOKEN"},
+			Flags: command.ViewFlags(), Run: tokenShow,
 		}.Command(),
 		command.Verb{
 			Name: "self", Usage: "show your identity and role in the cluster", Flags: command.ReadFlags(),
@@ -41,14 +42,20 @@ func Token() *cli.Command {
 		}.Command(),
 		tokenUpdateVerb().Command(),
 		command.Verb{
-			Name: "revoke", Usage: "revoke a token", Args: []string{"TOKEN"}, Flags: command.WriteFlags(), Run: tokenRevoke,
+			Name: "revoke", Usage: "revoke a token", Args: []string{"TOKEN"}, Flags: command.WriteFlags(),
+			Run: tokenRevoke,
 			About: "TOKEN is a name or a number from `licet token list`. Nodes reject the token immediately. You\n" +
 				"can't revoke the last operator token that never expires.\n" +
 				"Anything that was created with the token remains, and the command lists it.",
 		}.Command(),
 		command.Verb{
-			Name: "bootstrap", Usage: "create the first operator token", Run: tokenBootstrap,
-			Flags: command.WriteFlags(&cli.StringFlag{Name: "name", Usage: "`NAME` of the token (default bootstrap)"}, tokenOutFlag()),
+			Name:  "bootstrap",
+			Usage: "create the first operator token",
+			Run:   tokenBootstrap,
+			Flags: command.WriteFlags(
+				&cli.StringFlag{Name: "name", Usage: "`NAME` of the token (default bootstrap)"},
+				tokenOutFlag(),
+			),
 			About: "You need the token from a node's configuration (auth.operator_token_file), or an operator\n" +
 				"certificate.\n" +
 				"The command works only once. After that, it exits with status 3 (already_bootstrapped).",
@@ -398,7 +405,8 @@ func findTokenByName(s *command.Session, name string) (uint64, error) {
 		return id, nil
 	}
 	return 0, command.Usagef(next,
-		"%s: the tokens %s are all named %s; use one of these numbers instead", s.Name(), humanize.AbbreviateList(numbers), name)
+		"%s: the tokens %s are all named %s; use one of these numbers instead", s.Name(),
+		humanize.AbbreviateList(numbers), name)
 }
 
 func showToken(p *command.Page, x apiv1.Token) { p.Fields(noun.TokenColumns.Details(x)...) }
@@ -447,7 +455,9 @@ func tokenUpdate(s *command.Session) error {
 	if limits == (apiv1.TokenLimits{}) {
 		return s.Usagef("--pools, --max-leases, --max-tickets or --max-head-start is missing")
 	}
-	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Token], error) { return c.Token(s.Ctx(), id) })
+	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Token], error) {
+		return c.Token(s.Ctx(), id)
+	})
 	if err != nil {
 		return err
 	}
@@ -458,7 +468,12 @@ func tokenUpdate(s *command.Session) error {
 		return err
 	}
 	fields := func(token apiv1.Token) any {
-		return apiv1.TokenLimits{Pools: &token.Pools, MaxLeases: &token.MaxLeases, MaxTickets: &token.MaxTickets, MaxHeadStart: &token.MaxHeadStart}
+		return apiv1.TokenLimits{
+			Pools:        &token.Pools,
+			MaxLeases:    &token.MaxLeases,
+			MaxTickets:   &token.MaxTickets,
+			MaxHeadStart: &token.MaxHeadStart,
+		}
 	}
 	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, token apiv1.Token) {
 		p.Updated("token "+token.Name, noun.Changes(fields(before), fields(token)))
@@ -477,9 +492,10 @@ func showCreatedWithToken(s *command.Session, p *command.Page, x apiv1.Token) {
 	for _, kind := range []string{
 		"create_token", "put_webhook", "create_instance", "put_pool", "put_pools", "put_share", "note_access",
 	} {
-		a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
+		fetch := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
 			return c.SearchAudit(s.Ctx(), client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"})
-		})
+		}
+		a, err := command.Read(s, fetch)
 		if client.CodeOf(err) == apiv1.CodeBadRequest {
 			// An older node doesn't know this kind.
 			continue
@@ -535,6 +551,7 @@ func readTokenLimits(s *command.Session, request *apiv1.TokenCreation) error {
 
 func noteEarlierExpiry(s *command.Session, requested, granted *time.Time) {
 	if granted != nil && (requested == nil || requested.Sub(*granted) > time.Second) {
-		s.Note("the token expires at %s, because it can't outlive the token that created it", humanize.FormatTime(*granted))
+		s.Note("the token expires at %s, because it can't outlive the token that created it",
+			humanize.FormatTime(*granted))
 	}
 }

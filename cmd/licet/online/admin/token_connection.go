@@ -134,9 +134,14 @@ func (f *connectionFile) saveAndPrint(s *command.Session, token apiv1.Token) err
 	if f.Local() {
 		s.Note("the addresses in the connection file work only on this machine")
 	}
-	return s.PrintOwn(map[string]any{"token": token, "connection": name, "endpoints": f.Endpoints}, func(p *command.Page) {
+	output := map[string]any{"token": token, "connection": name, "endpoints": f.Endpoints}
+	return s.PrintOwn(output, func(p *command.Page) {
 		showNewToken(p, token)
-		p.Paragraph("The connection file is %s. It points to %s.", command.Clean(name), strings.Join(f.Endpoints, ", "))
+		p.Paragraph(
+			"The connection file is %s. It points to %s.",
+			command.Clean(name),
+			strings.Join(f.Endpoints, ", "),
+		)
 		p.Line("`licet help token create` says where desktops look for it.")
 	})
 }

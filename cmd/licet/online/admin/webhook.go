@@ -19,18 +19,29 @@ import (
 // Webhook is `licet settings webhook`.
 func Webhook() *cli.Command {
 	kindsFlag := func(defaultText string) cli.Flag {
-		return &cli.StringFlag{Name: "kinds", Usage: "send only these notifications: `KIND,...`, or all (default: " + defaultText + ")"}
+		return &cli.StringFlag{
+			Name:  "kinds",
+			Usage: "send only these notifications: `KIND,...`, or all (default: " + defaultText + ")",
+		}
 	}
 	args := []string{"NAME", "URL"}
 	return command.Group("webhook", "send notifications to a chat service or a program",
 		command.Verb{
-			Name: "create", Usage: "create a webhook", Args: args, Run: webhookPut, New: true,
-			Flags: command.ReplaceFlags(kindsFlag("all"), &cli.BoolFlag{Name: "replace", Usage: "if the webhook exists, replace it"}),
+			Name:  "create",
+			Usage: "create a webhook",
+			Args:  args,
+			Run:   webhookPut,
+			New:   true,
+			Flags: command.ReplaceFlags(
+				kindsFlag("all"),
+				&cli.BoolFlag{Name: "replace", Usage: "if the webhook exists, replace it"},
+			),
 			About: "URL must begin with https://. The cluster signs its requests; docs/reference/events.md shows how you verify them.\n" +
 				"The kinds of notifications are:\n  " + strings.Join(describeNotificationKinds(), "\n  "),
 		}.Command(),
 		command.Verb{
-			Name: "update", Usage: "change a webhook's URL or its kinds of notifications", Args: args, Run: webhookPut, New: true,
+			Name: "update", Usage: "change a webhook's URL or its kinds of notifications", Args: args,
+			Run: webhookPut, New: true,
 			Flags: command.ReplaceFlags(kindsFlag("as before")),
 			About: "The URL is a secret that the cluster never shows, so you must " +
 				"specify it even if it doesn't change.",

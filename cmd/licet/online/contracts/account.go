@@ -35,7 +35,8 @@ func Account() *cli.Command {
 				"you can only create a blocked user. With several names, licet creates all users or none.",
 		}.Command(),
 		command.Verb{
-			Name: "block", Usage: "block users, which frees their seats", Args: severalUsers, Flags: command.ReplaceFlags(),
+			Name: "block", Usage: "block users, which frees their seats", Args: severalUsers,
+			Flags: command.ReplaceFlags(),
 			Run:   setAccountState(apiv1.AccountStateBlocked),
 			About: "If one of the names is unknown, licet blocks nobody.",
 		}.Command(),
@@ -135,9 +136,10 @@ func accountCreate(s *command.Session) error {
 		state := apiv1.AccountStateBlocked
 		creation.State = &state
 	}
-	return changeAccount(s, "create", func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
+	change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
 		return c.CreateAccount(ctx, serial, creation)
-	})
+	}
+	return changeAccount(s, "create", change)
 }
 
 // createAccounts imports the names of the command line, so that it creates all or none.
@@ -229,9 +231,10 @@ func accountDelete(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return changeAccount(s, "delete", func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
+	change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
 		return c.DeleteAccount(ctx, serial, s.Args[1])
-	})
+	}
+	return changeAccount(s, "delete", change)
 }
 
 // changeAccount creates or deletes an account.
@@ -256,14 +259,20 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 	if err != nil {
 		return err
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
 		return c.ChangeAccount(ctx, serial, name, change)
-	})
+	}
+	a, err := command.Change(s, send)
 	if err != nil {
 		return err
 	}
 	fields := func(x apiv1.Account) any {
-		return map[string]string{"name": x.Name, "area": x.Area, "state": noun.AccountState(x).Code, "exempt": noun.DormancyExemption(x)}
+		return map[string]string{
+			"name":   x.Name,
+			"area":   x.Area,
+			"state":  noun.AccountState(x).Code,
+			"exempt": noun.DormancyExemption(x),
+		}
 	}
 	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.AccountChanged) {
 		p.Updated("user "+before.Name, noun.Changes(fields(before), fields(x.Account)))
@@ -315,7 +324,9 @@ func showTotals(p *command.Page, areas map[string]apiv1.AreaTotals) {
 	var rows [][]string
 	for _, name := range slices.Sorted(maps.Keys(areas)) {
 		x := areas[name]
-		rows = append(rows, []string{name, humanize.FormatUint(x.Maximum), humanize.FormatUint(x.Active), humanize.FormatUint(x.Blocked)})
+		rows = append(rows, []string{
+			name, humanize.FormatUint(x.Maximum), humanize.FormatUint(x.Active), humanize.FormatUint(x.Blocked),
+		})
 	}
 	p.Table([]string{"AREA", "MAXIMUM", "ACTIVE", "BLOCKED"}, rows)
 }
@@ -372,7 +383,9 @@ func contractTotals(s *command.Session) error {
 	})
 }
 
-func printTotals(s *command.Session, read func(*client.Client, []client.ReadOption) (*client.Answer[apiv1.Totals], error)) error {
+func printTotals(
+	s *command.Session, read func(*client.Client, []client.ReadOption) (*client.Answer[apiv1.Totals], error),
+) error {
 	a, err := command.Read(s, read)
 	if err != nil {
 		return err
@@ -433,9 +446,10 @@ func importAccounts(
 		if text != nil && len(text) <= maxUnstagedBytes {
 			return c.ImportAccounts(ctx, serial, text)
 		}
-		return stageAndApply(ctx, s, c, serial, toStagedAccounts(list), func(l apiv1.StagedList) (*client.Answer[apiv1.Imported], error) {
+		apply := func(l apiv1.StagedList) (*client.Answer[apiv1.Imported], error) {
 			return c.ImportStaged(ctx, serial, l)
-		})
+		}
+		return stageAndApply(ctx, s, c, serial, toStagedAccounts(list), apply)
 	})
 }
 

@@ -61,7 +61,8 @@ func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.
 		return nil, err
 	}
 	list, err := accountlist.ReadAny(file, accountlist.Options{
-		Area: area, Name: s.String("name-column"), ID: s.String("id-column"), State: s.String("state-column"), Sheet: s.String("sheet"),
+		Area: area, Name: s.String("name-column"), ID: s.String("id-column"), State: s.String("state-column"),
+		Sheet:       s.String("sheet"),
 		Areas:       func() ([]string, error) { return readInstanceAreas(s, serial) },
 		DisplayName: accountlist.Option.Flag,
 	})
@@ -118,7 +119,8 @@ func displayFileName(file string) string {
 // malformedFileError reports the faults of a file in the same form as a node would, and adds the file's name.
 func malformedFileError(name string, faults accountlist.Faults) error {
 	e := &client.Error{
-		Code: apiv1.CodeBadRequest, Status: http.StatusBadRequest, Detail: fmt.Sprintf("%s: %v", displayFileName(name), faults),
+		Code: apiv1.CodeBadRequest, Status: http.StatusBadRequest,
+		Detail: fmt.Sprintf("%s: %v", displayFileName(name), faults),
 		Next: "Fix the file, or add the flag that the message names. " +
 			"docs/reference/user-lists.md describes the supported formats.",
 	}

@@ -159,7 +159,9 @@ func readActiveUsers(
 
 // selectActiveUsers returns the people that a file lists as active. The others have left, and count as
 // missing from the file (rule A3).
-func selectActiveUsers(s *command.Session, all []accountlist.Account) (list []apiv1.StagedAccount, emptiedAreas []string, err error) {
+func selectActiveUsers(
+	s *command.Session, all []accountlist.Account,
+) (list []apiv1.StagedAccount, emptiedAreas []string, err error) {
 	lines := map[string]int{}
 	hasActiveUser := map[string]bool{}
 	var active []accountlist.Account
@@ -203,8 +205,15 @@ func checkIDs(file string, list []accountlist.Account) error {
 	for _, a := range list {
 		if first, duplicate := lines[a.ExternalID]; duplicate && a.ExternalID != "" {
 			return &client.Error{
-				Code: apiv1.CodeAccountTwice, Status: http.StatusConflict,
-				Detail: fmt.Sprintf("%s: lines %d and %d have the same permanent id: %s", file, first, a.Line, a.ExternalID),
+				Code:   apiv1.CodeAccountTwice,
+				Status: http.StatusConflict,
+				Detail: fmt.Sprintf(
+					"%s: lines %d and %d have the same permanent id: %s",
+					file,
+					first,
+					a.Line,
+					a.ExternalID,
+				),
 				Next: "List each person once. If these are different people, " +
 					"choose other ids with --id-column COLUMN, or --id-column none.",
 			}

@@ -22,14 +22,21 @@ import (
 
 // Contract is `licet contract`.
 func Contract() *cli.Command {
-	return command.Group("contract", "load the contracts that vendors have signed, and see what they grant",
+	return command.Group(
+		"contract",
+		"load the contracts that vendors have signed, and see what they grant",
 		command.Verb{
 			Name: "apply", Usage: "load a signed contract, or a new revision of one", Args: []string{"FILE"},
 			Flags: command.WriteFlags(), Run: contractApply,
 			About: "FILE is the output of `licet vendor sign` (- reads standard input).\n" +
 				"Use --dry-run to see which pools would stop or shrink.",
 		}.Command(),
-		command.Verb{Name: "list", Usage: "list the contracts", Flags: command.ViewFlags(), Run: contractList}.Command(),
+		command.Verb{
+			Name:  "list",
+			Usage: "list the contracts",
+			Flags: command.ViewFlags(),
+			Run:   contractList,
+		}.Command(),
 		command.Verb{
 			Name:  "show",
 			Usage: "show what a contract grants, and what is in use",
@@ -53,7 +60,9 @@ func Contract() *cli.Command {
 				"far the usage exceeded the contract. The report contains no user names. The vendor verifies the\n" +
 				"signed report with `licet verify`.",
 		}.Command(),
-		contactVerb().Command(), requestGroup(), quotaGroup(),
+		contactVerb().Command(),
+		requestGroup(),
+		quotaGroup(),
 	)
 }
 
@@ -119,7 +128,8 @@ func confirmContract(p *command.Page, c apiv1.Contract) {
 }
 
 func contractNotes(c apiv1.Contract) []string {
-	return slices.Concat(noun.ContractTerms(c), noun.ReplacedRevisionNotes(c), noun.DescribeLosses(c.Losses), noun.UsersToRemove(c))
+	return slices.Concat(noun.ContractTerms(c), noun.ReplacedRevisionNotes(c), noun.DescribeLosses(c.Losses),
+		noun.UsersToRemove(c))
 }
 
 // showSharedUsers prints only on a terminal, because scripts parse what goes into a pipe.
@@ -190,9 +200,10 @@ func contractUsage(s *command.Session) error {
 	if err := signed.CheckContractName("CONTRACT", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
 	}
-	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ContractUsage], error) {
+	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ContractUsage], error) {
 		return c.ContractUsage(s.Ctx(), s.Args[0], month, o...)
-	})
+	}
+	a, err := command.Read(s, fetch)
 	var e *client.Error
 	if errors.As(err, &e) && e.Code == apiv1.CodeBadRequest {
 		e.Next = "Choose a month with --month, such as " + time.Now().UTC().Format("2006-01") + "."

@@ -196,7 +196,9 @@ func instanceUpdate(s *command.Session) error {
 			return err
 		}
 	}
-	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Instance], error) { return c.Instance(s.Ctx(), serial) })
+	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Instance], error) {
+		return c.Instance(s.Ctx(), serial)
+	})
 	if err != nil {
 		return err
 	}
@@ -228,7 +230,9 @@ func showExcessUsers(p *command.Page, x apiv1.Instance) {
 }
 
 // printInstance prints an instance after a change. With --out, it saves the license key to that file.
-func printInstance(s *command.Session, a *client.Answer[apiv1.Instance], err error, confirm func(*command.Page, apiv1.Instance)) error {
+func printInstance(
+	s *command.Session, a *client.Answer[apiv1.Instance], err error, confirm func(*command.Page, apiv1.Instance),
+) error {
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,8 @@ func SerialOf(s *command.Session, text string) (uint64, error) {
 	if humanize.IsDigits(humanize.StripSeparators(text)) || signed.CheckName("", text) != nil {
 		n, err := humanize.ParseUint(text, 1, humanize.MaxSafeInteger)
 		if err != nil {
-			return 0, command.Usagef(listInstancesHint, "%s: INSTANCE: %.40q is neither a name nor a serial number", s.Name(), text)
+			return 0, command.Usagef(listInstancesHint, "%s: INSTANCE: %.40q is neither a name nor a serial number",
+				s.Name(), text)
 		}
 		return n, nil
 	}

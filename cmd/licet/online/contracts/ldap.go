@@ -51,7 +51,9 @@ func directoryAreas(s *command.Session, common string) (areas []ldapArea, err er
 
 // readDirectoryUsers returns the users that an LDAP directory lists, and reports skipped entries. As in a file,
 // disabled people count as not listed. emptiedAreas are the areas that have only disabled people (rule A3).
-func readDirectoryUsers(s *command.Session, serial uint64) (list []apiv1.StagedAccount, emptiedAreas []string, err error) {
+func readDirectoryUsers(
+	s *command.Session, serial uint64,
+) (list []apiv1.StagedAccount, emptiedAreas []string, err error) {
 	d, err := directory.New(s)
 	if err != nil {
 		return nil, nil, err
@@ -83,7 +85,9 @@ func readDirectoryUsers(s *command.Session, serial uint64) (list []apiv1.StagedA
 }
 
 // build reads the directory's entries and the instance's accounts, and combines them into the user list.
-func (builder *userListBuilder) build(s *command.Session, d *directory.Directory, serial uint64, areas []ldapArea) error {
+func (builder *userListBuilder) build(
+	s *command.Session, d *directory.Directory, serial uint64, areas []ldapArea,
+) error {
 	for _, area := range areas {
 		people, err := d.People("area "+area.name, area.filter)
 		if err != nil {

@@ -39,7 +39,8 @@ func TestListing(t *testing.T) {
 		{Name: "Eve", Area: "extranet", ExternalID: "3"},
 		{Name: "fay", Area: "primary", ExternalID: "6"},
 	}
-	if err != nil || !slices.Equal(l.accounts, want) || l.disabled != 2 || !slices.Equal(l.emptiedAreas, []string{"gone"}) ||
+	if err != nil || !slices.Equal(l.accounts, want) || l.disabled != 2 ||
+		!slices.Equal(l.emptiedAreas, []string{"gone"}) ||
 		!slices.Equal(l.skipped, []string{"7: no mail", "4: 3 has the same name: eve"}) {
 		t.Errorf("got list %+v and error %v, want users %+v, 2 disabled, area gone emptied, entries 7 and 4 skipped",
 			l, err, want)
@@ -66,7 +67,9 @@ func TestTwinEntries(t *testing.T) {
 		l.addExistingAccounts([]apiv1.Account{
 			{Name: "Emil", ExternalID: "e", Reason: "admin"}, {Name: "ann", ExternalID: "a"}, {Name: "bob", Reason: "admin"},
 		})
-		err := l.resolveNames(func(string) ([]directory.Person, error) { return slices.Concat(x.selected, x.others), nil })
+		err := l.resolveNames(func(string) ([]directory.Person, error) {
+			return slices.Concat(x.selected, x.others), nil
+		})
 		if err != nil || len(l.accounts) != 1 || l.accounts[0].ExternalID != x.id || len(l.skipped)+len(l.notes) == 0 {
 			t.Errorf("%s: got users %+v, skipped %q, notes %q, error %v; want one user with id %q and a message",
 				what, l.accounts, l.skipped, l.notes, err, x.id)

@@ -81,17 +81,25 @@ func (builder *userListBuilder) resolveNames(findByName func(string) ([]director
 	for _, key := range builder.order {
 		candidates := builder.entries[key]
 		account := builder.byName[key]
-		chosen := slices.MaxFunc(candidates, func(a, b areaEntry) int { return builder.rankEntry(a, account) - builder.rankEntry(b, account) })
+		chosen := slices.MaxFunc(candidates, func(a, b areaEntry) int {
+			return builder.rankEntry(a, account) - builder.rankEntry(b, account)
+		})
 		for _, candidate := range candidates {
 			if candidate.DN != chosen.DN {
-				builder.skipped = append(builder.skipped, fmt.Sprintf("%s: %s has the same name: %s", candidate.DN, chosen.DN, candidate.Name))
+				builder.skipped = append(
+					builder.skipped,
+					fmt.Sprintf("%s: %s has the same name: %s", candidate.DN, chosen.DN, candidate.Name),
+				)
 			}
 		}
 		id, err := builder.choosePermanentID(chosen, account, findByName)
 		if err != nil {
 			return err
 		}
-		builder.accounts = append(builder.accounts, apiv1.StagedAccount{Name: chosen.Name, Area: chosen.area, ExternalID: id})
+		builder.accounts = append(
+			builder.accounts,
+			apiv1.StagedAccount{Name: chosen.Name, Area: chosen.area, ExternalID: id},
+		)
 	}
 	return nil
 }
@@ -137,8 +145,11 @@ func (builder *userListBuilder) choosePermanentID(
 			"If %s is another person, run `licet account unblock`", e.Name, e.DN))
 		return "", nil
 	case account.ExternalID != "":
-		builder.notes = append(builder.notes, fmt.Sprintf("an administrator has blocked %s, but that name now belongs to another "+
-			"entry, %s, which doesn't inherit the block", e.Name, e.DN))
+		builder.notes = append(
+			builder.notes,
+			fmt.Sprintf("an administrator has blocked %s, but that name now belongs to another "+
+				"entry, %s, which doesn't inherit the block", e.Name, e.DN),
+		)
 	}
 	return e.ID, nil
 }

@@ -76,9 +76,10 @@ func quotaSet(s *command.Session) error {
 		change := quotaLimits(before)
 		maps.Copy(change.Areas, areas)
 		maps.Copy(change.Products, products)
-		return command.UnlessChanged(ctx, s, before.Revision, func(ctx context.Context) (*client.Answer[apiv1.Share], error) {
+		put := func(ctx context.Context) (*client.Answer[apiv1.Share], error) {
 			return c.PutShare(ctx, s.Args[0], s.Args[1], change)
-		})
+		}
+		return command.UnlessChanged(ctx, s, before.Revision, put)
 	})
 	if err != nil {
 		return err
@@ -118,7 +119,9 @@ func showQuotas(p *command.Page, list ...apiv1.Share) {
 	var rows [][]string
 	for _, x := range list {
 		for _, line := range x.Lines {
-			rows = append(rows, []string{x.Site, line.Of, line.Name, humanize.FormatUint(line.Share), humanize.FormatUint(line.Taken)})
+			rows = append(rows, []string{
+				x.Site, line.Of, line.Name, humanize.FormatUint(line.Share), humanize.FormatUint(line.Taken),
+			})
 		}
 	}
 	p.Table([]string{"SITE", "OF", "NAME", "SHARE|QUOTA", "TAKEN"}, rows)

@@ -95,9 +95,10 @@ func requestOpen(s *command.Session) error {
 			return s.Usagef("%v", err)
 		}
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LicenseRequest], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LicenseRequest], error) {
 		return c.OpenRequest(ctx, opening)
-	})
+	}
+	a, err := command.Change(s, send)
 	return printRequest(s, a, err)
 }
 
@@ -116,9 +117,10 @@ func requestClose(state string) func(*command.Session) error {
 		if err != nil {
 			return err
 		}
-		a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LicenseRequest], error) {
+		send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LicenseRequest], error) {
 			return c.CloseRequest(ctx, id, apiv1.LicenseRequestClosing{As: state, Note: s.String("note")})
-		})
+		}
+		a, err := command.Change(s, send)
 		return printRequest(s, a, err)
 	}
 }
@@ -128,9 +130,10 @@ func requestShow(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LicenseRequest], error) {
+	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LicenseRequest], error) {
 		return c.LicenseRequest(s.Ctx(), id, o...)
-	})
+	}
+	a, err := command.Read(s, fetch)
 	return printRequest(s, a, err)
 }
 

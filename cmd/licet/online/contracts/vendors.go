@@ -37,7 +37,8 @@ func Vendors() *cli.Command {
 				"name keeps working after you rename it.",
 		}.Command(),
 		command.Verb{
-			Name: "remove", Usage: "remove a vendor", Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: vendorsRemove,
+			Name: "remove", Usage: "remove a vendor", Args: []string{"NAME"}, Flags: command.WriteFlags(),
+			Run: vendorsRemove,
 			About: "Delete the vendor's pools and instances first. licet revokes the vendor's tokens, and deletes\n" +
 				"its license requests and quotas. Its contracts no longer appear in lists, but\n" +
 				"`licet contract usage` still works for the final bill.",
@@ -93,7 +94,9 @@ func changeVendor(s *command.Session, send func(context.Context, *client.Client)
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Vendor) { p.Line("%s", command.Clean(noun.DescribeVendorChange(x))) })
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Vendor) {
+		p.Line("%s", command.Clean(noun.DescribeVendorChange(x)))
+	})
 }
 
 func vendorsList(s *command.Session) error {

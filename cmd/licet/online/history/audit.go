@@ -23,7 +23,9 @@ import (
 func Audit() *cli.Command {
 	return command.Group("audit", "search, export and verify the audit trail",
 		command.Verb{
-			Name: "list", Usage: "list the newest audit entries, or search them", Run: auditList,
+			Name:  "list",
+			Usage: "list the newest audit entries, or search them",
+			Run:   auditList,
 			Flags: command.ViewFlags(
 				&cli.StringFlag{Name: "limit", Usage: "show at most `N` entries, 1 to 1000"},
 				&cli.StringFlag{Name: "after", Usage: "only entries after entry `N`"},
@@ -34,8 +36,12 @@ func Audit() *cli.Command {
 				&cli.StringFlag{Name: "lease", Usage: "only entries about lease `N`"},
 				&cli.StringFlag{Name: "actor", Usage: "only changes made by `ACTOR`"},
 				&cli.StringFlag{Name: "kind", Usage: "only changes of `KIND`, such as create_instance"},
-				&cli.StringFlag{Name: "outcome", Usage: "only changes with `OUTCOME`: ok, or a code such as contract_exhausted"},
-				&cli.StringFlag{Name: "request-id", Usage: "only the change with request `ID`"}),
+				&cli.StringFlag{
+					Name:  "outcome",
+					Usage: "only changes with `OUTCOME`: ok, or a code such as contract_exhausted",
+				},
+				&cli.StringFlag{Name: "request-id", Usage: "only the change with request `ID`"},
+			),
 			About: "Each change has an audit entry that says who requested what, and the outcome. Older entries, which the\n" +
 				"cluster no longer keeps in its state, come from the files of the node that responds. A note lists any\n" +
 				"entries that this node does not have.",
@@ -218,7 +224,8 @@ func findRequest(ctx context.Context, c *client.Client, id string, o []client.Re
 	if len(a.Value.Rows) == 0 {
 		reasons := []string{fmt.Sprintf("node %s has no audit entry with request id %s", a.Node, id)}
 		reasons = append(reasons, describeMissingEntries(a)...)
-		return 0, command.Failf(command.ExitNotFound, "Try the other nodes, because each keeps its own files of older entries.",
+		return 0, command.Failf(command.ExitNotFound,
+			"Try the other nodes, because each keeps its own files of older entries.",
 			"%s", strings.Join(reasons, "; "))
 	}
 	return a.Value.Rows[0].Seq, nil

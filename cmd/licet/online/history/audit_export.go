@@ -28,13 +28,19 @@ const exportPageSize = 1000
 
 func auditExportVerb() command.Verb {
 	return command.Verb{
-		Name: "export", Usage: "write the audit trail to a file, as JSON lines", Run: auditExport,
+		Name:  "export",
+		Usage: "write the audit trail to a file, as JSON lines",
+		Run:   auditExport,
 		Flags: command.ReadFlags(
-			&cli.StringFlag{Name: "dir", Usage: "read a node's data `DIRECTORY`, or a copy of its audit directory, instead of the cluster"},
+			&cli.StringFlag{
+				Name:  "dir",
+				Usage: "read a node's data `DIRECTORY`, or a copy of its audit directory, instead of the cluster",
+			},
 			&cli.StringFlag{Name: "after", Usage: "only entries after entry `N`"},
 			&cli.StringFlag{Name: "from", Usage: "only entries from `TIME` on: 2026-12-31T18:00:00Z, or 2026-12-31"},
 			&cli.StringFlag{Name: "to", Usage: "only entries before `TIME`, or up to the end of a date"},
-			&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
+			&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"},
+		),
 		About: "Each line is one audit entry: seq, time, index, actor, request_id, kind, outcome, the numbers behind a denial\n" +
 			"(facts), the request without secrets (subject), the hash (chain), and the original entry (row). The export\n" +
 			"ends with the entry that was the newest when it started.\n" +
@@ -242,13 +248,15 @@ func (e *exporter) seekStart(ctx context.Context, c *client.Client, after uint64
 // visitPage calls visit for each entry of a page, up to the number last. previousHash and after identify the entry
 // before the page. It returns the hash and the number of the last visited entry, and whether to continue.
 func visitPage(
-	a *client.Answer[apiv1.AuditList], previousHash *auditfile.Hash, after, last uint64, visit func(*trail.Write, *auditfile.Hash) bool,
+	a *client.Answer[apiv1.AuditList], previousHash *auditfile.Hash, after, last uint64,
+	visit func(*trail.Write, *auditfile.Hash) bool,
 ) (*auditfile.Hash, uint64, bool, error) {
 	for i := range a.Value.Rows {
 		row := &a.Value.Rows[i]
 		entry, err := decodeFullEntry(row)
 		if err != nil {
-			return nil, 0, false, command.Failf(command.ExitInternal, "Check that the client and the nodes have compatible versions.",
+			return nil, 0, false, command.Failf(command.ExitInternal,
+				"Check that the client and the nodes have compatible versions.",
 				"entry %d from node %s: %v", row.Seq, a.Node, err)
 		}
 		if entry.Seq > last || !visit(entry, hashIfAdjacent(previousHash, after, entry)) {

@@ -21,17 +21,26 @@ import (
 
 func auditVerifyVerb() command.Verb {
 	return command.Verb{
-		Name: "verify", Usage: "check that nobody altered the audit trail", Run: auditVerify,
+		Name:  "verify",
+		Usage: "check that nobody altered the audit trail",
+		Run:   auditVerify,
 		Flags: []cli.Flag{
 			&cli.StringSliceFlag{
-				Name: "dir", Usage: "data `DIRECTORY` of a node, or a copy of its audit directory; repeat the flag to compare several",
+				Name:  "dir",
+				Usage: "data `DIRECTORY` of a node, or a copy of its audit directory; repeat the flag to compare several",
 			},
-			&cli.StringSliceFlag{Name: "file", Usage: "`FILE` with exported or copied entries; repeat the flag for consecutive files"},
+			&cli.StringSliceFlag{
+				Name:  "file",
+				Usage: "`FILE` with exported or copied entries; repeat the flag for consecutive files",
+			},
 			&cli.StringFlag{
 				Name:  "public-key",
 				Usage: "check the nodes' signatures, with the keys in `FILE` (`licet cluster keys --out FILE`)",
 			},
-			&cli.StringFlag{Name: "checkpoints", Usage: "also check `FILE`, a copy of audit/checkpoints that you kept elsewhere"},
+			&cli.StringFlag{
+				Name:  "checkpoints",
+				Usage: "also check `FILE`, a copy of audit/checkpoints that you kept elsewhere",
+			},
 			&cli.BoolFlag{Name: "server", Usage: "also compare with the nodes in --endpoints"},
 		},
 		About: "Every audit entry contains a hash of all entries before it. The command follows this hash chain through the\n" +
@@ -341,7 +350,8 @@ func reportVerification(s *command.Session, v *verification) error {
 			"Keep a copy of the files. To see which entries are correct, add the other nodes' directories with --dir.",
 			"the audit trail is damaged")
 	case "unverified":
-		return command.Failf(command.ExitUnreachable, "Try again when those nodes respond, or choose nodes with --endpoints.",
+		return command.Failf(command.ExitUnreachable,
+			"Try again when those nodes respond, or choose nodes with --endpoints.",
 			"the verification is incomplete: %s could not be checked", strings.Join(v.unverifiedEndpoints(), ", "))
 	case "incomplete":
 		return command.Failf(command.ExitNotFound,
@@ -441,7 +451,8 @@ func showReport(p *command.Page, r *verify.Report) {
 		p.Line("gap: %s: the node never had the %s", command.Clean(r.Dir), g)
 	}
 	if r.Cut > 0 {
-		p.Line("note: %s: entries up to %d were deleted at the end of their retention period", command.Clean(r.Dir), r.Cut)
+		p.Line("note: %s: entries up to %d were deleted at the end of their retention period", command.Clean(r.Dir),
+			r.Cut)
 	}
 	if r.Erased > 0 {
 		p.Line("note: %s: names were erased from %s", command.Clean(r.Dir), formatEntryCount(r.Erased))
@@ -451,6 +462,7 @@ func showReport(p *command.Page, r *verify.Report) {
 			command.Clean(r.Dir), r.Unfinished)
 	}
 	for _, name := range r.Aside {
-		p.Line("note: %s: %s is a copy of a file that was damaged when the node started", command.Clean(r.Dir), command.Clean(name))
+		p.Line("note: %s: %s is a copy of a file that was damaged when the node started", command.Clean(r.Dir),
+			command.Clean(name))
 	}
 }

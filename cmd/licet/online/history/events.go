@@ -14,7 +14,9 @@ import (
 // Events is `licet audit events`.
 func Events() *cli.Command {
 	return command.Verb{
-		Name: "events", Usage: "show audit entries as they happen", Run: showEvents,
+		Name:  "events",
+		Usage: "show audit entries as they happen",
+		Run:   showEvents,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "pool", Usage: "only events of `POOL`"},
 			&cli.StringFlag{Name: "user", Usage: "only events about the seats of `USER`"},
@@ -77,12 +79,13 @@ func showEvents(s *command.Session) error {
 func writeEvent(s *command.Session, entry apiv1.AuditRow) error {
 	return s.PrintOwn(entry, func(p *command.Page) {
 		p.Line("%-8d %s  %-18s %-12s %s",
-			entry.Seq, humanize.FormatTime(entry.Time), command.Clean(entry.Event), command.Clean(entry.Actor), command.Clean(summariseEvent(entry)))
+			entry.Seq, humanize.FormatTime(entry.Time), command.Clean(entry.Event), command.Clean(entry.Actor),
+			command.Clean(summariseEvent(entry)))
 	})
 }
 
-// summariseEvent summarises an event: the reason for a denial, or else the request and the number of what was granted. If
-// there was no request, or the audit trail doesn't keep it, the summary is the result.
+// summariseEvent returns the reason for a denial, or else the request and the number of what was granted.
+// If there was no request, or the audit trail doesn't keep it, the summary is the result.
 func summariseEvent(entry apiv1.AuditRow) string {
 	var result struct {
 		Lease  struct{ ID string } `json:"lease"`

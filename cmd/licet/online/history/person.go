@@ -28,8 +28,12 @@ const eraseTimeout = 10 * time.Minute
 func Person() *cli.Command {
 	return command.Group("person", "block somebody who leaves, or show or erase their data",
 		command.Verb{
-			Name: "block", Usage: "block somebody who leaves, in all pools and instances", Args: []string{"NAME"},
-			Flags: command.WriteFlags(), Run: personBlock, New: true,
+			Name:  "block",
+			Usage: "block somebody who leaves, in all pools and instances",
+			Args:  []string{"NAME"},
+			Flags: command.WriteFlags(),
+			Run:   personBlock,
+			New:   true,
 			About: "This ends the person's seats, queued requests and reservations, blocks them as a named user, revokes\n" +
 				"their personal tokens, and rejects their company sign-in. It says what keeps working offline.\n" +
 				"NAME is an e-mail address or a login, and each also stands for the other. Try --dry-run first.",
@@ -43,14 +47,18 @@ func Person() *cli.Command {
 			Flags: command.ViewFlags(), Run: personBlocked, New: true,
 		}.OfCustomer().Command(),
 		command.Verb{
-			Name: "show", Usage: "export all data that is stored about a person, as JSON", Args: []string{"NAME"}, Run: personShow,
+			Name: "show", Usage: "export all data that is stored about a person, as JSON", Args: []string{"NAME"},
+			Run:   personShow,
 			Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
 			About: "NAME is a login or an e-mail address. The file lists no other users, so you can hand it over. " +
 				"docs/privacy.md explains it.",
 		}.OfCustomer().Command(),
 		command.Verb{
-			Name: "forget", Usage: "erase a person's data on all nodes", Args: []string{"NAME"},
-			Flags: command.WriteFlags(), Run: personForget,
+			Name:  "forget",
+			Usage: "erase a person's data on all nodes",
+			Args:  []string{"NAME"},
+			Flags: command.WriteFlags(),
+			Run:   personForget,
 			About: "This deletes the person as a named user, and erases their name, former names, hosts and tokens from lists,\n" +
 				"notifications and the audit trail. You can't undo it, so try --dry-run first. If the command lists other\n" +
 				"names of the person, run it again for each.\n" +
@@ -95,11 +103,14 @@ func personForget(s *command.Session) error {
 		}
 		printWarnings(p, result.Warnings)
 		if len(result.Customers) > 0 {
-			p.Line("\n%s Use --customer to erase it for only one.", command.Clean(noun.SameNameWarning(result.Customers)))
+			p.Line("\n%s Use --customer to erase it for only one.",
+				command.Clean(noun.SameNameWarning(result.Customers)))
 		}
 		if len(result.OtherNames) > 0 {
-			p.Line("\nThe person is also known by other names. Run this command for each, unless it is somebody else's: %s",
-				command.Clean(strings.Join(result.OtherNames, ", ")))
+			p.Line(
+				"\nThe person is also known by other names. Run this command for each, unless it is somebody else's: %s",
+				command.Clean(strings.Join(result.OtherNames, ", ")),
+			)
 		}
 		printLoginHint(p, s.Args[0], result)
 		if len(result.NotErased) > 0 {
@@ -110,8 +121,11 @@ func personForget(s *command.Session) error {
 			p.Line("\n%s", command.Clean(noun.KeptHostNote(kept)))
 		}
 		if result.UnsearchedFrom > 0 {
-			p.Line("\nThe search timed out at audit entry %d. Former names and hosts that appear only in later entries "+
-				"remain, so run this command for each of them.", result.UnsearchedFrom)
+			p.Line(
+				"\nThe search timed out at audit entry %d. Former names and hosts that appear only in later entries "+
+					"remain, so run this command for each of them.",
+				result.UnsearchedFrom,
+			)
 		}
 		printCopies(p, result)
 	})

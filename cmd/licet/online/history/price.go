@@ -19,8 +19,14 @@ func Price() *cli.Command {
 	return command.Group("price", "record seat prices, so that reports can show costs",
 		command.Verb{Name: "list", Usage: "list the prices", Flags: command.ReadFlags(), Run: priceList}.Command(),
 		command.Verb{
-			Name: "set", Usage: "set the yearly price of a seat of a product", Args: []string{"PRODUCT", "PRICE"}, Run: priceSet, New: true,
-			Flags: command.WriteFlags(&cli.StringFlag{Name: "vendor", Usage: "the product of `VENDOR`, if several vendors use that name"}),
+			Name:  "set",
+			Usage: "set the yearly price of a seat of a product",
+			Args:  []string{"PRODUCT", "PRICE"},
+			Run:   priceSet,
+			New:   true,
+			Flags: command.WriteFlags(
+				&cli.StringFlag{Name: "vendor", Usage: "the product of `VENDOR`, if several vendors use that name"},
+			),
 			About: "PRICE is a number such as 4200 or 4200.50, in the currency of the setting `currency`. 0 removes the price.\n" +
 				"If products cost units, set the price of one unit on the product that provides the units.",
 		}.Command(),
@@ -44,7 +50,9 @@ func priceSet(s *command.Session) error {
 	if err != nil {
 		return s.Usagef("PRICE: %v", err)
 	}
-	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.PriceList], error) { return c.Prices(s.Ctx()) })
+	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.PriceList], error) {
+		return c.Prices(s.Ctx())
+	})
 	if err != nil {
 		return err
 	}

@@ -22,7 +22,9 @@ const defaultExtraSeats = "1,2,5,10"
 func Report() *cli.Command {
 	return command.Group("report", "report on usage and denials, and recommend how many seats to buy",
 		command.Verb{
-			Name: "usage", Usage: "show how many seats were in use, and how many checkouts were denied", Run: reportAction(reportUsage),
+			Name:  "usage",
+			Usage: "show how many seats were in use, and how many checkouts were denied",
+			Run:   reportAction(reportUsage),
 			Flags: reportFlags(true,
 				&cli.StringFlag{Name: "by", Usage: "one row for each `UNIT`: hour or day, in UTC (default: day)"},
 				&cli.StringFlag{
@@ -33,11 +35,15 @@ func Report() *cli.Command {
 				"average over the whole day or hour.",
 		}.Command(),
 		command.Verb{
-			Name: "denials", Usage: "show why checkouts were denied, and how many requests went unserved", Run: reportAction(reportDenials),
+			Name: "denials", Usage: "show why checkouts were denied, and how many requests went unserved",
+			Run: reportAction(reportDenials),
 			Flags: reportFlags(
 				true,
 				&cli.StringFlag{Name: "user", Usage: "only the denials of `USER`; this implies --names"},
-				&cli.StringFlag{Name: "within", Usage: "not a true denial if the user gets a seat within `DURATION` (default: 10m)"},
+				&cli.StringFlag{
+					Name:  "within",
+					Usage: "not a true denial if the user gets a seat within `DURATION` (default: 10m)",
+				},
 				&cli.StringFlag{
 					Name:  "by",
 					Usage: "one row for each `UNIT`: reason, user, pool, product, site, hour or day (default: reason)",
@@ -69,33 +75,44 @@ func Report() *cli.Command {
 				"  lingers    it was checked in, but is still kept for the user",
 		}.Command(),
 		command.Verb{
-			Name: "forecast", Usage: "predict when pools run out of seats", Run: reportAction(reportForecast),
-			Flags: reportFlags(true, &cli.StringFlag{Name: "per", Usage: "one row for each `UNIT`: pool or product (default: pool)"}),
+			Name:  "forecast",
+			Usage: "predict when pools run out of seats",
+			Run:   reportAction(reportForecast),
+			Flags: reportFlags(
+				true,
+				&cli.StringFlag{Name: "per", Usage: "one row for each `UNIT`: pool or product (default: pool)"},
+			),
 			About: "The forecast follows the trend of daily peaks, and needs three weeks of data. RECENT PEAK and\n" +
 				"DAYS AT CAPACITY cover the last 28 days. EARLIEST and LATEST show how uncertain the date is.",
 		}.Command(),
-		command.Verb{
-			Name: "what-if", Usage: "show how many denials more or fewer seats would have caused", Run: reportAction(reportWhatIf),
-			Flags: reportFlags(true,
-				&cli.StringFlag{
-					Name: "seats",
-					Usage: "try `N` more seats, or fewer if N is negative; " +
-						"separate several with commas (default: " + defaultExtraSeats + ")",
-				},
-				&cli.StringFlag{Name: "within", Usage: "requests may wait for up to `DURATION` (default: 10m)"}),
-			About: "The command simulates the recorded demand of --pool under the pool's current rules, with different numbers\n" +
-				"of seats. With --product, it changes the seats of that product, and counts only requests for that product.\n" +
-				"UNSERVED (UNMET in CSV) counts the requests that got no seat in time because of a lack of seats.\n" +
-				"The row +0 uses today's seats for the whole period. If the pool has not changed, it agrees with\n" +
-				"`licet report denials`.",
-		}.Command(),
-		recommendCommand(), renewalCommand(), weekCommand(), seatHoursCommand(),
+		whatIfCommand(), recommendCommand(), renewalCommand(), weekCommand(), seatHoursCommand(),
 	)
+}
+
+func whatIfCommand() *cli.Command {
+	return command.Verb{
+		Name:  "what-if",
+		Usage: "show how many denials more or fewer seats would have caused",
+		Run:   reportAction(reportWhatIf),
+		Flags: reportFlags(true,
+			&cli.StringFlag{
+				Name: "seats",
+				Usage: "try `N` more seats, or fewer if N is negative; " +
+					"separate several with commas (default: " + defaultExtraSeats + ")",
+			},
+			&cli.StringFlag{Name: "within", Usage: "requests may wait for up to `DURATION` (default: 10m)"}),
+		About: "The command simulates the recorded demand of --pool under the pool's current rules, with different numbers\n" +
+			"of seats. With --product, it changes the seats of that product, and counts only requests for that product.\n" +
+			"UNSERVED (UNMET in CSV) counts the requests that got no seat in time because of a lack of seats.\n" +
+			"The row +0 uses today's seats for the whole period. If the pool has not changed, it agrees with\n" +
+			"`licet report denials`.",
+	}.Command()
 }
 
 func namesFlag() cli.Flag {
 	return &cli.BoolFlag{
-		Name: "names", Usage: "show names instead of pseudonyms; this needs permission, and is recorded in the audit trail",
+		Name:  "names",
+		Usage: "show names instead of pseudonyms; this needs permission, and is recorded in the audit trail",
 	}
 }
 
@@ -116,7 +133,11 @@ func reportFlags(hasChart bool, extra ...cli.Flag) []cli.Flag {
 			Name: "dir", Category: "report-flags",
 			Usage: "read a node's data `DIRECTORY`, or a copy of its audit directory, instead of the cluster",
 		},
-		&cli.StringFlag{Name: "file", Category: "report-flags", Usage: "read `FILE` from `licet audit export`, instead of the cluster"},
+		&cli.StringFlag{
+			Name:     "file",
+			Category: "report-flags",
+			Usage:    "read `FILE` from `licet audit export`, instead of the cluster",
+		},
 	}, extra...)
 	if hasChart {
 		flags = append(flags, &cli.StringFlag{Name: "picture", Usage: "also draw a chart into `FILE`, .svg or .png"})

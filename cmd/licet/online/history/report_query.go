@@ -25,7 +25,12 @@ const maxFlagDuration = 366 * 24 * time.Hour
 
 // readQuery builds the query of a report from the command's name and flags.
 func readQuery(s *command.Session) (q reports.Question, err error) {
-	q = reports.Question{Kind: s.Command.Name, Names: s.Bool("names"), Vendor: s.String("vendor"), Server: s.String("server")}
+	q = reports.Question{
+		Kind:   s.Command.Name,
+		Names:  s.Bool("names"),
+		Vendor: s.String("vendor"),
+		Server: s.String("server"),
+	}
 	if q.Kind == "recommend" {
 		q.Kind = "verdict" // the API's name
 	}
@@ -118,7 +123,8 @@ func reportAction(show func(*command.Session, reports.Question, *reports.Answer)
 			advice := reportFaults[fault.Code]
 			return command.Failf(cmp.Or(advice.exit, command.ExitInternal), advice.next, "%v", fault)
 		case client.CodeOf(err) == apiv1.CodeRouteNotFound:
-			return command.Failf(command.ExitNotFound, "Use an upgraded node, or run `licet audit export` and use --file.",
+			return command.Failf(command.ExitNotFound,
+				"Use an upgraded node, or run `licet audit export` and use --file.",
 				"this node's version does not support reports")
 		case err != nil:
 			return err
@@ -165,7 +171,9 @@ func runQuery(s *command.Session, q reports.Question) (a *reports.Answer, err er
 }
 
 // printReport prints a report that consists of one table. value is the JSON output.
-func printReport[T any](s *command.Session, a *reports.Answer, value map[string]any, columns noun.Table[T], rows []T) error {
+func printReport[T any](
+	s *command.Session, a *reports.Answer, value map[string]any, columns noun.Table[T], rows []T,
+) error {
 	return printPage(s, a, value, func(p *command.Page) { p.Table(columns.List(rows)) })
 }
 
@@ -185,7 +193,7 @@ func printPage(s *command.Session, a *reports.Answer, value map[string]any, fill
 	})
 }
 
-// checkTrailIntact rejects files that were altered or truncated: their statistics would be wrong, and nobody would notice.
+// checkTrailIntact rejects files that were altered or truncated, which would silently give wrong statistics.
 func checkTrailIntact(path string) error {
 	summary, err := verify.All([]string{path}, nil)
 	switch {

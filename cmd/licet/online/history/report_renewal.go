@@ -24,8 +24,12 @@ func recommendCommand() *cli.Command {
 		Usage: "recommend for each product whether to buy seats, move them or give them up",
 		Run:   reportAction(reportRecommendations),
 		Flags: slices.DeleteFunc(
-			reportFlags(false, &cli.BoolFlag{Name: "curve", Usage: "list the simulated results for each pool and number of seats"}),
-			func(f cli.Flag) bool { return f.Names()[0] == "pool" }),
+			reportFlags(
+				false,
+				&cli.BoolFlag{Name: "curve", Usage: "list the simulated results for each pool and number of seats"},
+			),
+			func(f cli.Flag) bool { return f.Names()[0] == "pool" },
+		),
 		About: "The recommendation covers all pools of a product over the last 12 months, and needs three weeks of data.\n" +
 			"licet simulates each pool as `licet report what-if` does, and recommends the fewest seats that meet the\n" +
 			"target in the settings missed_per_thousand and job_wait_minutes, both overall and in the last 13 weeks.\n" +
@@ -36,7 +40,8 @@ func recommendCommand() *cli.Command {
 
 func renewalCommand() *cli.Command {
 	return command.Verb{
-		Name: "renewal", Usage: "save the console's renewal page, with its charts", Args: []string{"FILE"}, Run: reportRenewal,
+		Name: "renewal", Usage: "save the console's renewal page, with its charts", Args: []string{"FILE"},
+		Run: reportRenewal,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "vendor", Usage: "only the products and named users of `VENDOR`"},
 			&cli.StringFlag{Name: "contract", Usage: "only the products and named users of `CONTRACT`"},
@@ -78,7 +83,9 @@ func reportRenewal(s *command.Session) error {
 
 func weekCommand() *cli.Command {
 	return command.Verb{
-		Name: "week", Usage: "show seat usage by weekday and hour", Run: reportAction(reportWeek),
+		Name:  "week",
+		Usage: "show seat usage by weekday and hour",
+		Run:   reportAction(reportWeek),
 		Flags: reportFlags(
 			false,
 			&cli.StringFlag{
@@ -93,7 +100,9 @@ func weekCommand() *cli.Command {
 
 func seatHoursCommand() *cli.Command {
 	return command.Verb{
-		Name: "seat-hours", Usage: "show who used each product for how long, for chargeback", Run: reportAction(reportSeatHours),
+		Name:  "seat-hours",
+		Usage: "show who used each product for how long, for chargeback",
+		Run:   reportAction(reportSeatHours),
 		Flags: reportFlags(
 			false,
 			&cli.StringFlag{

@@ -59,7 +59,11 @@ func Flags() []cli.Flag {
 			Category: checkoutTopic,
 			Usage:    "`VENDOR` of the product, if you name no pool and several vendors have it",
 		},
-		&cli.StringFlag{Name: "cost-centre", Category: checkoutTopic, Usage: "charge the seats to `COST-CENTRE` in reports"},
+		&cli.StringFlag{
+			Name:     "cost-centre",
+			Category: checkoutTopic,
+			Usage:    "charge the seats to `COST-CENTRE` in reports",
+		},
 		&cli.StringFlag{Name: "seat", Usage: "check out the shared resource `SEAT`, by name or number"},
 		&cli.StringFlag{
 			Name: "priority", Category: checkoutTopic,

@@ -28,7 +28,8 @@ func checkoutFlags() []cli.Flag {
 // Checkout is `licet checkout`.
 func Checkout() *cli.Command {
 	return command.Verb{
-		Name: "checkout", Usage: "check out a seat, or queue for one", Args: []string{"[POOL]", "PRODUCT"}, Run: checkout,
+		Name: "checkout", Usage: "check out a seat, or queue for one", Args: []string{"[POOL]", "PRODUCT"},
+		Run: checkout,
 		Flags: command.WriteFlags(append(
 			checkoutFlags(),
 			&cli.BoolFlag{Name: "queue", Usage: "join the queue if no seats are free"},
@@ -85,12 +86,13 @@ func checkout(s *command.Session) error {
 	if err := prepareHandleFile(s, &request); err != nil {
 		return err
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CheckoutDone], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CheckoutDone], error) {
 		if waitLimit == 0 || s.Bool("dry-run") {
 			return c.Checkout(ctx, request)
 		}
 		return waitAndClaim(ctx, s, c, request, waitLimit)
-	})
+	}
+	a, err := command.Change(s, send)
 	e, ok := errors.AsType[*client.Error](err)
 	if ok && e.Code == apiv1.CodeNoPool && seatrequest.PoolExists(s, request.Product) {
 		e.Next = "If you mean the pool " + request.Product + ", name the product after it: " +
@@ -213,7 +215,11 @@ func showSecret(s *command.Session, p *command.Page, result apiv1.CheckoutDone) 
 }
 
 func confirmLease(p *command.Page, lease apiv1.Lease) {
-	what := humanize.JoinNonEmpty(", seat ", noun.DescribeSeats(lease.Product, lease.Project, lease.Count), noun.SeatNames(lease))
+	what := humanize.JoinNonEmpty(
+		", seat ",
+		noun.DescribeSeats(lease.Product, lease.Project, lease.Count),
+		noun.SeatNames(lease),
+	)
 	until := humanize.FormatTime(lease.Ends) + " unless it is renewed"
 	if lease.Borrow {
 		until = humanize.FormatTime(lease.Ends) + ", for offline use"

@@ -93,7 +93,12 @@ func DesktopMine() *cli.Command {
 
 // DesktopFree is `licet-seat free`.
 func DesktopFree() *cli.Command {
-	return command.Verb{Name: "free", Usage: "show how many seats are free", Flags: []cli.Flag{connectionFileFlag()}, Run: desktopFree}.Command()
+	return command.Verb{
+		Name:  "free",
+		Usage: "show how many seats are free",
+		Flags: []cli.Flag{connectionFileFlag()},
+		Run:   desktopFree,
+	}.Command()
 }
 
 // readDesktopRequest reads the product, the user and the host that identify a borrowed seat.
@@ -228,7 +233,8 @@ func printBorrow(s *command.Session, lease apiv1.Lease, next string) error {
 	}
 	return s.PrintOwn(withoutSecrets(lease), func(p *command.Page) {
 		p.Line("%s has borrowed %s of %s on %s until %s, from pool %s.",
-			lease.User, humanize.Plural(lease.Count, "seat"), lease.Product, lease.Client, humanize.FormatTime(lease.Ends), lease.Pool)
+			lease.User, humanize.Plural(lease.Count, "seat"), lease.Product, lease.Client,
+			humanize.FormatTime(lease.Ends), lease.Pool)
 		if lease.Moved {
 			p.Line("The seat was moved from another machine, whose lease %d has ended.", lease.Replaced)
 		}
@@ -288,7 +294,8 @@ func toLeaseList(leases []apiv1.Lease) apiv1.LeaseList {
 func printReturned(s *command.Session, leases []apiv1.Lease) error {
 	return s.PrintOwn(toLeaseList(leases), func(p *command.Page) {
 		for _, l := range leases {
-			p.Line("You have returned %s of %s (lease %d) to pool %s.", humanize.Plural(l.Count, "seat"), l.Product, l.ID, l.Pool)
+			p.Line("You have returned %s of %s (lease %d) to pool %s.", humanize.Plural(l.Count, "seat"), l.Product,
+				l.ID, l.Pool)
 		}
 	})
 }
@@ -356,7 +363,8 @@ func listLocalSeats(ctx context.Context, s *command.Session, c *client.Client, e
 			continue
 		}
 		if c != nil && e.IsFrom(c.Endpoints()) && !l.Borrow {
-			if _, err := c.Lease(ctx, l.ID, client.WithHandle(e.Lease.Handle)); client.CodeOf(err) == apiv1.CodeLeaseEnded {
+			_, err := c.Lease(ctx, l.ID, client.WithHandle(e.Lease.Handle))
+			if client.CodeOf(err) == apiv1.CodeLeaseEnded {
 				e.Remove()
 				continue
 			}

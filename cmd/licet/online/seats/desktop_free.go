@@ -49,7 +49,9 @@ func desktopFree(s *command.Session) error {
 				free = humanize.FormatUint(*use.Free)
 			}
 			products = append(products, freeProduct{pool.Definition.Name, name, use.Free, use.Used, use.Waiting})
-			rows = append(rows, []string{pool.Definition.Name, name, free, humanize.FormatUint(use.Used), humanize.FormatUint(use.Waiting)})
+			rows = append(rows, []string{
+				pool.Definition.Name, name, free, humanize.FormatUint(use.Used), humanize.FormatUint(use.Waiting),
+			})
 		}
 	}
 	return s.PrintOwn(map[string]any{"products": products}, func(p *command.Page) {
@@ -59,7 +61,9 @@ func desktopFree(s *command.Session) error {
 
 // readAccessiblePools returns the pools that a token can use. If the token names its pools, they are read one by
 // one, because a client token may not list pools.
-func readAccessiblePools(s *command.Session, c *client.Client, principal apiv1.Principal) (pools []apiv1.Pool, err error) {
+func readAccessiblePools(
+	s *command.Session, c *client.Client, principal apiv1.Principal,
+) (pools []apiv1.Pool, err error) {
 	for _, name := range principal.Pools {
 		switch a, err := c.Pool(s.Ctx(), name); {
 		case err == nil:

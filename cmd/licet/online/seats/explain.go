@@ -17,7 +17,8 @@ import (
 // Explain is `licet explain`.
 func Explain() *cli.Command {
 	return command.Verb{
-		Name: "explain", Usage: "show why a checkout is granted or denied", Args: []string{"[POOL]", "PRODUCT"}, Run: explain,
+		Name: "explain", Usage: "show why a checkout is granted or denied", Args: []string{"[POOL]", "PRODUCT"},
+		Run: explain,
 		Flags: command.ReadFlags(append(checkoutFlags(),
 			&cli.StringFlag{Name: "address", Usage: "assume that the request comes from the address `IP`"})...),
 		About: "Shows the conditions that would deny the checkout now, without changing anything. -o wide also\n" +
@@ -77,7 +78,8 @@ func isFailed(c apiv1.Condition) bool { return c.Outcome == apiv1.ConditionOutco
 func showFailures(p *command.Page, request apiv1.Checkout, explanation apiv1.Explanation) {
 	requester := command.Clean(request.User + " on " + request.Client)
 	if explanation.Granted {
-		p.Line("%s would be granted %s from pool %s.", requester, request.Product, command.Clean(cmp.Or(explanation.Pool, request.Pool)))
+		p.Line("%s would be granted %s from pool %s.", requester, request.Product,
+			command.Clean(cmp.Or(explanation.Pool, request.Pool)))
 		return
 	}
 	p.Line("%s would be denied %s:", requester, request.Product)

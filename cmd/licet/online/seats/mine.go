@@ -44,12 +44,14 @@ func runMine(s *command.Session) error {
 	}
 	id, err := strconv.ParseUint(s.String(setFlags[0]), 10, idBits)
 	if err != nil || id == 0 {
-		return s.Usagef("--%s: %.40q is not one of the numbers that `licet lease mine` lists", setFlags[0], s.String(setFlags[0]))
+		return s.Usagef("--%s: %.40q is not one of the numbers that `licet lease mine` lists", setFlags[0],
+			s.String(setFlags[0]))
 	}
 	if setFlags[0] == "return" {
-		a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+		send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 			return c.ReturnMine(ctx, id)
-		})
+		}
+		a, err := command.Change(s, send)
 		return printLeaseEnded(s, a, err)
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.TicketLeft], error) {
@@ -110,7 +112,8 @@ func mineFree(s *command.Session) error {
 		for _, pool := range list.Pools {
 			for _, x := range pool.Products {
 				rows = append(rows, []string{
-					pool.Name, x.Name, humanize.YesNo(x.Free), humanize.FormatUint(x.Used), humanize.FormatUint(x.Waiting),
+					pool.Name, x.Name, humanize.YesNo(x.Free), humanize.FormatUint(x.Used),
+					humanize.FormatUint(x.Waiting),
 				})
 			}
 		}

@@ -45,9 +45,14 @@ func Pool() *cli.Command {
 			(*client.Client).DeactivatePool).Command(),
 		command.Verb{
 			Name: "usage", Usage: "show peak usage and denials for each hour", Args: []string{"POOL"}, Run: poolUsage,
-			Flags: command.ViewFlags(&cli.StringFlag{Name: "product", Usage: "show only `PRODUCT`"},
-				&cli.StringFlag{Name: "from", Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 (default: 24 hours ago)"},
-				&cli.StringFlag{Name: "to", Usage: "end at `TIME`, or at the end of a date (default: now)"}),
+			Flags: command.ViewFlags(
+				&cli.StringFlag{Name: "product", Usage: "show only `PRODUCT`"},
+				&cli.StringFlag{
+					Name:  "from",
+					Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 (default: 24 hours ago)",
+				},
+				&cli.StringFlag{Name: "to", Usage: "end at `TIME`, or at the end of a date (default: now)"},
+			),
 			About: "By default, you see the last 24 hours. The command shows at most 1,000 hours at a time.",
 		}.Command(),
 		seatGroup(), addContractVerb(), removeContractVerb(), moveSeatsVerb(),
@@ -75,9 +80,10 @@ func poolVerb(
 		if err != nil {
 			return err
 		}
-		a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+		change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 			return send(c, ctx, pool)
-		})
+		}
+		a, err := command.Change(s, change)
 		return printPoolChange(s, name, a, err)
 	}
 	return command.Verb{Name: name, Usage: usage, Args: []string{"POOL"}, Flags: command.WriteFlags(), Run: run}
@@ -154,7 +160,9 @@ func poolUsage(s *command.Session) error {
 			for _, code := range slices.Sorted(maps.Keys(h.Denials)) {
 				denials = append(denials, code+" "+humanize.FormatUint(h.Denials[code]))
 			}
-			rows = append(rows, []string{humanize.FormatTime(h.Hour), humanize.FormatUint(h.HighWater), strings.Join(denials, ", ")})
+			rows = append(rows, []string{
+				humanize.FormatTime(h.Hour), humanize.FormatUint(h.HighWater), strings.Join(denials, ", "),
+			})
 		}
 		p.Table([]string{"HOUR", "HIGH WATER|PEAK", "DENIALS"}, rows)
 		if u.KeptFrom != nil {

@@ -26,7 +26,8 @@ import (
 
 func applyVerb() *cli.Command {
 	return command.Verb{
-		Name: "apply", Usage: "create or update pools from files", Args: []string{"[FILE...]"}, Run: poolApply, New: true,
+		Name: "apply", Usage: "create or update pools from files", Args: []string{"[FILE...]"}, Run: poolApply,
+		New: true,
 		Flags: []cli.Flag{
 			&cli.StringSliceFlag{
 				Name: "filename", Aliases: []string{"f"},
@@ -90,7 +91,8 @@ func (step *applyStep) leaveSizeToContracts(s *command.Session) {
 	if !noun.FollowsContracts(step.desired) || noun.IsFixed(step.desired) || step.desired.Size == 0 {
 		return
 	}
-	if step.current == nil || !noun.FollowsContracts(step.current.Definition) || step.current.Definition.Size != step.desired.Size {
+	if step.current == nil || !noun.FollowsContracts(step.current.Definition) ||
+		step.current.Definition.Size != step.desired.Size {
 		s.Note("%s: licet ignores `size: %d`, because pool %s follows its contracts. To set the size, "+
 			"write `follow: false`", step.file, step.desired.Size, step.desired.Name)
 	}
@@ -196,7 +198,9 @@ func (step *applyStep) dependsOn(other *applyStep) bool {
 		otherContracts = append(otherContracts, noun.ContractsOf(other.current.Definition)...)
 	}
 	return slices.ContainsFunc(noun.ContractsOf(step.current.Definition), func(own string) bool {
-		return slices.ContainsFunc(otherContracts, func(name string) bool { return noun.QualifyContract(own, name) == own })
+		return slices.ContainsFunc(otherContracts, func(name string) bool {
+			return noun.QualifyContract(own, name) == own
+		})
 	})
 }
 
@@ -236,7 +240,7 @@ func applyBatch(s *command.Session, c *client.Client, steps []*applyStep) ([]api
 	return a.Value.Losses, nil
 }
 
-// explainBatchFallback explains an error that only rules out sending the steps in one request. It returns "" for others.
+// explainBatchFallback says why the steps must be sent one by one. It returns "" if that would not avoid err.
 func explainBatchFallback(err error) string {
 	if errors.Is(err, errTooManyPools) {
 		return err.Error()
@@ -273,7 +277,9 @@ func annotateBatchError(steps []*applyStep, err error) error {
 
 // applyOneByOne sends a request for each step, and stops at the first that fails.
 func applyOneByOne(s *command.Session, c *client.Client, steps []*applyStep) error {
-	mayFreeSeats := slices.ContainsFunc(steps, func(step *applyStep) bool { return step.result != nil && step.current != nil })
+	mayFreeSeats := slices.ContainsFunc(steps, func(step *applyStep) bool {
+		return step.result != nil && step.current != nil
+	})
 	lacksSeats := func(step *applyStep) bool { return step.shortageErr != nil }
 	if i := slices.IndexFunc(steps, lacksSeats); i >= 0 && !mayFreeSeats {
 		return steps[i].annotateError(steps[i].shortageErr)

@@ -26,7 +26,7 @@ func addContractVerb() *cli.Command {
 			"If the contract has not started yet, its seats count from its start date. If it starts just as\n" +
 			"the pool expires, it takes over as a renewal, and the pool's size stays the same.",
 		Run: func(s *command.Session) error {
-			return changeContracts(s, func(ctx context.Context, c *client.Client, pool apiv1.Pool) (apiv1.PoolDefinition, error) {
+			change := func(ctx context.Context, c *client.Client, pool apiv1.Pool) (apiv1.PoolDefinition, error) {
 				if d := pool.Definition; s.IsSet("size") {
 					d.MoreContracts = append(d.MoreContracts, s.Args[1])
 					return d, nil
@@ -36,7 +36,8 @@ func addContractVerb() *cli.Command {
 					return pool.Definition, err
 				}
 				return noun.WithContract(pool, contract.Value), nil
-			})
+			}
+			return changeContracts(s, change)
 		},
 	}.Command()
 }
@@ -51,20 +52,23 @@ func removeContractVerb() *cli.Command {
 		About: "Seats in use move to the pool's other contracts. If those contracts don't have enough free\n" +
 			"seats, the command fails and changes nothing.",
 		Run: func(s *command.Session) error {
-			return changeContracts(s, func(_ context.Context, _ *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
+			change := func(_ context.Context, _ *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
 				d, err := noun.WithoutContract(x, s.Args[1], time.Now())
 				if err != nil {
 					err = s.Usagef("%v", err)
 				}
 				return d, err
-			})
+			}
+			return changeContracts(s, change)
 		},
 	}.Command()
 }
 
 // changeContracts updates a pool with the definition that change returns, and applies --size. It never overwrites
 // a concurrent update (rule E4).
-func changeContracts(s *command.Session, change func(context.Context, *client.Client, apiv1.Pool) (apiv1.PoolDefinition, error)) error {
+func changeContracts(
+	s *command.Session, change func(context.Context, *client.Client, apiv1.Pool) (apiv1.PoolDefinition, error),
+) error {
 	pool, err := poolName(s)
 	if err != nil {
 		return err

@@ -92,7 +92,9 @@ func poolCreate(s *command.Session) error {
 		return pooldef.Create(ctx, c, d)
 	})
 	if s.IsSet("size") {
-		err = adviseOnRemainingSeats(err, func(string, string) string { return "Omit --size to get all unallocated seats." })
+		err = adviseOnRemainingSeats(err, func(string, string) string {
+			return "Omit --size to get all unallocated seats."
+		})
 	}
 	return printPoolChange(s, "create", a, err)
 }
@@ -193,7 +195,8 @@ func chooseContract(s *command.Session, all []apiv1.Contract, d *apiv1.PoolDefin
 		d.Contract = candidates[0]
 		return nil
 	case len(candidates) > 1:
-		return s.Usagef("--contract is missing; the contracts %s grant %s", humanize.AbbreviateList(candidates), humanize.AbbreviateList(required))
+		return s.Usagef("--contract is missing; the contracts %s grant %s", humanize.AbbreviateList(candidates),
+			humanize.AbbreviateList(required))
 	case !s.IsSet("product"):
 		return command.Usagef(resourcesHint(d.Name), "%s: --product is missing; %s", s.Name(), availableText)
 	}
@@ -238,7 +241,9 @@ func createInactive(s *command.Session) (err error) {
 		return err
 	}
 	if d.Name == "" || d.Contract == "" || d.Size == 0 && !noun.FollowsContracts(*d) || len(d.Products) == 0 {
-		return s.Usagef("--name needs --contract, --size and --product; `licet pool create NAME` can look some of them up")
+		return s.Usagef(
+			"--name needs --contract, --size and --product; `licet pool create NAME` can look some of them up",
+		)
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		if len(s.Args) == 0 && !s.IsSet("ride-out") {

@@ -49,7 +49,10 @@ func moveSeats(s *command.Session) error {
 		var rows [][]string
 		for _, x := range changed.Pools {
 			used, size := noun.ProductUsage(x, product)
-			rows = append(rows, []string{x.Definition.Name, product, noun.FormatAmount(x, size), humanize.FormatUint(used), humanize.FormatUint(x.Use.Waiting)})
+			rows = append(rows, []string{
+				x.Definition.Name, product, noun.FormatAmount(x, size), humanize.FormatUint(used),
+				humanize.FormatUint(x.Use.Waiting),
+			})
 		}
 		p.Table([]string{"POOL", "PRODUCT", "HAS|CAPACITY", "USED", "WAITING"}, rows)
 		showWarnings(p, changed.Warnings)

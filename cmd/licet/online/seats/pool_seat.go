@@ -96,14 +96,18 @@ func listSeats(s *command.Session) error {
 	if a.Raw, err = json.Marshal(a.Value); err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x seatList) { command.List(p, noun.ResourceColumns, x.Seats) })
+	return command.PrintAnswer(s, a, func(p *command.Page, x seatList) {
+		command.List(p, noun.ResourceColumns, x.Seats)
+	})
 }
 
 type seatList struct {
 	Seats []noun.Resource `json:"seats"`
 }
 
-func readSeats(s *command.Session, c *client.Client, pool string, o ...client.ReadOption) (*client.Answer[seatList], error) {
+func readSeats(
+	s *command.Session, c *client.Client, pool string, o ...client.ReadOption,
+) (*client.Answer[seatList], error) {
 	x, err := c.Pool(s.Ctx(), pool, o...)
 	if err != nil {
 		return nil, err
@@ -258,7 +262,9 @@ func disableSeat(s *command.Session) error {
 		if err != nil {
 			return nil, err
 		}
-		i := slices.IndexFunc(all.Value.Seats, func(x noun.Resource) bool { return x.HasNameOrNumber(s.Args[1]) && x.Lease.ID != 0 })
+		i := slices.IndexFunc(all.Value.Seats, func(x noun.Resource) bool {
+			return x.HasNameOrNumber(s.Args[1]) && x.Lease.ID != 0
+		})
 		if i < 0 {
 			return nil, nil //nolint:nilnil // There is no lease to end.
 		}

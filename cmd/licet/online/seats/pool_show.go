@@ -90,7 +90,8 @@ func showEffects(p *command.Page, change apiv1.PoolChange) {
 		p.Paragraph("%s %s: %s", humanize.Plural(change.LeasesTotal, "lease"), verb, joinNumbers(change.Leases))
 	}
 	if change.UsersTotal > 0 {
-		p.Line("Held by %s: %s", humanize.Plural(change.UsersTotal, "user"), command.Clean(strings.Join(change.Users, ", ")))
+		p.Line("Held by %s: %s", humanize.Plural(change.UsersTotal, "user"),
+			command.Clean(strings.Join(change.Users, ", ")))
 	}
 	if lines := noun.DescribeLosses(change.Losses); len(lines) > 0 {
 		p.Paragraph("%s", strings.Join(lines, "\n"))

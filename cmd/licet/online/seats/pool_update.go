@@ -98,14 +98,15 @@ func replaceFromFile(s *command.Session) error {
 		return err
 	}
 	var u updateResult
-	u.Answer, err = command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		current, err := c.Pool(s.Ctx(), d.Name)
 		if err != nil {
 			return nil, err
 		}
 		u.before = current.Value.Definition
 		return c.ReplacePool(ctx, *d)
-	})
+	}
+	u.Answer, err = command.Change(s, send)
 	return printUpdate(s, u, err, showPoolChange)
 }
 
@@ -139,7 +140,7 @@ func updatePool(
 	if err != nil {
 		return u, err
 	}
-	u.Answer, err = command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		for attempt := 1; ; attempt++ {
 			current, err := c.Pool(ctx, pool)
 			if err != nil {
@@ -155,11 +156,15 @@ func updatePool(
 			switch {
 			case client.CodeOf(err) == apiv1.CodeOutcomeUnknown && expected != 0:
 				return nil, command.RepeatedWith{Err: err, Flags: "--if-revision " + humanize.FormatUint(expected)}
-			case client.CodeOf(err) != apiv1.CodePoolChanged, s.IsSet("if-revision"), s.IsSet("request-id"), attempt == poolAttempts:
+			case client.CodeOf(err) != apiv1.CodePoolChanged,
+				s.IsSet("if-revision"),
+				s.IsSet("request-id"),
+				attempt == poolAttempts:
 				return a, err
 			}
 		}
-	})
+	}
+	u.Answer, err = command.Change(s, send)
 	return u, err
 }
 
@@ -215,7 +220,8 @@ func noteUnknownGroups(s *command.Session, c *client.Client, before, after apiv1
 			continue
 		}
 		if _, err := c.Group(s.Ctx(), group); client.CodeOf(err) == apiv1.CodeGroupNotFound {
-			s.Note("pool %s: there is no group %s yet; create it with `licet group create %[2]s --user USER`", after.Name, group)
+			s.Note("pool %s: there is no group %s yet; create it with `licet group create %[2]s --user USER`",
+				after.Name, group)
 		}
 	}
 }

@@ -24,9 +24,14 @@ func Project() *cli.Command {
 			Run:   projectList,
 		}.Command(),
 		command.Verb{
-			Name: "convert", Usage: "switch an open project to a product with another model (mono or team)",
-			Args: []string{"POOL", "PROJECT", "PRODUCT"}, Run: projectConvert,
-			Flags: command.WriteFlags(&cli.StringFlag{Name: "lease", Usage: "`LEASE` of a connection to the project"}, handleFlag()),
+			Name:  "convert",
+			Usage: "switch an open project to a product with another model (mono or team)",
+			Args:  []string{"POOL", "PROJECT", "PRODUCT"},
+			Run:   projectConvert,
+			Flags: command.WriteFlags(
+				&cli.StringFlag{Name: "lease", Usage: "`LEASE` of a connection to the project"},
+				handleFlag(),
+			),
 			About: "A project with more than one connection can't switch to a mono product.\n" +
 				"Unless you manage the pool, pass the lease and the handle of your own connection.",
 		}.Command(),

@@ -32,9 +32,13 @@ func Queue() *cli.Command {
 			Run:   queueShow,
 		}.Command(),
 		command.Verb{
-			Name: "wait", Usage: "wait until a ticket moves up in the queue or is offered seats",
-			Args: []string{"TICKET"}, Run: queueWait,
-			Flags: command.ReadFlags(&cli.StringFlag{Name: "for", Usage: "wait up to `DURATION`, at most 60s (default 60s)"}),
+			Name:  "wait",
+			Usage: "wait until a ticket moves up in the queue or is offered seats",
+			Args:  []string{"TICKET"},
+			Run:   queueWait,
+			Flags: command.ReadFlags(
+				&cli.StringFlag{Name: "for", Usage: "wait up to `DURATION`, at most 60s (default 60s)"},
+			),
 			About: "This command doesn't renew the ticket. To keep your place, run `licet queue keep`.",
 		}.Command(),
 		command.Verb{
@@ -73,13 +77,14 @@ func queueList(s *command.Session) error {
 func showTicket(p *command.Page, x apiv1.Ticket) { p.Fields(noun.TicketColumns.Details(x)...) }
 
 func queueShow(s *command.Session) error {
-	return printTicket(s, func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
+	fetch := func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
 		o, err := withHandle(s, o)
 		if err != nil {
 			return nil, err
 		}
 		return c.Ticket(s.Ctx(), id, o...)
-	})
+	}
+	return printTicket(s, fetch)
 }
 
 func queueWait(s *command.Session) error {
@@ -90,12 +95,16 @@ func queueWait(s *command.Session) error {
 	if wait%time.Second != 0 {
 		return s.Usagef("--for: %s is not a whole number of seconds", wait)
 	}
-	return printTicket(s, func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
+	fetch := func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
 		return c.WaitTicket(s.Ctx(), id, wait, o...)
-	})
+	}
+	return printTicket(s, fetch)
 }
 
-func printTicket(s *command.Session, fetch func(*client.Client, uint64, []client.ReadOption) (*client.Answer[apiv1.Ticket], error)) error {
+func printTicket(
+	s *command.Session,
+	fetch func(*client.Client, uint64, []client.ReadOption) (*client.Answer[apiv1.Ticket], error),
+) error {
 	id, err := readID(s, "TICKET")
 	if err != nil {
 		return err
@@ -131,7 +140,8 @@ func queueKeep(s *command.Session) error {
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Ticket) {
 		if p.Brief {
-			p.Done("renew", "ticket %d until %s; it is %s, with %d ahead of it", x.ID, humanize.FormatTime(x.Ends), x.State, x.Ahead)
+			p.Done("renew", "ticket %d until %s; it is %s, with %d ahead of it", x.ID, humanize.FormatTime(x.Ends),
+				x.State, x.Ahead)
 		} else {
 			showTicket(p, x)
 		}
