@@ -26,8 +26,9 @@ func auditVerifyVerb() command.Verb {
 		Run:   auditVerify,
 		Flags: []cli.Flag{
 			&cli.StringSliceFlag{
-				Name:  "dir",
-				Usage: "data `DIRECTORY` of a node, or a copy of its audit directory; repeat the flag to compare several",
+				Name: "dir",
+				Usage: "data `DIRECTORY` of a node, or a copy of its audit directory; " +
+					"repeat the flag to compare several",
 			},
 			&cli.StringSliceFlag{
 				Name:  "file",

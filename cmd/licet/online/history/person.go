@@ -108,7 +108,8 @@ func personForget(s *command.Session) error {
 		}
 		if len(result.OtherNames) > 0 {
 			p.Line(
-				"\nThe person is also known by other names. Run this command for each, unless it is somebody else's: %s",
+				"\nThe person is also known by other names. Run this command for each, "+
+					"unless it is somebody else's: %s",
 				command.Clean(strings.Join(result.OtherNames, ", ")),
 			)
 		}

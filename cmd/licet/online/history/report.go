@@ -101,8 +101,10 @@ func whatIfCommand() *cli.Command {
 					"separate several with commas (default: " + defaultExtraSeats + ")",
 			},
 			&cli.StringFlag{Name: "within", Usage: "requests may wait for up to `DURATION` (default: 10m)"}),
-		About: "The command simulates the recorded demand of --pool under the pool's current rules, with different numbers\n" +
-			"of seats. With --product, it changes the seats of that product, and counts only requests for that product.\n" +
+		About: "The command simulates the recorded demand of --pool under the pool's current rules, " +
+			"with different numbers\n" +
+			"of seats. With --product, it changes the seats of that product, " +
+			"and counts only requests for that product.\n" +
 			"UNSERVED (UNMET in CSV) counts the requests that got no seat in time because of a lack of seats.\n" +
 			"The row +0 uses today's seats for the whole period. If the pool has not changed, it agrees with\n" +
 			"`licet report denials`.",
