@@ -17,6 +17,9 @@ import (
 // An anchor is a lease's home node. While that node is isolated, it extends the lease without the log. So the state
 // keeps an anchored lease until the node confirms that it has stopped extending it, or until the partition grace period
 // is over. A confirmation only removes the anchor from the lease, which then ends like any other (rules S1 to S4).
+//
+// The lease clock, on which leases end, is the wall clock less Now.PauseMs. A withdrawn lease has ended for its
+// holder, for example by revocation, but keeps its seats until its home nodes confirm.
 
 const (
 	// MaxRideOut is the longest partition grace period (ride_out) of a pool, in seconds.
@@ -162,11 +165,12 @@ func (s *State) ApplyConfirmation(c *fsmpb.Confirmation) {
 		from := anchorKey{node: c.Node, running: running, at: math.MinInt64}
 		keys = append(keys, lists.UpTo(base.ExpireLimit-len(keys), store.KeysWhile(s.anchored, from, covered))...)
 	}
-	collect(false, int64(min(c.Index, s.LastIndex))) //nolint:gosec // G115: a log index is far below 2^63
+	const withdrawnLeases, runningLeases = false, true
+	collect(withdrawnLeases, int64(min(c.Index, s.LastIndex))) //nolint:gosec // G115: a log index is far below 2^63
 	if c.Left {
-		collect(true, c.EndedMs)
+		collect(runningLeases, c.EndedMs)
 	} else {
-		collect(true, min(c.EndedMs, s.Now.LeaseMs()))
+		collect(runningLeases, min(c.EndedMs, s.Now.LeaseMs()))
 	}
 	for _, k := range keys {
 		l, _ := s.LeaseTable.Get(k.id)

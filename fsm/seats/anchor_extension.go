@@ -8,6 +8,10 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
+// During a network partition, a lease's home node (its anchor) answers renewals by itself, from its last copy of the
+// state (the view). Such an answer is an extension. Extensions stop when the pool's partition grace period (RideOut)
+// is over. The committed end of a lease is the end that the replicated log has recorded.
+
 // maxExtension is the maximum length in seconds of an extension that goes beyond the lease's committed end. Until
 // the extension has expired, its home node confirms no later end.
 const maxExtension = 300
@@ -38,7 +42,8 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, by Extension) (o *fsmpb.Outcome, endsM
 	}
 	a := l.anchorAt(by.Node)
 	p := t.PoolByID(l.PoolID)
-	if a == nil || a.EndsMs <= by.EndedMs || p.RideOut == 0 || l.Idleness().Warned && cmd.Idle != 0 {
+	stillIdle := l.Idleness().Warned && cmd.Idle != 0
+	if a == nil || a.EndsMs <= by.EndedMs || p.RideOut == 0 || stillIdle {
 		return nil, 0
 	}
 	if t.CustomerRefusal(p.Contract) != nil {
@@ -76,7 +81,8 @@ func secondsLessDrift(ms int64) int64 {
 // that the view doesn't know yet.
 func (t *Tables) RidesOut(id uint64) bool {
 	l, ok := t.LeaseTable.Get(id)
-	return ok && l.Anchorage != nil || id > t.Counters.LastLease
+	hasHomeNode := ok && l.Anchorage != nil
+	return hasHomeNode || id > t.Counters.LastLease
 }
 
 // LeaseOutlasts reports whether an extension that ends at leaseMs no longer matters, because its lease has since been

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A borrow is a lease for offline use, which lasts for days and needs no renewal. This file decides when a borrow
+// ends. Its charge says which contracts its seats come from, and a contract's line is its quantity of one product.
+
 // borrowEndsMs returns when a borrow of the request's seats would end. It never outlasts its pool or contract (rule
 // C5), or the time for which the contract has room for it (rule K10).
 func (r *Request) borrowEndsMs() int64 {
@@ -37,7 +40,10 @@ func (r *Request) borrowEndsMs() int64 {
 // isLiveBorrow reports whether a lease is a borrow whose token has not expired (rule K10). Under earlier rules, a
 // borrow also ends with its pool.
 func (t *Tables) isLiveBorrow(l *Lease) bool {
-	return l.Borrow && t.Now.WallMs < l.EndsMs && (t.Follows(rules.BorrowsCountUntilTheyEnd) || !t.LeaseHasEnded(l))
+	if !l.Borrow || t.Now.WallMs >= l.EndsMs {
+		return false
+	}
+	return t.Follows(rules.BorrowsCountUntilTheyEnd) || !t.LeaseHasEnded(l)
 }
 
 // chooseBorrowDays handles a request to borrow for as long as possible: it sets ask.BorrowDays to the value that
@@ -60,7 +66,7 @@ func (s *State) chooseBorrowDays(ask *fsmpb.Checkout, actor string) bool {
 		// If borrowing is forbidden, ask for one day to get the denial that says so.
 		limits = append(limits, max(days, 1))
 	}
-	best := poolRating{merit: -1}
+	best := poolRating{merit: unrated}
 	chosen := slices.Min(limits)
 	limits = lists.SortedSet(limits)
 	if len(limits) > 1 {

@@ -17,6 +17,11 @@ import (
 
 // A borrow's token works offline even if a restore or a recovery has lost its lease. So the state records the early
 // ends of borrows, and counts a forgotten borrow again when its machine presents the token (rule K15).
+//
+// A borrow is "forgotten" if the state has lost its lease in this way. An "ending" is the stored record of an early
+// end. Extending a borrow replaces its lease with one that has a higher id, so a machine can have several valid
+// tokens. During a restore, the receiver is the backup's state, and the parameter present is the state that it
+// replaces.
 
 // The states of a borrow whose token is presented.
 const (
@@ -26,8 +31,8 @@ const (
 	borrowEnded     = "ended"
 )
 
-// borrowerOf hashes what a borrow has in common with those that extend it, so that one ending covers all their tokens.
-// It uses the pool's name, because a restore may lose the pool.
+// borrowerOf hashes the fields that stay the same when a borrow is extended. An ending is indexed by this hash, and so
+// also applies to the machine's earlier tokens. The hash uses the pool's name, because a restore may lose the pool.
 func borrowerOf(pool, product, user, machine string) uint64 {
 	return loginHash(user) ^ store.Hash64(pool+" "+product+" "+machine)
 }
@@ -48,6 +53,8 @@ func (l *Lease) borrower() uint64 {
 func (t *Tables) endIsRecorded(l *Lease) bool {
 	_, recorded := t.EndingTable.Get(l.ID)
 	for _, user := range []string{l.User, anyLogin} {
+		// The index is sorted by borrower and lease id. So the first key from here on belongs to the same borrower
+		// only if this lease or a later one has ended.
 		from := PoolKey{group: borrowerOf(l.Pool, l.Product, user, l.machineKey()), ID: l.ID}
 		t.endedBorrows.Keys.Ascend(from, func(k PoolKey) bool {
 			recorded = recorded || k.group == from.group
@@ -57,19 +64,22 @@ func (t *Tables) endIsRecorded(l *Lease) bool {
 	return recorded
 }
 
-// issuedHere reports whether a token is this cluster's. A rebuilt cluster also has the keys of its predecessor, whose
-// lease ids it may have used again.
+// issuedHere reports whether this cluster issued a token. A valid signature doesn't prove that: a rebuilt cluster has
+// the keys of its predecessor, and may have reused the predecessor's lease ids.
 func (t *Tables) issuedHere(token *signed.Borrow) bool {
+	// The Cluster field may carry marks for a grant and a lock. Attaching nil to a copy leaves the plain id.
 	unmarked := *token
 	unmarked.Attach(nil)
 	unmarked.AttachLock(nil)
 	return unmarked.Cluster == t.Meta.ClusterID
 }
 
-// isLeaseOf reports whether the stored lease with a token's id is that token's.
+// isLeaseOf reports whether a token was issued for the lease l, which has the id that the token names. If another
+// cluster issued the token, the ids may match by chance, so the pool and the start or end must match too.
 func (t *Tables) isLeaseOf(token *signed.Borrow, l *Lease) bool {
 	sameTime := l.SinceMs/1000 == token.Issued.Unix() || l.EndsMs/1000 == token.Expiry.Unix()
-	return t.issuedHere(token) || l.Borrow && l.Pool == token.Pool && sameTime
+	sameBorrow := l.Borrow && l.Pool == token.Pool && sameTime
+	return t.issuedHere(token) || sameBorrow
 }
 
 // ConfirmBorrow says what has become of a borrow, and counts it again if it was forgotten and its seats are free.
@@ -92,7 +102,8 @@ func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Re
 	return &fsmpb.Outcome_Borrow{Borrow: &fsmpb.BorrowStatus{Lease: token.Lease, State: state}}, nil
 }
 
-// verifyWithLock insists on the token's lock, so that a copy of the token can't bring the seat to another machine.
+// verifyWithLock verifies the command's token and returns its content. If the token is locked to a machine, the
+// command must include the signed lock, so that a copy of the token can't bring the seat to another machine.
 func (t *Tables) verifyWithLock(cmd *fsmpb.ConfirmBorrow) (*signed.Borrow, error) {
 	token, err := signed.VerifyBorrow(cmd.Token, t.Meta.SigningKeys)
 	if err != nil {
@@ -104,6 +115,7 @@ func (t *Tables) verifyWithLock(cmd *fsmpb.ConfirmBorrow) (*signed.Borrow, error
 			return nil, err
 		}
 	}
+	// The vendor's grant doesn't matter here. AttachLock fails if the token needs a lock and gets none.
 	token.Attach(nil)
 	if !token.AttachLock(lock) {
 		return nil, fmt.Errorf("%w: the token's machine lock is missing", signed.ErrMalformed)
@@ -114,7 +126,7 @@ func (t *Tables) verifyWithLock(cmd *fsmpb.ConfirmBorrow) (*signed.Borrow, error
 // checkoutForToken returns a request for the remaining time of a token's borrow. Fields that the token lacks come
 // from given, which may be nil.
 func (t *Tables) checkoutForToken(token *signed.Borrow, given *fsmpb.Checkout) *fsmpb.Checkout {
-	days := (token.Expiry.UnixMilli() - t.Now.WallMs + base.DayMs - 1) / base.DayMs
+	days := t.daysUntil(token.Expiry.UnixMilli())
 	ask := &fsmpb.Checkout{
 		Pool: token.Pool, Product: token.Product, Client: token.Client, Count: token.Count,
 		User: cmp.Or(given.GetUser(), token.User), Machine: given.GetMachine(), Holder: given.GetHolder(),
@@ -129,7 +141,12 @@ func (t *Tables) checkoutForToken(token *signed.Borrow, given *fsmpb.Checkout) *
 	return ask
 }
 
-// stateOf returns the state of the borrow whose token the request stands for.
+// daysUntil returns the number of days from now until a wall time, rounded up.
+func (t *Tables) daysUntil(wallMs int64) int64 {
+	return (wallMs - t.Now.WallMs + base.DayMs - 1) / base.DayMs
+}
+
+// stateOf returns the state of a token's borrow. The request must have been built from the same token.
 func (r *Request) stateOf(token *signed.Borrow) string {
 	t := r.Tables
 	ask := r.Ask
@@ -149,6 +166,7 @@ func (r *Request) stateOf(token *signed.Borrow) string {
 	if t.endIsRecorded(presented) || t.Now.WallMs >= token.Expiry.UnixMilli() {
 		return borrowEnded
 	}
+	// checkPool sets r.pool, in which the same machine may have a later borrow.
 	if r.checkPool() == nil {
 		if l := r.ownBorrow(); l != nil && l.ID > token.Lease {
 			return unlessEnded(l, borrowExtended)
@@ -160,8 +178,9 @@ func (r *Request) stateOf(token *signed.Borrow) string {
 	return borrowEnded
 }
 
-// findSeatsAgain finds seats for a forgotten borrow until its token expires. They are in use anyway, so the queue
-// and the pool's rules on who may borrow don't apply. The backup's borrow of the same machine makes way.
+// findSeatsAgain looks for seats for a forgotten borrow until its token expires, stores them in the request, and
+// reports whether it found any. The machine is using the seats anyway, so the queue and the pool's rules on who may
+// borrow don't apply. If the backup has an earlier borrow of the same machine, the request replaces that borrow.
 func (r *Request) findSeatsAgain(token *signed.Borrow) bool {
 	_, taken := r.Tables.LeaseTable.Get(token.Lease)
 	if taken || !r.Tables.isForgotten(token.Lease) {
@@ -174,7 +193,11 @@ func (r *Request) findSeatsAgain(token *signed.Borrow) bool {
 		(*Request).checkModel,
 		(*Request).findOwnBorrow,
 		(*Request).checkCount)
-	if refusal != nil || r.pool.Watch != nil || r.contract.Own != nil && !r.canKeepResources() {
+	if refusal != nil || r.pool.Watch != nil {
+		return false
+	}
+	isResourcePool := r.contract.Own != nil
+	if isResourcePool && !r.canKeepResources() {
 		return false
 	}
 	r.unlimited = true
@@ -195,15 +218,21 @@ func (r *Request) canKeepResources() bool {
 	for _, n := range numbers {
 		seat := r.pool.seatNumbered(n)
 		_, taken := r.Tables.holderOfSeat(r.pool.ID, n)
-		if seat == nil || seat.OutOfService != nil || taken && !slices.Contains(own, n) {
+		takenByOther := taken && !slices.Contains(own, n)
+		if seat == nil || seat.OutOfService != nil || takenByOther {
 			return false
 		}
 	}
-	// The token of the lease that it replaces still works for that lease's resources.
-	return uint64(len(numbers)) == r.Ask.Count && slices.Equal(numbers, lists.SortedSet(slices.Concat(numbers, own)))
+	if uint64(len(numbers)) != r.Ask.Count {
+		return false
+	}
+	// The replaced borrow's token still works, so the forgotten borrow must include all of that borrow's resources.
+	combined := lists.SortedSet(slices.Concat(numbers, own))
+	return slices.Equal(numbers, combined)
 }
 
-// returnForgotten records the return of a borrow that isn't counted. That frees no seat, and so uses no move.
+// returnForgotten records the return of a forgotten borrow. The return frees no seat, so it doesn't count towards the
+// contract's limit on early returns.
 func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refusal) {
 	if s.Now.WallMs >= token.Expiry.UnixMilli() {
 		return endedAlready(token.Lease), nil
@@ -220,10 +249,12 @@ func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refu
 // updateRestoredBorrow ends a borrow of the backup that was revoked, moved or returned since.
 func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
 	_, stored := present.LeaseTable.Get(l.ID)
-	// Without a fingerprint, the borrow that has extended this one can't find it to take its place.
+	// The borrow may be missing from the present state because it was extended. Normally keepLaterBorrows then
+	// replaces it with the extension, which it matches by fingerprint. A borrow without a fingerprint can't be
+	// matched, so it must end here, or its seats would count twice.
 	extended := l.machineKey() == "" && !present.isForgotten(l.ID) && present.hasLivePool(l.PoolID)
 	if !stored && (extended || s.endIsRecorded(l)) {
-		// Any other cause would count a move, which the present meters already have.
+		// Any other cause would count as an early return, which the present usage statistics already include.
 		s.EndLease(l, CauseReplaced)
 	}
 }

@@ -45,13 +45,15 @@ func (l *Lease) OtherLogins() []string {
 // logins returns a new list of all users of a borrow, the earliest first.
 func (l *Lease) logins() []string { return append(slices.Clone(l.OtherLogins()), l.User) }
 
-// otherLogins returns the other logins of the request's lease.
+// otherLogins returns the users, apart from the requester, whom a new borrow takes over from the borrow that it
+// extends.
 func (r *Request) otherLogins() (others []string) {
 	if r.knownLogins != nil {
 		return r.knownLogins
 	}
 	t := r.Tables
-	if len(r.replaced) == 0 || r.moves || r.replaced[0].lockedTo() == "" || !t.LoginsShare(r.pool.Name, r.Ask.Product) {
+	extendsLockedBorrow := len(r.replaced) > 0 && !r.moves && r.replaced[0].lockedTo() != ""
+	if !extendsLockedBorrow || !t.LoginsShare(r.pool.Name, r.Ask.Product) {
 		return nil
 	}
 	for _, name := range r.replaced[0].logins() {

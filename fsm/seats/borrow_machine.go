@@ -113,6 +113,8 @@ func (l *Lease) machineKey() string {
 	return namedKey(l.Client, l.Details.fingerprint)
 }
 
+// indexBorrow adds a borrow to the indexes, or removes it. The index of borrowers has a key for each way in which a
+// request can look for the borrow.
 func (t *Tables) indexBorrow(d store.Direction, l *Lease) {
 	store.UpdateIndex(&t.borrows, d, borrowKey(l.PoolID, l.EndsMs, l.ID))
 	indexUnder := func(user, machine string) {
@@ -173,7 +175,8 @@ func (r *Request) findOwnBorrow() *fsmpb.Refusal {
 		return r.findBorrowToMove()
 	}
 	r.resumes = true
-	// The old token may still be in use, so the new borrow is no smaller. Other pools may yet get the original request.
+	// The old token may still be in use, so the new borrow needs at least as many seats. Change a copy of the
+	// request, because the original may yet be tried in other pools.
 	r.Ask = store.Clone(r.Ask)
 	r.Ask.Count = max(r.Ask.Count, l.Count())
 	return r.planReplacement(l)
@@ -183,7 +186,8 @@ func (r *Request) findOwnBorrow() *fsmpb.Refusal {
 // that is left, whereas other replacements are denied if they ask for less.
 func (r *Request) continuesBorrow() bool {
 	replacesBorrow := len(r.replaced) > 0 && r.replaced[0].Borrow
-	return r.resumes || r.Ask.Fingerprint != "" && replacesBorrow && !r.moves
+	replacesOnSameMachine := r.Ask.Fingerprint != "" && replacesBorrow && !r.moves
+	return r.resumes || replacesOnSameMachine
 }
 
 // endText returns the end of a borrow in RFC 3339 format.

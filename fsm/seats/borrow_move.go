@@ -93,7 +93,8 @@ func (t *Tables) MovableBorrows(ask *fsmpb.Checkout, mayRevoke bool) (movable []
 	}
 	r := &Request{Tables: t, Ask: store.Clone(ask)}
 	r.Ask.MayRevoke = mayRevoke
-	for _, r.Ask.Pool = range pools {
+	for _, pool := range pools {
+		r.Ask.Pool = pool
 		if r.checkPool() != nil {
 			continue
 		}

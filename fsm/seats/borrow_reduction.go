@@ -30,7 +30,9 @@ func (r *Request) extendAfterReduction() bool {
 		ends = min(ends, contractEnds)
 		for _, line := range contractLinesOf(old.Product, held.Charge, x.N) {
 			allowed, limited := c.LimitAt(line.Name, t.Now.WallMs)
-			reduced = reduced || limited && t.ContractDraw(x.Name, line.Name).Used > allowed
+			if !reduced && limited {
+				reduced = t.ContractDraw(x.Name, line.Name).Used > allowed
+			}
 			ends = r.extensionEndsMs(c, line, ends)
 		}
 	}
@@ -76,7 +78,8 @@ func (r *Request) extensionEndsMs(c *contracts.Contract, line base.Quantity, unt
 	}
 	for _, ms := range append([]int64{lastMs}, c.ReductionTimes()...) {
 		allowed, limited := c.LimitAt(line.Name, ms)
-		if limited && lastMs <= ms && ms < untilMs && t.borrowedAt(c, line.Name, ms, extended)+line.N > allowed {
+		duringExtension := lastMs <= ms && ms < untilMs
+		if limited && duringExtension && t.borrowedAt(c, line.Name, ms, extended)+line.N > allowed {
 			return ms
 		}
 	}

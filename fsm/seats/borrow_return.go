@@ -14,6 +14,8 @@ import (
 
 // After an early return, a copy of the borrow token still works while somebody else has the seats. So the vendor
 // decides whether a borrow can end early, and how often (rule C8).
+//
+// Contracts call an early return a "move", because it lets the seat go to another machine.
 
 // moveMonths is the number of calendar months, including the current one, to which a contract's limit on moves applies.
 const moveMonths = 12
@@ -31,7 +33,8 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 		return s.returnForgotten(token)
 	case stored && s.Follows(rules.BorrowsSurviveRestores) && !s.isLeaseOf(token, l):
 		return endedAlready(token.Lease), nil
-	case refusal == nil || stored && s.isLiveBorrow(l):
+	case refusal == nil, stored && s.isLiveBorrow(l):
+		// The token still works, even if its pool has ended, so the vendor's terms decide.
 		refusal = s.returnRefusal(l)
 	}
 	switch {

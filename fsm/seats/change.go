@@ -89,7 +89,7 @@ func (x *ChangeRecorder) add() *fsmpb.SeatChange {
 	return &first.change
 }
 
-// AddFollowed records a pool that has followed its contracts, if recording is on.
+// AddFollowed records a pool that was changed automatically to match its contracts, if recording is on.
 func (x *ChangeRecorder) AddFollowed(p *fsmpb.PoolRecord) {
 	switch size := p.SizeVT(); {
 	case x.Out == nil:
@@ -103,7 +103,9 @@ func (x *ChangeRecorder) AddFollowed(p *fsmpb.PoolRecord) {
 
 // addSize adds an estimate of a change's size to Bytes, which is cheaper than encoding the change.
 func (x *ChangeRecorder) addSize(c *fsmpb.SeatChange) {
-	x.Bytes += 64 + len(c.Pool) + len(c.Product) + len(c.User) + len(c.Client) + len(c.Project) + len(c.CostCentre)
+	const fixedBytes = 64 // for the numeric fields and the framing
+	nameBytes := len(c.Pool) + len(c.Product) + len(c.User) + len(c.Client) + len(c.Project) + len(c.CostCentre)
+	x.Bytes += fixedBytes + nameBytes
 }
 
 // recordGrant records a new lease. It leaves out the names, which are in the command's result.
@@ -115,7 +117,8 @@ func (s *State) recordGrant(r *Request, l *Lease) {
 	c.Event = LeaseBegan
 	c.Seats = l.useDelta().used
 	c.Ticket = r.TicketID
-	if r.holdingRef.key != "" && r.holding == nil {
+	opensSharedSeat := r.holdingRef.key != "" && r.holding == nil
+	if opensSharedSeat {
 		c.Seats = s.occupantOf(l).useDelta().used
 	}
 }

@@ -15,6 +15,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A charge says which contracts some seats come from, and how many units each seat costs if the product is priced in
+// units. Seats without a charge belong to their pool's first contract. A line is one product of a contract, and a pool
+// "draws" on a line by using its seats or units.
+
 // Weight returns what the seats of a lease take from their pool: their units, or else their number.
 func Weight(l *fsmpb.LeaseRecord) uint64 { return l.GetCount() * max(l.GetCharge().GetCost(), 1) }
 
@@ -115,6 +119,7 @@ func (r *Request) restateInUnits(refusal *fsmpb.Refusal) *fsmpb.Refusal {
 	case cost == 0:
 		return refusal
 	case code == refusals.CountAboveLimit:
+		// This denial stays in seats, and only gains the cost.
 	case code.Is(refusals.Weighed):
 		units := int64(r.Ask.Count * cost) //nolint:gosec // G115: at most 10^18
 		refusals.Fact(refusal, "asked").Value = &fsmpb.Fact_Number{Number: units}

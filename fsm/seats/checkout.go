@@ -13,6 +13,10 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A checkout (ask) gets a lease, a ticket in the pool's queue, or a denial (Refusal). Leases that share a seat, such
+// as those of one project, belong to a holding. A lingering lease was checked in, but still keeps its seats for its
+// user.
+
 // HolderSize is the number of bytes that the state keeps from the SHA-256 of a secret handle (rule
 // K6).
 const HolderSize = 16
@@ -103,7 +107,8 @@ func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 		if s.Follows(rules.TicketsSayWhy) {
 			s.Recorder.queueReason = refusal.Code
 		}
-		if o.Result, refusal = s.enqueue(r); refusal == nil {
+		o.Result, refusal = s.enqueue(r)
+		if refusal == nil {
 			s.noteQueued(r.pool, ask.Product, ask.User)
 			return
 		}
@@ -132,7 +137,8 @@ func (s *State) resolveAndRecordDays(ask *fsmpb.Checkout) {
 // existingTicket returns the user's existing ticket for a request, or nil. Only revision 0 of the rules
 // reuses tickets. Later revisions give each request its own (rule Q5).
 func (s *State) existingTicket(ask *fsmpb.Checkout) *Ticket {
-	if s.Meta.Rules > 0 || !ask.Queue && ask.Project == "" {
+	mayHaveTicket := ask.Queue || ask.Project != ""
+	if s.Meta.Rules > 0 || !mayHaveTicket {
 		return nil
 	}
 	return s.ticketOf(ask)

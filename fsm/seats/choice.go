@@ -19,6 +19,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A checkout that names no pool has a Choice, which describes the pools that the caller may use. licet tries the
+// request in each of those pools, rates the answers, and takes the best pool.
+
 // Limits for requests that name no pool (rule K8).
 const (
 	// MaxChoices is the number of pools that licet tries for one request.
@@ -63,13 +66,15 @@ func ChoiceOf(p roles.Principal) *fsmpb.Choice {
 // comparePools orders pools as licet tries them: by their order setting, then purchases before trials, then those
 // that promise seats before shared ones, then by name.
 func (t *Tables) comparePools(a, b *Pool) int {
+	// Each weight exceeds the sum of the later ones.
+	const orderWeight, trialWeight, sharedWeight = 4, 2, 1
 	rank := func(p *Pool) uint32 {
-		n := 4 * cmp.Or(p.Order, MaxOrder+1)
+		n := orderWeight * cmp.Or(p.Order, MaxOrder+1)
 		if t.Trials.Len() > 0 && t.hasOnlyTrials(p) {
-			n += 2
+			n += trialWeight
 		}
 		if p.Shared {
-			n++
+			n += sharedWeight
 		}
 		return n
 	}
@@ -113,7 +118,8 @@ func (t *Tables) candidatePools(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*P
 	}
 	unsuitable := func(p *Pool) bool { return p == nil || p.Product(ask.Product) == nil || !t.choiceIncludes(c, p) }
 	list = slices.DeleteFunc(list, unsuitable)
-	if (ask.Proof || len(c.VendorKeys) > 0) && slices.ContainsFunc(list, t.hasBoundContract) {
+	needsProof := ask.Proof || len(c.VendorKeys) > 0
+	if needsProof && slices.ContainsFunc(list, t.hasBoundContract) {
 		// The program would check in a seat that comes without a proof, and fail.
 		list = slices.DeleteFunc(list, func(p *Pool) bool { return !t.hasBoundContract(p) })
 	}
@@ -132,6 +138,9 @@ func (t *Tables) hasBoundContract(p *Pool) bool {
 
 // merit ranks what a pool would answer. licet takes the first pool with the highest merit.
 type merit int
+
+// unrated is below the merit of every pool.
+const unrated merit = -1
 
 const (
 	// poolGone and personExcluded mark the pools that the person can't use at all.
@@ -214,7 +223,7 @@ func (s *State) choosePool(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout,
 	}
 	ask := store.Clone(from)
 	ask.Choice = nil
-	best := poolRating{merit: -1}
+	best := poolRating{merit: unrated}
 	token := s.TokenWithLimits(actor)
 	var vendors []string
 	for _, p := range pools {

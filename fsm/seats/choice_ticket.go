@@ -15,6 +15,9 @@ import (
 // A ticket whose request named no pool waits in the queue of every pool that could serve it (rule
 // Q7). Its turn gives it the same place in each. It is still one row, which belongs to one pool, its
 // home pool. The other pools count and index it as they do their own tickets.
+//
+// A holding is a seat that several leases share. An invitation is an offer to join a holding, and has no seats of its
+// own.
 
 // ticketChoice holds the extra data of a ticket whose request named no pool. It is immutable.
 type ticketChoice struct {

@@ -28,8 +28,8 @@ type Request struct {
 	contract *contracts.Contract
 	product  *fsmpb.PoolProduct
 	model    signed.Model
-	// holdingRef names the holding that the request belongs to, if any. holding is the open one that it
-	// joins, or nil if it needs seats.
+	// A holding is a seat that several leases share. holdingRef names the request's holding, if any. holding is
+	// the open one that the request joins, or nil if it needs seats.
 	holdingRef holdingRef
 	holding    *Holding
 	// lane is the reservation that the request may use, or "".
@@ -58,7 +58,7 @@ type Request struct {
 	seats SeatCount
 	// cost is the units per seat that a denial reports, if they may differ from those in the lead contract.
 	cost uint64
-	// unlimited is as in Claimant.
+	// unlimited is true to ignore the pool's limits for users and groups.
 	unlimited bool
 	// staleTicket is the user's expired ticket, which the new ticket replaces. Only revision 0 of the
 	// rules sets it.
@@ -177,8 +177,10 @@ func (t *Tables) ticketRefusal(p *Pool, x *Ticket) *fsmpb.Refusal {
 	return r.checkCount()
 }
 
+// checkPool checks that the pool exists, and sets r.pool and r.contract.
 func (r *Request) checkPool() (refusal *fsmpb.Refusal) {
-	if r.pool, refusal = r.Tables.pool(r.Ask.Pool); refusal == nil {
+	r.pool, refusal = r.Tables.pool(r.Ask.Pool)
+	if refusal == nil {
 		r.contract = r.Tables.leadContract(r.pool, r.Ask)
 	}
 	return refusal
@@ -210,6 +212,7 @@ func (r *Request) checkActive() *fsmpb.Refusal {
 	return nil
 }
 
+// checkProduct checks that the pool and the contract have the product, and sets r.product, r.model and r.lane.
 func (r *Request) checkProduct() *fsmpb.Refusal {
 	r.product = r.pool.Product(r.Ask.Product)
 	if r.product == nil {
@@ -301,6 +304,7 @@ func (t *Tables) projectModel(p *Pool, product string) signed.Model {
 	return signed.Team
 }
 
+// claimant returns the parts of the request that matter for counting seats.
 func (r *Request) claimant() Claimant {
 	who := r.Tables.ClaimantOf(r.pool, r.Ask, r.lane)
 	who.unlimited = r.unlimited
@@ -379,7 +383,8 @@ func (r *Request) shortageRefusal(short *Shortage) *fsmpb.Refusal {
 	return refusals.New(short.Code, facts...)
 }
 
-// findSeats looks for seats for the request, behind the claims of earlier tickets.
+// findSeats stores free seats in r.seats, or returns why there are none. It skips the seats that earlier tickets
+// claim.
 func (r *Request) findSeats(behind contractClaims) (short *Shortage) {
 	who := r.claimant()
 	who.behind = behind
@@ -552,7 +557,8 @@ func (r *Request) checkClientLimit() *fsmpb.Refusal {
 	}
 	held, _ := r.Tables.TokenLeases.Get(r.token.ID)
 	own := r.findLingering()
-	return r.token.CheckLimit("leases", held, own != nil && own.apiToken == r.token.ID, r.token.MaxLeases)
+	reusesLease := own != nil && own.apiToken == r.token.ID
+	return r.token.CheckLimit("leases", held, reusesLease, r.token.MaxLeases)
 }
 
 // checkClientTickets checks the ticket limit of the caller's API token.

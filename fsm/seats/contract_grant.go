@@ -24,6 +24,7 @@ func (t *Tables) Grant(l *fsmpb.LeaseRecord) *signed.Grant {
 		if i == 0 {
 			g.Values = maps.Clone(values)
 		}
+		// Keep only the values on which all contracts so far agree.
 		maps.DeleteFunc(g.Values, func(name, value string) bool { return values[name] != value })
 	}
 	return g
@@ -57,8 +58,8 @@ func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
 	return validity
 }
 
-// changesValues reports whether seats that are in use in a pool would have other values in another contract.
-// They then need charges, which say that they have moved.
+// changesValues reports whether moving a pool to another contract would change the vendor's values for a product that
+// is in use. The leases must then be marked as moved, so that their next renewal delivers the new values.
 func (t *Tables) changesValues(p *Pool, to *contracts.Contract) bool {
 	from, _ := t.ContractTable.Get(p.Contract)
 	return t.Follows(rules.SeatsMoveAsRequests) && slices.ContainsFunc(t.UseOf(p).Products, func(u *productUse) bool {

@@ -12,6 +12,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Seats are counted twice: for each pool (PoolUse), and for each product, or line, of a contract (Draw). An unshared
+// pool "promises" seats, which its contract sets aside for it. Shared pools compete for the rest. A pool with several
+// contracts or with units has a stock, and each of its seats has a charge, which names the contracts that it comes
+// from.
+
 // use holds the seat counts of a pool or of one of its products.
 type use struct {
 	// Used counts the seats held by leases, project tokens, lingering leases and offers.
@@ -324,9 +329,13 @@ func (t *Tables) countSharedQueue(p *Pool, product string, delta int64) {
 // shared and another shared pool has waiting tickets, and wherever a pool has a stock.
 func (t *Tables) poolsCompete(p *Pool, product string) bool {
 	d := t.ContractDraw(p.Contract, product)
-	return p.Stock != nil || d.stocks > 0 ||
-		d.promised+t.unpromised(d) > t.contractQuantity(p.Contract, product) ||
-		p.Shared && d.waiting > t.UseOf(p).ofProduct(product).Waiting
+	if p.Stock != nil || d.stocks > 0 {
+		return true
+	}
+	if d.promised+t.unpromised(d) > t.contractQuantity(p.Contract, product) {
+		return true
+	}
+	return p.Shared && d.waiting > t.UseOf(p).ofProduct(product).Waiting
 }
 
 // unusedSeats returns how many reserved seats of a product are free.

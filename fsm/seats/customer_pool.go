@@ -16,6 +16,9 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
+// A cluster can host the pools of several customers. This file says whom a pool belongs to, and keeps one customer
+// from gaining access to another's pools, groups or history.
+
 // MaxFormerPools is how many names of deleted pools each customer keeps.
 const MaxFormerPools = 200
 
@@ -79,7 +82,8 @@ func PoolNameTaken(pool string) *fsmpb.Refusal {
 	return refusals.New(refusals.PoolNameTaken, "pool", pool)
 }
 
-// nameIsTaken reports whether a new pool would get what is left of another owner's pool.
+// nameIsTaken reports whether a new pool's name belonged to a deleted pool of another customer or site, whose tokens
+// or history would then apply to the new pool.
 func (s *State) nameIsTaken(p *Pool) bool {
 	customer := s.CustomerOf(p.Contract)
 	site := s.Command.GetSite()
@@ -88,7 +92,8 @@ func (s *State) nameIsTaken(p *Pool) bool {
 	case !known:
 		// An earlier version may have deleted such a pool, or a restored backup may lack it. Only an operator can
 		// know whose it was.
-		return s.Command.GetCustomer()+site != "" && s.tokenListsPool(p.Name)
+		callerIsRestricted := s.Command.GetCustomer() != "" || site != ""
+		return callerIsRestricted && s.tokenListsPool(p.Name)
 	case s.tokens().SeparatesCustomers(x.Customer, customer), site != "" && site != x.Site:
 		return true
 	}
@@ -176,7 +181,8 @@ func (s *State) resolveFixed(old, next *Pool) *fsmpb.Refusal {
 	return nil
 }
 
-// hasMoreThan reports whether pool a has seats, time or a contract that b lacks, or may get them by following.
+// hasMoreThan reports whether pool a has seats, time or a contract that b lacks. That includes the case that only a
+// follows its contracts, and so grows with each purchase.
 func hasMoreThan(a, b *Pool) bool {
 	if a.GetFollow() && !b.GetFollow() {
 		return true

@@ -41,7 +41,11 @@ func (d *Denial) Person() string {
 // LacksSeats reports whether the pool's seats were all taken, or it had none at all.
 func (d *Denial) LacksSeats() bool {
 	code := refusals.Code(d.Refusal.GetCode())
-	return code.Is(refusals.Scarce) || code == refusals.CountAboveLimit && refusals.Fact(d.Refusal, "why") != nil
+	if code.Is(refusals.Scarce) {
+		return true
+	}
+	// Only the denial of a pool without any seats has the fact "why".
+	return code == refusals.CountAboveLimit && refusals.Fact(d.Refusal, "why") != nil
 }
 
 func denialPrefix(product, person string) string { return product + "\x00" + person + "\x00" }
@@ -149,14 +153,16 @@ func (s *State) makeRoomForDenial(customer string) {
 	}
 	for range base.ForgetAtOnce {
 		oldest, ok := s.denialAge.Keys.Min()
-		if !ok || s.Now.WallMs-oldest.ms < denialsListedMs && s.DenialTable.Len() < maxDenials {
+		mayStay := s.Now.WallMs-oldest.ms < denialsListedMs && s.DenialTable.Len() < maxDenials
+		if !ok || mayStay {
 			return
 		}
 		s.dropDenial(oldest.key)
 	}
 }
 
-// openDenials returns copies of the entries that a seat of pool p would settle, whichever pool denied the person.
+// openDenials returns copies of a user's entries for a product that are not yet marked as served. The entries may be
+// from any pool of the same company as p.
 func (t *Tables) openDenials(p *Pool, product, user string) (list []*fsmpb.DenialRecord) {
 	if t.DenialTable.Len() == 0 {
 		return nil
@@ -175,7 +181,13 @@ func (t *Tables) openDenials(p *Pool, product, user string) (list []*fsmpb.Denia
 // same name.
 func (t *Tables) isOfOtherCompany(d *Denial, p *Pool) bool {
 	customer := t.CustomerOf(p.Contract)
-	return d.Customer != customer && (t.IsHosted(d.Customer) || d.Pool != "" && t.IsHosted(customer))
+	switch {
+	case d.Customer == customer:
+		return false
+	case t.IsHosted(d.Customer):
+		return true
+	}
+	return d.Pool != "" && t.IsHosted(customer)
 }
 
 // noteServed records in the list of denials that a person has got a seat.
@@ -208,7 +220,7 @@ func (t *Tables) RecentDenials(nowMs int64) (list []*Denial) {
 	return list
 }
 
-// KeepDenialsOf replaces a restored backup's denials and shortages with the present ones, so that no episode is
+// KeepDenialsOf replaces a restored backup's denials and shortages with the present ones, so that no shortage is
 // reported twice.
 func (s *State) KeepDenialsOf(present *Tables) {
 	s.DropDenials(func(*Denial) bool { return true })

@@ -85,7 +85,7 @@ func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 		r.Idle = l.Idleness().seconds
 	}
 	if l.Borrow {
-		// Its machine asks with the token, and not with the handle (rule K15).
+		// A borrower identifies the lease with the borrow token, and not with the handle (rule K15).
 		r.Holder = make([]byte, HolderSize)
 		r.Reason = ""
 		r.Borrower = l.borrower()
@@ -102,6 +102,7 @@ func (s *State) addEnding(r *fsmpb.EndingRecord) {
 		return
 	}
 	from := customerEnding{customer: r.Customer}
+	// Appending a zero byte gives the first key after all of this customer's keys.
 	to := customerEnding{customer: r.Customer + "\x00"}
 	if own, full := contracts.OldestBetween(s.endingsOf, from, to, contracts.CustomerEndings); full {
 		s.dropEnding(own.age.TaggedID)

@@ -46,18 +46,23 @@ func (s *State) ExpireLeaseOrTicket(next base.LeaseDeadline, done *fsmpb.Expired
 	}
 }
 
-// UpdateEndingPools keeps a pool in EndingPools while it is being deleted, or has ended and still has
-// leases or tickets (rules C5, P3). While only withdrawn leases are left, there is nothing to do.
+// UpdateEndingPools adds a pool to EndingPools, the set that the Expire command cleans up, or removes it (rules C5,
+// P3). A pool is in the set if it has ended or is being deleted, and has leases or tickets to end, or if it is ready
+// to be deleted. Withdrawn leases need no work: they have ended, and only wait until their seats are known to be
+// unused.
 func (t *Tables) UpdateEndingPools(p *Pool) {
 	ended := p.Ended || t.LastContract(p).Ended
-	hasWork := p.Deleting && !t.hasLeases(p) || (p.Deleting || ended) && t.needsDraining(p)
+	readyToDelete := p.Deleting && !t.hasLeases(p)
+	closing := p.Deleting || ended
+	hasWork := readyToDelete || (closing && t.needsDraining(p))
 	store.SetOrDelete(hasWork, t.EndingPools, p.Name, struct{}{})
 }
 
 // recheckEndingPool updates EndingPools after a pool has lost a lease or ticket.
 func (t *Tables) recheckEndingPool(p *Pool) {
 	// A deleted pool comes back into the set when its last withdrawn lease goes.
-	if t.EndingPools.Len() > 0 || p.Deleting && t.Follows(rules.EndingFollowsWithdrawals) {
+	mayReturnToSet := p.Deleting && t.Follows(rules.EndingFollowsWithdrawals)
+	if t.EndingPools.Len() > 0 || mayReturnToSet {
 		t.UpdateEndingPools(p)
 	}
 }

@@ -14,6 +14,9 @@ import (
 
 // Only FitSeats decides whether there are seats for a request. Checkouts, the queue, the count of free seats and
 // explanations all call it. A pool with one contract is the case of one source.
+//
+// A source is what one contract can give the pool. Sources whose seats can be added up form a group, and a request
+// takes all its seats from one group. A source's seats come in tiers: promised to the pool, bought, and overdraft.
 
 // Claimant holds the parts of a new request or ticket that matter for counting seats.
 type Claimant struct {
@@ -105,14 +108,17 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (got SeatCount, first *Sho
 		if shortage == nil {
 			shortage = t.contractShortage(p, g, claimant)
 		}
-		switch comparesCosts := t.Follows(rules.AllCostsAreWeighed); {
+		comparesCosts := t.Follows(rules.AllCostsAreWeighed)
+		// The earlier conditions checked the limits and the low-water mark only at the lowest cost.
+		costsMore := comparesCosts && claimant.count > minCount
+		switch {
 		case shortage != nil:
 			shortage.cost = g[0].cost
 			first = cmp.Or(first, shortage)
-		case comparesCosts && claimant.count > minCount &&
-			!claimant.unlimited && t.RequesterOf(p, claimant.ask).wouldExceedLimit(claimant.product, claimant.count):
+		case costsMore && !claimant.unlimited &&
+			t.RequesterOf(p, claimant.ask).wouldExceedLimit(claimant.product, claimant.count):
 			overLimit = claimant.count
-		case comparesCosts && claimant.count > minCount && t.belowLowWater(p, claimant):
+		case costsMore && t.belowLowWater(p, claimant):
 			// At this group's cost, the borrow would go below the low-water mark.
 		case best == nil, comparesCosts && t.ranksBefore(g, best, claimant.ask):
 			best = g
@@ -130,8 +136,9 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (got SeatCount, first *Sho
 	return SeatCount{}, first
 }
 
-// ranksBefore orders the groups that could serve a request, by the tier that they need. A borrow can't outlast the
-// contract that it begins with, so the bought seats that last longest come before the others.
+// ranksBefore reports whether group a serves a request better than group b. For a borrow, the group whose bought seats
+// last longer is better, because a borrow can't outlast its contract. Otherwise the group that needs the lower tier
+// is.
 func (t *Tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
 	reachA, reachB := t.reachMs(a, ask), t.reachMs(b, ask)
 	if reachA != reachB {

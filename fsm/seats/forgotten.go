@@ -10,6 +10,9 @@ import (
 
 // A restore or a recovery loses the leases that were granted after the state that it continues from. Nobody has
 // ended them, so their holders are told to check out again (rule K14).
+//
+// Such leases are called forgotten. During a restore, the receiver is the backup's state, and the parameter present is
+// the state that it replaces.
 
 // maxForgottenRanges is how many restores and recoveries the state tells apart.
 const maxForgottenRanges = 64
@@ -34,7 +37,7 @@ func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 		ranges = append(ranges, &fsmpb.LeaseRange{After: lastKnown, Last: s.Counters.LastLease})
 	}
 	ranges = ranges[max(len(ranges)-maxForgottenRanges, 0):]
-	// These come first, so that the next restore drops them before the range of an earlier one.
+	// The list is trimmed from the front. Put the standby leases there, so that the next restore drops them first.
 	ranges = append(s.forgetStandby(), ranges...)
 	m := store.Edit(s.Meta)
 	m.Forgotten = &fsmpb.Forgotten{Leases: ranges, LastTicket: s.Counters.LastTicket, WallMs: nowMs}
@@ -112,10 +115,13 @@ func (s *State) updateRestoredLease(id uint64, present *Tables) {
 	switch {
 	case !recorded && (present.isForgotten(id) || !present.hasLivePool(l.PoolID)):
 		// Its program may still be running, and the restore is what saves it.
-	case !stored || current.Lingering && !l.Lingering:
+	case !stored, current.Lingering && !l.Lingering:
+		// The lease has ended or was checked in since the backup.
 		s.EndLease(l, CauseReturned)
 	case current.Withdrawn() && !l.Withdrawn():
-		if cause := fsmpb.SeatCause(current.Anchorage.Cause); !s.withdrawLease(l, cause) {
+		cause := fsmpb.SeatCause(current.Anchorage.Cause)
+		withdrawn := s.withdrawLease(l, cause)
+		if !withdrawn {
 			s.EndLease(l, cause)
 		}
 	case current.Renewals > l.Renewals:

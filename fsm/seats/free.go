@@ -88,6 +88,7 @@ func (t *Tables) countFree(p *Pool, r *Request) (uint64, refusals.NoneFree) {
 	if left > 0 && fits(left) && (left == maximum || !fits(left+1)) {
 		return left, ""
 	}
+	// Find the lowest count for which one more seat would not fit.
 	//nolint:gosec // G115: a quantity is far below 2^31
 	return uint64(sort.Search(int(maximum), func(n int) bool { return !fits(uint64(n) + 1) })), ""
 }

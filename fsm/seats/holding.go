@@ -19,9 +19,9 @@ import (
 // Holding has the seats that several leases share: a project's token, or the seat of a person, a
 // machine or a person on a machine (rules T1, H1). It is immutable.
 //
-// If a seat takes only so many sessions, one key has several holdings. A lease belongs to the key,
-// and to none of them in particular: the last one fills up and empties first, so n sessions never
-// keep more seats than they need.
+// The leases are called sessions, and a key says whose seat they share. If the sessions per seat are limited, one key
+// can have several holdings: with three sessions per seat, a person's seven sessions need three holdings. A session
+// belongs to the key, not to one holding. Only the last holding gains and loses sessions, so the others stay full.
 type Holding struct {
 	Pool, Product string
 	// Project is set for a project. Otherwise User, Machine or both are.
@@ -86,13 +86,19 @@ func (x *Holding) rowKey() string {
 	if x.Project != "" {
 		return x.Key()
 	}
-	return fmt.Sprintf("%s%016x", x.Key(), math.MaxUint64-x.Number)
+	return holdingRowKey(x.Key(), x.Number)
+}
+
+// holdingRowKey returns the table key of a person's or machine's holding. Higher numbers sort first.
+func holdingRowKey(key string, number uint64) string {
+	return fmt.Sprintf("%s%016x", key, math.MaxUint64-number)
 }
 
 // Holding returns the last holding of a key, or nil if none is open.
 func (t *Tables) Holding(key string) (last *Holding) {
 	t.HoldingTable.Rows.Ascend(key, func(row string, x *Holding) bool {
-		if row == key || x.Project == "" && strings.HasPrefix(row, key) {
+		isNumberedRow := x.Project == "" && strings.HasPrefix(row, key)
+		if row == key || isNumberedRow {
 			last = x
 		}
 		return false
@@ -307,8 +313,9 @@ func (s *State) connect(r *Request, held SeatCount) *Lease {
 		s.RemoveLease(r.pool, lingering, causeLingered)
 	}
 	// A session that takes no seat can still move its holding into or out of a limit (rule W3).
+	affectsTickets := r.holding == nil || r.holdingRef.sessions != 0 || len(r.pool.Limits) > 0
 	if s.Follows(rules.TicketsJoinHoldings) &&
-		(r.holding == nil || r.holdingRef.sessions != 0 || len(r.pool.Limits) > 0) {
+		affectsTickets {
 		s.markHolding(r.pool, r.Ask)
 		s.WakePool(r.pool)
 	}
@@ -431,7 +438,9 @@ func (s *State) placeSession(r *Request, held SeatCount) {
 		// holding would leave that room unused for good (rule H3).
 		r.holding = open
 	case !s.Follows(rules.SessionsFitTheirSeats):
+		// Earlier rules always open another holding.
 	case !s.chargeCoversSessions(p, held, h):
+		// The new seats would not suit the other sessions, so this session keeps them to itself.
 		r.holdingRef = holdingRef{}
 	case room && open.Number == 0 && s.recharge(p, h, held):
 		// The person keeps one seat, now of a contract that also grants the new session.

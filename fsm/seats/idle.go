@@ -11,6 +11,8 @@ import (
 
 // A pool reclaims an idle seat by no longer extending its leases. So a renewal never frees a seat, and a holder
 // always keeps its seat until the end that it was promised (rules K2, L1 to L3).
+//
+// Leases that share a seat are the sessions of a holding. Their seat is idle only if all of them are.
 
 const (
 	// minWarningSeconds is the minimum time between a holder's first warning and the end of its lease, unless its
@@ -59,10 +61,11 @@ func (t *Tables) indexSession(d store.Direction, l *Lease) {
 	if key := l.HoldingKey(); key != "" {
 		store.UpdateIndex(&t.members, d, member{key, x.overdue, l.ID})
 	}
+	const warnedGroup, overdueGroup = 0, 1 // Warned leases sort first.
 	if x.Warned {
-		store.UpdateIndex(&t.idlers, d, PoolKey{l.PoolID, 0, l.ID})
+		store.UpdateIndex(&t.idlers, d, PoolKey{l.PoolID, warnedGroup, l.ID})
 	} else if x.overdue {
-		store.UpdateIndex(&t.idlers, d, PoolKey{l.PoolID, 1, l.ID})
+		store.UpdateIndex(&t.idlers, d, PoolKey{l.PoolID, overdueGroup, l.ID})
 	}
 }
 
@@ -120,7 +123,8 @@ func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
 		with.endSessions(other)
 	}
 	without := &idleTrial{State: with.fork(), left: maxIdleExamined}
-	with.served, with.left = 0, maxIdleExamined
+	with.served = 0
+	with.left = maxIdleExamined
 	without.endSessions(l)
 	for _, other := range spared {
 		if without.served > with.served || !with.seatsAwaited(p) {
@@ -150,6 +154,7 @@ func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, spared []*Lease) {
 		for _, other := range lists.UpTo(maxIdleExamined+1, rowsIn(t.LeaseTable, t.idlers, PoolKey{Pool: each.ID})) {
 			switch {
 			case other.ID == l.ID, own != "" && other.HoldingKey() == own, !t.othersIdle(other):
+				// Skip l's own seat, and seats that another session is still using.
 			case other.Idleness().Warned:
 				warned = append(warned, other)
 			case len(spared) < maxIdleExamined:

@@ -149,8 +149,8 @@ func (a ticketKey) less(b ticketKey) bool {
 	return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.user, b.user), a.compare(b.turn)) < 0
 }
 
-// waiter is the index key that groups waiting tickets into lanes. The tickets of a lane have the
-// same pool, product, reservation and kind, so they compete for the same seats.
+// waiter is the index key that groups waiting tickets into lanes. The tickets of a lane have the same pool, product,
+// reservation (the field lane) and kind, so they compete for the same seats. turn is the ticket's place in the queue.
 type waiter struct {
 	pool          uint64
 	product, lane string
@@ -193,6 +193,8 @@ type askKind struct {
 	seat  string
 }
 
+// kindOfAsk returns what separates a request's lane from others for the same product and reservation. It is empty if
+// the pool can serve all such requests from the same seats.
 func kindOfAsk(p *Pool, ask *fsmpb.Checkout) askKind {
 	if ask.Seat != "" || len(p.names.outOfService) > 0 {
 		return askKind{count: ask.Count, seat: ask.Seat}

@@ -13,6 +13,8 @@ import (
 
 // A ticket that can join an open holding needs no seat of its own. It gets an invitation, which is an offer without
 // seats, for as long as the holding has room for it (rule H3).
+//
+// A holding is a seat that several leases (sessions) of one person, host or project share.
 
 // IsInvited reports whether the ticket has an invitation.
 func (t *Ticket) IsInvited() bool { return t.Offered && t.Held.Count == 0 }
@@ -30,7 +32,10 @@ func (t *Tables) holdingTickets(p *Pool, of holdingRef, project string) iter.Seq
 		name = LoginOf(of.user)
 	}
 	return lists.Where(t.ticketsUnder(index, p, store.Hash64(name)), func(x *Ticket) bool {
-		return (x.IsInvited() || x.IsWaiting() && !t.ticketExpired(x)) && t.holdingRefOf(p, x.Ask).key == of.key
+		if x.IsInvited() {
+			return t.holdingRefOf(p, x.Ask).key == of.key
+		}
+		return x.IsWaiting() && !t.ticketExpired(x) && t.holdingRefOf(p, x.Ask).key == of.key
 	})
 }
 
@@ -38,7 +43,8 @@ func (t *Tables) holdingTickets(p *Pool, of holdingRef, project string) iter.Seq
 // before. Like any offer, an expired invitation counts until it is dropped.
 func (t *Tables) invitationsBefore(p *Pool, of holdingRef, before uint64) (n uint64) {
 	for x := range t.holdingTickets(p, of, "") {
-		if x.ID == before || !x.IsInvited() && !t.Follows(rules.QueuesAreServedLast) {
+		pastInvitations := !x.IsInvited() && !t.Follows(rules.QueuesAreServedLast)
+		if x.ID == before || pastInvitations {
 			break
 		}
 		if x.IsInvited() {
@@ -52,8 +58,8 @@ func (t *Tables) invitationsBefore(p *Pool, of holdingRef, before uint64) (n uin
 // invitations.
 func (s *State) updateInvitations(p *Pool, ask *fsmpb.Checkout) { s.inviteInOrder(p, ask, false) }
 
-// inviteInOrder is updateInvitations. Invited tickets normally come first, so it stops at the first ticket for which
-// there is no room, unless readAll is set.
+// inviteInOrder implements updateInvitations. Invited tickets normally come first, so it stops at the first ticket for
+// which there is no room, unless readAll is set.
 func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, readAll bool) {
 	if !s.Follows(rules.TicketsJoinHoldings) || !s.HasTickets(p) || !p.Active || s.PoolHasEnded(p) {
 		return
@@ -80,7 +86,8 @@ func (s *State) wronglyInvited(p *Pool, of holdingRef, project string, readAll b
 		defer s.tallyLease(store.Add, l)
 	}
 	// If some tickets may be unable to join, those behind them may have invitations, so all must be read.
-	readAll = readAll || project != "" || servedLast && len(p.Limits)+len(p.MoreContracts) > 0
+	someMayNotJoin := servedLast && len(p.Limits)+len(p.MoreContracts) > 0
+	readAll = readAll || project != "" || someMayNotJoin
 	s.holdingTickets(p, of, project)(func(x *Ticket) bool {
 		fits := room > 0 && s.ticketCanJoin(p, open, of, x)
 		if fits {
@@ -90,15 +97,21 @@ func (s *State) wronglyInvited(p *Pool, of holdingRef, project string, readAll b
 			wrong = append(wrong, x)
 		}
 		// A ticket that gets the last place may have overtaken one that was invited to it.
-		return room > 0 || x.IsInvited() || readAll || fits && s.Follows(rules.OvertakenInvitationsEnd)
+		mayHaveOvertaken := fits && s.Follows(rules.OvertakenInvitationsEnd)
+		return room > 0 || x.IsInvited() || readAll || mayHaveOvertaken
 	})
 	return wrong
 }
 
 // ticketCanJoin reports whether a ticket can join an open holding that has room.
 func (t *Tables) ticketCanJoin(p *Pool, open *Holding, of holdingRef, x *Ticket) bool {
-	return x.Ask.Product == open.Product && (x.IsInvited() || !t.atLimit(p, x, of)) &&
-		(!t.Follows(rules.SessionsFitTheirSeats) || t.mayJoin(p, open, x.Ask))
+	if x.Ask.Product != open.Product {
+		return false
+	}
+	if !x.IsInvited() && t.atLimit(p, x, of) {
+		return false
+	}
+	return !t.Follows(rules.SessionsFitTheirSeats) || t.mayJoin(p, open, x.Ask)
 }
 
 // markHoldingOf marks the holding of a lease that was checked in or has ended. freed is the number of seats that

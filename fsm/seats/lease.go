@@ -22,7 +22,8 @@ type Lease struct {
 	// PoolID is the pool's id.
 	PoolID          uint64
 	Client, Project string
-	// Held is the lease's seats. It is empty if a holding has them.
+	// Held is the lease's seats. It is empty if the lease shares its seats with others, because a Holding
+	// then has them.
 	Held    SeatCount
 	Holder  [HolderSize]byte
 	SinceMs int64
@@ -192,7 +193,7 @@ func (l *Lease) useDelta() useDelta {
 	return delta
 }
 
-// deadline returns the lease's key in LeaseDue. The lowest bit of What is 0 for a lease, and 1 for a ticket.
+// deadline returns the lease's key in LeaseDue. The lowest bit of TaggedID is 0 for a lease, and 1 for a ticket.
 func (l *Lease) deadline() base.LeaseDeadline {
 	return base.LeaseDeadline{Ms: l.keptUntilMs(), TaggedID: l.ID << 1}
 }
@@ -306,7 +307,7 @@ func (t *Tables) FindLease(id uint64) (*Lease, *fsmpb.Refusal) {
 		return l, nil
 	case !ok && t.isForgotten(id):
 		return nil, refusals.New(refusals.LeaseEnded, "lease", id, "cause", "forgotten")
-	case ok || id != 0 && id <= t.Counters.LastLease:
+	case ok, id != 0 && id <= t.Counters.LastLease:
 		return nil, refusals.New(refusals.LeaseEnded, "lease", id)
 	}
 	return nil, refusals.New(refusals.LeaseNotFound, "lease", id)
@@ -366,7 +367,10 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	if cmd.Idle != 0 || l.session != nil {
 		s.updateIdleness(p, l, next, cmd.Idle, idleAfter)
 	}
-	anchored := p.RideOut != 0 && s.addAnchor(p, next)
+	anchored := false
+	if p.RideOut != 0 {
+		anchored = s.addAnchor(p, next)
+	}
 	s.ReplaceLease(l, next)
 	if len(p.MoreContracts) > 0 {
 		next = s.moveOnRenewal(p, next)
@@ -420,8 +424,12 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 		return nil, cmp.Or(s.externalLeaseRefusal(l), refusal)
 	case l.Borrow:
 		return nil, refusals.New(refusals.BorrowTokenNeeded, "lease", l.ID)
-	case cmd.ByPerson && s.withdrawLease(l, CauseReturned):
-		return s.endResult(l.ID, true), nil
+	case cmd.ByPerson:
+		// The program may still be running, in which case the seats may have to stay taken.
+		withdrawn := s.withdrawLease(l, CauseReturned)
+		if withdrawn {
+			return s.endResult(l.ID, true), nil
+		}
 	}
 	result := s.endResult(l.ID, false)
 	s.releaseLease(l)
@@ -528,7 +536,8 @@ func (s *State) noteHeard(l *Lease) {
 
 // lastHeard returns the wall time of the last checkout, renewal or check-in by a lease's holder.
 func (t *Tables) lastHeard(l *Lease) int64 {
-	if l.HeardMs != 0 || l.Renewals == 0 && !l.Lingering {
+	onlyCheckedOut := l.Renewals == 0 && !l.Lingering
+	if l.HeardMs != 0 || onlyCheckedOut {
 		return max(l.HeardMs, l.SinceMs)
 	}
 	// Earlier rules kept no time, so count back from the end.

@@ -126,7 +126,8 @@ func (t *Tables) hasLeases(p *Pool) bool { return len(t.PoolLeases(p, 1)) > 0 }
 // needsDraining reports whether a pool has tickets, or leases that were not withdrawn.
 func (t *Tables) needsDraining(p *Pool) bool {
 	first := t.PoolLeases(p, 1)
-	return len(first) > 0 && !first[0].isDrained(p) || t.HasTickets(p)
+	hasLeasesToEnd := len(first) > 0 && !first[0].isDrained(p)
+	return hasLeasesToEnd || t.HasTickets(p)
 }
 
 // Leases can be searched by a term, which is a user or a project. One index, Tables.leaseTerms, has all terms. To add

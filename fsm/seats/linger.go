@@ -9,6 +9,8 @@ import (
 
 // A lingering lease keeps its seats for its user: for a ticket of theirs that waits, or else for their next
 // checkout (rule K3).
+//
+// A lease lingers for a while after its check-in, if the pool has a linger time.
 
 // lingerKey is the index key for a person's lingering leases.
 type lingerKey struct {
@@ -45,8 +47,8 @@ func (t *Tables) updateLingerWaits(pool, user uint64) {
 	store.UpdateIndex(&t.lingerWaits, store.AddIf(hasBoth), PoolKey{pool, user, 0})
 }
 
-// reusesOwnSeats reports whether a request skips the queue, because its user's own lease has the seats. A
-// lingering one goes to the user's earlier tickets first.
+// reusesOwnSeats reports whether a request may skip the queue, because it takes over the seats of its user's lingering
+// or replaced lease. It may not if an earlier ticket of the same user could use the lingering seats.
 func (r *Request) reusesOwnSeats() bool {
 	t := r.Tables
 	p := r.pool

@@ -80,7 +80,11 @@ func (t *Tables) ascendTickets(visit func(*Ticket) bool) {
 		list = append(list, slices.DeleteFunc(t.PoolTickets(p, math.MaxInt), ofOtherPool)...)
 	}
 	slices.SortFunc(list, func(a, b *Ticket) int { return cmp.Compare(a.ID, b.ID) })
-	slices.Values(list)(visit)
+	for _, ticket := range list {
+		if !visit(ticket) {
+			return
+		}
+	}
 }
 
 // Leases returns the leases that match the filter in id order, including lingering ones.

@@ -13,6 +13,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Seats that are in use can move to another contract of their pool, for example when their contract ends (rule U1).
+// Their charge says which contracts they come from. A holding is a seat that several leases (sessions) share, and the
+// holdings of one person, machine or project have the same key.
+
 // occupant is a lease, a holding or an offer that has seats. Exactly one of the three is set.
 type occupant struct {
 	product string
@@ -28,7 +32,10 @@ func (t *Tables) isMovable(h occupant) bool {
 	if h.holding != nil && t.Follows(rules.SharedSeatsAwaitAnchors) {
 		return slices.ContainsFunc(t.leasesOf(h), func(l *Lease) bool { return !l.Withdrawn() })
 	}
-	return h.lease == nil || !h.lease.Borrow && !h.lease.Lingering && !h.lease.Withdrawn()
+	if h.lease == nil {
+		return true
+	}
+	return !h.lease.Borrow && !h.lease.Lingering && !h.lease.Withdrawn()
 }
 
 // occupantOf returns the occupant of the seats that a lease uses: its holding, or else the lease itself.
@@ -69,7 +76,7 @@ func (t *Tables) requestOf(h occupant) *fsmpb.Checkout {
 		}
 		if l.Borrow {
 			ask.Fingerprint = l.lockedTo()
-			daysLeft := (l.EndsMs - t.Now.WallMs + base.DayMs - 1) / base.DayMs
+			daysLeft := t.daysUntil(l.EndsMs)
 			ask.BorrowDays = uint32(max(1, daysLeft)) //nolint:gosec // G115: at most MaxCheckoutDays
 		}
 	}
@@ -385,6 +392,7 @@ func (s *State) leaveEndedContracts(p *Pool, h occupant, ended func(*contracts.C
 func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 	all := s.HoldingsOf(key)
 	lasting := slices.DeleteFunc(slices.Clone(all), func(x *Holding) bool { return s.HoldingLapsed(p, x) })
+	// Holdings close from the front of the list, so the ones at its end determine how many sessions can stay.
 	var room uint64
 	for _, x := range all[len(all)-len(lasting):] {
 		room += x.Connections

@@ -13,6 +13,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// In names, "own" refers to resources that the organisation owns, as opposed to a vendor's seats. Their pool has a
+// built-in, unsigned contract. So does a monitored pool (Pool.Watch), which mirrors another license server.
+
 // MaxOwnSeats is the size of the largest resource pool, which is a pool of shared resources such as test rigs.
 // It is limited because a lease lists the number of each of its seats.
 const MaxOwnSeats = plain.MaxOwnSeats
@@ -89,7 +92,7 @@ func (s *State) putOwnPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	case cmd.Create:
 		o.Result, o.Refusal = s.ActivatePool(&fsmpb.ActivatePool{Pool: spec.Name, Active: true})
 	case watched != nil && s.PoolHasEnded(watched):
-		// Its outside leases ended with it, so it would look empty.
+		// The leases that mirror the server's checkouts ended with the pool, which would now wrongly look empty.
 		s.MarkPoolStale(s.PoolByID(watched.ID))
 		o.GetPool().Pool = s.PoolByID(watched.ID).Proto()
 	}

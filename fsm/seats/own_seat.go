@@ -17,6 +17,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A resource pool grants shared resources, such as test rigs. Each of its seats (OwnSeat) has a number, and may have a
+// name, values for the job's environment, and a note that it is out of service.
+
 // Limits for a resource pool that lists its seats (rule V6).
 const (
 	MaxListedSeats = plain.MaxListedSeats
@@ -77,7 +80,8 @@ func indexSeats(list []*fsmpb.OwnSeat) (named map[string]*fsmpb.OwnSeat, out []*
 // it is, so that a file or an older program neither renumbers seats nor puts a broken one back (rules V6, V7).
 func (t *Tables) withAllSeats(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusal) {
 	old, exists := t.PoolTable.Get(cmd.Pool.Name)
-	if !exists || cmd.Create || cmd.Expected != 0 && cmd.Expected != old.Revision {
+	outdated := exists && cmd.Expected != 0 && cmd.Expected != old.Revision
+	if !exists || cmd.Create || outdated {
 		// If the pool exists, putPool refuses the command.
 		old = &Pool{Pool: new(fsmpb.Pool)}
 	}
@@ -146,6 +150,7 @@ func (t *Tables) inheritSeats(list []*fsmpb.OwnSeat, old *Pool) error {
 			if taken[key] {
 				return fmt.Errorf("seats: %s appears twice", key)
 			}
+			// A missing name or number is no duplicate.
 			taken[key] = key != "" && key != "0"
 		}
 	}

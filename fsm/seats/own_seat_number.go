@@ -14,6 +14,8 @@ import (
 // A pool of shared resources counts its seats like any other pool, and also numbers them. An offer holds only a
 // count, and its lease gets the numbers. Only an offer for a named resource holds that resource's number. So there
 // is always a free number for what the counts allow.
+//
+// A claimant is a request or ticket that wants seats, and its lane is the reservation that it may use.
 
 // seatNumber is the index key for one of a pool's shared resources (rule V5).
 type seatNumber struct {
@@ -85,7 +87,8 @@ func (t *Tables) lowestFree(pool uint64) uint32 {
 	return gap.n
 }
 
-// indexNumber marks a number as taken or free. Doing so twice changes nothing.
+// indexNumber marks a number as taken or free. Doing so twice changes nothing. It also updates the gaps, which are the
+// free numbers that follow a taken one: taking 3 closes any gap at 3, and opens one at 4 if 4 is free.
 func (t *Tables) indexNumber(d store.Direction, x seatNumber) {
 	store.UpdateIndex(&t.TakenSeatNumbers, d, x)
 	if _, taken := t.holderOfSeat(x.pool, x.n-1); taken {
@@ -191,15 +194,20 @@ func (t *Tables) needsRoom(p *Pool, who Claimant) bool {
 	return holder.Held.reserved == holder.Held.Count && holder.Held.reservation != who.lane
 }
 
-// takesRoomOf reports whether a claimant would take the last room of a ticket in one of these lanes.
+// takesRoomOf reports whether serving a claimant would leave the pool no room for a ticket that waits for a named
+// resource. lanes has the reservations of such tickets.
 func (t *Tables) takesRoomOf(lanes []string, p *Pool, who Claimant) bool {
 	competes := func(lane string) bool {
 		reservedFree := t.freeInReservation(p, Claimant{product: who.product, lane: lane})
-		return lane == who.lane || reservedFree == 0 && who.count > t.freeInReservation(p, who)
+		if lane == who.lane {
+			return true
+		}
+		return reservedFree == 0 && who.count > t.freeInReservation(p, who)
 	}
 	if !slices.ContainsFunc(lanes, competes) {
 		return false
 	}
+	// Check whether the pool has room for the ticket's seat as well.
 	who.count++
 	_, short := t.fitPool(p, who)
 	return short != nil

@@ -47,7 +47,8 @@ type Pool struct {
 	// Revision is the number of the audit row that last changed the definition. It only grows, even
 	// if the pool is deleted and created again.
 	Revision uint64
-	// Stock is nil for a pool with one contract and no units (rules U1, U2).
+	// Stock divides the pool's size among its contracts.
+	// It is nil for a pool with one contract and no units (rules U1, U2).
 	Stock *fsmpb.Stock
 	// Watch is nil unless the pool is monitored, which means that it mirrors another server (rule O1).
 	Watch *fsmpb.Watch
@@ -257,7 +258,7 @@ func (s *State) supplyRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Ref
 	case old != nil && contracts.VendorOf(old.Contract) != c.Vendor:
 		// Another vendor's products are different ones, even if their names are the same (rule V2).
 		return refusals.New(refusals.VendorDiffers, "pool", old.Name, "contract", c.Key())
-	case old != nil && (old.Stock != nil || s.changesValues(old, c)) || s.NeedsStock(old, next):
+	case old != nil && (old.Stock != nil || s.changesValues(old, c)), s.NeedsStock(old, next):
 		return s.stockRefusal(old, next)
 	case old != nil && old.Contract != next.Contract:
 		return cmp.Or(s.moveRefusal(c, old, next), s.poolQuotaRefusal(old, next))
@@ -286,7 +287,8 @@ func (s *State) moveRefusal(to *contracts.Contract, old, next *Pool) *fsmpb.Refu
 		}
 		line, granted := to.ProductLine(u.Product)
 		oldModel := from.Doc.Products[u.Product].Model
-		if !granted || oldModel != "" && oldModel != line.Model {
+		modelDiffers := oldModel != "" && oldModel != line.Model
+		if !granted || modelDiffers {
 			return refusals.New(refusals.ProductNotGranted, "contract", to.Key(), "product", u.Product)
 		}
 		taken := s.ContractDraw(to.Key(), u.Product).Used
@@ -415,8 +417,9 @@ func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal)
 func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint64) {
 	for _, t := range s.PoolTickets(p, limit) {
 		limit--
+		ended := s.rejectTicket(p, t, CausePoolEnded)
 		switch {
-		case !s.rejectTicket(p, t, CausePoolEnded):
+		case !ended:
 			// The ticket keeps waiting in other pools.
 		case t.Offered:
 			done.Offers = append(done.Offers, t.ID)
@@ -429,7 +432,11 @@ func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []
 		leases = s.leasesByUser(p)[:len(leases)]
 	}
 	for _, l := range leases {
-		if !l.isDrained(p) && !s.recallLease(p, l, done) && l.Standby() == nil {
+		if l.isDrained(p) {
+			continue
+		}
+		freed := s.recallLease(p, l, done)
+		if !freed && l.Standby() == nil {
 			withdrawn = append(withdrawn, l.ID)
 		}
 	}
@@ -480,7 +487,11 @@ func (s *State) DropImpossibleTickets(p *Pool, changed *fsmpb.PoolChanged) {
 	s.withdrawDisallowedOffers(p)
 	s.WithdrawOffersWithoutSeat(p)
 	for _, t := range s.PoolTickets(p, limit) {
-		if s.ticketRefusal(p, t) != nil && s.rejectTicket(p, t, causeImpossible) {
+		if s.ticketRefusal(p, t) == nil {
+			continue
+		}
+		ended := s.rejectTicket(p, t, causeImpossible)
+		if ended {
 			reportID(&changed.Tickets, &changed.TicketsTotal, t.ID)
 		}
 	}
@@ -494,8 +505,10 @@ func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
 	for _, l := range s.leasesByUser(p) {
 		product := p.Product(l.Product)
 		holder := s.HolderOf(p, l)
-		if l.IsExternal() || l.Standby() != nil ||
-			product != nil && holder.ExcludedBy(p.Restriction) == "" && holder.ExcludedBy(product.Restriction) == "" {
+		if l.IsExternal() || l.Standby() != nil {
+			continue
+		}
+		if product != nil && holder.ExcludedBy(p.Restriction) == "" && holder.ExcludedBy(product.Restriction) == "" {
 			continue
 		}
 		reportID(&changed.Leases, &changed.LeasesTotal, l.ID)

@@ -14,6 +14,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// One command can redefine several pools, so that they exchange seats in one step. An allotment is what a pool has of
+// one product (line) of a contract. An unshared pool "promises" its allotments, so no other pool can have them.
+
 // maxBatchBytes limits the old and new pools of a PutPools, so that its audit row fits into a frame of a snapshot.
 const maxBatchBytes = 512 << 10
 
@@ -56,7 +59,8 @@ func (s *State) allOrNone(define func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb
 	}
 	// The offers are recorded in the last pool's outcome, because readers of a bulk look only at its items.
 	s.ServeQueues()
-	// So are the effects on following pools, which come at the end of the command.
+	// Pools that follow their contracts are updated at the end of the command. If any are marked, keep recording
+	// in the last pool's outcome.
 	if len(s.FollowMarks) == 0 {
 		s.Recorder.SwitchTo(batchOutcome)
 	}

@@ -57,7 +57,8 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 		x.granted += granted
 		x.unpromised += min(p.PromiseIn(key, x.line)+contracts.Excess(granted, d.promised), granted)
 		own := t.contractQuantity(key, product)
-		x.overdrawn = x.overdrawn && (d.inUse() > granted || own > 0 && t.ContractDraw(key, product).inUse() > own)
+		productOverdrawn := own > 0 && t.ContractDraw(key, product).inUse() > own
+		x.overdrawn = x.overdrawn && (d.inUse() > granted || productOverdrawn)
 	}
 	x.current = min(x.current+x.free, x.maximum)
 	x.lineCurrent = min(x.lineCurrent, x.lineMaximum)
@@ -132,8 +133,8 @@ func (t *Tables) capacities(p *Pool, free []Free) (total Capacity, products []Ca
 	return total, products
 }
 
-// excessBesideRoom returns what is in use beyond the capacities of a pool's products, if another one
-// has room. Without it, the pool would look full.
+// excessBesideRoom returns how many seats are in use beyond the capacities of their products, or 0 if no product has
+// room. Adding them to the pool's capacity keeps one overused product from making the whole pool look full.
 func (t *Tables) excessBesideRoom(p *Pool, products []Capacity) uint64 {
 	u := t.UseOf(p)
 	excess := u.Used
@@ -215,7 +216,8 @@ func lossesOfProducts(before, after PoolStatus, redefined bool) (list []Loss) {
 		if stopped || why == refusals.NoneStandby {
 			loss.Why = why
 		}
-		if stopped || loss.To < loss.From && (!redefined || loss.To < loss.Used) {
+		losesSeats := loss.To < loss.From && (!redefined || loss.To < loss.Used)
+		if stopped || losesSeats {
 			list = append(list, loss)
 		}
 	}

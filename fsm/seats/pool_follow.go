@@ -17,6 +17,8 @@ import (
 
 // This file says whether a pool follows its contracts, and what its size is then (rule P11). Package pooling decides
 // which contracts and products it has.
+//
+// A pool that follows its contracts grows and shrinks automatically as seats are bought or expire.
 
 // FollowedSize returns how many seats the contracts of next can give the pool, and how many seats beyond those are
 // still in use. The pool's size must include both, or the excess would keep users from seats that are paid for. old
@@ -56,8 +58,9 @@ func (t *Tables) productRoom(p *Pool, product string) (capacity, left uint64) {
 	return capacity, left
 }
 
-// withFollowedSize completes a definition that asks to follow its contracts, and has no size. It may be older than
-// the last purchase, so a pool that follows already keeps its contracts and products.
+// withFollowedSize fills in the size of a definition that asks to follow its contracts, and has no size. The
+// definition may have been written before the last purchase, so a pool that follows already keeps its contracts and
+// products.
 func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 	if !given.GetFollow() || given.Size != 0 {
 		return given

@@ -10,6 +10,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file keeps the derived data in step with the definitions of pools. An unshared pool "promises" seats, which its
+// contracts set aside for it. A pool with several contracts or with units has a stock, which divides its size among
+// them.
+
 // ReplacePool stores next in place of old, which may be nil. It updates the indexes and counts that
 // depend on the definition.
 func (s *State) ReplacePool(old, next *Pool) {

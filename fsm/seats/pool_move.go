@@ -121,6 +121,7 @@ func (x *poolShift) definition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
 	has := x.Size
 	switch line := x.Product(product); {
 	case units == product:
+		// The command moves the units in which the pool's size is counted.
 	case line == nil:
 		return nil, refusals.New(refusals.ProductNotInPool, "pool", x.Name, "product", product)
 	case units != "":

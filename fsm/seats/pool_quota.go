@@ -7,6 +7,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A quota (contracts.Share) limits how much of a contract one site may use.
+
 // UsedOfQuota returns how much of a site's quota its instances and pools use. It includes named users and
 // seats above an allocation or pool size. Otherwise a site could fill a pool, shrink it, and open
 // another.
@@ -32,7 +34,8 @@ func (t *Tables) usedOfQuotaByPool(x *contracts.Share, p *Pool) (q base.Quantiti
 		t.UseOf(now).eachDrawn(func(contract, line string, used uint64) {
 			// Without a stock, the seats follow the pool to its new contract.
 			if contract == x.Contract || p.Stock == nil {
-				q = q.Plus(base.Quantities{{Name: line, N: used}}.Above(q))
+				beyondAllotment := base.Quantities{{Name: line, N: used}}.Above(q)
+				q = q.Plus(beyondAllotment)
 			}
 		})
 	}

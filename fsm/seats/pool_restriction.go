@@ -57,8 +57,9 @@ func normalRestriction(field string, r *fsmpb.Restriction) (*fsmpb.Restriction, 
 		{in.Machines, out.Machines},
 		{in.networks, out.networks},
 	} {
-		for _, entry := range both[0] {
-			if contains(both[1], entry) {
+		includes, excludes := both[0], both[1]
+		for _, entry := range includes {
+			if contains(excludes, entry) {
 				return nil, fmt.Errorf("%s: %s is both included and excluded", field, entry)
 			}
 		}
@@ -79,13 +80,14 @@ func contains(sorted []string, entry string) bool {
 
 // checkDomain validates a domain. A leading "*." stands for its subdomains.
 func checkDomain(field, domain string) error {
+	const maxDomainLength = 253
 	rest := strings.TrimPrefix(domain, "*.")
 	bad := func(c rune) bool {
 		return !('a' <= c && c <= 'z' || '0' <= c && c <= '9' || c == '-' || c == '.')
 	}
 	emptyLabel := rest == "" || strings.HasPrefix(rest, ".") || strings.HasSuffix(rest, ".") ||
 		strings.Contains(rest, "..")
-	if emptyLabel || len(domain) > 253 || strings.ContainsFunc(rest, bad) {
+	if emptyLabel || len(domain) > maxDomainLength || strings.ContainsFunc(rest, bad) {
 		return fmt.Errorf("%s: %.80q is not a domain (example.org, or *.example.org for its subdomains)", field, domain)
 	}
 	return nil

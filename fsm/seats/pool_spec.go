@@ -199,10 +199,12 @@ func normalLoginDomain(p *fsmpb.Pool) error {
 // RulesForPool returns the revision of the rules that a pool's definition needs. p may be nil.
 func RulesForPool(p *fsmpb.Pool) uint32 {
 	revision := rulesForPoolFields(p)
-	if p != nil && p.Follow != nil || slices.ContainsFunc(p.GetProducts(), hasStandby) {
+	setsFollow := p != nil && p.Follow != nil
+	if setsFollow || slices.ContainsFunc(p.GetProducts(), hasStandby) {
 		return max(revision, rules.OfEntitlements)
 	}
-	if len(p.GetSeats()) > 0 || p != nil && p.Fixed != nil {
+	setsFixed := p != nil && p.Fixed != nil
+	if len(p.GetSeats()) > 0 || setsFixed {
 		return max(revision, rules.OfCounts)
 	}
 	hasTerms := func(x *fsmpb.PoolProduct) bool {

@@ -11,6 +11,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A pool with several contracts, or with products that are priced in units, has a stock. The stock is a list of
+// allotments, each of which says how much the pool has of one product (line) of one contract. An unshared pool
+// "promises" its allotments, so no other pool can have them. For example, a pool of 30 may promise 20 seats of one
+// contract and 10 of another.
+
 // MaxMoreContracts is how many contracts a pool can have beside its first (rule U1).
 const MaxMoreContracts = 15
 
@@ -87,7 +92,10 @@ func (t *Tables) setQueues(p *Pool, waits bool) {
 // several contracts or counts units. old is the stored pool of that name, or nil. A stock stays while seats have
 // charges, because only a stock can count them.
 func (t *Tables) NeedsStock(old, next *Pool) bool {
-	if len(next.MoreContracts) > 0 || old != nil && len(t.UseOf(old).drawn) > 0 {
+	if len(next.MoreContracts) > 0 {
+		return true
+	}
+	if old != nil && len(t.UseOf(old).drawn) > 0 {
 		return true
 	}
 	if next.GetFollow() && (!next.Shared || next.Site != "") {

@@ -15,6 +15,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file checks and applies a new definition of a pool with a stock, which divides the pool's size among its
+// contracts. A line is one product of a contract, and a demand is what the pool wants of a line. The charge of a seat
+// in use says which contracts it comes from.
+
 // checkMoreContracts validates the list of a pool's further contracts.
 func checkMoreContracts(p *fsmpb.Pool) error {
 	if err := plain.CheckRange("number of more_contracts", uint64(len(p.MoreContracts)), 0,
@@ -54,7 +58,8 @@ func (s *State) stockRefusal(old, next *Pool) *fsmpb.Refusal {
 			return refusal
 		}
 	}
-	if s.NeedsStock(old, next) || fallsShort(next, needs) || old.Contract != next.Contract && s.UseOf(old).Used > 0 {
+	movesSeatsInUse := func() bool { return old.Contract != next.Contract && s.UseOf(old).Used > 0 }
+	if s.NeedsStock(old, next) || fallsShort(next, needs) || movesSeatsInUse() {
 		next.Stock = stock
 	}
 	if refusal := s.poolQuotaRefusal(old, next); refusal != nil {
@@ -126,7 +131,8 @@ func (s *State) demandRefusal(old, next *Pool, n *demand, before []*demand) *fsm
 		wanted = before[i].wants
 		had = lists.Sum(before[i].from, func(c *contracts.Contract) uint64 { return old.PromiseIn(c.Key(), n.line) })
 	}
-	if n.covered >= n.wants || n.wants <= wanted && n.kept >= min(n.wants, had) {
+	onlyKeepsOrShrinks := n.wants <= wanted && n.kept >= min(n.wants, had)
+	if n.covered >= n.wants || onlyKeepsOrShrinks {
 		return nil
 	}
 	if quota := n.share; quota != nil {
@@ -164,7 +170,8 @@ func (s *State) leaveContracts(old, next *Pool) *fsmpb.Refusal {
 				return refusal
 			}
 		}
-		if s.moveSeats(next, h, gone, overdraftSeats) {
+		moved := s.moveSeats(next, h, gone, overdraftSeats)
+		if moved {
 			continue
 		}
 		from := s.contractsOf(next, h.held.Charge)

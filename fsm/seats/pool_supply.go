@@ -10,7 +10,10 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 )
 
-// supplyAt returns how much of a line a pool can count on at a time. A revision that waits counts
+// This file reports what each of a pool's contracts supplies, now and later. A line is one product of a contract, and
+// a demand is what the pool wants of a line. The lead contract of a product defines what counts as one seat.
+
+// supplyAt returns how much of a line a pool can count on at a time. A pending contract revision counts
 // from its start.
 func (t *Tables) supplyAt(p *Pool, n *demand, ms int64) (sum uint64) {
 	for _, c := range n.from {
@@ -54,7 +57,8 @@ func (t *Tables) nextShrinkingWithout(p *Pool, ignored func(*contracts.Contract)
 	for _, n := range t.demands(p) {
 		for _, c := range n.from {
 			at := c.EndsMs()
-			if at >= last || first != nil && first.AtMs <= at || ignored(c) {
+			foundEarlier := first != nil && first.AtMs <= at
+			if at >= last || foundEarlier || ignored(c) {
 				continue
 			}
 			if from, to := t.supplyAt(p, n, at-1), t.supplyAt(p, n, at); to < from {

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// An open project holds one project token, which is stored as a Holding. Each lease of the project is a connection. A
+// token of the mono model allows one connection, and a token of the team model allows several.
+
 // ConvertProject switches an open project to a product of the other model (rule T5).
 func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.Refusal) {
 	l, refusal := s.leaseOfHolder(cmd.Lease, cmd.Holder)
@@ -66,7 +69,7 @@ func (s *State) conversionRefusal(r *Request, project *Holding) *fsmpb.Refusal {
 	}
 	s.addUse(r.pool, project.Product, project.Held.freed())
 	defer s.addUse(r.pool, project.Product, project.Held.taken())
-	// Either token is mono, so there is only one connection.
+	// Either the old or the new token is mono, so there is only one connection.
 	only := s.sessions(project.Key(), 1)[0]
 	s.tallyLease(store.Remove, only)
 	defer s.tallyLease(store.Add, only)

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A program can demand a proof that its seat comes from its vendor. Only a bound contract, which the vendor has signed
+// for this cluster, can give such a proof.
+
 // ProvingContract returns the contract whose binding proves the lease, project or ticket of an
 // outcome, or "" (rule C6).
 func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
@@ -41,9 +44,9 @@ func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
 	return ""
 }
 
-// provingContractOf returns the contract whose binding proves seats of all the given ones, or nil. All must be
-// bound, and whoever trusts its signer must trust theirs: otherwise one seat that a vendor sold would vouch for any
-// number of others. Of several such contracts, it is the one that ends first.
+// provingContractOf returns a contract of the list whose proof can stand for all the others, or nil. The others must
+// be bound, and its signing key must vouch for each of them. Otherwise one seat that a vendor sold would prove any
+// number of other seats. If several contracts qualify, the one that ends first is returned.
 func (t *Tables) provingContractOf(list []*contracts.Contract) (first *contracts.Contract) {
 	for _, c := range list {
 		unproven := func(other *contracts.Contract) bool {

@@ -13,6 +13,8 @@ import (
 // Waiting tickets are grouped into lanes: those of a lane have the same pool, product and reservation, so only a
 // lane's first ticket (its head) can be next. A queueScan visits the heads in order to find the ticket that gets the
 // next offer, and notes what the skipped tickets keep from later requests.
+//
+// A claimant is a request or ticket that wants seats. A turn is a ticket's place in the queue.
 
 // holdback records which later requests the earlier tickets of a pool hold back (rule Q1).
 type holdback struct {
@@ -21,7 +23,7 @@ type holdback struct {
 	poolFull bool
 	// lanes lists the products and reservations that the earlier tickets wait for. They hold back only requests
 	// for the same seats.
-	lanes [][2]string
+	lanes []productLane
 	// reservations is true if a ticket waits for a seat that several reservations compete for.
 	reservations bool
 	// named lists the lanes of tickets that wait for a named resource, and also need room in the pool.
@@ -29,19 +31,23 @@ type holdback struct {
 	limits limitQueue
 }
 
+// productLane names a product and one of its reservations. reservation is empty for unreserved seats.
+type productLane struct{ product, reservation string }
+
 // holdsBack reports whether a claimant must wait behind earlier tickets. freeReserved is the number of free seats
 // in its reservation. If those are enough, only tickets in the same lane hold it back.
 func (b *holdback) holdsBack(who Claimant, freeReserved uint64) bool {
 	if who.lane != "" && who.count <= freeReserved {
-		return b.reservations || slices.Contains(b.lanes, [2]string{who.product, who.lane})
+		return b.reservations || slices.Contains(b.lanes, productLane{who.product, who.lane})
 	}
-	return b.poolFull || slices.ContainsFunc(b.lanes, func(lane [2]string) bool { return lane[0] == who.product })
+	sameProduct := func(lane productLane) bool { return lane.product == who.product }
+	return b.poolFull || slices.ContainsFunc(b.lanes, sameProduct)
 }
 
 // add records a claimant that got no seats.
 func (b *holdback) add(who Claimant, poolFull bool) {
 	b.poolFull = b.poolFull || poolFull
-	b.lanes = append(b.lanes, [2]string{who.product, who.lane})
+	b.lanes = append(b.lanes, productLane{who.product, who.lane})
 }
 
 // freeInReservation returns the number of free seats in a claimant's reservation.
@@ -260,7 +266,10 @@ func (r *Request) queueAhead() *queueScan {
 	}
 	// If a contract has just begun, its seats are due to the tickets that wait.
 	first, _, in := q.next()
-	q.due = first != nil && (r.TicketID != 0 || in.ID == p.ID && t.stockIsDue(p))
+	if first != nil {
+		awaitsNewContract := in.ID == p.ID && t.stockIsDue(p)
+		q.due = r.TicketID != 0 || awaitsNewContract
+	}
 	return q
 }
 

@@ -6,6 +6,10 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 )
 
+// When a waiting ticket lacks seats of a contract, later requests must not take that contract's seats first. Here, a
+// claimant is the request or ticket being checked, and its lane is the reservation that it may use. A source is what
+// one contract can give a pool, and a line is one product of a contract.
+
 // contractClaim is a line of a contract that a waiting ticket could use, and that later requests must therefore
 // leave alone (rule Q1). They may still have seats of other contracts. It has nothing to do with claiming an offer.
 type contractClaim struct {
@@ -73,7 +77,8 @@ func (list contractClaims) deductFrom(t *Tables, p *Pool, who Claimant, all sour
 	boughtSeatsIdle := false
 	for _, c := range list {
 		i := slices.IndexFunc(all, func(x source) bool { return c.covers(x, who.product) })
-		if i < 0 || reserved && c.pool == p.ID && c.lane != who.lane {
+		protectedByReservation := reserved && c.pool == p.ID && c.lane != who.lane
+		if i < 0 || protectedByReservation {
 			continue
 		}
 		x := &all[i]
@@ -84,7 +89,8 @@ func (list contractClaims) deductFrom(t *Tables, p *Pool, who Claimant, all sour
 			continue
 		}
 		behind = true
-		if c.pool != p.ID && (c.pool != last.pool || c.ticket != last.ticket) {
+		alreadyCounted := c.pool == last.pool && c.ticket == last.ticket
+		if c.pool != p.ID && !alreadyCounted {
 			rivals++
 			last = c
 		}

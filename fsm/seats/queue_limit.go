@@ -9,6 +9,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A pool's limits cap the seats of a user, a host or a group, with a counter for each. A turn is a place in the queue.
+
 // limitQueue keeps a pool's tickets in order within each of its limits (rule W3). A waiting ticket keeps room for
 // itself in its limits, so that later requests of the same user or group can't overtake it for ever. Tickets are
 // read lazily, up to the latest turn that blocks was asked about.
@@ -19,11 +21,11 @@ type limitQueue struct {
 	unread turn
 	// last is the request of the last ticket that kept room. One user's jobs often wait in a row.
 	last *fsmpb.Checkout
-	// kept has the room that tickets keep in each quota, by rising turn and count.
+	// kept has the room that tickets keep in each counter, by rising turn and count.
 	kept map[string][]keptRoom
 }
 
-// keptRoom is the number of seats that the ticket with a given turn keeps in a quota.
+// keptRoom is the number of seats that the ticket with a given turn keeps in a counter.
 type keptRoom struct {
 	turn  turn
 	count uint64
@@ -64,7 +66,7 @@ func (l *limitQueue) readUntil(end turn) {
 	})
 }
 
-// keepRoom records the room that a ticket keeps. It takes its quotas from the narrowest to the widest, and stops at
+// keepRoom records the room that a ticket keeps. It takes its counters from the narrowest to the widest, and stops at
 // the first that is full. So a user who waits at their own limit keeps nothing from their group.
 func (l *limitQueue) keepRoom(x *Ticket) {
 	t := l.t
@@ -77,10 +79,10 @@ func (l *limitQueue) keepRoom(x *Ticket) {
 	}
 	l.last = x.Ask
 	count := t.limitWeightOfAsk(p, x.Ask, holdingRef{})
-	quotas := t.RequesterOf(p, x.Ask).LimitCounters(x.Ask.Product)
-	slices.SortStableFunc(quotas, func(a, b LimitCounter) int { return cmp.Compare(a.width(), b.width()) })
-	freed := t.quotasOfSeatHolder(p, x.Ask)
-	for _, q := range quotas {
+	counters := t.RequesterOf(p, x.Ask).LimitCounters(x.Ask.Product)
+	slices.SortStableFunc(counters, func(a, b LimitCounter) int { return cmp.Compare(a.width(), b.width()) })
+	freed := t.countersOfSeatHolder(p, x.Ask)
+	for _, q := range counters {
 		key := q.Key(p)
 		if !slices.Contains(freed, q) {
 			l.keep(key, keptRoom{x.turn(), count})
@@ -91,7 +93,7 @@ func (l *limitQueue) keepRoom(x *Ticket) {
 	}
 }
 
-// keep records room in a quota, unless an earlier ticket already keeps as much there.
+// keep records room in a counter, unless an earlier ticket already keeps as much there.
 func (l *limitQueue) keep(key string, room keptRoom) {
 	list := l.kept[key]
 	if len(list) > 0 && list[len(list)-1].count >= room.count {
@@ -108,8 +110,8 @@ func (q LimitCounter) width() int {
 	return slices.Index([]string{EachPerson, EachMachine, EachGroup, ""}, q.Each)
 }
 
-// quotasOfSeatHolder returns the quotas in which room becomes free together with the resource that a request names.
-func (t *Tables) quotasOfSeatHolder(p *Pool, ask *fsmpb.Checkout) []LimitCounter {
+// countersOfSeatHolder returns the counters in which room becomes free together with the resource that a request names.
+func (t *Tables) countersOfSeatHolder(p *Pool, ask *fsmpb.Checkout) []LimitCounter {
 	holder := t.leaseOnSeat(p, ask)
 	if holder == nil {
 		return nil

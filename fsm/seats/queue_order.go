@@ -78,8 +78,9 @@ func (t *Tables) MayBePassed(p *Pool, x *Ticket) bool {
 	return p.PassFor > 0 && waitedMs < passableMs
 }
 
-// appendPassers appends to list the tickets that may overtake the first one of a lane: the earliest for each
-// appendPassers count of seats. It skips expired tickets, which Expire is about to remove.
+// appendPassers appends to list the tickets that may overtake the first one of a lane, which is a set of tickets that
+// compete for the same seats. For each smaller number of seats, it takes the earliest ticket. It skips expired
+// tickets, which Expire is about to remove.
 func (t *Tables) appendPassers(list []head, first head) []head {
 	x, _ := t.TicketTable.Get(first.id)
 	if !t.MayBePassed(first.holdback.of, x) {

@@ -77,8 +77,8 @@ func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 	return nil
 }
 
-// changesPool reports whether the request only takes its seats along to a pool in which nobody waits. Tickets of other
-// pools lose nothing by that.
+// changesPool reports whether the request only moves its seats to another pool, in which nobody waits, and keeps their
+// contracts. Such a request takes nothing from the tickets of other pools.
 func (r *Request) changesPool() bool {
 	return r.vacates != nil && r.Tables.UseOf(r.pool).Waiting == 0 && r.keepsContracts(r.vacates)
 }

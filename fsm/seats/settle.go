@@ -10,6 +10,8 @@ import (
 
 // Commands don't serve the queues themselves. The functions that store leases, tickets, pools and contracts mark
 // what has changed, and ServeQueues makes all offers and invitations at the end of the command (rules Q1, Q2, H3).
+//
+// A holding is a seat that several leases share. An invitation is an offer to join a holding.
 
 // marks records what the current command has changed. It is empty between commands.
 type marks struct {
@@ -51,9 +53,11 @@ func (s *State) MarkPoolChanged(p *Pool) {
 
 // markFreedContracts marks the contracts of a pool that is about to free seats, if other pools may get them.
 func (s *State) markFreedContracts(p *Pool, product string) {
-	if !s.poolsCompete(p, product) &&
-		(p.Shared || s.UseOf(p).ofProduct(product).Used <= p.PromiseIn(p.Contract, product)) {
-		return
+	if !s.poolsCompete(p, product) {
+		exceedsPromise := !p.Shared && s.UseOf(p).ofProduct(product).Used > p.PromiseIn(p.Contract, product)
+		if !exceedsPromise {
+			return
+		}
 	}
 	if s.needsMarks() {
 		for _, key := range p.Contracts() {
@@ -138,8 +142,11 @@ func (s *State) offerNext() bool {
 			n = 1
 		}
 		q := s.scanQueues(s.poolsNumbered(s.changedPools[:n])...)
-		if slices.ContainsFunc(q.holdbacks, func(b *holdback) bool { return s.offerLingering(b.of) }) {
-			return true
+		for _, queue := range q.holdbacks {
+			offered := s.offerLingering(queue.of)
+			if offered {
+				return true
+			}
 		}
 		if t, got, p := q.next(); t != nil {
 			s.makeOffer(p, t, got)
@@ -181,6 +188,7 @@ func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 	}
 	switch body.GetKind().(type) {
 	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools, *fsmpb.Body_ActivatePool, *fsmpb.Body_MoveSeats:
+		// The results of these commands show pools, whose use may have changed since.
 	default:
 		return
 	}

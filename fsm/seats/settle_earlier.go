@@ -31,6 +31,7 @@ func (s *State) WakePool(p *Pool) {
 		return
 	}
 	for s.offerFirst(s.scanQueues(p)) {
+		// Each call makes one offer.
 	}
 }
 
@@ -44,6 +45,7 @@ func (s *State) WakeContracts(contracts ...string) {
 	}
 }
 
+// wakeAll makes all possible offers in the pools of a contract.
 func (s *State) wakeAll(contract string) {
 	s.inviteArrivals()
 	for {
@@ -63,6 +65,7 @@ func (s *State) WakeChangedPools() {
 	}
 	s.inviteArrivals()
 	for len(s.changedPools) > 0 && s.offerFirst(&queueScan{t: s.Tables}) {
+		// Each call makes one offer.
 	}
 }
 
@@ -159,7 +162,8 @@ func (t *Tables) isRival(x scarceProduct, p *Pool, who Claimant) bool {
 		terms := g[0].Doc.Terms[who.product]
 		var free uint64
 		for _, from := range g {
-			if x.product != who.product && x.product != terms.Uses || !waitsIn.DrawsOn(from.Key()) {
+			otherProduct := x.product != who.product && x.product != terms.Uses
+			if otherProduct || !waitsIn.DrawsOn(from.Key()) {
 				free += from.free[overdraftSeats]
 				continue
 			}

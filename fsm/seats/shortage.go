@@ -11,6 +11,8 @@ import (
 
 // When users are denied because a pool is full, the contract's contact address gets a notification. One notification
 // covers an episode, which lasts from the first denial until a seat is free again.
+//
+// A shortage is a series of episodes, and is over after an hour without a denial.
 
 const (
 	// gatherMs is how long a notification waits for further denials, and for people to join the queue instead.
@@ -37,7 +39,8 @@ func (x *ProductShortage) Message(*store.Encoder) (store.RecordKind, store.Messa
 // IsDue reports whether the shortage needs a notification at wall time nowMs.
 func (x *ProductShortage) IsDue(nowMs int64) bool {
 	pauseMs := shortagePausesMs[min(int(x.Notices), len(shortagePausesMs)-1)]
-	return x.People > 0 && (nowMs >= max(x.SinceMs+gatherMs, x.NotifiedMs+pauseMs) || x.IsOver(nowMs))
+	dueMs := max(x.SinceMs+gatherMs, x.NotifiedMs+pauseMs)
+	return x.People > 0 && (nowMs >= dueMs || x.IsOver(nowMs))
 }
 
 // IsOver reports whether the denials have stopped at wall time nowMs.
@@ -62,6 +65,7 @@ func (s *State) joinShortage(d *fsmpb.DenialRecord) {
 	if x.People == 0 {
 		x.SinceMs = s.Now.WallMs
 	}
+	// An episode is identified by its start. If the denial has that time, the person is counted already.
 	if !x.Reported && d.EpisodeMs != x.SinceMs {
 		d.EpisodeMs = x.SinceMs
 		x.People++

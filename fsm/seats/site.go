@@ -13,6 +13,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A lease's home node (its anchor) keeps extending the lease while a network partition isolates the node's site. The
+// cluster keeps the seats until the node confirms that it has stopped. In names, such a site is "riding" out the
+// partition, and a "dark" site is one that an operator has marked as down.
+
 // overdueMs is the time after a lease's end by which its home node has confirmed the end, unless it is isolated.
 const overdueMs = 2000
 
@@ -90,7 +94,8 @@ func (c seatCounter) add(t *Tables, l *Lease) SeatCount {
 		earlier := c[key]
 		c[key]++
 		limited := l.session != nil && l.session.sessions != 0
-		opensSeat := earlier == 0 || limited && earlier%l.session.sessions == 0
+		seatsAreFull := limited && earlier%l.session.sessions == 0
+		opensSeat := earlier == 0 || seatsAreFull
 		if !opensSeat {
 			return SeatCount{}
 		}

@@ -73,7 +73,8 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 		return lead
 	}
 	var standard *contracts.Contract
-	if (ask.ReleasedMs != 0 || ask.BorrowDays != 0 || ask.Proof) && t.Follows(rules.SessionsFitTheirSeats) {
+	hasRequirements := ask.ReleasedMs != 0 || ask.BorrowDays != 0 || ask.Proof
+	if hasRequirements && t.Follows(rules.SessionsFitTheirSeats) {
 		// A pool counts all seats of a product in one way, so a contract that differs in that serves nobody.
 		standard = t.contractFor(p, ask.Product)
 	}
@@ -81,7 +82,9 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 		if standard != nil && !SameSeat(c, standard, ask.Product) {
 			continue
 		}
-		if f := t.fitness(c, ask); f > best || f == best && f.isCloser(c, lead, ask.Product) {
+		f := t.fitness(c, ask)
+		winsTie := f == best && f.isCloser(c, lead, ask.Product)
+		if f > best || winsTie {
 			lead = c
 			best = f
 		}
@@ -133,8 +136,11 @@ func (t *Tables) chargeCovers(p *Pool, held SeatCount, ask *fsmpb.Checkout) bool
 	}
 	lead := t.leadContract(p, ask)
 	list := t.contractsOf(p, held.Charge)
-	return !slices.ContainsFunc(list, func(c *contracts.Contract) bool { return !t.wouldGrant(c, lead, ask) }) &&
-		(!t.provesFor(lead, ask) || t.provingContractOf(list) != nil)
+	denies := func(c *contracts.Contract) bool { return !t.wouldGrant(c, lead, ask) }
+	if slices.ContainsFunc(list, denies) {
+		return false
+	}
+	return !t.provesFor(lead, ask) || t.provingContractOf(list) != nil
 }
 
 // The tiers of a contract's seats, in the order in which a pool takes them. Each includes those

@@ -51,7 +51,7 @@ func (t *Tables) StandbyAt(node string) []*Lease {
 // StandbyCount returns the number of standby leases.
 func (t *Tables) StandbyCount() int { return t.standby.Keys.Len() }
 
-// WantsStandby reports whether any pool has the setting.
+// WantsStandby reports whether any pool is configured to have standby seats.
 func (t *Tables) WantsStandby() bool { return t.standbyPools.Keys.Len() > 0 }
 
 // StandbySeats counts a site's standby seats of a product: those that its node renews, and those that are only kept
@@ -200,7 +200,7 @@ func (t *Tables) spareSeat(site, pool, product string) *Request {
 	if r == nil || r.model != signed.Floating || count >= standbyFor(r.product, site) {
 		return nil
 	}
-	// Prefer a contract that serves every program.
+	// Prefer a contract that serves every program: first ask for today's release with a proof, then for any seat.
 	for _, releasedMs := range []int64{t.Now.WallMs, 0} {
 		r.Ask.ReleasedMs = releasedMs
 		r.Ask.Proof = releasedMs != 0

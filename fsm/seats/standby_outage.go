@@ -13,6 +13,8 @@ import (
 
 // An isolated node chooses standby seats on a copy of its state, and tells the cluster afterwards who got them. The
 // count of seats never depends on that report (rule S10).
+//
+// A standby seat is a lease that a node takes in advance, to grant it during a network partition (an outage).
 
 // MaxOutageRequests is the maximum number of requests in one ReportOutage.
 const MaxOutageRequests = 50
@@ -148,7 +150,11 @@ func (s *State) beginUse(p *Pool, old, next *Lease) {
 // useUnreported counts a standby lease as in use if a program renews it, and its node has failed to report the user.
 // The first renewal may just have overtaken the report. It returns the updated lease.
 func (s *State) useUnreported(p *Pool, l *Lease) *Lease {
-	if l.Standby() == nil || l.Renewals == 0 && !l.Standby().Abandoned {
+	if l.Standby() == nil {
+		return l
+	}
+	reportMayFollow := l.Renewals == 0 && !l.Standby().Abandoned
+	if reportMayFollow {
 		return l
 	}
 	next := store.Edit(l)

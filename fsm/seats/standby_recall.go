@@ -10,6 +10,8 @@ import (
 
 // Only its node knows that a standby seat is unused. So the cluster never takes one back by itself, but recalls it,
 // and the node releases it (rule S9).
+//
+// A standby seat is a lease that a node takes in advance, to grant it during a network partition.
 
 // recallMs is how long commands wait for a node to release a recalled seat.
 const recallMs = 2000
@@ -43,12 +45,16 @@ func (t *Tables) StandbyNear(pool, product string) []*Lease {
 		return p != nil && l.Product != product && !slices.ContainsFunc(p.Contracts(), t.PoolByID(l.PoolID).DrawsOn)
 	})
 	distance := func(l *Lease) (n int) {
+		const otherProduct, otherPool, alreadyRecalled = 4, 2, 1 // Each outweighs all the later ones.
+		if l.Product != product {
+			n += otherProduct
+		}
+		if l.Pool != pool {
+			n += otherPool
+		}
 		// A lease that is already recalled is meant for another request.
-		for _, far := range []bool{l.Product != product, l.Pool != pool, l.Standby().RecalledMs != 0} {
-			n *= 2
-			if far {
-				n++
-			}
+		if l.Standby().RecalledMs != 0 {
+			n += alreadyRecalled
 		}
 		return n
 	}
@@ -79,7 +85,10 @@ func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
 	s.chooseBorrowDays(ask, s.Actor)
 	r := &Request{Tables: s.Tables, Ask: ask}
 	refusal := r.Decide(PhaseCheckout)
-	return LacksSeats(refusal) || refusal == nil && !s.isPurchased(r.pool, ask.Product, r.seats)
+	if LacksSeats(refusal) {
+		return true
+	}
+	return refusal == nil && !s.isPurchased(r.pool, ask.Product, r.seats)
 }
 
 // IsOverdrawn reports whether a lease is charged to a contract whose overdraft is in use. l may be nil.

@@ -8,6 +8,10 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
+// The package comment introduces the main terms, such as holding, ticket and lane. An ending records why a lease
+// ended, a meter is a month's usage, a sighting is the last observation of a monitored pool, and a pace is the speed
+// of a queue.
+
 // Tables holds pools, leases, queues and usage, on top of the tables of package accounts. Its methods answer queries.
 type Tables struct {
 	accounts.Tables

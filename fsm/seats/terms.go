@@ -36,7 +36,8 @@ func (x sharing) stricter(y sharing) sharing {
 	case x.kind != y.kind:
 		x.kind = signed.SeatPersonMachine
 	}
-	if x.sessions == 0 || y.sessions != 0 && y.sessions < x.sessions {
+	hasLowerLimit := y.sessions != 0 && y.sessions < x.sessions
+	if x.sessions == 0 || hasLowerLimit {
 		x.sessions = y.sessions
 	}
 	return x

@@ -15,6 +15,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A ticket is a place in a pool's queue. When seats are kept for the ticket, it has an offer, which its holder claims
+// to get a lease. An invitation is an offer to join a holding, which is a seat that several leases share.
+
 // Ticket is a checkout that waits for seats or has an offer (rules Q1 to Q5). It is immutable.
 type Ticket struct {
 	ID      uint64

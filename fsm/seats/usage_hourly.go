@@ -56,9 +56,12 @@ func UsageFromProto(p *fsmpb.UsageRecord) *Usage {
 // Key returns the row's key in UsageTable.
 func (u *Usage) Key() string { return UsageKey(u.Pool, u.Product, u.Hour) }
 
+// keyCapacity is the size of a buffer that is large enough for most keys of usage rows and meters.
+const keyCapacity = 96
+
 // UsageKey returns the key of a usage row. Keys sort by pool, product and hour.
 func UsageKey(pool, product string, hour int64) string {
-	b := make([]byte, 0, 96)
+	b := make([]byte, 0, keyCapacity)
 	b = append(append(b, pool...), 0)
 	b = append(append(b, product...), 0)
 	return string(binary.BigEndian.AppendUint64(b, uint64(hour))) //nolint:gosec // G115: an hour is not negative
@@ -198,7 +201,8 @@ func (s *State) pruneUsage() {
 	lastExpired := s.CurrentHour() - int64(limits.UsageHours) //nolint:gosec // G115: the setting is bounded
 	for range base.ForgetAtOnce {
 		oldest, ok := s.usageAge.Keys.Min()
-		if !ok || oldest.hour > lastExpired && !s.usageIsFull() {
+		mayStay := oldest.hour > lastExpired && !s.usageIsFull()
+		if !ok || mayStay {
 			return
 		}
 		row, _ := s.UsageTable.Get(oldest.key)

@@ -66,7 +66,7 @@ func (m *Meter) Key() string { return m.keyOf(m.Month) }
 
 // keyOf returns the key of the same product's or area's row for a month.
 func (m *Meter) keyOf(month int64) string {
-	b := make([]byte, 0, 96)
+	b := make([]byte, 0, keyCapacity)
 	b = append(append(b, m.Contract...), 0)
 	if m.Area {
 		b = append(b, 0)
@@ -85,7 +85,8 @@ func MonthBegins(month int64) time.Time {
 func (s *State) meterUse(contract, product string, before uint64) {
 	d := s.ContractDraw(contract, product)
 	cached := !s.Follows(rules.MetersHaveDetails)
-	if s.Meta.Rules == 0 || cached && s.Now.WallMs < d.MonthEnds && d.inUse() <= d.Peak {
+	withinCachedPeak := cached && s.Now.WallMs < d.MonthEnds && d.inUse() <= d.Peak
+	if s.Meta.Rules == 0 || withinCachedPeak {
 		return
 	}
 	row := s.updateMeter(&Meter{Contract: contract, Product: product}, before, d.inUse())
@@ -97,8 +98,7 @@ func (s *State) meterUse(contract, product string, before uint64) {
 	}
 }
 
-// updateMeter records a change of use in this month's row, and returns the row. of names the product or
-// area.
+// updateMeter records a change of use in this month's row, and returns the row. meter only names the product or area.
 func (s *State) updateMeter(of *Meter, before, after uint64) *Meter {
 	month := base.MonthOf(s.Now.Wall())
 	key := of.keyOf(month)
@@ -173,6 +173,7 @@ func (s *State) RewindMeter(row *Meter) *Meter {
 	next.SeatMs = 0
 	next.CountedMs = s.Now.WallMs
 	if from < s.Now.WallMs {
+		// Multiply SeatMs by the time passed, and divide by the time counted. The product needs 128 bits.
 		high, low := bits.Mul64(row.SeatMs, uint64(s.Now.WallMs-from))     //nolint:gosec // G115: it is positive
 		next.SeatMs, _ = bits.Div64(high, low, uint64(row.CountedMs-from)) //nolint:gosec // G115: it is larger still
 	}

@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A Meter row records one month's use of a line of a contract: a product, or an area of named users. Use beyond what
+// the contract grants is overdraft. This file keeps the recorded overdraft correct when a contract is revised.
+
 // grantedBy reports whether a contract has m's product, units or area.
 func (m *Meter) grantedBy(c *contracts.Contract) bool {
 	if m.Area {

@@ -15,6 +15,8 @@ import (
 
 // An external lease stands for seats that the server of a monitored pool has granted (rules O2, O4). A job is a
 // program that checks out from licet first, and then from that server.
+//
+// A status line is an entry in the server's own list of checkouts. A sighting is the last observation of the server.
 
 // maxEndedJobs is how many users of jobs a pool remembers from one observation to the next.
 const maxEndedJobs = 1000
@@ -67,6 +69,7 @@ func (s *State) keepLinesAsExternal(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	s.rememberJob(p, l)
 	switch {
 	case len(l.Lines()) == 0 || l.IsExternal() || s.PoolHasEnded(p), cause == CauseReturned, cause == CauseReplaced:
+		// There are no lines to keep.
 	case cause == CauseRanOut:
 		s.AddExternalLease(p, &Lease{User: l.User, Client: l.Client, Holder: l.Holder}, l.Lines()...)
 	default:

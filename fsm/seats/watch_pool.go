@@ -17,6 +17,8 @@ import (
 // A monitored pool mirrors a feature of another license server (rules O1 to O10). It has an unsigned contract like
 // a pool of shared resources, and the other server's holders are leases, so counts, queues and reports work as in
 // any pool. Package monitoring keeps it up to date.
+//
+// In the stored records, Watch holds a pool's monitoring data, and a sighting is an observation of the server.
 
 // PoolsOfServer yields the monitored pools of a server, by name.
 func (t *Tables) PoolsOfServer(server string) iter.Seq[*Pool] {

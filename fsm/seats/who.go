@@ -129,7 +129,7 @@ func (t *Tables) HolderOf(p *Pool, l *Lease) *Requester {
 	return a
 }
 
-// Machine returns the name of the asker's host.
+// Machine returns the name of the requester's host.
 func (a *Requester) Machine() string { return a.machine }
 
 // Matches reports whether any entry of w names the requester (rule W1).
@@ -146,7 +146,8 @@ func (a *Requester) person() string {
 	return a.User + "@" + a.Pool.LoginDomain
 }
 
-// personIn returns one name for a login and its address at a pool's login domain (rule W1).
+// personIn returns the name by which a pool identifies a user (rule W1). If the pool's login domain is example.org,
+// both ann and ann@example.org become ann.
 func (t *Tables) personIn(p *Pool, user string) string {
 	login, domain, _ := strings.Cut(user, "@")
 	if login != "" && domain == p.LoginDomain && domain != "" && t.Follows(rules.LoginIsThePerson) {
@@ -193,7 +194,10 @@ func anyHasPrefix(sorted []string, prefix string) bool {
 // InGroup reports whether the requester is in a group (rule W2). The node may vouch for that, the caller may claim
 // it if the pool trusts callers, or a stored group may list the requester.
 func (a *Requester) InGroup(name string) bool {
-	if a.listsGroup(a.vouchedGroups, name) || a.Pool.TrustsCaller() && a.listsGroup(a.claimedGroups, name) {
+	if a.listsGroup(a.vouchedGroups, name) {
+		return true
+	}
+	if a.Pool.TrustsCaller() && a.listsGroup(a.claimedGroups, name) {
 		return true
 	}
 	g := a.Tables.GroupIn(a.Pool, name)

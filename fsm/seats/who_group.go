@@ -89,7 +89,7 @@ func whoOfMembers(m *fsmpb.Members) Who {
 	return Who{Users: m.GetUsers(), Machines: m.GetMachines(), networks: m.GetNetworks()}
 }
 
-// Members returns up to most entries of each list.
+// Members returns up to limit entries of each list.
 func (w Who) Members(most int) *fsmpb.Members {
 	first := func(list []string) []string { return list[:min(len(list), most)] }
 	return &fsmpb.Members{Users: first(w.Users), Machines: first(w.Machines), Networks: first(w.networks)}
@@ -151,9 +151,11 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 	}
 	added := next.Without(old.Who())
 	removed := old.Who().Without(next)
+	membersChanged := added.Len()+removed.Len() > 0
 	// Even an empty group of a customer takes the place of the cluster's.
+	newCustomerGroup := old == nil && cmd.Customer != ""
 	g, stored := s.GroupTable.Get(groupKey(cmd.Customer, name))
-	if stored && (added.Len()+removed.Len() > 0 || old == nil && cmd.Customer != "") {
+	if stored && (membersChanged || newCustomerGroup) {
 		s.RematchGroups(s.poolsUsingGroup(g), changed)
 	}
 	return &fsmpb.Outcome_Group{Group: &fsmpb.GroupChanged{

@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Since rules.GroupsHaveDirectoryNames, groups can have the names that directory services use, and case doesn't
+// matter. Earlier rules may have stored groups whose names differ only in case, and those groups stay separate.
+
 // RulesForGroupNames returns the revision that the names need, or 0 if any will do.
 func RulesForGroupNames(names ...string) uint32 {
 	for _, name := range names {
@@ -49,7 +52,10 @@ func (t *Tables) FindGroup(customer, name string) *Group {
 // listsGroup reports whether a list of the requester's groups has the one that the pool calls name.
 func (a *Requester) listsGroup(list []string, name string) bool {
 	return slices.ContainsFunc(list, func(own string) bool {
-		return own == name || equalFold(own, name) && a.Tables.isOtherSpelling(a.Pool, own, name)
+		if own == name {
+			return true
+		}
+		return equalFold(own, name) && a.Tables.isOtherSpelling(a.Pool, own, name)
 	})
 }
 

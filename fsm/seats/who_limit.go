@@ -18,6 +18,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A pool's limits cap the seats of a user, a host or a group (rule W3). A limit has one counter for each of its
+// subjects: "two seats for each person" has a counter for each user. Tables.Tallies stores the counters' values.
+// Leases that share a seat are called sessions, and their seat is a Holding, which counts only once in a counter.
+
 // MaxLimits is the maximum number of limits in a pool.
 const MaxLimits = 1000
 
@@ -29,6 +33,7 @@ const (
 	EachGroup   = "group"
 )
 
+// normalLimits validates a pool's limits, and normalises them in place.
 func normalLimits(p *fsmpb.Pool) error {
 	if err := plain.CheckRange("number of limits", uint64(len(p.Limits)), 0, MaxLimits); err != nil {
 		return err
@@ -55,6 +60,7 @@ func normalLimit(field string, x *fsmpb.Limit, p *Pool) error {
 	x.Groups = w.Groups
 	x.Machines = w.Machines
 	x.Networks = w.networks
+	namesOnlyGroups := len(w.Groups) > 0 && len(w.Groups) == w.Len()
 	switch {
 	case err != nil:
 		return err
@@ -62,7 +68,7 @@ func normalLimit(field string, x *fsmpb.Limit, p *Pool) error {
 		return fmt.Errorf("%s.product: the pool has no product %.80q", field, x.Product)
 	case !slices.Contains([]string{"", EachPerson, EachMachine, EachGroup}, x.Each):
 		return fmt.Errorf("%s.each: %.80q is not person, machine or group", field, x.Each)
-	case x.Each == EachGroup && (len(w.Groups) == 0 || len(w.Groups) < w.Len()):
+	case x.Each == EachGroup && !namesOnlyGroups:
 		return fmt.Errorf("%s: a limit with each: group must name groups, and nothing else", field)
 	case x.Each == "" && w.Len() == 0:
 		return fmt.Errorf("%s: it applies to nobody; name the users who share the limit, or add each: person", field)
@@ -80,14 +86,14 @@ type LimitCounter struct {
 // Key returns the counter's key in Tallies.
 func (q LimitCounter) Key(p *Pool) string { return p.Name + "\x00" + q.Name + "\x00" + q.subject }
 
-// countsSame reports whether the counter has the same seats as the limit x would have for the subject of.
+// countsSame reports whether the counter counts the same seats as another limit would count for a subject.
 func (q LimitCounter) countsSame(x *fsmpb.Limit, of string) bool {
 	return q.Each == x.Each && q.Product == x.Product && q.subject == of
 }
 
-// LimitCounters returns the counters that the requester's seats of a product go into. Of the limits for each
-// user, host or group on the same product, the first that matches applies. So an earlier limit
-// can make an exception.
+// LimitCounters returns the counters that the requester's seats of a product go into. If several limits would count
+// the same user, host or group for the same product, only the first applies. So "five seats for each administrator"
+// makes an exception from a later "two seats for each person".
 func (a *Requester) LimitCounters(product string) (list []LimitCounter) {
 	add := func(x *fsmpb.Limit, of string) {
 		same := func(q LimitCounter) bool { return q.countsSame(x, of) }
@@ -123,9 +129,11 @@ func (q LimitCounter) holdingKey(p *Pool, of holdingRef) string {
 	return q.Key(p) + "\x00" + of.key + strconv.FormatUint(uint64(of.sessions), 10)
 }
 
-// needsNewSeat reports whether a session takes further seats of a counter that already has others of its holding.
+// needsNewSeat reports whether one more session of the holding adds a seat to a counter, given how many other sessions
+// of the holding are in that counter. With three sessions per seat, the first, fourth and seventh do.
 func (of holdingRef) needsNewSeat(others uint64) bool {
-	return others == 0 || of.sessions != 0 && others%uint64(of.sessions) == 0
+	seatsAreFull := of.sessions != 0 && others%uint64(of.sessions) == 0
+	return others == 0 || seatsAreFull
 }
 
 // tally adds seats to the requester's limits, or removes them. Seats that several leases share count once
@@ -135,7 +143,7 @@ func (a *Requester) tally(d store.Direction, product string, count uint64, of ho
 		if of.key != "" {
 			others := store.UpdateCount(a.Tables.Tallies, d, q.holdingKey(a.Pool, of), 1)
 			if d == store.Add {
-				others--
+				others-- // The updated count includes this lease.
 			}
 			if !of.needsNewSeat(others) {
 				continue
@@ -154,11 +162,11 @@ func (t *Tables) tallyLease(d store.Direction, l *Lease) {
 	count := l.Held.Count
 	of := holdingRef{key: l.HoldingKey()}
 	if of.key != "" {
-		// The first holding of a key stays as long as any of its leases. While a snapshot is loaded
-		// there is none yet, and RecountLimits follows.
+		// The holding has the seats. If the sessions fill several holdings, read the first, which stays open longest.
+		// While a snapshot is being loaded, the holding is still missing, and RecountLimits corrects the count later.
 		row := of.key
 		if l.Project == "" {
-			row = fmt.Sprintf("%s%016x", of.key, uint64(math.MaxUint64))
+			row = holdingRowKey(of.key, 0)
 			of.sharing = l.session.sharing
 		}
 		if first, ok := t.HoldingTable.Get(row); ok {
@@ -225,7 +233,8 @@ func (r *Request) checkLimits() *fsmpb.Refusal {
 	if r.phase == phaseQueue {
 		return nil
 	}
-	// The seats that make way for the new lease don't count.
+	// The new lease takes over the seats of the user's lingering or replaced lease, or of the ticket's offer.
+	// Take those seats out of the counters until the check is done, so that they don't count twice.
 	r.findLingering()
 	r.countOwnSeats(store.Remove)
 	defer r.countOwnSeats(store.Add)
@@ -245,12 +254,13 @@ func (r *Request) checkLimits() *fsmpb.Refusal {
 	return nil
 }
 
-// limitWeight returns how much a claimant's seats count towards limits. That depends on the contract to which they
-// are charged, so it looks at the holding that the claimant joins, then at its offer x, and then at the seats that
-// are free for it. x may be nil.
+// limitWeight returns how many seats or units a request (the claimant) adds to a counter. Contracts can charge
+// different numbers of units per seat, so the result depends on which seats the request gets: those of the holding
+// that it joins, else those offered to its ticket, else free ones. The ticket may be nil.
 func (t *Tables) limitWeight(p *Pool, who Claimant, joins holdingRef, x *Ticket) uint64 {
 	switch {
 	case !t.Follows(rules.AllCostsAreWeighed):
+		// Earlier rules ignore differences in cost.
 	case joins.key != "":
 		return t.Holding(joins.key).Held.Count
 	case x != nil && x.Held.Count > 0:
@@ -269,8 +279,8 @@ func (a *Requester) wouldExceedLimit(product string, count uint64) bool {
 	return full
 }
 
-// fullCounter returns the first counter that has no room for count seats, and how many it has. A holding
-// that is in a counter already needs no room there.
+// fullCounter returns the first counter that has no room for count more seats, and that counter's value. A request
+// that joins a holding needs no room in a counter that already includes the shared seat.
 func (t *Tables) fullCounter(
 	p *Pool, counters []LimitCounter, count uint64, joins holdingRef,
 ) (_ LimitCounter, used uint64, full bool) {
@@ -288,8 +298,8 @@ func (t *Tables) fullCounter(
 	return LimitCounter{}, 0, false
 }
 
-// atLimit reports whether a ticket waits for one of its own limits. It then gets no offer, and holds back only
-// requests that count towards those limits (rule W3). joins is the holding that it would join, if any.
+// atLimit reports whether serving a ticket would exceed a limit. Such a ticket gets no offer, and holds back only
+// requests that count towards the same limits (rule W3). joinedHolding is empty unless the ticket would share a seat.
 func (t *Tables) atLimit(p *Pool, x *Ticket, joins holdingRef) bool {
 	if len(p.Limits) == 0 {
 		return false
@@ -305,8 +315,10 @@ func (t *Tables) limitWeightOfAsk(p *Pool, ask *fsmpb.Checkout, joins holdingRef
 	return t.limitWeight(p, who, joins, nil)
 }
 
+// refuseLimit returns the denial for a request that exceeds a counter. It also turns limits off for the request's
+// remaining checks, and sets the cost per seat that the denial reports.
 func (r *Request) refuseLimit(code refusals.Code, q LimitCounter, used, count uint64) *fsmpb.Refusal {
-	// If the checks go on for an explanation, they need not say this again.
+	// An explanation runs the remaining checks too, and they should not report the same limit again.
 	r.unlimited = true
 	if r.pool.Stock.GetUnits() != "" && r.Tables.Follows(rules.AllCostsAreWeighed) {
 		r.cost = count / r.Ask.Count

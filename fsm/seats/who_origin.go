@@ -12,8 +12,9 @@ import (
 // MaxVouched bounds the groups that a node vouches for in one command.
 const MaxVouched = plain.MaxEntries
 
-// AddObservedOrigin adds to a normalised request what the node observed (rule W1). That comes with the
-// command and not with its body, so a repeat from another address is the same request (rule E1).
+// AddObservedOrigin adds to a normalised request what the receiving node observed of the caller, such as their IP
+// address and verified groups (rule W1). These facts are in the command but outside its body, so that a retry from
+// another address still counts as the same request (rule E1).
 func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 	if !s.Follows(rules.PoolsKnowWhoAsks) {
 		return

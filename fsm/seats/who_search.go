@@ -80,6 +80,7 @@ func (t *Tables) ListedSpelling(pool, product string, spellings []string) string
 		case contains(p.Restriction.GetExcludeEmails(), user), contains(x.GetRestriction().GetExcludeEmails(), user):
 			return user
 		case a.ExcludedBy(p.Restriction) != "", a.ExcludedBy(x.GetRestriction()) != "":
+			// This spelling is neither allowed nor excluded by its address, so skip it.
 		case rank < reserved && a.lane(x) != "":
 			best = user
 			rank = reserved

@@ -106,13 +106,18 @@ func (s *State) endWithdrawn(l *Lease) {
 // poolKey returns a lease's key in leasesByPool. Withdrawn leases come last in their pool, so that
 // draining a pool doesn't read them again. Borrows are the first of those, because a deletion ends them.
 func (l *Lease) poolKey() PoolKey {
+	const (
+		activeLeases     = 0
+		withdrawnBorrows = math.MaxUint64 - 1
+		otherWithdrawn   = math.MaxUint64
+	)
 	switch {
 	case !l.Withdrawn():
-		return PoolKey{l.PoolID, 0, l.ID}
+		return PoolKey{l.PoolID, activeLeases, l.ID}
 	case l.Borrow:
-		return PoolKey{l.PoolID, math.MaxUint64 - 1, l.ID}
+		return PoolKey{l.PoolID, withdrawnBorrows, l.ID}
 	}
-	return PoolKey{l.PoolID, math.MaxUint64, l.ID}
+	return PoolKey{l.PoolID, otherWithdrawn, l.ID}
 }
 
 // isDrained reports whether draining the pool has nothing more to do for this lease.
