@@ -67,8 +67,8 @@ func (a anchorKey) less(b anchorKey) bool {
 }
 
 func (t *Tables) indexAnchors(d store.Direction, l *Lease) {
-	for _, a := range l.Anchorage.Anchors {
-		k := anchorKey{node: a.Node, running: true, at: a.EndsMs, id: l.ID}
+	for _, anchor := range l.Anchorage.Anchors {
+		k := anchorKey{node: anchor.Node, running: true, at: anchor.EndsMs, id: l.ID}
 		if l.Withdrawn() {
 			k.running = false
 			k.at = int64(l.Anchorage.Withdrawn) //nolint:gosec // G115: a log index is far below 2^63
@@ -91,8 +91,8 @@ func (l *Lease) latestEndMs() (ms int64) {
 	if !l.Withdrawn() || l.Anchorage.AwaitsHolder {
 		ms = l.EndsMs
 	}
-	for _, a := range l.Anchorage.Anchors {
-		ms = max(ms, a.UntilMs)
+	for _, anchor := range l.Anchorage.Anchors {
+		ms = max(ms, anchor.UntilMs)
 	}
 	return ms
 }
@@ -116,12 +116,12 @@ func (s *State) addAnchor(p *Pool, l *Lease) bool {
 		UntilMs: l.EndsMs + int64(p.RideOut)*1000,
 		Away:    s.Command.Away,
 	}}
-	for _, a := range l.Anchorage.GetAnchors() {
-		if a.Node == node {
+	for _, anchor := range l.Anchorage.GetAnchors() {
+		if anchor.Node == node {
 			// The node may not know yet that the partition grace period was shortened.
-			anchors[0].UntilMs = max(anchors[0].UntilMs, a.UntilMs)
-		} else if a.UntilMs > s.Now.LeaseMs() {
-			anchors = append(anchors, a)
+			anchors[0].UntilMs = max(anchors[0].UntilMs, anchor.UntilMs)
+		} else if anchor.UntilMs > s.Now.LeaseMs() {
+			anchors = append(anchors, anchor)
 		}
 	}
 	if len(anchors) > maxAnchors {

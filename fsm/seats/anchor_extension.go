@@ -32,7 +32,7 @@ type Extension struct {
 // not extend the lease, and a refusal only if the view shows that the holder has lost the lease or the TTL is not
 // allowed. endsMs is the lease's committed end. If the extension goes beyond it, the node must not confirm that
 // end, or a later index than the view's, before the extension has expired.
-func (t *Tables) Extend(cmd *fsmpb.Renew, by Extension) (o *fsmpb.Outcome, endsMs int64) {
+func (t *Tables) Extend(cmd *fsmpb.Renew, home Extension) (o *fsmpb.Outcome, endsMs int64) {
 	l, refusal := t.leaseOfHolder(cmd.Lease, cmd.Holder)
 	if refusal != nil {
 		if refusals.Code(refusal.Code) == refusals.LeaseNotFound {
@@ -40,10 +40,10 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, by Extension) (o *fsmpb.Outcome, endsM
 		}
 		return &fsmpb.Outcome{Refusal: refusal}, 0
 	}
-	a := l.anchorAt(by.Node)
+	anchor := l.anchorAt(home.Node)
 	p := t.PoolByID(l.PoolID)
 	stillIdle := l.Idleness().Warned && cmd.Idle != 0
-	if a == nil || a.EndsMs <= by.EndedMs || p.RideOut == 0 || stillIdle {
+	if anchor == nil || anchor.EndsMs <= home.EndedMs || p.RideOut == 0 || stillIdle {
 		return nil, 0
 	}
 	if t.CustomerRefusal(p.Contract) != nil {
@@ -53,23 +53,23 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, by Extension) (o *fsmpb.Outcome, endsM
 	if refusal != nil {
 		return &fsmpb.Outcome{Refusal: refusal}, 0
 	}
-	graceEndMs := min(a.UntilMs, a.EndsMs+int64(p.RideOut)*1000)
+	graceEndMs := min(anchor.UntilMs, anchor.EndsMs+int64(p.RideOut)*1000)
 	poolEndMs := t.heldUntilMs(p, t.chargeOf(p, l))
-	left := secondsLessDrift(min(graceEndMs-by.LeaseMs, poolEndMs-by.WallMs))
-	if left < 1 {
+	secondsLeft := secondsLessDrift(min(graceEndMs-home.LeaseMs, poolEndMs-home.WallMs))
+	if secondsLeft < 1 {
 		return nil, 0
 	}
-	rideFor := uint32(min(left, math.MaxUint32))
+	rideFor := uint32(min(secondsLeft, math.MaxUint32))
 	// A long lease may have more left than an extension gives.
-	committed := secondsLessDrift(a.EndsMs - by.LeaseMs)
+	committed := secondsLessDrift(anchor.EndsMs - home.LeaseMs)
 	longest := max(committed, maxExtension)
 	ttl = min(ttl, rideFor, uint32(min(longest, base.MaxTTL)))
 	status := &fsmpb.LeaseStatus{
 		Lease:     &fsmpb.LeaseRecord{Id: l.ID, Ttl: ttl, Renewals: max(l.Renewals, 1)},
 		IdleAfter: t.idleAfter(p, l.Product),
-		Anchor:    &fsmpb.AnchorStatus{Node: by.Node, Riding: true, RideFor: rideFor},
+		Anchor:    &fsmpb.AnchorStatus{Node: home.Node, Riding: true, RideFor: rideFor},
 	}
-	return &fsmpb.Outcome{Result: &fsmpb.Outcome_Lease{Lease: status}}, a.EndsMs
+	return &fsmpb.Outcome{Result: &fsmpb.Outcome_Lease{Lease: status}}, anchor.EndsMs
 }
 
 // secondsLessDrift converts a duration to whole seconds, after taking off the allowance for clock drift.

@@ -19,13 +19,13 @@ type LocalStart struct {
 }
 
 // StartLocally implements View.StartLocally. It changes the state, which must be a fork.
-func (s *State) StartLocally(x LocalStart) *fsmpb.Outcome {
-	ask, err := normaliseCheckout(x.Ask)
-	l, ended := s.leaseOfHolder(x.Lease, x.Holder)
+func (s *State) StartLocally(start LocalStart) *fsmpb.Outcome {
+	ask, err := normaliseCheckout(start.Ask)
+	l, ended := s.leaseOfHolder(start.Lease, start.Holder)
 	if err != nil || ended != nil {
 		return nil
 	}
-	s.Command = x.Origin
+	s.Command = start.Origin
 	s.AddObservedOrigin(ask)
 	p := s.PoolByID(l.PoolID)
 	if ask.Choice != nil && s.choiceIncludes(ask.Choice, p) {
@@ -43,7 +43,7 @@ func (s *State) StartLocally(x LocalStart) *fsmpb.Outcome {
 	if !s.chargeCovers(p, s.occupantOf(l).held, ask) {
 		return nil
 	}
-	extended := x.Extend(&fsmpb.Renew{Lease: l.ID, Holder: x.Holder, Ttl: ask.Ttl}).GetLease()
+	extended := start.Extend(&fsmpb.Renew{Lease: l.ID, Holder: start.Holder, Ttl: ask.Ttl}).GetLease()
 	if extended == nil {
 		return nil
 	}

@@ -28,10 +28,10 @@ func (r *Request) borrowEndsMs() int64 {
 	if !t.Follows(rules.BorrowsLastAsAllowed) {
 		return ends
 	}
-	for _, x := range r.pool.ChargedTo(held.Charge, held.Count) {
-		c := t.ContractNamed(x.Name)
+	for _, part := range r.pool.ChargedTo(held.Charge, held.Count) {
+		c := t.ContractNamed(part.Name)
 		_, contractEnds := c.ProjectedEnd()
-		lines := contractLinesOf(r.Ask.Product, held.Charge, x.N)
+		lines := contractLinesOf(r.Ask.Product, held.Charge, part.N)
 		ends = t.roomUntilMs(c, lines, min(ends, contractEnds))
 	}
 	return ends
@@ -73,8 +73,8 @@ func (s *State) chooseBorrowDays(ask *fsmpb.Checkout, actor string) bool {
 		for _, days := range limits {
 			ask.BorrowDays = days
 			r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(actor)}
-			if a := r.ratePool(); a.isBetterThan(best) {
-				best = a
+			if rating := r.ratePool(); rating.isBetterThan(best) {
+				best = rating
 				chosen = ask.BorrowDays
 			}
 		}
@@ -86,11 +86,11 @@ func (s *State) chooseBorrowDays(ask *fsmpb.Checkout, actor string) bool {
 // meterSeats calls update with the meter of each contract to which a lease's seats are charged, and with that
 // contract's number of seats. It stores the changed meters.
 func (s *State) meterSeats(l *Lease, held SeatCount, update func(row *Meter, seats uint64)) {
-	for _, x := range s.PoolByID(l.PoolID).ChargedTo(held.Charge, held.Count) {
-		meter := &Meter{Contract: x.Name, Product: l.Product}
+	for _, part := range s.PoolByID(l.PoolID).ChargedTo(held.Charge, held.Count) {
+		meter := &Meter{Contract: part.Name, Product: l.Product}
 		used := s.meteredUse(meter)
 		row := store.Edit(s.updateMeter(meter, used, used))
-		update(row, seatsIn(held.Charge, x.N))
+		update(row, seatsIn(held.Charge, part.N))
 		s.MeterTable.Set(&s.Checksum, row.Key(), row)
 	}
 }
@@ -123,9 +123,9 @@ func contractLinesOf(product string, charge *fsmpb.Charge, n uint64) base.Quanti
 func (t *Tables) borrowedAt(c *contracts.Contract, line string, ms int64, counts func(*Lease) bool) (n uint64) {
 	for _, p := range t.ContractPools(c.Key()) {
 		for l := range t.borrowsAfter(p, ms) {
-			for _, x := range p.ChargedTo(l.Held.Charge, l.Held.Count) {
-				if x.Name == c.Key() && (counts == nil || counts(l)) {
-					n += contractLinesOf(l.Product, l.Held.Charge, x.N).Get(line)
+			for _, part := range p.ChargedTo(l.Held.Charge, l.Held.Count) {
+				if part.Name == c.Key() && (counts == nil || counts(l)) {
+					n += contractLinesOf(l.Product, l.Held.Charge, part.N).Get(line)
 				}
 			}
 		}
@@ -144,10 +144,10 @@ func (t *Tables) roomUntilMs(c *contracts.Contract, more base.Quantities, untilM
 		if ms >= untilMs {
 			break
 		}
-		for _, x := range more {
-			allowed, limited := c.LimitAt(x.Name, ms)
-			if limited && t.ContractDraw(c.Key(), x.Name).Used+x.N > allowed &&
-				t.borrowedAt(c, x.Name, ms, nil)+x.N > allowed {
+		for _, line := range more {
+			allowed, limited := c.LimitAt(line.Name, ms)
+			if limited && t.ContractDraw(c.Key(), line.Name).Used+line.N > allowed &&
+				t.borrowedAt(c, line.Name, ms, nil)+line.N > allowed {
 				return ms
 			}
 		}

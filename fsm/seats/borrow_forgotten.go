@@ -31,9 +31,9 @@ const (
 	borrowEnded     = "ended"
 )
 
-// borrowerOf hashes the fields that stay the same when a borrow is extended. An ending is indexed by this hash, and so
+// hashBorrower hashes the fields that stay the same when a borrow is extended. An ending is indexed by this hash, and so
 // also applies to the machine's earlier tokens. The hash uses the pool's name, because a restore may lose the pool.
-func borrowerOf(pool, product, user, machine string) uint64 {
+func hashBorrower(pool, product, user, machine string) uint64 {
 	return loginHash(user) ^ store.Hash64(pool+" "+product+" "+machine)
 }
 
@@ -43,9 +43,9 @@ func (l *Lease) borrower() uint64 {
 	case machine == "":
 		return 0
 	case len(l.OtherLogins()) > 0:
-		return borrowerOf(l.Pool, l.Product, anyLogin, machine)
+		return hashBorrower(l.Pool, l.Product, anyLogin, machine)
 	default:
-		return borrowerOf(l.Pool, l.Product, l.User, machine)
+		return hashBorrower(l.Pool, l.Product, l.User, machine)
 	}
 }
 
@@ -55,7 +55,7 @@ func (t *Tables) endIsRecorded(l *Lease) bool {
 	for _, user := range []string{l.User, anyLogin} {
 		// The index is sorted by borrower and lease id. So the first key from here on belongs to the same borrower
 		// only if this lease or a later one has ended.
-		from := PoolKey{group: borrowerOf(l.Pool, l.Product, user, l.machineKey()), ID: l.ID}
+		from := PoolKey{group: hashBorrower(l.Pool, l.Product, user, l.machineKey()), ID: l.ID}
 		t.endedBorrows.Keys.Ascend(from, func(k PoolKey) bool {
 			recorded = recorded || k.group == from.group
 			return false
@@ -93,8 +93,8 @@ func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Re
 		return nil, refusals.BadInput(err)
 	}
 	s.AddObservedOrigin(ask)
-	r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(s.Actor), recounts: token.Lease}
-	state := r.stateOf(token)
+	r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(s.Actor), forgottenID: token.Lease}
+	state := r.borrowState(token)
 	if state == borrowUncounted && r.findSeatsAgain(token) {
 		s.recordRequest(ask)
 		return r.grantResult(s.grant(r)), nil
@@ -146,8 +146,8 @@ func (t *Tables) daysUntil(wallMs int64) int64 {
 	return (wallMs - t.Now.WallMs + base.DayMs - 1) / base.DayMs
 }
 
-// stateOf returns the state of a token's borrow. The request must have been built from the same token.
-func (r *Request) stateOf(token *signed.Borrow) string {
+// borrowState returns the state of a token's borrow. The request must have been built from the same token.
+func (r *Request) borrowState(token *signed.Borrow) string {
 	t := r.Tables
 	ask := r.Ask
 	unlessEnded := func(l *Lease, state string) string {
@@ -200,7 +200,7 @@ func (r *Request) findSeatsAgain(token *signed.Borrow) bool {
 	if isResourcePool && !r.canKeepResources() {
 		return false
 	}
-	r.unlimited = true
+	r.ignoreLimits = true
 	if r.findSeats(nil) != nil || r.endsMs < token.Expiry.UnixMilli() {
 		return false
 	}
@@ -211,14 +211,14 @@ func (r *Request) findSeatsAgain(token *signed.Borrow) bool {
 // canKeepResources reports whether a forgotten borrow can have the very shared resources that its machine is using.
 func (r *Request) canKeepResources() bool {
 	numbers := lists.SortedSet(slices.Clone(r.Ask.Replaces.GetSeatNumbers()))
-	var own []uint32
+	var replacedNumbers []uint32
 	if r.ownLease != nil {
-		own = r.ownLease.Numbers()
+		replacedNumbers = r.ownLease.Numbers()
 	}
 	for _, n := range numbers {
 		seat := r.pool.seatNumbered(n)
 		_, taken := r.Tables.holderOfSeat(r.pool.ID, n)
-		takenByOther := taken && !slices.Contains(own, n)
+		takenByOther := taken && !slices.Contains(replacedNumbers, n)
 		if seat == nil || seat.OutOfService != nil || takenByOther {
 			return false
 		}
@@ -227,7 +227,7 @@ func (r *Request) canKeepResources() bool {
 		return false
 	}
 	// The replaced borrow's token still works, so the forgotten borrow must include all of that borrow's resources.
-	combined := lists.SortedSet(slices.Concat(numbers, own))
+	combined := lists.SortedSet(slices.Concat(numbers, replacedNumbers))
 	return slices.Equal(numbers, combined)
 }
 
@@ -252,8 +252,8 @@ func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
 	// The borrow may be missing from the present state because it was extended. Normally keepLaterBorrows then
 	// replaces it with the extension, which it matches by fingerprint. A borrow without a fingerprint can't be
 	// matched, so it must end here, or its seats would count twice.
-	extended := l.machineKey() == "" && !present.isForgotten(l.ID) && present.hasLivePool(l.PoolID)
-	if !stored && (extended || s.endIsRecorded(l)) {
+	mayBeExtended := l.machineKey() == "" && !present.isForgotten(l.ID) && present.hasLivePool(l.PoolID)
+	if !stored && (mayBeExtended || s.endIsRecorded(l)) {
 		// Any other cause would count as an early return, which the present usage statistics already include.
 		s.EndLease(l, CauseReplaced)
 	}
@@ -266,19 +266,19 @@ func (s *State) keepLaterBorrows(present *Tables) {
 		if !l.Borrow || present.LeaseHasEnded(l) {
 			continue
 		}
-		x := l.Record(new(fsmpb.LeaseRecord))
-		token := BorrowToken("", &fsmpb.LeaseStatus{Lease: x, EndsMs: l.EndsMs})
+		record := l.Record(new(fsmpb.LeaseRecord))
+		token := BorrowToken("", &fsmpb.LeaseStatus{Lease: record, EndsMs: l.EndsMs})
 		ask := s.checkoutForToken(token, &fsmpb.Checkout{
-			Machine: x.SpelledClient, Holder: x.Holder, Groups: x.Groups, CostCentre: x.CostCentre,
-			Fingerprint: x.Fingerprint, Replaces: &fsmpb.Replaced{SeatNumbers: x.SeatNumbers},
+			Machine: record.SpelledClient, Holder: record.Holder, Groups: record.Groups, CostCentre: record.CostCentre,
+			Fingerprint: record.Fingerprint, Replaces: &fsmpb.Replaced{SeatNumbers: record.SeatNumbers},
 		})
-		ask.Portable = ask.Portable && !x.Locked
-		ask.Ip = x.Ip
-		ask.VouchedGroups = x.VouchedGroups
-		ask.ReleasedMs = x.ReleasedMs
-		ask.Proof = x.Proof
-		ask.TrustedKeys = x.TrustedKeys
-		r := &Request{Tables: s.Tables, Ask: ask, recounts: l.ID, knownLogins: x.OtherLogins}
+		ask.Portable = ask.Portable && !record.Locked
+		ask.Ip = record.Ip
+		ask.VouchedGroups = record.VouchedGroups
+		ask.ReleasedMs = record.ReleasedMs
+		ask.Proof = record.Proof
+		ask.TrustedKeys = record.TrustedKeys
+		r := &Request{Tables: s.Tables, Ask: ask, forgottenID: l.ID, knownLogins: record.OtherLogins}
 		if r.findSeatsAgain(token) {
 			s.grant(r)
 		}

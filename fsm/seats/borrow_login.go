@@ -52,7 +52,7 @@ func (r *Request) otherLogins() (others []string) {
 		return r.knownLogins
 	}
 	t := r.Tables
-	extendsLockedBorrow := len(r.replaced) > 0 && !r.moves && r.replaced[0].lockedTo() != ""
+	extendsLockedBorrow := len(r.replaced) > 0 && !r.movesBorrow && r.replaced[0].lockedTo() != ""
 	if !extendsLockedBorrow || !t.LoginsShare(r.pool.Name, r.Ask.Product) {
 		return nil
 	}

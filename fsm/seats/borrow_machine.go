@@ -35,13 +35,13 @@ func (l *Lease) lockedTo() string {
 // isLockedOut reports whether a borrow is locked to a different machine from the one that sent the request. A
 // copied handle must not move a borrow.
 func (r *Request) isLockedOut(l *Lease) bool {
-	return l.lockedTo() != "" && r.Ask.Fingerprint != "" && r.Ask.Fingerprint != l.lockedTo() && !r.moves
+	return l.lockedTo() != "" && r.Ask.Fingerprint != "" && r.Ask.Fingerprint != l.lockedTo() && !r.movesBorrow
 }
 
 // leaseLock returns the fingerprint that the request's lease stores, and whether the lease is locked to it. A
 // borrow stays locked when it is replaced, even by a program that doesn't support locks.
 func (r *Request) leaseLock() (fingerprint string, locked bool) {
-	if len(r.replaced) > 0 && !r.moves && r.replaced[0].lockedTo() != "" {
+	if len(r.replaced) > 0 && !r.movesBorrow && r.replaced[0].lockedTo() != "" {
 		return r.replaced[0].lockedTo(), true
 	}
 	if r.Ask.Fingerprint == "" {
@@ -61,8 +61,8 @@ func (t *Tables) BorrowLock(l *fsmpb.LeaseRecord) *signed.Lock {
 	}
 	lock := &signed.Lock{Fingerprint: l.Fingerprint, Sessions: 1}
 	if p, refusal := t.pool(l.Pool); refusal == nil {
-		if x := t.sharingOf(p, l.Product); x.kind != signed.SeatSession {
-			lock.Sessions = x.sessions
+		if seatSharing := t.sharingOf(p, l.Product); seatSharing.kind != signed.SeatSession {
+			lock.Sessions = seatSharing.sessions
 		}
 	}
 	if stored, ok := t.LeaseTable.Get(l.Id); ok {
@@ -174,7 +174,7 @@ func (r *Request) findOwnBorrow() *fsmpb.Refusal {
 	if l == nil {
 		return r.findBorrowToMove()
 	}
-	r.resumes = true
+	r.resumesBorrow = true
 	// The old token may still be in use, so the new borrow needs at least as many seats. Change a copy of the
 	// request, because the original may yet be tried in other pools.
 	r.Ask = store.Clone(r.Ask)
@@ -186,8 +186,8 @@ func (r *Request) findOwnBorrow() *fsmpb.Refusal {
 // that is left, whereas other replacements are denied if they ask for less.
 func (r *Request) continuesBorrow() bool {
 	replacesBorrow := len(r.replaced) > 0 && r.replaced[0].Borrow
-	replacesOnSameMachine := r.Ask.Fingerprint != "" && replacesBorrow && !r.moves
-	return r.resumes || replacesOnSameMachine
+	replacesOnSameMachine := r.Ask.Fingerprint != "" && replacesBorrow && !r.movesBorrow
+	return r.resumesBorrow || replacesOnSameMachine
 }
 
 // endText returns the end of a borrow in RFC 3339 format.

@@ -53,7 +53,7 @@ func (r *Request) findBorrowToMove() *fsmpb.Refusal {
 	if refusal := r.moveRefusal(l); refusal != nil {
 		return refusal
 	}
-	r.moves = true
+	r.movesBorrow = true
 	return r.planReplacement(l)
 }
 

@@ -24,14 +24,14 @@ func (r *Request) extendAfterReduction() bool {
 	ends := max(t.Now.WallMs+int64(r.Ask.BorrowDays)*base.DayMs, old.EndsMs)
 	ends = min(ends, t.heldUntilMs(r.pool, held.Charge))
 	reduced := false
-	for _, x := range r.pool.ChargedTo(held.Charge, held.Count) {
-		c := t.ContractNamed(x.Name)
+	for _, part := range r.pool.ChargedTo(held.Charge, held.Count) {
+		c := t.ContractNamed(part.Name)
 		_, contractEnds := c.ProjectedEnd()
 		ends = min(ends, contractEnds)
-		for _, line := range contractLinesOf(old.Product, held.Charge, x.N) {
+		for _, line := range contractLinesOf(old.Product, held.Charge, part.N) {
 			allowed, limited := c.LimitAt(line.Name, t.Now.WallMs)
 			if !reduced && limited {
-				reduced = t.ContractDraw(x.Name, line.Name).Used > allowed
+				reduced = t.ContractDraw(part.Name, line.Name).Used > allowed
 			}
 			ends = r.extensionEndsMs(c, line, ends)
 		}
@@ -48,7 +48,7 @@ func (r *Request) extendAfterReduction() bool {
 func (r *Request) onlyExtends() bool {
 	t := r.Tables
 	old := r.ownLease
-	if old == nil || !old.Borrow || old.Withdrawn() || r.moves || r.Ask.Count != old.Count() || r.pool.Watch != nil {
+	if old == nil || !old.Borrow || old.Withdrawn() || r.movesBorrow || r.Ask.Count != old.Count() || r.pool.Watch != nil {
 		return false
 	}
 	differs := func(c *contracts.Contract) bool {

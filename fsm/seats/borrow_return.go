@@ -77,8 +77,8 @@ func (t *Tables) earlyEndRefusal(l *Lease, withPool bool) *fsmpb.Refusal {
 	if !t.isLiveBorrow(l) {
 		return nil
 	}
-	for _, x := range t.PoolByID(l.PoolID).ChargedTo(l.Held.Charge, l.Held.Count) {
-		c := t.ContractNamed(x.Name)
+	for _, part := range t.PoolByID(l.PoolID).ChargedTo(l.Held.Charge, l.Held.Count) {
+		c := t.ContractNamed(part.Name)
 		facts := []any{"lease", l.ID, "until", l.endText(), "contract", c.Key(), "product", l.Product}
 		switch c.ReturnPolicy(l.Product) {
 		case contracts.ReturnsFree:
@@ -86,7 +86,7 @@ func (t *Tables) earlyEndRefusal(l *Lease, withPool bool) *fsmpb.Refusal {
 		case contracts.ReturnsCounted:
 			allowed := uint64(*c.Doc.Terms[l.Product].Borrow.Moves)
 			used := t.movesUsed(c, l.Product)
-			seats := seatsIn(l.Held.Charge, x.N)
+			seats := seatsIn(l.Held.Charge, part.N)
 			facts = append(facts, "moves", allowed)
 			if used+seats > allowed {
 				facts = append(facts, "used", used, "seats", seats)

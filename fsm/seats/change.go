@@ -157,24 +157,24 @@ func (s *State) recordTicketChange(old, next *Ticket, taken int64) {
 	}
 }
 
-func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, t *Ticket, taken int64) {
+func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticket *Ticket, taken int64) {
 	if s.Recorder.Out != nil {
 		c := s.Recorder.add()
 		c.Event = event
 		c.Cause = cause
 		c.Seats = taken
-		describeTicket(c, t.ID, t.Ask, t.SinceMs)
+		describeTicket(c, ticket.ID, ticket.Ask, ticket.SinceMs)
 		s.Recorder.addSize(c)
 	}
 }
 
 // recordTicketMove records that a ticket belongs to another pool from now on.
-func (s *State) recordTicketMove(t *Ticket) {
+func (s *State) recordTicketMove(ticket *Ticket) {
 	if o := s.Recorder.Out; o.GetTicket() != nil && s.Follows(rules.QueuesAreServedLast) {
 		// If the ticket is new, the result will no longer say where it began.
 		o.SeatChanges = SeatChanges(o)
 	}
-	s.recordTicket(TicketMoved, NoCause, t, 0)
+	s.recordTicket(TicketMoved, NoCause, ticket, 0)
 }
 
 // recordConversion records that a project frees the token of one product and takes that of another.

@@ -68,8 +68,8 @@ func (u *PoolUse) drawnBy(contract, line string) (n uint64) {
 	if len(u.drawn) > 0 {
 		n = u.drawn.Get(lineKey(contract, line))
 	}
-	if own := u.ofProduct(line); contract == u.Pool.Contract {
-		n += own.Used - own.charged
+	if counts := u.ofProduct(line); contract == u.Pool.Contract {
+		n += counts.Used - counts.charged
 	}
 	return n
 }
@@ -77,8 +77,8 @@ func (u *PoolUse) drawnBy(contract, line string) (n uint64) {
 // allDrawn returns drawnBy for every line that is in use, by lineKey.
 func (u *PoolUse) allDrawn() base.Quantities {
 	all := u.drawn
-	for _, x := range u.Products {
-		all = all.Plus(base.Quantities{{Name: lineKey(u.Pool.Contract, x.Product), N: x.Used - x.charged}})
+	for _, counts := range u.Products {
+		all = all.Plus(base.Quantities{{Name: lineKey(u.Pool.Contract, counts.Product), N: counts.Used - counts.charged}})
 	}
 	return all
 }
@@ -131,14 +131,14 @@ func (r *Request) restateInUnits(refusal *fsmpb.Refusal) *fsmpb.Refusal {
 }
 
 // unitsOf returns the units that a ticket waits for or is offered, or 0 if it takes none.
-func (t *Tables) unitsOf(p *Pool, x *Ticket) uint64 {
+func (t *Tables) unitsOf(p *Pool, ticket *Ticket) uint64 {
 	switch {
 	case p.Stock == nil:
 		return 0
-	case x.Offered:
-		return x.Held.number() * x.Held.Charge.GetCost()
+	case ticket.Offered:
+		return ticket.Held.number() * ticket.Held.Charge.GetCost()
 	}
-	return x.Ask.Count * t.leadContract(p, x.Ask).Doc.Terms[x.Ask.Product].Cost
+	return ticket.Ask.Count * t.leadContract(p, ticket.Ask).Doc.Terms[ticket.Ask.Product].Cost
 }
 
 // UnitsOf reports whether the row counts the units that a product's seats take, and returns that product.

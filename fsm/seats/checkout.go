@@ -26,34 +26,34 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	if ask == nil {
 		return nil, fmt.Errorf("checkout: the value is missing")
 	}
-	x := PublicAsk(ask)
-	x.User = plain.Lower(ask.User)
-	x.Count = max(ask.Count, 1)
-	x.Holder = ask.Holder
-	x.Choice = ask.Choice
-	x.Replaces = ask.Replaces
+	normal := PublicAsk(ask)
+	normal.User = plain.Lower(ask.User)
+	normal.Count = max(ask.Count, 1)
+	normal.Holder = ask.Holder
+	normal.Choice = ask.Choice
+	normal.Replaces = ask.Replaces
 	err := cmp.Or(
-		checkPoolOrChoice(x),
-		signed.CheckName("product", x.Product),
-		plain.CheckLine("user", x.User),
-		plain.CheckLine("client", x.Client),
-		plain.CheckRange("count", x.Count, 1, signed.MaxQuantity),
-		plain.CheckRange("number of groups", uint64(len(x.Groups)), 0, roles.MaxGroupsAsked),
-		plain.CheckRange("number of seat_numbers", uint64(len(x.Replaces.GetSeatNumbers())), 0, MaxListedSeats),
-		checkHolder(x.Holder),
-		plain.CheckOptional(plain.CheckLine, "project", x.Project),
-		plain.CheckOptional(plain.CheckLine, "machine", x.Machine),
-		plain.CheckOptional(signed.CheckName, "seat", x.Seat),
-		plain.ErrorIf(x.Seat != "" && x.Count > 1, "count: it must be 1 if the request names a seat, not %d", x.Count),
-		plain.CheckOptional(plain.CheckLine, "job", x.Job),
-		plain.CheckOptional(CheckCostCentre, "cost_centre", x.CostCentre),
-		plain.CheckEach("groups", x.Groups, plain.CheckGroup),
-		checkLocking(x),
-		plain.ErrorIf(x.ReleasedMs < 0 || x.ReleasedMs > base.MaxDateMs, "released: it is not between 1970 and 9900"))
+		checkPoolOrChoice(normal),
+		signed.CheckName("product", normal.Product),
+		plain.CheckLine("user", normal.User),
+		plain.CheckLine("client", normal.Client),
+		plain.CheckRange("count", normal.Count, 1, signed.MaxQuantity),
+		plain.CheckRange("number of groups", uint64(len(normal.Groups)), 0, roles.MaxGroupsAsked),
+		plain.CheckRange("number of seat_numbers", uint64(len(normal.Replaces.GetSeatNumbers())), 0, MaxListedSeats),
+		checkHolder(normal.Holder),
+		plain.CheckOptional(plain.CheckLine, "project", normal.Project),
+		plain.CheckOptional(plain.CheckLine, "machine", normal.Machine),
+		plain.CheckOptional(signed.CheckName, "seat", normal.Seat),
+		plain.ErrorIf(normal.Seat != "" && normal.Count > 1, "count: it must be 1 if the request names a seat, not %d", normal.Count),
+		plain.CheckOptional(plain.CheckLine, "job", normal.Job),
+		plain.CheckOptional(CheckCostCentre, "cost_centre", normal.CostCentre),
+		plain.CheckEach("groups", normal.Groups, plain.CheckGroup),
+		checkLocking(normal),
+		plain.ErrorIf(normal.ReleasedMs < 0 || normal.ReleasedMs > base.MaxDateMs, "released: it is not between 1970 and 9900"))
 	if err != nil {
 		return nil, err
 	}
-	return x, nil
+	return normal, nil
 }
 
 // MaxCostCentre is the length of the longest cost centre, in characters.

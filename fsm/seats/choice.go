@@ -31,9 +31,9 @@ const (
 )
 
 func (t *Tables) indexProducts(d store.Direction, p *Pool) {
-	for _, x := range p.Products {
-		store.UpdateIndex(&t.byProduct, d, store.OwnedName{Owner: x.Name, Name: p.Name})
-		for _, site := range x.Standby {
+	for _, product := range p.Products {
+		store.UpdateIndex(&t.byProduct, d, store.OwnedName{Owner: product.Name, Name: p.Name})
+		for _, site := range product.Standby {
 			store.UpdateIndex(&t.standbyPools, d, store.OwnedName{Owner: site.Name, Name: p.Name})
 		}
 	}
@@ -174,36 +174,36 @@ func (a poolRating) isBetterThan(b poolRating) bool {
 // ratePool checks a request in the pool that it names, and changes nothing.
 func (r *Request) ratePool() poolRating {
 	refusal := r.Decide(PhaseCheckout)
-	a := poolRating{pool: r.pool, merit: askOtherwise}
+	rating := poolRating{pool: r.pool, merit: askOtherwise}
 	switch code := refusals.Code(refusal.GetCode()); {
 	case refusal == nil:
-		a.merit = r.meritOfSeats()
+		rating.merit = r.meritOfSeats()
 		if r.Ask.BorrowDays > 0 && r.Tables.Follows(rules.BorrowsGetLastingSeats) {
-			a.limit = r.endsMs
+			rating.limit = r.endsMs
 		}
 	case code.Is(refusals.HeldByProject):
-		a.merit = projectIsThere
+		rating.merit = projectIsThere
 	case r.mayWait(refusal) && r.pool.QueueLimit > 0:
-		a.merit = mayQueue
+		rating.merit = mayQueue
 		if r.queueRefusal() != nil {
-			a.merit = queueIsFull
+			rating.merit = queueIsFull
 		}
 	case code.Is(refusals.NotNow):
-		a.merit = tryLater
+		rating.merit = tryLater
 	case code.Is(refusals.NotAnyMore):
-		a.merit = poolGone
+		rating.merit = poolGone
 	case code.Is(refusals.NotForYou):
-		a.merit = personExcluded
+		rating.merit = personExcluded
 	// For a move, the pool that has the named machine's borrow gives a better answer.
 	case code.Is(refusals.NotYet), refusals.Fact(refusal, "field").GetText() == "move_from":
-		a.merit = poolClosed
+		rating.merit = poolClosed
 		if r.checkProduct() != nil || r.checkRestriction() != nil {
-			a.merit = personExcluded
+			rating.merit = personExcluded
 		}
 	default:
-		a.limit = refusals.Fact(refusal, "max").GetNumber()
+		rating.limit = refusals.Fact(refusal, "max").GetNumber()
 	}
-	return a
+	return rating
 }
 
 // meritOfSeats ranks a pool that would grant the request.
@@ -216,27 +216,27 @@ func (r *Request) meritOfSeats() merit {
 
 // choosePool picks the pool for a request that names none (rule K8). It returns the request with that
 // pool in place of the choice, and all pools that it tried.
-func (s *State) choosePool(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*Pool, *fsmpb.Refusal) {
-	pools := s.candidatePools(from.Choice, from)
+func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*Pool, *fsmpb.Refusal) {
+	pools := s.candidatePools(original.Choice, original)
 	if len(pools) == 0 {
-		return nil, nil, s.noPoolRefusal(from)
+		return nil, nil, s.noPoolRefusal(original)
 	}
-	ask := store.Clone(from)
+	ask := store.Clone(original)
 	ask.Choice = nil
 	best := poolRating{merit: unrated}
 	token := s.TokenWithLimits(actor)
 	var vendors []string
 	for _, p := range pools {
 		ask.Pool = p.Name
-		ask.BorrowDays = from.BorrowDays
+		ask.BorrowDays = original.BorrowDays
 		s.chooseBorrowDays(ask, actor)
 		r := &Request{Tables: s.Tables, Ask: ask, token: token}
-		a := r.ratePool()
-		if a.isBetterThan(best) {
-			best = a
+		rating := r.ratePool()
+		if rating.isBetterThan(best) {
+			best = rating
 		}
 		vendor := s.VendorName(contracts.VendorOf(p.Contract))
-		if a.merit > personExcluded && !slices.Contains(vendors, vendor) {
+		if rating.merit > personExcluded && !slices.Contains(vendors, vendor) {
 			vendors = append(vendors, vendor)
 		}
 	}
@@ -246,7 +246,7 @@ func (s *State) choosePool(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout,
 		return nil, nil, refusals.New(refusals.ProductAmbiguous, "product", ask.Product, "vendors", names)
 	}
 	ask.Pool = best.pool.Name
-	ask.BorrowDays = from.BorrowDays
+	ask.BorrowDays = original.BorrowDays
 	return ask, pools, nil
 }
 
@@ -262,21 +262,21 @@ func (t *Tables) noPoolRefusal(ask *fsmpb.Checkout) *fsmpb.Refusal {
 
 // checkoutAnywhere decides a checkout that names no pool, as if it had named the chosen one. The
 // outcome records that request, so that audit rows and reports know the pool.
-func (s *State) checkoutAnywhere(o *fsmpb.Outcome, from *fsmpb.Checkout) {
+func (s *State) checkoutAnywhere(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 	if !s.Follows(rules.LicetChoosesPools) {
 		o.Refusal = refusals.BadInput(signed.CheckName("pool", ""))
 		return
 	}
-	if roles.HasWildcard(from.Choice.Pools) && !s.Follows(rules.ScopesHaveWildcards) {
+	if roles.HasWildcard(original.Choice.Pools) && !s.Follows(rules.ScopesHaveWildcards) {
 		o.Refusal = refusals.BadInput(signed.CheckName("pools", roles.AllPools))
 		return
 	}
-	ask, tried, refusal := s.choosePool(from, s.Actor)
+	ask, tried, refusal := s.choosePool(original, s.Actor)
 	if refusal != nil {
 		o.Refusal = refusal
-		s.recordLongRequest(from, false)
-		s.recordCustomer(o, from.Choice)
-		s.noteDenial(nil, from, refusal, s.Now.WallMs)
+		s.recordLongRequest(original, false)
+		s.recordCustomer(o, original.Choice)
+		s.noteDenial(nil, original, refusal, s.Now.WallMs)
 		return
 	}
 	s.Checkout(o, ask)
@@ -285,8 +285,8 @@ func (s *State) checkoutAnywhere(o *fsmpb.Outcome, from *fsmpb.Checkout) {
 		o.Refusal.Facts = append(o.Refusal.Facts, refusals.New("", "pools", uint64(len(tried))).Facts...)
 	}
 	if status := o.GetTicket(); status != nil {
-		t, _ := s.TicketTable.Get(status.Ticket.Id)
-		o.Result = s.ticketResult(s.waitAnywhere(t, from.Choice))
+		ticket, _ := s.TicketTable.Get(status.Ticket.Id)
+		o.Result = s.ticketResult(s.waitAnywhere(ticket, original.Choice))
 	}
 }
 
@@ -300,12 +300,12 @@ type PoolAnswer struct {
 
 // ExplainPoolChoice implements View.ExplainChoice. It changes the state, which must be a fork.
 func (s *State) ExplainPoolChoice(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]PoolAnswer, *fsmpb.Refusal) {
-	from, err := normaliseCheckout(cmd)
+	original, err := normaliseCheckout(cmd)
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	s.prepareExplain(from, cmd, nowMs)
-	ask, tried, refusal := s.choosePool(from, actor)
+	s.prepareExplain(original, cmd, nowMs)
+	ask, tried, refusal := s.choosePool(original, actor)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -313,7 +313,7 @@ func (s *State) ExplainPoolChoice(cmd *fsmpb.Checkout, actor string, nowMs int64
 	list := make([]PoolAnswer, len(tried))
 	for i, p := range tried {
 		ask.Pool = p.Name
-		ask.BorrowDays = from.BorrowDays
+		ask.BorrowDays = original.BorrowDays
 		list[i] = PoolAnswer{Pool: p.Name, Conditions: s.explain(ask, actor), Chosen: p.Name == chosen}
 	}
 	return list, nil

@@ -21,8 +21,8 @@ import (
 
 // ticketChoice holds the extra data of a ticket whose request named no pool. It is immutable.
 type ticketChoice struct {
-	// among is the caller's scope and the vendor.
-	among *fsmpb.Choice
+	// scope is the caller's scope and the vendor.
+	scope *fsmpb.Choice
 	// others holds the ids of the pools in which it waits besides its home pool, in ascending order. An
 	// offer has none.
 	others []uint64
@@ -58,25 +58,25 @@ func (t *Ticket) AskIn(p *Pool) *fsmpb.Checkout {
 func choosersKey(vendor, product string) string { return vendor + "\x00" + product }
 
 // indexChoice adds a ticket to the queues of its other pools, or removes it from them.
-func (t *Tables) indexChoice(d store.Direction, x *Ticket) {
-	owner := choosersKey(x.choice.among.GetVendor(), x.Ask.Product)
-	store.UpdateIndex(&t.choosers, d, store.OwnedID{Owner: owner, ID: x.ID})
-	if x.choice.wakeMs != 0 {
-		store.UpdateIndex(&t.Deadlines, d, base.Deadline{Ms: x.choice.wakeMs, Kind: base.TicketWakes, ID: x.ID})
+func (t *Tables) indexChoice(d store.Direction, ticket *Ticket) {
+	owner := choosersKey(ticket.choice.scope.GetVendor(), ticket.Ask.Product)
+	store.UpdateIndex(&t.choosers, d, store.OwnedID{Owner: owner, ID: ticket.ID})
+	if ticket.choice.wakeMs != 0 {
+		store.UpdateIndex(&t.Deadlines, d, base.Deadline{Ms: ticket.choice.wakeMs, Kind: base.TicketWakes, ID: ticket.ID})
 	}
-	t.ExtraQueueEntries += int(d) * len(x.choice.others)
-	for _, id := range x.choice.others {
+	t.ExtraQueueEntries += int(d) * len(ticket.choice.others)
+	for _, id := range ticket.choice.others {
 		p := t.PoolByID(id)
-		t.indexTicketInPool(d, id, x)
-		t.indexWaiting(d, p, x)
-		t.addUse(p, x.Ask.Product, useDelta{waiting: int64(d)})
+		t.indexTicketInPool(d, id, ticket)
+		t.indexWaiting(d, p, ticket)
+		t.addUse(p, ticket.Ask.Product, useDelta{waiting: int64(d)})
 	}
 }
 
 // waitAnywhere lets a new ticket wait in all pools of a choice. The ticket keeps to the vendor of its first pool,
 // even if another vendor later sells a product of the same name.
-func (s *State) waitAnywhere(t *Ticket, c *fsmpb.Choice) *Ticket {
-	vendor := contracts.VendorOf(s.PoolByID(t.PoolID).Contract)
+func (s *State) waitAnywhere(ticket *Ticket, c *fsmpb.Choice) *Ticket {
+	vendor := contracts.VendorOf(s.PoolByID(ticket.PoolID).Contract)
 	among := &fsmpb.Choice{Pools: c.Pools, Site: c.Site, Customer: c.Customer, Vendor: &vendor}
 	for _, id := range c.VendorKeys {
 		// One key is enough to remember that the program needs a proof.
@@ -84,21 +84,21 @@ func (s *State) waitAnywhere(t *Ticket, c *fsmpb.Choice) *Ticket {
 			among.VendorKeys = []string{id}
 		}
 	}
-	pools, wakeMs := s.queuesFor(t, among)
-	return s.requeue(t, among, pools, wakeMs)
+	pools, wakeMs := s.queuesFor(ticket, among)
+	return s.requeue(ticket, among, pools, wakeMs)
 }
 
 // queuesFor returns the pools that could serve a ticket, active or not, in the order of trying.
 // wakeMs is when the contract of a further one starts, or 0.
-func (t *Tables) queuesFor(x *Ticket, among *fsmpb.Choice) (pools []uint64, wakeMs int64) {
-	x = store.Edit(x)
-	x.Offered = false
-	for _, p := range t.candidatePools(among, x.Ask) {
-		switch refusal := t.ticketRefusal(p, x); {
+func (t *Tables) queuesFor(ticket *Ticket, among *fsmpb.Choice) (pools []uint64, wakeMs int64) {
+	ticket = store.Edit(ticket)
+	ticket.Offered = false
+	for _, p := range t.candidatePools(among, ticket.Ask) {
+		switch refusal := t.ticketRefusal(p, ticket); {
 		case refusal == nil:
 			pools = append(pools, p.ID)
 		case refusal.Code == string(refusals.ContractPending):
-			startMs := t.contractStartMs(p, x.Ask)
+			startMs := t.contractStartMs(p, ticket.Ask)
 			if wakeMs == 0 || startMs < wakeMs {
 				wakeMs = startMs
 			}
@@ -114,8 +114,8 @@ func (t *Tables) contractStartMs(p *Pool, ask *fsmpb.Checkout) int64 {
 
 // UpdateTicketQueues puts a waiting ticket that named no pool into the queues that could serve it now.
 func (s *State) UpdateTicketQueues(t *Ticket) {
-	pools, wakeMs := s.queuesFor(t, t.choice.among)
-	s.requeue(t, t.choice.among, pools, wakeMs)
+	pools, wakeMs := s.queuesFor(t, t.choice.scope)
+	s.requeue(t, t.choice.scope, pools, wakeMs)
 }
 
 // requeue makes a ticket wait in exactly the given pools. It keeps its home pool if that is among them, and moves
@@ -134,7 +134,7 @@ func (s *State) requeue(old *Ticket, among *fsmpb.Choice, pools []uint64, wakeMs
 		next.Ask = old.AskIn(to)
 	}
 	others := slices.DeleteFunc(slices.Sorted(slices.Values(pools)), func(id uint64) bool { return id == to.ID })
-	next.choice = &ticketChoice{among: among, others: others, wakeMs: wakeMs}
+	next.choice = &ticketChoice{scope: among, others: others, wakeMs: wakeMs}
 	for _, id := range pools {
 		p := s.PoolByID(id)
 		if !slices.Contains(oldQueues, id) {
@@ -170,46 +170,46 @@ func (s *State) inviteArrivals() {
 	for len(s.arrivals) > 0 {
 		k := s.arrivals[0]
 		s.arrivals = s.arrivals[1:]
-		if t, _ := s.TicketTable.Get(k.ID); t.IsWaiting() && t.isQueuedIn(k.Pool) {
+		if ticket, _ := s.TicketTable.Get(k.ID); ticket.IsWaiting() && ticket.isQueuedIn(k.Pool) {
 			p := s.PoolByID(k.Pool)
-			s.updateInvitations(p, t.AskIn(p))
+			s.updateInvitations(p, ticket.AskIn(p))
 		}
 	}
 }
 
 // followHolding turns an offer into an invitation if its holding has opened in another pool
 // meanwhile, so that a project or person doesn't take a second seat.
-func (s *State) followHolding(t *Ticket, from *Pool) (*Ticket, *Pool) {
-	joins := func(p *Pool) bool {
-		r := &Request{Tables: s.Tables, Ask: t.AskIn(p), token: s.TokenWithLimits(s.Actor), TicketID: t.ID}
+func (s *State) followHolding(ticket *Ticket, from *Pool) (*Ticket, *Pool) {
+	joinsHolding := func(p *Pool) bool {
+		r := &Request{Tables: s.Tables, Ask: ticket.AskIn(p), token: s.TokenWithLimits(s.Actor), TicketID: ticket.ID}
 		return r.Decide(phaseClaim) == nil && r.holding != nil
 	}
-	if s.HoldingTable.Len() == 0 || joins(from) {
-		return t, from
+	if s.HoldingTable.Len() == 0 || joinsHolding(from) {
+		return ticket, from
 	}
-	pools := s.candidatePools(t.choice.among, t.Ask)
-	i := slices.IndexFunc(pools, joins)
+	pools := s.candidatePools(ticket.choice.scope, ticket.Ask)
+	i := slices.IndexFunc(pools, joinsHolding)
 	if i < 0 {
-		return t, from
+		return ticket, from
 	}
-	return s.makeOffer(pools[i], s.withdrawOffer(from, t), SeatCount{}), pools[i]
+	return s.makeOffer(pools[i], s.withdrawOffer(from, ticket), SeatCount{}), pools[i]
 }
 
 // rejectTicket takes a ticket out of a pool that can't serve it, and reports whether that ended it. A
 // ticket whose request named no pool keeps its place in the others.
-func (s *State) rejectTicket(p *Pool, t *Ticket, cause fsmpb.SeatCause) (ended bool) {
-	if t.choice != nil && (!t.Offered || !s.ticketExpired(t)) {
-		pools, wakeMs := s.queuesFor(t, t.choice.among)
+func (s *State) rejectTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) (ended bool) {
+	if ticket.choice != nil && (!ticket.Offered || !s.ticketExpired(ticket)) {
+		pools, wakeMs := s.queuesFor(ticket, ticket.choice.scope)
 		pools = slices.DeleteFunc(pools, func(id uint64) bool { return id == p.ID })
 		if len(pools) > 0 {
-			if t.Offered {
-				t = s.withdrawOffer(p, t)
+			if ticket.Offered {
+				ticket = s.withdrawOffer(p, ticket)
 			}
-			s.requeue(t, t.choice.among, pools, wakeMs)
+			s.requeue(ticket, ticket.choice.scope, pools, wakeMs)
 			return false
 		}
 	}
-	s.removeTicket(p, t, cause)
+	s.removeTicket(p, ticket, cause)
 	return true
 }
 
@@ -226,11 +226,11 @@ func (s *State) WidenQueues(contract string) {
 
 // widenQueue is like WidenQueues, for one pool.
 func (s *State) widenQueue(p *Pool) {
-	for _, x := range p.Products {
-		owner := choosersKey(contracts.VendorOf(p.Contract), x.Name)
-		for _, t := range store.RowsOwned(s.TicketTable, s.choosers, []string{owner}, 0, math.MaxInt) {
-			if s.wouldTake(p, t) {
-				s.UpdateTicketQueues(t)
+	for _, product := range p.Products {
+		owner := choosersKey(contracts.VendorOf(p.Contract), product.Name)
+		for _, ticket := range store.RowsOwned(s.TicketTable, s.choosers, []string{owner}, 0, math.MaxInt) {
+			if s.wouldTake(p, ticket) {
+				s.UpdateTicketQueues(ticket)
 			}
 		}
 	}
@@ -238,25 +238,25 @@ func (s *State) widenQueue(p *Pool) {
 
 // wouldTake reports whether a ticket is not yet in a pool that could serve it, now or from the
 // start of its contract.
-func (t *Tables) wouldTake(p *Pool, x *Ticket) bool {
-	if x.Offered || x.isQueuedIn(p.ID) || !t.choiceIncludes(x.choice.among, p) {
+func (t *Tables) wouldTake(p *Pool, ticket *Ticket) bool {
+	if ticket.Offered || ticket.isQueuedIn(p.ID) || !t.choiceIncludes(ticket.choice.scope, p) {
 		return false
 	}
-	refusal := t.ticketRefusal(p, x)
+	refusal := t.ticketRefusal(p, ticket)
 	return refusal == nil || refusal.Code == string(refusals.ContractPending)
 }
 
 // shortestQueue returns the pool in which the fewest tickets wait before x, and their number. An active
 // pool goes before an inactive one.
-func (t *Tables) shortestQueue(x *Ticket) (p *Pool, ahead uint64) {
-	p = t.PoolByID(x.PoolID)
-	ahead = t.aheadIn(p, x)
-	if x.choice == nil {
+func (t *Tables) shortestQueue(ticket *Ticket) (p *Pool, ahead uint64) {
+	p = t.PoolByID(ticket.PoolID)
+	ahead = t.aheadIn(p, ticket)
+	if ticket.choice == nil {
 		return p, ahead
 	}
-	for _, id := range x.choice.others {
+	for _, id := range ticket.choice.others {
 		other := t.PoolByID(id)
-		if n := t.aheadIn(other, x); other.Active && (n < ahead || !p.Active) {
+		if n := t.aheadIn(other, ticket); other.Active && (n < ahead || !p.Active) {
 			p = other
 			ahead = n
 		}

@@ -38,28 +38,28 @@ type Request struct {
 	ownLease *Lease
 	// replaced holds the leases that end when the new one begins (rule K9).
 	replaced []*Lease
-	// vacates is the first replaced lease if that is in another pool. Its seats count as free in its contracts.
-	vacates *Lease
-	// resumes is true if the request continues a borrow that licet has found on the same machine (rule K11).
+	// vacatedLease is the first replaced lease if that is in another pool. Its seats count as free in its contracts.
+	vacatedLease *Lease
+	// resumesBorrow is true if the request continues a borrow that licet has found on the same machine (rule K11).
 	// skipResume turns the search for such a borrow off.
-	resumes, skipResume bool
-	// moves is true if the replaced borrow is on another machine, and so counts as returned (rule K13).
-	moves bool
-	// recounts is the id of the forgotten borrow that the request counts again, or 0 (rule K15).
-	recounts uint64
+	resumesBorrow, skipResume bool
+	// movesBorrow is true if the replaced borrow is on another machine, and so counts as returned (rule K13).
+	movesBorrow bool
+	// forgottenID is the id of the forgotten borrow that the request counts again, or 0 (rule K15).
+	forgottenID uint64
 	// knownLogins are the other logins of that borrow, if a restore still knows them.
 	knownLogins []string
 	// endsMs is when a borrow would end.
 	endsMs int64
-	// regains is true if a monitored server still counts the seats of ownLease for this job. The job then gets them
+	// regainsSeats is true if a monitored server still counts the seats of ownLease for this job. The job then gets them
 	// even if none are free (rule O4).
-	regains bool
+	regainsSeats bool
 	// seats holds the seats that checkSeats has found for the request.
 	seats SeatCount
 	// cost is the units per seat that a denial reports, if they may differ from those in the lead contract.
 	cost uint64
-	// unlimited is true to ignore the pool's limits for users and groups.
-	unlimited bool
+	// ignoreLimits is true to ignore the pool's limits for users and groups.
+	ignoreLimits bool
 	// staleTicket is the user's expired ticket, which the new ticket replaces. Only revision 0 of the
 	// rules sets it.
 	staleTicket *Ticket
@@ -134,7 +134,7 @@ func (r *Request) Decide(at phase) *fsmpb.Refusal {
 		}
 		switch refusal := conditions[i].check(r); {
 		case refusal == nil:
-		case r.resumes && refusal.Code == string(refusals.LeaseNotReplaced):
+		case r.resumesBorrow && refusal.Code == string(refusals.LeaseNotReplaced):
 			// The request didn't ask to replace the borrow that licet found, so start again and try for a further seat.
 			*r = Request{Tables: r.Tables, Ask: ask, token: r.token, skipResume: true}
 			return r.Decide(at)
@@ -169,9 +169,9 @@ func (r *Request) checkOpen() *fsmpb.Refusal {
 
 // ticketRefusal returns why a pool could never serve a ticket, or nil if it could. It skips the
 // count check for an offer, which already holds its seats (rule Q2).
-func (t *Tables) ticketRefusal(p *Pool, x *Ticket) *fsmpb.Refusal {
-	r := &Request{Tables: t, Ask: x.AskIn(p)}
-	if refusal := cmp.Or(r.Decide(phaseQueue), t.headStartRefusal(p, x)); refusal != nil || x.Offered {
+func (t *Tables) ticketRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
+	r := &Request{Tables: t, Ask: ticket.AskIn(p)}
+	if refusal := cmp.Or(r.Decide(phaseQueue), t.headStartRefusal(p, ticket)); refusal != nil || ticket.Offered {
 		return refusal
 	}
 	return r.checkCount()
@@ -241,12 +241,12 @@ func (r *Request) checkRelease() *fsmpb.Refusal {
 // checkModel checks that the project, count and borrow suit the product's model (rules T1, K4).
 func (r *Request) checkModel() *fsmpb.Refusal {
 	var code refusals.Code
-	switch token := r.model != signed.Floating; {
-	case token && r.Ask.Project == "":
+	switch isProjectToken := r.model != signed.Floating; {
+	case isProjectToken && r.Ask.Project == "":
 		code = refusals.ProjectRequired
-	case !token && r.Ask.Project != "":
+	case !isProjectToken && r.Ask.Project != "":
 		code = refusals.ProjectNotAllowed
-	case token && (r.Ask.Count > 1 || r.Ask.BorrowDays > 0):
+	case isProjectToken && (r.Ask.Count > 1 || r.Ask.BorrowDays > 0):
 		code = refusals.TokenIsOne
 	default:
 		return nil
@@ -306,9 +306,9 @@ func (t *Tables) projectModel(p *Pool, product string) signed.Model {
 
 // claimant returns the parts of the request that matter for counting seats.
 func (r *Request) claimant() Claimant {
-	who := r.Tables.ClaimantOf(r.pool, r.Ask, r.lane)
-	who.unlimited = r.unlimited
-	return who
+	claimant := r.Tables.ClaimantOf(r.pool, r.Ask, r.lane)
+	claimant.ignoreLimits = r.ignoreLimits
+	return claimant
 }
 
 // checkCount refuses a request for seats that the pool can never have.
@@ -334,7 +334,7 @@ func (r *Request) checkSeats() *fsmpb.Refusal {
 	if r.holding != nil {
 		return nil
 	}
-	if r.regains && r.ownLease != nil {
+	if r.regainsSeats && r.ownLease != nil {
 		r.seats = r.ownLease.Held
 		return nil
 	}
@@ -350,29 +350,29 @@ func (r *Request) checkFreeSeats() *fsmpb.Refusal {
 		return refusal
 	}
 	r.findLingering() // sets r.ownLease, whose seats count as free
-	short := r.findSeats(nil)
-	if short == nil {
+	shortage := r.findSeats(nil)
+	if shortage == nil {
 		return r.checkReplacedBorrow()
 	}
-	return r.shortageRefusal(short)
+	return r.shortageRefusal(shortage)
 }
 
 // shortageRefusal turns a shortage into a denial.
-func (r *Request) shortageRefusal(short *Shortage) *fsmpb.Refusal {
-	if short.seat != nil {
-		return short.seatRefusal(r.pool)
+func (r *Request) shortageRefusal(shortage *Shortage) *fsmpb.Refusal {
+	if shortage.seat != nil {
+		return shortage.seatRefusal(r.pool)
 	}
-	if short.Code == refusals.PoolStale {
+	if shortage.Code == refusals.PoolStale {
 		seen := time.UnixMilli(r.Tables.SightingOf(r.pool).GetSeenMs()).UTC().Format(time.RFC3339)
 		return refusals.New(refusals.PoolStale, "pool", r.pool.Name, "server", r.pool.Watch.Server, "seen", seen)
 	}
-	r.cost = short.cost
+	r.cost = shortage.cost
 	total := r.Tables.UseOf(r.pool)
 	facts := []any{
 		"pool", r.pool.Name, "product", r.product.Name, "asked", r.Ask.Count,
-		"used", short.used, "limit", short.limit, "offered", total.Offered, "ahead", total.Waiting,
+		"used", shortage.used, "limit", shortage.limit, "offered", total.Offered, "ahead", total.Waiting,
 	}
-	if short.Code == refusals.QuantityReached && r.Tables.Follows(rules.SeatsMoveAsRequests) {
+	if shortage.Code == refusals.QuantityReached && r.Tables.Follows(rules.SeatsMoveAsRequests) {
 		if only := r.Tables.onlyContracts(r.pool, r.Ask); only != "" {
 			facts = append(facts, "only", only)
 		}
@@ -380,28 +380,28 @@ func (r *Request) shortageRefusal(short *Shortage) *fsmpb.Refusal {
 	if out := r.pool.Size - r.Tables.sizeInService(r.pool); out > 0 {
 		facts = append(facts, "out_of_service", out)
 	}
-	return refusals.New(short.Code, facts...)
+	return refusals.New(shortage.Code, facts...)
 }
 
 // findSeats stores free seats in r.seats, or returns why there are none. It skips the seats that earlier tickets
 // claim.
-func (r *Request) findSeats(behind contractClaims) (short *Shortage) {
-	who := r.claimant()
-	who.behind = behind
-	who.own = r.ownLease
+func (r *Request) findSeats(behind contractClaims) (shortage *Shortage) {
+	claimant := r.claimant()
+	claimant.earlierClaims = behind
+	claimant.ownLease = r.ownLease
 	r.countOwnSeats(store.Remove)
 	defer r.countOwnSeats(store.Add)
-	r.seats, short = r.Tables.FitSeats(r.pool, who)
-	if short == nil && r.Ask.BorrowDays > 0 {
+	r.seats, shortage = r.Tables.FitSeats(r.pool, claimant)
+	if shortage == nil && r.Ask.BorrowDays > 0 {
 		r.endsMs = r.borrowEndsMs()
 	}
-	return short
+	return shortage
 }
 
 // countOwnSeats takes the user's own seats out of the counts (store.Remove), because they make way for the request.
 // The caller must put them back (store.Add).
 func (r *Request) countOwnSeats(d store.Direction) {
-	own := cmp.Or(r.ownLease, r.vacates)
+	own := cmp.Or(r.ownLease, r.vacatedLease)
 	if own == nil {
 		return
 	}
@@ -462,7 +462,7 @@ func (r *Request) checkQueue() *fsmpb.Refusal {
 		return nil
 	}
 	ahead, held := r.heldBack(r.queueAhead())
-	limits := limitQueue{t: r.Tables, p: r.pool}
+	limits := limitQueue{tables: r.Tables, pool: r.pool}
 	if !held && limits.blocks(r.Ask, r.turn()) {
 		ahead = r.Tables.UseOf(r.pool).Waiting
 		held = true

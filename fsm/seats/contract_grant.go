@@ -15,19 +15,19 @@ import (
 // Grant returns the end of updates and the vendor's values for a lease (rules C7, C8), without the
 // hash of a token. Seats from several contracts get the earliest end, and the values that all have.
 func (t *Tables) Grant(l *fsmpb.LeaseRecord) *signed.Grant {
-	g := new(signed.Grant)
+	grant := new(signed.Grant)
 	for i, c := range t.chargedContracts(l.GetPool(), l.GetCharge()) {
-		if until, limited := c.Doc.Updates[l.Product]; limited && g.Covers(until) {
-			g.UpdatesUntil = &until
+		if until, limited := c.Doc.Updates[l.Product]; limited && grant.Covers(until) {
+			grant.UpdatesUntil = &until
 		}
 		values := c.Doc.Terms[l.Product].Values
 		if i == 0 {
-			g.Values = maps.Clone(values)
+			grant.Values = maps.Clone(values)
 		}
 		// Keep only the values on which all contracts so far agree.
-		maps.DeleteFunc(g.Values, func(name, value string) bool { return values[name] != value })
+		maps.DeleteFunc(grant.Values, func(name, value string) bool { return values[name] != value })
 	}
-	return g
+	return grant
 }
 
 // Validity returns whether any of a lease's seats come from a trial, and when the first of their contracts or their
@@ -62,7 +62,7 @@ func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
 // is in use. The leases must then be marked as moved, so that their next renewal delivers the new values.
 func (t *Tables) changesValues(p *Pool, to *contracts.Contract) bool {
 	from, _ := t.ContractTable.Get(p.Contract)
-	return t.Follows(rules.SeatsMoveAsRequests) && slices.ContainsFunc(t.UseOf(p).Products, func(u *productUse) bool {
-		return u.Used > 0 && !maps.Equal(from.Doc.Terms[u.Product].Values, to.Doc.Terms[u.Product].Values)
+	return t.Follows(rules.SeatsMoveAsRequests) && slices.ContainsFunc(t.UseOf(p).Products, func(counts *productUse) bool {
+		return counts.Used > 0 && !maps.Equal(from.Doc.Terms[counts.Product].Values, to.Doc.Terms[counts.Product].Values)
 	})
 }

@@ -79,9 +79,9 @@ type PoolUse struct {
 
 // Equal ignores the order of the products, which is that of their first use.
 func (u *PoolUse) Equal(other *PoolUse) bool {
-	differs := func(x *productUse) bool {
-		y := other.ofProduct(x.Product)
-		return !x.Equal(y.use) || x.charged != y.charged || !slices.Equal(x.reservedInUse, y.reservedInUse)
+	differs := func(counts *productUse) bool {
+		theirs := other.ofProduct(counts.Product)
+		return !counts.Equal(theirs.use) || counts.charged != theirs.charged || !slices.Equal(counts.reservedInUse, theirs.reservedInUse)
 	}
 	return u.Pool.RowHash() == other.Pool.RowHash() && u.use.Equal(other.use) && slices.Equal(u.drawn, other.drawn) &&
 		len(u.Products) == len(other.Products) && !slices.ContainsFunc(u.Products, differs)
@@ -91,9 +91,9 @@ var noUse = new(productUse)
 
 // ofProduct returns the counts of a product. They are all zero for an unused product.
 func (u *PoolUse) ofProduct(product string) *productUse {
-	for _, x := range u.Products {
-		if x.Product == product {
-			return x
+	for _, counts := range u.Products {
+		if counts.Product == product {
+			return counts
 		}
 	}
 	return noUse
@@ -202,8 +202,8 @@ func (t *Tables) UseOf(p *Pool) *PoolUse {
 // EachGrantedCount visits the seats or units that leases and projects hold, by pool and product. Offers don't count.
 func (t *Tables) EachGrantedCount(visit func(pool, product string, seats uint64)) {
 	for _, u := range t.PoolUses.Scan {
-		for _, x := range u.Products {
-			visit(u.Pool.Name, x.Product, x.InUse()-x.Offered)
+		for _, counts := range u.Products {
+			visit(u.Pool.Name, counts.Product, counts.InUse()-counts.Offered)
 		}
 	}
 }
@@ -224,11 +224,11 @@ func (t *Tables) ContractDraw(contract, product string) *Draw {
 
 // setUse stores the counts that PoolUse.edit returned. It drops the product's entry if that is all
 // zero.
-func (t *Tables) setUse(u *PoolUse, own *productUse) {
-	if own.isZero() {
-		u.Products = slices.DeleteFunc(u.Products, func(x *productUse) bool { return x == own })
+func (t *Tables) setUse(poolUse *PoolUse, counts *productUse) {
+	if counts.isZero() {
+		poolUse.Products = slices.DeleteFunc(poolUse.Products, func(x *productUse) bool { return x == counts })
 	}
-	t.PoolUses.Set(u.Pool.ID, u)
+	t.PoolUses.Set(poolUse.Pool.ID, poolUse)
 }
 
 func (t *Tables) setDraw(contract, product string, d *Draw) {
@@ -263,54 +263,54 @@ func (x useDelta) negative() useDelta {
 
 // addUse applies a change to a product's counts, in the pool and in its contracts.
 func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
-	u, own := t.UseOf(p).edit(product)
+	poolUse, counts := t.UseOf(p).edit(product)
 	if delta.used != 0 {
-		t.addContractUse(p, u, product, delta)
+		t.addContractUse(p, poolUse, product, delta)
 	}
 	if delta.charge != nil {
-		store.AddSigned(&own.charged, delta.used)
+		store.AddSigned(&counts.charged, delta.used)
 	}
 	if delta.reserved != 0 {
-		before := own.unused
+		before := counts.unused
 		reserved := uint64(delta.reserved) //nolint:gosec // G115: a negative difference is added modulo 2^64
-		own.reservedInUse = own.reservedInUse.Plus(base.Quantities{{Name: delta.reservation, N: reserved}})
-		own.unused = p.unusedSeats(p.Product(own.Product), own.reservedInUse)
-		store.AddSigned(&u.unused, int64(own.unused)-int64(before)) //nolint:gosec // G115: seats are far below 2^63
+		counts.reservedInUse = counts.reservedInUse.Plus(base.Quantities{{Name: delta.reservation, N: reserved}})
+		counts.unused = p.unusedSeats(p.Product(counts.Product), counts.reservedInUse)
+		store.AddSigned(&poolUse.unused, int64(counts.unused)-int64(before)) //nolint:gosec // G115: seats are far below 2^63
 	}
-	own.add(delta)
-	u.add(delta)
-	t.setUse(u, own)
+	counts.add(delta)
+	poolUse.add(delta)
+	t.setUse(poolUse, counts)
 	if delta.waiting != 0 {
-		t.setQueues(p, u.Waiting > 0)
+		t.setQueues(p, poolUse.Waiting > 0)
 		t.countSharedQueue(p, product, delta.waiting)
 	}
 }
 
 // addContractUse counts delta.used seats or units in the contracts to which they are charged, and in u.drawn. The
 // other counts of u must not have changed yet.
-func (t *Tables) addContractUse(p *Pool, u *PoolUse, product string, delta useDelta) {
+func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta useDelta) {
 	sign := int64(cmp.Compare(delta.used, 0))
 	line := cmp.Or(delta.charge.GetUnits(), product)
-	for _, x := range p.ChargedTo(delta.charge, uint64(delta.used*sign)) { //nolint:gosec // G115: it is not negative
-		n := sign * int64(x.N) //nolint:gosec // G115: seats are far below 2^63
-		promised := p.PromiseIn(x.Name, line)
-		previous := u.drawnBy(x.Name, line)
-		now := previous
-		store.AddSigned(&now, n)
-		d := store.Edit(t.ContractDraw(x.Name, line))
-		d.add(n, delta.standby)
-		*d.beyondPromise(p) += contracts.Excess(now, promised) - contracts.Excess(previous, promised)
-		t.setDraw(x.Name, line, d)
+	for _, part := range p.ChargedTo(delta.charge, uint64(delta.used*sign)) { //nolint:gosec // G115: it is not negative
+		n := sign * int64(part.N) //nolint:gosec // G115: seats are far below 2^63
+		promised := p.PromiseIn(part.Name, line)
+		previous := poolUse.drawnBy(part.Name, line)
+		updated := previous
+		store.AddSigned(&updated, n)
+		draw := store.Edit(t.ContractDraw(part.Name, line))
+		draw.add(n, delta.standby)
+		*draw.beyondPromise(p) += contracts.Excess(updated, promised) - contracts.Excess(previous, promised)
+		t.setDraw(part.Name, line, draw)
 		if delta.charge != nil {
-			u.drawn = u.drawn.Plus(base.Quantities{{Name: lineKey(x.Name, line), N: now - previous}})
+			poolUse.drawn = poolUse.drawn.Plus(base.Quantities{{Name: lineKey(part.Name, line), N: updated - previous}})
 		}
 		if line != product {
-			d = store.Edit(t.ContractDraw(x.Name, product))
+			draw = store.Edit(t.ContractDraw(part.Name, product))
 			if !delta.standby {
-				store.AddSigned(&d.units, n)
+				store.AddSigned(&draw.units, n)
 			}
-			d.add(sign*int64(seatsIn(delta.charge, x.N)), delta.standby) //nolint:gosec // G115: as above
-			t.setDraw(x.Name, product, d)
+			draw.add(sign*int64(seatsIn(delta.charge, part.N)), delta.standby) //nolint:gosec // G115: as above
+			t.setDraw(part.Name, product, draw)
 		}
 	}
 }
@@ -318,9 +318,9 @@ func (t *Tables) addContractUse(p *Pool, u *PoolUse, product string, delta useDe
 // countSharedQueue adds to the tickets that wait for a product in the shared pools of a contract.
 func (t *Tables) countSharedQueue(p *Pool, product string, delta int64) {
 	if p.Shared && p.Stock == nil {
-		d := store.Edit(t.ContractDraw(p.Contract, product))
-		store.AddSigned(&d.waiting, delta)
-		t.setDraw(p.Contract, product, d)
+		draw := store.Edit(t.ContractDraw(p.Contract, product))
+		store.AddSigned(&draw.waiting, delta)
+		t.setDraw(p.Contract, product, draw)
 	}
 }
 
@@ -328,19 +328,19 @@ func (t *Tables) countSharedQueue(p *Pool, product string, delta int64) {
 // That is so if promised and shared seats together exceed the quantity. It is also so if p is
 // shared and another shared pool has waiting tickets, and wherever a pool has a stock.
 func (t *Tables) poolsCompete(p *Pool, product string) bool {
-	d := t.ContractDraw(p.Contract, product)
-	if p.Stock != nil || d.stocks > 0 {
+	draw := t.ContractDraw(p.Contract, product)
+	if p.Stock != nil || draw.stocks > 0 {
 		return true
 	}
-	if d.promised+t.unpromised(d) > t.contractQuantity(p.Contract, product) {
+	if draw.promised+t.unpromised(draw) > t.contractQuantity(p.Contract, product) {
 		return true
 	}
-	return p.Shared && d.waiting > t.UseOf(p).ofProduct(product).Waiting
+	return p.Shared && draw.waiting > t.UseOf(p).ofProduct(product).Waiting
 }
 
 // unusedSeats returns how many reserved seats of a product are free.
-func (p *Pool) unusedSeats(x *fsmpb.PoolProduct, out base.Quantities) uint64 {
-	unused := func(r *fsmpb.Reservation) uint64 { return contracts.Excess(r.Seats, out.Get(r.Name)) }
+func (p *Pool) unusedSeats(x *fsmpb.PoolProduct, inUse base.Quantities) uint64 {
+	unused := func(r *fsmpb.Reservation) uint64 { return contracts.Excess(r.Seats, inUse.Get(r.Name)) }
 	return p.Watch.GetReserved() + lists.Sum(x.GetReservations(), unused)
 }
 
@@ -402,10 +402,10 @@ func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 		product, units *Draw
 	}
 	previous := make([]metered, 0, 1)
-	for _, x := range p.ChargedTo(delta.charge, 0) {
-		m := metered{contract: x.Name, product: s.ContractDraw(x.Name, product)}
+	for _, part := range p.ChargedTo(delta.charge, 0) {
+		m := metered{contract: part.Name, product: s.ContractDraw(part.Name, product)}
 		if units != "" {
-			m.units = s.ContractDraw(x.Name, units)
+			m.units = s.ContractDraw(part.Name, units)
 		}
 		previous = append(previous, m)
 	}

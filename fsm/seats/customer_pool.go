@@ -41,11 +41,11 @@ func (s *State) retirePoolName(p *Pool) {
 	customer := s.CustomerOf(p.Contract)
 	s.freePoolName(p.Name)
 	if names := store.NamesIn(s.formerPoolsOf, customer); len(names) >= MaxFormerPools {
-		row := func(name string) uint64 {
-			x, _ := s.FormerPoolTable.Get(name)
-			return x.Row
+		deletedAtRow := func(name string) uint64 {
+			former, _ := s.FormerPoolTable.Get(name)
+			return former.Row
 		}
-		oldest := slices.MinFunc(names, func(a, b string) int { return cmp.Compare(row(a), row(b)) })
+		oldest := slices.MinFunc(names, func(a, b string) int { return cmp.Compare(deletedAtRow(a), deletedAtRow(b)) })
 		s.freePoolName(oldest)
 		s.dropUsage(oldest)
 	}
@@ -57,9 +57,9 @@ func (s *State) retirePoolName(p *Pool) {
 
 // claimPoolName gives a new pool its name. It drops any usage that another owner's pool left under that name.
 func (s *State) claimPoolName(p *Pool) {
-	x, known := s.FormerPoolTable.Get(p.Name)
+	former, known := s.FormerPoolTable.Get(p.Name)
 	s.freePoolName(p.Name)
-	if s.Follows(rules.CustomersAreApart) && (!known || x.Customer != s.CustomerOf(p.Contract) || x.Site != p.Site) {
+	if s.Follows(rules.CustomersAreApart) && (!known || former.Customer != s.CustomerOf(p.Contract) || former.Site != p.Site) {
 		s.dropUsage(p.Name)
 	}
 }
@@ -71,9 +71,9 @@ func (s *State) SetFormerPool(r *fsmpb.FormerPoolRecord) {
 }
 
 func (s *State) freePoolName(name string) {
-	if x, ok := s.FormerPoolTable.Get(name); ok {
+	if former, ok := s.FormerPoolTable.Get(name); ok {
 		s.FormerPoolTable.Delete(&s.Checksum, name)
-		s.formerPoolsOf.Keys.Delete(store.OwnedName{Owner: x.Customer, Name: name})
+		s.formerPoolsOf.Keys.Delete(store.OwnedName{Owner: former.Customer, Name: name})
 	}
 }
 
@@ -87,18 +87,18 @@ func PoolNameTaken(pool string) *fsmpb.Refusal {
 func (s *State) nameIsTaken(p *Pool) bool {
 	customer := s.CustomerOf(p.Contract)
 	site := s.Command.GetSite()
-	x, known := s.FormerPoolTable.Get(p.Name)
+	former, known := s.FormerPoolTable.Get(p.Name)
 	switch {
 	case !known:
 		// An earlier version may have deleted such a pool, or a restored backup may lack it. Only an operator can
 		// know whose it was.
 		callerIsRestricted := s.Command.GetCustomer() != "" || site != ""
 		return callerIsRestricted && s.tokenListsPool(p.Name)
-	case s.tokens().SeparatesCustomers(x.Customer, customer), site != "" && site != x.Site:
+	case s.tokens().SeparatesCustomers(former.Customer, customer), site != "" && site != former.Site:
 		return true
 	}
-	otherSite := x.Site != p.Site && x.Site != "" && p.Site != ""
-	otherCustomer := x.Customer != customer && x.Vendor == contracts.VendorOf(p.Contract)
+	otherSite := former.Site != p.Site && former.Site != "" && p.Site != ""
+	otherCustomer := former.Customer != customer && former.Vendor == contracts.VendorOf(p.Contract)
 	return (otherSite || otherCustomer) && s.tokenListsPool(p.Name)
 }
 
@@ -113,8 +113,8 @@ func (s *State) ownerRefusal(old, next *Pool) *fsmpb.Refusal {
 	customer := s.CustomerOf(cmp.Or(old, next).Contract)
 	for i, key := range next.Contracts() {
 		// Earlier versions let a pool have the contracts of several customers.
-		had := i > 0 && old != nil && old.DrawsOn(key)
-		if other := s.CustomerOf(key); other != "" && !had && s.tokens().SeparatesCustomers(customer, other) {
+		alreadyUsed := i > 0 && old != nil && old.DrawsOn(key)
+		if other := s.CustomerOf(key); other != "" && !alreadyUsed && s.tokens().SeparatesCustomers(customer, other) {
 			return refusals.New(refusals.CustomerDiffers, "what", "Pool "+next.Name)
 		}
 	}
@@ -122,8 +122,8 @@ func (s *State) ownerRefusal(old, next *Pool) *fsmpb.Refusal {
 		return PoolNameTaken(next.Name)
 	}
 	if old == nil && s.Command.GetCustomer() != "" {
-		has := len(s.CustomerPools(customer))
-		if refusal := s.contracts().CustomerQuotaRefusal("pools", has, has+1, contracts.CustomerPools); refusal != nil {
+		poolCount := len(s.CustomerPools(customer))
+		if refusal := s.contracts().CustomerQuotaRefusal("pools", poolCount, poolCount+1, contracts.CustomerPools); refusal != nil {
 			return refusal
 		}
 	}
@@ -225,12 +225,12 @@ func (t *Tables) customerOfPools(names []string) (customer string) {
 }
 
 // CallerQuotaCustomer returns the customer whose quota a caller uses, or "" if there is none (rule M6).
-func (t *Tables) CallerQuotaCustomer(x roles.Scope) string {
-	customer := x.Customer
+func (t *Tables) CallerQuotaCustomer(scope roles.Scope) string {
+	customer := scope.Customer
 	if customer == "" && t.CustomerRefs.Len()+t.CustomerTable.Len() > 0 {
-		customer = t.CustomerOfScope(x)
+		customer = t.CustomerOfScope(scope)
 	}
-	if !t.QuotasApplyTo(customer, x) {
+	if !t.QuotasApplyTo(customer, scope) {
 		return ""
 	}
 	return customer
@@ -245,11 +245,11 @@ func (t *Tables) TokensForCustomer(customer string) []*tokens.Token {
 }
 
 // CustomerOfScope returns the customer who has a scope's instance or all of its pools, or "".
-func (t *Tables) CustomerOfScope(x roles.Scope) (customer string) {
-	if i, ok := t.InstanceTable.Get(x.Instance); ok {
+func (t *Tables) CustomerOfScope(scope roles.Scope) (customer string) {
+	if i, ok := t.InstanceTable.Get(scope.Instance); ok {
 		return t.CustomerOf(i.Contract)
 	}
-	for _, name := range x.Pools {
+	for _, name := range scope.Pools {
 		switch p, ok := t.PoolTable.Get(name); {
 		case roles.IsWildcard(name), ok && customer != "" && t.CustomerOf(p.Contract) != customer:
 			return ""

@@ -228,7 +228,7 @@ func (s *State) KeepDenialsOf(present *Tables) {
 		s.SetDenial(d.DenialRecord)
 	}
 	store.DeleteRows(&s.Checksum, s.ShortageTable, func(*ProductShortage) bool { return true })
-	for _, x := range present.ShortageTable.Rows.Values() {
-		s.SetShortage(x.ShortageRecord)
+	for _, shortage := range present.ShortageTable.Rows.Values() {
+		s.SetShortage(shortage.ShortageRecord)
 	}
 }

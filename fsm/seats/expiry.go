@@ -36,10 +36,10 @@ func (s *State) ExpireLeaseOrTicket(next base.LeaseDeadline, done *fsmpb.Expired
 		}
 		return
 	}
-	t, _ := s.TicketTable.Get(next.ID())
-	p := s.PoolByID(t.PoolID)
-	s.DropTicket(p, t, CauseRanOut)
-	if t.Offered {
+	ticket, _ := s.TicketTable.Get(next.ID())
+	p := s.PoolByID(ticket.PoolID)
+	s.DropTicket(p, ticket, CauseRanOut)
+	if ticket.Offered {
 		done.Offers = append(done.Offers, next.ID())
 	} else {
 		done.Tickets = append(done.Tickets, next.ID())

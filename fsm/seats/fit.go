@@ -26,12 +26,12 @@ type Claimant struct {
 	// lane is the reservation that the claimant may use, or "".
 	lane string
 	ask  *fsmpb.Checkout
-	// behind holds the seats that the claimant must leave to earlier tickets.
-	behind contractClaims
-	// own is the lingering lease that makes way for the claimant, or nil.
-	own *Lease
-	// unlimited is true to ignore the pool's limits for users and groups, and ask only what is free.
-	unlimited bool
+	// earlierClaims holds the seats that the claimant must leave to earlier tickets.
+	earlierClaims contractClaims
+	// ownLease is the lingering lease that makes way for the claimant, or nil.
+	ownLease *Lease
+	// ignoreLimits is true to ignore the pool's limits for users and groups, and ask only what is free.
+	ignoreLimits bool
 }
 
 // Shortage says which limit left a claimant without seats.
@@ -58,17 +58,17 @@ type Shortage struct {
 // ClaimantOf returns the claimant for a request or ticket in a pool. Its count is the least that the seats
 // can take.
 func (t *Tables) ClaimantOf(p *Pool, ask *fsmpb.Checkout, lane string) Claimant {
-	who := Claimant{product: ask.Product, count: ask.Count, lane: lane, ask: ask}
+	claimant := Claimant{product: ask.Product, count: ask.Count, lane: lane, ask: ask}
 	if p.Stock != nil {
-		who.count *= max(t.leadContract(p, ask).Doc.Terms[ask.Product].Cost, 1)
+		claimant.count *= max(t.leadContract(p, ask).Doc.Terms[ask.Product].Cost, 1)
 	}
 	if t.costsMayDiffer(p) {
-		if all := t.usableSources(p, who, nil); len(all) > 0 {
+		if all := t.usableSources(p, claimant, nil); len(all) > 0 {
 			cheapest := slices.MinFunc(all, func(a, b source) int { return cmp.Compare(a.cost, b.cost) })
-			who.count = ask.Count * max(cheapest.cost, 1)
+			claimant.count = ask.Count * max(cheapest.cost, 1)
 		}
 	}
-	return who
+	return claimant
 }
 
 func (t *Tables) costsMayDiffer(p *Pool) bool {
@@ -76,15 +76,15 @@ func (t *Tables) costsMayDiffer(p *Pool) bool {
 }
 
 // usableSources is like sourcesFor, but leaves out the groups that could never serve a claimant, if another could.
-func (t *Tables) usableSources(p *Pool, who Claimant, list sources) sources {
-	all := t.sourcesFor(p, who.ask, list)
-	if len(all) < 2 || !t.Follows(rules.AllCostsAreWeighed) || p.Product(who.product) == nil {
+func (t *Tables) usableSources(p *Pool, claimant Claimant, list sources) sources {
+	all := t.sourcesFor(p, claimant.ask, list)
+	if len(all) < 2 || !t.Follows(rules.AllCostsAreWeighed) || p.Product(claimant.product) == nil {
 		return all
 	}
 	var usable sources
-	for g := range all.groups {
-		if g.weight(who.ask) <= min(t.poolLimitFor(p, who), g.capacity()) {
-			usable = append(usable, g...)
+	for group := range all.groups {
+		if group.weight(claimant.ask) <= min(t.poolLimitFor(p, claimant), group.capacity()) {
+			usable = append(usable, group...)
 		}
 	}
 	if usable == nil {
@@ -95,67 +95,67 @@ func (t *Tables) usableSources(p *Pool, who Claimant, list sources) sources {
 
 // FitSeats looks for free seats for a claimant. If several groups of contracts have them, it takes the best one (see
 // ranksBefore). If none has, it returns the shortage of the first group.
-func (t *Tables) FitSeats(p *Pool, claimant Claimant) (got SeatCount, first *Shortage) {
+func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstShortage *Shortage) {
 	all := t.usableSources(p, claimant, make(sources, 0, 1))
 	minCount := claimant.count
-	rivals, behind := claimant.behind.deductFrom(t, p, claimant, all)
+	rivals, behind := claimant.earlierClaims.deductFrom(t, p, claimant, all)
 	var best sources
 	var overLimit uint64
-	for g := range all.groups {
+	for group := range all.groups {
 		// From here on, the count is in units, whose number depends on the contracts.
-		claimant.count = g.weight(claimant.ask)
+		claimant.count = group.weight(claimant.ask)
 		free, shortage := t.fitPool(p, claimant)
 		if shortage == nil {
-			shortage = t.contractShortage(p, g, claimant)
+			shortage = t.contractShortage(p, group, claimant)
 		}
 		comparesCosts := t.Follows(rules.AllCostsAreWeighed)
 		// The earlier conditions checked the limits and the low-water mark only at the lowest cost.
 		costsMore := comparesCosts && claimant.count > minCount
 		switch {
 		case shortage != nil:
-			shortage.cost = g[0].cost
-			first = cmp.Or(first, shortage)
-		case costsMore && !claimant.unlimited &&
+			shortage.cost = group[0].cost
+			firstShortage = cmp.Or(firstShortage, shortage)
+		case costsMore && !claimant.ignoreLimits &&
 			t.RequesterOf(p, claimant.ask).wouldExceedLimit(claimant.product, claimant.count):
 			overLimit = claimant.count
 		case costsMore && t.belowLowWater(p, claimant):
 			// At this group's cost, the borrow would go below the low-water mark.
-		case best == nil, comparesCosts && t.ranksBefore(g, best, claimant.ask):
-			best = g
-			got = free
+		case best == nil, comparesCosts && t.ranksBefore(group, best, claimant.ask):
+			best = group
+			seats = free
 		}
 	}
 	if best != nil {
-		got.Charge = t.chargeFor(p, best, claimant.ask)
-		return got, nil
+		seats.Charge = t.chargeFor(p, best, claimant.ask)
+		return seats, nil
 	}
-	first = cmp.Or(first, &Shortage{Code: refusals.QuantityReached, shared: true})
-	first.unitsOverLimit = overLimit
-	first.rivals = rivals
-	first.behind = behind
-	return SeatCount{}, first
+	firstShortage = cmp.Or(firstShortage, &Shortage{Code: refusals.QuantityReached, shared: true})
+	firstShortage.unitsOverLimit = overLimit
+	firstShortage.rivals = rivals
+	firstShortage.behind = behind
+	return SeatCount{}, firstShortage
 }
 
 // ranksBefore reports whether group a serves a request better than group b. For a borrow, the group whose bought seats
 // last longer is better, because a borrow can't outlast its contract. Otherwise the group that needs the lower tier
 // is.
 func (t *Tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
-	reachA, reachB := t.reachMs(a, ask), t.reachMs(b, ask)
+	reachA, reachB := t.borrowableUntilMs(a, ask), t.borrowableUntilMs(b, ask)
 	if reachA != reachB {
 		return reachA > reachB
 	}
 	return a.lastingUntil(reachA).tierFor(a.weight(ask)) < b.lastingUntil(reachB).tierFor(b.weight(ask))
 }
 
-// reachMs returns until when a borrow can last on a group's bought seats. It is 0 if those are too few, and for other
+// borrowableUntilMs returns until when a borrow can last on a group's bought seats. It is 0 if those are too few, and for other
 // requests.
-func (t *Tables) reachMs(g sources, ask *fsmpb.Checkout) (ms int64) {
+func (t *Tables) borrowableUntilMs(group sources, ask *fsmpb.Checkout) (ms int64) {
 	if ask.BorrowDays == 0 || !t.Follows(rules.BorrowsGetLastingSeats) {
 		return 0
 	}
-	for _, x := range g {
-		until := min(x.lastsMs(), t.Now.WallMs+int64(ask.BorrowDays)*base.DayMs)
-		if until > ms && g.lastingUntil(until).free(boughtSeats) >= g.weight(ask) {
+	for _, src := range group {
+		until := min(src.lastsMs(), t.Now.WallMs+int64(ask.BorrowDays)*base.DayMs)
+		if until > ms && group.lastingUntil(until).free(boughtSeats) >= group.weight(ask) {
 			ms = until
 		}
 	}
@@ -163,14 +163,14 @@ func (t *Tables) reachMs(g sources, ask *fsmpb.Checkout) (ms int64) {
 }
 
 // chargeFor says to which contracts of a group a request's seats are charged. It is nil in a pool without a stock.
-func (t *Tables) chargeFor(p *Pool, g sources, ask *fsmpb.Checkout) *fsmpb.Charge {
+func (t *Tables) chargeFor(p *Pool, group sources, ask *fsmpb.Checkout) *fsmpb.Charge {
 	if p.Stock == nil {
 		return nil
 	}
 	ttlMs := int64(cmp.Or(ask.Ttl, p.TtlDefault)) * 1000
 	durationMs := cmp.Or(int64(ask.BorrowDays)*base.DayMs, ttlMs)
-	untilMs := cmp.Or(t.reachMs(g, ask), t.Now.WallMs+durationMs)
-	charge := g.charge(g.splitUntil(g.weight(ask), untilMs))
+	untilMs := cmp.Or(t.borrowableUntilMs(group, ask), t.Now.WallMs+durationMs)
+	charge := group.charge(group.splitUntil(group.weight(ask), untilMs))
 	if !t.Follows(rules.SeatsMoveAsRequests) {
 		charge.ReleasedMs = ask.ReleasedMs
 	}
@@ -178,8 +178,8 @@ func (t *Tables) chargeFor(p *Pool, g sources, ask *fsmpb.Checkout) *fsmpb.Charg
 }
 
 // belowLowWater reports whether a claimant would borrow seats that must stay (rule K4).
-func (t *Tables) belowLowWater(p *Pool, who Claimant) bool {
-	return who.ask.BorrowDays > 0 && t.UseOf(p).ofProduct(who.product).borrowed+who.count > p.borrowable(who.product)
+func (t *Tables) belowLowWater(p *Pool, claimant Claimant) bool {
+	return claimant.ask.BorrowDays > 0 && t.UseOf(p).ofProduct(claimant.product).borrowed+claimant.count > p.borrowable(claimant.product)
 }
 
 // borrowable returns how much of a product can be borrowed.
@@ -190,20 +190,20 @@ func (p *Pool) borrowable(product string) uint64 {
 
 // fitPool is the part of FitSeats that looks at the pool's own limits. Seats that are reserved for others count
 // as used (rule P7).
-func (t *Tables) fitPool(p *Pool, who Claimant) (SeatCount, *Shortage) {
-	product := p.Product(who.product)
+func (t *Tables) fitPool(p *Pool, claimant Claimant) (SeatCount, *Shortage) {
+	product := p.Product(claimant.product)
 	total := t.UseOf(p)
-	u := total.ofProduct(who.product)
-	own := t.freeInReservation(p, who)
-	got := SeatCount{Count: who.count}
-	got.reserved = min(own, who.count)
-	if got.reserved > 0 {
-		got.reservation = who.lane
+	counts := total.ofProduct(claimant.product)
+	freeReserved := t.freeInReservation(p, claimant)
+	seats := SeatCount{Count: claimant.count}
+	seats.reserved = min(freeReserved, claimant.count)
+	if seats.reserved > 0 {
+		seats.reservation = claimant.lane
 	}
 	size := p.Size
-	if len(p.Seats) > 0 || who.ask.GetSeat() != "" {
-		if short := t.awaitedSeat(p, who); short != nil {
-			return got, short
+	if len(p.Seats) > 0 || claimant.ask.GetSeat() != "" {
+		if shortage := t.awaitedSeat(p, claimant); shortage != nil {
+			return seats, shortage
 		}
 		size = t.sizeInService(p)
 	}
@@ -213,91 +213,91 @@ func (t *Tables) fitPool(p *Pool, who Claimant) (SeatCount, *Shortage) {
 	}
 	switch {
 	case t.PoolIsStale(p):
-		return got, &Shortage{Code: refusals.PoolStale, wholePool: true}
-	case total.Used+who.count > size:
-		return got, &Shortage{Code: refusals.PoolFull, used: total.Used, limit: size, wholePool: true}
-	case u.Used+who.count > productLimit:
-		return got, &Shortage{Code: refusals.CapReached, used: u.Used, limit: productLimit}
-	case who.count <= own && t.Follows(rules.ReservationsGiveWay):
+		return seats, &Shortage{Code: refusals.PoolStale, wholePool: true}
+	case total.Used+claimant.count > size:
+		return seats, &Shortage{Code: refusals.PoolFull, used: total.Used, limit: size, wholePool: true}
+	case counts.Used+claimant.count > productLimit:
+		return seats, &Shortage{Code: refusals.CapReached, used: counts.Used, limit: productLimit}
+	case claimant.count <= freeReserved && t.Follows(rules.ReservationsGiveWay):
 		// If other reservations counted here, a pool with too few seats for them all would serve none.
-	case total.unused > own:
-		return got, t.reservedShortage(p, who, own, size, productLimit)
+	case total.unused > freeReserved:
+		return seats, t.reservedShortage(p, claimant, freeReserved, size, productLimit)
 	}
-	return got, nil
+	return seats, nil
 }
 
 // reservedShortage returns the shortage if a claimant would take seats that are reserved for others, or else nil. own
 // counts the free seats of their reservation, and productLimit the seats that their product may use.
-func (t *Tables) reservedShortage(p *Pool, who Claimant, own, size, productLimit uint64) *Shortage {
+func (t *Tables) reservedShortage(p *Pool, claimant Claimant, own, size, productLimit uint64) *Shortage {
 	total := t.UseOf(p)
-	u := total.ofProduct(who.product)
+	counts := total.ofProduct(claimant.product)
 	apart := p.countsProductsApart()
-	if taken := total.Used + total.unused - own; !apart && taken+who.count > size {
+	if taken := total.Used + total.unused - own; !apart && taken+claimant.count > size {
 		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: size, wholePool: true}
 	}
-	if apart && u.unused > own {
-		_, left := t.productRoom(p, who.product)
-		productLimit = min(productLimit, u.Used+left)
+	if apart && counts.unused > own {
+		_, left := t.productRoom(p, claimant.product)
+		productLimit = min(productLimit, counts.Used+left)
 	}
-	if taken := u.Used + u.unused - own; taken+who.count > productLimit {
+	if taken := counts.Used + counts.unused - own; taken+claimant.count > productLimit {
 		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: productLimit}
 	}
 	return nil
 }
 
 // contractShortage returns the shortage if a claimant needs more than the sources have, and otherwise nil.
-func (t *Tables) contractShortage(p *Pool, g sources, who Claimant) *Shortage {
-	line := cmp.Or(g[0].units, who.product)
-	need := who.count + t.aboutToMove(p, line)
-	free := g.free(overdraftSeats)
+func (t *Tables) contractShortage(p *Pool, group sources, claimant Claimant) *Shortage {
+	line := cmp.Or(group[0].units, claimant.product)
+	need := claimant.count + t.aboutToMove(p, line)
+	free := group.free(overdraftSeats)
 	if need <= free {
 		return nil
 	}
-	used := contracts.Excess(g.capacity()+need-who.count, free)
-	short := &Shortage{Code: refusals.QuantityReached, used: used, limit: g.capacity()}
-	if need > lists.Sum(g, func(x source) uint64 { return x.uncapped }) {
+	used := contracts.Excess(group.capacity()+need-claimant.count, free)
+	shortage := &Shortage{Code: refusals.QuantityReached, used: used, limit: group.capacity()}
+	if need > lists.Sum(group, func(x source) uint64 { return x.uncapped }) {
 		// All products of the pool take the same units.
-		short.line = line
-		short.wholePool = line != who.product
-		short.shared = need > lists.Sum(g, func(x source) uint64 { return x.left })
+		shortage.line = line
+		shortage.wholePool = line != claimant.product
+		shortage.shared = need > lists.Sum(group, func(x source) uint64 { return x.left })
 	}
 	if p.Stock == nil {
 		// With one contract, its own counts are more informative.
-		d := t.ContractDraw(p.Contract, line)
-		short.used = d.Used
-		short.limit = t.contractQuantity(p.Contract, line)
-		if short.shared {
-			short.used = t.unpromised(d)
-			short.limit = contracts.Excess(short.limit, d.promised)
+		draw := t.ContractDraw(p.Contract, line)
+		shortage.used = draw.Used
+		shortage.limit = t.contractQuantity(p.Contract, line)
+		if shortage.shared {
+			shortage.used = t.unpromised(draw)
+			shortage.limit = contracts.Excess(shortage.limit, draw.promised)
 		}
 	}
-	return short
+	return shortage
 }
 
 // maxSeats returns the most seats that a claimant could ever get. A ticket for more would wait for ever.
-func (t *Tables) maxSeats(p *Pool, who Claimant) (n uint64) {
-	limit := t.poolLimitFor(p, who)
-	for g := range t.sourcesFor(p, who.ask, make(sources, 0, 1)).groups {
-		n = max(n, min(limit, g.capacity())/max(g[0].cost, 1))
+func (t *Tables) maxSeats(p *Pool, claimant Claimant) (n uint64) {
+	limit := t.poolLimitFor(p, claimant)
+	for group := range t.sourcesFor(p, claimant.ask, make(sources, 0, 1)).groups {
+		n = max(n, min(limit, group.capacity())/max(group[0].cost, 1))
 	}
 	return n
 }
 
 // poolLimitFor returns the most that a pool's own limits leave a claimant.
-func (t *Tables) poolLimitFor(p *Pool, who Claimant) uint64 {
-	product := p.Product(who.product)
+func (t *Tables) poolLimitFor(p *Pool, claimant Claimant) uint64 {
+	product := p.Product(claimant.product)
 	limit := contracts.Excess(p.Size, p.Watch.GetReserved())
 	apart := p.countsProductsApart()
 	if apart && len(product.Reservations) > 0 {
-		limit, _ = t.productRoom(p, who.product)
+		limit, _ = t.productRoom(p, claimant.product)
 	}
 	for _, other := range p.Products {
 		if !apart || other == product {
-			limit = contracts.Excess(limit, ReservedSeats(other, product, who.lane))
+			limit = contracts.Excess(limit, ReservedSeats(other, product, claimant.lane))
 		}
 	}
 	if product.Cap != 0 {
-		reserved := ReservedSeats(product, product, who.lane) + p.Watch.GetReserved()
+		reserved := ReservedSeats(product, product, claimant.lane) + p.Watch.GetReserved()
 		limit = min(limit, contracts.Excess(product.Cap, reserved))
 	}
 	return limit

@@ -146,10 +146,10 @@ func (s *State) dropOvertakenTickets(present *Tables) {
 			hasForgotten[l.PoolID] = true
 		}
 	}
-	for _, t := range s.TicketTable.Rows.Values() {
-		_, waits := present.TicketTable.Get(t.ID)
-		if hasForgotten[t.PoolID] || !waits && present.hasLivePool(t.PoolID) {
-			s.DropTicket(s.PoolByID(t.PoolID), t, CauseReturned)
+	for _, ticket := range s.TicketTable.Rows.Values() {
+		_, waits := present.TicketTable.Get(ticket.ID)
+		if hasForgotten[ticket.PoolID] || !waits && present.hasLivePool(ticket.PoolID) {
+			s.DropTicket(s.PoolByID(ticket.PoolID), ticket, CauseReturned)
 		}
 	}
 }

@@ -38,22 +38,22 @@ type Free struct {
 // freeSeats returns what a pool could grant of each of its products, in their order.
 func (t *Tables) freeSeats(p *Pool) []Free {
 	list := make([]Free, len(p.Products))
-	for i, x := range p.Products {
-		if r, why := t.anonymousRequest(p, x.Name); r == nil {
+	for i, product := range p.Products {
+		if r, why := t.anonymousRequest(p, product.Name); r == nil {
 			list[i].Why = why
 			list[i].closed = why != "" && why != refusals.NoneInactive
 		} else {
 			list[i].Seats, list[i].Why = t.countFree(p, r)
 		}
-		list[i].Reserved = t.UseOf(p).ofProduct(x.Name).unused
-		list[i].Dropped = list[i].Why != "" && t.hasDropped(p, x.Name)
+		list[i].Reserved = t.UseOf(p).ofProduct(product.Name).unused
+		list[i].Dropped = list[i].Why != "" && t.hasDropped(p, product.Name)
 	}
 	return list
 }
 
 // anonymousRequest returns the request of somebody without a reservation, or why the pool serves no request.
 func (t *Tables) anonymousRequest(p *Pool, product string) (*Request, refusals.NoneFree) {
-	r := &Request{Tables: t, Ask: &fsmpb.Checkout{Pool: p.Name, Product: product, Count: 1}, unlimited: true}
+	r := &Request{Tables: t, Ask: &fsmpb.Checkout{Pool: p.Name, Product: product, Count: 1}, ignoreLimits: true}
 	if refusal := r.checkOpen(); refusal != nil {
 		return nil, noneFreeReasons[refusals.Code(refusal.Code)]
 	}
@@ -65,13 +65,13 @@ func (t *Tables) anonymousRequest(p *Pool, product string) (*Request, refusals.N
 // that the number can't differ from what a checkout finds.
 func (t *Tables) countFree(p *Pool, r *Request) (uint64, refusals.NoneFree) {
 	product := r.Ask.Product
-	one := r.claimant()
-	maximum := t.maxSeats(p, one)
+	claimant := r.claimant()
+	maximum := t.maxSeats(p, claimant)
 	if maximum == 0 {
 		return 0, t.whyNeverFree(p, product)
 	}
-	if _, lack := t.FitSeats(p, one); lack != nil {
-		return 0, t.whyNoneFree(p, product, lack)
+	if _, shortage := t.FitSeats(p, claimant); shortage != nil {
+		return 0, t.whyNoneFree(p, product, shortage)
 	}
 	queue := r.queueAhead()
 	fits := func(count uint64) bool {
@@ -83,8 +83,8 @@ func (t *Tables) countFree(p *Pool, r *Request) (uint64, refusals.NoneFree) {
 		return 0, refusals.NoneQueue
 	}
 	// Usually the answer is all that the pool has left, which saves the binary search.
-	u := t.UseOf(p)
-	left := maximum - min(maximum, u.Used+u.Offered)
+	poolUse := t.UseOf(p)
+	left := maximum - min(maximum, poolUse.Used+poolUse.Offered)
 	if left > 0 && fits(left) && (left == maximum || !fits(left+1)) {
 		return left, ""
 	}
@@ -99,9 +99,9 @@ func (t *Tables) whyNeverFree(p *Pool, product string) refusals.NoneFree {
 	cost := t.ClaimantOf(p, ask, "").count
 	var granted uint64
 	contractsHaveSeat := false
-	for g := range t.sourcesFor(p, ask, nil).groups {
-		granted += lists.Sum(g, func(x source) uint64 { return t.contractQuantity(x.Key(), cmp.Or(x.units, product)) })
-		contractsHaveSeat = contractsHaveSeat || g.capacity() >= g.weight(ask)
+	for group := range t.sourcesFor(p, ask, nil).groups {
+		granted += lists.Sum(group, func(x source) uint64 { return t.contractQuantity(x.Key(), cmp.Or(x.units, product)) })
+		contractsHaveSeat = contractsHaveSeat || group.capacity() >= group.weight(ask)
 	}
 	switch {
 	case granted < cost:
@@ -117,28 +117,28 @@ func (t *Tables) whyNeverFree(p *Pool, product string) refusals.NoneFree {
 }
 
 // whyNoneFree translates a shortage into the reason why no seat is free now.
-func (t *Tables) whyNoneFree(p *Pool, product string, short *Shortage) refusals.NoneFree {
-	u := t.UseOf(p).countsOf(product)
-	if short.wholePool {
-		u = t.UseOf(p).countsOf("")
+func (t *Tables) whyNoneFree(p *Pool, product string, shortage *Shortage) refusals.NoneFree {
+	counts := t.UseOf(p).countsOf(product)
+	if shortage.wholePool {
+		counts = t.UseOf(p).countsOf("")
 	}
-	switch offer := t.lineSupplyOf(p, product); {
-	case short.Code == refusals.PoolStale:
+	switch supply := t.lineSupplyOf(p, product); {
+	case shortage.Code == refusals.PoolStale:
 		return refusals.NoneStale
-	case short.Code == refusals.SeatOutOfService:
+	case shortage.Code == refusals.SeatOutOfService:
 		return refusals.NoneInService
-	case offer.overdrawn:
+	case supply.overdrawn:
 		return refusals.NoneOverdrawn
-	case short.Code == refusals.SeatsReserved && offer.free == 0 && offer.current < offer.maximum:
+	case shortage.Code == refusals.SeatsReserved && supply.free == 0 && supply.current < supply.maximum:
 		// The reserved seats are gone, too.
 		return refusals.NoneOtherPools
-	case short.Code == refusals.SeatsReserved:
+	case shortage.Code == refusals.SeatsReserved:
 		return refusals.NoneReserved
-	case short.Code == refusals.QuantityReached && short.used > u.Used:
+	case shortage.Code == refusals.QuantityReached && shortage.used > counts.Used:
 		return refusals.NoneOtherPools
-	case u.standby > 0:
+	case counts.standby > 0:
 		return refusals.NoneStandby
-	case u.Offered > 0:
+	case counts.Offered > 0:
 		return refusals.NoneOffered
 	}
 	return refusals.NoneInUse

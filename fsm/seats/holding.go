@@ -96,19 +96,19 @@ func holdingRowKey(key string, number uint64) string {
 
 // Holding returns the last holding of a key, or nil if none is open.
 func (t *Tables) Holding(key string) (last *Holding) {
-	t.HoldingTable.Rows.Ascend(key, func(row string, x *Holding) bool {
-		isNumberedRow := x.Project == "" && strings.HasPrefix(row, key)
+	t.HoldingTable.Rows.Ascend(key, func(row string, holding *Holding) bool {
+		isNumberedRow := holding.Project == "" && strings.HasPrefix(row, key)
 		if row == key || isNumberedRow {
-			last = x
+			last = holding
 		}
 		return false
 	})
 	return last
 }
 
-func (s *State) setHolding(x *Holding) {
-	old := s.HoldingTable.Set(&s.Checksum, x.rowKey(), x)
-	if old == nil && x.Project != "" {
+func (s *State) setHolding(holding *Holding) {
+	old := s.HoldingTable.Set(&s.Checksum, holding.rowKey(), holding)
+	if old == nil && holding.Project != "" {
 		s.OpenProjects++
 	}
 }
@@ -145,15 +145,15 @@ func sessionFromProto(r *fsmpb.LeaseRecord) *session {
 	if r.Seat == "" && r.Idle == 0 {
 		return nil
 	}
-	x := &session{Idleness: Idleness{r.Idle, r.Overdue, r.Warned}}
+	result := &session{Idleness: Idleness{r.Idle, r.Overdue, r.Warned}}
 	if r.Seat != "" {
-		x.key = HoldingKey(r)
-		x.sharing = sharing{signed.SeatKind(r.Seat), r.Sessions}
-		x.machine = r.Machine
-		x.count = r.Count
-		x.byLogin = r.ByLogin
+		result.key = HoldingKey(r)
+		result.sharing = sharing{signed.SeatKind(r.Seat), r.Sessions}
+		result.machine = r.Machine
+		result.count = r.Count
+		result.byLogin = r.ByLogin
 	}
-	return x
+	return result
 }
 
 // HoldingKey returns a key that is the same for all leases that share seats, or "" if the lease has
@@ -206,36 +206,36 @@ func (t *Tables) holdingRefOf(p *Pool, ask *fsmpb.Checkout) holdingRef {
 	if ask.Project != "" {
 		return holdingRef{key: projectKey(p.Name, ask.Project)}
 	}
-	x := holdingRef{sharing: t.sharingOf(p, ask.Product)}
+	ref := holdingRef{sharing: t.sharingOf(p, ask.Product)}
 	// A borrow outlasts all sessions, and nobody can count those that use it offline.
-	if x.kind == signed.SeatSession || ask.BorrowDays > 0 {
+	if ref.kind == signed.SeatSession || ask.BorrowDays > 0 {
 		return holdingRef{}
 	}
-	if x.kind != signed.SeatMachine {
-		x.user = t.personIn(p, ask.User)
+	if ref.kind != signed.SeatMachine {
+		ref.user = t.personIn(p, ask.User)
 	}
-	if x.kind != signed.SeatPerson {
-		x.machine = machineOf(ask)
+	if ref.kind != signed.SeatPerson {
+		ref.machine = machineOf(ask)
 	}
-	if x.machine == "localhost" {
+	if ref.machine == "localhost" {
 		// Many machines call themselves that.
 		return holdingRef{}
 	}
-	x.key = seatKey(p.Name, ask.Product, x.user, x.machine, ask.Count)
-	return x
+	ref.key = seatKey(p.Name, ask.Product, ref.user, ref.machine, ask.Count)
+	return ref
 }
 
 // roomIn returns how many more sessions a holding takes. x may be nil.
-func (t *Tables) roomIn(p *Pool, x *Holding, ref holdingRef) uint64 {
+func (t *Tables) roomIn(p *Pool, holding *Holding, ref holdingRef) uint64 {
 	switch {
-	case x == nil, x.Project != "" && t.projectModel(p, x.Product) == signed.Mono:
+	case holding == nil, holding.Project != "" && t.projectModel(p, holding.Product) == signed.Mono:
 		return 0
 	case ref.sessions == 0:
 		return math.MaxUint64
 	case t.lingeringIn(ref.key) != nil:
 		return uint64(ref.sessions)
 	}
-	return uint64(ref.sessions) - min(uint64(ref.sessions), x.Connections)
+	return uint64(ref.sessions) - min(uint64(ref.sessions), holding.Connections)
 }
 
 // checkHolding finds the holding that a request joins. It refuses only if a project's token allows
@@ -324,19 +324,19 @@ func (s *State) connect(r *Request, held SeatCount) *Lease {
 
 // disconnect takes a lease out of its holding, and returns how many seats that frees.
 func (s *State) disconnect(p *Pool, key string) (freed uint64) {
-	x := s.Holding(key)
-	if x.Connections > 1 {
-		next := store.Edit(x)
+	holding := s.Holding(key)
+	if holding.Connections > 1 {
+		next := store.Edit(holding)
 		next.Connections--
 		s.setHolding(next)
 		return 0
 	}
-	s.HoldingTable.Delete(&s.Checksum, x.rowKey())
-	if x.Project != "" {
+	s.HoldingTable.Delete(&s.Checksum, holding.rowKey())
+	if holding.Project != "" {
 		s.OpenProjects--
 	}
-	s.changeUse(p, x.Product, x.Held.freed())
-	return x.Held.Count
+	s.changeUse(p, holding.Product, holding.Held.freed())
+	return holding.Held.Count
 }
 
 // member is the index key for the leases of a holding. Those in use come first.
@@ -393,25 +393,25 @@ func (t *Tables) mayJoin(p *Pool, open *Holding, ask *fsmpb.Checkout) bool {
 	case open.Project != "" || !t.Follows(rules.SessionsFitTheirSeats):
 		return t.releaseRefusal(p, open, ask) == nil
 	}
-	return !slices.ContainsFunc(t.HoldingsOf(open.Key()), func(x *Holding) bool {
-		return !t.chargeCovers(p, x.Held, ask)
+	return !slices.ContainsFunc(t.HoldingsOf(open.Key()), func(holding *Holding) bool {
+		return !t.chargeCovers(p, holding.Held, ask)
 	})
 }
 
 // chargeCoversSessions reports whether the contracts of some seats would grant each lease of an occupant. It checks
 // the leases one by one, because a combined request would pass without a proof if no contract could prove the
 // newest release.
-func (t *Tables) chargeCoversSessions(p *Pool, held SeatCount, h occupant) bool {
-	return len(p.MoreContracts) == 0 || !slices.ContainsFunc(t.leasesOf(h), func(l *Lease) bool {
-		return !t.chargeCovers(p, held, t.requestOf(occupant{product: h.product, held: h.held, lease: l}))
+func (t *Tables) chargeCoversSessions(p *Pool, held SeatCount, occ occupant) bool {
+	return len(p.MoreContracts) == 0 || !slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool {
+		return !t.chargeCovers(p, held, t.requestOf(occupant{product: occ.product, held: occ.held, lease: l}))
 	})
 }
 
 // releaseRefusal refuses a release that the contracts of a holding don't cover, and any release if the holding
 // only waits for its home nodes after the end of its contract.
-func (t *Tables) releaseRefusal(p *Pool, x *Holding, ask *fsmpb.Checkout) *fsmpb.Refusal {
-	for _, c := range t.contractsOf(p, x.Held.Charge) {
-		if c.HasEnded(t.Now) && !t.isMovable(holdingOccupant(x)) {
+func (t *Tables) releaseRefusal(p *Pool, holding *Holding, ask *fsmpb.Checkout) *fsmpb.Refusal {
+	for _, c := range t.contractsOf(p, holding.Held.Charge) {
+		if c.HasEnded(t.Now) && !t.isMovable(holdingOccupant(holding)) {
 			return c.EndedRefusal()
 		}
 		r := &Request{Tables: t, Ask: ask, contract: c}
@@ -430,22 +430,22 @@ func (s *State) placeSession(r *Request, held SeatCount) {
 	if open == nil {
 		return
 	}
-	room := s.roomIn(p, open, r.holdingRef) > 0
-	joins := s.mayJoin(p, open, r.Ask)
-	switch h := holdingOccupant(open); {
-	case room && joins:
+	hasRoom := s.roomIn(p, open, r.holdingRef) > 0
+	mayJoin := s.mayJoin(p, open, r.Ask)
+	switch occ := holdingOccupant(open); {
+	case hasRoom && mayJoin:
 		// It takes even the room that is kept for an invited ticket, and its seats go to the queue. A further
 		// holding would leave that room unused for good (rule H3).
 		r.holding = open
 	case !s.Follows(rules.SessionsFitTheirSeats):
 		// Earlier rules always open another holding.
-	case !s.chargeCoversSessions(p, held, h):
+	case !s.chargeCoversSessions(p, held, occ):
 		// The new seats would not suit the other sessions, so this session keeps them to itself.
 		r.holdingRef = holdingRef{}
-	case room && open.Number == 0 && s.recharge(p, h, held):
+	case hasRoom && open.Number == 0 && s.recharge(p, occ, held):
 		// The person keeps one seat, now of a contract that also grants the new session.
 		r.holding = s.Holding(r.holdingRef.key)
-	case !joins || held.Count != open.Held.Count:
+	case !mayJoin || held.Count != open.Held.Count:
 		r.holdingRef = holdingRef{}
 	}
 }

@@ -57,14 +57,14 @@ func (l *Lease) setIdleness(to Idleness) {
 
 // indexSession updates the indexes that depend on a lease's holding and idleness.
 func (t *Tables) indexSession(d store.Direction, l *Lease) {
-	x := l.Idleness()
+	idleness := l.Idleness()
 	if key := l.HoldingKey(); key != "" {
-		store.UpdateIndex(&t.members, d, member{key, x.overdue, l.ID})
+		store.UpdateIndex(&t.members, d, member{key, idleness.overdue, l.ID})
 	}
 	const warnedGroup, overdueGroup = 0, 1 // Warned leases sort first.
-	if x.Warned {
+	if idleness.Warned {
 		store.UpdateIndex(&t.idlers, d, PoolKey{l.PoolID, warnedGroup, l.ID})
-	} else if x.overdue {
+	} else if idleness.overdue {
 		store.UpdateIndex(&t.idlers, d, PoolKey{l.PoolID, overdueGroup, l.ID})
 	}
 }
@@ -75,17 +75,17 @@ func (s *State) updateIdleness(p *Pool, l, next *Lease, seconds, limit uint32) {
 	// Time before the checkout doesn't count.
 	ageMs := max(s.Now.WallMs-l.SinceMs, 0)
 	age := min(ageMs/1000, MaxIdle)
-	now := Idleness{seconds: min(seconds, uint32(age))}
+	idleness := Idleness{seconds: min(seconds, uint32(age))}
 	if limit == 0 {
-		now.seconds = 0
+		idleness.seconds = 0
 	}
-	now.overdue = limit != 0 && now.seconds >= limit
-	now.Warned = now.overdue && s.othersIdle(l) && (p.IdleAlways || s.queueNeedsSeats(p, l))
-	next.setIdleness(now)
+	idleness.overdue = limit != 0 && idleness.seconds >= limit
+	idleness.Warned = idleness.overdue && s.othersIdle(l) && (p.IdleAlways || s.queueNeedsSeats(p, l))
+	next.setIdleness(idleness)
 	switch {
-	case now.Warned && l.Idleness().Warned:
+	case idleness.Warned && l.Idleness().Warned:
 		next.EndsMs = l.EndsMs
-	case now.Warned:
+	case idleness.Warned:
 		warningMs := int64(min(next.TTL, minWarningSeconds)) * 1000
 		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+warningMs)
 	}
@@ -102,8 +102,8 @@ func (t *Tables) othersIdle(l *Lease) bool {
 	if slices.ContainsFunc(t.sessions(key, 2), inUse) {
 		return false
 	}
-	x := t.Holding(key)
-	tickets := t.holdingTickets(t.PoolByID(l.PoolID), holdingRef{key: key, user: x.User, machine: x.Machine}, x.Project)
+	holding := t.Holding(key)
+	tickets := t.holdingTickets(t.PoolByID(l.PoolID), holdingRef{key: key, user: holding.User, machine: holding.Machine}, holding.Project)
 	return lists.First(lists.Where(tickets, (*Ticket).IsInvited)) == nil
 }
 
@@ -118,42 +118,42 @@ func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
 	if len(warned) >= maxIdleExamined {
 		return false
 	}
-	with := &idleTrial{State: s.fork(), left: maxIdleExamined}
+	withLease := &idleTrial{State: s.fork(), left: maxIdleExamined}
 	for _, other := range warned {
-		with.endSessions(other)
+		withLease.endSessions(other)
 	}
-	without := &idleTrial{State: with.fork(), left: maxIdleExamined}
-	with.served = 0
-	with.left = maxIdleExamined
-	without.endSessions(l)
+	withoutLease := &idleTrial{State: withLease.fork(), left: maxIdleExamined}
+	withLease.served = 0
+	withLease.left = maxIdleExamined
+	withoutLease.endSessions(l)
 	for _, other := range spared {
-		if without.served > with.served || !with.seatsAwaited(p) {
+		if withoutLease.served > withLease.served || !withLease.seatsAwaited(p) {
 			break
 		}
-		with.endSessions(other)
-		without.endSessions(other)
+		withLease.endSessions(other)
+		withoutLease.endSessions(other)
 	}
-	return without.served > with.served
+	return withoutLease.served > withLease.served
 }
 
 // seatsAwaited reports whether any ticket waits for seats that a pool has. That includes tickets at their limit,
 // because an idle seat may be what fills the limit.
 func (t *Tables) seatsAwaited(p *Pool) bool {
-	return slices.ContainsFunc(t.scanQueues(p).holdbacks, func(b *holdback) bool { return t.UseOf(b.of).Waiting > 0 })
+	return slices.ContainsFunc(t.scanQueues(p).holdbacks, func(b *holdback) bool { return t.UseOf(b.pool).Waiting > 0 })
 }
 
 // otherIdleLeases returns the idle leases that don't share l's seat, from the pools whose seats can serve the same
 // tickets. spared has up to maxIdleExamined of those that have not been warned.
 func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, spared []*Lease) {
 	pools := []*Pool{p}
-	own := l.HoldingKey()
+	holdingKey := l.HoldingKey()
 	if p.Shared {
 		pools = t.sharedPoolsOf(p)
 	}
-	for _, each := range pools {
-		for _, other := range lists.UpTo(maxIdleExamined+1, rowsIn(t.LeaseTable, t.idlers, PoolKey{Pool: each.ID})) {
+	for _, pool := range pools {
+		for _, other := range lists.UpTo(maxIdleExamined+1, rowsIn(t.LeaseTable, t.idlers, PoolKey{Pool: pool.ID})) {
 			switch {
-			case other.ID == l.ID, own != "" && other.HoldingKey() == own, !t.othersIdle(other):
+			case other.ID == l.ID, holdingKey != "" && other.HoldingKey() == holdingKey, !t.othersIdle(other):
 				// Skip l's own seat, and seats that another session is still using.
 			case other.Idleness().Warned:
 				warned = append(warned, other)
@@ -171,10 +171,10 @@ func (t *Tables) sharedPoolsOf(p *Pool) (list []*Pool) {
 	contracts := p.Contracts()
 	known := func(key string) bool { return slices.Contains(contracts, key) }
 	for i := 0; i < len(contracts); i++ {
-		for _, each := range t.ContractPools(contracts[i]) {
-			if each.Shared && !slices.ContainsFunc(contracts[:i], each.DrawsOn) {
-				list = append(list, each)
-				contracts = append(contracts, slices.DeleteFunc(each.Contracts(), known)...)
+		for _, pool := range t.ContractPools(contracts[i]) {
+			if pool.Shared && !slices.ContainsFunc(contracts[:i], pool.DrawsOn) {
+				list = append(list, pool)
+				contracts = append(contracts, slices.DeleteFunc(pool.Contracts(), known)...)
 			}
 		}
 	}
@@ -196,20 +196,20 @@ func (x *idleTrial) endSessions(l *Lease) {
 	}
 	outcome := new(fsmpb.Outcome)
 	x.Recorder = ChangeRecorder{Out: outcome}
-	for _, each := range list {
-		if _, ok := x.LeaseTable.Get(each.ID); ok && x.left > 0 {
+	for _, lease := range list {
+		if _, ok := x.LeaseTable.Get(lease.ID); ok && x.left > 0 {
 			x.left--
-			x.EndLease(each, causeIdle)
+			x.EndLease(lease, causeIdle)
 			x.ServeQueues()
 		}
 	}
 	// A claim can open a holding, and so make further offers. An invitation may be withdrawn already.
 	seen := map[uint64]bool{}
 	for i := 0; i < len(outcome.SeatChanges); i++ {
-		if t, ok := x.TicketTable.Get(outcome.SeatChanges[i].Ticket); ok && t.Offered && !seen[t.ID] {
-			seen[t.ID] = true
+		if ticket, ok := x.TicketTable.Get(outcome.SeatChanges[i].Ticket); ok && ticket.Offered && !seen[ticket.ID] {
+			seen[ticket.ID] = true
 			x.served++
-			x.ClaimOffer(&fsmpb.ClaimOffer{Ticket: t.ID, Holder: t.Ask.Holder})
+			x.ClaimOffer(&fsmpb.ClaimOffer{Ticket: ticket.ID, Holder: ticket.Ask.Holder})
 			x.ServeQueues()
 		}
 	}

@@ -63,22 +63,22 @@ func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
 }
 
 // indexTicket adds or removes the index entries that stay the same during a ticket's life.
-func (t *Tables) indexTicket(d store.Direction, x *Ticket) {
-	t.indexTicketInPool(d, x.PoolID, x)
-	if x.apiToken != 0 {
-		store.UpdateCount(t.tokenTickets, d, x.apiToken, 1)
+func (t *Tables) indexTicket(d store.Direction, ticket *Ticket) {
+	t.indexTicketInPool(d, ticket.PoolID, ticket)
+	if ticket.apiToken != 0 {
+		store.UpdateCount(t.tokenTickets, d, ticket.apiToken, 1)
 	}
-	if x.choice != nil {
-		t.indexChoice(d, x)
+	if ticket.choice != nil {
+		t.indexChoice(d, ticket)
 	}
 }
 
 // indexTicketInPool is the part of indexTicket for one of the pools in which a ticket waits.
-func (t *Tables) indexTicketInPool(d store.Direction, pool uint64, x *Ticket) {
-	user := loginHash(x.Ask.User)
-	store.UpdateIndex(&t.TicketsByPool, d, PoolKey{Pool: pool, ID: x.ID})
-	store.UpdateIndex(&t.ticketUsers, d, ticketKey{pool, user, x.turn()})
-	store.UpdateIndex(&t.ticketPlaces, d, ticketKey{pool, store.Hash64(projectOrHost(x.Ask)), x.turn()})
+func (t *Tables) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticket) {
+	user := loginHash(ticket.Ask.User)
+	store.UpdateIndex(&t.TicketsByPool, d, PoolKey{Pool: pool, ID: ticket.ID})
+	store.UpdateIndex(&t.ticketUsers, d, ticketKey{pool, user, ticket.turn()})
+	store.UpdateIndex(&t.ticketPlaces, d, ticketKey{pool, store.Hash64(projectOrHost(ticket.Ask)), ticket.turn()})
 	t.updateLingerWaits(pool, user)
 }
 
@@ -113,11 +113,11 @@ func (t *Tables) indexWaiting(d store.Direction, p *Pool, x *Ticket) {
 	store.UpdateIndex(&t.WaitingTickets, d, ticketKey{pool: p.ID, turn: x.turn()})
 }
 
-func (t *Tables) indexLane(d store.Direction, p *Pool, x *Ticket) {
-	w := t.waiter(p, x)
+func (t *Tables) indexLane(d store.Direction, p *Pool, ticket *Ticket) {
+	w := t.waiter(p, ticket)
 	store.UpdateIndex(&t.waiters, d, w)
 	if p.PassFor > 0 {
-		w.count = x.Ask.Count
+		w.count = ticket.Ask.Count
 		store.UpdateIndex(&t.WaiterCounts, d, w)
 	}
 }
@@ -141,12 +141,12 @@ func rowsIn[R store.Row](t store.Table[uint64, R], x store.Index[PoolKey], from 
 // ticketKey orders the tickets of a pool by their turns. An index that keeps those of each user, project or
 // machine together sets user to the hash of that name.
 type ticketKey struct {
-	pool, user uint64
+	pool, nameHash uint64
 	turn
 }
 
 func (a ticketKey) less(b ticketKey) bool {
-	return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.user, b.user), a.compare(b.turn)) < 0
+	return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.nameHash, b.nameHash), a.compare(b.turn)) < 0
 }
 
 // waiter is the index key that groups waiting tickets into lanes. The tickets of a lane have the same pool, product,
@@ -211,10 +211,10 @@ func kindOfAsk(p *Pool, ask *fsmpb.Checkout) askKind {
 
 func (t *Tables) waiter(p *Pool, ticket *Ticket) waiter {
 	w := waiter{pool: p.ID, product: ticket.Ask.Product, kind: kindOfAsk(p, ticket.Ask), turn: ticket.turn()}
-	if x := p.Product(ticket.Ask.Product); x != nil {
+	if product := p.Product(ticket.Ask.Product); product != nil {
 		// Use the pool's copy of the name: strings with the same pointer compare faster.
-		w.product = x.Name
-		w.lane = t.Lane(p, x, ticket.Ask)
+		w.product = product.Name
+		w.lane = t.Lane(p, product, ticket.Ask)
 	}
 	return w
 }

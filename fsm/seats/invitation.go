@@ -24,30 +24,30 @@ func projectOrHost(ask *fsmpb.Checkout) string { return cmp.Or(ask.Project, mach
 
 // holdingTickets yields in queue order the tickets that wait for a holding or are invited to it. project is empty
 // unless the holding is a project's.
-func (t *Tables) holdingTickets(p *Pool, of holdingRef, project string) iter.Seq[*Ticket] {
+func (t *Tables) holdingTickets(p *Pool, ref holdingRef, project string) iter.Seq[*Ticket] {
 	index := t.ticketPlaces
-	name := project + of.machine
-	if of.user != "" {
+	name := project + ref.machine
+	if ref.user != "" {
 		index = t.ticketUsers
-		name = LoginOf(of.user)
+		name = LoginOf(ref.user)
 	}
-	return lists.Where(t.ticketsUnder(index, p, store.Hash64(name)), func(x *Ticket) bool {
-		if x.IsInvited() {
-			return t.holdingRefOf(p, x.Ask).key == of.key
+	return lists.Where(t.ticketsUnder(index, p, store.Hash64(name)), func(ticket *Ticket) bool {
+		if ticket.IsInvited() {
+			return t.holdingRefOf(p, ticket.Ask).key == ref.key
 		}
-		return x.IsWaiting() && !t.ticketExpired(x) && t.holdingRefOf(p, x.Ask).key == of.key
+		return ticket.IsWaiting() && !t.ticketExpired(ticket) && t.holdingRefOf(p, ticket.Ask).key == ref.key
 	})
 }
 
 // invitationsBefore counts the invitations to a person's or host's holding that come before the ticket with the id
 // before. Like any offer, an expired invitation counts until it is dropped.
-func (t *Tables) invitationsBefore(p *Pool, of holdingRef, before uint64) (n uint64) {
-	for x := range t.holdingTickets(p, of, "") {
-		pastInvitations := !x.IsInvited() && !t.Follows(rules.QueuesAreServedLast)
-		if x.ID == before || pastInvitations {
+func (t *Tables) invitationsBefore(p *Pool, ref holdingRef, before uint64) (n uint64) {
+	for ticket := range t.holdingTickets(p, ref, "") {
+		pastInvitations := !ticket.IsInvited() && !t.Follows(rules.QueuesAreServedLast)
+		if ticket.ID == before || pastInvitations {
 			break
 		}
-		if x.IsInvited() {
+		if ticket.IsInvited() {
 			n++
 		}
 	}
@@ -64,23 +64,23 @@ func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, readAll bool) {
 	if !s.Follows(rules.TicketsJoinHoldings) || !s.HasTickets(p) || !p.Active || s.PoolHasEnded(p) {
 		return
 	}
-	if of := s.holdingRefOf(p, ask); of.key != "" {
-		for _, x := range s.wronglyInvited(p, of, ask.Project, readAll) {
-			if x.IsInvited() {
-				s.returnToQueues(p, x)
+	if ref := s.holdingRefOf(p, ask); ref.key != "" {
+		for _, ticket := range s.invitationsToChange(p, ref, ask.Project, readAll) {
+			if ticket.IsInvited() {
+				s.returnToQueues(p, ticket)
 			} else {
-				s.makeOffer(p, x, SeatCount{})
+				s.makeOffer(p, ticket, SeatCount{})
 			}
 		}
 	}
 }
 
-// wronglyInvited returns the tickets that have an invitation to a holding and shouldn't, or that lack one.
-func (s *State) wronglyInvited(p *Pool, of holdingRef, project string, readAll bool) (wrong []*Ticket) {
-	open := s.Holding(of.key)
-	room := s.roomIn(p, open, of)
+// invitationsToChange returns the tickets that have an invitation to a holding and shouldn't, or that lack one.
+func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, readAll bool) (mismatched []*Ticket) {
+	open := s.Holding(ref.key)
+	room := s.roomIn(p, open, ref)
 	servedLast := s.Follows(rules.QueuesAreServedLast)
-	if l := s.lingeringIn(of.key); l != nil && servedLast {
+	if l := s.lingeringIn(ref.key); l != nil && servedLast {
 		// The next session replaces the lingering lease, so that lease counts towards no limit.
 		s.tallyLease(store.Remove, l)
 		defer s.tallyLease(store.Add, l)
@@ -88,30 +88,30 @@ func (s *State) wronglyInvited(p *Pool, of holdingRef, project string, readAll b
 	// If some tickets may be unable to join, those behind them may have invitations, so all must be read.
 	someMayNotJoin := servedLast && len(p.Limits)+len(p.MoreContracts) > 0
 	readAll = readAll || project != "" || someMayNotJoin
-	s.holdingTickets(p, of, project)(func(x *Ticket) bool {
-		fits := room > 0 && s.ticketCanJoin(p, open, of, x)
+	s.holdingTickets(p, ref, project)(func(ticket *Ticket) bool {
+		fits := room > 0 && s.ticketCanJoin(p, open, ref, ticket)
 		if fits {
 			room--
 		}
-		if fits != x.IsInvited() && !s.ticketExpired(x) {
-			wrong = append(wrong, x)
+		if fits != ticket.IsInvited() && !s.ticketExpired(ticket) {
+			mismatched = append(mismatched, ticket)
 		}
 		// A ticket that gets the last place may have overtaken one that was invited to it.
 		mayHaveOvertaken := fits && s.Follows(rules.OvertakenInvitationsEnd)
-		return room > 0 || x.IsInvited() || readAll || mayHaveOvertaken
+		return room > 0 || ticket.IsInvited() || readAll || mayHaveOvertaken
 	})
-	return wrong
+	return mismatched
 }
 
 // ticketCanJoin reports whether a ticket can join an open holding that has room.
-func (t *Tables) ticketCanJoin(p *Pool, open *Holding, of holdingRef, x *Ticket) bool {
-	if x.Ask.Product != open.Product {
+func (t *Tables) ticketCanJoin(p *Pool, open *Holding, ref holdingRef, ticket *Ticket) bool {
+	if ticket.Ask.Product != open.Product {
 		return false
 	}
-	if !x.IsInvited() && t.atLimit(p, x, of) {
+	if !ticket.IsInvited() && t.atLimit(p, ticket, ref) {
 		return false
 	}
-	return !t.Follows(rules.SessionsFitTheirSeats) || t.mayJoin(p, open, x.Ask)
+	return !t.Follows(rules.SessionsFitTheirSeats) || t.mayJoin(p, open, ticket.Ask)
 }
 
 // markHoldingOf marks the holding of a lease that was checked in or has ended. freed is the number of seats that
@@ -133,15 +133,15 @@ func (s *State) updatePoolInvitations(p *Pool) {
 		return
 	}
 	seen := map[string]bool{}
-	for _, x := range s.PoolTickets(p, math.MaxInt) {
-		key := s.holdingRefOf(p, x.Ask).key
+	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
+		key := s.holdingRefOf(p, ticket.Ask).key
 		switch {
-		case key == "" && x.IsInvited() && !s.ticketExpired(x):
-			s.returnToQueues(p, x)
+		case key == "" && ticket.IsInvited() && !s.ticketExpired(ticket):
+			s.returnToQueues(p, ticket)
 		case !seen[key]:
 			seen[key] = true
 			// If the terms have changed who shares a seat, an invited ticket can be anywhere in the queue.
-			s.inviteInOrder(p, x.Ask, s.Follows(rules.NewTermsCheckAllInvitations))
+			s.inviteInOrder(p, ticket.Ask, s.Follows(rules.NewTermsCheckAllInvitations))
 		}
 	}
 }

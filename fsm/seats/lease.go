@@ -115,23 +115,23 @@ func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		HeardMs:     l.HeardMs,
 		Anchorage:   l.Anchorage,
 	}
-	if d := l.Details; d != nil {
-		into.CostCentre = d.CostCentre
-		into.Job = d.Job
-		into.Groups = d.Groups
-		into.Ip = d.ip
-		into.VouchedGroups = d.vouched
-		into.SpelledClient = d.machine
-		into.SeatNumbers = d.numbers
-		into.ReleasedMs = d.releasedMs
-		into.Proof = d.proof
-		into.TrustedKeys = d.trusted
-		into.Outside = d.outside
-		into.Lines = d.lines
-		into.Standby = d.standby
-		into.Fingerprint = d.fingerprint
-		into.Locked = d.locked
-		into.OtherLogins = d.otherLogins
+	if details := l.Details; details != nil {
+		into.CostCentre = details.CostCentre
+		into.Job = details.Job
+		into.Groups = details.Groups
+		into.Ip = details.ip
+		into.VouchedGroups = details.vouched
+		into.SpelledClient = details.machine
+		into.SeatNumbers = details.numbers
+		into.ReleasedMs = details.releasedMs
+		into.Proof = details.proof
+		into.TrustedKeys = details.trusted
+		into.Outside = details.outside
+		into.Lines = details.lines
+		into.Standby = details.standby
+		into.Fingerprint = details.fingerprint
+		into.Locked = details.locked
+		into.OtherLogins = details.otherLogins
 	}
 	if l.session != nil {
 		l.session.fillRecord(into)
@@ -174,9 +174,9 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 	if r.Seat != "" {
 		l.Held = SeatCount{}
 	}
-	if x := p.Product(r.Product); x != nil {
-		l.Product = x.Name
-		if own := reservationNamed(x, r.Reservation); own != nil {
+	if product := p.Product(r.Product); product != nil {
+		l.Product = product.Name
+		if own := reservationNamed(product, r.Reservation); own != nil {
 			l.Held.reservation = own.Name
 		}
 	}
@@ -200,11 +200,11 @@ func (l *Lease) deadline() base.LeaseDeadline {
 
 // newLease builds the lease for a request without storing it.
 func (s *State) newLease(r *Request, held SeatCount) *Lease {
-	if r.recounts == 0 {
+	if r.forgottenID == 0 {
 		s.Counters.LastLease++
 	}
 	l := &Lease{
-		ID:       cmp.Or(r.recounts, s.Counters.LastLease),
+		ID:       cmp.Or(r.forgottenID, s.Counters.LastLease),
 		Pool:     r.pool.Name,
 		PoolID:   r.pool.ID,
 		Product:  r.product.Name,
@@ -510,9 +510,9 @@ func endedAlready(lease uint64) fsmpb.Result {
 func (r *Request) grantResult(l *Lease) fsmpb.Result {
 	status := r.Tables.leaseStatus(r.pool, l)
 	status.HasValues = len(r.contract.Doc.Terms[r.Ask.Product].Values)+len(r.pool.MoreContracts) > 0
-	if r.resumes || r.moves {
+	if r.resumesBorrow || r.movesBorrow {
 		status.Replaced = r.replaced[0].ID
-		status.Moved = r.moves
+		status.Moved = r.movesBorrow
 	}
 	return &fsmpb.Outcome_Lease{Lease: status}
 }

@@ -47,36 +47,36 @@ func (t *Tables) StatusOfLease(l *Lease) *fsmpb.LeaseStatus {
 // leaseStatus describes a lease of pool p to a caller, without the fields that only the state machine needs.
 func (t *Tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {
 	// These have the same lifetime, so allocate them together.
-	var x struct {
+	var status struct {
 		fsmpb.LeaseStatus
 		lease fsmpb.LeaseRecord
 	}
-	x.Lease = l.Record(&x.lease)
-	x.EndsMs = t.leaseEndsMs(p, l)
-	x.Watched = p.Watch != nil
+	status.Lease = l.Record(&status.lease)
+	status.EndsMs = t.leaseEndsMs(p, l)
+	status.Watched = p.Watch != nil
 	if !l.Borrow {
-		x.IdleAfter = t.idleAfter(p, l.Product)
+		status.IdleAfter = t.idleAfter(p, l.Product)
 	}
 	if l.Anchorage != nil {
-		x.Anchor = t.anchorStatus(p, l)
-		x.lease.Anchorage = nil
+		status.Anchor = t.anchorStatus(p, l)
+		status.lease.Anchorage = nil
 		if l.Withdrawn() {
 			a := l.Anchorage
-			x.lease.Anchorage = &fsmpb.Anchorage{Withdrawn: a.Withdrawn, AwaitsHolder: a.AwaitsHolder}
-			x.EndsMs = cmp.Or(t.awaitedUntilMs(l), x.EndsMs)
+			status.lease.Anchorage = &fsmpb.Anchorage{Withdrawn: a.Withdrawn, AwaitsHolder: a.AwaitsHolder}
+			status.EndsMs = cmp.Or(t.awaitedUntilMs(l), status.EndsMs)
 		}
 	}
 	if len(p.Seats) > 0 {
 		for _, n := range l.Numbers() {
-			x.SeatNames = append(x.SeatNames, p.seatNumbered(n).GetName())
+			status.SeatNames = append(status.SeatNames, p.seatNumbered(n).GetName())
 		}
 	}
 	// Only the state machine needs the handle's hash, the lines and the other logins.
-	x.lease.Holder = nil
-	x.lease.Lines = nil
-	x.lease.OtherLogins = nil
-	x.lease.Charge = t.chargeOf(p, l)
-	return &x.LeaseStatus
+	status.lease.Holder = nil
+	status.lease.Lines = nil
+	status.lease.OtherLogins = nil
+	status.lease.Charge = t.chargeOf(p, l)
+	return &status.LeaseStatus
 }
 
 // leaseEndsMs returns the wall time at which a lease ends unless it is renewed.

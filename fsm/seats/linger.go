@@ -30,8 +30,8 @@ func (a lingerKey) less(b lingerKey) bool {
 // ones, because their seats belong to the queue.
 func (t *Tables) lingeringOf(p *Pool, ask *fsmpb.Checkout) *Lease {
 	from := lingerKey{p.ID, loginHash(ask.User), ask.Product, 0}
-	own := func(k lingerKey) (uint64, bool) { return k.id, from == lingerKey{k.pool, k.user, k.product, 0} }
-	return lists.First(lists.Where(store.RowsBy(t.LeaseTable, t.LingeringLeases, from, own), func(l *Lease) bool {
+	matchingID := func(k lingerKey) (uint64, bool) { return k.id, from == lingerKey{k.pool, k.user, k.product, 0} }
+	return lists.First(lists.Where(store.RowsBy(t.LeaseTable, t.LingeringLeases, from, matchingID), func(l *Lease) bool {
 		return t.Now.LeaseMs() < l.EndsMs && t.personIn(p, l.User) == t.personIn(p, ask.User) && p.canReuse(l, ask)
 	}))
 }
@@ -42,8 +42,8 @@ func (t *Tables) updateLingerWaits(pool, user uint64) {
 		return
 	}
 	lease, _ := t.LingeringLeases.From(lingerKey{pool: pool, user: user})
-	ticket, _ := t.ticketUsers.From(ticketKey{pool: pool, user: user})
-	hasBoth := lease.pool == pool && lease.user == user && ticket.pool == pool && ticket.user == user
+	ticket, _ := t.ticketUsers.From(ticketKey{pool: pool, nameHash: user})
+	hasBoth := lease.pool == pool && lease.user == user && ticket.pool == pool && ticket.nameHash == user
 	store.UpdateIndex(&t.lingerWaits, store.AddIf(hasBoth), PoolKey{pool, user, 0})
 }
 
@@ -60,14 +60,14 @@ func (r *Request) reusesOwnSeats() bool {
 	}
 	r.countOwnSeats(store.Remove)
 	defer r.countOwnSeats(store.Add)
-	for x := range t.ticketsOfUser(p, r.Ask.User) {
+	for ticket := range t.ticketsOfUser(p, r.Ask.User) {
 		switch {
-		case x.turn().compare(r.turn()) >= 0:
+		case ticket.turn().compare(r.turn()) >= 0:
 			return true
-		case x.Offered, t.ticketExpired(x), x.Ask.Product != r.Ask.Product, t.MayBePassed(p, x),
-			t.atLimit(p, x, holdingRef{}):
+		case ticket.Offered, t.ticketExpired(ticket), ticket.Ask.Product != r.Ask.Product, t.MayBePassed(p, ticket),
+			t.atLimit(p, ticket, holdingRef{}):
 			// This ticket doesn't compete for the lingering seats.
-		case p.canReuse(r.ownLease, x.Ask) && t.awaitedRepair(p, x) == nil:
+		case p.canReuse(r.ownLease, ticket.Ask) && t.awaitedRepair(p, ticket) == nil:
 			return false
 		}
 	}
@@ -77,15 +77,17 @@ func (r *Request) reusesOwnSeats() bool {
 // offerLingering ends a lingering lease for a ticket of its user, if the same request would be granted now. It
 // tries the first MaxPassing tickets of each person, and reports whether it has made an offer.
 func (s *State) offerLingering(p *Pool) bool {
-	suited := func(x *Ticket) bool { return x.IsWaiting() && !s.ticketExpired(x) && s.lingeringOf(p, x.Ask) != nil }
+	suited := func(ticket *Ticket) bool {
+		return ticket.IsWaiting() && !s.ticketExpired(ticket) && s.lingeringOf(p, ticket.Ask) != nil
+	}
 	k, ok := s.lingerWaits.From(PoolKey{Pool: p.ID})
 	for ok && k.Pool == p.ID {
 		tickets := lists.Where(s.ticketsUnder(s.ticketUsers, p, k.group), suited)
-		for _, x := range lists.UpTo(MaxPassing, tickets) {
-			r := &Request{Tables: s.Tables, Ask: x.AskIn(p), TicketID: x.ID}
+		for _, ticket := range lists.UpTo(MaxPassing, tickets) {
+			r := &Request{Tables: s.Tables, Ask: ticket.AskIn(p), TicketID: ticket.ID}
 			if r.Decide(PhaseCheckout) == nil && r.ownLease != nil && r.holding == nil {
 				s.RemoveLease(p, r.ownLease, causeLingered)
-				s.makeOffer(p, x, r.seats)
+				s.makeOffer(p, ticket, r.seats)
 				return true
 			}
 		}
@@ -104,6 +106,6 @@ func (t *Tables) lingerWouldStarve(p *Pool) bool {
 		return false
 	}
 	first, _ := t.WaitingTickets.From(ticketKey{pool: p.ID})
-	x, ok := t.TicketTable.Get(first.id)
-	return ok && t.Now.WallMs-x.SinceMs >= maxWaitBesideLingerMs
+	ticket, ok := t.TicketTable.Get(first.id)
+	return ok && t.Now.WallMs-ticket.SinceMs >= maxWaitBesideLingerMs
 }

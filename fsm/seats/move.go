@@ -28,14 +28,14 @@ type occupant struct {
 
 // isMovable reports whether an occupant may continue under another contract that has room for it. Borrows,
 // lingering leases and withdrawn leases may not.
-func (t *Tables) isMovable(h occupant) bool {
-	if h.holding != nil && t.Follows(rules.SharedSeatsAwaitAnchors) {
-		return slices.ContainsFunc(t.leasesOf(h), func(l *Lease) bool { return !l.Withdrawn() })
+func (t *Tables) isMovable(occ occupant) bool {
+	if occ.holding != nil && t.Follows(rules.SharedSeatsAwaitAnchors) {
+		return slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool { return !l.Withdrawn() })
 	}
-	if h.lease == nil {
+	if occ.lease == nil {
 		return true
 	}
-	return !h.lease.Borrow && !h.lease.Lingering && !h.lease.Withdrawn()
+	return !occ.lease.Borrow && !occ.lease.Lingering && !occ.lease.Withdrawn()
 }
 
 // occupantOf returns the occupant of the seats that a lease uses: its holding, or else the lease itself.
@@ -51,28 +51,28 @@ func holdingOccupant(x *Holding) occupant {
 }
 
 // leasesOf returns the leases that use an occupant's seats.
-func (t *Tables) leasesOf(h occupant) []*Lease {
+func (t *Tables) leasesOf(occ occupant) []*Lease {
 	switch {
-	case h.holding != nil:
-		return t.sessions(h.holding.Key(), math.MaxInt)
-	case h.lease != nil:
-		return []*Lease{h.lease}
+	case occ.holding != nil:
+		return t.sessions(occ.holding.Key(), math.MaxInt)
+	case occ.lease != nil:
+		return []*Lease{occ.lease}
 	}
 	return nil
 }
 
 // requestOf returns what an occupant would ask for now: enough for each of its sessions, and the days that are
 // left of a borrow.
-func (t *Tables) requestOf(h occupant) *fsmpb.Checkout {
-	if h.offer != nil {
-		return h.offer.Ask
+func (t *Tables) requestOf(occ occupant) *fsmpb.Checkout {
+	if occ.offer != nil {
+		return occ.offer.Ask
 	}
-	ask := &fsmpb.Checkout{Product: h.product, Count: h.held.number(), ReleasedMs: h.held.Charge.GetReleasedMs()}
-	for _, l := range t.leasesOf(h) {
-		if x := l.Details; x != nil && t.Follows(rules.SeatsMoveAsRequests) {
-			ask.ReleasedMs = max(ask.ReleasedMs, x.releasedMs)
-			ask.Proof = ask.Proof || x.proof
-			ask.TrustedKeys = append(ask.TrustedKeys, x.trusted...)
+	ask := &fsmpb.Checkout{Product: occ.product, Count: occ.held.number(), ReleasedMs: occ.held.Charge.GetReleasedMs()}
+	for _, l := range t.leasesOf(occ) {
+		if details := l.Details; details != nil && t.Follows(rules.SeatsMoveAsRequests) {
+			ask.ReleasedMs = max(ask.ReleasedMs, details.releasedMs)
+			ask.Proof = ask.Proof || details.proof
+			ask.TrustedKeys = append(ask.TrustedKeys, details.trusted...)
 		}
 		if l.Borrow {
 			ask.Fingerprint = l.lockedTo()
@@ -99,9 +99,9 @@ func (t *Tables) chargeOf(p *Pool, l *Lease) *fsmpb.Charge {
 // occupants returns a pool's occupants that have seats of a matching contract: first running programs, the oldest
 // first, then lingering leases, then offers. It reads all leases of the pool, so only changes of contracts may call it.
 func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (list []occupant) {
-	add := func(h occupant) {
-		if h.held.Count > 0 && slices.ContainsFunc(t.contractsOf(p, h.held.Charge), matches) {
-			list = append(list, h)
+	add := func(occ occupant) {
+		if occ.held.Count > 0 && slices.ContainsFunc(t.contractsOf(p, occ.held.Charge), matches) {
+			list = append(list, occ)
 		}
 	}
 	leases := t.LeasesByAge(p)
@@ -128,59 +128,59 @@ func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (lis
 }
 
 // setHeld stores an occupant with other seats, and returns it. It does not change any count.
-func (s *State) setHeld(h occupant, held SeatCount) occupant {
-	h.held = held
+func (s *State) setHeld(occ occupant, held SeatCount) occupant {
+	occ.held = held
 	switch {
-	case h.lease != nil:
-		h.lease = store.Edit(h.lease)
-		h.lease.Held = held
-		s.LeaseTable.Set(&s.Checksum, h.lease.ID, h.lease)
-	case h.holding != nil:
-		h.holding = store.Edit(h.holding)
-		h.holding.Held = held
-		s.setHolding(h.holding)
+	case occ.lease != nil:
+		occ.lease = store.Edit(occ.lease)
+		occ.lease.Held = held
+		s.LeaseTable.Set(&s.Checksum, occ.lease.ID, occ.lease)
+	case occ.holding != nil:
+		occ.holding = store.Edit(occ.holding)
+		occ.holding.Held = held
+		s.setHolding(occ.holding)
 	default:
-		h.offer = store.Edit(h.offer)
-		h.offer.Held = held
-		s.TicketTable.Set(&s.Checksum, h.offer.ID, h.offer)
+		occ.offer = store.Edit(occ.offer)
+		occ.offer.Held = held
+		s.TicketTable.Set(&s.Checksum, occ.offer.ID, occ.offer)
 	}
-	return h
+	return occ
 }
 
 // moveSeats charges an occupant's seats to other contracts than those for which leaves returns true, using the
 // tiers up to lastTier. It asks for the seats as a new request would (rule U1). It returns false, and changes
 // nothing, if there is no room.
-func (s *State) moveSeats(p *Pool, h occupant, leaves func(*contracts.Contract) bool, lastTier int) bool {
-	from := s.contractsOf(p, h.held.Charge)
+func (s *State) moveSeats(p *Pool, occ occupant, leaves func(*contracts.Contract) bool, lastTier int) bool {
+	from := s.contractsOf(p, occ.held.Charge)
 	i := slices.IndexFunc(from, leaves)
 	if i < 0 {
 		return false
 	}
 	if !s.Follows(rules.SeatsMoveAsRequests) {
-		return s.moveAtOldCost(p, h, leaves, lastTier)
+		return s.moveAtOldCost(p, occ, leaves, lastTier)
 	}
-	ask := s.requestOf(h)
+	ask := s.requestOf(occ)
 	// Look at the contracts as if the occupant's seats were free.
-	s.addUse(p, h.product, h.held.freed())
+	s.addUse(p, occ.product, occ.held.freed())
 	all := s.sourcesFor(p, ask, nil)
-	s.addUse(p, h.product, h.held.taken())
-	for j, x := range all {
-		if leaves(x.Contract) || !h.endsBy(x.lastsMs()) ||
-			!canTakeOver(x.Contract, from[i], h.product, h.held.Charge.GetUnits()) {
+	s.addUse(p, occ.product, occ.held.taken())
+	for j, src := range all {
+		if leaves(src.Contract) || !occ.endsBy(src.lastsMs()) ||
+			!canTakeOver(src.Contract, from[i], occ.product, occ.held.Charge.GetUnits()) {
 			all[j].free = [tiers]uint64{}
 		}
 	}
 	for tier := range lastTier + 1 {
-		for g := range all.groups {
-			held := h.held
-			held.Count = g.weight(ask)
-			parts := g.split(held.Count, tier)
+		for group := range all.groups {
+			held := occ.held
+			held.Count = group.weight(ask)
+			parts := group.split(held.Count, tier)
 			if parts == nil {
 				continue
 			}
-			held.Charge = g.charge(parts)
+			held.Charge = group.charge(parts)
 			held.reserved = min(held.reserved, held.Count)
-			if s.chargeCoversSessions(p, held, h) && s.recharge(p, h, held) {
+			if s.chargeCoversSessions(p, held, occ) && s.recharge(p, occ, held) {
 				return true
 			}
 		}
@@ -190,107 +190,107 @@ func (s *State) moveSeats(p *Pool, h occupant, leaves func(*contracts.Contract) 
 
 // moveAtOldCost is moveSeats under earlier rules. Only the part of the charge that is on the contracts to leave
 // moves, and each seat costs what it did before.
-func (s *State) moveAtOldCost(p *Pool, h occupant, leaves func(*contracts.Contract) bool, lastTier int) bool {
-	old := h.held.Charge
-	ask := store.Clone(s.requestOf(h))
+func (s *State) moveAtOldCost(p *Pool, occ occupant, leaves func(*contracts.Contract) bool, lastTier int) bool {
+	old := occ.held.Charge
+	ask := store.Clone(s.requestOf(occ))
 	ask.ReleasedMs = old.GetReleasedMs()
 	var from *contracts.Contract
 	var moving uint64
 	var staying base.Quantities
-	for _, x := range p.ChargedTo(old, h.held.Count) {
-		if c, _ := s.ContractTable.Get(x.Name); leaves(c) {
+	for _, part := range p.ChargedTo(old, occ.held.Count) {
+		if c, _ := s.ContractTable.Get(part.Name); leaves(c) {
 			from = c
-			moving += x.N
+			moving += part.N
 		} else {
-			staying = append(staying, base.Quantity{Name: x.Name, N: x.N})
+			staying = append(staying, base.Quantity{Name: part.Name, N: part.N})
 		}
 	}
 	var to sources
 	for _, c := range s.ContractsOfPool(p) {
-		if !leaves(c) && s.fitness(c, ask) == serves && canTakeOver(c, from, h.product, old.GetUnits()) {
-			to = append(to, s.newSource(p, c, h.product, old.GetCost()))
+		if !leaves(c) && s.fitness(c, ask) == serves && canTakeOver(c, from, occ.product, old.GetUnits()) {
+			to = append(to, s.newSource(p, c, occ.product, old.GetCost()))
 		}
 	}
 	parts := to.split(moving, lastTier)
-	held := h.held
+	held := occ.held
 	held.Charge = &fsmpb.Charge{
 		Contracts:  staying.Plus(parts).Proto(),
 		Units:      old.GetUnits(),
 		Cost:       old.GetCost(),
 		ReleasedMs: ask.ReleasedMs,
 	}
-	return parts != nil && s.recharge(p, h, held)
+	return parts != nil && s.recharge(p, occ, held)
 }
 
 // recharge gives an occupant other seats. If they cost more, the pool and its limits must have room for the
 // difference. If they don't, recharge returns false and changes nothing.
-func (s *State) recharge(p *Pool, h occupant, held SeatCount) bool {
-	next := h
+func (s *State) recharge(p *Pool, occ occupant, held SeatCount) bool {
+	next := occ
 	if s.Follows(rules.SeatsMoveAsRequests) {
 		held.Charge = store.Clone(held.Charge)
-		held.Charge.ReleasedMs = h.held.Charge.GetReleasedMs()
+		held.Charge.ReleasedMs = occ.held.Charge.GetReleasedMs()
 		held.Charge.Moved = true
 	}
 	next.held = held
-	costChange := held.taken().used - h.held.taken().used
-	if costChange != 0 && !s.mayCost(p, h, held.Count) {
+	costChange := held.taken().used - occ.held.taken().used
+	if costChange != 0 && !s.canChangeCost(p, occ, held.Count) {
 		return false
 	}
-	s.changeUse(p, h.product, h.useDelta().negative())
-	s.changeUse(p, h.product, next.useDelta())
-	if h.holding != nil && s.needsMarks() {
+	s.changeUse(p, occ.product, occ.useDelta().negative())
+	s.changeUse(p, occ.product, next.useDelta())
+	if occ.holding != nil && s.needsMarks() {
 		// The holding's new contracts may allow other tickets to join than its former ones.
 		lists.AddOnce(&s.joinable, holdingMark{pool: p.ID})
 	}
 	if costChange == 0 {
-		s.setHeld(h, held)
+		s.setHeld(occ, held)
 		return true
 	}
-	s.tallyOccupant(store.Remove, h)
-	s.tallyOccupant(store.Add, s.setHeld(h, held))
-	if h.offer != nil {
-		s.recordTicket(CostChanged, NoCause, h.offer, costChange)
+	s.tallyOccupant(store.Remove, occ)
+	s.tallyOccupant(store.Add, s.setHeld(occ, held))
+	if occ.offer != nil {
+		s.recordTicket(CostChanged, NoCause, occ.offer, costChange)
 	} else {
-		s.recordLease(CostChanged, NoCause, s.leasesOf(h)[0], costChange)
+		s.recordLease(CostChanged, NoCause, s.leasesOf(occ)[0], costChange)
 	}
 	return true
 }
 
-// mayCost reports whether the cost of an occupant's seats can change to count units.
-func (t *Tables) mayCost(p *Pool, h occupant, count uint64) bool {
-	more := Claimant{product: h.product, count: contracts.Excess(count, h.held.Count)}
+// canChangeCost reports whether the cost of an occupant's seats can change to count units.
+func (t *Tables) canChangeCost(p *Pool, occ occupant, count uint64) bool {
+	more := Claimant{product: occ.product, count: contracts.Excess(count, occ.held.Count)}
 	switch {
-	case h.holding != nil && t.Holding(h.holding.Key()).Number > 0:
+	case occ.holding != nil && t.Holding(occ.holding.Key()).Number > 0:
 		// The holdings of a key cost the same.
 		return false
 	case more.count == 0:
 		return true
-	case p.Product(h.product) == nil,
-		h.offer != nil && t.RequesterOf(p, h.offer.Ask).wouldExceedLimit(h.product, more.count):
+	case p.Product(occ.product) == nil,
+		occ.offer != nil && t.RequesterOf(p, occ.offer.Ask).wouldExceedLimit(occ.product, more.count):
 		return false
 	}
-	_, short := t.fitPool(p, more)
-	atLimit := func(l *Lease) bool { return t.HolderOf(p, l).wouldExceedLimit(h.product, more.count) }
-	return short == nil && !slices.ContainsFunc(t.leasesOf(h), atLimit)
+	_, shortage := t.fitPool(p, more)
+	atLimit := func(l *Lease) bool { return t.HolderOf(p, l).wouldExceedLimit(occ.product, more.count) }
+	return shortage == nil && !slices.ContainsFunc(t.leasesOf(occ), atLimit)
 }
 
-func (t *Tables) tallyOccupant(d store.Direction, h occupant) {
-	t.tallyOffer(d, h.offer)
-	for _, l := range t.leasesOf(h) {
+func (t *Tables) tallyOccupant(d store.Direction, occ occupant) {
+	t.tallyOffer(d, occ.offer)
+	for _, l := range t.leasesOf(occ) {
 		t.tallyLease(d, l)
 	}
 }
 
 // useDelta returns the change that an occupant makes to the seat counts.
 func (h occupant) useDelta() useDelta {
-	by := h.held.taken()
+	delta := h.held.taken()
 	if h.offer != nil {
-		by.offered = by.used
+		delta.offered = delta.used
 	} else if h.lease != nil && h.lease.Borrow {
-		by.borrowed = by.used
+		delta.borrowed = delta.used
 	}
-	by.standby = h.lease != nil && h.lease.Standby() != nil
-	return by
+	delta.standby = h.lease != nil && h.lease.Standby() != nil
+	return delta
 }
 
 // canTakeOver reports whether seats that the contract from has granted can be charged to c instead. A revision may
@@ -304,9 +304,9 @@ func canTakeOver(c, from *contracts.Contract, product, units string) bool {
 // a trial, or would no longer grant the lease. A program thus changes its contract with a renewal, and gets the
 // proof of the new one. It returns the updated lease.
 func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
-	h := s.occupantOf(l)
-	line := cmp.Or(h.held.Charge.GetUnits(), h.product)
-	ask := s.requestOf(occupant{product: h.product, held: h.held, lease: l})
+	occ := s.occupantOf(l)
+	line := cmp.Or(occ.held.Charge.GetUnits(), occ.product)
+	ask := s.requestOf(occupant{product: occ.product, held: occ.held, lease: l})
 	leaves := func(c *contracts.Contract) bool {
 		bought, _ := c.ProductLine(line)
 		return c.HasEnded(s.Now) ||
@@ -316,7 +316,7 @@ func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
 			s.Follows(rules.SeatsMoveAsRequests) && s.fitness(c, ask) < serves ||
 			s.yieldsToPurchases(c)
 	}
-	moved := s.moveSeats(p, h, leaves, boughtSeats)
+	moved := s.moveSeats(p, occ, leaves, boughtSeats)
 	// Under earlier rules, a renewal's outcome can't report offers, so Expire offers the freed seats.
 	if moved && s.queues.Keys.Len() > 0 && !s.Follows(rules.QueuesAreServedLast) {
 		s.setStockDue(p, s.Now.WallMs)
@@ -342,12 +342,12 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 	p = s.Restock(s.setStockDue(p, 0))
 	if s.usesEndedContract(p) {
 		ended := func(c *contracts.Contract) bool { return c.HasEnded(s.Now) }
-		for _, h := range s.occupants(p, ended) {
+		for _, occ := range s.occupants(p, ended) {
 			if done.Moved+uint64(len(done.Leases)) >= base.ExpireLimit || s.Recorder.NearlyFull() {
 				s.setStockDue(p, s.Now.WallMs+1)
 				return
 			}
-			s.leaveEndedContracts(p, h, ended, done)
+			s.leaveEndedContracts(p, occ, ended, done)
 		}
 		p = s.Restock(s.setStockDue(p, 0))
 		if s.usesEndedContract(p) && s.Follows(rules.RidingSeatsBlockNothing) {
@@ -360,30 +360,30 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 }
 
 // leaveEndedContracts moves an occupant's seats off the contracts that have ended, or else ends its use of them.
-func (s *State) leaveEndedContracts(p *Pool, h occupant, ended func(*contracts.Contract) bool, done *fsmpb.Expired) {
-	if h.holding != nil {
+func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts.Contract) bool, done *fsmpb.Expired) {
+	if occ.holding != nil {
 		// Ending another holding of the same key may have changed this one.
-		x, open := s.HoldingTable.Get(h.holding.rowKey())
-		if !open || !slices.ContainsFunc(s.contractsOf(p, x.Held.Charge), ended) {
+		holding, open := s.HoldingTable.Get(occ.holding.rowKey())
+		if !open || !slices.ContainsFunc(s.contractsOf(p, holding.Held.Charge), ended) {
 			return
 		}
-		h.holding = x
-		h.held = x.Held
+		occ.holding = holding
+		occ.held = holding.Held
 	}
 	switch {
-	case s.isMovable(h) && s.moveSeats(p, h, ended, overdraftSeats):
+	case s.isMovable(occ) && s.moveSeats(p, occ, ended, overdraftSeats):
 		done.Moved++
-	case h.lease != nil:
-		s.recallLease(p, h.lease, done)
-	case h.holding != nil && s.Follows(rules.SharedSeatsAwaitAnchors):
-		s.recallSessions(p, h.holding.Key(), done)
-	case h.holding != nil:
-		s.closeHolding(p, h, done)
-	case s.ticketExpired(h.offer):
-		s.removeTicket(p, h.offer, CauseRanOut)
-		done.Offers = append(done.Offers, h.offer.ID)
+	case occ.lease != nil:
+		s.recallLease(p, occ.lease, done)
+	case occ.holding != nil && s.Follows(rules.SharedSeatsAwaitAnchors):
+		s.recallSessions(p, occ.holding.Key(), done)
+	case occ.holding != nil:
+		s.closeHolding(p, occ, done)
+	case s.ticketExpired(occ.offer):
+		s.removeTicket(p, occ.offer, CauseRanOut)
+		done.Offers = append(done.Offers, occ.offer.ID)
 	default:
-		s.returnToQueues(p, h.offer)
+		s.returnToQueues(p, occ.offer)
 	}
 }
 
@@ -391,11 +391,11 @@ func (s *State) leaveEndedContracts(p *Pool, h occupant, ended func(*contracts.C
 // continue.
 func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 	all := s.HoldingsOf(key)
-	lasting := slices.DeleteFunc(slices.Clone(all), func(x *Holding) bool { return s.HoldingLapsed(p, x) })
+	lasting := slices.DeleteFunc(slices.Clone(all), func(holding *Holding) bool { return s.HoldingLapsed(p, holding) })
 	// Holdings close from the front of the list, so the ones at its end determine how many sessions can stay.
 	var room uint64
-	for _, x := range all[len(all)-len(lasting):] {
-		room += x.Connections
+	for _, holding := range all[len(all)-len(lasting):] {
+		room += holding.Connections
 	}
 	running := slices.DeleteFunc(s.sessions(key, math.MaxInt), (*Lease).Withdrawn)
 	kept := min(room, uint64(len(running)))
@@ -434,10 +434,10 @@ func (s *State) swapSeats(p *Pool, a, b *Holding) {
 }
 
 // closeHolding is recallSessions under earlier rules, which didn't wait for home nodes.
-func (s *State) closeHolding(p *Pool, h occupant, done *fsmpb.Expired) {
-	last := s.Holding(h.holding.Key())
-	sessions := s.leasesOf(h)
-	s.swapSeats(p, h.holding, last)
+func (s *State) closeHolding(p *Pool, occ occupant, done *fsmpb.Expired) {
+	last := s.Holding(occ.holding.Key())
+	sessions := s.leasesOf(occ)
+	s.swapSeats(p, occ.holding, last)
 	for _, l := range sessions[uint64(len(sessions))-last.Connections:] {
 		s.RemoveLease(p, l, CausePoolEnded)
 		done.Leases = append(done.Leases, l.ID)

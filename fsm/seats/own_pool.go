@@ -27,20 +27,20 @@ func ownContractOf(p *fsmpb.Pool) *contracts.Contract {
 
 // checkOwnPool checks the definition of a pool without a vendor. watched is the stored pool if it is
 // monitored, or nil.
-func checkOwnPool(p *fsmpb.Pool, watched *Pool) error {
+func checkOwnPool(p *fsmpb.Pool, monitored *Pool) error {
 	switch {
 	case p.Contract != contracts.OwnContract(p.Name) || len(p.MoreContracts) > 0:
 		return fmt.Errorf("contract: resource pool %s can only use its built-in contract %s",
 			p.Name, contracts.OwnContract(p.Name))
 	case len(p.Products) != 1:
 		return errors.New("products: a resource pool has exactly one product; create a separate pool for each product")
-	case hasStandby(p.Products[0]) && watched != nil:
+	case hasStandby(p.Products[0]) && monitored != nil:
 		return errors.New("standby: a monitored pool can't have standby seats, because another server grants its seats")
 	case hasStandby(p.Products[0]):
 		return errors.New("standby: a resource pool can't have standby seats, " +
 			"because licet doesn't know which resources a site can reach")
-	case watched != nil:
-		return checkMonitoredChange(watched, p)
+	case monitored != nil:
+		return checkMonitoredChange(monitored, p)
 	case p.Products[0].Seat != "" || p.IdleAfter+p.Products[0].IdleAfter != 0:
 		return errors.New("seat, idle_after: a resource pool can't set these, because a job has its resource " +
 			"to itself until it finishes")
@@ -66,13 +66,13 @@ func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 // putOwnPool creates or changes a resource pool together with its built-in contract. A new pool is
 // active at once.
 func (s *State) putOwnPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
-	var watched *Pool
+	var monitored *Pool
 	if p, ok := s.PoolTable.Get(cmd.Pool.Name); ok && p.Watch != nil && !cmd.Create {
-		watched = p
+		monitored = p
 	}
 	spec, err := NormalPool(cmd.Pool)
 	if err == nil {
-		err = checkOwnPool(spec, watched)
+		err = checkOwnPool(spec, monitored)
 	}
 	if err != nil {
 		o.Refusal = refusals.BadInput(err)
@@ -91,10 +91,10 @@ func (s *State) putOwnPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 		s.swapContract(next, old)
 	case cmd.Create:
 		o.Result, o.Refusal = s.ActivatePool(&fsmpb.ActivatePool{Pool: spec.Name, Active: true})
-	case watched != nil && s.PoolHasEnded(watched):
+	case monitored != nil && s.PoolHasEnded(monitored):
 		// The leases that mirror the server's checkouts ended with the pool, which would now wrongly look empty.
-		s.MarkPoolStale(s.PoolByID(watched.ID))
-		o.GetPool().Pool = s.PoolByID(watched.ID).Proto()
+		s.MarkPoolStale(s.PoolByID(monitored.ID))
+		o.GetPool().Pool = s.PoolByID(monitored.ID).Proto()
 	}
 }
 

@@ -31,8 +31,8 @@ func (p *Pool) findSeat(name string) *fsmpb.OwnSeat {
 	if name == "" || !contracts.IsOwn(p.Contract) || p.Watch != nil {
 		return nil
 	}
-	if x := p.names.seats[name]; x != nil {
-		return x
+	if seat := p.names.seats[name]; seat != nil {
+		return seat
 	}
 	n, _ := strconv.ParseUint(name, 10, 32)
 	return p.seatNumbered(uint32(n))
@@ -61,19 +61,19 @@ func (t *Tables) SeatValues(pool string, number uint32) []*fsmpb.SeatValue {
 func seatTitle(x *fsmpb.OwnSeat) string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
 
 // indexSeats returns the seats by name, and those that are out of service.
-func indexSeats(list []*fsmpb.OwnSeat) (named map[string]*fsmpb.OwnSeat, out []*fsmpb.OwnSeat) {
+func indexSeats(list []*fsmpb.OwnSeat) (named map[string]*fsmpb.OwnSeat, outOfService []*fsmpb.OwnSeat) {
 	if len(list) > 0 {
 		named = map[string]*fsmpb.OwnSeat{}
 	}
-	for _, x := range list {
-		if x.Name != "" {
-			named[x.Name] = x
+	for _, seat := range list {
+		if seat.Name != "" {
+			named[seat.Name] = seat
 		}
-		if x.OutOfService != nil {
-			out = append(out, x)
+		if seat.OutOfService != nil {
+			outOfService = append(outOfService, seat)
 		}
 	}
-	return named, out
+	return named, outOfService
 }
 
 // withAllSeats returns a command whose pool lists its seats as they are stored. What the command leaves out stays as
@@ -93,7 +93,7 @@ func (t *Tables) withAllSeats(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusa
 	if len(next.Seats) == 0 {
 		return cmd, nil
 	}
-	if err := t.normalSeats(next.Pool, old); err != nil {
+	if err := t.normaliseSeats(next.Pool, old); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	for _, oldSeat := range old.Seats {
@@ -106,18 +106,18 @@ func (t *Tables) withAllSeats(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusa
 	return cmd, nil
 }
 
-// normalSeats makes a pool's list as long as its size, and sorts it. It drops a list that says no more than the size.
-func (t *Tables) normalSeats(p *fsmpb.Pool, old *Pool) error {
+// normaliseSeats makes a pool's list as long as its size, and sorts it. It drops a list that says no more than the size.
+func (t *Tables) normaliseSeats(p *fsmpb.Pool, old *Pool) error {
 	if err := plain.CheckRange("number of seats", uint64(len(p.Seats)), 1, MaxListedSeats); err != nil {
 		return err
 	}
 	size := int(min(p.Size, MaxOwnSeats))
 	described := false
-	for _, x := range p.Seats {
-		if err := normalSeat(x); err != nil {
+	for _, seat := range p.Seats {
+		if err := normaliseSeat(seat); err != nil {
 			return err
 		}
-		described = described || x.Name != "" || len(x.Values) > 0
+		described = described || seat.Name != "" || len(seat.Values) > 0
 	}
 	if described && len(p.Seats) != size {
 		// Jobs would get a seat that doesn't exist.
@@ -144,9 +144,9 @@ func (t *Tables) normalSeats(p *fsmpb.Pool, old *Pool) error {
 // gets the lowest free number.
 func (t *Tables) inheritSeats(list []*fsmpb.OwnSeat, old *Pool) error {
 	taken := map[string]bool{}
-	for _, x := range list {
-		x.Number = cmp.Or(x.Number, old.names.seats[x.Name].GetNumber())
-		for _, key := range []string{x.Name, fmt.Sprint(x.Number)} {
+	for _, seat := range list {
+		seat.Number = cmp.Or(seat.Number, old.names.seats[seat.Name].GetNumber())
+		for _, key := range []string{seat.Name, fmt.Sprint(seat.Number)} {
 			if taken[key] {
 				return fmt.Errorf("seats: %s appears twice", key)
 			}
@@ -155,49 +155,49 @@ func (t *Tables) inheritSeats(list []*fsmpb.OwnSeat, old *Pool) error {
 		}
 	}
 	last := uint32(0)
-	for _, x := range list {
-		for x.Number == 0 {
+	for _, seat := range list {
+		for seat.Number == 0 {
 			last++
 			if !taken[fmt.Sprint(last)] {
-				x.Number = last
+				seat.Number = last
 			}
 		}
-		oldSeat := cmp.Or(old.names.seats[x.Name], old.seatNumbered(x.Number))
-		replaced := x.Name != "" && oldSeat.GetName() != "" && x.Name != oldSeat.Name &&
+		oldSeat := cmp.Or(old.names.seats[seat.Name], old.seatNumbered(seat.Number))
+		replaced := seat.Name != "" && oldSeat.GetName() != "" && seat.Name != oldSeat.Name &&
 			t.Follows(rules.FaultsStayWithNames)
-		if x.OutOfService == nil && oldSeat != nil && !replaced {
-			x.OutOfService = oldSeat.OutOfService
+		if seat.OutOfService == nil && oldSeat != nil && !replaced {
+			seat.OutOfService = oldSeat.OutOfService
 		}
-		if x.GetOutOfService() == "" {
-			x.OutOfService = nil
+		if seat.GetOutOfService() == "" {
+			seat.OutOfService = nil
 		}
 	}
 	return nil
 }
 
-// normalSeat validates a seat, and sorts its values in place.
-func normalSeat(x *fsmpb.OwnSeat) error {
+// normaliseSeat validates a seat, and sorts its values in place.
+func normaliseSeat(seat *fsmpb.OwnSeat) error {
 	const letters, digits = "abcdefghijklmnopqrstuvwxyz", "0123456789"
 	switch {
-	case x.Name == "" && x.Number == 0:
+	case seat.Name == "" && seat.Number == 0:
 		return errors.New("seats: each needs a name or a number")
-	case x.Name == "":
-	case signed.CheckName("seats", x.Name) != nil:
-		return signed.CheckName("seats", x.Name)
-	case strings.Trim(x.Name, digits) == "":
-		return fmt.Errorf("seats: the name %s would be mistaken for a number; add a letter", x.Name)
+	case seat.Name == "":
+	case signed.CheckName("seats", seat.Name) != nil:
+		return signed.CheckName("seats", seat.Name)
+	case strings.Trim(seat.Name, digits) == "":
+		return fmt.Errorf("seats: the name %s would be mistaken for a number; add a letter", seat.Name)
 	}
-	field := "seats." + seatTitle(x)
+	field := "seats." + seatTitle(seat)
 	err := cmp.Or(
-		plain.CheckRange(field+".number", uint64(x.Number), 0, MaxOwnSeats),
-		plain.CheckNote(field+".out_of_service", x.GetOutOfService()),
-		plain.CheckRange(field+": number of values", uint64(len(x.Values)), 0, maxSeatValues),
+		plain.CheckRange(field+".number", uint64(seat.Number), 0, MaxOwnSeats),
+		plain.CheckNote(field+".out_of_service", seat.GetOutOfService()),
+		plain.CheckRange(field+": number of values", uint64(len(seat.Values)), 0, maxSeatValues),
 	)
 	// The names become those of environment variables, in capitals.
-	slices.SortStableFunc(x.Values, func(a, b *fsmpb.SeatValue) int {
+	slices.SortStableFunc(seat.Values, func(a, b *fsmpb.SeatValue) int {
 		return strings.Compare(plain.Lower(a.Name), plain.Lower(b.Name))
 	})
-	for i, v := range x.Values {
+	for i, v := range seat.Values {
 		err = cmp.Or(err, signed.CheckName(field+".values", v.Name), plain.CheckNote(field+".values."+v.Name, v.Value))
 		if err != nil {
 			return err
@@ -208,7 +208,7 @@ func normalSeat(x *fsmpb.OwnSeat) error {
 				field, v.Name)
 		case name == "name":
 			return fmt.Errorf("%s.values: a value can't be called name, which is reserved for the seat's name", field)
-		case i > 0 && name == plain.Lower(x.Values[i-1].Name):
+		case i > 0 && name == plain.Lower(seat.Values[i-1].Name):
 			return fmt.Errorf("%s.values: %s appears twice", field, name)
 		case v.Value == "":
 			return fmt.Errorf("%s.values.%s: it is empty", field, v.Name)

@@ -113,8 +113,8 @@ func (t *Tables) sizeInService(p *Pool) uint64 {
 		return p.Size
 	}
 	size := uint64(len(p.Seats))
-	for _, x := range p.names.outOfService {
-		if _, taken := t.holderOfSeat(p.ID, x.Number); !taken {
+	for _, seat := range p.names.outOfService {
+		if _, taken := t.holderOfSeat(p.ID, seat.Number); !taken {
 			size--
 		}
 	}
@@ -126,8 +126,8 @@ func (t *Tables) outOfService(p *Pool, ask *fsmpb.Checkout, lane string) *fsmpb.
 	if len(p.names.outOfService) == 0 {
 		return nil
 	}
-	if x := p.findSeat(ask.Seat); x.GetOutOfService() != "" {
-		return x
+	if seat := p.findSeat(ask.Seat); seat.GetOutOfService() != "" {
+		return seat
 	}
 	product := p.Products[0]
 	reservedForOthers := ReservedSeats(product, product, lane)
@@ -141,22 +141,22 @@ func (t *Tables) outOfService(p *Pool, ask *fsmpb.Checkout, lane string) *fsmpb.
 }
 
 // awaitedRepair is outOfService for a ticket.
-func (t *Tables) awaitedRepair(p *Pool, x *Ticket) *fsmpb.OwnSeat {
+func (t *Tables) awaitedRepair(p *Pool, ticket *Ticket) *fsmpb.OwnSeat {
 	if len(p.names.outOfService) == 0 {
 		return nil
 	}
-	return t.outOfService(p, x.Ask, t.waiter(p, x).lane)
+	return t.outOfService(p, ticket.Ask, t.waiter(p, ticket).lane)
 }
 
 // awaitedSeat returns why a claimant must wait for one particular resource, which is in use or out of service
 // (rules V6, V7). It returns nil if the claimant needn't.
-func (t *Tables) awaitedSeat(p *Pool, who Claimant) *Shortage {
-	if x := t.outOfService(p, who.ask, who.lane); x != nil {
-		return &Shortage{Code: refusals.SeatOutOfService, seat: x}
+func (t *Tables) awaitedSeat(p *Pool, claimant Claimant) *Shortage {
+	if seat := t.outOfService(p, claimant.ask, claimant.lane); seat != nil {
+		return &Shortage{Code: refusals.SeatOutOfService, seat: seat}
 	}
-	if x := p.findSeat(who.ask.Seat); x != nil {
-		if lease, taken := t.holderOfSeat(p.ID, x.Number); taken && (who.own == nil || who.own.ID != lease) {
-			return &Shortage{Code: refusals.SeatInUse, seat: x}
+	if seat := p.findSeat(claimant.ask.Seat); seat != nil {
+		if lease, taken := t.holderOfSeat(p.ID, seat.Number); taken && (claimant.ownLease == nil || claimant.ownLease.ID != lease) {
+			return &Shortage{Code: refusals.SeatInUse, seat: seat}
 		}
 	}
 	return nil
@@ -183,34 +183,34 @@ func (t *Tables) leaseOnSeat(p *Pool, ask *fsmpb.Checkout) *Lease {
 
 // needsRoom reports whether the seat that a claimant awaits may go back to somebody else's reservation when it
 // becomes free. The claimant then needs room from another seat (rule V6).
-func (t *Tables) needsRoom(p *Pool, who Claimant) bool {
+func (t *Tables) needsRoom(p *Pool, claimant Claimant) bool {
 	if len(p.Products[0].Reservations) == 0 || !t.Follows(rules.TicketsKeepTheirRoom) {
 		return false
 	}
-	holder := t.leaseOnSeat(p, who.ask)
+	holder := t.leaseOnSeat(p, claimant.ask)
 	if holder == nil {
 		return true
 	}
-	return holder.Held.reserved == holder.Held.Count && holder.Held.reservation != who.lane
+	return holder.Held.reserved == holder.Held.Count && holder.Held.reservation != claimant.lane
 }
 
 // takesRoomOf reports whether serving a claimant would leave the pool no room for a ticket that waits for a named
 // resource. lanes has the reservations of such tickets.
-func (t *Tables) takesRoomOf(lanes []string, p *Pool, who Claimant) bool {
+func (t *Tables) takesRoomOf(lanes []string, p *Pool, claimant Claimant) bool {
 	competes := func(lane string) bool {
-		reservedFree := t.freeInReservation(p, Claimant{product: who.product, lane: lane})
-		if lane == who.lane {
+		reservedFree := t.freeInReservation(p, Claimant{product: claimant.product, lane: lane})
+		if lane == claimant.lane {
 			return true
 		}
-		return reservedFree == 0 && who.count > t.freeInReservation(p, who)
+		return reservedFree == 0 && claimant.count > t.freeInReservation(p, claimant)
 	}
 	if !slices.ContainsFunc(lanes, competes) {
 		return false
 	}
 	// Check whether the pool has room for the ticket's seat as well.
-	who.count++
-	_, short := t.fitPool(p, who)
-	return short != nil
+	claimant.count++
+	_, shortage := t.fitPool(p, claimant)
+	return shortage != nil
 }
 
 func (x *Shortage) seatRefusal(p *Pool) *fsmpb.Refusal {
@@ -233,14 +233,14 @@ func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
 	if !contracts.IsOwn(p.Contract) || !s.Follows(rules.OwnSeatsHaveNames) {
 		return
 	}
-	for _, t := range slices.Backward(s.PoolTickets(p, math.MaxInt)) {
-		if !t.Offered || s.ticketExpired(t) {
+	for _, ticket := range slices.Backward(s.PoolTickets(p, math.MaxInt)) {
+		if !ticket.Offered || s.ticketExpired(ticket) {
 			continue
 		}
-		seat := p.findSeat(t.Ask.Seat)
-		seatLost := seat.GetNumber() != t.Number || seat.GetOutOfService() != ""
+		seat := p.findSeat(ticket.Ask.Seat)
+		seatLost := seat.GetNumber() != ticket.Number || seat.GetOutOfService() != ""
 		if seatLost || s.UseOf(p).Used+p.Watch.GetReserved() > s.sizeInService(p) {
-			s.returnToQueues(p, t)
+			s.returnToQueues(p, ticket)
 		}
 	}
 }

@@ -77,9 +77,9 @@ func (p *Pool) Proto() *fsmpb.PoolRecord {
 
 // Product returns the pool's product with this name, or nil.
 func (p *Pool) Product(name string) *fsmpb.PoolProduct {
-	for _, x := range p.Products {
-		if x.Name == name {
-			return x
+	for _, product := range p.Products {
+		if product.Name == name {
+			return product
 		}
 	}
 	return nil
@@ -91,17 +91,17 @@ func (p *Pool) capOf(x *fsmpb.PoolProduct) uint64 { return min(p.Size, cmp.Or(x.
 // MaxInUse returns how many seats can be in use in the pool: its size, or the sum of its caps if that
 // is less (rule P2).
 func (p *Pool) MaxInUse() (n uint64) {
-	for _, x := range p.Products {
-		if x.Cap == 0 || p.Watch != nil {
+	for _, product := range p.Products {
+		if product.Cap == 0 || p.Watch != nil {
 			return p.Size
 		}
-		n += x.Cap
+		n += product.Cap
 	}
 	return min(n, p.Size)
 }
 
-func reservationNamed(x *fsmpb.PoolProduct, name string) *fsmpb.Reservation {
-	for _, r := range x.GetReservations() {
+func reservationNamed(product *fsmpb.PoolProduct, name string) *fsmpb.Reservation {
+	for _, r := range product.GetReservations() {
 		if r.Name == name {
 			return r
 		}
@@ -205,18 +205,18 @@ func (s *State) markPooled(p *Pool) {
 
 // moveUse moves the seats of a pool without a stock from its old contract to its new one.
 func (s *State) moveUse(from string, p *Pool) {
-	for _, u := range s.UseOf(p).Products {
-		source := store.Edit(s.ContractDraw(from, u.Product))
-		target := store.Edit(s.ContractDraw(p.Contract, u.Product))
-		source.Used -= u.Used
-		target.Used += u.Used
-		source.standby -= u.standby
-		target.standby += u.standby
-		s.setDraw(from, u.Product, source)
-		s.setDraw(p.Contract, u.Product, target)
-		s.meterUse(p.Contract, u.Product, target.inUse()-u.InUse())
+	for _, counts := range s.UseOf(p).Products {
+		source := store.Edit(s.ContractDraw(from, counts.Product))
+		target := store.Edit(s.ContractDraw(p.Contract, counts.Product))
+		source.Used -= counts.Used
+		target.Used += counts.Used
+		source.standby -= counts.standby
+		target.standby += counts.standby
+		s.setDraw(from, counts.Product, source)
+		s.setDraw(p.Contract, counts.Product, target)
+		s.meterUse(p.Contract, counts.Product, target.inUse()-counts.InUse())
 		if s.Follows(rules.MetersHaveDetails) {
-			s.meterUse(from, u.Product, source.inUse()+u.InUse())
+			s.meterUse(from, counts.Product, source.inUse()+counts.InUse())
 		}
 	}
 }
@@ -281,22 +281,22 @@ func (s *State) moveRefusal(to *contracts.Contract, old, next *Pool) *fsmpb.Refu
 	// Sort by name. The list is in order of first use, and that order differs after loading a
 	// snapshot.
 	byName := func(a, b *productUse) int { return strings.Compare(a.Product, b.Product) }
-	for _, u := range slices.SortedFunc(slices.Values(s.UseOf(old).Products), byName) {
-		if u.Used == 0 {
+	for _, counts := range slices.SortedFunc(slices.Values(s.UseOf(old).Products), byName) {
+		if counts.Used == 0 {
 			continue
 		}
-		line, granted := to.ProductLine(u.Product)
-		oldModel := from.Doc.Products[u.Product].Model
+		line, granted := to.ProductLine(counts.Product)
+		oldModel := from.Doc.Products[counts.Product].Model
 		modelDiffers := oldModel != "" && oldModel != line.Model
 		if !granted || modelDiffers {
-			return refusals.New(refusals.ProductNotGranted, "contract", to.Key(), "product", u.Product)
+			return refusals.New(refusals.ProductNotGranted, "contract", to.Key(), "product", counts.Product)
 		}
-		taken := s.ContractDraw(to.Key(), u.Product).Used
+		taken := s.ContractDraw(to.Key(), counts.Product).Used
 		limit := line.Quantity + line.Overdraft
-		if taken+u.Used > limit {
+		if taken+counts.Used > limit {
 			return refusals.New(refusals.ContractExhausted, "contract", to.Key(),
-				"of", "product", "line", u.Product, "product", u.Product,
-				"asked", u.Used, "free", contracts.Excess(limit, taken), "allocated", taken, "max", limit)
+				"of", "product", "line", counts.Product, "product", counts.Product,
+				"asked", counts.Used, "free", contracts.Excess(limit, taken), "allocated", taken, "max", limit)
 		}
 	}
 	return cmp.Or(s.promiseRefusal(to, nil, next), s.takeoverRefusal(to, from, old))
@@ -312,9 +312,9 @@ func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.R
 		return refusals.New(refusals.ContractInUse, "pool", p.Name, "contract", from.Key(), "line", product,
 			"used", used)
 	}
-	for _, h := range t.occupants(p, func(*contracts.Contract) bool { return true }) {
-		if !t.wouldGrant(to, to, t.requestOf(h)) || !h.endsBy(to.EndsMs()) || !canTakeOver(to, from, h.product, "") {
-			return inUse(h.product)
+	for _, occ := range t.occupants(p, func(*contracts.Contract) bool { return true }) {
+		if !t.wouldGrant(to, to, t.requestOf(occ)) || !occ.endsBy(to.EndsMs()) || !canTakeOver(to, from, occ.product, "") {
+			return inUse(occ.product)
 		}
 	}
 	if l := t.borrowWithoutRoom(p, to); l != nil {
@@ -326,18 +326,18 @@ func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.R
 // promiseRefusal checks that the contract covers the seats that a pool promises (rule P1). A
 // reduction always passes.
 func (s *State) promiseRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
-	for _, x := range next.Products {
-		line, granted := c.ProductLine(x.Name)
-		if !granted && (old == nil || old.Product(x.Name) == nil) {
-			return refusals.New(refusals.ProductNotGranted, "contract", c.Key(), "product", x.Name)
+	for _, product := range next.Products {
+		line, granted := c.ProductLine(product.Name)
+		if !granted && (old == nil || old.Product(product.Name) == nil) {
+			return refusals.New(refusals.ProductNotGranted, "contract", c.Key(), "product", product.Name)
 		}
-		had := old.PromiseIn(c.Key(), x.Name)
-		wants := next.PromiseIn(c.Key(), x.Name)
-		promised := s.ContractDraw(c.Key(), x.Name).promised
+		had := old.PromiseIn(c.Key(), product.Name)
+		wants := next.PromiseIn(c.Key(), product.Name)
+		promised := s.ContractDraw(c.Key(), product.Name).promised
 		byOthers := promised - had
 		if wants > had && byOthers+wants > line.Quantity {
 			return refusals.New(refusals.ContractExhausted, "contract", c.Key(),
-				"of", "product", "line", x.Name, "product", x.Name, "asked", wants,
+				"of", "product", "line", product.Name, "product", product.Name, "asked", wants,
 				"free", contracts.Excess(line.Quantity, byOthers), "allocated", promised, "max", line.Quantity)
 		}
 	}
@@ -415,16 +415,16 @@ func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal)
 // DrainPool ends up to limit tickets and leases of an ended pool. It removes a Deleting pool once that
 // is empty. Some leases are only withdrawn; it returns their ids (rules S4, V8).
 func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint64) {
-	for _, t := range s.PoolTickets(p, limit) {
+	for _, ticket := range s.PoolTickets(p, limit) {
 		limit--
-		ended := s.rejectTicket(p, t, CausePoolEnded)
+		ended := s.rejectTicket(p, ticket, CausePoolEnded)
 		switch {
 		case !ended:
 			// The ticket keeps waiting in other pools.
-		case t.Offered:
-			done.Offers = append(done.Offers, t.ID)
+		case ticket.Offered:
+			done.Offers = append(done.Offers, ticket.ID)
 		default:
-			done.Tickets = append(done.Tickets, t.ID)
+			done.Tickets = append(done.Tickets, ticket.ID)
 		}
 	}
 	leases := s.PoolLeases(p, limit)
@@ -460,9 +460,9 @@ func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []
 
 // sharedQueues returns the other pools of the same contracts that have waiting tickets, and can use
 // seats that nobody promises.
-func (t *Tables) sharedQueues(of *Pool) (list []*Pool) {
-	unaffected := func(p *Pool) bool { return p.ID == of.ID || !p.Shared && p.Stock == nil }
-	for _, key := range of.Contracts() {
+func (t *Tables) sharedQueues(changed *Pool) (list []*Pool) {
+	unaffected := func(p *Pool) bool { return p.ID == changed.ID || !p.Shared && p.Stock == nil }
+	for _, key := range changed.Contracts() {
 		list = append(list, slices.DeleteFunc(t.queuesOf(key), unaffected)...)
 	}
 	return list
@@ -486,13 +486,13 @@ func (s *State) DropImpossibleTickets(p *Pool, changed *fsmpb.PoolChanged) {
 	}
 	s.withdrawDisallowedOffers(p)
 	s.WithdrawOffersWithoutSeat(p)
-	for _, t := range s.PoolTickets(p, limit) {
-		if s.ticketRefusal(p, t) == nil {
+	for _, ticket := range s.PoolTickets(p, limit) {
+		if s.ticketRefusal(p, ticket) == nil {
 			continue
 		}
-		ended := s.rejectTicket(p, t, causeImpossible)
+		ended := s.rejectTicket(p, ticket, causeImpossible)
 		if ended {
-			reportID(&changed.Tickets, &changed.TicketsTotal, t.ID)
+			reportID(&changed.Tickets, &changed.TicketsTotal, ticket.ID)
 		}
 	}
 	s.markHolding(p, nil)
@@ -544,10 +544,10 @@ func (t *Tables) pool(name string) (*Pool, *fsmpb.Refusal) {
 func (t *Tables) poolUse(p *Pool) *fsmpb.PoolUse {
 	total := t.UseOf(p)
 	out := &fsmpb.PoolUse{Used: total.InUse(), Offered: total.Offered, Waiting: total.Waiting}
-	for _, x := range p.Products {
-		u := total.ofProduct(x.Name)
+	for _, product := range p.Products {
+		counts := total.ofProduct(product.Name)
 		out.Products = append(out.Products, &fsmpb.ProductUse{
-			Name: x.Name, Used: u.InUse(), Offered: u.Offered, Borrowed: u.borrowed, Waiting: u.Waiting,
+			Name: product.Name, Used: counts.InUse(), Offered: counts.Offered, Borrowed: counts.borrowed, Waiting: counts.Waiting,
 		})
 	}
 	return out

@@ -100,7 +100,7 @@ func takesTheRest(p *fsmpb.Pool) bool { return p.GetFollow() && p.Size == 0 }
 
 // defineTogether defines pools that may exchange seats in any direction. Until it is a pool's turn, a stand-in holds
 // only the seats that the pool is going to keep.
-func (s *State) defineTogether(b *poolBatch, puts []*fsmpb.PutPool) *fsmpb.Refusal {
+func (s *State) defineTogether(batch *poolBatch, puts []*fsmpb.PutPool) *fsmpb.Refusal {
 	standIns := lists.Map(puts, s.standIn)
 	originals := lists.Map(standIns, s.swapPool)
 	size := 0
@@ -109,7 +109,7 @@ func (s *State) defineTogether(b *poolBatch, puts []*fsmpb.PutPool) *fsmpb.Refus
 			s.swapPool(old)
 			size += old.Proto().SizeVT()
 		}
-		if refusal := b.add(s, put, s.defineActive); refusal != nil {
+		if refusal := batch.add(s, put, s.defineActive); refusal != nil {
 			name := &fsmpb.Fact_Text{Text: put.Pool.Name}
 			refusal.Facts = append(refusal.Facts, &fsmpb.Fact{Name: "definition", Value: name})
 			return refusal
@@ -133,9 +133,9 @@ func (s *State) defineActive(o *fsmpb.Outcome, put *fsmpb.PutPool) (serve func()
 		s.PutAnyPool(o, put)
 		return func() {}
 	}
-	adjust := s.definePool(o, put)
+	serveQueues := s.definePool(o, put)
 	return func() {
-		adjust()
+		serveQueues()
 		if put.Create {
 			active, _ := s.ActivatePool(&fsmpb.ActivatePool{Pool: put.Pool.Name, Active: true}) // the pool exists
 			o.GetPool().Pool = active.(*fsmpb.Outcome_Pool).Pool.Pool
@@ -162,39 +162,39 @@ func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	p.Stock = new(fsmpb.Stock)
 	sameOrder := !p.Shared && slices.Equal(old.Contracts(), next.Contracts()) && !t.stockIsDue(old)
 	covered := map[string]uint64{}
-	for of, had := range old.allotments {
-		keeps := min(had, contracts.Excess(t.maxDemandOn(next, of), covered[of.line]))
-		kept := &fsmpb.Allotment{Contract: of.contract, Line: of.line, N: keeps}
+	for key, allotted := range old.allotments {
+		keptSeats := min(allotted, contracts.Excess(t.maxDemandOn(next, key), covered[key.line]))
+		kept := &fsmpb.Allotment{Contract: key.contract, Line: key.line, N: keptSeats}
 		p.Stock.Allotments = append(p.Stock.Allotments, kept)
-		if sameOrder && t.coversPromises(of) {
-			covered[of.line] += keeps
+		if sameOrder && t.coversPromises(key) {
+			covered[key.line] += keptSeats
 		}
 	}
 	return p
 }
 
 // maxDemandOn returns the most that a pool's definition can ask of a contract's line.
-func (t *Tables) maxDemandOn(p *Pool, of contractLine) (n uint64) {
-	if !p.DrawsOn(of.contract) {
+func (t *Tables) maxDemandOn(p *Pool, line contractLine) (n uint64) {
+	if !p.DrawsOn(line.contract) {
 		return 0
 	}
-	for _, x := range p.Products {
+	for _, product := range p.Products {
 		// All products of a pool cost the same units, even those that this contract lacks (rule U2).
-		if t.ContractNamed(of.contract).Doc.Terms[x.Name].Uses == of.line {
+		if t.ContractNamed(line.contract).Doc.Terms[product.Name].Uses == line.line {
 			return p.MaxInUse()
 		}
-		if x.Name == of.line {
-			n = p.capOf(x)
+		if product.Name == line.line {
+			n = p.capOf(product)
 		}
 	}
 	return n
 }
 
 // coversPromises reports whether a contract's line grants all that pools promise of it.
-func (t *Tables) coversPromises(of contractLine) bool {
-	c := t.ContractNamed(of.contract)
-	line, _ := c.ProductLine(of.line)
-	return !c.HasEnded(t.Now) && t.ContractDraw(of.contract, of.line).promised <= line.Quantity
+func (t *Tables) coversPromises(key contractLine) bool {
+	c := t.ContractNamed(key.contract)
+	line, _ := c.ProductLine(key.line)
+	return !c.HasEnded(t.Now) && t.ContractDraw(key.contract, key.line).promised <= line.Quantity
 }
 
 // swapPool exchanges a pool and its stand-in, and returns the one that was stored. p may be nil.

@@ -39,30 +39,30 @@ type lineSupply struct {
 // lineSupplyOf adds up the sources from which a checkout of a product would take its seats.
 func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 	all := t.sourcesFor(p, &fsmpb.Checkout{Product: product}, make(sources, 0, 1))
-	x := lineSupply{line: t.lineOf(p, product), overdrawn: len(all) > 0}
+	supply := lineSupply{line: t.lineOf(p, product), overdrawn: len(all) > 0}
 	for _, other := range t.UseOf(p).Products {
-		if other.Product == product || x.line != product && t.lineOf(p, other.Product) == x.line {
-			x.current += other.Used
+		if other.Product == product || supply.line != product && t.lineOf(p, other.Product) == supply.line {
+			supply.current += other.Used
 		}
 	}
-	x.lineCurrent = x.current
-	for _, from := range all {
-		key := from.Key()
-		d := t.ContractDraw(key, x.line)
-		granted := t.contractQuantity(key, x.line)
-		x.free += from.free[overdraftSeats]
-		x.lineCurrent += from.uncapped
-		x.maximum += from.capacity
-		x.lineMaximum += t.newSource(p, from.Contract, x.line, 1).capacity
-		x.granted += granted
-		x.unpromised += min(p.PromiseIn(key, x.line)+contracts.Excess(granted, d.promised), granted)
-		own := t.contractQuantity(key, product)
-		productOverdrawn := own > 0 && t.ContractDraw(key, product).inUse() > own
-		x.overdrawn = x.overdrawn && (d.inUse() > granted || productOverdrawn)
+	supply.lineCurrent = supply.current
+	for _, src := range all {
+		key := src.Key()
+		draw := t.ContractDraw(key, supply.line)
+		granted := t.contractQuantity(key, supply.line)
+		supply.free += src.free[overdraftSeats]
+		supply.lineCurrent += src.uncapped
+		supply.maximum += src.capacity
+		supply.lineMaximum += t.newSource(p, src.Contract, supply.line, 1).capacity
+		supply.granted += granted
+		supply.unpromised += min(p.PromiseIn(key, supply.line)+contracts.Excess(granted, draw.promised), granted)
+		productQuantity := t.contractQuantity(key, product)
+		productOverdrawn := productQuantity > 0 && t.ContractDraw(key, product).inUse() > productQuantity
+		supply.overdrawn = supply.overdrawn && (draw.inUse() > granted || productOverdrawn)
 	}
-	x.current = min(x.current+x.free, x.maximum)
-	x.lineCurrent = min(x.lineCurrent, x.lineMaximum)
-	return x
+	supply.current = min(supply.current+supply.free, supply.maximum)
+	supply.lineCurrent = min(supply.lineCurrent, supply.lineMaximum)
+	return supply
 }
 
 // lineOf returns the product of the contract in which a pool counts a product.
@@ -104,20 +104,20 @@ func (t *Tables) capacities(p *Pool, free []Free) (total Capacity, products []Ca
 			continue
 		}
 		supply := t.lineSupplyOf(p, x.Name)
-		own := Capacity{N: p.capOf(x)}
+		capacity := Capacity{N: p.capOf(x)}
 		if p.Watch != nil {
 			// The cap doesn't apply to users who check out from the monitored server.
-			own.N = p.Size
+			capacity.N = p.Size
 		}
-		if supply.current < own.N {
-			own = Capacity{N: supply.current, LimitedBy: supply.limitedBy()}
+		if supply.current < capacity.N {
+			capacity = Capacity{N: supply.current, LimitedBy: supply.limitedBy()}
 		}
-		if size := t.sizeInService(p); size < own.N {
-			own = Capacity{N: size, LimitedBy: refusals.NoneInService}
+		if size := t.sizeInService(p); size < capacity.N {
+			capacity = Capacity{N: size, LimitedBy: refusals.NoneInService}
 		}
-		products = append(products, own)
-		total.LimitedBy = cmp.Or(total.LimitedBy, own.LimitedBy)
-		wanted = wanted.Plus(base.Quantities{{Name: supply.line, N: own.N}})
+		products = append(products, capacity)
+		total.LimitedBy = cmp.Or(total.LimitedBy, capacity.LimitedBy)
+		wanted = wanted.Plus(base.Quantities{{Name: supply.line, N: capacity.N}})
 		// Products can share a line, which must count only once.
 		uncounted := contracts.Excess(supply.lineCurrent, offered.Get(supply.line))
 		offered = offered.Plus(base.Quantities{{Name: supply.line, N: uncounted}})
@@ -136,11 +136,11 @@ func (t *Tables) capacities(p *Pool, free []Free) (total Capacity, products []Ca
 // excessBesideRoom returns how many seats are in use beyond the capacities of their products, or 0 if no product has
 // room. Adding them to the pool's capacity keeps one overused product from making the whole pool look full.
 func (t *Tables) excessBesideRoom(p *Pool, products []Capacity) uint64 {
-	u := t.UseOf(p)
-	excess := u.Used
+	poolUse := t.UseOf(p)
+	excess := poolUse.Used
 	hasRoom := false
-	for i, x := range p.Products {
-		used := u.ofProduct(x.Name).Used
+	for i, product := range p.Products {
+		used := poolUse.ofProduct(product.Name).Used
 		excess -= min(used, products[i].N)
 		hasRoom = hasRoom || used < products[i].N
 	}
@@ -200,13 +200,13 @@ func lossesOfProducts(before, after PoolStatus, redefined bool) (list []Loss) {
 	units := after.Stock.GetUnits() != ""
 	_, from := before.Capacities()
 	_, to := after.Capacities()
-	for i, x := range after.Products {
-		j := slices.IndexFunc(before.Products, func(y *fsmpb.PoolProduct) bool { return y.Name == x.Name })
+	for i, product := range after.Products {
+		j := slices.IndexFunc(before.Products, func(y *fsmpb.PoolProduct) bool { return y.Name == product.Name })
 		if j < 0 {
 			continue
 		}
 		loss := Loss{
-			Pool: after.Name, Product: x.Name, From: from[j].N, To: to[i].N,
+			Pool: after.Name, Product: product.Name, From: from[j].N, To: to[i].N,
 			Used: before.Use.Products[j].Used, Why: to[i].LimitedBy, Units: units,
 		}
 		oldWhy, why := before.Free[j].Why, after.Free[i].Why

@@ -26,14 +26,14 @@ import (
 func (t *Tables) FollowedSize(old, next *Pool) (granted, held uint64) {
 	var current base.Quantities
 	var upcoming uint64
-	for _, n := range t.demands(next) {
-		n.wants = signed.MaxQuantity
-		for _, c := range n.from {
-			available := t.availableFor(old, next, c, n)
+	for _, need := range t.demands(next) {
+		need.wants = signed.MaxQuantity
+		for _, c := range need.contracts {
+			available := t.availableFor(old, next, c, need)
 			if t.Now.WallMs < c.StartMs() {
 				upcoming += available
 			} else {
-				current = current.Plus(base.Quantities{{Name: lineKey(c.Key(), n.line), N: available}})
+				current = current.Plus(base.Quantities{{Name: lineKey(c.Key(), need.line), N: available}})
 			}
 		}
 	}
@@ -79,9 +79,9 @@ func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 		next.Contract = old.Contract
 		next.MoreContracts = slices.Concat(old.MoreContracts, added)
 		next.Size = old.Size
-		for _, x := range old.Products {
-			if next.Product(x.Name) == nil {
-				next.Products = append(next.Products, x)
+		for _, product := range old.Products {
+			if next.Product(product.Name) == nil {
+				next.Products = append(next.Products, product)
 			}
 		}
 	}

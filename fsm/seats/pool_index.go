@@ -82,31 +82,31 @@ func (t *Tables) unindexPool(p *Pool) {
 //
 //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
 func (t *Tables) countPool(p *Pool, sign int64) {
-	for _, x := range p.Products {
-		u, own := t.UseOf(p).edit(x.Name)
-		unused := p.unusedSeats(x, own.reservedInUse)
-		own.unused = unused
+	for _, product := range p.Products {
+		u, counts := t.UseOf(p).edit(product.Name)
+		unused := p.unusedSeats(product, counts.reservedInUse)
+		counts.unused = unused
 		if sign < 0 {
-			own.unused = 0
+			counts.unused = 0
 		}
 		store.AddSigned(&u.unused, sign*int64(unused))
-		t.setUse(u, own)
+		t.setUse(u, counts)
 	}
-	for of, n := range p.allotments {
-		d := store.Edit(t.ContractDraw(of.contract, of.line))
+	for key, n := range p.allotments {
+		draw := store.Edit(t.ContractDraw(key.contract, key.line))
 		if p.Stock != nil {
-			store.AddSigned(&d.stocks, sign)
+			store.AddSigned(&draw.stocks, sign)
 		}
 		if !p.Shared {
-			store.AddSigned(&d.promised, sign*int64(n))
+			store.AddSigned(&draw.promised, sign*int64(n))
 		}
-		t.setDraw(of.contract, of.line, d)
+		t.setDraw(key.contract, key.line, draw)
 	}
 	t.UseOf(p).eachDrawn(func(contract, line string, used uint64) {
-		d := store.Edit(t.ContractDraw(contract, line))
+		draw := store.Edit(t.ContractDraw(contract, line))
 		unpromised := contracts.Excess(used, p.PromiseIn(contract, line))
-		store.AddSigned(d.beyondPromise(p), sign*int64(unpromised))
-		t.setDraw(contract, line, d)
+		store.AddSigned(draw.beyondPromise(p), sign*int64(unpromised))
+		t.setDraw(contract, line, draw)
 	})
 	for _, u := range t.UseOf(p).Products {
 		t.countSharedQueue(p, u.Product, sign*int64(u.Waiting))

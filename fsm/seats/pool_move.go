@@ -30,9 +30,9 @@ func (s *State) MoveSeats(cmd *fsmpb.MoveSeats) (fsmpb.Result, *fsmpb.Refusal) {
 	if refusal != nil {
 		return nil, refusal
 	}
-	return s.allOrNone(func(s *State, b *poolBatch) *fsmpb.Refusal {
+	return s.allOrNone(func(s *State, batch *poolBatch) *fsmpb.Refusal {
 		for _, put := range puts {
-			if refusal := b.add(s, put, s.definePool); refusal != nil {
+			if refusal := batch.add(s, put, s.definePool); refusal != nil {
 				return refusal
 			}
 		}
@@ -50,7 +50,7 @@ func (t *Tables) planMoves(cmd *fsmpb.MoveSeats) ([]*fsmpb.PutPool, *fsmpb.Refus
 	}
 	var shifts []*poolShift
 	shiftOf := func(p *Pool) *poolShift {
-		i := slices.IndexFunc(shifts, func(x *poolShift) bool { return x.Pool == p })
+		i := slices.IndexFunc(shifts, func(shift *poolShift) bool { return shift.Pool == p })
 		if i < 0 {
 			i = len(shifts)
 			shifts = append(shifts, &poolShift{Pool: p})
@@ -68,12 +68,12 @@ func (t *Tables) planMoves(cmd *fsmpb.MoveSeats) ([]*fsmpb.PutPool, *fsmpb.Refus
 		shiftOf(to).gains += m.Seats
 	}
 	var shrinking, growing []*fsmpb.PutPool
-	for _, x := range shifts {
-		spec, refusal := x.definition(cmd.Product)
+	for _, shift := range shifts {
+		spec, refusal := shift.definition(cmd.Product)
 		switch {
 		case refusal != nil:
 			return nil, refusal
-		case x.loses > x.gains:
+		case shift.loses > shift.gains:
 			shrinking = append(shrinking, &fsmpb.PutPool{Pool: spec})
 		default:
 			growing = append(growing, &fsmpb.PutPool{Pool: spec})
@@ -118,7 +118,7 @@ func (t *Tables) poolAt(name string, expected uint64) (*Pool, *fsmpb.Refusal) {
 // definition returns the pool with its new number of seats of a product.
 func (x *poolShift) definition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
 	units := x.Stock.GetUnits()
-	has := x.Size
+	current := x.Size
 	switch line := x.Product(product); {
 	case units == product:
 		// The command moves the units in which the pool's size is counted.
@@ -129,16 +129,16 @@ func (x *poolShift) definition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
 			refusals.BadInput(fmt.Errorf("product: pool %s counts units of %s, so move units instead", x.Name, units))
 	case x.GetFollow() && !x.Shared:
 		// Its size is the sum of all its products.
-		has = lists.Sum(x.Contracts(), func(key string) uint64 { return x.PromiseIn(key, product) })
+		current = lists.Sum(x.Contracts(), func(key string) uint64 { return x.PromiseIn(key, product) })
 	default:
-		has = min(has, cmp.Or(line.Cap, has))
+		current = min(current, cmp.Or(line.Cap, current))
 	}
-	if has+x.gains <= x.loses {
+	if current+x.gains <= x.loses {
 		return nil,
 			refusals.BadInput(fmt.Errorf("seats: pool %s has %d of %s and must keep at least one, so you can't move %d",
-				x.Name, has, product, x.loses-x.gains))
+				x.Name, current, product, x.loses-x.gains))
 	}
-	return Resized(x.Pool.Pool, product, has, has+x.gains-x.loses, units != ""), nil
+	return Resized(x.Pool.Pool, product, current, current+x.gains-x.loses, units != ""), nil
 }
 
 // Resized returns a copy of a pool in which a product has next seats instead of current. If units is true, both

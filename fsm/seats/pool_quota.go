@@ -12,43 +12,43 @@ import (
 // UsedOfQuota returns how much of a site's quota its instances and pools use. It includes named users and
 // seats above an allocation or pool size. Otherwise a site could fill a pool, shrink it, and open
 // another.
-func (t *Tables) UsedOfQuota(x *contracts.Share) (areas, products base.Quantities) {
-	for _, p := range t.ContractPools(x.Contract) {
-		products = products.Plus(t.usedOfQuotaByPool(x, p))
+func (t *Tables) UsedOfQuota(quota *contracts.Share) (areas, products base.Quantities) {
+	for _, p := range t.ContractPools(quota.Contract) {
+		products = products.Plus(t.usedOfQuotaByPool(quota, p))
 	}
-	return t.QuotaUsedByInstances(x), products
+	return t.QuotaUsedByInstances(quota), products
 }
 
 // usedOfQuotaByPool returns the most seats that a pool could grant, or its current use if that is higher.
 // This applies to shared pools too, although they promise nothing. p may be nil.
-func (t *Tables) usedOfQuotaByPool(x *contracts.Share, p *Pool) (q base.Quantities) {
-	if p == nil || !p.DrawsOn(x.Contract) || p.Site != x.Site {
+func (t *Tables) usedOfQuotaByPool(quota *contracts.Share, p *Pool) (total base.Quantities) {
+	if p == nil || !p.DrawsOn(quota.Contract) || p.Site != quota.Site {
 		return nil
 	}
-	for of, n := range p.allotments {
-		if of.contract == x.Contract {
-			q = q.Plus(base.Quantities{{Name: of.line, N: n}})
+	for key, n := range p.allotments {
+		if key.contract == quota.Contract {
+			total = total.Plus(base.Quantities{{Name: key.line, N: n}})
 		}
 	}
-	if now, ok := t.PoolTable.Get(p.Name); ok {
-		t.UseOf(now).eachDrawn(func(contract, line string, used uint64) {
+	if stored, ok := t.PoolTable.Get(p.Name); ok {
+		t.UseOf(stored).eachDrawn(func(contract, line string, used uint64) {
 			// Without a stock, the seats follow the pool to its new contract.
-			if contract == x.Contract || p.Stock == nil {
-				beyondAllotment := base.Quantities{{Name: line, N: used}}.Above(q)
-				q = q.Plus(beyondAllotment)
+			if contract == quota.Contract || p.Stock == nil {
+				beyondAllotment := base.Quantities{{Name: line, N: used}}.Above(total)
+				total = total.Plus(beyondAllotment)
 			}
 		})
 	}
-	return q
+	return total
 }
 
 // poolQuotaRefusal refuses a change that would take a pool's site beyond its quota (rule P8).
 func (t *Tables) poolQuotaRefusal(old, next *Pool) *fsmpb.Refusal {
 	for _, key := range next.Contracts() {
-		if x, ok := t.ShareTable.Get(store.NameKey(key, next.Site)); ok {
-			_, taken := t.UsedOfQuota(x)
-			growth := t.usedOfQuotaByPool(x, next).Above(t.usedOfQuotaByPool(x, old))
-			if refusal := x.ExceededRefusal(x.Products, taken, growth); refusal != nil {
+		if quota, ok := t.ShareTable.Get(store.NameKey(key, next.Site)); ok {
+			_, taken := t.UsedOfQuota(quota)
+			growth := t.usedOfQuotaByPool(quota, next).Above(t.usedOfQuotaByPool(quota, old))
+			if refusal := quota.ExceededRefusal(quota.Products, taken, growth); refusal != nil {
 				return refusal
 			}
 		}

@@ -50,14 +50,14 @@ func normalRestriction(field string, r *fsmpb.Restriction) (*fsmpb.Restriction, 
 		plain.CheckList(field+".exclude_emails", next.ExcludeEmails, signed.CheckEmail)); err != nil {
 		return nil, err
 	}
-	for _, both := range [][2][]string{
+	for _, pair := range [][2][]string{
 		{in.domains, out.domains},
 		{slices.Concat(next.IncludeEmails, in.Users), NormalList(slices.Concat(next.ExcludeEmails, out.Users))},
 		{in.Groups, out.Groups},
 		{in.Machines, out.Machines},
 		{in.networks, out.networks},
 	} {
-		includes, excludes := both[0], both[1]
+		includes, excludes := pair[0], pair[1]
 		for _, entry := range includes {
 			if contains(excludes, entry) {
 				return nil, fmt.Errorf("%s: %s is both included and excluded", field, entry)
@@ -82,12 +82,12 @@ func contains(sorted []string, entry string) bool {
 func checkDomain(field, domain string) error {
 	const maxDomainLength = 253
 	rest := strings.TrimPrefix(domain, "*.")
-	bad := func(c rune) bool {
+	isInvalid := func(c rune) bool {
 		return !('a' <= c && c <= 'z' || '0' <= c && c <= '9' || c == '-' || c == '.')
 	}
 	emptyLabel := rest == "" || strings.HasPrefix(rest, ".") || strings.HasSuffix(rest, ".") ||
 		strings.Contains(rest, "..")
-	if emptyLabel || len(domain) > maxDomainLength || strings.ContainsFunc(rest, bad) {
+	if emptyLabel || len(domain) > maxDomainLength || strings.ContainsFunc(rest, isInvalid) {
 		return fmt.Errorf("%s: %.80q is not a domain (example.org, or *.example.org for its subdomains)", field, domain)
 	}
 	return nil
@@ -158,13 +158,13 @@ func (r *Request) checkRestriction() *fsmpb.Refusal {
 	if r.pool.Restriction == nil && r.product.Restriction == nil {
 		return nil
 	}
-	a := r.Tables.RequesterOf(r.pool, r.Ask)
-	refusal := a.exclusionRefusal(r.pool.Restriction, refusals.UserBarred,
+	requester := r.Tables.RequesterOf(r.pool, r.Ask)
+	refusal := requester.exclusionRefusal(r.pool.Restriction, refusals.UserBarred,
 		"user", r.Ask.User, "of", "pool", "name", r.pool.Name)
 	if refusal != nil {
 		return refusal
 	}
-	return a.exclusionRefusal(r.product.Restriction, refusals.UserBarred,
+	return requester.exclusionRefusal(r.product.Restriction, refusals.UserBarred,
 		"user", r.Ask.User, "of", "product", "name", r.product.Name)
 }
 
@@ -207,9 +207,9 @@ func (a *Requester) whyExcluded(r *fsmpb.Restriction, rule string) string {
 // whyNotIncluded names the kinds of lists that let somebody in, but not their entries, which a
 // client's token must not see.
 func (a *Requester) whyNotIncluded(r *fsmpb.Restriction) string {
-	in := Included(r)
-	needsAddress := len(in.domains) > 0 && a.domain() == ""
-	if len(in.Groups)+len(in.Machines)+len(in.networks) == 0 && !needsAddress {
+	included := Included(r)
+	needsAddress := len(included.domains) > 0 && a.domain() == ""
+	if len(included.Groups)+len(included.Machines)+len(included.networks) == 0 && !needsAddress {
 		return ""
 	}
 	var kinds, facts []string
@@ -217,11 +217,11 @@ func (a *Requester) whyNotIncluded(r *fsmpb.Restriction) string {
 		entries    int
 		kind, fact string
 	}{
-		{len(in.Users) + len(r.IncludeEmails), "users", ""},
-		{len(in.domains), "domains", ""},
-		{len(in.Groups), "groups", ""},
-		{len(in.Machines), "machines", "this machine is " + a.machine},
-		{len(in.networks), "networks", "this machine's address is " + cmp.Or(a.ip, "unknown")},
+		{len(included.Users) + len(r.IncludeEmails), "users", ""},
+		{len(included.domains), "domains", ""},
+		{len(included.Groups), "groups", ""},
+		{len(included.Machines), "machines", "this machine is " + a.machine},
+		{len(included.networks), "networks", "this machine's address is " + cmp.Or(a.ip, "unknown")},
 	} {
 		if list.entries == 0 {
 			continue

@@ -53,7 +53,7 @@ func NormalPool(cmd *fsmpb.Pool) (*fsmpb.Pool, error) {
 	}
 	var err error
 	p.Restriction, err = normalRestriction("restriction", p.Restriction)
-	return p, cmp.Or(err, normalLoginDomain(p), normalProducts(p), normalLimits(p))
+	return p, cmp.Or(err, normaliseLoginDomain(p), normaliseProducts(p), normaliseLimits(p))
 }
 
 // poolField is a plain setting of a pool: a number or a boolean that is declared in api/spec/pools.yaml.
@@ -99,47 +99,47 @@ func rulesForPoolFields(p *fsmpb.Pool) uint32 {
 	return revision
 }
 
-// normalProducts sorts, normalises and validates a pool's products in place.
-func normalProducts(p *fsmpb.Pool) error {
+// normaliseProducts sorts, normalises and validates a pool's products in place.
+func normaliseProducts(p *fsmpb.Pool) error {
 	slices.SortFunc(p.Products, func(a, b *fsmpb.PoolProduct) int { return strings.Compare(a.Name, b.Name) })
 	reserved := uint64(0)
-	for i, x := range p.Products {
-		if i > 0 && p.Products[i-1].Name == x.Name {
-			return fmt.Errorf("products: %s appears twice", x.Name)
+	for i, product := range p.Products {
+		if i > 0 && p.Products[i-1].Name == product.Name {
+			return fmt.Errorf("products: %s appears twice", product.Name)
 		}
-		seats, err := normalProduct("products."+x.GetName(), x)
+		seats, err := normaliseProduct("products."+product.GetName(), product)
 		if err != nil {
 			return err
 		}
 		reserved += seats
-		if x.Cap != 0 && seats > x.Cap {
-			return fmt.Errorf("products.%s.reservations: %d reserved seats exceed the cap of %d", x.Name, seats, x.Cap)
+		if product.Cap != 0 && seats > product.Cap {
+			return fmt.Errorf("products.%s.reservations: %d reserved seats exceed the cap of %d", product.Name, seats, product.Cap)
 		}
 	}
 	return plain.ErrorIf(reserved > p.Size, "reservations: %d reserved seats exceed the pool's size of %d",
 		reserved, p.Size)
 }
 
-// normalProduct normalises and validates a product in place, and returns the number of its reserved seats.
-func normalProduct(field string, x *fsmpb.PoolProduct) (reserved uint64, err error) {
+// normaliseProduct normalises and validates a product in place, and returns the number of its reserved seats.
+func normaliseProduct(field string, product *fsmpb.PoolProduct) (reserved uint64, err error) {
 	var usersErr, borrowersErr error
-	x.Restriction, usersErr = normalRestriction(field+".restriction", x.Restriction)
-	x.BorrowRestriction, borrowersErr = normalRestriction(field+".borrow_restriction", x.BorrowRestriction)
+	product.Restriction, usersErr = normalRestriction(field+".restriction", product.Restriction)
+	product.BorrowRestriction, borrowersErr = normalRestriction(field+".borrow_restriction", product.BorrowRestriction)
 	if err := cmp.Or(
-		signed.CheckName("products", x.Name),
-		plain.CheckRange(field+".cap", x.Cap, 0, signed.MaxQuantity),
-		plain.CheckRange(field+".low_water", x.LowWater, 0, signed.MaxQuantity),
-		plain.CheckRange(field+".max_checkout_days", uint64(x.MaxCheckoutDays), 0, MaxCheckoutDays),
-		plain.CheckRange(field+": number of reservations", uint64(len(x.Reservations)), 0, MaxReservations),
-		normalStandby(field+".standby", x),
+		signed.CheckName("products", product.Name),
+		plain.CheckRange(field+".cap", product.Cap, 0, signed.MaxQuantity),
+		plain.CheckRange(field+".low_water", product.LowWater, 0, signed.MaxQuantity),
+		plain.CheckRange(field+".max_checkout_days", uint64(product.MaxCheckoutDays), 0, MaxCheckoutDays),
+		plain.CheckRange(field+": number of reservations", uint64(len(product.Reservations)), 0, MaxReservations),
+		normaliseStandby(field+".standby", product),
 		usersErr,
 		borrowersErr,
 	); err != nil {
 		return 0, err
 	}
-	names := make([]string, 0, len(x.Reservations))
-	for _, r := range x.Reservations {
-		if err := normalReservation(field+".reservations."+r.GetName(), r); err != nil {
+	names := make([]string, 0, len(product.Reservations))
+	for _, r := range product.Reservations {
+		if err := normaliseReservation(field+".reservations."+r.GetName(), r); err != nil {
 			return 0, err
 		}
 		if slices.Contains(names, r.Name) {
@@ -151,36 +151,36 @@ func normalProduct(field string, x *fsmpb.PoolProduct) (reserved uint64, err err
 	return reserved, nil
 }
 
-func normalReservation(field string, r *fsmpb.Reservation) error {
-	w, whoErr := WhoOf(r).normalised(field + ".")
-	r.Users = w.Users
-	r.Domains = w.domains
-	r.Groups = w.Groups
-	r.Machines = w.Machines
-	r.Networks = w.networks
+func normaliseReservation(field string, r *fsmpb.Reservation) error {
+	who, whoErr := WhoOf(r).normalised(field + ".")
+	r.Users = who.Users
+	r.Domains = who.domains
+	r.Groups = who.Groups
+	r.Machines = who.Machines
+	r.Networks = who.networks
 	return cmp.Or(
 		signed.CheckName(field+".name", r.Name),
 		plain.CheckRange(field+".seats", r.Seats, 1, signed.MaxQuantity),
 		whoErr,
-		plain.ErrorIf(w.Len() == 0, "%s: it must name at least one user, domain, group, machine or network", field),
+		plain.ErrorIf(who.Len() == 0, "%s: it must name at least one user, domain, group, machine or network", field),
 	)
 }
 
 // Unreserve takes users out of a definition's reservations, and drops the reservations that then name nobody.
 func Unreserve(p *fsmpb.Pool, leaves func(user string) bool) {
-	for _, x := range p.Products {
-		for _, r := range x.Reservations {
+	for _, product := range p.Products {
+		for _, r := range product.Reservations {
 			r.Users = slices.DeleteFunc(r.Users, leaves)
 		}
 		forNobody := func(r *fsmpb.Reservation) bool { return WhoOf(r).Len() == 0 }
-		x.Reservations = slices.DeleteFunc(x.Reservations, forNobody)
+		product.Reservations = slices.DeleteFunc(product.Reservations, forNobody)
 	}
 }
 
 // Reserved returns the users and groups that a definition's reservations name. p may be nil.
 func Reserved(p *fsmpb.Pool) (w Who) {
-	for _, x := range p.GetProducts() {
-		for _, r := range x.Reservations {
+	for _, product := range p.GetProducts() {
+		for _, r := range product.Reservations {
 			w.Users = append(w.Users, r.Users...)
 			w.Groups = append(w.Groups, r.Groups...)
 		}
@@ -188,7 +188,7 @@ func Reserved(p *fsmpb.Pool) (w Who) {
 	return w
 }
 
-func normalLoginDomain(p *fsmpb.Pool) error {
+func normaliseLoginDomain(p *fsmpb.Pool) error {
 	p.LoginDomain = plain.Lower(p.LoginDomain)
 	if p.LoginDomain != "" && (checkDomain("", p.LoginDomain) != nil || p.LoginDomain[0] == '*') {
 		return fmt.Errorf("login_domain: %.80q is not a domain, such as example.org", p.LoginDomain)
@@ -207,8 +207,8 @@ func RulesForPool(p *fsmpb.Pool) uint32 {
 	if len(p.GetSeats()) > 0 || setsFixed {
 		return max(revision, rules.OfCounts)
 	}
-	hasTerms := func(x *fsmpb.PoolProduct) bool {
-		return x.GetSeat() != "" || max(x.GetIdleAfter(), x.GetSessions()) != 0
+	hasTerms := func(product *fsmpb.PoolProduct) bool {
+		return product.GetSeat() != "" || max(product.GetIdleAfter(), product.GetSessions()) != 0
 	}
 	if needsRulesOfWho(p) || p.GetIdleAfter() != 0 || len(p.GetMoreContracts()) > 0 ||
 		slices.ContainsFunc(p.GetProducts(), hasTerms) {

@@ -39,7 +39,7 @@ type PoolStatus struct {
 // PoolStatus works out a pool's current use and free seats.
 func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 	last := t.LastContract(p)
-	x := PoolStatus{
+	status := PoolStatus{
 		Pool:   p,
 		Use:    t.poolUse(p),
 		Free:   t.freeSeats(p),
@@ -49,14 +49,14 @@ func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 		tables: t,
 	}
 	if p.Watch != nil {
-		x.Seen = time.UnixMilli(t.SightingOf(p).GetSeenMs()).UTC()
+		status.Seen = time.UnixMilli(t.SightingOf(p).GetSeenMs()).UTC()
 	}
 	if len(p.MoreContracts) > 0 {
-		x.Supplies = t.supplies(p)
-		x.Has = t.CurrentSupply(p)
-		x.Shrinks = t.nextShrinkingWithout(p, t.IsConverted)
+		status.Supplies = t.supplies(p)
+		status.Has = t.CurrentSupply(p)
+		status.Shrinks = t.nextShrinkingWithout(p, t.IsConverted)
 	}
-	return x
+	return status
 }
 
 // hasDropped reports whether a following pool has outlived all contracts that granted a product.
@@ -179,10 +179,10 @@ func (t *Tables) Products(c *contracts.Contract) []ProductStatus {
 	})
 	return lists.Map(lists.SortedSet(names), func(name string) ProductStatus {
 		line, _ := c.ProductLine(name)
-		d := t.ContractDraw(c.Key(), name)
+		draw := t.ContractDraw(c.Key(), name)
 		return ProductStatus{
-			Name: name, Product: line, Promised: d.promised, Used: d.inUse(),
-			Over: contracts.Excess(d.promised, line.Quantity), Overdrawn: c.Overdrawn(name, d.inUse()),
+			Name: name, Product: line, Promised: draw.promised, Used: draw.inUse(),
+			Over: contracts.Excess(draw.promised, line.Quantity), Overdrawn: c.Overdrawn(name, draw.inUse()),
 		}
 	})
 }

@@ -47,14 +47,14 @@ func (t *Tables) LastContract(p *Pool) *contracts.Contract {
 // A pool without a stock has all of it from its one contract.
 func (p *Pool) allotments(yield func(contractLine, uint64) bool) {
 	if p.Stock == nil {
-		for _, x := range p.Products {
-			if !yield(contractLine{p.Contract, x.Name}, p.capOf(x)) {
+		for _, product := range p.Products {
+			if !yield(contractLine{p.Contract, product.Name}, p.capOf(product)) {
 				return
 			}
 		}
 	}
-	for _, a := range p.Stock.GetAllotments() {
-		if !yield(contractLine{a.Contract, a.Line}, a.N) {
+	for _, allotment := range p.Stock.GetAllotments() {
+		if !yield(contractLine{allotment.Contract, allotment.Line}, allotment.N) {
 			return
 		}
 	}
@@ -65,8 +65,8 @@ type contractLine struct{ contract, line string }
 
 // allotted returns one of a pool's allotments.
 func (p *Pool) allotted(contract, line string) uint64 {
-	for of, n := range p.allotments {
-		if of == (contractLine{contract, line}) {
+	for key, n := range p.allotments {
+		if key == (contractLine{contract, line}) {
 			return n
 		}
 	}
@@ -117,32 +117,32 @@ func fallsShort(p *Pool, needs []*demand) bool {
 type demand struct {
 	line  string
 	wants uint64
-	// from lists the contracts that can give some: first those in force, then those to come.
-	from []*contracts.Contract
+	// contracts lists the contracts that can give some: first those in force, then those to come.
+	contracts []*contracts.Contract
 	// covered counts the contracts' free seats. kept also counts earlier promises that they no longer cover.
 	covered, kept uint64
-	// share is the site's quota if that was too small, or nil.
-	share *contracts.Share
+	// quota is the site's quota if that was too small, or nil.
+	quota *contracts.Share
 }
 
 // demands returns what a pool wants of each line, in the order of its products. Products with the same
 // units have one line.
 func (t *Tables) demands(p *Pool) (list []*demand) {
-	for _, x := range p.Products {
-		ask := &fsmpb.Checkout{Product: x.Name}
-		lead := t.contractFor(p, x.Name)
-		line := cmp.Or(lead.Doc.Terms[x.Name].Uses, x.Name)
-		i := slices.IndexFunc(list, func(n *demand) bool { return n.line == line })
+	for _, product := range p.Products {
+		ask := &fsmpb.Checkout{Product: product.Name}
+		lead := t.contractFor(p, product.Name)
+		line := cmp.Or(lead.Doc.Terms[product.Name].Uses, product.Name)
+		i := slices.IndexFunc(list, func(need *demand) bool { return need.line == line })
 		if i < 0 {
 			i = len(list)
 			list = append(list, &demand{line: line})
 		}
-		n := list[i]
-		n.wants = min(p.Size, n.wants+cmp.Or(x.Cap, p.Size))
+		need := list[i]
+		need.wants = min(p.Size, need.wants+cmp.Or(product.Cap, p.Size))
 		for _, f := range []fitness{serves, hasNotBegun} {
 			for _, c := range t.ContractsOfPool(p) {
-				if t.fitness(c, ask) == f && SameSeat(c, lead, x.Name) && !slices.Contains(n.from, c) {
-					n.from = append(n.from, c)
+				if t.fitness(c, ask) == f && SameSeat(c, lead, product.Name) && !slices.Contains(need.contracts, c) {
+					need.contracts = append(need.contracts, c)
 				}
 			}
 		}
@@ -155,28 +155,28 @@ func (t *Tables) demands(p *Pool) (list []*demand) {
 func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 	stock := new(fsmpb.Stock)
 	needs := t.demands(next)
-	for _, n := range needs {
+	for _, need := range needs {
 		first := len(stock.Allotments)
-		for _, c := range n.from {
-			a := &fsmpb.Allotment{Contract: c.Key(), Line: n.line, N: t.availableFor(old, next, c, n)}
-			stock.Allotments = append(stock.Allotments, a)
-			n.covered += a.N
+		for _, c := range need.contracts {
+			allotment := &fsmpb.Allotment{Contract: c.Key(), Line: need.line, N: t.availableFor(old, next, c, need)}
+			stock.Allotments = append(stock.Allotments, allotment)
+			need.covered += allotment.N
 		}
 		// Seats that a revision has removed stay promised, so that the contract shows its excess (rule C4).
-		n.kept = n.covered
-		for _, a := range stock.Allotments[first:] {
+		need.kept = need.covered
+		for _, allotment := range stock.Allotments[first:] {
 			if !next.Shared && !next.GetFollow() {
-				uncovered := contracts.Excess(old.PromiseIn(a.Contract, a.Line), a.N)
-				more := min(uncovered, n.wants-n.kept)
-				a.N += more
-				n.kept += more
+				uncovered := contracts.Excess(old.PromiseIn(allotment.Contract, allotment.Line), allotment.N)
+				more := min(uncovered, need.wants-need.kept)
+				allotment.N += more
+				need.kept += more
 			}
 		}
 	}
-	for _, x := range next.Products {
-		if terms := t.contractFor(next, x.Name).Doc.Terms[x.Name]; terms.Uses != "" {
+	for _, product := range next.Products {
+		if terms := t.contractFor(next, product.Name).Doc.Terms[product.Name]; terms.Uses != "" {
 			stock.Units = terms.Uses
-			stock.Costs = append(stock.Costs, &fsmpb.Quantity{Name: x.Name, N: terms.Cost})
+			stock.Costs = append(stock.Costs, &fsmpb.Quantity{Name: product.Name, N: terms.Cost})
 		}
 	}
 	stock.DueMs = t.nextStart(next)
@@ -198,22 +198,22 @@ func (t *Tables) nextStart(p *Pool) (ms int64) {
 
 // availableFor returns how much a contract adds to a demand, within the quota of the pool's site (rule
 // P8). It notes in n if that quota is the limit.
-func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, n *demand) uint64 {
-	line, _ := c.ProductLine(n.line)
-	free := min(n.wants, line.Quantity+line.Overdraft)
+func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, need *demand) uint64 {
+	line, _ := c.ProductLine(need.line)
+	free := min(need.wants, line.Quantity+line.Overdraft)
 	if !next.Shared {
-		promisedByOthers := t.ContractDraw(c.Key(), n.line).promised - old.PromiseIn(c.Key(), n.line)
-		free = min(n.wants-n.covered, contracts.Excess(line.Quantity, promisedByOthers))
+		promisedByOthers := t.ContractDraw(c.Key(), need.line).promised - old.PromiseIn(c.Key(), need.line)
+		free = min(need.wants-need.covered, contracts.Excess(line.Quantity, promisedByOthers))
 	}
 	quota, limited := t.ShareTable.Get(store.NameKey(c.Key(), next.Site))
 	if !limited {
 		return free
 	}
 	_, taken := t.UsedOfQuota(quota)
-	unused := contracts.Excess(quota.Products.Get(n.line), taken.Get(n.line))
-	if left := t.usedOfQuotaByPool(quota, old).Get(n.line) + unused; left < free {
+	unused := contracts.Excess(quota.Products.Get(need.line), taken.Get(need.line))
+	if left := t.usedOfQuotaByPool(quota, old).Get(need.line) + unused; left < free {
 		free = left
-		n.share = quota
+		need.quota = quota
 	}
 	return free
 }
@@ -264,9 +264,9 @@ func (t *Tables) stockIsDue(p *Pool) bool {
 }
 
 // RestockSite restocks the pools that a changed quota limits.
-func (s *State) RestockSite(x *contracts.Share) {
-	for _, p := range s.ContractPools(x.Contract) {
-		if p.Stock != nil && p.Site == x.Site {
+func (s *State) RestockSite(quota *contracts.Share) {
+	for _, p := range s.ContractPools(quota.Contract) {
+		if p.Stock != nil && p.Site == quota.Site {
 			p = s.Restock(p)
 			s.DropImpossibleTickets(p, new(fsmpb.PoolChanged))
 			s.WakeContracts(p.Contracts()...)

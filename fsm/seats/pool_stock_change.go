@@ -53,8 +53,8 @@ func (s *State) stockRefusal(old, next *Pool) *fsmpb.Refusal {
 	if old != nil && slices.ContainsFunc(old.Contracts(), next.DrawsOn) && old.Shared == next.Shared {
 		before = s.demands(old)
 	}
-	for _, n := range needs {
-		if refusal := s.demandRefusal(old, next, n, before); refusal != nil {
+	for _, need := range needs {
+		if refusal := s.demandRefusal(old, next, need, before); refusal != nil {
 			return refusal
 		}
 	}
@@ -93,25 +93,25 @@ func (s *State) contractsRefusal(old, next *Pool) *fsmpb.Refusal {
 // CountingRefusal checks that the products and contracts which a pool gains can be counted together.
 func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 	var units []string
-	gains := old == nil
-	for _, x := range next.Products {
-		lead := s.contractFor(next, x.Name)
-		known := old != nil && old.Product(x.Name) != nil && slices.ContainsFunc(old.Contracts(), next.DrawsOn)
-		if _, granted := lead.Doc.Products[x.Name]; !granted && !known {
+	gainsProduct := old == nil
+	for _, product := range next.Products {
+		lead := s.contractFor(next, product.Name)
+		known := old != nil && old.Product(product.Name) != nil && slices.ContainsFunc(old.Contracts(), next.DrawsOn)
+		if _, granted := lead.Doc.Products[product.Name]; !granted && !known {
 			return refusals.New(refusals.ProductNotGranted, "contract", strings.Join(next.Contracts(), " or "),
-				"product", x.Name)
+				"product", product.Name)
 		}
 		for _, c := range s.ContractsOfPool(next) {
-			if s.conflictingLead(next, c, x.Name) != nil &&
+			if s.conflictingLead(next, c, product.Name) != nil &&
 				(!known || !old.DrawsOn(c.Key()) || !old.DrawsOn(lead.Key())) {
 				return refusals.BadInput(fmt.Errorf("more_contracts: product %s has a different model, seat, sessions or units "+
-					"in %s and %s; give each contract its own pool", x.Name, lead.Key(), c.Key()))
+					"in %s and %s; give each contract its own pool", product.Name, lead.Key(), c.Key()))
 			}
 		}
-		units = append(units, lead.Doc.Terms[x.Name].Uses)
-		gains = gains || !known
+		units = append(units, lead.Doc.Terms[product.Name].Uses)
+		gainsProduct = gainsProduct || !known
 	}
-	if gains {
+	if gainsProduct {
 		if refusal := mixedUnitsRefusal(next, units); refusal != nil {
 			return refusal
 		}
@@ -121,39 +121,39 @@ func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 
 // demandRefusal refuses a pool that wants more of a line than its contracts have, or that gives up a
 // contract without which it can't keep its promise. A reduction always passes.
-func (s *State) demandRefusal(old, next *Pool, n *demand, before []*demand) *fsmpb.Refusal {
+func (s *State) demandRefusal(old, next *Pool, need *demand, before []*demand) *fsmpb.Refusal {
 	if next.GetFollow() {
 		// Such a pool takes what there is.
 		return nil
 	}
-	wanted, had := uint64(0), uint64(0)
-	if i := slices.IndexFunc(before, func(x *demand) bool { return x.line == n.line }); i >= 0 {
-		wanted = before[i].wants
-		had = lists.Sum(before[i].from, func(c *contracts.Contract) uint64 { return old.PromiseIn(c.Key(), n.line) })
+	oldDemand, oldPromise := uint64(0), uint64(0)
+	if i := slices.IndexFunc(before, func(x *demand) bool { return x.line == need.line }); i >= 0 {
+		oldDemand = before[i].wants
+		oldPromise = lists.Sum(before[i].contracts, func(c *contracts.Contract) uint64 { return old.PromiseIn(c.Key(), need.line) })
 	}
-	onlyKeepsOrShrinks := n.wants <= wanted && n.kept >= min(n.wants, had)
-	if n.covered >= n.wants || onlyKeepsOrShrinks {
+	onlyKeepsOrShrinks := need.wants <= oldDemand && need.kept >= min(need.wants, oldPromise)
+	if need.covered >= need.wants || onlyKeepsOrShrinks {
 		return nil
 	}
-	if quota := n.share; quota != nil {
+	if quota := need.quota; quota != nil {
 		_, taken := s.UsedOfQuota(quota)
-		limit := quota.Products.Get(n.line)
-		asked := max(taken.Get(n.line), limit) + n.wants - n.covered
+		limit := quota.Products.Get(need.line)
+		asked := max(taken.Get(need.line), limit) + need.wants - need.covered
 		return refusals.New(refusals.ShareExceeded, "contract", quota.Contract, "site", quota.Site,
-			"line", n.line, "asked", asked, "max", limit)
+			"line", need.line, "asked", asked, "max", limit)
 	}
 	if next.Shared {
 		return nil
 	}
-	var promised, most uint64
-	for _, c := range n.from {
-		line, _ := c.ProductLine(n.line)
-		promised += s.ContractDraw(c.Key(), n.line).promised
-		most += line.Quantity
+	var promised, quantity uint64
+	for _, c := range need.contracts {
+		line, _ := c.ProductLine(need.line)
+		promised += s.ContractDraw(c.Key(), need.line).promised
+		quantity += line.Quantity
 	}
 	return refusals.New(refusals.ContractExhausted, "contract", strings.Join(next.Contracts(), " + "),
-		"of", "product", "line", n.line, "product", n.line,
-		"asked", n.wants, "free", n.covered, "allocated", promised, "max", most)
+		"of", "product", "line", need.line, "product", need.line,
+		"asked", need.wants, "free", need.covered, "allocated", promised, "max", quantity)
 }
 
 // leaveContracts moves the seats of the contracts that a pool has just given up. It stops with a refusal if
@@ -163,20 +163,20 @@ func (s *State) leaveContracts(old, next *Pool) *fsmpb.Refusal {
 	if old == nil || !slices.ContainsFunc(s.ContractsOfPool(old), gone) {
 		return nil
 	}
-	for _, h := range s.occupants(next, gone) {
-		if h.lease != nil {
+	for _, occ := range s.occupants(next, gone) {
+		if occ.lease != nil {
 			// The borrow's token would go on working beside the next holder of its seats (rule C8).
-			if refusal := s.earlyEndRefusal(h.lease, true); refusal != nil {
+			if refusal := s.earlyEndRefusal(occ.lease, true); refusal != nil {
 				return refusal
 			}
 		}
-		moved := s.moveSeats(next, h, gone, overdraftSeats)
+		moved := s.moveSeats(next, occ, gone, overdraftSeats)
 		if moved {
 			continue
 		}
-		from := s.contractsOf(next, h.held.Charge)
+		from := s.contractsOf(next, occ.held.Charge)
 		key := from[slices.IndexFunc(from, gone)].Key()
-		line := cmp.Or(h.held.Charge.GetUnits(), h.product)
+		line := cmp.Or(occ.held.Charge.GetUnits(), occ.product)
 		used := s.UseOf(next).drawnBy(key, line)
 		return refusals.New(refusals.ContractInUse, "pool", next.Name, "contract", key, "line", line, "used", used)
 	}
@@ -185,18 +185,18 @@ func (s *State) leaveContracts(old, next *Pool) *fsmpb.Refusal {
 
 // chargeAll gives a charge to all seats that have none, before the pool's first contract changes.
 func (s *State) chargeAll(p *Pool) {
-	for _, h := range s.occupants(p, func(c *contracts.Contract) bool { return c.Key() == p.Contract }) {
-		if held := h.held; held.Charge == nil {
+	for _, occ := range s.occupants(p, func(c *contracts.Contract) bool { return c.Key() == p.Contract }) {
+		if held := occ.held; held.Charge == nil {
 			held.Charge = &fsmpb.Charge{Contracts: p.ChargedTo(nil, held.Count)}
-			s.setHeld(h, held)
+			s.setHeld(occ, held)
 		}
 	}
 	u := store.Edit(s.UseOf(p))
 	u.drawn = u.allDrawn()
 	u.Products = slices.Clone(u.Products)
-	for i, x := range u.Products {
-		u.Products[i] = store.Edit(x)
-		u.Products[i].charged = x.Used
+	for i, counts := range u.Products {
+		u.Products[i] = store.Edit(counts)
+		u.Products[i].charged = counts.Used
 	}
 	s.PoolUses.Set(p.ID, u)
 }
@@ -205,10 +205,10 @@ func (s *State) chargeAll(p *Pool) {
 // product's, or "".
 func mixedUnitsRefusal(next *Pool, units []string) *fsmpb.Refusal {
 	i := slices.IndexFunc(units, func(name string) bool { return name != "" })
-	for j, x := range next.Products {
-		if i >= 0 && units[j] != units[i] && x.Name != units[i] {
+	for j, product := range next.Products {
+		if i >= 0 && units[j] != units[i] && product.Name != units[i] {
 			return refusals.BadInput(fmt.Errorf("products: %s costs units of %s and %s does not, so they can't share a pool size; "+
-				"give each its own pool", next.Products[i].Name, units[i], x.Name))
+				"give each its own pool", next.Products[i].Name, units[i], product.Name))
 		}
 	}
 	return nil

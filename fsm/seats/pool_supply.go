@@ -15,8 +15,8 @@ import (
 
 // supplyAt returns how much of a line a pool can count on at a time. A pending contract revision counts
 // from its start.
-func (t *Tables) supplyAt(p *Pool, n *demand, ms int64) (sum uint64) {
-	for _, c := range n.from {
+func (t *Tables) supplyAt(p *Pool, need *demand, ms int64) (sum uint64) {
+	for _, c := range need.contracts {
 		key := c.Key()
 		revision := c
 		if c.Next != nil && c.Next.StartMs() <= ms {
@@ -25,15 +25,15 @@ func (t *Tables) supplyAt(p *Pool, n *demand, ms int64) (sum uint64) {
 		if ms < revision.StartMs() || ms >= revision.EndsMs() {
 			continue
 		}
-		line, _ := revision.ProductLine(n.line)
+		line, _ := revision.ProductLine(need.line)
 		quota := uint64(math.MaxInt64)
 		if t.HasShare(key, p.Site) {
-			quota = p.allotted(key, n.line)
+			quota = p.allotted(key, need.line)
 		}
-		unpromised := contracts.Excess(line.Quantity, t.ContractDraw(key, n.line).promised)
-		sum += min(p.PromiseIn(key, n.line)+unpromised, line.Quantity, quota)
+		unpromised := contracts.Excess(line.Quantity, t.ContractDraw(key, need.line).promised)
+		sum += min(p.PromiseIn(key, need.line)+unpromised, line.Quantity, quota)
 	}
-	return min(sum, n.wants)
+	return min(sum, need.wants)
 }
 
 // Shrinking says that a pool loses seats or units when one of its contracts ends (rule U1).
@@ -54,15 +54,15 @@ func (t *Tables) nextShrinkingWithout(p *Pool, ignored func(*contracts.Contract)
 		return nil
 	}
 	last := p.endsMs(t.LastContract(p))
-	for _, n := range t.demands(p) {
-		for _, c := range n.from {
+	for _, need := range t.demands(p) {
+		for _, c := range need.contracts {
 			at := c.EndsMs()
 			foundEarlier := first != nil && first.AtMs <= at
 			if at >= last || foundEarlier || ignored(c) {
 				continue
 			}
-			if from, to := t.supplyAt(p, n, at-1), t.supplyAt(p, n, at); to < from {
-				first = &Shrinking{Contract: c.Key(), Line: n.line, AtMs: at, From: from, To: to}
+			if from, to := t.supplyAt(p, need, at-1), t.supplyAt(p, need, at); to < from {
+				first = &Shrinking{Contract: c.Key(), Line: need.line, AtMs: at, From: from, To: to}
 			}
 		}
 	}
@@ -92,27 +92,27 @@ func (t *Tables) CurrentSupply(p *Pool) uint64 {
 // supplies describes the contracts of a pool that has several, in its order.
 func (t *Tables) supplies(p *Pool) (list []Supply) {
 	for _, c := range t.ContractsOfPool(p) {
-		x := Supply{
+		supply := Supply{
 			Contract: c.Key(), StartMs: c.StartMs(), EndsMs: c.EndsMs(), Expiry: c.Expires(),
 			Proven: t.ProofChain(c) != nil,
 		}
-		for _, a := range p.Stock.Allotments {
-			if a.Contract == x.Contract {
-				x.Allotted = x.Allotted.Plus(base.Quantities{{Name: a.Line, N: a.N}})
+		for _, allotment := range p.Stock.Allotments {
+			if allotment.Contract == supply.Contract {
+				supply.Allotted = supply.Allotted.Plus(base.Quantities{{Name: allotment.Line, N: allotment.N}})
 			}
 		}
 		t.UseOf(p).eachDrawn(func(contract, line string, used uint64) {
 			used -= t.standbyOn(p, contract, line)
-			if contract == x.Contract && used > 0 {
-				x.Used = append(x.Used, base.Quantity{Name: line, N: used})
+			if contract == supply.Contract && used > 0 {
+				supply.Used = append(supply.Used, base.Quantity{Name: line, N: used})
 			}
 		})
 		for _, product := range p.Products {
 			if t.conflictingLead(p, c, product.Name) != nil {
-				x.Unlike = append(x.Unlike, product.Name)
+				supply.Unlike = append(supply.Unlike, product.Name)
 			}
 		}
-		list = append(list, x)
+		list = append(list, supply)
 	}
 	return list
 }

@@ -30,15 +30,15 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 		User: l.User, Client: l.Client, Holder: cmd.Holder,
 	}}
 	if s.Follows(rules.PoolsKnowWhoAsks) {
-		asker := s.HolderOf(s.PoolByID(l.PoolID), l)
-		r.Ask.Groups = asker.claimedGroups
-		r.Ask.Ip = asker.ip
-		r.Ask.VouchedGroups = asker.vouchedGroups
+		holder := s.HolderOf(s.PoolByID(l.PoolID), l)
+		r.Ask.Groups = holder.claimedGroups
+		r.Ask.Ip = holder.ip
+		r.Ask.VouchedGroups = holder.vouchedGroups
 		r.Ask.Logins = true
-		if d := l.Details; d != nil {
-			r.Ask.ReleasedMs = d.releasedMs
-			r.Ask.Proof = d.proof
-			r.Ask.TrustedKeys = d.trusted
+		if details := l.Details; details != nil {
+			r.Ask.ReleasedMs = details.releasedMs
+			r.Ask.Proof = details.proof
+			r.Ask.TrustedKeys = details.trusted
 		}
 	}
 	if cmd.Product != project.Product {
@@ -70,30 +70,30 @@ func (s *State) conversionRefusal(r *Request, project *Holding) *fsmpb.Refusal {
 	s.addUse(r.pool, project.Product, project.Held.freed())
 	defer s.addUse(r.pool, project.Product, project.Held.taken())
 	// Either the old or the new token is mono, so there is only one connection.
-	only := s.sessions(project.Key(), 1)[0]
-	s.tallyLease(store.Remove, only)
-	defer s.tallyLease(store.Add, only)
+	connection := s.sessions(project.Key(), 1)[0]
+	s.tallyLease(store.Remove, connection)
+	defer s.tallyLease(store.Add, connection)
 	refusal = cmp.Or(r.checkCount(), r.checkLimits())
 	if refusal == nil {
 		refusal = r.checkSeats()
 	}
 	// The project keeps its seat in the pool, so only tickets for the new product have priority.
-	u := s.UseOf(r.pool).ofProduct(r.product.Name)
-	ahead := u.Waiting - s.wouldJoin(r)
+	counts := s.UseOf(r.pool).ofProduct(r.product.Name)
+	ahead := counts.Waiting - s.countJoiningTickets(r)
 	if refusal == nil && ahead > 0 {
 		refusal = refusals.New(refusals.QueueAhead, "pool", r.pool.Name, "product", r.product.Name, "asked", uint64(1),
-			"used", u.Used, "limit", r.pool.Size, "offered", u.Offered, "ahead", ahead)
+			"used", counts.Used, "limit", r.pool.Size, "offered", counts.Offered, "ahead", ahead)
 	}
 	return refusal
 }
 
-// wouldJoin counts the waiting tickets that a conversion would serve (rule H3).
-func (t *Tables) wouldJoin(r *Request) (n uint64) {
+// countJoiningTickets counts the waiting tickets that a conversion would serve (rule H3).
+func (t *Tables) countJoiningTickets(r *Request) (n uint64) {
 	if !t.Follows(rules.TicketsJoinHoldings) || r.model != signed.Team {
 		return 0
 	}
-	for x := range t.holdingTickets(r.pool, t.holdingRefOf(r.pool, r.Ask), r.Ask.Project) {
-		if x.IsWaiting() && x.Ask.Product == r.product.Name {
+	for ticket := range t.holdingTickets(r.pool, t.holdingRefOf(r.pool, r.Ask), r.Ask.Project) {
+		if ticket.IsWaiting() && ticket.Ask.Product == r.product.Name {
 			n++
 		}
 	}

@@ -33,8 +33,8 @@ func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
 	project := o.GetProject().GetProject()
 	if lease != nil && lease.Pool == "" {
 		// The outcome of a renewal has little but the id.
-		now, _ := t.Lease(lease.Id)
-		lease = now.GetLease()
+		status, _ := t.Lease(lease.Id)
+		lease = status.GetLease()
 	}
 	pool := cmp.Or(lease.GetPool(), project.GetPool())
 	charge := cmp.Or(lease.GetCharge(), project.GetCharge())

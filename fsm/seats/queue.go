@@ -18,17 +18,17 @@ import (
 
 // holdback records which later requests the earlier tickets of a pool hold back (rule Q1).
 type holdback struct {
-	of *Pool
+	pool *Pool
 	// poolFull is true if a ticket waits because the pool is full. That holds back every later request.
 	poolFull bool
 	// lanes lists the products and reservations that the earlier tickets wait for. They hold back only requests
 	// for the same seats.
 	lanes []productLane
-	// reservations is true if a ticket waits for a seat that several reservations compete for.
-	reservations bool
-	// named lists the lanes of tickets that wait for a named resource, and also need room in the pool.
-	named  []string
-	limits limitQueue
+	// reservationsCompete is true if a ticket waits for a seat that several reservations compete for.
+	reservationsCompete bool
+	// resourceLanes lists the lanes of tickets that wait for a named resource, and also need room in the pool.
+	resourceLanes []string
+	limits        limitQueue
 }
 
 // productLane names a product and one of its reservations. reservation is empty for unreserved seats.
@@ -36,47 +36,47 @@ type productLane struct{ product, reservation string }
 
 // holdsBack reports whether a claimant must wait behind earlier tickets. freeReserved is the number of free seats
 // in its reservation. If those are enough, only tickets in the same lane hold it back.
-func (b *holdback) holdsBack(who Claimant, freeReserved uint64) bool {
-	if who.lane != "" && who.count <= freeReserved {
-		return b.reservations || slices.Contains(b.lanes, productLane{who.product, who.lane})
+func (b *holdback) holdsBack(claimant Claimant, freeReserved uint64) bool {
+	if claimant.lane != "" && claimant.count <= freeReserved {
+		return b.reservationsCompete || slices.Contains(b.lanes, productLane{claimant.product, claimant.lane})
 	}
-	sameProduct := func(lane productLane) bool { return lane.product == who.product }
+	sameProduct := func(lane productLane) bool { return lane.product == claimant.product }
 	return b.poolFull || slices.ContainsFunc(b.lanes, sameProduct)
 }
 
 // add records a claimant that got no seats.
-func (b *holdback) add(who Claimant, poolFull bool) {
+func (b *holdback) add(claimant Claimant, poolFull bool) {
 	b.poolFull = b.poolFull || poolFull
-	b.lanes = append(b.lanes, productLane{who.product, who.lane})
+	b.lanes = append(b.lanes, productLane{claimant.product, claimant.lane})
 }
 
 // freeInReservation returns the number of free seats in a claimant's reservation.
-func (t *Tables) freeInReservation(p *Pool, who Claimant) uint64 {
-	if who.lane == "" {
+func (t *Tables) freeInReservation(p *Pool, claimant Claimant) uint64 {
+	if claimant.lane == "" {
 		return 0
 	}
-	reserved := reservationNamed(p.Product(who.product), who.lane).GetSeats()
-	used := t.UseOf(p).ofProduct(who.product).reservedInUse.Get(who.lane)
+	reserved := reservationNamed(p.Product(claimant.product), claimant.lane).GetSeats()
+	used := t.UseOf(p).ofProduct(claimant.product).reservedInUse.Get(claimant.lane)
 	return contracts.Excess(reserved, used)
 }
 
 // appendHeads appends to list the first waiting ticket of each lane of a pool, and those that may overtake it.
-func (t *Tables) appendHeads(p *Pool, list []head, b *holdback) []head {
+func (t *Tables) appendHeads(p *Pool, list []head, queue *holdback) []head {
 	// left counts the waiting tickets that may be in lanes not yet seen. A product with one
 	// vendor's contract and no reservations has only one lane, so the loop can often stop early.
 	left := t.UseOf(p).Waiting
 	from := waiter{pool: p.ID}
 	for left > 0 {
-		first := b.limits.nextWaiter(t.waiters, from)
+		first := queue.limits.nextWaiter(t.waiters, from)
 		if first.pool != p.ID {
 			return list
 		}
-		list = append(list, head{first, b})
+		list = append(list, head{first, queue})
 		if p.PassFor > 0 {
-			list = t.appendPassers(list, head{first, b})
+			list = t.appendPassers(list, head{first, queue})
 		}
-		x := p.Product(first.product)
-		if x != nil && len(x.Reservations)+len(p.MoreContracts) == 0 && !contracts.IsOwn(p.Contract) {
+		product := p.Product(first.product)
+		if product != nil && len(product.Reservations)+len(p.MoreContracts) == 0 && !contracts.IsOwn(p.Contract) {
 			left -= t.UseOf(p).ofProduct(first.product).Waiting
 		}
 		from = waiter{pool: p.ID, product: first.product, lane: first.lane, kind: first.kind, turn: lastTurn}
@@ -93,7 +93,7 @@ type head struct {
 // queueScan walks the queues of pools that compete for a contract's seats. It visits the head of
 // each lane, in the order of their turns.
 type queueScan struct {
-	t         *Tables
+	tables    *Tables
 	heads     []head
 	holdbacks []*holdback
 	// contracts lists the contracts whose queues are in the scan.
@@ -108,7 +108,7 @@ type queueScan struct {
 // scanQueues starts a scan of the queues of some pools. It includes the other pools of their contracts only
 // where they compete for a product, so unrelated queues are not read.
 func (t *Tables) scanQueues(pools ...*Pool) *queueScan {
-	q := &queueScan{t: t}
+	scan := &queueScan{tables: t}
 	for _, p := range pools {
 		var products []string
 		for _, x := range p.Products {
@@ -116,17 +116,17 @@ func (t *Tables) scanQueues(pools ...*Pool) *queueScan {
 				products = append(products, x.Name)
 			}
 		}
-		q.add(p)
+		scan.add(p)
 		if len(products) == 0 {
 			continue
 		}
-		q.addContracts(p.Contracts(), func(other *Pool) bool {
+		scan.addContracts(p.Contracts(), func(other *Pool) bool {
 			return t.Follows(rules.QueuesAreServedLast) || p.Stock != nil || other.Stock != nil ||
 				slices.ContainsFunc(products, func(x string) bool { return t.UseOf(other).ofProduct(x).Waiting > 0 })
 		})
 	}
-	q.sort()
-	return q
+	scan.sort()
+	return scan
 }
 
 // addContracts includes the pools of some contracts that pass the filter. A pool with several contracts brings
@@ -137,7 +137,7 @@ func (q *queueScan) addContracts(contracts []string, include func(*Pool) bool) {
 			continue
 		}
 		q.contracts = append(q.contracts, key)
-		for _, p := range q.t.queuesOf(key) {
+		for _, p := range q.tables.queuesOf(key) {
 			if include(p) {
 				q.add(p)
 				q.addContracts(p.Contracts(), include)
@@ -151,10 +151,10 @@ func (t *Tables) queuesOf(contract string) []*Pool { return t.poolsIn(t.queues, 
 
 // add includes a pool's queue in the scan, if the pool is active and has not ended.
 func (q *queueScan) add(p *Pool) {
-	if at, found := q.find(p.ID); !found && p.Active && !q.t.PoolHasEnded(p) {
-		b := &holdback{of: p, limits: limitQueue{t: q.t, p: p}}
-		q.holdbacks = slices.Insert(q.holdbacks, at, b)
-		q.heads = q.t.appendHeads(p, q.heads, b)
+	if at, found := q.find(p.ID); !found && p.Active && !q.tables.PoolHasEnded(p) {
+		queue := &holdback{pool: p, limits: limitQueue{tables: q.tables, pool: p}}
+		q.holdbacks = slices.Insert(q.holdbacks, at, queue)
+		q.heads = q.tables.appendHeads(p, q.heads, queue)
 	}
 }
 
@@ -162,7 +162,7 @@ func (q *queueScan) add(p *Pool) {
 func (q *queueScan) sort() {
 	slices.SortFunc(q.heads, func(a, b head) int {
 		if a.id == b.id {
-			return q.t.comparePools(a.holdback.of, b.holdback.of)
+			return q.tables.comparePools(a.holdback.pool, b.holdback.pool)
 		}
 		return a.compare(b.turn)
 	})
@@ -171,7 +171,7 @@ func (q *queueScan) sort() {
 // find returns the position of a pool in q.holdbacks, which is sorted by pool id, and whether the pool is there.
 func (q *queueScan) find(pool uint64) (int, bool) {
 	return slices.BinarySearchFunc(q.holdbacks, pool,
-		func(b *holdback, id uint64) int { return cmp.Compare(b.of.ID, id) })
+		func(b *holdback, id uint64) int { return cmp.Compare(b.pool.ID, id) })
 }
 
 // holdbackOf returns the holdback of a pool, which is empty if the pool is not in the scan.
@@ -186,34 +186,34 @@ func (q *queueScan) holdbackOf(p *Pool) *holdback {
 // the skipped tickets hold back.
 func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
 	for _, head := range q.heads {
-		b := head.holdback
-		if b.of.Product(head.product) == nil {
+		queue := head.holdback
+		if queue.pool.Product(head.product) == nil {
 			continue // Before rules.OfYears, a ticket can outlive its product.
 		}
-		ticket, _ := q.t.TicketTable.Get(head.id)
-		who := q.t.ClaimantOf(b.of, ticket.Ask, head.lane)
-		passable := q.t.MayBePassed(b.of, ticket)
-		if short := q.t.awaitedSeat(b.of, who); short != nil {
+		ticket, _ := q.tables.TicketTable.Get(head.id)
+		claimant := q.tables.ClaimantOf(queue.pool, ticket.Ask, head.lane)
+		passable := q.tables.MayBePassed(queue.pool, ticket)
+		if short := q.tables.awaitedSeat(queue.pool, claimant); short != nil {
 			// The ticket can use no other resource, so it holds none back. It may still need room in the pool for
 			// the one that it awaits.
-			if short.Code == refusals.SeatInUse && !passable && q.t.needsRoom(b.of, who) {
-				b.named = append(b.named, who.lane)
+			if short.Code == refusals.SeatInUse && !passable && q.tables.needsRoom(queue.pool, claimant) {
+				queue.resourceLanes = append(queue.resourceLanes, claimant.lane)
 			}
 			continue
 		}
-		if q.holdsBack(b.of, who) {
+		if q.holdsBack(queue.pool, claimant) {
 			if !passable {
-				b.add(who, false)
+				queue.add(claimant, false)
 			}
 			continue
 		}
-		who.behind = q.claims.without(ticket)
-		got, lack := q.t.FitSeats(b.of, who)
-		if lack == nil && !q.t.ticketExpired(ticket) {
-			return ticket, got, b.of
+		claimant.earlierClaims = q.claims.without(ticket)
+		seats, shortage := q.tables.FitSeats(queue.pool, claimant)
+		if shortage == nil && !q.tables.ticketExpired(ticket) {
+			return ticket, seats, queue.pool
 		}
 		if !passable {
-			q.skip(head, who, lack)
+			q.skip(head, claimant, shortage)
 		}
 	}
 	return nil, SeatCount{}, nil
@@ -221,32 +221,32 @@ func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
 
 // skip records what a ticket that gets no seats holds back. short is nil for an expired ticket, which blocks its
 // pool until Expire removes it. Its seats then go to the tickets behind it.
-func (q *queueScan) skip(x head, who Claimant, short *Shortage) {
-	b := x.holdback
-	servedLast := q.t.Follows(rules.QueuesAreServedLast)
-	if q.t.isOverbooked(b.of) && who.count <= q.t.freeInReservation(b.of, who) {
-		b.reservations = true
+func (q *queueScan) skip(first head, claimant Claimant, shortage *Shortage) {
+	queue := first.holdback
+	servedLast := q.tables.Follows(rules.QueuesAreServedLast)
+	if q.tables.isOverbooked(queue.pool) && claimant.count <= q.tables.freeInReservation(queue.pool, claimant) {
+		queue.reservationsCompete = true
 	}
-	if short == nil || short.Code != refusals.QuantityReached {
-		b.add(who, short == nil || short.wholePool)
+	if shortage == nil || shortage.Code != refusals.QuantityReached {
+		queue.add(claimant, shortage == nil || shortage.wholePool)
 		return
 	}
-	if !servedLast || len(b.of.MoreContracts) == 0 {
-		b.add(who, short.wholePool)
+	if !servedLast || len(queue.pool.MoreContracts) == 0 {
+		queue.add(claimant, shortage.wholePool)
 	}
 	if servedLast {
-		q.claims = q.claims.plus(q.t, b.of, who, x.id)
+		q.claims = q.claims.plus(q.tables, queue.pool, claimant, first.id)
 	} else {
-		q.shortages = append(q.shortages, scarceProduct{x.pool, cmp.Or(short.line, x.product), short.shared})
+		q.shortages = append(q.shortages, scarceProduct{first.pool, cmp.Or(shortage.line, first.product), shortage.shared})
 	}
 }
 
 // holdsBack reports whether a claimant in pool p must wait behind the tickets that the scan has skipped, whichever
 // contract its seats would be charged to.
-func (q *queueScan) holdsBack(p *Pool, who Claimant) bool {
-	b := q.holdbackOf(p)
-	return b.holdsBack(who, q.t.freeInReservation(p, who)) || q.t.takesRoomOf(b.named, p, who) ||
-		q.countRivals(p, who) > 0
+func (q *queueScan) holdsBack(p *Pool, claimant Claimant) bool {
+	queue := q.holdbackOf(p)
+	return queue.holdsBack(claimant, q.tables.freeInReservation(p, claimant)) || q.tables.takesRoomOf(queue.resourceLanes, p, claimant) ||
+		q.countRivals(p, claimant) > 0
 }
 
 // queueAhead returns a scan that has passed the tickets before a request, or nil if there are none.
@@ -256,58 +256,58 @@ func (r *Request) queueAhead() *queueScan {
 	if t.UseOf(p).Waiting == 0 && !t.poolsCompete(p, r.Ask.Product) {
 		return nil
 	}
-	q := t.scanQueues(p)
+	scan := t.scanQueues(p)
 	if r.TicketID != 0 || r.Ask.HeadStart > 0 {
-		own := r.turn()
-		q.heads = slices.DeleteFunc(q.heads, func(x head) bool { return x.compare(own) >= 0 })
+		ownTurn := r.turn()
+		scan.heads = slices.DeleteFunc(scan.heads, func(x head) bool { return x.compare(ownTurn) >= 0 })
 	}
-	if len(q.heads) == 0 {
+	if len(scan.heads) == 0 {
 		return nil
 	}
 	// If a contract has just begun, its seats are due to the tickets that wait.
-	first, _, in := q.next()
+	first, _, firstPool := scan.next()
 	if first != nil {
-		awaitsNewContract := in.ID == p.ID && t.stockIsDue(p)
-		q.due = r.TicketID != 0 || awaitsNewContract
+		awaitsNewContract := firstPool.ID == p.ID && t.stockIsDue(p)
+		scan.due = r.TicketID != 0 || awaitsNewContract
 	}
-	return q
+	return scan
 }
 
 // heldBack returns how many tickets are ahead of a request, and whether it must wait behind them (rule Q1). If it
 // need not wait, r.seats is then made up of seats that those tickets can't use.
-func (r *Request) heldBack(q *queueScan) (ahead uint64, held bool) {
-	if q == nil {
+func (r *Request) heldBack(scan *queueScan) (ahead uint64, held bool) {
+	if scan == nil {
 		return 0, false
 	}
-	who := r.claimant()
-	ahead = r.Tables.UseOf(r.pool).Waiting + q.countRivals(r.pool, who)
-	held = q.due || q.holdsBack(r.pool, who)
-	if len(q.claims) == 0 {
+	claimant := r.claimant()
+	ahead = r.Tables.UseOf(r.pool).Waiting + scan.countRivals(r.pool, claimant)
+	held = scan.due || scan.holdsBack(r.pool, claimant)
+	if len(scan.claims) == 0 {
 		return ahead, held
 	}
 	// A request that is only being explained gets here even if it found no seats.
 	foundSeats := r.seats.Count > 0
-	if short := r.findSeats(q.claims); short != nil {
-		return ahead + short.rivals, held || foundSeats || short.behind
+	if shortage := r.findSeats(scan.claims); shortage != nil {
+		return ahead + shortage.rivals, held || foundSeats || shortage.behind
 	}
 	return ahead, held
 }
 
 // makeOffer keeps seats of a pool for a waiting ticket, which leaves all other queues. An offer without seats is an
 // invitation.
-func (s *State) makeOffer(p *Pool, t *Ticket, got SeatCount) *Ticket {
-	if t.choice != nil {
-		t = s.requeue(t, t.choice.among, []uint64{p.ID}, 0)
+func (s *State) makeOffer(p *Pool, ticket *Ticket, seats SeatCount) *Ticket {
+	if ticket.choice != nil {
+		ticket = s.requeue(ticket, ticket.choice.scope, []uint64{p.ID}, 0)
 	}
-	next := store.Edit(t)
+	next := store.Edit(ticket)
 	next.Offered = true
-	next.Held = got
-	next.Number = p.findSeat(t.Ask.Seat).GetNumber()
+	next.Held = seats
+	next.Number = p.findSeat(ticket.Ask.Seat).GetNumber()
 	next.EndsMs = s.Now.LeaseMs() + int64(p.OfferTtl)*1000
-	s.setTicket(p, t, next)
+	s.setTicket(p, ticket, next)
 	if !next.IsInvited() {
 		s.updatePace(p)
 	}
-	s.OfferWaits = append(s.OfferWaits, max(0, s.Now.WallMs-t.SinceMs))
+	s.OfferWaits = append(s.OfferWaits, max(0, s.Now.WallMs-ticket.SinceMs))
 	return next
 }

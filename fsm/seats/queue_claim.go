@@ -26,43 +26,43 @@ func (c contractClaim) covers(x source, product string) bool {
 }
 
 // leavesFor returns how much of a source the claim leaves to a pool: at most what is promised to that pool.
-func (c contractClaim) leavesFor(p *Pool, x source) uint64 {
+func (c contractClaim) leavesFor(p *Pool, src source) uint64 {
 	if c.pool == p.ID || c.promised {
 		return 0
 	}
-	return x.unusedPromise
+	return src.unusedPromise
 }
 
 // contractClaims holds claims in the order of the queue.
 type contractClaims []contractClaim
 
 // plus adds the claims of a ticket that lacks seats of its contracts.
-func (list contractClaims) plus(t *Tables, p *Pool, who Claimant, ticket uint64) contractClaims {
-	all := t.usableSources(p, who, nil)
+func (list contractClaims) plus(t *Tables, p *Pool, claimant Claimant, ticket uint64) contractClaims {
+	all := t.usableSources(p, claimant, nil)
 	left := slices.Clone(all)
-	who.behind.deductFrom(t, p, who, left)
-	i := 0
-	for g := range left.groups {
+	claimant.earlierClaims.deductFrom(t, p, claimant, left)
+	groupStart := 0
+	for group := range left.groups {
 		// If only the product's own quantity is short, other products may take the units.
-		need := g.weight(who.ask)
-		line := who.product
-		if g[0].units != "" && need > lists.Sum(g, func(x source) uint64 { return x.uncapped }) {
-			line = g[0].units
+		need := group.weight(claimant.ask)
+		line := claimant.product
+		if group[0].units != "" && need > lists.Sum(group, func(x source) uint64 { return x.uncapped }) {
+			line = group[0].units
 		}
-		for _, x := range all[i : i+len(g)] {
+		for _, x := range all[groupStart : groupStart+len(group)] {
 			list = append(list, contractClaim{
-				ticket: ticket, pool: p.ID, lane: who.lane, contract: x.Key(), line: line,
+				ticket: ticket, pool: p.ID, lane: claimant.lane, contract: x.Key(), line: line,
 				promised: x.free[overdraftSeats] < min(x.unusedPromise, need),
 			})
 		}
-		i += len(g)
+		groupStart += len(group)
 	}
 	return list
 }
 
 // without leaves out the claims that a ticket has made in its other pools. They are the last ones in the list.
-func (list contractClaims) without(x *Ticket) contractClaims {
-	for len(list) > 0 && list[len(list)-1].ticket == x.ID {
+func (list contractClaims) without(ticket *Ticket) contractClaims {
+	for len(list) > 0 && list[len(list)-1].ticket == ticket.ID {
 		list = list[:len(list)-1]
 	}
 	return list
@@ -70,29 +70,29 @@ func (list contractClaims) without(x *Ticket) contractClaims {
 
 // deductFrom reduces a claimant's sources by what is claimed. It returns how many tickets of other pools are in the
 // claimant's way, and whether any ticket is.
-func (list contractClaims) deductFrom(t *Tables, p *Pool, who Claimant, all sources) (rivals uint64, behind bool) {
+func (list contractClaims) deductFrom(t *Tables, p *Pool, claimant Claimant, all sources) (rivals uint64, behind bool) {
 	// If the claimant's reservation has enough seats, tickets of the same pool in other lanes can't claim them.
-	reserved := len(list) > 0 && who.lane != "" && who.count <= t.freeInReservation(p, who)
+	reserved := len(list) > 0 && claimant.lane != "" && claimant.count <= t.freeInReservation(p, claimant)
 	var last contractClaim
 	boughtSeatsIdle := false
-	for _, c := range list {
-		i := slices.IndexFunc(all, func(x source) bool { return c.covers(x, who.product) })
-		protectedByReservation := reserved && c.pool == p.ID && c.lane != who.lane
+	for _, claim := range list {
+		i := slices.IndexFunc(all, func(src source) bool { return claim.covers(src, claimant.product) })
+		protectedByReservation := reserved && claim.pool == p.ID && claim.lane != claimant.lane
 		if i < 0 || protectedByReservation {
 			continue
 		}
-		x := &all[i]
-		left := c.leavesFor(p, all[i])
-		boughtSeatsIdle = boughtSeatsIdle || x.free[boughtSeats] >= left+max(x.cost, 1)
-		x.limitTo(left, c.line)
-		if left >= who.ask.Count*max(x.cost, 1) {
+		src := &all[i]
+		left := claim.leavesFor(p, all[i])
+		boughtSeatsIdle = boughtSeatsIdle || src.free[boughtSeats] >= left+max(src.cost, 1)
+		src.limitTo(left, claim.line)
+		if left >= claimant.ask.Count*max(src.cost, 1) {
 			continue
 		}
 		behind = true
-		alreadyCounted := c.pool == last.pool && c.ticket == last.ticket
-		if c.pool != p.ID && !alreadyCounted {
+		alreadyCounted := claim.pool == last.pool && claim.ticket == last.ticket
+		if claim.pool != p.ID && !alreadyCounted {
 			rivals++
-			last = c
+			last = claim
 		}
 	}
 	if boughtSeatsIdle && behind {

@@ -15,8 +15,8 @@ import (
 // itself in its limits, so that later requests of the same user or group can't overtake it for ever. Tickets are
 // read lazily, up to the latest turn that blocks was asked about.
 type limitQueue struct {
-	t *Tables
-	p *Pool
+	tables *Tables
+	pool   *Pool
 	// unread is the turn of the first ticket that has not been read.
 	unread turn
 	// last is the request of the last ticket that kept room. One user's jobs often wait in a row.
@@ -33,19 +33,19 @@ type keptRoom struct {
 
 // blocks reports whether a request would take room that an earlier ticket keeps.
 func (l *limitQueue) blocks(ask *fsmpb.Checkout, at turn) bool {
-	if len(l.p.Limits) == 0 || !l.t.Follows(rules.TicketsKeepTheirRoom) {
+	if len(l.pool.Limits) == 0 || !l.tables.Follows(rules.TicketsKeepTheirRoom) {
 		return false
 	}
 	l.readUntil(at)
 	if len(l.kept) == 0 {
 		return false
 	}
-	count := l.t.limitWeightOfAsk(l.p, ask, holdingRef{})
-	for _, q := range l.t.RequesterOf(l.p, ask).LimitCounters(ask.Product) {
-		key := q.Key(l.p)
-		used, _ := l.t.Tallies.Get(key)
+	count := l.tables.limitWeightOfAsk(l.pool, ask, holdingRef{})
+	for _, counter := range l.tables.RequesterOf(l.pool, ask).LimitCounters(ask.Product) {
+		key := counter.Key(l.pool)
+		used, _ := l.tables.Tallies.Get(key)
 		for _, kept := range l.kept[key] {
-			if kept.turn.compare(at) < 0 && used+kept.count+count > q.Seats {
+			if kept.turn.compare(at) < 0 && used+kept.count+count > counter.Seats {
 				return true
 			}
 		}
@@ -55,12 +55,12 @@ func (l *limitQueue) blocks(ask *fsmpb.Checkout, at turn) bool {
 
 // readUntil records the room that the unread tickets before a turn keep.
 func (l *limitQueue) readUntil(end turn) {
-	l.t.WaitingTickets.Keys.Ascend(ticketKey{pool: l.p.ID, turn: l.unread}, func(k ticketKey) bool {
-		if k.pool != l.p.ID || k.compare(end) >= 0 {
+	l.tables.WaitingTickets.Keys.Ascend(ticketKey{pool: l.pool.ID, turn: l.unread}, func(k ticketKey) bool {
+		if k.pool != l.pool.ID || k.compare(end) >= 0 {
 			return false
 		}
-		x, _ := l.t.TicketTable.Get(k.id)
-		l.keepRoom(x)
+		ticket, _ := l.tables.TicketTable.Get(k.id)
+		l.keepRoom(ticket)
 		l.unread = turn{k.ms, k.id + 1}
 		return true
 	})
@@ -68,26 +68,26 @@ func (l *limitQueue) readUntil(end turn) {
 
 // keepRoom records the room that a ticket keeps. It takes its counters from the narrowest to the widest, and stops at
 // the first that is full. So a user who waits at their own limit keeps nothing from their group.
-func (l *limitQueue) keepRoom(x *Ticket) {
-	t := l.t
-	p := l.p
-	if requestsCountAlike(p, x.Ask, l.last) || p.Product(x.Ask.Product) == nil {
+func (l *limitQueue) keepRoom(ticket *Ticket) {
+	t := l.tables
+	p := l.pool
+	if requestsCountAlike(p, ticket.Ask, l.last) || p.Product(ticket.Ask.Product) == nil {
 		return
 	}
-	if t.MayBePassed(p, x) || t.awaitedRepair(p, x) != nil {
+	if t.MayBePassed(p, ticket) || t.awaitedRepair(p, ticket) != nil {
 		return
 	}
-	l.last = x.Ask
-	count := t.limitWeightOfAsk(p, x.Ask, holdingRef{})
-	counters := t.RequesterOf(p, x.Ask).LimitCounters(x.Ask.Product)
+	l.last = ticket.Ask
+	count := t.limitWeightOfAsk(p, ticket.Ask, holdingRef{})
+	counters := t.RequesterOf(p, ticket.Ask).LimitCounters(ticket.Ask.Product)
 	slices.SortStableFunc(counters, func(a, b LimitCounter) int { return cmp.Compare(a.width(), b.width()) })
-	freed := t.countersOfSeatHolder(p, x.Ask)
-	for _, q := range counters {
-		key := q.Key(p)
-		if !slices.Contains(freed, q) {
-			l.keep(key, keptRoom{x.turn(), count})
+	freed := t.countersOfSeatHolder(p, ticket.Ask)
+	for _, counter := range counters {
+		key := counter.Key(p)
+		if !slices.Contains(freed, counter) {
+			l.keep(key, keptRoom{ticket.turn(), count})
 		}
-		if used, _ := t.Tallies.Get(key); used+count > q.Seats {
+		if used, _ := t.Tallies.Get(key); used+count > counter.Seats {
 			return
 		}
 	}
@@ -106,8 +106,8 @@ func (l *limitQueue) keep(key string, room keptRoom) {
 }
 
 // width orders limits by how many requests they typically count together.
-func (q LimitCounter) width() int {
-	return slices.Index([]string{EachPerson, EachMachine, EachGroup, ""}, q.Each)
+func (c LimitCounter) width() int {
+	return slices.Index([]string{EachPerson, EachMachine, EachGroup, ""}, c.Each)
 }
 
 // countersOfSeatHolder returns the counters in which room becomes free together with the resource that a request names.
@@ -125,9 +125,9 @@ func (l *limitQueue) nextWaiter(x store.Index[waiter], from waiter) (found waite
 	// Thousands of one person's jobs can wait in a row, and need only one look at the limits.
 	var skipped *fsmpb.Checkout
 	x.Keys.Ascend(from, func(w waiter) bool {
-		if len(l.p.Limits) > 0 && w.pool == l.p.ID {
-			ticket, _ := l.t.TicketTable.Get(w.id)
-			if requestsCountAlike(l.p, ticket.Ask, skipped) || l.t.atLimit(l.p, ticket, holdingRef{}) ||
+		if len(l.pool.Limits) > 0 && w.pool == l.pool.ID {
+			ticket, _ := l.tables.TicketTable.Get(w.id)
+			if requestsCountAlike(l.pool, ticket.Ask, skipped) || l.tables.atLimit(l.pool, ticket, holdingRef{}) ||
 				l.blocks(ticket.Ask, w.turn) {
 				skipped = ticket.Ask
 				return true

@@ -36,8 +36,8 @@ func (t *Tables) turnMsOf(ask *fsmpb.Checkout) int64 {
 
 // turn returns the turn of the request's ticket, or the one that it would get.
 func (r *Request) turn() turn {
-	if x, ok := r.Tables.TicketTable.Get(r.TicketID); ok {
-		return x.turn()
+	if ticket, ok := r.Tables.TicketTable.Get(r.TicketID); ok {
+		return ticket.turn()
 	}
 	return turn{r.Tables.turnMsOf(r.Ask), math.MaxUint64}
 }
@@ -57,12 +57,12 @@ func (r *Request) checkHeadStart() *fsmpb.Refusal {
 }
 
 // headStartRefusal keeps a ticket out of the queue of a further pool that doesn't allow its priority.
-func (t *Tables) headStartRefusal(p *Pool, x *Ticket) *fsmpb.Refusal {
-	if x.Ask.HeadStart == 0 || slices.Contains(x.Queues(), p.ID) {
+func (t *Tables) headStartRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
+	if ticket.Ask.HeadStart == 0 || slices.Contains(ticket.Queues(), p.ID) {
 		return nil
 	}
-	by, _ := t.TokenTable.Get(x.apiToken)
-	r := &Request{Tables: t, Ask: x.Ask, pool: p, token: by}
+	token, _ := t.TokenTable.Get(ticket.apiToken)
+	r := &Request{Tables: t, Ask: ticket.Ask, pool: p, token: token}
 	return r.checkHeadStart()
 }
 
@@ -82,25 +82,25 @@ func (t *Tables) MayBePassed(p *Pool, x *Ticket) bool {
 // compete for the same seats. For each smaller number of seats, it takes the earliest ticket. It skips expired
 // tickets, which Expire is about to remove.
 func (t *Tables) appendPassers(list []head, first head) []head {
-	x, _ := t.TicketTable.Get(first.id)
-	if !t.MayBePassed(first.holdback.of, x) {
+	ticket, _ := t.TicketTable.Get(first.id)
+	if !t.MayBePassed(first.holdback.pool, ticket) {
 		return list
 	}
 	from := waiter{pool: first.pool, product: first.product, lane: first.lane, kind: first.kind}
 	for range MaxPassing {
-		w := first.holdback.limits.nextWaiter(t.WaiterCounts, from)
-		if w.pool != from.pool || w.product != from.product || w.lane != from.lane || w.kind != from.kind {
+		candidate := first.holdback.limits.nextWaiter(t.WaiterCounts, from)
+		if candidate.pool != from.pool || candidate.product != from.product || candidate.lane != from.lane || candidate.kind != from.kind {
 			break
 		}
-		from = w
-		other, _ := t.TicketTable.Get(w.id)
+		from = candidate
+		other, _ := t.TicketTable.Get(candidate.id)
 		switch {
 		case t.ticketExpired(other):
 			from.id++
-		case other == x:
+		case other == ticket:
 			return list
 		default:
-			list = append(list, head{w, first.holdback})
+			list = append(list, head{candidate, first.holdback})
 			from.turn = lastTurn // Go on with the next higher count.
 		}
 	}

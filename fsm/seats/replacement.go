@@ -31,11 +31,11 @@ func (r *Request) findReplaced() *fsmpb.Refusal {
 			r.ownLease = stale
 			return nil
 		}
-		l = r.leftBehind()
+		l = r.leaseWithExpiredLines()
 		if l == nil {
 			return r.findOwnBorrow()
 		}
-		r.regains = true
+		r.regainsSeats = true
 		// Change a copy, because the same request may yet be tried in other pools.
 		r.Ask = store.Clone(r.Ask)
 		r.Ask.Count = l.Count()
@@ -72,7 +72,7 @@ func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 	if l.PoolID == r.pool.ID {
 		r.ownLease = l
 	} else if t.Follows(rules.ReplacementsCrossPools) {
-		r.vacates = l
+		r.vacatedLease = l
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 // changesPool reports whether the request only moves its seats to another pool, in which nobody waits, and keeps their
 // contracts. Such a request takes nothing from the tickets of other pools.
 func (r *Request) changesPool() bool {
-	return r.vacates != nil && r.Tables.UseOf(r.pool).Waiting == 0 && r.keepsContracts(r.vacates)
+	return r.vacatedLease != nil && r.Tables.UseOf(r.pool).Waiting == 0 && r.keepsContracts(r.vacatedLease)
 }
 
 // keepsContracts reports whether the request's seats are charged just as those of a lease are.
@@ -107,7 +107,7 @@ func (r *Request) isForeign(l *Lease) bool {
 func (r *Request) whyNotReplace(l *Lease) string {
 	p := r.Tables.PoolByID(l.PoolID)
 	switch {
-	case r.isForeign(l) && !r.moves && l != r.machineBorrow(),
+	case r.isForeign(l) && !r.movesBorrow && l != r.machineBorrow(),
 		l.Product != r.Ask.Product,
 		contracts.VendorOf(p.Contract) != contracts.VendorOf(r.pool.Contract):
 		return "it is for another user, machine or product"
@@ -133,7 +133,7 @@ func (p *Pool) stillOffers(l *Lease, ask *fsmpb.Checkout) bool {
 // checkReplacedBorrow refuses a borrow that would free the seats of the borrow that it replaces any sooner, because
 // a copy of the old token goes on working.
 func (r *Request) checkReplacedBorrow() *fsmpb.Refusal {
-	if len(r.replaced) == 0 || !r.replaced[0].Borrow || r.moves {
+	if len(r.replaced) == 0 || !r.replaced[0].Borrow || r.movesBorrow {
 		return nil
 	}
 	old := r.replaced[0]
@@ -164,18 +164,18 @@ func notReplaced(lease uint64, why string) *fsmpb.Refusal {
 // needs their seats, because otherwise it may be about to join their holding.
 func (s *State) grantReplacing(r *Request) *Lease {
 	cause := CauseReplaced
-	if r.moves {
+	if r.movesBorrow {
 		cause = CauseReturned
 	}
 	end := func() {
 		for _, l := range r.replaced {
-			if l.Borrow && (r.moves || l.PoolID != r.pool.ID) {
+			if l.Borrow && (r.movesBorrow || l.PoolID != r.pool.ID) {
 				s.noteEnding(l, CauseReturned, "")
 			}
 			s.EndLease(l, cause)
 		}
 	}
-	if r.ownLease == nil && r.vacates == nil {
+	if r.ownLease == nil && r.vacatedLease == nil {
 		defer end()
 	} else {
 		end()

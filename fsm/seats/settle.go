@@ -117,10 +117,10 @@ func (s *State) ServeQueues() {
 func (s *State) inviteMarked() {
 	s.inviteArrivals()
 	for len(s.joinable) > 0 {
-		x := s.joinable[0]
+		mark := s.joinable[0]
 		s.joinable = s.joinable[1:]
-		if u, ok := s.PoolUses.Get(x.pool); ok {
-			s.inviteTo(u.Pool, x.ask)
+		if u, ok := s.PoolUses.Get(mark.pool); ok {
+			s.inviteTo(u.Pool, mark.ask)
 		}
 		s.inviteArrivals()
 	}
@@ -141,21 +141,21 @@ func (s *State) offerNext() bool {
 		if s.choosers.Keys.Len() == 0 {
 			n = 1
 		}
-		q := s.scanQueues(s.poolsNumbered(s.changedPools[:n])...)
-		for _, queue := range q.holdbacks {
-			offered := s.offerLingering(queue.of)
+		scan := s.scanQueues(s.poolsByID(s.changedPools[:n])...)
+		for _, queue := range scan.holdbacks {
+			offered := s.offerLingering(queue.pool)
 			if offered {
 				return true
 			}
 		}
-		if t, got, p := q.next(); t != nil {
+		if t, got, p := scan.next(); t != nil {
 			s.makeOffer(p, t, got)
 			return true
 		}
 		s.changedPools = s.changedPools[n:]
-		if len(q.holdbacks) > 1 {
+		if len(scan.holdbacks) > 1 {
 			s.changedPools = slices.DeleteFunc(s.changedPools, func(id uint64) bool {
-				_, scanned := q.find(id)
+				_, scanned := scan.find(id)
 				return scanned
 			})
 		}
@@ -163,8 +163,8 @@ func (s *State) offerNext() bool {
 	return false
 }
 
-// poolsNumbered returns the pools with the given ids, leaving out those that no longer exist.
-func (t *Tables) poolsNumbered(ids []uint64) (list []*Pool) {
+// poolsByID returns the pools with the given ids, leaving out those that no longer exist.
+func (t *Tables) poolsByID(ids []uint64) (list []*Pool) {
 	for _, id := range ids {
 		if u, ok := t.PoolUses.Get(id); ok {
 			list = append(list, u.Pool)
@@ -182,8 +182,8 @@ func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 	if len(s.changedPools)+len(s.changedContracts)+len(s.joinable) > 0 {
 		s.ServeQueues()
 		status := o.GetTicket()
-		if t, ok := s.TicketTable.Get(status.GetTicket().GetId()); ok && !status.Gone {
-			o.Result = s.ticketResult(t)
+		if ticket, ok := s.TicketTable.Get(status.GetTicket().GetId()); ok && !status.Gone {
+			o.Result = s.ticketResult(ticket)
 		}
 	}
 	switch body.GetKind().(type) {

@@ -49,10 +49,10 @@ func (s *State) WakeContracts(contracts ...string) {
 func (s *State) wakeAll(contract string) {
 	s.inviteArrivals()
 	for {
-		q := &queueScan{t: s.Tables}
-		q.addContracts([]string{contract}, func(*Pool) bool { return true })
-		q.sort()
-		if !s.offerFirst(q) {
+		scan := &queueScan{tables: s.Tables}
+		scan.addContracts([]string{contract}, func(*Pool) bool { return true })
+		scan.sort()
+		if !s.offerFirst(scan) {
 			return
 		}
 	}
@@ -64,7 +64,7 @@ func (s *State) WakeChangedPools() {
 		return
 	}
 	s.inviteArrivals()
-	for len(s.changedPools) > 0 && s.offerFirst(&queueScan{t: s.Tables}) {
+	for len(s.changedPools) > 0 && s.offerFirst(&queueScan{tables: s.Tables}) {
 		// Each call makes one offer.
 	}
 }
@@ -86,13 +86,13 @@ func (s *State) WakePassing() {
 // finishEarlier is FinishCommand under earlier rules. It invites the ticket that a checkout has just got: an
 // exceeded limit denies the request a lingering seat, but lets its ticket join.
 func (s *State) finishEarlier(o *fsmpb.Outcome, body *fsmpb.Body) {
-	t, _ := s.TicketTable.Get(o.GetTicket().GetTicket().GetId())
-	if t.IsWaiting() && s.LimitCount > 0 && body.GetCheckout() != nil {
-		if p := s.PoolByID(t.PoolID); len(p.Limits) > 0 {
-			s.updateInvitations(p, t.Ask)
+	ticket, _ := s.TicketTable.Get(o.GetTicket().GetTicket().GetId())
+	if ticket.IsWaiting() && s.LimitCount > 0 && body.GetCheckout() != nil {
+		if p := s.PoolByID(ticket.PoolID); len(p.Limits) > 0 {
+			s.updateInvitations(p, ticket.Ask)
 		}
 		s.WakeChangedPools()
-		o.Result = s.ticketResult(t)
+		o.Result = s.ticketResult(ticket)
 	}
 	if len(s.changedPools) > 0 {
 		s.WakeChangedPools()
@@ -101,8 +101,8 @@ func (s *State) finishEarlier(o *fsmpb.Outcome, body *fsmpb.Body) {
 
 // offerFirst makes an offer to the first ticket that can get seats, in the scan or in one of changedPools. It
 // returns false if there is none.
-func (s *State) offerFirst(q *queueScan) bool {
-	t, got, p := q.next()
+func (s *State) offerFirst(scan *queueScan) bool {
+	t, got, p := scan.next()
 	t, got, p = s.earliestOffer(t, got, p)
 	if t != nil {
 		s.makeOffer(p, t, got)
@@ -112,21 +112,21 @@ func (s *State) offerFirst(q *queueScan) bool {
 
 // earliestOffer returns the earliest of the given offer and those that changedPools could make. t may be nil. It
 // removes the pools that can make no offer from changedPools.
-func (s *State) earliestOffer(t *Ticket, got SeatCount, in *Pool) (*Ticket, SeatCount, *Pool) {
+func (s *State) earliestOffer(ticket *Ticket, seats SeatCount, pool *Pool) (*Ticket, SeatCount, *Pool) {
 	s.changedPools = slices.DeleteFunc(s.changedPools, func(id uint64) bool {
 		u, ok := s.PoolUses.Get(id)
 		if !ok {
 			return true
 		}
-		x, free, p := s.scanQueues(u.Pool).next()
-		if x != nil && (t == nil || cmp.Or(cmp.Compare(x.ID, t.ID), s.comparePools(p, in)) < 0) {
-			t = x
-			got = free
-			in = p
+		candidate, free, p := s.scanQueues(u.Pool).next()
+		if candidate != nil && (ticket == nil || cmp.Or(cmp.Compare(candidate.ID, ticket.ID), s.comparePools(p, pool)) < 0) {
+			ticket = candidate
+			seats = free
+			pool = p
 		}
-		return x == nil
+		return candidate == nil
 	})
-	return t, got, in
+	return ticket, seats, pool
 }
 
 // scarceProduct is a product whose contract quantity is too small for a waiting ticket. Later
@@ -140,9 +140,9 @@ type scarceProduct struct {
 
 // countRivals counts the skipped tickets in other pools that wait for the contract's quantity of the claimant's
 // product.
-func (q *queueScan) countRivals(p *Pool, who Claimant) (n uint64) {
+func (q *queueScan) countRivals(p *Pool, claimant Claimant) (n uint64) {
 	for _, x := range q.shortages {
-		if x.pool != p.ID && q.t.isRival(x, p, who) {
+		if x.pool != p.ID && q.tables.isRival(x, p, claimant) {
 			n++
 		}
 	}
@@ -151,28 +151,28 @@ func (q *queueScan) countRivals(p *Pool, who Claimant) (n uint64) {
 
 // isRival reports whether a ticket that is short of a contract's line holds back a claimant in another pool (rule
 // Q1). Tickets have no claim on seats that are allocated to the claimant's pool.
-func (t *Tables) isRival(x scarceProduct, p *Pool, who Claimant) bool {
-	waitsIn := t.PoolByID(x.pool)
+func (t *Tables) isRival(scarce scarceProduct, p *Pool, claimant Claimant) bool {
+	waitsIn := t.PoolByID(scarce.pool)
 	if p.Stock == nil {
-		return x.product == who.product && waitsIn.DrawsOn(p.Contract) && (p.Shared || !x.shared)
+		return scarce.product == claimant.product && waitsIn.DrawsOn(p.Contract) && (p.Shared || !scarce.shared)
 	}
 	// The claimant may pass if it can do without the seats that the ticket could get.
 	held := false
-	for g := range t.sourcesFor(p, who.ask, nil).groups {
-		terms := g[0].Doc.Terms[who.product]
+	for group := range t.sourcesFor(p, claimant.ask, nil).groups {
+		terms := group[0].Doc.Terms[claimant.product]
 		var free uint64
-		for _, from := range g {
-			otherProduct := x.product != who.product && x.product != terms.Uses
+		for _, from := range group {
+			otherProduct := scarce.product != claimant.product && scarce.product != terms.Uses
 			if otherProduct || !waitsIn.DrawsOn(from.Key()) {
 				free += from.free[overdraftSeats]
 				continue
 			}
 			held = true
-			if x.shared {
+			if scarce.shared {
 				free += from.free[promisedSeats]
 			}
 		}
-		if free >= who.ask.Count*max(terms.Cost, 1) {
+		if free >= claimant.ask.Count*max(terms.Cost, 1) {
 			return false
 		}
 	}

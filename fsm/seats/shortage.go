@@ -56,31 +56,31 @@ func (s *State) joinShortage(d *fsmpb.DenialRecord) {
 	if s.Now.WallMs-d.LastMs >= shortageQuietMs {
 		return // an old line of a monitored server's log
 	}
-	x := &fsmpb.ShortageRecord{Pool: d.Pool, Product: d.Product}
+	shortage := &fsmpb.ShortageRecord{Pool: d.Pool, Product: d.Product}
 	if old, ok := s.ShortageTable.Get(store.NameKey(d.Pool, d.Product)); ok {
-		x = store.Clone(old.ShortageRecord)
+		shortage = store.Clone(old.ShortageRecord)
 	}
-	x.Code = d.Refusal.Code
-	x.LastMs = s.Now.WallMs
-	if x.People == 0 {
-		x.SinceMs = s.Now.WallMs
+	shortage.Code = d.Refusal.Code
+	shortage.LastMs = s.Now.WallMs
+	if shortage.People == 0 {
+		shortage.SinceMs = s.Now.WallMs
 	}
 	// An episode is identified by its start. If the denial has that time, the person is counted already.
-	if !x.Reported && d.EpisodeMs != x.SinceMs {
-		d.EpisodeMs = x.SinceMs
-		x.People++
+	if !shortage.Reported && d.EpisodeMs != shortage.SinceMs {
+		d.EpisodeMs = shortage.SinceMs
+		shortage.People++
 	}
-	s.SetShortage(x)
+	s.SetShortage(shortage)
 }
 
 // leaveShortage undoes joinShortage, unless the notification has gone out.
 func (s *State) leaveShortage(d *fsmpb.DenialRecord) {
 	old, ok := s.ShortageTable.Get(store.NameKey(d.Pool, d.Product))
 	if ok && old.People > 0 && old.SinceMs == d.EpisodeMs {
-		x := store.Clone(old.ShortageRecord)
-		x.People--
+		shortage := store.Clone(old.ShortageRecord)
+		shortage.People--
 		d.EpisodeMs = 0
-		s.SetShortage(x)
+		s.SetShortage(shortage)
 	}
 }
 
@@ -90,29 +90,29 @@ func (s *State) endEpisode(p *Pool, product string) {
 		return
 	}
 	if old, ok := s.ShortageTable.Get(store.NameKey(p.Name, product)); ok && old.Reported {
-		x := store.Clone(old.ShortageRecord)
-		x.Reported = false
-		s.SetShortage(x)
+		shortage := store.Clone(old.ShortageRecord)
+		shortage.Reported = false
+		s.SetShortage(shortage)
 	}
 }
 
 // ReportShortages creates the notifications that are due for a pool's shortages, and deletes those that are over.
 func (s *State) ReportShortages(pool string) {
 	p, exists := s.PoolTable.Get(pool)
-	for _, x := range slices.Collect(store.RowsUnder(s.ShortageTable, store.NameKey(pool, ""))) {
-		if exists && x.IsDue(s.Now.WallMs) {
-			s.reportShortage(p, store.Clone(x.ShortageRecord))
+	for _, shortage := range slices.Collect(store.RowsUnder(s.ShortageTable, store.NameKey(pool, ""))) {
+		if exists && shortage.IsDue(s.Now.WallMs) {
+			s.reportShortage(p, store.Clone(shortage.ShortageRecord))
 		}
-		if !exists || x.IsOver(s.Now.WallMs) {
-			s.ShortageTable.Delete(&s.Checksum, store.NameKey(pool, x.Product))
+		if !exists || shortage.IsOver(s.Now.WallMs) {
+			s.ShortageTable.Delete(&s.Checksum, store.NameKey(pool, shortage.Product))
 		}
 	}
 }
 
-func (s *State) reportShortage(p *Pool, x *fsmpb.ShortageRecord) {
+func (s *State) reportShortage(p *Pool, shortage *fsmpb.ShortageRecord) {
 	n := &notices.Notice{
 		Kind: notices.SeatsDenied, Contract: p.Contract, Address: s.ContractContact(p.Contract),
-		Pool: p.Name, Product: x.Product, Code: x.Code, People: x.People, SinceMs: x.SinceMs,
+		Pool: p.Name, Product: shortage.Product, Code: shortage.Code, People: shortage.People, SinceMs: shortage.SinceMs,
 	}
 	if customer := s.CustomerOf(p.Contract); s.IsHosted(customer) {
 		n.Customer = customer
@@ -120,9 +120,9 @@ func (s *State) reportShortage(p *Pool, x *fsmpb.ShortageRecord) {
 	if !s.IsNoticeIrrelevant(n) {
 		s.NoticeState(s.Current).AddNotice(n)
 	}
-	x.People = 0
-	x.Reported = true
-	x.NotifiedMs = s.Now.WallMs
-	x.Notices++
-	s.SetShortage(x)
+	shortage.People = 0
+	shortage.Reported = true
+	shortage.NotifiedMs = s.Now.WallMs
+	shortage.Notices++
+	s.SetShortage(shortage)
 }

@@ -42,21 +42,21 @@ func (t *Tables) IsolatedSites(leaseMs int64, isolated func(node string, overdue
 		if len(list) == 0 || list[len(list)-1].Site != site {
 			list = append(list, RidingSite{Site: site})
 		}
-		x := &list[len(list)-1]
+		totals := &list[len(list)-1]
 		for _, l := range t.leasesAnchoredAt(first.node) {
 			// The holder may have moved on to another node.
 			if l.Anchorage.Anchors[0].Node != first.node || l.latestEndMs() <= leaseMs {
 				continue
 			}
-			x.Leases++
-			x.Seats += seen.add(t, l).number()
-			x.UntilMs = max(x.UntilMs, t.anchorStatus(t.PoolByID(l.PoolID), l).UntilMs)
+			totals.Leases++
+			totals.Seats += seen.add(t, l).number()
+			totals.UntilMs = max(totals.UntilMs, t.anchorStatus(t.PoolByID(l.PoolID), l).UntilMs)
 			if l.Withdrawn() {
-				x.Revoked++
+				totals.Revoked++
 			}
 		}
 	}
-	return slices.DeleteFunc(list, func(x RidingSite) bool { return x.Leases == 0 })
+	return slices.DeleteFunc(list, func(totals RidingSite) bool { return totals.Leases == 0 })
 }
 
 // FirstLossMs returns the wall time at which the first program loses its seat if its home node stays isolated, or 0
@@ -166,9 +166,9 @@ const SiteGroup = "site-"
 
 // sites yields each site whose group has networks.
 func (t *Tables) sites(yield func(site string, networks []string) bool) {
-	t.GroupTable.Rows.Ascend(SiteGroup, func(name string, g *Group) bool {
+	t.GroupTable.Rows.Ascend(SiteGroup, func(name string, group *Group) bool {
 		site, ok := strings.CutPrefix(name, SiteGroup)
-		return ok && (len(g.Who().networks) == 0 || yield(site, g.Who().networks))
+		return ok && (len(group.Who().networks) == 0 || yield(site, group.Who().networks))
 	})
 }
 
@@ -199,9 +199,9 @@ type Exposure struct {
 
 // Exposure counts the seats of all leases that need renewals, so it reads the whole table. A shared seat counts as
 // its oldest session does.
-func (t *Tables) Exposure() (x Exposure) {
+func (t *Tables) Exposure() (exposure Exposure) {
 	for site := range t.sites {
-		x.Sites = append(x.Sites, site)
+		exposure.Sites = append(exposure.Sites, site)
 	}
 	seen := seatCounter{}
 	t.LeaseTable.Rows.Scan(func(_ uint64, l *Lease) bool {
@@ -211,15 +211,15 @@ func (t *Tables) Exposure() (x Exposure) {
 		n := seen.add(t, l).number()
 		switch {
 		case t.PoolByID(l.PoolID).RideOut == 0:
-			x.NoRideOut += n
+			exposure.NoRideOut += n
 		case l.Anchorage == nil:
-			x.Unanchored += n
+			exposure.Unanchored += n
 		case l.Anchorage.Anchors[0].Away:
-			x.Away += n
+			exposure.Away += n
 		default:
-			x.Safe += n
+			exposure.Safe += n
 		}
 		return true
 	})
-	return x
+	return exposure
 }

@@ -82,9 +82,9 @@ func (s *State) LoadHolding(r *fsmpb.ProjectRecord) error {
 	if err != nil {
 		return err
 	}
-	x := holdingFromProto(r)
-	s.setHolding(x)
-	s.addUse(p, x.Product, x.Held.taken())
+	holding := holdingFromProto(r)
+	s.setHolding(holding)
+	s.addUse(p, holding.Product, holding.Held.taken())
 	return nil
 }
 

@@ -178,12 +178,12 @@ func (x source) lastsMs() int64 { return cmp.Or(x.roomMs, x.EndsMs()) }
 
 // newSource works out what a contract can give a pool of a product. cost is the units per seat, or 0.
 func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost uint64) source {
-	x := source{Contract: c, cost: cost}
+	src := source{Contract: c, cost: cost}
 	if p.Stock != nil {
-		x.units = c.Doc.Terms[product].Uses
+		src.units = c.Doc.Terms[product].Uses
 	}
 	key := c.Key()
-	name := cmp.Or(x.units, product)
+	name := cmp.Or(src.units, product)
 	line, _ := c.ProductLine(name)
 	draw := t.ContractDraw(key, name)
 	promised := p.PromiseIn(key, name)
@@ -193,28 +193,28 @@ func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost 
 	if t.HasShare(key, p.Site) {
 		quota = p.allotted(key, name)
 	}
-	all := line.Quantity + line.Overdraft
-	x.capacity = min(promised+contracts.Excess(all, draw.promised), all, quota)
-	x.unusedPromise = contracts.Excess(promised, used)
-	for tier, quantity := range [tiers]uint64{line.Quantity, line.Quantity, all} {
-		x.left = x.unusedPromise
+	withOverdraft := line.Quantity + line.Overdraft
+	src.capacity = min(promised+contracts.Excess(withOverdraft, draw.promised), withOverdraft, quota)
+	src.unusedPromise = contracts.Excess(promised, used)
+	for tier, quantity := range [tiers]uint64{line.Quantity, line.Quantity, withOverdraft} {
+		src.left = src.unusedPromise
 		if tier != promisedSeats {
 			unclaimed := contracts.Excess(quantity, draw.promised+t.unpromised(draw))
-			x.left = min(x.left+unclaimed, contracts.Excess(quota, used))
+			src.left = min(src.left+unclaimed, contracts.Excess(quota, used))
 		}
-		x.free[tier] = min(x.left, contracts.Excess(quantity, draw.Used))
+		src.free[tier] = min(src.left, contracts.Excess(quantity, draw.Used))
 	}
-	x.uncapped = x.free[overdraftSeats]
+	src.uncapped = src.free[overdraftSeats]
 	// A product that takes units may also have a quantity of its own, in seats.
-	if own, _ := c.ProductLine(product); name != product && own.Quantity > 0 {
-		for tier, quantity := range [tiers]uint64{own.Quantity, own.Quantity, own.Quantity + own.Overdraft} {
+	if productLine, _ := c.ProductLine(product); name != product && productLine.Quantity > 0 {
+		for tier, quantity := range [tiers]uint64{productLine.Quantity, productLine.Quantity, productLine.Quantity + productLine.Overdraft} {
 			freeSeats := min(contracts.Excess(quantity, t.ContractDraw(key, product).Used), math.MaxInt32)
-			x.free[tier] = min(x.free[tier], freeSeats*cost)
+			src.free[tier] = min(src.free[tier], freeSeats*cost)
 		}
-		allSeats := min(own.Quantity+own.Overdraft, math.MaxInt32)
-		x.capacity = min(x.capacity, allSeats*cost)
+		allSeats := min(productLine.Quantity+productLine.Overdraft, math.MaxInt32)
+		src.capacity = min(src.capacity, allSeats*cost)
 	}
-	return x
+	return src
 }
 
 // sources holds the contracts that serve a request. Those whose seats add up stand together as a group, in
@@ -232,25 +232,25 @@ func (t *Tables) sourcesFor(p *Pool, ask *fsmpb.Checkout, list sources) sources 
 		if !t.wouldGrant(c, lead, ask) {
 			continue
 		}
-		x := t.newSource(p, c, ask.Product, c.Doc.Terms[ask.Product].Cost)
-		x.startsGroup = true
+		src := t.newSource(p, c, ask.Product, c.Doc.Terms[ask.Product].Cost)
+		src.startsGroup = true
 		if ask.BorrowDays > 0 {
-			g := sources{x}
-			x.roomMs = t.roomUntilMs(c, contractLinesOf(ask.Product, g.charge(nil), g.weight(ask)), c.EndsMs())
+			g := sources{src}
+			src.roomMs = t.roomUntilMs(c, contractLinesOf(ask.Product, g.charge(nil), g.weight(ask)), c.EndsMs())
 		}
 		needsOtherProof := func(y source) bool {
 			return t.provesFor(lead, ask) && t.provingContractOf([]*contracts.Contract{c, y.Contract}) == nil
 		}
 		// Insert x at the end of the first group that it fits, or else as a new group.
-		at := 0
+		position := 0
 		for g := range list.groups {
-			at += len(g)
-			if g[0].cost == x.cost && !slices.ContainsFunc(g, needsOtherProof) {
-				x.startsGroup = false
+			position += len(g)
+			if g[0].cost == src.cost && !slices.ContainsFunc(g, needsOtherProof) {
+				src.startsGroup = false
 				break
 			}
 		}
-		list = slices.Insert(list, at, x)
+		list = slices.Insert(list, position, src)
 	}
 	return list
 }
@@ -295,13 +295,13 @@ func (g sources) split(n uint64, last int) (parts base.Quantities) {
 		return nil
 	}
 	tier := g.tierFor(n)
-	if i := slices.IndexFunc(g, func(x source) bool { return x.free[min(tier, boughtSeats)] >= n }); i >= 0 {
+	if i := slices.IndexFunc(g, func(src source) bool { return src.free[min(tier, boughtSeats)] >= n }); i >= 0 {
 		return base.Quantities{{Name: g[i].Key(), N: n}}
 	}
 	for tier := range tiers {
-		for _, x := range g {
-			more := min(n, x.free[tier]-parts.Get(x.Key()))
-			parts = parts.Plus(base.Quantities{{Name: x.Key(), N: more}})
+		for _, src := range g {
+			more := min(n, src.free[tier]-parts.Get(src.Key()))
+			parts = parts.Plus(base.Quantities{{Name: src.Key(), N: more}})
 			n -= more
 		}
 	}

@@ -86,25 +86,25 @@ func standbyFor(x *fsmpb.PoolProduct, site string) uint64 {
 	return base.QuantitiesFromProto(x.GetStandby()).Get(site)
 }
 
-// normalStandby sorts and validates a product's setting in place.
-func normalStandby(field string, x *fsmpb.PoolProduct) error {
-	x.Standby = slices.DeleteFunc(x.Standby, func(q *fsmpb.Quantity) bool { return q.GetN() == 0 })
-	slices.SortFunc(x.Standby, func(a, b *fsmpb.Quantity) int { return strings.Compare(a.Name, b.Name) })
-	err := plain.CheckRange(field+": number of sites", uint64(len(x.Standby)), 0, signed.MaxAreas)
-	for i, q := range x.Standby {
+// normaliseStandby sorts and validates a product's setting in place.
+func normaliseStandby(field string, product *fsmpb.PoolProduct) error {
+	product.Standby = slices.DeleteFunc(product.Standby, func(site *fsmpb.Quantity) bool { return site.GetN() == 0 })
+	slices.SortFunc(product.Standby, func(a, b *fsmpb.Quantity) int { return strings.Compare(a.Name, b.Name) })
+	err := plain.CheckRange(field+": number of sites", uint64(len(product.Standby)), 0, signed.MaxAreas)
+	for i, site := range product.Standby {
 		err = cmp.Or(err,
-			signed.CheckName(field, q.Name),
-			plain.CheckRange(field+"."+q.Name, q.N, 0, maxStandby),
-			plain.ErrorIf(i > 0 && x.Standby[i-1].Name == q.Name, "%s: %s appears twice", field, q.Name))
+			signed.CheckName(field, site.Name),
+			plain.CheckRange(field+"."+site.Name, site.N, 0, maxStandby),
+			plain.ErrorIf(i > 0 && product.Standby[i-1].Name == site.Name, "%s: %s appears twice", field, site.Name))
 	}
 	return err
 }
 
 // standbyRefusal keeps a hosted customer from using up the cluster's standby seats. old may be nil.
 func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
-	for _, x := range next.Products {
-		raised := func(q *fsmpb.Quantity) bool { return old == nil || q.N > standbyFor(old.Product(x.Name), q.Name) }
-		if s.Command.GetCustomer() != "" && slices.ContainsFunc(x.Standby, raised) {
+	for _, product := range next.Products {
+		raised := func(q *fsmpb.Quantity) bool { return old == nil || q.N > standbyFor(old.Product(product.Name), q.Name) }
+		if s.Command.GetCustomer() != "" && slices.ContainsFunc(product.Standby, raised) {
 			return refusals.BadInput(errors.New("standby: only the operator of the license server can set this"))
 		}
 	}
@@ -121,8 +121,8 @@ func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusa
 		return nil, refusals.BadInput(err)
 	}
 	listed, released := map[string]bool{}, map[string]bool{}
-	for _, x := range cmd.Keep {
-		listed[string(x.GetHolder())] = true
+	for _, seat := range cmd.Keep {
+		listed[string(seat.GetHolder())] = true
 	}
 	for _, holder := range cmd.Release {
 		released[string(holder)] = true
@@ -140,10 +140,10 @@ func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusa
 		delete(listed, holder)
 	}
 	s.ServeQueues()
-	for _, x := range cmd.Keep {
-		if listed[string(x.GetHolder())] && len(x.GetHolder()) == HolderSize {
-			s.takeStandby(node, x)
-			delete(listed, string(x.Holder))
+	for _, seat := range cmd.Keep {
+		if listed[string(seat.GetHolder())] && len(seat.GetHolder()) == HolderSize {
+			s.takeStandby(node, seat)
+			delete(listed, string(seat.Holder))
 		}
 	}
 	return &fsmpb.Outcome_StandbyKept{StandbyKept: &fsmpb.AnchorStatus{ClockMs: s.Now.LeaseMs()}}, nil
@@ -169,15 +169,15 @@ func (l *Lease) editStandby() *Lease {
 }
 
 // takeStandby creates a standby lease if the node's site lacks one and a seat is spare, and reports whether it did.
-func (s *State) takeStandby(node string, x *fsmpb.StandbySeat) bool {
+func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
 	site, _, _ := SplitAnchor(node)
-	r := s.spareSeat(site, x.Pool, x.Product)
+	r := s.spareSeat(site, seat.Pool, seat.Product)
 	if r == nil || s.StandbyCount() >= maxStandby {
 		return false
 	}
 	r.Ask.User = UnnamedUser
 	r.Ask.Client = site
-	r.Ask.Holder = x.Holder
+	r.Ask.Holder = seat.Holder
 	// The lease joins no holding (rule H1), because each standby seat may go to another person.
 	l := s.newLease(r, r.seats)
 	l.Details = &LeaseDetails{standby: &fsmpb.Standby{Node: node}}
@@ -246,9 +246,9 @@ func (s *State) PlanStandby(node string) (keep []*Lease, take []*fsmpb.StandbySe
 		}
 	}
 	for _, p := range s.poolsIn(s.standbyPools, site) {
-		for _, x := range p.Products {
-			for s.takeStandby(node, &fsmpb.StandbySeat{Pool: p.Name, Product: x.Name}) {
-				take = append(take, &fsmpb.StandbySeat{Pool: p.Name, Product: x.Name})
+		for _, product := range p.Products {
+			for s.takeStandby(node, &fsmpb.StandbySeat{Pool: p.Name, Product: product.Name}) {
+				take = append(take, &fsmpb.StandbySeat{Pool: p.Name, Product: product.Name})
 			}
 		}
 	}

@@ -94,7 +94,7 @@ func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
 // IsOverdrawn reports whether a lease is charged to a contract whose overdraft is in use. l may be nil.
 func (t *Tables) IsOverdrawn(l *fsmpb.LeaseRecord) bool {
 	line := cmp.Or(l.GetCharge().GetUnits(), l.GetProduct())
-	return slices.ContainsFunc(l.GetCharge().GetContracts(), func(x *fsmpb.Quantity) bool {
-		return t.ContractNamed(x.Name).Overdrawn(line, t.ContractDraw(x.Name, line).inUse()) > 0
+	return slices.ContainsFunc(l.GetCharge().GetContracts(), func(part *fsmpb.Quantity) bool {
+		return t.ContractNamed(part.Name).Overdrawn(line, t.ContractDraw(part.Name, line).inUse()) > 0
 	})
 }

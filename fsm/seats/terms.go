@@ -72,11 +72,11 @@ func (t *Tables) terms(p *Pool, product string) signed.Terms {
 }
 
 // configuredSharing returns the contract's sharing, overridden by the pool's settings for the product.
-func configuredSharing(terms signed.Terms, x *fsmpb.PoolProduct) sharing {
-	if x.GetSeat() == eachSession {
+func configuredSharing(terms signed.Terms, product *fsmpb.PoolProduct) sharing {
+	if product.GetSeat() == eachSession {
 		return sharing{}
 	}
-	return sharing{cmp.Or(signed.SeatKind(x.GetSeat()), terms.Seat), cmp.Or(x.GetSessions(), terms.Sessions)}
+	return sharing{cmp.Or(signed.SeatKind(product.GetSeat()), terms.Seat), cmp.Or(product.GetSessions(), terms.Sessions)}
 }
 
 // sharingOf returns what counts as one seat of a product. A revision of the contract may have made
@@ -103,27 +103,27 @@ func (p *Pool) configuredIdle(product string) uint32 {
 // termsRefusal refuses a pool that is more generous than its contract (rules H2, L1). A setting that
 // stays as it was passes, so that a revision doesn't block other changes.
 func (t *Tables) termsRefusal(old, next *Pool) *fsmpb.Refusal {
-	for _, x := range next.Products {
-		terms := t.terms(next, x.Name)
-		idle := next.configuredIdle(x.Name)
+	for _, product := range next.Products {
+		terms := t.terms(next, product.Name)
+		idle := next.configuredIdle(product.Name)
 		oldProduct := new(fsmpb.PoolProduct)
 		var oldIdle uint32
 		if old != nil {
-			oldProduct = old.Product(x.Name)
-			oldIdle = old.configuredIdle(x.Name)
+			oldProduct = old.Product(product.Name)
+			oldIdle = old.configuredIdle(product.Name)
 		}
 		refusal := func(field, asked, allowed string) *fsmpb.Refusal {
 			return refusals.New(refusals.TermsExceeded,
-				"contract", next.Contract, "product", x.Name, "field", field, "asked", asked, "allowed", allowed)
+				"contract", next.Contract, "product", product.Name, "field", field, "asked", asked, "allowed", allowed)
 		}
-		configured := configuredSharing(terms, x)
-		changed := x.Seat != oldProduct.GetSeat() || x.Sessions != oldProduct.GetSessions()
-		if changed && configured != t.sharingOf(next, x.Name) {
+		configured := configuredSharing(terms, product)
+		changed := product.Seat != oldProduct.GetSeat() || product.Sessions != oldProduct.GetSessions()
+		if changed && configured != t.sharingOf(next, product.Name) {
 			return refusal("seat and sessions", configured.String(), sharing{terms.Seat, terms.Sessions}.String())
 		}
-		if least := terms.IdleMinutes * 60; idle != oldIdle && idle != 0 && idle < least {
+		if minimum := terms.IdleMinutes * 60; idle != oldIdle && idle != 0 && idle < minimum {
 			asked := fmt.Sprintf("an idle time of %d s", idle)
-			return refusal("idle_after", asked, fmt.Sprintf("no less than %d s", least))
+			return refusal("idle_after", asked, fmt.Sprintf("no less than %d s", minimum))
 		}
 	}
 	return nil
@@ -136,20 +136,20 @@ func checkSeatTerms(p *fsmpb.Pool) error {
 	}
 	err := checkIdle("idle_after", p.IdleAfter)
 	hasIdleTime := p.IdleAfter != 0
-	for _, x := range p.Products {
-		field := "products." + x.GetName()
-		hasIdleTime = hasIdleTime || x.GetIdleAfter() != 0
+	for _, product := range p.Products {
+		field := "products." + product.GetName()
+		hasIdleTime = hasIdleTime || product.GetIdleAfter() != 0
 		err = cmp.Or(err,
-			checkIdle(field+".idle_after", x.GetIdleAfter()),
-			plain.CheckRange(field+".sessions", uint64(x.GetSessions()), 0, signed.MaxSessions))
-		switch signed.SeatKind(x.GetSeat()) {
+			checkIdle(field+".idle_after", product.GetIdleAfter()),
+			plain.CheckRange(field+".sessions", uint64(product.GetSessions()), 0, signed.MaxSessions))
+		switch signed.SeatKind(product.GetSeat()) {
 		case "", signed.SeatPersonMachine, signed.SeatPerson, signed.SeatMachine:
 		case eachSession:
 			err = cmp.Or(err,
-				plain.ErrorIf(x.Sessions != 0, "%s.sessions: each session has its own seat; leave sessions out", field))
+				plain.ErrorIf(product.Sessions != 0, "%s.sessions: each session has its own seat; leave sessions out", field))
 		default:
 			err = cmp.Or(err,
-				fmt.Errorf("%s.seat: %.40q is not one of session, person_machine, person, machine", field, x.Seat))
+				fmt.Errorf("%s.seat: %.40q is not one of session, person_machine, person, machine", field, product.Seat))
 		}
 	}
 	return cmp.Or(err, plain.ErrorIf(p.IdleAlways && !hasIdleTime,

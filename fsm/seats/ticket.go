@@ -65,7 +65,7 @@ func (t *Ticket) record(into *fsmpb.TicketRecord) *fsmpb.TicketRecord {
 		SeatNumber:  t.Number,
 	}
 	if c := t.choice; c != nil {
-		into.Choice = c.among
+		into.Choice = c.scope
 		into.OtherPools = c.others
 		into.WakeMs = c.wakeMs
 	}
@@ -73,7 +73,7 @@ func (t *Ticket) record(into *fsmpb.TicketRecord) *fsmpb.TicketRecord {
 }
 
 func ticketFromProto(r *fsmpb.TicketRecord, p *Pool) *Ticket {
-	t := &Ticket{
+	ticket := &Ticket{
 		ID:       r.Id,
 		PoolID:   p.ID,
 		Ask:      r.Ask,
@@ -85,12 +85,12 @@ func ticketFromProto(r *fsmpb.TicketRecord, p *Pool) *Ticket {
 		apiToken: r.ApiToken,
 	}
 	if r.Choice != nil {
-		t.choice = &ticketChoice{r.Choice, r.OtherPools, r.WakeMs}
+		ticket.choice = &ticketChoice{r.Choice, r.OtherPools, r.WakeMs}
 	}
-	if t.Offered && !r.Joins {
-		t.Held = heldSeats(r.GetAsk().GetCount(), r.Reserved, r.Reservation, r.Charge)
+	if ticket.Offered && !r.Joins {
+		ticket.Held = heldSeats(r.GetAsk().GetCount(), r.Reserved, r.Reservation, r.Charge)
 	}
-	return t
+	return ticket
 }
 
 // IsWaiting reports whether the ticket is still waiting for an offer. It returns false for nil.
@@ -100,36 +100,36 @@ func (t *Ticket) useDelta() useDelta {
 	if !t.Offered {
 		return useDelta{waiting: 1}
 	}
-	by := t.Held.taken()
-	by.offered = by.used
-	return by
+	delta := t.Held.taken()
+	delta.offered = delta.used
+	return delta
 }
 
 // setTicket stores next in place of old, which may be nil. It updates the indexes and seat counts.
 func (s *State) setTicket(p *Pool, old, next *Ticket) {
-	by := next.useDelta()
+	delta := next.useDelta()
 	if old != nil {
-		by = by.plus(old.useDelta().negative())
+		delta = delta.plus(old.useDelta().negative())
 	}
 	s.TicketTable.Set(&s.Checksum, next.ID, next)
 	s.reindexTicket(p, old, next)
-	if by.waiting > 0 && s.UseOf(p).Waiting == 0 {
+	if delta.waiting > 0 && s.UseOf(p).Waiting == 0 {
 		s.beginPace(p)
 	}
-	s.changeUse(p, next.Ask.Product, by)
-	s.recordTicketChange(old, next, by.used)
+	s.changeUse(p, next.Ask.Product, delta)
+	s.recordTicketChange(old, next, delta.used)
 }
 
 // removeTicket deletes a ticket. It does not offer any freed seats to the queue.
-func (s *State) removeTicket(p *Pool, x *Ticket, cause fsmpb.SeatCause) {
-	if x.choice != nil {
-		p = s.PoolByID(x.PoolID)
-		defer s.markLeftQueues(x.choice.others)
+func (s *State) removeTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
+	if ticket.choice != nil {
+		p = s.PoolByID(ticket.PoolID)
+		defer s.markLeftQueues(ticket.choice.others)
 	}
-	s.TicketTable.Delete(&s.Checksum, x.ID)
-	s.reindexTicket(p, x, nil)
-	s.changeUse(p, x.Ask.Product, x.useDelta().negative())
-	s.recordTicket(TicketEnded, cause, x, -x.useDelta().used)
+	s.TicketTable.Delete(&s.Checksum, ticket.ID)
+	s.reindexTicket(p, ticket, nil)
+	s.changeUse(p, ticket.Ask.Product, ticket.useDelta().negative())
+	s.recordTicket(TicketEnded, cause, ticket, -ticket.useDelta().used)
 	s.recheckEndingPool(p)
 }
 
@@ -147,7 +147,7 @@ func (s *State) enqueue(r *Request) (fsmpb.Result, *fsmpb.Refusal) {
 	}
 	useBefore := s.UseOf(r.pool)
 	s.Counters.LastTicket++
-	t := &Ticket{
+	ticket := &Ticket{
 		ID:       s.Counters.LastTicket,
 		PoolID:   r.pool.ID,
 		Ask:      r.Ask,
@@ -159,35 +159,35 @@ func (s *State) enqueue(r *Request) (fsmpb.Result, *fsmpb.Refusal) {
 	if r.staleTicket != nil {
 		s.removeTicket(r.pool, r.staleTicket, CauseRanOut)
 	}
-	s.setTicket(r.pool, nil, t)
+	s.setTicket(r.pool, nil, ticket)
 	if r.Ask.HeadStart > 0 {
 		// The new ticket may be ahead of one that is invited to the same holding.
 		s.markHolding(r.pool, r.Ask)
 	}
 	if r.staleTicket != nil || r.Ask.HeadStart > 0 {
 		s.WakePool(r.pool)
-		return s.ticketResult(t), nil
+		return s.ticketResult(ticket), nil
 	}
 	// The new ticket is last in the queue, so its position needs no search.
-	return &fsmpb.Outcome_Ticket{Ticket: s.statusBehind(r.pool, t, useBefore.Waiting)}, nil
+	return &fsmpb.Outcome_Ticket{Ticket: s.statusBehind(r.pool, ticket, useBefore.Waiting)}, nil
 }
 
 func (s *State) ticketEnd(p *Pool) int64 { return s.Now.LeaseMs() + int64(p.TicketTtl)*1000 }
 
 // askAgain answers a user who already has a ticket, under revision 0 of the rules. On the same
 // client, the new handle replaces the old one, which the program may have lost.
-func (s *State) askAgain(t *Ticket, ask *fsmpb.Checkout) fsmpb.Result {
-	if t.Ask.Client == ask.Client {
-		p := s.PoolByID(t.PoolID)
-		next := store.Edit(t)
-		next.Ask = store.Clone(t.Ask)
+func (s *State) askAgain(ticket *Ticket, ask *fsmpb.Checkout) fsmpb.Result {
+	if ticket.Ask.Client == ask.Client {
+		p := s.PoolByID(ticket.PoolID)
+		next := store.Edit(ticket)
+		next.Ask = store.Clone(ticket.Ask)
 		next.Ask.Holder = ask.Holder
-		if !t.Offered {
+		if !ticket.Offered {
 			next.EndsMs = s.ticketEnd(p)
 		}
-		s.setTicket(p, t, next)
+		s.setTicket(p, ticket, next)
 	}
-	return s.ticketResult(t)
+	return s.ticketResult(ticket)
 }
 
 // ticketOf returns the user's first ticket for the pool and product, or nil.
@@ -202,8 +202,8 @@ func (t *Tables) ticketOf(ask *fsmpb.Checkout) *Ticket {
 
 // ticketsUnder yields in queue order the tickets of a pool that an index keeps under the hash of a name.
 func (t *Tables) ticketsUnder(x store.Index[ticketKey], p *Pool, name uint64) iter.Seq[*Ticket] {
-	ticketID := func(k ticketKey) (uint64, bool) { return k.id, k.pool == p.ID && k.user == name }
-	return store.RowsBy(t.TicketTable, x, ticketKey{pool: p.ID, user: name}, ticketID)
+	ticketID := func(k ticketKey) (uint64, bool) { return k.id, k.pool == p.ID && k.nameHash == name }
+	return store.RowsBy(t.TicketTable, x, ticketKey{pool: p.ID, nameHash: name}, ticketID)
 }
 
 // ticketsOfUser yields a person's tickets in a pool, in queue order.
@@ -215,14 +215,14 @@ func (t *Tables) ticketsOfUser(p *Pool, user string) iter.Seq[*Ticket] {
 // withdrawOffers turns a pool's offers back into waiting tickets, which keep their places (rule
 // P6). It deletes expired offers.
 func (s *State) withdrawOffers(p *Pool, changed *fsmpb.PoolChanged) {
-	for _, t := range s.PoolTickets(p, math.MaxInt) {
+	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
 		switch {
-		case !t.Offered:
-		case s.ticketExpired(t):
-			s.removeTicket(p, t, CauseRanOut)
-			reportID(&changed.Tickets, &changed.TicketsTotal, t.ID)
+		case !ticket.Offered:
+		case s.ticketExpired(ticket):
+			s.removeTicket(p, ticket, CauseRanOut)
+			reportID(&changed.Tickets, &changed.TicketsTotal, ticket.ID)
 		default:
-			s.returnToQueues(p, t)
+			s.returnToQueues(p, ticket)
 		}
 	}
 }
@@ -233,29 +233,29 @@ func (s *State) withdrawDisallowedOffers(p *Pool) {
 	if len(p.MoreContracts) == 0 || !s.Follows(rules.SeatsMoveAsRequests) {
 		return
 	}
-	for _, t := range s.PoolTickets(p, math.MaxInt) {
-		if t.Held.Count > 0 && !s.ticketExpired(t) && !s.chargeCovers(p, t.Held, t.Ask) {
-			s.returnToQueues(p, t)
+	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
+		if ticket.Held.Count > 0 && !s.ticketExpired(ticket) && !s.chargeCovers(p, ticket.Held, ticket.Ask) {
+			s.returnToQueues(p, ticket)
 		}
 	}
 }
 
 // returnToQueues withdraws an offer. Its ticket waits again in its place, in all the queues that could serve it.
-func (s *State) returnToQueues(p *Pool, t *Ticket) {
-	t = s.withdrawOffer(p, t)
-	if t.choice != nil {
-		s.UpdateTicketQueues(t)
+func (s *State) returnToQueues(p *Pool, ticket *Ticket) {
+	ticket = s.withdrawOffer(p, ticket)
+	if ticket.choice != nil {
+		s.UpdateTicketQueues(ticket)
 	}
 }
 
 // withdrawOffer turns an offer back into a ticket that waits in the same pool, and returns that ticket.
-func (s *State) withdrawOffer(p *Pool, t *Ticket) *Ticket {
-	next := store.Edit(t)
+func (s *State) withdrawOffer(p *Pool, ticket *Ticket) *Ticket {
+	next := store.Edit(ticket)
 	next.Offered = false
 	next.Held = SeatCount{}
 	next.Number = 0
 	next.EndsMs = s.ticketEnd(p)
-	s.setTicket(p, t, next)
+	s.setTicket(p, ticket, next)
 	return next
 }
 
@@ -264,21 +264,21 @@ func (t *Tables) ticketOfHolder(id uint64, holder []byte) (*Ticket, *Pool, *fsmp
 	if err := checkHolder(holder); err != nil {
 		return nil, nil, refusals.BadInput(err)
 	}
-	x, refusal := t.FindTicket(id)
+	ticket, refusal := t.FindTicket(id)
 	if refusal != nil {
 		return nil, nil, refusal
 	}
-	if !bytes.Equal(x.Ask.Holder, holder) {
+	if !bytes.Equal(ticket.Ask.Holder, holder) {
 		return nil, nil, refusals.New(refusals.NotTicketHolder, "ticket", id)
 	}
-	return x, t.PoolByID(x.PoolID), nil
+	return ticket, t.PoolByID(ticket.PoolID), nil
 }
 
 // FindTicket finds a ticket that has not expired. A missing ticket with an issued id is reported as gone.
 func (t *Tables) FindTicket(id uint64) (*Ticket, *fsmpb.Refusal) {
-	x, ok := t.TicketTable.Get(id)
-	if ok && !t.ticketExpired(x) {
-		return x, nil
+	ticket, ok := t.TicketTable.Get(id)
+	if ok && !t.ticketExpired(ticket) {
+		return ticket, nil
 	}
 	if !ok && id != 0 && id <= t.Meta.Forgotten.GetLastTicket() {
 		return nil, refusals.New(refusals.TicketGone, "ticket", id, "cause", "forgotten")
@@ -291,43 +291,43 @@ func (t *Tables) FindTicket(id uint64) (*Ticket, *fsmpb.Refusal) {
 
 // KeepTicket extends a waiting ticket (rule Q3). It does not extend an offer.
 func (s *State) KeepTicket(cmd *fsmpb.KeepTicket) (fsmpb.Result, *fsmpb.Refusal) {
-	t, p, refusal := s.ticketOfHolder(cmd.Ticket, cmd.Holder)
+	ticket, p, refusal := s.ticketOfHolder(cmd.Ticket, cmd.Holder)
 	if refusal != nil {
 		return nil, refusal
 	}
-	if !t.Offered {
-		next := store.Edit(t)
+	if !ticket.Offered {
+		next := store.Edit(ticket)
 		next.EndsMs = s.ticketEnd(p)
-		s.TicketTable.Set(&s.Checksum, t.ID, next)
-		s.reindexTicket(p, t, next)
+		s.TicketTable.Set(&s.Checksum, ticket.ID, next)
+		s.reindexTicket(p, ticket, next)
 	}
-	return s.ticketResult(t), nil
+	return s.ticketResult(ticket), nil
 }
 
 // ClaimOffer turns an offer into a lease (rule Q2).
 func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal) {
-	t, p, refusal := s.ticketOfHolder(cmd.Ticket, cmd.Holder)
-	if refusal == nil && !t.Offered {
-		refusal = refusals.New(refusals.NotOffered, "ticket", t.ID, "ahead", s.TicketStatus(t).Ahead)
+	ticket, p, refusal := s.ticketOfHolder(cmd.Ticket, cmd.Holder)
+	if refusal == nil && !ticket.Offered {
+		refusal = refusals.New(refusals.NotOffered, "ticket", ticket.ID, "ahead", s.TicketStatus(ticket).Ahead)
 	}
 	if refusal != nil {
 		return nil, refusal
 	}
-	if t.choice != nil && !t.IsInvited() {
-		t, p = s.followHolding(t, p)
+	if ticket.choice != nil && !ticket.IsInvited() {
+		ticket, p = s.followHolding(ticket, p)
 	}
-	r := &Request{Tables: s.Tables, Ask: t.Ask, token: s.TokenWithLimits(s.Actor), TicketID: t.ID}
+	r := &Request{Tables: s.Tables, Ask: ticket.Ask, token: s.TokenWithLimits(s.Actor), TicketID: ticket.ID}
 	// Check again: the pool may have changed, or somebody else may have opened the project.
 	if refusal = r.Decide(phaseClaim); refusal != nil {
-		s.noteDenial(p, t.Ask, refusal, s.Now.WallMs)
-		s.recordRequest(t.Ask)
+		s.noteDenial(p, ticket.Ask, refusal, s.Now.WallMs)
+		s.recordRequest(ticket.Ask)
 		return nil, refusal
 	}
-	if t.IsInvited() && r.holding == nil {
-		return nil, refusals.New(refusals.NotOffered, "ticket", t.ID, "ahead", uint64(0))
+	if ticket.IsInvited() && r.holding == nil {
+		return nil, refusals.New(refusals.NotOffered, "ticket", ticket.ID, "ahead", uint64(0))
 	}
-	s.removeTicket(p, t, causeClaimed)
-	l := s.createLease(r, t.Held)
+	s.removeTicket(p, ticket, causeClaimed)
+	l := s.createLease(r, ticket.Held)
 	if r.holding != nil {
 		// The holding already has its seats, so the offered ones are free. Earlier rules pass them on at once.
 		s.WakePool(p)
@@ -338,10 +338,10 @@ func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal)
 // LeaveQueue gives up a ticket or declines its offer (rule Q2). It also succeeds if the ticket is already gone.
 func (s *State) LeaveQueue(cmd *fsmpb.LeaveQueue) (fsmpb.Result, *fsmpb.Refusal) {
 	gone := &fsmpb.TicketStatus{Ticket: &fsmpb.TicketRecord{Id: cmd.Ticket}, Gone: true}
-	t, p, refusal := s.ticketOfHolder(cmd.Ticket, cmd.Holder)
+	ticket, p, refusal := s.ticketOfHolder(cmd.Ticket, cmd.Holder)
 	if refusal == nil {
-		s.DropTicket(p, t, CauseReturned)
-		gone.Ticket = publicTicket(t)
+		s.DropTicket(p, ticket, CauseReturned)
+		gone.Ticket = publicTicket(ticket)
 	} else if refusals.Code(refusal.Code) != refusals.TicketGone {
 		return nil, refusal
 	}
@@ -349,21 +349,21 @@ func (s *State) LeaveQueue(cmd *fsmpb.LeaveQueue) (fsmpb.Result, *fsmpb.Refusal)
 }
 
 // DropTicket deletes a ticket and offers the seats that it held or blocked to the queue.
-func (s *State) DropTicket(p *Pool, t *Ticket, cause fsmpb.SeatCause) {
-	s.removeTicket(p, t, cause)
-	if t.IsInvited() {
-		s.markHolding(p, t.Ask)
+func (s *State) DropTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
+	s.removeTicket(p, ticket, cause)
+	if ticket.IsInvited() {
+		s.markHolding(p, ticket.Ask)
 	}
 	s.WakePool(p)
 }
 
 // publicTicket returns a ticket's record without the hash of its handle, its turn and the pools that it may choose
 // from.
-func publicTicket(t *Ticket) *fsmpb.TicketRecord {
-	record := t.Proto()
-	record.Ask = PublicAsk(t.Ask)
+func publicTicket(ticket *Ticket) *fsmpb.TicketRecord {
+	record := ticket.Proto()
+	record.Ask = PublicAsk(ticket.Ask)
 	record.TurnMs = 0
-	if t.choice != nil {
+	if ticket.choice != nil {
 		record.Choice = new(fsmpb.Choice)
 		record.OtherPools = nil
 		record.WakeMs = 0
@@ -392,29 +392,29 @@ func (s *State) ticketResult(t *Ticket) fsmpb.Result {
 
 // TicketStatus returns a ticket's status, with its position in the queue in which it is furthest ahead.
 func (t *Tables) TicketStatus(x *Ticket) *fsmpb.TicketStatus {
-	in, ahead := t.shortestQueue(x)
-	return t.statusBehind(in, x, ahead)
+	queuePool, ahead := t.shortestQueue(x)
+	return t.statusBehind(queuePool, x, ahead)
 }
 
 // statusBehind returns a ticket's status when the number of tickets ahead of it in a pool is known.
-func (t *Tables) statusBehind(in *Pool, x *Ticket, ahead uint64) *fsmpb.TicketStatus {
-	p := t.PoolByID(x.PoolID)
-	endsMs := min(x.EndsMs+t.Now.PauseMs, p.endsMs(t.LastContract(p)))
-	status := &fsmpb.TicketStatus{Ticket: publicTicket(x), Ahead: ahead, EndsMs: endsMs}
-	status.Units = t.unitsOf(p, x)
-	if !x.Offered {
-		status.WaitMs = t.estimateWaitMs(in.ID, ahead)
-		status.OutOfService = t.awaitedRepair(in, x).GetOutOfService()
+func (t *Tables) statusBehind(queuePool *Pool, ticket *Ticket, ahead uint64) *fsmpb.TicketStatus {
+	p := t.PoolByID(ticket.PoolID)
+	endsMs := min(ticket.EndsMs+t.Now.PauseMs, p.endsMs(t.LastContract(p)))
+	status := &fsmpb.TicketStatus{Ticket: publicTicket(ticket), Ahead: ahead, EndsMs: endsMs}
+	status.Units = t.unitsOf(p, ticket)
+	if !ticket.Offered {
+		status.WaitMs = t.estimateWaitMs(queuePool.ID, ahead)
+		status.OutOfService = t.awaitedRepair(queuePool, ticket).GetOutOfService()
 	}
 	return status
 }
 
 // aheadIn returns how many tickets wait before x in a pool. It returns 0 for an offer.
-func (t *Tables) aheadIn(p *Pool, x *Ticket) uint64 {
-	if x.Offered {
+func (t *Tables) aheadIn(p *Pool, ticket *Ticket) uint64 {
+	if ticket.Offered {
 		return 0
 	}
-	own := t.waitingRank(ticketKey{pool: p.ID, turn: x.turn()})
+	own := t.waitingRank(ticketKey{pool: p.ID, turn: ticket.turn()})
 	first := t.waitingRank(ticketKey{pool: p.ID})
 	return uint64(own - first) //nolint:gosec // G115: a count is not negative
 }
@@ -437,11 +437,11 @@ func (t *Tables) HasTickets(p *Pool) bool { return len(t.PoolTickets(p, 1)) > 0 
 
 // Ticket looks up a ticket by its id. It returns a refusal if the ticket is gone or never existed.
 func (t *Tables) Ticket(id uint64) (*fsmpb.TicketStatus, *fsmpb.Refusal) {
-	x, refusal := t.FindTicket(id)
+	ticket, refusal := t.FindTicket(id)
 	if refusal != nil {
 		return nil, refusal
 	}
-	return t.TicketStatus(x), nil
+	return t.TicketStatus(ticket), nil
 }
 
 // Tickets returns up to limit tickets of a pool in the order of their ids, starting after the given id. A
@@ -452,8 +452,8 @@ func (t *Tables) Tickets(pool string, after uint64, limit int) []*fsmpb.TicketSt
 		return nil
 	}
 	tickets := rowsIn(t.TicketTable, t.TicketsByPool, PoolKey{Pool: p.ID, ID: after + 1})
-	return lists.Map(lists.UpTo(limit, tickets), func(x *Ticket) *fsmpb.TicketStatus {
-		status := t.statusBehind(p, x, t.aheadIn(p, x))
+	return lists.Map(lists.UpTo(limit, tickets), func(ticket *Ticket) *fsmpb.TicketStatus {
+		status := t.statusBehind(p, ticket, t.aheadIn(p, ticket))
 		status.Ticket.Ask.Pool = p.Name
 		return status
 	})

@@ -25,12 +25,12 @@ func (s *State) ClearAPITokens() {
 			store.UpdateCount(s.TokenLeases, store.Remove, l.apiToken, 1)
 		}
 	}
-	for _, x := range s.TicketTable.Rows.Values() {
-		if x.apiToken != 0 {
-			next := store.Edit(x)
+	for _, ticket := range s.TicketTable.Rows.Values() {
+		if ticket.apiToken != 0 {
+			next := store.Edit(ticket)
 			next.apiToken = 0
-			s.TicketTable.Set(&s.Checksum, x.ID, next)
-			store.UpdateCount(s.tokenTickets, store.Remove, x.apiToken, 1)
+			s.TicketTable.Set(&s.Checksum, ticket.ID, next)
+			store.UpdateCount(s.tokenTickets, store.Remove, ticket.apiToken, 1)
 		}
 	}
 }
@@ -59,8 +59,8 @@ func (t *Tables) coversPool(pools []string, p *fsmpb.Pool) bool {
 		if !ofVendor {
 			return entry == roles.AllPools || entry == p.GetName()
 		}
-		if x, known := t.FindVendor(vendor); known {
-			vendor = x.ID
+		if found, known := t.FindVendor(vendor); known {
+			vendor = found.ID
 		}
 		return contracts.VendorOf(p.GetContract()) == vendor
 	})
@@ -68,13 +68,13 @@ func (t *Tables) coversPool(pools []string, p *fsmpb.Pool) bool {
 
 // ScopeCoversPool reports whether a client token's scope covers a pool. A scope with a customer covers only that
 // customer's pools (rule M4).
-func (t *Tables) ScopeCoversPool(x roles.Scope, name string) bool {
-	if x.Customer != "" {
-		if p, ok := t.PoolTable.Get(name); !ok || t.CustomerOf(p.Contract) != x.Customer {
+func (t *Tables) ScopeCoversPool(scope roles.Scope, name string) bool {
+	if scope.Customer != "" {
+		if p, ok := t.PoolTable.Get(name); !ok || t.CustomerOf(p.Contract) != scope.Customer {
 			return false
 		}
 	}
-	return t.coversName(x.Pools, name)
+	return t.coversName(scope.Pools, name)
 }
 
 // PoolsListed returns the names of the first MaxTokenPools pools that a client's list covers.
@@ -90,9 +90,9 @@ func (t *Tables) PoolsListed(pools []string) []string {
 // HasClient reports whether a client's token that has not expired may use a pool, which need not exist yet.
 func (t *Tables) HasClient(p *fsmpb.Pool) bool {
 	customer := t.CustomerOf(p.GetContract())
-	mayUse := func(x *tokens.Token) bool {
-		customerFits := x.Scope.Customer == "" || x.Scope.Customer == customer
-		return customerFits && !x.Expired(t.Now.WallMs) && t.coversPool(x.Scope.Pools, p)
+	mayUse := func(token *tokens.Token) bool {
+		customerFits := token.Scope.Customer == "" || token.Scope.Customer == customer
+		return customerFits && !token.Expired(t.Now.WallMs) && t.coversPool(token.Scope.Pools, p)
 	}
 	return lists.First(store.RowsWhere(t.TokenTable, mayUse)) != nil
 }
@@ -105,11 +105,11 @@ func (t *Tables) ResolveTokenPools(pools []string) ([]string, *fsmpb.Refusal) {
 	for i, entry := range pools {
 		vendor, ofVendor := strings.CutSuffix(entry, roles.AllOfVendor)
 		if ofVendor && vendor != contracts.OwnVendor {
-			x, refusal := t.ActiveVendor(vendor)
+			active, refusal := t.ActiveVendor(vendor)
 			if refusal != nil {
 				return nil, refusal
 			}
-			if x.ID == "" {
+			if active.ID == "" {
 				pools[i] = contracts.FirstVendor + roles.AllOfVendor
 			}
 		} else if _, ok := t.PoolTable.Get(entry); !ok && !roles.IsWildcard(entry) {

@@ -86,8 +86,8 @@ func (s *State) CurrentHour() int64 { return s.Now.WallMs / base.HourMs }
 // noteUse updates this hour's high-water mark. before is the number of seats in use before the
 // change.
 func (s *State) noteUse(p *Pool, product string, before uint64) {
-	u := s.UseOf(p).countsOf(product)
-	if u.hour == s.CurrentHour() && u.InUse() <= u.highWater {
+	counts := s.UseOf(p).countsOf(product)
+	if counts.hour == s.CurrentHour() && counts.InUse() <= counts.highWater {
 		return
 	}
 	key := UsageKey(p.Name, product, s.CurrentHour())
@@ -95,9 +95,9 @@ func (s *State) noteUse(p *Pool, product string, before uint64) {
 	if !ok {
 		row = s.newUsage(p, product, before)
 	}
-	if !ok || u.InUse() > row.HighWater {
+	if !ok || counts.InUse() > row.HighWater {
 		row = store.Edit(row)
-		row.HighWater = max(row.HighWater, u.InUse())
+		row.HighWater = max(row.HighWater, counts.InUse())
 		// A mark that has just risen is likely to rise again, so caching it would not pay.
 		s.UsageTable.Set(&s.Checksum, key, row)
 		return
@@ -154,25 +154,25 @@ func (s *State) pruneCustomerUsage(customer string) {
 	for _, p := range s.CustomerPools(customer) {
 		names = append(names, p.Name)
 	}
-	var all, most uint64
+	var totalRows, largestRows uint64
 	var largest string
 	for _, name := range names {
 		n, _ := s.usageRows.Get(name)
-		all += n
-		if n > most {
-			most = n
+		totalRows += n
+		if n > largestRows {
+			largestRows = n
 			largest = name
 		}
 	}
-	if all < s.Meta.Settings.UsageLimit/contracts.CustomersInUsage {
+	if totalRows < s.Meta.Settings.UsageLimit/contracts.CustomersInUsage {
 		return
 	}
 	oldest := slices.MinFunc(s.firstUsage(largest), func(a, b *Usage) int { return cmp.Compare(a.Hour, b.Hour) })
 	s.dropUsageRow(oldest)
 	s.DeleteUsage(s.prunedMarker(largest)...)
-	lost := &Usage{Product: largest, Hour: oldest.Hour}
-	s.UsageTable.Set(&s.Checksum, lost.Key(), lost)
-	s.IndexUsage(store.Add, lost)
+	marker := &Usage{Product: largest, Hour: oldest.Hour}
+	s.UsageTable.Set(&s.Checksum, marker.Key(), marker)
+	s.IndexUsage(store.Add, marker)
 }
 
 // prunedMarker returns the row, if there is one, that marks the last hour which pruneCustomerUsage dropped from a
@@ -271,8 +271,8 @@ func (t *Tables) UsageFrom(pool string) int64 {
 	if oldest, ok := t.usageAge.Keys.Min(); ok && from == 0 && t.usageIsFull() {
 		from = oldest.hour + 1
 	}
-	for _, lost := range t.prunedMarker(pool) {
-		from = max(from, lost.Hour+1)
+	for _, marker := range t.prunedMarker(pool) {
+		from = max(from, marker.Hour+1)
 	}
 	return from
 }

@@ -83,46 +83,46 @@ func MonthBegins(month int64) time.Time {
 // meterUse updates the month's row after a product's use has changed. before is the number of seats in
 // use before the change.
 func (s *State) meterUse(contract, product string, before uint64) {
-	d := s.ContractDraw(contract, product)
+	draw := s.ContractDraw(contract, product)
 	cached := !s.Follows(rules.MetersHaveDetails)
-	withinCachedPeak := cached && s.Now.WallMs < d.MonthEnds && d.inUse() <= d.Peak
+	withinCachedPeak := cached && s.Now.WallMs < draw.MonthEnds && draw.inUse() <= draw.Peak
 	if s.Meta.Rules == 0 || withinCachedPeak {
 		return
 	}
-	row := s.updateMeter(&Meter{Contract: contract, Product: product}, before, d.inUse())
-	if cached && !d.isZero() {
-		d = store.Edit(d)
-		d.MonthEnds = MonthBegins(row.Month + 1).UnixMilli()
-		d.Peak = row.Peak
-		s.setDraw(contract, product, d)
+	row := s.updateMeter(&Meter{Contract: contract, Product: product}, before, draw.inUse())
+	if cached && !draw.isZero() {
+		draw = store.Edit(draw)
+		draw.MonthEnds = MonthBegins(row.Month + 1).UnixMilli()
+		draw.Peak = row.Peak
+		s.setDraw(contract, product, draw)
 	}
 }
 
 // updateMeter records a change of use in this month's row, and returns the row. meter only names the product or area.
-func (s *State) updateMeter(of *Meter, before, after uint64) *Meter {
+func (s *State) updateMeter(meter *Meter, before, after uint64) *Meter {
 	month := base.MonthOf(s.Now.Wall())
-	key := of.keyOf(month)
+	key := meter.keyOf(month)
 	row, hasRow := s.MeterTable.Get(key)
-	c, hasContract := s.ContractTable.Get(of.Contract)
+	c, hasContract := s.ContractTable.Get(meter.Contract)
 	var overdraft uint64
 	switch {
 	case !hasContract:
 	case s.Follows(rules.MetersFollowContracts):
 		if !hasRow {
-			overdraft = s.openingExcess(c, of, month, before)
+			overdraft = s.openingExcess(c, meter, month, before)
 		}
 		if after >= before {
-			overdraft = max(overdraft, of.excess(c, after))
+			overdraft = max(overdraft, meter.excess(c, after))
 		}
 	case !hasRow:
-		overdraft = of.excess(c, max(before, after))
+		overdraft = meter.excess(c, max(before, after))
 	case after > row.Peak:
-		overdraft = of.excess(c, after)
+		overdraft = meter.excess(c, after)
 	}
 	switch {
 	case !hasRow:
 		row = &Meter{
-			Contract: of.Contract, Product: of.Product, Area: of.Area, Month: month, Peak: before, Open: before,
+			Contract: meter.Contract, Product: meter.Product, Area: meter.Area, Month: month, Peak: before, Open: before,
 		}
 		s.pruneMeters(row)
 	case after <= row.Peak && overdraft <= row.Overdraft &&
@@ -190,14 +190,14 @@ func (s *State) MeterAccounts() {
 		// An area that is in both lists is measured twice, and the second time changes nothing.
 		for _, areas := range [...]base.Quantities{before.Active, now} {
 			for _, area := range areas {
-				of := &Meter{Contract: before.Contract, Product: area.Name, Area: true}
+				meter := &Meter{Contract: before.Contract, Product: area.Name, Area: true}
 				oldUse := before.Active.Get(area.Name)
 				newUse := now.Get(area.Name)
 				if oldUse == newUse {
 					continue
 				}
-				if of.grantedBy(c) || s.Follows(rules.MetersFollowContracts) && s.monthsBefore(of, lastMonth) != nil {
-					s.updateMeter(of, oldUse, newUse)
+				if meter.grantedBy(c) || s.Follows(rules.MetersFollowContracts) && s.monthsBefore(meter, lastMonth) != nil {
+					s.updateMeter(meter, oldUse, newUse)
 				}
 			}
 		}
@@ -212,9 +212,9 @@ func (s *State) pruneMeters(newest *Meter) {
 }
 
 // monthsBefore returns the rows of a product or area before a month, oldest first.
-func (t *Tables) monthsBefore(of *Meter, month int64) []*Meter {
-	end := of.keyOf(month)
-	return slices.Collect(store.RowsWhile(t.MeterTable, of.keyOf(0), func(row *Meter) bool { return row.Key() < end }))
+func (t *Tables) monthsBefore(meter *Meter, month int64) []*Meter {
+	end := meter.keyOf(month)
+	return slices.Collect(store.RowsWhile(t.MeterTable, meter.keyOf(0), func(row *Meter) bool { return row.Key() < end }))
 }
 
 // MergeMeters merges the present meters into a restored backup, because the use since the backup
@@ -225,8 +225,8 @@ func (s *State) MergeMeters(present *Tables, backupMs int64) {
 		backupMonth := base.MonthOf(time.UnixMilli(backupMs))
 		store.DeleteRows(&s.Checksum, s.MeterTable, func(row *Meter) bool { return row.Month > backupMonth })
 	}
-	for _, now := range present.MeterTable.Rows.Values() {
-		next := store.Edit(now)
+	for _, presentRow := range present.MeterTable.Rows.Values() {
+		next := store.Edit(presentRow)
 		if old, ok := s.MeterTable.Get(next.Key()); ok {
 			next.Peak = max(next.Peak, old.Peak)
 			next.Overdraft = max(next.Overdraft, old.Overdraft)
@@ -247,9 +247,9 @@ func (s *State) MergeMeters(present *Tables, backupMs int64) {
 		if s.Follows(rules.MetersFollowContracts) {
 			lines = s.meteredLines(c)
 		}
-		for _, of := range lines {
-			if oldUse, newUse := present.meteredUse(of), s.meteredUse(of); oldUse != newUse {
-				s.updateMeter(of, oldUse, newUse)
+		for _, meter := range lines {
+			if oldUse, newUse := present.meteredUse(meter), s.meteredUse(meter); oldUse != newUse {
+				s.updateMeter(meter, oldUse, newUse)
 			}
 		}
 	}
@@ -271,14 +271,14 @@ func grantedLines(c *contracts.Contract) (lines []*Meter) {
 }
 
 // meteredUse returns the present use of a product or area.
-func (t *Tables) meteredUse(of *Meter) uint64 {
-	if of.Area {
-		return t.ActiveAccounts(of.Contract).Get(of.Product)
+func (t *Tables) meteredUse(meter *Meter) uint64 {
+	if meter.Area {
+		return t.ActiveAccounts(meter.Contract).Get(meter.Product)
 	}
-	if product, ok := of.UnitsOf(); ok {
-		return t.ContractDraw(of.Contract, product).units
+	if product, ok := meter.UnitsOf(); ok {
+		return t.ContractDraw(meter.Contract, product).units
 	}
-	return t.ContractDraw(of.Contract, of.Product).inUse()
+	return t.ContractDraw(meter.Contract, meter.Product).inUse()
 }
 
 // EarlierTime returns the earlier of two times, where 0 stands for the present.
@@ -290,9 +290,9 @@ func (s *State) EarlierTime(a, b int64) int64 {
 // no rows. Those that a revision has dropped come last, if they were used in that month. Seat hours
 // are counted up to the month's end, or up to until if that is earlier.
 func (t *Tables) Metered(c *contracts.Contract, month int64, until time.Time) (rows []*Meter) {
-	for _, of := range t.meteredLines(c) {
-		row, last := t.meterOfMonth(c, of, month)
-		if row.Peak > 0 || of.grantedBy(c) {
+	for _, meter := range t.meteredLines(c) {
+		row, last := t.meterOfMonth(c, meter, month)
+		if row.Peak > 0 || meter.grantedBy(c) {
 			t.CountSeatTime(row, last, min(until.UnixMilli(), MonthBegins(month+1).UnixMilli()))
 			rows = append(rows, row)
 		}
@@ -302,18 +302,18 @@ func (t *Tables) Metered(c *contracts.Contract, month int64, until time.Time) (r
 
 // meterOfMonth returns a copy of a month's row, or makes one up if the use did not change in that month.
 // last is the use after the month's last change.
-func (t *Tables) meterOfMonth(c *contracts.Contract, of *Meter, month int64) (row *Meter, last uint64) {
-	last = t.meteredUse(of)
-	end := of.keyOf(lastMonth)
-	later := store.RowsWhile(t.MeterTable, of.keyOf(month+1), func(row *Meter) bool { return row.Key() < end })
+func (t *Tables) meterOfMonth(c *contracts.Contract, meter *Meter, month int64) (row *Meter, last uint64) {
+	last = t.meteredUse(meter)
+	end := meter.keyOf(lastMonth)
+	later := store.RowsWhile(t.MeterTable, meter.keyOf(month+1), func(row *Meter) bool { return row.Key() < end })
 	if next := lists.First(later); next != nil {
 		last = next.Open
 	}
-	if stored, ok := t.MeterTable.Get(of.keyOf(month)); ok {
+	if stored, ok := t.MeterTable.Get(meter.keyOf(month)); ok {
 		return store.Edit(stored), last
 	}
-	row = &Meter{Contract: of.Contract, Product: of.Product, Area: of.Area, Month: month, Peak: last, Open: last}
-	row.Overdraft = t.openingExcess(c, of, month, last)
+	row = &Meter{Contract: meter.Contract, Product: meter.Product, Area: meter.Area, Month: month, Peak: last, Open: last}
+	row.Overdraft = t.openingExcess(c, meter, month, last)
 	return row, last
 }
 

@@ -34,17 +34,17 @@ func (t *Tables) meteredLines(c *contracts.Contract) []*Meter {
 		if row == nil {
 			return lines
 		}
-		of := &Meter{Contract: row.Contract, Product: row.Product, Area: row.Area}
-		from = of.keyOf(lastMonth)
-		if !of.grantedBy(c) {
-			lines = append(lines, of)
+		meter := &Meter{Contract: row.Contract, Product: row.Product, Area: row.Area}
+		from = meter.keyOf(lastMonth)
+		if !meter.grantedBy(c) {
+			lines = append(lines, meter)
 		}
 	}
 }
 
 // openingExcess returns the overdraft with which a month begins. It goes by the contract's dates,
 // because Expire applies a renewal or extra seats for the first of a month a moment too late.
-func (t *Tables) openingExcess(c *contracts.Contract, of *Meter, month int64, used uint64) uint64 {
+func (t *Tables) openingExcess(c *contracts.Contract, meter *Meter, month int64, used uint64) uint64 {
 	if used == 0 {
 		return 0
 	}
@@ -52,10 +52,10 @@ func (t *Tables) openingExcess(c *contracts.Contract, of *Meter, month int64, us
 	for c.Next != nil && c.Next.StartMs() <= ms {
 		c = c.Next
 	}
-	if !of.grantedBy(c) {
+	if !meter.grantedBy(c) {
 		// The month may be from before the line was dropped. Its use was then no overdraft, unless
 		// the row before it says so.
-		if rows := t.monthsBefore(of, month); rows != nil {
+		if rows := t.monthsBefore(meter, month); rows != nil {
 			return min(used, rows[len(rows)-1].Overdraft)
 		}
 		return 0
@@ -63,7 +63,7 @@ func (t *Tables) openingExcess(c *contracts.Contract, of *Meter, month int64, us
 	// Extra seats that last as long as their contract never leave an overdraft.
 	c = store.Edit(c)
 	c.ApplyExtras(min(ms, c.Doc.Ends().UnixMilli()-1))
-	return of.excess(c, used)
+	return meter.excess(c, used)
 }
 
 // CloseMonths keeps a new revision of a contract from changing past overdrafts. A month without a row takes its
@@ -76,12 +76,12 @@ func (s *State) CloseMonths(old, next *contracts.Contract) {
 	s.RevisedContracts = append(s.RevisedContracts, next.Key())
 	now := base.MonthOf(s.Now.Wall())
 	first := max(now-base.MeteredMonths+1, base.MonthOf(time.UnixMilli(s.Meta.MeteredMs)))
-	for _, of := range s.meteredLines(old) {
+	for _, meter := range s.meteredLines(old) {
 		for month := first; month <= now; month++ {
-			row, _ := s.meterOfMonth(old, of, month)
+			row, _ := s.meterOfMonth(old, meter, month)
 			// A dropped line stays in the usage report only if it has a row, and its use may be older than the meters.
-			dropped := month == now && row.Peak > 0 && !of.grantedBy(next)
-			revised, _ := s.meterOfMonth(next, of, month)
+			dropped := month == now && row.Peak > 0 && !meter.grantedBy(next)
+			revised, _ := s.meterOfMonth(next, meter, month)
 			if dropped || revised.Overdraft != row.Overdraft {
 				s.pruneMeters(row)
 				s.MeterTable.Set(&s.Checksum, row.Key(), row)
@@ -106,9 +106,9 @@ func (s *State) MeterRevised(extras []string) {
 	}
 	for _, key := range slices.Concat(s.RevisedContracts, extras) {
 		c, _ := s.ContractTable.Get(key)
-		for _, of := range s.meteredLines(c) {
-			if used := s.meteredUse(of); of.excess(c, used) > 0 {
-				s.updateMeter(of, used, used)
+		for _, meter := range s.meteredLines(c) {
+			if used := s.meteredUse(meter); meter.excess(c, used) > 0 {
+				s.updateMeter(meter, used, used)
 			}
 		}
 	}

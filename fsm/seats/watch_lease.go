@@ -55,9 +55,9 @@ func (s *State) AddExternalLease(p *Pool, l *Lease, lines ...*fsmpb.LineSeats) {
 	l.SinceMs = cmp.Or(l.SinceMs, s.Now.WallMs)
 	l.EndsMs = base.MaxDateMs
 	l.Details = &LeaseDetails{outside: true, lines: lines}
-	who := Claimant{product: l.Product, count: SeatsOfLines(lines), lane: s.HolderOf(p, l).lane(product)}
+	claimant := Claimant{product: l.Product, count: SeatsOfLines(lines), lane: s.HolderOf(p, l).lane(product)}
 	// Ignore a shortage. The call only finds out how many seats come from the holder's reservation.
-	l.Held, _ = s.fitPool(p, who)
+	l.Held, _ = s.fitPool(p, claimant)
 	s.storeLease(p, l)
 	s.recordLease(LeaseSeen, NoCause, l, l.useDelta().used)
 }
@@ -79,8 +79,8 @@ func (s *State) keepLinesAsExternal(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	}
 }
 
-// leftBehind returns the lease that now has the status lines of the expired lease that a request replaces, or nil.
-func (r *Request) leftBehind() *Lease {
+// leaseWithExpiredLines returns the lease that now has the status lines of the expired lease that a request replaces, or nil.
+func (r *Request) leaseWithExpiredLines() *Lease {
 	named := r.Ask.Replaces
 	if r.pool.Watch == nil || named.Lease == 0 {
 		return nil

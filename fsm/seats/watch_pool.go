@@ -110,16 +110,16 @@ func (s *State) ExpireSightings(ms int64) {
 
 // checkMonitoredChange rejects settings that only the monitored server can decide.
 func checkMonitoredChange(old *Pool, next *fsmpb.Pool) error {
-	switch x := next.Products[0]; {
-	case old.Product(x.Name) == nil || len(next.Seats) > 0:
+	switch product := next.Products[0]; {
+	case old.Product(product.Name) == nil || len(next.Seats) > 0:
 		return fmt.Errorf("products, seats: the pool mirrors server %s, so you can't change its product "+
 			"or name its seats", old.Watch.Server)
 	case next.Size != old.Size:
 		return fmt.Errorf("size: the pool mirrors server %s, which has %d seats; set a cap to use fewer",
 			old.Watch.Server, old.Size)
-	case x.MaxCheckoutDays != 0:
+	case product.MaxCheckoutDays != 0:
 		return errors.New("the seats of a monitored pool can only be borrowed from the monitored server")
-	case x.Seat != "" || next.IdleAfter+x.IdleAfter != 0:
+	case product.Seat != "" || next.IdleAfter+product.IdleAfter != 0:
 		return errors.New("in a monitored pool, the monitored server decides which sessions share a seat, " +
 			"and when an idle seat is reclaimed")
 	}

@@ -117,16 +117,16 @@ func (t *Tables) RequesterOf(p *Pool, ask *fsmpb.Checkout) *Requester {
 
 // HolderOf returns who holds a lease, as far as the lease has recorded it.
 func (t *Tables) HolderOf(p *Pool, l *Lease) *Requester {
-	a := &Requester{
+	requester := &Requester{
 		Tables: t, Pool: p, User: l.User, machine: plain.Lower(l.Client), Logins: t.Follows(rules.PoolsKnowWhoAsks),
 	}
-	if x := l.Details; x != nil {
-		a.claimedGroups = x.Groups
-		a.ip = x.ip
-		a.vouchedGroups = x.vouched
-		a.machine = cmp.Or(x.machine, a.machine)
+	if details := l.Details; details != nil {
+		requester.claimedGroups = details.Groups
+		requester.ip = details.ip
+		requester.vouchedGroups = details.vouched
+		requester.machine = cmp.Or(details.machine, requester.machine)
 	}
-	return a
+	return requester
 }
 
 // Machine returns the name of the requester's host.
@@ -247,8 +247,8 @@ func (a *Requester) inNetwork(networks []string) bool {
 
 // lane returns the name of the product's first reservation that matches the requester, or "" if none
 // does (rule P7).
-func (a *Requester) lane(x *fsmpb.PoolProduct) string {
-	for _, r := range x.GetReservations() {
+func (a *Requester) lane(product *fsmpb.PoolProduct) string {
+	for _, r := range product.GetReservations() {
 		if a.Matches(WhoOf(r)) {
 			return r.Name
 		}
@@ -257,11 +257,11 @@ func (a *Requester) lane(x *fsmpb.PoolProduct) string {
 }
 
 // Lane is like Requester.lane, but costs nothing for a product without reservations.
-func (t *Tables) Lane(p *Pool, x *fsmpb.PoolProduct, ask *fsmpb.Checkout) string {
-	if len(x.GetReservations()) == 0 {
+func (t *Tables) Lane(p *Pool, product *fsmpb.PoolProduct, ask *fsmpb.Checkout) string {
+	if len(product.GetReservations()) == 0 {
 		return ""
 	}
-	return t.RequesterOf(p, ask).lane(x)
+	return t.RequesterOf(p, ask).lane(product)
 }
 
 // TrustsCaller reports whether the pool accepts the groups that a request claims (rule W2).
@@ -270,8 +270,8 @@ func (p *Pool) TrustsCaller() bool { return p.TrustCallerGroups == nil || *p.Tru
 // RestrictionsOf returns all restrictions of a pool. Some may be nil.
 func RestrictionsOf(p *fsmpb.Pool) []*fsmpb.Restriction {
 	list := []*fsmpb.Restriction{p.Restriction}
-	for _, x := range p.Products {
-		list = append(list, x.Restriction, x.BorrowRestriction)
+	for _, product := range p.Products {
+		list = append(list, product.Restriction, product.BorrowRestriction)
 	}
 	return list
 }
@@ -302,9 +302,9 @@ type poolNames struct {
 }
 
 func namesOfPool(p *fsmpb.Pool) (n poolNames) {
-	for _, w := range WhosOf(p) {
-		n.groups = append(n.groups, w.Groups...)
-		n.needsOrigin = n.needsOrigin || len(w.Groups)+len(w.networks) > 0
+	for _, who := range WhosOf(p) {
+		n.groups = append(n.groups, who.Groups...)
+		n.needsOrigin = n.needsOrigin || len(who.Groups)+len(who.networks) > 0
 	}
 	n.groups = lists.SortedSet(n.groups)
 	n.seats, n.outOfService = indexSeats(p.Seats)
@@ -321,9 +321,9 @@ func needsRulesOfWho(p *fsmpb.Pool) bool {
 		return Included(r).Len()+excluded(r).Len() > len(r.GetIncludeDomains())+len(r.GetExcludeDomains())
 	}
 	newReservation := func(r *fsmpb.Reservation) bool { return len(r.GetMachines())+len(r.GetNetworks()) > 0 }
-	newInProduct := func(x *fsmpb.PoolProduct) bool {
-		return x.GetBorrowRestriction() != nil || newRestriction(x.GetRestriction()) ||
-			slices.ContainsFunc(x.GetReservations(), newReservation)
+	newInProduct := func(product *fsmpb.PoolProduct) bool {
+		return product.GetBorrowRestriction() != nil || newRestriction(product.GetRestriction()) ||
+			slices.ContainsFunc(product.GetReservations(), newReservation)
 	}
 	return p.TrustCallerGroups != nil || p.LoginDomain != "" || len(p.Limits) > 0 ||
 		newRestriction(p.Restriction) || slices.ContainsFunc(p.Products, newInProduct)

@@ -46,28 +46,28 @@ func groupKey(customer, name string) string {
 }
 
 // GroupIn returns the group that a pool means by a name, or nil: its customer's, or else the cluster's (rule M3).
-func (t *Tables) GroupIn(p *Pool, name string) (g *Group) {
+func (t *Tables) GroupIn(p *Pool, name string) (group *Group) {
 	if t.customerGroups.groups > 0 {
-		g = t.FindGroup(t.CustomerOf(p.Contract), name)
+		group = t.FindGroup(t.CustomerOf(p.Contract), name)
 	}
-	if g == nil && !contains(p.privateGroups, name) {
-		g = t.FindGroup("", name)
+	if group == nil && !contains(p.privateGroups, name) {
+		group = t.FindGroup("", name)
 	}
-	return g
+	return group
 }
 
 type groupCount struct{ groups, members int }
 
 // add counts a group in or out. g may be nil.
-func (c *groupCount) add(d store.Direction, g *Group) {
-	if g != nil {
+func (c *groupCount) add(d store.Direction, group *Group) {
+	if group != nil {
 		c.groups += int(d)
-		c.members += int(d) * g.Who().Len()
+		c.members += int(d) * group.Who().Len()
 	}
 }
 
 // groupCount returns the count that includes a customer's groups, or else the cluster's, and its limit.
-func (t *Tables) groupCount(customer string) (count *groupCount, most groupCount) {
+func (t *Tables) groupCount(customer string) (count *groupCount, limit groupCount) {
 	if customer == "" {
 		return &t.clusterGroups, groupCount{MaxGroups, maxAllMembers}
 	}
@@ -90,8 +90,8 @@ func whoOfMembers(m *fsmpb.Members) Who {
 }
 
 // Members returns up to limit entries of each list.
-func (w Who) Members(most int) *fsmpb.Members {
-	first := func(list []string) []string { return list[:min(len(list), most)] }
+func (w Who) Members(limit int) *fsmpb.Members {
+	first := func(list []string) []string { return list[:min(len(list), limit)] }
 	return &fsmpb.Members{Users: first(w.Users), Machines: first(w.Machines), Networks: first(w.networks)}
 }
 
@@ -166,15 +166,15 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 	}}, nil
 }
 
-func (s *State) deleteGroup(g *Group, changed *fsmpb.PoolChanged) {
-	s.GroupTable.Delete(&s.Checksum, groupKey(g.Customer, g.Name))
-	store.UpdateIndex(&s.groupSpellings, store.Remove, g.spelling())
-	count, _ := s.groupCount(g.Customer)
-	count.add(store.Remove, g)
-	s.CountCustomerRef(store.Remove, roles.Scope{Customer: g.Customer})
+func (s *State) deleteGroup(group *Group, changed *fsmpb.PoolChanged) {
+	s.GroupTable.Delete(&s.Checksum, groupKey(group.Customer, group.Name))
+	store.UpdateIndex(&s.groupSpellings, store.Remove, group.spelling())
+	count, _ := s.groupCount(group.Customer)
+	count.add(store.Remove, group)
+	s.CountCustomerRef(store.Remove, roles.Scope{Customer: group.Customer})
 	// The name may now stand for another group, whose name differs only in case.
-	if s.FindGroup(g.Customer, g.Name) != nil {
-		s.RematchGroups(s.poolsNamingAnyCase(g.Name), changed)
+	if s.FindGroup(group.Customer, group.Name) != nil {
+		s.RematchGroups(s.poolsNamingAnyCase(group.Name), changed)
 	}
 }
 
@@ -196,33 +196,33 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmp
 	if cmd.Customer != "" && len(s.CustomerContracts(cmd.Customer)) == 0 {
 		return refusals.BadInput(fmt.Errorf("customer: no contract has the customer %.80q", cmd.Customer))
 	}
-	more := groupCount{groups: 1, members: next.Len()}
-	more.add(store.Remove, old)
+	growth := groupCount{groups: 1, members: next.Len()}
+	growth.add(store.Remove, old)
 	all, maximum := s.groupCount(cmd.Customer)
-	for _, x := range []struct {
+	for _, bound := range []struct {
 		what        string
 		asked, most int
 	}{
-		{"groups", all.groups + more.groups, maximum.groups},
+		{"groups", all.groups + growth.groups, maximum.groups},
 		{"members of one group", next.Len(), MaxMembers},
 		{"networks of one group", len(next.networks), plain.MaxEntries},
-		{"members of all groups", all.members + more.members, maximum.members},
+		{"members of all groups", all.members + growth.members, maximum.members},
 	} {
-		if x.asked > x.most {
+		if bound.asked > bound.most {
 			return refusals.New(refusals.GroupLimitReached, "group", cmd.Group,
-				"what", x.what, "asked", int64(x.asked), "max", int64(x.most))
+				"what", bound.what, "asked", int64(bound.asked), "max", int64(bound.most))
 		}
 	}
-	var own groupCount
+	var customerTotal groupCount
 	if cmd.Customer != "" {
 		for _, g := range s.CustomerGroups(cmd.Customer, "", math.MaxInt) {
-			own.add(store.Add, g)
+			customerTotal.add(store.Add, g)
 		}
 	}
 	return cmp.Or(
-		s.contracts().CustomerQuotaRefusal("groups", own.groups, own.groups+more.groups, contracts.CustomerGroups),
+		s.contracts().CustomerQuotaRefusal("groups", customerTotal.groups, customerTotal.groups+growth.groups, contracts.CustomerGroups),
 		s.contracts().CustomerQuotaRefusal("members in all groups",
-			own.members, own.members+more.members, contracts.CustomerMembers),
+			customerTotal.members, customerTotal.members+growth.members, contracts.CustomerMembers),
 	)
 }
 
@@ -282,16 +282,16 @@ func (t *Tables) indexRules(d store.Direction, p *Pool) {
 }
 
 // poolsUsingGroup returns the pools in whose rules a name refers to this group.
-func (t *Tables) poolsUsingGroup(g *Group) []*Pool {
-	other := func(p *Pool) bool {
+func (t *Tables) poolsUsingGroup(group *Group) []*Pool {
+	unaffected := func(p *Pool) bool {
 		return !slices.ContainsFunc(p.names.groups, func(name string) bool {
-			return equalFold(name, g.Name) && t.GroupIn(p, name) == g
+			return equalFold(name, group.Name) && t.GroupIn(p, name) == group
 		})
 	}
-	if g.Customer != "" {
-		return slices.DeleteFunc(t.CustomerPools(g.Customer), other)
+	if group.Customer != "" {
+		return slices.DeleteFunc(t.CustomerPools(group.Customer), unaffected)
 	}
-	return slices.DeleteFunc(t.poolsNamingAnyCase(g.Name), other)
+	return slices.DeleteFunc(t.poolsNamingAnyCase(group.Name), unaffected)
 }
 
 // Group looks up a group of the view's customer, or of the cluster if it has none. It returns a refusal if there is

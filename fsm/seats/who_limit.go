@@ -33,47 +33,47 @@ const (
 	EachGroup   = "group"
 )
 
-// normalLimits validates a pool's limits, and normalises them in place.
-func normalLimits(p *fsmpb.Pool) error {
+// normaliseLimits validates a pool's limits, and normalises them in place.
+func normaliseLimits(p *fsmpb.Pool) error {
 	if err := plain.CheckRange("number of limits", uint64(len(p.Limits)), 0, MaxLimits); err != nil {
 		return err
 	}
-	for i, x := range p.Limits {
-		if err := signed.CheckName("limits.name", x.GetName()); err != nil {
+	for i, limit := range p.Limits {
+		if err := signed.CheckName("limits.name", limit.GetName()); err != nil {
 			return err
 		}
-		if slices.ContainsFunc(p.Limits[:i], func(y *fsmpb.Limit) bool { return y.Name == x.Name }) {
-			return fmt.Errorf("limits: %s appears twice", x.Name)
+		if slices.ContainsFunc(p.Limits[:i], func(y *fsmpb.Limit) bool { return y.Name == limit.Name }) {
+			return fmt.Errorf("limits: %s appears twice", limit.Name)
 		}
-		if err := normalLimit("limits."+x.Name, x, &Pool{Pool: p}); err != nil {
+		if err := normaliseLimit("limits."+limit.Name, limit, &Pool{Pool: p}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func normalLimit(field string, x *fsmpb.Limit, p *Pool) error {
-	w, err := WhoOf(x).normalised(field + ".")
-	w.Groups = slices.Compact(w.Groups)
-	x.Users = w.Users
-	x.Domains = w.domains
-	x.Groups = w.Groups
-	x.Machines = w.Machines
-	x.Networks = w.networks
-	namesOnlyGroups := len(w.Groups) > 0 && len(w.Groups) == w.Len()
+func normaliseLimit(field string, limit *fsmpb.Limit, p *Pool) error {
+	who, err := WhoOf(limit).normalised(field + ".")
+	who.Groups = slices.Compact(who.Groups)
+	limit.Users = who.Users
+	limit.Domains = who.domains
+	limit.Groups = who.Groups
+	limit.Machines = who.Machines
+	limit.Networks = who.networks
+	namesOnlyGroups := len(who.Groups) > 0 && len(who.Groups) == who.Len()
 	switch {
 	case err != nil:
 		return err
-	case x.Product != "" && p.Product(x.Product) == nil:
-		return fmt.Errorf("%s.product: the pool has no product %.80q", field, x.Product)
-	case !slices.Contains([]string{"", EachPerson, EachMachine, EachGroup}, x.Each):
-		return fmt.Errorf("%s.each: %.80q is not person, machine or group", field, x.Each)
-	case x.Each == EachGroup && !namesOnlyGroups:
+	case limit.Product != "" && p.Product(limit.Product) == nil:
+		return fmt.Errorf("%s.product: the pool has no product %.80q", field, limit.Product)
+	case !slices.Contains([]string{"", EachPerson, EachMachine, EachGroup}, limit.Each):
+		return fmt.Errorf("%s.each: %.80q is not person, machine or group", field, limit.Each)
+	case limit.Each == EachGroup && !namesOnlyGroups:
 		return fmt.Errorf("%s: a limit with each: group must name groups, and nothing else", field)
-	case x.Each == "" && w.Len() == 0:
+	case limit.Each == "" && who.Len() == 0:
 		return fmt.Errorf("%s: it applies to nobody; name the users who share the limit, or add each: person", field)
 	}
-	return plain.CheckRange(field+".seats", x.Seats, 1, signed.MaxQuantity)
+	return plain.CheckRange(field+".seats", limit.Seats, 1, signed.MaxQuantity)
 }
 
 // LimitCounter is one count of a limit: that of a user, a host or a group, or the only one.
@@ -84,72 +84,72 @@ type LimitCounter struct {
 }
 
 // Key returns the counter's key in Tallies.
-func (q LimitCounter) Key(p *Pool) string { return p.Name + "\x00" + q.Name + "\x00" + q.subject }
+func (c LimitCounter) Key(p *Pool) string { return p.Name + "\x00" + c.Name + "\x00" + c.subject }
 
 // countsSame reports whether the counter counts the same seats as another limit would count for a subject.
-func (q LimitCounter) countsSame(x *fsmpb.Limit, of string) bool {
-	return q.Each == x.Each && q.Product == x.Product && q.subject == of
+func (c LimitCounter) countsSame(x *fsmpb.Limit, subject string) bool {
+	return c.Each == x.Each && c.Product == x.Product && c.subject == subject
 }
 
 // LimitCounters returns the counters that the requester's seats of a product go into. If several limits would count
 // the same user, host or group for the same product, only the first applies. So "five seats for each administrator"
 // makes an exception from a later "two seats for each person".
 func (a *Requester) LimitCounters(product string) (list []LimitCounter) {
-	add := func(x *fsmpb.Limit, of string) {
-		same := func(q LimitCounter) bool { return q.countsSame(x, of) }
-		if x.Each == "" || !slices.ContainsFunc(list, same) {
-			list = append(list, LimitCounter{x, of})
+	add := func(limit *fsmpb.Limit, subject string) {
+		same := func(q LimitCounter) bool { return q.countsSame(limit, subject) }
+		if limit.Each == "" || !slices.ContainsFunc(list, same) {
+			list = append(list, LimitCounter{limit, subject})
 		}
 	}
-	for _, x := range a.Pool.Limits {
-		switch w := WhoOf(x); {
-		case x.Product != "" && x.Product != product:
+	for _, limit := range a.Pool.Limits {
+		switch who := WhoOf(limit); {
+		case limit.Product != "" && limit.Product != product:
 			// The limit is for another product.
-		case x.Each == EachGroup:
-			for _, name := range w.Groups {
+		case limit.Each == EachGroup:
+			for _, name := range who.Groups {
 				if a.InGroup(name) {
-					add(x, name)
+					add(limit, name)
 				}
 			}
-		case w.Len() > 0 && !a.Matches(w):
+		case who.Len() > 0 && !a.Matches(who):
 			// The limit is for other users.
-		case x.Each == EachPerson:
-			add(x, a.person())
-		case x.Each == EachMachine:
-			add(x, ShortHostName(a.machine))
+		case limit.Each == EachPerson:
+			add(limit, a.person())
+		case limit.Each == EachMachine:
+			add(limit, ShortHostName(a.machine))
 		default:
-			add(x, "")
+			add(limit, "")
 		}
 	}
 	return list
 }
 
 // holdingKey returns the key under which Tallies counts the leases of one holding that go into this counter.
-func (q LimitCounter) holdingKey(p *Pool, of holdingRef) string {
-	return q.Key(p) + "\x00" + of.key + strconv.FormatUint(uint64(of.sessions), 10)
+func (c LimitCounter) holdingKey(p *Pool, ref holdingRef) string {
+	return c.Key(p) + "\x00" + ref.key + strconv.FormatUint(uint64(ref.sessions), 10)
 }
 
 // needsNewSeat reports whether one more session of the holding adds a seat to a counter, given how many other sessions
 // of the holding are in that counter. With three sessions per seat, the first, fourth and seventh do.
-func (of holdingRef) needsNewSeat(others uint64) bool {
-	seatsAreFull := of.sessions != 0 && others%uint64(of.sessions) == 0
-	return others == 0 || seatsAreFull
+func (ref holdingRef) needsNewSeat(otherSessions uint64) bool {
+	seatsAreFull := ref.sessions != 0 && otherSessions%uint64(ref.sessions) == 0
+	return otherSessions == 0 || seatsAreFull
 }
 
 // tally adds seats to the requester's limits, or removes them. Seats that several leases share count once
 // for each limit that has any of these leases.
-func (a *Requester) tally(d store.Direction, product string, count uint64, of holdingRef) {
-	for _, q := range a.LimitCounters(product) {
-		if of.key != "" {
-			others := store.UpdateCount(a.Tables.Tallies, d, q.holdingKey(a.Pool, of), 1)
+func (a *Requester) tally(d store.Direction, product string, count uint64, ref holdingRef) {
+	for _, counter := range a.LimitCounters(product) {
+		if ref.key != "" {
+			otherSessions := store.UpdateCount(a.Tables.Tallies, d, counter.holdingKey(a.Pool, ref), 1)
 			if d == store.Add {
-				others-- // The updated count includes this lease.
+				otherSessions-- // The updated count includes this lease.
 			}
-			if !of.needsNewSeat(others) {
+			if !ref.needsNewSeat(otherSessions) {
 				continue
 			}
 		}
-		store.UpdateCount(a.Tables.Tallies, d, q.Key(a.Pool), count)
+		store.UpdateCount(a.Tables.Tallies, d, counter.Key(a.Pool), count)
 	}
 }
 
@@ -160,41 +160,41 @@ func (t *Tables) tallyLease(d store.Direction, l *Lease) {
 		return
 	}
 	count := l.Held.Count
-	of := holdingRef{key: l.HoldingKey()}
-	if of.key != "" {
+	ref := holdingRef{key: l.HoldingKey()}
+	if ref.key != "" {
 		// The holding has the seats. If the sessions fill several holdings, read the first, which stays open longest.
 		// While a snapshot is being loaded, the holding is still missing, and RecountLimits corrects the count later.
-		row := of.key
+		rowKey := ref.key
 		if l.Project == "" {
-			row = holdingRowKey(of.key, 0)
-			of.sharing = l.session.sharing
+			rowKey = holdingRowKey(ref.key, 0)
+			ref.sharing = l.session.sharing
 		}
-		if first, ok := t.HoldingTable.Get(row); ok {
+		if first, ok := t.HoldingTable.Get(rowKey); ok {
 			count = first.Held.Count
 		}
 	}
-	t.HolderOf(p, l).tally(d, l.Product, count, of)
+	t.HolderOf(p, l).tally(d, l.Product, count, ref)
 }
 
 // tallyOffer adds a ticket's offer, if it has one, to the limits of its pool, or removes it.
-func (t *Tables) tallyOffer(d store.Direction, x *Ticket) {
-	if x == nil || !x.Offered {
+func (t *Tables) tallyOffer(d store.Direction, ticket *Ticket) {
+	if ticket == nil || !ticket.Offered {
 		return
 	}
-	if p := t.PoolByID(x.PoolID); len(p.Limits) > 0 {
-		t.RequesterOf(p, x.Ask).tally(d, x.Ask.Product, x.Held.Count, holdingRef{})
+	if p := t.PoolByID(ticket.PoolID); len(p.Limits) > 0 {
+		t.RequesterOf(p, ticket.Ask).tally(d, ticket.Ask.Product, ticket.Held.Count, holdingRef{})
 	}
 }
 
 // RecountLimits counts a pool's leases and offers afresh, after its limits or their groups have changed.
 func (t *Tables) RecountLimits(p *Pool) {
 	prefix := p.Name + "\x00"
-	own := func(yield func(string) bool) {
+	poolKeys := func(yield func(string) bool) {
 		t.Tallies.Ascend(prefix, func(key string, _ uint64) bool {
 			return strings.HasPrefix(key, prefix) && yield(key)
 		})
 	}
-	for _, key := range slices.Collect(own) {
+	for _, key := range slices.Collect(poolKeys) {
 		t.Tallies.Delete(key)
 	}
 	if len(p.Limits) == 0 {
@@ -203,8 +203,8 @@ func (t *Tables) RecountLimits(p *Pool) {
 	for _, l := range t.PoolLeases(p, math.MaxInt) {
 		t.tallyLease(store.Add, l)
 	}
-	for _, x := range t.PoolTickets(p, math.MaxInt) {
-		t.tallyOffer(store.Add, x)
+	for _, ticket := range t.PoolTickets(p, math.MaxInt) {
+		t.tallyOffer(store.Add, ticket)
 	}
 }
 
@@ -220,14 +220,14 @@ func CountsAlike(old, next *Pool) bool {
 // checkLimits denies a request that would take a user, a host or a group beyond a limit (rule
 // W3). While a ticket waits, it only checks that the request could ever fit.
 func (r *Request) checkLimits() *fsmpb.Refusal {
-	if len(r.pool.Limits) == 0 || r.regains {
+	if len(r.pool.Limits) == 0 || r.regainsSeats {
 		return nil
 	}
-	who := r.claimant()
+	claimant := r.claimant()
 	counters := r.Tables.RequesterOf(r.pool, r.Ask).LimitCounters(r.Ask.Product)
 	for _, q := range counters {
-		if who.count > q.Seats {
-			return r.refuseLimit(refusals.LimitTooSmall, q, 0, who.count)
+		if claimant.count > q.Seats {
+			return r.refuseLimit(refusals.LimitTooSmall, q, 0, claimant.count)
 		}
 	}
 	if r.phase == phaseQueue {
@@ -243,12 +243,12 @@ func (r *Request) checkLimits() *fsmpb.Refusal {
 		r.Tables.tallyOffer(store.Remove, offer)
 		defer r.Tables.tallyOffer(store.Add, offer)
 	}
-	var joins holdingRef
+	var joinedHolding holdingRef
 	if r.holding != nil {
-		joins = r.holdingRef
+		joinedHolding = r.holdingRef
 	}
-	count := r.Tables.limitWeight(r.pool, who, joins, offer)
-	if q, used, full := r.Tables.fullCounter(r.pool, counters, count, joins); full {
+	count := r.Tables.limitWeight(r.pool, claimant, joinedHolding, offer)
+	if q, used, full := r.Tables.fullCounter(r.pool, counters, count, joinedHolding); full {
 		return r.refuseLimit(refusals.LimitReached, q, used, count)
 	}
 	return nil
@@ -257,20 +257,20 @@ func (r *Request) checkLimits() *fsmpb.Refusal {
 // limitWeight returns how many seats or units a request (the claimant) adds to a counter. Contracts can charge
 // different numbers of units per seat, so the result depends on which seats the request gets: those of the holding
 // that it joins, else those offered to its ticket, else free ones. The ticket may be nil.
-func (t *Tables) limitWeight(p *Pool, who Claimant, joins holdingRef, x *Ticket) uint64 {
+func (t *Tables) limitWeight(p *Pool, claimant Claimant, joinedHolding holdingRef, ticket *Ticket) uint64 {
 	switch {
 	case !t.Follows(rules.AllCostsAreWeighed):
 		// Earlier rules ignore differences in cost.
-	case joins.key != "":
-		return t.Holding(joins.key).Held.Count
-	case x != nil && x.Held.Count > 0:
-		return x.Held.Count
+	case joinedHolding.key != "":
+		return t.Holding(joinedHolding.key).Held.Count
+	case ticket != nil && ticket.Held.Count > 0:
+		return ticket.Held.Count
 	case t.costsMayDiffer(p):
-		if _, short := t.FitSeats(p, who); short != nil {
-			return cmp.Or(short.unitsOverLimit, who.count)
+		if _, shortage := t.FitSeats(p, claimant); shortage != nil {
+			return cmp.Or(shortage.unitsOverLimit, claimant.count)
 		}
 	}
-	return who.count
+	return claimant.count
 }
 
 // wouldExceedLimit reports whether further seats would exceed one of the requester's limits.
@@ -282,17 +282,17 @@ func (a *Requester) wouldExceedLimit(product string, count uint64) bool {
 // fullCounter returns the first counter that has no room for count more seats, and that counter's value. A request
 // that joins a holding needs no room in a counter that already includes the shared seat.
 func (t *Tables) fullCounter(
-	p *Pool, counters []LimitCounter, count uint64, joins holdingRef,
+	p *Pool, counters []LimitCounter, count uint64, joinedHolding holdingRef,
 ) (_ LimitCounter, used uint64, full bool) {
-	for _, q := range counters {
-		if joins.key != "" {
-			if others, _ := t.Tallies.Get(q.holdingKey(p, joins)); !joins.needsNewSeat(others) {
+	for _, counter := range counters {
+		if joinedHolding.key != "" {
+			if otherSessions, _ := t.Tallies.Get(counter.holdingKey(p, joinedHolding)); !joinedHolding.needsNewSeat(otherSessions) {
 				continue
 			}
 		}
-		used, _ = t.Tallies.Get(q.Key(p))
-		if used+count > q.Seats {
-			return q, used, true
+		used, _ = t.Tallies.Get(counter.Key(p))
+		if used+count > counter.Seats {
+			return counter, used, true
 		}
 	}
 	return LimitCounter{}, 0, false
@@ -300,37 +300,37 @@ func (t *Tables) fullCounter(
 
 // atLimit reports whether serving a ticket would exceed a limit. Such a ticket gets no offer, and holds back only
 // requests that count towards the same limits (rule W3). joinedHolding is empty unless the ticket would share a seat.
-func (t *Tables) atLimit(p *Pool, x *Ticket, joins holdingRef) bool {
+func (t *Tables) atLimit(p *Pool, ticket *Ticket, joinedHolding holdingRef) bool {
 	if len(p.Limits) == 0 {
 		return false
 	}
-	counters := t.RequesterOf(p, x.Ask).LimitCounters(x.Ask.Product)
-	_, _, full := t.fullCounter(p, counters, t.limitWeightOfAsk(p, x.Ask, joins), joins)
+	counters := t.RequesterOf(p, ticket.Ask).LimitCounters(ticket.Ask.Product)
+	_, _, full := t.fullCounter(p, counters, t.limitWeightOfAsk(p, ticket.Ask, joinedHolding), joinedHolding)
 	return full
 }
 
 // limitWeightOfAsk is limitWeight for a request without an offer.
-func (t *Tables) limitWeightOfAsk(p *Pool, ask *fsmpb.Checkout, joins holdingRef) uint64 {
-	who := t.ClaimantOf(p, ask, t.Lane(p, p.Product(ask.Product), ask))
-	return t.limitWeight(p, who, joins, nil)
+func (t *Tables) limitWeightOfAsk(p *Pool, ask *fsmpb.Checkout, joinedHolding holdingRef) uint64 {
+	claimant := t.ClaimantOf(p, ask, t.Lane(p, p.Product(ask.Product), ask))
+	return t.limitWeight(p, claimant, joinedHolding, nil)
 }
 
 // refuseLimit returns the denial for a request that exceeds a counter. It also turns limits off for the request's
 // remaining checks, and sets the cost per seat that the denial reports.
-func (r *Request) refuseLimit(code refusals.Code, q LimitCounter, used, count uint64) *fsmpb.Refusal {
+func (r *Request) refuseLimit(code refusals.Code, counter LimitCounter, used, count uint64) *fsmpb.Refusal {
 	// An explanation runs the remaining checks too, and they should not report the same limit again.
-	r.unlimited = true
+	r.ignoreLimits = true
 	if r.pool.Stock.GetUnits() != "" && r.Tables.Follows(rules.AllCostsAreWeighed) {
 		r.cost = count / r.Ask.Count
 	}
 	// The person and the machine are the request's own, so the facts need not name them.
 	whose := "all whom it names"
-	switch q.Each {
+	switch counter.Each {
 	case EachPerson, EachMachine:
-		whose = "this " + q.Each
+		whose = "this " + counter.Each
 	case EachGroup:
-		whose = "group " + q.subject
+		whose = "group " + counter.subject
 	}
-	return refusals.New(code, "pool", r.pool.Name, "product", r.product.Name, "name", q.Name, "whose", whose,
-		"asked", r.Ask.Count, "used", used, "max", q.Seats)
+	return refusals.New(code, "pool", r.pool.Name, "product", r.product.Name, "name", counter.Name, "whose", whose,
+		"asked", r.Ask.Count, "used", used, "max", counter.Seats)
 }

@@ -54,11 +54,11 @@ func (s *State) recordOrigin(p *Pool, ask *fsmpb.Checkout) {
 	if p == nil || !p.names.needsOrigin || s.Recorder.Out == nil {
 		return
 	}
-	a := s.RequesterOf(p, ask)
+	requester := s.RequesterOf(p, ask)
 	recorded := PublicAsk(ask)
 	recorded.Ip = ask.Ip
 	for _, name := range p.names.groups {
-		if a.InGroup(name) && len(recorded.VouchedGroups) < MaxVouched {
+		if requester.InGroup(name) && len(recorded.VouchedGroups) < MaxVouched {
 			recorded.VouchedGroups = append(recorded.VouchedGroups, name)
 		}
 	}
@@ -70,19 +70,19 @@ func (s *State) recordOrigin(p *Pool, ask *fsmpb.Checkout) {
 
 // leaseDetailsOf returns what a lease keeps of its request, or nil if there is nothing.
 func leaseDetailsOf(r *Request) *LeaseDetails {
-	x := LeaseDetails{CostCentre: r.Ask.CostCentre, Job: r.Ask.Job, Groups: r.Ask.Groups, vouched: r.Ask.VouchedGroups}
+	details := LeaseDetails{CostCentre: r.Ask.CostCentre, Job: r.Ask.Job, Groups: r.Ask.Groups, vouched: r.Ask.VouchedGroups}
 	if r.pool.names.needsOrigin {
-		x.ip = strings.Clone(r.Ask.Ip)
+		details.ip = strings.Clone(r.Ask.Ip)
 	}
 	if r.Ask.Machine != "" && ShortHostName(r.Ask.Machine) != ShortHostName(plain.Lower(r.Ask.Client)) {
-		x.machine = r.Ask.Machine
+		details.machine = r.Ask.Machine
 	}
-	x.proof = r.Ask.Proof
-	x.trusted = r.Ask.TrustedKeys
+	details.proof = r.Ask.Proof
+	details.trusted = r.Ask.TrustedKeys
 	if r.Ask.Project != "" || r.Tables.Follows(rules.SeatsMoveAsRequests) {
-		x.releasedMs = r.Ask.ReleasedMs
+		details.releasedMs = r.Ask.ReleasedMs
 	}
-	x.fingerprint, x.locked = r.leaseLock()
-	x.otherLogins = r.otherLogins()
-	return NewLeaseDetails(x)
+	details.fingerprint, details.locked = r.leaseLock()
+	details.otherLogins = r.otherLogins()
+	return NewLeaseDetails(details)
 }

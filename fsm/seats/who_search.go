@@ -35,8 +35,8 @@ func (p *Pool) People() (list []string) {
 		list = append(list, r.GetIncludeEmails()...)
 		list = append(list, r.GetExcludeEmails()...)
 	}
-	for _, w := range WhosOf(p.Pool) {
-		list = append(list, w.Users...)
+	for _, who := range WhosOf(p.Pool) {
+		list = append(list, who.Users...)
 	}
 	return list
 }
@@ -47,8 +47,8 @@ func (t *Tables) GroupsOf(spellings []string) (list []string) {
 	anywhere := &Pool{Pool: new(fsmpb.Pool)}
 	for _, g := range t.Groups("", math.MaxInt) {
 		isMember := func(user string) bool {
-			a := &Requester{Pool: anywhere, User: user, Logins: true}
-			return a.IsOneOf(g.Members.GetUsers())
+			requester := &Requester{Pool: anywhere, User: user, Logins: true}
+			return requester.IsOneOf(g.Members.GetUsers())
 		}
 		if slices.ContainsFunc(spellings, isMember) {
 			list = append(list, g.Name)
@@ -69,19 +69,19 @@ func (t *Tables) ListedSpelling(pool, product string, spellings []string) string
 	if p == nil || len(spellings) < 2 {
 		return spellings[0]
 	}
-	x := p.Product(product)
+	poolProduct := p.Product(product)
 	const unmatched, allowed, reserved = 0, 1, 2
 	best := spellings[0]
 	rank := unmatched
 	for _, user := range spellings {
 		user = plain.Lower(user)
-		a := &Requester{Tables: t, Pool: p, User: user}
+		requester := &Requester{Tables: t, Pool: p, User: user}
 		switch {
-		case contains(p.Restriction.GetExcludeEmails(), user), contains(x.GetRestriction().GetExcludeEmails(), user):
+		case contains(p.Restriction.GetExcludeEmails(), user), contains(poolProduct.GetRestriction().GetExcludeEmails(), user):
 			return user
-		case a.ExcludedBy(p.Restriction) != "", a.ExcludedBy(x.GetRestriction()) != "":
+		case requester.ExcludedBy(p.Restriction) != "", requester.ExcludedBy(poolProduct.GetRestriction()) != "":
 			// This spelling is neither allowed nor excluded by its address, so skip it.
-		case rank < reserved && a.lane(x) != "":
+		case rank < reserved && requester.lane(poolProduct) != "":
 			best = user
 			rank = reserved
 		case rank < allowed:
@@ -96,8 +96,8 @@ func (t *Tables) ListedSpelling(pool, product string, spellings []string) string
 // the user has no such ticket (rule Q5).
 func (t *Tables) WaitingClient(ask *fsmpb.Checkout) string {
 	ask = &fsmpb.Checkout{Pool: ask.Pool, Product: ask.Product, User: plain.Lower(ask.User)}
-	if x := t.ticketOf(ask); t.ticketAlive(x) {
-		return x.Ask.Client
+	if ticket := t.ticketOf(ask); t.ticketAlive(ticket) {
+		return ticket.Ask.Client
 	}
 	return ""
 }
