@@ -31,8 +31,8 @@ const (
 	borrowEnded     = "ended"
 )
 
-// hashBorrower hashes the fields that stay the same when a borrow is extended. An ending is indexed by this hash, and so
-// also applies to the machine's earlier tokens. The hash uses the pool's name, because a restore may lose the pool.
+// hashBorrower hashes the fields that stay the same when a borrow is extended. An ending is indexed by this hash, and
+// so also applies to the machine's earlier tokens. The hash uses the pool's name, because a restore may lose the pool.
 func hashBorrower(pool, product, user, machine string) uint64 {
 	return loginHash(user) ^ store.Hash64(pool+" "+product+" "+machine)
 }

@@ -48,7 +48,10 @@ func (r *Request) extendAfterReduction() bool {
 func (r *Request) onlyExtends() bool {
 	t := r.Tables
 	old := r.ownLease
-	if old == nil || !old.Borrow || old.Withdrawn() || r.movesBorrow || r.Ask.Count != old.Count() || r.pool.Watch != nil {
+	if old == nil || !old.Borrow || old.Withdrawn() {
+		return false
+	}
+	if r.movesBorrow || r.Ask.Count != old.Count() || r.pool.Watch != nil {
 		return false
 	}
 	differs := func(c *contracts.Contract) bool {

@@ -78,7 +78,8 @@ func (u *PoolUse) drawnBy(contract, line string) (n uint64) {
 func (u *PoolUse) allDrawn() base.Quantities {
 	all := u.drawn
 	for _, counts := range u.Products {
-		all = all.Plus(base.Quantities{{Name: lineKey(u.Pool.Contract, counts.Product), N: counts.Used - counts.charged}})
+		key := lineKey(u.Pool.Contract, counts.Product)
+		all = all.Plus(base.Quantities{{Name: key, N: counts.Used - counts.charged}})
 	}
 	return all
 }

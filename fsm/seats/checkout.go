@@ -44,12 +44,14 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 		plain.CheckOptional(plain.CheckLine, "project", normal.Project),
 		plain.CheckOptional(plain.CheckLine, "machine", normal.Machine),
 		plain.CheckOptional(signed.CheckName, "seat", normal.Seat),
-		plain.ErrorIf(normal.Seat != "" && normal.Count > 1, "count: it must be 1 if the request names a seat, not %d", normal.Count),
+		plain.ErrorIf(normal.Seat != "" && normal.Count > 1,
+			"count: it must be 1 if the request names a seat, not %d", normal.Count),
 		plain.CheckOptional(plain.CheckLine, "job", normal.Job),
 		plain.CheckOptional(CheckCostCentre, "cost_centre", normal.CostCentre),
 		plain.CheckEach("groups", normal.Groups, plain.CheckGroup),
 		checkLocking(normal),
-		plain.ErrorIf(normal.ReleasedMs < 0 || normal.ReleasedMs > base.MaxDateMs, "released: it is not between 1970 and 9900"))
+		plain.ErrorIf(normal.ReleasedMs < 0 || normal.ReleasedMs > base.MaxDateMs,
+			"released: it is not between 1970 and 9900"))
 	if err != nil {
 		return nil, err
 	}

@@ -62,7 +62,8 @@ func (t *Tables) indexChoice(d store.Direction, ticket *Ticket) {
 	owner := choosersKey(ticket.choice.scope.GetVendor(), ticket.Ask.Product)
 	store.UpdateIndex(&t.choosers, d, store.OwnedID{Owner: owner, ID: ticket.ID})
 	if ticket.choice.wakeMs != 0 {
-		store.UpdateIndex(&t.Deadlines, d, base.Deadline{Ms: ticket.choice.wakeMs, Kind: base.TicketWakes, ID: ticket.ID})
+		deadline := base.Deadline{Ms: ticket.choice.wakeMs, Kind: base.TicketWakes, ID: ticket.ID}
+		store.UpdateIndex(&t.Deadlines, d, deadline)
 	}
 	t.ExtraQueueEntries += int(d) * len(ticket.choice.others)
 	for _, id := range ticket.choice.others {
@@ -246,7 +247,7 @@ func (t *Tables) wouldTake(p *Pool, ticket *Ticket) bool {
 	return refusal == nil || refusal.Code == string(refusals.ContractPending)
 }
 
-// shortestQueue returns the pool in which the fewest tickets wait before x, and their number. An active
+// shortestQueue returns the pool in which the fewest tickets wait before this one, and their number. An active
 // pool goes before an inactive one.
 func (t *Tables) shortestQueue(ticket *Ticket) (p *Pool, ahead uint64) {
 	p = t.PoolByID(ticket.PoolID)

@@ -51,8 +51,8 @@ type Request struct {
 	knownLogins []string
 	// endsMs is when a borrow would end.
 	endsMs int64
-	// regainsSeats is true if a monitored server still counts the seats of ownLease for this job. The job then gets them
-	// even if none are free (rule O4).
+	// regainsSeats is true if a monitored server still counts the seats of ownLease for this job. The job then gets
+	// them even if none are free (rule O4).
 	regainsSeats bool
 	// seats holds the seats that checkSeats has found for the request.
 	seats SeatCount

@@ -62,7 +62,9 @@ func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
 // is in use. The leases must then be marked as moved, so that their next renewal delivers the new values.
 func (t *Tables) changesValues(p *Pool, to *contracts.Contract) bool {
 	from, _ := t.ContractTable.Get(p.Contract)
-	return t.Follows(rules.SeatsMoveAsRequests) && slices.ContainsFunc(t.UseOf(p).Products, func(counts *productUse) bool {
-		return counts.Used > 0 && !maps.Equal(from.Doc.Terms[counts.Product].Values, to.Doc.Terms[counts.Product].Values)
-	})
+	differs := func(counts *productUse) bool {
+		product := counts.Product
+		return counts.Used > 0 && !maps.Equal(from.Doc.Terms[product].Values, to.Doc.Terms[product].Values)
+	}
+	return t.Follows(rules.SeatsMoveAsRequests) && slices.ContainsFunc(t.UseOf(p).Products, differs)
 }

@@ -81,7 +81,8 @@ type PoolUse struct {
 func (u *PoolUse) Equal(other *PoolUse) bool {
 	differs := func(counts *productUse) bool {
 		theirs := other.ofProduct(counts.Product)
-		return !counts.Equal(theirs.use) || counts.charged != theirs.charged || !slices.Equal(counts.reservedInUse, theirs.reservedInUse)
+		sameReservations := slices.Equal(counts.reservedInUse, theirs.reservedInUse)
+		return !counts.Equal(theirs.use) || counts.charged != theirs.charged || !sameReservations
 	}
 	return u.Pool.RowHash() == other.Pool.RowHash() && u.use.Equal(other.use) && slices.Equal(u.drawn, other.drawn) &&
 		len(u.Products) == len(other.Products) && !slices.ContainsFunc(u.Products, differs)
@@ -275,7 +276,8 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 		reserved := uint64(delta.reserved) //nolint:gosec // G115: a negative difference is added modulo 2^64
 		counts.reservedInUse = counts.reservedInUse.Plus(base.Quantities{{Name: delta.reservation, N: reserved}})
 		counts.unused = p.unusedSeats(p.Product(counts.Product), counts.reservedInUse)
-		store.AddSigned(&poolUse.unused, int64(counts.unused)-int64(before)) //nolint:gosec // G115: seats are far below 2^63
+		change := int64(counts.unused) - int64(before) //nolint:gosec // G115: seats are far below 2^63
+		store.AddSigned(&poolUse.unused, change)
 	}
 	counts.add(delta)
 	poolUse.add(delta)
@@ -286,8 +288,8 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 	}
 }
 
-// addContractUse counts delta.used seats or units in the contracts to which they are charged, and in u.drawn. The
-// other counts of u must not have changed yet.
+// addContractUse counts delta.used seats or units in the contracts to which they are charged, and in poolUse.drawn.
+// The other counts of poolUse must not have changed yet.
 func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta useDelta) {
 	sign := int64(cmp.Compare(delta.used, 0))
 	line := cmp.Or(delta.charge.GetUnits(), product)

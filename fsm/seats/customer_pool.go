@@ -59,7 +59,11 @@ func (s *State) retirePoolName(p *Pool) {
 func (s *State) claimPoolName(p *Pool) {
 	former, known := s.FormerPoolTable.Get(p.Name)
 	s.freePoolName(p.Name)
-	if s.Follows(rules.CustomersAreApart) && (!known || former.Customer != s.CustomerOf(p.Contract) || former.Site != p.Site) {
+	if !s.Follows(rules.CustomersAreApart) {
+		return
+	}
+	sameOwner := known && former.Customer == s.CustomerOf(p.Contract) && former.Site == p.Site
+	if !sameOwner {
 		s.dropUsage(p.Name)
 	}
 }
@@ -123,7 +127,8 @@ func (s *State) ownerRefusal(old, next *Pool) *fsmpb.Refusal {
 	}
 	if old == nil && s.Command.GetCustomer() != "" {
 		poolCount := len(s.CustomerPools(customer))
-		if refusal := s.contracts().CustomerQuotaRefusal("pools", poolCount, poolCount+1, contracts.CustomerPools); refusal != nil {
+		refusal := s.contracts().CustomerQuotaRefusal("pools", poolCount, poolCount+1, contracts.CustomerPools)
+		if refusal != nil {
 			return refusal
 		}
 	}

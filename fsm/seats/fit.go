@@ -140,15 +140,16 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstSho
 // last longer is better, because a borrow can't outlast its contract. Otherwise the group that needs the lower tier
 // is.
 func (t *Tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
-	reachA, reachB := t.borrowableUntilMs(a, ask), t.borrowableUntilMs(b, ask)
+	reachA := t.borrowableUntilMs(a, ask)
+	reachB := t.borrowableUntilMs(b, ask)
 	if reachA != reachB {
 		return reachA > reachB
 	}
 	return a.lastingUntil(reachA).tierFor(a.weight(ask)) < b.lastingUntil(reachB).tierFor(b.weight(ask))
 }
 
-// borrowableUntilMs returns until when a borrow can last on a group's bought seats. It is 0 if those are too few, and for other
-// requests.
+// borrowableUntilMs returns until when a borrow can last on a group's bought seats. It is 0 if those are too few, and
+// for other requests.
 func (t *Tables) borrowableUntilMs(group sources, ask *fsmpb.Checkout) (ms int64) {
 	if ask.BorrowDays == 0 || !t.Follows(rules.BorrowsGetLastingSeats) {
 		return 0
@@ -179,7 +180,11 @@ func (t *Tables) chargeFor(p *Pool, group sources, ask *fsmpb.Checkout) *fsmpb.C
 
 // belowLowWater reports whether a claimant would borrow seats that must stay (rule K4).
 func (t *Tables) belowLowWater(p *Pool, claimant Claimant) bool {
-	return claimant.ask.BorrowDays > 0 && t.UseOf(p).ofProduct(claimant.product).borrowed+claimant.count > p.borrowable(claimant.product)
+	if claimant.ask.BorrowDays == 0 {
+		return false
+	}
+	borrowed := t.UseOf(p).ofProduct(claimant.product).borrowed
+	return borrowed+claimant.count > p.borrowable(claimant.product)
 }
 
 // borrowable returns how much of a product can be borrowed.

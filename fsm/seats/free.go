@@ -100,7 +100,8 @@ func (t *Tables) whyNeverFree(p *Pool, product string) refusals.NoneFree {
 	var granted uint64
 	contractsHaveSeat := false
 	for group := range t.sourcesFor(p, ask, nil).groups {
-		granted += lists.Sum(group, func(x source) uint64 { return t.contractQuantity(x.Key(), cmp.Or(x.units, product)) })
+		quantityOf := func(x source) uint64 { return t.contractQuantity(x.Key(), cmp.Or(x.units, product)) }
+		granted += lists.Sum(group, quantityOf)
 		contractsHaveSeat = contractsHaveSeat || group.capacity() >= group.weight(ask)
 	}
 	switch {

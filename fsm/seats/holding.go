@@ -225,7 +225,7 @@ func (t *Tables) holdingRefOf(p *Pool, ask *fsmpb.Checkout) holdingRef {
 	return ref
 }
 
-// roomIn returns how many more sessions a holding takes. x may be nil.
+// roomIn returns how many more sessions a holding takes. The holding may be nil.
 func (t *Tables) roomIn(p *Pool, holding *Holding, ref holdingRef) uint64 {
 	switch {
 	case holding == nil, holding.Project != "" && t.projectModel(p, holding.Product) == signed.Mono:
@@ -314,8 +314,7 @@ func (s *State) connect(r *Request, held SeatCount) *Lease {
 	}
 	// A session that takes no seat can still move its holding into or out of a limit (rule W3).
 	affectsTickets := r.holding == nil || r.holdingRef.sessions != 0 || len(r.pool.Limits) > 0
-	if s.Follows(rules.TicketsJoinHoldings) &&
-		affectsTickets {
+	if s.Follows(rules.TicketsJoinHoldings) && affectsTickets {
 		s.markHolding(r.pool, r.Ask)
 		s.WakePool(r.pool)
 	}

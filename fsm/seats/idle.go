@@ -103,7 +103,8 @@ func (t *Tables) othersIdle(l *Lease) bool {
 		return false
 	}
 	holding := t.Holding(key)
-	tickets := t.holdingTickets(t.PoolByID(l.PoolID), holdingRef{key: key, user: holding.User, machine: holding.Machine}, holding.Project)
+	ref := holdingRef{key: key, user: holding.User, machine: holding.Machine}
+	tickets := t.holdingTickets(t.PoolByID(l.PoolID), ref, holding.Project)
 	return lists.First(lists.Where(tickets, (*Ticket).IsInvited)) == nil
 }
 

@@ -32,10 +32,8 @@ func (t *Tables) holdingTickets(p *Pool, ref holdingRef, project string) iter.Se
 		name = LoginOf(ref.user)
 	}
 	return lists.Where(t.ticketsUnder(index, p, store.Hash64(name)), func(ticket *Ticket) bool {
-		if ticket.IsInvited() {
-			return t.holdingRefOf(p, ticket.Ask).key == ref.key
-		}
-		return ticket.IsWaiting() && !t.ticketExpired(ticket) && t.holdingRefOf(p, ticket.Ask).key == ref.key
+		stillWaits := ticket.IsWaiting() && !t.ticketExpired(ticket)
+		return (ticket.IsInvited() || stillWaits) && t.holdingRefOf(p, ticket.Ask).key == ref.key
 	})
 }
 

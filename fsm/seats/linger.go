@@ -31,7 +31,8 @@ func (a lingerKey) less(b lingerKey) bool {
 func (t *Tables) lingeringOf(p *Pool, ask *fsmpb.Checkout) *Lease {
 	from := lingerKey{p.ID, loginHash(ask.User), ask.Product, 0}
 	matchingID := func(k lingerKey) (uint64, bool) { return k.id, from == lingerKey{k.pool, k.user, k.product, 0} }
-	return lists.First(lists.Where(store.RowsBy(t.LeaseTable, t.LingeringLeases, from, matchingID), func(l *Lease) bool {
+	leases := store.RowsBy(t.LeaseTable, t.LingeringLeases, from, matchingID)
+	return lists.First(lists.Where(leases, func(l *Lease) bool {
 		return t.Now.LeaseMs() < l.EndsMs && t.personIn(p, l.User) == t.personIn(p, ask.User) && p.canReuse(l, ask)
 	}))
 }

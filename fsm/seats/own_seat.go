@@ -106,7 +106,8 @@ func (t *Tables) withAllSeats(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusa
 	return cmd, nil
 }
 
-// normaliseSeats makes a pool's list as long as its size, and sorts it. It drops a list that says no more than the size.
+// normaliseSeats makes a pool's list as long as its size, and sorts it. It drops a list that says no more than the
+// size.
 func (t *Tables) normaliseSeats(p *fsmpb.Pool, old *Pool) error {
 	if err := plain.CheckRange("number of seats", uint64(len(p.Seats)), 1, MaxListedSeats); err != nil {
 		return err

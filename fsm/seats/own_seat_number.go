@@ -155,7 +155,9 @@ func (t *Tables) awaitedSeat(p *Pool, claimant Claimant) *Shortage {
 		return &Shortage{Code: refusals.SeatOutOfService, seat: seat}
 	}
 	if seat := p.findSeat(claimant.ask.Seat); seat != nil {
-		if lease, taken := t.holderOfSeat(p.ID, seat.Number); taken && (claimant.ownLease == nil || claimant.ownLease.ID != lease) {
+		lease, taken := t.holderOfSeat(p.ID, seat.Number)
+		heldByClaimant := claimant.ownLease != nil && claimant.ownLease.ID == lease
+		if taken && !heldByClaimant {
 			return &Shortage{Code: refusals.SeatInUse, seat: seat}
 		}
 	}

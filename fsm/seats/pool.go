@@ -313,7 +313,8 @@ func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.R
 			"used", used)
 	}
 	for _, occ := range t.occupants(p, func(*contracts.Contract) bool { return true }) {
-		if !t.wouldGrant(to, to, t.requestOf(occ)) || !occ.endsBy(to.EndsMs()) || !canTakeOver(to, from, occ.product, "") {
+		granted := t.wouldGrant(to, to, t.requestOf(occ))
+		if !granted || !occ.endsBy(to.EndsMs()) || !canTakeOver(to, from, occ.product, "") {
 			return inUse(occ.product)
 		}
 	}
@@ -547,7 +548,8 @@ func (t *Tables) poolUse(p *Pool) *fsmpb.PoolUse {
 	for _, product := range p.Products {
 		counts := total.ofProduct(product.Name)
 		out.Products = append(out.Products, &fsmpb.ProductUse{
-			Name: product.Name, Used: counts.InUse(), Offered: counts.Offered, Borrowed: counts.borrowed, Waiting: counts.Waiting,
+			Name: product.Name, Used: counts.InUse(),
+			Offered: counts.Offered, Borrowed: counts.borrowed, Waiting: counts.Waiting,
 		})
 	}
 	return out

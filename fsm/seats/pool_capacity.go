@@ -57,8 +57,10 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 		supply.granted += granted
 		supply.unpromised += min(p.PromiseIn(key, supply.line)+contracts.Excess(granted, draw.promised), granted)
 		productQuantity := t.contractQuantity(key, product)
-		productOverdrawn := productQuantity > 0 && t.ContractDraw(key, product).inUse() > productQuantity
-		supply.overdrawn = supply.overdrawn && (draw.inUse() > granted || productOverdrawn)
+		if supply.overdrawn && draw.inUse() <= granted {
+			// The line is not overdrawn, but the product's own quantity may be.
+			supply.overdrawn = productQuantity > 0 && t.ContractDraw(key, product).inUse() > productQuantity
+		}
 	}
 	supply.current = min(supply.current+supply.free, supply.maximum)
 	supply.lineCurrent = min(supply.lineCurrent, supply.lineMaximum)

@@ -113,7 +113,8 @@ func normaliseProducts(p *fsmpb.Pool) error {
 		}
 		reserved += seats
 		if product.Cap != 0 && seats > product.Cap {
-			return fmt.Errorf("products.%s.reservations: %d reserved seats exceed the cap of %d", product.Name, seats, product.Cap)
+			return fmt.Errorf("products.%s.reservations: %d reserved seats exceed the cap of %d",
+				product.Name, seats, product.Cap)
 		}
 	}
 	return plain.ErrorIf(reserved > p.Size, "reservations: %d reserved seats exceed the pool's size of %d",

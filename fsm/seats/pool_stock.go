@@ -197,7 +197,7 @@ func (t *Tables) nextStart(p *Pool) (ms int64) {
 }
 
 // availableFor returns how much a contract adds to a demand, within the quota of the pool's site (rule
-// P8). It notes in n if that quota is the limit.
+// P8). It notes in the demand if that quota is the limit.
 func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, need *demand) uint64 {
 	line, _ := c.ProductLine(need.line)
 	free := min(need.wants, line.Quantity+line.Overdraft)

@@ -58,6 +58,7 @@ func (s *State) stockRefusal(old, next *Pool) *fsmpb.Refusal {
 			return refusal
 		}
 	}
+	// A new pool gets here only if it needs a stock, so old is not nil when this is called.
 	movesSeatsInUse := func() bool { return old.Contract != next.Contract && s.UseOf(old).Used > 0 }
 	if s.NeedsStock(old, next) || fallsShort(next, needs) || movesSeatsInUse() {
 		next.Stock = stock
@@ -129,7 +130,8 @@ func (s *State) demandRefusal(old, next *Pool, need *demand, before []*demand) *
 	oldDemand, oldPromise := uint64(0), uint64(0)
 	if i := slices.IndexFunc(before, func(x *demand) bool { return x.line == need.line }); i >= 0 {
 		oldDemand = before[i].wants
-		oldPromise = lists.Sum(before[i].contracts, func(c *contracts.Contract) uint64 { return old.PromiseIn(c.Key(), need.line) })
+		promiseIn := func(c *contracts.Contract) uint64 { return old.PromiseIn(c.Key(), need.line) }
+		oldPromise = lists.Sum(before[i].contracts, promiseIn)
 	}
 	onlyKeepsOrShrinks := need.wants <= oldDemand && need.kept >= min(need.wants, oldPromise)
 	if need.covered >= need.wants || onlyKeepsOrShrinks {

@@ -237,7 +237,8 @@ func (q *queueScan) skip(first head, claimant Claimant, shortage *Shortage) {
 	if servedLast {
 		q.claims = q.claims.plus(q.tables, queue.pool, claimant, first.id)
 	} else {
-		q.shortages = append(q.shortages, scarceProduct{first.pool, cmp.Or(shortage.line, first.product), shortage.shared})
+		line := cmp.Or(shortage.line, first.product)
+		q.shortages = append(q.shortages, scarceProduct{first.pool, line, shortage.shared})
 	}
 }
 
@@ -245,7 +246,8 @@ func (q *queueScan) skip(first head, claimant Claimant, shortage *Shortage) {
 // contract its seats would be charged to.
 func (q *queueScan) holdsBack(p *Pool, claimant Claimant) bool {
 	queue := q.holdbackOf(p)
-	return queue.holdsBack(claimant, q.tables.freeInReservation(p, claimant)) || q.tables.takesRoomOf(queue.resourceLanes, p, claimant) ||
+	return queue.holdsBack(claimant, q.tables.freeInReservation(p, claimant)) ||
+		q.tables.takesRoomOf(queue.resourceLanes, p, claimant) ||
 		q.countRivals(p, claimant) > 0
 }
 

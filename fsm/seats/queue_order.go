@@ -89,7 +89,9 @@ func (t *Tables) appendPassers(list []head, first head) []head {
 	from := waiter{pool: first.pool, product: first.product, lane: first.lane, kind: first.kind}
 	for range MaxPassing {
 		candidate := first.holdback.limits.nextWaiter(t.WaiterCounts, from)
-		if candidate.pool != from.pool || candidate.product != from.product || candidate.lane != from.lane || candidate.kind != from.kind {
+		sameLane := candidate.pool == from.pool && candidate.product == from.product &&
+			candidate.lane == from.lane && candidate.kind == from.kind
+		if !sameLane {
 			break
 		}
 		from = candidate

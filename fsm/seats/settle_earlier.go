@@ -110,7 +110,7 @@ func (s *State) offerFirst(scan *queueScan) bool {
 	return t != nil
 }
 
-// earliestOffer returns the earliest of the given offer and those that changedPools could make. t may be nil. It
+// earliestOffer returns the earliest of the given offer and those that changedPools could make. ticket may be nil. It
 // removes the pools that can make no offer from changedPools.
 func (s *State) earliestOffer(ticket *Ticket, seats SeatCount, pool *Pool) (*Ticket, SeatCount, *Pool) {
 	s.changedPools = slices.DeleteFunc(s.changedPools, func(id uint64) bool {
@@ -119,12 +119,15 @@ func (s *State) earliestOffer(ticket *Ticket, seats SeatCount, pool *Pool) (*Tic
 			return true
 		}
 		candidate, free, p := s.scanQueues(u.Pool).next()
-		if candidate != nil && (ticket == nil || cmp.Or(cmp.Compare(candidate.ID, ticket.ID), s.comparePools(p, pool)) < 0) {
+		if candidate == nil {
+			return true
+		}
+		if ticket == nil || cmp.Or(cmp.Compare(candidate.ID, ticket.ID), s.comparePools(p, pool)) < 0 {
 			ticket = candidate
 			seats = free
 			pool = p
 		}
-		return candidate == nil
+		return false
 	})
 	return ticket, seats, pool
 }

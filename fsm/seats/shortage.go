@@ -112,7 +112,8 @@ func (s *State) ReportShortages(pool string) {
 func (s *State) reportShortage(p *Pool, shortage *fsmpb.ShortageRecord) {
 	n := &notices.Notice{
 		Kind: notices.SeatsDenied, Contract: p.Contract, Address: s.ContractContact(p.Contract),
-		Pool: p.Name, Product: shortage.Product, Code: shortage.Code, People: shortage.People, SinceMs: shortage.SinceMs,
+		Pool: p.Name, Product: shortage.Product, Code: shortage.Code,
+		People: shortage.People, SinceMs: shortage.SinceMs,
 	}
 	if customer := s.CustomerOf(p.Contract); s.IsHosted(customer) {
 		n.Customer = customer

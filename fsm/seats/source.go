@@ -207,7 +207,9 @@ func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost 
 	src.uncapped = src.free[overdraftSeats]
 	// A product that takes units may also have a quantity of its own, in seats.
 	if productLine, _ := c.ProductLine(product); name != product && productLine.Quantity > 0 {
-		for tier, quantity := range [tiers]uint64{productLine.Quantity, productLine.Quantity, productLine.Quantity + productLine.Overdraft} {
+		bought := productLine.Quantity
+		byTier := [tiers]uint64{bought, bought, bought + productLine.Overdraft}
+		for tier, quantity := range byTier {
 			freeSeats := min(contracts.Excess(quantity, t.ContractDraw(key, product).Used), math.MaxInt32)
 			src.free[tier] = min(src.free[tier], freeSeats*cost)
 		}

@@ -103,7 +103,9 @@ func normaliseStandby(field string, product *fsmpb.PoolProduct) error {
 // standbyRefusal keeps a hosted customer from using up the cluster's standby seats. old may be nil.
 func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
 	for _, product := range next.Products {
-		raised := func(q *fsmpb.Quantity) bool { return old == nil || q.N > standbyFor(old.Product(product.Name), q.Name) }
+		raised := func(q *fsmpb.Quantity) bool {
+			return old == nil || q.N > standbyFor(old.Product(product.Name), q.Name)
+		}
 		if s.Command.GetCustomer() != "" && slices.ContainsFunc(product.Standby, raised) {
 			return refusals.BadInput(errors.New("standby: only the operator of the license server can set this"))
 		}

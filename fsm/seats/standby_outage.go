@@ -68,7 +68,8 @@ func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refu
 			s.AssignStandby(request)
 		} else if p := s.PoolDefinition(request.Ask.Pool); p != nil {
 			e := &fsmpb.LogEvent{
-				Feature: request.Ask.Product, User: request.Ask.User, Client: request.Ask.Client, Seats: request.Ask.Count, AtMs: request.AtMs,
+				Feature: request.Ask.Product, User: request.Ask.User, Client: request.Ask.Client,
+				Seats: request.Ask.Count, AtMs: request.AtMs,
 			}
 			s.RecordLoggedRequest(p, e, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL, SiteIsolated)
 		}

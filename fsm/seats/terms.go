@@ -76,7 +76,8 @@ func configuredSharing(terms signed.Terms, product *fsmpb.PoolProduct) sharing {
 	if product.GetSeat() == eachSession {
 		return sharing{}
 	}
-	return sharing{cmp.Or(signed.SeatKind(product.GetSeat()), terms.Seat), cmp.Or(product.GetSessions(), terms.Sessions)}
+	kind := cmp.Or(signed.SeatKind(product.GetSeat()), terms.Seat)
+	return sharing{kind, cmp.Or(product.GetSessions(), terms.Sessions)}
 }
 
 // sharingOf returns what counts as one seat of a product. A revision of the contract may have made
@@ -146,10 +147,12 @@ func checkSeatTerms(p *fsmpb.Pool) error {
 		case "", signed.SeatPersonMachine, signed.SeatPerson, signed.SeatMachine:
 		case eachSession:
 			err = cmp.Or(err,
-				plain.ErrorIf(product.Sessions != 0, "%s.sessions: each session has its own seat; leave sessions out", field))
+				plain.ErrorIf(product.Sessions != 0,
+					"%s.sessions: each session has its own seat; leave sessions out", field))
 		default:
 			err = cmp.Or(err,
-				fmt.Errorf("%s.seat: %.40q is not one of session, person_machine, person, machine", field, product.Seat))
+				fmt.Errorf("%s.seat: %.40q is not one of session, person_machine, person, machine",
+					field, product.Seat))
 		}
 	}
 	return cmp.Or(err, plain.ErrorIf(p.IdleAlways && !hasIdleTime,

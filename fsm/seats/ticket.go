@@ -409,7 +409,7 @@ func (t *Tables) statusBehind(queuePool *Pool, ticket *Ticket, ahead uint64) *fs
 	return status
 }
 
-// aheadIn returns how many tickets wait before x in a pool. It returns 0 for an offer.
+// aheadIn returns how many tickets wait before this one in a pool. It returns 0 for an offer.
 func (t *Tables) aheadIn(p *Pool, ticket *Ticket) uint64 {
 	if ticket.Offered {
 		return 0

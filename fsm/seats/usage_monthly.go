@@ -122,7 +122,8 @@ func (s *State) updateMeter(meter *Meter, before, after uint64) *Meter {
 	switch {
 	case !hasRow:
 		row = &Meter{
-			Contract: meter.Contract, Product: meter.Product, Area: meter.Area, Month: month, Peak: before, Open: before,
+			Contract: meter.Contract, Product: meter.Product, Area: meter.Area, Month: month,
+			Peak: before, Open: before,
 		}
 		s.pruneMeters(row)
 	case after <= row.Peak && overdraft <= row.Overdraft &&
@@ -196,12 +197,20 @@ func (s *State) MeterAccounts() {
 				if oldUse == newUse {
 					continue
 				}
-				if meter.grantedBy(c) || s.Follows(rules.MetersFollowContracts) && s.monthsBefore(meter, lastMonth) != nil {
+				if s.isMetered(c, meter) {
 					s.updateMeter(meter, oldUse, newUse)
 				}
 			}
 		}
 	}
+}
+
+// isMetered reports whether an area gets rows: the contract grants it, or it has rows from an earlier revision.
+func (t *Tables) isMetered(c *contracts.Contract, area *Meter) bool {
+	if area.grantedBy(c) {
+		return true
+	}
+	return t.Follows(rules.MetersFollowContracts) && t.monthsBefore(area, lastMonth) != nil
 }
 
 // pruneMeters drops a product's rows that are at least MeteredMonths older than its new row.
@@ -214,7 +223,8 @@ func (s *State) pruneMeters(newest *Meter) {
 // monthsBefore returns the rows of a product or area before a month, oldest first.
 func (t *Tables) monthsBefore(meter *Meter, month int64) []*Meter {
 	end := meter.keyOf(month)
-	return slices.Collect(store.RowsWhile(t.MeterTable, meter.keyOf(0), func(row *Meter) bool { return row.Key() < end }))
+	isEarlier := func(row *Meter) bool { return row.Key() < end }
+	return slices.Collect(store.RowsWhile(t.MeterTable, meter.keyOf(0), isEarlier))
 }
 
 // MergeMeters merges the present meters into a restored backup, because the use since the backup
@@ -312,7 +322,9 @@ func (t *Tables) meterOfMonth(c *contracts.Contract, meter *Meter, month int64) 
 	if stored, ok := t.MeterTable.Get(meter.keyOf(month)); ok {
 		return store.Edit(stored), last
 	}
-	row = &Meter{Contract: meter.Contract, Product: meter.Product, Area: meter.Area, Month: month, Peak: last, Open: last}
+	row = &Meter{Contract: meter.Contract, Product: meter.Product, Area: meter.Area, Month: month}
+	row.Peak = last
+	row.Open = last
 	row.Overdraft = t.openingExcess(c, meter, month, last)
 	return row, last
 }

@@ -79,7 +79,8 @@ func (s *State) keepLinesAsExternal(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	}
 }
 
-// leaseWithExpiredLines returns the lease that now has the status lines of the expired lease that a request replaces, or nil.
+// leaseWithExpiredLines returns the lease that now has the status lines of the expired lease that a request replaces,
+// or nil.
 func (r *Request) leaseWithExpiredLines() *Lease {
 	named := r.Ask.Replaces
 	if r.pool.Watch == nil || named.Lease == 0 {

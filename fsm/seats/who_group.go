@@ -58,7 +58,7 @@ func (t *Tables) GroupIn(p *Pool, name string) (group *Group) {
 
 type groupCount struct{ groups, members int }
 
-// add counts a group in or out. g may be nil.
+// add counts a group in or out. The group may be nil.
 func (c *groupCount) add(d store.Direction, group *Group) {
 	if group != nil {
 		c.groups += int(d)
@@ -220,7 +220,8 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmp
 		}
 	}
 	return cmp.Or(
-		s.contracts().CustomerQuotaRefusal("groups", customerTotal.groups, customerTotal.groups+growth.groups, contracts.CustomerGroups),
+		s.contracts().CustomerQuotaRefusal("groups",
+			customerTotal.groups, customerTotal.groups+growth.groups, contracts.CustomerGroups),
 		s.contracts().CustomerQuotaRefusal("members in all groups",
 			customerTotal.members, customerTotal.members+growth.members, contracts.CustomerMembers),
 	)

@@ -286,7 +286,8 @@ func (t *Tables) fullCounter(
 ) (_ LimitCounter, used uint64, full bool) {
 	for _, counter := range counters {
 		if joinedHolding.key != "" {
-			if otherSessions, _ := t.Tallies.Get(counter.holdingKey(p, joinedHolding)); !joinedHolding.needsNewSeat(otherSessions) {
+			otherSessions, _ := t.Tallies.Get(counter.holdingKey(p, joinedHolding))
+			if !joinedHolding.needsNewSeat(otherSessions) {
 				continue
 			}
 		}

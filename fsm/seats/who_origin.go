@@ -70,7 +70,9 @@ func (s *State) recordOrigin(p *Pool, ask *fsmpb.Checkout) {
 
 // leaseDetailsOf returns what a lease keeps of its request, or nil if there is nothing.
 func leaseDetailsOf(r *Request) *LeaseDetails {
-	details := LeaseDetails{CostCentre: r.Ask.CostCentre, Job: r.Ask.Job, Groups: r.Ask.Groups, vouched: r.Ask.VouchedGroups}
+	details := LeaseDetails{
+		CostCentre: r.Ask.CostCentre, Job: r.Ask.Job, Groups: r.Ask.Groups, vouched: r.Ask.VouchedGroups,
+	}
 	if r.pool.names.needsOrigin {
 		details.ip = strings.Clone(r.Ask.Ip)
 	}

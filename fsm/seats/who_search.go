@@ -77,7 +77,8 @@ func (t *Tables) ListedSpelling(pool, product string, spellings []string) string
 		user = plain.Lower(user)
 		requester := &Requester{Tables: t, Pool: p, User: user}
 		switch {
-		case contains(p.Restriction.GetExcludeEmails(), user), contains(poolProduct.GetRestriction().GetExcludeEmails(), user):
+		case contains(p.Restriction.GetExcludeEmails(), user),
+			contains(poolProduct.GetRestriction().GetExcludeEmails(), user):
 			return user
 		case requester.ExcludedBy(p.Restriction) != "", requester.ExcludedBy(poolProduct.GetRestriction()) != "":
 			// This spelling is neither allowed nor excluded by its address, so skip it.
