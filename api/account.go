@@ -18,7 +18,7 @@ func (s *service) listAccounts(c *call) (*answer, error) {
 	n := c.pathNumber("serial")
 	after := c.query.name("after", accounts.CheckAccountName)
 	limit := c.query.limit()
-	matches := c.query.search()
+	matches := readSearch(c.query)
 	days := c.query.small("dormant_days", accounts.MaxDormantDays)
 	area := c.query.name("waiting_in", signed.CheckName)
 	if area != "" && after != "" {
@@ -90,7 +90,7 @@ func (s *service) createAccount(c *call) (*answer, error) {
 		Area:   c.form.checked("area", signed.CheckName),
 	}
 	if c.form.has("state") {
-		command.Blocked = c.form.blocked()
+		command.Blocked = readBlockedState(c.form)
 	}
 	if err := c.form.done(); err != nil {
 		return nil, err
@@ -103,8 +103,8 @@ func (s *service) createAccount(c *call) (*answer, error) {
 	return &answer{http.StatusCreated, x}, nil
 }
 
-// blocked reads the field "state" of an account, and reports whether it is "blocked".
-func (f *form) blocked() bool {
+// readBlockedState reads the field "state" of an account, and reports whether it is "blocked".
+func readBlockedState(f *form) bool {
 	const active, blocked = string(apiv1.AccountStateActive), string(apiv1.AccountStateBlocked)
 	return f.word("state", active, blocked) == blocked
 }
@@ -138,7 +138,7 @@ func (s *service) changeAccount(c *call) (*answer, error) {
 			Name:   name,
 			Area:   c.form.checked("area", signed.CheckName),
 		}}
-	case !c.form.blocked():
+	case !readBlockedState(c.form):
 		body.Kind = &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{Serial: n, Name: name}}
 	default:
 		body.Kind = &fsmpb.Body_BlockAccount{BlockAccount: &fsmpb.BlockAccount{Serial: n, Name: name}}

@@ -85,7 +85,7 @@ func malformedList(err error) error {
 	faults := make([]fault, len(wrong))
 	var rows []apiv1.RejectedRow
 	for i, x := range wrong {
-		faults[i] = fault{"body", x.String()}
+		faults[i] = fault{field: "body", text: x.String()}
 		if x.Line == 0 {
 			continue
 		}

@@ -57,7 +57,7 @@ func (s *service) syncAccounts(c *call) (*answer, error) {
 	if c.query.values.Has("areas") {
 		least = 0 // the last users of these areas may have left
 	}
-	list := c.form.accountList(false, least)
+	list := readAccountList(c.form, false, least)
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}
@@ -185,7 +185,7 @@ func (s *service) stageAccounts(c *call) (*answer, error) {
 	n := c.pathNumber("serial")
 	name := c.PathValue("staging")
 	part := uint32(c.pathNumber("part")) //nolint:gosec // G115: at most MaxParts
-	list := c.form.accountList(true, 1)
+	list := readAccountList(c.form, true, 1)
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}
@@ -224,9 +224,9 @@ func stagedList(c *call) (uint64, *fsmpb.StagedList, error) {
 	return n, staged, c.form.done()
 }
 
-// accountList reads the field "accounts". If staged is set, each account may also have a state and
+// readAccountList reads the field "accounts". If staged is set, each account may also have a state and
 // a line number.
-func (f *form) accountList(staged bool, least int) []*fsmpb.ListedAccount {
+func readAccountList(f *form, staged bool, least int) []*fsmpb.ListedAccount {
 	value, _ := f.take("accounts")
 	items, isList := value.([]any)
 	if !isList || len(items) < least || len(items) > accounts.MaxInline {
@@ -249,7 +249,7 @@ func (f *form) accountList(staged bool, least int) []*fsmpb.ListedAccount {
 		a := &fsmpb.ListedAccount{Name: inner.checked("name", check), Area: inner.checked("area", signed.CheckName)}
 		a.ExternalId = inner.optional("external_id", plain.CheckLine)
 		if staged && inner.has("state") {
-			a.Blocked = inner.blocked()
+			a.Blocked = readBlockedState(inner)
 		}
 		if staged {
 			a.Line = inner.small("line", signed.MaxQuantity)

@@ -93,7 +93,7 @@ func (s *service) awaitAnchors(c *call, o *fsmpb.Outcome, waits func(*fsm.View) 
 	ctx, cancel := context.WithTimeout(c.ctx, min(confirmTimeout, time.Until(deadline)/2))
 	defer cancel()
 	for index := o.Index; ; {
-		v, _, err := s.Node.Read(ctx, Read{Stale: true, MinIndex: index})
+		v, err := s.viewAt(ctx, index)
 		if err != nil || v.Index() < index {
 			return false
 		}

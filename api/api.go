@@ -97,6 +97,7 @@ type service struct {
 	// Options are read-only after New.
 	Options
 	waiters   waiters
+	waits     waitCounter
 	limits    atomic.Pointer[limits]
 	uses      tokenUses
 	poolCache poolCache
@@ -182,6 +183,7 @@ func New(o Options) (*Handler, error) {
 	}
 	s := &service{
 		Options:   o,
+		waits:     waitCounter{Max: o.MaxWaits, MaxEach: o.MaxWaitsEach},
 		drained:   make(chan struct{}),
 		bodies:    semaphore.NewWeighted(bodyRoom),
 		poolCache: newPoolCache(),
@@ -189,6 +191,7 @@ func New(o Options) (*Handler, error) {
 		scrapes:   make(chan struct{}, maxScrapes),
 		profiles:  make(chan struct{}, 1),
 	}
+	s.waiters.ReadView = s.viewAt
 	s.maxBody.Store(o.MaxBody)
 	s.tokens.Store(&o.Tokens)
 	s.limits.Store(newLimits(o.Rates))

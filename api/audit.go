@@ -83,8 +83,8 @@ func outcomeName(code string) string {
 	return code
 }
 
-// auditFilter reads the filter from the query parameters.
-func (q *query) auditFilter() auditFilter {
+// readAuditFilter reads the filter from the query parameters.
+func readAuditFilter(q *query) auditFilter {
 	return auditFilter{
 		actor: q.name("actor", typed(plain.CheckLine)), kind: q.name("kind", checkWord),
 		outcome: q.name("outcome", checkWord), requestID: q.name("request_id", checkRequestID),
@@ -290,7 +290,7 @@ func (s *service) listAudit(c *call) (*answer, error) {
 	scan := &auditScan{
 		limit:  c.query.limit(),
 		whole:  c.query.flag("row"),
-		filter: c.query.auditFilter(), results: c.query.flag("results"),
+		filter: readAuditFilter(c.query), results: c.query.flag("results"),
 		topic: topic{
 			pool:            c.query.name("pool", signed.CheckName),
 			user:            names.Key(c.query.name("user", typed(plain.CheckLine))),

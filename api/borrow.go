@@ -15,7 +15,7 @@ import (
 )
 
 func (s *service) confirmBorrow(c *call) (*answer, error) {
-	command := c.form.confirmation()
+	command := readConfirmation(c.form)
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}
@@ -43,13 +43,13 @@ func (s *service) confirmBorrow(c *call) (*answer, error) {
 	return ok(apiv1.BorrowStatus{Lease: o.GetLease().GetLease().GetId(), State: apiv1.BorrowStateCounted}), nil
 }
 
-func (f *form) confirmation() *fsmpb.ConfirmBorrow {
+func readConfirmation(f *form) *fsmpb.ConfirmBorrow {
 	x := &fsmpb.ConfirmBorrow{Token: f.document("token", signed.BorrowKind), Ask: &fsmpb.Checkout{
-		Holder:      f.holder(),
+		Holder:      readHandleHash(f),
 		Fingerprint: f.optional("fingerprint", signed.CheckFingerprint),
 		Groups:      f.texts("groups", maxGroups, checkGroup),
 		CostCentre:  f.optional("cost_centre", seats.CheckCostCentre),
-		Replaces:    &fsmpb.Replaced{SeatNumbers: f.seatNumbers()},
+		Replaces:    &fsmpb.Replaced{SeatNumbers: readSeatNumbers(f)},
 	}}
 	if x.Token != "" {
 		// A damaged lock counts as missing.

@@ -22,9 +22,9 @@ import (
 // maxGroups is the maximum number of groups in a checkout.
 const maxGroups = 64
 
-// checkout reads a checkout from the body. It leaves Holder empty, because the server derives the
+// readCheckout reads a checkout from the body. It leaves Holder empty, because the server derives the
 // handle.
-func (f *form) checkout() *fsmpb.Checkout {
+func readCheckout(f *form) *fsmpb.Checkout {
 	return &fsmpb.Checkout{
 		Pool:        f.optional("pool", signed.CheckName),
 		Product:     f.checked("product", signed.CheckName),
@@ -38,11 +38,11 @@ func (f *form) checkout() *fsmpb.Checkout {
 		Queue:       f.flag("queue"),
 		ReleasedMs:  f.millis("released"),
 		CostCentre:  f.optional("cost_centre", seats.CheckCostCentre),
-		Choice:      f.choice(),
+		Choice:      readPoolChoice(f),
 		Seat:        f.optional("seat", signed.CheckName),
 		Job:         f.optional("job", plain.CheckLine),
 		HeadStart:   f.small("head_start", base.MaxTTL),
-		Replaces:    f.replaced(),
+		Replaces:    readReplacedLease(f),
 		Fingerprint: f.optional("fingerprint", signed.CheckFingerprint),
 		Portable:    f.flag("portable"),
 		Move:        f.flag("move") || f.has("move_from"),
@@ -50,15 +50,15 @@ func (f *form) checkout() *fsmpb.Checkout {
 	}
 }
 
-func (f *form) replaced() (x *fsmpb.Replaced) {
+func readReplacedLease(f *form) (x *fsmpb.Replaced) {
 	f.inner("replaces", func(inner *form) {
-		x = &fsmpb.Replaced{Lease: inner.requiredNumber("lease", maxSerial), Holder: inner.holder()}
-		x.SeatNumbers = inner.seatNumbers()
+		x = &fsmpb.Replaced{Lease: inner.requiredNumber("lease", maxSerial), Holder: readHandleHash(inner)}
+		x.SeatNumbers = readSeatNumbers(inner)
 	})
 	return x
 }
 
-func (f *form) seatNumbers() (numbers []uint32) {
+func readSeatNumbers(f *form) (numbers []uint32) {
 	f.items("seat_numbers", seats.MaxListedSeats, func(path string, value any) {
 		n := f.whole("seat_numbers", path, value, 1, seats.MaxOwnSeats)
 		numbers = append(numbers, uint32(n)) //nolint:gosec // G115: at most MaxOwnSeats
@@ -67,7 +67,7 @@ func (f *form) seatNumbers() (numbers []uint32) {
 }
 
 func (s *service) checkout(c *call) (*answer, error) {
-	ask := c.form.checkout()
+	ask := readCheckout(c.form)
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}
@@ -181,7 +181,7 @@ func (s *service) addSeatValues(c *call, index uint64, lease *apiv1.Lease) error
 	if lease == nil || lease.OwnSeats == nil || c.dryRun {
 		return nil
 	}
-	v, _, err := s.Node.Read(c.ctx, Read{Stale: true, MinIndex: index})
+	v, err := s.viewAt(c.ctx, index)
 	if err != nil {
 		p := problemf(apiv1.CodeOutcomeUnknown,
 			"The request was applied at index %d, but this node doesn't know the values of the granted resources yet.",
@@ -269,7 +269,7 @@ func unsigned(o *fsmpb.Outcome, lease uint64, err error) error {
 
 func (s *service) explainCheckout(c *call) (*answer, error) {
 	c.query.name("address", checkAddress)
-	ask := c.form.checkout()
+	ask := readCheckout(c.form)
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}
@@ -293,7 +293,7 @@ func (s *service) explainCheckout(c *call) (*answer, error) {
 	}
 	conditions, err := v.Explain(ask, c.actor, s.Node.Wall().UnixMilli())
 	if err != nil {
-		return nil, malformed([]fault{{"body", err.Error()}})
+		return nil, malformedField("body", err.Error())
 	}
 	return ok(explanationOf(conditions)), nil
 }
@@ -325,7 +325,7 @@ func conditionOf(x seats.Condition) apiv1.Condition {
 
 // bulk runs many checkouts, renewals and returns as one write.
 func (s *service) bulk(c *call) (*answer, error) {
-	b := c.form.bulk()
+	b := readBulk(c.form)
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}
@@ -387,11 +387,11 @@ type bulkItems struct {
 	sent    []sentNames
 }
 
-func (f *form) bulk() *bulkItems {
+func readBulk(f *form) *bulkItems {
 	b := new(bulkItems)
 	f.items("items", fsm.MaxBulk, func(path string, value any) {
 		f.nested("items", path, value, func(inner *form) {
-			item, ask := inner.bulkItem()
+			item, ask := readBulkItem(inner)
 			b.items = append(b.items, item)
 			b.asks = append(b.asks, ask)
 			b.handles = append(b.handles, "")
@@ -404,19 +404,19 @@ func (f *form) bulk() *bulkItems {
 	return b
 }
 
-func (f *form) bulkItem() (item *fsmpb.Body, ask *fsmpb.Checkout) {
+func readBulkItem(f *form) (item *fsmpb.Body, ask *fsmpb.Checkout) {
 	item = new(fsmpb.Body)
 	f.inner("checkout", func(inner *form) {
-		ask = inner.checkout()
+		ask = readCheckout(inner)
 		item.Kind = &fsmpb.Body_Checkout{Checkout: ask}
 	})
 	f.inner("renew", func(inner *form) {
-		renewal := inner.renewal()
+		renewal := readRenewal(inner)
 		renewal.Lease = inner.requiredNumber("lease", maxSerial)
 		item.Kind = &fsmpb.Body_Renew{Renew: renewal}
 	})
 	f.inner("check_in", func(inner *form) {
-		checkIn := &fsmpb.CheckIn{Holder: inner.holder(), Lease: inner.requiredNumber("lease", maxSerial)}
+		checkIn := &fsmpb.CheckIn{Holder: readHandleHash(inner), Lease: inner.requiredNumber("lease", maxSerial)}
 		item.Kind = &fsmpb.Body_CheckIn{CheckIn: checkIn}
 	})
 	if len(f.fields) != 1 {

@@ -13,9 +13,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// choice reads a checkout's vendor and vendor keys, or returns nil if it has neither. Until
+// readPoolChoice reads a checkout's vendor and vendor keys, or returns nil if it has neither. Until
 // preparePoolChoice has run, Vendor holds a name and not an id.
-func (f *form) choice() *fsmpb.Choice {
+func readPoolChoice(f *form) *fsmpb.Choice {
 	vendor := f.optional("vendor", signed.CheckName)
 	keys := f.texts("vendor_keys", base.MaxVendorKeys, signed.CheckKeyID)
 	switch {

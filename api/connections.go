@@ -28,7 +28,7 @@ type Connections struct {
 	// Most is the total limit. Each is the limit per address (see PrefixOf).
 	Most, Each int
 	// Meter counts refused connections.
-	Meter Meter
+	Meter interface{ Refused(kind string) }
 	Log   hclog.Logger
 }
 
@@ -170,3 +170,12 @@ func withConn(ctx context.Context, conn net.Conn) context.Context {
 	}
 	return context.WithValue(ctx, connKey{}, conn)
 }
+
+// connOf returns a request's connection, or nil if its listener has no limits.
+func connOf(ctx context.Context) *boundConn {
+	conn, _ := ctx.Value(connKey{}).(*boundConn)
+	return conn
+}
+
+// ListenerLimit returns how many connections the connection's listener allows in total.
+func (c *boundConn) ListenerLimit() int { return c.listener.bounds.Most }

@@ -96,7 +96,7 @@ func (s *service) putContract(c *call) (*answer, error) {
 	x := o.GetContract()
 	// Use a view that includes this write if possible, so that vendor keys and product use are up
 	// to date.
-	if after, _, err := s.Node.Read(c.ctx, Read{Stale: true, MinIndex: o.Index}); err == nil {
+	if after, err := s.viewAt(c.ctx, o.Index); err == nil {
 		v = after
 	}
 	if tried, err := fsm.NewCommand(c.actor, c.requestKey, body); err == nil && c.dryRun {

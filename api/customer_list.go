@@ -19,7 +19,7 @@ const refusalHours = 30 * 24
 func (s *service) listCustomers(c *call) (*answer, error) {
 	after := c.query.name("after", plain.CheckLine)
 	limit := c.query.limit()
-	matches := c.query.search()
+	matches := readSearch(c.query)
 	removed := c.query.flag("removed")
 	only := c.query.name("only", oneOf([]string{"renewals", "trials", "requests", "suspended"}))
 	v, err := s.view(c)

@@ -59,11 +59,11 @@ func (x *quotaCounter) release(customer string) {
 // occupy counts a request against its customer's quota until the response is sent. Idle connections take at most
 // half of the limit, so running requests share the other half.
 func (s *service) occupy(c *call) error {
-	conn, _ := c.Context().Value(connKey{}).(*boundConn)
+	conn := connOf(c.Context())
 	if conn == nil {
 		return nil
 	}
-	most := (conn.listener.bounds.Most + 1) / 2
+	most := (conn.ListenerLimit() + 1) / 2
 	quota := (most + 3) / 4
 	own, taken := s.serving.acquire(c.quotaOwner(), quota, most)
 	c.occupies = taken

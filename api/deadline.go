@@ -17,6 +17,11 @@ type deadline struct {
 	cancel context.CancelFunc
 }
 
+// newDeadline returns a context that ends at the given time, or with its parent. The caller must call Stop.
+func newDeadline(parent context.Context, at time.Time) *deadline {
+	return &deadline{parent: parent, at: at}
+}
+
 func (d *deadline) started() context.Context {
 	d.once.Do(func() { d.timed, d.cancel = context.WithDeadline(d.parent, d.at) })
 	return d.timed

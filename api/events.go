@@ -61,9 +61,9 @@ func (s *service) followEvents(c *call) (*answer, error) {
 		return nil, err
 	}
 	e.rememberView(v)
-	release, full := s.waiters.take(s, c)
-	if full != nil {
-		return nil, full
+	release, err := s.beginWait(c)
+	if err != nil {
+		return nil, err
 	}
 	s.noteRows(c, false)
 	return ok(stream{eventType, func(w io.Writer) error {
@@ -79,7 +79,7 @@ func (s *service) followEvents(c *call) (*answer, error) {
 func (e *events) read() (after uint64, resumes bool, err error) {
 	q := e.c.query
 	e.filter = eventFilter{
-		auditFilter: q.auditFilter(),
+		auditFilter: readAuditFilter(q),
 		pool:        q.name("pool", signed.CheckName),
 		user:        names.Key(q.name("user", typed(plain.CheckLine))),
 		ticket:      q.number("ticket", 1, maxSerial, 0),
@@ -272,7 +272,7 @@ func (e *events) wait() error {
 		last, _, _ := v.Chain()
 		return last > e.at
 	}
-	came, leave := e.s.waiters.subscribe(e.s.Node, met)
+	came, leave := e.s.waiters.subscribe(met)
 	defer leave()
 	if !met(e.s.Node.View()) {
 		select {

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"maps"
+	"net"
 	"net/http"
 	"slices"
 	"testing"
@@ -24,12 +25,12 @@ func FillWaiters(h http.Handler, n int, who func(i int) (actor, remote string)) 
 	var all []func()
 	for i := range n {
 		actor, remote := who(i)
-		_, out, full := s.waiters.join(s, &call{Request: &http.Request{RemoteAddr: remote}, actor: actor},
-			func(*fsm.View) bool { return false })
-		if full != nil {
-			panic(full)
+		release, err := s.beginWait(&call{Request: &http.Request{RemoteAddr: remote}, actor: actor})
+		if err != nil {
+			panic(err)
 		}
-		all = append(all, out)
+		_, unsubscribe := s.waiters.subscribe(func(*fsm.View) bool { return false })
+		all = append(all, unsubscribe, release)
 	}
 	return func() {
 		for _, out := range all {
@@ -76,7 +77,7 @@ func StatusOf(code apiv1.Code) int { return statusOf(code) }
 const MaxRated = maxRated
 
 // Rated returns how many addresses the rate limiter tracks now.
-func Rated(h http.Handler) int { return h.(*Handler).service.limits.Load().addresses.all.Len() }
+func Rated(h http.Handler) int { return h.(*Handler).service.limits.Load().addresses.Len() }
 
 // Overdraw uses up a sender's rate for longer than any test takes.
 func Overdraw(h http.Handler, sender string) {
@@ -89,7 +90,7 @@ func Overdraw(h http.Handler, sender string) {
 // AllocationsOfLimits returns the allocations needed to check a request that is within its rate
 // limits.
 func AllocationsOfLimits(remote, actor string) float64 {
-	many := Rate{1_000_000, 1_000_000}
+	many := Rate{PerSecond: 1_000_000, Burst: 1_000_000}
 	l := newLimits(Rates{Principal: many, Address: many, Unknown: many})
 	return testing.AllocsPerRun(100, func() {
 		from, now := PrefixOf(remote), time.Now()
@@ -108,10 +109,7 @@ func WaitProfile(ctx context.Context, h http.Handler) {
 
 // Waiting returns the number of waiting requests.
 func Waiting(h http.Handler) int {
-	w := &h.(*Handler).service.waiters
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.total
+	return h.(*Handler).service.waits.Total()
 }
 
 // Noted returns how many leases a stream remembers after it has seen n.
@@ -140,5 +138,19 @@ var AddressOf = addressOf
 
 // OnListener returns the context of a request to a listener that allows so many connections.
 func OnListener(ctx context.Context, most int) context.Context {
-	return withConn(ctx, &boundConn{listener: &boundListener{bounds: Connections{Most: most, Each: most}}})
+	conn, err := Connections{Most: most, Each: most}.Listen(pipeListener{}).Accept()
+	if err != nil {
+		panic(err)
+	}
+	// Closing the connection leaves the listener with none open.
+	_ = conn.Close()
+	return withConn(ctx, conn)
+}
+
+// pipeListener accepts in-memory connections.
+type pipeListener struct{ net.Listener }
+
+func (pipeListener) Accept() (net.Conn, error) {
+	conn, _ := net.Pipe()
+	return conn, nil
 }

@@ -260,3 +260,9 @@ func clipped(err error) string {
 	text := err.Error()
 	return strings.ToValidUTF8(text[:min(len(text), 200)], "")
 }
+
+// malformedField returns the bad_request problem for a single invalid field.
+func malformedField(field, message string) error { return malformed([]fault{{field, message}}) }
+
+// HasReadFields reports whether any field that was looked up so far is present in the body.
+func (f *form) HasReadFields() bool { return len(f.asked) > 0 }

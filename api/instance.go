@@ -112,7 +112,7 @@ func (s *service) resizeInstance(c *call) (*answer, error) {
 	n := c.pathNumber("serial")
 	command := &fsmpb.ResizeInstance{Serial: n}
 	c.form.fill(noun.InstanceChangeFields, command)
-	if len(c.form.asked) == 0 {
+	if !c.form.HasReadFields() {
 		c.form.fault("allocation", "allocation: the value is missing")
 	}
 	if err := c.form.done(); err != nil {

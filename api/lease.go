@@ -19,7 +19,7 @@ import (
 func (s *service) listLeases(c *call) (*answer, error) {
 	f := seats.LeaseFilter{
 		Pool: c.query.name("pool", signed.CheckName), Project: c.query.name("project", plain.CheckLine),
-		After: c.query.number("after", 0, maxSerial, 0), Named: c.query.search(),
+		After: c.query.number("after", 0, maxSerial, 0), Named: readSearch(c.query),
 	}
 	if user := c.query.name("user", typed(plain.CheckLine)); user != "" {
 		f.Users = names.Spellings(user)
@@ -66,13 +66,13 @@ func (s *service) getLease(c *call) (*answer, error) {
 	return ok(leaseOf(x)), nil
 }
 
-// holder reads the field "handle" and returns its hash.
-func (f *form) holder() []byte { return holder(strings.TrimSpace(f.text("handle", maxHandle))) }
+// readHandleHash reads the field "handle" and returns its hash.
+func readHandleHash(f *form) []byte { return holder(strings.TrimSpace(f.text("handle", maxHandle))) }
 
-// renewal reads the handle and TTL of a renewal. The caller sets the lease id.
-func (f *form) renewal() *fsmpb.Renew {
+// readRenewal reads the handle and TTL of a renewal. The caller sets the lease id.
+func readRenewal(f *form) *fsmpb.Renew {
 	return &fsmpb.Renew{
-		Holder: f.holder(),
+		Holder: readHandleHash(f),
 		Ttl:    f.small("ttl", base.MaxTTL),
 		Idle:   uint32(f.number("idle", 0, seats.MaxIdle)), //nolint:gosec // G115: at most MaxIdle
 	}
@@ -83,7 +83,7 @@ func (s *service) renewLease(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	command := c.form.renewal()
+	command := readRenewal(c.form)
 	command.Lease = id
 	if err := c.form.done(); err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func (s *service) returnLease(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	command := &fsmpb.CheckIn{Lease: id, Holder: c.form.holder()}
+	command := &fsmpb.CheckIn{Lease: id, Holder: readHandleHash(c.form)}
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}

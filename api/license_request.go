@@ -66,7 +66,7 @@ func (s *service) getRequest(c *call) (*answer, error) {
 func (s *service) openRequest(c *call) (*answer, error) {
 	command := &fsmpb.OpenLicenseRequest{
 		Contract: c.form.checked("contract", signed.CheckContractName),
-		Note:     c.form.note(),
+		Note:     readNote(c.form),
 		Product:  c.form.optional("product", signed.CheckName),
 	}
 	switch {
@@ -101,7 +101,7 @@ func (s *service) closeRequest(c *call) (*answer, error) {
 	command := &fsmpb.CloseLicenseRequest{
 		Id:        id,
 		Withdrawn: c.form.word("as", "rejected", "withdrawn") == "withdrawn",
-		Note:      c.form.note(),
+		Note:      readNote(c.form),
 	}
 	if err := c.form.done(); err != nil {
 		return nil, err
@@ -110,8 +110,8 @@ func (s *service) closeRequest(c *call) (*answer, error) {
 	return ok(r), err
 }
 
-// note reads the optional note.
-func (f *form) note() string {
+// readNote reads the optional note.
+func readNote(f *form) string {
 	if !f.has("note") {
 		return ""
 	}

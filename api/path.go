@@ -71,7 +71,7 @@ func withPathChecks(rt *route) func(*service, *call) (*answer, error) {
 // checkPath returns a bad_request problem if a path parameter fails its check.
 func (c *call) checkPath(name string, check textCheck) error {
 	if err := check(name, c.PathValue(name)); err != nil {
-		return malformed([]fault{{name, err.Error()}})
+		return malformedField(name, err.Error())
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func (c *call) pathNumber(name string) uint64 {
 func pathID(c *call, name string) (uint64, error) {
 	n, err := parseWhole(c.PathValue(name), 1, maxSerial)
 	if err != nil {
-		return 0, malformed([]fault{{name, name + ": " + err.Error()}})
+		return 0, malformedField(name, name+": "+err.Error())
 	}
 	return n, nil
 }

@@ -89,7 +89,7 @@ func (p *plan) commit() (err error) {
 			revisions[pool.GetPool().GetName()] = pool.Revision
 		}
 	}
-	if p.state, _, err = p.Node.Read(c.ctx, Read{Stale: true, MinIndex: index}); err != nil {
+	if p.state, err = p.viewAt(c.ctx, index); err != nil {
 		return p.interrupted(err)
 	}
 	c.setViewHeaders(p.state)

@@ -21,7 +21,7 @@ func (s *service) listPools(c *call) (*answer, error) {
 	contract := c.query.name("contract", signed.CheckContractName)
 	after := c.query.name("after", signed.CheckName)
 	limit := c.query.limit()
-	matches := c.query.search()
+	matches := readSearch(c.query)
 	full := c.query.flag("full")
 	v, err := s.view(c)
 	if err != nil {

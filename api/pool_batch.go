@@ -11,7 +11,7 @@ import (
 )
 
 func (s *service) applyPools(c *call) (*answer, error) {
-	puts := c.form.poolBatch()
+	puts := readPoolBatch(c.form)
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (s *service) applyPools(c *call) (*answer, error) {
 	return ok(result), nil
 }
 
-func (f *form) poolBatch() (puts []*fsmpb.PutPool) {
+func readPoolBatch(f *form) (puts []*fsmpb.PutPool) {
 	f.items("pools", plain.MaxPoolsAtOnce, func(path string, value any) {
 		f.nested("pools", path, value, func(item *form) {
 			put := &fsmpb.PutPool{

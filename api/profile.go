@@ -70,9 +70,9 @@ func (s *service) profileBusy() *problem {
 // profileCPU records a CPU profile of the given length. It stops early if the request is about to
 // time out or the node is draining. It counts towards MaxWaits.
 func (s *service) profileCPU(c *call, text *bytes.Buffer, length time.Duration) error {
-	release, full := s.waiters.take(s, c)
-	if full != nil {
-		return full
+	release, err := s.beginWait(c)
+	if err != nil {
+		return err
 	}
 	defer release()
 	ctx, cancel := context.WithTimeout(c.ctx, withinDeadline(c.ctx, length))

@@ -36,7 +36,7 @@ func (s *service) convertProject(c *call) (*answer, error) {
 	held := c.form.has("lease") || c.form.has("handle") || c.principal.WhyNot(roles.MayManagePools) != ""
 	if held {
 		command.Lease = c.form.requiredNumber("lease", maxSerial)
-		command.Holder = c.form.holder()
+		command.Holder = readHandleHash(c.form)
 	}
 	if err := c.form.done(); err != nil {
 		return nil, err

@@ -21,7 +21,7 @@ func (s *service) withProof(c *call, a *answer, o *fsmpb.Outcome) (*answer, erro
 	v := s.Node.View()
 	if !c.dryRun && (c.prove || o.GetLease().GetHasValues()) {
 		var err error
-		if v, _, err = s.Node.Read(c.ctx, Read{Stale: true, MinIndex: o.Index}); err != nil {
+		if v, err = s.viewAt(c.ctx, o.Index); err != nil {
 			return nil, unproven(o, err)
 		}
 	}
@@ -159,8 +159,8 @@ func proofVersion(h http.Header) (uint64, error) {
 	}
 	n, err := parseWhole(values[0], 1, math.MaxUint32)
 	if err != nil || len(values) > 1 {
-		return 0, malformed([]fault{{name, name + ": " + strconv.QuoteToASCII(clip(strings.Join(values, ", "))) +
-			" is not a single version number, such as 2"}})
+		return 0, malformedField(name, name+": "+strconv.QuoteToASCII(clip(strings.Join(values, ", ")))+
+			" is not a single version number, such as 2")
 	}
 	return n, nil
 }
@@ -168,7 +168,7 @@ func proofVersion(h http.Header) (uint64, error) {
 // signBorrow adds the token, the validity and the lock to a borrow, and the proof with its grant if the contract is
 // bound to this cluster.
 func (s *service) signBorrow(c *call, o *fsmpb.Outcome, b *signed.Borrow, lease *apiv1.Lease) error {
-	v, _, err := s.Node.Read(c.ctx, Read{Stale: true, MinIndex: o.GetIndex()})
+	v, err := s.viewAt(c.ctx, o.GetIndex())
 	if err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func parseQuery(raw string, allowed []string, lenient bool) (*query, error) {
 	}
 	values, err := url.ParseQuery(raw)
 	if err != nil {
-		return nil, malformed([]fault{{"query", "the query is not well-formed"}})
+		return nil, malformedField("query", "the query is not well-formed")
 	}
 	q := &query{values: values}
 	for name := range values {
@@ -131,8 +131,8 @@ func (q *query) choice(name string, words ...string) string {
 	return word
 }
 
-// read reads consistency and min_index, which all read routes accept.
-func (q *query) read() Read {
+// readConsistency reads consistency and min_index, which all read routes accept.
+func readConsistency(q *query) Read {
 	const linearizable, stale = string(apiv1.ConsistencyLinearizable), string(apiv1.ConsistencyStale)
 	return Read{
 		Stale:    q.choice("consistency", linearizable, stale) == stale,
@@ -162,11 +162,11 @@ func requestKey(h http.Header) (string, error) {
 			}
 		}
 		if err := trail.CheckRequestID(key); err != nil {
-			return "", malformed([]fault{{"Idempotency-Key", fmt.Sprintf("Idempotency-Key: %.200s", err.Error())}})
+			return "", malformedField("Idempotency-Key", fmt.Sprintf("Idempotency-Key: %.200s", err.Error()))
 		}
 		return key, nil
 	}
-	return "", malformed([]fault{{"Idempotency-Key", "Idempotency-Key: it appears " + strconv.Itoa(len(keys)) + " times"}})
+	return "", malformedField("Idempotency-Key", "Idempotency-Key: it appears "+strconv.Itoa(len(keys))+" times")
 }
 
 // ifMatch returns the revision in the If-Match header (RFC 9110), or 0 for any revision. It rejects
@@ -175,7 +175,7 @@ func requestKey(h http.Header) (string, error) {
 func ifMatch(h http.Header, has bool) (uint64, error) {
 	tags := h["If-Match"]
 	refused := func(why string) (uint64, error) {
-		return 0, malformed([]fault{{"If-Match", "If-Match: " + why}})
+		return 0, malformedField("If-Match", "If-Match: "+why)
 	}
 	switch {
 	case len(tags) == 0:
@@ -204,9 +204,9 @@ func flagHeader(h http.Header, name string) (bool, error) {
 	case len(values) == 0:
 		return false, nil
 	case len(values) > 1:
-		return false, malformed([]fault{{name, name + ": it appears " + strconv.Itoa(len(values)) + " times"}})
+		return false, malformedField(name, name+": it appears "+strconv.Itoa(len(values))+" times")
 	case values[0] != "true" && values[0] != "false":
-		return false, malformed([]fault{{name, name + ": " + strconv.QuoteToASCII(clip(values[0])) + " is neither true nor false"}})
+		return false, malformedField(name, name+": "+strconv.QuoteToASCII(clip(values[0]))+" is neither true nor false")
 	}
 	return values[0] == "true", nil
 }
@@ -219,8 +219,8 @@ func seenIndex(h http.Header) (uint64, error) {
 	}
 	n, err := parseWhole(values[0], 1, maxSerial)
 	if err != nil || len(values) > 1 {
-		return 0, malformed([]fault{{"Licet-Seen", "Licet-Seen: " + strconv.QuoteToASCII(clip(values[0])) +
-			" is not a single index from an earlier response"}})
+		return 0, malformedField("Licet-Seen", "Licet-Seen: "+strconv.QuoteToASCII(clip(values[0]))+
+			" is not a single index from an earlier response")
 	}
 	return n, nil
 }
@@ -237,8 +237,8 @@ func timeout(h http.Header, limit time.Duration) (time.Duration, error) {
 	}
 	ms, err := parseWhole(values[0], 1, uint64(maxTimeout/time.Millisecond))
 	if err != nil || len(values) > 1 {
-		return 0, malformed([]fault{{"Licet-Timeout-Ms", "Licet-Timeout-Ms: " + strconv.QuoteToASCII(clip(values[0])) +
-			" is not a single whole number from 1 to 3600000"}})
+		return 0, malformedField("Licet-Timeout-Ms", "Licet-Timeout-Ms: "+strconv.QuoteToASCII(clip(values[0]))+
+			" is not a single whole number from 1 to 3600000")
 	}
 	return min(limit, time.Duration(ms)*time.Millisecond), nil //nolint:gosec // G115: at most maxTimeout
 }

@@ -80,10 +80,12 @@ func (s *service) waitForTicket(c *call, x *fsmpb.TicketStatus, wait time.Durati
 		now, refused := v.Ticket(x.Ticket.Id)
 		return refused != nil || now.Ticket.Offered || now.Ahead != x.Ahead && !time.Now().Before(late)
 	}
-	changed, leave, full := s.waiters.join(s, c, met)
-	if full != nil {
-		return nil, full
+	release, err := s.beginWait(c)
+	if err != nil {
+		return nil, err
 	}
+	defer release()
+	changed, leave := s.waiters.subscribe(met)
 	defer leave()
 	local := Read{Stale: true, MinIndex: c.read.MinIndex}
 	again := time.NewTimer(minPositionWait)
@@ -150,7 +152,7 @@ func (s *service) decideTicket(c *call, command func(id uint64, holder []byte) *
 	if err != nil {
 		return nil, err
 	}
-	holder := c.form.holder()
+	holder := readHandleHash(c.form)
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}

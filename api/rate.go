@@ -101,6 +101,16 @@ func (b *budgets[K]) of(key K) *rate.Limiter {
 	return l
 }
 
+// Len returns how many keys have a bucket.
+func (b *budgets[K]) Len() int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.all == nil {
+		return 0
+	}
+	return b.all.Len()
+}
+
 // take removes n tokens from a key's bucket. If there are too few, it returns how long to wait for
 // them.
 func (b *budgets[K]) take(key K, n int, now time.Time) (wait time.Duration, ok bool) {
@@ -150,7 +160,7 @@ func PrefixOf(remote string) netip.Prefix {
 // other work. Operators and health checks always get through.
 func (s *service) rated(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		conn, _ := r.Context().Value(connKey{}).(*boundConn)
+		conn := connOf(r.Context())
 		if conn != nil && conn.crowded() {
 			w.Header().Set("Connection", "close")
 		}
@@ -277,4 +287,19 @@ func (h *Handler) SetRates(r Rates) {
 	if h.service.limits.Load().Rates != r {
 		h.service.limits.Store(newLimits(r))
 	}
+}
+
+// beginWait counts a long-running request until release is called. It fails if too many are waiting.
+func (s *service) beginWait(c *call) (release func(), err error) {
+	release, overloaded := s.waits.take(waitRequest{
+		Node:    s.Node.ID(),
+		Sender:  c.sender(),
+		Hosted:  c.countsFor != "",
+		Address: PrefixOf(c.RemoteAddr),
+	})
+	if overloaded != nil {
+		s.Meter.Refused(refusedWait)
+		return nil, overloaded
+	}
+	return release, nil
 }

@@ -80,7 +80,7 @@ func (s *service) respelled(c *call, serial uint64, sent *fsmpb.StagedList) (*fs
 // (rule E1), or else nil. The two may differ in the spelling of names, and in fields that the API
 // derives from the state.
 func (s *service) recordedBody(c *call, index uint64, body *fsmpb.Body) []byte {
-	v, _, err := s.Node.Read(c.ctx, Read{Stale: true, MinIndex: index})
+	v, err := s.viewAt(c.ctx, index)
 	if err != nil {
 		return nil
 	}
@@ -94,7 +94,7 @@ func (s *service) recordedBody(c *call, index uint64, body *fsmpb.Body) []byte {
 	}
 	now := proto.CloneOf(body)
 	for _, x := range []*fsmpb.Body{before, now} {
-		canonicalSpeller.write(x)
+		canonicalise(x)
 		for _, put := range poolsPutBy(x) {
 			put.Rules = 0
 		}
@@ -115,6 +115,9 @@ func sameList(before, now *fsmpb.StagedList) {
 		now.Sha256 = before.Sha256
 	}
 }
+
+// canonicalise rewrites the names in a command so that two spellings of one request become equal.
+func canonicalise(body *fsmpb.Body) { canonicalSpeller.write(body) }
 
 // canonicalSpeller maps all spellings of a person's or machine's name to one key, so that commands can be
 // compared.

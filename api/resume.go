@@ -30,7 +30,7 @@ func resumptionOf(h http.Header) (*resumption, error) {
 	lease, err := parseWhole(id, 1, maxSerial)
 	if err != nil || len(values) > 1 || !handleForm().MatchString(handle) {
 		const why = ": it must be the id of one lease, a full stop, and the lease's handle"
-		return nil, malformed([]fault{{resumeHeader, resumeHeader + why}})
+		return nil, malformedField(resumeHeader, resumeHeader+why)
 	}
 	return &resumption{lease, handle}, nil
 }

@@ -233,7 +233,7 @@ func (s *service) serve(w *exchange, r *http.Request, rt *route) {
 		s.fail(w, r, err)
 		return
 	}
-	ctx := &deadline{parent: r.Context(), at: w.began.Add(limit)}
+	ctx := newDeadline(r.Context(), w.began.Add(limit))
 	defer ctx.stop()
 	c := &call{Request: r, ctx: ctx, header: &w.header, writer: w, personal: rt.personal, right: rt.right}
 	defer func() {
@@ -285,7 +285,7 @@ func (s *service) check(c *call, rt *route) (err error) {
 	}
 	switch rt.kind {
 	case read:
-		c.read = c.query.read()
+		c.read = readConsistency(c.query)
 	case write:
 		c.dryRun = c.query.flag("dry_run")
 		if c.requestKey, err = requestKey(c.Header); err != nil {
@@ -370,7 +370,7 @@ func (s *service) checkBody(c *call, want content) error {
 	}
 	o, err := decodeBody(body)
 	if err != nil {
-		return malformed([]fault{{"body", err.Error()}})
+		return malformedField("body", err.Error())
 	}
 	c.form = newForm(o)
 	return nil

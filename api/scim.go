@@ -71,8 +71,7 @@ func (x scimCluster) Area() (v *fsm.View, instance uint64, area string, err erro
 }
 
 func (x scimCluster) ViewAt(index uint64) (*fsm.View, error) {
-	v, _, err := x.s.Node.Read(x.c.ctx, Read{Stale: true, MinIndex: index})
-	return v, err
+	return x.s.viewAt(x.c.ctx, index)
 }
 
 func (x scimCluster) Decide(body *fsmpb.Body) (*fsmpb.Outcome, error) { return x.s.decide(x.c, body) }

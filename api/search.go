@@ -11,9 +11,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// search reads the "search" parameter. It returns a function that reports whether a text contains
+// readSearch reads the "search" parameter. It returns a function that reports whether a text contains
 // it, ignoring case.
-func (q *query) search() func(text string) bool {
+func readSearch(q *query) func(text string) bool {
 	part := strings.ToLower(names.Person(q.name("search", typed(plain.CheckLine))))
 	return func(text string) bool { return part == "" || strings.Contains(strings.ToLower(text), part) }
 }

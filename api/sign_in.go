@@ -21,7 +21,7 @@ type SignIns interface {
 // maxProviderText is the maximum length of a provider's token, or of a form with one, in bytes.
 const maxProviderText = 256 << 10
 
-func (f *form) providerText(name string) string {
+func readProviderText(f *form, name string) string {
 	text := f.text(name, maxProviderText)
 	if strings.ContainsFunc(text, unicode.IsControl) {
 		f.fault(name, "it must not contain control characters")
@@ -42,7 +42,7 @@ func (s *service) checkSignIn(c *call) error {
 
 func (s *service) relayLogin(c *call) (*answer, error) {
 	to := oidc.Endpoint(c.form.checked("endpoint", signed.CheckName))
-	form, err := url.ParseQuery(c.form.providerText("form"))
+	form, err := url.ParseQuery(readProviderText(c.form, "form"))
 	if err != nil {
 		c.form.fault("form", "it must be URL-encoded")
 	}
@@ -57,7 +57,7 @@ func (s *service) relayLogin(c *call) (*answer, error) {
 }
 
 func (s *service) completeLogin(c *call) (*answer, error) {
-	t := oidc.Tokens{ID: c.form.providerText("id_token"), Access: c.form.providerText("access_token")}
+	t := oidc.Tokens{ID: readProviderText(c.form, "id_token"), Access: readProviderText(c.form, "access_token")}
 	if err := s.checkSignIn(c); err != nil {
 		return nil, err
 	}

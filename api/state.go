@@ -220,10 +220,16 @@ func asUnknownOutcome(err error, next string) error {
 	return p
 }
 
+// viewAt returns this node's own state, once the node has applied the log up to index.
+func (s *service) viewAt(ctx context.Context, index uint64) (*fsm.View, error) {
+	v, _, err := s.Node.Read(ctx, Read{Stale: true, MinIndex: index})
+	return v, err
+}
+
 // viewAfter returns a view that includes the outcome. If that fails, it returns the node's current
 // view, because a committed write must not look like a failure.
 func (s *service) viewAfter(c *call, o *fsmpb.Outcome) *fsm.View {
-	if v, _, err := s.Node.Read(c.ctx, Read{Stale: true, MinIndex: o.Index}); err == nil {
+	if v, err := s.viewAt(c.ctx, o.Index); err == nil {
 		return v
 	}
 	return s.Node.View()

@@ -119,8 +119,8 @@ func (s *service) createToken(c *call) (*answer, error) {
 		// A token must not outlive the token that created it (rule R1).
 		command.ExpiryMs = min(cmp.Or(command.ExpiryMs, end), end)
 	}
-	command.MaxLeases = c.form.limitOf(roles.Role(command.Role), "max_leases", tokens.DefaultMaxLeases)
-	command.MaxTickets = c.form.limitOf(roles.Role(command.Role), "max_tickets", tokens.DefaultMaxTickets)
+	command.MaxLeases = readTokenLimit(c.form, roles.Role(command.Role), "max_leases", tokens.DefaultMaxLeases)
+	command.MaxTickets = readTokenLimit(c.form, roles.Role(command.Role), "max_tickets", tokens.DefaultMaxTickets)
 	command.MaxHeadStart = c.form.small("max_head_start", base.MaxTTL)
 	if command.MaxHeadStart != 0 && roles.Role(command.Role) != roles.Client {
 		c.form.fault("max_head_start", "max_head_start: this field doesn't apply to the role %.40q", command.Role)
@@ -237,8 +237,8 @@ func (s *service) limitToken(c *call) (*answer, error) {
 	return ok(s.tokenWithCounts(s.Node.View(), tokens.TokenFromProto(o.GetToken()))), nil
 }
 
-// limitOf reads a client token's limit on leases or tickets. 0 means no limit.
-func (f *form) limitOf(role roles.Role, name string, otherwise uint64) uint64 {
+// readTokenLimit reads a client token's limit on leases or tickets. 0 means no limit.
+func readTokenLimit(f *form, role roles.Role, name string, otherwise uint64) uint64 {
 	switch {
 	case f.has(name):
 		n := f.number(name, 0, tokens.MaxTokenLimit)

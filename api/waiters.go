@@ -23,13 +23,43 @@ const (
 // waiters wakes requests that wait for a change in the node's state. One goroutine checks new views
 // for all of them. It runs only while there are waiters.
 type waiters struct {
+	// ReadView returns the node's own state, once the node has applied the log up to minIndex.
+	ReadView func(ctx context.Context, minIndex uint64) (*fsm.View, error)
+
 	mu  sync.Mutex
 	all map[*waiter]struct{}
+	// stop ends the goroutine. It is nil while there are no waiters.
+	stop context.CancelFunc
+}
+
+// waitCounter limits the long-running requests on a node: ticket waits, event streams and CPU profiles. It is safe for
+// concurrent use.
+type waitCounter struct {
+	// Max is the total limit. MaxEach is the limit per principal and per address.
+	Max, MaxEach int
+
+	mu sync.Mutex
 	// total counts all waiting requests. principals and addresses count them per caller.
 	total      int
 	principals map[string]int
 	addresses  map[netip.Prefix]int
-	stop       context.CancelFunc
+}
+
+// waitRequest describes a request that is about to wait.
+type waitRequest struct {
+	// Node is the id of this node, for error messages.
+	Node string
+	// Sender names the principal, or the hosted customer if Hosted is set.
+	Sender  string
+	Hosted  bool
+	Address netip.Prefix
+}
+
+// Total returns the number of waiting requests.
+func (w *waitCounter) Total() int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.total
 }
 
 type waiter struct {
@@ -37,19 +67,9 @@ type waiter struct {
 	done chan struct{}
 }
 
-// join registers a waiter, or returns a problem if there are too many. done is closed when a later
-// view satisfies met. The caller must check the current view itself, and must call leave.
-func (w *waiters) join(s *service, c *call, met func(*fsm.View) bool) (done <-chan struct{}, leave func(), p *problem) {
-	release, p := w.take(s, c)
-	if p != nil {
-		return nil, nil, p
-	}
-	done, out := w.subscribe(s.Node, met)
-	return done, func() { out(); release() }, nil
-}
-
-// subscribe is like join, for a request that has already called take.
-func (w *waiters) subscribe(n Node, met func(*fsm.View) bool) (done <-chan struct{}, leave func()) {
+// subscribe registers a waiter. done is closed when a later view satisfies the condition. The caller must check
+// the current view itself, and must call leave.
+func (w *waiters) subscribe(met func(*fsm.View) bool) (done <-chan struct{}, leave func()) {
 	me := &waiter{met: met, done: make(chan struct{})}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -60,19 +80,17 @@ func (w *waiters) subscribe(n Node, met func(*fsm.View) bool) (done <-chan struc
 	if w.stop == nil {
 		ctx, cancel := context.WithCancel(context.Background())
 		w.stop = cancel
-		go w.watch(ctx, n)
+		go w.watch(ctx)
 	}
 	return me.done, func() { w.leave(me) }
 }
 
 // take counts a long-running request until release is called. It returns a problem if there are
 // too many.
-func (w *waiters) take(s *service, c *call) (release func(), p *problem) {
-	who := c.sender()
-	from := PrefixOf(c.RemoteAddr)
+func (w *waitCounter) take(r waitRequest) (release func(), p *problem) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if p := w.full(s, c, from); p != nil {
+	if p := w.full(r); p != nil {
 		return nil, p
 	}
 	if w.principals == nil {
@@ -80,42 +98,40 @@ func (w *waiters) take(s *service, c *call) (release func(), p *problem) {
 		w.addresses = make(map[netip.Prefix]int)
 	}
 	w.total++
-	w.principals[who]++
-	w.addresses[from]++
+	w.principals[r.Sender]++
+	w.addresses[r.Address]++
 	return func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.total--
-		countDown(w.principals, who)
-		countDown(w.addresses, from)
+		countDown(w.principals, r.Sender)
+		countDown(w.addresses, r.Address)
 	}, nil
 }
 
 // full returns a problem if the limit on waiting requests is reached in total, for the principal or
 // for the address.
-func (w *waiters) full(s *service, c *call, from netip.Prefix) *problem {
+func (w *waitCounter) full(r waitRequest) *problem {
 	var p *problem
-	actor := c.sender()
-	each := s.MaxWaitsEach
-	if c.countsFor != "" {
-		each = contracts.ScaledQuota(each, s.MaxWaits, w.total-w.principals[actor])
+	each := w.MaxEach
+	if r.Hosted {
+		each = contracts.ScaledQuota(each, w.Max, w.total-w.principals[r.Sender])
 	}
 	switch {
-	case w.total >= s.MaxWaits:
+	case w.total >= w.Max:
 		p = problemf(apiv1.CodeOverloaded,
-			"%d requests are already waiting on node %s, which is the maximum.", s.MaxWaits, s.Node.ID())
-	case w.principals[actor] >= each:
+			"%d requests are already waiting on node %s, which is the maximum.", w.Max, r.Node)
+	case w.principals[r.Sender] >= each:
 		p = problemf(apiv1.CodeOverloaded,
 			"%d requests from %s are already waiting on node %s, which is the maximum.",
-			w.principals[actor], actor, s.Node.ID())
-	case w.addresses[from] >= s.MaxWaitsEach:
+			w.principals[r.Sender], r.Sender, r.Node)
+	case w.addresses[r.Address] >= w.MaxEach:
 		p = problemf(apiv1.CodeOverloaded,
 			"%d requests from address %s are already waiting on node %s, which is the maximum.",
-			s.MaxWaitsEach, from, s.Node.ID())
+			w.MaxEach, r.Address, r.Node)
 	default:
 		return nil
 	}
-	s.Meter.Refused(refusedWait)
 	p.next = "Use another node, or send the request without waiting."
 	p.retryAfter = time.Second
 	return p
@@ -140,10 +156,10 @@ func countDown[K comparable](counts map[K]int, key K) {
 }
 
 // watch checks new views until ctx ends. It skips the views that appear during a check.
-func (w *waiters) watch(ctx context.Context, n Node) {
+func (w *waiters) watch(ctx context.Context) {
 	next := uint64(0)
 	for ctx.Err() == nil {
-		v, _, err := n.Read(ctx, Read{Stale: true, MinIndex: next})
+		v, err := w.ReadView(ctx, next)
 		if err != nil {
 			// Usually the read timed out because nothing was applied. Pause in case it failed at
 			// once, to avoid a busy loop.
