@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -50,11 +52,11 @@ func (s *service) writeAccess(c *call, what, of string) error {
 	if s.Node.View().Follows(rules.CustomersAreApart) {
 		command.Customer = c.principal.Scope.Customer
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, withinDeadline(c.ctx, accessTimeout))
+	ctx, cancel := context.WithTimeout(c.ctx, request.WithinDeadline(c.ctx, accessTimeout))
 	defer cancel()
 	o, err := s.Node.ProposeFor(ctx, c.principal, command)
 	if err == nil && o.Refusal != nil {
-		return refusal(o.Refusal)
+		return problems.FromRefusal(o.Refusal)
 	}
 	return err
 }

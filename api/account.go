@@ -8,6 +8,10 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -16,13 +20,13 @@ import (
 
 func (s *service) listAccounts(c *call) (*answer, error) {
 	n := c.pathNumber("serial")
-	after := c.query.name("after", accounts.CheckAccountName)
-	limit := c.query.limit()
+	after := c.query.Text("after", accounts.CheckAccountName)
+	limit := c.query.PageSize()
 	matches := readSearch(c.query)
-	days := c.query.small("dormant_days", accounts.MaxDormantDays)
-	area := c.query.name("waiting_in", signed.CheckName)
+	days := c.query.Uint32("dormant_days", accounts.MaxDormantDays)
+	area := c.query.Text("waiting_in", signed.CheckName)
 	if area != "" && after != "" {
-		c.query.fault("after", "after: it can't be combined with waiting_in, whose result is a single page")
+		c.query.Reject("after", "after: it can't be combined with waiting_in, whose result is a single page")
 	}
 	v, err := s.view(c)
 	if err != nil {
@@ -40,7 +44,7 @@ func (s *service) listAccounts(c *call) (*answer, error) {
 	wanted := func(x *accounts.Account) bool { return matches(x.Name) && (days == 0 || x.IdleFor(days, now)) }
 	found := visible(after, limit, fetch, func(x *accounts.Account) string { return x.Name }, wanted)
 	if refused != nil {
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
 	var page apiv1.AccountList
 	page.Accounts, page.Next = pageOf(found, limit, s.withLogin(v), func(x apiv1.Account) string { return x.Name })
@@ -52,7 +56,7 @@ func (s *service) listWaiting(
 	v *fsm.View, serial uint64, area string, limit int, takes func(*accounts.Account) bool,
 ) (*answer, error) {
 	if _, refused := v.Accounts(serial, "", 0); refused != nil {
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
 	page := apiv1.AccountList{Accounts: []apiv1.Account{}}
 	for x := range v.FindAccounts(serial, accounts.WaitingIn, area, 0) {
@@ -73,9 +77,9 @@ func (s *service) getAccount(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	a, refused := v.Account(n, storedName(v, n, name))
+	a, refused := v.Account(n, spelling.AccountName(v, n, name))
 	if refused != nil {
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
 	out := s.withLogin(v)(a)
 	out.Revision = a.Revision()
@@ -86,13 +90,13 @@ func (s *service) createAccount(c *call) (*answer, error) {
 	n := c.pathNumber("serial")
 	command := &fsmpb.CreateAccount{
 		Serial: n,
-		Name:   c.form.checked("name", typed(accounts.CheckAccountName)),
-		Area:   c.form.checked("area", signed.CheckName),
+		Name:   c.form.Text("name", request.Normalised(accounts.CheckAccountName)),
+		Area:   c.form.Text("area", signed.CheckName),
 	}
-	if c.form.has("state") {
+	if c.form.Has("state") {
 		command.Blocked = readBlockedState(c.form)
 	}
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	x, err := s.decideAccount(c, &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: command}})
@@ -104,9 +108,9 @@ func (s *service) createAccount(c *call) (*answer, error) {
 }
 
 // readBlockedState reads the field "state" of an account, and reports whether it is "blocked".
-func readBlockedState(f *form) bool {
+func readBlockedState(f *request.Form) bool {
 	const active, blocked = string(apiv1.AccountStateActive), string(apiv1.AccountStateBlocked)
-	return f.word("state", active, blocked) == blocked
+	return f.OneOf("state", active, blocked) == blocked
 }
 
 // changeAccount blocks, unblocks, moves, renames or exempts an account. A request may do only one of these,
@@ -115,35 +119,35 @@ func (s *service) changeAccount(c *call) (*answer, error) {
 	n := c.pathNumber("serial")
 	name := c.PathValue("account")
 	body := new(fsmpb.Body)
-	absent := func(field string) bool { return !c.form.has(field) }
+	absent := func(field string) bool { return !c.form.Has(field) }
 	asked := slices.DeleteFunc([]string{"state", "area", "name", "exempt"}, absent)
 	switch {
 	case len(asked) != 1:
-		c.form.fault("body", "set exactly one of state, area, name and exempt")
+		c.form.Rejectf("body", "set exactly one of state, area, name and exempt")
 	case asked[0] == "exempt":
 		body.Kind = &fsmpb.Body_ExemptAccount{ExemptAccount: &fsmpb.ExemptAccount{
-			Serial: n, Name: name, Exempt: c.form.flag("exempt"), UntilMs: c.form.endMillis("exempt_until"),
+			Serial: n, Name: name, Exempt: c.form.Bool("exempt"), UntilMs: c.form.EndMillis("exempt_until"),
 		}}
 	case asked[0] == "name":
 		body.Kind = &fsmpb.Body_RenameAccount{RenameAccount: &fsmpb.RenameAccount{
 			Serial:  n,
 			Name:    name,
-			NewName: c.form.checked("name", typed(accounts.CheckAccountName)),
-			Merge:   c.form.flag("merge"),
+			NewName: c.form.Text("name", request.Normalised(accounts.CheckAccountName)),
+			Merge:   c.form.Bool("merge"),
 			KeepId:  true,
 		}}
 	case asked[0] == "area":
 		body.Kind = &fsmpb.Body_MoveAccount{MoveAccount: &fsmpb.MoveAccount{
 			Serial: n,
 			Name:   name,
-			Area:   c.form.checked("area", signed.CheckName),
+			Area:   c.form.Text("area", signed.CheckName),
 		}}
 	case !readBlockedState(c.form):
 		body.Kind = &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{Serial: n, Name: name}}
 	default:
 		body.Kind = &fsmpb.Body_BlockAccount{BlockAccount: &fsmpb.BlockAccount{Serial: n, Name: name}}
 	}
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	x, err := s.decideAccount(c, body)
@@ -176,7 +180,7 @@ func (s *service) withLogin(v *fsm.View) func(*accounts.Account) apiv1.Account {
 	return func(a *accounts.Account) apiv1.Account {
 		out := s.accountOf(a)
 		out.Login = s.loginOf(v, a.Serial, a)
-		out.LastLogin = momentOf(a.LoginMs)
+		out.LastLogin = convert.OptionalTime(a.LoginMs)
 		out.ExternalID = a.Profile.GetExternalId()
 		return out
 	}
@@ -189,7 +193,7 @@ func (s *service) accountOf(a *accounts.Account) apiv1.Account {
 	}
 	exempt, until := a.Exempt(s.Node.Wall().UnixMilli())
 	out.Exempt = exempt
-	out.ExemptUntil = momentOf(until)
+	out.ExemptUntil = convert.OptionalTime(until)
 	if !a.Active() {
 		out.State = apiv1.AccountStateBlocked
 		out.Reason = a.Reason()
@@ -225,7 +229,7 @@ func (s *service) getContractTotals(c *call) (*answer, error) {
 
 func totalsOf(list []accounts.Totals, refused *fsmpb.Refusal) (*answer, error) {
 	if refused != nil {
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
 	out := apiv1.Totals{Areas: make(map[string]apiv1.AreaTotals, len(list))}
 	for _, x := range list {

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -27,7 +29,7 @@ const maxColumnOption = 1000
 // listOptions reads the query parameters that control how an account list is parsed.
 func (s *service) listOptions(c *call, serial uint64) (accountlist.Options, error) {
 	column := func(option accountlist.Option) string {
-		return c.query.name(string(option), func(field, text string) error {
+		return c.query.Text(string(option), func(field, text string) error {
 			if text == "" || len(text) > maxColumnOption {
 				return fmt.Errorf("%s: it has %d bytes, but must have 1 to %d", field, len(text), maxColumnOption)
 			}
@@ -35,7 +37,7 @@ func (s *service) listOptions(c *call, serial uint64) (accountlist.Options, erro
 		})
 	}
 	o := accountlist.Options{
-		Area: c.query.name(string(accountlist.OptionArea), signed.CheckName),
+		Area: c.query.Text(string(accountlist.OptionArea), signed.CheckName),
 		Name: column(accountlist.OptionName), ID: column(accountlist.OptionID), State: column(accountlist.OptionState),
 		DisplayName: func(option accountlist.Option) string { return "the parameter " + string(option) },
 		Areas: func() (areas []string, err error) {
@@ -45,7 +47,7 @@ func (s *service) listOptions(c *call, serial uint64) (accountlist.Options, erro
 			}
 			totals, refused := v.InstanceTotals(serial)
 			if refused != nil {
-				return nil, refusal(refused)
+				return nil, problems.FromRefusal(refused)
 			}
 			for _, x := range totals {
 				areas = append(areas, x.Area)
@@ -53,7 +55,7 @@ func (s *service) listOptions(c *call, serial uint64) (accountlist.Options, erro
 			return areas, nil
 		},
 	}
-	return o, c.query.done()
+	return o, c.query.Err()
 }
 
 // readAccounts parses an account list, and reports which columns it used. Its error lists the
@@ -82,23 +84,23 @@ func malformedList(err error) error {
 	if !errors.As(err, &wrong) {
 		return err
 	}
-	faults := make([]fault, len(wrong))
+	faults := make([]request.Fault, len(wrong))
 	var rows []apiv1.RejectedRow
 	for i, x := range wrong {
-		faults[i] = fault{field: "body", text: x.String()}
+		faults[i] = request.Fault{Field: "body", Message: x.String()}
 		if x.Line == 0 {
 			continue
 		}
-		faults[i].field = fmt.Sprint("line ", x.Line)
+		faults[i].Field = fmt.Sprint("line ", x.Line)
 		if len(rows) < maxRows {
 			line := uint32(x.Line) //nolint:gosec // G115: a body has far fewer than 2^32 lines
 			rows = append(rows, apiv1.RejectedRow{Line: line, Code: apiv1.CodeInvalid})
 		}
 	}
-	err = malformed(faults)
-	var p *problem
+	err = request.Malformed(faults)
+	var p *problems.Problem
 	if errors.As(err, &p) {
-		p.rows = rows
+		p.Rows = rows
 	}
 	return err
 }
@@ -121,7 +123,7 @@ func (s *service) exportAccounts(c *call) (*answer, error) {
 		return nil, err
 	}
 	if _, refused := v.Accounts(n, "", 1); refused != nil {
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
 	s.noteAccess(c, trail.AccessAccounts, fmt.Sprint("instance ", n))
 	write := func(w io.Writer) error { return writeAccounts(s.Node.Pacer().Writer(w), v, n) }
@@ -132,12 +134,12 @@ func writeAccounts(w io.Writer, v *fsm.View, serial uint64) error {
 	out := bufio.NewWriter(w) // Flush returns any write error
 	_, _ = out.WriteString(text.FormatCSVRow(accountlist.Columns) + "\r\n")
 	for after := ""; ; {
-		page, _ := v.Accounts(serial, after, maxLimit)
+		page, _ := v.Accounts(serial, after, request.MaxPageSize)
 		for _, a := range page {
 			row := accountlist.Account{Name: a.Name, Area: a.Area, Blocked: !a.Active()}
 			_, _ = out.WriteString(text.FormatCSVRow(row.Record()) + "\r\n")
 		}
-		if len(page) < maxLimit {
+		if len(page) < request.MaxPageSize {
 			return out.Flush()
 		}
 		after = page[len(page)-1].Name

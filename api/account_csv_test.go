@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -31,8 +32,8 @@ func FuzzReadAccounts(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		list, _, err := readAccounts(text, accountlist.Options{})
 		if err != nil {
-			if p := problemOf(err); list != nil || p.code != apiv1.CodeBadRequest || p.detail == "" || len(p.rows) > maxRows {
-				t.Fatalf("%d accounts, problem %s with %d rows: %s", len(list), p.code, len(p.rows), p.detail)
+			if p := problems.From(err); list != nil || p.Code != apiv1.CodeBadRequest || p.Detail == "" || len(p.Rows) > maxRows {
+				t.Fatalf("%d accounts, problem %s with %d rows: %s", len(list), p.Code, len(p.Rows), p.Detail)
 			}
 			return
 		}

@@ -11,6 +11,8 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -54,11 +56,11 @@ func (s *service) decideImport(c *call, command *fsmpb.ImportAccounts, out apiv1
 func (s *service) syncAccounts(c *call) (*answer, error) {
 	n := c.pathNumber("serial")
 	least := 1
-	if c.query.values.Has("areas") {
+	if c.query.Values.Has("areas") {
 		least = 0 // the last users of these areas may have left
 	}
 	list := readAccountList(c.form, false, least)
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	return s.decideSync(c, &fsmpb.SyncAccounts{Serial: n, Accounts: list})
@@ -73,11 +75,11 @@ func (s *service) syncStaged(c *call) (*answer, error) {
 }
 
 func (s *service) decideSync(c *call, command *fsmpb.SyncAccounts) (*answer, error) {
-	command.BlockMissing = c.query.small("block_missing", signed.MaxQuantity)
-	if areas := c.query.name("areas", checkAreas); areas != "" {
+	command.BlockMissing = c.query.Uint32("block_missing", signed.MaxQuantity)
+	if areas := c.query.Text("areas", request.CheckAreas); areas != "" {
 		command.Areas = strings.Split(areas, ",")
 	}
-	if err := c.query.done(); err != nil {
+	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: command}}
@@ -118,11 +120,11 @@ func (s *service) decideList(
 	}
 	keep := false
 	if err != nil {
-		p := problemOf(err)
-		if p.status() >= http.StatusInternalServerError || p.code == apiv1.CodeForbidden {
+		p := problems.From(err)
+		if p.Status() >= http.StatusInternalServerError || p.Code == apiv1.CodeForbidden {
 			return nil, err
 		}
-		switch p.code {
+		switch p.Code {
 		case apiv1.CodeStagingIncomplete, apiv1.CodeStagingMismatch, apiv1.CodeTooManyMissing,
 			apiv1.CodeChangedMeanwhile, apiv1.CodeIdempotencyMismatch:
 			keep = true
@@ -151,20 +153,6 @@ func (s *service) dropLists(c *call, serial uint64, lists ...string) {
 	}
 }
 
-// checkAreas validates a comma-separated list of areas.
-func checkAreas(field, text string) error {
-	areas := strings.Split(text, ",")
-	if len(areas) > signed.MaxAreas {
-		return fmt.Errorf("%s: %d entries exceed the limit of %d", field, len(areas), signed.MaxAreas)
-	}
-	for _, area := range areas {
-		if err := signed.CheckName(field, area); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func (s *service) dropStaged(c *call) (*answer, error) {
 	n := c.pathNumber("serial")
 	name := c.PathValue("staging")
@@ -175,7 +163,7 @@ func (s *service) dropStaged(c *call) (*answer, error) {
 		len(v.StagedAccounts(n, name)) == 0 && v.WriteForRequest(c.actor, c.requestKey) == nil {
 		c.setViewHeaders(v)
 		c.header.Set("Idempotency-Key", c.requestKey)
-		return nil, cmp.Or(c.authoriseCommand(v, body), error(refusal(accounts.NotStaged(name))))
+		return nil, cmp.Or(c.authoriseCommand(v, body), error(problems.FromRefusal(accounts.NotStaged(name))))
 	}
 	_, err := s.decide(c, body)
 	return &answer{status: http.StatusNoContent}, err
@@ -186,13 +174,13 @@ func (s *service) stageAccounts(c *call) (*answer, error) {
 	name := c.PathValue("staging")
 	part := uint32(c.pathNumber("part")) //nolint:gosec // G115: at most MaxParts
 	list := readAccountList(c.form, true, 1)
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	command := &fsmpb.StageAccounts{Serial: n, Staging: name, Part: part, Accounts: list}
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_StageAccounts{StageAccounts: command}})
 	if err != nil {
-		if p := problemOf(err); p.code == apiv1.CodeStagingLimitReached && !c.dryRun {
+		if p := problems.From(err); p.Code == apiv1.CodeStagingLimitReached && !c.dryRun {
 			s.dropLists(c, n, name)
 		}
 		return nil, err
@@ -210,57 +198,57 @@ func (s *service) stageAccounts(c *call) (*answer, error) {
 // checksum from the body.
 func stagedList(c *call) (uint64, *fsmpb.StagedList, error) {
 	n := c.pathNumber("serial")
-	staged := &fsmpb.StagedList{Staging: c.form.checked("staging", signed.CheckName)}
-	if !c.form.has("parts") {
-		c.form.fault("parts", "parts: the value is missing")
+	staged := &fsmpb.StagedList{Staging: c.form.Text("staging", signed.CheckName)}
+	if !c.form.Has("parts") {
+		c.form.Rejectf("parts", "parts: the value is missing")
 	}
-	staged.Parts = c.form.small("parts", accounts.MaxParts)
-	sum := c.form.text("sha256", 64)
+	staged.Parts = c.form.Uint32("parts", accounts.MaxParts)
+	sum := c.form.TextUpTo("sha256", 64)
 	var err error
 	staged.Sha256, err = hex.DecodeString(sum)
 	if err != nil || len(sum) != 64 || strings.ToLower(sum) != sum {
-		c.form.fault("sha256", "sha256: %.70q is not 64 lower-case hex digits", sum)
+		c.form.Rejectf("sha256", "sha256: %.70q is not 64 lower-case hex digits", sum)
 	}
-	return n, staged, c.form.done()
+	return n, staged, c.form.Finish()
 }
 
 // readAccountList reads the field "accounts". If staged is set, each account may also have a state and
 // a line number.
-func readAccountList(f *form, staged bool, least int) []*fsmpb.ListedAccount {
-	value, _ := f.take("accounts")
+func readAccountList(f *request.Form, staged bool, least int) []*fsmpb.ListedAccount {
+	value, _ := f.Value("accounts")
 	items, isList := value.([]any)
 	if !isList || len(items) < least || len(items) > accounts.MaxInline {
-		f.fault("accounts", "accounts: it must be a list of %d to %d users", least, accounts.MaxInline)
+		f.Rejectf("accounts", "accounts: it must be a list of %d to %d users", least, accounts.MaxInline)
 		return nil
 	}
 	list := make([]*fsmpb.ListedAccount, 0, len(items))
 	for i, item := range items {
-		fields, isObject := item.(object)
+		fields, isObject := item.(request.Object)
 		if !isObject {
-			f.fault("accounts", "accounts, number %d: it is %s instead of an object", i+1, typeName(item))
+			f.Rejectf("accounts", "accounts, number %d: it is %s instead of an object", i+1, request.TypeName(item))
 			continue
 		}
-		inner := newForm(fields)
-		check := typed(accounts.CheckAccountName)
+		inner := request.NewForm(fields)
+		check := request.Normalised(accounts.CheckAccountName)
 		if staged {
 			// A staged name is stored exactly as it was sent, so check it in that form.
 			check = accounts.CheckAccountName
 		}
-		a := &fsmpb.ListedAccount{Name: inner.checked("name", check), Area: inner.checked("area", signed.CheckName)}
-		a.ExternalId = inner.optional("external_id", plain.CheckLine)
-		if staged && inner.has("state") {
+		a := &fsmpb.ListedAccount{Name: inner.Text("name", check), Area: inner.Text("area", signed.CheckName)}
+		a.ExternalId = inner.OptionalText("external_id", plain.CheckLine)
+		if staged && inner.Has("state") {
 			a.Blocked = readBlockedState(inner)
 		}
 		if staged {
-			a.Line = inner.small("line", signed.MaxQuantity)
+			a.Line = inner.Uint32("line", signed.MaxQuantity)
 		}
-		_ = inner.done() // adds unknown fields to inner.faults
+		_ = inner.Finish() // adds unknown fields to inner.faults
 		where := fmt.Sprintf("accounts, number %d", i+1)
 		if a.Line != 0 {
 			where = fmt.Sprintf("line %d", a.Line)
 		}
-		for _, x := range inner.faults {
-			f.fault("accounts", "%s: %s", where, x.text)
+		for _, x := range inner.Faults {
+			f.Rejectf("accounts", "%s: %s", where, x.Message)
 		}
 		list = append(list, a)
 	}

@@ -3,6 +3,7 @@ package api
 import (
 	"strings"
 
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
@@ -10,13 +11,13 @@ import (
 )
 
 func (s *service) activate(c *call) (*answer, error) {
-	command := &fsmpb.ActivateInstance{Key: c.form.document("key", signed.LicenseKeyKind)}
-	if c.form.has("active") {
+	command := &fsmpb.ActivateInstance{Key: c.form.Document("key", signed.LicenseKeyKind)}
+	if c.form.Has("active") {
 		command.Reports = true
-		command.Active = c.form.quantities("active", 0)
+		command.Active = c.form.Quantities("active", 0)
 		command.Sender = s.reportSender(c)
 	}
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	return s.decideReport(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivateInstance{ActivateInstance: command}})
@@ -27,7 +28,7 @@ func (s *service) reportSender(c *call) string {
 	const name = "Licet-Sender"
 	sender := strings.Join(c.Header[name], ", ")
 	if err := signed.CheckName(name, sender); err != nil && c.Header[name] != nil {
-		c.form.fault(name, "%s", err)
+		c.form.Rejectf(name, "%s", err)
 	}
 	if !s.Node.View().Follows(rules.ReportsNameSenders) {
 		return ""
@@ -37,8 +38,8 @@ func (s *service) reportSender(c *call) string {
 
 func (s *service) addReported(c *call) (*answer, error) {
 	n := c.pathNumber("serial")
-	command := &fsmpb.AddReported{Serial: n, Area: c.form.checked("area", signed.CheckName)}
-	if err := c.form.done(); err != nil {
+	command := &fsmpb.AddReported{Serial: n, Area: c.form.Text("area", signed.CheckName)}
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	return s.decideReport(c, &fsmpb.Body{Kind: &fsmpb.Body_AddReported{AddReported: command}})
@@ -54,5 +55,5 @@ func (s *service) decideReport(c *call, body *fsmpb.Body) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ok(instanceOf(accounts.InstanceStatusFromProto(o.GetInstance()))), nil
+	return ok(convert.Instance(accounts.InstanceStatusFromProto(o.GetInstance()))), nil
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -10,6 +9,9 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
@@ -36,7 +38,7 @@ func (s *service) anchor(c *call, command *fsmpb.Command) {
 // isHome reports whether this node is at the caller's site (rule S6). known is false if the caller's
 // address is in no site's networks.
 func (s *service) isHome(c *call) (home, known bool) {
-	site := s.Node.View().SiteOf(func() netip.Addr { return parseAddress(addressOf(c.Request, s.TrustedProxies)) })
+	site := s.Node.View().SiteOf(func() netip.Addr { return request.ParseAddress(request.ClientAddress(c.Request, s.TrustedProxies)) })
 	if site == "" {
 		return false, false
 	}
@@ -58,7 +60,7 @@ func (s *service) renewOrExtend(c *call, renewal *fsmpb.Renew) (*fsmpb.Outcome, 
 	shortened := *c
 	shortened.ctx = ctx
 	o, err := s.decide(&shortened, body)
-	if err == nil || c.ctx.Err() != nil || !isUnreachable(err) {
+	if err == nil || c.ctx.Err() != nil || !problems.IsUnreachable(err) {
 		return o, err
 	}
 	return c.localOutcome(s.Node.Extend(renewal), err)
@@ -73,14 +75,9 @@ func (c *call) localOutcome(o *fsmpb.Outcome, cause error) (*fsmpb.Outcome, erro
 	c.header.Set("Licet-Index", "0")
 	c.header.Set("Licet-Term", "0")
 	if o.Refusal != nil {
-		return nil, refusal(o.Refusal)
+		return nil, problems.FromRefusal(o.Refusal)
 	}
 	return o, nil
-}
-
-func isUnreachable(err error) bool {
-	code := problemOf(err).code
-	return code == apiv1.CodeNoLeader || code == apiv1.CodeOutcomeUnknown || code == apiv1.CodeTimeout
 }
 
 // awaitAnchors waits briefly for a view that includes the outcome and for which waits returns false. It
@@ -110,26 +107,26 @@ func (s *service) waitsFor(c *call, o *fsmpb.Outcome, out *apiv1.LeaseEnded) {
 	if a == nil || s.awaitAnchors(c, o, func(v *fsm.View) bool { return v.AwaitedAnchor(out.Lease) != nil }) {
 		return
 	}
-	if c.dryRun && !s.isIsolated(c, siteOf(a)) {
+	if c.dryRun && !s.isIsolated(c, convert.HomeSite(a)) {
 		return
 	}
 	if now := s.Node.View().AwaitedAnchor(out.Lease); now != nil {
 		// The current status no longer lists the home nodes that have confirmed.
 		a = now
 	}
-	out.WaitsFor = siteOf(a)
-	out.EndsBy = untilOf(a)
+	out.WaitsFor = convert.HomeSite(a)
+	out.EndsBy = convert.PartitionGraceEnd(a)
 }
 
 // withWaiting adds the isolated site that still holds an ended lease's seats to the error, if there is one.
-func withWaiting(p *problem, lease uint64, a *fsmpb.AnchorStatus) *problem {
+func withWaiting(p *problems.Problem, lease uint64, a *fsmpb.AnchorStatus) *problems.Problem {
 	if a == nil {
 		return p
 	}
-	until := untilOf(a).Format(time.RFC3339)
-	p.detail = fmt.Sprintf("Lease %d was revoked. It will end when %s is reachable again, or at %s at the latest.",
-		lease, siteOf(a), until)
-	return p.with("waits_for", apiv1.Text(siteOf(a))).with("ends_by", apiv1.Text(until))
+	until := convert.PartitionGraceEnd(a).Format(time.RFC3339)
+	p.Detail = fmt.Sprintf("Lease %d was revoked. It will end when %s is reachable again, or at %s at the latest.",
+		lease, convert.HomeSite(a), until)
+	return p.WithFact("waits_for", apiv1.Text(convert.HomeSite(a))).WithFact("ends_by", apiv1.Text(until))
 }
 
 func (s *service) isIsolated(c *call, site string) bool {
@@ -137,44 +134,11 @@ func (s *service) isIsolated(c *call, site string) bool {
 	return riding != nil && slices.ContainsFunc(*riding, func(x apiv1.RidingSite) bool { return x.Site == site })
 }
 
-// siteOf returns the site of a lease's home node, or "" if it has none.
-func siteOf(a *fsmpb.AnchorStatus) string {
-	site, _, _ := seats.SplitAnchor(a.GetNode())
-	return site
-}
-
-func untilOf(a *fsmpb.AnchorStatus) *time.Time {
-	if a == nil {
-		return nil
-	}
-	return new(time.UnixMilli(a.UntilMs).UTC())
-}
-
-// withIsolation adds facts to the error of an isolated node, so that clients can tell a network
-// partition from a leader election.
-func withIsolation(p *problem, err error) *problem {
-	if site, since := isolationOf(err); since > 0 {
-		return p.with("site", apiv1.Text(site)).with("alone_seconds", apiv1.Number(int64(since/time.Second)))
-	}
-	return p
-}
-
-// isolationOf returns for how long the node has been isolated, or 0 if the error has another reason.
-func isolationOf(err error) (site string, since time.Duration) {
-	var cut interface {
-		Alone() (site string, since time.Duration)
-	}
-	if errors.As(err, &cut) {
-		return cut.Alone()
-	}
-	return "", 0
-}
-
 func (s *service) declareDark(c *call) (*answer, error) {
 	site := c.PathValue("site")
 	for _, anchor := range s.Node.View().DarkAnchors(site) {
 		if _, node, _ := seats.SplitAnchor(anchor); s.Node.IsHomeNodeReachable(c.ctx, anchor) {
-			return nil, problemf(apiv1.CodeSiteAnswers,
+			return nil, problems.Newf(apiv1.CodeSiteAnswers,
 				"Site %s can't be marked as down: its node %s is reachable, so programs may still be running there.",
 				site, node)
 		}

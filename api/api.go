@@ -31,6 +31,8 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/limits"
+	"github.com/licet/licet/api/internal/waiters"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/system/intake"
@@ -96,15 +98,15 @@ type Options struct {
 type service struct {
 	// Options are read-only after New.
 	Options
-	waiters   waiters
-	waits     waitCounter
-	limits    atomic.Pointer[limits]
+	waiters   waiters.Set
+	waits     limits.WaitCounter
+	limits    atomic.Pointer[limits.RateLimiter]
 	uses      tokenUses
 	poolCache poolCache
 	// backups is a semaphore that limits concurrent backups.
 	backups chan struct{}
 	// readings limits concurrent reports and searches for a person, and serving the requests of hosted customers.
-	readings, serving quotaCounter
+	readings, serving limits.QuotaCounter
 	// scrapes is a semaphore that limits concurrent metrics scrapes.
 	scrapes chan struct{}
 	// searchers has the customers for which a search for a person is running.
@@ -183,7 +185,7 @@ func New(o Options) (*Handler, error) {
 	}
 	s := &service{
 		Options:   o,
-		waits:     waitCounter{Max: o.MaxWaits, MaxEach: o.MaxWaitsEach},
+		waits:     limits.WaitCounter{Max: o.MaxWaits, MaxEach: o.MaxWaitsEach},
 		drained:   make(chan struct{}),
 		bodies:    semaphore.NewWeighted(bodyRoom),
 		poolCache: newPoolCache(),
@@ -194,6 +196,6 @@ func New(o Options) (*Handler, error) {
 	s.waiters.ReadView = s.viewAt
 	s.maxBody.Store(o.MaxBody)
 	s.tokens.Store(&o.Tokens)
-	s.limits.Store(newLimits(o.Rates))
+	s.limits.Store(limits.NewRateLimiter(o.Rates))
 	return &Handler{s.observed(s.rated(s.routed(routes))), s}, nil
 }

@@ -1,304 +1,40 @@
 package api
 
 import (
-	"cmp"
 	"encoding/hex"
-	"errors"
-	"fmt"
-	"math"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/fsm/store"
-	"github.com/licet/licet/fsm/subject"
-	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit/auditdir"
-	"github.com/licet/licet/internal/audit/auditfile"
-	"github.com/licet/licet/internal/audit/auditindex"
-	"github.com/licet/licet/internal/audit/fold"
 	"github.com/licet/licet/internal/input/names"
 )
 
-const (
-	// maxScan limits how many rows one request examines, so that a filter without matches still
-	// returns quickly.
-	maxScan = 20_000
-	// maxSkipped limits how many heartbeat rows a request skips in addition. Only the newest rows
-	// include heartbeats.
-	maxSkipped = 1_000_000
-	// scanRows is the number of rows read at a time. It equals one block of the index.
-	scanRows = auditindex.BlockEntries
-	// maxRowBytes limits the size of a page, because one row can list thousands of seats.
-	maxRowBytes = 4 << 20
-)
-
-// auditFilter selects audit rows. An empty field matches every row.
-type auditFilter struct {
-	actor, kind, outcome, requestID string
-	// without lists the kinds to leave out.
-	without []string
-}
-
-func (f *auditFilter) fits(w *trail.Write) bool {
-	switch {
-	case f.actor != "" && !sentBy(w, f.actor),
-		f.requestID != "" && w.RequestID() != f.requestID,
-		f.kind != "" && w.KindName() != f.kind:
-		return false
-	}
-	if slices.Contains(f.without, w.KindName()) {
-		return false
-	}
-	if f.outcome == "" {
-		return true
-	}
-	o, err := w.DecodeOutcome()
-	if err != nil {
-		return false
-	}
-	refused := o.GetRefusal()
-	return outcomeName(refused.GetCode()) == f.outcome || f.outcome == "refused" && refused != nil
-}
-
-// sentBy reports whether actor sent a row. For a caller who signed in with OpenID Connect, actor may
-// also be their name.
-func sentBy(w *trail.Write, actor string) bool {
-	if w.Actor() == actor || !strings.HasPrefix(w.Actor(), "oidc-") {
-		return w.Actor() == actor
-	}
-	o, err := w.DecodeOutcome()
-	return err == nil && names.Key(o.ActorName) == names.Key(actor)
-}
-
-func outcomeName(code string) string {
-	if code == "" {
-		return "ok"
-	}
-	return code
-}
-
-// readAuditFilter reads the filter from the query parameters.
-func readAuditFilter(q *query) auditFilter {
-	return auditFilter{
-		actor: q.name("actor", typed(plain.CheckLine)), kind: q.name("kind", checkWord),
-		outcome: q.name("outcome", checkWord), requestID: q.name("request_id", checkRequestID),
-	}
-}
-
-// auditScan collects the rows for one page of the audit trail.
-type auditScan struct {
-	filter auditFilter
-	topic  topic
-	limit  int
-	// collector, if it is set, receives the rows instead of the page. results adds each row's result.
-	collector *eventCollector
-	results   bool
-	// floor is the last row that a backward scan need not look at.
-	floor uint64
-	// sighted lets a backward scan skip the rows of other customers.
-	sighted auditindex.UserEntries
-	// whole means that the page also includes each row in its raw, chained form. bytes is the size
-	// of the rows collected so far.
-	whole  bool
-	bytes  int
-	read   func(after uint64, limit int) ([]*trail.Write, error)
-	search *auditindex.Search
-	yield  func() error
-	view   *fsm.View
-	// oldest and last are the numbers of the first and last row in the view.
-	oldest, last uint64
-
-	rows    []*trail.Write
-	missing []apiv1.AuditRange
-	// scanned counts the rows examined. begin and end are the first and last row of the range
-	// covered.
-	scanned    uint64
-	begin, end uint64
-	// skipped counts the skipped heartbeat rows.
-	skipped uint64
-}
-
-// forward scans from the given row towards the newest.
-func (s *auditScan) forward(after uint64) error {
-	s.begin, s.end = after+1, after
-	for s.end < s.last && s.shouldContinue() {
-		part := s.part(s.end + 1)
-		if part.CanSkip {
-			s.end = part.To
-			continue
-		}
-		rows, err := s.rowsOf(part, s.end+1, part.To)
-		if err != nil {
-			return err
-		}
-		for _, w := range rows {
-			if w.Seq > s.end && !s.full() {
-				s.gap(s.end+1, w.FirstSeq()-1)
-				s.end = w.Seq
-				s.take(w)
-			}
-		}
-		if len(rows) == 0 && part.ReadEntries == nil {
-			part.To = s.last
-		}
-		if !s.full() && (len(rows) == 0 || part.ReadEntries != nil) {
-			s.gap(s.end+1, part.To)
-			s.end = part.To
-		}
-	}
-	return nil
-}
-
-// backward scans from the given row towards the oldest, one block at a time. It leaves the
-// collected rows in ascending order.
-func (s *auditScan) backward(before uint64) error {
-	s.end = min(before-1, s.last)
-	s.begin = s.end + 1
-	for s.begin > s.floor+1 && s.shouldContinue() {
-		part := s.sighted.Part(s.begin-1, s.part)
-		if part.CanSkip {
-			s.begin = part.From
-			continue
-		}
-		rows, err := s.rowsOf(part, part.From, s.begin-1)
-		if err != nil {
-			return err
-		}
-		rows = slices.DeleteFunc(rows, func(w *trail.Write) bool { return w.FirstSeq() >= s.begin })
-		if len(rows) == 0 {
-			part.From = s.lastBefore(part.From) + 1
-		}
-		for i := len(rows) - 1; i >= 0 && !s.full(); i-- {
-			w := rows[i]
-			s.gap(w.Seq+1, s.begin-1)
-			if w.Seq < s.begin {
-				s.take(w)
-			}
-			s.begin = w.FirstSeq()
-		}
-		if !s.full() {
-			s.gap(part.From, s.begin-1)
-			s.begin = min(s.begin, part.From)
-		}
-	}
-	slices.Reverse(s.rows)
-	slices.Reverse(s.missing)
-	return nil
-}
-
-func (s *auditScan) shouldContinue() bool {
-	return s.scanned < maxScan && s.skipped < maxSkipped && !s.full()
-}
-
-// terms returns the terms to look up in the index. The index doesn't hold the outcome group
-// "refused".
-func (s *auditScan) terms() []string {
-	f := s.filter
-	t := s.topic
-	terms := []string{f.requestID, f.kind, f.actor, strings.TrimPrefix(f.outcome, "refused"), t.pool, t.user}
-	if t.lease != 0 {
-		terms = append(terms, auditfile.LeaseTerm(t.lease))
-	}
-	return terms
-}
-
-// part returns the part of the trail around a row. It prefers the state's rows, because the files
-// may have folded them.
-func (s *auditScan) part(row uint64) auditindex.Part {
-	p := s.search.Part(row)
-	switch {
-	case p.ReadEntries == nil || p.To < s.oldest:
-	case row < s.oldest:
-		p = auditindex.Part{From: p.From, To: s.oldest - 1}
-	default:
-		from := (row-1)/scanRows*scanRows + 1
-		p = auditindex.Part{From: max(from, s.oldest), To: from + scanRows - 1}
-	}
-	p.To = min(p.To, s.last)
-	return p
-}
-
-// rowsOf returns the rows of a part that cover the range from..to. It may return more.
-func (s *auditScan) rowsOf(p auditindex.Part, from, to uint64) ([]*trail.Write, error) {
-	if p.ReadEntries == nil {
-		return s.read(from-1, int(min(to-from+1, scanRows)))
-	}
-	rows, err := p.ReadEntries(from, to)
-	return rows, cmp.Or(err, s.yield())
-}
-
-// lastBefore returns the number of the last row that this node has before the given one. It lets a
-// scan jump over a gap, which may be millions of rows long.
-func (s *auditScan) lastBefore(row uint64) uint64 {
-	switch w, err := auditdir.LastBefore(math.MaxInt64, row-1, nil, s.read); {
-	case err != nil:
-		return row - 1 // the next read will report the error
-	case w != nil:
-		return w.Seq
-	}
-	return 0
-}
-
-func (s *auditScan) take(w *trail.Write) {
-	switch {
-	case s.collector != nil && !fold.IsHeartbeat(w):
-		s.collector.take(w)
-	case s.collector == nil && s.filter.fits(w) && s.topic.fits(w):
-		s.rows = append(s.rows, w)
-		s.bytes += len(w.Body()) + len(w.Outcome())
-	case fold.IsHeartbeat(w):
-		s.skipped++
-		return
-	}
-	s.scanned++
-}
-
-func (s *auditScan) full() bool {
-	if s.collector != nil {
-		return s.collector.full()
-	}
-	return len(s.rows) >= s.limit || s.bytes >= maxRowBytes
-}
-
-// gap records a range of missing rows, unless it is empty. It merges the range with the previous
-// one if they touch.
-func (s *auditScan) gap(from, to uint64) {
-	if from > to {
-		return
-	}
-	if n := len(s.missing); n > 0 && s.missing[n-1].From == to+1 {
-		s.missing[n-1].From = from
-		return
-	}
-	s.missing = append(s.missing, apiv1.AuditRange{From: from, To: to})
-}
-
 func (s *service) listAudit(c *call) (*answer, error) {
-	after := c.query.number("after", 0, maxSerial, 0)
-	before := c.query.number("before", 1, maxSerial, maxSerial)
-	from := c.query.moment("from", time.Time{})
-	forward := c.query.values.Has("after") || !from.IsZero()
-	if forward && c.query.values.Has("before") {
-		c.query.fault("before", "before: it can't be combined with after or from")
+	after := c.query.Number("after", 0, request.MaxID, 0)
+	before := c.query.Number("before", 1, request.MaxID, request.MaxID)
+	from := c.query.Time("from", time.Time{})
+	forward := c.query.Values.Has("after") || !from.IsZero()
+	if forward && c.query.Values.Has("before") {
+		c.query.Reject("before", "before: it can't be combined with after or from")
 	}
 	scan := &auditScan{
-		limit:  c.query.limit(),
-		whole:  c.query.flag("row"),
-		filter: readAuditFilter(c.query), results: c.query.flag("results"),
+		limit:  c.query.PageSize(),
+		whole:  c.query.Bool("row"),
+		filter: readAuditFilter(c.query), results: c.query.Bool("results"),
 		topic: topic{
-			pool:            c.query.name("pool", signed.CheckName),
-			user:            names.Key(c.query.name("user", typed(plain.CheckLine))),
-			lease:           c.query.number("lease", 1, maxSerial, 0),
-			withoutRenewals: c.query.choice("renewals", "true", "false") == "false",
+			pool:            c.query.Text("pool", signed.CheckName),
+			user:            names.Key(c.query.Text("user", request.Normalised(plain.CheckLine))),
+			lease:           c.query.Number("lease", 1, request.MaxID, 0),
+			withoutRenewals: c.query.OneOf("renewals", "true", "false") == "false",
 		},
 	}
-	if kinds := c.query.name("without", checkWords); kinds != "" {
+	if kinds := c.query.Text("without", request.CheckWords); kinds != "" {
 		scan.filter.without = strings.Split(kinds, ",")
 	}
 	v, err := s.view(c)
@@ -329,82 +65,6 @@ func (s *service) listAudit(c *call) (*answer, error) {
 	return scan.page(hex.EncodeToString(chain[:]))
 }
 
-// beginScan gives a scan this node's rows. The caller closes scan.search.
-func (s *service) beginScan(c *call, v *fsm.View, scan *auditScan, yield func() error) {
-	scan.oldest = v.OldestWrite()
-	scan.last, _, _ = v.Chain()
-	scan.view = v
-	scan.search = s.Node.TrailIndex().Search(scan.terms()...)
-	scan.yield = yield
-	scan.read = func(after uint64, limit int) ([]*trail.Write, error) {
-		rows, err := s.Node.Trail(c.ctx, v, after, limit)
-		return rows, cmp.Or(err, yield())
-	}
-}
-
-func (s *auditScan) page(chain string) (*answer, error) {
-	page := apiv1.AuditList{
-		Rows:     make([]apiv1.AuditRow, 0, len(s.rows)),
-		Last:     s.last,
-		Chain:    chain,
-		Oldest:   s.oldest,
-		Missing:  s.missing,
-		Searched: s.scanned,
-	}
-	page.ClockSetbacks = clockSetbacksOf(s.view.ClockSetbacks())
-	show := auditRowOf
-	if s.results || s.topic != (topic{}) {
-		show = eventOf
-	}
-	for _, w := range s.rows {
-		row, err := show(w, s.view)
-		if err := cmp.Or(err, s.yield()); err != nil {
-			return nil, err
-		}
-		s.topic.narrow(&row)
-		if s.whole {
-			row.Row = new(trail.RowEncoder).Encode(w)
-		}
-		page.Rows = append(page.Rows, row)
-	}
-	if s.end < s.last {
-		page.Next = s.end
-	}
-	if s.begin > 1 {
-		page.Previous = s.begin
-	}
-	return ok(page), nil
-}
-
-func checkWord(field, text string) error {
-	if text == "" || len(text) > 64 || strings.Trim(text, "abcdefghijklmnopqrstuvwxyz_") != "" || text[0] == '_' {
-		return fmt.Errorf("%s: it must be 1 to 64 lower-case letters or underscores, starting with a letter", field)
-	}
-	return nil
-}
-
-// maxWords bounds a list of words with commas, in bytes.
-const maxWords = 1000
-
-func checkWords(field, text string) error {
-	if len(text) > maxWords {
-		return fmt.Errorf("%s: %d bytes exceed the limit of %d", field, len(text), maxWords)
-	}
-	for word := range strings.SplitSeq(text, ",") {
-		if err := checkWord(field, word); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func checkRequestID(field, text string) error {
-	if err := trail.CheckRequestID(text); err != nil {
-		return fmt.Errorf("%s: %w", field, err)
-	}
-	return nil
-}
-
 func (s *service) getAuditRow(c *call) (*answer, error) {
 	seq := c.pathNumber("seq")
 	v, err := s.view(c)
@@ -413,27 +73,27 @@ func (s *service) getAuditRow(c *call) (*answer, error) {
 	}
 	last, _, _ := v.Chain()
 	if seq > last {
-		return nil, problemf(apiv1.CodeAuditRowNotFound, "There is no audit entry %d; the newest is %d.", seq, last).
-			with("last", entryFact(last))
+		return nil, problems.Newf(apiv1.CodeAuditRowNotFound, "There is no audit entry %d; the newest is %d.", seq, last).
+			WithFact("last", entryFact(last))
 	}
 	rows, err := s.Node.Trail(c.ctx, v, seq-1, 1)
 	if err != nil {
 		return nil, err
 	}
 	if len(rows) > 0 && rows[0].Seq != seq && rows[0].FirstSeq() <= seq {
-		p := problemf(apiv1.CodeAuditRowNotFound,
+		p := problems.Newf(apiv1.CodeAuditRowNotFound,
 			"Node %s has compacted audit entry %d, because it was a renewal, a ticket keep-alive or a repeated denial.",
 			s.Node.ID(), seq)
-		p.next = "Look for the checkout, or for the first and the last of the denials. Those entries are kept."
+		p.Next = "Look for the checkout, or for the first and the last of the denials. Those entries are kept."
 		return nil, p
 	}
 	if len(rows) == 0 || rows[0].Seq != seq {
-		return nil, problemf(apiv1.CodeAuditRowNotFound,
+		return nil, problems.Newf(apiv1.CodeAuditRowNotFound,
 			"Node %s no longer has audit entry %d. The replicated state starts at entry %d, "+
 				"and this node's audit files don't have the one that you requested.", s.Node.ID(), seq, v.OldestWrite())
 	}
 	s.noteRows(c, false)
-	row, err := auditRowOf(rows[0], v)
+	row, err := convert.AuditEntry(rows[0], v)
 	if err != nil {
 		return nil, err
 	}
@@ -443,47 +103,4 @@ func (s *service) getAuditRow(c *call) (*answer, error) {
 // entryFact returns the number of an audit entry as a fact for a problem.
 func entryFact(seq uint64) apiv1.Fact {
 	return apiv1.Number(int64(seq)) //nolint:gosec // G115: the audit trail never comes near 2^63 entries
-}
-
-// auditRowOf converts an audit row for the API. For a refused command it includes the reason.
-func auditRowOf(w *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
-	o, err := w.DecodeOutcome()
-	if err != nil {
-		return apiv1.AuditRow{}, err
-	}
-	row := apiv1.AuditRow{
-		Seq:       w.Seq,
-		Index:     w.Index,
-		Time:      time.UnixMilli(w.WallMs).UTC(),
-		Actor:     w.Actor(),
-		RequestID: w.RequestID(),
-		Kind:      w.KindName(),
-		Outcome:   outcomeName(o.GetRefusal().GetCode()),
-		Chain:     hex.EncodeToString(w.Chain[:]),
-		Source:    apiv1.AuditSourceState,
-		Erased:    w.Erased(),
-	}
-	if token := v.TokenOfActor(row.Actor); token != nil {
-		row.ActorName = token.Name
-	}
-	row.Folded, row.Repeats = w.Seq-w.FirstSeq(), w.Occurrences()-1
-	if row.Folded > 0 {
-		row.ChainBefore = hex.EncodeToString(w.Fold.Before[:])
-	}
-	if row.Kind == "" {
-		row.Kind = "kind " + strconv.FormatUint(uint64(w.Kind), 10)
-	}
-	if w.Seq < v.OldestWrite() {
-		row.Source = apiv1.AuditSourceFile
-	}
-	if o.Refusal != nil {
-		p := refusal(o.Refusal)
-		row.Detail = p.detail
-		row.Next = p.next
-		row.Facts = p.facts
-	}
-	if row.Subject, err = subject.Of(w); errors.Is(err, store.ErrUnknown) {
-		err = nil
-	}
-	return row, cmp.Or(err, addStory(&row, w))
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
@@ -49,21 +50,6 @@ const unseenTokens = 16
 // catchUpTimeout limits how long the node tries to catch up for an unseen token.
 const catchUpTimeout = 2 * time.Second
 
-// Values of the WWW-Authenticate header (RFC 6750, section 3).
-const (
-	challengeNone    = `Bearer realm="licet"`
-	challengeInvalid = `Bearer realm="licet", error="invalid_token"`
-	challengeScope   = `Bearer realm="licet", error="insufficient_scope"`
-)
-
-// unauthorized returns the problem for a caller who could not be authenticated. The message must
-// not quote the token.
-func unauthorized(challenge, format string, args ...any) *problem {
-	p := problemf(apiv1.CodeUnauthorized, format, args...)
-	p.challenge = challenge
-	return p
-}
-
 // authenticate identifies the caller. If the principal is limited to one user, it adds all
 // spellings of that user's name (rule N1).
 func (s *service) authenticate(c *call) (roles.Principal, error) {
@@ -73,9 +59,9 @@ func (s *service) authenticate(c *call) (roles.Principal, error) {
 	}
 	// A block revokes API tokens, but can't revoke a sign-in (rule R7).
 	if p.Person != "" && s.Node.View().BlockedAt(p.Scope.Customer, names.Person(p.Person)) {
-		denied := refusal(refusals.New(refusals.PersonBlocked, "user", p.Person))
-		denied.code = apiv1.CodeForbidden
-		denied.challenge = challengeScope
+		denied := problems.FromRefusal(refusals.New(refusals.PersonBlocked, "user", p.Person))
+		denied.Code = apiv1.CodeForbidden
+		denied.Challenge = problems.ChallengeScope
 		return roles.Principal{}, denied
 	}
 	return p, err
@@ -89,11 +75,11 @@ func (s *service) identify(c *call) (roles.Principal, error) {
 		return s.byCertificate(c.Request)
 	}
 	if len(presented) > 1 {
-		return roles.Principal{}, unauthorized(challengeInvalid, "There are %d Authorization headers instead of one.", len(presented))
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid, "There are %d Authorization headers instead of one.", len(presented))
 	}
 	scheme, token, _ := strings.Cut(presented[0], " ")
 	if !strings.EqualFold(scheme, "Bearer") || token == "" {
-		return roles.Principal{}, unauthorized(challengeNone, "The Authorization header doesn't contain a bearer token.")
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone, "The Authorization header doesn't contain a bearer token.")
 	}
 	if id, secret, ok := connection.ParseToken(token); ok {
 		return s.byToken(c, id, secret)
@@ -116,7 +102,7 @@ func isJWT(token string) bool { return strings.Count(token, ".") == 2 }
 func (s *service) byLicenseKey(text string) (roles.Principal, error) {
 	v := s.Node.View()
 	if v.ClusterID() == "" {
-		return roles.Principal{}, notInitialised()
+		return roles.Principal{}, problems.NotInitialised()
 	}
 	var key *signed.LicenseKey
 	document, err := signed.Received(text, signed.LicenseKeyKind)
@@ -124,13 +110,13 @@ func (s *service) byLicenseKey(text string) (roles.Principal, error) {
 		key, err = signed.VerifyLicenseKey(document, v.SigningKeys())
 	}
 	if err != nil {
-		p := unauthorized(challengeInvalid, "The license key is incomplete, was altered, or is not from this license server.")
-		p.next = "Copy the whole key again, or ask your license administrator for a new one."
+		p := problems.Unauthorized(problems.ChallengeInvalid, "The license key is incomplete, was altered, or is not from this license server.")
+		p.Next = "Copy the whole key again, or ask your license administrator for a new one."
 		return roles.Principal{}, p
 	}
 	if v.KeyReplaced(key) {
-		p := unauthorized(challengeInvalid, "The license key of instance %d has been replaced.", key.Serial)
-		p.next = "Ask your license administrator for the new key."
+		p := problems.Unauthorized(problems.ChallengeInvalid, "The license key of instance %d has been replaced.", key.Serial)
+		p.Next = "Ask your license administrator for the new key."
 		return roles.Principal{}, p
 	}
 	return roles.LicenseeOf(key.Serial), nil
@@ -150,19 +136,7 @@ func (s *service) byIssuer(c *call, token string) (roles.Principal, error) {
 	if err == nil || c.personal && p.Person != "" {
 		return p, nil
 	}
-	return roles.Principal{}, withChallenge(err)
-}
-
-// withChallenge returns the problem for an error about an OpenID Connect token.
-func withChallenge(err error) *problem {
-	refused := problemOf(err)
-	switch refused.code {
-	case apiv1.CodeUnauthorized:
-		refused.challenge = challengeInvalid
-	case apiv1.CodeForbidden:
-		refused.challenge = challengeScope
-	}
-	return refused
+	return roles.Principal{}, problems.WithChallenge(err)
 }
 
 // givenRole returns the token through which an operator has assigned a role to the person, or nil. That
@@ -200,7 +174,7 @@ func (s *service) byFile(token string) (roles.Principal, error) {
 		}
 	}
 	if found < 0 {
-		return roles.Principal{}, unauthorized(challengeInvalid, "This node doesn't recognise the bearer token.")
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid, "This node doesn't recognise the bearer token.")
 	}
 	return tokens[found].Principal, nil
 }
@@ -226,8 +200,8 @@ func (s *service) byToken(c *call, id uint64, secret []byte) (roles.Principal, e
 	v, err := s.viewForToken(c, id)
 	if err != nil {
 		// Callers take 401 as final, so a job would give up its place in the queue.
-		p := problemf(apiv1.CodeNotReady, "This node can't check the token until it has caught up with the cluster.")
-		p.cause = err
+		p := problems.Newf(apiv1.CodeNotReady, "This node can't check the token until it has caught up with the cluster.")
+		p.Cause = err
 		return roles.Principal{}, p
 	}
 	hash := sha256.Sum256(secret)
@@ -238,12 +212,12 @@ func (s *service) byToken(c *call, id uint64, secret []byte) (roles.Principal, e
 	}
 	switch {
 	case subtle.ConstantTimeCompare(hash[:], known[:]) != 1:
-		return roles.Principal{}, unauthorized(challengeInvalid,
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
 			"This cluster doesn't recognise the bearer token; it may have been revoked.")
 	case token.Expired(s.Node.Wall().UnixMilli()):
-		p := unauthorized(challengeInvalid,
+		p := problems.Unauthorized(problems.ChallengeInvalid,
 			"Token %d (%s) expired at %s.", id, token.Name, time.UnixMilli(token.ExpiryMs).UTC().Format(time.RFC3339))
-		p.next = "Ask an operator to create a new token with `licet token create`."
+		p.Next = "Ask an operator to create a new token with `licet token create`."
 		return roles.Principal{}, p
 	}
 	s.uses.note(s, token)
@@ -263,13 +237,13 @@ func (s *service) byCertificate(r *http.Request) (roles.Principal, error) {
 		case err == nil:
 			return p, nil
 		case !errors.Is(err, ErrNoRole):
-			return roles.Principal{}, unauthorized(challengeNone,
+			return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
 				"The client certificate doesn't identify the caller: %s.", err)
 		}
-		return roles.Principal{}, unauthorized(challengeNone,
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
 			"The request has no Authorization header with a bearer token, and the client certificate has no role.")
 	}
-	return roles.Principal{}, unauthorized(challengeNone, "The request has no Authorization header with a bearer token.")
+	return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone, "The request has no Authorization header with a bearer token.")
 }
 
 // ErrNoRole means that a certificate is valid but carries no role.
@@ -291,9 +265,9 @@ func (s *service) authorise(c *call, rt *route) error {
 		return c.mustBePerson()
 	}
 	if reason := p.WhyNot(rt.right); reason != "" {
-		denied := forbidden(p, reason)
+		denied := problems.Forbidden(p, reason)
 		if rt.right == roles.MayChangeVendorKeys {
-			denied.next = "Use a token with the role vendor. " +
+			denied.Next = "Use a token with the role vendor. " +
 				"An operator can create one with `licet token create NAME --role vendor`."
 		}
 		return denied
@@ -331,7 +305,7 @@ func (c *call) reached(v *fsm.View) error {
 	if c.reach == nil || v.MayReach(c.principal, *c.reach) {
 		return nil
 	}
-	return forbidden(c.principal, "the object is outside the caller's scope")
+	return problems.Forbidden(c.principal, "the object is outside the caller's scope")
 }
 
 // authoriseCommand checks that the caller may propose the command. If the command refers to something that
@@ -339,7 +313,7 @@ func (c *call) reached(v *fsm.View) error {
 func (c *call) authoriseCommand(v *fsm.View, body *fsmpb.Body) error {
 	verdict, reason := v.Judge(c.principal, body)
 	if verdict == fsm.Denied || verdict == fsm.Unseen && c.dryRun {
-		return forbidden(c.principal, reason)
+		return problems.Forbidden(c.principal, reason)
 	}
 	return nil
 }
@@ -352,14 +326,4 @@ func (s *service) authoriseLocally(c *call, body *fsmpb.Body) error {
 		return cmp.Or(s.Node.Ready(), err)
 	}
 	return err
-}
-
-func forbidden(p roles.Principal, reason string) *problem {
-	out := refusal(roles.Forbid(p, reason))
-	out.challenge = challengeScope
-	if p.Scope.Customer != "" {
-		out.next = "Check the name or number: you get the same error whether the object doesn't exist or belongs to " +
-			"another customer. Run `licet token self` to see what this token may do."
-	}
-	return out
 }

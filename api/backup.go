@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
@@ -22,8 +24,8 @@ const (
 )
 
 func (s *service) getBackup(c *call) (*answer, error) {
-	withKey := c.query.flag("signing_key")
-	if err := c.query.done(); err != nil {
+	withKey := c.query.Bool("signing_key")
+	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
 	if withKey {
@@ -41,10 +43,10 @@ func (s *service) getBackup(c *call) (*answer, error) {
 	select {
 	case s.backups <- struct{}{}:
 	default:
-		p := problemf(apiv1.CodeOverloaded,
+		p := problems.Newf(apiv1.CodeOverloaded,
 			"This node is already writing %d backups, which is the maximum.", maxBackups)
-		p.next = "Try again when they have finished, or use another node."
-		p.retryAfter = 10 * time.Second
+		p.Next = "Try again when they have finished, or use another node."
+		p.RetryAfter = 10 * time.Second
 		return nil, p
 	}
 	s.noteAccess(c, trail.AccessBackup, s.Node.ID())
@@ -55,18 +57,18 @@ func (s *service) getBackup(c *call) (*answer, error) {
 }
 
 func (s *service) restoreBackup(c *call) (*answer, error) {
-	into := c.query.name("into", signed.CheckName)
-	from := c.query.name("from", signed.CheckName)
-	if !c.query.values.Has("into") {
-		c.query.fault("into", "into: the value is missing")
+	into := c.query.Text("into", signed.CheckName)
+	from := c.query.Text("from", signed.CheckName)
+	if !c.query.Values.Has("into") {
+		c.query.Reject("into", "into: the value is missing")
 	}
-	if err := c.query.done(); err != nil {
+	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
 	id := c.writer.id
 	if len(c.Header["Idempotency-Key"]) > 0 {
 		var err error
-		if id, err = requestKey(c.Header); err != nil {
+		if id, err = request.IdempotencyKey(c.Header); err != nil {
 			return nil, err
 		}
 	}
@@ -78,14 +80,14 @@ func (s *service) restoreBackup(c *call) (*answer, error) {
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):
-		return nil, problemf(apiv1.CodeBodyTooLarge,
-			"The backup is larger than the limit of %d bytes.", s.MaxBackup).with("limit", apiv1.Number(s.MaxBackup))
+		return nil, problems.Newf(apiv1.CodeBodyTooLarge,
+			"The backup is larger than the limit of %d bytes.", s.MaxBackup).WithFact("limit", apiv1.Number(s.MaxBackup))
 	case err != nil && body.broken:
-		p := problemf(apiv1.CodeBadRequest, "The upload of the backup was interrupted after %d bytes.", body.bytes)
-		p.cause = err
+		p := problems.Newf(apiv1.CodeBadRequest, "The upload of the backup was interrupted after %d bytes.", body.bytes)
+		p.Cause = err
 		return nil, p
 	case err != nil:
-		return nil, asUnknownOutcome(err,
+		return nil, problems.AsUnknownOutcome(err,
 			"Send the same request again with the same Idempotency-Key, or run "+
 				"`licet audit list --kind restore_backup` to see whether the backup was restored.")
 	}

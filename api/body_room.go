@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
 )
 
 // A decoded body takes up to 40 times its size, so a node processes only a few large ones at a time. A
@@ -23,11 +24,11 @@ func (s *service) takeRoom(c *call, size int) error {
 	}
 	room := int64(min(size, bodyRoom))
 	if s.bodies.Acquire(c.ctx, room) != nil {
-		p := problemf(apiv1.CodeOverloaded,
+		p := problems.Newf(apiv1.CodeOverloaded,
 			"Node %s is already processing %d MiB of large requests, which is the maximum. Nothing was changed.",
 			s.Node.ID(), bodyRoom>>20)
-		p.next = "Try again in a moment, or use another node."
-		p.retryAfter = time.Second
+		p.Next = "Try again in a moment, or use another node."
+		p.RetryAfter = time.Second
 		return p
 	}
 	c.room = room

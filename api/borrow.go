@@ -1,22 +1,22 @@
 package api
 
 import (
-	"cmp"
 	"errors"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/input/names"
 )
 
 func (s *service) confirmBorrow(c *call) (*answer, error) {
 	command := readConfirmation(c.form)
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	err := s.requireRules(c, rules.BorrowsSurviveRestores, "confirming a borrowed seat", "read the lease instead")
@@ -31,7 +31,7 @@ func (s *service) confirmBorrow(c *call) (*answer, error) {
 		ask.Product = b.Product
 		ask.User = b.User
 		ask.Client = b.Client
-		spellAsk(v, ask)
+		spelling.NormaliseCheckout(v, ask)
 	}
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_ConfirmBorrow{ConfirmBorrow: command}})
 	if err != nil {
@@ -43,24 +43,19 @@ func (s *service) confirmBorrow(c *call) (*answer, error) {
 	return ok(apiv1.BorrowStatus{Lease: o.GetLease().GetLease().GetId(), State: apiv1.BorrowStateCounted}), nil
 }
 
-func readConfirmation(f *form) *fsmpb.ConfirmBorrow {
-	x := &fsmpb.ConfirmBorrow{Token: f.document("token", signed.BorrowKind), Ask: &fsmpb.Checkout{
+func readConfirmation(f *request.Form) *fsmpb.ConfirmBorrow {
+	x := &fsmpb.ConfirmBorrow{Token: f.Document("token", signed.BorrowKind), Ask: &fsmpb.Checkout{
 		Holder:      readHandleHash(f),
-		Fingerprint: f.optional("fingerprint", signed.CheckFingerprint),
-		Groups:      f.texts("groups", maxGroups, checkGroup),
-		CostCentre:  f.optional("cost_centre", seats.CheckCostCentre),
+		Fingerprint: f.OptionalText("fingerprint", signed.CheckFingerprint),
+		Groups:      f.Texts("groups", maxGroups, request.CheckGroup),
+		CostCentre:  f.OptionalText("cost_centre", seats.CheckCostCentre),
 		Replaces:    &fsmpb.Replaced{SeatNumbers: readSeatNumbers(f)},
 	}}
 	if x.Token != "" {
 		// A damaged lock counts as missing.
-		x.Lock, _ = signed.ReceivedBeside(f.text("token", signed.MaxDocument), signed.LockKind)
+		x.Lock, _ = signed.ReceivedBeside(f.TextUpTo("token", signed.MaxDocument), signed.LockKind)
 	}
 	return x
-}
-
-// checkMachine also validates the one spelling of a host name, which may be empty although the name isn't.
-func checkMachine(field, name string) error {
-	return cmp.Or(plain.CheckLine(field, name), plain.CheckLine(field, names.Machine(name)))
 }
 
 // movableFrom names the machines from which the caller could move the user's seat, apart from those of the move that
@@ -77,20 +72,20 @@ func (s *service) movableFrom(c *call, ask *fsmpb.Checkout, lease apiv1.Lease) s
 
 // withMachines names the user's machines in a denial that a move could avoid (rule K13).
 func (s *service) withMachines(c *call, ask *fsmpb.Checkout, err error) error {
-	p, ok := errors.AsType[*problem](err)
-	if !ok || p.facts["movable"] == (apiv1.Fact{}) && p.code != apiv1.CodeBorrowNotMovable {
+	p, ok := errors.AsType[*problems.Problem](err)
+	if !ok || p.Facts["movable"] == (apiv1.Fact{}) && p.Code != apiv1.CodeBorrowNotMovable {
 		return err
 	}
 	hosts := s.movableFrom(c, ask, apiv1.Lease{})
 	if hosts == "" {
 		return err
 	}
-	p.detail += " You can move a seat from: " + hosts + "."
-	if p.code != apiv1.CodeBorrowNotMovable && strings.Contains(hosts, ", ") {
-		p.next = "Name the machine that no longer needs its seat: " +
+	p.Detail += " You can move a seat from: " + hosts + "."
+	if p.Code != apiv1.CodeBorrowNotMovable && strings.Contains(hosts, ", ") {
+		p.Next = "Name the machine that no longer needs its seat: " +
 			"`licet-seat borrow " + ask.Product + " --days longest --move-from HOST`."
 	}
-	return p.with("machines", apiv1.Text(hosts))
+	return p.WithFact("machines", apiv1.Text(hosts))
 }
 
 // describeMove says which machine has given up its seat, and which others could have. The lease may be nil.

@@ -4,20 +4,22 @@ import (
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/input/names"
 )
 
 // readPoolChoice reads a checkout's vendor and vendor keys, or returns nil if it has neither. Until
 // preparePoolChoice has run, Vendor holds a name and not an id.
-func readPoolChoice(f *form) *fsmpb.Choice {
-	vendor := f.optional("vendor", signed.CheckName)
-	keys := f.texts("vendor_keys", base.MaxVendorKeys, signed.CheckKeyID)
+func readPoolChoice(f *request.Form) *fsmpb.Choice {
+	vendor := f.OptionalText("vendor", signed.CheckName)
+	keys := f.Texts("vendor_keys", base.MaxVendorKeys, signed.CheckKeyID)
 	switch {
 	case vendor != "":
 		return &fsmpb.Choice{Vendor: &vendor, VendorKeys: keys}
@@ -68,16 +70,16 @@ func (s *service) viewForChoice(c *call, vendor string) (*fsm.View, error) {
 	}
 	// This node may be behind.
 	latest, _, err := s.Node.Read(c.ctx, Read{})
-	if isAlone(err) && v.Follows(rules.LicetChoosesPools) {
+	if problems.IsIsolated(err) && v.Follows(rules.LicetChoosesPools) {
 		return v, nil // the node may still serve the request by itself (rule S7)
 	}
 	if err != nil || latest.Follows(rules.LicetChoosesPools) {
 		return latest, err
 	}
-	p := problemf(apiv1.CodeUnsupported,
+	p := problems.Newf(apiv1.CodeUnsupported,
 		"The cluster can't choose a pool for you until the upgrade is finalised, a day after the last node was "+
 			"upgraded. Nothing was changed.")
-	p.next = "Until then, name the pool."
+	p.Next = "Until then, name the pool."
 	return nil, p
 }
 
@@ -85,11 +87,11 @@ func (s *service) viewForChoice(c *call, vendor string) (*fsm.View, error) {
 func (s *service) explainChoice(c *call, v *fsm.View, ask *fsmpb.Checkout) (*answer, error) {
 	list, refused := v.ExplainChoice(ask, c.actor, s.Node.Wall().UnixMilli())
 	if refused != nil {
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
 	var all apiv1.Explanation
 	for _, pool := range list {
-		x := explanationOf(pool.Conditions)
+		x := convert.Explanation(pool.Conditions)
 		all.Pools = append(all.Pools, apiv1.PoolAnswer{Pool: pool.Pool, Granted: x.Granted, Conditions: x.Conditions})
 		if pool.Chosen {
 			all.Pool = pool.Pool
@@ -98,18 +100,4 @@ func (s *service) explainChoice(c *call, v *fsm.View, ask *fsmpb.Checkout) (*ans
 		}
 	}
 	return ok(all), nil
-}
-
-// listedSpelling returns the user's name as it is spelled in the lists of the request's pool. If the
-// request names no pool, it uses the first candidate pool that has an old spelling.
-func listedSpelling(v *fsm.View, ask *fsmpb.Checkout, spellings []string) string {
-	if ask.Choice == nil {
-		return v.ListedSpelling(ask.Pool, ask.Product, spellings)
-	}
-	for _, pool := range v.CandidatePoolNames(ask) {
-		if found := v.ListedSpelling(pool, ask.Product, spellings); found != names.LowerASCII(spellings[0]) {
-			return found
-		}
-	}
-	return spellings[0]
 }

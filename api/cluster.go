@@ -3,34 +3,16 @@ package api
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/display/noun"
 )
-
-// maxNodeID is the maximum length of a node id, in bytes.
-const maxNodeID = 63
-
-// checkNodeID validates a node id. It may contain a-z, 0-9 and hyphens, but may not start with a
-// hyphen.
-func checkNodeID(field, id string) error {
-	if id == "" || len(id) > maxNodeID {
-		return fmt.Errorf("%s: it has %d bytes, but must have 1 to %d", field, len(id), maxNodeID)
-	}
-	for i := range len(id) {
-		c := id[i]
-		if !('a' <= c && c <= 'z' || '0' <= c && c <= '9' || c == '-' && i > 0) {
-			return fmt.Errorf("%s: %q is not a node id; use a-z, 0-9 and hyphens, and don't start with a hyphen",
-				field, id)
-		}
-	}
-	return nil
-}
 
 func (s *service) listMembers(c *call) (*answer, error) {
 	list, err := s.Node.Members(c.ctx)
@@ -73,10 +55,10 @@ func changeMember(c *call, change func(context.Context, string, roles.Principal)
 
 func (s *service) transferLeadership(c *call) (*answer, error) {
 	to := ""
-	if c.form.has("to") {
-		to = c.form.checked("to", checkNodeID)
+	if c.form.Has("to") {
+		to = c.form.Text("to", request.CheckNodeID)
 	}
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	return done(s.Node.TransferLeadership(c.ctx, to, c.principal))
@@ -93,7 +75,7 @@ func (s *service) listGossipKeys(c *call) (*answer, error) {
 func (s *service) rotateGossipKey(c *call) (*answer, error) {
 	rotated, err := s.Node.RotateGossipKey(c.ctx, c.principal)
 	if err != nil {
-		return nil, asUnknownOutcome(err,
+		return nil, problems.AsUnknownOutcome(err,
 			"Send the request again. If a rotation is in progress, the request continues it.")
 	}
 	return ok(rotated), nil
@@ -106,12 +88,12 @@ const (
 )
 
 func (s *service) createJoinToken(c *call) (*answer, error) {
-	node := c.form.checked("node", checkNodeID)
+	node := c.form.Text("node", request.CheckNodeID)
 	ttl := uint64(defaultJoinTTL)
-	if c.form.has("ttl_seconds") {
-		ttl = c.form.number("ttl_seconds", minJoinTTL, maxJoinTTL)
+	if c.form.Has("ttl_seconds") {
+		ttl = c.form.Number("ttl_seconds", minJoinTTL, maxJoinTTL)
 	}
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	lasts := time.Duration(ttl) * time.Second
@@ -132,7 +114,7 @@ func (s *service) leaveCluster(c *call) (*answer, error) {
 
 // done builds the response to a membership or leadership change. Such a change is safe to repeat.
 func done(err error) (*answer, error) {
-	return &answer{status: http.StatusNoContent}, asUnknownOutcome(err,
+	return &answer{status: http.StatusNoContent}, problems.AsUnknownOutcome(err,
 		"Check the list of members, and send the request again if it is still needed.")
 }
 
@@ -183,8 +165,8 @@ func (s *service) getReadiness(*call) (*answer, error) {
 		return nil, err
 	}
 	// This route needs no token, so keep the details out of the response.
-	p := problemf(apiv1.CodeNotReady, "The node is not ready. Search its log for this request id to see why.")
-	p.cause = err
+	p := problems.Newf(apiv1.CodeNotReady, "The node is not ready. Search its log for this request id to see why.")
+	p.Cause = err
 	return nil, p
 }
 

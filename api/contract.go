@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
@@ -11,14 +13,12 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
 )
 
 func (s *service) listContracts(c *call) (*answer, error) {
-	after := c.query.name("after", signed.CheckContractName)
-	limit := c.query.limit()
+	after := c.query.Text("after", signed.CheckContractName)
+	limit := c.query.PageSize()
 	v, err := s.view(c)
 	if err != nil {
 		return nil, err
@@ -29,7 +29,7 @@ func (s *service) listContracts(c *call) (*answer, error) {
 	found := visible(after, limit, v.Contracts, func(x accounts.ContractStatus) string { return x.Key() }, readable)
 	shortfalls := shortfallsOf(v, c.principal, found)
 	show := func(x accounts.ContractStatus) apiv1.Contract {
-		out := contractOf(v, x, false)
+		out := convert.Contract(v, x, false)
 		out.Shortfalls = shortfalls[x.Key()]
 		return out
 	}
@@ -57,7 +57,7 @@ func (s *service) getContract(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := contractOf(v, x, true)
+	out := convert.Contract(v, x, true)
 	out.CustomerDiffersFrom = customerDiffersFrom(v, c.principal, x.Contract)
 	return ok(out), nil
 }
@@ -68,13 +68,13 @@ func replacedRevision(v *fsm.View, x *fsmpb.ContractStatus, revision uint64) err
 	if stored := v.ContractNamed(x.Id); stored != nil {
 		current = v.TopRevision(stored)
 	}
-	return refusal(refusals.New(refusals.RevisionStale, "contract", x.Id, "revision", revision, "current", current))
+	return problems.FromRefusal(refusals.New(refusals.RevisionStale, "contract", x.Id, "revision", revision, "current", current))
 }
 
 func (s *service) putContract(c *call) (*answer, error) {
-	document := c.form.document("document", signed.ContractKinds()...)
-	binding := c.form.attachedDocument("document", signed.BindingKind)
-	if err := c.form.done(); err != nil {
+	document := c.form.Document("document", signed.ContractKinds()...)
+	binding := c.form.AttachedDocument("document", signed.BindingKind)
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	v, err := s.identity(c)
@@ -125,7 +125,7 @@ func (s *service) putContract(c *call) (*answer, error) {
 		// The outcome has the allocations from before the instances followed the contract.
 		status.Allocated = now.Allocated
 	}
-	out := contractOf(v, status, true)
+	out := convert.Contract(v, status, true)
 	out.Dropped = x.Dropped
 	out.Losses = s.losses(c, body)
 	out.CustomerDiffersFrom = customerDiffersFrom(v, c.principal, accepted)
@@ -135,108 +135,7 @@ func (s *service) putContract(c *call) (*answer, error) {
 	return ok(out), nil
 }
 
-// contractOf converts a contract for the API. If whole is set, it includes the signed document.
-func contractOf(v *fsm.View, c accounts.ContractStatus, whole bool) apiv1.Contract {
-	doc := c.Doc
-	x := apiv1.Contract{
-		ID:               c.Key(),
-		Vendor:           shownVendor(v, c.Vendor),
-		Revision:         doc.Revision,
-		Customer:         doc.Customer,
-		Email:            doc.Email,
-		Start:            doc.Start,
-		Expiry:           doc.Expiry,
-		GraceDays:        doc.GraceDays,
-		Ends:             doc.Ends(),
-		Ended:            c.Ended,
-		Areas:            make(map[string]apiv1.ContractArea, len(doc.Users)),
-		Products:         make(map[string]apiv1.Product, len(doc.Products)),
-		VendorKey:        c.Signer,
-		VendorKeyRevoked: c.KeyRevoked,
-		ClusterKey:       c.BoundTo(),
-		Unproven:         c.Unproven,
-		Waits:            c.Waits,
-		TrialDays:        doc.TrialDays,
-		Application:      doc.Application,
-		Values:           doc.Values,
-	}
-	for _, key := range v.GroupOf(x.ID).Keys() {
-		if key != x.ID {
-			x.AddsUpWith = append(x.AddsUpWith, key)
-		}
-	}
-	_, x.Replaced = v.UsersAfter(x.ID)
-	x.Replaced = x.Replaced || v.IsConverted(c.Contract)
-	if v.IsHosted(c.Customer()) {
-		x.CustomerID = c.Customer()
-	}
-	for w := c.Next; w != nil; w = w.Next {
-		next := apiv1.NextRevision{
-			Revision: w.Doc.Revision,
-			Start:    w.Doc.Start,
-			Expiry:   w.Doc.Expiry,
-			Ends:     w.Doc.Ends(),
-		}
-		if x.Next == nil {
-			x.Next = &next
-		} else {
-			x.Later = append(x.Later, next)
-		}
-	}
-	for area, most := range doc.Users {
-		x.Areas[area] = apiv1.ContractArea{Max: most, Free: most, Overdraft: doc.UserOverdraft[area]}
-	}
-	for _, used := range c.Allocated {
-		most := doc.Users[used.Name]
-		area := apiv1.ContractArea{
-			Max:       most,
-			Overdraft: doc.UserOverdraft[used.Name],
-			Allocated: used.N,
-			Free:      most - min(most, used.N),
-			Over:      used.N - min(most, used.N),
-		}
-		x.Areas[used.Name] = area
-		x.OverAllocated = x.OverAllocated || area.Over > 0
-	}
-	for _, p := range v.Products(c.Contract) {
-		x.Products[p.Name] = contractProductOf(doc, p)
-		x.OverAllocated = x.OverAllocated || p.Over > 0
-	}
-	if whole {
-		x.Document = c.Document
-		x.SeparateFrom = v.SeparateFrom(x.ID)
-	}
-	return x
-}
-
-// contractProductOf converts one product of a contract for the API.
-func contractProductOf(doc *signed.Contract, p seats.ProductStatus) apiv1.Product {
-	line := apiv1.Product{
-		Model:     apiv1.Model(p.Model),
-		Quantity:  p.Quantity,
-		Overdraft: p.Overdraft,
-		Promised:  p.Promised,
-		Used:      p.Used,
-		Over:      p.Over,
-		Overdrawn: p.Overdrawn,
-		Terms:     noun.TermsOf(doc.Terms[p.Name]),
-	}
-	if until, limited := doc.Updates[p.Name]; limited {
-		line.UpdatesUntil = &until
-	}
-	var extra []apiv1.ExtraSeats
-	for _, more := range doc.Extra {
-		if more.Product == p.Name {
-			extra = append(extra, apiv1.ExtraSeats{Quantity: more.Quantity, Start: more.Start, Expiry: more.Expiry})
-		}
-	}
-	if extra != nil {
-		line.Extra = &extra
-	}
-	return line
-}
-
 func noContract(id string) error {
 	fact := &fsmpb.Fact{Name: "contract", Value: &fsmpb.Fact_Text{Text: id}}
-	return refusal(&fsmpb.Refusal{Code: string(refusals.ContractNotFound), Facts: []*fsmpb.Fact{fact}})
+	return problems.FromRefusal(&fsmpb.Refusal{Code: string(refusals.ContractNotFound), Facts: []*fsmpb.Fact{fact}})
 }

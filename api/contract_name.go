@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -36,7 +38,7 @@ func (s *service) contractKey(c *call, name string) (string, error) {
 	key, refused := v.ContractKey(c.principal, name)
 	switch {
 	case refused != nil:
-		return "", refusal(refused)
+		return "", problems.FromRefusal(refused)
 	case c.requestKey != "" && !v.Follows(rules.VendorsAreMany) && strings.Contains(key, ":"):
 		// Older versions would refuse such a command for another reason, and so diverge.
 		return "", noContract(name)
@@ -54,9 +56,9 @@ func (s *service) resolveRequest(c *call, rt *route) error {
 		}
 		return err
 	}
-	if name := c.query.values.Get("contract"); name != "" {
+	if name := c.query.Values.Get("contract"); name != "" {
 		key, err := s.contractKey(c, name)
-		c.query.values.Set("contract", key)
+		c.query.Values.Set("contract", key)
 		return err
 	}
 	return nil
@@ -70,7 +72,7 @@ func (s *service) resolveCommand(c *call, body *fsmpb.Body) (err error) {
 	case *fsmpb.Body_OpenLicenseRequest:
 		k.OpenLicenseRequest.Contract, err = s.contractKey(c, k.OpenLicenseRequest.Contract)
 	}
-	for _, put := range poolsPutBy(body) {
+	for _, put := range request.PoolsPutBy(body) {
 		if err := s.resolvePool(c, put); err != nil {
 			return err
 		}

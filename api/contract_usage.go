@@ -2,17 +2,14 @@ package api
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/fsm/signed"
 )
 
 const monthLayout = "2006-01"
@@ -29,7 +26,7 @@ func (s *service) getContractUsage(c *call) (*answer, error) {
 	if !found {
 		return nil, noContract(id)
 	}
-	page := usagePage(v, x, from, until)
+	page := convert.UsageReport(v, x, from, until)
 	out := apiv1.ContractUsage{
 		Contract:     x.Key(),
 		From:         page.From,
@@ -54,7 +51,7 @@ func (s *service) getContractUsage(c *call) (*answer, error) {
 	for name, used := range page.Areas {
 		out.Areas[name] = apiv1.PeakUsage{Peak: used.Peak, Overdraft: used.Overdraft}
 	}
-	out.ClockSetbacks = clockSetbacksOf(v.ClockSetbacks().InMonth(base.MonthOf(from)))
+	out.ClockSetbacks = convert.ClockSetbacks(v.ClockSetbacks().InMonth(base.MonthOf(from)))
 	if out.Document, err = s.Node.Sign(v, page.Plain().Sign); err == nil {
 		out.Proof, err = s.prove(c, v, x.Key(), "", []byte(out.Document))
 	}
@@ -72,7 +69,7 @@ func (s *service) countedMonth(c *call) (from, until time.Time) {
 	now := s.Node.Wall().UTC().Add(time.Second - 1).Truncate(time.Second)
 	month := base.MonthOf(now) - 1
 	begun := true
-	c.query.name("month", func(field, text string) error {
+	c.query.Text("month", func(field, text string) error {
 		at, err := time.Parse(monthLayout, text)
 		month = base.MonthOf(at)
 		begun = err == nil && at.Year() >= 1970 && !at.After(now)
@@ -95,77 +92,14 @@ func (s *service) countedMonth(c *call) (from, until time.Time) {
 	switch {
 	case known.ClusterID() == "", !begun:
 	case !counts:
-		c.query.fault("month",
+		c.query.Reject("month",
 			"month: the cluster doesn't record usage yet; "+
 				"it starts a day after all nodes have been upgraded to this version")
 	case !from.Before(until):
-		c.query.fault("month", "month: no usage was recorded in this month; the cluster has recorded usage since "+
+		c.query.Reject("month", "month: no usage was recorded in this month; the cluster has recorded usage since "+
 			since.Format(time.RFC3339))
 	}
 	return from, until
-}
-
-// usagePage builds the usage document for a contract and a month.
-func usagePage(v *fsm.View, x *contracts.Contract, from, until time.Time) *signed.Usage {
-	page := &signed.Usage{
-		Cluster:  v.ClusterID(),
-		Contract: x.Doc.ID,
-		From:     from,
-		Until:    until,
-		Products: map[string]signed.ProductUsage{},
-	}
-	page.Areas = map[string]signed.AreaUsage{}
-	for _, m := range v.Metered(x, base.MonthOf(from), until) {
-		if product, ok := m.UnitsOf(); ok {
-			// This row comes after that of the product's seats.
-			x := page.Products[product]
-			x.PeakUnits, x.UnitSeconds = m.Peak, m.SeatMs/1000
-			page.Products[product] = x
-		} else if m.Area {
-			page.Areas[m.Product] = signed.AreaUsage{Peak: m.Peak, Overdraft: m.Overdraft}
-		} else {
-			page.Products[m.Product] = signed.ProductUsage{
-				Peak:            m.Peak,
-				Overdraft:       m.Overdraft,
-				SeatSeconds:     m.SeatMs / 1000,
-				EarlyReturns:    m.EarlyReturns,
-				ReturnedSeconds: m.ReturnedSeconds,
-				FreedDark:       m.FreedDark,
-			}
-		}
-	}
-	productUse := func(x signed.ProductUsage) []uint64 { return []uint64{x.Overdraft, x.Peak} }
-	areaUse := func(x signed.AreaUsage) []uint64 { return []uint64{x.Overdraft, x.Peak} }
-	keepMostUsed(page.Products, signed.MaxProducts, productUse)
-	keepMostUsed(page.Areas, signed.MaxAreas, areaUse)
-	switch since, ok := v.DetailedSince(); {
-	case !ok || !since.Before(until):
-		page = page.Plain()
-	case since.After(from):
-		page.DetailedFrom = new(since.Truncate(time.Second))
-	default:
-		page.DetailedFrom = &from
-	}
-	// Released verifiers reject unknown fields, so one field reports both kinds of setback.
-	for _, back := range v.ClockSetbacks().InMonth(base.MonthOf(from)) {
-		page.SetBack = new(time.UnixMilli(back.ToMs).UTC().Truncate(time.Second))
-	}
-	if back := v.Setback(); back != nil {
-		if at := time.UnixMilli(back.WallMs).UTC().Truncate(time.Second); !at.Before(from) && at.Before(until) {
-			page.SetBack = &at
-		}
-	}
-	return page
-}
-
-// keepMostUsed drops the least used lines of a usage report until verifiers accept their number.
-// Several revisions together can have more lines than one contract may have.
-func keepMostUsed[T any](lines map[string]T, most int, use func(T) []uint64) {
-	names := slices.Sorted(maps.Keys(lines))
-	slices.SortStableFunc(names, func(a, b string) int { return slices.Compare(use(lines[b]), use(lines[a])) })
-	for _, name := range names[min(most, len(names)):] {
-		delete(lines, name)
-	}
 }
 
 // noteSetback records that the caller has already seen a higher index than this cluster has

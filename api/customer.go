@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -26,11 +27,11 @@ func (s *service) customerID(c *call, name string) string {
 // queryCustomer is chooseCustomer for the parameter `customer`. It asks no other node, because the rest of the
 // request has yet to be validated.
 func (s *service) queryCustomer(c *call) error {
-	name := c.query.name("customer", plain.CheckLine)
+	name := c.query.Text("customer", plain.CheckLine)
 	if name != "" {
 		name = s.Node.View().CustomerID(name)
 	}
-	return cmp.Or(c.chooseCustomer(name), c.query.done())
+	return cmp.Or(c.chooseCustomer(name), c.query.Err())
 }
 
 // chooseCustomer sets the customer that the request is about (rule M1). An empty id means the caller's
@@ -39,7 +40,7 @@ func (c *call) chooseCustomer(id string) error {
 	own := c.principal.Scope.Customer
 	c.customer = cmp.Or(id, own)
 	if own != "" && c.customer != own {
-		return forbidden(c.principal, "the request is for a different customer")
+		return problems.Forbidden(c.principal, "the request is for a different customer")
 	}
 	return nil
 }
@@ -47,11 +48,11 @@ func (c *call) chooseCustomer(id string) error {
 // pathCustomer is chooseCustomer for the customer in the path.
 func (s *service) pathCustomer(c *call) error {
 	name := c.PathValue("customer")
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return err
 	}
 	if c.principal.Role == roles.Vendor {
-		return forbidden(c.principal, "a customer may also have the contracts of other vendors")
+		return problems.Forbidden(c.principal, "a customer may also have the contracts of other vendors")
 	}
 	return c.chooseCustomer(s.customerID(c, name))
 }
@@ -67,7 +68,7 @@ func (s *service) viewCustomer(c *call) (*fsm.View, *contracts.Customer, error) 
 	}
 	x, refused := v.FindCustomer(c.customer)
 	if refused != nil {
-		return nil, nil, refusal(refused)
+		return nil, nil, problems.FromRefusal(refused)
 	}
 	return v, x, nil
 }
@@ -83,33 +84,33 @@ func (s *service) getCustomer(c *call) (*answer, error) {
 func (s *service) updateCustomer(c *call) (*answer, error) {
 	f := c.form
 	command := new(fsmpb.ChangeCustomer)
-	if f.has("name") {
-		command.Name = new(strings.TrimSpace(f.checked("name", contracts.CheckCustomerName)))
+	if f.Has("name") {
+		command.Name = new(strings.TrimSpace(f.Text("name", contracts.CheckCustomerName)))
 	}
-	if f.has("contact_address") {
+	if f.Has("contact_address") {
 		command.Address = new("")
-		if given, _ := f.take("contact_address"); given != "" {
-			command.Address = new(f.checked("contact_address", signed.CheckEmail))
+		if given, _ := f.Value("contact_address"); given != "" {
+			command.Address = new(f.Text("contact_address", signed.CheckEmail))
 		}
 	}
-	if f.has("recommend_fewer_seats") {
-		command.RecommendFewerSeats = new(f.flag("recommend_fewer_seats"))
+	if f.Has("recommend_fewer_seats") {
+		command.RecommendFewerSeats = new(f.Bool("recommend_fewer_seats"))
 	}
-	if len(f.fields) == 0 {
-		f.fault("body", "at least one of name, contact_address and recommend_fewer_seats is required")
+	if len(f.Fields) == 0 {
+		f.Rejectf("body", "at least one of name, contact_address and recommend_fewer_seats is required")
 	}
 	return s.changeCustomer(c, command)
 }
 
 func (s *service) suspendCustomer(c *call) (*answer, error) {
-	contact := c.form.optional("contact", plain.CheckLine)
+	contact := c.form.OptionalText("contact", plain.CheckLine)
 	return s.changeCustomer(c, &fsmpb.ChangeCustomer{
-		State: uint32(contracts.Suspended), Contact: contact, EventMs: c.form.millis("event_time"),
+		State: uint32(contracts.Suspended), Contact: contact, EventMs: c.form.OptionalMillis("event_time"),
 	})
 }
 
 func (s *service) resumeCustomer(c *call) (*answer, error) {
-	command := &fsmpb.ChangeCustomer{State: uint32(contracts.Active), EventMs: c.form.millis("event_time")}
+	command := &fsmpb.ChangeCustomer{State: uint32(contracts.Active), EventMs: c.form.OptionalMillis("event_time")}
 	return s.changeCustomer(c, command)
 }
 

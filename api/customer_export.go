@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
@@ -33,36 +34,27 @@ func (s *service) exportCustomer(c *call) (*answer, error) {
 
 func (s *service) exportOf(v *fsm.View, x *contracts.Customer) apiv1.CustomerExport {
 	const all = math.MaxInt
-	contract := func(c accounts.ContractStatus) apiv1.Contract { return contractOf(v, c, true) }
+	contract := func(c accounts.ContractStatus) apiv1.Contract { return convert.Contract(v, c, true) }
 	group := func(g *seats.Group) apiv1.Group {
-		out := groupOf(v, g)
-		out.Members = membersOf(g.Members)
+		out := convert.Group(v, g)
+		out.Members = convert.GroupMembers(g.Members)
 		return out
 	}
 	instance := func(i accounts.InstanceStatus) apiv1.ExportedInstance {
 		accounts, _ := v.Accounts(i.Serial, "", all) // the view has the instance
-		return apiv1.ExportedInstance{Instance: instanceOf(i), Accounts: converted(accounts, s.accountOf)}
+		return apiv1.ExportedInstance{Instance: convert.Instance(i), Accounts: convert.List(accounts, s.accountOf)}
 	}
 	return apiv1.CustomerExport{
 		Exported:  s.Node.Wall().UTC(),
 		Customer:  s.customerOf(v, x),
-		Contracts: converted(v.Contracts("", all), contract),
-		Pools:     converted(v.Pools("", "", all), poolStatusOf),
-		Groups:    converted(v.Groups("", all), group),
-		Instances: converted(v.Instances("", 0, all), instance),
-		Tokens:    converted(v.Tokens(0, all), s.tokenOf),
-		Leases:    converted(v.Leases(seats.LeaseFilter{Limit: all}), leaseOf),
-		Requests:  converted(v.LicenseRequests("", 0, all), licenseRequestOf),
+		Contracts: convert.List(v.Contracts("", all), contract),
+		Pools:     convert.List(v.Pools("", "", all), convert.PoolStatus),
+		Groups:    convert.List(v.Groups("", all), group),
+		Instances: convert.List(v.Instances("", 0, all), instance),
+		Tokens:    convert.List(v.Tokens(0, all), s.tokenOf),
+		Leases:    convert.List(v.Leases(seats.LeaseFilter{Limit: all}), convert.Lease),
+		Requests:  convert.List(v.LicenseRequests("", 0, all), convert.LicenseRequest),
 	}
-}
-
-// converted never returns nil, which JSON would write as null.
-func converted[T, U any](list []T, convert func(T) U) []U {
-	out := make([]U, len(list))
-	for i, x := range list {
-		out[i] = convert(x)
-	}
-	return out
 }
 
 // addUsage adds the report that the customer's own administrator would get.

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
@@ -17,11 +19,11 @@ import (
 const refusalHours = 30 * 24
 
 func (s *service) listCustomers(c *call) (*answer, error) {
-	after := c.query.name("after", plain.CheckLine)
-	limit := c.query.limit()
+	after := c.query.Text("after", plain.CheckLine)
+	limit := c.query.PageSize()
 	matches := readSearch(c.query)
-	removed := c.query.flag("removed")
-	only := c.query.name("only", oneOf([]string{"renewals", "trials", "requests", "suspended"}))
+	removed := c.query.Bool("removed")
+	only := c.query.Text("only", request.OneOf([]string{"renewals", "trials", "requests", "suspended"}))
 	v, err := s.view(c)
 	if err != nil {
 		return nil, err
@@ -66,8 +68,8 @@ func isAmong(only string, v *fsm.View, x *contracts.Customer, r fsm.Renewal) boo
 func (s *service) customerOf(v *fsm.View, x *contracts.Customer) apiv1.Customer {
 	out := apiv1.Customer{
 		ID: x.Customer, Name: x.Name, ContactAddress: v.CustomerContact(x), RecommendFewerSeats: x.RecommendFewerSeats,
-		State: customerStates[x.State], StateSince: momentOf(x.ChangedMs), Revision: x.Revision(),
-		EventTime: momentOf(x.LastEventMs()), EventIgnored: x.EventIgnored,
+		State: customerStates[x.State], StateSince: convert.OptionalTime(x.ChangedMs), Revision: x.Revision(),
+		EventTime: convert.OptionalTime(x.LastEventMs()), EventIgnored: x.EventIgnored,
 	}
 	if x.State == contracts.Suspended {
 		out.VendorContact = v.VendorContact(x)

@@ -9,6 +9,9 @@ import (
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
@@ -46,23 +49,23 @@ func (s *service) addCustomer(c *call) (a *answer, err error) {
 	f := c.form
 	o := &order{
 		load: &fsmpb.PutContract{
-			Document:        f.document("document", signed.ContractKinds()...),
-			Binding:         f.attachedDocument("document", signed.BindingKind),
+			Document:        f.Document("document", signed.ContractKinds()...),
+			Binding:         f.AttachedDocument("document", signed.BindingKind),
 			Waits:           true,
 			ReplacesRevoked: true,
 			// With these rules, a cluster that has older nodes refuses the first step instead of the last.
 			Rules: uint32(rules.CustomersAreApart),
 		},
 		requested: &fsmpb.Order{
-			Pool:         f.optional("pool", signed.CheckName),
-			Size:         f.number("size", 1, signed.MaxQuantity),
-			ValidUntilMs: f.endMillis("valid_until"),
-			Fixed:        f.flag("fixed"),
+			Pool:         f.OptionalText("pool", signed.CheckName),
+			Size:         f.Number("size", 1, signed.MaxQuantity),
+			ValidUntilMs: f.EndMillis("valid_until"),
+			Fixed:        f.Bool("fixed"),
 		},
-		person:   names.Person(f.optional("person", typed(plain.CheckLine))),
-		existing: f.flag("existing"),
+		person:   names.Person(f.OptionalText("person", request.Normalised(plain.CheckLine))),
+		existing: f.Bool("existing"),
 	}
-	if err := f.done(); err != nil {
+	if err := f.Finish(); err != nil {
 		return nil, err
 	}
 	const unfinished = "The customer may be only partly set up; " +
@@ -132,14 +135,14 @@ func (o *order) loadContract() error { return o.loadAs(o.call.requestKey) }
 // sets the customer up, because their further orders depend on it.
 func (o *order) loadAs(requestKey string) error {
 	err := o.try(requestKey, o.loading())
-	if err == nil || problemOf(err).code != apiv1.CodeRevisionStale {
+	if err == nil || problems.From(err).Code != apiv1.CodeRevisionStale {
 		return err
 	}
 	if o.record() == nil && o.inForce().Order != nil && !o.hasEnded() {
 		return nil
 	}
-	stale := problemOf(err)
-	stale.next = "A later order has replaced this one, so don't send it again. " +
+	stale := problems.From(err)
+	stale.Next = "A later order has replaced this one, so don't send it again. " +
 		"If the customer never got their tokens, create new ones with `licet token create --customer`."
 	return stale
 }
@@ -170,9 +173,9 @@ func (o *order) readContract() (err error) {
 		return unfit("document", "Sign the contract with a different customer name.", "%s.", err)
 	}
 	if x := o.former; x != nil && x.Customer() != o.customer {
-		p := problemf(apiv1.CodeCustomerDiffers,
+		p := problems.Newf(apiv1.CodeCustomerDiffers,
 			"Contract %s belongs to customer %q, but the new document is for %q.", x.Key(), x.Customer(), o.customer)
-		p.next = "Sign the new contract with a different id. If it is a renewal, keep the customer's name unchanged, " +
+		p.Next = "Sign the new contract with a different id. If it is a renewal, keep the customer's name unchanged, " +
 			"or rename the customer first with `licet customer update`."
 		return p
 	}
@@ -189,8 +192,8 @@ func (o *order) inForce() *contracts.Contract {
 }
 
 func unfit(field, next, format string, args ...any) error {
-	p := problemf(apiv1.CodeInvalid, format, args...).with("field", apiv1.Text(field))
-	p.next = next
+	p := problems.Newf(apiv1.CodeInvalid, format, args...).WithFact("field", apiv1.Text(field))
+	p.Next = next
 	return p
 }
 
@@ -215,7 +218,7 @@ func (o *order) claimName() error {
 func (o *order) claimFreeName() error {
 	switch {
 	case o.hasEnded() && o.contract.Doc.Revision == 1:
-		return refusal(o.contract.EndedRefusal())
+		return problems.FromRefusal(o.contract.EndedRefusal())
 	case o.hasEnded():
 		return nil
 	case o.existing:
@@ -237,9 +240,9 @@ func (o *order) madeCustomer() bool {
 }
 
 func (o *order) nameTaken() error {
-	return problemf(apiv1.CodeCustomerExists,
+	return problems.Newf(apiv1.CodeCustomerExists,
 		"A customer named %q already exists, and would share all of its data with the new customer.",
-		o.contract.Doc.Customer).with("customer", apiv1.Text(o.customer))
+		o.contract.Doc.Customer).WithFact("customer", apiv1.Text(o.customer))
 }
 
 // tokens returns the administrator's token, and that of the desktops.
@@ -332,13 +335,13 @@ func (o *order) createdToken(command *fsmpb.CreateToken) (out *apiv1.Token, err 
 func (o *order) place() error {
 	err := o.commit()
 	claimed := len(o.steps) > 0 && o.steps[0].requestKey == hashedKey(o.customer)
-	if err != nil && claimed && problemOf(err).code == apiv1.CodeIdempotencyMismatch {
+	if err != nil && claimed && problems.From(err).Code == apiv1.CodeIdempotencyMismatch {
 		return o.nameTaken()
 	}
-	if err != nil && !o.before.IsHosted(o.customer) && problemOf(err).code == apiv1.CodeRevisionStale {
+	if err != nil && !o.before.IsHosted(o.customer) && problems.From(err).Code == apiv1.CodeRevisionStale {
 		// The shop would take this for success, but only a repeat sets the customer up.
-		p := problemf(apiv1.CodeOutcomeUnknown, "A later revision has interrupted the order. %s", o.unfinished)
-		p.next = "Send the request again to any node."
+		p := problems.Newf(apiv1.CodeOutcomeUnknown, "A later revision has interrupted the order. %s", o.unfinished)
+		p.Next = "Send the request again to any node."
 		return p
 	}
 	return err
@@ -367,7 +370,7 @@ func (o *order) answer() (a *answer, err error) {
 		if o.call.principal.WhyNot(roles.MayReadPool) != "" {
 			p = hideUsers(p)
 		}
-		out.Pools = append(out.Pools, poolStatusOf(p))
+		out.Pools = append(out.Pools, convert.PoolStatus(p))
 	}
 	out.WithoutPool = o.withoutPool()
 	out.Warnings = o.warnings()

@@ -4,6 +4,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pooling"
@@ -28,7 +30,7 @@ func (o *order) loadInSteps() error {
 	}
 	var pools []*fsmpb.Pool
 	if !o.loaded || !o.former.Pooled {
-		pools = converted(trial.state.ContractPools(o.contract.Key()), func(p *seats.Pool) *fsmpb.Pool {
+		pools = convert.List(trial.state.ContractPools(o.contract.Key()), func(p *seats.Pool) *fsmpb.Pool {
 			return withoutFollowing(trial.state, p)
 		})
 	}
@@ -78,7 +80,7 @@ func (o *order) definePool(next *fsmpb.Pool) error {
 		return o.putPool(o.key("make", next.Name), &fsmpb.PutPool{Pool: next, Create: true})
 	}
 	err := o.changePool("join", p, next)
-	if err != nil && problemOf(err).code == apiv1.CodeContractExhausted {
+	if err != nil && problems.From(err).Code == apiv1.CodeContractExhausted {
 		next.Shared = true
 		return o.changePool("join", p, next)
 	}

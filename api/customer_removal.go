@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
@@ -34,7 +36,7 @@ func (s *service) removeCustomer(c *call) (*answer, error) {
 	}
 	x, refused := p.state.FindCustomer(c.customer)
 	if refused != nil {
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
 	r := &removal{plan: p, before: p.state.Of(x.Customer)}
 	r.out = apiv1.CustomerRemoval{Customer: x.Customer, Name: x.Name, Pools: []string{}}
@@ -81,7 +83,7 @@ func (r *removal) deletePools() error {
 		switch err := r.try(r.key("pool", p.Name), body); {
 		case err == nil:
 			r.out.Pools = append(r.out.Pools, p.Name)
-		case problemOf(err).code == apiv1.CodeBorrowNotReturnable:
+		case problems.From(err).Code == apiv1.CodeBorrowNotReturnable:
 			r.remains("pool", "Pool "+p.Name, "It grants no seats, but has borrowed seats that its contract doesn't "+
 				"let anybody end early. Remove the customer again when they have expired.")
 		default:
@@ -108,7 +110,7 @@ func (r *removal) deleteGroups() error {
 		switch err := r.try(r.key("group", g.Name), &fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: command}}); {
 		case err == nil:
 			r.out.Groups++
-		case problemOf(err).code == apiv1.CodeGroupInUse:
+		case problems.From(err).Code == apiv1.CodeGroupInUse:
 			r.remains("group", "Group "+g.Name,
 				"A pool that still has seats in use refers to it. Remove the customer again when that pool is empty.")
 		default:
@@ -121,7 +123,7 @@ func (r *removal) deleteGroups() error {
 func (r *removal) noteBorrows() {
 	var borrows uint64
 	var last time.Time
-	for _, x := range converted(r.before.Leases(seats.LeaseFilter{Limit: math.MaxInt}), leaseOf) {
+	for _, x := range convert.List(r.before.Leases(seats.LeaseFilter{Limit: math.MaxInt}), convert.Lease) {
 		if !x.Borrow {
 			continue
 		}
@@ -139,7 +141,7 @@ func (r *removal) noteBorrows() {
 func (r *removal) noteRecords() {
 	name := r.state.ContractNames(r.call.principal)
 	nameOf := func(c accounts.ContractStatus) string { return name(c.Key()) }
-	contracts := converted(r.before.Contracts("", math.MaxInt), nameOf)
+	contracts := convert.List(r.before.Contracts("", math.MaxInt), nameOf)
 	if len(contracts) > 0 {
 		r.remains("contracts", "The customer's name, and its contracts ("+strings.Join(contracts, ", ")+")",
 			"They keep a repeated order from bringing the customer back, and a new buyer from getting its history.")

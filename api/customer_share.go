@@ -3,13 +3,13 @@ package api
 import (
 	"math"
 	"slices"
-	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/api/internal/limits"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
@@ -24,59 +24,27 @@ const (
 	bytesPerWrite = 1 << 10
 )
 
-// quotaCounter counts running requests, in total and for each customer. It is safe for concurrent use.
-type quotaCounter struct {
-	mu  sync.Mutex
-	all int
-	of  map[string]int
-}
-
-// acquire counts a request until release is called. It fails if the total has reached most, or if the
-// customer has used up the available part of their quota (share). customer may be empty. own is the
-// customer's count before the call.
-func (x *quotaCounter) acquire(customer string, share, most int) (own int, taken bool) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if x.of == nil {
-		x.of = map[string]int{}
-	}
-	own = x.of[customer]
-	if x.all >= most || customer != "" && own >= contracts.ScaledQuota(share, most, x.all-own) {
-		return own, false
-	}
-	x.all++
-	x.of[customer]++
-	return own, true
-}
-
-func (x *quotaCounter) release(customer string) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.all--
-	countDown(x.of, customer)
-}
-
 // occupy counts a request against its customer's quota until the response is sent. Idle connections take at most
 // half of the limit, so running requests share the other half.
 func (s *service) occupy(c *call) error {
-	conn := connOf(c.Context())
+	conn := limits.ConnOf(c.Context())
 	if conn == nil {
 		return nil
 	}
 	most := (conn.ListenerLimit() + 1) / 2
 	quota := (most + 3) / 4
-	own, taken := s.serving.acquire(c.quotaOwner(), quota, most)
+	own, taken := s.serving.Acquire(c.quotaOwner(), quota, most)
 	c.occupies = taken
 	if taken {
 		return nil
 	}
-	s.Meter.Refused(refusedConnection)
+	s.Meter.Refused(limits.KindConnections)
 	c.header.Set("Connection", "close")
-	p := problemf(apiv1.CodeOverloaded,
+	p := problems.Newf(apiv1.CodeOverloaded,
 		"Node %s is already serving %d requests for %s, which is all that its quota of limits.connections currently "+
 			"allows. Nothing was changed.", s.Node.ID(), own, c.quotaOwner())
-	p.next = "Try again in a second, or use another node."
-	p.retryAfter = time.Second
+	p.Next = "Try again in a second, or use another node."
+	p.RetryAfter = time.Second
 	return p
 }
 
@@ -93,7 +61,7 @@ func (s *service) proposeWithin(c *call, command *fsmpb.Command, body *fsmpb.Bod
 	now := time.Now()
 	burst := int(min(daily/10, math.MaxInt32))
 	budget := func(key string, daily float64) *rate.Limiter {
-		x := l.writes.of(key)
+		x := l.CustomerWrites.Get(key)
 		x.SetLimitAt(now, rate.Limit(daily/(24*time.Hour).Seconds()))
 		x.SetBurstAt(now, burst)
 		return x
@@ -109,16 +77,16 @@ func (s *service) proposeWithin(c *call, command *fsmpb.Command, body *fsmpb.Bod
 	}
 	switch {
 	case writes.TokensAt(now) < float64(needs):
-		return nil, s.tooManyWrites(c, "writes", daily, burst, until(writes, needs, now))
+		return nil, s.tooManyWrites(c, "writes", daily, burst, limits.TimeUntilTokens(writes, needs, now))
 	case renews && renewals.TokensAt(now) < 1:
-		return nil, s.tooManyWrites(c, "renewals", daily*renewalsPerWrite, burst, until(renewals, 1, now))
+		return nil, s.tooManyWrites(c, "renewals", daily*renewalsPerWrite, burst, limits.TimeUntilTokens(renewals, 1, now))
 	}
 	o, err := s.propose(c, command)
 	refused := func(x *fsmpb.Outcome) bool { return x.GetRefusal() != nil }
 	if renews && !refused(o) && !slices.ContainsFunc(o.GetBulk().GetOutcomes(), refused) {
 		writes = renewals
 	}
-	if !o.GetRepeated() && (err == nil || problemOf(err).code == apiv1.CodeOutcomeUnknown) {
+	if !o.GetRepeated() && (err == nil || problems.From(err).Code == apiv1.CodeOutcomeUnknown) {
 		writes.ReserveN(time.Now(), min(1+o.SizeVT()/bytesPerWrite, burst))
 	}
 	return o, err
@@ -135,13 +103,13 @@ func intentOf(body *fsmpb.Body) (renews, returns bool) {
 	return !slices.ContainsFunc(items, notRenewal), !slices.ContainsFunc(items, notCheckIn)
 }
 
-func (s *service) tooManyWrites(c *call, what string, daily float64, burst int, wait time.Duration) *problem {
-	s.Meter.Refused(refusedPrincipal)
-	p := problemf(apiv1.CodeRateLimited,
+func (s *service) tooManyWrites(c *call, what string, daily float64, burst int, wait time.Duration) *problems.Problem {
+	s.Meter.Refused(limits.KindPrincipalRate)
+	p := problems.Newf(apiv1.CodeRateLimited,
 		"The quota of %s on node %s is used up: it allows %.0f %s per day, in bursts of up to %d.",
 		c.quotaOwner(), s.Node.ID(), daily, what, burst)
-	p.next = "Send the same request again later. To stay within the quota, let programs wait in the queue instead of " +
+	p.Next = "Send the same request again later. To stay within the quota, let programs wait in the queue instead of " +
 		"retrying, renew less often, or ask the vendor to raise limits.writes_per_seat."
-	p.retryAfter = wait
+	p.RetryAfter = wait
 	return p
 }

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -16,9 +18,9 @@ import (
 const obstacles = refusals.NotNow | refusals.NotYet | refusals.NotForYou | refusals.NotAnyMore
 
 func (s *service) listDenials(c *call) (*answer, error) {
-	pool := c.query.name("pool", signed.CheckName)
-	onlyUnserved := c.query.flag("unserved")
-	limit := c.query.limit()
+	pool := c.query.Text("pool", signed.CheckName)
+	onlyUnserved := c.query.Bool("unserved")
+	limit := c.query.PageSize()
 	v, err := s.view(c)
 	if err != nil {
 		return nil, err
@@ -82,7 +84,7 @@ func (x *visibility) denialOf(d *seats.Denial) apiv1.Denial {
 	out := apiv1.Denial{
 		Product: d.Product, Pool: d.Pool, Code: d.Refusal.GetCode(), Times: d.Times,
 		First: time.UnixMilli(d.FirstMs).UTC(), Last: time.UnixMilli(d.LastMs).UTC(),
-		Served: momentOf(d.ServedMs), Queued: d.Queued,
+		Served: convert.OptionalTime(d.ServedMs), Queued: d.Queued,
 	}
 	// The list covers one day, so no other value of the setting hides a name (rule R5).
 	if x.view.Settings().PseudonymDays == 0 && !x.may(roles.MayRead) && !x.isSelf(d.User) {
@@ -91,9 +93,9 @@ func (x *visibility) denialOf(d *seats.Denial) apiv1.Denial {
 	out.User, out.Client = d.User, d.Client
 	// A monitored server's log gives only the code.
 	if len(d.Refusal.GetFacts()) > 0 {
-		p := refusal(d.Refusal)
-		out.Detail = p.detail
-		out.Facts = p.facts
+		p := problems.FromRefusal(d.Refusal)
+		out.Detail = p.Detail
+		out.Facts = p.Facts
 	}
 	return out
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/internal/connection"
 )
 
@@ -31,9 +32,9 @@ func (s *service) checkCluster(known string) error {
 	if !named || own == "" || meant == own {
 		return nil
 	}
-	p := unauthorized(challengeInvalid, "The request is for cluster %.40q, but this node belongs to another one.", meant)
-	p.next = "Send the request to a node of that cluster."
-	return p.with(connection.OtherClusterFact, apiv1.Text(meant[:min(len(meant), 40)]))
+	p := problems.Unauthorized(problems.ChallengeInvalid, "The request is for cluster %.40q, but this node belongs to another one.", meant)
+	p.Next = "Send the request to a node of that cluster."
+	return p.WithFact(connection.OtherClusterFact, apiv1.Text(meant[:min(len(meant), 40)]))
 }
 
 // setEndpointHeaders adds the members' addresses to the response, if the caller wants them and its list

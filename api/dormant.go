@@ -35,8 +35,8 @@ func (s *service) removeDormancyRule(c *call) (*answer, error) {
 // dormancy reads the instance's serial number from the path, and the number of days from the body.
 func dormancy(c *call) (n uint64, days uint32, err error) {
 	n = c.pathNumber("serial")
-	days = uint32(c.form.requiredNumber("days", accounts.MaxDormantDays)) //nolint:gosec // G115: at most MaxDormantDays
-	return n, days, c.form.done()
+	days = uint32(c.form.RequiredNumber("days", accounts.MaxDormantDays)) //nolint:gosec // G115: at most MaxDormantDays
+	return n, days, c.form.Finish()
 }
 
 func dormancyRule(serial uint64, days uint32) *fsmpb.Body {

@@ -9,6 +9,10 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/waiters"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
@@ -80,20 +84,20 @@ func (e *events) read() (after uint64, resumes bool, err error) {
 	q := e.c.query
 	e.filter = eventFilter{
 		auditFilter: readAuditFilter(q),
-		pool:        q.name("pool", signed.CheckName),
-		user:        names.Key(q.name("user", typed(plain.CheckLine))),
-		ticket:      q.number("ticket", 1, maxSerial, 0),
+		pool:        q.Text("pool", signed.CheckName),
+		user:        names.Key(q.Text("user", request.Normalised(plain.CheckLine))),
+		ticket:      q.Number("ticket", 1, request.MaxID, 0),
 	}
-	after = q.number("after", 0, maxSerial, 0)
-	resumes = q.values.Has("after")
+	after = q.Number("after", 0, request.MaxID, 0)
+	resumes = q.Values.Has("after")
 	// A browser reconnects with the same URL, and sends its position in this header.
 	if last := e.c.Header.Values("Last-Event-ID"); len(last) > 0 {
-		if after, err = parseWhole(strings.Join(last, ","), 0, maxSerial); err != nil {
-			q.fault("Last-Event-ID", "Last-Event-ID: "+err.Error())
+		if after, err = request.ParseUint(strings.Join(last, ","), 0, request.MaxID); err != nil {
+			q.Reject("Last-Event-ID", "Last-Event-ID: "+err.Error())
 		}
 		resumes = true
 	}
-	return after, resumes, q.done()
+	return after, resumes, q.Err()
 }
 
 // begin sets the stream's starting position. It uses a linearizable read, so that it sees every
@@ -110,9 +114,9 @@ func (e *events) begin(after uint64, resumes bool) (*fsm.View, error) {
 	}
 	e.at = after
 	if after > last {
-		p := problemf(apiv1.CodeAuditRowNotFound, "There is no event %d; the newest is %d.", after, last).
-			with("last", entryFact(last))
-		p.next = "The id may be from another cluster. " +
+		p := problems.Newf(apiv1.CodeAuditRowNotFound, "There is no event %d; the newest is %d.", after, last).
+			WithFact("last", entryFact(last))
+		p.Next = "The id may be from another cluster. " +
 			"Reload the current state, and then follow the events without an id."
 		return nil, p
 	}
@@ -121,10 +125,10 @@ func (e *events) begin(after uint64, resumes bool) (*fsm.View, error) {
 		return nil, err
 	}
 	if len(rows) == 0 || rows[0].FirstSeq() > after+1 {
-		p := problemf(apiv1.CodeAuditRowNotFound,
+		p := problems.Newf(apiv1.CodeAuditRowNotFound,
 			"Node %s no longer has event %d, which follows event %d.", e.s.Node.ID(), after+1, after).
-			with("last", entryFact(last))
-		p.next = "Try the other nodes. If none of them has the event, reload the current state, and then follow the " +
+			WithFact("last", entryFact(last))
+		p.Next = "Try the other nodes. If none of them has the event, reload the current state, and then follow the " +
 			"events without an id."
 		return nil, p
 	}
@@ -207,7 +211,7 @@ func (e *events) send(w io.Writer, row *trail.Write, v *fsm.View) error {
 	if err != nil || !fits {
 		return err
 	}
-	x, err := eventOf(row, v)
+	x, err := convert.Event(row, v)
 	if err != nil {
 		return err
 	}
@@ -267,12 +271,12 @@ func (e *events) wait() error {
 		return err
 	}
 	// Pause briefly, so that a burst of rows goes out in one flush.
-	pace.Sleep(e.c.ctx, waiterCheckInterval)
+	pace.Sleep(e.c.ctx, waiters.CheckInterval)
 	met := func(v *fsm.View) bool {
 		last, _, _ := v.Chain()
 		return last > e.at
 	}
-	came, leave := e.s.waiters.subscribe(met)
+	came, leave := e.s.waiters.Subscribe(met)
 	defer leave()
 	if !met(e.s.Node.View()) {
 		select {

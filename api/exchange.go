@@ -15,6 +15,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/scim"
 	"github.com/licet/licet/internal/system/lazy"
 )
@@ -99,7 +100,7 @@ func (s *service) recovered(x *exchange, r *http.Request) {
 		// Abort the connection, so that a partial response doesn't look complete.
 		panic(http.ErrAbortHandler)
 	}
-	s.fail(x, r, problemf(apiv1.CodeInternal,
+	s.fail(x, r, problems.Newf(apiv1.CodeInternal,
 		"The node had an internal error. Its log has the details under this request id."))
 }
 
@@ -158,27 +159,27 @@ type stream struct {
 
 // fail writes an error as a problem response.
 func (s *service) fail(w http.ResponseWriter, r *http.Request, err error) {
-	p := problemOf(err)
+	p := problems.From(err)
 	x := exchangeOf(w)
-	x.code = p.code
+	x.code = p.Code
 	h := w.Header()
-	status := p.status()
+	status := p.Status()
 	switch status {
 	case http.StatusUnauthorized, http.StatusForbidden:
-		if p.challenge != "" {
-			h.Set("WWW-Authenticate", p.challenge)
+		if p.Challenge != "" {
+			h.Set("WWW-Authenticate", p.Challenge)
 		}
 	case http.StatusServiceUnavailable, http.StatusTooManyRequests:
-		h.Set("Retry-After", strconv.FormatInt(seconds(p.retryAfter), 10))
+		h.Set("Retry-After", strconv.FormatInt(seconds(p.RetryAfter), 10))
 	}
-	if status >= http.StatusInternalServerError && p.cause != nil {
+	if status >= http.StatusInternalServerError && p.Cause != nil {
 		s.logFault(r, x, p)
 	}
 	h.Set("Content-Type", "application/problem+json")
-	body := any(p.body(x.id))
+	body := any(p.Body(x.id))
 	if scim.Owns(r.URL.Path) {
 		h.Set("Content-Type", scim.MediaType)
-		body = scim.ErrorBody(p.body(x.id), p.scimType)
+		body = scim.ErrorBody(p.Body(x.id), p.SCIMType)
 	}
 	text, err := encode(body)
 	if err != nil {
@@ -190,17 +191,17 @@ func (s *service) fail(w http.ResponseWriter, r *http.Request, err error) {
 
 // logFault logs the cause of a 5xx response. Expected node errors, such as overload or a missing
 // leader, are only logged at debug level.
-func (s *service) logFault(r *http.Request, x *exchange, p *problem) {
+func (s *service) logFault(r *http.Request, x *exchange, p *problems.Problem) {
 	level := hclog.Warn
 	var known NodeError
 	switch {
-	case p.code == apiv1.CodeInternal:
+	case p.Code == apiv1.CodeInternal:
 		level = hclog.Error
-	case errors.As(p.cause, &known):
+	case errors.As(p.Cause, &known):
 		level = hclog.Debug
 	}
 	s.Log.Log(level, "request failed", "request_id", x.id, "method", r.Method, "path", loggedPath(r),
-		"code", p.code, "error", p.cause)
+		"code", p.Code, "error", p.Cause)
 }
 
 func send(w *exchange, status int, text []byte) {

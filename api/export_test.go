@@ -12,6 +12,9 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/limits"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/subject"
@@ -29,7 +32,7 @@ func FillWaiters(h http.Handler, n int, who func(i int) (actor, remote string)) 
 		if err != nil {
 			panic(err)
 		}
-		_, unsubscribe := s.waiters.subscribe(func(*fsm.View) bool { return false })
+		_, unsubscribe := s.waiters.Subscribe(func(*fsm.View) bool { return false })
 		all = append(all, unsubscribe, release)
 	}
 	return func() {
@@ -61,7 +64,7 @@ func Routes() map[string]Takes {
 // KnownCodes returns all codes that have a status, sorted.
 func KnownCodes() []string {
 	all := map[string]bool{}
-	for code := range statuses {
+	for code := range problems.Statuses {
 		all[string(code)] = true
 	}
 	for code := range refusals.Codes() {
@@ -71,17 +74,17 @@ func KnownCodes() []string {
 }
 
 // StatusOf returns a code's HTTP status.
-func StatusOf(code apiv1.Code) int { return statusOf(code) }
+func StatusOf(code apiv1.Code) int { return problems.StatusOf(code) }
 
 // MaxRated is the maximum number of addresses that the rate limiter tracks.
-const MaxRated = maxRated
+const MaxRated = limits.MaxBuckets
 
 // Rated returns how many addresses the rate limiter tracks now.
-func Rated(h http.Handler) int { return h.(*Handler).service.limits.Load().addresses.Len() }
+func Rated(h http.Handler) int { return h.(*Handler).service.limits.Load().ByAddress.Len() }
 
 // Overdraw uses up a sender's rate for longer than any test takes.
 func Overdraw(h http.Handler, sender string) {
-	bucket := h.(*Handler).service.limits.Load().principals.of(sender)
+	bucket := h.(*Handler).service.limits.Load().ByPrincipal.Get(sender)
 	for range 10_000 {
 		bucket.Reserve()
 	}
@@ -91,12 +94,12 @@ func Overdraw(h http.Handler, sender string) {
 // limits.
 func AllocationsOfLimits(remote, actor string) float64 {
 	many := Rate{PerSecond: 1_000_000, Burst: 1_000_000}
-	l := newLimits(Rates{Principal: many, Address: many, Unknown: many})
+	l := limits.NewRateLimiter(Rates{Principal: many, Address: many, Unknown: many})
 	return testing.AllocsPerRun(100, func() {
-		from, now := PrefixOf(remote), time.Now()
-		l.addresses.take(from, 1, now)
-		l.unknown.spent(from, now)
-		l.principals.take(actor, 1, now)
+		from, now := limits.PrefixOf(remote), time.Now()
+		l.ByAddress.Take(from, 1, now)
+		l.FailedLogins.EmptyFor(from, now)
+		l.ByPrincipal.Take(actor, 1, now)
 	})
 }
 
@@ -125,7 +128,7 @@ func Noted(n uint64) int {
 const ShortBody, BodyRoom = shortBody, bodyRoom
 
 // DecodeBody reads a body of JSON.
-func DecodeBody(body []byte) (map[string]any, error) { return decodeBody(body) }
+func DecodeBody(body []byte) (map[string]any, error) { return request.DecodeBody(body) }
 
 // Bodies returns a handler's semaphore for large bodies.
 func Bodies(h http.Handler) *semaphore.Weighted { return h.(*Handler).service.bodies }
@@ -133,8 +136,8 @@ func Bodies(h http.Handler) *semaphore.Weighted { return h.(*Handler).service.bo
 // Arriving is a handler's budget for bodies that are being received.
 func Arriving(h http.Handler) *intake.Budget { return &h.(*Handler).service.arriving }
 
-// AddressOf is addressOf.
-var AddressOf = addressOf
+// AddressOf is request.ClientAddress.
+var AddressOf = request.ClientAddress
 
 // OnListener returns the context of a request to a listener that allows so many connections.
 func OnListener(ctx context.Context, most int) context.Context {
@@ -144,7 +147,7 @@ func OnListener(ctx context.Context, most int) context.Context {
 	}
 	// Closing the connection leaves the listener with none open.
 	_ = conn.Close()
-	return withConn(ctx, conn)
+	return limits.WithConn(ctx, conn)
 }
 
 // pipeListener accepts in-memory connections.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/plain"
@@ -67,7 +68,7 @@ type nameSearch struct {
 }
 
 func (s *service) find(c *call) (*answer, error) {
-	text := c.query.needed("q", typed(plain.CheckLine))
+	text := c.query.RequiredText("q", request.Normalised(plain.CheckLine))
 	v, err := s.view(c)
 	if err != nil {
 		return nil, err

@@ -52,7 +52,7 @@ var handleForm = lazy.Regexp(`^[A-Za-z0-9_-]{1,128}$`)
 
 func (c *call) checkHandle() {
 	if all := c.Header.Values(handleHeader); len(all) > 1 || len(all) == 1 && !handleForm().MatchString(all[0]) {
-		c.query.fault(handleHeader, fmt.Sprintf(
+		c.query.Reject(handleHeader, fmt.Sprintf(
 			"%s: it must be a single handle of 1 to %d letters, digits, hyphens and underscores",
 			handleHeader, maxHandle))
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -60,7 +61,7 @@ func (s *service) callerOf(c *call, rt *route) (roles.Principal, error) {
 	}
 	lease, _ := strconv.ParseUint(c.PathValue("lease"), 10, 64) // no lease has the id 0
 	if why := s.Node.View().WhyEnded(lease, holder(c.peekHandle(rt))); refusals.Fact(why, "user_blocked") != nil {
-		return p, refusal(why)
+		return p, problems.FromRefusal(why)
 	}
 	return p, err
 }

@@ -1,10 +1,8 @@
 package api
 
 import (
-	"crypto/ed25519"
-
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/api/internal/convert"
 )
 
 func (s *service) getKeys(c *call) (*answer, error) {
@@ -12,7 +10,7 @@ func (s *service) getKeys(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	vendors, err := vendorKeysOf(v, c.principal)
+	vendors, err := convert.VendorKeys(v, c.principal)
 	if err != nil {
 		return nil, err
 	}
@@ -22,20 +20,8 @@ func (s *service) getKeys(c *call) (*answer, error) {
 			keys.VendorKeys = append(keys.VendorKeys, apiv1.PublicKey{ID: k.ID, Pem: k.Pem, Vendor: k.Vendor})
 		}
 	}
-	if keys.SigningKeys, err = publicKeys(v.SigningKeys()); err != nil {
+	if keys.SigningKeys, err = convert.PublicKeys(v.SigningKeys()); err != nil {
 		return nil, err
 	}
 	return ok(keys), nil
-}
-
-func publicKeys(keys []ed25519.PublicKey) ([]apiv1.PublicKey, error) {
-	list := make([]apiv1.PublicKey, len(keys))
-	for i, key := range keys {
-		text, err := signed.EncodePublicKey(key)
-		if err != nil {
-			return nil, err
-		}
-		list[i] = apiv1.PublicKey{ID: signed.KeyID(key), Pem: string(text)}
-	}
-	return list, nil
 }

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"net/http"
 	"strconv"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -16,9 +18,9 @@ import (
 )
 
 func (s *service) listRequests(c *call) (*answer, error) {
-	contract := c.query.name("contract", signed.CheckContractName)
-	after := c.query.number("after", 0, maxSerial, 0)
-	limit := c.query.limit()
+	contract := c.query.Text("contract", signed.CheckContractName)
+	after := c.query.Number("after", 0, request.MaxID, 0)
+	limit := c.query.PageSize()
 	v, err := s.view(c)
 	if err != nil {
 		return nil, err
@@ -36,7 +38,7 @@ func (s *service) listRequests(c *call) (*answer, error) {
 	found := visible(after, limit, fetch, func(x *accounts.LicenseRequest) uint64 { return x.ID }, readable)
 	key := func(x apiv1.LicenseRequest) uint64 { return x.ID }
 	var page apiv1.LicenseRequestList
-	page.Requests, page.Next = pageOf(found, limit, licenseRequestOf, key)
+	page.Requests, page.Next = pageOf(found, limit, convert.LicenseRequest, key)
 	return ok(page), nil
 }
 
@@ -55,37 +57,37 @@ func (s *service) getRequest(c *call) (*answer, error) {
 	}
 	r, refused := v.LicenseRequest(id)
 	if refused != nil {
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
 	if err := c.readsRequests(v, r.Contract); err != nil {
 		return nil, err
 	}
-	return ok(licenseRequestOf(r)), nil
+	return ok(convert.LicenseRequest(r)), nil
 }
 
 func (s *service) openRequest(c *call) (*answer, error) {
 	command := &fsmpb.OpenLicenseRequest{
-		Contract: c.form.checked("contract", signed.CheckContractName),
+		Contract: c.form.Text("contract", signed.CheckContractName),
 		Note:     readNote(c.form),
-		Product:  c.form.optional("product", signed.CheckName),
+		Product:  c.form.OptionalText("product", signed.CheckName),
 	}
 	switch {
 	case command.Product == "":
-		command.Area = c.form.checked("area", signed.CheckName)
-	case c.form.has("area") || c.form.has("from"):
-		c.form.fault("product", "product: name a product or an area, not both")
+		command.Area = c.form.Text("area", signed.CheckName)
+	case c.form.Has("area") || c.form.Has("from"):
+		c.form.Rejectf("product", "product: name a product or an area, not both")
 	}
-	if !c.form.has("seats") {
-		c.form.fault("seats", "seats: the value is missing")
+	if !c.form.Has("seats") {
+		c.form.Rejectf("seats", "seats: the value is missing")
 	}
-	command.Seats = c.form.number("seats", 1, signed.MaxQuantity)
-	if c.form.has("from") {
-		command.From = c.form.checked("from", signed.CheckName)
+	command.Seats = c.form.Number("seats", 1, signed.MaxQuantity)
+	if c.form.Has("from") {
+		command.From = c.form.Text("from", signed.CheckName)
 	}
 	if command.From != "" && command.Product == "" && command.From == command.Area {
-		c.form.fault("from", "from: it must be a different area than the one that gets the licenses")
+		c.form.Rejectf("from", "from: it must be a different area than the one that gets the licenses")
 	}
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	r, err := s.decideRequest(c, &fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: command}})
@@ -100,10 +102,10 @@ func (s *service) closeRequest(c *call) (*answer, error) {
 	id := c.pathNumber("request")
 	command := &fsmpb.CloseLicenseRequest{
 		Id:        id,
-		Withdrawn: c.form.word("as", "rejected", "withdrawn") == "withdrawn",
+		Withdrawn: c.form.OneOf("as", "rejected", "withdrawn") == "withdrawn",
 		Note:      readNote(c.form),
 	}
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	r, err := s.decideRequest(c, &fsmpb.Body{Kind: &fsmpb.Body_CloseLicenseRequest{CloseLicenseRequest: command}})
@@ -111,11 +113,11 @@ func (s *service) closeRequest(c *call) (*answer, error) {
 }
 
 // readNote reads the optional note.
-func readNote(f *form) string {
-	if !f.has("note") {
+func readNote(f *request.Form) string {
+	if !f.Has("note") {
 		return ""
 	}
-	return f.pastedNote("note", plain.CheckNote)
+	return f.Note("note", plain.CheckNote)
 }
 
 func (s *service) decideRequest(c *call, body *fsmpb.Body) (apiv1.LicenseRequest, error) {
@@ -123,22 +125,5 @@ func (s *service) decideRequest(c *call, body *fsmpb.Body) (apiv1.LicenseRequest
 	if err != nil {
 		return apiv1.LicenseRequest{}, err
 	}
-	return licenseRequestOf(accounts.LicenseRequestFromProto(o.GetLicenseRequest())), nil
-}
-
-func licenseRequestOf(r *accounts.LicenseRequest) apiv1.LicenseRequest {
-	return apiv1.LicenseRequest{
-		ID:       r.ID,
-		Contract: r.Contract,
-		Area:     cmp.Or(r.Area, r.Product),
-		Seats:    r.Seats,
-		From:     r.From,
-		Note:     r.Note,
-		State:    r.StateName(),
-		Opened:   time.UnixMilli(r.OpenedMs).UTC(),
-		Closed:   momentOf(r.ClosedMs),
-		Revision: r.Revision,
-		Answer:   r.Answer,
-		Product:  r.Product,
-	}
+	return convert.LicenseRequest(accounts.LicenseRequestFromProto(o.GetLicenseRequest())), nil
 }

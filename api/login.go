@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -20,8 +23,8 @@ const noteLoginTimeout = time.Second
 
 // logIn answers whether a user may log in (rule A8). A denial is a normal response, not an error.
 func (s *service) logIn(c *call) (*answer, error) {
-	name := c.form.checked("name", typed(plain.CheckLine))
-	if err := c.form.done(); err != nil {
+	name := c.form.Text("name", request.Normalised(plain.CheckLine))
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	n, err := pathID(c, "serial")
@@ -32,10 +35,10 @@ func (s *service) logIn(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	a, refused := v.Account(n, storedName(v, n, name))
+	a, refused := v.Account(n, spelling.AccountName(v, n, name))
 	code := refusals.Code(refused.GetCode())
 	if refused != nil && code != refusals.AccountNotFound && code != refusals.InstanceRemoved {
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
 	if v.LoginNeedsCommand(a, s.Node.Wall().UnixMilli()) {
 		if v, err = s.wake(c, a); err != nil {
@@ -73,8 +76,8 @@ func (s *service) loginOf(v *fsm.View, serial uint64, a *accounts.Account) *apiv
 // seat.
 func (s *service) wake(c *call, a *accounts.Account) (*fsm.View, error) {
 	if err := s.Node.ProposeBody(c.ctx, loginNote(a)); err != nil {
-		p := problemf(apiv1.CodeNotReady, "The user is dormant, and the cluster can't reactivate them at the moment.")
-		p.cause = err
+		p := problems.Newf(apiv1.CodeNotReady, "The user is dormant, and the cluster can't reactivate them at the moment.")
+		p.Cause = err
 		return nil, p
 	}
 	c.read = Read{}
@@ -143,7 +146,7 @@ func (s *service) signPermit(c *call, v *fsm.View, p *signed.Permit) (*apiv1.Sig
 	// The permit has only the id of its contract.
 	x, refused := v.Instance(p.Serial)
 	if refused != nil {
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
 	contract := x.Contract
 	if c.readsNewPermits() {

@@ -6,6 +6,9 @@ import (
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
@@ -26,8 +29,8 @@ func (c *call) mustBePerson() error {
 	if c.person() != "" {
 		return nil
 	}
-	p := forbidden(c.principal, "it needs a personal sign-in or token, and this token belongs to no user")
-	p.next = "Use a client token that is limited to one user, or an OpenID Connect token that has the claim set in " +
+	p := problems.Forbidden(c.principal, "it needs a personal sign-in or token, and this token belongs to no user")
+	p.Next = "Use a client token that is limited to one user, or an OpenID Connect token that has the claim set in " +
 		"oidc.user_claim."
 	return p
 }
@@ -59,21 +62,21 @@ func (s *service) getMySeats(c *call) (*answer, error) {
 	owns := func(pool string) bool { return c.ownsIn(v, pool) }
 	leases, tickets := v.SeatsOf(names.Spellings(c.person()), owns, maxPerPerson+1)
 	mine := apiv1.MySeats{User: c.person(), More: max(len(leases), len(tickets)) > maxPerPerson}
-	mine.Leases, _ = pageOf(leases, maxPerPerson, leaseOf, func(x apiv1.Lease) uint64 { return x.ID })
-	mine.Tickets, _ = pageOf(tickets, maxPerPerson, ticketOf, func(x apiv1.Ticket) uint64 { return x.ID })
+	mine.Leases, _ = pageOf(leases, maxPerPerson, convert.Lease, func(x apiv1.Lease) uint64 { return x.ID })
+	mine.Tickets, _ = pageOf(tickets, maxPerPerson, convert.Ticket, func(x apiv1.Ticket) uint64 { return x.ID })
 	return ok(mine), nil
 }
 
 func (s *service) listMyPools(c *call) (*answer, error) {
-	after := c.query.name("after", signed.CheckName)
-	limit := c.query.limit()
+	after := c.query.Text("after", signed.CheckName)
+	limit := c.query.PageSize()
 	v, err := s.view(c)
 	if err != nil {
 		return nil, err
 	}
 	usable := func(after string, n int) (list []apiv1.MyPool) {
 		for _, x := range v.Pools("", after, n) {
-			list = append(list, s.poolFor(c, v, poolStatusOf(x)))
+			list = append(list, s.poolFor(c, v, convert.PoolStatus(x)))
 		}
 		return list
 	}
@@ -116,7 +119,7 @@ func (s *service) ownDenial(c *call, v *fsm.View, pool, product string) apiv1.Co
 		Count:   1,
 		Holder:  make([]byte, seats.HolderSize),
 	}
-	spellAsk(v, ask)
+	spelling.NormaliseCheckout(v, ask)
 	s.addExplainOrigin(c, v, ask)
 	return s.firstFailure(v, ask, c.actor, true).Code
 }
@@ -126,10 +129,10 @@ func (s *service) ownDenial(c *call, v *fsm.View, pool, product string) apiv1.Co
 func (s *service) firstFailure(v *fsm.View, ask *fsmpb.Checkout, actor string, anyProject bool) apiv1.Condition {
 	conditions, err := v.Explain(ask, actor, s.Node.Wall().UnixMilli())
 	if err != nil {
-		return apiv1.Condition{Code: apiv1.CodeInvalid, Detail: sentence(err.Error())}
+		return apiv1.Condition{Code: apiv1.CodeInvalid, Detail: problems.Sentence(err.Error())}
 	}
 	for _, x := range conditions {
-		switch failure := conditionOf(x); {
+		switch failure := convert.Condition(x); {
 		case failure.Code == apiv1.CodeProjectRequired && anyProject:
 			ask.Project = "a project that is not open"
 			return s.firstFailure(v, ask, actor, false)
@@ -154,7 +157,7 @@ func (s *service) returnMyLease(c *call) (*answer, error) {
 		c.header.Set("Idempotency-Key", c.requestKey)
 		return ok(apiv1.LeaseEnded{Lease: id, Already: true}), nil
 	case refused != nil:
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
 	if err := c.actAsOwner(v, id, 0); err != nil {
 		return nil, err
@@ -177,7 +180,7 @@ func (s *service) leaveMyTicket(c *call) (*answer, error) {
 		c.header.Set("Idempotency-Key", c.requestKey)
 		return ok(apiv1.TicketLeft{Ticket: id, Already: true}), nil
 	case refused != nil:
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
 	if err := c.actAsOwner(v, 0, id); err != nil {
 		return nil, err
@@ -196,9 +199,9 @@ func (s *service) leaveMyTicket(c *call) (*answer, error) {
 func (c *call) actAsOwner(v *fsm.View, lease, ticket uint64) error {
 	pool, user, _ := v.LeaseOrTicketOwner(lease, ticket)
 	if !c.ownsIn(v, pool) || names.Key(user) != names.Key(c.person()) {
-		p := problemf(apiv1.CodeForbidden, "This lease or ticket is not yours: you are %s.", c.person())
-		p.next = "Run `licet lease mine` to list your leases and tickets."
-		p.challenge = challengeScope
+		p := problems.Newf(apiv1.CodeForbidden, "This lease or ticket is not yours: you are %s.", c.person())
+		p.Next = "Run `licet lease mine` to list your leases and tickets."
+		p.Challenge = problems.ChallengeScope
 		return p
 	}
 	c.principal.Role = roles.Client

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
 )
 
 // maxScrapes limits the number of concurrent scrapes.
@@ -37,8 +38,8 @@ func (s *service) getMetrics(*call) (*answer, error) {
 	case s.scrapes <- struct{}{}:
 		defer func() { <-s.scrapes }()
 	default:
-		p := problemf(apiv1.CodeOverloaded, "The node is already serving %d scrapes, which is the maximum.", maxScrapes)
-		p.next = "Use at most two scrapers for this node, each with an interval of at least 5 seconds."
+		p := problems.Newf(apiv1.CodeOverloaded, "The node is already serving %d scrapes, which is the maximum.", maxScrapes)
+		p.Next = "Use at most two scrapers for this node, each with an interval of at least 5 seconds."
 		return nil, p
 	}
 	text, err := s.Meter.Text()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
@@ -123,14 +124,5 @@ type Read struct {
 	MinIndex uint64
 }
 
-// NodeError is a Node error that is shown to API clients. Its text says what happened, with
-// numbers, and contains no secrets.
-type NodeError interface {
-	error
-	// Code returns one of the problem codes in the OpenAPI document.
-	Code() string
-	// Next tells the client what to do about the error.
-	Next() string
-	// RetryAfter returns how long to wait before a retry. 0 leaves it to the caller.
-	RetryAfter() time.Duration
-}
+// NodeError is a Node error that is shown to API clients, with a problem code and advice.
+type NodeError = problems.NodeError

@@ -2,12 +2,10 @@ package api
 
 import (
 	"cmp"
-	"fmt"
-	"net/http"
-	"net/netip"
 	"slices"
 	"strings"
 
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
@@ -15,43 +13,6 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/input/names"
 )
-
-// addressOf returns the IP address that a request came from, or "" if it is unknown (rule W1). A
-// trusted proxy appends its client to X-Forwarded-For, so the header is read from its end. Anybody
-// can have written what stands before the first other address.
-func addressOf(r *http.Request, proxies []netip.Prefix) string {
-	ip := parseAddress(r.RemoteAddr)
-	trusted := func(network netip.Prefix) bool { return network.Contains(ip) }
-	if header := r.Header["X-Forwarded-For"]; len(header) > 0 && len(proxies) > 0 {
-		for _, hop := range slices.Backward(strings.Split(strings.Join(header, ","), ",")) {
-			if !slices.ContainsFunc(proxies, trusted) {
-				break
-			}
-			ip = parseAddress(strings.TrimSpace(hop))
-		}
-	}
-	if !ip.IsValid() {
-		return ""
-	}
-	return ip.String()
-}
-
-// parseAddress reads an IP address with or without a port. The result is invalid if it is neither.
-func parseAddress(text string) netip.Addr {
-	at, err := netip.ParseAddrPort(text)
-	ip := at.Addr()
-	if err != nil {
-		ip, _ = netip.ParseAddr(strings.Trim(text, "[]"))
-	}
-	return ip.Unmap().WithZone("")
-}
-
-func checkAddress(field, text string) error {
-	if !parseAddress(text).IsValid() {
-		return fmt.Errorf("%s: %.50q is not an IP address", field, text)
-	}
-	return nil
-}
 
 // vouchedGroups returns the groups of the caller's token or login (rule W2). Those of a person
 // count only if all requests are for that person.
@@ -85,7 +46,7 @@ func (s *service) addOrigin(c *call, command *fsmpb.Command, body *fsmpb.Body) {
 	}
 	// Older versions can't read these fields.
 	if v := s.Node.View(); len(asks) > 0 && v.Follows(rules.PoolsKnowWhoAsks) {
-		command.Ip = addressOf(c.Request, s.TrustedProxies)
+		command.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
 		command.Groups = c.vouchedGroups(v, asks...)
 		if v.Follows(rules.ProofsGetBoundSeats) {
 			command.Proof = c.prove
@@ -97,10 +58,10 @@ func (s *service) addOrigin(c *call, command *fsmpb.Command, body *fsmpb.Body) {
 // addExplainOrigin is like addOrigin, for a request that is only explained. The query may name another
 // address.
 func (s *service) addExplainOrigin(c *call, v *fsm.View, ask *fsmpb.Checkout) {
-	ask.Ip = addressOf(c.Request, s.TrustedProxies)
+	ask.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
 	ask.VouchedGroups = c.vouchedGroups(v, ask)
 	ask.TrustedKeys = c.trustedKeys
-	if ip := parseAddress(c.URL.Query().Get("address")); ip.IsValid() {
+	if ip := request.ParseAddress(c.URL.Query().Get("address")); ip.IsValid() {
 		ask.Ip = ip.String()
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -22,18 +25,18 @@ func (s *service) blockPerson(c *call) (*answer, error) { return s.changeBlock(c
 func (s *service) unblockPerson(c *call) (*answer, error) { return s.changeBlock(c, true) }
 
 func (s *service) changeBlock(c *call, lift bool) (*answer, error) {
-	name := names.Key(c.form.checked("name", typed(plain.CheckLine)))
-	if err := c.form.done(); err != nil {
+	name := names.Key(c.form.Text("name", request.Normalised(plain.CheckLine)))
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	if err := malformed(faultOf("name", accountlist.CheckPasted(name))); err != nil {
+	if err := request.Malformed(request.FaultsOf("name", accountlist.CheckPasted(name))); err != nil {
 		return nil, err
 	}
 	if strings.HasPrefix(name, "@") || strings.HasPrefix(name, "*") {
-		return nil, malformed(faultOf("name", errNoPerson))
+		return nil, request.Malformed(request.FaultsOf("name", errNoPerson))
 	}
 	// The block ends the leases that show who else has this login.
-	namesakes := namesakeWarnings(s.Node.View().Of(c.customer), name)
+	namesakes := warnings.Namesakes(s.Node.View().Of(c.customer), name)
 	spellings := names.Spellings(name)
 	cmd := &fsmpb.BlockPerson{User: name, Users: spellings[1:], Customer: c.customer, Lift: lift}
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: cmd}})
@@ -43,10 +46,10 @@ func (s *service) changeBlock(c *call, lift bool) (*answer, error) {
 	v := s.viewAfter(c, o).Of(c.customer)
 	out := blockChangeOf(v, name, o.GetBlock())
 	if lift {
-		out.Warnings = unblockWarnings(o.GetBlock(), out)
+		out.Warnings = warnings.AfterUnblock(o.GetBlock(), out)
 	} else {
-		out.Warnings = slices.Concat(namesakes, offlineWarnings(v, o.GetBlock(), out, s.Node.Wall()),
-			blockWarnings(v, o.GetBlock(), name))
+		out.Warnings = slices.Concat(namesakes, warnings.OfflineAccess(v, o.GetBlock(), out, s.Node.Wall()),
+			warnings.AfterBlock(v, o.GetBlock(), name))
 	}
 	return ok(out), nil
 }
@@ -67,15 +70,15 @@ func blockChangeOf(v *fsm.View, name string, x *fsmpb.BlockChanged) apiv1.BlockC
 	}
 	for _, id := range x.GetKeptLeases() {
 		if l, gone := v.Lease(id); gone == nil {
-			out.KeptLeases = append(out.KeptLeases, leaseOf(l))
+			out.KeptLeases = append(out.KeptLeases, convert.Lease(l))
 		}
 	}
 	return out
 }
 
 func (s *service) listBlocks(c *call) (*answer, error) {
-	after := c.query.name("after", plain.CheckLine)
-	limit := c.query.limit()
+	after := c.query.Text("after", plain.CheckLine)
+	limit := c.query.PageSize()
 	v, err := s.view(c)
 	if err != nil {
 		return nil, err

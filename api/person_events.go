@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/traces"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
@@ -25,7 +28,7 @@ const (
 // eventCollector turns a person's audit rows into events, the newest first.
 type eventCollector struct {
 	*summary
-	traces traces
+	traces traces.Search
 	rows   int
 	// pools are those of the caller's customer, or nil.
 	pools []string
@@ -40,7 +43,7 @@ type eventCollector struct {
 // it does not wait for the pacer.
 func (x *summary) addEvents(before uint64) error {
 	x.Events = []apiv1.PersonEvent{}
-	collector := &eventCollector{summary: x, traces: traces{spellings: x.spellings}, pools: x.view.VisiblePoolNames()}
+	collector := &eventCollector{summary: x, traces: traces.Search{Spellings: x.spellings}, pools: x.view.VisiblePoolNames()}
 	scan := &auditScan{collector: collector, topic: topic{user: x.Name}}
 	if collector.pools != nil {
 		scan.sighted = x.Node.TrailIndex().EntriesOfUser(collector.pools, x.Name)
@@ -68,7 +71,7 @@ func (s *eventCollector) full() bool {
 func (s *eventCollector) take(w *trail.Write) {
 	at := time.UnixMilli(s.view.ClockSetbacks().CorrectedMs(w.Seq, w.WallMs)).UTC()
 	s.ended = at.Before(s.Since)
-	if s.ended || s.isForeign(w) || !s.traces.mentions(w) {
+	if s.ended || s.isForeign(w) || !s.traces.MayMention(w) {
 		return
 	}
 	s.rows++
@@ -78,7 +81,7 @@ func (s *eventCollector) take(w *trail.Write) {
 		if ask != nil && d.Body.GetRenew() == nil && s.concerns(ask.User, ask.Pool, at) {
 			s.noteAsk(lastAsk{ask, d.Body.GetCheckout().GetChoice(), w.Actor()})
 		}
-		for _, seat := range slices.Backward(seatsOf(d)) {
+		for _, seat := range slices.Backward(convert.AuditSeats(d)) {
 			if s.concerns(seat.User, seat.Pool, at) {
 				e := apiv1.PersonEvent{Row: w.Seq, Time: at, Times: w.Occurrences(), Seat: seat}
 				s.explain(&e, w, d)
@@ -99,38 +102,13 @@ func (s *eventCollector) concerns(user, pool string, at time.Time) bool {
 	return names.Key(user) == s.Name && s.sees(pool) && !s.predates(pool, at.UnixMilli())
 }
 
-// seatsOf returns what a decision did to seats. Under earlier rules, outcomes record only checkouts and
-// denials.
-func seatsOf(d subject.Decision) (list []apiv1.AuditSeat) {
-	for _, c := range seats.SeatChanges(d.Outcome) {
-		list = append(list, auditSeatOf(c))
-	}
-	ask := seats.AskOf(d.Body, d.Outcome)
-	switch {
-	case ask == nil:
-	case d.Outcome.Refusal != nil:
-		list = append(list, refusedSeat(d, ask))
-	case len(list) == 0 && d.Body.GetCheckout() != nil && d.Outcome.GetLease() != nil:
-		list = append(list, apiv1.AuditSeat{
-			Event:   "lease_began",
-			Lease:   d.Outcome.GetLease().GetLease().GetId(),
-			Pool:    ask.Pool,
-			Product: ask.Product,
-			User:    ask.User,
-			Client:  ask.Client,
-			Project: ask.Project,
-		})
-	}
-	return list
-}
-
 // explain adds why a request was refused, or who ended a seat.
 func (s *eventCollector) explain(e *apiv1.PersonEvent, w *trail.Write, d subject.Decision) {
 	switch cause := e.Seat.Cause; {
 	case e.Seat.Event == "refused":
-		p := refusal(d.Outcome.Refusal)
-		e.Detail = p.detail
-		e.Facts = p.facts
+		p := problems.FromRefusal(d.Outcome.Refusal)
+		e.Detail = p.Detail
+		e.Facts = p.Facts
 	case !slices.Contains([]string{"revoked", "pool_ended", "impossible"}, cause):
 	case !slices.Contains([]string{"expire", "checkout", "check_in", "renew", "bulk"}, w.KindName()):
 		// The kinds in this list only happen to end a lease that was due, so their actor isn't

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/audit/auditindex"
 )
@@ -65,9 +66,9 @@ func (s *service) readOwnerHistory(c *call, v *fsm.View, d *ownerHistory, yield 
 func (s *service) beginPersonSearch(c *call) (done func(), err error) {
 	customer := c.principal.Scope.Customer
 	if _, busy := s.searchers.LoadOrStore(customer, true); busy && customer != "" {
-		p := problemf(apiv1.CodeOverloaded, "This node is already searching for the data of one of your users.")
-		p.next = "Try again when that search has finished, which takes at most a minute."
-		p.retryAfter = time.Second
+		p := problems.Newf(apiv1.CodeOverloaded, "This node is already searching for the data of one of your users.")
+		p.Next = "Try again when that search has finished, which takes at most a minute."
+		p.RetryAfter = time.Second
 		return nil, p
 	}
 	return func() { s.searchers.Delete(customer) }, nil

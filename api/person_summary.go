@@ -8,6 +8,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -41,9 +45,9 @@ type lastAsk struct {
 }
 
 func (s *service) getPerson(c *call) (*answer, error) {
-	name := c.query.needed("name", typed(plain.CheckLine))
-	product := c.query.name("product", signed.CheckName)
-	before := c.query.number("before", 1, maxSerial, maxSerial)
+	name := c.query.RequiredText("name", request.Normalised(plain.CheckLine))
+	product := c.query.Text("product", signed.CheckName)
+	before := c.query.Number("before", 1, request.MaxID, request.MaxID)
 	v, err := s.view(c)
 	if err != nil {
 		return nil, err
@@ -51,9 +55,9 @@ func (s *service) getPerson(c *call) (*answer, error) {
 	x := &summary{visibility: s.visibilityOf(c, v), spellings: names.Spellings(name)}
 	x.own = x.isSelf(name)
 	if !x.own && !x.seesOthers {
-		p := forbidden(c.principal, "the caller may look up only themselves")
-		p.detail = "You can look up only yourself: you are " + c.person() + "."
-		p.next = "Use your own name, or ask the help desk."
+		p := problems.Forbidden(c.principal, "the caller may look up only themselves")
+		p.Detail = "You can look up only yourself: you are " + c.person() + "."
+		p.Next = "Use your own name, or ask the help desk."
 		return nil, p
 	}
 	x.Name = names.Key(name)
@@ -89,8 +93,8 @@ func (x *summary) noteAsk(ask lastAsk) {
 func (x *summary) addSeats() {
 	leases, tickets := x.view.SeatsOf(x.spellings, x.sees, maxPerPerson+1)
 	x.More = max(len(leases), len(tickets)) > maxPerPerson
-	x.Leases, _ = pageOf(leases, maxPerPerson, leaseOf, func(l apiv1.Lease) uint64 { return l.ID })
-	x.Tickets, _ = pageOf(tickets, maxPerPerson, ticketOf, func(t apiv1.Ticket) uint64 { return t.ID })
+	x.Leases, _ = pageOf(leases, maxPerPerson, convert.Lease, func(l apiv1.Lease) uint64 { return l.ID })
+	x.Tickets, _ = pageOf(tickets, maxPerPerson, convert.Ticket, func(t apiv1.Ticket) uint64 { return t.ID })
 	for _, t := range tickets {
 		x.noteAsk(lastAsk{Checkout: t.Ticket.Ask})
 	}
@@ -121,7 +125,7 @@ func (x *summary) addAccounts() {
 			continue
 		}
 		account := x.accountOf(a)
-		account.LastLogin = momentOf(a.LoginMs)
+		account.LastLogin = convert.OptionalTime(a.LoginMs)
 		x.Accounts = append(x.Accounts, apiv1.PersonAccount{Instance: instance.Name, Account: account})
 		x.DisplayName = cmp.Or(x.DisplayName, fullName(a))
 	}
@@ -204,7 +208,7 @@ func (x *summary) explainIn(pool string, last lastAsk) apiv1.Condition {
 	ask.Holder = make([]byte, seats.HolderSize)
 	ask.User = x.Name
 	ask.Client = cmp.Or(ask.Client, "any")
-	spellAsk(x.view, ask)
+	spelling.NormaliseCheckout(x.view, ask)
 	if x.own {
 		x.addExplainOrigin(x.call, x.view, ask)
 	} else {

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -55,7 +56,7 @@ func (p *plan) try(requestKey string, body *fsmpb.Body) error {
 		return err
 	}
 	if outcome.Refusal != nil {
-		return p.adviseAdmission(refusal(outcome.Refusal))
+		return p.adviseAdmission(problems.FromRefusal(outcome.Refusal))
 	}
 	p.state = p.state.After(command, body, now)
 	p.steps = append(p.steps, planStep{requestKey, body, outcome})
@@ -76,7 +77,7 @@ func (p *plan) commit() (err error) {
 	for i, step := range p.steps {
 		outcome, err := p.decideExtra(c, step.requestKey, p.asSent(step.body, revisions))
 		c.header.Del("Licet-Repeated")
-		if err != nil && i == 0 && problemOf(err).code != apiv1.CodePoolChanged {
+		if err != nil && i == 0 && problems.From(err).Code != apiv1.CodePoolChanged {
 			return err
 		}
 		if err != nil {
@@ -119,13 +120,13 @@ func (p *plan) asSent(body *fsmpb.Body, revisions map[string]uint64) *fsmpb.Body
 
 // interrupted rewrites an error so that it doesn't claim that nothing was changed (rule E2).
 func (p *plan) interrupted(err error) error {
-	out := problemOf(err)
+	out := problems.From(err)
 	// Another request has changed the pool since the plan was made, and a repeat makes a new plan.
-	if out.status() >= http.StatusInternalServerError || out.code == apiv1.CodePoolChanged {
-		out = problemf(apiv1.CodeOutcomeUnknown, "The request was interrupted (%s).", out.code)
-		out.next = "Send the request again to any node."
-		out.cause = err
+	if out.Status() >= http.StatusInternalServerError || out.Code == apiv1.CodePoolChanged {
+		out = problems.Newf(apiv1.CodeOutcomeUnknown, "The request was interrupted (%s).", out.Code)
+		out.Next = "Send the request again to any node."
+		out.Cause = err
 	}
-	out.detail += " " + p.unfinished
+	out.Detail += " " + p.unfinished
 	return out
 }

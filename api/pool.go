@@ -2,13 +2,13 @@ package api
 
 import (
 	"net/http"
-	"reflect"
 	"slices"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -18,11 +18,11 @@ import (
 )
 
 func (s *service) listPools(c *call) (*answer, error) {
-	contract := c.query.name("contract", signed.CheckContractName)
-	after := c.query.name("after", signed.CheckName)
-	limit := c.query.limit()
+	contract := c.query.Text("contract", signed.CheckContractName)
+	after := c.query.Text("after", signed.CheckName)
+	limit := c.query.PageSize()
 	matches := readSearch(c.query)
-	full := c.query.flag("full")
+	full := c.query.Bool("full")
 	v, err := s.view(c)
 	if err != nil {
 		return nil, err
@@ -33,7 +33,7 @@ func (s *service) listPools(c *call) (*answer, error) {
 			return v.Covers(c.principal, x.Site, x.Contract) && matches(x.Name) && (!full || x.UnderPressure())
 		})
 	var page apiv1.PoolList
-	page.Pools, page.Next = pageOf(found, limit, poolStatusOf, func(x apiv1.Pool) string { return x.Definition.Name })
+	page.Pools, page.Next = pageOf(found, limit, convert.PoolStatus, func(x apiv1.Pool) string { return x.Definition.Name })
 	return ok(page), nil
 }
 
@@ -46,7 +46,7 @@ func (s *service) pool(c *call) (*fsm.View, seats.PoolStatus, error) {
 	}
 	x, refused := v.Pool(name)
 	if refused != nil {
-		return nil, seats.PoolStatus{}, refusal(refused)
+		return nil, seats.PoolStatus{}, problems.FromRefusal(refused)
 	}
 	return v, x, nil
 }
@@ -74,11 +74,11 @@ func (s *service) getPool(c *call) (*answer, error) {
 func (s *service) showPool(c *call, v *fsm.View, name string, granted []uint64) (*cachedPool, error) {
 	x, refused := v.Pool(name)
 	if refused != nil {
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
-	pool := poolStatusOf(x)
+	pool := convert.PoolStatus(x)
 	if c.customer == "" {
-		pool.Use.Standby = standbyOf(v, x.Pool, granted)
+		pool.Use.Standby = convert.StandbySeats(v, x.Pool, granted)
 	}
 	if c.principal.WhyNot(roles.MayReadUse) != "" {
 		hidePeople(&pool.Definition)
@@ -113,17 +113,17 @@ func hidePeople(d *apiv1.PoolDefinition) {
 
 func (s *service) createPool(c *call) (*answer, error) {
 	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Create: true}
-	c.form.fill(noun.PoolDefinitionFields, command.Pool)
-	if err := c.form.done(); err != nil {
+	c.form.Fill(noun.PoolDefinitionFields, command.Pool)
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	a, err := s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
-	if err != nil && c.customer != "" && problemOf(err).code == apiv1.CodeForbidden {
+	if err != nil && c.customer != "" && problems.From(err).Code == apiv1.CodeForbidden {
 		// The customer may create pools, so an error about a missing right would be misleading.
 		v := s.latest(c)
 		name := command.Pool.Name
 		if v.PoolDefinition(name) != nil && !v.CoversPool(c.principal, name) {
-			err = refusal(seats.PoolNameTaken(name))
+			err = problems.FromRefusal(seats.PoolNameTaken(name))
 		}
 	}
 	if err != nil || c.dryRun {
@@ -137,11 +137,11 @@ func (s *service) createPool(c *call) (*answer, error) {
 func (s *service) replacePool(c *call) (*answer, error) {
 	name := c.PathValue("pool")
 	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Expected: c.expected}
-	c.form.fill(noun.PoolDefinitionFields, command.Pool)
-	if len(c.form.faults) == 0 && command.Pool.Name != name {
-		c.form.fault("name", "name: %s doesn't match the pool %s in the path", command.Pool.Name, name)
+	c.form.Fill(noun.PoolDefinitionFields, command.Pool)
+	if len(c.form.Faults) == 0 && command.Pool.Name != name {
+		c.form.Rejectf("name", "name: %s doesn't match the pool %s in the path", command.Pool.Name, name)
 	}
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	if now, refused := s.Node.View().Pool(name); refused == nil && now.Contract != command.Pool.Contract {
@@ -159,8 +159,8 @@ func (s *service) switchPool(c *call, active bool) (*answer, error) {
 }
 
 func (s *service) deletePool(c *call) (*answer, error) {
-	force := c.query.flag("force")
-	if err := c.query.done(); err != nil {
+	force := c.query.Bool("force")
+	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
 	if err := c.checkPath("pool", signed.CheckName); err != nil {
@@ -189,87 +189,12 @@ func (s *service) changePool(c *call, body *fsmpb.Body) (*answer, error) {
 func (s *service) poolChangeOf(c *call, o *fsmpb.Outcome, put *fsmpb.PutPool) apiv1.PoolChange {
 	x := o.GetPool()
 	return apiv1.PoolChange{
-		Pool: poolOf(x.GetPool(), x.GetUse()), Deleted: x.GetDeleted(),
+		Pool: convert.Pool(x.GetPool(), x.GetUse()), Deleted: x.GetDeleted(),
 		Tickets: append([]uint64{}, x.GetTickets()...), TicketsTotal: x.GetTicketsTotal(),
 		Leases: append([]uint64{}, x.GetLeases()...), LeasesTotal: x.GetLeasesTotal(),
 		Users: append([]string{}, x.GetUsers()...), UsersTotal: x.GetUsersTotal(),
-		Warnings: slices.Concat(followWarnings(put.GetPool(), o), domainWarnings(put.GetPool()), capWarnings(o),
-			unreservedWarnings(s.Node.View(), put.GetPool()), s.standbyWarnings(c, put, x.GetPool().GetPool())),
+		Warnings: slices.Concat(warnings.FollowingEnded(put.GetPool(), o), warnings.DomainAsUser(put.GetPool()), warnings.CapsBelowSize(o),
+			warnings.BlockedReservations(s.Node.View(), put.GetPool()), s.standbyWarnings(c, put, x.GetPool().GetPool())),
 		NoClient: put.GetCreate() && !s.Node.View().HasClient(x.GetPool().GetPool()),
 	}
-}
-
-func poolStatusOf(x seats.PoolStatus) apiv1.Pool {
-	record := &fsmpb.PoolRecord{
-		Pool:      x.Pool.Pool,
-		Active:    x.Active,
-		Ended:     x.Over,
-		CreatedMs: x.CreatedMs,
-		Deleting:  x.Deleting,
-		Revision:  x.Revision,
-		Stock:     x.Stock,
-		Watch:     x.Watch,
-	}
-	out := poolOf(record, x.Use)
-	if out.Watch != nil {
-		out.Watch.Seen = &x.Seen
-	}
-	out.Ends = &x.Ends
-	out.Supply = supplyOf(x)
-	out.Use.Free = new(uint64)
-	whole, each := x.Capacities()
-	out.Expiry = &x.Expiry
-	out.Use.Capacity = &whole.N
-	out.Use.LimitedBy = string(whole.LimitedBy)
-	for i, free := range x.Free {
-		use := out.Use.Products[x.Products[i].Name]
-		use.Free = &free.Seats
-		use.Reserved = free.Reserved
-		use.NoneFree = string(free.Why)
-		use.Dropped = free.Dropped
-		use.Capacity = &each[i].N
-		use.LimitedBy = string(each[i].LimitedBy)
-		out.Use.Products[x.Products[i].Name] = use
-		*out.Use.Free = max(*out.Use.Free, free.Seats)
-	}
-	return out
-}
-
-var showDefinition = objectConverter(
-	noun.PoolDefinitionFields, reflect.TypeFor[fsmpb.Pool](), reflect.TypeFor[apiv1.PoolDefinition](),
-)
-
-// poolOf converts a pool and its current use for the API.
-func poolOf(x *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
-	queued := x.GetWatch().GetQueued()
-	out := apiv1.Pool{
-		Revision: x.GetRevision(), State: apiv1.PoolStateInactive, Created: time.UnixMilli(x.GetCreatedMs()).UTC(),
-		Use: apiv1.PoolUse{
-			Used: use.GetUsed(), Offered: use.GetOffered(), Waiting: use.GetWaiting() + queued,
-			Products: make(map[string]apiv1.ProductUse),
-		},
-	}
-	showDefinition(reflect.ValueOf(x.GetPool()).Elem(), reflect.ValueOf(&out.Definition).Elem())
-	out.Definition.TrustCallerGroups = new((&seats.Pool{Pool: x.GetPool()}).TrustsCaller())
-	out.Units = x.GetStock().GetUnits()
-	out.Watch = watchOf(x.GetWatch())
-	costs := base.QuantitiesFromProto(x.GetStock().GetCosts())
-	for _, p := range use.GetProducts() {
-		out.Use.Products[p.Name] = apiv1.ProductUse{
-			Used:     p.Used,
-			Offered:  p.Offered,
-			Borrowed: p.Borrowed,
-			Cost:     costs.Get(p.Name),
-			Waiting:  p.Waiting + queued,
-		}
-	}
-	switch {
-	case x.GetDeleting():
-		out.State = apiv1.PoolStateDeleting
-	case x.GetEnded():
-		out.State = apiv1.PoolStateEnded
-	case x.GetActive():
-		out.State = apiv1.PoolStateActive
-	}
-	return out
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
@@ -12,7 +13,7 @@ import (
 
 func (s *service) applyPools(c *call) (*answer, error) {
 	puts := readPoolBatch(c.form)
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	err := s.requireRules(c, rules.PoolsChangeTogether, "changing several pools at once", "change them one by one")
@@ -42,31 +43,23 @@ func (s *service) applyPools(c *call) (*answer, error) {
 	return ok(result), nil
 }
 
-func readPoolBatch(f *form) (puts []*fsmpb.PutPool) {
-	f.items("pools", plain.MaxPoolsAtOnce, func(path string, value any) {
-		f.nested("pools", path, value, func(item *form) {
+func readPoolBatch(f *request.Form) (puts []*fsmpb.PutPool) {
+	f.Array("pools", plain.MaxPoolsAtOnce, func(path string, value any) {
+		f.ParseObject("pools", path, value, func(item *request.Form) {
 			put := &fsmpb.PutPool{
 				Pool:     new(fsmpb.Pool),
-				Create:   item.flag("create"),
-				Expected: item.number("revision", 1, maxSerial),
+				Create:   item.Bool("create"),
+				Expected: item.Number("revision", 1, request.MaxID),
 			}
-			if !item.has("definition") {
-				item.fault("definition", "definition: the value is missing")
+			if !item.Has("definition") {
+				item.Rejectf("definition", "definition: the value is missing")
 			}
-			item.inner("definition", func(d *form) { d.fill(noun.PoolDefinitionFields, put.Pool) })
+			item.Object("definition", func(d *request.Form) { d.Fill(noun.PoolDefinitionFields, put.Pool) })
 			puts = append(puts, put)
 		})
 	})
-	if len(puts) == 0 && len(f.faults) == 0 {
-		f.fault("pools", "pools: at least one pool is required")
+	if len(puts) == 0 && len(f.Faults) == 0 {
+		f.Rejectf("pools", "pools: at least one pool is required")
 	}
 	return puts
-}
-
-// poolsPutBy returns the pools that a command defines.
-func poolsPutBy(body *fsmpb.Body) []*fsmpb.PutPool {
-	if put := body.GetPutPool(); put != nil {
-		return []*fsmpb.PutPool{put}
-	}
-	return body.GetPutPools().GetPools()
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -22,34 +24,25 @@ func (s *service) listPrices(c *call) (*answer, error) {
 	}
 	list := apiv1.PriceList{Prices: []apiv1.Price{}}
 	for _, x := range v.Prices() {
-		list.Prices = append(list.Prices, priceOf(v, x.Name, x.N))
+		list.Prices = append(list.Prices, convert.Price(v, x.Name, x.N))
 	}
 	return ok(list), nil
 }
 
-func priceOf(v *fsm.View, key string, cents uint64) apiv1.Price {
-	return apiv1.Price{
-		Product:  contracts.ContractID(key),
-		Vendor:   cmp.Or(v.VendorName(contracts.VendorOf(key)), contracts.FirstVendor),
-		Cents:    cents,
-		Currency: v.Settings().Currency,
-	}
-}
-
 func (s *service) putPrice(c *call) (*answer, error) {
-	if !c.form.has("cents") {
-		c.form.fault("cents", "cents: the value is missing")
+	if !c.form.Has("cents") {
+		c.form.Rejectf("cents", "cents: the value is missing")
 	}
 	product := c.PathValue("product")
 	var vendor string
-	cents := c.form.number("cents", 0, base.MaxPrice)
-	if c.form.has("vendor") {
-		vendor = c.form.checked("vendor", signed.CheckName)
+	cents := c.form.Number("cents", 0, base.MaxPrice)
+	if c.form.Has("vendor") {
+		vendor = c.form.Text("vendor", signed.CheckName)
 	}
 	if err := signed.CheckName("product", product); err != nil {
-		c.form.fault("product", "%v", err)
+		c.form.Rejectf("product", "%v", err)
 	}
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	v := s.Node.View()
@@ -63,7 +56,7 @@ func (s *service) putPrice(c *call) (*answer, error) {
 	}
 	var keys, vendors []string
 	for _, key := range productKeys(v, product) {
-		name := priceOf(v, key, 0).Vendor
+		name := convert.Price(v, key, 0).Vendor
 		if vendor == "" || vendor == name || vendor == contracts.FirstVendor && key == product {
 			keys = append(keys, key)
 			vendors = append(vendors, name)
@@ -71,14 +64,14 @@ func (s *service) putPrice(c *call) (*answer, error) {
 	}
 	switch {
 	case len(keys) == 0:
-		p := problemf(apiv1.CodeNoPool,
+		p := problems.Newf(apiv1.CodeNoPool,
 			"No contract or pool has seats of product %s.", humanize.JoinNonEmpty(" from ", product, vendor))
-		p.next = "Check the name. If the product costs units, set the price on the product that grants the units."
+		p.Next = "Check the name. If the product costs units, set the price on the product that grants the units."
 		return nil, p
 	case len(keys) > 1:
-		p := problemf(apiv1.CodeProductAmbiguous,
+		p := problems.Newf(apiv1.CodeProductAmbiguous,
 			"More than one vendor has a product named %s: %s.", product, strings.Join(vendors, ", "))
-		p.next = "Specify the vendor."
+		p.Next = "Specify the vendor."
 		return nil, p
 	}
 	change := &fsmpb.Settings{Prices: []*fsmpb.Quantity{{Name: keys[0], N: cents}}}
@@ -86,7 +79,7 @@ func (s *service) putPrice(c *call) (*answer, error) {
 	if _, err := s.decide(c, body); err != nil {
 		return nil, err
 	}
-	return ok(priceOf(v, keys[0], cents)), nil
+	return ok(convert.Price(v, keys[0], cents)), nil
 }
 
 // productKeys returns the products of a name that have a price, or can have one.

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 )
 
 const (
@@ -26,18 +28,18 @@ var profiles = []string{cpuProfile, "allocs", "goroutine", "heap"}
 // getProfile returns a profile of the process in pprof format.
 func (s *service) getProfile(c *call) (*answer, error) {
 	if !s.Profiling {
-		p := problemf(apiv1.CodeProfilingOff, "Profiling is turned off on node %s.", s.Node.ID())
+		p := problems.Newf(apiv1.CodeProfilingOff, "Profiling is turned off on node %s.", s.Node.ID())
 		return nil, p
 	}
 	name := c.PathValue("profile")
 	if !slices.Contains(profiles, name) {
-		c.query.fault("profile", "profile: "+strconv.QuoteToASCII(clip(name))+" is not one of "+strings.Join(profiles, ", "))
+		c.query.Reject("profile", "profile: "+strconv.QuoteToASCII(request.ClipInput(name))+" is not one of "+strings.Join(profiles, ", "))
 	}
-	if name != cpuProfile && c.query.values.Has("seconds") {
-		c.query.fault("seconds", "seconds: only the CPU profile ("+cpuProfile+") has a duration")
+	if name != cpuProfile && c.query.Values.Has("seconds") {
+		c.query.Reject("seconds", "seconds: only the CPU profile ("+cpuProfile+") has a duration")
 	}
-	length := c.query.wait("seconds", 1, defaultProfile)
-	if err := c.query.done(); err != nil {
+	length := c.query.Seconds("seconds", 1, defaultProfile)
+	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
 	select {
@@ -59,11 +61,11 @@ func (s *service) getProfile(c *call) (*answer, error) {
 
 // profileBusy returns the problem for a second concurrent profile. A process can take only one at a
 // time.
-func (s *service) profileBusy() *problem {
-	p := problemf(apiv1.CodeOverloaded,
+func (s *service) profileBusy() *problems.Problem {
+	p := problems.Newf(apiv1.CodeOverloaded,
 		"Node %s is already recording a profile, and can record only one at a time.", s.Node.ID())
-	p.next = "Try again when that profile has finished."
-	p.retryAfter = time.Second
+	p.Next = "Try again when that profile has finished."
+	p.RetryAfter = time.Second
 	return p
 }
 
@@ -75,7 +77,7 @@ func (s *service) profileCPU(c *call, text *bytes.Buffer, length time.Duration) 
 		return err
 	}
 	defer release()
-	ctx, cancel := context.WithTimeout(c.ctx, withinDeadline(c.ctx, length))
+	ctx, cancel := context.WithTimeout(c.ctx, request.WithinDeadline(c.ctx, length))
 	defer cancel()
 	if err := c.extend(length + s.RequestTimeout); err != nil {
 		return err

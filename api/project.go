@@ -1,9 +1,10 @@
 package api
 
 import (
-	"time"
-
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
@@ -13,15 +14,15 @@ import (
 )
 
 func (s *service) listProjects(c *call) (*answer, error) {
-	after := c.query.name("after", plain.CheckLine)
-	limit := c.query.limit()
+	after := c.query.Text("after", plain.CheckLine)
+	limit := c.query.PageSize()
 	v, pool, err := s.pool(c)
 	if err != nil {
 		return nil, err
 	}
 	var page apiv1.ProjectList
 	found := v.Projects(pool.Name, after, limit+1)
-	show := func(x *seats.Holding) apiv1.Project { return projectOf(x.Proto()) }
+	show := func(x *seats.Holding) apiv1.Project { return convert.Project(x.Proto()) }
 	page.Projects, page.Next = pageOf(found, limit, show, func(x apiv1.Project) string { return x.Project })
 	return ok(page), nil
 }
@@ -30,15 +31,15 @@ func (s *service) convertProject(c *call) (*answer, error) {
 	pool := c.PathValue("pool")
 	command := &fsmpb.ConvertProject{
 		Pool:    pool,
-		Project: c.form.checked("project", plain.CheckLine),
-		Product: c.form.checked("product", signed.CheckName),
+		Project: c.form.Text("project", plain.CheckLine),
+		Product: c.form.Text("product", signed.CheckName),
 	}
-	held := c.form.has("lease") || c.form.has("handle") || c.principal.WhyNot(roles.MayManagePools) != ""
+	held := c.form.Has("lease") || c.form.Has("handle") || c.principal.WhyNot(roles.MayManagePools) != ""
 	if held {
-		command.Lease = c.form.requiredNumber("lease", maxSerial)
+		command.Lease = c.form.RequiredNumber("lease", request.MaxID)
 		command.Holder = readHandleHash(c.form)
 	}
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	if !held {
@@ -50,14 +51,7 @@ func (s *service) convertProject(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.withProof(c, ok(projectOf(o.GetProject().GetProject())), o)
-}
-
-func projectOf(x *fsmpb.ProjectRecord) apiv1.Project {
-	return apiv1.Project{
-		Pool: x.GetPool(), Project: x.GetProject(), Product: x.GetProduct(), Connections: x.GetConnections(),
-		Since: time.UnixMilli(x.GetSinceMs()).UTC(), Reservation: x.GetReservation(),
-	}
+	return s.withProof(c, ok(convert.Project(o.GetProject().GetProject())), o)
 }
 
 // findConnection fills in the lease and holder of the project's oldest connection. This lets a pool
@@ -70,8 +64,8 @@ func (s *service) findConnection(c *call, command *fsmpb.ConvertProject) error {
 	}
 	found := v.Leases(seats.LeaseFilter{Pool: command.Pool, Project: command.Project, Limit: 1})
 	if len(found) == 0 {
-		p := problemf(apiv1.CodeLeaseNotFound, "Nobody is connected to project %s of pool %s.", command.Project, command.Pool)
-		p.next = "You don't need to convert a project that isn't open: connect to it with the other product."
+		p := problems.Newf(apiv1.CodeLeaseNotFound, "Nobody is connected to project %s of pool %s.", command.Project, command.Pool)
+		p.Next = "You don't need to convert a project that isn't open: connect to it with the other product."
 		return p
 	}
 	command.Lease = found[0].Lease.Id

@@ -2,12 +2,11 @@ package api
 
 import (
 	"maps"
-	"math"
-	"net/http"
-	"strconv"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -133,36 +132,20 @@ func (c *call) readsNewPermits() bool { return c.proofVersion >= 3 }
 // readProofHeaders reads the request headers about proofs. Signed documents always come with a proof,
 // so every route reads the proof version.
 func (c *call) readProofHeaders(proves bool) (err error) {
-	if c.proofVersion, err = proofVersion(c.Header); err != nil || !proves {
+	if c.proofVersion, err = request.ProofVersion(c.Header); err != nil || !proves {
 		return err
 	}
-	if c.prove, err = flagHeader(c.Header, "Licet-Prove"); err != nil {
+	if c.prove, err = request.BoolHeader(c.Header, "Licet-Prove"); err != nil {
 		return err
 	}
-	if c.acceptsExtension, err = flagHeader(c.Header, "Licet-Ride-Out"); err != nil {
+	if c.acceptsExtension, err = request.BoolHeader(c.Header, "Licet-Ride-Out"); err != nil {
 		return err
 	}
 	if c.resumes, err = resumptionOf(c.Header); err != nil {
 		return err
 	}
-	c.seen, err = seenIndex(c.Header)
+	c.seen, err = request.SeenIndex(c.Header)
 	return err
-}
-
-// proofVersion reads the Licet-Proof-Version header. A later client may name a version that this
-// node doesn't know.
-func proofVersion(h http.Header) (uint64, error) {
-	const name = "Licet-Proof-Version"
-	values := h[name]
-	if len(values) == 0 {
-		return 1, nil
-	}
-	n, err := parseWhole(values[0], 1, math.MaxUint32)
-	if err != nil || len(values) > 1 {
-		return 0, malformedField(name, name+": "+strconv.QuoteToASCII(clip(strings.Join(values, ", ")))+
-			" is not a single version number, such as 2")
-	}
-	return n, nil
 }
 
 // signBorrow adds the token, the validity and the lock to a borrow, and the proof with its grant if the contract is
@@ -214,8 +197,8 @@ func (s *service) signBorrow(c *call, o *fsmpb.Outcome, b *signed.Borrow, lease 
 // unproven returns the problem for a write that succeeded but could not be proven. It reports an
 // unknown outcome instead of a failure, and a retry returns the proof.
 func unproven(o *fsmpb.Outcome, err error) error {
-	p := problemf(apiv1.CodeOutcomeUnknown,
+	p := problems.Newf(apiv1.CodeOutcomeUnknown,
 		"The request was applied at index %d, but the node can't provide its proof yet.", o.GetIndex())
-	p.cause = err
+	p.Cause = err
 	return p
 }

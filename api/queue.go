@@ -6,20 +6,23 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
 func (s *service) listTickets(c *call) (*answer, error) {
-	after := c.query.number("after", 0, maxSerial, 0)
-	limit := c.query.limit()
+	after := c.query.Number("after", 0, request.MaxID, 0)
+	limit := c.query.PageSize()
 	v, pool, err := s.pool(c)
 	if err != nil {
 		return nil, err
 	}
 	var page apiv1.TicketList
 	found := v.Tickets(pool.Name, after, limit+1)
-	page.Tickets, page.Next = pageOf(found, limit, ticketOf, func(x apiv1.Ticket) uint64 { return x.ID })
+	page.Tickets, page.Next = pageOf(found, limit, convert.Ticket, func(x apiv1.Ticket) uint64 { return x.ID })
 	turn := func(x apiv1.Ticket) time.Time { return x.Since.Add(-time.Duration(x.HeadStart) * time.Second) }
 	slices.SortStableFunc(page.Tickets, func(a, b apiv1.Ticket) int { return turn(a).Compare(turn(b)) })
 	return ok(page), nil
@@ -27,8 +30,8 @@ func (s *service) listTickets(c *call) (*answer, error) {
 
 func (s *service) getTicket(c *call) (*answer, error) {
 	c.checkHandle()
-	wait := c.query.wait("wait", 0, 0)
-	if err := c.query.done(); err != nil {
+	wait := c.query.Seconds("wait", 0, 0)
+	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
 	id, err := pathID(c, "ticket")
@@ -48,9 +51,9 @@ func (s *service) getTicket(c *call) (*answer, error) {
 		x, refused = v.Ticket(id)
 	}
 	if refused != nil {
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
-	ticket := ticketOf(x)
+	ticket := convert.Ticket(x)
 	if !c.maySeeOwner(v.HandleHash(0, id)) {
 		// Older clients poll without the handle, so hide the owner but still return the position.
 		ticket.User = "withheld"
@@ -70,9 +73,9 @@ const minPositionWait = time.Second
 // node's view. A move only counts after minPositionWait. It also returns when the time is up or the
 // node is draining.
 func (s *service) waitForTicket(c *call, x *fsmpb.TicketStatus, wait time.Duration) (*fsm.View, error) {
-	ctx, cancel := context.WithTimeout(c.ctx, withinDeadline(c.ctx, wait))
+	ctx, cancel := context.WithTimeout(c.ctx, request.WithinDeadline(c.ctx, wait))
 	defer cancel()
-	if err := c.extend(maxWait + s.RequestTimeout); err != nil {
+	if err := c.extend(request.MaxWait + s.RequestTimeout); err != nil {
 		return nil, err
 	}
 	late := time.Now().Add(minPositionWait)
@@ -85,7 +88,7 @@ func (s *service) waitForTicket(c *call, x *fsmpb.TicketStatus, wait time.Durati
 		return nil, err
 	}
 	defer release()
-	changed, leave := s.waiters.subscribe(met)
+	changed, leave := s.waiters.Subscribe(met)
 	defer leave()
 	local := Read{Stale: true, MinIndex: c.read.MinIndex}
 	again := time.NewTimer(minPositionWait)
@@ -115,7 +118,7 @@ func (s *service) keepTicket(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ok(ticketOf(o.GetTicket())), nil
+	return ok(convert.Ticket(o.GetTicket())), nil
 }
 
 func (s *service) claimOffer(c *call) (*answer, error) {
@@ -125,9 +128,9 @@ func (s *service) claimOffer(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	lease := leaseOf(o.GetLease())
+	lease := convert.Lease(o.GetLease())
 	// The lease keeps the ticket's handle, which the caller has just presented.
-	handle, _ := c.form.fields["handle"].(string)
+	handle, _ := c.form.Fields["handle"].(string)
 	lease.Handle = c.visibleHandle(handle)
 	if err := s.addSeatValues(c, o.Index, &lease); err != nil {
 		return nil, err
@@ -153,43 +156,8 @@ func (s *service) decideTicket(c *call, command func(id uint64, holder []byte) *
 		return nil, err
 	}
 	holder := readHandleHash(c.form)
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	return s.decide(c, command(id, holder))
-}
-
-// ticketOf converts a ticket for the API, without its handle.
-func ticketOf(x *fsmpb.TicketStatus) apiv1.Ticket {
-	t := x.GetTicket()
-	ask := x.GetTicket().GetAsk()
-	out := apiv1.Ticket{
-		ID:           t.GetId(),
-		Pool:         ask.GetPool(),
-		Product:      ask.GetProduct(),
-		User:         ask.GetUser(),
-		Client:       ask.GetClient(),
-		Count:        ask.GetCount(),
-		Units:        x.GetUnits(),
-		Project:      ask.GetProject(),
-		State:        apiv1.TicketStateWaiting,
-		Ahead:        x.GetAhead(),
-		Position:     x.GetAhead() + 1,
-		Seat:         ask.GetSeat(),
-		Job:          ask.GetJob(),
-		OutOfService: x.GetOutOfService(),
-		HeadStart:    ask.GetHeadStart(),
-		AnyPool:      t.GetChoice() != nil,
-		Since:        time.UnixMilli(t.GetSinceMs()).UTC(),
-		Ends:         time.UnixMilli(x.GetEndsMs()).UTC(),
-	}
-	if ms := uint64(x.GetWaitMs()); ms > 0 { //nolint:gosec // G115: a wait is not negative
-		out.EstimatedWait = (ms + 999) / 1000
-	}
-	if t.GetOffered() {
-		out.State = apiv1.TicketStateOffered
-		out.Ahead = 0
-		out.Position = 0
-	}
-	return out
 }

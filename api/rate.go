@@ -3,165 +3,30 @@ package api
 import (
 	"context"
 	"fmt"
-	"math"
 	"net/http"
-	"net/netip"
-	"sync"
 	"time"
 
-	"github.com/hashicorp/golang-lru/v2/simplelru"
-	"golang.org/x/time/rate"
-
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/limits"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm/roles"
 )
 
-// maxRated limits how many principals, and how many addresses, have a token bucket. The least
-// recently used bucket is evicted, and its owner starts again with a full one.
-const maxRated = 16_384
-
-// Rate is a rate limit: PerSecond requests on average, and up to Burst at once. If PerSecond is 0,
-// there is no limit.
-type Rate struct {
-	PerSecond, Burst int
-}
-
-// Rates are the rate limits of one node. They apply to HTTP requests only. A forwarded command was
-// already counted on the node that received it.
-type Rates struct {
-	// Principal applies to each authenticated principal, across all addresses. The root token from
-	// the node's configuration is exempt.
-	Principal Rate
-	// Address applies to each IPv4 address or IPv6 /64, whoever the caller is. Loopback addresses
-	// are exempt.
-	Address Rate
-	// Unknown applies to the requests from one address that fail authentication. Over this limit,
-	// tokens that people choose are not even checked, which prevents guessing.
-	Unknown Rate
-	// WritesPerSeat is how many writes a day a hosted customer may send for each seat or named user
-	// that they have bought. If it is 0, there is no limit.
-	WritesPerSeat int
-}
-
-// The kinds of refusal that the Meter counts.
-const (
-	refusedPrincipal   = "rate_principal"
-	refusedAddress     = "rate_address"
-	refusedUnknown     = "rate_unknown"
-	refusedWait        = "waits"
-	refusedConnection  = "connections"
-	refusedConnections = "connections_of_address"
+type (
+	// Rate is a rate limit: PerSecond requests on average, and up to Burst at once.
+	Rate = limits.Rate
+	// Rates are the rate limits of one node.
+	Rates = limits.Rates
+	// Connections limits the number of open connections on a listener.
+	Connections = limits.Connections
 )
-
-// limits holds the token buckets for one set of Rates. It is replaced when the Rates change.
-type limits struct {
-	Rates
-	principals budgets[string]
-	addresses  budgets[netip.Prefix]
-	unknown    budgets[netip.Prefix]
-	// writes holds the customers' quotas of writes. A bucket starts full, and proposeWithin sets its
-	// rate.
-	writes budgets[string]
-}
-
-func newLimits(r Rates) *limits {
-	return &limits{
-		Rates:      r,
-		principals: budgets[string]{rate: r.Principal},
-		addresses:  budgets[netip.Prefix]{rate: r.Address},
-		unknown:    budgets[netip.Prefix]{rate: r.Unknown},
-		writes:     budgets[string]{rate: Rate{1, math.MaxInt32}},
-	}
-}
-
-// budgets holds a token bucket for each recently used key. The zero value sets no limit. It is safe
-// for concurrent use.
-type budgets[K comparable] struct {
-	rate Rate
-	mu   sync.Mutex
-	all  *simplelru.LRU[K, *rate.Limiter]
-}
-
-// of returns the bucket for a key, or nil if there is no limit.
-func (b *budgets[K]) of(key K) *rate.Limiter {
-	if b.rate.PerSecond == 0 {
-		return nil
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.all == nil {
-		// NewLRU only fails for a size below 1.
-		b.all, _ = simplelru.NewLRU[K, *rate.Limiter](maxRated, nil)
-	}
-	l, ok := b.all.Get(key)
-	if !ok {
-		l = rate.NewLimiter(rate.Limit(b.rate.PerSecond), b.rate.Burst)
-		b.all.Add(key, l)
-	}
-	return l
-}
-
-// Len returns how many keys have a bucket.
-func (b *budgets[K]) Len() int {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.all == nil {
-		return 0
-	}
-	return b.all.Len()
-}
-
-// take removes n tokens from a key's bucket. If there are too few, it returns how long to wait for
-// them.
-func (b *budgets[K]) take(key K, n int, now time.Time) (wait time.Duration, ok bool) {
-	l := b.of(key)
-	if l == nil {
-		return 0, true
-	}
-	if l.AllowN(now, n) {
-		return 0, true
-	}
-	return until(l, n, now), false
-}
-
-// spent returns how long a key's bucket will stay empty, or 0 if it has a token.
-func (b *budgets[K]) spent(key K, now time.Time) time.Duration {
-	if l := b.of(key); l != nil && l.TokensAt(now) < 1 {
-		return until(l, 1, now)
-	}
-	return 0
-}
-
-func until(l *rate.Limiter, n int, now time.Time) time.Duration {
-	missing := max(0, float64(n)-l.TokensAt(now))
-	nanoseconds := missing / float64(l.Limit()) * float64(time.Second)
-	return max(1, time.Duration(math.Ceil(nanoseconds)))
-}
-
-// PrefixOf returns the prefix under which a remote address ("host:port") is limited. This is the
-// address itself for IPv4. For IPv6 it is the /64, because one client can own all of it. All
-// unparsable addresses share the zero Prefix. Headers such as X-Forwarded-For are ignored, because
-// anyone can send them.
-func PrefixOf(remote string) netip.Prefix {
-	at, err := netip.ParseAddrPort(remote)
-	if err != nil {
-		return netip.Prefix{}
-	}
-	ip := at.Addr().Unmap().WithZone("")
-	bits := 64
-	if ip.Is4() || ip.IsLoopback() {
-		bits = ip.BitLen()
-	}
-	prefix, _ := ip.Prefix(bits)
-	return prefix
-}
 
 // rated is middleware that enforces the connection limits and the rate limit per address before any
 // other work. Operators and health checks always get through.
 func (s *service) rated(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		conn := connOf(r.Context())
-		if conn != nil && conn.crowded() {
+		conn := limits.ConnOf(r.Context())
+		if conn != nil && conn.ShouldClose() {
 			w.Header().Set("Connection", "close")
 		}
 		if refused := s.admit(r, conn); refused != nil {
@@ -172,17 +37,17 @@ func (s *service) rated(next http.Handler) http.Handler {
 	})
 }
 
-func (s *service) admit(r *http.Request, conn *boundConn) *problem {
-	switch l, from := s.limits.Load(), PrefixOf(r.RemoteAddr); {
+func (s *service) admit(r *http.Request, conn *limits.Conn) *problems.Problem {
+	switch l, from := s.limits.Load(), limits.PrefixOf(r.RemoteAddr); {
 	case r.URL.Path == "/healthz" || r.URL.Path == "/readyz":
-	case conn != nil && conn.exceeded != "":
+	case conn != nil && conn.ExceededLimit != "":
 		if !s.fromOperator(r) {
-			return conn.refusal()
+			return conn.LimitProblem()
 		}
-		conn.release()
+		conn.Release()
 	case !from.Addr().IsLoopback():
-		if wait, ok := l.addresses.take(from, 1, time.Now()); !ok && !s.fromOperator(r) {
-			return s.tooMany(refusedAddress, "Address "+from.String(), l.Address, wait)
+		if wait, ok := l.ByAddress.Take(from, 1, time.Now()); !ok && !s.fromOperator(r) {
+			return s.tooMany(limits.KindAddressRate, "Address "+from.String(), l.Address, wait)
 		}
 	}
 	return nil
@@ -203,11 +68,11 @@ func (s *service) rateUnknown(c *call) (roles.Principal, error) {
 	if l.Unknown.PerSecond == 0 {
 		return s.authenticate(c)
 	}
-	from := PrefixOf(c.RemoteAddr)
+	from := limits.PrefixOf(c.RemoteAddr)
 	now := time.Now()
-	wait := l.unknown.spent(from, now)
+	wait := l.FailedLogins.EmptyFor(from, now)
 	if wait > 0 && !c.unguessable() {
-		return roles.Principal{}, s.tooMany(refusedUnknown, "Address "+from.String(), l.Unknown, wait)
+		return roles.Principal{}, s.tooMany(limits.KindUnknownRate, "Address "+from.String(), l.Unknown, wait)
 	}
 	c.skipCatchUp = wait > 0
 	p, err := s.authenticate(c)
@@ -215,9 +80,9 @@ func (s *service) rateUnknown(c *call) (roles.Principal, error) {
 		return p, nil
 	}
 	if wait > 0 {
-		return roles.Principal{}, s.tooMany(refusedUnknown, "Address "+from.String(), l.Unknown, wait)
+		return roles.Principal{}, s.tooMany(limits.KindUnknownRate, "Address "+from.String(), l.Unknown, wait)
 	}
-	l.unknown.take(from, 1, now)
+	l.FailedLogins.Take(from, 1, now)
 	return p, err
 }
 
@@ -234,8 +99,8 @@ func (s *service) spend(c *call, items int) error {
 		n = min(items, l.Principal.Burst) - 1
 	}
 	who := c.quotaOwner()
-	if wait, ok := l.principals.take(who, n, time.Now()); !ok {
-		return s.tooMany(refusedPrincipal, who, l.Principal, wait)
+	if wait, ok := l.ByPrincipal.Take(who, n, time.Now()); !ok {
+		return s.tooMany(limits.KindPrincipalRate, who, l.Principal, wait)
 	}
 	return nil
 }
@@ -260,21 +125,21 @@ func (c *call) quotaOwner() string {
 }
 
 // tooMany counts a rate-limited request and returns its problem.
-func (s *service) tooMany(kind, who string, r Rate, wait time.Duration) *problem {
+func (s *service) tooMany(kind, who string, r Rate, wait time.Duration) *problems.Problem {
 	s.Meter.Refused(kind)
 	what := "requests"
-	if kind == refusedUnknown {
+	if kind == limits.KindUnknownRate {
 		what = "requests without a valid token"
 	}
-	p := problemf(apiv1.CodeRateLimited,
+	p := problems.Newf(apiv1.CodeRateLimited,
 		"%s has exceeded the rate limit of %d %s per second (in bursts of up to %d) on node %s.",
 		who, r.PerSecond, what, r.Burst, s.Node.ID())
-	p.next = fmt.Sprintf("Send the same request again in %d s, or use another node. To stay within the limit, renew "+
+	p.Next = fmt.Sprintf("Send the same request again in %d s, or use another node. To stay within the limit, renew "+
 		"less often and combine items in bulk requests.", seconds(wait))
-	if kind == refusedUnknown {
-		p.next = fmt.Sprintf("Try again in %d s with a valid token.", seconds(wait))
+	if kind == limits.KindUnknownRate {
+		p.Next = fmt.Sprintf("Try again in %d s with a valid token.", seconds(wait))
 	}
-	p.retryAfter = wait
+	p.RetryAfter = wait
 	return p
 }
 
@@ -285,20 +150,20 @@ func seconds(d time.Duration) int64 { return max(1, int64((d+time.Second-1)/time
 // again.
 func (h *Handler) SetRates(r Rates) {
 	if h.service.limits.Load().Rates != r {
-		h.service.limits.Store(newLimits(r))
+		h.service.limits.Store(limits.NewRateLimiter(r))
 	}
 }
 
 // beginWait counts a long-running request until release is called. It fails if too many are waiting.
 func (s *service) beginWait(c *call) (release func(), err error) {
-	release, overloaded := s.waits.take(waitRequest{
+	release, overloaded := s.waits.Acquire(limits.WaitRequest{
 		Node:    s.Node.ID(),
 		Sender:  c.sender(),
 		Hosted:  c.countsFor != "",
-		Address: PrefixOf(c.RemoteAddr),
+		Address: limits.PrefixOf(c.RemoteAddr),
 	})
 	if overloaded != nil {
-		s.Meter.Refused(refusedWait)
+		s.Meter.Refused(limits.KindWaits)
 		return nil, overloaded
 	}
 	return release, nil

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -34,7 +36,7 @@ func (s *service) getReport(c *call) (*answer, error) {
 	source := s.reportSource(v)
 	if c.principal.Scoped() {
 		if q.Pool != "" && !v.CoversPool(c.principal, q.Pool) {
-			return nil, forbidden(c.principal, "the object is outside the caller's scope")
+			return nil, problems.Forbidden(c.principal, "the object is outside the caller's scope")
 		}
 		source.Covers = ownPools(v, c.principal)
 	}
@@ -83,63 +85,54 @@ func (s *service) reportSource(v *fsm.View) report.Source {
 func (c *call) question() report.Question {
 	p := c.query
 	kind := c.PathValue("report")
-	if err := oneOf(report.Kinds)("report", kind); err != nil {
-		p.fault("report", err.Error())
+	if err := request.OneOf(report.Kinds)("report", kind); err != nil {
+		p.Reject("report", err.Error())
 	}
 	seconds := func(name string) time.Duration {
-		return time.Duration(p.number(name, 1, 366*24*3600, 0)) * time.Second //nolint:gosec // G115: at most a year
+		return time.Duration(p.Number(name, 1, 366*24*3600, 0)) * time.Second //nolint:gosec // G115: at most a year
 	}
 	by, per := report.Choices(kind)
 	q := report.Question{
 		Kind:   kind,
-		By:     p.name("by", oneOf(by)),
-		Per:    p.name("per", oneOf(per)),
+		By:     p.Text("by", request.OneOf(by)),
+		Per:    p.Text("per", request.OneOf(per)),
 		Within: seconds("within"),
 		Idle:   seconds("idle"),
 		Span: core.Span{
-			Pool:    p.name("pool", signed.CheckName),
-			Product: p.name("product", signed.CheckName),
-			From:    p.moment("from", time.Time{}),
-			To:      p.moment("to", time.Time{}),
+			Pool:    p.Text("pool", signed.CheckName),
+			Product: p.Text("product", signed.CheckName),
+			From:    p.Time("from", time.Time{}),
+			To:      p.Time("to", time.Time{}),
 		},
-		Names:  p.flag("names"),
-		Vendor: p.name("vendor", signed.CheckName),
-		Server: p.name("server", signed.CheckName),
+		Names:  p.Bool("names"),
+		Vendor: p.Text("vendor", signed.CheckName),
+		Server: p.Text("server", signed.CheckName),
 	}
-	p.name("seats", func(field, text string) (err error) {
+	p.Text("seats", func(field, text string) (err error) {
 		if q.More, err = report.ParseChanges(text); err != nil {
 			return fmt.Errorf("%s: %w", field, err)
 		}
 		return nil
 	})
-	p.name("zone", func(field, text string) (err error) {
+	p.Text("zone", func(field, text string) (err error) {
 		if q.Zone, err = report.Zone(text); err != nil {
 			return fmt.Errorf("%s: %w", field, err)
 		}
 		return nil
 	})
 	if kind == "verdict" && q.Pool != "" {
-		p.fault("pool", "pool: a recommendation covers all pools of a product, so you can't choose one")
+		p.Reject("pool", "pool: a recommendation covers all pools of a product, so you can't choose one")
 	}
 	if q.Zone != nil && kind != "week" {
-		p.fault("zone", "zone: only the week report accepts a time zone")
+		p.Reject("zone", "zone: only the week report accepts a time zone")
 	}
 	if !q.To.IsZero() && !q.From.Before(q.To) {
-		p.fault("from", "from: it must be earlier than to")
+		p.Reject("from", "from: it must be earlier than to")
 	}
 	if kind == "what-if" && q.Pool == "" {
-		p.fault("pool", "pool: the value is missing")
+		p.Reject("pool", "pool: the value is missing")
 	}
 	return q
-}
-
-func oneOf(words []string) func(field, text string) error {
-	return func(field, text string) error {
-		if !slices.Contains(words, text) {
-			return fmt.Errorf("%s: %.40q is not one of %v", field, text, words)
-		}
-		return nil
-	}
 }
 
 // ownPools returns a function that reports whether a principal may see a pool's history at a given
@@ -183,13 +176,13 @@ func (s *service) namer(c *call, v *fsm.View, q report.Question) (func(what, nam
 	recent := lacks == "" && days > 0
 	switch {
 	case q.Names && lacks != "":
-		return nil, forbidden(c.principal, `it lacks the permission "`+string(roles.MaySeeNames)+`"`)
+		return nil, problems.Forbidden(c.principal, `it lacks the permission "`+string(roles.MaySeeNames)+`"`)
 	case !q.NamesPeople():
 	case q.Names && days != base.ForEver:
 		if err := s.writeAccess(c, trail.AccessNames, q.Kind+", at any age"); err != nil {
-			p := problemf(apiv1.CodeNotReady,
+			p := problems.Newf(apiv1.CodeNotReady,
 				"Access to real names must be recorded in the audit trail, but the audit entry could not be written.")
-			p.cause = err
+			p.Cause = err
 			return nil, p
 		}
 	case recent:

@@ -4,15 +4,15 @@ import (
 	"bytes"
 	"encoding/hex"
 	"slices"
-	"strings"
 
 	"github.com/oklog/ulid/v2"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/input/names"
 )
 
 // respelledPart is the number of accounts in each part of a restaged list. That many fit into a
@@ -51,9 +51,9 @@ func (s *service) respelled(c *call, serial uint64, sent *fsmpb.StagedList) (*fs
 		return sent, nil // the state machine reports the fault or the earlier outcome
 	}
 	changed := false
-	find := areasOf(v, "", serial)
+	find := spelling.AreaMatcher(v, "", serial)
 	for i, a := range list {
-		if name, area := storedName(v, serial, a.Name), find(a.Area); name != a.Name || area != a.Area {
+		if name, area := spelling.AccountName(v, serial, a.Name), find(a.Area); name != a.Name || area != a.Area {
 			list[i] = proto.CloneOf(a)
 			list[i].Name = name
 			list[i].Area = area
@@ -94,8 +94,8 @@ func (s *service) recordedBody(c *call, index uint64, body *fsmpb.Body) []byte {
 	}
 	now := proto.CloneOf(body)
 	for _, x := range []*fsmpb.Body{before, now} {
-		canonicalise(x)
-		for _, put := range poolsPutBy(x) {
+		spelling.Canonicalise(x)
+		for _, put := range request.PoolsPutBy(x) {
 			put.Rules = 0
 		}
 	}
@@ -114,21 +114,4 @@ func sameList(before, now *fsmpb.StagedList) {
 		now.Parts = before.Parts
 		now.Sha256 = before.Sha256
 	}
-}
-
-// canonicalise rewrites the names in a command so that two spellings of one request become equal.
-func canonicalise(body *fsmpb.Body) { canonicalSpeller.write(body) }
-
-// canonicalSpeller maps all spellings of a person's or machine's name to one key, so that commands can be
-// compared.
-var canonicalSpeller = speller{
-	names.Key,
-	func(_ uint64, name string) string { return names.Key(name) },
-	func(string, uint64) func(string) string { return strings.ToLower },
-	func(ask *fsmpb.Checkout) {
-		ask.User = names.Key(ask.User)
-		ask.Client = names.Machine(ask.Client)
-		ask.ReleasedMs = 0
-		ask.Machine = ""
-	},
 }

@@ -4,7 +4,8 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 )
@@ -27,10 +28,10 @@ func resumptionOf(h http.Header) (*resumption, error) {
 		return nil, nil
 	}
 	id, handle, _ := strings.Cut(values[0], ".")
-	lease, err := parseWhole(id, 1, maxSerial)
+	lease, err := request.ParseUint(id, 1, request.MaxID)
 	if err != nil || len(values) > 1 || !handleForm().MatchString(handle) {
 		const why = ": it must be the id of one lease, a full stop, and the lease's handle"
-		return nil, malformedField(resumeHeader, resumeHeader+why)
+		return nil, request.MalformedField(resumeHeader, resumeHeader+why)
 	}
 	return &resumption{lease, handle}, nil
 }
@@ -38,7 +39,7 @@ func resumptionOf(h http.Header) (*resumption, error) {
 // checkoutAlone serves a checkout that has failed because the node is isolated. It returns cause if the checkout has
 // failed for another reason, or the node has no lease for it.
 func (s *service) checkoutAlone(c *call, ask *fsmpb.Checkout, cause error) (_ *fsmpb.Outcome, handle string, _ error) {
-	if !c.acceptsExtension || c.dryRun || !isAlone(cause) {
+	if !c.acceptsExtension || c.dryRun || !problems.IsIsolated(cause) {
 		return nil, "", cause
 	}
 	// A node that isn't ready reports that in place of a missing right, so the cause says nothing about the scope.
@@ -63,10 +64,4 @@ func (s *service) localStart(c *call, ask *fsmpb.Checkout) seats.LocalStart {
 	origin := new(fsmpb.Command)
 	s.addOrigin(c, origin, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}})
 	return seats.LocalStart{Ask: ask, Origin: origin, Extend: s.Node.Extend}
-}
-
-// isAlone reports whether a request was not sent to any leader, because the node knows that it is isolated.
-func isAlone(err error) bool {
-	_, since := isolationOf(err)
-	return since > 0 && problemOf(err).code == apiv1.CodeNoLeader
 }

@@ -1,6 +1,9 @@
 package api
 
 import (
+	"strconv"
+
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 )
@@ -33,7 +36,7 @@ func (s *service) expect(c *call, command *fsmpb.Command, body *fsmpb.Body) erro
 		return err
 	}
 	c.setViewHeaders(v)
-	return refusal(refused)
+	return problems.FromRefusal(refused)
 }
 
 // tagged answers a read, with the revision as its entity tag.
@@ -41,3 +44,6 @@ func (c *call) tagged(revision uint64, body any) *answer {
 	c.header.Set("Etag", etag(revision))
 	return ok(body)
 }
+
+// etag formats a revision as an entity tag.
+func etag(revision uint64) string { return `"` + strconv.FormatUint(revision, 10) + `"` }

@@ -228,7 +228,7 @@ func (f *fixture) checkAccess(sample request, token string, role roles.Role, op 
 	a := f.do(bearer(sample, token))
 	if may {
 		if a.status >= 300 {
-			f.t.Errorf("%s, %s: status %d: %s", op.OperationID, role, a.status, clip(string(a.body), 300))
+			f.t.Errorf("%s, %s: status %d: %s", op.OperationID, role, a.status, request__ClipInput(string(a.body), 300))
 		}
 		return
 	}

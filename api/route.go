@@ -11,14 +11,13 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/scim"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 )
-
-// maxWait is the longest that a request can wait for its ticket to change.
-const maxWait = 60 * time.Second
 
 // maxStream limits the duration of a streaming request.
 const maxStream = time.Hour
@@ -72,7 +71,7 @@ type route struct {
 	takesIfMatch bool
 	// proves means that the route accepts the Licet-Prove header (rule C6).
 	proves bool
-	// waits extends the route's timeout by maxWait.
+	// waits extends the route's timeout by request.MaxWait.
 	waits bool
 	// streams lets the request run for up to maxStream, as long as data keeps moving.
 	streams bool
@@ -107,10 +106,10 @@ func (s *service) routed(table []route) http.Handler {
 				return
 			}
 			w.Header().Set("Allow", allow)
-			p := problemf(apiv1.CodeMethodNotAllowed,
+			p := problems.Newf(apiv1.CodeMethodNotAllowed,
 				"%.200q doesn't support the method %.20q; it supports %s.", r.URL.Path, r.Method, allow)
 			if pattern == scim.AreaPattern+"/Groups" {
-				p.next = "licet doesn't provision groups. In your identity provider, assign the groups to the " +
+				p.Next = "licet doesn't provision groups. In your identity provider, assign the groups to the " +
 					"application so that their members are provisioned, and turn off group provisioning."
 			}
 			s.fail(w, r, p)
@@ -137,7 +136,7 @@ func (s *service) routed(table []route) http.Handler {
 }
 
 func (s *service) notFound(w http.ResponseWriter, r *http.Request) {
-	s.fail(w, r, problemf(apiv1.CodeRouteNotFound, "There is no path %.200q.", r.URL.Path))
+	s.fail(w, r, problems.Newf(apiv1.CodeRouteNotFound, "There is no path %.200q.", r.URL.Path))
 }
 
 // call is one request as its handler sees it, after the checks that its route requires.
@@ -164,8 +163,8 @@ type call struct {
 	right roles.Right
 	// reach is the object to check against the caller's scope, or nil if no check is needed.
 	reach *fsm.Reach
-	query *query
-	form  *form
+	query *request.Query
+	form  *request.Form
 	// text is the body if it is not JSON.
 	text []byte
 	// room is how many bytes of bodyRoom this request holds.
@@ -215,30 +214,30 @@ func (s *service) serve(w *exchange, r *http.Request, rt *route) {
 	w.route = rt.name
 	if s.draining() && !rt.whileDraining {
 		w.Header().Set("Connection", "close")
-		p := problemf(apiv1.CodeShuttingDown, "Node %s is shutting down.", s.Node.ID())
-		p.next = "Try again through another node."
-		p.retryAfter = time.Second
+		p := problems.Newf(apiv1.CodeShuttingDown, "Node %s is shutting down.", s.Node.ID())
+		p.Next = "Try again through another node."
+		p.RetryAfter = time.Second
 		s.fail(w, r, p)
 		return
 	}
 	most := s.RequestTimeout
 	if rt.waits {
-		most += maxWait
+		most += request.MaxWait
 	}
 	if rt.streams {
 		most = maxStream
 	}
-	limit, err := timeout(r.Header, most)
+	limit, err := request.Timeout(r.Header, most)
 	if err != nil {
 		s.fail(w, r, err)
 		return
 	}
-	ctx := newDeadline(r.Context(), w.began.Add(limit))
-	defer ctx.stop()
+	ctx := request.WithDeadline(r.Context(), w.began.Add(limit))
+	defer ctx.Stop()
 	c := &call{Request: r, ctx: ctx, header: &w.header, writer: w, personal: rt.personal, right: rt.right}
 	defer func() {
 		if c.occupies {
-			s.serving.release(c.quotaOwner())
+			s.serving.Release(c.quotaOwner())
 		}
 	}()
 	a, err := s.checkAndHandle(c, rt)
@@ -274,10 +273,10 @@ func (s *service) check(c *call, rt *route) (err error) {
 			return err
 		}
 	}
-	if c.query, err = parseQuery(c.URL.RawQuery, rt.params, scim.Owns(rt.path)); err != nil {
+	if c.query, err = request.ParseQuery(c.URL.RawQuery, rt.params, scim.Owns(rt.path)); err != nil {
 		return err
 	}
-	if c.expected, err = ifMatch(c.Header, rt.takesIfMatch); err != nil {
+	if c.expected, err = request.IfMatch(c.Header, rt.takesIfMatch); err != nil {
 		return err
 	}
 	if err := c.readProofHeaders(rt.proves); err != nil {
@@ -287,12 +286,12 @@ func (s *service) check(c *call, rt *route) (err error) {
 	case read:
 		c.read = readConsistency(c.query)
 	case write:
-		c.dryRun = c.query.flag("dry_run")
-		if c.requestKey, err = requestKey(c.Header); err != nil {
+		c.dryRun = c.query.Bool("dry_run")
+		if c.requestKey, err = request.IdempotencyKey(c.Header); err != nil {
 			return err
 		}
 	}
-	if err := c.query.done(); err != nil {
+	if err := c.query.Err(); err != nil {
 		return err
 	}
 	return s.checkBody(c, rt.body)
@@ -332,14 +331,14 @@ func (s *service) checkBody(c *call, want content) error {
 	present := c.ContentLength != 0
 	switch {
 	case want == noBody && present:
-		return problemf(apiv1.CodeBadRequest, "%s %s doesn't accept a body.", c.Method, c.Pattern)
+		return problems.Newf(apiv1.CodeBadRequest, "%s %s doesn't accept a body.", c.Method, c.Pattern)
 	case want == noBody, want == optionalBody && !present:
-		c.form = newForm(nil)
+		c.form = request.NewForm(nil)
 		return nil
 	}
 	if want == backupBody {
-		c.form = newForm(nil)
-		return checkType(c.Request, backupType)
+		c.form = request.NewForm(nil)
+		return request.CheckMediaType(c.Request, backupType)
 	}
 	kinds := []string{"application/json"}
 	switch want {
@@ -348,12 +347,12 @@ func (s *service) checkBody(c *call, want content) error {
 	case scimBody:
 		kinds = []string{scim.MediaType, "application/json"}
 	}
-	if err := checkType(c.Request, kinds...); err != nil {
+	if err := request.CheckMediaType(c.Request, kinds...); err != nil {
 		return err
 	}
 	arriving, release := s.arriving.Count(c.sender(), c.Body)
 	c.releaseBody = release
-	body, err := readBody(c.writer, arriving, s.maxBody.Load())
+	body, err := request.ReadBody(c.writer, arriving, s.maxBody.Load())
 	if err != nil {
 		return err
 	}
@@ -361,18 +360,18 @@ func (s *service) checkBody(c *call, want content) error {
 		return err
 	}
 	if want == csvBody {
-		c.form = newForm(nil)
+		c.form = request.NewForm(nil)
 		c.text = body
 		return nil
 	}
 	if c.prove {
 		c.requestHash = signed.Question(c.Method, c.URL.RequestURI(), body)
 	}
-	o, err := decodeBody(body)
+	o, err := request.DecodeBody(body)
 	if err != nil {
-		return malformedField("body", err.Error())
+		return request.MalformedField("body", err.Error())
 	}
-	c.form = newForm(o)
+	c.form = request.NewForm(o)
 	return nil
 }
 

@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/api/scim"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
@@ -19,7 +22,7 @@ func scimHandler(handle func(*scim.Request) (*scim.Response, error)) func(*servi
 	return func(s *service, c *call) (*answer, error) {
 		response, err := handle(&scim.Request{
 			Cluster: scimCluster{s, c}, Context: c.ctx, Log: s.Log,
-			PathValue: c.PathValue, Query: c.query.values, Body: c.form.fields, ID: c.requestKey, DryRun: c.dryRun,
+			PathValue: c.PathValue, Query: c.query.Values, Body: c.form.Fields, ID: c.requestKey, DryRun: c.dryRun,
 		})
 		if err != nil {
 			return nil, scimProblem(err)
@@ -39,12 +42,12 @@ func scimProblem(err error) error {
 	case !errors.As(err, &own):
 		return err
 	case own.Refusal != nil:
-		return refusal(own.Refusal)
+		return problems.FromRefusal(own.Refusal)
 	}
-	p := problemf(own.Code, "%s", own.Detail)
-	p.scimType = own.Type
-	p.cause = own.Cause
-	p.next = cmp.Or(own.Next, p.next)
+	p := problems.Newf(own.Code, "%s", own.Detail)
+	p.SCIMType = own.Type
+	p.Cause = own.Cause
+	p.Next = cmp.Or(own.Next, p.Next)
 	return p
 }
 
@@ -58,14 +61,14 @@ func (x scimCluster) Area() (v *fsm.View, instance uint64, area string, err erro
 	if instance, err = pathID(x.c, "serial"); err != nil {
 		return nil, 0, "", err
 	}
-	if err := x.c.checkPath("area", clipError(signed.CheckName)); err != nil {
+	if err := x.c.checkPath("area", request.WithClippedError(signed.CheckName)); err != nil {
 		return nil, 0, "", err
 	}
 	if v, err = x.s.view(x.c); err != nil {
 		return nil, 0, "", err
 	}
 	if !v.MayReach(x.c.principal, fsm.Reach{Right: roles.MayReadInstance, Instance: instance}) {
-		return nil, 0, "", forbidden(x.c.principal, "the object is outside the caller's scope")
+		return nil, 0, "", problems.Forbidden(x.c.principal, "the object is outside the caller's scope")
 	}
 	return v, instance, x.c.PathValue("area"), nil
 }
@@ -85,7 +88,7 @@ func (x scimCluster) Prepare(requestID string, body *fsmpb.Body) error {
 }
 
 func (x scimCluster) StoredName(v *fsm.View, instance uint64, typed string) string {
-	return storedName(v, instance, typed)
+	return spelling.AccountName(v, instance, typed)
 }
 
 func (x scimCluster) Login(v *fsm.View, a *accounts.Account) *apiv1.Login {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/licet/licet/api/internal/limits"
 )
 
 // MaxHeader is the approximate limit for the request line and headers, in bytes.
@@ -41,7 +43,7 @@ func Server(h http.Handler, t Timeouts, log hclog.Logger) *http.Server {
 	}
 	return &http.Server{
 		Handler:           h,
-		ConnContext:       withConn,
+		ConnContext:       limits.WithConn,
 		ReadHeaderTimeout: cmp.Or(t.Header, d.Header),
 		ReadTimeout:       cmp.Or(t.Read, d.Read),
 		WriteTimeout:      cmp.Or(t.Write, d.Write),

@@ -2,7 +2,8 @@ package api
 
 import (
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -17,14 +18,14 @@ func (s *service) listShares(c *call) (*answer, error) {
 	list := apiv1.ShareList{Shares: []apiv1.Share{}}
 	for _, x := range v.Shares(contract.Key()) {
 		if v.Covers(c.principal, x.Site, contract.Key()) {
-			list.Shares = append(list.Shares, shareOf(v, x))
+			list.Shares = append(list.Shares, convert.SiteQuota(v, x))
 		}
 	}
 	return ok(list), nil
 }
 
 func (s *service) putShare(c *call) (*answer, error) {
-	share := &fsmpb.ShareRecord{Areas: c.form.quantities("areas", 0), Products: c.form.quantities("products", 0)}
+	share := &fsmpb.ShareRecord{Areas: c.form.Quantities("areas", 0), Products: c.form.Quantities("products", 0)}
 	return s.decideShare(c, &fsmpb.PutShare{Share: share})
 }
 
@@ -36,37 +37,20 @@ func (s *service) decideShare(c *call, command *fsmpb.PutShare) (*answer, error)
 	command.Share.Contract = c.PathValue("id")
 	command.Share.Site = c.PathValue("site")
 	if err := signed.CheckName("site", command.Share.Site); err != nil {
-		c.form.fault("site", "%s", clipped(err))
+		c.form.Rejectf("site", "%s", request.ClipError(err))
 	}
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_PutShare{PutShare: command}})
 	if err != nil {
 		return nil, err
 	}
-	out := shareOf(s.viewAfter(c, o), contracts.ShareFromProto(o.GetShare()))
+	out := convert.SiteQuota(s.viewAfter(c, o), contracts.ShareFromProto(o.GetShare()))
 	if command.Remove {
 		out.Contract = command.Share.Contract
 		out.Site = command.Share.Site
 		out.Revision = store.AbsentRevision
 	}
 	return ok(out), nil
-}
-
-func shareOf(v *fsm.View, x *contracts.Share) apiv1.Share {
-	out := apiv1.Share{Contract: x.Contract, Site: x.Site, Lines: []apiv1.ShareLine{}, Revision: x.Revision()}
-	areas, products := v.UsedOfQuota(x)
-	for _, q := range x.Areas {
-		out.Lines = append(out.Lines, apiv1.ShareLine{Of: "area", Name: q.Name, Share: q.N, Taken: areas.Get(q.Name)})
-	}
-	for _, q := range x.Products {
-		out.Lines = append(out.Lines, apiv1.ShareLine{
-			Of:    "product",
-			Name:  q.Name,
-			Share: q.N,
-			Taken: products.Get(q.Name),
-		})
-	}
-	return out
 }

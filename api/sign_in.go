@@ -7,6 +7,8 @@ import (
 	"unicode"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/oidc"
@@ -21,10 +23,10 @@ type SignIns interface {
 // maxProviderText is the maximum length of a provider's token, or of a form with one, in bytes.
 const maxProviderText = 256 << 10
 
-func readProviderText(f *form, name string) string {
-	text := f.text(name, maxProviderText)
+func readProviderText(f *request.Form, name string) string {
+	text := f.TextUpTo(name, maxProviderText)
 	if strings.ContainsFunc(text, unicode.IsControl) {
-		f.fault(name, "it must not contain control characters")
+		f.Rejectf(name, "it must not contain control characters")
 	}
 	return text
 }
@@ -32,19 +34,19 @@ func readProviderText(f *form, name string) string {
 func (s *service) getLoginProvider(*call) (*answer, error) { return ok(s.LoginProvider), nil }
 
 func (s *service) checkSignIn(c *call) error {
-	if err := c.form.done(); err != nil || s.SignIns != nil {
+	if err := c.form.Finish(); err != nil || s.SignIns != nil {
 		return err
 	}
-	p := unauthorized(challengeNone, "This node has no identity provider.")
-	p.next = "Log in with an API token, or ask an operator to set oidc.issuer on every node."
+	p := problems.Unauthorized(problems.ChallengeNone, "This node has no identity provider.")
+	p.Next = "Log in with an API token, or ask an operator to set oidc.issuer on every node."
 	return p
 }
 
 func (s *service) relayLogin(c *call) (*answer, error) {
-	to := oidc.Endpoint(c.form.checked("endpoint", signed.CheckName))
+	to := oidc.Endpoint(c.form.Text("endpoint", signed.CheckName))
 	form, err := url.ParseQuery(readProviderText(c.form, "form"))
 	if err != nil {
-		c.form.fault("form", "it must be URL-encoded")
+		c.form.Rejectf("form", "it must be URL-encoded")
 	}
 	if err := s.checkSignIn(c); err != nil {
 		return nil, err
@@ -64,7 +66,7 @@ func (s *service) completeLogin(c *call) (*answer, error) {
 	v := s.Node.View()
 	token, complete, err := s.SignIns.LoginToken(c.ctx, t, v.GroupIsNamed)
 	if err != nil {
-		return nil, withChallenge(err)
+		return nil, problems.WithChallenge(err)
 	}
 	out := apiv1.CompletedLogin{Token: token}
 	switch {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -19,7 +20,7 @@ func (s *service) listSigningKeys(c *call) (*answer, error) {
 func (s *service) rotateSigningKey(c *call) (*answer, error) {
 	rotated, err := s.Node.RotateSigningKey(c.ctx, c.principal, c.writer.id)
 	if err != nil {
-		return nil, asUnknownOutcome(err,
+		return nil, problems.AsUnknownOutcome(err,
 			"Run `licet cluster signing-key show` to see which key is current, "+
 				"and rotate again if it is still the old one.")
 	}

@@ -7,7 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
@@ -53,11 +54,11 @@ func (s *service) grantStandby(c *call, ask *fsmpb.Checkout, cause error) (_ *fs
 	origin.Actor, origin.RequestId = c.actor, c.requestKey
 	o, handle := s.Node.GrantStandby(origin, ask)
 	if refusals.Code(o.GetRefusal().GetCode()) == seats.SiteIsolated {
-		p := problemOf(cause)
+		p := problems.From(cause)
 		if ask.Count > 1 || ask.BorrowDays > 0 {
-			p.detail += " Standby seats serve only requests for one seat, and can't be borrowed."
+			p.Detail += " Standby seats serve only requests for one seat, and can't be borrowed."
 		} else {
-			p.detail += " The site has no standby seat left for this request."
+			p.Detail += " The site has no standby seat left for this request."
 		}
 		return nil, "", p
 	}
@@ -66,18 +67,6 @@ func (s *service) grantStandby(c *call, ask *fsmpb.Checkout, cause error) (_ *fs
 		handle, err = s.newSignInHandle(c, standbyPrefix, handle)
 	}
 	return o, handle, err
-}
-
-// standbyOf lists a pool's standby seats by product and site.
-func standbyOf(v *fsm.View, p *seats.Pool, granted []uint64) (list []apiv1.StandbySeats) {
-	for _, product := range p.Products {
-		for _, site := range product.Standby {
-			entry := apiv1.StandbySeats{Product: product.Name, Site: site.Name}
-			entry.Ready, entry.Unconfirmed = v.StandbySeats(p, product.Name, site.Name, granted)
-			list = append(list, entry)
-		}
-	}
-	return list
 }
 
 // standbyWarnings says why pool p will have fewer standby seats than it asks for, if put has defined it.
@@ -93,27 +82,10 @@ func (s *service) standbyWarnings(c *call, put *fsmpb.PutPool, p *fsmpb.Pool) (l
 			}
 		}
 		if x.Cap != 0 && x.Cap < p.Size {
-			list = append(list, standbyShortfall("the cap of "+x.Name, x.Cap, x)...)
+			list = append(list, warnings.StandbyShortfall("the cap of "+x.Name, x.Cap, x)...)
 		}
 	}
-	return append(list, standbyShortfall("the pool's size", p.GetSize(), p.GetProducts()...)...)
-}
-
-// standbyShortfall warns if the standby seats and the reservations of some products exceed their common limit.
-func standbyShortfall(name string, limit uint64, products ...*fsmpb.PoolProduct) (s sentences) {
-	var wanted, reserved uint64
-	for _, x := range products {
-		for _, site := range x.Standby {
-			wanted += site.N
-		}
-		for _, r := range x.Reservations {
-			reserved += r.Seats
-		}
-	}
-	s.addIf(wanted > 0 && wanted+reserved > limit,
-		"A site will lack standby seats: the pool asks for %d in total, but %s is %d, with %d reserved. "+
-			"Ask for fewer standby seats, or make room for them.", wanted, name, limit, reserved)
-	return s
+	return append(list, warnings.StandbyShortfall("the pool's size", p.GetSize(), p.GetProducts()...)...)
 }
 
 func (s *service) whyNoStandby(c *call, p *fsmpb.Pool, x *fsmpb.PoolProduct, site *fsmpb.Quantity) string {

@@ -2,11 +2,12 @@ package api
 
 import (
 	"context"
-	"errors"
 	"strconv"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
@@ -18,7 +19,7 @@ import (
 // view returns the state at the requested consistency, and sets the headers that describe it. It
 // fails if a query parameter is malformed or the object is outside the caller's scope.
 func (s *service) view(c *call) (*fsm.View, error) {
-	if err := c.query.done(); err != nil {
+	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
 	ctx := c.ctx
@@ -37,32 +38,15 @@ func (s *service) view(c *call) (*fsm.View, error) {
 		c.header.Set("Licet-Age-Ms", strconv.FormatInt(max(0, age.Milliseconds()), 10))
 	}
 	if v.ClusterID() == "" {
-		return nil, notInitialised()
+		return nil, problems.NotInitialised()
 	}
 	return v.Of(c.customer), c.reached(v)
-}
-
-// pageOf converts up to limit rows into a page. Callers fetch limit+1 rows. If the extra row
-// exists, next is the key of the page's last row.
-func pageOf[T, Row any, K comparable](found []T, limit int, show func(T) Row, key func(Row) K) (rows []Row, next K) {
-	rows = make([]Row, 0, min(limit, len(found)))
-	for _, x := range found[:cap(rows)] {
-		rows = append(rows, show(x))
-	}
-	if len(found) > limit {
-		next = key(rows[limit-1])
-	}
-	return rows, next
 }
 
 // setViewHeaders puts the view's index and term into the response headers.
 func (c *call) setViewHeaders(v *fsm.View) {
 	c.header.Set("Licet-Index", strconv.FormatUint(v.Index(), 10))
 	c.header.Set("Licet-Term", strconv.FormatUint(v.Term(), 10))
-}
-
-func notInitialised() *problem {
-	return problemf(apiv1.CodeNotInitialised, "The cluster, or this node's copy of its state, is not initialised yet.")
 }
 
 // identity returns a view without contacting the leader. Use it for data that never changes, such
@@ -73,7 +57,7 @@ func (s *service) identity(c *call) (*fsm.View, error) {
 		return nil, err
 	}
 	if v.ClusterID() == "" {
-		return nil, notInitialised()
+		return nil, problems.NotInitialised()
 	}
 	return v, nil
 }
@@ -84,19 +68,19 @@ func (s *service) decide(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	if err := s.resolveCommand(c, body); err != nil {
 		return nil, err
 	}
-	if err := readPeople(s.Node.View(), body); err != nil {
+	if err := spelling.ParsePeopleLists(s.Node.View(), body); err != nil {
 		return nil, err
 	}
-	spell(s.Node.View(), body)
+	spelling.NormaliseCommand(s.Node.View(), body)
 	command, err := fsm.NewCommand(c.actor, c.requestKey, body)
 	if err != nil {
 		return nil, err
 	}
 	if len(command.Body) > fsm.MaxBody {
-		return nil, problemf(apiv1.CodeBodyTooLarge,
+		return nil, problems.Newf(apiv1.CodeBodyTooLarge,
 			"The request is too large: it needs %d bytes in the cluster's log, and the maximum is %d.",
 			len(command.Body), fsm.MaxBody).
-			with("limit", apiv1.Number(fsm.MaxBody))
+			WithFact("limit", apiv1.Number(fsm.MaxBody))
 	}
 	if err := s.authoriseLocally(c, body); err != nil {
 		return nil, err
@@ -125,8 +109,8 @@ func (s *service) decide(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 		s.noteSetback(c, o.Index)
 	}
 	if o.Refusal != nil {
-		p := refusal(o.Refusal)
-		p.rows = rejectedRows(o)
+		p := problems.FromRefusal(o.Refusal)
+		p.Rows = rejectedRows(o)
 		return nil, p
 	}
 	return o, nil
@@ -162,7 +146,7 @@ func (s *service) prepare(c *call, requestKey string, body *fsmpb.Body) error {
 	}
 	s.addSender(c, command)
 	if refused := c.prepared.Step(command, body).Refusal; refused != nil {
-		return refusal(refused)
+		return problems.FromRefusal(refused)
 	}
 	return nil
 }
@@ -204,20 +188,7 @@ func (s *service) propose(c *call, command *fsmpb.Command) (*fsmpb.Outcome, erro
 		propose = Node.ProposePatiently
 	}
 	o, err := propose(s.Node, c.ctx, c.principal, command)
-	return o, asUnknownOutcome(err, hints[apiv1.CodeOutcomeUnknown])
-}
-
-// asUnknownOutcome turns the timeout or cancellation of a write into an outcome_unknown problem
-// (rule E2). It returns other errors unchanged.
-func asUnknownOutcome(err error, next string) error {
-	var known NodeError
-	if errors.As(err, &known) || !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
-		return err
-	}
-	p := problemf(apiv1.CodeOutcomeUnknown, "The request timed out before its outcome was known.")
-	p.next = next
-	p.cause = err
-	return p
+	return o, problems.AsUnknownOutcome(err, problems.DefaultAdvice[apiv1.CodeOutcomeUnknown])
 }
 
 // viewAt returns this node's own state, once the node has applied the log up to index.
@@ -235,32 +206,11 @@ func (s *service) viewAfter(c *call, o *fsmpb.Outcome) *fsm.View {
 	return s.Node.View()
 }
 
-// momentOf converts Unix milliseconds to a time. It returns nil for 0.
-func momentOf(ms int64) *time.Time {
-	if ms == 0 {
-		return nil
-	}
-	at := time.UnixMilli(ms).UTC()
-	return &at
-}
-
-// visible reads page after page until it has limit+1 rows that the caller may see, or the rows run
-// out.
-func visible[K, T any](after K, limit int, page func(after K, n int) []T, key func(T) K, sees func(T) bool) []T {
-	var list []T
-	for {
-		rows := page(after, limit+1)
-		for _, x := range rows {
-			after = key(x)
-			if sees(x) {
-				list = append(list, x)
-			}
-			if len(list) > limit {
-				return list
-			}
-		}
-		if len(rows) <= limit {
-			return list
-		}
+// readConsistency reads consistency and min_index, which all read routes accept.
+func readConsistency(q *request.Query) Read {
+	const linearizable, stale = string(apiv1.ConsistencyLinearizable), string(apiv1.ConsistencyStale)
+	return Read{
+		Stale:    q.OneOf("consistency", linearizable, stale) == stale,
+		MinIndex: q.Number("min_index", 0, request.MaxID, 0),
 	}
 }

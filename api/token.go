@@ -10,6 +10,9 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -25,10 +28,10 @@ import (
 const defaultBootstrapName = "bootstrap"
 
 func (s *service) listTokens(c *call) (*answer, error) {
-	after := c.query.number("after", 0, maxSerial, 0)
-	limit := c.query.limit()
+	after := c.query.Number("after", 0, request.MaxID, 0)
+	limit := c.query.PageSize()
 	list := (*fsm.View).Tokens
-	if c.query.flag("revoked") {
+	if c.query.Bool("revoked") {
 		list = (*fsm.View).RevokedTokens
 	}
 	v, err := s.view(c)
@@ -50,10 +53,10 @@ func (s *service) getToken(c *call) (*answer, error) {
 	}
 	x, refused := v.FindToken(id)
 	if c.customer != "" && (x == nil || x.Scope.Customer != c.customer) {
-		return nil, forbidden(c.principal, "the object does not exist, or belongs to a different customer")
+		return nil, problems.Forbidden(c.principal, "the object does not exist, or belongs to a different customer")
 	}
 	if refused != nil {
-		return nil, refusal(refused)
+		return nil, problems.FromRefusal(refused)
 	}
 	return c.tagged(x.Revision(), s.tokenWithCounts(v, x)), nil
 }
@@ -76,7 +79,7 @@ func (s *service) getPrincipal(c *call) (*answer, error) {
 		Customer: p.Scope.Customer,
 		Only:     p.Scope.Only,
 		Names:    p.Scope.Names,
-		Vendor:   vendorOfRole(v, p.Role, p.Scope),
+		Vendor:   convert.VendorNameOfRole(v, p.Role, p.Scope),
 	}
 	out.Suspension = v.Suspension(p.Scope)
 	if p.Kind == roles.ByIssuer {
@@ -97,23 +100,23 @@ func (s *service) getPrincipal(c *call) (*answer, error) {
 
 func (s *service) createToken(c *call) (*answer, error) {
 	command := &fsmpb.CreateToken{
-		Name: c.form.checked("name", signed.CheckName), Role: c.form.checked("role", checkRole),
-		ExpiryMs: c.form.endMillis("expires"), Person: names.Person(c.form.optional("person", typed(plain.CheckLine))),
+		Name: c.form.Text("name", signed.CheckName), Role: c.form.Text("role", checkRole),
+		ExpiryMs: c.form.EndMillis("expires"), Person: names.Person(c.form.OptionalText("person", request.Normalised(plain.CheckLine))),
 		Scope: &fsmpb.TokenScope{
-			Site:     c.form.optional("site", signed.CheckName),
-			Instance: c.form.number("instance", 1, maxSerial),
-			Pools:    c.form.texts("pools", roles.MaxTokenPools, roles.CheckPoolEntry),
-			User:     c.form.optional("user", typed(plain.CheckLine)),
-			ReadOnly: c.form.flag("read_only"),
-			Groups:   c.form.texts("groups", roles.MaxGroupsAsked, checkGroup),
-			Customer: c.form.optional("customer", plain.CheckLine),
-			Only:     c.form.optional("only", signed.CheckName),
-			Names:    c.form.flag("names"),
-			Vendor:   c.form.optional("vendor", signed.CheckName),
+			Site:     c.form.OptionalText("site", signed.CheckName),
+			Instance: c.form.Number("instance", 1, request.MaxID),
+			Pools:    c.form.Texts("pools", roles.MaxTokenPools, roles.CheckPoolEntry),
+			User:     c.form.OptionalText("user", request.Normalised(plain.CheckLine)),
+			ReadOnly: c.form.Bool("read_only"),
+			Groups:   c.form.Texts("groups", roles.MaxGroupsAsked, request.CheckGroup),
+			Customer: c.form.OptionalText("customer", plain.CheckLine),
+			Only:     c.form.OptionalText("only", signed.CheckName),
+			Names:    c.form.Bool("names"),
+			Vendor:   c.form.OptionalText("vendor", signed.CheckName),
 		},
 	}
-	if len(c.form.faults) == 0 && c.form.has("groups") && len(command.Scope.Groups) == 0 {
-		c.form.fault("groups", "groups: name at least one, or leave the field out")
+	if len(c.form.Faults) == 0 && c.form.Has("groups") && len(command.Scope.Groups) == 0 {
+		c.form.Rejectf("groups", "groups: name at least one, or leave the field out")
 	}
 	if end := c.principal.ExpiryMs; end != 0 {
 		// A token must not outlive the token that created it (rule R1).
@@ -121,9 +124,9 @@ func (s *service) createToken(c *call) (*answer, error) {
 	}
 	command.MaxLeases = readTokenLimit(c.form, roles.Role(command.Role), "max_leases", tokens.DefaultMaxLeases)
 	command.MaxTickets = readTokenLimit(c.form, roles.Role(command.Role), "max_tickets", tokens.DefaultMaxTickets)
-	command.MaxHeadStart = c.form.small("max_head_start", base.MaxTTL)
+	command.MaxHeadStart = c.form.Uint32("max_head_start", base.MaxTTL)
 	if command.MaxHeadStart != 0 && roles.Role(command.Role) != roles.Client {
-		c.form.fault("max_head_start", "max_head_start: this field doesn't apply to the role %.40q", command.Role)
+		c.form.Rejectf("max_head_start", "max_head_start: this field doesn't apply to the role %.40q", command.Role)
 	}
 	if err := c.settleScope(command); err != nil {
 		return nil, err
@@ -144,27 +147,27 @@ func (c *call) settleScope(command *fsmpb.CreateToken) error {
 	scope := roles.ScopeFromProto(command.Scope)
 	scope.Customer = cmp.Or(scope.Customer, c.customer)
 	command.Scope = scope.Proto()
-	if len(c.form.faults) > 0 {
-		return c.form.done()
+	if len(c.form.Faults) > 0 {
+		return c.form.Finish()
 	}
 	if c.customer != "" && !scope.FitsCustomer(role) {
-		return forbidden(c.principal, "the new token would have access beyond the caller's customer")
+		return problems.Forbidden(c.principal, "the new token would have access beyond the caller's customer")
 	}
 	if err := roles.CheckRole(role, scope); err != nil {
-		c.form.fault("role", "%s", err.Error())
+		c.form.Rejectf("role", "%s", err.Error())
 	}
 	if err := tokens.CheckPersonRole(role); err != nil && command.Person != "" {
-		c.form.fault("person", "%s", err.Error())
+		c.form.Rejectf("person", "%s", err.Error())
 	}
-	return c.form.done()
+	return c.form.Finish()
 }
 
 func (s *service) bootstrapTokens(c *call) (*answer, error) {
 	command := &fsmpb.CreateToken{Name: defaultBootstrapName, Role: string(roles.Operator), Bootstrap: true}
-	if c.form.has("name") {
-		command.Name = c.form.checked("name", signed.CheckName)
+	if c.form.Has("name") {
+		command.Name = c.form.Text("name", signed.CheckName)
 	}
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	return s.makeToken(c, command)
@@ -214,20 +217,20 @@ func (s *service) limitToken(c *call) (*answer, error) {
 	id := c.pathNumber("token")
 	command := &fsmpb.LimitToken{
 		Token:      id,
-		MaxLeases:  c.form.optionalNumber("max_leases", 0, tokens.MaxTokenLimit),
-		MaxTickets: c.form.optionalNumber("max_tickets", 0, tokens.MaxTokenLimit),
+		MaxLeases:  c.form.NumberOrNil("max_leases", 0, tokens.MaxTokenLimit),
+		MaxTickets: c.form.NumberOrNil("max_tickets", 0, tokens.MaxTokenLimit),
 	}
-	if n := c.form.optionalNumber("max_head_start", 0, base.MaxTTL); n != nil {
+	if n := c.form.NumberOrNil("max_head_start", 0, base.MaxTTL); n != nil {
 		command.MaxHeadStart = new(uint32(*n)) //nolint:gosec // G115: the form has checked its range
 	}
-	command.Pools = c.form.texts("pools", roles.MaxTokenPools, roles.CheckPoolEntry)
-	if len(c.form.faults) == 0 && c.form.has("pools") && len(command.Pools) == 0 {
-		c.form.fault("pools", "pools: name at least one, or leave the field out")
+	command.Pools = c.form.Texts("pools", roles.MaxTokenPools, roles.CheckPoolEntry)
+	if len(c.form.Faults) == 0 && c.form.Has("pools") && len(command.Pools) == 0 {
+		c.form.Rejectf("pools", "pools: name at least one, or leave the field out")
 	}
-	if len(c.form.fields) == 0 {
-		c.form.fault("body", "at least one of pools, max_leases, max_tickets and max_head_start is required")
+	if len(c.form.Fields) == 0 {
+		c.form.Rejectf("body", "at least one of pools, max_leases, max_tickets and max_head_start is required")
 	}
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_LimitToken{LimitToken: command}})
@@ -238,12 +241,12 @@ func (s *service) limitToken(c *call) (*answer, error) {
 }
 
 // readTokenLimit reads a client token's limit on leases or tickets. 0 means no limit.
-func readTokenLimit(f *form, role roles.Role, name string, otherwise uint64) uint64 {
+func readTokenLimit(f *request.Form, role roles.Role, name string, otherwise uint64) uint64 {
 	switch {
-	case f.has(name):
-		n := f.number(name, 0, tokens.MaxTokenLimit)
+	case f.Has(name):
+		n := f.Number(name, 0, tokens.MaxTokenLimit)
 		if n != 0 && role != roles.Client {
-			f.fault(name, "%s: this field doesn't apply to the role %.40q", name, role)
+			f.Rejectf(name, "%s: this field doesn't apply to the role %.40q", name, role)
 		}
 		return n
 	case role == roles.Client:
@@ -282,10 +285,10 @@ func (s *service) tokenOf(x *tokens.Token) apiv1.Token {
 		Only:         x.Scope.Only,
 		Names:        x.Scope.Names,
 		Maker:        x.Maker,
-		Revoked:      momentOf(x.RevokedMs),
-		Expires:      momentOf(x.ExpiryMs),
-		Used:         momentOf(x.UsedMs),
-		Vendor:       vendorOfRole(s.Node.View(), x.Role, x.Scope),
+		Revoked:      convert.OptionalTime(x.RevokedMs),
+		Expires:      convert.OptionalTime(x.ExpiryMs),
+		Used:         convert.OptionalTime(x.UsedMs),
+		Vendor:       convert.VendorNameOfRole(s.Node.View(), x.Role, x.Scope),
 		Person:       x.Person,
 	}
 	if x.Role == roles.Client {

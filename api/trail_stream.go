@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
 )
 
@@ -36,20 +37,20 @@ func (s *service) streamFromTrail(c *call, v *fsm.View, kind string, write func(
 	if err != nil {
 		return nil, err
 	}
-	if own, taken := s.readings.acquire(c.countsFor, customerReadings, maxReadings); !taken {
-		p := problemf(apiv1.CodeOverloaded,
+	if own, taken := s.readings.Acquire(c.countsFor, customerReadings, maxReadings); !taken {
+		p := problems.Newf(apiv1.CodeOverloaded,
 			"This node is already generating %d reports, which is the maximum.", maxReadings)
 		if c.countsFor != "" && own > 0 {
-			p = problemf(apiv1.CodeOverloaded,
+			p = problems.Newf(apiv1.CodeOverloaded,
 				"This node is already generating as many reports for %s as the customer's quota currently allows: %d.",
 				c.countsFor, own)
 		}
-		p.next = "Try again when they have finished, or use another node."
-		p.retryAfter = time.Second
+		p.Next = "Try again when they have finished, or use another node."
+		p.RetryAfter = time.Second
 		return nil, p
 	}
 	return ok(stream{kind, func(w io.Writer) error {
-		defer s.readings.release(c.countsFor)
+		defer s.readings.Release(c.countsFor)
 		r := &trailStream{
 			out:           &streamBody{w: w, connection: http.NewResponseController(c.writer)},
 			pause:         s.Node.Pacer().Job(c.ctx),

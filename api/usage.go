@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
@@ -20,14 +23,14 @@ const (
 )
 
 func (s *service) getUsage(c *call) (*answer, error) {
-	product := c.query.name("product", signed.CheckName)
+	product := c.query.Text("product", signed.CheckName)
 	from, to := s.hours(c.query)
 	v, pool, err := s.pool(c)
 	if err != nil {
 		return nil, err
 	}
 	if product != "" && productOf(pool, product) == nil && !slices.Contains(v.ProductsWithUsage(pool.Name), product) {
-		return nil, refusal(&fsmpb.Refusal{Code: string(refusals.ProductNotInPool), Facts: []*fsmpb.Fact{
+		return nil, problems.FromRefusal(&fsmpb.Refusal{Code: string(refusals.ProductNotInPool), Facts: []*fsmpb.Fact{
 			{Name: "pool", Value: &fsmpb.Fact_Text{Text: pool.Name}},
 			{Name: "product", Value: &fsmpb.Fact_Text{Text: product}},
 		}})
@@ -39,25 +42,25 @@ func (s *service) getUsage(c *call) (*answer, error) {
 	from = max(from, pool.CreatedMs/hourMs)
 	if from < kept {
 		from = kept
-		out.KeptFrom = momentOf(kept * hourMs)
+		out.KeptFrom = convert.OptionalTime(kept * hourMs)
 	}
 	out.Hours = usageOf(v, pool, product, from, min(to, now+1))
 	return ok(out), nil
 }
 
 // hours reads the requested range, in hours since the Unix epoch. It includes from and excludes to.
-func (s *service) hours(q *query) (from, to int64) {
+func (s *service) hours(q *request.Query) (from, to int64) {
 	// Include an hour that began this very millisecond.
 	now := s.Node.Wall().Add(time.Millisecond)
 
-	end := q.moment("to", now)
+	end := q.Time("to", now)
 	to = (end.UnixMilli() + hourMs - 1) / hourMs
-	from = q.moment("from", end.Add(-(defaultUsage-1)*time.Hour)).UnixMilli() / hourMs
+	from = q.Time("from", end.Add(-(defaultUsage-1)*time.Hour)).UnixMilli() / hourMs
 	switch {
 	case from > to:
-		q.fault("from", "from: it must not be later than to")
+		q.Reject("from", "from: it must not be later than to")
 	case to-from > maxUsage:
-		q.fault("from", fmt.Sprintf("from: %d hours exceed the limit of %d; use the usage report for longer periods",
+		q.Reject("from", fmt.Sprintf("from: %d hours exceed the limit of %d; use the usage report for longer periods",
 			to-from, maxUsage))
 	}
 	return from, to

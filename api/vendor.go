@@ -1,11 +1,12 @@
 package api
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
@@ -22,17 +23,17 @@ func (s *service) listVendors(c *call) (*answer, error) {
 	}
 	list := apiv1.VendorList{Vendors: []apiv1.Vendor{}}
 	for _, x := range v.Vendors(c.principal) {
-		list.Vendors = append(list.Vendors, vendorOf(x.VendorStatus))
+		list.Vendors = append(list.Vendors, convert.Vendor(x.VendorStatus))
 	}
 	return ok(list), nil
 }
 
 func (s *service) admitVendor(c *call) (*answer, error) {
-	command := &fsmpb.AdmitVendor{Name: c.form.checked("name", signed.CheckName)}
-	if text := c.form.text("keys", maxKeyText); len(c.form.faults) == 0 {
+	command := &fsmpb.AdmitVendor{Name: c.form.Text("name", signed.CheckName)}
+	if text := c.form.TextUpTo("keys", maxKeyText); len(c.form.Faults) == 0 {
 		keys, err := keyfile.Parse([]byte(text))
 		if err != nil {
-			c.form.fault("keys", "keys: %s", clipped(err))
+			c.form.Rejectf("keys", "keys: %s", request.ClipError(err))
 		}
 		for _, key := range keys {
 			command.Keys = append(command.Keys, key)
@@ -42,7 +43,7 @@ func (s *service) admitVendor(c *call) (*answer, error) {
 }
 
 func (s *service) renameVendor(c *call) (*answer, error) {
-	command := &fsmpb.RenameVendor{Name: c.PathValue("vendor"), To: c.form.checked("name", signed.CheckName)}
+	command := &fsmpb.RenameVendor{Name: c.PathValue("vendor"), To: c.form.Text("name", signed.CheckName)}
 	return s.decideVendor(c, &fsmpb.Body{Kind: &fsmpb.Body_RenameVendor{RenameVendor: command}})
 }
 
@@ -52,42 +53,14 @@ func (s *service) removeVendor(c *call) (*answer, error) {
 }
 
 func (s *service) decideVendor(c *call, body *fsmpb.Body) (*answer, error) {
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	o, err := s.decide(c, body)
 	if err != nil {
 		return nil, err
 	}
-	return ok(vendorOf(o.GetVendor())), nil
-}
-
-func vendorOf(x *fsmpb.VendorStatus) apiv1.Vendor {
-	return apiv1.Vendor{
-		Name:      x.GetName(),
-		Keys:      append([]string{}, x.GetKeys()...),
-		Admitted:  momentOf(x.GetAdmittedMs()),
-		Removed:   momentOf(x.GetRemovedMs()),
-		Contracts: x.GetContracts(),
-		Tokens:    x.GetTokens(),
-		Revision:  fsm.VendorRevision(x.GetName()),
-	}
-}
-
-// shownVendor returns a vendor's name, or "" in a cluster that has only its unnamed first vendor.
-func shownVendor(v *fsm.View, id string) string {
-	if !v.HasVendorRecords() {
-		return ""
-	}
-	return v.VendorName(id)
-}
-
-// vendorOfRole is like shownVendor, for the vendor that a role acts for.
-func vendorOfRole(v *fsm.View, role roles.Role, scope roles.Scope) string {
-	if role != roles.Vendor {
-		return ""
-	}
-	return cmp.Or(scope.Vendor, shownVendor(v, ""))
+	return ok(convert.Vendor(o.GetVendor())), nil
 }
 
 // tokenVendor binds a new token of the role vendor to the one that the caller means.
@@ -97,11 +70,11 @@ func (s *service) tokenVendor(c *call, command *fsmpb.CreateToken) error {
 	}
 	v := s.latest(c)
 	if v.ClusterID() == "" {
-		return notInitialised()
+		return problems.NotInitialised()
 	}
 	id, refused := v.TokenVendor(command.Scope.GetVendor())
 	if refused != nil {
-		return refusal(refused)
+		return problems.FromRefusal(refused)
 	}
 	// The first vendor's tokens have no scope, as in versions that know no other.
 	command.Scope = roles.Scope{Vendor: id}.Proto()
@@ -110,14 +83,14 @@ func (s *service) tokenVendor(c *call, command *fsmpb.CreateToken) error {
 
 // adviseAdmission explains how to add the key if a document is signed by one that the cluster doesn't know.
 func (s *service) adviseAdmission(err error) error {
-	if p := problemOf(err); p.code == apiv1.CodeDocumentInvalid && p.facts["reason"] == apiv1.Text("unknown_key") {
+	if p := problems.From(err); p.Code == apiv1.CodeDocumentInvalid && p.Facts["reason"] == apiv1.Text("unknown_key") {
 		v := s.Node.View()
-		before, _, listsKeys := strings.Cut(p.detail, " (known:")
+		before, _, listsKeys := strings.Cut(p.Detail, " (known:")
 		if listsKeys && (v.HasVendorRecords() || len(v.VendorKeys()) == 0) {
 			// These are the first vendor's keys. There may be none, or the caller may be another.
-			p.detail = before + "."
+			p.Detail = before + "."
 		}
-		p.next = "Add the vendor with `licet vendors add NAME FILE`, as an operator. If the vendor was already " +
+		p.Next = "Add the vendor with `licet vendors add NAME FILE`, as an operator. If the vendor was already " +
 			"added and only its key is new, " +
 			"get a key rotation record from the vendor and run `licet vendors key apply`. " +
 			"The setting cluster.vendor_keys applies only when the cluster starts for the first time."

@@ -3,9 +3,9 @@ package api
 import (
 	"math"
 	"strings"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -19,33 +19,13 @@ func (s *service) listVendorKeys(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys, err := vendorKeysOf(v, c.principal)
+	keys, err := convert.VendorKeys(v, c.principal)
 	return ok(apiv1.VendorKeyList{VendorKeys: keys}), err
 }
 
-// vendorKeysOf returns the keys of the vendors that a principal may know of, unless they are
-// removed.
-func vendorKeysOf(v *fsm.View, p roles.Principal) ([]apiv1.VendorKey, error) {
-	list := []apiv1.VendorKey{}
-	for _, vendor := range v.Vendors(p) {
-		if vendor.RemovedMs != 0 {
-			continue
-		}
-		for _, k := range vendor.AllKeys {
-			key, err := vendorKeyOf(k)
-			if err != nil {
-				return nil, err
-			}
-			key.Vendor = shownVendor(v, vendor.ID)
-			list = append(list, *key)
-		}
-	}
-	return list, nil
-}
-
 func (s *service) changeVendorKeys(c *call) (*answer, error) {
-	statement := c.form.document("statement", signed.StatementKind, signed.LimitedKind)
-	if err := c.form.done(); err != nil {
+	statement := c.form.Document("statement", signed.StatementKind, signed.LimitedKind)
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	command := &fsmpb.ChangeVendorKeys{Statement: statement}
@@ -67,7 +47,7 @@ func (s *service) changeVendorKeys(c *call) (*answer, error) {
 		if record == nil {
 			continue
 		}
-		if *into, err = vendorKeyOf(base.VendorKeyFromProto(record)); err != nil {
+		if *into, err = convert.VendorKey(base.VendorKeyFromProto(record)); err != nil {
 			return nil, err
 		}
 	}
@@ -91,30 +71,4 @@ func waitingOf(v *fsm.View, p roles.Principal, key string) (list []apiv1.Dropped
 		}
 	}
 	return list
-}
-
-func vendorKeyOf(k base.VendorKey) (*apiv1.VendorKey, error) {
-	text, err := signed.EncodePublicKey(k.Key)
-	out := &apiv1.VendorKey{
-		ID: k.ID(), Pem: string(text), State: apiv1.VendorKeyStateInForce, Name: k.Name,
-		AddedBy: k.AddedBy, AddedWith: k.AddedWith, RevokedBy: k.RevokedBy, RevokedWith: k.RevokedWith,
-	}
-	if x := k.SigningLimits(); x != nil {
-		out.Limits = &apiv1.VendorKeyLimits{
-			Customers: x.Customers,
-			Users:     x.Users,
-			Products:  x.Products,
-			Until:     x.Until,
-		}
-	}
-	if k.AddedWith != "" {
-		at := time.UnixMilli(k.AddedMs).UTC()
-		out.Added = &at
-	}
-	if k.Revoked() {
-		at := time.UnixMilli(k.RevokedMs).UTC()
-		out.Revoked = &at
-		out.State = apiv1.VendorKeyStateRevoked
-	}
-	return out, err
 }

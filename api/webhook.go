@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
 )
@@ -18,33 +18,19 @@ func (s *service) listWebhooks(c *call) (*answer, error) {
 	}
 	list := apiv1.WebhookList{Webhooks: []apiv1.Webhook{}}
 	for _, w := range v.Webhooks() {
-		list.Webhooks = append(list.Webhooks, webhookOf(w))
+		list.Webhooks = append(list.Webhooks, convert.Webhook(w))
 	}
 	return ok(list), nil
-}
-
-func webhookOf(w *notices.Webhook) apiv1.Webhook {
-	out := apiv1.Webhook{
-		Name:     w.Name,
-		URL:      notices.HostsOnly(w.URL),
-		Changed:  time.UnixMilli(w.ChangedMs).UTC(),
-		Revision: w.Revision(),
-		Ended:    momentOf(w.EndedMs),
-	}
-	for _, kind := range w.Kinds {
-		out.Kinds = append(out.Kinds, string(kind))
-	}
-	return out
 }
 
 func (s *service) putWebhook(c *call) (*answer, error) {
 	name := c.PathValue("webhook")
 	command := &fsmpb.PutWebhook{
 		Name:  name,
-		Url:   c.form.checked("url", checkWebhookURL),
-		Kinds: c.form.texts("kinds", len(notices.NoticeKinds()), checkNoticeKind),
+		Url:   c.form.Text("url", checkWebhookURL),
+		Kinds: c.form.Texts("kinds", len(notices.NoticeKinds()), checkNoticeKind),
 	}
-	if err := c.form.done(); err != nil {
+	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	return s.decideWebhook(c, &fsmpb.Body{Kind: &fsmpb.Body_PutWebhook{PutWebhook: command}})
@@ -60,7 +46,7 @@ func (s *service) decideWebhook(c *call, body *fsmpb.Body) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ok(webhookOf(notices.WebhookFromProto(o.GetWebhook()))), nil
+	return ok(convert.Webhook(notices.WebhookFromProto(o.GetWebhook()))), nil
 }
 
 // checkWebhookURL accepts only well-formed HTTPS URLs without credentials or a fragment.

@@ -1,0 +1,107 @@
+package convert
+
+import (
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/display/noun"
+)
+
+// converter is the reverse of fill. It copies a value of the state into its place in package apiv1.
+type converter func(from, to reflect.Value)
+
+// converterOf returns the shower of a noun's field. It looks up all names once, because that takes far
+// longer than the copying.
+func converterOf(x *noun.Field, from, to reflect.Type) converter {
+	switch {
+	case from.Kind() == reflect.Pointer:
+		show := converterOf(x, from.Elem(), to)
+		return func(from, to reflect.Value) { show(from.Elem(), to) }
+	case to.Kind() == reflect.Pointer:
+		show := converterOf(x, from, to.Elem())
+		return func(from, to reflect.Value) {
+			to.Set(reflect.New(to.Type().Elem()))
+			show(from, to.Elem())
+		}
+	case from == reflect.TypeFor[fsmpb.Quantity]():
+		n := fieldNamed(from, "n").Index[0]
+		return func(from, to reflect.Value) { to.SetUint(from.Field(n).Uint()) }
+	case from == reflect.TypeFor[fsmpb.SeatValue]():
+		value := fieldNamed(from, "value").Index[0]
+		return func(from, to reflect.Value) { to.SetString(from.Field(value).String()) }
+	}
+	switch x.Kind {
+	case noun.KindObject:
+		return objectConverter(x.Fields, from, to)
+	case noun.KindList:
+		return listConverter(converterOf(x.Of, from.Elem(), to.Elem()))
+	case noun.KindMap:
+		return mapConverter(converterOf(x.Of, from.Elem(), to.Elem()), fieldNamed(from.Elem().Elem(), "name").Index[0])
+	case noun.KindTime:
+		return func(from, to reflect.Value) { to.Set(reflect.ValueOf(time.UnixMilli(from.Int()).UTC())) }
+	case noun.KindNumber:
+		return func(from, to reflect.Value) { to.SetUint(from.Uint()) }
+	case noun.KindBool:
+		return func(from, to reflect.Value) { to.SetBool(from.Bool()) }
+	}
+	return func(from, to reflect.Value) { to.SetString(from.String()) }
+}
+
+// objectConverter leaves out the fields that are not set, except maps.
+func objectConverter(fields noun.Fields, from, to reflect.Type) converter {
+	type place struct {
+		from, to int
+		always   bool
+		show     converter
+	}
+	places := make([]place, len(fields))
+	for i := range fields {
+		x := &fields[i]
+		kept := fieldNamed(from, request.ProtoFieldName(x))
+		shown := fieldNamed(to, x.Name)
+		places[i] = place{kept.Index[0], shown.Index[0], x.Kind == noun.KindMap, converterOf(x, kept.Type, shown.Type)}
+	}
+	return func(from, to reflect.Value) {
+		for _, p := range places {
+			if value := from.Field(p.from); p.always || !value.IsZero() {
+				p.show(value, to.Field(p.to))
+			}
+		}
+	}
+}
+
+func listConverter(show converter) converter {
+	return func(from, to reflect.Value) {
+		to.Grow(from.Len())
+		to.SetLen(from.Len())
+		for i := range from.Len() {
+			show(from.Index(i), to.Index(i))
+		}
+	}
+}
+
+// mapConverter converts a list to a map. name is the index of the field that holds an item's key.
+func mapConverter(show converter, name int) converter {
+	return func(from, to reflect.Value) {
+		to.Set(reflect.MakeMapWithSize(to.Type(), from.Len()))
+		for i := range from.Len() {
+			item := reflect.New(to.Type().Elem()).Elem()
+			show(from.Index(i), item)
+			to.SetMapIndex(from.Index(i).Elem().Field(name), item)
+		}
+	}
+}
+
+// fieldNamed finds a struct field by its JSON name, which in a message equals its protobuf name. It
+// panics if there is no such field.
+func fieldNamed(of reflect.Type, name string) reflect.StructField {
+	for field := range of.Fields() {
+		if tagged, _, _ := strings.Cut(field.Tag.Get("json"), ","); tagged == name {
+			return field
+		}
+	}
+	panic(of.String() + " has no field " + name)
+}

@@ -1,0 +1,100 @@
+package convert
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/signed"
+)
+
+func Vendor(x *fsmpb.VendorStatus) apiv1.Vendor {
+	return apiv1.Vendor{
+		Name:      x.GetName(),
+		Keys:      append([]string{}, x.GetKeys()...),
+		Admitted:  OptionalTime(x.GetAdmittedMs()),
+		Removed:   OptionalTime(x.GetRemovedMs()),
+		Contracts: x.GetContracts(),
+		Tokens:    x.GetTokens(),
+		Revision:  fsm.VendorRevision(x.GetName()),
+	}
+}
+
+// VendorName returns a vendor's name, or "" in a cluster that has only its unnamed first vendor.
+func VendorName(v *fsm.View, id string) string {
+	if !v.HasVendorRecords() {
+		return ""
+	}
+	return v.VendorName(id)
+}
+
+// VendorNameOfRole is like VendorName, for the vendor that a role acts for.
+func VendorNameOfRole(v *fsm.View, role roles.Role, scope roles.Scope) string {
+	if role != roles.Vendor {
+		return ""
+	}
+	return cmp.Or(scope.Vendor, VendorName(v, ""))
+}
+
+// VendorKeys returns the keys of the vendors that a principal may know of, unless they are
+// removed.
+func VendorKeys(v *fsm.View, p roles.Principal) ([]apiv1.VendorKey, error) {
+	list := []apiv1.VendorKey{}
+	for _, vendor := range v.Vendors(p) {
+		if vendor.RemovedMs != 0 {
+			continue
+		}
+		for _, k := range vendor.AllKeys {
+			key, err := VendorKey(k)
+			if err != nil {
+				return nil, err
+			}
+			key.Vendor = VendorName(v, vendor.ID)
+			list = append(list, *key)
+		}
+	}
+	return list, nil
+}
+
+func VendorKey(k base.VendorKey) (*apiv1.VendorKey, error) {
+	text, err := signed.EncodePublicKey(k.Key)
+	out := &apiv1.VendorKey{
+		ID: k.ID(), Pem: string(text), State: apiv1.VendorKeyStateInForce, Name: k.Name,
+		AddedBy: k.AddedBy, AddedWith: k.AddedWith, RevokedBy: k.RevokedBy, RevokedWith: k.RevokedWith,
+	}
+	if x := k.SigningLimits(); x != nil {
+		out.Limits = &apiv1.VendorKeyLimits{
+			Customers: x.Customers,
+			Users:     x.Users,
+			Products:  x.Products,
+			Until:     x.Until,
+		}
+	}
+	if k.AddedWith != "" {
+		at := time.UnixMilli(k.AddedMs).UTC()
+		out.Added = &at
+	}
+	if k.Revoked() {
+		at := time.UnixMilli(k.RevokedMs).UTC()
+		out.Revoked = &at
+		out.State = apiv1.VendorKeyStateRevoked
+	}
+	return out, err
+}
+
+func PublicKeys(keys []ed25519.PublicKey) ([]apiv1.PublicKey, error) {
+	list := make([]apiv1.PublicKey, len(keys))
+	for i, key := range keys {
+		text, err := signed.EncodePublicKey(key)
+		if err != nil {
+			return nil, err
+		}
+		list[i] = apiv1.PublicKey{ID: signed.KeyID(key), Pem: string(text)}
+	}
+	return list, nil
+}

@@ -1,0 +1,182 @@
+package limits
+
+import (
+	"container/list"
+	"context"
+	"crypto/tls"
+	"net"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"golang.org/x/time/rate"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+)
+
+const (
+	// refusalLogInterval is the minimum time between two log lines about refused connections.
+	refusalLogInterval = time.Minute
+	// A guest is a connection over the limits. At most maxGuests are open at once, each for at most
+	// guestTimeout.
+	maxGuests, guestTimeout = 1024, 2 * time.Second
+)
+
+// Connections limits the number of open connections on a listener.
+type Connections struct {
+	// Most is the total limit. Each is the limit per address (see PrefixOf).
+	Most, Each int
+	// Meter counts refused connections.
+	Meter interface{ Refused(kind string) }
+	Log   hclog.Logger
+}
+
+// Listen wraps l to enforce the limits. Use the result only with a server from [Server].
+//
+// Once a limit is half used, connections are closed after each response, so idle connections never
+// use it up. A connection over a limit becomes a guest, and has a moment to send one request. An
+// operator's request is served. Anyone else gets an error that names the limit.
+func (c Connections) Listen(l net.Listener) net.Listener {
+	return &boundListener{
+		Listener:      l,
+		limits:        c,
+		openByAddress: make(map[netip.Prefix]int),
+		logLimiter:    rate.Sometimes{Interval: refusalLogInterval},
+	}
+}
+
+type boundListener struct {
+	net.Listener
+	limits     Connections
+	logLimiter rate.Sometimes
+
+	mu            sync.Mutex
+	open          int
+	openByAddress map[netip.Prefix]int
+	// excess are the connections over the limits, oldest first.
+	excess list.List
+}
+
+// Accept returns the next connection.
+func (l *boundListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	c := &Conn{Conn: conn, listener: l, address: PrefixOf(conn.RemoteAddr().String())}
+	if oldest := l.addConn(c); oldest != nil {
+		_ = oldest.Close()
+	}
+	if c.ExceededLimit != "" {
+		l.limits.Meter.Refused(c.ExceededLimit)
+		l.logLimiter.Do(func() {
+			l.limits.Log.Warn("rejecting connections because too many are open",
+				"from", c.address, "most", l.limits.Most, "most_of_an_address", l.limits.Each)
+		})
+	}
+	return c, nil
+}
+
+// addConn counts a new connection. If there are now too many guests, it returns the oldest for the
+// caller to close.
+func (l *boundListener) addConn(c *Conn) *Conn {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case l.open >= l.limits.Most:
+		c.ExceededLimit = KindConnections
+	case l.openByAddress[c.address] >= l.limits.Each:
+		c.ExceededLimit = KindAddressConnections
+	default:
+		l.open++
+		l.openByAddress[c.address]++
+		c.counted = true
+		return nil
+	}
+	c.excessElement = l.excess.PushBack(c)
+	c.timer = time.AfterFunc(guestTimeout, func() { _ = c.Close() })
+	if l.excess.Len() <= min(maxGuests, l.limits.Most) {
+		return nil
+	}
+	return l.excess.Front().Value.(*Conn)
+}
+
+// Conn is a connection that counts towards the limits until it is closed.
+type Conn struct {
+	net.Conn
+	listener *boundListener
+	address  netip.Prefix
+	// ExceededLimit names the limit that the connection exceeded, or is empty.
+	ExceededLimit string
+
+	// The listener's mutex guards these fields.
+	counted       bool
+	excessElement *list.Element
+	timer         *time.Timer
+}
+
+// Close may be called more than once.
+func (c *Conn) Close() error {
+	c.Release()
+	return c.Conn.Close()
+}
+
+// Release stops counting the connection, both towards the limits and as a guest.
+func (c *Conn) Release() {
+	l := c.listener
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if c.counted {
+		c.counted = false
+		l.open--
+		countDown(l.openByAddress, c.address)
+	}
+	if c.excessElement != nil {
+		l.excess.Remove(c.excessElement)
+		c.timer.Stop()
+	}
+}
+
+// ShouldClose reports whether the connection should be closed after the response.
+func (c *Conn) ShouldClose() bool {
+	l := c.listener
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return c.ExceededLimit != "" || l.open > l.limits.Most/2 || l.openByAddress[c.address] > l.limits.Each/2
+}
+
+// LimitProblem returns the problem that tells a guest which limit it exceeded.
+func (c *Conn) LimitProblem() *problems.Problem {
+	p := problems.Newf(apiv1.CodeOverloaded,
+		"The node already has %d connections, which is the maximum (limits.connections). Nothing was changed.",
+		c.listener.limits.Most)
+	if c.ExceededLimit == KindAddressConnections {
+		p = problems.Newf(apiv1.CodeOverloaded,
+			"Address %s already has %d connections, which is the maximum (limits.connections_each). "+
+				"Nothing was changed.", c.address, c.listener.limits.Each)
+	}
+	p.Next = "Try again in a second, or use another node."
+	p.RetryAfter = time.Second
+	return p
+}
+
+type connKey struct{}
+
+// WithConn stores the connection in the context, so that handlers can find it.
+func WithConn(ctx context.Context, conn net.Conn) context.Context {
+	if encrypted, ok := conn.(*tls.Conn); ok {
+		conn = encrypted.NetConn()
+	}
+	return context.WithValue(ctx, connKey{}, conn)
+}
+
+// ConnOf returns a request's connection, or nil if its listener has no limits.
+func ConnOf(ctx context.Context) *Conn {
+	conn, _ := ctx.Value(connKey{}).(*Conn)
+	return conn
+}
+
+// ListenerLimit returns how many connections the connection's listener allows in total.
+func (c *Conn) ListenerLimit() int { return c.listener.limits.Most }

@@ -1,0 +1,39 @@
+package limits
+
+import "net/netip"
+
+// The kinds of refusal that the Meter counts.
+const (
+	KindPrincipalRate      = "rate_principal"
+	KindAddressRate        = "rate_address"
+	KindUnknownRate        = "rate_unknown"
+	KindWaits              = "waits"
+	KindConnections        = "connections"
+	KindAddressConnections = "connections_of_address"
+)
+
+// countDown decrements a count and deletes it at zero, so that the map holds only active keys.
+func countDown[K comparable](counts map[K]int, key K) {
+	counts[key]--
+	if counts[key] == 0 {
+		delete(counts, key)
+	}
+}
+
+// PrefixOf returns the prefix under which a remote address ("host:port") is limited. This is the
+// address itself for IPv4. For IPv6 it is the /64, because one client can own all of it. All
+// unparsable addresses share the zero Prefix. Headers such as X-Forwarded-For are ignored, because
+// anyone can send them.
+func PrefixOf(remote string) netip.Prefix {
+	at, err := netip.ParseAddrPort(remote)
+	if err != nil {
+		return netip.Prefix{}
+	}
+	ip := at.Addr().Unmap().WithZone("")
+	bits := 64
+	if ip.Is4() || ip.IsLoopback() {
+		bits = ip.BitLen()
+	}
+	prefix, _ := ip.Prefix(bits)
+	return prefix
+}

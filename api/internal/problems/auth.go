@@ -1,0 +1,43 @@
+package problems
+
+import (
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/roles"
+)
+
+// Values of the WWW-Authenticate header (RFC 6750, section 3).
+const (
+	ChallengeNone    = `Bearer realm="licet"`
+	ChallengeInvalid = `Bearer realm="licet", error="invalid_token"`
+	ChallengeScope   = `Bearer realm="licet", error="insufficient_scope"`
+)
+
+// Unauthorized returns the problem for a caller who could not be authenticated. The message must
+// not quote the token.
+func Unauthorized(challenge, format string, args ...any) *Problem {
+	p := Newf(apiv1.CodeUnauthorized, format, args...)
+	p.Challenge = challenge
+	return p
+}
+
+func Forbidden(p roles.Principal, reason string) *Problem {
+	out := FromRefusal(roles.Forbid(p, reason))
+	out.Challenge = ChallengeScope
+	if p.Scope.Customer != "" {
+		out.Next = "Check the name or number: you get the same error whether the object doesn't exist or belongs to " +
+			"another customer. Run `licet token self` to see what this token may do."
+	}
+	return out
+}
+
+// WithChallenge returns the problem for an error about an OpenID Connect token.
+func WithChallenge(err error) *Problem {
+	refused := From(err)
+	switch refused.Code {
+	case apiv1.CodeUnauthorized:
+		refused.Challenge = ChallengeInvalid
+	case apiv1.CodeForbidden:
+		refused.Challenge = ChallengeScope
+	}
+	return refused
+}

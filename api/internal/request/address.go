@@ -1,0 +1,46 @@
+package request
+
+import (
+	"fmt"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// ClientAddress returns the IP address that a request came from, or "" if it is unknown (rule W1). A
+// trusted proxy appends its client to X-Forwarded-For, so the header is read from its end. Anybody
+// can have written what stands before the first other address.
+func ClientAddress(r *http.Request, proxies []netip.Prefix) string {
+	ip := ParseAddress(r.RemoteAddr)
+	trusted := func(network netip.Prefix) bool { return network.Contains(ip) }
+	if header := r.Header["X-Forwarded-For"]; len(header) > 0 && len(proxies) > 0 {
+		for _, hop := range slices.Backward(strings.Split(strings.Join(header, ","), ",")) {
+			if !slices.ContainsFunc(proxies, trusted) {
+				break
+			}
+			ip = ParseAddress(strings.TrimSpace(hop))
+		}
+	}
+	if !ip.IsValid() {
+		return ""
+	}
+	return ip.String()
+}
+
+// ParseAddress reads an IP address with or without a port. The result is invalid if it is neither.
+func ParseAddress(text string) netip.Addr {
+	at, err := netip.ParseAddrPort(text)
+	ip := at.Addr()
+	if err != nil {
+		ip, _ = netip.ParseAddr(strings.Trim(text, "[]"))
+	}
+	return ip.Unmap().WithZone("")
+}
+
+func CheckAddress(field, text string) error {
+	if !ParseAddress(text).IsValid() {
+		return fmt.Errorf("%s: %.50q is not an IP address", field, text)
+	}
+	return nil
+}

@@ -1,0 +1,60 @@
+package request
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// DeadlineContext is like the context of context.WithDeadline, but starts its timer only on first use. A stale
+// read never waits, so it needs no timer.
+type DeadlineContext struct {
+	parent context.Context
+	at     time.Time
+
+	once   sync.Once
+	inner  context.Context
+	cancel context.CancelFunc
+}
+
+// WithDeadline returns a context that ends at the given time, or with its parent. The caller must call Stop.
+func WithDeadline(parent context.Context, at time.Time) *DeadlineContext {
+	return &DeadlineContext{parent: parent, at: at}
+}
+
+func (d *DeadlineContext) startTimer() context.Context {
+	d.once.Do(func() { d.inner, d.cancel = context.WithDeadline(d.parent, d.at) })
+	return d.inner
+}
+
+// Stop cancels the context. If the timer has not started, stop doesn't start it.
+func (d *DeadlineContext) Stop() {
+	d.once.Do(func() { d.inner, d.cancel = context.WithCancel(context.Background()) })
+	d.cancel()
+}
+
+// Deadline implements context.Context.
+func (d *DeadlineContext) Deadline() (time.Time, bool) {
+	if at, ends := d.parent.Deadline(); ends && at.Before(d.at) {
+		return at, true
+	}
+	return d.at, true
+}
+
+// Done implements context.Context.
+func (d *DeadlineContext) Done() <-chan struct{} { return d.startTimer().Done() }
+
+// Err implements context.Context.
+func (d *DeadlineContext) Err() error { return d.startTimer().Err() }
+
+// Value implements context.Context.
+func (d *DeadlineContext) Value(key any) any { return d.startTimer().Value(key) }
+
+// WithinDeadline shortens wait so that there is time to respond before the context's deadline.
+func WithinDeadline(ctx context.Context, wait time.Duration) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		left := time.Until(deadline)
+		return min(wait, left-min(left/4, time.Second))
+	}
+	return wait
+}

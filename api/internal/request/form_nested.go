@@ -1,0 +1,93 @@
+package request
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/licet/licet/fsm/signed"
+)
+
+// ParseObject reads a nested object with a form of its own, and adds that form's faults to f.
+func (f *Form) ParseObject(field, path string, value any, read func(*Form)) {
+	o, isObject := value.(Object)
+	if !isObject {
+		f.Rejectf(field, "%s: it is %s instead of an object", path, TypeName(value))
+		return
+	}
+	inner := NewForm(o)
+	read(inner)
+	inner.rejectUnknown()
+	for _, x := range inner.Faults {
+		f.Rejectf(field, "%s: %s", path, x.Message)
+	}
+}
+
+// Object reads an optional object.
+func (f *Form) Object(name string, read func(*Form)) {
+	if value, ok := f.Value(name); ok {
+		f.ParseObject(name, name, value, read)
+	}
+}
+
+// readObjectMap reads a required map from names to objects. It visits them in sorted order, so that equal
+// requests have equal fingerprints.
+func (f *Form) readObjectMap(name string, most int, read func(key string, inner *Form)) {
+	value, ok := f.Value(name)
+	all, isObject := value.(Object)
+	switch {
+	case !ok:
+		f.Rejectf(name, "%s: the value is missing", name)
+		return
+	case !isObject:
+		f.Rejectf(name, "%s: it is %s instead of an object", name, TypeName(value))
+		return
+	case len(all) == 0:
+		f.Rejectf(name, "%s: it is empty", name)
+	case len(all) > most:
+		f.Rejectf(name, "%s: %d entries exceed the limit of %d", name, len(all), most)
+		return
+	}
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		if err := signed.CheckName(name, key); err != nil {
+			f.Rejectf(name, "%.200s", err.Error())
+			continue
+		}
+		f.ParseObject(name, name+"."+key, all[key], func(inner *Form) { read(key, inner) })
+	}
+}
+
+// Array reads an optional array with up to most elements, and calls read for each.
+func (f *Form) Array(name string, most int, read func(path string, value any)) {
+	value, ok := f.Value(name)
+	list, isArray := value.([]any)
+	switch {
+	case !ok:
+	case !isArray:
+		f.Rejectf(name, "%s: it is %s instead of an array", name, TypeName(value))
+	case len(list) > most:
+		f.Rejectf(name, "%s: %d entries exceed the limit of %d", name, len(list), most)
+	}
+	if !isArray || len(list) > most {
+		return
+	}
+	for i, item := range list {
+		read(name+"["+strconv.Itoa(i)+"]", item)
+	}
+}
+
+// Texts reads an optional array of strings.
+func (f *Form) Texts(name string, most int, check func(field, text string) error) (list []string) {
+	f.Array(name, most, func(path string, value any) {
+		text, isText := value.(string)
+		if !isText {
+			f.Rejectf(name, "%s: it is %s instead of a string", path, TypeName(value))
+			return
+		}
+		if err := check(path, text); err != nil {
+			f.Rejectf(name, "%.200s", err.Error())
+		}
+		list = append(list, text)
+	})
+	return list
+}

@@ -1,0 +1,130 @@
+package request
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// MaxWait is the longest that a request can wait for its ticket to change.
+const MaxWait = 60 * time.Second
+
+// Default and maximum page size of lists.
+const (
+	defaultLimit = 100
+	MaxPageSize  = 1000
+)
+
+// Query reads a request's query parameters and collects their faults.
+type Query struct {
+	Values url.Values
+	faults []Fault
+}
+
+// ParseQuery parses a query string and rejects repeated parameters. It also rejects unknown ones,
+// unless lenient is set, as SCIM requires (RFC 7644, section 3.4.2).
+func ParseQuery(raw string, allowed []string, lenient bool) (*Query, error) {
+	if raw == "" {
+		return new(Query), nil
+	}
+	values, err := url.ParseQuery(raw)
+	if err != nil {
+		return nil, MalformedField("query", "the query is not well-formed")
+	}
+	q := &Query{Values: values}
+	for name := range values {
+		if lenient && !slices.Contains(allowed, name) {
+			continue
+		}
+		if !slices.Contains(allowed, name) {
+			q.Reject(name, strconv.QuoteToASCII(ClipInput(name))+" is not a parameter of this path")
+		} else if n := len(values[name]); n > 1 {
+			q.Reject(name, name+": it appears "+strconv.Itoa(n)+" times")
+		}
+	}
+	slices.SortFunc(q.faults, func(a, b Fault) int { return strings.Compare(a.Field, b.Field) })
+	return q, Malformed(q.faults)
+}
+
+func (q *Query) Reject(name, text string) {
+	q.faults = append(q.faults, Fault{name, text})
+}
+
+func (q *Query) Number(name string, least, most, absent uint64) uint64 {
+	if !q.Values.Has(name) {
+		return absent
+	}
+	n, err := ParseUint(q.Values.Get(name), least, most)
+	if err != nil {
+		q.Reject(name, name+": "+err.Error())
+	}
+	return n
+}
+
+// Uint32 reads an optional 32-bit integer from 1 to most. It returns 0 if the parameter is absent.
+func (q *Query) Uint32(name string, most uint32) uint32 {
+	return uint32(q.Number(name, 1, uint64(most), 0)) //nolint:gosec // G115: the maximum is a uint32
+}
+
+// Text reads a string and validates it with check. It returns "" if the parameter is absent.
+func (q *Query) Text(name string, check func(field, text string) error) string {
+	if !q.Values.Has(name) {
+		return ""
+	}
+	text := q.Values.Get(name)
+	if err := check(name, text); err != nil {
+		q.Reject(name, fmt.Sprintf("%.200s", err.Error()))
+	}
+	return text
+}
+
+// RequiredText is like name, for a parameter that must be there.
+func (q *Query) RequiredText(name string, check func(field, text string) error) string {
+	if !q.Values.Has(name) {
+		q.Reject(name, name+": the value is missing")
+	}
+	return q.Text(name, check)
+}
+
+// Time reads an optional RFC 3339 time. For "to", it treats never like an absent parameter.
+func (q *Query) Time(name string, absent time.Time) time.Time {
+	at := absent
+	q.Text(name, func(field, text string) (err error) {
+		if name != "to" || text != never {
+			at, err = parseTime(field, text)
+		}
+		return err
+	})
+	return at
+}
+
+// PageSize reads the page size.
+func (q *Query) PageSize() int {
+	return int(q.Number("limit", 1, MaxPageSize, defaultLimit)) //nolint:gosec // G115: at most MaxPageSize
+}
+
+// Seconds reads a duration in seconds, up to MaxWait.
+func (q *Query) Seconds(name string, least, absent uint64) time.Duration {
+	n := q.Number(name, least, uint64(MaxWait/time.Second), absent)
+	return time.Duration(n) * time.Second //nolint:gosec // G115: at most MaxWait
+}
+
+// OneOf reads a parameter that must be one of words. The first word is the default.
+func (q *Query) OneOf(name string, words ...string) string {
+	if !q.Values.Has(name) {
+		return words[0]
+	}
+	word := q.Values.Get(name)
+	if !slices.Contains(words, word) {
+		q.Reject(name, name+": "+strconv.QuoteToASCII(ClipInput(word))+" is neither "+words[0]+" nor "+words[1])
+	}
+	return word
+}
+
+// Bool reads a parameter that is true or false. The default is false.
+func (q *Query) Bool(name string) bool { return q.OneOf(name, "false", "true") == "true" }
+
+func (q *Query) Err() error { return Malformed(q.faults) }

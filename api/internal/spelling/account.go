@@ -1,0 +1,75 @@
+package spelling
+
+import (
+	"strings"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/input/names"
+)
+
+// AccountName returns the name under which an account is stored. This is the normalised name, unless an
+// existing account has another spelling of it.
+func AccountName(v *fsm.View, serial uint64, name string) string {
+	if spellings := names.Spellings(name); len(spellings) > 1 {
+		for _, spelled := range spellings {
+			if a, refused := v.Account(serial, spelled); refused == nil {
+				return a.Name
+			}
+		}
+	}
+	return names.Person(name)
+}
+
+// AreaMatcher returns a function that maps a typed area name to the contract's spelling. If contract is
+// empty, it uses the instance's contract. Case is ignored, unless two areas differ only in case.
+func AreaMatcher(v *fsm.View, contract string, serial uint64) func(typed string) string {
+	if i, refused := v.Instance(serial); contract == "" && refused == nil {
+		contract = i.Contract
+	}
+	group := v.GroupOf(contract)
+	if group == nil {
+		return func(typed string) string { return typed }
+	}
+	users := group.Users(v.Clock())
+	return func(typed string) string {
+		meant := typed
+		for _, area := range users {
+			switch {
+			case area.Name == typed:
+				return typed
+			case !strings.EqualFold(area.Name, typed):
+			case meant != typed:
+				return typed
+			default:
+				meant = area.Name
+			}
+		}
+		return meant
+	}
+}
+
+// AccountsOf returns a person's accounts in an instance, under any spelling. Usually there is only
+// one.
+func AccountsOf(v *fsm.View, serial uint64, name string) (list []*accounts.Account) {
+	for _, spelled := range names.Spellings(name) {
+		if a, refused := v.Account(serial, spelled); refused == nil {
+			list = append(list, a)
+		}
+	}
+	return list
+}
+
+// spellRename handles a rename between two spellings of the same name. It selects the account that
+// doesn't have the normalised spelling yet.
+func spellRename(v *fsm.View, cmd *fsmpb.RenameAccount) {
+	cmd.Name = names.Person(cmd.Name)
+	cmd.NewName = names.Person(cmd.NewName)
+	for _, a := range AccountsOf(v, cmd.Serial, cmd.Name) {
+		if names.LowerASCII(a.Name) != names.LowerASCII(cmd.NewName) {
+			cmd.Name = a.Name
+			return
+		}
+	}
+}

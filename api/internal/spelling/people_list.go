@@ -1,0 +1,84 @@
+package spelling
+
+import (
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/input/accountlist"
+	"github.com/licet/licet/internal/input/names"
+)
+
+// ParsePeopleLists replaces e-mail recipients that were pasted into a command's lists of people with their
+// addresses, and rejects entries that can't be a person's name (rule N1). It accepts any name that the
+// pool or group already has, so that lists from earlier versions can still be edited.
+func ParsePeopleLists(v *fsm.View, body *fsmpb.Body) error {
+	var faults []request.Fault
+	for _, put := range request.PoolsPutBy(body) {
+		var before proto.Message
+		if old, refused := v.Pool(put.Pool.GetName()); refused == nil {
+			before = old.Pool.Pool
+		}
+		faults = append(faults, readPeopleLists(put.Pool, before)...)
+	}
+	switch k := body.GetKind().(type) {
+	case *fsmpb.Body_ChangeGroup:
+		var before proto.Message
+		if old, refused := v.Of(k.ChangeGroup.Customer).Group(k.ChangeGroup.Group); refused == nil {
+			before = old.Members
+		}
+		faults = readPeopleLists(k.ChangeGroup, before)
+	case *fsmpb.Body_CreateAccount:
+		faults = request.FaultsOf("name", accountlist.CheckPasted(k.CreateAccount.Name))
+	case *fsmpb.Body_RenameAccount:
+		faults = request.FaultsOf("name", accountlist.CheckPasted(k.RenameAccount.NewName))
+	}
+	return request.Malformed(faults)
+}
+
+// readPeopleLists is ParsePeopleLists for one pool or group. before is nil for a new one.
+func readPeopleLists(given, before proto.Message) []request.Fault {
+	known := map[string]bool{}
+	eachPeopleList(before, func(_ string, list protoreflect.List) {
+		for i := range list.Len() {
+			known[names.Key(list.Get(i).String())] = true
+		}
+	})
+	var faults []request.Fault
+	eachPeopleList(given, func(field string, list protoreflect.List) {
+		for i := range list.Len() {
+			if entry := list.Get(i).String(); !known[names.Key(entry)] {
+				people, err := accountlist.ParseEntry(entry)
+				faults = append(faults, request.FaultsOf(field, err)...)
+				list.Set(i, protoreflect.ValueOfString(people[0]))
+				for _, name := range people[1:] {
+					list.Append(protoreflect.ValueOfString(name))
+				}
+			}
+		}
+	})
+	return faults
+}
+
+// eachPeopleList visits the lists of people within a message, which may be nil, in the order of its fields.
+func eachPeopleList(message proto.Message, visit func(field string, list protoreflect.List)) {
+	if message == nil {
+		return
+	}
+	m := message.ProtoReflect()
+	for i, fields := 0, m.Descriptor().Fields(); i < fields.Len(); i++ {
+		switch d := fields.Get(i); {
+		case !m.Has(d) || d.IsMap():
+		case d.Message() != nil && d.IsList():
+			for n, list := 0, m.Get(d).List(); n < list.Len(); n++ {
+				eachPeopleList(list.Get(n).Message().Interface(), visit)
+			}
+		case d.Message() != nil:
+			eachPeopleList(m.Get(d).Message().Interface(), visit)
+		case d.IsList() && accountlist.HoldsPeople(string(d.Name())):
+			visit(string(d.Name()), m.Get(d).List())
+		}
+	}
+}

@@ -1,0 +1,78 @@
+package spelling
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/internal/input/names"
+)
+
+// NormaliseCommand rewrites the names in a command to the spelling that the state uses.
+func NormaliseCommand(v *fsm.View, body *fsmpb.Body) {
+	if cmd := body.GetRenameAccount(); cmd != nil && names.Key(cmd.Name) == names.Key(cmd.NewName) {
+		spellRename(v, cmd)
+		return
+	}
+	if v.Rules() < rules.OfApplications {
+		// An older version may still take over, and it can't read external ids. Drop them, so that
+		// nightly syncs keep working during an upgrade.
+		accounts := slices.Concat(
+			body.GetImportAccounts().GetAccounts(),
+			body.GetSyncAccounts().GetAccounts(),
+			body.GetStageAccounts().GetAccounts(),
+		)
+		for _, a := range accounts {
+			a.ExternalId = ""
+		}
+	}
+	if !v.Follows(rules.IdleSeatsGoBack) {
+		// No pool takes idle seats back yet, and an older version can't read the field.
+		for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
+			if renewal := item.GetRenew(); renewal != nil {
+				renewal.Idle = 0
+			}
+		}
+	}
+	if p := body.GetPutPool().GetPool(); p.GetTrustCallerGroups() && !v.Follows(rules.PoolsKnowWhoAsks) {
+		// Under these rules, every pool trusts the caller's groups, and its definition says so when it
+		// is read. Sending that definition back must not prevent a rollback.
+		p.TrustCallerGroups = nil
+	}
+	if p := body.GetPutPool().GetPool(); p != nil && !p.GetFollow() && !v.Follows(rules.PoolsFollowContracts) {
+		// No pool follows its contracts yet, and saying so must not prevent a rollback.
+		p.Follow = nil
+	}
+	forState(v).write(body)
+}
+
+// forState returns a speller that spells names as the state stores them.
+func forState(v *fsm.View) speller {
+	return speller{
+		names.Person,
+		func(serial uint64, name string) string { return AccountName(v, serial, name) },
+		func(contract string, serial uint64) func(string) string {
+			return AreaMatcher(v, contract, serial)
+		},
+		func(ask *fsmpb.Checkout) { NormaliseCheckout(v, ask) },
+	}
+}
+
+// Canonicalise rewrites the names in a command so that two spellings of one request become equal.
+func Canonicalise(body *fsmpb.Body) { canonicalSpeller.write(body) }
+
+// canonicalSpeller maps all spellings of a person's or machine's name to one key, so that commands can be
+// compared.
+var canonicalSpeller = speller{
+	names.Key,
+	func(_ uint64, name string) string { return names.Key(name) },
+	func(string, uint64) func(string) string { return strings.ToLower },
+	func(ask *fsmpb.Checkout) {
+		ask.User = names.Key(ask.User)
+		ask.Client = names.Machine(ask.Client)
+		ask.ReleasedMs = 0
+		ask.Machine = ""
+	},
+}

@@ -1,0 +1,91 @@
+package waiters
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/system/pace"
+)
+
+const (
+	// readRetryDelay is the pause after a failed read.
+	readRetryDelay = 100 * time.Millisecond
+	// CheckInterval is the minimum time between two checks of the waiters. A busy node produces
+	// hundreds of views a second, and checking each one for every waiter would take most of a CPU.
+	CheckInterval = 20 * time.Millisecond
+)
+
+// Set wakes requests that wait for a change in the node's state. One goroutine checks new views
+// for all of them. It runs only while there are waiters.
+type Set struct {
+	// ReadView returns the node's own state, once the node has applied the log up to minIndex.
+	ReadView func(ctx context.Context, minIndex uint64) (*fsm.View, error)
+
+	mu  sync.Mutex
+	all map[*waiter]struct{}
+	// stop ends the goroutine. It is nil while there are no waiters.
+	stop context.CancelFunc
+}
+
+type waiter struct {
+	condition func(*fsm.View) bool
+	done      chan struct{}
+}
+
+// Subscribe registers a waiter. done is closed when a later view satisfies the condition. The caller must check
+// the current view itself, and must call leave.
+func (w *Set) Subscribe(met func(*fsm.View) bool) (done <-chan struct{}, leave func()) {
+	me := &waiter{condition: met, done: make(chan struct{})}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.all == nil {
+		w.all = make(map[*waiter]struct{})
+	}
+	w.all[me] = struct{}{}
+	if w.stop == nil {
+		ctx, cancel := context.WithCancel(context.Background())
+		w.stop = cancel
+		go w.watchViews(ctx)
+	}
+	return me.done, func() { w.remove(me) }
+}
+
+func (w *Set) remove(me *waiter) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	delete(w.all, me)
+	if len(w.all) == 0 && w.stop != nil {
+		w.stop()
+		w.stop = nil
+	}
+}
+
+// watchViews checks new views until ctx ends. It skips the views that appear during a check.
+func (w *Set) watchViews(ctx context.Context) {
+	next := uint64(0)
+	for ctx.Err() == nil {
+		v, err := w.ReadView(ctx, next)
+		if err != nil {
+			// Usually the read timed out because nothing was applied. Pause in case it failed at
+			// once, to avoid a busy loop.
+			pace.Sleep(ctx, readRetryDelay)
+			continue
+		}
+		next = v.Index() + 1
+		w.wakeSatisfied(v)
+		pace.Sleep(ctx, CheckInterval)
+	}
+}
+
+func (w *Set) wakeSatisfied(v *fsm.View) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for x := range w.all {
+		if x.condition(v) {
+			delete(w.all, x)
+			close(x.done)
+		}
+	}
+}

@@ -1,0 +1,78 @@
+package warnings
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/input/names"
+)
+
+// FollowingEnded says that a change has ended following, unless the given definition asked for that (rule P11).
+func FollowingEnded(given *fsmpb.Pool, o *fsmpb.Outcome) []string {
+	asked := given != nil && given.Follow != nil && !given.GetFollow()
+	p := o.GetPool().GetPool().GetPool()
+	if asked || p.GetFollow() || !o.GetBefore().GetPool().GetPool().GetFollow() {
+		return nil
+	}
+	return []string{fmt.Sprintf("With this change of its size, contracts or products, pool %[1]s no longer follows "+
+		"its contracts, so purchases won't enlarge it. To undo that, run `licet pool update %[1]s --follow`.", p.Name)}
+}
+
+// DomainAsUser names the first user in a pool's rules who looks like a domain, and so would match nobody.
+func DomainAsUser(p *fsmpb.Pool) []string {
+	users := restrictedUsers(p.GetRestriction())
+	for _, x := range p.GetProducts() {
+		users = append(users, restrictedUsers(x.Restriction)...)
+		users = append(users, restrictedUsers(x.BorrowRestriction)...)
+		for _, r := range x.Reservations {
+			users = append(users, r.Users...)
+		}
+	}
+	for _, user := range users {
+		if domain, _ := names.Domain(user); domain != "" {
+			return []string{fmt.Sprintf("A rule lists %s as a user, so it applies only to a login of exactly that "+
+				"name. If you mean everybody with an address at %s, list it as a domain. Use `--allow-domain`, "+
+				"`--deny-domain` or `licet pool edit %s`.", user, domain, p.Name)}
+		}
+	}
+	return nil
+}
+
+func restrictedUsers(r *fsmpb.Restriction) []string {
+	return slices.Concat(r.GetIncludeUsers(), r.GetIncludeEmails(), r.GetExcludeUsers(), r.GetExcludeEmails())
+}
+
+// CapsBelowSize says that the caps keep a pool from reaching its size, as when only the size is raised after a purchase.
+func CapsBelowSize(o *fsmpb.Outcome) []string {
+	p := o.GetPool().GetPool().GetPool()
+	before := o.GetBefore().GetPool().GetPool()
+	var caps uint64
+	for _, x := range p.GetProducts() {
+		caps += cmp.Or(x.Cap, p.Size)
+	}
+	// The earlier version has a size only if the size has changed.
+	if before.GetSize() == 0 || p.GetSize() <= max(caps, before.Size) {
+		return nil
+	}
+	return []string{fmt.Sprintf("The caps of pool %[1]s add up to %[2]d, so it can't reach its size of %[3]d. "+
+		"Raise a cap with `licet pool update %[1]s --product PRODUCT=CAP`.", p.Name, caps, p.Size)}
+}
+
+// StandbyShortfall warns if the standby seats and the reservations of some products exceed their common limit.
+func StandbyShortfall(name string, limit uint64, products ...*fsmpb.PoolProduct) (s sentences) {
+	var wanted, reserved uint64
+	for _, x := range products {
+		for _, site := range x.Standby {
+			wanted += site.N
+		}
+		for _, r := range x.Reservations {
+			reserved += r.Seats
+		}
+	}
+	s.addIf(wanted > 0 && wanted+reserved > limit,
+		"A site will lack standby seats: the pool asks for %d in total, but %s is %d, with %d reserved. "+
+			"Ask for fewer standby seats, or make room for them.", wanted, name, limit, reserved)
+	return s
+}

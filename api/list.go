@@ -1,0 +1,50 @@
+package api
+
+import (
+	"strings"
+
+	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/internal/input/names"
+)
+
+// pageOf converts up to limit rows into a page. Callers fetch limit+1 rows. If the extra row
+// exists, next is the key of the page's last row.
+func pageOf[T, Row any, K comparable](found []T, limit int, show func(T) Row, key func(Row) K) (rows []Row, next K) {
+	rows = make([]Row, 0, min(limit, len(found)))
+	for _, x := range found[:cap(rows)] {
+		rows = append(rows, show(x))
+	}
+	if len(found) > limit {
+		next = key(rows[limit-1])
+	}
+	return rows, next
+}
+
+// visible reads page after page until it has limit+1 rows that the caller may see, or the rows run
+// out.
+func visible[K, T any](after K, limit int, page func(after K, n int) []T, key func(T) K, sees func(T) bool) []T {
+	var list []T
+	for {
+		rows := page(after, limit+1)
+		for _, x := range rows {
+			after = key(x)
+			if sees(x) {
+				list = append(list, x)
+			}
+			if len(list) > limit {
+				return list
+			}
+		}
+		if len(rows) <= limit {
+			return list
+		}
+	}
+}
+
+// readSearch reads the "search" parameter. It returns a function that reports whether a text contains
+// it, ignoring case.
+func readSearch(q *request.Query) func(text string) bool {
+	part := strings.ToLower(names.Person(q.Text("search", request.Normalised(plain.CheckLine))))
+	return func(text string) bool { return part == "" || strings.Contains(strings.ToLower(text), part) }
+}

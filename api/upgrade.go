@@ -1,0 +1,76 @@
+package api
+
+import (
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+)
+
+// laterFields are the fields of a checkout that were added by a later revision of the rules.
+var laterFields = []struct {
+	one, many string
+	since     rules.Change
+	in        func(*fsmpb.Checkout) bool
+}{
+	{"a cost centre", "cost centres", rules.LeasesKeepTheirOrigin, isSet((*fsmpb.Checkout).GetCostCentre)},
+	{"a resource name", "requests for a specific resource", rules.OwnSeatsHaveNames, isSet((*fsmpb.Checkout).GetSeat)},
+	{"a job name", "job names", rules.OwnSeatsHaveNames, isSet((*fsmpb.Checkout).GetJob)},
+	{"a priority", "priorities", rules.TicketsHaveHeadStarts, isSet((*fsmpb.Checkout).GetHeadStart)},
+	{"a lease to replace", "checkouts that replace a lease", rules.CheckoutsReplaceLeases, isSet((*fsmpb.Checkout).GetReplaces)},
+	{"seat_numbers", "requests for several specific resources", rules.HoldersLearnOfRestores, namesNumbers},
+	{"a fingerprint", "locking or moving borrowed seats", rules.BorrowsHaveLocks, namesMachine},
+	{"a host to move from", "moves from a named host", rules.MovesNameMachines, isSet((*fsmpb.Checkout).GetMoveFrom)},
+}
+
+func namesNumbers(ask *fsmpb.Checkout) bool { return len(ask.GetReplaces().GetSeatNumbers()) > 0 }
+
+func namesMachine(ask *fsmpb.Checkout) bool {
+	return ask.GetFingerprint() != "" || ask.GetPortable() || ask.GetMove()
+}
+
+func isSet[T comparable](get func(*fsmpb.Checkout) T) func(*fsmpb.Checkout) bool {
+	var unset T
+	return func(ask *fsmpb.Checkout) bool { return get(ask) != unset }
+}
+
+// checkAdopted rejects laterFields until the upgrade that added them is finalised. Older versions
+// can't read one, so it would stop a non-voter and prevent a rollback.
+func (s *service) checkAdopted(c *call, asks ...*fsmpb.Checkout) error {
+	for _, x := range laterFields {
+		if !slices.ContainsFunc(asks, x.in) {
+			continue
+		}
+		if err := s.requireRules(c, x.since, x.many, "send the request without "+x.one); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// requireRules rejects a feature until the upgrade is finalised, because using it would prevent a rollback.
+func (s *service) requireRules(c *call, change rules.Change, feature, instead string) error {
+	if adopted, err := s.adopted(c, change); adopted || err != nil {
+		return err
+	}
+	if s.Node.View().ClusterID() == "" {
+		return problems.NotInitialised()
+	}
+	p := problems.Newf(apiv1.CodeUnsupported,
+		"The cluster doesn't support %s until the upgrade is finalised, a day after the last node was "+
+			"upgraded. Nothing was changed.", feature)
+	p.Next = "Until then, " + instead + "."
+	return p
+}
+
+// adopted reports whether the cluster follows a change of the rules.
+func (s *service) adopted(c *call, change rules.Change) (bool, error) {
+	if s.Node.View().Follows(change) {
+		return true, nil
+	}
+	// This node may be behind.
+	v, _, err := s.Node.Read(c.ctx, Read{})
+	return err == nil && v.Follows(change), err
+}
