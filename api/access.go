@@ -19,28 +19,28 @@ import (
 // accessTimeout is how long a read waits for its audit row to be written.
 const accessTimeout = 2 * time.Second
 
-// noteAccess writes an audit entry about a read (rule R2). If that fails, the read goes ahead anyway,
+// recordAccess writes an audit entry about a read (rule R2). If that fails, the read goes ahead anyway,
 // because a backup is needed most when nothing can be written. No entry is written until the upgrade
 // is finalised, so that an upgrade can still be rolled back.
-func (s *service) noteAccess(c *call, what, of string) {
+func (s *service) recordAccess(c *call, kind, object string) {
 	if s.Node.View().Rules() < rules.OfPrivacy {
 		return
 	}
-	if err := s.writeAccess(c, what, of); err != nil {
+	if err := s.writeAccess(c, kind, object); err != nil {
 		s.Log.Warn("failed to record a read in the audit trail",
-			"what", what, "of", of, "actor", c.actor, "reason", err)
+			"what", kind, "of", object, "actor", c.actor, "reason", err)
 	}
 }
 
 // writeAccess proposes the audit row for a read. Exports come in many pages, so an actor's
 // identical reads share one row per minute. Each backup and each search for a person gets its own
 // row.
-func (s *service) writeAccess(c *call, what, of string) error {
-	id := fmt.Sprintf("read-%d-%.8x", s.Node.Wall().Unix()/60, sha256.Sum256([]byte(what+" "+of)))
-	if what == trail.AccessBackup || what == trail.AccessPerson {
+func (s *service) writeAccess(c *call, kind, object string) error {
+	id := fmt.Sprintf("read-%d-%.8x", s.Node.Wall().Unix()/60, sha256.Sum256([]byte(kind+" "+object)))
+	if kind == trail.AccessBackup || kind == trail.AccessPerson {
 		id = c.writer.id
 	}
-	note := &fsmpb.NoteAccess{What: what, Of: of}
+	note := &fsmpb.NoteAccess{What: kind, Of: object}
 	command, err := fsm.NewCommand(c.actor, id, &fsmpb.Body{Kind: &fsmpb.Body_NoteAccess{NoteAccess: note}})
 	if err != nil {
 		return err
@@ -54,19 +54,19 @@ func (s *service) writeAccess(c *call, what, of string) error {
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, request.WithinDeadline(c.ctx, accessTimeout))
 	defer cancel()
-	o, err := s.Node.ProposeFor(ctx, c.principal, command)
-	if err == nil && o.Refusal != nil {
-		return problems.FromRefusal(o.Refusal)
+	outcome, err := s.Node.ProposeFor(ctx, c.principal, command)
+	if err == nil && outcome.Refusal != nil {
+		return problems.FromRefusal(outcome.Refusal)
 	}
 	return err
 }
 
-// noteRows records a read of the audit trail. Exports are always recorded. Other reads are recorded
+// recordTrailAccess records a read of the audit trail. Exports are always recorded. Other reads are recorded
 // if reports use pseudonyms, because audit rows reveal the real names.
-func (s *service) noteRows(c *call, export bool) {
+func (s *service) recordTrailAccess(c *call, export bool) {
 	if export {
-		s.noteAccess(c, trail.AccessTrail, "")
+		s.recordAccess(c, trail.AccessTrail, "")
 	} else if s.Node.View().Settings().PseudonymDays != base.ForEver {
-		s.noteAccess(c, trail.AccessRows, "")
+		s.recordAccess(c, trail.AccessRows, "")
 	}
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-func (s *service) listAccounts(c *call) (*answer, error) {
-	n := c.pathNumber("serial")
+func (s *service) listAccounts(c *call) (*response, error) {
+	serial := c.pathNumber("serial")
 	after := c.query.Text("after", accounts.CheckAccountName)
 	limit := c.query.PageSize()
 	matches := readSearch(c.query)
@@ -28,68 +28,68 @@ func (s *service) listAccounts(c *call) (*answer, error) {
 	if area != "" && after != "" {
 		c.query.Reject("after", "after: it can't be combined with waiting_in, whose result is a single page")
 	}
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	if area != "" {
-		return s.listWaiting(v, n, area, limit, func(x *accounts.Account) bool { return matches(x.Name) && days == 0 })
+		return s.listWaiting(v, serial, area, limit, func(x *accounts.Account) bool { return matches(x.Name) && days == 0 })
 	}
-	var refused *fsmpb.Refusal
+	var refusal *fsmpb.Refusal
 	now := s.Node.Wall().UnixMilli()
-	fetch := func(after string, most int) (list []*accounts.Account) {
-		list, refused = v.Accounts(n, after, most)
+	fetch := func(after string, maximum int) (list []*accounts.Account) {
+		list, refusal = v.Accounts(serial, after, maximum)
 		return list
 	}
 	wanted := func(x *accounts.Account) bool { return matches(x.Name) && (days == 0 || x.IdleFor(days, now)) }
-	found := visible(after, limit, fetch, func(x *accounts.Account) string { return x.Name }, wanted)
-	if refused != nil {
-		return nil, problems.FromRefusal(refused)
+	found := fetchMatching(after, limit, fetch, func(x *accounts.Account) string { return x.Name }, wanted)
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
 	var page apiv1.AccountList
-	page.Accounts, page.Next = pageOf(found, limit, s.withLogin(v), func(x apiv1.Account) string { return x.Name })
-	return ok(page), nil
+	page.Accounts, page.Next = buildPage(found, limit, s.accountConverter(v), func(x apiv1.Account) string { return x.Name })
+	return okResponse(page), nil
 }
 
 // listWaiting lists the first accounts that wait for a seat in an area (rule A3).
 func (s *service) listWaiting(
-	v *fsm.View, serial uint64, area string, limit int, takes func(*accounts.Account) bool,
-) (*answer, error) {
-	if _, refused := v.Accounts(serial, "", 0); refused != nil {
-		return nil, problems.FromRefusal(refused)
+	v *fsm.View, serial uint64, area string, limit int, matches func(*accounts.Account) bool,
+) (*response, error) {
+	if _, refusal := v.Accounts(serial, "", 0); refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
 	page := apiv1.AccountList{Accounts: []apiv1.Account{}}
 	for x := range v.FindAccounts(serial, accounts.WaitingIn, area, 0) {
-		if takes(x) {
-			page.Accounts = append(page.Accounts, s.withLogin(v)(x))
+		if matches(x) {
+			page.Accounts = append(page.Accounts, s.accountConverter(v)(x))
 		}
 		if len(page.Accounts) == limit {
 			break
 		}
 	}
-	return ok(page), nil
+	return okResponse(page), nil
 }
 
-func (s *service) getAccount(c *call) (*answer, error) {
-	n := c.pathNumber("serial")
+func (s *service) getAccount(c *call) (*response, error) {
+	serial := c.pathNumber("serial")
 	name := c.PathValue("account")
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	a, refused := v.Account(n, spelling.AccountName(v, n, name))
-	if refused != nil {
-		return nil, problems.FromRefusal(refused)
+	a, refusal := v.Account(serial, spelling.AccountName(v, serial, name))
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
-	out := s.withLogin(v)(a)
+	out := s.accountConverter(v)(a)
 	out.Revision = a.Revision()
-	return c.tagged(out.Revision, out), nil
+	return c.responseWithETag(out.Revision, out), nil
 }
 
-func (s *service) createAccount(c *call) (*answer, error) {
-	n := c.pathNumber("serial")
+func (s *service) createAccount(c *call) (*response, error) {
+	serial := c.pathNumber("serial")
 	command := &fsmpb.CreateAccount{
-		Serial: n,
+		Serial: serial,
 		Name:   c.form.Text("name", request.Normalised(accounts.CheckAccountName)),
 		Area:   c.form.Text("area", signed.CheckName),
 	}
@@ -99,12 +99,12 @@ func (s *service) createAccount(c *call) (*answer, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	x, err := s.decideAccount(c, &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: command}})
+	changed, err := s.runAccountCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: command}})
 	if err != nil || c.dryRun {
-		return ok(x), err
+		return okResponse(changed), err
 	}
-	c.header.Set("Location", "/v1/instances/"+strconv.FormatUint(n, 10)+"/accounts/"+url.PathEscape(x.Account.Name))
-	return &answer{http.StatusCreated, x}, nil
+	c.header.Set("Location", "/v1/instances/"+strconv.FormatUint(serial, 10)+"/accounts/"+url.PathEscape(changed.Account.Name))
+	return &response{http.StatusCreated, changed}, nil
 }
 
 // readBlockedState reads the field "state" of an account, and reports whether it is "blocked".
@@ -115,68 +115,68 @@ func readBlockedState(f *request.Form) bool {
 
 // changeAccount blocks, unblocks, moves, renames or exempts an account. A request may do only one of these,
 // so that it has a single outcome.
-func (s *service) changeAccount(c *call) (*answer, error) {
-	n := c.pathNumber("serial")
+func (s *service) changeAccount(c *call) (*response, error) {
+	serial := c.pathNumber("serial")
 	name := c.PathValue("account")
 	body := new(fsmpb.Body)
-	absent := func(field string) bool { return !c.form.Has(field) }
-	asked := slices.DeleteFunc([]string{"state", "area", "name", "exempt"}, absent)
+	isAbsent := func(field string) bool { return !c.form.Has(field) }
+	present := slices.DeleteFunc([]string{"state", "area", "name", "exempt"}, isAbsent)
 	switch {
-	case len(asked) != 1:
+	case len(present) != 1:
 		c.form.Rejectf("body", "set exactly one of state, area, name and exempt")
-	case asked[0] == "exempt":
+	case present[0] == "exempt":
 		body.Kind = &fsmpb.Body_ExemptAccount{ExemptAccount: &fsmpb.ExemptAccount{
-			Serial: n, Name: name, Exempt: c.form.Bool("exempt"), UntilMs: c.form.EndMillis("exempt_until"),
+			Serial: serial, Name: name, Exempt: c.form.Bool("exempt"), UntilMs: c.form.EndMillis("exempt_until"),
 		}}
-	case asked[0] == "name":
+	case present[0] == "name":
 		body.Kind = &fsmpb.Body_RenameAccount{RenameAccount: &fsmpb.RenameAccount{
-			Serial:  n,
+			Serial:  serial,
 			Name:    name,
 			NewName: c.form.Text("name", request.Normalised(accounts.CheckAccountName)),
 			Merge:   c.form.Bool("merge"),
 			KeepId:  true,
 		}}
-	case asked[0] == "area":
+	case present[0] == "area":
 		body.Kind = &fsmpb.Body_MoveAccount{MoveAccount: &fsmpb.MoveAccount{
-			Serial: n,
+			Serial: serial,
 			Name:   name,
 			Area:   c.form.Text("area", signed.CheckName),
 		}}
 	case !readBlockedState(c.form):
-		body.Kind = &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{Serial: n, Name: name}}
+		body.Kind = &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{Serial: serial, Name: name}}
 	default:
-		body.Kind = &fsmpb.Body_BlockAccount{BlockAccount: &fsmpb.BlockAccount{Serial: n, Name: name}}
+		body.Kind = &fsmpb.Body_BlockAccount{BlockAccount: &fsmpb.BlockAccount{Serial: serial, Name: name}}
 	}
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	x, err := s.decideAccount(c, body)
-	return ok(x), err
+	changed, err := s.runAccountCommand(c, body)
+	return okResponse(changed), err
 }
 
-func (s *service) deleteAccount(c *call) (*answer, error) {
-	n := c.pathNumber("serial")
+func (s *service) deleteAccount(c *call) (*response, error) {
+	serial := c.pathNumber("serial")
 	name := c.PathValue("account")
-	command := &fsmpb.DeleteAccount{Serial: n, Name: name}
-	x, err := s.decideAccount(c, &fsmpb.Body{Kind: &fsmpb.Body_DeleteAccount{DeleteAccount: command}})
-	return ok(x), err
+	command := &fsmpb.DeleteAccount{Serial: serial, Name: name}
+	changed, err := s.runAccountCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_DeleteAccount{DeleteAccount: command}})
+	return okResponse(changed), err
 }
 
-func (s *service) decideAccount(c *call, body *fsmpb.Body) (apiv1.AccountChanged, error) {
-	o, err := s.decide(c, body)
+func (s *service) runAccountCommand(c *call, body *fsmpb.Body) (apiv1.AccountChanged, error) {
+	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return apiv1.AccountChanged{}, err
 	}
-	x := o.GetAccount()
+	result := outcome.GetAccount()
 	return apiv1.AccountChanged{
-		Account: s.accountOf(accounts.AccountFromProto(x.GetAccount())), Deleted: x.GetDeleted(),
-		Totals: apiv1.AreaTotals{Maximum: x.GetAllocation(), Active: x.GetActive(), Blocked: x.GetBlocked()},
+		Account: s.accountOf(accounts.AccountFromProto(result.GetAccount())), Deleted: result.GetDeleted(),
+		Totals: apiv1.AreaTotals{Maximum: result.GetAllocation(), Active: result.GetActive(), Blocked: result.GetBlocked()},
 	}, nil
 }
 
-// withLogin returns a function that converts an account for the API and adds whether it may log in
+// accountConverter returns a function that converts an account for the API and adds whether it may log in
 // (rule A8).
-func (s *service) withLogin(v *fsm.View) func(*accounts.Account) apiv1.Account {
+func (s *service) accountConverter(v *fsm.View) func(*accounts.Account) apiv1.Account {
 	return func(a *accounts.Account) apiv1.Account {
 		out := s.accountOf(a)
 		out.Login = s.loginOf(v, a.Serial, a)
@@ -186,20 +186,20 @@ func (s *service) withLogin(v *fsm.View) func(*accounts.Account) apiv1.Account {
 	}
 }
 
-func (s *service) accountOf(a *accounts.Account) apiv1.Account {
+func (s *service) accountOf(account *accounts.Account) apiv1.Account {
 	out := apiv1.Account{
-		Serial: a.Serial, Name: a.Name, Area: a.Area, State: apiv1.AccountStateActive,
-		Created: time.UnixMilli(a.CreatedMs).UTC(), Changed: time.UnixMilli(a.ChangedMs).UTC(),
+		Serial: account.Serial, Name: account.Name, Area: account.Area, State: apiv1.AccountStateActive,
+		Created: time.UnixMilli(account.CreatedMs).UTC(), Changed: time.UnixMilli(account.ChangedMs).UTC(),
 	}
-	exempt, until := a.Exempt(s.Node.Wall().UnixMilli())
+	exempt, until := account.Exempt(s.Node.Wall().UnixMilli())
 	out.Exempt = exempt
 	out.ExemptUntil = convert.OptionalTime(until)
-	if !a.Active() {
+	if !account.Active() {
 		out.State = apiv1.AccountStateBlocked
-		out.Reason = a.Reason()
-		out.Deactivated = a.Deactivated()
+		out.Reason = account.Reason()
+		out.Deactivated = account.Deactivated()
 	}
-	if a.Dormant() {
+	if account.Dormant() {
 		// Released programs may rely on the fixed list of reasons, so don't add one.
 		out.Reason = "admin"
 		out.Dormant = true
@@ -207,33 +207,33 @@ func (s *service) accountOf(a *accounts.Account) apiv1.Account {
 	return out
 }
 
-func (s *service) getInstanceTotals(c *call) (*answer, error) {
-	n := c.pathNumber("serial")
-	v, err := s.view(c)
+func (s *service) getInstanceTotals(c *call) (*response, error) {
+	serial := c.pathNumber("serial")
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	list, refused := v.InstanceTotals(n)
-	return totalsOf(list, refused)
+	list, refusal := v.InstanceTotals(serial)
+	return totalsResponse(list, refusal)
 }
 
-func (s *service) getContractTotals(c *call) (*answer, error) {
+func (s *service) getContractTotals(c *call) (*response, error) {
 	id := c.PathValue("id")
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	list, refused := v.ContractTotals(id)
-	return totalsOf(list, refused)
+	list, refusal := v.ContractTotals(id)
+	return totalsResponse(list, refusal)
 }
 
-func totalsOf(list []accounts.Totals, refused *fsmpb.Refusal) (*answer, error) {
-	if refused != nil {
-		return nil, problems.FromRefusal(refused)
+func totalsResponse(list []accounts.Totals, refusal *fsmpb.Refusal) (*response, error) {
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
 	out := apiv1.Totals{Areas: make(map[string]apiv1.AreaTotals, len(list))}
 	for _, x := range list {
 		out.Areas[x.Area] = apiv1.AreaTotals{Maximum: x.Maximum, Active: x.Active, Blocked: x.Blocked}
 	}
-	return ok(out), nil
+	return okResponse(out), nil
 }

@@ -19,15 +19,15 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// maxRows is the maximum number of rejected rows that a problem lists.
-const maxRows = 1000
+// maxRejectedRows is the maximum number of rejected rows that a problem lists.
+const maxRejectedRows = 1000
 
 // maxColumnOption is the maximum length of a parameter that names a column and its values, in
 // bytes.
 const maxColumnOption = 1000
 
-// listOptions reads the query parameters that control how an account list is parsed.
-func (s *service) listOptions(c *call, serial uint64) (accountlist.Options, error) {
+// readListOptions reads the query parameters that control how an account list is parsed.
+func (s *service) readListOptions(c *call, serial uint64) (accountlist.Options, error) {
 	column := func(option accountlist.Option) string {
 		return c.query.Text(string(option), func(field, text string) error {
 			if text == "" || len(text) > maxColumnOption {
@@ -36,7 +36,7 @@ func (s *service) listOptions(c *call, serial uint64) (accountlist.Options, erro
 			return nil
 		})
 	}
-	o := accountlist.Options{
+	options := accountlist.Options{
 		Area: c.query.Text(string(accountlist.OptionArea), signed.CheckName),
 		Name: column(accountlist.OptionName), ID: column(accountlist.OptionID), State: column(accountlist.OptionState),
 		DisplayName: func(option accountlist.Option) string { return "the parameter " + string(option) },
@@ -45,9 +45,9 @@ func (s *service) listOptions(c *call, serial uint64) (accountlist.Options, erro
 			if err != nil {
 				return nil, err
 			}
-			totals, refused := v.InstanceTotals(serial)
-			if refused != nil {
-				return nil, problems.FromRefusal(refused)
+			totals, refusal := v.InstanceTotals(serial)
+			if refusal != nil {
+				return nil, problems.FromRefusal(refusal)
 			}
 			for _, x := range totals {
 				areas = append(areas, x.Area)
@@ -55,18 +55,18 @@ func (s *service) listOptions(c *call, serial uint64) (accountlist.Options, erro
 			return areas, nil
 		},
 	}
-	return o, c.query.Err()
+	return options, c.query.Err()
 }
 
 // readAccounts parses an account list, and reports which columns it used. Its error lists the
 // invalid rows.
-func readAccounts(file []byte, o accountlist.Options) ([]*fsmpb.ListedAccount, apiv1.Imported, error) {
-	read, err := accountlist.Read(file, o)
+func readAccounts(file []byte, options accountlist.Options) ([]*fsmpb.ListedAccount, apiv1.Imported, error) {
+	parsed, err := accountlist.Read(file, options)
 	if err != nil {
 		return nil, apiv1.Imported{}, malformedList(err)
 	}
-	list := make([]*fsmpb.ListedAccount, len(read.Accounts))
-	for i, a := range read.Accounts {
+	list := make([]*fsmpb.ListedAccount, len(parsed.Accounts))
+	for i, a := range parsed.Accounts {
 		list[i] = &fsmpb.ListedAccount{
 			Name:       names.Person(a.Name),
 			Area:       a.Area,
@@ -75,25 +75,25 @@ func readAccounts(file []byte, o accountlist.Options) ([]*fsmpb.ListedAccount, a
 			Line:       uint32(a.Line), //nolint:gosec // G115: a body has far fewer than 2^32 lines
 		}
 	}
-	return list, apiv1.Imported{Columns: read.Columns, Note: strings.Join(read.Notes, "; ")}, nil
+	return list, apiv1.Imported{Columns: parsed.Columns, Note: strings.Join(parsed.Notes, "; ")}, nil
 }
 
 // malformedList turns the faults of an account list into a problem with line numbers.
 func malformedList(err error) error {
-	var wrong accountlist.Faults
-	if !errors.As(err, &wrong) {
+	var listFaults accountlist.Faults
+	if !errors.As(err, &listFaults) {
 		return err
 	}
-	faults := make([]request.Fault, len(wrong))
+	faults := make([]request.Fault, len(listFaults))
 	var rows []apiv1.RejectedRow
-	for i, x := range wrong {
-		faults[i] = request.Fault{Field: "body", Message: x.String()}
-		if x.Line == 0 {
+	for i, fault := range listFaults {
+		faults[i] = request.Fault{Field: "body", Message: fault.String()}
+		if fault.Line == 0 {
 			continue
 		}
-		faults[i].Field = fmt.Sprint("line ", x.Line)
-		if len(rows) < maxRows {
-			line := uint32(x.Line) //nolint:gosec // G115: a body has far fewer than 2^32 lines
+		faults[i].Field = fmt.Sprint("line ", fault.Line)
+		if len(rows) < maxRejectedRows {
+			line := uint32(fault.Line) //nolint:gosec // G115: a body has far fewer than 2^32 lines
 			rows = append(rows, apiv1.RejectedRow{Line: line, Code: apiv1.CodeInvalid})
 		}
 	}
@@ -106,9 +106,9 @@ func malformedList(err error) error {
 }
 
 // rejectedRows returns the rows that caused an import to be refused.
-func rejectedRows(o *fsmpb.Outcome) []apiv1.RejectedRow {
+func rejectedRows(outcome *fsmpb.Outcome) []apiv1.RejectedRow {
 	var rows []apiv1.RejectedRow
-	for _, r := range o.GetImported().GetRejected() {
+	for _, r := range outcome.GetImported().GetRejected() {
 		rows = append(rows, apiv1.RejectedRow{Line: r.Line, Code: apiv1.Code(r.Code)})
 	}
 	return rows
@@ -116,18 +116,18 @@ func rejectedRows(o *fsmpb.Outcome) []apiv1.RejectedRow {
 
 // exportAccounts streams an instance's accounts as CSV. It reads them from one view, a page at a
 // time, to keep memory use low.
-func (s *service) exportAccounts(c *call) (*answer, error) {
-	n := c.pathNumber("serial")
-	v, err := s.view(c)
+func (s *service) exportAccounts(c *call) (*response, error) {
+	serial := c.pathNumber("serial")
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	if _, refused := v.Accounts(n, "", 1); refused != nil {
-		return nil, problems.FromRefusal(refused)
+	if _, refusal := v.Accounts(serial, "", 1); refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
-	s.noteAccess(c, trail.AccessAccounts, fmt.Sprint("instance ", n))
-	write := func(w io.Writer) error { return writeAccounts(s.Node.Pacer().Writer(w), v, n) }
-	return c.tagged(v.AccountsRevision(n), stream{"text/csv; charset=utf-8", write}), nil
+	s.recordAccess(c, trail.AccessAccounts, fmt.Sprint("instance ", serial))
+	write := func(w io.Writer) error { return writeAccounts(s.Node.Pacer().Writer(w), v, serial) }
+	return c.responseWithETag(v.AccountsRevision(serial), streamedBody{"text/csv; charset=utf-8", write}), nil
 }
 
 func writeAccounts(w io.Writer, v *fsm.View, serial uint64) error {

@@ -20,61 +20,61 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-func (s *service) importAccounts(c *call) (*answer, error) {
-	n := c.pathNumber("serial")
-	options, err := s.listOptions(c, n)
+func (s *service) importAccounts(c *call) (*response, error) {
+	serial := c.pathNumber("serial")
+	options, err := s.readListOptions(c, serial)
 	if err != nil {
 		return nil, err
 	}
-	list, read, err := readAccounts(c.text, options)
+	list, parsed, err := readAccounts(c.rawBody, options)
 	if err != nil {
 		return nil, err
 	}
-	return s.decideImport(c, &fsmpb.ImportAccounts{Serial: n, Accounts: list}, read)
+	return s.runImport(c, &fsmpb.ImportAccounts{Serial: serial, Accounts: list}, parsed)
 }
 
-func (s *service) importStaged(c *call) (*answer, error) {
-	n, staged, err := stagedList(c)
+func (s *service) importStaged(c *call) (*response, error) {
+	serial, staged, err := readStagedList(c)
 	if err != nil {
 		return nil, err
 	}
-	return s.decideImport(c, &fsmpb.ImportAccounts{Serial: n, Staged: staged}, apiv1.Imported{})
+	return s.runImport(c, &fsmpb.ImportAccounts{Serial: serial, Staged: staged}, apiv1.Imported{})
 }
 
-// decideImport runs an import and adds its counts to out, which describes how the file was parsed.
-func (s *service) decideImport(c *call, command *fsmpb.ImportAccounts, out apiv1.Imported) (*answer, error) {
+// runImport runs an import and adds its counts to out, which describes how the file was parsed.
+func (s *service) runImport(c *call, command *fsmpb.ImportAccounts, out apiv1.Imported) (*response, error) {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_ImportAccounts{ImportAccounts: command}}
-	o, err := s.decideList(c, command.Serial, &command.Staged, body)
+	outcome, err := s.runListCommand(c, command.Serial, &command.Staged, body)
 	if err != nil {
 		return nil, err
 	}
-	out.Active = o.GetImported().GetActive()
-	out.Blocked = o.GetImported().GetBlocked()
-	return ok(out), nil
+	out.Active = outcome.GetImported().GetActive()
+	out.Blocked = outcome.GetImported().GetBlocked()
+	return okResponse(out), nil
 }
 
-func (s *service) syncAccounts(c *call) (*answer, error) {
-	n := c.pathNumber("serial")
-	least := 1
+func (s *service) syncAccounts(c *call) (*response, error) {
+	serial := c.pathNumber("serial")
+	minimum := 1
 	if c.query.Values.Has("areas") {
-		least = 0 // the last users of these areas may have left
+		minimum = 0 // the last users of these areas may have left
 	}
-	list := readAccountList(c.form, false, least)
+	list := readAccountList(c.form, false, minimum)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return s.decideSync(c, &fsmpb.SyncAccounts{Serial: n, Accounts: list})
+	return s.runSync(c, &fsmpb.SyncAccounts{Serial: serial, Accounts: list})
 }
 
-func (s *service) syncStaged(c *call) (*answer, error) {
-	n, staged, err := stagedList(c)
+func (s *service) syncStaged(c *call) (*response, error) {
+	serial, staged, err := readStagedList(c)
 	if err != nil {
 		return nil, err
 	}
-	return s.decideSync(c, &fsmpb.SyncAccounts{Serial: n, Staged: staged})
+	return s.runSync(c, &fsmpb.SyncAccounts{Serial: serial, Staged: staged})
 }
 
-func (s *service) decideSync(c *call, command *fsmpb.SyncAccounts) (*answer, error) {
+func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (*response, error) {
 	command.BlockMissing = c.query.Uint32("block_missing", signed.MaxQuantity)
 	if areas := c.query.Text("areas", request.CheckAreas); areas != "" {
 		command.Areas = strings.Split(areas, ",")
@@ -83,17 +83,17 @@ func (s *service) decideSync(c *call, command *fsmpb.SyncAccounts) (*answer, err
 		return nil, err
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: command}}
-	o, err := s.decideList(c, command.Serial, &command.Staged, body)
+	outcome, err := s.runListCommand(c, command.Serial, &command.Staged, body)
 	if err != nil {
 		return nil, err
 	}
-	x := o.GetSynced()
+	synced := outcome.GetSynced()
 	out := apiv1.Synced{
-		Results: make([]string, len(x.GetResults())),
-		Active:  base.QuantitiesFromProto(x.GetActive()).Map(), Blocked: base.QuantitiesFromProto(x.GetBlocked()).Map(),
-		Missing: append([]string{}, x.GetMissing()...), MissingTotal: x.GetMissingTotal(), Renamed: x.GetRenamed(),
+		Results: make([]string, len(synced.GetResults())),
+		Active:  base.QuantitiesFromProto(synced.GetActive()).Map(), Blocked: base.QuantitiesFromProto(synced.GetBlocked()).Map(),
+		Missing: append([]string{}, synced.GetMissing()...), MissingTotal: synced.GetMissingTotal(), Renamed: synced.GetRenamed(),
 	}
-	for i, b := range x.GetResults() {
+	for i, b := range synced.GetResults() {
 		result := fsmpb.SyncResult(b)
 		if result == fsmpb.SyncResult_SYNC_RESULT_DORMANT {
 			// Released programs may rely on the fixed list of results, so don't add one.
@@ -102,21 +102,21 @@ func (s *service) decideSync(c *call, command *fsmpb.SyncAccounts) (*answer, err
 		}
 		out.Results[i] = strings.ToLower(strings.TrimPrefix(result.String(), "SYNC_RESULT_"))
 	}
-	return ok(out), nil
+	return okResponse(out), nil
 }
 
-// decideList runs an import or a sync, and then drops its staged list, because only a few lists can
+// runListCommand runs an import or a sync, and then drops its staged list, because only a few lists can
 // be staged at once. It keeps the list if the caller may need it again: after a dry run, if parts
 // are missing, if the sync needs confirmation or another revision, or if the outcome is unknown.
-func (s *service) decideList(
+func (s *service) runListCommand(
 	c *call, serial uint64, staged **fsmpb.StagedList, body *fsmpb.Body,
-) (o *fsmpb.Outcome, err error) {
+) (outcome *fsmpb.Outcome, err error) {
 	sent := *staged
-	if *staged, err = s.respelled(c, serial, sent); err == nil {
-		o, err = s.decide(c, body)
+	if *staged, err = s.restageIfRespelled(c, serial, sent); err == nil {
+		outcome, err = s.runCommand(c, body)
 	}
 	if sent == nil || c.dryRun {
-		return o, err
+		return outcome, err
 	}
 	keep := false
 	if err != nil {
@@ -131,11 +131,11 @@ func (s *service) decideList(
 		}
 	}
 	if keep {
-		s.dropLists(c, serial, respelledAs(sent))
+		s.dropLists(c, serial, restagedName(sent))
 	} else {
-		s.dropLists(c, serial, respelledAs(sent), sent.Staging)
+		s.dropLists(c, serial, restagedName(sent), sent.Staging)
 	}
-	return o, err
+	return outcome, err
 }
 
 // dropLists drops the named staged lists if they exist. It ignores errors, because staged lists
@@ -146,58 +146,58 @@ func (s *service) dropLists(c *call, serial uint64, lists ...string) {
 		if err == nil && len(v.StagedAccounts(serial, name)) > 0 {
 			extra := *c
 			extra.requestKey = ulid.Make().String()
-			extra.header = &header{all: http.Header{}}
+			extra.header = &headerWriter{all: http.Header{}}
 			command := &fsmpb.DropStaged{Serial: serial, Staging: name}
-			_, err = s.decide(&extra, &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: command}})
+			_, err = s.runCommand(&extra, &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: command}})
 		}
 	}
 }
 
-func (s *service) dropStaged(c *call) (*answer, error) {
-	n := c.pathNumber("serial")
+func (s *service) dropStaged(c *call) (*response, error) {
+	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")
-	body := &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: &fsmpb.DropStaged{Serial: n, Staging: name}}}
+	body := &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: &fsmpb.DropStaged{Serial: serial, Staging: name}}}
 	// An import drops its list, and clients then drop it again to be safe. That must not leave a
 	// refusal in the audit trail.
 	if v, _, err := s.Node.Read(c.ctx, Read{}); err == nil && v.ClusterID() != "" && !c.dryRun &&
-		len(v.StagedAccounts(n, name)) == 0 && v.WriteForRequest(c.actor, c.requestKey) == nil {
+		len(v.StagedAccounts(serial, name)) == 0 && v.WriteForRequest(c.actor, c.requestKey) == nil {
 		c.setViewHeaders(v)
 		c.header.Set("Idempotency-Key", c.requestKey)
 		return nil, cmp.Or(c.authoriseCommand(v, body), error(problems.FromRefusal(accounts.NotStaged(name))))
 	}
-	_, err := s.decide(c, body)
-	return &answer{status: http.StatusNoContent}, err
+	_, err := s.runCommand(c, body)
+	return &response{status: http.StatusNoContent}, err
 }
 
-func (s *service) stageAccounts(c *call) (*answer, error) {
-	n := c.pathNumber("serial")
+func (s *service) stageAccounts(c *call) (*response, error) {
+	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")
 	part := uint32(c.pathNumber("part")) //nolint:gosec // G115: at most MaxParts
 	list := readAccountList(c.form, true, 1)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	command := &fsmpb.StageAccounts{Serial: n, Staging: name, Part: part, Accounts: list}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_StageAccounts{StageAccounts: command}})
+	command := &fsmpb.StageAccounts{Serial: serial, Staging: name, Part: part, Accounts: list}
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_StageAccounts{StageAccounts: command}})
 	if err != nil {
 		if p := problems.From(err); p.Code == apiv1.CodeStagingLimitReached && !c.dryRun {
-			s.dropLists(c, n, name)
+			s.dropLists(c, serial, name)
 		}
 		return nil, err
 	}
-	x := o.GetStaged()
-	return ok(apiv1.Staged{
-		Staging:  x.GetStaging(),
-		Parts:    x.GetParts(),
-		Accounts: x.GetAccounts(),
-		Expires:  time.UnixMilli(x.GetExpiresMs()).UTC(),
+	staged := outcome.GetStaged()
+	return okResponse(apiv1.Staged{
+		Staging:  staged.GetStaging(),
+		Parts:    staged.GetParts(),
+		Accounts: staged.GetAccounts(),
+		Expires:  time.UnixMilli(staged.GetExpiresMs()).UTC(),
 	}), nil
 }
 
-// stagedList reads the serial number from the path, and the staged list's name, part count and
+// readStagedList reads the serial number from the path, and the staged list's name, part count and
 // checksum from the body.
-func stagedList(c *call) (uint64, *fsmpb.StagedList, error) {
-	n := c.pathNumber("serial")
+func readStagedList(c *call) (uint64, *fsmpb.StagedList, error) {
+	serial := c.pathNumber("serial")
 	staged := &fsmpb.StagedList{Staging: c.form.Text("staging", signed.CheckName)}
 	if !c.form.Has("parts") {
 		c.form.Rejectf("parts", "parts: the value is missing")
@@ -209,16 +209,16 @@ func stagedList(c *call) (uint64, *fsmpb.StagedList, error) {
 	if err != nil || len(sum) != 64 || strings.ToLower(sum) != sum {
 		c.form.Rejectf("sha256", "sha256: %.70q is not 64 lower-case hex digits", sum)
 	}
-	return n, staged, c.form.Finish()
+	return serial, staged, c.form.Finish()
 }
 
 // readAccountList reads the field "accounts". If staged is set, each account may also have a state and
 // a line number.
-func readAccountList(f *request.Form, staged bool, least int) []*fsmpb.ListedAccount {
+func readAccountList(f *request.Form, staged bool, minimum int) []*fsmpb.ListedAccount {
 	value, _ := f.Value("accounts")
 	items, isList := value.([]any)
-	if !isList || len(items) < least || len(items) > accounts.MaxInline {
-		f.Rejectf("accounts", "accounts: it must be a list of %d to %d users", least, accounts.MaxInline)
+	if !isList || len(items) < minimum || len(items) > accounts.MaxInline {
+		f.Rejectf("accounts", "accounts: it must be a list of %d to %d users", minimum, accounts.MaxInline)
 		return nil
 	}
 	list := make([]*fsmpb.ListedAccount, 0, len(items))
@@ -234,23 +234,23 @@ func readAccountList(f *request.Form, staged bool, least int) []*fsmpb.ListedAcc
 			// A staged name is stored exactly as it was sent, so check it in that form.
 			check = accounts.CheckAccountName
 		}
-		a := &fsmpb.ListedAccount{Name: inner.Text("name", check), Area: inner.Text("area", signed.CheckName)}
-		a.ExternalId = inner.OptionalText("external_id", plain.CheckLine)
+		account := &fsmpb.ListedAccount{Name: inner.Text("name", check), Area: inner.Text("area", signed.CheckName)}
+		account.ExternalId = inner.OptionalText("external_id", plain.CheckLine)
 		if staged && inner.Has("state") {
-			a.Blocked = readBlockedState(inner)
+			account.Blocked = readBlockedState(inner)
 		}
 		if staged {
-			a.Line = inner.Uint32("line", signed.MaxQuantity)
+			account.Line = inner.Uint32("line", signed.MaxQuantity)
 		}
 		_ = inner.Finish() // adds unknown fields to inner.faults
-		where := fmt.Sprintf("accounts, number %d", i+1)
-		if a.Line != 0 {
-			where = fmt.Sprintf("line %d", a.Line)
+		position := fmt.Sprintf("accounts, number %d", i+1)
+		if account.Line != 0 {
+			position = fmt.Sprintf("line %d", account.Line)
 		}
 		for _, x := range inner.Faults {
-			f.Rejectf("accounts", "%s: %s", where, x.Message)
+			f.Rejectf("accounts", "%s: %s", position, x.Message)
 		}
-		list = append(list, a)
+		list = append(list, account)
 	}
 	return list
 }

@@ -10,21 +10,21 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-func (s *service) activate(c *call) (*answer, error) {
+func (s *service) activate(c *call) (*response, error) {
 	command := &fsmpb.ActivateInstance{Key: c.form.Document("key", signed.LicenseKeyKind)}
 	if c.form.Has("active") {
 		command.Reports = true
 		command.Active = c.form.Quantities("active", 0)
-		command.Sender = s.reportSender(c)
+		command.Sender = s.readReportSender(c)
 	}
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return s.decideReport(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivateInstance{ActivateInstance: command}})
+	return s.runReportCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivateInstance{ActivateInstance: command}})
 }
 
-// reportSender reads the Licet-Sender header (rule I13). It returns "" until all nodes can store a sender.
-func (s *service) reportSender(c *call) string {
+// readReportSender reads the Licet-Sender header (rule I13). It returns "" until all nodes can store a sender.
+func (s *service) readReportSender(c *call) string {
 	const name = "Licet-Sender"
 	sender := strings.Join(c.Header[name], ", ")
 	if err := signed.CheckName(name, sender); err != nil && c.Header[name] != nil {
@@ -36,24 +36,24 @@ func (s *service) reportSender(c *call) string {
 	return sender
 }
 
-func (s *service) addReported(c *call) (*answer, error) {
-	n := c.pathNumber("serial")
-	command := &fsmpb.AddReported{Serial: n, Area: c.form.Text("area", signed.CheckName)}
+func (s *service) addReported(c *call) (*response, error) {
+	serial := c.pathNumber("serial")
+	command := &fsmpb.AddReported{Serial: serial, Area: c.form.Text("area", signed.CheckName)}
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return s.decideReport(c, &fsmpb.Body{Kind: &fsmpb.Body_AddReported{AddReported: command}})
+	return s.runReportCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_AddReported{AddReported: command}})
 }
 
-func (s *service) forgetReport(c *call) (*answer, error) {
-	n := c.pathNumber("serial")
-	return s.decideReport(c, &fsmpb.Body{Kind: &fsmpb.Body_ForgetReport{ForgetReport: &fsmpb.ForgetReport{Serial: n}}})
+func (s *service) forgetReport(c *call) (*response, error) {
+	serial := c.pathNumber("serial")
+	return s.runReportCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ForgetReport{ForgetReport: &fsmpb.ForgetReport{Serial: serial}}})
 }
 
-func (s *service) decideReport(c *call, body *fsmpb.Body) (*answer, error) {
-	o, err := s.decide(c, body)
+func (s *service) runReportCommand(c *call, body *fsmpb.Body) (*response, error) {
+	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
 	}
-	return ok(convert.Instance(accounts.InstanceStatusFromProto(o.GetInstance()))), nil
+	return okResponse(convert.Instance(accounts.InstanceStatusFromProto(outcome.GetInstance()))), nil
 }

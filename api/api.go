@@ -101,22 +101,22 @@ type service struct {
 	waiters   waiters.Set
 	waits     limits.WaitCounter
 	limits    atomic.Pointer[limits.RateLimiter]
-	uses      tokenUses
+	tokenUses tokenUses
 	poolCache poolCache
 	// backups is a semaphore that limits concurrent backups.
 	backups chan struct{}
-	// readings limits concurrent reports and searches for a person, and serving the requests of hosted customers.
-	readings, serving limits.QuotaCounter
+	// trailScans limits concurrent reports and searches for a person, and serving the requests of hosted customers.
+	trailScans, customerRequests limits.QuotaCounter
 	// scrapes is a semaphore that limits concurrent metrics scrapes.
 	scrapes chan struct{}
-	// searchers has the customers for which a search for a person is running.
-	searchers sync.Map
+	// personSearches has the customers for which a search for a person is running.
+	personSearches sync.Map
 	// profiles is a semaphore that allows one profile at a time.
 	profiles chan struct{}
-	// bodies is a semaphore that limits the large bodies being processed to bodyRoom bytes.
-	bodies *semaphore.Weighted
-	// arriving bounds the bodies that are being received, or wait for room.
-	arriving intake.Budget
+	// largeBodies is a semaphore that limits the large bodies being processed to largeBodyBudget bytes.
+	largeBodies *semaphore.Weighted
+	// incomingBodies bounds the bodies that are being received, or wait for room.
+	incomingBodies intake.Budget
 	// tokens start as Options.Tokens. SetTokens changes them.
 	tokens atomic.Pointer[[]Token]
 	// maxBody starts as Options.MaxBody. SetMaxBody changes it.
@@ -144,7 +144,7 @@ func (h *Handler) SetMaxBody(n int64) { h.service.maxBody.Store(n) }
 // SetTokens changes Options.Tokens.
 func (h *Handler) SetTokens(tokens []Token) { h.service.tokens.Store(&tokens) }
 
-func (s *service) draining() bool {
+func (s *service) isDraining() bool {
 	select {
 	case <-s.drained:
 		return true
@@ -184,18 +184,18 @@ func New(o Options) (*Handler, error) {
 		o.Log = hclog.NewNullLogger()
 	}
 	s := &service{
-		Options:   o,
-		waits:     limits.WaitCounter{Max: o.MaxWaits, MaxEach: o.MaxWaitsEach},
-		drained:   make(chan struct{}),
-		bodies:    semaphore.NewWeighted(bodyRoom),
-		poolCache: newPoolCache(),
-		backups:   make(chan struct{}, maxBackups),
-		scrapes:   make(chan struct{}, maxScrapes),
-		profiles:  make(chan struct{}, 1),
+		Options:     o,
+		waits:       limits.WaitCounter{Max: o.MaxWaits, MaxEach: o.MaxWaitsEach},
+		drained:     make(chan struct{}),
+		largeBodies: semaphore.NewWeighted(largeBodyBudget),
+		poolCache:   newPoolCache(),
+		backups:     make(chan struct{}, maxBackups),
+		scrapes:     make(chan struct{}, maxScrapes),
+		profiles:    make(chan struct{}, 1),
 	}
 	s.waiters.ReadView = s.viewAt
 	s.maxBody.Store(o.MaxBody)
 	s.tokens.Store(&o.Tokens)
 	s.limits.Store(limits.NewRateLimiter(o.Rates))
-	return &Handler{s.observed(s.rated(s.routed(routes))), s}, nil
+	return &Handler{s.withObservability(s.withLimits(s.newRouter(routes))), s}, nil
 }

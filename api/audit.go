@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-func (s *service) listAudit(c *call) (*answer, error) {
+func (s *service) listAudit(c *call) (*response, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	before := c.query.Number("before", 1, request.MaxID, request.MaxID)
 	from := c.query.Time("from", time.Time{})
@@ -24,10 +24,10 @@ func (s *service) listAudit(c *call) (*answer, error) {
 		c.query.Reject("before", "before: it can't be combined with after or from")
 	}
 	scan := &auditScan{
-		limit:  c.query.PageSize(),
-		whole:  c.query.Bool("row"),
-		filter: readAuditFilter(c.query), results: c.query.Bool("results"),
-		topic: topic{
+		limit:      c.query.PageSize(),
+		includeRaw: c.query.Bool("row"),
+		filter:     readAuditFilter(c.query), includeResults: c.query.Bool("results"),
+		subject: subjectFilter{
 			pool:            c.query.Text("pool", signed.CheckName),
 			user:            names.Key(c.query.Text("user", request.Normalised(plain.CheckLine))),
 			lease:           c.query.Number("lease", 1, request.MaxID, 0),
@@ -35,9 +35,9 @@ func (s *service) listAudit(c *call) (*answer, error) {
 		},
 	}
 	if kinds := c.query.Text("without", request.CheckWords); kinds != "" {
-		scan.filter.without = strings.Split(kinds, ",")
+		scan.filter.excludedKinds = strings.Split(kinds, ",")
 	}
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
@@ -53,21 +53,21 @@ func (s *service) listAudit(c *call) (*answer, error) {
 			after = max(after, earlier.Seq)
 		}
 	}
-	s.noteRows(c, scan.whole)
+	s.recordTrailAccess(c, scan.includeRaw)
 	if forward {
-		err = scan.forward(after)
+		err = scan.scanForward(after)
 	} else {
-		err = scan.backward(before)
+		err = scan.scanBackward(before)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return scan.page(hex.EncodeToString(chain[:]))
+	return scan.buildResponse(hex.EncodeToString(chain[:]))
 }
 
-func (s *service) getAuditRow(c *call) (*answer, error) {
+func (s *service) getAuditRow(c *call) (*response, error) {
 	seq := c.pathNumber("seq")
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
@@ -76,28 +76,28 @@ func (s *service) getAuditRow(c *call) (*answer, error) {
 		return nil, problems.Newf(apiv1.CodeAuditRowNotFound, "There is no audit entry %d; the newest is %d.", seq, last).
 			WithFact("last", entryFact(last))
 	}
-	rows, err := s.Node.Trail(c.ctx, v, seq-1, 1)
+	entries, err := s.Node.Trail(c.ctx, v, seq-1, 1)
 	if err != nil {
 		return nil, err
 	}
-	if len(rows) > 0 && rows[0].Seq != seq && rows[0].FirstSeq() <= seq {
+	if len(entries) > 0 && entries[0].Seq != seq && entries[0].FirstSeq() <= seq {
 		p := problems.Newf(apiv1.CodeAuditRowNotFound,
 			"Node %s has compacted audit entry %d, because it was a renewal, a ticket keep-alive or a repeated denial.",
 			s.Node.ID(), seq)
 		p.Next = "Look for the checkout, or for the first and the last of the denials. Those entries are kept."
 		return nil, p
 	}
-	if len(rows) == 0 || rows[0].Seq != seq {
+	if len(entries) == 0 || entries[0].Seq != seq {
 		return nil, problems.Newf(apiv1.CodeAuditRowNotFound,
 			"Node %s no longer has audit entry %d. The replicated state starts at entry %d, "+
 				"and this node's audit files don't have the one that you requested.", s.Node.ID(), seq, v.OldestWrite())
 	}
-	s.noteRows(c, false)
-	row, err := convert.AuditEntry(rows[0], v)
+	s.recordTrailAccess(c, false)
+	row, err := convert.AuditEntry(entries[0], v)
 	if err != nil {
 		return nil, err
 	}
-	return ok(row), nil
+	return okResponse(row), nil
 }
 
 // entryFact returns the number of an audit entry as a fact for a problem.

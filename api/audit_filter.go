@@ -17,39 +17,39 @@ import (
 // auditFilter selects audit rows. An empty field matches every row.
 type auditFilter struct {
 	actor, kind, outcome, requestID string
-	// without lists the kinds to leave out.
-	without []string
+	// excludedKinds lists the kinds to leave out.
+	excludedKinds []string
 }
 
-func (f *auditFilter) fits(w *trail.Write) bool {
+func (f *auditFilter) matches(entry *trail.Write) bool {
 	switch {
-	case f.actor != "" && !sentBy(w, f.actor),
-		f.requestID != "" && w.RequestID() != f.requestID,
-		f.kind != "" && w.KindName() != f.kind:
+	case f.actor != "" && !isSentBy(entry, f.actor),
+		f.requestID != "" && entry.RequestID() != f.requestID,
+		f.kind != "" && entry.KindName() != f.kind:
 		return false
 	}
-	if slices.Contains(f.without, w.KindName()) {
+	if slices.Contains(f.excludedKinds, entry.KindName()) {
 		return false
 	}
 	if f.outcome == "" {
 		return true
 	}
-	o, err := w.DecodeOutcome()
+	outcome, err := entry.DecodeOutcome()
 	if err != nil {
 		return false
 	}
-	refused := o.GetRefusal()
-	return convert.OutcomeName(refused.GetCode()) == f.outcome || f.outcome == "refused" && refused != nil
+	refusal := outcome.GetRefusal()
+	return convert.OutcomeName(refusal.GetCode()) == f.outcome || f.outcome == "refused" && refusal != nil
 }
 
-// sentBy reports whether actor sent a row. For a caller who signed in with OpenID Connect, actor may
+// isSentBy reports whether actor sent a row. For a caller who signed in with OpenID Connect, actor may
 // also be their name.
-func sentBy(w *trail.Write, actor string) bool {
-	if w.Actor() == actor || !strings.HasPrefix(w.Actor(), "oidc-") {
-		return w.Actor() == actor
+func isSentBy(entry *trail.Write, actor string) bool {
+	if entry.Actor() == actor || !strings.HasPrefix(entry.Actor(), "oidc-") {
+		return entry.Actor() == actor
 	}
-	o, err := w.DecodeOutcome()
-	return err == nil && names.Key(o.ActorName) == names.Key(actor)
+	outcome, err := entry.DecodeOutcome()
+	return err == nil && names.Key(outcome.ActorName) == names.Key(actor)
 }
 
 // readAuditFilter reads the filter from the query parameters.
@@ -60,38 +60,38 @@ func readAuditFilter(q *request.Query) auditFilter {
 	}
 }
 
-// topic selects audit rows by the pool, user or lease that they affect. An empty field matches
+// subjectFilter selects audit rows by the pool, user or lease that they affect. An empty field matches
 // every row.
-type topic struct {
+type subjectFilter struct {
 	pool, user      string
 	lease           uint64
 	withoutRenewals bool
 }
 
-func (t topic) fits(w *trail.Write) bool {
-	if t.withoutRenewals && fold.IsHeartbeat(w) {
+func (f subjectFilter) matches(entry *trail.Write) bool {
+	if f.withoutRenewals && fold.IsHeartbeat(entry) {
 		return false
 	}
-	if t.pool == "" && t.user == "" && t.lease == 0 {
+	if f.pool == "" && f.user == "" && f.lease == 0 {
 		return true
 	}
-	list, err := subject.References(w)
-	return err == nil && slices.ContainsFunc(list, t.takes)
+	list, err := subject.References(entry)
+	return err == nil && slices.ContainsFunc(list, f.matchesReference)
 }
 
-func (t topic) takes(m subject.Reference) bool {
-	return (t.pool == "" || m.Pool == t.pool) &&
-		(t.user == "" || names.Key(m.User) == t.user) &&
-		(t.lease == 0 || m.Lease == t.lease)
+func (f subjectFilter) matchesReference(ref subject.Reference) bool {
+	return (f.pool == "" || ref.Pool == f.pool) &&
+		(f.user == "" || names.Key(ref.User) == f.user) &&
+		(f.lease == 0 || ref.Lease == f.lease)
 }
 
-// narrow drops the seats that a search didn't ask for: one expiry can end a thousand. If none fits,
+// dropOtherSeats drops the seats that a search didn't ask for: one expiry can end a thousand. If none fits,
 // the row was found by something else, and keeps them all.
-func (t topic) narrow(row *apiv1.AuditRow) {
-	fits := func(x apiv1.AuditSeat) bool {
-		return t.takes(subject.Reference{Pool: x.Pool, User: x.User, Lease: x.Lease})
+func (f subjectFilter) dropOtherSeats(row *apiv1.AuditRow) {
+	matches := func(x apiv1.AuditSeat) bool {
+		return f.matchesReference(subject.Reference{Pool: x.Pool, User: x.User, Lease: x.Lease})
 	}
-	if slices.ContainsFunc(row.Seats, fits) {
-		row.Seats = slices.DeleteFunc(row.Seats, func(x apiv1.AuditSeat) bool { return !fits(x) })
+	if slices.ContainsFunc(row.Seats, matches) {
+		row.Seats = slices.DeleteFunc(row.Seats, func(x apiv1.AuditSeat) bool { return !matches(x) })
 	}
 }

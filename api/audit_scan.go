@@ -17,42 +17,42 @@ import (
 )
 
 const (
-	// maxScan limits how many rows one request examines, so that a filter without matches still
+	// maxScannedEntries limits how many rows one request examines, so that a filter without matches still
 	// returns quickly.
-	maxScan = 20_000
-	// maxSkipped limits how many heartbeat rows a request skips in addition. Only the newest rows
+	maxScannedEntries = 20_000
+	// maxSkippedEntries limits how many heartbeat rows a request skips in addition. Only the newest rows
 	// include heartbeats.
-	maxSkipped = 1_000_000
-	// scanRows is the number of rows read at a time. It equals one block of the index.
-	scanRows = auditindex.BlockEntries
-	// maxRowBytes limits the size of a page, because one row can list thousands of seats.
-	maxRowBytes = 4 << 20
+	maxSkippedEntries = 1_000_000
+	// scanBatchSize is the number of rows read at a time. It equals one block of the index.
+	scanBatchSize = auditindex.BlockEntries
+	// maxPageBytes limits the size of a page, because one row can list thousands of seats.
+	maxPageBytes = 4 << 20
 )
 
 // auditScan collects the rows for one page of the audit trail.
 type auditScan struct {
-	filter auditFilter
-	topic  topic
-	limit  int
+	filter  auditFilter
+	subject subjectFilter
+	limit   int
 	// collector, if it is set, receives the rows instead of the page. results adds each row's result.
-	collector *eventCollector
-	results   bool
+	collector      *eventCollector
+	includeResults bool
 	// floor is the last row that a backward scan need not look at.
 	floor uint64
-	// sighted lets a backward scan skip the rows of other customers.
-	sighted auditindex.UserEntries
-	// whole means that the page also includes each row in its raw, chained form. bytes is the size
+	// userEntries lets a backward scan skip the rows of other customers.
+	userEntries auditindex.UserEntries
+	// includeRaw means that the page also includes each row in its raw, chained form. bytes is the size
 	// of the rows collected so far.
-	whole  bool
-	bytes  int
-	read   func(after uint64, limit int) ([]*trail.Write, error)
-	search *auditindex.Search
-	yield  func() error
-	view   *fsm.View
+	includeRaw bool
+	bytes      int
+	read       func(after uint64, limit int) ([]*trail.Write, error)
+	search     *auditindex.Search
+	yield      func() error
+	view       *fsm.View
 	// oldest and last are the numbers of the first and last row in the view.
 	oldest, last uint64
 
-	rows    []*trail.Write
+	entries []*trail.Write
 	missing []apiv1.AuditRange
 	// scanned counts the rows examined. begin and end are the first and last row of the range
 	// covered.
@@ -67,91 +67,91 @@ func (s *service) beginScan(c *call, v *fsm.View, scan *auditScan, yield func() 
 	scan.oldest = v.OldestWrite()
 	scan.last, _, _ = v.Chain()
 	scan.view = v
-	scan.search = s.Node.TrailIndex().Search(scan.terms()...)
+	scan.search = s.Node.TrailIndex().Search(scan.indexTerms()...)
 	scan.yield = yield
 	scan.read = func(after uint64, limit int) ([]*trail.Write, error) {
-		rows, err := s.Node.Trail(c.ctx, v, after, limit)
-		return rows, cmp.Or(err, yield())
+		entries, err := s.Node.Trail(c.ctx, v, after, limit)
+		return entries, cmp.Or(err, yield())
 	}
 }
 
-// forward scans from the given row towards the newest.
-func (s *auditScan) forward(after uint64) error {
+// scanForward scans from the given row towards the newest.
+func (s *auditScan) scanForward(after uint64) error {
 	s.begin, s.end = after+1, after
 	for s.end < s.last && s.shouldContinue() {
-		part := s.part(s.end + 1)
+		part := s.partAround(s.end + 1)
 		if part.CanSkip {
 			s.end = part.To
 			continue
 		}
-		rows, err := s.rowsOf(part, s.end+1, part.To)
+		entries, err := s.readPart(part, s.end+1, part.To)
 		if err != nil {
 			return err
 		}
-		for _, w := range rows {
-			if w.Seq > s.end && !s.full() {
-				s.gap(s.end+1, w.FirstSeq()-1)
-				s.end = w.Seq
-				s.take(w)
+		for _, entry := range entries {
+			if entry.Seq > s.end && !s.isFull() {
+				s.recordGap(s.end+1, entry.FirstSeq()-1)
+				s.end = entry.Seq
+				s.examineEntry(entry)
 			}
 		}
-		if len(rows) == 0 && part.ReadEntries == nil {
+		if len(entries) == 0 && part.ReadEntries == nil {
 			part.To = s.last
 		}
-		if !s.full() && (len(rows) == 0 || part.ReadEntries != nil) {
-			s.gap(s.end+1, part.To)
+		if !s.isFull() && (len(entries) == 0 || part.ReadEntries != nil) {
+			s.recordGap(s.end+1, part.To)
 			s.end = part.To
 		}
 	}
 	return nil
 }
 
-// backward scans from the given row towards the oldest, one block at a time. It leaves the
+// scanBackward scans from the given row towards the oldest, one block at a time. It leaves the
 // collected rows in ascending order.
-func (s *auditScan) backward(before uint64) error {
+func (s *auditScan) scanBackward(before uint64) error {
 	s.end = min(before-1, s.last)
 	s.begin = s.end + 1
 	for s.begin > s.floor+1 && s.shouldContinue() {
-		part := s.sighted.Part(s.begin-1, s.part)
+		part := s.userEntries.Part(s.begin-1, s.partAround)
 		if part.CanSkip {
 			s.begin = part.From
 			continue
 		}
-		rows, err := s.rowsOf(part, part.From, s.begin-1)
+		entries, err := s.readPart(part, part.From, s.begin-1)
 		if err != nil {
 			return err
 		}
-		rows = slices.DeleteFunc(rows, func(w *trail.Write) bool { return w.FirstSeq() >= s.begin })
-		if len(rows) == 0 {
+		entries = slices.DeleteFunc(entries, func(entry *trail.Write) bool { return entry.FirstSeq() >= s.begin })
+		if len(entries) == 0 {
 			part.From = s.lastBefore(part.From) + 1
 		}
-		for i := len(rows) - 1; i >= 0 && !s.full(); i-- {
-			w := rows[i]
-			s.gap(w.Seq+1, s.begin-1)
-			if w.Seq < s.begin {
-				s.take(w)
+		for i := len(entries) - 1; i >= 0 && !s.isFull(); i-- {
+			entry := entries[i]
+			s.recordGap(entry.Seq+1, s.begin-1)
+			if entry.Seq < s.begin {
+				s.examineEntry(entry)
 			}
-			s.begin = w.FirstSeq()
+			s.begin = entry.FirstSeq()
 		}
-		if !s.full() {
-			s.gap(part.From, s.begin-1)
+		if !s.isFull() {
+			s.recordGap(part.From, s.begin-1)
 			s.begin = min(s.begin, part.From)
 		}
 	}
-	slices.Reverse(s.rows)
+	slices.Reverse(s.entries)
 	slices.Reverse(s.missing)
 	return nil
 }
 
 func (s *auditScan) shouldContinue() bool {
-	return s.scanned < maxScan && s.skipped < maxSkipped && !s.full()
+	return s.scanned < maxScannedEntries && s.skipped < maxSkippedEntries && !s.isFull()
 }
 
-// terms returns the terms to look up in the index. The index doesn't hold the outcome group
+// indexTerms returns the terms to look up in the index. The index doesn't hold the outcome group
 // "refused".
-func (s *auditScan) terms() []string {
+func (s *auditScan) indexTerms() []string {
 	f := s.filter
-	t := s.topic
+	t := s.subject
 	terms := []string{f.requestID, f.kind, f.actor, strings.TrimPrefix(f.outcome, "refused"), t.pool, t.user}
 	if t.lease != 0 {
 		terms = append(terms, auditfile.LeaseTerm(t.lease))
@@ -159,67 +159,67 @@ func (s *auditScan) terms() []string {
 	return terms
 }
 
-// part returns the part of the trail around a row. It prefers the state's rows, because the files
+// partAround returns the part of the trail around a row. It prefers the state's rows, because the files
 // may have folded them.
-func (s *auditScan) part(row uint64) auditindex.Part {
-	p := s.search.Part(row)
+func (s *auditScan) partAround(seq uint64) auditindex.Part {
+	p := s.search.Part(seq)
 	switch {
 	case p.ReadEntries == nil || p.To < s.oldest:
-	case row < s.oldest:
+	case seq < s.oldest:
 		p = auditindex.Part{From: p.From, To: s.oldest - 1}
 	default:
-		from := (row-1)/scanRows*scanRows + 1
-		p = auditindex.Part{From: max(from, s.oldest), To: from + scanRows - 1}
+		from := (seq-1)/scanBatchSize*scanBatchSize + 1
+		p = auditindex.Part{From: max(from, s.oldest), To: from + scanBatchSize - 1}
 	}
 	p.To = min(p.To, s.last)
 	return p
 }
 
-// rowsOf returns the rows of a part that cover the range from..to. It may return more.
-func (s *auditScan) rowsOf(p auditindex.Part, from, to uint64) ([]*trail.Write, error) {
+// readPart returns the rows of a part that cover the range from..to. It may return more.
+func (s *auditScan) readPart(p auditindex.Part, from, to uint64) ([]*trail.Write, error) {
 	if p.ReadEntries == nil {
-		return s.read(from-1, int(min(to-from+1, scanRows)))
+		return s.read(from-1, int(min(to-from+1, scanBatchSize)))
 	}
-	rows, err := p.ReadEntries(from, to)
-	return rows, cmp.Or(err, s.yield())
+	entries, err := p.ReadEntries(from, to)
+	return entries, cmp.Or(err, s.yield())
 }
 
 // lastBefore returns the number of the last row that this node has before the given one. It lets a
 // scan jump over a gap, which may be millions of rows long.
-func (s *auditScan) lastBefore(row uint64) uint64 {
-	switch w, err := auditdir.LastBefore(math.MaxInt64, row-1, nil, s.read); {
+func (s *auditScan) lastBefore(seq uint64) uint64 {
+	switch w, err := auditdir.LastBefore(math.MaxInt64, seq-1, nil, s.read); {
 	case err != nil:
-		return row - 1 // the next read will report the error
+		return seq - 1 // the next read will report the error
 	case w != nil:
 		return w.Seq
 	}
 	return 0
 }
 
-func (s *auditScan) take(w *trail.Write) {
+func (s *auditScan) examineEntry(entry *trail.Write) {
 	switch {
-	case s.collector != nil && !fold.IsHeartbeat(w):
-		s.collector.take(w)
-	case s.collector == nil && s.filter.fits(w) && s.topic.fits(w):
-		s.rows = append(s.rows, w)
-		s.bytes += len(w.Body()) + len(w.Outcome())
-	case fold.IsHeartbeat(w):
+	case s.collector != nil && !fold.IsHeartbeat(entry):
+		s.collector.examineEntry(entry)
+	case s.collector == nil && s.filter.matches(entry) && s.subject.matches(entry):
+		s.entries = append(s.entries, entry)
+		s.bytes += len(entry.Body()) + len(entry.Outcome())
+	case fold.IsHeartbeat(entry):
 		s.skipped++
 		return
 	}
 	s.scanned++
 }
 
-func (s *auditScan) full() bool {
+func (s *auditScan) isFull() bool {
 	if s.collector != nil {
-		return s.collector.full()
+		return s.collector.isFull()
 	}
-	return len(s.rows) >= s.limit || s.bytes >= maxRowBytes
+	return len(s.entries) >= s.limit || s.bytes >= maxPageBytes
 }
 
-// gap records a range of missing rows, unless it is empty. It merges the range with the previous
+// recordGap records a range of missing rows, unless it is empty. It merges the range with the previous
 // one if they touch.
-func (s *auditScan) gap(from, to uint64) {
+func (s *auditScan) recordGap(from, to uint64) {
 	if from > to {
 		return
 	}
@@ -230,9 +230,9 @@ func (s *auditScan) gap(from, to uint64) {
 	s.missing = append(s.missing, apiv1.AuditRange{From: from, To: to})
 }
 
-func (s *auditScan) page(chain string) (*answer, error) {
+func (s *auditScan) buildResponse(chain string) (*response, error) {
 	page := apiv1.AuditList{
-		Rows:     make([]apiv1.AuditRow, 0, len(s.rows)),
+		Rows:     make([]apiv1.AuditRow, 0, len(s.entries)),
 		Last:     s.last,
 		Chain:    chain,
 		Oldest:   s.oldest,
@@ -240,18 +240,18 @@ func (s *auditScan) page(chain string) (*answer, error) {
 		Searched: s.scanned,
 	}
 	page.ClockSetbacks = convert.ClockSetbacks(s.view.ClockSetbacks())
-	show := convert.AuditEntry
-	if s.results || s.topic != (topic{}) {
-		show = convert.Event
+	toAPI := convert.AuditEntry
+	if s.includeResults || s.subject != (subjectFilter{}) {
+		toAPI = convert.Event
 	}
-	for _, w := range s.rows {
-		row, err := show(w, s.view)
+	for _, entry := range s.entries {
+		row, err := toAPI(entry, s.view)
 		if err := cmp.Or(err, s.yield()); err != nil {
 			return nil, err
 		}
-		s.topic.narrow(&row)
-		if s.whole {
-			row.Row = new(trail.RowEncoder).Encode(w)
+		s.subject.dropOtherSeats(&row)
+		if s.includeRaw {
+			row.Row = new(trail.RowEncoder).Encode(entry)
 		}
 		page.Rows = append(page.Rows, row)
 	}
@@ -261,5 +261,5 @@ func (s *auditScan) page(chain string) (*answer, error) {
 	if s.begin > 1 {
 		page.Previous = s.begin
 	}
-	return ok(page), nil
+	return okResponse(page), nil
 }

@@ -42,10 +42,10 @@ func NewMetricsToken(name, token string) Token {
 	return Token{sha256.Sum256([]byte(token)), roles.Principal{Kind: roles.ByFile, ID: name, Role: roles.Scraper}}
 }
 
-// unseenTokens is how far a token's id may be ahead of the newest one on this node. Within this
+// maxUnseenTokens is how far a token's id may be ahead of the newest one on this node. Within this
 // distance the node catches up before it rejects the token. It is unlikely that more tokens were
 // created while the node lagged.
-const unseenTokens = 16
+const maxUnseenTokens = 16
 
 // catchUpTimeout limits how long the node tries to catch up for an unseen token.
 const catchUpTimeout = 2 * time.Second
@@ -53,7 +53,7 @@ const catchUpTimeout = 2 * time.Second
 // authenticate identifies the caller. If the principal is limited to one user, it adds all
 // spellings of that user's name (rule N1).
 func (s *service) authenticate(c *call) (roles.Principal, error) {
-	p, err := s.identify(c)
+	p, err := s.identifyCaller(c)
 	if p.Scope.User != "" {
 		p.Users = names.Spellings(p.Scope.User)
 	}
@@ -67,12 +67,12 @@ func (s *service) authenticate(c *call) (roles.Principal, error) {
 	return p, err
 }
 
-// identify identifies the caller by the bearer token, or by the client certificate if there is no
+// identifyCaller identifies the caller by the bearer token, or by the client certificate if there is no
 // token.
-func (s *service) identify(c *call) (roles.Principal, error) {
+func (s *service) identifyCaller(c *call) (roles.Principal, error) {
 	presented := c.Header["Authorization"]
 	if len(presented) == 0 {
-		return s.byCertificate(c.Request)
+		return s.verifyCertificate(c.Request)
 	}
 	if len(presented) > 1 {
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid, "There are %d Authorization headers instead of one.", len(presented))
@@ -82,14 +82,14 @@ func (s *service) identify(c *call) (roles.Principal, error) {
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone, "The Authorization header doesn't contain a bearer token.")
 	}
 	if id, secret, ok := connection.ParseToken(token); ok {
-		return s.byToken(c, id, secret)
+		return s.verifyAPIToken(c, id, secret)
 	}
 	if strings.Contains(token, signed.LicenseKeyKind) {
-		return s.byLicenseKey(token)
+		return s.verifyLicenseKey(token)
 	}
-	p, err := s.byFile(token)
+	p, err := s.verifyConfiguredToken(token)
 	if err != nil && s.Issued != nil && isJWT(token) {
-		return s.byIssuer(c, token)
+		return s.verifyOIDCToken(c, token)
 	}
 	return p, err
 }
@@ -97,9 +97,9 @@ func (s *service) identify(c *call) (roles.Principal, error) {
 // isJWT reports whether a token has the two dots of a JSON Web Token (RFC 7515, section 7.1).
 func isJWT(token string) bool { return strings.Count(token, ".") == 2 }
 
-// byLicenseKey authenticates an instance by its license key. It accepts a stale key too, so
+// verifyLicenseKey authenticates an instance by its license key. It accepts a stale key too, so
 // that an application can fetch the current one itself (rule I4).
-func (s *service) byLicenseKey(text string) (roles.Principal, error) {
+func (s *service) verifyLicenseKey(text string) (roles.Principal, error) {
 	v := s.Node.View()
 	if v.ClusterID() == "" {
 		return roles.Principal{}, problems.NotInitialised()
@@ -122,15 +122,15 @@ func (s *service) byLicenseKey(text string) (roles.Principal, error) {
 	return roles.LicenseeOf(key.Serial), nil
 }
 
-// byIssuer verifies an OpenID Connect token. This may need a request to the issuer.
-func (s *service) byIssuer(c *call, token string) (roles.Principal, error) {
+// verifyOIDCToken verifies an OpenID Connect token. This may need a request to the issuer.
+func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error) {
 	p, err := s.Issued(c.ctx, token)
-	if given := s.givenRole(c, p); given != nil {
-		p.Role = given.Role
-		p.Scope = given.Scope
-		p.ExpiryMs = given.ExpiryMs
-		c.roleToken = given.ID
-		s.uses.note(s, given)
+	if assigned := s.assignedRoleToken(c, p); assigned != nil {
+		p.Role = assigned.Role
+		p.Scope = assigned.Scope
+		p.ExpiryMs = assigned.ExpiryMs
+		c.roleToken = assigned.ID
+		s.tokenUses.recordUse(s, assigned)
 		return p, nil
 	}
 	if err == nil || c.personal && p.Person != "" {
@@ -139,32 +139,32 @@ func (s *service) byIssuer(c *call, token string) (roles.Principal, error) {
 	return roles.Principal{}, problems.WithChallenge(err)
 }
 
-// givenRole returns the token through which an operator has assigned a role to the person, or nil. That
+// assignedRoleToken returns the token through which an operator has assigned a role to the person, or nil. That
 // role replaces the one from the issuer's groups. A person whom the issuer makes a client stays a
 // client where their programs need it, so that they can still check out seats.
-func (s *service) givenRole(c *call, p roles.Principal) *tokens.Token {
-	x := s.Node.View().TokenOfPerson(names.Person(p.Person))
-	if x == nil || x.Expired(s.Node.Wall().UnixMilli()) {
+func (s *service) assignedRoleToken(c *call, p roles.Principal) *tokens.Token {
+	token := s.Node.View().TokenOfPerson(names.Person(p.Person))
+	if token == nil || token.Expired(s.Node.Wall().UnixMilli()) {
 		return nil
 	}
-	asClient := c.right == roles.MayHaveSeats && x.Role != roles.Operator || x.Principal().WhyNot(c.right) != ""
+	asClient := c.right == roles.MayHaveSeats && token.Role != roles.Operator || token.Principal().WhyNot(c.right) != ""
 	if p.Role == roles.Client && p.WhyNot(c.right) == "" && asClient {
 		return nil
 	}
-	return x
+	return token
 }
 
-// unguessable reports whether the credential is safe from brute force: an API token or a client
+// hasUnguessableCredential reports whether the credential is safe from brute force: an API token or a client
 // certificate.
-func (c *call) unguessable() bool {
+func (c *call) hasUnguessableCredential() bool {
 	_, token, _ := strings.Cut(c.Header.Get("Authorization"), " ")
 	_, _, ok := connection.ParseToken(token)
 	return ok || token == "" && clientCertificate(c.Request) != nil
 }
 
-// byFile looks for the token in the node's configuration. It compares against every entry in
+// verifyConfiguredToken looks for the token in the node's configuration. It compares against every entry in
 // constant time, so that timing reveals nothing.
-func (s *service) byFile(token string) (roles.Principal, error) {
+func (s *service) verifyConfiguredToken(token string) (roles.Principal, error) {
 	hash := sha256.Sum256([]byte(token))
 	tokens := *s.tokens.Load()
 	found := -1
@@ -185,7 +185,7 @@ func (s *service) byFile(token string) (roles.Principal, error) {
 func (s *service) viewForToken(c *call, id uint64) (*fsm.View, error) {
 	if v := s.Node.View(); id <= v.LastToken() || c.skipCatchUp {
 		return v, nil
-	} else if id-v.LastToken() > unseenTokens {
+	} else if id-v.LastToken() > maxUnseenTokens {
 		err := s.Node.Ready()
 		return s.Node.View(), err
 	}
@@ -195,8 +195,8 @@ func (s *service) viewForToken(c *call, id uint64) (*fsm.View, error) {
 	return v, err
 }
 
-// byToken looks up an API token in this node's state.
-func (s *service) byToken(c *call, id uint64, secret []byte) (roles.Principal, error) {
+// verifyAPIToken looks up an API token in this node's state.
+func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Principal, error) {
 	v, err := s.viewForToken(c, id)
 	if err != nil {
 		// Callers take 401 as final, so a job would give up its place in the queue.
@@ -206,7 +206,7 @@ func (s *service) byToken(c *call, id uint64, secret []byte) (roles.Principal, e
 	}
 	hash := sha256.Sum256(secret)
 	token := v.Token(id)
-	known := &unknownToken
+	known := &unknownTokenHash
 	if token != nil {
 		known = &token.Hash
 	}
@@ -220,17 +220,17 @@ func (s *service) byToken(c *call, id uint64, secret []byte) (roles.Principal, e
 		p.Next = "Ask an operator to create a new token with `licet token create`."
 		return roles.Principal{}, p
 	}
-	s.uses.note(s, token)
+	s.tokenUses.recordUse(s, token)
 	return token.Principal(), nil
 }
 
-// unknownToken is a dummy hash that matches no secret. Comparing against it makes an unknown id
+// unknownTokenHash is a dummy hash that matches no secret. Comparing against it makes an unknown id
 // take as long as a wrong secret.
-var unknownToken [sha256.Size]byte
+var unknownTokenHash [sha256.Size]byte
 
-// byCertificate authenticates a request without a token by its client certificate, which must carry
+// verifyCertificate authenticates a request without a token by its client certificate, which must carry
 // a role.
-func (s *service) byCertificate(r *http.Request) (roles.Principal, error) {
+func (s *service) verifyCertificate(r *http.Request) (roles.Principal, error) {
 	if leaf := clientCertificate(r); leaf != nil && s.Certified != nil {
 		p, err := s.Certified(leaf)
 		switch {
@@ -262,7 +262,7 @@ func clientCertificate(r *http.Request) *x509.Certificate {
 func (s *service) authorise(c *call, rt *route) error {
 	p := c.principal
 	if rt.personal && (rt.right == "" || c.person() != "") {
-		return c.mustBePerson()
+		return c.requirePerson()
 	}
 	if reason := p.WhyNot(rt.right); reason != "" {
 		denied := problems.Forbidden(p, reason)
@@ -296,13 +296,13 @@ func (s *service) authorise(c *call, rt *route) error {
 			reach.Ticket = n
 		}
 	}
-	c.reach = &reach
+	c.scopeTarget = &reach
 	return nil
 }
 
-// reached checks that the object named in the path is within the caller's scope.
-func (c *call) reached(v *fsm.View) error {
-	if c.reach == nil || v.MayReach(c.principal, *c.reach) {
+// checkScope checks that the object named in the path is within the caller's scope.
+func (c *call) checkScope(v *fsm.View) error {
+	if c.scopeTarget == nil || v.MayReach(c.principal, *c.scopeTarget) {
 		return nil
 	}
 	return problems.Forbidden(c.principal, "the object is outside the caller's scope")

@@ -23,7 +23,7 @@ const (
 	stallTimeout = 30 * time.Second
 )
 
-func (s *service) getBackup(c *call) (*answer, error) {
+func (s *service) getBackup(c *call) (*response, error) {
 	withKey := c.query.Bool("signing_key")
 	if err := c.query.Err(); err != nil {
 		return nil, err
@@ -33,7 +33,7 @@ func (s *service) getBackup(c *call) (*answer, error) {
 			return nil, err
 		}
 	}
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
@@ -49,14 +49,14 @@ func (s *service) getBackup(c *call) (*answer, error) {
 		p.RetryAfter = 10 * time.Second
 		return nil, p
 	}
-	s.noteAccess(c, trail.AccessBackup, s.Node.ID())
-	return ok(stream{backupType, func(w io.Writer) error {
+	s.recordAccess(c, trail.AccessBackup, s.Node.ID())
+	return okResponse(streamedBody{backupType, func(w io.Writer) error {
 		defer func() { <-s.backups }()
-		return s.Node.Backup(&streamBody{w: w, connection: http.NewResponseController(c.writer)}, v, withKey)
+		return s.Node.Backup(&deadlineStream{writer: w, connection: http.NewResponseController(c.writer)}, v, withKey)
 	}}), nil
 }
 
-func (s *service) restoreBackup(c *call) (*answer, error) {
+func (s *service) restoreBackup(c *call) (*response, error) {
 	into := c.query.Text("into", signed.CheckName)
 	from := c.query.Text("from", signed.CheckName)
 	if !c.query.Values.Has("into") {
@@ -72,8 +72,8 @@ func (s *service) restoreBackup(c *call) (*answer, error) {
 			return nil, err
 		}
 	}
-	body := &streamBody{
-		r:          http.MaxBytesReader(c.writer, c.Body, s.MaxBackup),
+	body := &deadlineStream{
+		reader:     http.MaxBytesReader(c.writer, c.Body, s.MaxBackup),
 		connection: http.NewResponseController(c.writer),
 	}
 	restored, err := s.Node.Restore(c.ctx, body, into, from, c.actor, id)
@@ -82,7 +82,7 @@ func (s *service) restoreBackup(c *call) (*answer, error) {
 	case errors.As(err, &tooLarge):
 		return nil, problems.Newf(apiv1.CodeBodyTooLarge,
 			"The backup is larger than the limit of %d bytes.", s.MaxBackup).WithFact("limit", apiv1.Number(s.MaxBackup))
-	case err != nil && body.broken:
+	case err != nil && body.readFailed:
 		p := problems.Newf(apiv1.CodeBadRequest, "The upload of the backup was interrupted after %d bytes.", body.bytes)
 		p.Cause = err
 		return nil, p
@@ -91,38 +91,38 @@ func (s *service) restoreBackup(c *call) (*answer, error) {
 			"Send the same request again with the same Idempotency-Key, or run "+
 				"`licet audit list --kind restore_backup` to see whether the backup was restored.")
 	}
-	return ok(restored), nil
+	return okResponse(restored), nil
 }
 
-// streamBody extends the connection's deadlines on each read or write. The server's own timeouts
+// deadlineStream extends the connection's deadlines on each read or write. The server's own timeouts
 // only suit short requests.
-type streamBody struct {
-	w          io.Writer
-	r          io.Reader
+type deadlineStream struct {
+	writer     io.Writer
+	reader     io.Reader
 	connection *http.ResponseController
 	bytes      int64
-	// broken is set if the connection failed while the body was being read.
-	broken bool
+	// readFailed is set if the connection failed while the body was being read.
+	readFailed bool
 }
 
-func (p *streamBody) Write(b []byte) (int, error) {
-	err := p.connection.SetWriteDeadline(time.Now().Add(stallTimeout))
+func (s *deadlineStream) Write(b []byte) (int, error) {
+	err := s.connection.SetWriteDeadline(time.Now().Add(stallTimeout))
 	if err != nil && !errors.Is(err, http.ErrNotSupported) {
 		return 0, err
 	}
-	return p.w.Write(b)
+	return s.writer.Write(b)
 }
 
-func (p *streamBody) Read(b []byte) (int, error) {
+func (s *deadlineStream) Read(b []byte) (int, error) {
 	now := time.Now()
-	readErr := p.connection.SetReadDeadline(now.Add(stallTimeout))
-	writeErr := p.connection.SetWriteDeadline(now.Add(maxStream))
+	readErr := s.connection.SetReadDeadline(now.Add(stallTimeout))
+	writeErr := s.connection.SetWriteDeadline(now.Add(maxStream))
 	err := errors.Join(readErr, writeErr)
 	if err != nil && !errors.Is(err, http.ErrNotSupported) {
 		return 0, err
 	}
-	n, err := p.r.Read(b)
-	p.bytes += int64(n)
-	p.broken = p.broken || err != nil && !errors.Is(err, io.EOF)
+	n, err := s.reader.Read(b)
+	s.bytes += int64(n)
+	s.readFailed = s.readFailed || err != nil && !errors.Is(err, io.EOF)
 	return n, err
 }

@@ -51,12 +51,12 @@ func readCheckout(f *request.Form) *fsmpb.Checkout {
 	}
 }
 
-func readReplacedLease(f *request.Form) (x *fsmpb.Replaced) {
+func readReplacedLease(f *request.Form) (replaced *fsmpb.Replaced) {
 	f.Object("replaces", func(inner *request.Form) {
-		x = &fsmpb.Replaced{Lease: inner.RequiredNumber("lease", request.MaxID), Holder: readHandleHash(inner)}
-		x.SeatNumbers = readSeatNumbers(inner)
+		replaced = &fsmpb.Replaced{Lease: inner.RequiredNumber("lease", request.MaxID), Holder: readHandleHash(inner)}
+		replaced.SeatNumbers = readSeatNumbers(inner)
 	})
-	return x
+	return replaced
 }
 
 func readSeatNumbers(f *request.Form) (numbers []uint32) {
@@ -67,48 +67,50 @@ func readSeatNumbers(f *request.Form) (numbers []uint32) {
 	return numbers
 }
 
-func (s *service) checkout(c *call) (*answer, error) {
-	ask := readCheckout(c.form)
+func (s *service) checkout(c *call) (*response, error) {
+	checkout := readCheckout(c.form)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	if err := s.checkAdopted(c, ask); err != nil {
+	if err := s.checkFieldsSupported(c, checkout); err != nil {
 		return nil, err
 	}
-	if err := s.preparePoolChoice(c, ask); err != nil {
+	if err := s.preparePoolChoice(c, checkout); err != nil {
 		return nil, err
 	}
 	handle, err := s.newHandle(c, 0)
 	if err != nil {
 		return nil, err
 	}
-	cluster, err := s.clusterForBorrows(c, ask)
+	cluster, err := s.clusterForBorrows(c, checkout)
 	if err != nil {
 		return nil, err
 	}
-	sent := spelling.SentNamesOf(ask)
-	ask.Holder = holder(handle)
-	c.setMayRevoke(ask)
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}})
+	sent := spelling.SentNamesOf(checkout)
+	checkout.Holder = hashHandle(handle)
+	c.setMayRevoke(checkout)
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
 	if err != nil {
-		o, handle, err = s.checkoutAlone(c, ask, err)
+		outcome, handle, err = s.checkoutWhileIsolated(c, checkout, err)
 	}
 	if err != nil {
-		return nil, s.withMachines(c, ask, s.withQueueAdvice(err))
+		return nil, s.withMovableHosts(c, checkout, s.withQueueAdvice(err))
 	}
-	done, err := s.granted(c, cluster, sent, handle, o)
+	result, err := s.checkoutResult(c, cluster, sent, handle, outcome)
 	if err != nil {
 		return nil, err
 	}
-	s.describeMove(c, ask, o, done.Lease)
-	if err := s.addSeatValues(c, o.Index, done.Lease); err != nil {
+	s.describeMove(c, checkout, outcome, result.Lease)
+	if err := s.addSeatValues(c, outcome.Index, result.Lease); err != nil {
 		return nil, err
 	}
-	return s.withProof(c, c.granted(done), o)
+	return s.withProof(c, c.checkoutResponse(result), outcome)
 }
 
 // setMayRevoke tells the state machine whether the caller of a move could also revoke the user's borrow (rule K13).
-func (c *call) setMayRevoke(ask *fsmpb.Checkout) { ask.MayRevoke = ask.Move && c.principal.MayRevoke() }
+func (c *call) setMayRevoke(checkout *fsmpb.Checkout) {
+	checkout.MayRevoke = checkout.Move && c.principal.MayRevoke()
+}
 
 // addSeatValues gives a lease that was granted at an index the values of its shared resources (rule V6).
 // They are not part of the outcome, which the state remembers. The lease may be nil.
@@ -134,26 +136,26 @@ func (s *service) addSeatValues(c *call, index uint64, lease *apiv1.Lease) error
 	return nil
 }
 
-// granted builds the response for a new lease or ticket, with its Location header.
-func (c *call) granted(done apiv1.CheckoutDone) *answer {
+// checkoutResponse builds the response for a new lease or ticket, with its Location header.
+func (c *call) checkoutResponse(result apiv1.CheckoutDone) *response {
 	switch {
 	case c.dryRun:
-		return ok(done)
-	case done.Lease != nil:
-		c.header.Set("Location", "/v1/leases/"+strconv.FormatUint(done.Lease.ID, 10))
-		return &answer{http.StatusCreated, done}
+		return okResponse(result)
+	case result.Lease != nil:
+		c.header.Set("Location", "/v1/leases/"+strconv.FormatUint(result.Lease.ID, 10))
+		return &response{http.StatusCreated, result}
 	default:
-		c.header.Set("Location", "/v1/tickets/"+strconv.FormatUint(done.Ticket.ID, 10))
-		return &answer{http.StatusAccepted, done}
+		c.header.Set("Location", "/v1/tickets/"+strconv.FormatUint(result.Ticket.ID, 10))
+		return &response{http.StatusAccepted, result}
 	}
 }
 
 // clusterForBorrows returns the cluster id that borrow tokens need, or "" if none of the checkouts
 // is a borrow.
-func (s *service) clusterForBorrows(c *call, asks ...*fsmpb.Checkout) (string, error) {
-	for _, ask := range asks {
-		if ask.GetBorrowDays() > 0 {
-			v, err := s.identity(c)
+func (s *service) clusterForBorrows(c *call, checkouts ...*fsmpb.Checkout) (string, error) {
+	for _, checkout := range checkouts {
+		if checkout.GetBorrowDays() > 0 {
+			v, err := s.localView(c)
 			if err != nil {
 				return "", err
 			}
@@ -163,22 +165,22 @@ func (s *service) clusterForBorrows(c *call, asks ...*fsmpb.Checkout) (string, e
 	return "", nil
 }
 
-// granted converts the outcome of a checkout for the API. It adds the handle and, for a borrow, the
+// checkoutResult converts the outcome of a checkout for the API. It adds the handle and, for a borrow, the
 // signed token.
-func (s *service) granted(
-	c *call, cluster string, sent spelling.SentNames, handle string, o *fsmpb.Outcome,
-) (done apiv1.CheckoutDone, err error) {
-	switch x := o.GetResult().(type) {
+func (s *service) checkoutResult(
+	c *call, cluster string, sent spelling.SentNames, handle string, outcome *fsmpb.Outcome,
+) (out apiv1.CheckoutDone, err error) {
+	switch x := outcome.GetResult().(type) {
 	case *fsmpb.Outcome_Lease:
 		lease := convert.Lease(x.Lease)
 		lease.Handle = c.visibleHandle(handle)
 		lease.Client = sent.HostName(lease.Client)
 		if lease.Borrow && !c.dryRun {
-			if err := s.signBorrow(c, o, sent.BorrowToken(cluster, x.Lease), &lease); err != nil {
-				return done, unsigned(o, lease.ID, err)
+			if err := s.signBorrow(c, outcome, sent.BorrowToken(cluster, x.Lease), &lease); err != nil {
+				return out, unsignedBorrowProblem(outcome, lease.ID, err)
 			}
 		}
-		done.Lease = &lease
+		out.Lease = &lease
 	case *fsmpb.Outcome_Ticket:
 		ticket := convert.Ticket(x.Ticket)
 		// If the user was already waiting on another client, the handle stays with that client.
@@ -186,49 +188,49 @@ func (s *service) granted(
 		if ticket.Client == sent.Client {
 			ticket.Handle = c.visibleHandle(handle)
 		}
-		done.Ticket = &ticket
+		out.Ticket = &ticket
 	default:
-		return done, fmt.Errorf("the checkout at index %d has an unexpected result of type %T", o.GetIndex(), x)
+		return out, fmt.Errorf("the checkout at index %d has an unexpected result of type %T", outcome.GetIndex(), x)
 	}
-	return done, nil
+	return out, nil
 }
 
-// unsigned returns the problem for a borrow that was granted but could not be signed. The write
+// unsignedBorrowProblem returns the problem for a borrow that was granted but could not be signed. The write
 // succeeded, so it reports an unknown outcome instead of a failure. A retry returns the token.
-func unsigned(o *fsmpb.Outcome, lease uint64, err error) error {
+func unsignedBorrowProblem(outcome *fsmpb.Outcome, lease uint64, err error) error {
 	p := problems.Newf(apiv1.CodeOutcomeUnknown,
-		"The request was applied at index %d, but the token of lease %d could not be signed.", o.GetIndex(), lease)
+		"The request was applied at index %d, but the token of lease %d could not be signed.", outcome.GetIndex(), lease)
 	p.Cause = fmt.Errorf("sign the borrow of lease %d: %w", lease, err)
 	return p
 }
 
-func (s *service) explainCheckout(c *call) (*answer, error) {
+func (s *service) explainCheckout(c *call) (*response, error) {
 	c.query.Text("address", request.CheckAddress)
-	ask := readCheckout(c.form)
+	checkout := readCheckout(c.form)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	if err := s.preparePoolChoice(c, ask); err != nil {
+	if err := s.preparePoolChoice(c, checkout); err != nil {
 		return nil, err
 	}
 	if c.principal.Scoped() {
-		c.reach = &fsm.Reach{Right: roles.MayReadSeats, Pool: ask.Pool, Choice: ask.Choice, User: names.Key(ask.User)}
+		c.scopeTarget = &fsm.Reach{Right: roles.MayReadSeats, Pool: checkout.Pool, Choice: checkout.Choice, User: names.Key(checkout.User)}
 	}
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	spelling.NormaliseCheckout(v, ask)
-	s.addExplainOrigin(c, v, ask)
-	c.setMayRevoke(ask)
+	spelling.NormaliseCheckout(v, checkout)
+	s.addExplainOrigin(c, v, checkout)
+	c.setMayRevoke(checkout)
 	// The holder doesn't affect the decision, so a dummy will do.
-	ask.Holder = make([]byte, seats.HolderSize)
-	if ask.Choice != nil {
-		return s.explainChoice(c, v, ask)
+	checkout.Holder = make([]byte, seats.HolderSize)
+	if checkout.Choice != nil {
+		return s.explainChoice(c, v, checkout)
 	}
-	conditions, err := v.Explain(ask, c.actor, s.Node.Wall().UnixMilli())
+	conditions, err := v.Explain(checkout, c.actor, s.Node.Wall().UnixMilli())
 	if err != nil {
 		return nil, request.MalformedField("body", err.Error())
 	}
-	return ok(convert.Explanation(conditions)), nil
+	return okResponse(convert.Explanation(conditions)), nil
 }

@@ -14,91 +14,91 @@ import (
 )
 
 // bulk runs many checkouts, renewals and returns as one write.
-func (s *service) bulk(c *call) (*answer, error) {
-	b := readBulk(c.form)
+func (s *service) bulk(c *call) (*response, error) {
+	batch := readBulk(c.form)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	if err := s.checkAdopted(c, b.asks...); err != nil {
+	if err := s.checkFieldsSupported(c, batch.checkouts...); err != nil {
 		return nil, err
 	}
-	if err := s.preparePoolChoice(c, b.asks...); err != nil {
+	if err := s.preparePoolChoice(c, batch.checkouts...); err != nil {
 		return nil, err
 	}
-	if len(b.items) > 1 {
-		if err := s.spend(c, len(b.items)); err != nil {
+	if len(batch.items) > 1 {
+		if err := s.chargeRateLimit(c, len(batch.items)); err != nil {
 			return nil, err
 		}
 	}
-	for i, ask := range b.asks {
-		if ask == nil {
+	for i, checkout := range batch.checkouts {
+		if checkout == nil {
 			continue
 		}
 		handle, err := s.newHandle(c, i)
 		if err != nil {
 			return nil, err
 		}
-		b.handles[i] = handle
-		ask.Holder = holder(handle)
-		b.sent[i] = spelling.SentNamesOf(ask)
-		c.setMayRevoke(ask)
+		batch.handles[i] = handle
+		checkout.Holder = hashHandle(handle)
+		batch.sentNames[i] = spelling.SentNamesOf(checkout)
+		c.setMayRevoke(checkout)
 	}
-	cluster, err := s.clusterForBorrows(c, b.asks...)
+	cluster, err := s.clusterForBorrows(c, batch.checkouts...)
 	if err != nil {
 		return nil, err
 	}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_Bulk{Bulk: &fsmpb.Bulk{Items: b.items}}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_Bulk{Bulk: &fsmpb.Bulk{Items: batch.items}}})
 	if err != nil {
 		return nil, err
 	}
-	outcomes := o.GetBulk().GetOutcomes()
-	if len(outcomes) != len(b.items) {
+	outcomes := outcome.GetBulk().GetOutcomes()
+	if len(outcomes) != len(batch.items) {
 		return nil, fmt.Errorf("a bulk request of %d items has %d outcomes at index %d",
-			len(b.items), len(outcomes), o.Index)
+			len(batch.items), len(outcomes), outcome.Index)
 	}
-	done := apiv1.BulkDone{Results: make([]apiv1.BulkResult, len(outcomes))}
-	for i, each := range outcomes {
-		if done.Results[i], err = s.bulkResult(c, cluster, b, i, each); err != nil {
+	out := apiv1.BulkDone{Results: make([]apiv1.BulkResult, len(outcomes))}
+	for i, itemOutcome := range outcomes {
+		if out.Results[i], err = s.bulkResult(c, cluster, batch, i, itemOutcome); err != nil {
 			return nil, err
 		}
-		if err := s.addSeatValues(c, o.Index, done.Results[i].Lease); err != nil {
+		if err := s.addSeatValues(c, outcome.Index, out.Results[i].Lease); err != nil {
 			return nil, err
 		}
 	}
-	return ok(done), nil
+	return okResponse(out), nil
 }
 
 // bulkItems holds the items of a bulk request, in order. The other slices run parallel to items,
 // and are only filled in for checkouts.
 type bulkItems struct {
-	items   []*fsmpb.Body
-	asks    []*fsmpb.Checkout
-	handles []string
-	sent    []spelling.SentNames
+	items     []*fsmpb.Body
+	checkouts []*fsmpb.Checkout
+	handles   []string
+	sentNames []spelling.SentNames
 }
 
 func readBulk(f *request.Form) *bulkItems {
-	b := new(bulkItems)
+	batch := new(bulkItems)
 	f.Array("items", fsm.MaxBulk, func(path string, value any) {
 		f.ParseObject("items", path, value, func(inner *request.Form) {
-			item, ask := readBulkItem(inner)
-			b.items = append(b.items, item)
-			b.asks = append(b.asks, ask)
-			b.handles = append(b.handles, "")
-			b.sent = append(b.sent, spelling.SentNames{})
+			item, checkout := readBulkItem(inner)
+			batch.items = append(batch.items, item)
+			batch.checkouts = append(batch.checkouts, checkout)
+			batch.handles = append(batch.handles, "")
+			batch.sentNames = append(batch.sentNames, spelling.SentNames{})
 		})
 	})
-	if len(b.items) == 0 && len(f.Faults) == 0 {
+	if len(batch.items) == 0 && len(f.Faults) == 0 {
 		f.Rejectf("items", "items: at least one item is required")
 	}
-	return b
+	return batch
 }
 
-func readBulkItem(f *request.Form) (item *fsmpb.Body, ask *fsmpb.Checkout) {
+func readBulkItem(f *request.Form) (item *fsmpb.Body, checkout *fsmpb.Checkout) {
 	item = new(fsmpb.Body)
 	f.Object("checkout", func(inner *request.Form) {
-		ask = readCheckout(inner)
-		item.Kind = &fsmpb.Body_Checkout{Checkout: ask}
+		checkout = readCheckout(inner)
+		item.Kind = &fsmpb.Body_Checkout{Checkout: checkout}
 	})
 	f.Object("renew", func(inner *request.Form) {
 		renewal := readRenewal(inner)
@@ -112,21 +112,21 @@ func readBulkItem(f *request.Form) (item *fsmpb.Body, ask *fsmpb.Checkout) {
 	if len(f.Fields) != 1 {
 		f.Rejectf("items", "it has %d fields, but must have exactly one of checkout, renew and check_in", len(f.Fields))
 	}
-	return item, ask
+	return item, checkout
 }
 
 func (s *service) bulkResult(
-	c *call, cluster string, b *bulkItems, i int, o *fsmpb.Outcome,
+	c *call, cluster string, batch *bulkItems, i int, outcome *fsmpb.Outcome,
 ) (r apiv1.BulkResult, err error) {
-	if o.Refusal != nil {
-		p := problems.FromRefusal(o.Refusal).Body(c.writer.id)
+	if outcome.Refusal != nil {
+		p := problems.FromRefusal(outcome.Refusal).Body(c.writer.id)
 		return apiv1.BulkResult{Problem: &p}, nil
 	}
-	if b.asks[i] != nil {
-		done, err := s.granted(c, cluster, b.sent[i], b.handles[i], o)
+	if batch.checkouts[i] != nil {
+		done, err := s.checkoutResult(c, cluster, batch.sentNames[i], batch.handles[i], outcome)
 		return apiv1.BulkResult{Lease: done.Lease, Ticket: done.Ticket}, err
 	}
-	switch x := o.GetResult().(type) {
+	switch x := outcome.GetResult().(type) {
 	case *fsmpb.Outcome_Lease:
 		renewed := convert.Renewal(x.Lease)
 		r.Renewed = &renewed

@@ -7,18 +7,18 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-func (s *service) setClock(c *call) (*answer, error) {
-	set := &fsmpb.SetClock{Forward: c.form.Has("forward") && c.form.Bool("forward")}
+func (s *service) setClock(c *call) (*response, error) {
+	command := &fsmpb.SetClock{Forward: c.form.Has("forward") && c.form.Bool("forward")}
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_SetClock{SetClock: set}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_SetClock{SetClock: command}})
 	if err != nil {
 		return nil, err
 	}
-	x := o.GetClockSet()
-	return ok(apiv1.ClockSet{
-		From: time.UnixMilli(x.GetFromMs()).UTC(), To: time.UnixMilli(x.GetToMs()).UTC(),
-		Contracts: x.GetContracts(), Borrows: x.GetBorrows(),
+	result := outcome.GetClockSet()
+	return okResponse(apiv1.ClockSet{
+		From: time.UnixMilli(result.GetFromMs()).UTC(), To: time.UnixMilli(result.GetToMs()).UTC(),
+		Contracts: result.GetContracts(), Borrows: result.GetBorrows(),
 	}), nil
 }

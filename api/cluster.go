@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-func (s *service) listMembers(c *call) (*answer, error) {
+func (s *service) listMembers(c *call) (*response, error) {
 	list, err := s.Node.Members(c.ctx)
 	if err != nil {
 		return nil, err
@@ -22,12 +22,12 @@ func (s *service) listMembers(c *call) (*answer, error) {
 	if list.Members == nil {
 		list.Members = []apiv1.Member{}
 	}
-	return ok(list), nil
+	return okResponse(list), nil
 }
 
-func (s *service) listEndpoints(c *call) (*answer, error) {
+func (s *service) listEndpoints(c *call) (*response, error) {
 	if s.PublicURL != "" {
-		return ok(apiv1.EndpointList{Endpoints: []string{s.PublicURL}}), nil
+		return okResponse(apiv1.EndpointList{Endpoints: []string{s.PublicURL}}), nil
 	}
 	list, err := s.Node.Members(c.ctx)
 	if err != nil {
@@ -39,21 +39,23 @@ func (s *service) listEndpoints(c *call) (*answer, error) {
 			out.Endpoints = append(out.Endpoints, m.HTTP)
 		}
 	}
-	return ok(out), nil
+	return okResponse(out), nil
 }
 
-func (s *service) removeMember(c *call) (*answer, error) { return changeMember(c, s.Node.RemoveMember) }
+func (s *service) removeMember(c *call) (*response, error) {
+	return changeMember(c, s.Node.RemoveMember)
+}
 
-func (s *service) replaceMember(c *call) (*answer, error) {
+func (s *service) replaceMember(c *call) (*response, error) {
 	return changeMember(c, s.Node.ReplaceMember)
 }
 
-func changeMember(c *call, change func(context.Context, string, roles.Principal) error) (*answer, error) {
+func changeMember(c *call, change func(context.Context, string, roles.Principal) error) (*response, error) {
 	id := c.PathValue("id")
-	return done(change(c.ctx, id, c.principal))
+	return membershipResponse(change(c.ctx, id, c.principal))
 }
 
-func (s *service) transferLeadership(c *call) (*answer, error) {
+func (s *service) transferLeadership(c *call) (*response, error) {
 	to := ""
 	if c.form.Has("to") {
 		to = c.form.Text("to", request.CheckNodeID)
@@ -61,24 +63,24 @@ func (s *service) transferLeadership(c *call) (*answer, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return done(s.Node.TransferLeadership(c.ctx, to, c.principal))
+	return membershipResponse(s.Node.TransferLeadership(c.ctx, to, c.principal))
 }
 
-func (s *service) listGossipKeys(c *call) (*answer, error) {
+func (s *service) listGossipKeys(c *call) (*response, error) {
 	list, err := s.Node.GossipKeys(c.ctx)
 	if err != nil {
 		return nil, err
 	}
-	return ok(list), nil
+	return okResponse(list), nil
 }
 
-func (s *service) rotateGossipKey(c *call) (*answer, error) {
+func (s *service) rotateGossipKey(c *call) (*response, error) {
 	rotated, err := s.Node.RotateGossipKey(c.ctx, c.principal)
 	if err != nil {
 		return nil, problems.AsUnknownOutcome(err,
 			"Send the request again. If a rotation is in progress, the request continues it.")
 	}
-	return ok(rotated), nil
+	return okResponse(rotated), nil
 }
 
 // Limits and default for the lifetime of a join token, in seconds.
@@ -87,7 +89,7 @@ const (
 	defaultJoinTTL         = 3600
 )
 
-func (s *service) createJoinToken(c *call) (*answer, error) {
+func (s *service) createJoinToken(c *call) (*response, error) {
 	node := c.form.Text("node", request.CheckNodeID)
 	ttl := uint64(defaultJoinTTL)
 	if c.form.Has("ttl_seconds") {
@@ -96,71 +98,71 @@ func (s *service) createJoinToken(c *call) (*answer, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	lasts := time.Duration(ttl) * time.Second
+	lifetime := time.Duration(ttl) * time.Second
 	if end := c.principal.ExpiryMs; end != 0 {
-		lasts = min(lasts, time.UnixMilli(end).Sub(s.Node.Wall()))
+		lifetime = min(lifetime, time.UnixMilli(end).Sub(s.Node.Wall()))
 	}
-	token, expires, err := s.Node.SignJoinToken(c.ctx, node, lasts)
+	token, expires, err := s.Node.SignJoinToken(c.ctx, node, lifetime)
 	if err != nil {
 		return nil, err
 	}
-	s.noteAccess(c, trail.AccessJoin, node)
-	return ok(apiv1.JoinToken{Node: node, Token: token, Expires: expires}), nil
+	s.recordAccess(c, trail.AccessJoin, node)
+	return okResponse(apiv1.JoinToken{Node: node, Token: token, Expires: expires}), nil
 }
 
-func (s *service) leaveCluster(c *call) (*answer, error) {
-	return done(s.Node.Leave(c.ctx, c.principal))
+func (s *service) leaveCluster(c *call) (*response, error) {
+	return membershipResponse(s.Node.Leave(c.ctx, c.principal))
 }
 
-// done builds the response to a membership or leadership change. Such a change is safe to repeat.
-func done(err error) (*answer, error) {
-	return &answer{status: http.StatusNoContent}, problems.AsUnknownOutcome(err,
+// membershipResponse builds the response to a membership or leadership change. Such a change is safe to repeat.
+func membershipResponse(err error) (*response, error) {
+	return &response{status: http.StatusNoContent}, problems.AsUnknownOutcome(err,
 		"Check the list of members, and send the request again if it is still needed.")
 }
 
-func (s *service) getStatus(c *call) (*answer, error) {
-	x := s.Node.Status(c.ctx)
-	x.PublicURL = s.PublicURL
+func (s *service) getStatus(c *call) (*response, error) {
+	status := s.Node.Status(c.ctx)
+	status.PublicURL = s.PublicURL
 	if scope := c.principal.Scope; (scope.Customer == "" || scope.Site != "") && s.Node.View().CallerQuotaCustomer(scope) == "" {
-		return ok(x), nil
+		return okResponse(status), nil
 	}
 	// A customer sees only whether the node is ready and where the leader is. The other details are for
 	// the vendor (rule M7).
-	shown := apiv1.NodeStatus{
-		ID:         x.ID,
-		Version:    x.Version,
-		Cluster:    x.Cluster,
-		Role:       x.Role,
-		Ready:      x.Ready,
-		HTTP:       x.HTTP,
-		PublicURL:  x.PublicURL,
-		Leader:     x.Leader,
-		LeaderHTTP: x.LeaderHTTP,
+	brief := apiv1.NodeStatus{
+		ID:         status.ID,
+		Version:    status.Version,
+		Cluster:    status.Cluster,
+		Role:       status.Role,
+		Ready:      status.Ready,
+		HTTP:       status.HTTP,
+		PublicURL:  status.PublicURL,
+		Leader:     status.Leader,
+		LeaderHTTP: status.LeaderHTTP,
 		State: apiv1.StateSummary{
-			Index:  x.State.Index,
-			Term:   x.State.Term,
-			Digest: x.State.Digest,
-			Clock:  x.State.Clock,
+			Index:  status.State.Index,
+			Term:   status.State.Term,
+			Digest: status.State.Digest,
+			Clock:  status.State.Clock,
 		},
 		Brief: true,
 	}
-	if !noun.SupportsPartitionGrace(x) {
-		shown.History = &apiv1.HistoryReach{KeepsRenewals: true}
+	if !noun.SupportsPartitionGrace(status) {
+		brief.History = &apiv1.HistoryReach{KeepsRenewals: true}
 	}
-	return ok(shown), nil
+	return okResponse(brief), nil
 }
 
-func (s *service) getHealth(c *call) (*answer, error) {
-	home, _ := s.isHome(c)
-	return ok(apiv1.Health{Status: apiv1.HealthStatusOk, Home: home}), nil
+func (s *service) getHealth(c *call) (*response, error) {
+	home, _ := s.isAtCallerSite(c)
+	return okResponse(apiv1.Health{Status: apiv1.HealthStatusOk, Home: home}), nil
 }
 
-func (s *service) getReadiness(*call) (*answer, error) {
+func (s *service) getReadiness(*call) (*response, error) {
 	err := s.Node.Ready()
 	var known NodeError
 	switch {
 	case err == nil:
-		return ok(apiv1.Health{Status: apiv1.HealthStatusOk}), nil
+		return okResponse(apiv1.Health{Status: apiv1.HealthStatusOk}), nil
 	case errors.As(err, &known):
 		return nil, err
 	}
@@ -170,6 +172,6 @@ func (s *service) getReadiness(*call) (*answer, error) {
 	return nil, p
 }
 
-func (s *service) getDocument(*call) (*answer, error) {
-	return ok(document{"application/yaml", OpenAPI}), nil
+func (s *service) getDocument(*call) (*response, error) {
+	return okResponse(encodedBody{"application/yaml", OpenAPI}), nil
 }

@@ -16,10 +16,10 @@ import (
 // This file translates between the names by which callers know contracts and the keys under which
 // the state keeps them (rule V2). Handlers see only keys.
 
-// latest returns a view at the request's consistency. If there is none, it returns the node's own,
+// latestView returns a view at the request's consistency. If there is none, it returns the node's own,
 // and leaves the error to the read or write that follows.
-func (s *service) latest(c *call) *fsm.View {
-	if v, _, err := s.Node.Read(c.ctx, c.read); err == nil {
+func (s *service) latestView(c *call) *fsm.View {
+	if v, _, err := s.Node.Read(c.ctx, c.consistency); err == nil {
 		return v
 	}
 	return s.Node.View()
@@ -33,15 +33,15 @@ func (s *service) contractKey(c *call, name string) (string, error) {
 	v := s.Node.View()
 	if _, found := v.Contract(name); v.HasVendorRecords() || !found {
 		// The contract, or another with its id, may just have been loaded through another node.
-		v = s.latest(c)
+		v = s.latestView(c)
 	}
-	key, refused := v.ContractKey(c.principal, name)
+	key, refusal := v.ContractKey(c.principal, name)
 	switch {
-	case refused != nil:
-		return "", problems.FromRefusal(refused)
+	case refusal != nil:
+		return "", problems.FromRefusal(refusal)
 	case c.requestKey != "" && !v.Follows(rules.VendorsAreMany) && strings.Contains(key, ":"):
 		// Older versions would refuse such a command for another reason, and so diverge.
-		return "", noContract(name)
+		return "", contractNotFound(name)
 	}
 	return key, nil
 }
@@ -51,8 +51,8 @@ func (s *service) resolveRequest(c *call, rt *route) error {
 	if strings.HasPrefix(rt.path, "/v1/contracts/{id}") {
 		key, err := s.contractKey(c, c.PathValue("id"))
 		c.SetPathValue("id", key)
-		if c.reach != nil {
-			c.reach.Contract = key
+		if c.scopeTarget != nil {
+			c.scopeTarget.Contract = key
 		}
 		return err
 	}
@@ -90,8 +90,8 @@ func (s *service) resolvePool(c *call, command *fsmpb.PutPool) (err error) {
 		return nil
 	}
 	sibling := ""
-	if now, refused := v.Pool(p.Name); refused == nil && !command.Create {
-		sibling = now.Contract
+	if current, refusal := v.Pool(p.Name); refusal == nil && !command.Create {
+		sibling = current.Contract
 	}
 	if p.Contract, err = s.siblingKey(c, sibling, p.Contract); err != nil {
 		return err
@@ -117,9 +117,9 @@ func (s *service) siblingKey(c *call, sibling, name string) (string, error) {
 
 // nameContracts replaces the keys in an answer with the names by which the caller knows the
 // contracts.
-func (s *service) nameContracts(c *call, a *answer) {
+func (s *service) nameContracts(c *call, resp *response) {
 	v := s.Node.View()
-	if a == nil || !v.HasVendorRecords() {
+	if resp == nil || !v.HasVendorRecords() {
 		return
 	}
 	name := v.ContractNames(c.principal)
@@ -128,44 +128,46 @@ func (s *service) nameContracts(c *call, a *answer) {
 	request := func(x *apiv1.LicenseRequest) { x.Contract = name(x.Contract) }
 	pool := func(x *apiv1.Pool) {
 		x.Definition.Contract = name(x.Definition.Contract)
-		each(x.Definition.MoreContracts, func(key *string) { *key = name(*key) })
+		editEach(x.Definition.MoreContracts, func(key *string) { *key = name(*key) })
 		if x.Supply != nil {
-			each(x.Supply.Contracts, func(y *apiv1.PoolContract) { y.Contract = name(y.Contract) })
+			editEach(x.Supply.Contracts, func(y *apiv1.PoolContract) { y.Contract = name(y.Contract) })
 		}
 	}
 	share := func(x *apiv1.Share) { x.Contract = name(x.Contract) }
 	customer := func(x *apiv1.Customer) { x.Contract = name(x.Contract) }
-	edited(a, contract)
-	edited(a, instance)
-	edited(a, request)
-	edited(a, pool)
-	edited(a, share)
-	edited(a, func(x *apiv1.ContractList) { each(x.Contracts, contract) })
-	edited(a, func(x *apiv1.InstanceList) { each(x.Instances, instance) })
-	edited(a, func(x *apiv1.LicenseRequestList) { each(x.Requests, request) })
-	edited(a, func(x *apiv1.PoolList) { each(x.Pools, pool) })
-	edited(a, func(x *apiv1.PoolChange) { pool(&x.Pool) })
-	edited(a, func(x *apiv1.PoolBatchResult) { each(x.Pools, func(y *apiv1.PoolChange) { pool(&y.Pool) }) })
-	edited(a, func(x *apiv1.CustomerSetup) { x.Contract = name(x.Contract); each(x.Pools, pool) })
-	edited(a, customer)
-	edited(a, func(x *apiv1.CustomerList) { each(x.Customers, customer) })
-	edited(a, func(x *apiv1.ShareList) { each(x.Shares, share) })
-	edited(a, func(x *apiv1.ContractUsage) { x.Contract = name(x.Contract) })
-	edited(a, func(x *apiv1.Responsible) { x.Contract = name(x.Contract) })
-	edited(a, func(x *apiv1.NoticeList) { each(x.Notices, func(n *apiv1.Notice) { n.Contract = name(n.Contract) }) })
+	editBody(resp, contract)
+	editBody(resp, instance)
+	editBody(resp, request)
+	editBody(resp, pool)
+	editBody(resp, share)
+	editBody(resp, func(x *apiv1.ContractList) { editEach(x.Contracts, contract) })
+	editBody(resp, func(x *apiv1.InstanceList) { editEach(x.Instances, instance) })
+	editBody(resp, func(x *apiv1.LicenseRequestList) { editEach(x.Requests, request) })
+	editBody(resp, func(x *apiv1.PoolList) { editEach(x.Pools, pool) })
+	editBody(resp, func(x *apiv1.PoolChange) { pool(&x.Pool) })
+	editBody(resp, func(x *apiv1.PoolBatchResult) { editEach(x.Pools, func(y *apiv1.PoolChange) { pool(&y.Pool) }) })
+	editBody(resp, func(x *apiv1.CustomerSetup) { x.Contract = name(x.Contract); editEach(x.Pools, pool) })
+	editBody(resp, customer)
+	editBody(resp, func(x *apiv1.CustomerList) { editEach(x.Customers, customer) })
+	editBody(resp, func(x *apiv1.ShareList) { editEach(x.Shares, share) })
+	editBody(resp, func(x *apiv1.ContractUsage) { x.Contract = name(x.Contract) })
+	editBody(resp, func(x *apiv1.Responsible) { x.Contract = name(x.Contract) })
+	editBody(resp, func(x *apiv1.NoticeList) {
+		editEach(x.Notices, func(n *apiv1.Notice) { n.Contract = name(n.Contract) })
+	})
 }
 
-// edited changes an answer's body if it has the type T.
-func edited[T any](a *answer, change func(*T)) {
-	if _, is := a.body.(T); !is {
+// editBody changes an answer's body if it has the type T.
+func editBody[T any](resp *response, change func(*T)) {
+	if _, ok := resp.body.(T); !ok {
 		return
 	}
-	body := a.body.(T)
+	body := resp.body.(T)
 	change(&body)
-	a.body = body
+	resp.body = body
 }
 
-func each[T any](list []T, change func(*T)) {
+func editEach[T any](list []T, change func(*T)) {
 	for i := range list {
 		change(&list[i])
 	}

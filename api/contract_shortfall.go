@@ -17,16 +17,16 @@ func shortfallsOf(v *fsm.View, p roles.Principal, list []accounts.ContractStatus
 	}
 	found := map[string][]apiv1.Shortfall{}
 	seen := map[string]bool{}
-	for _, c := range list {
-		if seen[c.Customer()] {
+	for _, contract := range list {
+		if seen[contract.Customer()] {
 			continue
 		}
-		seen[c.Customer()] = true
-		for _, x := range pooling.Shortfalls(&v.Tables, c.Customer()) {
-			obstacle := pooling.ObstacleOf(&v.Tables, x)
+		seen[contract.Customer()] = true
+		for _, shortfall := range pooling.Shortfalls(&v.Tables, contract.Customer()) {
+			obstacle := pooling.ObstacleOf(&v.Tables, shortfall)
 			out := apiv1.Shortfall{
-				Product: x.Product, Bought: x.Bought, Usable: x.Usable, Cause: obstacle.Cause,
-				Units: v.ContractNamed(obstacle.Contract).Doc.Terms[x.Product].Uses != "",
+				Product: shortfall.Product, Bought: shortfall.Bought, Usable: shortfall.Usable, Cause: obstacle.Cause,
+				Units: v.ContractNamed(obstacle.Contract).Doc.Terms[shortfall.Product].Uses != "",
 			}
 			if obstacle.Pool != nil {
 				out.Pool = obstacle.Pool.Name

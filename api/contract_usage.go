@@ -15,28 +15,28 @@ import (
 const monthLayout = "2006-01"
 
 // getContractUsage returns a contract's use in one month, with a signed copy for billing.
-func (s *service) getContractUsage(c *call) (*answer, error) {
-	from, until := s.countedMonth(c)
+func (s *service) getContractUsage(c *call) (*response, error) {
+	from, until := s.readMeteredMonth(c)
 	id := c.PathValue("id")
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	x, found := v.ContractOrShelved(id)
+	contract, found := v.ContractOrShelved(id)
 	if !found {
-		return nil, noContract(id)
+		return nil, contractNotFound(id)
 	}
-	page := convert.UsageReport(v, x, from, until)
+	report := convert.UsageReport(v, contract, from, until)
 	out := apiv1.ContractUsage{
-		Contract:     x.Key(),
-		From:         page.From,
-		Until:        page.Until,
-		SetBack:      page.SetBack,
-		DetailedFrom: page.DetailedFrom,
+		Contract:     contract.Key(),
+		From:         report.From,
+		Until:        report.Until,
+		SetBack:      report.SetBack,
+		DetailedFrom: report.DetailedFrom,
 	}
 	out.Products = map[string]apiv1.PeakUsage{}
 	out.Areas = map[string]apiv1.PeakUsage{}
-	for name, used := range page.Products {
+	for name, used := range report.Products {
 		out.Products[name] = apiv1.PeakUsage{
 			Peak:            used.Peak,
 			Overdraft:       used.Overdraft,
@@ -48,32 +48,32 @@ func (s *service) getContractUsage(c *call) (*answer, error) {
 			FreedDark:       used.FreedDark,
 		}
 	}
-	for name, used := range page.Areas {
+	for name, used := range report.Areas {
 		out.Areas[name] = apiv1.PeakUsage{Peak: used.Peak, Overdraft: used.Overdraft}
 	}
 	out.ClockSetbacks = convert.ClockSetbacks(v.ClockSetbacks().InMonth(base.MonthOf(from)))
-	if out.Document, err = s.Node.Sign(v, page.Plain().Sign); err == nil {
-		out.Proof, err = s.prove(c, v, x.Key(), "", []byte(out.Document))
+	if out.Document, err = s.Node.Sign(v, report.Plain().Sign); err == nil {
+		out.Proof, err = s.signProof(c, v, contract.Key(), "", []byte(out.Document))
 	}
-	if err == nil && page.DetailedFrom != nil {
-		out.FullDocument, err = s.Node.Sign(v, page.Sign)
+	if err == nil && report.DetailedFrom != nil {
+		out.FullDocument, err = s.Node.Sign(v, report.Sign)
 	}
-	return ok(out), err
+	return okResponse(out), err
 }
 
-// countedMonth returns the requested month, cut to the period between the start of metering and
+// readMeteredMonth returns the requested month, cut to the period between the start of metering and
 // now.
-func (s *service) countedMonth(c *call) (from, until time.Time) {
+func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
 	// The signed document has whole seconds. Round up, so that the period is not empty for a
 	// cluster that is less than a second old.
 	now := s.Node.Wall().UTC().Add(time.Second - 1).Truncate(time.Second)
 	month := base.MonthOf(now) - 1
-	begun := true
+	hasBegun := true
 	c.query.Text("month", func(field, text string) error {
 		at, err := time.Parse(monthLayout, text)
 		month = base.MonthOf(at)
-		begun = err == nil && at.Year() >= 1970 && !at.After(now)
-		if !begun {
+		hasBegun = err == nil && at.Year() >= 1970 && !at.After(now)
+		if !hasBegun {
 			return fmt.Errorf("%s: %.40q is not the current month or a past month, in the form 2026-12", field, text)
 		}
 		return nil
@@ -83,15 +83,15 @@ func (s *service) countedMonth(c *call) (from, until time.Time) {
 	if until.After(now) {
 		until = now
 	}
-	known := s.Node.View()
-	since, counts := known.MeteredSince()
+	v := s.Node.View()
+	since, isMetered := v.MeteredSince()
 	since = since.Truncate(time.Second)
 	if since.After(from) {
 		from = since
 	}
 	switch {
-	case known.ClusterID() == "", !begun:
-	case !counts:
+	case v.ClusterID() == "", !hasBegun:
+	case !isMetered:
 		c.query.Reject("month",
 			"month: the cluster doesn't record usage yet; "+
 				"it starts a day after all nodes have been upgraded to this version")
@@ -102,20 +102,20 @@ func (s *service) countedMonth(c *call) (from, until time.Time) {
 	return from, until
 }
 
-// noteSetback records that the caller has already seen a higher index than this cluster has
+// recordSetback records that the caller has already seen a higher index than this cluster has
 // reached. That means the cluster was restarted from an older copy of its data.
-func (s *service) noteSetback(c *call, met uint64) {
+func (s *service) recordSetback(c *call, reached uint64) {
 	v := s.Node.View()
-	if last := v.Setback(); c.seen <= met || last != nil && c.seen <= last.Seen {
+	if last := v.Setback(); c.seenIndex <= reached || last != nil && c.seenIndex <= last.Seen {
 		return
 	}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_NoteSetback{NoteSetback: &fsmpb.NoteSetback{Seen: c.seen, Met: met}}}
-	command, err := fsm.NewCommand(c.actor, fmt.Sprintf("setback-%d-%d", c.seen, met), body)
+	body := &fsmpb.Body{Kind: &fsmpb.Body_NoteSetback{NoteSetback: &fsmpb.NoteSetback{Seen: c.seenIndex, Met: reached}}}
+	command, err := fsm.NewCommand(c.actor, fmt.Sprintf("setback-%d-%d", c.seenIndex, reached), body)
 	if err == nil {
 		_, err = s.Node.ProposeFor(c.ctx, c.principal, command)
 	}
 	if err != nil {
 		s.Log.Warn("failed to record that the cluster was restarted from an older copy of its data",
-			"seen", c.seen, "met", met, "reason", err)
+			"seen", c.seenIndex, "met", reached, "reason", err)
 	}
 }

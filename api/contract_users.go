@@ -8,8 +8,8 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// usersBeyond returns how many of today's active users have no license once a loaded revision starts (rule C4).
-func usersBeyond(v *fsm.View, revision *contracts.Contract) map[string]uint64 {
+// unlicensedUsers returns how many of today's active users have no license once a loaded revision starts (rule C4).
+func unlicensedUsers(v *fsm.View, revision *contracts.Contract) map[string]uint64 {
 	group := v.GroupOf(revision.Key())
 	granted := group.UsersAt(max(revision.StartMs(), v.Now.WallMs))
 	// When the last contract ends, the instances stop, and removing users doesn't help.
@@ -23,21 +23,21 @@ func usersBeyond(v *fsm.View, revision *contracts.Contract) map[string]uint64 {
 	return active.Above(granted).Map()
 }
 
-// customerDiffersFrom returns the contracts that only the customer's name keeps apart from one without instances
+// similarContractsOfOtherCustomers returns the contracts that only the customer's name keeps apart from one without instances
 // (rule I8). Hosted customers are meant to be apart, and must not learn of each other (rule M1).
-func customerDiffersFrom(v *fsm.View, p roles.Principal, c *contracts.Contract) (keys []string) {
-	installed := func(x *contracts.Contract) bool { return len(v.InstancesUsing(x.Key(), 0, 1)) > 0 }
-	if c.Doc.Application == "" || p.Scope.Customer != "" || v.IsHosted(c.Customer()) || installed(c) {
+func similarContractsOfOtherCustomers(v *fsm.View, p roles.Principal, contract *contracts.Contract) (keys []string) {
+	hasInstances := func(other *contracts.Contract) bool { return len(v.InstancesUsing(other.Key(), 0, 1)) > 0 }
+	if contract.Doc.Application == "" || p.Scope.Customer != "" || v.IsHosted(contract.Customer()) || hasInstances(contract) {
 		return nil
 	}
-	v.AscendContracts("", func(x *contracts.Contract) bool {
-		alike := x.Vendor == c.Vendor && x.Doc.Application == c.Doc.Application && x.Key() != c.Key()
-		if !alike || x.Customer() == c.Customer() || v.IsHosted(x.Customer()) {
+	v.AscendContracts("", func(other *contracts.Contract) bool {
+		sameApplication := other.Vendor == contract.Vendor && other.Doc.Application == contract.Doc.Application && other.Key() != contract.Key()
+		if !sameApplication || other.Customer() == contract.Customer() || v.IsHosted(other.Customer()) {
 			return true
 		}
-		readable := v.MayReach(p, fsm.Reach{Right: roles.MayReadContracts, Contract: x.Key()})
-		if readable && (!x.HasEnded(v.Now) || installed(x)) {
-			keys = append(keys, x.Key())
+		readable := v.MayReach(p, fsm.Reach{Right: roles.MayReadContracts, Contract: other.Key()})
+		if readable && (!other.HasEnded(v.Now) || hasInstances(other)) {
+			keys = append(keys, other.Key())
 		}
 		return true
 	})

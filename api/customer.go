@@ -21,22 +21,22 @@ func (s *service) customerID(c *call, name string) string {
 		return name
 	}
 	// The customer may just have been renamed through another node.
-	return s.latest(c).CustomerID(name)
+	return s.latestView(c).CustomerID(name)
 }
 
-// queryCustomer is chooseCustomer for the parameter `customer`. It asks no other node, because the rest of the
+// selectCustomerFromQuery is selectCustomer for the parameter `customer`. It asks no other node, because the rest of the
 // request has yet to be validated.
-func (s *service) queryCustomer(c *call) error {
+func (s *service) selectCustomerFromQuery(c *call) error {
 	name := c.query.Text("customer", plain.CheckLine)
 	if name != "" {
 		name = s.Node.View().CustomerID(name)
 	}
-	return cmp.Or(c.chooseCustomer(name), c.query.Err())
+	return cmp.Or(c.selectCustomer(name), c.query.Err())
 }
 
-// chooseCustomer sets the customer that the request is about (rule M1). An empty id means the caller's
+// selectCustomer sets the customer that the request is about (rule M1). An empty id means the caller's
 // own customer, if they have one.
-func (c *call) chooseCustomer(id string) error {
+func (c *call) selectCustomer(id string) error {
 	own := c.principal.Scope.Customer
 	c.customer = cmp.Or(id, own)
 	if own != "" && c.customer != own {
@@ -45,8 +45,8 @@ func (c *call) chooseCustomer(id string) error {
 	return nil
 }
 
-// pathCustomer is chooseCustomer for the customer in the path.
-func (s *service) pathCustomer(c *call) error {
+// selectCustomerFromPath is selectCustomer for the customer in the path.
+func (s *service) selectCustomerFromPath(c *call) error {
 	name := c.PathValue("customer")
 	if err := c.form.Finish(); err != nil {
 		return err
@@ -54,34 +54,34 @@ func (s *service) pathCustomer(c *call) error {
 	if c.principal.Role == roles.Vendor {
 		return problems.Forbidden(c.principal, "a customer may also have the contracts of other vendors")
 	}
-	return c.chooseCustomer(s.customerID(c, name))
+	return c.selectCustomer(s.customerID(c, name))
 }
 
-// viewCustomer returns the customer in the path, and its view.
-func (s *service) viewCustomer(c *call) (*fsm.View, *contracts.Customer, error) {
-	if err := s.pathCustomer(c); err != nil {
+// lookUpCustomer returns the customer in the path, and its view.
+func (s *service) lookUpCustomer(c *call) (*fsm.View, *contracts.Customer, error) {
+	if err := s.selectCustomerFromPath(c); err != nil {
 		return nil, nil, err
 	}
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, nil, err
 	}
-	x, refused := v.FindCustomer(c.customer)
-	if refused != nil {
-		return nil, nil, problems.FromRefusal(refused)
+	customer, refusal := v.FindCustomer(c.customer)
+	if refusal != nil {
+		return nil, nil, problems.FromRefusal(refusal)
 	}
-	return v, x, nil
+	return v, customer, nil
 }
 
-func (s *service) getCustomer(c *call) (*answer, error) {
-	v, x, err := s.viewCustomer(c)
+func (s *service) getCustomer(c *call) (*response, error) {
+	v, customer, err := s.lookUpCustomer(c)
 	if err != nil {
 		return nil, err
 	}
-	return c.tagged(x.Revision(), s.customerOf(v, x)), nil
+	return c.responseWithETag(customer.Revision(), s.customerOf(v, customer)), nil
 }
 
-func (s *service) updateCustomer(c *call) (*answer, error) {
+func (s *service) updateCustomer(c *call) (*response, error) {
 	f := c.form
 	command := new(fsmpb.ChangeCustomer)
 	if f.Has("name") {
@@ -102,20 +102,20 @@ func (s *service) updateCustomer(c *call) (*answer, error) {
 	return s.changeCustomer(c, command)
 }
 
-func (s *service) suspendCustomer(c *call) (*answer, error) {
+func (s *service) suspendCustomer(c *call) (*response, error) {
 	contact := c.form.OptionalText("contact", plain.CheckLine)
 	return s.changeCustomer(c, &fsmpb.ChangeCustomer{
 		State: uint32(contracts.Suspended), Contact: contact, EventMs: c.form.OptionalMillis("event_time"),
 	})
 }
 
-func (s *service) resumeCustomer(c *call) (*answer, error) {
+func (s *service) resumeCustomer(c *call) (*response, error) {
 	command := &fsmpb.ChangeCustomer{State: uint32(contracts.Active), EventMs: c.form.OptionalMillis("event_time")}
 	return s.changeCustomer(c, command)
 }
 
-func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (*answer, error) {
-	if err := s.pathCustomer(c); err != nil {
+func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (*response, error) {
+	if err := s.selectCustomerFromPath(c); err != nil {
 		return nil, err
 	}
 	if command.EventMs != 0 {
@@ -125,19 +125,19 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (*answe
 		}
 	}
 	command.Customer = c.customer
-	body := customerChange(command)
-	o, err := s.decide(c, body)
+	body := changeCustomerCommand(command)
+	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
 	}
-	v := s.viewAfter(c, o)
+	v := s.viewAfter(c, outcome)
 	if c.dryRun {
 		v = v.After(&fsmpb.Command{Actor: c.actor, RequestId: c.requestKey}, body, s.Node.Wall().UnixMilli())
 	}
-	return ok(s.customerOf(v, &contracts.Customer{CustomerRecord: o.GetCustomer()})), nil
+	return okResponse(s.customerOf(v, &contracts.Customer{CustomerRecord: outcome.GetCustomer()})), nil
 }
 
-func customerChange(command *fsmpb.ChangeCustomer) *fsmpb.Body {
+func changeCustomerCommand(command *fsmpb.ChangeCustomer) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_ChangeCustomer{ChangeCustomer: command}}
 }
 

@@ -18,21 +18,21 @@ import (
 )
 
 // exportCustomer streams all that a customer has, with its usage by day (rule M9).
-func (s *service) exportCustomer(c *call) (*answer, error) {
-	v, x, err := s.viewCustomer(c)
+func (s *service) exportCustomer(c *call) (*response, error) {
+	v, customer, err := s.lookUpCustomer(c)
 	if err != nil {
 		return nil, err
 	}
-	return s.streamFromTrail(c, v, "application/json", func(r *trailStream) {
-		s.noteAccess(c, trail.AccessCustomer, x.Customer)
-		out := s.exportOf(v, x)
-		err := s.addUsage(r, v, &out)
-		r.err = cmp.Or(r.err, err)
-		r.line(out)
+	return s.streamFromTrail(c, v, "application/json", func(stream *trailStream) {
+		s.recordAccess(c, trail.AccessCustomer, customer.Customer)
+		out := s.buildExport(v, customer)
+		err := s.addUsage(stream, v, &out)
+		stream.err = cmp.Or(stream.err, err)
+		stream.writeLine(out)
 	})
 }
 
-func (s *service) exportOf(v *fsm.View, x *contracts.Customer) apiv1.CustomerExport {
+func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.CustomerExport {
 	const all = math.MaxInt
 	contract := func(c accounts.ContractStatus) apiv1.Contract { return convert.Contract(v, c, true) }
 	group := func(g *seats.Group) apiv1.Group {
@@ -46,7 +46,7 @@ func (s *service) exportOf(v *fsm.View, x *contracts.Customer) apiv1.CustomerExp
 	}
 	return apiv1.CustomerExport{
 		Exported:  s.Node.Wall().UTC(),
-		Customer:  s.customerOf(v, x),
+		Customer:  s.customerOf(v, customer),
 		Contracts: convert.List(v.Contracts("", all), contract),
 		Pools:     convert.List(v.Pools("", "", all), convert.PoolStatus),
 		Groups:    convert.List(v.Groups("", all), group),
@@ -60,10 +60,10 @@ func (s *service) exportOf(v *fsm.View, x *contracts.Customer) apiv1.CustomerExp
 // addUsage adds the report that the customer's own administrator would get.
 func (s *service) addUsage(r *trailStream, v *fsm.View, out *apiv1.CustomerExport) error {
 	source := s.reportSource(v)
-	source.Covers = ownPools(v, roles.Principal{Scope: roles.Scope{Customer: v.Customer()}})
+	source.Covers = poolHistoryFilter(v, roles.Principal{Scope: roles.Scope{Customer: v.Customer()}})
 	source.Path = r.dir
-	source.Last = r.last
-	source.Yield = func(int) error { return r.yield(func() { r.text(" ") }) }
+	source.Last = r.lastSeq
+	source.Yield = func(int) error { return r.yield(func() { r.writeText(" ") }) }
 	usage, err := source.Answer(report.Question{Kind: "usage", By: "day", Per: string(stats.ByPool)})
 	if err != nil {
 		return err

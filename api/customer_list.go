@@ -15,81 +15,81 @@ import (
 	"github.com/licet/licet/fsm/plain"
 )
 
-// refusalHours is how far back the list of customers counts refusals.
-const refusalHours = 30 * 24
+// recentDenialHours is how far back the list of customers counts refusals.
+const recentDenialHours = 30 * 24
 
-func (s *service) listCustomers(c *call) (*answer, error) {
+func (s *service) listCustomers(c *call) (*response, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()
 	matches := readSearch(c.query)
 	removed := c.query.Bool("removed")
 	only := c.query.Text("only", request.OneOf([]string{"renewals", "trials", "requests", "suspended"}))
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	// The page cursor begins with a renewal date. A customer's name would not do, because the customer
 	// may have renewed since the previous page.
 	found := map[string]*contracts.Customer{}
-	for _, r := range v.Renewals() {
-		x := v.HostedCustomer(r.Contract.Customer())
-		place := fmt.Sprintf("%015d-%s", r.Rank(), r.Contract.Key())
-		listed := (removed || x.State != contracts.Removed) && (matches(x.Name) || matches(x.Customer))
-		if place > after && listed && isAmong(only, v, x, r) {
-			found[place] = x
+	for _, renewal := range v.Renewals() {
+		customer := v.HostedCustomer(renewal.Contract.Customer())
+		cursor := fmt.Sprintf("%015d-%s", renewal.Rank(), renewal.Contract.Key())
+		listed := (removed || customer.State != contracts.Removed) && (matches(customer.Name) || matches(customer.Customer))
+		if cursor > after && listed && passesCustomerFilter(only, v, customer, renewal) {
+			found[cursor] = customer
 		}
 	}
-	places := slices.Sorted(maps.Keys(found))
+	cursors := slices.Sorted(maps.Keys(found))
 	page := apiv1.CustomerList{Customers: []apiv1.Customer{}}
-	if len(places) > limit {
-		places, page.Next = places[:limit], places[limit-1]
+	if len(cursors) > limit {
+		cursors, page.Next = cursors[:limit], cursors[limit-1]
 	}
-	for _, place := range places {
-		page.Customers = append(page.Customers, s.customerOf(v, found[place]))
+	for _, cursor := range cursors {
+		page.Customers = append(page.Customers, s.customerOf(v, found[cursor]))
 	}
-	return ok(page), nil
+	return okResponse(page), nil
 }
 
-// isAmong reports whether a customer with this next renewal passes the filter `only`.
-func isAmong(only string, v *fsm.View, x *contracts.Customer, r fsm.Renewal) bool {
-	switch trial := r.Contract.Doc.TrialDays > 0; only {
+// passesCustomerFilter reports whether a customer with this next renewal passes the filter `only`.
+func passesCustomerFilter(only string, v *fsm.View, customer *contracts.Customer, renewal fsm.Renewal) bool {
+	switch trial := renewal.Contract.Doc.TrialDays > 0; only {
 	case "renewals":
-		return !r.Ended && !trial
+		return !renewal.Ended && !trial
 	case "trials":
-		return !r.Ended && trial
+		return !renewal.Ended && trial
 	case "requests":
-		return openRequests(v.Of(x.Customer)) > 0
+		return countOpenRequests(v.Of(customer.Customer)) > 0
 	case "suspended":
-		return x.State == contracts.Suspended
+		return customer.State == contracts.Suspended
 	}
 	return true
 }
 
-func (s *service) customerOf(v *fsm.View, x *contracts.Customer) apiv1.Customer {
+func (s *service) customerOf(v *fsm.View, customer *contracts.Customer) apiv1.Customer {
 	out := apiv1.Customer{
-		ID: x.Customer, Name: x.Name, ContactAddress: v.CustomerContact(x), RecommendFewerSeats: x.RecommendFewerSeats,
-		State: customerStates[x.State], StateSince: convert.OptionalTime(x.ChangedMs), Revision: x.Revision(),
-		EventTime: convert.OptionalTime(x.LastEventMs()), EventIgnored: x.EventIgnored,
+		ID: customer.Customer, Name: customer.Name, ContactAddress: v.CustomerContact(customer), RecommendFewerSeats: customer.RecommendFewerSeats,
+		State: customerStates[customer.State], StateSince: convert.OptionalTime(customer.ChangedMs), Revision: customer.Revision(),
+		EventTime: convert.OptionalTime(customer.LastEventMs()), EventIgnored: customer.EventIgnored,
 	}
-	if x.State == contracts.Suspended {
-		out.VendorContact = v.VendorContact(x)
+	if customer.State == contracts.Suspended {
+		out.VendorContact = v.VendorContact(customer)
 	}
-	if r := v.RenewalOf(x.Customer); r.Contract != nil {
-		out.Due = r.Due
-		out.Ended = r.Ended
-		out.Pool = r.Pool
-		out.Lapsed = r.Lapsed
-		out.Contract = r.Contract.Key()
-		out.Trial = r.Contract.Doc.TrialDays > 0
+	if renewal := v.RenewalOf(customer.Customer); renewal.Contract != nil {
+		out.Due = renewal.Due
+		out.Ended = renewal.Ended
+		out.Pool = renewal.Pool
+		out.Lapsed = renewal.Lapsed
+		out.Contract = renewal.Contract.Key()
+		out.Trial = renewal.Contract.Doc.TrialDays > 0
 	}
-	v = v.Of(x.Customer)
+	v = v.Of(customer.Customer)
 	countSeats(v, &out)
-	out.Refusals = recentDenials(v, s.Node.Wall().UnixMilli()/hourMs)
-	out.OpenRequests = openRequests(v)
+	out.Refusals = countRecentDenials(v, s.Node.Wall().UnixMilli()/hourMs)
+	out.OpenRequests = countOpenRequests(v)
 	return out
 }
 
-func openRequests(v *fsm.View) (n uint64) {
+func countOpenRequests(v *fsm.View) (n uint64) {
 	for _, r := range v.LicenseRequests("", 0, math.MaxInt) {
 		if r.State == accounts.RequestOpen {
 			n++
@@ -99,33 +99,33 @@ func openRequests(v *fsm.View) (n uint64) {
 }
 
 func countSeats(v *fsm.View, out *apiv1.Customer) {
-	for _, x := range v.Contracts("", math.MaxInt) {
-		if x.Ended || x.Waits || v.IsSuperseded(x.Contract) {
+	for _, contract := range v.Contracts("", math.MaxInt) {
+		if contract.Ended || contract.Waits || v.IsSuperseded(contract.Contract) {
 			continue
 		}
-		for _, p := range v.Products(x.Contract) {
-			if x.Doc.Terms[p.Name].Uses == "" {
+		for _, p := range v.Products(contract.Contract) {
+			if contract.Doc.Terms[p.Name].Uses == "" {
 				out.Seats, out.Used = out.Seats+p.Quantity, out.Used+p.Used
 			}
 		}
-		areas, _ := v.ContractTotals(x.Key())
+		areas, _ := v.ContractTotals(contract.Key())
 		for _, a := range areas {
-			out.Accounts = out.Accounts + x.Doc.Users[a.Area]
+			out.Accounts = out.Accounts + contract.Doc.Users[a.Area]
 			out.Active = out.Active + a.Active
 		}
 	}
 }
 
-func recentDenials(v *fsm.View, hour int64) (n uint64) {
+func countRecentDenials(v *fsm.View, hour int64) (count uint64) {
 	for _, p := range v.Pools("", "", math.MaxInt) {
 		for _, product := range v.ProductsWithUsage(p.Name) {
-			from := max(hour+1-refusalHours, p.CreatedMs/hourMs)
-			for _, row := range v.Usage(p.Name, product, from, hour+1, refusalHours) {
+			from := max(hour+1-recentDenialHours, p.CreatedMs/hourMs)
+			for _, row := range v.Usage(p.Name, product, from, hour+1, recentDenialHours) {
 				for _, denials := range row.Denials {
-					n += denials.N
+					count += denials.N
 				}
 			}
 		}
 	}
-	return n
+	return count
 }

@@ -12,25 +12,25 @@ import (
 // pools returns the pools of the order's contract.
 func (o *order) pools() []seats.PoolStatus { return o.state.Pools(o.contract.Key(), "", math.MaxInt) }
 
-func (o *order) checkRequested() error {
+func (o *order) checkPoolOptions() error {
 	const next = "Leave out the size. You can change a pool afterwards with `licet pool update`."
 	products := pooling.Products(o.contract.Doc)
 	lots := pooling.Lots(o.contract.Doc, products)
 	granted := pooling.Peak(o.contract.Doc, products)
-	switch w := o.requested; {
-	case len(lots) == 0 && w.ValidUntilMs != 0:
-		return unfit("valid_until",
+	switch options := o.poolOptions; {
+	case len(lots) == 0 && options.ValidUntilMs != 0:
+		return invalidFieldProblem("valid_until",
 			"Set the expiry date in the contract instead.",
 			"The contract has only named users, so there is no pool to set an expiry for.")
-	case !o.loaded && w.ValidUntilMs != 0 && w.ValidUntilMs <= o.Node.Wall().UnixMilli():
-		return unfit("valid_until", "Choose a later time, or leave out the expiry.",
+	case !o.alreadyLoaded && options.ValidUntilMs != 0 && options.ValidUntilMs <= o.Node.Wall().UnixMilli():
+		return invalidFieldProblem("valid_until", "Choose a later time, or leave out the expiry.",
 			"The pool's expiry is in the past.")
-	case w.Size == 0:
+	case options.Size == 0:
 	case len(lots) != 1:
-		return unfit("size", next,
+		return invalidFieldProblem("size", next,
 			"You can set a size only if the contract needs exactly one pool, but it needs %d.", len(lots))
-	case w.Size > granted:
-		return unfit("size", next, "A size of %d is more than the %d that the contract grants.", w.Size, granted)
+	case options.Size > granted:
+		return invalidFieldProblem("size", next, "A size of %d is more than the %d that the contract grants.", options.Size, granted)
 	}
 	return nil
 }

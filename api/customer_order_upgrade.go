@@ -22,14 +22,14 @@ const unfinishedNote = "This pool is being set up. If this note stays, add the c
 func (o *order) loadInSteps() error {
 	trial := *o.plan
 	trial.steps = nil
-	whole := proto.CloneOf(o.load)
-	whole.Order = o.requested
-	body := &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: whole}}
-	if err := trial.try(o.key("trial"), body); err != nil {
+	withOrder := proto.CloneOf(o.loadCommand)
+	withOrder.Order = o.poolOptions
+	body := &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: withOrder}}
+	if err := trial.addStep(o.stepID("trial"), body); err != nil {
 		return err
 	}
 	var pools []*fsmpb.Pool
-	if !o.loaded || !o.former.Pooled {
+	if !o.alreadyLoaded || !o.previous.Pooled {
 		pools = convert.List(trial.state.ContractPools(o.contract.Key()), func(p *seats.Pool) *fsmpb.Pool {
 			return withoutFollowing(trial.state, p)
 		})
@@ -77,7 +77,7 @@ func (o *order) definePool(next *fsmpb.Pool) error {
 	p := o.state.PoolDefinition(next.Name)
 	if p == nil {
 		next.Note = unfinishedNote
-		return o.putPool(o.key("make", next.Name), &fsmpb.PutPool{Pool: next, Create: true})
+		return o.putPool(o.stepID("make", next.Name), &fsmpb.PutPool{Pool: next, Create: true})
 	}
 	err := o.changePool("join", p, next)
 	if err != nil && problems.From(err).Code == apiv1.CodeContractExhausted {
@@ -88,8 +88,8 @@ func (o *order) definePool(next *fsmpb.Pool) error {
 }
 
 func (o *order) putPool(requestKey string, command *fsmpb.PutPool) error {
-	command.Rules = o.load.Rules
-	return o.try(requestKey, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
+	command.Rules = o.loadCommand.Rules
+	return o.addStep(requestKey, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
 }
 
 // changePool adds a step that replaces a pool, unless nothing would change.
@@ -97,22 +97,22 @@ func (o *order) changePool(step string, p *seats.Pool, next *fsmpb.Pool) error {
 	if proto.Equal(next, p.Pool) {
 		return nil
 	}
-	return o.putPool(o.key(step, p.Name, p.Revision), &fsmpb.PutPool{Pool: next, Expected: p.Revision})
+	return o.putPool(o.stepID(step, p.Name, p.Revision), &fsmpb.PutPool{Pool: next, Expected: p.Revision})
 }
 
-// startPools activates the pools that were created in steps, also by an interrupted request.
-func (o *order) startPools() error {
+// activatePools activates the pools that were created in steps, also by an interrupted request.
+func (o *order) activatePools() error {
 	for _, p := range o.pools() {
 		if p.Note != unfinishedNote {
 			continue
 		}
 		activate := &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: p.Name, Active: true}}
-		if err := o.try(o.key("start", p.Name), &fsmpb.Body{Kind: activate}); err != nil {
+		if err := o.addStep(o.stepID("start", p.Name), &fsmpb.Body{Kind: activate}); err != nil {
 			return err
 		}
 		next := proto.CloneOf(p.Pool.Pool)
 		next.Note = ""
-		if err := o.putPool(o.key("finish", p.Name), &fsmpb.PutPool{Pool: next}); err != nil {
+		if err := o.putPool(o.stepID("finish", p.Name), &fsmpb.PutPool{Pool: next}); err != nil {
 			return err
 		}
 	}

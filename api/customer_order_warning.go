@@ -15,7 +15,7 @@ import (
 // warnings says why the customer may not get all that the order's contract grants. An order doesn't undo what people
 // have done to a pool, so somebody has to look.
 func (o *order) warnings() []string {
-	if c := o.inForce(); c.HasEnded(o.state.Now) && c.Next == nil {
+	if c := o.currentRevision(); c.HasEnded(o.state.Now) && c.Next == nil {
 		ended := fmt.Sprintf("Contract %s has ended, so it grants nothing.", c.Key())
 		return append(o.revisionWarnings(), ended)
 	}
@@ -27,7 +27,7 @@ func (o *order) warnings() []string {
 // revisionWarnings names the renewals that the order has cancelled, except one that it amends (rule C3).
 func (o *order) revisionWarnings() (list []string) {
 	var amended uint64
-	for x := o.former; x != nil; x = x.Next {
+	for x := o.previous; x != nil; x = x.Next {
 		if x.StartMs() == o.contract.StartMs() {
 			amended = x.Doc.Revision
 		}
@@ -47,19 +47,19 @@ func (o *order) revisionWarnings() (list []string) {
 func (o *order) poolWarnings() (list []string) {
 	warn := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	pools := o.pools()
-	isNamed := func(p seats.PoolStatus) bool { return p.Name == o.requested.Pool }
-	if o.requested.Pool != "" && len(pools) > 0 && !slices.ContainsFunc(pools, isNamed) {
-		warn("The seats are not in pool %s, because the contract already has pool %s.", o.requested.Pool, pools[0].Name)
+	isNamed := func(p seats.PoolStatus) bool { return p.Name == o.poolOptions.Pool }
+	if o.poolOptions.Pool != "" && len(pools) > 0 && !slices.ContainsFunc(pools, isNamed) {
+		warn("The seats are not in pool %s, because the contract already has pool %s.", o.poolOptions.Pool, pools[0].Name)
 	}
 	for _, p := range pools {
 		switch {
 		case !p.Active:
 			warn("Pool %s is inactive, so it grants no seats until somebody activates it.", p.Name)
-		case p.ValidUntilMs != 0 && p.ValidUntilMs < o.contract.Doc.Expiry.UnixMilli() && o.requested.ValidUntilMs == 0:
+		case p.ValidUntilMs != 0 && p.ValidUntilMs < o.contract.Doc.Expiry.UnixMilli() && o.poolOptions.ValidUntilMs == 0:
 			warn("Pool %s expires on %s, before the contract does.",
 				p.Name, humanize.LastDay(time.UnixMilli(p.ValidUntilMs)))
 		}
-		if other := o.earlierPoolLike(p.Pool); other != nil && o.requested.Pool == "" {
+		if other := o.earlierPoolLike(p.Pool); other != nil && o.poolOptions.Pool == "" {
 			warn("The seats don't fit into pool %s, so they are in the new pool %s. "+
 				"Its access rules are a copy, so make later changes in both pools.", other.Name, p.Name)
 		}
@@ -69,11 +69,11 @@ func (o *order) poolWarnings() (list []string) {
 
 // earlierPoolLike returns a pool in which the customer already had a product of a pool that is new, or nil.
 func (o *order) earlierPoolLike(p *seats.Pool) *seats.Pool {
-	if o.before.PoolDefinition(p.Name) != nil {
+	if o.initialState.PoolDefinition(p.Name) != nil {
 		return nil
 	}
 	inCommon := func(x *fsmpb.PoolProduct) bool { return p.Product(x.Name) != nil }
-	for _, other := range o.before.CustomerPools(o.customer) {
+	for _, other := range o.initialState.CustomerPools(o.customer) {
 		if contracts.VendorOf(other.Contract) == o.contract.Vendor && slices.ContainsFunc(other.Products, inCommon) {
 			return other
 		}
@@ -83,14 +83,14 @@ func (o *order) earlierPoolLike(p *seats.Pool) *seats.Pool {
 
 // seatWarnings names the seats that no pool can grant when the order's revision starts.
 func (o *order) seatWarnings() (list []string) {
-	if missing := o.withoutPool(); len(missing) > 0 {
+	if missing := o.unpooledProducts(); len(missing) > 0 {
 		const text = "Nobody can use %s until you or the customer add it to a pool."
 		list = append(list, fmt.Sprintf(text, humanize.AbbreviateList(missing)))
 	}
 	start := max(o.contract.StartMs(), o.state.Now.WallMs)
 	for _, x := range pooling.ShortfallsAt(&o.state.Tables, o.customer, start) {
 		// If nothing is usable, another warning has the reason.
-		if x.Usable > 0 && o.requested.Size == 0 && slices.Contains(x.Contracts, o.contract.Key()) {
+		if x.Usable > 0 && o.poolOptions.Size == 0 && slices.Contains(x.Contracts, o.contract.Key()) {
 			list = append(list, fmt.Sprintf("The pools of %s have room for only %d of the %d that were bought. "+
 				"`licet doctor` says what limits them.", x.Product, x.Usable, x.Bought))
 		}
@@ -98,13 +98,13 @@ func (o *order) seatWarnings() (list []string) {
 	return list
 }
 
-// withoutPool returns the order's products that are in no pool. A pending revision's get theirs when it starts,
+// unpooledProducts returns the order's products that are in no pool. A pending revision's get theirs when it starts,
 // provided that the upgrade is finalised.
-func (o *order) withoutPool() []string {
-	switch c := o.inForce(); {
+func (o *order) unpooledProducts() []string {
+	switch c := o.currentRevision(); {
 	case c.HasEnded(o.state.Now):
 		return nil
-	case o.load.Order == nil:
+	case o.loadCommand.Order == nil:
 		return pooling.Unpooled(&o.state.Tables, o.contract)
 	default:
 		return pooling.Unpooled(&o.state.Tables, c)

@@ -21,70 +21,72 @@ import (
 // removal deletes what a customer has (rule M9). It reads from the state what is left, so it can be repeated.
 type removal struct {
 	*plan
-	// before is the customer's view when the request came.
-	before *fsm.View
-	out    apiv1.CustomerRemoval
+	// initialState is the customer's view when the request came.
+	initialState *fsm.View
+	result       apiv1.CustomerRemoval
 }
 
-func (s *service) removeCustomer(c *call) (*answer, error) {
-	if err := s.pathCustomer(c); err != nil {
+func (s *service) removeCustomer(c *call) (*response, error) {
+	if err := s.selectCustomerFromPath(c); err != nil {
 		return nil, err
 	}
 	p, err := s.newPlan(c, "The customer may be only partly removed; sending the request again completes the removal.")
 	if err != nil {
 		return nil, err
 	}
-	x, refused := p.state.FindCustomer(c.customer)
-	if refused != nil {
-		return nil, problems.FromRefusal(refused)
+	customer, refusal := p.state.FindCustomer(c.customer)
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
-	r := &removal{plan: p, before: p.state.Of(x.Customer)}
-	r.out = apiv1.CustomerRemoval{Customer: x.Customer, Name: x.Name, Pools: []string{}}
+	r := &removal{plan: p, initialState: p.state.Of(customer.Customer)}
+	r.result = apiv1.CustomerRemoval{Customer: customer.Customer, Name: customer.Name, Pools: []string{}}
 	stages := []func() error{r.markRemoved, r.revokeTokens, r.deletePools, r.deleteInstances, r.deleteGroups, r.commit}
 	for _, stage := range stages {
 		if err := stage(); err != nil {
 			return nil, err
 		}
 	}
-	r.noteBorrows()
-	r.noteRecords()
-	return ok(r.out), nil
+	r.reportBorrows()
+	r.reportKeptRecords()
+	return okResponse(r.result), nil
 }
 
-func (r *removal) key(step ...any) string { return hashedKey(fmt.Sprintln(r.call.requestKey, step)) }
+func (r *removal) stepID(step ...any) string {
+	return hashRequestID(fmt.Sprintln(r.call.requestKey, step))
+}
 
-func (r *removal) remains(kind, what, why string) {
-	r.out.Remains = append(r.out.Remains, apiv1.CustomerRemainder{Kind: kind, What: what, Why: why})
+func (r *removal) addRemainder(kind, what, why string) {
+	r.result.Remains = append(r.result.Remains, apiv1.CustomerRemainder{Kind: kind, What: what, Why: why})
 }
 
 // markRemoved comes first, so that nobody gets a seat if the removal is interrupted.
 func (r *removal) markRemoved() error {
-	command := &fsmpb.ChangeCustomer{Customer: r.out.Customer, State: uint32(contracts.Removed)}
-	return r.try(r.call.requestKey, customerChange(command))
+	command := &fsmpb.ChangeCustomer{Customer: r.result.Customer, State: uint32(contracts.Removed)}
+	return r.addStep(r.call.requestKey, changeCustomerCommand(command))
 }
 
 func (r *removal) revokeTokens() error {
-	for _, x := range r.state.TokensForCustomer(r.out.Customer) {
+	for _, x := range r.state.TokensForCustomer(r.result.Customer) {
 		body := &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: x.ID}}}
-		if err := r.try(r.key("token", x.ID), body); err != nil {
+		if err := r.addStep(r.stepID("token", x.ID), body); err != nil {
 			return err
 		}
-		r.out.Tokens++
+		r.result.Tokens++
 	}
 	return nil
 }
 
 func (r *removal) deletePools() error {
-	for _, p := range r.before.PoolDefinitions() {
+	for _, p := range r.initialState.PoolDefinitions() {
 		if p.Deleting {
 			continue
 		}
 		body := &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: p.Name, Force: true}}}
-		switch err := r.try(r.key("pool", p.Name), body); {
+		switch err := r.addStep(r.stepID("pool", p.Name), body); {
 		case err == nil:
-			r.out.Pools = append(r.out.Pools, p.Name)
+			r.result.Pools = append(r.result.Pools, p.Name)
 		case problems.From(err).Code == apiv1.CodeBorrowNotReturnable:
-			r.remains("pool", "Pool "+p.Name, "It grants no seats, but has borrowed seats that its contract doesn't "+
+			r.addRemainder("pool", "Pool "+p.Name, "It grants no seats, but has borrowed seats that its contract doesn't "+
 				"let anybody end early. Remove the customer again when they have expired.")
 		default:
 			return err
@@ -94,24 +96,24 @@ func (r *removal) deletePools() error {
 }
 
 func (r *removal) deleteInstances() error {
-	for _, x := range r.before.Instances("", 0, math.MaxInt) {
+	for _, x := range r.initialState.Instances("", 0, math.MaxInt) {
 		body := &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: x.Serial}}}
-		if err := r.try(r.key("instance", x.Serial), body); err != nil {
+		if err := r.addStep(r.stepID("instance", x.Serial), body); err != nil {
 			return err
 		}
-		r.out.Instances++
+		r.result.Instances++
 	}
 	return nil
 }
 
 func (r *removal) deleteGroups() error {
-	for _, g := range r.before.Groups("", math.MaxInt) {
+	for _, g := range r.initialState.Groups("", math.MaxInt) {
 		command := &fsmpb.ChangeGroup{Customer: g.Customer, Group: g.Name, Delete: true}
-		switch err := r.try(r.key("group", g.Name), &fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: command}}); {
+		switch err := r.addStep(r.stepID("group", g.Name), &fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: command}}); {
 		case err == nil:
-			r.out.Groups++
+			r.result.Groups++
 		case problems.From(err).Code == apiv1.CodeGroupInUse:
-			r.remains("group", "Group "+g.Name,
+			r.addRemainder("group", "Group "+g.Name,
 				"A pool that still has seats in use refers to it. Remove the customer again when that pool is empty.")
 		default:
 			return err
@@ -120,36 +122,36 @@ func (r *removal) deleteGroups() error {
 	return nil
 }
 
-func (r *removal) noteBorrows() {
+func (r *removal) reportBorrows() {
 	var borrows uint64
 	var last time.Time
-	for _, x := range convert.List(r.before.Leases(seats.LeaseFilter{Limit: math.MaxInt}), convert.Lease) {
-		if !x.Borrow {
+	for _, lease := range convert.List(r.initialState.Leases(seats.LeaseFilter{Limit: math.MaxInt}), convert.Lease) {
+		if !lease.Borrow {
 			continue
 		}
-		borrows += x.Count
-		if x.Ends.After(last) {
-			last = x.Ends
+		borrows += lease.Count
+		if lease.Ends.After(last) {
+			last = lease.Ends
 		}
 	}
 	if borrows > 0 {
-		r.remains("borrowed_seats", humanize.Plural(borrows, "borrowed seat"),
+		r.addRemainder("borrowed_seats", humanize.Plural(borrows, "borrowed seat"),
 			"A borrowed seat works offline until it expires. The last one expires on "+humanize.LastDay(last)+".")
 	}
 }
 
-func (r *removal) noteRecords() {
+func (r *removal) reportKeptRecords() {
 	name := r.state.ContractNames(r.call.principal)
 	nameOf := func(c accounts.ContractStatus) string { return name(c.Key()) }
-	contracts := convert.List(r.before.Contracts("", math.MaxInt), nameOf)
+	contracts := convert.List(r.initialState.Contracts("", math.MaxInt), nameOf)
 	if len(contracts) > 0 {
-		r.remains("contracts", "The customer's name, and its contracts ("+strings.Join(contracts, ", ")+")",
+		r.addRemainder("contracts", "The customer's name, and its contracts ("+strings.Join(contracts, ", ")+")",
 			"They keep a repeated order from bringing the customer back, and a new buyer from getting its history.")
 	}
 	kept := "It is kept for ever, unless you set a retention period."
 	if days := r.state.Settings().RetentionDays; days != base.ForEver {
 		kept = "It is deleted after the retention period of " + humanize.Plural(days, "day") + "."
 	}
-	r.remains("history", "The history in the audit trail and in backups, with the users' names",
+	r.addRemainder("history", "The history in the audit trail and in backups, with the users' names",
 		kept+" To erase a user now, run `licet person forget` with --customer.")
 }

@@ -24,28 +24,28 @@ func checkDeliveryState(field, text string) error {
 	return nil
 }
 
-func (s *service) listDeliveries(c *call) (*answer, error) {
+func (s *service) listDeliveries(c *call) (*response, error) {
 	page := notices.DeliveryPage{
 		After: c.query.Number("after", 0, request.MaxID, 0), Notice: c.query.Number("notice", 1, request.MaxID, 0),
 		State: deliveryStates[c.query.Text("state", checkDeliveryState)],
 	}
 	limit := c.query.PageSize()
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	var list apiv1.DeliveryList
 	found := v.Deliveries(page, limit+1)
-	show := func(x *notices.Delivery) apiv1.Delivery { return convert.Delivery(x, v) }
-	list.Deliveries, list.Next = pageOf(found, limit, show, func(x apiv1.Delivery) uint64 { return x.ID })
-	return ok(list), nil
+	toAPI := func(x *notices.Delivery) apiv1.Delivery { return convert.Delivery(x, v) }
+	list.Deliveries, list.Next = buildPage(found, limit, toAPI, func(x apiv1.Delivery) uint64 { return x.ID })
+	return okResponse(list), nil
 }
 
-func (s *service) resendDelivery(c *call) (*answer, error) {
+func (s *service) resendDelivery(c *call) (*response, error) {
 	command := &fsmpb.ResendDelivery{Delivery: c.pathNumber("delivery")}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_ResendDelivery{ResendDelivery: command}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ResendDelivery{ResendDelivery: command}})
 	if err != nil {
 		return nil, err
 	}
-	return ok(convert.Delivery(notices.DeliveryFromProto(o.GetDelivery()), s.Node.View())), nil
+	return okResponse(convert.Delivery(notices.DeliveryFromProto(outcome.GetDelivery()), s.Node.View())), nil
 }

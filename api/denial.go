@@ -14,39 +14,39 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// obstacles are the classes of denial, besides a lack of seats, that a person can't avoid by changing their request.
-const obstacles = refusals.NotNow | refusals.NotYet | refusals.NotForYou | refusals.NotAnyMore
+// unavoidableDenials are the classes of denial, besides a lack of seats, that a person can't avoid by changing their request.
+const unavoidableDenials = refusals.NotNow | refusals.NotYet | refusals.NotForYou | refusals.NotAnyMore
 
-func (s *service) listDenials(c *call) (*answer, error) {
+func (s *service) listDenials(c *call) (*response, error) {
 	pool := c.query.Text("pool", signed.CheckName)
 	onlyUnserved := c.query.Bool("unserved")
 	limit := c.query.PageSize()
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	x := s.visibilityOf(c, v)
+	viewer := s.visibilityOf(c, v)
 	nowMs := s.Node.Wall().UnixMilli()
 	out := apiv1.DenialList{Denials: []apiv1.Denial{}, Unavailable: !v.Follows(rules.DenialsAreListed)}
 	people := deniedPeople{map[[2]string]bool{}, map[[2]string]bool{}}
-	for _, d := range v.RecentDenials(nowMs) {
-		if pool != "" && d.Pool != pool || !x.seesDenial(d) {
+	for _, denial := range v.RecentDenials(nowMs) {
+		if pool != "" && denial.Pool != pool || !viewer.seesDenial(denial) {
 			continue
 		}
-		if unserved := people.add(d, v.IsHosted(d.Customer), nowMs); onlyUnserved && !unserved {
+		if unserved := people.add(denial, v.IsHosted(denial.Customer), nowMs); onlyUnserved && !unserved {
 			continue
 		}
 		out.Total++
 		if len(out.Denials) < limit {
-			out.Denials = append(out.Denials, x.denialOf(d))
+			out.Denials = append(out.Denials, viewer.denialOf(denial))
 		}
 	}
 	out.PeopleUnserved = uint64(len(people.unserved))
 	out.PeopleLockedOut = uint64(len(people.lockedOut))
 	if out.Total > 0 {
-		s.noteRows(c, false)
+		s.recordTrailAccess(c, false)
 	}
-	return ok(out), nil
+	return okResponse(out), nil
 }
 
 // deniedPeople collects people by their hosted customer and their name.
@@ -55,7 +55,7 @@ type deniedPeople struct{ unserved, lockedOut map[[2]string]bool }
 // add counts the person of an entry, and reports whether the entry still needs attention.
 func (p deniedPeople) add(d *seats.Denial, hosted bool, nowMs int64) bool {
 	code := refusals.Code(d.Refusal.GetCode())
-	unavoidable := code.Is(obstacles) || d.LacksSeats()
+	unavoidable := code.Is(unavoidableDenials) || d.LacksSeats()
 	recent := nowMs-d.LastMs < base.HourMs
 	if d.ServedMs != 0 || d.Queued || code == refusals.PersonBlocked || !recent && !unavoidable {
 		return false
@@ -72,28 +72,28 @@ func (p deniedPeople) add(d *seats.Denial, hosted bool, nowMs int64) bool {
 }
 
 // seesDenial reports whether an entry of the caller's view is in their scope. One without a pool belongs to no site.
-func (x *visibility) seesDenial(d *seats.Denial) bool {
+func (v *visibility) seesDenial(d *seats.Denial) bool {
 	if d.Pool == "" {
-		scope := x.call.principal.Scope
+		scope := v.call.principal.Scope
 		return scope.Site == "" && (scope.Customer == "" || scope.Customer == d.Customer)
 	}
-	return x.covers(d.Pool) && !x.predates(d.Pool, d.LastMs)
+	return v.coversPool(d.Pool) && !v.predatesPool(d.Pool, d.LastMs)
 }
 
-func (x *visibility) denialOf(d *seats.Denial) apiv1.Denial {
+func (v *visibility) denialOf(denial *seats.Denial) apiv1.Denial {
 	out := apiv1.Denial{
-		Product: d.Product, Pool: d.Pool, Code: d.Refusal.GetCode(), Times: d.Times,
-		First: time.UnixMilli(d.FirstMs).UTC(), Last: time.UnixMilli(d.LastMs).UTC(),
-		Served: convert.OptionalTime(d.ServedMs), Queued: d.Queued,
+		Product: denial.Product, Pool: denial.Pool, Code: denial.Refusal.GetCode(), Times: denial.Times,
+		First: time.UnixMilli(denial.FirstMs).UTC(), Last: time.UnixMilli(denial.LastMs).UTC(),
+		Served: convert.OptionalTime(denial.ServedMs), Queued: denial.Queued,
 	}
 	// The list covers one day, so no other value of the setting hides a name (rule R5).
-	if x.view.Settings().PseudonymDays == 0 && !x.may(roles.MayRead) && !x.isSelf(d.User) {
+	if v.view.Settings().PseudonymDays == 0 && !v.hasRight(roles.MayRead) && !v.isSelf(denial.User) {
 		return out
 	}
-	out.User, out.Client = d.User, d.Client
+	out.User, out.Client = denial.User, denial.Client
 	// A monitored server's log gives only the code.
-	if len(d.Refusal.GetFacts()) > 0 {
-		p := problems.FromRefusal(d.Refusal)
+	if len(denial.Refusal.GetFacts()) > 0 {
+		p := problems.FromRefusal(denial.Refusal)
 		out.Detail = p.Detail
 		out.Facts = p.Facts
 	}

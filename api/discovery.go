@@ -27,14 +27,14 @@ func (s *service) checkCluster(known string) error {
 	if known == "" {
 		return nil
 	}
-	meant, _, named := strings.Cut(known, "/")
-	own := s.Node.View().ClusterID()
-	if !named || own == "" || meant == own {
+	intended, _, named := strings.Cut(known, "/")
+	actual := s.Node.View().ClusterID()
+	if !named || actual == "" || intended == actual {
 		return nil
 	}
-	p := problems.Unauthorized(problems.ChallengeInvalid, "The request is for cluster %.40q, but this node belongs to another one.", meant)
+	p := problems.Unauthorized(problems.ChallengeInvalid, "The request is for cluster %.40q, but this node belongs to another one.", intended)
 	p.Next = "Send the request to a node of that cluster."
-	return p.WithFact(connection.OtherClusterFact, apiv1.Text(meant[:min(len(meant), 40)]))
+	return p.WithFact(connection.OtherClusterFact, apiv1.Text(intended[:min(len(intended), 40)]))
 }
 
 // setEndpointHeaders adds the members' addresses to the response, if the caller wants them and its list
@@ -51,7 +51,7 @@ func (s *service) setEndpointHeaders(c *call, known string) {
 	}
 	// A customer must not learn the addresses behind the vendor's proxy (rule M7).
 	direct := func(url string) bool { return strings.HasSuffix(strings.ToLower(url), "://"+strings.ToLower(c.Host)) }
-	if (c.countsFor != "" || c.principal.Scope.Customer != "") && !slices.ContainsFunc(urls, direct) {
+	if (c.quotaCustomer != "" || c.principal.Scope.Customer != "") && !slices.ContainsFunc(urls, direct) {
 		return
 	}
 	listed := make([]string, len(urls))

@@ -9,53 +9,53 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-func (s *service) blockDormant(c *call) (*answer, error) {
-	n, days, err := dormancy(c)
+func (s *service) blockDormant(c *call) (*response, error) {
+	serial, days, err := readDormancy(c)
 	if err != nil {
 		return nil, err
 	}
-	command := &fsmpb.BlockDormant{Serial: n, Days: days}
-	return s.decideDormant(c, n, &fsmpb.Body{Kind: &fsmpb.Body_BlockDormant{BlockDormant: command}})
+	command := &fsmpb.BlockDormant{Serial: serial, Days: days}
+	return s.runDormancyCommand(c, serial, &fsmpb.Body{Kind: &fsmpb.Body_BlockDormant{BlockDormant: command}})
 }
 
-func (s *service) setDormancyRule(c *call) (*answer, error) {
-	n, days, err := dormancy(c)
+func (s *service) setDormancyRule(c *call) (*response, error) {
+	serial, days, err := readDormancy(c)
 	if err != nil {
 		return nil, err
 	}
-	return s.decideDormant(c, n, dormancyRule(n, days))
+	return s.runDormancyCommand(c, serial, dormancyRuleCommand(serial, days))
 }
 
-func (s *service) removeDormancyRule(c *call) (*answer, error) {
-	n := c.pathNumber("serial")
-	_, err := s.decide(c, dormancyRule(n, 0))
-	return &answer{status: http.StatusNoContent}, err
+func (s *service) removeDormancyRule(c *call) (*response, error) {
+	serial := c.pathNumber("serial")
+	_, err := s.runCommand(c, dormancyRuleCommand(serial, 0))
+	return &response{status: http.StatusNoContent}, err
 }
 
-// dormancy reads the instance's serial number from the path, and the number of days from the body.
-func dormancy(c *call) (n uint64, days uint32, err error) {
-	n = c.pathNumber("serial")
+// readDormancy reads the instance's serial number from the path, and the number of days from the body.
+func readDormancy(c *call) (serial uint64, days uint32, err error) {
+	serial = c.pathNumber("serial")
 	days = uint32(c.form.RequiredNumber("days", accounts.MaxDormantDays)) //nolint:gosec // G115: at most MaxDormantDays
-	return n, days, c.form.Finish()
+	return serial, days, c.form.Finish()
 }
 
-func dormancyRule(serial uint64, days uint32) *fsmpb.Body {
+func dormancyRuleCommand(serial uint64, days uint32) *fsmpb.Body {
 	command := &fsmpb.PutDormancyRule{Serial: serial, Days: days}
 	return &fsmpb.Body{Kind: &fsmpb.Body_PutDormancyRule{PutDormancyRule: command}}
 }
 
-func (s *service) decideDormant(c *call, serial uint64, body *fsmpb.Body) (*answer, error) {
-	o, err := s.decide(c, body)
+func (s *service) runDormancyCommand(c *call, serial uint64, body *fsmpb.Body) (*response, error) {
+	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
 	}
-	x := o.GetDormant()
-	v := s.viewAfter(c, o)
-	done := apiv1.DormantAccounts{
-		Accounts: append([]string{}, x.GetNames()...),
-		Total:    x.GetTotal(),
+	result := outcome.GetDormant()
+	v := s.viewAfter(c, outcome)
+	out := apiv1.DormantAccounts{
+		Accounts: append([]string{}, result.GetNames()...),
+		Total:    result.GetTotal(),
 		NoLogins: !v.HasRecordedLogins(serial),
 	}
-	done.Waits = done.NoLogins && body.GetPutDormancyRule() != nil && v.Follows(rules.DormancyNeedsLogins)
-	return ok(done), nil
+	out.Waits = out.NoLogins && body.GetPutDormancyRule() != nil && v.Follows(rules.DormancyNeedsLogins)
+	return okResponse(out), nil
 }

@@ -23,7 +23,7 @@ import (
 // exchange records one request and its response for the log, the metrics and the trace.
 type exchange struct {
 	http.ResponseWriter
-	header header
+	header headerWriter
 	id     string
 	actor  string
 	route  string
@@ -39,32 +39,32 @@ type exchange struct {
 func exchangeOf(w http.ResponseWriter) *exchange { return w.(*exchange) }
 
 // Unwrap is for http.ResponseController.
-func (x *exchange) Unwrap() http.ResponseWriter { return x.ResponseWriter }
+func (e *exchange) Unwrap() http.ResponseWriter { return e.ResponseWriter }
 
-func (x *exchange) WriteHeader(status int) {
-	if x.status == 0 {
-		x.status = status
+func (e *exchange) WriteHeader(status int) {
+	if e.status == 0 {
+		e.status = status
 	}
-	x.ResponseWriter.WriteHeader(status)
+	e.ResponseWriter.WriteHeader(status)
 }
 
-func (x *exchange) Write(p []byte) (int, error) {
-	if x.status == 0 {
-		x.status = http.StatusOK
+func (e *exchange) Write(p []byte) (int, error) {
+	if e.status == 0 {
+		e.status = http.StatusOK
 	}
-	n, err := x.ResponseWriter.Write(p) //nolint:gosec // G705: it is never HTML, and nosniff is set
-	x.bytes += int64(n)
+	n, err := e.ResponseWriter.Write(p) //nolint:gosec // G705: it is never HTML, and nosniff is set
+	e.bytes += int64(n)
 	return n, err
 }
 
-// observed is the outermost middleware. It assigns a request id, sets the common headers, recovers
+// withObservability is the outermost middleware. It assigns a request id, sets the common headers, recovers
 // from panics, and logs and measures the request.
-func (s *service) observed(next http.Handler) http.Handler {
+func (s *service) withObservability(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		began := time.Now()
-		x := &exchange{ResponseWriter: w, header: header{all: w.Header()}, id: ulid.Make().String(), began: began}
-		h := &x.header
-		h.Set("Licet-Request-Id", x.id)
+		ex := &exchange{ResponseWriter: w, header: headerWriter{all: w.Header()}, id: ulid.Make().String(), began: began}
+		h := &ex.header
+		h.Set("Licet-Request-Id", ex.id)
 		h.Set("Licet-Node", s.Node.ID())
 		// Responses can contain license keys.
 		h.Set("Cache-Control", "no-store")
@@ -72,55 +72,55 @@ func (s *service) observed(next http.Handler) http.Handler {
 		s.Meter.Began()
 		// gofail: var requestReceived struct{}
 		defer func() {
-			x.endSpan()
-			s.Meter.Served(x.route, x.status, time.Since(began))
+			ex.endSpan()
+			s.Meter.Served(ex.route, ex.status, time.Since(began))
 			if !s.Log.IsDebug() {
 				return
 			}
-			s.Log.Debug("request", "request_id", x.id, "method", r.Method, "path", loggedPath(r), "status", x.status,
-				"code", x.code, "bytes", x.bytes, "actor", x.actor, "remote", r.RemoteAddr, "took", time.Since(began))
+			s.Log.Debug("request", "request_id", ex.id, "method", r.Method, "path", loggedPath(r), "status", ex.status,
+				"code", ex.code, "bytes", ex.bytes, "actor", ex.actor, "remote", r.RemoteAddr, "took", time.Since(began))
 		}()
-		defer s.recovered(x, r)
-		next.ServeHTTP(x, r)
+		defer s.recoverPanic(ex, r)
+		next.ServeHTTP(ex, r)
 	})
 }
 
-// recovered turns a handler's panic into an error response. It must be deferred.
-func (s *service) recovered(x *exchange, r *http.Request) {
-	fault := recover()
-	if fault == nil {
+// recoverPanic turns a handler's panic into an error response. It must be deferred.
+func (s *service) recoverPanic(ex *exchange, r *http.Request) {
+	value := recover()
+	if value == nil {
 		return
 	}
-	if err, ok := fault.(error); ok && errors.Is(err, http.ErrAbortHandler) {
-		panic(fault)
+	if err, ok := value.(error); ok && errors.Is(err, http.ErrAbortHandler) {
+		panic(value)
 	}
-	s.Log.Error("a handler panicked", "request_id", x.id, "method", r.Method, "path", loggedPath(r),
-		"panic", fault, "stack", string(debug.Stack()))
-	if x.status != 0 {
+	s.Log.Error("a handler panicked", "request_id", ex.id, "method", r.Method, "path", loggedPath(r),
+		"panic", value, "stack", string(debug.Stack()))
+	if ex.status != 0 {
 		// Abort the connection, so that a partial response doesn't look complete.
 		panic(http.ErrAbortHandler)
 	}
-	s.fail(x, r, problems.Newf(apiv1.CodeInternal,
+	s.writeProblem(ex, r, problems.Newf(apiv1.CodeInternal,
 		"The node had an internal error. Its log has the details under this request id."))
 }
 
-// reply writes a successful response.
-func (s *service) reply(w *exchange, r *http.Request, a *answer) {
-	if document, ok := a.body.(document); ok {
-		w.header.Set("Content-Type", document.kind)
-		send(w, a.status, document.text)
+// writeResponse writes a successful response.
+func (s *service) writeResponse(w *exchange, r *http.Request, resp *response) {
+	if document, ok := resp.body.(encodedBody); ok {
+		w.header.Set("Content-Type", document.mediaType)
+		sendBody(w, resp.status, document.text)
 		return
 	}
-	if flow, ok := a.body.(stream); ok {
-		w.header.Set("Content-Type", flow.kind)
-		w.WriteHeader(a.status)
-		if err := flow.write(w); err != nil {
+	if stream, ok := resp.body.(streamedBody); ok {
+		w.header.Set("Content-Type", stream.mediaType)
+		w.WriteHeader(resp.status)
+		if err := stream.write(w); err != nil {
 			// Abort the connection, so that a partial response doesn't look complete.
 			panic(http.ErrAbortHandler)
 		}
 		return
 	}
-	if a.body == nil {
+	if resp.body == nil {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
@@ -128,40 +128,40 @@ func (s *service) reply(w *exchange, r *http.Request, a *answer) {
 	if scim.Owns(r.URL.Path) {
 		w.header.Set("Content-Type", scim.MediaType)
 	}
-	if err := encodeTo(wholeBody{w, a.status}, a.body); err != nil {
-		s.fail(w, r, err)
+	if err := writeJSON(bodyWriter{w, resp.status}, resp.body); err != nil {
+		s.writeProblem(w, r, err)
 	}
 }
 
-// wholeBody sends what is written to it as the response. A JSON encoder writes a value at once, or
+// bodyWriter sends what is written to it as the response. A JSON encoder writes a value at once, or
 // not at all, so its text needs no copy.
-type wholeBody struct {
-	to     *exchange
-	status int
+type bodyWriter struct {
+	exchange *exchange
+	status   int
 }
 
-func (b wholeBody) Write(text []byte) (int, error) {
-	send(b.to, b.status, text)
+func (b bodyWriter) Write(text []byte) (int, error) {
+	sendBody(b.exchange, b.status, text)
 	return len(text), nil
 }
 
-// document is a response body that is already encoded.
-type document struct {
-	kind string
-	text []byte
+// encodedBody is a response body that is already encoded.
+type encodedBody struct {
+	mediaType string
+	text      []byte
 }
 
-// stream is a response body that is sent while it is being produced.
-type stream struct {
-	kind  string
-	write func(io.Writer) error
+// streamedBody is a response body that is sent while it is being produced.
+type streamedBody struct {
+	mediaType string
+	write     func(io.Writer) error
 }
 
-// fail writes an error as a problem response.
-func (s *service) fail(w http.ResponseWriter, r *http.Request, err error) {
+// writeProblem writes an error as a problem response.
+func (s *service) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p := problems.From(err)
-	x := exchangeOf(w)
-	x.code = p.Code
+	ex := exchangeOf(w)
+	ex.code = p.Code
 	h := w.Header()
 	status := p.Status()
 	switch status {
@@ -170,28 +170,28 @@ func (s *service) fail(w http.ResponseWriter, r *http.Request, err error) {
 			h.Set("WWW-Authenticate", p.Challenge)
 		}
 	case http.StatusServiceUnavailable, http.StatusTooManyRequests:
-		h.Set("Retry-After", strconv.FormatInt(seconds(p.RetryAfter), 10))
+		h.Set("Retry-After", strconv.FormatInt(ceilSeconds(p.RetryAfter), 10))
 	}
 	if status >= http.StatusInternalServerError && p.Cause != nil {
-		s.logFault(r, x, p)
+		s.logServerError(r, ex, p)
 	}
 	h.Set("Content-Type", "application/problem+json")
-	body := any(p.Body(x.id))
+	body := any(p.Body(ex.id))
 	if scim.Owns(r.URL.Path) {
 		h.Set("Content-Type", scim.MediaType)
-		body = scim.ErrorBody(p.Body(x.id), p.SCIMType)
+		body = scim.ErrorBody(p.Body(ex.id), p.SCIMType)
 	}
-	text, err := encode(body)
+	text, err := encodeJSON(body)
 	if err != nil {
 		panic(err)
 	}
 	h.Del("Location")
-	send(x, status, text)
+	sendBody(ex, status, text)
 }
 
-// logFault logs the cause of a 5xx response. Expected node errors, such as overload or a missing
+// logServerError logs the cause of a 5xx response. Expected node errors, such as overload or a missing
 // leader, are only logged at debug level.
-func (s *service) logFault(r *http.Request, x *exchange, p *problems.Problem) {
+func (s *service) logServerError(r *http.Request, ex *exchange, p *problems.Problem) {
 	level := hclog.Warn
 	var known NodeError
 	switch {
@@ -200,11 +200,11 @@ func (s *service) logFault(r *http.Request, x *exchange, p *problems.Problem) {
 	case errors.As(p.Cause, &known):
 		level = hclog.Debug
 	}
-	s.Log.Log(level, "request failed", "request_id", x.id, "method", r.Method, "path", loggedPath(r),
+	s.Log.Log(level, "request failed", "request_id", ex.id, "method", r.Method, "path", loggedPath(r),
 		"code", p.Code, "error", p.Cause)
 }
 
-func send(w *exchange, status int, text []byte) {
+func sendBody(w *exchange, status int, text []byte) {
 	w.header.Set("Content-Length", strconv.Itoa(len(text)))
 	// gofail: var beforeAnswer struct{}
 	w.WriteHeader(status)
@@ -212,13 +212,13 @@ func send(w *exchange, status int, text []byte) {
 	_, _ = w.Write(text)
 }
 
-func encode(body any) ([]byte, error) {
+func encodeJSON(body any) ([]byte, error) {
 	var text bytes.Buffer
-	err := encodeTo(&text, body)
+	err := writeJSON(&text, body)
 	return text.Bytes(), err
 }
 
-func encodeTo(w io.Writer, body any) error {
+func writeJSON(w io.Writer, body any) error {
 	e := json.NewEncoder(w)
 	e.SetEscapeHTML(false)
 	return e.Encode(body)

@@ -28,7 +28,7 @@ func TestPanicUnderWayCutsTheAnswer(t *testing.T) {
 					t.Errorf("recovered %v", err)
 				}
 			}()
-			s.observed(h).ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil))
+			s.withObservability(h).ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil))
 		})
 	}
 }

@@ -98,7 +98,7 @@ func AllocationsOfLimits(remote, actor string) float64 {
 	return testing.AllocsPerRun(100, func() {
 		from, now := limits.PrefixOf(remote), time.Now()
 		l.ByAddress.Take(from, 1, now)
-		l.FailedLogins.EmptyFor(from, now)
+		l.Unauthenticated.EmptyFor(from, now)
 		l.ByPrincipal.Take(actor, 1, now)
 	})
 }
@@ -117,24 +117,24 @@ func Waiting(h http.Handler) int {
 
 // Noted returns how many leases a stream remembers after it has seen n.
 func Noted(n uint64) int {
-	var x owners
+	var x seatOwners
 	for id := range n {
-		x.note(subject.Reference{Pool: "design", User: "ann", Lease: id + 1})
+		x.remember(subject.Reference{Pool: "design", User: "ann", Lease: id + 1})
 	}
-	return len(x.noted)
+	return len(x.remembered)
 }
 
 // ShortBody and BodyRoom are the limits on the bodies that a node processes at once.
-const ShortBody, BodyRoom = shortBody, bodyRoom
+const ShortBody, BodyRoom = maxSmallBody, largeBodyBudget
 
 // DecodeBody reads a body of JSON.
 func DecodeBody(body []byte) (map[string]any, error) { return request.DecodeBody(body) }
 
 // Bodies returns a handler's semaphore for large bodies.
-func Bodies(h http.Handler) *semaphore.Weighted { return h.(*Handler).service.bodies }
+func Bodies(h http.Handler) *semaphore.Weighted { return h.(*Handler).service.largeBodies }
 
 // Arriving is a handler's budget for bodies that are being received.
-func Arriving(h http.Handler) *intake.Budget { return &h.(*Handler).service.arriving }
+func Arriving(h http.Handler) *intake.Budget { return &h.(*Handler).service.incomingBodies }
 
 // AddressOf is request.ClientAddress.
 var AddressOf = request.ClientAddress

@@ -11,64 +11,64 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-func (s *service) listGroups(c *call) (*answer, error) {
+func (s *service) listGroups(c *call) (*response, error) {
 	after := c.query.Text("after", plain.CheckGroup)
 	limit := c.query.PageSize()
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	var page apiv1.GroupList
-	page.Groups, page.Next = pageOf(v.Groups(after, limit+1), limit,
+	page.Groups, page.Next = buildPage(v.Groups(after, limit+1), limit,
 		func(g *seats.Group) apiv1.Group { return convert.Group(v, g) }, func(g apiv1.Group) string { return g.Name })
-	return ok(page), nil
+	return okResponse(page), nil
 }
 
-func (s *service) getGroup(c *call) (*answer, error) {
+func (s *service) getGroup(c *call) (*response, error) {
 	name := names.Person(c.PathValue("group"))
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	g, refused := v.Group(name)
-	if refused != nil {
-		return nil, problems.FromRefusal(refused)
+	g, refusal := v.Group(name)
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
 	out := convert.Group(v, g)
 	out.Members = convert.GroupMembers(g.Members)
-	return c.tagged(out.Revision, out), nil
+	return c.responseWithETag(out.Revision, out), nil
 }
 
-func (s *service) putGroup(c *call) (*answer, error) {
+func (s *service) putGroup(c *call) (*response, error) {
 	command := &fsmpb.ChangeGroup{Add: new(fsmpb.Members), Replace: true}
 	c.form.Fill(noun.GroupMembersFields, command.Add)
 	return s.changeGroup(c, command)
 }
 
-func (s *service) editGroup(c *call) (*answer, error) {
+func (s *service) editGroup(c *call) (*response, error) {
 	command := new(fsmpb.ChangeGroup)
 	c.form.Fill(noun.GroupEditFields, command)
 	return s.changeGroup(c, command)
 }
 
-func (s *service) deleteGroup(c *call) (*answer, error) {
+func (s *service) deleteGroup(c *call) (*response, error) {
 	return s.changeGroup(c, &fsmpb.ChangeGroup{Delete: true})
 }
 
-func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (*answer, error) {
+func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (*response, error) {
 	command.Customer = c.customer
 	command.Group = names.Person(c.PathValue("group"))
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: command}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: command}})
 	if err != nil {
 		return nil, err
 	}
-	x := o.GetGroup()
-	return ok(apiv1.GroupChange{
-		Name: x.GetGroup(), Size: x.GetSize(), Added: convert.GroupMembers(x.GetAdded()), AddedTotal: x.GetAddedTotal(),
-		Removed: convert.GroupMembers(x.GetRemoved()), RemovedTotal: x.GetRemovedTotal(),
-		Tickets: append([]uint64{}, x.GetTickets()...), TicketsTotal: x.GetTicketsTotal(),
+	result := outcome.GetGroup()
+	return okResponse(apiv1.GroupChange{
+		Name: result.GetGroup(), Size: result.GetSize(), Added: convert.GroupMembers(result.GetAdded()), AddedTotal: result.GetAddedTotal(),
+		Removed: convert.GroupMembers(result.GetRemoved()), RemovedTotal: result.GetRemovedTotal(),
+		Tickets: append([]uint64{}, result.GetTickets()...), TicketsTotal: result.GetTicketsTotal(),
 	}), nil
 }

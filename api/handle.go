@@ -15,10 +15,10 @@ import (
 // maxHandle is the maximum length of a handle in a request, in bytes. Real handles are shorter.
 const maxHandle = 128
 
-// holder returns the hash that the state stores in place of a secret handle (rule K6).
-func holder(handle string) []byte {
-	if strings.HasPrefix(handle, standbyPrefix) && signInHandle().MatchString(handle) {
-		handle = signInHandle().FindStringSubmatch(handle)[4]
+// hashHandle returns the hash that the state stores in place of a secret handle (rule K6).
+func hashHandle(handle string) []byte {
+	if strings.HasPrefix(handle, standbyPrefix) && signInHandlePattern().MatchString(handle) {
+		handle = signInHandlePattern().FindStringSubmatch(handle)[4]
 	}
 	sum := sha256.Sum256([]byte(handle))
 	return sum[:seats.HolderSize]
@@ -31,7 +31,7 @@ func (s *service) newHandle(c *call, item int) (string, error) {
 		return handle, err
 	}
 	// A retry through a node of an earlier release must get the same handle.
-	adopted, err := s.adopted(c, rules.HandlesOutlastSignIns)
+	adopted, err := s.followsRules(c, rules.HandlesOutlastSignIns)
 	if !adopted {
 		return handle, err
 	}
@@ -48,10 +48,10 @@ func (c *call) visibleHandle(handle string) string {
 
 const handleHeader = "Licet-Handle"
 
-var handleForm = lazy.Regexp(`^[A-Za-z0-9_-]{1,128}$`)
+var handlePattern = lazy.Regexp(`^[A-Za-z0-9_-]{1,128}$`)
 
 func (c *call) checkHandle() {
-	if all := c.Header.Values(handleHeader); len(all) > 1 || len(all) == 1 && !handleForm().MatchString(all[0]) {
+	if all := c.Header.Values(handleHeader); len(all) > 1 || len(all) == 1 && !handlePattern().MatchString(all[0]) {
 		c.query.Reject(handleHeader, fmt.Sprintf(
 			"%s: it must be a single handle of 1 to %d letters, digits, hyphens and underscores",
 			handleHeader, maxHandle))
@@ -64,6 +64,6 @@ func (c *call) maySeeOwner(held []byte) bool {
 	if c.principal.Role != roles.Client || c.principal.Scope.User != "" {
 		return true
 	}
-	presented := holder(c.Header.Get(handleHeader))
+	presented := hashHandle(c.Header.Get(handleHeader))
 	return subtle.ConstantTimeCompare(presented, held) == 1
 }

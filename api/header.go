@@ -2,16 +2,16 @@ package api
 
 import "net/http"
 
-// header writes the headers of a response. An answer has about ten, and http.Header would check the
+// headerWriter writes the headers of a response. An answer has about ten, and http.Header would check the
 // spelling of each name and allocate for each value. So names must be in their canonical form.
-type header struct {
+type headerWriter struct {
 	all    http.Header
 	values [12]string
 	used   int
 }
 
 // Set replaces a header.
-func (h *header) Set(name, value string) {
+func (h *headerWriter) Set(name, value string) {
 	if h.used == len(h.values) {
 		h.all[name] = []string{value}
 		return
@@ -22,4 +22,4 @@ func (h *header) Set(name, value string) {
 }
 
 // Del removes a header.
-func (h *header) Del(name string) { delete(h.all, name) }
+func (h *headerWriter) Del(name string) { delete(h.all, name) }

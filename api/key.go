@@ -5,8 +5,8 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 )
 
-func (s *service) getKeys(c *call) (*answer, error) {
-	v, err := s.view(c)
+func (s *service) getKeys(c *call) (*response, error) {
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
@@ -23,5 +23,5 @@ func (s *service) getKeys(c *call) (*answer, error) {
 	if keys.SigningKeys, err = convert.PublicKeys(v.SigningKeys()); err != nil {
 		return nil, err
 	}
-	return ok(keys), nil
+	return okResponse(keys), nil
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-func (s *service) listLeases(c *call) (*answer, error) {
+func (s *service) listLeases(c *call) (*response, error) {
 	f := seats.LeaseFilter{
 		Pool: c.query.Text("pool", signed.CheckName), Project: c.query.Text("project", plain.CheckLine),
 		After: c.query.Number("after", 0, request.MaxID, 0), Named: readSearch(c.query),
@@ -33,9 +33,9 @@ func (s *service) listLeases(c *call) (*answer, error) {
 		return nil, err
 	}
 	if c.principal.Scoped() && f.Pool != "" {
-		c.reach = &fsm.Reach{Right: roles.MayListSeats, Pool: f.Pool}
+		c.scopeTarget = &fsm.Reach{Right: roles.MayListSeats, Pool: f.Pool}
 	}
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
@@ -43,35 +43,35 @@ func (s *service) listLeases(c *call) (*answer, error) {
 		f.InPool = func(pool string) bool { return v.CoversPool(c.principal, pool) }
 	}
 	var page apiv1.LeaseList
-	page.Leases, page.Next = pageOf(v.Leases(f), limit, convert.Lease, func(x apiv1.Lease) uint64 { return x.ID })
-	return ok(page), nil
+	page.Leases, page.Next = buildPage(v.Leases(f), limit, convert.Lease, func(x apiv1.Lease) uint64 { return x.ID })
+	return okResponse(page), nil
 }
 
-func (s *service) getLease(c *call) (*answer, error) {
+func (s *service) getLease(c *call) (*response, error) {
 	c.checkHandle()
 	id, err := pathID(c, "lease")
 	if err != nil {
 		return nil, err
 	}
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	x, refused := v.Lease(id)
-	if refused != nil {
-		return nil, withWaiting(problems.FromRefusal(refused), id, v.AwaitedAnchor(id))
+	lease, refusal := v.Lease(id)
+	if refusal != nil {
+		return nil, withAwaitedSite(problems.FromRefusal(refusal), id, v.AwaitedAnchor(id))
 	}
 	if !c.maySeeOwner(v.HandleHash(id, 0)) {
 		p := problems.Forbidden(c.principal, "a token that isn't limited to one user needs the lease's handle to read it")
 		p.Next = "Send the handle in the header Licet-Handle, or use --handle-file."
 		return nil, p
 	}
-	return ok(convert.Lease(x)), nil
+	return okResponse(convert.Lease(lease)), nil
 }
 
 // readHandleHash reads the field "handle" and returns its hash.
 func readHandleHash(f *request.Form) []byte {
-	return holder(strings.TrimSpace(f.TextUpTo("handle", maxHandle)))
+	return hashHandle(strings.TrimSpace(f.TextUpTo("handle", maxHandle)))
 }
 
 // readRenewal reads the handle and TTL of a renewal. The caller sets the lease id.
@@ -83,7 +83,7 @@ func readRenewal(f *request.Form) *fsmpb.Renew {
 	}
 }
 
-func (s *service) renewLease(c *call) (*answer, error) {
+func (s *service) renewLease(c *call) (*response, error) {
 	id, err := pathID(c, "lease")
 	if err != nil {
 		return nil, err
@@ -100,10 +100,10 @@ func (s *service) renewLease(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.withProof(c, ok(convert.Renewal(o.GetLease())), o)
+	return s.withProof(c, okResponse(convert.Renewal(o.GetLease())), o)
 }
 
-func (s *service) returnLease(c *call) (*answer, error) {
+func (s *service) returnLease(c *call) (*response, error) {
 	id, err := pathID(c, "lease")
 	if err != nil {
 		return nil, err
@@ -115,7 +115,7 @@ func (s *service) returnLease(c *call) (*answer, error) {
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
 }
 
-func (s *service) revokeLease(c *call) (*answer, error) {
+func (s *service) revokeLease(c *call) (*response, error) {
 	command := &fsmpb.Revoke{Reason: c.query.Text("reason", plain.CheckLine)}
 	force := c.query.Bool("force")
 	if err := c.query.Err(); err != nil {
@@ -127,14 +127,14 @@ func (s *service) revokeLease(c *call) (*answer, error) {
 	}
 	if force {
 		// Earlier rules free the seats at once anyway, and their versions can't read the field.
-		if command.Force, err = s.adopted(c, rules.OwnSeatsAwaitHolders); err != nil {
+		if command.Force, err = s.followsRules(c, rules.OwnSeatsAwaitHolders); err != nil {
 			return nil, err
 		}
 	}
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: command}})
 }
 
-func (s *service) returnBorrow(c *call) (*answer, error) {
+func (s *service) returnBorrow(c *call) (*response, error) {
 	command := &fsmpb.ReturnBorrow{Token: c.form.Document("token", signed.BorrowKind)}
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -143,16 +143,16 @@ func (s *service) returnBorrow(c *call) (*answer, error) {
 }
 
 // endLease runs a command that ends a lease, and builds the response.
-func (s *service) endLease(c *call, body *fsmpb.Body) (*answer, error) {
-	o, err := s.decide(c, body)
+func (s *service) endLease(c *call, body *fsmpb.Body) (*response, error) {
+	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
 	}
-	x := o.GetLeaseEnded()
-	out := apiv1.LeaseEnded{Lease: x.GetLease(), Already: x.GetAlready(), Kept: x.GetKept()}
-	if ms := x.GetHeldUntilMs(); ms != 0 {
+	ended := outcome.GetLeaseEnded()
+	out := apiv1.LeaseEnded{Lease: ended.GetLease(), Already: ended.GetAlready(), Kept: ended.GetKept()}
+	if ms := ended.GetHeldUntilMs(); ms != 0 {
 		out.HeldUntil = new(time.UnixMilli(ms).UTC())
 	}
-	s.waitsFor(c, o, &out)
-	return ok(out), nil
+	s.addAwaitedSite(c, outcome, &out)
+	return okResponse(out), nil
 }

@@ -17,55 +17,55 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-func (s *service) listRequests(c *call) (*answer, error) {
+func (s *service) listRequests(c *call) (*response, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	if c.principal.Scoped() {
-		if own, refused := v.Instance(c.principal.Scope.Instance); refused == nil {
+		if own, refusal := v.Instance(c.principal.Scope.Instance); refusal == nil {
 			contract = cmp.Or(contract, own.Contract)
 		}
 	}
-	if err := c.readsRequests(v, contract); err != nil && (contract != "" || c.principal.Scope.Customer == "") {
+	if err := c.checkMayReadRequests(v, contract); err != nil && (contract != "" || c.principal.Scope.Customer == "") {
 		return nil, err
 	}
 	fetch := func(after uint64, n int) []*accounts.LicenseRequest { return v.LicenseRequests(contract, after, n) }
-	readable := func(x *accounts.LicenseRequest) bool { return c.readsRequests(v, x.Contract) == nil }
-	found := visible(after, limit, fetch, func(x *accounts.LicenseRequest) uint64 { return x.ID }, readable)
+	readable := func(x *accounts.LicenseRequest) bool { return c.checkMayReadRequests(v, x.Contract) == nil }
+	found := fetchMatching(after, limit, fetch, func(x *accounts.LicenseRequest) uint64 { return x.ID }, readable)
 	key := func(x apiv1.LicenseRequest) uint64 { return x.ID }
 	var page apiv1.LicenseRequestList
-	page.Requests, page.Next = pageOf(found, limit, convert.LicenseRequest, key)
-	return ok(page), nil
+	page.Requests, page.Next = buildPage(found, limit, convert.LicenseRequest, key)
+	return okResponse(page), nil
 }
 
-// readsRequests checks that the caller may read a contract's license requests. An instance may only
+// checkMayReadRequests checks that the caller may read a contract's license requests. An instance may only
 // read those of its own contract.
-func (c *call) readsRequests(v *fsm.View, contract string) error {
-	c.reach = &fsm.Reach{Right: roles.MayReadRequests, Contract: contract}
-	return c.reached(v)
+func (c *call) checkMayReadRequests(v *fsm.View, contract string) error {
+	c.scopeTarget = &fsm.Reach{Right: roles.MayReadRequests, Contract: contract}
+	return c.checkScope(v)
 }
 
-func (s *service) getRequest(c *call) (*answer, error) {
+func (s *service) getRequest(c *call) (*response, error) {
 	id := c.pathNumber("request")
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	r, refused := v.LicenseRequest(id)
-	if refused != nil {
-		return nil, problems.FromRefusal(refused)
+	r, refusal := v.LicenseRequest(id)
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
-	if err := c.readsRequests(v, r.Contract); err != nil {
+	if err := c.checkMayReadRequests(v, r.Contract); err != nil {
 		return nil, err
 	}
-	return ok(convert.LicenseRequest(r)), nil
+	return okResponse(convert.LicenseRequest(r)), nil
 }
 
-func (s *service) openRequest(c *call) (*answer, error) {
+func (s *service) openRequest(c *call) (*response, error) {
 	command := &fsmpb.OpenLicenseRequest{
 		Contract: c.form.Text("contract", signed.CheckContractName),
 		Note:     readNote(c.form),
@@ -90,15 +90,15 @@ func (s *service) openRequest(c *call) (*answer, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	r, err := s.decideRequest(c, &fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: command}})
+	r, err := s.runRequestCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: command}})
 	if err != nil || c.dryRun {
-		return ok(r), err
+		return okResponse(r), err
 	}
 	c.header.Set("Location", "/v1/requests/"+strconv.FormatUint(r.ID, 10))
-	return &answer{http.StatusCreated, r}, nil
+	return &response{http.StatusCreated, r}, nil
 }
 
-func (s *service) closeRequest(c *call) (*answer, error) {
+func (s *service) closeRequest(c *call) (*response, error) {
 	id := c.pathNumber("request")
 	command := &fsmpb.CloseLicenseRequest{
 		Id:        id,
@@ -108,8 +108,8 @@ func (s *service) closeRequest(c *call) (*answer, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	r, err := s.decideRequest(c, &fsmpb.Body{Kind: &fsmpb.Body_CloseLicenseRequest{CloseLicenseRequest: command}})
-	return ok(r), err
+	r, err := s.runRequestCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_CloseLicenseRequest{CloseLicenseRequest: command}})
+	return okResponse(r), err
 }
 
 // readNote reads the optional note.
@@ -120,10 +120,10 @@ func readNote(f *request.Form) string {
 	return f.Note("note", plain.CheckNote)
 }
 
-func (s *service) decideRequest(c *call, body *fsmpb.Body) (apiv1.LicenseRequest, error) {
-	o, err := s.decide(c, body)
+func (s *service) runRequestCommand(c *call, body *fsmpb.Body) (apiv1.LicenseRequest, error) {
+	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return apiv1.LicenseRequest{}, err
 	}
-	return convert.LicenseRequest(accounts.LicenseRequestFromProto(o.GetLicenseRequest())), nil
+	return convert.LicenseRequest(accounts.LicenseRequestFromProto(outcome.GetLicenseRequest())), nil
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// pageOf converts up to limit rows into a page. Callers fetch limit+1 rows. If the extra row
+// buildPage converts up to limit rows into a page. Callers fetch limit+1 rows. If the extra row
 // exists, next is the key of the page's last row.
-func pageOf[T, Row any, K comparable](found []T, limit int, show func(T) Row, key func(Row) K) (rows []Row, next K) {
+func buildPage[T, Row any, K comparable](found []T, limit int, toAPI func(T) Row, key func(Row) K) (rows []Row, next K) {
 	rows = make([]Row, 0, min(limit, len(found)))
 	for _, x := range found[:cap(rows)] {
-		rows = append(rows, show(x))
+		rows = append(rows, toAPI(x))
 	}
 	if len(found) > limit {
 		next = key(rows[limit-1])
@@ -21,15 +21,15 @@ func pageOf[T, Row any, K comparable](found []T, limit int, show func(T) Row, ke
 	return rows, next
 }
 
-// visible reads page after page until it has limit+1 rows that the caller may see, or the rows run
+// fetchMatching reads page after page until it has limit+1 rows that the caller may see, or the rows run
 // out.
-func visible[K, T any](after K, limit int, page func(after K, n int) []T, key func(T) K, sees func(T) bool) []T {
+func fetchMatching[K, T any](after K, limit int, page func(after K, n int) []T, key func(T) K, matches func(T) bool) []T {
 	var list []T
 	for {
 		rows := page(after, limit+1)
 		for _, x := range rows {
 			after = key(x)
-			if sees(x) {
+			if matches(x) {
 				list = append(list, x)
 			}
 			if len(list) > limit {

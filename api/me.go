@@ -25,7 +25,7 @@ const maxPerPerson = 1000
 // person returns the caller's user name, or "" if the caller is not a person.
 func (c *call) person() string { return cmp.Or(c.principal.Person, c.principal.Scope.User) }
 
-func (c *call) mustBePerson() error {
+func (c *call) requirePerson() error {
 	if c.person() != "" {
 		return nil
 	}
@@ -35,9 +35,9 @@ func (c *call) mustBePerson() error {
 	return p
 }
 
-// ownsIn reports whether the caller may manage their own seats in a pool. An API token covers only the pools in its
+// ownsSeatsIn reports whether the caller may manage their own seats in a pool. An API token covers only the pools in its
 // scope, and an OpenID Connect token all that its person may know of (rule M7).
-func (c *call) ownsIn(v *fsm.View, pool string) bool {
+func (c *call) ownsSeatsIn(v *fsm.View, pool string) bool {
 	switch p := c.principal; {
 	case v.ScopeCoversPool(p.Scope, pool):
 		return true
@@ -50,27 +50,29 @@ func (c *call) ownsIn(v *fsm.View, pool string) bool {
 	}
 }
 
-// ownsEverywhere reports whether everything under the caller's name belongs to the caller, at every
+// ownsNameEverywhere reports whether everything under the caller's name belongs to the caller, at every
 // customer.
-func (c *call) ownsEverywhere(v *fsm.View) bool { return c.customer == "" && v.IsOnePerson(c.person()) }
+func (c *call) ownsNameEverywhere(v *fsm.View) bool {
+	return c.customer == "" && v.IsOnePerson(c.person())
+}
 
-func (s *service) getMySeats(c *call) (*answer, error) {
-	v, err := s.view(c)
+func (s *service) getMySeats(c *call) (*response, error) {
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	owns := func(pool string) bool { return c.ownsIn(v, pool) }
+	owns := func(pool string) bool { return c.ownsSeatsIn(v, pool) }
 	leases, tickets := v.SeatsOf(names.Spellings(c.person()), owns, maxPerPerson+1)
 	mine := apiv1.MySeats{User: c.person(), More: max(len(leases), len(tickets)) > maxPerPerson}
-	mine.Leases, _ = pageOf(leases, maxPerPerson, convert.Lease, func(x apiv1.Lease) uint64 { return x.ID })
-	mine.Tickets, _ = pageOf(tickets, maxPerPerson, convert.Ticket, func(x apiv1.Ticket) uint64 { return x.ID })
-	return ok(mine), nil
+	mine.Leases, _ = buildPage(leases, maxPerPerson, convert.Lease, func(x apiv1.Lease) uint64 { return x.ID })
+	mine.Tickets, _ = buildPage(tickets, maxPerPerson, convert.Ticket, func(x apiv1.Ticket) uint64 { return x.ID })
+	return okResponse(mine), nil
 }
 
-func (s *service) listMyPools(c *call) (*answer, error) {
+func (s *service) listMyPools(c *call) (*response, error) {
 	after := c.query.Text("after", signed.CheckName)
 	limit := c.query.PageSize()
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
@@ -81,17 +83,17 @@ func (s *service) listMyPools(c *call) (*answer, error) {
 		return list
 	}
 	name := func(x apiv1.MyPool) string { return x.Name }
-	found := visible(after, limit, usable, name, func(x apiv1.MyPool) bool { return len(x.Products) > 0 })
+	found := fetchMatching(after, limit, usable, name, func(x apiv1.MyPool) bool { return len(x.Products) > 0 })
 	var page apiv1.MyPoolList
-	page.Pools, page.Next = pageOf(found, limit, func(x apiv1.MyPool) apiv1.MyPool { return x }, name)
-	return ok(page), nil
+	page.Pools, page.Next = buildPage(found, limit, func(x apiv1.MyPool) apiv1.MyPool { return x }, name)
+	return okResponse(page), nil
 }
 
 // poolFor lists the products of a pool that the caller may use.
 func (s *service) poolFor(c *call, v *fsm.View, p apiv1.Pool) apiv1.MyPool {
 	d := p.Definition
 	out := apiv1.MyPool{Name: d.Name}
-	if p.State != apiv1.PoolStateActive || !c.ownsIn(v, d.Name) {
+	if p.State != apiv1.PoolStateActive || !c.ownsSeatsIn(v, d.Name) {
 		return out
 	}
 	for _, product := range slices.Sorted(maps.Keys(d.Products)) {
@@ -111,7 +113,7 @@ func (s *service) poolFor(c *call, v *fsm.View, p apiv1.Pool) apiv1.MyPool {
 // ownDenial returns the code with which the caller would be refused a seat, or "" if they would get
 // one.
 func (s *service) ownDenial(c *call, v *fsm.View, pool, product string) apiv1.Code {
-	ask := &fsmpb.Checkout{
+	checkout := &fsmpb.Checkout{
 		Pool:    pool,
 		Product: product,
 		User:    c.person(),
@@ -119,23 +121,23 @@ func (s *service) ownDenial(c *call, v *fsm.View, pool, product string) apiv1.Co
 		Count:   1,
 		Holder:  make([]byte, seats.HolderSize),
 	}
-	spelling.NormaliseCheckout(v, ask)
-	s.addExplainOrigin(c, v, ask)
-	return s.firstFailure(v, ask, c.actor, true).Code
+	spelling.NormaliseCheckout(v, checkout)
+	s.addExplainOrigin(c, v, checkout)
+	return s.firstFailure(v, checkout, c.actor, true).Code
 }
 
 // firstFailure returns the condition that would refuse a checkout. It has no code if there is none.
 // With anyProject, a product that needs a project is asked for with one.
-func (s *service) firstFailure(v *fsm.View, ask *fsmpb.Checkout, actor string, anyProject bool) apiv1.Condition {
-	conditions, err := v.Explain(ask, actor, s.Node.Wall().UnixMilli())
+func (s *service) firstFailure(v *fsm.View, checkout *fsmpb.Checkout, actor string, anyProject bool) apiv1.Condition {
+	conditions, err := v.Explain(checkout, actor, s.Node.Wall().UnixMilli())
 	if err != nil {
 		return apiv1.Condition{Code: apiv1.CodeInvalid, Detail: problems.Sentence(err.Error())}
 	}
 	for _, x := range conditions {
 		switch failure := convert.Condition(x); {
 		case failure.Code == apiv1.CodeProjectRequired && anyProject:
-			ask.Project = "a project that is not open"
-			return s.firstFailure(v, ask, actor, false)
+			checkout.Project = "a project that is not open"
+			return s.firstFailure(v, checkout, actor, false)
 		case failure.Code != "":
 			return failure
 		}
@@ -143,21 +145,21 @@ func (s *service) firstFailure(v *fsm.View, ask *fsmpb.Checkout, actor string, a
 	return apiv1.Condition{}
 }
 
-func (s *service) returnMyLease(c *call) (*answer, error) {
+func (s *service) returnMyLease(c *call) (*response, error) {
 	id, err := pathID(c, "lease")
 	if err != nil {
 		return nil, err
 	}
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	switch _, refused := v.Lease(id); {
-	case refused.GetCode() == string(refusals.LeaseEnded):
+	switch _, refusal := v.Lease(id); {
+	case refusal.GetCode() == string(refusals.LeaseEnded):
 		c.header.Set("Idempotency-Key", c.requestKey)
-		return ok(apiv1.LeaseEnded{Lease: id, Already: true}), nil
-	case refused != nil:
-		return nil, problems.FromRefusal(refused)
+		return okResponse(apiv1.LeaseEnded{Lease: id, Already: true}), nil
+	case refusal != nil:
+		return nil, problems.FromRefusal(refusal)
 	}
 	if err := c.actAsOwner(v, id, 0); err != nil {
 		return nil, err
@@ -166,31 +168,31 @@ func (s *service) returnMyLease(c *call) (*answer, error) {
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
 }
 
-func (s *service) leaveMyTicket(c *call) (*answer, error) {
+func (s *service) leaveMyTicket(c *call) (*response, error) {
 	id, err := pathID(c, "ticket")
 	if err != nil {
 		return nil, err
 	}
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	switch _, refused := v.Ticket(id); {
-	case refused.GetCode() == string(refusals.TicketGone):
+	switch _, refusal := v.Ticket(id); {
+	case refusal.GetCode() == string(refusals.TicketGone):
 		c.header.Set("Idempotency-Key", c.requestKey)
-		return ok(apiv1.TicketLeft{Ticket: id, Already: true}), nil
-	case refused != nil:
-		return nil, problems.FromRefusal(refused)
+		return okResponse(apiv1.TicketLeft{Ticket: id, Already: true}), nil
+	case refusal != nil:
+		return nil, problems.FromRefusal(refusal)
 	}
 	if err := c.actAsOwner(v, 0, id); err != nil {
 		return nil, err
 	}
 	command := &fsmpb.LeaveQueue{Ticket: id, Holder: v.HandleHash(0, id)}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: command}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: command}})
 	if err != nil {
 		return nil, err
 	}
-	return ok(apiv1.TicketLeft{Ticket: id, Already: o.GetTicket().GetTicket().GetAsk() == nil}), nil
+	return okResponse(apiv1.TicketLeft{Ticket: id, Already: outcome.GetTicket().GetTicket().GetAsk() == nil}), nil
 }
 
 // actAsOwner checks that a lease or ticket belongs to the caller. It then replaces the caller's
@@ -198,7 +200,7 @@ func (s *service) leaveMyTicket(c *call) (*answer, error) {
 // basis.
 func (c *call) actAsOwner(v *fsm.View, lease, ticket uint64) error {
 	pool, user, _ := v.LeaseOrTicketOwner(lease, ticket)
-	if !c.ownsIn(v, pool) || names.Key(user) != names.Key(c.person()) {
+	if !c.ownsSeatsIn(v, pool) || names.Key(user) != names.Key(c.person()) {
 		p := problems.Newf(apiv1.CodeForbidden, "This lease or ticket is not yours: you are %s.", c.person())
 		p.Next = "Run `licet lease mine` to list your leases and tickets."
 		p.Challenge = problems.ChallengeScope

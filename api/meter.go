@@ -33,7 +33,7 @@ func (noopMeter) Refused(string)                    {}
 func (noopMeter) Text() ([]byte, error)             { return nil, nil }
 
 // getMetrics serves a scrape. Only a few may run at once, because each one reads all pools.
-func (s *service) getMetrics(*call) (*answer, error) {
+func (s *service) getMetrics(*call) (*response, error) {
 	select {
 	case s.scrapes <- struct{}{}:
 		defer func() { <-s.scrapes }()
@@ -46,5 +46,5 @@ func (s *service) getMetrics(*call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ok(document{"text/plain; version=0.0.4; charset=utf-8", text}), nil
+	return okResponse(encodedBody{"text/plain; version=0.0.4; charset=utf-8", text}), nil
 }

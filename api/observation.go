@@ -13,44 +13,44 @@ import (
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
-func (s *service) observeServer(c *call) (*answer, error) {
+func (s *service) observeServer(c *call) (*response, error) {
 	f := c.form
-	x := apiv1.Observation{
+	observation := apiv1.Observation{
 		Server: f.Text("server", signed.CheckName), ValidFor: f.Uint32("valid_for", monitoring.MaxValidFor),
 		From: f.OptionalText("from", signed.CheckName), Before: f.OptionalText("before", signed.CheckName),
 	}
 	f.Array("features", monitoring.MaxObservedFeatures, func(path string, value any) {
-		f.ParseObject("features", path, value, func(f *request.Form) { x.Features = append(x.Features, observedFeature(f)) })
+		f.ParseObject("features", path, value, func(f *request.Form) { observation.Features = append(observation.Features, readObservedFeature(f)) })
 	})
-	x.Partial = f.Bool("partial")
-	f.Object("log", func(f *request.Form) { x.Log = observedLog(f) })
-	if x.Before != "" && x.Before <= x.From {
+	observation.Partial = f.Bool("partial")
+	f.Object("log", func(f *request.Form) { observation.Log = readObservedLog(f) })
+	if observation.Before != "" && observation.Before <= observation.From {
 		f.Rejectf("before", "before: it must sort after from, or the part has no features")
 	}
 	if err := f.Finish(); err != nil {
 		return nil, err
 	}
-	slices.SortFunc(x.Features, func(a, b apiv1.ObservedFeature) int { return cmp.Compare(a.Name, b.Name) })
-	if x.Log == nil && !s.Node.View().Follows(rules.ObservationsSayMore) {
+	slices.SortFunc(observation.Features, func(a, b apiv1.ObservedFeature) int { return cmp.Compare(a.Name, b.Name) })
+	if observation.Log == nil && !s.Node.View().Follows(rules.ObservationsSayMore) {
 		// The observer sends these details unasked, so they must not finalise an upgrade.
-		x = serverstatus.LegacyObservation(x)
+		observation = serverstatus.LegacyObservation(observation)
 	}
-	o, err := s.decide(c, serverstatus.Command(x))
+	outcome, err := s.runCommand(c, serverstatus.Command(observation))
 	if err != nil {
 		return nil, err
 	}
-	done := o.GetObserved()
-	return ok(apiv1.Observed{Stale: done.GetStale(), Foreign: done.GetForeign(), Ended: done.GetEnded()}), nil
+	result := outcome.GetObserved()
+	return okResponse(apiv1.Observed{Stale: result.GetStale(), Foreign: result.GetForeign(), Ended: result.GetEnded()}), nil
 }
 
-func observedFeature(f *request.Form) apiv1.ObservedFeature {
-	x := apiv1.ObservedFeature{
+func readObservedFeature(f *request.Form) apiv1.ObservedFeature {
+	feature := apiv1.ObservedFeature{
 		Name: f.Text("name", signed.CheckName), Issued: f.RequiredNumber("issued", signed.MaxQuantity),
 		InUse: f.Number("in_use", 0, signed.MaxQuantity), Reserved: f.Number("reserved", 0, signed.MaxQuantity),
 	}
 	f.Array("holders", monitoring.MaxObservedLines, func(path string, value any) {
 		f.ParseObject("holders", path, value, func(f *request.Form) {
-			x.Holders = append(x.Holders, apiv1.ObservedHolder{
+			feature.Holders = append(feature.Holders, apiv1.ObservedHolder{
 				User:   f.Text("user", request.Normalised(plain.CheckLine)),
 				Client: f.Text("client", plain.CheckLine),
 				Seats:  f.RequiredNumber("seats", signed.MaxQuantity),
@@ -59,27 +59,27 @@ func observedFeature(f *request.Form) apiv1.ObservedFeature {
 			})
 		})
 	})
-	x.Queued = f.Number("queued", 0, signed.MaxQuantity)
-	x.Dated = f.Bool("dated")
-	x.Logged = f.Bool("logged")
-	x.Ignored = f.Bool("ignored")
+	feature.Queued = f.Number("queued", 0, signed.MaxQuantity)
+	feature.Dated = f.Bool("dated")
+	feature.Logged = f.Bool("logged")
+	feature.Ignored = f.Bool("ignored")
 	f.Array("expiries", monitoring.MaxExpiries, func(path string, value any) {
 		f.ParseObject("expiries", path, value, func(f *request.Form) {
 			expiry := apiv1.Expiry{Ends: f.Time("ends"), Seats: f.Number("seats", 0, signed.MaxQuantity)}
-			x.Expiries = append(x.Expiries, expiry)
+			feature.Expiries = append(feature.Expiries, expiry)
 		})
 	})
-	return x
+	return feature
 }
 
-func observedLog(f *request.Form) *apiv1.ObservedLog {
-	x := &apiv1.ObservedLog{To: f.TextUpTo("to", monitoring.MaxLogCursor)}
+func readObservedLog(f *request.Form) *apiv1.ObservedLog {
+	log := &apiv1.ObservedLog{To: f.TextUpTo("to", monitoring.MaxLogCursor)}
 	if f.Has("from") {
-		x.From = f.TextUpTo("from", monitoring.MaxLogCursor)
+		log.From = f.TextUpTo("from", monitoring.MaxLogCursor)
 	}
 	f.Array("events", monitoring.MaxLogEvents, func(path string, value any) {
 		f.ParseObject("events", path, value, func(f *request.Form) {
-			x.Events = append(x.Events, apiv1.LogEvent{
+			log.Events = append(log.Events, apiv1.LogEvent{
 				Feature: f.Text("feature", signed.CheckName),
 				Kind:    f.OneOf("kind", monitoring.LogKinds()...),
 				At:      f.Time("at"),
@@ -89,17 +89,17 @@ func observedLog(f *request.Form) *apiv1.ObservedLog {
 			})
 		})
 	})
-	return x
+	return log
 }
 
-func (s *service) getLogCursor(c *call) (*answer, error) {
+func (s *service) getLogCursor(c *call) (*response, error) {
 	server := c.PathValue("name")
 	if err := signed.CheckName("name", server); err != nil {
 		c.query.Reject("name", err.Error())
 	}
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	return ok(apiv1.LogCursor{Cursor: v.LogCursor(server)}), nil
+	return okResponse(apiv1.LogCursor{Cursor: v.LogCursor(server)}), nil
 }

@@ -16,15 +16,17 @@ import (
 
 // vouchedGroups returns the groups of the caller's token or login (rule W2). Those of a person
 // count only if all requests are for that person.
-func (c *call) vouchedGroups(v *fsm.View, asks ...*fsmpb.Checkout) []string {
+func (c *call) vouchedGroups(v *fsm.View, checkouts ...*fsmpb.Checkout) []string {
 	p := c.principal
 	if len(p.Groups) == 0 {
 		return p.Scope.Groups
 	}
 	person := names.Key(p.Person)
 	login, _, _ := strings.Cut(person, "@")
-	other := func(ask *fsmpb.Checkout) bool { return names.Key(ask.User) != person && names.Key(ask.User) != login }
-	if person != "" && slices.ContainsFunc(asks, other) {
+	other := func(checkout *fsmpb.Checkout) bool {
+		return names.Key(checkout.User) != person && names.Key(checkout.User) != login
+	}
+	if person != "" && slices.ContainsFunc(checkouts, other) {
 		return nil
 	}
 	if len(p.Groups) <= roles.MaxGroupsAsked {
@@ -38,18 +40,18 @@ func (c *call) vouchedGroups(v *fsm.View, asks ...*fsmpb.Checkout) []string {
 // addOrigin adds the caller's address and groups to a request for seats. They stay out of the body, so
 // that a retry from another address is the same request (rule E1).
 func (s *service) addOrigin(c *call, command *fsmpb.Command, body *fsmpb.Body) {
-	var asks []*fsmpb.Checkout
+	var checkouts []*fsmpb.Checkout
 	for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
-		if ask := cmp.Or(item.GetCheckout(), item.GetConfirmBorrow().GetAsk()); ask != nil {
-			asks = append(asks, ask)
+		if checkout := cmp.Or(item.GetCheckout(), item.GetConfirmBorrow().GetAsk()); checkout != nil {
+			checkouts = append(checkouts, checkout)
 		}
 	}
 	// Older versions can't read these fields.
-	if v := s.Node.View(); len(asks) > 0 && v.Follows(rules.PoolsKnowWhoAsks) {
+	if v := s.Node.View(); len(checkouts) > 0 && v.Follows(rules.PoolsKnowWhoAsks) {
 		command.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
-		command.Groups = c.vouchedGroups(v, asks...)
+		command.Groups = c.vouchedGroups(v, checkouts...)
 		if v.Follows(rules.ProofsGetBoundSeats) {
-			command.Proof = c.prove
+			command.Proof = c.wantsProof
 			command.TrustedKeys = c.trustedKeys
 		}
 	}
@@ -57,11 +59,11 @@ func (s *service) addOrigin(c *call, command *fsmpb.Command, body *fsmpb.Body) {
 
 // addExplainOrigin is like addOrigin, for a request that is only explained. The query may name another
 // address.
-func (s *service) addExplainOrigin(c *call, v *fsm.View, ask *fsmpb.Checkout) {
-	ask.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
-	ask.VouchedGroups = c.vouchedGroups(v, ask)
-	ask.TrustedKeys = c.trustedKeys
+func (s *service) addExplainOrigin(c *call, v *fsm.View, checkout *fsmpb.Checkout) {
+	checkout.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
+	checkout.VouchedGroups = c.vouchedGroups(v, checkout)
+	checkout.TrustedKeys = c.trustedKeys
 	if ip := request.ParseAddress(c.URL.Query().Get("address")); ip.IsValid() {
-		ask.Ip = ip.String()
+		checkout.Ip = ip.String()
 	}
 }

@@ -41,7 +41,7 @@ var pathChecks = map[string]request.Check{
 var checksOwnPath = []string{"DELETE /v1/pools/{pool}", "POST /v1/instances/{serial}/logins"}
 
 // withPathChecks returns a route's handler, preceded by the checks of its path from left to right.
-func withPathChecks(rt *route) func(*service, *call) (*answer, error) {
+func withPathChecks(rt *route) func(*service, *call) (*response, error) {
 	handle := rt.handle
 	if slices.Contains(checksOwnPath, rt.name) {
 		return handle
@@ -55,7 +55,7 @@ func withPathChecks(rt *route) func(*service, *call) (*answer, error) {
 		}
 		name := strings.Trim(segment, "{}")
 		next := handle
-		handle = func(s *service, c *call) (*answer, error) {
+		handle = func(s *service, c *call) (*response, error) {
 			if err := c.checkPath(name, check); err != nil {
 				return nil, err
 			}

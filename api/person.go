@@ -22,7 +22,7 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-func (s *service) forgetPerson(c *call) (*answer, error) {
+func (s *service) forgetPerson(c *call) (*response, error) {
 	name := c.form.Text("name", request.Normalised(plain.CheckLine))
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -39,32 +39,32 @@ func (s *service) forgetPerson(c *call) (*answer, error) {
 		Customer:   c.customer,
 	}
 	cmd := v.Forgetting(c.actor, c.requestKey)
-	if !forgetsSame(cmd, c.customer, spellings) {
-		if cmd, err = s.forgetting(c, v, spellings, &out); err != nil {
+	if !erasesSamePerson(cmd, c.customer, spellings) {
+		if cmd, err = s.buildErasure(c, v, spellings, &out); err != nil {
 			return nil, err
 		}
 	}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_ForgetPerson{ForgetPerson: cmd}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ForgetPerson{ForgetPerson: cmd}})
 	if err != nil {
 		return nil, err
 	}
-	out.Records = o.GetForgotten().GetRecords()
+	out.Records = outcome.GetForgotten().GetRecords()
 	out.BackupsWithheld = c.principal.WhyNot(roles.MayRead) != ""
 	if out.BackupsWithheld {
-		return ok(out), nil
+		return okResponse(out), nil
 	}
-	for _, x := range s.viewAfter(c, o).BackupsBefore(o.GetForgotten().GetRow()) {
+	for _, x := range s.viewAfter(c, outcome).BackupsBefore(outcome.GetForgotten().GetRow()) {
 		out.Backups = append(out.Backups, apiv1.TakenBackup{
 			Time:  time.UnixMilli(x.WallMs).UTC(),
 			Actor: x.Actor,
 			Node:  x.Node,
 		})
 	}
-	return ok(out), nil
+	return okResponse(out), nil
 }
 
-// forgetsSame reports whether an earlier command, which may be nil, is about the same customer and person.
-func forgetsSame(earlier *fsmpb.ForgetPerson, customer string, spellings []string) bool {
+// erasesSamePerson reports whether an earlier command, which may be nil, is about the same customer and person.
+func erasesSamePerson(earlier *fsmpb.ForgetPerson, customer string, spellings []string) bool {
 	if earlier == nil || earlier.Within.GetCustomer() != customer {
 		return false
 	}
@@ -83,36 +83,36 @@ func (s *service) searchPerson(c *call, v *fsm.View, spellings []string, custome
 	deadline, _ := c.ctx.Deadline()
 	ctx, cancel := context.WithTimeout(c.ctx, min(request.MaxWait, time.Until(deadline)*3/4))
 	defer cancel()
-	t := &traces.Search{View: v}
+	search := &traces.Search{View: v}
 	owners := &ownerHistory{Owners: fsm.NewOwners()}
 	yield := s.Node.Pacer().Job(ctx)
 	if c.customer != "" {
 		if err := s.readOwnerHistory(c, v, owners, s.Node.Pacer().Job(c.ctx)); err != nil {
 			return nil, err
 		}
-		t.Belongings = owners.Belongings(c.customer)
+		search.Belongings = owners.Belongings(c.customer)
 	} else if v.HostsSeveralCustomers() {
 		// Ignore an error: the state knows most owners, and the name must be erased anyway.
 		_ = s.readOwnerHistory(c, v, owners, yield)
-		t.Observer = owners.Watch(spellings, customers)
-		v.About(t.Observer)
+		search.Observer = owners.Watch(spellings, customers)
+		v.About(search.Observer)
 	}
-	goOn := func() bool { return yield() == nil && ctx.Err() == nil }
-	if err := t.Run(dir, spellings, goOn); err != nil || t.Belongings == nil {
-		return t, err
+	keepGoing := func() bool { return yield() == nil && ctx.Err() == nil }
+	if err := search.Run(dir, spellings, keepGoing); err != nil || search.Belongings == nil {
+		return search, err
 	}
 	// The customer may have acquired a pool or an instance in the meantime.
-	err = s.readOwnerHistory(c, s.latest(c), owners, c.ctx.Err)
-	t.Belongings = t.CompleteBelongings(owners.Belongings(c.customer))
-	return t, err
+	err = s.readOwnerHistory(c, s.latestView(c), owners, c.ctx.Err)
+	search.Belongings = search.CompleteBelongings(owners.Belongings(c.customer))
+	return search, err
 }
 
-// forgetting searches for a person's traces, notes them in the answer, and returns the command that
+// buildErasure searches for a person's traces, notes them in the answer, and returns the command that
 // erases them.
-func (s *service) forgetting(
+func (s *service) buildErasure(
 	c *call, v *fsm.View, spellings []string, out *apiv1.PersonForgotten,
 ) (*fsmpb.ForgetPerson, error) {
-	if err := c.extend(request.MaxWait + s.RequestTimeout); err != nil {
+	if err := c.extendWriteDeadline(request.MaxWait + s.RequestTimeout); err != nil {
 		return nil, err
 	}
 	done, err := s.beginPersonSearch(c)
@@ -121,32 +121,32 @@ func (s *service) forgetting(
 	}
 	defer done()
 	customers := map[string]bool{}
-	t, err := s.searchPerson(c, v, spellings, customers)
+	search, err := s.searchPerson(c, v, spellings, customers)
 	if err != nil {
 		return nil, err
 	}
 	if len(customers) > 1 {
 		out.Customers = slices.Sorted(maps.Keys(customers))
 	}
-	if last, _, _ := v.Chain(); t.LastSeq < last {
-		out.UnsearchedFrom = t.LastSeq + 1
+	if last, _, _ := v.Chain(); search.LastSeq < last {
+		out.UnsearchedFrom = search.LastSeq + 1
 	}
-	cmd := &fsmpb.ForgetPerson{Marks: trail.NameMarks(t.Spellings), Within: t.Belongings}
-	things := slices.Concat(t.Hosts(), t.TokenNames())
+	cmd := &fsmpb.ForgetPerson{Marks: trail.NameMarks(search.Spellings), Within: search.Belongings}
+	hostsAndTokens := slices.Concat(search.Hosts(), search.TokenNames())
 	if v.Follows(rules.ForgettingErasesWords) {
-		cmd.Words = trail.WordMarks(t.Words())
-		out.AlsoErased = convert.SortedSet(slices.Concat(t.FormerNames, things))
+		cmd.Words = trail.WordMarks(search.Words())
+		out.AlsoErased = convert.SortedSet(slices.Concat(search.FormerNames, hostsAndTokens))
 	} else {
-		out.AlsoErased = convert.SortedSet(t.FormerNames)
-		out.NotErased = convert.SortedSet(things)
+		out.AlsoErased = convert.SortedSet(search.FormerNames)
+		out.NotErased = convert.SortedSet(hostsAndTokens)
 	}
 	out.AlsoErased = slices.DeleteFunc(out.AlsoErased, func(x string) bool { return slices.Contains(spellings, x) })
-	v.ListedMachines(t.Hosts(), func(entry, kind, name string) {
+	v.ListedMachines(search.Hosts(), func(entry, kind, name string) {
 		out.KeptMachines = append(out.KeptMachines, apiv1.KeptMachine{Machine: entry, Kind: kind, Name: name})
 		kept := func(x string) bool { return x == strings.TrimSuffix(entry, "*") || strings.HasPrefix(entry, x+".") }
 		out.AlsoErased = slices.DeleteFunc(out.AlsoErased, kept)
 	})
-	out.Warnings = warnings.AfterErasure(v, t.Spellings)
-	out.OtherNames = slices.DeleteFunc(convert.SortedSet(slices.Concat(out.OtherNames, t.ReusedNames)), t.IsPerson)
+	out.Warnings = warnings.AfterErasure(v, search.Spellings)
+	out.OtherNames = slices.DeleteFunc(convert.SortedSet(slices.Concat(out.OtherNames, search.ReusedNames)), search.IsPerson)
 	return cmd, nil
 }

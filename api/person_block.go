@@ -20,11 +20,11 @@ import (
 
 var errNoPerson = errors.New("name: a block is for one person; to exclude a domain, use a pool's access rules")
 
-func (s *service) blockPerson(c *call) (*answer, error) { return s.changeBlock(c, false) }
+func (s *service) blockPerson(c *call) (*response, error) { return s.changeBlock(c, false) }
 
-func (s *service) unblockPerson(c *call) (*answer, error) { return s.changeBlock(c, true) }
+func (s *service) unblockPerson(c *call) (*response, error) { return s.changeBlock(c, true) }
 
-func (s *service) changeBlock(c *call, lift bool) (*answer, error) {
+func (s *service) changeBlock(c *call, lift bool) (*response, error) {
 	name := names.Key(c.form.Text("name", request.Normalised(plain.CheckLine)))
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -39,57 +39,57 @@ func (s *service) changeBlock(c *call, lift bool) (*answer, error) {
 	namesakes := warnings.Namesakes(s.Node.View().Of(c.customer), name)
 	spellings := names.Spellings(name)
 	cmd := &fsmpb.BlockPerson{User: name, Users: spellings[1:], Customer: c.customer, Lift: lift}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: cmd}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: cmd}})
 	if err != nil {
 		return nil, err
 	}
-	v := s.viewAfter(c, o).Of(c.customer)
-	out := blockChangeOf(v, name, o.GetBlock())
+	v := s.viewAfter(c, outcome).Of(c.customer)
+	out := blockChangeOf(v, name, outcome.GetBlock())
 	if lift {
-		out.Warnings = warnings.AfterUnblock(o.GetBlock(), out)
+		out.Warnings = warnings.AfterUnblock(outcome.GetBlock(), out)
 	} else {
-		out.Warnings = slices.Concat(namesakes, warnings.OfflineAccess(v, o.GetBlock(), out, s.Node.Wall()),
-			warnings.AfterBlock(v, o.GetBlock(), name))
+		out.Warnings = slices.Concat(namesakes, warnings.OfflineAccess(v, outcome.GetBlock(), out, s.Node.Wall()),
+			warnings.AfterBlock(v, outcome.GetBlock(), name))
 	}
-	return ok(out), nil
+	return okResponse(out), nil
 }
 
-func blockChangeOf(v *fsm.View, name string, x *fsmpb.BlockChanged) apiv1.BlockChange {
+func blockChangeOf(v *fsm.View, name string, change *fsmpb.BlockChanged) apiv1.BlockChange {
 	out := apiv1.BlockChange{
-		Name: name, Customer: v.Customer(), Leases: x.GetLeases(), Tickets: x.GetTickets(), Pools: x.GetUnreserved(),
+		Name: name, Customer: v.Customer(), Leases: change.GetLeases(), Tickets: change.GetTickets(), Pools: change.GetUnreserved(),
 	}
-	for _, serial := range x.GetInstances() {
-		if i, gone := v.Instance(serial); gone == nil {
+	for _, serial := range change.GetInstances() {
+		if i, refusal := v.Instance(serial); refusal == nil {
 			out.Instances = append(out.Instances, i.Name)
 		}
 	}
-	for _, id := range x.GetTokens() {
+	for _, id := range change.GetTokens() {
 		if token := v.TokenEvenIfRevoked(id); token != nil {
 			out.Tokens = append(out.Tokens, token.Name)
 		}
 	}
-	for _, id := range x.GetKeptLeases() {
-		if l, gone := v.Lease(id); gone == nil {
+	for _, id := range change.GetKeptLeases() {
+		if l, refusal := v.Lease(id); refusal == nil {
 			out.KeptLeases = append(out.KeptLeases, convert.Lease(l))
 		}
 	}
 	return out
 }
 
-func (s *service) listBlocks(c *call) (*answer, error) {
+func (s *service) listBlocks(c *call) (*response, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	found := v.Blocks(after, limit+1)
-	show := func(b *accounts.Block) apiv1.Block {
+	toAPI := func(b *accounts.Block) apiv1.Block {
 		since := time.UnixMilli(b.SinceMs).UTC()
 		return apiv1.Block{Name: b.User, Customer: b.Customer, Since: since, ByOperator: b.ByOperator}
 	}
 	lastKey := func(apiv1.Block) string { return accounts.BlockKey(found[limit-1].Customer, found[limit-1].Hash) }
 	var page apiv1.BlockList
-	page.Blocks, page.Next = pageOf(found, limit, show, lastKey)
-	return ok(page), nil
+	page.Blocks, page.Next = buildPage(found, limit, toAPI, lastKey)
+	return okResponse(page), nil
 }

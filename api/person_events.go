@@ -28,128 +28,128 @@ const (
 // eventCollector turns a person's audit rows into events, the newest first.
 type eventCollector struct {
 	*summary
-	traces traces.Search
-	rows   int
+	traces     traces.Search
+	entryCount int
 	// pools are those of the caller's customer, or nil.
 	pools []string
-	// ended is set once a row was too old. series is the index at which the current run of denials
+	// reachedOldest is set once a row was too old. series is the index at which the current run of denials
 	// begins. earliest has the time of each event's first occurrence.
-	ended    bool
-	series   int
-	earliest []time.Time
+	reachedOldest bool
+	seriesStart   int
+	earliest      []time.Time
 }
 
 // addEvents reads only the blocks of the trail that have the person's name. That is little work, so
 // it does not wait for the pacer.
-func (x *summary) addEvents(before uint64) error {
-	x.Events = []apiv1.PersonEvent{}
-	collector := &eventCollector{summary: x, traces: traces.Search{Spellings: x.spellings}, pools: x.view.VisiblePoolNames()}
-	scan := &auditScan{collector: collector, topic: topic{user: x.Name}}
+func (s *summary) addEvents(before uint64) error {
+	s.Events = []apiv1.PersonEvent{}
+	collector := &eventCollector{summary: s, traces: traces.Search{Spellings: s.spellings}, pools: s.view.VisiblePoolNames()}
+	scan := &auditScan{collector: collector, subject: subjectFilter{user: s.Name}}
 	if collector.pools != nil {
-		scan.sighted = x.Node.TrailIndex().EntriesOfUser(collector.pools, x.Name)
+		scan.userEntries = s.Node.TrailIndex().EntriesOfUser(collector.pools, s.Name)
 	}
-	x.beginScan(x.call, x.view, scan, x.call.ctx.Err)
+	s.beginScan(s.call, s.view, scan, s.call.ctx.Err)
 	defer scan.search.Close()
-	scan.search.Expect(scan.sighted)
-	scan.floor = scan.search.SeqBefore(x.Since.UnixMilli())
-	if err := scan.backward(before); err != nil {
+	scan.search.Expect(scan.userEntries)
+	scan.floor = scan.search.SeqBefore(s.Since.UnixMilli())
+	if err := scan.scanBackward(before); err != nil {
 		return err
 	}
-	if !collector.ended && scan.begin > scan.floor+1 {
-		x.Previous = scan.begin
+	if !collector.reachedOldest && scan.begin > scan.floor+1 {
+		s.Previous = scan.begin
 	}
 	// Rows before the node's oldest one don't count as missing, because they may have been deleted by
 	// age.
-	x.Incomplete = slices.ContainsFunc(scan.missing, func(r apiv1.AuditRange) bool { return r.From > scan.floor+1 })
+	s.Incomplete = slices.ContainsFunc(scan.missing, func(r apiv1.AuditRange) bool { return r.From > scan.floor+1 })
 	return nil
 }
 
-func (s *eventCollector) full() bool {
-	return s.ended || len(s.Events) >= maxEvents || s.rows >= maxRepeats
+func (c *eventCollector) isFull() bool {
+	return c.reachedOldest || len(c.Events) >= maxEvents || c.entryCount >= maxRepeats
 }
 
-func (s *eventCollector) take(w *trail.Write) {
-	at := time.UnixMilli(s.view.ClockSetbacks().CorrectedMs(w.Seq, w.WallMs)).UTC()
-	s.ended = at.Before(s.Since)
-	if s.ended || s.isForeign(w) || !s.traces.MayMention(w) {
+func (c *eventCollector) examineEntry(entry *trail.Write) {
+	at := time.UnixMilli(c.view.ClockSetbacks().CorrectedMs(entry.Seq, entry.WallMs)).UTC()
+	c.reachedOldest = at.Before(c.Since)
+	if c.reachedOldest || c.isOtherCustomers(entry) || !c.traces.MayMention(entry) {
 		return
 	}
-	s.rows++
-	list, _ := subject.Decisions(w) // a row that can't be read tells nothing
-	for _, d := range slices.Backward(list) {
-		ask := seats.AskOf(d.Body, d.Outcome)
-		if ask != nil && d.Body.GetRenew() == nil && s.concerns(ask.User, ask.Pool, at) {
-			s.noteAsk(lastAsk{ask, d.Body.GetCheckout().GetChoice(), w.Actor()})
+	c.entryCount++
+	list, _ := subject.Decisions(entry) // a row that can't be read tells nothing
+	for _, decision := range slices.Backward(list) {
+		checkout := seats.AskOf(decision.Body, decision.Outcome)
+		if checkout != nil && decision.Body.GetRenew() == nil && c.concernsPerson(checkout.User, checkout.Pool, at) {
+			c.rememberCheckout(pastCheckout{checkout, decision.Body.GetCheckout().GetChoice(), entry.Actor()})
 		}
-		for _, seat := range slices.Backward(convert.AuditSeats(d)) {
-			if s.concerns(seat.User, seat.Pool, at) {
-				e := apiv1.PersonEvent{Row: w.Seq, Time: at, Times: w.Occurrences(), Seat: seat}
-				s.explain(&e, w, d)
-				s.add(e)
+		for _, seat := range slices.Backward(convert.AuditSeats(decision)) {
+			if c.concernsPerson(seat.User, seat.Pool, at) {
+				e := apiv1.PersonEvent{Row: entry.Seq, Time: at, Times: entry.Occurrences(), Seat: seat}
+				c.addExplanation(&e, entry, decision)
+				c.addEvent(e)
 			}
 		}
 	}
 }
 
-// isForeign reports, without decoding a row, that it names no pool of the caller's customer.
-func (s *eventCollector) isForeign(w *trail.Write) bool {
-	return s.pools != nil && !slices.ContainsFunc(s.pools, func(pool string) bool {
-		return bytes.Contains(w.Body(), []byte(pool)) || bytes.Contains(w.Outcome(), []byte(pool))
+// isOtherCustomers reports, without decoding a row, that it names no pool of the caller's customer.
+func (c *eventCollector) isOtherCustomers(entry *trail.Write) bool {
+	return c.pools != nil && !slices.ContainsFunc(c.pools, func(pool string) bool {
+		return bytes.Contains(entry.Body(), []byte(pool)) || bytes.Contains(entry.Outcome(), []byte(pool))
 	})
 }
 
-func (s *eventCollector) concerns(user, pool string, at time.Time) bool {
-	return names.Key(user) == s.Name && s.sees(pool) && !s.predates(pool, at.UnixMilli())
+func (c *eventCollector) concernsPerson(user, pool string, at time.Time) bool {
+	return names.Key(user) == c.Name && c.seesPool(pool) && !c.predatesPool(pool, at.UnixMilli())
 }
 
-// explain adds why a request was refused, or who ended a seat.
-func (s *eventCollector) explain(e *apiv1.PersonEvent, w *trail.Write, d subject.Decision) {
+// addExplanation adds why a request was refused, or who ended a seat.
+func (c *eventCollector) addExplanation(e *apiv1.PersonEvent, entry *trail.Write, d subject.Decision) {
 	switch cause := e.Seat.Cause; {
 	case e.Seat.Event == "refused":
 		p := problems.FromRefusal(d.Outcome.Refusal)
 		e.Detail = p.Detail
 		e.Facts = p.Facts
 	case !slices.Contains([]string{"revoked", "pool_ended", "impossible"}, cause):
-	case !slices.Contains([]string{"expire", "checkout", "check_in", "renew", "bulk"}, w.KindName()):
+	case !slices.Contains([]string{"expire", "checkout", "check_in", "renew", "bulk"}, entry.KindName()):
 		// The kinds in this list only happen to end a lease that was due, so their actor isn't
 		// responsible.
-		e.By = cmp.Or(d.Outcome.ActorName, w.Actor())
+		e.By = cmp.Or(d.Outcome.ActorName, entry.Actor())
 		e.Note = d.Body.GetRevoke().GetReason()
-		if token := s.view.TokenOfActor(w.Actor()); token != nil && d.Outcome.ActorName == "" {
+		if token := c.view.TokenOfActor(entry.Actor()); token != nil && d.Outcome.ActorName == "" {
 			e.By = token.Name
 		}
 	}
 }
 
-func (s *eventCollector) add(e apiv1.PersonEvent) {
+func (c *eventCollector) addEvent(e apiv1.PersonEvent) {
 	// A lease that waited for its home nodes ended in a later row, which doesn't say who revoked it
 	// (rule S4).
 	ended := func(x apiv1.PersonEvent) bool { return x.Seat.Event == "lease_ended" && x.Seat.Lease == e.Seat.Lease }
-	if i := slices.IndexFunc(s.Events, ended); i >= 0 && e.Seat.Event == "lease_withdrawn" {
-		s.Events[i].By, s.Events[i].Note = e.By, e.Note
+	if i := slices.IndexFunc(c.Events, ended); i >= 0 && e.Seat.Event == "lease_withdrawn" {
+		c.Events[i].By, c.Events[i].Note = e.By, e.Note
 		return
 	}
-	s.count(e)
+	c.mergeOrAppend(e)
 }
 
-// count adds an event, or merges it into an equal one from the same row or the same run of denials.
-func (s *eventCollector) count(e apiv1.PersonEvent) {
-	refused := e.Seat.Event == "refused"
-	for i := len(s.Events) - 1; i >= 0 && (s.Events[i].Row == e.Row || refused && i >= s.series); i-- {
-		a, b := s.Events[i].Seat, e.Seat
+// mergeOrAppend adds an event, or merges it into an equal one from the same row or the same run of denials.
+func (c *eventCollector) mergeOrAppend(e apiv1.PersonEvent) {
+	isDenial := e.Seat.Event == "refused"
+	for i := len(c.Events) - 1; i >= 0 && (c.Events[i].Row == e.Row || isDenial && i >= c.seriesStart); i-- {
+		a, b := c.Events[i].Seat, e.Seat
 		sameEvent := a.Event == b.Event && a.Cause == b.Cause
 		sameSeat := a.Pool == b.Pool && a.Product == b.Product && a.Client == b.Client
-		if sameEvent && sameSeat && s.earliest[i].Sub(e.Time) <= seriesGap {
-			s.Events[i].Times += e.Times
-			s.earliest[i] = e.Time
+		if sameEvent && sameSeat && c.earliest[i].Sub(e.Time) <= seriesGap {
+			c.Events[i].Times += e.Times
+			c.earliest[i] = e.Time
 			return
 		}
 	}
-	if len(s.Events) < maxPerPerson {
-		s.Events = append(s.Events, e)
-		s.earliest = append(s.earliest, e.Time)
+	if len(c.Events) < maxPerPerson {
+		c.Events = append(c.Events, e)
+		c.earliest = append(c.earliest, e.Time)
 	}
-	if !refused {
-		s.series = len(s.Events)
+	if !isDenial {
+		c.seriesStart = len(c.Events)
 	}
 }

@@ -31,73 +31,73 @@ import (
 )
 
 // showPerson streams everything stored about a person as an apiv1.PersonFile, one record per line.
-func (s *service) showPerson(c *call) (*answer, error) {
+func (s *service) showPerson(c *call) (*response, error) {
 	name := c.form.Text("name", request.Normalised(plain.CheckLine))
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	return s.streamFromTrail(c, v, "application/json", func(r *trailStream) {
-		s.noteAccess(c, trail.AccessPerson, "")
+	return s.streamFromTrail(c, v, "application/json", func(stream *trailStream) {
+		s.recordAccess(c, trail.AccessPerson, "")
 		spellings := names.Spellings(name)
-		t := &traces.Search{View: v}
-		yield := func() error { return r.yield(func() { r.text(" ") }) }
+		search := &traces.Search{View: v}
+		yield := func() error { return stream.yield(func() { stream.writeText(" ") }) }
 		if owners := (&ownerHistory{Owners: fsm.NewOwners()}); c.customer != "" {
-			r.err = s.readOwnerHistory(c, v, owners, yield)
-			t.Belongings = owners.Belongings(c.customer)
+			stream.err = s.readOwnerHistory(c, v, owners, yield)
+			search.Belongings = owners.Belongings(c.customer)
 		}
-		err := t.Run(r.dir, append(spellings, v.OtherNames(spellings)...), func() bool { return yield() == nil })
-		r.err = cmp.Or(r.err, err)
-		f := &personFile{
-			trailStream: r,
-			within:      t.CompleteBelongings(t.Belongings),
-			spellings:   t.Spellings,
-			own:         map[subject.Reference]bool{},
+		err := search.Run(stream.dir, append(spellings, v.OtherNames(spellings)...), func() bool { return yield() == nil })
+		stream.err = cmp.Or(stream.err, err)
+		file := &personFile{
+			trailStream: stream,
+			belongings:  search.CompleteBelongings(search.Belongings),
+			spellings:   search.Spellings,
+			ownSeats:    map[subject.Reference]bool{},
 		}
-		f.person = trail.EraserWithin(f.within, t.Spellings, t.Words())
-		f.text(fmt.Sprintf(`{"node":%q,"made":%q,"name":`, s.Node.ID(), s.Node.Wall().UTC().Format(time.RFC3339)))
-		f.line(names.Person(name))
-		f.begin(`,"stored":[`)
-		for _, m := range v.About(f.person) {
-			f.stored(m)
+		file.eraser = trail.EraserWithin(file.belongings, search.Spellings, search.Words())
+		file.writeText(fmt.Sprintf(`{"node":%q,"made":%q,"name":`, s.Node.ID(), s.Node.Wall().UTC().Format(time.RFC3339)))
+		file.writeLine(names.Person(name))
+		file.beginList(`,"stored":[`)
+		for _, m := range v.About(file.eraser) {
+			file.writeStored(m)
 		}
-		f.begin(`],"history":[`)
-		missing := f.history()
-		f.text(`],"missing":`)
-		f.line(missing)
-		f.text("}\n")
+		file.beginList(`],"history":[`)
+		missing := file.writeHistory()
+		file.writeText(`],"missing":`)
+		file.writeLine(missing)
+		file.writeText("}\n")
 	})
 }
 
 type personFile struct {
 	*trailStream
-	person *trail.Eraser
-	// within is nil unless the person is one customer's.
-	within    *fsmpb.Belongings
-	spellings []string
-	// own holds the person's leases and tickets, because later rows refer to them by id only.
-	own    map[subject.Reference]bool
-	actors []string
-	comma  string
+	eraser *trail.Eraser
+	// belongings is nil unless the person is one customer's.
+	belongings *fsmpb.Belongings
+	spellings  []string
+	// ownSeats holds the person's leases and tickets, because later rows refer to them by id only.
+	ownSeats  map[subject.Reference]bool
+	actors    []string
+	separator string
 }
 
-func (f *personFile) begin(list string) {
-	f.text(list + "\n")
-	f.comma = " "
+func (f *personFile) beginList(list string) {
+	f.writeText(list + "\n")
+	f.separator = " "
 }
 
-func (f *personFile) add(x apiv1.PersonRecord) {
-	f.text(f.comma)
-	f.line(x)
-	f.comma = ","
+func (f *personFile) writeRecord(x apiv1.PersonRecord) {
+	f.writeText(f.separator)
+	f.writeLine(x)
+	f.separator = ","
 }
 
-func (f *personFile) show(m proto.Message) json.RawMessage {
-	f.person.HideOthers(m)
-	if f.within != nil {
+func (f *personFile) encodeRedacted(m proto.Message) json.RawMessage {
+	f.eraser.HideOthers(m)
+	if f.belongings != nil {
 		// A token of the vendor may have had a choice of other customers' pools.
 		_ = protorange.Range(m.ProtoReflect(), func(path protopath.Values) error { // fails only if this does
 			if part, ok := path.Index(-1).Value.Interface().(protoreflect.Message); ok {
@@ -113,82 +113,82 @@ func (f *personFile) show(m proto.Message) json.RawMessage {
 	return json.RawMessage(notices.HostsOnly(string(text)))
 }
 
-func (f *personFile) stored(m proto.Message) {
-	if x, ok := m.(*fsmpb.TokenRecord); ok && (f.is(x.Name) || f.is(x.Scope.GetUser())) {
+func (f *personFile) writeStored(m proto.Message) {
+	if x, ok := m.(*fsmpb.TokenRecord); ok && (f.isPerson(x.Name) || f.isPerson(x.Scope.GetUser())) {
 		f.actors = append(f.actors, tokens.TokenFromProto(x).Principal().Actor())
 	}
 	kind := strings.TrimSuffix(string(proto.MessageName(m).Name()), "Record")
-	f.add(apiv1.PersonRecord{Kind: strings.ToLower(kind), Data: f.show(m)})
+	f.writeRecord(apiv1.PersonRecord{Kind: strings.ToLower(kind), Data: f.encodeRedacted(m)})
 }
 
-func (f *personFile) is(name string) bool {
+func (f *personFile) isPerson(name string) bool {
 	return slices.Contains(f.spellings, names.LowerASCII(name))
 }
 
-// history adds the audit rows about the person. It returns the ranges of rows that this node
+// writeHistory adds the audit rows about the person. It returns the ranges of rows that this node
 // doesn't have.
-func (f *personFile) history() []apiv1.AuditRange {
+func (f *personFile) writeHistory() []apiv1.AuditRange {
 	missing := []apiv1.AuditRange{}
 	last := uint64(0)
-	err := auditdir.Walk(f.dir, 0, func(w *trail.Write, _ *auditfile.Hash) bool {
-		if w.FirstSeq() > last+1 {
-			missing = append(missing, apiv1.AuditRange{From: last + 1, To: w.FirstSeq() - 1})
+	err := auditdir.Walk(f.dir, 0, func(entry *trail.Write, _ *auditfile.Hash) bool {
+		if entry.FirstSeq() > last+1 {
+			missing = append(missing, apiv1.AuditRange{From: last + 1, To: entry.FirstSeq() - 1})
 		}
-		last = w.Seq
-		w = f.narrow(w)
-		if w != nil && f.concerns(w) {
-			f.row(w)
+		last = entry.Seq
+		entry = f.customerPart(entry)
+		if entry != nil && f.concernsPerson(entry) {
+			f.writeEntry(entry)
 		}
-		return f.yield(func() { f.text(" ") }) == nil && last < f.last
+		return f.yield(func() { f.writeText(" ") }) == nil && last < f.lastSeq
 	})
 	f.err = cmp.Or(f.err, err)
 	return missing
 }
 
-// narrow returns the customer's part of a row, or nil.
-func (f *personFile) narrow(w *trail.Write) *trail.Write {
-	if part := w.Within(f.within); part != nil {
+// customerPart returns the customer's part of a row, or nil.
+func (f *personFile) customerPart(entry *trail.Write) *trail.Write {
+	if part := entry.Within(f.belongings); part != nil {
 		return part
 	}
 	// A renewal knows only the number of its lease.
-	if body, _ := fsm.DecodeBody(w.Body()); f.own[subject.Reference{Lease: body.GetRenew().GetLease()}] {
-		return w
+	if body, _ := fsm.DecodeBody(entry.Body()); f.ownSeats[subject.Reference{Lease: body.GetRenew().GetLease()}] {
+		return entry
 	}
 	return nil
 }
 
-func (f *personFile) concerns(w *trail.Write) bool {
-	found := slices.Contains(f.actors, w.Actor())
-	list, err := subject.Decisions(w)
+func (f *personFile) concernsPerson(entry *trail.Write) bool {
+	found := slices.Contains(f.actors, entry.Actor())
+	list, err := subject.Decisions(entry)
 	f.err = cmp.Or(f.err, err)
 	for _, m := range subject.SeatReferences(list) {
 		for _, x := range []subject.Reference{{Lease: m.Lease}, {Ticket: m.Ticket}} {
-			if x != (subject.Reference{}) && f.is(m.User) {
-				f.own[x] = true
+			if x != (subject.Reference{}) && f.isPerson(m.User) {
+				f.ownSeats[x] = true
 			}
-			found = found || f.own[x]
+			found = found || f.ownSeats[x]
 		}
 	}
-	return found || f.person.EraseRow(w) != w
+	return found || f.eraser.EraseRow(entry) != entry
 }
 
-func (f *personFile) row(w *trail.Write) {
-	x := apiv1.PersonRecord{Kind: w.KindName(), Row: w.Seq, Time: convert.OptionalTime(w.WallMs)}
-	if body, err := fsm.DecodeBody(w.Body()); err == nil {
-		x.Data = f.show(body)
+func (f *personFile) writeEntry(entry *trail.Write) {
+	record := apiv1.PersonRecord{Kind: entry.KindName(), Row: entry.Seq, Time: convert.OptionalTime(entry.WallMs)}
+	if body, err := fsm.DecodeBody(entry.Body()); err == nil {
+		record.Data = f.encodeRedacted(body)
 	}
-	if o, err := w.DecodeOutcome(); err == nil {
-		o.Index = 0
-		o.Term = 0
-		o.Rules = 0
-		o.Watched = nil
-		o.Followed = nil
-		for _, each := range append([]*fsmpb.Outcome{o}, o.GetBulk().GetOutcomes()...) {
-			ofOthers := func(c *fsmpb.SeatChange) bool { return !f.is(c.User) }
-			each.SeatChanges = slices.DeleteFunc(seats.SeatChanges(each), ofOthers)
+	if outcome, err := entry.DecodeOutcome(); err == nil {
+		outcome.Index = 0
+		outcome.Term = 0
+		outcome.Rules = 0
+		outcome.Watched = nil
+		outcome.Followed = nil
+		for _, item := range append([]*fsmpb.Outcome{outcome}, outcome.GetBulk().GetOutcomes()...) {
+			ofOthers := func(c *fsmpb.SeatChange) bool { return !f.isPerson(c.User) }
+			item.SeatChanges = slices.DeleteFunc(seats.SeatChanges(item), ofOthers)
 		}
-		x.Outcome = convert.OutcomeName(o.GetRefusal().GetCode())
-		x.Result = f.show(o)
+		record.Outcome = convert.OutcomeName(outcome.GetRefusal().GetCode())
+		record.Result = f.encodeRedacted(outcome)
 	}
-	f.add(x)
+	f.writeRecord(record)
 }

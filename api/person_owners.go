@@ -14,50 +14,50 @@ import (
 // ownerHistory collects from the audit trail which customer owned each pool and instance (rule R4).
 type ownerHistory struct {
 	*fsm.Owners
-	// searched is the last row that was looked at.
-	searched uint64
+	// lastSeq is the last row that was looked at.
+	lastSeq uint64
 }
 
 // readOwnerHistory continues reading up to a view's last row. Unlike the search for traces it must not
 // stop early, or the name would stay in the rows of a removed instance. To be fast enough, it reads
 // only the blocks that have relevant rows.
-func (s *service) readOwnerHistory(c *call, v *fsm.View, d *ownerHistory, yield func() error) error {
-	d.SetView(v)
-	kinds := d.Kinds()
+func (s *service) readOwnerHistory(c *call, v *fsm.View, history *ownerHistory, yield func() error) error {
+	history.SetView(v)
+	kinds := history.Kinds()
 	searches := make([]*auditindex.Search, len(kinds))
 	for i, kind := range kinds {
 		searches[i] = s.Node.TrailIndex().Search(kind)
 	}
 	defer func() {
-		for _, x := range searches {
-			x.Close()
+		for _, search := range searches {
+			search.Close()
 		}
 	}()
-	for last, _, _ := v.Chain(); d.searched < last; {
+	for last, _, _ := v.Chain(); history.lastSeq < last; {
 		to := last
-		lacks := true
-		for _, x := range searches {
-			part := x.Part(d.searched + 1)
+		canSkip := true
+		for _, search := range searches {
+			part := search.Part(history.lastSeq + 1)
 			to = min(to, part.To)
-			lacks = lacks && part.CanSkip
+			canSkip = canSkip && part.CanSkip
 		}
-		if lacks {
-			d.searched = to
+		if canSkip {
+			history.lastSeq = to
 			continue
 		}
-		rows, err := s.Node.Trail(c.ctx, v, d.searched, auditindex.BlockEntries)
+		entries, err := s.Node.Trail(c.ctx, v, history.lastSeq, auditindex.BlockEntries)
 		if err := cmp.Or(err, yield()); err != nil {
 			return err
 		}
-		d.searched = last
-		for _, w := range rows {
-			d.searched = w.Seq
-			if slices.Contains(kinds, w.KindName()) {
-				d.AddRow(w)
+		history.lastSeq = last
+		for _, entry := range entries {
+			history.lastSeq = entry.Seq
+			if slices.Contains(kinds, entry.KindName()) {
+				history.AddRow(entry)
 			}
 		}
 	}
-	d.Finish()
+	history.Finish()
 	return nil
 }
 
@@ -65,11 +65,11 @@ func (s *service) readOwnerHistory(c *call, v *fsm.View, d *ownerHistory, yield 
 // doesn't use up their quota.
 func (s *service) beginPersonSearch(c *call) (done func(), err error) {
 	customer := c.principal.Scope.Customer
-	if _, busy := s.searchers.LoadOrStore(customer, true); busy && customer != "" {
+	if _, busy := s.personSearches.LoadOrStore(customer, true); busy && customer != "" {
 		p := problems.Newf(apiv1.CodeOverloaded, "This node is already searching for the data of one of your users.")
 		p.Next = "Try again when that search has finished, which takes at most a minute."
 		p.RetryAfter = time.Second
 		return nil, p
 	}
-	return func() { s.searchers.Delete(customer) }, nil
+	return func() { s.personSearches.Delete(customer) }, nil
 }

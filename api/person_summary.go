@@ -22,85 +22,85 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// maxChances is for how many recent products a summary says whether the person would get a seat.
-const maxChances = 5
+// maxPredictions is for how many recent products a summary says whether the person would get a seat.
+const maxPredictions = 5
 
 // summary gathers what a caller may see of one person.
 type summary struct {
 	*visibility
 	apiv1.PersonSummary
 	spellings []string
-	// own is true if the person is the caller.
-	own bool
-	// asks has the person's last request for each product, the newest first.
-	asks []lastAsk
+	// isCaller is true if the person is the caller.
+	isCaller bool
+	// checkouts has the person's last request for each product, the newest first.
+	checkouts []pastCheckout
 }
 
-// lastAsk is a request that can be explained again.
-type lastAsk struct {
+// pastCheckout is a request that can be explained again.
+type pastCheckout struct {
 	*fsmpb.Checkout
 	// choice is set if the request named no pool.
 	choice *fsmpb.Choice
 	actor  string
 }
 
-func (s *service) getPerson(c *call) (*answer, error) {
+func (s *service) getPerson(c *call) (*response, error) {
 	name := c.query.RequiredText("name", request.Normalised(plain.CheckLine))
 	product := c.query.Text("product", signed.CheckName)
 	before := c.query.Number("before", 1, request.MaxID, request.MaxID)
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	x := &summary{visibility: s.visibilityOf(c, v), spellings: names.Spellings(name)}
-	x.own = x.isSelf(name)
-	if !x.own && !x.seesOthers {
+	person := &summary{visibility: s.visibilityOf(c, v), spellings: names.Spellings(name)}
+	person.isCaller = person.isSelf(name)
+	if !person.isCaller && !person.seesOthers {
 		p := problems.Forbidden(c.principal, "the caller may look up only themselves")
 		p.Detail = "You can look up only yourself: you are " + c.person() + "."
 		p.Next = "Use your own name, or ask the help desk."
 		return nil, p
 	}
-	x.Name = names.Key(name)
-	for _, b := range v.BlocksOn(c.customer, "", accounts.NameHash(x.Name)) {
-		x.BlockedAs = b.User
+	person.Name = names.Key(name)
+	for _, b := range v.BlocksOn(c.customer, "", accounts.NameHash(person.Name)) {
+		person.BlockedAs = b.User
 	}
-	if base.IsErased(x.BlockedAs) {
-		x.BlockedAs = x.Name
+	if base.IsErased(person.BlockedAs) {
+		person.BlockedAs = person.Name
 	}
-	x.Since = x.since(x.own)
-	if !x.own {
-		s.noteRows(c, false)
+	person.Since = person.historyStart(person.isCaller)
+	if !person.isCaller {
+		s.recordTrailAccess(c, false)
 	}
-	if err := x.addEvents(before); err != nil {
+	if err := person.addEvents(before); err != nil {
 		return nil, err
 	}
-	x.addSeats()
-	x.addAccounts()
-	x.addChances(product)
-	return ok(x.PersonSummary), nil
+	person.addSeats()
+	person.addAccounts()
+	person.addPredictions(product)
+	return okResponse(person.PersonSummary), nil
 }
 
-func (x *summary) sees(pool string) bool { return x.seesSeats(x.own, pool) }
+func (s *summary) seesPool(pool string) bool { return s.seesSeats(s.isCaller, pool) }
 
-// noteAsk keeps a request, unless there is a newer one for its product.
-func (x *summary) noteAsk(ask lastAsk) {
-	sameProduct := func(a lastAsk) bool { return a.Product == ask.Product }
-	if len(x.asks) < maxPerPerson && !slices.ContainsFunc(x.asks, sameProduct) {
-		x.asks = append(x.asks, ask)
+// rememberCheckout keeps a request, unless there is a newer one for its product.
+func (s *summary) rememberCheckout(checkout pastCheckout) {
+	sameProduct := func(a pastCheckout) bool { return a.Product == checkout.Product }
+	if len(s.checkouts) < maxPerPerson && !slices.ContainsFunc(s.checkouts, sameProduct) {
+		s.checkouts = append(s.checkouts, checkout)
 	}
 }
 
-func (x *summary) addSeats() {
-	leases, tickets := x.view.SeatsOf(x.spellings, x.sees, maxPerPerson+1)
-	x.More = max(len(leases), len(tickets)) > maxPerPerson
-	x.Leases, _ = pageOf(leases, maxPerPerson, convert.Lease, func(l apiv1.Lease) uint64 { return l.ID })
-	x.Tickets, _ = pageOf(tickets, maxPerPerson, convert.Ticket, func(t apiv1.Ticket) uint64 { return t.ID })
+func (s *summary) addSeats() {
+	leases, tickets := s.view.SeatsOf(s.spellings, s.seesPool, maxPerPerson+1)
+	s.More = max(len(leases), len(tickets)) > maxPerPerson
+	s.Leases, _ = buildPage(leases, maxPerPerson, convert.Lease, func(l apiv1.Lease) uint64 { return l.ID })
+	s.Tickets, _ = buildPage(tickets, maxPerPerson, convert.Ticket, func(t apiv1.Ticket) uint64 { return t.ID })
 	for _, t := range tickets {
-		x.noteAsk(lastAsk{Checkout: t.Ticket.Ask})
+		s.rememberCheckout(pastCheckout{Checkout: t.Ticket.Ask})
 	}
 	for _, status := range leases {
 		l := status.Lease
-		x.noteAsk(lastAsk{Checkout: &fsmpb.Checkout{
+		s.rememberCheckout(pastCheckout{Checkout: &fsmpb.Checkout{
 			Pool:          l.Pool,
 			Product:       l.Product,
 			Client:        l.Client,
@@ -114,53 +114,53 @@ func (x *summary) addSeats() {
 }
 
 // addAccounts adds groups and accounts. Those who signed in with a company account see their own.
-func (x *summary) addAccounts() {
-	signedIn := x.own && x.call.principal.Person != "" && (x.call.customer != "" || x.call.ownsEverywhere(x.view))
-	if signedIn || x.may(roles.MayReadGroups) {
-		x.Groups = x.view.GroupsOf(x.spellings)
+func (s *summary) addAccounts() {
+	signedIn := s.isCaller && s.call.principal.Person != "" && (s.call.customer != "" || s.call.ownsNameEverywhere(s.view))
+	if signedIn || s.hasRight(roles.MayReadGroups) {
+		s.Groups = s.view.GroupsOf(s.spellings)
 	}
-	for _, a := range x.view.AccountsOfPerson(x.spellings) {
-		instance, refused := x.view.Instance(a.Serial)
-		if refused != nil || !signedIn && !x.seesInstance(a.Serial) {
+	for _, a := range s.view.AccountsOfPerson(s.spellings) {
+		instance, refusal := s.view.Instance(a.Serial)
+		if refusal != nil || !signedIn && !s.seesInstance(a.Serial) {
 			continue
 		}
-		account := x.accountOf(a)
+		account := s.accountOf(a)
 		account.LastLogin = convert.OptionalTime(a.LoginMs)
-		x.Accounts = append(x.Accounts, apiv1.PersonAccount{Instance: instance.Name, Account: account})
-		x.DisplayName = cmp.Or(x.DisplayName, fullName(a))
+		s.Accounts = append(s.Accounts, apiv1.PersonAccount{Instance: instance.Name, Account: account})
+		s.DisplayName = cmp.Or(s.DisplayName, fullName(a))
 	}
 }
 
-func (x *summary) addChances(product string) {
-	x.Chances = []apiv1.PersonChance{}
+func (s *summary) addPredictions(product string) {
+	s.Chances = []apiv1.PersonChance{}
 	if product != "" {
-		ask := lastAsk{Checkout: &fsmpb.Checkout{Product: product}, choice: new(fsmpb.Choice)}
-		if i := slices.IndexFunc(x.asks, func(a lastAsk) bool { return a.Product == product }); i >= 0 {
-			ask = x.asks[i]
+		checkout := pastCheckout{Checkout: &fsmpb.Checkout{Product: product}, choice: new(fsmpb.Choice)}
+		if i := slices.IndexFunc(s.checkouts, func(a pastCheckout) bool { return a.Product == product }); i >= 0 {
+			checkout = s.checkouts[i]
 		}
-		x.Chances = append(x.Chances, x.chanceOf(ask))
+		s.Chances = append(s.Chances, s.predictCheckout(checkout))
 	}
-	for _, ask := range x.asks[:min(len(x.asks), maxChances)] {
-		if ask.Product != product {
-			x.Chances = append(x.Chances, x.chanceOf(ask))
+	for _, checkout := range s.checkouts[:min(len(s.checkouts), maxPredictions)] {
+		if checkout.Product != product {
+			s.Chances = append(s.Chances, s.predictCheckout(checkout))
 		}
 	}
-	if !x.seesOthers {
+	if !s.seesOthers {
 		return
 	}
 	products := map[string]bool{}
-	for _, p := range x.view.PoolDefinitions() {
+	for _, p := range s.view.PoolDefinitions() {
 		for _, each := range p.Products {
-			if x.covers(p.Name) {
+			if s.coversPool(p.Name) {
 				products[each.Name] = true
 			}
 		}
 	}
-	x.Products = slices.Sorted(maps.Keys(products))
+	s.Products = slices.Sorted(maps.Keys(products))
 }
 
-// chanceOf explains a request in its own pool, and then in the others that the caller sees.
-func (x *summary) chanceOf(last lastAsk) apiv1.PersonChance {
+// predictCheckout explains a request in its own pool, and then in the others that the caller sees.
+func (s *summary) predictCheckout(last pastCheckout) apiv1.PersonChance {
 	out := apiv1.PersonChance{
 		Product:    last.Product,
 		Client:     last.Client,
@@ -169,15 +169,15 @@ func (x *summary) chanceOf(last lastAsk) apiv1.PersonChance {
 		BorrowDays: last.BorrowDays,
 	}
 	choice := proto.CloneOf(cmp.Or(last.choice, new(fsmpb.Choice)))
-	choice.Customer = cmp.Or(x.call.customer, choice.Customer)
-	pools := x.view.CandidatePoolNames(&fsmpb.Checkout{Product: last.Product, Choice: choice})
+	choice.Customer = cmp.Or(s.call.customer, choice.Customer)
+	pools := s.view.CandidatePoolNames(&fsmpb.Checkout{Product: last.Product, Choice: choice})
 	if last.Pool != "" {
 		others := slices.DeleteFunc(pools, func(name string) bool { return name == last.Pool })
 		pools = slices.Insert(others, 0, last.Pool)
 	}
 	named := last.choice == nil && last.Pool != ""
-	for _, pool := range slices.DeleteFunc(pools, func(name string) bool { return !x.sees(name) }) {
-		switch failure := x.explainIn(pool, last); {
+	for _, pool := range slices.DeleteFunc(pools, func(name string) bool { return !s.seesPool(name) }) {
+		switch failure := s.explainInPool(pool, last); {
 		case failure.Code == "" && named && pool != last.Pool:
 			out.OtherPool = pool
 			return out
@@ -199,28 +199,28 @@ func (x *summary) chanceOf(last lastAsk) apiv1.PersonChance {
 	return out
 }
 
-// explainIn returns the first condition that a request fails in a pool, or one without a code.
-func (x *summary) explainIn(pool string, last lastAsk) apiv1.Condition {
-	ask := proto.CloneOf(last.Checkout)
-	ask.Pool = pool
-	ask.Choice = nil
-	ask.Queue = false
-	ask.Holder = make([]byte, seats.HolderSize)
-	ask.User = x.Name
-	ask.Client = cmp.Or(ask.Client, "any")
-	spelling.NormaliseCheckout(x.view, ask)
-	if x.own {
-		x.addExplainOrigin(x.call, x.view, ask)
+// explainInPool returns the first condition that a request fails in a pool, or one without a code.
+func (s *summary) explainInPool(pool string, last pastCheckout) apiv1.Condition {
+	checkout := proto.CloneOf(last.Checkout)
+	checkout.Pool = pool
+	checkout.Choice = nil
+	checkout.Queue = false
+	checkout.Holder = make([]byte, seats.HolderSize)
+	checkout.User = s.Name
+	checkout.Client = cmp.Or(checkout.Client, "any")
+	spelling.NormaliseCheckout(s.view, checkout)
+	if s.isCaller {
+		s.addExplainOrigin(s.call, s.view, checkout)
 	} else {
-		ask.VouchedGroups = nil
+		checkout.VouchedGroups = nil
 	}
-	ask.Ip = cmp.Or(last.Ip, ask.Ip)
+	checkout.Ip = cmp.Or(last.Ip, checkout.Ip)
 	for _, name := range last.VouchedGroups {
 		// A row also records the cluster's own groups, whose members may have changed since.
-		if p := x.view.PoolDefinition(pool); p == nil || x.view.GroupIn(p, name) == nil {
-			ask.VouchedGroups = append(slices.Clip(ask.VouchedGroups), name)
+		if p := s.view.PoolDefinition(pool); p == nil || s.view.GroupIn(p, name) == nil {
+			checkout.VouchedGroups = append(slices.Clip(checkout.VouchedGroups), name)
 		}
 	}
 	// A request that the person really sent is explained with its own project.
-	return x.firstFailure(x.view, ask, cmp.Or(last.actor, x.call.actor), last.Client == "")
+	return s.firstFailure(s.view, checkout, cmp.Or(last.actor, s.call.actor), last.Client == "")
 }

@@ -21,8 +21,8 @@ type plan struct {
 	// state is what the steps so far would leave.
 	state *fsm.View
 	steps []planStep
-	// unfinished is the sentence for a request that stops after its first step.
-	unfinished string
+	// unfinishedMessage is the sentence for a request that stops after its first step.
+	unfinishedMessage string
 }
 
 type planStep struct {
@@ -33,7 +33,7 @@ type planStep struct {
 }
 
 func (s *service) newPlan(c *call, unfinished string) (*plan, error) {
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
@@ -41,11 +41,11 @@ func (s *service) newPlan(c *call, unfinished string) (*plan, error) {
 	if c.dryRun {
 		c.header.Set("Licet-Dry-Run", "true")
 	}
-	return &plan{service: s, call: c, state: v.Of(""), unfinished: unfinished}, nil
+	return &plan{service: s, call: c, state: v.Of(""), unfinishedMessage: unfinished}, nil
 }
 
-// try adds a step, unless it would be refused after those before it.
-func (p *plan) try(requestKey string, body *fsmpb.Body) error {
+// addStep adds a step, unless it would be refused after those before it.
+func (p *plan) addStep(requestKey string, body *fsmpb.Body) error {
 	command, err := fsm.NewCommand(p.call.actor, requestKey, body)
 	if err != nil {
 		return err
@@ -56,14 +56,16 @@ func (p *plan) try(requestKey string, body *fsmpb.Body) error {
 		return err
 	}
 	if outcome.Refusal != nil {
-		return p.adviseAdmission(problems.FromRefusal(outcome.Refusal))
+		return p.withUnknownKeyAdvice(problems.FromRefusal(outcome.Refusal))
 	}
 	p.state = p.state.After(command, body, now)
 	p.steps = append(p.steps, planStep{requestKey, body, outcome})
 	return nil
 }
 
-func hashedKey(text string) string { return fmt.Sprintf("customer-%.16x", sha256.Sum256([]byte(text))) }
+func hashRequestID(text string) string {
+	return fmt.Sprintf("customer-%.16x", sha256.Sum256([]byte(text)))
+}
 
 // commit takes the steps, and reads the state that they leave.
 func (p *plan) commit() (err error) {
@@ -75,13 +77,13 @@ func (p *plan) commit() (err error) {
 	}
 	revisions := map[string]uint64{}
 	for i, step := range p.steps {
-		outcome, err := p.decideExtra(c, step.requestKey, p.asSent(step.body, revisions))
+		outcome, err := p.runExtraCommand(c, step.requestKey, p.prepareCommand(step.body, revisions))
 		c.header.Del("Licet-Repeated")
 		if err != nil && i == 0 && problems.From(err).Code != apiv1.CodePoolChanged {
 			return err
 		}
 		if err != nil {
-			return p.interrupted(err)
+			return p.interruptedProblem(err)
 		}
 		p.steps[i].outcome = outcome
 		index = max(index, outcome.Index)
@@ -91,7 +93,7 @@ func (p *plan) commit() (err error) {
 		}
 	}
 	if p.state, err = p.viewAt(c.ctx, index); err != nil {
-		return p.interrupted(err)
+		return p.interruptedProblem(err)
 	}
 	c.setViewHeaders(p.state)
 	if repeated {
@@ -100,9 +102,9 @@ func (p *plan) commit() (err error) {
 	return nil
 }
 
-// asSent prepares a step's command for decide. revisions has the pool revisions that earlier steps
+// prepareCommand prepares a step's command for decide. revisions has the pool revisions that earlier steps
 // produced. They differ from the planned ones if other requests came in between.
-func (p *plan) asSent(body *fsmpb.Body, revisions map[string]uint64) *fsmpb.Body {
+func (p *plan) prepareCommand(body *fsmpb.Body, revisions map[string]uint64) *fsmpb.Body {
 	if body.GetPutPool() == nil {
 		return body
 	}
@@ -114,12 +116,12 @@ func (p *plan) asSent(body *fsmpb.Body, revisions map[string]uint64) *fsmpb.Body
 	// decide reads names, and another vendor may use the same id (rule V2).
 	name := p.state.ContractNames(p.call.principal)
 	command.Pool.Contract = name(command.Pool.Contract)
-	each(command.Pool.MoreContracts, func(key *string) { *key = name(*key) })
+	editEach(command.Pool.MoreContracts, func(key *string) { *key = name(*key) })
 	return body
 }
 
-// interrupted rewrites an error so that it doesn't claim that nothing was changed (rule E2).
-func (p *plan) interrupted(err error) error {
+// interruptedProblem rewrites an error so that it doesn't claim that nothing was changed (rule E2).
+func (p *plan) interruptedProblem(err error) error {
 	out := problems.From(err)
 	// Another request has changed the pool since the plan was made, and a repeat makes a new plan.
 	if out.Status() >= http.StatusInternalServerError || out.Code == apiv1.CodePoolChanged {
@@ -127,6 +129,6 @@ func (p *plan) interrupted(err error) error {
 		out.Next = "Send the request again to any node."
 		out.Cause = err
 	}
-	out.Detail += " " + p.unfinished
+	out.Detail += " " + p.unfinishedMessage
 	return out
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-func (s *service) applyPools(c *call) (*answer, error) {
+func (s *service) applyPools(c *call) (*response, error) {
 	puts := readPoolBatch(c.form)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -21,26 +21,26 @@ func (s *service) applyPools(c *call) (*answer, error) {
 		return nil, err
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_PutPools{PutPools: &fsmpb.PutPools{Pools: puts}}}
-	o, err := s.decide(c, body)
+	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
 	}
 	changed := map[string]*fsmpb.Outcome{}
-	for _, item := range o.GetBulk().GetOutcomes() {
+	for _, item := range outcome.GetBulk().GetOutcomes() {
 		changed[item.GetPool().GetPool().GetPool().GetName()] = item
 	}
 	var result apiv1.PoolBatchResult
 	for _, put := range puts {
 		result.Pools = append(result.Pools, s.poolChangeOf(c, changed[put.Pool.Name], put))
 	}
-	for _, loss := range s.losses(c, body) {
+	for _, loss := range s.previewLosses(c, body) {
 		if i := slices.IndexFunc(puts, func(put *fsmpb.PutPool) bool { return put.Pool.Name == loss.Pool }); i >= 0 {
 			result.Pools[i].Losses = append(result.Pools[i].Losses, loss)
 		} else {
 			result.Losses = append(result.Losses, loss)
 		}
 	}
-	return ok(result), nil
+	return okResponse(result), nil
 }
 
 func readPoolBatch(f *request.Form) (puts []*fsmpb.PutPool) {

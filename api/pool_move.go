@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-func (s *service) moveSeats(c *call) (*answer, error) {
+func (s *service) moveSeats(c *call) (*response, error) {
 	command := &fsmpb.MoveSeats{Product: c.form.Text("product", signed.CheckName)}
 	c.form.Array("moves", seats.MaxMoves, func(path string, value any) {
 		c.form.ParseObject("moves", path, value, func(f *request.Form) {
@@ -29,14 +29,14 @@ func (s *service) moveSeats(c *call) (*answer, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_MoveSeats{MoveSeats: command}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_MoveSeats{MoveSeats: command}})
 	if err != nil {
 		return nil, err
 	}
 	var changed apiv1.PoolList
-	for _, item := range o.GetBulk().GetOutcomes() {
+	for _, item := range outcome.GetBulk().GetOutcomes() {
 		changed.Pools = append(changed.Pools, convert.Pool(item.GetPool().GetPool(), item.GetPool().GetUse()))
 		changed.Warnings = append(changed.Warnings, warnings.FollowingEnded(nil, item)...)
 	}
-	return ok(changed), nil
+	return okResponse(changed), nil
 }

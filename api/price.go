@@ -17,8 +17,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-func (s *service) listPrices(c *call) (*answer, error) {
-	v, err := s.view(c)
+func (s *service) listPrices(c *call) (*response, error) {
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
@@ -26,10 +26,10 @@ func (s *service) listPrices(c *call) (*answer, error) {
 	for _, x := range v.Prices() {
 		list.Prices = append(list.Prices, convert.Price(v, x.Name, x.N))
 	}
-	return ok(list), nil
+	return okResponse(list), nil
 }
 
-func (s *service) putPrice(c *call) (*answer, error) {
+func (s *service) putPrice(c *call) (*response, error) {
 	if !c.form.Has("cents") {
 		c.form.Rejectf("cents", "cents: the value is missing")
 	}
@@ -48,7 +48,7 @@ func (s *service) putPrice(c *call) (*answer, error) {
 	v := s.Node.View()
 	if len(productKeys(v, product)) == 0 {
 		// This node may not have heard of a new contract yet.
-		newest, err := s.view(c)
+		newest, err := s.readView(c)
 		if err != nil {
 			return nil, err
 		}
@@ -76,16 +76,16 @@ func (s *service) putPrice(c *call) (*answer, error) {
 	}
 	change := &fsmpb.Settings{Prices: []*fsmpb.Quantity{{Name: keys[0], N: cents}}}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: change}}}
-	if _, err := s.decide(c, body); err != nil {
+	if _, err := s.runCommand(c, body); err != nil {
 		return nil, err
 	}
-	return ok(convert.Price(v, keys[0], cents)), nil
+	return okResponse(convert.Price(v, keys[0], cents)), nil
 }
 
 // productKeys returns the products of a name that have a price, or can have one.
 func productKeys(v *fsm.View, product string) (keys []string) {
-	add := func(of string, has bool) {
-		if key := base.ProductKey(contracts.VendorOf(of), product); has && !slices.Contains(keys, key) {
+	add := func(contract string, applies bool) {
+		if key := base.ProductKey(contracts.VendorOf(contract), product); applies && !slices.Contains(keys, key) {
 			keys = append(keys, key)
 		}
 	}

@@ -17,8 +17,8 @@ import (
 const (
 	// cpuProfile is pprof's name for the CPU profile, the only one that has a duration.
 	cpuProfile = "profile"
-	// defaultProfile is the default duration of a CPU profile, in seconds.
-	defaultProfile = 30
+	// defaultProfileSeconds is the default duration of a CPU profile, in seconds.
+	defaultProfileSeconds = 30
 )
 
 // profiles lists the available profiles. Mutex and block profiles are left out because recording
@@ -26,7 +26,7 @@ const (
 var profiles = []string{cpuProfile, "allocs", "goroutine", "heap"}
 
 // getProfile returns a profile of the process in pprof format.
-func (s *service) getProfile(c *call) (*answer, error) {
+func (s *service) getProfile(c *call) (*response, error) {
 	if !s.Profiling {
 		p := problems.Newf(apiv1.CodeProfilingOff, "Profiling is turned off on node %s.", s.Node.ID())
 		return nil, p
@@ -38,7 +38,7 @@ func (s *service) getProfile(c *call) (*answer, error) {
 	if name != cpuProfile && c.query.Values.Has("seconds") {
 		c.query.Reject("seconds", "seconds: only the CPU profile ("+cpuProfile+") has a duration")
 	}
-	length := c.query.Seconds("seconds", 1, defaultProfile)
+	length := c.query.Seconds("seconds", 1, defaultProfileSeconds)
 	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func (s *service) getProfile(c *call) (*answer, error) {
 	} else if err := pprof.Lookup(name).WriteTo(&text, 0); err != nil {
 		return nil, err
 	}
-	return ok(document{"application/octet-stream", text.Bytes()}), nil
+	return okResponse(encodedBody{"application/octet-stream", text.Bytes()}), nil
 }
 
 // profileBusy returns the problem for a second concurrent profile. A process can take only one at a
@@ -79,7 +79,7 @@ func (s *service) profileCPU(c *call, text *bytes.Buffer, length time.Duration) 
 	defer release()
 	ctx, cancel := context.WithTimeout(c.ctx, request.WithinDeadline(c.ctx, length))
 	defer cancel()
-	if err := c.extend(length + s.RequestTimeout); err != nil {
+	if err := c.extendWriteDeadline(length + s.RequestTimeout); err != nil {
 		return err
 	}
 	if err := pprof.StartCPUProfile(text); err != nil {

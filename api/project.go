@@ -13,21 +13,21 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-func (s *service) listProjects(c *call) (*answer, error) {
+func (s *service) listProjects(c *call) (*response, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()
-	v, pool, err := s.pool(c)
+	v, pool, err := s.lookUpPool(c)
 	if err != nil {
 		return nil, err
 	}
 	var page apiv1.ProjectList
 	found := v.Projects(pool.Name, after, limit+1)
-	show := func(x *seats.Holding) apiv1.Project { return convert.Project(x.Proto()) }
-	page.Projects, page.Next = pageOf(found, limit, show, func(x apiv1.Project) string { return x.Project })
-	return ok(page), nil
+	toAPI := func(x *seats.Holding) apiv1.Project { return convert.Project(x.Proto()) }
+	page.Projects, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Project) string { return x.Project })
+	return okResponse(page), nil
 }
 
-func (s *service) convertProject(c *call) (*answer, error) {
+func (s *service) convertProject(c *call) (*response, error) {
 	pool := c.PathValue("pool")
 	command := &fsmpb.ConvertProject{
 		Pool:    pool,
@@ -47,18 +47,18 @@ func (s *service) convertProject(c *call) (*answer, error) {
 			return nil, err
 		}
 	}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_ConvertProject{ConvertProject: command}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ConvertProject{ConvertProject: command}})
 	if err != nil {
 		return nil, err
 	}
-	return s.withProof(c, ok(convert.Project(o.GetProject().GetProject())), o)
+	return s.withProof(c, okResponse(convert.Project(outcome.GetProject().GetProject())), outcome)
 }
 
 // findConnection fills in the lease and holder of the project's oldest connection. This lets a pool
 // manager convert a project without a handle.
 func (s *service) findConnection(c *call, command *fsmpb.ConvertProject) error {
-	c.reach = &fsm.Reach{Right: roles.MayManagePools, Pool: command.Pool}
-	v, err := s.view(c)
+	c.scopeTarget = &fsm.Reach{Right: roles.MayManagePools, Pool: command.Pool}
+	v, err := s.readView(c)
 	if err != nil {
 		return err
 	}

@@ -15,40 +15,40 @@ import (
 // withProof completes a response about a lease, a ticket or a conversion. It adds the vendor's values
 // (rule C8), the validity (rule C10), and a proof if the caller asked for one (rule C6). A dry run grants
 // nothing, so it gets only the validity. A contract that the vendor has not bound to this cluster gets no proof.
-func (s *service) withProof(c *call, a *answer, o *fsmpb.Outcome) (*answer, error) {
+func (s *service) withProof(c *call, resp *response, outcome *fsmpb.Outcome) (*response, error) {
 	// The validity alone is not worth waiting for a view that includes this write: each renewal brings it again.
 	v := s.Node.View()
-	if !c.dryRun && (c.prove || o.GetLease().GetHasValues()) {
+	if !c.dryRun && (c.wantsProof || outcome.GetLease().GetHasValues()) {
 		var err error
-		if v, err = s.viewAt(c.ctx, o.Index); err != nil {
-			return nil, unproven(o, err)
+		if v, err = s.viewAt(c.ctx, outcome.Index); err != nil {
+			return nil, missingProofProblem(outcome, err)
 		}
 	}
-	a.body = withValidity(v, a.body, o.GetLease().GetLease())
+	resp.body = withValidity(v, resp.body, outcome.GetLease().GetLease())
 	if c.dryRun {
-		return a, nil
+		return resp, nil
 	}
-	a.body = completed(c, v, a.body, o.GetLease())
-	if !c.prove {
-		return a, nil
+	resp.body = withValuesAndHash(c, v, resp.body, outcome.GetLease())
+	if !c.wantsProof {
+		return resp, nil
 	}
-	text, err := encode(a.body)
+	text, err := encodeJSON(resp.body)
 	if err != nil {
 		return nil, err
 	}
-	proof, err := s.prove(c, v, v.ProvingContract(o), c.requestKey, text)
+	proof, err := s.signProof(c, v, v.ProvingContract(outcome), c.requestKey, text)
 	if err != nil {
-		return nil, unproven(o, err)
+		return nil, missingProofProblem(outcome, err)
 	}
 	if proof != "" {
 		c.header.Set("Licet-Proof", proof)
 	}
-	return &answer{a.status, document{"application/json", text}}, nil
+	return &response{resp.status, encodedBody{"application/json", text}}, nil
 }
 
-// completed adds the vendor's values and the request's hash to a body. lease is nil for a ticket or a
+// withValuesAndHash adds the vendor's values and the request's hash to a body. lease is nil for a ticket or a
 // conversion.
-func completed(c *call, v *fsm.View, body any, lease *fsmpb.LeaseStatus) any {
+func withValuesAndHash(c *call, v *fsm.View, body any, lease *fsmpb.LeaseStatus) any {
 	switch body := body.(type) {
 	case apiv1.CheckoutDone:
 		if lease.GetHasValues() {
@@ -70,11 +70,11 @@ func completed(c *call, v *fsm.View, body any, lease *fsmpb.LeaseStatus) any {
 }
 
 func withValidity(v *fsm.View, body any, lease *fsmpb.LeaseRecord) any {
-	x := v.Validity(lease)
-	if x == nil {
+	stored := v.Validity(lease)
+	if stored == nil {
 		return body
 	}
-	validity := &apiv1.Validity{Trial: x.Trial, Ends: x.Ends}
+	validity := &apiv1.Validity{Trial: stored.Trial, Ends: stored.Ends}
 	switch body := body.(type) {
 	case apiv1.CheckoutDone:
 		body.Lease.Validity = validity
@@ -91,24 +91,24 @@ func valuesAfterMove(v *fsm.View, renewed *fsmpb.LeaseStatus) *map[string]string
 	if !renewed.GetHasValues() {
 		return nil
 	}
-	now, ended := v.Lease(renewed.Lease.Id)
+	current, ended := v.Lease(renewed.Lease.Id)
 	if ended != nil {
 		return nil
 	}
 	values := map[string]string{}
-	maps.Copy(values, v.Grant(now.Lease).Values)
+	maps.Copy(values, v.Grant(current.Lease).Values)
 	return &values
 }
 
-// prove returns the chain of signed documents from the contract's vendor to content. content is the
+// signProof returns the chain of signed documents from the contract's vendor to content. content is the
 // response to a request, or a document if request is empty. The result is empty if there is no such
 // chain.
-func (s *service) prove(c *call, v *fsm.View, contract, request string, content []byte) (string, error) {
-	return s.proveUntil(c, v, contract, request, content, 0)
+func (s *service) signProof(c *call, v *fsm.View, contract, request string, content []byte) (string, error) {
+	return s.signProofUntil(c, v, contract, request, content, 0)
 }
 
-// proveUntil is like prove, for content that may outlast the contract's present revision.
-func (s *service) proveUntil(c *call, v *fsm.View, contract, request string, content []byte, ms int64) (string, error) {
+// signProofUntil is like prove, for content that may outlast the contract's present revision.
+func (s *service) signProofUntil(c *call, v *fsm.View, contract, request string, content []byte, ms int64) (string, error) {
 	binding, origin := v.OriginUntil(contract, ms, c.readsNewProofs())
 	if origin == nil {
 		return "", nil
@@ -135,38 +135,38 @@ func (c *call) readProofHeaders(proves bool) (err error) {
 	if c.proofVersion, err = request.ProofVersion(c.Header); err != nil || !proves {
 		return err
 	}
-	if c.prove, err = request.BoolHeader(c.Header, "Licet-Prove"); err != nil {
+	if c.wantsProof, err = request.BoolHeader(c.Header, "Licet-Prove"); err != nil {
 		return err
 	}
 	if c.acceptsExtension, err = request.BoolHeader(c.Header, "Licet-Ride-Out"); err != nil {
 		return err
 	}
-	if c.resumes, err = resumptionOf(c.Header); err != nil {
+	if c.resumes, err = readResumption(c.Header); err != nil {
 		return err
 	}
-	c.seen, err = request.SeenIndex(c.Header)
+	c.seenIndex, err = request.SeenIndex(c.Header)
 	return err
 }
 
 // signBorrow adds the token, the validity and the lock to a borrow, and the proof with its grant if the contract is
 // bound to this cluster.
-func (s *service) signBorrow(c *call, o *fsmpb.Outcome, b *signed.Borrow, lease *apiv1.Lease) error {
-	v, err := s.viewAt(c.ctx, o.GetIndex())
+func (s *service) signBorrow(c *call, outcome *fsmpb.Outcome, borrow *signed.Borrow, lease *apiv1.Lease) error {
+	v, err := s.viewAt(c.ctx, outcome.GetIndex())
 	if err != nil {
 		return err
 	}
-	record := o.GetLease().GetLease()
-	contract := v.ProvingContract(o)
+	record := outcome.GetLease().GetLease()
+	contract := v.ProvingContract(outcome)
 	grant := v.Grant(record)
 	lock := v.BorrowLock(record)
 	if lock != nil {
-		b.RequireLock()
-		lease.AllLogins = v.LoginsShare(b.Pool, b.Product)
+		borrow.RequireLock()
+		lease.AllLogins = v.LoginsShare(borrow.Pool, borrow.Product)
 	}
 	if _, origin := v.Origin(contract); origin != nil && len(grant.Values) > 0 {
-		b.RequireGrant()
+		borrow.RequireGrant()
 	}
-	if lease.Token, err = s.Node.SignBorrow(c.ctx, b); err != nil {
+	if lease.Token, err = s.Node.SignBorrow(c.ctx, borrow); err != nil {
 		return err
 	}
 	if validity := v.Validity(record); validity != nil && c.readsNewProofs() {
@@ -184,7 +184,7 @@ func (s *service) signBorrow(c *call, o *fsmpb.Outcome, b *signed.Borrow, lease 
 		// Released programs would drop a field of its own when they store the borrow.
 		lease.SignedValidity = strings.TrimSpace(lease.SignedValidity + " " + document)
 	}
-	lease.Proof, err = s.proveUntil(c, v, contract, "", []byte(lease.Token), b.Expiry.UnixMilli())
+	lease.Proof, err = s.signProofUntil(c, v, contract, "", []byte(lease.Token), borrow.Expiry.UnixMilli())
 	if err != nil || lease.Proof == "" || !c.readsNewProofs() {
 		return err
 	}
@@ -194,11 +194,11 @@ func (s *service) signBorrow(c *call, o *fsmpb.Outcome, b *signed.Borrow, lease 
 	return err
 }
 
-// unproven returns the problem for a write that succeeded but could not be proven. It reports an
+// missingProofProblem returns the problem for a write that succeeded but could not be proven. It reports an
 // unknown outcome instead of a failure, and a retry returns the proof.
-func unproven(o *fsmpb.Outcome, err error) error {
+func missingProofProblem(outcome *fsmpb.Outcome, err error) error {
 	p := problems.Newf(apiv1.CodeOutcomeUnknown,
-		"The request was applied at index %d, but the node can't provide its proof yet.", o.GetIndex())
+		"The request was applied at index %d, but the node can't provide its proof yet.", outcome.GetIndex())
 	p.Cause = err
 	return p
 }

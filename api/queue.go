@@ -13,22 +13,22 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-func (s *service) listTickets(c *call) (*answer, error) {
+func (s *service) listTickets(c *call) (*response, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
-	v, pool, err := s.pool(c)
+	v, pool, err := s.lookUpPool(c)
 	if err != nil {
 		return nil, err
 	}
 	var page apiv1.TicketList
 	found := v.Tickets(pool.Name, after, limit+1)
-	page.Tickets, page.Next = pageOf(found, limit, convert.Ticket, func(x apiv1.Ticket) uint64 { return x.ID })
-	turn := func(x apiv1.Ticket) time.Time { return x.Since.Add(-time.Duration(x.HeadStart) * time.Second) }
-	slices.SortStableFunc(page.Tickets, func(a, b apiv1.Ticket) int { return turn(a).Compare(turn(b)) })
-	return ok(page), nil
+	page.Tickets, page.Next = buildPage(found, limit, convert.Ticket, func(x apiv1.Ticket) uint64 { return x.ID })
+	queuedAt := func(x apiv1.Ticket) time.Time { return x.Since.Add(-time.Duration(x.HeadStart) * time.Second) }
+	slices.SortStableFunc(page.Tickets, func(a, b apiv1.Ticket) int { return queuedAt(a).Compare(queuedAt(b)) })
+	return okResponse(page), nil
 }
 
-func (s *service) getTicket(c *call) (*answer, error) {
+func (s *service) getTicket(c *call) (*response, error) {
 	c.checkHandle()
 	wait := c.query.Seconds("wait", 0, 0)
 	if err := c.query.Err(); err != nil {
@@ -38,22 +38,22 @@ func (s *service) getTicket(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	x, refused := v.Ticket(id)
-	if refused == nil && wait > 0 && !x.Ticket.Offered {
-		if v, err = s.waitForTicket(c, x, wait); err != nil {
+	status, refusal := v.Ticket(id)
+	if refusal == nil && wait > 0 && !status.Ticket.Offered {
+		if v, err = s.waitForTicket(c, status, wait); err != nil {
 			return nil, err
 		}
 		c.setViewHeaders(v)
-		x, refused = v.Ticket(id)
+		status, refusal = v.Ticket(id)
 	}
-	if refused != nil {
-		return nil, problems.FromRefusal(refused)
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
-	ticket := convert.Ticket(x)
+	ticket := convert.Ticket(status)
 	if !c.maySeeOwner(v.HandleHash(0, id)) {
 		// Older clients poll without the handle, so hide the owner but still return the position.
 		ticket.User = "withheld"
@@ -61,7 +61,7 @@ func (s *service) getTicket(c *call) (*answer, error) {
 		ticket.Project = ""
 		ticket.Job = ""
 	}
-	return ok(ticket), nil
+	return okResponse(ticket), nil
 }
 
 // minPositionWait is the minimum wait before a request returns only because its ticket moved up.
@@ -72,34 +72,34 @@ const minPositionWait = time.Second
 // waitForTicket waits until the ticket gets an offer, disappears or moves up, and then returns the
 // node's view. A move only counts after minPositionWait. It also returns when the time is up or the
 // node is draining.
-func (s *service) waitForTicket(c *call, x *fsmpb.TicketStatus, wait time.Duration) (*fsm.View, error) {
+func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.Duration) (*fsm.View, error) {
 	ctx, cancel := context.WithTimeout(c.ctx, request.WithinDeadline(c.ctx, wait))
 	defer cancel()
-	if err := c.extend(request.MaxWait + s.RequestTimeout); err != nil {
+	if err := c.extendWriteDeadline(request.MaxWait + s.RequestTimeout); err != nil {
 		return nil, err
 	}
-	late := time.Now().Add(minPositionWait)
-	met := func(v *fsm.View) bool {
-		now, refused := v.Ticket(x.Ticket.Id)
-		return refused != nil || now.Ticket.Offered || now.Ahead != x.Ahead && !time.Now().Before(late)
+	movesCountFrom := time.Now().Add(minPositionWait)
+	condition := func(v *fsm.View) bool {
+		current, refusal := v.Ticket(ticket.Ticket.Id)
+		return refusal != nil || current.Ticket.Offered || current.Ahead != ticket.Ahead && !time.Now().Before(movesCountFrom)
 	}
 	release, err := s.beginWait(c)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
-	changed, leave := s.waiters.Subscribe(met)
+	changed, leave := s.waiters.Subscribe(condition)
 	defer leave()
-	local := Read{Stale: true, MinIndex: c.read.MinIndex}
-	again := time.NewTimer(minPositionWait)
-	defer again.Stop()
+	local := Read{Stale: true, MinIndex: c.consistency.MinIndex}
+	recheck := time.NewTimer(minPositionWait)
+	defer recheck.Stop()
 	for {
 		v, _, err := s.Node.Read(c.ctx, local)
-		if err != nil || met(v) {
+		if err != nil || condition(v) {
 			return v, err
 		}
 		select {
-		case <-again.C:
+		case <-recheck.C:
 			// The ticket may have moved before the timer fired, with no new view since.
 			continue
 		case <-changed:
@@ -111,46 +111,46 @@ func (s *service) waitForTicket(c *call, x *fsmpb.TicketStatus, wait time.Durati
 	}
 }
 
-func (s *service) keepTicket(c *call) (*answer, error) {
-	o, err := s.decideTicket(c, func(id uint64, holder []byte) *fsmpb.Body {
+func (s *service) keepTicket(c *call) (*response, error) {
+	outcome, err := s.runTicketCommand(c, func(id uint64, holder []byte) *fsmpb.Body {
 		return &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: id, Holder: holder}}}
 	})
 	if err != nil {
 		return nil, err
 	}
-	return ok(convert.Ticket(o.GetTicket())), nil
+	return okResponse(convert.Ticket(outcome.GetTicket())), nil
 }
 
-func (s *service) claimOffer(c *call) (*answer, error) {
-	o, err := s.decideTicket(c, func(id uint64, holder []byte) *fsmpb.Body {
+func (s *service) claimOffer(c *call) (*response, error) {
+	outcome, err := s.runTicketCommand(c, func(id uint64, holder []byte) *fsmpb.Body {
 		return &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: id, Holder: holder}}}
 	})
 	if err != nil {
 		return nil, err
 	}
-	lease := convert.Lease(o.GetLease())
+	lease := convert.Lease(outcome.GetLease())
 	// The lease keeps the ticket's handle, which the caller has just presented.
 	handle, _ := c.form.Fields["handle"].(string)
 	lease.Handle = c.visibleHandle(handle)
-	if err := s.addSeatValues(c, o.Index, &lease); err != nil {
+	if err := s.addSeatValues(c, outcome.Index, &lease); err != nil {
 		return nil, err
 	}
-	return s.withProof(c, c.granted(apiv1.CheckoutDone{Lease: &lease}), o)
+	return s.withProof(c, c.checkoutResponse(apiv1.CheckoutDone{Lease: &lease}), outcome)
 }
 
-func (s *service) leaveQueue(c *call) (*answer, error) {
-	o, err := s.decideTicket(c, func(id uint64, holder []byte) *fsmpb.Body {
+func (s *service) leaveQueue(c *call) (*response, error) {
+	outcome, err := s.runTicketCommand(c, func(id uint64, holder []byte) *fsmpb.Body {
 		return &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: id, Holder: holder}}}
 	})
 	if err != nil {
 		return nil, err
 	}
-	x := o.GetTicket().GetTicket()
-	return ok(apiv1.TicketLeft{Ticket: x.GetId(), Already: x.GetAsk() == nil}), nil
+	x := outcome.GetTicket().GetTicket()
+	return okResponse(apiv1.TicketLeft{Ticket: x.GetId(), Already: x.GetAsk() == nil}), nil
 }
 
-// decideTicket runs a command on the ticket in the path, using the handle in the body.
-func (s *service) decideTicket(c *call, command func(id uint64, holder []byte) *fsmpb.Body) (*fsmpb.Outcome, error) {
+// runTicketCommand runs a command on the ticket in the path, using the handle in the body.
+func (s *service) runTicketCommand(c *call, command func(id uint64, holder []byte) *fsmpb.Body) (*fsmpb.Outcome, error) {
 	id, err := pathID(c, "ticket")
 	if err != nil {
 		return nil, err
@@ -159,5 +159,5 @@ func (s *service) decideTicket(c *call, command func(id uint64, holder []byte) *
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return s.decide(c, command(id, holder))
+	return s.runCommand(c, command(id, holder))
 }

@@ -21,58 +21,58 @@ type (
 	Connections = limits.Connections
 )
 
-// rated is middleware that enforces the connection limits and the rate limit per address before any
+// withLimits is middleware that enforces the connection limits and the rate limit per address before any
 // other work. Operators and health checks always get through.
-func (s *service) rated(next http.Handler) http.Handler {
+func (s *service) withLimits(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		conn := limits.ConnOf(r.Context())
 		if conn != nil && conn.ShouldClose() {
 			w.Header().Set("Connection", "close")
 		}
-		if refused := s.admit(r, conn); refused != nil {
-			s.fail(w, r, refused)
+		if problem := s.checkAddressLimits(r, conn); problem != nil {
+			s.writeProblem(w, r, problem)
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
 }
 
-func (s *service) admit(r *http.Request, conn *limits.Conn) *problems.Problem {
+func (s *service) checkAddressLimits(r *http.Request, conn *limits.Conn) *problems.Problem {
 	switch l, from := s.limits.Load(), limits.PrefixOf(r.RemoteAddr); {
 	case r.URL.Path == "/healthz" || r.URL.Path == "/readyz":
 	case conn != nil && conn.ExceededLimit != "":
-		if !s.fromOperator(r) {
+		if !s.isFromOperator(r) {
 			return conn.LimitProblem()
 		}
 		conn.Release()
 	case !from.Addr().IsLoopback():
-		if wait, ok := l.ByAddress.Take(from, 1, time.Now()); !ok && !s.fromOperator(r) {
-			return s.tooMany(limits.KindAddressRate, "Address "+from.String(), l.Address, wait)
+		if wait, ok := l.ByAddress.Take(from, 1, time.Now()); !ok && !s.isFromOperator(r) {
+			return s.rateLimitProblem(limits.KindAddressRate, "Address "+from.String(), l.Address, wait)
 		}
 	}
 	return nil
 }
 
-func (s *service) fromOperator(r *http.Request) bool {
+func (s *service) isFromOperator(r *http.Request) bool {
 	ctx, cancel := context.WithTimeout(r.Context(), catchUpTimeout)
 	defer cancel()
-	p, err := s.rateUnknown(&call{Request: r, ctx: ctx})
+	p, err := s.authenticateWithLimit(&call{Request: r, ctx: ctx})
 	return err == nil && p.WhyNot(roles.MayAdminister) == ""
 }
 
-// rateUnknown authenticates the caller, but refuses an address with too many failed attempts. API
+// authenticateWithLimit authenticates the caller, but refuses an address with too many failed attempts. API
 // tokens have 256 random bits and can't be guessed, so they are checked even then. That way, one
 // bad client can't lock out its whole site.
-func (s *service) rateUnknown(c *call) (roles.Principal, error) {
-	l := s.limits.Load()
-	if l.Unknown.PerSecond == 0 {
+func (s *service) authenticateWithLimit(c *call) (roles.Principal, error) {
+	limiter := s.limits.Load()
+	if limiter.Unknown.PerSecond == 0 {
 		return s.authenticate(c)
 	}
 	from := limits.PrefixOf(c.RemoteAddr)
 	now := time.Now()
-	wait := l.FailedLogins.EmptyFor(from, now)
-	if wait > 0 && !c.unguessable() {
-		return roles.Principal{}, s.tooMany(limits.KindUnknownRate, "Address "+from.String(), l.Unknown, wait)
+	wait := limiter.Unauthenticated.EmptyFor(from, now)
+	if wait > 0 && !c.hasUnguessableCredential() {
+		return roles.Principal{}, s.rateLimitProblem(limits.KindUnknownRate, "Address "+from.String(), limiter.Unknown, wait)
 	}
 	c.skipCatchUp = wait > 0
 	p, err := s.authenticate(c)
@@ -80,27 +80,27 @@ func (s *service) rateUnknown(c *call) (roles.Principal, error) {
 		return p, nil
 	}
 	if wait > 0 {
-		return roles.Principal{}, s.tooMany(limits.KindUnknownRate, "Address "+from.String(), l.Unknown, wait)
+		return roles.Principal{}, s.rateLimitProblem(limits.KindUnknownRate, "Address "+from.String(), limiter.Unknown, wait)
 	}
-	l.FailedLogins.Take(from, 1, now)
+	limiter.Unauthenticated.Take(from, 1, now)
 	return p, err
 }
 
-// spend charges a request to the principal's rate limit. It is called with items set to 1 before
+// chargeRateLimit charges a request to the principal's rate limit. It is called with items set to 1 before
 // the body is read, and again for a bulk to charge the remaining items. A bulk costs at most the
 // burst size. The root token is exempt.
-func (s *service) spend(c *call, items int) error {
-	l := s.limits.Load()
-	if l.Principal.PerSecond == 0 || c.principal.Role == roles.Root {
+func (s *service) chargeRateLimit(c *call, items int) error {
+	limiter := s.limits.Load()
+	if limiter.Principal.PerSecond == 0 || c.principal.Role == roles.Root {
 		return nil
 	}
 	n := 1
 	if items > 1 {
-		n = min(items, l.Principal.Burst) - 1
+		n = min(items, limiter.Principal.Burst) - 1
 	}
-	who := c.quotaOwner()
-	if wait, ok := l.ByPrincipal.Take(who, n, time.Now()); !ok {
-		return s.tooMany(limits.KindPrincipalRate, who, l.Principal, wait)
+	sender := c.quotaOwner()
+	if wait, ok := limiter.ByPrincipal.Take(sender, n, time.Now()); !ok {
+		return s.rateLimitProblem(limits.KindPrincipalRate, sender, limiter.Principal, wait)
 	}
 	return nil
 }
@@ -109,23 +109,23 @@ func (s *service) spend(c *call, items int) error {
 // hosted customer share one name (rule M6). It can't equal an actor's name, because those contain no
 // spaces.
 func (c *call) sender() string {
-	if c.countsFor == "" {
+	if c.quotaCustomer == "" {
 		return c.actor
 	}
-	return "customer " + c.countsFor
+	return "customer " + c.quotaCustomer
 }
 
 // quotaOwner is like sender, but counts a customer's administrators separately. They must be able to
 // revoke the token of a program that uses up the customer's quota.
 func (c *call) quotaOwner() string {
-	if c.countsFor != "" && c.principal.Role == roles.SiteOperator {
+	if c.quotaCustomer != "" && c.principal.Role == roles.SiteOperator {
 		return "the administration of " + c.sender()
 	}
 	return c.sender()
 }
 
-// tooMany counts a rate-limited request and returns its problem.
-func (s *service) tooMany(kind, who string, r Rate, wait time.Duration) *problems.Problem {
+// rateLimitProblem counts a rate-limited request and returns its problem.
+func (s *service) rateLimitProblem(kind, sender string, r Rate, wait time.Duration) *problems.Problem {
 	s.Meter.Refused(kind)
 	what := "requests"
 	if kind == limits.KindUnknownRate {
@@ -133,18 +133,18 @@ func (s *service) tooMany(kind, who string, r Rate, wait time.Duration) *problem
 	}
 	p := problems.Newf(apiv1.CodeRateLimited,
 		"%s has exceeded the rate limit of %d %s per second (in bursts of up to %d) on node %s.",
-		who, r.PerSecond, what, r.Burst, s.Node.ID())
+		sender, r.PerSecond, what, r.Burst, s.Node.ID())
 	p.Next = fmt.Sprintf("Send the same request again in %d s, or use another node. To stay within the limit, renew "+
-		"less often and combine items in bulk requests.", seconds(wait))
+		"less often and combine items in bulk requests.", ceilSeconds(wait))
 	if kind == limits.KindUnknownRate {
-		p.Next = fmt.Sprintf("Try again in %d s with a valid token.", seconds(wait))
+		p.Next = fmt.Sprintf("Try again in %d s with a valid token.", ceilSeconds(wait))
 	}
 	p.RetryAfter = wait
 	return p
 }
 
-// seconds rounds a duration up to whole seconds, with a minimum of 1.
-func seconds(d time.Duration) int64 { return max(1, int64((d+time.Second-1)/time.Second)) }
+// ceilSeconds rounds a duration up to whole seconds, with a minimum of 1.
+func ceilSeconds(d time.Duration) int64 { return max(1, int64((d+time.Second-1)/time.Second)) }
 
 // SetRates changes Options.Rates for new requests. If the rates differ, all buckets start full
 // again.
@@ -159,7 +159,7 @@ func (s *service) beginWait(c *call) (release func(), err error) {
 	release, overloaded := s.waits.Acquire(limits.WaitRequest{
 		Node:    s.Node.ID(),
 		Sender:  c.sender(),
-		Hosted:  c.countsFor != "",
+		Hosted:  c.quotaCustomer != "",
 		Address: limits.PrefixOf(c.RemoteAddr),
 	})
 	if overloaded != nil {

@@ -24,21 +24,21 @@ import (
 	"github.com/licet/licet/internal/report/core"
 )
 
-// reportPart is the number of report rows in one line of the response.
-const reportPart = 500
+// reportChunkSize is the number of report rows in one line of the response.
+const reportChunkSize = 500
 
-func (s *service) getReport(c *call) (*answer, error) {
-	q := c.question()
-	v, err := s.view(c)
+func (s *service) getReport(c *call) (*response, error) {
+	question := c.readReportQuestion()
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	source := s.reportSource(v)
 	if c.principal.Scoped() {
-		if q.Pool != "" && !v.CoversPool(c.principal, q.Pool) {
+		if question.Pool != "" && !v.CoversPool(c.principal, question.Pool) {
 			return nil, problems.Forbidden(c.principal, "the object is outside the caller's scope")
 		}
-		source.Covers = ownPools(v, c.principal)
+		source.Covers = poolHistoryFilter(v, c.principal)
 	}
 	if c.principal.Scope.Site == "" {
 		source.Unpooled = unpooledSeats(v)
@@ -46,35 +46,37 @@ func (s *service) getReport(c *call) (*answer, error) {
 	if c.principal.Scope.Customer == "" && c.principal.Scope.Vendor == "" {
 		source.Prices = v.Prices()
 	}
-	if source.Name, err = s.namer(c, v, q); err != nil {
+	if source.Name, err = s.newReportNamer(c, v, question); err != nil {
 		return nil, err
 	}
-	return s.streamFromTrail(c, v, "application/x-ndjson", func(r *trailStream) {
-		source.Path = r.dir
-		source.Last = r.last
-		source.Yield = func(percent int) error { return r.yield(func() { r.line(report.Line{Percent: percent}) }) }
-		a, err := source.Answer(q)
+	return s.streamFromTrail(c, v, "application/x-ndjson", func(stream *trailStream) {
+		source.Path = stream.dir
+		source.Last = stream.lastSeq
+		source.Yield = func(percent int) error {
+			return stream.yield(func() { stream.writeLine(report.Line{Percent: percent}) })
+		}
+		result, err := source.Answer(question)
 		if fault, ok := errors.AsType[*core.Fault](err); ok {
-			r.line(report.Line{Fault: fault})
+			stream.writeLine(report.Line{Fault: fault})
 			return
 		}
-		for part := range slices.Chunk(a.Points, reportPart) {
-			r.line(report.Line{Percent: 100, Points: part})
+		for part := range slices.Chunk(result.Points, reportChunkSize) {
+			stream.writeLine(report.Line{Percent: 100, Points: part})
 		}
-		for part := range slices.Chunk(a.Holders, reportPart) {
-			r.line(report.Line{Percent: 100, Holders: part})
+		for part := range slices.Chunk(result.Holders, reportChunkSize) {
+			stream.writeLine(report.Line{Percent: 100, Holders: part})
 		}
-		for part := range slices.Chunk(a.Verdicts, reportPart) {
-			r.line(report.Line{Percent: 100, Verdicts: part})
+		for part := range slices.Chunk(result.Verdicts, reportChunkSize) {
+			stream.writeLine(report.Line{Percent: 100, Verdicts: part})
 		}
-		for part := range slices.Chunk(a.Charges, reportPart) {
-			r.line(report.Line{Percent: 100, Charges: part})
+		for part := range slices.Chunk(result.Charges, reportChunkSize) {
+			stream.writeLine(report.Line{Percent: 100, Charges: part})
 		}
-		a.Points = nil
-		a.Holders = nil
-		a.Verdicts = nil
-		a.Charges = nil
-		r.line(report.Line{Percent: 100, Answer: a})
+		result.Points = nil
+		result.Holders = nil
+		result.Verdicts = nil
+		result.Charges = nil
+		stream.writeLine(report.Line{Percent: 100, Answer: result})
 	})
 }
 
@@ -82,72 +84,72 @@ func (s *service) reportSource(v *fsm.View) report.Source {
 	return report.Source{Now: s.Node.Wall(), Setbacks: v.ClockSetbacks(), Stats: s.Node.HourlyStats(), State: v}
 }
 
-func (c *call) question() report.Question {
-	p := c.query
+func (c *call) readReportQuestion() report.Question {
+	query := c.query
 	kind := c.PathValue("report")
 	if err := request.OneOf(report.Kinds)("report", kind); err != nil {
-		p.Reject("report", err.Error())
+		query.Reject("report", err.Error())
 	}
 	seconds := func(name string) time.Duration {
-		return time.Duration(p.Number(name, 1, 366*24*3600, 0)) * time.Second //nolint:gosec // G115: at most a year
+		return time.Duration(query.Number(name, 1, 366*24*3600, 0)) * time.Second //nolint:gosec // G115: at most a year
 	}
 	by, per := report.Choices(kind)
-	q := report.Question{
+	question := report.Question{
 		Kind:   kind,
-		By:     p.Text("by", request.OneOf(by)),
-		Per:    p.Text("per", request.OneOf(per)),
+		By:     query.Text("by", request.OneOf(by)),
+		Per:    query.Text("per", request.OneOf(per)),
 		Within: seconds("within"),
 		Idle:   seconds("idle"),
 		Span: core.Span{
-			Pool:    p.Text("pool", signed.CheckName),
-			Product: p.Text("product", signed.CheckName),
-			From:    p.Time("from", time.Time{}),
-			To:      p.Time("to", time.Time{}),
+			Pool:    query.Text("pool", signed.CheckName),
+			Product: query.Text("product", signed.CheckName),
+			From:    query.Time("from", time.Time{}),
+			To:      query.Time("to", time.Time{}),
 		},
-		Names:  p.Bool("names"),
-		Vendor: p.Text("vendor", signed.CheckName),
-		Server: p.Text("server", signed.CheckName),
+		Names:  query.Bool("names"),
+		Vendor: query.Text("vendor", signed.CheckName),
+		Server: query.Text("server", signed.CheckName),
 	}
-	p.Text("seats", func(field, text string) (err error) {
-		if q.More, err = report.ParseChanges(text); err != nil {
+	query.Text("seats", func(field, text string) (err error) {
+		if question.More, err = report.ParseChanges(text); err != nil {
 			return fmt.Errorf("%s: %w", field, err)
 		}
 		return nil
 	})
-	p.Text("zone", func(field, text string) (err error) {
-		if q.Zone, err = report.Zone(text); err != nil {
+	query.Text("zone", func(field, text string) (err error) {
+		if question.Zone, err = report.Zone(text); err != nil {
 			return fmt.Errorf("%s: %w", field, err)
 		}
 		return nil
 	})
-	if kind == "verdict" && q.Pool != "" {
-		p.Reject("pool", "pool: a recommendation covers all pools of a product, so you can't choose one")
+	if kind == "verdict" && question.Pool != "" {
+		query.Reject("pool", "pool: a recommendation covers all pools of a product, so you can't choose one")
 	}
-	if q.Zone != nil && kind != "week" {
-		p.Reject("zone", "zone: only the week report accepts a time zone")
+	if question.Zone != nil && kind != "week" {
+		query.Reject("zone", "zone: only the week report accepts a time zone")
 	}
-	if !q.To.IsZero() && !q.From.Before(q.To) {
-		p.Reject("from", "from: it must be earlier than to")
+	if !question.To.IsZero() && !question.From.Before(question.To) {
+		query.Reject("from", "from: it must be earlier than to")
 	}
-	if kind == "what-if" && q.Pool == "" {
-		p.Reject("pool", "pool: the value is missing")
+	if kind == "what-if" && question.Pool == "" {
+		query.Reject("pool", "pool: the value is missing")
 	}
-	return q
+	return question
 }
 
-// ownPools returns a function that reports whether a principal may see a pool's history at a given
+// poolHistoryFilter returns a function that reports whether a principal may see a pool's history at a given
 // time. The pool must be in the principal's scope now, and must have been then. Earlier pools with
 // the same name don't count.
-func ownPools(v *fsm.View, p roles.Principal) func(*fsmpb.Pool, time.Time) bool {
+func poolHistoryFilter(v *fsm.View, p roles.Principal) func(*fsmpb.Pool, time.Time) bool {
 	created := map[string]int64{}
 	for _, x := range v.Pools("", "", math.MaxInt) {
 		if v.Covers(p, x.Site, x.Contract) {
 			created[x.Name] = x.CreatedMs
 		}
 	}
-	return func(was *fsmpb.Pool, at time.Time) bool {
-		since, own := created[was.Name]
-		return own && at.UnixMilli() >= since && (was.Contract == "" || v.Covers(p, was.Site, was.Contract))
+	return func(past *fsmpb.Pool, at time.Time) bool {
+		since, own := created[past.Name]
+		return own && at.UnixMilli() >= since && (past.Contract == "" || v.Covers(p, past.Site, past.Contract))
 	}
 }
 
@@ -168,14 +170,14 @@ func unpooledSeats(v *fsm.View) func(contract, product string) uint64 {
 	}
 }
 
-// namer returns the function that gives a person or machine its name in a report: the real name or
+// newReportNamer returns the function that gives a person or machine its name in a report: the real name or
 // a pseudonym (rule R5).
-func (s *service) namer(c *call, v *fsm.View, q report.Question) (func(what, name string, at time.Time) string, error) {
-	lacks := c.principal.WhyNot(roles.MaySeeNames)
+func (s *service) newReportNamer(c *call, v *fsm.View, q report.Question) (func(what, name string, at time.Time) string, error) {
+	missingRight := c.principal.WhyNot(roles.MaySeeNames)
 	days := v.Settings().PseudonymDays
-	recent := lacks == "" && days > 0
+	recent := missingRight == "" && days > 0
 	switch {
-	case q.Names && lacks != "":
+	case q.Names && missingRight != "":
 		return nil, problems.Forbidden(c.principal, `it lacks the permission "`+string(roles.MaySeeNames)+`"`)
 	case !q.NamesPeople():
 	case q.Names && days != base.ForEver:
@@ -186,7 +188,7 @@ func (s *service) namer(c *call, v *fsm.View, q report.Question) (func(what, nam
 			return nil, p
 		}
 	case recent:
-		s.noteAccess(c, trail.AccessNames, q.Kind)
+		s.recordAccess(c, trail.AccessNames, q.Kind)
 	}
 	// This key can't equal a token's secret, because actor names contain no spaces.
 	key, err := s.Node.TokenSecret("report pseudonyms", "v1")

@@ -8,12 +8,12 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// expect makes a command depend on the revision in If-Match (rule E4). Older nodes can't read that
+// applyIfMatch makes a command depend on the revision in If-Match (rule E4). Older nodes can't read that
 // field. So until the upgrade is finalised, this node compares the revisions itself, which misses only
 // a concurrent change.
-func (s *service) expect(c *call, command *fsmpb.Command, body *fsmpb.Body) error {
+func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body) error {
 	// PutPool has had a field for it since the first release.
-	if c.expected == 0 || body.GetPutPool() != nil {
+	if c.expectedRevision == 0 || body.GetPutPool() != nil {
 		return nil
 	}
 	v := s.Node.View()
@@ -24,25 +24,25 @@ func (s *service) expect(c *call, command *fsmpb.Command, body *fsmpb.Body) erro
 		}
 	}
 	if v.Follows(rules.ReplacementsNameRevisions) {
-		command.Expected = c.expected
+		command.Expected = c.expectedRevision
 		return nil
 	}
 	// A repeated request has changed the revision itself, and gets its first outcome (rule E1).
-	refused := v.Outdated(body, c.expected)
-	if refused == nil || v.WriteForRequest(c.actor, c.requestKey) != nil {
+	refusal := v.Outdated(body, c.expectedRevision)
+	if refusal == nil || v.WriteForRequest(c.actor, c.requestKey) != nil {
 		return nil
 	}
 	if err := c.authoriseCommand(v, body); err != nil {
 		return err
 	}
 	c.setViewHeaders(v)
-	return problems.FromRefusal(refused)
+	return problems.FromRefusal(refusal)
 }
 
-// tagged answers a read, with the revision as its entity tag.
-func (c *call) tagged(revision uint64, body any) *answer {
+// responseWithETag answers a read, with the revision as its entity tag.
+func (c *call) responseWithETag(revision uint64, body any) *response {
 	c.header.Set("Etag", etag(revision))
-	return ok(body)
+	return okResponse(body)
 }
 
 // etag formats a revision as an entity tag.

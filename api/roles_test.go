@@ -21,7 +21,7 @@ import (
 // updateDocs makes TestManualRoles rewrite the table instead of comparing it.
 // letters gives each role a letter for the table below. Scopes that change a role's rights have
 // their own letters.
-var letters = []holder{
+var letters = []hashHandle{
 	{letter: "o", role: roles.Operator},
 	{"s", roles.SiteOperator, "", roles.Scope{Site: "lyon"}, roles.Scope{Site: "nantes"}},
 	{"u", roles.SiteOperator, "customer's administrator", roles.Scope{Customer: "Acme SA"}, roles.Scope{Customer: "Umbrella"}},
@@ -37,9 +37,9 @@ var letters = []holder{
 	{letter: "m", role: roles.Scraper},
 }
 
-// holder is a principal with a role and two scopes. The sample requests are inside its own scope
+// hashHandle is a principal with a role and two scopes. The sample requests are inside its own scope
 // and outside the other.
-type holder struct {
+type hashHandle struct {
 	letter     string
 	role       roles.Role
 	title      string
@@ -182,7 +182,7 @@ func TestEveryRouteWithEveryRole(t *testing.T) {
 }
 
 // checkRole tries an operation with one role, inside and outside its scope.
-func (f *fixture) checkRole(op operation, sample request, x holder, proof roles.AuthMethod, may bool) {
+func (f *fixture) checkRole(op operation, sample request, x hashHandle, proof roles.AuthMethod, may bool) {
 	f.t.Helper()
 	if x.role == roles.Instance && strings.Contains(sample.path, "/instances/2") {
 		x.own.Instance = 2

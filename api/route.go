@@ -22,22 +22,22 @@ import (
 // maxStream limits the duration of a streaming request.
 const maxStream = time.Hour
 
-// kind says whether a route is a read or a write, which determines its standard parameters. A route
+// routeKind says whether a route is a read or a write, which determines its standard parameters. A route
 // that is neither calls the node directly, and has none.
-type kind int
+type routeKind int
 
 const (
 	// read routes read a view: they take consistency and min_index.
-	read kind = iota + 1
+	read routeKind = iota + 1
 	// write routes propose a command: they take dry_run and Idempotency-Key.
 	write
 )
 
-// content says what kind of body a route takes.
-type content int
+// bodyKind says what kind of body a route takes.
+type bodyKind int
 
 const (
-	noBody content = iota
+	noBody bodyKind = iota
 	optionalBody
 	requiredBody
 	// csvBody is a CSV file.
@@ -53,8 +53,8 @@ type route struct {
 	method, path string
 	// name is "METHOD path". routed fills it in.
 	name string
-	kind kind
-	body content
+	kind routeKind
+	body bodyKind
 	// params lists the query parameters, including those of the route's kind.
 	params []string
 	// open routes need no token. Other routes name the right that they need, and package fsm says
@@ -77,15 +77,15 @@ type route struct {
 	streams bool
 	// whileDraining means that the route is still served when the node is about to stop.
 	whileDraining bool
-	handle        func(*service, *call) (*answer, error)
+	handle        func(*service, *call) (*response, error)
 }
 
 // metricsPath is the only path that a metrics token may read.
 const metricsPath = "/metrics"
 
-// routed returns a handler for a table of routes. It answers unknown paths and methods itself,
+// newRouter returns a handler for a table of routes. It answers unknown paths and methods itself,
 // because ServeMux would not answer in the problem format.
-func (s *service) routed(table []route) http.Handler {
+func (s *service) newRouter(table []route) http.Handler {
 	table = slices.Clone(table)
 	methods := make(map[string]map[string]*route)
 	for i := range table {
@@ -102,7 +102,7 @@ func (s *service) routed(table []route) http.Handler {
 		allow := strings.Join(slices.Sorted(maps.Keys(byMethod)), ", ")
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			if rt := byMethod[r.Method]; rt != nil {
-				s.serve(exchangeOf(w), r, rt)
+				s.serveRoute(exchangeOf(w), r, rt)
 				return
 			}
 			w.Header().Set("Allow", allow)
@@ -112,7 +112,7 @@ func (s *service) routed(table []route) http.Handler {
 				p.Next = "licet doesn't provision groups. In your identity provider, assign the groups to the " +
 					"application so that their members are provisioned, and turn off group provisioning."
 			}
-			s.fail(w, r, p)
+			s.writeProblem(w, r, p)
 		})
 	}
 	mux.HandleFunc("/", s.notFound)
@@ -121,13 +121,13 @@ func (s *service) routed(table []route) http.Handler {
 			r.URL.Path = scim.CleanPath(r.URL.Path)
 			r.URL.RawPath = scim.CleanPath(r.URL.RawPath)
 		}
-		asked := r.URL.Path
-		if r.URL.RawPath != "" && strings.HasPrefix(asked, "/v1/customers/") {
+		requestPath := r.URL.Path
+		if r.URL.RawPath != "" && strings.HasPrefix(requestPath, "/v1/customers/") {
 			// Buyers choose their names, which can have any slashes and dots.
-			asked = r.URL.RawPath
+			requestPath = r.URL.RawPath
 		}
 		// ServeMux would redirect to the clean path.
-		if !strings.HasPrefix(asked, "/") || asked != path.Clean(asked) || r.Method == http.MethodConnect {
+		if !strings.HasPrefix(requestPath, "/") || requestPath != path.Clean(requestPath) || r.Method == http.MethodConnect {
 			s.notFound(w, r)
 			return
 		}
@@ -136,7 +136,7 @@ func (s *service) routed(table []route) http.Handler {
 }
 
 func (s *service) notFound(w http.ResponseWriter, r *http.Request) {
-	s.fail(w, r, problems.Newf(apiv1.CodeRouteNotFound, "There is no path %.200q.", r.URL.Path))
+	s.writeProblem(w, r, problems.Newf(apiv1.CodeRouteNotFound, "There is no path %.200q.", r.URL.Path))
 }
 
 // call is one request as its handler sees it, after the checks that its route requires.
@@ -151,36 +151,36 @@ type call struct {
 	// customer is the customer that the request is about: the caller's own, or the one that the query
 	// names. The request's views list nothing of other customers.
 	customer string
-	// countsFor is the customer whose quotas the request uses, or "".
-	countsFor string
-	// occupies is set while the request counts towards that customer's quota of connections.
-	occupies bool
+	// quotaCustomer is the customer whose quotas the request uses, or "".
+	quotaCustomer string
+	// holdsRequestSlot is set while the request counts towards that customer's quota of connections.
+	holdsRequestSlot bool
 	// skipCatchUp rejects an unknown token at once, without catching up with the leader first.
 	skipCatchUp bool
 	// personal means that the route also serves people who have no role.
 	personal bool
 	// right is what the route needs.
 	right roles.Right
-	// reach is the object to check against the caller's scope, or nil if no check is needed.
-	reach *fsm.Reach
-	query *request.Query
-	form  *request.Form
-	// text is the body if it is not JSON.
-	text []byte
-	// room is how many bytes of bodyRoom this request holds.
-	room int64
+	// scopeTarget is the object to check against the caller's scope, or nil if no check is needed.
+	scopeTarget *fsm.Reach
+	query       *request.Query
+	form        *request.Form
+	// rawBody is the body if it is not JSON.
+	rawBody []byte
+	// bodyBudget is how many bytes of largeBodyBudget this request holds.
+	bodyBudget int64
 	// releaseBody takes the body off the node's intake budget. It is nil if no body was read.
 	releaseBody func()
 	// requestKey is the request id of a write.
 	requestKey string
-	// expected is the revision from If-Match, or 0 for any.
-	expected uint64
-	dryRun   bool
-	// prepared is a private copy of the state that includes the earlier steps of a dry run. It is
+	// expectedRevision is the revision from If-Match, or 0 for any.
+	expectedRevision uint64
+	dryRun           bool
+	// dryRunState is a private copy of the state that includes the earlier steps of a dry run. It is
 	// usually nil.
-	prepared *fsm.State
-	// prove is set if the caller asked for a signed response.
-	prove bool
+	dryRunState *fsm.State
+	// wantsProof is set if the caller asked for a signed response.
+	wantsProof bool
 	// acceptsExtension is set if the caller accepts lease extensions from an isolated node (rule S1).
 	acceptsExtension bool
 	// resumes is the lease that a checkout offers to resume, or nil (rule S7).
@@ -191,83 +191,83 @@ type call struct {
 	proofVersion uint64
 	// requestHash is the hash of the request if prove is set (rule C6).
 	requestHash string
-	// seen is the highest log index that the caller has seen, or 0 if it didn't say.
-	seen uint64
-	read Read
+	// seenIndex is the highest log index that the caller has seen, or 0 if it didn't say.
+	seenIndex   uint64
+	consistency Read
 	// header holds the response headers. writer gives access to the connection.
-	header *header
+	header *headerWriter
 	writer *exchange
 	// trustedKeys are the vendor keys that a checkout names beside its pool.
 	trustedKeys []string
 }
 
-// answer is a successful response. A nil body means status 204.
-type answer struct {
+// response is a successful response. A nil body means status 204.
+type response struct {
 	status int
 	body   any
 }
 
-func ok(body any) *answer { return &answer{http.StatusOK, body} }
+func okResponse(body any) *response { return &response{http.StatusOK, body} }
 
-// serve checks a request, calls its handler and writes the response.
-func (s *service) serve(w *exchange, r *http.Request, rt *route) {
+// serveRoute checks a request, calls its handler and writes the response.
+func (s *service) serveRoute(w *exchange, r *http.Request, rt *route) {
 	w.route = rt.name
-	if s.draining() && !rt.whileDraining {
+	if s.isDraining() && !rt.whileDraining {
 		w.Header().Set("Connection", "close")
 		p := problems.Newf(apiv1.CodeShuttingDown, "Node %s is shutting down.", s.Node.ID())
 		p.Next = "Try again through another node."
 		p.RetryAfter = time.Second
-		s.fail(w, r, p)
+		s.writeProblem(w, r, p)
 		return
 	}
-	most := s.RequestTimeout
+	maxTimeout := s.RequestTimeout
 	if rt.waits {
-		most += request.MaxWait
+		maxTimeout += request.MaxWait
 	}
 	if rt.streams {
-		most = maxStream
+		maxTimeout = maxStream
 	}
-	limit, err := request.Timeout(r.Header, most)
+	limit, err := request.Timeout(r.Header, maxTimeout)
 	if err != nil {
-		s.fail(w, r, err)
+		s.writeProblem(w, r, err)
 		return
 	}
 	ctx := request.WithDeadline(r.Context(), w.began.Add(limit))
 	defer ctx.Stop()
 	c := &call{Request: r, ctx: ctx, header: &w.header, writer: w, personal: rt.personal, right: rt.right}
 	defer func() {
-		if c.occupies {
-			s.serving.Release(c.quotaOwner())
+		if c.holdsRequestSlot {
+			s.customerRequests.Release(c.quotaOwner())
 		}
 	}()
-	a, err := s.checkAndHandle(c, rt)
+	resp, err := s.checkAndHandle(c, rt)
 	if err != nil {
-		s.fail(w, r, err)
+		s.writeProblem(w, r, err)
 		return
 	}
-	s.reply(w, r, a)
+	s.writeResponse(w, r, resp)
 }
 
 // checkAndHandle frees the body's room before the answer is sent, which a slow reader can delay.
-func (s *service) checkAndHandle(c *call, rt *route) (*answer, error) {
-	defer s.leaveRoom(c)
-	if err := s.check(c, rt); err != nil {
+func (s *service) checkAndHandle(c *call, rt *route) (*response, error) {
+	defer s.releaseBodyBudget(c)
+	if err := s.checkRequest(c, rt); err != nil {
 		return nil, err
 	}
-	if err := s.queryCustomer(c); err != nil {
+	if err := s.selectCustomerFromQuery(c); err != nil {
 		return nil, err
 	}
 	if err := s.resolveRequest(c, rt); err != nil {
 		return nil, err
 	}
-	a, err := rt.handle(s, c)
-	s.nameContracts(c, a)
-	return a, err
+	resp, err := rt.handle(s, c)
+	s.nameContracts(c, resp)
+	return resp, err
 }
 
-// check authenticates and validates a request for its route, and fills in c. The cheapest checks
+// checkRequest authenticates and validates a request for its route, and fills in c. The cheapest checks
 // come first.
-func (s *service) check(c *call, rt *route) (err error) {
+func (s *service) checkRequest(c *call, rt *route) (err error) {
 	if !rt.open {
 		if err := s.checkCaller(c, rt); err != nil {
 			return err
@@ -276,7 +276,7 @@ func (s *service) check(c *call, rt *route) (err error) {
 	if c.query, err = request.ParseQuery(c.URL.RawQuery, rt.params, scim.Owns(rt.path)); err != nil {
 		return err
 	}
-	if c.expected, err = request.IfMatch(c.Header, rt.takesIfMatch); err != nil {
+	if c.expectedRevision, err = request.IfMatch(c.Header, rt.takesIfMatch); err != nil {
 		return err
 	}
 	if err := c.readProofHeaders(rt.proves); err != nil {
@@ -284,7 +284,7 @@ func (s *service) check(c *call, rt *route) (err error) {
 	}
 	switch rt.kind {
 	case read:
-		c.read = readConsistency(c.query)
+		c.consistency = readConsistency(c.query)
 	case write:
 		c.dryRun = c.query.Bool("dry_run")
 		if c.requestKey, err = request.IdempotencyKey(c.Header); err != nil {
@@ -303,11 +303,11 @@ func (s *service) checkCaller(c *call, rt *route) (err error) {
 	if err := s.checkCluster(known); err != nil {
 		return err
 	}
-	if c.principal, err = s.callerOf(c, rt); err != nil {
+	if c.principal, err = s.authenticateForRoute(c, rt); err != nil {
 		return err
 	}
 	c.actor = c.principal.Actor()
-	c.countsFor = s.Node.View().CallerQuotaCustomer(c.principal.Scope)
+	c.quotaCustomer = s.Node.View().CallerQuotaCustomer(c.principal.Scope)
 	c.writer.actor = c.actor
 	s.setEndpointHeaders(c, known)
 	s.beginSpan(c, rt)
@@ -316,9 +316,9 @@ func (s *service) checkCaller(c *call, rt *route) (err error) {
 
 // checkLimitsAndRights checks an authenticated caller's rate limit, quota of connections and rights.
 func (s *service) checkLimitsAndRights(c *call, rt *route) error {
-	err := s.spend(c, 1)
-	if err == nil && c.countsFor != "" {
-		err = s.occupy(c)
+	err := s.chargeRateLimit(c, 1)
+	if err == nil && c.quotaCustomer != "" {
+		err = s.acquireRequestSlot(c)
 	}
 	if err != nil {
 		return err
@@ -326,7 +326,7 @@ func (s *service) checkLimitsAndRights(c *call, rt *route) error {
 	return s.authorise(c, rt)
 }
 
-func (s *service) checkBody(c *call, want content) error {
+func (s *service) checkBody(c *call, want bodyKind) error {
 	// ContentLength is -1 if the length is unknown, which counts as a body.
 	present := c.ContentLength != 0
 	switch {
@@ -350,21 +350,21 @@ func (s *service) checkBody(c *call, want content) error {
 	if err := request.CheckMediaType(c.Request, kinds...); err != nil {
 		return err
 	}
-	arriving, release := s.arriving.Count(c.sender(), c.Body)
+	arriving, release := s.incomingBodies.Count(c.sender(), c.Body)
 	c.releaseBody = release
 	body, err := request.ReadBody(c.writer, arriving, s.maxBody.Load())
 	if err != nil {
 		return err
 	}
-	if err := s.takeRoom(c, len(body)); err != nil {
+	if err := s.acquireBodyBudget(c, len(body)); err != nil {
 		return err
 	}
 	if want == csvBody {
 		c.form = request.NewForm(nil)
-		c.text = body
+		c.rawBody = body
 		return nil
 	}
-	if c.prove {
+	if c.wantsProof {
 		c.requestHash = signed.Question(c.Method, c.URL.RequestURI(), body)
 	}
 	o, err := request.DecodeBody(body)
@@ -375,9 +375,9 @@ func (s *service) checkBody(c *call, want content) error {
 	return nil
 }
 
-// extend sets the write deadline to d from now. The server's own timeout only suits requests that
+// extendWriteDeadline sets the write deadline to d from now. The server's own timeout only suits requests that
 // don't wait.
-func (c *call) extend(d time.Duration) error {
+func (c *call) extendWriteDeadline(d time.Duration) error {
 	err := http.NewResponseController(c.writer).SetWriteDeadline(time.Now().Add(d))
 	if errors.Is(err, http.ErrNotSupported) {
 		return nil

@@ -18,81 +18,83 @@ import (
 )
 
 // scimHandler adapts a handler from package scim to a route handler.
-func scimHandler(handle func(*scim.Request) (*scim.Response, error)) func(*service, *call) (*answer, error) {
-	return func(s *service, c *call) (*answer, error) {
-		response, err := handle(&scim.Request{
+func scimHandler(handle func(*scim.Request) (*scim.Response, error)) func(*service, *call) (*response, error) {
+	return func(s *service, c *call) (*response, error) {
+		result, err := handle(&scim.Request{
 			Cluster: scimCluster{s, c}, Context: c.ctx, Log: s.Log,
 			PathValue: c.PathValue, Query: c.query.Values, Body: c.form.Fields, ID: c.requestKey, DryRun: c.dryRun,
 		})
 		if err != nil {
 			return nil, scimProblem(err)
 		}
-		if response.Location != "" {
-			c.header.Set("Location", response.Location)
+		if result.Location != "" {
+			c.header.Set("Location", result.Location)
 		}
-		return &answer{response.Status, response.Body}, nil
+		return &response{result.Status, result.Body}, nil
 	}
 }
 
 // scimProblem turns package scim's own errors into problems. It returns errors from scimCluster
 // unchanged.
 func scimProblem(err error) error {
-	var own *scim.Error
+	var scimErr *scim.Error
 	switch {
-	case !errors.As(err, &own):
+	case !errors.As(err, &scimErr):
 		return err
-	case own.Refusal != nil:
-		return problems.FromRefusal(own.Refusal)
+	case scimErr.Refusal != nil:
+		return problems.FromRefusal(scimErr.Refusal)
 	}
-	p := problems.Newf(own.Code, "%s", own.Detail)
-	p.SCIMType = own.Type
-	p.Cause = own.Cause
-	p.Next = cmp.Or(own.Next, p.Next)
+	p := problems.Newf(scimErr.Code, "%s", scimErr.Detail)
+	p.SCIMType = scimErr.Type
+	p.Cause = scimErr.Cause
+	p.Next = cmp.Or(scimErr.Next, p.Next)
 	return p
 }
 
 // scimCluster implements scim.Cluster for one request.
 type scimCluster struct {
-	s *service
-	c *call
+	service *service
+	call    *call
 }
 
-func (x scimCluster) Area() (v *fsm.View, instance uint64, area string, err error) {
-	if instance, err = pathID(x.c, "serial"); err != nil {
+func (s scimCluster) Area() (v *fsm.View, instance uint64, area string, err error) {
+	if instance, err = pathID(s.call, "serial"); err != nil {
 		return nil, 0, "", err
 	}
-	if err := x.c.checkPath("area", request.WithClippedError(signed.CheckName)); err != nil {
+	if err := s.call.checkPath("area", request.WithClippedError(signed.CheckName)); err != nil {
 		return nil, 0, "", err
 	}
-	if v, err = x.s.view(x.c); err != nil {
+	if v, err = s.service.readView(s.call); err != nil {
 		return nil, 0, "", err
 	}
-	if !v.MayReach(x.c.principal, fsm.Reach{Right: roles.MayReadInstance, Instance: instance}) {
-		return nil, 0, "", problems.Forbidden(x.c.principal, "the object is outside the caller's scope")
+	if !v.MayReach(s.call.principal, fsm.Reach{Right: roles.MayReadInstance, Instance: instance}) {
+		return nil, 0, "", problems.Forbidden(s.call.principal, "the object is outside the caller's scope")
 	}
-	return v, instance, x.c.PathValue("area"), nil
+	return v, instance, s.call.PathValue("area"), nil
 }
 
-func (x scimCluster) ViewAt(index uint64) (*fsm.View, error) {
-	return x.s.viewAt(x.c.ctx, index)
+func (s scimCluster) ViewAt(index uint64) (*fsm.View, error) {
+	return s.service.viewAt(s.call.ctx, index)
 }
 
-func (x scimCluster) Decide(body *fsmpb.Body) (*fsmpb.Outcome, error) { return x.s.decide(x.c, body) }
-
-func (x scimCluster) DecideExtra(requestID string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
-	return x.s.decideExtra(x.c, requestID, body)
+func (s scimCluster) Decide(body *fsmpb.Body) (*fsmpb.Outcome, error) {
+	return s.service.runCommand(s.call, body)
 }
 
-func (x scimCluster) Prepare(requestID string, body *fsmpb.Body) error {
-	return x.s.prepare(x.c, requestID, body)
+func (s scimCluster) DecideExtra(requestID string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+	return s.service.runExtraCommand(s.call, requestID, body)
 }
 
-func (x scimCluster) StoredName(v *fsm.View, instance uint64, typed string) string {
+func (s scimCluster) Prepare(requestID string, body *fsmpb.Body) error {
+	return s.service.runPrerequisite(s.call, requestID, body)
+}
+
+func (s scimCluster) StoredName(v *fsm.View, instance uint64, typed string) string {
 	return spelling.AccountName(v, instance, typed)
 }
 
-func (x scimCluster) Login(v *fsm.View, a *accounts.Account) *apiv1.Login {
-	return x.s.loginOf(v, a.Serial, a)
+func (s scimCluster) Login(v *fsm.View, a *accounts.Account) *apiv1.Login {
+	return s.service.loginOf(v, a.Serial, a)
 }
 
-func (x scimCluster) Now() time.Time { return x.s.Node.Wall() }
+func (s scimCluster) Now() time.Time { return s.service.Node.Wall() }

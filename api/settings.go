@@ -7,15 +7,15 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-func (s *service) getSettings(c *call) (*answer, error) {
-	v, err := s.view(c)
+func (s *service) getSettings(c *call) (*response, error) {
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	return c.tagged(v.Settings().Revision(), convert.Settings(v.Settings())), nil
+	return c.responseWithETag(v.Settings().Revision(), convert.Settings(v.Settings())), nil
 }
 
-func (s *service) updateSettings(c *call) (*answer, error) {
+func (s *service) updateSettings(c *call) (*response, error) {
 	changes := new(fsmpb.Settings)
 	c.form.Fill(noun.SettingsChangeFields, changes)
 	if len(c.form.Fields) == 0 {
@@ -25,9 +25,9 @@ func (s *service) updateSettings(c *call) (*answer, error) {
 		return nil, err
 	}
 	command := &fsmpb.PutSettings{Settings: changes}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: command}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: command}})
 	if err != nil {
 		return nil, err
 	}
-	return ok(convert.Settings(base.SettingsFromProto(o.GetSettings()))), nil
+	return okResponse(convert.Settings(base.SettingsFromProto(outcome.GetSettings()))), nil
 }

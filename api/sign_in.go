@@ -31,7 +31,7 @@ func readProviderText(f *request.Form, name string) string {
 	return text
 }
 
-func (s *service) getLoginProvider(*call) (*answer, error) { return ok(s.LoginProvider), nil }
+func (s *service) getLoginProvider(*call) (*response, error) { return okResponse(s.LoginProvider), nil }
 
 func (s *service) checkSignIn(c *call) error {
 	if err := c.form.Finish(); err != nil || s.SignIns != nil {
@@ -42,7 +42,7 @@ func (s *service) checkSignIn(c *call) error {
 	return p
 }
 
-func (s *service) relayLogin(c *call) (*answer, error) {
+func (s *service) relayLogin(c *call) (*response, error) {
 	to := oidc.Endpoint(c.form.Text("endpoint", signed.CheckName))
 	form, err := url.ParseQuery(readProviderText(c.form, "form"))
 	if err != nil {
@@ -55,27 +55,27 @@ func (s *service) relayLogin(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ok(apiv1.ProviderResponse{Status: reply.Status, Body: reply.Body}), nil
+	return okResponse(apiv1.ProviderResponse{Status: reply.Status, Body: reply.Body}), nil
 }
 
-func (s *service) completeLogin(c *call) (*answer, error) {
-	t := oidc.Tokens{ID: readProviderText(c.form, "id_token"), Access: readProviderText(c.form, "access_token")}
+func (s *service) completeLogin(c *call) (*response, error) {
+	tokens := oidc.Tokens{ID: readProviderText(c.form, "id_token"), Access: readProviderText(c.form, "access_token")}
 	if err := s.checkSignIn(c); err != nil {
 		return nil, err
 	}
 	v := s.Node.View()
-	token, complete, err := s.SignIns.LoginToken(c.ctx, t, v.GroupIsNamed)
+	token, complete, err := s.SignIns.LoginToken(c.ctx, tokens, v.GroupIsNamed)
 	if err != nil {
 		return nil, problems.WithChallenge(err)
 	}
 	out := apiv1.CompletedLogin{Token: token}
 	switch {
-	case token != t.ID && !v.Follows(rules.LoginsUseUserInfo):
+	case token != tokens.ID && !v.Follows(rules.LoginsUseUserInfo):
 		// Nodes of earlier releases would reject the token.
-		out.Token = t.ID
+		out.Token = tokens.ID
 		out.Warning = "Only the claims in the ID token count until the cluster's upgrade is finalised."
 	case !complete:
 		out.Warning = "Node " + s.Node.ID() + " can't use the identity provider's UserInfo endpoint. Its log says why."
 	}
-	return ok(out), nil
+	return okResponse(out), nil
 }

@@ -9,39 +9,39 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-func (s *service) listSigningKeys(c *call) (*answer, error) {
+func (s *service) listSigningKeys(c *call) (*response, error) {
 	list, err := s.Node.SigningKeys(c.ctx)
 	if err != nil {
 		return nil, err
 	}
-	return ok(list), nil
+	return okResponse(list), nil
 }
 
-func (s *service) rotateSigningKey(c *call) (*answer, error) {
+func (s *service) rotateSigningKey(c *call) (*response, error) {
 	rotated, err := s.Node.RotateSigningKey(c.ctx, c.principal, c.writer.id)
 	if err != nil {
 		return nil, problems.AsUnknownOutcome(err,
 			"Run `licet cluster signing-key show` to see which key is current, "+
 				"and rotate again if it is still the old one.")
 	}
-	return ok(rotated), nil
+	return okResponse(rotated), nil
 }
 
-func (s *service) retireSigningKey(c *call) (*answer, error) {
+func (s *service) retireSigningKey(c *call) (*response, error) {
 	id := c.PathValue("key")
 	// If this fails, so does the write, and its error says more.
 	v, _, _ := s.Node.Read(c.ctx, Read{})
 	stops := cmp.Or(v, s.Node.View()).ContractsProvenBy(id)
 	command := &fsmpb.RetireSigningKey{Key: id}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_RetireSigningKey{RetireSigningKey: command}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RetireSigningKey{RetireSigningKey: command}})
 	if err != nil {
 		return nil, err
 	}
-	retired := apiv1.SigningKey{ID: signed.KeyID(o.GetSigningKey().GetKey()), State: apiv1.SigningKeyStateRetired}
+	retired := apiv1.SigningKey{ID: signed.KeyID(outcome.GetSigningKey().GetKey()), State: apiv1.SigningKeyStateRetired}
 	if stops != nil {
 		retired.Stops = &stops
 	}
-	return ok(retired), nil
+	return okResponse(retired), nil
 }
 
 // exportSigningKey records in the audit trail who asked for the private key. Call it before the key
@@ -50,7 +50,7 @@ func (s *service) exportSigningKey(c *call) error {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_ExportSigningKey{ExportSigningKey: &fsmpb.ExportSigningKey{}}}
 	// The row about the backup itself has the plain id.
 	c.requestKey = c.writer.id + "-key"
-	_, err := s.decide(c, body)
+	_, err := s.runCommand(c, body)
 	c.header.Del("Idempotency-Key")
 	return err
 }

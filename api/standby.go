@@ -27,46 +27,46 @@ const maxRecalls = 8
 func (s *service) proposeAfterRecall(c *call, command *fsmpb.Command, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	v := s.Node.View()
 	if !v.WantsStandby() && v.StandbyCount() == 0 || c.dryRun || !fsm.MayNeedStandby(body) {
-		return s.proposeWithin(c, command, body)
+		return s.proposeWithinQuota(c, command, body)
 	}
 	deadline, _ := c.ctx.Deadline()
 	reserve := time.Until(deadline) / 3
 	for recalls := 0; ; recalls++ {
 		attempt := proto.CloneOf(command)
 		attempt.MayRecall = recalls < maxRecalls && time.Until(deadline) > reserve
-		o, err := s.proposeWithin(c, attempt, body)
-		recalled := o.GetStandbyRecalled()
+		outcome, err := s.proposeWithinQuota(c, attempt, body)
+		recalled := outcome.GetStandbyRecalled()
 		if recalled == nil {
-			return o, err
+			return outcome, err
 		}
-		s.awaitAnchors(c, o, func(v *fsm.View) bool {
+		s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool {
 			return slices.ContainsFunc(recalled.Leases, func(id uint64) bool { return v.LeaseLastsUntil(id, 0) })
 		})
 	}
 }
 
 // grantStandby serves a checkout at an isolated node with a standby seat, or returns cause (rule S10).
-func (s *service) grantStandby(c *call, ask *fsmpb.Checkout, cause error) (_ *fsmpb.Outcome, handle string, _ error) {
-	if home, known := s.isHome(c); known && !home {
+func (s *service) grantStandby(c *call, checkout *fsmpb.Checkout, cause error) (_ *fsmpb.Outcome, handle string, _ error) {
+	if home, known := s.isAtCallerSite(c); known && !home {
 		return nil, "", cause
 	}
-	origin := s.localStart(c, ask).Origin
+	origin := s.localStart(c, checkout).Origin
 	origin.Actor, origin.RequestId = c.actor, c.requestKey
-	o, handle := s.Node.GrantStandby(origin, ask)
-	if refusals.Code(o.GetRefusal().GetCode()) == seats.SiteIsolated {
+	outcome, handle := s.Node.GrantStandby(origin, checkout)
+	if refusals.Code(outcome.GetRefusal().GetCode()) == seats.SiteIsolated {
 		p := problems.From(cause)
-		if ask.Count > 1 || ask.BorrowDays > 0 {
+		if checkout.Count > 1 || checkout.BorrowDays > 0 {
 			p.Detail += " Standby seats serve only requests for one seat, and can't be borrowed."
 		} else {
 			p.Detail += " The site has no standby seat left for this request."
 		}
 		return nil, "", p
 	}
-	o, err := c.localOutcome(o, cause)
+	outcome, err := c.localOutcome(outcome, cause)
 	if err == nil && c.principal.Kind == roles.ByIssuer {
 		handle, err = s.newSignInHandle(c, standbyPrefix, handle)
 	}
-	return o, handle, err
+	return outcome, handle, err
 }
 
 // standbyWarnings says why pool p will have fewer standby seats than it asks for, if put has defined it.
@@ -74,26 +74,26 @@ func (s *service) standbyWarnings(c *call, put *fsmpb.PutPool, p *fsmpb.Pool) (l
 	if put == nil || c.customer != "" {
 		return nil
 	}
-	for _, x := range p.GetProducts() {
-		for _, site := range x.Standby {
-			if why := s.whyNoStandby(c, p, x, site); why != "" {
+	for _, product := range p.GetProducts() {
+		for _, site := range product.Standby {
+			if why := s.whyNoStandby(c, p, product, site); why != "" {
 				list = append(list, fmt.Sprintf("Site %s won't get %s of %s, because %s.",
-					site.Name, humanize.Plural(site.N, "standby seat"), x.Name, why))
+					site.Name, humanize.Plural(site.N, "standby seat"), product.Name, why))
 			}
 		}
-		if x.Cap != 0 && x.Cap < p.Size {
-			list = append(list, warnings.StandbyShortfall("the cap of "+x.Name, x.Cap, x)...)
+		if product.Cap != 0 && product.Cap < p.Size {
+			list = append(list, warnings.StandbyShortfall("the cap of "+product.Name, product.Cap, product)...)
 		}
 	}
 	return append(list, warnings.StandbyShortfall("the pool's size", p.GetSize(), p.GetProducts()...)...)
 }
 
-func (s *service) whyNoStandby(c *call, p *fsmpb.Pool, x *fsmpb.PoolProduct, site *fsmpb.Quantity) string {
+func (s *service) whyNoStandby(c *call, p *fsmpb.Pool, product *fsmpb.PoolProduct, site *fsmpb.Quantity) string {
 	members, err := s.Node.Members(c.ctx)
 	sites := noun.Sites(members.Members)
 	var model signed.Model
 	if contract := s.Node.View().ContractNamed(p.Contract); contract != nil {
-		model = contract.Doc.Products[x.Name].Model
+		model = contract.Doc.Products[product.Name].Model
 	}
 	switch {
 	case err == nil && !slices.Contains(sites, site.Name):

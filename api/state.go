@@ -16,9 +16,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// view returns the state at the requested consistency, and sets the headers that describe it. It
+// readView returns the state at the requested consistency, and sets the headers that describe it. It
 // fails if a query parameter is malformed or the object is outside the caller's scope.
-func (s *service) view(c *call) (*fsm.View, error) {
+func (s *service) readView(c *call) (*fsm.View, error) {
 	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
@@ -29,18 +29,18 @@ func (s *service) view(c *call) (*fsm.View, error) {
 		ctx, cancel = context.WithTimeout(ctx, s.RequestTimeout)
 		defer cancel()
 	}
-	v, age, err := s.Node.Read(ctx, c.read)
+	v, age, err := s.Node.Read(ctx, c.consistency)
 	if err != nil {
 		return nil, err
 	}
 	c.setViewHeaders(v)
-	if c.read.Stale {
+	if c.consistency.Stale {
 		c.header.Set("Licet-Age-Ms", strconv.FormatInt(max(0, age.Milliseconds()), 10))
 	}
 	if v.ClusterID() == "" {
 		return nil, problems.NotInitialised()
 	}
-	return v.Of(c.customer), c.reached(v)
+	return v.Of(c.customer), c.checkScope(v)
 }
 
 // setViewHeaders puts the view's index and term into the response headers.
@@ -49,9 +49,9 @@ func (c *call) setViewHeaders(v *fsm.View) {
 	c.header.Set("Licet-Term", strconv.FormatUint(v.Term(), 10))
 }
 
-// identity returns a view without contacting the leader. Use it for data that never changes, such
+// localView returns a view without contacting the leader. Use it for data that never changes, such
 // as the cluster id.
-func (s *service) identity(c *call) (*fsm.View, error) {
+func (s *service) localView(c *call) (*fsm.View, error) {
 	v, _, err := s.Node.Read(c.ctx, Read{Stale: true})
 	if err != nil {
 		return nil, err
@@ -62,9 +62,9 @@ func (s *service) identity(c *call) (*fsm.View, error) {
 	return v, nil
 }
 
-// decide proposes a command, or only tries it in a dry run, and sets the response headers from the
+// runCommand proposes a command, or only tries it in a dry run, and sets the response headers from the
 // outcome. It returns a refusal as an error.
-func (s *service) decide(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+func (s *service) runCommand(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	if err := s.resolveCommand(c, body); err != nil {
 		return nil, err
 	}
@@ -86,67 +86,67 @@ func (s *service) decide(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 		return nil, err
 	}
 	s.addOrigin(c, command, body)
-	s.anchor(c, command)
+	s.setHomeNode(c, command)
 	c.header.Set("Idempotency-Key", c.requestKey)
-	if err := s.expect(c, command, body); err != nil {
+	if err := s.applyIfMatch(c, command, body); err != nil {
 		return nil, err
 	}
-	o, err := s.proposeAfterRecall(c, command, body)
-	if err == nil && o.GetRefusal().GetCode() == string(refusals.IdempotencyMismatch) {
-		if before := s.recordedBody(c, o.Index, body); before != nil {
+	outcome, err := s.proposeAfterRecall(c, command, body)
+	if err == nil && outcome.GetRefusal().GetCode() == string(refusals.IdempotencyMismatch) {
+		if before := s.recordedBody(c, outcome.Index, body); before != nil {
 			command.Body = before
-			o, err = s.proposeWithin(c, command, body)
+			outcome, err = s.proposeWithinQuota(c, command, body)
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	c.header.Set("Licet-Index", strconv.FormatUint(o.Index, 10))
-	c.header.Set("Licet-Term", strconv.FormatUint(o.Term, 10))
-	if o.Repeated {
+	c.header.Set("Licet-Index", strconv.FormatUint(outcome.Index, 10))
+	c.header.Set("Licet-Term", strconv.FormatUint(outcome.Term, 10))
+	if outcome.Repeated {
 		c.header.Set("Licet-Repeated", "true")
-	} else if c.seen > o.Index && !c.dryRun {
-		s.noteSetback(c, o.Index)
+	} else if c.seenIndex > outcome.Index && !c.dryRun {
+		s.recordSetback(c, outcome.Index)
 	}
-	if o.Refusal != nil {
-		p := problems.FromRefusal(o.Refusal)
-		p.Rows = rejectedRows(o)
+	if outcome.Refusal != nil {
+		p := problems.FromRefusal(outcome.Refusal)
+		p.Rows = rejectedRows(outcome)
 		return nil, p
 	}
-	return o, nil
+	return outcome, nil
 }
 
-// decideExtra proposes an additional command for a request, under a separate request id.
-func (s *service) decideExtra(c *call, requestKey string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+// runExtraCommand proposes an additional command for a request, under a separate request id.
+func (s *service) runExtraCommand(c *call, requestKey string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	extra := *c
 	extra.requestKey = requestKey
-	extra.expected = 0
-	o, err := s.decide(&extra, body)
+	extra.expectedRevision = 0
+	outcome, err := s.runCommand(&extra, body)
 	c.header.Set("Idempotency-Key", c.requestKey)
-	return o, err
+	return outcome, err
 }
 
-// prepare runs a command that the request's own command depends on. A dry run applies it to a
+// runPrerequisite runs a command that the request's own command depends on. A dry run applies it to a
 // private copy of the state, and tries the later commands on that copy (rule K7).
-func (s *service) prepare(c *call, requestKey string, body *fsmpb.Body) error {
+func (s *service) runPrerequisite(c *call, requestKey string, body *fsmpb.Body) error {
 	if !c.dryRun {
-		_, err := s.decideExtra(c, requestKey, body)
+		_, err := s.runExtraCommand(c, requestKey, body)
 		return err
 	}
 	command, err := fsm.NewCommand(c.actor, requestKey, body)
 	if err != nil {
 		return err
 	}
-	if c.prepared == nil {
+	if c.dryRunState == nil {
 		v, _, err := s.Node.Read(c.ctx, Read{})
 		if err != nil {
 			return err
 		}
-		c.prepared = v.Fork()
+		c.dryRunState = v.Fork()
 	}
 	s.addSender(c, command)
-	if refused := c.prepared.Step(command, body).Refusal; refused != nil {
-		return problems.FromRefusal(refused)
+	if refusal := c.dryRunState.Step(command, body).Refusal; refusal != nil {
+		return problems.FromRefusal(refusal)
 	}
 	return nil
 }
@@ -164,22 +164,22 @@ func (s *service) actorName(c *call) string {
 // Commands about seats don't need the customer or the site.
 func (s *service) addSender(c *call, command *fsmpb.Command) {
 	command.ActorName = s.actorName(c)
-	x := c.principal.Scope
-	if x.Customer+x.Site == "" || c.right == roles.MayHaveSeats {
+	scope := c.principal.Scope
+	if scope.Customer+scope.Site == "" || c.right == roles.MayHaveSeats {
 		return
 	}
 	// A node that lags must not let the caller pass for an operator.
-	if s.Node.View().Follows(rules.CustomersAreApart) || s.latest(c).Follows(rules.CustomersAreApart) {
-		command.Customer, command.Site = x.Customer, x.Site
+	if s.Node.View().Follows(rules.CustomersAreApart) || s.latestView(c).Follows(rules.CustomersAreApart) {
+		command.Customer, command.Site = scope.Customer, scope.Site
 	}
 }
 
-func (s *service) propose(c *call, command *fsmpb.Command) (*fsmpb.Outcome, error) {
+func (s *service) proposeCommand(c *call, command *fsmpb.Command) (*fsmpb.Outcome, error) {
 	s.addSender(c, command)
 	if c.dryRun {
 		c.header.Set("Licet-Dry-Run", "true")
-		if c.prepared != nil {
-			return c.prepared.View().DryRun(command, s.Node.Wall().UnixMilli())
+		if c.dryRunState != nil {
+			return c.dryRunState.View().DryRun(command, s.Node.Wall().UnixMilli())
 		}
 		return s.Node.DryRun(c.ctx, command)
 	}
@@ -187,8 +187,8 @@ func (s *service) propose(c *call, command *fsmpb.Command) (*fsmpb.Outcome, erro
 	if c.mayWait {
 		propose = Node.ProposePatiently
 	}
-	o, err := propose(s.Node, c.ctx, c.principal, command)
-	return o, problems.AsUnknownOutcome(err, problems.DefaultAdvice[apiv1.CodeOutcomeUnknown])
+	outcome, err := propose(s.Node, c.ctx, c.principal, command)
+	return outcome, problems.AsUnknownOutcome(err, problems.DefaultAdvice[apiv1.CodeOutcomeUnknown])
 }
 
 // viewAt returns this node's own state, once the node has applied the log up to index.
@@ -199,8 +199,8 @@ func (s *service) viewAt(ctx context.Context, index uint64) (*fsm.View, error) {
 
 // viewAfter returns a view that includes the outcome. If that fails, it returns the node's current
 // view, because a committed write must not look like a failure.
-func (s *service) viewAfter(c *call, o *fsmpb.Outcome) *fsm.View {
-	if v, err := s.viewAt(c.ctx, o.Index); err == nil {
+func (s *service) viewAfter(c *call, outcome *fsmpb.Outcome) *fsm.View {
+	if v, err := s.viewAt(c.ctx, outcome.Index); err == nil {
 		return v
 	}
 	return s.Node.View()

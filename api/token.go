@@ -27,42 +27,42 @@ import (
 // defaultBootstrapName is the default name of the first token.
 const defaultBootstrapName = "bootstrap"
 
-func (s *service) listTokens(c *call) (*answer, error) {
+func (s *service) listTokens(c *call) (*response, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
 	list := (*fsm.View).Tokens
 	if c.query.Bool("revoked") {
 		list = (*fsm.View).RevokedTokens
 	}
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	var page apiv1.TokenList
 	found := list(v, after, limit+1)
-	show := func(x *tokens.Token) apiv1.Token { return s.tokenWithCounts(v, x) }
-	page.Tokens, page.Next = pageOf(found, limit, show, func(x apiv1.Token) uint64 { return x.ID })
-	return ok(page), nil
+	toAPI := func(x *tokens.Token) apiv1.Token { return s.tokenWithCounts(v, x) }
+	page.Tokens, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Token) uint64 { return x.ID })
+	return okResponse(page), nil
 }
 
-func (s *service) getToken(c *call) (*answer, error) {
+func (s *service) getToken(c *call) (*response, error) {
 	id := c.pathNumber("token")
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	x, refused := v.FindToken(id)
-	if c.customer != "" && (x == nil || x.Scope.Customer != c.customer) {
+	token, refusal := v.FindToken(id)
+	if c.customer != "" && (token == nil || token.Scope.Customer != c.customer) {
 		return nil, problems.Forbidden(c.principal, "the object does not exist, or belongs to a different customer")
 	}
-	if refused != nil {
-		return nil, problems.FromRefusal(refused)
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
-	return c.tagged(x.Revision(), s.tokenWithCounts(v, x)), nil
+	return c.responseWithETag(token.Revision(), s.tokenWithCounts(v, token)), nil
 }
 
-func (s *service) getPrincipal(c *call) (*answer, error) {
-	v, err := s.view(c)
+func (s *service) getPrincipal(c *call) (*response, error) {
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
@@ -95,10 +95,10 @@ func (s *service) getPrincipal(c *call) (*answer, error) {
 			out.Token = &token
 		}
 	}
-	return ok(out), nil
+	return okResponse(out), nil
 }
 
-func (s *service) createToken(c *call) (*answer, error) {
+func (s *service) createToken(c *call) (*response, error) {
 	command := &fsmpb.CreateToken{
 		Name: c.form.Text("name", signed.CheckName), Role: c.form.Text("role", checkRole),
 		ExpiryMs: c.form.EndMillis("expires"), Person: names.Person(c.form.OptionalText("person", request.Normalised(plain.CheckLine))),
@@ -128,21 +128,21 @@ func (s *service) createToken(c *call) (*answer, error) {
 	if command.MaxHeadStart != 0 && roles.Role(command.Role) != roles.Client {
 		c.form.Rejectf("max_head_start", "max_head_start: this field doesn't apply to the role %.40q", command.Role)
 	}
-	if err := c.settleScope(command); err != nil {
+	if err := c.checkTokenScope(command); err != nil {
 		return nil, err
 	}
 	if command.Scope.GetCustomer() != "" {
 		command.Scope.Customer = s.customerID(c, command.Scope.Customer)
 	}
-	if err := s.tokenVendor(c, command); err != nil {
+	if err := s.bindTokenToVendor(c, command); err != nil {
 		return nil, err
 	}
 	return s.makeToken(c, command)
 }
 
-// settleScope checks that a new token's scope suits its role. A customer's administrator can create
+// checkTokenScope checks that a new token's scope suits its role. A customer's administrator can create
 // tokens only for that customer (rule M4).
-func (c *call) settleScope(command *fsmpb.CreateToken) error {
+func (c *call) checkTokenScope(command *fsmpb.CreateToken) error {
 	role := roles.Role(command.Role)
 	scope := roles.ScopeFromProto(command.Scope)
 	scope.Customer = cmp.Or(scope.Customer, c.customer)
@@ -162,7 +162,7 @@ func (c *call) settleScope(command *fsmpb.CreateToken) error {
 	return c.form.Finish()
 }
 
-func (s *service) bootstrapTokens(c *call) (*answer, error) {
+func (s *service) bootstrapTokens(c *call) (*response, error) {
 	command := &fsmpb.CreateToken{Name: defaultBootstrapName, Role: string(roles.Operator), Bootstrap: true}
 	if c.form.Has("name") {
 		command.Name = c.form.Text("name", signed.CheckName)
@@ -176,7 +176,7 @@ func (s *service) bootstrapTokens(c *call) (*answer, error) {
 // makeToken creates a token. Only the caller learns the secret, and the state stores its hash. The
 // secret is derived like a lease's handle, so that a retry through any node returns the same one
 // (rule E1).
-func (s *service) makeToken(c *call, command *fsmpb.CreateToken) (*answer, error) {
+func (s *service) makeToken(c *call, command *fsmpb.CreateToken) (*response, error) {
 	secret, err := s.Node.TokenSecret(c.actor, c.requestKey)
 	if err != nil {
 		return nil, err
@@ -184,36 +184,36 @@ func (s *service) makeToken(c *call, command *fsmpb.CreateToken) (*answer, error
 	if hash := sha256.Sum256(secret); command.Person == "" {
 		command.Hash = hash[:]
 	}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: command}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: command}})
 	if err != nil {
 		return nil, err
 	}
-	token := s.tokenOf(tokens.TokenFromProto(o.GetToken()))
+	token := s.tokenOf(tokens.TokenFromProto(outcome.GetToken()))
 	if c.dryRun {
-		return ok(token), nil
+		return okResponse(token), nil
 	}
 	if token.Person == "" {
 		token.Token = connection.TokenText(token.ID, secret)
 	}
 	c.header.Set("Location", "/v1/tokens/"+strconv.FormatUint(token.ID, 10))
-	return &answer{http.StatusCreated, token}, nil
+	return &response{http.StatusCreated, token}, nil
 }
 
-func (s *service) revokeToken(c *call) (*answer, error) {
+func (s *service) revokeToken(c *call) (*response, error) {
 	id := c.pathNumber("token")
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: id}}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: id}}})
 	if err != nil {
 		return nil, err
 	}
-	revoked := tokens.TokenFromProto(o.GetToken())
+	revoked := tokens.TokenFromProto(outcome.GetToken())
 	out := s.tokenOf(revoked)
-	for _, x := range s.viewAfter(c, o).TokensCreatedBy(revoked) {
+	for _, x := range s.viewAfter(c, outcome).TokensCreatedBy(revoked) {
 		out.Made = append(out.Made, apiv1.MadeToken{ID: x.ID, Name: x.Name, Role: string(x.Role)})
 	}
-	return ok(out), nil
+	return okResponse(out), nil
 }
 
-func (s *service) limitToken(c *call) (*answer, error) {
+func (s *service) limitToken(c *call) (*response, error) {
 	id := c.pathNumber("token")
 	command := &fsmpb.LimitToken{
 		Token:      id,
@@ -233,15 +233,15 @@ func (s *service) limitToken(c *call) (*answer, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_LimitToken{LimitToken: command}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_LimitToken{LimitToken: command}})
 	if err != nil {
 		return nil, err
 	}
-	return ok(s.tokenWithCounts(s.Node.View(), tokens.TokenFromProto(o.GetToken()))), nil
+	return okResponse(s.tokenWithCounts(s.Node.View(), tokens.TokenFromProto(outcome.GetToken()))), nil
 }
 
 // readTokenLimit reads a client token's limit on leases or tickets. 0 means no limit.
-func readTokenLimit(f *request.Form, role roles.Role, name string, otherwise uint64) uint64 {
+func readTokenLimit(f *request.Form, role roles.Role, name string, fallback uint64) uint64 {
 	switch {
 	case f.Has(name):
 		n := f.Number(name, 0, tokens.MaxTokenLimit)
@@ -250,7 +250,7 @@ func readTokenLimit(f *request.Form, role roles.Role, name string, otherwise uin
 		}
 		return n
 	case role == roles.Client:
-		return otherwise
+		return fallback
 	}
 	return 0
 }
@@ -265,37 +265,37 @@ func checkRole(field, role string) error {
 }
 
 // tokenOf converts a token for the API, without its secret or hash.
-func (s *service) tokenOf(x *tokens.Token) apiv1.Token {
+func (s *service) tokenOf(token *tokens.Token) apiv1.Token {
 	out := apiv1.Token{
-		ID:           x.ID,
-		Name:         x.Name,
-		Role:         apiv1.AccessRole(x.Role),
-		Created:      time.UnixMilli(x.CreatedMs).UTC(),
+		ID:           token.ID,
+		Name:         token.Name,
+		Role:         apiv1.AccessRole(token.Role),
+		Created:      time.UnixMilli(token.CreatedMs).UTC(),
 		State:        apiv1.TokenStateActive,
-		Site:         x.Scope.Site,
-		Instance:     x.Scope.Instance,
-		Pools:        s.Node.View().ShownPools(x.Scope.Pools),
-		User:         x.Scope.User,
-		ReadOnly:     x.Scope.ReadOnly,
-		MaxLeases:    x.MaxLeases,
-		MaxTickets:   x.MaxTickets,
-		MaxHeadStart: x.MaxHeadStart,
-		Groups:       x.Scope.Groups,
-		Customer:     x.Scope.Customer,
-		Only:         x.Scope.Only,
-		Names:        x.Scope.Names,
-		Maker:        x.Maker,
-		Revoked:      convert.OptionalTime(x.RevokedMs),
-		Expires:      convert.OptionalTime(x.ExpiryMs),
-		Used:         convert.OptionalTime(x.UsedMs),
-		Vendor:       convert.VendorNameOfRole(s.Node.View(), x.Role, x.Scope),
-		Person:       x.Person,
+		Site:         token.Scope.Site,
+		Instance:     token.Scope.Instance,
+		Pools:        s.Node.View().ShownPools(token.Scope.Pools),
+		User:         token.Scope.User,
+		ReadOnly:     token.Scope.ReadOnly,
+		MaxLeases:    token.MaxLeases,
+		MaxTickets:   token.MaxTickets,
+		MaxHeadStart: token.MaxHeadStart,
+		Groups:       token.Scope.Groups,
+		Customer:     token.Scope.Customer,
+		Only:         token.Scope.Only,
+		Names:        token.Scope.Names,
+		Maker:        token.Maker,
+		Revoked:      convert.OptionalTime(token.RevokedMs),
+		Expires:      convert.OptionalTime(token.ExpiryMs),
+		Used:         convert.OptionalTime(token.UsedMs),
+		Vendor:       convert.VendorNameOfRole(s.Node.View(), token.Role, token.Scope),
+		Person:       token.Person,
 	}
-	if x.Role == roles.Client {
+	if token.Role == roles.Client {
 		// Only a client's token has something to change.
-		out.Revision = x.Revision()
+		out.Revision = token.Revision()
 	}
-	if x.RevokedMs != 0 || x.Expired(s.Node.Wall().UnixMilli()) {
+	if token.RevokedMs != 0 || token.Expired(s.Node.Wall().UnixMilli()) {
 		out.State = apiv1.TokenStateExpired
 	}
 	return out

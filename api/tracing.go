@@ -25,12 +25,12 @@ func (s *service) beginSpan(c *call, rt *route) {
 	if s.Tracer == nil || rt.path == metricsPath {
 		return
 	}
-	x := c.writer
+	ex := c.writer
 	parent := propagation.TraceContext{}.Extract(c.ctx, propagation.HeaderCarrier(c.Header))
 	attributes := []attribute.KeyValue{
 		attribute.String("http.request.method", rt.method),
 		attribute.String("http.route", rt.path),
-		attribute.String("licet.request_id", x.id),
+		attribute.String("licet.request_id", ex.id),
 		attribute.String("url.path", publicPath(c.Request, rt)),
 		attribute.String("url.scheme", "http"),
 	}
@@ -40,9 +40,9 @@ func (s *service) beginSpan(c *call, rt *route) {
 	if query := publicQuery(c.URL.Query(), rt); query != "" {
 		attributes = append(attributes, attribute.String("url.query", query))
 	}
-	attributes = append(attributes, serverOf(c.Host)...)
-	c.ctx, x.span = s.Tracer.Start(parent, rt.name,
-		trace.WithSpanKind(trace.SpanKindServer), trace.WithTimestamp(x.began), trace.WithAttributes(attributes...))
+	attributes = append(attributes, serverAttributes(c.Host)...)
+	c.ctx, ex.span = s.Tracer.Start(parent, rt.name,
+		trace.WithSpanKind(trace.SpanKindServer), trace.WithTimestamp(ex.began), trace.WithAttributes(attributes...))
 }
 
 // redacted replaces values that must not appear in a trace.
@@ -84,9 +84,9 @@ func publicQuery(query url.Values, rt *route) string {
 	return public.Encode()
 }
 
-// serverOf returns the span attributes for the Host header. If the header has no port, the scheme's
+// serverAttributes returns the span attributes for the Host header. If the header has no port, the scheme's
 // default is implied.
-func serverOf(host string) []attribute.KeyValue {
+func serverAttributes(host string) []attribute.KeyValue {
 	name, port, err := net.SplitHostPort(host)
 	if err != nil {
 		return []attribute.KeyValue{attribute.String("server.address", strings.Trim(host, "[]"))}
@@ -99,16 +99,16 @@ func serverOf(host string) []attribute.KeyValue {
 }
 
 // endSpan records the response status and ends the span.
-func (x *exchange) endSpan() {
-	if x.span == nil {
+func (e *exchange) endSpan() {
+	if e.span == nil {
 		return
 	}
-	x.span.SetAttributes(attribute.Int("http.response.status_code", x.status))
-	if x.code != "" {
-		x.span.SetAttributes(attribute.String("error.type", string(x.code)))
+	e.span.SetAttributes(attribute.Int("http.response.status_code", e.status))
+	if e.code != "" {
+		e.span.SetAttributes(attribute.String("error.type", string(e.code)))
 	}
-	if x.status >= http.StatusInternalServerError {
-		x.span.SetStatus(codes.Error, string(x.code))
+	if e.status >= http.StatusInternalServerError {
+		e.span.SetStatus(codes.Error, string(e.code))
 	}
-	x.span.End()
+	e.span.End()
 }

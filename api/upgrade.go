@@ -9,8 +9,8 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// laterFields are the fields of a checkout that were added by a later revision of the rules.
-var laterFields = []struct {
+// newerCheckoutFields are the fields of a checkout that were added by a later revision of the rules.
+var newerCheckoutFields = []struct {
 	one, many string
 	since     rules.Change
 	in        func(*fsmpb.Checkout) bool
@@ -20,27 +20,29 @@ var laterFields = []struct {
 	{"a job name", "job names", rules.OwnSeatsHaveNames, isSet((*fsmpb.Checkout).GetJob)},
 	{"a priority", "priorities", rules.TicketsHaveHeadStarts, isSet((*fsmpb.Checkout).GetHeadStart)},
 	{"a lease to replace", "checkouts that replace a lease", rules.CheckoutsReplaceLeases, isSet((*fsmpb.Checkout).GetReplaces)},
-	{"seat_numbers", "requests for several specific resources", rules.HoldersLearnOfRestores, namesNumbers},
-	{"a fingerprint", "locking or moving borrowed seats", rules.BorrowsHaveLocks, namesMachine},
+	{"seat_numbers", "requests for several specific resources", rules.HoldersLearnOfRestores, hasSeatNumbers},
+	{"a fingerprint", "locking or moving borrowed seats", rules.BorrowsHaveLocks, hasLockOrMove},
 	{"a host to move from", "moves from a named host", rules.MovesNameMachines, isSet((*fsmpb.Checkout).GetMoveFrom)},
 }
 
-func namesNumbers(ask *fsmpb.Checkout) bool { return len(ask.GetReplaces().GetSeatNumbers()) > 0 }
+func hasSeatNumbers(checkout *fsmpb.Checkout) bool {
+	return len(checkout.GetReplaces().GetSeatNumbers()) > 0
+}
 
-func namesMachine(ask *fsmpb.Checkout) bool {
-	return ask.GetFingerprint() != "" || ask.GetPortable() || ask.GetMove()
+func hasLockOrMove(checkout *fsmpb.Checkout) bool {
+	return checkout.GetFingerprint() != "" || checkout.GetPortable() || checkout.GetMove()
 }
 
 func isSet[T comparable](get func(*fsmpb.Checkout) T) func(*fsmpb.Checkout) bool {
 	var unset T
-	return func(ask *fsmpb.Checkout) bool { return get(ask) != unset }
+	return func(checkout *fsmpb.Checkout) bool { return get(checkout) != unset }
 }
 
-// checkAdopted rejects laterFields until the upgrade that added them is finalised. Older versions
+// checkFieldsSupported rejects newerCheckoutFields until the upgrade that added them is finalised. Older versions
 // can't read one, so it would stop a non-voter and prevent a rollback.
-func (s *service) checkAdopted(c *call, asks ...*fsmpb.Checkout) error {
-	for _, x := range laterFields {
-		if !slices.ContainsFunc(asks, x.in) {
+func (s *service) checkFieldsSupported(c *call, checkouts ...*fsmpb.Checkout) error {
+	for _, x := range newerCheckoutFields {
+		if !slices.ContainsFunc(checkouts, x.in) {
 			continue
 		}
 		if err := s.requireRules(c, x.since, x.many, "send the request without "+x.one); err != nil {
@@ -52,7 +54,7 @@ func (s *service) checkAdopted(c *call, asks ...*fsmpb.Checkout) error {
 
 // requireRules rejects a feature until the upgrade is finalised, because using it would prevent a rollback.
 func (s *service) requireRules(c *call, change rules.Change, feature, instead string) error {
-	if adopted, err := s.adopted(c, change); adopted || err != nil {
+	if adopted, err := s.followsRules(c, change); adopted || err != nil {
 		return err
 	}
 	if s.Node.View().ClusterID() == "" {
@@ -65,8 +67,8 @@ func (s *service) requireRules(c *call, change rules.Change, feature, instead st
 	return p
 }
 
-// adopted reports whether the cluster follows a change of the rules.
-func (s *service) adopted(c *call, change rules.Change) (bool, error) {
+// followsRules reports whether the cluster follows a change of the rules.
+func (s *service) followsRules(c *call, change rules.Change) (bool, error) {
 	if s.Node.View().Follows(change) {
 		return true, nil
 	}

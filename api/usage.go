@@ -17,15 +17,15 @@ import (
 )
 
 const (
-	// maxUsage and defaultUsage are the maximum and default number of hours in one response.
-	maxUsage, defaultUsage = 1000, 24
-	hourMs                 = 3_600_000
+	// maxUsageHours and defaultUsageHours are the maximum and default number of hours in one response.
+	maxUsageHours, defaultUsageHours = 1000, 24
+	hourMs                           = 3_600_000
 )
 
-func (s *service) getUsage(c *call) (*answer, error) {
+func (s *service) getUsage(c *call) (*response, error) {
 	product := c.query.Text("product", signed.CheckName)
-	from, to := s.hours(c.query)
-	v, pool, err := s.pool(c)
+	from, to := s.readHourRange(c.query)
+	v, pool, err := s.lookUpPool(c)
 	if err != nil {
 		return nil, err
 	}
@@ -44,24 +44,24 @@ func (s *service) getUsage(c *call) (*answer, error) {
 		from = kept
 		out.KeptFrom = convert.OptionalTime(kept * hourMs)
 	}
-	out.Hours = usageOf(v, pool, product, from, min(to, now+1))
-	return ok(out), nil
+	out.Hours = hourlyUsage(v, pool, product, from, min(to, now+1))
+	return okResponse(out), nil
 }
 
-// hours reads the requested range, in hours since the Unix epoch. It includes from and excludes to.
-func (s *service) hours(q *request.Query) (from, to int64) {
+// readHourRange reads the requested range, in hours since the Unix epoch. It includes from and excludes to.
+func (s *service) readHourRange(q *request.Query) (from, to int64) {
 	// Include an hour that began this very millisecond.
 	now := s.Node.Wall().Add(time.Millisecond)
 
 	end := q.Time("to", now)
 	to = (end.UnixMilli() + hourMs - 1) / hourMs
-	from = q.Time("from", end.Add(-(defaultUsage-1)*time.Hour)).UnixMilli() / hourMs
+	from = q.Time("from", end.Add(-(defaultUsageHours-1)*time.Hour)).UnixMilli() / hourMs
 	switch {
 	case from > to:
 		q.Reject("from", "from: it must not be later than to")
-	case to-from > maxUsage:
+	case to-from > maxUsageHours:
 		q.Reject("from", fmt.Sprintf("from: %d hours exceed the limit of %d; use the usage report for longer periods",
-			to-from, maxUsage))
+			to-from, maxUsageHours))
 	}
 	return from, to
 }
@@ -75,10 +75,10 @@ func productOf(p seats.PoolStatus, name string) *fsmpb.PoolProduct {
 	return nil
 }
 
-// usageOf returns the usage for each hour, and fills in the hours that have no row. In such an
+// hourlyUsage returns the usage for each hour, and fills in the hours that have no row. In such an
 // hour, a product's use equals the opening value of its next row. After the last row it equals the
 // current use.
-func usageOf(v *fsm.View, pool seats.PoolStatus, product string, from, to int64) []apiv1.UsageHour {
+func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to int64) []apiv1.UsageHour {
 	hours := make([]apiv1.UsageHour, max(0, to-from))
 	for i := range hours {
 		hours[i] = apiv1.UsageHour{Hour: time.UnixMilli((from + int64(i)) * hourMs).UTC(), Denials: map[string]uint64{}}
@@ -95,11 +95,11 @@ func usageOf(v *fsm.View, pool seats.PoolStatus, product string, from, to int64)
 	}
 	open := make([]uint64, len(hours))
 	for _, name := range products {
-		rows := v.Usage(pool.Name, name, from, 1<<40, maxUsage+1)
-		now := usedNow(pool, name)
+		rows := v.Usage(pool.Name, name, from, 1<<40, maxUsageHours+1)
+		currentUse := usedNow(pool, name)
 		for i := range hours {
 			x := &hours[i]
-			used := now
+			used := currentUse
 			if len(rows) > 0 {
 				used = rows[0].Open
 			}

@@ -16,8 +16,8 @@ import (
 // maxKeyText is the length of the longest text with a vendor's keys, in bytes.
 const maxKeyText = 16 << 10
 
-func (s *service) listVendors(c *call) (*answer, error) {
-	v, err := s.view(c)
+func (s *service) listVendors(c *call) (*response, error) {
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
@@ -25,10 +25,10 @@ func (s *service) listVendors(c *call) (*answer, error) {
 	for _, x := range v.Vendors(c.principal) {
 		list.Vendors = append(list.Vendors, convert.Vendor(x.VendorStatus))
 	}
-	return ok(list), nil
+	return okResponse(list), nil
 }
 
-func (s *service) admitVendor(c *call) (*answer, error) {
+func (s *service) admitVendor(c *call) (*response, error) {
 	command := &fsmpb.AdmitVendor{Name: c.form.Text("name", signed.CheckName)}
 	if text := c.form.TextUpTo("keys", maxKeyText); len(c.form.Faults) == 0 {
 		keys, err := keyfile.Parse([]byte(text))
@@ -39,50 +39,50 @@ func (s *service) admitVendor(c *call) (*answer, error) {
 			command.Keys = append(command.Keys, key)
 		}
 	}
-	return s.decideVendor(c, &fsmpb.Body{Kind: &fsmpb.Body_AdmitVendor{AdmitVendor: command}})
+	return s.runVendorCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_AdmitVendor{AdmitVendor: command}})
 }
 
-func (s *service) renameVendor(c *call) (*answer, error) {
+func (s *service) renameVendor(c *call) (*response, error) {
 	command := &fsmpb.RenameVendor{Name: c.PathValue("vendor"), To: c.form.Text("name", signed.CheckName)}
-	return s.decideVendor(c, &fsmpb.Body{Kind: &fsmpb.Body_RenameVendor{RenameVendor: command}})
+	return s.runVendorCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RenameVendor{RenameVendor: command}})
 }
 
-func (s *service) removeVendor(c *call) (*answer, error) {
+func (s *service) removeVendor(c *call) (*response, error) {
 	command := &fsmpb.RemoveVendor{Name: c.PathValue("vendor")}
-	return s.decideVendor(c, &fsmpb.Body{Kind: &fsmpb.Body_RemoveVendor{RemoveVendor: command}})
+	return s.runVendorCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RemoveVendor{RemoveVendor: command}})
 }
 
-func (s *service) decideVendor(c *call, body *fsmpb.Body) (*answer, error) {
+func (s *service) runVendorCommand(c *call, body *fsmpb.Body) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	o, err := s.decide(c, body)
+	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
 	}
-	return ok(convert.Vendor(o.GetVendor())), nil
+	return okResponse(convert.Vendor(outcome.GetVendor())), nil
 }
 
-// tokenVendor binds a new token of the role vendor to the one that the caller means.
-func (s *service) tokenVendor(c *call, command *fsmpb.CreateToken) error {
+// bindTokenToVendor binds a new token of the role vendor to the one that the caller means.
+func (s *service) bindTokenToVendor(c *call, command *fsmpb.CreateToken) error {
 	if roles.Role(command.Role) != roles.Vendor {
 		return nil
 	}
-	v := s.latest(c)
+	v := s.latestView(c)
 	if v.ClusterID() == "" {
 		return problems.NotInitialised()
 	}
-	id, refused := v.TokenVendor(command.Scope.GetVendor())
-	if refused != nil {
-		return problems.FromRefusal(refused)
+	id, refusal := v.TokenVendor(command.Scope.GetVendor())
+	if refusal != nil {
+		return problems.FromRefusal(refusal)
 	}
 	// The first vendor's tokens have no scope, as in versions that know no other.
 	command.Scope = roles.Scope{Vendor: id}.Proto()
 	return nil
 }
 
-// adviseAdmission explains how to add the key if a document is signed by one that the cluster doesn't know.
-func (s *service) adviseAdmission(err error) error {
+// withUnknownKeyAdvice explains how to add the key if a document is signed by one that the cluster doesn't know.
+func (s *service) withUnknownKeyAdvice(err error) error {
 	if p := problems.From(err); p.Code == apiv1.CodeDocumentInvalid && p.Facts["reason"] == apiv1.Text("unknown_key") {
 		v := s.Node.View()
 		before, _, listsKeys := strings.Cut(p.Detail, " (known:")

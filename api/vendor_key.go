@@ -14,16 +14,16 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-func (s *service) listVendorKeys(c *call) (*answer, error) {
-	v, err := s.view(c)
+func (s *service) listVendorKeys(c *call) (*response, error) {
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	keys, err := convert.VendorKeys(v, c.principal)
-	return ok(apiv1.VendorKeyList{VendorKeys: keys}), err
+	return okResponse(apiv1.VendorKeyList{VendorKeys: keys}), err
 }
 
-func (s *service) changeVendorKeys(c *call) (*answer, error) {
+func (s *service) changeVendorKeys(c *call) (*response, error) {
 	statement := c.form.Document("statement", signed.StatementKind, signed.LimitedKind)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -35,14 +35,14 @@ func (s *service) changeVendorKeys(c *call) (*answer, error) {
 			command.Rules = rules.OfYears
 		}
 	}
-	before := s.latest(c)
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_ChangeVendorKeys{ChangeVendorKeys: command}})
+	before := s.latestView(c)
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ChangeVendorKeys{ChangeVendorKeys: command}})
 	if err != nil {
-		return nil, s.adviseAdmission(err)
+		return nil, s.withUnknownKeyAdvice(err)
 	}
 	var changed apiv1.VendorKeyChange
 	for record, into := range map[*fsmpb.VendorKeyRecord]**apiv1.VendorKey{
-		o.GetVendorKeys().GetAdded(): &changed.Added, o.GetVendorKeys().GetRevoked(): &changed.Revoked,
+		outcome.GetVendorKeys().GetAdded(): &changed.Added, outcome.GetVendorKeys().GetRevoked(): &changed.Revoked,
 	} {
 		if record == nil {
 			continue
@@ -52,16 +52,16 @@ func (s *service) changeVendorKeys(c *call) (*answer, error) {
 		}
 	}
 	if changed.Revoked != nil {
-		if dropped := waitingOf(before, c.principal, changed.Revoked.ID); dropped != nil {
+		if dropped := pendingRevisionsSignedBy(before, c.principal, changed.Revoked.ID); dropped != nil {
 			changed.Dropped = &dropped
 		}
 	}
-	return ok(changed), nil
+	return okResponse(changed), nil
 }
 
-// waitingOf lists the future contract revisions that a key signed. Revoking the key drops them (rule
+// pendingRevisionsSignedBy lists the future contract revisions that a key signed. Revoking the key drops them (rule
 // C2).
-func waitingOf(v *fsm.View, p roles.Principal, key string) (list []apiv1.DroppedRevision) {
+func pendingRevisionsSignedBy(v *fsm.View, p roles.Principal, key string) (list []apiv1.DroppedRevision) {
 	name := v.ContractNames(p)
 	for _, x := range v.Contracts("", math.MaxInt) {
 		for w := x.Next; w != nil; w = w.Next {

@@ -24,56 +24,56 @@ type visibility struct {
 
 func (s *service) visibilityOf(c *call, v *fsm.View) *visibility {
 	x := &visibility{service: s, call: c, view: v, self: names.Key(c.person())}
-	x.seesOthers = x.may(roles.MayListSeats)
+	x.seesOthers = x.hasRight(roles.MayListSeats)
 	return x
 }
 
-func (x *visibility) may(right roles.Right) bool { return x.call.principal.WhyNot(right) == "" }
+func (v *visibility) hasRight(right roles.Right) bool { return v.call.principal.WhyNot(right) == "" }
 
-func (x *visibility) isSelf(user string) bool { return x.self != "" && names.Key(user) == x.self }
+func (v *visibility) isSelf(user string) bool { return v.self != "" && names.Key(user) == v.self }
 
-// covers reports whether a pool belongs to the caller's site and customer. A pool that doesn't exist is
+// coversPool reports whether a pool belongs to the caller's site and customer. A pool that doesn't exist is
 // covered only for callers who are limited to neither.
-func (x *visibility) covers(pool string) bool {
-	p := x.call.principal
-	return p.Scope.Site+p.Scope.Customer == "" || x.view.CoversPool(p, pool)
+func (v *visibility) coversPool(pool string) bool {
+	p := v.call.principal
+	return p.Scope.Site+p.Scope.Customer == "" || v.view.CoversPool(p, pool)
 }
 
 // seesSeats reports whether the caller sees their own seats in a pool, or those of others. The pool
 // is empty for a request that found none.
-func (x *visibility) seesSeats(own bool, pool string) bool {
+func (v *visibility) seesSeats(own bool, pool string) bool {
 	switch {
-	case x.seesOthers && x.covers(pool):
+	case v.seesOthers && v.coversPool(pool):
 		return true
 	case !own:
 		return false
 	case pool == "":
-		return x.call.ownsEverywhere(x.view)
+		return v.call.ownsNameEverywhere(v.view)
 	}
-	return x.call.ownsIn(x.view, pool)
+	return v.call.ownsSeatsIn(v.view, pool)
 }
 
-// predates reports whether something happened in an earlier pool of the same name. That may have been another
+// predatesPool reports whether something happened in an earlier pool of the same name. That may have been another
 // owner's, so it is not for a caller with a site or customer (rule M2).
-func (x *visibility) predates(pool string, ms int64) bool {
-	if scope := x.call.principal.Scope; scope.Site == "" && scope.Customer == "" {
+func (v *visibility) predatesPool(pool string, ms int64) bool {
+	if scope := v.call.principal.Scope; scope.Site == "" && scope.Customer == "" {
 		return false
 	}
-	p := x.view.PoolDefinition(pool)
+	p := v.view.PoolDefinition(pool)
 	return p != nil && ms < p.CreatedMs
 }
 
-func (x *visibility) seesInstance(serial uint64) bool {
-	return x.view.MayReach(x.call.principal, fsm.Reach{Right: roles.MayReadInstance, Instance: serial})
+func (v *visibility) seesInstance(serial uint64) bool {
+	return v.view.MayReach(v.call.principal, fsm.Reach{Right: roles.MayReadInstance, Instance: serial})
 }
 
-// since returns how far back the caller may see their own history, or that of others. Where reports use
+// historyStart returns how far back the caller may see their own history, or that of others. Where reports use
 // pseudonyms, the history of others is only for callers who may read the audit trail (rule R5).
-func (x *visibility) since(own bool) time.Time {
+func (v *visibility) historyStart(own bool) time.Time {
 	const day = 24 * time.Hour
-	reach := auditindex.RecentPeriod
-	if days := x.view.Settings().PseudonymDays; !own && !x.may(roles.MayRead) && days != base.ForEver {
-		reach = min(reach, time.Duration(days)*day) //nolint:gosec // G115: the setting is at most ForEver
+	period := auditindex.RecentPeriod
+	if days := v.view.Settings().PseudonymDays; !own && !v.hasRight(roles.MayRead) && days != base.ForEver {
+		period = min(period, time.Duration(days)*day) //nolint:gosec // G115: the setting is at most ForEver
 	}
-	return x.Node.Wall().Add(-reach).UTC().Truncate(time.Millisecond)
+	return v.Node.Wall().Add(-period).UTC().Truncate(time.Millisecond)
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/fsm/notices"
 )
 
-func (s *service) listWebhooks(c *call) (*answer, error) {
-	v, err := s.view(c)
+func (s *service) listWebhooks(c *call) (*response, error) {
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
@@ -20,10 +20,10 @@ func (s *service) listWebhooks(c *call) (*answer, error) {
 	for _, w := range v.Webhooks() {
 		list.Webhooks = append(list.Webhooks, convert.Webhook(w))
 	}
-	return ok(list), nil
+	return okResponse(list), nil
 }
 
-func (s *service) putWebhook(c *call) (*answer, error) {
+func (s *service) putWebhook(c *call) (*response, error) {
 	name := c.PathValue("webhook")
 	command := &fsmpb.PutWebhook{
 		Name:  name,
@@ -33,20 +33,20 @@ func (s *service) putWebhook(c *call) (*answer, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return s.decideWebhook(c, &fsmpb.Body{Kind: &fsmpb.Body_PutWebhook{PutWebhook: command}})
+	return s.runWebhookCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_PutWebhook{PutWebhook: command}})
 }
 
-func (s *service) deleteWebhook(c *call) (*answer, error) {
+func (s *service) deleteWebhook(c *call) (*response, error) {
 	command := &fsmpb.DeleteWebhook{Name: c.PathValue("webhook")}
-	return s.decideWebhook(c, &fsmpb.Body{Kind: &fsmpb.Body_DeleteWebhook{DeleteWebhook: command}})
+	return s.runWebhookCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_DeleteWebhook{DeleteWebhook: command}})
 }
 
-func (s *service) decideWebhook(c *call, body *fsmpb.Body) (*answer, error) {
-	o, err := s.decide(c, body)
+func (s *service) runWebhookCommand(c *call, body *fsmpb.Body) (*response, error) {
+	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
 	}
-	return ok(convert.Webhook(notices.WebhookFromProto(o.GetWebhook()))), nil
+	return okResponse(convert.Webhook(notices.WebhookFromProto(outcome.GetWebhook()))), nil
 }
 
 // checkWebhookURL accepts only well-formed HTTPS URLs without credentials or a fragment.

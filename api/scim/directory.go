@@ -18,8 +18,8 @@ type directory struct {
 	totals accounts.Totals
 }
 
-// directory looks up the area named in the path. Writes call it too, before they propose anything.
-func (r *Request) directory() (*directory, error) {
+// lookUpDirectory looks up the area named in the path. Writes call it too, before they propose anything.
+func (r *Request) lookUpDirectory() (*directory, error) {
 	v, serial, area, err := r.Cluster.Area()
 	if err != nil {
 		return nil, err
@@ -29,19 +29,19 @@ func (r *Request) directory() (*directory, error) {
 
 func (r *Request) directoryIn(v *fsm.View, serial uint64, area string) (*directory, error) {
 	// An instance that reports its own counts has no accounts in licet.
-	if _, refused := v.Accounts(serial, "", 1); refused != nil {
-		return nil, &Error{Refusal: refused}
+	if _, refusal := v.Accounts(serial, "", 1); refusal != nil {
+		return nil, &Error{Refusal: refusal}
 	}
-	all, refused := v.InstanceTotals(serial)
-	if refused != nil {
-		return nil, &Error{Refusal: refused}
+	all, refusal := v.InstanceTotals(serial)
+	if refusal != nil {
+		return nil, &Error{Refusal: refusal}
 	}
 	for _, totals := range all {
 		if totals.Area == area {
 			return &directory{r, v, serial, area, totals}, nil
 		}
 	}
-	return nil, refuse(refusals.AreaNotFound, serial, "area", area)
+	return nil, newRefusal(refusals.AreaNotFound, serial, "area", area)
 }
 
 // scimArea returns the area for a command's field of that name, or "" until all nodes can read the field (rule A10).
@@ -52,23 +52,23 @@ func (d *directory) scimArea() string {
 	return d.area
 }
 
-// account looks up the account named in the path.
-func (r *Request) account() (*directory, *accounts.Account, error) {
-	d, err := r.directory()
+// lookUpAccount looks up the account named in the path.
+func (r *Request) lookUpAccount() (*directory, *accounts.Account, error) {
+	d, err := r.lookUpDirectory()
 	if err != nil {
 		return nil, nil, err
 	}
 	id := r.PathValue("user")
-	a, refused := d.view.AccountByID(d.serial, id)
-	if refused != nil || !a.KnownAt(d.area) {
-		return nil, nil, refuse(refusals.AccountNotFound, d.serial, "account", id[:min(len(id), 80)])
+	a, refusal := d.view.AccountByID(d.serial, id)
+	if refusal != nil || !a.KnownAt(d.area) {
+		return nil, nil, newRefusal(refusals.AccountNotFound, d.serial, "account", id[:min(len(id), 80)])
 	}
 	return d, a, nil
 }
 
-// page returns up to count accounts that match a filter, after skipping some, and how many match in
+// findPage returns up to count accounts that match a filter, after skipping some, and how many match in
 // all.
-func (d *directory) page(f filter, skip, count int) (found []*accounts.Account, total int, err error) {
+func (d *directory) findPage(f filter, skip, count int) (found []*accounts.Account, total int, err error) {
 	if f.match == nil {
 		for a := range d.view.FindAccounts(d.serial, accounts.ListedIn, d.area, skip) {
 			if len(found) == count {
@@ -79,7 +79,7 @@ func (d *directory) page(f filter, skip, count int) (found []*accounts.Account, 
 		listed := d.view.CountAccounts(d.serial, accounts.ListedIn, d.area)
 		return found, int(listed), nil //nolint:gosec // G115: a count is far below 2^63
 	}
-	err = d.candidates(f, func(a *accounts.Account) {
+	err = d.visitCandidates(f, func(a *accounts.Account) {
 		if !f.match(personOf(a, d.area)) {
 			return
 		}
@@ -91,15 +91,15 @@ func (d *directory) page(f filter, skip, count int) (found []*accounts.Account, 
 	return found, total, err
 }
 
-// candidates visits the accounts of the area that may match a filter, in the order of their names.
-func (d *directory) candidates(f filter, visit func(*accounts.Account)) error {
+// visitCandidates visits the accounts of the area that may match a filter, in the order of their names.
+func (d *directory) visitCandidates(f filter, visit func(*accounts.Account)) error {
 	name, id := f.equal["username"], f.equal["id"]
 	if name != "" || id != "" {
-		a, refused := d.view.Account(d.serial, d.Cluster.StoredName(d.view, d.serial, name))
+		a, refusal := d.view.Account(d.serial, d.Cluster.StoredName(d.view, d.serial, name))
 		if id != "" {
-			a, refused = d.view.AccountByID(d.serial, id)
+			a, refusal = d.view.AccountByID(d.serial, id)
 		}
-		if refused == nil && a.ListedAt(d.area) {
+		if refusal == nil && a.ListedAt(d.area) {
 			visit(a)
 		}
 		return nil

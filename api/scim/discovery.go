@@ -10,7 +10,7 @@ import (
 // GetConfig answers GET /ServiceProviderConfig.
 func GetConfig(r *Request) (*Response, error) {
 	no := object{"supported": false}
-	return r.static(object{
+	return r.staticResponse(object{
 		"schemas": []string{coreSchemas + "ServiceProviderConfig"},
 		"patch":   object{"supported": true},
 		"bulk":    object{"supported": false, "maxOperations": 0, "maxPayloadSize": 0},
@@ -22,16 +22,18 @@ func GetConfig(r *Request) (*Response, error) {
 			"description": "A token for the instance. Create one with: " +
 				"licet token create NAME --role instance --instance SERIAL",
 		}},
-		"meta": object{"resourceType": "ServiceProviderConfig", "location": r.base() + "/ServiceProviderConfig"},
+		"meta": object{"resourceType": "ServiceProviderConfig", "location": r.basePath() + "/ServiceProviderConfig"},
 	})
 }
 
 // ListTypes answers GET /ResourceTypes.
-func ListTypes(r *Request) (*Response, error) { return r.static(listOf(userType(r.base()))) }
+func ListTypes(r *Request) (*Response, error) {
+	return r.staticResponse(listResponse(userType(r.basePath())))
+}
 
 // GetType answers GET /ResourceTypes/{type}.
 func GetType(r *Request) (*Response, error) {
-	return r.staticByID("resource type", r.PathValue("type"), userType(r.base()))
+	return r.staticResponseByID("resource type", r.PathValue("type"), userType(r.basePath()))
 }
 
 func userType(base string) object {
@@ -49,20 +51,20 @@ func userType(base string) object {
 
 // ListSchemas answers GET /Schemas.
 func ListSchemas(r *Request) (*Response, error) {
-	return r.static(listOf(schemaOfUsers(r.base()), schemaOfLogins(r.base())))
+	return r.staticResponse(listResponse(schemaOfUsers(r.basePath()), schemaOfLogins(r.basePath())))
 }
 
 // GetSchema answers GET /Schemas/{schema}.
 func GetSchema(r *Request) (*Response, error) {
 	if names.LowerASCII(r.PathValue("schema")) == names.LowerASCII(loginSchema) {
-		return r.static(schemaOfLogins(r.base()))
+		return r.staticResponse(schemaOfLogins(r.basePath()))
 	}
-	return r.staticByID("schema", r.PathValue("schema"), schemaOfUsers(r.base()))
+	return r.staticResponseByID("schema", r.PathValue("schema"), schemaOfUsers(r.basePath()))
 }
 
 // describeAttribute describes a stored attribute (RFC 7643, section 7).
 func describeAttribute(name, kind, description string, parts ...object) object {
-	x := object{
+	attribute := object{
 		"name":        name,
 		"type":        kind,
 		"multiValued": false,
@@ -74,9 +76,9 @@ func describeAttribute(name, kind, description string, parts ...object) object {
 		"uniqueness":  "none",
 	}
 	if len(parts) > 0 {
-		x["subAttributes"] = parts
+		attribute["subAttributes"] = parts
 	}
-	return x
+	return attribute
 }
 
 func schemaOfUsers(base string) object {
@@ -130,10 +132,10 @@ func schemaOfLogins(base string) object {
 	}
 }
 
-func (r *Request) base() string { return baseURL(r.PathValue("serial"), r.PathValue("area")) }
+func (r *Request) basePath() string { return baseURL(r.PathValue("serial"), r.PathValue("area")) }
 
-// listOf wraps resources in a list response of one page.
-func listOf(all ...object) object {
+// listResponse wraps resources in a list response of one page.
+func listResponse(all ...object) object {
 	return object{
 		"schemas":      []string{listSchema},
 		"totalResults": len(all),
@@ -143,18 +145,18 @@ func listOf(all ...object) object {
 	}
 }
 
-// static answers with a body that is the same for every area, if the area exists.
-func (r *Request) static(body any) (*Response, error) {
-	if _, err := r.directory(); err != nil {
+// staticResponse answers with a body that is the same for every area, if the area exists.
+func (r *Request) staticResponse(body any) (*Response, error) {
+	if _, err := r.lookUpDirectory(); err != nil {
 		return nil, err
 	}
-	return ok(body), nil
+	return okResponse(body), nil
 }
 
-// staticByID is like static, for a resource that is the only one of its kind. The path must name
+// staticResponseByID is like static, for a resource that is the only one of its kind. The path must name
 // it.
-func (r *Request) staticByID(kind, id string, only object) (*Response, error) {
-	response, err := r.static(only)
+func (r *Request) staticResponseByID(kind, id string, only object) (*Response, error) {
+	response, err := r.staticResponse(only)
 	if err == nil && names.LowerASCII(id) != names.LowerASCII(only["id"].(string)) {
 		return nil, &Error{Code: apiv1.CodeRouteNotFound, Detail: fmt.Sprintf("There is no %s %.200q; try %s.",
 			kind, id, only["id"])}

@@ -46,7 +46,7 @@ func hasCode(err error, code apiv1.Code) bool {
 	return errors.As(err, &coded) && coded.ProblemCode() == code
 }
 
-func malformed(scimType, format string, args ...any) error {
+func malformedError(scimType, format string, args ...any) error {
 	return &Error{
 		Code:   apiv1.CodeBadRequest,
 		Type:   scimType,
@@ -54,8 +54,8 @@ func malformed(scimType, format string, args ...any) error {
 	}
 }
 
-// refuse returns a refusal about an account or area of an instance. fact is "account" or "area".
-func refuse(code refusals.Code, serial uint64, fact, name string) error {
+// newRefusal returns a refusal about an account or area of an instance. fact is "account" or "area".
+func newRefusal(code refusals.Code, serial uint64, fact, name string) error {
 	return &Error{Refusal: &fsmpb.Refusal{Code: string(code), Facts: []*fsmpb.Fact{
 		{Name: "serial", Value: &fsmpb.Fact_Number{Number: int64(serial)}}, //nolint:gosec // G115: below 2^53
 		{Name: fact, Value: &fsmpb.Fact_Text{Text: name}},

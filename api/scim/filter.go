@@ -61,31 +61,31 @@ func (f filter) anyEmail(valueFilter *filter) filter {
 
 // filterParser is a recursive descent parser for filters and paths.
 type filterParser struct {
-	rest  []string
-	depth int
+	tokens []string
+	depth  int
 	// scimType is the keyword for the parser's errors. field is the name of the input in their
 	// messages.
 	scimType, field string
-	// within is the prefix for attribute names inside square brackets, such as "emails.".
-	within string
+	// attributePrefix is the prefix for attribute names inside square brackets, such as "emails.".
+	attributePrefix string
 }
 
-func (p *filterParser) fault(format string, args ...any) error {
-	return malformed(p.scimType, p.field+": "+format, args...)
+func (p *filterParser) errorf(format string, args ...any) error {
+	return malformedError(p.scimType, p.field+": "+format, args...)
 }
 
 // parsePath parses the path of a PATCH operation. It returns the attribute, and the filter in
 // square brackets if there is one.
-func parsePath(text string) (x attributeName, valueFilter *filter, err error) {
+func parsePath(text string) (attribute attributeName, valueFilter *filter, err error) {
 	p, err := newFilterParser("invalidPath", "path", text)
 	if err != nil {
-		return x, nil, err
+		return attribute, nil, err
 	}
-	x, valueFilter, err = p.parseAttributePath()
-	if err == nil && len(p.rest) > 0 {
+	attribute, valueFilter, err = p.parseAttributePath()
+	if err == nil && len(p.tokens) > 0 {
 		err = p.unexpected("the end")
 	}
-	return x, valueFilter, err
+	return attribute, valueFilter, err
 }
 
 func parseFilter(text string) (filter, error) {
@@ -94,7 +94,7 @@ func parseFilter(text string) (filter, error) {
 		return filter{}, err
 	}
 	f, err := p.parseOr()
-	if err == nil && len(p.rest) > 0 {
+	if err == nil && len(p.tokens) > 0 {
 		err = p.unexpected("the end")
 	}
 	return f, err
@@ -104,7 +104,7 @@ func parseFilter(text string) (filter, error) {
 func newFilterParser(scimType, field, text string) (*filterParser, error) {
 	p := &filterParser{scimType: scimType, field: field}
 	if len(text) > maxFilter {
-		return nil, p.fault("%d bytes exceed the limit of %d", len(text), maxFilter)
+		return nil, p.errorf("%d bytes exceed the limit of %d", len(text), maxFilter)
 	}
 	for text = strings.TrimLeft(text, " "); text != ""; text = strings.TrimLeft(text, " ") {
 		n := strings.IndexAny(text, ` "()[]`)
@@ -114,12 +114,12 @@ func newFilterParser(scimType, field, text string) (*filterParser, error) {
 		case n == 0 && text[0] == '"':
 			n = quotedLength(text)
 			if n == 0 {
-				return nil, p.fault("a quotation mark is not closed: %.40q", text)
+				return nil, p.errorf("a quotation mark is not closed: %.40q", text)
 			}
 		case n == 0:
 			n = 1
 		}
-		p.rest = append(p.rest, text[:n])
+		p.tokens = append(p.tokens, text[:n])
 		text = text[n:]
 	}
 	return p, nil
@@ -140,10 +140,10 @@ func quotedLength(text string) int {
 
 // peek returns the next token, or "" at the end.
 func (p *filterParser) peek() string {
-	if len(p.rest) == 0 {
+	if len(p.tokens) == 0 {
 		return ""
 	}
-	return p.rest[0]
+	return p.tokens[0]
 }
 
 // accept consumes the next token if it is this one, in upper or lower case.
@@ -151,15 +151,15 @@ func (p *filterParser) accept(token string) bool {
 	if names.LowerASCII(p.peek()) != token {
 		return false
 	}
-	p.rest = p.rest[1:]
+	p.tokens = p.tokens[1:]
 	return true
 }
 
 func (p *filterParser) unexpected(wanted string) error {
-	if len(p.rest) == 0 {
-		return p.fault("it ends where %s is expected", wanted)
+	if len(p.tokens) == 0 {
+		return p.errorf("it ends where %s is expected", wanted)
 	}
-	return p.fault("found %.40q where %s is expected", p.rest[0], wanted)
+	return p.errorf("found %.40q where %s is expected", p.tokens[0], wanted)
 }
 
 func (p *filterParser) parseOr() (filter, error) {
@@ -191,7 +191,7 @@ func (p *filterParser) parseAnd() (filter, error) {
 func (p *filterParser) parseTerm() (filter, error) {
 	p.depth++
 	if p.depth > maxFilterDepth {
-		return filter{}, p.fault("it nests deeper than %d levels", maxFilterDepth)
+		return filter{}, p.errorf("it nests deeper than %d levels", maxFilterDepth)
 	}
 	defer func() { p.depth-- }()
 	not := p.accept("not")
@@ -213,34 +213,34 @@ func (p *filterParser) parseTerm() (filter, error) {
 
 // parseAttributePath reads a path such as emails[type eq "work"].value. Without square brackets,
 // valueFilter is nil.
-func (p *filterParser) parseAttributePath() (x attributeName, valueFilter *filter, err error) {
-	x, ok := parseAttribute(p.peek())
+func (p *filterParser) parseAttributePath() (attribute attributeName, valueFilter *filter, err error) {
+	attribute, ok := parseAttribute(p.peek())
 	if !ok {
-		return x, nil, p.unexpected("an attribute")
+		return attribute, nil, p.unexpected("an attribute")
 	}
-	p.rest = p.rest[1:]
-	x.name = p.within + x.name
-	if p.within != "" || !p.accept("[") {
-		return x, nil, nil
+	p.tokens = p.tokens[1:]
+	attribute.name = p.attributePrefix + attribute.name
+	if p.attributePrefix != "" || !p.accept("[") {
+		return attribute, nil, nil
 	}
-	p.within = x.name + "."
+	p.attributePrefix = attribute.name + "."
 	f, err := p.parseOr()
-	p.within = ""
+	p.attributePrefix = ""
 	if err != nil {
-		return x, nil, err
+		return attribute, nil, err
 	}
 	if !p.accept("]") {
-		return x, nil, p.unexpected("]")
+		return attribute, nil, p.unexpected("]")
 	}
 	if part, dotted := strings.CutPrefix(p.peek(), "."); dotted {
 		sub, ok := parseAttribute(part)
 		if !ok || sub.schema != "" {
-			return x, nil, p.unexpected("a sub-attribute")
+			return attribute, nil, p.unexpected("a sub-attribute")
 		}
-		x.name += "." + sub.name
-		p.rest = p.rest[1:]
+		attribute.name += "." + sub.name
+		p.tokens = p.tokens[1:]
 	}
-	return x, &f, nil
+	return attribute, &f, nil
 }
 
 // parseComparison reads an attribute, an operator and a value. An attribute that licet does not
@@ -267,7 +267,7 @@ func (p *filterParser) parseComparison() (filter, error) {
 		}
 		return nobody, p.unexpected("an operator")
 	}
-	p.rest = p.rest[1:]
+	p.tokens = p.tokens[1:]
 	value, err := p.parseValue()
 	if err != nil || !stored {
 		return nobody, err
@@ -279,9 +279,9 @@ func (p *filterParser) parseComparison() (filter, error) {
 // compare returns the filter that compares a stored attribute with a value.
 func (p *filterParser) compare(name, operator string, value any) (filter, error) {
 	attribute := userAttributes[name]
-	holds := comparisons[operator]
-	want, fits, err := p.normalise(attribute.kind, operator, value)
-	if err != nil || !fits {
+	comparison := comparisons[operator]
+	want, hasType, err := p.normalise(attribute.kind, operator, value)
+	if err != nil || !hasType {
 		// A value of another type is never equal.
 		return filter{match: func(person) bool { return operator == "ne" }}, err
 	}
@@ -289,7 +289,7 @@ func (p *filterParser) compare(name, operator string, value any) (filter, error)
 		want = names.LowerASCII(names.Person(want))
 	}
 	f := filter{match: func(x person) bool {
-		return slices.ContainsFunc(attribute.values(x), func(got string) bool { return holds(got, want) })
+		return slices.ContainsFunc(attribute.values(x), func(got string) bool { return comparison(got, want) })
 	}}
 	if operator == "eq" {
 		f.equal = map[string]string{name: fmt.Sprint(value)}
@@ -314,13 +314,13 @@ func (p *filterParser) parseValue() (any, error) {
 	default:
 		return nil, p.unexpected("a value")
 	}
-	p.rest = p.rest[1:]
+	p.tokens = p.tokens[1:]
 	return value, nil
 }
 
 // normalise converts a value to the comparable form of a type, and reports whether it has that
 // type. It rejects operators that the type doesn't support.
-func (p *filterParser) normalise(kind valueType, operator string, value any) (want string, fits bool, err error) {
+func (p *filterParser) normalise(kind valueType, operator string, value any) (want string, hasType bool, err error) {
 	text, isText := value.(string)
 	equality := operator == "eq" || operator == "ne"
 	switch kind {
@@ -329,15 +329,15 @@ func (p *filterParser) normalise(kind valueType, operator string, value any) (wa
 	case exact:
 		return text, isText, nil
 	case boolean:
-		is, ok := parseBool(value)
+		result, ok := parseBool(value)
 		if !equality {
-			return "", false, p.fault("a boolean can't be compared with %s", operator)
+			return "", false, p.errorf("a boolean can't be compared with %s", operator)
 		}
-		return strconv.FormatBool(is), ok, nil
+		return strconv.FormatBool(result), ok, nil
 	}
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil || !equality && operator[0] != 'g' && operator[0] != 'l' {
-		return "", false, p.fault("a time must be compared using eq, ne, gt, ge, lt or le, with a value such as " +
+		return "", false, p.errorf("a time must be compared using eq, ne, gt, ge, lt or le, with a value such as " +
 			"2026-12-31T18:00:00Z")
 	}
 	return sortableTime(at), true, nil

@@ -21,15 +21,15 @@ func ListUsers(r *Request) (*Response, error) {
 			return nil, err
 		}
 	}
-	start, err := r.integer("startIndex", 1)
+	start, err := r.queryInt("startIndex", 1)
 	if err != nil {
 		return nil, err
 	}
-	count, err := r.integer("count", defaultCount)
+	count, err := r.queryInt("count", defaultCount)
 	if err != nil {
 		return nil, err
 	}
-	d, err := r.directory()
+	d, err := r.lookUpDirectory()
 	if err != nil {
 		return nil, err
 	}
@@ -37,28 +37,28 @@ func ListUsers(r *Request) (*Response, error) {
 	start = max(start, 1)
 	count = max(count, 0)
 	count = min(count, maxCount)
-	found, total, err := d.page(f, start-1, count)
+	found, total, err := d.findPage(f, start-1, count)
 	if err != nil {
 		return nil, err
 	}
-	return ok(apiv1.ScimUserList{
+	return okResponse(apiv1.ScimUserList{
 		Schemas:      []string{listSchema},
 		StartIndex:   start,
 		TotalResults: total,
 		ItemsPerPage: len(found),
-		Resources:    d.users(found...),
+		Resources:    d.convertUsers(found...),
 	}), nil
 }
 
-// integer reads a query parameter, which may be negative.
-func (r *Request) integer(name string, absent int) (int, error) {
+// queryInt reads a query parameter, which may be negative.
+func (r *Request) queryInt(name string, fallback int) (int, error) {
 	text := r.Query.Get(name)
 	if text == "" {
-		return absent, nil
+		return fallback, nil
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil {
-		return 0, malformed("invalidValue", "%s: %.40q is not a whole number", name, text)
+		return 0, malformedError("invalidValue", "%s: %.40q is not a whole number", name, text)
 	}
 	return n, nil
 }
@@ -66,151 +66,151 @@ func (r *Request) integer(name string, absent int) (int, error) {
 // ListGroups answers GET /Groups with an empty list: some providers ask even if they provision no
 // groups.
 func ListGroups(r *Request) (*Response, error) {
-	return r.static(apiv1.ScimUserList{Schemas: []string{listSchema}, StartIndex: 1, Resources: []apiv1.ScimUser{}})
+	return r.staticResponse(apiv1.ScimUserList{Schemas: []string{listSchema}, StartIndex: 1, Resources: []apiv1.ScimUser{}})
 }
 
 // GetUser answers GET /Users/{user}.
 func GetUser(r *Request) (*Response, error) {
-	d, a, err := r.account()
+	d, a, err := r.lookUpAccount()
 	if err != nil {
 		return nil, err
 	}
-	return ok(d.user(a)), nil
+	return okResponse(d.convertUser(a)), nil
 }
 
 // CreateUser answers POST /Users. If no seat is free, the account is created blocked. A person who
 // already has an account under another name keeps that account (rule A3).
 func CreateUser(r *Request) (*Response, error) {
-	asked, err := readUser(r.Body, nil)
+	requested, err := readUser(r.Body, nil)
 	if err != nil {
 		return nil, err
 	}
-	if asked.fault != nil {
-		return nil, asked.fault
+	if requested.err != nil {
+		return nil, requested.err
 	}
-	d, err := r.directory()
+	d, err := r.lookUpDirectory()
 	if err != nil {
 		return nil, err
 	}
-	asked.active = new(!asked.deactivates())
-	var a *accounts.Account
-	switch own := d.owner(asked); {
-	case own == nil || own == d.named(asked.name):
-		a, err = d.add(asked)
-	case own.ListedAt(d.area):
-		a, err = d.apply(own, asked)
-	case d.scimArea() != "" && *asked.active:
+	requested.active = new(!requested.deactivates())
+	var account *accounts.Account
+	switch existing := d.findByExternalID(requested); {
+	case existing == nil || existing == d.findByName(requested.name):
+		account, err = d.addUser(requested)
+	case existing.ListedAt(d.area):
+		account, err = d.applyChange(existing, requested)
+	case d.scimArea() != "" && *requested.active:
 		// The person changes both their name and their area.
-		if own, err = d.rename(own, asked.name); err == nil {
-			asked.name = own.Name
-			a, err = d.add(asked)
+		if existing, err = d.renameAccount(existing, requested.name); err == nil {
+			requested.name = existing.Name
+			account, err = d.addUser(requested)
 		}
 	default:
-		err = taken(own)
+		err = duplicateIDError(existing)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if r.DryRun {
-		return ok(d.user(a)), nil
+		return okResponse(d.convertUser(account)), nil
 	}
-	return &Response{Status: http.StatusCreated, Location: location(a, d.area), Body: d.user(a)}, nil
+	return &Response{Status: http.StatusCreated, Location: userLocation(account, d.area), Body: d.convertUser(account)}, nil
 }
 
-// add creates the account of a new user, or takes it over from another area (rule A10).
-func (d *directory) add(asked *change) (*accounts.Account, error) {
-	if err := d.vacate(asked, nil); err != nil {
+// addUser creates the account of a new user, or takes it over from another area (rule A10).
+func (d *directory) addUser(requested *change) (*accounts.Account, error) {
+	if err := d.freeName(requested, nil); err != nil {
 		return nil, err
 	}
-	if *asked.active {
+	if *requested.active {
 		// Accounts that wait for a seat come before new ones.
 		if err := d.activateWaiting(); err != nil {
 			return nil, err
 		}
 	}
-	a, err := d.create(asked.name, *asked.active)
+	a, err := d.createAccount(requested.name, *requested.active)
 	if err != nil {
 		return nil, err
 	}
-	return d.putProfile(a, asked.profile), nil
+	return d.putProfile(a, requested.profile), nil
 }
 
 // ReplaceUser answers PUT /Users/{user}.
-func ReplaceUser(r *Request) (*Response, error) { return r.update(readUser) }
+func ReplaceUser(r *Request) (*Response, error) { return r.updateUser(readUser) }
 
 // PatchUser answers PATCH /Users/{user}.
-func PatchUser(r *Request) (*Response, error) { return r.update(readPatch) }
+func PatchUser(r *Request) (*Response, error) { return r.updateUser(readPatch) }
 
-// update changes what the body asks for, and nothing else.
-func (r *Request) update(read func(object, *fsmpb.Profile) (*change, error)) (*Response, error) {
+// updateUser changes what the body asks for, and nothing else.
+func (r *Request) updateUser(read func(object, *fsmpb.Profile) (*change, error)) (*Response, error) {
 	// A malformed body is refused before the state is read.
 	if _, err := read(r.Body, nil); err != nil {
 		return nil, err
 	}
-	d, a, err := r.account()
+	d, account, err := r.lookUpAccount()
 	if err != nil {
 		return nil, err
 	}
-	asked, err := read(r.Body, a.Profile)
+	requested, err := read(r.Body, account.Profile)
 	if err != nil {
 		return nil, err
 	}
-	if own := d.owner(asked); own != nil && asked.externalID() != a.Profile.GetExternalId() {
-		if !asked.deactivates() {
-			return nil, taken(own)
+	if existing := d.findByExternalID(requested); existing != nil && requested.externalID() != account.Profile.GetExternalId() {
+		if !requested.deactivates() {
+			return nil, duplicateIDError(existing)
 		}
-		asked.profile.ExternalId = a.Profile.GetExternalId()
+		requested.profile.ExternalId = account.Profile.GetExternalId()
 	}
-	if a, err = d.apply(a, asked); err != nil {
+	if account, err = d.applyChange(account, requested); err != nil {
 		return nil, err
 	}
-	return ok(d.user(a)), nil
+	return okResponse(d.convertUser(account)), nil
 }
 
-// apply makes the requested changes to an account.
-func (d *directory) apply(a *accounts.Account, asked *change) (_ *accounts.Account, err error) {
+// applyChange makes the requested changes to an account.
+func (d *directory) applyChange(account *accounts.Account, requested *change) (_ *accounts.Account, err error) {
 	// Deactivate a leaver before renaming them, so that a name clash can't leave them with a seat.
-	if !asked.deactivates() {
-		if err := d.vacate(asked, a); err != nil {
+	if !requested.deactivates() {
+		if err := d.freeName(requested, account); err != nil {
 			return nil, err
 		}
-		if a, err = d.rename(a, asked.name); err != nil {
+		if account, err = d.renameAccount(account, requested.name); err != nil {
 			return nil, err
 		}
 	}
-	if a.Dormant() && a.BelongsToAnother(asked.externalID()) && !asked.deactivates() {
+	if account.Dormant() && account.BelongsToAnother(requested.externalID()) && !requested.deactivates() {
 		// The provider can't see a dormant block, so it would never lift it for the new person.
-		a, err = d.unblock(a, "")
+		account, err = d.unblockAccount(account, "")
 	} else {
-		a, err = d.setActive(a, asked.active)
+		account, err = d.setActive(account, requested.active)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if asked.deactivates() {
-		if len(a.EnabledBesides(d.area)) > 0 {
+	if requested.deactivates() {
+		if len(account.EnabledBesides(d.area)) > 0 {
 			// The name and the profile now come from the user's new area.
-			return a, nil
+			return account, nil
 		}
-		a, _ = d.rename(a, asked.name)
+		account, _ = d.renameAccount(account, requested.name)
 	}
-	a = d.putProfile(a, asked.profile)
-	if d.DryRun && asked.name != "" {
-		a = edited(a, func(a *accounts.Account) { a.Name = asked.name })
+	account = d.putProfile(account, requested.profile)
+	if d.DryRun && requested.name != "" {
+		account = editedCopy(account, func(account *accounts.Account) { account.Name = requested.name })
 	}
-	return a, nil
+	return account, nil
 }
 
 // DeleteUser answers DELETE /Users/{user}.
 func DeleteUser(r *Request) (*Response, error) {
-	d, a, err := r.account()
+	d, a, err := r.lookUpAccount()
 	if err != nil {
 		return nil, err
 	}
-	o, err := r.Cluster.Decide(d.deleteCommand(a.Name, d.scimArea()))
+	outcome, err := r.Cluster.Decide(d.deleteCommand(a.Name, d.scimArea()))
 	if err != nil {
 		return nil, err
 	}
-	d.activateWaitingAfter(o.Index)
+	d.activateWaitingAfter(outcome.Index)
 	return &Response{Status: http.StatusNoContent}, nil
 }

@@ -9,47 +9,47 @@ import (
 )
 
 // externalID returns the person's permanent id after the change, or "".
-func (x *change) externalID() string { return x.profile.GetExternalId() }
+func (c *change) externalID() string { return c.profile.GetExternalId() }
 
-// owner returns the account that has the request's permanent id, or nil (rule A3). Older versions
+// findByExternalID returns the account that has the request's permanent id, or nil (rule A3). Older versions
 // allowed several such accounts. In that case it prefers the one with the request's name.
-func (d *directory) owner(asked *change) (own *accounts.Account) {
-	named := d.named(asked.name)
-	for a := range d.view.FindAccounts(d.serial, accounts.WithExternalID, asked.externalID(), 0) {
-		if own == nil || a == named {
-			own = a
+func (d *directory) findByExternalID(requested *change) (found *accounts.Account) {
+	named := d.findByName(requested.name)
+	for a := range d.view.FindAccounts(d.serial, accounts.WithExternalID, requested.externalID(), 0) {
+		if found == nil || a == named {
+			found = a
 		}
 	}
-	return own
+	return found
 }
 
-// named returns the instance's account with a name in any spelling, or nil.
-func (d *directory) named(name string) *accounts.Account {
+// findByName returns the instance's account with a name in any spelling, or nil.
+func (d *directory) findByName(name string) *accounts.Account {
 	a, _ := d.view.Account(d.serial, d.Cluster.StoredName(d.view, d.serial, name))
 	return a
 }
 
-// taken returns the error for a second account with the same permanent id.
-func taken(own *accounts.Account) error {
+// duplicateIDError returns the error for a second account with the same permanent id.
+func duplicateIDError(existing *accounts.Account) error {
 	return &Error{
 		Code: apiv1.CodeAccountExists,
 		Detail: fmt.Sprintf("User %s in area %s already has this externalId, which must be unique to one person.",
-			own.Name, own.Area),
+			existing.Name, existing.Area),
 		Next: "Delete one of the two users, or configure the identity provider to send a unique externalId for " +
 			"each person.",
 	}
 }
 
-// vacate deletes the blocked account of a previous holder of the requested name, so that the new
+// freeName deletes the blocked account of a previous holder of the requested name, so that the new
 // person inherits nothing (rule A3). It fails if the holder is still there. own is the account that
 // the request changes, or nil.
-func (d *directory) vacate(asked *change, own *accounts.Account) error {
-	earlier := d.named(asked.name)
-	if earlier == nil || earlier == own || !earlier.BelongsToAnother(asked.externalID()) {
+func (d *directory) freeName(requested *change, target *accounts.Account) error {
+	earlier := d.findByName(requested.name)
+	if earlier == nil || earlier == target || !earlier.BelongsToAnother(requested.externalID()) {
 		return nil
 	}
 	if earlier.Active() || earlier.Blocked == accounts.BlockedByLimit && earlier.AssignedTo(earlier.Area) {
-		return refuse(refusals.AccountExists, d.serial, "account", asked.name)
+		return newRefusal(refusals.AccountExists, d.serial, "account", requested.name)
 	}
 	if i, _ := d.view.Instance(d.serial); i.Ended {
 		// The newcomer would be refused after the deletion.

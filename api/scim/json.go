@@ -16,8 +16,8 @@ func lowerKeys(o object) (object, error) {
 	out := make(object, len(o))
 	for _, name := range slices.Sorted(maps.Keys(o)) {
 		low := names.LowerASCII(name)
-		if _, twice := out[low]; twice {
-			return nil, malformed("invalidSyntax", "attribute %.80q appears twice", name)
+		if _, duplicate := out[low]; duplicate {
+			return nil, malformedError("invalidSyntax", "attribute %.80q appears twice", name)
 		}
 		out[low] = o[name]
 	}
@@ -39,7 +39,7 @@ func singleValue(value any) any {
 }
 
 // parseBool reads a boolean, which some providers send as a string.
-func parseBool(value any) (is, ok bool) {
+func parseBool(value any) (result, ok bool) {
 	switch x := value.(type) {
 	case bool:
 		return x, true

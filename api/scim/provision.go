@@ -17,31 +17,31 @@ import (
 // maxActivated is how many waiting accounts one request activates. They must fit into one command.
 const maxActivated = 1000
 
-// create creates an account. Without a SCIM area, the command is refused if no license is free. create
+// createAccount creates an account. Without a SCIM area, the command is refused if no license is free. create
 // then syncs this one account instead, so that it is created blocked and waits (rule A3).
-func (d *directory) create(name string, active bool) (*accounts.Account, error) {
+func (d *directory) createAccount(name string, active bool) (*accounts.Account, error) {
 	command := &fsmpb.CreateAccount{
 		Serial: d.serial, Name: name, Area: d.area, Blocked: !active, ScimArea: d.scimArea(),
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: command}}
-	o, err := d.Cluster.Decide(body)
+	outcome, err := d.Cluster.Decide(body)
 	if hasCode(err, apiv1.CodePersonBlocked) {
 		command.Blocked = true
-		o, err = d.decideStep("blocked", body)
+		outcome, err = d.decideStep("blocked", body)
 	}
 	if err == nil {
-		return accounts.AccountFromProto(o.GetAccount().GetAccount()), nil
+		return accounts.AccountFromProto(outcome.GetAccount().GetAccount()), nil
 	}
 	if !hasCode(err, apiv1.CodeSeatLimitReached) {
 		return nil, err
 	}
-	o, err = d.decideStep("sync", d.syncCommand([]*fsmpb.ListedAccount{{Name: name, Area: d.area}}))
+	outcome, err = d.decideStep("sync", d.syncCommand([]*fsmpb.ListedAccount{{Name: name, Area: d.area}}))
 	switch {
 	case err != nil:
 		return nil, err
-	case !created(o.GetSynced().GetResults()[0]):
+	case !wasCreated(outcome.GetSynced().GetResults()[0]):
 		// Somebody else created it in between.
-		return nil, refuse(refusals.AccountExists, d.serial, "account", name)
+		return nil, newRefusal(refusals.AccountExists, d.serial, "account", name)
 	case d.DryRun:
 		now := d.Cluster.Now().UnixMilli()
 		return &accounts.Account{
@@ -53,31 +53,31 @@ func (d *directory) create(name string, active bool) (*accounts.Account, error) 
 			ChangedMs: now,
 		}, nil
 	}
-	v, err := d.Cluster.ViewAt(o.Index)
+	v, err := d.Cluster.ViewAt(outcome.Index)
 	if err != nil {
 		return nil, &Error{Code: apiv1.CodeOutcomeUnknown, Detail: fmt.Sprintf(
-			"The user was created at index %d, but this node can't read the result yet.", o.Index), Cause: err}
+			"The user was created at index %d, but this node can't read the result yet.", outcome.Index), Cause: err}
 	}
-	a, refused := v.Account(d.serial, name)
-	if refused != nil {
-		return nil, &Error{Refusal: refused}
+	a, refusal := v.Account(d.serial, name)
+	if refusal != nil {
+		return nil, &Error{Refusal: refusal}
 	}
 	return a, nil
 }
 
-// rename gives an account a new name. After a refusal, and in a dry run, it returns the account
+// renameAccount gives an account a new name. After a refusal, and in a dry run, it returns the account
 // unchanged.
-func (d *directory) rename(a *accounts.Account, name string) (*accounts.Account, error) {
+func (d *directory) renameAccount(a *accounts.Account, name string) (*accounts.Account, error) {
 	if name == "" || name == a.Name {
 		return a, nil
 	}
-	o, err := d.decideStep("name", &fsmpb.Body{Kind: &fsmpb.Body_RenameAccount{RenameAccount: &fsmpb.RenameAccount{
+	outcome, err := d.decideStep("name", &fsmpb.Body{Kind: &fsmpb.Body_RenameAccount{RenameAccount: &fsmpb.RenameAccount{
 		Serial: a.Serial, Name: a.Name, NewName: name, KeepId: true,
 	}}})
 	if err != nil || d.DryRun {
 		return a, err
 	}
-	return accountOf(o, a.Profile), nil
+	return accountOf(outcome, a.Profile), nil
 }
 
 // putProfile stores the profile as the last step of a change. The earlier steps are already
@@ -88,9 +88,9 @@ func (d *directory) putProfile(a *accounts.Account, p *fsmpb.Profile) *accounts.
 		return a
 	}
 	if d.DryRun {
-		return edited(a, func(a *accounts.Account) { a.Profile = p })
+		return editedCopy(a, func(a *accounts.Account) { a.Profile = p })
 	}
-	o, err := d.decideStep("profile", &fsmpb.Body{Kind: &fsmpb.Body_PutProfile{PutProfile: &fsmpb.PutProfile{
+	outcome, err := d.decideStep("profile", &fsmpb.Body{Kind: &fsmpb.Body_PutProfile{PutProfile: &fsmpb.PutProfile{
 		Serial:  a.Serial,
 		Name:    a.Name,
 		Profile: p,
@@ -100,35 +100,35 @@ func (d *directory) putProfile(a *accounts.Account, p *fsmpb.Profile) *accounts.
 			"instance", a.Serial, "area", a.Area, "error", err)
 		return a
 	}
-	return accountOf(o, p)
+	return accountOf(outcome, p)
 }
 
 // setActive blocks or unblocks an account. Nil leaves it as it is.
 func (d *directory) setActive(a *accounts.Account, active *bool) (*accounts.Account, error) {
 	switch {
-	case active == nil, d.isAlready(a, *active):
+	case active == nil, d.hasActiveState(a, *active):
 		d.activateWaitingAfter(0)
 		return a, nil
 	case *active:
-		return d.unblock(a, d.scimArea())
+		return d.unblockAccount(a, d.scimArea())
 	}
-	return d.block(a)
+	return d.blockAccount(a)
 }
 
-// isAlready reports whether setting "active" would change neither the account's state nor its recorded areas.
-func (d *directory) isAlready(a *accounts.Account, active bool) bool {
+// hasActiveState reports whether setting "active" would change neither the account's state nor its recorded areas.
+func (d *directory) hasActiveState(a *accounts.Account, active bool) bool {
 	if active {
 		return a.Enabled() && (a.AssignedTo(d.area) || d.scimArea() == "")
 	}
 	return a.Blocked == accounts.BlockedByAdmin && !a.AssignedTo(d.area)
 }
 
-// unblock activates an account. If no seat is free, the account waits for one and there is no error
+// unblockAccount activates an account. If no seat is free, the account waits for one and there is no error
 // (rule A3). Providers would treat an error as a broken connection and stop provisioning. For the same reason,
 // a blocked person's account just stays blocked (rule R7).
-func (d *directory) unblock(a *accounts.Account, scimArea string) (*accounts.Account, error) {
+func (d *directory) unblockAccount(a *accounts.Account, scimArea string) (*accounts.Account, error) {
 	d.activateWaitingAfter(0)
-	o, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{
+	outcome, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{
 		// Under earlier rules, an older version may still take over, so don't set Wait. The account
 		// then stays blocked.
 		Serial: a.Serial, Name: a.Name, Wait: d.view.Follows(rules.ReturningPeopleWait), ScimArea: scimArea,
@@ -139,18 +139,18 @@ func (d *directory) unblock(a *accounts.Account, scimArea string) (*accounts.Acc
 	case err != nil:
 		return nil, err
 	}
-	return accountOf(o, a.Profile), nil
+	return accountOf(outcome, a.Profile), nil
 }
 
-// block blocks an account. An account that was waiting for a seat stops waiting.
-func (d *directory) block(a *accounts.Account) (*accounts.Account, error) {
+// blockAccount blocks an account. An account that was waiting for a seat stops waiting.
+func (d *directory) blockAccount(a *accounts.Account) (*accounts.Account, error) {
 	command := &fsmpb.BlockAccount{Serial: a.Serial, Name: a.Name, ScimArea: d.scimArea()}
-	o, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_BlockAccount{BlockAccount: command}})
+	outcome, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_BlockAccount{BlockAccount: command}})
 	if err != nil {
 		return nil, err
 	}
-	d.activateWaitingAfter(o.Index)
-	return accountOf(o, a.Profile), nil
+	d.activateWaitingAfter(outcome.Index)
+	return accountOf(outcome, a.Profile), nil
 }
 
 // activateWaiting gives free seats to the accounts that have waited longest. The state machine does
@@ -170,9 +170,9 @@ func (d *directory) activateWaiting() error {
 	if len(list) == 0 {
 		return nil
 	}
-	o, err := d.Cluster.DecideExtra(ulid.Make().String(), d.syncCommand(list))
-	for i, result := range o.GetSynced().GetResults() {
-		if err == nil && created(result) {
+	outcome, err := d.Cluster.DecideExtra(ulid.Make().String(), d.syncCommand(list))
+	for i, result := range outcome.GetSynced().GetResults() {
+		if err == nil && wasCreated(result) {
 			// The account was deleted after this node read it, and the sync has recreated it.
 			// Delete it again.
 			_, err = d.Cluster.DecideExtra(ulid.Make().String(), d.deleteCommand(list[i].Name, ""))
@@ -221,19 +221,19 @@ func (d *directory) deleteCommand(name, scimArea string) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_DeleteAccount{DeleteAccount: command}}
 }
 
-// created reports whether a sync created the account.
-func created(result byte) bool {
+// wasCreated reports whether a sync created the account.
+func wasCreated(result byte) bool {
 	r := fsmpb.SyncResult(result)
 	return r == fsmpb.SyncResult_SYNC_RESULT_CREATED_ACTIVE || r == fsmpb.SyncResult_SYNC_RESULT_CREATED_BLOCKED
 }
 
 // accountOf returns the account in an outcome and attaches p, because outcomes carry no profile.
-func accountOf(o *fsmpb.Outcome, p *fsmpb.Profile) *accounts.Account {
-	return edited(accounts.AccountFromProto(o.GetAccount().GetAccount()), func(a *accounts.Account) { a.Profile = p })
+func accountOf(outcome *fsmpb.Outcome, p *fsmpb.Profile) *accounts.Account {
+	return editedCopy(accounts.AccountFromProto(outcome.GetAccount().GetAccount()), func(account *accounts.Account) { account.Profile = p })
 }
 
-// edited returns a changed copy, because accounts are shared with the state.
-func edited(a *accounts.Account, edit func(*accounts.Account)) *accounts.Account {
+// editedCopy returns a changed copy, because accounts are shared with the state.
+func editedCopy(a *accounts.Account, edit func(*accounts.Account)) *accounts.Account {
 	next := *a
 	edit(&next)
 	return &next

@@ -91,7 +91,7 @@ type Response struct {
 	Body     any
 }
 
-func ok(body any) *Response { return &Response{Status: http.StatusOK, Body: body} }
+func okResponse(body any) *Response { return &Response{Status: http.StatusOK, Body: body} }
 
 // Owns reports whether a path belongs to SCIM, and so uses SCIM's formats.
 func Owns(path string) bool { return strings.HasPrefix(path, prefix) }

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-func location(a *accounts.Account, area string) string {
+func userLocation(a *accounts.Account, area string) string {
 	return baseURL(strconv.FormatUint(a.Serial, 10), area) + "/Users/" + a.DirectoryID()
 }
 
@@ -22,71 +22,71 @@ type selection struct {
 	exclude bool
 }
 
-func (x selection) has(name string) bool { return x.named[name] != x.exclude }
+func (s selection) has(name string) bool { return s.named[name] != s.exclude }
 
 func selectionOf(query url.Values) selection {
 	list := query.Get("attributes")
-	x := selection{named: map[string]bool{}, exclude: list == ""}
-	if x.exclude {
+	result := selection{named: map[string]bool{}, exclude: list == ""}
+	if result.exclude {
 		list = query.Get("excludedAttributes")
 	}
 	for text := range strings.SplitSeq(list, ",") {
-		at, ok := parseAttribute(strings.TrimSpace(text))
-		root, _, dotted := strings.Cut(at.name, ".")
+		attribute, ok := parseAttribute(strings.TrimSpace(text))
+		root, _, dotted := strings.Cut(attribute.name, ".")
 		// Sub-attributes can't be selected separately. Including or excluding one returns the whole
 		// attribute.
-		if ok && at.inUserSchema() && !(dotted && x.exclude) {
-			x.named[root] = true
+		if ok && attribute.inUserSchema() && !(dotted && result.exclude) {
+			result.named[root] = true
 		}
 	}
-	return x
+	return result
 }
 
-// users converts accounts to SCIM users with the attributes that the request selects.
-func (d *directory) users(accounts ...*accounts.Account) []apiv1.ScimUser {
+// convertUsers converts accounts to SCIM users with the attributes that the request selects.
+func (d *directory) convertUsers(accounts ...*accounts.Account) []apiv1.ScimUser {
 	selected := selectionOf(d.Query)
 	users := make([]apiv1.ScimUser, len(accounts))
 	for i, a := range accounts {
-		users[i] = selected.show(a, d.area, d.Cluster.Login(d.view, a))
+		users[i] = selected.buildUser(a, d.area, d.Cluster.Login(d.view, a))
 	}
 	return users
 }
 
-func (d *directory) user(a *accounts.Account) apiv1.ScimUser { return d.users(a)[0] }
+func (d *directory) convertUser(a *accounts.Account) apiv1.ScimUser { return d.convertUsers(a)[0] }
 
-func (x selection) show(a *accounts.Account, area string, login *apiv1.Login) apiv1.ScimUser {
+func (s selection) buildUser(a *accounts.Account, area string, login *apiv1.Login) apiv1.ScimUser {
 	u := apiv1.ScimUser{Schemas: []string{userSchema}, ID: a.DirectoryID()}
-	if x.has("username") {
+	if s.has("username") {
 		u.UserName = a.Name
 	}
-	if x.has("active") {
+	if s.has("active") {
 		active := a.EnabledAt(area)
 		u.Active = &active
 	}
-	if x.exclude {
+	if s.exclude {
 		// Login is separate from "active". Otherwise providers would conclude that everyone has
 		// left when a contract ends.
 		u.Schemas = append(u.Schemas, loginSchema)
 		u.Login = login
 	}
-	if x.has("meta") {
+	if s.has("meta") {
 		u.Meta = &apiv1.ScimMeta{
 			ResourceType: "User",
 			Created:      time.UnixMilli(a.CreatedMs).UTC(),
 			LastModified: time.UnixMilli(a.ChangedMs).UTC(),
-			Location:     location(a, area),
+			Location:     userLocation(a, area),
 		}
 	}
-	x.showProfile(&u, a.Profile)
+	s.addProfile(&u, a.Profile)
 	return u
 }
 
-// showProfile adds the selected attributes of a profile to a user.
-func (x selection) showProfile(u *apiv1.ScimUser, p *fsmpb.Profile) {
-	if x.has("externalid") {
+// addProfile adds the selected attributes of a profile to a user.
+func (s selection) addProfile(u *apiv1.ScimUser, p *fsmpb.Profile) {
+	if s.has("externalid") {
 		u.ExternalID = p.GetExternalId()
 	}
-	if x.has("displayname") {
+	if s.has("displayname") {
 		u.DisplayName = p.GetDisplayName()
 	}
 	name := apiv1.ScimName{
@@ -97,10 +97,10 @@ func (x selection) showProfile(u *apiv1.ScimUser, p *fsmpb.Profile) {
 		HonorificPrefix: p.GetHonorificPrefix(),
 		HonorificSuffix: p.GetHonorificSuffix(),
 	}
-	if x.has("name") && name != (apiv1.ScimName{}) {
+	if s.has("name") && name != (apiv1.ScimName{}) {
 		u.Name = &name
 	}
-	if !x.has("emails") {
+	if !s.has("emails") {
 		return
 	}
 	for _, e := range p.GetEmails() {

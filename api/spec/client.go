@@ -9,25 +9,25 @@ import (
 	"strings"
 )
 
-// client generates the routes of package client, and the methods that only map to one.
-func (s *source) client() ([]byte, error) {
+// generateClient generates the routes of package client, and the methods that only map to one.
+func (s *source) generateClient() ([]byte, error) {
 	var constants, methods string
 	for _, r := range s.Routes {
 		// SCIM is for directories. Programs have the routes of accounts.
 		if strings.Contains(r.Route, " /scim/") {
 			continue
 		}
-		constants += fmt.Sprintf("route%s route = %q\n", initial(strings.ToUpper, r.OperationID), r.Route)
+		constants += fmt.Sprintf("route%s route = %q\n", mapFirstLetter(strings.ToUpper, r.OperationID), r.Route)
 		if r.Client == "" {
 			continue
 		}
-		method, err := s.method(r)
+		method, err := s.generateMethod(r)
 		if err != nil {
 			return nil, fmt.Errorf("%s.yaml: %s: client: %w", r.tag, r.Route, err)
 		}
 		methods += method
 	}
-	return format.Source([]byte(generated + `package client
+	return format.Source([]byte(generatedGoHeader + `package client
 
 import (
 	"context"
@@ -39,22 +39,22 @@ const (
 ` + constants + ")\n" + methods))
 }
 
-// method generates the method that r.Client describes.
-func (s *source) method(r route) (string, error) {
+// generateMethod generates the method that r.Client describes.
+func (s *source) generateMethod(r route) (string, error) {
 	lines := strings.Split(strings.TrimSpace(r.Client), "\n")
 	name, list, _ := strings.Cut(strings.TrimSuffix(lines[len(lines)-1], ")"), "(")
 	comment := lines[:len(lines)-1]
 	if len(comment) == 0 {
-		comment = []string{"// " + name + " " + initial(strings.ToLower, r.Summary)}
+		comment = []string{"// " + name + " " + mapFirstLetter(strings.ToLower, r.Summary)}
 	}
-	own := strings.FieldsFunc(list, func(c rune) bool { return c == ',' })
+	declared := strings.FieldsFunc(list, func(c rune) bool { return c == ',' })
 	inPath := strings.Count(r.Route, "{")
-	if len(own) < inPath || (len(own) > inPath) != (r.Body != nil) || len(r.Responses) == 0 {
+	if len(declared) < inPath || (len(declared) > inPath) != (r.Body != nil) || len(r.Responses) == 0 {
 		return "", errors.New("the parameters must be those of the path and then the body, and the route needs a response")
 	}
 	// paths has reported the faults of kinds.
-	k, _ := s.resolve(r.Own)
-	parameters := append([]string{"ctx context.Context"}, own...)
+	k, _ := s.resolveKinds(r.Own)
+	parameters := append([]string{"ctx context.Context"}, declared...)
 	verb := "change"
 	first := "ctx"
 	switch {
@@ -67,37 +67,37 @@ func (s *source) method(r route) (string, error) {
 	case strings.HasPrefix(r.Route, "GET "):
 		verb, first = "read", "nil"
 	}
-	arguments := append([]string{first}, namesOf(own[:inPath])...)
-	constant := "route" + initial(strings.ToUpper, r.OperationID)
+	arguments := append([]string{first}, parameterNames(declared[:inPath])...)
+	constant := "route" + mapFirstLetter(strings.ToUpper, r.OperationID)
 	request := fmt.Sprintf("%s.%s(%s)", constant, verb, strings.Join(arguments, ", "))
 	if r.Body != nil {
-		request += ".with(" + bodyOf("apiv1."+as[string](r.Body.Content.Schema), own[inPath:]) + ")"
+		request += ".with(" + bodyExpression("apiv1."+as[string](r.Body.Content.Schema), declared[inPath:]) + ")"
 	}
 	if slices.Contains(k.Parameters, any("OfCustomer")) {
 		request += ".ofCustomer(ctx)"
 	}
-	answer := "struct{}"
+	resultType := "struct{}"
 	if schema := r.Responses[slices.Min(slices.Collect(maps.Keys(r.Responses)))].Content.Schema; schema != nil {
-		answer = "apiv1." + as[string](schema)
+		resultType = "apiv1." + as[string](schema)
 	}
 	return fmt.Sprintf("\n%s\nfunc (c *Client) %s(%s) (*Answer[%s], error) {\nreturn call[%[4]s](ctx, c, %s)\n}\n",
-		strings.Join(comment, "\n"), name, strings.Join(parameters, ","), answer, request), nil
+		strings.Join(comment, "\n"), name, strings.Join(parameters, ","), resultType, request), nil
 }
 
-// bodyOf returns the expression for a body of a type: the one parameter that has the type, or else a
+// bodyExpression returns the expression for a body of a type: the one parameter that has the type, or else a
 // literal with a field for each parameter.
-func bodyOf(goType string, parameters []string) string {
-	fields := namesOf(parameters)
+func bodyExpression(goType string, parameters []string) string {
+	fields := parameterNames(parameters)
 	if strings.HasSuffix(parameters[0], " "+goType) {
 		return fields[0]
 	}
 	for i, name := range fields {
-		fields[i] = initial(strings.ToUpper, name) + ": " + name
+		fields[i] = mapFirstLetter(strings.ToUpper, name) + ": " + name
 	}
 	return goType + "{" + strings.Join(fields, ", ") + "}"
 }
 
-func namesOf(parameters []string) (names []string) {
+func parameterNames(parameters []string) (names []string) {
 	for _, p := range parameters {
 		name, _, _ := strings.Cut(strings.TrimSpace(p), " ")
 		names = append(names, name)
@@ -105,8 +105,8 @@ func namesOf(parameters []string) (names []string) {
 	return names
 }
 
-// initial changes the case of a text's first letter.
-func initial(change func(string) string, text string) string {
+// mapFirstLetter changes the case of a text's first letter.
+func mapFirstLetter(change func(string) string, text string) string {
 	n := min(1, len(text))
 	return change(text[:n]) + text[n:]
 }

@@ -32,17 +32,17 @@ func (s *source) statuses() map[string]int {
 	return all
 }
 
-func (s *source) components() object {
+func (s *source) buildComponents() object {
 	var responses object
 	for _, r := range s.Refusals {
 		r.Response.Content.Schema = cmp.Or(r.Response.Content.Schema, "Problem")
-		responses = append(responses, entry(r.Name, s.response(r.Response, s.Kinds["any"].Headers, "application/problem+json")))
+		responses = append(responses, entry(r.Name, s.expandResponse(r.Response, s.Kinds["any"].Headers, "application/problem+json")))
 	}
 	return object{
-		entry("parameters", mapValues(s.Parameters, func(_ string, p any) any { return parameter(p) })),
+		entry("parameters", mapValues(s.Parameters, func(_ string, p any) any { return expandParameter(p) })),
 		entry("headers", mapValues(s.Headers, func(_ string, h any) any {
 			header := withSchema(as[object](h))
-			take(&header, "name")
+			removeKey(&header, "name")
 			return header
 		})),
 		entry("responses", responses),
@@ -50,16 +50,16 @@ func (s *source) components() object {
 			if name == "Code" {
 				return append(as[object](x), entry("enum", slices.Sorted(maps.Keys(s.statuses()))))
 			}
-			return schema(s.extended(as[object](x)))
+			return expandSchema(s.applyExtends(as[object](x)))
 		})),
 	}
 }
 
-// extended adds the keys and properties that a schema inherits with `extends`.
-func (s *source) extended(own object) object {
-	parent := as[object](get(s.Schemas, take(&own, "extends")))
+// applyExtends adds the keys and properties that a schema inherits with `extends`.
+func (s *source) applyExtends(own object) object {
+	parent := as[object](get(s.Schemas, removeKey(&own, "extends")))
 	inherited := mapValues(parent, func(key string, value any) any {
-		given := take(&own, key)
+		given := removeKey(&own, key)
 		if key != "properties" {
 			return cmp.Or(given, value)
 		}
@@ -74,37 +74,37 @@ func reference(section, name string) object {
 	return object{entry("$ref", "#/components/"+section+"/"+name)}
 }
 
-func parameter(short any) any {
-	if name, ok := short.(string); ok {
+func expandParameter(shorthand any) any {
+	if name, ok := shorthand.(string); ok {
 		return reference("parameters", name)
 	}
-	return withSchema(as[object](short))
+	return withSchema(as[object](shorthand))
 }
 
 // withSchema expands the schema of a parameter or header.
 func withSchema(o object) object {
 	return mapValues(o, func(key string, value any) any {
 		if key == "schema" {
-			return schema(value)
+			return expandSchema(value)
 		}
 		return value
 	})
 }
 
-// schema expands a schema and those inside it.
-func schema(short any) any {
-	if name, ok := short.(string); ok {
+// expandSchema expands a schema and those inside it.
+func expandSchema(shorthand any) any {
+	if name, ok := shorthand.(string); ok {
 		return reference("schemas", name)
 	}
-	o, ok := short.(object)
+	o, ok := shorthand.(object)
 	if !ok {
-		return short
+		return shorthand
 	}
 	if name, ok := get(o, "is").(string); ok {
 		return reference("schemas", name)
 	}
 	for _, key := range append([]string{"noun", "setting"}, nounKeys...) {
-		take(&o, key)
+		removeKey(&o, key)
 	}
 	var full object
 	if get(o, "properties") != nil && get(o, "type") == nil {
@@ -113,25 +113,25 @@ func schema(short any) any {
 	return append(full, mapValues(o, func(key string, value any) any {
 		switch key {
 		case "items", "additionalProperties":
-			return schema(value)
+			return expandSchema(value)
 		case "allOf":
 			var parts []any
 			for _, part := range as[[]any](value) {
-				parts = append(parts, schema(part))
+				parts = append(parts, expandSchema(part))
 			}
 			return parts
 		case "properties":
 			return mapValues(as[object](value), func(name string, p any) any {
-				return property(p, slices.Contains(as[[]any](get(o, "required")), any(name)))
+				return expandProperty(p, slices.Contains(as[[]any](get(o, "required")), any(name)))
 			})
 		}
 		return value
 	})...)
 }
 
-func property(short any, required bool) object {
-	p := as[object](schema(short))
-	pointer := as[bool](take(&p, "pointer"))
+func expandProperty(shorthand any, required bool) object {
+	p := as[object](expandSchema(shorthand))
+	pointer := as[bool](removeKey(&p, "pointer"))
 	if required || pointer || get(p, "$ref") != nil || get(p, "format") == "date-time" {
 		return p
 	}

@@ -36,8 +36,8 @@ import (
 
 // These lines begin a generated file of Go or of YAML.
 const (
-	generated     = "// Code generated from api/spec by `make generate`. DO NOT EDIT.\n\n"
-	generatedYAML = "# Code generated from api/spec by `make generate`. DO NOT EDIT.\n"
+	generatedGoHeader   = "// Code generated from api/spec by `make generate`. DO NOT EDIT.\n\n"
+	generatedYAMLHeader = "# Code generated from api/spec by `make generate`. DO NOT EDIT.\n"
 )
 
 // source is the content of one YAML file. All files share one namespace.
@@ -61,77 +61,77 @@ func main() {
 	}
 }
 
-// head is the file with the beginning of the document.
-const head = "document.yaml"
+// documentFile is the file with the beginning of the document.
+const documentFile = "document.yaml"
 
-// load reads all other files.
-func load(files fs.FS) (*source, error) {
+// loadSources reads all other files.
+func loadSources(files fs.FS) (*source, error) {
 	names, err := fs.Glob(files, "*.yaml")
 	if err != nil {
 		return nil, err
 	}
 	all := &source{Kinds: make(map[string]kind)}
 	for _, name := range names {
-		if name == head {
+		if name == documentFile {
 			continue
 		}
-		if err := all.read(files, name); err != nil {
+		if err := all.mergeFile(files, name); err != nil {
 			return nil, err
 		}
 	}
-	return all, all.inherit()
+	return all, all.resolveLike()
 }
 
 // generate returns the generated files, keyed by their path in the repository.
 func generate(files fs.FS) (map[string][]byte, error) {
 	var document object
-	if err := decode(files, head, &document); err != nil {
+	if err := decodeFile(files, documentFile, &document); err != nil {
 		return nil, err
 	}
-	all, err := load(files)
+	all, err := loadSources(files)
 	if err != nil {
 		return nil, err
 	}
-	nouns, err := all.nouns()
+	nouns, err := all.generateNouns()
 	if err != nil {
 		return nil, err
 	}
-	paths, err := all.paths()
+	paths, err := all.buildPaths()
 	if err != nil {
 		return nil, err
 	}
-	table, err := all.table()
+	table, err := all.generateRouteTable()
 	if err != nil {
 		return nil, err
 	}
-	client, err := all.client()
+	client, err := all.generateClient()
 	if err != nil {
 		return nil, err
 	}
-	components := append(as[object](take(&document, "components")), all.components()...)
+	components := append(as[object](removeKey(&document, "components")), all.buildComponents()...)
 	document = append(document, entry("paths", paths), entry("components", components))
-	public, overlay := split(document)
-	made, err := all.settingFiles(files)
+	public, overlay := splitOverlay(document)
+	outputs, err := all.settingFiles(files)
 	if err != nil {
 		return nil, err
 	}
-	made["internal/display/noun/fields.gen.go"] = nouns
-	made["api/route.gen.go"] = table
-	made["client/route.gen.go"] = client
+	outputs["internal/display/noun/fields.gen.go"] = nouns
+	outputs["api/route.gen.go"] = table
+	outputs["client/route.gen.go"] = client
 	for name, content := range map[string]any{"api/openapi.yaml": public, "api/apiv1/overlay.gen.yaml": overlay} {
 		text, err := yaml.MarshalWithOptions(compact(content), yaml.IndentSequence(true), yaml.UseLiteralStyleIfMultiline(true))
 		if err != nil {
 			return nil, err
 		}
-		made[name] = append([]byte(generatedYAML), text...)
+		outputs[name] = append([]byte(generatedYAMLHeader), text...)
 	}
-	return made, nil
+	return outputs, nil
 }
 
-// read merges a file into s. The file's name becomes the tag of its routes.
-func (s *source) read(files fs.FS, name string) error {
+// mergeFile merges a file into s. The file's name becomes the tag of its routes.
+func (s *source) mergeFile(files fs.FS, name string) error {
 	var file source
-	if err := decode(files, name, &file); err != nil {
+	if err := decodeFile(files, name, &file); err != nil {
 		return err
 	}
 	for _, r := range file.Routes {
@@ -156,7 +156,7 @@ func (s *source) read(files fs.FS, name string) error {
 	return nil
 }
 
-func decode(files fs.FS, name string, to any) error {
+func decodeFile(files fs.FS, name string, to any) error {
 	text, err := fs.ReadFile(files, name)
 	if err != nil {
 		return err

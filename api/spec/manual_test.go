@@ -14,7 +14,7 @@ import (
 
 func TestManualRoutes(t *testing.T) {
 	var document object
-	if err := decode(os.DirFS(".."), "openapi.yaml", &document); err != nil {
+	if err := decodeFile(os.DirFS(".."), "openapi.yaml", &document); err != nil {
 		t.Fatal(err)
 	}
 	page := routePage{document: document, schemas: schemaPage{source: mustLoad(t), file: "http-schemas.md"}}
@@ -69,7 +69,7 @@ func TestEveryErrorCodeIsDocumented(t *testing.T) {
 
 func mustLoad(t *testing.T) *source {
 	t.Helper()
-	all, err := load(os.DirFS("."))
+	all, err := loadSources(os.DirFS("."))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,9 +131,9 @@ func (p schemaPage) rows(prefix string, schema object) (rows string) {
 }
 
 func (p schemaPage) typeOf(short any) string {
-	name, schema := p.source.follow(short)
+	name, schema := p.source.resolveReference(short)
 	if ref := text(schema, "$ref"); ref != "" {
-		name, schema = p.source.follow(path.Base(ref))
+		name, schema = p.source.resolveReference(path.Base(ref))
 	}
 	switch {
 	case p.headings[name] != "":

@@ -23,14 +23,14 @@ var nounKeys = []string{"flag", "label", "hint", "heading", "about", "kind", "wo
 // timeUnits has the number of seconds in each unit.
 var timeUnits = map[string]int{"seconds": 1, "minutes": 60, "hours": 3600, "days": 86400}
 
-// inherit resolves `like`. It copies the missing keys from the property of the same name in the
+// resolveLike resolves `like`. It copies the missing keys from the property of the same name in the
 // other schema.
-func (s *source) inherit() error {
+func (s *source) resolveLike() error {
 	for _, schema := range s.Schemas {
 		properties := as[object](get(as[object](schema.Value), "properties"))
 		for i, p := range properties {
 			own := as[object](p.Value)
-			like := take(&own, "like")
+			like := removeKey(&own, "like")
 			if like == nil {
 				continue
 			}
@@ -38,7 +38,7 @@ func (s *source) inherit() error {
 			if model == nil || get(model, "like") != nil {
 				return fmt.Errorf("%s.%s: the schema %s does not spell out such a property", schema.Key, p.Key, like)
 			}
-			take(&model, "pointer")
+			removeKey(&model, "pointer")
 			model = slices.DeleteFunc(model, func(e yaml.MapItem) bool { return get(own, e.Key) != nil })
 			properties[i].Value = slices.Concat(model, own)
 		}
@@ -46,9 +46,9 @@ func (s *source) inherit() error {
 	return nil
 }
 
-// nouns generates Go source that lists the fields of each schema with `noun: true`.
-func (s *source) nouns() ([]byte, error) {
-	text := generated + "package noun\n\nimport \"github.com/licet/licet/api/apiv1\"\n"
+// generateNouns generates Go source that lists the fields of each schema with `noun: true`.
+func (s *source) generateNouns() ([]byte, error) {
+	text := generatedGoHeader + "package noun\n\nimport \"github.com/licet/licet/api/apiv1\"\n"
 	for _, e := range s.Schemas {
 		schema := as[object](e.Value)
 		if !as[bool](get(schema, "noun")) {
@@ -56,12 +56,12 @@ func (s *source) nouns() ([]byte, error) {
 		}
 		text += fmt.Sprintf("\n// %[1]sFields are the fields of [apiv1.%[1]s].\nvar %[1]sFields = Fields{\n", e.Key)
 		for _, p := range as[object](get(schema, "properties")) {
-			value, err := s.value(p.Value, as[string](get(as[object](p.Value), "kind")))
+			value, err := s.kindAndLimits(p.Value, as[string](get(as[object](p.Value), "kind")))
 			if err != nil {
 				return nil, fmt.Errorf("%s.%s: %w", e.Key, p.Key, err)
 			}
 			required := slices.Contains(as[[]any](get(schema, "required")), p.Key)
-			text += fmt.Sprintf("{Name: %q, %s%s},\n", p.Key, value, forPeople(as[object](p.Value), required))
+			text += fmt.Sprintf("{Name: %q, %s%s},\n", p.Key, value, displayFields(as[object](p.Value), required))
 		}
 		text += "}\n"
 	}
@@ -117,7 +117,7 @@ func (s *source) byFieldName(key string) (object, error) {
 	return all, nil
 }
 
-func forPeople(p object, required bool) (text string) {
+func displayFields(p object, required bool) (text string) {
 	if required {
 		text = ", Required: true"
 	}
@@ -136,11 +136,11 @@ func forPeople(p object, required bool) (text string) {
 	return text
 }
 
-// follow resolves a schema that only refers to another, and returns that schema and its name. It
+// resolveReference resolves a schema that only refers to another, and returns that schema and its name. It
 // returns any other schema unchanged, with an empty name.
-func (s *source) follow(short any) (name string, schema object) {
-	schema = as[object](short)
-	next := cmp.Or(as[string](short), as[string](get(schema, "is")))
+func (s *source) resolveReference(shorthand any) (name string, schema object) {
+	schema = as[object](shorthand)
+	next := cmp.Or(as[string](shorthand), as[string](get(schema, "is")))
 	if all := as[[]any](get(schema, "allOf")); len(all) == 1 {
 		next = as[string](all[0])
 	}
@@ -150,18 +150,18 @@ func (s *source) follow(short any) (name string, schema object) {
 	return next, as[object](get(s.Schemas, next))
 }
 
-// value returns a schema's kind and limits as Go source. A non-empty kind overrides the kind of its
+// kindAndLimits returns a schema's kind and limits as Go source. A non-empty kind overrides the kind of its
 // strings.
-func (s *source) value(short any, kind string) (string, error) {
-	name, o := s.follow(short)
-	bounded := func(kind, least, most string) string {
-		return fmt.Sprintf("Kind: Kind%s, Min: %d, Max: %d", kind, as[uint64](get(o, least)), as[uint64](get(o, most)))
+func (s *source) kindAndLimits(shorthand any, kind string) (string, error) {
+	name, o := s.resolveReference(shorthand)
+	bounded := func(kind, minimum, maximum string) string {
+		return fmt.Sprintf("Kind: Kind%s, Min: %d, Max: %d", kind, as[uint64](get(o, minimum)), as[uint64](get(o, maximum)))
 	}
 	limitKeys := map[any]string{
 		"integer": "maximum", "string": "maxLength", "array": "maxItems", "object": "maxProperties",
 	}
-	if most := limitKeys[get(o, "type")]; most != "" && get(o, most) == nil {
-		return "", fmt.Errorf("it has no %s", most)
+	if maximum := limitKeys[get(o, "type")]; maximum != "" && get(o, maximum) == nil {
+		return "", fmt.Errorf("it has no %s", maximum)
 	}
 	switch get(o, "type") {
 	case "boolean":
@@ -175,10 +175,10 @@ func (s *source) value(short any, kind string) (string, error) {
 		}
 		return bounded(kind, "minLength", "maxLength"), nil
 	case "array":
-		of, err := s.value(get(o, "items"), kind)
+		of, err := s.kindAndLimits(get(o, "items"), kind)
 		return bounded("List", "minItems", "maxItems") + ", Of: &Field{Required: true, " + of + "}", err
 	case "object":
-		of, err := s.value(get(o, "additionalProperties"), kind)
+		of, err := s.kindAndLimits(get(o, "additionalProperties"), kind)
 		return bounded("Map", "minProperties", "maxProperties") + ", Of: &Field{" + of + "}", err
 	}
 	if !as[bool](get(o, "noun")) {

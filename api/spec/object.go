@@ -22,8 +22,8 @@ func get(o object, key any) any {
 	return nil
 }
 
-// take removes a key and returns its value, or nil.
-func take(o *object, key string) any {
+// removeKey removes a key and returns its value, or nil.
+func removeKey(o *object, key string) any {
 	value := get(*o, key)
 	*o = slices.DeleteFunc(slices.Clone(*o), func(e yaml.MapItem) bool { return e.Key == key })
 	return value

@@ -8,33 +8,33 @@ import (
 // ownType matches a Go type that only package apiv1 has, such as Code or map[string]Fact.
 var ownType = regexp.MustCompile(`(^|[\]*])[A-Z]`)
 
-// extract takes the hints that name our own Go types out of a value at a JSONPath, because other
+// extractGoTypes takes the hints that name our own Go types out of a value at a JSONPath, because other
 // people's generated clients would not compile with them. It adds the actions of an OpenAPI overlay
 // that puts them back.
-func extract(value any, path string, actions *[]any) any {
+func extractGoTypes(value any, path string, actions *[]any) any {
 	switch v := value.(type) {
 	case object:
 		if ownType.MatchString(as[string](get(v, "x-go-type"))) {
-			hint := entry("x-go-type", take(&v, "x-go-type"))
+			hint := entry("x-go-type", removeKey(&v, "x-go-type"))
 			*actions = append(*actions, object{entry("target", path), entry("update", object{hint})})
 		}
 		return mapValues(v, func(key string, child any) any {
-			return extract(child, fmt.Sprintf("%s['%s']", path, key), actions)
+			return extractGoTypes(child, fmt.Sprintf("%s['%s']", path, key), actions)
 		})
 	case []any:
 		list := make([]any, len(v))
 		for i, child := range v {
-			list[i] = extract(child, fmt.Sprintf("%s[%d]", path, i), actions)
+			list[i] = extractGoTypes(child, fmt.Sprintf("%s[%d]", path, i), actions)
 		}
 		return list
 	}
 	return value
 }
 
-// split returns the document for everybody, and the overlay for package apiv1.
-func split(document object) (public, overlay any) {
+// splitOverlay returns the document for everybody, and the overlay for package apiv1.
+func splitOverlay(document object) (public, overlay any) {
 	var actions []any
-	public = extract(document, "$", &actions)
+	public = extractGoTypes(document, "$", &actions)
 	info := object{entry("title", "The Go types of package apiv1"), entry("version", "1")}
 	return public, object{entry("overlay", "1.0.0"), entry("info", info), entry("actions", actions)}
 }

@@ -71,23 +71,23 @@ type response struct {
 	Content     content  `yaml:",inline"`
 }
 
-func (s *source) paths() (object, error) {
+func (s *source) buildPaths() (object, error) {
 	var paths object
 	for _, r := range s.Routes {
-		operation, err := s.operation(r)
+		operation, err := s.buildOperation(r)
 		if err != nil {
 			return nil, fmt.Errorf("%s.yaml: %s: %w", r.tag, r.Route, err)
 		}
 		method, path, _ := strings.Cut(r.Route, " ")
-		methods := append(as[object](take(&paths, path)), entry(strings.ToLower(method), operation))
+		methods := append(as[object](removeKey(&paths, path)), entry(strings.ToLower(method), operation))
 		paths = append(paths, entry(path, methods))
 	}
 	return paths, nil
 }
 
-// table generates the Go source of the routes that package api serves.
-func (s *source) table() ([]byte, error) {
-	text := generated + `package api
+// generateRouteTable generates the Go source of the routes that package api serves.
+func (s *source) generateRouteTable() ([]byte, error) {
+	text := generatedGoHeader + `package api
 
 import (
 	"github.com/licet/licet/api/scim"
@@ -98,8 +98,8 @@ var routes = []route{
 `
 	for _, r := range s.Routes {
 		// paths has reported the faults of kinds.
-		k, _ := s.resolve(r.Own)
-		row := strings.Join(s.row(r, k), ", ")
+		k, _ := s.resolveKinds(r.Own)
+		row := strings.Join(s.routeFields(r, k), ", ")
 		if !k.Open && !strings.Contains(row, "right: ") && !strings.Contains(row, "personal: ") {
 			return nil, fmt.Errorf("%s.yaml: %s: its kinds name no right, and it is neither open nor personal", r.tag, r.Route)
 		}
@@ -108,7 +108,7 @@ var routes = []route{
 	return format.Source([]byte(text + "}\n"))
 }
 
-func (s *source) row(r route, k kind) []string {
+func (s *source) routeFields(r route, k kind) []string {
 	method, path, _ := strings.Cut(r.Route, " ")
 	_, first, _ := strings.Cut(path, "{")
 	first, _, _ = strings.Cut(first, "}")
@@ -151,9 +151,9 @@ func (s *source) row(r route, k kind) []string {
 	return append(row, "handle: "+cmp.Or(r.Handler, "(*service)."+r.OperationID))
 }
 
-// resolve merges the included kinds into k. If several set a media type or refusal, the later one
+// resolveKinds merges the included kinds into k. If several set a media type or refusal, the later one
 // wins.
-func (s *source) resolve(k kind) (kind, error) {
+func (s *source) resolveKinds(k kind) (kind, error) {
 	for _, name := range slices.Backward(k.Kinds) {
 		included, ok := s.Kinds[name]
 		if strings.HasPrefix(name, "May") {
@@ -161,7 +161,7 @@ func (s *source) resolve(k kind) (kind, error) {
 		} else if !ok {
 			return k, fmt.Errorf("there is no kind %s", name)
 		}
-		included, err := s.resolve(included)
+		included, err := s.resolveKinds(included)
 		if err != nil {
 			return k, err
 		}
@@ -180,15 +180,15 @@ func (s *source) resolve(k kind) (kind, error) {
 	return k, nil
 }
 
-func (s *source) operation(r route) (object, error) {
+func (s *source) buildOperation(r route) (object, error) {
 	if r.Body != nil {
 		r.Own.Kinds = append([]string{"body"}, r.Own.Kinds...)
 	}
-	k, err := s.resolve(r.Own)
+	k, err := s.resolveKinds(r.Own)
 	if err != nil {
 		return nil, err
 	}
-	problems, refusals, err := s.problems(k)
+	problems, refusals, err := s.buildProblems(k)
 	if err != nil {
 		return nil, err
 	}
@@ -202,7 +202,7 @@ func (s *source) operation(r route) (object, error) {
 	o = append(o, entry("x-problems", problems))
 	var parameters []any
 	for _, p := range k.Parameters {
-		parameters = append(parameters, parameter(p))
+		parameters = append(parameters, expandParameter(p))
 	}
 	if parameters != nil {
 		o = append(o, entry("parameters", parameters))
@@ -213,13 +213,13 @@ func (s *source) operation(r route) (object, error) {
 	}
 	var responses object
 	for _, status := range slices.Sorted(maps.Keys(r.Responses)) {
-		responses = append(responses, entry(strconv.Itoa(status), s.response(r.Responses[status], k.Headers, k.MediaType)))
+		responses = append(responses, entry(strconv.Itoa(status), s.expandResponse(r.Responses[status], k.Headers, k.MediaType)))
 	}
 	return append(o, entry("responses", append(responses, refusals...))), nil
 }
 
-// problems returns a route's problem codes and error responses, both keyed by status.
-func (s *source) problems(k kind) (codes, responses object, err error) {
+// buildProblems returns a route's problem codes and error responses, both keyed by status.
+func (s *source) buildProblems(k kind) (codes, responses object, err error) {
 	statuses := s.statuses()
 	byStatus := make(map[int][]any)
 	for _, code := range slices.Compact(slices.Sorted(slices.Values(k.Problems))) {
@@ -240,13 +240,13 @@ func (s *source) problems(k kind) (codes, responses object, err error) {
 	return codes, responses, nil
 }
 
-// response expands a response and adds the common headers. The response's own headers override
+// expandResponse expands a response and adds the common headers. The response's own headers override
 // common ones of the same name.
-func (s *source) response(r response, common []string, mediaType string) object {
+func (s *source) expandResponse(r response, common []string, mediaType string) object {
 	var headers object
 	for _, component := range slices.Concat(common, r.Headers) {
 		name := cmp.Or(as[string](get(as[object](get(s.Headers, component)), "name")), component)
-		take(&headers, name)
+		removeKey(&headers, name)
 		headers = append(headers, entry(name, reference("headers", component)))
 	}
 	o := object{entry("description", r.Description), entry("headers", headers)}
@@ -257,7 +257,7 @@ func (s *source) response(r response, common []string, mediaType string) object 
 }
 
 func (c content) expand(mediaType string) object {
-	o := object{entry("schema", schema(c.Schema))}
+	o := object{entry("schema", expandSchema(c.Schema))}
 	if c.Example != nil {
 		o = append(o, entry("example", c.Example))
 	}

@@ -33,8 +33,8 @@ type setting struct {
 	Replay string `yaml:"replay"`
 
 	name string
-	// least and most are the property's minimum and maximum. A boolean counts as 0 or 1.
-	least, most uint64
+	// minimum and most are the property's minimum and maximum. A boolean counts as 0 or 1.
+	minimum, maximum uint64
 	// goName and goType describe the field of [fsmpb.Pool].
 	goName, goType string
 }
@@ -84,32 +84,32 @@ func (s *source) poolSettings() ([]setting, error) {
 }
 
 func readSetting(name string, property object) (setting, error) {
-	x := setting{
-		name:   name,
-		least:  as[uint64](get(property, "minimum")),
-		most:   as[uint64](get(property, "maximum")),
-		goType: as[string](get(property, "format")),
+	result := setting{
+		name:    name,
+		minimum: as[uint64](get(property, "minimum")),
+		maximum: as[uint64](get(property, "maximum")),
+		goType:  as[string](get(property, "format")),
 	}
 	if get(property, "type") == "boolean" {
-		x.goType = "bool"
-		x.most = 1
+		result.goType = "bool"
+		result.maximum = 1
 	}
-	if err := cmp.Or(requireKeys(property, "words", "setting"), x.findField()); err != nil {
-		return x, err
+	if err := cmp.Or(requireKeys(property, "words", "setting"), result.findField()); err != nil {
+		return result, err
 	}
 	keys := as[object](get(property, "setting"))
 	if err := requireKeys(keys, "since", "show", "example", "draw"); err != nil {
-		return x, err
+		return result, err
 	}
 	keys = slices.DeleteFunc(slices.Clone(keys), func(e yaml.MapItem) bool { return e.Value == "none" })
 	text, err := yaml.Marshal(keys)
 	if err != nil {
-		return x, err
+		return result, err
 	}
-	if err := yaml.UnmarshalWithOptions(text, &x, yaml.Strict()); err != nil {
-		return x, err
+	if err := yaml.UnmarshalWithOptions(text, &result, yaml.Strict()); err != nil {
+		return result, err
 	}
-	return x, cmp.Or(x.check(), x.checkShow(), x.checkDraw())
+	return result, cmp.Or(result.check(), result.checkShow(), result.checkDraw())
 }
 
 func requireKeys(o object, keys ...string) error {
@@ -123,49 +123,49 @@ func requireKeys(o object, keys ...string) error {
 
 // findField finds the setting's field in the protobuf message. The state machine's table names fields in strings, so
 // that a stale table never keeps this program from compiling. The compiler therefore can't check them.
-func (x *setting) findField() error {
-	if !slices.Contains([]string{"bool", "uint32", "uint64"}, x.goType) {
+func (s *setting) findField() error {
+	if !slices.Contains([]string{"bool", "uint32", "uint64"}, s.goType) {
 		return errors.New("a plain setting is a boolean, or an integer with the format uint32 or uint64")
 	}
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[fsmpb.Pool]()) {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		if name == x.name && field.Type.String() == x.goType {
-			x.goName = field.Name
+		if name == s.name && field.Type.String() == s.goType {
+			s.goName = field.Name
 			return nil
 		}
 	}
-	return fmt.Errorf("the message Pool in fsm/fsmpb/pool.proto needs the field `%s %s`", x.goType, x.name)
+	return fmt.Errorf("the message Pool in fsm/fsmpb/pool.proto needs the field `%s %s`", s.goType, s.name)
 }
 
-func (x *setting) check() error {
+func (s *setting) check() error {
 	switch {
-	case x.Since == nil || *x.Since > rules.Newest:
+	case s.Since == nil || *s.Since > rules.Newest:
 		return fmt.Errorf("`since` must be a revision of the rules, and the newest is %d", rules.Newest)
-	case x.Example.Value == nil || x.Example.Comment == "":
+	case s.Example.Value == nil || s.Example.Comment == "":
 		return errors.New("`example` needs a value and a comment")
-	case !slices.Contains([]string{"", replayNeutral, replayZero, replayMaximum}, x.Replay):
+	case !slices.Contains([]string{"", replayNeutral, replayZero, replayMaximum}, s.Replay):
 		return errors.New("`replay` must be neutral, zero or maximum, or be left out")
 	}
 	return nil
 }
 
-func (x *setting) checkShow() error {
+func (s *setting) checkShow() error {
 	switch {
-	case x.Show == nil:
-	case x.Show.Name == "" || x.Show.Text == "":
+	case s.Show == nil:
+	case s.Show.Name == "" || s.Show.Text == "":
 		return errors.New("`show` needs a name and a text")
-	case strings.Contains(x.Show.Text, "%d") == (x.goType == "bool"):
+	case strings.Contains(s.Show.Text, "%d") == (s.goType == "bool"):
 		return errors.New("the text of `show` needs %d for a number, and can't have it for a boolean")
 	}
 	return nil
 }
 
-func (x *setting) checkDraw() error {
+func (s *setting) checkDraw() error {
 	isSet := false
-	for _, value := range x.Draw {
+	for _, value := range s.Draw {
 		n, valid := value.(uint64)
-		valid = valid && x.least <= n && n <= x.most
-		if x.goType == "bool" {
+		valid = valid && s.minimum <= n && n <= s.maximum
+		if s.goType == "bool" {
 			_, valid = value.(bool)
 		}
 		if !valid {
@@ -173,7 +173,7 @@ func (x *setting) checkDraw() error {
 		}
 		isSet = isSet || n != 0 || as[bool](value)
 	}
-	if x.Draw != nil && !isSet {
+	if s.Draw != nil && !isSet {
 		return errors.New("`draw` needs a value that turns the setting on")
 	}
 	return nil

@@ -24,8 +24,8 @@ func (s *source) settingFiles(files fs.FS) (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := map[string][]byte{
-		"cmd/licet/offline/poolfile/pool.gen.yaml": []byte(generatedYAML + exampleFile(string(template), settings)),
+	outputs := map[string][]byte{
+		"cmd/licet/offline/poolfile/pool.gen.yaml": []byte(generatedYAMLHeader + exampleFile(string(template), settings)),
 	}
 	for path, write := range map[string]func([]setting) string{
 		"fsm/seats/pool_fields.gen.go":                stateMachineTable,
@@ -33,17 +33,17 @@ func (s *source) settingFiles(files fs.FS) (map[string][]byte, error) {
 		"internal/report/replay/settings.gen.go":      replayFunctions,
 		"internal/testsupport/seatmix/setting.gen.go": workloadSettings,
 	} {
-		made[path], err = format.Source([]byte(generated + write(settings)))
+		outputs[path], err = format.Source([]byte(generatedGoHeader + write(settings)))
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 	}
-	return made, nil
+	return outputs, nil
 }
 
-// checkedFirst is the order in which releases have checked these settings. A command with several invalid values is
+// releasedCheckOrder is the order in which releases have checked these settings. A command with several invalid values is
 // refused for the first one, and an old log must replay with the same refusals. New settings need no entry.
-var checkedFirst = []string{
+var releasedCheckOrder = []string{
 	"linger", "ride_out", "queue_limit", "queue_limit_each", "order", "pass_for", "max_head_start", "offer_ttl",
 	"ticket_ttl",
 }
@@ -51,10 +51,10 @@ var checkedFirst = []string{
 // inCheckOrder returns the settings in the order in which the state machine checks them.
 func inCheckOrder(settings []setting) []setting {
 	position := func(x setting) int {
-		if i := slices.Index(checkedFirst, x.name); i >= 0 {
+		if i := slices.Index(releasedCheckOrder, x.name); i >= 0 {
 			return i
 		}
-		return len(checkedFirst)
+		return len(releasedCheckOrder)
 	}
 	return slices.SortedStableFunc(slices.Values(settings), func(a, b setting) int {
 		return cmp.Compare(position(a), position(b))
@@ -67,7 +67,7 @@ func stateMachineTable(settings []setting) string {
 	text.WriteString("// poolFields are the plain settings of a pool, in the order in which they are checked.\n")
 	text.WriteString("var poolFields = []poolField{\n")
 	for _, x := range inCheckOrder(settings) {
-		fmt.Fprintf(&text, "{name: %q, least: %d, most: %d, since: %d},\n", x.name, x.least, x.most, *x.Since)
+		fmt.Fprintf(&text, "{name: %q, least: %d, most: %d, since: %d},\n", x.name, x.minimum, x.maximum, *x.Since)
 	}
 	return text.String() + "}\n"
 }
@@ -78,9 +78,9 @@ func showLines(settings []setting) string {
 	text.WriteString("// settingLines are the lines of `licet pool show` for plain settings.\n")
 	text.WriteString("var settingLines = []settingLine{\n")
 	for _, x := range settings {
-		if show := x.Show; show != nil {
+		if line := x.Show; line != nil {
 			fmt.Fprintf(&text, "{field: %q, name: %q, text: %q, always: %t},\n",
-				x.name, show.Name, show.Text, show.Always)
+				x.name, line.Name, line.Text, line.Always)
 		}
 	}
 	return text.String() + "}\n"
@@ -105,16 +105,16 @@ func exampleFile(template string, settings []setting) string {
 const importMessages = "import \"github.com/licet/licet/fsm/fsmpb\"\n\n"
 
 // isSet returns a Go expression that is true if the pool p has the setting.
-func (x setting) isSet() string {
-	if x.goType == "bool" {
-		return "p." + x.goName
+func (s setting) isSet() string {
+	if s.goType == "bool" {
+		return "p." + s.goName
 	}
-	return "p." + x.goName + " != 0"
+	return "p." + s.goName + " != 0"
 }
 
 // literal returns a value of the setting as Go source.
-func (x setting) literal(n uint64) string {
-	if x.goType == "bool" {
+func (s setting) literal(n uint64) string {
+	if s.goType == "bool" {
 		return strconv.FormatBool(n != 0)
 	}
 	return strconv.FormatUint(n, 10)
@@ -129,7 +129,7 @@ func replayFunctions(settings []setting) string {
 		case replayZero:
 			overrides = append(overrides, "p."+x.goName+" = "+x.literal(0))
 		case replayMaximum:
-			overrides = append(overrides, "p."+x.goName+" = "+x.literal(x.most))
+			overrides = append(overrides, "p."+x.goName+" = "+x.literal(x.maximum))
 		}
 	}
 	return "package replay\n\n" + importMessages +

@@ -20,46 +20,46 @@ import (
 )
 
 // AuditEntry converts an audit row for the API. For a refused command it includes the reason.
-func AuditEntry(w *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
-	o, err := w.DecodeOutcome()
+func AuditEntry(entry *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
+	outcome, err := entry.DecodeOutcome()
 	if err != nil {
 		return apiv1.AuditRow{}, err
 	}
 	row := apiv1.AuditRow{
-		Seq:       w.Seq,
-		Index:     w.Index,
-		Time:      time.UnixMilli(w.WallMs).UTC(),
-		Actor:     w.Actor(),
-		RequestID: w.RequestID(),
-		Kind:      w.KindName(),
-		Outcome:   OutcomeName(o.GetRefusal().GetCode()),
-		Chain:     hex.EncodeToString(w.Chain[:]),
+		Seq:       entry.Seq,
+		Index:     entry.Index,
+		Time:      time.UnixMilli(entry.WallMs).UTC(),
+		Actor:     entry.Actor(),
+		RequestID: entry.RequestID(),
+		Kind:      entry.KindName(),
+		Outcome:   OutcomeName(outcome.GetRefusal().GetCode()),
+		Chain:     hex.EncodeToString(entry.Chain[:]),
 		Source:    apiv1.AuditSourceState,
-		Erased:    w.Erased(),
+		Erased:    entry.Erased(),
 	}
 	if token := v.TokenOfActor(row.Actor); token != nil {
 		row.ActorName = token.Name
 	}
-	row.Folded, row.Repeats = w.Seq-w.FirstSeq(), w.Occurrences()-1
+	row.Folded, row.Repeats = entry.Seq-entry.FirstSeq(), entry.Occurrences()-1
 	if row.Folded > 0 {
-		row.ChainBefore = hex.EncodeToString(w.Fold.Before[:])
+		row.ChainBefore = hex.EncodeToString(entry.Fold.Before[:])
 	}
 	if row.Kind == "" {
-		row.Kind = "kind " + strconv.FormatUint(uint64(w.Kind), 10)
+		row.Kind = "kind " + strconv.FormatUint(uint64(entry.Kind), 10)
 	}
-	if w.Seq < v.OldestWrite() {
+	if entry.Seq < v.OldestWrite() {
 		row.Source = apiv1.AuditSourceFile
 	}
-	if o.Refusal != nil {
-		p := problems.FromRefusal(o.Refusal)
+	if outcome.Refusal != nil {
+		p := problems.FromRefusal(outcome.Refusal)
 		row.Detail = p.Detail
 		row.Next = p.Next
 		row.Facts = p.Facts
 	}
-	if row.Subject, err = subject.Of(w); errors.Is(err, store.ErrUnknown) {
+	if row.Subject, err = subject.Of(entry); errors.Is(err, store.ErrUnknown) {
 		err = nil
 	}
-	return row, cmp.Or(err, addStory(&row, w))
+	return row, cmp.Or(err, addEffects(&row, entry))
 }
 
 func OutcomeName(code string) string {
@@ -69,27 +69,27 @@ func OutcomeName(code string) string {
 	return code
 }
 
-// addStory adds what a row did to seats, what it changed, and who signed in to send it.
-func addStory(row *apiv1.AuditRow, w *trail.Write) error {
-	list, err := subject.Decisions(w)
+// addEffects adds what a row did to seats, what it changed, and who signed in to send it.
+func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
+	decisions, err := subject.Decisions(entry)
 	if err != nil {
 		return err
 	}
-	own := list[0].Outcome
-	if own.ActorName != "" {
-		row.ActorName = own.ActorName
+	mainOutcome := decisions[0].Outcome
+	if mainOutcome.ActorName != "" {
+		row.ActorName = mainOutcome.ActorName
 	}
-	for _, c := range subject.Changes(own) {
+	for _, c := range subject.Changes(mainOutcome) {
 		row.Changes = append(row.Changes, apiv1.AuditChange{Field: c.Field, Before: c.Before, After: c.After})
 	}
-	for _, d := range list {
+	for _, decision := range decisions {
 		// A command about several pools has an outcome for each.
-		if pool := d.Outcome.GetPool().GetPool().GetPool(); pool != nil && d.Outcome != own {
-			if d.Outcome.Before == nil && d.Outcome.GetPool().Pool.CreatedMs == w.WallMs {
+		if pool := decision.Outcome.GetPool().GetPool().GetPool(); pool != nil && decision.Outcome != mainOutcome {
+			if decision.Outcome.Before == nil && decision.Outcome.GetPool().Pool.CreatedMs == entry.WallMs {
 				created := apiv1.AuditChange{Field: "pools." + pool.Name + ".size", After: humanize.FormatUint(pool.Size)}
 				row.Changes = append(row.Changes, created)
 			}
-			for _, c := range subject.Changes(d.Outcome) {
+			for _, c := range subject.Changes(decision.Outcome) {
 				row.Changes = append(row.Changes, apiv1.AuditChange{
 					Field:  "pools." + pool.Name + "." + c.Field,
 					Before: c.Before,
@@ -97,75 +97,75 @@ func addStory(row *apiv1.AuditRow, w *trail.Write) error {
 				})
 			}
 		}
-		row.SeatsOmitted += d.Outcome.SeatChangesOmitted
-		for _, c := range seats.SeatChanges(d.Outcome) {
+		row.SeatsOmitted += decision.Outcome.SeatChangesOmitted
+		for _, c := range seats.SeatChanges(decision.Outcome) {
 			row.Seats = append(row.Seats, auditSeatOf(c))
 		}
-		if ask := seats.AskOf(d.Body, d.Outcome); ask != nil && d.Outcome.Refusal != nil {
-			row.Seats = append(row.Seats, refusedSeat(d, ask))
+		if checkout := seats.AskOf(decision.Body, decision.Outcome); checkout != nil && decision.Outcome.Refusal != nil {
+			row.Seats = append(row.Seats, deniedSeat(decision, checkout))
 		}
 	}
 	return nil
 }
 
-func refusedSeat(d subject.Decision, ask *fsmpb.Checkout) apiv1.AuditSeat {
+func deniedSeat(d subject.Decision, checkout *fsmpb.Checkout) apiv1.AuditSeat {
 	return apiv1.AuditSeat{
 		Event:      "refused",
 		Cause:      d.Outcome.Refusal.Code,
 		Ticket:     d.Body.GetClaimOffer().GetTicket(),
-		Pool:       ask.Pool,
-		Product:    ask.Product,
-		User:       ask.User,
-		Client:     ask.Client,
-		Project:    ask.Project,
-		CostCentre: ask.CostCentre,
+		Pool:       checkout.Pool,
+		Product:    checkout.Product,
+		User:       checkout.User,
+		Client:     checkout.Client,
+		Project:    checkout.Project,
+		CostCentre: checkout.CostCentre,
 	}
 }
 
-func auditSeatOf(c *fsmpb.SeatChange) apiv1.AuditSeat {
-	x := apiv1.AuditSeat{
-		Event:      strings.ToLower(strings.TrimPrefix(c.Event.String(), "SEAT_EVENT_")),
-		Seats:      c.Seats,
-		Lease:      c.Lease,
-		Ticket:     c.Ticket,
-		Pool:       c.Pool,
-		Product:    c.Product,
-		User:       c.User,
-		Client:     c.Client,
-		Project:    c.Project,
-		CostCentre: c.CostCentre,
-		Since:      OptionalTime(c.SinceMs),
-		LastHeard:  OptionalTime(c.HeardMs),
+func auditSeatOf(change *fsmpb.SeatChange) apiv1.AuditSeat {
+	out := apiv1.AuditSeat{
+		Event:      strings.ToLower(strings.TrimPrefix(change.Event.String(), "SEAT_EVENT_")),
+		Seats:      change.Seats,
+		Lease:      change.Lease,
+		Ticket:     change.Ticket,
+		Pool:       change.Pool,
+		Product:    change.Product,
+		User:       change.User,
+		Client:     change.Client,
+		Project:    change.Project,
+		CostCentre: change.CostCentre,
+		Since:      OptionalTime(change.SinceMs),
+		LastHeard:  OptionalTime(change.HeardMs),
 	}
-	if c.Event == fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN || c.Event == fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL {
-		x.Cause = c.Lacks
+	if change.Event == fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN || change.Event == fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL {
+		out.Cause = change.Lacks
 	}
-	if c.Cause != fsmpb.SeatCause_SEAT_CAUSE_UNSPECIFIED {
-		x.Cause = strings.ToLower(strings.TrimPrefix(c.Cause.String(), "SEAT_CAUSE_"))
+	if change.Cause != fsmpb.SeatCause_SEAT_CAUSE_UNSPECIFIED {
+		out.Cause = strings.ToLower(strings.TrimPrefix(change.Cause.String(), "SEAT_CAUSE_"))
 	}
-	return x
+	return out
 }
 
 // AuditSeats returns what a decision did to seats. Under earlier rules, outcomes record only checkouts and
 // denials.
-func AuditSeats(d subject.Decision) (list []apiv1.AuditSeat) {
-	for _, c := range seats.SeatChanges(d.Outcome) {
+func AuditSeats(decision subject.Decision) (list []apiv1.AuditSeat) {
+	for _, c := range seats.SeatChanges(decision.Outcome) {
 		list = append(list, auditSeatOf(c))
 	}
-	ask := seats.AskOf(d.Body, d.Outcome)
+	checkout := seats.AskOf(decision.Body, decision.Outcome)
 	switch {
-	case ask == nil:
-	case d.Outcome.Refusal != nil:
-		list = append(list, refusedSeat(d, ask))
-	case len(list) == 0 && d.Body.GetCheckout() != nil && d.Outcome.GetLease() != nil:
+	case checkout == nil:
+	case decision.Outcome.Refusal != nil:
+		list = append(list, deniedSeat(decision, checkout))
+	case len(list) == 0 && decision.Body.GetCheckout() != nil && decision.Outcome.GetLease() != nil:
 		list = append(list, apiv1.AuditSeat{
 			Event:   "lease_began",
-			Lease:   d.Outcome.GetLease().GetLease().GetId(),
-			Pool:    ask.Pool,
-			Product: ask.Product,
-			User:    ask.User,
-			Client:  ask.Client,
-			Project: ask.Project,
+			Lease:   decision.Outcome.GetLease().GetLease().GetId(),
+			Pool:    checkout.Pool,
+			Product: checkout.Product,
+			User:    checkout.User,
+			Client:  checkout.Client,
+			Project: checkout.Project,
 		})
 	}
 	return list

@@ -13,11 +13,11 @@ import (
 )
 
 // Contract converts a contract for the API. If whole is set, it includes the signed document.
-func Contract(v *fsm.View, c accounts.ContractStatus, whole bool) apiv1.Contract {
-	doc := c.Doc
-	x := apiv1.Contract{
-		ID:               c.Key(),
-		Vendor:           VendorName(v, c.Vendor),
+func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) apiv1.Contract {
+	doc := contract.Doc
+	out := apiv1.Contract{
+		ID:               contract.Key(),
+		Vendor:           VendorName(v, contract.Vendor),
 		Revision:         doc.Revision,
 		Customer:         doc.Customer,
 		Email:            doc.Email,
@@ -25,65 +25,65 @@ func Contract(v *fsm.View, c accounts.ContractStatus, whole bool) apiv1.Contract
 		Expiry:           doc.Expiry,
 		GraceDays:        doc.GraceDays,
 		Ends:             doc.Ends(),
-		Ended:            c.Ended,
+		Ended:            contract.Ended,
 		Areas:            make(map[string]apiv1.ContractArea, len(doc.Users)),
 		Products:         make(map[string]apiv1.Product, len(doc.Products)),
-		VendorKey:        c.Signer,
-		VendorKeyRevoked: c.KeyRevoked,
-		ClusterKey:       c.BoundTo(),
-		Unproven:         c.Unproven,
-		Waits:            c.Waits,
+		VendorKey:        contract.Signer,
+		VendorKeyRevoked: contract.KeyRevoked,
+		ClusterKey:       contract.BoundTo(),
+		Unproven:         contract.Unproven,
+		Waits:            contract.Waits,
 		TrialDays:        doc.TrialDays,
 		Application:      doc.Application,
 		Values:           doc.Values,
 	}
-	for _, key := range v.GroupOf(x.ID).Keys() {
-		if key != x.ID {
-			x.AddsUpWith = append(x.AddsUpWith, key)
+	for _, key := range v.GroupOf(out.ID).Keys() {
+		if key != out.ID {
+			out.AddsUpWith = append(out.AddsUpWith, key)
 		}
 	}
-	_, x.Replaced = v.UsersAfter(x.ID)
-	x.Replaced = x.Replaced || v.IsConverted(c.Contract)
-	if v.IsHosted(c.Customer()) {
-		x.CustomerID = c.Customer()
+	_, out.Replaced = v.UsersAfter(out.ID)
+	out.Replaced = out.Replaced || v.IsConverted(contract.Contract)
+	if v.IsHosted(contract.Customer()) {
+		out.CustomerID = contract.Customer()
 	}
-	for w := c.Next; w != nil; w = w.Next {
+	for pending := contract.Next; pending != nil; pending = pending.Next {
 		next := apiv1.NextRevision{
-			Revision: w.Doc.Revision,
-			Start:    w.Doc.Start,
-			Expiry:   w.Doc.Expiry,
-			Ends:     w.Doc.Ends(),
+			Revision: pending.Doc.Revision,
+			Start:    pending.Doc.Start,
+			Expiry:   pending.Doc.Expiry,
+			Ends:     pending.Doc.Ends(),
 		}
-		if x.Next == nil {
-			x.Next = &next
+		if out.Next == nil {
+			out.Next = &next
 		} else {
-			x.Later = append(x.Later, next)
+			out.Later = append(out.Later, next)
 		}
 	}
-	for area, most := range doc.Users {
-		x.Areas[area] = apiv1.ContractArea{Max: most, Free: most, Overdraft: doc.UserOverdraft[area]}
+	for area, maximum := range doc.Users {
+		out.Areas[area] = apiv1.ContractArea{Max: maximum, Free: maximum, Overdraft: doc.UserOverdraft[area]}
 	}
-	for _, used := range c.Allocated {
-		most := doc.Users[used.Name]
+	for _, used := range contract.Allocated {
+		maximum := doc.Users[used.Name]
 		area := apiv1.ContractArea{
-			Max:       most,
+			Max:       maximum,
 			Overdraft: doc.UserOverdraft[used.Name],
 			Allocated: used.N,
-			Free:      most - min(most, used.N),
-			Over:      used.N - min(most, used.N),
+			Free:      maximum - min(maximum, used.N),
+			Over:      used.N - min(maximum, used.N),
 		}
-		x.Areas[used.Name] = area
-		x.OverAllocated = x.OverAllocated || area.Over > 0
+		out.Areas[used.Name] = area
+		out.OverAllocated = out.OverAllocated || area.Over > 0
 	}
-	for _, p := range v.Products(c.Contract) {
-		x.Products[p.Name] = contractProductOf(doc, p)
-		x.OverAllocated = x.OverAllocated || p.Over > 0
+	for _, p := range v.Products(contract.Contract) {
+		out.Products[p.Name] = contractProductOf(doc, p)
+		out.OverAllocated = out.OverAllocated || p.Over > 0
 	}
-	if whole {
-		x.Document = c.Document
-		x.SeparateFrom = v.SeparateFrom(x.ID)
+	if withDocument {
+		out.Document = contract.Document
+		out.SeparateFrom = v.SeparateFrom(out.ID)
 	}
-	return x
+	return out
 }
 
 // contractProductOf converts one product of a contract for the API.
@@ -113,13 +113,13 @@ func contractProductOf(doc *signed.Contract, p seats.ProductStatus) apiv1.Produc
 	return line
 }
 
-func SiteQuota(v *fsm.View, x *contracts.Share) apiv1.Share {
-	out := apiv1.Share{Contract: x.Contract, Site: x.Site, Lines: []apiv1.ShareLine{}, Revision: x.Revision()}
-	areas, products := v.UsedOfQuota(x)
-	for _, q := range x.Areas {
+func SiteQuota(v *fsm.View, quota *contracts.Share) apiv1.Share {
+	out := apiv1.Share{Contract: quota.Contract, Site: quota.Site, Lines: []apiv1.ShareLine{}, Revision: quota.Revision()}
+	areas, products := v.UsedOfQuota(quota)
+	for _, q := range quota.Areas {
 		out.Lines = append(out.Lines, apiv1.ShareLine{Of: "area", Name: q.Name, Share: q.N, Taken: areas.Get(q.Name)})
 	}
-	for _, q := range x.Products {
+	for _, q := range quota.Products {
 		out.Lines = append(out.Lines, apiv1.ShareLine{
 			Of:    "product",
 			Name:  q.Name,

@@ -39,16 +39,16 @@ var eventNames = map[string]string{
 var limitCodes = []apiv1.Code{apiv1.CodeSeatLimitReached, apiv1.CodeAreaOverAllocation, apiv1.CodeContractExhausted}
 
 // eventName returns the event name for an audit row with the given command kind and outcome.
-func eventName(kind string, o *fsmpb.Outcome) string {
-	denied := o.GetRefusal() != nil
+func eventName(kind string, outcome *fsmpb.Outcome) string {
+	denied := outcome.GetRefusal() != nil
 	switch name := eventNames[kind]; {
 	case denied && name == eventGranted:
 		return eventDenied
-	case denied && slices.Contains(limitCodes, apiv1.Code(o.Refusal.Code)):
+	case denied && slices.Contains(limitCodes, apiv1.Code(outcome.Refusal.Code)):
 		return eventLimit
 	case denied:
 		return eventRefused
-	case name == eventGranted && o.GetTicket() != nil:
+	case name == eventGranted && outcome.GetTicket() != nil:
 		return eventQueued
 	case name != "":
 		return name
@@ -57,15 +57,15 @@ func eventName(kind string, o *fsmpb.Outcome) string {
 }
 
 // Event converts an audit row to an event, which adds a name and the result.
-func Event(w *trail.Write, v *fsm.View) (row apiv1.AuditRow, err error) {
-	if row, err = AuditEntry(w, v); err != nil {
+func Event(entry *trail.Write, v *fsm.View) (row apiv1.AuditRow, err error) {
+	if row, err = AuditEntry(entry, v); err != nil {
 		return row, err
 	}
-	o, err := w.DecodeOutcome()
+	outcome, err := entry.DecodeOutcome()
 	if err != nil {
 		return row, err
 	}
-	row.Event = eventName(row.Kind, o)
-	row.Result, err = subject.ResultJSON(w)
+	row.Event = eventName(row.Kind, outcome)
+	row.Result, err = subject.ResultJSON(entry)
 	return row, err
 }

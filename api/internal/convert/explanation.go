@@ -7,21 +7,21 @@ import (
 )
 
 func Explanation(conditions []seats.Condition) apiv1.Explanation {
-	x := apiv1.Explanation{Granted: true, Conditions: make([]apiv1.Condition, len(conditions))}
-	for i, found := range conditions {
-		x.Conditions[i] = Condition(found)
-		x.Granted = x.Granted && x.Conditions[i].Outcome == apiv1.ConditionOutcomeHolds
+	out := apiv1.Explanation{Granted: true, Conditions: make([]apiv1.Condition, len(conditions))}
+	for i, condition := range conditions {
+		out.Conditions[i] = Condition(condition)
+		out.Granted = out.Granted && out.Conditions[i].Outcome == apiv1.ConditionOutcomeHolds
 	}
-	return x
+	return out
 }
 
-func Condition(x seats.Condition) apiv1.Condition {
-	out := apiv1.Condition{Name: x.Name, Outcome: apiv1.ConditionOutcomeHolds}
+func Condition(condition seats.Condition) apiv1.Condition {
+	out := apiv1.Condition{Name: condition.Name, Outcome: apiv1.ConditionOutcomeHolds}
 	switch {
-	case !x.Checked:
+	case !condition.Checked:
 		out.Outcome = apiv1.ConditionOutcomeNotChecked
-	case x.Refusal != nil:
-		p := problems.FromRefusal(x.Refusal)
+	case condition.Refusal != nil:
+		p := problems.FromRefusal(condition.Refusal)
 		out.Outcome = apiv1.ConditionOutcomeFails
 		out.Code = p.Code
 		out.Detail = p.Detail

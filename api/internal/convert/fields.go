@@ -15,16 +15,16 @@ type converter func(from, to reflect.Value)
 
 // converterOf returns the shower of a noun's field. It looks up all names once, because that takes far
 // longer than the copying.
-func converterOf(x *noun.Field, from, to reflect.Type) converter {
+func converterOf(field *noun.Field, from, to reflect.Type) converter {
 	switch {
 	case from.Kind() == reflect.Pointer:
-		show := converterOf(x, from.Elem(), to)
-		return func(from, to reflect.Value) { show(from.Elem(), to) }
+		toAPI := converterOf(field, from.Elem(), to)
+		return func(from, to reflect.Value) { toAPI(from.Elem(), to) }
 	case to.Kind() == reflect.Pointer:
-		show := converterOf(x, from, to.Elem())
+		toAPI := converterOf(field, from, to.Elem())
 		return func(from, to reflect.Value) {
 			to.Set(reflect.New(to.Type().Elem()))
-			show(from, to.Elem())
+			toAPI(from, to.Elem())
 		}
 	case from == reflect.TypeFor[fsmpb.Quantity]():
 		n := fieldNamed(from, "n").Index[0]
@@ -33,13 +33,13 @@ func converterOf(x *noun.Field, from, to reflect.Type) converter {
 		value := fieldNamed(from, "value").Index[0]
 		return func(from, to reflect.Value) { to.SetString(from.Field(value).String()) }
 	}
-	switch x.Kind {
+	switch field.Kind {
 	case noun.KindObject:
-		return objectConverter(x.Fields, from, to)
+		return objectConverter(field.Fields, from, to)
 	case noun.KindList:
-		return listConverter(converterOf(x.Of, from.Elem(), to.Elem()))
+		return listConverter(converterOf(field.Of, from.Elem(), to.Elem()))
 	case noun.KindMap:
-		return mapConverter(converterOf(x.Of, from.Elem(), to.Elem()), fieldNamed(from.Elem().Elem(), "name").Index[0])
+		return mapConverter(converterOf(field.Of, from.Elem(), to.Elem()), fieldNamed(from.Elem().Elem(), "name").Index[0])
 	case noun.KindTime:
 		return func(from, to reflect.Value) { to.Set(reflect.ValueOf(time.UnixMilli(from.Int()).UTC())) }
 	case noun.KindNumber:
@@ -57,15 +57,15 @@ func objectConverter(fields noun.Fields, from, to reflect.Type) converter {
 		always   bool
 		show     converter
 	}
-	places := make([]place, len(fields))
+	fieldPairs := make([]place, len(fields))
 	for i := range fields {
-		x := &fields[i]
-		kept := fieldNamed(from, request.ProtoFieldName(x))
-		shown := fieldNamed(to, x.Name)
-		places[i] = place{kept.Index[0], shown.Index[0], x.Kind == noun.KindMap, converterOf(x, kept.Type, shown.Type)}
+		field := &fields[i]
+		source := fieldNamed(from, request.ProtoFieldName(field))
+		target := fieldNamed(to, field.Name)
+		fieldPairs[i] = place{source.Index[0], target.Index[0], field.Kind == noun.KindMap, converterOf(field, source.Type, target.Type)}
 	}
 	return func(from, to reflect.Value) {
-		for _, p := range places {
+		for _, p := range fieldPairs {
 			if value := from.Field(p.from); p.always || !value.IsZero() {
 				p.show(value, to.Field(p.to))
 			}
@@ -73,23 +73,23 @@ func objectConverter(fields noun.Fields, from, to reflect.Type) converter {
 	}
 }
 
-func listConverter(show converter) converter {
+func listConverter(toAPI converter) converter {
 	return func(from, to reflect.Value) {
 		to.Grow(from.Len())
 		to.SetLen(from.Len())
 		for i := range from.Len() {
-			show(from.Index(i), to.Index(i))
+			toAPI(from.Index(i), to.Index(i))
 		}
 	}
 }
 
 // mapConverter converts a list to a map. name is the index of the field that holds an item's key.
-func mapConverter(show converter, name int) converter {
+func mapConverter(toAPI converter, name int) converter {
 	return func(from, to reflect.Value) {
 		to.Set(reflect.MakeMapWithSize(to.Type(), from.Len()))
 		for i := range from.Len() {
 			item := reflect.New(to.Type().Elem()).Elem()
-			show(from.Index(i), item)
+			toAPI(from.Index(i), item)
 			to.SetMapIndex(from.Index(i).Elem().Field(name), item)
 		}
 	}

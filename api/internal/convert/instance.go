@@ -11,43 +11,43 @@ import (
 )
 
 // Instance converts an instance for the API, without its license key.
-func Instance(x accounts.InstanceStatus) apiv1.Instance {
-	excess := x.Excess()
+func Instance(instance accounts.InstanceStatus) apiv1.Instance {
+	excess := instance.Excess()
 	out := apiv1.Instance{
-		Serial:          x.Serial,
-		Contract:        x.Contract,
-		Name:            x.Name,
-		Site:            x.Site,
-		Note:            x.Note,
-		DormantDays:     x.DormantDays,
-		SendersDisagree: x.Disputed,
+		Serial:          instance.Serial,
+		Contract:        instance.Contract,
+		Name:            instance.Name,
+		Site:            instance.Site,
+		Note:            instance.Note,
+		DormantDays:     instance.DormantDays,
+		SendersDisagree: instance.Disputed,
 		State:           apiv1.InstanceStateActive,
-		Areas:           make(map[string]apiv1.InstanceArea, len(x.Allocation)),
-		KeyRevision:     x.KeyRevision,
-		Revision:        x.Revision(),
-		Expiry:          x.Expiry,
-		GraceDays:       x.GraceDays,
-		Ends:            x.LicenseKey("").Ends(),
-		Created:         time.UnixMilli(x.CreatedMs).UTC(),
+		Areas:           make(map[string]apiv1.InstanceArea, len(instance.Allocation)),
+		KeyRevision:     instance.KeyRevision,
+		Revision:        instance.Revision(),
+		Expiry:          instance.Expiry,
+		GraceDays:       instance.GraceDays,
+		Ends:            instance.LicenseKey("").Ends(),
+		Created:         time.UnixMilli(instance.CreatedMs).UTC(),
 	}
-	for _, r := range x.Senders {
+	for _, r := range instance.Senders {
 		out.Senders = append(out.Senders, apiv1.SenderReport{
 			Sender:   r.Sender,
 			Active:   base.QuantitiesFromProto(r.Active).Map(),
 			Reported: time.UnixMilli(r.ReportedMs).UTC(),
 		})
 	}
-	for _, q := range x.Allocation {
+	for _, q := range instance.Allocation {
 		out.Areas[q.Name] = apiv1.InstanceArea{Allocation: q.N}
 	}
-	for _, q := range x.Active {
+	for _, q := range instance.Active {
 		out.Areas[q.Name] = apiv1.InstanceArea{
-			Allocation: x.Allocation.Get(q.Name),
+			Allocation: instance.Allocation.Get(q.Name),
 			Active:     &q.N,
 			MustRemove: excess.Get(q.Name),
 		}
 	}
-	for _, q := range x.Blocked {
+	for _, q := range instance.Blocked {
 		area := out.Areas[q.Name]
 		if area.Active == nil {
 			area.Active = new(uint64)
@@ -55,7 +55,7 @@ func Instance(x accounts.InstanceStatus) apiv1.Instance {
 		area.Blocked = q.N
 		out.Areas[q.Name] = area
 	}
-	for _, q := range x.Adjusted {
+	for _, q := range instance.Adjusted {
 		area := out.Areas[q.Name]
 		if q.N < area.Allocation {
 			area.Limit = &q.N
@@ -64,29 +64,29 @@ func Instance(x accounts.InstanceStatus) apiv1.Instance {
 		}
 		out.Areas[q.Name] = area
 	}
-	if x.ActivatedMs != 0 {
-		at := time.UnixMilli(x.ActivatedMs).UTC()
+	if instance.ActivatedMs != 0 {
+		at := time.UnixMilli(instance.ActivatedMs).UTC()
 		out.Activated = &at
-		out.ActivatedRevision = &x.ActivatedRevision
+		out.ActivatedRevision = &instance.ActivatedRevision
 	}
 	switch {
-	case x.Ended:
+	case instance.Ended:
 		out.State = apiv1.InstanceStateEnded
 	case len(excess) > 0:
 		out.State = apiv1.InstanceStateOverAllocation
-	case x.ActivatedMs == 0:
+	case instance.ActivatedMs == 0:
 		out.State = apiv1.InstanceStateNotActivated
 	}
 	return out
 }
 
 // InstanceWithShortages is like Instance, and adds how many users wait for a license in each area.
-func InstanceWithShortages(v *fsm.View, x accounts.InstanceStatus) apiv1.Instance {
-	out := Instance(x)
+func InstanceWithShortages(v *fsm.View, instance accounts.InstanceStatus) apiv1.Instance {
+	out := Instance(instance)
 	for name, area := range out.Areas {
-		short := v.Shortage(x.Serial, name)
-		area.Waiting = short.Waiting
-		area.ShortSince = OptionalTime(short.SinceMs)
+		shortage := v.Shortage(instance.Serial, name)
+		area.Waiting = shortage.Waiting
+		area.ShortSince = OptionalTime(shortage.SinceMs)
 		out.Areas[name] = area
 	}
 	return out

@@ -10,58 +10,58 @@ import (
 )
 
 // Lease converts a lease for the API, without its handle or borrow token.
-func Lease(x *fsmpb.LeaseStatus) apiv1.Lease {
-	l := x.GetLease()
+func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
+	lease := status.GetLease()
 	var numbers *[]uint32
-	if len(l.GetSeatNumbers()) > 0 {
-		numbers = &l.SeatNumbers
+	if len(lease.GetSeatNumbers()) > 0 {
+		numbers = &lease.SeatNumbers
 	}
 	return apiv1.Lease{
 		SeatNumbers: numbers,
-		OwnSeats:    namedSeats(x),
-		Job:         l.GetJob(),
-		Watched:     x.GetWatched(),
-		Outside:     l.GetOutside(),
-		ID:          l.GetId(),
-		Pool:        l.GetPool(),
-		Product:     l.GetProduct(),
-		User:        l.GetUser(),
-		Client:      l.GetClient(),
-		Count:       l.GetCount(),
-		Project:     l.GetProject(),
-		Reservation: l.GetReservation(),
-		Reserved:    l.GetReserved(),
-		TTL:         l.GetTtl(),
-		Since:       time.UnixMilli(l.GetSinceMs()).UTC(),
-		Ends:        time.UnixMilli(x.GetEndsMs()).UTC(),
-		Borrow:      l.GetBorrow(),
-		Lingering:   l.GetLingering(),
-		Renewals:    l.GetRenewals(),
-		CostCentre:  l.GetCostCentre(),
-		Units:       max(l.GetCount(), 1) * l.GetCharge().GetCost(),
-		Contracts:   contractsOfCharge(l.GetCharge()),
-		Locked:      l.GetLocked(),
-		Replaced:    x.GetReplaced(),
-		Moved:       x.GetMoved(),
-		Seat:        l.GetSeat(),
-		Idle:        l.GetIdle(),
-		IdleAfter:   x.GetIdleAfter(),
-		Warned:      l.GetWarned(),
-		Anchor:      HomeSite(x.GetAnchor()),
-		RideUntil:   PartitionGraceEnd(x.GetAnchor()),
-		Riding:      x.GetAnchor().GetRiding(),
-		Revoked:     x.GetAnchor() != nil && l.GetAnchorage() != nil || l.GetAnchorage().GetAwaitsHolder(),
+		OwnSeats:    namedSeats(status),
+		Job:         lease.GetJob(),
+		Watched:     status.GetWatched(),
+		Outside:     lease.GetOutside(),
+		ID:          lease.GetId(),
+		Pool:        lease.GetPool(),
+		Product:     lease.GetProduct(),
+		User:        lease.GetUser(),
+		Client:      lease.GetClient(),
+		Count:       lease.GetCount(),
+		Project:     lease.GetProject(),
+		Reservation: lease.GetReservation(),
+		Reserved:    lease.GetReserved(),
+		TTL:         lease.GetTtl(),
+		Since:       time.UnixMilli(lease.GetSinceMs()).UTC(),
+		Ends:        time.UnixMilli(status.GetEndsMs()).UTC(),
+		Borrow:      lease.GetBorrow(),
+		Lingering:   lease.GetLingering(),
+		Renewals:    lease.GetRenewals(),
+		CostCentre:  lease.GetCostCentre(),
+		Units:       max(lease.GetCount(), 1) * lease.GetCharge().GetCost(),
+		Contracts:   contractsOfCharge(lease.GetCharge()),
+		Locked:      lease.GetLocked(),
+		Replaced:    status.GetReplaced(),
+		Moved:       status.GetMoved(),
+		Seat:        lease.GetSeat(),
+		Idle:        lease.GetIdle(),
+		IdleAfter:   status.GetIdleAfter(),
+		Warned:      lease.GetWarned(),
+		Anchor:      HomeSite(status.GetAnchor()),
+		RideUntil:   PartitionGraceEnd(status.GetAnchor()),
+		Riding:      status.GetAnchor().GetRiding(),
+		Revoked:     status.GetAnchor() != nil && lease.GetAnchorage() != nil || lease.GetAnchorage().GetAwaitsHolder(),
 	}
 }
 
 // namedSeats returns a lease's shared resources with their names, or nil if the pool doesn't list any.
-func namedSeats(x *fsmpb.LeaseStatus) *[]apiv1.LentSeat {
-	if len(x.GetSeatNames()) == 0 {
+func namedSeats(status *fsmpb.LeaseStatus) *[]apiv1.LentSeat {
+	if len(status.GetSeatNames()) == 0 {
 		return nil
 	}
-	list := make([]apiv1.LentSeat, len(x.SeatNames))
-	for i, name := range x.SeatNames {
-		list[i] = apiv1.LentSeat{Number: x.Lease.SeatNumbers[i], Name: name}
+	list := make([]apiv1.LentSeat, len(status.SeatNames))
+	for i, name := range status.SeatNames {
+		list[i] = apiv1.LentSeat{Number: status.Lease.SeatNumbers[i], Name: name}
 	}
 	return &list
 }
@@ -78,20 +78,20 @@ func contractsOfCharge(charge *fsmpb.Charge) string {
 // Renewal converts a renewed lease for the API. The TTL is at least 1, as earlier releases promised.
 // Only a repeated warning has less than a second left, and its holder knows the end from the first
 // warning.
-func Renewal(x *fsmpb.LeaseStatus) apiv1.Renewed {
+func Renewal(status *fsmpb.LeaseStatus) apiv1.Renewed {
 	out := apiv1.Renewed{
-		Lease:     x.GetLease().GetId(),
-		TTL:       max(x.GetLease().GetTtl(), 1),
-		Renewals:  x.GetLease().GetRenewals(),
-		Ends:      time.UnixMilli(x.GetEndsMs()).UTC(),
-		IdleAfter: x.GetIdleAfter(),
-		Warned:    x.GetLease().GetWarned(),
-		Anchor:    HomeSite(x.GetAnchor()),
+		Lease:     status.GetLease().GetId(),
+		TTL:       max(status.GetLease().GetTtl(), 1),
+		Renewals:  status.GetLease().GetRenewals(),
+		Ends:      time.UnixMilli(status.GetEndsMs()).UTC(),
+		IdleAfter: status.GetIdleAfter(),
+		Warned:    status.GetLease().GetWarned(),
+		Anchor:    HomeSite(status.GetAnchor()),
 	}
-	if a := x.GetAnchor(); a.GetRideFor() != 0 {
+	if home := status.GetAnchor(); home.GetRideFor() != 0 {
 		out.CutOff = out.Anchor
-		out.RideFor = a.RideFor
-		out.RideUntil = PartitionGraceEnd(a)
+		out.RideFor = home.RideFor
+		out.RideUntil = PartitionGraceEnd(home)
 	}
 	return out
 }
@@ -110,33 +110,33 @@ func PartitionGraceEnd(a *fsmpb.AnchorStatus) *time.Time {
 }
 
 // Ticket converts a ticket for the API, without its handle.
-func Ticket(x *fsmpb.TicketStatus) apiv1.Ticket {
-	t := x.GetTicket()
-	ask := x.GetTicket().GetAsk()
+func Ticket(status *fsmpb.TicketStatus) apiv1.Ticket {
+	ticket := status.GetTicket()
+	checkout := status.GetTicket().GetAsk()
 	out := apiv1.Ticket{
-		ID:           t.GetId(),
-		Pool:         ask.GetPool(),
-		Product:      ask.GetProduct(),
-		User:         ask.GetUser(),
-		Client:       ask.GetClient(),
-		Count:        ask.GetCount(),
-		Units:        x.GetUnits(),
-		Project:      ask.GetProject(),
+		ID:           ticket.GetId(),
+		Pool:         checkout.GetPool(),
+		Product:      checkout.GetProduct(),
+		User:         checkout.GetUser(),
+		Client:       checkout.GetClient(),
+		Count:        checkout.GetCount(),
+		Units:        status.GetUnits(),
+		Project:      checkout.GetProject(),
 		State:        apiv1.TicketStateWaiting,
-		Ahead:        x.GetAhead(),
-		Position:     x.GetAhead() + 1,
-		Seat:         ask.GetSeat(),
-		Job:          ask.GetJob(),
-		OutOfService: x.GetOutOfService(),
-		HeadStart:    ask.GetHeadStart(),
-		AnyPool:      t.GetChoice() != nil,
-		Since:        time.UnixMilli(t.GetSinceMs()).UTC(),
-		Ends:         time.UnixMilli(x.GetEndsMs()).UTC(),
+		Ahead:        status.GetAhead(),
+		Position:     status.GetAhead() + 1,
+		Seat:         checkout.GetSeat(),
+		Job:          checkout.GetJob(),
+		OutOfService: status.GetOutOfService(),
+		HeadStart:    checkout.GetHeadStart(),
+		AnyPool:      ticket.GetChoice() != nil,
+		Since:        time.UnixMilli(ticket.GetSinceMs()).UTC(),
+		Ends:         time.UnixMilli(status.GetEndsMs()).UTC(),
 	}
-	if ms := uint64(x.GetWaitMs()); ms > 0 { //nolint:gosec // G115: a wait is not negative
+	if ms := uint64(status.GetWaitMs()); ms > 0 { //nolint:gosec // G115: a wait is not negative
 		out.EstimatedWait = (ms + 999) / 1000
 	}
-	if t.GetOffered() {
+	if ticket.GetOffered() {
 		out.State = apiv1.TicketStateOffered
 		out.Ahead = 0
 		out.Position = 0
@@ -144,9 +144,9 @@ func Ticket(x *fsmpb.TicketStatus) apiv1.Ticket {
 	return out
 }
 
-func Project(x *fsmpb.ProjectRecord) apiv1.Project {
+func Project(project *fsmpb.ProjectRecord) apiv1.Project {
 	return apiv1.Project{
-		Pool: x.GetPool(), Project: x.GetProject(), Product: x.GetProduct(), Connections: x.GetConnections(),
-		Since: time.UnixMilli(x.GetSinceMs()).UTC(), Reservation: x.GetReservation(),
+		Pool: project.GetPool(), Project: project.GetProject(), Product: project.GetProduct(), Connections: project.GetConnections(),
+		Since: time.UnixMilli(project.GetSinceMs()).UTC(), Reservation: project.GetReservation(),
 	}
 }

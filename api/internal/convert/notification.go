@@ -9,56 +9,56 @@ import (
 	"github.com/licet/licet/internal/notify"
 )
 
-func Notification(x *notices.Notice) apiv1.Notice {
-	text := notify.Compose(x)
+func Notification(notice *notices.Notice) apiv1.Notice {
+	text := notify.Compose(notice)
 	return apiv1.Notice{
-		ID:         x.ID,
-		Time:       time.UnixMilli(x.WallMs).UTC(),
-		Kind:       string(x.Kind),
+		ID:         notice.ID,
+		Time:       time.UnixMilli(notice.WallMs).UTC(),
+		Kind:       string(notice.Kind),
 		Subject:    text.Subject,
 		Detail:     text.Detail,
 		Next:       text.Next,
-		Contract:   x.Contract,
-		Address:    x.Address,
-		Webhook:    x.Webhook,
-		Serial:     x.Serial,
-		Instance:   x.Instance,
-		Area:       x.Area,
-		Allocation: x.Allocation,
-		Active:     x.Active,
-		Blocked:    x.Blocked,
-		Pool:       x.Pool,
-		Product:    x.Product,
-		Used:       x.Used,
-		Size:       x.Size,
-		Percent:    x.Percent,
-		Ends:       OptionalTime(x.EndMs),
-		Days:       x.Days,
-		Request:    x.Request,
-		State:      x.StateName(),
-		Answer:     x.Answer,
-		Node:       x.Node,
-		Since:      OptionalTime(x.SinceMs),
-		Ticket:     x.Ticket,
-		Token:      x.Token,
-		Server:     x.Server,
-		Customer:   x.Customer,
-		People:     x.People,
-		Reason:     x.Code,
+		Contract:   notice.Contract,
+		Address:    notice.Address,
+		Webhook:    notice.Webhook,
+		Serial:     notice.Serial,
+		Instance:   notice.Instance,
+		Area:       notice.Area,
+		Allocation: notice.Allocation,
+		Active:     notice.Active,
+		Blocked:    notice.Blocked,
+		Pool:       notice.Pool,
+		Product:    notice.Product,
+		Used:       notice.Used,
+		Size:       notice.Size,
+		Percent:    notice.Percent,
+		Ends:       OptionalTime(notice.EndMs),
+		Days:       notice.Days,
+		Request:    notice.Request,
+		State:      notice.StateName(),
+		Answer:     notice.Answer,
+		Node:       notice.Node,
+		Since:      OptionalTime(notice.SinceMs),
+		Ticket:     notice.Ticket,
+		Token:      notice.Token,
+		Server:     notice.Server,
+		Customer:   notice.Customer,
+		People:     notice.People,
+		Reason:     notice.Code,
 	}
 }
 
-func Delivery(x *notices.Delivery, v *fsm.View) apiv1.Delivery {
+func Delivery(delivery *notices.Delivery, v *fsm.View) apiv1.Delivery {
 	out := apiv1.Delivery{
-		ID: x.ID, Notice: x.Notice, Address: x.Address, Webhook: x.Webhook, State: x.StateName(), Attempts: x.Attempts,
-		Since: time.UnixMilli(x.SinceMs).UTC(), Done: OptionalTime(x.DoneMs), Reason: notices.HostsOnly(x.Reason),
+		ID: delivery.ID, Notice: delivery.Notice, Address: delivery.Address, Webhook: delivery.Webhook, State: delivery.StateName(), Attempts: delivery.Attempts,
+		Since: time.UnixMilli(delivery.SinceMs).UTC(), Done: OptionalTime(delivery.DoneMs), Reason: notices.HostsOnly(delivery.Reason),
 	}
-	if n := v.Notices(x.Notice-1, 1); len(n) == 1 {
+	if n := v.Notices(delivery.Notice-1, 1); len(n) == 1 {
 		out.Kind = string(n[0].Kind)
 		out.Subject = notify.Compose(n[0]).Subject
 	}
-	if x.State == notices.DeliveryWaiting {
-		out.Next = OptionalTime(x.NextMs)
+	if delivery.State == notices.DeliveryWaiting {
+		out.Next = OptionalTime(delivery.NextMs)
 	}
 	return out
 }

@@ -12,61 +12,61 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-func PoolStatus(x seats.PoolStatus) apiv1.Pool {
+func PoolStatus(status seats.PoolStatus) apiv1.Pool {
 	record := &fsmpb.PoolRecord{
-		Pool:      x.Pool.Pool,
-		Active:    x.Active,
-		Ended:     x.Over,
-		CreatedMs: x.CreatedMs,
-		Deleting:  x.Deleting,
-		Revision:  x.Revision,
-		Stock:     x.Stock,
-		Watch:     x.Watch,
+		Pool:      status.Pool.Pool,
+		Active:    status.Active,
+		Ended:     status.Over,
+		CreatedMs: status.CreatedMs,
+		Deleting:  status.Deleting,
+		Revision:  status.Revision,
+		Stock:     status.Stock,
+		Watch:     status.Watch,
 	}
-	out := Pool(record, x.Use)
+	out := Pool(record, status.Use)
 	if out.Watch != nil {
-		out.Watch.Seen = &x.Seen
+		out.Watch.Seen = &status.Seen
 	}
-	out.Ends = &x.Ends
-	out.Supply = supplyOf(x)
+	out.Ends = &status.Ends
+	out.Supply = supplyOf(status)
 	out.Use.Free = new(uint64)
-	whole, each := x.Capacities()
-	out.Expiry = &x.Expiry
-	out.Use.Capacity = &whole.N
-	out.Use.LimitedBy = string(whole.LimitedBy)
-	for i, free := range x.Free {
-		use := out.Use.Products[x.Products[i].Name]
+	poolCapacity, productCapacities := status.Capacities()
+	out.Expiry = &status.Expiry
+	out.Use.Capacity = &poolCapacity.N
+	out.Use.LimitedBy = string(poolCapacity.LimitedBy)
+	for i, free := range status.Free {
+		use := out.Use.Products[status.Products[i].Name]
 		use.Free = &free.Seats
 		use.Reserved = free.Reserved
 		use.NoneFree = string(free.Why)
 		use.Dropped = free.Dropped
-		use.Capacity = &each[i].N
-		use.LimitedBy = string(each[i].LimitedBy)
-		out.Use.Products[x.Products[i].Name] = use
+		use.Capacity = &productCapacities[i].N
+		use.LimitedBy = string(productCapacities[i].LimitedBy)
+		out.Use.Products[status.Products[i].Name] = use
 		*out.Use.Free = max(*out.Use.Free, free.Seats)
 	}
 	return out
 }
 
-var showDefinition = objectConverter(
+var convertDefinition = objectConverter(
 	noun.PoolDefinitionFields, reflect.TypeFor[fsmpb.Pool](), reflect.TypeFor[apiv1.PoolDefinition](),
 )
 
 // Pool converts a pool and its current use for the API.
-func Pool(x *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
-	queued := x.GetWatch().GetQueued()
+func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
+	queued := record.GetWatch().GetQueued()
 	out := apiv1.Pool{
-		Revision: x.GetRevision(), State: apiv1.PoolStateInactive, Created: time.UnixMilli(x.GetCreatedMs()).UTC(),
+		Revision: record.GetRevision(), State: apiv1.PoolStateInactive, Created: time.UnixMilli(record.GetCreatedMs()).UTC(),
 		Use: apiv1.PoolUse{
 			Used: use.GetUsed(), Offered: use.GetOffered(), Waiting: use.GetWaiting() + queued,
 			Products: make(map[string]apiv1.ProductUse),
 		},
 	}
-	showDefinition(reflect.ValueOf(x.GetPool()).Elem(), reflect.ValueOf(&out.Definition).Elem())
-	out.Definition.TrustCallerGroups = new((&seats.Pool{Pool: x.GetPool()}).TrustsCaller())
-	out.Units = x.GetStock().GetUnits()
-	out.Watch = watchOf(x.GetWatch())
-	costs := base.QuantitiesFromProto(x.GetStock().GetCosts())
+	convertDefinition(reflect.ValueOf(record.GetPool()).Elem(), reflect.ValueOf(&out.Definition).Elem())
+	out.Definition.TrustCallerGroups = new((&seats.Pool{Pool: record.GetPool()}).TrustsCaller())
+	out.Units = record.GetStock().GetUnits()
+	out.Watch = watchOf(record.GetWatch())
+	costs := base.QuantitiesFromProto(record.GetStock().GetCosts())
 	for _, p := range use.GetProducts() {
 		out.Use.Products[p.Name] = apiv1.ProductUse{
 			Used:     p.Used,
@@ -77,11 +77,11 @@ func Pool(x *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 		}
 	}
 	switch {
-	case x.GetDeleting():
+	case record.GetDeleting():
 		out.State = apiv1.PoolStateDeleting
-	case x.GetEnded():
+	case record.GetEnded():
 		out.State = apiv1.PoolStateEnded
-	case x.GetActive():
+	case record.GetActive():
 		out.State = apiv1.PoolStateActive
 	}
 	return out
@@ -89,12 +89,12 @@ func Pool(x *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 
 // supplyOf converts what each contract supplies to a pool. It returns nil for a pool with only one
 // contract.
-func supplyOf(x seats.PoolStatus) *apiv1.PoolSupply {
-	if len(x.Supplies) == 0 {
+func supplyOf(status seats.PoolStatus) *apiv1.PoolSupply {
+	if len(status.Supplies) == 0 {
 		return nil
 	}
-	out := &apiv1.PoolSupply{Now: x.Has}
-	for _, c := range x.Supplies {
+	out := &apiv1.PoolSupply{Now: status.Has}
+	for _, c := range status.Supplies {
 		out.Contracts = append(out.Contracts, apiv1.PoolContract{
 			Contract: c.Contract,
 			Start:    time.UnixMilli(c.StartMs).UTC(),
@@ -106,7 +106,7 @@ func supplyOf(x seats.PoolStatus) *apiv1.PoolSupply {
 			Unlike:   c.Unlike,
 		})
 	}
-	if s := x.Shrinks; s != nil {
+	if s := status.Shrinks; s != nil {
 		out.Shrinks = &apiv1.PoolShrinking{
 			Contract: s.Contract,
 			Product:  s.Line,
@@ -118,15 +118,15 @@ func supplyOf(x seats.PoolStatus) *apiv1.PoolSupply {
 	return out
 }
 
-func watchOf(x *fsmpb.Watch) *apiv1.Watch {
-	if x == nil {
+func watchOf(watch *fsmpb.Watch) *apiv1.Watch {
+	if watch == nil {
 		return nil
 	}
 	out := &apiv1.Watch{
-		Server: x.Server, Stale: x.Stale, Queued: x.Queued, NoRoom: x.NoRoom, Logged: x.Logged, Ignored: x.Ignored,
+		Server: watch.Server, Stale: watch.Stale, Queued: watch.Queued, NoRoom: watch.NoRoom, Logged: watch.Logged, Ignored: watch.Ignored,
 	}
 	var dates []apiv1.Expiry
-	for _, expiry := range x.Expiries {
+	for _, expiry := range watch.Expiries {
 		dates = append(dates, apiv1.Expiry{Ends: time.UnixMilli(expiry.EndsMs).UTC(), Seats: expiry.Seats})
 	}
 	if dates != nil {

@@ -7,22 +7,22 @@ import (
 	"github.com/licet/licet/fsm/base"
 )
 
-func Settings(x base.Settings) apiv1.Settings {
+func Settings(settings base.Settings) apiv1.Settings {
 	return apiv1.Settings{
-		RequestTTLSeconds: x.RequestTTL,
-		RequestLimit:      x.RequestLimit,
-		RequestBytes:      x.RequestBytes,
-		UsageHours:        x.UsageHours,
-		UsageLimit:        x.UsageLimit,
-		WarnPercent:       x.WarnPercent,
-		AlarmPercent:      x.AlarmPercent,
-		OperatorAddress:   x.OperatorAddress,
-		OfflineHours:      x.OfflineHours,
-		RetentionDays:     x.RetentionDays,
-		PseudonymDays:     x.PseudonymDays,
-		MissedPerThousand: x.MissedPerThousand,
-		JobWaitMinutes:    x.JobWaitMinutes,
-		Currency:          x.Currency,
+		RequestTTLSeconds: settings.RequestTTL,
+		RequestLimit:      settings.RequestLimit,
+		RequestBytes:      settings.RequestBytes,
+		UsageHours:        settings.UsageHours,
+		UsageLimit:        settings.UsageLimit,
+		WarnPercent:       settings.WarnPercent,
+		AlarmPercent:      settings.AlarmPercent,
+		OperatorAddress:   settings.OperatorAddress,
+		OfflineHours:      settings.OfflineHours,
+		RetentionDays:     settings.RetentionDays,
+		PseudonymDays:     settings.PseudonymDays,
+		MissedPerThousand: settings.MissedPerThousand,
+		JobWaitMinutes:    settings.JobWaitMinutes,
+		Currency:          settings.Currency,
 	}
 }
 

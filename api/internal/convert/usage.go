@@ -13,63 +13,63 @@ import (
 
 // UsageReport builds the usage document for a contract and a month.
 func UsageReport(v *fsm.View, x *contracts.Contract, from, until time.Time) *signed.Usage {
-	page := &signed.Usage{
+	report := &signed.Usage{
 		Cluster:  v.ClusterID(),
 		Contract: x.Doc.ID,
 		From:     from,
 		Until:    until,
 		Products: map[string]signed.ProductUsage{},
 	}
-	page.Areas = map[string]signed.AreaUsage{}
-	for _, m := range v.Metered(x, base.MonthOf(from), until) {
-		if product, ok := m.UnitsOf(); ok {
+	report.Areas = map[string]signed.AreaUsage{}
+	for _, metered := range v.Metered(x, base.MonthOf(from), until) {
+		if product, ok := metered.UnitsOf(); ok {
 			// This row comes after that of the product's seats.
-			x := page.Products[product]
-			x.PeakUnits, x.UnitSeconds = m.Peak, m.SeatMs/1000
-			page.Products[product] = x
-		} else if m.Area {
-			page.Areas[m.Product] = signed.AreaUsage{Peak: m.Peak, Overdraft: m.Overdraft}
+			x := report.Products[product]
+			x.PeakUnits, x.UnitSeconds = metered.Peak, metered.SeatMs/1000
+			report.Products[product] = x
+		} else if metered.Area {
+			report.Areas[metered.Product] = signed.AreaUsage{Peak: metered.Peak, Overdraft: metered.Overdraft}
 		} else {
-			page.Products[m.Product] = signed.ProductUsage{
-				Peak:            m.Peak,
-				Overdraft:       m.Overdraft,
-				SeatSeconds:     m.SeatMs / 1000,
-				EarlyReturns:    m.EarlyReturns,
-				ReturnedSeconds: m.ReturnedSeconds,
-				FreedDark:       m.FreedDark,
+			report.Products[metered.Product] = signed.ProductUsage{
+				Peak:            metered.Peak,
+				Overdraft:       metered.Overdraft,
+				SeatSeconds:     metered.SeatMs / 1000,
+				EarlyReturns:    metered.EarlyReturns,
+				ReturnedSeconds: metered.ReturnedSeconds,
+				FreedDark:       metered.FreedDark,
 			}
 		}
 	}
 	productUse := func(x signed.ProductUsage) []uint64 { return []uint64{x.Overdraft, x.Peak} }
 	areaUse := func(x signed.AreaUsage) []uint64 { return []uint64{x.Overdraft, x.Peak} }
-	keepMostUsed(page.Products, signed.MaxProducts, productUse)
-	keepMostUsed(page.Areas, signed.MaxAreas, areaUse)
+	keepMostUsed(report.Products, signed.MaxProducts, productUse)
+	keepMostUsed(report.Areas, signed.MaxAreas, areaUse)
 	switch since, ok := v.DetailedSince(); {
 	case !ok || !since.Before(until):
-		page = page.Plain()
+		report = report.Plain()
 	case since.After(from):
-		page.DetailedFrom = new(since.Truncate(time.Second))
+		report.DetailedFrom = new(since.Truncate(time.Second))
 	default:
-		page.DetailedFrom = &from
+		report.DetailedFrom = &from
 	}
 	// Released verifiers reject unknown fields, so one field reports both kinds of setback.
-	for _, back := range v.ClockSetbacks().InMonth(base.MonthOf(from)) {
-		page.SetBack = new(time.UnixMilli(back.ToMs).UTC().Truncate(time.Second))
+	for _, setback := range v.ClockSetbacks().InMonth(base.MonthOf(from)) {
+		report.SetBack = new(time.UnixMilli(setback.ToMs).UTC().Truncate(time.Second))
 	}
-	if back := v.Setback(); back != nil {
-		if at := time.UnixMilli(back.WallMs).UTC().Truncate(time.Second); !at.Before(from) && at.Before(until) {
-			page.SetBack = &at
+	if setback := v.Setback(); setback != nil {
+		if at := time.UnixMilli(setback.WallMs).UTC().Truncate(time.Second); !at.Before(from) && at.Before(until) {
+			report.SetBack = &at
 		}
 	}
-	return page
+	return report
 }
 
 // keepMostUsed drops the least used lines of a usage report until verifiers accept their number.
 // Several revisions together can have more lines than one contract may have.
-func keepMostUsed[T any](lines map[string]T, most int, use func(T) []uint64) {
+func keepMostUsed[T any](lines map[string]T, maximum int, use func(T) []uint64) {
 	names := slices.Sorted(maps.Keys(lines))
 	slices.SortStableFunc(names, func(a, b string) int { return slices.Compare(use(lines[b]), use(lines[a])) })
-	for _, name := range names[min(most, len(names)):] {
+	for _, name := range names[min(maximum, len(names)):] {
 		delete(lines, name)
 	}
 }

@@ -13,15 +13,15 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-func Vendor(x *fsmpb.VendorStatus) apiv1.Vendor {
+func Vendor(status *fsmpb.VendorStatus) apiv1.Vendor {
 	return apiv1.Vendor{
-		Name:      x.GetName(),
-		Keys:      append([]string{}, x.GetKeys()...),
-		Admitted:  OptionalTime(x.GetAdmittedMs()),
-		Removed:   OptionalTime(x.GetRemovedMs()),
-		Contracts: x.GetContracts(),
-		Tokens:    x.GetTokens(),
-		Revision:  fsm.VendorRevision(x.GetName()),
+		Name:      status.GetName(),
+		Keys:      append([]string{}, status.GetKeys()...),
+		Admitted:  OptionalTime(status.GetAdmittedMs()),
+		Removed:   OptionalTime(status.GetRemovedMs()),
+		Contracts: status.GetContracts(),
+		Tokens:    status.GetTokens(),
+		Revision:  fsm.VendorRevision(status.GetName()),
 	}
 }
 
@@ -61,26 +61,26 @@ func VendorKeys(v *fsm.View, p roles.Principal) ([]apiv1.VendorKey, error) {
 	return list, nil
 }
 
-func VendorKey(k base.VendorKey) (*apiv1.VendorKey, error) {
-	text, err := signed.EncodePublicKey(k.Key)
+func VendorKey(key base.VendorKey) (*apiv1.VendorKey, error) {
+	text, err := signed.EncodePublicKey(key.Key)
 	out := &apiv1.VendorKey{
-		ID: k.ID(), Pem: string(text), State: apiv1.VendorKeyStateInForce, Name: k.Name,
-		AddedBy: k.AddedBy, AddedWith: k.AddedWith, RevokedBy: k.RevokedBy, RevokedWith: k.RevokedWith,
+		ID: key.ID(), Pem: string(text), State: apiv1.VendorKeyStateInForce, Name: key.Name,
+		AddedBy: key.AddedBy, AddedWith: key.AddedWith, RevokedBy: key.RevokedBy, RevokedWith: key.RevokedWith,
 	}
-	if x := k.SigningLimits(); x != nil {
+	if limits := key.SigningLimits(); limits != nil {
 		out.Limits = &apiv1.VendorKeyLimits{
-			Customers: x.Customers,
-			Users:     x.Users,
-			Products:  x.Products,
-			Until:     x.Until,
+			Customers: limits.Customers,
+			Users:     limits.Users,
+			Products:  limits.Products,
+			Until:     limits.Until,
 		}
 	}
-	if k.AddedWith != "" {
-		at := time.UnixMilli(k.AddedMs).UTC()
+	if key.AddedWith != "" {
+		at := time.UnixMilli(key.AddedMs).UTC()
 		out.Added = &at
 	}
-	if k.Revoked() {
-		at := time.UnixMilli(k.RevokedMs).UTC()
+	if key.Revoked() {
+		at := time.UnixMilli(key.RevokedMs).UTC()
 		out.Revoked = &at
 		out.State = apiv1.VendorKeyStateRevoked
 	}

@@ -19,9 +19,9 @@ import (
 const (
 	// refusalLogInterval is the minimum time between two log lines about refused connections.
 	refusalLogInterval = time.Minute
-	// A guest is a connection over the limits. At most maxGuests are open at once, each for at most
-	// guestTimeout.
-	maxGuests, guestTimeout = 1024, 2 * time.Second
+	// A guest is a connection over the limits. At most maxExcess are open at once, each for at most
+	// excessTimeout.
+	maxExcess, excessTimeout = 1024, 2 * time.Second
 )
 
 // Connections limits the number of open connections on a listener.
@@ -39,7 +39,7 @@ type Connections struct {
 // use it up. A connection over a limit becomes a guest, and has a moment to send one request. An
 // operator's request is served. Anyone else gets an error that names the limit.
 func (c Connections) Listen(l net.Listener) net.Listener {
-	return &boundListener{
+	return &limitedListener{
 		Listener:      l,
 		limits:        c,
 		openByAddress: make(map[netip.Prefix]int),
@@ -47,7 +47,7 @@ func (c Connections) Listen(l net.Listener) net.Listener {
 	}
 }
 
-type boundListener struct {
+type limitedListener struct {
 	net.Listener
 	limits     Connections
 	logLimiter rate.Sometimes
@@ -60,7 +60,7 @@ type boundListener struct {
 }
 
 // Accept returns the next connection.
-func (l *boundListener) Accept() (net.Conn, error) {
+func (l *limitedListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func (l *boundListener) Accept() (net.Conn, error) {
 
 // addConn counts a new connection. If there are now too many guests, it returns the oldest for the
 // caller to close.
-func (l *boundListener) addConn(c *Conn) *Conn {
+func (l *limitedListener) addConn(c *Conn) *Conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
@@ -96,8 +96,8 @@ func (l *boundListener) addConn(c *Conn) *Conn {
 		return nil
 	}
 	c.excessElement = l.excess.PushBack(c)
-	c.timer = time.AfterFunc(guestTimeout, func() { _ = c.Close() })
-	if l.excess.Len() <= min(maxGuests, l.limits.Most) {
+	c.timer = time.AfterFunc(excessTimeout, func() { _ = c.Close() })
+	if l.excess.Len() <= min(maxExcess, l.limits.Most) {
 		return nil
 	}
 	return l.excess.Front().Value.(*Conn)
@@ -106,7 +106,7 @@ func (l *boundListener) addConn(c *Conn) *Conn {
 // Conn is a connection that counts towards the limits until it is closed.
 type Conn struct {
 	net.Conn
-	listener *boundListener
+	listener *limitedListener
 	address  netip.Prefix
 	// ExceededLimit names the limit that the connection exceeded, or is empty.
 	ExceededLimit string
@@ -131,7 +131,7 @@ func (c *Conn) Release() {
 	if c.counted {
 		c.counted = false
 		l.open--
-		countDown(l.openByAddress, c.address)
+		decrement(l.openByAddress, c.address)
 	}
 	if c.excessElement != nil {
 		l.excess.Remove(c.excessElement)

@@ -12,8 +12,8 @@ const (
 	KindAddressConnections = "connections_of_address"
 )
 
-// countDown decrements a count and deletes it at zero, so that the map holds only active keys.
-func countDown[K comparable](counts map[K]int, key K) {
+// decrement decrements a count and deletes it at zero, so that the map holds only active keys.
+func decrement[K comparable](counts map[K]int, key K) {
 	counts[key]--
 	if counts[key] == 0 {
 		delete(counts, key)

@@ -16,24 +16,24 @@ type QuotaCounter struct {
 // Acquire counts a request until release is called. It fails if the total has reached most, or if the
 // customer has used up the available part of their quota (share). customer may be empty. own is the
 // customer's count before the call.
-func (x *QuotaCounter) Acquire(customer string, share, most int) (own int, taken bool) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if x.byCustomer == nil {
-		x.byCustomer = map[string]int{}
+func (q *QuotaCounter) Acquire(customer string, quota, maximum int) (running int, acquired bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.byCustomer == nil {
+		q.byCustomer = map[string]int{}
 	}
-	own = x.byCustomer[customer]
-	if x.total >= most || customer != "" && own >= contracts.ScaledQuota(share, most, x.total-own) {
-		return own, false
+	running = q.byCustomer[customer]
+	if q.total >= maximum || customer != "" && running >= contracts.ScaledQuota(quota, maximum, q.total-running) {
+		return running, false
 	}
-	x.total++
-	x.byCustomer[customer]++
-	return own, true
+	q.total++
+	q.byCustomer[customer]++
+	return running, true
 }
 
-func (x *QuotaCounter) Release(customer string) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.total--
-	countDown(x.byCustomer, customer)
+func (q *QuotaCounter) Release(customer string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.total--
+	decrement(q.byCustomer, customer)
 }

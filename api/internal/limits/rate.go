@@ -40,9 +40,9 @@ type Rates struct {
 // RateLimiter holds the token buckets for one set of Rates. It is replaced when the Rates change.
 type RateLimiter struct {
 	Rates
-	ByPrincipal  Buckets[string]
-	ByAddress    Buckets[netip.Prefix]
-	FailedLogins Buckets[netip.Prefix]
+	ByPrincipal     Buckets[string]
+	ByAddress       Buckets[netip.Prefix]
+	Unauthenticated Buckets[netip.Prefix]
 	// CustomerWrites holds the customers' quotas of writes. A bucket starts full, and proposeWithin sets its
 	// rate.
 	CustomerWrites Buckets[string]
@@ -50,11 +50,11 @@ type RateLimiter struct {
 
 func NewRateLimiter(r Rates) *RateLimiter {
 	return &RateLimiter{
-		Rates:          r,
-		ByPrincipal:    Buckets[string]{rate: r.Principal},
-		ByAddress:      Buckets[netip.Prefix]{rate: r.Address},
-		FailedLogins:   Buckets[netip.Prefix]{rate: r.Unknown},
-		CustomerWrites: Buckets[string]{rate: Rate{1, math.MaxInt32}},
+		Rates:           r,
+		ByPrincipal:     Buckets[string]{rate: r.Principal},
+		ByAddress:       Buckets[netip.Prefix]{rate: r.Address},
+		Unauthenticated: Buckets[netip.Prefix]{rate: r.Unknown},
+		CustomerWrites:  Buckets[string]{rate: Rate{1, math.MaxInt32}},
 	}
 }
 

@@ -52,8 +52,8 @@ func (w *WaitCounter) Acquire(r WaitRequest) (release func(), p *problems.Proble
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.total--
-		countDown(w.principals, r.Sender)
-		countDown(w.addresses, r.Address)
+		decrement(w.principals, r.Sender)
+		decrement(w.addresses, r.Address)
 	}, nil
 }
 

@@ -32,12 +32,12 @@ func Forbidden(p roles.Principal, reason string) *Problem {
 
 // WithChallenge returns the problem for an error about an OpenID Connect token.
 func WithChallenge(err error) *Problem {
-	refused := From(err)
-	switch refused.Code {
+	p := From(err)
+	switch p.Code {
 	case apiv1.CodeUnauthorized:
-		refused.Challenge = ChallengeInvalid
+		p.Challenge = ChallengeInvalid
 	case apiv1.CodeForbidden:
-		refused.Challenge = ChallengeScope
+		p.Challenge = ChallengeScope
 	}
-	return refused
+	return p
 }

@@ -59,11 +59,11 @@ func withIsolation(p *Problem, err error) *Problem {
 
 // isolationOf returns for how long the node has been isolated, or 0 if the error has another reason.
 func isolationOf(err error) (site string, since time.Duration) {
-	var cut interface {
+	var isolated interface {
 		Alone() (site string, since time.Duration)
 	}
-	if errors.As(err, &cut) {
-		return cut.Alone()
+	if errors.As(err, &isolated) {
+		return isolated.Alone()
 	}
 	return "", 0
 }

@@ -22,9 +22,9 @@ func Normalised(check func(field, name string) error) func(field, text string) e
 }
 
 // NumberUpTo returns a check for a whole number from 1 to most.
-func NumberUpTo(most uint64) Check {
+func NumberUpTo(maximum uint64) Check {
 	return func(field, text string) error {
-		if _, err := ParseUint(text, 1, most); err != nil {
+		if _, err := ParseUint(text, 1, maximum); err != nil {
 			return errors.New(field + ": " + err.Error())
 		}
 		return nil
@@ -100,12 +100,12 @@ func CheckWord(field, text string) error {
 	return nil
 }
 
-// maxWords bounds a list of words with commas, in bytes.
-const maxWords = 1000
+// maxWordListBytes bounds a list of words with commas, in bytes.
+const maxWordListBytes = 1000
 
 func CheckWords(field, text string) error {
-	if len(text) > maxWords {
-		return fmt.Errorf("%s: %d bytes exceed the limit of %d", field, len(text), maxWords)
+	if len(text) > maxWordListBytes {
+		return fmt.Errorf("%s: %d bytes exceed the limit of %d", field, len(text), maxWordListBytes)
 	}
 	for word := range strings.SplitSeq(text, ",") {
 		if err := CheckWord(field, word); err != nil {

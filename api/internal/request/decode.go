@@ -72,14 +72,14 @@ func CheckMediaType(r *http.Request, want ...string) error {
 		return nil
 	}
 	kind, params, err := mime.ParseMediaType(types[0])
-	if err != nil || !slices.Contains(want, kind) || !plainCharset(params) {
+	if err != nil || !slices.Contains(want, kind) || !isPlainUTF8(params) {
 		return problems.Newf(apiv1.CodeUnsupportedMediaType, "The body is %.80q instead of %s.", types[0], strings.Join(want, " or "))
 	}
 	return nil
 }
 
-// plainCharset reports whether a media type has no parameter except charset=utf-8.
-func plainCharset(params map[string]string) bool {
+// isPlainUTF8 reports whether a media type has no parameter except charset=utf-8.
+func isPlainUTF8(params map[string]string) bool {
 	for name, value := range params {
 		if name != "charset" || !bytes.EqualFold([]byte(value), []byte("utf-8")) {
 			return false
@@ -190,7 +190,7 @@ func decodeObject(d *bodyDecoder, depth int) (any, error) {
 			return nil, err
 		}
 		name := token.String()
-		if _, twice := o[name]; twice {
+		if _, duplicate := o[name]; duplicate {
 			return nil, fmt.Errorf("field %.80q appears twice", name)
 		}
 		if o[name], err = decodeValue(d, depth+1); err != nil {

@@ -43,7 +43,7 @@ func (f *Form) Value(name string) (any, bool) {
 }
 
 // TextUpTo reads a required string of 1 to most bytes.
-func (f *Form) TextUpTo(name string, most int) string {
+func (f *Form) TextUpTo(name string, maximum int) string {
 	value, ok := f.Value(name)
 	text, isText := value.(string)
 	switch {
@@ -53,8 +53,8 @@ func (f *Form) TextUpTo(name string, most int) string {
 		f.Rejectf(name, "%s: it is %s instead of a string", name, TypeName(value))
 	case text == "":
 		f.Rejectf(name, "%s: it is empty", name)
-	case len(text) > most:
-		f.Rejectf(name, "%s: %d bytes exceed the limit of %d", name, len(text), most)
+	case len(text) > maximum:
+		f.Rejectf(name, "%s: %d bytes exceed the limit of %d", name, len(text), maximum)
 	}
 	return text
 }
@@ -113,43 +113,43 @@ func (f *Form) Has(name string) bool {
 }
 
 // Number reads an optional integer from least to most. It returns 0 if the field is absent.
-func (f *Form) Number(name string, least, most uint64) uint64 {
+func (f *Form) Number(name string, minimum, maximum uint64) uint64 {
 	value, ok := f.Value(name)
 	if !ok {
 		return 0
 	}
-	return f.ParseNumber(name, name, value, least, most)
+	return f.ParseNumber(name, name, value, minimum, maximum)
 }
 
 // RequiredNumber reads a required integer from 1 to most.
-func (f *Form) RequiredNumber(name string, most uint64) uint64 {
+func (f *Form) RequiredNumber(name string, maximum uint64) uint64 {
 	if !f.Has(name) {
 		f.Rejectf(name, "%s: the value is missing", name)
 		return 0
 	}
-	return f.Number(name, 1, most)
+	return f.Number(name, 1, maximum)
 }
 
 // NumberOrNil is like number, but returns nil if the field is absent. Use it where 0 is a valid value.
-func (f *Form) NumberOrNil(name string, least, most uint64) *uint64 {
+func (f *Form) NumberOrNil(name string, minimum, maximum uint64) *uint64 {
 	if !f.Has(name) {
 		return nil
 	}
-	return new(f.Number(name, least, most))
+	return new(f.Number(name, minimum, maximum))
 }
 
 // Uint32 reads an optional 32-bit integer from 1 to most.
-func (f *Form) Uint32(name string, most uint32) uint32 {
-	return uint32(f.Number(name, 1, uint64(most))) //nolint:gosec // G115: the form has checked its range
+func (f *Form) Uint32(name string, maximum uint32) uint32 {
+	return uint32(f.Number(name, 1, uint64(maximum))) //nolint:gosec // G115: the form has checked its range
 }
 
-func (f *Form) ParseNumber(field, path string, value any, least, most uint64) uint64 {
+func (f *Form) ParseNumber(field, path string, value any, minimum, maximum uint64) uint64 {
 	number, ok := value.(json.Number)
 	if !ok {
 		f.Rejectf(field, "%s: it is %s instead of a number", path, TypeName(value))
 		return 0
 	}
-	n, err := ParseUint(number.String(), least, most)
+	n, err := ParseUint(number.String(), minimum, maximum)
 	if err != nil {
 		f.Rejectf(field, "%s: %s", path, err)
 	}
@@ -158,17 +158,17 @@ func (f *Form) ParseNumber(field, path string, value any, least, most uint64) ui
 
 // ParseUint parses an integer in plain decimal notation: no sign, fraction, exponent or leading
 // zero.
-func ParseUint(text string, least, most uint64) (uint64, error) {
+func ParseUint(text string, minimum, maximum uint64) (uint64, error) {
 	n, err := strconv.ParseUint(text, 10, 64)
-	if err != nil || n < least || n > most || len(text) > 1 && text[0] == '0' {
-		return 0, fmt.Errorf("%.40q is not a whole number from %d to %d", text, least, most)
+	if err != nil || n < minimum || n > maximum || len(text) > 1 && text[0] == '0' {
+		return 0, fmt.Errorf("%.40q is not a whole number from %d to %d", text, minimum, maximum)
 	}
 	return n, nil
 }
 
 // Quantities reads a map from area to number with no fewer than least entries. It sorts the result
 // by area, so that equal requests have equal fingerprints.
-func (f *Form) Quantities(name string, least int) []*fsmpb.Quantity {
+func (f *Form) Quantities(name string, minimum int) []*fsmpb.Quantity {
 	value, ok := f.Value(name)
 	areas, isObject := value.(Object)
 	switch {
@@ -178,7 +178,7 @@ func (f *Form) Quantities(name string, least int) []*fsmpb.Quantity {
 	case !isObject:
 		f.Rejectf(name, "%s: it is %s instead of an object", name, TypeName(value))
 		return nil
-	case len(areas) < least:
+	case len(areas) < minimum:
 		f.Rejectf(name, "%s: at least one area is required", name)
 	case len(areas) > signed.MaxAreas:
 		f.Rejectf(name, "%s: %d areas exceed the limit of %d", name, len(areas), signed.MaxAreas)
@@ -244,9 +244,9 @@ func (f *Form) OptionalText(name string, check func(field, text string) error) s
 // Bool reads an optional boolean.
 func (f *Form) Bool(name string) bool {
 	value, ok := f.Value(name)
-	is, isBool := value.(bool)
+	result, isBool := value.(bool)
 	if ok && !isBool {
 		f.Rejectf(name, "%s: it is %s instead of a boolean", name, TypeName(value))
 	}
-	return is
+	return result
 }

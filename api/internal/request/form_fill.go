@@ -13,22 +13,22 @@ import (
 )
 
 // ProtoFieldName returns the name of the protobuf field that stores a noun's field.
-func ProtoFieldName(x *noun.Field) string {
-	if x.Kind == noun.KindTime {
-		return x.Name + "_ms"
+func ProtoFieldName(field *noun.Field) string {
+	if field.Kind == noun.KindTime {
+		return field.Name + "_ms"
 	}
-	return x.Name
+	return field.Name
 }
 
 // Fill reads a noun's fields from the body into a command. Absent fields stay unset.
 func (f *Form) Fill(fields noun.Fields, into proto.Message) {
 	for i := range fields {
-		switch x := &fields[i]; {
-		case x.Name == "size" && f.leavesSizeToContracts():
-		case f.Has(x.Name):
-			f.fillField(x, into.ProtoReflect())
-		case x.Required:
-			f.Rejectf(x.Name, "%s: the value is missing", x.Name)
+		switch field := &fields[i]; {
+		case field.Name == "size" && f.leavesSizeToContracts():
+		case f.Has(field.Name):
+			f.fillField(field, into.ProtoReflect())
+		case field.Required:
+			f.Rejectf(field.Name, "%s: the value is missing", field.Name)
 		}
 	}
 }
@@ -43,74 +43,74 @@ func (f *Form) leavesSizeToContracts() bool {
 	return !given || fmt.Sprint(size) == "0"
 }
 
-func (f *Form) fillField(x *noun.Field, m protoreflect.Message) {
-	d := m.Descriptor().Fields().ByName(protoreflect.Name(ProtoFieldName(x)))
-	switch x.Kind {
+func (f *Form) fillField(field *noun.Field, message protoreflect.Message) {
+	descriptor := message.Descriptor().Fields().ByName(protoreflect.Name(ProtoFieldName(field)))
+	switch field.Kind {
 	case noun.KindBool:
-		m.Set(d, protoreflect.ValueOfBool(f.Bool(x.Name)))
+		message.Set(descriptor, protoreflect.ValueOfBool(f.Bool(field.Name)))
 	case noun.KindNumber:
-		n := f.Number(x.Name, x.Min, x.Max)
-		if d.Kind() == protoreflect.Uint32Kind {
-			m.Set(d, protoreflect.ValueOfUint32(uint32(n))) //nolint:gosec // G115: at most x.Max, which fits the field
+		n := f.Number(field.Name, field.Min, field.Max)
+		if descriptor.Kind() == protoreflect.Uint32Kind {
+			message.Set(descriptor, protoreflect.ValueOfUint32(uint32(n))) //nolint:gosec // G115: at most x.Max, which fits the field
 			return
 		}
-		m.Set(d, protoreflect.ValueOfUint64(n))
+		message.Set(descriptor, protoreflect.ValueOfUint64(n))
 	case noun.KindTime:
-		m.Set(d, protoreflect.ValueOfInt64(f.EndMillis(x.Name)))
+		message.Set(descriptor, protoreflect.ValueOfInt64(f.EndMillis(field.Name)))
 	case noun.KindObject:
-		f.Object(x.Name, func(inner *Form) { inner.Fill(x.Fields, m.Mutable(d).Message().Interface()) })
+		f.Object(field.Name, func(inner *Form) { inner.Fill(field.Fields, message.Mutable(descriptor).Message().Interface()) })
 	case noun.KindList, noun.KindMap:
-		f.fillList(x, m.Mutable(d).List())
+		f.fillList(field, message.Mutable(descriptor).List())
 	default:
 		text := ""
 		read := f.Text
-		if x.Kind == noun.KindNote {
+		if field.Kind == noun.KindNote {
 			read = f.Note
 		}
 		// If the schema allows an empty string, it clears the field.
-		if x.Min > 0 || f.Fields[x.Name] != "" {
-			text = read(x.Name, x.Check)
+		if field.Min > 0 || f.Fields[field.Name] != "" {
+			text = read(field.Name, field.Check)
 		}
-		m.Set(d, protoreflect.ValueOfString(text))
+		message.Set(descriptor, protoreflect.ValueOfString(text))
 	}
 }
 
 // fillList reads a list or a map. The state stores a map as a list of named items.
-func (f *Form) fillList(x *noun.Field, list protoreflect.List) {
-	most := int(x.Max) //nolint:gosec // G115: a small number of the document
+func (f *Form) fillList(field *noun.Field, list protoreflect.List) {
+	maximum := int(field.Max) //nolint:gosec // G115: a small number of the document
 	switch {
-	case x.Kind == noun.KindMap && x.Of.Kind == noun.KindNumber:
-		for _, q := range f.Quantities(x.Name, int(x.Min)) { //nolint:gosec // G115: as above
-			if q.N > x.Of.Max {
-				f.Rejectf(x.Name, "%s.%s: %d exceeds the limit of %d", x.Name, q.Name, q.N, x.Of.Max)
+	case field.Kind == noun.KindMap && field.Of.Kind == noun.KindNumber:
+		for _, q := range f.Quantities(field.Name, int(field.Min)) { //nolint:gosec // G115: as above
+			if q.N > field.Of.Max {
+				f.Rejectf(field.Name, "%s.%s: %d exceeds the limit of %d", field.Name, q.Name, q.N, field.Of.Max)
 			}
 			list.Append(protoreflect.ValueOfMessage(q.ProtoReflect()))
 		}
-	case x.Kind == noun.KindMap && x.Of.Kind == noun.KindNote:
-		f.Object(x.Name, func(inner *Form) {
-			if len(inner.Fields) > most {
-				inner.Rejectf(x.Name, "%d entries exceed the limit of %d", len(inner.Fields), most)
+	case field.Kind == noun.KindMap && field.Of.Kind == noun.KindNote:
+		f.Object(field.Name, func(inner *Form) {
+			if len(inner.Fields) > maximum {
+				inner.Rejectf(field.Name, "%d entries exceed the limit of %d", len(inner.Fields), maximum)
 			}
 			for _, name := range slices.Sorted(maps.Keys(inner.Fields)) {
-				value := &fsmpb.SeatValue{Name: name, Value: inner.Text(name, x.Of.Check)}
+				value := &fsmpb.SeatValue{Name: name, Value: inner.Text(name, field.Of.Check)}
 				list.Append(protoreflect.ValueOfMessage(value.ProtoReflect()))
 			}
 		})
-	case x.Kind == noun.KindMap:
-		f.readObjectMap(x.Name, most, func(name string, inner *Form) {
+	case field.Kind == noun.KindMap:
+		f.readObjectMap(field.Name, maximum, func(name string, inner *Form) {
 			item := list.AppendMutable().Message()
 			item.Set(item.Descriptor().Fields().ByName("name"), protoreflect.ValueOfString(name))
-			inner.Fill(x.Of.Fields, item.Interface())
+			inner.Fill(field.Of.Fields, item.Interface())
 		})
-	case x.Of.Kind == noun.KindObject:
-		f.Array(x.Name, most, func(path string, value any) {
-			f.ParseObject(x.Name, path, value, func(inner *Form) {
+	case field.Of.Kind == noun.KindObject:
+		f.Array(field.Name, maximum, func(path string, value any) {
+			f.ParseObject(field.Name, path, value, func(inner *Form) {
 				item := list.AppendMutable().Message()
-				inner.Fill(x.Of.Fields, item.Interface())
+				inner.Fill(field.Of.Fields, item.Interface())
 			})
 		})
 	default:
-		for _, text := range f.Texts(x.Name, most, x.Of.Check) {
+		for _, text := range f.Texts(field.Name, maximum, field.Of.Check) {
 			list.Append(protoreflect.ValueOfString(text))
 		}
 	}

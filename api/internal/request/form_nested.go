@@ -32,7 +32,7 @@ func (f *Form) Object(name string, read func(*Form)) {
 
 // readObjectMap reads a required map from names to objects. It visits them in sorted order, so that equal
 // requests have equal fingerprints.
-func (f *Form) readObjectMap(name string, most int, read func(key string, inner *Form)) {
+func (f *Form) readObjectMap(name string, maximum int, read func(key string, inner *Form)) {
 	value, ok := f.Value(name)
 	all, isObject := value.(Object)
 	switch {
@@ -44,8 +44,8 @@ func (f *Form) readObjectMap(name string, most int, read func(key string, inner 
 		return
 	case len(all) == 0:
 		f.Rejectf(name, "%s: it is empty", name)
-	case len(all) > most:
-		f.Rejectf(name, "%s: %d entries exceed the limit of %d", name, len(all), most)
+	case len(all) > maximum:
+		f.Rejectf(name, "%s: %d entries exceed the limit of %d", name, len(all), maximum)
 		return
 	}
 	for _, key := range slices.Sorted(maps.Keys(all)) {
@@ -58,17 +58,17 @@ func (f *Form) readObjectMap(name string, most int, read func(key string, inner 
 }
 
 // Array reads an optional array with up to most elements, and calls read for each.
-func (f *Form) Array(name string, most int, read func(path string, value any)) {
+func (f *Form) Array(name string, maximum int, read func(path string, value any)) {
 	value, ok := f.Value(name)
 	list, isArray := value.([]any)
 	switch {
 	case !ok:
 	case !isArray:
 		f.Rejectf(name, "%s: it is %s instead of an array", name, TypeName(value))
-	case len(list) > most:
-		f.Rejectf(name, "%s: %d entries exceed the limit of %d", name, len(list), most)
+	case len(list) > maximum:
+		f.Rejectf(name, "%s: %d entries exceed the limit of %d", name, len(list), maximum)
 	}
-	if !isArray || len(list) > most {
+	if !isArray || len(list) > maximum {
 		return
 	}
 	for i, item := range list {
@@ -77,8 +77,8 @@ func (f *Form) Array(name string, most int, read func(path string, value any)) {
 }
 
 // Texts reads an optional array of strings.
-func (f *Form) Texts(name string, most int, check func(field, text string) error) (list []string) {
-	f.Array(name, most, func(path string, value any) {
+func (f *Form) Texts(name string, maximum int, check func(field, text string) error) (list []string) {
+	f.Array(name, maximum, func(path string, value any) {
 		text, isText := value.(string)
 		if !isText {
 			f.Rejectf(name, "%s: it is %s instead of a string", path, TypeName(value))

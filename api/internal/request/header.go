@@ -43,18 +43,18 @@ func IdempotencyKey(h http.Header) (string, error) {
 // IfMatch returns the revision in the If-Match header (RFC 9110), or 0 for any revision. It rejects
 // the header on routes that don't support it, because ignoring it would make a conditional change
 // unconditional.
-func IfMatch(h http.Header, has bool) (uint64, error) {
+func IfMatch(h http.Header, supported bool) (uint64, error) {
 	tags := h["If-Match"]
-	refused := func(why string) (uint64, error) {
+	reject := func(why string) (uint64, error) {
 		return 0, MalformedField("If-Match", "If-Match: "+why)
 	}
 	switch {
 	case len(tags) == 0:
 		return 0, nil
-	case !has:
-		return refused("this route doesn't support the header")
+	case !supported:
+		return reject("this route doesn't support the header")
 	case len(tags) > 1:
-		return refused("it appears " + strconv.Itoa(len(tags)) + " times")
+		return reject("it appears " + strconv.Itoa(len(tags)) + " times")
 	case tags[0] == "*":
 		return 0, nil
 	}
@@ -62,7 +62,7 @@ func IfMatch(h http.Header, has bool) (uint64, error) {
 	digits, closed := strings.CutSuffix(digits, `"`)
 	n, err := ParseUint(digits, 1, MaxID)
 	if !opened || !closed || err != nil {
-		return refused(strconv.QuoteToASCII(ClipInput(tags[0])) +
+		return reject(strconv.QuoteToASCII(ClipInput(tags[0])) +
 			` is not a single entity tag from an earlier read, such as "1742"`)
 	}
 	return n, nil

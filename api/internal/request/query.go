@@ -14,8 +14,8 @@ const MaxWait = 60 * time.Second
 
 // Default and maximum page size of lists.
 const (
-	defaultLimit = 100
-	MaxPageSize  = 1000
+	defaultPageSize = 100
+	MaxPageSize     = 1000
 )
 
 // Query reads a request's query parameters and collects their faults.
@@ -53,11 +53,11 @@ func (q *Query) Reject(name, text string) {
 	q.faults = append(q.faults, Fault{name, text})
 }
 
-func (q *Query) Number(name string, least, most, absent uint64) uint64 {
+func (q *Query) Number(name string, minimum, maximum, fallback uint64) uint64 {
 	if !q.Values.Has(name) {
-		return absent
+		return fallback
 	}
-	n, err := ParseUint(q.Values.Get(name), least, most)
+	n, err := ParseUint(q.Values.Get(name), minimum, maximum)
 	if err != nil {
 		q.Reject(name, name+": "+err.Error())
 	}
@@ -65,8 +65,8 @@ func (q *Query) Number(name string, least, most, absent uint64) uint64 {
 }
 
 // Uint32 reads an optional 32-bit integer from 1 to most. It returns 0 if the parameter is absent.
-func (q *Query) Uint32(name string, most uint32) uint32 {
-	return uint32(q.Number(name, 1, uint64(most), 0)) //nolint:gosec // G115: the maximum is a uint32
+func (q *Query) Uint32(name string, maximum uint32) uint32 {
+	return uint32(q.Number(name, 1, uint64(maximum), 0)) //nolint:gosec // G115: the maximum is a uint32
 }
 
 // Text reads a string and validates it with check. It returns "" if the parameter is absent.
@@ -90,8 +90,8 @@ func (q *Query) RequiredText(name string, check func(field, text string) error) 
 }
 
 // Time reads an optional RFC 3339 time. For "to", it treats never like an absent parameter.
-func (q *Query) Time(name string, absent time.Time) time.Time {
-	at := absent
+func (q *Query) Time(name string, fallback time.Time) time.Time {
+	at := fallback
 	q.Text(name, func(field, text string) (err error) {
 		if name != "to" || text != never {
 			at, err = parseTime(field, text)
@@ -103,12 +103,12 @@ func (q *Query) Time(name string, absent time.Time) time.Time {
 
 // PageSize reads the page size.
 func (q *Query) PageSize() int {
-	return int(q.Number("limit", 1, MaxPageSize, defaultLimit)) //nolint:gosec // G115: at most MaxPageSize
+	return int(q.Number("limit", 1, MaxPageSize, defaultPageSize)) //nolint:gosec // G115: at most MaxPageSize
 }
 
 // Seconds reads a duration in seconds, up to MaxWait.
-func (q *Query) Seconds(name string, least, absent uint64) time.Duration {
-	n := q.Number(name, least, uint64(MaxWait/time.Second), absent)
+func (q *Query) Seconds(name string, minimum, fallback uint64) time.Duration {
+	n := q.Number(name, minimum, uint64(MaxWait/time.Second), fallback)
 	return time.Duration(n) * time.Second //nolint:gosec // G115: at most MaxWait
 }
 

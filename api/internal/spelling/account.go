@@ -14,7 +14,7 @@ import (
 func AccountName(v *fsm.View, serial uint64, name string) string {
 	if spellings := names.Spellings(name); len(spellings) > 1 {
 		for _, spelled := range spellings {
-			if a, refused := v.Account(serial, spelled); refused == nil {
+			if a, refusal := v.Account(serial, spelled); refusal == nil {
 				return a.Name
 			}
 		}
@@ -25,7 +25,7 @@ func AccountName(v *fsm.View, serial uint64, name string) string {
 // AreaMatcher returns a function that maps a typed area name to the contract's spelling. If contract is
 // empty, it uses the instance's contract. Case is ignored, unless two areas differ only in case.
 func AreaMatcher(v *fsm.View, contract string, serial uint64) func(typed string) string {
-	if i, refused := v.Instance(serial); contract == "" && refused == nil {
+	if i, refusal := v.Instance(serial); contract == "" && refusal == nil {
 		contract = i.Contract
 	}
 	group := v.GroupOf(contract)
@@ -34,19 +34,19 @@ func AreaMatcher(v *fsm.View, contract string, serial uint64) func(typed string)
 	}
 	users := group.Users(v.Clock())
 	return func(typed string) string {
-		meant := typed
+		intended := typed
 		for _, area := range users {
 			switch {
 			case area.Name == typed:
 				return typed
 			case !strings.EqualFold(area.Name, typed):
-			case meant != typed:
+			case intended != typed:
 				return typed
 			default:
-				meant = area.Name
+				intended = area.Name
 			}
 		}
-		return meant
+		return intended
 	}
 }
 
@@ -54,7 +54,7 @@ func AreaMatcher(v *fsm.View, contract string, serial uint64) func(typed string)
 // one.
 func AccountsOf(v *fsm.View, serial uint64, name string) (list []*accounts.Account) {
 	for _, spelled := range names.Spellings(name) {
-		if a, refused := v.Account(serial, spelled); refused == nil {
+		if a, refusal := v.Account(serial, spelled); refusal == nil {
 			list = append(list, a)
 		}
 	}

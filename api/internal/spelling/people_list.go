@@ -18,7 +18,7 @@ func ParsePeopleLists(v *fsm.View, body *fsmpb.Body) error {
 	var faults []request.Fault
 	for _, put := range request.PoolsPutBy(body) {
 		var before proto.Message
-		if old, refused := v.Pool(put.Pool.GetName()); refused == nil {
+		if old, refusal := v.Pool(put.Pool.GetName()); refusal == nil {
 			before = old.Pool.Pool
 		}
 		faults = append(faults, readPeopleLists(put.Pool, before)...)
@@ -26,7 +26,7 @@ func ParsePeopleLists(v *fsm.View, body *fsmpb.Body) error {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_ChangeGroup:
 		var before proto.Message
-		if old, refused := v.Of(k.ChangeGroup.Customer).Group(k.ChangeGroup.Group); refused == nil {
+		if old, refusal := v.Of(k.ChangeGroup.Customer).Group(k.ChangeGroup.Group); refusal == nil {
 			before = old.Members
 		}
 		faults = readPeopleLists(k.ChangeGroup, before)

@@ -12,124 +12,124 @@ import (
 
 // speller rewrites the names in a command, with one function for each kind of name.
 type speller struct {
-	person  func(name string) string
-	account func(serial uint64, name string) string
-	areas   func(contract string, serial uint64) func(name string) string
-	ask     func(*fsmpb.Checkout)
+	person   func(name string) string
+	account  func(serial uint64, name string) string
+	areas    func(contract string, serial uint64) func(name string) string
+	checkout func(*fsmpb.Checkout)
 }
 
-func (x speller) write(body *fsmpb.Body) {
+func (s speller) rewriteCommand(body *fsmpb.Body) {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_Checkout:
-		x.ask(k.Checkout)
+		s.checkout(k.Checkout)
 	case *fsmpb.Body_Bulk:
 		for _, item := range k.Bulk.Items {
-			x.write(item)
+			s.rewriteCommand(item)
 		}
 	case *fsmpb.Body_CreateInstance:
-		x.allocation(k.CreateInstance.Contract, 0, k.CreateInstance.Allocation)
+		s.rewriteAllocation(k.CreateInstance.Contract, 0, k.CreateInstance.Allocation)
 	case *fsmpb.Body_ResizeInstance:
-		x.allocation("", k.ResizeInstance.Serial, k.ResizeInstance.Allocation)
+		s.rewriteAllocation("", k.ResizeInstance.Serial, k.ResizeInstance.Allocation)
 	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools:
-		x.pools(request.PoolsPutBy(body))
+		s.rewritePools(request.PoolsPutBy(body))
 	case *fsmpb.Body_ChangeGroup:
-		x.members(k.ChangeGroup.Add)
-		x.members(k.ChangeGroup.Remove)
+		s.rewriteMembers(k.ChangeGroup.Add)
+		s.rewriteMembers(k.ChangeGroup.Remove)
 	case *fsmpb.Body_CreateToken:
 		spellGroups(k.CreateToken.Scope.GetGroups())
 		if scope := k.CreateToken.Scope; scope.GetUser() != "" {
-			scope.User = x.person(scope.User)
+			scope.User = s.person(scope.User)
 		}
 	case *fsmpb.Body_SetResponsible:
-		k.SetResponsible.Address = x.person(k.SetResponsible.Address)
+		k.SetResponsible.Address = s.person(k.SetResponsible.Address)
 	case *fsmpb.Body_TestNotice:
-		k.TestNotice.Address = x.person(k.TestNotice.Address)
+		k.TestNotice.Address = s.person(k.TestNotice.Address)
 	case *fsmpb.Body_PutSettings:
 		if address := k.PutSettings.GetSettings().GetOperatorAddress(); address != "" {
-			k.PutSettings.Settings.OperatorAddress = proto.String(x.person(address))
+			k.PutSettings.Settings.OperatorAddress = proto.String(s.person(address))
 		}
 	default:
-		x.writeAccounts(body)
+		s.rewriteAccountCommand(body)
 	}
 }
 
-// writeAccounts rewrites the names in account commands. It skips staged lists, because clients
+// rewriteAccountCommand rewrites the names in account commands. It skips staged lists, because clients
 // refer to them by checksum. See respelled.
-func (x speller) writeAccounts(body *fsmpb.Body) {
+func (s speller) rewriteAccountCommand(body *fsmpb.Body) {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_CreateAccount:
-		k.CreateAccount.Name = x.account(k.CreateAccount.Serial, k.CreateAccount.Name)
-		k.CreateAccount.Area = x.areas("", k.CreateAccount.Serial)(k.CreateAccount.Area)
+		k.CreateAccount.Name = s.account(k.CreateAccount.Serial, k.CreateAccount.Name)
+		k.CreateAccount.Area = s.areas("", k.CreateAccount.Serial)(k.CreateAccount.Area)
 	case *fsmpb.Body_AddReported:
-		k.AddReported.Area = x.areas("", k.AddReported.Serial)(k.AddReported.Area)
+		k.AddReported.Area = s.areas("", k.AddReported.Serial)(k.AddReported.Area)
 	case *fsmpb.Body_BlockAccount:
-		k.BlockAccount.Name = x.account(k.BlockAccount.Serial, k.BlockAccount.Name)
+		k.BlockAccount.Name = s.account(k.BlockAccount.Serial, k.BlockAccount.Name)
 	case *fsmpb.Body_UnblockAccount:
-		k.UnblockAccount.Name = x.account(k.UnblockAccount.Serial, k.UnblockAccount.Name)
+		k.UnblockAccount.Name = s.account(k.UnblockAccount.Serial, k.UnblockAccount.Name)
 	case *fsmpb.Body_MoveAccount:
-		k.MoveAccount.Name = x.account(k.MoveAccount.Serial, k.MoveAccount.Name)
-		k.MoveAccount.Area = x.areas("", k.MoveAccount.Serial)(k.MoveAccount.Area)
+		k.MoveAccount.Name = s.account(k.MoveAccount.Serial, k.MoveAccount.Name)
+		k.MoveAccount.Area = s.areas("", k.MoveAccount.Serial)(k.MoveAccount.Area)
 	case *fsmpb.Body_ExemptAccount:
-		k.ExemptAccount.Name = x.account(k.ExemptAccount.Serial, k.ExemptAccount.Name)
+		k.ExemptAccount.Name = s.account(k.ExemptAccount.Serial, k.ExemptAccount.Name)
 	case *fsmpb.Body_DeleteAccount:
-		k.DeleteAccount.Name = x.account(k.DeleteAccount.Serial, k.DeleteAccount.Name)
+		k.DeleteAccount.Name = s.account(k.DeleteAccount.Serial, k.DeleteAccount.Name)
 	case *fsmpb.Body_RenameAccount:
-		k.RenameAccount.Name = x.account(k.RenameAccount.Serial, k.RenameAccount.Name)
-		k.RenameAccount.NewName = x.account(k.RenameAccount.Serial, k.RenameAccount.NewName)
+		k.RenameAccount.Name = s.account(k.RenameAccount.Serial, k.RenameAccount.Name)
+		k.RenameAccount.NewName = s.account(k.RenameAccount.Serial, k.RenameAccount.NewName)
 	case *fsmpb.Body_ImportAccounts:
-		x.list(k.ImportAccounts.Serial, k.ImportAccounts.Accounts)
+		s.rewriteAccountList(k.ImportAccounts.Serial, k.ImportAccounts.Accounts)
 	case *fsmpb.Body_SyncAccounts:
-		x.list(k.SyncAccounts.Serial, k.SyncAccounts.Accounts)
-		find := x.areas("", k.SyncAccounts.Serial)
+		s.rewriteAccountList(k.SyncAccounts.Serial, k.SyncAccounts.Accounts)
+		find := s.areas("", k.SyncAccounts.Serial)
 		for i, area := range k.SyncAccounts.Areas {
 			k.SyncAccounts.Areas[i] = find(area)
 		}
 	}
 }
 
-func (x speller) list(serial uint64, list []*fsmpb.ListedAccount) {
-	find := x.areas("", serial)
+func (s speller) rewriteAccountList(serial uint64, list []*fsmpb.ListedAccount) {
+	find := s.areas("", serial)
 	for _, a := range list {
-		a.Name = x.account(serial, a.Name)
+		a.Name = s.account(serial, a.Name)
 		a.Area = find(a.Area)
 	}
 }
 
-func (x speller) allocation(contract string, serial uint64, list []*fsmpb.Quantity) {
-	find := x.areas(contract, serial)
+func (s speller) rewriteAllocation(contract string, serial uint64, list []*fsmpb.Quantity) {
+	find := s.areas(contract, serial)
 	for _, q := range list {
 		q.Name = find(q.Name)
 	}
 }
 
-func (x speller) pool(p *fsmpb.Pool) {
-	x.restriction(p.GetRestriction())
+func (s speller) rewritePool(p *fsmpb.Pool) {
+	s.rewriteRestriction(p.GetRestriction())
 	for _, product := range p.GetProducts() {
-		x.restriction(product.Restriction)
-		x.restriction(product.BorrowRestriction)
+		s.rewriteRestriction(product.Restriction)
+		s.rewriteRestriction(product.BorrowRestriction)
 		for _, r := range product.Reservations {
-			x.each(r.Users, r.Domains)
+			s.rewritePeople(r.Users, r.Domains)
 			spellGroups(r.Groups)
 			spellMachines(r.Machines)
 		}
 	}
 	for _, limit := range p.GetLimits() {
-		x.each(limit.Users, limit.Domains)
+		s.rewritePeople(limit.Users, limit.Domains)
 		spellGroups(limit.Groups)
 		spellMachines(limit.Machines)
 	}
 }
 
-func (x speller) restriction(r *fsmpb.Restriction) {
-	x.each(r.GetIncludeEmails(), r.GetExcludeEmails())
-	x.each(r.GetIncludeDomains(), r.GetExcludeDomains())
-	x.each(r.GetIncludeUsers(), r.GetExcludeUsers())
+func (s speller) rewriteRestriction(r *fsmpb.Restriction) {
+	s.rewritePeople(r.GetIncludeEmails(), r.GetExcludeEmails())
+	s.rewritePeople(r.GetIncludeDomains(), r.GetExcludeDomains())
+	s.rewritePeople(r.GetIncludeUsers(), r.GetExcludeUsers())
 	spellGroups(r.GetIncludeGroups(), r.GetExcludeGroups())
 	spellMachines(r.GetIncludeMachines(), r.GetExcludeMachines())
 }
 
 // spellGroups folds the capitals and accents that the state machine can't, as in the names of people.
-func spellGroups(lists ...[]string) { speller{person: names.Person}.each(lists...) }
+func spellGroups(lists ...[]string) { speller{person: names.Person}.rewritePeople(lists...) }
 
 // spellMachines gives machines their one spelling. The domain of a pattern stays, even a local one.
 func spellMachines(lists ...[]string) {
@@ -143,21 +143,21 @@ func spellMachines(lists ...[]string) {
 	}
 }
 
-func (x speller) each(lists ...[]string) {
+func (s speller) rewritePeople(lists ...[]string) {
 	for _, list := range lists {
 		for i := range list {
-			list[i] = x.person(list[i])
+			list[i] = s.person(list[i])
 		}
 	}
 }
 
-func (x speller) pools(puts []*fsmpb.PutPool) {
+func (s speller) rewritePools(puts []*fsmpb.PutPool) {
 	for _, put := range puts {
-		x.pool(put.Pool)
+		s.rewritePool(put.Pool)
 	}
 }
 
-func (x speller) members(m *fsmpb.Members) {
-	x.each(m.GetUsers())
+func (s speller) rewriteMembers(m *fsmpb.Members) {
+	s.rewritePeople(m.GetUsers())
 	spellMachines(m.GetMachines())
 }

@@ -45,23 +45,23 @@ func NormaliseCommand(v *fsm.View, body *fsmpb.Body) {
 		// No pool follows its contracts yet, and saying so must not prevent a rollback.
 		p.Follow = nil
 	}
-	forState(v).write(body)
+	newStateSpeller(v).rewriteCommand(body)
 }
 
-// forState returns a speller that spells names as the state stores them.
-func forState(v *fsm.View) speller {
+// newStateSpeller returns a speller that spells names as the state stores them.
+func newStateSpeller(v *fsm.View) speller {
 	return speller{
 		names.Person,
 		func(serial uint64, name string) string { return AccountName(v, serial, name) },
 		func(contract string, serial uint64) func(string) string {
 			return AreaMatcher(v, contract, serial)
 		},
-		func(ask *fsmpb.Checkout) { NormaliseCheckout(v, ask) },
+		func(checkout *fsmpb.Checkout) { NormaliseCheckout(v, checkout) },
 	}
 }
 
 // Canonicalise rewrites the names in a command so that two spellings of one request become equal.
-func Canonicalise(body *fsmpb.Body) { canonicalSpeller.write(body) }
+func Canonicalise(body *fsmpb.Body) { canonicalSpeller.rewriteCommand(body) }
 
 // canonicalSpeller maps all spellings of a person's or machine's name to one key, so that commands can be
 // compared.

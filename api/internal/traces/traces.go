@@ -44,103 +44,103 @@ type Search struct {
 	buffer  []byte
 }
 
-// Run searches the state, and the audit files in dir up to the view's last row. If goOn
+// Run searches the state, and the audit files in dir up to the view's last row. If keepGoing
 // returns false, it stops with what it has found.
-func (t *Search) Run(dir string, spellings []string, goOn func() bool) error {
-	v := t.View
-	t.Spellings = slices.Clone(spellings)
-	t.hostCounts = map[string]int{}
+func (s *Search) Run(dir string, spellings []string, keepGoing func() bool) error {
+	v := s.View
+	s.Spellings = slices.Clone(spellings)
+	s.hostCounts = map[string]int{}
 	for _, name := range v.FormerNames(spellings) {
-		t.addFormerName(name)
+		s.addFormerName(name)
 	}
 	last, _, _ := v.Chain()
 	for {
-		known := len(t.Spellings)
-		going := true
-		err := auditdir.Walk(dir, 0, func(w *trail.Write, _ *auditfile.Hash) bool {
-			t.examineEntry(w)
-			t.LastSeq = w.Seq
-			going = goOn()
-			return going && w.Seq < last
+		known := len(s.Spellings)
+		running := true
+		err := auditdir.Walk(dir, 0, func(entry *trail.Write, _ *auditfile.Hash) bool {
+			s.examineEntry(entry)
+			s.LastSeq = entry.Seq
+			running = keepGoing()
+			return running && entry.Seq < last
 		})
-		if going {
-			t.LastSeq = last
+		if running {
+			s.LastSeq = last
 		}
 		// A name that turned up on the way has earlier rows.
-		if err != nil || !going || len(t.Spellings) == known {
+		if err != nil || !running || len(s.Spellings) == known {
 			return err
 		}
-		clear(t.hostCounts)
+		clear(s.hostCounts)
 	}
 }
 
-func (t *Search) IsPerson(name string) bool {
-	return slices.Contains(t.Spellings, names.LowerASCII(name))
+func (s *Search) IsPerson(name string) bool {
+	return slices.Contains(s.Spellings, names.LowerASCII(name))
 }
 
-func (t *Search) addFormerName(name string) {
+func (s *Search) addFormerName(name string) {
 	name = names.LowerASCII(name)
 	switch {
-	case t.IsPerson(name), slices.Contains(t.ReusedNames, name), base.IsErased(name):
-	case t.View.HasAccount(name) || 3*(len(t.Spellings)+len(names.Spellings(name))) > t.View.MostMarks():
-		t.ReusedNames = append(t.ReusedNames, name)
+	case s.IsPerson(name), slices.Contains(s.ReusedNames, name), base.IsErased(name):
+	case s.View.HasAccount(name) || 3*(len(s.Spellings)+len(names.Spellings(name))) > s.View.MostMarks():
+		s.ReusedNames = append(s.ReusedNames, name)
 	default:
-		t.Spellings = append(t.Spellings, names.Spellings(name)...)
-		t.FormerNames = append(t.FormerNames, name)
+		s.Spellings = append(s.Spellings, names.Spellings(name)...)
+		s.FormerNames = append(s.FormerNames, name)
 	}
 }
 
 // MayMention reports whether a row has a name or machine among its bytes. That is much faster than
 // decoding the row.
-func (t *Search) MayMention(w *trail.Write) bool {
-	t.buffer = append(append(t.buffer[:0], w.Body()...), w.Outcome()...)
-	for i, c := range t.buffer {
+func (s *Search) MayMention(entry *trail.Write) bool {
+	s.buffer = append(append(s.buffer[:0], entry.Body()...), entry.Outcome()...)
+	for i, c := range s.buffer {
 		if 'A' <= c && c <= 'Z' {
-			t.buffer[i] = c + 'a' - 'A'
+			s.buffer[i] = c + 'a' - 'A'
 		}
 	}
-	has := func(text string) bool { return bytes.Contains(t.buffer, []byte(text)) }
-	for machine := range t.hostCounts {
+	has := func(text string) bool { return bytes.Contains(s.buffer, []byte(text)) }
+	for machine := range s.hostCounts {
 		if has(machine) {
 			return true
 		}
 	}
-	return slices.ContainsFunc(t.Spellings, has)
+	return slices.ContainsFunc(s.Spellings, has)
 }
 
-func (t *Search) examineEntry(w *trail.Write) {
-	if !t.MayMention(w) {
+func (s *Search) examineEntry(entry *trail.Write) {
+	if !s.MayMention(entry) {
 		return
 	}
-	if t.Observer != nil {
-		t.Observer.EraseRow(w)
+	if s.Observer != nil {
+		s.Observer.EraseRow(entry)
 	}
-	w = w.Within(t.Belongings)
-	if w == nil {
+	entry = entry.Within(s.Belongings)
+	if entry == nil {
 		return
 	}
-	certificate, certified := strings.CutPrefix(w.Actor(), "cert-")
-	list, _ := subject.Decisions(w) // a row that can't be read tells nothing
-	for _, d := range list {
-		if t.IsPerson(d.Outcome.ActorName) || certified && t.IsPerson(certificate) {
-			t.actors = addTrace(t.actors, w.Actor(), maxTraces)
+	certificate, certified := strings.CutPrefix(entry.Actor(), "cert-")
+	list, _ := subject.Decisions(entry) // a row that can't be read tells nothing
+	for _, decision := range list {
+		if s.IsPerson(decision.Outcome.ActorName) || certified && s.IsPerson(certificate) {
+			s.actors = addTrace(s.actors, entry.Actor(), maxTraces)
 		}
-		if r := d.Body.GetRevoke(); r.GetReason() != "" {
-			t.leases = addTrace(t.leases, r.Lease, seats.MaxEndings)
+		if r := decision.Body.GetRevoke(); r.GetReason() != "" {
+			s.leases = addTrace(s.leases, r.Lease, seats.MaxEndings)
 		}
-		for _, r := range subject.Renames(d) {
-			if t.IsPerson(r.NewName) {
-				t.addFormerName(r.Name)
+		for _, r := range subject.Renames(decision) {
+			if s.IsPerson(r.NewName) {
+				s.addFormerName(r.Name)
 			}
 		}
-		if ask := seats.AskOf(d.Body, d.Outcome); ask.GetClient() != "" {
-			t.countHost(names.LowerASCII(ask.Client), t.IsPerson(ask.User))
+		if checkout := seats.AskOf(decision.Body, decision.Outcome); checkout.GetClient() != "" {
+			s.countHost(names.LowerASCII(checkout.Client), s.IsPerson(checkout.User))
 		}
 	}
 }
 
-func addTrace[T comparable](list []T, x T, most int) []T {
-	if len(list) >= most || slices.Contains(list, x) {
+func addTrace[T comparable](list []T, x T, maximum int) []T {
+	if len(list) >= maximum || slices.Contains(list, x) {
 		return list
 	}
 	return append(list, x)
@@ -148,33 +148,33 @@ func addTrace[T comparable](list []T, x T, most int) []T {
 
 // CompleteBelongings adds the leases, actors and deliveries that the search found to a customer's belongings,
 // which may be nil.
-func (t *Search) CompleteBelongings(b *fsmpb.Belongings) *fsmpb.Belongings {
-	if b == nil {
+func (s *Search) CompleteBelongings(belongings *fsmpb.Belongings) *fsmpb.Belongings {
+	if belongings == nil {
 		return nil
 	}
-	b.Leases = t.leases
-	b.Actors = trail.WordMarks(t.actors)
-	for _, m := range t.View.About(trail.EraserWithin(b, t.Spellings, t.Words())) {
+	belongings.Leases = s.leases
+	belongings.Actors = trail.WordMarks(s.actors)
+	for _, m := range s.View.About(trail.EraserWithin(belongings, s.Spellings, s.Words())) {
 		if d, ok := m.(*fsmpb.DeliveryRecord); ok {
-			b.Deliveries = append(b.Deliveries, d.Id)
+			belongings.Deliveries = append(belongings.Deliveries, d.Id)
 		}
 	}
-	return b
+	return belongings
 }
 
-func (t *Search) countHost(machine string, own bool) {
-	switch _, known := t.hostCounts[machine]; {
-	case own && (known || len(t.hostCounts) < maxTraces):
-		t.hostCounts[machine]++
+func (s *Search) countHost(machine string, own bool) {
+	switch _, known := s.hostCounts[machine]; {
+	case own && (known || len(s.hostCounts) < maxTraces):
+		s.hostCounts[machine]++
 	case known:
-		t.hostCounts[machine]--
+		s.hostCounts[machine]--
 	}
 }
 
 // Hosts leaves out a machine that others have used more, such as a terminal server.
-func (t *Search) Hosts() (list []string) {
-	for _, machine := range slices.Sorted(maps.Keys(t.hostCounts)) {
-		if t.hostCounts[machine] < 0 {
+func (s *Search) Hosts() (list []string) {
+	for _, machine := range slices.Sorted(maps.Keys(s.hostCounts)) {
+		if s.hostCounts[machine] < 0 {
 			continue
 		}
 		list = append(list, machine)
@@ -189,15 +189,15 @@ func (t *Search) Hosts() (list []string) {
 
 // TokenNames returns the names of the tokens that are for the person or called after them. It leaves
 // out a name such as "laptop" that somebody else's token has, too.
-func (t *Search) TokenNames() (list []string) {
-	parts := strings.NewReplacer("_", "-", ".", "-")
+func (s *Search) TokenNames() (list []string) {
+	separators := strings.NewReplacer("_", "-", ".", "-")
 	others := map[string]bool{}
-	for _, x := range t.View.TokensEver() {
-		name := names.LowerASCII(x.Name)
-		calledAfter := func(person string) bool {
-			return strings.Contains("-"+parts.Replace(name)+"-", "-"+parts.Replace(person)+"-")
+	for _, token := range s.View.TokensEver() {
+		name := names.LowerASCII(token.Name)
+		isNamedAfter := func(person string) bool {
+			return strings.Contains("-"+separators.Replace(name)+"-", "-"+separators.Replace(person)+"-")
 		}
-		if t.IsPerson(x.Scope.User) || x.Scope.User == "" && slices.ContainsFunc(t.Spellings, calledAfter) {
+		if s.IsPerson(token.Scope.User) || token.Scope.User == "" && slices.ContainsFunc(s.Spellings, isNamedAfter) {
 			list = append(list, name)
 		} else {
 			others[name] = true
@@ -208,13 +208,13 @@ func (t *Search) TokenNames() (list []string) {
 
 // Words returns the texts to erase besides the names. The names are among them for groups that are
 // called after the person.
-func (t *Search) Words() []string {
-	list := slices.Concat(t.Spellings, t.actors, t.Hosts(), t.TokenNames())
+func (s *Search) Words() []string {
+	list := slices.Concat(s.Spellings, s.actors, s.Hosts(), s.TokenNames())
 	seen := map[string]bool{}
 	list = slices.DeleteFunc(list, func(text string) bool {
-		twice := seen[text]
+		duplicate := seen[text]
 		seen[text] = true
-		return twice
+		return duplicate
 	})
-	return list[:min(len(list), t.View.MostMarks())]
+	return list[:min(len(list), s.View.MostMarks())]
 }

@@ -36,26 +36,26 @@ type waiter struct {
 
 // Subscribe registers a waiter. done is closed when a later view satisfies the condition. The caller must check
 // the current view itself, and must call leave.
-func (w *Set) Subscribe(met func(*fsm.View) bool) (done <-chan struct{}, leave func()) {
-	me := &waiter{condition: met, done: make(chan struct{})}
+func (w *Set) Subscribe(condition func(*fsm.View) bool) (done <-chan struct{}, leave func()) {
+	entry := &waiter{condition: condition, done: make(chan struct{})}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.all == nil {
 		w.all = make(map[*waiter]struct{})
 	}
-	w.all[me] = struct{}{}
+	w.all[entry] = struct{}{}
 	if w.stop == nil {
 		ctx, cancel := context.WithCancel(context.Background())
 		w.stop = cancel
 		go w.watchViews(ctx)
 	}
-	return me.done, func() { w.remove(me) }
+	return entry.done, func() { w.remove(entry) }
 }
 
-func (w *Set) remove(me *waiter) {
+func (w *Set) remove(entry *waiter) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	delete(w.all, me)
+	delete(w.all, entry)
 	if len(w.all) == 0 && w.stop != nil {
 		w.stop()
 		w.stop = nil

@@ -30,19 +30,19 @@ func poolsWhere(v *fsm.View, passes func(*seats.Pool) bool) (list []string) {
 }
 
 // OfflineAccess says what keeps working in spite of a block.
-func OfflineAccess(v *fsm.View, x *fsmpb.BlockChanged, out apiv1.BlockChange, now time.Time) (s sentences) {
+func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChange, now time.Time) (list sentences) {
 	const minute = "2006-01-02 15:04 MST"
 	for _, l := range out.KeptLeases {
-		s.addIf(l.Borrow, "The borrowed seat of %s on %s keeps working offline until %s, and stays counted (lease %d).",
+		list.addIf(l.Borrow, "The borrowed seat of %s on %s keeps working offline until %s, and stays counted (lease %d).",
 			l.Product, l.Client, l.Ends.UTC().Format(minute), l.ID)
-		s.addIf(!l.Borrow, "Only the monitored server can end their seat of %s on %s.", l.Product, l.Client)
+		list.addIf(!l.Borrow, "Only the monitored server can end their seat of %s on %s.", l.Product, l.Client)
 	}
-	s.addIf(x.GetWithdrawn() > 0, "The seats of %s stay in use until the program has stopped. At an isolated site, "+
-		"that can take until the end of the partition grace period.", humanize.Plural(x.GetWithdrawn(), "lease"))
+	list.addIf(change.GetWithdrawn() > 0, "The seats of %s stay in use until the program has stopped. At an isolated site, "+
+		"that can take until the end of the partition grace period.", humanize.Plural(change.GetWithdrawn(), "lease"))
 	offline := time.Duration(v.Settings().OfflineHours) * time.Hour //nolint:gosec // G115: the setting is bounded
 	// Round up, because the console asks for a new confirmation whenever the text changes.
 	permitsEnd := now.Add(offline + time.Hour).Truncate(time.Hour)
-	s.addIf(len(out.Instances) > 0, "An application accepts their login until it renews its offline permit: "+
+	list.addIf(len(out.Instances) > 0, "An application accepts their login until it renews its offline permit: "+
 		"normally within five minutes, and by %s if it can't reach licet.", permitsEnd.UTC().Format(minute))
 	var elsewhere []string
 	for _, p := range v.PoolDefinitions() {
@@ -55,31 +55,31 @@ func OfflineAccess(v *fsm.View, x *fsmpb.BlockChanged, out apiv1.BlockChange, no
 			elsewhere = append(elsewhere, "instance "+i.Name)
 		}
 	}
-	s.addList(elsewhere, "licet doesn't decide who can use %s. Block the person there too.")
-	return s
+	list.addList(elsewhere, "licet doesn't decide who can use %s. Block the person there too.")
+	return list
 }
 
 // AfterBlock says what an administrator should check after a block.
-func AfterBlock(v *fsm.View, x *fsmpb.BlockChanged, name string) (s sentences) {
+func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list sentences) {
 	spellings := names.Spellings(name)
-	s.addIf(x.GetAlready(), "%s is already blocked.", name)
-	related := relatedTokens(v, x.GetTokens(), name)
-	s.addIf(x.SizeVT()+len(related) == 0, "Nobody with this name has a seat, a named-user license, a token or a "+
+	list.addIf(change.GetAlready(), "%s is already blocked.", name)
+	related := relatedTokens(v, change.GetTokens(), name)
+	list.addIf(change.SizeVT()+len(related) == 0, "Nobody with this name has a seat, a named-user license, a token or a "+
 		"reservation at present. If you expected one, check the spelling.")
-	s.addIf(v.Customer() == "" && !v.IsOnePerson(name),
+	list.addIf(v.Customer() == "" && !v.IsOnePerson(name),
 		"This login may be a different person's at each hosted customer. Use --customer to block it for only one.")
 	covered := func(other string) bool {
 		return other == seats.LoginOf(name) || seats.LoginOf(other) == name || v.BlockedAt(v.Customer(), other)
 	}
-	s.addList(slices.DeleteFunc(v.OtherNames(spellings), covered),
+	list.addList(slices.DeleteFunc(v.OtherNames(spellings), covered),
 		"Their user records also have these names, which you may want to block too: %s.")
-	s.addList(related, "These tokens keep working, but are named after the person or "+
+	list.addList(related, "These tokens keep working, but are named after the person or "+
 		"were created by them: %s. Revoke any whose secret they know.")
-	return append(s, groupWarnings(v, spellings)...)
+	return append(list, groupWarnings(v, spellings)...)
 }
 
 // Namesakes names the addresses that a login stands for, if they may be those of several people.
-func Namesakes(v *fsm.View, login string) (s sentences) {
+func Namesakes(v *fsm.View, login string) (list sentences) {
 	if strings.Contains(login, "@") {
 		return nil
 	}
@@ -94,39 +94,39 @@ func Namesakes(v *fsm.View, login string) (s sentences) {
 		}
 	}
 	found = convert.SortedSet(found)
-	s.addIf(len(found) > 1, "The login %s can stand for each of %s. If these are different people, block only the "+
+	list.addIf(len(found) > 1, "The login %s can stand for each of %s. If these are different people, block only the "+
 		"leaver's address instead.", login, humanize.AbbreviateList(found))
-	return s
+	return list
 }
 
 // relatedTokens returns the names of the tokens that a block leaves, although the person may have them.
 func relatedTokens(v *fsm.View, revoked []uint64, name string) (list []string) {
 	named := (&traces.Search{View: v, Spellings: []string{seats.LoginOf(name)}}).TokenNames()
-	for _, x := range v.Tokens(0, math.MaxInt) {
-		maker := v.TokenOfActor(x.Maker)
-		related := slices.Contains(named, names.LowerASCII(x.Name)) ||
-			maker != nil && slices.Contains(revoked, maker.ID)
-		if related && !slices.Contains(revoked, x.ID) {
-			list = append(list, x.Name)
+	for _, token := range v.Tokens(0, math.MaxInt) {
+		creator := v.TokenOfActor(token.Maker)
+		related := slices.Contains(named, names.LowerASCII(token.Name)) ||
+			creator != nil && slices.Contains(revoked, creator.ID)
+		if related && !slices.Contains(revoked, token.ID) {
+			list = append(list, token.Name)
 		}
 	}
 	return list
 }
 
-func AfterUnblock(x *fsmpb.BlockChanged, out apiv1.BlockChange) (s sentences) {
-	s.addIf(x.GetStillBlocked(), "Another block still applies to %s: an operator's, or that of their login or address.",
+func AfterUnblock(change *fsmpb.BlockChanged, out apiv1.BlockChange) (list sentences) {
+	list.addIf(change.GetStillBlocked(), "Another block still applies to %s: an operator's, or that of their login or address.",
 		out.Name)
-	s.addList(out.Instances, "They stay blocked as a named user on %s until you unblock them there. "+
+	list.addList(out.Instances, "They stay blocked as a named user on %s until you unblock them there. "+
 		"Use `licet account unblock`.")
-	return append(s, "Any tokens and reservations that the block has ended don't come back.")
+	return append(list, "Any tokens and reservations that the block has ended don't come back.")
 }
 
 // BlockedReservations names the blocked people in the reservations of a definition, which may be nil.
-func BlockedReservations(v *fsm.View, given *fsmpb.Pool) (s sentences) {
+func BlockedReservations(v *fsm.View, given *fsmpb.Pool) (list sentences) {
 	stays := func(user string) bool { return !v.BlockedIn(given, user) }
 	blocked := slices.DeleteFunc(seats.Reserved(given).Users, stays)
-	s.addList(blocked, "No seats are reserved for blocked people, so licet leaves out the reservation for %s.")
-	return s
+	list.addList(blocked, "No seats are reserved for blocked people, so licet leaves out the reservation for %s.")
+	return list
 }
 
 // listsPerson reports whether one of a person's spellings is among some users, or in one of a pool's groups.
@@ -139,26 +139,26 @@ func listsPerson(v *fsm.View, p *seats.Pool, spellings, users, groups []string) 
 }
 
 // groupWarnings names the pools that reserve seats for a group of somebody who leaves.
-func groupWarnings(v *fsm.View, spellings []string) (s sentences) {
+func groupWarnings(v *fsm.View, spellings []string) (list sentences) {
 	reserves := func(p *seats.Pool) bool { return listsPerson(v, p, spellings, nil, seats.Reserved(p.Pool).Groups) }
-	s.addList(poolsWhere(v, reserves),
+	list.addList(poolsWhere(v, reserves),
 		"Seats stay reserved for their group in pool %s. Check that it still needs them.")
-	return s
+	return list
 }
 
 // AfterErasure says how erasing a name changes who gets a seat or a license (rule R4).
-func AfterErasure(v *fsm.View, spellings []string) (s sentences) {
+func AfterErasure(v *fsm.View, spellings []string) (list sentences) {
 	name := names.Key(spellings[0])
-	s.addIf(v.BlockedAt(v.Customer(), name), "The person stays blocked, because licet keeps a hash of the name.")
+	list.addIf(v.BlockedAt(v.Customer(), name), "The person stays blocked, because licet keeps a hash of the name.")
 	const blockFirst = " To keep them out, block them before you erase it. Use `licet person block`."
-	opens := func(p *seats.Pool) bool {
+	endsExclusion := func(p *seats.Pool) bool {
 		excludes := func(r *fsmpb.Restriction) bool {
 			users := slices.Concat(r.GetExcludeUsers(), r.GetExcludeEmails())
 			return listsPerson(v, p, spellings, users, r.GetExcludeGroups())
 		}
 		return !v.BlockedIn(p.Pool, name) && slices.ContainsFunc(seats.RestrictionsOf(p.Pool), excludes)
 	}
-	s.addList(poolsWhere(v, opens), "Erasing the name ends their exclusion from pool %s."+blockFirst)
+	list.addList(poolsWhere(v, endsExclusion), "Erasing the name ends their exclusion from pool %s."+blockFirst)
 	var instances []string
 	for _, i := range v.ListedInstances() {
 		for _, a := range spelling.AccountsOf(v, i.Serial, name) {
@@ -167,12 +167,12 @@ func AfterErasure(v *fsm.View, spellings []string) (s sentences) {
 			}
 		}
 	}
-	s.addList(instances, "Erasing the name ends their block on %s, so a sync can add them again."+blockFirst)
+	list.addList(instances, "Erasing the name ends their block on %s, so a sync can add them again."+blockFirst)
 	reserves := func(p *seats.Pool) bool { return listsPerson(v, p, spellings, seats.Reserved(p.Pool).Users, nil) }
 	effect := "Erasing the name ends their reservation in pool %s."
 	if !v.Follows(rules.LeaversLoseReservations) {
 		effect = "The upgrade is not finalised yet, so their seats stay reserved in pool %s. Remove the reservation there."
 	}
-	s.addList(poolsWhere(v, reserves), effect)
-	return append(s, groupWarnings(v, spellings)...)
+	list.addList(poolsWhere(v, reserves), effect)
+	return append(list, groupWarnings(v, spellings)...)
 }

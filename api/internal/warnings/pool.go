@@ -10,10 +10,10 @@ import (
 )
 
 // FollowingEnded says that a change has ended following, unless the given definition asked for that (rule P11).
-func FollowingEnded(given *fsmpb.Pool, o *fsmpb.Outcome) []string {
-	asked := given != nil && given.Follow != nil && !given.GetFollow()
-	p := o.GetPool().GetPool().GetPool()
-	if asked || p.GetFollow() || !o.GetBefore().GetPool().GetPool().GetFollow() {
+func FollowingEnded(given *fsmpb.Pool, outcome *fsmpb.Outcome) []string {
+	requested := given != nil && given.Follow != nil && !given.GetFollow()
+	p := outcome.GetPool().GetPool().GetPool()
+	if requested || p.GetFollow() || !outcome.GetBefore().GetPool().GetPool().GetFollow() {
 		return nil
 	}
 	return []string{fmt.Sprintf("With this change of its size, contracts or products, pool %[1]s no longer follows "+
@@ -45,9 +45,9 @@ func restrictedUsers(r *fsmpb.Restriction) []string {
 }
 
 // CapsBelowSize says that the caps keep a pool from reaching its size, as when only the size is raised after a purchase.
-func CapsBelowSize(o *fsmpb.Outcome) []string {
-	p := o.GetPool().GetPool().GetPool()
-	before := o.GetBefore().GetPool().GetPool()
+func CapsBelowSize(outcome *fsmpb.Outcome) []string {
+	p := outcome.GetPool().GetPool().GetPool()
+	before := outcome.GetBefore().GetPool().GetPool()
 	var caps uint64
 	for _, x := range p.GetProducts() {
 		caps += cmp.Or(x.Cap, p.Size)
@@ -61,7 +61,7 @@ func CapsBelowSize(o *fsmpb.Outcome) []string {
 }
 
 // StandbyShortfall warns if the standby seats and the reservations of some products exceed their common limit.
-func StandbyShortfall(name string, limit uint64, products ...*fsmpb.PoolProduct) (s sentences) {
+func StandbyShortfall(name string, limit uint64, products ...*fsmpb.PoolProduct) (list sentences) {
 	var wanted, reserved uint64
 	for _, x := range products {
 		for _, site := range x.Standby {
@@ -71,8 +71,8 @@ func StandbyShortfall(name string, limit uint64, products ...*fsmpb.PoolProduct)
 			reserved += r.Seats
 		}
 	}
-	s.addIf(wanted > 0 && wanted+reserved > limit,
+	list.addIf(wanted > 0 && wanted+reserved > limit,
 		"A site will lack standby seats: the pool asks for %d in total, but %s is %d, with %d reserved. "+
 			"Ask for fewer standby seats, or make room for them.", wanted, name, limit, reserved)
-	return s
+	return list
 }

@@ -32,15 +32,15 @@ func readPoolChoice(f *request.Form) *fsmpb.Choice {
 // preparePoolChoice lets the state machine choose among the caller's pools, for each checkout that names
 // none (rule K8). A checkout that names its pool needs no vendor, but its keys still say which contracts can
 // prove its seats (rule C6).
-func (s *service) preparePoolChoice(c *call, asks ...*fsmpb.Checkout) error {
-	for _, ask := range asks {
-		if ask == nil {
+func (s *service) preparePoolChoice(c *call, checkouts ...*fsmpb.Checkout) error {
+	for _, checkout := range checkouts {
+		if checkout == nil {
 			continue
 		}
-		requested := ask.Choice
-		ask.Choice = nil
-		if ask.Pool != "" {
-			if len(asks) == 1 {
+		requested := checkout.Choice
+		checkout.Choice = nil
+		if checkout.Pool != "" {
+			if len(checkouts) == 1 {
 				c.trustedKeys = requested.GetVendorKeys()
 			}
 			continue
@@ -49,12 +49,12 @@ func (s *service) preparePoolChoice(c *call, asks ...*fsmpb.Checkout) error {
 		if err != nil {
 			return err
 		}
-		ask.Choice = seats.ChoiceOf(c.principal)
-		ask.Choice.VendorKeys = slices.Sorted(slices.Values(requested.GetVendorKeys()))
+		checkout.Choice = seats.ChoiceOf(c.principal)
+		checkout.Choice.VendorKeys = slices.Sorted(slices.Values(requested.GetVendorKeys()))
 		if name := requested.GetVendor(); name != "" {
 			// An unknown name is the id of no vendor, so it finds no pool.
 			id, _ := v.VendorNamed(name)
-			ask.Choice.Vendor = &id
+			checkout.Choice.Vendor = &id
 		}
 	}
 	return nil
@@ -84,20 +84,20 @@ func (s *service) viewForChoice(c *call, vendor string) (*fsm.View, error) {
 }
 
 // explainChoice shows the answer of each pool that licet would try.
-func (s *service) explainChoice(c *call, v *fsm.View, ask *fsmpb.Checkout) (*answer, error) {
-	list, refused := v.ExplainChoice(ask, c.actor, s.Node.Wall().UnixMilli())
-	if refused != nil {
-		return nil, problems.FromRefusal(refused)
+func (s *service) explainChoice(c *call, v *fsm.View, checkout *fsmpb.Checkout) (*response, error) {
+	list, refusal := v.ExplainChoice(checkout, c.actor, s.Node.Wall().UnixMilli())
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
-	var all apiv1.Explanation
+	var out apiv1.Explanation
 	for _, pool := range list {
-		x := convert.Explanation(pool.Conditions)
-		all.Pools = append(all.Pools, apiv1.PoolAnswer{Pool: pool.Pool, Granted: x.Granted, Conditions: x.Conditions})
+		explanation := convert.Explanation(pool.Conditions)
+		out.Pools = append(out.Pools, apiv1.PoolAnswer{Pool: pool.Pool, Granted: explanation.Granted, Conditions: explanation.Conditions})
 		if pool.Chosen {
-			all.Pool = pool.Pool
-			all.Granted = x.Granted
-			all.Conditions = x.Conditions
+			out.Pool = pool.Pool
+			out.Granted = explanation.Granted
+			out.Conditions = explanation.Conditions
 		}
 	}
-	return ok(all), nil
+	return okResponse(out), nil
 }

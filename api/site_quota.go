@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-func (s *service) listShares(c *call) (*answer, error) {
-	v, contract, err := s.contract(c)
+func (s *service) listShares(c *call) (*response, error) {
+	v, contract, err := s.lookUpContract(c)
 	if err != nil {
 		return nil, err
 	}
@@ -21,19 +21,19 @@ func (s *service) listShares(c *call) (*answer, error) {
 			list.Shares = append(list.Shares, convert.SiteQuota(v, x))
 		}
 	}
-	return ok(list), nil
+	return okResponse(list), nil
 }
 
-func (s *service) putShare(c *call) (*answer, error) {
+func (s *service) putShare(c *call) (*response, error) {
 	share := &fsmpb.ShareRecord{Areas: c.form.Quantities("areas", 0), Products: c.form.Quantities("products", 0)}
-	return s.decideShare(c, &fsmpb.PutShare{Share: share})
+	return s.runQuotaCommand(c, &fsmpb.PutShare{Share: share})
 }
 
-func (s *service) removeShare(c *call) (*answer, error) {
-	return s.decideShare(c, &fsmpb.PutShare{Share: new(fsmpb.ShareRecord), Remove: true})
+func (s *service) removeShare(c *call) (*response, error) {
+	return s.runQuotaCommand(c, &fsmpb.PutShare{Share: new(fsmpb.ShareRecord), Remove: true})
 }
 
-func (s *service) decideShare(c *call, command *fsmpb.PutShare) (*answer, error) {
+func (s *service) runQuotaCommand(c *call, command *fsmpb.PutShare) (*response, error) {
 	command.Share.Contract = c.PathValue("id")
 	command.Share.Site = c.PathValue("site")
 	if err := signed.CheckName("site", command.Share.Site); err != nil {
@@ -42,15 +42,15 @@ func (s *service) decideShare(c *call, command *fsmpb.PutShare) (*answer, error)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_PutShare{PutShare: command}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_PutShare{PutShare: command}})
 	if err != nil {
 		return nil, err
 	}
-	out := convert.SiteQuota(s.viewAfter(c, o), contracts.ShareFromProto(o.GetShare()))
+	out := convert.SiteQuota(s.viewAfter(c, outcome), contracts.ShareFromProto(outcome.GetShare()))
 	if command.Remove {
 		out.Contract = command.Share.Contract
 		out.Site = command.Share.Site
 		out.Revision = store.AbsentRevision
 	}
-	return ok(out), nil
+	return okResponse(out), nil
 }

@@ -17,7 +17,7 @@ const maxCachedPools, maxCachedBytes = 64, 64 << 10
 // seat poll far more often than that, and calculating and encoding the free seats takes a fifth of a
 // read. It is safe for concurrent use.
 type poolCache struct {
-	all *lru.Cache[poolCacheKey, *cachedPool]
+	entries *lru.Cache[poolCacheKey, *cachedPool]
 }
 
 type poolCacheKey struct{ pool, actor string }
@@ -29,7 +29,7 @@ type cachedPool struct {
 	view      weak.Pointer[fsm.View]
 	principal roles.Principal
 	etag      string
-	body      document
+	body      encodedBody
 }
 
 func newPoolCache() poolCache {
@@ -37,20 +37,20 @@ func newPoolCache() poolCache {
 	return poolCache{all}
 }
 
-// answer returns the response about a pool for the caller. It calls show unless the response is cached.
-func (x poolCache) answer(c *call, v *fsm.View, pool string, show func() (*cachedPool, error)) (*cachedPool, error) {
+// getOrEncode returns the response about a pool for the caller. It calls show unless the response is cached.
+func (p poolCache) getOrEncode(c *call, v *fsm.View, pool string, encode func() (*cachedPool, error)) (*cachedPool, error) {
 	key := poolCacheKey{pool, c.actor}
-	whole := v.Of("")
+	fullView := v.Of("")
 	// The same actor can come with other rights, for example with another token of an issuer.
-	known, ok := x.all.Get(key)
-	if ok && known.view.Value() == whole && reflect.DeepEqual(&known.principal, &c.principal) {
-		return known, nil
+	cached, ok := p.entries.Get(key)
+	if ok && cached.view.Value() == fullView && reflect.DeepEqual(&cached.principal, &c.principal) {
+		return cached, nil
 	}
-	shown, err := show()
-	if err == nil && len(shown.body.text) <= maxCachedBytes {
-		shown.view = weak.Make(whole)
-		shown.principal = c.principal
-		x.all.Add(key, shown)
+	encoded, err := encode()
+	if err == nil && len(encoded.body.text) <= maxCachedBytes {
+		encoded.view = weak.Make(fullView)
+		encoded.principal = c.principal
+		p.entries.Add(key, encoded)
 	}
-	return shown, err
+	return encoded, err
 }

@@ -11,35 +11,35 @@ import (
 // body waits only after it has arrived, so that a slow sender doesn't block others. Until then, package
 // intake limits the memory that it uses.
 const (
-	// shortBody is the largest body that never has to wait, in bytes.
-	shortBody = 16 << 10
-	// bodyRoom is how many bytes of larger bodies a node processes at a time.
-	bodyRoom = 4 << 20
+	// maxSmallBody is the largest body that never has to wait, in bytes.
+	maxSmallBody = 16 << 10
+	// largeBodyBudget is how many bytes of larger bodies a node processes at a time.
+	largeBodyBudget = 4 << 20
 )
 
-// takeRoom waits until the node has room to decode a body.
-func (s *service) takeRoom(c *call, size int) error {
-	if size <= shortBody {
+// acquireBodyBudget waits until the node has room to decode a body.
+func (s *service) acquireBodyBudget(c *call, size int) error {
+	if size <= maxSmallBody {
 		return nil
 	}
-	room := int64(min(size, bodyRoom))
-	if s.bodies.Acquire(c.ctx, room) != nil {
+	room := int64(min(size, largeBodyBudget))
+	if s.largeBodies.Acquire(c.ctx, room) != nil {
 		p := problems.Newf(apiv1.CodeOverloaded,
 			"Node %s is already processing %d MiB of large requests, which is the maximum. Nothing was changed.",
-			s.Node.ID(), bodyRoom>>20)
+			s.Node.ID(), largeBodyBudget>>20)
 		p.Next = "Try again in a moment, or use another node."
 		p.RetryAfter = time.Second
 		return p
 	}
-	c.room = room
+	c.bodyBudget = room
 	return nil
 }
 
-func (s *service) leaveRoom(c *call) {
+func (s *service) releaseBodyBudget(c *call) {
 	if c.releaseBody != nil {
 		c.releaseBody()
 	}
-	if c.room > 0 {
-		s.bodies.Release(c.room)
+	if c.bodyBudget > 0 {
+		s.largeBodies.Release(c.bodyBudget)
 	}
 }

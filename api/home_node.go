@@ -22,22 +22,22 @@ import (
 // ended. Unless there is a network partition, the caller then finds the seat free.
 const confirmTimeout = time.Second
 
-// anchor makes this node the home node of a command's leases, if the caller can keep working through a
+// setHomeNode makes this node the home node of a command's leases, if the caller can keep working through a
 // network partition (rules S1, S6). Older versions can't read these fields.
-func (s *service) anchor(c *call, command *fsmpb.Command) {
+func (s *service) setHomeNode(c *call, command *fsmpb.Command) {
 	if !c.acceptsExtension {
 		return
 	}
 	if v := s.Node.View(); v.Follows(rules.LeasesRideOutCuts) {
-		home, known := s.isHome(c)
+		home, known := s.isAtCallerSite(c)
 		command.Anchor = s.Node.HomeNodeName()
 		command.Away = known && !home && v.Follows(rules.AnchorsKnowSites)
 	}
 }
 
-// isHome reports whether this node is at the caller's site (rule S6). known is false if the caller's
+// isAtCallerSite reports whether this node is at the caller's site (rule S6). known is false if the caller's
 // address is in no site's networks.
-func (s *service) isHome(c *call) (home, known bool) {
+func (s *service) isAtCallerSite(c *call) (home, known bool) {
 	site := s.Node.View().SiteOf(func() netip.Addr { return request.ParseAddress(request.ClientAddress(c.Request, s.TrustedProxies)) })
 	if site == "" {
 		return false, false
@@ -51,7 +51,7 @@ func (s *service) isHome(c *call) (home, known bool) {
 func (s *service) renewOrExtend(c *call, renewal *fsmpb.Renew) (*fsmpb.Outcome, error) {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renewal}}
 	if !c.acceptsExtension || c.dryRun || !s.Node.View().RidesOut(renewal.Lease) {
-		return s.decide(c, body)
+		return s.runCommand(c, body)
 	}
 	// Give up early enough for the extension to reach the caller.
 	deadline, _ := c.ctx.Deadline()
@@ -59,37 +59,37 @@ func (s *service) renewOrExtend(c *call, renewal *fsmpb.Renew) (*fsmpb.Outcome, 
 	defer cancel()
 	shortened := *c
 	shortened.ctx = ctx
-	o, err := s.decide(&shortened, body)
+	outcome, err := s.runCommand(&shortened, body)
 	if err == nil || c.ctx.Err() != nil || !problems.IsUnreachable(err) {
-		return o, err
+		return outcome, err
 	}
 	return c.localOutcome(s.Node.Extend(renewal), err)
 }
 
 // localOutcome is like decide, for what an isolated node has decided by itself. It returns cause if o is nil.
-func (c *call) localOutcome(o *fsmpb.Outcome, cause error) (*fsmpb.Outcome, error) {
-	if o == nil {
+func (c *call) localOutcome(outcome *fsmpb.Outcome, cause error) (*fsmpb.Outcome, error) {
+	if outcome == nil {
 		return nil, cause
 	}
 	// An older index would look as if the cluster had lost entries.
 	c.header.Set("Licet-Index", "0")
 	c.header.Set("Licet-Term", "0")
-	if o.Refusal != nil {
-		return nil, problems.FromRefusal(o.Refusal)
+	if outcome.Refusal != nil {
+		return nil, problems.FromRefusal(outcome.Refusal)
 	}
-	return o, nil
+	return outcome, nil
 }
 
-// awaitAnchors waits briefly for a view that includes the outcome and for which waits returns false. It
+// awaitHomeNodes waits briefly for a view that includes the outcome and for which waits returns false. It
 // reports whether such a view arrived in time.
-func (s *service) awaitAnchors(c *call, o *fsmpb.Outcome, waits func(*fsm.View) bool) bool {
+func (s *service) awaitHomeNodes(c *call, outcome *fsmpb.Outcome, waits func(*fsm.View) bool) bool {
 	if c.dryRun {
 		return false
 	}
 	deadline, _ := c.ctx.Deadline()
 	ctx, cancel := context.WithTimeout(c.ctx, min(confirmTimeout, time.Until(deadline)/2))
 	defer cancel()
-	for index := o.Index; ; {
+	for index := outcome.Index; ; {
 		v, err := s.viewAt(ctx, index)
 		if err != nil || v.Index() < index {
 			return false
@@ -101,32 +101,32 @@ func (s *service) awaitAnchors(c *call, o *fsmpb.Outcome, waits func(*fsm.View) 
 	}
 }
 
-// waitsFor adds to an answer which site the seats of a withdrawn lease wait for (rule S4).
-func (s *service) waitsFor(c *call, o *fsmpb.Outcome, out *apiv1.LeaseEnded) {
-	a := o.GetLeaseEnded().GetAnchor()
-	if a == nil || s.awaitAnchors(c, o, func(v *fsm.View) bool { return v.AwaitedAnchor(out.Lease) != nil }) {
+// addAwaitedSite adds to an answer which site the seats of a withdrawn lease wait for (rule S4).
+func (s *service) addAwaitedSite(c *call, outcome *fsmpb.Outcome, out *apiv1.LeaseEnded) {
+	home := outcome.GetLeaseEnded().GetAnchor()
+	if home == nil || s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool { return v.AwaitedAnchor(out.Lease) != nil }) {
 		return
 	}
-	if c.dryRun && !s.isIsolated(c, convert.HomeSite(a)) {
+	if c.dryRun && !s.isIsolated(c, convert.HomeSite(home)) {
 		return
 	}
-	if now := s.Node.View().AwaitedAnchor(out.Lease); now != nil {
+	if current := s.Node.View().AwaitedAnchor(out.Lease); current != nil {
 		// The current status no longer lists the home nodes that have confirmed.
-		a = now
+		home = current
 	}
-	out.WaitsFor = convert.HomeSite(a)
-	out.EndsBy = convert.PartitionGraceEnd(a)
+	out.WaitsFor = convert.HomeSite(home)
+	out.EndsBy = convert.PartitionGraceEnd(home)
 }
 
-// withWaiting adds the isolated site that still holds an ended lease's seats to the error, if there is one.
-func withWaiting(p *problems.Problem, lease uint64, a *fsmpb.AnchorStatus) *problems.Problem {
-	if a == nil {
+// withAwaitedSite adds the isolated site that still holds an ended lease's seats to the error, if there is one.
+func withAwaitedSite(p *problems.Problem, lease uint64, home *fsmpb.AnchorStatus) *problems.Problem {
+	if home == nil {
 		return p
 	}
-	until := convert.PartitionGraceEnd(a).Format(time.RFC3339)
+	until := convert.PartitionGraceEnd(home).Format(time.RFC3339)
 	p.Detail = fmt.Sprintf("Lease %d was revoked. It will end when %s is reachable again, or at %s at the latest.",
-		lease, convert.HomeSite(a), until)
-	return p.WithFact("waits_for", apiv1.Text(convert.HomeSite(a))).WithFact("ends_by", apiv1.Text(until))
+		lease, convert.HomeSite(home), until)
+	return p.WithFact("waits_for", apiv1.Text(convert.HomeSite(home))).WithFact("ends_by", apiv1.Text(until))
 }
 
 func (s *service) isIsolated(c *call, site string) bool {
@@ -134,7 +134,7 @@ func (s *service) isIsolated(c *call, site string) bool {
 	return riding != nil && slices.ContainsFunc(*riding, func(x apiv1.RidingSite) bool { return x.Site == site })
 }
 
-func (s *service) declareDark(c *call) (*answer, error) {
+func (s *service) declareDark(c *call) (*response, error) {
 	site := c.PathValue("site")
 	for _, anchor := range s.Node.View().DarkAnchors(site) {
 		if _, node, _ := seats.SplitAnchor(anchor); s.Node.IsHomeNodeReachable(c.ctx, anchor) {
@@ -143,25 +143,25 @@ func (s *service) declareDark(c *call) (*answer, error) {
 				site, node)
 		}
 	}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_DeclareDark{DeclareDark: &fsmpb.DeclareDark{Site: site}}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_DeclareDark{DeclareDark: &fsmpb.DeclareDark{Site: site}}})
 	if err != nil {
 		return nil, err
 	}
-	x := o.GetDark()
-	return ok(apiv1.DarkSite{Site: x.GetSite(), Leases: x.GetLeases(), Seats: x.GetSeats()}), nil
+	result := outcome.GetDark()
+	return okResponse(apiv1.DarkSite{Site: result.GetSite(), Leases: result.GetLeases(), Seats: result.GetSeats()}), nil
 }
 
-func (s *service) getExposure(c *call) (*answer, error) {
-	v, err := s.view(c)
+func (s *service) getExposure(c *call) (*response, error) {
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	x := v.Exposure()
-	return ok(apiv1.Exposure{
-		Safe:       x.Safe,
-		NoRideOut:  x.NoRideOut,
-		Unanchored: x.Unanchored,
-		Away:       x.Away,
-		Sites:      x.Sites,
+	exposure := v.Exposure()
+	return okResponse(apiv1.Exposure{
+		Safe:       exposure.Safe,
+		NoRideOut:  exposure.NoRideOut,
+		Unanchored: exposure.Unanchored,
+		Away:       exposure.Away,
+		Sites:      exposure.Sites,
 	}), nil
 }

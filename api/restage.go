@@ -15,30 +15,30 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// respelledPart is the number of accounts in each part of a restaged list. That many fit into a
+// restagedPartSize is the number of accounts in each part of a restaged list. That many fit into a
 // command even with the longest names.
-const respelledPart = 1000
+const restagedPartSize = 1000
 
-// respelledAs returns the name for the restaged copy of a list. It is derived from the original's
+// restagedName returns the name for the restaged copy of a list. It is derived from the original's
 // checksum.
-func respelledAs(sent *fsmpb.StagedList) string {
+func restagedName(sent *fsmpb.StagedList) string {
 	return "names-" + hex.EncodeToString(sent.Sha256[:min(16, len(sent.Sha256))])
 }
 
-// respelled stages a corrected copy of a list if the state spells some of its names differently
+// restageIfRespelled stages a corrected copy of a list if the state spells some of its names differently
 // (rule N1). The original can't be edited in place, because the client refers to it by its
 // checksum.
-func (s *service) respelled(c *call, serial uint64, sent *fsmpb.StagedList) (*fsmpb.StagedList, error) {
+func (s *service) restageIfRespelled(c *call, serial uint64, sent *fsmpb.StagedList) (*fsmpb.StagedList, error) {
 	if sent == nil {
 		return nil, nil //nolint:nilnil // a list that stands in the command itself is not staged
 	}
-	whole := func(list []*fsmpb.ListedAccount) bool {
+	isComplete := func(list []*fsmpb.ListedAccount) bool {
 		sum := accounts.ListedSum(list)
 		return bytes.Equal(sum[:], sent.Sha256)
 	}
 	v := s.Node.View()
 	list := v.StagedAccounts(serial, sent.Staging)
-	if !whole(list) {
+	if !isComplete(list) {
 		// Some parts may have gone to other nodes and not be applied here yet.
 		newest, _, err := s.Node.Read(c.ctx, Read{})
 		if err != nil {
@@ -47,13 +47,13 @@ func (s *service) respelled(c *call, serial uint64, sent *fsmpb.StagedList) (*fs
 		v = newest
 		list = newest.StagedAccounts(serial, sent.Staging)
 	}
-	if !whole(list) {
+	if !isComplete(list) {
 		return sent, nil // the state machine reports the fault or the earlier outcome
 	}
 	changed := false
-	find := spelling.AreaMatcher(v, "", serial)
+	matchArea := spelling.AreaMatcher(v, "", serial)
 	for i, a := range list {
-		if name, area := spelling.AccountName(v, serial, a.Name), find(a.Area); name != a.Name || area != a.Area {
+		if name, area := spelling.AccountName(v, serial, a.Name), matchArea(a.Area); name != a.Name || area != a.Area {
 			list[i] = proto.CloneOf(a)
 			list[i].Name = name
 			list[i].Area = area
@@ -64,12 +64,12 @@ func (s *service) respelled(c *call, serial uint64, sent *fsmpb.StagedList) (*fs
 		return sent, nil
 	}
 	sum := accounts.ListedSum(list)
-	staged := &fsmpb.StagedList{Staging: respelledAs(sent), Sha256: sum[:]}
-	for part := range slices.Chunk(list, respelledPart) {
+	staged := &fsmpb.StagedList{Staging: restagedName(sent), Sha256: sum[:]}
+	for part := range slices.Chunk(list, restagedPartSize) {
 		staged.Parts++
 		command := &fsmpb.StageAccounts{Serial: serial, Staging: staged.Staging, Part: staged.Parts, Accounts: part}
 		body := &fsmpb.Body{Kind: &fsmpb.Body_StageAccounts{StageAccounts: command}}
-		if err := s.prepare(c, ulid.Make().String(), body); err != nil {
+		if err := s.runPrerequisite(c, ulid.Make().String(), body); err != nil {
 			return nil, err
 		}
 	}
@@ -84,34 +84,34 @@ func (s *service) recordedBody(c *call, index uint64, body *fsmpb.Body) []byte {
 	if err != nil {
 		return nil
 	}
-	w := v.WriteForRequest(c.actor, c.requestKey)
-	if w == nil || len(w.Body()) == 0 {
+	entry := v.WriteForRequest(c.actor, c.requestKey)
+	if entry == nil || len(entry.Body()) == 0 {
 		return nil
 	}
-	before, err := fsm.DecodeBody(w.Body())
+	recorded, err := fsm.DecodeBody(entry.Body())
 	if err != nil {
 		return nil
 	}
-	now := proto.CloneOf(body)
-	for _, x := range []*fsmpb.Body{before, now} {
+	current := proto.CloneOf(body)
+	for _, x := range []*fsmpb.Body{recorded, current} {
 		spelling.Canonicalise(x)
 		for _, put := range request.PoolsPutBy(x) {
 			put.Rules = 0
 		}
 	}
-	sameList(before.GetSyncAccounts().GetStaged(), now.GetSyncAccounts().GetStaged())
-	sameList(before.GetImportAccounts().GetStaged(), now.GetImportAccounts().GetStaged())
-	if !proto.Equal(before, now) {
+	matchRestagedList(recorded.GetSyncAccounts().GetStaged(), current.GetSyncAccounts().GetStaged())
+	matchRestagedList(recorded.GetImportAccounts().GetStaged(), current.GetImportAccounts().GetStaged())
+	if !proto.Equal(recorded, current) {
 		return nil
 	}
-	return w.Body()
+	return entry.Body()
 }
 
-// sameList makes now equal to before if before refers to the restaged copy of the same list.
-func sameList(before, now *fsmpb.StagedList) {
-	if before != nil && now != nil && before.Staging == respelledAs(now) {
-		now.Staging = before.Staging
-		now.Parts = before.Parts
-		now.Sha256 = before.Sha256
+// matchRestagedList makes now equal to before if before refers to the restaged copy of the same list.
+func matchRestagedList(recorded, current *fsmpb.StagedList) {
+	if recorded != nil && current != nil && recorded.Staging == restagedName(current) {
+		current.Staging = recorded.Staging
+		current.Parts = recorded.Parts
+		current.Sha256 = recorded.Sha256
 	}
 }

@@ -24,76 +24,76 @@ const (
 	bytesPerWrite = 1 << 10
 )
 
-// occupy counts a request against its customer's quota until the response is sent. Idle connections take at most
+// acquireRequestSlot counts a request against its customer's quota until the response is sent. Idle connections take at most
 // half of the limit, so running requests share the other half.
-func (s *service) occupy(c *call) error {
+func (s *service) acquireRequestSlot(c *call) error {
 	conn := limits.ConnOf(c.Context())
 	if conn == nil {
 		return nil
 	}
-	most := (conn.ListenerLimit() + 1) / 2
-	quota := (most + 3) / 4
-	own, taken := s.serving.Acquire(c.quotaOwner(), quota, most)
-	c.occupies = taken
-	if taken {
+	maximum := (conn.ListenerLimit() + 1) / 2
+	quota := (maximum + 3) / 4
+	running, acquired := s.customerRequests.Acquire(c.quotaOwner(), quota, maximum)
+	c.holdsRequestSlot = acquired
+	if acquired {
 		return nil
 	}
 	s.Meter.Refused(limits.KindConnections)
 	c.header.Set("Connection", "close")
 	p := problems.Newf(apiv1.CodeOverloaded,
 		"Node %s is already serving %d requests for %s, which is all that its quota of limits.connections currently "+
-			"allows. Nothing was changed.", s.Node.ID(), own, c.quotaOwner())
+			"allows. Nothing was changed.", s.Node.ID(), running, c.quotaOwner())
 	p.Next = "Try again in a second, or use another node."
 	p.RetryAfter = time.Second
 	return p
 }
 
-// proposeWithin is like propose, but enforces a customer's quota of writes. The quota limits their use
+// proposeWithinQuota is like propose, but enforces a customer's quota of writes. The quota limits their use
 // of the audit trail and of the remembered request ids. The cost of a write depends on its outcome, so
 // it is charged afterwards.
-func (s *service) proposeWithin(c *call, command *fsmpb.Command, body *fsmpb.Body) (*fsmpb.Outcome, error) {
-	l := s.limits.Load()
-	if c.countsFor == "" || c.dryRun || l.WritesPerSeat == 0 {
-		return s.propose(c, command)
+func (s *service) proposeWithinQuota(c *call, command *fsmpb.Command, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+	limiter := s.limits.Load()
+	if c.quotaCustomer == "" || c.dryRun || limiter.WritesPerSeat == 0 {
+		return s.proposeCommand(c, command)
 	}
-	seats := max(s.Node.View().PurchasedQuantity(c.countsFor), minQuotaSeats)
-	daily := float64(l.WritesPerSeat) * float64(seats)
+	seats := max(s.Node.View().PurchasedQuantity(c.quotaCustomer), minQuotaSeats)
+	daily := float64(limiter.WritesPerSeat) * float64(seats)
 	now := time.Now()
 	burst := int(min(daily/10, math.MaxInt32))
-	budget := func(key string, daily float64) *rate.Limiter {
-		x := l.CustomerWrites.Get(key)
+	bucket := func(key string, daily float64) *rate.Limiter {
+		x := limiter.CustomerWrites.Get(key)
 		x.SetLimitAt(now, rate.Limit(daily/(24*time.Hour).Seconds()))
 		x.SetBurstAt(now, burst)
 		return x
 	}
-	writes := budget(c.quotaOwner(), daily)
-	renewals := budget("renewals of "+c.quotaOwner(), daily*renewalsPerWrite)
-	renews, returns := intentOf(body)
-	needs := 1
+	writes := bucket(c.quotaOwner(), daily)
+	renewals := bucket("renewals of "+c.quotaOwner(), daily*renewalsPerWrite)
+	renews, returns := classifyWrite(body)
+	minTokens := 1
 	if renews || returns {
 		// Programs can still renew and check in after another of the customer's programs has used up
 		// the quota.
-		needs = -burst
+		minTokens = -burst
 	}
 	switch {
-	case writes.TokensAt(now) < float64(needs):
-		return nil, s.tooManyWrites(c, "writes", daily, burst, limits.TimeUntilTokens(writes, needs, now))
+	case writes.TokensAt(now) < float64(minTokens):
+		return nil, s.writeQuotaProblem(c, "writes", daily, burst, limits.TimeUntilTokens(writes, minTokens, now))
 	case renews && renewals.TokensAt(now) < 1:
-		return nil, s.tooManyWrites(c, "renewals", daily*renewalsPerWrite, burst, limits.TimeUntilTokens(renewals, 1, now))
+		return nil, s.writeQuotaProblem(c, "renewals", daily*renewalsPerWrite, burst, limits.TimeUntilTokens(renewals, 1, now))
 	}
-	o, err := s.propose(c, command)
-	refused := func(x *fsmpb.Outcome) bool { return x.GetRefusal() != nil }
-	if renews && !refused(o) && !slices.ContainsFunc(o.GetBulk().GetOutcomes(), refused) {
+	outcome, err := s.proposeCommand(c, command)
+	isRefused := func(x *fsmpb.Outcome) bool { return x.GetRefusal() != nil }
+	if renews && !isRefused(outcome) && !slices.ContainsFunc(outcome.GetBulk().GetOutcomes(), isRefused) {
 		writes = renewals
 	}
-	if !o.GetRepeated() && (err == nil || problems.From(err).Code == apiv1.CodeOutcomeUnknown) {
-		writes.ReserveN(time.Now(), min(1+o.SizeVT()/bytesPerWrite, burst))
+	if !outcome.GetRepeated() && (err == nil || problems.From(err).Code == apiv1.CodeOutcomeUnknown) {
+		writes.ReserveN(time.Now(), min(1+outcome.SizeVT()/bytesPerWrite, burst))
 	}
-	return o, err
+	return outcome, err
 }
 
-// intentOf reports whether a command only keeps leases and tickets alive, or only checks seats in.
-func intentOf(body *fsmpb.Body) (renews, returns bool) {
+// classifyWrite reports whether a command only keeps leases and tickets alive, or only checks seats in.
+func classifyWrite(body *fsmpb.Body) (renews, returns bool) {
 	items := body.GetBulk().GetItems()
 	if items == nil {
 		items = []*fsmpb.Body{body}
@@ -103,7 +103,7 @@ func intentOf(body *fsmpb.Body) (renews, returns bool) {
 	return !slices.ContainsFunc(items, notRenewal), !slices.ContainsFunc(items, notCheckIn)
 }
 
-func (s *service) tooManyWrites(c *call, what string, daily float64, burst int, wait time.Duration) *problems.Problem {
+func (s *service) writeQuotaProblem(c *call, what string, daily float64, burst int, wait time.Duration) *problems.Problem {
 	s.Meter.Refused(limits.KindPrincipalRate)
 	p := problems.Newf(apiv1.CodeRateLimited,
 		"The quota of %s on node %s is used up: it allows %.0f %s per day, in bursts of up to %d.",

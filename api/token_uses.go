@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// usesAtOnce is the maximum number of tokens in one NoteTokenUses command.
-	usesAtOnce = 500
+	// maxUsesPerCommand is the maximum number of tokens in one NoteTokenUses command.
+	maxUsesPerCommand = 500
 	// retryUseMs is the minimum time between two attempts to record a token's use, in milliseconds.
 	retryUseMs = 60_000
 )
@@ -21,28 +21,28 @@ const (
 // Requests never wait for it. It is safe for concurrent use.
 type tokenUses struct {
 	mu sync.Mutex
-	// tried maps a token id to the wall time of the last attempt.
-	tried   map[uint64]int64
-	pending []uint64
-	running bool
+	// lastAttempts maps a token id to the wall time of the last attempt.
+	lastAttempts map[uint64]int64
+	pending      []uint64
+	running      bool
 }
 
-// note is called on every use of a token. It only takes the lock if the recorded time is out of
+// recordUse is called on every use of a token. It only takes the lock if the recorded time is out of
 // date.
-func (u *tokenUses) note(s *service, token *tokens.Token) {
+func (u *tokenUses) recordUse(s *service, token *tokens.Token) {
 	now := s.Node.Wall().UnixMilli()
 	if now-token.UsedMs < tokens.TokenUseStep {
 		return
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if tried, ok := u.tried[token.ID]; ok && now-tried < retryUseMs || len(u.pending) >= usesAtOnce || s.draining() {
+	if tried, ok := u.lastAttempts[token.ID]; ok && now-tried < retryUseMs || len(u.pending) >= maxUsesPerCommand || s.isDraining() {
 		return
 	}
-	if u.tried == nil || len(u.tried) >= tokens.MaxTokens {
-		u.tried = make(map[uint64]int64)
+	if u.lastAttempts == nil || len(u.lastAttempts) >= tokens.MaxTokens {
+		u.lastAttempts = make(map[uint64]int64)
 	}
-	u.tried[token.ID] = now
+	u.lastAttempts[token.ID] = now
 	u.pending = append(u.pending, token.ID)
 	if !u.running {
 		u.running = true

@@ -9,10 +9,10 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
-// losses returns the seats that pools would lose through a new contract or pool definition. It includes
+// previewLosses returns the seats that pools would lose through a new contract or pool definition. It includes
 // only the pools that the caller may list. Call it after a successful dry run, which has brought this
 // node up to date.
-func (s *service) losses(c *call, body *fsmpb.Body) (list []apiv1.PoolLoss) {
+func (s *service) previewLosses(c *call, body *fsmpb.Body) (list []apiv1.PoolLoss) {
 	changesSupply := body.GetPutContract() != nil || request.PoolsPutBy(body) != nil
 	if !c.dryRun || !changesSupply || c.principal.WhyNot(roles.MayList) != "" {
 		return nil
@@ -22,18 +22,18 @@ func (s *service) losses(c *call, body *fsmpb.Body) (list []apiv1.PoolLoss) {
 		return nil
 	}
 	v := s.Node.View()
-	for _, x := range v.Losses(command, body, s.Node.Wall().UnixMilli()) {
-		if v.CoversPool(c.principal, x.Pool) {
+	for _, loss := range v.Losses(command, body, s.Node.Wall().UnixMilli()) {
+		if v.CoversPool(c.principal, loss.Pool) {
 			list = append(list, apiv1.PoolLoss{
-				Pool:    x.Pool,
-				Product: x.Product,
-				At:      convert.OptionalTime(x.AtMs),
-				From:    x.From,
-				To:      x.To,
-				Used:    x.Used,
-				Units:   x.Units,
-				Stops:   x.Stops,
-				Why:     string(x.Why),
+				Pool:    loss.Pool,
+				Product: loss.Product,
+				At:      convert.OptionalTime(loss.AtMs),
+				From:    loss.From,
+				To:      loss.To,
+				Used:    loss.Used,
+				Units:   loss.Units,
+				Stops:   loss.Stops,
+				Why:     string(loss.Why),
 			})
 		}
 	}

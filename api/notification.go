@@ -13,28 +13,28 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-func (s *service) listNotices(c *call) (*answer, error) {
+func (s *service) listNotices(c *call) (*response, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	var page apiv1.NoticeList
 	found := v.Notices(after, limit+1)
-	page.Notices, page.Next = pageOf(found, limit, convert.Notification, func(x apiv1.Notice) uint64 { return x.ID })
-	return ok(page), nil
+	page.Notices, page.Next = buildPage(found, limit, convert.Notification, func(x apiv1.Notice) uint64 { return x.ID })
+	return okResponse(page), nil
 }
 
 // EncodeNotice encodes a notice in the API's JSON format, for receivers such as webhooks.
 func EncodeNotice(x *notices.Notice) ([]byte, error) { return json.Marshal(convert.Notification(x)) }
 
-func (s *service) testNotice(c *call) (*answer, error) {
+func (s *service) testNotice(c *call) (*response, error) {
 	command := new(fsmpb.TestNotice)
-	switch mailed, called := c.form.Has("address"), c.form.Has("webhook"); {
-	case mailed == called:
+	switch hasAddress, hasWebhook := c.form.Has("address"), c.form.Has("webhook"); {
+	case hasAddress == hasWebhook:
 		c.form.Rejectf("address", "address, webhook: set exactly one of them")
-	case mailed:
+	case hasAddress:
 		command.Address = c.form.Text("address", request.Normalised(signed.CheckEmail))
 	default:
 		command.Webhook = c.form.Text("webhook", signed.CheckName)
@@ -42,22 +42,22 @@ func (s *service) testNotice(c *call) (*answer, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_TestNotice{TestNotice: command}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_TestNotice{TestNotice: command}})
 	if err != nil {
 		return nil, err
 	}
-	return ok(convert.Notification(notices.NoticeFromProto(o.GetNotice()))), nil
+	return okResponse(convert.Notification(notices.NoticeFromProto(outcome.GetNotice()))), nil
 }
 
-func (s *service) getResponsible(c *call) (*answer, error) {
+func (s *service) getResponsible(c *call) (*response, error) {
 	id := c.PathValue("id")
-	v, err := s.view(c)
+	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	address, overridden, refused := v.Responsible(id)
-	if refused != nil {
-		return nil, problems.FromRefusal(refused)
+	address, overridden, refusal := v.Responsible(id)
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
 	out := apiv1.Responsible{
 		Contract:   id,
@@ -65,34 +65,34 @@ func (s *service) getResponsible(c *call) (*answer, error) {
 		Overridden: overridden,
 		Revision:   fsm.AddressRevision(address),
 	}
-	return c.tagged(out.Revision, out), nil
+	return c.responseWithETag(out.Revision, out), nil
 }
 
-func (s *service) setResponsible(c *call) (*answer, error) {
+func (s *service) setResponsible(c *call) (*response, error) {
 	id := c.PathValue("id")
 	address := c.form.Text("address", request.Normalised(signed.CheckEmail))
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return s.decideResponsible(c, id, address)
+	return s.runSetContact(c, id, address)
 }
 
-func (s *service) resetResponsible(c *call) (*answer, error) {
+func (s *service) resetResponsible(c *call) (*response, error) {
 	id := c.PathValue("id")
-	return s.decideResponsible(c, id, "")
+	return s.runSetContact(c, id, "")
 }
 
-func (s *service) decideResponsible(c *call, id, address string) (*answer, error) {
+func (s *service) runSetContact(c *call, id, address string) (*response, error) {
 	command := &fsmpb.SetResponsible{Contract: id, Address: address}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_SetResponsible{SetResponsible: command}})
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_SetResponsible{SetResponsible: command}})
 	if err != nil {
 		return nil, err
 	}
-	x := o.GetResponsible()
-	return ok(apiv1.Responsible{
-		Contract:   x.GetContract(),
-		Address:    x.GetAddress(),
-		Overridden: x.GetOverridden(),
-		Revision:   fsm.AddressRevision(x.GetAddress()),
+	contact := outcome.GetResponsible()
+	return okResponse(apiv1.Responsible{
+		Contract:   contact.GetContract(),
+		Address:    contact.GetAddress(),
+		Overridden: contact.GetOverridden(),
+		Revision:   fsm.AddressRevision(contact.GetAddress()),
 	}), nil
 }

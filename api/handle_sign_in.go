@@ -20,22 +20,22 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// signInHandle matches the handle of a lease or ticket that was obtained with a company sign-in. Such a handle
+// signInHandlePattern matches the handle of a lease or ticket that was obtained with a company sign-in. Such a handle
 // stands in for the sign-in on the routes that keep or release the seat (rule K6). The state has the hash of the
 // whole handle, so nobody can turn an API token's handle into one.
 //
 // Its parts are the id of the API token that gave the person their role (or 0), a pseudonym of the person, an
 // ordinary handle, and a MAC of all these.
-var signInHandle = lazy.Regexp(`^((?:oidc|site)_(\d+)_([\w-]{12})([\w-]{32}))([\w-]{22})$`)
+var signInHandlePattern = lazy.Regexp(`^((?:oidc|site)_(\d+)_([\w-]{12})([\w-]{32}))([\w-]{22})$`)
 
-// These begin a signInHandle. A standby seat's hash was stored before its user was known, and covers only the
+// These begin a signInHandlePattern. A standby seat's hash was stored before its user was known, and covers only the
 // ordinary handle. So the other parts of its handle are genuine only if the MAC is right (rule S10).
 const signInPrefix, standbyPrefix = "oidc_", "site_"
 
-// maxHeldBody is how many bytes of a body are searched for a handle before the caller is known.
-const maxHeldBody = 1 << 10
+// maxPeekedBody is how many bytes of a body are searched for a handle before the caller is known.
+const maxPeekedBody = 1 << 10
 
-// newSignInHandle turns an ordinary handle into one that matches signInHandle.
+// newSignInHandle turns an ordinary handle into one that matches signInHandlePattern.
 func (s *service) newSignInHandle(c *call, prefix, handle string) (string, error) {
 	// No actor's name has a space, so these values are nobody's handle.
 	pseudonym, err := s.Node.Handle("holder pseudonym", c.actor, 0)
@@ -52,43 +52,43 @@ func (s *service) handleMAC(content string) (string, error) {
 	return fmt.Sprintf("%.22s", mac), err
 }
 
-// callerOf authenticates the caller of a route. A block revokes a person's token together with their leases, so the
+// authenticateForRoute authenticates the caller of a route. A block revokes a person's token together with their leases, so the
 // handle alone is enough to learn of the block at a renewal. The program then stops at once (rule R7).
-func (s *service) callerOf(c *call, rt *route) (roles.Principal, error) {
-	p, err := s.callerOrHolder(c, rt)
+func (s *service) authenticateForRoute(c *call, rt *route) (roles.Principal, error) {
+	p, err := s.authenticateCallerOrHandle(c, rt)
 	if err == nil || !rt.held || !strings.HasSuffix(c.URL.Path, "/renew") {
 		return p, err
 	}
 	lease, _ := strconv.ParseUint(c.PathValue("lease"), 10, 64) // no lease has the id 0
-	if why := s.Node.View().WhyEnded(lease, holder(c.peekHandle(rt))); refusals.Fact(why, "user_blocked") != nil {
+	if why := s.Node.View().WhyEnded(lease, hashHandle(c.peekHandle(rt))); refusals.Fact(why, "user_blocked") != nil {
 		return p, problems.FromRefusal(why)
 	}
 	return p, err
 }
 
-// callerOrHolder authenticates by the request's credentials or its handle. The holder of a sign-in's seat never waits
+// authenticateCallerOrHandle authenticates by the request's credentials or its handle. The holder of a sign-in's seat never waits
 // for the identity provider, and doesn't count as an unknown caller.
-func (s *service) callerOrHolder(c *call, rt *route) (roles.Principal, error) {
+func (s *service) authenticateCallerOrHandle(c *call, rt *route) (roles.Principal, error) {
 	if !rt.held || !isJWT(c.Header.Get("Authorization")) {
-		return s.rateUnknown(c)
+		return s.authenticateWithLimit(c)
 	}
 	// The handler rejects an id that is not a number.
 	seat := fsm.Reach{Right: rt.right}
 	seat.Lease, _ = strconv.ParseUint(c.PathValue("lease"), 10, 64)
 	seat.Ticket, _ = strconv.ParseUint(c.PathValue("ticket"), 10, 64)
-	anonymous, ok := s.byHandle(c.peekHandle(rt), seat)
+	anonymous, ok := s.verifyHandle(c.peekHandle(rt), seat)
 	if !ok {
-		return s.rateUnknown(c)
+		return s.authenticateWithLimit(c)
 	}
 	// While the sign-in is valid, the audit trail names the person.
-	p, err := s.authenticateAtOnce(*c)
+	p, err := s.authenticateWithoutWaiting(*c)
 	if err == nil && p.Kind == roles.ByIssuer && s.Node.View().MayReach(p, seat) {
 		return p, nil
 	}
 	return anonymous, nil
 }
 
-func (s *service) authenticateAtOnce(c call) (roles.Principal, error) {
+func (s *service) authenticateWithoutWaiting(c call) (roles.Principal, error) {
 	ctx, cancel := context.WithCancel(c.Context())
 	cancel()
 	c.ctx = ctx
@@ -100,7 +100,7 @@ func (c *call) peekHandle(rt *route) string {
 	if rt.body == noBody {
 		return c.Header.Get(handleHeader)
 	}
-	start, _ := io.ReadAll(io.LimitReader(c.Body, maxHeldBody))
+	start, _ := io.ReadAll(io.LimitReader(c.Body, maxPeekedBody))
 	c.Body = struct {
 		io.Reader
 		io.Closer
@@ -110,10 +110,10 @@ func (c *call) peekHandle(rt *route) string {
 	return strings.TrimSpace(held.Handle)
 }
 
-// byHandle returns the principal for whoever presents a genuine signInHandle. The state machine still checks that
+// verifyHandle returns the principal for whoever presents a genuine signInHandlePattern. The state machine still checks that
 // the handle belongs to the seat.
-func (s *service) byHandle(handle string, seat fsm.Reach) (p roles.Principal, ok bool) {
-	parts := signInHandle().FindStringSubmatch(handle)
+func (s *service) verifyHandle(handle string, seat fsm.Reach) (p roles.Principal, ok bool) {
+	parts := signInHandlePattern().FindStringSubmatch(handle)
 	if parts == nil {
 		return p, false
 	}
@@ -123,7 +123,7 @@ func (s *service) byHandle(handle string, seat fsm.Reach) (p roles.Principal, ok
 	mac := parts[5]
 	v := s.Node.View()
 	stored := v.HandleHash(seat.Lease, seat.Ticket)
-	matches := subtle.ConstantTimeCompare(holder(handle), stored) == 1
+	matches := subtle.ConstantTimeCompare(hashHandle(handle), stored) == 1
 	switch {
 	case matches && strings.HasPrefix(handle, signInPrefix):
 		// The stored hash outlasts a change of the cluster's keys.
@@ -144,20 +144,20 @@ func (s *service) byHandle(handle string, seat fsm.Reach) (p roles.Principal, ok
 	if id == 0 {
 		return p, true
 	}
-	given := v.Token(id)
-	if given == nil || given.Expired(s.Node.Wall().UnixMilli()) {
+	assigned := v.Token(id)
+	if assigned == nil || assigned.Expired(s.Node.Wall().UnixMilli()) {
 		return p, false
 	}
-	p.Scope.Customer = cmp.Or(given.Scope.Customer, p.Scope.Customer)
+	p.Scope.Customer = cmp.Or(assigned.Scope.Customer, p.Scope.Customer)
 	return p, true
 }
 
 // poolOfSeat returns the pool of a lease or ticket, or a wildcard if this node doesn't have the seat.
 func poolOfSeat(v *fsm.View, seat fsm.Reach) string {
-	if x, gone := v.Lease(seat.Lease); gone == nil {
+	if x, refusal := v.Lease(seat.Lease); refusal == nil {
 		return x.Lease.Pool
 	}
-	if x, gone := v.Ticket(seat.Ticket); gone == nil {
+	if x, refusal := v.Ticket(seat.Ticket); refusal == nil {
 		return x.Ticket.Ask.Pool
 	}
 	return roles.AllPools

@@ -15,9 +15,9 @@ func TestAPoolIsWorkedOutOnceForEachStateAndCaller(t *testing.T) {
 	ask := func(why string, c *call, v *fsm.View, pool string, size int, anew bool) {
 		t.Helper()
 		before := worked
-		shown, err := kept.answer(c, v, pool, func() (*cachedPool, error) {
+		shown, err := kept.getOrEncode(c, v, pool, func() (*cachedPool, error) {
 			worked++
-			return &cachedPool{etag: fmt.Sprint(worked), body: document{text: make([]byte, size)}}, nil
+			return &cachedPool{etag: fmt.Sprint(worked), body: encodedBody{text: make([]byte, size)}}, nil
 		})
 		if err != nil || (worked > before) != anew || shown.etag != fmt.Sprint(worked) {
 			t.Errorf("%s: answer %s after %d, error %v", why, shown.etag, before, err)

@@ -1,0 +1,97 @@
+package api
+
+import (
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/subject"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/input/names"
+)
+
+// eventFilter selects the events to send. An empty field matches every event.
+type eventFilter struct {
+	auditFilter
+	pool, user string
+	ticket     uint64
+}
+
+// needsOwners reports whether the filter needs to know the pool or user of leases and tickets.
+func (f *eventFilter) needsOwners() bool { return f.pool != "" || f.user != "" }
+
+func (f *eventFilter) matches(entry *trail.Write, seen *seatOwners) (bool, error) {
+	if !f.auditFilter.matches(entry) {
+		return false, nil
+	}
+	if !f.needsOwners() && f.ticket == 0 {
+		return true, nil
+	}
+	list, err := subject.Decisions(entry)
+	matches := false
+	for _, m := range subject.SeatReferences(list) {
+		seen.remember(m)
+		matches = matches || f.matchesReference(seen.addOwner(m))
+	}
+	return matches, err
+}
+
+// matchesReference reports whether a target passes the filter. A change to a lease or ticket passes if its
+// pool is no longer known, because a reader that counts seats must not miss a freed one.
+func (f *eventFilter) matchesReference(ref subject.Reference) bool {
+	if f.ticket != 0 && ref.Ticket != f.ticket {
+		return false
+	}
+	if ref.Pool == "" && ref.Done && (ref.Lease != 0 || ref.Ticket != 0) {
+		return true
+	}
+	return (f.pool == "" || ref.Pool == f.pool) && (f.user == "" || names.Key(ref.User) == f.user)
+}
+
+// maxRememberedSeats limits how many leases and tickets a stream remembers while it catches up with the
+// state.
+const maxRememberedSeats = 10_000
+
+// seatOwners maps a lease or ticket id to its pool and user, for audit rows that carry only the id. It
+// consults the rows seen so far, and the views from before and after those rows. A resumed stream
+// has no view from before.
+type seatOwners struct {
+	before, after *fsm.View
+	remembered    map[[2]uint64]subject.Reference
+}
+
+func (o *seatOwners) remember(ref subject.Reference) {
+	if ref.User == "" || ref.Lease == 0 && ref.Ticket == 0 {
+		return
+	}
+	if o.remembered == nil || len(o.remembered) >= maxRememberedSeats {
+		o.remembered = make(map[[2]uint64]subject.Reference)
+	}
+	if ref.Lease != 0 {
+		o.remembered[[2]uint64{ref.Lease, 0}] = ref
+	}
+	if ref.Ticket != 0 {
+		o.remembered[[2]uint64{0, ref.Ticket}] = ref
+	}
+}
+
+func (o *seatOwners) addOwner(ref subject.Reference) subject.Reference {
+	if ref.User != "" || ref.Lease == 0 && ref.Ticket == 0 {
+		return ref
+	}
+	id := [2]uint64{ref.Lease, ref.Ticket}
+	if ref.Lease != 0 {
+		id[1] = 0
+	}
+	if known, ok := o.remembered[id]; ok {
+		ref.Pool, ref.User = known.Pool, known.User
+		return ref
+	}
+	for _, v := range []*fsm.View{o.before, o.after} {
+		if v == nil {
+			continue
+		}
+		if pool, user, ok := v.LeaseOrTicketOwner(id[0], id[1]); ok {
+			ref.Pool, ref.User = pool, user
+			break
+		}
+	}
+	return ref
+}
