@@ -16,7 +16,9 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// accessTimeout is how long a read waits for its audit row to be written.
+// This file records sensitive reads, such as backups and exports, in the audit trail.
+
+// accessTimeout is how long a read waits for its audit entry to be written.
 const accessTimeout = 2 * time.Second
 
 // recordAccess writes an audit entry about a read (rule R2). If that fails, the read goes ahead anyway,
@@ -32,9 +34,9 @@ func (s *service) recordAccess(c *call, kind, object string) {
 	}
 }
 
-// writeAccess proposes the audit row for a read. Exports come in many pages, so an actor's
-// identical reads share one row per minute. Each backup and each search for a person gets its own
-// row.
+// writeAccess proposes the audit entry for a read. Exports come in many pages, so an actor's
+// identical reads share one entry per minute. Each backup and each search for a person gets its own
+// entry.
 func (s *service) writeAccess(c *call, kind, object string) error {
 	id := fmt.Sprintf("read-%d-%.8x", s.Node.Wall().Unix()/60, sha256.Sum256([]byte(kind+" "+object)))
 	if kind == trail.AccessBackup || kind == trail.AccessPerson {
@@ -62,7 +64,7 @@ func (s *service) writeAccess(c *call, kind, object string) error {
 }
 
 // recordTrailAccess records a read of the audit trail. Exports are always recorded. Other reads are recorded
-// if reports use pseudonyms, because audit rows reveal the real names.
+// if reports use pseudonyms, because audit entries reveal the real names.
 func (s *service) recordTrailAccess(c *call, export bool) {
 	if export {
 		s.recordAccess(c, trail.AccessTrail, "")

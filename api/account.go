@@ -18,6 +18,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file serves named users, which the code calls accounts. Each belongs to one area of an instance.
+
 func (s *service) listAccounts(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	after := c.query.Text("after", accounts.CheckAccountName)
@@ -47,7 +49,8 @@ func (s *service) listAccounts(c *call) (*response, error) {
 		return nil, problems.FromRefusal(refusal)
 	}
 	var page apiv1.AccountList
-	page.Accounts, page.Next = buildPage(found, limit, s.accountConverter(v), func(x apiv1.Account) string { return x.Name })
+	cursorOf := func(x apiv1.Account) string { return x.Name }
+	page.Accounts, page.Next = buildPage(found, limit, s.accountConverter(v), cursorOf)
 	return okResponse(page), nil
 }
 
@@ -126,7 +129,10 @@ func (s *service) changeAccount(c *call) (*response, error) {
 		c.form.Rejectf("body", "set exactly one of state, area, name and exempt")
 	case present[0] == "exempt":
 		body.Kind = &fsmpb.Body_ExemptAccount{ExemptAccount: &fsmpb.ExemptAccount{
-			Serial: serial, Name: name, Exempt: c.form.Bool("exempt"), UntilMs: c.form.EndMillis("exempt_until"),
+			Serial:  serial,
+			Name:    name,
+			Exempt:  c.form.Bool("exempt"),
+			UntilMs: c.form.EndMillis("exempt_until"),
 		}}
 	case present[0] == "name":
 		body.Kind = &fsmpb.Body_RenameAccount{RenameAccount: &fsmpb.RenameAccount{
@@ -162,6 +168,7 @@ func (s *service) deleteAccount(c *call) (*response, error) {
 	return okResponse(changed), err
 }
 
+// runAccountCommand runs a command about one account, and returns the account with its area's totals.
 func (s *service) runAccountCommand(c *call, body *fsmpb.Body) (apiv1.AccountChanged, error) {
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
@@ -169,8 +176,9 @@ func (s *service) runAccountCommand(c *call, body *fsmpb.Body) (apiv1.AccountCha
 	}
 	result := outcome.GetAccount()
 	return apiv1.AccountChanged{
-		Account: s.accountOf(accounts.AccountFromProto(result.GetAccount())), Deleted: result.GetDeleted(),
-		Totals: apiv1.AreaTotals{Maximum: result.GetAllocation(), Active: result.GetActive(), Blocked: result.GetBlocked()},
+		Account: s.accountOf(accounts.AccountFromProto(result.GetAccount())),
+		Deleted: result.GetDeleted(),
+		Totals:  apiv1.AreaTotals{Maximum: result.GetAllocation(), Active: result.GetActive(), Blocked: result.GetBlocked()},
 	}, nil
 }
 
@@ -186,10 +194,15 @@ func (s *service) accountConverter(v *fsm.View) func(*accounts.Account) apiv1.Ac
 	}
 }
 
+// accountOf converts an account for the API, without its login status.
 func (s *service) accountOf(account *accounts.Account) apiv1.Account {
 	out := apiv1.Account{
-		Serial: account.Serial, Name: account.Name, Area: account.Area, State: apiv1.AccountStateActive,
-		Created: time.UnixMilli(account.CreatedMs).UTC(), Changed: time.UnixMilli(account.ChangedMs).UTC(),
+		Serial:  account.Serial,
+		Name:    account.Name,
+		Area:    account.Area,
+		State:   apiv1.AccountStateActive,
+		Created: time.UnixMilli(account.CreatedMs).UTC(),
+		Changed: time.UnixMilli(account.ChangedMs).UTC(),
 	}
 	exempt, until := account.Exempt(s.Node.Wall().UnixMilli())
 	out.Exempt = exempt
@@ -227,6 +240,7 @@ func (s *service) getContractTotals(c *call) (*response, error) {
 	return totalsResponse(list, refusal)
 }
 
+// totalsResponse builds the response with the number of active and blocked accounts in each area.
 func totalsResponse(list []accounts.Totals, refusal *fsmpb.Refusal) (*response, error) {
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)

@@ -19,6 +19,8 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
+// This file reads and writes lists of named users (accounts) as CSV.
+
 // maxRejectedRows is the maximum number of rejected rows that a problem lists.
 const maxRejectedRows = 1000
 
@@ -37,8 +39,10 @@ func (s *service) readListOptions(c *call, serial uint64) (accountlist.Options, 
 		})
 	}
 	options := accountlist.Options{
-		Area: c.query.Text(string(accountlist.OptionArea), signed.CheckName),
-		Name: column(accountlist.OptionName), ID: column(accountlist.OptionID), State: column(accountlist.OptionState),
+		Area:        c.query.Text(string(accountlist.OptionArea), signed.CheckName),
+		Name:        column(accountlist.OptionName),
+		ID:          column(accountlist.OptionID),
+		State:       column(accountlist.OptionState),
 		DisplayName: func(option accountlist.Option) string { return "the parameter " + string(option) },
 		Areas: func() (areas []string, err error) {
 			v, _, err := s.Node.Read(c.ctx, Read{})
@@ -130,6 +134,7 @@ func (s *service) exportAccounts(c *call) (*response, error) {
 	return c.responseWithETag(v.AccountsRevision(serial), streamedBody{"text/csv; charset=utf-8", write}), nil
 }
 
+// writeAccounts writes all accounts of an instance as CSV, with a header line.
 func writeAccounts(w io.Writer, v *fsm.View, serial uint64) error {
 	out := bufio.NewWriter(w) // Flush returns any write error
 	_, _ = out.WriteString(text.FormatCSVRow(accountlist.Columns) + "\r\n")

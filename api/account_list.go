@@ -20,6 +20,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file imports and synchronises lists of named users (accounts). A list that is too long for one request is
+// first uploaded in parts, which is called staging.
+
 func (s *service) importAccounts(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	options, err := s.readListOptions(c, serial)
@@ -74,6 +77,7 @@ func (s *service) syncStaged(c *call) (*response, error) {
 	return s.runSync(c, &fsmpb.SyncAccounts{Serial: serial, Staged: staged})
 }
 
+// runSync adds the query's options to a sync, runs it, and responds with the result for each account.
 func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (*response, error) {
 	command.BlockMissing = c.query.Uint32("block_missing", signed.MaxQuantity)
 	if areas := c.query.Text("areas", request.CheckAreas); areas != "" {
@@ -89,9 +93,12 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (*response, erro
 	}
 	synced := outcome.GetSynced()
 	out := apiv1.Synced{
-		Results: make([]string, len(synced.GetResults())),
-		Active:  base.QuantitiesFromProto(synced.GetActive()).Map(), Blocked: base.QuantitiesFromProto(synced.GetBlocked()).Map(),
-		Missing: append([]string{}, synced.GetMissing()...), MissingTotal: synced.GetMissingTotal(), Renamed: synced.GetRenamed(),
+		Results:      make([]string, len(synced.GetResults())),
+		Active:       base.QuantitiesFromProto(synced.GetActive()).Map(),
+		Blocked:      base.QuantitiesFromProto(synced.GetBlocked()).Map(),
+		Missing:      append([]string{}, synced.GetMissing()...),
+		MissingTotal: synced.GetMissingTotal(),
+		Renamed:      synced.GetRenamed(),
 	}
 	for i, b := range synced.GetResults() {
 		result := fsmpb.SyncResult(b)

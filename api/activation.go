@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file serves the requests with which an application activates its instance and reports how many users it
+// has.
+
 func (s *service) activate(c *call) (*response, error) {
 	command := &fsmpb.ActivateInstance{Key: c.form.Document("key", signed.LicenseKeyKind)}
 	if c.form.Has("active") {
@@ -47,9 +50,12 @@ func (s *service) addReported(c *call) (*response, error) {
 
 func (s *service) forgetReport(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
-	return s.runReportCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ForgetReport{ForgetReport: &fsmpb.ForgetReport{Serial: serial}}})
+	body := &fsmpb.Body{Kind: &fsmpb.Body_ForgetReport{ForgetReport: &fsmpb.ForgetReport{Serial: serial}}}
+	return s.runReportCommand(c, body)
 }
 
+// runReportCommand runs a command about an instance's activation or reported users, and responds with the
+// instance.
 func (s *service) runReportCommand(c *call, body *fsmpb.Body) (*response, error) {
 	outcome, err := s.runCommand(c, body)
 	if err != nil {

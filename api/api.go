@@ -9,9 +9,11 @@
 // package apiv1. A write handler builds a command, proposes it through the Node, and converts the
 // outcome. The licensing rules themselves are in package fsm. Requests are decoded strictly and
 // validated before anything is proposed, so malformed input never costs a log entry.
-//
 // Handlers report failure by returning an error. The client receives it as an RFC 9457 problem with
 // a stable code, a sentence that explains it, and advice on what to do next.
+//
+// This package has the routes and handlers. Their mechanisms are in api/internal, where each package imports
+// only those before it: problems, request, limits, waiters, spelling, convert, traces and warnings.
 package api
 
 import (
@@ -105,7 +107,8 @@ type service struct {
 	poolCache poolCache
 	// backups is a semaphore that limits concurrent backups.
 	backups chan struct{}
-	// trailScans limits concurrent reports and searches for a person, and serving the requests of hosted customers.
+	// trailScans limits concurrent reports and searches for a person, and customerRequests limits the running
+	// requests of hosted customers.
 	trailScans, customerRequests limits.QuotaCounter
 	// scrapes is a semaphore that limits concurrent metrics scrapes.
 	scrapes chan struct{}
@@ -115,7 +118,7 @@ type service struct {
 	profiles chan struct{}
 	// largeBodies is a semaphore that limits the large bodies being processed to largeBodyBudget bytes.
 	largeBodies *semaphore.Weighted
-	// incomingBodies bounds the bodies that are being received, or wait for room.
+	// incomingBodies bounds the bodies that are being received, or wait for largeBodies.
 	incomingBodies intake.Budget
 	// tokens start as Options.Tokens. SetTokens changes them.
 	tokens atomic.Pointer[[]Token]

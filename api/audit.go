@@ -15,6 +15,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file serves the audit trail. Each entry records one write and has a sequence number. The JSON calls entries
+// rows.
+
 func (s *service) listAudit(c *call) (*response, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	before := c.query.Number("before", 1, request.MaxID, request.MaxID)
@@ -24,9 +27,10 @@ func (s *service) listAudit(c *call) (*response, error) {
 		c.query.Reject("before", "before: it can't be combined with after or from")
 	}
 	scan := &auditScan{
-		limit:      c.query.PageSize(),
-		includeRaw: c.query.Bool("row"),
-		filter:     readAuditFilter(c.query), includeResults: c.query.Bool("results"),
+		limit:          c.query.PageSize(),
+		includeRaw:     c.query.Bool("row"),
+		filter:         readAuditFilter(c.query),
+		includeResults: c.query.Bool("results"),
 		subject: subjectFilter{
 			pool:            c.query.Text("pool", signed.CheckName),
 			user:            names.Key(c.query.Text("user", request.Normalised(plain.CheckLine))),

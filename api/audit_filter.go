@@ -14,7 +14,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// auditFilter selects audit rows. An empty field matches every row.
+// This file selects the audit entries that a query asks for.
+
+// auditFilter selects audit entries. An empty field matches every entry.
 type auditFilter struct {
 	actor, kind, outcome, requestID string
 	// excludedKinds lists the kinds to leave out.
@@ -42,7 +44,7 @@ func (f *auditFilter) matches(entry *trail.Write) bool {
 	return convert.OutcomeName(refusal.GetCode()) == f.outcome || f.outcome == "refused" && refusal != nil
 }
 
-// isSentBy reports whether actor sent a row. For a caller who signed in with OpenID Connect, actor may
+// isSentBy reports whether actor sent an entry. For a caller who signed in with OpenID Connect, actor may
 // also be their name.
 func isSentBy(entry *trail.Write, actor string) bool {
 	if entry.Actor() == actor || !strings.HasPrefix(entry.Actor(), "oidc-") {
@@ -55,13 +57,15 @@ func isSentBy(entry *trail.Write, actor string) bool {
 // readAuditFilter reads the filter from the query parameters.
 func readAuditFilter(q *request.Query) auditFilter {
 	return auditFilter{
-		actor: q.Text("actor", request.Normalised(plain.CheckLine)), kind: q.Text("kind", request.CheckWord),
-		outcome: q.Text("outcome", request.CheckWord), requestID: q.Text("request_id", request.CheckRequestID),
+		actor:     q.Text("actor", request.Normalised(plain.CheckLine)),
+		kind:      q.Text("kind", request.CheckWord),
+		outcome:   q.Text("outcome", request.CheckWord),
+		requestID: q.Text("request_id", request.CheckRequestID),
 	}
 }
 
-// subjectFilter selects audit rows by the pool, user or lease that they affect. An empty field matches
-// every row.
+// subjectFilter selects audit entries by the pool, user or lease that they affect. An empty field matches
+// every entry.
 type subjectFilter struct {
 	pool, user      string
 	lease           uint64
@@ -86,7 +90,7 @@ func (f subjectFilter) matchesReference(ref subject.Reference) bool {
 }
 
 // dropOtherSeats drops the seats that a search didn't ask for: one expiry can end a thousand. If none fits,
-// the row was found by something else, and keeps them all.
+// the entry was found by something else, and keeps them all.
 func (f subjectFilter) dropOtherSeats(row *apiv1.AuditRow) {
 	matches := func(x apiv1.AuditSeat) bool {
 		return f.matchesReference(subject.Reference{Pool: x.Pool, User: x.User, Lease: x.Lease})

@@ -16,53 +16,57 @@ import (
 	"github.com/licet/licet/internal/audit/fold"
 )
 
+// This file searches the audit trail for one page of entries. Recent entries are in the replicated state, and
+// older ones in this node's files, which may have gaps. Heartbeats are the entries of renewals and ticket
+// keep-alives.
+
 const (
-	// maxScannedEntries limits how many rows one request examines, so that a filter without matches still
+	// maxScannedEntries limits how many entries one request examines, so that a filter without matches still
 	// returns quickly.
 	maxScannedEntries = 20_000
-	// maxSkippedEntries limits how many heartbeat rows a request skips in addition. Only the newest rows
+	// maxSkippedEntries limits how many heartbeat entries a request skips in addition. Only the newest entries
 	// include heartbeats.
 	maxSkippedEntries = 1_000_000
-	// scanBatchSize is the number of rows read at a time. It equals one block of the index.
+	// scanBatchSize is the number of entries read at a time. It equals one block of the index.
 	scanBatchSize = auditindex.BlockEntries
-	// maxPageBytes limits the size of a page, because one row can list thousands of seats.
+	// maxPageBytes limits the size of a page, because one entry can list thousands of seats.
 	maxPageBytes = 4 << 20
 )
 
-// auditScan collects the rows for one page of the audit trail.
+// auditScan collects the entries for one page of the audit trail.
 type auditScan struct {
 	filter  auditFilter
 	subject subjectFilter
 	limit   int
-	// collector, if it is set, receives the rows instead of the page. results adds each row's result.
+	// collector, if it is set, receives the entries instead of the page. includeResults adds each entry's result.
 	collector      *eventCollector
 	includeResults bool
-	// floor is the last row that a backward scan need not look at.
+	// floor is the last entry that a backward scan need not look at.
 	floor uint64
-	// userEntries lets a backward scan skip the rows of other customers.
+	// userEntries lets a backward scan skip the entries of other customers.
 	userEntries auditindex.UserEntries
-	// includeRaw means that the page also includes each row in its raw, chained form. bytes is the size
-	// of the rows collected so far.
+	// includeRaw means that the page also includes each entry in its raw, chained form. bytes is the size
+	// of the entries collected so far.
 	includeRaw bool
 	bytes      int
 	read       func(after uint64, limit int) ([]*trail.Write, error)
 	search     *auditindex.Search
 	yield      func() error
 	view       *fsm.View
-	// oldest and last are the numbers of the first and last row in the view.
+	// oldest and last are the numbers of the first and last entry in the view.
 	oldest, last uint64
 
 	entries []*trail.Write
 	missing []apiv1.AuditRange
-	// scanned counts the rows examined. begin and end are the first and last row of the range
+	// scanned counts the entries examined. begin and end are the first and last entry of the range
 	// covered.
 	scanned    uint64
 	begin, end uint64
-	// skipped counts the skipped heartbeat rows.
+	// skipped counts the skipped heartbeat entries.
 	skipped uint64
 }
 
-// beginScan gives a scan this node's rows. The caller closes scan.search.
+// beginScan gives a scan this node's entries. The caller closes scan.search.
 func (s *service) beginScan(c *call, v *fsm.View, scan *auditScan, yield func() error) {
 	scan.oldest = v.OldestWrite()
 	scan.last, _, _ = v.Chain()
@@ -75,7 +79,7 @@ func (s *service) beginScan(c *call, v *fsm.View, scan *auditScan, yield func() 
 	}
 }
 
-// scanForward scans from the given row towards the newest.
+// scanForward scans from the given entry towards the newest.
 func (s *auditScan) scanForward(after uint64) error {
 	s.begin, s.end = after+1, after
 	for s.end < s.last && s.shouldContinue() {
@@ -106,8 +110,8 @@ func (s *auditScan) scanForward(after uint64) error {
 	return nil
 }
 
-// scanBackward scans from the given row towards the oldest, one block at a time. It leaves the
-// collected rows in ascending order.
+// scanBackward scans from the given entry towards the oldest, one block at a time. It leaves the
+// collected entries in ascending order.
 func (s *auditScan) scanBackward(before uint64) error {
 	s.end = min(before-1, s.last)
 	s.begin = s.end + 1
@@ -159,8 +163,8 @@ func (s *auditScan) indexTerms() []string {
 	return terms
 }
 
-// partAround returns the part of the trail around a row. It prefers the state's rows, because the files
-// may have folded them.
+// partAround returns the part of the trail around an entry. It prefers the state's entries, because the files may
+// have compacted them.
 func (s *auditScan) partAround(seq uint64) auditindex.Part {
 	p := s.search.Part(seq)
 	switch {
@@ -175,7 +179,7 @@ func (s *auditScan) partAround(seq uint64) auditindex.Part {
 	return p
 }
 
-// readPart returns the rows of a part that cover the range from..to. It may return more.
+// readPart returns the entries of a part that cover the range from..to. It may return more.
 func (s *auditScan) readPart(p auditindex.Part, from, to uint64) ([]*trail.Write, error) {
 	if p.ReadEntries == nil {
 		return s.read(from-1, int(min(to-from+1, scanBatchSize)))
@@ -184,8 +188,8 @@ func (s *auditScan) readPart(p auditindex.Part, from, to uint64) ([]*trail.Write
 	return entries, cmp.Or(err, s.yield())
 }
 
-// lastBefore returns the number of the last row that this node has before the given one. It lets a
-// scan jump over a gap, which may be millions of rows long.
+// lastBefore returns the number of the last entry that this node has before the given one. It lets a
+// scan jump over a gap, which may be millions of entries long.
 func (s *auditScan) lastBefore(seq uint64) uint64 {
 	switch w, err := auditdir.LastBefore(math.MaxInt64, seq-1, nil, s.read); {
 	case err != nil:
@@ -196,6 +200,7 @@ func (s *auditScan) lastBefore(seq uint64) uint64 {
 	return 0
 }
 
+// examineEntry collects an entry if it matches, and counts it towards the limits of the scan.
 func (s *auditScan) examineEntry(entry *trail.Write) {
 	switch {
 	case s.collector != nil && !fold.IsHeartbeat(entry):
@@ -217,7 +222,7 @@ func (s *auditScan) isFull() bool {
 	return len(s.entries) >= s.limit || s.bytes >= maxPageBytes
 }
 
-// recordGap records a range of missing rows, unless it is empty. It merges the range with the previous
+// recordGap records a range of missing entries, unless it is empty. It merges the range with the previous
 // one if they touch.
 func (s *auditScan) recordGap(from, to uint64) {
 	if from > to {
@@ -230,6 +235,7 @@ func (s *auditScan) recordGap(from, to uint64) {
 	s.missing = append(s.missing, apiv1.AuditRange{From: from, To: to})
 }
 
+// buildResponse converts the collected entries to a page. chain is the hash of the trail up to its newest entry.
 func (s *auditScan) buildResponse(chain string) (*response, error) {
 	page := apiv1.AuditList{
 		Rows:     make([]apiv1.AuditRow, 0, len(s.entries)),

@@ -24,6 +24,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file finds out who the caller is (the principal), and checks their rights and their scope.
+
 // Token is a bearer token from the node's configuration, together with its principal.
 type Token struct {
 	// Hash is the token's SHA-256. The secret itself is not kept in memory.
@@ -258,7 +260,7 @@ func clientCertificate(r *http.Request) *x509.Certificate {
 }
 
 // authorise checks that the caller has the route's right. For a read by a scoped principal, it also
-// sets c.reach, which is checked once there is a view.
+// sets c.scopeTarget, which is checked once there is a view.
 func (s *service) authorise(c *call, rt *route) error {
 	p := c.principal
 	if rt.personal && (rt.right == "" || c.person() != "") {

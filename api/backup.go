@@ -14,6 +14,8 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
+// This file downloads and restores backups. Both are streamed, because a backup can have gigabytes.
+
 const (
 	// backupType is the media type of a backup.
 	backupType = "application/vnd.licet.backup"

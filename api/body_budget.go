@@ -17,7 +17,7 @@ const (
 	largeBodyBudget = 4 << 20
 )
 
-// acquireBodyBudget waits until the node has room to decode a body.
+// acquireBodyBudget waits until the node has enough of largeBodyBudget left to decode a body.
 func (s *service) acquireBodyBudget(c *call, size int) error {
 	if size <= maxSmallBody {
 		return nil
@@ -35,6 +35,7 @@ func (s *service) acquireBodyBudget(c *call, size int) error {
 	return nil
 }
 
+// releaseBodyBudget releases what a request's body has used of the node's memory budgets.
 func (s *service) releaseBodyBudget(c *call) {
 	if c.releaseBody != nil {
 		c.releaseBody()

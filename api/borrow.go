@@ -14,6 +14,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file confirms borrowed seats, which work offline, and explains how a user can move one to another host.
+
 func (s *service) confirmBorrow(c *call) (*response, error) {
 	command := readConfirmation(c.form)
 	if err := c.form.Finish(); err != nil {
@@ -43,6 +45,7 @@ func (s *service) confirmBorrow(c *call) (*response, error) {
 	return okResponse(apiv1.BorrowStatus{Lease: outcome.GetLease().GetLease().GetId(), State: apiv1.BorrowStateCounted}), nil
 }
 
+// readConfirmation reads the borrow token to confirm, and the details of its checkout that the token lacks.
 func readConfirmation(f *request.Form) *fsmpb.ConfirmBorrow {
 	command := &fsmpb.ConfirmBorrow{Token: f.Document("token", signed.BorrowKind), Ask: &fsmpb.Checkout{
 		Holder:      readHandleHash(f),
@@ -58,8 +61,8 @@ func readConfirmation(f *request.Form) *fsmpb.ConfirmBorrow {
 	return command
 }
 
-// movableHosts names the machines from which the caller could move the user's seat, apart from those of the move that
-// gave the lease. The node adds the names, so that they stay out of the audit trail.
+// movableHosts lists the hosts from which the caller could move the user's seat. It leaves out the given lease and
+// the lease that it replaced. The node adds the names, so that they stay out of the audit trail.
 func (s *service) movableHosts(c *call, checkout *fsmpb.Checkout, lease apiv1.Lease) string {
 	var hosts []string
 	for _, l := range s.Node.View().MovableBorrows(checkout, c.principal.MayRevoke()) {
@@ -88,7 +91,8 @@ func (s *service) withMovableHosts(c *call, checkout *fsmpb.Checkout, err error)
 	return p.WithFact("machines", apiv1.Text(hosts))
 }
 
-// describeMove says which machine has given up its seat, and which others could have. The lease may be nil.
+// describeMove adds to a moved lease which host has given up its seat, and which other hosts could have. The lease
+// may be nil.
 func (s *service) describeMove(c *call, checkout *fsmpb.Checkout, outcome *fsmpb.Outcome, lease *apiv1.Lease) {
 	if lease == nil || !lease.Moved {
 		return

@@ -20,6 +20,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file serves checkouts. A checkout ends with a lease, with a ticket in the pool's queue, or with a denial.
+
 // maxGroups is the maximum number of groups in a checkout.
 const maxGroups = 64
 
@@ -51,6 +53,7 @@ func readCheckout(f *request.Form) *fsmpb.Checkout {
 	}
 }
 
+// readReplacedLease reads the lease that a checkout replaces, or returns nil if there is none.
 func readReplacedLease(f *request.Form) (replaced *fsmpb.Replaced) {
 	f.Object("replaces", func(inner *request.Form) {
 		replaced = &fsmpb.Replaced{Lease: inner.RequiredNumber("lease", request.MaxID), Holder: readHandleHash(inner)}

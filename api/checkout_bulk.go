@@ -13,6 +13,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// This file serves bulk requests, which save log entries for callers that manage many seats.
+
 // bulk runs many checkouts, renewals and returns as one write.
 func (s *service) bulk(c *call) (*response, error) {
 	batch := readBulk(c.form)
@@ -77,6 +79,7 @@ type bulkItems struct {
 	sentNames []spelling.SentNames
 }
 
+// readBulk reads the items of a bulk request.
 func readBulk(f *request.Form) *bulkItems {
 	batch := new(bulkItems)
 	f.Array("items", fsm.MaxBulk, func(path string, value any) {
@@ -94,6 +97,7 @@ func readBulk(f *request.Form) *bulkItems {
 	return batch
 }
 
+// readBulkItem reads one checkout, renewal or checkin. checkout is nil unless the item is one.
 func readBulkItem(f *request.Form) (item *fsmpb.Body, checkout *fsmpb.Checkout) {
 	item = new(fsmpb.Body)
 	f.Object("checkout", func(inner *request.Form) {
@@ -115,6 +119,7 @@ func readBulkItem(f *request.Form) (item *fsmpb.Body, checkout *fsmpb.Checkout) 
 	return item, checkout
 }
 
+// bulkResult converts the outcome of item i. A denied item gets a problem, and doesn't fail the request.
 func (s *service) bulkResult(
 	c *call, cluster string, batch *bulkItems, i int, outcome *fsmpb.Outcome,
 ) (r apiv1.BulkResult, err error) {

@@ -18,7 +18,9 @@ func (s *service) setClock(c *call) (*response, error) {
 	}
 	result := outcome.GetClockSet()
 	return okResponse(apiv1.ClockSet{
-		From: time.UnixMilli(result.GetFromMs()).UTC(), To: time.UnixMilli(result.GetToMs()).UTC(),
-		Contracts: result.GetContracts(), Borrows: result.GetBorrows(),
+		From:      time.UnixMilli(result.GetFromMs()).UTC(),
+		To:        time.UnixMilli(result.GetToMs()).UTC(),
+		Contracts: result.GetContracts(),
+		Borrows:   result.GetBorrows(),
 	}), nil
 }

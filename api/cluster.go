@@ -14,6 +14,8 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
+// This file serves the routes about the cluster itself: members, leadership, gossip keys, status and health.
+
 func (s *service) listMembers(c *call) (*response, error) {
 	list, err := s.Node.Members(c.ctx)
 	if err != nil {
@@ -123,7 +125,9 @@ func membershipResponse(err error) (*response, error) {
 func (s *service) getStatus(c *call) (*response, error) {
 	status := s.Node.Status(c.ctx)
 	status.PublicURL = s.PublicURL
-	if scope := c.principal.Scope; (scope.Customer == "" || scope.Site != "") && s.Node.View().CallerQuotaCustomer(scope) == "" {
+	scope := c.principal.Scope
+	isCustomer := scope.Customer != "" && scope.Site == ""
+	if !isCustomer && s.Node.View().CallerQuotaCustomer(scope) == "" {
 		return okResponse(status), nil
 	}
 	// A customer sees only whether the node is ready and where the leader is. The other details are for

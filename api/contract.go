@@ -16,6 +16,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file loads and reads contracts, the signed documents in which a vendor grants seats and named users.
+
 func (s *service) listContracts(c *call) (*response, error) {
 	after := c.query.Text("after", signed.CheckContractName)
 	limit := c.query.PageSize()
@@ -62,7 +64,8 @@ func (s *service) getContract(c *call) (*response, error) {
 	return okResponse(out), nil
 }
 
-// staleRevisionProblem is the error for an overtaken revision of which the cluster has only noted the dates (rule C3).
+// staleRevisionProblem is the error for a revision that arrived after a later one. The cluster has recorded only
+// its dates (rule C3).
 func staleRevisionProblem(v *fsm.View, status *fsmpb.ContractStatus, revision uint64) error {
 	current := status.Revision
 	if stored := v.ContractNamed(status.Id); stored != nil {

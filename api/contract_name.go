@@ -16,8 +16,8 @@ import (
 // This file translates between the names by which callers know contracts and the keys under which
 // the state keeps them (rule V2). Handlers see only keys.
 
-// latestView returns a view at the request's consistency. If there is none, it returns the node's own,
-// and leaves the error to the read or write that follows.
+// latestView returns a view at the request's consistency. If that read fails, it returns the node's own view, and
+// leaves the error to the read or write that follows.
 func (s *service) latestView(c *call) *fsm.View {
 	if v, _, err := s.Node.Read(c.ctx, c.consistency); err == nil {
 		return v
@@ -115,7 +115,7 @@ func (s *service) siblingKey(c *call, sibling, name string) (string, error) {
 	return s.contractKey(c, name)
 }
 
-// nameContracts replaces the keys in an answer with the names by which the caller knows the
+// nameContracts replaces the keys in a response with the names by which the caller knows the
 // contracts.
 func (s *service) nameContracts(c *call, resp *response) {
 	v := s.Node.View()
@@ -157,7 +157,7 @@ func (s *service) nameContracts(c *call, resp *response) {
 	})
 }
 
-// editBody changes an answer's body if it has the type T.
+// editBody changes a response's body if it has the type T.
 func editBody[T any](resp *response, change func(*T)) {
 	if _, ok := resp.body.(T); !ok {
 		return

@@ -9,7 +9,8 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// shortfallsOf returns the seats that no pool can grant to the customers of some contracts, by the contract's key.
+// shortfallsOf returns the seats that the customers of the listed contracts have bought, but that no pool can
+// grant. The map's key is that of the contract.
 func shortfallsOf(v *fsm.View, p roles.Principal, list []accounts.ContractStatus) map[string][]apiv1.Shortfall {
 	// The usual remedy is a following pool, which would prevent the rollback of an upgrade.
 	if p.WhyNot(roles.MayList) != "" || p.Scope.Site != "" || !v.Follows(rules.PoolsFollowContracts) {
@@ -25,8 +26,11 @@ func shortfallsOf(v *fsm.View, p roles.Principal, list []accounts.ContractStatus
 		for _, shortfall := range pooling.Shortfalls(&v.Tables, contract.Customer()) {
 			obstacle := pooling.ObstacleOf(&v.Tables, shortfall)
 			out := apiv1.Shortfall{
-				Product: shortfall.Product, Bought: shortfall.Bought, Usable: shortfall.Usable, Cause: obstacle.Cause,
-				Units: v.ContractNamed(obstacle.Contract).Doc.Terms[shortfall.Product].Uses != "",
+				Product: shortfall.Product,
+				Bought:  shortfall.Bought,
+				Usable:  shortfall.Usable,
+				Cause:   obstacle.Cause,
+				Units:   v.ContractNamed(obstacle.Contract).Doc.Terms[shortfall.Product].Uses != "",
 			}
 			if obstacle.Pool != nil {
 				out.Pool = obstacle.Pool.Name

@@ -12,6 +12,8 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// This file serves signed usage reports, which a vendor can verify and use for billing.
+
 const monthLayout = "2006-01"
 
 // getContractUsage returns a contract's use in one month, with a signed copy for billing.

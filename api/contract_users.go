@@ -8,6 +8,8 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// This file finds problems with a contract's named users, which responses report as hints.
+
 // unlicensedUsers returns how many of today's active users have no license once a loaded revision starts (rule C4).
 func unlicensedUsers(v *fsm.View, revision *contracts.Contract) map[string]uint64 {
 	group := v.GroupOf(revision.Key())
@@ -23,8 +25,9 @@ func unlicensedUsers(v *fsm.View, revision *contracts.Contract) map[string]uint6
 	return active.Above(granted).Map()
 }
 
-// similarContractsOfOtherCustomers returns the contracts that only the customer's name keeps apart from one without instances
-// (rule I8). Hosted customers are meant to be apart, and must not learn of each other (rule M1).
+// similarContractsOfOtherCustomers helps to find a misspelled customer name. For a contract without instances, it
+// returns the contracts for the same vendor and application that name another customer (rule I8). It ignores
+// hosted customers, who must not learn of each other (rule M1).
 func similarContractsOfOtherCustomers(v *fsm.View, p roles.Principal, contract *contracts.Contract) (keys []string) {
 	hasInstances := func(other *contracts.Contract) bool { return len(v.InstancesUsing(other.Key(), 0, 1)) > 0 }
 	if contract.Doc.Application == "" || p.Scope.Customer != "" || v.IsHosted(contract.Customer()) || hasInstances(contract) {

@@ -15,6 +15,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file reads and changes hosted customers. A vendor can host many customers on one cluster, and each sees
+// only its own data.
+
 // customerID returns the id of the hosted customer with this name, and any other name unchanged.
 func (s *service) customerID(c *call, name string) string {
 	if s.Node.View().IsHosted(name) {
@@ -24,8 +27,8 @@ func (s *service) customerID(c *call, name string) string {
 	return s.latestView(c).CustomerID(name)
 }
 
-// selectCustomerFromQuery is selectCustomer for the parameter `customer`. It asks no other node, because the rest of the
-// request has yet to be validated.
+// selectCustomerFromQuery selects the customer in the parameter `customer`. It asks no other node, because the
+// rest of the request has yet to be validated.
 func (s *service) selectCustomerFromQuery(c *call) error {
 	name := c.query.Text("customer", plain.CheckLine)
 	if name != "" {
@@ -45,7 +48,7 @@ func (c *call) selectCustomer(id string) error {
 	return nil
 }
 
-// selectCustomerFromPath is selectCustomer for the customer in the path.
+// selectCustomerFromPath selects the customer named in the path.
 func (s *service) selectCustomerFromPath(c *call) error {
 	name := c.PathValue("customer")
 	if err := c.form.Finish(); err != nil {
@@ -105,7 +108,9 @@ func (s *service) updateCustomer(c *call) (*response, error) {
 func (s *service) suspendCustomer(c *call) (*response, error) {
 	contact := c.form.OptionalText("contact", plain.CheckLine)
 	return s.changeCustomer(c, &fsmpb.ChangeCustomer{
-		State: uint32(contracts.Suspended), Contact: contact, EventMs: c.form.OptionalMillis("event_time"),
+		State:   uint32(contracts.Suspended),
+		Contact: contact,
+		EventMs: c.form.OptionalMillis("event_time"),
 	})
 }
 
@@ -114,6 +119,7 @@ func (s *service) resumeCustomer(c *call) (*response, error) {
 	return s.changeCustomer(c, command)
 }
 
+// changeCustomer runs a command about the customer in the path, and responds with the changed customer.
 func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (*response, error) {
 	if err := s.selectCustomerFromPath(c); err != nil {
 		return nil, err
@@ -142,5 +148,7 @@ func changeCustomerCommand(command *fsmpb.ChangeCustomer) *fsmpb.Body {
 }
 
 var customerStates = map[fsmpb.CustomerState]apiv1.CustomerState{
-	contracts.Active: apiv1.CustomerActive, contracts.Suspended: apiv1.CustomerSuspended, contracts.Removed: apiv1.CustomerRemoved,
+	contracts.Active:    apiv1.CustomerActive,
+	contracts.Suspended: apiv1.CustomerSuspended,
+	contracts.Removed:   apiv1.CustomerRemoved,
 }

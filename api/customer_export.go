@@ -17,6 +17,8 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file exports a hosted customer's data as one JSON document.
+
 // exportCustomer streams all that a customer has, with its usage by day (rule M9).
 func (s *service) exportCustomer(c *call) (*response, error) {
 	v, customer, err := s.lookUpCustomer(c)
@@ -32,6 +34,7 @@ func (s *service) exportCustomer(c *call) (*response, error) {
 	})
 }
 
+// buildExport collects what the customer's view v contains. addUsage adds the usage from the audit trail.
 func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.CustomerExport {
 	const all = math.MaxInt
 	contract := func(c accounts.ContractStatus) apiv1.Contract { return convert.Contract(v, c, true) }

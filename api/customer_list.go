@@ -15,7 +15,9 @@ import (
 	"github.com/licet/licet/fsm/plain"
 )
 
-// recentDenialHours is how far back the list of customers counts refusals.
+// This file lists hosted customers in the order of their next renewal, with statistics for the vendor.
+
+// recentDenialHours is how far back the list of customers counts denials.
 const recentDenialHours = 30 * 24
 
 func (s *service) listCustomers(c *call) (*response, error) {
@@ -42,7 +44,8 @@ func (s *service) listCustomers(c *call) (*response, error) {
 	cursors := slices.Sorted(maps.Keys(found))
 	page := apiv1.CustomerList{Customers: []apiv1.Customer{}}
 	if len(cursors) > limit {
-		cursors, page.Next = cursors[:limit], cursors[limit-1]
+		page.Next = cursors[limit-1]
+		cursors = cursors[:limit]
 	}
 	for _, cursor := range cursors {
 		page.Customers = append(page.Customers, s.customerOf(v, found[cursor]))
@@ -65,11 +68,18 @@ func passesCustomerFilter(only string, v *fsm.View, customer *contracts.Customer
 	return true
 }
 
+// customerOf converts a customer for the API, and adds its next renewal and its statistics.
 func (s *service) customerOf(v *fsm.View, customer *contracts.Customer) apiv1.Customer {
 	out := apiv1.Customer{
-		ID: customer.Customer, Name: customer.Name, ContactAddress: v.CustomerContact(customer), RecommendFewerSeats: customer.RecommendFewerSeats,
-		State: customerStates[customer.State], StateSince: convert.OptionalTime(customer.ChangedMs), Revision: customer.Revision(),
-		EventTime: convert.OptionalTime(customer.LastEventMs()), EventIgnored: customer.EventIgnored,
+		ID:                  customer.Customer,
+		Name:                customer.Name,
+		ContactAddress:      v.CustomerContact(customer),
+		RecommendFewerSeats: customer.RecommendFewerSeats,
+		State:               customerStates[customer.State],
+		StateSince:          convert.OptionalTime(customer.ChangedMs),
+		Revision:            customer.Revision(),
+		EventTime:           convert.OptionalTime(customer.LastEventMs()),
+		EventIgnored:        customer.EventIgnored,
 	}
 	if customer.State == contracts.Suspended {
 		out.VendorContact = v.VendorContact(customer)
@@ -98,6 +108,7 @@ func countOpenRequests(v *fsm.View) (n uint64) {
 	return n
 }
 
+// countSeats adds up the purchased and used seats and named users of the contracts that are in force.
 func countSeats(v *fsm.View, out *apiv1.Customer) {
 	for _, contract := range v.Contracts("", math.MaxInt) {
 		if contract.Ended || contract.Waits || v.IsSuperseded(contract.Contract) {
@@ -105,17 +116,19 @@ func countSeats(v *fsm.View, out *apiv1.Customer) {
 		}
 		for _, p := range v.Products(contract.Contract) {
 			if contract.Doc.Terms[p.Name].Uses == "" {
-				out.Seats, out.Used = out.Seats+p.Quantity, out.Used+p.Used
+				out.Seats += p.Quantity
+				out.Used += p.Used
 			}
 		}
 		areas, _ := v.ContractTotals(contract.Key())
 		for _, a := range areas {
-			out.Accounts = out.Accounts + contract.Doc.Users[a.Area]
-			out.Active = out.Active + a.Active
+			out.Accounts += contract.Doc.Users[a.Area]
+			out.Active += a.Active
 		}
 	}
 }
 
+// countRecentDenials counts the denials in the view's pools during the recentDenialHours up to the given hour.
 func countRecentDenials(v *fsm.View, hour int64) (count uint64) {
 	for _, p := range v.Pools("", "", math.MaxInt) {
 		for _, product := range v.ProductsWithUsage(p.Name) {

@@ -25,8 +25,12 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// order sets a customer up. One command loads the contract and gives its seats their pools, and further ones create
-// the tokens. It reads from the state which are still needed, so it can be repeated when its request id is forgotten.
+// This file serves orders, with which a vendor's shop sets up a hosted customer from a signed contract. Orders may
+// arrive twice or in the wrong sequence. A refund is a revision of the contract that has already ended.
+
+// order is one request to set up a customer. One command loads the contract and creates its pools, and further
+// commands create the tokens. The state shows which steps are still needed, so an order can be repeated even after
+// the cluster has forgotten its request id.
 type order struct {
 	*plan
 	loadCommand *fsmpb.PutContract
@@ -128,7 +132,8 @@ func (o *order) putContractCommand() *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: o.loadCommand}}
 }
 
-// loadContract is a step of a repeated request, too, so that the audit trail shows who got the secrets again.
+// loadContract adds the step that loads the contract. A repeated request has this step too, so that the audit
+// trail shows who got the secrets again.
 func (o *order) loadContract() error { return o.loadAs(o.call.requestKey) }
 
 // loadAs loads the contract with a request id. If a refund has overtaken a customer's first order, that order still
@@ -154,9 +159,10 @@ func (o *order) loadContractAndPools() error {
 	return o.loadContract()
 }
 
-// hasEnded reports whether the order's revision is over, as that of a refund is.
+// hasEnded reports whether the order's revision has already ended, as a refund has.
 func (o *order) hasEnded() bool { return o.contract.EndsMs() <= o.Node.Wall().UnixMilli() }
 
+// readContract verifies the order's document, and finds its customer and the revision that it replaces.
 func (o *order) readContract() (err error) {
 	if o.contract, err = o.state.PreviewContract(o.loadCommand.Document, o.loadCommand.Binding, o.Node.Wall().UnixMilli()); err != nil {
 		// Try the command, so that the error is the refusal that the state machine would give.
@@ -197,7 +203,8 @@ func invalidFieldProblem(field, next, format string, args ...any) error {
 	return p
 }
 
-// claimName keeps two buyers with the same name apart. Only the customer's name says who owns a contract (rule M1).
+// claimName rejects the order if its customer name already belongs to another buyer. Only the customer's name says
+// who owns a contract (rule M1).
 func (o *order) claimName() error {
 	customerView := o.state.Of(o.customer)
 	// A token for one site doesn't make a customer hosted, but it would open the new customer's pools.
@@ -231,8 +238,8 @@ func (o *order) claimFreeName() error {
 	}
 }
 
-// hasCreatedCustomer reports whether this very order has made the customer's sign-in. Tokens outlast the restoring of a
-// backup that lacks the contract.
+// hasCreatedCustomer reports whether an earlier attempt at this order created the administrator's token. Tokens
+// survive the restore of a backup that lacks the contract.
 func (o *order) hasCreatedCustomer() bool {
 	administrator, _ := o.tokenCommands()
 	token, err := o.createdToken(administrator)
@@ -245,7 +252,7 @@ func (o *order) nameTakenProblem() error {
 		o.contract.Doc.Customer).WithFact("customer", apiv1.Text(o.customer))
 }
 
-// tokenCommands returns the administrator's token, and that of the desktops.
+// tokenCommands returns the commands that create the administrator's token and the desktops' token.
 func (o *order) tokenCommands() (administrator, desktops *fsmpb.CreateToken) {
 	// A token must not outlive the token that created it (rule R1).
 	end := o.call.principal.ExpiryMs
@@ -267,6 +274,8 @@ func (o *order) tokenCommands() (administrator, desktops *fsmpb.CreateToken) {
 	return administrator, desktops
 }
 
+// createTokens ensures that the customer has an administrator's token, and a token for desktops if the contract
+// has seats.
 func (o *order) createTokens() error {
 	if o.hasEnded() {
 		return nil
@@ -302,9 +311,9 @@ func (o *order) ensureToken(command *fsmpb.CreateToken) error {
 	return o.addStep(o.stepID(command.Name), &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: command}})
 }
 
-// deriveSecret derives a token's secret, which is the same on every node. It depends on the hour, so that a leaked secret
-// can't come back once the cluster has forgotten its revocation. No request id has a space, so no other token has
-// this secret.
+// deriveSecret derives a token's secret, which is the same on every node. It depends on the hour, so that a leaked
+// secret can't come back once the cluster has forgotten its revocation. No request id has a space, so no other
+// token has this secret.
 func (o *order) deriveSecret(command *fsmpb.CreateToken, ms int64) ([]byte, error) {
 	return o.Node.TokenSecret(o.call.actor, "order "+o.stepID(command.Name, ms/hourMs))
 }
@@ -331,7 +340,7 @@ func (o *order) createdToken(command *fsmpb.CreateToken) (out *apiv1.Token, err 
 	return out, nil
 }
 
-// commitOrder commits the order.
+// commitOrder commits the planned steps, and explains the errors that concurrent orders cause.
 func (o *order) commitOrder() error {
 	err := o.commit()
 	claimed := len(o.steps) > 0 && o.steps[0].requestKey == hashRequestID(o.customer)
@@ -353,6 +362,7 @@ func (o *order) isRepeat() bool {
 	return len(o.steps) == 0 || known && len(o.steps) == 1
 }
 
+// buildResponse describes the customer's pools and tokens after the order.
 func (o *order) buildResponse() (resp *response, err error) {
 	record := o.customerRecord()
 	out := apiv1.CustomerSetup{

@@ -9,9 +9,12 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// This file checks and shows the pools of an order, the request that sets up a hosted customer.
+
 // pools returns the pools of the order's contract.
 func (o *order) pools() []seats.PoolStatus { return o.state.Pools(o.contract.Key(), "", math.MaxInt) }
 
+// checkPoolOptions checks that the requested size and expiry of the pool suit the contract.
 func (o *order) checkPoolOptions() error {
 	const next = "Leave out the size. You can change a pool afterwards with `licet pool update`."
 	products := pooling.Products(o.contract.Doc)

@@ -60,7 +60,8 @@ func withoutFollowing(v *fsm.View, p *seats.Pool) *fsmpb.Pool {
 	return next
 }
 
-// enlargeFirst makes room for a revision before it is loaded, because from then on the order is a repeat.
+// enlargeFirst enlarges a shared pool before the revision is loaded. Afterwards, a retry of an interrupted order
+// would count as a repeat and leave the pool alone.
 func (o *order) enlargeFirst(wanted *fsmpb.Pool) error {
 	p := o.state.PoolDefinition(wanted.Name)
 	if p == nil || !p.Shared || !p.DrawsOn(o.contract.Key()) {

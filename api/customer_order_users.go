@@ -13,7 +13,10 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// userWarnings says where the order's named users may not reach the installation that the vendor means (rule I8).
+// This file builds the warnings about named users for an order, the request that sets up a hosted customer.
+
+// userWarnings warns if the order's named users may not be available to the instance that they were bought for
+// (rule I8).
 func (o *order) userWarnings() (list []string) {
 	c := o.state.ContractNamed(o.contract.Key())
 	if c == nil || len(c.Users) == 0 {

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file builds the warnings about revisions, pools and seats for an order, the request that sets up a hosted
+// customer.
+
 // warnings says why the customer may not get all that the order's contract grants. An order doesn't undo what people
 // have done to a pool, so somebody has to look.
 func (o *order) warnings() []string {
@@ -44,6 +47,7 @@ func (o *order) revisionWarnings() (list []string) {
 	return list
 }
 
+// poolWarnings warns about pools that are inactive, expire early, or are not the ones that the vendor expects.
 func (o *order) poolWarnings() (list []string) {
 	warn := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	pools := o.pools()
@@ -67,7 +71,8 @@ func (o *order) poolWarnings() (list []string) {
 	return list
 }
 
-// earlierPoolLike returns a pool in which the customer already had a product of a pool that is new, or nil.
+// earlierPoolLike returns an older pool of the customer that shares a product with the new pool p. It returns nil
+// if there is none, or if p is not new.
 func (o *order) earlierPoolLike(p *seats.Pool) *seats.Pool {
 	if o.initialState.PoolDefinition(p.Name) != nil {
 		return nil
@@ -98,8 +103,8 @@ func (o *order) seatWarnings() (list []string) {
 	return list
 }
 
-// unpooledProducts returns the order's products that are in no pool. A pending revision's get theirs when it starts,
-// provided that the upgrade is finalised.
+// unpooledProducts returns the order's products that are in no pool. The products of a future revision get their
+// pools when it starts, provided that the upgrade is finalised.
 func (o *order) unpooledProducts() []string {
 	switch c := o.currentRevision(); {
 	case c.HasEnded(o.state.Now):

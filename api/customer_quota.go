@@ -13,6 +13,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// This file keeps one hosted customer from using up a node's connections or filling the audit trail.
+
 // A hosted customer's quotas on a node (rule M6).
 const (
 	// minQuotaSeats is the smallest number of seats from which a quota of writes is calculated.
@@ -24,8 +26,8 @@ const (
 	bytesPerWrite = 1 << 10
 )
 
-// acquireRequestSlot counts a request against its customer's quota until the response is sent. Idle connections take at most
-// half of the limit, so running requests share the other half.
+// acquireRequestSlot counts a request against its customer's quota until the response is sent. Idle connections
+// take at most half of the limit, so running requests share the other half.
 func (s *service) acquireRequestSlot(c *call) error {
 	conn := limits.ConnOf(c.Context())
 	if conn == nil {
@@ -48,7 +50,7 @@ func (s *service) acquireRequestSlot(c *call) error {
 	return p
 }
 
-// proposeWithinQuota is like propose, but enforces a customer's quota of writes. The quota limits their use
+// proposeWithinQuota is like proposeCommand, but enforces a customer's quota of writes. The quota limits their use
 // of the audit trail and of the remembered request ids. The cost of a write depends on its outcome, so
 // it is charged afterwards.
 func (s *service) proposeWithinQuota(c *call, command *fsmpb.Command, body *fsmpb.Body) (*fsmpb.Outcome, error) {
@@ -103,6 +105,7 @@ func classifyWrite(body *fsmpb.Body) (renews, returns bool) {
 	return !slices.ContainsFunc(items, notRenewal), !slices.ContainsFunc(items, notCheckIn)
 }
 
+// writeQuotaProblem counts a write that exceeds the customer's quota, and returns its problem.
 func (s *service) writeQuotaProblem(c *call, what string, daily float64, burst int, wait time.Duration) *problems.Problem {
 	s.Meter.Refused(limits.KindPrincipalRate)
 	p := problems.Newf(apiv1.CodeRateLimited,

@@ -18,7 +18,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// removal deletes what a customer has (rule M9). It reads from the state what is left, so it can be repeated.
+// removal is one request to delete a hosted customer's tokens, pools, instances and groups (rule M9). The state
+// shows what is left to delete, so the request can be repeated.
 type removal struct {
 	*plan
 	// initialState is the customer's view when the request came.
@@ -51,10 +52,12 @@ func (s *service) removeCustomer(c *call) (*response, error) {
 	return okResponse(r.result), nil
 }
 
+// stepID derives the request id of a step from the request's own id.
 func (r *removal) stepID(step ...any) string {
 	return hashRequestID(fmt.Sprintln(r.call.requestKey, step))
 }
 
+// addRemainder tells the caller about something that the removal can't delete.
 func (r *removal) addRemainder(kind, what, why string) {
 	r.result.Remains = append(r.result.Remains, apiv1.CustomerRemainder{Kind: kind, What: what, Why: why})
 }
@@ -122,6 +125,7 @@ func (r *removal) deleteGroups() error {
 	return nil
 }
 
+// reportBorrows tells the caller how long borrowed seats keep working offline.
 func (r *removal) reportBorrows() {
 	var borrows uint64
 	var last time.Time
@@ -140,6 +144,7 @@ func (r *removal) reportBorrows() {
 	}
 }
 
+// reportKeptRecords tells the caller that the contracts and the history stay.
 func (r *removal) reportKeptRecords() {
 	name := r.state.ContractNames(r.call.principal)
 	nameOf := func(c accounts.ContractStatus) string { return name(c.Key()) }

@@ -10,6 +10,8 @@ import (
 	"github.com/licet/licet/fsm/notices"
 )
 
+// This file serves deliveries. A delivery tracks the sending of one notification to one e-mail address or webhook.
+
 // deliveryStates maps the values of the "state" parameter to delivery states.
 var deliveryStates = map[string]fsmpb.DeliveryState{
 	"waiting":   notices.DeliveryWaiting,
@@ -26,8 +28,9 @@ func checkDeliveryState(field, text string) error {
 
 func (s *service) listDeliveries(c *call) (*response, error) {
 	page := notices.DeliveryPage{
-		After: c.query.Number("after", 0, request.MaxID, 0), Notice: c.query.Number("notice", 1, request.MaxID, 0),
-		State: deliveryStates[c.query.Text("state", checkDeliveryState)],
+		After:  c.query.Number("after", 0, request.MaxID, 0),
+		Notice: c.query.Number("notice", 1, request.MaxID, 0),
+		State:  deliveryStates[c.query.Text("state", checkDeliveryState)],
 	}
 	limit := c.query.PageSize()
 	v, err := s.readView(c)

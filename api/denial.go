@@ -14,7 +14,10 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// unavoidableDenials are the classes of denial, besides a lack of seats, that a person can't avoid by changing their request.
+// This file lists recently denied checkouts, and counts the people who still have no seat.
+
+// unavoidableDenials are the classes of denial, besides a lack of seats, that a person can't avoid by changing
+// their request.
 const unavoidableDenials = refusals.NotNow | refusals.NotYet | refusals.NotForYou | refusals.NotAnyMore
 
 func (s *service) listDenials(c *call) (*response, error) {
@@ -28,7 +31,7 @@ func (s *service) listDenials(c *call) (*response, error) {
 	viewer := s.visibilityOf(c, v)
 	nowMs := s.Node.Wall().UnixMilli()
 	out := apiv1.DenialList{Denials: []apiv1.Denial{}, Unavailable: !v.Follows(rules.DenialsAreListed)}
-	people := deniedPeople{map[[2]string]bool{}, map[[2]string]bool{}}
+	people := deniedPeople{map[personKey]bool{}, map[personKey]bool{}}
 	for _, denial := range v.RecentDenials(nowMs) {
 		if pool != "" && denial.Pool != pool || !viewer.seesDenial(denial) {
 			continue
@@ -49,8 +52,11 @@ func (s *service) listDenials(c *call) (*response, error) {
 	return okResponse(out), nil
 }
 
-// deniedPeople collects people by their hosted customer and their name.
-type deniedPeople struct{ unserved, lockedOut map[[2]string]bool }
+// personKey identifies a person. customer is empty unless they belong to a hosted customer.
+type personKey struct{ customer, name string }
+
+// deniedPeople collects the people who got no seat. lockedOut has those with an unavoidable denial in the last hour.
+type deniedPeople struct{ unserved, lockedOut map[personKey]bool }
 
 // add counts the person of an entry, and reports whether the entry still needs attention.
 func (p deniedPeople) add(d *seats.Denial, hosted bool, nowMs int64) bool {
@@ -60,9 +66,9 @@ func (p deniedPeople) add(d *seats.Denial, hosted bool, nowMs int64) bool {
 	if d.ServedMs != 0 || d.Queued || code == refusals.PersonBlocked || !recent && !unavoidable {
 		return false
 	}
-	person := [2]string{"", d.Person()}
+	person := personKey{name: d.Person()}
 	if hosted {
-		person[0] = d.Customer
+		person.customer = d.Customer
 	}
 	p.unserved[person] = true
 	if recent && unavoidable {
@@ -71,7 +77,7 @@ func (p deniedPeople) add(d *seats.Denial, hosted bool, nowMs int64) bool {
 	return true
 }
 
-// seesDenial reports whether an entry of the caller's view is in their scope. One without a pool belongs to no site.
+// seesDenial reports whether a denial is in the caller's scope. A denial without a pool belongs to no site.
 func (v *visibility) seesDenial(d *seats.Denial) bool {
 	if d.Pool == "" {
 		scope := v.call.principal.Scope
@@ -80,11 +86,17 @@ func (v *visibility) seesDenial(d *seats.Denial) bool {
 	return v.coversPool(d.Pool) && !v.predatesPool(d.Pool, d.LastMs)
 }
 
+// denialOf converts a denial for the API. It leaves out the person if the caller may not see names.
 func (v *visibility) denialOf(denial *seats.Denial) apiv1.Denial {
 	out := apiv1.Denial{
-		Product: denial.Product, Pool: denial.Pool, Code: denial.Refusal.GetCode(), Times: denial.Times,
-		First: time.UnixMilli(denial.FirstMs).UTC(), Last: time.UnixMilli(denial.LastMs).UTC(),
-		Served: convert.OptionalTime(denial.ServedMs), Queued: denial.Queued,
+		Product: denial.Product,
+		Pool:    denial.Pool,
+		Code:    denial.Refusal.GetCode(),
+		Times:   denial.Times,
+		First:   time.UnixMilli(denial.FirstMs).UTC(),
+		Last:    time.UnixMilli(denial.LastMs).UTC(),
+		Served:  convert.OptionalTime(denial.ServedMs),
+		Queued:  denial.Queued,
 	}
 	// The list covers one day, so no other value of the setting hides a name (rule R5).
 	if v.view.Settings().PseudonymDays == 0 && !v.hasRight(roles.MayRead) && !v.isSelf(denial.User) {

@@ -10,6 +10,8 @@ import (
 	"github.com/licet/licet/internal/connection"
 )
 
+// This file lets clients follow changes of the cluster's members, through headers on ordinary requests.
+
 // knownCluster returns the cluster id and the digest of the members that the caller knows, or "" if the
 // caller doesn't track the members.
 func knownCluster(c *call) string {

@@ -9,6 +9,8 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// This file blocks dormant named users, who haven't logged in for some days, either once or by a standing rule.
+
 func (s *service) blockDormant(c *call) (*response, error) {
 	serial, days, err := readDormancy(c)
 	if err != nil {
@@ -44,6 +46,7 @@ func dormancyRuleCommand(serial uint64, days uint32) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_PutDormancyRule{PutDormancyRule: command}}
 }
 
+// runDormancyCommand runs a command, and responds with the accounts that it found dormant.
 func (s *service) runDormancyCommand(c *call, serial uint64, body *fsmpb.Body) (*response, error) {
 	outcome, err := s.runCommand(c, body)
 	if err != nil {

@@ -7,6 +7,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file selects the audit entries that an event stream sends.
+
 // eventFilter selects the events to send. An empty field matches every event.
 type eventFilter struct {
 	auditFilter
@@ -17,6 +19,7 @@ type eventFilter struct {
 // needsOwners reports whether the filter needs to know the pool or user of leases and tickets.
 func (f *eventFilter) needsOwners() bool { return f.pool != "" || f.user != "" }
 
+// matches reports whether an entry passes the filter. It also adds the entry's leases and tickets to seen.
 func (f *eventFilter) matches(entry *trail.Write, seen *seatOwners) (bool, error) {
 	if !f.auditFilter.matches(entry) {
 		return false, nil
@@ -49,36 +52,41 @@ func (f *eventFilter) matchesReference(ref subject.Reference) bool {
 // state.
 const maxRememberedSeats = 10_000
 
-// seatOwners maps a lease or ticket id to its pool and user, for audit rows that carry only the id. It
-// consults the rows seen so far, and the views from before and after those rows. A resumed stream
+// seatID identifies either a lease or a ticket.
+type seatID struct{ lease, ticket uint64 }
+
+// seatOwners maps a lease or ticket id to its pool and user, for audit entries that carry only the id. It
+// consults the entries seen so far, and the views from before and after those entries. A resumed stream
 // has no view from before.
 type seatOwners struct {
 	before, after *fsm.View
-	remembered    map[[2]uint64]subject.Reference
+	remembered    map[seatID]subject.Reference
 }
 
+// remember stores the pool and user of a lease or ticket, if the reference has them.
 func (o *seatOwners) remember(ref subject.Reference) {
 	if ref.User == "" || ref.Lease == 0 && ref.Ticket == 0 {
 		return
 	}
 	if o.remembered == nil || len(o.remembered) >= maxRememberedSeats {
-		o.remembered = make(map[[2]uint64]subject.Reference)
+		o.remembered = make(map[seatID]subject.Reference)
 	}
 	if ref.Lease != 0 {
-		o.remembered[[2]uint64{ref.Lease, 0}] = ref
+		o.remembered[seatID{lease: ref.Lease}] = ref
 	}
 	if ref.Ticket != 0 {
-		o.remembered[[2]uint64{0, ref.Ticket}] = ref
+		o.remembered[seatID{ticket: ref.Ticket}] = ref
 	}
 }
 
+// addOwner fills in the pool and user of a reference that has only an id, if they are known.
 func (o *seatOwners) addOwner(ref subject.Reference) subject.Reference {
 	if ref.User != "" || ref.Lease == 0 && ref.Ticket == 0 {
 		return ref
 	}
-	id := [2]uint64{ref.Lease, ref.Ticket}
+	id := seatID{ref.Lease, ref.Ticket}
 	if ref.Lease != 0 {
-		id[1] = 0
+		id.ticket = 0
 	}
 	if known, ok := o.remembered[id]; ok {
 		ref.Pool, ref.User = known.Pool, known.User
@@ -88,7 +96,7 @@ func (o *seatOwners) addOwner(ref subject.Reference) subject.Reference {
 		if v == nil {
 			continue
 		}
-		if pool, user, ok := v.LeaseOrTicketOwner(id[0], id[1]); ok {
+		if pool, user, ok := v.LeaseOrTicketOwner(id.lease, id.ticket); ok {
 			ref.Pool, ref.User = pool, user
 			break
 		}

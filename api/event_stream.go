@@ -22,10 +22,12 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
+// This file streams the audit trail as server-sent events.
+
 const (
 	// eventType is the media type of server-sent events.
 	eventType = "text/event-stream"
-	// eventBatchSize is the number of audit rows read at a time.
+	// eventBatchSize is the number of audit entries read at a time.
 	eventBatchSize = 100
 	// eventWriteTimeout is how long a client may take to read one event.
 	eventWriteTimeout = 10 * time.Second
@@ -38,16 +40,16 @@ const (
 // errStreamEnded ends a stream cleanly. The client can resume on any node with the last event id.
 var errStreamEnded = errors.New("the stream is over")
 
-// eventStream is one event stream. It sends audit rows as they are committed. It holds only a few rows
+// eventStream is one event stream. It sends audit entries as they are committed. It holds only a few entries
 // at a time, and fetches more only as fast as the client reads.
 type eventStream struct {
 	service *service
 	call    *call
 	filter  eventFilter
 	owners  seatOwners
-	// position is the number of the last row examined.
+	// position is the number of the last entry examined.
 	position uint64
-	// lastHeartbeat is the time of the last heartbeat. current is when the stream last caught up with the
+	// lastHeartbeat is the time of the last heartbeat. caughtUpAt is when the stream last caught up with the
 	// state.
 	lastHeartbeat, caughtUpAt time.Time
 }
@@ -79,7 +81,7 @@ func (s *service) followEvents(c *call) (*response, error) {
 	}}), nil
 }
 
-// parseRequest parses the request's filter and the row to resume after.
+// parseRequest parses the request's filter and the entry to resume after.
 func (e *eventStream) parseRequest() (after uint64, resumes bool, err error) {
 	q := e.call.query
 	e.filter = eventFilter{
@@ -162,7 +164,7 @@ func (e *eventStream) run(w io.Writer) error {
 	}
 }
 
-// sendBatch sends the next batch of rows from a view, and reports whether more may follow.
+// sendBatch sends the next batch of entries from a view, and reports whether more may follow.
 func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error) {
 	last, _, _ := v.Chain()
 	if e.position >= last {
@@ -177,7 +179,7 @@ func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error)
 
 	for _, row := range entries {
 		if row.FirstSeq() > e.position+1 || e.mustEnd() {
-			// If a row is missing, the client gets an error about it when it reconnects.
+			// If an entry is missing, the client gets an error about it when it reconnects.
 			return false, errStreamEnded
 		}
 		if err := e.sendEvent(w, row, v); err != nil {
@@ -206,6 +208,7 @@ func (e *eventStream) rememberView(v *fsm.View) {
 	}
 }
 
+// sendEvent sends an entry as an event if it passes the filter.
 func (e *eventStream) sendEvent(w io.Writer, row *trail.Write, v *fsm.View) error {
 	matches, err := e.filter.matches(row, &e.owners)
 	if err != nil || !matches {
@@ -264,13 +267,13 @@ func (e *eventStream) tokenExpiry() <-chan time.Time {
 	return time.After(time.UnixMilli(e.call.principal.ExpiryMs).Sub(e.service.Node.Wall()))
 }
 
-// waitForEntries blocks until there are new rows or a heartbeat is due.
+// waitForEntries blocks until there are new entries or a heartbeat is due.
 func (e *eventStream) waitForEntries() error {
 	// In HTTP/2, the write deadline also ends an idle stream.
 	if err := e.call.extendWriteDeadline(heartbeatInterval + eventWriteTimeout); err != nil {
 		return err
 	}
-	// Pause briefly, so that a burst of rows goes out in one flush.
+	// Pause briefly, so that a burst of entries goes out in one flush.
 	pace.Sleep(e.call.ctx, waiters.CheckInterval)
 	condition := func(v *fsm.View) bool {
 		last, _, _ := v.Chain()

@@ -20,6 +20,8 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// This file writes responses, and logs and measures each request.
+
 // exchange records one request and its response for the log, the metrics and the trace.
 type exchange struct {
 	http.ResponseWriter
@@ -35,7 +37,7 @@ type exchange struct {
 	span trace.Span
 }
 
-// exchangeOf returns the exchange that observed has put around a response writer.
+// exchangeOf returns the exchange that withObservability has put around a response writer.
 func exchangeOf(w http.ResponseWriter) *exchange { return w.(*exchange) }
 
 // Unwrap is for http.ResponseController.

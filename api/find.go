@@ -19,6 +19,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file searches for people, hosts, pools and products by part of their name, within what the caller may see.
+
 // maxMatches is the length of each list that a search returns.
 const maxMatches = 25
 
@@ -97,8 +99,8 @@ func (s *service) find(c *call) (*response, error) {
 	return okResponse(found), nil
 }
 
-// matchPerson returns what is kept of a person, or nil if the name is not among the best matches.
-// also is another text that may match, such as the full name.
+// matchPerson returns a person's entry in the results, or nil if the name is not among the best matches. otherText
+// may match in place of the name, as the full name does.
 func (s *nameSearch) matchPerson(name, otherText string) *apiv1.FoundPerson {
 	rank, found := s.pattern.Rank(name)
 	if !found && (otherText == "" || !s.pattern.Matches(otherText)) || auditindex.IsErasedName(name) {
@@ -122,6 +124,7 @@ func (s *nameSearch) matchRequester(user, client, pool string) *apiv1.FoundPerso
 	return s.matchPerson(user, "")
 }
 
+// searchSeats searches the users and hosts of the current leases and tickets.
 func (s *nameSearch) searchSeats() {
 	visit := func(x seats.SeatUser) {
 		switch p := s.matchRequester(x.User, x.Client, x.Pool); {
@@ -149,7 +152,7 @@ func (s *nameSearch) searchSeats() {
 	}
 }
 
-// searchHistory searches the node's index of recent users, and the audit rows that are not indexed yet.
+// searchHistory searches the node's index of recent users, and the audit entries that are not indexed yet.
 func (s *nameSearch) searchHistory() {
 	if !s.seesOthers && s.self == "" {
 		return
@@ -168,12 +171,13 @@ func (s *nameSearch) searchHistory() {
 	last, _, _ := s.view.Chain()
 	for _, w := range s.view.WritesAfter(max(known, last-min(last, maxScannedEntries)), maxScannedEntries) {
 		if !fold.IsHeartbeat(w) {
-			outcome, _ := w.DecodeOutcome() // a row that can't be read names nobody
+			outcome, _ := w.DecodeOutcome() // an entry that can't be read names nobody
 			auditindex.VisitRequesters(w, outcome, func(requester auditindex.Requester) { visit(requester, w.WallMs) })
 		}
 	}
 }
 
+// searchAccounts searches named users by their login, full name and e-mail addresses.
 func (s *nameSearch) searchAccounts() {
 	if !s.hasRight(roles.MayReadInstance) {
 		return
@@ -226,6 +230,7 @@ func (s *nameSearch) matchName(to *topMatches[struct{}], name string) {
 	}
 }
 
+// searchPools searches the names of pools and products, and the people in the pools' rules.
 func (s *nameSearch) searchPools() {
 	for _, p := range s.view.PoolDefinitions() {
 		covered := s.coversPool(p.Name)
@@ -251,6 +256,7 @@ func (s *nameSearch) mayUse(p *seats.Pool, product string) bool {
 	return s.ownDenial(s.call, s.view, p.Name, product) != apiv1.CodeUserBarred
 }
 
+// searchContracts searches the products of contracts.
 func (s *nameSearch) searchContracts() {
 	if !s.hasRight(roles.MayReadContracts) {
 		return

@@ -11,6 +11,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file serves groups: named lists of users, hosts and networks to which the rules of pools refer.
+
 func (s *service) listGroups(c *call) (*response, error) {
 	after := c.query.Text("after", plain.CheckGroup)
 	limit := c.query.PageSize()
@@ -55,6 +57,7 @@ func (s *service) deleteGroup(c *call) (*response, error) {
 	return s.changeGroup(c, &fsmpb.ChangeGroup{Delete: true})
 }
 
+// changeGroup runs a command on the group in the path, and responds with what changed.
 func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (*response, error) {
 	command.Customer = c.customer
 	command.Group = names.Person(c.PathValue("group"))
@@ -67,8 +70,13 @@ func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (*response, e
 	}
 	result := outcome.GetGroup()
 	return okResponse(apiv1.GroupChange{
-		Name: result.GetGroup(), Size: result.GetSize(), Added: convert.GroupMembers(result.GetAdded()), AddedTotal: result.GetAddedTotal(),
-		Removed: convert.GroupMembers(result.GetRemoved()), RemovedTotal: result.GetRemovedTotal(),
-		Tickets: append([]uint64{}, result.GetTickets()...), TicketsTotal: result.GetTicketsTotal(),
+		Name:         result.GetGroup(),
+		Size:         result.GetSize(),
+		Added:        convert.GroupMembers(result.GetAdded()),
+		AddedTotal:   result.GetAddedTotal(),
+		Removed:      convert.GroupMembers(result.GetRemoved()),
+		RemovedTotal: result.GetRemovedTotal(),
+		Tickets:      append([]uint64{}, result.GetTickets()...),
+		TicketsTotal: result.GetTicketsTotal(),
 	}), nil
 }

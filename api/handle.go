@@ -12,13 +12,16 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// This file creates and checks handles. A handle is the secret with which a caller proves that a lease or ticket
+// is theirs.
+
 // maxHandle is the maximum length of a handle in a request, in bytes. Real handles are shorter.
 const maxHandle = 128
 
 // hashHandle returns the hash that the state stores in place of a secret handle (rule K6).
 func hashHandle(handle string) []byte {
 	if strings.HasPrefix(handle, standbyPrefix) && signInHandlePattern().MatchString(handle) {
-		handle = signInHandlePattern().FindStringSubmatch(handle)[4]
+		handle = signInHandlePattern().FindStringSubmatch(handle)[ordinaryHandlePart]
 	}
 	sum := sha256.Sum256([]byte(handle))
 	return sum[:seats.HolderSize]
@@ -50,6 +53,7 @@ const handleHeader = "Licet-Handle"
 
 var handlePattern = lazy.Regexp(`^[A-Za-z0-9_-]{1,128}$`)
 
+// checkHandle rejects a malformed Licet-Handle header, together with the faults of the query.
 func (c *call) checkHandle() {
 	if all := c.Header.Values(handleHeader); len(all) > 1 || len(all) == 1 && !handlePattern().MatchString(all[0]) {
 		c.query.Reject(handleHeader, fmt.Sprintf(

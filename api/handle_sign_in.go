@@ -20,6 +20,8 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// This file lets a program keep its seat after its user's company sign-in (OpenID Connect) has expired.
+
 // signInHandlePattern matches the handle of a lease or ticket that was obtained with a company sign-in. Such a handle
 // stands in for the sign-in on the routes that keep or release the seat (rule K6). The state has the hash of the
 // whole handle, so nobody can turn an API token's handle into one.
@@ -28,7 +30,16 @@ import (
 // ordinary handle, and a MAC of all these.
 var signInHandlePattern = lazy.Regexp(`^((?:oidc|site)_(\d+)_([\w-]{12})([\w-]{32}))([\w-]{22})$`)
 
-// These begin a signInHandlePattern. A standby seat's hash was stored before its user was known, and covers only the
+// The submatches of signInHandlePattern. signedPart is everything before the MAC.
+const (
+	signedPart = iota + 1
+	roleTokenPart
+	pseudonymPart
+	ordinaryHandlePart
+	macPart
+)
+
+// The prefixes of a sign-in's handle. A standby seat's hash was stored before its user was known, and covers only the
 // ordinary handle. So the other parts of its handle are genuine only if the MAC is right (rule S10).
 const signInPrefix, standbyPrefix = "oidc_", "site_"
 
@@ -52,8 +63,9 @@ func (s *service) handleMAC(content string) (string, error) {
 	return fmt.Sprintf("%.22s", mac), err
 }
 
-// authenticateForRoute authenticates the caller of a route. A block revokes a person's token together with their leases, so the
-// handle alone is enough to learn of the block at a renewal. The program then stops at once (rule R7).
+// authenticateForRoute authenticates the caller of a route. A block revokes a person's token together with their
+// leases, so the handle alone is enough to learn of the block at a renewal. The program then stops at once (rule
+// R7).
 func (s *service) authenticateForRoute(c *call, rt *route) (roles.Principal, error) {
 	p, err := s.authenticateCallerOrHandle(c, rt)
 	if err == nil || !rt.held || !strings.HasSuffix(c.URL.Path, "/renew") {
@@ -66,8 +78,8 @@ func (s *service) authenticateForRoute(c *call, rt *route) (roles.Principal, err
 	return p, err
 }
 
-// authenticateCallerOrHandle authenticates by the request's credentials or its handle. The holder of a sign-in's seat never waits
-// for the identity provider, and doesn't count as an unknown caller.
+// authenticateCallerOrHandle authenticates by the request's credentials or its handle. The holder of a sign-in's
+// seat never waits for the identity provider, and doesn't count as an unknown caller.
 func (s *service) authenticateCallerOrHandle(c *call, rt *route) (roles.Principal, error) {
 	if !rt.held || !isJWT(c.Header.Get("Authorization")) {
 		return s.authenticateWithLimit(c)
@@ -88,6 +100,8 @@ func (s *service) authenticateCallerOrHandle(c *call, rt *route) (roles.Principa
 	return anonymous, nil
 }
 
+// authenticateWithoutWaiting authenticates with a cancelled context, so that it never waits for the identity
+// provider.
 func (s *service) authenticateWithoutWaiting(c call) (roles.Principal, error) {
 	ctx, cancel := context.WithCancel(c.Context())
 	cancel()
@@ -110,17 +124,17 @@ func (c *call) peekHandle(rt *route) string {
 	return strings.TrimSpace(held.Handle)
 }
 
-// verifyHandle returns the principal for whoever presents a genuine signInHandlePattern. The state machine still checks that
-// the handle belongs to the seat.
+// verifyHandle returns the principal for whoever presents a genuine handle of a sign-in. The state machine still
+// checks that the handle belongs to the seat.
 func (s *service) verifyHandle(handle string, seat fsm.Reach) (p roles.Principal, ok bool) {
 	parts := signInHandlePattern().FindStringSubmatch(handle)
 	if parts == nil {
 		return p, false
 	}
-	content := parts[1]
-	roleToken := parts[2]
-	pseudonym := parts[3]
-	mac := parts[5]
+	content := parts[signedPart]
+	roleToken := parts[roleTokenPart]
+	pseudonym := parts[pseudonymPart]
+	mac := parts[macPart]
 	v := s.Node.View()
 	stored := v.HandleHash(seat.Lease, seat.Ticket)
 	matches := subtle.ConstantTimeCompare(hashHandle(handle), stored) == 1

@@ -2,7 +2,7 @@ package api
 
 import "net/http"
 
-// headerWriter writes the headers of a response. An answer has about ten, and http.Header would check the
+// headerWriter writes the headers of a response. A response has about ten, and http.Header would check the
 // spelling of each name and allocate for each value. So names must be in their canonical form.
 type headerWriter struct {
 	all    http.Header

@@ -18,6 +18,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// This file keeps leases working through a network partition. A lease's home node (its anchor, in stored data) may
+// extend the lease while its site is isolated. A revoked lease therefore keeps its seats until that node confirms.
+
 // confirmTimeout is how long a response waits for the home nodes of a lease to confirm that it has
 // ended. Unless there is a network partition, the caller then finds the seat free.
 const confirmTimeout = time.Second
@@ -66,7 +69,8 @@ func (s *service) renewOrExtend(c *call, renewal *fsmpb.Renew) (*fsmpb.Outcome, 
 	return c.localOutcome(s.Node.Extend(renewal), err)
 }
 
-// localOutcome is like decide, for what an isolated node has decided by itself. It returns cause if o is nil.
+// localOutcome turns a decision that an isolated node made by itself into the results of runCommand. It returns
+// cause if outcome is nil.
 func (c *call) localOutcome(outcome *fsmpb.Outcome, cause error) (*fsmpb.Outcome, error) {
 	if outcome == nil {
 		return nil, cause
@@ -101,7 +105,7 @@ func (s *service) awaitHomeNodes(c *call, outcome *fsmpb.Outcome, waits func(*fs
 	}
 }
 
-// addAwaitedSite adds to an answer which site the seats of a withdrawn lease wait for (rule S4).
+// addAwaitedSite adds to a response which site the seats of a withdrawn lease wait for (rule S4).
 func (s *service) addAwaitedSite(c *call, outcome *fsmpb.Outcome, out *apiv1.LeaseEnded) {
 	home := outcome.GetLeaseEnded().GetAnchor()
 	if home == nil || s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool { return v.AwaitedAnchor(out.Lease) != nil }) {
@@ -143,7 +147,8 @@ func (s *service) declareDark(c *call) (*response, error) {
 				site, node)
 		}
 	}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_DeclareDark{DeclareDark: &fsmpb.DeclareDark{Site: site}}})
+	body := &fsmpb.Body{Kind: &fsmpb.Body_DeclareDark{DeclareDark: &fsmpb.DeclareDark{Site: site}}}
+	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
 	}

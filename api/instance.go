@@ -18,6 +18,9 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
+// This file serves instances. An instance is one installation of an application, with a license key and an
+// allocation of named users.
+
 func (s *service) listInstances(c *call) (*response, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
 	after := c.query.Number("after", 0, request.MaxID, 0)

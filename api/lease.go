@@ -19,10 +19,14 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file reads, renews and ends leases. A lease is a user's right to seats for a limited time.
+
 func (s *service) listLeases(c *call) (*response, error) {
 	f := seats.LeaseFilter{
-		Pool: c.query.Text("pool", signed.CheckName), Project: c.query.Text("project", plain.CheckLine),
-		After: c.query.Number("after", 0, request.MaxID, 0), Named: readSearch(c.query),
+		Pool:    c.query.Text("pool", signed.CheckName),
+		Project: c.query.Text("project", plain.CheckLine),
+		After:   c.query.Number("after", 0, request.MaxID, 0),
+		Named:   readSearch(c.query),
 	}
 	if user := c.query.Text("user", request.Normalised(plain.CheckLine)); user != "" {
 		f.Users = names.Spellings(user)

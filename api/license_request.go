@@ -17,6 +17,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file serves license requests, with which a customer asks the vendor for more seats or named users.
+
 func (s *service) listRequests(c *call) (*response, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
 	after := c.query.Number("after", 0, request.MaxID, 0)

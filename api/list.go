@@ -8,6 +8,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file has the paging and searching that the routes for lists share.
+
 // buildPage converts up to limit rows into a page. Callers fetch limit+1 rows. If the extra row
 // exists, next is the key of the page's last row.
 func buildPage[T, Row any, K comparable](found []T, limit int, toAPI func(T) Row, key func(Row) K) (rows []Row, next K) {

@@ -18,6 +18,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file decides whether a named user may log in to an application, and signs the permits for logging in
+// offline.
+
 // noteLoginTimeout is how long a login waits for its date to be recorded.
 const noteLoginTimeout = time.Second
 
@@ -60,6 +63,7 @@ func (s *service) logIn(c *call) (*response, error) {
 	return okResponse(login), nil
 }
 
+// loginOf returns whether an account may log in now, and if not, why. The account may be nil.
 func (s *service) loginOf(v *fsm.View, serial uint64, a *accounts.Account) *apiv1.Login {
 	if denial := v.LoginDenial(serial, a, s.Node.Wall().UnixMilli()); denial != "" {
 		message := denial.Error()

@@ -19,6 +19,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file serves the routes with which a person sees and releases their own seats.
+
 // maxPerPerson limits the listed leases of one person, and also their listed tickets.
 const maxPerPerson = 1000
 
@@ -35,8 +37,8 @@ func (c *call) requirePerson() error {
 	return p
 }
 
-// ownsSeatsIn reports whether the caller may manage their own seats in a pool. An API token covers only the pools in its
-// scope, and an OpenID Connect token all that its person may know of (rule M7).
+// ownsSeatsIn reports whether the caller may manage their own seats in a pool. An API token covers only the pools
+// in its scope, and an OpenID Connect token all that its person may know of (rule M7).
 func (c *call) ownsSeatsIn(v *fsm.View, pool string) bool {
 	switch p := c.principal; {
 	case v.ScopeCoversPool(p.Scope, pool):
@@ -126,8 +128,8 @@ func (s *service) ownDenial(c *call, v *fsm.View, pool, product string) apiv1.Co
 	return s.firstFailure(v, checkout, c.actor, true).Code
 }
 
-// firstFailure returns the condition that would refuse a checkout. It has no code if there is none.
-// With anyProject, a product that needs a project is asked for with one.
+// firstFailure returns the first condition that would deny a checkout, or a condition without a code. If
+// anyProject is set and the product needs a project, it tries again with a made-up project.
 func (s *service) firstFailure(v *fsm.View, checkout *fsmpb.Checkout, actor string, anyProject bool) apiv1.Condition {
 	conditions, err := v.Explain(checkout, actor, s.Node.Wall().UnixMilli())
 	if err != nil {

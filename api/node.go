@@ -54,13 +54,13 @@ type Node interface {
 	DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error)
 	// Read returns a view and, for a stale read, the age of its data.
 	Read(ctx context.Context, r Read) (*fsm.View, time.Duration, error)
-	// Trail returns up to limit audit rows that follow row number after. It reads them from the
-	// view, or from the node's files if the view no longer holds them. It skips rows that this node
+	// Trail returns up to limit audit entries that follow entry number after. It reads them from the
+	// view, or from the node's files if the view no longer holds them. It skips entries that this node
 	// doesn't have.
 	Trail(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*trail.Write, error)
-	// History waits until the audit files hold all rows of a view, and returns their directory.
+	// History waits until the audit files hold all entries of a view, and returns their directory.
 	History(ctx context.Context, v *fsm.View) (string, error)
-	// TrailIndex returns the index that lets a search skip blocks of audit rows.
+	// TrailIndex returns the index that lets a search skip blocks of audit entries.
 	TrailIndex() *auditindex.Index
 	// HourlyStats returns the hourly statistics on which usage reports are based. It may be nil.
 	HourlyStats() *report.HourlyStats

@@ -13,6 +13,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file serves notifications (notices, in the API) and each contract's contact address (its responsible
+// address).
+
 func (s *service) listNotices(c *call) (*response, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
@@ -31,7 +34,9 @@ func EncodeNotice(x *notices.Notice) ([]byte, error) { return json.Marshal(conve
 
 func (s *service) testNotice(c *call) (*response, error) {
 	command := new(fsmpb.TestNotice)
-	switch hasAddress, hasWebhook := c.form.Has("address"), c.form.Has("webhook"); {
+	hasAddress := c.form.Has("address")
+	hasWebhook := c.form.Has("webhook")
+	switch {
 	case hasAddress == hasWebhook:
 		c.form.Rejectf("address", "address, webhook: set exactly one of them")
 	case hasAddress:
@@ -82,6 +87,7 @@ func (s *service) resetResponsible(c *call) (*response, error) {
 	return s.runSetContact(c, id, "")
 }
 
+// runSetContact sets a contract's contact address. An empty address restores the one in the signed contract.
 func (s *service) runSetContact(c *call, id, address string) (*response, error) {
 	command := &fsmpb.SetResponsible{Contract: id, Address: address}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_SetResponsible{SetResponsible: command}})

@@ -13,11 +13,15 @@ import (
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
+// This file receives observations: reports on the use of another vendor's license server that licet monitors.
+
 func (s *service) observeServer(c *call) (*response, error) {
 	f := c.form
 	observation := apiv1.Observation{
-		Server: f.Text("server", signed.CheckName), ValidFor: f.Uint32("valid_for", monitoring.MaxValidFor),
-		From: f.OptionalText("from", signed.CheckName), Before: f.OptionalText("before", signed.CheckName),
+		Server:   f.Text("server", signed.CheckName),
+		ValidFor: f.Uint32("valid_for", monitoring.MaxValidFor),
+		From:     f.OptionalText("from", signed.CheckName),
+		Before:   f.OptionalText("before", signed.CheckName),
 	}
 	f.Array("features", monitoring.MaxObservedFeatures, func(path string, value any) {
 		f.ParseObject("features", path, value, func(f *request.Form) { observation.Features = append(observation.Features, readObservedFeature(f)) })
@@ -43,10 +47,13 @@ func (s *service) observeServer(c *call) (*response, error) {
 	return okResponse(apiv1.Observed{Stale: result.GetStale(), Foreign: result.GetForeign(), Ended: result.GetEnded()}), nil
 }
 
+// readObservedFeature reads the seats, users and expiry dates of one feature of the monitored server.
 func readObservedFeature(f *request.Form) apiv1.ObservedFeature {
 	feature := apiv1.ObservedFeature{
-		Name: f.Text("name", signed.CheckName), Issued: f.RequiredNumber("issued", signed.MaxQuantity),
-		InUse: f.Number("in_use", 0, signed.MaxQuantity), Reserved: f.Number("reserved", 0, signed.MaxQuantity),
+		Name:     f.Text("name", signed.CheckName),
+		Issued:   f.RequiredNumber("issued", signed.MaxQuantity),
+		InUse:    f.Number("in_use", 0, signed.MaxQuantity),
+		Reserved: f.Number("reserved", 0, signed.MaxQuantity),
 	}
 	f.Array("holders", monitoring.MaxObservedLines, func(path string, value any) {
 		f.ParseObject("holders", path, value, func(f *request.Form) {
@@ -72,6 +79,7 @@ func readObservedFeature(f *request.Form) apiv1.ObservedFeature {
 	return feature
 }
 
+// readObservedLog reads the events from the monitored server's log, between two cursors.
 func readObservedLog(f *request.Form) *apiv1.ObservedLog {
 	log := &apiv1.ObservedLog{To: f.TextUpTo("to", monitoring.MaxLogCursor)}
 	if f.Has("from") {

@@ -14,8 +14,11 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// vouchedGroups returns the groups of the caller's token or login (rule W2). Those of a person
-// count only if all requests are for that person.
+// This file adds to a checkout where it came from: the caller's address and verified groups, which a pool's rules
+// can test.
+
+// vouchedGroups returns the groups of the caller's token or login (rule W2). A person's groups count only if all
+// checkouts are for that person.
 func (c *call) vouchedGroups(v *fsm.View, checkouts ...*fsmpb.Checkout) []string {
 	p := c.principal
 	if len(p.Groups) == 0 {

@@ -22,6 +22,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file erases a person's name from the state and the audit trail, together with the traces that would
+// identify them.
+
 func (s *service) forgetPerson(c *call) (*response, error) {
 	name := c.form.Text("name", request.Normalised(plain.CheckLine))
 	if err := c.form.Finish(); err != nil {
@@ -107,7 +110,7 @@ func (s *service) searchPerson(c *call, v *fsm.View, spellings []string, custome
 	return search, err
 }
 
-// buildErasure searches for a person's traces, notes them in the answer, and returns the command that
+// buildErasure searches for a person's traces, notes them in the response, and returns the command that
 // erases them.
 func (s *service) buildErasure(
 	c *call, v *fsm.View, spellings []string, out *apiv1.PersonForgotten,

@@ -18,12 +18,15 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file blocks and unblocks a person in all pools and instances, for example when they leave the company.
+
 var errNoPerson = errors.New("name: a block is for one person; to exclude a domain, use a pool's access rules")
 
 func (s *service) blockPerson(c *call) (*response, error) { return s.changeBlock(c, false) }
 
 func (s *service) unblockPerson(c *call) (*response, error) { return s.changeBlock(c, true) }
 
+// changeBlock blocks the person named in the body, or unblocks them if lift is set.
 func (s *service) changeBlock(c *call, lift bool) (*response, error) {
 	name := names.Key(c.form.Text("name", request.Normalised(plain.CheckLine)))
 	if err := c.form.Finish(); err != nil {
@@ -54,9 +57,15 @@ func (s *service) changeBlock(c *call, lift bool) (*response, error) {
 	return okResponse(out), nil
 }
 
+// blockChangeOf converts the result of a block for the API, with names in place of the ids of instances and
+// tokens.
 func blockChangeOf(v *fsm.View, name string, change *fsmpb.BlockChanged) apiv1.BlockChange {
 	out := apiv1.BlockChange{
-		Name: name, Customer: v.Customer(), Leases: change.GetLeases(), Tickets: change.GetTickets(), Pools: change.GetUnreserved(),
+		Name:     name,
+		Customer: v.Customer(),
+		Leases:   change.GetLeases(),
+		Tickets:  change.GetTickets(),
+		Pools:    change.GetUnreserved(),
 	}
 	for _, serial := range change.GetInstances() {
 		if i, refusal := v.Instance(serial); refusal == nil {

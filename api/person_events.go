@@ -16,23 +16,25 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file adds recent checkouts, denials and ended leases to the summary of a person.
+
 const (
-	// maxEvents is the number of events after which a summary reads no further audit row.
+	// maxEvents is the number of events after which a summary reads no further audit entry.
 	maxEvents = 20
-	// maxRepeats bounds the rows behind these events, as a script may be refused every second.
+	// maxRepeats bounds the entries behind these events, as a script may be refused every second.
 	maxRepeats = 2000
 	// seriesGap is the longest pause between two denials that still count as one event.
 	seriesGap = time.Hour
 )
 
-// eventCollector turns a person's audit rows into events, the newest first.
+// eventCollector turns a person's audit entries into events, the newest first.
 type eventCollector struct {
 	*summary
 	traces     traces.Search
 	entryCount int
-	// pools are those of the caller's customer, or nil.
+	// pools are the pools of the caller's customer, or nil.
 	pools []string
-	// reachedOldest is set once a row was too old. series is the index at which the current run of denials
+	// reachedOldest is set once an entry was too old. seriesStart is the index at which the current run of denials
 	// begins. earliest has the time of each event's first occurrence.
 	reachedOldest bool
 	seriesStart   int
@@ -58,7 +60,7 @@ func (s *summary) addEvents(before uint64) error {
 	if !collector.reachedOldest && scan.begin > scan.floor+1 {
 		s.Previous = scan.begin
 	}
-	// Rows before the node's oldest one don't count as missing, because they may have been deleted by
+	// Entries before the node's oldest one don't count as missing, because they may have been deleted by
 	// age.
 	s.Incomplete = slices.ContainsFunc(scan.missing, func(r apiv1.AuditRange) bool { return r.From > scan.floor+1 })
 	return nil
@@ -68,6 +70,7 @@ func (c *eventCollector) isFull() bool {
 	return c.reachedOldest || len(c.Events) >= maxEvents || c.entryCount >= maxRepeats
 }
 
+// examineEntry adds the events of an audit entry that concern the person.
 func (c *eventCollector) examineEntry(entry *trail.Write) {
 	at := time.UnixMilli(c.view.ClockSetbacks().CorrectedMs(entry.Seq, entry.WallMs)).UTC()
 	c.reachedOldest = at.Before(c.Since)
@@ -75,7 +78,7 @@ func (c *eventCollector) examineEntry(entry *trail.Write) {
 		return
 	}
 	c.entryCount++
-	list, _ := subject.Decisions(entry) // a row that can't be read tells nothing
+	list, _ := subject.Decisions(entry) // an entry that can't be read tells nothing
 	for _, decision := range slices.Backward(list) {
 		checkout := seats.AskOf(decision.Body, decision.Outcome)
 		if checkout != nil && decision.Body.GetRenew() == nil && c.concernsPerson(checkout.User, checkout.Pool, at) {
@@ -91,7 +94,7 @@ func (c *eventCollector) examineEntry(entry *trail.Write) {
 	}
 }
 
-// isOtherCustomers reports, without decoding a row, that it names no pool of the caller's customer.
+// isOtherCustomers reports, without decoding an entry, that it names no pool of the caller's customer.
 func (c *eventCollector) isOtherCustomers(entry *trail.Write) bool {
 	return c.pools != nil && !slices.ContainsFunc(c.pools, func(pool string) bool {
 		return bytes.Contains(entry.Body(), []byte(pool)) || bytes.Contains(entry.Outcome(), []byte(pool))
@@ -121,8 +124,9 @@ func (c *eventCollector) addExplanation(e *apiv1.PersonEvent, entry *trail.Write
 	}
 }
 
+// addEvent adds an event, unless it only completes one that is already listed.
 func (c *eventCollector) addEvent(e apiv1.PersonEvent) {
-	// A lease that waited for its home nodes ended in a later row, which doesn't say who revoked it
+	// A lease that waited for its home nodes ended in a later entry, which doesn't say who revoked it
 	// (rule S4).
 	ended := func(x apiv1.PersonEvent) bool { return x.Seat.Event == "lease_ended" && x.Seat.Lease == e.Seat.Lease }
 	if i := slices.IndexFunc(c.Events, ended); i >= 0 && e.Seat.Event == "lease_withdrawn" {
@@ -132,7 +136,7 @@ func (c *eventCollector) addEvent(e apiv1.PersonEvent) {
 	c.mergeOrAppend(e)
 }
 
-// mergeOrAppend adds an event, or merges it into an equal one from the same row or the same run of denials.
+// mergeOrAppend adds an event, or merges it into an equal one from the same entry or the same run of denials.
 func (c *eventCollector) mergeOrAppend(e apiv1.PersonEvent) {
 	isDenial := e.Seat.Event == "refused"
 	for i := len(c.Events) - 1; i >= 0 && (c.Events[i].Row == e.Row || isDenial && i >= c.seriesStart); i-- {

@@ -30,6 +30,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file exports everything that licet stores about one person, to answer a request for access to personal
+// data.
+
 // showPerson streams everything stored about a person as an apiv1.PersonFile, one record per line.
 func (s *service) showPerson(c *call) (*response, error) {
 	name := c.form.Text("name", request.Normalised(plain.CheckLine))
@@ -72,13 +75,14 @@ func (s *service) showPerson(c *call) (*response, error) {
 	})
 }
 
+// personFile writes the JSON of an apiv1.PersonFile piece by piece, because a history can be long.
 type personFile struct {
 	*trailStream
 	eraser *trail.Eraser
 	// belongings is nil unless the person is one customer's.
 	belongings *fsmpb.Belongings
 	spellings  []string
-	// ownSeats holds the person's leases and tickets, because later rows refer to them by id only.
+	// ownSeats holds the person's leases and tickets, because later entries refer to them by id only.
 	ownSeats  map[subject.Reference]bool
 	actors    []string
 	separator string
@@ -95,6 +99,7 @@ func (f *personFile) writeRecord(x apiv1.PersonRecord) {
 	f.separator = ","
 }
 
+// encodeRedacted encodes a record as JSON, without the data of other people and customers.
 func (f *personFile) encodeRedacted(m proto.Message) json.RawMessage {
 	f.eraser.HideOthers(m)
 	if f.belongings != nil {
@@ -113,6 +118,7 @@ func (f *personFile) encodeRedacted(m proto.Message) json.RawMessage {
 	return json.RawMessage(notices.HostsOnly(string(text)))
 }
 
+// writeStored writes a record of the state, and remembers the actor names of the person's tokens.
 func (f *personFile) writeStored(m proto.Message) {
 	if x, ok := m.(*fsmpb.TokenRecord); ok && (f.isPerson(x.Name) || f.isPerson(x.Scope.GetUser())) {
 		f.actors = append(f.actors, tokens.TokenFromProto(x).Principal().Actor())
@@ -125,7 +131,7 @@ func (f *personFile) isPerson(name string) bool {
 	return slices.Contains(f.spellings, names.LowerASCII(name))
 }
 
-// writeHistory adds the audit rows about the person. It returns the ranges of rows that this node
+// writeHistory adds the audit entries about the person. It returns the ranges of entries that this node
 // doesn't have.
 func (f *personFile) writeHistory() []apiv1.AuditRange {
 	missing := []apiv1.AuditRange{}
@@ -145,7 +151,7 @@ func (f *personFile) writeHistory() []apiv1.AuditRange {
 	return missing
 }
 
-// customerPart returns the customer's part of a row, or nil.
+// customerPart returns the customer's part of an entry, or nil.
 func (f *personFile) customerPart(entry *trail.Write) *trail.Write {
 	if part := entry.Within(f.belongings); part != nil {
 		return part
@@ -157,6 +163,7 @@ func (f *personFile) customerPart(entry *trail.Write) *trail.Write {
 	return nil
 }
 
+// concernsPerson reports whether the person sent an entry, is named in it, or owns one of its leases or tickets.
 func (f *personFile) concernsPerson(entry *trail.Write) bool {
 	found := slices.Contains(f.actors, entry.Actor())
 	list, err := subject.Decisions(entry)
@@ -172,6 +179,7 @@ func (f *personFile) concernsPerson(entry *trail.Write) bool {
 	return found || f.eraser.EraseRow(entry) != entry
 }
 
+// writeEntry writes an audit entry with its command and outcome.
 func (f *personFile) writeEntry(entry *trail.Write) {
 	record := apiv1.PersonRecord{Kind: entry.KindName(), Row: entry.Seq, Time: convert.OptionalTime(entry.WallMs)}
 	if body, err := fsm.DecodeBody(entry.Body()); err == nil {

@@ -11,16 +11,18 @@ import (
 	"github.com/licet/licet/internal/audit/auditindex"
 )
 
+// This file supports the search for a person's data within one hosted customer.
+
 // ownerHistory collects from the audit trail which customer owned each pool and instance (rule R4).
 type ownerHistory struct {
 	*fsm.Owners
-	// lastSeq is the last row that was looked at.
+	// lastSeq is the last entry that was looked at.
 	lastSeq uint64
 }
 
-// readOwnerHistory continues reading up to a view's last row. Unlike the search for traces it must not
-// stop early, or the name would stay in the rows of a removed instance. To be fast enough, it reads
-// only the blocks that have relevant rows.
+// readOwnerHistory continues reading up to a view's last entry. Unlike the search for traces it must not
+// stop early, or the name would stay in the entries of a removed instance. To be fast enough, it reads
+// only the blocks that have relevant entries.
 func (s *service) readOwnerHistory(c *call, v *fsm.View, history *ownerHistory, yield func() error) error {
 	history.SetView(v)
 	kinds := history.Kinds()

@@ -22,7 +22,10 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// maxPredictions is for how many recent products a summary says whether the person would get a seat.
+// This file answers a help desk's questions about one person: which seats they have, what happened recently, and
+// whether they would get a seat now.
+
+// maxPredictions is the number of recently used products for which a summary predicts a checkout.
 const maxPredictions = 5
 
 // summary gathers what a caller may see of one person.
@@ -90,6 +93,7 @@ func (s *summary) rememberCheckout(checkout pastCheckout) {
 	}
 }
 
+// addSeats adds the person's leases and tickets, and remembers the checkouts behind them.
 func (s *summary) addSeats() {
 	leases, tickets := s.view.SeatsOf(s.spellings, s.seesPool, maxPerPerson+1)
 	s.More = max(len(leases), len(tickets)) > maxPerPerson
@@ -113,7 +117,7 @@ func (s *summary) addSeats() {
 	}
 }
 
-// addAccounts adds groups and accounts. Those who signed in with a company account see their own.
+// addAccounts adds the person's groups and accounts. A caller with a company sign-in may see their own.
 func (s *summary) addAccounts() {
 	signedIn := s.isCaller && s.call.principal.Person != "" && (s.call.customer != "" || s.call.ownsNameEverywhere(s.view))
 	if signedIn || s.hasRight(roles.MayReadGroups) {
@@ -131,6 +135,8 @@ func (s *summary) addAccounts() {
 	}
 }
 
+// addPredictions adds whether the person would get a seat of the given product, and of those that they used
+// recently.
 func (s *summary) addPredictions(product string) {
 	s.Chances = []apiv1.PersonChance{}
 	if product != "" {
@@ -159,7 +165,8 @@ func (s *summary) addPredictions(product string) {
 	s.Products = slices.Sorted(maps.Keys(products))
 }
 
-// predictCheckout explains a request in its own pool, and then in the others that the caller sees.
+// predictCheckout finds out whether a past checkout would succeed now. It tries the original pool first, and then
+// the other pools that the caller sees.
 func (s *summary) predictCheckout(last pastCheckout) apiv1.PersonChance {
 	out := apiv1.PersonChance{
 		Product:    last.Product,
@@ -216,7 +223,7 @@ func (s *summary) explainInPool(pool string, last pastCheckout) apiv1.Condition 
 	}
 	checkout.Ip = cmp.Or(last.Ip, checkout.Ip)
 	for _, name := range last.VouchedGroups {
-		// A row also records the cluster's own groups, whose members may have changed since.
+		// An entry also records the cluster's own groups, whose members may have changed since.
 		if p := s.view.PoolDefinition(pool); p == nil || s.view.GroupIn(p, name) == nil {
 			checkout.VouchedGroups = append(slices.Clip(checkout.VouchedGroups), name)
 		}

@@ -18,7 +18,7 @@ import (
 type plan struct {
 	*service
 	call *call
-	// state is what the steps so far would leave.
+	// state is a copy of the state with the steps so far applied.
 	state *fsm.View
 	steps []planStep
 	// unfinishedMessage is the sentence for a request that stops after its first step.
@@ -28,10 +28,11 @@ type plan struct {
 type planStep struct {
 	requestKey string
 	body       *fsmpb.Body
-	// outcome is that of the trial, until the step is committed.
+	// outcome is the predicted outcome at first, and the real one once the step is committed.
 	outcome *fsmpb.Outcome
 }
 
+// newPlan starts a plan from the current state. unfinished is added to the error if the request stops halfway.
 func (s *service) newPlan(c *call, unfinished string) (*plan, error) {
 	v, err := s.readView(c)
 	if err != nil {
@@ -44,7 +45,7 @@ func (s *service) newPlan(c *call, unfinished string) (*plan, error) {
 	return &plan{service: s, call: c, state: v.Of(""), unfinishedMessage: unfinished}, nil
 }
 
-// addStep adds a step, unless it would be refused after those before it.
+// addStep tries a command on the plan's copy of the state, and adds it to the plan unless it is refused.
 func (p *plan) addStep(requestKey string, body *fsmpb.Body) error {
 	command, err := fsm.NewCommand(p.call.actor, requestKey, body)
 	if err != nil {
@@ -67,7 +68,7 @@ func hashRequestID(text string) string {
 	return fmt.Sprintf("customer-%.16x", sha256.Sum256([]byte(text)))
 }
 
-// commit takes the steps, and reads the state that they leave.
+// commit runs the steps in the cluster, and then reads the resulting state. A dry run commits nothing.
 func (p *plan) commit() (err error) {
 	c := p.call
 	index := p.state.Index()
@@ -102,7 +103,7 @@ func (p *plan) commit() (err error) {
 	return nil
 }
 
-// prepareCommand prepares a step's command for decide. revisions has the pool revisions that earlier steps
+// prepareCommand prepares a step's command for runCommand. revisions has the pool revisions that earlier steps
 // produced. They differ from the planned ones if other requests came in between.
 func (p *plan) prepareCommand(body *fsmpb.Body, revisions map[string]uint64) *fsmpb.Body {
 	if body.GetPutPool() == nil {
@@ -113,7 +114,7 @@ func (p *plan) prepareCommand(body *fsmpb.Body, revisions map[string]uint64) *fs
 	if revision, changed := revisions[command.Pool.Name]; changed && command.Expected != 0 {
 		command.Expected = revision
 	}
-	// decide reads names, and another vendor may use the same id (rule V2).
+	// runCommand expects contract names instead of keys, and another vendor may use the same id (rule V2).
 	name := p.state.ContractNames(p.call.principal)
 	command.Pool.Contract = name(command.Pool.Contract)
 	editEach(command.Pool.MoreContracts, func(key *string) { *key = name(*key) })

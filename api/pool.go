@@ -17,6 +17,8 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
+// This file serves pools. A pool makes the seats of a contract available for checkout, under its own rules.
+
 func (s *service) listPools(c *call) (*response, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
 	after := c.query.Text("after", signed.CheckName)
@@ -27,13 +29,14 @@ func (s *service) listPools(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	found := fetchMatching(after, limit, func(after string, n int) []seats.PoolStatus { return v.Pools(contract, after, n) },
-		func(x seats.PoolStatus) string { return x.Name },
-		func(x seats.PoolStatus) bool {
-			return v.Covers(c.principal, x.Site, x.Contract) && matches(x.Name) && (!full || x.UnderPressure())
-		})
+	fetch := func(after string, n int) []seats.PoolStatus { return v.Pools(contract, after, n) }
+	wanted := func(x seats.PoolStatus) bool {
+		return v.Covers(c.principal, x.Site, x.Contract) && matches(x.Name) && (!full || x.UnderPressure())
+	}
+	found := fetchMatching(after, limit, fetch, func(x seats.PoolStatus) string { return x.Name }, wanted)
 	var page apiv1.PoolList
-	page.Pools, page.Next = buildPage(found, limit, convert.PoolStatus, func(x apiv1.Pool) string { return x.Definition.Name })
+	cursorOf := func(x apiv1.Pool) string { return x.Definition.Name }
+	page.Pools, page.Next = buildPage(found, limit, convert.PoolStatus, cursorOf)
 	return okResponse(page), nil
 }
 
@@ -71,6 +74,8 @@ func (s *service) getPool(c *call) (*response, error) {
 	return okResponse(encoded.body), nil
 }
 
+// encodePool builds the response about a pool. granted lists the standby leases that this node has not reported
+// yet.
 func (s *service) encodePool(c *call, v *fsm.View, name string, granted []uint64) (*cachedPool, error) {
 	status, refusal := v.Pool(name)
 	if refusal != nil {
@@ -189,10 +194,14 @@ func (s *service) changePool(c *call, body *fsmpb.Body) (*response, error) {
 func (s *service) poolChangeOf(c *call, outcome *fsmpb.Outcome, put *fsmpb.PutPool) apiv1.PoolChange {
 	result := outcome.GetPool()
 	return apiv1.PoolChange{
-		Pool: convert.Pool(result.GetPool(), result.GetUse()), Deleted: result.GetDeleted(),
-		Tickets: append([]uint64{}, result.GetTickets()...), TicketsTotal: result.GetTicketsTotal(),
-		Leases: append([]uint64{}, result.GetLeases()...), LeasesTotal: result.GetLeasesTotal(),
-		Users: append([]string{}, result.GetUsers()...), UsersTotal: result.GetUsersTotal(),
+		Pool:         convert.Pool(result.GetPool(), result.GetUse()),
+		Deleted:      result.GetDeleted(),
+		Tickets:      append([]uint64{}, result.GetTickets()...),
+		TicketsTotal: result.GetTicketsTotal(),
+		Leases:       append([]uint64{}, result.GetLeases()...),
+		LeasesTotal:  result.GetLeasesTotal(),
+		Users:        append([]string{}, result.GetUsers()...),
+		UsersTotal:   result.GetUsersTotal(),
 		Warnings: slices.Concat(warnings.FollowingEnded(put.GetPool(), outcome), warnings.DomainAsUser(put.GetPool()), warnings.CapsBelowSize(outcome),
 			warnings.BlockedReservations(s.Node.View(), put.GetPool()), s.standbyWarnings(c, put, result.GetPool().GetPool())),
 		NoClient: put.GetCreate() && !s.Node.View().HasClient(result.GetPool().GetPool()),

@@ -11,6 +11,8 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
+// This file creates or replaces several pools in one command.
+
 func (s *service) applyPools(c *call) (*response, error) {
 	puts := readPoolBatch(c.form)
 	if err := c.form.Finish(); err != nil {
@@ -43,6 +45,7 @@ func (s *service) applyPools(c *call) (*response, error) {
 	return okResponse(result), nil
 }
 
+// readPoolBatch reads the pools' definitions, each with the revision that it expects to replace.
 func readPoolBatch(f *request.Form) (puts []*fsmpb.PutPool) {
 	f.Array("pools", plain.MaxPoolsAtOnce, func(path string, value any) {
 		f.ParseObject("pools", path, value, func(item *request.Form) {

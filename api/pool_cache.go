@@ -37,7 +37,7 @@ func newPoolCache() poolCache {
 	return poolCache{all}
 }
 
-// getOrEncode returns the response about a pool for the caller. It calls show unless the response is cached.
+// getOrEncode returns the response about a pool for the caller. It calls encode unless the response is cached.
 func (p poolCache) getOrEncode(c *call, v *fsm.View, pool string, encode func() (*cachedPool, error)) (*cachedPool, error) {
 	key := poolCacheKey{pool, c.actor}
 	fullView := v.Of("")

@@ -15,6 +15,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file supports checkouts that name no pool, for which licet chooses one.
+
 // readPoolChoice reads a checkout's vendor and vendor keys, or returns nil if it has neither. Until
 // preparePoolChoice has run, Vendor holds a name and not an id.
 func readPoolChoice(f *request.Form) *fsmpb.Choice {
@@ -83,7 +85,7 @@ func (s *service) viewForChoice(c *call, vendor string) (*fsm.View, error) {
 	return nil, p
 }
 
-// explainChoice shows the answer of each pool that licet would try.
+// explainChoice shows the response of each pool that licet would try.
 func (s *service) explainChoice(c *call, v *fsm.View, checkout *fsmpb.Checkout) (*response, error) {
 	list, refusal := v.ExplainChoice(checkout, c.actor, s.Node.Wall().UnixMilli())
 	if refusal != nil {

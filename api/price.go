@@ -17,6 +17,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file serves the prices of products, which reports use to calculate costs.
+
 func (s *service) listPrices(c *call) (*response, error) {
 	v, err := s.readView(c)
 	if err != nil {
@@ -82,7 +84,7 @@ func (s *service) putPrice(c *call) (*response, error) {
 	return okResponse(convert.Price(v, keys[0], cents)), nil
 }
 
-// productKeys returns the products of a name that have a price, or can have one.
+// productKeys returns the key of each vendor's product with this name, if the product has a price or can have one.
 func productKeys(v *fsm.View, product string) (keys []string) {
 	add := func(contract string, applies bool) {
 		if key := base.ProductKey(contracts.VendorOf(contract), product); applies && !slices.Contains(keys, key) {

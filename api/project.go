@@ -13,6 +13,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file serves project tokens: seats that belong to an open project, to which users connect with leases.
+
 func (s *service) listProjects(c *call) (*response, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file signs responses. A proof is a chain of signatures from the vendor's key to a response, with which an
+// application can verify that its license server is genuine.
+
 // withProof completes a response about a lease, a ticket or a conversion. It adds the vendor's values
 // (rule C8), the validity (rule C10), and a proof if the caller asked for one (rule C6). A dry run grants
 // nothing, so it gets only the validity. A contract that the vendor has not bound to this cluster gets no proof.
@@ -69,6 +72,7 @@ func withValuesAndHash(c *call, v *fsm.View, body any, lease *fsmpb.LeaseStatus)
 	return body
 }
 
+// withValidity adds to a checkout's or renewal's response when the license ends, and whether it is a trial.
 func withValidity(v *fsm.View, body any, lease *fsmpb.LeaseRecord) any {
 	stored := v.Validity(lease)
 	if stored == nil {
@@ -107,7 +111,7 @@ func (s *service) signProof(c *call, v *fsm.View, contract, request string, cont
 	return s.signProofUntil(c, v, contract, request, content, 0)
 }
 
-// signProofUntil is like prove, for content that may outlast the contract's present revision.
+// signProofUntil is like signProof, for content that may outlast the contract's present revision.
 func (s *service) signProofUntil(c *call, v *fsm.View, contract, request string, content []byte, ms int64) (string, error) {
 	binding, origin := v.OriginUntil(contract, ms, c.readsNewProofs())
 	if origin == nil {

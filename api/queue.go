@@ -13,6 +13,9 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// This file serves tickets. A ticket is a place in a pool's queue. When seats become free, the ticket gets an
+// offer, which its owner claims to get a lease.
+
 func (s *service) listTickets(c *call) (*response, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()

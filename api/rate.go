@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
+// This file applies the limits of package limits to requests: first by address, and after authentication by
+// principal.
+
 type (
 	// Rate is a rate limit: PerSecond requests on average, and up to Burst at once.
 	Rate = limits.Rate
@@ -37,8 +40,11 @@ func (s *service) withLimits(next http.Handler) http.Handler {
 	})
 }
 
+// checkAddressLimits returns a problem if the request's connection or address is over its limit. conn may be nil.
 func (s *service) checkAddressLimits(r *http.Request, conn *limits.Conn) *problems.Problem {
-	switch l, from := s.limits.Load(), limits.PrefixOf(r.RemoteAddr); {
+	l := s.limits.Load()
+	from := limits.PrefixOf(r.RemoteAddr)
+	switch {
 	case r.URL.Path == "/healthz" || r.URL.Path == "/readyz":
 	case conn != nil && conn.ExceededLimit != "":
 		if !s.isFromOperator(r) {

@@ -24,6 +24,8 @@ import (
 	"github.com/licet/licet/internal/report/core"
 )
 
+// This file serves the reports that package report calculates from the audit trail, as a stream of JSON lines.
+
 // reportChunkSize is the number of report rows in one line of the response.
 const reportChunkSize = 500
 
@@ -84,6 +86,7 @@ func (s *service) reportSource(v *fsm.View) report.Source {
 	return report.Source{Now: s.Node.Wall(), Setbacks: v.ClockSetbacks(), Stats: s.Node.HourlyStats(), State: v}
 }
 
+// readReportQuestion reads the kind of report from the path and its options from the query.
 func (c *call) readReportQuestion() report.Question {
 	query := c.query
 	kind := c.PathValue("report")

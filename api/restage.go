@@ -15,6 +15,9 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// This file handles two consequences of normalising names: an uploaded (staged) list of users may need a corrected
+// copy, and a retry may be spelled differently from the recorded command.
+
 // restagedPartSize is the number of accounts in each part of a restaged list. That many fit into a
 // command even with the longest names.
 const restagedPartSize = 1000
@@ -53,7 +56,9 @@ func (s *service) restageIfRespelled(c *call, serial uint64, sent *fsmpb.StagedL
 	changed := false
 	matchArea := spelling.AreaMatcher(v, "", serial)
 	for i, a := range list {
-		if name, area := spelling.AccountName(v, serial, a.Name), matchArea(a.Area); name != a.Name || area != a.Area {
+		name := spelling.AccountName(v, serial, a.Name)
+		area := matchArea(a.Area)
+		if name != a.Name || area != a.Area {
 			list[i] = proto.CloneOf(a)
 			list[i].Name = name
 			list[i].Area = area
@@ -107,7 +112,7 @@ func (s *service) recordedBody(c *call, index uint64, body *fsmpb.Body) []byte {
 	return entry.Body()
 }
 
-// matchRestagedList makes now equal to before if before refers to the restaged copy of the same list.
+// matchRestagedList makes current equal to recorded if recorded refers to the restaged copy of the same list.
 func matchRestagedList(recorded, current *fsmpb.StagedList) {
 	if recorded != nil && current != nil && recorded.Staging == restagedName(current) {
 		current.Staging = recorded.Staging

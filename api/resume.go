@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// This file serves checkouts while a network partition isolates this node, with an earlier lease or a standby
+// seat.
+
 const resumeHeader = "Licet-Resume"
 
 // resumption names the lease with which a caller wants to start a program if the node is isolated (rule S7). It comes
@@ -36,8 +39,8 @@ func readResumption(h http.Header) (*resumption, error) {
 	return &resumption{lease, handle}, nil
 }
 
-// checkoutWhileIsolated serves a checkout that has failed because the node is isolated. It returns cause if the checkout has
-// failed for another reason, or the node has no lease for it.
+// checkoutWhileIsolated serves a checkout that has failed because the node is isolated. It returns cause if the
+// checkout has failed for another reason, or the node has no lease for it.
 func (s *service) checkoutWhileIsolated(c *call, checkout *fsmpb.Checkout, cause error) (_ *fsmpb.Outcome, handle string, _ error) {
 	if !c.acceptsExtension || c.dryRun || !problems.IsIsolated(cause) {
 		return nil, "", cause

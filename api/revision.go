@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// This file implements conditional changes: a read returns the object's revision as its ETag, and a write can
+// require it with If-Match.
+
 // applyIfMatch makes a command depend on the revision in If-Match (rule E4). Older nodes can't read that
 // field. So until the upgrade is finalised, this node compares the revisions itself, which misses only
 // a concurrent change.

@@ -19,6 +19,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file matches a request to its route, runs the checks that all routes share, and calls the handler.
+
 // maxStream limits the duration of a streaming request.
 const maxStream = time.Hour
 
@@ -51,7 +53,7 @@ const (
 // route is one operation in the OpenAPI document. The list of them, routes, is generated from api/spec.
 type route struct {
 	method, path string
-	// name is "METHOD path". routed fills it in.
+	// name is "METHOD path". newRouter fills it in.
 	name string
 	kind routeKind
 	body bodyKind
@@ -189,7 +191,7 @@ type call struct {
 	mayWait bool
 	// proofVersion is the newest form of proof that the caller can read.
 	proofVersion uint64
-	// requestHash is the hash of the request if prove is set (rule C6).
+	// requestHash is the hash of the request if wantsProof is set (rule C6).
 	requestHash string
 	// seenIndex is the highest log index that the caller has seen, or 0 if it didn't say.
 	seenIndex   uint64
@@ -248,7 +250,7 @@ func (s *service) serveRoute(w *exchange, r *http.Request, rt *route) {
 	s.writeResponse(w, r, resp)
 }
 
-// checkAndHandle frees the body's room before the answer is sent, which a slow reader can delay.
+// checkAndHandle frees the body's memory budget before the response is sent, which a slow reader can delay.
 func (s *service) checkAndHandle(c *call, rt *route) (*response, error) {
 	defer s.releaseBodyBudget(c)
 	if err := s.checkRequest(c, rt); err != nil {
@@ -326,6 +328,7 @@ func (s *service) checkLimitsAndRights(c *call, rt *route) error {
 	return s.authorise(c, rt)
 }
 
+// checkBody reads and decodes the kind of body that the route takes, and sets c.form.
 func (s *service) checkBody(c *call, want bodyKind) error {
 	// ContentLength is -1 if the length is unknown, which counts as a body.
 	present := c.ContentLength != 0

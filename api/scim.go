@@ -17,12 +17,20 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file connects package scim, through which identity providers manage named users, to the API's routes.
+
 // scimHandler adapts a handler from package scim to a route handler.
 func scimHandler(handle func(*scim.Request) (*scim.Response, error)) func(*service, *call) (*response, error) {
 	return func(s *service, c *call) (*response, error) {
 		result, err := handle(&scim.Request{
-			Cluster: scimCluster{s, c}, Context: c.ctx, Log: s.Log,
-			PathValue: c.PathValue, Query: c.query.Values, Body: c.form.Fields, ID: c.requestKey, DryRun: c.dryRun,
+			Cluster:   scimCluster{s, c},
+			Context:   c.ctx,
+			Log:       s.Log,
+			PathValue: c.PathValue,
+			Query:     c.query.Values,
+			Body:      c.form.Fields,
+			ID:        c.requestKey,
+			DryRun:    c.dryRun,
 		})
 		if err != nil {
 			return nil, scimProblem(err)

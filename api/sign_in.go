@@ -14,6 +14,9 @@ import (
 	"github.com/licet/licet/internal/oidc"
 )
 
+// This file serves `licet login`. The node relays requests to the company's OpenID Connect provider, and turns its
+// tokens into a bearer token.
+
 // SignIns is the part of an [oidc.Issuer] that serves `licet login`.
 type SignIns interface {
 	Relay(context.Context, oidc.Endpoint, url.Values) (oidc.Reply, error)
@@ -33,6 +36,7 @@ func readProviderText(f *request.Form, name string) string {
 
 func (s *service) getLoginProvider(*call) (*response, error) { return okResponse(s.LoginProvider), nil }
 
+// checkSignIn fails if the body is malformed or the node has no identity provider.
 func (s *service) checkSignIn(c *call) error {
 	if err := c.form.Finish(); err != nil || s.SignIns != nil {
 		return err

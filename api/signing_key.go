@@ -9,6 +9,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file manages the keys with which the cluster signs license keys, borrow tokens and proofs.
+
 func (s *service) listSigningKeys(c *call) (*response, error) {
 	list, err := s.Node.SigningKeys(c.ctx)
 	if err != nil {
@@ -48,7 +50,7 @@ func (s *service) retireSigningKey(c *call) (*response, error) {
 // is sent.
 func (s *service) exportSigningKey(c *call) error {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_ExportSigningKey{ExportSigningKey: &fsmpb.ExportSigningKey{}}}
-	// The row about the backup itself has the plain id.
+	// The entry about the backup itself has the plain id.
 	c.requestKey = c.writer.id + "-key"
 	_, err := s.runCommand(c, body)
 	c.header.Del("Idempotency-Key")

@@ -10,6 +10,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file serves site quotas (shares, in the API), which limit how much of a contract one site may use.
+
 func (s *service) listShares(c *call) (*response, error) {
 	v, contract, err := s.lookUpContract(c)
 	if err != nil {
@@ -33,6 +35,7 @@ func (s *service) removeShare(c *call) (*response, error) {
 	return s.runQuotaCommand(c, &fsmpb.PutShare{Share: new(fsmpb.ShareRecord), Remove: true})
 }
 
+// runQuotaCommand sets or removes the quota of the contract and site in the path.
 func (s *service) runQuotaCommand(c *call, command *fsmpb.PutShare) (*response, error) {
 	command.Share.Contract = c.PathValue("id")
 	command.Share.Site = c.PathValue("site")

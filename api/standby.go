@@ -19,6 +19,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file handles standby seats: free seats that a site's node keeps, so that it can grant them during a network
+// partition.
+
 // maxRecalls is how often one request waits for standby seats. In a burst, others may take those that it has recalled.
 const maxRecalls = 8
 
@@ -69,7 +72,8 @@ func (s *service) grantStandby(c *call, checkout *fsmpb.Checkout, cause error) (
 	return outcome, handle, err
 }
 
-// standbyWarnings says why pool p will have fewer standby seats than it asks for, if put has defined it.
+// standbyWarnings says why pool p will have fewer standby seats than it asks for. It returns nil if put is nil,
+// because the command has then not defined the pool.
 func (s *service) standbyWarnings(c *call, put *fsmpb.PutPool, p *fsmpb.Pool) (list []string) {
 	if put == nil || c.customer != "" {
 		return nil
@@ -88,6 +92,7 @@ func (s *service) standbyWarnings(c *call, put *fsmpb.PutPool, p *fsmpb.Pool) (l
 	return append(list, warnings.StandbyShortfall("the pool's size", p.GetSize(), p.GetProducts()...)...)
 }
 
+// whyNoStandby returns why a site can get no standby seats of a product, or "".
 func (s *service) whyNoStandby(c *call, p *fsmpb.Pool, product *fsmpb.PoolProduct, site *fsmpb.Quantity) string {
 	members, err := s.Node.Members(c.ctx)
 	sites := noun.Sites(members.Members)

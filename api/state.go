@@ -16,6 +16,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file connects handlers to the state machine. Reads go through readView, and writes through runCommand.
+
 // readView returns the state at the requested consistency, and sets the headers that describe it. It
 // fails if a query parameter is malformed or the object is outside the caller's scope.
 func (s *service) readView(c *call) (*fsm.View, error) {
@@ -174,6 +176,7 @@ func (s *service) addSender(c *call, command *fsmpb.Command) {
 	}
 }
 
+// proposeCommand sends a command to the leader, or only evaluates it in a dry run.
 func (s *service) proposeCommand(c *call, command *fsmpb.Command) (*fsmpb.Outcome, error) {
 	s.addSender(c, command)
 	if c.dryRun {

@@ -24,6 +24,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file serves API tokens. Each has a role, and a scope that can limit it to a site, a customer or some pools.
+
 // defaultBootstrapName is the default name of the first token.
 const defaultBootstrapName = "bootstrap"
 
@@ -100,8 +102,10 @@ func (s *service) getPrincipal(c *call) (*response, error) {
 
 func (s *service) createToken(c *call) (*response, error) {
 	command := &fsmpb.CreateToken{
-		Name: c.form.Text("name", signed.CheckName), Role: c.form.Text("role", checkRole),
-		ExpiryMs: c.form.EndMillis("expires"), Person: names.Person(c.form.OptionalText("person", request.Normalised(plain.CheckLine))),
+		Name:     c.form.Text("name", signed.CheckName),
+		Role:     c.form.Text("role", checkRole),
+		ExpiryMs: c.form.EndMillis("expires"),
+		Person:   names.Person(c.form.OptionalText("person", request.Normalised(plain.CheckLine))),
 		Scope: &fsmpb.TokenScope{
 			Site:     c.form.OptionalText("site", signed.CheckName),
 			Instance: c.form.Number("instance", 1, request.MaxID),
@@ -201,7 +205,8 @@ func (s *service) makeToken(c *call, command *fsmpb.CreateToken) (*response, err
 
 func (s *service) revokeToken(c *call) (*response, error) {
 	id := c.pathNumber("token")
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: id}}})
+	body := &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: id}}}
+	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
 	}

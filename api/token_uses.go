@@ -36,7 +36,9 @@ func (u *tokenUses) recordUse(s *service, token *tokens.Token) {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if tried, ok := u.lastAttempts[token.ID]; ok && now-tried < retryUseMs || len(u.pending) >= maxUsesPerCommand || s.isDraining() {
+	lastAttempt, tried := u.lastAttempts[token.ID]
+	triedRecently := tried && now-lastAttempt < retryUseMs
+	if triedRecently || len(u.pending) >= maxUsesPerCommand || s.isDraining() {
 		return
 	}
 	if u.lastAttempts == nil || len(u.lastAttempts) >= tokens.MaxTokens {

@@ -24,7 +24,7 @@ const (
 type trailStream struct {
 	out   *deadlineStream
 	pause func() error
-	// dir is the directory of the audit files. last is the last row to read.
+	// dir is the directory of the audit files. lastSeq is the last entry to read.
 	dir           string
 	lastSeq       uint64
 	lastKeepAlive time.Time
@@ -77,7 +77,7 @@ func (s *trailStream) writeLine(value any) {
 }
 
 // yield gives way to the node's writes, and should be called between small steps. Every
-// keepAliveInterval it calls alive and flushes, so that the client keeps waiting.
+// keepAliveInterval it calls sendKeepAlive and flushes, so that the client keeps waiting.
 func (s *trailStream) yield(sendKeepAlive func()) error {
 	s.err = cmp.Or(s.err, s.pause())
 	if time.Since(s.lastKeepAlive) >= keepAliveInterval {

@@ -9,11 +9,15 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// This file rejects new features during a rolling upgrade. Until the upgrade is finalised, the cluster follows the
+// earlier revision of the rules, so that it can be rolled back.
+
 // newerCheckoutFields are the fields of a checkout that were added by a later revision of the rules.
 var newerCheckoutFields = []struct {
-	one, many string
-	since     rules.Change
-	in        func(*fsmpb.Checkout) bool
+	// field and feature name the field in error messages.
+	field, feature string
+	since          rules.Change
+	isUsedBy       func(*fsmpb.Checkout) bool
 }{
 	{"a cost centre", "cost centres", rules.LeasesKeepTheirOrigin, isSet((*fsmpb.Checkout).GetCostCentre)},
 	{"a resource name", "requests for a specific resource", rules.OwnSeatsHaveNames, isSet((*fsmpb.Checkout).GetSeat)},
@@ -39,13 +43,13 @@ func isSet[T comparable](get func(*fsmpb.Checkout) T) func(*fsmpb.Checkout) bool
 }
 
 // checkFieldsSupported rejects newerCheckoutFields until the upgrade that added them is finalised. Older versions
-// can't read one, so it would stop a non-voter and prevent a rollback.
+// can't read such a field, so it would stop a non-voter and prevent a rollback.
 func (s *service) checkFieldsSupported(c *call, checkouts ...*fsmpb.Checkout) error {
 	for _, x := range newerCheckoutFields {
-		if !slices.ContainsFunc(checkouts, x.in) {
+		if !slices.ContainsFunc(checkouts, x.isUsedBy) {
 			continue
 		}
-		if err := s.requireRules(c, x.since, x.many, "send the request without "+x.one); err != nil {
+		if err := s.requireRules(c, x.since, x.feature, "send the request without "+x.field); err != nil {
 			return err
 		}
 	}

@@ -16,10 +16,14 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file serves a pool's peak use and denials for each recent hour.
+
 const (
 	// maxUsageHours and defaultUsageHours are the maximum and default number of hours in one response.
 	maxUsageHours, defaultUsageHours = 1000, 24
 	hourMs                           = 3_600_000
+	// endOfTime is an hour that is later than any recorded usage.
+	endOfTime = 1 << 40
 )
 
 func (s *service) getUsage(c *call) (*response, error) {
@@ -95,7 +99,7 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 	}
 	open := make([]uint64, len(hours))
 	for _, name := range products {
-		rows := v.Usage(pool.Name, name, from, 1<<40, maxUsageHours+1)
+		rows := v.Usage(pool.Name, name, from, endOfTime, maxUsageHours+1)
 		currentUse := usedNow(pool, name)
 		for i := range hours {
 			x := &hours[i]

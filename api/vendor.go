@@ -13,6 +13,8 @@ import (
 	"github.com/licet/licet/internal/input/keyfile"
 )
 
+// This file manages the vendors whose contracts the cluster accepts.
+
 // maxKeyText is the length of the longest text with a vendor's keys, in bytes.
 const maxKeyText = 16 << 10
 

@@ -14,6 +14,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file lists the vendors' public keys, and applies key rotation records (statements, in the API), which add
+// or revoke them.
+
 func (s *service) listVendorKeys(c *call) (*response, error) {
 	v, err := s.readView(c)
 	if err != nil {
@@ -41,17 +44,15 @@ func (s *service) changeVendorKeys(c *call) (*response, error) {
 		return nil, s.withUnknownKeyAdvice(err)
 	}
 	var changed apiv1.VendorKeyChange
-	for record, into := range map[*fsmpb.VendorKeyRecord]**apiv1.VendorKey{
-		outcome.GetVendorKeys().GetAdded(): &changed.Added, outcome.GetVendorKeys().GetRevoked(): &changed.Revoked,
-	} {
-		if record == nil {
-			continue
-		}
-		if *into, err = convert.VendorKey(base.VendorKeyFromProto(record)); err != nil {
+	if record := outcome.GetVendorKeys().GetAdded(); record != nil {
+		if changed.Added, err = convert.VendorKey(base.VendorKeyFromProto(record)); err != nil {
 			return nil, err
 		}
 	}
-	if changed.Revoked != nil {
+	if record := outcome.GetVendorKeys().GetRevoked(); record != nil {
+		if changed.Revoked, err = convert.VendorKey(base.VendorKeyFromProto(record)); err != nil {
+			return nil, err
+		}
 		if dropped := pendingRevisionsSignedBy(before, c.principal, changed.Revoked.ID); dropped != nil {
 			changed.Dropped = &dropped
 		}

@@ -39,8 +39,8 @@ func (v *visibility) coversPool(pool string) bool {
 	return p.Scope.Site+p.Scope.Customer == "" || v.view.CoversPool(p, pool)
 }
 
-// seesSeats reports whether the caller sees their own seats in a pool, or those of others. The pool
-// is empty for a request that found none.
+// seesSeats reports whether the caller may see seats in a pool: their own if own is set, and otherwise other
+// people's. The pool is empty for a checkout that found none.
 func (v *visibility) seesSeats(own bool, pool string) bool {
 	switch {
 	case v.seesOthers && v.coversPool(pool):
@@ -53,8 +53,8 @@ func (v *visibility) seesSeats(own bool, pool string) bool {
 	return v.call.ownsSeatsIn(v.view, pool)
 }
 
-// predatesPool reports whether something happened in an earlier pool of the same name. That may have been another
-// owner's, so it is not for a caller with a site or customer (rule M2).
+// predatesPool reports whether something happened in an earlier pool of the same name. That pool may have had
+// another owner, so a caller who is limited to a site or customer must not see its history (rule M2).
 func (v *visibility) predatesPool(pool string, ms int64) bool {
 	if scope := v.call.principal.Scope; scope.Site == "" && scope.Customer == "" {
 		return false

@@ -11,6 +11,8 @@ import (
 	"github.com/licet/licet/fsm/notices"
 )
 
+// This file manages webhooks, the URLs to which licet posts notifications.
+
 func (s *service) listWebhooks(c *call) (*response, error) {
 	v, err := s.readView(c)
 	if err != nil {

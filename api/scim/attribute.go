@@ -10,6 +10,8 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// This file names the attributes of a SCIM user, and says how filters read and compare them.
+
 // attributeName is the name of an attribute, in lower case.
 type attributeName struct {
 	// schema is a URN, or empty. name may have a sub-attribute after a dot.

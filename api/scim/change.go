@@ -12,6 +12,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file parses the body of a POST, PUT or PATCH into the change that it makes to a user.
+
 // maxOperations is how many operations a PATCH can have.
 const maxOperations = 100
 
@@ -88,6 +90,7 @@ func readPatch(o object, before *fsmpb.Profile) (*change, error) {
 	return patch.result()
 }
 
+// applyOperation applies one operation of a PATCH, whose keys are in lower case.
 func (c *change) applyOperation(operation object) error {
 	op, _ := operation["op"].(string)
 	op = names.LowerASCII(op)
@@ -158,6 +161,7 @@ func (c *change) setAttribute(path, op string, value any, explicit bool) error {
 	return nil
 }
 
+// setName validates and sets userName.
 func (c *change) setName(value any, explicit bool) {
 	name, isText := value.(string)
 	if value == nil && explicit {

@@ -27,6 +27,7 @@ func (r *Request) lookUpDirectory() (*directory, error) {
 	return r.directoryIn(v, serial, area)
 }
 
+// directoryIn looks up an instance's area in a view.
 func (r *Request) directoryIn(v *fsm.View, serial uint64, area string) (*directory, error) {
 	// An instance that reports its own counts has no accounts in licet.
 	if _, refusal := v.Accounts(serial, "", 1); refusal != nil {

@@ -7,6 +7,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file serves the documents from which an identity provider learns what licet supports (RFC 7644, section 4).
+
 // GetConfig answers GET /ServiceProviderConfig.
 func GetConfig(r *Request) (*Response, error) {
 	no := object{"supported": false}
@@ -83,7 +85,8 @@ func describeAttribute(name, kind, description string, parts ...object) object {
 
 func schemaOfUsers(base string) object {
 	userName := describeAttribute("userName", "string", "The user's name, 1 to 254 bytes, unique within the instance.")
-	userName["required"], userName["uniqueness"] = true, "server"
+	userName["required"] = true
+	userName["uniqueness"] = "server"
 	emails := describeAttribute("emails", "complex", "Up to 16 e-mail addresses.",
 		describeAttribute("value", "string", "The address."),
 		describeAttribute("type", "string", "Such as work or home."),
@@ -153,7 +156,7 @@ func (r *Request) staticResponse(body any) (*Response, error) {
 	return okResponse(body), nil
 }
 
-// staticResponseByID is like static, for a resource that is the only one of its kind. The path must name
+// staticResponseByID is like staticResponse, for a resource that is the only one of its kind. The path must name
 // it.
 func (r *Request) staticResponseByID(kind, id string, only object) (*Response, error) {
 	response, err := r.staticResponse(only)

@@ -69,7 +69,10 @@ var typeOfCode = map[apiv1.Code]string{apiv1.CodeBadRequest: "invalidSyntax", ap
 // empty.
 func ErrorBody(p apiv1.Problem, scimType string) apiv1.ScimError {
 	return apiv1.ScimError{
-		Schemas: []string{errorSchema}, Status: strconv.Itoa(p.Status), ScimType: cmp.Or(scimType, typeOfCode[p.Code]),
-		Detail: strings.TrimSpace(p.Detail + " " + p.Next), Problem: p,
+		Schemas:  []string{errorSchema},
+		Status:   strconv.Itoa(p.Status),
+		ScimType: cmp.Or(scimType, typeOfCode[p.Code]),
+		Detail:   strings.TrimSpace(p.Detail + " " + p.Next),
+		Problem:  p,
 	}
 }

@@ -88,6 +88,7 @@ func parsePath(text string) (attribute attributeName, valueFilter *filter, err e
 	return attribute, valueFilter, err
 }
 
+// parseFilter parses a filter such as `userName eq "ann" and active eq true`.
 func parseFilter(text string) (filter, error) {
 	p, err := newFilterParser("invalidFilter", "filter", text)
 	if err != nil {
@@ -188,6 +189,7 @@ func (p *filterParser) parseAnd() (filter, error) {
 	return f, err
 }
 
+// parseTerm reads a comparison, or a filter in parentheses that may be negated.
 func (p *filterParser) parseTerm() (filter, error) {
 	p.depth++
 	if p.depth > maxFilterDepth {

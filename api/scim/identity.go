@@ -8,6 +8,8 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
+// This file matches a SCIM user to an account. A name can pass to another person, but externalId is permanent.
+
 // externalID returns the person's permanent id after the change, or "".
 func (c *change) externalID() string { return c.profile.GetExternalId() }
 
@@ -41,7 +43,7 @@ func duplicateIDError(existing *accounts.Account) error {
 }
 
 // freeName deletes the blocked account of a previous holder of the requested name, so that the new
-// person inherits nothing (rule A3). It fails if the holder is still there. own is the account that
+// person inherits nothing (rule A3). It fails if the holder is still there. target is the account that
 // the request changes, or nil.
 func (d *directory) freeName(requested *change, target *accounts.Account) error {
 	earlier := d.findByName(requested.name)

@@ -14,14 +14,20 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// This file turns a provider's changes into commands of the state machine.
+
 // maxActivated is how many waiting accounts one request activates. They must fit into one command.
 const maxActivated = 1000
 
-// createAccount creates an account. Without a SCIM area, the command is refused if no license is free. create
+// createAccount creates an account. Without a SCIM area, the command is refused if no license is free. createAccount
 // then syncs this one account instead, so that it is created blocked and waits (rule A3).
 func (d *directory) createAccount(name string, active bool) (*accounts.Account, error) {
 	command := &fsmpb.CreateAccount{
-		Serial: d.serial, Name: name, Area: d.area, Blocked: !active, ScimArea: d.scimArea(),
+		Serial:   d.serial,
+		Name:     name,
+		Area:     d.area,
+		Blocked:  !active,
+		ScimArea: d.scimArea(),
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: command}}
 	outcome, err := d.Cluster.Decide(body)
@@ -72,7 +78,10 @@ func (d *directory) renameAccount(a *accounts.Account, name string) (*accounts.A
 		return a, nil
 	}
 	outcome, err := d.decideStep("name", &fsmpb.Body{Kind: &fsmpb.Body_RenameAccount{RenameAccount: &fsmpb.RenameAccount{
-		Serial: a.Serial, Name: a.Name, NewName: name, KeepId: true,
+		Serial:  a.Serial,
+		Name:    a.Name,
+		NewName: name,
+		KeepId:  true,
 	}}})
 	if err != nil || d.DryRun {
 		return a, err
@@ -131,7 +140,10 @@ func (d *directory) unblockAccount(a *accounts.Account, scimArea string) (*accou
 	outcome, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{
 		// Under earlier rules, an older version may still take over, so don't set Wait. The account
 		// then stays blocked.
-		Serial: a.Serial, Name: a.Name, Wait: d.view.Follows(rules.ReturningPeopleWait), ScimArea: scimArea,
+		Serial:   a.Serial,
+		Name:     a.Name,
+		Wait:     d.view.Follows(rules.ReturningPeopleWait),
+		ScimArea: scimArea,
 	}}})
 	switch {
 	case hasCode(err, apiv1.CodeSeatLimitReached), hasCode(err, apiv1.CodePersonBlocked):
@@ -153,8 +165,8 @@ func (d *directory) blockAccount(a *accounts.Account) (*accounts.Account, error)
 	return accountOf(outcome, a.Profile), nil
 }
 
-// activateWaiting gives free seats to the accounts that have waited longest. The state machine does
-// this only for those that it knows to come from SCIM (rule A11), so each change does it for all.
+// activateWaiting gives free seats to the accounts that have waited longest. The state machine does this only for
+// accounts that it knows to come from SCIM (rule A11), so each SCIM change does it for the others too.
 func (d *directory) activateWaiting() error {
 	free := d.totals.Maximum - min(d.totals.Active, d.totals.Maximum)
 	if d.DryRun || free == 0 || d.totals.Blocked == 0 {

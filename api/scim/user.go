@@ -11,6 +11,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// This file converts accounts to the users in SCIM responses.
+
 func userLocation(a *accounts.Account, area string) string {
 	return baseURL(strconv.FormatUint(a.Serial, 10), area) + "/Users/" + a.DirectoryID()
 }
@@ -24,6 +26,7 @@ type selection struct {
 
 func (s selection) has(name string) bool { return s.named[name] != s.exclude }
 
+// selectionOf reads the parameters attributes and excludedAttributes.
 func selectionOf(query url.Values) selection {
 	list := query.Get("attributes")
 	result := selection{named: map[string]bool{}, exclude: list == ""}
@@ -54,6 +57,7 @@ func (d *directory) convertUsers(accounts ...*accounts.Account) []apiv1.ScimUser
 
 func (d *directory) convertUser(a *accounts.Account) apiv1.ScimUser { return d.convertUsers(a)[0] }
 
+// buildUser converts an account to a SCIM user with the selected attributes.
 func (s selection) buildUser(a *accounts.Account, area string, login *apiv1.Login) apiv1.ScimUser {
 	u := apiv1.ScimUser{Schemas: []string{userSchema}, ID: a.DirectoryID()}
 	if s.has("username") {

@@ -52,7 +52,7 @@ func (s *source) generateMethod(r route) (string, error) {
 	if len(declared) < inPath || (len(declared) > inPath) != (r.Body != nil) || len(r.Responses) == 0 {
 		return "", errors.New("the parameters must be those of the path and then the body, and the route needs a response")
 	}
-	// paths has reported the faults of kinds.
+	// buildPaths has already reported any error in the kinds.
 	k, _ := s.resolveKinds(r.Own)
 	parameters := append([]string{"ctx context.Context"}, declared...)
 	verb := "change"

@@ -8,6 +8,8 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
+// This file builds the components of the OpenAPI document, and expands the shortcuts that main.go describes.
+
 // refusal is the shared response for all problems with one HTTP status. A refusal without a status
 // is only used by kinds that name it.
 type refusal struct {
@@ -129,6 +131,8 @@ func expandSchema(shorthand any) any {
 	})...)
 }
 
+// expandProperty expands a property's schema, and marks an optional property as a plain Go value unless it needs a
+// pointer.
 func expandProperty(shorthand any, required bool) object {
 	p := as[object](expandSchema(shorthand))
 	pointer := as[bool](removeKey(&p, "pointer"))

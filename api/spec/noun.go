@@ -11,6 +11,8 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
+// This file generates the field lists of package noun, which drive validation, flags and the console's forms.
+
 // nounKeys are the property keys that only package noun uses.
 // [github.com/licet/licet/internal/display/noun.Field] explains them, except for these two:
 //
@@ -34,7 +36,9 @@ func (s *source) resolveLike() error {
 			if like == nil {
 				continue
 			}
-			model := as[object](get(as[object](get(as[object](get(s.Schemas, like)), "properties")), p.Key))
+			likeSchema := as[object](get(s.Schemas, like))
+			likeProperties := as[object](get(likeSchema, "properties"))
+			model := as[object](get(likeProperties, p.Key))
 			if model == nil || get(model, "like") != nil {
 				return fmt.Errorf("%s.%s: the schema %s does not spell out such a property", schema.Key, p.Key, like)
 			}
@@ -117,6 +121,7 @@ func (s *source) byFieldName(key string) (object, error) {
 	return all, nil
 }
 
+// displayFields returns, as Go source, whether a field is required and how flags and forms present it.
 func displayFields(p object, required bool) (text string) {
 	if required {
 		text = ", Required: true"
@@ -187,6 +192,7 @@ func (s *source) kindAndLimits(shorthand any, kind string) (string, error) {
 	return "Kind: KindObject, Fields: " + name + "Fields", nil
 }
 
+// kindOfText infers the kind of a string from its schema. It returns "" for an unknown pattern.
 func kindOfText(name string, o object) string {
 	switch pattern := as[string](get(o, "pattern")); {
 	case name == "Line":

@@ -10,6 +10,8 @@ import (
 	"strings"
 )
 
+// This file turns the routes in the YAML files into OpenAPI paths, and into the route table of package api.
+
 // kind is a set of route properties. Each route has its own, and can include named kinds that
 // several routes share.
 type kind struct {
@@ -97,7 +99,7 @@ import (
 var routes = []route{
 `
 	for _, r := range s.Routes {
-		// paths has reported the faults of kinds.
+		// buildPaths has already reported any error in the kinds.
 		k, _ := s.resolveKinds(r.Own)
 		row := strings.Join(s.routeFields(r, k), ", ")
 		if !k.Open && !strings.Contains(row, "right: ") && !strings.Contains(row, "personal: ") {
@@ -108,6 +110,7 @@ var routes = []route{
 	return format.Source([]byte(text + "}\n"))
 }
 
+// routeFields returns the fields of a route's entry in the table, as Go source.
 func (s *source) routeFields(r route, k kind) []string {
 	method, path, _ := strings.Cut(r.Route, " ")
 	_, first, _ := strings.Cut(path, "{")
@@ -180,6 +183,7 @@ func (s *source) resolveKinds(k kind) (kind, error) {
 	return k, nil
 }
 
+// buildOperation returns the OpenAPI operation for a route.
 func (s *source) buildOperation(r route) (object, error) {
 	if r.Body != nil {
 		r.Own.Kinds = append([]string{"body"}, r.Own.Kinds...)

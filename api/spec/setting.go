@@ -33,7 +33,7 @@ type setting struct {
 	Replay string `yaml:"replay"`
 
 	name string
-	// minimum and most are the property's minimum and maximum. A boolean counts as 0 or 1.
+	// minimum and maximum are the property's bounds. A boolean counts as 0 or 1.
 	minimum, maximum uint64
 	// goName and goType describe the field of [fsmpb.Pool].
 	goName, goType string
@@ -83,6 +83,7 @@ func (s *source) poolSettings() ([]setting, error) {
 	return all, nil
 }
 
+// readSetting reads and validates the key `setting` of a property.
 func readSetting(name string, property object) (setting, error) {
 	result := setting{
 		name:    name,

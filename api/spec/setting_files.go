@@ -41,8 +41,9 @@ func (s *source) settingFiles(files fs.FS) (map[string][]byte, error) {
 	return outputs, nil
 }
 
-// releasedCheckOrder is the order in which releases have checked these settings. A command with several invalid values is
-// refused for the first one, and an old log must replay with the same refusals. New settings need no entry.
+// releasedCheckOrder is the order in which releases have checked these settings. A command with several invalid
+// values is refused for the first one, and an old log must replay with the same refusals. New settings need no
+// entry.
 var releasedCheckOrder = []string{
 	"linger", "ride_out", "queue_limit", "queue_limit_each", "order", "pass_for", "max_head_start", "offer_ttl",
 	"ticket_ttl",
@@ -86,6 +87,7 @@ func showLines(settings []setting) string {
 	return text.String() + "}\n"
 }
 
+// exampleFile puts a line for each setting into the template of the example pool file.
 func exampleFile(template string, settings []setting) string {
 	const commentColumn = 32
 	for _, x := range settings {
@@ -120,6 +122,7 @@ func (s setting) literal(n uint64) string {
 	return strconv.FormatUint(n, 10)
 }
 
+// replayFunctions generates the functions with which reports adapt a pool for a replay.
 func replayFunctions(settings []setting) string {
 	var overrides, conditions []string
 	for _, x := range settings {
@@ -139,6 +142,7 @@ func replayFunctions(settings []setting) string {
 		"func needsStateMachine(p *fsmpb.Pool) bool {\nreturn " + strings.Join(conditions, " ||\n") + "\n}\n"
 }
 
+// workloadSettings generates the table from which random test histories draw settings.
 func workloadSettings(settings []setting) string {
 	const row = `{%[1]q, func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
 		p.%[2]s = Pick[%[3]s](w.Dice, %[1]q, %[4]s)

@@ -19,7 +19,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// AuditEntry converts an audit row for the API. For a refused command it includes the reason.
+// AuditEntry converts an audit entry for the API. For a refused command it includes the reason.
 func AuditEntry(entry *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
 	outcome, err := entry.DecodeOutcome()
 	if err != nil {
@@ -40,7 +40,8 @@ func AuditEntry(entry *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
 	if token := v.TokenOfActor(row.Actor); token != nil {
 		row.ActorName = token.Name
 	}
-	row.Folded, row.Repeats = entry.Seq-entry.FirstSeq(), entry.Occurrences()-1
+	row.Folded = entry.Seq - entry.FirstSeq()
+	row.Repeats = entry.Occurrences() - 1
 	if row.Folded > 0 {
 		row.ChainBefore = hex.EncodeToString(entry.Fold.Before[:])
 	}
@@ -62,6 +63,7 @@ func AuditEntry(entry *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
 	return row, cmp.Or(err, addEffects(&row, entry))
 }
 
+// OutcomeName returns the name of an outcome in the audit trail: its refusal code, or "ok" if it has none.
 func OutcomeName(code string) string {
 	if code == "" {
 		return "ok"
@@ -69,7 +71,7 @@ func OutcomeName(code string) string {
 	return code
 }
 
-// addEffects adds what a row did to seats, what it changed, and who signed in to send it.
+// addEffects adds what an entry did to seats, what it changed, and who signed in to send it.
 func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 	decisions, err := subject.Decisions(entry)
 	if err != nil {
@@ -108,6 +110,7 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 	return nil
 }
 
+// deniedSeat describes a denied checkout as a seat event.
 func deniedSeat(d subject.Decision, checkout *fsmpb.Checkout) apiv1.AuditSeat {
 	return apiv1.AuditSeat{
 		Event:      "refused",
@@ -122,6 +125,7 @@ func deniedSeat(d subject.Decision, checkout *fsmpb.Checkout) apiv1.AuditSeat {
 	}
 }
 
+// auditSeatOf converts one change to a lease or ticket.
 func auditSeatOf(change *fsmpb.SeatChange) apiv1.AuditSeat {
 	out := apiv1.AuditSeat{
 		Event:      strings.ToLower(strings.TrimPrefix(change.Event.String(), "SEAT_EVENT_")),

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// Contract converts a contract for the API. If whole is set, it includes the signed document.
+// Contract converts a contract for the API. If withDocument is set, it includes the signed document.
 func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) apiv1.Contract {
 	doc := contract.Doc
 	out := apiv1.Contract{
@@ -113,6 +113,7 @@ func contractProductOf(doc *signed.Contract, p seats.ProductStatus) apiv1.Produc
 	return line
 }
 
+// SiteQuota converts a site's quota of a contract, and adds how much of it is used.
 func SiteQuota(v *fsm.View, quota *contracts.Share) apiv1.Share {
 	out := apiv1.Share{Contract: quota.Contract, Site: quota.Site, Lines: []apiv1.ShareLine{}, Revision: quota.Revision()}
 	areas, products := v.UsedOfQuota(quota)
@@ -130,6 +131,7 @@ func SiteQuota(v *fsm.View, quota *contracts.Share) apiv1.Share {
 	return out
 }
 
+// Price converts the price of the product with the given key, which includes the vendor.
 func Price(v *fsm.View, key string, cents uint64) apiv1.Price {
 	return apiv1.Price{
 		Product:  contracts.ContractID(key),

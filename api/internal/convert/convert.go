@@ -1,3 +1,5 @@
+// Package convert turns the state machine's records and outcomes into the JSON types of package apiv1. Most
+// functions are named after what they return. They know nothing of HTTP, and never change the state.
 package convert
 
 import (
@@ -14,7 +16,7 @@ func OptionalTime(ms int64) *time.Time {
 	return &at
 }
 
-// List never returns nil, which JSON would write as null.
+// List converts each item of a list. It never returns nil, which JSON would write as null.
 func List[T, U any](list []T, convert func(T) U) []U {
 	out := make([]U, len(list))
 	for i, x := range list {
@@ -23,6 +25,7 @@ func List[T, U any](list []T, convert func(T) U) []U {
 	return out
 }
 
+// SortedSet returns a sorted copy of a list without duplicates.
 func SortedSet(list []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(list)))
 }

@@ -38,7 +38,7 @@ var eventNames = map[string]string{
 // limitCodes are the refusal codes that mean a limit was reached.
 var limitCodes = []apiv1.Code{apiv1.CodeSeatLimitReached, apiv1.CodeAreaOverAllocation, apiv1.CodeContractExhausted}
 
-// eventName returns the event name for an audit row with the given command kind and outcome.
+// eventName returns the event name for an audit entry with the given command kind and outcome.
 func eventName(kind string, outcome *fsmpb.Outcome) string {
 	denied := outcome.GetRefusal() != nil
 	switch name := eventNames[kind]; {
@@ -56,7 +56,7 @@ func eventName(kind string, outcome *fsmpb.Outcome) string {
 	return kind
 }
 
-// Event converts an audit row to an event, which adds a name and the result.
+// Event converts an audit entry to an event, which adds a name and the result.
 func Event(entry *trail.Write, v *fsm.View) (row apiv1.AuditRow, err error) {
 	if row, err = AuditEntry(entry, v); err != nil {
 		return row, err

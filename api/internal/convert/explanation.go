@@ -6,6 +6,8 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// Explanation converts the conditions that a checkout must meet. The checkout would be granted if all of them
+// hold.
 func Explanation(conditions []seats.Condition) apiv1.Explanation {
 	out := apiv1.Explanation{Granted: true, Conditions: make([]apiv1.Condition, len(conditions))}
 	for i, condition := range conditions {
@@ -15,6 +17,7 @@ func Explanation(conditions []seats.Condition) apiv1.Explanation {
 	return out
 }
 
+// Condition converts one condition of a checkout. A failed condition has the details of the denial.
 func Condition(condition seats.Condition) apiv1.Condition {
 	out := apiv1.Condition{Name: condition.Name, Outcome: apiv1.ConditionOutcomeHolds}
 	switch {

@@ -10,11 +10,14 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// converter is the reverse of fill. It copies a value of the state into its place in package apiv1.
+// This file converts a pool's definition by reflection, following the generated field lists of package noun. A new
+// setting therefore needs no code here.
+
+// converter copies a value of the state into its place in package apiv1. It is the reverse of request.Form.Fill.
 type converter func(from, to reflect.Value)
 
-// converterOf returns the shower of a noun's field. It looks up all names once, because that takes far
-// longer than the copying.
+// converterOf returns the converter for a field. It looks up all names once, because that takes far longer than
+// the copying.
 func converterOf(field *noun.Field, from, to reflect.Type) converter {
 	switch {
 	case from.Kind() == reflect.Pointer:
@@ -52,22 +55,27 @@ func converterOf(field *noun.Field, from, to reflect.Type) converter {
 
 // objectConverter leaves out the fields that are not set, except maps.
 func objectConverter(fields noun.Fields, from, to reflect.Type) converter {
-	type place struct {
+	type fieldPair struct {
 		from, to int
 		always   bool
-		show     converter
+		convert  converter
 	}
-	fieldPairs := make([]place, len(fields))
+	fieldPairs := make([]fieldPair, len(fields))
 	for i := range fields {
 		field := &fields[i]
 		source := fieldNamed(from, request.ProtoFieldName(field))
 		target := fieldNamed(to, field.Name)
-		fieldPairs[i] = place{source.Index[0], target.Index[0], field.Kind == noun.KindMap, converterOf(field, source.Type, target.Type)}
+		fieldPairs[i] = fieldPair{
+			from:    source.Index[0],
+			to:      target.Index[0],
+			always:  field.Kind == noun.KindMap,
+			convert: converterOf(field, source.Type, target.Type),
+		}
 	}
 	return func(from, to reflect.Value) {
 		for _, p := range fieldPairs {
 			if value := from.Field(p.from); p.always || !value.IsZero() {
-				p.show(value, to.Field(p.to))
+				p.convert(value, to.Field(p.to))
 			}
 		}
 	}

@@ -92,6 +92,7 @@ func InstanceWithShortages(v *fsm.View, instance accounts.InstanceStatus) apiv1.
 	return out
 }
 
+// LicenseRequest converts a customer's request for more seats or named users.
 func LicenseRequest(r *accounts.LicenseRequest) apiv1.LicenseRequest {
 	return apiv1.LicenseRequest{
 		ID:       r.ID,

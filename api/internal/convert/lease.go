@@ -102,6 +102,7 @@ func HomeSite(a *fsmpb.AnchorStatus) string {
 	return site
 }
 
+// PartitionGraceEnd returns until when a lease's home node may extend it, or nil if the lease has no home node.
 func PartitionGraceEnd(a *fsmpb.AnchorStatus) *time.Time {
 	if a == nil {
 		return nil
@@ -144,9 +145,14 @@ func Ticket(status *fsmpb.TicketStatus) apiv1.Ticket {
 	return out
 }
 
+// Project converts an open project, which holds a project token.
 func Project(project *fsmpb.ProjectRecord) apiv1.Project {
 	return apiv1.Project{
-		Pool: project.GetPool(), Project: project.GetProject(), Product: project.GetProduct(), Connections: project.GetConnections(),
-		Since: time.UnixMilli(project.GetSinceMs()).UTC(), Reservation: project.GetReservation(),
+		Pool:        project.GetPool(),
+		Project:     project.GetProject(),
+		Product:     project.GetProduct(),
+		Connections: project.GetConnections(),
+		Since:       time.UnixMilli(project.GetSinceMs()).UTC(),
+		Reservation: project.GetReservation(),
 	}
 }

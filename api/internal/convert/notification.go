@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/internal/notify"
 )
 
+// Notification converts a notification, and adds the text that its recipients get.
 func Notification(notice *notices.Notice) apiv1.Notice {
 	text := notify.Compose(notice)
 	return apiv1.Notice{
@@ -48,10 +49,18 @@ func Notification(notice *notices.Notice) apiv1.Notice {
 	}
 }
 
+// Delivery converts the state of sending one notification to one recipient.
 func Delivery(delivery *notices.Delivery, v *fsm.View) apiv1.Delivery {
 	out := apiv1.Delivery{
-		ID: delivery.ID, Notice: delivery.Notice, Address: delivery.Address, Webhook: delivery.Webhook, State: delivery.StateName(), Attempts: delivery.Attempts,
-		Since: time.UnixMilli(delivery.SinceMs).UTC(), Done: OptionalTime(delivery.DoneMs), Reason: notices.HostsOnly(delivery.Reason),
+		ID:       delivery.ID,
+		Notice:   delivery.Notice,
+		Address:  delivery.Address,
+		Webhook:  delivery.Webhook,
+		State:    delivery.StateName(),
+		Attempts: delivery.Attempts,
+		Since:    time.UnixMilli(delivery.SinceMs).UTC(),
+		Done:     OptionalTime(delivery.DoneMs),
+		Reason:   notices.HostsOnly(delivery.Reason),
 	}
 	if n := v.Notices(delivery.Notice-1, 1); len(n) == 1 {
 		out.Kind = string(n[0].Kind)
@@ -63,6 +72,7 @@ func Delivery(delivery *notices.Delivery, v *fsm.View) apiv1.Delivery {
 	return out
 }
 
+// Webhook converts a webhook. It shortens the URL to its host, because the path may be a secret.
 func Webhook(w *notices.Webhook) apiv1.Webhook {
 	out := apiv1.Webhook{
 		Name:     w.Name,

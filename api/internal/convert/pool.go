@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
+// PoolStatus is like Pool, and adds what only a view knows: the pool's end, capacity and free seats.
 func PoolStatus(status seats.PoolStatus) apiv1.Pool {
 	record := &fsmpb.PoolRecord{
 		Pool:      status.Pool.Pool,
@@ -56,9 +57,13 @@ var convertDefinition = objectConverter(
 func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 	queued := record.GetWatch().GetQueued()
 	out := apiv1.Pool{
-		Revision: record.GetRevision(), State: apiv1.PoolStateInactive, Created: time.UnixMilli(record.GetCreatedMs()).UTC(),
+		Revision: record.GetRevision(),
+		State:    apiv1.PoolStateInactive,
+		Created:  time.UnixMilli(record.GetCreatedMs()).UTC(),
 		Use: apiv1.PoolUse{
-			Used: use.GetUsed(), Offered: use.GetOffered(), Waiting: use.GetWaiting() + queued,
+			Used:     use.GetUsed(),
+			Offered:  use.GetOffered(),
+			Waiting:  use.GetWaiting() + queued,
 			Products: make(map[string]apiv1.ProductUse),
 		},
 	}
@@ -118,12 +123,18 @@ func supplyOf(status seats.PoolStatus) *apiv1.PoolSupply {
 	return out
 }
 
+// watchOf converts the status of a monitored pool's server. It returns nil for other pools.
 func watchOf(watch *fsmpb.Watch) *apiv1.Watch {
 	if watch == nil {
 		return nil
 	}
 	out := &apiv1.Watch{
-		Server: watch.Server, Stale: watch.Stale, Queued: watch.Queued, NoRoom: watch.NoRoom, Logged: watch.Logged, Ignored: watch.Ignored,
+		Server:  watch.Server,
+		Stale:   watch.Stale,
+		Queued:  watch.Queued,
+		NoRoom:  watch.NoRoom,
+		Logged:  watch.Logged,
+		Ignored: watch.Ignored,
 	}
 	var dates []apiv1.Expiry
 	for _, expiry := range watch.Expiries {
@@ -147,6 +158,7 @@ func StandbySeats(v *fsm.View, p *seats.Pool, granted []uint64) (list []apiv1.St
 	return list
 }
 
+// Group converts a group without its members, and adds the pools that refer to it.
 func Group(v *fsm.View, g *seats.Group) apiv1.Group {
 	return apiv1.Group{
 		Name:     g.Name,
@@ -156,6 +168,7 @@ func Group(v *fsm.View, g *seats.Group) apiv1.Group {
 	}
 }
 
+// GroupMembers converts the users, hosts and networks of a group.
 func GroupMembers(m *fsmpb.Members) *apiv1.GroupMembers {
 	return &apiv1.GroupMembers{Users: m.GetUsers(), Machines: m.GetMachines(), Networks: m.GetNetworks()}
 }

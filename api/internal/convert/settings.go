@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 )
 
+// Settings converts the settings that apply to the whole cluster.
 func Settings(settings base.Settings) apiv1.Settings {
 	return apiv1.Settings{
 		RequestTTLSeconds: settings.RequestTTL,
@@ -26,6 +27,7 @@ func Settings(settings base.Settings) apiv1.Settings {
 	}
 }
 
+// ClockSetbacks converts the occasions on which the cluster's clock was set back.
 func ClockSetbacks(setbacks base.ClockSetbacks) (list []apiv1.ClockSetback) {
 	for _, x := range setbacks {
 		list = append(list, apiv1.ClockSetback{

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// Vendor converts a vendor whose contracts the cluster accepts, or once accepted.
 func Vendor(status *fsmpb.VendorStatus) apiv1.Vendor {
 	return apiv1.Vendor{
 		Name:      status.GetName(),
@@ -61,11 +62,18 @@ func VendorKeys(v *fsm.View, p roles.Principal) ([]apiv1.VendorKey, error) {
 	return list, nil
 }
 
+// VendorKey converts a vendor's public key, with its limits and who added or revoked it.
 func VendorKey(key base.VendorKey) (*apiv1.VendorKey, error) {
 	text, err := signed.EncodePublicKey(key.Key)
 	out := &apiv1.VendorKey{
-		ID: key.ID(), Pem: string(text), State: apiv1.VendorKeyStateInForce, Name: key.Name,
-		AddedBy: key.AddedBy, AddedWith: key.AddedWith, RevokedBy: key.RevokedBy, RevokedWith: key.RevokedWith,
+		ID:          key.ID(),
+		Pem:         string(text),
+		State:       apiv1.VendorKeyStateInForce,
+		Name:        key.Name,
+		AddedBy:     key.AddedBy,
+		AddedWith:   key.AddedWith,
+		RevokedBy:   key.RevokedBy,
+		RevokedWith: key.RevokedWith,
 	}
 	if limits := key.SigningLimits(); limits != nil {
 		out.Limits = &apiv1.VendorKeyLimits{
@@ -87,6 +95,7 @@ func VendorKey(key base.VendorKey) (*apiv1.VendorKey, error) {
 	return out, err
 }
 
+// PublicKeys encodes keys as PEM, each with its id.
 func PublicKeys(keys []ed25519.PublicKey) ([]apiv1.PublicKey, error) {
 	list := make([]apiv1.PublicKey, len(keys))
 	for i, key := range keys {

@@ -19,7 +19,7 @@ import (
 const (
 	// refusalLogInterval is the minimum time between two log lines about refused connections.
 	refusalLogInterval = time.Minute
-	// A guest is a connection over the limits. At most maxExcess are open at once, each for at most
+	// An excess connection is one over the limits. At most maxExcess are open at once, each for at most
 	// excessTimeout.
 	maxExcess, excessTimeout = 1024, 2 * time.Second
 )
@@ -36,7 +36,7 @@ type Connections struct {
 // Listen wraps l to enforce the limits. Use the result only with a server from [Server].
 //
 // Once a limit is half used, connections are closed after each response, so idle connections never
-// use it up. A connection over a limit becomes a guest, and has a moment to send one request. An
+// use it up. A connection over a limit has a moment to send one request. An
 // operator's request is served. Anyone else gets an error that names the limit.
 func (c Connections) Listen(l net.Listener) net.Listener {
 	return &limitedListener{
@@ -47,6 +47,7 @@ func (c Connections) Listen(l net.Listener) net.Listener {
 	}
 }
 
+// limitedListener counts the open connections of a listener, in total and per address.
 type limitedListener struct {
 	net.Listener
 	limits     Connections
@@ -55,7 +56,7 @@ type limitedListener struct {
 	mu            sync.Mutex
 	open          int
 	openByAddress map[netip.Prefix]int
-	// excess are the connections over the limits, oldest first.
+	// excess holds the connections over the limits, oldest first.
 	excess list.List
 }
 
@@ -79,7 +80,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-// addConn counts a new connection. If there are now too many guests, it returns the oldest for the
+// addConn counts a new connection. If there are now too many excess connections, it returns the oldest for the
 // caller to close.
 func (l *limitedListener) addConn(c *Conn) *Conn {
 	l.mu.Lock()
@@ -123,7 +124,7 @@ func (c *Conn) Close() error {
 	return c.Conn.Close()
 }
 
-// Release stops counting the connection, both towards the limits and as a guest.
+// Release stops counting the connection, both towards the limits and as an excess connection.
 func (c *Conn) Release() {
 	l := c.listener
 	l.mu.Lock()
@@ -147,7 +148,7 @@ func (c *Conn) ShouldClose() bool {
 	return c.ExceededLimit != "" || l.open > l.limits.Most/2 || l.openByAddress[c.address] > l.limits.Each/2
 }
 
-// LimitProblem returns the problem that tells a guest which limit it exceeded.
+// LimitProblem returns the problem that tells an excess connection which limit it exceeded.
 func (c *Conn) LimitProblem() *problems.Problem {
 	p := problems.Newf(apiv1.CodeOverloaded,
 		"The node already has %d connections, which is the maximum (limits.connections). Nothing was changed.",

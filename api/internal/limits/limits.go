@@ -1,3 +1,5 @@
+// Package limits protects a node from clients that send too much. It counts connections, request rates, waiting
+// requests and the requests of hosted customers. Package api decides which limits apply to a request.
 package limits
 
 import "net/netip"

@@ -13,9 +13,9 @@ type QuotaCounter struct {
 	byCustomer map[string]int
 }
 
-// Acquire counts a request until release is called. It fails if the total has reached most, or if the
-// customer has used up the available part of their quota (share). customer may be empty. own is the
-// customer's count before the call.
+// Acquire counts a request until Release is called. It fails if the total has reached maximum, or if the customer
+// has used up the available part of their quota. customer may be empty. running is the customer's count before the
+// call.
 func (q *QuotaCounter) Acquire(customer string, quota, maximum int) (running int, acquired bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -31,6 +31,7 @@ func (q *QuotaCounter) Acquire(customer string, quota, maximum int) (running int
 	return running, true
 }
 
+// Release stops counting a request that Acquire has accepted.
 func (q *QuotaCounter) Release(customer string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

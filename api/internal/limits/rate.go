@@ -43,11 +43,12 @@ type RateLimiter struct {
 	ByPrincipal     Buckets[string]
 	ByAddress       Buckets[netip.Prefix]
 	Unauthenticated Buckets[netip.Prefix]
-	// CustomerWrites holds the customers' quotas of writes. A bucket starts full, and proposeWithin sets its
+	// CustomerWrites holds the customers' quotas of writes. A bucket starts full, and package api sets its
 	// rate.
 	CustomerWrites Buckets[string]
 }
 
+// NewRateLimiter returns a limiter whose buckets are all full.
 func NewRateLimiter(r Rates) *RateLimiter {
 	return &RateLimiter{
 		Rates:           r,
@@ -116,6 +117,7 @@ func (b *Buckets[K]) Len() int {
 	return b.byKey.Len()
 }
 
+// TimeUntilTokens returns how long it takes until a bucket has n tokens. The result is always positive.
 func TimeUntilTokens(l *rate.Limiter, n int, now time.Time) time.Duration {
 	missing := max(0, float64(n)-l.TokensAt(now))
 	nanoseconds := missing / float64(l.Limit()) * float64(time.Second)

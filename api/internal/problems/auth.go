@@ -20,6 +20,7 @@ func Unauthorized(challenge, format string, args ...any) *Problem {
 	return p
 }
 
+// Forbidden returns the problem for an authenticated caller who may not do what they asked for.
 func Forbidden(p roles.Principal, reason string) *Problem {
 	out := FromRefusal(roles.Forbid(p, reason))
 	out.Challenge = ChallengeScope

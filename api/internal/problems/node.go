@@ -8,7 +8,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// NodeError is a Node error that is shown to API clients. Its text says what happened, with
+// This file turns the errors of the cluster node, such as a missing leader or a timeout, into problems.
+
+// NodeError is an error of the cluster node that is shown to API clients. Its text says what happened, with
 // numbers, and contains no secrets.
 type NodeError interface {
 	error
@@ -33,10 +35,12 @@ func AsUnknownOutcome(err error, next string) error {
 	return p
 }
 
+// NotInitialised returns the problem for a request that arrives before the cluster has been created.
 func NotInitialised() *Problem {
 	return Newf(apiv1.CodeNotInitialised, "The cluster, or this node's copy of its state, is not initialised yet.")
 }
 
+// IsUnreachable reports whether an error means that the leader did not answer.
 func IsUnreachable(err error) bool {
 	code := From(err).Code
 	return code == apiv1.CodeNoLeader || code == apiv1.CodeOutcomeUnknown || code == apiv1.CodeTimeout

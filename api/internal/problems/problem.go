@@ -1,3 +1,5 @@
+// Package problems defines the errors that API clients receive. A problem (RFC 9457) has a stable code, a sentence
+// that explains it, and advice on what to do next.
 package problems
 
 import (
@@ -38,6 +40,7 @@ func (p *Problem) ProblemCode() apiv1.Code { return p.Code }
 
 func (p *Problem) Unwrap() error { return p.Cause }
 
+// Newf returns a problem with a formatted explanation and the code's default advice.
 func Newf(code apiv1.Code, format string, args ...any) *Problem {
 	return &Problem{Code: code, Detail: fmt.Sprintf(format, args...), Next: DefaultAdvice[code]}
 }
@@ -80,8 +83,11 @@ func From(err error) *Problem {
 		return p
 	case errors.As(err, &known):
 		return withIsolation(&Problem{
-			Code: apiv1.Code(known.Code()), Detail: Sentence(known.Error()), Next: known.Next(),
-			RetryAfter: known.RetryAfter(), Cause: err,
+			Code:       apiv1.Code(known.Code()),
+			Detail:     Sentence(known.Error()),
+			Next:       known.Next(),
+			RetryAfter: known.RetryAfter(),
+			Cause:      err,
 		}, err)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		p = Newf(apiv1.CodeTimeout, "The request timed out. Nothing was changed.")
@@ -107,7 +113,14 @@ func title(code apiv1.Code) string {
 // Body returns the problem in the format of RFC 9457.
 func (p *Problem) Body(requestID string) apiv1.Problem {
 	return apiv1.Problem{
-		Type: "urn:licet:problem:" + string(p.Code), Title: title(p.Code), Status: p.Status(),
-		Detail: p.Detail, Code: p.Code, RequestID: requestID, Next: p.Next, Facts: p.Facts, Rows: p.Rows,
+		Type:      "urn:licet:problem:" + string(p.Code),
+		Title:     title(p.Code),
+		Status:    p.Status(),
+		Detail:    p.Detail,
+		Code:      p.Code,
+		RequestID: requestID,
+		Next:      p.Next,
+		Facts:     p.Facts,
+		Rows:      p.Rows,
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// ClientAddress returns the IP address that a request came from, or "" if it is unknown (rule W1). A
-// trusted proxy appends its client to X-Forwarded-For, so the header is read from its end. Anybody
-// can have written what stands before the first other address.
+// ClientAddress returns the IP address that a request came from, or "" if it is unknown (rule W1). A trusted proxy
+// appends its client to X-Forwarded-For, so the header is read backwards up to the first untrusted address.
+// Earlier entries could be forged.
 func ClientAddress(r *http.Request, proxies []netip.Prefix) string {
 	ip := ParseAddress(r.RemoteAddr)
 	trusted := func(network netip.Prefix) bool { return network.Contains(ip) }
@@ -38,6 +38,7 @@ func ParseAddress(text string) netip.Addr {
 	return ip.Unmap().WithZone("")
 }
 
+// CheckAddress validates an IP address, with or without a port.
 func CheckAddress(field, text string) error {
 	if !ParseAddress(text).IsValid() {
 		return fmt.Errorf("%s: %.50q is not an IP address", field, text)

@@ -21,7 +21,7 @@ func Normalised(check func(field, name string) error) func(field, text string) e
 	return func(field, text string) error { return check(field, names.Person(text)) }
 }
 
-// NumberUpTo returns a check for a whole number from 1 to most.
+// NumberUpTo returns a check for a whole number from 1 to maximum.
 func NumberUpTo(maximum uint64) Check {
 	return func(field, text string) error {
 		if _, err := ParseUint(text, 1, maximum); err != nil {
@@ -31,6 +31,7 @@ func NumberUpTo(maximum uint64) Check {
 	}
 }
 
+// OneOf returns a check that accepts only the given words.
 func OneOf(words []string) func(field, text string) error {
 	return func(field, text string) error {
 		if !slices.Contains(words, text) {
@@ -74,7 +75,7 @@ func CheckGroup(field, name string) error {
 	return plain.CheckGroup(field, names.Person(name))
 }
 
-// CheckHost also validates the one spelling of a host name, which may be empty although the name isn't.
+// CheckHost validates a host name both as typed and as normalised, because normalising can leave it empty.
 func CheckHost(field, name string) error {
 	return cmp.Or(plain.CheckLine(field, name), plain.CheckLine(field, names.Machine(name)))
 }
@@ -93,6 +94,7 @@ func CheckAreas(field, text string) error {
 	return nil
 }
 
+// CheckWord validates an identifier such as the kind of a command or a problem code.
 func CheckWord(field, text string) error {
 	if text == "" || len(text) > 64 || strings.Trim(text, "abcdefghijklmnopqrstuvwxyz_") != "" || text[0] == '_' {
 		return fmt.Errorf("%s: it must be 1 to 64 lower-case letters or underscores, starting with a letter", field)
@@ -103,6 +105,7 @@ func CheckWord(field, text string) error {
 // maxWordListBytes bounds a list of words with commas, in bytes.
 const maxWordListBytes = 1000
 
+// CheckWords validates a comma-separated list of the identifiers that CheckWord accepts.
 func CheckWords(field, text string) error {
 	if len(text) > maxWordListBytes {
 		return fmt.Errorf("%s: %d bytes exceed the limit of %d", field, len(text), maxWordListBytes)
@@ -115,6 +118,7 @@ func CheckWords(field, text string) error {
 	return nil
 }
 
+// CheckRequestID validates the request id of a write.
 func CheckRequestID(field, text string) error {
 	if err := trail.CheckRequestID(text); err != nil {
 		return fmt.Errorf("%s: %w", field, err)

@@ -27,7 +27,7 @@ func (d *DeadlineContext) startTimer() context.Context {
 	return d.inner
 }
 
-// Stop cancels the context. If the timer has not started, stop doesn't start it.
+// Stop cancels the context. If the timer has not started, Stop doesn't start it.
 func (d *DeadlineContext) Stop() {
 	d.once.Do(func() { d.inner, d.cancel = context.WithCancel(context.Background()) })
 	d.cancel()

@@ -136,6 +136,7 @@ func decodeEnd(d *jsontext.Decoder) error {
 	return err
 }
 
+// decodeValue decodes the next JSON value, and enforces the limits on size and depth.
 func decodeValue(d *bodyDecoder, depth int) (any, error) {
 	token, err := d.ReadToken()
 	if err != nil {
@@ -201,6 +202,7 @@ func decodeObject(d *bodyDecoder, depth int) (any, error) {
 	return o, err
 }
 
+// TypeName names the JSON type of a decoded value for a message, such as "an array".
 func TypeName(value any) string {
 	switch value.(type) {
 	case Object:

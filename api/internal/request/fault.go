@@ -13,8 +13,10 @@ import (
 // maxFaults is the maximum number of faults that one problem lists.
 const maxFaults = 5
 
+// Fault is one mistake in a request. Field names the body field, query parameter or header that has it.
 type Fault struct{ Field, Message string }
 
+// FaultsOf returns err as the only fault of a field, or nil if err is nil.
 func FaultsOf(field string, err error) []Fault {
 	if err == nil {
 		return nil

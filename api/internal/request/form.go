@@ -1,3 +1,6 @@
+// Package request reads and validates the parts of an HTTP request: the JSON body, the query and the headers. A
+// [Form] or a [Query] collects faults while a handler reads from it, so that one error can report several
+// mistakes.
 package request
 
 import (
@@ -16,7 +19,7 @@ import (
 // MaxID is the largest integer that every JSON parser represents exactly.
 const MaxID = 1<<53 - 1
 
-// Form reads the fields of a JSON body one by one and collects their faults. At the end, done
+// Form reads the fields of a JSON body one by one and collects their faults. At the end, Finish
 // reports every unread field as unknown.
 type Form struct {
 	Fields Object
@@ -25,10 +28,12 @@ type Form struct {
 	Faults     []Fault
 }
 
+// NewForm returns a form for a decoded JSON object, which may be nil.
 func NewForm(o Object) *Form {
 	return &Form{Fields: o, readFields: make([]string, 0, min(len(o), 16))}
 }
 
+// Rejectf records a fault in a field.
 func (f *Form) Rejectf(field, format string, args ...any) {
 	f.Faults = append(f.Faults, Fault{field, fmt.Sprintf(format, args...)})
 }
@@ -42,7 +47,7 @@ func (f *Form) Value(name string) (any, bool) {
 	return value, ok
 }
 
-// TextUpTo reads a required string of 1 to most bytes.
+// TextUpTo reads a required string of 1 to maximum bytes.
 func (f *Form) TextUpTo(name string, maximum int) string {
 	value, ok := f.Value(name)
 	text, isText := value.(string)
@@ -100,10 +105,11 @@ func (f *Form) Text(name string, check func(field, text string) error) string {
 	return text
 }
 
-// Note is like checked, for a note that may be pasted from a web page. It turns special
+// Note is like Text, for a note that may be pasted from a web page. It turns special
 // spaces into plain ones.
 func (f *Form) Note(name string, check func(field, note string) error) string {
-	return text.NormaliseSpaces(f.Text(name, func(field, note string) error { return check(field, text.NormaliseSpaces(note)) }))
+	checkNormalised := func(field, note string) error { return check(field, text.NormaliseSpaces(note)) }
+	return text.NormaliseSpaces(f.Text(name, checkNormalised))
 }
 
 // Has reports whether a field is present, and marks it as read.
@@ -112,7 +118,7 @@ func (f *Form) Has(name string) bool {
 	return ok
 }
 
-// Number reads an optional integer from least to most. It returns 0 if the field is absent.
+// Number reads an optional integer from minimum to maximum. It returns 0 if the field is absent.
 func (f *Form) Number(name string, minimum, maximum uint64) uint64 {
 	value, ok := f.Value(name)
 	if !ok {
@@ -121,7 +127,7 @@ func (f *Form) Number(name string, minimum, maximum uint64) uint64 {
 	return f.ParseNumber(name, name, value, minimum, maximum)
 }
 
-// RequiredNumber reads a required integer from 1 to most.
+// RequiredNumber reads a required integer from 1 to maximum.
 func (f *Form) RequiredNumber(name string, maximum uint64) uint64 {
 	if !f.Has(name) {
 		f.Rejectf(name, "%s: the value is missing", name)
@@ -130,7 +136,7 @@ func (f *Form) RequiredNumber(name string, maximum uint64) uint64 {
 	return f.Number(name, 1, maximum)
 }
 
-// NumberOrNil is like number, but returns nil if the field is absent. Use it where 0 is a valid value.
+// NumberOrNil is like Number, but returns nil if the field is absent. Use it where 0 is a valid value.
 func (f *Form) NumberOrNil(name string, minimum, maximum uint64) *uint64 {
 	if !f.Has(name) {
 		return nil
@@ -138,11 +144,13 @@ func (f *Form) NumberOrNil(name string, minimum, maximum uint64) *uint64 {
 	return new(f.Number(name, minimum, maximum))
 }
 
-// Uint32 reads an optional 32-bit integer from 1 to most.
+// Uint32 reads an optional 32-bit integer from 1 to maximum.
 func (f *Form) Uint32(name string, maximum uint32) uint32 {
 	return uint32(f.Number(name, 1, uint64(maximum))) //nolint:gosec // G115: the form has checked its range
 }
 
+// ParseNumber reads a JSON value as an integer from minimum to maximum. path names the value in the message of a
+// fault.
 func (f *Form) ParseNumber(field, path string, value any, minimum, maximum uint64) uint64 {
 	number, ok := value.(json.Number)
 	if !ok {
@@ -166,7 +174,7 @@ func ParseUint(text string, minimum, maximum uint64) (uint64, error) {
 	return n, nil
 }
 
-// Quantities reads a map from area to number with no fewer than least entries. It sorts the result
+// Quantities reads a map from area to number with no fewer than minimum entries. It sorts the result
 // by area, so that equal requests have equal fingerprints.
 func (f *Form) Quantities(name string, minimum int) []*fsmpb.Quantity {
 	value, ok := f.Value(name)
@@ -233,7 +241,7 @@ func (f *Form) OneOf(name string, words ...string) string {
 // HasReadFields reports whether any field that was looked up so far is present in the body.
 func (f *Form) HasReadFields() bool { return len(f.readFields) > 0 }
 
-// OptionalText is like checked, but returns "" if the field is absent.
+// OptionalText is like Text, but returns "" if the field is absent.
 func (f *Form) OptionalText(name string, check func(field, text string) error) string {
 	if _, ok := f.Fields[name]; !ok {
 		return ""

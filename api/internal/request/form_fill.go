@@ -12,6 +12,8 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
+// This file copies a request body into a protobuf command, following the generated field lists of package noun.
+
 // ProtoFieldName returns the name of the protobuf field that stores a noun's field.
 func ProtoFieldName(field *noun.Field) string {
 	if field.Kind == noun.KindTime {
@@ -43,6 +45,7 @@ func (f *Form) leavesSizeToContracts() bool {
 	return !given || fmt.Sprint(size) == "0"
 }
 
+// fillField reads one field into the message's field of the same name.
 func (f *Form) fillField(field *noun.Field, message protoreflect.Message) {
 	descriptor := message.Descriptor().Fields().ByName(protoreflect.Name(ProtoFieldName(field)))
 	switch field.Kind {

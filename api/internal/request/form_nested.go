@@ -8,6 +8,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file reads the objects and arrays within a request body.
+
 // ParseObject reads a nested object with a form of its own, and adds that form's faults to f.
 func (f *Form) ParseObject(field, path string, value any, read func(*Form)) {
 	o, isObject := value.(Object)
@@ -57,7 +59,7 @@ func (f *Form) readObjectMap(name string, maximum int, read func(key string, inn
 	}
 }
 
-// Array reads an optional array with up to most elements, and calls read for each.
+// Array reads an optional array with up to maximum elements, and calls read for each.
 func (f *Form) Array(name string, maximum int, read func(path string, value any)) {
 	value, ok := f.Value(name)
 	list, isArray := value.([]any)

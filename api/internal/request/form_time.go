@@ -27,7 +27,7 @@ func (f *Form) Time(name string) (at time.Time) {
 // never is the expiry of a contract without an end. The command line sends it for 9999-12-31.
 var never = signed.Never.Format(time.RFC3339)
 
-// EndMillis is like millis for an end time. It treats never like an absent field.
+// EndMillis is like OptionalMillis for an end time. It treats the time `never` like an absent field.
 func (f *Form) EndMillis(name string) int64 {
 	if f.Has(name) && f.Fields[name] == never {
 		return 0

@@ -49,10 +49,12 @@ func ParseQuery(raw string, allowed []string, lenient bool) (*Query, error) {
 	return q, Malformed(q.faults)
 }
 
+// Reject records a fault in a parameter.
 func (q *Query) Reject(name, text string) {
 	q.faults = append(q.faults, Fault{name, text})
 }
 
+// Number reads an integer from minimum to maximum. It returns fallback if the parameter is absent.
 func (q *Query) Number(name string, minimum, maximum, fallback uint64) uint64 {
 	if !q.Values.Has(name) {
 		return fallback
@@ -64,7 +66,7 @@ func (q *Query) Number(name string, minimum, maximum, fallback uint64) uint64 {
 	return n
 }
 
-// Uint32 reads an optional 32-bit integer from 1 to most. It returns 0 if the parameter is absent.
+// Uint32 reads an optional 32-bit integer from 1 to maximum. It returns 0 if the parameter is absent.
 func (q *Query) Uint32(name string, maximum uint32) uint32 {
 	return uint32(q.Number(name, 1, uint64(maximum), 0)) //nolint:gosec // G115: the maximum is a uint32
 }
@@ -81,7 +83,7 @@ func (q *Query) Text(name string, check func(field, text string) error) string {
 	return text
 }
 
-// RequiredText is like name, for a parameter that must be there.
+// RequiredText is like Text, for a parameter that must be there.
 func (q *Query) RequiredText(name string, check func(field, text string) error) string {
 	if !q.Values.Has(name) {
 		q.Reject(name, name+": the value is missing")
@@ -89,7 +91,7 @@ func (q *Query) RequiredText(name string, check func(field, text string) error) 
 	return q.Text(name, check)
 }
 
-// Time reads an optional RFC 3339 time. For "to", it treats never like an absent parameter.
+// Time reads an optional RFC 3339 time. For "to", it treats the time `never` like an absent parameter.
 func (q *Query) Time(name string, fallback time.Time) time.Time {
 	at := fallback
 	q.Text(name, func(field, text string) (err error) {
@@ -127,4 +129,5 @@ func (q *Query) OneOf(name string, words ...string) string {
 // Bool reads a parameter that is true or false. The default is false.
 func (q *Query) Bool(name string) bool { return q.OneOf(name, "false", "true") == "true" }
 
+// Err returns one error for all faults so far, or nil.
 func (q *Query) Err() error { return Malformed(q.faults) }

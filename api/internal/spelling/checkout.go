@@ -61,6 +61,7 @@ func listedSpelling(v *fsm.View, checkout *fsmpb.Checkout, spellings []string) s
 // response with these names.
 type SentNames struct{ user, Client string }
 
+// SentNamesOf saves a checkout's names. Call it before they are normalised.
 func SentNamesOf(checkout *fsmpb.Checkout) SentNames {
 	return SentNames{checkout.User, checkout.Client}
 }

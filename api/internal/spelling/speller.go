@@ -18,6 +18,7 @@ type speller struct {
 	checkout func(*fsmpb.Checkout)
 }
 
+// rewriteCommand rewrites the names in any kind of command, in place.
 func (s speller) rewriteCommand(body *fsmpb.Body) {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_Checkout:
@@ -54,7 +55,7 @@ func (s speller) rewriteCommand(body *fsmpb.Body) {
 }
 
 // rewriteAccountCommand rewrites the names in account commands. It skips staged lists, because clients
-// refer to them by checksum. See respelled.
+// refer to them by checksum. Package api stages a corrected copy instead.
 func (s speller) rewriteAccountCommand(body *fsmpb.Body) {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_CreateAccount:
@@ -102,6 +103,7 @@ func (s speller) rewriteAllocation(contract string, serial uint64, list []*fsmpb
 	}
 }
 
+// rewritePool rewrites the names in a pool's access rules, reservations and limits.
 func (s speller) rewritePool(p *fsmpb.Pool) {
 	s.rewriteRestriction(p.GetRestriction())
 	for _, product := range p.GetProducts() {
@@ -131,7 +133,7 @@ func (s speller) rewriteRestriction(r *fsmpb.Restriction) {
 // spellGroups folds the capitals and accents that the state machine can't, as in the names of people.
 func spellGroups(lists ...[]string) { speller{person: names.Person}.rewritePeople(lists...) }
 
-// spellMachines gives machines their one spelling. The domain of a pattern stays, even a local one.
+// spellMachines normalises host names. A pattern keeps its domain, even a local one.
 func spellMachines(lists ...[]string) {
 	for _, list := range lists {
 		for i, name := range list {

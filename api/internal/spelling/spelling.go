@@ -1,3 +1,6 @@
+// Package spelling normalises the names of people, hosts, groups and areas before they go into a command or query
+// (rule N1). Older versions stored names as they were typed. Those names keep their spelling, and any other
+// spelling finds them.
 package spelling
 
 import (
@@ -10,7 +13,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// NormaliseCommand rewrites the names in a command to the spelling that the state uses.
+// NormaliseCommand rewrites the names in a command to the spelling that the state uses. During an upgrade, it also
+// drops optional fields that older nodes can't read.
 func NormaliseCommand(v *fsm.View, body *fsmpb.Body) {
 	if cmd := body.GetRenameAccount(); cmd != nil && names.Key(cmd.Name) == names.Key(cmd.NewName) {
 		spellRename(v, cmd)
@@ -51,12 +55,12 @@ func NormaliseCommand(v *fsm.View, body *fsmpb.Body) {
 // newStateSpeller returns a speller that spells names as the state stores them.
 func newStateSpeller(v *fsm.View) speller {
 	return speller{
-		names.Person,
-		func(serial uint64, name string) string { return AccountName(v, serial, name) },
-		func(contract string, serial uint64) func(string) string {
+		person:  names.Person,
+		account: func(serial uint64, name string) string { return AccountName(v, serial, name) },
+		areas: func(contract string, serial uint64) func(string) string {
 			return AreaMatcher(v, contract, serial)
 		},
-		func(checkout *fsmpb.Checkout) { NormaliseCheckout(v, checkout) },
+		checkout: func(checkout *fsmpb.Checkout) { NormaliseCheckout(v, checkout) },
 	}
 }
 
@@ -66,13 +70,13 @@ func Canonicalise(body *fsmpb.Body) { canonicalSpeller.rewriteCommand(body) }
 // canonicalSpeller maps all spellings of a person's or machine's name to one key, so that commands can be
 // compared.
 var canonicalSpeller = speller{
-	names.Key,
-	func(_ uint64, name string) string { return names.Key(name) },
-	func(string, uint64) func(string) string { return strings.ToLower },
-	func(ask *fsmpb.Checkout) {
-		ask.User = names.Key(ask.User)
-		ask.Client = names.Machine(ask.Client)
-		ask.ReleasedMs = 0
-		ask.Machine = ""
+	person:  names.Key,
+	account: func(_ uint64, name string) string { return names.Key(name) },
+	areas:   func(string, uint64) func(string) string { return strings.ToLower },
+	checkout: func(checkout *fsmpb.Checkout) {
+		checkout.User = names.Key(checkout.User)
+		checkout.Client = names.Machine(checkout.Client)
+		checkout.ReleasedMs = 0
+		checkout.Machine = ""
 	},
 }

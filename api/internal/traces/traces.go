@@ -1,3 +1,5 @@
+// Package traces searches the state and the audit trail for what identifies a person besides their name, so that
+// an export or an erasure of personal data is complete.
 package traces
 
 import (
@@ -22,29 +24,30 @@ import (
 // All of them must fit into one command.
 const maxTraces = 64
 
-// Search holds what identifies a person besides their name: former names, hosts, tokens and sign-ins.
+// Search collects a person's former names, hosts, tokens and sign-ins. Set View, and then call Run.
 type Search struct {
 	View *fsm.View
 	// Spellings are those of the name, and of the former names that nobody else has.
 	Spellings []string
-	// FormerNames are those former names.
+	// FormerNames are the former names that Spellings includes.
 	FormerNames []string
 	// ReusedNames are former names that an account has today. It may be somebody else's.
 	ReusedNames []string
-	// hostCounts counts the person's requests from each machine, less those of other people since.
+	// hostCounts counts the person's requests from each host, minus other people's later requests.
 	hostCounts map[string]int
 	actors     []string
-	// Belongings is nil unless the person is one customer's. leases are then the revoked ones whose reason may name them.
+	// Belongings is nil unless the person is one customer's. leases then lists the revoked leases whose reason may
+	// name the person.
 	Belongings *fsmpb.Belongings
 	leases     []uint64
-	// watch, if set, is shown each row that may have the name.
+	// watch, if set, is shown each entry that may have the name.
 	Observer *trail.Eraser
-	// LastSeq is the last row that was looked at, and lower a buffer for rows.
+	// LastSeq is the last entry that was looked at. buffer holds an entry in lower case.
 	LastSeq uint64
 	buffer  []byte
 }
 
-// Run searches the state, and the audit files in dir up to the view's last row. If keepGoing
+// Run searches the state, and the audit files in dir up to the view's last entry. If keepGoing
 // returns false, it stops with what it has found.
 func (s *Search) Run(dir string, spellings []string, keepGoing func() bool) error {
 	v := s.View
@@ -66,7 +69,7 @@ func (s *Search) Run(dir string, spellings []string, keepGoing func() bool) erro
 		if running {
 			s.LastSeq = last
 		}
-		// A name that turned up on the way has earlier rows.
+		// A name that turned up on the way has earlier entries.
 		if err != nil || !running || len(s.Spellings) == known {
 			return err
 		}
@@ -74,10 +77,13 @@ func (s *Search) Run(dir string, spellings []string, keepGoing func() bool) erro
 	}
 }
 
+// IsPerson reports whether a name is one of the person's current or former names.
 func (s *Search) IsPerson(name string) bool {
 	return slices.Contains(s.Spellings, names.LowerASCII(name))
 }
 
+// addFormerName includes a former name in the search, unless an account has it now or the command has no room for
+// it.
 func (s *Search) addFormerName(name string) {
 	name = names.LowerASCII(name)
 	switch {
@@ -90,8 +96,8 @@ func (s *Search) addFormerName(name string) {
 	}
 }
 
-// MayMention reports whether a row has a name or machine among its bytes. That is much faster than
-// decoding the row.
+// MayMention reports whether an entry has a name or machine among its bytes. That is much faster than
+// decoding the entry.
 func (s *Search) MayMention(entry *trail.Write) bool {
 	s.buffer = append(append(s.buffer[:0], entry.Body()...), entry.Outcome()...)
 	for i, c := range s.buffer {
@@ -108,6 +114,7 @@ func (s *Search) MayMention(entry *trail.Write) bool {
 	return slices.ContainsFunc(s.Spellings, has)
 }
 
+// examineEntry collects the sign-ins, revoked leases, former names and hosts in an audit entry.
 func (s *Search) examineEntry(entry *trail.Write) {
 	if !s.MayMention(entry) {
 		return
@@ -120,7 +127,7 @@ func (s *Search) examineEntry(entry *trail.Write) {
 		return
 	}
 	certificate, certified := strings.CutPrefix(entry.Actor(), "cert-")
-	list, _ := subject.Decisions(entry) // a row that can't be read tells nothing
+	list, _ := subject.Decisions(entry) // an entry that can't be read tells nothing
 	for _, decision := range list {
 		if s.IsPerson(decision.Outcome.ActorName) || certified && s.IsPerson(certificate) {
 			s.actors = addTrace(s.actors, entry.Actor(), maxTraces)
@@ -171,7 +178,7 @@ func (s *Search) countHost(machine string, own bool) {
 	}
 }
 
-// Hosts leaves out a machine that others have used more, such as a terminal server.
+// Hosts returns the person's hosts. It leaves out a host that others have used more, such as a terminal server.
 func (s *Search) Hosts() (list []string) {
 	for _, machine := range slices.Sorted(maps.Keys(s.hostCounts)) {
 		if s.hostCounts[machine] < 0 {
@@ -206,8 +213,8 @@ func (s *Search) TokenNames() (list []string) {
 	return slices.DeleteFunc(list, func(name string) bool { return others[name] })
 }
 
-// Words returns the texts to erase besides the names. The names are among them for groups that are
-// called after the person.
+// Words returns the texts to erase wherever they appear. They include the names, because a group may be named
+// after the person.
 func (s *Search) Words() []string {
 	list := slices.Concat(s.Spellings, s.actors, s.Hosts(), s.TokenNames())
 	seen := map[string]bool{}

@@ -1,3 +1,5 @@
+// Package waiters lets requests sleep until the node's state meets a condition, such as an offer for a ticket or a
+// new audit entry.
 package waiters
 
 import (
@@ -79,6 +81,7 @@ func (w *Set) watchViews(ctx context.Context) {
 	}
 }
 
+// wakeSatisfied wakes and removes the waiters whose condition the view meets.
 func (w *Set) wakeSatisfied(v *fsm.View) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -19,6 +19,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file has the warnings about blocking, unblocking and erasing a person.
+
 // poolsWhere returns the names of the view's pools that pass a test.
 func poolsWhere(v *fsm.View, passes func(*seats.Pool) bool) (list []string) {
 	for _, p := range v.PoolDefinitions() {
@@ -113,6 +115,7 @@ func relatedTokens(v *fsm.View, revoked []uint64, name string) (list []string) {
 	return list
 }
 
+// AfterUnblock says what lifting a block doesn't restore.
 func AfterUnblock(change *fsmpb.BlockChanged, out apiv1.BlockChange) (list sentences) {
 	list.addIf(change.GetStillBlocked(), "Another block still applies to %s: an operator's, or that of their login or address.",
 		out.Name)

@@ -9,7 +9,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// FollowingEnded says that a change has ended following, unless the given definition asked for that (rule P11).
+// FollowingEnded warns that a pool no longer grows with its contracts, unless the given definition asked for that
+// (rule P11).
 func FollowingEnded(given *fsmpb.Pool, outcome *fsmpb.Outcome) []string {
 	requested := given != nil && given.Follow != nil && !given.GetFollow()
 	p := outcome.GetPool().GetPool().GetPool()
@@ -44,7 +45,8 @@ func restrictedUsers(r *fsmpb.Restriction) []string {
 	return slices.Concat(r.GetIncludeUsers(), r.GetIncludeEmails(), r.GetExcludeUsers(), r.GetExcludeEmails())
 }
 
-// CapsBelowSize says that the caps keep a pool from reaching its size, as when only the size is raised after a purchase.
+// CapsBelowSize says that the caps keep a pool from reaching its size, as when only the size is raised after a
+// purchase.
 func CapsBelowSize(outcome *fsmpb.Outcome) []string {
 	p := outcome.GetPool().GetPool().GetPool()
 	before := outcome.GetBefore().GetPool().GetPool()

@@ -1,3 +1,5 @@
+// Package warnings writes the sentences that tell an administrator about unexpected effects of a successful change
+// to a pool or a person. Each sentence must be true of a dry run too.
 package warnings
 
 import (
@@ -7,7 +9,7 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 )
 
-// sentences collects the warnings about a block or an erasure. They must be true of a dry run too.
+// sentences collects warnings.
 type sentences []string
 
 func (s *sentences) addIf(applies bool, format string, args ...any) {
