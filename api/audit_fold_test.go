@@ -94,7 +94,7 @@ func TestSearchReadsOnlyBlocksWithThePerson(t *testing.T) {
 
 func TestEventsGoOnAfterAFoldedRow(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		x := newFoldedFixture(t).wire().follow(t, eventStream("?after=7&user=person-1"))
+		x := newFoldedFixture(t).wire().follow(t, events("?after=7&user=person-1"))
 		soon()
 		if list := x.events(); len(list) != 2 || list[1].Seq != 15 || list[1].Repeats != 3 {
 			t.Errorf("%+v", list)

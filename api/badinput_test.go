@@ -64,12 +64,12 @@ func badCases(op operation, sample request) []badCase {
 		return r
 	}
 	for _, pair := range []string{"unknown=1", "%zz=1", "a;b=1", "%00=1", "=1", strings.Repeat("x", 5000) + "=1"} {
-		add("query "+request__ClipInput(pair, 20), query(pair))
+		add("query "+clip(pair, 20), query(pair))
 	}
 	for _, ref := range op.Parameters {
 		p := ref.Value
 		for _, value := range badTexts(p.Schema.Value) {
-			label := fmt.Sprintf("%s %s=%q", p.In, p.Name, request__ClipInput(value, 30))
+			label := fmt.Sprintf("%s %s=%q", p.In, p.Name, clip(value, 30))
 			switch p.In {
 			case "query":
 				r := sample
@@ -277,7 +277,7 @@ func badBodies(op operation, sample request) []badCase {
 		for _, body := range []string{"{}", "x", tenMB} {
 			r := sample
 			r.body = body
-			cases = append(cases, badCase{"body " + request__ClipInput(body, 5), r, apiv1.CodeBadRequest})
+			cases = append(cases, badCase{"body " + clip(body, 5), r, apiv1.CodeBadRequest})
 		}
 		return cases
 	}

@@ -93,7 +93,7 @@ func (w wire) ask(t *testing.T, r request) *reader {
 	return x
 }
 
-func eventStream(query string) request { return request{method: "GET", path: "/v1/events" + query} }
+func events(query string) request { return request{method: "GET", path: "/v1/events" + query} }
 
 // got waits until the stream is idle and returns the text received.
 func (x *reader) got() (text string, end error) {
@@ -150,8 +150,8 @@ func TestEventsAreTheTrail(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := newAuditFixture(t)
 		w := f.wire()
-		all, now := w.follow(t, eventStream("?after=0")), w.follow(t, eventStream(""))
-		resumed := w.follow(t, eventStream("?after=0").with("Last-Event-ID", "3"))
+		all, now := w.follow(t, events("?after=0")), w.follow(t, events(""))
+		resumed := w.follow(t, events("?after=0").with("Last-Event-ID", "3"))
 		soon()
 		if text, _ := now.got(); text != "retry: 1000\nid: 5\n\n" {
 			t.Errorf("before anything happens: %q", text)
@@ -184,7 +184,7 @@ func TestEventsAreTheTrail(t *testing.T) {
 func TestEventsStayAlive(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := newAuditFixture(t)
-		x := f.wire().follow(t, eventStream("?kind=checkout"))
+		x := f.wire().follow(t, events("?kind=checkout"))
 		f.create("acme", "three", 1).want(201)
 		pass(5 * time.Minute)
 		if text, end := x.got(); end != nil || strings.Count(text, ": alive\nid: 6\n\n") < 19 {
@@ -216,7 +216,7 @@ func TestEventsStayAliveOverHTTP2(t *testing.T) {
 			w <- there
 			return here, nil
 		}}
-		r := eventStream("?kind=create_instance").http(t.Context())
+		r := events("?kind=create_instance").http(t.Context())
 		r.RequestURI = ""
 		answer, err := transport.RoundTrip(r)
 		if err != nil || answer.ProtoMajor != 2 {
@@ -246,21 +246,21 @@ func TestEventsThatAreGone(t *testing.T) {
 			f.node.setNow(f.node.now.AddDate(0, 0, 1))
 			f.node.expire(t)
 		}
-		p := f.do(eventStream("?after=1")).refused(apiv1.CodeAuditRowNotFound)
+		p := f.do(events("?after=1")).refused(apiv1.CodeAuditRowNotFound)
 		if !strings.Contains(p.Detail, "event 2") || !strings.Contains(p.Next, "without an id") {
 			t.Errorf("%+v", p)
 		}
-		if p := f.do(eventStream("").with("Last-Event-ID", "500")).refused(apiv1.CodeAuditRowNotFound); p.Facts["last"] != apiv1.Number(25) {
+		if p := f.do(events("").with("Last-Event-ID", "500")).refused(apiv1.CodeAuditRowNotFound); p.Facts["last"] != apiv1.Number(25) {
 			t.Errorf("%+v", p)
 		}
 		f.node.files = slices.Delete(slices.Clone(old), 3, 4)
-		x := f.wire().follow(t, eventStream("?after=0"))
+		x := f.wire().follow(t, events("?after=0"))
 		soon()
 		if _, end := x.got(); !errors.Is(end, io.EOF) || x.names(0) != "1 initialise, 2 contract_replaced, 3 create_instance" {
 			t.Errorf("%v, %s", end, x.names(0))
 		}
 		for _, bad := range []request{
-			eventStream("?after=-1"), eventStream("?pool=a+b"), eventStream("?ticket=0"), eventStream("").with("Last-Event-ID", "x"),
+			events("?after=-1"), events("?pool=a+b"), events("?ticket=0"), events("").with("Last-Event-ID", "x"),
 		} {
 			f.do(bad.bad()).refused(apiv1.CodeBadRequest)
 		}
@@ -272,7 +272,7 @@ func TestEventsThatAreGone(t *testing.T) {
 func TestSlowReaderOfEvents(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := newFixture(t)
-		f.wire().ask(t, eventStream("?after=0"))
+		f.wire().ask(t, events("?after=0"))
 		for range 10 {
 			f.node.propose(t, slices.Repeat([]*fsmpb.Body{
 				{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: 7}}},
@@ -310,7 +310,7 @@ func TestEventsEnd(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				f := newFixture(t)
 				reader := f.token(`"name":"reader","role":"auditor"`)
-				x := f.wire().follow(t, bearer(eventStream(""), reader.Token))
+				x := f.wire().follow(t, bearer(events(""), reader.Token))
 				pass(time.Minute)
 				if _, ended := x.got(); ended != nil {
 					t.Fatalf("it ended before: %v", ended)
@@ -333,9 +333,9 @@ func TestEventsEnd(t *testing.T) {
 func TestEventsAreLimited(t *testing.T) {
 	f := newFixture(t)
 	leave := api.FillWaiters(f.handler, api.DefaultMaxWaitsEach, func(int) (string, string) { return "operator", "198.51.100.7:1" })
-	f.do(eventStream("")).refused(apiv1.CodeOverloaded)
+	f.do(events("")).refused(apiv1.CodeOverloaded)
 	leave()
-	f.do(eventStream("").with("Licet-Timeout-Ms", "50")).want(200)
+	f.do(events("").with("Licet-Timeout-Ms", "50")).want(200)
 }
 
 // A filter by pool, user or ticket passes exactly the matching events, even if a row has only a
@@ -345,8 +345,8 @@ func TestEventsOfSeats(t *testing.T) {
 		f, _ := newSampleFixture(t)
 		last, _, _ := f.node.view().Chain()
 		w := f.wire()
-		design, ann, ticket := w.follow(t, eventStream("?pool=design")), w.follow(t, eventStream("?user=ANN@acme.example")),
-			w.follow(t, eventStream("?ticket=2"))
+		design, ann, ticket := w.follow(t, events("?pool=design")), w.follow(t, events("?user=ANN@acme.example")),
+			w.follow(t, events("?ticket=2"))
 			// 1
 		bob := f.take("tokens", "cad", "bob", "").want(201)
 		// 2
@@ -385,7 +385,7 @@ func TestEventsOfSeats(t *testing.T) {
 		says(ann, "4 seat_revoked", "5 seat_revoked", "9 expired") // S4: the lease in tokens is anchored
 		says(ticket, "4 seat_revoked", "9 expired")                // the revoked seat is offered to it
 		// A client that connects later gets the same, because the rows name the pool.
-		says(w.follow(t, eventStream(fmt.Sprint("?pool=design&after=", last))), "2 checkout_denied", "4 seat_revoked", "8 bulk", "9 expired")
+		says(w.follow(t, events(fmt.Sprint("?pool=design&after=", last))), "2 checkout_denied", "4 seat_revoked", "8 bulk", "9 expired")
 	})
 	if n := api.Noted(25_000); n > 10_000 {
 		t.Errorf("a stream remembers %d leases", n)

@@ -333,11 +333,9 @@ type reply struct {
 	body    []byte
 }
 
-func (a *reply) String() string {
-	return a.request.method + " " + request__ClipInput(a.request.path, 120)
-}
+func (a *reply) String() string { return a.request.method + " " + clip(a.request.path, 120) }
 
-func request__ClipInput(text string, most int) string { return text[:min(len(text), most)] }
+func clip(text string, most int) string { return text[:min(len(text), most)] }
 
 // problem returns the response's problem, also from inside a SCIM error.
 func (a *reply) problem() apiv1.Problem {
@@ -347,7 +345,7 @@ func (a *reply) problem() apiv1.Problem {
 	}
 	var p apiv1.Problem
 	if err := json.Unmarshal(a.body, &p); err != nil {
-		a.t.Fatalf("%s: status %d, no problem: %v: %s", a, a.status, err, request__ClipInput(string(a.body), 300))
+		a.t.Fatalf("%s: status %d, no problem: %v: %s", a, a.status, err, clip(string(a.body), 300))
 	}
 	return p
 }
@@ -363,7 +361,7 @@ func (a *reply) code() apiv1.Code {
 func (a *reply) want(status int) *reply {
 	a.t.Helper()
 	if a.status != status {
-		a.t.Fatalf("%s: status %d instead of %d: %s", a, a.status, status, request__ClipInput(string(a.body), 400))
+		a.t.Fatalf("%s: status %d instead of %d: %s", a, a.status, status, clip(string(a.body), 400))
 	}
 	return a
 }
@@ -372,11 +370,11 @@ func (a *reply) want(status int) *reply {
 func (a *reply) refused(code apiv1.Code) apiv1.Problem {
 	a.t.Helper()
 	if a.status < 400 {
-		a.t.Fatalf("%s: status %d instead of problem %s; body sent: %s", a, a.status, code, request__ClipInput(a.request.body, 300))
+		a.t.Fatalf("%s: status %d instead of problem %s; body sent: %s", a, a.status, code, clip(a.request.body, 300))
 	}
 	p := a.problem()
 	if p.Code != code {
-		a.t.Fatalf("%s: problem %s (%s) instead of %s; body sent: %s", a, p.Code, p.Detail, code, request__ClipInput(a.request.body, 300))
+		a.t.Fatalf("%s: problem %s (%s) instead of %s; body sent: %s", a, p.Code, p.Detail, code, clip(a.request.body, 300))
 	}
 	return p
 }

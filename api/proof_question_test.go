@@ -29,7 +29,7 @@ type goBetween struct {
 	hide   func(h http.Header, body map[string]any)
 }
 
-func editBody(text []byte, h http.Header, edit func(http.Header, map[string]any)) []byte {
+func edited(text []byte, h http.Header, edit func(http.Header, map[string]any)) []byte {
 	var body map[string]any
 	if edit == nil || json.Unmarshal(text, &body) != nil {
 		return text
@@ -49,7 +49,7 @@ func (g *goBetween) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	meddles, header := g.suffix != "" && strings.HasSuffix(r.URL.Path, g.suffix), r.Header.Clone()
 	if meddles {
-		text = editBody(text, header, g.change)
+		text = edited(text, header, g.change)
 	}
 	passed, w := httptest.NewRequestWithContext(r.Context(), r.Method, r.URL.RequestURI(), bytes.NewReader(text)), httptest.NewRecorder()
 	passed.Header = header
@@ -57,7 +57,7 @@ func (g *goBetween) RoundTrip(r *http.Request) (*http.Response, error) {
 	g.handler.ServeHTTP(w, passed)
 	answer := w.Result()
 	if meddles {
-		answer.Body = io.NopCloser(bytes.NewReader(editBody(w.Body.Bytes(), answer.Header, g.hide)))
+		answer.Body = io.NopCloser(bytes.NewReader(edited(w.Body.Bytes(), answer.Header, g.hide)))
 	}
 	return answer, nil
 }

@@ -21,7 +21,7 @@ import (
 // updateDocs makes TestManualRoles rewrite the table instead of comparing it.
 // letters gives each role a letter for the table below. Scopes that change a role's rights have
 // their own letters.
-var letters = []hashHandle{
+var letters = []holder{
 	{letter: "o", role: roles.Operator},
 	{"s", roles.SiteOperator, "", roles.Scope{Site: "lyon"}, roles.Scope{Site: "nantes"}},
 	{"u", roles.SiteOperator, "customer's administrator", roles.Scope{Customer: "Acme SA"}, roles.Scope{Customer: "Umbrella"}},
@@ -37,9 +37,9 @@ var letters = []hashHandle{
 	{letter: "m", role: roles.Scraper},
 }
 
-// hashHandle is a principal with a role and two scopes. The sample requests are inside its own scope
+// holder is a principal with a role and two scopes. The sample requests are inside its own scope
 // and outside the other.
-type hashHandle struct {
+type holder struct {
 	letter     string
 	role       roles.Role
 	title      string
@@ -182,7 +182,7 @@ func TestEveryRouteWithEveryRole(t *testing.T) {
 }
 
 // checkRole tries an operation with one role, inside and outside its scope.
-func (f *fixture) checkRole(op operation, sample request, x hashHandle, proof roles.AuthMethod, may bool) {
+func (f *fixture) checkRole(op operation, sample request, x holder, proof roles.AuthMethod, may bool) {
 	f.t.Helper()
 	if x.role == roles.Instance && strings.Contains(sample.path, "/instances/2") {
 		x.own.Instance = 2
@@ -228,7 +228,7 @@ func (f *fixture) checkAccess(sample request, token string, role roles.Role, op 
 	a := f.do(bearer(sample, token))
 	if may {
 		if a.status >= 300 {
-			f.t.Errorf("%s, %s: status %d: %s", op.OperationID, role, a.status, request__ClipInput(string(a.body), 300))
+			f.t.Errorf("%s, %s: status %d: %s", op.OperationID, role, a.status, clip(string(a.body), 300))
 		}
 		return
 	}

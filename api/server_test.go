@@ -111,7 +111,7 @@ func TestRawRequests(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if text := exchangeText(t, address, c.sent); !strings.HasPrefix(text, "HTTP/1.1 "+c.want) {
-				t.Errorf("answer %q", request__ClipInput(text, 200))
+				t.Errorf("answer %q", clip(text, 200))
 			}
 		})
 	}
