@@ -16,7 +16,7 @@ func TestImportOfAnExport(t *testing.T) {
 	says := func(r *reply, words string) {
 		t.Helper()
 		if p := r.want(400).refused(apiv1.CodeBadRequest); !strings.Contains(p.Detail, words) {
-			t.Error(p.Detail)
+			t.Errorf("detail = %v, want it to contain %q", p.Detail, words)
 		}
 	}
 	says(post("/v1/instances/2/imports"), "the areas extranet, primary: choose an area with the parameter area")
@@ -32,7 +32,7 @@ func TestImportOfAnExport(t *testing.T) {
 		},
 	} {
 		if got := into[apiv1.Imported](post(path).want(200)); got != want {
-			t.Errorf("%s: %+v", path, got)
+			t.Errorf("import through %s = %+v, want %+v", path, got, want)
 		}
 	}
 }

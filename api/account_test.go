@@ -41,20 +41,20 @@ func TestAccounts(t *testing.T) {
 	blocked := into[apiv1.AccountChanged](f.do(samplePatch(2, "bob", `{"state":"blocked"}`)).want(200))
 	if blocked.Account.State != apiv1.AccountStateBlocked || blocked.Account.Reason != "admin" ||
 		blocked.Totals != (apiv1.AreaTotals{Maximum: 3, Active: 2, Blocked: 1}) {
-		t.Errorf("%+v", blocked)
+		t.Errorf("blocked account = %+v, want blocked by admin, with 2 of 3 active and 1 blocked", blocked)
 	}
 	moved := into[apiv1.AccountChanged](f.do(samplePatch(2, "cid", `{"area":"extranet"}`)).want(200))
 	if moved.Account.Area != "extranet" || moved.Account.State != apiv1.AccountStateActive {
-		t.Errorf("%+v", moved)
+		t.Errorf("moved account = %+v, want active in extranet", moved)
 	}
 	export := f.get("/v1/instances/2/export").want(200)
 	const exported = "name,area,account state\r\nann@acme.example,primary,Yes\r\nbob,primary,No\r\ncid,extranet,Yes\r\n"
 	if got, want := string(export.body), exported; got != want || export.header.Get("Content-Type") != "text/csv; charset=utf-8" {
-		t.Errorf("%q, %s", got, export.header)
+		t.Errorf("export and headers = %q, %s, want %q as text/csv", got, export.header, want)
 	}
 	x := into[apiv1.Instance](f.get("/v1/instances/2").want(200))
 	if *x.Areas["primary"].Active != 1 || x.Areas["primary"].Blocked != 1 || *x.Areas["extranet"].Active != 1 {
-		t.Errorf("%+v", x)
+		t.Errorf("instance = %+v, want 1 active and 1 blocked in primary, 1 active in extranet", x)
 	}
 	synced := into[apiv1.Synced](f.send("POST", "/v1/instances/2/syncs", apiv1.SyncList{Accounts: []apiv1.ListedAccount{
 		{Name: "ANN@acme.example", Area: "primary"},
@@ -66,14 +66,15 @@ func TestAccounts(t *testing.T) {
 	got := strings.Join(synced.Results, " ")
 	if got != "unchanged admin_blocked created_active created_active created_blocked" ||
 		synced.Active["primary"] != 3 || synced.Blocked["primary"] != 2 {
-		t.Errorf("%+v", synced)
+		t.Errorf("sync = %+v, want unchanged, admin_blocked, 2 created_active, created_blocked; 3 active, 2 blocked",
+			synced)
 	}
 	if p := f.do(samplePatch(2, "u2", `{"name":"U1"}`)).want(409).refused(apiv1.CodeAccountExists); p.Facts["account"] != apiv1.Text("u1") {
-		t.Errorf("%+v", p)
+		t.Errorf("name clash = %+v, want the fact account=u1", p)
 	}
 	one := into[apiv1.AccountChanged](f.do(samplePatch(2, "u2", `{"name":"u3","merge":true}`)).want(200))
 	if one.Account.Name != "u3" || one.Account.State != apiv1.AccountStateActive || one.Totals.Active != 3 || one.Totals.Blocked != 1 {
-		t.Errorf("%+v", one)
+		t.Errorf("merged account = %+v, want u3 active, with 3 active and 1 blocked in total", one)
 	}
 	for _, body := range []string{
 		`{}`, `{"merge":true}`, `{"state":"active","merge":true}`, `{"name":"x","area":"primary"}`, `{"name":"a/b"}`,
@@ -83,24 +84,25 @@ func TestAccounts(t *testing.T) {
 	}
 	deleted := into[apiv1.AccountChanged](f.do(request{method: "DELETE", path: "/v1/instances/2/accounts/u1"}).want(200))
 	if !deleted.Deleted || deleted.Totals.Active != 2 {
-		t.Errorf("%+v", deleted)
+		t.Errorf("deletion = %+v, want deleted, with 2 active left", deleted)
 	}
 	notices := into[apiv1.NoticeList](f.get("/v1/notices").want(200)).Notices
 	if len(notices) != 2 || notices[0].Address != "it@acme.example" || notices[0].Active != 3 || notices[1].Blocked != 2 {
-		t.Errorf("A6: %+v", notices)
+		t.Errorf("notifications (rule A6) = %+v, want one to it@acme.example with 3 active, one with 2 blocked",
+			notices)
 	}
 	f.send("PUT", "/v1/contracts/acme/responsible", apiv1.ResponsibleChange{Address: "new@acme.example"}).want(200)
 	if r := into[apiv1.Responsible](f.get("/v1/contracts/acme/responsible").want(200)); r.Address != "new@acme.example" || !r.Overridden {
-		t.Errorf("%+v", r)
+		t.Errorf("contact = %+v, want overridden with new@acme.example", r)
 	}
 	r := into[apiv1.Responsible](f.do(request{method: "DELETE", path: "/v1/contracts/acme/responsible"}).want(200))
 	if r.Address != "it@acme.example" || r.Overridden {
-		t.Errorf("%+v", r)
+		t.Errorf("contact after the reset = %+v, want it@acme.example, not overridden", r)
 	}
 	// A7
 	f.putContract("acme", 2, map[string]uint64{"primary": 35, "extranet": 5}, func(c *signed.Contract) { c.Answers = []uint64{1} })
 	if r := into[apiv1.LicenseRequest](f.get("/v1/requests/1").want(200)); r.State != "answered" || r.Revision != 2 || r.Closed == nil {
-		t.Errorf("%+v", r)
+		t.Errorf("license request = %+v, want answered and closed by revision 2", r)
 	}
 }
 
@@ -117,21 +119,23 @@ func TestImportNamesLines(t *testing.T) {
 		body: "\ufeffarea,name\r\nprimary,\"x\r\ny\"\r\nprimary,ok\r\nbad area,z\r\nprimary\r\n",
 	}.bad()).want(400).refused(apiv1.CodeBadRequest)
 	if got := fmt.Sprint(p.Rows); got != "[{invalid 2} {invalid 5} {invalid 6}]" || p.Facts["field"] != apiv1.Text("line 2") {
-		t.Errorf("%s, %v, %s", got, p.Facts, p.Detail)
+		t.Errorf("rows, facts and detail = %s, %v, %s, want lines 2, 5 and 6 invalid, and field \"line 2\"",
+			got, p.Facts, p.Detail)
 	}
 	p = f.csv(2,
 		"name,area,account state\nann@acme.example,primary,Yes\n\nx,support,Yes\ny,primary,Yes\nY,primary,No\nz,primary,Yes\n").
 		want(409).refused(apiv1.CodeImportRefused)
 	got := fmt.Sprint(p.Rows)
 	if got != "[{account_exists 2} {area_not_found 4} {account_twice 6} {seat_limit_reached 7}]" || p.Facts["rejected"] != apiv1.Number(4) {
-		t.Errorf("%s, %v", got, p.Facts)
+		t.Errorf("rows and facts = %s, %v, want 4 rejected: lines 2 (exists), 4 (no area), 6 (twice), 7 (limit)",
+			got, p.Facts)
 	}
 	if got := into[apiv1.Imported](f.csv(2, "account state,area,name\nNo,primary,\"Q, \"\"the\"\"\"\nYes,extranet,r\n").
 		want(200)); got.Active != 1 || got.Blocked != 1 {
-		t.Errorf("%+v", got)
+		t.Errorf("import = %+v, want 1 active and 1 blocked", got)
 	}
 	if got := string(f.get("/v1/instances/2/export").want(200).body); !strings.Contains(got, "\"Q, \"\"the\"\"\",primary,No\r\n") {
-		t.Errorf("%s", got)
+		t.Errorf("export = %s, want the name with a comma quoted, and blocked", got)
 	}
 }
 
@@ -220,7 +224,7 @@ func TestAccountRules(t *testing.T) {
 	f.send("POST", "/v1/instances/2/syncs/staged?block_missing=1", awayStaged).want(409).refused(apiv1.CodeTooManyMissing)
 	got := into[apiv1.Synced](f.send("POST", "/v1/instances/2/syncs/staged?block_missing=2", awayStaged).want(200))
 	if fmt.Sprint(got.Missing, got.MissingTotal, got.Results) != "[x y] 2 [created_active]" {
-		t.Errorf("%+v", got)
+		t.Errorf("sync = %+v, want x and y missing, and one created_active", got)
 	}
 	twice := []apiv1.ListedAccount{{Name: "a", Area: "primary"}, {Name: "A", Area: "primary"}}
 	f.send("POST", "/v1/instances/2/syncs", apiv1.SyncList{Accounts: twice}).want(409).refused(apiv1.CodeAccountTwice)
@@ -297,7 +301,7 @@ func TestLicenseRequestRules(t *testing.T) {
 	r := into[apiv1.LicenseRequest](f.send("POST", "/v1/requests/2/close",
 		apiv1.LicenseRequestClosing{As: "rejected", Note: "too dear"}).want(200))
 	if r.State != "rejected" || r.Answer != "too dear" {
-		t.Errorf("%+v", r)
+		t.Errorf("license request = %+v, want rejected as \"too dear\"", r)
 	}
 	f.send("POST", "/v1/requests/2/close", apiv1.LicenseRequestClosing{As: "withdrawn"}).want(409).refused(apiv1.CodeRequestClosed)
 }
@@ -332,11 +336,11 @@ func TestAccountPages(t *testing.T) {
 	}
 	page := into[apiv1.LicenseRequestList](f.get("/v1/requests?limit=3").want(200))
 	if page.Next != 3 || len(into[apiv1.LicenseRequestList](f.get("/v1/requests?limit=3&after=3").want(200)).Requests) != 1 {
-		t.Errorf("%+v", page)
+		t.Errorf("first page = %+v, want next 3, and one request after it", page)
 	}
 	f.csv(2, "name,area\na,extranet\nb,extranet\nc,extranet\n").want(409)
 	f.csv(2, "name,area\na,primary\nb,primary\n").want(409)
 	if list := into[apiv1.NoticeList](f.get("/v1/notices?limit=1").want(200)); list.Next != 1 || len(list.Notices) != 1 {
-		t.Errorf("%+v", list)
+		t.Errorf("first page = %+v, want one notification and next 1", list)
 	}
 }

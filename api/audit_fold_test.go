@@ -63,7 +63,7 @@ func TestAuditOfFoldedRows(t *testing.T) {
 				rows, repeats = rows+1+row.Folded, repeats+row.Repeats
 			}
 			if len(list.Missing) > 0 {
-				t.Fatalf("%s: %v", query, list.Missing)
+				t.Fatalf("missing entries for %s = %v, want none", query, list.Missing)
 			}
 			if strings.HasPrefix(query, "after") {
 				query, more = fmt.Sprint("after=", list.Next), list.Next > 0
@@ -79,7 +79,7 @@ func TestAuditOfFoldedRows(t *testing.T) {
 		t.Errorf("before a folded row: %+v", list)
 	}
 	if p := f.get("/v1/audit/8").refused(apiv1.CodeAuditRowNotFound); !strings.Contains(p.Detail, "has compacted audit entry 8") {
-		t.Error(p.Detail)
+		t.Errorf("detail = %v, want it to say that entry 8 was compacted", p.Detail)
 	}
 }
 
@@ -97,7 +97,7 @@ func TestEventsGoOnAfterAFoldedRow(t *testing.T) {
 		x := newFoldedFixture(t).wire().follow(t, events("?after=7&user=person-1"))
 		soon()
 		if list := x.events(); len(list) != 2 || list[1].Seq != 15 || list[1].Repeats != 3 {
-			t.Errorf("%+v", list)
+			t.Errorf("events = %+v, want 2, the second with number 15 and 3 repeats", list)
 		}
 	})
 }

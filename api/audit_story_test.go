@@ -78,7 +78,7 @@ func TestItemsOfABulkKeepTheirUsers(t *testing.T) {
 	wantText(t, f.stories("?user=user-39"), "bulk: user-39, cad in lab: denied (pool full)")
 	row := f.audit("?kind=bulk").Rows[0]
 	if row.Subject != nil || len(row.Seats) != 40 || row.Seats[0].CostCentre != "R&D" || row.Seats[39].CostCentre != "R&D" {
-		t.Errorf("%+v", row)
+		t.Errorf("bulk entry = %+v, want no subject, and 40 seats of cost centre R&D", row)
 	}
 }
 
@@ -152,7 +152,7 @@ func TestWhoSignedInAppearsByName(t *testing.T) {
 		wantText(t, f.stories("?actor=Zoe@acme.example"), "create_token: ")
 		f.send("POST", "/v1/people/forget", apiv1.PersonName{Name: name}).want(200)
 		if text := f.trailText(t) + string(f.get("/v1/tokens").body); strings.Contains(text, "zoe") || strings.Contains(text, "142a2a1f") {
-			t.Errorf("%q", text)
+			t.Errorf("audit trail and tokens = %q, want neither zoe nor 142a2a1f", text)
 		}
 	}
 }
@@ -188,7 +188,7 @@ func TestTidyingUpAListLeavesNoRefusal(t *testing.T) {
 	f.do(drop).want(204)
 	f.do(drop).refused(apiv1.CodeStagingNotFound)
 	if rows := f.audit("?kind=drop_staged").Rows; len(rows) != 1 || rows[0].Outcome != "ok" {
-		t.Errorf("%+v", rows)
+		t.Errorf("drop_staged entries = %+v, want one with the outcome ok", rows)
 	}
 }
 

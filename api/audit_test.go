@@ -70,10 +70,10 @@ func TestAuditIsListed(t *testing.T) {
 	list := f.audit("")
 	newest := list.Rows[4]
 	if newest.Chain != list.Chain || newest.Source != apiv1.AuditSourceState || list.Next != 0 || list.Previous != 0 {
-		t.Errorf("%+v", list)
+		t.Errorf("audit list = %+v, want one page whose newest entry is from the state and ends the chain", list)
 	}
 	if page := f.audit("?before=4&limit=2"); page.Next != 3 || page.Previous != 2 {
-		t.Errorf("%+v", page)
+		t.Errorf("page before entry 4 = %+v, want next 3 and previous 2", page)
 	}
 	f.do(request{method: "GET", path: "/v1/audit?after=1&before=3"}).refused(apiv1.CodeBadRequest)
 	for _, bad := range []string{
@@ -128,7 +128,7 @@ func TestRefusalIsExplainedLater(t *testing.T) {
 		t.Errorf("%+v; told was %+v", row, told)
 	}
 	if row.Actor != "operator" || row.Kind != "create_instance" || !row.Time.Equal(epoch) || len(row.RequestID) != 26 {
-		t.Errorf("%+v", row)
+		t.Errorf("entry = %+v, want the operator's create_instance at the epoch, with a generated request id", row)
 	}
 	if subject := string(row.Subject); subject != `{"contract":"acme","name":"three","allocation":[{"name":"primary","n":"31"}]}` {
 		t.Errorf("subject %s", subject)
@@ -136,13 +136,13 @@ func TestRefusalIsExplainedLater(t *testing.T) {
 	// Signed documents are left out of the trail, and the leader's own commands have no actor.
 	row = into[apiv1.AuditRow](f.get("/v1/audit/2").want(200))
 	if !strings.HasPrefix(string(row.Subject), `{"id":"acme","revision":"1"`) || row.Detail != "" {
-		t.Errorf("%+v", row)
+		t.Errorf("entry 2 = %+v, want revision 1 of acme as its subject, and no detail", row)
 	}
 	if row := into[apiv1.AuditRow](f.get("/v1/audit/1").want(200)); row.Actor != "" || row.Kind != "initialise" {
-		t.Errorf("%+v", row)
+		t.Errorf("entry 1 = %+v, want initialise without an actor", row)
 	}
 	if p := f.get("/v1/audit/7").refused(apiv1.CodeAuditRowNotFound); p.Facts["last"] != apiv1.Number(6) {
-		t.Errorf("%+v", p)
+		t.Errorf("problem = %+v, want the fact last=6", p)
 	}
 	f.do(request{method: "GET", path: "/v1/audit/x"}.bad()).refused(apiv1.CodeBadRequest)
 }
@@ -158,11 +158,11 @@ func TestAuditShowsNoHandles(t *testing.T) {
 	list := f.audit("?actor=operator")
 	for _, row := range list.Rows {
 		if text := string(row.Subject); !strings.Contains(text, `"lease":"7"`) || strings.Contains(text, "holder") {
-			t.Errorf("%s: %s", row.Kind, text)
+			t.Errorf("subject of %s = %s, want lease 7 without its holder", row.Kind, text)
 		}
 	}
 	if len(list.Rows) != 2 {
-		t.Errorf("%+v", list)
+		t.Errorf("audit list = %+v, want 2 entries", list)
 	}
 }
 
@@ -199,22 +199,23 @@ func TestAuditOutOfFiles(t *testing.T) {
 	list := f.audit("")
 	if list.Oldest < 6 || len(list.Missing) != 1 ||
 		list.Missing[0] != (apiv1.AuditRange{From: 1, To: list.Oldest - 1}) || list.Rows[0].Seq != list.Oldest {
-		t.Fatalf("%+v", list)
+		t.Fatalf("audit list = %+v, want a start at entry 6 or later, with all earlier entries missing", list)
 	}
 	if again := f.audit("?after=0"); len(again.Missing) != 1 || again.Missing[0] != list.Missing[0] || seqs(again) != seqs(list) {
-		t.Errorf("%+v", again)
+		t.Errorf("forward scan = %+v, want the entries and gap of %+v", again, list)
 	}
 	f.get("/v1/audit/3").refused(apiv1.CodeAuditRowNotFound)
 	f.node.files = append(old[:1:1], old[2:]...)
 	row := into[apiv1.AuditRow](f.get("/v1/audit/3").want(200))
 	if row.Source != apiv1.AuditSourceFile || row.Kind != "create_instance" {
-		t.Errorf("%+v", row)
+		t.Errorf("entry 3 = %+v, want create_instance from a file", row)
 	}
 	for _, query := range []string{"", "?after=0"} {
 		list := f.audit(query)
 		if !strings.HasPrefix(seqs(list), "1 3 4 5 ") || list.Missing[0] != (apiv1.AuditRange{From: 2, To: 2}) ||
 			list.Rows[0].Source != apiv1.AuditSourceFile {
-			t.Errorf("%s: %+v", query, list)
+			t.Errorf("audit list for %s = %+v, want entries 1, 3, 4, 5 starting in a file, and entry 2 missing",
+				query, list)
 		}
 	}
 	f.get("/v1/audit/2").refused(apiv1.CodeAuditRowNotFound)
@@ -235,12 +236,12 @@ func TestAuditScanIsBounded(t *testing.T) {
 		f.node.propose(t, bodies...)
 	}
 	if list := f.audit("?after=0&kind=checkout"); len(list.Rows) > 0 || list.Next != 20_000 {
-		t.Errorf("%+v", list)
+		t.Errorf("forward scan = %+v, want no entries and next 20000", list)
 	}
 	if list := f.audit("?kind=checkout"); len(list.Rows) > 0 || list.Previous != 5001 || list.Next != 0 {
-		t.Errorf("%+v", list)
+		t.Errorf("backward scan = %+v, want no entries, previous 5001 and no next", list)
 	}
 	if list := f.audit("?before=5002&kind=initialise"); seqs(list) != "1" || list.Previous != 0 {
-		t.Errorf("%+v", list)
+		t.Errorf("continued scan = %+v, want only entry 1 and no previous", list)
 	}
 }

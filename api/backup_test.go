@@ -14,7 +14,7 @@ func TestBackupIsOfTheViewThatWasRead(t *testing.T) {
 	f := newFixture(t)
 	want := "backup of " + f.node.view().Digest().String()
 	if a := f.get("/v1/backup").want(200); string(a.body) != want || a.header.Get("Licet-Index") != "1" {
-		t.Errorf("%q, %v", a.body, a.header)
+		t.Errorf("backup and headers = %q, %v, want %q at index 1", a.body, a.header, want)
 	}
 }
 

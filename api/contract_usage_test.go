@@ -28,10 +28,11 @@ func TestUsageOfADroppedProduct(t *testing.T) {
 	for _, document := range []string{page.Document, page.FullDocument} {
 		u, err := signed.VerifyUsage(document, []ed25519.PublicKey{public(clusterKey)})
 		if err != nil || u.Products["cad"].Peak != 3 || page.Products["cad"].Peak != 3 || len(u.Products) != signed.MaxProducts {
-			t.Errorf("%+v, %v", page.Products["cad"], err)
+			t.Errorf("usage of cad and error = %+v, %v, want a peak of 3 in a valid report with the maximum of products",
+				page.Products["cad"], err)
 		}
 	}
 	if hours := into[apiv1.Usage](f.get("/v1/pools/lab/usage?product=cad").want(200)).Hours; len(hours) != 1 || hours[0].HighWater != 3 {
-		t.Errorf("%+v", hours)
+		t.Errorf("hourly usage = %+v, want one hour with a peak of 3", hours)
 	}
 }

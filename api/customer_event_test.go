@@ -22,7 +22,7 @@ func TestAnOvertakenSuspensionIsIgnored(t *testing.T) {
 	wantText(t, event("resume?dry_run=true", 3), "suspended since 4, ignored: true")
 	wantText(t, event("resume", 3), "suspended since 4, ignored: true")
 	if x := into[apiv1.Customer](alder.f.get("/v1/customers/alder")); x.EventIgnored {
-		t.Errorf("%+v", x)
+		t.Errorf("customer = %+v, want EventIgnored unset in a read", x)
 	}
 }
 

@@ -58,7 +58,7 @@ func TestRenamedCustomer(t *testing.T) {
 	further := shopOrder{Document: purchase(t, "nut", 1, "Nut", 1), Existing: true}
 	for _, x := range []shopOrder{further, {Document: purchase(t, "bolt", 2, "Nut", 3)}, {Document: purchase(t, "bolt", 3, old, 4)}} {
 		if got := f.onboard(x); got.Customer != old || got.Name != "Nut" || got.Administrator != nil {
-			t.Errorf("%+v", got)
+			t.Errorf("order = %+v, want customer %s named Nut, without a new administrator", got, old)
 		}
 	}
 	desktops.wantSeats(5)
@@ -69,12 +69,12 @@ func TestRenamedCustomer(t *testing.T) {
 	vendor.ask("PATCH", customerPath("Nut"), `{"name":"Screw"}`).want(200)
 	newcomer, _ := f.people(f.onboard(shopOrder{Document: purchase(t, "newcomer", 1, "Nut", 1)}))
 	if again := f.onboard(further); !again.Repeated || again.Customer != old {
-		t.Errorf("%+v", again)
+		t.Errorf("second order = %+v, want a repeat for customer %s", again, old)
 	}
 	newcomer.ask("GET", "contracts/nut", "").refused(apiv1.CodeForbidden)
 	newcomer.ask("GET", customerPath("Screw"), "").refused(apiv1.CodeForbidden)
 	if x := into[apiv1.Customer](admin.ask("GET", customerPath("Screw"), "").want(200)); x.ID != old || x.Seats != 5 {
-		t.Errorf("%+v", x)
+		t.Errorf("renamed customer = %+v, want id %s and 5 seats", x, old)
 	}
 }
 
@@ -102,15 +102,15 @@ func TestSuspension(t *testing.T) {
 	}
 	for _, a := range []*reply{desktops.seat("", "dan"), desktops.renews(running)} {
 		if p := a.refused(apiv1.CodeCustomerSuspended); p.Next != "Contact billing@north.example." {
-			t.Errorf("%+v", p)
+			t.Errorf("denial = %+v, want advice to contact billing@north.example", p)
 		}
 	}
 	login := into[apiv1.Login](admin.ask("POST", "instances/1/logins", `{"name":"ann"}`).want(200))
 	if login.Allowed || !strings.Contains(login.Message, "billing@north.example") {
-		t.Errorf("%+v", login)
+		t.Errorf("login = %+v, want a denial that names billing@north.example", login)
 	}
 	if p := into[apiv1.Pool](admin.ask("GET", "pools/bolt", "").want(200)); p.Use.Waiting != 0 || p.Use.Used != 3 {
-		t.Errorf("%+v", p.Use)
+		t.Errorf("pool use = %+v, want 3 used and nobody waiting", p.Use)
 	}
 	other.seat("", "zed").want(201)
 
@@ -119,7 +119,7 @@ func TestSuspension(t *testing.T) {
 	admin.open("own", `,"shared":true`)
 	desktops.seat("own", "dan").refused(apiv1.CodeCustomerSuspended)
 	if x := f.onboard(shopOrder{Document: purchase(t, "more", 1, "Bolt", 1), Existing: true}); x.State != apiv1.CustomerSuspended {
-		t.Errorf("%+v", x)
+		t.Errorf("further order = %+v, want the customer still suspended", x)
 	}
 
 	vendor.ask("POST", "customers/Bolt/resume", "").want(200)
@@ -141,7 +141,7 @@ func TestRemoval(t *testing.T) {
 	admin.ask("POST", "requests", `{"contract":"bolt","product":"cad","seats":1}`).want(201)
 	desktops.seat("", "ann").want(201)
 	if before := f.notices(0); !slices.Contains(before, "contract_expires it@acme.example") {
-		t.Fatalf("%q", before)
+		t.Fatalf("notifications = %q, want contract_expires to it@acme.example", before)
 	}
 
 	before := f.node.proposals
@@ -175,7 +175,7 @@ func TestRemoval(t *testing.T) {
 		vendor.ask("POST", "customers/Bolt/"+verb, "").refused(apiv1.CodeCustomerRemoved)
 	}
 	if again := f.onboard(order); again.State != apiv1.CustomerRemoved || !again.Repeated || again.Desktops != nil {
-		t.Errorf("%+v", again)
+		t.Errorf("late order = %+v, want a repeat without a token, and the customer still removed", again)
 	}
 	vendor.ask("DELETE", "customers/Bolt", "").want(200)
 	f.send("POST", "/v1/customers", shopOrder{Document: purchase(t, "back", 1, "Bolt", 2)}).refused(apiv1.CodeCustomerExists)
@@ -231,7 +231,7 @@ func TestExport(t *testing.T) {
 	got := fmt.Sprint(len(x.Contracts), len(x.Pools), len(x.Tokens), len(x.Leases), x.Groups[0].Members.Users,
 		x.Instances[0].Accounts[0].Name)
 	if got != "1 1 2 1 [ann]ann" || !strings.Contains(fmt.Sprint(x.Usage["points"]), "bolt") {
-		t.Errorf("%s: %s", got, a.body)
+		t.Errorf("export has %q in %s, want \"1 1 2 1 [ann]ann\" and the usage of bolt", got, a.body)
 	}
 	for _, secret := range []string{admin.token, desktops.token, lease.Handle, signed.LicenseKeyKind} {
 		if strings.Contains(string(a.body), secret) {
@@ -249,7 +249,7 @@ func TestShopToken(t *testing.T) {
 	}
 	x := into[apiv1.CustomerSetup](order("bolt", ""))
 	if file, err := connection.Read(x.ConnectionString); err != nil || file.Token != x.Desktops.Token || len(file.Endpoints) == 0 {
-		t.Errorf("%+v, %v", file, err)
+		t.Errorf("connection and error = %+v, %v, want endpoints and the desktops' token", file, err)
 	}
 	admin, desktops := f.people(x)
 	admin.define("PUT", "bolt", 1, `,"restriction":{"exclude_users":["intern"]}`).want(200)
@@ -275,10 +275,10 @@ func TestEachSideGetsItsNotices(t *testing.T) {
 	f.daysPass(6)
 	want := []string{"request_opened ops@north.example", "token_expires it@bolt.example", "token_expires ops@north.example"}
 	if got := f.notices(0); !slices.Equal(got, want) {
-		t.Errorf("%q", got)
+		t.Errorf("notifications = %q, want %q", got, want)
 	}
 	if x := into[apiv1.Customer](f.get("/v1/customers/Bolt").want(200)); x.OpenRequests != 1 {
-		t.Errorf("%+v", x)
+		t.Errorf("customer = %+v, want 1 open request", x)
 	}
 	admin.ask("POST", "people/forget", `{"name":"it@bolt.example"}`).want(200)
 	if got := fmt.Sprint(f.notices(0), f.node.view().HostedCustomer("Bolt").Address); strings.Contains(got, "it@bolt") {

@@ -127,7 +127,7 @@ func TestManyOrders(t *testing.T) {
 	f.daysPass(30)
 	x := f.onboard(shopOrder{Document: purchase(t, "next", 1, "Bolt", 3), Existing: true})
 	if d := x.Pools[0].Definition; d.Name != "bolt" || d.Size != 3 || len(d.MoreContracts) > 0 {
-		t.Errorf("%+v", d)
+		t.Errorf("pool = %+v, want bolt with size 3 and a single contract", d)
 	}
 	desktops.wantSeats(3)
 }
@@ -217,7 +217,8 @@ func TestEachProductGoesToItsPool(t *testing.T) {
 		admin.ask("PUT", "pools/cam",
 			`{"name":"cam","contract":"cam","size":1,"products":{"cam":{}},"restriction":{"exclude_users":["ann"]}}`).want(200)
 		if got := f.onboard(x); got.Warnings != nil || f.poolSizes() != "bolt 6*, cam 2" || !f.onboard(x).Repeated {
-			t.Errorf("%s: %+v", f.poolSizes(), got)
+			t.Errorf("pools = %s after order %+v, want \"bolt 6*, cam 2\", no warnings, and a repeatable order",
+				f.poolSizes(), got)
 		}
 		f.fromDesktop(first, "cam", "").refused(apiv1.CodeUserBarred)
 		desktops.wantSeats(6)
@@ -251,7 +252,7 @@ func TestOrderFindsAFreePoolName(t *testing.T) {
 	admin.open("order-2", `,"shared":true`)
 	x := shopOrder{Document: purchase(t, "order-2", 1, "Crane", 1)}
 	if got := f.onboard(x); got.Pools[0].Definition.Name != "order-2.2" || !f.onboard(x).Repeated {
-		t.Errorf("%+v", got)
+		t.Errorf("order = %+v, want pool order-2.2, and a repeatable order", got)
 	}
 }
 

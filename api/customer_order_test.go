@@ -209,7 +209,7 @@ func TestOrderRenewsOneOfTwoPurchases(t *testing.T) {
 	f.onboard(shopOrder{Document: purchase(t, "b", 1, "Alder", 4), Existing: true})
 	f.send("POST", "/v1/customers", shopOrder{Document: purchase(t, "b", 2, "Alder", 6), Size: 3}).refused(apiv1.CodeInvalid)
 	if x := f.onboard(shopOrder{Document: purchase(t, "b", 2, "Alder", 6)}); x.Pools[0].Definition.Size != 16 {
-		t.Errorf("%+v", x.Pools[0])
+		t.Errorf("pool = %+v, want size 16", x.Pools[0])
 	}
 }
 
@@ -218,7 +218,7 @@ func TestBoughtTrialIsNotDue(t *testing.T) {
 	f.onboard(shopOrder{Document: purchase(t, "trial", 1, "Alder", 1, func(c *signed.Contract) { c.TrialDays = 9 })})
 	f.onboard(shopOrder{Document: purchase(t, "bought", 1, "Alder", 5), Existing: true})
 	if list := f.node.view().Renewals(); len(list) != 1 || list[0].Contract.Key() != "bought" {
-		t.Errorf("%+v", list)
+		t.Errorf("renewals = %+v, want only the contract \"bought\"", list)
 	}
 }
 

@@ -19,7 +19,7 @@ func newDormantFixture(t *testing.T) (*fixture, map[string]request) {
 	for _, path := range []string{"/v1/instances/2/dormant/block?dry_run=true", "/v1/instances/2/dormant/block"} {
 		got := into[apiv1.DormantAccounts](f.send("POST", path, apiv1.Dormancy{Days: 30}).want(200))
 		if fmt.Sprint(got) != "{[ann@acme.example bob] true 2 false}" {
-			t.Fatalf("%s: %v", path, got)
+			t.Fatalf("dormant accounts from %s = %v, want ann and bob, with NoLogins and without Waits", path, got)
 		}
 	}
 	return f, all
@@ -29,11 +29,11 @@ func newDormantFixture(t *testing.T) (*fixture, map[string]request) {
 func TestDormantAccountsInAnswers(t *testing.T) {
 	f, all := newDormantFixture(t)
 	if x := into[apiv1.Account](f.do(all["getAccount"]).want(200)); x.Reason != "admin" || !x.Dormant {
-		t.Errorf("%+v", x)
+		t.Errorf("account = %+v, want dormant with the reason admin", x)
 	}
 	x := into[apiv1.Synced](f.do(all["syncAccounts"]).want(200))
 	if fmt.Sprint(x.Results, x.Dormant) != "[admin_blocked created_active] [0]" {
-		t.Errorf("%+v", x)
+		t.Errorf("sync = %+v, want admin_blocked (dormant) and created_active", x)
 	}
 }
 
@@ -47,7 +47,7 @@ func TestScimLeavesDormantAccountsBlocked(t *testing.T) {
 		f.scim("PUT", bob, `{"userName":"bob","externalId":"1","active":true}`).outcome(),
 	} {
 		if got != "200 bob true" {
-			t.Error(got)
+			t.Errorf("SCIM outcome = %v, want 200 bob true", got)
 		}
 	}
 	if login := into[apiv1.ScimUser](f.scim("GET", bob, "")).Login; login.Allowed || login.Reason != "dormant" {
@@ -96,19 +96,19 @@ func TestDormancyWarnsAndExempts(t *testing.T) {
 	f, _ := newDormantFixture(t)
 	x := into[apiv1.DormantAccounts](f.send("PUT", "/v1/instances/2/dormant/rule", apiv1.Dormancy{Days: 30}).want(200))
 	if !x.NoLogins || !x.Waits {
-		t.Errorf("%+v", x)
+		t.Errorf("dormancy rule = %+v, want NoLogins and Waits", x)
 	}
 	until := epoch.AddDate(0, 2, 0)
 	exempt := func(change apiv1.AccountChange) apiv1.Account {
 		return into[apiv1.AccountChanged](f.send("PATCH", "/v1/instances/2/accounts/BOB", change).want(200)).Account
 	}
 	if x := exempt(apiv1.AccountChange{Exempt: new(true), ExemptUntil: &until}); x.Dormant || !x.Exempt || !x.ExemptUntil.Equal(until) {
-		t.Errorf("%+v", x)
+		t.Errorf("account = %+v, want not dormant, and exempt until %s", x, until)
 	}
 	if x := exempt(apiv1.AccountChange{Exempt: new(true)}); !x.Exempt || x.ExemptUntil != nil {
-		t.Errorf("%+v", x)
+		t.Errorf("account = %+v, want exempt without an end", x)
 	}
 	if x := exempt(apiv1.AccountChange{Exempt: new(false)}); x.Exempt {
-		t.Errorf("%+v", x)
+		t.Errorf("account = %+v, want no exemption", x)
 	}
 }

@@ -88,7 +88,7 @@ func (w wire) ask(t *testing.T, r request) *reader {
 		x.answer, err = http.ReadResponse(bufio.NewReaderSize(here, 16), nil) //nolint:bodyclose // its connection is closed
 	}
 	if err != nil || x.answer.StatusCode != 200 || x.answer.Header.Get("Content-Type") != "text/event-stream" {
-		t.Fatalf("%v, %+v", err, x.answer)
+		t.Fatalf("error and response = %v, %+v, want status 200 with text/event-stream", err, x.answer)
 	}
 	return x
 }
@@ -115,7 +115,7 @@ func (x *reader) events() (list []apiv1.AuditRow) {
 		}
 		var row apiv1.AuditRow
 		if err := json.Unmarshal([]byte(data), &row); err != nil || id != fmt.Sprint("id: ", row.Seq) || name != row.Event {
-			x.t.Fatalf("%v: %s", err, block)
+			x.t.Fatalf("error %v in event %s, want JSON that matches the event's id and name", err, block)
 		}
 		list = append(list, row)
 	}
@@ -188,12 +188,12 @@ func TestEventsStayAlive(t *testing.T) {
 		f.create("acme", "three", 1).want(201)
 		pass(5 * time.Minute)
 		if text, end := x.got(); end != nil || strings.Count(text, ": alive\nid: 6\n\n") < 19 {
-			t.Errorf("%v: %q", end, text)
+			t.Errorf("stream has error %v and text %q, want it open, with at least 19 heartbeats", end, text)
 		}
 		f.take("none", "cad", "ann", "").want(404)
 		soon()
 		if got := x.names(0); got != "7 checkout_denied" {
-			t.Error(got)
+			t.Errorf("events = %v, want 7 checkout_denied", got)
 		}
 		pass(time.Hour)
 		if _, end := x.got(); !errors.Is(end, io.EOF) {
@@ -220,7 +220,7 @@ func TestEventsStayAliveOverHTTP2(t *testing.T) {
 		r.RequestURI = ""
 		answer, err := transport.RoundTrip(r)
 		if err != nil || answer.ProtoMajor != 2 {
-			t.Fatalf("%v, %+v", err, answer)
+			t.Fatalf("error and response = %v, %+v, want an HTTP/2 response", err, answer)
 		}
 		x := &reader{t: t, answer: answer}
 		go x.read()
@@ -228,7 +228,7 @@ func TestEventsStayAliveOverHTTP2(t *testing.T) {
 		f.create("acme", "three", 1).want(201)
 		soon()
 		if _, end := x.got(); end != nil || x.names(0) != "6 create_instance" {
-			t.Errorf("%v, %s", end, x.names(0))
+			t.Errorf("stream's error and events = %v, %s, want it open, with \"6 create_instance\"", end, x.names(0))
 		}
 		_ = answer.Body.Close()
 		transport.CloseIdleConnections()
@@ -248,16 +248,16 @@ func TestEventsThatAreGone(t *testing.T) {
 		}
 		p := f.do(events("?after=1")).refused(apiv1.CodeAuditRowNotFound)
 		if !strings.Contains(p.Detail, "event 2") || !strings.Contains(p.Next, "without an id") {
-			t.Errorf("%+v", p)
+			t.Errorf("problem = %+v, want it to name event 2 and advise following without an id", p)
 		}
 		if p := f.do(events("").with("Last-Event-ID", "500")).refused(apiv1.CodeAuditRowNotFound); p.Facts["last"] != apiv1.Number(25) {
-			t.Errorf("%+v", p)
+			t.Errorf("problem = %+v, want the fact last=25", p)
 		}
 		f.node.files = slices.Delete(slices.Clone(old), 3, 4)
 		x := f.wire().follow(t, events("?after=0"))
 		soon()
 		if _, end := x.got(); !errors.Is(end, io.EOF) || x.names(0) != "1 initialise, 2 contract_replaced, 3 create_instance" {
-			t.Errorf("%v, %s", end, x.names(0))
+			t.Errorf("stream's error and events = %v, %s, want EOF after events 1 to 3", end, x.names(0))
 		}
 		for _, bad := range []request{
 			events("?after=-1"), events("?pool=a+b"), events("?ticket=0"), events("").with("Last-Event-ID", "x"),

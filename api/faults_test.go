@@ -38,7 +38,7 @@ func TestNodeErrors(t *testing.T) {
 				})
 				a := f.do(sample)
 				if p := a.refused(apiv1.Code(code)); p.Next != "Do something." || p.Detail != "The queue holds 4096 of 4096." {
-					t.Errorf("%s: %+v", code, p)
+					t.Errorf("problem for %s = %+v, want the node's own sentence and advice", code, p)
 				}
 				if after := a.header.Get("Retry-After"); (status == "503") != (after == "2") {
 					t.Errorf("%s: Retry-After is %q", code, after)
@@ -190,7 +190,7 @@ func TestNewerCode(t *testing.T) {
 	f.node.refuse = &fsmpb.Refusal{Code: "from_the_future", Facts: []*fsmpb.Fact{{Name: "max", Value: &fsmpb.Fact_Number{Number: 5}}}}
 	a := f.do(all["createInstance"]).want(409)
 	if p := a.problem(); p.Code != "from_the_future" || p.Facts["max"] != apiv1.Number(5) || p.Title != "From the future" {
-		t.Errorf("%+v", p)
+		t.Errorf("problem = %+v, want the code from_the_future with its title and max=5", p)
 	}
 }
 

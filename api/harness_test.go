@@ -384,7 +384,7 @@ func into[T any](a *reply) T {
 	a.t.Helper()
 	var v T
 	if err := json.Unmarshal(a.body, &v); err != nil {
-		a.t.Fatalf("%s: %v", a, err)
+		a.t.Fatalf("decoding the response to %s: %v, want JSON for %T", a, err, v)
 	}
 	return v
 }

@@ -28,7 +28,7 @@ func TestHeadStartOfAToken(t *testing.T) {
 	ask("cid", "", 60).want(202)
 	ask("dan", token.Token, 601).refused(apiv1.CodeHeadStartTooLong)
 	if x := ticket(ask("dan", token.Token, 600).want(202)); x.Position != 1 || x.HeadStart != 600 {
-		t.Errorf("%+v", x)
+		t.Errorf("ticket = %+v, want position 1 and priority 600", x)
 	}
 	f.send("PATCH", fmt.Sprint("/v1/tokens/", token.ID), apiv1.TokenLimits{MaxHeadStart: new(uint32)}).want(200)
 	ask("eve", token.Token, 61).refused(apiv1.CodeHeadStartTooLong)
@@ -37,7 +37,7 @@ func TestHeadStartOfAToken(t *testing.T) {
 		order += fmt.Sprint(x.User, x.Position, " ")
 	}
 	if order != "dan1 cid2 bob3 " {
-		t.Error(order)
+		t.Errorf("queue order = %v, want dan1 cid2 bob3", order)
 	}
 }
 

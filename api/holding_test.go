@@ -42,7 +42,7 @@ func TestSeatOfAMachine(t *testing.T) {
 		body := fmt.Sprintf(`{"pool":"farm","product":"cad","user":"u%d","client":%q}`, i, client)
 		x := into[apiv1.CheckoutDone](f.do(request{method: "POST", path: "/v1/checkouts", body: body}).want(201)).Lease
 		if x.Client != client || x.Count != 1 || x.Seat != "machine" || x.IdleAfter != 900 {
-			t.Errorf("%+v", x)
+			t.Errorf("lease = %+v, want one machine seat on %s, idle after 900 s", x, client)
 		}
 	}
 	if x := into[apiv1.Pool](f.do(request{method: "GET", path: "/v1/pools/farm"}).want(200)); x.Use.Used != 1 {

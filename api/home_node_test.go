@@ -31,7 +31,7 @@ func TestRidingOutACut(t *testing.T) {
 	lease := into[apiv1.CheckoutDone](f.takeAnchored("far", "cad", "ann", "")).Lease
 	bound := lease.Ends.Add(time.Hour)
 	if lease.Anchor != "lyon" || !lease.RideUntil.Equal(bound) || lease.Riding || lease.Revoked {
-		t.Errorf("%+v", lease)
+		t.Errorf("lease = %+v, want home site lyon and grace until %s, neither extended nor revoked", lease, bound)
 	}
 	renewal := request{method: "POST", path: "/v1/leases/1/renew", body: `{"handle":"` + lease.Handle + `"}`}
 	f.do(renewal.with(rideOut, "yes").bad()).want(400)
@@ -58,14 +58,14 @@ func TestRidingOutACut(t *testing.T) {
 	}
 	p := f.get("/v1/leases/1").want(410).problem()
 	if p.Detail != "Lease 1 was revoked. It will end when lyon is reachable again, or at 2026-06-01T13:05:00Z at the latest." {
-		t.Error(p.Detail)
+		t.Errorf("detail = %v, want that the revoked lease waits for lyon until 13:05", p.Detail)
 	}
 	f.do(request{method: "POST", path: "/v1/sites/paris/dark"}).want(409).refused(apiv1.CodeNothingAnchored)
 	f.node.anchorsAnswer = true
 	f.do(request{method: "POST", path: "/v1/sites/lyon/dark"}).want(409).refused(apiv1.CodeSiteAnswers)
 	f.node.anchorsAnswer = false
 	if x := into[apiv1.DarkSite](f.do(request{method: "POST", path: "/v1/sites/lyon/dark"}).want(200)); x.Seats != 1 {
-		t.Errorf("%+v", x)
+		t.Errorf("site marked as down = %+v, want 1 seat freed", x)
 	}
 	if page := into[apiv1.ContractUsage](f.get("/v1/contracts/sold/usage?month=2026-06").want(200)); page.Products["cad"].FreedDark != 1 {
 		t.Errorf("the vendor sees %+v", page.Products)

@@ -55,7 +55,7 @@ func TestShareOfTheRate(t *testing.T) {
 	}
 	for _, bearer := range []string{a.admin, b.client, b.ofInstance} {
 		if w := ask(bearer); w.Code != 200 {
-			t.Errorf("%d %s", w.Code, w.Body)
+			t.Errorf("response = %d %s, want 200", w.Code, w.Body)
 		}
 	}
 	api.Overdraw(f.handler, "the administration of customer a")
@@ -96,7 +96,7 @@ func TestShareOfWrites(t *testing.T) {
 	want := func(status int, w *httptest.ResponseRecorder) {
 		t.Helper()
 		if w.Code != status {
-			t.Fatalf("%d %s", w.Code, w.Body)
+			t.Fatalf("response = %d %s, want %d", w.Code, w.Body, status)
 		}
 	}
 	ask := func(pool string) string {
@@ -144,7 +144,7 @@ func TestShareOfConnections(t *testing.T) {
 	}}, keys(a.client))
 	got = append(got, status(a.ofPool))
 	if !slices.Equal(got, []int{503, 200, 200, 200}) {
-		t.Error(got)
+		t.Errorf("statuses = %v, want [503 200 200 200]", got)
 	}
 }
 
@@ -189,7 +189,7 @@ func TestShareOfReports(t *testing.T) {
 		w := httptest.NewRecorder()
 		f.handler.ServeHTTP(&busyReader{w, func() { during(bearer, n-1, do) }}, report(bearer).http(t.Context()))
 		if w.Code != 200 || w.Body.Len() == 0 {
-			t.Fatalf("%d %s", w.Code, w.Body)
+			t.Fatalf("report = %d %s, want 200 with a body", w.Code, w.Body)
 		}
 	}
 	during(a.admin, 2, func() {
@@ -229,7 +229,7 @@ func TestShareOfAccounts(t *testing.T) {
 		fmt.Fprintf(&list, `,{"name":"u%d","area":"primary"}`, n)
 	}
 	if w := f.rated("192.0.2.1:1", a.ofInstance, "POST", "/v1/instances/1/syncs", `{"accounts":[`+list.String()[1:]+"]}"); w.Code != 200 {
-		t.Fatalf("%d %s", w.Code, w.Body)
+		t.Fatalf("sync = %d %s, want 200", w.Code, w.Body)
 	}
 	const dan = `{"name":"dan","area":"primary"}`
 	staged := `{"staging":"list","parts":1,"sha256":"` + listSum + `"}`

@@ -127,7 +127,7 @@ func TestForgottenNameOfAPool(t *testing.T) {
 		"search?q=zq": "zquill", "person?name=zquill": "lease_began", "pools/lab/usage": `"high_water":1`,
 	} {
 		if body := string(alder.ask("GET", path, "").want(200).body); strings.Contains(body, trace) {
-			t.Errorf("%s: %s", path, body)
+			t.Errorf("body of %s = %s, want no mention of %q", path, body, trace)
 		}
 	}
 }
@@ -219,7 +219,7 @@ func TestTokensOfCustomers(t *testing.T) {
 	alder.ask("DELETE", "tokens/3", "").want(200)
 	for who, want := range map[visitor]int{alder: 1, birch: 0} {
 		if got := into[apiv1.TokenList](who.ask("GET", "tokens?revoked=true", "").want(200)); len(got.Tokens) != want {
-			t.Errorf("%s: %+v", who.contract, got)
+			t.Errorf("revoked tokens of %s = %+v, want %d", who.contract, got, want)
 		}
 	}
 }

@@ -45,7 +45,7 @@ func TestVendorKeysOfTheAPI(t *testing.T) {
 	f := newFixture(t)
 	x := f.putContract("acme", 1, map[string]uint64{"primary": 3})
 	if x.VendorKeyRevoked || x.VendorKey != signed.KeyID(public(vendorKey)) {
-		t.Errorf("%+v", x)
+		t.Errorf("contract = %+v, want it signed by the vendor's unrevoked key", x)
 	}
 	f.state(statement(t, nil, vendorKey, vendorKey)).refused(apiv1.CodeLastVendorKey)
 	f.state(statement(t, strangerKey, nil, strangerKey)).refused(apiv1.CodeDocumentInvalid)
@@ -54,7 +54,7 @@ func TestVendorKeysOfTheAPI(t *testing.T) {
 	k := changed.Added
 	if changed.Revoked != nil || k == nil || k.Name != "next" || k.State != apiv1.VendorKeyStateInForce ||
 		k.AddedBy != "operator" || k.Added == nil {
-		t.Errorf("%+v", changed)
+		t.Errorf("key change = %+v, want only the key \"next\" added by the operator, and in force", changed)
 	}
 	f.state(statement(t, nil, vendorKey, strangerKey)).refused(apiv1.CodeVendorKeyOutranked)
 	f.state(statement(t, nil, vendorKey, vendorKey)).want(200)
@@ -62,17 +62,17 @@ func TestVendorKeysOfTheAPI(t *testing.T) {
 	list := into[apiv1.VendorKeyList](f.get("/v1/vendor-keys").want(200)).VendorKeys
 	if len(list) != 2 || list[0].State != apiv1.VendorKeyStateRevoked || list[0].RevokedWith != list[0].ID ||
 		list[1].State != apiv1.VendorKeyStateInForce || list[1].Revoked != nil {
-		t.Errorf("%+v", list)
+		t.Errorf("vendor keys = %+v, want the first revoked by itself and the second in force", list)
 	}
 	if keys := into[apiv1.Keys](f.get("/v1/keys").want(200)).VendorKeys; len(keys) != 1 || keys[0].ID != signed.KeyID(public(strangerKey)) {
 		t.Errorf("keys whose contracts are taken: %+v", keys)
 	}
 	// The contract stays in force and is flagged, but loading the same document again is refused.
 	if x := into[apiv1.Contract](f.get("/v1/contracts/acme").want(200)); !x.VendorKeyRevoked || x.Ended {
-		t.Errorf("%+v", x)
+		t.Errorf("contract = %+v, want its key revoked, but the contract not ended", x)
 	}
 	if x := into[apiv1.ContractList](f.get("/v1/contracts").want(200)).Contracts; !x[0].VendorKeyRevoked {
-		t.Errorf("%+v", x)
+		t.Errorf("contracts = %+v, want the first with a revoked key", x)
 	}
 	f.send("POST", "/v1/contracts",
 		apiv1.ContractImport{Document: contractDoc(t, "acme", 1, map[string]uint64{"primary": 3})}).
@@ -92,7 +92,7 @@ func TestSigningKeysOfTheAPI(t *testing.T) {
 	f.do(retire("x").bad()).refused(apiv1.CodeBadRequest)
 	f.node.propose(t, addSigningKey(testKey(9)))
 	if x := into[apiv1.SigningKey](f.do(retire(id)).want(200)); x.ID != id || x.State != apiv1.SigningKeyStateRetired {
-		t.Errorf("%+v", x)
+		t.Errorf("signing key = %+v, want %s retired", x, id)
 	}
 }
 
@@ -129,18 +129,18 @@ func TestBackupWithTheSigningKey(t *testing.T) {
 	auditor := f.token(`"name":"reader","role":"auditor"`).Token
 	f.do(bearer(with, auditor)).want(403).refused(apiv1.CodeForbidden)
 	if a := f.do(bearer(request{method: "GET", path: "/v1/backup"}, auditor)).want(200); strings.HasPrefix(string(a.body), "private") {
-		t.Errorf("%q", a.body)
+		t.Errorf("auditor's backup = %q, want no private key", a.body)
 	}
 	operator := f.token(`"name":"op","role":"operator"`).Token
 	if a := f.do(bearer(with, operator)).want(200); !strings.HasPrefix(string(a.body), "private backup of") {
-		t.Errorf("%q", a.body)
+		t.Errorf("operator's backup = %q, want the private key", a.body)
 	}
 	rows := f.node.view().WritesAfter(0, 100)
 	var told []string
 	for _, w := range rows {
 		if kind := w.KindName(); kind == "export_signing_key" || kind == "note_access" {
 			if o, err := w.DecodeOutcome(); err != nil || o.Refusal != nil {
-				t.Errorf("%s: %v, %v", kind, o, err)
+				t.Errorf("outcome and error of %s = %v, %v, want success", kind, o, err)
 			}
 			told = append(told, w.Actor()+" "+kind)
 		}

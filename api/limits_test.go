@@ -24,7 +24,7 @@ func TestLimitsOfAToken(t *testing.T) {
 	} {
 		x := into[apiv1.Token](f.do(request{method: "POST", path: "/v1/tokens", body: body}).want(201))
 		if x.MaxLeases != want[0] || x.MaxTickets != want[1] {
-			t.Errorf("%s: %+v", body, x)
+			t.Errorf("token for %s = %+v, want the lease and ticket limits %v", body, x, want)
 		}
 	}
 	for _, body := range []string{
@@ -50,7 +50,7 @@ func TestLimitsOfAToken(t *testing.T) {
 	as(seat("ann")).want(201)
 	atLimit := fmt.Sprintf("API token %d (limited) has reached its limit on leases (1 of 1).", made.ID)
 	if p := as(seat("bob")).want(409).refused(apiv1.CodeClientLimitReached); p.Detail != atLimit {
-		t.Errorf("%+v", p)
+		t.Errorf("denial = %+v, want the detail %q", p, atLimit)
 	}
 	asked := seat("bob")
 	asked.path = "/v1/checkouts/explain"
@@ -67,6 +67,6 @@ func TestLimitsOfAToken(t *testing.T) {
 	as(request{method: "POST", path: fmt.Sprintf("/v1/tickets/%d/claim", two.ID), body: fmt.Sprintf(`{"handle":%q}`, two.Handle)}).
 		want(409).refused(apiv1.CodeClientLimitReached)
 	if x := into[apiv1.Token](f.get(fmt.Sprint("/v1/tokens/", made.ID)).want(200)); x.Leases != 1 || x.MaxLeases != 1 || x.Tickets != 0 {
-		t.Errorf("%+v", x)
+		t.Errorf("token = %+v, want 1 of 1 leases and no tickets", x)
 	}
 }

@@ -50,12 +50,13 @@ func TestBorrowIsLocked(t *testing.T) {
 	portable := lease(f.borrowOn("", "one", `,"portable":true`).want(201))
 	locked := lease(f.borrowOn("", "one", "").want(201))
 	if portable.Locked || !locked.Locked || locked.Replaced != portable.ID || locked.Moved {
-		t.Errorf("%+v\n%+v", portable, locked)
+		t.Errorf("borrows = %+v and %+v, want an unlocked one, replaced by a locked one without a move",
+			portable, locked)
 	}
 	text := client.BorrowText(locked)
 	b, err := verify("one", "renamed", text)
 	if err != nil || b.Lock.Sessions != 3 || strings.Contains(b.Cluster, ".") {
-		t.Errorf("%+v, %v", b, err)
+		t.Errorf("borrow and error = %+v, %v, want a lock for 3 sessions and a plain cluster id", b, err)
 	}
 	again := lease(f.borrowOn("", "one", `,"portable":true`).want(201))
 	mixed := again.SignedValidity + " " + locked.Token
@@ -73,7 +74,7 @@ func TestBorrowIsLocked(t *testing.T) {
 		"a portable one on another host": {"one", "renamed", client.BorrowText(portable), client.ErrOtherClient},
 	} {
 		if _, err := verify(tt.machine, tt.host, tt.text); !errors.Is(err, tt.want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("verification of %s = %v, want %v", name, err, tt.want)
 		}
 	}
 }
@@ -87,14 +88,14 @@ func TestWhoMovesABorrow(t *testing.T) {
 	f.borrowOn(shared, "one", "").want(201)
 	f.borrowOn(shared, "two", `,"move":true`).want(409).refused(apiv1.CodeBorrowNotMovable)
 	if l := lease(f.borrowOn(own, "two", `,"move":true`).want(201)); !l.Moved {
-		t.Errorf("%+v", l)
+		t.Errorf("borrow = %+v, want it moved", l)
 	}
 	f.putContract("acme", 2, nil, sampleProducts, func(c *signed.Contract) {
 		c.Terms = map[string]signed.Terms{"cad": {Borrow: &signed.BorrowTerms{Days: 7, Moves: new(uint32(2))}}}
 	})
 	f.take("lab", "cad", "bob", `,"borrow_days":1`).want(409).refused(apiv1.CodeBorrowNeedsLock)
 	if l := lease(f.borrowOn(shared, "three", `,"move":true,"portable":true`).want(201)); !l.Moved || !l.Locked {
-		t.Errorf("%+v", l)
+		t.Errorf("borrow = %+v, want it moved and locked", l)
 	}
 	f.borrowOn(own, "four", `,"move":true`).want(409).refused(apiv1.CodeBorrowNotMovable)
 }

@@ -103,14 +103,14 @@ func TestLicenseKeyReachesNoNames(t *testing.T) {
 	key := f.keyOf(2)
 	p := into[apiv1.Permit](f.do(bearer(all["getPermit"], "> "+key[:70]+" > "+key[70:])).want(200))
 	if p.Accounts != nil || !slices.Contains(p.Messages, "primary: 1 of 3 left.") {
-		t.Errorf("%+v", p)
+		t.Errorf("permit = %+v, want no names, and the message \"primary: 1 of 3 left.\"", p)
 	}
 	f.do(bearer(all["getPermit"], key[:len(key)-9])).refused(apiv1.CodeUnauthorized)
 	f.putContract("strange", 1, map[string]uint64{"primary": 1})
 	f.send("POST", "/v1/requests", apiv1.LicenseRequestOpening{Contract: "strange", Area: "primary", Seats: 5}).want(201)
 	list := bearer(request{method: "GET", path: "/v1/requests"}, key)
 	if got := into[apiv1.LicenseRequestList](f.do(list).want(200)).Requests; len(got) != 1 || got[0].Contract != "acme" {
-		t.Errorf("%+v", got)
+		t.Errorf("license requests = %+v, want one, for acme", got)
 	}
 	f.do(request{method: "DELETE", path: "/v1/instances/2"}).want(200)
 	f.do(list).want(403)

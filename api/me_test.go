@@ -46,7 +46,7 @@ func TestConversionWithoutAHandle(t *testing.T) {
 	f.do(bearer(r, f.issue("bob", roles.Client, roles.Scope{Pools: []string{"tokens"}}))).refused(apiv1.CodeBadRequest)
 	f.do(bearer(r, f.issue("bob", roles.SiteOperator, roles.Scope{Site: "paris"}))).refused(apiv1.CodeForbidden)
 	if got := into[apiv1.Project](f.do(r).want(200)); got.Product != "mono" {
-		t.Errorf("%+v", got)
+		t.Errorf("project = %+v, want product mono", got)
 	}
 	r.body = `{"project":"closed","product":"mono"}`
 	f.do(r).refused(apiv1.CodeLeaseNotFound)

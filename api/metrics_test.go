@@ -88,7 +88,7 @@ func TestMetricsToken(t *testing.T) {
 	limited := func(r request) request { return r.with("Authorization", "Bearer "+scrapeToken) }
 	a := f.do(limited(all["getMetrics"])).want(200)
 	if string(a.body) != "licet_ready 1\n" || a.header.Get("Content-Type") != "text/plain; version=0.0.4; charset=utf-8" {
-		t.Errorf("%q, %v", a.body, a.header)
+		t.Errorf("metrics and headers = %q, %v, want \"licet_ready 1\" in the Prometheus text format", a.body, a.header)
 	}
 	f.do(all["getMetrics"]).want(200)
 	anonymous := all["getMetrics"]
@@ -99,7 +99,7 @@ func TestMetricsToken(t *testing.T) {
 			continue
 		}
 		if p := f.do(limited(r)).want(403).refused(apiv1.CodeForbidden); !strings.Contains(p.Detail, "metrics") {
-			t.Errorf("%s: %s", id, p.Detail)
+			t.Errorf("detail for %s = %s, want it to mention metrics", id, p.Detail)
 		}
 	}
 }

@@ -31,14 +31,14 @@ func TestDeliveries(t *testing.T) {
 	hook := apiv1.WebhookDefinition{URL: "https://hooks.acme.example/a", Kinds: []string{"node_lost"}}
 	w := into[apiv1.Webhook](f.send("PUT", "/v1/webhooks/ops", hook).want(200))
 	if w.Name != "ops" || w.URL != "https://hooks.acme.example" || len(w.Kinds) != 1 {
-		t.Errorf("%+v", w)
+		t.Errorf("webhook = %+v, want ops with one kind, and only the host of its URL", w)
 	}
 	f.do(request{method: "PATCH", path: "/v1/settings", body: `{"operator_address":"ops@acme.example"}`}).want(200)
 	f.post(&fsmpb.PostNotices{Nodes: []*fsmpb.NodeSubject{{Node: "lyon", LostMs: 1_700_000_000_000}}})
 	lost := into[apiv1.NoticeList](f.get("/v1/notices").want(200)).Notices[0]
 	if lost.Kind != "node_lost" || lost.Node != "lyon" || lost.Address != "ops@acme.example" || lost.Since == nil ||
 		lost.Ends != nil || !strings.Contains(lost.Detail, "lyon since 2023-11-14 22:13 UTC") {
-		t.Errorf("%+v", lost)
+		t.Errorf("notification = %+v, want node_lost about lyon to ops@acme.example, with a start and no end", lost)
 	}
 	f.note(1, notices.Attempt{Hopeless: true, Reason: "no such address"})
 	f.note(2, notices.Attempt{Reason: "it answers 503"})
@@ -46,15 +46,15 @@ func TestDeliveries(t *testing.T) {
 	d := list.Deliveries[0]
 	if list.Next != 1 || d.State != "dead" || d.Address != "ops@acme.example" || d.Reason != "no such address" ||
 		d.Done == nil || d.Next != nil || d.Kind != "node_lost" {
-		t.Errorf("%+v", list)
+		t.Errorf("deliveries = %+v, want next 1, and node_lost to ops@acme.example dead with \"no such address\"", list)
 	}
 	if d := into[apiv1.DeliveryList](f.get("/v1/deliveries?state=waiting&notice=1").
 		want(200)).Deliveries; len(d) != 1 || d[0].Webhook != "ops" || d[0].Attempts != 1 || d[0].Next == nil {
-		t.Errorf("%+v", d)
+		t.Errorf("waiting deliveries = %+v, want one to webhook ops, with 1 attempt and a next one", d)
 	}
 	d = into[apiv1.Delivery](f.do(request{method: "POST", path: "/v1/deliveries/1/resend"}).want(200))
 	if d.State != "waiting" || d.Attempts != 0 || d.Reason != "" {
-		t.Errorf("%+v", d)
+		t.Errorf("resent delivery = %+v, want waiting, without attempts or a reason", d)
 	}
 	f.do(request{method: "POST", path: "/v1/deliveries/9/resend"}).want(404).refused(apiv1.CodeDeliveryNotFound)
 	f.do(request{method: "POST", path: "/v1/deliveries/x/resend"}.bad()).want(400)
@@ -93,7 +93,7 @@ func TestWebhooksOfNoUse(t *testing.T) {
 	} {
 		a := f.do(request{method: "PUT", path: "/v1/webhooks/ops", body: body}.bad()).want(400)
 		if !strings.Contains(string(a.body), part) {
-			t.Errorf("%s: %s", body, a.body)
+			t.Errorf("response to %s = %s, want it to contain %q", body, a.body, part)
 		}
 	}
 }

@@ -20,12 +20,12 @@ func TestObservationInParts(t *testing.T) {
 		{"name":"m","issued":2,"in_use":1,"holders":[{"user":"ann@acme.example","client":"ws","seats":1}]}]`).want(200)
 	f.observe(`,"from":"b","features":[{"name":"a","issued":1}]`).refused(apiv1.CodeInvalid)
 	if got := into[apiv1.Observed](f.observe(`,"from":"m","before":"z"`).want(200)); got.Stale != 1 {
-		t.Errorf("%+v", got)
+		t.Errorf("observation = %+v, want 1 stale pool", got)
 	}
 	for name, stale := range map[string]bool{"a": false, "m": true, "z": false} {
 		w := into[apiv1.Pool](f.do(request{method: "GET", path: "/v1/pools/cae." + name}).want(200)).Watch
 		if w.Stale != stale || w.Seen == nil {
-			t.Errorf("%s: %+v", name, w)
+			t.Errorf("monitoring status of %s = %+v, want stale=%t and a time last seen", name, w, stale)
 		}
 	}
 	f.do(request{

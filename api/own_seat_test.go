@@ -40,7 +40,7 @@ func TestNamedSeats(t *testing.T) {
 	f.askRig(`,"seat":"c"`).want(404).refused(apiv1.CodeSeatNotFound)
 	f.do(request{method: "PUT", path: "/v1/pools/lab", body: fmt.Sprintf(labPool, 1, b)}).want(409).refused(apiv1.CodeSeatNameInUse)
 	if x := into[apiv1.CheckoutDone](f.askRig(`,"seat":"b","queue":true`).want(202)).Ticket; x.Seat != "b" || x.OutOfService != "broken" {
-		t.Errorf("%+v", x)
+		t.Errorf("ticket = %+v, want one for resource b, out of service as \"broken\"", x)
 	}
 	ticket := into[apiv1.CheckoutDone](f.askRig(job + `,"seat":"a","queue":true`).want(202)).Ticket
 
@@ -48,7 +48,7 @@ func TestNamedSeats(t *testing.T) {
 	listed := into[apiv1.LeaseList](f.do(request{method: "GET", path: "/v1/leases?pool=lab"}).want(200)).Leases[0]
 	check("list", &listed, nil)
 	if ended.HeldUntil == nil || !ended.HeldUntil.Equal(first.Ends) || !listed.Revoked {
-		t.Errorf("%+v, %+v", ended, listed)
+		t.Errorf("revocation and lease = %+v, %+v, want it revoked and held until %s", ended, listed, first.Ends)
 	}
 	f.do(request{method: "DELETE", path: fmt.Sprint("/v1/leases/", first.ID, "?force=true")}).want(200)
 	claimed := into[apiv1.CheckoutDone](f.do(request{

@@ -22,7 +22,7 @@ func TestNamesOfNobody(t *testing.T) {
 	f.send("PATCH", "/v1/groups/staff", apiv1.GroupEdit{Remove: &apiv1.GroupMembers{Users: []string{row}}}).want(200)
 	got := fmt.Sprint(into[apiv1.Group](f.get("/v1/groups/staff").want(200)).Members.Users)
 	if got != "[bob@acme.example cid@acme.example]" {
-		t.Error(got)
+		t.Errorf("members = %v, want [bob@acme.example cid@acme.example]", got)
 	}
 	const pool = `{"name":"p","contract":"acme","size":1,"products":{"cad":{"borrow_restriction":{"exclude_users":["ann, bob"]}}}}`
 	f.do(request{method: "POST", path: "/v1/pools", body: pool}).refused(apiv1.CodeBadRequest)

@@ -55,7 +55,7 @@ func TestBlockSaysWhatKeepsWorking(t *testing.T) {
 	}
 	own.seat("", "ann").want(401)
 	if p := own.renews(running).refused(apiv1.CodeLeaseEnded); !strings.Contains(p.Detail, "has blocked") {
-		t.Errorf("%+v", p)
+		t.Errorf("renewal's problem = %+v, want it to mention the block", p)
 	}
 	running.Handle = strings.Repeat("a", len(running.Handle))
 	own.renews(running).want(401)
@@ -170,7 +170,7 @@ func TestErasureAndAccess(t *testing.T) {
 	root.person("block", "zoe").want(200)
 	root.person("forget", "zoe").warns(t, "stays blocked")
 	if got := root.blocked(); !strings.HasSuffix(got, "@forgotten.invalid") {
-		t.Error(got)
+		t.Errorf("blocked name = %v, want a replacement at forgotten.invalid", got)
 	}
 	root.seat("closed", "zoe").refused(apiv1.CodePersonBlocked)
 	root.person("unblock", "zoe").want(200)
@@ -182,7 +182,7 @@ func TestErasureAndAccess(t *testing.T) {
 	f.take("two", "cad", "eve", `,"queue":true`).want(202)
 	root.person("forget", "cid").warns(t, "reservation in pool two")
 	if use := into[apiv1.Pool](f.get("/v1/pools/two")).Use; use.Offered != 1 {
-		t.Errorf("%+v", use)
+		t.Errorf("pool use = %+v, want 1 seat offered", use)
 	}
 }
 

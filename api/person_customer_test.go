@@ -135,7 +135,7 @@ func TestACustomerForgetsOnlyHerOwn(t *testing.T) {
 	file := string(f.do(bearer(showJdoe, admin)).want(200).body)
 	if strings.Contains(file, "tulip") || strings.Contains(file, "operator_address") ||
 		!strings.Contains(file, "rose-old") || !strings.Contains(file, `"expire"`) {
-		t.Error(file)
+		t.Errorf("person's data = %v, want rose-old and expire, but neither tulip nor operator_address", file)
 	}
 	before, backup := f.recordsWithJdoe(), f.node.view().Fork()
 	wantText(t, string(f.do(bearer(tryJdoe, admin)).want(200).body), want)
@@ -198,7 +198,7 @@ func TestForgettingInAPoolThatWasAnothers(t *testing.T) {
 		f.send("POST", "/v1/people/forget?customer=typo", apiv1.PersonName{Name: jdoe}).refused(apiv1.CodeInvalid)
 		f.send("POST", "/v1/people/forget?customer="+asker, apiv1.PersonName{Name: jdoe}).want(200)
 		if text := f.trailText(t); strings.Contains(text, asker+"-pc") || !strings.Contains(text, "-pc") {
-			t.Errorf("%s: %q", asker, text)
+			t.Errorf("audit trail after erasing %s = %q, want only that person's host erased", asker, text)
 		}
 	}
 }
@@ -216,7 +216,7 @@ func TestWhoMayForgetForACustomer(t *testing.T) {
 	f.do(bearer(request{method: "POST", path: forgetJdoe.path + "?customer=tulip", body: forgetJdoe.body}, admin)).
 		refused(apiv1.CodeForbidden)
 	if a := f.do(bearer(showJdoe, admin)).want(403); !bytes.Contains(a.body, []byte("--names")) {
-		t.Errorf("%s", a.body)
+		t.Errorf("response = %s, want it to mention --names", a.body)
 	}
 	for range trail.CustomerForgets {
 		f.do(bearer(forgetJdoe, admin)).want(200)

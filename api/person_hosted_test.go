@@ -60,6 +60,6 @@ func TestHerPersonAmongNamesakes(t *testing.T) {
 	}
 	// The roster knows only the latest of these rows.
 	if got := events(her, "eve") + f.found(her, "eve"); got != "40 refused;eve ws-eve" {
-		t.Error(got)
+		t.Errorf("events and search results = %v, want 40 refused;eve ws-eve", got)
 	}
 }

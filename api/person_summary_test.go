@@ -185,7 +185,7 @@ func TestFoldedRefusalsAreCounted(t *testing.T) {
 	f := newFoldedFixture(t)
 	x := into[apiv1.PersonSummary](f.getAs(token, "/v1/person?name=person-17").want(200))
 	if len(x.Events) != 1 || x.Events[0].Times != 5 {
-		t.Errorf("%+v", x.Events)
+		t.Errorf("events = %+v, want one that happened 5 times", x.Events)
 	}
 }
 
@@ -193,7 +193,7 @@ func TestAuditLeavesOutKinds(t *testing.T) {
 	f := newWeekFixture(t)
 	rows := f.audit("?without=checkout,initialise&results=true").Rows
 	if len(rows) == 0 || slices.ContainsFunc(rows, func(x apiv1.AuditRow) bool { return x.Kind == "checkout" || x.Event == "" }) {
-		t.Errorf("%+v", rows)
+		t.Errorf("entries = %+v, want some, all with an event name and none a checkout", rows)
 	}
 	f.do(request{method: "GET", path: "/v1/audit?without=checkout,"}.bad()).refused(apiv1.CodeBadRequest)
 }

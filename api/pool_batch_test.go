@@ -113,7 +113,7 @@ func TestAppliedPoolsStayWithTheirCustomers(t *testing.T) {
 
 	file := string(f.do(bearer(showJdoe, admin.token)).want(200).body)
 	if strings.Contains(file, "birch") || !strings.Contains(file, "put_pools") {
-		t.Error(file)
+		t.Errorf("person's data = %v, want put_pools and no mention of birch", file)
 	}
 	f.do(bearer(forgetJdoe, admin.token)).want(200)
 	f.node.expire(t)

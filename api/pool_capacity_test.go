@@ -124,7 +124,7 @@ func TestWhoWaitsInAnArea(t *testing.T) {
 	f.send("PATCH", "/v1/instances/1/accounts/cid", apiv1.AccountChange{State: new(apiv1.AccountStateBlocked)}).want(200)
 	area := into[apiv1.InstanceList](f.get("/v1/instances").want(200)).Instances[0].Areas["primary"]
 	if area.Waiting != 2 || area.Blocked != 3 || area.ShortSince == nil {
-		t.Errorf("%+v", area)
+		t.Errorf("area = %+v, want 2 waiting, 3 blocked and the start of the shortage", area)
 	}
 	first := into[apiv1.AccountList](f.get("/v1/instances/1/accounts?waiting_in=primary&limit=1").want(200)).Accounts
 	if len(first) != 1 || first[0].Name != "zoe" {

@@ -23,10 +23,10 @@ func TestChoiceStaysInScope(t *testing.T) {
 	} {
 		x := into[apiv1.Explanation](f.do(bearer(anyPool("/v1/checkouts/explain", ""), token)).want(200))
 		if !x.Granted || x.Pool != "lab" || len(x.Pools) != 1 {
-			t.Errorf("%+v", x)
+			t.Errorf("explanation = %+v, want granted, with lab as the only pool", x)
 		}
 		if got := lease(f.do(bearer(anyPool("/v1/checkouts", ""), token)).want(201)); got.Pool != "lab" {
-			t.Errorf("%+v", got)
+			t.Errorf("lease = %+v, want pool lab", got)
 		}
 	}
 	bob := f.issue("bob", roles.Client, roles.Scope{Pools: []string{"first"}, User: "bob@acme.example"})
@@ -45,7 +45,7 @@ func TestChoiceFindsNoPool(t *testing.T) {
 		} {
 			p := f.do(anyPool(path, more)).want(404).refused(apiv1.CodeNoPool)
 			if !strings.HasSuffix(p.Detail, want+" is not in any pool that you can use.") {
-				t.Errorf("%s: %s", more, p.Detail)
+				t.Errorf("detail for %s = %s, want that %s is in no usable pool", more, p.Detail, want)
 			}
 		}
 	}
@@ -64,7 +64,7 @@ func TestTrailKnowsTheChosenPool(t *testing.T) {
 	held := f.do(anyPool("/v1/checkouts", "")).want(201)
 	f.do(anyPool("/v1/checkouts", "")).want(409).refused(apiv1.CodePoolFull)
 	if x := ticket(f.do(anyPool("/v1/checkouts", `,"queue":true`)).want(202)); !x.AnyPool || x.Pool != "lab" {
-		t.Errorf("%+v", x)
+		t.Errorf("ticket = %+v, want one for any pool, waiting in lab", x)
 	}
 	f.returned(held).want(200)
 	var got []string

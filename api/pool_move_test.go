@@ -35,10 +35,10 @@ func TestMoveSeats(t *testing.T) {
 	pools := into[apiv1.PoolList](move("cad", one).want(200)).Pools
 	if len(pools) != 2 || pools[0].Definition.Products["cad"].Cap != 4 || pools[1].Definition.Size != 4 ||
 		pools[1].Definition.Products["team"].Cap != 3 {
-		t.Fatalf("%+v", pools)
+		t.Fatalf("pools = %+v, want two: one with cad capped at 4, one of size 4 with team capped at 3", pools)
 	}
 	rows := into[apiv1.AuditList](f.do(request{method: "GET", path: "/v1/audit?pool=tokens&kind=move_seats&outcome=ok"}).want(200)).Rows
 	if len(rows) != 1 || rows[0].Changes[0] != (apiv1.AuditChange{Field: "pools.tokens.products.cad.cap", Before: "0", After: "4"}) {
-		t.Errorf("%+v", rows)
+		t.Errorf("audit entries = %+v, want one that changes the cap of cad from 0 to 4", rows)
 	}
 }

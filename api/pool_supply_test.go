@@ -70,7 +70,7 @@ func TestSeatsOfSeveralPurchases(t *testing.T) {
 	supply := into[apiv1.Pool](f.get("/v1/pools/lab").want(200)).Supply
 	want := apiv1.PoolShrinking{Contract: "oct", Product: "sim", At: epoch.AddDate(0, 0, 30), From: 7, To: 4}
 	if supply.Now != 7 || *supply.Shrinks != want || supply.Contracts[1].Used["sim"] != 3 {
-		t.Errorf("%+v", supply)
+		t.Errorf("supply = %+v, want 7 now, 3 used of the second contract, and shrinking as %+v", supply, want)
 	}
 	f.send("PUT", "/v1/pools/lab",
 		apiv1.PoolDefinition{Name: "lab", Contract: "may", Size: 3, Products: map[string]apiv1.PoolProduct{"sim": {}}}).
@@ -88,7 +88,7 @@ func TestTicketHasItsUnits(t *testing.T) {
 	ask := request{method: "POST", path: "/v1/checkouts", body: `{"pool":"lab","product":"sim","user":"ann","client":"ws","queue":true}`}
 	f.do(ask).want(201)
 	if x := into[apiv1.CheckoutDone](f.do(ask).want(202)).Ticket; x.Units != 3 {
-		t.Errorf("%+v", x)
+		t.Errorf("ticket = %+v, want 3 units", x)
 	}
 }
 
@@ -126,7 +126,7 @@ func TestDryRunOfARevisionHasItsPromises(t *testing.T) {
 	})}
 	for _, path := range []string{"/v1/contracts?dry_run=true", "/v1/contracts"} {
 		if x := into[apiv1.Contract](f.send("POST", path, more).want(200)).Products["sim"]; x.Promised != 5 {
-			t.Errorf("%s: %+v", path, x)
+			t.Errorf("product from %s = %+v, want 5 promised", path, x)
 		}
 	}
 }

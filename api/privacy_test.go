@@ -36,7 +36,7 @@ func TestPseudonyms(t *testing.T) {
 	check(reader, "", false, 0)
 	text := string(f.getAs(reader, "/v1/reports/holders").want(200).body)
 	if strings.Contains(text, "ann") || !strings.Contains(text, `"client":"machine-`) {
-		t.Error(text)
+		t.Errorf("report = %v, want pseudonyms for ann and the host", text)
 	}
 	f.getAs(reader, "/v1/reports/holders?names=true").refused(apiv1.CodeForbidden)
 	f.send("PATCH", "/v1/settings", map[string]int{"pseudonym_days": 0, "request_ttl_seconds": base.MaxRequestTTL}).want(200)
@@ -57,14 +57,14 @@ func TestWhatADesktopSees(t *testing.T) {
 	f.do(bearer(request{method: "GET", path: "/v1/leases/1"}.with("Licet-Handle", "guessed"), desktop)).refused(apiv1.CodeForbidden)
 	f.getAs(f.token(`"name":"a","role":"client","pools":["design"],"user":"ann@acme.example"`).Token, "/v1/leases/1").want(200)
 	if x := into[apiv1.Ticket](f.getAs(desktop, "/v1/tickets/2").want(200)); x.User != "withheld" || x.Client != "withheld" {
-		t.Errorf("%+v", x)
+		t.Errorf("ticket = %+v, want user and client withheld", x)
 	}
 	// The node keeps this answer, and must not give it to the desktop.
 	if text := f.get("/v1/pools/listed").want(200).body; !bytes.Contains(text, []byte("quist")) {
-		t.Errorf("%s", text)
+		t.Errorf("operator's pool = %s, want it to name quist", text)
 	}
 	if text := f.getAs(desktop, "/v1/pools/listed").want(200).body; bytes.Contains(text, []byte("quist")) {
-		t.Errorf("%s", text)
+		t.Errorf("desktop's pool = %s, want no mention of quist", text)
 	}
 	f.send("POST", "/v1/checkouts",
 		apiv1.Checkout{Pool: "listed", Product: "cad", User: "quist@acme.example.", Client: "ws"}).
@@ -81,7 +81,7 @@ func TestWebhookAddressesAreSecret(t *testing.T) {
 			text = append(text, f.audit("?row=true&kind=put_webhook").Rows[0].Row...)
 		}
 		if bytes.Contains(text, []byte("hush")) || bytes.Count(text, []byte("chat.example")) < 4 {
-			t.Errorf("%q", text)
+			t.Errorf("responses = %q, want the webhook's host at least 4 times, and never its secret", text)
 		}
 	}
 }
@@ -114,7 +114,7 @@ func TestRefusalsOfSharesAndPeople(t *testing.T) {
 		{"POST", "/v1/people/forget", `{"name":"Ann@acme.example"}`, apiv1.CodePersonHasSeats},
 	} {
 		if a := f.do(request{method: x.method, path: x.path, body: x.body}); a.code() != x.want {
-			t.Errorf("%+v: %s", x, a.body)
+			t.Errorf("response to %+v = %s, want code %s", x, a.body, x.want)
 		}
 	}
 }
@@ -126,12 +126,12 @@ func TestPersonWithTwoNames(t *testing.T) {
 	for _, name := range []string{"z7", "zoe@acme.example"} {
 		file := string(f.send("POST", "/v1/people/search", apiv1.PersonName{Name: name}).want(200).body)
 		if !strings.Contains(file, `"name":"z7"`) || !strings.Contains(file, "create_account") || strings.Contains(file, "somebody else") {
-			t.Errorf("%s: %s", name, file)
+			t.Errorf("data of %s = %s, want z7 and create_account, and nothing of somebody else", name, file)
 		}
 	}
 	forgotten := into[apiv1.PersonForgotten](f.send("POST", "/v1/people/forget", apiv1.PersonName{Name: "zoe@acme.example"}).want(200))
 	if !slices.Equal(forgotten.OtherNames, []string{"z7"}) {
-		t.Errorf("%+v", forgotten)
+		t.Errorf("erasure = %+v, want z7 as the only other name", forgotten)
 	}
 }
 
@@ -152,7 +152,7 @@ func TestForgettingTellsWhereMachinesStay(t *testing.T) {
 	x := into[apiv1.PersonForgotten](f.send("POST", "/v1/people/forget", apiv1.PersonName{Name: "quist"}).want(200))
 	const want = "[{group quist-pc.acme.example lab} {pool quist-pc barred} {pool quist-pc limited} {pool quist-pc only} {pool quist-pc reserved}]"
 	if fmt.Sprint(x.KeptMachines) != want || len(x.AlsoErased) > 0 {
-		t.Errorf("%+v", x)
+		t.Errorf("erasure = %+v, want nothing else erased, and the kept hosts %s", x, want)
 	}
 	f.send("POST", "/v1/checkouts", apiv1.Checkout{Pool: "barred", Product: "cad", User: "next", Client: "quist-pc"}).
 		refused(apiv1.CodeUserBarred)

@@ -27,7 +27,7 @@ func TestProfilesAreOff(t *testing.T) {
 	for _, name := range []string{"profile", "heap", "allocs", "goroutine"} {
 		r := request{method: "GET", path: "/debug/pprof/" + name}
 		if p := f.do(r).want(404).refused(apiv1.CodeProfilingOff); !strings.Contains(p.Next, "http.profiling: true") {
-			t.Errorf("%s: %+v", name, p)
+			t.Errorf("problem for %s = %+v, want advice to set http.profiling", name, p)
 		}
 		r.anonymous = true
 		f.do(r).want(401).refused(apiv1.CodeUnauthorized)
@@ -41,7 +41,7 @@ func TestProfiles(t *testing.T) {
 		a := f.get("/debug/pprof/" + path).want(200)
 		r, err := gzip.NewReader(bytes.NewReader(a.body))
 		if err != nil {
-			t.Fatalf("%s: %v", path, err)
+			t.Fatalf("reading profile %s: %v, want gzip data", path, err)
 		}
 		text, err := io.ReadAll(r)
 		if err != nil || path == "goroutine" && !bytes.Contains(text, []byte("TestProfiles")) {
@@ -55,7 +55,7 @@ func TestProfiles(t *testing.T) {
 	} {
 		p := f.do(request{method: "GET", path: "/debug/pprof/" + path}.bad()).want(400).refused(apiv1.CodeBadRequest)
 		if !strings.Contains(p.Detail, word) {
-			t.Errorf("%s: %s", path, p.Detail)
+			t.Errorf("detail for %s = %s, want it to contain %q", path, p.Detail, word)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func TestProfilesAreBounded(t *testing.T) {
 	cpu := request{method: "GET", path: "/debug/pprof/profile?seconds=60"}
 	leave := api.FillWaiters(f.handler, api.DefaultMaxWaitsEach, func(int) (string, string) { return "operator", "198.51.100.1:1" })
 	if p := f.do(cpu).want(503).refused(apiv1.CodeOverloaded); !strings.Contains(p.Detail, "250 requests from operator") {
-		t.Errorf("%+v", p)
+		t.Errorf("problem = %+v, want it to mention 250 requests from operator", p)
 	}
 	f.get("/debug/pprof/heap").want(200)
 	leave()
@@ -97,7 +97,7 @@ func TestProfilesAreBounded(t *testing.T) {
 	for _, name := range []string{"profile", "heap"} {
 		a := f.get("/debug/pprof/" + name).want(503)
 		if p := a.refused(apiv1.CodeOverloaded); a.header.Get("Retry-After") == "" || !strings.Contains(p.Detail, "one at a time") {
-			t.Errorf("%s: %+v", name, p)
+			t.Errorf("problem for %s = %+v, want \"one at a time\" and a Retry-After header", name, p)
 		}
 	}
 	if n := api.Waiting(f.handler); n != 1 {

@@ -161,7 +161,7 @@ func TestChangedTicketsRenewalsAndConversionsAreRefused(t *testing.T) {
 		}
 		g.suffix = ""
 		if err := call(); err != nil {
-			t.Errorf("%s: %v", suffix, err)
+			t.Errorf("error of %s = %v, want none", suffix, err)
 		}
 	}
 	held, waits := g.lease(t, cadIn("one")), cadIn("one")
@@ -256,7 +256,7 @@ func TestBorrowCarriesItsGrant(t *testing.T) {
 		ask.Product, ask.Released = tt.product, tt.released
 		seat, err := v.Hold(t.Context(), ask, tt.token)
 		if !errors.Is(err, tt.err) || err == nil && seat.Values()["edition"] != tt.edition {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("error of %s = %v, want %v, or edition %q on success", name, err, tt.err, tt.edition)
 		}
 		if err == nil {
 			_ = seat.Close()
@@ -296,6 +296,6 @@ func TestBorrowTerms(t *testing.T) {
 	full, err := signed.VerifyUsage(page.FullDocument, []ed25519.PublicKey{public(clusterKey)})
 	got := page.Products["cad"]
 	if err != nil || got.EarlyReturns != 2 || got.ReturnedSeconds != 2*7*86400 || full.Products["cad"].EarlyReturns != 2 {
-		t.Errorf("%+v, %+v, %v", got, full, err)
+		t.Errorf("usage, signed report and error = %+v, %+v, %v, want 2 early returns of 7 days each", got, full, err)
 	}
 }

@@ -33,7 +33,7 @@ func TestAnswersAreProven(t *testing.T) {
 	proof := func(a *reply, request string) {
 		t.Helper()
 		if _, err := signed.VerifyProof(a.header.Get("Licet-Proof"), []ed25519.PublicKey{public(vendorKey)}, request, a.body); err != nil {
-			t.Errorf("%s: %v", a, err)
+			t.Errorf("verifying the proof of %s: %v, want a valid proof", a, err)
 		}
 	}
 	unproven := func(a *reply) {
@@ -48,7 +48,7 @@ func TestAnswersAreProven(t *testing.T) {
 		refused(apiv1.CodeContractElsewhere)
 	bound := into[apiv1.Contract](f.send("POST", "/v1/contracts", apiv1.ContractImport{Document: boundDoc(t, 2, clusterKey)}).want(200))
 	if bound.ClusterKey != signed.KeyID(public(clusterKey)) || bound.Unproven {
-		t.Errorf("%+v", bound)
+		t.Errorf("contract = %+v, want it bound to the cluster's key, and proven", bound)
 	}
 	f.send("POST", "/v1/contracts",
 		apiv1.ContractImport{Document: contractDoc(t, "acme", 3, map[string]uint64{"primary": 30}, sampleProducts)}).
@@ -77,7 +77,7 @@ func TestAnswersAreProven(t *testing.T) {
 		}(),
 	} {
 		if _, err := signed.VerifyProof(x.proof, []ed25519.PublicKey{public(vendorKey)}, "", []byte(x.document)); err != nil {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("verifying the proof of %s: %v, want a valid proof", what, err)
 		}
 	}
 }

@@ -34,7 +34,7 @@ func TestQueue(t *testing.T) {
 	f, held, two, three := newQueueFixture(t)
 	if two.Position != 1 || two.Ahead != 0 || three.Position != 2 || three.Ahead != 1 ||
 		two.State != apiv1.TicketStateWaiting || two.Handle == "" || two.Handle == three.Handle {
-		t.Errorf("%+v, %+v", two, three)
+		t.Errorf("tickets = %+v, %+v, want them waiting at positions 1 and 2, with different handles", two, three)
 	}
 	f.ticket(two.ID, "claim", two.Handle).want(409).refused(apiv1.CodeNotOffered)
 	for _, verb := range []string{"keep", "claim", "leave"} {
@@ -46,7 +46,7 @@ func TestQueue(t *testing.T) {
 	f.node.setNow(epoch.Add(90 * time.Second))
 	kept := into[apiv1.Ticket](f.ticket(two.ID, "keep", two.Handle).want(200))
 	if !kept.Ends.Equal(epoch.Add(190*time.Second)) || kept.Handle != "" {
-		t.Errorf("%+v", kept)
+		t.Errorf("kept ticket = %+v, want an end 190 s after the epoch, and no handle", kept)
 	}
 	f.node.setNow(epoch.Add(101 * time.Second))
 	f.node.expire(t)
@@ -60,7 +60,7 @@ func TestQueue(t *testing.T) {
 	if x := into[apiv1.Ticket](f.get(fmt.Sprint("/v1/tickets/", two.ID)).
 		want(200)); x.State != apiv1.TicketStateOffered || x.Position != 0 ||
 		!x.Ends.Equal(f.node.now.Add(30*time.Second)) {
-		t.Errorf("%+v", x)
+		t.Errorf("ticket = %+v, want an offer for 30 s at position 0", x)
 	}
 	// Nobody claims the offer, so it goes to the next ticket.
 	f.node.setNow(f.node.now.Add(30 * time.Second))
@@ -68,15 +68,15 @@ func TestQueue(t *testing.T) {
 	f.ticket(two.ID, "claim", two.Handle).want(410).refused(apiv1.CodeTicketGone)
 	// User three declines, and user four claims the seat.
 	if left := into[apiv1.TicketLeft](f.ticket(three.ID, "leave", three.Handle).want(200)); left != (apiv1.TicketLeft{Ticket: three.ID}) {
-		t.Errorf("%+v", left)
+		t.Errorf("leaving the queue = %+v, want ticket %d, not already gone", left, three.ID)
 	}
 	if left := into[apiv1.TicketLeft](f.ticket(three.ID, "leave", three.Handle).want(200)); !left.Already {
-		t.Errorf("%+v", left)
+		t.Errorf("leaving again = %+v, want Already", left)
 	}
 	a := f.ticket(four.ID, "claim", four.Handle).want(201)
 	x := lease(a)
 	if a.header.Get("Location") != fmt.Sprint("/v1/leases/", x.ID) || x.Handle != four.Handle || x.User != "four@acme.example" {
-		t.Errorf("%+v", x)
+		t.Errorf("claimed lease = %+v, want four@acme.example with the ticket's handle, and a Location header", x)
 	}
 	f.returned(a).want(200)
 }
@@ -136,18 +136,18 @@ func TestWaiting(t *testing.T) {
 	first, second := wait(two.ID), wait(three.ID)
 	f.returned(held).want(200)
 	if x := into[apiv1.Ticket](answer(first).want(200)); x.State != apiv1.TicketStateOffered {
-		t.Errorf("%+v", x)
+		t.Errorf("first ticket = %+v, want an offer", x)
 	}
 	moved := answer(second).want(200)
 	if x := into[apiv1.Ticket](moved); x.State != apiv1.TicketStateWaiting || x.Ahead != 0 {
-		t.Errorf("%+v", x)
+		t.Errorf("second ticket = %+v, want it waiting with nobody ahead", x)
 	}
 	if at := moved.header.Get("Licet-Index"); at != fmt.Sprint(f.node.view().Index()) {
 		t.Errorf("index %s", at)
 	}
 	// An existing offer is returned at once.
 	if x := into[apiv1.Ticket](f.get(fmt.Sprintf("/v1/tickets/%d?wait=30", two.ID)).want(200)); x.State != apiv1.TicketStateOffered {
-		t.Errorf("%+v", x)
+		t.Errorf("ticket = %+v, want an offer", x)
 	}
 	gone := wait(three.ID)
 	f.ticket(three.ID, "leave", three.Handle).want(200)
@@ -156,7 +156,7 @@ func TestWaiting(t *testing.T) {
 	four := ticket(f.take("one", "cad", "four", `,"queue":true`).want(202))
 	late := request{method: "GET", path: fmt.Sprintf("/v1/tickets/%d?wait=60", four.ID)}.with("Licet-Timeout-Ms", "50")
 	if x := into[apiv1.Ticket](f.do(late).want(200)); x.State != apiv1.TicketStateWaiting {
-		t.Errorf("%+v", x)
+		t.Errorf("ticket = %+v, want it still waiting", x)
 	}
 }
 
@@ -169,7 +169,7 @@ func TestTooManyWait(t *testing.T) {
 	a := f.get(fmt.Sprintf("/v1/tickets/%d?wait=30", two.ID)).want(503)
 	a.refused(apiv1.CodeOverloaded)
 	if a.header.Get("Retry-After") != "1" {
-		t.Errorf("%v", a.header)
+		t.Errorf("headers = %v, want Retry-After: 1", a.header)
 	}
 	leave()
 	f.do(request{method: "GET", path: fmt.Sprintf("/v1/tickets/%d?wait=1", two.ID)}.with("Licet-Timeout-Ms", "20")).want(200)
@@ -186,12 +186,12 @@ func TestProjects(t *testing.T) {
 	second := connect("bob", "bridge 1/2", "team").want(201)
 	x := lease(a)
 	if x.Count != 0 || x.Project != "bridge 1/2" {
-		t.Errorf("%+v", x)
+		t.Errorf("lease = %+v, want project \"bridge 1/2\" and a count of 0", x)
 	}
 	list := into[apiv1.ProjectList](f.get("/v1/pools/reven/projects").want(200))
 	if len(list.Projects) != 1 || list.Projects[0].Connections != 2 || list.Projects[0].Product != "team" ||
 		list.Projects[0].Project != "bridge 1/2" {
-		t.Errorf("%+v", list)
+		t.Errorf("projects = %+v, want only \"bridge 1/2\", as team with 2 connections", list)
 	}
 	convert := func(x apiv1.Lease, project, product string) *reply {
 		return f.send("POST", "/v1/pools/reven/projects/convert", apiv1.Conversion{
@@ -203,7 +203,7 @@ func TestProjects(t *testing.T) {
 	convert(x, "bridge 1/2", "cad").want(404).refused(apiv1.CodeProductNotInPool)
 	f.returned(second).want(200)
 	if p := into[apiv1.Project](convert(x, "bridge 1/2", "mono").want(200)); p.Product != "mono" || p.Connections != 1 {
-		t.Errorf("%+v", p)
+		t.Errorf("converted project = %+v, want mono with 1 connection", p)
 	}
 	// T5: conversion needs a free token of the other model.
 	other := connect("cid", "c", "team").want(201)
@@ -346,16 +346,16 @@ func TestAffected(t *testing.T) {
 	dry := into[apiv1.PoolChange](f.do(request{method: "PUT", path: "/v1/pools/one?dry_run=true", body: body}).want(200))
 	if fmt.Sprint(dry.Users, dry.UsersTotal, dry.LeasesTotal, dry.Tickets) != fmt.Sprint([]string{"one@acme.example"},
 		1, 1, []uint64{two.ID}) {
-		t.Errorf("%+v", dry)
+		t.Errorf("dry run = %+v, want it to affect one@acme.example, 1 lease and ticket %d", dry, two.ID)
 	}
 	real := into[apiv1.PoolChange](f.do(request{method: "PUT", path: "/v1/pools/one", body: body}).want(200))
 	if real.TicketsTotal != 1 || real.LeasesTotal != 0 {
-		t.Errorf("%+v", real)
+		t.Errorf("change = %+v, want it to affect 1 ticket and no lease", real)
 	}
 	f.do(request{method: "DELETE", path: "/v1/pools/one"}).want(409).refused(apiv1.CodePoolInUse)
 	gone := into[apiv1.PoolChange](f.do(request{method: "DELETE", path: "/v1/pools/one?force=true"}).want(200))
 	if !gone.Deleted || gone.LeasesTotal != 1 || fmt.Sprint(gone.Tickets) != fmt.Sprint([]uint64{three.ID}) {
-		t.Errorf("%+v", gone)
+		t.Errorf("deletion = %+v, want it to end 1 lease and ticket %d", gone, three.ID)
 	}
 	f.get("/v1/pools/one").want(404).refused(apiv1.CodePoolNotFound)
 }

@@ -45,7 +45,7 @@ func (f *fixture) rated(remote, bearer, method, path, body string) *httptest.Res
 func refusedAs(t *testing.T, w *httptest.ResponseRecorder, words ...string) int {
 	t.Helper()
 	if w.Code != http.StatusTooManyRequests || !strings.Contains(w.Body.String(), `"code":"rate_limited"`) {
-		t.Fatalf("%d %s", w.Code, w.Body)
+		t.Fatalf("response = %d %s, want 429 rate_limited", w.Code, w.Body)
 	}
 	for _, word := range words {
 		if !strings.Contains(w.Body.String(), word) {
@@ -84,7 +84,7 @@ func TestPrincipalsAreRated(t *testing.T) {
 	}
 	for i := range 3 {
 		if w := self(one, fmt.Sprintf("192.0.2.%d:1", i)); w.Code != 200 {
-			t.Fatalf("%d %s", w.Code, w.Body)
+			t.Fatalf("response within the limit = %d %s, want 200", w.Code, w.Body)
 		}
 	}
 	if after := refusedAs(t, self(one, "192.0.2.9:1"), "token-", "1 requests per second", "bursts of up to 3", "again in 1 s"); after != 1 {
@@ -99,7 +99,7 @@ func TestPrincipalsAreRated(t *testing.T) {
 		}
 	}
 	if !slices.Equal(f.meter.refused, []string{"rate_principal"}) {
-		t.Errorf("%v", f.meter.refused)
+		t.Errorf("counted limits = %v, want rate_principal once", f.meter.refused)
 	}
 	f.setRates(api.Rates{})
 	if w := self(one, "192.0.2.9:1"); w.Code != 200 {
@@ -116,7 +116,7 @@ func TestBulkIsRatedByItems(t *testing.T) {
 		return f.rated("192.0.2.1:1", bearer, "POST", "/v1/bulk", `{"items":[`+strings.Repeat(item+",", n-1)+item+`]}`)
 	}
 	if w := bulk(one, 8); w.Code != 200 {
-		t.Fatalf("%d %s", w.Code, w.Body)
+		t.Fatalf("bulk of 8 items = %d %s, want 200", w.Code, w.Body)
 	}
 	before := f.node.proposals
 	if after := refusedAs(t, bulk(one, 8)); after < 5 {
@@ -147,12 +147,12 @@ func TestAddressesAreRated(t *testing.T) {
 		refusedAs(t, ask(x.same, "/v1/status"), "1 requests per second")
 		for _, path := range []string{"/healthz", "/readyz"} {
 			if w := ask(x.same, path); w.Code != 200 {
-				t.Errorf("%s: %d", path, w.Code)
+				t.Errorf("status of %s = %d, want 200", path, w.Code)
 			}
 		}
 		for _, remote := range []string{x.other, "127.0.0.1:1", "127.0.0.1:1", "127.0.0.1:1", "[::1]:1", "[::1]:1", "[::1]:1"} {
 			if w := ask(remote, "/v1/status"); w.Code != 200 {
-				t.Errorf("%s: %d %s", remote, w.Code, w.Body)
+				t.Errorf("response for %s = %d %s, want 200", remote, w.Code, w.Body)
 			}
 		}
 		r := httptest.NewRequest("GET", "/v1/status", nil)
@@ -176,7 +176,7 @@ func TestGuessingIsSlow(t *testing.T) {
 	const there = "127.0.0.1:1"
 	for i := range 4 {
 		if w := guess(there, fmt.Sprint("guess", i)); w.Code != 401 {
-			t.Fatalf("%d %s", w.Code, w.Body)
+			t.Fatalf("response to a wrong token = %d %s, want 401", w.Code, w.Body)
 		}
 	}
 	reads := f.node.reads()
@@ -197,7 +197,7 @@ func TestGuessingIsSlow(t *testing.T) {
 		t.Errorf("from elsewhere: %d %s", w.Code, w.Body)
 	}
 	if !slices.Equal(f.meter.refused, slices.Repeat([]string{"rate_unknown"}, 4)) {
-		t.Errorf("%v", f.meter.refused)
+		t.Errorf("counted limits = %v, want rate_unknown 4 times", f.meter.refused)
 	}
 }
 
@@ -226,7 +226,8 @@ func TestWaitsOfOneAreBounded(t *testing.T) {
 		a := f.get(path).want(503)
 		a.refused(apiv1.CodeOverloaded)
 		if !strings.Contains(string(a.body), name) || !slices.Equal(f.meter.refused, []string{"waits"}) {
-			t.Errorf("%s: %s, %v", name, a, f.meter.refused)
+			t.Errorf("response and counted limits for %s = %s, %v, want that name in the body, and waits once",
+				name, a, f.meter.refused)
 		}
 		leave()
 		f.do(request{method: "GET", path: path}.with("Licet-Timeout-Ms", "20")).want(200)

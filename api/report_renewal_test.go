@@ -21,12 +21,12 @@ func TestReportsOfARenewal(t *testing.T) {
 	} {
 		text := string(f.getAs(reader, "/v1/reports/"+path).want(200).body)
 		if !strings.Contains(text, want) || strings.Contains(text, "ann") {
-			t.Errorf("%s: %s", path, text)
+			t.Errorf("report %s = %s, want %q and no mention of ann", path, text, want)
 		}
 	}
 	f.getAs(reader, "/v1/reports/seat-hours?by=user&names=true").refused(apiv1.CodeForbidden)
 	if text := string(f.get("/v1/reports/seat-hours?by=user&names=true").want(200).body); !strings.Contains(text, `"of":"ann`) {
-		t.Error(text)
+		t.Errorf("report = %v, want ann's real name", text)
 	}
 	for _, path := range []string{"verdict?pool=design", "week?zone=Paris", "usage?zone=UTC", "seat-hours?by=day"} {
 		f.get("/v1/reports/" + path).want(400)
@@ -48,7 +48,7 @@ func TestPrices(t *testing.T) {
 	} {
 		text := string(f.getAs(f.token(`"name":"r",`+who).Token, "/v1/reports/verdict").want(200).body)
 		if strings.Contains(text, `"price":4200.5`) != sees || !strings.Contains(text, `"product":"cad"`) {
-			t.Errorf("%s: %s", who, text)
+			t.Errorf("recommendation for %s = %s, want product cad, with price shown=%t", who, text, sees)
 		}
 	}
 	put("cad", `{"cents":0}`).want(200)
@@ -61,6 +61,6 @@ func TestPrices(t *testing.T) {
 	}).want(201)
 	put("cad", `{"cents":1}`).refused(apiv1.CodeProductAmbiguous)
 	if x := into[apiv1.Price](put("cad", `{"cents":1,"vendor":"own"}`).want(200)); x.Vendor != "own" {
-		t.Errorf("%+v", x)
+		t.Errorf("price = %+v, want vendor own", x)
 	}
 }

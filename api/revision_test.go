@@ -75,7 +75,7 @@ func TestEveryReplacementCanNameItsRevision(t *testing.T) {
 				t.Fatalf("the revision was %s, then %s, and %s after the refusal", read, now, after)
 			}
 			if a := f.do(basedOn(mine, now)); a.status >= 300 {
-				t.Errorf("%s: %s", a, a.body)
+				t.Errorf("response to %s = %s, want success with the current revision", a, a.body)
 			}
 		})
 	}
@@ -112,6 +112,6 @@ func TestRevisionOfWhatDoesNotExist(t *testing.T) {
 	f.do(request{method: "DELETE", path: "/v1/groups/lab"}).want(200)
 	deleted := f.do(basedOn(create, read)).want(412).refused(apiv1.CodeChangedMeanwhile)
 	if got := created.Facts["how"].String() + " " + deleted.Facts["how"].String(); got != "created deleted" {
-		t.Error(got)
+		t.Errorf("the facts 'how' = %v, want created deleted", got)
 	}
 }

@@ -234,7 +234,8 @@ func (f *fixture) checkAccess(sample request, token string, role roles.Role, op 
 	}
 	p := a.want(403).refused(apiv1.CodeForbidden)
 	if !strings.Contains(p.Detail, string(role)) || a.header.Get("WWW-Authenticate") != `Bearer realm="licet", error="insufficient_scope"` {
-		f.t.Errorf("%s, %s: %s; %v", op.OperationID, role, p.Detail, a.header)
+		f.t.Errorf("%s as %s: detail %q, headers %v, want the role named, and insufficient_scope",
+			op.OperationID, role, p.Detail, a.header)
 	}
 	// A token use may be recorded at any moment, even between these lines. Nothing else may change.
 	changed := f.node.view().Digest() != before
@@ -286,7 +287,7 @@ func TestEveryRouteWithoutARight(t *testing.T) {
 				t.Errorf("%s: something was done", name)
 			}
 			if name == "expired" && !strings.Contains(p.Detail, "2026-06-01T13:00:00Z") {
-				t.Errorf("%s: %s", name, p.Detail)
+				t.Errorf("detail for %s = %s, want the time of expiry", name, p.Detail)
 			}
 			for _, text := range []string{good, revoked.Token, expired, hex.EncodeToString(secret)} {
 				if bytes.Contains(a.body, []byte(text[len(text)-40:])) || strings.Contains(f.log.String(), text[len(text)-40:]) {

@@ -46,7 +46,7 @@ func TestScimSameIDIsSamePerson(t *testing.T) {
 		f.do(request{method: "POST", path: "/scim/v2/instances/2/extranet/Users", body: identified("zoe.berg", "2")}),
 	} {
 		if got := a.outcome(); got != "409 uniqueness" {
-			t.Errorf("%s: %s", a, got)
+			t.Errorf("outcome of %s = %s, want 409 uniqueness", a, got)
 		}
 	}
 	f.wantStates("ann@acme.example, bob, zoe.berg")

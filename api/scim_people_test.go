@@ -38,7 +38,7 @@ func TestScimLeavers(t *testing.T) {
 			f, _ := newAccountFixture(t)
 			got := f.scim("PATCH", "/Users/"+scimID("bob"), patched(operations)).outcome()
 			if !strings.HasPrefix(got, "200 ") || !strings.HasSuffix(got, " false") {
-				t.Errorf("%s: %s", operations, got)
+				t.Errorf("outcome of %s = %s, want 200 and an inactive user", operations, got)
 			}
 		}
 	}
@@ -51,7 +51,7 @@ func TestScimLeavers(t *testing.T) {
 	} {
 		f, _ := newAccountFixture(t)
 		if got := f.scim("PATCH", "/Users/"+scimID("bob"), body).outcome(); got != "200 bob false" {
-			t.Errorf("%s: %s", body, got)
+			t.Errorf("outcome of %s = %s, want \"200 bob false\"", body, got)
 		}
 	}
 	for _, user := range []string{
@@ -63,7 +63,7 @@ func TestScimLeavers(t *testing.T) {
 			method: "PUT", path: scimBase + "/Users/" + scimID("bob"), body: `{` + user + `,"active":false}`,
 		}.bad()).outcome()
 		if !strings.HasPrefix(got, "200 ") || !strings.HasSuffix(got, " false") {
-			t.Errorf("%s: %s", user, got)
+			t.Errorf("outcome for %s = %s, want 200 and an inactive user", user, got)
 		}
 	}
 }
@@ -74,7 +74,7 @@ func TestScimRenames(t *testing.T) {
 	f, _ := newAccountFixture(t)
 	bob := scimID("bob")
 	if got := f.scim("PUT", "/Users/"+bob, `{"userName":"rob","active":true}`).outcome(); got != "200 rob true" {
-		t.Fatal(got)
+		t.Fatalf("renaming = %v, want 200 rob true", got)
 	}
 	// Another bob is created at the same moment.
 	other := into[apiv1.ScimUser](f.scim("POST", "/Users", `{"userName":"bob"}`).want(201))
@@ -102,7 +102,7 @@ func TestScimRenames(t *testing.T) {
 	}
 	got := f.scim("PATCH", "/Users/"+bob, patched(`{"op":"replace","value":{"userName":"0f3brobert","active":false}}`)).outcome()
 	if got != "200 0f3brobert false" {
-		t.Error(got)
+		t.Errorf("renaming and deactivating = %v, want 200 0f3brobert false", got)
 	}
 	f.scim("DELETE", "/Users/"+bob, "").want(204)
 	f.scim("GET", "/Users/"+bob, "").want(404)
@@ -119,11 +119,11 @@ func TestScimFindsOlderSpellings(t *testing.T) {
 	})
 	list := into[apiv1.ScimUserList](f.scim("GET", "/Users?filter=userName+eq+%22J%C3%B6rg%22", "").want(200))
 	if len(list.Resources) != 1 {
-		t.Fatalf("%+v", list)
+		t.Fatalf("search = %+v, want 1 user", list)
 	}
 	got := f.scim("PUT", "/Users/"+list.Resources[0].ID, `{"userName":"j\u00f6rg","active":false}`).outcome()
 	if got != "200 j\u00f6rg false" {
-		t.Errorf("%+q", got)
+		t.Errorf("outcome = %+q, want 200 and the user inactive, with the name as sent", got)
 	}
 	f.scim("GET", "/Users/"+list.Resources[0].ID, "").want(200)
 }
@@ -139,12 +139,12 @@ func TestScimPassesOver(t *testing.T) {
 		`{"op":"Add","path":"phoneNumbers[type eq \"mobile\"].value","value":"1"}`,
 	} {
 		if got := f.scim("PATCH", "/Users/"+scimID("bob"), patched(body)).outcome(); got != "200 bob true" {
-			t.Errorf("%s: %s", body, got)
+			t.Errorf("outcome of %s = %s, want \"200 bob true\"", body, got)
 		}
 	}
 	got := f.scim("PUT", "/Users/"+scimID("bob"), `{"userName":"bob","active":null,"emails":null,"name":null,"displayName":null}`).outcome()
 	if got != "200 bob true" {
-		t.Error(got)
+		t.Errorf("PUT with nulls = %v, want 200 bob true", got)
 	}
 	// The base URL may have been entered with a trailing slash.
 	for _, path := range []string{"//Users", "/Users/"} {
@@ -152,12 +152,12 @@ func TestScimPassesOver(t *testing.T) {
 		r.Header.Set("Authorization", "Bearer "+token)
 		f.handler.ServeHTTP(w, r)
 		if w.Code != 200 {
-			t.Errorf("%s: %d", path, w.Code)
+			t.Errorf("status of %s = %d, want 200", path, w.Code)
 		}
 	}
 	groups := f.do(request{method: "POST", path: scimBase + "/Groups", body: `{"displayName":"Portal"}`}.bad()).want(405)
 	if x := into[apiv1.ScimError](groups); !strings.Contains(x.Detail, "licet doesn't provision groups") {
-		t.Error(x.Detail)
+		t.Errorf("detail = %v, want that licet doesn't provision groups", x.Detail)
 	}
 }
 
@@ -181,7 +181,7 @@ func TestScimProfiles(t *testing.T) {
 	u := into[apiv1.ScimUser](f.scim("POST", "/Users", fmt.Sprintf(oktaUser, "", "true")).want(201))
 	const eve = "00ujl29u0le5T6Aj10h7|Eve E|Eve E|eve@acme.example work true"
 	if said(u) != eve {
-		t.Error(said(u))
+		t.Errorf("profile = %v, want %v", said(u), eve)
 	}
 	long := strings.Repeat("x", 300)
 	for _, x := range [][2]string{
@@ -219,7 +219,7 @@ func TestScimProfiles(t *testing.T) {
 		}
 	}
 	if got := said(into[apiv1.ScimUser](f.scim("PUT", "/Users/"+u.ID, fmt.Sprintf(oktaUser, "", "false")).want(200))); got != eve {
-		t.Error(got)
+		t.Errorf("profile after deactivation = %v, want %v", got, eve)
 	}
 	for filter, want := range map[string]string{
 		`name.familyName+eq+"e"`: "200, 1: eve@acme.example false",
@@ -230,7 +230,7 @@ func TestScimProfiles(t *testing.T) {
 		`externalId+eq+"00UJL29u0le5T6Aj10h7"`:                   "200, 0",
 	} {
 		if got := f.scim("GET", "/Users?filter="+strings.ReplaceAll(filter, `"`, "%22"), "").outcome(); got != want {
-			t.Errorf("%s: %s", filter, got)
+			t.Errorf("outcome of filter %s = %s, want %s", filter, got, want)
 		}
 	}
 }
@@ -244,7 +244,7 @@ func TestScimProfilesStayWhereTheyAre(t *testing.T) {
 		patched(`{"op":"Replace","path":"name.familyName","value":"Secret"},{"op":"Replace","path":"active","value":false}`)).want(200)
 	for _, path := range []string{"/v1/instances/2/accounts", "/v1/instances/2/accounts/eve", "/v1/audit?limit=100", "/v1/notices"} {
 		if body := f.get(path).want(200).body; bytes.Contains(bytes.ToLower(body), []byte("secret")) {
-			t.Errorf("%s: %s", path, body)
+			t.Errorf("body of %s = %s, want nothing of the profile", path, body)
 		}
 	}
 	for _, w := range f.node.view().WritesAfter(0, 100) {

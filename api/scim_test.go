@@ -29,7 +29,7 @@ func (f *fixture) checkScimError(a *reply, p apiv1.Problem) {
 	if x.Status != strconv.Itoa(a.status) || !strings.HasPrefix(x.Detail, p.Detail) || !strings.HasSuffix(x.Detail, p.Next) ||
 		!slices.Equal(x.Schemas, []string{"urn:ietf:params:scim:api:messages:2.0:Error"}) ||
 		a.header.Get("Content-Type") != "application/scim+json" {
-		f.t.Fatalf("%s: %s", a, a.body)
+		f.t.Fatalf("response to %s = %s, want the problem in SCIM's error format and media type", a, a.body)
 	}
 }
 
@@ -150,7 +150,7 @@ func (f *fixture) states() string {
 	f.t.Helper()
 	accounts, refused := f.node.view().Accounts(2, "", 100)
 	if refused != nil {
-		f.t.Fatal(refused)
+		f.t.Fatalf("refusal to list accounts = %v, want none", refused)
 	}
 	var list []string
 	for _, a := range accounts {
@@ -178,7 +178,7 @@ func TestScimSeatsWhoWaits(t *testing.T) {
 	// Additional seats go to waiting accounts before new ones.
 	f.do(request{method: "PATCH", path: "/v1/instances/2", body: `{"allocation":{"primary":5,"extranet":2}}`}).want(200)
 	if got := f.scim("POST", "/Users", `{"userName":"tom"}`).outcome(); got != "201 tom true" {
-		t.Error(got)
+		t.Errorf("creating tom = %v, want 201 tom true", got)
 	}
 	if got, want := f.states(), "ann@acme.example, tom limit, ute, wim, xia, yan admin, zoe"; got != want {
 		t.Errorf("%s\nwant %s", got, want)
@@ -238,7 +238,8 @@ func TestScimRepeats(t *testing.T) {
 		first, second := f.do(r).want(201), f.do(r).want(201)
 		if string(first.body) != string(second.body) || second.header.Get("Licet-Repeated") != "true" ||
 			second.header.Get("Idempotency-Key") != "once-"+name {
-			t.Errorf("%s\n%s%v", first.body, second.body, second.header)
+			t.Errorf("responses = %s and %s with headers %v, want equal bodies, and a repeat of the same key",
+				first.body, second.body, second.header)
 		}
 		if name == "yan" {
 			// The account got no seat, and has been deleted since.
@@ -307,7 +308,7 @@ func TestScimFilters(t *testing.T) {
 	for _, filter := range []string{" ", `userName is "bob"`} {
 		got := f.do(request{method: "GET", path: scimBase + "/Users?filter=" + url.QueryEscape(filter)}.bad()).outcome()
 		if got != "400 invalidFilter" {
-			t.Errorf("%.60s: %s", filter, got)
+			t.Errorf("outcome of filter %.60s = %s, want 400 invalidFilter", filter, got)
 		}
 	}
 }
@@ -348,7 +349,7 @@ func TestScimPages(t *testing.T) {
 	}
 	for _, query := range []string{"startIndex=x", "count=1.5", "count=99999999999999999999"} {
 		if got := f.do(request{method: "GET", path: scimBase + "/Users?" + query}.bad()).outcome(); got != "400 invalidValue" {
-			t.Errorf("%s: %s", query, got)
+			t.Errorf("outcome of %s = %s, want 400 invalidValue", query, got)
 		}
 	}
 }
@@ -463,7 +464,7 @@ func TestScimIDs(t *testing.T) {
 	created := f.scim("POST", "/Users", `{"userName":"bob"}`).want(201)
 	u := into[apiv1.ScimUser](created)
 	if location := scimBase + "/Users/" + u.ID; u.ID == bob || created.header.Get("Location") != location || u.Meta.Location != location {
-		t.Errorf("%+v, %v", u, created.header)
+		t.Errorf("user and headers = %+v, %v, want a new id and the location %s", u, created.header, location)
 	}
 	for method, body := range map[string]string{
 		"GET": "", "PUT": `{"userName":"bob","active":false}`, "PATCH": active("false"), "DELETE": "",
@@ -471,7 +472,7 @@ func TestScimIDs(t *testing.T) {
 		f.scim(method, "/Users/"+bob, body).want(404).refused(apiv1.CodeAccountNotFound)
 	}
 	if got := f.scim("GET", "/Users/"+u.ID, "").outcome(); got != "200 bob true" {
-		t.Error(got)
+		t.Errorf("user by id = %v, want 200 bob true", got)
 	}
 }
 
@@ -485,7 +486,7 @@ func TestScimDiscovery(t *testing.T) {
 	config := into[struct{ Patch, Bulk, Filter, ChangePassword, Sort, Etag feature }](f.scim("GET", "/ServiceProviderConfig", "").want(200))
 	if !config.Patch.Supported || config.Filter != (feature{true, 1000}) || config.Bulk.Supported ||
 		config.ChangePassword.Supported || config.Sort.Supported || config.Etag.Supported {
-		t.Errorf("%+v", config)
+		t.Errorf("configuration = %+v, want only patch, and filters with up to 1000 results", config)
 	}
 	type resource struct {
 		ID, Endpoint, Schema string
@@ -495,12 +496,12 @@ func TestScimDiscovery(t *testing.T) {
 	types := into[list](f.scim("GET", "/ResourceTypes", "").want(200)).Resources
 	schemas := into[list](f.scim("GET", "/Schemas", "").want(200)).Resources
 	if len(types) != 1 || len(schemas) != 2 || types[0].Schema != schemas[0].ID {
-		t.Fatalf("%+v, %+v", types, schemas)
+		t.Fatalf("types and schemas = %+v, %+v, want 2 schemas, and 1 type that uses the first", types, schemas)
 	}
 	for _, path := range []string{"/ResourceTypes/user", "/Schemas/" + schemas[0].ID} {
 		x := into[resource](f.scim("GET", path, "").want(200))
 		if !strings.Contains(path, "user") && len(x.Attributes) != len(schemas[0].Attributes) || x.Schema+x.ID == "" {
-			t.Errorf("%s: %+v", path, x)
+			t.Errorf("resource at %s = %+v, want the same as in the list", path, x)
 		}
 	}
 	f.scim("GET", "/ResourceTypes/Group", "").want(404).refused(apiv1.CodeRouteNotFound)
@@ -514,7 +515,7 @@ func TestScimDiscovery(t *testing.T) {
 	}
 	// The schema doesn't list the attributes that every resource has.
 	if len(schemas[0].Attributes) != len(user)-len([]string{"schemas", "id", "externalId", "meta", schemas[1].ID}) {
-		t.Errorf("%v", user)
+		t.Errorf("user = %v, want the schema's %d attributes besides the common ones", user, len(schemas[0].Attributes))
 	}
 }
 

@@ -61,7 +61,7 @@ func TestPools(t *testing.T) {
 	x := into[apiv1.Pool](f.get("/v1/pools/lab").want(200))
 	if x.Ends == nil || !x.Ends.Equal(time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)) ||
 		x.Use.Products["cad"].Used != 0 || x.Use.Products["cad"].NoneFree != "inactive" {
-		t.Errorf("%+v", x)
+		t.Errorf("pool = %+v, want an end on 2026-12-01, and cad unused and inactive", x)
 	}
 	// Omitted fields return to their defaults.
 	put := func(name, body string) *reply {
@@ -94,7 +94,7 @@ func TestPools(t *testing.T) {
 	f.putContract("other", 1, map[string]uint64{"primary": 30}, sampleProducts)
 	moved := into[apiv1.PoolChange](put("lab", `{"name":"lab","contract":"other","size":4,"products":{"cad":{}}}`).want(200))
 	if moved.Pool.Definition.Contract != "other" {
-		t.Errorf("%+v", moved)
+		t.Errorf("changed pool = %+v, want contract other", moved)
 	}
 	f.putContract("later", 1, map[string]uint64{"primary": 1}, sampleProducts,
 		func(c *signed.Contract) { c.Start = epoch.AddDate(0, 0, 1) })
@@ -153,7 +153,7 @@ func TestPoolRevisions(t *testing.T) {
 	put(5, "*").want(200)
 	put(6).want(200)
 	if x := into[apiv1.PoolList](f.get("/v1/pools").want(200)).Pools[0]; x.Definition.Size != 6 || x.Revision <= revision {
-		t.Errorf("%+v", x)
+		t.Errorf("pool = %+v, want size 6 and a revision above %d", x, revision)
 	}
 	for _, bad := range []string{`"0"`, `W/"7"`, `7`, `"7", "8"`, `"x"`, ``, `"9007199254740993"`} {
 		a := f.do(request{method: "PUT", path: "/v1/pools/lab", body: samplePool}.with("If-Match", bad).bad())
@@ -213,7 +213,7 @@ func TestLeases(t *testing.T) {
 	x := lease(a)
 	if a.header.Get("Location") != fmt.Sprint("/v1/leases/", x.ID) || x.TTL != 100 || x.Handle == "" ||
 		!x.Ends.Equal(epoch.Add(100*time.Second)) {
-		t.Errorf("%+v", x)
+		t.Errorf("lease = %+v, want 100 s to live, a handle and a Location header", x)
 	}
 	at := fmt.Sprint("/v1/leases/", x.ID)
 	if read := f.get(at).want(200); strings.Contains(string(read.body), "handle") {
@@ -222,7 +222,7 @@ func TestLeases(t *testing.T) {
 	f.node.setNow(epoch.Add(50 * time.Second))
 	renewed := into[apiv1.Renewed](f.send("POST", at+"/renew", apiv1.Renewal{Handle: x.Handle}).want(200))
 	if renewed.Lease != x.ID || renewed.TTL != 100 || renewed.Renewals != 1 || !renewed.Ends.Equal(epoch.Add(150*time.Second)) {
-		t.Errorf("%+v", renewed)
+		t.Errorf("renewal = %+v, want the lease's first, for 100 s, ending 150 s after the epoch", renewed)
 	}
 	f.send("POST", at+"/renew", apiv1.Renewal{Handle: x.Handle, TTL: 5}).want(409).refused(apiv1.CodeTTLOutOfBounds)
 	f.send("POST", at+"/renew", apiv1.Renewal{Handle: "stolen"}).want(403).refused(apiv1.CodeNotHolder)
@@ -232,11 +232,11 @@ func TestLeases(t *testing.T) {
 	}
 	end := into[apiv1.LeaseEnded](f.send("POST", at+"/return", apiv1.Held{Handle: x.Handle}).want(200))
 	if end != (apiv1.LeaseEnded{Lease: x.ID}) {
-		t.Errorf("%+v", end)
+		t.Errorf("checkin = %+v, want lease %d ended just now", end, x.ID)
 	}
 	// K3: returning is idempotent. K2: an ended lease never revives.
 	if end := into[apiv1.LeaseEnded](f.send("POST", at+"/return", apiv1.Held{Handle: x.Handle}).want(200)); !end.Already {
-		t.Errorf("%+v", end)
+		t.Errorf("second checkin = %+v, want Already", end)
 	}
 	f.send("POST", at+"/renew", apiv1.Renewal{Handle: x.Handle}).want(410).refused(apiv1.CodeLeaseEnded)
 	f.get(at).want(410).refused(apiv1.CodeLeaseEnded)
@@ -256,7 +256,8 @@ func TestHandles(t *testing.T) {
 	first, second := lease(f.do(again).want(201)), lease(f.do(again).want(201))
 	other := lease(f.do(request{method: "POST", path: "/v1/checkouts", body: body}).want(201))
 	if first.Handle != second.Handle || first.ID != second.ID || other.Handle == first.Handle || len(first.Handle) < 22 {
-		t.Errorf("%+v, %+v, %+v", first, second, other)
+		t.Errorf("lease, retry and other lease = %+v, %+v, %+v, want a long handle that only the retry shares",
+			first, second, other)
 	}
 	if strings.Contains(f.log.String(), first.Handle) {
 		t.Error("the handle is in the log")
@@ -276,7 +277,8 @@ func TestBorrow(t *testing.T) {
 	b, err := signed.VerifyBorrow(x.Token, []ed25519.PublicKey{public(clusterKey)})
 	if err != nil || b.User != "zoe@acme.example" || b.Client != "ws-zoe" || b.Cluster != clusterID ||
 		b.Lease != x.ID || !b.Expiry.Equal(epoch.AddDate(0, 0, 3)) || !x.Borrow || x.TTL != 0 {
-		t.Errorf("%+v, %v; %+v", b, err, x)
+		t.Errorf("token, error and lease = %+v, %v; %+v, want zoe's borrow on ws-zoe for 3 days, from this cluster",
+			b, err, x)
 	}
 	at := fmt.Sprint("/v1/leases/", x.ID)
 	f.send("POST", at+"/renew", apiv1.Renewal{Handle: x.Handle}).want(409).refused(apiv1.CodeBorrowNotRenewable)
@@ -299,7 +301,7 @@ func TestBorrow(t *testing.T) {
 	f.send("POST", "/v1/borrows/return", apiv1.BorrowReturn{Token: unknown}).want(404).refused(apiv1.CodeLeaseNotFound)
 	f.send("POST", "/v1/borrows/return", apiv1.BorrowReturn{Token: x.Token}).want(200)
 	if end := into[apiv1.LeaseEnded](f.send("POST", "/v1/borrows/return", apiv1.BorrowReturn{Token: x.Token}).want(200)); !end.Already {
-		t.Errorf("%+v", end)
+		t.Errorf("returned borrow = %+v, want Already", end)
 	}
 }
 
@@ -322,10 +324,10 @@ func TestBorrowIsNotSigned(t *testing.T) {
 	f.do(many).want(504).refused(apiv1.CodeOutcomeUnknown)
 	f.node.signFail = nil
 	if x := lease(f.do(once).want(201)); x.Token == "" {
-		t.Errorf("%+v", x)
+		t.Errorf("retried borrow = %+v, want a token", x)
 	}
 	if r := into[apiv1.BulkDone](f.do(many).want(200)).Results[0]; r.Lease == nil || r.Lease.Token == "" || r.Lease.Handle == "" {
-		t.Errorf("%+v", r)
+		t.Errorf("retried bulk item = %+v, want a lease with a token and a handle", r)
 	}
 }
 
@@ -424,7 +426,7 @@ func TestExplain(t *testing.T) {
 		if c.Outcome == apiv1.ConditionOutcomeFails {
 			fails = append(fails, c.Name+"="+string(c.Code))
 			if c.Detail == "" || c.Next == "" || len(c.Facts) == 0 {
-				t.Errorf("%+v", c)
+				t.Errorf("failed condition = %+v, want a detail, advice and facts", c)
 			}
 		}
 	}
@@ -433,11 +435,11 @@ func TestExplain(t *testing.T) {
 	}
 	x = explain(`{"pool":"nope","product":"cad","user":"eve","client":"ws"}`)
 	if x.Conditions[0].Outcome != apiv1.ConditionOutcomeFails || x.Conditions[1].Outcome != apiv1.ConditionOutcomeNotChecked || x.Granted {
-		t.Errorf("%+v", x)
+		t.Errorf("explanation = %+v, want a denial by the first condition, and the second not checked", x)
 	}
 	x = explain(`{"pool":"tokens","product":"cad","user":"eve","client":"ws"}`)
 	if !x.Granted {
-		t.Errorf("%+v", x)
+		t.Errorf("explanation = %+v, want granted", x)
 	}
 	if f.node.view().Digest() != before {
 		t.Error("the state has changed")
@@ -461,15 +463,15 @@ func TestBulk(t *testing.T) {
 	case len(r) != 7:
 		t.Fatalf("%d results", len(r))
 	case r[0].Ticket == nil || r[0].Ticket.Handle == "" || r[0].Ticket.Ahead != 1:
-		t.Errorf("%+v", r[0])
+		t.Errorf("item 0 = %+v, want a ticket with a handle and 1 ahead", r[0])
 	case r[1].Problem == nil || r[1].Problem.Code != apiv1.CodeNotHolder || r[1].Problem.Status != 403:
-		t.Errorf("%+v", r[1])
+		t.Errorf("item 1 = %+v, want 403 not_holder", r[1])
 	case r[2].Renewed == nil || r[2].Renewed.TTL != 900, r[3].Returned == nil || r[3].Returned.Lease != x.ID:
-		t.Errorf("%+v, %+v", r[2], r[3])
+		t.Errorf("items 2 and 3 = %+v, %+v, want a renewal for 900 s and the checkin of lease %d", r[2], r[3], x.ID)
 	case r[4].Lease == nil || r[5].Lease == nil || r[4].Lease.Handle == "" || r[4].Lease.Handle == r[5].Lease.Handle:
-		t.Errorf("%+v, %+v", r[4], r[5])
+		t.Errorf("items 4 and 5 = %+v, %+v, want leases with different handles", r[4], r[5])
 	case r[6].Problem == nil || r[6].Problem.Code != apiv1.CodePoolNotFound || r[6].Problem.RequestID == "":
-		t.Errorf("%+v", r[6])
+		t.Errorf("item 6 = %+v, want pool_not_found with a request id", r[6])
 	}
 	f.send("POST", fmt.Sprintf("/v1/leases/%d/return", r[5].Lease.ID), apiv1.Held{Handle: r[5].Lease.Handle}).want(200)
 	once := all["bulk"].with("Idempotency-Key", "once")

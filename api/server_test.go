@@ -136,7 +136,8 @@ func TestServerSpeaksHTTP(t *testing.T) {
 		body, err := io.ReadAll(a.Body)
 		_ = a.Body.Close()
 		if err != nil || len(body) == 0 || a.ContentLength != int64(len(body)) || a.Header.Get("Licet-Node") != "lyon" {
-			t.Errorf("%s: %v %q %v", path, err, body, a.Header)
+			t.Errorf("error, body and headers of %s = %v %q %v, want a body of the declared length from lyon",
+				path, err, body, a.Header)
 		}
 	}
 }

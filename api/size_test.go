@@ -93,7 +93,7 @@ func TestSearchGoesOnByItself(t *testing.T) {
 	for _, after := range []*uint64{nil, new(uint64)} {
 		a, err := c.SearchAudit(t.Context(), client.AuditPage{After: after, Kind: "put_contract"})
 		if err != nil || seqs(a.Value) != "2 21003" {
-			t.Errorf("%+v, %v", a, err)
+			t.Errorf("search and error = %+v, %v, want entries 2 and 21003", a, err)
 		}
 	}
 }

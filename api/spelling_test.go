@@ -117,7 +117,7 @@ func TestDryRunOfARespelledList(t *testing.T) {
 	list, before := stagedAs("nightly", 1, &fsmpb.ListedAccount{Name: "jörg", Area: "PRIMARY"}), f.node.view().Index()
 	got := into[apiv1.Synced](f.send("POST", "/v1/instances/1/syncs/staged?dry_run=true", list).want(200))
 	if fmt.Sprint(got.Results) != "[unchanged]" {
-		t.Errorf("%+v", got)
+		t.Errorf("dry run = %+v, want one unchanged account", got)
 	}
 	f.send("POST", "/v1/instances/1/imports/staged?dry_run=true", list).refused(apiv1.CodeImportRefused)
 	if n := f.node.view().Index() - before; n != 0 {
@@ -256,7 +256,7 @@ func TestPoolsStoredAsTheyWereTyped(t *testing.T) {
 				for _, query := range []string{"?pool=" + pool + "&user=", "?user="} {
 					list := into[apiv1.LeaseList](f.get("/v1/leases" + query + url.QueryEscape(typed)).want(200)).Leases
 					if len(list) != 1 || list[0].ID != x.ID {
-						t.Errorf("%s%q: %+v", query, typed, list)
+						t.Errorf("leases for %s%q = %+v, want only lease %d", query, typed, list, x.ID)
 					}
 				}
 				f.do(request{method: "DELETE", path: fmt.Sprint("/v1/leases/", x.ID)}).want(200)
@@ -291,7 +291,8 @@ func TestOneMachineWaitsOnce(t *testing.T) {
 	other := ticket(ask("ann", "desk", `,"queue":true`).want(202))
 	if again.ID != first.ID || again.Handle == "" || again.Client != "anns-mbp.local" || other.ID != first.ID ||
 		other.Handle != "" || other.Client != "ANNS-MBP" {
-		t.Errorf("%+v\n%+v\n%+v", first, again, other)
+		t.Errorf("tickets = %+v, %+v, %+v, want one id, with the handle only for the first host's spellings",
+			first, again, other)
 	}
 }
 
@@ -306,7 +307,7 @@ func TestTokensOfOneUser(t *testing.T) {
 		body: `{"name":"app","role":"client","pools":["lab"],"user":"“Chloe` + "́" + `@acme.example”"}`,
 	}).want(201))
 	if made.User != "Chloé@acme.example" {
-		t.Errorf("%+v", made)
+		t.Errorf("token = %+v, want the user Chloé@acme.example", made)
 	}
 	f.do(request{
 		method: "POST", path: "/v1/tokens", body: `{"name":"app","role":"client","pools":["lab"],"user":"“”"}`,

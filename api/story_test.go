@@ -156,7 +156,7 @@ func TestIdempotency(t *testing.T) {
 	for _, quoted := range []string{`"01:a.b_c-D"`, `"01:a.b_c-D";v=1`} {
 		a := f.do(all["createInstance"].with("Idempotency-Key", quoted)).want(201)
 		if a.header.Get("Licet-Repeated") != "true" || a.header.Get("Idempotency-Key") != "01:a.b_c-D" {
-			t.Errorf("%s: %v", quoted, a.header)
+			t.Errorf("headers for key %s = %v, want a repeat of 01:a.b_c-D", quoted, a.header)
 		}
 	}
 	for _, broken := range []string{`"a`, `a"`, `"a"b`, `""`, `"a b"`} {
@@ -305,10 +305,10 @@ func TestPages(t *testing.T) {
 func TestFullLastPage(t *testing.T) {
 	f, _ := newSampleFixture(t)
 	if page := into[apiv1.ContractList](f.get("/v1/contracts?limit=1").want(200)); len(page.Contracts) != 1 || page.Next != "" {
-		t.Errorf("%+v", page)
+		t.Errorf("page = %+v, want 1 contract and no next page", page)
 	}
 	if page := into[apiv1.InstanceList](f.get("/v1/instances?limit=1").want(200)); len(page.Instances) != 1 || page.Next != 0 {
-		t.Errorf("%+v", page)
+		t.Errorf("page = %+v, want 1 instance and no next page", page)
 	}
 }
 
@@ -323,10 +323,10 @@ func TestOverAllocatedContract(t *testing.T) {
 		c.Products["cad"] != (apiv1.Product{
 			Model: apiv1.ModelTeam, Quantity: 5, Overdraft: 1, Promised: 8, Used: 2, Over: 3,
 		}) {
-		t.Errorf("%+v", c)
+		t.Errorf("contract = %+v, want it over-allocated, with cad 3 over and the areas %v", c, want)
 	}
 	if c.VendorKey != signed.KeyID(public(vendorKey)) || c.Document == "" {
-		t.Errorf("%+v", c)
+		t.Errorf("contract = %+v, want the vendor's key and the document", c)
 	}
 	read := f.get("/v1/contracts/acme").want(200)
 	if got := into[apiv1.Contract](read); fmt.Sprint(got) != fmt.Sprint(c) {
@@ -348,7 +348,8 @@ func TestKeysVerifyOffline(t *testing.T) {
 	k, err := signed.VerifyLicenseKey(key.Key, []ed25519.PublicKey{signing})
 	if err != nil || k.Serial != 1 || k.Cluster != keys.Cluster || k.Allocation["primary"] != 15 ||
 		keys.SigningKeys[0].ID != signed.KeyID(signing) {
-		t.Errorf("%+v, %v", k, err)
+		t.Errorf("license key and error = %+v, %v, want instance 1 of this cluster with 15 users, under the listed key",
+			k, err)
 	}
 	if _, err := signed.ParsePublicKey([]byte(keys.VendorKeys[0].Pem)); err != nil {
 		t.Error(err)
@@ -364,18 +365,19 @@ func TestClusterCalls(t *testing.T) {
 	f.do(samples["replaceMember"]).want(204)
 	r := into[apiv1.GossipKeyRotation](f.do(samples["rotateGossipKey"]).want(200))
 	if r.Key != "5f70bf18a086" || r.Generation != 3 || len(r.Reached) != 1 {
-		t.Errorf("%+v", r)
+		t.Errorf("rotation = %+v, want key 5f70bf18a086 of generation 3, on 1 member", r)
 	}
 	f.do(samples["createJoinToken"]).want(200)
 	f.do(request{method: "POST", path: "/v1/cluster/join-tokens", body: `{"node":"quimper"}`}).want(200)
 	f.do(samples["leaveCluster"]).want(204)
 	got := strings.Join(f.node.calls, ",")
 	if got != "transfer to  for operator,transfer to bordeaux for operator,transfer to  for operator,remove bordeaux for operator,replace bordeaux for operator,rotate for operator,join token of quimper for 1m0s,propose,join token of quimper for 1h0m0s,leave for operator" {
-		t.Error(got)
+		t.Errorf("calls to the node = %v, want the transfers, member changes, rotation, join tokens and leave in order",
+			got)
 	}
 	f.node.members.Members = nil
 	if a := f.get("/v1/cluster/members").want(200); !strings.Contains(string(a.body), `"members":[]`) {
-		t.Errorf("%s", a.body)
+		t.Errorf("response = %s, want an empty array of members", a.body)
 	}
 }
 

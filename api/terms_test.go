@@ -39,7 +39,8 @@ func TestContractsWithMoreTerms(t *testing.T) {
 		line := x.Products["cad"]
 		if x.TrialDays != 30 || !x.Ends.Equal(now.AddDate(0, 0, 30)) || line.Quantity != 5 || line.Extra == nil ||
 			len(*line.Extra) != 1 || line.UpdatesUntil == nil {
-			t.Errorf("%s: %+v", path, x)
+			t.Errorf("contract from %s = %+v, want a 30-day trial of 5 seats, with 1 extra and an end of updates",
+				path, x)
 		}
 	}
 	if revision := f.node.View().Rules(); revision != rules.OfTerms {
@@ -55,7 +56,7 @@ func TestContractsWithMoreTerms(t *testing.T) {
 		method: "POST", path: "/v1/requests", body: `{"contract":"trial","product":"cad","seats":1}`,
 	}).want(201))
 	if request.Product != "cad" || request.Area != "cad" {
-		t.Errorf("%+v", request)
+		t.Errorf("license request = %+v, want cad as product and area", request)
 	}
 }
 
@@ -139,7 +140,7 @@ func TestContractUsage(t *testing.T) {
 		return into[apiv1.ContractUsage](f.get("/v1/contracts/acme/usage?month=" + month).want(200))
 	}
 	if x := usage(); x.Products["cad"].Peak != 3 || x.SetBack != nil {
-		t.Errorf("%+v", x)
+		t.Errorf("usage = %+v, want a peak of 3 and no setback", x)
 	}
 	for range 2 {
 		f.do(request{
@@ -147,13 +148,13 @@ func TestContractUsage(t *testing.T) {
 		}.with("Licet-Seen", "5000"))
 	}
 	if back := f.node.View().Setback(); back == nil || back.Seen != 5000 {
-		t.Fatalf("%v", back)
+		t.Fatalf("setback = %v, want one with the seen index 5000", back)
 	}
 	f.node.setNow(f.node.now.Add(time.Minute))
 	x := usage()
 	u, err := signed.VerifyUsage(x.Document, []ed25519.PublicKey{public(clusterKey)})
 	if err != nil || u.Products["cad"].Peak != 4 || u.SetBack == nil || x.SetBack == nil {
-		t.Errorf("%+v, %+v, %v", x, u, err)
+		t.Errorf("usage, signed report and error = %+v, %+v, %v, want a peak of 4 and a setback", x, u, err)
 	}
 	// Released verifiers refuse fields that they don't know.
 	if u.DetailedFrom != nil || u.Areas != nil || u.Products["cad"].SeatSeconds != 0 {
@@ -161,7 +162,8 @@ func TestContractUsage(t *testing.T) {
 	}
 	full, err := signed.VerifyUsage(x.FullDocument, []ed25519.PublicKey{public(clusterKey)})
 	if err != nil || full.Products["cad"].SeatSeconds != 4*60 || x.Products["cad"].SeatSeconds != 4*60 || len(full.Areas) != len(x.Areas) {
-		t.Errorf("%+v, %+v, %v", x, full, err)
+		t.Errorf("usage, full report and error = %+v, %+v, %v, want 240 seat seconds and as many areas in both",
+			x, full, err)
 	}
 	f.get("/v1/contracts/acme/usage?month=2001-01").
 		bad400(t, "month: no usage was recorded in this month; the cluster has recorded usage since ")

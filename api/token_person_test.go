@@ -33,7 +33,7 @@ func TestRoleForACompanyAccount(t *testing.T) {
 	as(ann, leases).want(403)
 	give(`"role":"vendor"`).want(400)
 	if made := into[apiv1.Token](give(helpDesk).want(201)); made.Token != "" || made.Person != "zoë@acme.example" {
-		t.Errorf("%+v", made)
+		t.Errorf("token = %+v, want one for zoë@acme.example without a secret", made)
 	}
 	give(`"role":"operator"`).want(409).refused(apiv1.CodePersonHasRole)
 	as(ann, leases).want(200)
@@ -53,7 +53,7 @@ func TestRoleForACompanyAccount(t *testing.T) {
 	as(ann, leases).want(403)
 	list := into[apiv1.TokenList](f.get("/v1/tokens?revoked=true")).Tokens
 	if len(list) != 2 || list[0].Person != list[1].Person || list[0].Person == "zoë@acme.example" {
-		t.Errorf("%+v", list)
+		t.Errorf("revoked tokens = %+v, want 2 with the same replacement for the erased name", list)
 	}
 
 	give(`"role":"auditor","expires":"` + f.node.now.Add(time.Hour).Format(time.RFC3339) + `"`).want(201)

@@ -47,7 +47,8 @@ func TestTokensForManyPools(t *testing.T) {
 	// Released programs read each of these pools by its name.
 	who := into[apiv1.Principal](f.do(request{method: "GET", path: "/v1/tokens/self", usual: lab.Token}).want(200))
 	if fmt.Sprint(who.Pools, who.Token.Pools) != "[phones rigs] [own:*]" {
-		t.Errorf("%v, %v", who.Pools, who.Token.Pools)
+		t.Errorf("pools of the principal and the token = %v, %v, want [phones rigs], [own:*]",
+			who.Pools, who.Token.Pools)
 	}
 
 	path := fmt.Sprint("/v1/tokens/", bought.ID)

@@ -27,7 +27,7 @@ func TestTokenIsShownOnce(t *testing.T) {
 	dry := create
 	dry.path += "?dry_run=true"
 	if x := into[apiv1.Token](f.do(dry).want(200)); x.Token != "" || x.ID != 2 {
-		t.Errorf("%+v", x)
+		t.Errorf("dry run = %+v, want id 2 and no secret", x)
 	}
 	made := into[apiv1.Token](f.do(create).want(201))
 	again := into[apiv1.Token](f.do(create).want(201))
@@ -36,7 +36,7 @@ func TestTokenIsShownOnce(t *testing.T) {
 	}
 	for _, path := range []string{"/v1/tokens", "/v1/tokens/2", "/v1/audit", "/v1/tokens/self"} {
 		if a := f.get(path).want(200); strings.Contains(string(a.body), made.Token[10:40]) || strings.Contains(string(a.body), `"hash"`) {
-			t.Errorf("%s: %s", path, a.body)
+			t.Errorf("body of %s = %s, want neither the secret nor its hash", path, a.body)
 		}
 	}
 	if strings.Contains(f.log.String(), made.Token[10:40]) {
@@ -48,7 +48,7 @@ func TestBootstrapOnce(t *testing.T) {
 	f := newFixture(t)
 	first := into[apiv1.Token](f.do(request{method: "POST", path: "/v1/tokens/bootstrap", body: "{}"}).want(201))
 	if first.Name != "bootstrap" || first.Role != "operator" || first.Expires != nil {
-		t.Errorf("%+v", first)
+		t.Errorf("first token = %+v, want an operator named bootstrap, without expiry", first)
 	}
 	f.do(request{method: "POST", path: "/v1/tokens/bootstrap", body: "{}"}).refused(apiv1.CodeAlreadyBootstrapped)
 	f.do(bearer(request{method: "DELETE", path: "/v1/tokens/1"}, first.Token)).refused(apiv1.CodeLastOperatorToken)
@@ -147,7 +147,7 @@ func TestTokenUses(t *testing.T) {
 		t.Errorf("%d uses were noted instead of two", n)
 	}
 	if x := into[apiv1.Token](f.get(fmt.Sprint("/v1/tokens/", made.ID))); x.Used == nil || !x.Used.Equal(f.node.now) {
-		t.Errorf("%+v", x)
+		t.Errorf("token = %+v, want it last used at %s", x, f.node.now)
 	}
 }
 
@@ -173,11 +173,11 @@ func TestListsOfASite(t *testing.T) {
 		}
 	}
 	if got := strings.Join(names, " "); got != "n0@lyon n2@lyon n4@lyon n6@lyon" {
-		t.Error(got)
+		t.Errorf("listed names = %v, want n0@lyon n2@lyon n4@lyon n6@lyon", got)
 	}
 	page := into[apiv1.PoolList](f.do(bearer(request{method: "GET", path: "/v1/pools?limit=1"}, site)).want(200))
 	if len(page.Pools) != 1 || page.Next != "design" {
-		t.Errorf("%+v", page)
+		t.Errorf("page = %+v, want 1 pool and next \"design\"", page)
 	}
 	for token, want := range map[string]int{site: 3, f.token(`"name":"n","role":"site-operator","site":"nantes"`).Token: 0} {
 		got := into[apiv1.LeaseList](f.do(bearer(request{method: "GET", path: "/v1/leases"}, token)).want(200)).Leases
@@ -190,7 +190,7 @@ func TestListsOfASite(t *testing.T) {
 	f.do(bearer(request{method: "GET", path: "/v1/instances/2"}, site)).refused(apiv1.CodeForbidden)
 	x := into[apiv1.Instance](f.do(request{method: "PATCH", path: "/v1/instances/2", body: `{"site":""}`}).want(200))
 	if x.Site != "" || x.KeyRevision != 1 {
-		t.Errorf("%+v", x)
+		t.Errorf("instance = %+v, want no site and key revision 1", x)
 	}
 }
 
@@ -256,7 +256,7 @@ func TestIssuedTokens(t *testing.T) {
 	if p.Kind != "oidc" || p.Issuer != "https://id.example/realms/acme" || p.Subject != "ann" || p.Role != "client" ||
 		p.User != "ann@acme.example" ||
 		!strings.HasPrefix(p.Actor, "oidc-ann-") || p.Token != nil {
-		t.Errorf("%+v", p)
+		t.Errorf("principal = %+v, want the OIDC client ann@acme.example of the acme realm, without an API token", p)
 	}
 	f.do(bearer(request{method: "GET", path: "/v1/status"}, ann)).want(200)
 	for token, want := range map[string]struct {
@@ -272,11 +272,11 @@ func TestIssuedTokens(t *testing.T) {
 		a := f.do(bearer(self, token).bad())
 		a.refused(want.code)
 		if got := a.header.Get("WWW-Authenticate"); got != want.challenge {
-			t.Errorf("%s: %q", token, got)
+			t.Errorf("challenge for %s = %q, want %q", token, got, want.challenge)
 		}
 	}
 	if a := f.do(bearer(self, "down.x.x").bad()); a.header.Get("Retry-After") != "1" {
-		t.Errorf("%v", a.header)
+		t.Errorf("headers = %v, want Retry-After: 1", a.header)
 	}
 	f.do(self).want(200)
 	// The audit row names the caller as a valid actor name. The token itself appears nowhere.
@@ -285,7 +285,7 @@ func TestIssuedTokens(t *testing.T) {
 	actor := f.issued[op].Actor()
 	rows := into[apiv1.AuditList](f.do(request{method: "GET", path: "/v1/audit?actor=" + actor}).want(200))
 	if len(rows.Rows) != 1 || rows.Rows[0].Actor != actor || !strings.HasPrefix(actor, "oidc-Operator_") || len(actor) > 64 {
-		t.Errorf("%q: %+v", actor, rows)
+		t.Errorf("entries of %q = %+v, want one, by an actor oidc-Operator_... of at most 64 bytes", actor, rows)
 	}
 	if strings.Contains(f.log.String(), ann[10:]) || strings.Contains(f.log.String(), "signature_") {
 		t.Error("the log has a token")

@@ -64,7 +64,7 @@ func TestSpanOfAPath(t *testing.T) {
 		f.do(request{method: "GET", path: path}.bad())
 		x := theSpan(t, spans)
 		if !slices.Contains(x.Attributes, attribute.String("url.path", want)) || strings.Contains(fmt.Sprint(x.Attributes), "private") {
-			t.Errorf("%s: %v", path, x.Attributes)
+			t.Errorf("span attributes of %s = %v, want url.path %s and nothing private", path, x.Attributes, want)
 		}
 	}
 }

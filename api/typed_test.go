@@ -14,7 +14,7 @@ func TestPastedNotes(t *testing.T) {
 	} {
 		got := f.do(request{method: "POST", path: path, body: `{` + fields + `,"note":"cost\u00a0cen\u00adtre"}`}).want(201)
 		if !strings.Contains(string(got.body), `"note":"cost centre"`) {
-			t.Errorf("%s", got.body)
+			t.Errorf("response = %s, want the note \"cost centre\" in plain characters", got.body)
 		}
 	}
 }
@@ -27,7 +27,7 @@ func TestNeverIsNoEnd(t *testing.T) {
 		"/v1/tokens": `{"name":"lasting","role":"auditor","expires":"` + never + `"}`,
 	} {
 		if got := f.do(request{method: "POST", path: path, body: body}).want(201); strings.Contains(string(got.body), never) {
-			t.Errorf("%s", got.body)
+			t.Errorf("response = %s, want no mention of %s", got.body, never)
 		}
 	}
 	f.get("/v1/reports/denials?to=" + never).want(200)

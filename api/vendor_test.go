@@ -80,27 +80,27 @@ func TestAmbiguousContract(t *testing.T) {
 			continue
 		}
 		if p := f.do(all[op.OperationID]).refused(apiv1.CodeContractAmbiguous); !strings.Contains(p.Next, "first:acme, north:acme") {
-			t.Errorf("%s: %s", op.OperationID, p.Next)
+			t.Errorf("advice of %s = %s, want it to list first:acme, north:acme", op.OperationID, p.Next)
 		}
 	}
 	list := into[apiv1.ContractList](f.get("/v1/contracts").want(200)).Contracts
 	if len(list) != 2 {
-		t.Fatalf("%+v", list)
+		t.Fatalf("contracts = %+v, want 2", list)
 	}
 	for i, most := range []uint64{30, 7} {
 		x := into[apiv1.Contract](f.get("/v1/contracts/" + list[i].ID).want(200))
 		if x.Areas["primary"].Max != most || x.ID != x.Vendor+":acme" {
-			t.Errorf("%+v", x)
+			t.Errorf("contract = %+v, want %d users and an id that includes the vendor", x, most)
 		}
 	}
 	if x := into[apiv1.Pool](f.get("/v1/pools/design").want(200)); x.Definition.Contract != "first:acme" {
-		t.Errorf("%+v", x)
+		t.Errorf("pool = %+v, want contract first:acme", x)
 	}
 	// A pool's file names its contract as it did before the other vendor came.
 	f.do(samples["replacePool"]).want(200)
 	f.do(f.northContract("only")).want(200)
 	if x := into[apiv1.Instance](f.create("only", "oslo", 1).want(201)); x.Contract != "north:only" {
-		t.Errorf("%+v", x)
+		t.Errorf("instance = %+v, want contract north:only", x)
 	}
 }
 
@@ -158,14 +158,14 @@ func TestDocumentsOfAnAdmittedVendor(t *testing.T) {
 	for document, proof := range map[string]string{key.Key: key.Proof, permit.Document: permit.Proof, usage.Document: usage.Proof} {
 		from, err := signed.VerifyProof(proof, []ed25519.PublicKey{public(northKey)}, "", []byte(document))
 		if err != nil || from.Contract != "acme" {
-			t.Errorf("%.20s: %+v, %v", document, from, err)
+			t.Errorf("origin and error of %.20s = %+v, %v, want a proof for contract acme", document, from, err)
 		}
 	}
 	// An application names its contract as its license key does.
 	asked := request{method: "POST", path: "/v1/requests", body: `{"contract":"acme","area":"primary","seats":5}`}
 	id := into[apiv1.LicenseRequest](f.do(bearer(asked, key.Key)).want(201)).ID
 	if r := into[apiv1.LicenseRequest](f.get(fmt.Sprint("/v1/requests/", id)).want(200)); r.Contract != "north:acme" {
-		t.Errorf("%+v", r)
+		t.Errorf("license request = %+v, want contract north:acme", r)
 	}
 }
 
@@ -225,6 +225,6 @@ func TestContractNamesStayShort(t *testing.T) {
 	f.do(request{method: "GET", path: "/v1/contracts/north:a" + id}.bad()).refused(apiv1.CodeBadRequest)
 	f.send("PATCH", "/v1/vendors/first", apiv1.VendorRenaming{Name: id + "aa"}).want(200)
 	if x := into[apiv1.Pool](f.get("/v1/pools/design").want(200)); x.Definition.Contract != "first:acme" {
-		t.Errorf("%+v", x)
+		t.Errorf("pool = %+v, want contract first:acme", x)
 	}
 }

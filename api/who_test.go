@@ -33,7 +33,7 @@ func TestAddressOf(t *testing.T) {
 	} {
 		r := &http.Request{RemoteAddr: x.remote, Header: http.Header{"X-Forwarded-For": x.header}}
 		if got := api.AddressOf(r, proxies); got != x.want {
-			t.Errorf("%v: %q", x, got)
+			t.Errorf("address for %v = %q, want %q", x, got, x.want)
 		}
 	}
 }
@@ -57,7 +57,7 @@ func TestGroups(t *testing.T) {
 	f.pool(`{"name":"p","contract":"acme","size":1,"products":{"cad":{}},"restriction":{"include_groups":["staff"]}}`)
 	g := into[apiv1.Group](f.get("/v1/groups/staff").want(200))
 	if got := fmt.Sprint(g.Pools, *g.Members); got != "[p] {[ws-1] [10.0.0.0/8] [zoë@acme.example]}" {
-		t.Error(got)
+		t.Errorf("group's pools and members = %v, want [p] {[ws-1] [10.0.0.0/8] [zoë@acme.example]}", got)
 	}
 	f.do(request{method: "DELETE", path: "/v1/groups/staff"}).refused(apiv1.CodeGroupInUse)
 	explain := func(query string) bool {

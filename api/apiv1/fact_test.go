@@ -17,7 +17,8 @@ func TestFact(t *testing.T) {
 			t.Errorf("%s: written %s, %v", text, again, err)
 		}
 		if n, ok := f.Int(); ok == (text[0] == '"') || ok && f.String() != text || !ok && n != 0 {
-			t.Errorf("%s: %d %t %q", text, n, ok, f)
+			t.Errorf("Int and String of %s = %d %t %q, want the same number, or 0 and false for a string",
+				text, n, ok, f)
 		}
 	}
 	for _, text := range []string{`1.5`, `null`, `true`, `{}`, `99999999999999999999`} {

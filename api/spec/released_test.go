@@ -87,7 +87,7 @@ func TestReleasedPoolSettings(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, problem := range incompatibilities(settings, string(file)) {
-			t.Errorf("%s: %s", path, problem)
+			t.Errorf("incompatible with %s: %s, want released settings unchanged", path, problem)
 		}
 	}
 }

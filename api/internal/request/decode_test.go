@@ -97,7 +97,7 @@ func TestFuzzCorpusIsThere(t *testing.T) {
 	}
 	for _, file := range files {
 		if info, err := os.Stat(file); err != nil || info.Size() > 4096 {
-			t.Errorf("%s: %v", file, err)
+			t.Errorf("corpus file %s: error %v, want a readable file of at most 4096 bytes", file, err)
 		}
 	}
 }
