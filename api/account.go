@@ -20,6 +20,8 @@ import (
 
 // This file serves named users, which the code calls accounts. Each belongs to one area of an instance.
 
+// listAccounts handles GET /v1/instances/{serial}/accounts. It lists the named users of an instance, sorted by
+// name (rule A1).
 func (s *service) listAccounts(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	after := c.query.Text("after", accounts.CheckAccountName)
@@ -35,7 +37,8 @@ func (s *service) listAccounts(c *call) (*response, error) {
 		return nil, err
 	}
 	if area != "" {
-		return s.listWaiting(v, serial, area, limit, func(x *accounts.Account) bool { return matches(x.Name) && days == 0 })
+		wanted := func(x *accounts.Account) bool { return matches(x.Name) && days == 0 }
+		return s.listWaiting(v, serial, area, limit, wanted)
 	}
 	var refusal *fsmpb.Refusal
 	now := s.Node.Wall().UnixMilli()
@@ -73,6 +76,7 @@ func (s *service) listWaiting(
 	return okResponse(page), nil
 }
 
+// getAccount handles GET /v1/instances/{serial}/accounts/{account}. It returns a named user.
 func (s *service) getAccount(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("account")
@@ -89,11 +93,12 @@ func (s *service) getAccount(c *call) (*response, error) {
 	return c.responseWithETag(out.Revision, out), nil
 }
 
+// createAccount handles POST /v1/instances/{serial}/accounts. It creates a named user.
 func (s *service) createAccount(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	command := &fsmpb.CreateAccount{
 		Serial: serial,
-		Name:   c.form.Text("name", request.Normalised(accounts.CheckAccountName)),
+		Name:   c.form.Text("name", checkAccountName),
 		Area:   c.form.Text("area", signed.CheckName),
 	}
 	if c.form.Has("state") {
@@ -106,7 +111,8 @@ func (s *service) createAccount(c *call) (*response, error) {
 	if err != nil || c.dryRun {
 		return okResponse(changed), err
 	}
-	c.header.Set("Location", "/v1/instances/"+strconv.FormatUint(serial, 10)+"/accounts/"+url.PathEscape(changed.Account.Name))
+	instancePath := "/v1/instances/" + strconv.FormatUint(serial, 10)
+	c.header.Set("Location", instancePath+"/accounts/"+url.PathEscape(changed.Account.Name))
 	return &response{http.StatusCreated, changed}, nil
 }
 
@@ -138,7 +144,7 @@ func (s *service) changeAccount(c *call) (*response, error) {
 		body.Kind = &fsmpb.Body_RenameAccount{RenameAccount: &fsmpb.RenameAccount{
 			Serial:  serial,
 			Name:    name,
-			NewName: c.form.Text("name", request.Normalised(accounts.CheckAccountName)),
+			NewName: c.form.Text("name", checkAccountName),
 			Merge:   c.form.Bool("merge"),
 			KeepId:  true,
 		}}
@@ -160,6 +166,8 @@ func (s *service) changeAccount(c *call) (*response, error) {
 	return okResponse(changed), err
 }
 
+// deleteAccount handles DELETE /v1/instances/{serial}/accounts/{account}. It deletes a named user permanently
+// (rule A4).
 func (s *service) deleteAccount(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("account")
@@ -178,7 +186,11 @@ func (s *service) runAccountCommand(c *call, body *fsmpb.Body) (apiv1.AccountCha
 	return apiv1.AccountChanged{
 		Account: s.accountOf(accounts.AccountFromProto(result.GetAccount())),
 		Deleted: result.GetDeleted(),
-		Totals:  apiv1.AreaTotals{Maximum: result.GetAllocation(), Active: result.GetActive(), Blocked: result.GetBlocked()},
+		Totals: apiv1.AreaTotals{
+			Maximum: result.GetAllocation(),
+			Active:  result.GetActive(),
+			Blocked: result.GetBlocked(),
+		},
 	}, nil
 }
 
@@ -220,6 +232,8 @@ func (s *service) accountOf(account *accounts.Account) apiv1.Account {
 	return out
 }
 
+// getInstanceTotals handles GET /v1/instances/{serial}/totals. It returns the maximum, active and blocked named
+// users in each area of an instance (rule A5).
 func (s *service) getInstanceTotals(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	v, err := s.readView(c)
@@ -230,6 +244,8 @@ func (s *service) getInstanceTotals(c *call) (*response, error) {
 	return totalsResponse(list, refusal)
 }
 
+// getContractTotals handles GET /v1/contracts/{id}/totals. It returns the maximum, active and blocked named users
+// in each area, across all instances of a contract (rule A5).
 func (s *service) getContractTotals(c *call) (*response, error) {
 	id := c.PathValue("id")
 	v, err := s.readView(c)

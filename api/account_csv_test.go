@@ -32,7 +32,8 @@ func FuzzReadAccounts(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		list, _, err := readAccounts(text, accountlist.Options{})
 		if err != nil {
-			if p := problems.From(err); list != nil || p.Code != apiv1.CodeBadRequest || p.Detail == "" || len(p.Rows) > maxRejectedRows {
+			p := problems.From(err)
+			if list != nil || p.Code != apiv1.CodeBadRequest || p.Detail == "" || len(p.Rows) > maxRejectedRows {
 				t.Fatalf("%d accounts, problem %s with %d rows: %s", len(list), p.Code, len(p.Rows), p.Detail)
 			}
 			return

@@ -23,6 +23,7 @@ import (
 // This file imports and synchronises lists of named users (accounts). A list that is too long for one request is
 // first uploaded in parts, which is called staging.
 
+// importAccounts handles POST /v1/instances/{serial}/imports. It imports named users from a CSV file.
 func (s *service) importAccounts(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	options, err := s.readListOptions(c, serial)
@@ -36,6 +37,7 @@ func (s *service) importAccounts(c *call) (*response, error) {
 	return s.runImport(c, &fsmpb.ImportAccounts{Serial: serial, Accounts: list}, parsed)
 }
 
+// importStaged handles POST /v1/instances/{serial}/imports/staged. It imports named users from a staged list.
 func (s *service) importStaged(c *call) (*response, error) {
 	serial, staged, err := readStagedList(c)
 	if err != nil {
@@ -56,6 +58,8 @@ func (s *service) runImport(c *call, command *fsmpb.ImportAccounts, out apiv1.Im
 	return okResponse(out), nil
 }
 
+// syncAccounts handles POST /v1/instances/{serial}/syncs. It synchronises the named users of an instance with a
+// list from a directory, in one atomic step.
 func (s *service) syncAccounts(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	minimum := 1
@@ -69,6 +73,8 @@ func (s *service) syncAccounts(c *call) (*response, error) {
 	return s.runSync(c, &fsmpb.SyncAccounts{Serial: serial, Accounts: list})
 }
 
+// syncStaged handles POST /v1/instances/{serial}/syncs/staged. It synchronises the named users of an instance with
+// a staged list, in one atomic step (rule A3).
 func (s *service) syncStaged(c *call) (*response, error) {
 	serial, staged, err := readStagedList(c)
 	if err != nil {
@@ -160,6 +166,8 @@ func (s *service) dropLists(c *call, serial uint64, lists ...string) {
 	}
 }
 
+// dropStaged handles DELETE /v1/instances/{serial}/stagings/{staging}. It deletes a staged list that is no longer
+// needed.
 func (s *service) dropStaged(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")
@@ -176,6 +184,8 @@ func (s *service) dropStaged(c *call) (*response, error) {
 	return &response{status: http.StatusNoContent}, err
 }
 
+// stageAccounts handles PUT /v1/instances/{serial}/stagings/{staging}/{part}. It uploads one part of a list of
+// named users that is too large for one request.
 func (s *service) stageAccounts(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")
@@ -236,7 +246,7 @@ func readAccountList(f *request.Form, staged bool, minimum int) []*fsmpb.ListedA
 			continue
 		}
 		inner := request.NewForm(fields)
-		check := request.Normalised(accounts.CheckAccountName)
+		check := checkAccountName
 		if staged {
 			// A staged name is stored exactly as it was sent, so check it in that form.
 			check = accounts.CheckAccountName

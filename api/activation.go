@@ -13,6 +13,7 @@ import (
 // This file serves the requests with which an application activates its instance and reports how many users it
 // has.
 
+// activate handles POST /v1/activations. It activates an instance with its license key.
 func (s *service) activate(c *call) (*response, error) {
 	command := &fsmpb.ActivateInstance{Key: c.form.Document("key", signed.LicenseKeyKind)}
 	if c.form.Has("active") {
@@ -39,6 +40,8 @@ func (s *service) readReportSender(c *call) string {
 	return sender
 }
 
+// addReported handles POST /v1/instances/{serial}/additions. It requests a license for one more user, for an
+// instance that manages its own users.
 func (s *service) addReported(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	command := &fsmpb.AddReported{Serial: serial, Area: c.form.Text("area", signed.CheckName)}
@@ -48,6 +51,8 @@ func (s *service) addReported(c *call) (*response, error) {
 	return s.runReportCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_AddReported{AddReported: command}})
 }
 
+// forgetReport handles DELETE /v1/instances/{serial}/report. It clears the user counts that an instance has
+// reported (rule I5).
 func (s *service) forgetReport(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	body := &fsmpb.Body{Kind: &fsmpb.Body_ForgetReport{ForgetReport: &fsmpb.ForgetReport{Serial: serial}}}

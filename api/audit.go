@@ -18,6 +18,7 @@ import (
 // This file serves the audit trail. Each entry records one write and has a sequence number. The JSON calls entries
 // rows.
 
+// listAudit handles GET /v1/audit. It lists entries of the audit trail, which records every write and its outcome.
 func (s *service) listAudit(c *call) (*response, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	before := c.query.Number("before", 1, request.MaxID, request.MaxID)
@@ -69,6 +70,8 @@ func (s *service) listAudit(c *call) (*response, error) {
 	return scan.buildResponse(hex.EncodeToString(chain[:]))
 }
 
+// getAuditRow handles GET /v1/audit/{seq}. It returns one audit entry, including the reason if the write was
+// rejected.
 func (s *service) getAuditRow(c *call) (*response, error) {
 	seq := c.pathNumber("seq")
 	v, err := s.readView(c)
@@ -77,7 +80,8 @@ func (s *service) getAuditRow(c *call) (*response, error) {
 	}
 	last, _, _ := v.Chain()
 	if seq > last {
-		return nil, problems.Newf(apiv1.CodeAuditRowNotFound, "There is no audit entry %d; the newest is %d.", seq, last).
+		return nil, problems.Newf(apiv1.CodeAuditRowNotFound,
+			"There is no audit entry %d; the newest is %d.", seq, last).
 			WithFact("last", entryFact(last))
 	}
 	entries, err := s.Node.Trail(c.ctx, v, seq-1, 1)

@@ -77,11 +77,13 @@ func (s *service) identifyCaller(c *call) (roles.Principal, error) {
 		return s.verifyCertificate(c.Request)
 	}
 	if len(presented) > 1 {
-		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid, "There are %d Authorization headers instead of one.", len(presented))
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
+			"There are %d Authorization headers instead of one.", len(presented))
 	}
 	scheme, token, _ := strings.Cut(presented[0], " ")
 	if !strings.EqualFold(scheme, "Bearer") || token == "" {
-		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone, "The Authorization header doesn't contain a bearer token.")
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
+			"The Authorization header doesn't contain a bearer token.")
 	}
 	if id, secret, ok := connection.ParseToken(token); ok {
 		return s.verifyAPIToken(c, id, secret)
@@ -112,12 +114,14 @@ func (s *service) verifyLicenseKey(text string) (roles.Principal, error) {
 		key, err = signed.VerifyLicenseKey(document, v.SigningKeys())
 	}
 	if err != nil {
-		p := problems.Unauthorized(problems.ChallengeInvalid, "The license key is incomplete, was altered, or is not from this license server.")
+		p := problems.Unauthorized(problems.ChallengeInvalid,
+			"The license key is incomplete, was altered, or is not from this license server.")
 		p.Next = "Copy the whole key again, or ask your license administrator for a new one."
 		return roles.Principal{}, p
 	}
 	if v.KeyReplaced(key) {
-		p := problems.Unauthorized(problems.ChallengeInvalid, "The license key of instance %d has been replaced.", key.Serial)
+		p := problems.Unauthorized(problems.ChallengeInvalid,
+			"The license key of instance %d has been replaced.", key.Serial)
 		p.Next = "Ask your license administrator for the new key."
 		return roles.Principal{}, p
 	}
@@ -176,7 +180,8 @@ func (s *service) verifyConfiguredToken(token string) (roles.Principal, error) {
 		}
 	}
 	if found < 0 {
-		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid, "This node doesn't recognise the bearer token.")
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
+			"This node doesn't recognise the bearer token.")
 	}
 	return tokens[found].Principal, nil
 }
@@ -202,7 +207,8 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 	v, err := s.viewForToken(c, id)
 	if err != nil {
 		// Callers take 401 as final, so a job would give up its place in the queue.
-		p := problems.Newf(apiv1.CodeNotReady, "This node can't check the token until it has caught up with the cluster.")
+		p := problems.Newf(apiv1.CodeNotReady,
+			"This node can't check the token until it has caught up with the cluster.")
 		p.Cause = err
 		return roles.Principal{}, p
 	}
@@ -245,7 +251,8 @@ func (s *service) verifyCertificate(r *http.Request) (roles.Principal, error) {
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
 			"The request has no Authorization header with a bearer token, and the client certificate has no role.")
 	}
-	return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone, "The request has no Authorization header with a bearer token.")
+	return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
+		"The request has no Authorization header with a bearer token.")
 }
 
 // ErrNoRole means that a certificate is valid but carries no role.

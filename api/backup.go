@@ -25,6 +25,7 @@ const (
 	stallTimeout = 30 * time.Second
 )
 
+// getBackup handles GET /v1/backup. It downloads a backup of the cluster's state.
 func (s *service) getBackup(c *call) (*response, error) {
 	withKey := c.query.Bool("signing_key")
 	if err := c.query.Err(); err != nil {
@@ -58,6 +59,7 @@ func (s *service) getBackup(c *call) (*response, error) {
 	}}), nil
 }
 
+// restoreBackup handles POST /v1/restore. It restores a backup, replacing the cluster's data.
 func (s *service) restoreBackup(c *call) (*response, error) {
 	into := c.query.Text("into", signed.CheckName)
 	from := c.query.Text("from", signed.CheckName)
@@ -83,7 +85,8 @@ func (s *service) restoreBackup(c *call) (*response, error) {
 	switch {
 	case errors.As(err, &tooLarge):
 		return nil, problems.Newf(apiv1.CodeBodyTooLarge,
-			"The backup is larger than the limit of %d bytes.", s.MaxBackup).WithFact("limit", apiv1.Number(s.MaxBackup))
+			"The backup is larger than the limit of %d bytes.",
+			s.MaxBackup).WithFact("limit", apiv1.Number(s.MaxBackup))
 	case err != nil && body.readFailed:
 		p := problems.Newf(apiv1.CodeBadRequest, "The upload of the backup was interrupted after %d bytes.", body.bytes)
 		p.Cause = err

@@ -16,6 +16,8 @@ import (
 
 // This file confirms borrowed seats, which work offline, and explains how a user can move one to another host.
 
+// confirmBorrow handles POST /v1/borrows/confirm. It reports the state of a borrowed seat, and counts the seat
+// again if a restore has lost it (rule K15).
 func (s *service) confirmBorrow(c *call) (*response, error) {
 	command := readConfirmation(c.form)
 	if err := c.form.Finish(); err != nil {
@@ -42,7 +44,8 @@ func (s *service) confirmBorrow(c *call) (*response, error) {
 	if x := outcome.GetBorrow(); x != nil {
 		return okResponse(apiv1.BorrowStatus{Lease: x.Lease, State: apiv1.BorrowState(x.State)}), nil
 	}
-	return okResponse(apiv1.BorrowStatus{Lease: outcome.GetLease().GetLease().GetId(), State: apiv1.BorrowStateCounted}), nil
+	lease := outcome.GetLease().GetLease().GetId()
+	return okResponse(apiv1.BorrowStatus{Lease: lease, State: apiv1.BorrowStateCounted}), nil
 }
 
 // readConfirmation reads the borrow token to confirm, and the details of its checkout that the token lacks.

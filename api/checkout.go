@@ -70,6 +70,7 @@ func readSeatNumbers(f *request.Form) (numbers []uint32) {
 	return numbers
 }
 
+// checkout handles POST /v1/checkouts. It checks out seats, or queues the request if none are free.
 func (s *service) checkout(c *call) (*response, error) {
 	checkout := readCheckout(c.form)
 	if err := c.form.Finish(); err != nil {
@@ -207,6 +208,8 @@ func unsignedBorrowProblem(outcome *fsmpb.Outcome, lease uint64, err error) erro
 	return p
 }
 
+// explainCheckout handles POST /v1/checkouts/explain. It explains whether a checkout would be granted, condition
+// by condition.
 func (s *service) explainCheckout(c *call) (*response, error) {
 	c.query.Text("address", request.CheckAddress)
 	checkout := readCheckout(c.form)
@@ -217,7 +220,12 @@ func (s *service) explainCheckout(c *call) (*response, error) {
 		return nil, err
 	}
 	if c.principal.Scoped() {
-		c.scopeTarget = &fsm.Reach{Right: roles.MayReadSeats, Pool: checkout.Pool, Choice: checkout.Choice, User: names.Key(checkout.User)}
+		c.scopeTarget = &fsm.Reach{
+			Right:  roles.MayReadSeats,
+			Pool:   checkout.Pool,
+			Choice: checkout.Choice,
+			User:   names.Key(checkout.User),
+		}
 	}
 	v, err := s.readView(c)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// setClock handles POST /v1/cluster/clock. It sets the cluster's time to match the clocks of its nodes.
 func (s *service) setClock(c *call) (*response, error) {
 	command := &fsmpb.SetClock{Forward: c.form.Has("forward") && c.form.Bool("forward")}
 	if err := c.form.Finish(); err != nil {

@@ -16,6 +16,7 @@ import (
 
 // This file serves the routes about the cluster itself: members, leadership, gossip keys, status and health.
 
+// listMembers handles GET /v1/cluster/members. It lists the members of the cluster.
 func (s *service) listMembers(c *call) (*response, error) {
 	list, err := s.Node.Members(c.ctx)
 	if err != nil {
@@ -27,6 +28,8 @@ func (s *service) listMembers(c *call) (*response, error) {
 	return okResponse(list), nil
 }
 
+// listEndpoints handles GET /v1/cluster/endpoints. It lists the API addresses of the members, for use in a
+// connection file.
 func (s *service) listEndpoints(c *call) (*response, error) {
 	if s.PublicURL != "" {
 		return okResponse(apiv1.EndpointList{Endpoints: []string{s.PublicURL}}), nil
@@ -44,10 +47,13 @@ func (s *service) listEndpoints(c *call) (*response, error) {
 	return okResponse(out), nil
 }
 
+// removeMember handles DELETE /v1/cluster/members/{id}. It removes a member from the cluster.
 func (s *service) removeMember(c *call) (*response, error) {
 	return changeMember(c, s.Node.RemoveMember)
 }
 
+// replaceMember handles POST /v1/cluster/members/{id}/replace. It lets a node that has lost its data rejoin the
+// cluster under its old id.
 func (s *service) replaceMember(c *call) (*response, error) {
 	return changeMember(c, s.Node.ReplaceMember)
 }
@@ -57,6 +63,7 @@ func changeMember(c *call, change func(context.Context, string, roles.Principal)
 	return membershipResponse(change(c.ctx, id, c.principal))
 }
 
+// transferLeadership handles POST /v1/cluster/transfer. It transfers leadership to another voting member.
 func (s *service) transferLeadership(c *call) (*response, error) {
 	to := ""
 	if c.form.Has("to") {
@@ -68,6 +75,7 @@ func (s *service) transferLeadership(c *call) (*response, error) {
 	return membershipResponse(s.Node.TransferLeadership(c.ctx, to, c.principal))
 }
 
+// listGossipKeys handles GET /v1/cluster/gossip-key. It lists the gossip encryption keys of each member.
 func (s *service) listGossipKeys(c *call) (*response, error) {
 	list, err := s.Node.GossipKeys(c.ctx)
 	if err != nil {
@@ -76,6 +84,7 @@ func (s *service) listGossipKeys(c *call) (*response, error) {
 	return okResponse(list), nil
 }
 
+// rotateGossipKey handles POST /v1/cluster/gossip-key/rotate. It rotates the gossip encryption key on all members.
 func (s *service) rotateGossipKey(c *call) (*response, error) {
 	rotated, err := s.Node.RotateGossipKey(c.ctx, c.principal)
 	if err != nil {
@@ -91,6 +100,7 @@ const (
 	defaultJoinTTL         = 3600
 )
 
+// createJoinToken handles POST /v1/cluster/join-tokens. It creates a token that lets one node join the cluster.
 func (s *service) createJoinToken(c *call) (*response, error) {
 	node := c.form.Text("node", request.CheckNodeID)
 	ttl := uint64(defaultJoinTTL)
@@ -112,6 +122,7 @@ func (s *service) createJoinToken(c *call) (*response, error) {
 	return okResponse(apiv1.JoinToken{Node: node, Token: token, Expires: expires}), nil
 }
 
+// leaveCluster handles POST /v1/cluster/leave. It removes the node that receives the request from the cluster.
 func (s *service) leaveCluster(c *call) (*response, error) {
 	return membershipResponse(s.Node.Leave(c.ctx, c.principal))
 }
@@ -122,6 +133,7 @@ func membershipResponse(err error) (*response, error) {
 		"Check the list of members, and send the request again if it is still needed.")
 }
 
+// getStatus handles GET /v1/status. It returns this node's status.
 func (s *service) getStatus(c *call) (*response, error) {
 	status := s.Node.Status(c.ctx)
 	status.PublicURL = s.PublicURL
@@ -156,11 +168,13 @@ func (s *service) getStatus(c *call) (*response, error) {
 	return okResponse(brief), nil
 }
 
+// getHealth handles GET /healthz. It checks whether the node's process is running.
 func (s *service) getHealth(c *call) (*response, error) {
 	home, _ := s.isAtCallerSite(c)
 	return okResponse(apiv1.Health{Status: apiv1.HealthStatusOk, Home: home}), nil
 }
 
+// getReadiness handles GET /readyz. It checks whether the node is ready to serve requests.
 func (s *service) getReadiness(*call) (*response, error) {
 	err := s.Node.Ready()
 	var known NodeError
@@ -176,6 +190,7 @@ func (s *service) getReadiness(*call) (*response, error) {
 	return nil, p
 }
 
+// getDocument handles GET /v1/openapi.yaml. It returns the OpenAPI document of this API.
 func (s *service) getDocument(*call) (*response, error) {
 	return okResponse(encodedBody{"application/yaml", OpenAPI}), nil
 }

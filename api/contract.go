@@ -18,6 +18,7 @@ import (
 
 // This file loads and reads contracts, the signed documents in which a vendor grants seats and named users.
 
+// listContracts handles GET /v1/contracts. It lists contracts, sorted by id.
 func (s *service) listContracts(c *call) (*response, error) {
 	after := c.query.Text("after", signed.CheckContractName)
 	limit := c.query.PageSize()
@@ -28,7 +29,8 @@ func (s *service) listContracts(c *call) (*response, error) {
 	readable := func(x accounts.ContractStatus) bool {
 		return v.MayReach(c.principal, fsm.Reach{Right: roles.MayReadContracts, Contract: x.Key()})
 	}
-	found := fetchMatching(after, limit, v.Contracts, func(x accounts.ContractStatus) string { return x.Key() }, readable)
+	keyOf := func(x accounts.ContractStatus) string { return x.Key() }
+	found := fetchMatching(after, limit, v.Contracts, keyOf, readable)
 	shortfalls := shortfallsOf(v, c.principal, found)
 	toAPI := func(x accounts.ContractStatus) apiv1.Contract {
 		out := convert.Contract(v, x, false)
@@ -54,6 +56,7 @@ func (s *service) lookUpContract(c *call) (*fsm.View, accounts.ContractStatus, e
 	return v, contract, nil
 }
 
+// getContract handles GET /v1/contracts/{id}. It returns a contract.
 func (s *service) getContract(c *call) (*response, error) {
 	v, contract, err := s.lookUpContract(c)
 	if err != nil {
@@ -71,9 +74,11 @@ func staleRevisionProblem(v *fsm.View, status *fsmpb.ContractStatus, revision ui
 	if stored := v.ContractNamed(status.Id); stored != nil {
 		current = v.TopRevision(stored)
 	}
-	return problems.FromRefusal(refusals.New(refusals.RevisionStale, "contract", status.Id, "revision", revision, "current", current))
+	stale := refusals.New(refusals.RevisionStale, "contract", status.Id, "revision", revision, "current", current)
+	return problems.FromRefusal(stale)
 }
 
+// putContract handles POST /v1/contracts. It imports a signed contract, or a new revision of one.
 func (s *service) putContract(c *call) (*response, error) {
 	document := c.form.Document("document", signed.ContractKinds()...)
 	binding := c.form.AttachedDocument("document", signed.BindingKind)

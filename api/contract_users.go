@@ -30,12 +30,15 @@ func unlicensedUsers(v *fsm.View, revision *contracts.Contract) map[string]uint6
 // hosted customers, who must not learn of each other (rule M1).
 func similarContractsOfOtherCustomers(v *fsm.View, p roles.Principal, contract *contracts.Contract) (keys []string) {
 	hasInstances := func(other *contracts.Contract) bool { return len(v.InstancesUsing(other.Key(), 0, 1)) > 0 }
-	if contract.Doc.Application == "" || p.Scope.Customer != "" || v.IsHosted(contract.Customer()) || hasInstances(contract) {
+	hosted := p.Scope.Customer != "" || v.IsHosted(contract.Customer())
+	if contract.Doc.Application == "" || hosted || hasInstances(contract) {
 		return nil
 	}
 	v.AscendContracts("", func(other *contracts.Contract) bool {
-		sameApplication := other.Vendor == contract.Vendor && other.Doc.Application == contract.Doc.Application && other.Key() != contract.Key()
-		if !sameApplication || other.Customer() == contract.Customer() || v.IsHosted(other.Customer()) {
+		sameVendor := other.Vendor == contract.Vendor
+		sameApplication := sameVendor && other.Doc.Application == contract.Doc.Application
+		sameCustomer := other.Key() == contract.Key() || other.Customer() == contract.Customer()
+		if !sameApplication || sameCustomer || v.IsHosted(other.Customer()) {
 			return true
 		}
 		readable := v.MayReach(p, fsm.Reach{Right: roles.MayReadContracts, Contract: other.Key()})

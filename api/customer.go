@@ -76,6 +76,7 @@ func (s *service) lookUpCustomer(c *call) (*fsm.View, *contracts.Customer, error
 	return v, customer, nil
 }
 
+// getCustomer handles GET /v1/customers/{customer}. It returns a hosted customer.
 func (s *service) getCustomer(c *call) (*response, error) {
 	v, customer, err := s.lookUpCustomer(c)
 	if err != nil {
@@ -84,6 +85,8 @@ func (s *service) getCustomer(c *call) (*response, error) {
 	return c.responseWithETag(customer.Revision(), s.customerOf(v, customer)), nil
 }
 
+// updateCustomer handles PATCH /v1/customers/{customer}. It changes a hosted customer's name, contact address or
+// recommendations (rule M1).
 func (s *service) updateCustomer(c *call) (*response, error) {
 	f := c.form
 	command := new(fsmpb.ChangeCustomer)
@@ -105,6 +108,7 @@ func (s *service) updateCustomer(c *call) (*response, error) {
 	return s.changeCustomer(c, command)
 }
 
+// suspendCustomer handles POST /v1/customers/{customer}/suspend. It suspends a hosted customer (rule M8).
 func (s *service) suspendCustomer(c *call) (*response, error) {
 	contact := c.form.OptionalText("contact", plain.CheckLine)
 	return s.changeCustomer(c, &fsmpb.ChangeCustomer{
@@ -114,6 +118,7 @@ func (s *service) suspendCustomer(c *call) (*response, error) {
 	})
 }
 
+// resumeCustomer handles POST /v1/customers/{customer}/resume. It resumes a suspended customer (rule M8).
 func (s *service) resumeCustomer(c *call) (*response, error) {
 	command := &fsmpb.ChangeCustomer{State: uint32(contracts.Active), EventMs: c.form.OptionalMillis("event_time")}
 	return s.changeCustomer(c, command)

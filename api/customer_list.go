@@ -20,6 +20,7 @@ import (
 // recentDenialHours is how far back the list of customers counts denials.
 const recentDenialHours = 30 * 24
 
+// listCustomers handles GET /v1/customers. It lists hosted customers, sorted by renewal date.
 func (s *service) listCustomers(c *call) (*response, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()
@@ -36,7 +37,8 @@ func (s *service) listCustomers(c *call) (*response, error) {
 	for _, renewal := range v.Renewals() {
 		customer := v.HostedCustomer(renewal.Contract.Customer())
 		cursor := fmt.Sprintf("%015d-%s", renewal.Rank(), renewal.Contract.Key())
-		listed := (removed || customer.State != contracts.Removed) && (matches(customer.Name) || matches(customer.Customer))
+		nameMatches := matches(customer.Name) || matches(customer.Customer)
+		listed := (removed || customer.State != contracts.Removed) && nameMatches
 		if cursor > after && listed && passesCustomerFilter(only, v, customer, renewal) {
 			found[cursor] = customer
 		}

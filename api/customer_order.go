@@ -39,7 +39,7 @@ type order struct {
 	person      string
 	existing    bool
 
-	// previous is the revision that was in force before this request, or nil.
+	// contract is the order's revision. previous is the revision that was in force before this request, or nil.
 	contract, previous *contracts.Contract
 	// customer is the customer's id.
 	customer string
@@ -49,6 +49,8 @@ type order struct {
 	initialState *fsm.View
 }
 
+// addCustomer handles POST /v1/customers. It sets up a hosted customer from a signed contract, or adds a further
+// order.
 func (s *service) addCustomer(c *call) (resp *response, err error) {
 	f := c.form
 	o := &order{
@@ -164,7 +166,8 @@ func (o *order) hasEnded() bool { return o.contract.EndsMs() <= o.Node.Wall().Un
 
 // readContract verifies the order's document, and finds its customer and the revision that it replaces.
 func (o *order) readContract() (err error) {
-	if o.contract, err = o.state.PreviewContract(o.loadCommand.Document, o.loadCommand.Binding, o.Node.Wall().UnixMilli()); err != nil {
+	now := o.Node.Wall().UnixMilli()
+	if o.contract, err = o.state.PreviewContract(o.loadCommand.Document, o.loadCommand.Binding, now); err != nil {
 		// Try the command, so that the error is the refusal that the state machine would give.
 		return cmp.Or(o.loadContract(), err)
 	}
@@ -180,7 +183,8 @@ func (o *order) readContract() (err error) {
 	}
 	if revision := o.previous; revision != nil && revision.Customer() != o.customer {
 		p := problems.Newf(apiv1.CodeCustomerDiffers,
-			"Contract %s belongs to customer %q, but the new document is for %q.", revision.Key(), revision.Customer(), o.customer)
+			"Contract %s belongs to customer %q, but the new document is for %q.",
+			revision.Key(), revision.Customer(), o.customer)
 		p.Next = "Sign the new contract with a different id. If it is a renewal, keep the customer's name unchanged, " +
 			"or rename the customer first with `licet customer update`."
 		return p
@@ -212,10 +216,12 @@ func (o *order) claimName() error {
 	// A refund that has overtaken the first order doesn't take the name.
 	isRefund := func(c accounts.ContractStatus) bool { return c.Ended && c.Order != nil && !c.Pooled }
 	contracts := len(slices.DeleteFunc(customerView.Contracts("", math.MaxInt), isRefund))
+	current := o.currentRevision()
+	isRenewal := current != nil && (hosted || contracts == 1 || current.Order != nil)
 	switch {
 	case contracts == 0 && !hosted:
 		return o.claimFreeName()
-	case o.existing, o.currentRevision() != nil && (hosted || contracts == 1 || o.currentRevision().Order != nil), o.hasCreatedCustomer():
+	case o.existing, isRenewal, o.hasCreatedCustomer():
 		return nil
 	}
 	return o.nameTakenProblem()
@@ -298,7 +304,8 @@ func (o *order) ensureToken(command *fsmpb.CreateToken) error {
 		works := x.RevokedMs == 0 && !x.Expired(now)
 		return string(x.Role) == command.Role && x.Scope.Site+x.Scope.Only == "" && (works || endedOnPurpose)
 	}
-	if slices.ContainsFunc(slices.Concat(customerView.Tokens(0, math.MaxInt), customerView.RevokedTokens(0, math.MaxInt)), isEquivalent) {
+	allTokens := slices.Concat(customerView.Tokens(0, math.MaxInt), customerView.RevokedTokens(0, math.MaxInt))
+	if slices.ContainsFunc(allTokens, isEquivalent) {
 		return nil
 	}
 	secret, err := o.deriveSecret(command, now)
@@ -349,7 +356,8 @@ func (o *order) commitOrder() error {
 	}
 	if err != nil && !o.initialState.IsHosted(o.customer) && problems.From(err).Code == apiv1.CodeRevisionStale {
 		// The shop would take this for success, but only a repeat sets the customer up.
-		p := problems.Newf(apiv1.CodeOutcomeUnknown, "A later revision has interrupted the order. %s", o.unfinishedMessage)
+		p := problems.Newf(apiv1.CodeOutcomeUnknown,
+			"A later revision has interrupted the order. %s", o.unfinishedMessage)
 		p.Next = "Send the request again to any node."
 		return p
 	}

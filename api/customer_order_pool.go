@@ -33,7 +33,8 @@ func (o *order) checkPoolOptions() error {
 		return invalidFieldProblem("size", next,
 			"You can set a size only if the contract needs exactly one pool, but it needs %d.", len(lots))
 	case options.Size > granted:
-		return invalidFieldProblem("size", next, "A size of %d is more than the %d that the contract grants.", options.Size, granted)
+		return invalidFieldProblem("size", next,
+			"A size of %d is more than the %d that the contract grants.", options.Size, granted)
 	}
 	return nil
 }

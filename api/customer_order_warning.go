@@ -53,13 +53,15 @@ func (o *order) poolWarnings() (list []string) {
 	pools := o.pools()
 	isNamed := func(p seats.PoolStatus) bool { return p.Name == o.poolOptions.Pool }
 	if o.poolOptions.Pool != "" && len(pools) > 0 && !slices.ContainsFunc(pools, isNamed) {
-		warn("The seats are not in pool %s, because the contract already has pool %s.", o.poolOptions.Pool, pools[0].Name)
+		warn("The seats are not in pool %s, because the contract already has pool %s.",
+			o.poolOptions.Pool, pools[0].Name)
 	}
 	for _, p := range pools {
+		expiresEarly := p.ValidUntilMs != 0 && p.ValidUntilMs < o.contract.Doc.Expiry.UnixMilli()
 		switch {
 		case !p.Active:
 			warn("Pool %s is inactive, so it grants no seats until somebody activates it.", p.Name)
-		case p.ValidUntilMs != 0 && p.ValidUntilMs < o.contract.Doc.Expiry.UnixMilli() && o.poolOptions.ValidUntilMs == 0:
+		case expiresEarly && o.poolOptions.ValidUntilMs == 0:
 			warn("Pool %s expires on %s, before the contract does.",
 				p.Name, humanize.LastDay(time.UnixMilli(p.ValidUntilMs)))
 		}

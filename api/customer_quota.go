@@ -81,7 +81,8 @@ func (s *service) proposeWithinQuota(c *call, command *fsmpb.Command, body *fsmp
 	case writes.TokensAt(now) < float64(minTokens):
 		return nil, s.writeQuotaProblem(c, "writes", daily, burst, limits.TimeUntilTokens(writes, minTokens, now))
 	case renews && renewals.TokensAt(now) < 1:
-		return nil, s.writeQuotaProblem(c, "renewals", daily*renewalsPerWrite, burst, limits.TimeUntilTokens(renewals, 1, now))
+		wait := limits.TimeUntilTokens(renewals, 1, now)
+		return nil, s.writeQuotaProblem(c, "renewals", daily*renewalsPerWrite, burst, wait)
 	}
 	outcome, err := s.proposeCommand(c, command)
 	isRefused := func(x *fsmpb.Outcome) bool { return x.GetRefusal() != nil }
@@ -106,7 +107,9 @@ func classifyWrite(body *fsmpb.Body) (renews, returns bool) {
 }
 
 // writeQuotaProblem counts a write that exceeds the customer's quota, and returns its problem.
-func (s *service) writeQuotaProblem(c *call, what string, daily float64, burst int, wait time.Duration) *problems.Problem {
+func (s *service) writeQuotaProblem(
+	c *call, what string, daily float64, burst int, wait time.Duration,
+) *problems.Problem {
 	s.Meter.Refused(limits.KindPrincipalRate)
 	p := problems.Newf(apiv1.CodeRateLimited,
 		"The quota of %s on node %s is used up: it allows %.0f %s per day, in bursts of up to %d.",

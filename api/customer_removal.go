@@ -27,6 +27,7 @@ type removal struct {
 	result       apiv1.CustomerRemoval
 }
 
+// removeCustomer handles DELETE /v1/customers/{customer}. It removes a hosted customer (rule M9).
 func (s *service) removeCustomer(c *call) (*response, error) {
 	if err := s.selectCustomerFromPath(c); err != nil {
 		return nil, err
@@ -89,8 +90,9 @@ func (r *removal) deletePools() error {
 		case err == nil:
 			r.result.Pools = append(r.result.Pools, p.Name)
 		case problems.From(err).Code == apiv1.CodeBorrowNotReturnable:
-			r.addRemainder("pool", "Pool "+p.Name, "It grants no seats, but has borrowed seats that its contract doesn't "+
-				"let anybody end early. Remove the customer again when they have expired.")
+			r.addRemainder("pool", "Pool "+p.Name,
+				"It grants no seats, but has borrowed seats that its contract doesn't "+
+					"let anybody end early. Remove the customer again when they have expired.")
 		default:
 			return err
 		}
@@ -112,7 +114,8 @@ func (r *removal) deleteInstances() error {
 func (r *removal) deleteGroups() error {
 	for _, g := range r.initialState.Groups("", math.MaxInt) {
 		command := &fsmpb.ChangeGroup{Customer: g.Customer, Group: g.Name, Delete: true}
-		switch err := r.addStep(r.stepID("group", g.Name), &fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: command}}); {
+		body := &fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: command}}
+		switch err := r.addStep(r.stepID("group", g.Name), body); {
 		case err == nil:
 			r.result.Groups++
 		case problems.From(err).Code == apiv1.CodeGroupInUse:

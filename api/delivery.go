@@ -26,6 +26,8 @@ func checkDeliveryState(field, text string) error {
 	return nil
 }
 
+// listDeliveries handles GET /v1/deliveries. It lists the deliveries of notifications to their recipients, oldest
+// first.
 func (s *service) listDeliveries(c *call) (*response, error) {
 	page := notices.DeliveryPage{
 		After:  c.query.Number("after", 0, request.MaxID, 0),
@@ -44,6 +46,8 @@ func (s *service) listDeliveries(c *call) (*response, error) {
 	return okResponse(list), nil
 }
 
+// resendDelivery handles POST /v1/deliveries/{delivery}/resend. It retries a delivery now, even if licet had
+// stopped retrying it.
 func (s *service) resendDelivery(c *call) (*response, error) {
 	command := &fsmpb.ResendDelivery{Delivery: c.pathNumber("delivery")}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ResendDelivery{ResendDelivery: command}})

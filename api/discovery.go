@@ -34,7 +34,8 @@ func (s *service) checkCluster(known string) error {
 	if !named || actual == "" || intended == actual {
 		return nil
 	}
-	p := problems.Unauthorized(problems.ChallengeInvalid, "The request is for cluster %.40q, but this node belongs to another one.", intended)
+	p := problems.Unauthorized(problems.ChallengeInvalid,
+		"The request is for cluster %.40q, but this node belongs to another one.", intended)
 	p.Next = "Send the request to a node of that cluster."
 	return p.WithFact(connection.OtherClusterFact, apiv1.Text(intended[:min(len(intended), 40)]))
 }

@@ -11,6 +11,8 @@ import (
 
 // This file blocks dormant named users, who haven't logged in for some days, either once or by a standing rule.
 
+// blockDormant handles POST /v1/instances/{serial}/dormant/block. It blocks the named users who haven't logged in
+// for a given number of days.
 func (s *service) blockDormant(c *call) (*response, error) {
 	serial, days, err := readDormancy(c)
 	if err != nil {
@@ -20,6 +22,8 @@ func (s *service) blockDormant(c *call) (*response, error) {
 	return s.runDormancyCommand(c, serial, &fsmpb.Body{Kind: &fsmpb.Body_BlockDormant{BlockDormant: command}})
 }
 
+// setDormancyRule handles PUT /v1/instances/{serial}/dormant/rule. It sets a rule that blocks dormant users
+// automatically, starting now.
 func (s *service) setDormancyRule(c *call) (*response, error) {
 	serial, days, err := readDormancy(c)
 	if err != nil {
@@ -28,6 +32,8 @@ func (s *service) setDormancyRule(c *call) (*response, error) {
 	return s.runDormancyCommand(c, serial, dormancyRuleCommand(serial, days))
 }
 
+// removeDormancyRule handles DELETE /v1/instances/{serial}/dormant/rule. It removes the rule that blocks dormant
+// users automatically (rule A9).
 func (s *service) removeDormancyRule(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	_, err := s.runCommand(c, dormancyRuleCommand(serial, 0))

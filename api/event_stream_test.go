@@ -114,7 +114,8 @@ func (x *reader) events() (list []apiv1.AuditRow) {
 			continue
 		}
 		var row apiv1.AuditRow
-		if err := json.Unmarshal([]byte(data), &row); err != nil || id != fmt.Sprint("id: ", row.Seq) || name != row.Event {
+		if err := json.Unmarshal([]byte(data), &row); err != nil || id != fmt.Sprint("id: ", row.Seq) ||
+			name != row.Event {
 			x.t.Fatalf("error %v in event %s, want JSON that matches the event's id and name", err, block)
 		}
 		list = append(list, row)
@@ -211,11 +212,12 @@ func TestEventsStayAliveOverHTTP2(t *testing.T) {
 		w, server := make(wire), api.Server(f.handler, api.Timeouts{}, nil)
 		server.Protocols = protocols
 		go func() { _ = server.Serve(w) }()
-		transport := &http.Transport{Protocols: protocols, DialContext: func(context.Context, string, string) (net.Conn, error) {
+		dial := func(context.Context, string, string) (net.Conn, error) {
 			here, there := net.Pipe()
 			w <- there
 			return here, nil
-		}}
+		}
+		transport := &http.Transport{Protocols: protocols, DialContext: dial}
 		r := events("?kind=create_instance").http(t.Context())
 		r.RequestURI = ""
 		answer, err := transport.RoundTrip(r)
@@ -250,13 +252,15 @@ func TestEventsThatAreGone(t *testing.T) {
 		if !strings.Contains(p.Detail, "event 2") || !strings.Contains(p.Next, "without an id") {
 			t.Errorf("problem = %+v, want it to name event 2 and advise following without an id", p)
 		}
-		if p := f.do(events("").with("Last-Event-ID", "500")).refused(apiv1.CodeAuditRowNotFound); p.Facts["last"] != apiv1.Number(25) {
+		p = f.do(events("").with("Last-Event-ID", "500")).refused(apiv1.CodeAuditRowNotFound)
+		if p.Facts["last"] != apiv1.Number(25) {
 			t.Errorf("problem = %+v, want the fact last=25", p)
 		}
 		f.node.files = slices.Delete(slices.Clone(old), 3, 4)
 		x := f.wire().follow(t, events("?after=0"))
 		soon()
-		if _, end := x.got(); !errors.Is(end, io.EOF) || x.names(0) != "1 initialise, 2 contract_replaced, 3 create_instance" {
+		if _, end := x.got(); !errors.Is(end, io.EOF) ||
+			x.names(0) != "1 initialise, 2 contract_replaced, 3 create_instance" {
 			t.Errorf("stream's error and events = %v, %s, want EOF after events 1 to 3", end, x.names(0))
 		}
 		for _, bad := range []request{
@@ -321,7 +325,8 @@ func TestEventsEnd(t *testing.T) {
 					pass(16 * time.Second)
 				}
 				text, ended := x.got()
-				if !errors.Is(ended, io.EOF) || !strings.HasPrefix(text, "retry: 1000\n") || api.Waiting(f.handler) != 0 {
+				if !errors.Is(ended, io.EOF) || !strings.HasPrefix(text, "retry: 1000\n") ||
+					api.Waiting(f.handler) != 0 {
 					t.Errorf("%v, %d streams: %q", ended, api.Waiting(f.handler), text)
 				}
 			})
@@ -332,7 +337,9 @@ func TestEventsEnd(t *testing.T) {
 // Streams count towards the limit on waiting requests.
 func TestEventsAreLimited(t *testing.T) {
 	f := newFixture(t)
-	leave := api.FillWaiters(f.handler, api.DefaultMaxWaitsEach, func(int) (string, string) { return "operator", "198.51.100.7:1" })
+	leave := api.FillWaiters(f.handler, api.DefaultMaxWaitsEach, func(int) (string, string) {
+		return "operator", "198.51.100.7:1"
+	})
 	f.do(events("")).refused(apiv1.CodeOverloaded)
 	leave()
 	f.do(events("").with("Licet-Timeout-Ms", "50")).want(200)
@@ -385,7 +392,8 @@ func TestEventsOfSeats(t *testing.T) {
 		says(ann, "4 seat_revoked", "5 seat_revoked", "9 expired") // S4: the lease in tokens is anchored
 		says(ticket, "4 seat_revoked", "9 expired")                // the revoked seat is offered to it
 		// A client that connects later gets the same, because the rows name the pool.
-		says(w.follow(t, events(fmt.Sprint("?pool=design&after=", last))), "2 checkout_denied", "4 seat_revoked", "8 bulk", "9 expired")
+		says(w.follow(t, events(fmt.Sprint("?pool=design&after=", last))), "2 checkout_denied", "4 seat_revoked",
+			"8 bulk", "9 expired")
 	})
 	if n := api.Noted(25_000); n > 10_000 {
 		t.Errorf("a stream remembers %d leases", n)

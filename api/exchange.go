@@ -64,7 +64,12 @@ func (e *exchange) Write(p []byte) (int, error) {
 func (s *service) withObservability(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		began := time.Now()
-		ex := &exchange{ResponseWriter: w, header: headerWriter{all: w.Header()}, id: ulid.Make().String(), began: began}
+		ex := &exchange{
+			ResponseWriter: w,
+			header:         headerWriter{all: w.Header()},
+			id:             ulid.Make().String(),
+			began:          began,
+		}
 		h := &ex.header
 		h.Set("Licet-Request-Id", ex.id)
 		h.Set("Licet-Node", s.Node.ID())
@@ -80,7 +85,8 @@ func (s *service) withObservability(next http.Handler) http.Handler {
 				return
 			}
 			s.Log.Debug("request", "request_id", ex.id, "method", r.Method, "path", loggedPath(r), "status", ex.status,
-				"code", ex.code, "bytes", ex.bytes, "actor", ex.actor, "remote", r.RemoteAddr, "took", time.Since(began))
+				"code", ex.code, "bytes", ex.bytes, "actor", ex.actor, "remote", r.RemoteAddr,
+				"took", time.Since(began))
 		}()
 		defer s.recoverPanic(ex, r)
 		next.ServeHTTP(ex, r)

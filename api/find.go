@@ -69,6 +69,7 @@ type nameSearch struct {
 	pools, products topMatches[struct{}]
 }
 
+// find handles GET /v1/search. It searches for people, machines, pools and products by part of their name.
 func (s *service) find(c *call) (*response, error) {
 	text := c.query.RequiredText("q", request.Normalised(plain.CheckLine))
 	v, err := s.readView(c)
@@ -163,7 +164,8 @@ func (s *nameSearch) searchHistory() {
 		if ms < ownSinceMs || ms < othersSinceMs && !s.isSelf(requester.User) || s.predatesPool(requester.Pool, ms) {
 			return
 		}
-		if p := s.matchRequester(requester.User, requester.Client, requester.Pool); p != nil && (p.LastSeen == nil || p.LastSeen.UnixMilli() < ms) {
+		p := s.matchRequester(requester.User, requester.Client, requester.Pool)
+		if p != nil && (p.LastSeen == nil || p.LastSeen.UnixMilli() < ms) {
 			p.LastSeen = new(time.UnixMilli(ms).UTC())
 		}
 	}

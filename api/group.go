@@ -13,6 +13,8 @@ import (
 
 // This file serves groups: named lists of users, hosts and networks to which the rules of pools refer.
 
+// listGroups handles GET /v1/groups. It lists the groups of the cluster or of one customer, sorted by name and
+// without their members.
 func (s *service) listGroups(c *call) (*response, error) {
 	after := c.query.Text("after", plain.CheckGroup)
 	limit := c.query.PageSize()
@@ -26,6 +28,7 @@ func (s *service) listGroups(c *call) (*response, error) {
 	return okResponse(page), nil
 }
 
+// getGroup handles GET /v1/groups/{group}. It returns a group with its members.
 func (s *service) getGroup(c *call) (*response, error) {
 	name := names.Person(c.PathValue("group"))
 	v, err := s.readView(c)
@@ -41,18 +44,21 @@ func (s *service) getGroup(c *call) (*response, error) {
 	return c.responseWithETag(out.Revision, out), nil
 }
 
+// putGroup handles PUT /v1/groups/{group}. It creates a group, or replaces its members (rule W2).
 func (s *service) putGroup(c *call) (*response, error) {
 	command := &fsmpb.ChangeGroup{Add: new(fsmpb.Members), Replace: true}
 	c.form.Fill(noun.GroupMembersFields, command.Add)
 	return s.changeGroup(c, command)
 }
 
+// editGroup handles PATCH /v1/groups/{group}. It removes members from a group, and then adds others.
 func (s *service) editGroup(c *call) (*response, error) {
 	command := new(fsmpb.ChangeGroup)
 	c.form.Fill(noun.GroupEditFields, command)
 	return s.changeGroup(c, command)
 }
 
+// deleteGroup handles DELETE /v1/groups/{group}. It deletes a group that no pool refers to.
 func (s *service) deleteGroup(c *call) (*response, error) {
 	return s.changeGroup(c, &fsmpb.ChangeGroup{Delete: true})
 }

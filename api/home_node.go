@@ -41,7 +41,8 @@ func (s *service) setHomeNode(c *call, command *fsmpb.Command) {
 // isAtCallerSite reports whether this node is at the caller's site (rule S6). known is false if the caller's
 // address is in no site's networks.
 func (s *service) isAtCallerSite(c *call) (home, known bool) {
-	site := s.Node.View().SiteOf(func() netip.Addr { return request.ParseAddress(request.ClientAddress(c.Request, s.TrustedProxies)) })
+	address := func() netip.Addr { return request.ParseAddress(request.ClientAddress(c.Request, s.TrustedProxies)) }
+	site := s.Node.View().SiteOf(address)
 	if site == "" {
 		return false, false
 	}
@@ -108,7 +109,8 @@ func (s *service) awaitHomeNodes(c *call, outcome *fsmpb.Outcome, waits func(*fs
 // addAwaitedSite adds to a response which site the seats of a withdrawn lease wait for (rule S4).
 func (s *service) addAwaitedSite(c *call, outcome *fsmpb.Outcome, out *apiv1.LeaseEnded) {
 	home := outcome.GetLeaseEnded().GetAnchor()
-	if home == nil || s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool { return v.AwaitedAnchor(out.Lease) != nil }) {
+	isAwaited := func(v *fsm.View) bool { return v.AwaitedAnchor(out.Lease) != nil }
+	if home == nil || s.awaitHomeNodes(c, outcome, isAwaited) {
 		return
 	}
 	if c.dryRun && !s.isIsolated(c, convert.HomeSite(home)) {
@@ -138,6 +140,8 @@ func (s *service) isIsolated(c *call, site string) bool {
 	return riding != nil && slices.ContainsFunc(*riding, func(x apiv1.RidingSite) bool { return x.Site == site })
 }
 
+// declareDark handles POST /v1/sites/{site}/dark. It marks a site as down, which frees the seats that are held for
+// it.
 func (s *service) declareDark(c *call) (*response, error) {
 	site := c.PathValue("site")
 	for _, anchor := range s.Node.View().DarkAnchors(site) {
@@ -156,6 +160,8 @@ func (s *service) declareDark(c *call) (*response, error) {
 	return okResponse(apiv1.DarkSite{Site: result.GetSite(), Leases: result.GetLeases(), Seats: result.GetSeats()}), nil
 }
 
+// getExposure handles GET /v1/cluster/exposure. It counts the seats that would be lost if a network partition
+// isolated their holder's site (rule S6).
 func (s *service) getExposure(c *call) (*response, error) {
 	v, err := s.readView(c)
 	if err != nil {

@@ -41,19 +41,23 @@ func TestRidingOutACut(t *testing.T) {
 
 	f.node.setNow(f.node.now.Add(30 * time.Minute))
 	f.node.fail = aloneError{codedError{"no_leader", "Cut off.", time.Second}}
-	if p := f.do(renewal).want(503).problem(); p.Facts["site"].String() != "lyon" || p.Facts["alone_seconds"].String() != "12" {
+	if p := f.do(renewal).want(503).problem(); p.Facts["site"].String() != "lyon" ||
+		p.Facts["alone_seconds"].String() != "12" {
 		t.Errorf("an earlier client gets %+v", p)
 	}
-	if x := into[apiv1.Renewed](f.do(renewal.with(rideOut, "true")).want(200)); x.CutOff != "lyon" || x.TTL != 300 || x.RideFor != 2089 {
+	if x := into[apiv1.Renewed](f.do(renewal.with(rideOut, "true")).want(200)); x.CutOff != "lyon" || x.TTL != 300 ||
+		x.RideFor != 2089 {
 		t.Errorf("during the cut: %+v", x)
 	}
 	f.node.fail = nil
 
-	ended := into[apiv1.LeaseEnded](f.do(request{method: "DELETE", path: "/v1/leases/1"}.with("Licet-Timeout-Ms", "200")).want(200))
+	ended := into[apiv1.LeaseEnded](f.do(request{method: "DELETE", path: "/v1/leases/1"}.
+		with("Licet-Timeout-Ms", "200")).want(200))
 	if ended.WaitsFor != "lyon" || !ended.EndsBy.Equal(bound) {
 		t.Errorf("the revocation says %+v", ended)
 	}
-	if list := into[apiv1.LeaseList](f.get("/v1/leases").want(200)).Leases; len(list) != 1 || !list[0].Revoked || !list[0].Riding {
+	if list := into[apiv1.LeaseList](f.get("/v1/leases").want(200)).Leases; len(list) != 1 || !list[0].Revoked ||
+		!list[0].Riding {
 		t.Errorf("the list has %+v", list)
 	}
 	p := f.get("/v1/leases/1").want(410).problem()
@@ -67,7 +71,8 @@ func TestRidingOutACut(t *testing.T) {
 	if x := into[apiv1.DarkSite](f.do(request{method: "POST", path: "/v1/sites/lyon/dark"}).want(200)); x.Seats != 1 {
 		t.Errorf("site marked as down = %+v, want 1 seat freed", x)
 	}
-	if page := into[apiv1.ContractUsage](f.get("/v1/contracts/sold/usage?month=2026-06").want(200)); page.Products["cad"].FreedDark != 1 {
+	page := into[apiv1.ContractUsage](f.get("/v1/contracts/sold/usage?month=2026-06").want(200))
+	if page.Products["cad"].FreedDark != 1 {
 		t.Errorf("the vendor sees %+v", page.Products)
 	}
 }
@@ -107,14 +112,20 @@ func TestSitesHaveNetworks(t *testing.T) {
 		{"site-paris", `"0.0.0.0/0"`, false, 1},
 		{"site-lyon", `"0.0.0.0/1","128.0.0.0/1"`, true, 0},
 	} {
-		f.do(request{method: "PUT", path: "/v1/groups/" + step.group, body: `{"networks":[` + step.networks + `]}`}).want(200)
-		f.do(request{method: "POST", path: "/v1/leases/1/renew", body: `{"handle":"` + lease.Handle + `"}`}.with(rideOut, "true")).want(200)
-		home, x := into[apiv1.Health](f.get("/healthz").want(200)).Home, into[apiv1.Exposure](f.get("/v1/cluster/exposure").want(200))
+		f.do(request{method: "PUT", path: "/v1/groups/" + step.group, body: `{"networks":[` + step.networks + `]}`}).
+			want(200)
+		f.do(request{method: "POST", path: "/v1/leases/1/renew", body: `{"handle":"` + lease.Handle + `"}`}.
+			with(rideOut, "true")).want(200)
+		home := into[apiv1.Health](f.get("/healthz").want(200)).Home
+		x := into[apiv1.Exposure](f.get("/v1/cluster/exposure").want(200))
 		if home != step.home || x.Away != step.away || x.Safe != 1-step.away || x.Unanchored != 1 {
 			t.Errorf("with %s: home is %t, %+v", step.group, home, x)
 		}
 	}
-	f.do(request{method: "PUT", path: "/v1/pools/far", body: `{"name":"far","contract":"sold","size":2,"products":{"cad":{}}}`}).want(200)
+	f.do(request{
+		method: "PUT", path: "/v1/pools/far",
+		body: `{"name":"far","contract":"sold","size":2,"products":{"cad":{}}}`,
+	}).want(200)
 	if x := into[apiv1.Exposure](f.get("/v1/cluster/exposure").want(200)); x.NoRideOut != 2 || x.Safe != 0 {
 		t.Errorf("without ride_out: %+v", x)
 	}

@@ -21,6 +21,7 @@ import (
 // This file serves instances. An instance is one installation of an application, with a license key and an
 // allocation of named users.
 
+// listInstances handles GET /v1/instances. It lists instances, sorted by serial number.
 func (s *service) listInstances(c *call) (*response, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
 	after := c.query.Number("after", 0, request.MaxID, 0)
@@ -52,6 +53,7 @@ func (s *service) lookUpInstance(c *call) (*fsm.View, accounts.InstanceStatus, e
 	return v, instance, nil
 }
 
+// getInstance handles GET /v1/instances/{serial}. It returns an instance.
 func (s *service) getInstance(c *call) (*response, error) {
 	v, instance, err := s.lookUpInstance(c)
 	if err != nil {
@@ -60,6 +62,8 @@ func (s *service) getInstance(c *call) (*response, error) {
 	return c.responseWithETag(instance.Revision(), convert.InstanceWithShortages(v, instance)), nil
 }
 
+// getInstanceKey handles GET /v1/instances/{serial}/key. It returns the current license key of an instance (rule
+// I4).
 func (s *service) getInstanceKey(c *call) (*response, error) {
 	v, instance, err := s.lookUpInstance(c)
 	if err != nil {
@@ -80,9 +84,16 @@ func (s *service) getInstanceKey(c *call) (*response, error) {
 		return nil, err
 	}
 	s.recordAccess(c, trail.AccessKey, fmt.Sprint("instance ", instance.Serial))
-	return okResponse(apiv1.LicenseKey{Serial: instance.Serial, Revision: instance.KeyRevision, Key: key, Proof: proof}), nil
+	return okResponse(apiv1.LicenseKey{
+		Serial:   instance.Serial,
+		Revision: instance.KeyRevision,
+		Key:      key,
+		Proof:    proof,
+	}), nil
 }
 
+// createInstance handles POST /v1/instances. It creates an instance, with an allocation of a contract's named
+// users.
 func (s *service) createInstance(c *call) (*response, error) {
 	command := new(fsmpb.CreateInstance)
 	c.form.Fill(noun.InstanceCreationFields, command)
@@ -100,6 +111,7 @@ func (s *service) createInstance(c *call) (*response, error) {
 	return &response{http.StatusCreated, instance}, nil
 }
 
+// resizeInstance handles PATCH /v1/instances/{serial}. It changes the allocation, site or note of an instance.
 func (s *service) resizeInstance(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	command := &fsmpb.ResizeInstance{Serial: serial}
@@ -117,12 +129,15 @@ func (s *service) resizeInstance(c *call) (*response, error) {
 	return okResponse(instance), nil
 }
 
+// replaceInstanceKey handles POST /v1/instances/{serial}/key. It replaces the license key of an instance (rule
+// I14).
 func (s *service) replaceInstanceKey(c *call) (*response, error) {
 	command := &fsmpb.ReplaceLicenseKey{Serial: c.pathNumber("serial")}
 	x, err := s.runAndIssueKey(c, &fsmpb.Body{Kind: &fsmpb.Body_ReplaceLicenseKey{ReplaceLicenseKey: command}})
 	return okResponse(x), err
 }
 
+// removeInstance handles DELETE /v1/instances/{serial}. It removes an instance.
 func (s *service) removeInstance(c *call) (*response, error) {
 	command := &fsmpb.RemoveInstance{Serial: c.pathNumber("serial")}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: command}})

@@ -5,6 +5,7 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 )
 
+// getKeys handles GET /v1/keys. It returns the public keys of the vendors and of the cluster.
 func (s *service) getKeys(c *call) (*response, error) {
 	v, err := s.readView(c)
 	if err != nil {

@@ -21,6 +21,7 @@ import (
 
 // This file reads, renews and ends leases. A lease is a user's right to seats for a limited time.
 
+// listLeases handles GET /v1/leases. It lists leases, sorted by id.
 func (s *service) listLeases(c *call) (*response, error) {
 	f := seats.LeaseFilter{
 		Pool:    c.query.Text("pool", signed.CheckName),
@@ -51,6 +52,7 @@ func (s *service) listLeases(c *call) (*response, error) {
 	return okResponse(page), nil
 }
 
+// getLease handles GET /v1/leases/{lease}. It returns a lease.
 func (s *service) getLease(c *call) (*response, error) {
 	c.checkHandle()
 	id, err := pathID(c, "lease")
@@ -66,7 +68,8 @@ func (s *service) getLease(c *call) (*response, error) {
 		return nil, withAwaitedSite(problems.FromRefusal(refusal), id, v.AwaitedAnchor(id))
 	}
 	if !c.maySeeOwner(v.HandleHash(id, 0)) {
-		p := problems.Forbidden(c.principal, "a token that isn't limited to one user needs the lease's handle to read it")
+		p := problems.Forbidden(c.principal,
+			"a token that isn't limited to one user needs the lease's handle to read it")
 		p.Next = "Send the handle in the header Licet-Handle, or use --handle-file."
 		return nil, p
 	}
@@ -87,6 +90,7 @@ func readRenewal(f *request.Form) *fsmpb.Renew {
 	}
 }
 
+// renewLease handles POST /v1/leases/{lease}/renew. It renews a lease, so that it doesn't expire (rule K2).
 func (s *service) renewLease(c *call) (*response, error) {
 	id, err := pathID(c, "lease")
 	if err != nil {
@@ -107,6 +111,7 @@ func (s *service) renewLease(c *call) (*response, error) {
 	return s.withProof(c, okResponse(convert.Renewal(o.GetLease())), o)
 }
 
+// returnLease handles POST /v1/leases/{lease}/return. It checks in a lease, which releases its seats (rule K3).
 func (s *service) returnLease(c *call) (*response, error) {
 	id, err := pathID(c, "lease")
 	if err != nil {
@@ -119,6 +124,7 @@ func (s *service) returnLease(c *call) (*response, error) {
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
 }
 
+// revokeLease handles DELETE /v1/leases/{lease}. It revokes a lease, without needing its handle (rule K6).
 func (s *service) revokeLease(c *call) (*response, error) {
 	command := &fsmpb.Revoke{Reason: c.query.Text("reason", plain.CheckLine)}
 	force := c.query.Bool("force")
@@ -138,6 +144,7 @@ func (s *service) revokeLease(c *call) (*response, error) {
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: command}})
 }
 
+// returnBorrow handles POST /v1/borrows/return. It returns a borrowed seat early, using its token (rule K4).
 func (s *service) returnBorrow(c *call) (*response, error) {
 	command := &fsmpb.ReturnBorrow{Token: c.form.Document("token", signed.BorrowKind)}
 	if err := c.form.Finish(); err != nil {

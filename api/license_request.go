@@ -19,6 +19,7 @@ import (
 
 // This file serves license requests, with which a customer asks the vendor for more seats or named users.
 
+// listRequests handles GET /v1/requests. It lists license requests, oldest first (rule A7).
 func (s *service) listRequests(c *call) (*response, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
 	after := c.query.Number("after", 0, request.MaxID, 0)
@@ -51,6 +52,7 @@ func (c *call) checkMayReadRequests(v *fsm.View, contract string) error {
 	return c.checkScope(v)
 }
 
+// getRequest handles GET /v1/requests/{request}. It returns a license request.
 func (s *service) getRequest(c *call) (*response, error) {
 	id := c.pathNumber("request")
 	v, err := s.readView(c)
@@ -67,6 +69,8 @@ func (s *service) getRequest(c *call) (*response, error) {
 	return okResponse(convert.LicenseRequest(r)), nil
 }
 
+// openRequest handles POST /v1/requests. It opens a license request, which asks the vendor for more licenses or to
+// move licenses between areas.
 func (s *service) openRequest(c *call) (*response, error) {
 	command := &fsmpb.OpenLicenseRequest{
 		Contract: c.form.Text("contract", signed.CheckContractName),
@@ -100,6 +104,8 @@ func (s *service) openRequest(c *call) (*response, error) {
 	return &response{http.StatusCreated, r}, nil
 }
 
+// closeRequest handles POST /v1/requests/{request}/close. It rejects or withdraws an open license request (rule
+// A7).
 func (s *service) closeRequest(c *call) (*response, error) {
 	id := c.pathNumber("request")
 	command := &fsmpb.CloseLicenseRequest{

@@ -12,7 +12,9 @@ import (
 
 // buildPage converts up to limit rows into a page. Callers fetch limit+1 rows. If the extra row
 // exists, next is the key of the page's last row.
-func buildPage[T, Row any, K comparable](found []T, limit int, toAPI func(T) Row, key func(Row) K) (rows []Row, next K) {
+func buildPage[T, Row any, K comparable](
+	found []T, limit int, toAPI func(T) Row, key func(Row) K,
+) (rows []Row, next K) {
 	rows = make([]Row, 0, min(limit, len(found)))
 	for _, x := range found[:cap(rows)] {
 		rows = append(rows, toAPI(x))
@@ -25,7 +27,9 @@ func buildPage[T, Row any, K comparable](found []T, limit int, toAPI func(T) Row
 
 // fetchMatching reads page after page until it has limit+1 rows that the caller may see, or the rows run
 // out.
-func fetchMatching[K, T any](after K, limit int, page func(after K, n int) []T, key func(T) K, matches func(T) bool) []T {
+func fetchMatching[K, T any](
+	after K, limit int, page func(after K, n int) []T, key func(T) K, matches func(T) bool,
+) []T {
 	var list []T
 	for {
 		rows := page(after, limit+1)

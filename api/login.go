@@ -80,7 +80,8 @@ func (s *service) loginOf(v *fsm.View, serial uint64, a *accounts.Account) *apiv
 // seat.
 func (s *service) reactivateDormant(c *call, a *accounts.Account) (*fsm.View, error) {
 	if err := s.Node.ProposeBody(c.ctx, noteLoginCommand(a)); err != nil {
-		p := problems.Newf(apiv1.CodeNotReady, "The user is dormant, and the cluster can't reactivate them at the moment.")
+		p := problems.Newf(apiv1.CodeNotReady,
+			"The user is dormant, and the cluster can't reactivate them at the moment.")
 		p.Cause = err
 		return nil, p
 	}

@@ -58,6 +58,7 @@ func (c *call) ownsNameEverywhere(v *fsm.View) bool {
 	return c.customer == "" && v.IsOnePerson(c.person())
 }
 
+// getMySeats handles GET /v1/me/seats. It lists the caller's own leases and tickets.
 func (s *service) getMySeats(c *call) (*response, error) {
 	v, err := s.readView(c)
 	if err != nil {
@@ -71,6 +72,7 @@ func (s *service) getMySeats(c *call) (*response, error) {
 	return okResponse(mine), nil
 }
 
+// listMyPools handles GET /v1/me/pools. It lists the pools that the caller may use, and whether a seat is free.
 func (s *service) listMyPools(c *call) (*response, error) {
 	after := c.query.Text("after", signed.CheckName)
 	limit := c.query.PageSize()
@@ -147,6 +149,8 @@ func (s *service) firstFailure(v *fsm.View, checkout *fsmpb.Checkout, actor stri
 	return apiv1.Condition{}
 }
 
+// returnMyLease handles DELETE /v1/me/leases/{lease}. It checks in one of the caller's own leases without its
+// handle.
 func (s *service) returnMyLease(c *call) (*response, error) {
 	id, err := pathID(c, "lease")
 	if err != nil {
@@ -170,6 +174,8 @@ func (s *service) returnMyLease(c *call) (*response, error) {
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
 }
 
+// leaveMyTicket handles DELETE /v1/me/tickets/{ticket}. It cancels one of the caller's own queued requests without
+// its handle.
 func (s *service) leaveMyTicket(c *call) (*response, error) {
 	id, err := pathID(c, "ticket")
 	if err != nil {

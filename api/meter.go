@@ -38,7 +38,8 @@ func (s *service) getMetrics(*call) (*response, error) {
 	case s.scrapes <- struct{}{}:
 		defer func() { <-s.scrapes }()
 	default:
-		p := problems.Newf(apiv1.CodeOverloaded, "The node is already serving %d scrapes, which is the maximum.", maxScrapes)
+		p := problems.Newf(apiv1.CodeOverloaded,
+			"The node is already serving %d scrapes, which is the maximum.", maxScrapes)
 		p.Next = "Use at most two scrapers for this node, each with an interval of at least 5 seconds."
 		return nil, p
 	}

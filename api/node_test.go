@@ -485,7 +485,10 @@ func (n *fakeNode) MayResume(uint64) bool { return true }
 
 func (n *fakeNode) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	v := n.View()
-	o, _ := v.Extend(renewal, seats.Extension{Node: n.HomeNodeName(), LeaseMs: n.now.UnixMilli() - v.Clock().PauseMs, WallMs: n.now.UnixMilli()})
+	o, _ := v.Extend(renewal, seats.Extension{
+		Node: n.HomeNodeName(), LeaseMs: n.now.UnixMilli() - v.Clock().PauseMs,
+		WallMs: n.now.UnixMilli(),
+	})
 	if x := o.GetLease(); x != nil {
 		x.EndsMs, x.Anchor.UntilMs = n.now.UnixMilli()+int64(x.Lease.Ttl)*1000, n.now.UnixMilli()+int64(x.Anchor.RideFor)*1000
 	}

@@ -16,6 +16,7 @@ import (
 // This file serves notifications (notices, in the API) and each contract's contact address (its responsible
 // address).
 
+// listNotices handles GET /v1/notices. It lists notifications, oldest first.
 func (s *service) listNotices(c *call) (*response, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
@@ -32,6 +33,7 @@ func (s *service) listNotices(c *call) (*response, error) {
 // EncodeNotice encodes a notice in the API's JSON format, for receivers such as webhooks.
 func EncodeNotice(x *notices.Notice) ([]byte, error) { return json.Marshal(convert.Notification(x)) }
 
+// testNotice handles POST /v1/notices/test. It sends a test notification to an e-mail address or a webhook.
 func (s *service) testNotice(c *call) (*response, error) {
 	command := new(fsmpb.TestNotice)
 	hasAddress := c.form.Has("address")
@@ -54,6 +56,8 @@ func (s *service) testNotice(c *call) (*response, error) {
 	return okResponse(convert.Notification(notices.NoticeFromProto(outcome.GetNotice()))), nil
 }
 
+// getResponsible handles GET /v1/contracts/{id}/responsible. It returns a contract's contact address, which is
+// notified when a limit is reached (rule A6).
 func (s *service) getResponsible(c *call) (*response, error) {
 	id := c.PathValue("id")
 	v, err := s.readView(c)
@@ -73,6 +77,7 @@ func (s *service) getResponsible(c *call) (*response, error) {
 	return c.responseWithETag(out.Revision, out), nil
 }
 
+// setResponsible handles PUT /v1/contracts/{id}/responsible. It overrides a contract's contact address (rule A6).
 func (s *service) setResponsible(c *call) (*response, error) {
 	id := c.PathValue("id")
 	address := c.form.Text("address", request.Normalised(signed.CheckEmail))
@@ -82,6 +87,8 @@ func (s *service) setResponsible(c *call) (*response, error) {
 	return s.runSetContact(c, id, address)
 }
 
+// resetResponsible handles DELETE /v1/contracts/{id}/responsible. It resets the contact address to the one in the
+// signed contract (rule A6).
 func (s *service) resetResponsible(c *call) (*response, error) {
 	id := c.PathValue("id")
 	return s.runSetContact(c, id, "")

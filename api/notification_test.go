@@ -13,7 +13,8 @@ import (
 // post queues notices for delivery as the leader would. note records a delivery attempt.
 func (f *fixture) post(cmd *fsmpb.PostNotices) {
 	f.t.Helper()
-	if err := f.node.ProposeBody(f.t.Context(), &fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: cmd}}); err != nil {
+	err := f.node.ProposeBody(f.t.Context(), &fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: cmd}})
+	if err != nil {
 		f.t.Fatal(err)
 	}
 }

@@ -15,6 +15,8 @@ import (
 
 // This file receives observations: reports on the use of another vendor's license server that licet monitors.
 
+// observeServer handles POST /v1/observations. It reports the current state of another license server that licet
+// monitors.
 func (s *service) observeServer(c *call) (*response, error) {
 	f := c.form
 	observation := apiv1.Observation{
@@ -24,7 +26,9 @@ func (s *service) observeServer(c *call) (*response, error) {
 		Before:   f.OptionalText("before", signed.CheckName),
 	}
 	f.Array("features", monitoring.MaxObservedFeatures, func(path string, value any) {
-		f.ParseObject("features", path, value, func(f *request.Form) { observation.Features = append(observation.Features, readObservedFeature(f)) })
+		f.ParseObject("features", path, value, func(f *request.Form) {
+			observation.Features = append(observation.Features, readObservedFeature(f))
+		})
 	})
 	observation.Partial = f.Bool("partial")
 	f.Object("log", func(f *request.Form) { observation.Log = readObservedLog(f) })
@@ -44,7 +48,11 @@ func (s *service) observeServer(c *call) (*response, error) {
 		return nil, err
 	}
 	result := outcome.GetObserved()
-	return okResponse(apiv1.Observed{Stale: result.GetStale(), Foreign: result.GetForeign(), Ended: result.GetEnded()}), nil
+	return okResponse(apiv1.Observed{
+		Stale:   result.GetStale(),
+		Foreign: result.GetForeign(),
+		Ended:   result.GetEnded(),
+	}), nil
 }
 
 // readObservedFeature reads the seats, users and expiry dates of one feature of the monitored server.
@@ -100,6 +108,8 @@ func readObservedLog(f *request.Form) *apiv1.ObservedLog {
 	return log
 }
 
+// getLogCursor handles GET /v1/observations/{name}/cursor. It returns how far the log of a monitored server has
+// been read (rule O8).
 func (s *service) getLogCursor(c *call) (*response, error) {
 	server := c.PathValue("name")
 	if err := signed.CheckName("name", server); err != nil {

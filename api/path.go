@@ -26,7 +26,7 @@ var pathChecks = map[string]request.Check{
 	"/v1/deliveries/{delivery}":                        request.NumberUpTo(request.MaxID),
 	"/v1/groups/{group}":                               request.CheckGroup,
 	"/v1/instances/{serial}":                           request.NumberUpTo(request.MaxID),
-	"/v1/instances/{serial}/accounts/{account}":        request.WithClippedError(request.Normalised(accounts.CheckAccountName)),
+	"/v1/instances/{serial}/accounts/{account}":        request.WithClippedError(checkAccountName),
 	"/v1/instances/{serial}/stagings/{staging}":        request.WithClippedError(signed.CheckName),
 	"/v1/instances/{serial}/stagings/{staging}/{part}": request.NumberUpTo(accounts.MaxParts),
 	"/v1/pools/{pool}":                                 signed.CheckName,
@@ -36,6 +36,9 @@ var pathChecks = map[string]request.Check{
 	"/v1/vendors/{vendor}":                             request.WithClippedError(signed.CheckName),
 	"/v1/webhooks/{webhook}":                           signed.CheckName,
 }
+
+// checkAccountName validates the name of an account as it was typed.
+var checkAccountName = request.Normalised(accounts.CheckAccountName)
 
 // checksOwnPath lists the routes that skip pathChecks, because they report other faults first.
 var checksOwnPath = []string{"DELETE /v1/pools/{pool}", "POST /v1/instances/{serial}/logins"}

@@ -25,6 +25,8 @@ import (
 // This file erases a person's name from the state and the audit trail, together with the traces that would
 // identify them.
 
+// forgetPerson handles POST /v1/people/forget. It erases a person's data from the whole cluster, or from the data
+// of one customer (rule R4).
 func (s *service) forgetPerson(c *call) (*response, error) {
 	name := c.form.Text("name", request.Normalised(plain.CheckLine))
 	if err := c.form.Finish(); err != nil {
@@ -78,7 +80,9 @@ func erasesSamePerson(earlier *fsmpb.ForgetPerson, customer string, spellings []
 
 // searchPerson finds a person's traces, and adds the hosted customers that have the name to customers.
 // It stops early enough to leave time for the command that erases the traces.
-func (s *service) searchPerson(c *call, v *fsm.View, spellings []string, customers map[string]bool) (*traces.Search, error) {
+func (s *service) searchPerson(
+	c *call, v *fsm.View, spellings []string, customers map[string]bool,
+) (*traces.Search, error) {
 	dir, err := s.Node.History(c.ctx, v)
 	if err != nil {
 		return nil, err
@@ -150,6 +154,7 @@ func (s *service) buildErasure(
 		out.AlsoErased = slices.DeleteFunc(out.AlsoErased, kept)
 	})
 	out.Warnings = warnings.AfterErasure(v, search.Spellings)
-	out.OtherNames = slices.DeleteFunc(convert.SortedSet(slices.Concat(out.OtherNames, search.ReusedNames)), search.IsPerson)
+	otherNames := convert.SortedSet(slices.Concat(out.OtherNames, search.ReusedNames))
+	out.OtherNames = slices.DeleteFunc(otherNames, search.IsPerson)
 	return cmd, nil
 }

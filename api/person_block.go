@@ -22,8 +22,12 @@ import (
 
 var errNoPerson = errors.New("name: a block is for one person; to exclude a domain, use a pool's access rules")
 
+// blockPerson handles POST /v1/people/block. It blocks a person in all pools and instances, or in those of one
+// customer (rule R7).
 func (s *service) blockPerson(c *call) (*response, error) { return s.changeBlock(c, false) }
 
+// unblockPerson handles POST /v1/people/unblock. It lifts a person's block, but doesn't give back their tokens,
+// reservations or named-user licenses.
 func (s *service) unblockPerson(c *call) (*response, error) { return s.changeBlock(c, true) }
 
 // changeBlock blocks the person named in the body, or unblocks them if lift is set.
@@ -85,6 +89,7 @@ func blockChangeOf(v *fsm.View, name string, change *fsmpb.BlockChanged) apiv1.B
 	return out
 }
 
+// listBlocks handles GET /v1/people/blocked. It lists the people who are blocked, in no particular order.
 func (s *service) listBlocks(c *call) (*response, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()

@@ -45,7 +45,11 @@ type eventCollector struct {
 // it does not wait for the pacer.
 func (s *summary) addEvents(before uint64) error {
 	s.Events = []apiv1.PersonEvent{}
-	collector := &eventCollector{summary: s, traces: traces.Search{Spellings: s.spellings}, pools: s.view.VisiblePoolNames()}
+	collector := &eventCollector{
+		summary: s,
+		traces:  traces.Search{Spellings: s.spellings},
+		pools:   s.view.VisiblePoolNames(),
+	}
 	scan := &auditScan{collector: collector, subject: subjectFilter{user: s.Name}}
 	if collector.pools != nil {
 		scan.userEntries = s.Node.TrailIndex().EntriesOfUser(collector.pools, s.Name)

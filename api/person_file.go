@@ -52,7 +52,8 @@ func (s *service) showPerson(c *call) (*response, error) {
 			stream.err = s.readOwnerHistory(c, v, owners, yield)
 			search.Belongings = owners.Belongings(c.customer)
 		}
-		err := search.Run(stream.dir, append(spellings, v.OtherNames(spellings)...), func() bool { return yield() == nil })
+		allNames := append(spellings, v.OtherNames(spellings)...)
+		err := search.Run(stream.dir, allNames, func() bool { return yield() == nil })
 		stream.err = cmp.Or(stream.err, err)
 		file := &personFile{
 			trailStream: stream,
@@ -61,7 +62,8 @@ func (s *service) showPerson(c *call) (*response, error) {
 			ownSeats:    map[subject.Reference]bool{},
 		}
 		file.eraser = trail.EraserWithin(file.belongings, search.Spellings, search.Words())
-		file.writeText(fmt.Sprintf(`{"node":%q,"made":%q,"name":`, s.Node.ID(), s.Node.Wall().UTC().Format(time.RFC3339)))
+		now := s.Node.Wall().UTC().Format(time.RFC3339)
+		file.writeText(fmt.Sprintf(`{"node":%q,"made":%q,"name":`, s.Node.ID(), now))
 		file.writeLine(names.Person(name))
 		file.beginList(`,"stored":[`)
 		for _, m := range v.About(file.eraser) {
@@ -79,7 +81,7 @@ func (s *service) showPerson(c *call) (*response, error) {
 type personFile struct {
 	*trailStream
 	eraser *trail.Eraser
-	// belongings is nil unless the person is one customer's.
+	// belongings is nil unless the person belongs to one hosted customer.
 	belongings *fsmpb.Belongings
 	spellings  []string
 	// ownSeats holds the person's leases and tickets, because later entries refer to them by id only.

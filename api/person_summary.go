@@ -47,6 +47,8 @@ type pastCheckout struct {
 	actor  string
 }
 
+// getPerson handles GET /v1/person. It returns a person's seats, queued requests and recent events, and whether
+// they would get a seat now.
 func (s *service) getPerson(c *call) (*response, error) {
 	name := c.query.RequiredText("name", request.Normalised(plain.CheckLine))
 	product := c.query.Text("product", signed.CheckName)
@@ -119,7 +121,8 @@ func (s *summary) addSeats() {
 
 // addAccounts adds the person's groups and accounts. A caller with a company sign-in may see their own.
 func (s *summary) addAccounts() {
-	signedIn := s.isCaller && s.call.principal.Person != "" && (s.call.customer != "" || s.call.ownsNameEverywhere(s.view))
+	isOwnSignIn := s.isCaller && s.call.principal.Person != ""
+	signedIn := isOwnSignIn && (s.call.customer != "" || s.call.ownsNameEverywhere(s.view))
 	if signedIn || s.hasRight(roles.MayReadGroups) {
 		s.Groups = s.view.GroupsOf(s.spellings)
 	}

@@ -108,11 +108,13 @@ func (f *fixture) told(token, query string) string {
 	x := into[apiv1.PersonSummary](f.getAs(token, "/v1/person?name="+query).want(200))
 	var lines []string
 	for _, e := range x.Events {
-		lines = append(lines, humanize.JoinNonEmpty(" ", fmt.Sprint(e.Times), e.Seat.Event, e.Seat.Cause, e.Seat.Pool, e.By,
+		lines = append(lines, humanize.JoinNonEmpty(" ", fmt.Sprint(e.Times), e.Seat.Event, e.Seat.Cause, e.Seat.Pool,
+			e.By,
 			e.Note, e.Facts["limit"].String()))
 	}
 	for _, c := range x.Chances {
-		lines = append(lines, humanize.JoinNonEmpty(" ", c.Product, c.Pool, fmt.Sprint(c.Granted), string(c.Code), c.OtherPool))
+		lines = append(lines, humanize.JoinNonEmpty(" ", c.Product, c.Pool, fmt.Sprint(c.Granted), string(c.Code),
+			c.OtherPool))
 	}
 	return strings.Join(lines, "\n")
 }

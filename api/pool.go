@@ -19,6 +19,7 @@ import (
 
 // This file serves pools. A pool makes the seats of a contract available for checkout, under its own rules.
 
+// listPools handles GET /v1/pools. It lists pools, sorted by name.
 func (s *service) listPools(c *call) (*response, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
 	after := c.query.Text("after", signed.CheckName)
@@ -54,6 +55,7 @@ func (s *service) lookUpPool(c *call) (*fsm.View, seats.PoolStatus, error) {
 	return v, x, nil
 }
 
+// getPool handles GET /v1/pools/{pool}. It returns a pool and its current usage.
 func (s *service) getPool(c *call) (*response, error) {
 	name := c.PathValue("pool")
 	v, err := s.readView(c)
@@ -65,7 +67,8 @@ func (s *service) getPool(c *call) (*response, error) {
 		// These grants don't change the view, so the cache would miss them.
 		encoded, err = s.encodePool(c, v, name, granted)
 	} else {
-		encoded, err = s.poolCache.getOrEncode(c, v, name, func() (*cachedPool, error) { return s.encodePool(c, v, name, nil) })
+		encode := func() (*cachedPool, error) { return s.encodePool(c, v, name, nil) }
+		encoded, err = s.poolCache.getOrEncode(c, v, name, encode)
 	}
 	if err != nil {
 		return nil, err
@@ -116,6 +119,7 @@ func hidePeople(definition *apiv1.PoolDefinition) {
 	}
 }
 
+// createPool handles POST /v1/pools. It creates a pool.
 func (s *service) createPool(c *call) (*response, error) {
 	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Create: true}
 	c.form.Fill(noun.PoolDefinitionFields, command.Pool)
@@ -139,6 +143,7 @@ func (s *service) createPool(c *call) (*response, error) {
 	return resp, nil
 }
 
+// replacePool handles PUT /v1/pools/{pool}. It replaces the definition of a pool.
 func (s *service) replacePool(c *call) (*response, error) {
 	name := c.PathValue("pool")
 	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Expected: c.expectedRevision}
@@ -155,7 +160,12 @@ func (s *service) replacePool(c *call) (*response, error) {
 	return s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
 }
 
-func (s *service) activatePool(c *call) (*response, error)   { return s.setPoolActive(c, true) }
+// activatePool handles POST /v1/pools/{pool}/activate. It activates a pool, so that it starts granting seats (rule
+// P6).
+func (s *service) activatePool(c *call) (*response, error) { return s.setPoolActive(c, true) }
+
+// deactivatePool handles POST /v1/pools/{pool}/deactivate. It deactivates a pool, so that it stops granting and
+// offering seats (rule P6).
 func (s *service) deactivatePool(c *call) (*response, error) { return s.setPoolActive(c, false) }
 
 func (s *service) setPoolActive(c *call, active bool) (*response, error) {
@@ -163,6 +173,7 @@ func (s *service) setPoolActive(c *call, active bool) (*response, error) {
 	return s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: command}})
 }
 
+// deletePool handles DELETE /v1/pools/{pool}. It deletes a pool.
 func (s *service) deletePool(c *call) (*response, error) {
 	force := c.query.Bool("force")
 	if err := c.query.Err(); err != nil {
@@ -202,8 +213,13 @@ func (s *service) poolChangeOf(c *call, outcome *fsmpb.Outcome, put *fsmpb.PutPo
 		LeasesTotal:  result.GetLeasesTotal(),
 		Users:        append([]string{}, result.GetUsers()...),
 		UsersTotal:   result.GetUsersTotal(),
-		Warnings: slices.Concat(warnings.FollowingEnded(put.GetPool(), outcome), warnings.DomainAsUser(put.GetPool()), warnings.CapsBelowSize(outcome),
-			warnings.BlockedReservations(s.Node.View(), put.GetPool()), s.standbyWarnings(c, put, result.GetPool().GetPool())),
+		Warnings: slices.Concat(
+			warnings.FollowingEnded(put.GetPool(), outcome),
+			warnings.DomainAsUser(put.GetPool()),
+			warnings.CapsBelowSize(outcome),
+			warnings.BlockedReservations(s.Node.View(), put.GetPool()),
+			s.standbyWarnings(c, put, result.GetPool().GetPool()),
+		),
 		NoClient: put.GetCreate() && !s.Node.View().HasClient(result.GetPool().GetPool()),
 	}
 }

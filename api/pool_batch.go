@@ -13,6 +13,7 @@ import (
 
 // This file creates or replaces several pools in one command.
 
+// applyPools handles POST /v1/pool-changes. It creates or replaces several pools in one step.
 func (s *service) applyPools(c *call) (*response, error) {
 	puts := readPoolBatch(c.form)
 	if err := c.form.Finish(); err != nil {

@@ -38,7 +38,9 @@ func newPoolCache() poolCache {
 }
 
 // getOrEncode returns the response about a pool for the caller. It calls encode unless the response is cached.
-func (p poolCache) getOrEncode(c *call, v *fsm.View, pool string, encode func() (*cachedPool, error)) (*cachedPool, error) {
+func (p poolCache) getOrEncode(
+	c *call, v *fsm.View, pool string, encode func() (*cachedPool, error),
+) (*cachedPool, error) {
 	key := poolCacheKey{pool, c.actor}
 	fullView := v.Of("")
 	// The same actor can come with other rights, for example with another token of an issuer.

@@ -27,7 +27,8 @@ func TestAPoolIsWorkedOutOnceForEachStateAndCaller(t *testing.T) {
 	ask("again", ann, v, "lab", 1, false)
 	ask("in a customer's view of that state", ann, v.Of("acme"), "lab", 1, false)
 	ask("in another state", ann, later, "lab", 1, true)
-	ask("with other rights", &call{actor: "ann", principal: roles.Principal{Role: roles.Licensee}}, later, "lab", 1, true)
+	ask("with other rights", &call{actor: "ann", principal: roles.Principal{Role: roles.Licensee}}, later, "lab", 1,
+		true)
 	ask("of another pool", ann, later, "design", 1, true)
 	ask("of a large pool", ann, later, "large", maxCachedBytes+1, true)
 	ask("of the large pool again", ann, later, "large", maxCachedBytes+1, true)

@@ -39,7 +39,8 @@ func (f *fixture) poolSays(name, want string) {
 
 func wantLosses(t *testing.T, all []apiv1.PoolLoss, want ...string) {
 	t.Helper()
-	if got := slices.DeleteFunc(noun.DescribeLosses(all), func(line string) bool { return line[:4] != "Pool" }); !slices.Equal(got, want) {
+	got := slices.DeleteFunc(noun.DescribeLosses(all), func(line string) bool { return line[:4] != "Pool" })
+	if !slices.Equal(got, want) {
 		t.Errorf("the dry run says\n%q\ninstead of\n%q", got, want)
 	}
 }

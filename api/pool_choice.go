@@ -94,7 +94,11 @@ func (s *service) explainChoice(c *call, v *fsm.View, checkout *fsmpb.Checkout) 
 	var out apiv1.Explanation
 	for _, pool := range list {
 		explanation := convert.Explanation(pool.Conditions)
-		out.Pools = append(out.Pools, apiv1.PoolAnswer{Pool: pool.Pool, Granted: explanation.Granted, Conditions: explanation.Conditions})
+		out.Pools = append(out.Pools, apiv1.PoolAnswer{
+			Pool:       pool.Pool,
+			Granted:    explanation.Granted,
+			Conditions: explanation.Conditions,
+		})
 		if pool.Chosen {
 			out.Pool = pool.Pool
 			out.Granted = explanation.Granted

@@ -10,7 +10,10 @@ import (
 )
 
 func anyPool(path, more string) request {
-	return request{method: "POST", path: path, body: `{"product":"cad","user":"ann@acme.example","client":"ws-1"` + more + `}`}
+	return request{
+		method: "POST", path: path,
+		body: `{"product":"cad","user":"ann@acme.example","client":"ws-1"` + more + `}`,
+	}
 }
 
 // K8: licet chooses only within the caller's scope, and explain shows no other pool.

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// moveSeats handles POST /v1/seat-moves. It moves seats of a product between pools of one contract.
 func (s *service) moveSeats(c *call) (*response, error) {
 	command := &fsmpb.MoveSeats{Product: c.form.Text("product", signed.CheckName)}
 	c.form.Array("moves", seats.MaxMoves, func(path string, value any) {

@@ -19,6 +19,7 @@ import (
 
 // This file serves the prices of products, which reports use to calculate costs.
 
+// listPrices handles GET /v1/prices. It lists the annual price per seat of each product.
 func (s *service) listPrices(c *call) (*response, error) {
 	v, err := s.readView(c)
 	if err != nil {
@@ -31,6 +32,8 @@ func (s *service) listPrices(c *call) (*response, error) {
 	return okResponse(list), nil
 }
 
+// putPrice handles PUT /v1/prices/{product}. It sets the annual price per seat of a product, which reports use to
+// calculate costs.
 func (s *service) putPrice(c *call) (*response, error) {
 	if !c.form.Has("cents") {
 		c.form.Rejectf("cents", "cents: the value is missing")

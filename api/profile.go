@@ -33,7 +33,8 @@ func (s *service) getProfile(c *call) (*response, error) {
 	}
 	name := c.PathValue("profile")
 	if !slices.Contains(profiles, name) {
-		c.query.Reject("profile", "profile: "+strconv.QuoteToASCII(request.ClipInput(name))+" is not one of "+strings.Join(profiles, ", "))
+		quoted := strconv.QuoteToASCII(request.ClipInput(name))
+		c.query.Reject("profile", "profile: "+quoted+" is not one of "+strings.Join(profiles, ", "))
 	}
 	if name != cpuProfile && c.query.Values.Has("seconds") {
 		c.query.Reject("seconds", "seconds: only the CPU profile ("+cpuProfile+") has a duration")

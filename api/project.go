@@ -15,6 +15,7 @@ import (
 
 // This file serves project tokens: seats that belong to an open project, to which users connect with leases.
 
+// listProjects handles GET /v1/pools/{pool}/projects. It lists the open projects of a pool, sorted by name.
 func (s *service) listProjects(c *call) (*response, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()
@@ -29,6 +30,8 @@ func (s *service) listProjects(c *call) (*response, error) {
 	return okResponse(page), nil
 }
 
+// convertProject handles POST /v1/pools/{pool}/projects/convert. It converts an open project between a `mono` and
+// a `team` token.
 func (s *service) convertProject(c *call) (*response, error) {
 	pool := c.PathValue("pool")
 	command := &fsmpb.ConvertProject{
@@ -66,7 +69,8 @@ func (s *service) findConnection(c *call, command *fsmpb.ConvertProject) error {
 	}
 	found := v.Leases(seats.LeaseFilter{Pool: command.Pool, Project: command.Project, Limit: 1})
 	if len(found) == 0 {
-		p := problems.Newf(apiv1.CodeLeaseNotFound, "Nobody is connected to project %s of pool %s.", command.Project, command.Pool)
+		p := problems.Newf(apiv1.CodeLeaseNotFound,
+			"Nobody is connected to project %s of pool %s.", command.Project, command.Pool)
 		p.Next = "You don't need to convert a project that isn't open: connect to it with the other product."
 		return p
 	}

@@ -112,7 +112,9 @@ func (s *service) signProof(c *call, v *fsm.View, contract, request string, cont
 }
 
 // signProofUntil is like signProof, for content that may outlast the contract's present revision.
-func (s *service) signProofUntil(c *call, v *fsm.View, contract, request string, content []byte, ms int64) (string, error) {
+func (s *service) signProofUntil(
+	c *call, v *fsm.View, contract, request string, content []byte, ms int64,
+) (string, error) {
 	binding, origin := v.OriginUntil(contract, ms, c.readsNewProofs())
 	if origin == nil {
 		return "", nil

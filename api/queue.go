@@ -16,6 +16,8 @@ import (
 // This file serves tickets. A ticket is a place in a pool's queue. When seats become free, the ticket gets an
 // offer, which its owner claims to get a lease.
 
+// listTickets handles GET /v1/pools/{pool}/tickets. It lists the tickets of a pool in queue order, including
+// tickets that have an offer.
 func (s *service) listTickets(c *call) (*response, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
@@ -31,6 +33,7 @@ func (s *service) listTickets(c *call) (*response, error) {
 	return okResponse(page), nil
 }
 
+// getTicket handles GET /v1/tickets/{ticket}. It returns a ticket, or waits until it changes (rule Q3).
 func (s *service) getTicket(c *call) (*response, error) {
 	c.checkHandle()
 	wait := c.query.Seconds("wait", 0, 0)
@@ -84,7 +87,8 @@ func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.D
 	movesCountFrom := time.Now().Add(minPositionWait)
 	condition := func(v *fsm.View) bool {
 		current, refusal := v.Ticket(ticket.Ticket.Id)
-		return refusal != nil || current.Ticket.Offered || current.Ahead != ticket.Ahead && !time.Now().Before(movesCountFrom)
+		movedUp := current.Ahead != ticket.Ahead && !time.Now().Before(movesCountFrom)
+		return refusal != nil || current.Ticket.Offered || movedUp
 	}
 	release, err := s.beginWait(c)
 	if err != nil {
@@ -114,6 +118,8 @@ func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.D
 	}
 }
 
+// keepTicket handles POST /v1/tickets/{ticket}/keep. It keeps a ticket alive, so that it stays in the queue (rule
+// Q3).
 func (s *service) keepTicket(c *call) (*response, error) {
 	outcome, err := s.runTicketCommand(c, func(id uint64, holder []byte) *fsmpb.Body {
 		return &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: id, Holder: holder}}}
@@ -124,6 +130,8 @@ func (s *service) keepTicket(c *call) (*response, error) {
 	return okResponse(convert.Ticket(outcome.GetTicket())), nil
 }
 
+// claimOffer handles POST /v1/tickets/{ticket}/claim. It claims the seats that are offered to a ticket, which
+// creates a lease (rule Q2).
 func (s *service) claimOffer(c *call) (*response, error) {
 	outcome, err := s.runTicketCommand(c, func(id uint64, holder []byte) *fsmpb.Body {
 		return &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: id, Holder: holder}}}
@@ -141,6 +149,8 @@ func (s *service) claimOffer(c *call) (*response, error) {
 	return s.withProof(c, c.checkoutResponse(apiv1.CheckoutDone{Lease: &lease}), outcome)
 }
 
+// leaveQueue handles POST /v1/tickets/{ticket}/leave. It cancels a queued request, or declines its offer (rule
+// Q2).
 func (s *service) leaveQueue(c *call) (*response, error) {
 	outcome, err := s.runTicketCommand(c, func(id uint64, holder []byte) *fsmpb.Body {
 		return &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: id, Holder: holder}}}
@@ -153,7 +163,9 @@ func (s *service) leaveQueue(c *call) (*response, error) {
 }
 
 // runTicketCommand runs a command on the ticket in the path, using the handle in the body.
-func (s *service) runTicketCommand(c *call, command func(id uint64, holder []byte) *fsmpb.Body) (*fsmpb.Outcome, error) {
+func (s *service) runTicketCommand(
+	c *call, command func(id uint64, holder []byte) *fsmpb.Body,
+) (*fsmpb.Outcome, error) {
 	id, err := pathID(c, "ticket")
 	if err != nil {
 		return nil, err

@@ -78,7 +78,8 @@ func (s *service) authenticateWithLimit(c *call) (roles.Principal, error) {
 	now := time.Now()
 	wait := limiter.Unauthenticated.EmptyFor(from, now)
 	if wait > 0 && !c.hasUnguessableCredential() {
-		return roles.Principal{}, s.rateLimitProblem(limits.KindUnknownRate, "Address "+from.String(), limiter.Unknown, wait)
+		sender := "Address " + from.String()
+		return roles.Principal{}, s.rateLimitProblem(limits.KindUnknownRate, sender, limiter.Unknown, wait)
 	}
 	c.skipCatchUp = wait > 0
 	p, err := s.authenticate(c)
@@ -86,7 +87,8 @@ func (s *service) authenticateWithLimit(c *call) (roles.Principal, error) {
 		return p, nil
 	}
 	if wait > 0 {
-		return roles.Principal{}, s.rateLimitProblem(limits.KindUnknownRate, "Address "+from.String(), limiter.Unknown, wait)
+		sender := "Address " + from.String()
+		return roles.Principal{}, s.rateLimitProblem(limits.KindUnknownRate, sender, limiter.Unknown, wait)
 	}
 	limiter.Unauthenticated.Take(from, 1, now)
 	return p, err

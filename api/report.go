@@ -29,6 +29,7 @@ import (
 // reportChunkSize is the number of report rows in one line of the response.
 const reportChunkSize = 500
 
+// getReport handles GET /v1/reports/{report}. It generates a report from this node's audit trail.
 func (s *service) getReport(c *call) (*response, error) {
 	question := c.readReportQuestion()
 	v, err := s.readView(c)
@@ -175,7 +176,9 @@ func unpooledSeats(v *fsm.View) func(contract, product string) uint64 {
 
 // newReportNamer returns the function that gives a person or machine its name in a report: the real name or
 // a pseudonym (rule R5).
-func (s *service) newReportNamer(c *call, v *fsm.View, q report.Question) (func(what, name string, at time.Time) string, error) {
+func (s *service) newReportNamer(
+	c *call, v *fsm.View, q report.Question,
+) (func(what, name string, at time.Time) string, error) {
 	missingRight := c.principal.WhyNot(roles.MaySeeNames)
 	days := v.Settings().PseudonymDays
 	recent := missingRight == "" && days > 0

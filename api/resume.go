@@ -41,7 +41,9 @@ func readResumption(h http.Header) (*resumption, error) {
 
 // checkoutWhileIsolated serves a checkout that has failed because the node is isolated. It returns cause if the
 // checkout has failed for another reason, or the node has no lease for it.
-func (s *service) checkoutWhileIsolated(c *call, checkout *fsmpb.Checkout, cause error) (_ *fsmpb.Outcome, handle string, _ error) {
+func (s *service) checkoutWhileIsolated(
+	c *call, checkout *fsmpb.Checkout, cause error,
+) (_ *fsmpb.Outcome, handle string, _ error) {
 	if !c.acceptsExtension || c.dryRun || !problems.IsIsolated(cause) {
 		return nil, "", cause
 	}

@@ -129,7 +129,8 @@ func (s *service) newRouter(table []route) http.Handler {
 			requestPath = r.URL.RawPath
 		}
 		// ServeMux would redirect to the clean path.
-		if !strings.HasPrefix(requestPath, "/") || requestPath != path.Clean(requestPath) || r.Method == http.MethodConnect {
+		isClean := strings.HasPrefix(requestPath, "/") && requestPath == path.Clean(requestPath)
+		if !isClean || r.Method == http.MethodConnect {
 			s.notFound(w, r)
 			return
 		}

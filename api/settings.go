@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
+// getSettings handles GET /v1/settings. It returns the cluster-wide settings.
 func (s *service) getSettings(c *call) (*response, error) {
 	v, err := s.readView(c)
 	if err != nil {
@@ -15,6 +16,7 @@ func (s *service) getSettings(c *call) (*response, error) {
 	return c.responseWithETag(v.Settings().Revision(), convert.Settings(v.Settings())), nil
 }
 
+// updateSettings handles PATCH /v1/settings. It changes one or more cluster-wide settings.
 func (s *service) updateSettings(c *call) (*response, error) {
 	changes := new(fsmpb.Settings)
 	c.form.Fill(noun.SettingsChangeFields, changes)

@@ -34,6 +34,8 @@ func readProviderText(f *request.Form, name string) string {
 	return text
 }
 
+// getLoginProvider handles GET /v1/login. It returns the OpenID Connect identity provider that `licet login` signs
+// in with.
 func (s *service) getLoginProvider(*call) (*response, error) { return okResponse(s.LoginProvider), nil }
 
 // checkSignIn fails if the body is malformed or the node has no identity provider.
@@ -46,6 +48,8 @@ func (s *service) checkSignIn(c *call) error {
 	return p
 }
 
+// relayLogin handles POST /v1/login/relay. It adds the client's secret to a request of `licet login`, and sends it
+// to the identity provider.
 func (s *service) relayLogin(c *call) (*response, error) {
 	to := oidc.Endpoint(c.form.Text("endpoint", signed.CheckName))
 	form, err := url.ParseQuery(readProviderText(c.form, "form"))
@@ -62,6 +66,8 @@ func (s *service) relayLogin(c *call) (*response, error) {
 	return okResponse(apiv1.ProviderResponse{Status: reply.Status, Body: reply.Body}), nil
 }
 
+// completeLogin handles POST /v1/login/token. It exchanges the identity provider's tokens for a bearer token with
+// the same role as in the console.
 func (s *service) completeLogin(c *call) (*response, error) {
 	tokens := oidc.Tokens{ID: readProviderText(c.form, "id_token"), Access: readProviderText(c.form, "access_token")}
 	if err := s.checkSignIn(c); err != nil {

@@ -11,6 +11,8 @@ import (
 
 // This file manages the keys with which the cluster signs license keys, borrow tokens and proofs.
 
+// listSigningKeys handles GET /v1/cluster/signing-key. It lists the cluster's signing keys, and which members can
+// sign with the current one.
 func (s *service) listSigningKeys(c *call) (*response, error) {
 	list, err := s.Node.SigningKeys(c.ctx)
 	if err != nil {
@@ -19,6 +21,7 @@ func (s *service) listSigningKeys(c *call) (*response, error) {
 	return okResponse(list), nil
 }
 
+// rotateSigningKey handles POST /v1/cluster/signing-key/rotate. It rotates the cluster's signing key.
 func (s *service) rotateSigningKey(c *call) (*response, error) {
 	rotated, err := s.Node.RotateSigningKey(c.ctx, c.principal, c.writer.id)
 	if err != nil {
@@ -29,6 +32,7 @@ func (s *service) rotateSigningKey(c *call) (*response, error) {
 	return okResponse(rotated), nil
 }
 
+// retireSigningKey handles DELETE /v1/cluster/signing-key/{key}. It retires a former signing key of the cluster.
 func (s *service) retireSigningKey(c *call) (*response, error) {
 	id := c.PathValue("key")
 	// If this fails, so does the write, and its error says more.

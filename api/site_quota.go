@@ -12,6 +12,8 @@ import (
 
 // This file serves site quotas (shares, in the API), which limit how much of a contract one site may use.
 
+// listShares handles GET /v1/contracts/{id}/shares. It lists the site quotas of a contract, and how much of each
+// is used.
 func (s *service) listShares(c *call) (*response, error) {
 	v, contract, err := s.lookUpContract(c)
 	if err != nil {
@@ -26,11 +28,14 @@ func (s *service) listShares(c *call) (*response, error) {
 	return okResponse(list), nil
 }
 
+// putShare handles PUT /v1/contracts/{id}/shares/{site}. It sets a site's quota, which limits how much of a
+// contract its instances and pools can have.
 func (s *service) putShare(c *call) (*response, error) {
 	share := &fsmpb.ShareRecord{Areas: c.form.Quantities("areas", 0), Products: c.form.Quantities("products", 0)}
 	return s.runQuotaCommand(c, &fsmpb.PutShare{Share: share})
 }
 
+// removeShare handles DELETE /v1/contracts/{id}/shares/{site}. It removes a site's quota.
 func (s *service) removeShare(c *call) (*response, error) {
 	return s.runQuotaCommand(c, &fsmpb.PutShare{Share: new(fsmpb.ShareRecord), Remove: true})
 }

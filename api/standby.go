@@ -49,7 +49,9 @@ func (s *service) proposeAfterRecall(c *call, command *fsmpb.Command, body *fsmp
 }
 
 // grantStandby serves a checkout at an isolated node with a standby seat, or returns cause (rule S10).
-func (s *service) grantStandby(c *call, checkout *fsmpb.Checkout, cause error) (_ *fsmpb.Outcome, handle string, _ error) {
+func (s *service) grantStandby(
+	c *call, checkout *fsmpb.Checkout, cause error,
+) (_ *fsmpb.Outcome, handle string, _ error) {
 	if home, known := s.isAtCallerSite(c); known && !home {
 		return nil, "", cause
 	}

@@ -29,6 +29,7 @@ import (
 // defaultBootstrapName is the default name of the first token.
 const defaultBootstrapName = "bootstrap"
 
+// listTokens handles GET /v1/tokens. It lists API tokens, sorted by id.
 func (s *service) listTokens(c *call) (*response, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
@@ -47,6 +48,7 @@ func (s *service) listTokens(c *call) (*response, error) {
 	return okResponse(page), nil
 }
 
+// getToken handles GET /v1/tokens/{token}. It returns a token, without its secret.
 func (s *service) getToken(c *call) (*response, error) {
 	id := c.pathNumber("token")
 	v, err := s.readView(c)
@@ -63,6 +65,7 @@ func (s *service) getToken(c *call) (*response, error) {
 	return c.responseWithETag(token.Revision(), s.tokenWithCounts(v, token)), nil
 }
 
+// getPrincipal handles GET /v1/tokens/self. It returns the caller's identity, role and scope.
 func (s *service) getPrincipal(c *call) (*response, error) {
 	v, err := s.readView(c)
 	if err != nil {
@@ -100,6 +103,7 @@ func (s *service) getPrincipal(c *call) (*response, error) {
 	return okResponse(out), nil
 }
 
+// createToken handles POST /v1/tokens. It creates an API token.
 func (s *service) createToken(c *call) (*response, error) {
 	command := &fsmpb.CreateToken{
 		Name:     c.form.Text("name", signed.CheckName),
@@ -166,6 +170,7 @@ func (c *call) checkTokenScope(command *fsmpb.CreateToken) error {
 	return c.form.Finish()
 }
 
+// bootstrapTokens handles POST /v1/tokens/bootstrap. It creates the first operator token.
 func (s *service) bootstrapTokens(c *call) (*response, error) {
 	command := &fsmpb.CreateToken{Name: defaultBootstrapName, Role: string(roles.Operator), Bootstrap: true}
 	if c.form.Has("name") {
@@ -203,6 +208,7 @@ func (s *service) makeToken(c *call, command *fsmpb.CreateToken) (*response, err
 	return &response{http.StatusCreated, token}, nil
 }
 
+// revokeToken handles DELETE /v1/tokens/{token}. It revokes a token.
 func (s *service) revokeToken(c *call) (*response, error) {
 	id := c.pathNumber("token")
 	body := &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: id}}}
@@ -218,6 +224,8 @@ func (s *service) revokeToken(c *call) (*response, error) {
 	return okResponse(out), nil
 }
 
+// limitToken handles PATCH /v1/tokens/{token}. It changes the pools or limits of a client token, without changing
+// its secret.
 func (s *service) limitToken(c *call) (*response, error) {
 	id := c.pathNumber("token")
 	command := &fsmpb.LimitToken{

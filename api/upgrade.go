@@ -23,7 +23,12 @@ var newerCheckoutFields = []struct {
 	{"a resource name", "requests for a specific resource", rules.OwnSeatsHaveNames, isSet((*fsmpb.Checkout).GetSeat)},
 	{"a job name", "job names", rules.OwnSeatsHaveNames, isSet((*fsmpb.Checkout).GetJob)},
 	{"a priority", "priorities", rules.TicketsHaveHeadStarts, isSet((*fsmpb.Checkout).GetHeadStart)},
-	{"a lease to replace", "checkouts that replace a lease", rules.CheckoutsReplaceLeases, isSet((*fsmpb.Checkout).GetReplaces)},
+	{
+		"a lease to replace",
+		"checkouts that replace a lease",
+		rules.CheckoutsReplaceLeases,
+		isSet((*fsmpb.Checkout).GetReplaces),
+	},
 	{"seat_numbers", "requests for several specific resources", rules.HoldersLearnOfRestores, hasSeatNumbers},
 	{"a fingerprint", "locking or moving borrowed seats", rules.BorrowsHaveLocks, hasLockOrMove},
 	{"a host to move from", "moves from a named host", rules.MovesNameMachines, isSet((*fsmpb.Checkout).GetMoveFrom)},

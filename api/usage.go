@@ -26,6 +26,7 @@ const (
 	endOfTime = 1 << 40
 )
 
+// getUsage handles GET /v1/pools/{pool}/usage. It returns a pool's peak usage and denials for each hour.
 func (s *service) getUsage(c *call) (*response, error) {
 	product := c.query.Text("product", signed.CheckName)
 	from, to := s.readHourRange(c.query)

@@ -18,6 +18,7 @@ import (
 // maxKeyText is the length of the longest text with a vendor's keys, in bytes.
 const maxKeyText = 16 << 10
 
+// listVendors handles GET /v1/vendors. It lists the vendors, including removed ones.
 func (s *service) listVendors(c *call) (*response, error) {
 	v, err := s.readView(c)
 	if err != nil {
@@ -30,6 +31,7 @@ func (s *service) listVendors(c *call) (*response, error) {
 	return okResponse(list), nil
 }
 
+// admitVendor handles POST /v1/vendors. It adds a vendor with its public keys (rule V1).
 func (s *service) admitVendor(c *call) (*response, error) {
 	command := &fsmpb.AdmitVendor{Name: c.form.Text("name", signed.CheckName)}
 	if text := c.form.TextUpTo("keys", maxKeyText); len(c.form.Faults) == 0 {
@@ -44,11 +46,13 @@ func (s *service) admitVendor(c *call) (*response, error) {
 	return s.runVendorCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_AdmitVendor{AdmitVendor: command}})
 }
 
+// renameVendor handles PATCH /v1/vendors/{vendor}. It gives a name to the cluster's unnamed first vendor.
 func (s *service) renameVendor(c *call) (*response, error) {
 	command := &fsmpb.RenameVendor{Name: c.PathValue("vendor"), To: c.form.Text("name", signed.CheckName)}
 	return s.runVendorCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RenameVendor{RenameVendor: command}})
 }
 
+// removeVendor handles DELETE /v1/vendors/{vendor}. It removes a vendor that has no pools or instances (rule V3).
 func (s *service) removeVendor(c *call) (*response, error) {
 	command := &fsmpb.RemoveVendor{Name: c.PathValue("vendor")}
 	return s.runVendorCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RemoveVendor{RemoveVendor: command}})

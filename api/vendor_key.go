@@ -17,6 +17,7 @@ import (
 // This file lists the vendors' public keys, and applies key rotation records (statements, in the API), which add
 // or revoke them.
 
+// listVendorKeys handles GET /v1/vendor-keys. It lists the active and revoked keys of vendors, highest rank first.
 func (s *service) listVendorKeys(c *call) (*response, error) {
 	v, err := s.readView(c)
 	if err != nil {
@@ -26,6 +27,8 @@ func (s *service) listVendorKeys(c *call) (*response, error) {
 	return okResponse(apiv1.VendorKeyList{VendorKeys: keys}), err
 }
 
+// changeVendorKeys handles POST /v1/vendor-keys. It applies a key rotation record, which adds, revokes or replaces
+// a vendor key.
 func (s *service) changeVendorKeys(c *call) (*response, error) {
 	statement := c.form.Document("statement", signed.StatementKind, signed.LimitedKind)
 	if err := c.form.Finish(); err != nil {

@@ -13,6 +13,7 @@ import (
 
 // This file manages webhooks, the URLs to which licet posts notifications.
 
+// listWebhooks handles GET /v1/webhooks. It lists the webhooks that receive notifications.
 func (s *service) listWebhooks(c *call) (*response, error) {
 	v, err := s.readView(c)
 	if err != nil {
@@ -25,6 +26,7 @@ func (s *service) listWebhooks(c *call) (*response, error) {
 	return okResponse(list), nil
 }
 
+// putWebhook handles PUT /v1/webhooks/{webhook}. It creates or replaces a webhook.
 func (s *service) putWebhook(c *call) (*response, error) {
 	name := c.PathValue("webhook")
 	command := &fsmpb.PutWebhook{
@@ -38,6 +40,7 @@ func (s *service) putWebhook(c *call) (*response, error) {
 	return s.runWebhookCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_PutWebhook{PutWebhook: command}})
 }
 
+// deleteWebhook handles DELETE /v1/webhooks/{webhook}. It removes a webhook.
 func (s *service) deleteWebhook(c *call) (*response, error) {
 	command := &fsmpb.DeleteWebhook{Name: c.PathValue("webhook")}
 	return s.runWebhookCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_DeleteWebhook{DeleteWebhook: command}})

@@ -73,7 +73,8 @@ func readPatch(o object, before *fsmpb.Profile) (*change, error) {
 	}
 	list, isList := fields["operations"].([]any)
 	if !isList || len(list) == 0 || len(list) > maxOperations {
-		return nil, malformedError("invalidSyntax", "Operations: it must be a list of 1 to %d operations", maxOperations)
+		return nil, malformedError("invalidSyntax",
+			"Operations: it must be a list of 1 to %d operations", maxOperations)
 	}
 	for i, item := range list {
 		operation, isObject := item.(object)
@@ -111,7 +112,8 @@ func (c *change) applyOperation(operation object) error {
 	}
 	attributes, isObject := value.(object)
 	if !isObject {
-		return malformedError("invalidValue", "value: it is %s; without a path it must be an object of attributes", typeName(value))
+		return malformedError("invalidValue",
+			"value: it is %s; without a path it must be an object of attributes", typeName(value))
 	}
 	return c.setAttributes(op, attributes)
 }

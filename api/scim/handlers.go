@@ -66,7 +66,11 @@ func (r *Request) queryInt(name string, fallback int) (int, error) {
 // ListGroups answers GET /Groups with an empty list: some providers ask even if they provision no
 // groups.
 func ListGroups(r *Request) (*Response, error) {
-	return r.staticResponse(apiv1.ScimUserList{Schemas: []string{listSchema}, StartIndex: 1, Resources: []apiv1.ScimUser{}})
+	return r.staticResponse(apiv1.ScimUserList{
+		Schemas:    []string{listSchema},
+		StartIndex: 1,
+		Resources:  []apiv1.ScimUser{},
+	})
 }
 
 // GetUser answers GET /Users/{user}.
@@ -114,7 +118,11 @@ func CreateUser(r *Request) (*Response, error) {
 	if r.DryRun {
 		return okResponse(d.convertUser(account)), nil
 	}
-	return &Response{Status: http.StatusCreated, Location: userLocation(account, d.area), Body: d.convertUser(account)}, nil
+	return &Response{
+		Status:   http.StatusCreated,
+		Location: userLocation(account, d.area),
+		Body:     d.convertUser(account),
+	}, nil
 }
 
 // addUser creates the account of a new user, or takes it over from another area (rule A10).
@@ -155,7 +163,8 @@ func (r *Request) updateUser(read func(object, *fsmpb.Profile) (*change, error))
 	if err != nil {
 		return nil, err
 	}
-	if existing := d.findByExternalID(requested); existing != nil && requested.externalID() != account.Profile.GetExternalId() {
+	existing := d.findByExternalID(requested)
+	if existing != nil && requested.externalID() != account.Profile.GetExternalId() {
 		if !requested.deactivates() {
 			return nil, duplicateIDError(existing)
 		}

@@ -77,12 +77,8 @@ func (d *directory) renameAccount(a *accounts.Account, name string) (*accounts.A
 	if name == "" || name == a.Name {
 		return a, nil
 	}
-	outcome, err := d.decideStep("name", &fsmpb.Body{Kind: &fsmpb.Body_RenameAccount{RenameAccount: &fsmpb.RenameAccount{
-		Serial:  a.Serial,
-		Name:    a.Name,
-		NewName: name,
-		KeepId:  true,
-	}}})
+	command := &fsmpb.RenameAccount{Serial: a.Serial, Name: a.Name, NewName: name, KeepId: true}
+	outcome, err := d.decideStep("name", &fsmpb.Body{Kind: &fsmpb.Body_RenameAccount{RenameAccount: command}})
 	if err != nil || d.DryRun {
 		return a, err
 	}
@@ -241,7 +237,8 @@ func wasCreated(result byte) bool {
 
 // accountOf returns the account in an outcome and attaches p, because outcomes carry no profile.
 func accountOf(outcome *fsmpb.Outcome, p *fsmpb.Profile) *accounts.Account {
-	return editedCopy(accounts.AccountFromProto(outcome.GetAccount().GetAccount()), func(account *accounts.Account) { account.Profile = p })
+	stored := accounts.AccountFromProto(outcome.GetAccount().GetAccount())
+	return editedCopy(stored, func(account *accounts.Account) { account.Profile = p })
 }
 
 // editedCopy returns a changed copy, because accounts are shared with the state.

@@ -38,7 +38,8 @@ func (s *source) buildComponents() object {
 	var responses object
 	for _, r := range s.Refusals {
 		r.Response.Content.Schema = cmp.Or(r.Response.Content.Schema, "Problem")
-		responses = append(responses, entry(r.Name, s.expandResponse(r.Response, s.Kinds["any"].Headers, "application/problem+json")))
+		expanded := s.expandResponse(r.Response, s.Kinds["any"].Headers, "application/problem+json")
+		responses = append(responses, entry(r.Name, expanded))
 	}
 	return object{
 		entry("parameters", mapValues(s.Parameters, func(_ string, p any) any { return expandParameter(p) })),

@@ -160,7 +160,8 @@ func (s *source) resolveReference(shorthand any) (name string, schema object) {
 func (s *source) kindAndLimits(shorthand any, kind string) (string, error) {
 	name, o := s.resolveReference(shorthand)
 	bounded := func(kind, minimum, maximum string) string {
-		return fmt.Sprintf("Kind: Kind%s, Min: %d, Max: %d", kind, as[uint64](get(o, minimum)), as[uint64](get(o, maximum)))
+		return fmt.Sprintf("Kind: Kind%s, Min: %d, Max: %d",
+			kind, as[uint64](get(o, minimum)), as[uint64](get(o, maximum)))
 	}
 	limitKeys := map[any]string{
 		"integer": "maximum", "string": "maxLength", "array": "maxItems", "object": "maxProperties",

@@ -217,7 +217,8 @@ func (s *source) buildOperation(r route) (object, error) {
 	}
 	var responses object
 	for _, status := range slices.Sorted(maps.Keys(r.Responses)) {
-		responses = append(responses, entry(strconv.Itoa(status), s.expandResponse(r.Responses[status], k.Headers, k.MediaType)))
+		expanded := s.expandResponse(r.Responses[status], k.Headers, k.MediaType)
+		responses = append(responses, entry(strconv.Itoa(status), expanded))
 	}
 	return append(o, entry("responses", append(responses, refusals...))), nil
 }

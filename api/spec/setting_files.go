@@ -24,8 +24,9 @@ func (s *source) settingFiles(files fs.FS) (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	example := exampleFile(string(template), settings)
 	outputs := map[string][]byte{
-		"cmd/licet/offline/poolfile/pool.gen.yaml": []byte(generatedYAMLHeader + exampleFile(string(template), settings)),
+		"cmd/licet/offline/poolfile/pool.gen.yaml": []byte(generatedYAMLHeader + example),
 	}
 	for path, write := range map[string]func([]setting) string{
 		"fsm/seats/pool_fields.gen.go":                stateMachineTable,

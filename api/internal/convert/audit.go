@@ -88,7 +88,10 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 		// A command about several pools has an outcome for each.
 		if pool := decision.Outcome.GetPool().GetPool().GetPool(); pool != nil && decision.Outcome != mainOutcome {
 			if decision.Outcome.Before == nil && decision.Outcome.GetPool().Pool.CreatedMs == entry.WallMs {
-				created := apiv1.AuditChange{Field: "pools." + pool.Name + ".size", After: humanize.FormatUint(pool.Size)}
+				created := apiv1.AuditChange{
+					Field: "pools." + pool.Name + ".size",
+					After: humanize.FormatUint(pool.Size),
+				}
 				row.Changes = append(row.Changes, created)
 			}
 			for _, c := range subject.Changes(decision.Outcome) {
@@ -103,7 +106,8 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 		for _, c := range seats.SeatChanges(decision.Outcome) {
 			row.Seats = append(row.Seats, auditSeatOf(c))
 		}
-		if checkout := seats.AskOf(decision.Body, decision.Outcome); checkout != nil && decision.Outcome.Refusal != nil {
+		checkout := seats.AskOf(decision.Body, decision.Outcome)
+		if checkout != nil && decision.Outcome.Refusal != nil {
 			row.Seats = append(row.Seats, deniedSeat(decision, checkout))
 		}
 	}
@@ -141,7 +145,8 @@ func auditSeatOf(change *fsmpb.SeatChange) apiv1.AuditSeat {
 		Since:      OptionalTime(change.SinceMs),
 		LastHeard:  OptionalTime(change.HeardMs),
 	}
-	if change.Event == fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN || change.Event == fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL {
+	switch change.Event {
+	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
 		out.Cause = change.Lacks
 	}
 	if change.Cause != fsmpb.SeatCause_SEAT_CAUSE_UNSPECIFIED {

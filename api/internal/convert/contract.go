@@ -115,7 +115,12 @@ func contractProductOf(doc *signed.Contract, p seats.ProductStatus) apiv1.Produc
 
 // SiteQuota converts a site's quota of a contract, and adds how much of it is used.
 func SiteQuota(v *fsm.View, quota *contracts.Share) apiv1.Share {
-	out := apiv1.Share{Contract: quota.Contract, Site: quota.Site, Lines: []apiv1.ShareLine{}, Revision: quota.Revision()}
+	out := apiv1.Share{
+		Contract: quota.Contract,
+		Site:     quota.Site,
+		Lines:    []apiv1.ShareLine{},
+		Revision: quota.Revision(),
+	}
 	areas, products := v.UsedOfQuota(quota)
 	for _, q := range quota.Areas {
 		out.Lines = append(out.Lines, apiv1.ShareLine{Of: "area", Name: q.Name, Share: q.N, Taken: areas.Get(q.Name)})

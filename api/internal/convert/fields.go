@@ -42,7 +42,8 @@ func converterOf(field *noun.Field, from, to reflect.Type) converter {
 	case noun.KindList:
 		return listConverter(converterOf(field.Of, from.Elem(), to.Elem()))
 	case noun.KindMap:
-		return mapConverter(converterOf(field.Of, from.Elem(), to.Elem()), fieldNamed(from.Elem().Elem(), "name").Index[0])
+		nameIndex := fieldNamed(from.Elem().Elem(), "name").Index[0]
+		return mapConverter(converterOf(field.Of, from.Elem(), to.Elem()), nameIndex)
 	case noun.KindTime:
 		return func(from, to reflect.Value) { to.Set(reflect.ValueOf(time.UnixMilli(from.Int()).UTC())) }
 	case noun.KindNumber:

@@ -12,21 +12,22 @@ import (
 )
 
 // UsageReport builds the usage document for a contract and a month.
-func UsageReport(v *fsm.View, x *contracts.Contract, from, until time.Time) *signed.Usage {
+func UsageReport(v *fsm.View, contract *contracts.Contract, from, until time.Time) *signed.Usage {
 	report := &signed.Usage{
 		Cluster:  v.ClusterID(),
-		Contract: x.Doc.ID,
+		Contract: contract.Doc.ID,
 		From:     from,
 		Until:    until,
 		Products: map[string]signed.ProductUsage{},
 	}
 	report.Areas = map[string]signed.AreaUsage{}
-	for _, metered := range v.Metered(x, base.MonthOf(from), until) {
+	for _, metered := range v.Metered(contract, base.MonthOf(from), until) {
 		if product, ok := metered.UnitsOf(); ok {
 			// This row comes after that of the product's seats.
-			x := report.Products[product]
-			x.PeakUnits, x.UnitSeconds = metered.Peak, metered.SeatMs/1000
-			report.Products[product] = x
+			usage := report.Products[product]
+			usage.PeakUnits = metered.Peak
+			usage.UnitSeconds = metered.SeatMs / 1000
+			report.Products[product] = usage
 		} else if metered.Area {
 			report.Areas[metered.Product] = signed.AreaUsage{Peak: metered.Peak, Overdraft: metered.Overdraft}
 		} else {

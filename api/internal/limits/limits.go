@@ -4,7 +4,7 @@ package limits
 
 import "net/netip"
 
-// The kinds of refusal that the Meter counts.
+// The names of the limits, under which the node's metrics count rejections.
 const (
 	KindPrincipalRate      = "rate_principal"
 	KindAddressRate        = "rate_address"

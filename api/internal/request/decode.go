@@ -61,7 +61,8 @@ func ReadBody(w http.ResponseWriter, arriving io.ReadCloser, limit int64) ([]byt
 func CheckMediaType(r *http.Request, want ...string) error {
 	types := r.Header["Content-Type"]
 	if len(types) != 1 {
-		return problems.Newf(apiv1.CodeUnsupportedMediaType, "There are %d Content-Type headers instead of one.", len(types))
+		return problems.Newf(apiv1.CodeUnsupportedMediaType,
+			"There are %d Content-Type headers instead of one.", len(types))
 	}
 	if encoding := r.Header.Get("Content-Encoding"); encoding != "" && !strings.EqualFold(encoding, "identity") {
 		// The size of a compressed body is unknown until it has been unpacked.
@@ -73,7 +74,8 @@ func CheckMediaType(r *http.Request, want ...string) error {
 	}
 	kind, params, err := mime.ParseMediaType(types[0])
 	if err != nil || !slices.Contains(want, kind) || !isPlainUTF8(params) {
-		return problems.Newf(apiv1.CodeUnsupportedMediaType, "The body is %.80q instead of %s.", types[0], strings.Join(want, " or "))
+		return problems.Newf(apiv1.CodeUnsupportedMediaType,
+			"The body is %.80q instead of %s.", types[0], strings.Join(want, " or "))
 	}
 	return nil
 }

@@ -15,8 +15,10 @@ import (
 // input that encoding/json accepts, and return the same values.
 func FuzzDecodeBody(f *testing.F) {
 	for _, seed := range []string{
-		``, `{}`, `{"a":1}`, `{"a":1,"a":2}`, `{"a":{"b":[1,"x",null,true,{"c":-1e3}]}}`, `[]`, `{} {}`, "\ufeff{}", `{"\u0061":1,"a":2}`,
-		`{"contract":"acme","name":"paris","allocation":{"primary":5}}`, `{"a":[[[[[[[[[1]]]]]]]]]}`, "{\"a\":\"\xff\"}", `{"a":"\ud800"}`,
+		``, `{}`, `{"a":1}`, `{"a":1,"a":2}`, `{"a":{"b":[1,"x",null,true,{"c":-1e3}]}}`, `[]`, `{} {}`, "\ufeff{}",
+		`{"\u0061":1,"a":2}`,
+		`{"contract":"acme","name":"paris","allocation":{"primary":5}}`, `{"a":[[[[[[[[[1]]]]]]]]]}`,
+		"{\"a\":\"\xff\"}", `{"a":"\ud800"}`,
 	} {
 		f.Add([]byte(seed))
 	}

@@ -61,7 +61,9 @@ func (f *Form) fillField(field *noun.Field, message protoreflect.Message) {
 	case noun.KindTime:
 		message.Set(descriptor, protoreflect.ValueOfInt64(f.EndMillis(field.Name)))
 	case noun.KindObject:
-		f.Object(field.Name, func(inner *Form) { inner.Fill(field.Fields, message.Mutable(descriptor).Message().Interface()) })
+		f.Object(field.Name, func(inner *Form) {
+			inner.Fill(field.Fields, message.Mutable(descriptor).Message().Interface())
+		})
 	case noun.KindList, noun.KindMap:
 		f.fillList(field, message.Mutable(descriptor).List())
 	default:

@@ -77,7 +77,8 @@ func BoolHeader(h http.Header, name string) (bool, error) {
 	case len(values) > 1:
 		return false, MalformedField(name, name+": it appears "+strconv.Itoa(len(values))+" times")
 	case values[0] != "true" && values[0] != "false":
-		return false, MalformedField(name, name+": "+strconv.QuoteToASCII(ClipInput(values[0]))+" is neither true nor false")
+		quoted := strconv.QuoteToASCII(ClipInput(values[0]))
+		return false, MalformedField(name, name+": "+quoted+" is neither true nor false")
 	}
 	return values[0] == "true", nil
 }

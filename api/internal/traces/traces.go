@@ -27,7 +27,7 @@ const maxTraces = 64
 // Search collects a person's former names, hosts, tokens and sign-ins. Set View, and then call Run.
 type Search struct {
 	View *fsm.View
-	// Spellings are those of the name, and of the former names that nobody else has.
+	// Spellings are all spellings of the name, and of the former names that nobody else has.
 	Spellings []string
 	// FormerNames are the former names that Spellings includes.
 	FormerNames []string
@@ -36,11 +36,11 @@ type Search struct {
 	// hostCounts counts the person's requests from each host, minus other people's later requests.
 	hostCounts map[string]int
 	actors     []string
-	// Belongings is nil unless the person is one customer's. leases then lists the revoked leases whose reason may
-	// name the person.
+	// Belongings is nil unless the person belongs to one hosted customer. leases then lists the revoked leases whose
+	// reason may name the person.
 	Belongings *fsmpb.Belongings
 	leases     []uint64
-	// watch, if set, is shown each entry that may have the name.
+	// Observer, if set, is shown each entry that may have the name.
 	Observer *trail.Eraser
 	// LastSeq is the last entry that was looked at. buffer holds an entry in lower case.
 	LastSeq uint64

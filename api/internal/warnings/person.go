@@ -66,8 +66,9 @@ func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list sent
 	spellings := names.Spellings(name)
 	list.addIf(change.GetAlready(), "%s is already blocked.", name)
 	related := relatedTokens(v, change.GetTokens(), name)
-	list.addIf(change.SizeVT()+len(related) == 0, "Nobody with this name has a seat, a named-user license, a token or a "+
-		"reservation at present. If you expected one, check the spelling.")
+	list.addIf(change.SizeVT()+len(related) == 0,
+		"Nobody with this name has a seat, a named-user license, a token or a "+
+			"reservation at present. If you expected one, check the spelling.")
 	list.addIf(v.Customer() == "" && !v.IsOnePerson(name),
 		"This login may be a different person's at each hosted customer. Use --customer to block it for only one.")
 	covered := func(other string) bool {
