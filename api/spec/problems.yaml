@@ -1,4 +1,4 @@
-# The response for each status of a problem. `codes` are those of api/problem.go; the codes of the rules come from fsm/refusals/codes.go.
+# The response for each status of a problem. `codes` are those of api/internal/problems; the codes of the rules come from fsm/refusals/codes.go.
 refusals:
   - name: BadRequest
     status: 400
