@@ -18,7 +18,7 @@ func TestDevKeepsWhatPeopleChange(t *testing.T) {
 	}
 	start := func(port int) string {
 		t.Helper()
-		check((&dev{dir: dir, basePort: port, out: io.Discard}).prepare(t.Context()))
+		check((&localCluster{dir: dir, basePort: port, out: io.Discard}).prepareDirectory(t.Context()))
 		text, err := os.ReadFile(filepath.Join(dir, "lyon.yaml"))
 		check(err)
 		return string(text)
@@ -37,7 +37,7 @@ func TestDevKeepsWhatPeopleChange(t *testing.T) {
 	}
 
 	check(os.WriteFile(filepath.Join(dir, "lyon.yaml"), []byte("nodes: 3\n"+want), 0o600))
-	err := (&dev{dir: dir, basePort: 8001, out: io.Discard}).prepare(t.Context())
+	err := (&localCluster{dir: dir, basePort: 8001, out: io.Discard}).prepareDirectory(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "lyon.yaml:1") {
 		t.Errorf("with a mistake: %v", err)
 	}

@@ -9,20 +9,20 @@ import (
 	"github.com/licet/licet/cmd/licet/dev/line"
 )
 
-func (d *dev) setLine(ctx context.Context, site, state string) error {
+func (d *localCluster) setLinkState(ctx context.Context, site, state string) error {
 	return command.Save(ctx, line.File(d.path(site)), []byte(state+"\n"), command.PublicMode)
 }
 
-// changeLine is `licet dev` with --isolate or --heal.
-func changeLine(s *command.Session) error {
+// runIsolateOrHeal is `licet dev` with --isolate or --heal.
+func runIsolateOrHeal(s *command.Session) error {
 	flag := "heal"
 	state := line.Up
-	done := "Site SITE is connected to the other sites."
+	message := "Site SITE is connected to the other sites."
 	if s.IsSet("isolate") {
 		flag, state = "isolate", line.Cut
-		done = "Site SITE is isolated. Run `licet dev --heal SITE` to reconnect it."
+		message = "Site SITE is isolated. Run `licet dev --heal SITE` to reconnect it."
 	}
-	d := &dev{dir: s.String("dir")}
+	d := &localCluster{dir: s.String("dir")}
 	site := strings.ToLower(s.String(flag))
 	switch {
 	case s.IsSet("isolate") && s.IsSet("heal"):
@@ -33,10 +33,10 @@ func changeLine(s *command.Session) error {
 		return command.Usagef("Start `licet dev` first, or specify its directory with --dir.",
 			"dev: there is no cluster in %s", d.dir)
 	}
-	if err := d.setLine(s.Ctx(), site, state); err != nil {
+	if err := d.setLinkState(s.Ctx(), site, state); err != nil {
 		return err
 	}
 	return s.PrintOwn(map[string]string{"site": site, "line": state}, func(p *command.Page) {
-		p.Line("%s", strings.ReplaceAll(done, "SITE", site))
+		p.Line("%s", strings.ReplaceAll(message, "SITE", site))
 	})
 }

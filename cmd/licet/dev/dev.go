@@ -43,15 +43,15 @@ var sampleContract []byte
 
 const (
 	// devReadyTimeout bounds the wait until all nodes of a development cluster serve.
-	devReadyTimeout = 30 * time.Second
-	devPoll         = 100 * time.Millisecond
+	devReadyTimeout   = 30 * time.Second
+	readyPollInterval = 100 * time.Millisecond
 	// devStopTimeout is how long nodes may take to stop before they are killed.
 	devStopTimeout = 15 * time.Second
 )
 
-// dev is a cluster of three nodes on this machine: real processes with data
+// localCluster is a cluster of three nodes on this machine: real processes with data
 // directories, certificates, keys and ports of their own.
-type dev struct {
+type localCluster struct {
 	dir      string
 	basePort int
 	program  string
@@ -81,7 +81,7 @@ func Command() *cli.Command {
 		},
 		Run: func(s *command.Session) error {
 			if s.IsSet("isolate") || s.IsSet("heal") {
-				return changeLine(s)
+				return runIsolateOrHeal(s)
 			}
 			if p := s.Int("base-port"); p < 1 || p > 65535-202 {
 				return s.Usagef("--base-port: %d is not between 1 and %d", p, 65535-202)
@@ -98,8 +98,8 @@ func runDev(ctx context.Context, dir string, basePort int, out io.Writer) error 
 	if err != nil {
 		return err
 	}
-	d := &dev{dir: dir, basePort: basePort, program: program, out: out}
-	if err := d.prepare(ctx); err != nil {
+	d := &localCluster{dir: dir, basePort: basePort, program: program, out: out}
+	if err := d.prepareDirectory(ctx); err != nil {
 		return err
 	}
 	if err := d.checkPorts(ctx); err != nil {
@@ -111,16 +111,16 @@ func runDev(ctx context.Context, dir string, basePort int, out io.Writer) error 
 	defer running.Wait()
 	defer cancel()
 	for i, site := range devSites {
-		started, err := d.start(ctx, site)
+		process, err := d.startNode(ctx, site)
 		if err != nil {
 			return err
 		}
-		running.Go(func() { d.watch(ctx, devSites[i], started) })
+		running.Go(func() { d.reportExit(ctx, devSites[i], process) })
 	}
 	if err := d.waitReady(ctx); err != nil {
 		return err
 	}
-	if err := d.explain(ctx); err != nil {
+	if err := d.printInstructions(ctx); err != nil {
 		return err
 	}
 	<-ctx.Done()
@@ -128,29 +128,29 @@ func runDev(ctx context.Context, dir string, basePort int, out io.Writer) error 
 	return nil
 }
 
-func (d *dev) printf(format string, args ...any) {
+func (d *localCluster) printf(format string, args ...any) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	fmt.Fprintf(d.out, format, args...)
 }
 
-func (d *dev) path(parts ...string) string {
+func (d *localCluster) path(parts ...string) string {
 	return filepath.Join(append([]string{d.dir}, parts...)...)
 }
 
-func (d *dev) http(i int) config.HostPort { return d.address(i) }
+func (d *localCluster) httpAddress(i int) config.HostPort { return d.address(i) }
 
-func (d *dev) node(i int) config.HostPort { return d.address(100 + i) }
+func (d *localCluster) nodeAddress(i int) config.HostPort { return d.address(100 + i) }
 
-func (d *dev) gossip(i int) config.HostPort { return d.address(200 + i) }
+func (d *localCluster) gossipAddress(i int) config.HostPort { return d.address(200 + i) }
 
-func (d *dev) address(offset int) config.HostPort {
+func (d *localCluster) address(offset int) config.HostPort {
 	return config.HostPort(fmt.Sprintf("127.0.0.1:%d", d.basePort+offset))
 }
 
-// prepare fills a new directory beside its place and moves it there when it is
+// prepareDirectory fills a new directory beside its place and moves it there when it is
 // whole, so that an interrupted start leaves nothing half done.
-func (d *dev) prepare(ctx context.Context) error {
+func (d *localCluster) prepareDirectory(ctx context.Context) error {
 	dir, err := filepath.Abs(d.dir)
 	if err != nil {
 		return err
@@ -166,32 +166,32 @@ func (d *dev) prepare(ctx context.Context) error {
 	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	fresh, err := os.MkdirTemp(filepath.Dir(dir), filepath.Base(dir)+".new-")
+	stagingDir, err := os.MkdirTemp(filepath.Dir(dir), filepath.Base(dir)+".new-")
 	if err != nil {
 		return err
 	}
-	err = d.fill(ctx, fresh)
+	err = d.createSharedFiles(ctx, stagingDir)
 	if err == nil {
-		err = os.Rename(fresh, dir)
+		err = os.Rename(stagingDir, dir)
 	}
 	if err != nil {
-		return errors.Join(err, os.RemoveAll(fresh))
+		return errors.Join(err, os.RemoveAll(stagingDir))
 	}
 	return d.writeConfigs(ctx, dir)
 }
 
-// fill makes everything that the nodes share or that is secret, with the
+// createSharedFiles makes everything that the nodes share or that is secret, with the
 // commands that an operator and a vendor would use.
-func (d *dev) fill(ctx context.Context, dir string) error {
-	in := func(name string) string { return filepath.Join(dir, name) }
-	if err := command.Save(ctx, in("themis.yaml"), sampleContract, command.PublicMode); err != nil {
+func (d *localCluster) createSharedFiles(ctx context.Context, dir string) error {
+	path := func(name string) string { return filepath.Join(dir, name) }
+	if err := command.Save(ctx, path("themis.yaml"), sampleContract, command.PublicMode); err != nil {
 		return err
 	}
 	tools := command.Program{Commands: []func() *cli.Command{certs.TLS, signing.Vendor}}
 	for _, args := range [][]string{
 		{"tls", "init", "--dir", dir, "--nodes", strings.Join(devSites, ","), "--hosts", "127.0.0.1,localhost"},
 		{"vendor", "keygen", "--dir", dir},
-		{"vendor", "sign", in("themis.yaml"), "--key", in("vendor.key"), "--out", in("themis.contract")},
+		{"vendor", "sign", path("themis.yaml"), "--key", path("vendor.key"), "--out", path("themis.contract")},
 	} {
 		var output bytes.Buffer
 		streams := command.Streams{In: strings.NewReader(""), Out: &output, Err: &output}
@@ -199,12 +199,12 @@ func (d *dev) fill(ctx context.Context, dir string) error {
 			return fmt.Errorf("licet %s: %s", strings.Join(args, " "), output.String())
 		}
 	}
-	token, scrape := make([]byte, 16), make([]byte, 16)
+	token, metricsToken := make([]byte, 16), make([]byte, 16)
 	rand.Read(token)
-	rand.Read(scrape)
+	rand.Read(metricsToken)
 	return errors.Join(
-		command.Save(ctx, in("token"), []byte(hex.EncodeToString(token)+"\n"), command.SecretMode),
-		command.Save(ctx, in("metrics.token"), []byte(hex.EncodeToString(scrape)+"\n"), command.SecretMode),
+		command.Save(ctx, path("token"), []byte(hex.EncodeToString(token)+"\n"), command.SecretMode),
+		command.Save(ctx, path("metrics.token"), []byte(hex.EncodeToString(metricsToken)+"\n"), command.SecretMode),
 	)
 }
 
@@ -214,7 +214,7 @@ func exists(file string) bool {
 }
 
 // checkPorts says which port is taken before any node has started.
-func (d *dev) checkPorts(ctx context.Context) error {
+func (d *localCluster) checkPorts(ctx context.Context) error {
 	var errs []error
 	for i, site := range devSites {
 		c := d.configs[i]
@@ -234,8 +234,8 @@ func (d *dev) checkPorts(ctx context.Context) error {
 	return nil
 }
 
-func (d *dev) start(ctx context.Context, site string) (*exec.Cmd, error) {
-	if err := d.setLine(ctx, site, line.Up); err != nil {
+func (d *localCluster) startNode(ctx context.Context, site string) (*exec.Cmd, error) {
+	if err := d.setLinkState(ctx, site, line.Up); err != nil {
 		return nil, err
 	}
 	logs, err := os.OpenFile(d.path(site+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
@@ -248,7 +248,7 @@ func (d *dev) start(ctx context.Context, site string) (*exec.Cmd, error) {
 	c.Stdout, c.Stderr = logs, logs
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
 	c.WaitDelay = devStopTimeout
-	c.SysProcAttr = withParent()
+	c.SysProcAttr = nodeProcessAttributes()
 	if err := c.Start(); err != nil {
 		return nil, err
 	}
@@ -257,8 +257,8 @@ func (d *dev) start(ctx context.Context, site string) (*exec.Cmd, error) {
 	return c, nil
 }
 
-// watch tells when a node ends while the cluster should run.
-func (d *dev) watch(ctx context.Context, site string, c *exec.Cmd) {
+// reportExit tells when a node ends while the cluster should run.
+func (d *localCluster) reportExit(ctx context.Context, site string, c *exec.Cmd) {
 	err := c.Wait()
 	_ = os.Remove(d.path(site + ".pid")) // a new process has written another by then, or none has
 	if ctx.Err() != nil {
@@ -269,10 +269,10 @@ func (d *dev) watch(ctx context.Context, site string, c *exec.Cmd) {
 	}
 	d.printf("\n%s (process %d) has exited: %v; the last lines of its log:\n%s"+
 		"The other nodes keep running. Restart this one with:\n  %s server --config %s\n",
-		site, c.Process.Pid, err, tail(d.path(site+".log"), 3), d.shown(), d.path(site+".yaml"))
+		site, c.Process.Pid, err, lastLines(d.path(site+".log"), 3), d.programPath(), d.path(site+".yaml"))
 }
 
-func tail(file string, lines int) string {
+func lastLines(file string, lines int) string {
 	f, err := os.Open(file)
 	if err != nil {
 		return ""
@@ -293,29 +293,29 @@ func tail(file string, lines int) string {
 }
 
 // waitReady returns when all nodes serve.
-func (d *dev) waitReady(ctx context.Context) error {
+func (d *localCluster) waitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, devReadyTimeout)
 	defer cancel()
 	for i, site := range devSites {
-		for err := d.ready(ctx, i); err != nil; err = d.ready(ctx, i) {
+		for err := d.checkReady(ctx, i); err != nil; err = d.checkReady(ctx, i) {
 			select {
-			case <-time.After(devPoll):
+			case <-time.After(readyPollInterval):
 			case <-ctx.Done():
 				return fmt.Errorf("%s is not ready after %s (%w); see %s:\n%s", site, devReadyTimeout, err,
-					d.path(site+".log"), tail(d.path(site+".log"), 5))
+					d.path(site+".log"), lastLines(d.path(site+".log"), 5))
 			}
 		}
 	}
 	return nil
 }
 
-// ready returns an error if a node is not ready, or doesn't know yet that the others are healthy. The first commands
+// checkReady returns an error if a node is not ready, or doesn't know yet that the others are healthy. The first commands
 // that people try would show that.
-func (d *dev) ready(ctx context.Context, i int) error {
+func (d *localCluster) checkReady(ctx context.Context, i int) error {
 	node := d.configs[i]
 	c, err := client.New(client.Options{
-		Endpoints: []string{node.HTTP.Advertise}, Token: text.Word(read(node.Auth.OperatorTokenFile)),
-		CA: authorities(node), Certificate: read(node.TLS.Cert), Key: read(node.TLS.Key),
+		Endpoints: []string{node.HTTP.Advertise}, Token: text.Word(readOrEmpty(node.Auth.OperatorTokenFile)),
+		CA: trustedCertificates(node), Certificate: readOrEmpty(node.TLS.Cert), Key: readOrEmpty(node.TLS.Key),
 	})
 	if err != nil {
 		return err
@@ -332,12 +332,12 @@ func (d *dev) ready(ctx context.Context, i int) error {
 	return err
 }
 
-func read(file string) []byte {
+func readOrEmpty(file string) []byte {
 	content, _ := os.ReadFile(file) // the node says what is wrong with its files
 	return content
 }
 
-// authorities are the certificates with which a client can verify a node.
-func authorities(node config.Config) []byte {
-	return slices.Concat(read(node.TLS.CA), read(node.HTTP.Cert))
+// trustedCertificates are the certificates with which a client can verify a node.
+func trustedCertificates(node config.Config) []byte {
+	return slices.Concat(readOrEmpty(node.TLS.CA), readOrEmpty(node.HTTP.Cert))
 }

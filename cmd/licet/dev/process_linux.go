@@ -2,7 +2,7 @@ package dev
 
 import "syscall"
 
-// withParent has a node stop when the program that started it is gone, however that ended.
-func withParent() *syscall.SysProcAttr {
+// nodeProcessAttributes has a node stop when the program that started it is gone, however that ended.
+func nodeProcessAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 }

@@ -4,5 +4,5 @@ package dev
 
 import "syscall"
 
-// withParent keeps the terminal's interrupt from reaching a node twice.
-func withParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
+// nodeProcessAttributes keeps the terminal's interrupt from reaching a node twice.
+func nodeProcessAttributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }

@@ -2,5 +2,5 @@ package dev
 
 import "syscall"
 
-// withParent sets no attributes, because no node runs on Windows.
-func withParent() *syscall.SysProcAttr { return nil }
+// nodeProcessAttributes sets no attributes, because no node runs on Windows.
+func nodeProcessAttributes() *syscall.SysProcAttr { return nil }

@@ -13,10 +13,10 @@ import (
 )
 
 //go:embed dev.txt
-var devText string
+var instructionsTemplate string
 
-// explain writes a connection file for `licet login`, and says how to use the cluster.
-func (d *dev) explain(ctx context.Context) error {
+// printInstructions writes a connection file for `licet login`, and says how to use the cluster.
+func (d *localCluster) printInstructions(ctx context.Context) error {
 	token, err := os.ReadFile(d.path("token"))
 	if err != nil {
 		return err
@@ -36,26 +36,26 @@ func (d *dev) explain(ctx context.Context) error {
 	// The user may have turned on TLS, with the cluster's CA or a certificate of their own.
 	var ca []byte
 	if first := d.configs[0]; strings.HasPrefix(first.HTTP.Advertise, "https://") {
-		ca = authorities(first)
+		ca = trustedCertificates(first)
 	}
 	file := connection.New(urls, nil, ca, strings.TrimSpace(string(token)))
 	if err := command.Save(ctx, d.path("admin.licet"), file.Text(), command.SecretMode); err != nil {
 		return err
 	}
-	text, err := template.New("dev").Parse(devText)
+	text, err := template.New("dev").Parse(instructionsTemplate)
 	if err != nil {
 		return err
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return text.Execute(d.out, map[string]any{
-		"Console": console, "Nodes": nodes, "Token": file.Token, "Dir": d.dir, "Licet": d.shown(),
+		"Console": console, "Nodes": nodes, "Token": file.Token, "Dir": d.dir, "Licet": d.programPath(),
 		"Endpoints": strings.Join(file.Endpoints, ","),
 	})
 }
 
-// shown is how the program is called from where the user is.
-func (d *dev) shown() string {
+// programPath is how the program is called from where the user is.
+func (d *localCluster) programPath() string {
 	wd, err := os.Getwd()
 	if err != nil {
 		return d.program

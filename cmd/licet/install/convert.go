@@ -39,13 +39,13 @@ func Convert() *cli.Command {
 }
 
 func runConvert(s *command.Session) error {
-	m, err := readMachine(s)
+	m, err := loadInstaller(s)
 	if err != nil {
 		return err
 	}
-	m.member = true
+	m.isMember = true
 	// Variables must not end up in the new file.
-	former, err := loadChecked(m.config())
+	former, err := loadAndCheckConfig(m.configPath())
 	if err != nil {
 		return command.Usagef("Run the command as root on a node, or specify its directory with --dir.",
 			"convert: %v", command.PathError(err))
@@ -55,7 +55,7 @@ func runConvert(s *command.Session) error {
 		return command.Failf(command.ExitRefused, "Use `licet join` for a machine that is not a member.",
 			"convert: %v", command.PathError(err))
 	}
-	if err := m.takeAuthority(former, contents.Shared); err != nil {
+	if err := m.addCAKey(former, contents.Shared); err != nil {
 		return err
 	}
 	// The file comes before any change, so that a wrong name or password leaves nothing half done.
@@ -64,14 +64,14 @@ func runConvert(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	members, err := m.start(c)
+	members, err := m.startService(c)
 	if err != nil {
 		return err
 	}
 	return s.PrintOwn(map[string]any{
 		"cluster": contents.Cluster,
 		"node":    c.Node.ID,
-		"config":  m.config(),
+		"config":  m.configPath(),
 		"started": members != nil,
 	}, func(p *command.Page) {
 		if members == nil {
@@ -79,19 +79,19 @@ func runConvert(s *command.Session) error {
 		} else {
 			p.Line("Node %s is converted and ready again. Convert the next node, if there is one.", c.Node.ID)
 		}
-		sayBackups(p, c)
+		printBackupHint(p, c)
 		if c.BackupDir() != former.BackupDir() {
 			p.Line("Any earlier backups stay in %s until you delete them.", former.BackupDir())
 		}
 		if file != "" {
-			sayRecoveryFile(p, file, contents.Cluster)
+			printRecoveryFileHint(p, file, contents.Cluster)
 		}
 	})
 }
 
-// takeAuthority adds the CA key to the shared files. The node keeps its peers, and all the names under
+// addCAKey adds the CA key to the shared files. The node keeps its peers, and all the names under
 // which clients reach it.
-func (m *machine) takeAuthority(former config.Config, shared config.Shared) error {
+func (m *installer) addCAKey(former config.Config, shared config.Shared) error {
 	key, err := m.ReadPEM("CA-KEY", m.Args[0])
 	if err != nil {
 		return err
@@ -104,12 +104,12 @@ func (m *machine) takeAuthority(former config.Config, shared config.Shared) erro
 	if former.TLS.CaKey == "" {
 		shared.Files[server.AuthorityKeyFile] = key
 	}
-	if m.own["cluster.peers"] == nil {
-		m.own["cluster.peers"] = server.Addresses(former.Cluster.Peers)
+	if m.settings["cluster.peers"] == nil {
+		m.settings["cluster.peers"] = server.Addresses(former.Cluster.Peers)
 	}
 	if former.HTTP.Cert == "" && !former.APIUsesOwnCertificate() {
 		// Its clients, or the proxy before it, speak plain HTTP.
-		m.own["http.insecure"] = []string{"true"}
+		m.settings["http.insecure"] = []string{"true"}
 	}
 	if former.TLS.CaKey == "" && former.HTTP.Cert == former.TLS.Cert {
 		own := server.OwnHosts(former)
@@ -120,7 +120,7 @@ func (m *machine) takeAuthority(former config.Config, shared config.Shared) erro
 	return nil
 }
 
-func (m *machine) saveRecoveryFile(c config.Config, name string) error {
+func (m *installer) saveRecoveryFile(c config.Config, name string) error {
 	if name == "" {
 		return nil
 	}

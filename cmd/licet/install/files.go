@@ -19,26 +19,26 @@ import (
 
 // install writes the node's files, all or none. It first writes them into a directory of their own
 // and checks them there. prepare runs next, and can still stop it.
-func (m *machine) install(shared config.Shared, prepare func(config.Config) error) (c config.Config, err error) {
-	files, err := m.files(shared)
+func (m *installer) install(shared config.Shared, prepare func(config.Config) error) (c config.Config, err error) {
+	files, err := m.renderFiles(shared)
 	if err != nil {
 		return c, err
 	}
 	if err := errors.Join(os.MkdirAll(m.dir, 0o700), os.MkdirAll(m.dataDir(), 0o700)); err != nil {
-		return c, m.notWritten(err)
+		return c, m.writeFailure(err)
 	}
-	stage, err := os.MkdirTemp(m.dir, ".new-")
+	stagingDir, err := os.MkdirTemp(m.dir, ".new-")
 	if err != nil {
-		return c, m.notWritten(err)
+		return c, m.writeFailure(err)
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(stage)) }()
+	defer func() { err = errors.Join(err, os.RemoveAll(stagingDir)) }()
 	for name, contents := range files {
-		if err := transport.WriteSecret(filepath.Join(stage, name), contents); err != nil {
-			return c, m.notWritten(err)
+		if err := transport.WriteSecret(filepath.Join(stagingDir, name), contents); err != nil {
+			return c, m.writeFailure(err)
 		}
 	}
-	if c, err = loadChecked(filepath.Join(stage, configFile)); err != nil {
-		return c, m.Usagef("%s", strings.ReplaceAll(err.Error(), stage, m.dir))
+	if c, err = loadAndCheckConfig(filepath.Join(stagingDir, configFile)); err != nil {
+		return c, m.Usagef("%s", strings.ReplaceAll(err.Error(), stagingDir, m.dir))
 	}
 	if _, err := server.LoadCertificates(c, nil); err != nil {
 		return c, err
@@ -46,18 +46,18 @@ func (m *machine) install(shared config.Shared, prepare func(config.Config) erro
 	if err := prepare(c); err != nil {
 		return c, err
 	}
-	if err := errors.Join(m.moveIn(stage, files), m.handOver(m.dir)); err != nil {
-		return c, m.notWritten(err)
+	if err := errors.Join(m.moveIntoPlace(stagingDir, files), m.chownToServiceUser(m.dir)); err != nil {
+		return c, m.writeFailure(err)
 	}
-	if !m.member {
-		if err := m.handOver(m.dataDir()); err != nil {
-			return c, m.notWritten(err)
+	if !m.isMember {
+		if err := m.chownToServiceUser(m.dataDir()); err != nil {
+			return c, m.writeFailure(err)
 		}
 	}
-	return config.Load(m.config(), nil, nil)
+	return config.Load(m.configPath(), nil, nil)
 }
 
-func loadChecked(path string) (config.Config, error) {
+func loadAndCheckConfig(path string) (config.Config, error) {
 	c, err := config.Load(path, nil, nil)
 	if err == nil {
 		err = c.CheckFiles()
@@ -68,11 +68,11 @@ func loadChecked(path string) (config.Config, error) {
 	return c, err
 }
 
-// fillData runs prepare. If that fails, it removes what was added to the data directory.
-func (m *machine) fillData(prepare func() error) error {
+// initDataDir runs prepare. If that fails, it removes what was added to the data directory.
+func (m *installer) initDataDir(prepare func() error) error {
 	before, err := os.ReadDir(m.dataDir())
 	if err != nil {
-		return m.notWritten(err)
+		return m.writeFailure(err)
 	}
 	if err = prepare(); err == nil {
 		return nil
@@ -86,27 +86,27 @@ func (m *machine) fillData(prepare func() error) error {
 	return err
 }
 
-// moveIn moves the files to their place. The configuration comes last, because the service starts
+// moveIntoPlace moves the files to their place. The configuration comes last, because the service starts
 // once it is there. A file with other contents is kept under another name: it may be the only copy
 // of a key.
-func (m *machine) moveIn(stage string, files map[string][]byte) error {
+func (m *installer) moveIntoPlace(stagingDir string, files map[string][]byte) error {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(files)), func(name string) bool { return name == configFile })
 	for _, name := range append(names, configFile) {
 		path := filepath.Join(m.dir, name)
 		if old, err := os.ReadFile(path); err == nil && !bytes.Equal(old, files[name]) && name != joinTokenFile {
-			kept := path + time.Now().UTC().Format(".before-20060102T150405Z")
-			if err := os.Rename(path, kept); err != nil {
+			backup := path + time.Now().UTC().Format(".before-20060102T150405Z")
+			if err := os.Rename(path, backup); err != nil {
 				return err
 			}
-			m.Note("the previous %s was saved as %s", name, command.Clean(kept))
+			m.Note("the previous %s was saved as %s", name, command.Clean(backup))
 		}
-		if err := os.Rename(filepath.Join(stage, name), path); err != nil {
+		if err := os.Rename(filepath.Join(stagingDir, name), path); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// handOver gives what root has written to the owner of the configuration's directory, who runs the
+// chownToServiceUser gives what root has written to the owner of the configuration's directory, who runs the
 // node.
-func (m *machine) handOver(path string) error { return chownLike(m.dir, path) }
+func (m *installer) chownToServiceUser(path string) error { return chownLike(m.dir, path) }

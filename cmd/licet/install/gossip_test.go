@@ -35,12 +35,12 @@ func TestChooseGossip(t *testing.T) {
 		"one machine":   {set: []string{"node.advertise=localhost:7101"}},
 		"not encrypted": {noKey: true},
 	} {
-		m := &machine{
-			Session: &command.Session{Context: &cli.Context{Context: t.Context()}},
-			own:     config.Settings{"node.listen": {"0.0.0.0:7101"}, "node.advertise": {"192.0.2.1:7101"}},
+		m := &installer{
+			Session:  &command.Session{Context: &cli.Context{Context: t.Context()}},
+			settings: config.Settings{"node.listen": {"0.0.0.0:7101"}, "node.advertise": {"192.0.2.1:7101"}},
 		}
 		for _, override := range c.set {
-			if err := m.own.Set(override); err != nil {
+			if err := m.settings.Set(override); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -49,7 +49,7 @@ func TestChooseGossip(t *testing.T) {
 			clear(shared.Files)
 		}
 		m.chooseGossip(shared)
-		listen, advertise := m.own.Get("gossip.listen"), m.own.Get("gossip.advertise")
+		listen, advertise := m.settings.Get("gossip.listen"), m.settings.Get("gossip.advertise")
 		if listen != c.listen || advertise != c.advertise {
 			t.Errorf("%s: gossip listens on %q, and advertises %q", name, listen, advertise)
 		}

@@ -16,14 +16,14 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// authorityFor is long, because every desktop has the authority's certificate.
-const authorityFor = 30 * 365 * 24 * time.Hour
+// caLifetime is long, because every desktop has the authority's certificate.
+const caLifetime = 30 * 365 * 24 * time.Hour
 
 // Init is `licet init`.
 func Init() *cli.Command {
 	return command.Verb{
 		Name: "init", Usage: "create a cluster on this machine, and print the join command for the others", Run: runInit,
-		Flags: machineFlags(machinesFlag(), &cli.StringFlag{
+		Flags: installFlags(machinesFlag(), &cli.StringFlag{
 			Name:  "recovery-file",
 			Usage: "use the keys and settings of a lost cluster from `FILE`; restore its backup afterwards",
 		}),
@@ -35,70 +35,70 @@ func Init() *cli.Command {
 }
 
 func runInit(s *command.Session) error {
-	machines, err := machinesOf(s)
+	machines, err := parseMachinesFlag(s)
 	if err != nil {
 		return err
 	}
-	m, err := newMachine(s, false)
+	m, err := newInstaller(s, false)
 	if err != nil {
 		return err
 	}
-	lost, err := recovery.Open(s)
+	recovered, err := recovery.Open(s)
 	if err != nil {
 		return err
 	}
-	if m.configured && lost == nil {
+	if m.hasConfig && recovered == nil {
 		next := "To bring the node back, use `licet join` with a token from " +
 			"`licet cluster invite` on another node. If all nodes are lost, add --recovery-file. " +
-			"To create a new cluster, remove " + m.config() + "."
+			"To create a new cluster, remove " + m.configPath() + "."
 		return command.Failf(command.ExitRefused, next,
-			"this machine is configured as node %s, which has no data. Nothing was changed.", m.id())
+			"this machine is configured as node %s, which has no data. Nothing was changed.", m.nodeID())
 	}
-	shared, err := foundingSecrets(s, lost)
+	shared, err := initialSecrets(s, recovered)
 	if err != nil {
 		return err
 	}
 	m.chooseGossip(shared)
-	if err := m.stop(); err != nil {
+	if err := m.stopService(); err != nil {
 		return err
 	}
 	var id string
 	c, err := m.install(shared, func(c config.Config) error {
-		return m.fillData(func() (err error) {
-			id, err = found(s, c, lost)
+		return m.initDataDir(func() (err error) {
+			id, err = createCluster(s, c, recovered)
 			return err
 		})
 	})
 	if err != nil {
 		return err
 	}
-	members, err := m.start(c)
+	members, err := m.startService(c)
 	if err != nil {
 		return err
 	}
-	invited, err := invite(c, defaultInvitation, machines)
+	join, err := createJoinCommand(c, defaultInvitationTTL, machines)
 	if err != nil {
 		return err
 	}
-	return m.sayFounded(c, id, invited, members != nil)
+	return m.printCreated(c, id, join, members != nil)
 }
 
-func (m *machine) sayFounded(c config.Config, id string, invited invitation, started bool) error {
+func (m *installer) printCreated(c config.Config, id string, join joinCommand, started bool) error {
 	console, _ := server.ConsoleURL(c) // install has checked it
 	return m.PrintOwn(map[string]any{
 		"cluster":    id,
 		"node":       c.Node.ID,
-		"config":     m.config(),
+		"config":     m.configPath(),
 		"console":    console,
-		"invitation": invited,
+		"invitation": join,
 		"started":    started,
 	}, func(p *command.Page) {
 		p.Line("Node %s created cluster %s.", c.Node.ID, id)
 		if !started {
-			m.sayHowToStart(p)
+			m.printStartHint(p)
 		}
 		p.Line("")
-		invited.show(p)
+		join.show(p)
 		p.Line("\nThe console is at %s. Sign in with the token in %s.", console, c.Auth.OperatorTokenFile)
 		if m.IsSet("recovery-file") {
 			p.Line("\nThe cluster is empty. Restore it from the directory with its backups:\n\n"+
@@ -112,12 +112,12 @@ func (m *machine) sayFounded(c config.Config, id string, invited invitation, sta
 		p.Line("Don't add %s to a browser's or an operating system's trust store: "+
 			"its key is on every node, and can sign a certificate for any website.\n", c.TLS.CA)
 		p.Line("Prometheus can scrape /metrics on each node with the token in %s.", c.Auth.MetricsTokenFile)
-		sayBackups(p, c)
+		printBackupHint(p, c)
 		p.Line("Run `licet cluster recovery-file FILE` once, and store the file somewhere other than the nodes.")
 	})
 }
 
-func sayBackups(p *command.Page, c config.Config) {
+func printBackupHint(p *command.Page, c config.Config) {
 	if c.Backup.CopyDir+c.Backup.CopyCommand == "" {
 		p.Line("Backups are written to %s. To copy them off the machine, set "+
 			"backup.copy_dir or backup.copy_command on a node.", c.BackupDir())
@@ -128,7 +128,7 @@ func sayBackups(p *command.Page, c config.Config) {
 }
 
 func authorityValidity() transport.Validity {
-	return transport.Validity{From: time.Now().Add(-transport.Leeway), For: authorityFor}
+	return transport.Validity{From: time.Now().Add(-transport.Leeway), For: caLifetime}
 }
 
 func newKey() []byte {
@@ -139,14 +139,14 @@ func newKey() []byte {
 
 func newToken() []byte { return []byte(rand.Text() + rand.Text() + "\n") }
 
-// foundingSecrets returns the keys and settings of a lost cluster, and makes what is missing.
-func foundingSecrets(s *command.Session, lost *recovery.Contents) (config.Shared, error) {
+// initialSecrets returns the keys and settings of a lost cluster, and makes what is missing.
+func initialSecrets(s *command.Session, recovered *recovery.Contents) (config.Shared, error) {
 	shared := config.Shared{Settings: config.Settings{"cluster.require_join_token": {"true"}}, Files: map[string][]byte{
 		"auth.operator_token_file": newToken(),
 		"gossip.key_file":          []byte(base64.StdEncoding.EncodeToString(newKey()) + "\n"),
 	}}
-	if lost != nil {
-		shared = lost.Shared
+	if recovered != nil {
+		shared = recovered.Shared
 	}
 	if shared.Files[server.MetricsTokenFile] == nil {
 		shared.Files[server.MetricsTokenFile] = newToken()
@@ -154,7 +154,7 @@ func foundingSecrets(s *command.Session, lost *recovery.Contents) (config.Shared
 	if shared.Files["tls.ca_key"] != nil {
 		return shared, nil
 	}
-	if lost != nil {
+	if recovered != nil {
 		s.Note("the lost nodes did not have the CA key, so this cluster gets a new CA; give clients the new ca.pem")
 	}
 	authority, err := transport.NewAuthority("licet "+humanize.FormatTime(time.Now()), authorityValidity())
@@ -165,17 +165,17 @@ func foundingSecrets(s *command.Session, lost *recovery.Contents) (config.Shared
 	return shared, nil
 }
 
-// found creates the cluster. It does so here and never in the service, so a node that loses its data
+// createCluster creates the cluster. It does so here and never in the service, so a node that loses its data
 // can't create a second one.
-func found(s *command.Session, c config.Config, lost *recovery.Contents) (string, error) {
-	var listen time.Duration
-	if lost != nil {
+func createCluster(s *command.Session, c config.Config, recovered *recovery.Contents) (string, error) {
+	var discoveryTime time.Duration
+	if recovered != nil {
 		// Nodes of the lost cluster may still run, and they have the same authority.
-		listen = cluster.DefaultCreateAfter
-		if err := s.Save(cluster.SigningKeyFile(c.Node.DataDir), lost.SigningKeys, command.SecretMode); err != nil {
+		discoveryTime = cluster.DefaultCreateAfter
+		if err := s.Save(cluster.SigningKeyFile(c.Node.DataDir), recovered.SigningKeys, command.SecretMode); err != nil {
 			return "", err
 		}
 	}
-	id, err := server.Process{Version: s.Program.Version}.Found(s.Ctx(), c, listen)
+	id, err := server.Process{Version: s.Program.Version}.Found(s.Ctx(), c, discoveryTime)
 	return id, server.PortTaken(err)
 }

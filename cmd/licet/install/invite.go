@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	defaultInvitation = time.Hour
+	defaultInvitationTTL = time.Hour
 	// defaultMachines is enough for a cluster of five.
 	defaultMachines = 4
 	maxMachines     = 100
@@ -25,7 +25,7 @@ func machinesFlag() cli.Flag {
 	return &cli.StringFlag{Name: "machines", Usage: "let up to `N` machines use the join command, 1 to 100 (default 4)"}
 }
 
-func machinesOf(s *command.Session) (uint64, error) {
+func parseMachinesFlag(s *command.Session) (uint64, error) {
 	if !s.IsSet("machines") {
 		return defaultMachines, nil
 	}
@@ -66,24 +66,24 @@ func Invite() *cli.Command {
 	}.Command()
 }
 
-// invitation is the join command for other machines.
-type invitation struct {
+// joinCommand is the join command for other machines.
+type joinCommand struct {
 	Token    string    `json:"token"`
 	Expires  time.Time `json:"expires"`
 	Machines uint64    `json:"machines"`
 }
 
-func (i invitation) show(p *command.Page) {
+func (i joinCommand) show(p *command.Page) {
 	p.Line("Run this join command as root on each additional machine. It is valid until %s, on up to %s. "+
 		"Keep it secret:\n\n  licet join %s", humanize.FormatTime(i.Expires), humanize.Plural(i.Machines, "machine"), i.Token)
 }
 
 func runInvite(s *command.Session) error {
-	ttl, err := s.Duration("ttl", defaultInvitation, time.Minute, server.LongestInvitation)
+	ttl, err := s.Duration("ttl", defaultInvitationTTL, time.Minute, server.LongestInvitation)
 	if err != nil {
 		return err
 	}
-	machines, err := machinesOf(s)
+	machines, err := parseMachinesFlag(s)
 	if err != nil {
 		return err
 	}
@@ -92,16 +92,16 @@ func runInvite(s *command.Session) error {
 		return err
 	}
 	if s.Bool("withdraw") {
-		return withdraw(s, c)
+		return withdrawInvitations(s, c)
 	}
-	invited, err := invite(c, ttl, machines)
+	join, err := createJoinCommand(c, ttl, machines)
 	if err != nil {
 		return err
 	}
-	return s.PrintOwn(invited, invited.show)
+	return s.PrintOwn(join, join.show)
 }
 
-func withdraw(s *command.Session, c config.Config) error {
+func withdrawInvitations(s *command.Session, c config.Config) error {
 	if s.IsSet("ttl") || s.IsSet("machines") {
 		return s.Usagef("--withdraw creates no join command, so it can't be combined with --ttl or --machines")
 	}
@@ -116,13 +116,13 @@ func withdraw(s *command.Session, c config.Config) error {
 	})
 }
 
-func invite(c config.Config, ttl time.Duration, machines uint64) (invitation, error) {
+func createJoinCommand(c config.Config, ttl time.Duration, machines uint64) (joinCommand, error) {
 	certificates, err := server.LoadCertificates(c, nil)
 	if err != nil {
-		return invitation{}, err
+		return joinCommand{}, err
 	}
-	until := time.Now().Add(ttl).UTC().Truncate(time.Second)
-	made, err := certificates.Invite(c.Node.Advertise.String(), until)
+	expiry := time.Now().Add(ttl).UTC().Truncate(time.Second)
+	issued, err := certificates.Invite(c.Node.Advertise.String(), expiry)
 	if errors.Is(err, transport.ErrNoAuthorityKey) {
 		err = command.Failf(command.ExitRefused,
 			"Run `licet cluster convert`, or issue the new node's certificate manually; "+
@@ -130,7 +130,7 @@ func invite(c config.Config, ttl time.Duration, machines uint64) (invitation, er
 			"node %s can't invite other machines, because it does not have the CA key", c.Node.ID)
 	}
 	if list := server.InvitationsOf(c); err == nil {
-		err = errors.Join(list.Add(made.ID(), machines), chownLike(c.Node.DataDir, string(list)))
+		err = errors.Join(list.Add(issued.ID(), machines), chownLike(c.Node.DataDir, string(list)))
 	}
-	return invitation{made.Token(), until, machines}, err
+	return joinCommand{issued.Token(), expiry, machines}, err
 }

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	joinTokenFile = "cluster-join-token"
-	askTimeout    = 15 * time.Second
+	joinTokenFile      = "cluster-join-token"
+	nodeRequestTimeout = 15 * time.Second
 )
 
 // Join is `licet join`.
@@ -29,7 +29,7 @@ func Join() *cli.Command {
 		Name:  "join",
 		Usage: "add this machine to a cluster, or bring it back",
 		Args:  []string{"TOKEN"},
-		Flags: machineFlags(),
+		Flags: installFlags(),
 		Run:   runJoin,
 		About: "TOKEN comes from `licet init` or `licet cluster invite`; with -, licet reads it from standard\n" +
 			"input. This machine uses the token to verify the cluster, and to fetch the cluster's keys and\n" +
@@ -56,34 +56,34 @@ func runJoin(s *command.Session) error {
 		return command.Usagef("Copy the whole join command again, or run "+
 			"`licet cluster invite` on a node to get a new one.", "join: TOKEN: %v", err)
 	}
-	m, err := newMachine(s, true)
+	m, err := newInstaller(s, true)
 	if err != nil {
 		return err
 	}
-	w, err := ask(s.Ctx(), invitation, m.id())
+	welcome, err := fetchWelcome(s.Ctx(), invitation, m.nodeID())
 	if err != nil {
 		return err
 	}
-	m.own["cluster.peers"] = slices.Compact(slices.Sorted(slices.Values(append(w.Peers, invitation.Address))))
-	w.Files["cluster.join_token_file"] = []byte(w.JoinToken + "\n")
-	m.chooseGossip(w.Shared)
-	c, err := m.install(w.Shared, m.forgetAdmission)
+	m.settings["cluster.peers"] = slices.Compact(slices.Sorted(slices.Values(append(welcome.Peers, invitation.Address))))
+	welcome.Files["cluster.join_token_file"] = []byte(welcome.JoinToken + "\n")
+	m.chooseGossip(welcome.Shared)
+	c, err := m.install(welcome.Shared, m.forgetAdmission)
 	if err != nil {
 		return err
 	}
-	members, err := m.start(c)
+	members, err := m.startService(c)
 	if err != nil {
 		return err
 	}
 	return s.PrintOwn(map[string]any{
-		"cluster": w.Cluster,
+		"cluster": welcome.Cluster,
 		"node":    c.Node.ID,
-		"config":  m.config(),
+		"config":  m.configPath(),
 		"started": members != nil,
 	}, func(p *command.Page) {
 		if members == nil {
-			p.Line("Node %s is ready to join cluster %s, as %s.", c.Node.ID, w.Cluster, c.Node.Advertise)
-			m.sayHowToStart(p)
+			p.Line("Node %s is ready to join cluster %s, as %s.", c.Node.ID, welcome.Cluster, c.Node.Advertise)
+			m.printStartHint(p)
 			return
 		}
 		var names []string
@@ -91,7 +91,7 @@ func runJoin(s *command.Session) error {
 			names = append(names, x.ID)
 		}
 		p.Line("Node %s has joined cluster %s, which has %s: %s.",
-			c.Node.ID, w.Cluster, humanize.Plural(len(members), "member"), strings.Join(names, ", "))
+			c.Node.ID, welcome.Cluster, humanize.Plural(len(members), "member"), strings.Join(names, ", "))
 		if len(members) == 2 {
 			p.Line("Add a third node: with two, the cluster stops if either one fails.")
 		}
@@ -101,11 +101,11 @@ func runJoin(s *command.Session) error {
 }
 
 // forgetAdmission lets a node that the others never reached ask again, from its new address.
-func (m *machine) forgetAdmission(config.Config) error {
-	if !m.unreached {
+func (m *installer) forgetAdmission(config.Config) error {
+	if !m.neverReached {
 		return nil
 	}
-	if err := m.stop(); err != nil {
+	if err := m.stopService(); err != nil {
 		return err
 	}
 	if err := cluster.ForgetAdmission(m.dataDir()); err != nil {
@@ -114,34 +114,34 @@ func (m *machine) forgetAdmission(config.Config) error {
 	return nil
 }
 
-// ask fetches what a node of this name needs from the inviting node.
-func ask(ctx context.Context, invitation transport.Invitation, name string) (*server.Welcome, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+// fetchWelcome fetches what a node of this name needs from the inviting node.
+func fetchWelcome(ctx context.Context, invitation transport.Invitation, name string) (*server.Welcome, error) {
+	ctx, cancel := context.WithTimeout(ctx, nodeRequestTimeout)
 	defer cancel()
 	answer, err := invitation.Accept(ctx, name)
-	const again = "`licet cluster invite`, run as root on a running node, prints a new join command."
+	const inviteHint = "`licet cluster invite`, run as root on a running node, prints a new join command."
 	declined, isDeclined := errors.AsType[transport.Declined](err)
-	switch at := invitation.Address; {
+	switch address := invitation.Address; {
 	case isDeclined && strings.HasPrefix(string(declined), "the token"):
-		return nil, command.Failf(command.ExitRefused, again,
-			"the node at %s rejected the request: %s. Nothing was changed.", at, declined)
+		return nil, command.Failf(command.ExitRefused, inviteHint,
+			"the node at %s rejected the request: %s. Nothing was changed.", address, declined)
 	case isDeclined:
 		return nil, command.Failf(command.ExitRefused,
 			"Check the members with `licet status` on that machine. Then run the same join command again.",
-			"the node at %s rejected the request: %s. Nothing was changed.", at,
+			"the node at %s rejected the request: %s. Nothing was changed.", address,
 			strings.TrimSuffix(string(declined), "."))
 	case errors.Is(err, transport.ErrForeignAuthority):
 		return nil, command.Failf(command.ExitRefused,
-			"Check that you copied the whole join command, and that the address belongs to your cluster. "+again,
+			"Check that you copied the whole join command, and that the address belongs to your cluster. "+inviteHint,
 			"the node at %s does not belong to the cluster of this token. "+
-				"No secret was sent to it, and nothing was changed.", at)
+				"No secret was sent to it, and nothing was changed.", address)
 	case errors.Is(err, transport.ErrExpired), errors.Is(err, transport.ErrNotYetValid), errors.Is(err, transport.ErrAuthorityInvalid):
 		return nil, command.Failf(command.ExitRefused, "Correct the clock on this machine or on that node.",
-			"this machine's clock shows %s, and on the node at %s the %v", humanize.FormatTime(time.Now()), at, err)
+			"this machine's clock shows %s, and on the node at %s the %v", humanize.FormatTime(time.Now()), address, err)
 	case err != nil:
 		return nil, command.Failf(command.ExitUnreachable,
-			"Check that the node is running, and that no firewall blocks its port. If the node is gone, "+again,
-			"no node responds at %s: %v. Nothing was changed.", at, err)
+			"Check that the node is running, and that no firewall blocks its port. If the node is gone, "+inviteHint,
+			"no node responds at %s: %v. Nothing was changed.", address, err)
 	}
 	w := new(server.Welcome)
 	if err := json.Unmarshal(answer, w); err != nil || w.Files == nil {

@@ -50,7 +50,7 @@ func runRecoveryFile(s *command.Session) error {
 	return s.PrintOwn(map[string]string{
 		"file":    name,
 		"cluster": contents.Cluster,
-	}, func(p *command.Page) { sayRecoveryFile(p, name, contents.Cluster) })
+	}, func(p *command.Page) { printRecoveryFileHint(p, name, contents.Cluster) })
 }
 
 func writeRecoveryFile(s *command.Session, c config.Config, contents *recovery.Contents, name, password string) error {
@@ -69,7 +69,7 @@ func writeRecoveryFile(s *command.Session, c config.Config, contents *recovery.C
 	return nil
 }
 
-func sayRecoveryFile(p *command.Page, name, cluster string) {
+func printRecoveryFileHint(p *command.Page, name, cluster string) {
 	p.Line("%s contains the keys and settings of cluster %s. "+
 		"Store the file and its password somewhere other than the nodes.", command.Clean(name), cluster)
 }

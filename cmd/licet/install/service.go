@@ -19,12 +19,12 @@ import (
 )
 
 const (
-	startTimeout = 2 * time.Minute
-	startTick    = 250 * time.Millisecond
+	startTimeout      = 2 * time.Minute
+	startPollInterval = 250 * time.Millisecond
 )
 
 // systemctl runs a command on the package's service.
-func (m *machine) systemctl(verb string) error {
+func (m *installer) systemctl(verb string) error {
 	//nolint:gosec // G204: the verb is one of ours
 	out, err := exec.CommandContext(m.Ctx(), "systemctl", verb, "licet.service").CombinedOutput()
 	if err != nil {
@@ -35,39 +35,39 @@ func (m *machine) systemctl(verb string) error {
 }
 
 // hasService reports whether systemd runs this node, as it does with the Debian package.
-func (m *machine) hasService() bool {
+func (m *installer) hasService() bool {
 	_, err := os.Stat("/run/systemd/system")
 	return err == nil && m.dir == systemDir && m.systemctl("cat") == nil
 }
 
-// stop stops a node that waits without data, so that its directory can be used.
-func (m *machine) stop() error {
-	if !m.configured || !m.hasService() {
+// stopService stops a node that waits without data, so that its directory can be used.
+func (m *installer) stopService() error {
+	if !m.hasConfig || !m.hasService() {
 		return nil
 	}
 	return m.systemctl("stop")
 }
 
-// start starts the service and waits until the node serves as a full member. It returns the
+// startService starts the service and waits until the node serves as a full member. It returns the
 // members, or nil if the operator has to start the node.
-func (m *machine) start(c config.Config) ([]apiv1.Member, error) {
-	own, err := m.connect(c)
+func (m *installer) startService(c config.Config) ([]apiv1.Member, error) {
+	local, err := m.writeConnectionFile(c)
 	if err != nil || !m.hasService() {
 		return nil, err
 	}
 	if err := m.systemctl("restart"); err != nil {
 		return nil, err
 	}
-	node, err := ownClient(m.Session, own, 3*time.Second)
+	node, err := newLocalClient(m.Session, local, 3*time.Second)
 	if err != nil {
 		return nil, err
 	}
 	defer node.Close()
 	ctx, cancel := context.WithTimeout(m.Ctx(), startTimeout)
 	defer cancel()
-	slow := time.After(startTimeout / 8)
+	slowWarning := time.After(startTimeout / 8)
 	for reason := errors.New("it is not responding"); ; {
-		members, err := settled(ctx, node, c)
+		members, err := checkFullMember(ctx, node, c)
 		if err == nil {
 			return members, nil
 		}
@@ -75,39 +75,39 @@ func (m *machine) start(c config.Config) ([]apiv1.Member, error) {
 			reason = err
 		}
 		select {
-		case <-time.After(startTick):
-		case <-slow:
+		case <-time.After(startPollInterval):
+		case <-slowWarning:
 			m.Note("node %s is not a full member yet; waiting for up to two minutes. "+
 				"The other nodes must reach it at %s", c.Node.ID, c.Node.Advertise)
 		case <-ctx.Done():
 			return nil, command.Failf(command.ExitUnreachable,
 				"The node keeps trying. Check that the other nodes can reach "+c.Node.Advertise.String()+"; "+
-					"`licet doctor --config "+m.config()+"` and `journalctl -u licet` show more details. "+
+					"`licet doctor --config "+m.configPath()+"` and `journalctl -u licet` show more details. "+
 					"If you ran `licet join` with the wrong --host, run it again with the correct one.",
 				"node %s is installed and running, but is not a full member yet: %v", c.Node.ID, reason)
 		}
 	}
 }
 
-// ownClient reaches this machine's node as root. Flags and variables add only what the node's files lack.
-func ownClient(s *command.Session, own connection.File, timeout time.Duration) (*client.Client, error) {
+// newLocalClient reaches this machine's node as root. Flags and variables add only what the node's files lack.
+func newLocalClient(s *command.Session, local connection.File, timeout time.Duration) (*client.Client, error) {
 	s.IgnoreLogin()
-	given, _ := s.ClientOptions() // a connection file need not exist yet
+	fromFlags, _ := s.ClientOptions() // a connection file need not exist yet
 	o := client.Options{
-		Endpoints:   own.Endpoints,
-		CA:          own.Authority(),
-		Token:       own.Token,
-		Certificate: given.Certificate,
-		Key:         given.Key,
+		Endpoints:   local.Endpoints,
+		CA:          local.Authority(),
+		Token:       local.Token,
+		Certificate: fromFlags.Certificate,
+		Key:         fromFlags.Key,
 		Timeout:     timeout,
 	}
 	if o.CA == nil {
-		o.CA = given.CA
+		o.CA = fromFlags.CA
 	}
 	return client.New(o)
 }
 
-func settled(ctx context.Context, node *client.Client, c config.Config) ([]apiv1.Member, error) {
+func checkFullMember(ctx context.Context, node *client.Client, c config.Config) ([]apiv1.Member, error) {
 	if _, err := node.Ready(ctx); err != nil {
 		return nil, err
 	}
@@ -121,9 +121,9 @@ func settled(ctx context.Context, node *client.Client, c config.Config) ([]apiv1
 	return a.Value.Members, nil
 }
 
-// connect writes a connection file with the operator's token beside the configuration, so that
+// writeConnectionFile writes a connection file with the operator's token beside the configuration, so that
 // commands on this machine need no flags. Only those who can read the token can read it.
-func (m *machine) connect(c config.Config) (connection.File, error) {
+func (m *installer) writeConnectionFile(c config.Config) (connection.File, error) {
 	file, err := server.OwnConnection(c)
 	if err != nil {
 		return file, err
@@ -132,12 +132,12 @@ func (m *machine) connect(c config.Config) (connection.File, error) {
 	if err := m.Save(path, file.Text(), command.SecretMode); err != nil {
 		return file, err
 	}
-	return file, m.handOver(path)
+	return file, m.chownToServiceUser(path)
 }
 
-// sayHowToStart is for a machine without the package's service.
-func (m *machine) sayHowToStart(p *command.Page) {
-	p.Line("Start it with:\n\n  licet server --config %s", m.config())
+// printStartHint is for a machine without the package's service.
+func (m *installer) printStartHint(p *command.Page) {
+	p.Line("Start it with:\n\n  licet server --config %s", m.configPath())
 	if m.dir != systemDir {
 		p.Line("\nTo point licet commands at this node, run:\n\n  export %s=%s", connection.Variable, m.dir)
 	}

@@ -29,7 +29,7 @@ const stepTimeout = 30 * time.Second
 // ShutOut is `licet cluster revoke-node`.
 func ShutOut() *cli.Command {
 	return command.Verb{
-		Name: "revoke-node", Usage: "remove a stolen node, and replace the secrets that it knew", Args: []string{"[NODE]"}, Run: runShutOut,
+		Name: "revoke-node", Usage: "remove a stolen node, and replace the secrets that it knew", Args: []string{"[NODE]"}, Run: runRevokeNode,
 		Flags: []cli.Flag{
 			configFlag(),
 			&cli.BoolFlag{
@@ -66,79 +66,79 @@ func ShutOut() *cli.Command {
 	}.Command()
 }
 
-func runShutOut(s *command.Session) error {
-	x := &shutOut{Session: s}
-	switch named, other := len(s.Args) > 0, s.Bool("no-member") || s.Bool("finish"); {
-	case named == other, s.Bool("no-member") && s.Bool("finish"):
+func runRevokeNode(s *command.Session) error {
+	r := &revocation{Session: s}
+	switch hasNode, hasMode := len(s.Args) > 0, s.Bool("no-member") || s.Bool("finish"); {
+	case hasNode == hasMode, s.Bool("no-member") && s.Bool("finish"):
 		return s.Usagef("specify exactly one of NODE, --no-member and --finish")
 	case s.Bool("force") && s.Bool("no-member"):
 		return s.Usagef("--force requires NODE or --finish")
-	case named:
-		x.node = s.Args[0]
-		if !command.IsNodeID(x.node) {
+	case hasNode:
+		r.node = s.Args[0]
+		if !command.IsNodeID(r.node) {
 			return s.Usagef("NODE: %.80q is not a valid node id: "+
-				"use a-z, 0-9 and hyphens, and don't start with a hyphen", x.node)
+				"use a-z, 0-9 and hyphens, and don't start with a hyphen", r.node)
 		}
 	}
-	defer x.disconnect()
-	if err := x.survey(); err != nil {
+	defer r.disconnect()
+	if err := r.inspectCluster(); err != nil {
 		return err
 	}
 	if s.Bool("finish") {
-		return x.finish()
+		return r.finish()
 	}
-	return x.begin()
+	return r.begin()
 }
 
-func (x *shutOut) begin() error {
+func (r *revocation) begin() error {
 	// After an interruption, the secrets have to be replaced anyway.
-	resumes := x.last.Name == health.RevocationBegun && !x.isMember
-	if earlier := x.revokedAt(); !earlier.IsZero() && !resumes && !x.Bool("force") {
-		return x.sayAlreadyRevoked(earlier)
+	resumes := r.lastMarker.Name == health.RevocationBegun && !r.isMember
+	if earlier := r.revokedAt(); !earlier.IsZero() && !resumes && !r.Bool("force") {
+		return r.reportAlreadyRevoked(earlier)
 	}
 	// Until the authority is replaced, the thief can pose as a member and fetch keys. Until the tokens are, he can
 	// export the signing key. So that key comes last.
-	begun := func() error { return x.mark(health.RevocationBegun, ofPeople) }
-	done := func() error { return x.mark(health.RevocationDone(x.node), ofPeople) }
-	return x.carryOut(x.plan(x.tokens, x.keys), begun, x.removeNode, x.replaceAuthority, x.replaceTokenFiles, begun, x.rotateKeys, done)
+	markBegun := func() error { return r.markAndRevoke(health.RevocationBegun, isStaffToken) }
+	markDone := func() error { return r.markAndRevoke(health.RevocationDone(r.node), isStaffToken) }
+	return r.runSteps(r.planToBegin(r.tokens, r.signingKeys), markBegun, r.removeNode, r.replaceAuthority, r.replaceTokenFiles, markBegun, r.rotateKeys, markDone)
 }
 
 // revokedAt returns when a node of this name was last revoked, or zero.
-func (x *shutOut) revokedAt() time.Time {
-	for _, mark := range slices.Backward(x.marks) {
-		if x.node != "" && mark.Name == health.RevocationDone(x.node) {
+func (r *revocation) revokedAt() time.Time {
+	for _, mark := range slices.Backward(r.markers) {
+		if r.node != "" && mark.Name == health.RevocationDone(r.node) {
 			return mark.Created
 		}
 	}
 	return time.Time{}
 }
 
-// sayAlreadyRevoked responds to a repeated command, which would otherwise remove the node's replacement, and
+// reportAlreadyRevoked responds to a repeated command, which would otherwise remove the node's replacement, and
 // invalidate the files and keys that have been distributed since.
-func (x *shutOut) sayAlreadyRevoked(at time.Time) error {
-	const again = "If a new machine with this name was stolen too, add --force."
-	if x.isMember {
+func (r *revocation) reportAlreadyRevoked(at time.Time) error {
+	const forceHint = "If a new machine with this name was stolen too, add --force."
+	if r.isMember {
 		return command.Failf(command.ExitRefused,
-			"`licet cluster revoke-node --finish --dry-run` shows what is left to do. "+again,
+			"`licet cluster revoke-node --finish --dry-run` shows what is left to do. "+forceHint,
 			"node %s was already revoked at %s. The current member %[1]s joined later. Nothing was changed.",
-			x.node, humanize.FormatTime(at))
+			r.node, humanize.FormatTime(at))
 	}
 	var p plan
-	if x.last.Name != health.RevocationFinished {
-		p = x.plan(only(x.tokens, x.wasKnown), x.keys[1:])
+	if r.lastMarker.Name != health.RevocationFinished {
+		p = r.planToBegin(filter(r.tokens, r.isCompromised), r.signingKeys[1:])
 	}
 	message := fmt.Sprintf("Node %s was already revoked at %s, so nothing was changed. %s",
-		x.node, humanize.FormatTime(at), again)
+		r.node, humanize.FormatTime(at), forceHint)
 	p.Changes = sentences{message}
-	return x.PrintOwn(p, func(page *command.Page) {
+	return r.PrintOwn(p, func(page *command.Page) {
 		page.Line("%s", message)
 		p.Changes = nil
 		p.show(page)
 	})
 }
 
-func (x *shutOut) carryOut(p plan, steps ...func() error) error {
-	p.DryRun = x.Bool("dry-run")
+func (r *revocation) runSteps(p plan, steps ...func() error) error {
+	p.DryRun = r.Bool("dry-run")
 	if !p.DryRun {
 		for _, step := range steps {
 			if err := step(); err != nil {
@@ -152,30 +152,30 @@ func (x *shutOut) carryOut(p plan, steps ...func() error) error {
 			}
 		}
 	}
-	return x.PrintOwn(p, p.show)
+	return r.PrintOwn(p, p.show)
 }
 
-// insist repeats a change of the cluster, which the client sends only once.
-func (x *shutOut) insist(change func() error) error {
-	for begun := time.Now(); ; {
+// retryChange repeats a change of the cluster, which the client sends only once.
+func (r *revocation) retryChange(change func() error) error {
+	for start := time.Now(); ; {
 		err := change()
-		if err == nil || time.Since(begun) > stepTimeout || !pace.Sleep(x.Ctx(), time.Second) {
+		if err == nil || time.Since(start) > stepTimeout || !pace.Sleep(r.Ctx(), time.Second) {
 			return err
 		}
 	}
 }
 
-func (x *shutOut) removeNode() error {
-	if !x.isMember {
+func (r *revocation) removeNode() error {
+	if !r.isMember {
 		return nil
 	}
-	return x.insist(func() error {
-		a, err := x.api.Status(x.Ctx())
-		if err == nil && a.Value.Leader == x.node {
-			_, err = x.api.TransferLeadership(x.Ctx(), "")
+	return r.retryChange(func() error {
+		a, err := r.api.Status(r.Ctx())
+		if err == nil && a.Value.Leader == r.node {
+			_, err = r.api.TransferLeadership(r.Ctx(), "")
 		}
 		if err == nil {
-			_, err = x.api.RemoveMember(x.Ctx(), x.node)
+			_, err = r.api.RemoveMember(r.Ctx(), r.node)
 		}
 		if client.CodeOf(err) == apiv1.CodeMemberNotFound {
 			return nil
@@ -186,11 +186,11 @@ func (x *shutOut) removeNode() error {
 
 // replaceAuthority takes each step on all members before the next, so they understand each other wherever it is
 // interrupted. Another run then begins afresh, with another authority.
-func (x *shutOut) replaceAuthority() error {
-	if !x.replacesAuthority() {
+func (r *revocation) replaceAuthority() error {
+	if !r.replacesAuthority() {
 		return nil
 	}
-	certificates, err := server.LoadCertificates(x.config, nil)
+	certificates, err := server.LoadCertificates(r.config, nil)
 	if err != nil {
 		return err
 	}
@@ -199,70 +199,70 @@ func (x *shutOut) replaceAuthority() error {
 	if err != nil {
 		return err
 	}
-	for _, m := range x.members {
-		trusted := slices.Concat(x.authorities[m.ID], []byte("\n"), next.Certificate)
-		if _, err := x.put(m, oneFile(server.AuthorityFile, trusted)); err != nil {
+	for _, m := range r.members {
+		trusted := slices.Concat(r.authorities[m.ID], []byte("\n"), next.Certificate)
+		if _, err := r.sendSecrets(m, fileRequest(server.AuthorityFile, trusted)); err != nil {
 			return err
 		}
 	}
-	if err := x.putAll(oneFile(server.AuthorityKeyFile, next.Key)); err != nil {
+	if err := r.broadcastSecrets(fileRequest(server.AuthorityKeyFile, next.Key)); err != nil {
 		return err
 	}
-	return x.putAll(oneFile(server.AuthorityFile, next.Certificate))
+	return r.broadcastSecrets(fileRequest(server.AuthorityFile, next.Certificate))
 }
 
-func oneFile(setting string, content []byte) *clusterpb.PutSecretsRequest {
+func fileRequest(setting string, content []byte) *clusterpb.PutSecretsRequest {
 	return &clusterpb.PutSecretsRequest{Files: map[string][]byte{setting: content}}
 }
 
 // replaceTokenFiles also replaces the key from which a node can work out every API token and session.
-func (x *shutOut) replaceTokenFiles() error {
+func (r *revocation) replaceTokenFiles() error {
 	secrets := &clusterpb.PutSecretsRequest{TokenKey: newKey()}
-	if !x.Bool("keep-files") {
+	if !r.Bool("keep-files") {
 		secrets.Files = map[string][]byte{server.OperatorTokenFile: newToken(), server.MetricsTokenFile: newToken()}
 	}
-	if err := x.putAll(secrets); err != nil {
+	if err := r.broadcastSecrets(secrets); err != nil {
 		return err
 	}
-	return x.connect()
+	return r.connect()
 }
 
-func (x *shutOut) rotateKeys() error {
-	return x.insist(func() error {
-		_, err := x.api.RotateGossipKey(x.Ctx())
+func (r *revocation) rotateKeys() error {
+	return r.retryChange(func() error {
+		_, err := r.api.RotateGossipKey(r.Ctx())
 		if err == nil || client.CodeOf(err) == apiv1.CodeGossipPlain {
-			_, err = x.api.RotateSigningKey(x.Ctx())
+			_, err = r.api.RotateSigningKey(r.Ctx())
 		}
 		return err
 	})
 }
 
-// ofPrograms reports whether a token is one that desktops, jobs or applications work with.
-func ofPrograms(t apiv1.Token) bool {
+// isProgramToken reports whether a token is one that desktops, jobs or applications work with.
+func isProgramToken(t apiv1.Token) bool {
 	return roles.Role(t.Role) == roles.Client || t.Instance != 0
 }
 
-// ofPeople is for all other tokens with a secret.
-func ofPeople(t apiv1.Token) bool { return t.Person == "" && !ofPrograms(t) }
+// isStaffToken is for all other tokens with a secret.
+func isStaffToken(t apiv1.Token) bool { return t.Person == "" && !isProgramToken(t) }
 
-// mark notes how far the command has come, and revokes the stolen tokens, also those that they make meanwhile.
-func (x *shutOut) mark(name string, stolen func(apiv1.Token) bool) error {
-	own, err := x.api.CreateToken(x.Ctx(), apiv1.TokenCreation{Name: name, Role: apiv1.AccessRole(roles.Operator)})
+// markAndRevoke notes how far the command has come, and revokes the stolen tokens, also those that they make meanwhile.
+func (r *revocation) markAndRevoke(name string, stolen func(apiv1.Token) bool) error {
+	marker, err := r.api.CreateToken(r.Ctx(), apiv1.TokenCreation{Name: name, Role: apiv1.AccessRole(roles.Operator)})
 	if err != nil {
 		return err
 	}
-	return x.revoke(func(t apiv1.Token) bool { return t.ID != own.Value.ID && stolen(t) })
+	return r.revokeTokens(func(t apiv1.Token) bool { return t.ID != marker.Value.ID && stolen(t) })
 }
 
-func (x *shutOut) revoke(stolen func(apiv1.Token) bool) error {
+func (r *revocation) revokeTokens(stolen func(apiv1.Token) bool) error {
 	const rounds = 10
 	for range rounds {
-		all, err := health.AllTokens(x.Ctx(), x.api.Tokens)
-		if err != nil || !slices.ContainsFunc(all, stolen) {
+		tokens, err := health.AllTokens(r.Ctx(), r.api.Tokens)
+		if err != nil || !slices.ContainsFunc(tokens, stolen) {
 			return err
 		}
-		for _, t := range only(all, stolen) {
-			if _, err := x.api.RevokeToken(x.Ctx(), t.ID); err != nil && client.CodeOf(err) != apiv1.CodeTokenNotFound {
+		for _, t := range filter(tokens, stolen) {
+			if _, err := r.api.RevokeToken(r.Ctx(), t.ID); err != nil && client.CodeOf(err) != apiv1.CodeTokenNotFound {
 				return err
 			}
 		}
@@ -270,22 +270,22 @@ func (x *shutOut) revoke(stolen func(apiv1.Token) bool) error {
 	return errors.New("somebody keeps creating tokens; `licet audit list --kind create_token` shows who")
 }
 
-func (x *shutOut) putAll(secrets *clusterpb.PutSecretsRequest) error {
-	for _, m := range x.members {
-		if _, err := x.put(m, secrets); err != nil {
+func (r *revocation) broadcastSecrets(secrets *clusterpb.PutSecretsRequest) error {
+	for _, m := range r.members {
+		if _, err := r.sendSecrets(m, secrets); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// put speaks as this machine's node, with the files that it has by now.
-func (x *shutOut) put(m apiv1.Member, secrets *clusterpb.PutSecretsRequest) (*clusterpb.PutSecretsReply, error) {
-	certificates, err := server.LoadCertificates(x.config, nil)
+// sendSecrets speaks as this machine's node, with the files that it has by now.
+func (r *revocation) sendSecrets(m apiv1.Member, secrets *clusterpb.PutSecretsRequest) (*clusterpb.PutSecretsReply, error) {
+	certificates, err := server.LoadCertificates(r.config, nil)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(x.Ctx(), askTimeout)
+	ctx, cancel := context.WithTimeout(r.Ctx(), nodeRequestTimeout)
 	defer cancel()
 	reply, err := cluster.PutSecrets(ctx, certificates, m.ID, m.Address, secrets)
 	if err != nil {
@@ -294,14 +294,14 @@ func (x *shutOut) put(m apiv1.Member, secrets *clusterpb.PutSecretsRequest) (*cl
 	return reply, nil
 }
 
-// wasKnown reports whether a token is from before the last run.
-func (x *shutOut) wasKnown(t apiv1.Token) bool {
-	return t.ID < x.last.ID && t.Person == "" && !health.IsRevocationMarker(t)
+// isCompromised reports whether a token is from before the last run.
+func (r *revocation) isCompromised(t apiv1.Token) bool {
+	return t.ID < r.lastMarker.ID && t.Person == "" && !health.IsRevocationMarker(t)
 }
 
 // finish ends what the first run has kept for programs.
-func (x *shutOut) finish() error {
-	switch last := x.last; last.Name {
+func (r *revocation) finish() error {
+	switch last := r.lastMarker; last.Name {
 	case health.RevocationBegun:
 		return command.Failf(command.ExitRefused, "Run it again, without --finish.",
 			"`licet cluster revoke-node` was interrupted at %s. Nothing was changed.", humanize.FormatTime(last.Created))
@@ -309,27 +309,27 @@ func (x *shutOut) finish() error {
 		return command.Failf(command.ExitRefused, "Begin with `licet cluster revoke-node NODE --dry-run`.",
 			"no node was revoked, so there is nothing to finish")
 	case health.RevocationFinished:
-		return x.PrintOwn(plan{}, func(p *command.Page) {
+		return r.PrintOwn(plan{}, func(p *command.Page) {
 			p.Line("The revocation was already finished at %s. Nothing is left to do.", humanize.FormatTime(last.Created))
 		})
 	}
-	p := x.planToFinish(only(x.tokens, x.wasKnown))
-	if len(p.Stops) > 0 && !x.Bool("force") && !x.Bool("dry-run") {
+	p := r.planToFinish(filter(r.tokens, r.isCompromised))
+	if len(p.Risks) > 0 && !r.Bool("force") && !r.Bool("dry-run") {
 		return command.Failf(command.ExitRefused,
 			"Distribute the new tokens, restart the programs that use old ones, and load the new contracts. "+
 				"Then add --force, which ends any program that still has an old token.",
-			"programs may stop, so nothing was changed. %s", strings.Join(p.Stops, " "))
+			"programs may stop, so nothing was changed. %s", strings.Join(p.Risks, " "))
 	}
-	return x.carryOut(p, func() error {
-		return x.revoke(x.wasKnown)
-	}, x.retireKeys, x.dropFormerAuthorities, func() error {
-		return x.mark(health.RevocationFinished, health.IsRevocationMarker)
+	return r.runSteps(p, func() error {
+		return r.revokeTokens(r.isCompromised)
+	}, r.retireKeys, r.dropFormerAuthorities, func() error {
+		return r.markAndRevoke(health.RevocationFinished, health.IsRevocationMarker)
 	})
 }
 
-func (x *shutOut) retireKeys() error {
-	for _, key := range x.keys[1:] {
-		if _, err := x.api.RetireSigningKey(x.Ctx(), key); err != nil {
+func (r *revocation) retireKeys() error {
+	for _, key := range r.signingKeys[1:] {
+		if _, err := r.api.RetireSigningKey(r.Ctx(), key); err != nil {
 			return err
 		}
 	}
@@ -338,14 +338,14 @@ func (x *shutOut) retireKeys() error {
 
 // dropFormerAuthorities also replaces the key for handles. A checkout that is repeated across that change is refused,
 // so it must not come when nodes drop their connections. Until now the thief has had the programs' tokens anyway.
-func (x *shutOut) dropFormerAuthorities() error {
-	certificates, err := server.LoadCertificates(x.config, nil)
+func (r *revocation) dropFormerAuthorities() error {
+	certificates, err := server.LoadCertificates(r.config, nil)
 	if err != nil {
 		return err
 	}
 	secrets := &clusterpb.PutSecretsRequest{HandleKey: newKey()}
-	if x.replacesAuthority() {
+	if r.replacesAuthority() {
 		secrets.Files = map[string][]byte{server.AuthorityKeyFile: certificates.AuthorityKey()}
 	}
-	return x.putAll(secrets)
+	return r.broadcastSecrets(secrets)
 }

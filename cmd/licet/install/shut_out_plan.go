@@ -12,22 +12,22 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// lately is for how long a token must have been unused to count as replaced. Desktops are off at night and over a
+// recentUsePeriod is for how long a token must have been unused to count as replaced. Desktops are off at night and over a
 // long weekend.
-const lately = 7 * 24 * time.Hour
+const recentUsePeriod = 7 * 24 * time.Hour
 
 // plan is what `licet cluster revoke-node` tells the operator.
 type plan struct {
-	DryRun  bool      `json:"dry_run"`
-	Changes sentences `json:"changes,omitempty"`
-	GoesOn  sentences `json:"goes_on,omitempty"`
-	Stops   sentences `json:"stops,omitempty"`
-	ToDo    sentences `json:"to_do,omitempty"`
+	DryRun     bool      `json:"dry_run"`
+	Changes    sentences `json:"changes,omitempty"`
+	StillValid sentences `json:"goes_on,omitempty"`
+	Risks      sentences `json:"stops,omitempty"`
+	ToDo       sentences `json:"to_do,omitempty"`
 }
 
 type sentences []string
 
-func (list *sentences) add(applies bool, format string, args ...any) {
+func (list *sentences) addIf(applies bool, format string, args ...any) {
 	if applies {
 		*list = append(*list, fmt.Sprintf(format, args...))
 	}
@@ -43,8 +43,8 @@ func (x plan) show(p *command.Page) {
 		lines sentences
 	}{
 		{first, x.Changes},
-		{"\nThese keep working until you run --finish, both for your programs and for an attacker:", x.GoesOn},
-		{"\nPrograms may stop for these reasons:", x.Stops},
+		{"\nThese keep working until you run --finish, both for your programs and for an attacker:", x.StillValid},
+		{"\nPrograms may stop for these reasons:", x.Risks},
 		{"\nWhat you must do afterwards:", x.ToDo},
 	} {
 		if len(part.lines) > 0 {
@@ -56,126 +56,126 @@ func (x plan) show(p *command.Page) {
 	}
 }
 
-// plan is for a machine that knew some tokens and signing keys.
-func (x *shutOut) plan(tokens []apiv1.Token, keys []string) (p plan) {
-	c := x.config
-	files := !x.Bool("keep-files")
-	people := tokenList(only(tokens, func(t apiv1.Token) bool { return ofPeople(t) && !health.IsRevocationMarker(t) }))
-	programs := tokenList(only(tokens, func(t apiv1.Token) bool { return t.Person == "" && ofPrograms(t) }))
-	contracts := x.boundTo(keys)
-	clientsTrustIt := x.replacesAuthority() && c.APIUsesOwnCertificate()
+// planToBegin is for a machine that knew some tokens and signing keys.
+func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
+	c := r.config
+	replacesFiles := !r.Bool("keep-files")
+	people := tokenList(filter(tokens, func(t apiv1.Token) bool { return isStaffToken(t) && !health.IsRevocationMarker(t) }))
+	programs := tokenList(filter(tokens, func(t apiv1.Token) bool { return t.Person == "" && isProgramToken(t) }))
+	contracts := r.contractsBoundTo(keys)
+	clientsTrustCA := r.replacesAuthority() && c.APIUsesOwnCertificate()
 
-	p.Changes.add(x.isMember, "Member %s is removed.", x.node)
-	p.Changes.add(true, "These members have new signing, gossip and token keys: %s.", x.memberList())
-	p.Changes.add(x.replacesAuthority(),
+	p.Changes.addIf(r.isMember, "Member %s is removed.", r.node)
+	p.Changes.addIf(true, "These members have new signing, gossip and token keys: %s.", r.memberList())
+	p.Changes.addIf(r.replacesAuthority(),
 		"The members have a new CA, in %s. They reject certificates and join commands from the old CA.", c.TLS.CA)
-	p.Changes.add(files, "The members have a new operator token, in %s.", c.Auth.OperatorTokenFile)
-	p.Changes.add(people != "",
+	p.Changes.addIf(replacesFiles, "The members have a new operator token, in %s.", c.Auth.OperatorTokenFile)
+	p.Changes.addIf(people != "",
 		"These tokens are revoked, because their secrets can be derived from a node's data: %s.", people)
-	p.Changes.add(true, "Everybody is signed out of the console.")
+	p.Changes.addIf(true, "Everybody is signed out of the console.")
 
-	p.GoesOn.add(programs != "", "These tokens of desktops, jobs and applications: %s.", programs)
-	p.GoesOn.add(clientsTrustIt,
+	p.StillValid.addIf(programs != "", "These tokens of desktops, jobs and applications: %s.", programs)
+	p.StillValid.addIf(clientsTrustCA,
 		"The old CA, for clients that still trust it. An attacker can impersonate a server to those clients.")
-	p.GoesOn.add(true,
+	p.StillValid.addIf(true,
 		"Everything signed with the old signing key: proofs of seats, license keys, borrow tokens and backups.")
 
-	p.ToDo.add(true, "Check `licet audit list` for unauthorised changes since the loss.")
-	p.ToDo.add(true, "Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
-	p.ToDo.add(x.node != "" && len(x.members)%2 == 0,
+	p.ToDo.addIf(true, "Check `licet audit list` for unauthorised changes since the loss.")
+	p.ToDo.addIf(true, "Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
+	p.ToDo.addIf(r.node != "" && len(r.members)%2 == 0,
 		"Install another node, because the cluster now has only %d. "+
-			"Do this first, so that new connection files include it.", len(x.members))
-	p.ToDo.add(people != "", "Give the owners of the revoked tokens new ones: `licet token create`.")
-	p.ToDo.add(programs != "", "Give the programs new tokens, and desktops a new connection file: "+
+			"Do this first, so that new connection files include it.", len(r.members))
+	p.ToDo.addIf(people != "", "Give the owners of the revoked tokens new ones: `licet token create`.")
+	p.ToDo.addIf(programs != "", "Give the programs new tokens, and desktops a new connection file: "+
 		"`licet token create NAME --role client --pools LIST --connection FILE`, on a node.")
-	p.ToDo.add(clientsTrustIt,
+	p.ToDo.addIf(clientsTrustCA,
 		"Replace every other copy of %s. Remove the old CA from any browser or operating system that trusts it.",
 		c.TLS.CA)
-	p.ToDo.add(contracts != "",
+	p.ToDo.addIf(contracts != "",
 		"Send the vendors the new cluster_key line from `licet cluster keys`, and ask "+
 			"them to sign these contracts with it: %s.", contracts)
-	p.ToDo.add(x.hasInstances, "Give each instance a new license key: `licet instance key`.")
-	p.ToDo.add(true, "If anybody verifies offline with the cluster's public key, give them the new one now: "+
+	p.ToDo.addIf(r.hasInstances, "Give each instance a new license key: `licet instance key`.")
+	p.ToDo.addIf(true, "If anybody verifies offline with the cluster's public key, give them the new one now: "+
 		"`licet cluster keys --out FILE`.")
-	p.ToDo.add(files && c.Auth.MetricsTokenFile != "", "Give Prometheus the new token in %s.", c.Auth.MetricsTokenFile)
-	p.ToDo.add(x.hasWebhooks, "Give the webhooks new URLs, if their URLs are secret: `licet settings webhook list`.")
-	foreign := x.foreignSecrets()
-	p.ToDo.add(foreign != "", "Revoke and replace these secrets in the systems that issued them: %s.", foreign)
-	p.ToDo.add(c.TLS.CaKey == "",
+	p.ToDo.addIf(replacesFiles && c.Auth.MetricsTokenFile != "", "Give Prometheus the new token in %s.", c.Auth.MetricsTokenFile)
+	p.ToDo.addIf(r.hasWebhooks, "Give the webhooks new URLs, if their URLs are secret: `licet settings webhook list`.")
+	external := r.externalSecrets()
+	p.ToDo.addIf(external != "", "Revoke and replace these secrets in the systems that issued them: %s.", external)
+	p.ToDo.addIf(c.TLS.CaKey == "",
 		"The machine's own certificate is blocked only by its node name. "+
 			"Don't reuse that name until you have switched to a new CA.")
-	p.ToDo.add(x.node != "",
+	p.ToDo.addIf(r.node != "",
 		"If `licet status` shows seats that are kept for the node, and no program is running at its site, free them: "+
-			"`licet cluster mark-down %s`.", x.node)
-	p.ToDo.add(true, "Then run `licet cluster revoke-node --finish`.")
+			"`licet cluster mark-down %s`.", r.node)
+	p.ToDo.addIf(true, "Then run `licet cluster revoke-node --finish`.")
 	return p
 }
 
-func (x *shutOut) planToFinish(stolen []apiv1.Token) (p plan) {
-	used := listOf(x.stillInUse(stolen), func(t apiv1.Token) string {
+func (r *revocation) planToFinish(stolen []apiv1.Token) (p plan) {
+	used := joinNames(r.stillInUse(stolen), func(t apiv1.Token) string {
 		return fmt.Sprintf("%s (id %d, last used at about %s)", t.Name, t.ID, humanize.FormatTime(*t.Used))
 	})
-	contracts := x.boundTo(x.keys[1:])
-	p.Changes.add(len(stolen) > 0, "These tokens are revoked: %s.", tokenList(stolen))
-	p.Changes.add(len(x.keys) > 1,
+	contracts := r.contractsBoundTo(r.signingKeys[1:])
+	p.Changes.addIf(len(stolen) > 0, "These tokens are revoked: %s.", tokenList(stolen))
+	p.Changes.addIf(len(r.signingKeys) > 1,
 		"The previous signing keys are retired: %s. "+
 			"The cluster rejects license keys and backups signed with them, and seats "+
 			"borrowed under them can't be returned early.",
-		strings.Join(x.keys[1:], ", "))
-	p.Changes.add(x.replacesAuthority() && x.config.APIUsesOwnCertificate(),
+		strings.Join(r.signingKeys[1:], ", "))
+	p.Changes.addIf(r.replacesAuthority() && r.config.APIUsesOwnCertificate(),
 		"Clients that trust only the old CA can no longer connect.")
-	p.Stops.add(used != "", "These old tokens may still be in use: %s.", used)
-	p.Stops.add(contracts != "",
+	p.Risks.addIf(used != "", "These old tokens may still be in use: %s.", used)
+	p.Risks.addIf(contracts != "",
 		"These contracts are still signed for an old key, so the vendors' programs will reject their seats: %s.",
 		contracts)
-	p.ToDo.add(true, "Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
-	p.ToDo.add(true, "If anybody verifies offline with the cluster's public keys, "+
+	p.ToDo.addIf(true, "Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
+	p.ToDo.addIf(true, "If anybody verifies offline with the cluster's public keys, "+
 		"give them a file without the old ones: `licet cluster keys --out FILE`.")
 	return p
 }
 
 // stillInUse returns the old tokens that programs may depend on. As long as no program has used a new token, an old
 // one counts however long ago it was used, because the company may be closed for the holidays.
-func (x *shutOut) stillInUse(stolen []apiv1.Token) []apiv1.Token {
-	replaced := slices.ContainsFunc(x.tokens, func(t apiv1.Token) bool {
-		return t.ID > x.last.ID && ofPrograms(t) && t.Used != nil
+func (r *revocation) stillInUse(stolen []apiv1.Token) []apiv1.Token {
+	replaced := slices.ContainsFunc(r.tokens, func(t apiv1.Token) bool {
+		return t.ID > r.lastMarker.ID && isProgramToken(t) && t.Used != nil
 	})
-	return only(stolen, func(t apiv1.Token) bool {
+	return filter(stolen, func(t apiv1.Token) bool {
 		if t.Used == nil || t.State != apiv1.TokenStateActive {
 			return false
 		}
-		return !replaced || t.Leases > 0 || time.Since(*t.Used) < lately
+		return !replaced || t.Leases > 0 || time.Since(*t.Used) < recentUsePeriod
 	})
 }
 
-// boundTo lists the contracts whose seats are proven through one of some keys.
-func (x *shutOut) boundTo(keys []string) string {
-	bound := only(x.contracts, func(c apiv1.Contract) bool { return !c.Ended && slices.Contains(keys, c.ClusterKey) })
-	return listOf(bound, func(c apiv1.Contract) string { return c.ID })
+// contractsBoundTo lists the contracts whose seats are proven through one of some keys.
+func (r *revocation) contractsBoundTo(keys []string) string {
+	bound := filter(r.contracts, func(c apiv1.Contract) bool { return !c.Ended && slices.Contains(keys, c.ClusterKey) })
+	return joinNames(bound, func(c apiv1.Contract) string { return c.ID })
 }
 
-// foreignSecrets lists the settings with secrets that licet has not made.
-func (x *shutOut) foreignSecrets() string {
-	c := x.config
+// externalSecrets lists the settings with secrets that licet has not made.
+func (r *revocation) externalSecrets() string {
+	c := r.config
 	var list sentences
-	list.add(c.HTTP.Key != "" && c.HTTP.Key != c.TLS.Key, "http.key")
-	list.add(c.HTTP.ConsoleKey != "", "http.console_key")
-	list.add(c.OIDC.ClientSecretFile != "", "oidc.client_secret_file")
-	list.add(c.Mail.PasswordFile != "", "mail.password_file")
-	list.add(c.Mail.OAuthSecretFile != "", "mail.oauth_secret_file")
-	list.add(c.Backup.CopyDir+c.Backup.CopyCommand != "", "the credentials for copying backups")
+	list.addIf(c.HTTP.Key != "" && c.HTTP.Key != c.TLS.Key, "http.key")
+	list.addIf(c.HTTP.ConsoleKey != "", "http.console_key")
+	list.addIf(c.OIDC.ClientSecretFile != "", "oidc.client_secret_file")
+	list.addIf(c.Mail.PasswordFile != "", "mail.password_file")
+	list.addIf(c.Mail.OAuthSecretFile != "", "mail.oauth_secret_file")
+	list.addIf(c.Backup.CopyDir+c.Backup.CopyCommand != "", "the credentials for copying backups")
 	return strings.Join(list, ", ")
 }
 
-func (x *shutOut) memberList() string {
-	return listOf(x.members, func(m apiv1.Member) string { return m.ID + " at " + m.Address })
+func (r *revocation) memberList() string {
+	return joinNames(r.members, func(m apiv1.Member) string { return m.ID + " at " + m.Address })
 }
 
 func tokenList(tokens []apiv1.Token) string {
-	return listOf(tokens, func(t apiv1.Token) string { return t.Name + " (id " + humanize.FormatUint(t.ID) + ")" })
+	return joinNames(tokens, func(t apiv1.Token) string { return t.Name + " (id " + humanize.FormatUint(t.ID) + ")" })
 }
 
-func listOf[T any](list []T, name func(T) string) string {
+func joinNames[T any](list []T, name func(T) string) string {
 	names := make([]string, len(list))
 	for i, x := range list {
 		names[i] = name(x)

@@ -29,7 +29,7 @@ func TestOldTokensThatMayStillBeInUse(t *testing.T) {
 		"the desktops have moved":  {token(1, 8*day), token(3, 0), false},
 		"nobody has ever used any": {neverUsed(token(1, 0)), neverUsed(token(3, 0)), false},
 	} {
-		x := &shutOut{last: apiv1.Token{ID: 2}, tokens: []apiv1.Token{c.old, c.replacement}}
+		x := &revocation{lastMarker: apiv1.Token{ID: 2}, tokens: []apiv1.Token{c.old, c.replacement}}
 		if got := len(x.stillInUse(x.tokens[:1])) > 0; got != c.inUse {
 			t.Errorf("%s: in use is %t", name, got)
 		}

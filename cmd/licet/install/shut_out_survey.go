@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/internal/health"
 )
 
-// shutOut is one run of `licet cluster revoke-node`, with what it has found before it changes anything.
-type shutOut struct {
+// revocation is one run of `licet cluster revoke-node`, with what it has found before it changes anything.
+type revocation struct {
 	*command.Session
 	config config.Config
 	api    *client.Client
@@ -26,43 +26,45 @@ type shutOut struct {
 	members     []apiv1.Member
 	authorities map[string][]byte
 
-	// marks are the tokens that earlier runs have left, and last is the newest of them.
-	marks     []apiv1.Token
-	last      apiv1.Token
-	tokens    []apiv1.Token
-	contracts []apiv1.Contract
-	// keys are the signing keys that are not retired, the current one first.
-	keys                      []string
+	// markers are the tokens that earlier runs have left, and last is the newest of them.
+	markers    []apiv1.Token
+	lastMarker apiv1.Token
+	tokens     []apiv1.Token
+	contracts  []apiv1.Contract
+	// signingKeys are the signing keys that are not retired, the current one first.
+	signingKeys               []string
 	hasInstances, hasWebhooks bool
 }
 
-func (x *shutOut) replacesAuthority() bool { return x.config.TLS.CaKey != "" && !x.Bool("keep-files") }
+func (r *revocation) replacesAuthority() bool {
+	return r.config.TLS.CaKey != "" && !r.Bool("keep-files")
+}
 
 // connect reads the node's files anew.
-func (x *shutOut) connect() error {
-	x.disconnect()
-	own, err := server.OwnConnection(x.config)
+func (r *revocation) connect() error {
+	r.disconnect()
+	local, err := server.OwnConnection(r.config)
 	if err == nil {
-		x.api, err = ownClient(x.Session, own, stepTimeout)
+		r.api, err = newLocalClient(r.Session, local, stepTimeout)
 	}
 	return err
 }
 
-func (x *shutOut) disconnect() {
-	if x.api != nil {
-		x.api.Close()
+func (r *revocation) disconnect() {
+	if r.api != nil {
+		r.api.Close()
 	}
 }
 
-func (x *shutOut) survey() (err error) {
-	if x.config, err = server.LoadConfig(x.Session, x.String("config")); err != nil {
+func (r *revocation) inspectCluster() (err error) {
+	if r.config, err = server.LoadConfig(r.Session, r.String("config")); err != nil {
 		return err
 	}
-	if x.node == x.config.Node.ID {
+	if r.node == r.config.Node.ID {
 		return command.Failf(command.ExitRefused, "Run the command on another node.",
-			"this machine is node %s itself. Nothing was changed.", x.node)
+			"this machine is node %s itself. Nothing was changed.", r.node)
 	}
-	for _, step := range []func() error{x.connect, x.findMembers, x.askMembers, x.readCluster} {
+	for _, step := range []func() error{r.connect, r.findMembers, r.checkMembers, r.readCluster} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -71,88 +73,88 @@ func (x *shutOut) survey() (err error) {
 }
 
 // findMembers refuses a mistyped name, because the stolen node would then get the new secrets.
-func (x *shutOut) findMembers() error {
-	a, err := x.api.Members(x.Ctx())
+func (r *revocation) findMembers() error {
+	a, err := r.api.Members(r.Ctx())
 	if err != nil {
 		return err
 	}
-	x.members = only(a.Value.Members, func(m apiv1.Member) bool { return m.ID != x.node })
-	x.isMember = len(x.members) < len(a.Value.Members)
-	is, err := cluster.DirectoryOf(x.config.Node.DataDir)
-	if err != nil || x.node == "" || x.isMember || slices.Contains(is.Former, x.node) {
+	r.members = filter(a.Value.Members, func(m apiv1.Member) bool { return m.ID != r.node })
+	r.isMember = len(r.members) < len(a.Value.Members)
+	identity, err := cluster.DirectoryOf(r.config.Node.DataDir)
+	if err != nil || r.node == "" || r.isMember || slices.Contains(identity.Former, r.node) {
 		return err
 	}
 	return command.Failf(command.ExitRefused,
 		"Correct the name. If the machine is not one of these members, use --no-member instead of a name.",
-		"node %s knows of no current or former member %s; the members are %s. Nothing was changed.", x.config.Node.ID,
-		x.node, x.memberList())
+		"node %s knows of no current or former member %s; the members are %s. Nothing was changed.", r.config.Node.ID,
+		r.node, r.memberList())
 }
 
-// askMembers sees that each member can take new secrets. One that is down could not get them later, because
+// checkMembers sees that each member can take new secrets. One that is down could not get them later, because
 // nothing would tell it from the stolen machine.
-func (x *shutOut) askMembers() error {
-	x.authorities = map[string][]byte{}
-	for _, m := range x.members {
-		switch reply, err := x.put(m, new(clusterpb.PutSecretsRequest)); {
+func (r *revocation) checkMembers() error {
+	r.authorities = map[string][]byte{}
+	for _, m := range r.members {
+		switch reply, err := r.sendSecrets(m, new(clusterpb.PutSecretsRequest)); {
 		case err != nil:
 			return command.Failf(command.ExitRefused,
 				"Start that member with this version of licet. "+
 					"If you can't, run `licet cluster remove "+m.ID+"`, and let it join again afterwards.",
 				"%v. Nothing was changed.", strings.TrimSuffix(err.Error(), "."))
-		case x.Bool("keep-files"):
+		case r.Bool("keep-files"):
 		case reply.Obstacle != "":
 			return command.Failf(command.ExitRefused,
 				"Fix this, or replace the files yourself and add --keep-files, as described in docs/stolen-node.md.",
 				"member %s can't accept new secrets: %s. Nothing was changed.", m.ID, reply.Obstacle)
-		case reply.HasAuthority != x.replacesAuthority():
+		case reply.HasAuthority != r.replacesAuthority():
 			return command.Failf(command.ExitRefused,
 				"Run `licet cluster convert` on the nodes that don't have the CA key.",
-				"only one of %s and %s has the CA key. Nothing was changed.", x.config.Node.ID, m.ID)
+				"only one of %s and %s has the CA key. Nothing was changed.", r.config.Node.ID, m.ID)
 		default:
-			x.authorities[m.ID] = reply.Authorities
+			r.authorities[m.ID] = reply.Authorities
 		}
 	}
 	return nil
 }
 
-func (x *shutOut) readCluster() (err error) {
-	ctx := x.Ctx()
-	if x.tokens, err = health.AllTokens(ctx, x.api.Tokens); err != nil {
+func (r *revocation) readCluster() (err error) {
+	ctx := r.Ctx()
+	if r.tokens, err = health.AllTokens(ctx, r.api.Tokens); err != nil {
 		return err
 	}
-	if x.marks, err = health.RevocationMarkers(ctx, x.api); err != nil {
+	if r.markers, err = health.RevocationMarkers(ctx, r.api); err != nil {
 		return err
 	}
-	x.last = health.LastMarker(x.marks)
+	r.lastMarker = health.LastMarker(r.markers)
 	contracts, err := command.Pages(func(after string) (*client.Answer[apiv1.ContractList], error) {
-		return x.api.Contracts(ctx, client.ContractPage{After: after})
+		return r.api.Contracts(ctx, client.ContractPage{After: after})
 	}, func(l *apiv1.ContractList) string { return l.Next })
 	if err != nil {
 		return err
 	}
-	keys, err := x.api.SigningKeys(ctx)
+	keys, err := r.api.SigningKeys(ctx)
 	if err != nil {
 		return err
 	}
 	for _, key := range keys.Value.Keys {
 		if key.State != apiv1.SigningKeyStateRetired {
-			x.keys = append(x.keys, key.ID)
+			r.signingKeys = append(r.signingKeys, key.ID)
 		}
 	}
-	instances, err := x.api.Instances(ctx, client.InstancePage{Limit: 1})
+	instances, err := r.api.Instances(ctx, client.InstancePage{Limit: 1})
 	if err != nil {
 		return err
 	}
-	webhooks, err := x.api.Webhooks(ctx)
+	webhooks, err := r.api.Webhooks(ctx)
 	if err != nil {
 		return err
 	}
-	x.contracts = contracts.Value.Contracts
-	x.hasInstances = len(instances.Value.Instances) > 0
-	x.hasWebhooks = len(webhooks.Value.Webhooks) > 0
+	r.contracts = contracts.Value.Contracts
+	r.hasInstances = len(instances.Value.Instances) > 0
+	r.hasWebhooks = len(webhooks.Value.Webhooks) > 0
 	return nil
 }
 
-func only[T any](list []T, keeps func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(list), func(x T) bool { return !keeps(x) })
+func filter[T any](list []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(list), func(x T) bool { return !keep(x) })
 }

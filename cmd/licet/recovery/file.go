@@ -25,10 +25,10 @@ import (
 // The file is one PEM block: a salt, and the contents in JSON, sealed with AES-256-GCM. The key
 // comes from the password, by PBKDF2 with SHA-256.
 const (
-	blockType = "LICET RECOVERY FILE V1"
-	saltBytes = 16
-	rounds    = 600_000
-	maxBytes  = 16 << 20
+	blockType    = "LICET RECOVERY FILE V1"
+	saltBytes    = 16
+	pbkdf2Rounds = 600_000
+	maxBytes     = 16 << 20
 )
 
 // Contents is what a recovery file holds.
@@ -41,24 +41,24 @@ type Contents struct {
 
 // Of collects the contents from a node's configuration and data directory.
 func Of(c config.Config) (*Contents, error) {
-	is, err := cluster.DirectoryOf(c.Node.DataDir)
+	identity, err := cluster.DirectoryOf(c.Node.DataDir)
 	switch {
 	case err != nil:
 		return nil, err
-	case is.Cluster == "" || is.Left:
+	case identity.Cluster == "" || identity.Left:
 		return nil, fmt.Errorf("node %s is not a member of a cluster", c.Node.ID)
 	}
-	x := &Contents{Cluster: is.Cluster}
-	if x.SigningKeys, err = os.ReadFile(cluster.SigningKeyFile(c.Node.DataDir)); err != nil {
+	contents := &Contents{Cluster: identity.Cluster}
+	if contents.SigningKeys, err = os.ReadFile(cluster.SigningKeyFile(c.Node.DataDir)); err != nil {
 		return nil, err
 	}
-	x.Shared, err = c.Shared()
-	return x, err
+	contents.Shared, err = c.Shared()
+	return contents, err
 }
 
 // SigningKey returns the private key for a public one, or nil if the file does not have it.
-func (x *Contents) SigningKey(public ed25519.PublicKey) ed25519.PrivateKey {
-	for block, rest := pem.Decode(x.SigningKeys); block != nil; block, rest = pem.Decode(rest) {
+func (c *Contents) SigningKey(public ed25519.PublicKey) ed25519.PrivateKey {
+	for block, rest := pem.Decode(c.SigningKeys); block != nil; block, rest = pem.Decode(rest) {
 		if key, err := signed.ParsePrivateKey(pem.EncodeToMemory(block)); err == nil && public.Equal(key.Public()) {
 			return key
 		}
@@ -66,8 +66,8 @@ func (x *Contents) SigningKey(public ed25519.PublicKey) ed25519.PrivateKey {
 	return nil
 }
 
-func sealer(password string, salt []byte) (cipher.AEAD, error) {
-	key, err := pbkdf2.Key(sha256.New, password, salt, rounds, 32)
+func newCipher(password string, salt []byte) (cipher.AEAD, error) {
+	key, err := pbkdf2.Key(sha256.New, password, salt, pbkdf2Rounds, 32)
 	if err != nil {
 		return nil, err
 	}
@@ -79,14 +79,14 @@ func sealer(password string, salt []byte) (cipher.AEAD, error) {
 }
 
 // Seal returns the file, protected by a password.
-func (x *Contents) Seal(password string) ([]byte, error) {
-	text, err := json.Marshal(x)
+func (c *Contents) Seal(password string) ([]byte, error) {
+	text, err := json.Marshal(c)
 	if err != nil {
 		return nil, err
 	}
 	salt := make([]byte, saltBytes)
 	_, _ = rand.Read(salt) // it never fails
-	gcm, err := sealer(password, salt)
+	gcm, err := newCipher(password, salt)
 	if err != nil {
 		return nil, err
 	}
@@ -116,15 +116,15 @@ func Open(s *command.Session) (*Contents, error) {
 	if err != nil {
 		return nil, err
 	}
-	x, err := unseal(block.Bytes, password)
+	contents, err := unseal(block.Bytes, password)
 	if err != nil {
 		return nil, s.Usagef("--recovery-file: %.200s: %v", name, err)
 	}
-	return x, nil
+	return contents, nil
 }
 
 func unseal(sealed []byte, password string) (*Contents, error) {
-	gcm, err := sealer(password, sealed[:saltBytes])
+	gcm, err := newCipher(password, sealed[:saltBytes])
 	if err != nil {
 		return nil, err
 	}
@@ -132,6 +132,6 @@ func unseal(sealed []byte, password string) (*Contents, error) {
 	if err != nil {
 		return nil, errors.New("the password is wrong, or the file was altered")
 	}
-	x := new(Contents)
-	return x, json.Unmarshal(text, x)
+	contents := new(Contents)
+	return contents, json.Unmarshal(text, contents)
 }

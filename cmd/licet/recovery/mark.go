@@ -12,9 +12,9 @@ import (
 	"github.com/licet/licet/config"
 )
 
-// mark stays in the data directory of the node at which a recovery file was written. With it, the
+// marker stays in the data directory of the node at which a recovery file was written. With it, the
 // node can tell that the file is outdated without seeing it again.
-type mark struct {
+type marker struct {
 	Written time.Time `json:"written"`
 	// Keys is a hash of the keys in the file.
 	Keys string `json:"keys"`
@@ -23,17 +23,17 @@ type mark struct {
 // MarkFile returns the path of the mark in a data directory.
 func MarkFile(dataDir string) string { return filepath.Join(dataDir, "recovery-file.json") }
 
-func (x *Contents) keys() string {
+func (c *Contents) hashKeys() string {
 	sum := sha256.New()
-	for _, secret := range [][]byte{x.SigningKeys, x.Files["tls.ca"], x.Files["tls.ca_key"], x.Files["auth.operator_token_file"]} {
+	for _, secret := range [][]byte{c.SigningKeys, c.Files["tls.ca"], c.Files["tls.ca_key"], c.Files["auth.operator_token_file"]} {
 		sum.Write(secret)
 	}
 	return hex.EncodeToString(sum.Sum(nil))
 }
 
 // Mark records in a data directory that a file with these contents was written.
-func (x *Contents) Mark(s *command.Session, dataDir string, at time.Time) error {
-	text, err := json.Marshal(mark{at.UTC().Truncate(time.Second), x.keys()})
+func (c *Contents) Mark(s *command.Session, dataDir string, at time.Time) error {
+	text, err := json.Marshal(marker{at.UTC().Truncate(time.Second), c.hashKeys()})
 	if err != nil {
 		return err
 	}
@@ -43,10 +43,10 @@ func (x *Contents) Mark(s *command.Session, dataDir string, at time.Time) error 
 // Last returns when a recovery file was last written at this node, or zero. The file is outdated if
 // the signing key, the authority or the operator's token has changed since.
 func Last(c config.Config) (written time.Time, outdated bool) {
-	var m mark
+	var m marker
 	if text, err := os.ReadFile(MarkFile(c.Node.DataDir)); err != nil || json.Unmarshal(text, &m) != nil {
 		return time.Time{}, false
 	}
-	now, err := Of(c)
-	return m.Written, err == nil && now.keys() != m.Keys
+	current, err := Of(c)
+	return m.Written, err == nil && current.hashKeys() != m.Keys
 }

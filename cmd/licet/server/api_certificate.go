@@ -17,7 +17,7 @@ func APICertificateEnd(c config.HTTP) (ends time.Time) {
 	if c.Cert == "" {
 		return ends
 	}
-	pair, err := readPair(c)
+	pair, err := readKeyPair(c)
 	if err != nil {
 		return ends
 	}
@@ -41,7 +41,7 @@ func checkHost(c config.HTTP, setting, address string) error {
 	if err != nil || c.Cert == "" || advertised.Scheme != "https" {
 		return nil //nolint:nilerr // the configuration was checked before
 	}
-	pair, err := readPair(c)
+	pair, err := readKeyPair(c)
 	if err != nil || pair.Leaf == nil || pair.Leaf.VerifyHostname(advertised.Hostname()) == nil {
 		return nil //nolint:nilerr // whoever reads the pair says what is wrong with it
 	}
@@ -55,7 +55,7 @@ func checkHost(c config.HTTP, setting, address string) error {
 
 // APIHosts returns the names and addresses in http.cert, if that can be read.
 func APIHosts(c config.HTTP) (hosts []string) {
-	if pair, err := readPair(c); err == nil {
+	if pair, err := readKeyPair(c); err == nil {
 		hosts = pair.Leaf.DNSNames
 		for _, ip := range pair.Leaf.IPAddresses {
 			hosts = append(hosts, ip.String())

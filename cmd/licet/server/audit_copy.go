@@ -15,29 +15,29 @@ import (
 	"github.com/licet/licet/internal/audit/export"
 )
 
-// copyStop bounds how long a stop waits for copies: what they write to may hang.
-const copyStop = 5 * time.Second
+// copyStopTimeout bounds how long a stop waits for copies: what they write to may hang.
+const copyStopTimeout = 5 * time.Second
 
-// startCopies begins the running copies of the audit trail that the configuration names, by target. stop has them copy what is left
+// startAuditExports begins the running copies of the audit trail that the configuration names, by target. stop has them copy what is left
 // and waits for them, some seconds at most.
-func startCopies(ctx context.Context, c config.Config, log hclog.Logger) (copies map[string]*export.Copier, stop func(), err error) {
+func startAuditExports(ctx context.Context, c config.Config, log hclog.Logger) (copies map[string]*export.Copier, stop func(), err error) {
 	copies = make(map[string]*export.Copier)
 	if c.Audit.CopyFile != "" {
-		copies["file"] = newCopier(c, "file", c.Audit.CopyFile, &export.FileTarget{Path: c.Audit.CopyFile, Node: c.Node.ID}, log)
+		copies["file"] = newAuditCopier(c, "file", c.Audit.CopyFile, &export.FileTarget{Path: c.Audit.CopyFile, Node: c.Node.ID}, log)
 	}
 	if c.Audit.CopySyslog != "" {
 		receiver, err := newSyslog(c)
 		if err != nil {
 			return nil, nil, err
 		}
-		copies["syslog"] = newCopier(c, "syslog", c.Audit.CopySyslog, receiver, log)
+		copies["syslog"] = newAuditCopier(c, "syslog", c.Audit.CopySyslog, receiver, log)
 		copies["syslog"].Folds = !c.Audit.CopySyslogHeartbeats
 	}
 	// Not ctx: the node writes its last rows after it has ended.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var running sync.WaitGroup
-	for _, each := range copies {
-		running.Go(func() { each.Run(ctx) })
+	for _, copier := range copies {
+		running.Go(func() { copier.Run(ctx) })
 	}
 	return copies, func() {
 		cancel()
@@ -47,7 +47,7 @@ func startCopies(ctx context.Context, c config.Config, log hclog.Logger) (copies
 	}, nil
 }
 
-// awaitCopies reports whether the copies have ended within copyStop.
+// awaitCopies reports whether the copies have ended within copyStopTimeout.
 func awaitCopies(running *sync.WaitGroup) bool {
 	done := make(chan struct{})
 	go func() {
@@ -57,18 +57,18 @@ func awaitCopies(running *sync.WaitGroup) bool {
 	select {
 	case <-done:
 		return true
-	case <-time.After(copyStop):
+	case <-time.After(copyStopTimeout):
 		return false
 	}
 }
 
-func newCopier(c config.Config, name, to string, target export.Target, log hclog.Logger) *export.Copier {
+func newAuditCopier(c config.Config, name, to string, target export.Target, log hclog.Logger) *export.Copier {
 	return &export.Copier{
 		Dir: auditdir.Directory(c.Node.DataDir), Name: name, Target: target,
 		Failed: func(err error) {
 			log.Warn("the audit trail can't be copied; entries stay in this node's files, "+
 				"and are sent when copying works again", "to", to,
-				"reason", fmt.Sprintf("%.*s", maxReason, err.Error()))
+				"reason", fmt.Sprintf("%.*s", maxLoggedReason, err.Error()))
 		},
 		Recovered: func() { log.Info("copying the audit trail has resumed", "to", to) },
 		Lost: func(from, to uint64) {
@@ -79,13 +79,13 @@ func newCopier(c config.Config, name, to string, target export.Target, log hclog
 }
 
 func newSyslog(c config.Config) (*export.Syslog, error) {
-	to, err := url.Parse(c.Audit.CopySyslog)
+	address, err := url.Parse(c.Audit.CopySyslog)
 	if err != nil {
 		return nil, fmt.Errorf("audit.copy_syslog: %w", err)
 	}
-	s := &export.Syslog{URL: to, Node: c.Node.ID}
+	s := &export.Syslog{URL: address, Node: c.Node.ID}
 	if file := c.Audit.CopySyslogCA; file != "" {
-		authorities, err := readAuthorities("audit.copy_syslog_ca", file)
+		authorities, err := readCertPool("audit.copy_syslog_ca", file)
 		if err != nil {
 			return nil, err
 		}

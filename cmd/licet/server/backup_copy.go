@@ -25,88 +25,88 @@ import (
 const (
 	copyRetry   = time.Minute
 	copyTimeout = time.Hour
-	// copySaid is how much of a failed command's output is kept, from its end.
-	copySaid = 300
+	// maxCommandOutput is how much of a failed command's output is kept, from its end.
+	maxCommandOutput = 300
 )
 
 // backupCopier takes a node's newest backup off its machine. Only copyIfDue must not run concurrently.
 type backupCopier struct {
-	// mark is the file that keeps last across a restart.
-	mark string
-	log  hclog.Logger
-	to   atomic.Pointer[config.Backup]
-	last atomic.Pointer[lastCopy]
+	// stateFile is the file that keeps last across a restart.
+	stateFile string
+	log       hclog.Logger
+	settings  atomic.Pointer[config.Backup]
+	last      atomic.Pointer[lastCopy]
 }
 
 // lastCopy is the last copy that succeeded, and the failure since, if any.
 type lastCopy struct {
 	At time.Time `json:"at"`
 	// Job is a hash of the backup and of where it went.
-	Job              string `json:"job"`
-	fault, failedJob string
-	failed           time.Time
+	Job                string `json:"job"`
+	failure, failedJob string
+	failedAt           time.Time
 }
 
 func newBackupCopier(c config.Config, log hclog.Logger) *backupCopier {
-	x := &backupCopier{mark: filepath.Join(c.Node.DataDir, "backup-copy.json"), log: log}
+	copier := &backupCopier{stateFile: filepath.Join(c.Node.DataDir, "backup-copy.json"), log: log}
 	last := new(lastCopy)
-	if text, err := os.ReadFile(x.mark); err == nil {
+	if text, err := os.ReadFile(copier.stateFile); err == nil {
 		_ = json.Unmarshal(text, last) // without it, the backup is copied once more
 	}
-	x.to.Store(&c.Backup)
-	x.last.Store(last)
-	return x
+	copier.settings.Store(&c.Backup)
+	copier.last.Store(last)
+	return copier
 }
 
-func (c *backupCopier) wanted() bool {
-	to := c.to.Load()
-	return to.CopyDir != "" || to.CopyCommand != ""
+func (c *backupCopier) isEnabled() bool {
+	settings := c.settings.Load()
+	return settings.CopyDir != "" || settings.CopyCommand != ""
 }
 
-func (c *backupCopier) copyIfDue(ctx context.Context, s backup.Stored, now func() time.Time) {
-	to := c.to.Load()
+func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now func() time.Time) {
+	settings := c.settings.Load()
 	last := *c.last.Load()
-	if s.Path == "" || to.CopyDir+to.CopyCommand == "" {
+	if stored.Path == "" || settings.CopyDir+settings.CopyCommand == "" {
 		return
 	}
-	job := fmt.Sprintf("%x", sha256.Sum256(fmt.Appendln(nil, s.Path, s.Index, to.CopyDir, to.CopyCommand)))
-	if job == last.Job && last.fault == "" || job == last.failedJob && now().Sub(last.failed).Abs() < copyRetry {
+	job := fmt.Sprintf("%x", sha256.Sum256(fmt.Appendln(nil, stored.Path, stored.Index, settings.CopyDir, settings.CopyCommand)))
+	if job == last.Job && last.failure == "" || job == last.failedJob && now().Sub(last.failedAt).Abs() < copyRetry {
 		return
 	}
-	switch err := errors.Join(copyInto(to.CopyDir, s), copyWith(ctx, to.CopyCommand, s)); {
+	switch err := errors.Join(copyToDirectory(settings.CopyDir, stored), runCopyCommand(ctx, settings.CopyCommand, stored)); {
 	case ctx.Err() != nil:
 		return
 	case err != nil:
-		fault := strings.Join(strings.Fields(strings.ToValidUTF8(err.Error(), "")), " ")
-		if fault != last.fault {
-			c.log.Error("the backup was not copied off this machine", "reason", fault)
+		reason := strings.Join(strings.Fields(strings.ToValidUTF8(err.Error(), "")), " ")
+		if reason != last.failure {
+			c.log.Error("the backup was not copied off this machine", "reason", reason)
 		}
-		last.fault, last.failedJob, last.failed = fault, job, now()
+		last.failure, last.failedJob, last.failedAt = reason, job, now()
 	default:
 		last = lastCopy{At: now().UTC(), Job: job}
-		c.log.Info("backup copied", "file", s.Path)
+		c.log.Info("backup copied", "file", stored.Path)
 		text, _ := json.Marshal(last) // a time and a text can be encoded
-		if err := atomicfile.WriteDurably(c.mark, text); err != nil {
+		if err := atomicfile.WriteDurably(c.stateFile, text); err != nil {
 			c.log.Warn("the time of the copy was not saved", "reason", err)
 		}
 	}
 	c.last.Store(&last)
 }
 
-// copyInto copies a backup into a directory, if one is named. Only when the copy is whole does it get its name,
+// copyToDirectory copies a backup into a directory, if one is named. Only when the copy is whole does it get its name,
 // and older ones go.
-func copyInto(dir string, s backup.Stored) error {
+func copyToDirectory(dir string, s backup.Stored) error {
 	if dir == "" {
 		return nil
 	}
-	fresh := filepath.Join(dir, "."+s.Cluster+"-"+s.Node+".copy")
-	defer func() { _ = os.Remove(fresh) }() // after the rename there is nothing to remove
+	temporary := filepath.Join(dir, "."+s.Cluster+"-"+s.Node+".copy")
+	defer func() { _ = os.Remove(temporary) }() // after the rename there is nothing to remove
 	_, err := os.Stat(dir)
 	if err == nil {
-		err = copyChecked(fresh, s.Path)
+		err = copyAndVerify(temporary, s.Path)
 	}
 	if err == nil {
-		err = atomicfile.Rename(fresh, filepath.Join(dir, filepath.Base(s.Path)))
+		err = atomicfile.Rename(temporary, filepath.Join(dir, filepath.Base(s.Path)))
 	}
 	if err == nil {
 		err = backup.Prune(dir, s.SameWriter)
@@ -117,8 +117,8 @@ func copyInto(dir string, s backup.Stored) error {
 	return nil
 }
 
-// copyChecked copies a file, and reads the copy back.
-func copyChecked(path, original string) (err error) {
+// copyAndVerify copies a file, and reads the copy back.
+func copyAndVerify(path, original string) (err error) {
 	from, err := os.Open(original)
 	if err != nil {
 		return err
@@ -140,30 +140,30 @@ func copyChecked(path, original string) (err error) {
 	return err
 }
 
-// copyWith runs the operator's command, if there is one. The file's name is an argument, and never part of the command.
-func copyWith(ctx context.Context, command string, s backup.Stored) error {
+// runCopyCommand runs the operator's command, if there is one. The file's name is an argument, and never part of the command.
+func runCopyCommand(ctx context.Context, command string, s backup.Stored) error {
 	if command == "" {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
-	var output tail
-	run := exec.CommandContext(ctx, "/bin/sh", "-c", command, "sh", s.Path) //nolint:gosec // G204: the operator has configured it
-	run.Stdout = &output
-	run.Stderr = &output
-	run.WaitDelay = time.Second
-	killGroupOnCancel(run)
-	if err := run.Run(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
+	var output tailBuffer
+	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", command, "sh", s.Path) //nolint:gosec // G204: the operator has configured it
+	cmd.Stdout = &output
+	cmd.Stderr = &output
+	cmd.WaitDelay = time.Second
+	killGroupOnCancel(cmd)
+	if err := cmd.Run(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
 		return fmt.Errorf("backup.copy_command: %w: %s", errors.Join(ctx.Err(), err), output)
 	}
 	return nil
 }
 
-// tail keeps the last copySaid bytes that are written to it.
-type tail []byte
+// tailBuffer keeps the last maxCommandOutput bytes that are written to it.
+type tailBuffer []byte
 
-func (t *tail) Write(p []byte) (int, error) {
+func (t *tailBuffer) Write(p []byte) (int, error) {
 	*t = append(*t, p...)
-	*t = (*t)[max(0, len(*t)-copySaid):]
+	*t = (*t)[max(0, len(*t)-maxCommandOutput):]
 	return len(p), nil
 }

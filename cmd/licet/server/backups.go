@@ -26,18 +26,18 @@ import (
 )
 
 const (
-	// backupTick is how long a node runs before it writes a scheduled backup.
-	backupTick = time.Minute
-	// backupLook is how often it looks whether a backup or a copy is due.
-	backupLook = time.Second
+	// firstBackupDelay is how long a node runs before it writes a scheduled backup.
+	firstBackupDelay = time.Minute
+	// backupPollInterval is how often it looks whether a backup or a copy is due.
+	backupPollInterval = time.Second
 	// backupRetry is the pause after a backup has failed.
 	backupRetry = time.Hour
-	// backupSpare is the space that a backup leaves on its disk, which may be that of the log.
-	backupSpare = 256 << 20
+	// minFreeBytes is the space that a backup leaves on its disk, which may be that of the log.
+	minFreeBytes = 256 << 20
 )
 
-// backups writes a node's backups on their schedule.
-type backups struct {
+// backupScheduler writes a node's backups on their schedule.
+type backupScheduler struct {
 	config config.Config
 	log    hclog.Logger
 	last   atomic.Pointer[lastBackup]
@@ -47,17 +47,17 @@ type backups struct {
 // lastBackup is the newest backup of this node, and the last failure if none has succeeded since.
 type lastBackup struct {
 	backup.Stored
-	fault  error
-	failed time.Time
+	failure  error
+	failedAt time.Time
 }
 
-func newBackups(c config.Config, log hclog.Logger) *backups {
-	b := &backups{config: c, log: log, copier: newBackupCopier(c, log)}
+func newBackupScheduler(c config.Config, log hclog.Logger) *backupScheduler {
+	b := &backupScheduler{config: c, log: log, copier: newBackupCopier(c, log)}
 	b.last.Store(new(lastBackup))
-	if is, err := cluster.DirectoryOf(c.Node.DataDir); err == nil {
+	if identity, err := cluster.DirectoryOf(c.Node.DataDir); err == nil {
 		list, _ := backup.List(c.BackupDir()) // the next backup reports what is wrong with the directory
 		for _, s := range list {
-			if s.Cluster == is.Cluster && s.Node == c.Node.ID {
+			if s.Cluster == identity.Cluster && s.Node == c.Node.ID {
 				b.last.Store(&lastBackup{Stored: s})
 				break
 			}
@@ -67,13 +67,13 @@ func newBackups(c config.Config, log hclog.Logger) *backups {
 }
 
 // start writes backups in the background. stop waits for one that is under way.
-func (b *backups) start(ctx context.Context, node *cluster.Node, tick time.Duration) (stop func()) {
+func (b *backupScheduler) start(ctx context.Context, node *cluster.Node, initialDelay time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running, copying sync.WaitGroup
-	running.Go(func() { b.run(ctx, node, tick) })
+	running.Go(func() { b.run(ctx, node, initialDelay) })
 	// A share that hangs must not hold up the backups, and delays a stop only briefly.
 	copying.Go(func() {
-		for pace.Beat(ctx, min(tick, backupLook)) {
+		for pace.Beat(ctx, min(initialDelay, backupPollInterval)) {
 			b.copier.copyIfDue(ctx, b.last.Load().Stored, node.Wall)
 		}
 	})
@@ -86,43 +86,43 @@ func (b *backups) start(ctx context.Context, node *cluster.Node, tick time.Durat
 	}
 }
 
-// era changes with all that makes earlier backups a poor way back: a restore, and a new or retired signing
+// stateGeneration changes with all that makes earlier backups a poor way back: a restore, and a new or retired signing
 // key. A node that catches up from a snapshot can't tell whether it has missed a restore, so that counts too.
-type era struct {
+type stateGeneration struct {
 	countedAt uint64
 	keys      string
 }
 
 // run writes backups until ctx ends.
-func (b *backups) run(ctx context.Context, node *cluster.Node, tick time.Duration) {
-	saved := era{countedAt: node.View().CountedAt()}
-	for started := time.Now(); b.config.Backup.Every > 0 && pace.Beat(ctx, min(tick, backupLook)); {
+func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDelay time.Duration) {
+	backedUp := stateGeneration{countedAt: node.View().CountedAt()}
+	for started := time.Now(); b.config.Backup.Every > 0 && pace.Beat(ctx, min(initialDelay, backupPollInterval)); {
 		if node.Ready() != nil {
 			continue
 		}
 		v := node.View()
 		now := node.Wall()
 		last := *b.last.Load()
-		present := era{v.CountedAt(), string(slices.Concat(v.SigningKeys()...))}
-		saved.keys = cmp.Or(saved.keys, present.keys)
-		if present.countedAt <= last.Index {
+		current := stateGeneration{v.CountedAt(), string(slices.Concat(v.SigningKeys()...))}
+		backedUp.keys = cmp.Or(backedUp.keys, current.keys)
+		if current.countedAt <= last.Index {
 			// The node has only replayed its log.
-			saved.countedAt = present.countedAt
+			backedUp.countedAt = current.countedAt
 		}
 		// A time in the future comes from a clock that was wrong, and must not stop the backups.
-		scheduled := time.Since(started) >= tick && now.Sub(last.Created).Abs() >= b.config.Backup.Every
-		if last.fault != nil {
-			scheduled = now.Sub(last.failed).Abs() >= min(backupRetry, b.config.Backup.Every)
+		due := time.Since(started) >= initialDelay && now.Sub(last.Created).Abs() >= b.config.Backup.Every
+		if last.failure != nil {
+			due = now.Sub(last.failedAt).Abs() >= min(backupRetry, b.config.Backup.Every)
 		}
-		if !scheduled && present == saved || !canSign(node, v) {
+		if !due && current == backedUp || !canSign(node, v) {
 			continue
 		}
-		saved = present
-		stored, err := b.write(node, v, last.Bytes)
+		backedUp = current
+		stored, err := b.writeBackup(node, v, last.Bytes)
 		if err != nil {
 			b.log.Error("no backup was written", "dir", b.config.BackupDir(), "reason", err)
-			last.fault = err
-			last.failed = now
+			last.failure = err
+			last.failedAt = now
 		} else {
 			b.log.Info("backup written and checked", "file", stored.Path, "bytes", stored.Bytes)
 			last = lastBackup{Stored: stored}
@@ -137,26 +137,26 @@ func canSign(node *cluster.Node, v *fsm.View) bool {
 	return err == nil
 }
 
-// write writes a backup and reads it back. Only then does it get its name, and older ones go.
-func (b *backups) write(node *cluster.Node, v *fsm.View, expected int64) (s backup.Stored, err error) {
+// writeBackup writes a backup and reads it back. Only then does it get its name, and older ones go.
+func (b *backupScheduler) writeBackup(node *cluster.Node, v *fsm.View, expectedBytes int64) (s backup.Stored, err error) {
 	dir := b.config.BackupDir()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return s, err
 	}
-	if disk, err := cluster.DiskOf(dir); err == nil && disk.Free < uint64(max(0, expected))+backupSpare {
+	if disk, err := cluster.DiskOf(dir); err == nil && disk.Free < uint64(max(0, expectedBytes))+minFreeBytes {
 		return s, fmt.Errorf("the disk has only %d MiB free", disk.Free>>20)
 	}
 	// The name is fixed, so that crashes can't pile up half-written files.
-	fresh := filepath.Join(dir, "."+v.ClusterID()+"-"+node.ID())
-	defer func() { _ = os.Remove(fresh) }() // after the rename there is nothing to remove
-	if err := writeChecked(fresh, node, v); err != nil {
+	temporary := filepath.Join(dir, "."+v.ClusterID()+"-"+node.ID())
+	defer func() { _ = os.Remove(temporary) }() // after the rename there is nothing to remove
+	if err := writeAndVerify(temporary, node, v); err != nil {
 		return s, err
 	}
-	if s, err = backup.Describe(fresh); err != nil {
+	if s, err = backup.Describe(temporary); err != nil {
 		return s, err
 	}
 	s.Path = filepath.Join(dir, backup.Name(s.BackupHeader))
-	if err := atomicfile.Rename(fresh, s.Path); err != nil {
+	if err := atomicfile.Rename(temporary, s.Path); err != nil {
 		return s, err
 	}
 	if err := backup.Prune(dir, s.SameWriter); err != nil {
@@ -165,7 +165,7 @@ func (b *backups) write(node *cluster.Node, v *fsm.View, expected int64) (s back
 	return s, nil
 }
 
-func writeChecked(path string, node *cluster.Node, v *fsm.View) (err error) {
+func writeAndVerify(path string, node *cluster.Node, v *fsm.View) (err error) {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
@@ -182,16 +182,16 @@ func writeChecked(path string, node *cluster.Node, v *fsm.View) (err error) {
 }
 
 // safeguards says what this node keeps for a disaster.
-func (b *backups) safeguards() cluster.Safeguards {
+func (b *backupScheduler) safeguards() cluster.Safeguards {
 	last := b.last.Load()
 	s := cluster.Safeguards{Backup: last.Created, BackupEvery: b.config.Backup.Every, HasAuthority: b.config.TLS.CaKey != ""}
-	if last.fault != nil {
-		s.BackupFault = last.fault.Error()
+	if last.failure != nil {
+		s.BackupFault = last.failure.Error()
 	}
-	if copied := b.copier.last.Load(); b.copier.wanted() {
+	if copied := b.copier.last.Load(); b.copier.isEnabled() {
 		s.Copies = true
 		s.Copy = copied.At
-		s.CopyFault = copied.fault
+		s.CopyFault = copied.failure
 	}
 	s.RecoveryFile, s.RecoveryFileOutdated = recovery.Last(b.config)
 	return s

@@ -52,7 +52,7 @@ func BenchmarkWrites(b *testing.B) {
 			leader := benchCluster(b).leader()
 			commands := make([]*fsmpb.Command, b.N)
 			for i := range commands {
-				commands[i] = must(fsm.NewCommand(operator, ulid.Make().String(), createBody(i)))
+				commands[i] = must(fsm.NewCommand(operatorActor, ulid.Make().String(), createBody(i)))
 			}
 			load(b, callers, func(i int) error {
 				o, err := leader.node.Propose(b.Context(), commands[i-1])
@@ -175,7 +175,7 @@ func benchCluster(b *testing.B) benchSites {
 		Start: time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC), Expiry: time.Date(2090, 1, 1, 0, 0, 0, 0, time.UTC),
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: must(contract.Sign(vendor))}}}
-	o := must(list[0].node.Propose(b.Context(), must(fsm.NewCommand(operator, ulid.Make().String(), body))))
+	o := must(list[0].node.Propose(b.Context(), must(fsm.NewCommand(operatorActor, ulid.Make().String(), body))))
 	if o.Refusal != nil {
 		b.Fatal(refusals.Detail(o.Refusal))
 	}
@@ -194,7 +194,7 @@ func startBenchSite(b *testing.B, o cluster.Options, files transport.Files, list
 	o.RequestTimeout, o.MaxClockSkew = d.Limits.RequestTimeout, d.Limits.MaxClockSkew
 	o.Log = hclog.NewNullLogger()
 	s := &benchSite{node: must(cluster.Start(o))}
-	handler := must(api.New(api.Options{Node: Node{Node: s.node}, Tokens: []api.Token{api.NewToken(operator, benchToken)}}))
+	handler := must(api.New(api.Options{Node: Node{Node: s.node}, Tokens: []api.Token{api.NewToken(operatorActor, benchToken)}}))
 	web := must(net.Listen("tcp", "127.0.0.1:0"))
 	s.url = "http://" + web.Addr().String()
 	server := api.Server(handler, api.DefaultTimeouts(o.RequestTimeout), nil)

@@ -20,7 +20,7 @@ import (
 func Config() *cli.Command {
 	return command.Group("config", "check a node's configuration file, or print an example",
 		command.Verb{
-			Name: "check", Usage: "find every error in a configuration", Args: []string{"FILE"}, Run: configCheck,
+			Name: "check", Usage: "find every error in a configuration", Args: []string{"FILE"}, Run: runConfigCheck,
 			Flags: []cli.Flag{&cli.StringSliceFlag{Name: "set", Usage: "override a setting: `SECTION.KEY=VALUE`"}},
 			About: "The command also checks the files that the configuration refers to, and whether other nodes\n" +
 				"will accept the certificates.\n" +
@@ -32,73 +32,73 @@ func Config() *cli.Command {
 	)
 }
 
-func configCheck(s *command.Session) error {
+func runConfigCheck(s *command.Session) error {
 	c, err := LoadConfig(s, s.Args[0])
 	if err == nil {
-		err = checkContents(c)
+		err = checkFileContents(c)
 	}
 	if err == nil {
 		_, err = LoadCertificates(c, nil)
 	}
-	early := tooEarly(err)
-	if err != nil && early == nil {
+	notYetValid := asNotYetValid(err)
+	if err != nil && notYetValid == nil {
 		return err
 	}
 	if err := CheckAPIHost(c.HTTP); err != nil {
 		s.Note("%v. %s", err, HostRemedy(c.Node.ID))
 	}
-	ok := struct {
+	result := struct {
 		File string `json:"file"`
 		Node string `json:"node"`
 		// ValidFrom is when the certificate begins to be valid; absent if it is.
 		ValidFrom *time.Time `json:"valid_from,omitempty"`
 	}{File: s.Args[0], Node: c.Node.ID}
-	if early != nil {
-		ok.ValidFrom = &early.NotBefore
+	if notYetValid != nil {
+		result.ValidFrom = &notYetValid.NotBefore
 	}
-	return s.PrintOwn(ok, func(p *command.Page) {
-		fmt.Fprintln(p, command.Clean(fmt.Sprintf("%s is valid: node %s", ok.File, ok.Node)))
-		if early != nil {
+	return s.PrintOwn(result, func(p *command.Page) {
+		fmt.Fprintln(p, command.Clean(fmt.Sprintf("%s is valid: node %s", result.File, result.Node)))
+		if notYetValid != nil {
 			fmt.Fprintf(p,
 				"The node will wait before it starts: "+
 					"its certificate is valid from %s, but this machine's clock shows %s. Check the clock.\n",
-				early.NotBefore.UTC().Format(time.RFC3339), time.Now().UTC().Format(time.RFC3339))
+				notYetValid.NotBefore.UTC().Format(time.RFC3339), time.Now().UTC().Format(time.RFC3339))
 		}
 	})
 }
 
-// checkContents reads keys, secrets and the API's certificate as a server does when it starts.
-func checkContents(c config.Config) error {
-	_, keys := nodeOptions(c, hclog.NewNullLogger())
-	_, tokens := readTokens(c.Auth)
-	_, mail := newCourier(c, "")
-	var certificate error
+// checkFileContents reads keys, secrets and the API's certificate as a server does when it starts.
+func checkFileContents(c config.Config) error {
+	_, keysErr := nodeOptions(c, hclog.NewNullLogger())
+	_, tokensErr := readTokens(c.Auth)
+	_, mailErr := newCourier(c, "")
+	var certErr error
 	if c.HTTP.Cert != "" {
-		_, _, certificate = (&served{files: c.HTTP}).read()
+		_, _, certErr = (&apiTLS{files: c.HTTP}).loadConfig()
 	} else {
-		_, certificate = readAuthorities("http.client_ca", c.HTTP.ClientCA)
+		_, certErr = readCertPool("http.client_ca", c.HTTP.ClientCA)
 	}
-	_, copies := readAuthorities("audit.copy_syslog_ca", c.Audit.CopySyslogCA)
-	_, console := ConsoleURL(c)
-	if err := errors.Join(keys, tokens, mail, certificate, console, copies); err != nil {
+	_, syslogErr := readCertPool("audit.copy_syslog_ca", c.Audit.CopySyslogCA)
+	_, consoleErr := ConsoleURL(c)
+	if err := errors.Join(keysErr, tokensErr, mailErr, certErr, consoleErr, syslogErr); err != nil {
 		return command.Usagef("Correct the contents of these files, or point the configuration to other files.",
 			"%v", err)
 	}
 	return nil
 }
 
-// tooEarly returns the certificate error in err if the certificate is not valid yet, and otherwise nil. The usual cause
+// asNotYetValid returns the certificate error in err if the certificate is not valid yet, and otherwise nil. The usual cause
 // is a clock that is behind and will soon be set, as after booting a machine without a battery.
-func tooEarly(err error) *transport.CertificateError {
-	var refused *transport.CertificateError
-	if errors.Is(err, transport.ErrNotYetValid) && errors.As(err, &refused) {
-		return refused
+func asNotYetValid(err error) *transport.CertificateError {
+	var certErr *transport.CertificateError
+	if errors.Is(err, transport.ErrNotYetValid) && errors.As(err, &certErr) {
+		return certErr
 	}
 	return nil
 }
 
-// earlyTick is how often a node looks whether its certificate is valid by now.
-const earlyTick = time.Second
+// validityPollInterval is how often a node looks whether its certificate is valid by now.
+const validityPollInterval = time.Second
 
 // awaitCertificates waits until the node's certificate becomes valid, and logs the wait once a minute. Other errors are
 // reported later, when the certificate is loaded.
@@ -106,17 +106,17 @@ func awaitCertificates(ctx context.Context, c config.Config, now func() time.Tim
 	var lastLogged time.Time
 	for {
 		_, err := LoadCertificates(c, now)
-		early := tooEarly(err)
-		if early == nil {
+		notYetValid := asNotYetValid(err)
+		if notYetValid == nil {
 			return
 		}
 		if time.Since(lastLogged) >= time.Minute {
 			lastLogged = time.Now()
 			log.Warn("waiting: the node's certificate is not valid yet; check this machine's clock",
-				"valid_from", early.NotBefore.UTC(), "clock", time.Now().UTC())
+				"valid_from", notYetValid.NotBefore.UTC(), "clock", time.Now().UTC())
 		}
 		select {
-		case <-time.After(earlyTick):
+		case <-time.After(validityPollInterval):
 		case <-ctx.Done():
 			return
 		}
@@ -177,7 +177,7 @@ func LoadCertificates(c config.Config, now func() time.Time) (*transport.Certifi
 // LoadConfig reads a configuration and looks at the files that it names.
 func LoadConfig(s *command.Session, file string) (config.Config, error) {
 	c, err := config.Load(file, s.Environ, s.StringSlice("set"))
-	var faults *config.Error
+	var configErr *config.Error
 	switch {
 	case err == nil:
 		if err = c.CheckFiles(); err != nil {
@@ -190,7 +190,7 @@ func LoadConfig(s *command.Session, file string) (config.Config, error) {
 				"docs/sign-in.md has an example, and `licet cluster config example` shows every key.", "%v", err)
 		}
 		return c, nil
-	case errors.As(err, &faults):
+	case errors.As(err, &configErr):
 		return c, command.Usagef("Correct the configuration; `licet cluster config example` shows every key.", "%v", err)
 	}
 	return c, command.Usagef("Specify a configuration file that licet can read. "+

@@ -15,20 +15,20 @@ import (
 
 // withConsole puts the web pages in front of the API, unless they are turned off. They stop waiting for changes when ctx ends.
 func withConsole(
-	ctx context.Context, c config.Config, handler http.Handler, running *cluster.Node,
-	certificates *transport.Certificates, signsIn *oidc.Issuer, log hclog.Logger,
+	ctx context.Context, c config.Config, handler http.Handler, node *cluster.Node,
+	certificates *transport.Certificates, issuer *oidc.Issuer, log hclog.Logger,
 ) http.Handler {
 	if !c.HTTP.Console {
 		return handler
 	}
 	return console.New(console.Options{
-		Basis: func(customer string) uint64 { return running.View().Of(customer).RecommendationInputs() },
-		API:   handler, Key: running.SessionKey, Issuer: signsIn, Stopping: ctx.Done(), Log: log,
-		IsNamed:   func(group string) bool { return running.View().GroupIsNamed(group) },
+		Basis: func(customer string) uint64 { return node.View().Of(customer).RecommendationInputs() },
+		API:   handler, Key: node.SessionKey, Issuer: issuer, Stopping: ctx.Done(), Log: log,
+		IsNamed:   func(group string) bool { return node.View().GroupIsNamed(group) },
 		Authority: func() []byte { return apiAuthority(c) },
 		OnlyBrowsers: func(host string) bool {
-			shown, _ := consoleCertificate(c.HTTP) // the log says what is wrong with it
-			return forBrowsers(host, shown, certificates.Own())
+			consoleCert, _ := consoleCertificate(c.HTTP) // the log says what is wrong with it
+			return usesConsoleCertificate(host, consoleCert, certificates.Own())
 		},
 	})
 }

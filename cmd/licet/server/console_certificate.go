@@ -14,16 +14,16 @@ func consoleCertificate(c config.HTTP) (*tls.Certificate, error) {
 	if c.ConsoleCert == "" {
 		return nil, nil //nolint:nilnil // the setting is optional
 	}
-	pair, err := readPair(config.HTTP{Cert: c.ConsoleCert, Key: c.ConsoleKey})
+	pair, err := readKeyPair(config.HTTP{Cert: c.ConsoleCert, Key: c.ConsoleKey})
 	if err != nil {
 		return nil, fmt.Errorf("http.console_cert, http.console_key: %w", err)
 	}
 	return &pair, nil
 }
 
-// forBrowsers reports whether a host gets the console's certificate. The node's own names never do, because
+// usesConsoleCertificate reports whether a host gets the console's certificate. The node's own names never do, because
 // desktops trust only the cluster's authority.
-func forBrowsers(host string, console, own *tls.Certificate) bool {
+func usesConsoleCertificate(host string, console, own *tls.Certificate) bool {
 	return console != nil && console.Leaf.VerifyHostname(host) == nil && own.Leaf.VerifyHostname(host) != nil
 }
 
@@ -33,13 +33,13 @@ func ConsoleURL(c config.Config) (string, error) {
 	if console == nil {
 		return c.HTTP.Advertise + "/", err
 	}
-	own := OwnHosts(c)
+	nodeHosts := OwnHosts(c)
 	for _, name := range console.Leaf.DNSNames {
-		if !slices.Contains(own, name) {
+		if !slices.Contains(nodeHosts, name) {
 			return fmt.Sprintf("https://%s:%d/", strings.Replace(name, "*", "NAME", 1), c.HTTP.Listen.Port()), nil
 		}
 	}
 	return "", fmt.Errorf("http.console_cert: the certificate needs a separate host name, such as "+
 		"licenses.example.com, because desktops expect a certificate from the cluster's CA at %s",
-		strings.Join(own, ", "))
+		strings.Join(nodeHosts, ", "))
 }

@@ -14,7 +14,7 @@ import (
 func newCourier(c config.Config, version string) (*notify.Courier, error) {
 	o := notify.Options{Encode: api.EncodeNotice, Agent: "licet/" + version}
 	var err error
-	if o.Authorities, err = readAuthorities("webhooks.ca", c.Webhooks.CA); err != nil {
+	if o.Authorities, err = readCertPool("webhooks.ca", c.Webhooks.CA); err != nil {
 		return nil, err
 	}
 	if c.Mail.Server == "" {
@@ -28,7 +28,7 @@ func newCourier(c config.Config, version string) (*notify.Courier, error) {
 		From:     c.Mail.From,
 		Hello:    c.Mail.Hello,
 	}
-	if m.Authorities, err = readAuthorities("mail.ca", c.Mail.CA); err != nil {
+	if m.Authorities, err = readCertPool("mail.ca", c.Mail.CA); err != nil {
 		return nil, err
 	}
 	if c.Mail.OAuthTokenURL != "" {
@@ -50,30 +50,30 @@ func newCourier(c config.Config, version string) (*notify.Courier, error) {
 }
 
 // readPassword reads a file that a key names. Spaces at a password's end may be meant.
-func readPassword(key, file string) (string, error) {
+func readPassword(setting, file string) (string, error) {
 	saved, err := text.ReadFile(file)
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", key, err)
+		return "", fmt.Errorf("%s: %w", setting, err)
 	}
 	password := text.Password(saved)
 	if password == "" {
-		return "", fmt.Errorf("%s: the file is empty", key)
+		return "", fmt.Errorf("%s: the file is empty", setting)
 	}
 	return password, nil
 }
 
-// readAuthorities reads a PEM file that a key names; nil if it names none.
-func readAuthorities(key, file string) (*x509.CertPool, error) {
+// readCertPool reads a PEM file that a key names; nil if it names none.
+func readCertPool(setting, file string) (*x509.CertPool, error) {
 	if file == "" {
 		return nil, nil
 	}
 	saved, err := text.ReadPEM(file)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", key, err)
+		return nil, fmt.Errorf("%s: %w", setting, err)
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(saved) {
-		return nil, fmt.Errorf("%s: %s contains no PEM certificate", key, file)
+		return nil, fmt.Errorf("%s: %s contains no PEM certificate", setting, file)
 	}
 	return pool, nil
 }

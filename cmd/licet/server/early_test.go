@@ -36,7 +36,7 @@ func waitsForItsCertificate(t *testing.T) {
 			CA: file("ca.pem"), Cert: file("lyon.pem"), Key: file("lyon-key.pem"),
 		},
 	}
-	if _, err := LoadCertificates(c, nil); tooEarly(err) == nil {
+	if _, err := LoadCertificates(c, nil); asNotYetValid(err) == nil {
 		t.Fatalf("the certificate is not too early: %v", err)
 	}
 	var said bytes.Buffer
@@ -48,7 +48,7 @@ func waitsForItsCertificate(t *testing.T) {
 		t.Errorf("it was said %d times: %s", n, &said)
 	}
 	c.Node.ID = "paris"
-	if _, err := LoadCertificates(c, nil); err == nil || tooEarly(err) != nil {
+	if _, err := LoadCertificates(c, nil); err == nil || asNotYetValid(err) != nil {
 		t.Errorf("another node's certificate is waited for: %v", err)
 	}
 }

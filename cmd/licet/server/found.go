@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	foundTimeout = time.Minute
-	foundTick    = 50 * time.Millisecond
+	createTimeout      = time.Minute
+	createPollInterval = 50 * time.Millisecond
 )
 
 // Found runs the configured node just long enough to create a cluster by itself, and returns the
 // cluster's id. It first listens for an existing cluster for the given time.
-func (p Process) Found(ctx context.Context, c config.Config, listen time.Duration) (id string, err error) {
+func (p Process) Found(ctx context.Context, c config.Config, discoveryTime time.Duration) (id string, err error) {
 	log := hclog.NewNullLogger()
 	// The API's port is opened to find out now that it is taken, not at the first start.
 	listener, _, certificates, err := p.openAPI(ctx, c, metrics.New(), log)
@@ -28,26 +28,26 @@ func (p Process) Found(ctx context.Context, c config.Config, listen time.Duratio
 		return "", err
 	}
 	defer func() { err = errors.Join(err, listener.Close()) }()
-	running, err := p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
+	node, err := p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
 		o.Expect = 1
 		o.Peers = nil
-		o.CreateAfter = listen
+		o.CreateAfter = discoveryTime
 	})
 	if err != nil {
 		return "", err
 	}
-	defer func() { err = errors.Join(err, running.Stop(context.WithoutCancel(ctx))) }()
-	for deadline := time.After(foundTimeout); running.Ready() != nil; {
+	defer func() { err = errors.Join(err, node.Stop(context.WithoutCancel(ctx))) }()
+	for deadline := time.After(createTimeout); node.Ready() != nil; {
 		select {
-		case <-time.After(foundTick):
-		case err := <-running.Failed():
+		case <-time.After(createPollInterval):
+		case err := <-node.Failed():
 			return "", err
 		case <-deadline:
 			return "", fmt.Errorf("the cluster could not be created within %s; "+
-				"if nodes of an earlier cluster are still running, stop them", foundTimeout)
+				"if nodes of an earlier cluster are still running, stop them", createTimeout)
 		case <-ctx.Done():
 			return "", ctx.Err()
 		}
 	}
-	return running.View().ClusterID(), nil
+	return node.View().ClusterID(), nil
 }

@@ -40,13 +40,13 @@ func (dir Invitations) Add(id string, machines uint64) error {
 }
 
 // Withdraw deletes the invitations that were not touched for a time, and returns their number.
-func (dir Invitations) Withdraw(age time.Duration) (n int, _ error) {
-	all, err := os.ReadDir(string(dir))
+func (dir Invitations) Withdraw(minAge time.Duration) (n int, _ error) {
+	entries, err := os.ReadDir(string(dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}
-	for _, e := range all {
-		if info, gone := e.Info(); gone == nil && time.Since(info.ModTime()).Abs() >= age {
+	for _, e := range entries {
+		if info, statErr := e.Info(); statErr == nil && time.Since(info.ModTime()).Abs() >= minAge {
 			n = n + 1
 			err = errors.Join(err, os.Remove(filepath.Join(string(dir), e.Name())))
 		}
@@ -54,9 +54,9 @@ func (dir Invitations) Withdraw(age time.Duration) (n int, _ error) {
 	return n, errors.Join(err, atomicfile.SyncDir(string(dir)))
 }
 
-// admit calls welcome if an invitation has room for a machine, and then counts that machine. One that tries
+// redeem calls welcome if an invitation has room for a machine, and then counts that machine. One that tries
 // again under the same name counts once. Calls must not overlap.
-func (dir Invitations) admit(id, name string, welcome func() error) error {
+func (dir Invitations) redeem(id, name string, welcome func() error) error {
 	if id == "" {
 		return welcome()
 	}
@@ -67,7 +67,7 @@ func (dir Invitations) admit(id, name string, welcome func() error) error {
 		return transport.ErrInvitationForged
 	}
 	known := slices.Contains(lines[1:], name)
-	if most, _ := strconv.Atoi(lines[0]); !known && len(lines[1:]) >= most {
+	if limit, _ := strconv.Atoi(lines[0]); !known && len(lines[1:]) >= limit {
 		return fmt.Errorf("the token was already used by the maximum number of machines: %s",
 			strings.Join(lines[1:], ", "))
 	}

@@ -32,15 +32,15 @@ func ReadLastFailure(c config.Config) *LastFailure {
 	return &last
 }
 
-// recordEnd records the error with which a node has stopped, or removes the record if the error is nil. It leaves
+// recordExit records the error with which a node has stopped, or removes the record if the error is nil. It leaves
 // alone a directory that doesn't have this node's data.
-func recordEnd(c config.Config, reason error) {
+func recordExit(c config.Config, reason error) {
 	if reason == nil {
 		_ = os.Remove(lastFailureFile(c)) // usually there is none
 		return
 	}
-	is, err := cluster.DirectoryOf(c.Node.DataDir)
-	if err != nil || is.Node != c.Node.ID || is.Cluster == "" {
+	identity, err := cluster.DirectoryOf(c.Node.DataDir)
+	if err != nil || identity.Node != c.Node.ID || identity.Cluster == "" {
 		return
 	}
 	text, _ := json.Marshal(LastFailure{time.Now().UTC(), reason.Error()}) // a time and a text can be encoded

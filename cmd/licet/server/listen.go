@@ -24,56 +24,56 @@ import (
 // listenHTTP opens the API's port, with TLS if there is a certificate. What is beyond the bounds costs no handshake.
 // own is set if the API uses the certificate that the node issues for itself.
 func listenHTTP(
-	ctx context.Context, c config.HTTP, own *transport.Certificates, bounds api.Connections, log hclog.Logger,
-) (net.Listener, *served, error) {
+	ctx context.Context, c config.HTTP, nodeCerts *transport.Certificates, limits api.Connections, log hclog.Logger,
+) (net.Listener, *apiTLS, error) {
 	// Desktops keep their connections, and would each be probed every 15 s. An idle connection is closed before this.
 	listen := net.ListenConfig{KeepAlive: api.DefaultTimeouts(0).Idle}
 	listener, err := listen.Listen(ctx, "tcp", c.Listen.String())
 	if err != nil {
 		return nil, nil, fmt.Errorf("http.listen: %w", err)
 	}
-	listener = bounds.Listen(listener)
-	s := &served{files: c, own: own}
-	if s.plain() {
+	listener = limits.Listen(listener)
+	s := &apiTLS{files: c, nodeCerts: nodeCerts}
+	if s.isPlainHTTP() {
 		if c.Insecure {
 			log.Warn("the API uses plain HTTP: others on the network can read tokens and license keys", "listen", c.Listen)
 		}
 		return listener, s, nil
 	}
-	config, until, err := s.read()
+	config, notAfter, err := s.loadConfig()
 	if err != nil {
 		return nil, nil, errors.Join(err, listener.Close())
 	}
 	// If it has expired clients will refuse it, but the others still need this node.
-	s.current.Store(&serving{config, until})
+	s.current.Store(&loadedTLS{config, notAfter})
 	return tls.NewListener(listener, &tls.Config{
 		MinVersion:         tls.VersionTLS12,
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.current.Load().config, nil },
 	}), s, nil
 }
 
-// served is the API's certificate and whose clients it believes, nothing if it speaks plain
+// apiTLS is the API's certificate and whose clients it believes, nothing if it speaks plain
 // HTTP. Connections in use go on with what they began with. Safe for concurrent use.
-type served struct {
-	files   config.HTTP
-	own     *transport.Certificates
-	current atomic.Pointer[serving]
+type apiTLS struct {
+	files     config.HTTP
+	nodeCerts *transport.Certificates
+	current   atomic.Pointer[loadedTLS]
 }
 
-// serving never changes once made.
-type serving struct {
-	config *tls.Config
-	until  time.Time
+// loadedTLS never changes once made.
+type loadedTLS struct {
+	config   *tls.Config
+	notAfter time.Time
 }
 
-func (s *served) plain() bool { return s.files.Cert == "" && s.own == nil }
+func (s *apiTLS) isPlainHTTP() bool { return s.files.Cert == "" && s.nodeCerts == nil }
 
 // Reload reads the files again. On error what was there stays in use.
-func (s *served) Reload() error {
-	if s.plain() {
+func (s *apiTLS) Reload() error {
+	if s.isPlainHTTP() {
 		return nil
 	}
-	config, until, err := s.read()
+	config, notAfter, err := s.loadConfig()
 	if err != nil {
 		return err
 	}
@@ -83,24 +83,24 @@ func (s *served) Reload() error {
 				leaf.NotBefore.UTC().Format(time.RFC3339), leaf.NotAfter.UTC().Format(time.RFC3339))
 		}
 	}
-	s.current.Store(&serving{config, until})
+	s.current.Store(&loadedTLS{config, notAfter})
 	return nil
 }
 
 // NotAfter is when the certificate expires; zero if there is none.
-func (s *served) NotAfter() time.Time {
-	var until time.Time
+func (s *apiTLS) NotAfter() time.Time {
+	var notAfter time.Time
 	if current := s.current.Load(); current != nil {
-		until = current.until
+		notAfter = current.notAfter
 	}
-	if s.own != nil && (until.IsZero() || s.own.NotAfter().Before(until)) {
-		return s.own.NotAfter()
+	if s.nodeCerts != nil && (notAfter.IsZero() || s.nodeCerts.NotAfter().Before(notAfter)) {
+		return s.nodeCerts.NotAfter()
 	}
-	return until
+	return notAfter
 }
 
-// readPair reads the certificate of the API and its key.
-func readPair(files config.HTTP) (tls.Certificate, error) {
+// readKeyPair reads the certificate of the API and its key.
+func readKeyPair(files config.HTTP) (tls.Certificate, error) {
 	certificate, err := text.ReadPEM(files.Cert)
 	if err != nil {
 		return tls.Certificate{}, err
@@ -112,31 +112,31 @@ func readPair(files config.HTTP) (tls.Certificate, error) {
 	return tls.X509KeyPair(certificate, key)
 }
 
-func (s *served) read() (c *tls.Config, until time.Time, err error) {
+func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 	c = &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}}
-	if s.own != nil {
+	if s.nodeCerts != nil {
 		console, err := consoleCertificate(s.files)
 		if err != nil {
 			return nil, time.Time{}, err
 		}
 		if console != nil {
-			until = console.Leaf.NotAfter
+			notAfter = console.Leaf.NotAfter
 		}
 		c.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			if own := s.own.Own(); !forBrowsers(hello.ServerName, console, own) {
+			if own := s.nodeCerts.Own(); !usesConsoleCertificate(hello.ServerName, console, own) {
 				return own, nil
 			}
 			return console, nil
 		}
 	} else {
-		pair, err := readPair(s.files)
+		pair, err := readKeyPair(s.files)
 		if err != nil {
 			return nil, time.Time{}, fmt.Errorf("http.cert, http.key: %w", err)
 		}
 		c.Certificates = []tls.Certificate{pair}
-		until = pair.Leaf.NotAfter
+		notAfter = pair.Leaf.NotAfter
 	}
-	if c.ClientCAs, err = readAuthorities("http.client_ca", s.files.ClientCA); err != nil {
+	if c.ClientCAs, err = readCertPool("http.client_ca", s.files.ClientCA); err != nil {
 		return nil, time.Time{}, err
 	}
 	if c.ClientCAs != nil {
@@ -144,22 +144,22 @@ func (s *served) read() (c *tls.Config, until time.Time, err error) {
 		c.ClientAuth = tls.RequireAndVerifyClientCert
 		c.SessionTicketsDisabled = true
 	}
-	return c, until, nil
+	return c, notAfter, nil
 }
 
-// certified says whom the certificate of a client stands for.
-func certified(c *x509.Certificate) (roles.Principal, error) {
-	is, err := transport.IdentityOf(c)
+// certificatePrincipal says whom the certificate of a client stands for.
+func certificatePrincipal(c *x509.Certificate) (roles.Principal, error) {
+	identity, err := transport.IdentityOf(c)
 	switch {
 	case err != nil:
 		return roles.Principal{}, err
-	case is.Role != transport.RoleClient || is.Access == "":
+	case identity.Role != transport.RoleClient || identity.Access == "":
 		return roles.Principal{}, api.ErrNoRole
 	}
-	role, scope, err := role.Parse(is.Access)
+	role, scope, err := role.Parse(identity.Access)
 	if err != nil {
 		return roles.Principal{}, err
 	}
-	p := roles.Principal{Kind: roles.ByCertificate, ID: is.Name, Role: role, Scope: scope}
+	p := roles.Principal{Kind: roles.ByCertificate, ID: identity.Name, Role: role, Scope: scope}
 	return p, signed.CheckName("the certificate's name", p.Actor())
 }

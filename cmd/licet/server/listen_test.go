@@ -181,7 +181,7 @@ func TestReloadsAreLogged(t *testing.T) {
 		{fakeReload{nil, time.Time{}}, ""},
 	} {
 		var out strings.Builder
-		reload{"it", test.from}.run(hclog.New(&hclog.LoggerOptions{Output: &out, DisableTime: true}))
+		reloadable{"it", test.from}.reloadAndLog(hclog.New(&hclog.LoggerOptions{Output: &out, DisableTime: true}))
 		if got := strings.TrimSuffix(out.String(), "\n"); got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
@@ -201,13 +201,13 @@ func TestExpiryIsWarnedOf(t *testing.T) {
 		{-time.Hour, "[ERROR] has expired; replace it: what=it valid_until=2026-10-31T23:00:00Z"},
 	} {
 		var out strings.Builder
-		reload{"it", fakeReload{nil, now.Add(test.left)}}.warn(hclog.New(&hclog.LoggerOptions{Output: &out, DisableTime: true}), now)
+		reloadable{"it", fakeReload{nil, now.Add(test.left)}}.warnIfExpiring(hclog.New(&hclog.LoggerOptions{Output: &out, DisableTime: true}), now)
 		if got := out.String(); !strings.HasPrefix(got, test.want) || test.want == "" && got != "" {
 			t.Errorf("%s before: %q", test.left, got)
 		}
 	}
 	var out strings.Builder
-	reload{"it", fakeReload{}}.warn(hclog.New(&hclog.LoggerOptions{Output: &out}), now)
+	reloadable{"it", fakeReload{}}.warnIfExpiring(hclog.New(&hclog.LoggerOptions{Output: &out}), now)
 	if out.String() != "" {
 		t.Errorf("no certificate: %q", out.String())
 	}

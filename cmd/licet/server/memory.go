@@ -32,7 +32,7 @@ const (
 	// A busy node's heap may grow by what it allocates in busySamples intervals, up to maxBusyHeadroom bytes.
 	busySamples     = 4
 	maxBusyHeadroom = 256 << 20
-	// heapSampleInterval is how often boundMemory measures the heap.
+	// heapSampleInterval is how often tuneGarbageCollector measures the heap.
 	heapSampleInterval = time.Second
 	// heapShare is the share of a container's memory for Go. The program's code and Raft's mapped file
 	// need the rest.
@@ -52,12 +52,12 @@ func limitMemory(ctx context.Context, log hclog.Logger) {
 	}
 }
 
-// boundMemory adjusts the garbage collector to the size of the live heap, until ctx ends. It does nothing if the
+// tuneGarbageCollector adjusts the garbage collector to the size of the live heap, until ctx ends. It does nothing if the
 // operator has set GOGC.
 //
 // A big heap is collected sooner than by default, or a node would use twice the memory that its leases need. A small
 // heap is collected later, or a busy node would collect dozens of times a second.
-func boundMemory(ctx context.Context) {
+func tuneGarbageCollector(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}

@@ -30,7 +30,7 @@ type Node struct {
 	APICertificate func() time.Time
 	// Copies are the running copies of the audit trail, by target.
 	Copies  map[string]*export.Copier
-	backups *backups
+	backups *backupScheduler
 }
 
 var _ api.Node = Node{}
@@ -82,9 +82,9 @@ func (n Node) GossipKeys(ctx context.Context) (apiv1.GossipKeyList, error) {
 }
 
 // RotateGossipKey implements api.Node.
-func (n Node) RotateGossipKey(ctx context.Context, who roles.Principal) (apiv1.GossipKeyRotation, error) {
-	key, err := n.Node.RotateGossipKey(ctx, who)
-	return apiv1.GossipKeyRotation{Key: key.ID, Generation: key.Generation, Reached: key.Reached, Missed: missedOf(key.Missed)}, err
+func (n Node) RotateGossipKey(ctx context.Context, caller roles.Principal) (apiv1.GossipKeyRotation, error) {
+	key, err := n.Node.RotateGossipKey(ctx, caller)
+	return apiv1.GossipKeyRotation{Key: key.ID, Generation: key.Generation, Reached: key.Reached, Missed: missedMembers(key.Missed)}, err
 }
 
 // SigningKeys implements api.Node.
@@ -113,11 +113,11 @@ func (n Node) SigningKeys(ctx context.Context) (apiv1.SigningKeyList, error) {
 // RotateSigningKey implements api.Node.
 func (n Node) RotateSigningKey(ctx context.Context, p roles.Principal, requestID string) (apiv1.SigningKeyRotation, error) {
 	r, err := n.Node.RotateSigningKey(ctx, p, requestID)
-	return apiv1.SigningKeyRotation{Key: r.ID, Reached: r.Reached, Missed: missedOf(r.Missed)}, err
+	return apiv1.SigningKeyRotation{Key: r.ID, Reached: r.Reached, Missed: missedMembers(r.Missed)}, err
 }
 
-// missedOf lists members that did not answer, sorted by id.
-func missedOf(missed map[string]string) (list []apiv1.MissedMember) {
+// missedMembers lists members that did not answer, sorted by id.
+func missedMembers(missed map[string]string) (list []apiv1.MissedMember) {
 	for _, id := range slices.Sorted(maps.Keys(missed)) {
 		list = append(list, apiv1.MissedMember{ID: id, Reason: missed[id]})
 	}
@@ -130,8 +130,8 @@ func (n Node) SignJoinToken(_ context.Context, id string, lasts time.Duration) (
 }
 
 // Leave implements api.Node.
-func (n Node) Leave(ctx context.Context, who roles.Principal) error {
-	err := n.Node.Leave(ctx, who)
+func (n Node) Leave(ctx context.Context, caller roles.Principal) error {
+	err := n.Node.Leave(ctx, caller)
 	if err == nil {
 		n.Left()
 	}
@@ -171,20 +171,20 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 			Requests:     uint64(s.View.RequestCount()), //nolint:gosec // G115: a count or a length is not negative
 		},
 	}
-	status.Clock = clockOf(s.Clock)
+	status.Clock = clockStatus(s.Clock)
 	status.TimeAheadMs = s.TimeAhead.Milliseconds()
 	status.LostData = s.Lost
 	status.QuorumLost = s.QuorumLost
 	status.Erased = n.Erased()
-	if back := s.View.Setback(); back != nil {
-		at := time.UnixMilli(back.WallMs).UTC()
+	if setback := s.View.Setback(); setback != nil {
+		at := time.UnixMilli(setback.WallMs).UTC()
 		status.SetBack = &at
 	}
 	if s.Fault != nil {
 		status.NotReady = s.Fault.Error()
 	}
 	n.addVitals(&status)
-	status.AloneSeconds, status.Riding = uint64(s.IsolatedFor.Seconds()), n.riding()
+	status.AloneSeconds, status.Riding = uint64(s.IsolatedFor.Seconds()), n.gracePeriodSites()
 	if s.Role != cluster.Leader {
 		ms := s.Age.Milliseconds()
 		status.Consensus.LastContactMs = &ms
@@ -192,8 +192,8 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 	return status
 }
 
-// riding lists the sites that are in their partition grace period. It is nil if there are none.
-func (n Node) riding() *[]apiv1.RidingSite {
+// gracePeriodSites lists the sites that are in their partition grace period. It is nil if there are none.
+func (n Node) gracePeriodSites() *[]apiv1.RidingSite {
 	sites, here := n.SitesInGracePeriod()
 	if len(sites) == 0 {
 		return nil
@@ -229,13 +229,13 @@ func (n Node) addVitals(status *apiv1.NodeStatus) {
 	}
 	ends := v.CertificateEnds.UTC()
 	status.CertificateEnds = &ends
-	if ends := n.apiCertificate().UTC(); !ends.IsZero() {
+	if ends := n.apiCertificateExpiry().UTC(); !ends.IsZero() {
 		status.HTTPCertificateEnds = &ends
 	}
 }
 
-// clockOf is nil until clocks were compared.
-func clockOf(s cluster.ClockStatus) *apiv1.ClockStatus {
+// clockStatus is nil until clocks were compared.
+func clockStatus(s cluster.ClockStatus) *apiv1.ClockStatus {
 	if s.Others == nil {
 		return nil
 	}
@@ -297,15 +297,15 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 			member.LastContactMs = &contact
 			member.ClockOffsetMs = &offset
 		}
-		addUpkeep(&member, m)
+		addMaintenanceStatus(&member, m)
 		list.Members = append(list.Members, member)
 	}
 	slices.SortFunc(list.Members, func(a, b apiv1.Member) int { return strings.Compare(a.ID, b.ID) })
 	return list, nil
 }
 
-// addUpkeep fills in what a member says about its certificates, backups, links, gossip and last upgrade.
-func addUpkeep(member *apiv1.Member, m cluster.Member) {
+// addMaintenanceStatus fills in what a member says about its certificates, backups, links, gossip and last upgrade.
+func addMaintenanceStatus(member *apiv1.Member, m cluster.Member) {
 	optional := func(t time.Time) *time.Time {
 		if t.IsZero() {
 			return nil
@@ -336,7 +336,7 @@ func (n Node) Sample() metrics.Sample {
 	sample := n.Node.Sample()
 	if b := n.backups; b != nil {
 		sample.Backup, sample.BackupEvery = b.last.Load().Created, b.config.Backup.Every
-		sample.BackupCopy, sample.CopiesBackups = b.copier.last.Load().At, b.copier.wanted()
+		sample.BackupCopy, sample.CopiesBackups = b.copier.last.Load().At, b.copier.isEnabled()
 	}
 	for target, c := range n.Copies {
 		if sample.Copies == nil {
@@ -344,14 +344,14 @@ func (n Node) Sample() metrics.Sample {
 		}
 		sample.Copies[target] = metrics.Copy(c.Progress())
 	}
-	if ends := n.apiCertificate(); !ends.IsZero() {
+	if ends := n.apiCertificateExpiry(); !ends.IsZero() {
 		sample.Certificates["http"] = ends
 	}
 	return sample
 }
 
-// apiCertificate is when the API's certificate ends, zero if it has none.
-func (n Node) apiCertificate() time.Time {
+// apiCertificateExpiry is when the API's certificate ends, zero if it has none.
+func (n Node) apiCertificateExpiry() time.Time {
 	if n.APICertificate == nil {
 		return time.Time{}
 	}

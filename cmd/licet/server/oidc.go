@@ -49,11 +49,11 @@ func issuerOptions(c config.OIDC) (oidc.Options, error) {
 			return o, err
 		}
 	}
-	if o.Authorities, err = readAuthorities("oidc.ca", c.CA); err != nil {
+	if o.Authorities, err = readCertPool("oidc.ca", c.CA); err != nil {
 		return o, err
 	}
 	for _, text := range c.Roles {
-		r, err := parseGrant(text)
+		r, err := parseRoleMapping(text)
 		if err != nil {
 			return o, fmt.Errorf("oidc.roles: %q: %w", text, err)
 		}
@@ -62,8 +62,8 @@ func issuerOptions(c config.OIDC) (oidc.Options, error) {
 	return o, nil
 }
 
-// parseGrant reads ROLE GROUP, with a scope behind the role as certificates carry it, or with user_claim.
-func parseGrant(text string) (oidc.Role, error) {
+// parseRoleMapping reads ROLE GROUP, with a scope behind the role as certificates carry it, or with user_claim.
+func parseRoleMapping(text string) (oidc.Role, error) {
 	access, group, _ := strings.Cut(text, " ")
 	name, query, _ := strings.Cut(access, "?")
 	q, err := url.ParseQuery(query)

@@ -49,11 +49,11 @@ func nodeOptions(c config.Config, log hclog.Logger) (cluster.Options, error) {
 		}
 	}
 	if c.Gossip.KeyFile != "" {
-		word, err := ReadSecret("gossip.key_file", c.Gossip.KeyFile, 1)
+		encoded, err := ReadSecret("gossip.key_file", c.Gossip.KeyFile, 1)
 		if err != nil {
 			return o, err
 		}
-		if o.Gossip.Key, err = base64.StdEncoding.DecodeString(word); err != nil {
+		if o.Gossip.Key, err = base64.StdEncoding.DecodeString(encoded); err != nil {
 			return o, fmt.Errorf("gossip.key_file: the file is not valid base64")
 		}
 		if n := len(o.Gossip.Key); n != 16 && n != 24 && n != 32 {
@@ -90,30 +90,30 @@ func readTokens(a config.Auth) ([]api.Token, error) {
 	if err != nil {
 		return nil, err
 	}
-	tokens := []api.Token{api.NewToken(operator, token)}
+	tokens := []api.Token{api.NewToken(operatorActor, token)}
 	if a.MetricsTokenFile == "" {
 		return tokens, nil
 	}
-	limited, err := ReadSecret("auth.metrics_token_file", a.MetricsTokenFile, MinToken)
+	metricsToken, err := ReadSecret("auth.metrics_token_file", a.MetricsTokenFile, MinToken)
 	if err != nil {
 		return nil, err
 	}
-	if limited == token {
+	if metricsToken == token {
 		return nil, errors.New("auth.metrics_token_file: the file contains the operator token, which gives full " +
 			"access; generate a separate token")
 	}
-	return append(tokens, api.NewMetricsToken(scraper, limited)), nil
+	return append(tokens, api.NewMetricsToken(metricsActor, metricsToken)), nil
 }
 
 // ReadSecret reads a file of one line. Its errors hold nothing of it.
-func ReadSecret(key, file string, least int) (string, error) {
+func ReadSecret(setting, file string, minBytes int) (string, error) {
 	saved, err := text.ReadFile(file)
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", key, err)
+		return "", fmt.Errorf("%s: %w", setting, err)
 	}
 	secret := text.Word(saved)
-	if len(secret) < least {
-		return "", fmt.Errorf("%s: the secret in the file has %d bytes, but needs at least %d", key, len(secret), least)
+	if len(secret) < minBytes {
+		return "", fmt.Errorf("%s: the secret in the file has %d bytes, but needs at least %d", setting, len(secret), minBytes)
 	}
 	return secret, nil
 }

@@ -37,8 +37,8 @@ type Process struct {
 	BackupTick time.Duration
 }
 
-// now returns the wall clock for certificates, or nil for the system's.
-func (p Process) now() func() time.Time {
+// wallClock returns the wall clock for certificates, or nil for the system's.
+func (p Process) wallClock() func() time.Time {
 	if p.Clock == nil {
 		return nil
 	}
@@ -50,30 +50,30 @@ func (p Process) now() func() time.Time {
 
 // Run runs a node until ctx ends, the node leaves its cluster, or it can't go on.
 func (p Process) Run(ctx context.Context, c config.Config) error {
-	recordEnd(c, nil)
+	recordExit(c, nil)
 	err := p.run(ctx, c)
-	recordEnd(c, err)
+	recordExit(c, err)
 	return err
 }
 
 func (p Process) run(ctx context.Context, c config.Config) error {
 	log, loggers := p.newLog(c)
-	ctx, left := context.WithCancel(ctx)
-	defer left()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	limitMemory(ctx, log)
 	tokens, err := readTokens(c.Auth)
 	if err != nil {
 		return err
 	}
 	// The node runs before the first request arrives.
-	var running *cluster.Node
-	loginKey := func() ([]byte, error) { return running.TokenSecret("login tokens", "v1") }
-	signsIn, err := newIssuer(c.OIDC, loginKey, log.Named("oidc"))
+	var node *cluster.Node
+	loginKey := func() ([]byte, error) { return node.TokenSecret("login tokens", "v1") }
+	issuer, err := newIssuer(c.OIDC, loginKey, log.Named("oidc"))
 	if err != nil {
 		return err
 	}
-	measured := metrics.New()
-	if err := measured.InstallGlobalSink(); err != nil {
+	meter := metrics.New()
+	if err := meter.InstallGlobalSink(); err != nil {
 		return err
 	}
 	traces, err := startTracing(ctx, c, p.Version, log.Named("tracing"))
@@ -82,79 +82,79 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	}
 	// At the very end: what happened while the node stopped is to be seen, too.
 	defer traces.stop()
-	awaitCertificates(ctx, c, p.now(), log)
+	awaitCertificates(ctx, c, p.wallClock(), log)
 	if ctx.Err() != nil {
 		return nil
 	}
-	listener, served, certificates, err := p.openAPI(ctx, c, measured, log)
+	listener, httpTLS, certificates, err := p.openAPI(ctx, c, meter, log)
 	if err != nil {
 		return err
 	}
-	all := []reload{{"certificate of the node", certificates}, {"certificate of the API", served}}
-	backups := newBackups(c, log.Named("backup"))
-	shared := &secrets{config: c, certificates: certificates, log: log}
-	running, err = p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
-		o.Metrics = measured
+	expiring := []reloadable{{"certificate of the node", certificates}, {"certificate of the API", httpTLS}}
+	backups := newBackupScheduler(c, log.Named("backup"))
+	shared := &secretFiles{config: c, certificates: certificates, log: log}
+	node, err = p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
+		o.Metrics = meter
 		o.Tracer = traces.tracer()
 		o.Safeguards = backups.safeguards
 		o.Files = shared
-		o.CertificateEnds = func() time.Time { return firstEnd(all) }
+		o.CertificateEnds = func() time.Time { return earliestExpiry(expiring) }
 	})
 	if err != nil {
 		return errors.Join(err, listener.Close())
 	}
-	copies, stopCopies, err := startCopies(ctx, c, log.Named("audit"))
+	copies, stopCopies, err := startAuditExports(ctx, c, log.Named("audit"))
 	if err != nil {
-		return errors.Join(err, listener.Close(), running.Stop(ctx))
+		return errors.Join(err, listener.Close(), node.Stop(ctx))
 	}
 	// After the node, so that its last rows are copied, too.
 	defer stopCopies()
-	serving := Node{Node: running, Left: left, APICertificate: served.NotAfter, Copies: copies, backups: backups}
-	measured.RegisterNode(serving.Sample)
-	handler, err := api.New(withIssuer(apiOptions(c, serving, tokens, measured, traces.tracer(), log), signsIn))
+	apiNode := Node{Node: node, Left: cancel, APICertificate: httpTLS.NotAfter, Copies: copies, backups: backups}
+	meter.RegisterNode(apiNode.Sample)
+	handler, err := api.New(withIssuer(apiOptions(c, apiNode, tokens, meter, traces.tracer(), log), issuer))
 	if err != nil {
-		return errors.Join(err, listener.Close(), running.Stop(ctx))
+		return errors.Join(err, listener.Close(), node.Stop(ctx))
 	}
-	shared.serve(handler)
-	go boundMemory(ctx)
-	go checkVendorKeys(ctx, serving, c.Cluster.VendorKeys, log)
-	stopBackups := backups.start(ctx, running, cmp.Or(p.BackupTick, backupTick))
+	shared.attachHandler(handler)
+	go tuneGarbageCollector(ctx)
+	go checkVendorKeys(ctx, apiNode, c.Cluster.VendorKeys, log)
+	stopBackups := backups.start(ctx, node, cmp.Or(p.BackupTick, firstBackupDelay))
 	defer stopBackups()
-	changes := &reconfiguration{
+	reloader := &configReloader{
 		read:    p.Read,
 		current: c,
-		levels:  loggers,
-		node:    running,
+		loggers: loggers,
+		node:    node,
 		handler: handler,
 		copier:  backups.copier,
 		log:     log,
 	}
-	stopReloads := keepReloading(log, watchedFiles(c), append([]reload{{"tokens", shared}}, all...), reload{"configuration", changes})
-	go watchExpiry(ctx, log, all...)
+	stopReloads := startReloading(log, watchedFiles(c), append([]reloadable{{"tokens", shared}}, expiring...), reloadable{"configuration", reloader})
+	go watchExpiry(ctx, log, expiring...)
 	defer stopReloads()
 	log.Info("started", "version", p.Version, "http", c.HTTP.Advertise, "address", c.Node.Advertise)
-	front := withConsole(ctx, c, handler, running, certificates, signsIn, log.Named("console"))
-	return serve(ctx, running, listener, handler, api.Server(front, api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http")), log)
+	rootHandler := withConsole(ctx, c, handler, node, certificates, issuer, log.Named("console"))
+	return serveUntilStopped(ctx, node, listener, handler, api.Server(rootHandler, api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http")), log)
 }
 
-// serve answers until ctx ends or the node fails. Then it refuses what is new, while it is still there to say so,
+// serveUntilStopped answers until ctx ends or the node fails. Then it refuses what is new, while it is still there to say so,
 // hands leadership over and finishes what is under way.
-func serve(
-	ctx context.Context, running *cluster.Node,
+func serveUntilStopped(
+	ctx context.Context, node *cluster.Node,
 	listener net.Listener, handler *api.Handler, server *http.Server, log hclog.Logger,
 ) error {
 	failed := make(chan error, 1)
-	go func() { failed <- accept(server, listener) }()
+	go func() { failed <- acceptConnections(server, listener) }()
 	var err error
 	select {
 	case err = <-failed:
 		err = fmt.Errorf("the API failed: %w", err)
-	case err = <-running.Failed():
+	case err = <-node.Failed():
 	case <-ctx.Done():
 		log.Info("stopping")
 	}
 	handler.Drain()
-	running.HandOver()
+	node.HandOver()
 	// Not ctx: it has ended, and what is under way shall not end with it.
 	drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()
@@ -162,14 +162,14 @@ func serve(
 		log.Warn("requests in progress were aborted", "reason", drainErr)
 		err = errors.Join(err, server.Close())
 	}
-	err = errors.Join(err, running.Stop(context.WithoutCancel(ctx)))
+	err = errors.Join(err, node.Stop(context.WithoutCancel(ctx)))
 	log.Info("stopped")
 	return err
 }
 
-// accept serves a listener until it is closed, and then closes the connections that have brought no request.
+// acceptConnections serves a listener until it is closed, and then closes the connections that have brought no request.
 // Shutdown would wait five seconds for those, although it answers nothing that they send.
-func accept(server *http.Server, listener net.Listener) error {
+func acceptConnections(server *http.Server, listener net.Listener) error {
 	var mu sync.Mutex
 	unused := map[net.Conn]bool{}
 	server.ConnState = func(c net.Conn, state http.ConnState) {
@@ -194,7 +194,7 @@ func accept(server *http.Server, listener net.Listener) error {
 // doesn't give.
 func (p Process) startNode(
 	ctx context.Context, c config.Config, certificates *transport.Certificates,
-	log hclog.Logger, own func(*cluster.Options),
+	log hclog.Logger, customise func(*cluster.Options),
 ) (*cluster.Node, error) {
 	options, err := nodeOptions(c, log)
 	if err != nil {
@@ -208,66 +208,66 @@ func (p Process) startNode(
 	if err != nil {
 		return nil, fmt.Errorf("node.listen: open node port: %w", err)
 	}
-	changed := func(state string) {
+	logPartition := func(state string) {
 		event := "simulated network partition ended"
 		if state == line.Cut {
 			event = "simulated network partition started; this node is isolated"
 		}
 		log.Warn(event, "file", line.File(c.Node.DataDir))
 	}
-	if l := line.Watch(ctx, c.Node.DataDir, changed); l != nil {
+	if l := line.Watch(ctx, c.Node.DataDir, logPartition); l != nil {
 		listener = l.Listener(listener)
 		options.Dial = l.Dial
 	}
 	var started atomic.Pointer[cluster.Node]
 	port := transport.NewPort(listener, transport.Options{
-		Certificates: certificates, Rejected: cluster.NewRefusals(log.Named("port")).Add, Welcome: welcome(c, &started),
+		Certificates: certificates, Rejected: cluster.NewRefusals(log.Named("port")).Add, Welcome: newJoinHandler(c, &started),
 	})
 	options.Port = port
 	options.Certificates = certificates
 	options.Clock = p.Clock
 	options.Version = p.Version
 	options.Deliver = courier.Deliver
-	own(&options)
-	running, err := cluster.Start(options)
-	started.Store(running)
-	return running, err
+	customise(&options)
+	node, err := cluster.Start(options)
+	started.Store(node)
+	return node, err
 }
 
 // openAPI loads the node's certificates and opens the API's port.
 func (p Process) openAPI(
-	ctx context.Context, c config.Config, measured *metrics.Metrics, log hclog.Logger,
-) (net.Listener, *served, *transport.Certificates, error) {
-	certificates, err := LoadCertificates(c, p.now())
+	ctx context.Context, c config.Config, meter *metrics.Metrics, log hclog.Logger,
+) (net.Listener, *apiTLS, *transport.Certificates, error) {
+	certificates, err := LoadCertificates(c, p.wallClock())
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	var own *transport.Certificates
+	var nodeCerts *transport.Certificates
 	if c.APIUsesOwnCertificate() {
-		own = certificates
+		nodeCerts = certificates
 	}
-	bounds := api.Connections{
+	limits := api.Connections{
 		Most:  c.Limits.Connections,
 		Each:  c.Limits.ConnectionsEach,
-		Meter: measured,
+		Meter: meter,
 		Log:   log.Named("http"),
 	}
-	listener, served, err := listenHTTP(ctx, c.HTTP, own, bounds, log)
-	return listener, served, certificates, err
+	listener, httpTLS, err := listenHTTP(ctx, c.HTTP, nodeCerts, limits, log)
+	return listener, httpTLS, certificates, err
 }
 
-// firstEnd returns when the first of the certificates ends.
-func firstEnd(all []reload) (first time.Time) {
-	for _, r := range all {
-		if ends := r.from.NotAfter(); first.IsZero() || !ends.IsZero() && ends.Before(first) {
+// earliestExpiry returns when the first of the certificates ends.
+func earliestExpiry(certificates []reloadable) (first time.Time) {
+	for _, r := range certificates {
+		if ends := r.source.NotAfter(); first.IsZero() || !ends.IsZero() && ends.Before(first) {
 			first = ends
 		}
 	}
 	return first
 }
 
-func (p Process) newLog(c config.Config) (hclog.Logger, *levels) {
-	loggers := new(levels)
+func (p Process) newLog(c config.Config) (hclog.Logger, *loggerSet) {
+	loggers := new(loggerSet)
 	return hclog.New(&hclog.LoggerOptions{
 		Level:             hclog.LevelFromString(c.Log.Level),
 		JSONFormat:        c.Log.Format == "json",
@@ -279,14 +279,14 @@ func (p Process) newLog(c config.Config) (hclog.Logger, *levels) {
 }
 
 func apiOptions(
-	c config.Config, serving Node, tokens []api.Token,
-	measured *metrics.Metrics, tracer trace.Tracer, log hclog.Logger,
+	c config.Config, node Node, tokens []api.Token,
+	meter *metrics.Metrics, tracer trace.Tracer, log hclog.Logger,
 ) api.Options {
 	return api.Options{
-		Node:           serving,
+		Node:           node,
 		Tokens:         tokens,
-		Certified:      certified,
-		Meter:          measured,
+		Certified:      certificatePrincipal,
+		Meter:          meter,
 		Tracer:         tracer,
 		PublicURL:      c.HTTP.PublicURL,
 		Authority:      func() []byte { return apiAuthority(c) },

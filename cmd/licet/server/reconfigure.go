@@ -12,12 +12,12 @@ import (
 	"github.com/licet/licet/config"
 )
 
-// reconfiguration gives a running node what has changed in its configuration and can change.
-type reconfiguration struct {
+// configReloader gives a running node what has changed in its configuration and can change.
+type configReloader struct {
 	// read reads the configuration anew, from where it was read at first.
 	read    func() (config.Config, error)
 	current config.Config
-	levels  *levels
+	loggers *loggerSet
 	node    *cluster.Node
 	handler *api.Handler
 	copier  *backupCopier
@@ -26,34 +26,34 @@ type reconfiguration struct {
 
 // Reload takes over the new configuration, or, if it has a fault, nothing of it. What needs a
 // restart is named and stays as it was, so that a later Reload names it again.
-func (r *reconfiguration) Reload() error {
+func (r *configReloader) Reload() error {
 	next, err := r.read()
 	if err != nil {
 		return err
 	}
-	reloaded, fixed := config.Changed(r.current, next)
-	if len(fixed) > 0 {
-		r.log.Warn("configuration changes need a restart to take effect", "keys", strings.Join(fixed, ", "))
+	reloaded, needRestart := config.Changed(r.current, next)
+	if len(needRestart) > 0 {
+		r.log.Warn("configuration changes need a restart to take effect", "keys", strings.Join(needRestart, ", "))
 	}
 	if len(reloaded) == 0 {
 		return nil
 	}
-	r.levels.set(hclog.LevelFromString(next.Log.Level))
+	r.loggers.setLevel(hclog.LevelFromString(next.Log.Level))
 	r.node.SetPolicy(policyOf(next))
 	r.node.SetMaxClockSkew(next.Limits.MaxClockSkew)
 	r.handler.SetMaxBody(int64(next.Limits.BodyBytes))
 	r.handler.SetRates(ratesOf(next.Limits))
-	r.copier.to.Store(&next.Backup)
-	r.current = taken(r.current, next)
+	r.copier.settings.Store(&next.Backup)
+	r.current = mergeReloadable(r.current, next)
 	r.log.Info("configuration changed", "keys", strings.Join(reloaded, ", "))
 	return nil
 }
 
 // NotAfter is zero: a configuration does not end.
-func (r *reconfiguration) NotAfter() time.Time { return time.Time{} }
+func (r *configReloader) NotAfter() time.Time { return time.Time{} }
 
-// taken is the configuration that is in force after a reload.
-func taken(current, next config.Config) config.Config {
+// mergeReloadable is the configuration that is in force after a reload.
+func mergeReloadable(current, next config.Config) config.Config {
 	current.Log.Level, current.Autopilot = next.Log.Level, next.Autopilot
 	current.Backup.CopyDir = next.Backup.CopyDir
 	current.Backup.CopyCommand = next.Backup.CopyCommand
@@ -89,24 +89,24 @@ func policyOf(c config.Config) cluster.Policy {
 	}
 }
 
-// levels are all loggers of a node, whose levels are independent of each other but for a change of
+// loggerSet are all loggers of a node, whose levels are independent of each other but for a change of
 // the configuration. Safe for concurrent use.
-type levels struct {
-	mu  sync.Mutex
-	all []hclog.Logger
+type loggerSet struct {
+	mu      sync.Mutex
+	loggers []hclog.Logger
 }
 
-func (l *levels) add(log hclog.Logger) hclog.Logger {
+func (l *loggerSet) add(log hclog.Logger) hclog.Logger {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.all = append(l.all, log)
+	l.loggers = append(l.loggers, log)
 	return log
 }
 
-func (l *levels) set(level hclog.Level) {
+func (l *loggerSet) setLevel(level hclog.Level) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, log := range l.all {
+	for _, log := range l.loggers {
 		log.SetLevel(level)
 	}
 }

@@ -55,12 +55,12 @@ func TestTakenOver(t *testing.T) {
 		if reloaded, _ := config.Changed(load(), next); len(reloaded) != 1 {
 			t.Errorf("%s=%s changes %v", key, value, reloaded)
 		}
-		if reloaded, fixed := config.Changed(taken(load(), next), next); len(reloaded)+len(fixed) > 0 {
+		if reloaded, fixed := config.Changed(mergeReloadable(load(), next), next); len(reloaded)+len(fixed) > 0 {
 			t.Errorf("%s: after a reload, %v and %v are still to be taken over", key, reloaded, fixed)
 		}
 	}
 	next := load("raft.trailing_logs=99", "log.level=warn")
-	if _, fixed := config.Changed(taken(load(), next), next); !slices.Equal(fixed, []string{"raft.trailing_logs"}) {
+	if _, fixed := config.Changed(mergeReloadable(load(), next), next); !slices.Equal(fixed, []string{"raft.trailing_logs"}) {
 		t.Errorf("what needs a restart was taken over: %v", fixed)
 	}
 }

@@ -28,11 +28,11 @@ func TestInvitationsOfReleases(t *testing.T) {
 	list := InvitationsOf(releasedNode(t, "a773668"))
 	welcome := func() error { return nil }
 	for _, name := range []string{"brest", "rennes"} {
-		if err := list.admit(id, name, welcome); err != nil {
+		if err := list.redeem(id, name, welcome); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if err := list.admit(id, "lille", welcome); err == nil || !strings.HasSuffix(err.Error(), ": rennes, brest") {
+	if err := list.redeem(id, "lille", welcome); err == nil || !strings.HasSuffix(err.Error(), ": rennes, brest") {
 		t.Errorf("a third machine: %v", err)
 	}
 }
@@ -46,7 +46,7 @@ func TestBackupCopyOfReleases(t *testing.T) {
 	stored := backup.Stored{Path: "/var/lib/licet/backups/lyon.backup"}
 	stored.Index = 42
 	copier.copyIfDue(t.Context(), stored, func() time.Time { return copied.Add(time.Hour) })
-	if last := copier.last.Load(); !last.At.Equal(copied) || last.fault != "" {
+	if last := copier.last.Load(); !last.At.Equal(copied) || last.failure != "" {
 		t.Errorf("the last copy is %+v", last)
 	}
 }

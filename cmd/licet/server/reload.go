@@ -15,18 +15,18 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// reload is something that can be read anew while the node runs. What can't be
+// reloadable is something that can be read anew while the node runs. What can't be
 // read leaves the old in use.
-type reload struct {
-	what string
-	from interface {
+type reloadable struct {
+	name   string
+	source interface {
 		Reload() error
 		NotAfter() time.Time
 	}
 }
 
-// lookEvery is how often the files of certificates are looked at.
-const lookEvery = 3 * time.Second
+// filePollInterval is how often the files of certificates are looked at.
+const filePollInterval = 3 * time.Second
 
 // watchedFiles are those that a running node reads again when they change.
 func watchedFiles(c config.Config) []string {
@@ -36,17 +36,17 @@ func watchedFiles(c config.Config) []string {
 	}
 }
 
-// keepReloading reloads certificates and tokens when their files change. On SIGHUP, it reloads the configuration too.
+// startReloading reloads certificates and tokens when their files change. On SIGHUP, it reloads the configuration too.
 // It runs until stop is called.
-func keepReloading(log hclog.Logger, files []string, certificates []reload, configuration reload) (stop func()) {
+func startReloading(log hclog.Logger, files []string, certificates []reloadable, configuration reloadable) (stop func()) {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	done := make(chan struct{})
 	loaded := fingerprint(files)
-	load := func(all []reload) {
+	load := func(all []reloadable) {
 		loaded = fingerprint(files)
 		for _, r := range all {
-			r.run(log)
+			r.reloadAndLog(log)
 		}
 	}
 	go func() {
@@ -54,7 +54,7 @@ func keepReloading(log hclog.Logger, files []string, certificates []reload, conf
 			select {
 			case <-hangups:
 				load(append(slices.Clone(certificates), configuration))
-			case <-time.After(lookEvery):
+			case <-time.After(filePollInterval):
 				// A certificate and its key are replaced one after the other: two looks must agree.
 				before := seen
 				seen = fingerprint(files)
@@ -82,29 +82,29 @@ func fingerprint(files []string) string {
 	return string(hash.Sum(nil))
 }
 
-func (r reload) run(log hclog.Logger) {
-	switch err := r.from.Reload(); {
+func (r reloadable) reloadAndLog(log hclog.Logger) {
+	switch err := r.source.Reload(); {
 	case err != nil:
-		log.Error("reload failed; the previous version stays in use", "what", r.what, "reason", err)
-	case !r.from.NotAfter().IsZero():
-		log.Info("reloaded", "what", r.what, "valid_until", r.from.NotAfter().UTC().Format(time.RFC3339))
+		log.Error("reload failed; the previous version stays in use", "what", r.name, "reason", err)
+	case !r.source.NotAfter().IsZero():
+		log.Info("reloaded", "what", r.name, "valid_until", r.source.NotAfter().UTC().Format(time.RFC3339))
 	}
 }
 
 const (
-	// expiryNotice is how long before the end of a certificate its node begins to warn.
-	expiryNotice = 30 * 24 * time.Hour
-	// expiryEvery is how often.
-	expiryEvery = 24 * time.Hour
+	// expiryWarningPeriod is how long before the end of a certificate its node begins to warn.
+	expiryWarningPeriod = 30 * 24 * time.Hour
+	// expiryCheckInterval is how often.
+	expiryCheckInterval = 24 * time.Hour
 )
 
 // watchExpiry warns of certificates that are about to expire, at once and each day, until ctx ends.
-func watchExpiry(ctx context.Context, log hclog.Logger, all ...reload) {
-	tick := time.NewTicker(expiryEvery)
+func watchExpiry(ctx context.Context, log hclog.Logger, certificates ...reloadable) {
+	tick := time.NewTicker(expiryCheckInterval)
 	defer tick.Stop()
 	for {
-		for _, r := range all {
-			r.warn(log, time.Now())
+		for _, r := range certificates {
+			r.warnIfExpiring(log, time.Now())
 		}
 		select {
 		case <-tick.C:
@@ -114,14 +114,14 @@ func watchExpiry(ctx context.Context, log hclog.Logger, all ...reload) {
 	}
 }
 
-func (r reload) warn(log hclog.Logger, now time.Time) {
-	until := r.from.NotAfter()
-	left := until.Sub(now)
-	switch valid := until.UTC().Format(time.RFC3339); {
-	case until.IsZero() || left > expiryNotice:
-	case left > 0:
-		log.Warn("expires soon; replace it", "what", r.what, "valid_until", valid, "days", int(left/(24*time.Hour)))
+func (r reloadable) warnIfExpiring(log hclog.Logger, now time.Time) {
+	expiry := r.source.NotAfter()
+	remaining := expiry.Sub(now)
+	switch valid := expiry.UTC().Format(time.RFC3339); {
+	case expiry.IsZero() || remaining > expiryWarningPeriod:
+	case remaining > 0:
+		log.Warn("expires soon; replace it", "what", r.name, "valid_until", valid, "days", int(remaining/(24*time.Hour)))
 	default:
-		log.Error("has expired; replace it", "what", r.what, "valid_until", valid)
+		log.Error("has expired; replace it", "what", r.name, "valid_until", valid)
 	}
 }

@@ -50,7 +50,7 @@ func readNode(t *testing.T, c config.Config) string {
 		}
 		add(nil, err)
 	}
-	served, until, err := (&served{files: c.HTTP}).read()
+	served, until, err := (&apiTLS{files: c.HTTP}).loadConfig()
 	if err == nil {
 		add(served.ClientCAs.Subjects(), nil) //nolint:staticcheck // SA1019: this pool is not the system's
 	}

@@ -33,8 +33,8 @@ const (
 	MetricsTokenFile  = "auth.metrics_token_file" //nolint:gosec // G101: it is the name of a setting
 )
 
-// secrets keeps a running node in step with the files of its shared secrets. It is safe for concurrent use.
-type secrets struct {
+// secretFiles keeps a running node in step with the files of its shared secrets. It is safe for concurrent use.
+type secretFiles struct {
 	config       config.Config
 	certificates *transport.Certificates
 	handler      atomic.Pointer[api.Handler]
@@ -42,14 +42,14 @@ type secrets struct {
 	mu           sync.Mutex
 }
 
-// serve gives a handler its tokens from now on. They may have changed since it was made.
-func (s *secrets) serve(handler *api.Handler) {
+// attachHandler gives a handler its tokens from now on. They may have changed since it was made.
+func (s *secretFiles) attachHandler(handler *api.Handler) {
 	s.handler.Store(handler)
-	reload{"tokens", s}.run(s.log)
+	reloadable{"tokens", s}.reloadAndLog(s.log)
 }
 
 // paths has the files that may be replaced. A node without the authority's key could not follow a new authority.
-func (s *secrets) paths() map[string]string {
+func (s *secretFiles) paths() map[string]string {
 	c := s.config
 	paths := map[string]string{OperatorTokenFile: c.Auth.OperatorTokenFile}
 	if c.Auth.MetricsTokenFile != "" {
@@ -62,7 +62,7 @@ func (s *secrets) paths() map[string]string {
 }
 
 // Replace writes the files that this node has. It takes a file back with which the node would not start again.
-func (s *secrets) Replace(files map[string][]byte) error {
+func (s *secretFiles) Replace(files map[string][]byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for key, path := range s.paths() {
@@ -78,7 +78,7 @@ func (s *secrets) Replace(files map[string][]byte) error {
 		}
 		err = s.certificates.Reload()
 		if err == nil {
-			err = s.readTokens()
+			err = s.reloadTokens()
 		}
 		if err != nil {
 			return errors.Join(err, atomicfile.WriteDurably(path, before))
@@ -88,18 +88,18 @@ func (s *secrets) Replace(files map[string][]byte) error {
 }
 
 // Describe returns tls.ca, and what stands in the way of replacing the files.
-func (s *secrets) Describe() (authorities []byte, obstacle error) {
+func (s *secretFiles) Describe() (authorities []byte, obstacle error) {
 	for key, path := range s.paths() {
-		trial, err := os.CreateTemp(filepath.Dir(path), ".trial-")
+		probe, err := os.CreateTemp(filepath.Dir(path), ".trial-")
 		if err == nil {
-			err = errors.Join(trial.Close(), os.Remove(trial.Name()))
+			err = errors.Join(probe.Close(), os.Remove(probe.Name()))
 		}
 		if err != nil {
 			return nil, fmt.Errorf("it can't write the file for %s in %s: %w", key, filepath.Dir(path),
 				errors.Unwrap(err))
 		}
 	}
-	if clients, _ := readAuthorities("http.client_ca", s.config.HTTP.ClientCA); clients != nil && s.config.TLS.CaKey != "" {
+	if clients, _ := readCertPool("http.client_ca", s.config.HTTP.ClientCA); clients != nil && s.config.TLS.CaKey != "" {
 		if _, err := s.certificates.Own().Leaf.Verify(x509.VerifyOptions{Roots: clients}); err == nil {
 			return nil, errors.New("its http.client_ca contains the cluster's CA, so each client first needs a " +
 				"certificate from a different CA")
@@ -109,16 +109,16 @@ func (s *secrets) Describe() (authorities []byte, obstacle error) {
 }
 
 // Reload reads the tokens anew.
-func (s *secrets) Reload() error {
+func (s *secretFiles) Reload() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.readTokens()
+	return s.reloadTokens()
 }
 
 // NotAfter is zero: these tokens do not end.
-func (s *secrets) NotAfter() time.Time { return time.Time{} }
+func (s *secretFiles) NotAfter() time.Time { return time.Time{} }
 
-func (s *secrets) readTokens() error {
+func (s *secretFiles) reloadTokens() error {
 	handler := s.handler.Load()
 	if handler == nil {
 		return errors.New("the node is starting")
@@ -139,21 +139,21 @@ func (s *secrets) readTokens() error {
 func refreshConnection(c config.Config) error {
 	path := filepath.Join(filepath.Dir(c.Auth.OperatorTokenFile), connection.DefaultName)
 	info, statErr := os.Stat(path)
-	was, _ := connection.Read(path) // without endpoints, it is left alone
-	now, err := OwnConnection(c)
+	existing, _ := connection.Read(path) // without endpoints, it is left alone
+	updated, err := OwnConnection(c)
 	if err != nil || statErr != nil {
 		return err
 	}
-	_, _, hasRole := connection.ParseToken(was.Token)
-	hasPlainToken := was.Token != "" && !hasRole
-	if info.Mode().Perm() != command.SecretMode || !hasPlainToken || !slices.Equal(was.Endpoints, now.Endpoints) {
+	_, _, hasRole := connection.ParseToken(existing.Token)
+	hasPlainToken := existing.Token != "" && !hasRole
+	if info.Mode().Perm() != command.SecretMode || !hasPlainToken || !slices.Equal(existing.Endpoints, updated.Endpoints) {
 		return nil
 	}
-	now.CA = cmp.Or(now.CA, was.CA)
-	if bytes.Equal(was.Text(), now.Text()) {
+	updated.CA = cmp.Or(updated.CA, existing.CA)
+	if bytes.Equal(existing.Text(), updated.Text()) {
 		return nil
 	}
-	return atomicfile.WriteDurably(path, now.Text())
+	return atomicfile.WriteDurably(path, updated.Text())
 }
 
 // OwnConnection says how root on a node's machine reaches that node.

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// operator is whom the configured token stands for, scraper whom the token for metrics.
-	operator, scraper = "operator", "metrics"
+	// operatorActor is whom the configured token stands for, scraper whom the token for metrics.
+	operatorActor, metricsActor = "operator", "metrics"
 	// MinToken is the shortest token that is accepted, in bytes.
 	MinToken = 16
 	// drainTimeout bounds how long requests under way are waited for at a stop.
@@ -53,7 +53,7 @@ func Command() *cli.Command {
 			read := func() (config.Config, error) { return LoadConfig(s, s.String("config")) }
 			c, err := read()
 			if err == nil {
-				err = notMember(PortTaken(Process{Read: read, Logs: s.Err, Version: s.Program.Version}.Run(s.Ctx(), c)))
+				err = explainNotMember(PortTaken(Process{Read: read, Logs: s.Err, Version: s.Program.Version}.Run(s.Ctx(), c)))
 			}
 			if s.Bool("stay-down") && s.Ctx().Err() == nil {
 				return stayDown(s, err)
@@ -76,8 +76,8 @@ func stayDown(s *command.Session, err error) error {
 	return command.Ended{Code: code}
 }
 
-// notMember gives an error of a node that was removed, or has left, its own exit code.
-func notMember(err error) error {
+// explainNotMember gives an error of a node that was removed, or has left, its own exit code.
+func explainNotMember(err error) error {
 	if !errors.Is(err, cluster.ErrNotMember) {
 		return err
 	}

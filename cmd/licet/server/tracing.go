@@ -19,12 +19,12 @@ import (
 
 // What tracing may take. Spans beyond the queue are dropped, and so are those of an export that fails: requests never wait.
 const (
-	traceQueue   = 2048
-	traceBatch   = 512
-	traceEvery   = time.Second
-	traceTimeout = 5 * time.Second
-	// traceFlush bounds how long a stop waits until what is there was sent.
-	traceFlush = 3 * time.Second
+	traceQueue    = 2048
+	traceBatch    = 512
+	traceInterval = time.Second
+	traceTimeout  = 5 * time.Second
+	// traceFlushTimeout bounds how long a stop waits until what is there was sent.
+	traceFlushTimeout = 3 * time.Second
 )
 
 // tracing sends spans to a collector. Nil is a node without tracing.
@@ -52,7 +52,7 @@ func startTracing(ctx context.Context, c config.Config, version string, log hclo
 			attribute.String("service.instance.id", c.Node.ID), attribute.String("licet.site", c.Node.Site),
 		)),
 		sdk.WithBatcher(&spanSender{SpanExporter: sender, endpoint: c.Tracing.Endpoint, log: log}, sdk.WithMaxQueueSize(traceQueue),
-			sdk.WithMaxExportBatchSize(traceBatch), sdk.WithBatchTimeout(traceEvery), sdk.WithExportTimeout(traceTimeout)),
+			sdk.WithMaxExportBatchSize(traceBatch), sdk.WithBatchTimeout(traceInterval), sdk.WithExportTimeout(traceTimeout)),
 	)}, nil
 }
 
@@ -64,12 +64,12 @@ func (t *tracing) tracer() trace.Tracer {
 	return t.provider.Tracer("licet")
 }
 
-// stop sends what is left, as far as that is possible within traceFlush.
+// stop sends what is left, as far as that is possible within traceFlushTimeout.
 func (t *tracing) stop() {
 	if t == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), traceFlush)
+	ctx, cancel := context.WithTimeout(context.Background(), traceFlushTimeout)
 	defer cancel()
 	if err := t.provider.Shutdown(ctx); err != nil {
 		t.log.Warn("the last spans were not sent", "reason", err)
@@ -87,8 +87,8 @@ type spanSender struct {
 	lost int
 }
 
-// maxReason bounds what is logged of a collector's answer, in bytes.
-const maxReason = 300
+// maxLoggedReason bounds what is logged of a collector's answer, in bytes.
+const maxLoggedReason = 300
 
 // ExportSpans implements sdk.SpanExporter. It has no errors: what could be done about them is done.
 func (s *spanSender) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
@@ -98,7 +98,7 @@ func (s *spanSender) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) 
 	switch {
 	case err != nil && s.lost == 0:
 		s.log.Warn("traces can't be sent; spans are dropped until the collector accepts them again",
-			"endpoint", s.endpoint, "reason", fmt.Sprintf("%.*s", maxReason, err.Error()))
+			"endpoint", s.endpoint, "reason", fmt.Sprintf("%.*s", maxLoggedReason, err.Error()))
 		s.lost = len(spans)
 	case err != nil:
 		s.lost += len(spans)

@@ -21,8 +21,8 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// joinWithin is how long a welcomed machine has to start its node.
-const joinWithin = 24 * time.Hour
+// joinTokenTTL is how long a welcomed machine has to start its node.
+const joinTokenTTL = 24 * time.Hour
 
 // Welcome is what a machine gets from `licet join`.
 type Welcome struct {
@@ -33,9 +33,9 @@ type Welcome struct {
 	JoinToken string   `json:"join_token"`
 }
 
-// welcome answers the machines that show an invitation at the node port.
-func welcome(c config.Config, started *atomic.Pointer[cluster.Node]) transport.Welcome {
-	var counting sync.Mutex
+// newJoinHandler answers the machines that show an invitation at the node port.
+func newJoinHandler(c config.Config, started *atomic.Pointer[cluster.Node]) transport.Welcome {
+	var mu sync.Mutex
 	return func(ctx context.Context, invitation, name string) (json.RawMessage, error) {
 		node := started.Load()
 		switch {
@@ -44,10 +44,10 @@ func welcome(c config.Config, started *atomic.Pointer[cluster.Node]) transport.W
 		case node == nil:
 			return nil, errors.New("it is starting")
 		}
-		counting.Lock()
-		defer counting.Unlock()
+		mu.Lock()
+		defer mu.Unlock()
 		var w Welcome
-		if err := InvitationsOf(c).admit(invitation, name, func() error { return w.fill(ctx, c, node, name) }); err != nil {
+		if err := InvitationsOf(c).redeem(invitation, name, func() error { return w.fill(ctx, c, node, name) }); err != nil {
 			return nil, err
 		}
 		return json.Marshal(w)
@@ -71,13 +71,13 @@ func (w *Welcome) fill(ctx context.Context, c config.Config, node *cluster.Node,
 			w.Peers = append(w.Peers, m.Address)
 		}
 	}
-	if w.JoinToken, _, err = node.SignJoinToken(name, joinWithin); err != nil {
+	if w.JoinToken, _, err = node.SignJoinToken(name, joinTokenTTL); err != nil {
 		return err
 	}
 	if w.Shared, err = c.Shared(); err != nil {
 		return err
 	}
-	return noteWelcome(ctx, node, name)
+	return auditJoin(ctx, node, name)
 }
 
 // awaitReady waits out an election, and leaves half of the handshake's time for the answer.
@@ -91,8 +91,8 @@ func awaitReady(ctx context.Context, node *cluster.Node) error {
 	}
 }
 
-// noteWelcome writes the audit row without which no secret leaves (rule R2).
-func noteWelcome(ctx context.Context, node *cluster.Node, name string) error {
+// auditJoin writes the audit row without which no secret leaves (rule R2).
+func auditJoin(ctx context.Context, node *cluster.Node, name string) error {
 	c, err := fsm.NewCommand("invitation", rand.Text(), &fsmpb.Body{
 		Kind: &fsmpb.Body_NoteAccess{NoteAccess: &fsmpb.NoteAccess{What: trail.AccessJoin, Of: name}},
 	})

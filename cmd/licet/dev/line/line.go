@@ -23,7 +23,7 @@ const (
 	Cut = "cut"
 )
 
-const lookEvery = 100 * time.Millisecond
+const pollInterval = 100 * time.Millisecond
 
 // File returns the name of the file for a node's data directory.
 func File(dataDir string) string { return filepath.Clean(dataDir) + ".line" }
@@ -36,31 +36,31 @@ type Line struct {
 
 // Watch follows the file of a data directory until ctx ends. It returns nil if there is no file.
 // changed is called with Cut or Up whenever the line changes.
-func Watch(ctx context.Context, dataDir string, changed func(state string)) *Line {
+func Watch(ctx context.Context, dataDir string, onChange func(state string)) *Line {
 	if _, err := os.Stat(File(dataDir)); err != nil {
 		return nil
 	}
 	l := new(Line)
 	heal := context.CancelFunc(nil)
-	look := func() {
+	poll := func() {
 		text, _ := os.ReadFile(File(dataDir)) // a file that is gone cuts nothing
 		switch cut := strings.TrimSpace(string(text)) == Cut; {
 		case cut && heal == nil:
 			var outage context.Context
 			outage, heal = context.WithCancel(ctx)
 			l.outage.Store(&outage)
-			changed(Cut)
+			onChange(Cut)
 		case !cut && heal != nil:
 			l.outage.Store(nil)
 			heal()
 			heal = nil
-			changed(Up)
+			onChange(Up)
 		}
 	}
-	look()
+	poll()
 	go func() {
-		for pace.Beat(ctx, lookEvery) {
-			look()
+		for pace.Beat(ctx, pollInterval) {
+			poll()
 		}
 	}()
 	return l
@@ -104,8 +104,8 @@ type conn struct {
 	broken atomic.Bool
 }
 
-// loses reports whether bytes vanish. A stream with a gap is of no use, so it ends with the outage.
-func (c *conn) loses() bool {
+// dropsData reports whether bytes vanish. A stream with a gap is of no use, so it ends with the outage.
+func (c *conn) dropsData() bool {
 	if outage := c.line.outage.Load(); outage != nil && !c.broken.Swap(true) {
 		context.AfterFunc(*outage, func() { _ = c.Close() })
 	}
@@ -116,7 +116,7 @@ func (c *conn) Read(p []byte) (int, error) {
 	for {
 		n, err := c.Conn.Read(p)
 		switch {
-		case !c.loses():
+		case !c.dropsData():
 			return n, err
 		case err != nil:
 			return 0, err
@@ -125,7 +125,7 @@ func (c *conn) Read(p []byte) (int, error) {
 }
 
 func (c *conn) Write(p []byte) (int, error) {
-	if c.loses() {
+	if c.dropsData() {
 		_, err := c.Conn.Write(nil) // it fails once the connection is closed
 		return len(p), err
 	}

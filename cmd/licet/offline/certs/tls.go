@@ -25,8 +25,8 @@ const (
 	gossipKeyFile = "gossip.key"
 )
 
-// certificateNeeds says what `licet cluster tls check` asks of certificates from elsewhere.
-const certificateNeeds = "A node certificate needs exactly one subject alternative name of the form\n" +
+// requirementsHelp says what `licet cluster tls check` asks of certificates from elsewhere.
+const requirementsHelp = "A node certificate needs exactly one subject alternative name of the form\n" +
 	"licet:node:ID (a URI), and the extended key usages serverAuth and clientAuth. If it also has\n" +
 	"the URI licet-site:SITE, it is valid only at that site.\n" +
 	"A client certificate needs the URI licet:client:NAME and the extended key usage clientAuth. If\n" +
@@ -37,7 +37,7 @@ const certificateNeeds = "A node certificate needs exactly one subject alternati
 func TLS() *cli.Command {
 	return command.Group("tls", "create and check the certificates of nodes and clients",
 		command.Verb{
-			Name: "init", Usage: "create a certificate authority (CA), certificates and the gossip key", Run: tlsInit,
+			Name: "init", Usage: "create a certificate authority (CA), certificates and the gossip key", Run: runInit,
 			Flags: []cli.Flag{
 				dirFlag(), hostsFlag(), daysFlag(),
 				&cli.StringFlag{
@@ -54,14 +54,14 @@ func TLS() *cli.Command {
 		command.Verb{
 			Name: "node", Usage: "create a certificate for another node", Args: []string{"ID[@SITE]"},
 			Flags: []cli.Flag{dirFlag(), hostsFlag(), daysFlag()},
-			Run:   func(s *command.Session) error { return tlsIssue(s, false) },
+			Run:   func(s *command.Session) error { return runIssue(s, false) },
 			About: "The directory must contain ca.pem and ca-key.pem. To renew a certificate, move the old files\n" +
 				"out of the directory first.",
 		}.Command(),
 		command.Verb{
 			Name: "client", Usage: "create a client certificate", Args: []string{"NAME"},
 			Flags: role.Flags(dirFlag(), daysFlag()),
-			Run:   func(s *command.Session) error { return tlsIssue(s, true) },
+			Run:   func(s *command.Session) error { return runIssue(s, true) },
 			About: "The directory must contain ca.pem and ca-key.pem. A client certificate can't be used for a\n" +
 				"node. With --role, the certificate gives access to the API without a token, provided that the\n" +
 				"nodes trust its CA in http.client_ca.\n" + role.Help,
@@ -69,21 +69,21 @@ func TLS() *cli.Command {
 		command.Verb{
 			Name: "request", Usage: "create a private key and a certificate signing request (CSR) for your own CA",
 			Args:  []string{"ID[@SITE]"},
-			Flags: []cli.Flag{dirFlag(), hostsFlag(), clientFlag()}, Run: tlsRequest,
-			About: "Writes ID.csr and ID-key.pem.\n" + certificateNeeds + "\n" +
+			Flags: []cli.Flag{dirFlag(), hostsFlag(), clientFlag()}, Run: runRequest,
+			About: "Writes ID.csr and ID-key.pem.\n" + requirementsHelp + "\n" +
 				"The CSR asks for all of these fields. Run `licet cluster tls check` on the signed certificate\n" +
 				"to verify that your CA kept them.",
 		}.Command(),
 		command.Verb{
 			Name: "sign", Usage: "sign a CSR with the CA from `licet cluster tls init`",
 			Args:  []string{"ID[@SITE]", "FILE"},
-			Flags: []cli.Flag{dirFlag(), daysFlag(), clientFlag()}, Run: tlsSign,
+			Flags: []cli.Flag{dirFlag(), daysFlag(), clientFlag()}, Run: runSign,
 			About: "ID is the node or client that the certificate is for; licet rejects a CSR for any other. The\n" +
 				"private key never has to leave its machine.\n" +
 				"The directory must contain ca.pem and ca-key.pem.",
 		}.Command(),
 		command.Verb{
-			Name: "check", Usage: "check whether nodes will accept a certificate", Args: []string{"FILE"}, Run: tlsCheck,
+			Name: "check", Usage: "check whether nodes will accept a certificate", Args: []string{"FILE"}, Run: runCheck,
 			Flags: []cli.Flag{
 				&cli.StringFlag{
 					Name: "authority",
@@ -92,7 +92,7 @@ func TLS() *cli.Command {
 				},
 				&cli.StringFlag{Name: "key", Usage: "`FILE` with the private key, to check that it matches"},
 			},
-			About: certificateNeeds + "\nExits with status 3 if nodes would reject the certificate.",
+			About: requirementsHelp + "\nExits with status 3 if nodes would reject the certificate.",
 		}.Command(),
 	)
 }
@@ -121,17 +121,17 @@ func clientFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "client", Usage: "the certificate is for a client, not for a node"}
 }
 
-// identityOf reads ID or ID@SITE of a node, or the name of a client.
-func identityOf(s *command.Session, text string, client bool) (transport.Identity, error) {
+// parseIdentity reads ID or ID@SITE of a node, or the name of a client.
+func parseIdentity(s *command.Session, text string, client bool) (transport.Identity, error) {
 	if client {
 		return transport.Identity{Role: transport.RoleClient, Name: text}, nil
 	}
-	id, site, sited := strings.Cut(text, "@")
+	id, site, hasSite := strings.Cut(text, "@")
 	switch {
 	case !command.IsNodeID(id):
 		return transport.Identity{},
 			s.Usagef("%.80q is not a valid node id: use a-z, 0-9 and hyphens, with no hyphen at either end", id)
-	case sited && !command.IsNodeID(site):
+	case hasSite && !command.IsNodeID(site):
 		return transport.Identity{},
 			s.Usagef("%.80q is not a valid site name: use a-z, 0-9 and hyphens, with no hyphen at either end", site)
 	}
@@ -139,15 +139,15 @@ func identityOf(s *command.Session, text string, client bool) (transport.Identit
 }
 
 // pairFiles are the names of a certificate and its key.
-func pairFiles(dir string, of transport.Identity) (cert, key string) {
-	name := of.Name
-	if of.Role == transport.RoleClient {
+func pairFiles(dir string, identity transport.Identity) (cert, key string) {
+	name := identity.Name
+	if identity.Role == transport.RoleClient {
 		name = "client-" + name
 	}
 	return filepath.Join(dir, name+".pem"), filepath.Join(dir, name+"-key.pem")
 }
 
-func tlsInit(s *command.Session) error {
+func runInit(s *command.Session) error {
 	nodes, err := s.List("nodes")
 	if err != nil {
 		return err
@@ -159,16 +159,16 @@ func tlsInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	var wanted []transport.Identity
+	var identities []transport.Identity
 	for i, text := range slices.Concat(nodes, clients) {
-		is, err := identityOf(s, text, i >= len(nodes))
+		identity, err := parseIdentity(s, text, i >= len(nodes))
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(wanted, func(w transport.Identity) bool { return w.Role == is.Role && w.Name == is.Name }) {
-			return s.Usagef("--nodes: %s is given twice", is.Name)
+		if slices.ContainsFunc(identities, func(w transport.Identity) bool { return w.Role == identity.Role && w.Name == identity.Name }) {
+			return s.Usagef("--nodes: %s is given twice", identity.Name)
 		}
-		wanted = append(wanted, is)
+		identities = append(identities, identity)
 	}
 	dir := s.String("dir")
 	ca := filepath.Join(dir, caFile)
@@ -180,7 +180,7 @@ func tlsInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return certify(s, authority, wanted, func() ([]string, error) {
+	return issueCertificates(s, authority, identities, func() ([]string, error) {
 		if err := authority.Pair().Write(ca, caKey); err != nil {
 			return nil, command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
 		}
@@ -192,23 +192,23 @@ func tlsInit(s *command.Session) error {
 	})
 }
 
-func tlsIssue(s *command.Session, client bool) error {
+func runIssue(s *command.Session, client bool) error {
 	authority, err := readAuthority(s)
 	if err != nil {
 		return err
 	}
-	is, err := identityOf(s, s.Args[0], client)
+	identity, err := parseIdentity(s, s.Args[0], client)
 	if err != nil {
 		return err
 	}
 	if client && slices.ContainsFunc([]string{"role", "site", "instance", "pools", "user"}, s.IsSet) {
-		given, scope, err := role.Read(s)
+		accessRole, scope, err := role.Read(s)
 		if err != nil {
 			return err
 		}
-		is.Access = role.Text(given, scope)
+		identity.Access = role.Text(accessRole, scope)
 	}
-	return certify(s, authority, []transport.Identity{is}, func() ([]string, error) { return nil, nil })
+	return issueCertificates(s, authority, []transport.Identity{identity}, func() ([]string, error) { return nil, nil })
 }
 
 func readAuthority(s *command.Session) (*transport.Authority, error) {
@@ -221,7 +221,7 @@ func readAuthority(s *command.Session) (*transport.Authority, error) {
 	return authority, nil
 }
 
-func validityOf(s *command.Session) (transport.Validity, error) {
+func parseValidity(s *command.Session) (transport.Validity, error) {
 	days := uint64(825)
 	if s.IsSet("days") {
 		var err error
@@ -232,8 +232,8 @@ func validityOf(s *command.Session) (transport.Validity, error) {
 	return transport.Validity{For: time.Duration(days) * 24 * time.Hour}, nil
 }
 
-// certify has all certificates issued before the first file is written.
-func certify(s *command.Session, authority *transport.Authority, wanted []transport.Identity, first func() ([]string, error)) error {
+// issueCertificates has all certificates issued before the first file is written.
+func issueCertificates(s *command.Session, authority *transport.Authority, identities []transport.Identity, writeCA func() ([]string, error)) error {
 	var hosts []string
 	if slices.ContainsFunc(s.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "hosts" }) {
 		var err error
@@ -241,40 +241,40 @@ func certify(s *command.Session, authority *transport.Authority, wanted []transp
 			return err
 		}
 	}
-	validity, err := validityOf(s)
+	validity, err := parseValidity(s)
 	if err != nil {
 		return err
 	}
 	dir := s.String("dir")
-	pairs := make([]transport.Pair, len(wanted))
-	for i, of := range wanted {
-		if of.Role == transport.RoleClient {
-			pairs[i], err = authority.Issue(of, validity)
+	pairs := make([]transport.Pair, len(identities))
+	for i, identity := range identities {
+		if identity.Role == transport.RoleClient {
+			pairs[i], err = authority.Issue(identity, validity)
 		} else {
-			pairs[i], err = authority.Issue(of, validity, hosts...)
+			pairs[i], err = authority.Issue(identity, validity, hosts...)
 		}
 		if err != nil {
 			return s.Usagef("%v", err)
 		}
-		if err := s.Absent(pairFiles(dir, of)); err != nil {
+		if err := s.Absent(pairFiles(dir, identity)); err != nil {
 			return err
 		}
 	}
 	if err := command.MakeDirectory(dir); err != nil {
 		return err
 	}
-	made, err := first()
+	files, err := writeCA()
 	if err != nil {
 		return err
 	}
-	for i, of := range wanted {
-		cert, key := pairFiles(dir, of)
+	for i, identity := range identities {
+		cert, key := pairFiles(dir, identity)
 		if err := pairs[i].Write(cert, key); err != nil {
 			return command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
 		}
-		made = append(made, cert)
+		files = append(files, cert)
 	}
-	return s.PrintFiles("certificates", made)
+	return s.PrintFiles("certificates", files)
 }
 
 // MakeGossipKey writes a new key where nothing is.

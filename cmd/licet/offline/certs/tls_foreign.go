@@ -14,9 +14,9 @@ import (
 // maxRequest bounds the certificate requests that are read, in bytes.
 const maxRequest = 64 << 10
 
-// tlsRequest makes what another authority signs.
-func tlsRequest(s *command.Session) error {
-	is, err := identityOf(s, s.Args[0], s.Bool("client"))
+// runRequest makes what another authority signs.
+func runRequest(s *command.Session) error {
+	identity, err := parseIdentity(s, s.Args[0], s.Bool("client"))
 	if err != nil {
 		return err
 	}
@@ -24,12 +24,12 @@ func tlsRequest(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	pair, err := transport.NewRequest(is, hosts...)
+	pair, err := transport.NewRequest(identity, hosts...)
 	if err != nil {
 		return s.Usagef("%v", err)
 	}
 	dir := s.String("dir")
-	cert, key := pairFiles(dir, is)
+	cert, key := pairFiles(dir, identity)
 	request := strings.TrimSuffix(cert, ".pem") + ".csr"
 	if err := s.Absent(request, key); err != nil {
 		return err
@@ -43,17 +43,17 @@ func tlsRequest(s *command.Session) error {
 	return s.PrintFiles("files", []string{request, key})
 }
 
-// tlsSign certifies the key of a request, so that keys need not travel.
-func tlsSign(s *command.Session) error {
+// runSign certifies the key of a request, so that keys need not travel.
+func runSign(s *command.Session) error {
 	authority, err := readAuthority(s)
 	if err != nil {
 		return err
 	}
-	is, err := identityOf(s, s.Args[0], s.Bool("client"))
+	identity, err := parseIdentity(s, s.Args[0], s.Bool("client"))
 	if err != nil {
 		return err
 	}
-	validity, err := validityOf(s)
+	validity, err := parseValidity(s)
 	if err != nil {
 		return err
 	}
@@ -61,11 +61,11 @@ func tlsSign(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	signed, err := authority.Sign(text.PEM(request), is, validity)
+	signed, err := authority.Sign(text.PEM(request), identity, validity)
 	if err != nil {
 		return s.Usagef("%.200s: %v", s.Args[1], err)
 	}
-	cert, _ := pairFiles(s.String("dir"), is)
+	cert, _ := pairFiles(s.String("dir"), identity)
 	if err := s.Absent(cert); err != nil {
 		return err
 	}
@@ -75,8 +75,8 @@ func tlsSign(s *command.Session) error {
 	return s.PrintFiles("certificates", []string{cert})
 }
 
-// examined is what `licet cluster tls check` shows as JSON.
-type examined struct {
+// certificateSummary is what `licet cluster tls check` shows as JSON.
+type certificateSummary struct {
 	Role       string    `json:"role"`
 	ID         string    `json:"id"`
 	Site       string    `json:"site,omitempty"`
@@ -88,11 +88,11 @@ type examined struct {
 	Hosts      []string  `json:"hosts,omitempty"`
 }
 
-func tlsCheck(s *command.Session) error {
-	found, err := transport.Examine(transport.Files{CA: s.String("authority"), Certificate: s.Args[0], Key: s.String("key")})
-	var refused *transport.CertificateError
+func runCheck(s *command.Session) error {
+	details, err := transport.Examine(transport.Files{CA: s.String("authority"), Certificate: s.Args[0], Key: s.String("key")})
+	var certErr *transport.CertificateError
 	switch {
-	case errors.As(err, &refused):
+	case errors.As(err, &certErr):
 		return command.Failf(command.ExitRefused,
 			"`licet help cluster tls check` lists what a certificate must contain. "+
 				"`licet cluster tls request` creates a CSR with those fields.",
@@ -100,16 +100,16 @@ func tlsCheck(s *command.Session) error {
 	case err != nil:
 		return s.Usagef("%v", command.PathError(err))
 	}
-	e := examined{
-		Role:       string(found.Identity.Role),
-		ID:         found.Identity.Name,
-		Site:       found.Identity.Site,
-		Access:     found.Identity.Access,
-		Subject:    found.Subject,
-		Issuer:     found.Issuer,
-		ValidFrom:  found.NotBefore.UTC(),
-		ValidUntil: found.NotAfter.UTC(),
-		Hosts:      found.Hosts,
+	e := certificateSummary{
+		Role:       string(details.Identity.Role),
+		ID:         details.Identity.Name,
+		Site:       details.Identity.Site,
+		Access:     details.Identity.Access,
+		Subject:    details.Subject,
+		Issuer:     details.Issuer,
+		ValidFrom:  details.NotBefore.UTC(),
+		ValidUntil: details.NotAfter.UTC(),
+		Hosts:      details.Hosts,
 	}
 	return s.PrintOwn(e, func(p *command.Page) {
 		p.Line("%s %s", e.Role, e.ID)

@@ -26,7 +26,7 @@ func Debug() *cli.Command {
 	return command.Group("debug", "inspect a backup or a data directory offline, without changing it",
 		command.Verb{
 			Name: "backup", Usage: "verify a backup and show what it contains", Args: []string{"FILE"},
-			Run: debugBackup,
+			Run: runDebugBackup,
 			Flags: []cli.Flag{&cli.StringFlag{
 				Name:  "public-key",
 				Usage: "verify that the backup was signed by a key in `FILE` (from `licet cluster keys --out FILE`)",
@@ -36,7 +36,7 @@ func Debug() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "data", Usage: "show what a stopped node's data directory contains", Args: []string{"DIRECTORY"},
-			Run:   debugData,
+			Run:   runDebugData,
 			Flags: []cli.Flag{&cli.StringFlag{Name: "last", Usage: "show the last `N` entries of the log, up to 1000 (default 10)"}},
 			About: "Shows the node's identity, the cluster's members, the snapshots, the state and the last log\n" +
 				"entries, which may not have been committed. The command changes nothing, and fails if a running\n" +
@@ -45,7 +45,7 @@ func Debug() *cli.Command {
 	)
 }
 
-func debugBackup(s *command.Session) error {
+func runDebugBackup(s *command.Session) error {
 	file, err := os.Open(s.Args[0])
 	if err != nil {
 		return s.Usagef("FILE: %v", command.PathError(err))
@@ -139,7 +139,7 @@ type commandSummary struct {
 	RequestID string `json:"request_id,omitempty"`
 }
 
-func debugData(s *command.Session) error {
+func runDebugData(s *command.Session) error {
 	last := uint64(10)
 	if s.IsSet("last") {
 		var err error
@@ -147,18 +147,18 @@ func debugData(s *command.Session) error {
 			return s.Usagef("--last: %v", err)
 		}
 	}
-	i, err := cluster.Inspect(s.Args[0], int(last))
+	info, err := cluster.Inspect(s.Args[0], int(last))
 	if err != nil {
-		return badData(err,
+		return inspectionFailure(err,
 			"If the node can't read the directory either, empty it, "+
 				"start the node and run `licet cluster replace` with the node's id.")
 	}
-	d := summarise(s.Args[0], i)
+	d := summariseData(s.Args[0], info)
 	return s.PrintOwn(d, func(p *command.Page) { showData(p, d) })
 }
 
-// badData is why a data directory can't be looked into; next is for one that is damaged.
-func badData(err error, next string) error {
+// inspectionFailure is why a data directory can't be looked into; next is for one that is damaged.
+func inspectionFailure(err error, next string) error {
 	switch {
 	case errors.Is(err, cluster.ErrInUse):
 		return command.Failf(command.ExitRefused, "Stop the node first, or query the running node with `licet status`.",
@@ -170,31 +170,31 @@ func badData(err error, next string) error {
 	return command.Failf(command.ExitInternal, next, "%v", err)
 }
 
-func summarise(dir string, i *cluster.Inspection) dataSummary {
+func summariseData(dir string, info *cluster.Inspection) dataSummary {
 	d := dataSummary{
 		Directory: dir,
-		Node:      i.Node,
-		Cluster:   i.Cluster,
-		Left:      i.Left,
-		Term:      i.Term,
-		VotedTerm: i.VotedTerm,
-		VotedFor:  i.VotedFor,
-		First:     i.FirstIndex,
-		Last:      i.LastIndex,
-		Index:     i.View.Index(),
-		Digest:    i.View.Digest().String(),
-		Clock:     i.View.Clock().Wall(),
-		Counts:    i.View.Counts(),
-		Tokens:    tokensOf(i.View),
+		Node:      info.Node,
+		Cluster:   info.Cluster,
+		Left:      info.Left,
+		Term:      info.Term,
+		VotedTerm: info.VotedTerm,
+		VotedFor:  info.VotedFor,
+		First:     info.FirstIndex,
+		Last:      info.LastIndex,
+		Index:     info.View.Index(),
+		Digest:    info.View.Digest().String(),
+		Clock:     info.View.Clock().Wall(),
+		Counts:    info.View.Counts(),
+		Tokens:    summariseTokens(info.View),
 	}
-	for _, m := range i.Members {
+	for _, m := range info.Members {
 		d.Members = append(d.Members, memberSummary{ID: m.ID, Address: m.Address, Role: memberRoleOf(m.Voter)})
 	}
-	for _, f := range i.Snapshots {
+	for _, f := range info.Snapshots {
 		d.Snapshots = append(d.Snapshots, snapshotSummary{ID: f.ID, Index: f.Index, Term: f.Term, Bytes: f.Bytes, Fault: f.Fault})
 	}
-	d.Entries = summariseEntries(i.Entries)
-	d.Broken = summariseEntries(i.Broken)
+	d.Entries = summariseEntries(info.Entries)
+	d.Broken = summariseEntries(info.Broken)
 	return d
 }
 
@@ -263,34 +263,34 @@ func showData(p *command.Page, d dataSummary) {
 		if e.Time != nil {
 			at = humanize.FormatTime(*e.Time)
 		}
-		rows = append(rows, []string{humanize.FormatUint(e.Index), humanize.FormatUint(e.Term), at, entryText(e)})
+		rows = append(rows, []string{humanize.FormatUint(e.Index), humanize.FormatUint(e.Term), at, describeEntry(e)})
 	}
 	p.Line("")
 	p.Table([]string{"ENTRY", "TERM", "TIME", "WHAT"}, rows)
-	showBroken(p, d, "Entry %d (%s) triggers a bug in this version of licet. `licet cluster recover` skips it.")
+	showBrokenEntries(p, d, "Entry %d (%s) triggers a bug in this version of licet. `licet cluster recover` skips it.")
 }
 
-func showBroken(p *command.Page, d dataSummary, format string) {
+func showBrokenEntries(p *command.Page, d dataSummary, format string) {
 	for _, e := range d.Broken {
-		p.Line(format, e.Index, entryText(e))
+		p.Line(format, e.Index, describeEntry(e))
 	}
 }
 
-// entryText says what an entry is, of many commands the first ones.
-func entryText(e entrySummary) string {
+// describeEntry says what an entry is, of many commands the first ones.
+func describeEntry(e entrySummary) string {
 	if len(e.Commands) == 0 {
 		return e.Type
 	}
-	const shown = 3
+	const maxCommands = 3
 	var list []string
-	for _, c := range e.Commands[:min(shown, len(e.Commands))] {
+	for _, c := range e.Commands[:min(maxCommands, len(e.Commands))] {
 		text := c.Kind
 		if c.Actor != "" {
 			text += " by " + c.Actor + " (" + c.RequestID + ")"
 		}
 		list = append(list, text)
 	}
-	if n := len(e.Commands) - shown; n > 0 {
+	if n := len(e.Commands) - maxCommands; n > 0 {
 		list = append(list, fmt.Sprintf("and %d more", n))
 	}
 	return strings.Join(list, ", ")
@@ -300,7 +300,7 @@ func entryText(e entrySummary) string {
 func Recover() *cli.Command {
 	return command.Verb{
 		Name: "recover", Usage: "rebuild the cluster from one stopped node after a permanent loss of quorum",
-		Run: clusterRecover,
+		Run: runRecover,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "config", Usage: "`FILE` with the node's configuration", Required: true},
 			&cli.BoolFlag{
@@ -318,24 +318,24 @@ func Recover() *cli.Command {
 	}.Command()
 }
 
-func clusterRecover(s *command.Session) error {
+func runRecover(s *command.Session) error {
 	c, err := server.LoadConfig(s, s.String("config"))
 	if err != nil {
 		return err
 	}
-	i, err := cluster.Inspect(c.Node.DataDir, 0)
+	info, err := cluster.Inspect(c.Node.DataDir, 0)
 	if err != nil {
-		return badData(err, "Choose another node to recover from, or restore a backup into a new cluster.")
+		return inspectionFailure(err, "Choose another node to recover from, or restore a backup into a new cluster.")
 	}
-	if leader := leaderOf(s.Ctx(), c, i); leader != "" {
+	if leader := findRunningLeader(s.Ctx(), c, info); leader != "" {
 		return command.Failf(command.ExitRefused,
-			"To bring this node back, empty its data directory, start it and run `licet cluster replace "+i.Node+"`. "+
+			"To bring this node back, empty its data directory, start it and run `licet cluster replace "+info.Node+"`. "+
 				"To recover from this node anyway, stop the other nodes first.",
-			"cluster %s needs no recovery: node %s is its leader", i.Cluster, leader)
+			"cluster %s needs no recovery: node %s is its leader", info.Cluster, leader)
 	}
-	d := summarise(c.Node.DataDir, i)
+	d := summariseData(c.Node.DataDir, info)
 	if !s.Bool("accept-loss") {
-		if err := s.PrintOwn(d, func(p *command.Page) { showLoss(p, d) }); err != nil {
+		if err := s.PrintOwn(d, func(p *command.Page) { showPossibleLoss(p, d) }); err != nil {
 			return err
 		}
 		return command.Failf(command.ExitRefused,
@@ -352,7 +352,7 @@ func clusterRecover(s *command.Session) error {
 			"the node could not be recovered: %v", err)
 	}
 	return s.PrintOwn(map[string]any{"node": d.Node, "cluster": d.Cluster, "dropped": dropped}, func(p *command.Page) {
-		showBroken(p, d,
+		showBrokenEntries(p, d,
 			"Entry %d (%s) triggers a bug in this version of licet and was skipped. "+
 				"Make sure that its sender doesn't repeat the request.")
 		p.Line("Node %s is now the only member of cluster %s. Start it.", d.Node, d.Cluster)
@@ -363,25 +363,25 @@ func clusterRecover(s *command.Session) error {
 	})
 }
 
-// surveyWithin bounds the search for a leader before a recovery.
-const surveyWithin = 2 * time.Second
+// leaderSearchTimeout bounds the search for a leader before a recovery.
+const leaderSearchTimeout = 2 * time.Second
 
-// leaderOf returns the id of a running leader of the directory's cluster, or "". A recovery would
+// findRunningLeader returns the id of a running leader of the directory's cluster, or "". A recovery would
 // stop that leader and its followers.
-func leaderOf(ctx context.Context, c config.Config, i *cluster.Inspection) string {
+func findRunningLeader(ctx context.Context, c config.Config, info *cluster.Inspection) string {
 	certificates, err := transport.LoadCertificates(server.CertificateFiles(c))
 	if err != nil {
 		return "" // a recovery must work without them
 	}
 	addresses := server.Addresses(c.Cluster.Peers)
-	for _, m := range i.Members {
+	for _, m := range info.Members {
 		addresses = append(addresses, m.Address)
 	}
-	ctx, cancel := context.WithTimeout(ctx, surveyWithin)
+	ctx, cancel := context.WithTimeout(ctx, leaderSearchTimeout)
 	defer cancel()
 	answers, _ := cluster.Survey(ctx, certificates, addresses) // only closing its connections can fail
 	for _, a := range answers {
-		if a.Leads && a.Cluster == i.Cluster {
+		if a.Leads && a.Cluster == info.Cluster {
 			return a.Node
 		}
 	}
@@ -395,7 +395,7 @@ func recoverOptions(c config.Config, log hclog.Logger) cluster.Options {
 	}
 }
 
-func showLoss(p *command.Page, d dataSummary) {
+func showPossibleLoss(p *command.Page, d dataSummary) {
 	var others []string
 	for _, m := range d.Members {
 		if m.ID != d.Node {
@@ -412,17 +412,17 @@ func showLoss(p *command.Page, d dataSummary) {
 	p.Line("")
 	p.Line("If you recover from this node:")
 	p.Line("- Writes that reached only %s are lost, even if they were acknowledged. "+
-		"This node has nothing after index %d (%s).", orNobody(others), d.Last, humanize.FormatTime(d.Clock))
+		"This node has nothing after index %d (%s).", formatNodes(others), d.Last, humanize.FormatTime(d.Clock))
 	p.Line("- If this data directory is a copy, never start a node from the original again.")
 	p.Line("- This node's last log entries are treated as committed, even if they never reached a quorum.")
-	showBroken(p, d, "- Entry %d (%s) triggers a bug in this version of licet and will be skipped.")
+	showBrokenEntries(p, d, "- Entry %d (%s) triggers a bug in this version of licet and will be skipped.")
 	p.Line("- Seats that other nodes granted after that index count as free here. " +
 		"They may be in use twice until their programs and laptops reach this node.")
 	p.Line("- Don't start %s again before you have emptied their data directories. "+
-		"Then add each node back with `licet cluster replace`.", orNobody(others))
+		"Then add each node back with `licet cluster replace`.", formatNodes(others))
 }
 
-func orNobody(ids []string) string {
+func formatNodes(ids []string) string {
 	if len(ids) == 0 {
 		return "other nodes"
 	}

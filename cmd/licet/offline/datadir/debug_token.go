@@ -22,27 +22,27 @@ type tokenSummary struct {
 	Expires *time.Time `json:"expires,omitempty"`
 }
 
-// shownTokens are how many tokens of a state are shown.
-const shownTokens = 100
+// maxShownTokens are how many tokens of a state are shown.
+const maxShownTokens = 100
 
-func tokensOf(v *fsm.View) []tokenSummary {
+func summariseTokens(v *fsm.View) []tokenSummary {
 	var list []tokenSummary
-	for _, x := range v.Tokens(0, shownTokens) {
+	for _, token := range v.Tokens(0, maxShownTokens) {
 		t := tokenSummary{
-			ID:   x.ID,
-			Name: x.Name,
-			Role: x.Role,
+			ID:   token.ID,
+			Name: token.Name,
+			Role: token.Role,
 			Scope: noun.TokenScope(apiv1.Token{
-				Vendor:   x.Scope.Vendor,
-				Site:     x.Scope.Site,
-				Instance: x.Scope.Instance,
-				Pools:    x.Scope.Pools,
-				User:     x.Scope.User,
+				Vendor:   token.Scope.Vendor,
+				Site:     token.Scope.Site,
+				Instance: token.Scope.Instance,
+				Pools:    token.Scope.Pools,
+				User:     token.Scope.User,
 			}),
-			Created: time.UnixMilli(x.CreatedMs).UTC(),
+			Created: time.UnixMilli(token.CreatedMs).UTC(),
 		}
-		if x.ExpiryMs != 0 {
-			at := time.UnixMilli(x.ExpiryMs).UTC()
+		if token.ExpiryMs != 0 {
+			at := time.UnixMilli(token.ExpiryMs).UTC()
 			t.Expires = &at
 		}
 		list = append(list, t)

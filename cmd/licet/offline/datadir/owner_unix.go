@@ -13,8 +13,8 @@ func becomeOwner(dir string) error {
 	if err != nil {
 		return err
 	}
-	is, ok := info.Sys().(*syscall.Stat_t)
-	if !ok || os.Geteuid() != 0 || is.Uid == 0 {
+	owner, ok := info.Sys().(*syscall.Stat_t)
+	if !ok || os.Geteuid() != 0 || owner.Uid == 0 {
 		return nil
 	}
 	// The service has this umask, and Raft relies on one for its snapshots.
@@ -22,8 +22,8 @@ func becomeOwner(dir string) error {
 	if err := syscall.Setgroups(nil); err != nil {
 		return err
 	}
-	if err := syscall.Setgid(int(is.Gid)); err != nil {
+	if err := syscall.Setgid(int(owner.Gid)); err != nil {
 		return err
 	}
-	return syscall.Setuid(int(is.Uid))
+	return syscall.Setuid(int(owner.Uid))
 }

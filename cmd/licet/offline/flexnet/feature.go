@@ -10,18 +10,18 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// flexnetProducts names features as products.
-type flexnetProducts struct {
-	// wanted are products that the caller names, by their names in lower case.
-	wanted map[string]string
-	// of has the product of each feature, by its name as it is spelled, and in lower case.
-	of, like map[string]string
+// productNames names features as products.
+type productNames struct {
+	// fromFlags are products that the caller names, by their names in lower case.
+	fromFlags map[string]string
+	// byFeature has the product of each feature, by its name as it is spelled, and in lower case.
+	byFeature, byFoldedName map[string]string
 }
 
-func newFlexnetProducts(base *apiv1.PoolDefinition) flexnetProducts {
-	p := flexnetProducts{wanted: map[string]string{}, of: map[string]string{}, like: map[string]string{}}
+func newProductNames(base *apiv1.PoolDefinition) productNames {
+	p := productNames{fromFlags: map[string]string{}, byFeature: map[string]string{}, byFoldedName: map[string]string{}}
 	for name := range base.Products {
-		p.wanted[names.Key(name)] = name
+		p.fromFlags[names.Key(name)] = name
 	}
 	return p
 }
@@ -36,96 +36,96 @@ func splitFeature(word string) (name, qualifier string) {
 	return word[:at], word[at+1:]
 }
 
-// noteFeature records an option's feature before any option is applied. A feature whose name is a valid product name
+// registerFeature records an option's feature before any option is applied. A feature whose name is a valid product name
 // thus keeps that name, whatever the other features are called.
-func (f *flexnet) noteFeature(l flexnetLine) {
-	k, known := flexnetKeywords[l.keyword()]
+func (c *converter) registerFeature(l optionLine) {
+	k, known := featureKeywords[l.keyword()]
 	at := slices.Index(strings.Fields(k.form), "FEATURE")
 	if !known || at < 0 || at >= len(l.words) {
 		return
 	}
 	name, qualifier := splitFeature(l.words[at])
 	if signed.CheckName("feature", name) == nil {
-		f.product(l.number, name)
+		c.productFor(l.number, name)
 	}
-	like := names.Key(name)
-	if f.qualifiers[like] == nil {
-		f.qualifiers[like] = map[string]bool{}
+	folded := names.Key(name)
+	if c.qualifiers[folded] == nil {
+		c.qualifiers[folded] = map[string]bool{}
 	}
 	// The others hold for all licenses unless they say otherwise.
 	if access := slices.Contains([]string{"INCLUDE", "EXCLUDE", "MAX", "RESERVE"}, l.keyword()); access {
-		f.qualifiers[like][names.Key(qualifier)] = true
+		c.qualifiers[folded][names.Key(qualifier)] = true
 	}
 }
 
-// product is what a feature is called in the pool: as in the file, if a product can be called so.
-func (f *flexnet) product(line int, name string) string {
-	if product, known := f.products.of[name]; known {
+// productFor is what a feature is called in the pool: as in the file, if a product can be called so.
+func (c *converter) productFor(line int, name string) string {
+	if product, known := c.products.byFeature[name]; known {
 		return product
 	}
-	product, known := f.products.like[names.Key(name)]
+	product, known := c.products.byFoldedName[names.Key(name)]
 	if !known {
-		product = f.products.wanted[names.Key(name)]
+		product = c.products.fromFlags[names.Key(name)]
 	}
 	switch {
 	case product != "" && product != name:
-		f.fault(line, "%s and %s differ only in case, so licet treats them as one product", name, product)
+		c.warnf(line, "%s and %s differ only in case, so licet treats them as one product", name, product)
 	case product == "" && signed.CheckName("feature", name) != nil:
-		product = f.products.similar(line, name)
-		f.fault(line, "%.80q contains characters that a product name cannot have; "+
+		product = c.products.substituteName(line, name)
+		c.warnf(line, "%.80q contains characters that a product name cannot have; "+
 			"the pool calls it %s, and the contract must use that name, too", name, product)
 	case product == "":
 		product = name
 	}
-	f.products.of[name], f.products.like[names.Key(name)], f.products.like[names.Key(product)] = product, product, product
+	c.products.byFeature[name], c.products.byFoldedName[names.Key(name)], c.products.byFoldedName[names.Key(product)] = product, product, product
 	return product
 }
 
-// similar is a name like that of a feature that no product can have.
-func (p *flexnetProducts) similar(line int, name string) string {
-	var free []string
-	for _, other := range "_-." {
-		like := strings.TrimLeft(strings.Map(func(r rune) rune {
+// substituteName is a name like that of a feature that no product can have.
+func (p *productNames) substituteName(line int, name string) string {
+	var unused []string
+	for _, replacement := range "_-." {
+		candidate := strings.TrimLeft(strings.Map(func(r rune) rune {
 			if signed.CheckName("", "x"+string(r)) != nil {
-				return other
+				return replacement
 			}
 			return r
 		}, name), "._-")
-		like = like[:min(len(like), signed.MaxName)]
-		if wanted := p.wanted[names.Key(like)]; wanted != "" {
+		candidate = candidate[:min(len(candidate), signed.MaxName)]
+		if wanted := p.fromFlags[names.Key(candidate)]; wanted != "" {
 			return wanted
 		}
-		if p.like[names.Key(like)] == "" && like != "" {
-			free = append(free, like)
+		if p.byFoldedName[names.Key(candidate)] == "" && candidate != "" {
+			unused = append(unused, candidate)
 		}
 	}
-	return append(free, fmt.Sprint("feature-", line))[0]
+	return append(unused, fmt.Sprint("feature-", line))[0]
 }
 
-// feature finds what an option is about. It may be about some licenses of a feature: then all of these are meant if the file speaks
+// rulesFor finds what an option is about. It may be about some licenses of a feature: then all of these are meant if the file speaks
 // of no others, and else nothing can be taken.
-func (f *flexnet) feature(l flexnetLine, word string) (x *flexnetFeature, whole bool) {
+func (c *converter) rulesFor(l optionLine, word string) (rules *featureRules, convertible bool) {
 	name, qualifier := splitFeature(word)
-	product := f.product(l.number, name)
-	x = f.features[product]
-	if x == nil {
-		x = &flexnetFeature{reserved: map[string]int{}, mostOf: map[groupKey]int{}}
-		f.features[product] = x
+	product := c.productFor(l.number, name)
+	rules = c.features[product]
+	if rules == nil {
+		rules = &featureRules{reservationLines: map[string]int{}, limitLines: map[groupKey]int{}}
+		c.features[product] = rules
 	}
 	if qualifier == "" {
-		return x, true
+		return rules, true
 	}
-	for other := range f.qualifiers[names.Key(name)] {
+	for other := range c.qualifiers[names.Key(name)] {
 		if other != names.Key(qualifier) {
-			f.fault(l.number, "%s: the option is for some licenses only (%.60s), "+
+			c.warnf(l.number, "%s: the option is for some licenses only (%.60s), "+
 				"but licet treats all seats of a product alike; ask the vendor for a separate product", name, qualifier)
-			return x, false
+			return rules, false
 		}
 	}
-	if !x.partly {
-		x.partly = true
-		f.fault(l.number, "%s: FlexNet applies this option to some licenses only (%.60s), "+
+	if !rules.qualifierReported {
+		rules.qualifierReported = true
+		c.warnf(l.number, "%s: FlexNet applies this option to some licenses only (%.60s), "+
 			"but licet applies it to all seats of the product", name, qualifier)
 	}
-	return x, true
+	return rules, true
 }

@@ -24,7 +24,7 @@ import (
 func Import() *cli.Command {
 	return command.Verb{
 		Name: "from-flexnet", Usage: "convert a FlexNet options file to a pool file", Args: []string{"FILE"},
-		Run: importFlexnet,
+		Run: runImport,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the pool"},
 			&cli.StringFlag{Name: "contract", Usage: "`CONTRACT` of the pool"},
@@ -49,7 +49,7 @@ func Import() *cli.Command {
 	}.Command()
 }
 
-func importFlexnet(s *command.Session) error {
+func runImport(s *command.Session) error {
 	base := new(apiv1.PoolDefinition)
 	if err := poolfile.FromFlags(s, base); err != nil {
 		return err
@@ -61,116 +61,116 @@ func importFlexnet(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	f := readFlexnet(flexnetText(text), strings.ToLower(s.String("domain")), s.IsSet("groups"), base)
-	pool, err := f.pool(filepath.Base(s.Args[0]), base)
+	c := parseOptions(decodeFile(text), strings.ToLower(s.String("domain")), s.IsSet("groups"), base)
+	pool, err := c.buildPoolFile(filepath.Base(s.Args[0]), base)
 	if err != nil {
-		return command.Failf(command.ExitRefused, "", "%s\n%v", s.Args[0], errors.Join(err, f.leftOut()))
+		return command.Failf(command.ExitRefused, "", "%s\n%v", s.Args[0], errors.Join(err, c.joinWarnings()))
 	}
-	if f.keepsGroups {
-		if err := s.Save(s.String("groups"), f.writeGroups(), 0o600); err != nil {
+	if c.exportsGroups {
+		if err := s.Save(s.String("groups"), c.writeGroups(), 0o600); err != nil {
 			return err
 		}
-		f.note("run `licet group import %s` before you create the pool", s.String("groups"))
+		c.notef("run `licet group import %s` before you create the pool", s.String("groups"))
 	}
 	if err := s.Write(pool); err != nil {
 		return err
 	}
-	noteFlexnet(s, f)
-	if len(f.faults) == 0 {
+	printNotes(s, c)
+	if len(c.warnings) == 0 {
 		return nil
 	}
 	return command.Failf(command.ExitNotAll,
 		"Review these lines before you create the pool. See docs/reference/flexnet-options.md for what licet offers instead.",
-		"%s: licet has no exact equivalent for some lines:\n%v", s.Args[0], f.leftOut())
+		"%s: licet has no exact equivalent for some lines:\n%v", s.Args[0], c.joinWarnings())
 }
 
-// noteFlexnet says what went without a loss.
-func noteFlexnet(s *command.Session, f *flexnet) {
-	if len(f.needless) > 0 {
-		s.Note("licet does not need these settings of the FlexNet server: %s", strings.Join(f.needless, ", "))
+// printNotes says what went without a loss.
+func printNotes(s *command.Session, c *converter) {
+	if len(c.serverOptions) > 0 {
+		s.Note("licet does not need these settings of the FlexNet server: %s", strings.Join(c.serverOptions, ", "))
 	}
-	for _, note := range f.notes {
+	for _, note := range c.notes {
 		s.Note("%s", note)
 	}
-	if f.windows != "" {
+	if c.windowsExample != "" {
 		s.Note("the pool omits Windows domains from user names, as licet-seat does: %s. "+
-			"If a program sends the domain too, add that name to the pool", f.windows)
+			"If a program sends the domain too, add that name to the pool", c.windowsExample)
 	}
 }
 
-// leftOut has all that was not translated, by line.
-func (f *flexnet) leftOut() error {
-	slices.SortStableFunc(f.faults, func(a, b fileFault) int { return a.line - b.line })
+// joinWarnings has all that was not translated, by line.
+func (c *converter) joinWarnings() error {
+	slices.SortStableFunc(c.warnings, func(a, b lineWarning) int { return a.line - b.line })
 	var errs []error
-	for _, fault := range f.faults {
-		errs = append(errs, fmt.Errorf("line %d: %s", fault.line, fault.text))
+	for _, warning := range c.warnings {
+		errs = append(errs, fmt.Errorf("line %d: %s", warning.line, warning.text))
 	}
 	return errors.Join(errs...)
 }
 
-// pool is the pool's file, which reads as what is meant.
-func (f *flexnet) pool(name string, base *apiv1.PoolDefinition) ([]byte, error) {
-	if f.refusal != nil {
-		return nil, f.refusal
+// buildPoolFile is the pool's file, which reads as what is meant.
+func (c *converter) buildPoolFile(name string, base *apiv1.PoolDefinition) ([]byte, error) {
+	if c.fatalErr != nil {
+		return nil, c.fatalErr
 	}
-	meant := f.definition(base)
+	definition := c.buildDefinition(base)
 	switch {
-	case f.room < 0:
-		return nil, f.tooLong()
-	case len(f.features) == 0:
+	case c.bytesLeft < 0:
+		return nil, c.tooLongError()
+	case len(c.features) == 0:
 		return nil, errors.New("the file names no feature; list the products of the pool with --product")
-	case len(meant.Products) == 0:
+	case len(definition.Products) == 0:
 		return nil, errors.New("nobody could use any product of this pool")
 	}
-	if err := f.checkLengths(meant); err != nil {
+	if err := c.checkLengths(definition); err != nil {
 		return nil, err
 	}
-	f.noteUnsaid(base, meant)
-	text := f.write(name, meant)
+	c.noteDifferences(base, definition)
+	text := c.writePool(name, definition)
 	if len(text) > command.MaxYAML {
-		return nil, f.tooLong()
+		return nil, c.tooLongError()
 	}
-	read, err := poolfile.Format.Read("the pool's file", text)
+	parsed, err := poolfile.Format.Read("the pool's file", text)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("the pool file would be too long (%d bytes); create several pools", len(text)), err)
 	}
-	if !reflect.DeepEqual(read, meant) {
+	if !reflect.DeepEqual(parsed, definition) {
 		return nil, errors.New("licet generated a pool file that it can't read back; please report this bug")
 	}
 	return text, nil
 }
 
-// noteUnsaid says where the pool may differ from FlexNet although each line has an equivalent.
-func (f *flexnet) noteUnsaid(base, d *apiv1.PoolDefinition) {
+// noteDifferences says where the pool may differ from FlexNet although each line has an equivalent.
+func (c *converter) noteDifferences(base, d *apiv1.PoolDefinition) {
 	products := slices.Sorted(maps.Keys(d.Products))
-	f.note("the pool has only %s; FlexNet also serves the other features of the license file, "+
+	c.notef("the pool has only %s; FlexNet also serves the other features of the license file, "+
 		"so add them with --product", strings.Join(products, ", "))
 	if len(products) > 1 && slices.ContainsFunc(products, func(name string) bool { return base.Products[name].Cap == 0 }) {
-		f.note("each feature has its own %s; to give a feature a different count, use --product NAME=SEATS",
+		c.notef("each feature has its own %s; to give a feature a different count, use --product NAME=SEATS",
 			humanize.Plural(base.Size, "seat"))
 	}
-	f.note("the conversion doesn't read PACKAGE, BORROW or DUP_GROUP from the license file; if yours uses them, " +
+	c.notef("the conversion doesn't read PACKAGE, BORROW or DUP_GROUP from the license file; if yours uses them, " +
 		"see docs/migration.md")
 	if d.Linger > 0 {
-		f.note("LINGER: FlexNet kept a seat for longer than %d seconds if the vendor's minimum is higher", d.Linger)
+		c.notef("LINGER: FlexNet kept a seat for longer than %d seconds if the vendor's minimum is higher", d.Linger)
 	}
-	if f.named[aNetwork] {
-		f.note("licet uses the IP address that the node sees, " +
+	if c.usedKinds[networkEntry] {
+		c.notef("licet uses the IP address that the node sees, " +
 			"which is not the host's own address behind a proxy or NAT")
 	}
 	const lenient = "licet ignores case in host names, and treats ws1 and ws1.example.com as the same host"
-	switch how := f.matching.words; {
-	case !f.named[aMachine] || len(how) == 2 && strings.EqualFold(how[1], "lenient"):
-	case len(how) > 0:
-		f.fault(f.matching.number, "FQDN_MATCHING: "+lenient)
+	switch words := c.fqdnMatching.words; {
+	case !c.usedKinds[hostEntry] || len(words) == 2 && strings.EqualFold(words[1], "lenient"):
+	case len(words) > 0:
+		c.warnf(c.fqdnMatching.number, "FQDN_MATCHING: "+lenient)
 	default:
-		f.note(lenient)
+		c.notef(lenient)
 	}
 }
 
-func (f *flexnet) tooLong() error {
+func (c *converter) tooLongError() error {
 	advice := "store the groups in the cluster with --groups FILE, or split the options file"
-	if f.keepsGroups {
+	if c.exportsGroups {
 		advice = "split the options file"
 	}
 	return fmt.Errorf("the pool file would be longer than the %d bytes that licet allows; %s", command.MaxYAML, advice)
@@ -185,7 +185,7 @@ func tooManyProducts(n int) error {
 const maxPoolList = 1000
 
 // checkLengths refuses a pool that a cluster would refuse for its length.
-func (f *flexnet) checkLengths(d *apiv1.PoolDefinition) error {
+func (c *converter) checkLengths(d *apiv1.PoolDefinition) error {
 	switch {
 	case len(d.Products) > seats.MaxPoolProducts:
 		return tooManyProducts(len(d.Products))
@@ -196,12 +196,12 @@ func (f *flexnet) checkLengths(d *apiv1.PoolDefinition) error {
 		return fmt.Errorf("the features have %d seats in total, but a pool can have at most %d", d.Size,
 			signed.MaxQuantity)
 	}
-	errs := []error{f.all.checkLength("all products")}
+	errs := []error{c.global.checkLength("all products")}
 	for _, name := range slices.Sorted(maps.Keys(d.Products)) {
-		errs = append(errs, f.features[name].checkLength(name))
+		errs = append(errs, c.features[name].checkLength(name))
 	}
-	for _, g := range f.allGroups {
-		if f.keepsGroups && len(g.entries) > seats.MaxMembers {
+	for _, g := range c.allGroups {
+		if c.exportsGroups && len(g.entries) > seats.MaxMembers {
 			errs = append(errs,
 				fmt.Errorf("%.80s: the group has %d members, but licet allows at most %d", g.name, len(g.entries),
 					seats.MaxMembers))
@@ -210,13 +210,13 @@ func (f *flexnet) checkLengths(d *apiv1.PoolDefinition) error {
 	return errors.Join(errs...)
 }
 
-func (x *flexnetFeature) checkLength(what string) error {
-	all := []flexnetWho{x.use.include, x.use.exclude, x.borrow.include, x.borrow.exclude}
-	for _, share := range slices.Concat(x.reserve, x.most) {
-		all = append(all, share.flexnetWho)
+func (rules *featureRules) checkLength(what string) error {
+	all := []entrySet{rules.use.include, rules.use.exclude, rules.borrow.include, rules.borrow.exclude}
+	for _, rule := range slices.Concat(rules.reservations, rules.limits) {
+		all = append(all, rule.entrySet)
 	}
 	for _, w := range all {
-		if n := max(len(w.list(aUser)), len(w.list(aMachine)), len(w.list(aNetwork))); n > maxPoolList {
+		if n := max(len(w.namesOf(userEntry)), len(w.namesOf(hostEntry)), len(w.namesOf(networkEntry))); n > maxPoolList {
 			return fmt.Errorf("%s: the list has %d entries, but licet allows at most %d; put them into a GROUP, "+
 				"and store it in the cluster with --groups FILE", what, n, maxPoolList)
 		}

@@ -468,7 +468,7 @@ func TestFlexnetCostGrowsWithTheFile(t *testing.T) {
 		base := &apiv1.PoolDefinition{Name: "p", Contract: "c", Size: 10}
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		_, err := readFlexnet(tt.text, "", tt.keepsGroups, base).pool("a.opt", base)
+		_, err := parseOptions(tt.text, "", tt.keepsGroups, base).buildPoolFile("a.opt", base)
 		runtime.ReadMemStats(&after)
 		if (err == nil) != (tt.refusal == "") || err != nil && !strings.Contains(err.Error(), tt.refusal) {
 			t.Errorf("%s: %v, want %q", name, err, tt.refusal)
@@ -488,7 +488,7 @@ func TestFlexnetNetworks(t *testing.T) {
 		"2001:db8:*:*:*:*:*:*": "2001:db8::/32", "2001:db8:*": "2001:db8::/32", "fe80::1:*": "fe80::1:0/112",
 		"10.*.*.1": "", "10.1.2": "", "10.1.2.300": "", "2001:*:1:*": "", "host": "",
 	} {
-		if got := strings.Join(networksOf(address), " "); got != want {
+		if got := strings.Join(expandAddress(address), " "); got != want {
 			t.Errorf("%s: %q, want %q", address, got, want)
 		}
 	}
@@ -519,15 +519,15 @@ func FuzzFlexnetOptions(f *testing.F) {
 	f.Add("GROUP g a \\\n b\nEXCLUDE \"true VERSION=1\" GROUP g\nINCLUDEALL USER null@x\nMAX_BORROW_HOURS 0x1f 48\nBORROW_LOWWATER 1e3 2")
 	base := &apiv1.PoolDefinition{Name: "p", Contract: "c", Size: 10}
 	f.Fuzz(func(t *testing.T, text string) {
-		read := readFlexnet(flexnetText([]byte(text)), "x.example", false, base)
-		pool, err := read.pool("a.opt", base)
+		read := parseOptions(decodeFile([]byte(text)), "x.example", false, base)
+		pool, err := read.buildPoolFile("a.opt", base)
 		if err != nil && strings.Contains(err.Error(), "please report") {
-			t.Fatalf("%v\n%s", err, read.write("a.opt", read.definition(base)))
+			t.Fatalf("%v\n%s", err, read.writePool("a.opt", read.buildDefinition(base)))
 		}
 		if (pool == nil) == (err == nil) {
 			t.Fatal("neither a pool nor an error, or both")
 		}
-		for _, fault := range read.faults {
+		for _, fault := range read.warnings {
 			if fault.line == 0 || fault.text == "" {
 				t.Fatalf("%+v", fault)
 			}

@@ -18,33 +18,33 @@ var (
 	}
 )
 
-// otherKind says what a file is if it is no options file of FlexNet.
-func otherKind(lines []flexnetLine) error {
-	count := func(is func(flexnetLine) bool) (n, first int) {
+// checkFileKind says what a file is if it is no options file of FlexNet.
+func checkFileKind(lines []optionLine) error {
+	count := func(matches func(optionLine) bool) (n, first int) {
 		for _, l := range slices.Backward(lines) {
-			if is(l) {
+			if matches(l) {
 				n, first = n+1, l.number
 			}
 		}
 		return n, first
 	}
-	begins := func(keywords []string) func(flexnetLine) bool {
-		return func(l flexnetLine) bool { return slices.Contains(keywords, l.keyword()) }
+	beginsWith := func(keywords []string) func(optionLine) bool {
+		return func(l optionLine) bool { return slices.Contains(keywords, l.keyword()) }
 	}
-	options, _ := count(func(l flexnetLine) bool { return beginsOption(l.words) })
-	if n, line := count(begins(rlmLicenseKeywords)); n > options {
+	options, _ := count(func(l optionLine) bool { return beginsOption(l.words) })
+	if n, line := count(beginsWith(rlmLicenseKeywords)); n > options {
 		return fmt.Errorf("line %d: this is an RLM license file, but this command reads only FlexNet options files; "+
 			"in licet, seat counts come from a contract that the vendor signs", line)
 	}
-	if n, line := count(begins(licenseKeywords)); n > options {
+	if n, line := count(beginsWith(licenseKeywords)); n > options {
 		return fmt.Errorf("line %d: this is a FlexNet license file; pass the options file instead, "+
 			"which is named on the VENDOR line or is in the same directory as VENDOR.opt", line)
 	}
 	// RLM has the seconds of TIMEOUT before the product.
-	swapped := func(l flexnetLine) bool {
+	isRLMTimeout := func(l optionLine) bool {
 		return l.keyword() == "TIMEOUT" && len(l.words) == 3 && humanize.IsDigits(l.words[1]) && !humanize.IsDigits(l.words[2])
 	}
-	if n, line := count(func(l flexnetLine) bool { return begins(rlmKeywords)(l) || swapped(l) }); n > 0 {
+	if n, line := count(func(l optionLine) bool { return beginsWith(rlmKeywords)(l) || isRLMTimeout(l) }); n > 0 {
 		return fmt.Errorf("line %d: this is an RLM options file, whose lines look like FlexNet's but have different "+
 			"meanings; write the pool file by hand, starting from `licet pool example`", line)
 	}

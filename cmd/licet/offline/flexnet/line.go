@@ -12,17 +12,17 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// flexnetLine is one option, continued lines joined.
-type flexnetLine struct {
+// optionLine is one option, continued lines joined.
+type optionLine struct {
 	number int
 	words  []string
 }
 
 // keyword is what the option begins with.
-func (l flexnetLine) keyword() string { return strings.ToUpper(l.words[0]) }
+func (l optionLine) keyword() string { return strings.ToUpper(l.words[0]) }
 
-// flexnetText decodes an options file. One that is not in Unicode is in the encoding of Western Windows, as FlexNet takes it.
-func flexnetText(saved []byte) string {
+// decodeFile decodes an options file. One that is not in Unicode is in the encoding of Western Windows, as FlexNet takes it.
+func decodeFile(saved []byte) string {
 	decoded := text.Decode(saved)
 	if utf8.Valid(decoded) {
 		return string(decoded)
@@ -34,33 +34,33 @@ func flexnetText(saved []byte) string {
 	return string(western)
 }
 
-// longestLine is how many characters of a line FlexNet reads.
-const longestLine = 4000
+// maxLineLength is how many characters of a line FlexNet reads.
+const maxLineLength = 4000
 
-// lines splits a file into options. A line that ends with a backslash goes on in the next one.
-func (f *flexnet) lines(text string) (lines []flexnetLine) {
-	var open flexnetLine
+// splitOptions splits a file into options. A line that ends with a backslash goes on in the next one.
+func (c *converter) splitOptions(text string) (lines []optionLine) {
+	var current optionLine
 	for n, line := range strings.Split(text, "\n") {
-		words, goesOn := flexnetWords(line)
-		if len(words) > 0 && utf8.RuneCountInString(line) > longestLine {
-			f.note("line %d is longer than the %d characters that FlexNet allows; licet reads all of it", n+1, longestLine)
+		words, continues := splitWords(line)
+		if len(words) > 0 && utf8.RuneCountInString(line) > maxLineLength {
+			c.notef("line %d is longer than the %d characters that FlexNet allows; licet reads all of it", n+1, maxLineLength)
 		}
-		if len(open.words) > 0 && beginsOption(words) {
-			f.fault(n, "the line ends with a backslash, so FlexNet reads line %d as part of it; licet reads it as a separate option", n+1)
-			lines = append(lines, open)
-			open = flexnetLine{}
+		if len(current.words) > 0 && beginsOption(words) {
+			c.warnf(n, "the line ends with a backslash, so FlexNet reads line %d as part of it; licet reads it as a separate option", n+1)
+			lines = append(lines, current)
+			current = optionLine{}
 		}
-		if len(open.words) == 0 {
-			open.number = n + 1
+		if len(current.words) == 0 {
+			current.number = n + 1
 		}
-		open.words = append(open.words, words...)
-		if !goesOn && len(open.words) > 0 {
-			lines = append(lines, open)
-			open = flexnetLine{}
+		current.words = append(current.words, words...)
+		if !continues && len(current.words) > 0 {
+			lines = append(lines, current)
+			current = optionLine{}
 		}
 	}
-	if len(open.words) > 0 {
-		lines = append(lines, open)
+	if len(current.words) > 0 {
+		lines = append(lines, current)
 	}
 	return lines
 }
@@ -74,17 +74,17 @@ func beginsOption(words []string) bool {
 	case "MAX", "RESERVE":
 		return strings.IndexFunc(words[1], func(r rune) bool { return !unicode.IsDigit(r) }) < 0
 	default:
-		_, taken := flexnetKeywords[keyword]
-		return taken || slices.Contains(flexnetGroups, keyword) || slices.Contains(flexnetNoise, keyword)
+		_, known := featureKeywords[keyword]
+		return known || slices.Contains(groupKeywords, keyword) || slices.Contains(serverKeywords, keyword)
 	}
 }
 
 // straightQuotes are what word processors make other quotes of.
 var straightQuotes = strings.NewReplacer("\u201c", `"`, "\u201d", `"`, "\u201e", `"`, "\u201f", `"`, "\u00ab", `"`, "\u00bb", `"`)
 
-// flexnetWords splits a line at spaces that are not between quotation marks, up to a comment, and tells whether it goes on in the next one.
-func flexnetWords(line string) (words []string, goesOn bool) {
-	line, goesOn = strings.CutSuffix(strings.TrimSpace(straightQuotes.Replace(line)), `\`)
+// splitWords splits a line at spaces that are not between quotation marks, up to a comment, and tells whether it goes on in the next one.
+func splitWords(line string) (words []string, continues bool) {
+	line, continues = strings.CutSuffix(strings.TrimSpace(straightQuotes.Replace(line)), `\`)
 	parts := strings.Split(line, `"`)
 	for i := range parts {
 		// A mark without its other half encloses nothing.
@@ -96,7 +96,7 @@ func flexnetWords(line string) (words []string, goesOn bool) {
 	if comment := slices.IndexFunc(words, func(word string) bool { return strings.HasPrefix(word, "#") }); comment >= 0 {
 		words = words[:comment]
 		if comment > 0 && strings.HasSuffix(words[comment-1], `\`) {
-			words[comment-1], goesOn = strings.TrimSuffix(words[comment-1], `\`), true
+			words[comment-1], continues = strings.TrimSuffix(words[comment-1], `\`), true
 		}
 	}
 	for i, word := range words {
@@ -106,5 +106,5 @@ func flexnetWords(line string) (words []string, goesOn bool) {
 		}
 		words[i] = word
 	}
-	return slices.DeleteFunc(words, func(word string) bool { return word == "" }), goesOn
+	return slices.DeleteFunc(words, func(word string) bool { return word == "" }), continues
 }

@@ -10,17 +10,17 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// mostNetworks bounds what one address with wildcards may become.
-const mostNetworks = 256
+// maxNetworks bounds what one address with wildcards may become.
+const maxNetworks = 256
 
-// networksOf turns an address such as 10.1.*.* or 10.1.2.16-31 into networks. It returns nil if the
+// expandAddress turns an address such as 10.1.*.* or 10.1.2.16-31 into networks. It returns nil if the
 // text is no address.
-func networksOf(text string) []string {
+func expandAddress(text string) []string {
 	if seats.CheckNetwork("", text) == nil {
 		return []string{text}
 	}
 	if strings.Contains(text, ":") {
-		return wildcardIPv6(text)
+		return expandIPv6(text)
 	}
 	octets := strings.Split(text, ".")
 	for len(octets) < 4 && octets[len(octets)-1] == "*" {
@@ -32,62 +32,62 @@ func networksOf(text string) []string {
 	for len(octets) > 1 && octets[len(octets)-1] == "*" {
 		octets = octets[:len(octets)-1]
 	}
-	heads := []string{""}
+	prefixes := []string{""}
 	for i, octet := range octets {
 		from, to, ok := octetRange(octet)
 		if !ok {
 			return nil
 		}
 		var next []string
-		for _, head := range heads {
+		for _, prefix := range prefixes {
 			if i == len(octets)-1 {
-				next = append(next, blocks(head, i, from, to)...)
+				next = append(next, coverRange(prefix, i, from, to)...)
 				continue
 			}
 			for n := from; n <= to; n++ {
-				next = append(next, fmt.Sprint(head, n, "."))
+				next = append(next, fmt.Sprint(prefix, n, "."))
 			}
 		}
-		heads = next
-		if len(heads) > mostNetworks {
+		prefixes = next
+		if len(prefixes) > maxNetworks {
 			return nil
 		}
 	}
-	return heads
+	return prefixes
 }
 
 func octetRange(octet string) (from, to uint64, ok bool) {
 	if octet == "*" {
 		return 0, 255, true
 	}
-	first, last, ranges := strings.Cut(octet, "-")
-	if !ranges {
+	first, last, isRange := strings.Cut(octet, "-")
+	if !isRange {
 		last = first
 	}
-	from, badFrom := strconv.ParseUint(first, 10, 8)
-	to, badTo := strconv.ParseUint(last, 10, 8)
-	return from, to, badFrom == nil && badTo == nil && from <= to
+	from, fromErr := strconv.ParseUint(first, 10, 8)
+	to, toErr := strconv.ParseUint(last, 10, 8)
+	return from, to, fromErr == nil && toErr == nil && from <= to
 }
 
-// blocks covers a range of the octet at a place with the fewest networks. Head has the octets before.
-func blocks(head string, place int, from, to uint64) (list []string) {
+// coverRange covers a range of the octet at a place with the fewest networks. Head has the octets before.
+func coverRange(prefix string, position int, from, to uint64) (list []string) {
 	for from <= to {
-		free := min(bits.TrailingZeros64(from), bits.Len64(to-from+1)-1)
-		list = append(list, fmt.Sprintf("%s%d%s/%d", head, from, strings.Repeat(".0", 3-place), 8*(place+1)-free))
-		from += 1 << free
+		hostBits := min(bits.TrailingZeros64(from), bits.Len64(to-from+1)-1)
+		list = append(list, fmt.Sprintf("%s%d%s/%d", prefix, from, strings.Repeat(".0", 3-position), 8*(position+1)-hostBits))
+		from += 1 << hostBits
 	}
 	return list
 }
 
-// wildcardIPv6 reads an address whose last groups are wildcards.
-func wildcardIPv6(text string) []string {
+// expandIPv6 reads an address whose last groups are wildcards.
+func expandIPv6(text string) []string {
 	head := strings.TrimRight(text, ":*")
-	wild := strings.Count(text[len(head):], "*")
+	wildGroups := strings.Count(text[len(head):], "*")
 	if !strings.Contains(text, "::") {
-		wild = 7 - strings.Count(head, ":")
-		text = head + strings.Repeat(":*", max(wild, 0))
+		wildGroups = 7 - strings.Count(head, ":")
+		text = head + strings.Repeat(":*", max(wildGroups, 0))
 	}
-	network, err := netip.ParsePrefix(fmt.Sprint(strings.ReplaceAll(text, "*", "0"), "/", 128-16*wild))
+	network, err := netip.ParsePrefix(fmt.Sprint(strings.ReplaceAll(text, "*", "0"), "/", 128-16*wildGroups))
 	if err != nil || strings.Contains(head, "*") || !strings.HasSuffix(text, ":*") {
 		return nil
 	}

@@ -49,25 +49,25 @@ func Command() *cli.Command {
 }
 
 func run(s *command.Session) error {
-	q, err := questionOf(s)
+	options, err := parseOptions(s)
 	if err != nil {
 		return err
 	}
-	log, err := readFiles(s, q.Zone)
+	log, err := readFiles(s, options.Zone)
 	if err != nil {
 		return err
 	}
-	a, err := analyse(s, log, q)
+	result, err := analyseLog(s, log, options)
 	if err != nil {
 		return err
 	}
-	if len(a.Features) == 0 && s.IsSet("features") {
+	if len(result.Features) == 0 && s.IsSet("features") {
 		return command.Failf(command.ExitNotFound, "Run the command without --features to see the features' names.",
 			"no feature in the log matches --features")
 	}
-	noteUnusedPatterns(s, a)
+	noteUnusedPatterns(s, result)
 	if s.IsSet("html") {
-		page, err := console.LogReport(a)
+		page, err := console.LogReport(result)
 		if err != nil {
 			return err
 		}
@@ -77,19 +77,19 @@ func run(s *command.Session) error {
 	}
 	// These lines can name users, so they stay out of the page.
 	for _, line := range log.Unreadable.Examples {
-		a.Notes = append(a.Notes, "unreadable: "+line)
+		result.Notes = append(result.Notes, "unreadable: "+line)
 	}
-	return show(s, a)
+	return printReport(s, result)
 }
 
-func noteUnusedPatterns(s *command.Session, a *logreport.Report) {
-	patterns, _ := s.Features() // questionOf has checked them
+func noteUnusedPatterns(s *command.Session, result *logreport.Report) {
+	patterns, _ := s.Features() // parseOptions has checked them
 	for _, pattern := range patterns {
 		matches := func(x *logreport.FeatureUsage) bool {
 			return serverstatus.Matches([]string{pattern}, strings.TrimPrefix(x.Feature, x.Daemon+"."))
 		}
-		if !slices.ContainsFunc(a.Features, matches) {
-			a.Notes = append(a.Notes, fmt.Sprintf("no feature in the report matches %q of --features", pattern))
+		if !slices.ContainsFunc(result.Features, matches) {
+			result.Notes = append(result.Notes, fmt.Sprintf("no feature in the report matches %q of --features", pattern))
 		}
 	}
 }
@@ -102,31 +102,31 @@ func inZone(at time.Time, zone *time.Location) time.Time {
 	return time.Date(at.Year(), at.Month(), at.Day(), 0, 0, 0, 0, zone)
 }
 
-func questionOf(s *command.Session) (q logreport.Options, err error) {
+func parseOptions(s *command.Session) (options logreport.Options, err error) {
 	page := s.String("html")
 	if s.IsSet("html") && !slices.Contains([]string{".html", ".htm"}, strings.ToLower(filepath.Ext(page))) {
-		return q, s.Usagef("--html: %.60q must end in .html; a browser can save that as PDF", page)
+		return options, s.Usagef("--html: %.60q must end in .html; a browser can save that as PDF", page)
 	}
 	patterns, err := s.Features()
 	if err != nil {
-		return q, err
+		return options, err
 	}
-	q.Wanted = func(name string) bool { return serverstatus.Matches(patterns, name) }
+	options.Wanted = func(name string) bool { return serverstatus.Matches(patterns, name) }
 	if s.IsSet("zone") {
-		if q.Zone, err = report.Zone(s.String("zone")); err != nil {
-			return q, s.Usagef("--zone: %v", err)
+		if options.Zone, err = report.Zone(s.String("zone")); err != nil {
+			return options, s.Usagef("--zone: %v", err)
 		}
 	}
-	if q.From, q.To, err = s.Period(); err != nil {
-		return q, err
+	if options.From, options.To, err = s.Period(); err != nil {
+		return options, err
 	}
-	q.From, q.To = inZone(q.From, q.Zone), inZone(q.To, q.Zone)
-	q.Owned, err = ownedOf(s)
-	return q, err
+	options.From, options.To = inZone(options.From, options.Zone), inZone(options.To, options.Zone)
+	options.Owned, err = readOwnedSeats(s)
+	return options, err
 }
 
-// fileNames expands the patterns among the arguments, which the shells of Windows leave to the program.
-func fileNames(args []string) (names []string) {
+// expandPatterns expands the patterns among the arguments, which the shells of Windows leave to the program.
+func expandPatterns(args []string) (names []string) {
 	for _, arg := range args {
 		matching, _ := filepath.Glob(arg) // a name that is no pattern stays as it is
 		if _, err := os.Stat(arg); err == nil || len(matching) == 0 {
@@ -138,7 +138,7 @@ func fileNames(args []string) (names []string) {
 }
 
 func readFiles(s *command.Session, zone *time.Location) (*serverlog.Log, error) {
-	names := fileNames(s.Args)
+	names := expandPatterns(s.Args)
 	total := int64(0)
 	for _, name := range names {
 		info, err := os.Stat(name)
@@ -164,14 +164,14 @@ func readFiles(s *command.Session, zone *time.Location) (*serverlog.Log, error) 
 		log, err = reader.Log()
 	}
 	if err != nil {
-		return nil, failure(s, err)
+		return nil, explainError(s, err)
 	}
 	return log, nil
 }
 
 func readFile(s *command.Session, reader *serverlog.Reader, name string, progress *command.Progress) error {
 	if name == "-" {
-		return reader.Read("standard input", io.TeeReader(interruptible{s.Ctx(), s.In}, progress), time.Now())
+		return reader.Read("standard input", io.TeeReader(contextReader{s.Ctx(), s.In}, progress), time.Now())
 	}
 	file, err := os.Open(name)
 	if err != nil {
@@ -182,46 +182,46 @@ func readFile(s *command.Session, reader *serverlog.Reader, name string, progres
 	if err != nil {
 		return command.PathError(err)
 	}
-	return reader.Read(name, io.TeeReader(interruptible{s.Ctx(), file}, progress), info.ModTime())
+	return reader.Read(name, io.TeeReader(contextReader{s.Ctx(), file}, progress), info.ModTime())
 }
 
-// interruptible stops reading when its context ends.
-type interruptible struct {
+// contextReader stops reading when its context ends.
+type contextReader struct {
 	ctx context.Context
 	io.Reader
 }
 
-func (r interruptible) Read(b []byte) (int, error) {
+func (r contextReader) Read(b []byte) (int, error) {
 	if err := r.ctx.Err(); err != nil {
 		return 0, err
 	}
 	return r.Reader.Read(b)
 }
 
-func analyse(s *command.Session, log *serverlog.Log, q logreport.Options) (*logreport.Report, error) {
+func analyseLog(s *command.Session, log *serverlog.Log, options logreport.Options) (*logreport.Report, error) {
 	total := max(int64(len(log.Entries)), 1)
 	progress := s.ProgressOf("analysing", 0, func(n int64) string { return fmt.Sprint(100*n/total, " %") })
-	var turn sync.Mutex
+	var mu sync.Mutex
 	done := int64(0)
-	q.Progress = func(entries int) {
-		turn.Lock()
-		defer turn.Unlock()
+	options.Progress = func(entries int) {
+		mu.Lock()
+		defer mu.Unlock()
 		done += int64(entries)
 		progress.Add(int64(entries))
 	}
-	q.Progress(0)
-	a, err := logreport.Analyse(s.Ctx(), log, q)
+	options.Progress(0)
+	result, err := logreport.Analyse(s.Ctx(), log, options)
 	if err == nil {
 		progress.Add(total - done)
 	}
 	progress.Done()
 	if err != nil {
-		return nil, failure(s, err)
+		return nil, explainError(s, err)
 	}
-	return a, nil
+	return result, nil
 }
 
-func failure(s *command.Session, err error) error {
+func explainError(s *command.Session, err error) error {
 	if s.Ctx().Err() != nil {
 		return command.Failf(command.ExitInternal, "", "the report was interrupted")
 	}

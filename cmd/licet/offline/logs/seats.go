@@ -11,10 +11,10 @@ import (
 	"github.com/licet/licet/internal/report/logreport"
 )
 
-// ownedOf reads --status and --seats. Those of --seats come last, and so win.
-func ownedOf(s *command.Session) (list []logreport.Owned, err error) {
+// readOwnedSeats reads --status and --seats. Those of --seats come last, and so win.
+func readOwnedSeats(s *command.Session) (list []logreport.Owned, err error) {
 	if s.IsSet("status") {
-		if list, err = ownedInStatus(s); err != nil {
+		if list, err = readStatusFile(s); err != nil {
 			return nil, err
 		}
 	}
@@ -29,7 +29,7 @@ func ownedOf(s *command.Session) (list []logreport.Owned, err error) {
 	return list, nil
 }
 
-func ownedInStatus(s *command.Session) (list []logreport.Owned, err error) {
+func readStatusFile(s *command.Session) (list []logreport.Owned, err error) {
 	file, err := os.Open(s.String("status"))
 	if err != nil {
 		return nil, s.Usagef("--status: %v", command.PathError(err))

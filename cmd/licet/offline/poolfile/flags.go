@@ -50,16 +50,16 @@ func FromFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	if err := FromSettingFlags(s, d); err != nil {
 		return err
 	}
-	return flagRules(s, d)
+	return applyRuleFlags(s, d)
 }
 
 // FromSettingFlags is FromFlags without the access rules, which need the pool's products.
 func FromSettingFlags(s *command.Session, d *apiv1.PoolDefinition) error {
-	return cmp.Or(s.ReadFields(noun.PoolDefinitionFields, d), flagLimit(s, d), flagProducts(s, d), flagFollow(s, d))
+	return cmp.Or(s.ReadFields(noun.PoolDefinitionFields, d), applyLimitFlag(s, d), applyProductFlags(s, d), applyFollowFlag(s, d))
 }
 
-// flagFollow leaves the size to the contracts (rule P11).
-func flagFollow(s *command.Session, d *apiv1.PoolDefinition) error {
+// applyFollowFlag leaves the size to the contracts (rule P11).
+func applyFollowFlag(s *command.Session, d *apiv1.PoolDefinition) error {
 	if !s.Bool("follow") {
 		return nil
 	}
@@ -73,31 +73,31 @@ func flagFollow(s *command.Session, d *apiv1.PoolDefinition) error {
 	return nil
 }
 
-// flagProducts adds and removes products. One that the pool has already keeps its rules.
-func flagProducts(s *command.Session, d *apiv1.PoolDefinition) error {
-	named := map[string]apiv1.PoolProduct{}
+// applyProductFlags adds and removes products. One that the pool has already keeps its rules.
+func applyProductFlags(s *command.Session, d *apiv1.PoolDefinition) error {
+	products := map[string]apiv1.PoolProduct{}
 	for _, text := range command.Items(s.StringSlice("product")) {
-		name, most, capped := strings.Cut(text, "=")
+		name, capText, hasCap := strings.Cut(text, "=")
 		if err := signed.CheckName("--product", name); err != nil {
 			return s.Usagef("%v", err)
 		}
-		if _, twice := named[name]; twice {
+		if _, duplicate := products[name]; duplicate {
 			return s.Usagef("--product: %s is given twice", name)
 		}
-		x := d.Products[name]
-		if capped {
+		product := d.Products[name]
+		if hasCap {
 			var err error
-			if x.Cap, err = capOf(s, name, most); err != nil {
+			if product.Cap, err = parseCap(s, name, capText); err != nil {
 				return err
 			}
 		}
-		named[name] = x
+		products[name] = product
 	}
 	replaces := s.Bool("replace-products") || s.Command.Name == "create"
-	if d.Products == nil || replaces && len(named) > 0 {
-		d.Products = named
+	if d.Products == nil || replaces && len(products) > 0 {
+		d.Products = products
 	}
-	maps.Copy(d.Products, named)
+	maps.Copy(d.Products, products)
 	for _, name := range command.Items(s.StringSlice("remove-product")) {
 		if err := checkProduct(s, "--remove-product", d, name); err != nil {
 			return err
@@ -107,17 +107,17 @@ func flagProducts(s *command.Session, d *apiv1.PoolDefinition) error {
 	return nil
 }
 
-func capOf(s *command.Session, product, typed string) (uint64, error) {
-	if one, rest, two := strings.Cut(typed, ","); two {
+func parseCap(s *command.Session, product, text string) (uint64, error) {
+	if first, rest, hasComma := strings.Cut(text, ","); hasComma {
 		return 0, s.Usagef("--product: %s=%s is ambiguous: it could mean a cap of %s, "+
 			"or a cap of %s and a product %s; write the number without commas, or repeat --product",
-			product, typed, humanize.StripSeparators(typed), one, rest)
+			product, text, humanize.StripSeparators(text), first, rest)
 	}
-	most, err := humanize.ParseUint(typed, 0, signed.MaxQuantity)
+	limit, err := humanize.ParseUint(text, 0, signed.MaxQuantity)
 	if err != nil {
 		return 0, s.Usagef("--product: %s: %v", product, err)
 	}
-	return most, nil
+	return limit, nil
 }
 
 func checkProduct(s *command.Session, flag string, d *apiv1.PoolDefinition, name string) error {
@@ -134,8 +134,8 @@ func productNames(d *apiv1.PoolDefinition) string {
 // eachPerson names the limit that --limit-each sets.
 const eachPerson = "each-person"
 
-// flagLimit sets or removes the limit for each person. It goes last, so that others can be exceptions.
-func flagLimit(s *command.Session, d *apiv1.PoolDefinition) error {
+// applyLimitFlag sets or removes the limit for each person. It goes last, so that others can be exceptions.
+func applyLimitFlag(s *command.Session, d *apiv1.PoolDefinition) error {
 	if !s.IsSet("limit-each") {
 		return nil
 	}

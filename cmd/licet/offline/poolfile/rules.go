@@ -49,8 +49,8 @@ func ruleFlags() []cli.Flag {
 	}
 }
 
-// party is the user, the group or the e-mail domain that a rule is about.
-type party struct{ name, kind string }
+// ruleSubject is the user, the group or the e-mail domain that a rule is about.
+type ruleSubject struct{ name, kind string }
 
 // The kinds of party, as the flags name them.
 const (
@@ -59,10 +59,10 @@ const (
 	domain = "domain"
 )
 
-func (p party) is(entry string) bool { return strings.EqualFold(entry, p.name) }
+func (s ruleSubject) matches(entry string) bool { return strings.EqualFold(entry, s.name) }
 
-// flagRules applies the flags that reserve, allow, deny and clear, and those for borrowing and standby seats.
-func flagRules(s *command.Session, d *apiv1.PoolDefinition) error {
+// applyRuleFlags applies the flags that reserve, allow, deny and clear, and those for borrowing and standby seats.
+func applyRuleFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	if s.IsSet("for-product") {
 		if err := checkProduct(s, "--for-product", d, s.String("for-product")); err != nil {
 			return err
@@ -79,24 +79,24 @@ func flagRules(s *command.Session, d *apiv1.PoolDefinition) error {
 			}
 		}
 	}
-	return cmp.Or(flagBorrowDays(s, d), flagStandby(s, d))
+	return cmp.Or(applyBorrowDaysFlag(s, d), applyStandbyFlag(s, d))
 }
 
-func flagStandby(s *command.Session, d *apiv1.PoolDefinition) error {
-	for name, x := range d.Products {
+func applyStandbyFlag(s *command.Session, d *apiv1.PoolDefinition) error {
+	for name, product := range d.Products {
 		if !s.IsSet("standby") || s.IsSet("for-product") && name != s.String("for-product") {
 			continue
 		}
-		x.Standby = maps.Clone(x.Standby)
-		if err := noun.ParseStandby(strings.Join(s.StringSlice("standby"), ","), &x); err != nil {
+		product.Standby = maps.Clone(product.Standby)
+		if err := noun.ParseStandby(strings.Join(s.StringSlice("standby"), ","), &product); err != nil {
 			return s.Usagef("--standby: %v", err)
 		}
-		d.Products[name] = x
+		d.Products[name] = product
 	}
 	return nil
 }
 
-func flagBorrowDays(s *command.Session, d *apiv1.PoolDefinition) error {
+func applyBorrowDaysFlag(s *command.Session, d *apiv1.PoolDefinition) error {
 	if !s.IsSet("borrow-days") {
 		return nil
 	}
@@ -104,10 +104,10 @@ func flagBorrowDays(s *command.Session, d *apiv1.PoolDefinition) error {
 	if err != nil {
 		return s.Usagef("--borrow-days: %v", err)
 	}
-	for name, x := range d.Products {
+	for name, product := range d.Products {
 		if !s.IsSet("for-product") || name == s.String("for-product") {
-			x.MaxCheckoutDays = uint32(days) //nolint:gosec // G115: the field's maximum fits.
-			d.Products[name] = x
+			product.MaxCheckoutDays = uint32(days) //nolint:gosec // G115: the field's maximum fits.
+			d.Products[name] = product
 		}
 	}
 	return nil
@@ -115,34 +115,34 @@ func flagBorrowDays(s *command.Session, d *apiv1.PoolDefinition) error {
 
 func applyRule(d *apiv1.PoolDefinition, product, action, kind, text string) error {
 	name, seats, hasSeats := strings.Cut(text, "=")
-	who := party{names.Person(strings.TrimSpace(name)), kind}
-	meant, isDomain := names.Domain(who.name)
+	subject := ruleSubject{names.Person(strings.TrimSpace(name)), kind}
+	domainName, isDomain := names.Domain(subject.name)
 	if kind == domain && isDomain {
-		who.name = meant
+		subject.name = domainName
 	}
 	switch {
-	case who.name == "":
+	case subject.name == "":
 		return errors.New("the name is missing")
 	case kind == user && isDomain && (action == "allow" || action == "deny"):
-		return fmt.Errorf("%.80s is a domain, not a user; use --%s-domain %.80q", who.name, action, meant)
+		return fmt.Errorf("%.80s is a domain, not a user; use --%s-domain %.80q", subject.name, action, domainName)
 	case action == "reserve" && !hasSeats:
 		return fmt.Errorf("the number of seats is missing; write it as in %.80s=2", name)
 	case action == "reserve":
-		return reserve(d, product, who, seats)
+		return setReservation(d, product, subject, seats)
 	case hasSeats:
 		return fmt.Errorf("%.80q is not a name", text)
 	case product == "":
-		return restrict(&d.Restriction, action, who)
+		return updateRestriction(&d.Restriction, action, subject)
 	}
 	x := d.Products[product]
-	err := restrict(&x.Restriction, action, who)
+	err := updateRestriction(&x.Restriction, action, subject)
 	d.Products[product] = x
 	return err
 }
 
-// lists returns the lists of a restriction that can name the party.
-func (p party) lists(r *apiv1.Restriction) (allowed, denied []*[]string) {
-	switch p.kind {
+// accessLists returns the lists of a restriction that can name the party.
+func (s ruleSubject) accessLists(r *apiv1.Restriction) (allowed, denied []*[]string) {
+	switch s.kind {
 	case group:
 		return []*[]string{&r.IncludeGroups}, []*[]string{&r.ExcludeGroups}
 	case domain:
@@ -151,41 +151,41 @@ func (p party) lists(r *apiv1.Restriction) (allowed, denied []*[]string) {
 	return []*[]string{&r.IncludeUsers, &r.IncludeEmails}, []*[]string{&r.ExcludeUsers, &r.ExcludeEmails}
 }
 
-// restrict takes a party off both lists, and then puts it on the one that the action names.
-func restrict(lists **apiv1.Restriction, action string, who party) error {
-	r := *cmp.Or(*lists, new(apiv1.Restriction))
+// updateRestriction takes a party off both lists, and then puts it on the one that the action names.
+func updateRestriction(restriction **apiv1.Restriction, action string, subject ruleSubject) error {
+	r := *cmp.Or(*restriction, new(apiv1.Restriction))
 	hadAllowList := len(noun.Included(&r)) > 0
-	allowed, denied := who.lists(&r)
+	allowed, denied := subject.accessLists(&r)
 	target := map[string][]*[]string{"allow": allowed, "deny": denied}[action]
-	has := func(list *[]string) bool { return slices.ContainsFunc(*list, who.is) }
-	if slices.ContainsFunc(target, has) {
+	hasSubject := func(list *[]string) bool { return slices.ContainsFunc(*list, subject.matches) }
+	if slices.ContainsFunc(target, hasSubject) {
 		return nil
 	}
-	if target == nil && !slices.ContainsFunc(slices.Concat(allowed, denied), has) {
+	if target == nil && !slices.ContainsFunc(slices.Concat(allowed, denied), hasSubject) {
 		return fmt.Errorf("%.80s is on neither the allow list nor the deny list; to change a product's lists, "+
-			"add --for-product", who.name)
+			"add --for-product", subject.name)
 	}
 	for _, list := range slices.Concat(allowed, denied) {
-		*list = slices.DeleteFunc(slices.Clone(*list), who.is)
+		*list = slices.DeleteFunc(slices.Clone(*list), subject.matches)
 	}
 	if action == "deny" && hadAllowList && len(noun.Included(&r)) == 0 {
 		return fmt.Errorf("%.80s is the allow list's only entry, and removing it would let everybody else get seats; "+
-			"allow somebody else too", who.name)
+			"allow somebody else too", subject.name)
 	}
 	if target != nil {
 		list := target[0]
-		if strings.Contains(who.name, "@") {
+		if strings.Contains(subject.name, "@") {
 			list = target[len(target)-1]
 		}
-		*list = append(*list, who.name)
+		*list = append(*list, subject.name)
 	}
-	*lists = &r
+	*restriction = &r
 	return nil
 }
 
-// reserve sets the number of seats in the reservation that is for this party alone.
-func reserve(d *apiv1.PoolDefinition, product string, who party, typed string) error {
-	seats, err := humanize.ParseUint(typed, 0, signed.MaxQuantity)
+// setReservation sets the number of seats in the reservation that is for this party alone.
+func setReservation(d *apiv1.PoolDefinition, product string, subject ruleSubject, seatsText string) error {
+	seats, err := humanize.ParseUint(seatsText, 0, signed.MaxQuantity)
 	if err != nil {
 		return err
 	}
@@ -195,41 +195,41 @@ func reserve(d *apiv1.PoolDefinition, product string, who party, typed string) e
 	product = cmp.Or(product, slices.Collect(maps.Keys(d.Products))[0])
 	x := d.Products[product]
 	list := slices.Clone(x.Reservations)
-	switch i := slices.IndexFunc(list, who.isAloneIn); {
+	switch i := slices.IndexFunc(list, subject.isSoleMember); {
 	case i >= 0 && seats == 0:
 		list = slices.Delete(list, i, i+1)
 	case i >= 0:
 		list[i].Seats = seats
 	case seats == 0:
 		return fmt.Errorf("no reservation is for %.80s alone; use `licet pool edit %s` to change other reservations",
-			who.name, d.Name)
-	case who.kind == group:
-		list = append(list, apiv1.Reservation{Name: reservationName(who, list), Seats: seats, Groups: []string{who.name}})
+			subject.name, d.Name)
+	case subject.kind == group:
+		list = append(list, apiv1.Reservation{Name: reservationName(subject, list), Seats: seats, Groups: []string{subject.name}})
 	default:
-		list = append(list, apiv1.Reservation{Name: reservationName(who, list), Seats: seats, Users: []string{who.name}})
+		list = append(list, apiv1.Reservation{Name: reservationName(subject, list), Seats: seats, Users: []string{subject.name}})
 	}
 	x.Reservations = list
 	d.Products[product] = x
 	return nil
 }
 
-func (p party) isAloneIn(r apiv1.Reservation) bool {
-	own := r.Users
-	if p.kind == group {
-		own = r.Groups
+func (s ruleSubject) isSoleMember(r apiv1.Reservation) bool {
+	members := r.Users
+	if s.kind == group {
+		members = r.Groups
 	}
-	return len(slices.Concat(r.Users, r.Groups, r.Domains, r.Machines, r.Networks)) == 1 && slices.ContainsFunc(own, p.is)
+	return len(slices.Concat(r.Users, r.Groups, r.Domains, r.Machines, r.Networks)) == 1 && slices.ContainsFunc(members, s.matches)
 }
 
 // reservationName is a group's name if that is valid for a reservation, or else a numbered one. A
 // user's name would stay behind when `licet person forget` erases it elsewhere.
-func reservationName(who party, taken []apiv1.Reservation) string {
-	name := strings.ReplaceAll(who.name, " ", "-")
+func reservationName(subject ruleSubject, existing []apiv1.Reservation) string {
+	name := strings.ReplaceAll(subject.name, " ", "-")
 	for n := 1; ; n++ {
-		if who.kind != group || n > 1 || signed.CheckName("", name) != nil {
+		if subject.kind != group || n > 1 || signed.CheckName("", name) != nil {
 			name = "reservation-" + strconv.Itoa(n)
 		}
-		if !slices.ContainsFunc(taken, func(r apiv1.Reservation) bool { return r.Name == name }) {
+		if !slices.ContainsFunc(existing, func(r apiv1.Reservation) bool { return r.Name == name }) {
 			return name
 		}
 	}

@@ -73,33 +73,33 @@ type productFile struct {
 	signed.Terms
 }
 
-// fill moves the products and their terms into the contract.
-func (f *contractFile) fill() error {
+// copyProducts moves the products and their terms into the contract.
+func (f *contractFile) copyProducts() error {
 	f.Contract.Products, f.Terms = map[string]signed.Product{}, map[string]signed.Terms{}
 	units := map[string]bool{}
-	for _, x := range f.Products {
-		units[x.Uses] = true
+	for _, entry := range f.Products {
+		units[entry.Uses] = true
 	}
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(f.Products)) {
-		x := f.Products[name]
-		line := signed.Product{Model: signed.Floating, Overdraft: f.Products[name].Overdraft}
-		if x.Model != nil {
-			line.Model = *x.Model
-		} else if x.Uses == "" && !units[name] {
+		entry := f.Products[name]
+		product := signed.Product{Model: signed.Floating, Overdraft: f.Products[name].Overdraft}
+		if entry.Model != nil {
+			product.Model = *entry.Model
+		} else if entry.Uses == "" && !units[name] {
 			errs = append(errs, fmt.Errorf("products.%.64s.model: the value is missing", name))
 		}
-		if x.Quantity != nil {
-			line.Quantity = *x.Quantity
-		} else if x.Uses == "" {
+		if entry.Quantity != nil {
+			product.Quantity = *entry.Quantity
+		} else if entry.Uses == "" {
 			errs = append(errs, fmt.Errorf("products.%.64s.quantity: the value is missing", name))
 		}
-		if x.Seat == "session" {
-			x.Seat = signed.SeatSession
+		if entry.Seat == "session" {
+			entry.Seat = signed.SeatSession
 		}
-		f.Contract.Products[name] = line
-		if !x.IsZero() {
-			f.Terms[name] = x.Terms
+		f.Contract.Products[name] = product
+		if !entry.IsZero() {
+			f.Terms[name] = entry.Terms
 		}
 	}
 	// An absent map must stay nil, as in a contract that was read from its document.
@@ -112,8 +112,8 @@ func (f *contractFile) fill() error {
 	return errors.Join(errs...)
 }
 
-// cluster is nil if the contract is for any.
-func (f *contractFile) cluster() (ed25519.PublicKey, error) {
+// parseClusterKey is nil if the contract is for any.
+func (f *contractFile) parseClusterKey() (ed25519.PublicKey, error) {
 	if f.ClusterKey == "" {
 		return nil, nil
 	}
@@ -129,8 +129,8 @@ func (f *contractFile) cluster() (ed25519.PublicKey, error) {
 func parseContract(name string, text []byte) (*signed.Contract, ed25519.PublicKey, error) {
 	var cluster ed25519.PublicKey
 	f, err := command.Format[contractFile]{What: "a contract", Validate: func(f *contractFile) (err error) {
-		cluster, err = f.cluster()
-		return errors.Join(f.fill(), f.Validate(), err)
+		cluster, err = f.parseClusterKey()
+		return errors.Join(f.copyProducts(), f.Validate(), err)
 	}}.Read(name, text)
 	if err != nil {
 		return nil, nil, err

@@ -13,14 +13,14 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// statementDays is how long a key rotation record is valid by default.
-const statementDays = 30
+// defaultRotationDays is how long a key rotation record is valid by default.
+const defaultRotationDays = 30
 
 // endorseVerb signs key rotation records, which needs no node.
 func endorseVerb() command.Verb {
 	return command.Verb{
 		Name: "endorse", Usage: "sign a key rotation record that adds, revokes or replaces a vendor key",
-		Run: vendorEndorse,
+		Run: runEndorse,
 		Flags: signerFlags(
 			&cli.StringFlag{Name: "adds", Usage: "`FILE` with the public key to add"},
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the added key"},
@@ -56,8 +56,8 @@ within its limits. The --limits file looks like this:
 License terms can't get around the limits: each product counts as the number of sessions that
 its seats or units allow, and a limited key can't sign custom values.`
 
-// limitsOf reads what an added key can sign.
-func limitsOf(s *command.Session, name string) (*signed.Limits, error) {
+// readLimits reads what an added key can sign.
+func readLimits(s *command.Session, name string) (*signed.Limits, error) {
 	text, err := s.ReadFile("--limits", name, command.MaxYAML)
 	if err != nil {
 		return nil, err
@@ -73,8 +73,8 @@ func limitsOf(s *command.Session, name string) (*signed.Limits, error) {
 	return l, nil
 }
 
-func vendorEndorse(s *command.Session) error {
-	key, err := signerOf(s)
+func runEndorse(s *command.Session) error {
+	key, err := loadSigner(s)
 	if err != nil {
 		return err
 	}
@@ -82,9 +82,9 @@ func vendorEndorse(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	days = cmp.Or(days, statementDays)
+	days = cmp.Or(days, defaultRotationDays)
 	now := time.Now().UTC().Truncate(time.Second)
-	statement := &signed.Statement{
+	record := &signed.Statement{
 		Cluster: s.String("cluster"),
 		Name:    s.String("name"),
 		Revokes: s.String("revokes"),
@@ -100,16 +100,16 @@ func vendorEndorse(s *command.Session) error {
 		if err != nil {
 			return s.Usagef("--adds: %s: %v", s.String("adds"), err)
 		}
-		statement.Adds = hex.EncodeToString(added)
+		record.Adds = hex.EncodeToString(added)
 	}
-	if err := limitKey(s, statement); err != nil {
+	if err := limitKey(s, record); err != nil {
 		return err
 	}
-	document, err := statement.Sign(key)
+	document, err := record.Sign(key)
 	if err != nil {
 		return s.Usagef("%s", strings.ReplaceAll(err.Error(), "\n", "; "))
 	}
-	if statement.Adds != "" && statement.Limits == nil {
+	if record.Adds != "" && record.Limits == nil {
 		s.Note("programs built with the 0.2.0 client library accept the new key only from a key rotation record " +
 			"signed with --older-programs")
 	}
@@ -120,18 +120,18 @@ func vendorEndorse(s *command.Session) error {
 }
 
 // limitKey gives the added key the limits that the flags ask for.
-func limitKey(s *command.Session, statement *signed.Statement) (err error) {
+func limitKey(s *command.Session, record *signed.Statement) (err error) {
 	if s.IsSet("limits") {
-		if statement.Limits, err = limitsOf(s, s.String("limits")); err != nil {
+		if record.Limits, err = readLimits(s, s.String("limits")); err != nil {
 			return err
 		}
 	}
 	switch older := s.Bool("older-programs"); {
-	case older && (statement.Adds == "" || statement.Revokes != "" || statement.Limits != nil):
+	case older && (record.Adds == "" || record.Revokes != "" || record.Limits != nil):
 		return s.Usagef("--older-programs needs --adds, and can't be combined with --revokes or --limits: " +
 			"add the key first, then revoke the old one with a second record")
 	case older:
-		statement.Limits = signed.NominalLimits()
+		record.Limits = signed.NominalLimits()
 	}
 	return nil
 }

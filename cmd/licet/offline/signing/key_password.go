@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	privateBlock = "PRIVATE KEY"
-	lockedBlock  = "ENCRYPTED PRIVATE KEY"
+	privateBlock   = "PRIVATE KEY"
+	encryptedBlock = "ENCRYPTED PRIVATE KEY"
 	// rounds is what OWASP recommends for PBKDF2 with SHA-256.
 	rounds = 600_000
 	// maxRounds bounds what a file can have licet compute.
@@ -32,7 +32,7 @@ var (
 	oidAES256 = asn1.ObjectIdentifier{2, 16, 840, 1, 101, 3, 4, 1, 42}
 )
 
-type lockedKey struct {
+type encryptedKey struct {
 	Scheme struct {
 		ID      asn1.ObjectIdentifier
 		Details struct {
@@ -46,25 +46,25 @@ type lockedKey struct {
 				}
 			}
 			Cipher struct {
-				ID     asn1.ObjectIdentifier
-				Vector []byte
+				ID asn1.ObjectIdentifier
+				IV []byte
 			}
 		}
 	}
-	Sealed []byte
+	Ciphertext []byte
 }
 
-// known reports whether the key is protected as lock does it, and complete.
-func (k *lockedKey) known() bool {
+// isSupported reports whether the key is protected as lock does it, and complete.
+func (k *encryptedKey) isSupported() bool {
 	derivation := k.Scheme.Details.Derivation
-	sealing := k.Scheme.Details.Cipher
+	encryption := k.Scheme.Details.Cipher
 	knownDerivation := derivation.ID.Equal(oidPBKDF2) && derivation.Details.Hash.Algorithm.Equal(oidSHA256)
-	scheme := k.Scheme.ID.Equal(oidPBES2) && knownDerivation && sealing.ID.Equal(oidAES256)
-	whole := len(sealing.Vector) == aes.BlockSize && len(k.Sealed) > 0 && len(k.Sealed)%aes.BlockSize == 0
-	return scheme && whole && derivation.Details.Rounds > 0 && derivation.Details.Rounds <= maxRounds
+	knownScheme := k.Scheme.ID.Equal(oidPBES2) && knownDerivation && encryption.ID.Equal(oidAES256)
+	complete := len(encryption.IV) == aes.BlockSize && len(k.Ciphertext) > 0 && len(k.Ciphertext)%aes.BlockSize == 0
+	return knownScheme && complete && derivation.Details.Rounds > 0 && derivation.Details.Rounds <= maxRounds
 }
 
-func (k *lockedKey) cipher(password string) (cipher.Block, error) {
+func (k *encryptedKey) deriveCipher(password string) (cipher.Block, error) {
 	d := k.Scheme.Details.Derivation.Details
 	secret, err := pbkdf2.Key(sha256.New, password, d.Salt, d.Rounds, aesBytes)
 	if err != nil {
@@ -73,76 +73,76 @@ func (k *lockedKey) cipher(password string) (cipher.Block, error) {
 	return aes.NewCipher(secret)
 }
 
-// lock protects a private key in PEM with a password.
-func lock(key []byte, password string) ([]byte, error) {
+// encryptKey protects a private key in PEM with a password.
+func encryptKey(key []byte, password string) ([]byte, error) {
 	block, _ := pem.Decode(key)
-	var k lockedKey
+	var k encryptedKey
 	k.Scheme.ID = oidPBES2
 	derivation := &k.Scheme.Details.Derivation
-	sealing := &k.Scheme.Details.Cipher
-	derivation.ID, sealing.ID = oidPBKDF2, oidAES256
+	encryption := &k.Scheme.Details.Cipher
+	derivation.ID, encryption.ID = oidPBKDF2, oidAES256
 	derivation.Details.Salt = make([]byte, saltBytes)
-	sealing.Vector = make([]byte, aes.BlockSize)
+	encryption.IV = make([]byte, aes.BlockSize)
 	_, _ = rand.Read(derivation.Details.Salt) // it never fails
-	_, _ = rand.Read(sealing.Vector)
+	_, _ = rand.Read(encryption.IV)
 	derivation.Details.Rounds = rounds
 	derivation.Details.Hash = pkix.AlgorithmIdentifier{
 		Algorithm:  oidSHA256,
 		Parameters: asn1.NullRawValue,
 	}
-	aesCipher, err := k.cipher(password)
+	aesCipher, err := k.deriveCipher(password)
 	if err != nil {
 		return nil, err
 	}
-	k.Sealed = append([]byte(nil), block.Bytes...)
-	fill := aes.BlockSize - len(k.Sealed)%aes.BlockSize
-	for range fill {
-		k.Sealed = append(k.Sealed, byte(fill))
+	k.Ciphertext = append([]byte(nil), block.Bytes...)
+	padding := aes.BlockSize - len(k.Ciphertext)%aes.BlockSize
+	for range padding {
+		k.Ciphertext = append(k.Ciphertext, byte(padding))
 	}
-	cipher.NewCBCEncrypter(aesCipher, sealing.Vector).CryptBlocks(k.Sealed, k.Sealed)
+	cipher.NewCBCEncrypter(aesCipher, encryption.IV).CryptBlocks(k.Ciphertext, k.Ciphertext)
 	text, err := asn1.Marshal(k)
 	if err != nil {
 		return nil, err
 	}
-	return pem.EncodeToMemory(&pem.Block{Type: lockedBlock, Bytes: text}), nil
+	return pem.EncodeToMemory(&pem.Block{Type: encryptedBlock, Bytes: text}), nil
 }
 
 var (
-	errLocked = errors.New("the key is encrypted in a format that licet doesn't support; " +
+	errUnsupportedEncryption = errors.New("the key is encrypted in a format that licet doesn't support; " +
 		"re-encrypt it with `openssl pkcs8 -topk8 -v2 aes-256-cbc`")
 	errPassword = errors.New("the password is wrong")
 )
 
-// unlock is the private key that a password protects.
-func unlock(block *pem.Block, password string) ([]byte, error) {
-	var k lockedKey
-	if rest, err := asn1.Unmarshal(block.Bytes, &k); err != nil || len(rest) > 0 || !k.known() {
-		return nil, errLocked
+// decryptKey is the private key that a password protects.
+func decryptKey(block *pem.Block, password string) ([]byte, error) {
+	var k encryptedKey
+	if rest, err := asn1.Unmarshal(block.Bytes, &k); err != nil || len(rest) > 0 || !k.isSupported() {
+		return nil, errUnsupportedEncryption
 	}
-	aesCipher, err := k.cipher(password)
+	aesCipher, err := k.deriveCipher(password)
 	if err != nil {
 		return nil, err
 	}
-	cipher.NewCBCDecrypter(aesCipher, k.Scheme.Details.Cipher.Vector).CryptBlocks(k.Sealed, k.Sealed)
+	cipher.NewCBCDecrypter(aesCipher, k.Scheme.Details.Cipher.IV).CryptBlocks(k.Ciphertext, k.Ciphertext)
 	var key asn1.RawValue
-	fill, err := asn1.Unmarshal(k.Sealed, &key)
-	if err != nil || len(fill) == 0 || len(fill) > aes.BlockSize || int(fill[0]) != len(fill) {
+	padding, err := asn1.Unmarshal(k.Ciphertext, &key)
+	if err != nil || len(padding) == 0 || len(padding) > aes.BlockSize || int(padding[0]) != len(padding) {
 		return nil, errPassword
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: privateBlock, Bytes: key.FullBytes}), nil
 }
 
-// unlockKey is the text of a key file, without its password if it has one.
-func unlockKey(s *command.Session, name string, text []byte) ([]byte, error) {
+// decryptKeyFile is the text of a key file, without its password if it has one.
+func decryptKeyFile(s *command.Session, name string, text []byte) ([]byte, error) {
 	block, _ := pem.Decode(text)
-	if block == nil || block.Type != lockedBlock {
+	if block == nil || block.Type != encryptedBlock {
 		return text, nil
 	}
 	password, err := s.AskPassword("Password for " + name)
 	if err != nil {
 		return nil, err
 	}
-	key, err := unlock(block, password)
+	key, err := decryptKey(block, password)
 	if err != nil {
 		return nil, s.Usagef("--key: %s: %v", name, err)
 	}

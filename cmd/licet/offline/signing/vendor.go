@@ -25,7 +25,7 @@ import (
 func Vendor() *cli.Command {
 	return command.Group("vendor", "sign and renew contracts as a vendor; needs no cluster",
 		command.Verb{
-			Name: "keygen", Usage: "generate a key pair for signing contracts", Run: vendorKeygen,
+			Name: "keygen", Usage: "generate a key pair for signing contracts", Run: runKeygen,
 			Flags: []cli.Flag{
 				&cli.StringFlag{
 					Name: "dir", Usage: "`DIRECTORY` for vendor.key and vendor.pub (default: the current directory)",
@@ -40,19 +40,19 @@ func Vendor() *cli.Command {
 				"`licet vendors add`. Existing files are never overwritten.",
 		}.Command(),
 		command.Verb{
-			Name: "sign", Usage: "sign a contract", Args: []string{"CONTRACT.yaml"}, Run: vendorSign,
+			Name: "sign", Usage: "sign a contract", Args: []string{"CONTRACT.yaml"}, Run: runSign,
 			Flags: signerFlags(&cli.StringFlag{Name: "out", Usage: "write the signed contract to `FILE`"}),
 			About: contractFileHelp + "\n\n" + signerHelp,
 		}.Command(),
 		command.Verb{
 			Name: "verify", Usage: "verify a signed contract and show its contents", Args: []string{"FILE"},
-			Run:   vendorVerify,
+			Run:   runVerifyContract,
 			Flags: []cli.Flag{&cli.StringFlag{Name: "public-key", Aliases: []string{"key"}, Usage: "`FILE` with the vendor's public key"}},
 			About: "Exits with status 3 if the contract is not genuine.",
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the signed contracts in a directory, ordered by expiry",
-			Args: []string{"[DIRECTORY]"}, Run: vendorList,
+			Args: []string{"[DIRECTORY]"}, Run: runList,
 			About: "Reads the .contract files in DIRECTORY, or in the current directory, without verifying their\n" +
 				"signatures.\n" +
 				"UPDATES is the earliest date on which updates expire for one of the products. A contract is\n" +
@@ -61,7 +61,7 @@ func Vendor() *cli.Command {
 				"is followed by another is listed next to it.",
 		}.Command(),
 		command.Verb{
-			Name: "renew", Usage: "renew contracts in bulk", Args: []string{"LIST"}, Run: vendorRenew,
+			Name: "renew", Usage: "renew contracts in bulk", Args: []string{"LIST"}, Run: runRenew,
 			Flags: signerFlags(&cli.StringFlag{
 				Name:  "dir",
 				Usage: "`DIRECTORY` with the contracts (default: the current directory)",
@@ -72,7 +72,7 @@ func Vendor() *cli.Command {
 	)
 }
 
-func vendorKeygen(s *command.Session) error {
+func runKeygen(s *command.Session) error {
 	dir := s.String("dir")
 	secret := filepath.Join(dir, "vendor.key")
 	public := filepath.Join(dir, "vendor.pub")
@@ -92,7 +92,7 @@ func vendorKeygen(s *command.Session) error {
 		if err != nil {
 			return err
 		}
-		if secretText, err = lock(secretText, password); err != nil {
+		if secretText, err = encryptKey(secretText, password); err != nil {
 			return err
 		}
 	}
@@ -103,28 +103,28 @@ func vendorKeygen(s *command.Session) error {
 	if err := command.MakeDirectory(dir); err != nil {
 		return err
 	}
-	if err := create(secret, secretText, 0o600); err != nil {
+	if err := createNewFile(secret, secretText, 0o600); err != nil {
 		return err
 	}
-	if err := create(public, publicText, 0o644); err != nil {
+	if err := createNewFile(public, publicText, 0o644); err != nil {
 		return errors.Join(err, os.Remove(secret))
 	}
-	made := struct {
+	result := struct {
 		ID      string `json:"id"`
 		Private string `json:"private_key_file"`
 		Public  string `json:"public_key_file"`
 	}{signed.KeyID(pub), secret, public}
-	return s.PrintOwn(made, func(p *command.Page) {
+	return s.PrintOwn(result, func(p *command.Page) {
 		p.Fields(
-			"key id", made.ID,
+			"key id", result.ID,
 			"private key", secret+" (keep it secret, and keep a copy)",
 			"public key", public+" (for your customers)",
 		)
 	})
 }
 
-// create writes a file that must not exist.
-func create(name string, text []byte, mode fs.FileMode) error {
+// createNewFile writes a file that must not exist.
+func createNewFile(name string, text []byte, mode fs.FileMode) error {
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
@@ -136,7 +136,7 @@ func create(name string, text []byte, mode fs.FileMode) error {
 	return nil
 }
 
-func vendorSign(s *command.Session) error {
+func runSign(s *command.Session) error {
 	if s.String("key") == "" {
 		return s.Usagef("--key is missing")
 	}
@@ -144,23 +144,23 @@ func vendorSign(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	contract, cluster, faults := parseContract(s.Args[0], text)
-	if faults != nil {
+	contract, cluster, parseErr := parseContract(s.Args[0], text)
+	if parseErr != nil {
 		return &command.Failure{
-			Exit: command.ExitUsage, Code: "usage", Detail: faults.Error(),
+			Exit: command.ExitUsage, Code: "usage", Detail: parseErr.Error(),
 			Next: "Fix the contract file; `licet help vendor sign` shows the format.",
 		}
 	}
-	key, err := signerOf(s)
+	key, err := loadSigner(s)
 	if err != nil {
 		return err
 	}
-	document, err := signBound(contract, cluster, key)
+	document, err := signAndBind(contract, cluster, key)
 	if err != nil {
 		return s.Usagef("%v", err)
 	}
 	if s.IsSet("out") {
-		if err := mayReplace(s, s.String("out"), contract, document); err != nil {
+		if err := checkOverwrite(s, s.String("out"), contract, document); err != nil {
 			return err
 		}
 		err = saveSigned(s, s.String("out"), contract, document)
@@ -207,7 +207,7 @@ func noteTerms(s *command.Session, c *signed.Contract) {
 	}
 }
 
-func vendorVerify(s *command.Session) error {
+func runVerifyContract(s *command.Session) error {
 	if s.String("public-key") == "" {
 		return s.Usagef("--public-key is missing")
 	}
@@ -247,10 +247,10 @@ func vendorVerify(s *command.Session) error {
 		}
 		cluster = "with key " + signed.KeyID(b.PublicKey())
 	}
-	return s.PrintOwn(c.Content(), func(p *command.Page) { showDocument(p, c, id, cluster) })
+	return s.PrintOwn(c.Content(), func(p *command.Page) { showContract(p, c, id, cluster) })
 }
 
-func showDocument(p *command.Page, c *signed.Contract, keyID, cluster string) {
+func showContract(p *command.Page, c *signed.Contract, keyID, cluster string) {
 	p.Fields(
 		"contract", c.ID,
 		"revision", humanize.FormatUint(c.Revision),

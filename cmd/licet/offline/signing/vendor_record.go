@@ -21,12 +21,12 @@ import (
 
 // A vendor's record is a directory with each contract's text in NAME.yaml, and beside it what was signed last, in NAME.contract.
 const (
-	textEnding   = ".yaml"
-	signedEnding = ".contract"
+	sourceSuffix = ".yaml"
+	signedSuffix = ".contract"
 )
 
-// recorded is a contract of a record.
-type recorded struct {
+// contractSource is a contract of a record.
+type contractSource struct {
 	file string
 	// text is that of the YAML file, contract what it says.
 	text     []byte
@@ -35,10 +35,12 @@ type recorded struct {
 }
 
 // signedFile is where the signed contract is.
-func (r recorded) signedFile() string { return strings.TrimSuffix(r.file, textEnding) + signedEnding }
+func (src contractSource) signedFile() string {
+	return strings.TrimSuffix(src.file, sourceSuffix) + signedSuffix
+}
 
-// signedBefore is the contract in a file, which nobody has verified, and its text as signBound has it; nil if there is none.
-func signedBefore(name string) (*signed.Contract, string, error) {
+// readSignedFile is the contract in a file, which nobody has verified, and its text as signAndBind has it; nil if there is none.
+func readSignedFile(name string) (*signed.Contract, string, error) {
 	info, err := os.Stat(name)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !info.Mode().IsRegular() {
 		return nil, "", nil
@@ -64,19 +66,19 @@ func signedBefore(name string) (*signed.Contract, string, error) {
 	return c, document, nil
 }
 
-// mayReplace refuses to write over a later revision of a contract, or over the same one with other content: somebody else signed it.
-func mayReplace(s *command.Session, name string, c *signed.Contract, document string) error {
-	before, text, err := signedBefore(name)
-	if err != nil || before == nil || before.ID != c.ID {
+// checkOverwrite refuses to write over a later revision of a contract, or over the same one with other content: somebody else signed it.
+func checkOverwrite(s *command.Session, name string, c *signed.Contract, document string) error {
+	existing, text, err := readSignedFile(name)
+	if err != nil || existing == nil || existing.ID != c.ID {
 		return err
 	}
 	next := fmt.Sprintf("Set `revision: %d`, or move the file away if you haven't sent that revision to anybody.",
-		before.Revision+1)
+		existing.Revision+1)
 	switch {
-	case c.Revision < before.Revision:
+	case c.Revision < existing.Revision:
 		return command.Usagef(next, "%s: %s already has revision %d of contract %s; revision %d is older",
-			s.Name(), name, before.Revision, c.ID, c.Revision)
-	case c.Revision == before.Revision && !extends(text, document):
+			s.Name(), name, existing.Revision, c.ID, c.Revision)
+	case c.Revision == existing.Revision && !hasSameContent(text, document):
 		return command.Usagef(next, "%s: %s already has revision %d of contract %s, with different content", s.Name(),
 			name, c.Revision, c.ID)
 	}
@@ -86,22 +88,22 @@ func mayReplace(s *command.Session, name string, c *signed.Contract, document st
 // saveSigned writes a signed contract. If the file has a renewal that goes on waiting behind it (rule C3), that gets a file of
 // its own, so that the record doesn't lose it.
 func saveSigned(s *command.Session, name string, c *signed.Contract, document string) error {
-	before, text, err := signedBefore(name)
+	existing, text, err := readSignedFile(name)
 	if err != nil {
 		return err
 	}
-	stem, inRecord := strings.CutSuffix(name, signedEnding)
-	sameContract := before != nil && before.ID == c.ID
-	if inRecord && sameContract && time.Now().Before(before.Start) && outlasts(before, c) {
-		kept := fmt.Sprintf("%s.revision-%d%s", stem, before.Revision, signedEnding)
-		if err := mayReplace(s, kept, before, text); err != nil {
+	stem, hasSuffix := strings.CutSuffix(name, signedSuffix)
+	sameContract := existing != nil && existing.ID == c.ID
+	if hasSuffix && sameContract && time.Now().Before(existing.Start) && outlasts(existing, c) {
+		renewalFile := fmt.Sprintf("%s.revision-%d%s", stem, existing.Revision, signedSuffix)
+		if err := checkOverwrite(s, renewalFile, existing, text); err != nil {
 			return err
 		}
-		if err := s.Save(kept, []byte(text+"\n"), command.PublicMode); err != nil {
+		if err := s.Save(renewalFile, []byte(text+"\n"), command.PublicMode); err != nil {
 			return err
 		}
 		s.Note("revision %d of contract %s begins on %s, and was moved to %s; "+
-			"delete that file if the renewal is cancelled", before.Revision, c.ID, humanize.FormatTime(before.Start), kept)
+			"delete that file if the renewal is cancelled", existing.Revision, c.ID, humanize.FormatTime(existing.Start), renewalFile)
 	}
 	return s.Save(name, []byte(document+"\n"), command.PublicMode)
 }
@@ -111,8 +113,8 @@ func outlasts(later, c *signed.Contract) bool {
 	return later.Start.After(c.Start) && later.Expiry.After(c.Expiry)
 }
 
-// follower returns the highest of a contract's revisions that replaces c, or goes on from it without a gap. That is c if none does.
-func follower(c *signed.Contract, revisions []*signed.Contract) *signed.Contract {
+// findSuccessor returns the highest of a contract's revisions that replaces c, or goes on from it without a gap. That is c if none does.
+func findSuccessor(c *signed.Contract, revisions []*signed.Contract) *signed.Contract {
 	next := c
 	for _, x := range revisions {
 		replaces := x.Revision > c.Revision && !x.Start.After(c.Start) && (x.Start.Equal(c.Start) || !x.Expiry.Before(c.Expiry))
@@ -123,15 +125,15 @@ func follower(c *signed.Contract, revisions []*signed.Contract) *signed.Contract
 	return next
 }
 
-// extends reports whether a signed contract says all that another one does: it may only add for which cluster it is.
-func extends(before, after string) bool {
+// hasSameContent reports whether a signed contract says all that another one does: it may only add for which cluster it is.
+func hasSameContent(before, after string) bool {
 	contract, binding, bound := strings.Cut(before, "\n")
 	next, nextBinding, _ := strings.Cut(after, "\n")
 	return signed.Payload(next) == signed.Payload(contract) && (!bound || signed.Payload(nextBinding) == signed.Payload(binding))
 }
 
-// listed is a row of `licet vendor list`.
-type listed struct {
+// listEntry is a row of `licet vendor list`.
+type listEntry struct {
 	*signed.Contract
 	Updates     map[string]time.Time `json:"updates,omitempty"`
 	TrialDays   uint32               `json:"trial_days,omitempty"`
@@ -143,7 +145,7 @@ type listed struct {
 	due time.Time
 }
 
-func (x listed) state() string {
+func (x listEntry) state() string {
 	var states []string
 	if x.TrialDays > 0 {
 		states = append(states, "trial of "+humanize.Plural(x.TrialDays, "day"))
@@ -157,19 +159,19 @@ func (x listed) state() string {
 	return cmp.Or(strings.Join(states, ", "), "-")
 }
 
-func vendorList(s *command.Session) error {
+func runList(s *command.Session) error {
 	dir := "."
 	if len(s.Args) > 0 {
 		dir = s.Args[0]
 	}
-	names, err := inRecord(s, dir, signedEnding)
+	names, err := filesWithSuffix(s, dir, signedSuffix)
 	if err != nil {
 		return err
 	}
-	list := []listed{}
+	list := []listEntry{}
 	revisions := map[string][]*signed.Contract{}
 	for _, name := range names {
-		c, _, err := signedBefore(name)
+		c, _, err := readSignedFile(name)
 		if err != nil {
 			return err
 		}
@@ -177,20 +179,20 @@ func vendorList(s *command.Session) error {
 			s.Note("%s contains no signed contract", name)
 			continue
 		}
-		list = append(list, listed{
+		list = append(list, listEntry{
 			Contract: c, Updates: c.Updates, TrialDays: c.TrialDays, File: name, NotBegun: time.Now().Before(c.Start),
 			Application: c.Application,
 		})
 		revisions[c.ID] = append(revisions[c.ID], c)
 	}
 	for i, x := range list {
-		next := follower(x.Contract, revisions[x.ID])
-		list[i].due = firstEnd(next)
+		next := findSuccessor(x.Contract, revisions[x.ID])
+		list[i].due = earliestEnd(next)
 		if next != x.Contract {
 			list[i].FollowedBy = next.Revision
 		}
 	}
-	slices.SortStableFunc(list, func(a, b listed) int {
+	slices.SortStableFunc(list, func(a, b listEntry) int {
 		return cmp.Or(a.due.Compare(b.due), strings.Compare(a.ID, b.ID), a.Start.Compare(b.Start))
 	})
 	return s.PrintOwn(map[string]any{"contracts": list}, func(p *command.Page) {
@@ -212,8 +214,8 @@ func vendorList(s *command.Session) error {
 	})
 }
 
-// firstEnd is when a contract or the updates of one of its products end.
-func firstEnd(c *signed.Contract) time.Time {
+// earliestEnd is when a contract or the updates of one of its products end.
+func earliestEnd(c *signed.Contract) time.Time {
 	return slices.MinFunc(append(slices.Collect(maps.Values(c.Updates)), c.Ends()), time.Time.Compare)
 }
 
@@ -225,53 +227,53 @@ func updatesCell(c *signed.Contract) string {
 	return humanize.FormatTime(slices.MinFunc(slices.Collect(maps.Values(c.Updates)), time.Time.Compare))
 }
 
-// inRecord are the files of a directory that end in some way.
-func inRecord(s *command.Session, dir, ending string) ([]string, error) {
+// filesWithSuffix are the files of a directory that end in some way.
+func filesWithSuffix(s *command.Session, dir, suffix string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, s.Usagef("%v", command.PathError(err))
 	}
 	var names []string
 	for _, x := range entries {
-		if strings.HasSuffix(x.Name(), ending) && !x.IsDir() {
+		if strings.HasSuffix(x.Name(), suffix) && !x.IsDir() {
 			names = append(names, filepath.Join(dir, x.Name()))
 		}
 	}
 	return names, nil
 }
 
-// readRecord reads the texts of all contracts, by id.
-func readRecord(s *command.Session, dir string) (map[string]recorded, error) {
+// readSources reads the texts of all contracts, by id.
+func readSources(s *command.Session, dir string) (map[string]contractSource, error) {
 	if dir == "" {
 		dir = "."
 	}
-	names, err := inRecord(s, dir, textEnding)
+	names, err := filesWithSuffix(s, dir, sourceSuffix)
 	if err != nil {
 		return nil, err
 	}
-	record := map[string]recorded{}
+	sources := map[string]contractSource{}
 	for _, name := range names {
 		text, err := s.ReadFile("--dir", name, command.MaxYAML)
 		if err != nil {
 			return nil, err
 		}
-		c, cluster, faults := parseContract(name, text)
-		if faults != nil {
+		c, cluster, parseErr := parseContract(name, text)
+		if parseErr != nil {
 			return nil, &command.Failure{
-				Exit: command.ExitUsage, Code: "usage", Detail: faults.Error(),
+				Exit: command.ExitUsage, Code: "usage", Detail: parseErr.Error(),
 				Next: "Fix the contract file; `licet help vendor sign` shows the format.",
 			}
 		}
-		if other, twice := record[c.ID]; twice {
+		if other, duplicate := sources[c.ID]; duplicate {
 			return nil, s.Usagef("%s and %s both define contract %s", other.file, name, c.ID)
 		}
-		record[c.ID] = recorded{name, text, c, cluster}
+		sources[c.ID] = contractSource{name, text, c, cluster}
 	}
-	return record, nil
+	return sources, nil
 }
 
-// signBound signs a contract, and on the next line for which cluster it is, if that is said.
-func signBound(c *signed.Contract, cluster ed25519.PublicKey, key crypto.Signer) (string, error) {
+// signAndBind signs a contract, and on the next line for which cluster it is, if that is said.
+func signAndBind(c *signed.Contract, cluster ed25519.PublicKey, key crypto.Signer) (string, error) {
 	document, err := c.Sign(key)
 	if err != nil || cluster == nil {
 		return document, err

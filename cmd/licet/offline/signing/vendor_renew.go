@@ -27,40 +27,40 @@ be renewed, none is. To turn a trial into a purchase, first remove trial_days fr
 
 `
 
-func vendorRenew(s *command.Session) error {
-	key, err := signerOf(s)
+func runRenew(s *command.Session) error {
+	key, err := loadSigner(s)
 	if err != nil {
 		return err
 	}
-	wanted, err := renewalsOf(s, s.Args[0])
+	renewals, err := readRenewals(s, s.Args[0])
 	if err != nil {
 		return err
 	}
-	record, err := readRecord(s, s.String("dir"))
+	sources, err := readSources(s, s.String("dir"))
 	if err != nil {
 		return err
 	}
-	var renewed []recorded
+	var renewed []contractSource
 	var documents []string
-	var faults []string
-	for _, w := range wanted {
-		old, ok := record[w.id]
+	var problems []string
+	for _, request := range renewals {
+		old, ok := sources[request.id]
 		if !ok {
-			faults = append(faults,
-				fmt.Sprintf("%s:%d: no file in the directory defines contract %.80s", s.Args[0], w.line, w.id))
+			problems = append(problems,
+				fmt.Sprintf("%s:%d: no file in the directory defines contract %.80s", s.Args[0], request.line, request.id))
 			continue
 		}
-		next, document, err := old.renew(w, key)
+		next, document, err := old.renew(request, key)
 		if err != nil {
-			faults = append(faults, fmt.Sprintf("%s:%d: %v", s.Args[0], w.line, err))
+			problems = append(problems, fmt.Sprintf("%s:%d: %v", s.Args[0], request.line, err))
 			continue
 		}
 		renewed = append(renewed, next)
 		documents = append(documents, document)
 	}
-	if len(faults) > 0 {
+	if len(problems) > 0 {
 		return command.Usagef("Nothing was signed. Fix the list or the contracts, and run the command again.", "%s",
-			strings.Join(faults, "\n"))
+			strings.Join(problems, "\n"))
 	}
 	for i, x := range renewed {
 		if err := saveSigned(s, x.signedFile(), x.contract, documents[i]); err != nil {
@@ -90,8 +90,8 @@ type renewal struct {
 	products []string
 }
 
-// renewalsOf reads a list of ids and dates, also as spreadsheets save it, with or without a header.
-func renewalsOf(s *command.Session, name string) (list []renewal, err error) {
+// readRenewals reads a list of ids and dates, also as spreadsheets save it, with or without a header.
+func readRenewals(s *command.Session, name string) (list []renewal, err error) {
 	saved, err := s.ReadFile("LIST", name, command.MaxInput)
 	if err != nil {
 		return nil, err
@@ -117,83 +117,83 @@ func renewalsOf(s *command.Session, name string) (list []renewal, err error) {
 }
 
 // renew is the next revision of a contract, with another end.
-func (r recorded) renew(w renewal, key crypto.Signer) (next recorded, document string, err error) {
-	revision := r.contract.Revision
-	if before, _, err := signedBefore(r.signedFile()); err != nil {
+func (src contractSource) renew(request renewal, key crypto.Signer) (next contractSource, document string, err error) {
+	revision := src.contract.Revision
+	if before, _, err := readSignedFile(src.signedFile()); err != nil {
 		return next, "", err
-	} else if before != nil && before.ID == r.contract.ID {
+	} else if before != nil && before.ID == src.contract.ID {
 		revision = max(revision, before.Revision)
 	}
-	expiry, products, err := w.moves(r.contract)
+	extendsExpiry, products, err := request.datesToExtend(src.contract)
 	if err != nil {
 		return next, "", err
 	}
-	if days := r.contract.TrialDays; expiry && days > 0 {
+	if days := src.contract.TrialDays; extendsExpiry && days > 0 {
 		return next, "", fmt.Errorf("contract %s is a trial, which expires after %s regardless of its expiry date; "+
-			"to turn it into a purchase, remove trial_days from %s", r.contract.ID, humanize.Plural(days, "day"), r.file)
+			"to turn it into a purchase, remove trial_days from %s", src.contract.ID, humanize.Plural(days, "day"), src.file)
 	}
-	text := withField(r.text, "revision", strconv.FormatUint(revision+1, 10))
-	if expiry {
-		text = withField(text, "expiry", w.until)
-	}
-	for _, name := range products {
-		text = withUpdates(text, name, w.until)
-	}
-	c, cluster, faults := parseContract(r.file, text)
-	if faults != nil {
-		return next, "", faults
-	}
-	if expiry && !c.Expiry.After(r.contract.Expiry) {
-		return next, "", fmt.Errorf("contract %s is already valid until %s", c.ID, humanize.FormatTime(r.contract.Expiry))
+	text := replaceField(src.text, "revision", strconv.FormatUint(revision+1, 10))
+	if extendsExpiry {
+		text = replaceField(text, "expiry", request.until)
 	}
 	for _, name := range products {
-		if had := r.contract.Updates[name]; !c.Updates[name].After(had) {
-			return next, "", fmt.Errorf("contract %s already has updates of %s until %s", c.ID, name, humanize.FormatTime(had))
+		text = replaceUpdatesDate(text, name, request.until)
+	}
+	c, cluster, parseErr := parseContract(src.file, text)
+	if parseErr != nil {
+		return next, "", parseErr
+	}
+	if extendsExpiry && !c.Expiry.After(src.contract.Expiry) {
+		return next, "", fmt.Errorf("contract %s is already valid until %s", c.ID, humanize.FormatTime(src.contract.Expiry))
+	}
+	for _, name := range products {
+		if previous := src.contract.Updates[name]; !c.Updates[name].After(previous) {
+			return next, "", fmt.Errorf("contract %s already has updates of %s until %s", c.ID, name, humanize.FormatTime(previous))
 		}
 	}
-	document, err = signBound(c, cluster, key)
-	return recorded{r.file, text, c, cluster}, document, err
+	document, err = signAndBind(c, cluster, key)
+	return contractSource{src.file, text, c, cluster}, document, err
 }
 
-// moves says which dates of a contract the renewal moves: its expiry, and the updates of which
+// datesToExtend says which dates of a contract the renewal moves: its expiry, and the updates of which
 // products. It never guesses among updates that end on different days, because the customer may have
 // stopped paying for some.
-func (w renewal) moves(c *signed.Contract) (expiry bool, products []string, err error) {
-	all := slices.Sorted(maps.Keys(c.Updates))
+func (r renewal) datesToExtend(c *signed.Contract) (expiry bool, products []string, err error) {
+	updatable := slices.Sorted(maps.Keys(c.Updates))
 	endingAt := func(at time.Time) []string {
-		return slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !c.Updates[name].Equal(at) })
+		return slices.DeleteFunc(slices.Clone(updatable), func(name string) bool { return !c.Updates[name].Equal(at) })
 	}
-	for _, name := range w.products {
-		if !slices.Contains(all, name) {
+	for _, name := range r.products {
+		if !slices.Contains(updatable, name) {
 			return false, nil, fmt.Errorf("contract %s has no updates date for %.80q; each line has an id, "+
 				"a date and optionally products", c.ID, name)
 		}
 	}
 	switch {
-	case len(w.products) > 0:
-		return false, w.products, nil
-	case w.until == humanize.Never:
+	case len(r.products) > 0:
+		return false, r.products, nil
+	case r.until == humanize.Never:
 		return true, nil, nil
-	case c.Expiry.Before(signed.Never) || len(all) == 0:
+	case c.Expiry.Before(signed.Never) || len(updatable) == 0:
 		return true, endingAt(c.Expiry), nil
-	case len(endingAt(c.Updates[all[0]])) < len(all):
+	case len(endingAt(c.Updates[updatable[0]])) < len(updatable):
 		return false, nil, fmt.Errorf("the updates of contract %s expire on different dates; "+
-			"list the products after the date, such as %s,%s,%s", c.ID, c.ID, w.until, all[0])
+			"list the products after the date, such as %s,%s,%s", c.ID, c.ID, r.until, updatable[0])
 	}
-	return false, all, nil
+	return false, updatable, nil
 }
 
 // updatesField matches the field updates, up to the next field of the contract itself.
 var updatesField = regexp.MustCompile(`(?m)^updates:.*(?:\n(?:[ \t#}].*|\r)?$)*`)
 
-// withUpdates replaces the end of a product's updates, and keeps all else that people wrote.
-func withUpdates(text []byte, product, until string) []byte {
+// replaceUpdatesDate replaces the end of a product's updates, and keeps all else that people wrote.
+func replaceUpdatesDate(text []byte, product, until string) []byte {
 	entry := regexp.MustCompile(`([\s{,]["']?` + regexp.QuoteMeta(product) + `["']?:\s+)[^\s,}#]+`)
 	return updatesField.ReplaceAllFunc(text, func(field []byte) []byte { return entry.ReplaceAll(field, []byte("${1}"+until)) })
 }
 
-// withField replaces the value of a field of the contract itself, and keeps all else that people wrote.
-func withField(text []byte, field, value string) []byte {
+// replaceField replaces the value of a field of the contract itself, and keeps all else that people wrote.
+func replaceField(text []byte, field, value string) []byte {
 	line := regexp.MustCompile(`(?m)^(` + field + `:[ \t]*)[^ \t#\r\n][^#\r\n]*?([ \t]*(?:#.*)?\r?)$`)
 	return line.ReplaceAll(bytes.Clone(text), []byte("${1}"+value+"${2}"))
 }

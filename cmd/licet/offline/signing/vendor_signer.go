@@ -33,8 +33,8 @@ const signerHelp = "If the key has a password, licet prompts for it or reads it 
 	"With --sign-with, COMMAND must read the text to sign from standard input, and print the\n" +
 	"64-byte Ed25519 signature, either raw or in base64."
 
-// signerOf is the vendor's key.
-func signerOf(s *command.Session) (crypto.Signer, error) {
+// loadSigner is the vendor's key.
+func loadSigner(s *command.Session) (crypto.Signer, error) {
 	name := s.String("key")
 	if name == "" {
 		return nil, s.Usagef("--key is missing")
@@ -48,12 +48,12 @@ func signerOf(s *command.Session) (crypto.Signer, error) {
 		if err != nil {
 			return nil, s.Usagef("--key: %s: %v; with --sign-with, --key must be the public key", name, err)
 		}
-		return outsideKey{s, command, public}, nil
+		return commandSigner{s, command, public}, nil
 	}
 	if _, err := signed.ParsePublicKey(text); err == nil {
 		return nil, s.Usagef("--key: %s is the public key; pass the private key (vendor.key), or add --sign-with", name)
 	}
-	if text, err = unlockKey(s, name, text); err != nil {
+	if text, err = decryptKeyFile(s, name, text); err != nil {
 		return nil, err
 	}
 	key, err := signed.ParsePrivateKey(text)
@@ -63,35 +63,35 @@ func signerOf(s *command.Session) (crypto.Signer, error) {
 	return key, nil
 }
 
-// outsideKey is a private key that licet does not see: a command signs with it.
-type outsideKey struct {
-	s       *command.Session
+// commandSigner is a private key that licet does not see: a command signs with it.
+type commandSigner struct {
+	session *command.Session
 	command string
 	public  ed25519.PublicKey
 }
 
 // Public returns the public key.
-func (k outsideKey) Public() crypto.PublicKey { return k.public }
+func (k commandSigner) Public() crypto.PublicKey { return k.public }
 
 // Sign has the command sign a message, and checks what it says.
-func (k outsideKey) Sign(_ io.Reader, message []byte, _ crypto.SignerOpts) ([]byte, error) {
+func (k commandSigner) Sign(_ io.Reader, message []byte, _ crypto.SignerOpts) ([]byte, error) {
 	// A file, as openssl wants to know how long the text is.
-	text, err := os.CreateTemp("", "licet-to-sign-")
+	input, err := os.CreateTemp("", "licet-to-sign-")
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = errors.Join(text.Close(), os.Remove(text.Name())) }()
-	if _, err := text.Write(message); err != nil {
+	defer func() { _ = errors.Join(input.Close(), os.Remove(input.Name())) }()
+	if _, err := input.Write(message); err != nil {
 		return nil, err
 	}
-	if _, err := text.Seek(0, io.SeekStart); err != nil {
+	if _, err := input.Seek(0, io.SeekStart); err != nil {
 		return nil, err
 	}
 	var out bytes.Buffer
-	c := k.s.Shell(k.s.Ctx(), k.command, "")
-	c.Stdin = text
+	c := k.session.Shell(k.session.Ctx(), k.command, "")
+	c.Stdin = input
 	c.Stdout = &out
-	c.Stderr = k.s.Err
+	c.Stderr = k.session.Err
 	if err := c.Run(); err != nil {
 		return nil, fmt.Errorf("--sign-with: the command failed: %w", err)
 	}

@@ -22,7 +22,7 @@ func TestKeyWithPassword(t *testing.T) {
 		t.Fatalf("%+v", got)
 	}
 	saved, err := os.ReadFile("vendor.key")
-	if err != nil || !strings.Contains(string(saved), lockedBlock) {
+	if err != nil || !strings.Contains(string(saved), encryptedBlock) {
 		t.Fatalf("%s, %v", saved, err)
 	}
 	signing := []string{"vendor", "sign", "contract.yaml", "--key", "vendor.key", "--out", "signed"}
@@ -43,7 +43,7 @@ func TestKeyWithPassword(t *testing.T) {
 
 	block, _ := pem.Decode(saved)
 	for n := range block.Bytes {
-		if _, err := unlock(&pem.Block{Type: lockedBlock, Bytes: block.Bytes[:n]}, "correct horse"); err == nil {
+		if _, err := decryptKey(&pem.Block{Type: encryptedBlock, Bytes: block.Bytes[:n]}, "correct horse"); err == nil {
 			t.Errorf("the first %d bytes are a key", n)
 		}
 	}

@@ -23,7 +23,7 @@ import (
 func Verify() *cli.Command {
 	return command.Verb{
 		Name: "verify", Usage: "verify a license key, a borrow token or a signed usage report offline",
-		Args: []string{"KEY"}, Run: verifySigned,
+		Args: []string{"KEY"}, Run: runVerify,
 		Flags: []cli.Flag{
 			&cli.StringFlag{
 				Name: "public-key",
@@ -53,16 +53,16 @@ func Verify() *cli.Command {
 	}.Command()
 }
 
-// verdict is what is said of a license key that is genuine.
-type verdict struct {
+// licenseKeyResult is what is said of a license key that is genuine.
+type licenseKeyResult struct {
 	State client.Phase `json:"state"`
 	At    time.Time    `json:"at"`
 	Ends  time.Time    `json:"ends"`
 	*signed.LicenseKey
 }
 
-// borrowVerdict is what is said of a borrow token that is genuine.
-type borrowVerdict struct {
+// borrowResult is what is said of a borrow token that is genuine.
+type borrowResult struct {
 	Valid bool      `json:"valid"`
 	At    time.Time `json:"at"`
 	*signed.Borrow
@@ -70,8 +70,8 @@ type borrowVerdict struct {
 	Values       map[string]string `json:"values,omitempty"`
 }
 
-func verifySigned(s *command.Session) error {
-	v, at, err := verifierOf(s)
+func runVerify(s *command.Session) error {
+	v, at, err := newVerifier(s)
 	if err != nil {
 		return err
 	}
@@ -98,16 +98,16 @@ func verifySigned(s *command.Session) error {
 	return verifyKey(s, text, v, at)
 }
 
-// verifierOf is what the flags ask for, and the time that counts.
-func verifierOf(s *command.Session) (*client.Verifier, time.Time, error) {
+// newVerifier is what the flags ask for, and the time that counts.
+func newVerifier(s *command.Session) (*client.Verifier, time.Time, error) {
 	if s.IsSet("mark") && s.IsSet("at") {
 		return nil, time.Time{}, s.Usagef("use either --mark, which checks the clock, or --at, which replaces it")
 	}
-	at, err := checkedAt(s)
+	at, err := verificationTime(s)
 	if err != nil {
 		return nil, at, err
 	}
-	keys, err := trustedKeys(s)
+	keys, err := readTrustedKeys(s)
 	v := &client.Verifier{
 		Keys:   keys,
 		User:   s.String("user"),
@@ -121,8 +121,8 @@ func verifierOf(s *command.Session) (*client.Verifier, time.Time, error) {
 	return v, at, err
 }
 
-// trustedKeys are those of --public-key.
-func trustedKeys(s *command.Session) ([]ed25519.PublicKey, error) {
+// readTrustedKeys are those of --public-key.
+func readTrustedKeys(s *command.Session) ([]ed25519.PublicKey, error) {
 	file := s.String("public-key")
 	if file == "" {
 		return nil, s.Usagef("--public-key is missing")
@@ -146,12 +146,12 @@ func (noMark) Load() ([]byte, error) { return nil, nil }
 func (noMark) Store([]byte) error { return nil }
 
 func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.Time) error {
-	b, fault := v.VerifyBorrow(token)
+	b, verifyErr := v.VerifyBorrow(token)
 	if b == nil {
 		return command.Failf(command.ExitRefused, "Fetch the public keys with `licet cluster keys --out FILE`.",
-			"the borrow token is not genuine: %v", fault)
+			"the borrow token is not genuine: %v", verifyErr)
 	}
-	result := borrowVerdict{Valid: fault == nil, At: at, Borrow: b}
+	result := borrowResult{Valid: verifyErr == nil, At: at, Borrow: b}
 	if g := b.Grant; g != nil {
 		result.UpdatesUntil = g.UpdatesUntil
 		result.Values = g.Values
@@ -176,9 +176,9 @@ func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.
 			p.Line("%s", line)
 		}
 	})
-	if err == nil && fault != nil {
-		return command.Failf(command.ExitRefused, nextFor(fault, "Borrow the seat again."), "lease %d: %s", b.Lease,
-			faultText(fault))
+	if err == nil && verifyErr != nil {
+		return command.Failf(command.ExitRefused, nextStep(verifyErr, "Borrow the seat again."), "lease %d: %s", b.Lease,
+			singleLine(verifyErr))
 	}
 	return err
 }
@@ -191,11 +191,11 @@ func verifyUsage(s *command.Session, text string, v *client.Verifier) error {
 				"(`licet cluster keys --out FILE`).", "the usage report is not genuine: %v", err)
 	}
 	return s.PrintOwn(u, func(p *command.Page) {
-		page := apiv1.ContractUsage{Contract: u.Contract, From: u.From, Until: u.Until, SetBack: u.SetBack, DetailedFrom: u.DetailedFrom}
-		page.Products = map[string]apiv1.PeakUsage{}
-		page.Areas = map[string]apiv1.PeakUsage{}
+		usage := apiv1.ContractUsage{Contract: u.Contract, From: u.From, Until: u.Until, SetBack: u.SetBack, DetailedFrom: u.DetailedFrom}
+		usage.Products = map[string]apiv1.PeakUsage{}
+		usage.Areas = map[string]apiv1.PeakUsage{}
 		for name, x := range u.Products {
-			page.Products[name] = apiv1.PeakUsage{
+			usage.Products[name] = apiv1.PeakUsage{
 				Peak:            x.Peak,
 				Overdraft:       x.Overdraft,
 				SeatSeconds:     x.SeatSeconds,
@@ -207,53 +207,53 @@ func verifyUsage(s *command.Session, text string, v *client.Verifier) error {
 			}
 		}
 		for name, x := range u.Areas {
-			page.Areas[name] = apiv1.PeakUsage{Peak: x.Peak, Overdraft: x.Overdraft}
+			usage.Areas[name] = apiv1.PeakUsage{Peak: x.Peak, Overdraft: x.Overdraft}
 		}
-		ShowUsage(p, page, "signature", "genuine", "cluster", u.Cluster)
+		ShowUsage(p, usage, "signature", "genuine", "cluster", u.Cluster)
 	})
 }
 
 func verifyKey(s *command.Session, key string, v *client.Verifier, at time.Time) error {
-	k, phase, fault := v.VerifyLicenseKey(key)
+	k, phase, verifyErr := v.VerifyLicenseKey(key)
 	if k == nil {
 		const next = "Fetch the instance's key with `licet instance key`, " +
 			"and the public keys with `licet cluster keys --out FILE`."
-		reason := signed.Explain(fault.Error())
+		reason := signed.Explain(verifyErr.Error())
 		return command.Failf(command.ExitRefused, next, "the license key is not genuine: %s", reason)
 	}
-	result := verdict{phase, at, k.Ends(), k}
-	if err := s.PrintOwn(result, func(p *command.Page) { showVerdict(p, result) }); err != nil {
+	result := licenseKeyResult{phase, at, k.Ends(), k}
+	if err := s.PrintOwn(result, func(p *command.Page) { showLicenseKey(p, result) }); err != nil {
 		return err
 	}
-	if fault != nil {
-		next := nextFor(fault, "Ask the vendor for a contract revision with a later expiry.")
-		return command.Failf(command.ExitRefused, next, "instance %d: %s", k.Serial, faultText(fault))
+	if verifyErr != nil {
+		next := nextStep(verifyErr, "Ask the vendor for a contract revision with a later expiry.")
+		return command.Failf(command.ExitRefused, next, "instance %d: %s", k.Serial, singleLine(verifyErr))
 	}
 	return nil
 }
 
-// nextFor says what to do: first about a clock that is not trusted, as nothing else can be said before.
-func nextFor(fault error, otherwise string) string {
+// nextStep says what to do: first about a clock that is not trusted, as nothing else can be said before.
+func nextStep(err error, otherwise string) string {
 	switch {
-	case errors.Is(fault, client.ErrClockTurnedBack):
+	case errors.Is(err, client.ErrClockTurnedBack):
 		return "Correct the clock. If it was once set ahead by mistake, delete the --mark file."
-	case errors.Is(fault, client.ErrMarkUnreadable), errors.Is(fault, client.ErrMarkNotKept):
+	case errors.Is(err, client.ErrMarkUnreadable), errors.Is(err, client.ErrMarkNotKept):
 		return "Check the --mark file and its directory. If the file is damaged, delete it, " +
 			"and licet creates a new one."
 	}
 	return otherwise
 }
 
-func faultText(fault error) string { return strings.ReplaceAll(fault.Error(), "\n", "; ") }
+func singleLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }
 
-func checkedAt(s *command.Session) (time.Time, error) {
+func verificationTime(s *command.Session) (time.Time, error) {
 	if !s.IsSet("at") {
 		return time.Now().UTC(), nil
 	}
 	return s.TimeOf("at", false)
 }
 
-func showVerdict(p *command.Page, v verdict) {
+func showLicenseKey(p *command.Page, v licenseKeyResult) {
 	p.Fields(
 		"state", string(v.State),
 		"instance", humanize.FormatUint(v.Serial),
@@ -273,8 +273,8 @@ func showVerdict(p *command.Page, v verdict) {
 }
 
 // ShowUsage shows a month of a contract, with more names and values at the top.
-func ShowUsage(p *command.Page, u apiv1.ContractUsage, more ...string) {
-	p.Fields(append([]string{"contract", u.Contract, "from", humanize.FormatTime(u.From), "until", humanize.FormatTime(u.Until)}, more...)...)
+func ShowUsage(p *command.Page, u apiv1.ContractUsage, extraFields ...string) {
+	p.Fields(append([]string{"contract", u.Contract, "from", humanize.FormatTime(u.From), "until", humanize.FormatTime(u.Until)}, extraFields...)...)
 	titles := []string{"PRODUCT", "PEAK", "OVERDRAFT"}
 	if u.DetailedFrom != nil {
 		titles = append(titles, "SEAT HOURS")

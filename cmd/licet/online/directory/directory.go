@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// directoryPage is how many entries are asked for at a time: as many as Active Directory gives.
-	directoryPage = 1000
+	// pageSize is how many entries are asked for at a time: as many as Active Directory gives.
+	pageSize = 1000
 	// These limit the time to connect to a directory, to read one page, and to read all pages.
 	dialTimeout      = 10 * time.Second
 	pageTimeout      = 30 * time.Second
@@ -30,29 +30,29 @@ type Directory struct {
 	// Filter selects people, as --filter says.
 	Filter string
 
-	s *command.Session
+	session *command.Session
 	// host is with its port.
 	host string
-	// encrypted from the first byte; otherwise by StartTLS, unless insecure.
-	encrypted, insecure bool
-	tls                 *tls.Config
-	bindDN, password    string
-	base, attribute     string
+	// implicitTLS from the first byte; otherwise by StartTLS, unless insecure.
+	implicitTLS, insecure bool
+	tls                   *tls.Config
+	bindDN, password      string
+	base, attribute       string
 
 	// The remaining fields are set during Read.
 	ctx  context.Context
 	conn *ldap.Conn
-	// shown and total count the entries that came.
-	shown *command.Progress
-	total int
-	// others has the DNs of the entries that are not people.
-	others    map[string]bool
-	referrals []string
+	// progress and total count the entries that came.
+	progress    *command.Progress
+	entriesRead int
+	// skippedDNs has the DNs of the entries that are not people.
+	skippedDNs map[string]bool
+	referrals  []string
 }
 
 // Read connects to the directory, and calls read, which may search it. Errors say what to do.
 func (d *Directory) Read(read func() error) error {
-	ctx, cancel := context.WithTimeout(d.s.Ctx(), directoryTimeout)
+	ctx, cancel := context.WithTimeout(d.session.Ctx(), directoryTimeout)
 	defer cancel()
 	conn, err := d.connect(ctx)
 	if err != nil {
@@ -63,15 +63,15 @@ func (d *Directory) Read(read func() error) error {
 	defer stop()
 	if d.bindDN != "" {
 		if err := conn.Bind(d.bindDN, d.password); err != nil {
-			return d.explain(ctx, "log in as "+d.bindDN, err)
+			return d.explainError(ctx, "log in as "+d.bindDN, err)
 		}
 	}
 	d.ctx = ctx
 	d.conn = conn
-	d.shown = d.s.ProgressOf("entries read", 0, func(n int64) string { return fmt.Sprint(n) })
+	d.progress = d.session.ProgressOf("entries read", 0, func(n int64) string { return fmt.Sprint(n) })
 	err = read()
-	d.shown.Done()
-	d.noteLeftOut()
+	d.progress.Done()
+	d.noteSkipped()
 	return err
 }
 
@@ -80,11 +80,11 @@ func (d *Directory) People(purpose, filter string) ([]Person, error) {
 	if err := d.checkGroups(purpose, filter); err != nil {
 		return nil, err
 	}
-	entries, err := d.search(filter, accounts.MaxListed-d.total, d.shown.Add)
+	entries, err := d.search(filter, accounts.MaxListed-d.entriesRead, d.progress.Add)
 	if err != nil {
-		return nil, d.explain(d.ctx, "search for "+purpose, err)
+		return nil, d.explainError(d.ctx, "search for "+purpose, err)
 	}
-	d.total += len(entries)
+	d.entriesRead += len(entries)
 	return d.peopleOf(entries), nil
 }
 
@@ -92,7 +92,7 @@ func (d *Directory) People(purpose, filter string) ([]Person, error) {
 func (d *Directory) Named(name string) ([]Person, error) {
 	entries, err := d.search("("+d.attribute+"="+ldap.EscapeFilter(name)+")", accounts.MaxListed, func(int64) {})
 	if err != nil {
-		return nil, d.explain(d.ctx, "search for "+name, err)
+		return nil, d.explainError(d.ctx, "search for "+name, err)
 	}
 	return d.peopleOf(entries), nil
 }
@@ -110,25 +110,25 @@ func (d *Directory) connect(ctx context.Context) (*ldap.Conn, error) {
 	dialer := &net.Dialer{Timeout: dialTimeout}
 	raw, err := dialer.DialContext(ctx, "tcp", d.host)
 	if err != nil {
-		return nil, d.explain(ctx, "connect", err)
+		return nil, d.explainError(ctx, "connect", err)
 	}
 	// StartTLS has no deadline of its own.
 	_ = raw.SetDeadline(time.Now().Add(dialTimeout)) // a connection that is closed says so when it is used
-	if d.encrypted {
+	if d.implicitTLS {
 		secured := tls.Client(raw, d.tls)
 		if err := secured.HandshakeContext(ctx); err != nil {
 			_ = raw.Close() // the handshake's error says more
-			return nil, d.explain(ctx, "encrypt the connection", err)
+			return nil, d.explainError(ctx, "encrypt the connection", err)
 		}
 		raw = secured
 	}
-	conn := ldap.NewConn(raw, d.encrypted)
+	conn := ldap.NewConn(raw, d.implicitTLS)
 	conn.SetTimeout(pageTimeout)
 	conn.Start()
-	if !d.encrypted && !d.insecure {
+	if !d.implicitTLS && !d.insecure {
 		if err := conn.StartTLS(d.tls); err != nil {
 			_ = conn.Close() // the handshake's error says more
-			return nil, d.explain(ctx, "encrypt the connection by StartTLS", err)
+			return nil, d.explainError(ctx, "encrypt the connection by StartTLS", err)
 		}
 	}
 	_ = raw.SetDeadline(time.Time{}) // a connection that is closed says so when it is used
@@ -139,20 +139,20 @@ func (d *Directory) connect(ctx context.Context) (*ldap.Conn, error) {
 var errTooMany = errors.New("too many entries")
 
 // search asks for entries, page by page (RFC 2696), and for no more than most.
-func (d *Directory) search(filter string, most int, count func(int64)) (entries []*ldap.Entry, err error) {
-	paging := ldap.NewControlPaging(directoryPage)
+func (d *Directory) search(filter string, limit int, onPage func(int64)) (entries []*ldap.Entry, err error) {
+	paging := ldap.NewControlPaging(pageSize)
 	for {
 		answer, err := d.conn.Search(&ldap.SearchRequest{
 			BaseDN: d.base, Scope: ldap.ScopeWholeSubtree, TimeLimit: int(pageTimeout.Seconds()), Filter: filter,
-			Attributes: append([]string{d.attribute}, furtherAttributes...), Controls: []ldap.Control{paging},
+			Attributes: append([]string{d.attribute}, extraAttributes...), Controls: []ldap.Control{paging},
 		})
 		if err != nil {
 			return nil, err
 		}
-		count(int64(len(answer.Entries)))
+		onPage(int64(len(answer.Entries)))
 		entries = append(entries, answer.Entries...)
 		d.referrals = append(d.referrals, answer.Referrals...)
-		if len(entries) > most {
+		if len(entries) > limit {
 			return nil, errTooMany
 		}
 		next, ok := ldap.FindControl(answer.Controls, ldap.ControlTypePaging).(*ldap.ControlPaging)
@@ -163,8 +163,8 @@ func (d *Directory) search(filter string, most int, count func(int64)) (entries 
 	}
 }
 
-// explain says what the directory's error means, and what to do about it.
-func (d *Directory) explain(ctx context.Context, what string, err error) error {
+// explainError says what the directory's error means, and what to do about it.
+func (d *Directory) explainError(ctx context.Context, action string, err error) error {
 	code := command.ExitUnreachable
 	next := "Nothing was changed. Check that the directory server is running, and that the address and port are correct."
 	var untrusted *tls.CertificateVerificationError
@@ -185,7 +185,7 @@ func (d *Directory) explain(ctx context.Context, what string, err error) error {
 				"use. You can also raise the directory's time limit for the bind DN; in OpenLDAP: "+
 				"limits dn.exact=\"DN\" time.soft=unlimited time.hard=unlimited",
 			"directory %s: licet could not %s in time; licet waits up to %s, "+
-				"and the directory's own limit may be shorter", d.host, what, pageTimeout)
+				"and the directory's own limit may be shorter", d.host, action, pageTimeout)
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultSizeLimitExceeded, ldap.LDAPResultAdminLimitExceeded):
 		code = command.ExitRefused
 		next = "Nothing was changed. Raise the directory's size limit for the bind DN; in OpenLDAP: " +
@@ -203,11 +203,11 @@ func (d *Directory) explain(ctx context.Context, what string, err error) error {
 		next = "The directory requires a login (--bind-dn, --bind-password-file), " +
 			"more rights for that login, or an encrypted connection."
 	}
-	return command.Failf(code, next, "directory %s: licet could not %s: %s", d.host, what, plainly(err))
+	return command.Failf(code, next, "directory %s: licet could not %s: %s", d.host, action, describeLDAPError(err))
 }
 
-// plainly is an error without what only programs need of it.
-func plainly(err error) string {
+// describeLDAPError is an error without what only programs need of it.
+func describeLDAPError(err error) string {
 	var answer *ldap.Error
 	if !errors.As(err, &answer) || answer.ResultCode >= ldap.ErrorNetwork {
 		return err.Error()

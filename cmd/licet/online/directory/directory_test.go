@@ -47,11 +47,11 @@ func TestNamesOfEntries(t *testing.T) {
 
 // A3: Active Directory's contacts and computers are of the class person, but nobody logs in with them.
 func TestOnlyPeopleAreListed(t *testing.T) {
-	d := &Directory{attribute: "mail", others: map[string]bool{}}
+	d := &Directory{attribute: "mail", skippedDNs: map[string]bool{}}
 	people := d.peopleOf(entries("objectClass",
 		"ann=person,user", "plumber=person,Contact", "ws-1=person,user,computer", "sales=group", "bob=inetOrgPerson"))
-	if len(people) != 2 || people[0].DN != "ann" || people[1].DN != "bob" || len(d.others) != 3 {
-		t.Errorf("%v, besides %v", people, d.others)
+	if len(people) != 2 || people[0].DN != "ann" || people[1].DN != "bob" || len(d.skippedDNs) != 3 {
+		t.Errorf("%v, besides %v", people, d.skippedDNs)
 	}
 }
 
@@ -102,7 +102,7 @@ func TestDirectoryLimits(t *testing.T) {
 		ldap.LDAPResultTimeLimitExceeded: "in time", ldap.LDAPResultSizeLimitExceeded: "Size Limit",
 		ldap.LDAPResultAdminLimitExceeded: "Admin Limit",
 	} {
-		err := d.explain(t.Context(), "search for area primary", ldap.NewError(code, errors.New("")))
+		err := d.explainError(t.Context(), "search for area primary", ldap.NewError(code, errors.New("")))
 		var told *command.Failure
 		if !errors.As(err, &told) || told.Exit != command.ExitRefused || !strings.Contains(err.Error(), want) ||
 			!strings.Contains(told.Next, "OpenLDAP: limits") {
@@ -128,7 +128,7 @@ func TestLogin(t *testing.T) {
 		"licet", "sync", "--ldap=ldaps://dc.acme.example", "--base=DC=acme,DC=example",
 		"--bind-dn=licet@acme.example", "--bind-password-file=" + password,
 	})
-	if err != nil || d.host != "dc.acme.example:636" || !d.encrypted || d.attribute != "mail" || d.password != " secret " {
+	if err != nil || d.host != "dc.acme.example:636" || !d.implicitTLS || d.attribute != "mail" || d.password != " secret " {
 		t.Errorf("%+v, %v", d, err)
 	}
 }

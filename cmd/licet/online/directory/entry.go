@@ -25,8 +25,8 @@ type Person struct {
 
 func (d *Directory) peopleOf(entries []*ldap.Entry) (people []Person) {
 	for _, entry := range entries {
-		if slices.ContainsFunc(entry.GetEqualFoldAttributeValues("objectClass"), isOtherClass) {
-			d.others[entry.DN] = true
+		if slices.ContainsFunc(entry.GetEqualFoldAttributeValues("objectClass"), isNonPersonClass) {
+			d.skippedDNs[entry.DN] = true
 			continue
 		}
 		p := Person{DN: entry.DN, ID: permanentID(entry), Enabled: isEnabled(entry)}
@@ -36,16 +36,16 @@ func (d *Directory) peopleOf(entries []*ldap.Entry) (people []Person) {
 	return people
 }
 
-// isOtherClass reports whether entries of a class are not people who log in. In Active Directory,
+// isNonPersonClass reports whether entries of a class are not people who log in. In Active Directory,
 // contacts and computers have the class person too, and groups can have an e-mail address.
-func isOtherClass(class string) bool {
+func isNonPersonClass(class string) bool {
 	return slices.Contains([]string{"contact", "computer", "group"}, strings.ToLower(class))
 }
 
 // nameOf is an entry's only value of an attribute, if it is a name of an account.
 func nameOf(entry *ldap.Entry, attribute string) (string, error) {
 	values := entry.GetEqualFoldAttributeValues(attribute)
-	others := slices.DeleteFunc(slices.Clone(entry.Attributes), isFurther)
+	others := slices.DeleteFunc(slices.Clone(entry.Attributes), isExtraAttribute)
 	if len(values) == 0 && len(others) == 1 {
 		// This is the only other attribute that was asked for. A directory may answer under another
 		// name, such as cn for commonName or 2.5.4.3.
@@ -62,20 +62,20 @@ func nameOf(entry *ldap.Entry, attribute string) (string, error) {
 		attribute, len(values))
 }
 
-// furtherAttributes are asked for besides the name: the kind of entry, the permanent ids of RFC 4530
+// extraAttributes are asked for besides the name: the kind of entry, the permanent ids of RFC 4530
 // and of Active Directory, and the marks of leavers. Directories ignore those that they don't know.
-var furtherAttributes = append([]string{"objectClass", "entryUUID", "objectGUID"}, accountlist.LeaverAttributes...)
+var extraAttributes = append([]string{"objectClass", "entryUUID", "objectGUID"}, accountlist.LeaverAttributes...)
 
-func isFurther(a *ldap.EntryAttribute) bool {
-	return slices.ContainsFunc(furtherAttributes, func(name string) bool { return strings.EqualFold(name, a.Name) })
+func isExtraAttribute(a *ldap.EntryAttribute) bool {
+	return slices.ContainsFunc(extraAttributes, func(name string) bool { return strings.EqualFold(name, a.Name) })
 }
 
 // isEnabled reports that an entry has no mark of a leaver. A filter for that can't be the default: it
 // matches nothing in directories that don't know the attributes.
 func isEnabled(entry *ldap.Entry) bool {
-	return !slices.ContainsFunc(accountlist.LeaverAttributes, func(mark string) bool {
-		value := entry.GetEqualFoldAttributeValue(mark)
-		return value != "" && accountlist.HasLeft(mark, value, time.Now())
+	return !slices.ContainsFunc(accountlist.LeaverAttributes, func(attribute string) bool {
+		value := entry.GetEqualFoldAttributeValue(attribute)
+		return value != "" && accountlist.HasLeft(attribute, value, time.Now())
 	})
 }
 

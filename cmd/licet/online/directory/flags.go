@@ -51,8 +51,8 @@ var attributeName = lazy.Regexp(`^([A-Za-z][A-Za-z0-9-]*|\d+(\.\d+)+)$`)
 // New reads the flags. It doesn't connect yet.
 func New(s *command.Session) (*Directory, error) {
 	d := &Directory{
-		s: s, bindDN: s.String("bind-dn"), base: s.String("base"), attribute: s.String("name-attribute"),
-		insecure: s.Bool("ldap-insecure"), Filter: "(objectClass=person)", others: map[string]bool{},
+		session: s, bindDN: s.String("bind-dn"), base: s.String("base"), attribute: s.String("name-attribute"),
+		insecure: s.Bool("ldap-insecure"), Filter: "(objectClass=person)", skippedDNs: map[string]bool{},
 	}
 	if !s.IsSet("name-attribute") {
 		d.attribute = "mail"
@@ -60,7 +60,7 @@ func New(s *command.Session) (*Directory, error) {
 	if !attributeName().MatchString(d.attribute) {
 		return nil, s.Usagef("--name-attribute: %.80q is not the name of an attribute, such as mail or uid", d.attribute)
 	}
-	if err := directoryAddress(s, d); err != nil {
+	if err := parseAddress(s, d); err != nil {
 		return nil, err
 	}
 	for flag, dn := range map[string]string{"base": d.base, "bind-dn": d.bindDN} {
@@ -79,11 +79,11 @@ func New(s *command.Session) (*Directory, error) {
 		return nil, s.Usagef("--filter: %.200q is not a filter, such as (objectClass=person): %v",
 			d.Filter, errors.Unwrap(err))
 	}
-	return d, directoryPassword(s, d)
+	return d, readBindPassword(s, d)
 }
 
-// directoryAddress reads where the directory is, and how to know it.
-func directoryAddress(s *command.Session, d *Directory) error {
+// parseAddress reads where the directory is, and how to know it.
+func parseAddress(s *command.Session, d *Directory) error {
 	text := s.String("ldap")
 	u, err := url.Parse(text)
 	if err != nil || u.Hostname() == "" || u.Scheme != "ldap" && u.Scheme != "ldaps" {
@@ -92,23 +92,23 @@ func directoryAddress(s *command.Session, d *Directory) error {
 	if strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.User != nil || u.Fragment != "" {
 		return s.Usagef("--ldap: %.200q contains more than an address; use --base, --filter and --bind-dn for the rest", u.Redacted())
 	}
-	d.encrypted = u.Scheme == "ldaps"
+	d.implicitTLS = u.Scheme == "ldaps"
 	port := u.Port()
 	switch {
-	case d.encrypted && d.insecure:
+	case d.implicitTLS && d.insecure:
 		return s.Usagef("ldaps:// is always encrypted; omit --ldap-insecure, or use ldap://")
-	case port == "" && d.encrypted:
+	case port == "" && d.implicitTLS:
 		port = "636"
 	case port == "":
 		port = "389"
 	}
 	d.host = net.JoinHostPort(u.Hostname(), port)
 	d.tls = &tls.Config{ServerName: u.Hostname(), MinVersion: tls.VersionTLS12}
-	return directoryAuthority(s, d)
+	return readCA(s, d)
 }
 
-// directoryAuthority reads whom to believe the directory's certificate.
-func directoryAuthority(s *command.Session, d *Directory) error {
+// readCA reads whom to believe the directory's certificate.
+func readCA(s *command.Session, d *Directory) error {
 	if !s.IsSet("ldap-ca") {
 		return nil
 	}
@@ -123,8 +123,8 @@ func directoryAuthority(s *command.Session, d *Directory) error {
 	return nil
 }
 
-// directoryPassword reads the password, which never comes from an argument: other users of the machine see those.
-func directoryPassword(s *command.Session, d *Directory) error {
+// readBindPassword reads the password, which never comes from an argument: other users of the machine see those.
+func readBindPassword(s *command.Session, d *Directory) error {
 	if s.IsSet("bind-dn") != s.IsSet("bind-password-file") {
 		return s.Usagef("use --bind-dn and --bind-password-file together; one of them is missing")
 	}

@@ -21,14 +21,14 @@ var (
 func (d *Directory) checkGroups(purpose, filter string) error {
 	for _, match := range groupTerm().FindAllStringSubmatch(filter, -1) {
 		dn := unescape(match[1])
-		found, err := d.finds(dn, ldap.ScopeBaseObject, "(objectClass=*)")
+		found, err := d.hasMatch(dn, ldap.ScopeBaseObject, "(objectClass=*)")
 		if err == nil && !found {
 			// The bind DN may be allowed to read only the members.
-			found, err = d.finds(d.base, ldap.ScopeWholeSubtree, match[0])
+			found, err = d.hasMatch(d.base, ldap.ScopeWholeSubtree, match[0])
 		}
 		switch {
 		case err != nil:
-			return d.explain(d.ctx, "look up the group "+dn, err)
+			return d.explainError(d.ctx, "look up the group "+dn, err)
 		case !found:
 			return command.Failf(command.ExitRefused,
 				"Nothing was changed. If the group was moved or renamed, put its new DN into the filter. "+
@@ -40,8 +40,8 @@ func (d *Directory) checkGroups(purpose, filter string) error {
 	return nil
 }
 
-// finds reports whether a search has any result. A referral counts, because another directory may have one.
-func (d *Directory) finds(base string, scope int, filter string) (bool, error) {
+// hasMatch reports whether a search has any result. A referral counts, because another directory may have one.
+func (d *Directory) hasMatch(base string, scope int, filter string) (bool, error) {
 	const noAttributes = "1.1"
 	answer, err := d.conn.Search(&ldap.SearchRequest{
 		BaseDN: base, Scope: scope, SizeLimit: 1, TimeLimit: int(pageTimeout.Seconds()),

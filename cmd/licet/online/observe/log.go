@@ -30,63 +30,63 @@ type logSummary struct {
 }
 
 // sendWithLog sends the status with the log's new lines. If only the log is at fault, it sets logError.
-func (x *sender) sendWithLog(ctx context.Context, c *client.Client) (sum summary, err error) {
+func (s *sender) sendWithLog(ctx context.Context, c *client.Client) (sum summary, err error) {
 	const attempts = 3
 	for range attempts {
-		sum, err = x.sendNews(ctx, c)
+		sum, err = s.sendLogUpdate(ctx, c)
 		if client.CodeOf(err) != apiv1.CodeLogCursorMoved {
 			break
 		}
 	}
 	switch client.CodeOf(err) {
 	case apiv1.CodeLogCursorMoved:
-		x.logError = command.Failf(command.ExitRefused, "Use --log for this server on only one machine.",
+		s.logError = command.Failf(command.ExitRefused, "Use --log for this server on only one machine.",
 			"the status was sent without the log, because another observer keeps reading it")
 	case apiv1.CodeRouteNotFound, apiv1.CodeUnsupported, apiv1.CodeBadRequest:
-		x.logError = command.Failf(command.ExitRefused, "Upgrade all nodes, or leave out --log.",
+		s.logError = command.Failf(command.ExitRefused, "Upgrade all nodes, or leave out --log.",
 			"the status was sent without the log, which the cluster can't take: %v", err)
 	}
 	return sum, err
 }
 
-func (x *sender) sendNews(ctx context.Context, c *client.Client) (sum summary, err error) {
-	cursor, err := c.LogCursor(ctx, x.options.Server)
+func (s *sender) sendLogUpdate(ctx context.Context, c *client.Client) (sum summary, err error) {
+	cursor, err := c.LogCursor(ctx, s.options.Server)
 	if err != nil {
 		return sum, err
 	}
-	news, err := serverlog.Follow(x.logs, cursor.Value.Cursor, time.Now())
+	update, err := serverlog.Follow(s.logs, cursor.Value.Cursor, time.Now())
 	if err != nil {
-		x.logError = command.Failf(command.ExitRefused, "Give --log the server's debug log, and let this user read it.",
+		s.logError = command.Failf(command.ExitRefused, "Give --log the server's debug log, and let this user read it.",
 			"the status was sent without the log: %v", command.PathError(err))
 		return sum, nil
 	}
-	o := x.options
-	o.Logged = news.Daemons()
-	for _, o.Log = range x.status.Logs(o.Server, news) {
+	o := s.options
+	o.Logged = update.Daemons()
+	for _, o.Log = range s.status.Logs(o.Server, update) {
 		// A dry run doesn't move the cursor, so the cluster would reject what follows.
-		if sum, err = x.sendParts(ctx, c, o); err != nil || x.dryRun {
+		if sum, err = s.sendParts(ctx, c, o); err != nil || s.dryRun {
 			break
 		}
 	}
-	sum.Log = x.summaryOf(news)
+	sum.Log = s.summariseLog(update)
 	return sum, err
 }
 
-func (x *sender) summaryOf(news *serverlog.Update) *logSummary {
+func (s *sender) summariseLog(update *serverlog.Update) *logSummary {
 	sum := &logSummary{
-		First: news.First, Written: news.Written.UTC(), Unreadable: news.Unreadable.Lines, examples: news.Unreadable.Examples,
+		First: update.First, Written: update.Written.UTC(), Unreadable: update.Unreadable.Lines, examples: update.Unreadable.Examples,
 	}
-	for _, e := range news.Entries {
+	for _, e := range update.Entries {
 		switch {
-		case !serverstatus.Matches(x.options.Features, news.Features[e.Feature].Name):
+		case !serverstatus.Matches(s.options.Features, update.Features[e.Feature].Name):
 		case e.Kind == serverlog.Out:
 			sum.Checkouts++
 		case e.Kind.IsDenial():
 			sum.Denials++
 		}
 	}
-	for _, f := range x.status.Features {
-		if serverstatus.Matches(x.options.Features, f.Name) && !f.IsLogged(news.Daemons()) {
+	for _, f := range s.status.Features {
+		if serverstatus.Matches(s.options.Features, f.Name) && !f.IsLogged(update.Daemons()) {
 			sum.Lacking = append(sum.Lacking, f.FullName())
 		}
 	}

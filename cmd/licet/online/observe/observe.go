@@ -22,7 +22,7 @@ import (
 func Command() *cli.Command {
 	return command.Verb{
 		Name: "observe", Usage: "monitor a FlexNet or RLM server",
-		Args: []string{"NAME", "[FILE]"}, Run: observe,
+		Args: []string{"NAME", "[FILE]"}, Run: runObserve,
 		Flags: command.WriteFlags(
 			&cli.StringSliceFlag{
 				Name:  "log",
@@ -56,8 +56,8 @@ type summary struct {
 	Log     *logSummary `json:"log,omitempty"`
 }
 
-func observe(s *command.Session) error {
-	o, err := optionsOf(s)
+func runObserve(s *command.Session) error {
+	o, err := parseOptions(s)
 	if err != nil {
 		return err
 	}
@@ -73,22 +73,22 @@ func observe(s *command.Session) error {
 		return s.Usagef("FILE is missing; name one, or use a pipe: lmutil lmstat -a | licet observe %s", s.Args[0])
 	}
 	// A status that can't be read has no features, and so makes the pools stale (rule O6).
-	status, unread := serverstatus.Read(source)
-	x := &sender{status: status, options: o, requestID: s.String("request-id"), dryRun: s.Bool("dry-run")}
+	status, readErr := serverstatus.Read(source)
+	upload := &sender{status: status, options: o, requestID: s.String("request-id"), dryRun: s.Bool("dry-run")}
 	if len(status.Features) > 0 {
-		x.logs = s.StringSlice("log")
+		upload.logs = s.StringSlice("log")
 	}
-	a, err := command.Change(s, x.send)
+	a, err := command.Change(s, upload.send)
 	switch {
 	case err != nil:
 		return err
-	case unread != nil:
-		return command.Failf(command.ExitRefused, a.Value.effect(s), "%v", unread)
+	case readErr != nil:
+		return command.Failf(command.ExitRefused, a.Value.describeEffect(s), "%v", readErr)
 	}
-	return cmp.Or(report(s, a.Value), x.logError)
+	return cmp.Or(printSummary(s, a.Value), upload.logError)
 }
 
-func optionsOf(s *command.Session) (o serverstatus.Options, err error) {
+func parseOptions(s *command.Session) (o serverstatus.Options, err error) {
 	if len(s.Args) > 2 {
 		return o, s.Usagef("expected one FILE, but got %d; put a pattern for --log in quotes", len(s.Args)-1)
 	}
@@ -103,8 +103,8 @@ func optionsOf(s *command.Session) (o serverstatus.Options, err error) {
 	return o, err
 }
 
-// effect says what a failed observation has done.
-func (sum *summary) effect(s *command.Session) string {
+// describeEffect says what a failed observation has done.
+func (sum *summary) describeEffect(s *command.Session) string {
 	if sum.Stale == 0 || s.Bool("dry-run") {
 		return "Nothing has changed."
 	}
@@ -112,26 +112,26 @@ func (sum *summary) effect(s *command.Session) string {
 		sum.Server, humanize.Plural(sum.Stale, "stale pool"))
 }
 
-// report prints what was skipped with the result and not as a warning, so that cron need not mail it each minute.
-func report(s *command.Session, x summary) error {
-	if x.Pools+len(x.Foreign) == 0 {
-		return command.Failf(command.ExitRefused, x.effect(s),
-			"the status output has no feature that licet can monitor (%s)", humanize.AbbreviateList(x.Skipped))
+// printSummary prints what was skipped with the result and not as a warning, so that cron need not mail it each minute.
+func printSummary(s *command.Session, sum summary) error {
+	if sum.Pools+len(sum.Foreign) == 0 {
+		return command.Failf(command.ExitRefused, sum.describeEffect(s),
+			"the status output has no feature that licet can monitor (%s)", humanize.AbbreviateList(sum.Skipped))
 	}
-	err := s.PrintOwn(x, func(p *command.Page) {
+	err := s.PrintOwn(sum, func(p *command.Page) {
 		fields := []string{
-			"server", x.Server,
-			"pools", fmt.Sprint(x.Pools),
-			"in use", fmt.Sprintf("%d of %s", x.InUse, humanize.Plural(x.Issued, "seat")),
+			"server", sum.Server,
+			"pools", fmt.Sprint(sum.Pools),
+			"in use", fmt.Sprintf("%d of %s", sum.InUse, humanize.Plural(sum.Issued, "seat")),
 		}
-		if x.Stale > 0 {
-			fields = append(fields, "stale", humanize.Plural(x.Stale, "pool")+" whose feature is missing or skipped")
+		if sum.Stale > 0 {
+			fields = append(fields, "stale", humanize.Plural(sum.Stale, "pool")+" whose feature is missing or skipped")
 		}
-		if x.Ignored > 0 {
-			fields = append(fields, "ignored", humanize.Plural(x.Ignored, "feature")+" not chosen by --features")
+		if sum.Ignored > 0 {
+			fields = append(fields, "ignored", humanize.Plural(sum.Ignored, "feature")+" not chosen by --features")
 		}
-		fields = append(fields, x.Log.fields()...)
-		for _, line := range x.Skipped {
+		fields = append(fields, sum.Log.fields()...)
+		for _, line := range sum.Skipped {
 			fields = append(fields, "skipped", line)
 		}
 		p.Fields(fields...)
@@ -139,12 +139,12 @@ func report(s *command.Session, x summary) error {
 	if s.Bool("dry-run") {
 		s.Note("this was a dry run: nothing has changed")
 	}
-	if len(x.Foreign) == 0 {
+	if len(sum.Foreign) == 0 {
 		return err
 	}
 	return cmp.Or(err,
 		command.Failf(command.ExitRefused,
 			"Monitor the server under a different NAME, or delete the conflicting pools.",
-			"licet skipped %s not created by monitoring server %s: %s", humanize.Plural(len(x.Foreign), "pool"), x.Server,
-			humanize.AbbreviateList(x.Foreign)))
+			"licet skipped %s not created by monitoring server %s: %s", humanize.Plural(len(sum.Foreign), "pool"), sum.Server,
+			humanize.AbbreviateList(sum.Foreign)))
 }

@@ -26,24 +26,24 @@ type sender struct {
 	logError error
 }
 
-func (x *sender) send(ctx context.Context, c *client.Client) (*client.Answer[summary], error) {
-	if err := x.checkFeatures(); err != nil {
+func (s *sender) send(ctx context.Context, c *client.Client) (*client.Answer[summary], error) {
+	if err := s.checkFeatures(); err != nil {
 		return nil, err
 	}
-	if len(x.logs) > 0 {
+	if len(s.logs) > 0 {
 		// Jobs wait for the status, so it is sent whatever is wrong with the log.
-		sum, err := x.sendWithLog(ctx, c)
-		if x.logError == nil {
+		sum, err := s.sendWithLog(ctx, c)
+		if s.logError == nil {
 			return &client.Answer[summary]{Value: sum}, err
 		}
 	}
-	sum, err := x.sendParts(ctx, c, x.options)
+	sum, err := s.sendParts(ctx, c, s.options)
 	return &client.Answer[summary]{Value: sum}, err
 }
 
 // checkFeatures keeps a misspelt --features from stopping the monitoring of all features.
-func (x *sender) checkFeatures() error {
-	parts, _ := x.status.Parts(x.options)
+func (s *sender) checkFeatures() error {
+	parts, _ := s.status.Parts(s.options)
 	ignored := 0
 	for _, part := range parts {
 		if slices.ContainsFunc(part.Features, func(f apiv1.ObservedFeature) bool { return !f.Ignored }) {
@@ -52,25 +52,25 @@ func (x *sender) checkFeatures() error {
 		ignored += len(part.Features)
 	}
 	unreadable := func(f serverstatus.Skipped) bool {
-		return f.Unreadable && serverstatus.Matches(x.options.Features, f.Name)
+		return f.Unreadable && serverstatus.Matches(s.options.Features, f.Name)
 	}
-	if ignored == 0 || slices.ContainsFunc(x.status.Skipped, unreadable) {
+	if ignored == 0 || slices.ContainsFunc(s.status.Skipped, unreadable) {
 		return nil
 	}
 	return command.Failf(command.ExitRefused, "Check the spelling. Nothing has changed.",
-		"--features %s matches none of the server's %d counted features", strings.Join(x.options.Features, ","), ignored)
+		"--features %s matches none of the server's %d counted features", strings.Join(s.options.Features, ","), ignored)
 }
 
 // sendParts sends the status once.
-func (x *sender) sendParts(ctx context.Context, c *client.Client, o serverstatus.Options) (summary, error) {
-	parts, skipped := x.status.Parts(o)
+func (s *sender) sendParts(ctx context.Context, c *client.Client, o serverstatus.Options) (summary, error) {
+	parts, skipped := s.status.Parts(o)
 	sum := summary{Server: o.Server}
 	for _, part := range parts {
-		done, err := x.sendPart(ctx, c, part, o.Log)
+		result, err := s.sendPart(ctx, c, part, o.Log)
 		if err != nil {
 			return sum, err
 		}
-		sum.add(part, done)
+		sum.add(part, result)
 	}
 	for _, f := range skipped {
 		sum.Skipped = append(sum.Skipped, fmt.Sprintf("%.100s: %s", f.Name, f.Why))
@@ -78,15 +78,15 @@ func (x *sender) sendParts(ctx context.Context, c *client.Client, o serverstatus
 	return sum, nil
 }
 
-func (x *sender) sendPart(
+func (s *sender) sendPart(
 	ctx context.Context, c *client.Client, part apiv1.Observation, log *apiv1.ObservedLog,
 ) (apiv1.Observed, error) {
 	// Each request needs an id of its own.
-	if which := part.From; x.requestID != "" && (which != "" || log != nil) {
+	if partKey := part.From; s.requestID != "" && (partKey != "" || log != nil) {
 		if log != nil {
-			which += " " + log.From
+			partKey += " " + log.From
 		}
-		ctx = client.WithRequestID(ctx, fmt.Sprintf("%x", sha256.Sum256([]byte(x.requestID+" "+which))))
+		ctx = client.WithRequestID(ctx, fmt.Sprintf("%x", sha256.Sum256([]byte(s.requestID+" "+partKey))))
 	}
 	a, err := c.Observe(ctx, part)
 	if client.CodeOf(err) == apiv1.CodeBadRequest && log == nil {
@@ -103,16 +103,16 @@ func (x *sender) sendPart(
 	return a.Value, nil
 }
 
-func (sum *summary) add(part apiv1.Observation, done apiv1.Observed) {
-	sum.Stale = sum.Stale + done.Stale
-	sum.Foreign = append(sum.Foreign, done.Foreign...)
+func (sum *summary) add(part apiv1.Observation, result apiv1.Observed) {
+	sum.Stale = sum.Stale + result.Stale
+	sum.Foreign = append(sum.Foreign, result.Foreign...)
 	for _, f := range part.Features {
 		switch pool := seats.MonitoredPoolName(part.Server, f.Name); {
 		case f.Ignored:
 			sum.Ignored++
-		case slices.Contains(done.Ended, pool):
+		case slices.Contains(result.Ended, pool):
 			sum.Skipped = append(sum.Skipped, f.Name+": its pool has expired")
-		case !slices.Contains(done.Foreign, pool):
+		case !slices.Contains(result.Foreign, pool):
 			sum.Pools++
 			sum.Issued += f.Issued
 			sum.InUse += f.InUse

@@ -92,7 +92,7 @@ func (c controller) totals() (map[string]uint64, error) {
 	for name, r := range licenses {
 		totals[name], err = strconv.ParseUint(r["Total"], 10, 32)
 		if err != nil {
-			return nil, unreadable("scontrol", "Total="+r["Total"])
+			return nil, outputError("scontrol", "Total="+r["Total"])
 		}
 	}
 	return totals, nil
@@ -102,7 +102,7 @@ func (c controller) reservations() (map[string]record, error) {
 	return c.show("reservations", "ReservationName")
 }
 
-func unreadable(program, text string) error {
+func outputError(program, text string) error {
 	return command.Failf(command.ExitInternal, "Check that "+program+" in PATH is Slurm's own command, not a wrapper.",
 		"%s printed %.100q, which licet doesn't understand", program, text)
 }
@@ -119,7 +119,7 @@ func (c controller) reserve(license string, count uint64, existing map[string]re
 		return err
 	}
 	current, exists := existing[name]
-	has := current["Licenses"]
+	actual := current["Licenses"]
 	want := fmt.Sprintf("%s:%d", license, count)
 	switch {
 	case count == 0 && exists:
@@ -129,8 +129,8 @@ func (c controller) reserve(license string, count uint64, existing map[string]re
 	case !exists:
 		// Slurm refuses to create a reservation that exceeds the total together with other reservations,
 		// even future ones. It does let an existing reservation grow.
-		has = license + ":1"
-		err := change("create", "StartTime=now", reservationEnd, "Users=root", "Flags=license_only", "Licenses="+has)
+		actual = license + ":1"
+		err := change("create", "StartTime=now", reservationEnd, "Users=root", "Flags=license_only", "Licenses="+actual)
 		if err != nil {
 			return err
 		}
@@ -139,7 +139,7 @@ func (c controller) reserve(license string, count uint64, existing map[string]re
 			return err
 		}
 	}
-	if has == want {
+	if actual == want {
 		return nil
 	}
 	return change("update", "Licenses="+want)
@@ -168,16 +168,16 @@ func (c controller) jobs(license string) (jobs []job, err error) {
 	for line := range strings.Lines(out) {
 		fields := strings.SplitN(strings.TrimSpace(line), "|", 4)
 		if len(fields) != 4 {
-			return nil, unreadable("squeue", line)
+			return nil, outputError("squeue", line)
 		}
-		j := job{id: fields[0], user: fields[1], requested: requested(fields[3], license)}
+		j := job{id: fields[0], user: fields[1], requested: requestedCount(fields[3], license)}
 		if j.requested > 0 && strings.Contains(fields[3], "|") {
 			// The job named alternatives, as in a:2|b:2, and Slurm has chosen one.
 			records, err := details()
 			if err != nil {
 				return nil, err
 			}
-			j.requested = requested(records[j.id]["LicensesAlloc"], license)
+			j.requested = requestedCount(records[j.id]["LicensesAlloc"], license)
 		}
 		if j.requested == 0 {
 			continue
@@ -216,9 +216,9 @@ func (c controller) hostnames(list string) ([]string, error) {
 	return strings.Fields(out), err
 }
 
-// requested returns the count of a license in a list such as "cad:2,solver". It skips an entry that it
+// requestedCount returns the count of a license in a list such as "cad:2,solver". It skips an entry that it
 // can't read, so that the job's seats count as used outside Slurm, which is the safe side.
-func requested(list, license string) (sum uint64) {
+func requestedCount(list, license string) (sum uint64) {
 	for _, entry := range strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ';' || r == '|' }) {
 		name, text, counted := strings.Cut(entry, ":")
 		if !counted {

@@ -19,33 +19,33 @@ const jobLabel = "Slurm job "
 // createToken is the command that creates a token with just the rights that a sync needs.
 const createToken = "licet token create slurm --only slurm --out slurm.token"
 
-// cluster reads pools from licet during one sync.
-type cluster struct {
+// poolReader reads pools from licet during one sync.
+type poolReader struct {
 	ctx    context.Context
 	client *client.Client
-	// unusable is why no request can succeed. With it, only the first license waits for the timeout.
-	unusable error
+	// fatalErr is why no request can succeed. With it, only the first license waits for the timeout.
+	fatalErr error
 }
 
-// connect reads the credentials and makes a client. It sends no request, so the result is unusable only if
+// newPoolReader reads the credentials and makes a client. It sends no request, so the result is unusable only if
 // this machine is set up wrongly.
-func connect(s *command.Session) *cluster {
+func newPoolReader(s *command.Session) *poolReader {
 	options, err := s.ClientOptions()
 	if err != nil {
-		return &cluster{unusable: err}
+		return &poolReader{fatalErr: err}
 	}
 	if options.Token == "" && options.CurrentToken == nil && options.Certificate == nil {
 		next := "Run `" + createToken + "`, and pass the file with --token-file."
-		return &cluster{unusable: command.Usagef(next, "the sync has no token")}
+		return &poolReader{fatalErr: command.Usagef(next, "the sync has no token")}
 	}
 	c, err := client.New(options)
 	if err != nil {
-		return &cluster{unusable: s.Usagef("%v", err)}
+		return &poolReader{fatalErr: s.Usagef("%v", err)}
 	}
-	return &cluster{ctx: s.Ctx(), client: c}
+	return &poolReader{ctx: s.Ctx(), client: c}
 }
 
-func (c *cluster) close() {
+func (c *poolReader) close() {
 	if c.client != nil {
 		c.client.Close()
 	}
@@ -59,10 +59,10 @@ type usage struct {
 	leases  []apiv1.Lease
 }
 
-// count sets the license's numbers. What a running job has requested but not checked out yet is still
+// countSeats sets the license's numbers. What a running job has requested but not checked out yet is still
 // free in licet, and Slurm subtracts it by itself. So only the seats that jobs hold are added back.
-func (l *license) count(pools *cluster, slurm controller) error {
-	u, err := pools.usage(l.Pool, l.Product)
+func (l *license) countSeats(pools *poolReader, slurm controller) error {
+	u, err := pools.readUsage(l.Pool, l.Product)
 	if err != nil {
 		return err
 	}
@@ -72,21 +72,21 @@ func (l *license) count(pools *cluster, slurm controller) error {
 	}
 	l.Product = u.product
 	l.Free = u.free
-	l.Held = heldBy(jobs, u.leases)
+	l.Held = countHeldSeats(jobs, u.leases)
 	l.Reserved = l.Total - min(l.Total, l.Free+l.Held)
 	if l.Free+l.Held > l.Total {
 		l.Note = fmt.Sprintf("raise the count in Slurm to use all %d seats", l.Free+l.Held)
 	}
 	// Otherwise Slurm would start the next job as soon as one ends, although that seat won't be free.
-	if why := u.whyNoHandover(); why != "" {
+	if reason := u.reuseObstacle(); reason != "" {
 		l.Reserved = l.Total
-		l.Note = why
+		l.Note = reason
 	}
 	return nil
 }
 
-// whyNoHandover says why a seat that a job releases would not be free for the next job, or is empty.
-func (u usage) whyNoHandover() string {
+// reuseObstacle says why a seat that a job releases would not be free for the next job, or is empty.
+func (u usage) reuseObstacle() string {
 	use := u.pool.Use.Products[u.product]
 	switch {
 	case u.free > 0:
@@ -103,18 +103,18 @@ func (u usage) whyNoHandover() string {
 
 func exceeds(used uint64, capacity *uint64) bool { return capacity != nil && used > *capacity }
 
-// usage reads a product's free seats and its leases. An empty product means the pool's only one.
-func (c *cluster) usage(pool, product string) (usage, error) {
-	if c.unusable != nil {
-		return usage{}, c.unusable
+// readUsage reads a product's free seats and its leases. An empty product means the pool's only one.
+func (c *poolReader) readUsage(pool, product string) (usage, error) {
+	if c.fatalErr != nil {
+		return usage{}, c.fatalErr
 	}
-	u, err := c.read(pool, product)
+	u, err := c.readPoolAndLeases(pool, product)
 	if err == nil {
 		return u, nil
 	}
 	f, _ := command.AsFailure(err) // the JSON is not needed
 	if f.Exit == command.ExitUnreachable {
-		c.unusable = err
+		c.fatalErr = err
 	}
 	if client.CodeOf(err) == apiv1.CodeForbidden {
 		f.Next = "Use a token that can list leases: `" + createToken + "`."
@@ -122,9 +122,9 @@ func (c *cluster) usage(pool, product string) (usage, error) {
 	return u, f
 }
 
-// read gets the pool both before and after its leases. A seat that a job checks out or releases
+// readPoolAndLeases gets the pool both before and after its leases. A seat that a job checks out or releases
 // meanwhile would otherwise count as both free and held.
-func (c *cluster) read(pool, product string) (usage, error) {
+func (c *poolReader) readPoolAndLeases(pool, product string) (usage, error) {
 	before, err := c.readPool(pool, product)
 	if err != nil {
 		return usage{}, err
@@ -144,7 +144,7 @@ func (c *cluster) read(pool, product string) (usage, error) {
 	return u, err
 }
 
-func (c *cluster) readPool(name, product string) (usage, error) {
+func (c *poolReader) readPool(name, product string) (usage, error) {
 	a, err := c.client.Pool(c.ctx, name)
 	if err != nil {
 		return usage{}, err
@@ -170,26 +170,26 @@ func (c *cluster) readPool(name, product string) (usage, error) {
 	return usage{pool: pool, product: product, free: *use.Free}, nil
 }
 
-// heldBy returns how many seats the jobs hold. Each job counts for no more than it requested from Slurm.
-func heldBy(jobs []job, leases []apiv1.Lease) (held uint64) {
-	labelled := map[string]uint64{}
-	others := map[login]uint64{}
+// countHeldSeats returns how many seats the jobs hold. Each job counts for no more than it requested from Slurm.
+func countHeldSeats(jobs []job, leases []apiv1.Lease) (held uint64) {
+	byJob := map[string]uint64{}
+	byLogin := map[login]uint64{}
 	for _, lease := range leases {
 		if id, ok := strings.CutPrefix(lease.Job, jobLabel); ok {
-			labelled[id] += lease.Count
+			byJob[id] += lease.Count
 		} else {
-			others[loginOf(lease.User, lease.Client)] += lease.Count
+			byLogin[loginOf(lease.User, lease.Client)] += lease.Count
 		}
 	}
 	for _, j := range jobs {
-		has := min(j.requested, labelled[j.id])
+		seats := min(j.requested, byJob[j.id])
 		for _, node := range j.nodes {
 			key := loginOf(j.user, node)
-			more := min(j.requested-has, others[key])
-			others[key] -= more
-			has += more
+			extra := min(j.requested-seats, byLogin[key])
+			byLogin[key] -= extra
+			seats += extra
 		}
-		held += has
+		held += seats
 	}
 	return held
 }

@@ -63,18 +63,18 @@ func run(s *command.Session) error {
 		return err
 	}
 	// Without credentials no sync can ever succeed, and each one would reserve all licenses.
-	pools := connect(s)
-	if pools.unusable != nil {
-		return pools.unusable
+	pools := newPoolReader(s)
+	if pools.fatalErr != nil {
+		return pools.fatalErr
 	}
 	if s.Bool("dry-run") {
 		defer s.Note("this was a dry run; nothing was changed")
 	}
 	if interval > 0 {
-		return repeat(s, pools, licenses, interval)
+		return syncRepeatedly(s, pools, licenses, interval)
 	}
 	synced, failure := syncAll(s, pools, licenses)
-	if err := show(s, synced); err != nil {
+	if err := printLicenses(s, synced); err != nil {
 		return err
 	}
 	return failure
@@ -112,8 +112,8 @@ func parseLicenses(args []string) (licenses []license, err error) {
 	return licenses, nil
 }
 
-// repeat syncs until the program is stopped. It prints only what differs from the previous sync.
-func repeat(s *command.Session, pools *cluster, licenses []license, interval time.Duration) error {
+// syncRepeatedly syncs until the program is stopped. It prints only what differs from the previous sync.
+func syncRepeatedly(s *command.Session, pools *poolReader, licenses []license, interval time.Duration) error {
 	var shown []license
 	var reported string
 	for {
@@ -122,7 +122,7 @@ func repeat(s *command.Session, pools *cluster, licenses []license, interval tim
 			return nil //nolint:nilerr // a signal is the normal way to end the loop
 		}
 		if !slices.Equal(synced, shown) {
-			if err := show(s, synced); err != nil {
+			if err := printLicenses(s, synced); err != nil {
 				return err
 			}
 		}
@@ -135,13 +135,13 @@ func repeat(s *command.Session, pools *cluster, licenses []license, interval tim
 			return nil
 		}
 		// The token or the connection file may have been replaced.
-		pools = connect(s)
+		pools = newPoolReader(s)
 	}
 }
 
 // syncAll updates the reservation of each license, and returns the licenses for which that worked.
 // A failure of one license doesn't affect the others. It closes pools.
-func syncAll(s *command.Session, pools *cluster, licenses []license) (synced []license, err error) {
+func syncAll(s *command.Session, pools *poolReader, licenses []license) (synced []license, err error) {
 	defer pools.close()
 	slurm := controller{ctx: s.Ctx(), environ: s.Environ, dryRun: s.Bool("dry-run")}
 	totals, err := slurm.totals()
@@ -161,29 +161,29 @@ func syncAll(s *command.Session, pools *cluster, licenses []license) (synced []l
 			continue
 		}
 		l.Total = total
-		if err := l.count(pools, slurm); err != nil {
+		if err := l.countSeats(pools, slurm); err != nil {
 			l.Reserved = l.Total
 			l.Note = "free seats unknown"
-			failures = append(failures, about(l, "can't tell what is free", err))
+			failures = append(failures, licenseError(l, "can't tell what is free", err))
 		}
 		if err := slurm.reserve(l.Name, l.Reserved, reservations); err != nil {
-			failures = append(failures, about(l, "can't update the reservation, so jobs may start too early", err))
+			failures = append(failures, licenseError(l, "can't update the reservation, so jobs may start too early", err))
 			continue
 		}
 		synced = append(synced, l)
 	}
-	return synced, combine(failures)
+	return synced, joinFailures(failures)
 }
 
-// about adds the license to an error, and keeps the error's exit status and next step.
-func about(l license, what string, err error) error {
+// licenseError adds the license to an error, and keeps the error's exit status and next step.
+func licenseError(l license, what string, err error) error {
 	f, _ := command.AsFailure(err) // the JSON is not needed
 	detail := fmt.Sprintf("license %s: %s: %s", l.Name, what, f.Detail)
 	return &command.Failure{Exit: f.Exit, Code: f.Code, Detail: detail, Next: f.Next}
 }
 
-// combine returns one error with a line for each failure, and the exit status and next step of the first.
-func combine(failures []error) error {
+// joinFailures returns one error with a line for each failure, and the exit status and next step of the first.
+func joinFailures(failures []error) error {
 	if len(failures) == 0 {
 		return nil
 	}
@@ -191,7 +191,7 @@ func combine(failures []error) error {
 	return &command.Failure{Exit: f.Exit, Code: f.Code, Detail: errors.Join(failures...).Error(), Next: f.Next}
 }
 
-func show(s *command.Session, licenses []license) error {
+func printLicenses(s *command.Session, licenses []license) error {
 	if len(licenses) == 0 {
 		return nil
 	}
