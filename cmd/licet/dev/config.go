@@ -13,7 +13,8 @@ import (
 	"github.com/licet/licet/config"
 )
 
-// writeConfigs writes the configurations that are missing. The others keep what people changed, and follow the directory and the ports.
+// writeConfigs writes a configuration for each node that has none. Existing files keep the user's changes, and are
+// adjusted to the current directory and ports.
 func (d *localCluster) writeConfigs(ctx context.Context, dir string) error {
 	var peers, seeds []config.HostPort
 	for i := range devSites {
@@ -37,7 +38,7 @@ func (d *localCluster) writeConfigs(ctx context.Context, dir string) error {
 			VendorKeys:  []string{filepath.Join(dir, "vendor.pub")},
 		}
 		c.Auth.OperatorTokenFile = filepath.Join(dir, "token")
-		// Directories of earlier versions have none.
+		// A directory from an earlier version has no metrics token.
 		if file := filepath.Join(dir, "metrics.token"); exists(file) {
 			c.Auth.MetricsTokenFile = file
 		}
@@ -50,7 +51,8 @@ func (d *localCluster) writeConfigs(ctx context.Context, dir string) error {
 	return nil
 }
 
-// writeConfig returns the configuration that a node starts with: what its file has, or the fresh one if there is no file.
+// writeConfig creates one node's file from defaults, or adjusts the existing file. It returns the resulting
+// configuration.
 func (d *localCluster) writeConfig(ctx context.Context, file string, defaults config.Config) (config.Config, error) {
 	saved, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -73,7 +75,7 @@ func (d *localCluster) writeConfig(ctx context.Context, file string, defaults co
 	return config.Load(file, nil, nil)
 }
 
-// relocationReplacer replaces the directory and the ports that a configuration was written for by today's.
+// relocationReplacer replaces the directory and the ports in the text of an old configuration with the current ones.
 func (d *localCluster) relocationReplacer(old config.Config, dir string) *strings.Replacer {
 	var pairs []string
 	if before := filepath.Dir(old.TLS.CA); before == filepath.Dir(old.Node.DataDir) {

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/cmd/licet/dev/line"
 )
 
+// setLinkState isolates or reconnects a site, by writing the control file that its node watches.
 func (d *localCluster) setLinkState(ctx context.Context, site, state string) error {
 	return command.Save(ctx, line.File(d.path(site)), []byte(state+"\n"), command.PublicMode)
 }

@@ -56,7 +56,7 @@ type localCluster struct {
 	basePort int
 	program  string
 	out      io.Writer
-	// configs are those of the nodes, in the order of devSites.
+	// configs has the nodes' configurations, in the order of devSites.
 	configs []config.Config
 
 	mu sync.Mutex // guards out
@@ -148,8 +148,8 @@ func (d *localCluster) address(offset int) config.HostPort {
 	return config.HostPort(fmt.Sprintf("127.0.0.1:%d", d.basePort+offset))
 }
 
-// prepareDirectory fills a new directory beside its place and moves it there when it is
-// whole, so that an interrupted start leaves nothing half done.
+// prepareDirectory creates or reuses the cluster's directory. A new directory is filled under a temporary name, so
+// that an interrupted start leaves nothing half done.
 func (d *localCluster) prepareDirectory(ctx context.Context) error {
 	dir, err := filepath.Abs(d.dir)
 	if err != nil {
@@ -180,8 +180,8 @@ func (d *localCluster) prepareDirectory(ctx context.Context) error {
 	return d.writeConfigs(ctx, dir)
 }
 
-// createSharedFiles makes everything that the nodes share or that is secret, with the
-// commands that an operator and a vendor would use.
+// createSharedFiles creates the certificates, keys, tokens and a sample contract, with the commands that an operator
+// and a vendor would use.
 func (d *localCluster) createSharedFiles(ctx context.Context, dir string) error {
 	path := func(name string) string { return filepath.Join(dir, name) }
 	if err := command.Save(ctx, path("themis.yaml"), sampleContract, command.PublicMode); err != nil {
@@ -213,7 +213,7 @@ func exists(file string) bool {
 	return err == nil
 }
 
-// checkPorts says which port is taken before any node has started.
+// checkPorts reports all ports that are in use, before any node starts.
 func (d *localCluster) checkPorts(ctx context.Context) error {
 	var errs []error
 	for i, site := range devSites {
@@ -257,7 +257,7 @@ func (d *localCluster) startNode(ctx context.Context, site string) (*exec.Cmd, e
 	return c, nil
 }
 
-// reportExit tells when a node ends while the cluster should run.
+// reportExit waits for a node's process, and tells the user if it exits unexpectedly.
 func (d *localCluster) reportExit(ctx context.Context, site string, c *exec.Cmd) {
 	err := c.Wait()
 	_ = os.Remove(d.path(site + ".pid")) // a new process has written another by then, or none has
@@ -337,7 +337,7 @@ func readOrEmpty(file string) []byte {
 	return content
 }
 
-// trustedCertificates are the certificates with which a client can verify a node.
+// trustedCertificates returns the certificates with which a client can verify a node.
 func trustedCertificates(node config.Config) []byte {
 	return slices.Concat(readOrEmpty(node.TLS.CA), readOrEmpty(node.HTTP.Cert))
 }

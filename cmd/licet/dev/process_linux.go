@@ -2,7 +2,8 @@ package dev
 
 import "syscall"
 
-// nodeProcessAttributes has a node stop when the program that started it is gone, however that ended.
+// nodeProcessAttributes puts a node into its own process group, and makes it stop when `licet dev` exits or is
+// killed.
 func nodeProcessAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 }

@@ -4,5 +4,6 @@ package dev
 
 import "syscall"
 
-// nodeProcessAttributes keeps the terminal's interrupt from reaching a node twice.
+// nodeProcessAttributes puts a node into its own process group, so that it doesn't get Ctrl-C from both the terminal
+// and `licet dev`.
 func nodeProcessAttributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }

@@ -54,7 +54,8 @@ func (d *localCluster) printInstructions(ctx context.Context) error {
 	})
 }
 
-// programPath is how the program is called from where the user is.
+// programPath returns the path of this program for printed commands. It is relative if the program is below the
+// working directory.
 func (d *localCluster) programPath() string {
 	wd, err := os.Getwd()
 	if err != nil {

@@ -44,7 +44,7 @@ func runConvert(s *command.Session) error {
 		return err
 	}
 	m.isMember = true
-	// Variables must not end up in the new file.
+	// Load without environment variables, which must not end up in the new file.
 	former, err := loadAndCheckConfig(m.configPath())
 	if err != nil {
 		return command.Usagef("Run the command as root on a node, or specify its directory with --dir.",
@@ -58,7 +58,7 @@ func runConvert(s *command.Session) error {
 	if err := m.addCAKey(former, contents.Shared); err != nil {
 		return err
 	}
-	// The file comes before any change, so that a wrong name or password leaves nothing half done.
+	// The recovery file is written before any change, so that a wrong name or password leaves nothing half done.
 	file := s.String("recovery-file")
 	c, err := m.install(contents.Shared, func(c config.Config) error { return m.saveRecoveryFile(c, file) })
 	if err != nil {
@@ -108,7 +108,7 @@ func (m *installer) addCAKey(former config.Config, shared config.Shared) error {
 		m.settings["cluster.peers"] = server.Addresses(former.Cluster.Peers)
 	}
 	if former.HTTP.Cert == "" && !former.APIUsesOwnCertificate() {
-		// Its clients, or the proxy before it, speak plain HTTP.
+		// The node's clients, or a proxy in front of it, use plain HTTP.
 		m.settings["http.insecure"] = []string{"true"}
 	}
 	if former.TLS.CaKey == "" && former.HTTP.Cert == former.TLS.Cert {

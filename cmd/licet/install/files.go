@@ -17,8 +17,8 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// install writes the node's files, all or none. It first writes them into a directory of their own
-// and checks them there. prepare runs next, and can still stop it.
+// install writes the node's configuration and secrets, either all or none. It writes and checks them in a staging
+// directory, calls prepare, and moves them into place only if prepare succeeds.
 func (m *installer) install(shared config.Shared, prepare func(config.Config) error) (c config.Config, err error) {
 	files, err := m.renderFiles(shared)
 	if err != nil {
@@ -107,6 +107,6 @@ func (m *installer) moveIntoPlace(stagingDir string, files map[string][]byte) er
 	return nil
 }
 
-// chownToServiceUser gives what root has written to the owner of the configuration's directory, who runs the
-// node.
+// chownToServiceUser gives files that root has written to the user who runs the node. That user owns the
+// configuration's directory.
 func (m *installer) chownToServiceUser(path string) error { return chownLike(m.dir, path) }

@@ -16,7 +16,7 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// caLifetime is long, because every desktop has the authority's certificate.
+// caLifetime is long, because replacing the CA certificate means updating every desktop.
 const caLifetime = 30 * 365 * 24 * time.Hour
 
 // Init is `licet init`.
@@ -139,7 +139,8 @@ func newKey() []byte {
 
 func newToken() []byte { return []byte(rand.Text() + rand.Text() + "\n") }
 
-// initialSecrets returns the keys and settings of a lost cluster, and makes what is missing.
+// initialSecrets returns the shared secrets and settings for a new cluster. It takes them from the recovery file, if
+// there is one, and generates the missing ones.
 func initialSecrets(s *command.Session, recovered *recovery.Contents) (config.Shared, error) {
 	shared := config.Shared{Settings: config.Settings{"cluster.require_join_token": {"true"}}, Files: map[string][]byte{
 		"auth.operator_token_file": newToken(),
@@ -165,12 +166,12 @@ func initialSecrets(s *command.Session, recovered *recovery.Contents) (config.Sh
 	return shared, nil
 }
 
-// createCluster creates the cluster. It does so here and never in the service, so a node that loses its data
-// can't create a second one.
+// createCluster bootstraps the cluster in the data directory. The service never does that, so a node that loses its
+// data can't create a second cluster.
 func createCluster(s *command.Session, c config.Config, recovered *recovery.Contents) (string, error) {
 	var discoveryTime time.Duration
 	if recovered != nil {
-		// Nodes of the lost cluster may still run, and they have the same authority.
+		// Nodes of the lost cluster may still be running with the same CA, so look for them first.
 		discoveryTime = cluster.DefaultCreateAfter
 		if err := s.Save(cluster.SigningKeyFile(c.Node.DataDir), recovered.SigningKeys, command.SecretMode); err != nil {
 			return "", err

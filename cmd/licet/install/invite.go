@@ -66,7 +66,7 @@ func Invite() *cli.Command {
 	}.Command()
 }
 
-// joinCommand is the join command for other machines.
+// joinCommand describes a `licet join` command for other machines, as it is printed.
 type joinCommand struct {
 	Token    string    `json:"token"`
 	Expires  time.Time `json:"expires"`
@@ -116,6 +116,8 @@ func withdrawInvitations(s *command.Session, c config.Config) error {
 	})
 }
 
+// createJoinCommand issues an invitation, and records it in the data directory, where the running node counts its
+// uses.
 func createJoinCommand(c config.Config, ttl time.Duration, machines uint64) (joinCommand, error) {
 	certificates, err := server.LoadCertificates(c, nil)
 	if err != nil {

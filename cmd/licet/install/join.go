@@ -100,7 +100,8 @@ func runJoin(s *command.Session) error {
 	})
 }
 
-// forgetAdmission lets a node that the others never reached ask again, from its new address.
+// forgetAdmission resets an earlier join after which the other nodes never reached this one, so that it can join
+// again from its new address.
 func (m *installer) forgetAdmission(config.Config) error {
 	if !m.neverReached {
 		return nil
@@ -114,7 +115,7 @@ func (m *installer) forgetAdmission(config.Config) error {
 	return nil
 }
 
-// fetchWelcome fetches what a node of this name needs from the inviting node.
+// fetchWelcome presents the invitation to the node that issued it, and returns the cluster's settings and secrets.
 func fetchWelcome(ctx context.Context, invitation transport.Invitation, name string) (*server.Welcome, error) {
 	ctx, cancel := context.WithTimeout(ctx, nodeRequestTimeout)
 	defer cancel()

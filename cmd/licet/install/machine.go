@@ -22,7 +22,7 @@ import (
 	"github.com/licet/licet/config"
 )
 
-// The places of the Debian package and of the image.
+// The paths that the Debian package and the container image use.
 const (
 	systemDir     = "/etc/licet"
 	systemData    = "/var/lib/licet"
@@ -30,16 +30,17 @@ const (
 	configFile    = "licet.yaml"
 )
 
-// installer is where a node is being installed.
+// installer sets up a node on this machine, for `licet init`, `licet join` and `licet cluster convert`. It chooses
+// the node's settings, writes its files and starts its service.
 type installer struct {
 	*command.Session
-	// dir gets the configuration and the secrets.
+	// dir is the directory for the configuration and the secrets.
 	dir string
-	// settings has the node's name, addresses and directories, and whatever --set says.
+	// settings are specific to this node: its name, addresses and directories, and the values of --set.
 	settings config.Settings
-	// hasConfig is set if dir already has a configuration, whose node has lost its data.
+	// hasConfig is true if dir already has a configuration, as when a node has lost its data.
 	hasConfig bool
-	// neverReached is set if the node was admitted, but the others never reached it.
+	// neverReached is true if the cluster has added the node, but the other nodes never reached it.
 	neverReached bool
 	// isMember is set if the node has its data, and may be running.
 	isMember bool
@@ -65,8 +66,8 @@ func installFlags(more ...cli.Flag) []cli.Flag {
 	}, more...)
 }
 
-// newInstaller works out the node's own settings. It refuses a machine that already has a member's
-// data, and changes nothing.
+// newInstaller chooses the settings for a new node, without changing anything. It fails if the machine already has a
+// member's data.
 func newInstaller(s *command.Session, joining bool) (*installer, error) {
 	m, err := loadInstaller(s)
 	if err != nil {
@@ -81,7 +82,7 @@ func newInstaller(s *command.Session, joining bool) (*installer, error) {
 	return m, m.chooseAddresses()
 }
 
-// loadInstaller takes the settings of a former configuration, or else the usual ones, and those of --set.
+// loadInstaller starts from the machine's existing configuration, or from the defaults, and applies --set.
 func loadInstaller(s *command.Session) (*installer, error) {
 	dir, err := filepath.Abs(cmp.Or(s.String("dir"), systemDir))
 	if err != nil {
@@ -156,6 +157,8 @@ func (m *installer) chooseName() error {
 	return nil
 }
 
+// checkDataDir fails if the data directory belongs to another node, or to a current or former member. The exception
+// is a repeated join of a node that was never reached.
 func (m *installer) checkDataDir(joining bool) error {
 	existing, err := cluster.DirectoryOf(m.dataDir())
 	resetHint := "To start over, stop the node and empty " + m.dataDir() + "."
@@ -179,7 +182,7 @@ func (m *installer) checkDataDir(joining bool) error {
 	return nil
 }
 
-// chooseAddresses fills in where others reach the node, from the host and the ports to listen on.
+// chooseAddresses sets the listen and advertise addresses of the node port and of the API.
 func (m *installer) chooseAddresses() (err error) {
 	host := strings.Trim(m.String("host"), "[]")
 	if host == "" && m.settings.Get("node.advertise") != "" {
@@ -210,8 +213,8 @@ func (m *installer) chooseAddresses() (err error) {
 	return nil
 }
 
-// detectHost returns the machine's full name if that leads to one of its addresses, because a name
-// outlives an address. Otherwise it returns the first address, IPv4 if there is one.
+// detectHost returns the machine's fully qualified name if that resolves to one of its addresses, because names
+// change less often. Otherwise it returns an address, preferably IPv4.
 func (m *installer) detectHost() (string, error) {
 	addresses := localAddresses()
 	if len(addresses) == 0 {
@@ -245,10 +248,10 @@ func preferIPv4(addresses []string) string {
 	return addresses[max(0, slices.IndexFunc(addresses, func(ip string) bool { return !strings.Contains(ip, ":") }))]
 }
 
-// renderFiles returns the files of the node: the secrets, and a configuration with the settings of the
-// cluster and its own.
+// renderFiles returns the contents of the node's files by name: the secrets, and a configuration that combines the
+// cluster's settings with the node's.
 func (m *installer) renderFiles(shared config.Shared) (map[string][]byte, error) {
-	// The service may not be able to read the console's certificate where the operator has it.
+	// Copy the console's certificate, because the service may not be able to read the original.
 	for _, key := range []string{"http.console_cert", "http.console_key"} {
 		if name := m.settings.Get(key); name != "" {
 			content, err := m.ReadPEM("--set "+key, name)

@@ -74,7 +74,8 @@ func printRecoveryFileHint(p *command.Page, name, cluster string) {
 		"Store the file and its password somewhere other than the nodes.", command.Clean(name), cluster)
 }
 
-// newPassword also reads a pipe if the file goes to one, because `kubectl exec` passes no variables.
+// newPassword gets the password for a new recovery file. If the file goes to a pipe, the password can come from
+// standard input, because `kubectl exec` passes no environment variables.
 func newPassword(s *command.Session) (string, error) {
 	if s.Args[0] != "-" || s.Getenv(command.PasswordVariable) != "" || s.Terminal(s.Out) != nil {
 		return s.NewPassword()

@@ -40,7 +40,7 @@ func (m *installer) hasService() bool {
 	return err == nil && m.dir == systemDir && m.systemctl("cat") == nil
 }
 
-// stopService stops a node that waits without data, so that its directory can be used.
+// stopService stops a previously configured node that is waiting without data, to free its data directory.
 func (m *installer) stopService() error {
 	if !m.hasConfig || !m.hasService() {
 		return nil
@@ -89,7 +89,8 @@ func (m *installer) startService(c config.Config) ([]apiv1.Member, error) {
 	}
 }
 
-// newLocalClient reaches this machine's node as root. Flags and variables add only what the node's files lack.
+// newLocalClient returns an operator's client for this machine's node. Flags and environment variables supply only a
+// client certificate, and the CA if the connection file has none.
 func newLocalClient(s *command.Session, local connection.File, timeout time.Duration) (*client.Client, error) {
 	s.IgnoreLogin()
 	fromFlags, _ := s.ClientOptions() // a connection file need not exist yet
@@ -107,6 +108,8 @@ func newLocalClient(s *command.Session, local connection.File, timeout time.Dura
 	return client.New(o)
 }
 
+// checkFullMember returns the members if the node is ready and is a voter or a replica. Otherwise the error says what
+// is missing.
 func checkFullMember(ctx context.Context, node *client.Client, c config.Config) ([]apiv1.Member, error) {
 	if _, err := node.Ready(ctx); err != nil {
 		return nil, err
@@ -135,7 +138,7 @@ func (m *installer) writeConnectionFile(c config.Config) (connection.File, error
 	return file, m.chownToServiceUser(path)
 }
 
-// printStartHint is for a machine without the package's service.
+// printStartHint explains how to start the node on a machine without the systemd service.
 func (m *installer) printStartHint(p *command.Page) {
 	p.Line("Start it with:\n\n  licet server --config %s", m.configPath())
 	if m.dir != systemDir {

@@ -23,7 +23,7 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// stepTimeout is how long one step may take, with an election in between.
+// stepTimeout is how long one step may take. It allows for a leader election.
 const stepTimeout = 30 * time.Second
 
 // ShutOut is `licet cluster revoke-node`.
@@ -90,14 +90,16 @@ func runRevokeNode(s *command.Session) error {
 	return r.begin()
 }
 
+// begin is the first phase of a revocation. It removes the node, and replaces every secret that can be replaced
+// without stopping programs.
 func (r *revocation) begin() error {
 	// After an interruption, the secrets have to be replaced anyway.
 	resumes := r.lastMarker.Name == health.RevocationBegun && !r.isMember
 	if earlier := r.revokedAt(); !earlier.IsZero() && !resumes && !r.Bool("force") {
 		return r.reportAlreadyRevoked(earlier)
 	}
-	// Until the authority is replaced, the thief can pose as a member and fetch keys. Until the tokens are, he can
-	// export the signing key. So that key comes last.
+	// The order matters. Until the CA is replaced, an attacker can pose as a member and fetch keys. Until the tokens
+	// are replaced, they can export the signing key. So the signing key is rotated last.
 	markBegun := func() error { return r.markAndRevoke(health.RevocationBegun, isStaffToken) }
 	markDone := func() error { return r.markAndRevoke(health.RevocationDone(r.node), isStaffToken) }
 	return r.runSteps(r.planToBegin(r.tokens, r.signingKeys), markBegun, r.removeNode, r.replaceAuthority, r.replaceTokenFiles, markBegun, r.rotateKeys, markDone)
@@ -137,6 +139,7 @@ func (r *revocation) reportAlreadyRevoked(at time.Time) error {
 	})
 }
 
+// runSteps runs the steps in order, unless this is a dry run, and then prints the plan.
 func (r *revocation) runSteps(p plan, steps ...func() error) error {
 	p.DryRun = r.Bool("dry-run")
 	if !p.DryRun {
@@ -155,7 +158,7 @@ func (r *revocation) runSteps(p plan, steps ...func() error) error {
 	return r.PrintOwn(p, p.show)
 }
 
-// retryChange repeats a change of the cluster, which the client sends only once.
+// retryChange retries a cluster operation for up to stepTimeout. The client doesn't retry such operations itself.
 func (r *revocation) retryChange(change func() error) error {
 	for start := time.Now(); ; {
 		err := change()
@@ -184,8 +187,9 @@ func (r *revocation) removeNode() error {
 	})
 }
 
-// replaceAuthority takes each step on all members before the next, so they understand each other wherever it is
-// interrupted. Another run then begins afresh, with another authority.
+// replaceAuthority switches to a new CA in three steps: trust both CAs, use the new key, and trust only the new CA.
+// Each step completes on all members before the next, so they can still connect after an interruption. Another run
+// starts over with another CA.
 func (r *revocation) replaceAuthority() error {
 	if !r.replacesAuthority() {
 		return nil
@@ -194,7 +198,7 @@ func (r *revocation) replaceAuthority() error {
 	if err != nil {
 		return err
 	}
-	// Clients find an authority by its name.
+	// Clients look up a CA by its name, so the name must be unique.
 	next, err := certificates.Successor("licet "+humanize.FormatTime(time.Now())+" "+rand.Text()[:6], authorityValidity())
 	if err != nil {
 		return err
@@ -215,7 +219,8 @@ func fileRequest(setting string, content []byte) *clusterpb.PutSecretsRequest {
 	return &clusterpb.PutSecretsRequest{Files: map[string][]byte{setting: content}}
 }
 
-// replaceTokenFiles also replaces the key from which a node can work out every API token and session.
+// replaceTokenFiles replaces the operator and metrics tokens, and the key from which a node can derive every API
+// token and session.
 func (r *revocation) replaceTokenFiles() error {
 	secrets := &clusterpb.PutSecretsRequest{TokenKey: newKey()}
 	if !r.Bool("keep-files") {
@@ -242,10 +247,11 @@ func isProgramToken(t apiv1.Token) bool {
 	return roles.Role(t.Role) == roles.Client || t.Instance != 0
 }
 
-// isStaffToken is for all other tokens with a secret.
+// isStaffToken reports whether a token has a secret, and is used by people rather than by programs.
 func isStaffToken(t apiv1.Token) bool { return t.Person == "" && !isProgramToken(t) }
 
-// markAndRevoke notes how far the command has come, and revokes the stolen tokens, also those that they make meanwhile.
+// markAndRevoke creates a marker, which is a token whose name records the revocation's progress in the cluster. It
+// then revokes the stolen tokens.
 func (r *revocation) markAndRevoke(name string, stolen func(apiv1.Token) bool) error {
 	marker, err := r.api.CreateToken(r.Ctx(), apiv1.TokenCreation{Name: name, Role: apiv1.AccessRole(roles.Operator)})
 	if err != nil {
@@ -254,6 +260,8 @@ func (r *revocation) markAndRevoke(name string, stolen func(apiv1.Token) bool) e
 	return r.revokeTokens(func(t apiv1.Token) bool { return t.ID != marker.Value.ID && stolen(t) })
 }
 
+// revokeTokens revokes the matching tokens. It repeats until none is left, because an attacker may create new ones
+// meanwhile.
 func (r *revocation) revokeTokens(stolen func(apiv1.Token) bool) error {
 	const rounds = 10
 	for range rounds {
@@ -279,7 +287,8 @@ func (r *revocation) broadcastSecrets(secrets *clusterpb.PutSecretsRequest) erro
 	return nil
 }
 
-// sendSecrets speaks as this machine's node, with the files that it has by now.
+// sendSecrets sends secrets to one member, authenticated as this machine's node. It loads the certificates each time,
+// because an earlier step may have replaced them.
 func (r *revocation) sendSecrets(m apiv1.Member, secrets *clusterpb.PutSecretsRequest) (*clusterpb.PutSecretsReply, error) {
 	certificates, err := server.LoadCertificates(r.config, nil)
 	if err != nil {
@@ -294,12 +303,13 @@ func (r *revocation) sendSecrets(m apiv1.Member, secrets *clusterpb.PutSecretsRe
 	return reply, nil
 }
 
-// isCompromised reports whether a token is from before the last run.
+// isCompromised reports whether a token has a secret that is older than the last revocation.
 func (r *revocation) isCompromised(t apiv1.Token) bool {
 	return t.ID < r.lastMarker.ID && t.Person == "" && !health.IsRevocationMarker(t)
 }
 
-// finish ends what the first run has kept for programs.
+// finish is the second phase of a revocation. It invalidates the old tokens, signing keys and CA that begin has kept
+// for running programs.
 func (r *revocation) finish() error {
 	switch last := r.lastMarker; last.Name {
 	case health.RevocationBegun:
@@ -336,8 +346,11 @@ func (r *revocation) retireKeys() error {
 	return nil
 }
 
-// dropFormerAuthorities also replaces the key for handles. A checkout that is repeated across that change is refused,
-// so it must not come when nodes drop their connections. Until now the thief has had the programs' tokens anyway.
+// dropFormerAuthorities stops serving clients of the old CA, and replaces the key for lease handles.
+//
+// A checkout that is retried across a change of that key is rejected, so the change can't be part of the first phase,
+// in which nodes drop their connections. Waiting adds no risk, because the attacker has had the programs' tokens
+// until now.
 func (r *revocation) dropFormerAuthorities() error {
 	certificates, err := server.LoadCertificates(r.config, nil)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 // long weekend.
 const recentUsePeriod = 7 * 24 * time.Hour
 
-// plan is what `licet cluster revoke-node` tells the operator.
+// plan is the output of `licet cluster revoke-node`: its changes, their consequences, and the operator's next steps.
 type plan struct {
 	DryRun     bool      `json:"dry_run"`
 	Changes    sentences `json:"changes,omitempty"`
@@ -56,7 +56,8 @@ func (x plan) show(p *command.Page) {
 	}
 }
 
-// planToBegin is for a machine that knew some tokens and signing keys.
+// planToBegin describes the first phase of a revocation, given the tokens and signing keys that the stolen machine
+// knew.
 func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 	c := r.config
 	replacesFiles := !r.Bool("keep-files")
@@ -111,6 +112,7 @@ func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 	return p
 }
 
+// planToFinish describes the effects of --finish.
 func (r *revocation) planToFinish(stolen []apiv1.Token) (p plan) {
 	used := joinNames(r.stillInUse(stolen), func(t apiv1.Token) string {
 		return fmt.Sprintf("%s (id %d, last used at about %s)", t.Name, t.ID, humanize.FormatTime(*t.Used))
@@ -148,13 +150,13 @@ func (r *revocation) stillInUse(stolen []apiv1.Token) []apiv1.Token {
 	})
 }
 
-// contractsBoundTo lists the contracts whose seats are proven through one of some keys.
+// contractsBoundTo lists the contracts that have not ended, and are bound to one of the given signing keys.
 func (r *revocation) contractsBoundTo(keys []string) string {
 	bound := filter(r.contracts, func(c apiv1.Contract) bool { return !c.Ended && slices.Contains(keys, c.ClusterKey) })
 	return joinNames(bound, func(c apiv1.Contract) string { return c.ID })
 }
 
-// externalSecrets lists the settings with secrets that licet has not made.
+// externalSecrets lists the configured secrets that other systems have issued, so that licet can't replace them.
 func (r *revocation) externalSecrets() string {
 	c := r.config
 	var list sentences

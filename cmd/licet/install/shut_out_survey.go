@@ -14,19 +14,20 @@ import (
 	"github.com/licet/licet/internal/health"
 )
 
-// revocation is one run of `licet cluster revoke-node`, with what it has found before it changes anything.
+// revocation is one run of `licet cluster revoke-node`, which removes a stolen node and replaces the secrets that it
+// knew. inspectCluster fills in the fields before anything is changed.
 type revocation struct {
 	*command.Session
 	config config.Config
 	api    *client.Client
-	// node is the one to revoke. It may be empty.
+	// node is the id of the node to revoke. It is empty with --no-member and --finish.
 	node     string
 	isMember bool
-	// members are those that stay, and authorities is the tls.ca of each.
+	// members are the remaining members, and authorities has the content of each one's tls.ca.
 	members     []apiv1.Member
 	authorities map[string][]byte
 
-	// markers are the tokens that earlier runs have left, and last is the newest of them.
+	// markers are the tokens with which earlier runs recorded their progress. lastMarker is the newest.
 	markers    []apiv1.Token
 	lastMarker apiv1.Token
 	tokens     []apiv1.Token
@@ -40,7 +41,7 @@ func (r *revocation) replacesAuthority() bool {
 	return r.config.TLS.CaKey != "" && !r.Bool("keep-files")
 }
 
-// connect reads the node's files anew.
+// connect creates a client for the local node, with the token and the CA that are in its files now.
 func (r *revocation) connect() error {
 	r.disconnect()
 	local, err := server.OwnConnection(r.config)
@@ -56,6 +57,7 @@ func (r *revocation) disconnect() {
 	}
 }
 
+// inspectCluster reads the cluster's state, and checks that the revocation can succeed.
 func (r *revocation) inspectCluster() (err error) {
 	if r.config, err = server.LoadConfig(r.Session, r.String("config")); err != nil {
 		return err
@@ -72,7 +74,8 @@ func (r *revocation) inspectCluster() (err error) {
 	return nil
 }
 
-// findMembers refuses a mistyped name, because the stolen node would then get the new secrets.
+// findMembers lists the remaining members. It rejects an unknown node name, because after a typo the stolen node
+// would get the new secrets.
 func (r *revocation) findMembers() error {
 	a, err := r.api.Members(r.Ctx())
 	if err != nil {
@@ -90,8 +93,8 @@ func (r *revocation) findMembers() error {
 		r.node, r.memberList())
 }
 
-// checkMembers sees that each member can take new secrets. One that is down could not get them later, because
-// nothing would tell it from the stolen machine.
+// checkMembers verifies that each member can accept new secrets. A member that is down could not get them later,
+// because it would be indistinguishable from the stolen machine.
 func (r *revocation) checkMembers() error {
 	r.authorities = map[string][]byte{}
 	for _, m := range r.members {

@@ -1,5 +1,5 @@
-// Package recovery has the recovery file: all that a cluster needs, besides a backup, to come back
-// after every machine was lost.
+// Package recovery reads and writes the recovery file. That password-protected file has the keys and settings which,
+// together with a backup, rebuild a cluster after all its machines were lost.
 package recovery
 
 import (

@@ -12,15 +12,15 @@ import (
 	"github.com/licet/licet/config"
 )
 
-// marker stays in the data directory of the node at which a recovery file was written. With it, the
-// node can tell that the file is outdated without seeing it again.
+// marker records in a node's data directory that a recovery file was written there. It lets the node detect that the
+// file is outdated, without access to the file.
 type marker struct {
 	Written time.Time `json:"written"`
 	// Keys is a hash of the keys in the file.
 	Keys string `json:"keys"`
 }
 
-// MarkFile returns the path of the mark in a data directory.
+// MarkFile returns the path of the marker in a data directory.
 func MarkFile(dataDir string) string { return filepath.Join(dataDir, "recovery-file.json") }
 
 func (c *Contents) hashKeys() string {
@@ -40,8 +40,8 @@ func (c *Contents) Mark(s *command.Session, dataDir string, at time.Time) error 
 	return s.Save(MarkFile(dataDir), text, command.SecretMode)
 }
 
-// Last returns when a recovery file was last written at this node, or zero. The file is outdated if
-// the signing key, the authority or the operator's token has changed since.
+// Last returns when a recovery file was last written on this node, or zero. The file is outdated if the signing key,
+// the CA or the operator token has changed since.
 func Last(c config.Config) (written time.Time, outdated bool) {
 	var m marker
 	if text, err := os.ReadFile(MarkFile(c.Node.DataDir)); err != nil || json.Unmarshal(text, &m) != nil {

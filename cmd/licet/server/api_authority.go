@@ -8,8 +8,8 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// apiAuthority returns what a desktop must trust to reach the API, as PEM. It returns nil if the
-// node doesn't know: the desktop then asks its system, which may know the company's authority.
+// apiAuthority returns the CA certificates, as PEM, that a client must trust to reach this node's API. They go into
+// connection files. If the result is nil, clients use their system's trust store.
 func apiAuthority(c config.Config) []byte {
 	if c.APIUsesOwnCertificate() {
 		bundle, _ := text.ReadPEM(c.TLS.CA) // it was read at the start
@@ -37,7 +37,8 @@ func apiAuthority(c config.Config) []byte {
 			return bundle
 		}
 	}
-	// A public authority changes its chain, and another's leaf would serve for this node alone.
+	// Don't pin a public CA's chain, which can change, or a leaf that an unknown CA has issued, which would be valid
+	// for this node only.
 	if chainsTo(nil) || topmost == pair.Leaf && topmost.CheckSignature(topmost.SignatureAlgorithm, topmost.RawTBSCertificate, topmost.Signature) != nil {
 		return nil
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/config"
 )
 
-// APICertificateEnd is when the API's certificate ends, or one that stands with it in the file; zero for plain HTTP. The
-// files were read when the API began to listen: what can't be read now says nothing new.
+// APICertificateEnd returns the earliest expiry of the certificates in http.cert. It returns zero if the setting is
+// empty or the files can't be read; opening the API's port reports that error.
 func APICertificateEnd(c config.HTTP) (ends time.Time) {
 	if c.Cert == "" {
 		return ends
@@ -64,7 +64,7 @@ func APIHosts(c config.HTTP) (hosts []string) {
 	return hosts
 }
 
-// HostRemedy is what to do about it.
+// HostRemedy returns the next step for an error from CheckAPIHost.
 func HostRemedy(node string) string {
 	return "Move the certificate's files elsewhere and create a new one " +
 		"with `licet cluster tls node " + node + " --hosts LIST`, or correct that setting."

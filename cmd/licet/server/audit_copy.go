@@ -15,11 +15,11 @@ import (
 	"github.com/licet/licet/internal/audit/export"
 )
 
-// copyStopTimeout bounds how long a stop waits for copies: what they write to may hang.
+// copyStopTimeout limits how long a shutdown waits for audit exports or a backup copy, whose target may hang.
 const copyStopTimeout = 5 * time.Second
 
-// startAuditExports begins the running copies of the audit trail that the configuration names, by target. stop has them copy what is left
-// and waits for them, some seconds at most.
+// startAuditExports starts copying the audit trail to the configured file and syslog server, and returns the copiers
+// by target name. stop lets them send the remaining entries, and waits up to copyStopTimeout.
 func startAuditExports(ctx context.Context, c config.Config, log hclog.Logger) (copies map[string]*export.Copier, stop func(), err error) {
 	copies = make(map[string]*export.Copier)
 	if c.Audit.CopyFile != "" {
@@ -33,7 +33,7 @@ func startAuditExports(ctx context.Context, c config.Config, log hclog.Logger) (
 		copies["syslog"] = newAuditCopier(c, "syslog", c.Audit.CopySyslog, receiver, log)
 		copies["syslog"].Folds = !c.Audit.CopySyslogHeartbeats
 	}
-	// Not ctx: the node writes its last rows after it has ended.
+	// The copiers must outlive ctx, because the node writes its last entries during shutdown.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var running sync.WaitGroup
 	for _, copier := range copies {
@@ -47,7 +47,7 @@ func startAuditExports(ctx context.Context, c config.Config, log hclog.Logger) (
 	}, nil
 }
 
-// awaitCopies reports whether the copies have ended within copyStopTimeout.
+// awaitCopies reports whether the copiers have finished within copyStopTimeout.
 func awaitCopies(running *sync.WaitGroup) bool {
 	done := make(chan struct{})
 	go func() {
@@ -62,6 +62,7 @@ func awaitCopies(running *sync.WaitGroup) bool {
 	}
 }
 
+// newAuditCopier creates a copier that logs its failures and recoveries. to is the target's path or URL.
 func newAuditCopier(c config.Config, name, to string, target export.Target, log hclog.Logger) *export.Copier {
 	return &export.Copier{
 		Dir: auditdir.Directory(c.Node.DataDir), Name: name, Target: target,

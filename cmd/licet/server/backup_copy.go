@@ -25,13 +25,14 @@ import (
 const (
 	copyRetry   = time.Minute
 	copyTimeout = time.Hour
-	// maxCommandOutput is how much of a failed command's output is kept, from its end.
+	// maxCommandOutput is how many bytes from the end of a failed command's output are reported.
 	maxCommandOutput = 300
 )
 
-// backupCopier takes a node's newest backup off its machine. Only copyIfDue must not run concurrently.
+// backupCopier copies a node's newest backup off the machine, using backup.copy_dir and backup.copy_command. It is
+// safe for concurrent use, but calls of copyIfDue must not overlap.
 type backupCopier struct {
-	// stateFile is the file that keeps last across a restart.
+	// stateFile records the last successful copy across restarts.
 	stateFile string
 	log       hclog.Logger
 	settings  atomic.Pointer[config.Backup]
@@ -41,7 +42,7 @@ type backupCopier struct {
 // lastCopy is the last copy that succeeded, and the failure since, if any.
 type lastCopy struct {
 	At time.Time `json:"at"`
-	// Job is a hash of the backup and of where it went.
+	// Job is a hash of the backup's identity and its destinations.
 	Job                string `json:"job"`
 	failure, failedJob string
 	failedAt           time.Time
@@ -63,6 +64,8 @@ func (c *backupCopier) isEnabled() bool {
 	return settings.CopyDir != "" || settings.CopyCommand != ""
 }
 
+// copyIfDue copies a backup unless it is already at the current destinations. A failed copy is retried after
+// copyRetry.
 func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now func() time.Time) {
 	settings := c.settings.Load()
 	last := *c.last.Load()
@@ -93,8 +96,8 @@ func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now 
 	c.last.Store(&last)
 }
 
-// copyToDirectory copies a backup into a directory, if one is named. Only when the copy is whole does it get its name,
-// and older ones go.
+// copyToDirectory copies a backup into dir, unless dir is empty. It verifies the copy under a temporary name before
+// it renames the copy and prunes older ones.
 func copyToDirectory(dir string, s backup.Stored) error {
 	if dir == "" {
 		return nil
@@ -140,7 +143,8 @@ func copyAndVerify(path, original string) (err error) {
 	return err
 }
 
-// runCopyCommand runs the operator's command, if there is one. The file's name is an argument, and never part of the command.
+// runCopyCommand runs backup.copy_command, if that is set. The shell gets the file's name as $1, so it never
+// interprets the name as code.
 func runCopyCommand(ctx context.Context, command string, s backup.Stored) error {
 	if command == "" {
 		return nil

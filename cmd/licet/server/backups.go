@@ -28,15 +28,16 @@ import (
 const (
 	// firstBackupDelay is how long a node runs before it writes a scheduled backup.
 	firstBackupDelay = time.Minute
-	// backupPollInterval is how often it looks whether a backup or a copy is due.
+	// backupPollInterval is how often the node checks whether a backup or a copy is due.
 	backupPollInterval = time.Second
 	// backupRetry is the pause after a backup has failed.
 	backupRetry = time.Hour
-	// minFreeBytes is the space that a backup leaves on its disk, which may be that of the log.
+	// minFreeBytes is the space that a backup must leave free, because the Raft log may be on the same disk.
 	minFreeBytes = 256 << 20
 )
 
-// backupScheduler writes a node's backups on their schedule.
+// backupScheduler writes a node's backups: at the configured interval, and after each restore or change of the
+// signing keys.
 type backupScheduler struct {
 	config config.Config
 	log    hclog.Logger
@@ -71,7 +72,7 @@ func (b *backupScheduler) start(ctx context.Context, node *cluster.Node, initial
 	ctx, cancel := context.WithCancel(ctx)
 	var running, copying sync.WaitGroup
 	running.Go(func() { b.run(ctx, node, initialDelay) })
-	// A share that hangs must not hold up the backups, and delays a stop only briefly.
+	// Copying has its own goroutine, so that a hanging network share doesn't block the backups.
 	copying.Go(func() {
 		for pace.Beat(ctx, min(initialDelay, backupPollInterval)) {
 			b.copier.copyIfDue(ctx, b.last.Load().Stored, node.Wall)
@@ -86,8 +87,8 @@ func (b *backupScheduler) start(ctx context.Context, node *cluster.Node, initial
 	}
 }
 
-// stateGeneration changes with all that makes earlier backups a poor way back: a restore, and a new or retired signing
-// key. A node that catches up from a snapshot can't tell whether it has missed a restore, so that counts too.
+// stateGeneration changes with each event that makes earlier backups outdated: a restore, and a new or retired
+// signing key. Catching up from a snapshot counts too, because the node can't tell whether it has missed a restore.
 type stateGeneration struct {
 	countedAt uint64
 	keys      string
@@ -137,7 +138,7 @@ func canSign(node *cluster.Node, v *fsm.View) bool {
 	return err == nil
 }
 
-// writeBackup writes a backup and reads it back. Only then does it get its name, and older ones go.
+// writeBackup writes and verifies a backup under a temporary name, then renames it and prunes older backups.
 func (b *backupScheduler) writeBackup(node *cluster.Node, v *fsm.View, expectedBytes int64) (s backup.Stored, err error) {
 	dir := b.config.BackupDir()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -181,7 +182,7 @@ func writeAndVerify(path string, node *cluster.Node, v *fsm.View) (err error) {
 	return backup.Check(io.NewSectionReader(file, 0, size), size, v.SigningKeys())
 }
 
-// safeguards says what this node keeps for a disaster.
+// safeguards reports the state of this node's backups and recovery file, for the cluster's health checks.
 func (b *backupScheduler) safeguards() cluster.Safeguards {
 	last := b.last.Load()
 	s := cluster.Safeguards{Backup: last.Created, BackupEvery: b.config.Backup.Every, HasAuthority: b.config.TLS.CaKey != ""}

@@ -50,7 +50,7 @@ func runConfigCheck(s *command.Session) error {
 	result := struct {
 		File string `json:"file"`
 		Node string `json:"node"`
-		// ValidFrom is when the certificate begins to be valid; absent if it is.
+		// ValidFrom is set only if the node's certificate is not valid yet.
 		ValidFrom *time.Time `json:"valid_from,omitempty"`
 	}{File: s.Args[0], Node: c.Node.ID}
 	if notYetValid != nil {
@@ -97,7 +97,7 @@ func asNotYetValid(err error) *transport.CertificateError {
 	return nil
 }
 
-// validityPollInterval is how often a node looks whether its certificate is valid by now.
+// validityPollInterval is how often a waiting node checks whether its certificate has become valid.
 const validityPollInterval = time.Second
 
 // awaitCertificates waits until the node's certificate becomes valid, and logs the wait once a minute. Other errors are
@@ -123,7 +123,7 @@ func awaitCertificates(ctx context.Context, c config.Config, now func() time.Tim
 	}
 }
 
-// CertificateFiles says where the node's certificate comes from.
+// CertificateFiles returns the files of the node's certificate. A node that has the CA key issues its own.
 func CertificateFiles(c config.Config) transport.Files {
 	files := transport.Files{CA: c.TLS.CA, Certificate: c.TLS.Cert, Key: c.TLS.Key}
 	if c.TLS.CaKey == "" {
@@ -174,7 +174,7 @@ func LoadCertificates(c config.Config, now func() time.Time) (*transport.Certifi
 	return certificates, nil
 }
 
-// LoadConfig reads a configuration and looks at the files that it names.
+// LoadConfig reads a configuration file, applies the environment and --set, and checks the files that it refers to.
 func LoadConfig(s *command.Session, file string) (config.Config, error) {
 	c, err := config.Load(file, s.Environ, s.StringSlice("set"))
 	var configErr *config.Error

@@ -13,7 +13,8 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// withConsole puts the web pages in front of the API, unless they are turned off. They stop waiting for changes when ctx ends.
+// withConsole wraps the API's handler with the web console, unless http.console is off. Pages that are waiting for a
+// change return when ctx ends.
 func withConsole(
 	ctx context.Context, c config.Config, handler http.Handler, node *cluster.Node,
 	certificates *transport.Certificates, issuer *oidc.Issuer, log hclog.Logger,

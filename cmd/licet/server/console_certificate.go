@@ -21,8 +21,8 @@ func consoleCertificate(c config.HTTP) (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// usesConsoleCertificate reports whether a host gets the console's certificate. The node's own names never do, because
-// desktops trust only the cluster's authority.
+// usesConsoleCertificate reports whether connections to a host name get the console's certificate instead of the
+// node's own. The node's own names never do, because desktops trust only the cluster's CA.
 func usesConsoleCertificate(host string, console, own *tls.Certificate) bool {
 	return console != nil && console.Leaf.VerifyHostname(host) == nil && own.Leaf.VerifyHostname(host) != nil
 }

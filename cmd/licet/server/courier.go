@@ -49,7 +49,8 @@ func newCourier(c config.Config, version string) (*notify.Courier, error) {
 	return notify.New(o), nil
 }
 
-// readPassword reads a file that a key names. Spaces at a password's end may be meant.
+// readPassword reads a password file, and keeps trailing spaces, which may be part of the password. Errors name the
+// setting.
 func readPassword(setting, file string) (string, error) {
 	saved, err := text.ReadFile(file)
 	if err != nil {
@@ -62,7 +63,7 @@ func readPassword(setting, file string) (string, error) {
 	return password, nil
 }
 
-// readCertPool reads a PEM file that a key names; nil if it names none.
+// readCertPool reads CA certificates from a PEM file. It returns nil if file is empty. Errors name the setting.
 func readCertPool(setting, file string) (*x509.CertPool, error) {
 	if file == "" {
 		return nil, nil

@@ -18,11 +18,11 @@ const (
 	createPollInterval = 50 * time.Millisecond
 )
 
-// Found runs the configured node just long enough to create a cluster by itself, and returns the
-// cluster's id. It first listens for an existing cluster for the given time.
+// Found runs the configured node just long enough to create a one-node cluster, and returns the cluster's id. The
+// node first spends discoveryTime looking for an existing cluster. `licet init` calls it.
 func (p Process) Found(ctx context.Context, c config.Config, discoveryTime time.Duration) (id string, err error) {
 	log := hclog.NewNullLogger()
-	// The API's port is opened to find out now that it is taken, not at the first start.
+	// Opening the API's port reveals a port conflict now, instead of when the service first starts.
 	listener, _, certificates, err := p.openAPI(ctx, c, metrics.New(), log)
 	if err != nil {
 		return "", err

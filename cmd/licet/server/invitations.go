@@ -16,19 +16,20 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// LongestInvitation is the longest time for which an invitation works.
+// LongestInvitation is the maximum lifetime of an invitation.
 const LongestInvitation = 24 * time.Hour
 
-// Invitations is the directory with the invitations that were made on a node. Each is a file that is named after
-// its ID. The first line says how many machines it admits, and the node adds a line for each.
+// Invitations is the directory in which a node tracks its invitations, which are the tokens of join commands. Each
+// invitation is a file named after its id. The first line has the number of machines that may join, and each further
+// line has the name of a machine that did.
 type Invitations string
 
-// InvitationsOf returns those of a node.
+// InvitationsOf returns the directory of a node's invitations.
 func InvitationsOf(c config.Config) Invitations {
 	return Invitations(filepath.Join(c.Node.DataDir, "invitations"))
 }
 
-// Add notes a new invitation, and forgets those that have surely expired.
+// Add records a new invitation, and deletes the ones that are too old to be valid.
 func (dir Invitations) Add(id string, machines uint64) error {
 	if err := os.MkdirAll(string(dir), 0o700); err != nil {
 		return err
@@ -39,7 +40,7 @@ func (dir Invitations) Add(id string, machines uint64) error {
 	return transport.WriteSecret(filepath.Join(string(dir), id), fmt.Appendln(nil, machines))
 }
 
-// Withdraw deletes the invitations that were not touched for a time, and returns their number.
+// Withdraw deletes the invitations whose files have not changed for minAge, and returns their number.
 func (dir Invitations) Withdraw(minAge time.Duration) (n int, _ error) {
 	entries, err := os.ReadDir(string(dir))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -54,8 +55,8 @@ func (dir Invitations) Withdraw(minAge time.Duration) (n int, _ error) {
 	return n, errors.Join(err, atomicfile.SyncDir(string(dir)))
 }
 
-// redeem calls welcome if an invitation has room for a machine, and then counts that machine. One that tries
-// again under the same name counts once. Calls must not overlap.
+// redeem calls welcome unless the invitation is used up, and then records the machine's name. A machine that retries
+// under the same name counts once. Calls must not overlap.
 func (dir Invitations) redeem(id, name string, welcome func() error) error {
 	if id == "" {
 		return welcome()
@@ -74,7 +75,7 @@ func (dir Invitations) redeem(id, name string, welcome func() error) error {
 	if err := welcome(); err != nil || known {
 		return err
 	}
-	// Appending can't bring back a file that was deleted meanwhile.
+	// Without O_CREATE, an invitation that was withdrawn meanwhile stays withdrawn.
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return transport.ErrInvitationForged

@@ -21,12 +21,13 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// listenHTTP opens the API's port, with TLS if there is a certificate. What is beyond the bounds costs no handshake.
-// own is set if the API uses the certificate that the node issues for itself.
+// listenHTTP opens the API's port, with TLS if there is a certificate. Connections over the limits are rejected
+// before the handshake. nodeCerts is nil unless the API uses the certificate that the node issues for itself.
 func listenHTTP(
 	ctx context.Context, c config.HTTP, nodeCerts *transport.Certificates, limits api.Connections, log hclog.Logger,
 ) (net.Listener, *apiTLS, error) {
-	// Desktops keep their connections, and would each be probed every 15 s. An idle connection is closed before this.
+	// Go's default would probe every desktop's connection every 15 s. With this period, an idle connection is closed
+	// before its first probe.
 	listen := net.ListenConfig{KeepAlive: api.DefaultTimeouts(0).Idle}
 	listener, err := listen.Listen(ctx, "tcp", c.Listen.String())
 	if err != nil {
@@ -44,7 +45,7 @@ func listenHTTP(
 	if err != nil {
 		return nil, nil, errors.Join(err, listener.Close())
 	}
-	// If it has expired clients will refuse it, but the others still need this node.
+	// Start even with an expired certificate: clients will reject it, but the cluster still needs this node.
 	s.current.Store(&loadedTLS{config, notAfter})
 	return tls.NewListener(listener, &tls.Config{
 		MinVersion:         tls.VersionTLS12,
@@ -52,15 +53,15 @@ func listenHTTP(
 	}), s, nil
 }
 
-// apiTLS is the API's certificate and whose clients it believes, nothing if it speaks plain
-// HTTP. Connections in use go on with what they began with. Safe for concurrent use.
+// apiTLS holds the API's reloadable TLS configuration: its certificate, and the CAs for client certificates. A reload
+// affects only new connections. It is safe for concurrent use.
 type apiTLS struct {
 	files     config.HTTP
 	nodeCerts *transport.Certificates
 	current   atomic.Pointer[loadedTLS]
 }
 
-// loadedTLS never changes once made.
+// loadedTLS is an immutable TLS configuration with the expiry of its certificate.
 type loadedTLS struct {
 	config   *tls.Config
 	notAfter time.Time
@@ -68,7 +69,7 @@ type loadedTLS struct {
 
 func (s *apiTLS) isPlainHTTP() bool { return s.files.Cert == "" && s.nodeCerts == nil }
 
-// Reload reads the files again. On error what was there stays in use.
+// Reload reads the files again. After an error, the previous configuration stays in use.
 func (s *apiTLS) Reload() error {
 	if s.isPlainHTTP() {
 		return nil
@@ -112,6 +113,8 @@ func readKeyPair(files config.HTTP) (tls.Certificate, error) {
 	return tls.X509KeyPair(certificate, key)
 }
 
+// loadConfig builds a TLS configuration from the files. notAfter is the expiry of the certificate that it has read,
+// if any.
 func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 	c = &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}}
 	if s.nodeCerts != nil {
@@ -140,14 +143,14 @@ func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 		return nil, time.Time{}, err
 	}
 	if c.ClientCAs != nil {
-		// A resumed session would outlive the certificate that it was begun with.
+		// Session resumption is off, because a session could outlive its client certificate.
 		c.ClientAuth = tls.RequireAndVerifyClientCert
 		c.SessionTicketsDisabled = true
 	}
 	return c, notAfter, nil
 }
 
-// certificatePrincipal says whom the certificate of a client stands for.
+// certificatePrincipal returns the name, role and scope that a client certificate grants.
 func certificatePrincipal(c *x509.Certificate) (roles.Principal, error) {
 	identity, err := transport.IdentityOf(c)
 	switch {

@@ -15,12 +15,12 @@ import (
 // small blocks, because Go clears all of a block that begins in memory which it has used before.
 const hugeHeap, hugeBlock = 1 << 30, 4 << 20
 
-// askForHugePages is for systems that give them only to programs that ask, which Go doesn't do. They save a busy node
-// a tenth of its processor time or more.
+// askForHugePages requests transparent huge pages for the heap if the kernel grants them only through madvise, which
+// Go doesn't call. Huge pages save a busy node a tenth of its processor time or more.
 var askForHugePages = sync.OnceFunc(func() {
 	var machine unix.Sysinfo_t
 	mode, _ := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled") // without the file there are none
-	// Where the system counts untouched memory as used, the blocks could be refused, and Go would end the process.
+	// With strict overcommit (mode 2), allocating the blocks could fail, and Go would end the process.
 	overcommit, _ := os.ReadFile("/proc/sys/vm/overcommit_memory")
 	if strings.Contains(string(mode), "[madvise]") && !strings.HasPrefix(string(overcommit), "2") &&
 		!strings.Contains(os.Getenv("GODEBUG"), "disablethp=1") && unix.Sysinfo(&machine) == nil {
@@ -28,8 +28,8 @@ var askForHugePages = sync.OnceFunc(func() {
 	}
 })
 
-// adviseHeap allocates blocks, advises them and frees them untouched. Go fills its heap from the lowest address on and
-// never unmaps it, so the advice holds for all that takes their place.
+// adviseHeap allocates blocks, marks them with MADV_HUGEPAGE and frees them untouched. Go fills its heap from the
+// lowest address and never unmaps it, so later allocations reuse the marked memory.
 func adviseHeap(size uint64) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	blocks := make([][]byte, size/hugeBlock)

@@ -2,4 +2,5 @@
 
 package server
 
+// askForHugePages does nothing on systems other than Linux, and with the race detector.
 func askForHugePages() {}

@@ -18,17 +18,18 @@ import (
 	"github.com/licet/licet/internal/metrics"
 )
 
-// unhealthyAfter is how long a member may not have heard of the leader.
+// unhealthyAfter is how long a healthy member can be without contact to the leader.
 const unhealthyAfter = 2 * time.Second
 
-// Node is a cluster's node as the API knows it. Packages api and cluster know nothing of each other.
+// Node adapts a cluster.Node to the api.Node interface, so that neither package imports the other. Its methods
+// convert the cluster's types to the API's.
 type Node struct {
 	*cluster.Node
 	// Left is called once the node has left its cluster.
 	Left func()
-	// APICertificate tells when the API's certificate ends; zero if it speaks plain HTTP.
+	// APICertificate returns the expiry of the API's certificate, or zero for plain HTTP.
 	APICertificate func() time.Time
-	// Copies are the running copies of the audit trail, by target.
+	// Copies has the exporters of the audit trail, by target name.
 	Copies  map[string]*export.Copier
 	backups *backupScheduler
 }
@@ -214,7 +215,7 @@ func (n Node) gracePeriodSites() *[]apiv1.RidingSite {
 	return &list
 }
 
-// addVitals fills in what an operator watches.
+// addVitals adds the disk space, the retention of the audit trail and the certificates' expiry.
 func (n Node) addVitals(status *apiv1.NodeStatus) {
 	v := n.Node.Vitals()
 	if v.Disk.Size > 0 {
@@ -234,7 +235,7 @@ func (n Node) addVitals(status *apiv1.NodeStatus) {
 	}
 }
 
-// clockStatus is nil until clocks were compared.
+// clockStatus converts the result of comparing the nodes' clocks. It returns nil before the first comparison.
 func clockStatus(s cluster.ClockStatus) *apiv1.ClockStatus {
 	if s.Others == nil {
 		return nil
@@ -350,7 +351,7 @@ func (n Node) Sample() metrics.Sample {
 	return sample
 }
 
-// apiCertificateExpiry is when the API's certificate ends, zero if it has none.
+// apiCertificateExpiry returns zero if the API has no certificate.
 func (n Node) apiCertificateExpiry() time.Time {
 	if n.APICertificate == nil {
 		return time.Time{}

@@ -16,7 +16,8 @@ import (
 	"github.com/licet/licet/internal/oidc"
 )
 
-// newIssuer verifies tokens of the issuer that the configuration names; nil if it names none. It does not ask the issuer.
+// newIssuer creates the verifier for tokens from the configured OpenID Connect provider, without contacting the
+// provider. It returns nil if none is configured.
 func newIssuer(c config.OIDC, loginKey func() ([]byte, error), log hclog.Logger) (*oidc.Issuer, error) {
 	if c.Issuer == "" {
 		return nil, nil
@@ -40,7 +41,7 @@ func withIssuer(o api.Options, i *oidc.Issuer) api.Options {
 	return o
 }
 
-// issuerOptions reads what the configuration only names, and what it does not understand.
+// issuerOptions converts the oidc settings. It reads the files that they refer to, and parses the role mappings.
 func issuerOptions(c config.OIDC) (oidc.Options, error) {
 	o := oidc.Options{Name: c.Issuer, Audience: c.Audience, LoginClient: c.LoginClientID, Claim: c.GroupClaim, UserClaim: c.UserClaim}
 	var err error
@@ -62,7 +63,8 @@ func issuerOptions(c config.OIDC) (oidc.Options, error) {
 	return o, nil
 }
 
-// parseRoleMapping reads ROLE GROUP, with a scope behind the role as certificates carry it, or with user_claim.
+// parseRoleMapping parses an entry of oidc.roles, which has the form "ROLE[?SCOPE] GROUP". SCOPE is a URL query as in
+// client certificates, and can also have user_claim.
 func parseRoleMapping(text string) (oidc.Role, error) {
 	access, group, _ := strings.Cut(text, " ")
 	name, query, _ := strings.Cut(access, "?")

@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// nodeOptions reads what the configuration only names.
+// nodeOptions converts the configuration to the cluster's options, and reads the keys and tokens that it refers to.
 func nodeOptions(c config.Config, log hclog.Logger) (cluster.Options, error) {
 	o := cluster.Options{
 		ID: c.Node.ID, Site: c.Node.Site, DataDir: c.Node.DataDir,
@@ -63,7 +63,7 @@ func nodeOptions(c config.Config, log hclog.Logger) (cluster.Options, error) {
 	return o, nil
 }
 
-// Addresses are those of a configuration as texts.
+// Addresses converts configured addresses to strings.
 func Addresses(list []config.HostPort) []string {
 	texts := make([]string, len(list))
 	for i, a := range list {
@@ -105,7 +105,7 @@ func readTokens(a config.Auth) ([]api.Token, error) {
 	return append(tokens, api.NewMetricsToken(metricsActor, metricsToken)), nil
 }
 
-// ReadSecret reads a file of one line. Its errors hold nothing of it.
+// ReadSecret reads a file with a one-line secret. Errors name the setting, and never contain the secret.
 func ReadSecret(setting, file string, minBytes int) (string, error) {
 	saved, err := text.ReadFile(file)
 	if err != nil {

@@ -25,9 +25,10 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// Process is what a node needs of the program around it.
+// Process starts and stops the parts of one node: the cluster member, the API, the console, backups and audit
+// exports. Its fields come from the calling command.
 type Process struct {
-	// Read reads the configuration anew.
+	// Read reads the configuration again, for a reload.
 	Read    func() (config.Config, error)
 	Logs    io.Writer
 	Version string
@@ -48,7 +49,7 @@ func (p Process) wallClock() func() time.Time {
 	}
 }
 
-// Run runs a node until ctx ends, the node leaves its cluster, or it can't go on.
+// Run runs a node until ctx ends, the node leaves its cluster, or it fails.
 func (p Process) Run(ctx context.Context, c config.Config) error {
 	recordExit(c, nil)
 	err := p.run(ctx, c)
@@ -65,7 +66,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	if err != nil {
 		return err
 	}
-	// The node runs before the first request arrives.
+	// node is set below, before any request can call loginKey.
 	var node *cluster.Node
 	loginKey := func() ([]byte, error) { return node.TokenSecret("login tokens", "v1") }
 	issuer, err := newIssuer(c.OIDC, loginKey, log.Named("oidc"))
@@ -80,7 +81,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	if err != nil {
 		return err
 	}
-	// At the very end: what happened while the node stopped is to be seen, too.
+	// Tracing stops last, so that it covers the shutdown.
 	defer traces.stop()
 	awaitCertificates(ctx, c, p.wallClock(), log)
 	if ctx.Err() != nil {
@@ -107,7 +108,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	if err != nil {
 		return errors.Join(err, listener.Close(), node.Stop(ctx))
 	}
-	// After the node, so that its last rows are copied, too.
+	// The exports stop after the node, so that they include its last audit entries.
 	defer stopCopies()
 	apiNode := Node{Node: node, Left: cancel, APICertificate: httpTLS.NotAfter, Copies: copies, backups: backups}
 	meter.RegisterNode(apiNode.Sample)
@@ -137,8 +138,8 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	return serveUntilStopped(ctx, node, listener, handler, api.Server(rootHandler, api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http")), log)
 }
 
-// serveUntilStopped answers until ctx ends or the node fails. Then it refuses what is new, while it is still there to say so,
-// hands leadership over and finishes what is under way.
+// serveUntilStopped serves HTTP until ctx ends or the node fails. It then shuts down gracefully: it rejects new
+// requests while the port is still open, transfers leadership, and finishes the requests in progress.
 func serveUntilStopped(
 	ctx context.Context, node *cluster.Node,
 	listener net.Listener, handler *api.Handler, server *http.Server, log hclog.Logger,
@@ -155,7 +156,7 @@ func serveUntilStopped(
 	}
 	handler.Drain()
 	node.HandOver()
-	// Not ctx: it has ended, and what is under way shall not end with it.
+	// ctx may be cancelled by now, but the requests in progress need time to finish.
 	drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()
 	if drainErr := server.Shutdown(drain); drainErr != nil {
@@ -190,8 +191,8 @@ func acceptConnections(server *http.Server, listener net.Listener) error {
 	return err
 }
 
-// startNode opens the node port and starts the node. own adds the options that the configuration
-// doesn't give.
+// startNode opens the node port and starts the cluster member. customise sets the options that don't come from the
+// configuration.
 func (p Process) startNode(
 	ctx context.Context, c config.Config, certificates *transport.Certificates,
 	log hclog.Logger, customise func(*cluster.Options),
@@ -256,7 +257,7 @@ func (p Process) openAPI(
 	return listener, httpTLS, certificates, err
 }
 
-// earliestExpiry returns when the first of the certificates ends.
+// earliestExpiry returns when the first of the certificates expires.
 func earliestExpiry(certificates []reloadable) (first time.Time) {
 	for _, r := range certificates {
 		if ends := r.source.NotAfter(); first.IsZero() || !ends.IsZero() && ends.Before(first) {

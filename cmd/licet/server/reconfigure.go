@@ -12,9 +12,9 @@ import (
 	"github.com/licet/licet/config"
 )
 
-// configReloader gives a running node what has changed in its configuration and can change.
+// configReloader applies a changed configuration file to a running node, on SIGHUP.
 type configReloader struct {
-	// read reads the configuration anew, from where it was read at first.
+	// read reads the configuration from the same sources as at the start.
 	read    func() (config.Config, error)
 	current config.Config
 	loggers *loggerSet
@@ -24,8 +24,8 @@ type configReloader struct {
 	log     hclog.Logger
 }
 
-// Reload takes over the new configuration, or, if it has a fault, nothing of it. What needs a
-// restart is named and stays as it was, so that a later Reload names it again.
+// Reload applies the reloadable settings, or none if the configuration is invalid. A change that needs a restart is
+// only logged, and is logged again by each later reload.
 func (r *configReloader) Reload() error {
 	next, err := r.read()
 	if err != nil {
@@ -49,10 +49,10 @@ func (r *configReloader) Reload() error {
 	return nil
 }
 
-// NotAfter is zero: a configuration does not end.
+// NotAfter returns zero, because a configuration doesn't expire.
 func (r *configReloader) NotAfter() time.Time { return time.Time{} }
 
-// mergeReloadable is the configuration that is in force after a reload.
+// mergeReloadable returns current with the reloadable settings of next.
 func mergeReloadable(current, next config.Config) config.Config {
 	current.Log.Level, current.Autopilot = next.Log.Level, next.Autopilot
 	current.Backup.CopyDir = next.Backup.CopyDir
@@ -89,8 +89,8 @@ func policyOf(c config.Config) cluster.Policy {
 	}
 }
 
-// loggerSet are all loggers of a node, whose levels are independent of each other but for a change of
-// the configuration. Safe for concurrent use.
+// loggerSet collects a node's loggers. Each has its own level, so a reload must set them all. It is safe for
+// concurrent use.
 type loggerSet struct {
 	mu      sync.Mutex
 	loggers []hclog.Logger

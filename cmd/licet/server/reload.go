@@ -15,8 +15,8 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// reloadable is something that can be read anew while the node runs. What can't be
-// read leaves the old in use.
+// reloadable is something that a running node can read again: a certificate, the tokens or the configuration. If a
+// reload fails, the previous version stays in use. NotAfter is zero for a source that doesn't expire.
 type reloadable struct {
 	name   string
 	source interface {
@@ -25,10 +25,10 @@ type reloadable struct {
 	}
 }
 
-// filePollInterval is how often the files of certificates are looked at.
+// filePollInterval is how often the node checks its certificate and token files for changes.
 const filePollInterval = 3 * time.Second
 
-// watchedFiles are those that a running node reads again when they change.
+// watchedFiles returns the files that a running node reloads when they change.
 func watchedFiles(c config.Config) []string {
 	return []string{
 		c.TLS.CA, c.TLS.CaKey, c.TLS.Cert, c.TLS.Key, c.HTTP.Cert, c.HTTP.Key, c.HTTP.ConsoleCert, c.HTTP.ConsoleKey, c.HTTP.ClientCA,
@@ -55,7 +55,7 @@ func startReloading(log hclog.Logger, files []string, certificates []reloadable,
 			case <-hangups:
 				load(append(slices.Clone(certificates), configuration))
 			case <-time.After(filePollInterval):
-				// A certificate and its key are replaced one after the other: two looks must agree.
+				// A certificate and its key are replaced one after the other, so wait until two polls agree.
 				before := seen
 				seen = fingerprint(files)
 				if seen == before && seen != loaded {
@@ -72,7 +72,7 @@ func startReloading(log hclog.Logger, files []string, certificates []reloadable,
 	}
 }
 
-// fingerprint follows the contents of files, as times and links say little of mounted secrets.
+// fingerprint hashes the contents of files. Modification times are unreliable for mounted secrets.
 func fingerprint(files []string) string {
 	hash := sha256.New()
 	for _, file := range files {
@@ -92,9 +92,9 @@ func (r reloadable) reloadAndLog(log hclog.Logger) {
 }
 
 const (
-	// expiryWarningPeriod is how long before the end of a certificate its node begins to warn.
+	// expiryWarningPeriod is how long before a certificate expires the node begins to warn.
 	expiryWarningPeriod = 30 * 24 * time.Hour
-	// expiryCheckInterval is how often.
+	// expiryCheckInterval is how often the warning is repeated.
 	expiryCheckInterval = 24 * time.Hour
 )
 

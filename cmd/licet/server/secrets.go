@@ -33,7 +33,9 @@ const (
 	MetricsTokenFile  = "auth.metrics_token_file" //nolint:gosec // G101: it is the name of a setting
 )
 
-// secretFiles keeps a running node in step with the files of its shared secrets. It is safe for concurrent use.
+// secretFiles manages the files with the secrets that all nodes share: the CA, the operator token and the metrics
+// token. It reloads the tokens, and replaces the files for `licet cluster revoke-node`. It is safe for concurrent
+// use.
 type secretFiles struct {
 	config       config.Config
 	certificates *transport.Certificates
@@ -42,13 +44,15 @@ type secretFiles struct {
 	mu           sync.Mutex
 }
 
-// attachHandler gives a handler its tokens from now on. They may have changed since it was made.
+// attachHandler sets the handler that receives reloaded tokens. It reloads them at once, because they may have
+// changed since the handler was created.
 func (s *secretFiles) attachHandler(handler *api.Handler) {
 	s.handler.Store(handler)
 	reloadable{"tokens", s}.reloadAndLog(s.log)
 }
 
-// paths has the files that may be replaced. A node without the authority's key could not follow a new authority.
+// paths returns the replaceable files by setting. The CA is included only if the node has the CA key, which it needs
+// to issue itself a new certificate.
 func (s *secretFiles) paths() map[string]string {
 	c := s.config
 	paths := map[string]string{OperatorTokenFile: c.Auth.OperatorTokenFile}
@@ -61,7 +65,8 @@ func (s *secretFiles) paths() map[string]string {
 	return paths
 }
 
-// Replace writes the files that this node has. It takes a file back with which the node would not start again.
+// Replace writes and loads new contents, which are given by setting. It skips settings that this node doesn't use. If
+// a file can't be loaded, its old content is restored, so that the node can still restart.
 func (s *secretFiles) Replace(files map[string][]byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -87,7 +92,7 @@ func (s *secretFiles) Replace(files map[string][]byte) error {
 	return nil
 }
 
-// Describe returns tls.ca, and what stands in the way of replacing the files.
+// Describe returns the content of tls.ca, or the reason why the files can't be replaced.
 func (s *secretFiles) Describe() (authorities []byte, obstacle error) {
 	for key, path := range s.paths() {
 		probe, err := os.CreateTemp(filepath.Dir(path), ".trial-")
@@ -108,14 +113,14 @@ func (s *secretFiles) Describe() (authorities []byte, obstacle error) {
 	return text.ReadPEM(s.config.TLS.CA)
 }
 
-// Reload reads the tokens anew.
+// Reload reads the token files again.
 func (s *secretFiles) Reload() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.reloadTokens()
 }
 
-// NotAfter is zero: these tokens do not end.
+// NotAfter returns zero, because these tokens don't expire.
 func (s *secretFiles) NotAfter() time.Time { return time.Time{} }
 
 func (s *secretFiles) reloadTokens() error {
@@ -134,8 +139,8 @@ func (s *secretFiles) reloadTokens() error {
 	return nil
 }
 
-// refreshConnection brings the file that `licet init` has written beside the token up to date. It leaves
-// alone a file that others can read, that leads elsewhere, or that has a token with a role.
+// refreshConnection updates the connection file that `licet init` wrote next to the operator token. It skips a file
+// that other users can read, that has other endpoints, or whose token has a role.
 func refreshConnection(c config.Config) error {
 	path := filepath.Join(filepath.Dir(c.Auth.OperatorTokenFile), connection.DefaultName)
 	info, statErr := os.Stat(path)
@@ -156,7 +161,7 @@ func refreshConnection(c config.Config) error {
 	return atomicfile.WriteDurably(path, updated.Text())
 }
 
-// OwnConnection says how root on a node's machine reaches that node.
+// OwnConnection returns the connection file with which root reaches the node on the same machine.
 func OwnConnection(c config.Config) (connection.File, error) {
 	token, err := ReadSecret(OperatorTokenFile, c.Auth.OperatorTokenFile, MinToken)
 	endpoint := c.HTTP.Advertise

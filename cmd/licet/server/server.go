@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	// operatorActor is whom the configured token stands for, scraper whom the token for metrics.
+	// These are the names of the callers who use the operator token and the metrics token.
 	operatorActor, metricsActor = "operator", "metrics"
 	// MinToken is the shortest token that is accepted, in bytes.
 	MinToken = 16
-	// drainTimeout bounds how long requests under way are waited for at a stop.
+	// drainTimeout limits how long a shutdown waits for requests in progress.
 	drainTimeout = 5 * time.Second
 )
 
@@ -76,7 +76,7 @@ func stayDown(s *command.Session, err error) error {
 	return command.Ended{Code: code}
 }
 
-// explainNotMember gives an error of a node that was removed, or has left, its own exit code.
+// explainNotMember adds an exit code and a next step to the error of a node that was removed or has left.
 func explainNotMember(err error) error {
 	if !errors.Is(err, cluster.ErrNotMember) {
 		return err
@@ -89,9 +89,9 @@ func explainNotMember(err error) error {
 	}
 }
 
-// PortTaken adds to an error what to do if another process has one of the ports.
+// PortTaken adds a next step to an "address already in use" error, and returns other errors unchanged.
 func PortTaken(err error) error {
-	// Not errors.Is: memberlist hands on the text only.
+	// errors.Is would not work, because memberlist doesn't wrap the error.
 	if err == nil || !strings.Contains(err.Error(), syscall.EADDRINUSE.Error()) {
 		return err
 	}

@@ -17,17 +17,17 @@ import (
 	"github.com/licet/licet/config"
 )
 
-// What tracing may take. Spans beyond the queue are dropped, and so are those of an export that fails: requests never wait.
+// Limits for exporting spans. Spans are dropped if the queue is full or an export fails, so requests never wait.
 const (
 	traceQueue    = 2048
 	traceBatch    = 512
 	traceInterval = time.Second
 	traceTimeout  = 5 * time.Second
-	// traceFlushTimeout bounds how long a stop waits until what is there was sent.
+	// traceFlushTimeout limits how long a shutdown waits for the queued spans to be sent.
 	traceFlushTimeout = 3 * time.Second
 )
 
-// tracing sends spans to a collector. Nil is a node without tracing.
+// tracing sends spans to an OpenTelemetry collector. A nil pointer is valid, and means that tracing is off.
 type tracing struct {
 	provider *sdk.TracerProvider
 	log      hclog.Logger
@@ -38,7 +38,7 @@ func startTracing(ctx context.Context, c config.Config, version string, log hclo
 	if c.Tracing.Endpoint == "" {
 		return nil, nil
 	}
-	// The library's own complaints go to the process's standard error otherwise.
+	// Without a handler, the library prints its errors to standard error.
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { log.Warn("tracing", "reason", err) }))
 	sender, err := otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(c.Tracing.Endpoint), otlptracehttp.WithTimeout(traceTimeout),
 		otlptracehttp.WithCompression(otlptracehttp.GzipCompression), otlptracehttp.WithRetry(otlptracehttp.RetryConfig{}))
@@ -64,7 +64,7 @@ func (t *tracing) tracer() trace.Tracer {
 	return t.provider.Tracer("licet")
 }
 
-// stop sends what is left, as far as that is possible within traceFlushTimeout.
+// stop sends the queued spans, for up to traceFlushTimeout.
 func (t *tracing) stop() {
 	if t == nil {
 		return
@@ -76,21 +76,21 @@ func (t *tracing) stop() {
 	}
 }
 
-// spanSender says once that the collector takes nothing, and once that it takes spans again.
+// spanSender wraps an exporter. It logs once when exports begin to fail, and once when they work again.
 type spanSender struct {
 	sdk.SpanExporter
 	endpoint string
 	log      hclog.Logger
 
 	mu sync.Mutex
-	// lost are the spans since the first failure in a row.
+	// lost counts the spans that were dropped since the last successful export.
 	lost int
 }
 
-// maxLoggedReason bounds what is logged of a collector's answer, in bytes.
+// maxLoggedReason limits the length of a logged error, which can contain a remote server's response.
 const maxLoggedReason = 300
 
-// ExportSpans implements sdk.SpanExporter. It has no errors: what could be done about them is done.
+// ExportSpans implements sdk.SpanExporter. It logs failures itself, and always returns nil.
 func (s *spanSender) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
 	err := s.SpanExporter.ExportSpans(ctx, spans)
 	s.mu.Lock()

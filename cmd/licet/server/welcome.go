@@ -21,10 +21,10 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// joinTokenTTL is how long a welcomed machine has to start its node.
+// joinTokenTTL is how long a machine has to start its node after `licet join`.
 const joinTokenTTL = 24 * time.Hour
 
-// Welcome is what a machine gets from `licet join`.
+// Welcome is a node's response to `licet join`. It has the settings and secrets that the new node needs.
 type Welcome struct {
 	Cluster string `json:"cluster"`
 	config.Shared
@@ -33,7 +33,8 @@ type Welcome struct {
 	JoinToken string   `json:"join_token"`
 }
 
-// newJoinHandler answers the machines that show an invitation at the node port.
+// newJoinHandler returns the handler for machines that present an invitation at the node port. started is nil until
+// this node runs.
 func newJoinHandler(c config.Config, started *atomic.Pointer[cluster.Node]) transport.Welcome {
 	var mu sync.Mutex
 	return func(ctx context.Context, invitation, name string) (json.RawMessage, error) {
@@ -54,6 +55,7 @@ func newJoinHandler(c config.Config, started *atomic.Pointer[cluster.Node]) tran
 	}
 }
 
+// fill builds the response for a new node with the given name, and records that in the audit trail.
 func (w *Welcome) fill(ctx context.Context, c config.Config, node *cluster.Node, name string) error {
 	if err := awaitReady(ctx, node); err != nil {
 		return err
@@ -80,7 +82,8 @@ func (w *Welcome) fill(ctx context.Context, c config.Config, node *cluster.Node,
 	return auditJoin(ctx, node, name)
 }
 
-// awaitReady waits out an election, and leaves half of the handshake's time for the answer.
+// awaitReady waits for a leader election to finish. It uses at most half of the handshake's timeout, which leaves
+// time to respond.
 func awaitReady(ctx context.Context, node *cluster.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -91,7 +94,8 @@ func awaitReady(ctx context.Context, node *cluster.Node) error {
 	}
 }
 
-// auditJoin writes the audit row without which no secret leaves (rule R2).
+// auditJoin records that a machine fetches the cluster's secrets. They must not be sent without this audit entry
+// (rule R2).
 func auditJoin(ctx context.Context, node *cluster.Node, name string) error {
 	c, err := fsm.NewCommand("invitation", rand.Text(), &fsmpb.Body{
 		Kind: &fsmpb.Body_NoteAccess{NoteAccess: &fsmpb.NoteAccess{What: trail.AccessJoin, Of: name}},

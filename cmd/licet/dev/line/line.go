@@ -1,8 +1,8 @@
-// Package line lets `licet dev` cut a node off from the others, without root and without a proxy.
+// Package line simulates a network partition for `licet dev`, without root and without a proxy.
 //
-// A node that finds the file DATA_DIR.line at its start watches it. While the file says "cut", all
-// that goes through the node port vanishes, as on a broken line. Gossip, which is only a hint, and
-// the API go on. Without the file, nothing stands between a node and the network.
+// If the control file DATA_DIR.line exists when a node starts, the node watches it. While the file contains "cut",
+// all traffic on the node port is dropped. The API and gossip, which is only a hint, keep working. Without the file,
+// the node uses the network directly.
 package line
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// What the file says.
+// The contents of the control file for a connected and for an isolated node.
 const (
 	Up  = "up"
 	Cut = "cut"
@@ -25,17 +25,17 @@ const (
 
 const pollInterval = 100 * time.Millisecond
 
-// File returns the name of the file for a node's data directory.
+// File returns the path of the control file for a node's data directory.
 func File(dataDir string) string { return filepath.Clean(dataDir) + ".line" }
 
-// Line is a node's line to the others. It is safe for concurrent use.
+// Line is a node's simulated network link to the other nodes. It is safe for concurrent use.
 type Line struct {
-	// outage is nil while the line is up. Otherwise it ends when the line heals.
+	// outage is nil while the node is connected. Otherwise it is cancelled when the partition ends.
 	outage atomic.Pointer[context.Context]
 }
 
-// Watch follows the file of a data directory until ctx ends. It returns nil if there is no file.
-// changed is called with Cut or Up whenever the line changes.
+// Watch polls the control file until ctx ends, and calls onChange with Cut or Up after each change. It returns nil if
+// there is no control file.
 func Watch(ctx context.Context, dataDir string, onChange func(state string)) *Line {
 	if _, err := os.Stat(File(dataDir)); err != nil {
 		return nil
@@ -66,7 +66,7 @@ func Watch(ctx context.Context, dataDir string, onChange func(state string)) *Li
 	return l
 }
 
-// Dial connects to another node. While the line is cut, it waits.
+// Dial connects to another node. During a partition, it waits.
 func (l *Line) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if outage := l.outage.Load(); outage != nil {
 		select {
@@ -82,7 +82,7 @@ func (l *Line) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return &conn{Conn: c, line: l}, nil
 }
 
-// Listener puts the line before the connections that a listener accepts.
+// Listener wraps a listener, so that partitions affect the connections that it accepts.
 func (l *Line) Listener(inner net.Listener) net.Listener { return listener{inner, l} }
 
 type listener struct {
@@ -104,7 +104,8 @@ type conn struct {
 	broken atomic.Bool
 }
 
-// dropsData reports whether bytes vanish. A stream with a gap is of no use, so it ends with the outage.
+// dropsData reports whether the connection has been used during a partition. A stream with a gap is useless, so such
+// a connection is closed when the partition ends.
 func (c *conn) dropsData() bool {
 	if outage := c.line.outage.Load(); outage != nil && !c.broken.Swap(true) {
 		context.AfterFunc(*outage, func() { _ = c.Close() })

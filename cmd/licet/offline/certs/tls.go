@@ -1,4 +1,5 @@
-// Package certs makes and checks the certificates of nodes and clients.
+// Package certs is `licet cluster tls`, which creates and checks the certificates of nodes and clients. It works on
+// local files, and needs no cluster.
 package certs
 
 import (
@@ -25,7 +26,7 @@ const (
 	gossipKeyFile = "gossip.key"
 )
 
-// requirementsHelp says what `licet cluster tls check` asks of certificates from elsewhere.
+// requirementsHelp is the help text on what a certificate from another CA must contain.
 const requirementsHelp = "A node certificate needs exactly one subject alternative name of the form\n" +
 	"licet:node:ID (a URI), and the extended key usages serverAuth and clientAuth. If it also has\n" +
 	"the URI licet-site:SITE, it is valid only at that site.\n" +
@@ -138,7 +139,7 @@ func parseIdentity(s *command.Session, text string, client bool) (transport.Iden
 	return transport.Identity{Role: transport.RoleNode, Name: id, Site: site}, nil
 }
 
-// pairFiles are the names of a certificate and its key.
+// pairFiles returns the paths of an identity's certificate and key.
 func pairFiles(dir string, identity transport.Identity) (cert, key string) {
 	name := identity.Name
 	if identity.Role == transport.RoleClient {
@@ -232,7 +233,8 @@ func parseValidity(s *command.Session) (transport.Validity, error) {
 	return transport.Validity{For: time.Duration(days) * 24 * time.Hour}, nil
 }
 
-// issueCertificates has all certificates issued before the first file is written.
+// issueCertificates issues and writes a certificate for each identity. It writes nothing until all are issued. It
+// then calls writeCA, with which `tls init` saves its new CA, and which returns further files to list in the output.
 func issueCertificates(s *command.Session, authority *transport.Authority, identities []transport.Identity, writeCA func() ([]string, error)) error {
 	var hosts []string
 	if slices.ContainsFunc(s.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "hosts" }) {
@@ -277,7 +279,7 @@ func issueCertificates(s *command.Session, authority *transport.Authority, ident
 	return s.PrintFiles("certificates", files)
 }
 
-// MakeGossipKey writes a new key where nothing is.
+// MakeGossipKey writes a new gossip key. The file must not exist.
 func MakeGossipKey(file string) error {
 	key := make([]byte, 32)
 	rand.Read(key)

@@ -14,7 +14,7 @@ import (
 // maxRequest bounds the certificate requests that are read, in bytes.
 const maxRequest = 64 << 10
 
-// runRequest makes what another authority signs.
+// runRequest creates a private key and a certificate signing request (CSR), for a CA on another machine.
 func runRequest(s *command.Session) error {
 	identity, err := parseIdentity(s, s.Args[0], s.Bool("client"))
 	if err != nil {
@@ -43,7 +43,7 @@ func runRequest(s *command.Session) error {
 	return s.PrintFiles("files", []string{request, key})
 }
 
-// runSign certifies the key of a request, so that keys need not travel.
+// runSign signs a CSR, so that the private key never has to leave its machine.
 func runSign(s *command.Session) error {
 	authority, err := readAuthority(s)
 	if err != nil {
@@ -75,7 +75,7 @@ func runSign(s *command.Session) error {
 	return s.PrintFiles("certificates", []string{cert})
 }
 
-// certificateSummary is what `licet cluster tls check` shows as JSON.
+// certificateSummary is the output of `licet cluster tls check`.
 type certificateSummary struct {
 	Role       string    `json:"role"`
 	ID         string    `json:"id"`

@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/internal/backup"
 )
 
-// BackupSummary is what is said of a backup.
+// BackupSummary describes a backup file in the output of commands.
 type BackupSummary struct {
 	File string `json:"file"`
 	signed.BackupHeader
@@ -22,13 +22,14 @@ type BackupSummary struct {
 	SHA256 string      `json:"sha256"`
 	Clock  time.Time   `json:"clock"`
 	Counts []fsm.Count `json:"counts"`
-	// Seal says by whose key it was found sealed: verified if the key was given, otherwise own.
+	// Seal is "verified" if the signature was checked against --public-key, and "own" if it was checked only against
+	// the key in the backup.
 	Seal string `json:"seal"`
-	// PrivateKey reports that it holds the cluster's private signing key.
+	// PrivateKey is true if the backup contains the cluster's private signing key.
 	PrivateKey bool `json:"private_key,omitempty"`
 }
 
-// Describe says what a backup holds.
+// Describe summarises a backup that was read from the named file.
 func Describe(name string, b *backup.Backup) BackupSummary {
 	v := b.State.View()
 	return BackupSummary{
@@ -43,7 +44,7 @@ func Describe(name string, b *backup.Backup) BackupSummary {
 	}
 }
 
-// OpenBackup reads a backup whole, and verifies it if keys were named.
+// OpenBackup reads a complete backup. With --public-key, it also verifies who signed it.
 func OpenBackup(s *command.Session, name string, source io.Reader) (*backup.Backup, error) {
 	b, err := backup.Read(source)
 	switch {

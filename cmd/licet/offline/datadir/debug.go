@@ -1,4 +1,5 @@
-// Package datadir looks into backups and the data directories of nodes that have stopped, and recovers a cluster from one.
+// Package datadir has the commands that work on a backup or on a stopped node's data directory: `licet cluster debug`
+// and `licet cluster recover`.
 package datadir
 
 import (
@@ -89,7 +90,7 @@ func showCounts(p *command.Page, counts []fsm.Count) {
 	p.Table([]string{"HOLDS|CONTENTS", "NUMBER"}, rows)
 }
 
-// dataSummary is what is said of a data directory.
+// dataSummary is the output of `licet cluster debug data`. Terms, votes and indexes are Raft's.
 type dataSummary struct {
 	Directory string            `json:"directory"`
 	Node      string            `json:"node"`
@@ -157,7 +158,8 @@ func runDebugData(s *command.Session) error {
 	return s.PrintOwn(d, func(p *command.Page) { showData(p, d) })
 }
 
-// inspectionFailure is why a data directory can't be looked into; next is for one that is damaged.
+// inspectionFailure adds an exit code and a next step to an error from cluster.Inspect. next is the step for a
+// damaged directory.
 func inspectionFailure(err error, next string) error {
 	switch {
 	case errors.Is(err, cluster.ErrInUse):
@@ -276,7 +278,7 @@ func showBrokenEntries(p *command.Page, d dataSummary, format string) {
 	}
 }
 
-// describeEntry says what an entry is, of many commands the first ones.
+// describeEntry lists the first commands of a log entry, or returns its type if it has none.
 func describeEntry(e entrySummary) string {
 	if len(e.Commands) == 0 {
 		return e.Type

@@ -11,18 +11,18 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// tokenSummary is a token as a state has it, without its hash.
+// tokenSummary describes an API token in `licet cluster debug data`. It omits the token's hash.
 type tokenSummary struct {
 	ID      uint64     `json:"id"`
 	Name    string     `json:"name"`
 	Role    roles.Role `json:"role"`
 	Scope   string     `json:"scope,omitempty"`
 	Created time.Time  `json:"created"`
-	// Expires is absent if it does not.
+	// Expires is nil if the token never expires.
 	Expires *time.Time `json:"expires,omitempty"`
 }
 
-// maxShownTokens are how many tokens of a state are shown.
+// maxShownTokens limits the number of tokens in the output.
 const maxShownTokens = 100
 
 func summariseTokens(v *fsm.View) []tokenSummary {

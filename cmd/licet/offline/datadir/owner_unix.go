@@ -7,7 +7,8 @@ import (
 	"syscall"
 )
 
-// becomeOwner has root go on as the user to whom a data directory belongs: the node's service could not read what root writes there.
+// becomeOwner switches from root to the user who owns a data directory, because the node's service could not read
+// files that root writes there.
 func becomeOwner(dir string) error {
 	info, err := os.Stat(dir)
 	if err != nil {

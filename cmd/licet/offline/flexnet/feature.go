@@ -10,11 +10,12 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// productNames names features as products.
+// productNames maps the names of FlexNet features to the names of licet products, which allow fewer characters. A
+// folded name is the case-insensitive form from names.Key.
 type productNames struct {
-	// fromFlags are products that the caller names, by their names in lower case.
+	// fromFlags has the products of --product, by folded name.
 	fromFlags map[string]string
-	// byFeature has the product of each feature, by its name as it is spelled, and in lower case.
+	// These have the product for each feature, by its exact and by its folded name.
 	byFeature, byFoldedName map[string]string
 }
 
@@ -26,7 +27,8 @@ func newProductNames(base *apiv1.PoolDefinition) productNames {
 	return p
 }
 
-// splitFeature parts a feature's name from what says which of its licenses are meant: cad:VERSION=2.0, or "cad VERSION=2.0".
+// splitFeature splits cad:VERSION=2.0 or "cad VERSION=2.0" into the feature's name and the qualifier, which selects
+// some of the feature's licenses.
 func splitFeature(word string) (name, qualifier string) {
 	key, _, qualified := strings.Cut(word, "=")
 	at := strings.LastIndexAny(key, ": ")
@@ -52,13 +54,13 @@ func (c *converter) registerFeature(l optionLine) {
 	if c.qualifiers[folded] == nil {
 		c.qualifiers[folded] = map[string]bool{}
 	}
-	// The others hold for all licenses unless they say otherwise.
+	// Only these options count. The others apply to all of a feature's licenses by default.
 	if access := slices.Contains([]string{"INCLUDE", "EXCLUDE", "MAX", "RESERVE"}, l.keyword()); access {
 		c.qualifiers[folded][names.Key(qualifier)] = true
 	}
 }
 
-// productFor is what a feature is called in the pool: as in the file, if a product can be called so.
+// productFor returns the product name for a feature. It keeps the feature's name if that is valid.
 func (c *converter) productFor(line int, name string) string {
 	if product, known := c.products.byFeature[name]; known {
 		return product
@@ -81,7 +83,8 @@ func (c *converter) productFor(line int, name string) string {
 	return product
 }
 
-// substituteName is a name like that of a feature that no product can have.
+// substituteName derives a product name from a feature name with invalid characters. It prefers a name from
+// --product, then an unused name, and falls back to the line number.
 func (p *productNames) substituteName(line int, name string) string {
 	var unused []string
 	for _, replacement := range "_-." {
@@ -102,8 +105,8 @@ func (p *productNames) substituteName(line int, name string) string {
 	return append(unused, fmt.Sprint("feature-", line))[0]
 }
 
-// rulesFor finds what an option is about. It may be about some licenses of a feature: then all of these are meant if the file speaks
-// of no others, and else nothing can be taken.
+// rulesFor returns the rules of the feature that an option names. A pool treats all seats of a product alike, so an
+// option with a qualifier is convertible only if the file uses no other qualifier for that feature.
 func (c *converter) rulesFor(l optionLine, word string) (rules *featureRules, convertible bool) {
 	name, qualifier := splitFeature(word)
 	product := c.productFor(l.number, name)

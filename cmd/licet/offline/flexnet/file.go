@@ -12,47 +12,49 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// converter is one reading of a FlexNet options file.
+// converter holds the state of converting one FlexNet options file to a pool. parseOptions collects the rules, and
+// buildPoolFile turns them into YAML.
 type converter struct {
 	poolName, domain string
-	// sourceLines are the options' own, by line.
+	// sourceLines has the text of each option, by line number.
 	sourceLines map[int]string
-	// foldedGroups has the groups by their names in lower case, allGroups in the file's order, and kept
-	// those that are used, by their names in the cluster.
+	// The file's groups are indexed by exact name and by lower-case name. allGroups has them in the file's order.
+	// usedGroups has the ones that options refer to, by their names in the cluster.
 	groups, foldedGroups map[groupKey]*group
 	allGroups            []*group
 	usedGroups           map[string]*group
-	// keepsGroups: the pool names groups. Otherwise it lists their members.
+	// exportsGroups is true if the pool refers to groups by name (--groups), instead of listing their members.
 	exportsGroups bool
-	// fatalErr says why the file was not read at all.
+	// fatalErr is set if the file can't be converted at all.
 	fatalErr error
-	// bytesLeft is how many more bytes of the pool's file may be copies. Reading ends when it is negative.
+	// bytesLeft is the remaining budget for the output; see spendBytes. Parsing stops when it is negative.
 	bytesLeft int
-	// commonMembers has a member that two groups have in common, or "".
+	// commonMembers caches the results of findCommonMember.
 	commonMembers map[[2]*group]string
-	// features are what options are about, by the names of products; all is about each of them.
+	// features has the rules by product name. global has the rules for all features, such as INCLUDEALL.
 	features map[string]*featureRules
 	global   featureRules
 	products productNames
-	// qualifiers say of which licenses of each feature the file speaks; "" is all of them.
+	// qualifiers has the qualifiers, such as VERSION=2.0, that the file uses for each feature. "" stands for none.
 	qualifiers map[string]map[string]bool
-	// spellings has each user as the file first spells him.
+	// spellings has the file's first spelling of each user's name.
 	spellings   map[string]string
 	ignoresCase bool
-	// notes say what people should know of lines that have an equivalent.
+	// notes are hints about lines that were converted. Unlike warnings, they don't change the exit status.
 	notes []string
 	// limitLines has the line of each limit of the pool, by its name.
 	limitLines map[string]int
-	// fqdnMatching is the last FQDN_MATCHING; named has the kinds of entries that options name.
+	// fqdnMatching is the last FQDN_MATCHING option. usedKinds records whether options name hosts or networks.
 	fqdnMatching optionLine
 	usedKinds    [networkEntry + 1]bool
-	// serverOptions are lines that need no equivalent; windows is the first name that lost its Windows domain.
+	// serverOptions lists the options that only configure the FlexNet server. windowsExample shows the first user
+	// name whose Windows domain was removed.
 	serverOptions  []string
 	windowsExample string
 	warnings       []lineWarning
 }
 
-// featureRules is what a file says of one feature.
+// featureRules collects the options for one feature.
 type featureRules struct {
 	use, borrow          accessLists
 	reservations, limits []seatRule
@@ -60,40 +62,40 @@ type featureRules struct {
 	reservationLines map[string]int
 	// limitLines has the line of each limit, by its type and name.
 	limitLines map[groupKey]int
-	// Each is said once.
+	// Each of these options has one value per feature.
 	linger, borrowHours, lowWater, timeout numericOption
-	// partly: the file speaks of some of its licenses.
+	// qualifierReported is true once there is a warning that the feature's qualifier is ignored.
 	qualifierReported bool
 }
 
-// accessLists says who may do something.
+// accessLists has the entries of INCLUDE and EXCLUDE options.
 type accessLists struct{ include, exclude entrySet }
 
-// seatRule is a number of seats for some, or for everybody if it has no entries.
+// seatRule is a reservation (RESERVE) or a limit (MAX). Without entries, it applies to everybody.
 type seatRule struct {
 	entrySet
-	// each is set for a limit that counts each person apart.
+	// each is set for a limit that applies to each person separately.
 	name, each string
 	seats      uint64
-	// byLocation is true if it names machines or networks.
+	// byLocation is true if the rule names hosts or networks.
 	byLocation bool
 }
 
-// numericOption is a number that line says; 0 if none does.
+// numericOption is the value of an option such as LINGER. line is 0 if the file doesn't set the option.
 type numericOption struct {
 	value uint64
 	line  int
 }
 
-// groupKeywords are keywords that say nothing until what they define is used.
+// groupKeywords define groups and how names match. They have no effect until another option uses them.
 var groupKeywords = []string{"GROUP", "USER_GROUP", "HOST_GROUP", "GROUPCASEINSENSITIVE", "FQDN_MATCHING"}
 
-// serverKeywords are keywords about FlexNet's server itself.
+// serverKeywords configure the FlexNet server itself, and need no conversion.
 var serverKeywords = []string{
 	"AUTO_ROLLOVER", "AUTOMATIC_REREAD", "DAEMON_SELECT_TIMEOUT", "DEBUGLOG", "MAX_CONNECTIONS", "NOLOG", "REPORTLOG",
 }
 
-// featureKeywords are those about features, with what follows them.
+// featureKeywords has the syntax and the parser of each option that applies to features.
 var featureKeywords = map[string]struct {
 	form  string
 	parse func(*converter, optionLine)
@@ -114,7 +116,8 @@ var featureKeywords = map[string]struct {
 	"MAX_OVERDRAFT":    {"MAX_OVERDRAFT FEATURE NUMBER", (*converter).parseOverdraft},
 }
 
-// parseOptions reads all options for a pool whose file has some products already. What it can't make sense of is among the faults.
+// parseOptions parses an options file. base is the pool as the flags define it. Lines that can't be converted become
+// warnings.
 func parseOptions(text, domain string, exportsGroups bool, base *apiv1.PoolDefinition) *converter {
 	c := &converter{
 		poolName: base.Name, domain: domain, exportsGroups: exportsGroups, sourceLines: map[int]string{}, usedGroups: map[string]*group{},
@@ -127,7 +130,7 @@ func parseOptions(text, domain string, exportsGroups bool, base *apiv1.PoolDefin
 	if c.fatalErr != nil {
 		return c
 	}
-	// Groups may stand after their use, and what is said of a feature depends on all that is.
+	// The first pass collects groups, which can be defined after their use, and all names and qualifiers of features.
 	for _, l := range lines {
 		c.sourceLines[l.number] = strings.Join(l.words, " ")
 		c.parseGroup(l)
@@ -145,8 +148,9 @@ func parseOptions(text, domain string, exportsGroups bool, base *apiv1.PoolDefin
 	return c
 }
 
-// spendBytes takes room for copies of entries and of the comments with their lines, and reports whether there was enough. One short
-// line can stand for a whole group, or for something in each feature, so only this bounds what a file costs.
+// spendBytes subtracts the output size of entries and of source comments from the budget, and reports whether it was
+// enough. One short line can expand to a whole group or to a rule for each feature, so the size of the input alone
+// doesn't limit memory and time.
 func (c *converter) spendBytes(entries []entry, lines ...int) bool {
 	for _, e := range entries {
 		c.bytesLeft -= len(e.name) + len(", ")
@@ -173,7 +177,7 @@ func (c *converter) parseOption(l optionLine) {
 	case len(l.words) != len(strings.Fields(k.form)):
 		c.warnf(l.number, "the line has %d words, but this option needs %d: %s", len(l.words),
 			len(strings.Fields(k.form)), k.form)
-		// Some are let in, and so not all.
+		// Even a malformed INCLUDE restricts access, so the feature must not become open to everybody.
 		if keyword == "INCLUDEALL" {
 			c.global.use.include.lines = append(c.global.use.include.lines, l.number)
 		} else if strings.HasPrefix(keyword, "INCLUDE") && len(l.words) > 1 {
@@ -211,7 +215,7 @@ func (rules *featureRules) accessList(keyword string) *entrySet {
 	return &access.exclude
 }
 
-// parseAccess takes INCLUDE and EXCLUDE: for a feature, for all features, and for borrowing.
+// parseAccess parses INCLUDE and EXCLUDE: for a feature, for all features, and for borrowing.
 func (c *converter) parseAccess(l optionLine) {
 	rules := &c.global
 	convertible := true
@@ -226,7 +230,8 @@ func (c *converter) parseAccess(l optionLine) {
 	}
 }
 
-// parseSeatRule reads the seats and the feature of RESERVE or MAX. The feature is nil if the line is of no use.
+// parseSeatRule parses the parts that RESERVE and MAX have in common. The feature's rules are nil if the line can't
+// be converted.
 func (c *converter) parseSeatRule(l optionLine, minSeats uint64) (*featureRules, seatRule) {
 	seats, err := humanize.ParseUint(l.words[1], minSeats, signed.MaxQuantity)
 	if err != nil {
@@ -268,8 +273,8 @@ func (c *converter) parseReserve(l optionLine) {
 	rules.reservations = append(rules.reservations, reservation)
 }
 
-// parseMax takes a limit. As in FlexNet, a line for one user or group makes an exception from a later
-// line for all of them, and is void after it.
+// parseMax parses a limit. As in FlexNet, a limit for one user or group is an exception if it comes before the limit
+// for all of them, and is ignored if it comes after.
 func (c *converter) parseMax(l optionLine) {
 	rules, limit := c.parseSeatRule(l, 0)
 	if rules == nil {
@@ -319,7 +324,7 @@ func (c *converter) limitEachGroup(rules *featureRules, limit seatRule) {
 	}
 }
 
-// addLimit notes a limit for some. One of no seats keeps them out.
+// addLimit adds a limit for the entries. A limit of 0 seats becomes an exclusion.
 func (rules *featureRules) addLimit(limit seatRule, entries []entry) {
 	limit.add(entries)
 	switch {
@@ -332,7 +337,7 @@ func (rules *featureRules) addLimit(limit seatRule, entries []entry) {
 	}
 }
 
-// parseNumber takes what is one number of a feature, or of all. The last one holds.
+// parseNumber parses an option with one numeric value. If the option is repeated, the last value wins.
 func (c *converter) parseNumber(l optionLine) {
 	n, err := humanize.ParseUint(l.words[len(l.words)-1], 0, signed.MaxQuantity)
 	if err != nil {
@@ -360,7 +365,7 @@ func (c *converter) parseNumber(l optionLine) {
 	*number = numericOption{n, l.number}
 }
 
-// lineWarning is a line that has no equivalent, and why.
+// lineWarning explains why a line has no exact equivalent in licet.
 type lineWarning struct {
 	line int
 	text string

@@ -1,4 +1,5 @@
-// Package flexnet turns an options file of FlexNet into the file of a pool.
+// Package flexnet is `licet pool from-flexnet`, which converts a FlexNet options file to a pool file. It parses the
+// options into rules for each feature, builds a pool definition from them, and writes that as commented YAML.
 package flexnet
 
 import (
@@ -84,7 +85,7 @@ func runImport(s *command.Session) error {
 		"%s: licet has no exact equivalent for some lines:\n%v", s.Args[0], c.joinWarnings())
 }
 
-// printNotes says what went without a loss.
+// printNotes prints the hints about options that were converted or are not needed.
 func printNotes(s *command.Session, c *converter) {
 	if len(c.serverOptions) > 0 {
 		s.Note("licet does not need these settings of the FlexNet server: %s", strings.Join(c.serverOptions, ", "))
@@ -98,7 +99,7 @@ func printNotes(s *command.Session, c *converter) {
 	}
 }
 
-// joinWarnings has all that was not translated, by line.
+// joinWarnings returns the warnings as one error, sorted by line.
 func (c *converter) joinWarnings() error {
 	slices.SortStableFunc(c.warnings, func(a, b lineWarning) int { return a.line - b.line })
 	var errs []error
@@ -108,7 +109,7 @@ func (c *converter) joinWarnings() error {
 	return errors.Join(errs...)
 }
 
-// buildPoolFile is the pool's file, which reads as what is meant.
+// buildPoolFile returns the pool's YAML, after checking that it parses back to the intended definition.
 func (c *converter) buildPoolFile(name string, base *apiv1.PoolDefinition) ([]byte, error) {
 	if c.fatalErr != nil {
 		return nil, c.fatalErr
@@ -140,7 +141,7 @@ func (c *converter) buildPoolFile(name string, base *apiv1.PoolDefinition) ([]by
 	return text, nil
 }
 
-// noteDifferences says where the pool may differ from FlexNet although each line has an equivalent.
+// noteDifferences reports where the pool may behave differently from FlexNet, even if each line was converted.
 func (c *converter) noteDifferences(base, d *apiv1.PoolDefinition) {
 	products := slices.Sorted(maps.Keys(d.Products))
 	c.notef("the pool has only %s; FlexNet also serves the other features of the license file, "+
@@ -184,7 +185,7 @@ func tooManyProducts(n int) error {
 // maxPoolList is how many entries a restriction or reservation may list.
 const maxPoolList = 1000
 
-// checkLengths refuses a pool that a cluster would refuse for its length.
+// checkLengths fails if the pool exceeds one of the cluster's size limits.
 func (c *converter) checkLengths(d *apiv1.PoolDefinition) error {
 	switch {
 	case len(d.Products) > seats.MaxPoolProducts:

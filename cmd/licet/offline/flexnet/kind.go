@@ -18,7 +18,8 @@ var (
 	}
 )
 
-// checkFileKind says what a file is if it is no options file of FlexNet.
+// checkFileKind returns an error if the lines are from a license file or an RLM options file, instead of a FlexNet
+// options file.
 func checkFileKind(lines []optionLine) error {
 	count := func(matches func(optionLine) bool) (n, first int) {
 		for _, l := range slices.Backward(lines) {

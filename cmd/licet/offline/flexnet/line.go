@@ -12,16 +12,16 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// optionLine is one option, continued lines joined.
+// optionLine is one option of a FlexNet options file, including its continuation lines.
 type optionLine struct {
 	number int
 	words  []string
 }
 
-// keyword is what the option begins with.
+// keyword returns the option's first word in upper case.
 func (l optionLine) keyword() string { return strings.ToUpper(l.words[0]) }
 
-// decodeFile decodes an options file. One that is not in Unicode is in the encoding of Western Windows, as FlexNet takes it.
+// decodeFile decodes an options file. Like FlexNet, it assumes Windows-1252 if the file is not in Unicode.
 func decodeFile(saved []byte) string {
 	decoded := text.Decode(saved)
 	if utf8.Valid(decoded) {
@@ -37,7 +37,7 @@ func decodeFile(saved []byte) string {
 // maxLineLength is how many characters of a line FlexNet reads.
 const maxLineLength = 4000
 
-// splitOptions splits a file into options. A line that ends with a backslash goes on in the next one.
+// splitOptions splits a file into options. A backslash at the end of a line continues the option on the next line.
 func (c *converter) splitOptions(text string) (lines []optionLine) {
 	var current optionLine
 	for n, line := range strings.Split(text, "\n") {
@@ -65,7 +65,8 @@ func (c *converter) splitOptions(text string) (lines []optionLine) {
 	return lines
 }
 
-// beginsOption tells an option from names that continue a group. Max and Reserve may be people.
+// beginsOption reports whether the words start a new option, rather than continue a group's members. Max and Reserve
+// can be user names, so they count only before a number.
 func beginsOption(words []string) bool {
 	if len(words) < 2 {
 		return false
@@ -79,15 +80,16 @@ func beginsOption(words []string) bool {
 	}
 }
 
-// straightQuotes are what word processors make other quotes of.
+// straightQuotes undoes the typographic quotes of word processors.
 var straightQuotes = strings.NewReplacer("\u201c", `"`, "\u201d", `"`, "\u201e", `"`, "\u201f", `"`, "\u00ab", `"`, "\u00bb", `"`)
 
-// splitWords splits a line at spaces that are not between quotation marks, up to a comment, and tells whether it goes on in the next one.
+// splitWords splits a line at spaces outside quotes, and drops a trailing comment. continues is true if the line ends
+// with a backslash.
 func splitWords(line string) (words []string, continues bool) {
 	line, continues = strings.CutSuffix(strings.TrimSpace(straightQuotes.Replace(line)), `\`)
 	parts := strings.Split(line, `"`)
 	for i := range parts {
-		// A mark without its other half encloses nothing.
+		// Protect quoted spaces from splitting by turning them into NUL. An unmatched quote encloses nothing.
 		if closed := i < len(parts)-1; i%2 == 1 && closed {
 			parts[i] = strings.Join(strings.Fields(parts[i]), "\x00")
 		}

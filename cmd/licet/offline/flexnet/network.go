@@ -10,11 +10,11 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// maxNetworks bounds what one address with wildcards may become.
+// maxNetworks limits how many networks one address with wildcards can expand to.
 const maxNetworks = 256
 
-// expandAddress turns an address such as 10.1.*.* or 10.1.2.16-31 into networks. It returns nil if the
-// text is no address.
+// expandAddress converts a FlexNet address such as 10.1.*.* or 10.1.2.16-31 to CIDR networks. It returns nil if the
+// address is invalid or needs more than maxNetworks.
 func expandAddress(text string) []string {
 	if seats.CheckNetwork("", text) == nil {
 		return []string{text}
@@ -56,6 +56,7 @@ func expandAddress(text string) []string {
 	return prefixes
 }
 
+// octetRange parses one part of an IPv4 address: a number, a range such as 16-31, or *.
 func octetRange(octet string) (from, to uint64, ok bool) {
 	if octet == "*" {
 		return 0, 255, true
@@ -69,7 +70,8 @@ func octetRange(octet string) (from, to uint64, ok bool) {
 	return from, to, fromErr == nil && toErr == nil && from <= to
 }
 
-// coverRange covers a range of the octet at a place with the fewest networks. Head has the octets before.
+// coverRange returns the fewest CIDR networks that cover a range of one octet. position is the octet's index, and
+// prefix has the preceding octets, as in "10.1.".
 func coverRange(prefix string, position int, from, to uint64) (list []string) {
 	for from <= to {
 		hostBits := min(bits.TrailingZeros64(from), bits.Len64(to-from+1)-1)
@@ -79,7 +81,8 @@ func coverRange(prefix string, position int, from, to uint64) (list []string) {
 	return list
 }
 
-// expandIPv6 reads an address whose last groups are wildcards.
+// expandIPv6 converts an IPv6 address whose last groups are wildcards to one network. It returns nil for any other
+// text.
 func expandIPv6(text string) []string {
 	head := strings.TrimRight(text, ":*")
 	wildGroups := strings.Count(text[len(head):], "*")

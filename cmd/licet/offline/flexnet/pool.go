@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// buildDefinition is the pool that the options come to. As in FlexNet, each feature has its own count:
-// that is its cap, and the pool's size is their sum.
+// buildDefinition builds the pool from the parsed options. As in FlexNet, each feature has its own seat count. That
+// count becomes the product's cap, and the pool's size is the sum of the caps.
 func (c *converter) buildDefinition(base *apiv1.PoolDefinition) *apiv1.PoolDefinition {
 	d := &apiv1.PoolDefinition{Name: base.Name, Contract: base.Contract, LoginDomain: c.domain, Products: map[string]apiv1.PoolProduct{}}
 	for name := range base.Products {
@@ -52,8 +52,8 @@ func (c *converter) buildDefinition(base *apiv1.PoolDefinition) *apiv1.PoolDefin
 	return d
 }
 
-// mergeIncludeAll has each feature be for those whom INCLUDE and INCLUDEALL name together, as in FlexNet. Where INCLUDE
-// names nobody, the pool's restriction says the same for all.
+// mergeIncludeAll copies the INCLUDEALL entries to each feature, because FlexNet allows anybody who is named by
+// either INCLUDE or INCLUDEALL. If no feature has an INCLUDE, the entries stay in one restriction for the whole pool.
 func (c *converter) mergeIncludeAll() {
 	global := c.global.use.include
 	hasInclude := func(x *featureRules) bool { return len(x.use.include.lines) > 0 }
@@ -73,10 +73,10 @@ func (c *converter) mergeIncludeAll() {
 	c.global.use.include = entrySet{}
 }
 
-// convertAccess converts INCLUDE and EXCLUDE options. open is false if everybody whom INCLUDE names is excluded or can't
-// be expressed in a pool, because an empty list would allow everybody.
+// convertAccess converts INCLUDE and EXCLUDE options to a restriction. usable is false if every INCLUDE entry is
+// excluded or can't be converted, because an empty list would allow everybody.
 func (c *converter) convertAccess(access *accessLists, what string) (r *apiv1.Restriction, usable bool) {
-	// EXCLUDE goes before INCLUDE.
+	// EXCLUDE takes precedence over INCLUDE.
 	include, exclude := &access.include, &access.exclude
 	include.entries = slices.DeleteFunc(include.entries, func(e entry) bool { return exclude.has[e] || c.global.use.exclude.has[e] })
 	if len(include.lines) > 0 && len(include.entries) == 0 {
@@ -97,7 +97,7 @@ func (c *converter) convertAccess(access *accessLists, what string) (r *apiv1.Re
 	return r, true
 }
 
-// convertReservations dedicates seats, as far as there are any.
+// convertReservations adds a feature's reservations to the product, until they reach its cap.
 func (c *converter) convertReservations(rules *featureRules, product *apiv1.PoolProduct) {
 	var accepted []seatRule
 	remaining := product.Cap
@@ -111,7 +111,7 @@ func (c *converter) convertReservations(rules *featureRules, product *apiv1.Pool
 		case r.seats > remaining:
 			c.warnf(r.lines[0], "only %d seats are left to reserve, so the reservation is reduced to that number", remaining)
 		}
-		// A request has seats of its first reservation alone.
+		// licet uses only the first reservation that matches a request, so warn of overlaps.
 		for _, earlier := range accepted {
 			if name := c.findCommonMember(&r.entrySet, &earlier.entrySet); name != "" {
 				c.warnf(r.lines[0], "%s already belongs to the reservation %s; "+
@@ -156,7 +156,7 @@ func (c *converter) convertLimits(rules *featureRules, d *apiv1.PoolDefinition, 
 // usualMinTimeout is the lowest of the minimums that vendors usually set for TIMEOUT, in seconds.
 const usualMinTimeout = 900
 
-// convertTimeout returns after how many seconds an idle seat goes back, or 0.
+// convertTimeout returns after how many seconds an idle seat is released, or 0 for never.
 func (c *converter) convertTimeout(rules *featureRules, keyword string) uint32 {
 	t := rules.timeout
 	if t.line == 0 {

@@ -21,14 +21,14 @@ const (
 	networkEntry
 )
 
-// entry is a user, a group, a machine or a network.
+// entry is a user, a group, a host or a network that an option applies to.
 type entry struct {
 	kind entryKind
 	name string
 }
 
-// entrySet are entries, each once, with the lines that they come from. There may be lines whose
-// entries could not be had.
+// entrySet is an ordered set of entries, with the numbers of their source lines. lines also includes options whose
+// entries could not be converted.
 type entrySet struct {
 	entries []entry
 	lines   []int
@@ -56,7 +56,7 @@ func (s *entrySet) namesOf(kind entryKind) (list []string) {
 	return list
 }
 
-// splitUsers parts the users into addresses and logins.
+// splitUsers separates the users into e-mail addresses and login names.
 func (s *entrySet) splitUsers() (emails, logins []string) {
 	for _, user := range s.namesOf(userEntry) {
 		if strings.Contains(user, "@") {
@@ -75,7 +75,7 @@ type groupKey struct{ keyword, name string }
 type group struct {
 	groupKey
 	members []groupMember
-	// Its entries are made when the group is used. kept is then its name in the cluster.
+	// The entries and clusterName are set when an option first uses the group.
 	entrySet
 	clusterName string
 }
@@ -85,7 +85,7 @@ type groupMember struct {
 	name string
 }
 
-// parseGroup takes a group's members; a group that stands there again grows.
+// parseGroup parses the options that define groups, and ignores all others. A repeated definition adds members.
 func (c *converter) parseGroup(l optionLine) {
 	switch keyword := strings.TrimPrefix(l.keyword(), "USER_"); {
 	case keyword != "GROUP" && keyword != "HOST_GROUP":
@@ -131,7 +131,7 @@ func (c *converter) resolveEntries(line int, kind, name string) []entry {
 	return nil
 }
 
-// resolveHost returns the networks that an address stands for, or else the machine if a name will do.
+// resolveHost converts an IP address to networks. If allowName is true, it also accepts a host name.
 func (c *converter) resolveHost(line int, name string, allowName bool) (list []entry) {
 	numeric := strings.Contains(name, ":") || strings.Trim(name, "0123456789.*-") == "" && strings.Contains(name, ".")
 	if allowName && !numeric && name != "*" {
@@ -155,7 +155,8 @@ func (c *converter) resolveHost(line int, name string, allowName bool) (list []e
 	return list
 }
 
-// resolveGroup returns a group's members, or the group itself if the cluster is to keep it. The caller must not change them.
+// resolveGroup returns a group's members or, with --groups, a reference to the group. The caller must not modify the
+// result.
 func (c *converter) resolveGroup(line int, key groupKey) []entry {
 	g := c.groups[key]
 	if similar := c.foldedGroups[groupKey{key.keyword, names.Key(key.name)}]; g == nil && similar != nil {
@@ -184,7 +185,8 @@ func (c *converter) resolveGroup(line int, key groupKey) []entry {
 	return g.entries
 }
 
-// findCommonMember returns somebody whom both name, or "". Features often have the same groups, so each pair of these is compared once.
+// findCommonMember returns a name that is in both sets, or "". Features often share groups, so the result for two
+// groups is cached.
 func (c *converter) findCommonMember(a, b *entrySet) string {
 	pair := [2]*group{c.groupOf(a), c.groupOf(b)}
 	if name, known := c.commonMembers[pair]; known {
@@ -217,13 +219,14 @@ func (c *converter) groupOf(w *entrySet) *group {
 	return c.usedGroups[names.Key(w.entries[0].name)]
 }
 
-// splitWindowsDomain parts a login from the Windows domain that may stand before it.
+// splitWindowsDomain splits DOMAIN\login. The domain is optional.
 func splitWindowsDomain(user string) (domain, login string) {
 	at := strings.LastIndexByte(user, '\\')
 	return user[:max(0, at)], user[at+1:]
 }
 
-// resolveUser returns a login, as an address if the domain is known. It is empty if licet can't name the user.
+// resolveUser returns the pool's name for a user, which is an e-mail address with --domain. It returns "" if the name
+// can't be converted.
 func (c *converter) resolveUser(line int, user string) string {
 	windowsDomain, email := splitWindowsDomain(user)
 	if !strings.Contains(email, "@") && c.domain != "" {
@@ -241,7 +244,7 @@ func (c *converter) resolveUser(line int, user string) string {
 		c.spellings[email] = user
 		return email
 	}
-	// One of them may go without the domain.
+	// Two spellings are the same user to FlexNet if one of them merely omits the Windows domain.
 	domain, login := splitWindowsDomain(first)
 	if _, same := splitWindowsDomain(user); login != same || domain != "" && windowsDomain != "" && !strings.EqualFold(domain, windowsDomain) {
 		c.warnf(line, "FlexNet has two users %.80s and %.80s, but licet treats them as one", first, user)
@@ -250,7 +253,8 @@ func (c *converter) resolveUser(line int, user string) string {
 	return email
 }
 
-// checkUser reports whether a name, as the file spells it and as the pool would, is one person's. It notes why not.
+// checkUser reports whether a name identifies exactly one person, and adds a warning if not. user is the name in the
+// file, and email is the converted name.
 func (c *converter) checkUser(line int, user, email string) bool {
 	switch people, err := accountlist.ParseEntry(email); {
 	case strings.ContainsAny(user, "*?"):

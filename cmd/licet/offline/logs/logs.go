@@ -24,7 +24,7 @@ import (
 	"github.com/licet/licet/internal/report/logreport"
 )
 
-// Command is the verb.
+// Command is `licet report logs`.
 func Command() *cli.Command {
 	return command.Verb{
 		Name: "logs", Usage: "show usage, denials and the seats to renew from a FlexNet or RLM log",
@@ -94,7 +94,7 @@ func noteUnusedPatterns(s *command.Session, result *logreport.Report) {
 	}
 }
 
-// inZone moves the beginning of a date in UTC to that of the same date in the server's zone.
+// inZone converts midnight in UTC to midnight of the same date in the server's zone. Other times stay unchanged.
 func inZone(at time.Time, zone *time.Location) time.Time {
 	if zone == nil || at.IsZero() || !at.Equal(at.Truncate(24*time.Hour)) {
 		return at
@@ -198,6 +198,7 @@ func (r contextReader) Read(b []byte) (int, error) {
 	return r.Reader.Read(b)
 }
 
+// analyseLog builds the report, and shows its progress.
 func analyseLog(s *command.Session, log *serverlog.Log, options logreport.Options) (*logreport.Report, error) {
 	total := max(int64(len(log.Entries)), 1)
 	progress := s.ProgressOf("analysing", 0, func(n int64) string { return fmt.Sprint(100*n/total, " %") })
@@ -221,6 +222,7 @@ func analyseLog(s *command.Session, log *serverlog.Log, options logreport.Option
 	return result, nil
 }
 
+// explainError adds an exit code and a next step to an error from reading or analysing the logs.
 func explainError(s *command.Session, err error) error {
 	if s.Ctx().Err() != nil {
 		return command.Failf(command.ExitInternal, "", "the report was interrupted")

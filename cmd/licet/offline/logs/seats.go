@@ -11,7 +11,8 @@ import (
 	"github.com/licet/licet/internal/report/logreport"
 )
 
-// readOwnedSeats reads --status and --seats. Those of --seats come last, and so win.
+// readOwnedSeats returns how many seats of each feature the company owns, from --status and --seats. The values of
+// --seats come last, so they take precedence.
 func readOwnedSeats(s *command.Session) (list []logreport.Owned, err error) {
 	if s.IsSet("status") {
 		if list, err = readStatusFile(s); err != nil {
@@ -29,6 +30,7 @@ func readOwnedSeats(s *command.Session) (list []logreport.Owned, err error) {
 	return list, nil
 }
 
+// readStatusFile reads the seat counts from saved output of lmstat or rlmstat.
 func readStatusFile(s *command.Session) (list []logreport.Owned, err error) {
 	file, err := os.Open(s.String("status"))
 	if err != nil {

@@ -11,9 +11,10 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
-// maxExplained is how many features have their reasons below the table.
+// maxExplained limits how many recommendations are explained below the table.
 const maxExplained = 5
 
+// printReport prints the table of features, followed by recommendations and notes.
 func printReport(s *command.Session, result *logreport.Report) error {
 	err := s.PrintOwn(result, func(p *command.Page) {
 		if p.Sheet {

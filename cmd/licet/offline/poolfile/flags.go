@@ -18,12 +18,12 @@ import (
 // Topic is the help topic of a pool's less common flags.
 const Topic = "pool-flags"
 
-// commonFields have their flags in the help of the commands.
+// commonFields are the pool's fields whose flags appear in each command's help. The others appear under Topic.
 var commonFields = []string{
 	"contract", "size", "follow", "valid_until", "note", "queue_limit", "ride_out", "idle_after",
 }
 
-// Flags are those that FromFlags reads.
+// Flags returns the flags that define a pool. FromFlags reads them.
 func Flags() []cli.Flag {
 	var flags []cli.Flag
 	for _, f := range noun.PoolDefinitionFields {
@@ -45,7 +45,7 @@ func Flags() []cli.Flag {
 	}, ruleFlags())
 }
 
-// FromFlags changes what the flags mention in a definition, and keeps the rest.
+// FromFlags applies the flags that are set to a pool definition, and keeps its other fields.
 func FromFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	if err := FromSettingFlags(s, d); err != nil {
 		return err
@@ -58,7 +58,7 @@ func FromSettingFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	return cmp.Or(s.ReadFields(noun.PoolDefinitionFields, d), applyLimitFlag(s, d), applyProductFlags(s, d), applyFollowFlag(s, d))
 }
 
-// applyFollowFlag leaves the size to the contracts (rule P11).
+// applyFollowFlag clears the size of a pool that takes its size from its contracts (rule P11).
 func applyFollowFlag(s *command.Session, d *apiv1.PoolDefinition) error {
 	if !s.Bool("follow") {
 		return nil
@@ -73,7 +73,7 @@ func applyFollowFlag(s *command.Session, d *apiv1.PoolDefinition) error {
 	return nil
 }
 
-// applyProductFlags adds and removes products. One that the pool has already keeps its rules.
+// applyProductFlags adds and removes products. A product that is already in the pool keeps its rules.
 func applyProductFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	products := map[string]apiv1.PoolProduct{}
 	for _, text := range command.Items(s.StringSlice("product")) {
@@ -134,7 +134,8 @@ func productNames(d *apiv1.PoolDefinition) string {
 // eachPerson names the limit that --limit-each sets.
 const eachPerson = "each-person"
 
-// applyLimitFlag sets or removes the limit for each person. It goes last, so that others can be exceptions.
+// applyLimitFlag sets or removes the limit per person. The limit goes to the end of the list, so that earlier limits
+// can be exceptions to it.
 func applyLimitFlag(s *command.Session, d *apiv1.PoolDefinition) error {
 	if !s.IsSet("limit-each") {
 		return nil

@@ -32,7 +32,7 @@ func Read(s *command.Session, name string, defaults apiv1.PoolDefinition) (*apiv
 	if err != nil {
 		return nil, err
 	}
-	// What a flag replaces may be anything in the file.
+	// Don't validate the fields that a flag overrides.
 	format := Format
 	format.Defaults = defaults
 	format.Fields = slices.DeleteFunc(slices.Clone(format.Fields), func(f noun.Field) bool { return s.IsSet(command.FlagOf(&f)) })

@@ -19,6 +19,7 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// ruleFlags returns the flags that edit a pool's access rules, reservations, borrowing and standby seats.
 func ruleFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringSliceFlag{
@@ -52,7 +53,7 @@ func ruleFlags() []cli.Flag {
 // ruleSubject is the user, the group or the e-mail domain that a rule is about.
 type ruleSubject struct{ name, kind string }
 
-// The kinds of party, as the flags name them.
+// The kinds of subject, as the flags name them.
 const (
 	user   = "user"
 	group  = "group"
@@ -113,6 +114,8 @@ func applyBorrowDaysFlag(s *command.Session, d *apiv1.PoolDefinition) error {
 	return nil
 }
 
+// applyRule applies one value of a flag --ACTION-KIND, such as --allow-user. product is the value of --for-product,
+// and can be empty.
 func applyRule(d *apiv1.PoolDefinition, product, action, kind, text string) error {
 	name, seats, hasSeats := strings.Cut(text, "=")
 	subject := ruleSubject{names.Person(strings.TrimSpace(name)), kind}
@@ -140,7 +143,8 @@ func applyRule(d *apiv1.PoolDefinition, product, action, kind, text string) erro
 	return err
 }
 
-// accessLists returns the lists of a restriction that can name the party.
+// accessLists returns the lists of a restriction that can contain the subject. For a user, the list of logins comes
+// before the list of e-mail addresses.
 func (s ruleSubject) accessLists(r *apiv1.Restriction) (allowed, denied []*[]string) {
 	switch s.kind {
 	case group:
@@ -151,7 +155,8 @@ func (s ruleSubject) accessLists(r *apiv1.Restriction) (allowed, denied []*[]str
 	return []*[]string{&r.IncludeUsers, &r.IncludeEmails}, []*[]string{&r.ExcludeUsers, &r.ExcludeEmails}
 }
 
-// updateRestriction takes a party off both lists, and then puts it on the one that the action names.
+// updateRestriction removes the subject from the allow and deny lists. Unless the action is "clear", it then adds the
+// subject to the action's list.
 func updateRestriction(restriction **apiv1.Restriction, action string, subject ruleSubject) error {
 	r := *cmp.Or(*restriction, new(apiv1.Restriction))
 	hadAllowList := len(noun.Included(&r)) > 0
@@ -183,7 +188,7 @@ func updateRestriction(restriction **apiv1.Restriction, action string, subject r
 	return nil
 }
 
-// setReservation sets the number of seats in the reservation that is for this party alone.
+// setReservation creates or resizes the reservation whose only member is the subject. 0 seats remove it.
 func setReservation(d *apiv1.PoolDefinition, product string, subject ruleSubject, seatsText string) error {
 	seats, err := humanize.ParseUint(seatsText, 0, signed.MaxQuantity)
 	if err != nil {

@@ -112,7 +112,7 @@ func (f *contractFile) copyProducts() error {
 	return errors.Join(errs...)
 }
 
-// parseClusterKey is nil if the contract is for any.
+// parseClusterKey returns the key in cluster_key, or nil if the contract is valid for any cluster.
 func (f *contractFile) parseClusterKey() (ed25519.PublicKey, error) {
 	if f.ClusterKey == "" {
 		return nil, nil

@@ -16,7 +16,7 @@ import (
 // defaultRotationDays is how long a key rotation record is valid by default.
 const defaultRotationDays = 30
 
-// endorseVerb signs key rotation records, which needs no node.
+// endorseVerb is `licet vendor endorse`, which signs a key rotation record (signed.Statement) offline.
 func endorseVerb() command.Verb {
 	return command.Verb{
 		Name: "endorse", Usage: "sign a key rotation record that adds, revokes or replaces a vendor key",
@@ -56,7 +56,7 @@ within its limits. The --limits file looks like this:
 License terms can't get around the limits: each product counts as the number of sessions that
 its seats or units allow, and a limited key can't sign custom values.`
 
-// readLimits reads what an added key can sign.
+// readLimits reads the file of --limits, which restricts what the added key can sign.
 func readLimits(s *command.Session, name string) (*signed.Limits, error) {
 	text, err := s.ReadFile("--limits", name, command.MaxYAML)
 	if err != nil {

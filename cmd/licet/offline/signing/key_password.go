@@ -19,7 +19,7 @@ const (
 	encryptedBlock = "ENCRYPTED PRIVATE KEY"
 	// rounds is what OWASP recommends for PBKDF2 with SHA-256.
 	rounds = 600_000
-	// maxRounds bounds what a file can have licet compute.
+	// maxRounds limits the work that a crafted key file can cause.
 	maxRounds = 20_000_000
 	saltBytes = 16
 	aesBytes  = 32
@@ -32,6 +32,8 @@ var (
 	oidAES256 = asn1.ObjectIdentifier{2, 16, 840, 1, 101, 3, 4, 1, 42}
 )
 
+// encryptedKey is the ASN.1 structure of a password-protected vendor key: PKCS #8 with PBES2 (RFC 8018), as OpenSSL
+// writes it. licet supports only PBKDF2 with SHA-256, and AES-256-CBC.
 type encryptedKey struct {
 	Scheme struct {
 		ID      asn1.ObjectIdentifier
@@ -54,7 +56,8 @@ type encryptedKey struct {
 	Ciphertext []byte
 }
 
-// isSupported reports whether the key is protected as lock does it, and complete.
+// isSupported reports whether the key uses the algorithms of encryptKey, with parameters that are safe to decrypt
+// with.
 func (k *encryptedKey) isSupported() bool {
 	derivation := k.Scheme.Details.Derivation
 	encryption := k.Scheme.Details.Cipher
@@ -113,7 +116,7 @@ var (
 	errPassword = errors.New("the password is wrong")
 )
 
-// decryptKey is the private key that a password protects.
+// decryptKey decrypts a private key, and returns it as PEM.
 func decryptKey(block *pem.Block, password string) ([]byte, error) {
 	var k encryptedKey
 	if rest, err := asn1.Unmarshal(block.Bytes, &k); err != nil || len(rest) > 0 || !k.isSupported() {
@@ -132,7 +135,7 @@ func decryptKey(block *pem.Block, password string) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: privateBlock, Bytes: key.FullBytes}), nil
 }
 
-// decryptKeyFile is the text of a key file, without its password if it has one.
+// decryptKeyFile returns the unencrypted PEM of a key file. It asks for the password if the file is encrypted.
 func decryptKeyFile(s *command.Session, name string, text []byte) ([]byte, error) {
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != encryptedBlock {

@@ -1,4 +1,5 @@
-// Package signing has the vendor's tools, which make keys and sign contracts, and the command that verifies signed documents.
+// Package signing has the offline commands for signed documents: `licet vendor`, which creates keys and signs
+// contracts, and `licet verify`.
 package signing
 
 import (
@@ -186,7 +187,8 @@ func runSign(s *command.Session) error {
 	})
 }
 
-// noteTerms says what a vendor may not expect of a contract's terms, also in clusters and programs of the release before them.
+// noteTerms warns of effects of license terms that may surprise the vendor, especially with older clusters and
+// programs.
 func noteTerms(s *command.Session, c *signed.Contract) {
 	if len(c.Terms) > 0 {
 		s.Note("contract %s has license terms, so a cluster with nodes of release 0.2.0 or earlier rejects it", c.ID)

@@ -19,27 +19,29 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// A vendor's record is a directory with each contract's text in NAME.yaml, and beside it what was signed last, in NAME.contract.
+// A vendor keeps their contracts in a directory. NAME.yaml is the source of a contract, and NAME.contract is its last
+// signed revision.
 const (
 	sourceSuffix = ".yaml"
 	signedSuffix = ".contract"
 )
 
-// contractSource is a contract of a record.
+// contractSource is a contract's YAML file in the vendor's directory.
 type contractSource struct {
 	file string
-	// text is that of the YAML file, contract what it says.
+	// text is the file's content. contract and cluster are parsed from it.
 	text     []byte
 	contract *signed.Contract
 	cluster  ed25519.PublicKey
 }
 
-// signedFile is where the signed contract is.
+// signedFile returns the path of the signed contract.
 func (src contractSource) signedFile() string {
 	return strings.TrimSuffix(src.file, sourceSuffix) + signedSuffix
 }
 
-// readSignedFile is the contract in a file, which nobody has verified, and its text as signAndBind has it; nil if there is none.
+// readSignedFile reads a signed contract without verifying it, and also returns its text in the format of
+// signAndBind. The contract is nil if the file is missing or contains something else.
 func readSignedFile(name string) (*signed.Contract, string, error) {
 	info, err := os.Stat(name)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !info.Mode().IsRegular() {
@@ -66,7 +68,8 @@ func readSignedFile(name string) (*signed.Contract, string, error) {
 	return c, document, nil
 }
 
-// checkOverwrite refuses to write over a later revision of a contract, or over the same one with other content: somebody else signed it.
+// checkOverwrite fails if the file has a later revision of the contract, or the same revision with different content.
+// A colleague may have signed that revision.
 func checkOverwrite(s *command.Session, name string, c *signed.Contract, document string) error {
 	existing, text, err := readSignedFile(name)
 	if err != nil || existing == nil || existing.ID != c.ID {
@@ -85,8 +88,8 @@ func checkOverwrite(s *command.Session, name string, c *signed.Contract, documen
 	return nil
 }
 
-// saveSigned writes a signed contract. If the file has a renewal that goes on waiting behind it (rule C3), that gets a file of
-// its own, so that the record doesn't lose it.
+// saveSigned writes a signed contract. If the file has a future renewal that will still follow the new revision (rule
+// C3), the renewal is first moved to its own file.
 func saveSigned(s *command.Session, name string, c *signed.Contract, document string) error {
 	existing, text, err := readSignedFile(name)
 	if err != nil {
@@ -113,7 +116,8 @@ func outlasts(later, c *signed.Contract) bool {
 	return later.Start.After(c.Start) && later.Expiry.After(c.Expiry)
 }
 
-// findSuccessor returns the highest of a contract's revisions that replaces c, or goes on from it without a gap. That is c if none does.
+// findSuccessor returns the highest revision that replaces c or continues it without a gap. It returns c if there is
+// none.
 func findSuccessor(c *signed.Contract, revisions []*signed.Contract) *signed.Contract {
 	next := c
 	for _, x := range revisions {
@@ -125,7 +129,7 @@ func findSuccessor(c *signed.Contract, revisions []*signed.Contract) *signed.Con
 	return next
 }
 
-// hasSameContent reports whether a signed contract says all that another one does: it may only add for which cluster it is.
+// hasSameContent reports whether two signed contracts are equal, except that after may add a binding to a cluster.
 func hasSameContent(before, after string) bool {
 	contract, binding, bound := strings.Cut(before, "\n")
 	next, nextBinding, _ := strings.Cut(after, "\n")
@@ -214,12 +218,12 @@ func runList(s *command.Session) error {
 	})
 }
 
-// earliestEnd is when a contract or the updates of one of its products end.
+// earliestEnd returns when the contract or the updates of one of its products end, whichever is first.
 func earliestEnd(c *signed.Contract) time.Time {
 	return slices.MinFunc(append(slices.Collect(maps.Values(c.Updates)), c.Ends()), time.Time.Compare)
 }
 
-// updatesCell says when the first of a contract's updates end.
+// updatesCell formats the earliest end of a contract's updates for a table.
 func updatesCell(c *signed.Contract) string {
 	if len(c.Updates) == 0 {
 		return "-"
@@ -227,7 +231,7 @@ func updatesCell(c *signed.Contract) string {
 	return humanize.FormatTime(slices.MinFunc(slices.Collect(maps.Values(c.Updates)), time.Time.Compare))
 }
 
-// filesWithSuffix are the files of a directory that end in some way.
+// filesWithSuffix returns the paths of the files in dir whose names end with suffix.
 func filesWithSuffix(s *command.Session, dir, suffix string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -242,7 +246,7 @@ func filesWithSuffix(s *command.Session, dir, suffix string) ([]string, error) {
 	return names, nil
 }
 
-// readSources reads the texts of all contracts, by id.
+// readSources reads all YAML contracts in a directory, by contract id.
 func readSources(s *command.Session, dir string) (map[string]contractSource, error) {
 	if dir == "" {
 		dir = "."
@@ -272,7 +276,7 @@ func readSources(s *command.Session, dir string) (map[string]contractSource, err
 	return sources, nil
 }
 
-// signAndBind signs a contract, and on the next line for which cluster it is, if that is said.
+// signAndBind signs a contract. If a cluster's key is given, a second line has the signed binding to that cluster.
 func signAndBind(c *signed.Contract, cluster ed25519.PublicKey, key crypto.Signer) (string, error) {
 	document, err := c.Sign(key)
 	if err != nil || cluster == nil {

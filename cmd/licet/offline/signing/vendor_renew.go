@@ -27,6 +27,7 @@ be renewed, none is. To turn a trial into a purchase, first remove trial_days fr
 
 `
 
+// runRenew is `licet vendor renew`. It signs all renewals in memory, and writes files only if all succeed.
 func runRenew(s *command.Session) error {
 	key, err := loadSigner(s)
 	if err != nil {
@@ -82,11 +83,11 @@ func runRenew(s *command.Session) error {
 	})
 }
 
-// renewal is a line of a list: which contract, until when.
+// renewal is one line of the list: a contract's id and its new end date.
 type renewal struct {
 	line      int
 	id, until string
-	// products are those whose updates alone are renewed.
+	// products restricts the renewal to the updates of these products.
 	products []string
 }
 
@@ -116,7 +117,7 @@ func readRenewals(s *command.Session, name string) (list []renewal, err error) {
 	return list, nil
 }
 
-// renew is the next revision of a contract, with another end.
+// renew returns the source and the signed document of the contract's next revision, with the extended dates.
 func (src contractSource) renew(request renewal, key crypto.Signer) (next contractSource, document string, err error) {
 	revision := src.contract.Revision
 	if before, _, err := readSignedFile(src.signedFile()); err != nil {
@@ -155,9 +156,8 @@ func (src contractSource) renew(request renewal, key crypto.Signer) (next contra
 	return contractSource{src.file, text, c, cluster}, document, err
 }
 
-// datesToExtend says which dates of a contract the renewal moves: its expiry, and the updates of which
-// products. It never guesses among updates that end on different days, because the customer may have
-// stopped paying for some.
+// datesToExtend returns whether the renewal extends the contract's expiry, and the products whose updates it extends.
+// It never guesses among updates that end on different days, because the customer may have stopped paying for some.
 func (r renewal) datesToExtend(c *signed.Contract) (expiry bool, products []string, err error) {
 	updatable := slices.Sorted(maps.Keys(c.Updates))
 	endingAt := func(at time.Time) []string {
@@ -183,16 +183,16 @@ func (r renewal) datesToExtend(c *signed.Contract) (expiry bool, products []stri
 	return false, updatable, nil
 }
 
-// updatesField matches the field updates, up to the next field of the contract itself.
+// updatesField matches the YAML field "updates", up to the next top-level field.
 var updatesField = regexp.MustCompile(`(?m)^updates:.*(?:\n(?:[ \t#}].*|\r)?$)*`)
 
-// replaceUpdatesDate replaces the end of a product's updates, and keeps all else that people wrote.
+// replaceUpdatesDate replaces the end of a product's updates in YAML text. Comments and formatting are kept.
 func replaceUpdatesDate(text []byte, product, until string) []byte {
 	entry := regexp.MustCompile(`([\s{,]["']?` + regexp.QuoteMeta(product) + `["']?:\s+)[^\s,}#]+`)
 	return updatesField.ReplaceAllFunc(text, func(field []byte) []byte { return entry.ReplaceAll(field, []byte("${1}"+until)) })
 }
 
-// replaceField replaces the value of a field of the contract itself, and keeps all else that people wrote.
+// replaceField replaces the value of a top-level field in YAML text. Comments and formatting are kept.
 func replaceField(text []byte, field, value string) []byte {
 	line := regexp.MustCompile(`(?m)^(` + field + `:[ \t]*)[^ \t#\r\n][^#\r\n]*?([ \t]*(?:#.*)?\r?)$`)
 	return line.ReplaceAll(bytes.Clone(text), []byte("${1}"+value+"${2}"))

@@ -16,7 +16,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// signerFlags say with which key a command signs for a vendor.
+// signerFlags returns the flags that select the vendor's signing key, followed by more.
 func signerFlags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
 		&cli.StringFlag{Name: "key", Usage: "`FILE` with the vendor's private key; with --sign-with, the public key"},
@@ -33,7 +33,7 @@ const signerHelp = "If the key has a password, licet prompts for it or reads it 
 	"With --sign-with, COMMAND must read the text to sign from standard input, and print the\n" +
 	"64-byte Ed25519 signature, either raw or in base64."
 
-// loadSigner is the vendor's key.
+// loadSigner returns the vendor's private key from --key, or a signer that runs the command of --sign-with.
 func loadSigner(s *command.Session) (crypto.Signer, error) {
 	name := s.String("key")
 	if name == "" {
@@ -63,7 +63,7 @@ func loadSigner(s *command.Session) (crypto.Signer, error) {
 	return key, nil
 }
 
-// commandSigner is a private key that licet does not see: a command signs with it.
+// commandSigner signs by running an external command, so that licet never sees the private key.
 type commandSigner struct {
 	session *command.Session
 	command string
@@ -73,9 +73,9 @@ type commandSigner struct {
 // Public returns the public key.
 func (k commandSigner) Public() crypto.PublicKey { return k.public }
 
-// Sign has the command sign a message, and checks what it says.
+// Sign passes the message to the command, and verifies the signature that it prints.
 func (k commandSigner) Sign(_ io.Reader, message []byte, _ crypto.SignerOpts) ([]byte, error) {
-	// A file, as openssl wants to know how long the text is.
+	// The input is a file rather than a pipe, because openssl needs to know its length.
 	input, err := os.CreateTemp("", "licet-to-sign-")
 	if err != nil {
 		return nil, err

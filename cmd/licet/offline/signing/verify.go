@@ -53,7 +53,7 @@ func Verify() *cli.Command {
 	}.Command()
 }
 
-// licenseKeyResult is what is said of a license key that is genuine.
+// licenseKeyResult is the output for a genuine license key.
 type licenseKeyResult struct {
 	State client.Phase `json:"state"`
 	At    time.Time    `json:"at"`
@@ -61,7 +61,7 @@ type licenseKeyResult struct {
 	*signed.LicenseKey
 }
 
-// borrowResult is what is said of a borrow token that is genuine.
+// borrowResult is the output for a genuine borrow token.
 type borrowResult struct {
 	Valid bool      `json:"valid"`
 	At    time.Time `json:"at"`
@@ -98,7 +98,7 @@ func runVerify(s *command.Session) error {
 	return verifyKey(s, text, v, at)
 }
 
-// newVerifier is what the flags ask for, and the time that counts.
+// newVerifier creates a verifier from the flags, and returns the time as of which it verifies.
 func newVerifier(s *command.Session) (*client.Verifier, time.Time, error) {
 	if s.IsSet("mark") && s.IsSet("at") {
 		return nil, time.Time{}, s.Usagef("use either --mark, which checks the clock, or --at, which replaces it")
@@ -121,7 +121,7 @@ func newVerifier(s *command.Session) (*client.Verifier, time.Time, error) {
 	return v, at, err
 }
 
-// readTrustedKeys are those of --public-key.
+// readTrustedKeys reads the file of --public-key.
 func readTrustedKeys(s *command.Session) ([]ed25519.PublicKey, error) {
 	file := s.String("public-key")
 	if file == "" {
@@ -138,7 +138,7 @@ func readTrustedKeys(s *command.Session) ([]ed25519.PublicKey, error) {
 	return keys, nil
 }
 
-// noMark keeps nothing: without --mark a time that has been is not known.
+// noMark is used without --mark. It stores no time, so a clock that was turned back goes undetected.
 type noMark struct{}
 
 func (noMark) Load() ([]byte, error) { return nil, nil }
@@ -232,7 +232,8 @@ func verifyKey(s *command.Session, key string, v *client.Verifier, at time.Time)
 	return nil
 }
 
-// nextStep says what to do: first about a clock that is not trusted, as nothing else can be said before.
+// nextStep returns the next step for a failed verification. Problems with the clock come first, because the other
+// results depend on the time.
 func nextStep(err error, otherwise string) string {
 	switch {
 	case errors.Is(err, client.ErrClockTurnedBack):
@@ -272,7 +273,7 @@ func showLicenseKey(p *command.Page, v licenseKeyResult) {
 	p.Table([]string{"AREA", "ALLOCATION"}, rows)
 }
 
-// ShowUsage shows a month of a contract, with more names and values at the top.
+// ShowUsage prints a contract's usage in one month. extraFields has pairs of names and values for the header.
 func ShowUsage(p *command.Page, u apiv1.ContractUsage, extraFields ...string) {
 	p.Fields(append([]string{"contract", u.Contract, "from", humanize.FormatTime(u.From), "until", humanize.FormatTime(u.Until)}, extraFields...)...)
 	titles := []string{"PRODUCT", "PEAK", "OVERDRAFT"}

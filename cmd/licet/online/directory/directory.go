@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// pageSize is how many entries are asked for at a time: as many as Active Directory gives.
+	// pageSize is the number of entries per request. It is Active Directory's maximum.
 	pageSize = 1000
 	// These limit the time to connect to a directory, to read one page, and to read all pages.
 	dialTimeout      = 10 * time.Second
@@ -31,9 +31,9 @@ type Directory struct {
 	Filter string
 
 	session *command.Session
-	// host is with its port.
+	// host has the form HOST:PORT.
 	host string
-	// implicitTLS from the first byte; otherwise by StartTLS, unless insecure.
+	// implicitTLS is true for ldaps://. Otherwise the connection uses StartTLS, unless insecure is set.
 	implicitTLS, insecure bool
 	tls                   *tls.Config
 	bindDN, password      string
@@ -42,7 +42,7 @@ type Directory struct {
 	// The remaining fields are set during Read.
 	ctx  context.Context
 	conn *ldap.Conn
-	// progress and total count the entries that came.
+	// progress shows the user how many entries have been read.
 	progress    *command.Progress
 	entriesRead int
 	// skippedDNs has the DNs of the entries that are not people.
@@ -88,7 +88,7 @@ func (d *Directory) People(purpose, filter string) ([]Person, error) {
 	return d.peopleOf(entries), nil
 }
 
-// Named returns everybody below the base who has a name, whether or not the filter selects them.
+// Named returns the people below the base DN who have the given name, whether or not the filter selects them.
 func (d *Directory) Named(name string) ([]Person, error) {
 	entries, err := d.search("("+d.attribute+"="+ldap.EscapeFilter(name)+")", accounts.MaxListed, func(int64) {})
 	if err != nil {
@@ -105,7 +105,7 @@ func (d *Directory) Nobody() error {
 		"the directory %s returned no users", d.host)
 }
 
-// connect returns an encrypted connection, unless it may be none.
+// connect opens a connection, which is encrypted unless --ldap-insecure is set.
 func (d *Directory) connect(ctx context.Context) (*ldap.Conn, error) {
 	dialer := &net.Dialer{Timeout: dialTimeout}
 	raw, err := dialer.DialContext(ctx, "tcp", d.host)
@@ -138,7 +138,8 @@ func (d *Directory) connect(ctx context.Context) (*ldap.Conn, error) {
 // errTooMany says that a directory has more entries than a sync takes.
 var errTooMany = errors.New("too many entries")
 
-// search asks for entries, page by page (RFC 2696), and for no more than most.
+// search returns the matching entries, or errTooMany if they exceed limit. It reads them in pages (RFC 2696), and
+// calls onPage with the size of each.
 func (d *Directory) search(filter string, limit int, onPage func(int64)) (entries []*ldap.Entry, err error) {
 	paging := ldap.NewControlPaging(pageSize)
 	for {
@@ -163,7 +164,7 @@ func (d *Directory) search(filter string, limit int, onPage func(int64)) (entrie
 	}
 }
 
-// explainError says what the directory's error means, and what to do about it.
+// explainError converts the error of an action, such as "connect", to a failure with an exit code and a next step.
 func (d *Directory) explainError(ctx context.Context, action string, err error) error {
 	code := command.ExitUnreachable
 	next := "Nothing was changed. Check that the directory server is running, and that the address and port are correct."
@@ -206,7 +207,7 @@ func (d *Directory) explainError(ctx context.Context, action string, err error) 
 	return command.Failf(code, next, "directory %s: licet could not %s: %s", d.host, action, describeLDAPError(err))
 }
 
-// describeLDAPError is an error without what only programs need of it.
+// describeLDAPError formats an error without LDAP's numeric result code.
 func describeLDAPError(err error) string {
 	var answer *ldap.Error
 	if !errors.As(err, &answer) || answer.ResultCode >= ldap.ErrorNetwork {

@@ -23,6 +23,7 @@ type Person struct {
 	Fault error
 }
 
+// peopleOf converts LDAP entries to people, and records the entries that it skips.
 func (d *Directory) peopleOf(entries []*ldap.Entry) (people []Person) {
 	for _, entry := range entries {
 		if slices.ContainsFunc(entry.GetEqualFoldAttributeValues("objectClass"), isNonPersonClass) {
@@ -42,7 +43,8 @@ func isNonPersonClass(class string) bool {
 	return slices.Contains([]string{"contact", "computer", "group"}, strings.ToLower(class))
 }
 
-// nameOf is an entry's only value of an attribute, if it is a name of an account.
+// nameOf returns the value of an entry's name attribute. It fails unless there is exactly one value, which is a valid
+// user name.
 func nameOf(entry *ldap.Entry, attribute string) (string, error) {
 	values := entry.GetEqualFoldAttributeValues(attribute)
 	others := slices.DeleteFunc(slices.Clone(entry.Attributes), isExtraAttribute)
@@ -62,16 +64,16 @@ func nameOf(entry *ldap.Entry, attribute string) (string, error) {
 		attribute, len(values))
 }
 
-// extraAttributes are asked for besides the name: the kind of entry, the permanent ids of RFC 4530
-// and of Active Directory, and the marks of leavers. Directories ignore those that they don't know.
+// extraAttributes are requested besides the name: the entry's class, the permanent ids of RFC 4530 and Active
+// Directory, and the attributes that mark people who have left. Directories ignore unknown attributes.
 var extraAttributes = append([]string{"objectClass", "entryUUID", "objectGUID"}, accountlist.LeaverAttributes...)
 
 func isExtraAttribute(a *ldap.EntryAttribute) bool {
 	return slices.ContainsFunc(extraAttributes, func(name string) bool { return strings.EqualFold(name, a.Name) })
 }
 
-// isEnabled reports that an entry has no mark of a leaver. A filter for that can't be the default: it
-// matches nothing in directories that don't know the attributes.
+// isEnabled reports whether an entry is neither disabled nor expired. The default filter can't test that, because it
+// would match nothing in directories that lack the attributes.
 func isEnabled(entry *ldap.Entry) bool {
 	return !slices.ContainsFunc(accountlist.LeaverAttributes, func(attribute string) bool {
 		value := entry.GetEqualFoldAttributeValue(attribute)
@@ -79,7 +81,7 @@ func isEnabled(entry *ldap.Entry) bool {
 	})
 }
 
-// permanentID is an entry's id as the directory's own exports write it; empty if it has none.
+// permanentID returns an entry's id in the format of the directory's own exports, or "" if it has none.
 func permanentID(entry *ldap.Entry) string {
 	if g := entry.GetEqualFoldRawAttributeValue("objectGUID"); len(g) == 16 {
 		return accountlist.FormatGUID([16]byte(g))

@@ -16,7 +16,7 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// Flags returns the flags that say where a directory is, and whom to find there.
+// Flags returns the flags for connecting to an LDAP directory and searching it.
 func Flags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "ldap", Usage: "`URL` of an LDAP directory: ldaps://HOST[:PORT], or ldap:// with StartTLS"},
@@ -45,7 +45,7 @@ func CheckUnused(s *command.Session) error {
 	return nil
 }
 
-// attributeName is RFC 4512's, without options.
+// attributeName matches the name or OID of an attribute (RFC 4512), without options.
 var attributeName = lazy.Regexp(`^([A-Za-z][A-Za-z0-9-]*|\d+(\.\d+)+)$`)
 
 // New reads the flags. It doesn't connect yet.
@@ -64,7 +64,7 @@ func New(s *command.Session) (*Directory, error) {
 		return nil, err
 	}
 	for flag, dn := range map[string]string{"base": d.base, "bind-dn": d.bindDN} {
-		// Active Directory takes user names as well to log in with.
+		// Active Directory also accepts user@domain and DOMAIN\user for binding.
 		if _, err := ldap.ParseDN(dn); err != nil && (flag == "base" || !strings.ContainsAny(dn, `@\`)) {
 			return nil, s.Usagef("--%s: %.200q is not a DN, such as ou=people,dc=acme,dc=example: %v", flag, dn, err)
 		}
@@ -82,7 +82,7 @@ func New(s *command.Session) (*Directory, error) {
 	return d, readBindPassword(s, d)
 }
 
-// parseAddress reads where the directory is, and how to know it.
+// parseAddress sets the host and the TLS configuration from --ldap and --ldap-ca.
 func parseAddress(s *command.Session, d *Directory) error {
 	text := s.String("ldap")
 	u, err := url.Parse(text)
@@ -107,7 +107,7 @@ func parseAddress(s *command.Session, d *Directory) error {
 	return readCA(s, d)
 }
 
-// readCA reads whom to believe the directory's certificate.
+// readCA reads the CA certificates of --ldap-ca, which verify the directory's certificate.
 func readCA(s *command.Session, d *Directory) error {
 	if !s.IsSet("ldap-ca") {
 		return nil
@@ -123,7 +123,8 @@ func readCA(s *command.Session, d *Directory) error {
 	return nil
 }
 
-// readBindPassword reads the password, which never comes from an argument: other users of the machine see those.
+// readBindPassword reads the password from a file. There is no flag for the password itself, because other users can
+// see a process's arguments.
 func readBindPassword(s *command.Session, d *Directory) error {
 	if s.IsSet("bind-dn") != s.IsSet("bind-password-file") {
 		return s.Usagef("use --bind-dn and --bind-password-file together; one of them is missing")
@@ -137,7 +138,7 @@ func readBindPassword(s *command.Session, d *Directory) error {
 	}
 	d.password = text.Password(saved)
 	if d.password == "" || d.bindDN == "" {
-		// Directories take this for an anonymous login, and answer with what anybody may see.
+		// Directories treat this as an anonymous bind, and silently return only public entries.
 		return s.Usagef("--bind-dn or the --bind-password-file file is empty")
 	}
 	return nil

@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
-// logSummary says what the command has found in the log.
+// logSummary describes the new lines that `licet observe --log` has found in the license server's debug log.
 type logSummary struct {
 	// First is true if the log has never been read before. licet then starts at its end.
 	First      bool      `json:"first,omitempty"`
@@ -29,7 +29,8 @@ type logSummary struct {
 	examples []string
 }
 
-// sendWithLog sends the status with the log's new lines. If only the log is at fault, it sets logError.
+// sendWithLog sends the status with the log's new lines, and retries if another observer has moved the cursor. If
+// only the log is the problem, it sets logError.
 func (s *sender) sendWithLog(ctx context.Context, c *client.Client) (sum summary, err error) {
 	const attempts = 3
 	for range attempts {
@@ -49,6 +50,8 @@ func (s *sender) sendWithLog(ctx context.Context, c *client.Client) (sum summary
 	return sum, err
 }
 
+// sendLogUpdate reads the log from the cursor, which is the position that the cluster has stored, and sends the new
+// lines in batches.
 func (s *sender) sendLogUpdate(ctx context.Context, c *client.Client) (sum summary, err error) {
 	cursor, err := c.LogCursor(ctx, s.options.Server)
 	if err != nil {

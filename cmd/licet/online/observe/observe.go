@@ -1,4 +1,5 @@
-// Package observe is `licet observe`, which tells the cluster what a FlexNet or RLM server has.
+// Package observe is `licet observe`, which reports the seats and the usage of a FlexNet or RLM server to the
+// cluster.
 package observe
 
 import (
@@ -18,7 +19,7 @@ import (
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
-// Command is the verb.
+// Command is `licet observe`.
 func Command() *cli.Command {
 	return command.Verb{
 		Name: "observe", Usage: "monitor a FlexNet or RLM server",
@@ -103,7 +104,7 @@ func parseOptions(s *command.Session) (o serverstatus.Options, err error) {
 	return o, err
 }
 
-// describeEffect says what a failed observation has done.
+// describeEffect describes how a failed observation has affected the pools.
 func (sum *summary) describeEffect(s *command.Session) string {
 	if sum.Stale == 0 || s.Bool("dry-run") {
 		return "Nothing has changed."
@@ -112,7 +113,8 @@ func (sum *summary) describeEffect(s *command.Session) string {
 		sum.Server, humanize.Plural(sum.Stale, "stale pool"))
 }
 
-// printSummary prints what was skipped with the result and not as a warning, so that cron need not mail it each minute.
+// printSummary prints the result. Skipped features are part of it, instead of warnings that cron would mail every
+// minute.
 func printSummary(s *command.Session, sum summary) error {
 	if sum.Pools+len(sum.Foreign) == 0 {
 		return command.Failf(command.ExitRefused, sum.describeEffect(s),

@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
-// sender sends one status, and the lines that the server's log has gained.
+// sender sends one status of a license server to the cluster, with the new lines of the server's log.
 type sender struct {
 	status  serverstatus.Status
 	options serverstatus.Options
@@ -22,7 +22,7 @@ type sender struct {
 	logs      []string
 	requestID string
 	dryRun    bool
-	// logError says why the status went without the log.
+	// logError is the reason why the status was sent without the log.
 	logError error
 }
 
@@ -61,7 +61,7 @@ func (s *sender) checkFeatures() error {
 		"--features %s matches none of the server's %d counted features", strings.Join(s.options.Features, ","), ignored)
 }
 
-// sendParts sends the status once.
+// sendParts sends the status, in several requests if it is large, and adds up the results.
 func (s *sender) sendParts(ctx context.Context, c *client.Client, o serverstatus.Options) (summary, error) {
 	parts, skipped := s.status.Parts(o)
 	sum := summary{Server: o.Server}

@@ -23,12 +23,13 @@ const createToken = "licet token create slurm --only slurm --out slurm.token"
 type poolReader struct {
 	ctx    context.Context
 	client *client.Client
-	// fatalErr is why no request can succeed. With it, only the first license waits for the timeout.
+	// fatalErr is an error that all further requests would get. Keeping it means that only the first license waits
+	// for a timeout.
 	fatalErr error
 }
 
-// newPoolReader reads the credentials and makes a client. It sends no request, so the result is unusable only if
-// this machine is set up wrongly.
+// newPoolReader reads the credentials and creates a client. It sends no request, so it sets fatalErr only if this
+// machine is set up wrongly.
 func newPoolReader(s *command.Session) *poolReader {
 	options, err := s.ClientOptions()
 	if err != nil {
@@ -59,8 +60,9 @@ type usage struct {
 	leases  []apiv1.Lease
 }
 
-// countSeats sets the license's numbers. What a running job has requested but not checked out yet is still
-// free in licet, and Slurm subtracts it by itself. So only the seats that jobs hold are added back.
+// countSeats computes how many seats to reserve in Slurm: the total, less the free seats and the seats that Slurm's
+// jobs hold. Seats that a job has requested but not checked out yet are still free in licet, and Slurm subtracts them
+// by itself.
 func (l *license) countSeats(pools *poolReader, slurm controller) error {
 	u, err := pools.readUsage(l.Pool, l.Product)
 	if err != nil {
@@ -77,7 +79,7 @@ func (l *license) countSeats(pools *poolReader, slurm controller) error {
 	if l.Free+l.Held > l.Total {
 		l.Note = fmt.Sprintf("raise the count in Slurm to use all %d seats", l.Free+l.Held)
 	}
-	// Otherwise Slurm would start the next job as soon as one ends, although that seat won't be free.
+	// Reserve everything if a released seat won't be free, or Slurm would start the next job as soon as one ends.
 	if reason := u.reuseObstacle(); reason != "" {
 		l.Reserved = l.Total
 		l.Note = reason
