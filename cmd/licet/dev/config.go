@@ -24,7 +24,8 @@ func (d *localCluster) writeConfigs(ctx context.Context, dir string) error {
 	for i, site := range devSites {
 		c := config.Defaults()
 		c.Node = config.Node{Voter: true, ID: site, Site: site, DataDir: filepath.Join(dir, site), Listen: d.nodeAddress(i), Advertise: d.nodeAddress(i)}
-		c.HTTP.Listen, c.HTTP.Advertise = d.httpAddress(i), "http://"+d.httpAddress(i).String()
+		c.HTTP.Listen = d.httpAddress(i)
+		c.HTTP.Advertise = "http://" + d.httpAddress(i).String()
 		c.Gossip = config.Gossip{Listen: d.gossipAddress(i), Advertise: d.gossipAddress(i), KeyFile: filepath.Join(dir, "gossip.key")}
 		c.TLS = config.TLS{
 			CA:   filepath.Join(dir, "ca.pem"),

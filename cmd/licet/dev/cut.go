@@ -20,7 +20,8 @@ func runIsolateOrHeal(s *command.Session) error {
 	state := line.Up
 	message := "Site SITE is connected to the other sites."
 	if s.IsSet("isolate") {
-		flag, state = "isolate", line.Cut
+		flag = "isolate"
+		state = line.Cut
 		message = "Site SITE is isolated. Run `licet dev --heal SITE` to reconnect it."
 	}
 	d := &localCluster{dir: s.String("dir")}

@@ -49,6 +49,13 @@ const (
 	devStopTimeout = 15 * time.Second
 )
 
+// The three API ports begin at --base-port, and the other ports at these offsets from it.
+const (
+	nodePortOffset   = 100
+	gossipPortOffset = 200
+	maxBasePort      = 65535 - gossipPortOffset - 2
+)
+
 // localCluster is a cluster of three nodes on this machine: real processes with data
 // directories, certificates, keys and ports of their own.
 type localCluster struct {
@@ -83,8 +90,8 @@ func Command() *cli.Command {
 			if s.IsSet("isolate") || s.IsSet("heal") {
 				return runIsolateOrHeal(s)
 			}
-			if p := s.Int("base-port"); p < 1 || p > 65535-202 {
-				return s.Usagef("--base-port: %d is not between 1 and %d", p, 65535-202)
+			if p := s.Int("base-port"); p < 1 || p > maxBasePort {
+				return s.Usagef("--base-port: %d is not between 1 and %d", p, maxBasePort)
 			}
 			return runDev(s.Ctx(), s.String("dir"), s.Int("base-port"), s.Out)
 		},
@@ -140,9 +147,9 @@ func (d *localCluster) path(parts ...string) string {
 
 func (d *localCluster) httpAddress(i int) config.HostPort { return d.address(i) }
 
-func (d *localCluster) nodeAddress(i int) config.HostPort { return d.address(100 + i) }
+func (d *localCluster) nodeAddress(i int) config.HostPort { return d.address(nodePortOffset + i) }
 
-func (d *localCluster) gossipAddress(i int) config.HostPort { return d.address(200 + i) }
+func (d *localCluster) gossipAddress(i int) config.HostPort { return d.address(gossipPortOffset + i) }
 
 func (d *localCluster) address(offset int) config.HostPort {
 	return config.HostPort(fmt.Sprintf("127.0.0.1:%d", d.basePort+offset))
@@ -285,11 +292,7 @@ func lastLines(file string, lines int) string {
 			last = last[1:]
 		}
 	}
-	text := ""
-	for _, l := range last {
-		text += l
-	}
-	return text
+	return strings.Join(last, "")
 }
 
 // waitReady returns when all nodes serve.
@@ -333,7 +336,7 @@ func (d *localCluster) checkReady(ctx context.Context, i int) error {
 }
 
 func readOrEmpty(file string) []byte {
-	content, _ := os.ReadFile(file) // the node says what is wrong with its files
+	content, _ := os.ReadFile(file) // the node itself reports unreadable files
 	return content
 }
 

@@ -102,6 +102,6 @@ func TestSecondDisaster(t *testing.T) {
 	found("--recovery-file", file)
 	s.want(0, "is newer, but the recovery file does not have its signing key", "restore", share, "--into", id, "--recovery-file", file)
 	if pools := s.want(0, "second", "pool", "list"); strings.Contains(pools, "third") {
-		t.Error(pools)
+		t.Errorf("pool third should be absent, but the list is:\n%s", pools)
 	}
 }

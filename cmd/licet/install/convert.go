@@ -39,13 +39,13 @@ func Convert() *cli.Command {
 }
 
 func runConvert(s *command.Session) error {
-	m, err := loadInstaller(s)
+	inst, err := loadInstaller(s)
 	if err != nil {
 		return err
 	}
-	m.isMember = true
+	inst.isMember = true
 	// Load without environment variables, which must not end up in the new file.
-	former, err := loadAndCheckConfig(m.configPath())
+	former, err := loadAndCheckConfig(inst.configPath())
 	if err != nil {
 		return command.Usagef("Run the command as root on a node, or specify its directory with --dir.",
 			"convert: %v", command.PathError(err))
@@ -55,23 +55,23 @@ func runConvert(s *command.Session) error {
 		return command.Failf(command.ExitRefused, "Use `licet join` for a machine that is not a member.",
 			"convert: %v", command.PathError(err))
 	}
-	if err := m.addCAKey(former, contents.Shared); err != nil {
+	if err := inst.addCAKey(former, contents.Shared); err != nil {
 		return err
 	}
 	// The recovery file is written before any change, so that a wrong name or password leaves nothing half done.
 	file := s.String("recovery-file")
-	c, err := m.install(contents.Shared, func(c config.Config) error { return m.saveRecoveryFile(c, file) })
+	c, err := inst.install(contents.Shared, func(c config.Config) error { return inst.saveRecoveryFile(c, file) })
 	if err != nil {
 		return err
 	}
-	members, err := m.startService(c)
+	members, err := inst.startService(c)
 	if err != nil {
 		return err
 	}
 	return s.PrintOwn(map[string]any{
 		"cluster": contents.Cluster,
 		"node":    c.Node.ID,
-		"config":  m.configPath(),
+		"config":  inst.configPath(),
 		"started": members != nil,
 	}, func(p *command.Page) {
 		if members == nil {
@@ -91,8 +91,8 @@ func runConvert(s *command.Session) error {
 
 // addCAKey adds the CA key to the shared files. The node keeps its peers, and all the names under
 // which clients reach it.
-func (m *installer) addCAKey(former config.Config, shared config.Shared) error {
-	key, err := m.ReadPEM("CA-KEY", m.Args[0])
+func (inst *installer) addCAKey(former config.Config, shared config.Shared) error {
+	key, err := inst.ReadPEM("CA-KEY", inst.Args[0])
 	if err != nil {
 		return err
 	}
@@ -104,12 +104,12 @@ func (m *installer) addCAKey(former config.Config, shared config.Shared) error {
 	if former.TLS.CaKey == "" {
 		shared.Files[server.AuthorityKeyFile] = key
 	}
-	if m.settings["cluster.peers"] == nil {
-		m.settings["cluster.peers"] = server.Addresses(former.Cluster.Peers)
+	if inst.settings["cluster.peers"] == nil {
+		inst.settings["cluster.peers"] = server.Addresses(former.Cluster.Peers)
 	}
 	if former.HTTP.Cert == "" && !former.APIUsesOwnCertificate() {
 		// The node's clients, or a proxy in front of it, use plain HTTP.
-		m.settings["http.insecure"] = []string{"true"}
+		inst.settings["http.insecure"] = []string{"true"}
 	}
 	if former.TLS.CaKey == "" && former.HTTP.Cert == former.TLS.Cert {
 		own := server.OwnHosts(former)
@@ -120,7 +120,7 @@ func (m *installer) addCAKey(former config.Config, shared config.Shared) error {
 	return nil
 }
 
-func (m *installer) saveRecoveryFile(c config.Config, name string) error {
+func (inst *installer) saveRecoveryFile(c config.Config, name string) error {
 	if name == "" {
 		return nil
 	}
@@ -128,9 +128,9 @@ func (m *installer) saveRecoveryFile(c config.Config, name string) error {
 	if err != nil {
 		return err
 	}
-	password, err := m.NewPassword()
+	password, err := inst.NewPassword()
 	if err != nil {
 		return err
 	}
-	return writeRecoveryFile(m.Session, c, contents, name, password)
+	return writeRecoveryFile(inst.Session, c, contents, name, password)
 }

@@ -19,26 +19,26 @@ import (
 
 // install writes the node's configuration and secrets, either all or none. It writes and checks them in a staging
 // directory, calls prepare, and moves them into place only if prepare succeeds.
-func (m *installer) install(shared config.Shared, prepare func(config.Config) error) (c config.Config, err error) {
-	files, err := m.renderFiles(shared)
+func (inst *installer) install(shared config.Shared, prepare func(config.Config) error) (c config.Config, err error) {
+	files, err := inst.renderFiles(shared)
 	if err != nil {
 		return c, err
 	}
-	if err := errors.Join(os.MkdirAll(m.dir, 0o700), os.MkdirAll(m.dataDir(), 0o700)); err != nil {
-		return c, m.writeFailure(err)
+	if err := errors.Join(os.MkdirAll(inst.dir, 0o700), os.MkdirAll(inst.dataDir(), 0o700)); err != nil {
+		return c, inst.writeFailure(err)
 	}
-	stagingDir, err := os.MkdirTemp(m.dir, ".new-")
+	stagingDir, err := os.MkdirTemp(inst.dir, ".new-")
 	if err != nil {
-		return c, m.writeFailure(err)
+		return c, inst.writeFailure(err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(stagingDir)) }()
 	for name, contents := range files {
 		if err := transport.WriteSecret(filepath.Join(stagingDir, name), contents); err != nil {
-			return c, m.writeFailure(err)
+			return c, inst.writeFailure(err)
 		}
 	}
 	if c, err = loadAndCheckConfig(filepath.Join(stagingDir, configFile)); err != nil {
-		return c, m.Usagef("%s", strings.ReplaceAll(err.Error(), stagingDir, m.dir))
+		return c, inst.Usagef("%s", strings.ReplaceAll(err.Error(), stagingDir, inst.dir))
 	}
 	if _, err := server.LoadCertificates(c, nil); err != nil {
 		return c, err
@@ -46,15 +46,15 @@ func (m *installer) install(shared config.Shared, prepare func(config.Config) er
 	if err := prepare(c); err != nil {
 		return c, err
 	}
-	if err := errors.Join(m.moveIntoPlace(stagingDir, files), m.chownToServiceUser(m.dir)); err != nil {
-		return c, m.writeFailure(err)
+	if err := errors.Join(inst.moveIntoPlace(stagingDir, files), inst.chownToServiceUser(inst.dir)); err != nil {
+		return c, inst.writeFailure(err)
 	}
-	if !m.isMember {
-		if err := m.chownToServiceUser(m.dataDir()); err != nil {
-			return c, m.writeFailure(err)
+	if !inst.isMember {
+		if err := inst.chownToServiceUser(inst.dataDir()); err != nil {
+			return c, inst.writeFailure(err)
 		}
 	}
-	return config.Load(m.configPath(), nil, nil)
+	return config.Load(inst.configPath(), nil, nil)
 }
 
 func loadAndCheckConfig(path string) (config.Config, error) {
@@ -69,18 +69,18 @@ func loadAndCheckConfig(path string) (config.Config, error) {
 }
 
 // initDataDir runs prepare. If that fails, it removes what was added to the data directory.
-func (m *installer) initDataDir(prepare func() error) error {
-	before, err := os.ReadDir(m.dataDir())
+func (inst *installer) initDataDir(prepare func() error) error {
+	before, err := os.ReadDir(inst.dataDir())
 	if err != nil {
-		return m.writeFailure(err)
+		return inst.writeFailure(err)
 	}
 	if err = prepare(); err == nil {
 		return nil
 	}
-	after, _ := os.ReadDir(m.dataDir()) // it could be read a moment ago
+	after, _ := os.ReadDir(inst.dataDir()) // it could be read a moment ago
 	for _, e := range after {
 		if !slices.ContainsFunc(before, func(old fs.DirEntry) bool { return old.Name() == e.Name() }) {
-			_ = os.RemoveAll(filepath.Join(m.dataDir(), e.Name())) // the first error is the one to report
+			_ = os.RemoveAll(filepath.Join(inst.dataDir(), e.Name())) // the first error is the one to report
 		}
 	}
 	return err
@@ -89,16 +89,16 @@ func (m *installer) initDataDir(prepare func() error) error {
 // moveIntoPlace moves the files to their place. The configuration comes last, because the service starts
 // once it is there. A file with other contents is kept under another name: it may be the only copy
 // of a key.
-func (m *installer) moveIntoPlace(stagingDir string, files map[string][]byte) error {
+func (inst *installer) moveIntoPlace(stagingDir string, files map[string][]byte) error {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(files)), func(name string) bool { return name == configFile })
 	for _, name := range append(names, configFile) {
-		path := filepath.Join(m.dir, name)
+		path := filepath.Join(inst.dir, name)
 		if old, err := os.ReadFile(path); err == nil && !bytes.Equal(old, files[name]) && name != joinTokenFile {
 			backup := path + time.Now().UTC().Format(".before-20060102T150405Z")
 			if err := os.Rename(path, backup); err != nil {
 				return err
 			}
-			m.Note("the previous %s was saved as %s", name, command.Clean(backup))
+			inst.Note("the previous %s was saved as %s", name, command.Clean(backup))
 		}
 		if err := os.Rename(filepath.Join(stagingDir, name), path); err != nil {
 			return err
@@ -109,4 +109,4 @@ func (m *installer) moveIntoPlace(stagingDir string, files map[string][]byte) er
 
 // chownToServiceUser gives files that root has written to the user who runs the node. That user owns the
 // configuration's directory.
-func (m *installer) chownToServiceUser(path string) error { return chownLike(m.dir, path) }
+func (inst *installer) chownToServiceUser(path string) error { return chownLike(inst.dir, path) }

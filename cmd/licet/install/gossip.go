@@ -12,9 +12,9 @@ const gossipPort = "7201"
 
 // chooseGossip opens the gossip port wherever the node port is open, provided that gossip is encrypted. Otherwise
 // gossip stays on the loopback address, which is the default.
-func (m *installer) chooseGossip(shared config.Shared) {
-	nodeListen := config.HostPort(m.settings.Get("node.listen")).Host()
-	listen := config.HostPort(m.settings.Get("gossip.listen"))
+func (inst *installer) chooseGossip(shared config.Shared) {
+	nodeListen := config.HostPort(inst.settings.Get("node.listen")).Host()
+	listen := config.HostPort(inst.settings.Get("gossip.listen"))
 	if listen == "" {
 		if shared.Files["gossip.key_file"] == nil || isLoopback(nodeListen) {
 			return
@@ -30,26 +30,26 @@ func (m *installer) chooseGossip(shared config.Shared) {
 		return // loading the configuration reports a wrong address
 	}
 	// A former configuration may have the default, or an address from before --host.
-	advertise := config.HostPort(m.settings.Get("gossip.advertise"))
-	if advertise == "" || isLoopback(advertise.Host()) || m.hasConfig && m.IsSet("host") {
-		ip := m.advertisedIP()
+	advertise := config.HostPort(inst.settings.Get("gossip.advertise"))
+	if advertise == "" || isLoopback(advertise.Host()) || inst.hasConfig && inst.IsSet("host") {
+		ip := inst.advertisedIP()
 		if ip == "" {
 			return
 		}
-		m.settings["gossip.advertise"] = []string{net.JoinHostPort(ip, port)}
+		inst.settings["gossip.advertise"] = []string{net.JoinHostPort(ip, port)}
 	}
-	m.settings["gossip.listen"] = []string{listen.String()}
+	inst.settings["gossip.listen"] = []string{listen.String()}
 }
 
 // advertisedIP returns the address behind node.advertise, because gossip takes no host names. It returns "" if other
 // machines can't reach this node.
-func (m *installer) advertisedIP() string {
-	host := config.HostPort(m.settings.Get("node.advertise")).Host()
+func (inst *installer) advertisedIP() string {
+	host := config.HostPort(inst.settings.Get("node.advertise")).Host()
 	if isLoopback(host) {
 		return ""
 	}
 	// The name may not be registered yet, and Debian maps a machine's own name to 127.0.1.1.
-	found, _ := net.DefaultResolver.LookupHost(m.Ctx(), host)
+	found, _ := net.DefaultResolver.LookupHost(inst.Ctx(), host)
 	return cmp.Or(preferIPv4(slices.DeleteFunc(found, isLoopback)), preferIPv4(localAddresses()))
 }
 

@@ -39,7 +39,7 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	m, err := newInstaller(s, false)
+	inst, err := newInstaller(s, false)
 	if err != nil {
 		return err
 	}
@@ -47,24 +47,24 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if m.hasConfig && recovered == nil {
+	if inst.hasConfig && recovered == nil {
 		next := "To bring the node back, use `licet join` with a token from " +
 			"`licet cluster invite` on another node. If all nodes are lost, add --recovery-file. " +
-			"To create a new cluster, remove " + m.configPath() + "."
+			"To create a new cluster, remove " + inst.configPath() + "."
 		return command.Failf(command.ExitRefused, next,
-			"this machine is configured as node %s, which has no data. Nothing was changed.", m.nodeID())
+			"this machine is configured as node %s, which has no data. Nothing was changed.", inst.nodeID())
 	}
 	shared, err := initialSecrets(s, recovered)
 	if err != nil {
 		return err
 	}
-	m.chooseGossip(shared)
-	if err := m.stopService(); err != nil {
+	inst.chooseGossip(shared)
+	if err := inst.stopService(); err != nil {
 		return err
 	}
 	var id string
-	c, err := m.install(shared, func(c config.Config) error {
-		return m.initDataDir(func() (err error) {
+	c, err := inst.install(shared, func(c config.Config) error {
+		return inst.initDataDir(func() (err error) {
 			id, err = createCluster(s, c, recovered)
 			return err
 		})
@@ -72,7 +72,7 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	members, err := m.startService(c)
+	members, err := inst.startService(c)
 	if err != nil {
 		return err
 	}
@@ -80,29 +80,29 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return m.printCreated(c, id, join, members != nil)
+	return inst.printCreated(c, id, join, members != nil)
 }
 
-func (m *installer) printCreated(c config.Config, id string, join joinCommand, started bool) error {
+func (inst *installer) printCreated(c config.Config, id string, join joinCommand, started bool) error {
 	console, _ := server.ConsoleURL(c) // install has checked it
-	return m.PrintOwn(map[string]any{
+	return inst.PrintOwn(map[string]any{
 		"cluster":    id,
 		"node":       c.Node.ID,
-		"config":     m.configPath(),
+		"config":     inst.configPath(),
 		"console":    console,
 		"invitation": join,
 		"started":    started,
 	}, func(p *command.Page) {
 		p.Line("Node %s created cluster %s.", c.Node.ID, id)
 		if !started {
-			m.printStartHint(p)
+			inst.printStartHint(p)
 		}
 		p.Line("")
 		join.show(p)
 		p.Line("\nThe console is at %s. Sign in with the token in %s.", console, c.Auth.OperatorTokenFile)
-		if m.IsSet("recovery-file") {
+		if inst.IsSet("recovery-file") {
 			p.Line("\nThe cluster is empty. Restore it from the directory with its backups:\n\n"+
-				"  licet cluster restore DIRECTORY --into %s --recovery-file %s", id, m.String("recovery-file"))
+				"  licet cluster restore DIRECTORY --into %s --recovery-file %s", id, inst.String("recovery-file"))
 			return
 		}
 		if c.APIUsesOwnCertificate() && c.HTTP.ConsoleCert == "" {
@@ -162,7 +162,8 @@ func initialSecrets(s *command.Session, recovered *recovery.Contents) (config.Sh
 	if err != nil {
 		return shared, err
 	}
-	shared.Files["tls.ca"], shared.Files["tls.ca_key"] = authority.Pair().Certificate, authority.Pair().Key
+	shared.Files["tls.ca"] = authority.Pair().Certificate
+	shared.Files["tls.ca_key"] = authority.Pair().Key
 	return shared, nil
 }
 

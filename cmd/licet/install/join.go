@@ -56,34 +56,36 @@ func runJoin(s *command.Session) error {
 		return command.Usagef("Copy the whole join command again, or run "+
 			"`licet cluster invite` on a node to get a new one.", "join: TOKEN: %v", err)
 	}
-	m, err := newInstaller(s, true)
+	inst, err := newInstaller(s, true)
 	if err != nil {
 		return err
 	}
-	welcome, err := fetchWelcome(s.Ctx(), invitation, m.nodeID())
+	welcome, err := fetchWelcome(s.Ctx(), invitation, inst.nodeID())
 	if err != nil {
 		return err
 	}
-	m.settings["cluster.peers"] = slices.Compact(slices.Sorted(slices.Values(append(welcome.Peers, invitation.Address))))
+	peers := slices.Concat(welcome.Peers, []string{invitation.Address})
+	slices.Sort(peers)
+	inst.settings["cluster.peers"] = slices.Compact(peers)
 	welcome.Files["cluster.join_token_file"] = []byte(welcome.JoinToken + "\n")
-	m.chooseGossip(welcome.Shared)
-	c, err := m.install(welcome.Shared, m.forgetAdmission)
+	inst.chooseGossip(welcome.Shared)
+	c, err := inst.install(welcome.Shared, inst.forgetAdmission)
 	if err != nil {
 		return err
 	}
-	members, err := m.startService(c)
+	members, err := inst.startService(c)
 	if err != nil {
 		return err
 	}
 	return s.PrintOwn(map[string]any{
 		"cluster": welcome.Cluster,
 		"node":    c.Node.ID,
-		"config":  m.configPath(),
+		"config":  inst.configPath(),
 		"started": members != nil,
 	}, func(p *command.Page) {
 		if members == nil {
 			p.Line("Node %s is ready to join cluster %s, as %s.", c.Node.ID, welcome.Cluster, c.Node.Advertise)
-			m.printStartHint(p)
+			inst.printStartHint(p)
 			return
 		}
 		var names []string
@@ -102,14 +104,14 @@ func runJoin(s *command.Session) error {
 
 // forgetAdmission resets an earlier join after which the other nodes never reached this one, so that it can join
 // again from its new address.
-func (m *installer) forgetAdmission(config.Config) error {
-	if !m.neverReached {
+func (inst *installer) forgetAdmission(config.Config) error {
+	if !inst.neverReached {
 		return nil
 	}
-	if err := m.stopService(); err != nil {
+	if err := inst.stopService(); err != nil {
 		return err
 	}
-	if err := cluster.ForgetAdmission(m.dataDir()); err != nil {
+	if err := cluster.ForgetAdmission(inst.dataDir()); err != nil {
 		return command.Failf(command.ExitRefused, "Stop the node, and run the command again.", "%v", err)
 	}
 	return nil

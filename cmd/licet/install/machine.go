@@ -69,17 +69,17 @@ func installFlags(more ...cli.Flag) []cli.Flag {
 // newInstaller chooses the settings for a new node, without changing anything. It fails if the machine already has a
 // member's data.
 func newInstaller(s *command.Session, joining bool) (*installer, error) {
-	m, err := loadInstaller(s)
+	inst, err := loadInstaller(s)
 	if err != nil {
 		return nil, err
 	}
-	if err := m.chooseName(); err != nil {
+	if err := inst.chooseName(); err != nil {
 		return nil, err
 	}
-	if err := m.checkDataDir(joining); err != nil {
+	if err := inst.checkDataDir(joining); err != nil {
 		return nil, err
 	}
-	return m, m.chooseAddresses()
+	return inst, inst.chooseAddresses()
 }
 
 // loadInstaller starts from the machine's existing configuration, or from the defaults, and applies --set.
@@ -88,140 +88,148 @@ func loadInstaller(s *command.Session) (*installer, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &installer{Session: s, dir: dir, settings: config.Settings{
+	inst := &installer{Session: s, dir: dir, settings: config.Settings{
 		"node.data_dir": {filepath.Join(dir, "data")}, "node.listen": {":7101"}, "http.listen": {":7001"},
 	}}
 	if dir == systemDir {
-		m.settings["node.data_dir"] = []string{systemData}
+		inst.settings["node.data_dir"] = []string{systemData}
 	}
-	if err := m.keepFormerSettings(); err != nil {
+	if err := inst.keepFormerSettings(); err != nil {
 		return nil, err
 	}
-	if _, err := os.Stat(systemBackups); err == nil && dir == systemDir && m.settings.Get("backup.dir") == "" {
-		m.settings["backup.dir"] = []string{systemBackups}
+	if _, err := os.Stat(systemBackups); err == nil && dir == systemDir && inst.settings.Get("backup.dir") == "" {
+		inst.settings["backup.dir"] = []string{systemBackups}
 	}
 	for _, override := range s.StringSlice("set") {
-		if err := m.settings.Set(override); err != nil {
+		if err := inst.settings.Set(override); err != nil {
 			return nil, s.Usagef("--set: %v", err)
 		}
 	}
-	return m, nil
+	return inst, nil
 }
 
 // keepFormerSettings lets a node that has lost its data come back with its name and addresses.
-func (m *installer) keepFormerSettings() error {
-	former, err := config.Load(m.configPath(), nil, nil)
+func (inst *installer) keepFormerSettings() error {
+	former, err := config.Load(inst.configPath(), nil, nil)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case errors.Is(err, fs.ErrPermission):
-		return m.writeFailure(err)
+		return inst.writeFailure(err)
 	case err != nil:
 		return command.Usagef("Correct that file, or move it elsewhere.",
-			"%s: this machine has a configuration that can't be read: %v", m.Name(), err)
+			"%s: this machine has a configuration that can't be read: %v", inst.Name(), err)
 	}
-	m.settings = former.Own()
-	m.hasConfig = true
+	inst.settings = former.Own()
+	inst.hasConfig = true
 	for _, key := range []string{"tls.cert", "tls.key", "cluster.expect", "cluster.peers", "cluster.join_token_file"} {
-		delete(m.settings, key)
+		delete(inst.settings, key)
 	}
 	if former.HTTP.Cert == former.TLS.Cert {
-		delete(m.settings, "http.cert")
-		delete(m.settings, "http.key")
+		delete(inst.settings, "http.cert")
+		delete(inst.settings, "http.key")
 	}
 	if former.Node.Site == former.Node.ID {
-		delete(m.settings, "node.site")
+		delete(inst.settings, "node.site")
 	}
 	return nil
 }
 
-func (m *installer) configPath() string { return filepath.Join(m.dir, configFile) }
+func (inst *installer) configPath() string { return filepath.Join(inst.dir, configFile) }
 
-func (m *installer) nodeID() string { return m.settings.Get("node.id") }
+func (inst *installer) nodeID() string { return inst.settings.Get("node.id") }
 
 // dataDir is absolute, so that the configuration means the same wherever it is read.
-func (m *installer) dataDir() string { return m.settings.Get("node.data_dir") }
+func (inst *installer) dataDir() string { return inst.settings.Get("node.data_dir") }
 
-func (m *installer) chooseName() error {
+func (inst *installer) chooseName() error {
 	host, _ := os.Hostname() // without one, the check below asks for --name
 	short, _, _ := strings.Cut(strings.ToLower(host), ".")
-	name := cmp.Or(m.String("name"), m.nodeID(), short)
+	name := cmp.Or(inst.String("name"), inst.nodeID(), short)
 	if !command.IsNodeID(name) {
-		return m.Usagef("%.80q is not a valid node name: set --name, using a-z, 0-9 and "+
+		return inst.Usagef("%.80q is not a valid node name: set --name, using a-z, 0-9 and "+
 			"hyphens, and don't start with a hyphen", name)
 	}
-	m.settings["node.id"] = []string{name}
-	if !filepath.IsAbs(m.dataDir()) {
-		m.settings["node.data_dir"] = []string{filepath.Join(m.dir, m.dataDir())}
+	inst.settings["node.id"] = []string{name}
+	if !filepath.IsAbs(inst.dataDir()) {
+		inst.settings["node.data_dir"] = []string{filepath.Join(inst.dir, inst.dataDir())}
 	}
 	return nil
 }
 
 // checkDataDir fails if the data directory belongs to another node, or to a current or former member. The exception
 // is a repeated join of a node that was never reached.
-func (m *installer) checkDataDir(joining bool) error {
-	existing, err := cluster.DirectoryOf(m.dataDir())
-	resetHint := "To start over, stop the node and empty " + m.dataDir() + "."
+func (inst *installer) checkDataDir(joining bool) error {
+	existing, err := cluster.DirectoryOf(inst.dataDir())
+	resetHint := "To start over, stop the node and empty " + inst.dataDir() + "."
 	switch {
 	case err != nil:
-		return m.writeFailure(err)
+		return inst.writeFailure(err)
 	case existing.Left:
 		return command.Failf(command.ExitRefused, resetHint,
 			"%s has the data of node %s, which is not a member of its cluster any more. Nothing was changed.",
-			m.dataDir(), existing.Node)
-	case joining && existing.Unreached && existing.Node == m.nodeID():
-		m.neverReached = true
+			inst.dataDir(), existing.Node)
+	case joining && existing.Unreached && existing.Node == inst.nodeID():
+		inst.neverReached = true
 	case existing.Cluster != "":
 		return command.Failf(command.ExitRefused,
 			"`licet cluster invite` prints a join command for additional machines. "+resetHint,
 			"this machine is already node %s of cluster %s. Nothing was changed.", existing.Node, existing.Cluster)
-	case existing.Node != "" && existing.Node != m.nodeID():
+	case existing.Node != "" && existing.Node != inst.nodeID():
 		return command.Failf(command.ExitRefused, "Use --name "+existing.Node+". "+resetHint,
-			"%s belongs to node %s. Nothing was changed.", m.dataDir(), existing.Node)
+			"%s belongs to node %s. Nothing was changed.", inst.dataDir(), existing.Node)
 	}
 	return nil
 }
 
 // chooseAddresses sets the listen and advertise addresses of the node port and of the API.
-func (m *installer) chooseAddresses() (err error) {
-	host := strings.Trim(m.String("host"), "[]")
-	if host == "" && m.settings.Get("node.advertise") != "" {
-		host = config.HostPort(m.settings.Get("node.advertise")).Host()
+func (inst *installer) chooseAddresses() (err error) {
+	host := strings.Trim(inst.String("host"), "[]")
+	if host == "" && inst.settings.Get("node.advertise") != "" {
+		host = config.HostPort(inst.settings.Get("node.advertise")).Host()
 	}
 	if host == "" {
-		if host, err = m.detectHost(); err != nil {
+		if host, err = inst.detectHost(); err != nil {
 			return err
 		}
 	}
 	if net.ParseIP(host) == nil && strings.ContainsAny(host, ":/ ") {
-		return m.Usagef("--host: %.80q is not a host name or an IP address; "+
+		return inst.Usagef("--host: %.80q is not a host name or an IP address; "+
 			"to change a port, use --set node.listen=:PORT or http.listen=:PORT", host)
 	}
 	scheme := "https://"
-	if m.settings.Get("http.insecure") == "true" {
+	if inst.settings.Get("http.insecure") == "true" {
 		scheme = "http://"
 	}
-	for _, a := range []struct{ section, port, scheme string }{{"node", "7101", ""}, {"http", "7001", scheme}} {
-		if listenHost, port, err := net.SplitHostPort(m.settings.Get(a.section + ".listen")); err == nil {
-			a.port = port
-			m.settings[a.section+".listen"] = []string{net.JoinHostPort(cmp.Or(listenHost, "0.0.0.0"), port)}
-		}
-		if key := a.section + ".advertise"; m.settings.Get(key) == "" || m.hasConfig && m.IsSet("host") {
-			m.settings[key] = []string{a.scheme + net.JoinHostPort(host, a.port)}
-		}
-	}
+	inst.setAddresses("node", "", host, "7101")
+	inst.setAddresses("http", scheme, host, "7001")
 	return nil
+}
+
+// setAddresses completes the listen and advertise settings in one section of the configuration.
+func (inst *installer) setAddresses(section, scheme, host, defaultPort string) {
+	listenKey := section + ".listen"
+	listenHost, port, err := net.SplitHostPort(inst.settings.Get(listenKey))
+	if err == nil {
+		inst.settings[listenKey] = []string{net.JoinHostPort(cmp.Or(listenHost, "0.0.0.0"), port)}
+	} else {
+		port = defaultPort
+	}
+	advertiseKey := section + ".advertise"
+	if inst.settings.Get(advertiseKey) == "" || inst.hasConfig && inst.IsSet("host") {
+		inst.settings[advertiseKey] = []string{scheme + net.JoinHostPort(host, port)}
+	}
 }
 
 // detectHost returns the machine's fully qualified name if that resolves to one of its addresses, because names
 // change less often. Otherwise it returns an address, preferably IPv4.
-func (m *installer) detectHost() (string, error) {
+func (inst *installer) detectHost() (string, error) {
 	addresses := localAddresses()
 	if len(addresses) == 0 {
-		return "", m.Usagef("this machine has no address that other machines could reach; specify one with --host")
+		return "", inst.Usagef("this machine has no address that other machines could reach; specify one with --host")
 	}
 	if name, err := os.Hostname(); err == nil && strings.Contains(name, ".") {
-		found, _ := net.DefaultResolver.LookupHost(m.Ctx(), name) // then the address will do
+		found, _ := net.DefaultResolver.LookupHost(inst.Ctx(), name) // then the address will do
 		if slices.ContainsFunc(found, func(ip string) bool { return slices.Contains(addresses, ip) }) {
 			return strings.ToLower(name), nil
 		}
@@ -245,24 +253,29 @@ func preferIPv4(addresses []string) string {
 	if len(addresses) == 0 {
 		return ""
 	}
-	return addresses[max(0, slices.IndexFunc(addresses, func(ip string) bool { return !strings.Contains(ip, ":") }))]
+	for _, ip := range addresses {
+		if !strings.Contains(ip, ":") {
+			return ip
+		}
+	}
+	return addresses[0]
 }
 
 // renderFiles returns the contents of the node's files by name: the secrets, and a configuration that combines the
 // cluster's settings with the node's.
-func (m *installer) renderFiles(shared config.Shared) (map[string][]byte, error) {
+func (inst *installer) renderFiles(shared config.Shared) (map[string][]byte, error) {
 	// Copy the console's certificate, because the service may not be able to read the original.
 	for _, key := range []string{"http.console_cert", "http.console_key"} {
-		if name := m.settings.Get(key); name != "" {
-			content, err := m.ReadPEM("--set "+key, name)
+		if name := inst.settings.Get(key); name != "" {
+			content, err := inst.ReadPEM("--set "+key, name)
 			if err != nil {
 				return nil, err
 			}
 			shared.Files[key] = content
-			delete(m.settings, key)
+			delete(inst.settings, key)
 		}
 	}
-	if m.settings.Get(server.MetricsTokenFile) != "" {
+	if inst.settings.Get(server.MetricsTokenFile) != "" {
 		// The operator's own file may have the name that the cluster's token would get.
 		delete(shared.Files, server.MetricsTokenFile)
 	}
@@ -270,18 +283,18 @@ func (m *installer) renderFiles(shared config.Shared) (map[string][]byte, error)
 	if err != nil {
 		return nil, command.Failf(command.ExitRefused, "Install the cluster's version of licet on this machine.", "%v", err)
 	}
-	maps.Copy(settings, m.settings)
+	maps.Copy(settings, inst.settings)
 	settings["cluster.expect"] = []string{"0"}
 	files[configFile] = fmt.Appendf(nil,
 		"# Written by `licet %s`. You can edit this file; `licet cluster config example` explains every key.\n%s",
-		m.Name(), settings.YAML())
+		inst.Name(), settings.YAML())
 	return files, nil
 }
 
-func (m *installer) writeFailure(err error) error {
+func (inst *installer) writeFailure(err error) error {
 	next := "Check the directory and its disk, and run the command again."
 	if errors.Is(err, fs.ErrPermission) {
 		next = "Run the command as root, or use --dir with a directory that you can write to."
 	}
-	return command.Failf(command.ExitInternal, next, "%s: %v", m.Name(), command.PathError(err))
+	return command.Failf(command.ExitInternal, next, "%s: %v", inst.Name(), command.PathError(err))
 }

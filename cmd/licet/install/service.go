@@ -24,9 +24,9 @@ const (
 )
 
 // systemctl runs a command on the package's service.
-func (m *installer) systemctl(verb string) error {
+func (inst *installer) systemctl(verb string) error {
 	//nolint:gosec // G204: the verb is one of ours
-	out, err := exec.CommandContext(m.Ctx(), "systemctl", verb, "licet.service").CombinedOutput()
+	out, err := exec.CommandContext(inst.Ctx(), "systemctl", verb, "licet.service").CombinedOutput()
 	if err != nil {
 		return command.Failf(command.ExitInternal, "`journalctl -u licet` shows the cause.",
 			"systemctl %s licet: %v: %s", verb, err, strings.TrimSpace(string(out)))
@@ -35,38 +35,39 @@ func (m *installer) systemctl(verb string) error {
 }
 
 // hasService reports whether systemd runs this node, as it does with the Debian package.
-func (m *installer) hasService() bool {
+func (inst *installer) hasService() bool {
 	_, err := os.Stat("/run/systemd/system")
-	return err == nil && m.dir == systemDir && m.systemctl("cat") == nil
+	return err == nil && inst.dir == systemDir && inst.systemctl("cat") == nil
 }
 
 // stopService stops a previously configured node that is waiting without data, to free its data directory.
-func (m *installer) stopService() error {
-	if !m.hasConfig || !m.hasService() {
+func (inst *installer) stopService() error {
+	if !inst.hasConfig || !inst.hasService() {
 		return nil
 	}
-	return m.systemctl("stop")
+	return inst.systemctl("stop")
 }
 
 // startService starts the service and waits until the node serves as a full member. It returns the
 // members, or nil if the operator has to start the node.
-func (m *installer) startService(c config.Config) ([]apiv1.Member, error) {
-	local, err := m.writeConnectionFile(c)
-	if err != nil || !m.hasService() {
+func (inst *installer) startService(c config.Config) ([]apiv1.Member, error) {
+	local, err := inst.writeConnectionFile(c)
+	if err != nil || !inst.hasService() {
 		return nil, err
 	}
-	if err := m.systemctl("restart"); err != nil {
+	if err := inst.systemctl("restart"); err != nil {
 		return nil, err
 	}
-	node, err := newLocalClient(m.Session, local, 3*time.Second)
+	node, err := newLocalClient(inst.Session, local, 3*time.Second)
 	if err != nil {
 		return nil, err
 	}
 	defer node.Close()
-	ctx, cancel := context.WithTimeout(m.Ctx(), startTimeout)
+	ctx, cancel := context.WithTimeout(inst.Ctx(), startTimeout)
 	defer cancel()
 	slowWarning := time.After(startTimeout / 8)
-	for reason := errors.New("it is not responding"); ; {
+	reason := errors.New("it is not responding")
+	for {
 		members, err := checkFullMember(ctx, node, c)
 		if err == nil {
 			return members, nil
@@ -77,12 +78,12 @@ func (m *installer) startService(c config.Config) ([]apiv1.Member, error) {
 		select {
 		case <-time.After(startPollInterval):
 		case <-slowWarning:
-			m.Note("node %s is not a full member yet; waiting for up to two minutes. "+
+			inst.Note("node %s is not a full member yet; waiting for up to two minutes. "+
 				"The other nodes must reach it at %s", c.Node.ID, c.Node.Advertise)
 		case <-ctx.Done():
 			return nil, command.Failf(command.ExitUnreachable,
 				"The node keeps trying. Check that the other nodes can reach "+c.Node.Advertise.String()+"; "+
-					"`licet doctor --config "+m.configPath()+"` and `journalctl -u licet` show more details. "+
+					"`licet doctor --config "+inst.configPath()+"` and `journalctl -u licet` show more details. "+
 					"If you ran `licet join` with the wrong --host, run it again with the correct one.",
 				"node %s is installed and running, but is not a full member yet: %v", c.Node.ID, reason)
 		}
@@ -118,7 +119,8 @@ func checkFullMember(ctx context.Context, node *client.Client, c config.Config) 
 	if err != nil {
 		return nil, err
 	}
-	if !slices.ContainsFunc(a.Value.Members, func(x apiv1.Member) bool { return x.ID == c.Node.ID && (x.Voter || x.Replica) }) {
+	isFullMember := func(x apiv1.Member) bool { return x.ID == c.Node.ID && (x.Voter || x.Replica) }
+	if !slices.ContainsFunc(a.Value.Members, isFullMember) {
 		return nil, errors.New("it is not a voter yet")
 	}
 	return a.Value.Members, nil
@@ -126,22 +128,22 @@ func checkFullMember(ctx context.Context, node *client.Client, c config.Config) 
 
 // writeConnectionFile writes a connection file with the operator's token beside the configuration, so that
 // commands on this machine need no flags. Only those who can read the token can read it.
-func (m *installer) writeConnectionFile(c config.Config) (connection.File, error) {
+func (inst *installer) writeConnectionFile(c config.Config) (connection.File, error) {
 	file, err := server.OwnConnection(c)
 	if err != nil {
 		return file, err
 	}
-	path := filepath.Join(m.dir, connection.DefaultName)
-	if err := m.Save(path, file.Text(), command.SecretMode); err != nil {
+	path := filepath.Join(inst.dir, connection.DefaultName)
+	if err := inst.Save(path, file.Text(), command.SecretMode); err != nil {
 		return file, err
 	}
-	return file, m.chownToServiceUser(path)
+	return file, inst.chownToServiceUser(path)
 }
 
 // printStartHint explains how to start the node on a machine without the systemd service.
-func (m *installer) printStartHint(p *command.Page) {
-	p.Line("Start it with:\n\n  licet server --config %s", m.configPath())
-	if m.dir != systemDir {
-		p.Line("\nTo point licet commands at this node, run:\n\n  export %s=%s", connection.Variable, m.dir)
+func (inst *installer) printStartHint(p *command.Page) {
+	p.Line("Start it with:\n\n  licet server --config %s", inst.configPath())
+	if inst.dir != systemDir {
+		p.Line("\nTo point licet commands at this node, run:\n\n  export %s=%s", connection.Variable, inst.dir)
 	}
 }

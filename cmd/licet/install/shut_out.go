@@ -68,7 +68,9 @@ func ShutOut() *cli.Command {
 
 func runRevokeNode(s *command.Session) error {
 	r := &revocation{Session: s}
-	switch hasNode, hasMode := len(s.Args) > 0, s.Bool("no-member") || s.Bool("finish"); {
+	hasNode := len(s.Args) > 0
+	hasMode := s.Bool("no-member") || s.Bool("finish")
+	switch {
 	case hasNode == hasMode, s.Bool("no-member") && s.Bool("finish"):
 		return s.Usagef("specify exactly one of NODE, --no-member and --finish")
 	case s.Bool("force") && s.Bool("no-member"):
@@ -160,7 +162,8 @@ func (r *revocation) runSteps(p plan, steps ...func() error) error {
 
 // retryChange retries a cluster operation for up to stepTimeout. The client doesn't retry such operations itself.
 func (r *revocation) retryChange(change func() error) error {
-	for start := time.Now(); ; {
+	start := time.Now()
+	for {
 		err := change()
 		if err == nil || time.Since(start) > stepTimeout || !pace.Sleep(r.Ctx(), time.Second) {
 			return err
@@ -199,7 +202,8 @@ func (r *revocation) replaceAuthority() error {
 		return err
 	}
 	// Clients look up a CA by its name, so the name must be unique.
-	next, err := certificates.Successor("licet "+humanize.FormatTime(time.Now())+" "+rand.Text()[:6], authorityValidity())
+	name := "licet " + humanize.FormatTime(time.Now()) + " " + rand.Text()[:6]
+	next, err := certificates.Successor(name, authorityValidity())
 	if err != nil {
 		return err
 	}
@@ -270,7 +274,8 @@ func (r *revocation) revokeTokens(stolen func(apiv1.Token) bool) error {
 			return err
 		}
 		for _, t := range filter(tokens, stolen) {
-			if _, err := r.api.RevokeToken(r.Ctx(), t.ID); err != nil && client.CodeOf(err) != apiv1.CodeTokenNotFound {
+			_, err := r.api.RevokeToken(r.Ctx(), t.ID)
+			if err != nil && client.CodeOf(err) != apiv1.CodeTokenNotFound {
 				return err
 			}
 		}
@@ -330,11 +335,9 @@ func (r *revocation) finish() error {
 				"Then add --force, which ends any program that still has an old token.",
 			"programs may stop, so nothing was changed. %s", strings.Join(p.Risks, " "))
 	}
-	return r.runSteps(p, func() error {
-		return r.revokeTokens(r.isCompromised)
-	}, r.retireKeys, r.dropFormerAuthorities, func() error {
-		return r.markAndRevoke(health.RevocationFinished, health.IsRevocationMarker)
-	})
+	revokeOldTokens := func() error { return r.revokeTokens(r.isCompromised) }
+	markFinished := func() error { return r.markAndRevoke(health.RevocationFinished, health.IsRevocationMarker) }
+	return r.runSteps(p, revokeOldTokens, r.retireKeys, r.dropFormerAuthorities, markFinished)
 }
 
 func (r *revocation) retireKeys() error {

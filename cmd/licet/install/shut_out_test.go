@@ -215,7 +215,7 @@ func TestStolenNode(t *testing.T) {
 	shutOut(command.ExitRefused, "will reject their seats: maker:acme", "--finish")
 
 	if said := first.follow("Update desktops and contracts", dir, asWritten); strings.Contains(said, "is unreachable") {
-		t.Error(said)
+		t.Errorf("updating desktops should report no unreachable node, but printed:\n%s", said)
 	}
 	// This must not spoil the new file.
 	shutOut(0, "was already revoked", "paris")
@@ -226,7 +226,7 @@ func TestStolenNode(t *testing.T) {
 	// The test doesn't wait until the old token has been unused for a week.
 	forced := strings.NewReplacer("--finish\n", "--finish --force")
 	if said := first.follow("Finish the revocation", dir, forced); strings.Contains(said, "acme") {
-		t.Error(said)
+		t.Errorf("finishing the revocation should not mention acme, but printed:\n%s", said)
 	}
 	left()
 	stop()

@@ -74,7 +74,7 @@ func openReleased(t *testing.T, dir string, written time.Time) *Contents {
 	}
 	environ := []string{command.PasswordVariable + "=secret"}
 	if got := commandtest.Only(open.Command)(t, environ, "open", "--recovery-file", dir+"/recovery"); got.Code != 0 {
-		t.Fatalf("%+v", got)
+		t.Fatalf("opening the released recovery file: got %+v, want success", got)
 	}
 	then, _ := os.ReadFile(MarkFile(dir))
 	if now, err := os.ReadFile(MarkFile(again)); err != nil || !bytes.Equal(now, then) {

@@ -39,8 +39,12 @@ func apiAuthority(c config.Config) []byte {
 	}
 	// Don't pin a public CA's chain, which can change, or a leaf that an unknown CA has issued, which would be valid
 	// for this node only.
-	if chainsTo(nil) || topmost == pair.Leaf && topmost.CheckSignature(topmost.SignatureAlgorithm, topmost.RawTBSCertificate, topmost.Signature) != nil {
+	if chainsTo(nil) || topmost == pair.Leaf && !isSelfSigned(topmost) {
 		return nil
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: topmost.Raw})
+}
+
+func isSelfSigned(c *x509.Certificate) bool {
+	return c.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil
 }

@@ -33,7 +33,7 @@ func TestAPIAuthority(t *testing.T) {
 		"another authority":        {config.Config{TLS: config.TLS{CA: ca}, HTTP: from(other)}, nil},
 	} {
 		if got := apiAuthority(tt.c); !bytes.Equal(got, tt.want) {
-			t.Errorf("%s: %s", name, got)
+			t.Errorf("%s: the CA for clients is %q, want %q", name, got, tt.want)
 		}
 	}
 }

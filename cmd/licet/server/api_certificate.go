@@ -43,7 +43,7 @@ func checkHost(c config.HTTP, setting, address string) error {
 	}
 	pair, err := readKeyPair(c)
 	if err != nil || pair.Leaf == nil || pair.Leaf.VerifyHostname(advertised.Hostname()) == nil {
-		return nil //nolint:nilerr // whoever reads the pair says what is wrong with it
+		return nil //nolint:nilerr // opening the API's port reports unreadable files
 	}
 	hosts := APIHosts(c)
 	if len(hosts) == 0 {

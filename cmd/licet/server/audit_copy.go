@@ -23,7 +23,8 @@ const copyStopTimeout = 5 * time.Second
 func startAuditExports(ctx context.Context, c config.Config, log hclog.Logger) (copies map[string]*export.Copier, stop func(), err error) {
 	copies = make(map[string]*export.Copier)
 	if c.Audit.CopyFile != "" {
-		copies["file"] = newAuditCopier(c, "file", c.Audit.CopyFile, &export.FileTarget{Path: c.Audit.CopyFile, Node: c.Node.ID}, log)
+		target := &export.FileTarget{Path: c.Audit.CopyFile, Node: c.Node.ID}
+		copies["file"] = newAuditCopier(c, "file", c.Audit.CopyFile, target, log)
 	}
 	if c.Audit.CopySyslog != "" {
 		receiver, err := newSyslog(c)

@@ -73,10 +73,13 @@ func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now 
 		return
 	}
 	job := fmt.Sprintf("%x", sha256.Sum256(fmt.Appendln(nil, stored.Path, stored.Index, settings.CopyDir, settings.CopyCommand)))
-	if job == last.Job && last.failure == "" || job == last.failedJob && now().Sub(last.failedAt).Abs() < copyRetry {
+	alreadyCopied := job == last.Job && last.failure == ""
+	failedRecently := job == last.failedJob && now().Sub(last.failedAt).Abs() < copyRetry
+	if alreadyCopied || failedRecently {
 		return
 	}
-	switch err := errors.Join(copyToDirectory(settings.CopyDir, stored), runCopyCommand(ctx, settings.CopyCommand, stored)); {
+	err := errors.Join(copyToDirectory(settings.CopyDir, stored), runCopyCommand(ctx, settings.CopyCommand, stored))
+	switch {
 	case ctx.Err() != nil:
 		return
 	case err != nil:
@@ -84,7 +87,9 @@ func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now 
 		if reason != last.failure {
 			c.log.Error("the backup was not copied off this machine", "reason", reason)
 		}
-		last.failure, last.failedJob, last.failedAt = reason, job, now()
+		last.failure = reason
+		last.failedJob = job
+		last.failedAt = now()
 	default:
 		last = lastCopy{At: now().UTC(), Job: job}
 		c.log.Info("backup copied", "file", stored.Path)
@@ -137,7 +142,8 @@ func copyAndVerify(path, original string) (err error) {
 	if err := errors.Join(err, to.Sync()); err != nil {
 		return err
 	}
-	if _, err = io.Copy(arrived, io.NewSectionReader(to, 0, size)); err == nil && !bytes.Equal(sent.Sum(nil), arrived.Sum(nil)) {
+	_, err = io.Copy(arrived, io.NewSectionReader(to, 0, size))
+	if err == nil && !bytes.Equal(sent.Sum(nil), arrived.Sum(nil)) {
 		return errors.New("the copy differs from the backup")
 	}
 	return err
@@ -152,7 +158,8 @@ func runCopyCommand(ctx context.Context, command string, s backup.Stored) error 
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
 	var output tailBuffer
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", command, "sh", s.Path) //nolint:gosec // G204: the operator has configured it
+	//nolint:gosec // G204: the operator has configured it
+	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", command, "sh", s.Path)
 	cmd.Stdout = &output
 	cmd.Stderr = &output
 	cmd.WaitDelay = time.Second

@@ -97,7 +97,8 @@ type stateGeneration struct {
 // run writes backups until ctx ends.
 func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDelay time.Duration) {
 	backedUp := stateGeneration{countedAt: node.View().CountedAt()}
-	for started := time.Now(); b.config.Backup.Every > 0 && pace.Beat(ctx, min(initialDelay, backupPollInterval)); {
+	started := time.Now()
+	for b.config.Backup.Every > 0 && pace.Beat(ctx, min(initialDelay, backupPollInterval)) {
 		if node.Ready() != nil {
 			continue
 		}

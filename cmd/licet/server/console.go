@@ -28,7 +28,7 @@ func withConsole(
 		IsNamed:   func(group string) bool { return node.View().GroupIsNamed(group) },
 		Authority: func() []byte { return apiAuthority(c) },
 		OnlyBrowsers: func(host string) bool {
-			consoleCert, _ := consoleCertificate(c.HTTP) // the log says what is wrong with it
+			consoleCert, _ := consoleCertificate(c.HTTP) // reloading the certificate logs any error
 			return usesConsoleCertificate(host, consoleCert, certificates.Own())
 		},
 	})

@@ -48,7 +48,7 @@ func (dir Invitations) Withdraw(minAge time.Duration) (n int, _ error) {
 	}
 	for _, e := range entries {
 		if info, statErr := e.Info(); statErr == nil && time.Since(info.ModTime()).Abs() >= minAge {
-			n = n + 1
+			n++
 			err = errors.Join(err, os.Remove(filepath.Join(string(dir), e.Name())))
 		}
 	}
@@ -67,10 +67,12 @@ func (dir Invitations) redeem(id, name string, welcome func() error) error {
 	if len(lines) == 0 {
 		return transport.ErrInvitationForged
 	}
-	known := slices.Contains(lines[1:], name)
-	if limit, _ := strconv.Atoi(lines[0]); !known && len(lines[1:]) >= limit {
+	limit, _ := strconv.Atoi(lines[0]) // a damaged file lets no new machine join
+	machines := lines[1:]
+	known := slices.Contains(machines, name)
+	if !known && len(machines) >= limit {
 		return fmt.Errorf("the token was already used by the maximum number of machines: %s",
-			strings.Join(lines[1:], ", "))
+			strings.Join(machines, ", "))
 	}
 	if err := welcome(); err != nil || known {
 		return err

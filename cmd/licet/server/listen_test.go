@@ -102,7 +102,7 @@ func TestCertificateOfTheAPIReloads(t *testing.T) {
 	} {
 		wreck()
 		if err := served.Reload(); err == nil || !strings.Contains(err.Error(), "http.cert") {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Reload returned %v, want an error about http.cert", name, err)
 		}
 		expect("new")
 	}

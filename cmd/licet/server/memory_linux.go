@@ -22,16 +22,20 @@ var askForHugePages = sync.OnceFunc(func() {
 	mode, _ := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled") // without the file there are none
 	// With strict overcommit (mode 2), allocating the blocks could fail, and Go would end the process.
 	overcommit, _ := os.ReadFile("/proc/sys/vm/overcommit_memory")
-	if strings.Contains(string(mode), "[madvise]") && !strings.HasPrefix(string(overcommit), "2") &&
-		!strings.Contains(os.Getenv("GODEBUG"), "disablethp=1") && unix.Sysinfo(&machine) == nil {
-		adviseHeap(min(hugeHeap, uint64(machine.Totalram)*uint64(machine.Unit)/4)) //nolint:unconvert // it has 32 bits on some systems
+	strict := strings.HasPrefix(string(overcommit), "2")
+	onRequest := strings.Contains(string(mode), "[madvise]")
+	disabled := strings.Contains(os.Getenv("GODEBUG"), "disablethp=1")
+	if onRequest && !strict && !disabled && unix.Sysinfo(&machine) == nil {
+		memory := uint64(machine.Totalram) * uint64(machine.Unit) //nolint:unconvert // it has 32 bits on some systems
+		adviseHeap(min(hugeHeap, memory/4))
 	}
 })
 
 // adviseHeap allocates blocks, marks them with MADV_HUGEPAGE and frees them untouched. Go fills its heap from the
 // lowest address and never unmaps it, so later allocations reuse the marked memory.
 func adviseHeap(size uint64) {
-	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	previous := debug.SetGCPercent(-1)
+	defer debug.SetGCPercent(previous)
 	blocks := make([][]byte, size/hugeBlock)
 	for i := range blocks {
 		blocks[i] = make([]byte, hugeBlock)

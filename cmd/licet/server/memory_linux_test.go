@@ -18,7 +18,7 @@ func TestAdvisedHeapTakesNoMemory(t *testing.T) {
 		c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
 		c.Env = append(os.Environ(), alone+"=1")
 		if out, err := c.CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
+			t.Fatalf("the test failed in its own process: %v\n%s", err, out)
 		}
 		return
 	}

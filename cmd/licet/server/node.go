@@ -58,7 +58,7 @@ func (n Node) RemoveMember(ctx context.Context, id string, who roles.Principal) 
 
 // ReplaceMember implements api.Node.
 func (n Node) ReplaceMember(ctx context.Context, id string, who roles.Principal) error {
-	return n.Replace(ctx, id, who)
+	return n.Node.Replace(ctx, id, who)
 }
 
 // TransferLeadership implements api.Node.
@@ -185,7 +185,8 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 		status.NotReady = s.Fault.Error()
 	}
 	n.addVitals(&status)
-	status.AloneSeconds, status.Riding = uint64(s.IsolatedFor.Seconds()), n.gracePeriodSites()
+	status.AloneSeconds = uint64(s.IsolatedFor.Seconds())
+	status.Riding = n.gracePeriodSites()
 	if s.Role != cluster.Leader {
 		ms := s.Age.Milliseconds()
 		status.Consensus.LastContactMs = &ms
@@ -336,8 +337,10 @@ func addMaintenanceStatus(member *apiv1.Member, m cluster.Member) {
 func (n Node) Sample() metrics.Sample {
 	sample := n.Node.Sample()
 	if b := n.backups; b != nil {
-		sample.Backup, sample.BackupEvery = b.last.Load().Created, b.config.Backup.Every
-		sample.BackupCopy, sample.CopiesBackups = b.copier.last.Load().At, b.copier.isEnabled()
+		sample.Backup = b.last.Load().Created
+		sample.BackupEvery = b.config.Backup.Every
+		sample.BackupCopy = b.copier.last.Load().At
+		sample.CopiesBackups = b.copier.isEnabled()
 	}
 	for target, c := range n.Copies {
 		if sample.Copies == nil {

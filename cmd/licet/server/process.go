@@ -93,12 +93,12 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	}
 	expiring := []reloadable{{"certificate of the node", certificates}, {"certificate of the API", httpTLS}}
 	backups := newBackupScheduler(c, log.Named("backup"))
-	shared := &secretFiles{config: c, certificates: certificates, log: log}
+	secrets := &secretFiles{config: c, certificates: certificates, log: log}
 	node, err = p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
 		o.Metrics = meter
 		o.Tracer = traces.tracer()
 		o.Safeguards = backups.safeguards
-		o.Files = shared
+		o.Files = secrets
 		o.CertificateEnds = func() time.Time { return earliestExpiry(expiring) }
 	})
 	if err != nil {
@@ -116,7 +116,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	if err != nil {
 		return errors.Join(err, listener.Close(), node.Stop(ctx))
 	}
-	shared.attachHandler(handler)
+	secrets.attachHandler(handler)
 	go tuneGarbageCollector(ctx)
 	go checkVendorKeys(ctx, apiNode, c.Cluster.VendorKeys, log)
 	stopBackups := backups.start(ctx, node, cmp.Or(p.BackupTick, firstBackupDelay))
@@ -130,12 +130,14 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 		copier:  backups.copier,
 		log:     log,
 	}
-	stopReloads := startReloading(log, watchedFiles(c), append([]reloadable{{"tokens", shared}}, expiring...), reloadable{"configuration", reloader})
+	watched := append([]reloadable{{"tokens", secrets}}, expiring...)
+	stopReloads := startReloading(log, watchedFiles(c), watched, reloadable{"configuration", reloader})
 	go watchExpiry(ctx, log, expiring...)
 	defer stopReloads()
 	log.Info("started", "version", p.Version, "http", c.HTTP.Advertise, "address", c.Node.Advertise)
 	rootHandler := withConsole(ctx, c, handler, node, certificates, issuer, log.Named("console"))
-	return serveUntilStopped(ctx, node, listener, handler, api.Server(rootHandler, api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http")), log)
+	server := api.Server(rootHandler, api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http"))
+	return serveUntilStopped(ctx, node, listener, handler, server, log)
 }
 
 // serveUntilStopped serves HTTP until ctx ends or the node fails. It then shuts down gracefully: it rejects new

@@ -54,7 +54,8 @@ func (r *configReloader) NotAfter() time.Time { return time.Time{} }
 
 // mergeReloadable returns current with the reloadable settings of next.
 func mergeReloadable(current, next config.Config) config.Config {
-	current.Log.Level, current.Autopilot = next.Log.Level, next.Autopilot
+	current.Log.Level = next.Log.Level
+	current.Autopilot = next.Autopilot
 	current.Backup.CopyDir = next.Backup.CopyDir
 	current.Backup.CopyCommand = next.Backup.CopyCommand
 	current.Limits.MaxClockSkew = next.Limits.MaxClockSkew

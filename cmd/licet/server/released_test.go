@@ -29,7 +29,7 @@ func TestInvitationsOfReleases(t *testing.T) {
 	welcome := func() error { return nil }
 	for _, name := range []string{"brest", "rennes"} {
 		if err := list.redeem(id, name, welcome); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("the released invitation rejects machine %s: %v", name, err)
 		}
 	}
 	if err := list.redeem(id, "lille", welcome); err == nil || !strings.HasSuffix(err.Error(), ": rennes, brest") {

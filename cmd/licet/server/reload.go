@@ -50,7 +50,8 @@ func startReloading(log hclog.Logger, files []string, certificates []reloadable,
 		}
 	}
 	go func() {
-		for seen := loaded; ; {
+		seen := loaded
+		for {
 			select {
 			case <-hangups:
 				load(append(slices.Clone(certificates), configuration))
@@ -76,7 +77,7 @@ func startReloading(log hclog.Logger, files []string, certificates []reloadable,
 func fingerprint(files []string) string {
 	hash := sha256.New()
 	for _, file := range files {
-		content, _ := text.ReadFile(file) // the reload says what is wrong with it
+		content, _ := text.ReadFile(file) // the reload reports an unreadable file
 		hash.Write(content)
 	}
 	return string(hash.Sum(nil))

@@ -121,7 +121,7 @@ func TestNodesReadFilesHoweverTheyAreSaved(t *testing.T) {
 	c.Cluster.VendorKeys = []string{"vendor.pub"}
 	clean := readNode(t, c)
 	if strings.Contains(clean, "PEM") || !strings.Contains(clean, " with spaces ") || !strings.Contains(clean, joinText) {
-		t.Fatal(clean)
+		t.Fatalf("the clean files were read as %s; want the spaces and the join token, and no PEM error", clean)
 	}
 	for name, f := range files {
 		text, err := os.ReadFile(f.name)

@@ -60,7 +60,8 @@ func (s *secretFiles) paths() map[string]string {
 		paths[MetricsTokenFile] = c.Auth.MetricsTokenFile
 	}
 	if c.TLS.CaKey != "" {
-		paths[AuthorityFile], paths[AuthorityKeyFile] = c.TLS.CA, c.TLS.CaKey
+		paths[AuthorityFile] = c.TLS.CA
+		paths[AuthorityKeyFile] = c.TLS.CaKey
 	}
 	return paths
 }
@@ -104,7 +105,8 @@ func (s *secretFiles) Describe() (authorities []byte, obstacle error) {
 				errors.Unwrap(err))
 		}
 	}
-	if clients, _ := readCertPool("http.client_ca", s.config.HTTP.ClientCA); clients != nil && s.config.TLS.CaKey != "" {
+	clients, _ := readCertPool("http.client_ca", s.config.HTTP.ClientCA)
+	if clients != nil && s.config.TLS.CaKey != "" {
 		if _, err := s.certificates.Own().Leaf.Verify(x509.VerifyOptions{Roots: clients}); err == nil {
 			return nil, errors.New("its http.client_ca contains the cluster's CA, so each client first needs a " +
 				"certificate from a different CA")

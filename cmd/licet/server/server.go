@@ -16,7 +16,8 @@ import (
 
 const (
 	// These are the names of the callers who use the operator token and the metrics token.
-	operatorActor, metricsActor = "operator", "metrics"
+	operatorActor = "operator"
+	metricsActor  = "metrics"
 	// MinToken is the shortest token that is accepted, in bytes.
 	MinToken = 16
 	// drainTimeout limits how long a shutdown waits for requests in progress.
@@ -53,7 +54,9 @@ func Command() *cli.Command {
 			read := func() (config.Config, error) { return LoadConfig(s, s.String("config")) }
 			c, err := read()
 			if err == nil {
-				err = explainNotMember(PortTaken(Process{Read: read, Logs: s.Err, Version: s.Program.Version}.Run(s.Ctx(), c)))
+				process := Process{Read: read, Logs: s.Err, Version: s.Program.Version}
+				err = process.Run(s.Ctx(), c)
+				err = explainNotMember(PortTaken(err))
 			}
 			if s.Bool("stay-down") && s.Ctx().Err() == nil {
 				return stayDown(s, err)

@@ -48,7 +48,8 @@ func newJoinHandler(c config.Config, started *atomic.Pointer[cluster.Node]) tran
 		mu.Lock()
 		defer mu.Unlock()
 		var w Welcome
-		if err := InvitationsOf(c).redeem(invitation, name, func() error { return w.fill(ctx, c, node, name) }); err != nil {
+		fill := func() error { return w.fill(ctx, c, node, name) }
+		if err := InvitationsOf(c).redeem(invitation, name, fill); err != nil {
 			return nil, err
 		}
 		return json.Marshal(w)

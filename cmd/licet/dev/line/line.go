@@ -43,7 +43,7 @@ func Watch(ctx context.Context, dataDir string, onChange func(state string)) *Li
 	l := new(Line)
 	heal := context.CancelFunc(nil)
 	poll := func() {
-		text, _ := os.ReadFile(File(dataDir)) // a file that is gone cuts nothing
+		text, _ := os.ReadFile(File(dataDir)) // a missing file means Up
 		switch cut := strings.TrimSpace(string(text)) == Cut; {
 		case cut && heal == nil:
 			var outage context.Context

@@ -26,6 +26,13 @@ const (
 	gossipKeyFile = "gossip.key"
 )
 
+// How long certificates are valid, in days.
+const (
+	caDays      = 3650
+	defaultDays = 825
+	maxDays     = 36500
+)
+
 // requirementsHelp is the help text on what a certificate from another CA must contain.
 const requirementsHelp = "A node certificate needs exactly one subject alternative name of the form\n" +
 	"licet:node:ID (a URI), and the extended key usages serverAuth and clientAuth. If it also has\n" +
@@ -166,7 +173,8 @@ func runInit(s *command.Session) error {
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(identities, func(w transport.Identity) bool { return w.Role == identity.Role && w.Name == identity.Name }) {
+		sameName := func(w transport.Identity) bool { return w.Role == identity.Role && w.Name == identity.Name }
+		if slices.ContainsFunc(identities, sameName) {
 			return s.Usagef("--nodes: %s is given twice", identity.Name)
 		}
 		identities = append(identities, identity)
@@ -177,7 +185,7 @@ func runInit(s *command.Session) error {
 	if err := s.Absent(ca, caKey); err != nil {
 		return err
 	}
-	authority, err := transport.NewAuthority("licet", transport.Validity{For: 3650 * 24 * time.Hour})
+	authority, err := transport.NewAuthority("licet", transport.Validity{For: caDays * 24 * time.Hour})
 	if err != nil {
 		return err
 	}
@@ -223,10 +231,10 @@ func readAuthority(s *command.Session) (*transport.Authority, error) {
 }
 
 func parseValidity(s *command.Session) (transport.Validity, error) {
-	days := uint64(825)
+	days := uint64(defaultDays)
 	if s.IsSet("days") {
 		var err error
-		if days, err = noun.InDays.Parse(s.String("days"), 1, 36500); err != nil {
+		if days, err = noun.InDays.Parse(s.String("days"), 1, maxDays); err != nil {
 			return transport.Validity{}, s.Usagef("--days: %v", err)
 		}
 	}

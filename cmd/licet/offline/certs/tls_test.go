@@ -18,7 +18,7 @@ func TestTLS(t *testing.T) {
 	got := run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "bordeaux,lyon", "--clients", "backup", "--hosts",
 		"localhost,127.0.0.1", "--dir", "tls")
 	if got.Out != "tls/ca.pem\ntls/gossip.key\ntls/bordeaux.pem\ntls/lyon.pem\ntls/client-backup.pem\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("tls init: got %+v, want a list of the CA, the gossip key and three certificates", got)
 	}
 	ca, _ := os.ReadFile("tls/ca.pem")
 	run.Want(t, command.ExitUsage, "tls/ca.pem already exists", "tls", "init", "--nodes", "nice", "--dir", "tls")
@@ -50,7 +50,7 @@ func TestTLS(t *testing.T) {
 			t.Error(err)
 		}
 		if id, err := transport.IdentityOf(certificate); err != nil || id != role {
-			t.Errorf("%s: %v, %v", name, id, err)
+			t.Errorf("identity of %s = %v, %v; want %v", name, id, err, role)
 		}
 	}
 	// One bad name of many, and nothing is there afterwards.
@@ -70,7 +70,7 @@ func TestTLSFromElsewhere(t *testing.T) {
 	run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "bordeaux", "--dir", "pki")
 	got := run.Want(t, command.ExitOK, "", "tls", "request", "lyon@east", "--hosts", "lyon.example", "--dir", "lyon")
 	if got.Out != "lyon/lyon.csr\nlyon/lyon-key.pem\n" || commandtest.Mode(t, "lyon/lyon-key.pem") != 0o600 {
-		t.Errorf("%+v", got)
+		t.Errorf("tls request: got %+v, want a CSR and a key with mode 0600", got)
 	}
 	run.Want(t, command.ExitUsage, "lyon/lyon.csr already exists", "tls", "request", "lyon", "--dir", "lyon")
 	run.Want(t, command.ExitUsage, "the request is for", "tls", "sign", "lyon", "lyon/lyon.csr", "--dir", "pki")
@@ -85,7 +85,7 @@ func TestTLSFromElsewhere(t *testing.T) {
 	}
 	checked := check(command.ExitOK, "node lyon\nsite      east\n", "pki/lyon.pem", "--key", "lyon/lyon-key.pem")
 	if !strings.Contains(checked.Out, "hosts     lyon.example") || !strings.Contains(checked.Out, "issuer    CN=licet") {
-		t.Errorf("%+v", checked)
+		t.Errorf("tls check: got %+v, want host lyon.example and issuer CN=licet", checked)
 	}
 	check(command.ExitOK, "site      any", "pki/bordeaux.pem")
 	check(command.ExitOK, `"role":"node","id":"lyon","site":"east"`, "pki/lyon.pem", "-o", "json")
@@ -96,7 +96,7 @@ func TestTLSFromElsewhere(t *testing.T) {
 	refused := check(command.ExitRefused,
 		"Nodes will reject this certificate: other/paris.pem: certificate is not signed by the cluster's CA", "other/paris.pem")
 	if !strings.Contains(refused.Err, "next: ") {
-		t.Errorf("%+v", refused)
+		t.Errorf("tls check of a foreign certificate: got %+v, want a next step", refused)
 	}
 
 	run.Want(t, command.ExitOK, "tls/client-desk.csr", "tls", "request", "--client", "desk", "--dir", "tls")

@@ -57,8 +57,10 @@ func runDebugBackup(s *command.Session) error {
 		return err
 	}
 	summary := Describe(s.Args[0], b)
+	signature := "intact; pass --public-key to check who signed it"
 	if s.IsSet("public-key") {
 		summary.Seal = "verified"
+		signature = "signed by one of the keys in --public-key"
 	}
 	return s.PrintOwn(summary, func(p *command.Page) {
 		p.Fields(
@@ -70,10 +72,7 @@ func runDebugBackup(s *command.Session) error {
 			"state's clock", humanize.FormatTime(summary.Clock),
 			"digest", b.Digest,
 			"sha256", b.SHA256,
-			"seal|signature", map[string]string{
-				"own":      "intact; pass --public-key to check who signed it",
-				"verified": "signed by one of the keys in --public-key",
-			}[summary.Seal],
+			"seal|signature", signature,
 		)
 		showCounts(p, summary.Counts)
 	})
@@ -348,7 +347,8 @@ func runRecover(s *command.Session) error {
 		return command.Failf(command.ExitInternal, "Run the command as the user who owns the node's data directory.",
 			"%v", err)
 	}
-	dropped, err := cluster.Recover(recoverOptions(c, hclog.New(&hclog.LoggerOptions{Level: hclog.Warn, Output: s.Err})))
+	log := hclog.New(&hclog.LoggerOptions{Level: hclog.Warn, Output: s.Err})
+	dropped, err := cluster.Recover(recoverOptions(c, log))
 	if err != nil {
 		return command.Failf(command.ExitInternal, "Fix the cause, and run the command again.",
 			"the node could not be recovered: %v", err)

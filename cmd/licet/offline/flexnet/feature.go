@@ -55,7 +55,7 @@ func (c *converter) registerFeature(l optionLine) {
 		c.qualifiers[folded] = map[string]bool{}
 	}
 	// Only these options count. The others apply to all of a feature's licenses by default.
-	if access := slices.Contains([]string{"INCLUDE", "EXCLUDE", "MAX", "RESERVE"}, l.keyword()); access {
+	if slices.Contains([]string{"INCLUDE", "EXCLUDE", "MAX", "RESERVE"}, l.keyword()) {
 		c.qualifiers[folded][names.Key(qualifier)] = true
 	}
 }
@@ -79,7 +79,9 @@ func (c *converter) productFor(line int, name string) string {
 	case product == "":
 		product = name
 	}
-	c.products.byFeature[name], c.products.byFoldedName[names.Key(name)], c.products.byFoldedName[names.Key(product)] = product, product, product
+	c.products.byFeature[name] = product
+	c.products.byFoldedName[names.Key(name)] = product
+	c.products.byFoldedName[names.Key(product)] = product
 	return product
 }
 
@@ -88,12 +90,13 @@ func (c *converter) productFor(line int, name string) string {
 func (p *productNames) substituteName(line int, name string) string {
 	var unused []string
 	for _, replacement := range "_-." {
-		candidate := strings.TrimLeft(strings.Map(func(r rune) rune {
+		candidate := strings.Map(func(r rune) rune {
 			if signed.CheckName("", "x"+string(r)) != nil {
 				return replacement
 			}
 			return r
-		}, name), "._-")
+		}, name)
+		candidate = strings.TrimLeft(candidate, "._-")
 		candidate = candidate[:min(len(candidate), signed.MaxName)]
 		if wanted := p.fromFlags[names.Key(candidate)]; wanted != "" {
 			return wanted
@@ -102,7 +105,10 @@ func (p *productNames) substituteName(line int, name string) string {
 			unused = append(unused, candidate)
 		}
 	}
-	return append(unused, fmt.Sprint("feature-", line))[0]
+	if len(unused) > 0 {
+		return unused[0]
+	}
+	return fmt.Sprint("feature-", line)
 }
 
 // rulesFor returns the rules of the feature that an option names. A pool treats all seats of a product alike, so an

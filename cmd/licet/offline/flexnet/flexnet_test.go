@@ -324,7 +324,7 @@ func TestFlexnetProductsThatAreNamed(t *testing.T) {
 	got := run(t, nil, "pool", "from-flexnet", file, "--name", "p", "--contract", "c", "--size", "10", "--product", "PRO-II,cad,view")
 	if !strings.HasSuffix(got.Out, "products:\n  PRO-II:\n    cap: 10\n  cad:\n    cap: 10\n  view:\n    cap: 10\n") ||
 		got.Code != command.ExitNotAll {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want a partial conversion with 10 seats each of PRO-II, cad and view", got)
 	}
 }
 
@@ -340,12 +340,12 @@ func TestFlexnetCounts(t *testing.T) {
 		"fem=3", "--groups", groups)
 	d, err := poolfile.Format.Read("pool", []byte(got.Out))
 	if err != nil || got.Code != command.ExitOK || !strings.Contains(got.Err, "each feature has its own 10 seats") {
-		t.Fatal(err, got)
+		t.Fatalf("got %+v, %v; want success and a note on 10 seats for each feature", got, err)
 	}
 	cad, fem := d.Products["cad"], d.Products["fem"]
 	is := fmt.Sprint(d.Size, cad.Cap, fem.Cap, cad.Restriction.IncludeGroups, fem.Restriction.ExcludeUsers)
-	if is != "13 10 3 [staff p-line-2] [joe]" {
-		t.Error(is)
+	if want := "13 10 3 [staff p-line-2] [joe]"; is != want {
+		t.Errorf("the pool's seats and members are %q, want %q", is, want)
 	}
 	saved, err := os.ReadFile(groups)
 	if err != nil {
@@ -508,7 +508,7 @@ func TestFlexnetCalls(t *testing.T) {
 		}
 		got := run(t, nil, append([]string{"pool", "from-flexnet", file}, strings.Fields(args)...)...)
 		if got.Code != command.ExitUsage || !strings.Contains(got.Err, want) {
-			t.Errorf("%s: %+v", args, got)
+			t.Errorf("%s: got %+v, want a usage error with %q", args, got, want)
 		}
 	}
 }
@@ -522,14 +522,14 @@ func FuzzFlexnetOptions(f *testing.F) {
 		read := parseOptions(decodeFile([]byte(text)), "x.example", false, base)
 		pool, err := read.buildPoolFile("a.opt", base)
 		if err != nil && strings.Contains(err.Error(), "please report") {
-			t.Fatalf("%v\n%s", err, read.writePool("a.opt", read.buildDefinition(base)))
+			t.Fatalf("the pool file can't be read back: %v\n%s", err, read.writePool("a.opt", read.buildDefinition(base)))
 		}
 		if (pool == nil) == (err == nil) {
 			t.Fatal("neither a pool nor an error, or both")
 		}
 		for _, fault := range read.warnings {
 			if fault.line == 0 || fault.text == "" {
-				t.Fatalf("%+v", fault)
+				t.Fatalf("warning %+v lacks a line or a text", fault)
 			}
 		}
 	})

@@ -21,10 +21,12 @@ var (
 // checkFileKind returns an error if the lines are from a license file or an RLM options file, instead of a FlexNet
 // options file.
 func checkFileKind(lines []optionLine) error {
+	// count returns the number of matching lines, and the line number of the first.
 	count := func(matches func(optionLine) bool) (n, first int) {
 		for _, l := range slices.Backward(lines) {
 			if matches(l) {
-				n, first = n+1, l.number
+				n++
+				first = l.number
 			}
 		}
 		return n, first
@@ -45,7 +47,8 @@ func checkFileKind(lines []optionLine) error {
 	isRLMTimeout := func(l optionLine) bool {
 		return l.keyword() == "TIMEOUT" && len(l.words) == 3 && humanize.IsDigits(l.words[1]) && !humanize.IsDigits(l.words[2])
 	}
-	if n, line := count(func(l optionLine) bool { return beginsWith(rlmKeywords)(l) || isRLMTimeout(l) }); n > 0 {
+	isRLMOption := func(l optionLine) bool { return beginsWith(rlmKeywords)(l) || isRLMTimeout(l) }
+	if n, line := count(isRLMOption); n > 0 {
 		return fmt.Errorf("line %d: this is an RLM options file, whose lines look like FlexNet's but have different "+
 			"meanings; write the pool file by hand, starting from `licet pool example`", line)
 	}

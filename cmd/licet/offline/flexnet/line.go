@@ -46,7 +46,8 @@ func (c *converter) splitOptions(text string) (lines []optionLine) {
 			c.notef("line %d is longer than the %d characters that FlexNet allows; licet reads all of it", n+1, maxLineLength)
 		}
 		if len(current.words) > 0 && beginsOption(words) {
-			c.warnf(n, "the line ends with a backslash, so FlexNet reads line %d as part of it; licet reads it as a separate option", n+1)
+			c.warnf(n, "the line ends with a backslash, so FlexNet reads line %d as part of it; "+
+				"licet reads it as a separate option", n+1)
 			lines = append(lines, current)
 			current = optionLine{}
 		}
@@ -95,10 +96,12 @@ func splitWords(line string) (words []string, continues bool) {
 		}
 	}
 	words = strings.Fields(strings.Join(parts, ""))
-	if comment := slices.IndexFunc(words, func(word string) bool { return strings.HasPrefix(word, "#") }); comment >= 0 {
+	comment := slices.IndexFunc(words, func(word string) bool { return strings.HasPrefix(word, "#") })
+	if comment >= 0 {
 		words = words[:comment]
 		if comment > 0 && strings.HasSuffix(words[comment-1], `\`) {
-			words[comment-1], continues = strings.TrimSuffix(words[comment-1], `\`), true
+			words[comment-1] = strings.TrimSuffix(words[comment-1], `\`)
+			continues = true
 		}
 	}
 	for i, word := range words {

@@ -32,6 +32,7 @@ func expandAddress(text string) []string {
 	for len(octets) > 1 && octets[len(octets)-1] == "*" {
 		octets = octets[:len(octets)-1]
 	}
+	// Enumerate the values of each octet but the last, whose range becomes network masks.
 	prefixes := []string{""}
 	for i, octet := range octets {
 		from, to, ok := octetRange(octet)
@@ -74,8 +75,11 @@ func octetRange(octet string) (from, to uint64, ok bool) {
 // prefix has the preceding octets, as in "10.1.".
 func coverRange(prefix string, position int, from, to uint64) (list []string) {
 	for from <= to {
+		// Take the largest aligned block that begins at from and fits into the range.
 		hostBits := min(bits.TrailingZeros64(from), bits.Len64(to-from+1)-1)
-		list = append(list, fmt.Sprintf("%s%d%s/%d", prefix, from, strings.Repeat(".0", 3-position), 8*(position+1)-hostBits))
+		zeros := strings.Repeat(".0", 3-position)
+		maskBits := 8*(position+1) - hostBits
+		list = append(list, fmt.Sprintf("%s%d%s/%d", prefix, from, zeros, maskBits))
 		from += 1 << hostBits
 	}
 	return list

@@ -45,7 +45,8 @@ func (c *converter) buildDefinition(base *apiv1.PoolDefinition) *apiv1.PoolDefin
 		c.convertReservations(rules, &product)
 		c.convertLimits(rules, d, name)
 		c.convertBorrowing(rules, &product, name)
-		d.Products[name], d.Size = product, d.Size+product.Cap
+		d.Products[name] = product
+		d.Size += product.Cap
 		d.IdleAlways = d.IdleAlways || d.IdleAfter+product.IdleAfter > 0
 	}
 	d.Linger = c.convertLinger(d)
@@ -132,7 +133,8 @@ func (c *converter) convertReservations(rules *featureRules, product *apiv1.Pool
 		})
 	}
 	rules.reservations = accepted
-	if at := slices.IndexFunc(accepted, func(r seatRule) bool { return r.byLocation }); at >= 0 && len(accepted) > 1 {
+	at := slices.IndexFunc(accepted, func(r seatRule) bool { return r.byLocation })
+	if at >= 0 && len(accepted) > 1 {
 		c.notef("RESERVE (line %d): a user on a host can match several reservations, "+
 			"and licet uses only the first of them", accepted[at].lines[0])
 	}

@@ -89,7 +89,9 @@ type groupMember struct {
 func (c *converter) parseGroup(l optionLine) {
 	switch keyword := strings.TrimPrefix(l.keyword(), "USER_"); {
 	case keyword != "GROUP" && keyword != "HOST_GROUP":
-		c.ignoresCase = c.ignoresCase || keyword == "GROUPCASEINSENSITIVE" && len(l.words) == 2 && strings.EqualFold(l.words[1], "ON")
+		if keyword == "GROUPCASEINSENSITIVE" && len(l.words) == 2 && strings.EqualFold(l.words[1], "ON") {
+			c.ignoresCase = true
+		}
 	case len(l.words) < 3:
 		c.warnf(l.number, "the group has no members")
 	default:
@@ -97,7 +99,8 @@ func (c *converter) parseGroup(l optionLine) {
 		g := c.groups[key]
 		if g == nil {
 			g = &group{groupKey: key}
-			c.groups[key], c.foldedGroups[groupKey{keyword, names.Key(key.name)}] = g, g
+			c.groups[key] = g
+			c.foldedGroups[groupKey{keyword, names.Key(key.name)}] = g
 			c.allGroups = append(c.allGroups, g)
 		}
 		for _, member := range l.words[2:] {
@@ -174,8 +177,12 @@ func (c *converter) resolveGroup(line int, key groupKey) []entry {
 			g.clusterName = fmt.Sprint(c.poolName[:min(len(c.poolName), 40)], "-line-", g.members[0].line)
 		}
 		c.usedGroups[names.Key(g.clusterName)] = g
+		memberType := "USER"
+		if g.keyword == "HOST_GROUP" {
+			memberType = "HOST"
+		}
 		for _, m := range g.members {
-			g.add(c.resolveEntries(m.line, map[string]string{"GROUP": "USER", "HOST_GROUP": "HOST"}[g.keyword], m.name))
+			g.add(c.resolveEntries(m.line, memberType, m.name))
 		}
 	}
 	if c.exportsGroups && len(g.entries) > 0 {
@@ -244,9 +251,11 @@ func (c *converter) resolveUser(line int, user string) string {
 		c.spellings[email] = user
 		return email
 	}
-	// Two spellings are the same user to FlexNet if one of them merely omits the Windows domain.
-	domain, login := splitWindowsDomain(first)
-	if _, same := splitWindowsDomain(user); login != same || domain != "" && windowsDomain != "" && !strings.EqualFold(domain, windowsDomain) {
+	// Warn of different spellings, unless one of them merely omits the Windows domain.
+	firstDomain, firstLogin := splitWindowsDomain(first)
+	_, login := splitWindowsDomain(user)
+	domainsDiffer := firstDomain != "" && windowsDomain != "" && !strings.EqualFold(firstDomain, windowsDomain)
+	if login != firstLogin || domainsDiffer {
 		c.warnf(line, "FlexNet has two users %.80s and %.80s, but licet treats them as one", first, user)
 		c.spellings[email] = user
 	}

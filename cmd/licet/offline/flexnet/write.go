@@ -97,9 +97,10 @@ func (w *yamlWriter) writeNumber(indent, field string, n uint64, lines ...int) {
 
 // formatMembers formats the non-empty lists as further fields of a one-line mapping, as in ", users: [joe]".
 func formatMembers(users, groups, machines, networks []string) (text string) {
+	fields := []string{"users", "groups", "machines", "networks"}
 	for i, list := range [][]string{users, groups, machines, networks} {
 		if len(list) > 0 {
-			text += ", " + []string{"users", "groups", "machines", "networks"}[i] + ": " + yamlList(list)
+			text += ", " + fields[i] + ": " + yamlList(list)
 		}
 	}
 	return text

@@ -33,7 +33,7 @@ func needs(t *testing.T, args ...string) string {
 	got := licet(t, nil, append([]string{"report", "logs", "-o", "json"}, args...)...)
 	var a logreport.Report
 	if err := json.Unmarshal([]byte(got.Out), &a); err != nil {
-		t.Fatal(got)
+		t.Fatalf("the report is not JSON (%v): %+v", err, got)
 	}
 	var list []string
 	for _, x := range a.Features {
@@ -110,7 +110,7 @@ func TestFewerSeatsThanBefore(t *testing.T) {
 	denied := strings.NewReplacer(`OUT: "a" bob@y`, `DENIED: "a" bob@y`+noSeat, `IN: "a" bob@y`, "")
 	commandtest.Write(t, log, string(text[:cut])+denied.Replace(string(text[cut:])))
 	if got := needs(t, log, "--seats", "a=1"); got != "a 1>2" {
-		t.Error(got)
+		t.Errorf("owned and needed seats are %q, want a 1>2", got)
 	}
 }
 
@@ -176,6 +176,6 @@ func TestExpiryIsNoFallInDemand(t *testing.T) {
 	commandtest.Write(t, log, string(text[:cut])+denied.Replace(string(text[cut:])))
 	got := licet.Want(t, 0, "after 2026-03-15 were denied", "report", "logs", log)
 	if strings.Contains(got.Out, "falling") || !strings.Contains(got.Out, "an expired license") {
-		t.Error(got)
+		t.Errorf("got %+v, want a mention of an expired license, and none of falling use", got)
 	}
 }

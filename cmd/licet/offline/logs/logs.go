@@ -120,7 +120,8 @@ func parseOptions(s *command.Session) (options logreport.Options, err error) {
 	if options.From, options.To, err = s.Period(); err != nil {
 		return options, err
 	}
-	options.From, options.To = inZone(options.From, options.Zone), inZone(options.To, options.Zone)
+	options.From = inZone(options.From, options.Zone)
+	options.To = inZone(options.To, options.Zone)
 	options.Owned, err = readOwnedSeats(s)
 	return options, err
 }

@@ -127,7 +127,7 @@ func TestStatusAndPage(t *testing.T) {
 	html, err := os.ReadFile(page)
 	if text := string(html); err != nil || !strings.Contains(text, "&lt;b&gt;: drop 2") || !strings.Contains(text, "<svg") ||
 		strings.Contains(text, "<b>") || strings.Contains(text, "src=") || strings.Contains(text, "OUT:") {
-		t.Errorf("%v\n%s", err, html)
+		t.Errorf("want an escaped page with a chart, and no external source or log line; got %v\n%s", err, html)
 	}
 	commandtest.Write(t, status, "lmutil - Copyright\n")
 	licet.Want(t, command.ExitRefused, "put --status before it", "report", "logs", log, status)

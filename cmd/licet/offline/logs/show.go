@@ -52,7 +52,8 @@ func printRecommendations(p *command.Page, result *logreport.Report) {
 			p.Line("  %s\n  Certainty: %s.", strings.ReplaceAll(x.Why, ". ", ".\n  "), x.Sure)
 		}
 	}
-	if i := slices.IndexFunc(result.Features, func(x *logreport.FeatureUsage) bool { return x.Advice == recommend.TooEarly }); i >= 0 {
+	lacksHistory := func(x *logreport.FeatureUsage) bool { return x.Advice == recommend.TooEarly }
+	if i := slices.IndexFunc(result.Features, lacksHistory); i >= 0 {
 		p.Line("\n%s: %s Add the older log files.", command.Clean(result.Features[i].Feature), result.Features[i].Sentence)
 	}
 	if !slices.ContainsFunc(result.Features, func(x *logreport.FeatureUsage) bool { return x.Needed != nil }) {

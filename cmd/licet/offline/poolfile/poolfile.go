@@ -35,7 +35,8 @@ func Read(s *command.Session, name string, defaults apiv1.PoolDefinition) (*apiv
 	// Don't validate the fields that a flag overrides.
 	format := Format
 	format.Defaults = defaults
-	format.Fields = slices.DeleteFunc(slices.Clone(format.Fields), func(f noun.Field) bool { return s.IsSet(command.FlagOf(&f)) })
+	overridden := func(f noun.Field) bool { return s.IsSet(command.FlagOf(&f)) }
+	format.Fields = slices.DeleteFunc(slices.Clone(format.Fields), overridden)
 	d, err := format.Read(name, text)
 	if err != nil {
 		return nil, command.Usagef("`licet pool example` prints a pool file with every field.", "%v", err)

@@ -27,7 +27,7 @@ func TestPoolExample(t *testing.T) {
 		cad.LowWater != 1 || cad.Reservations[0].Seats != 1 || cad.Reservations[0].Groups[0] != "managers" ||
 		d.Restriction.IncludeDomains[1] != "*.acme.example" ||
 		d.TTLMin != 30 || d.TTLMax != 86400 || d.TTLDefault != 300 || d.QueueLimit != 100 || d.OfferTTL != 60 || d.TicketTTL != 120 {
-		t.Errorf("%+v", d)
+		t.Errorf("the example was read as %+v, want the values that it shows", d)
 	}
 	for _, f := range noun.PoolDefinitionFields {
 		if !strings.Contains(text, "\n"+f.Name+":") {
@@ -64,7 +64,7 @@ func TestPoolFileFaults(t *testing.T) {
 	}
 	d, err := Format.Read("p.yaml", []byte("name: a\ncontract: b\nsize: 1\nproducts: {cad: , cam: {cap: 1}}\n"))
 	if err != nil || d.Products["cad"].Cap != (apiv1.PoolProduct{}).Cap || len(d.Products) != 2 {
-		t.Errorf("%+v, %v", d, err)
+		t.Errorf("got %+v, %v; want two products, and no cap for cad", d, err)
 	}
 }
 
@@ -72,7 +72,7 @@ func TestNoteOverSeveralLines(t *testing.T) {
 	d, err := Format.Read("p.yaml",
 		[]byte("name: a\ncontract: b\nsize: 1\nproducts: {cad: }\nvalid_until: ''\nnote: >\n  for the\n  lab\n"))
 	if err != nil || d.Note != "for the lab" || d.ValidUntil != nil {
-		t.Errorf("%+v, %v", d, err)
+		t.Errorf("got %+v, %v; want the note on one line, and no expiry", d, err)
 	}
 }
 
@@ -90,7 +90,7 @@ func TestPoolAsPeopleTypeIt(t *testing.T) {
 		got, err := Format.Read("p.yaml", []byte(smallPool+typed))
 		want, _ := Format.Read("p.yaml", []byte(smallPool+meant))
 		if err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%q: %+v, %v", typed, got, err)
+			t.Errorf("%q was read as %+v, %v; want %+v", typed, got, err, want)
 		}
 	}
 	for typed, cause := range map[string]string{
@@ -152,9 +152,9 @@ func TestPrintedFilesAreReadAgain(t *testing.T) {
 		file := Print(d)
 		got, err := Format.Read("pool.yaml", file)
 		if err != nil {
-			t.Errorf("%q: %v\n%s", text, err, file)
+			t.Errorf("%q: the printed file can't be read: %v\n%s", text, err, file)
 		} else if changes := noun.Changes(d, got); changes != nil {
-			t.Errorf("%q: %v\n%s", text, changes, file)
+			t.Errorf("%q: printing and reading changed the pool: %v\n%s", text, changes, file)
 		}
 	}
 }

@@ -75,7 +75,8 @@ type productFile struct {
 
 // copyProducts moves the products and their terms into the contract.
 func (f *contractFile) copyProducts() error {
-	f.Contract.Products, f.Terms = map[string]signed.Product{}, map[string]signed.Terms{}
+	f.Contract.Products = map[string]signed.Product{}
+	f.Terms = map[string]signed.Terms{}
 	units := map[string]bool{}
 	for _, entry := range f.Products {
 		units[entry.Uses] = true
@@ -83,7 +84,7 @@ func (f *contractFile) copyProducts() error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(f.Products)) {
 		entry := f.Products[name]
-		product := signed.Product{Model: signed.Floating, Overdraft: f.Products[name].Overdraft}
+		product := signed.Product{Model: signed.Floating, Overdraft: entry.Overdraft}
 		if entry.Model != nil {
 			product.Model = *entry.Model
 		} else if entry.Uses == "" && !units[name] {
@@ -128,10 +129,11 @@ func (f *contractFile) parseClusterKey() (ed25519.PublicKey, error) {
 // parseContract reads a contract's file, and the key of the only cluster that it is for, if there is one.
 func parseContract(name string, text []byte) (*signed.Contract, ed25519.PublicKey, error) {
 	var cluster ed25519.PublicKey
-	f, err := command.Format[contractFile]{What: "a contract", Validate: func(f *contractFile) (err error) {
+	validate := func(f *contractFile) (err error) {
 		cluster, err = f.parseClusterKey()
 		return errors.Join(f.copyProducts(), f.Validate(), err)
-	}}.Read(name, text)
+	}
+	f, err := command.Format[contractFile]{What: "a contract", Validate: validate}.Read(name, text)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -134,11 +134,11 @@ func TestExamplesOfTheHelp(t *testing.T) {
 		c.Extra[0] != (signed.Extra{
 			Product: "editor", Quantity: 10, Start: at("2026-07-01"), Expiry: at("2026-07-15"),
 		}) || c.TrialDays != 30 || !c.Updates["editor"].Equal(at("2027-01-01")) {
-		t.Errorf("%+v", c)
+		t.Errorf("got %+v, want 10 extra seats in July, a 30-day trial and updates through 2026", c)
 	}
 	c, _, err = parseContract("c.yaml", []byte(strings.Replace(text, "expiry: 2026-12-31", "expiry: never", 1)))
 	if err != nil || humanize.FormatTime(c.Expiry) != "never" || humanize.FormatTime(c.Ends()) != "never" {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("got %+v, %v; want a contract that never expires", c, err)
 	}
 }
 
@@ -205,7 +205,7 @@ func TestContractAsPeopleTypeIt(t *testing.T) {
 		}
 		c, _, err := parseContract("c.yaml", []byte(text.String()+"updates:\n  product-"+strings.Repeat("0", 55)+": 9999-12-31\n"))
 		if err != nil || !c.Expiry.Equal(signed.Never) || len(c.Products) != signed.MaxProducts {
-			t.Errorf("%s: %v", expiry, err)
+			t.Errorf("expiry %s: want a perpetual contract with the maximum of products; got error %v", expiry, err)
 		}
 	}
 }

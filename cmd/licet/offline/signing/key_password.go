@@ -83,7 +83,8 @@ func encryptKey(key []byte, password string) ([]byte, error) {
 	k.Scheme.ID = oidPBES2
 	derivation := &k.Scheme.Details.Derivation
 	encryption := &k.Scheme.Details.Cipher
-	derivation.ID, encryption.ID = oidPBKDF2, oidAES256
+	derivation.ID = oidPBKDF2
+	encryption.ID = oidAES256
 	derivation.Details.Salt = make([]byte, saltBytes)
 	encryption.IV = make([]byte, aes.BlockSize)
 	_, _ = rand.Read(derivation.Details.Salt) // it never fails
@@ -127,6 +128,7 @@ func decryptKey(block *pem.Block, password string) ([]byte, error) {
 		return nil, err
 	}
 	cipher.NewCBCDecrypter(aesCipher, k.Scheme.Details.Cipher.IV).CryptBlocks(k.Ciphertext, k.Ciphertext)
+	// CBC has no authentication, so a wrong password shows only as invalid ASN.1 or padding.
 	var key asn1.RawValue
 	padding, err := asn1.Unmarshal(k.Ciphertext, &key)
 	if err != nil || len(padding) == 0 || len(padding) > aes.BlockSize || int(padding[0]) != len(padding) {

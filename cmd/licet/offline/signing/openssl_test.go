@@ -22,7 +22,7 @@ func TestOpenSSLKeys(t *testing.T) {
 	secret := []string{command.PasswordVariable + "=correct horse"}
 	commandtest.Write(t, "contract.yaml", commandtest.ContractYAML)
 	if got := run(t, secret, "vendor", "keygen", "--password", "--dir", "ours"); got.Code != command.ExitOK {
-		t.Fatalf("%+v", got)
+		t.Fatalf("keygen with a password: got %+v, want success", got)
 	}
 	openssl("pkey", "-in", "ours/vendor.key", "-passin", "pass:correct horse", "-pubout", "-out", "ours.pub")
 	openssl("genpkey", "-algorithm", "ed25519", "-aes-256-cbc", "-pass", "pass:correct horse", "-out", "theirs.key")
@@ -36,7 +36,7 @@ func TestOpenSSLKeys(t *testing.T) {
 	} {
 		got := run(t, secret, append([]string{"vendor", "sign", "contract.yaml", "--out", "signed"}, args...)...)
 		if got.Code != command.ExitOK {
-			t.Errorf("%s: %+v", public, got)
+			t.Errorf("signing for %s: got %+v, want success", public, got)
 		}
 		run.Want(t, command.ExitOK, "genuine", "vendor", "verify", "signed", "--public-key", public)
 	}

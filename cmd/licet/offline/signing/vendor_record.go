@@ -121,8 +121,10 @@ func outlasts(later, c *signed.Contract) bool {
 func findSuccessor(c *signed.Contract, revisions []*signed.Contract) *signed.Contract {
 	next := c
 	for _, x := range revisions {
-		replaces := x.Revision > c.Revision && !x.Start.After(c.Start) && (x.Start.Equal(c.Start) || !x.Expiry.Before(c.Expiry))
-		if (replaces || outlasts(x, c) && !x.Start.After(c.Ends())) && (next == c || x.Revision > next.Revision) {
+		covers := x.Start.Equal(c.Start) || x.Start.Before(c.Start) && !x.Expiry.Before(c.Expiry)
+		replaces := x.Revision > c.Revision && covers
+		continues := outlasts(x, c) && !x.Start.After(c.Ends())
+		if (replaces || continues) && (next == c || x.Revision > next.Revision) {
 			next = x
 		}
 	}

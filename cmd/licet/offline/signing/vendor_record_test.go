@@ -42,7 +42,7 @@ func TestVendorRecord(t *testing.T) {
 	commandtest.Write(t, "list.csv", "a,2027-12-31\nb,2027-12-31\n")
 	run.Want(t, command.ExitOK, "\na   4 ", renew...)
 	if a, err := os.ReadFile("a.yaml"); err != nil || string(a) != text("a", "4", "2027-12-31") {
-		t.Errorf("%v\n%s", err, a)
+		t.Errorf("want revision 4 until 2027-12-31 in a.yaml; got %v\n%s", err, a)
 	}
 	run.Want(t, command.ExitOK, "genuine", "vendor", "verify", "a.contract", "--public-key", "vendor.pub")
 	run.Want(t, command.ExitUsage, "contract a is already valid until", renew...)
@@ -98,7 +98,7 @@ func TestVendorRenewsUpdates(t *testing.T) {
 		"c": {"2031-12-31", " {cad: 2031-12-31, cam: 2028-01-31}"},
 	} {
 		if got, err := os.ReadFile(id + ".yaml"); err != nil || string(got) != text(id, "2", x[0], x[1]) {
-			t.Errorf("%v\n%s", err, got)
+			t.Errorf("want revision 2 with %q in %s.yaml; got %v\n%s", x, id, err, got)
 		}
 	}
 }
@@ -213,6 +213,6 @@ func TestFailedRenewalKeepsTheContractFile(t *testing.T) {
 	}
 	run.Want(t, command.ExitInternal, "a.contract", "vendor", "renew", "list.csv", "--key", "vendor.key")
 	if got, err := os.ReadFile("a.yaml"); err != nil || string(got) != text {
-		t.Errorf("%v\n%s", err, got)
+		t.Errorf("want a.yaml unchanged after the failed renewal; got %v\n%s", err, got)
 	}
 }

@@ -19,11 +19,11 @@ func TestKeyWithPassword(t *testing.T) {
 	commandtest.Write(t, "contract.yaml", commandtest.ContractYAML)
 	secret := []string{command.PasswordVariable + "=correct horse"}
 	if got := run(t, secret, "vendor", "keygen", "--password"); got.Code != command.ExitOK {
-		t.Fatalf("%+v", got)
+		t.Fatalf("keygen with a password: got %+v, want success", got)
 	}
 	saved, err := os.ReadFile("vendor.key")
 	if err != nil || !strings.Contains(string(saved), encryptedBlock) {
-		t.Fatalf("%s, %v", saved, err)
+		t.Fatalf("vendor.key has %s, %v; want an encrypted key", saved, err)
 	}
 	signing := []string{"vendor", "sign", "contract.yaml", "--key", "vendor.key", "--out", "signed"}
 	for _, c := range []struct {
@@ -36,7 +36,7 @@ func TestKeyWithPassword(t *testing.T) {
 		{secret, command.ExitOK, ""},
 	} {
 		if got := run(t, c.environ, signing...); got.Code != c.code || !strings.Contains(got.Err, c.says) {
-			t.Errorf("%q: %+v", c.environ, got)
+			t.Errorf("signing with %q: got %+v, want status %d and %q", c.environ, got, c.code, c.says)
 		}
 	}
 	run.Want(t, command.ExitOK, "genuine", "vendor", "verify", "signed", "--public-key", "vendor.pub")

@@ -175,7 +175,7 @@ func TestVerifyWithAMark(t *testing.T) {
 	for _, args := range [][]string{later, whole, {"verify", license, "--public-key", "vendor.pub", "--mark", "mark"}} {
 		got := run.Want(t, command.ExitRefused, "the clock was turned back: it shows ", args...)
 		if !strings.Contains(got.Err, "next: Correct the clock.") {
-			t.Errorf("%s", got.Err)
+			t.Errorf("got %q, want the next step to correct the clock", got.Err)
 		}
 	}
 	commandtest.Write(t, "mark", "licet-mark-v1 2026-01-01T00:00:00Z 00000000\n")

@@ -273,9 +273,15 @@ func showLicenseKey(p *command.Page, v licenseKeyResult) {
 	p.Table([]string{"AREA", "ALLOCATION"}, rows)
 }
 
+const (
+	secondsPerHour = 60 * 60
+	secondsPerDay  = 24 * secondsPerHour
+)
+
 // ShowUsage prints a contract's usage in one month. extraFields has pairs of names and values for the header.
 func ShowUsage(p *command.Page, u apiv1.ContractUsage, extraFields ...string) {
-	p.Fields(append([]string{"contract", u.Contract, "from", humanize.FormatTime(u.From), "until", humanize.FormatTime(u.Until)}, extraFields...)...)
+	fields := []string{"contract", u.Contract, "from", humanize.FormatTime(u.From), "until", humanize.FormatTime(u.Until)}
+	p.Fields(append(fields, extraFields...)...)
 	titles := []string{"PRODUCT", "PEAK", "OVERDRAFT"}
 	if u.DetailedFrom != nil {
 		titles = append(titles, "SEAT HOURS")
@@ -286,7 +292,7 @@ func ShowUsage(p *command.Page, u apiv1.ContractUsage, extraFields ...string) {
 		if x := u.Products[name]; x.EarlyReturns > 0 {
 			p.Line("Early returns of %s: %s with %.1f days left in total. "+
 				"Copies of their tokens keep working until they expire.",
-				name, humanize.Plural(x.EarlyReturns, "borrowed seat"), float64(x.ReturnedSeconds)/86400)
+				name, humanize.Plural(x.EarlyReturns, "borrowed seat"), float64(x.ReturnedSeconds)/secondsPerDay)
 		}
 		if n := u.Products[name].FreedDark; n > 0 {
 			p.Line("An operator marked a site as down, which freed %s of %s. "+
@@ -313,7 +319,7 @@ func showPeaks(p *command.Page, titles []string, lines map[string]apiv1.PeakUsag
 	var rows [][]string
 	for _, name := range slices.Sorted(maps.Keys(lines)) {
 		x := lines[name]
-		row := []string{name, humanize.FormatUint(x.Peak), humanize.FormatUint(x.Overdraft), fmt.Sprintf("%.1f", float64(x.SeatSeconds)/3600)}
+		row := []string{name, humanize.FormatUint(x.Peak), humanize.FormatUint(x.Overdraft), fmt.Sprintf("%.1f", float64(x.SeatSeconds)/secondsPerHour)}
 		rows = append(rows, row[:len(titles)])
 	}
 	if len(rows) > 0 {
@@ -323,7 +329,7 @@ func showPeaks(p *command.Page, titles []string, lines map[string]apiv1.PeakUsag
 	for _, name := range slices.Sorted(maps.Keys(lines)) {
 		if x := lines[name]; x.PeakUnits > 0 {
 			p.Line("The seats of %s used a peak of %s, and %.1f unit hours.", name, humanize.Plural(x.PeakUnits, "unit"),
-				float64(x.UnitSeconds)/3600)
+				float64(x.UnitSeconds)/secondsPerHour)
 		}
 	}
 }

@@ -113,7 +113,7 @@ func (d *Directory) connect(ctx context.Context) (*ldap.Conn, error) {
 		return nil, d.explainError(ctx, "connect", err)
 	}
 	// StartTLS has no deadline of its own.
-	_ = raw.SetDeadline(time.Now().Add(dialTimeout)) // a connection that is closed says so when it is used
+	_ = raw.SetDeadline(time.Now().Add(dialTimeout)) // a closed connection fails at its next use
 	if d.implicitTLS {
 		secured := tls.Client(raw, d.tls)
 		if err := secured.HandshakeContext(ctx); err != nil {
@@ -131,7 +131,7 @@ func (d *Directory) connect(ctx context.Context) (*ldap.Conn, error) {
 			return nil, d.explainError(ctx, "encrypt the connection by StartTLS", err)
 		}
 	}
-	_ = raw.SetDeadline(time.Time{}) // a connection that is closed says so when it is used
+	_ = raw.SetDeadline(time.Time{}) // a closed connection fails at its next use
 	return conn, nil
 }
 

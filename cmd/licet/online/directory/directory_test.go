@@ -63,7 +63,7 @@ func TestGroupsInFilters(t *testing.T) {
 		got = append(got, unescape(match[1]))
 	}
 	if !slices.Equal(got, []string{"CN=A (old),DC=x", "cn=b", `CN=C\, D,DC=x`}) {
-		t.Errorf("%q", got)
+		t.Errorf("the filter's groups are %q, want its three DNs unescaped", got)
 	}
 }
 
@@ -90,7 +90,7 @@ func TestAttributesByAnyName(t *testing.T) {
 		"commonName": "cn", "2.5.4.3": "cn", "rfc822Mailbox": "mail", "USERID": "uid", "UID": "uid", "mail": "MAIL",
 	} {
 		if name, err := nameOf(entries(named, "x=ann")[0], asked); name != "ann" || err != nil {
-			t.Errorf("%s: %q, %v", asked, name, err)
+			t.Errorf("name from attribute %s = %q, %v; want ann", asked, name, err)
 		}
 	}
 }
@@ -106,7 +106,7 @@ func TestDirectoryLimits(t *testing.T) {
 		var told *command.Failure
 		if !errors.As(err, &told) || told.Exit != command.ExitRefused || !strings.Contains(err.Error(), want) ||
 			!strings.Contains(told.Next, "OpenLDAP: limits") {
-			t.Errorf("%d: %v", code, err)
+			t.Errorf("LDAP result %d: got %v, want a refusal with %q and a hint on OpenLDAP's limits", code, err, want)
 		}
 	}
 }
@@ -129,6 +129,6 @@ func TestLogin(t *testing.T) {
 		"--bind-dn=licet@acme.example", "--bind-password-file=" + password,
 	})
 	if err != nil || d.host != "dc.acme.example:636" || !d.implicitTLS || d.attribute != "mail" || d.password != " secret " {
-		t.Errorf("%+v, %v", d, err)
+		t.Errorf("got %+v, %v; want TLS to dc.acme.example:636, attribute mail and the untrimmed password", d, err)
 	}
 }

@@ -2,7 +2,6 @@ package observe
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -102,10 +101,11 @@ func (sum *logSummary) fields() []string {
 	if sum == nil {
 		return nil
 	}
-	fields := []string{"log", fmt.Sprintf("%s, %s", humanize.Plural(sum.Checkouts, "new checkout"), humanize.Plural(sum.Denials, "new denial"))}
+	news := humanize.Plural(sum.Checkouts, "new checkout") + ", " + humanize.Plural(sum.Denials, "new denial")
 	if sum.First {
-		fields[1] = "followed from now on"
+		news = "followed from now on"
 	}
+	fields := []string{"log", news}
 	switch {
 	case time.Since(sum.Written) > serverlog.SilentAfter:
 		fields = append(fields, "not logged", "the log was last written on "+sum.Written.Format(time.DateOnly)+

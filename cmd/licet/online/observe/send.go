@@ -104,7 +104,7 @@ func (s *sender) sendPart(
 }
 
 func (sum *summary) add(part apiv1.Observation, result apiv1.Observed) {
-	sum.Stale = sum.Stale + result.Stale
+	sum.Stale += result.Stale
 	sum.Foreign = append(sum.Foreign, result.Foreign...)
 	for _, f := range part.Features {
 		switch pool := seats.MonitoredPoolName(part.Server, f.Name); {
