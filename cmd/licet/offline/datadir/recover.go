@@ -1,0 +1,152 @@
+package datadir
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/server"
+	"github.com/licet/licet/config"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/transport"
+)
+
+// Recover is `licet cluster recover`.
+func Recover() *cli.Command {
+	return command.Verb{
+		Name: "recover", Usage: "rebuild the cluster from one stopped node after a permanent loss of quorum",
+		Run: runRecover,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "config", Usage: "`FILE` with the node's configuration", Required: true},
+			&cli.BoolFlag{
+				Name:  "accept-loss",
+				Usage: "perform the recovery; without this flag, only show the node's state and what may be lost",
+			},
+		},
+		About: "Use this command when so many nodes are permanently lost that the rest can't form a quorum (a\n" +
+			"majority of the nodes). Run it on the node with the highest term; if several have the same\n" +
+			"term, choose the one with the highest index. Writes that reached only the lost nodes are lost,\n" +
+			"even if they were acknowledged.\n\n" +
+			"Without --accept-loss, the command changes nothing and exits with status 3.\n" +
+			"Keep the other nodes stopped during the recovery. Afterwards, for each of them, empty its data\n" +
+			"directory, start it and run `licet cluster replace` with its id.",
+	}.Command()
+}
+
+func runRecover(s *command.Session) error {
+	c, err := server.LoadConfig(s, s.String("config"))
+	if err != nil {
+		return err
+	}
+	info, err := cluster.Inspect(c.Node.DataDir, 0)
+	if err != nil {
+		return inspectionFailure(err, "Choose another node to recover from, or restore a backup into a new cluster.")
+	}
+	if leader := findRunningLeader(s.Ctx(), c, info); leader != "" {
+		return command.Failf(command.ExitRefused,
+			"To bring this node back, empty its data directory, start it and run `licet cluster replace "+info.Node+"`. "+
+				"To recover from this node anyway, stop the other nodes first.",
+			"cluster %s needs no recovery: node %s is its leader", info.Cluster, leader)
+	}
+	d := summariseData(c.Node.DataDir, info)
+	if !s.Bool("accept-loss") {
+		if err := s.PrintOwn(d, func(p *command.Page) { showPossibleLoss(p, d) }); err != nil {
+			return err
+		}
+		return command.Failf(command.ExitRefused,
+			"Compare this with the output of `licet cluster debug data` on every other node that is still readable. "+
+				"Then run this command with --accept-loss on the most up-to-date node.", "nothing was changed")
+	}
+	if err := becomeOwner(c.Node.DataDir); err != nil {
+		return command.Failf(command.ExitInternal, "Run the command as the user who owns the node's data directory.",
+			"%v", err)
+	}
+	log := hclog.New(&hclog.LoggerOptions{Level: hclog.Warn, Output: s.Err})
+	dropped, err := cluster.Recover(recoverOptions(c, log))
+	if err != nil {
+		return command.Failf(command.ExitInternal, "Fix the cause, and run the command again.",
+			"the node could not be recovered: %v", err)
+	}
+	return s.PrintOwn(map[string]any{"node": d.Node, "cluster": d.Cluster, "dropped": dropped}, func(p *command.Page) {
+		showBrokenEntries(p, d,
+			"Entry %d (%s) triggers a bug in this version of licet and was skipped. "+
+				"Make sure that its sender doesn't repeat the request.")
+		p.Line("Node %s is now the only member of cluster %s. Start it.", d.Node, d.Cluster)
+		for _, id := range dropped {
+			p.Line("Node %s is no longer a member. Empty its data directory before you start it again, "+
+				"then run `licet cluster replace %s`.", id, id)
+		}
+	})
+}
+
+// leaderSearchTimeout bounds the search for a leader before a recovery.
+const leaderSearchTimeout = 2 * time.Second
+
+// findRunningLeader returns the id of a running leader of the directory's cluster, or "". A recovery would
+// stop that leader and its followers.
+func findRunningLeader(ctx context.Context, c config.Config, info *cluster.Inspection) string {
+	certificates, err := transport.LoadCertificates(server.CertificateFiles(c))
+	if err != nil {
+		return "" // a recovery must work without them
+	}
+	addresses := server.Addresses(c.Cluster.Peers)
+	for _, m := range info.Members {
+		addresses = append(addresses, m.Address)
+	}
+	ctx, cancel := context.WithTimeout(ctx, leaderSearchTimeout)
+	defer cancel()
+	answers, _ := cluster.Survey(ctx, certificates, addresses) // only closing its connections can fail
+	for _, a := range answers {
+		if a.Leads && a.Cluster == info.Cluster {
+			return a.Node
+		}
+	}
+	return ""
+}
+
+func recoverOptions(c config.Config, log hclog.Logger) cluster.Options {
+	return cluster.Options{
+		ID: c.Node.ID, DataDir: c.Node.DataDir, Advertise: c.Node.Advertise.String(), MaxClockSkew: c.Limits.MaxClockSkew,
+		TrailFileBytes: int64(c.Audit.FileBytes), TrailTotalBytes: int64(c.Audit.TotalBytes), Log: log,
+	}
+}
+
+func showPossibleLoss(p *command.Page, d dataSummary) {
+	var others []string
+	for _, m := range d.Members {
+		if m.ID != d.Node {
+			others = append(others, m.ID)
+		}
+	}
+	p.Fields(
+		"node", d.Node,
+		"cluster", d.Cluster,
+		"term", humanize.FormatUint(d.Term),
+		"log up to", humanize.FormatUint(d.Last),
+		"state", fmt.Sprintf("index %d at %s", d.Index, humanize.FormatTime(d.Clock)),
+	)
+	p.Line("")
+	p.Line("If you recover from this node:")
+	p.Line("- Writes that reached only %s are lost, even if they were acknowledged. "+
+		"This node has nothing after index %d (%s).", formatNodes(others), d.Last, humanize.FormatTime(d.Clock))
+	p.Line("- If this data directory is a copy, never start a node from the original again.")
+	p.Line("- This node's last log entries are treated as committed, even if they never reached a quorum.")
+	showBrokenEntries(p, d, "- Entry %d (%s) triggers a bug in this version of licet and will be skipped.")
+	p.Line("- Seats that other nodes granted after that index count as free here. " +
+		"They may be in use twice until their programs and laptops reach this node.")
+	p.Line("- Don't start %s again before you have emptied their data directories. "+
+		"Then add each node back with `licet cluster replace`.", formatNodes(others))
+}
+
+func formatNodes(ids []string) string {
+	if len(ids) == 0 {
+		return "other nodes"
+	}
+	return strings.Join(ids, " and ")
+}

@@ -1,0 +1,226 @@
+package server
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/internal/metrics"
+)
+
+// unhealthyAfter is how long a healthy member can be without contact to the leader.
+const unhealthyAfter = 2 * time.Second
+
+// Status implements api.Node.
+func (n Node) Status(context.Context) apiv1.NodeStatus {
+	s := n.Node.Status()
+	clock := s.View.Clock()
+	status := apiv1.NodeStatus{
+		ID: s.ID, Site: s.Site, Version: s.Version, Address: s.Address, HTTP: s.HTTPAddress, Started: s.Started.UTC(),
+		Cluster: s.View.ClusterID(), Role: roleOf(s), Leader: s.Leader, LeaderHTTP: s.LeaderHTTP,
+		Ready: s.Fault == nil,
+		Consensus: apiv1.Consensus{
+			Term: s.Term, LastIndex: s.LastIndex, CommitIndex: s.CommitIndex, AppliedIndex: s.View.Index(), SnapshotIndex: s.SnapshotIndex,
+		},
+		Queue: apiv1.Queue{Waiting: s.Waiting, Limit: s.QueueLimit},
+		State: apiv1.StateSummary{
+			Index:        s.View.Index(),
+			Term:         s.View.Term(),
+			Digest:       s.View.Digest().String(),
+			Clock:        clock.Wall(),
+			LeaseClockMs: clock.LeaseMs(),
+			Requests:     uint64(s.View.RequestCount()), //nolint:gosec // G115: a count or a length is not negative
+		},
+	}
+	status.Clock = clockStatus(s.Clock)
+	status.TimeAheadMs = s.TimeAhead.Milliseconds()
+	status.LostData = s.Lost
+	status.QuorumLost = s.QuorumLost
+	status.Erased = n.Erased()
+	if setback := s.View.Setback(); setback != nil {
+		at := time.UnixMilli(setback.WallMs).UTC()
+		status.SetBack = &at
+	}
+	if s.Fault != nil {
+		status.NotReady = s.Fault.Error()
+	}
+	n.addVitals(&status)
+	status.AloneSeconds = uint64(s.IsolatedFor.Seconds())
+	status.Riding = n.gracePeriodSites()
+	if s.Role != cluster.Leader {
+		ms := s.Age.Milliseconds()
+		status.Consensus.LastContactMs = &ms
+	}
+	return status
+}
+
+// gracePeriodSites lists the sites that are in their partition grace period. It is nil if there are none.
+func (n Node) gracePeriodSites() *[]apiv1.RidingSite {
+	sites, here := n.SitesInGracePeriod()
+	if len(sites) == 0 {
+		return nil
+	}
+	list := make([]apiv1.RidingSite, len(sites))
+	for i, x := range sites {
+		list[i] = apiv1.RidingSite{
+			Site:    x.Site,
+			Seats:   x.Seats,
+			Leases:  x.Leases,
+			Revoked: x.Revoked,
+			Until:   time.UnixMilli(x.UntilMs).UTC(),
+			Here:    here,
+			Gone:    x.Gone,
+			Running: x.Running,
+		}
+	}
+	return &list
+}
+
+// addVitals adds the disk space, the retention of the audit trail and the certificates' expiry.
+func (n Node) addVitals(status *apiv1.NodeStatus) {
+	v := n.Node.Vitals()
+	if v.Disk.Size > 0 {
+		status.Disk = &apiv1.DiskSpace{FreeBytes: v.Disk.Free, SizeBytes: v.Disk.Size}
+	}
+	if r := v.Reach; r != nil {
+		status.History = &apiv1.HistoryReach{ReachDays: uint64(r.Expected.Hours() / 24), WantedDays: uint64(r.Wanted.Hours() / 24)}
+		status.History.KeepsRenewals = !r.Folds
+		if !r.Since.IsZero() {
+			status.History.Since = &r.Since
+		}
+	}
+	ends := v.CertificateEnds.UTC()
+	status.CertificateEnds = &ends
+	if ends := n.apiCertificateExpiry().UTC(); !ends.IsZero() {
+		status.HTTPCertificateEnds = &ends
+	}
+}
+
+// clockStatus converts the result of comparing the nodes' clocks. It returns nil before the first comparison.
+func clockStatus(s cluster.ClockStatus) *apiv1.ClockStatus {
+	if s.Others == nil {
+		return nil
+	}
+	node, ahead := s.Worst()
+	c := &apiv1.ClockStatus{
+		Believed: s.Fault == nil, LimitMs: s.Limit.Milliseconds(), AgeMs: s.Age.Milliseconds(), Worst: node, WorstMs: ahead.Milliseconds(),
+	}
+	if s.Fault != nil {
+		c.Reason = s.Fault.Error()
+	}
+	return c
+}
+
+func roleOf(s cluster.Status) apiv1.Role {
+	switch {
+	case s.Role == cluster.Stopped:
+		return apiv1.RoleStopping
+	case s.LastIndex == 0:
+		return apiv1.RoleStarting
+	case s.Role == cluster.Leader:
+		return apiv1.RoleLeader
+	case s.Role == cluster.Candidate:
+		return apiv1.RoleCandidate
+	case !s.Voter:
+		return apiv1.RoleNonvoter
+	default:
+		return apiv1.RoleFollower
+	}
+}
+
+// Members implements api.Node.
+func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
+	members, err := n.Node.Members(ctx)
+	if err != nil {
+		return apiv1.MemberList{}, err
+	}
+	list := apiv1.MemberList{Members: []apiv1.Member{}}
+	for _, m := range members {
+		keepsUp := m.Leader || m.Contact >= 0 && m.Contact < unhealthyAfter
+		member := apiv1.Member{
+			ID:         m.ID,
+			Address:    m.Address,
+			HTTP:       m.HTTPAddress,
+			Site:       m.Site,
+			Version:    m.Version,
+			Voter:      m.Voter,
+			Replica:    m.Replica,
+			Leader:     m.Leader,
+			Healthy:    m.Reachable && !m.Differs && keepsUp || m.HealthyElsewhere,
+			Miscounted: strings.Join(m.Miscounted, ", "),
+		}
+		if m.Leader {
+			list.Leader = m.ID
+		}
+		if m.Reachable {
+			contact := max(0, m.Contact.Milliseconds())
+			offset := m.ClockDifference.Milliseconds()
+			member.Index = &m.LastIndex
+			member.LastContactMs = &contact
+			member.ClockOffsetMs = &offset
+		}
+		addMaintenanceStatus(&member, m)
+		list.Members = append(list.Members, member)
+	}
+	slices.SortFunc(list.Members, func(a, b apiv1.Member) int { return strings.Compare(a.ID, b.ID) })
+	return list, nil
+}
+
+// addMaintenanceStatus fills in what a member says about its certificates, backups, links, gossip and last upgrade.
+func addMaintenanceStatus(member *apiv1.Member, m cluster.Member) {
+	optional := func(t time.Time) *time.Time {
+		if t.IsZero() {
+			return nil
+		}
+		return &t
+	}
+	member.CertificateEnds = optional(m.CertificateEnds)
+	if s := m.Safeguards; s != nil {
+		member.Safeguards = &apiv1.Safeguards{
+			Backup: optional(s.Backup), BackupEverySeconds: uint64(s.BackupEvery.Seconds()), BackupFault: s.BackupFault,
+			Copies: s.Copies, Copy: optional(s.Copy), CopyFault: s.CopyFault,
+			RecoveryFile: optional(s.RecoveryFile), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
+		}
+	}
+	if row := m.Links; row != nil {
+		member.Links = &apiv1.MemberLinks{Reaches: row.Reaches, Unreachable: row.Unreachable}
+	}
+	if g := m.Gossip; g != nil {
+		member.Gossip = &apiv1.MemberGossip{Address: g.Address, NoTCP: g.NoTcp, NoUDP: g.NoUdp}
+	}
+	if r := m.Rollback; r != nil {
+		member.Rollback = &apiv1.Rollback{Version: r.Version, ClosedBy: r.ClosedBy, Closed: optional(r.Closed)}
+	}
+}
+
+// Sample returns the node's own statistics, and those of the copies, the backups and the API's certificate.
+func (n Node) Sample() metrics.Sample {
+	sample := n.Node.Sample()
+	if b := n.backups; b != nil {
+		sample.Backup = b.last.Load().Created
+		sample.BackupEvery = b.config.Backup.Every
+		sample.BackupCopy = b.copier.last.Load().At
+		sample.CopiesBackups = b.copier.isEnabled()
+	}
+	for target, c := range n.Copies {
+		if sample.Copies == nil {
+			sample.Copies = make(map[string]metrics.Copy)
+		}
+		sample.Copies[target] = metrics.Copy(c.Progress())
+	}
+	if ends := n.apiCertificateExpiry(); !ends.IsZero() {
+		sample.Certificates["http"] = ends
+	}
+	return sample
+}
+
+// apiCertificateExpiry returns zero if the API has no certificate.
+func (n Node) apiCertificateExpiry() time.Time {
+	if n.APICertificate == nil {
+		return time.Time{}
+	}
+	return n.APICertificate()
+}
