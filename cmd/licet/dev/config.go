@@ -23,10 +23,21 @@ func (d *localCluster) writeConfigs(ctx context.Context, dir string) error {
 	}
 	for i, site := range devSites {
 		c := config.Defaults()
-		c.Node = config.Node{Voter: true, ID: site, Site: site, DataDir: filepath.Join(dir, site), Listen: d.nodeAddress(i), Advertise: d.nodeAddress(i)}
+		c.Node = config.Node{
+			Voter:     true,
+			ID:        site,
+			Site:      site,
+			DataDir:   filepath.Join(dir, site),
+			Listen:    d.nodeAddress(i),
+			Advertise: d.nodeAddress(i),
+		}
 		c.HTTP.Listen = d.httpAddress(i)
 		c.HTTP.Advertise = "http://" + d.httpAddress(i).String()
-		c.Gossip = config.Gossip{Listen: d.gossipAddress(i), Advertise: d.gossipAddress(i), KeyFile: filepath.Join(dir, "gossip.key")}
+		c.Gossip = config.Gossip{
+			Listen:    d.gossipAddress(i),
+			Advertise: d.gossipAddress(i),
+			KeyFile:   filepath.Join(dir, "gossip.key"),
+		}
 		c.TLS = config.TLS{
 			CA:   filepath.Join(dir, "ca.pem"),
 			Cert: filepath.Join(dir, site+".pem"),
@@ -45,7 +56,8 @@ func (d *localCluster) writeConfigs(ctx context.Context, dir string) error {
 		}
 		effective, err := d.writeConfig(ctx, filepath.Join(dir, site+".yaml"), c)
 		if err != nil {
-			return command.Misuse(fmt.Errorf("%w\nCorrect %s, or remove it to get a new one", err, d.path(site+".yaml")))
+			return command.Misuse(
+				fmt.Errorf("%w\nCorrect %s, or remove it to get a new one", err, d.path(site+".yaml")))
 		}
 		d.configs = append(d.configs, effective)
 	}

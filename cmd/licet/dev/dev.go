@@ -79,7 +79,11 @@ func Command() *cli.Command {
 			"can't reach the other nodes, but programs can still reach it.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` for the cluster's data", Value: "licet-dev"},
-			&cli.IntFlag{Name: "base-port", Usage: "first `PORT`: APIs use +0 to +2, nodes +100 to +102, gossip +200 to +202", Value: 7001},
+			&cli.IntFlag{
+				Name:  "base-port",
+				Usage: "first `PORT`: APIs use +0 to +2, nodes +100 to +102, gossip +200 to +202",
+				Value: 7001,
+			},
 			&cli.StringFlag{
 				Name: "isolate", Aliases: []string{"cut"},
 				Usage: "isolate `SITE` of the running cluster, as a network partition would",
@@ -312,8 +316,8 @@ func (d *localCluster) waitReady(ctx context.Context) error {
 	return nil
 }
 
-// checkReady returns an error if a node is not ready, or doesn't know yet that the others are healthy. The first commands
-// that people try would show that.
+// checkReady returns an error if a node is not ready, or doesn't know yet that the others are healthy. The first
+// commands that people try would show that.
 func (d *localCluster) checkReady(ctx context.Context, i int) error {
 	node := d.configs[i]
 	c, err := client.New(client.Options{

@@ -20,8 +20,14 @@ func Convert() *cli.Command {
 		Args:  []string{"CA-KEY"},
 		Run:   runConvert,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "recovery-file", Usage: "also write the recovery file, to `FILE`; do this on one of the nodes"},
-			&cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` with the node's " + configFile + " (default: " + systemDir + ")"},
+			&cli.StringFlag{
+				Name:  "recovery-file",
+				Usage: "also write the recovery file, to `FILE`; do this on one of the nodes",
+			},
+			&cli.StringFlag{
+				Name:  "dir",
+				Usage: "`DIRECTORY` with the node's " + configFile + " (default: " + systemDir + ")",
+			},
 			&cli.StringSliceFlag{
 				Name: "set",
 				Usage: "a setting for the configuration: `KEY=VALUE`, such as backup.copy_dir=/mnt/share/licet; " +
@@ -75,7 +81,9 @@ func runConvert(s *command.Session) error {
 		"started": members != nil,
 	}, func(p *command.Page) {
 		if members == nil {
-			p.Line("Node %s is converted. Restart it, and wait for `licet cluster ready` before you convert the next node.", c.Node.ID)
+			p.Line(
+				"Node %s is converted. Restart it, and wait for `licet cluster ready` before you convert the next node.",
+				c.Node.ID)
 		} else {
 			p.Line("Node %s is converted and ready again. Convert the next node, if there is one.", c.Node.ID)
 		}

@@ -22,7 +22,9 @@ const caLifetime = 30 * 365 * 24 * time.Hour
 // Init is `licet init`.
 func Init() *cli.Command {
 	return command.Verb{
-		Name: "init", Usage: "create a cluster on this machine, and print the join command for the others", Run: runInit,
+		Name:  "init",
+		Usage: "create a cluster on this machine, and print the join command for the others",
+		Run:   runInit,
 		Flags: installFlags(machinesFlag(), &cli.StringFlag{
 			Name:  "recovery-file",
 			Usage: "use the keys and settings of a lost cluster from `FILE`; restore its backup afterwards",
@@ -174,7 +176,8 @@ func createCluster(s *command.Session, c config.Config, recovered *recovery.Cont
 	if recovered != nil {
 		// Nodes of the lost cluster may still be running with the same CA, so look for them first.
 		discoveryTime = cluster.DefaultCreateAfter
-		if err := s.Save(cluster.SigningKeyFile(c.Node.DataDir), recovered.SigningKeys, command.SecretMode); err != nil {
+		keyFile := cluster.SigningKeyFile(c.Node.DataDir)
+		if err := s.Save(keyFile, recovered.SigningKeys, command.SecretMode); err != nil {
 			return "", err
 		}
 	}

@@ -281,7 +281,9 @@ func (inst *installer) renderFiles(shared config.Shared) (map[string][]byte, err
 	}
 	settings, files, err := shared.Unpack()
 	if err != nil {
-		return nil, command.Failf(command.ExitRefused, "Install the cluster's version of licet on this machine.", "%v", err)
+		return nil, command.Failf(command.ExitRefused, "Install the cluster's version of licet on this machine.",
+			"%v",
+			err)
 	}
 	maps.Copy(settings, inst.settings)
 	settings["cluster.expect"] = []string{"0"}

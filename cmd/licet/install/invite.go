@@ -75,7 +75,8 @@ type joinCommand struct {
 
 func (i joinCommand) show(p *command.Page) {
 	p.Line("Run this join command as root on each additional machine. It is valid until %s, on up to %s. "+
-		"Keep it secret:\n\n  licet join %s", humanize.FormatTime(i.Expires), humanize.Plural(i.Machines, "machine"), i.Token)
+		"Keep it secret:\n\n  licet join %s",
+		humanize.FormatTime(i.Expires), humanize.Plural(i.Machines, "machine"), i.Token)
 }
 
 func runInvite(s *command.Session) error {

@@ -97,8 +97,10 @@ func runJoin(s *command.Session) error {
 		if len(members) == 2 {
 			p.Line("Add a third node: with two, the cluster stops if either one fails.")
 		}
-		p.Line("Clients learn of the new node when they next contact the cluster. Give running programs five minutes\n" +
-			"for that before you stop or replace the nodes that they know.")
+		p.Line(
+			"Clients learn of the new node when they next contact the cluster. Give running programs five minutes\n" +
+				"for that before you stop or replace the nodes that they know.",
+		)
 	})
 }
 
@@ -138,9 +140,12 @@ func fetchWelcome(ctx context.Context, invitation transport.Invitation, name str
 			"Check that you copied the whole join command, and that the address belongs to your cluster. "+inviteHint,
 			"the node at %s does not belong to the cluster of this token. "+
 				"No secret was sent to it, and nothing was changed.", address)
-	case errors.Is(err, transport.ErrExpired), errors.Is(err, transport.ErrNotYetValid), errors.Is(err, transport.ErrAuthorityInvalid):
+	case errors.Is(err, transport.ErrExpired),
+		errors.Is(err, transport.ErrNotYetValid),
+		errors.Is(err, transport.ErrAuthorityInvalid):
 		return nil, command.Failf(command.ExitRefused, "Correct the clock on this machine or on that node.",
-			"this machine's clock shows %s, and on the node at %s the %v", humanize.FormatTime(time.Now()), address, err)
+			"this machine's clock shows %s, and on the node at %s the %v",
+			humanize.FormatTime(time.Now()), address, err)
 	case err != nil:
 		return nil, command.Failf(command.ExitUnreachable,
 			"Check that the node is running, and that no firewall blocks its port. If the node is gone, "+inviteHint,

@@ -29,7 +29,10 @@ const stepTimeout = 30 * time.Second
 // ShutOut is `licet cluster revoke-node`.
 func ShutOut() *cli.Command {
 	return command.Verb{
-		Name: "revoke-node", Usage: "remove a stolen node, and replace the secrets that it knew", Args: []string{"[NODE]"}, Run: runRevokeNode,
+		Name:  "revoke-node",
+		Usage: "remove a stolen node, and replace the secrets that it knew",
+		Args:  []string{"[NODE]"},
+		Run:   runRevokeNode,
 		Flags: []cli.Flag{
 			configFlag(),
 			&cli.BoolFlag{
@@ -104,7 +107,16 @@ func (r *revocation) begin() error {
 	// are replaced, they can export the signing key. So the signing key is rotated last.
 	markBegun := func() error { return r.markAndRevoke(health.RevocationBegun, isStaffToken) }
 	markDone := func() error { return r.markAndRevoke(health.RevocationDone(r.node), isStaffToken) }
-	return r.runSteps(r.planToBegin(r.tokens, r.signingKeys), markBegun, r.removeNode, r.replaceAuthority, r.replaceTokenFiles, markBegun, r.rotateKeys, markDone)
+	return r.runSteps(
+		r.planToBegin(r.tokens, r.signingKeys),
+		markBegun,
+		r.removeNode,
+		r.replaceAuthority,
+		r.replaceTokenFiles,
+		markBegun,
+		r.rotateKeys,
+		markDone,
+	)
 }
 
 // revokedAt returns when a node of this name was last revoked, or zero.
@@ -294,7 +306,10 @@ func (r *revocation) broadcastSecrets(secrets *clusterpb.PutSecretsRequest) erro
 
 // sendSecrets sends secrets to one member, authenticated as this machine's node. It loads the certificates each time,
 // because an earlier step may have replaced them.
-func (r *revocation) sendSecrets(m apiv1.Member, secrets *clusterpb.PutSecretsRequest) (*clusterpb.PutSecretsReply, error) {
+func (r *revocation) sendSecrets(
+	m apiv1.Member,
+	secrets *clusterpb.PutSecretsRequest,
+) (*clusterpb.PutSecretsReply, error) {
 	certificates, err := server.LoadCertificates(r.config, nil)
 	if err != nil {
 		return nil, err
@@ -319,13 +334,15 @@ func (r *revocation) finish() error {
 	switch last := r.lastMarker; last.Name {
 	case health.RevocationBegun:
 		return command.Failf(command.ExitRefused, "Run it again, without --finish.",
-			"`licet cluster revoke-node` was interrupted at %s. Nothing was changed.", humanize.FormatTime(last.Created))
+			"`licet cluster revoke-node` was interrupted at %s. Nothing was changed.",
+			humanize.FormatTime(last.Created))
 	case "":
 		return command.Failf(command.ExitRefused, "Begin with `licet cluster revoke-node NODE --dry-run`.",
 			"no node was revoked, so there is nothing to finish")
 	case health.RevocationFinished:
 		return r.PrintOwn(plan{}, func(p *command.Page) {
-			p.Line("The revocation was already finished at %s. Nothing is left to do.", humanize.FormatTime(last.Created))
+			p.Line("The revocation was already finished at %s. Nothing is left to do.",
+				humanize.FormatTime(last.Created))
 		})
 	}
 	p := r.planToFinish(filter(r.tokens, r.isCompromised))

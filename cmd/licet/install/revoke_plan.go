@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// recentUsePeriod is for how long a token must have been unused to count as replaced. Desktops are off at night and over a
-// long weekend.
+// recentUsePeriod is for how long a token must have been unused to count as replaced. Desktops are off at night and
+// over a long weekend.
 const recentUsePeriod = 7 * 24 * time.Hour
 
 // plan is the output of `licet cluster revoke-node`: its changes, their consequences, and the operator's next steps.
@@ -61,7 +61,9 @@ func (x plan) show(p *command.Page) {
 func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 	c := r.config
 	replacesFiles := !r.Bool("keep-files")
-	people := tokenList(filter(tokens, func(t apiv1.Token) bool { return isStaffToken(t) && !health.IsRevocationMarker(t) }))
+	people := tokenList(
+		filter(tokens, func(t apiv1.Token) bool { return isStaffToken(t) && !health.IsRevocationMarker(t) }),
+	)
 	programs := tokenList(filter(tokens, func(t apiv1.Token) bool { return t.Person == "" && isProgramToken(t) }))
 	contracts := r.contractsBoundTo(keys)
 	clientsTrustCA := r.replacesAuthority() && c.APIUsesOwnCertificate()
@@ -98,7 +100,8 @@ func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 	p.ToDo.addIf(r.hasInstances, "Give each instance a new license key: `licet instance key`.")
 	p.ToDo.addIf(true, "If anybody verifies offline with the cluster's public key, give them the new one now: "+
 		"`licet cluster keys --out FILE`.")
-	p.ToDo.addIf(replacesFiles && c.Auth.MetricsTokenFile != "", "Give Prometheus the new token in %s.", c.Auth.MetricsTokenFile)
+	p.ToDo.addIf(replacesFiles && c.Auth.MetricsTokenFile != "", "Give Prometheus the new token in %s.",
+		c.Auth.MetricsTokenFile)
 	p.ToDo.addIf(r.hasWebhooks, "Give the webhooks new URLs, if their URLs are secret: `licet settings webhook list`.")
 	external := r.externalSecrets()
 	p.ToDo.addIf(external != "", "Revoke and replace these secrets in the systems that issued them: %s.", external)

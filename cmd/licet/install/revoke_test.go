@@ -28,12 +28,14 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// follow runs the commands of one part of the manual's page as root, with their files in dir. It returns what they print.
+// follow runs the commands of one part of the manual's page as root, with their files in dir. It returns what they
+// print.
 func (s *site) follow(part, dir string, change *strings.Replacer) (said string) {
 	s.t.Helper()
 	page, err := os.ReadFile("../../../docs/stolen-node.md")
 	check(s.t, err)
-	for line := range strings.Lines(string(regexp.MustCompile("(?s)## " + part + "\n.*?```sh\n(.*?)```").FindSubmatch(page)[1])) {
+	codeBlock := regexp.MustCompile("(?s)## " + part + "\n.*?```sh\n(.*?)```").FindSubmatch(page)[1]
+	for line := range strings.Lines(string(codeBlock)) {
 		args := strings.Fields(strings.ReplaceAll(change.Replace(line), "'", ""))[1:]
 		if last := &args[len(args)-1]; strings.Contains(*last, ".") {
 			*last = filepath.Join(dir, *last)
@@ -53,7 +55,13 @@ func work(t *testing.T, dir, file string) (stop func()) {
 	check(t, err)
 	vendor, err := os.ReadFile(filepath.Join(dir, "vendor/vendor.pub"))
 	check(t, err)
-	o := client.Options{Endpoints: f.Endpoints, CA: f.Authority(), Token: f.Token, VendorKeys: vendor, Timeout: patience}
+	o := client.Options{
+		Endpoints:  f.Endpoints,
+		CA:         f.Authority(),
+		Token:      f.Token,
+		VendorKeys: vendor,
+		Timeout:    patience,
+	}
 	c, err := client.New(o)
 	check(t, err)
 	ask := apiv1.Checkout{Pool: "desk", Product: "cad", User: "ann", Client: "ws"}
@@ -124,7 +132,8 @@ func (s *site) secretsAt(n *site, invitation string) (good []string) {
 	t, ctx := s.t, s.t.Context()
 	n.followsLeader()
 	root, request := n.client(n.read("ca.pem"), client.Options{Token: n.token()}), fmt.Sprint(time.Now().UnixNano())
-	later, err := root.CreateToken(client.WithRequestID(ctx, request), apiv1.TokenCreation{Name: "later", Role: "auditor"})
+	later, err := root.CreateToken(client.WithRequestID(ctx, request),
+		apiv1.TokenCreation{Name: "later", Role: "auditor"})
 	check(t, err)
 	works := map[string]bool{}
 	for name, token := range map[string]string{
@@ -209,7 +218,8 @@ func TestStolenNode(t *testing.T) {
 	paris.stop()
 	left(kept...)
 	sites[1].says("a node was revoked", "doctor")
-	old := regexp.MustCompile(`(\w+) +former`).FindStringSubmatch(first.want(0, "", "cluster", "signing-key", "show"))[1]
+	keyTable := first.want(0, "", "cluster", "signing-key", "show")
+	old := regexp.MustCompile(`(\w+) +former`).FindStringSubmatch(keyTable)[1]
 	first.want(0, "would reject the seats of these contracts, including seats in use: maker:acme", "cluster",
 		"signing-key", "retire", old, "--dry-run")
 	shutOut(command.ExitRefused, "will reject their seats: maker:acme", "--finish")

@@ -25,7 +25,8 @@ func MarkFile(dataDir string) string { return filepath.Join(dataDir, "recovery-f
 
 func (c *Contents) hashKeys() string {
 	sum := sha256.New()
-	for _, secret := range [][]byte{c.SigningKeys, c.Files["tls.ca"], c.Files["tls.ca_key"], c.Files["auth.operator_token_file"]} {
+	secrets := [][]byte{c.SigningKeys, c.Files["tls.ca"], c.Files["tls.ca_key"], c.Files["auth.operator_token_file"]}
+	for _, secret := range secrets {
 		sum.Write(secret)
 	}
 	return hex.EncodeToString(sum.Sum(nil))

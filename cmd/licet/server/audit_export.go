@@ -20,7 +20,11 @@ const copyStopTimeout = 5 * time.Second
 
 // startAuditExports starts copying the audit trail to the configured file and syslog server, and returns the copiers
 // by target name. stop lets them send the remaining entries, and waits up to copyStopTimeout.
-func startAuditExports(ctx context.Context, c config.Config, log hclog.Logger) (copies map[string]*export.Copier, stop func(), err error) {
+func startAuditExports(
+	ctx context.Context,
+	c config.Config,
+	log hclog.Logger,
+) (copies map[string]*export.Copier, stop func(), err error) {
 	copies = make(map[string]*export.Copier)
 	if c.Audit.CopyFile != "" {
 		target := &export.FileTarget{Path: c.Audit.CopyFile, Node: c.Node.ID}

@@ -72,7 +72,8 @@ func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now 
 	if stored.Path == "" || settings.CopyDir+settings.CopyCommand == "" {
 		return
 	}
-	job := fmt.Sprintf("%x", sha256.Sum256(fmt.Appendln(nil, stored.Path, stored.Index, settings.CopyDir, settings.CopyCommand)))
+	job := fmt.Sprintf("%x",
+		sha256.Sum256(fmt.Appendln(nil, stored.Path, stored.Index, settings.CopyDir, settings.CopyCommand)))
 	alreadyCopied := job == last.Job && last.failure == ""
 	failedRecently := job == last.failedJob && now().Sub(last.failedAt).Abs() < copyRetry
 	if alreadyCopied || failedRecently {

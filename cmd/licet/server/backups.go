@@ -140,7 +140,11 @@ func canSign(node *cluster.Node, v *fsm.View) bool {
 }
 
 // writeBackup writes and verifies a backup under a temporary name, then renames it and prunes older backups.
-func (b *backupScheduler) writeBackup(node *cluster.Node, v *fsm.View, expectedBytes int64) (s backup.Stored, err error) {
+func (b *backupScheduler) writeBackup(
+	node *cluster.Node,
+	v *fsm.View,
+	expectedBytes int64,
+) (s backup.Stored, err error) {
 	dir := b.config.BackupDir()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return s, err
@@ -186,7 +190,11 @@ func writeAndVerify(path string, node *cluster.Node, v *fsm.View) (err error) {
 // safeguards reports the state of this node's backups and recovery file, for the cluster's health checks.
 func (b *backupScheduler) safeguards() cluster.Safeguards {
 	last := b.last.Load()
-	s := cluster.Safeguards{Backup: last.Created, BackupEvery: b.config.Backup.Every, HasAuthority: b.config.TLS.CaKey != ""}
+	s := cluster.Safeguards{
+		Backup:       last.Created,
+		BackupEvery:  b.config.Backup.Every,
+		HasAuthority: b.config.TLS.CaKey != "",
+	}
 	if last.failure != nil {
 		s.BackupFault = last.failure.Error()
 	}

@@ -160,7 +160,11 @@ func benchCluster(b *testing.B) benchSites {
 	var list benchSites
 	for i, id := range benchNodes {
 		pair := must(authority.IssueNode(id, transport.Validity{For: time.Hour}))
-		files := transport.Files{CA: ca, Certificate: filepath.Join(dir, id+".pem"), Key: filepath.Join(dir, id+"-key.pem")}
+		files := transport.Files{
+			CA:          ca,
+			Certificate: filepath.Join(dir, id+".pem"),
+			Key:         filepath.Join(dir, id+"-key.pem"),
+		}
 		check(b, pair.Write(files.Certificate, files.Key))
 		list = append(list, startBenchSite(b, cluster.Options{
 			ID: id, DataDir: filepath.Join(dir, id), Advertise: peers[i], Peers: peers, Expect: len(benchNodes),
@@ -171,10 +175,17 @@ func benchCluster(b *testing.B) benchSites {
 		await(b, func() bool { return s.node.Ready() == nil })
 	}
 	contract := &signed.Contract{
-		ID: "bench", Revision: 1, Customer: "bench", Email: "bench@example.org", Users: map[string]uint64{"primary": signed.MaxQuantity},
-		Start: time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC), Expiry: time.Date(2090, 1, 1, 0, 0, 0, 0, time.UTC),
+		ID:       "bench",
+		Revision: 1,
+		Customer: "bench",
+		Email:    "bench@example.org",
+		Users:    map[string]uint64{"primary": signed.MaxQuantity},
+		Start:    time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC),
+		Expiry:   time.Date(2090, 1, 1, 0, 0, 0, 0, time.UTC),
 	}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: must(contract.Sign(vendor))}}}
+	body := &fsmpb.Body{
+		Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: must(contract.Sign(vendor))}},
+	}
 	o := must(list[0].node.Propose(b.Context(), must(fsm.NewCommand(operatorActor, ulid.Make().String(), body))))
 	if o.Refusal != nil {
 		b.Fatal(refusals.Detail(o.Refusal))
@@ -194,7 +205,8 @@ func startBenchSite(b *testing.B, o cluster.Options, files transport.Files, list
 	o.RequestTimeout, o.MaxClockSkew = d.Limits.RequestTimeout, d.Limits.MaxClockSkew
 	o.Log = hclog.NewNullLogger()
 	s := &benchSite{node: must(cluster.Start(o))}
-	handler := must(api.New(api.Options{Node: Node{Node: s.node}, Tokens: []api.Token{api.NewToken(operatorActor, benchToken)}}))
+	handler := must(
+		api.New(api.Options{Node: Node{Node: s.node}, Tokens: []api.Token{api.NewToken(operatorActor, benchToken)}}))
 	web := must(net.Listen("tcp", "127.0.0.1:0"))
 	s.url = "http://" + web.Addr().String()
 	server := api.Server(handler, api.DefaultTimeouts(o.RequestTimeout), nil)
@@ -241,7 +253,8 @@ func bareRaft(b *testing.B) *raft.Raft {
 	for i := range carriers {
 		carriers[i] = must(raft.NewTCPTransportWithConfig("127.0.0.1:0", nil,
 			&raft.NetworkTransportConfig{MaxPool: 3, Timeout: time.Second, Logger: hclog.NewNullLogger()}))
-		members.Servers = append(members.Servers, raft.Server{ID: raft.ServerID(fmt.Sprint(i)), Address: carriers[i].LocalAddr()})
+		members.Servers = append(members.Servers,
+			raft.Server{ID: raft.ServerID(fmt.Sprint(i)), Address: carriers[i].LocalAddr()})
 	}
 	nodes := make([]*raft.Raft, len(carriers))
 	for i, carrier := range carriers {

@@ -18,7 +18,9 @@ import (
 
 // Config is `licet cluster config`.
 func Config() *cli.Command {
-	return command.Group("config", "check a node's configuration file, or print an example",
+	return command.Group(
+		"config",
+		"check a node's configuration file, or print an example",
 		command.Verb{
 			Name: "check", Usage: "find every error in a configuration", Args: []string{"FILE"}, Run: runConfigCheck,
 			Flags: []cli.Flag{&cli.StringSliceFlag{Name: "set", Usage: "override a setting: `SECTION.KEY=VALUE`"}},
@@ -26,9 +28,13 @@ func Config() *cli.Command {
 				"will accept the certificates.\n" +
 				"Environment variables (LICET_<SECTION>_<KEY>) apply as they do for the server.",
 		}.Command(),
-		command.Verb{Name: "example", Usage: "print a configuration file that explains every key", Run: func(s *command.Session) error {
-			return s.Write([]byte(config.Example()))
-		}}.Command(),
+		command.Verb{
+			Name:  "example",
+			Usage: "print a configuration file that explains every key",
+			Run: func(s *command.Session) error {
+				return s.Write([]byte(config.Example()))
+			},
+		}.Command(),
 	)
 }
 
@@ -87,8 +93,8 @@ func checkFileContents(c config.Config) error {
 	return nil
 }
 
-// asNotYetValid returns the certificate error in err if the certificate is not valid yet, and otherwise nil. The usual cause
-// is a clock that is behind and will soon be set, as after booting a machine without a battery.
+// asNotYetValid returns the certificate error in err if the certificate is not valid yet, and otherwise nil. The
+// usual cause is a clock that is behind and will soon be set, as after booting a machine without a battery.
 func asNotYetValid(err error) *transport.CertificateError {
 	var certErr *transport.CertificateError
 	if errors.Is(err, transport.ErrNotYetValid) && errors.As(err, &certErr) {
@@ -166,7 +172,10 @@ func LoadCertificates(c config.Config, now func() time.Time) (*transport.Certifi
 	}
 	if err != nil {
 		return nil, &command.Failure{
-			Exit: command.ExitUsage, Code: "usage", Detail: fmt.Sprintf("tls.ca, tls.cert, tls.key: %v", err), Cause: err,
+			Exit:   command.ExitUsage,
+			Code:   "usage",
+			Detail: fmt.Sprintf("tls.ca, tls.cert, tls.key: %v", err),
+			Cause:  err,
 			Next: "`licet cluster tls check` explains a certificate. " +
 				"`licet cluster tls node` and `licet cluster tls request` create a new one.",
 		}
@@ -191,7 +200,8 @@ func LoadConfig(s *command.Session, file string) (config.Config, error) {
 		}
 		return c, nil
 	case errors.As(err, &configErr):
-		return c, command.Usagef("Correct the configuration; `licet cluster config example` shows every key.", "%v", err)
+		return c, command.Usagef("Correct the configuration; `licet cluster config example` shows every key.", "%v",
+			err)
 	}
 	return c, command.Usagef("Specify a configuration file that licet can read. "+
 		"`licet cluster config example` prints an example.", "configuration: %v", command.PathError(err))

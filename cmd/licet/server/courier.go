@@ -32,7 +32,11 @@ func newCourier(c config.Config, version string) (*notify.Courier, error) {
 		return nil, err
 	}
 	if c.Mail.OAuthTokenURL != "" {
-		m.OAuth = &notify.OAuth{TokenURL: c.Mail.OAuthTokenURL, ClientID: c.Mail.OAuthClientID, Scope: c.Mail.OAuthScope}
+		m.OAuth = &notify.OAuth{
+			TokenURL: c.Mail.OAuthTokenURL,
+			ClientID: c.Mail.OAuthClientID,
+			Scope:    c.Mail.OAuthScope,
+		}
 		if m.OAuth.Secret, err = ReadSecret("mail.oauth_secret_file", c.Mail.OAuthSecretFile, 1); err != nil {
 			return nil, err
 		}

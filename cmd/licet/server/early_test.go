@@ -15,7 +15,8 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// A machine's clock can be behind when it starts, so that certificates are not valid yet: the node waits for the clock to be set.
+// A machine's clock can be behind when it starts, so that certificates are not valid yet: the node waits for the
+// clock to be set.
 func TestNodeWaitsForItsCertificate(t *testing.T) { synctest.Test(t, waitsForItsCertificate) }
 
 func waitsForItsCertificate(t *testing.T) {

@@ -37,7 +37,8 @@ func listenHTTP(
 	s := &apiTLS{files: c, nodeCerts: nodeCerts}
 	if s.isPlainHTTP() {
 		if c.Insecure {
-			log.Warn("the API uses plain HTTP: others on the network can read tokens and license keys", "listen", c.Listen)
+			log.Warn("the API uses plain HTTP: others on the network can read tokens and license keys", "listen",
+				c.Listen)
 		}
 		return listener, s, nil
 	}

@@ -49,9 +49,12 @@ func TestCertificateOfTheAPIReloads(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprint(w, r.RemoteAddr)
-	})}
+	server := &http.Server{
+		ReadHeaderTimeout: time.Minute,
+		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			fmt.Fprint(w, r.RemoteAddr)
+		}),
+	}
 	go func() { _ = server.Serve(listener) }()
 	defer server.Close()
 	roots := x509.NewCertPool()
@@ -112,7 +115,8 @@ func TestCertificateOfTheAPIReloads(t *testing.T) {
 func TestAPIAsksClientsForCertificates(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, dir := range []string{"tls", "other"} {
-		run.Want(t, command.ExitOK, "", "tls", "init", "--dir", dir, "--nodes", "lyon", "--clients", "desk", "--hosts", "127.0.0.1")
+		run.Want(t, command.ExitOK, "", "tls", "init", "--dir", dir, "--nodes", "lyon", "--clients", "desk",
+			"--hosts", "127.0.0.1")
 	}
 	clients, err := os.ReadFile("tls/ca.pem")
 	if err != nil {
@@ -138,9 +142,14 @@ func TestAPIAsksClientsForCertificates(t *testing.T) {
 		if code == command.ExitUnreachable {
 			patience = "300ms" // a refused connection is tried again and again
 		}
-		environ := []string{"LICET_ENDPOINTS=https://" + listener.Addr().String(), "LICET_CA=tls/ca.pem", "LICET_TIMEOUT=" + patience}
+		environ := []string{
+			"LICET_ENDPOINTS=https://" + listener.Addr().String(),
+			"LICET_CA=tls/ca.pem",
+			"LICET_TIMEOUT=" + patience,
+		}
 		if dir != "" {
-			environ = append(environ, "LICET_CLIENT_CERT="+dir+"/client-desk.pem", "LICET_CLIENT_KEY="+dir+"/client-desk-key.pem")
+			environ = append(environ, "LICET_CLIENT_CERT="+dir+"/client-desk.pem",
+				"LICET_CLIENT_KEY="+dir+"/client-desk-key.pem")
 		}
 		if got := run(t, environ, "keys"); got.Code != code {
 			t.Errorf("with the certificate of %q: exit %d instead of %d\n%s%s", dir, got.Code, code, got.Out, got.Err)
@@ -151,7 +160,8 @@ func TestAPIAsksClientsForCertificates(t *testing.T) {
 	ask(command.ExitUnreachable, "")
 	ask(command.ExitUsage, "nowhere")
 	commandtest.Write(t, "clients.pem", "")
-	if err := served.Reload(); err == nil || !strings.Contains(err.Error(), "http.client_ca: clients.pem contains no PEM certificate") {
+	if err := served.Reload(); err == nil ||
+		!strings.Contains(err.Error(), "http.client_ca: clients.pem contains no PEM certificate") {
 		t.Errorf("an empty file: %v", err)
 	}
 	ask(command.ExitOK, "tls")
@@ -201,7 +211,10 @@ func TestExpiryIsWarnedOf(t *testing.T) {
 		{-time.Hour, "[ERROR] has expired; replace it: what=it valid_until=2026-10-31T23:00:00Z"},
 	} {
 		var out strings.Builder
-		reloadable{"it", fakeReload{nil, now.Add(test.left)}}.warnIfExpiring(hclog.New(&hclog.LoggerOptions{Output: &out, DisableTime: true}), now)
+		reloadable{
+			"it",
+			fakeReload{nil, now.Add(test.left)},
+		}.warnIfExpiring(hclog.New(&hclog.LoggerOptions{Output: &out, DisableTime: true}), now)
 		if got := out.String(); !strings.HasPrefix(got, test.want) || test.want == "" && got != "" {
 			t.Errorf("%s before: %q", test.left, got)
 		}

@@ -52,8 +52,8 @@ func limitMemory(ctx context.Context, log hclog.Logger) {
 	}
 }
 
-// tuneGarbageCollector adjusts the garbage collector to the size of the live heap, until ctx ends. It does nothing if the
-// operator has set GOGC.
+// tuneGarbageCollector adjusts the garbage collector to the size of the live heap, until ctx ends. It does nothing if
+// the operator has set GOGC.
 //
 // A big heap is collected sooner than by default, or a node would use twice the memory that its leases need. A small
 // heap is collected later, or a busy node would collect dozens of times a second.

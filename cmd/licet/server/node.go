@@ -65,7 +65,12 @@ func (n Node) GossipKeys(ctx context.Context) (apiv1.GossipKeyList, error) {
 // RotateGossipKey implements api.Node.
 func (n Node) RotateGossipKey(ctx context.Context, caller roles.Principal) (apiv1.GossipKeyRotation, error) {
 	key, err := n.Node.RotateGossipKey(ctx, caller)
-	return apiv1.GossipKeyRotation{Key: key.ID, Generation: key.Generation, Reached: key.Reached, Missed: missedMembers(key.Missed)}, err
+	return apiv1.GossipKeyRotation{
+		Key:        key.ID,
+		Generation: key.Generation,
+		Reached:    key.Reached,
+		Missed:     missedMembers(key.Missed),
+	}, err
 }
 
 // SigningKeys implements api.Node.
@@ -92,7 +97,11 @@ func (n Node) SigningKeys(ctx context.Context) (apiv1.SigningKeyList, error) {
 }
 
 // RotateSigningKey implements api.Node.
-func (n Node) RotateSigningKey(ctx context.Context, p roles.Principal, requestID string) (apiv1.SigningKeyRotation, error) {
+func (n Node) RotateSigningKey(
+	ctx context.Context,
+	p roles.Principal,
+	requestID string,
+) (apiv1.SigningKeyRotation, error) {
 	r, err := n.Node.RotateSigningKey(ctx, p, requestID)
 	return apiv1.SigningKeyRotation{Key: r.ID, Reached: r.Reached, Missed: missedMembers(r.Missed)}, err
 }
@@ -120,7 +129,11 @@ func (n Node) Leave(ctx context.Context, caller roles.Principal) error {
 }
 
 // Restore implements api.Node.
-func (n Node) Restore(ctx context.Context, backup io.Reader, into, from, actor, requestID string) (apiv1.Restored, error) {
+func (n Node) Restore(
+	ctx context.Context,
+	backup io.Reader,
+	into, from, actor, requestID string,
+) (apiv1.Restored, error) {
 	r, err := n.Node.Restore(ctx, backup, cluster.Restore{Into: into, From: from, Actor: actor, RequestID: requestID})
 	if err != nil {
 		return apiv1.Restored{}, err

@@ -23,7 +23,11 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 		Cluster: s.View.ClusterID(), Role: roleOf(s), Leader: s.Leader, LeaderHTTP: s.LeaderHTTP,
 		Ready: s.Fault == nil,
 		Consensus: apiv1.Consensus{
-			Term: s.Term, LastIndex: s.LastIndex, CommitIndex: s.CommitIndex, AppliedIndex: s.View.Index(), SnapshotIndex: s.SnapshotIndex,
+			Term:          s.Term,
+			LastIndex:     s.LastIndex,
+			CommitIndex:   s.CommitIndex,
+			AppliedIndex:  s.View.Index(),
+			SnapshotIndex: s.SnapshotIndex,
 		},
 		Queue: apiv1.Queue{Waiting: s.Waiting, Limit: s.QueueLimit},
 		State: apiv1.StateSummary{
@@ -86,7 +90,10 @@ func (n Node) addVitals(status *apiv1.NodeStatus) {
 		status.Disk = &apiv1.DiskSpace{FreeBytes: v.Disk.Free, SizeBytes: v.Disk.Size}
 	}
 	if r := v.Reach; r != nil {
-		status.History = &apiv1.HistoryReach{ReachDays: uint64(r.Expected.Hours() / 24), WantedDays: uint64(r.Wanted.Hours() / 24)}
+		status.History = &apiv1.HistoryReach{
+			ReachDays:  uint64(r.Expected.Hours() / 24),
+			WantedDays: uint64(r.Wanted.Hours() / 24),
+		}
 		status.History.KeepsRenewals = !r.Folds
 		if !r.Since.IsZero() {
 			status.History.Since = &r.Since
@@ -106,7 +113,11 @@ func clockStatus(s cluster.ClockStatus) *apiv1.ClockStatus {
 	}
 	node, ahead := s.Worst()
 	c := &apiv1.ClockStatus{
-		Believed: s.Fault == nil, LimitMs: s.Limit.Milliseconds(), AgeMs: s.Age.Milliseconds(), Worst: node, WorstMs: ahead.Milliseconds(),
+		Believed: s.Fault == nil,
+		LimitMs:  s.Limit.Milliseconds(),
+		AgeMs:    s.Age.Milliseconds(),
+		Worst:    node,
+		WorstMs:  ahead.Milliseconds(),
 	}
 	if s.Fault != nil {
 		c.Reason = s.Fault.Error()
@@ -180,9 +191,17 @@ func addMaintenanceStatus(member *apiv1.Member, m cluster.Member) {
 	member.CertificateEnds = optional(m.CertificateEnds)
 	if s := m.Safeguards; s != nil {
 		member.Safeguards = &apiv1.Safeguards{
-			Backup: optional(s.Backup), BackupEverySeconds: uint64(s.BackupEvery.Seconds()), BackupFault: s.BackupFault,
-			Copies: s.Copies, Copy: optional(s.Copy), CopyFault: s.CopyFault,
-			RecoveryFile: optional(s.RecoveryFile), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
+			Backup:             optional(s.Backup),
+			BackupEverySeconds: uint64(s.BackupEvery.Seconds()),
+			BackupFault:        s.BackupFault,
+			Copies:             s.Copies,
+			Copy:               optional(s.Copy),
+			CopyFault:          s.CopyFault,
+			RecoveryFile: optional(
+				s.RecoveryFile,
+			),
+			RecoveryFileOutdated: s.RecoveryFileOutdated,
+			HasAuthority:         s.HasAuthority,
 		}
 	}
 	if row := m.Links; row != nil {

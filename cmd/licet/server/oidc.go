@@ -43,7 +43,13 @@ func withIssuer(o api.Options, i *oidc.Issuer) api.Options {
 
 // issuerOptions converts the oidc settings. It reads the files that they refer to, and parses the role mappings.
 func issuerOptions(c config.OIDC) (oidc.Options, error) {
-	o := oidc.Options{Name: c.Issuer, Audience: c.Audience, LoginClient: c.LoginClientID, Claim: c.GroupClaim, UserClaim: c.UserClaim}
+	o := oidc.Options{
+		Name:        c.Issuer,
+		Audience:    c.Audience,
+		LoginClient: c.LoginClientID,
+		Claim:       c.GroupClaim,
+		UserClaim:   c.UserClaim,
+	}
 	var err error
 	if c.ClientSecretFile != "" {
 		if o.Secret, err = ReadSecret("oidc.client_secret_file", c.ClientSecretFile, 1); err != nil {

@@ -18,17 +18,32 @@ import (
 // nodeOptions converts the configuration to the cluster's options, and reads the keys and tokens that it refers to.
 func nodeOptions(c config.Config, log hclog.Logger) (cluster.Options, error) {
 	o := cluster.Options{
-		ID: c.Node.ID, Site: c.Node.Site, DataDir: c.Node.DataDir,
-		Advertise: c.Node.Advertise.String(), HTTPAdvertise: c.HTTP.Advertise,
-		Expect: c.Cluster.Expect, Peers: Addresses(c.Cluster.Peers), CreateAfter: cluster.DefaultCreateAfter,
-		HeartbeatTimeout: c.Raft.HeartbeatTimeout, ElectionTimeout: c.Raft.ElectionTimeout,
-		SnapshotThreshold: c.Raft.SnapshotThreshold, SnapshotInterval: c.Raft.SnapshotInterval, TrailingLogs: c.Raft.TrailingLogs,
-		TrailFileBytes: int64(c.Audit.FileBytes), TrailTotalBytes: int64(c.Audit.TotalBytes),
-		Queue: c.Limits.Queue, BatchCommands: c.Limits.BatchCommands, BatchBytes: int(c.Limits.BatchBytes),
-		RequestTimeout: c.Limits.RequestTimeout, MaxClockSkew: c.Limits.MaxClockSkew,
-		Nonvoter: !c.Node.Voter, Policy: policyOf(c),
+		ID:                c.Node.ID,
+		Site:              c.Node.Site,
+		DataDir:           c.Node.DataDir,
+		Advertise:         c.Node.Advertise.String(),
+		HTTPAdvertise:     c.HTTP.Advertise,
+		Expect:            c.Cluster.Expect,
+		Peers:             Addresses(c.Cluster.Peers),
+		CreateAfter:       cluster.DefaultCreateAfter,
+		HeartbeatTimeout:  c.Raft.HeartbeatTimeout,
+		ElectionTimeout:   c.Raft.ElectionTimeout,
+		SnapshotThreshold: c.Raft.SnapshotThreshold,
+		SnapshotInterval:  c.Raft.SnapshotInterval,
+		TrailingLogs:      c.Raft.TrailingLogs,
+		TrailFileBytes:    int64(c.Audit.FileBytes),
+		TrailTotalBytes:   int64(c.Audit.TotalBytes),
+		Queue:             c.Limits.Queue,
+		BatchCommands:     c.Limits.BatchCommands,
+		BatchBytes:        int(c.Limits.BatchBytes),
+		RequestTimeout:    c.Limits.RequestTimeout,
+		MaxClockSkew:      c.Limits.MaxClockSkew,
+		Nonvoter:          !c.Node.Voter,
+		Policy:            policyOf(c),
 		Gossip: &cluster.Gossip{
-			Listen: c.Gossip.Listen.String(), Advertise: c.Gossip.Advertise.String(), Seeds: Addresses(c.Cluster.GossipSeeds),
+			Listen:    c.Gossip.Listen.String(),
+			Advertise: c.Gossip.Advertise.String(),
+			Seeds:     Addresses(c.Cluster.GossipSeeds),
 		},
 		Log: log,
 	}
@@ -113,7 +128,8 @@ func ReadSecret(setting, file string, minBytes int) (string, error) {
 	}
 	secret := text.Word(saved)
 	if len(secret) < minBytes {
-		return "", fmt.Errorf("%s: the secret in the file has %d bytes, but needs at least %d", setting, len(secret), minBytes)
+		return "", fmt.Errorf("%s: the secret in the file has %d bytes, but needs at least %d",
+			setting, len(secret), minBytes)
 	}
 	return secret, nil
 }

@@ -224,7 +224,9 @@ func (p Process) startNode(
 	}
 	var started atomic.Pointer[cluster.Node]
 	port := transport.NewPort(listener, transport.Options{
-		Certificates: certificates, Rejected: cluster.NewRefusals(log.Named("port")).Add, Welcome: newJoinHandler(c, &started),
+		Certificates: certificates,
+		Rejected:     cluster.NewRefusals(log.Named("port")).Add,
+		Welcome:      newJoinHandler(c, &started),
 	})
 	options.Port = port
 	options.Certificates = certificates
@@ -286,14 +288,17 @@ func apiOptions(
 	meter *metrics.Metrics, tracer trace.Tracer, log hclog.Logger,
 ) api.Options {
 	return api.Options{
-		Node:           node,
-		Tokens:         tokens,
-		Certified:      certificatePrincipal,
-		Meter:          meter,
-		Tracer:         tracer,
-		PublicURL:      c.HTTP.PublicURL,
-		Authority:      func() []byte { return apiAuthority(c) },
-		LoginProvider:  apiv1.LoginProvider{Issuer: c.OIDC.Issuer, ClientID: cmp.Or(c.OIDC.LoginClientID, c.OIDC.Audience)},
+		Node:      node,
+		Tokens:    tokens,
+		Certified: certificatePrincipal,
+		Meter:     meter,
+		Tracer:    tracer,
+		PublicURL: c.HTTP.PublicURL,
+		Authority: func() []byte { return apiAuthority(c) },
+		LoginProvider: apiv1.LoginProvider{
+			Issuer:   c.OIDC.Issuer,
+			ClientID: cmp.Or(c.OIDC.LoginClientID, c.OIDC.Audience),
+		},
 		Log:            log.Named("api"),
 		MaxBody:        int64(c.Limits.BodyBytes),
 		RequestTimeout: c.Limits.RequestTimeout,

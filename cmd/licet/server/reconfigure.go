@@ -84,9 +84,13 @@ func ratesOf(l config.Limits) api.Rates {
 
 func policyOf(c config.Config) cluster.Policy {
 	return cluster.Policy{
-		PreferredSites: c.Cluster.PreferredSites, RequireJoinToken: c.Cluster.RequireJoinToken, Rejoin: c.Cluster.Rejoin,
-		Stabilisation: c.Autopilot.Stabilisation, PreferredAfter: c.Autopilot.PreferredAfter,
-		RemoveDeadAfter: c.Autopilot.RemoveDeadAfter, MinVoters: uint(c.Autopilot.MinVoters),
+		PreferredSites:   c.Cluster.PreferredSites,
+		RequireJoinToken: c.Cluster.RequireJoinToken,
+		Rejoin:           c.Cluster.Rejoin,
+		Stabilisation:    c.Autopilot.Stabilisation,
+		PreferredAfter:   c.Autopilot.PreferredAfter,
+		RemoveDeadAfter:  c.Autopilot.RemoveDeadAfter,
+		MinVoters:        uint(c.Autopilot.MinVoters),
 	}
 }
 

@@ -13,13 +13,24 @@ import (
 
 // otherValues has a value that is not the default for each key that a running node takes over.
 var otherValues = map[string]string{
-	"cluster.require_join_token": "true", "cluster.preferred_sites": "paris", "autopilot.stabilisation": "4s",
+	"cluster.require_join_token":  "true",
+	"cluster.preferred_sites":     "paris",
+	"autopilot.stabilisation":     "4s",
 	"autopilot.preferred_after":   "40s",
-	"autopilot.remove_dead_after": "5m", "autopilot.min_voters": "5", "limits.max_clock_skew": "4s",
-	"limits.body_bytes": "2 KiB", "log.level": "warn",
-	"limits.rate_principal": "7", "limits.rate_principal_burst": "7", "limits.rate_address": "7", "limits.rate_address_burst": "7",
-	"limits.rate_unknown": "7", "limits.rate_unknown_burst": "7", "limits.writes_per_seat": "7",
-	"backup.copy_dir": "/mnt/a", "backup.copy_command": "true",
+	"autopilot.remove_dead_after": "5m",
+	"autopilot.min_voters":        "5",
+	"limits.max_clock_skew":       "4s",
+	"limits.body_bytes":           "2 KiB",
+	"log.level":                   "warn",
+	"limits.rate_principal":       "7",
+	"limits.rate_principal_burst": "7",
+	"limits.rate_address":         "7",
+	"limits.rate_address_burst":   "7",
+	"limits.rate_unknown":         "7",
+	"limits.rate_unknown_burst":   "7",
+	"limits.writes_per_seat":      "7",
+	"backup.copy_dir":             "/mnt/a",
+	"backup.copy_command":         "true",
 }
 
 // What the documentation says is taken over at SIGHUP is, and nothing else.
@@ -60,7 +71,8 @@ func TestTakenOver(t *testing.T) {
 		}
 	}
 	next := load("raft.trailing_logs=99", "log.level=warn")
-	if _, fixed := config.Changed(mergeReloadable(load(), next), next); !slices.Equal(fixed, []string{"raft.trailing_logs"}) {
-		t.Errorf("what needs a restart was taken over: %v", fixed)
+	_, needRestart := config.Changed(mergeReloadable(load(), next), next)
+	if !slices.Equal(needRestart, []string{"raft.trailing_logs"}) {
+		t.Errorf("what needs a restart was taken over: %v", needRestart)
 	}
 }

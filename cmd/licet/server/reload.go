@@ -31,14 +31,28 @@ const filePollInterval = 3 * time.Second
 // watchedFiles returns the files that a running node reloads when they change.
 func watchedFiles(c config.Config) []string {
 	return []string{
-		c.TLS.CA, c.TLS.CaKey, c.TLS.Cert, c.TLS.Key, c.HTTP.Cert, c.HTTP.Key, c.HTTP.ConsoleCert, c.HTTP.ConsoleKey, c.HTTP.ClientCA,
-		c.Auth.OperatorTokenFile, c.Auth.MetricsTokenFile,
+		c.TLS.CA,
+		c.TLS.CaKey,
+		c.TLS.Cert,
+		c.TLS.Key,
+		c.HTTP.Cert,
+		c.HTTP.Key,
+		c.HTTP.ConsoleCert,
+		c.HTTP.ConsoleKey,
+		c.HTTP.ClientCA,
+		c.Auth.OperatorTokenFile,
+		c.Auth.MetricsTokenFile,
 	}
 }
 
 // startReloading reloads certificates and tokens when their files change. On SIGHUP, it reloads the configuration too.
 // It runs until stop is called.
-func startReloading(log hclog.Logger, files []string, certificates []reloadable, configuration reloadable) (stop func()) {
+func startReloading(
+	log hclog.Logger,
+	files []string,
+	certificates []reloadable,
+	configuration reloadable,
+) (stop func()) {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	done := make(chan struct{})
@@ -121,7 +135,8 @@ func (r reloadable) warnIfExpiring(log hclog.Logger, now time.Time) {
 	switch valid := expiry.UTC().Format(time.RFC3339); {
 	case expiry.IsZero() || remaining > expiryWarningPeriod:
 	case remaining > 0:
-		log.Warn("expires soon; replace it", "what", r.name, "valid_until", valid, "days", int(remaining/(24*time.Hour)))
+		log.Warn("expires soon; replace it", "what", r.name, "valid_until", valid, "days",
+			int(remaining/(24*time.Hour)))
 	default:
 		log.Error("has expired; replace it", "what", r.name, "valid_until", valid)
 	}

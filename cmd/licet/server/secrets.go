@@ -153,7 +153,8 @@ func refreshConnection(c config.Config) error {
 	}
 	_, _, hasRole := connection.ParseToken(existing.Token)
 	hasPlainToken := existing.Token != "" && !hasRole
-	if info.Mode().Perm() != command.SecretMode || !hasPlainToken || !slices.Equal(existing.Endpoints, updated.Endpoints) {
+	if info.Mode().Perm() != command.SecretMode || !hasPlainToken ||
+		!slices.Equal(existing.Endpoints, updated.Endpoints) {
 		return nil
 	}
 	updated.CA = cmp.Or(updated.CA, existing.CA)

@@ -40,8 +40,15 @@ func startTracing(ctx context.Context, c config.Config, version string, log hclo
 	}
 	// Without a handler, the library prints its errors to standard error.
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { log.Warn("tracing", "reason", err) }))
-	sender, err := otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(c.Tracing.Endpoint), otlptracehttp.WithTimeout(traceTimeout),
-		otlptracehttp.WithCompression(otlptracehttp.GzipCompression), otlptracehttp.WithRetry(otlptracehttp.RetryConfig{}))
+	sender, err := otlptracehttp.New(
+		ctx,
+		otlptracehttp.WithEndpointURL(c.Tracing.Endpoint),
+		otlptracehttp.WithTimeout(traceTimeout),
+		otlptracehttp.WithCompression(
+			otlptracehttp.GzipCompression,
+		),
+		otlptracehttp.WithRetry(otlptracehttp.RetryConfig{}),
+	)
 	if err != nil {
 		return nil, fmt.Errorf("tracing.endpoint: %w", err)
 	}
@@ -51,8 +58,15 @@ func startTracing(ctx context.Context, c config.Config, version string, log hclo
 			attribute.String("service.name", "licet"), attribute.String("service.version", version),
 			attribute.String("service.instance.id", c.Node.ID), attribute.String("licet.site", c.Node.Site),
 		)),
-		sdk.WithBatcher(&spanSender{SpanExporter: sender, endpoint: c.Tracing.Endpoint, log: log}, sdk.WithMaxQueueSize(traceQueue),
-			sdk.WithMaxExportBatchSize(traceBatch), sdk.WithBatchTimeout(traceInterval), sdk.WithExportTimeout(traceTimeout)),
+		sdk.WithBatcher(
+			&spanSender{SpanExporter: sender, endpoint: c.Tracing.Endpoint, log: log},
+			sdk.WithMaxQueueSize(traceQueue),
+			sdk.WithMaxExportBatchSize(
+				traceBatch,
+			),
+			sdk.WithBatchTimeout(traceInterval),
+			sdk.WithExportTimeout(traceTimeout),
+		),
 	)}, nil
 }
 

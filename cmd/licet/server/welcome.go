@@ -68,7 +68,8 @@ func (w *Welcome) fill(ctx context.Context, c config.Config, node *cluster.Node,
 	}
 	for _, m := range members {
 		if m.ID == name && m.LastIndex > 0 {
-			return fmt.Errorf("the cluster has a running member %s at %s; choose another name with --name", name, m.Address)
+			return fmt.Errorf("the cluster has a running member %s at %s; choose another name with --name",
+				name, m.Address)
 		}
 		if m.ID != name {
 			w.Peers = append(w.Peers, m.Address)

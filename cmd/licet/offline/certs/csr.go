@@ -89,7 +89,8 @@ type certificateSummary struct {
 }
 
 func runCheck(s *command.Session) error {
-	details, err := transport.Examine(transport.Files{CA: s.String("authority"), Certificate: s.Args[0], Key: s.String("key")})
+	details, err := transport.Examine(
+		transport.Files{CA: s.String("authority"), Certificate: s.Args[0], Key: s.String("key")})
 	var certErr *transport.CertificateError
 	switch {
 	case errors.As(err, &certErr):

@@ -91,7 +91,10 @@ func TLS() *cli.Command {
 				"The directory must contain ca.pem and ca-key.pem.",
 		}.Command(),
 		command.Verb{
-			Name: "check", Usage: "check whether nodes will accept a certificate", Args: []string{"FILE"}, Run: runCheck,
+			Name:  "check",
+			Usage: "check whether nodes will accept a certificate",
+			Args:  []string{"FILE"},
+			Run:   runCheck,
 			Flags: []cli.Flag{
 				&cli.StringFlag{
 					Name: "authority",
@@ -243,7 +246,12 @@ func parseValidity(s *command.Session) (transport.Validity, error) {
 
 // issueCertificates issues and writes a certificate for each identity. It writes nothing until all are issued. It
 // then calls writeCA, with which `tls init` saves its new CA, and which returns further files to list in the output.
-func issueCertificates(s *command.Session, authority *transport.Authority, identities []transport.Identity, writeCA func() ([]string, error)) error {
+func issueCertificates(
+	s *command.Session,
+	authority *transport.Authority,
+	identities []transport.Identity,
+	writeCA func() ([]string, error),
+) error {
 	var hosts []string
 	if slices.ContainsFunc(s.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "hosts" }) {
 		var err error

@@ -31,9 +31,13 @@ func Debug() *cli.Command {
 				"signed by one of the keys in --public-key.",
 		}.Command(),
 		command.Verb{
-			Name: "data", Usage: "show what a stopped node's data directory contains", Args: []string{"DIRECTORY"},
+			Name:  "data",
+			Usage: "show what a stopped node's data directory contains",
+			Args:  []string{"DIRECTORY"},
 			Run:   runDebugData,
-			Flags: []cli.Flag{&cli.StringFlag{Name: "last", Usage: "show the last `N` entries of the log, up to 1000 (default 10)"}},
+			Flags: []cli.Flag{
+				&cli.StringFlag{Name: "last", Usage: "show the last `N` entries of the log, up to 1000 (default 10)"},
+			},
 			About: "Shows the node's identity, the cluster's members, the snapshots, the state and the last log\n" +
 				"entries, which may not have been committed. The command changes nothing, and fails if a running\n" +
 				"node is using the directory.",
@@ -75,7 +79,11 @@ func runDebugBackup(s *command.Session) error {
 
 func showCounts(p *command.Page, counts []fsm.Count) {
 	p.Line("")
-	renamed := map[string]string{"accounts": "|named users", "notices": "|notifications", "audit rows": "|audit entries"}
+	renamed := map[string]string{
+		"accounts":   "|named users",
+		"notices":    "|notifications",
+		"audit rows": "|audit entries",
+	}
 	var rows [][]string
 	for _, c := range counts {
 		n := uint64(c.N) //nolint:gosec // G115: a count or a length is not negative
@@ -187,7 +195,8 @@ func summariseData(dir string, info *cluster.Inspection) dataSummary {
 		d.Members = append(d.Members, memberSummary{ID: m.ID, Address: m.Address, Role: memberRoleOf(m.Voter)})
 	}
 	for _, f := range info.Snapshots {
-		d.Snapshots = append(d.Snapshots, snapshotSummary{ID: f.ID, Index: f.Index, Term: f.Term, Bytes: f.Bytes, Fault: f.Fault})
+		d.Snapshots = append(d.Snapshots,
+			snapshotSummary{ID: f.ID, Index: f.Index, Term: f.Term, Bytes: f.Bytes, Fault: f.Fault})
 	}
 	d.Entries = summariseEntries(info.Entries)
 	d.Broken = summariseEntries(info.Broken)

@@ -49,10 +49,14 @@ func runRecover(s *command.Session) error {
 		return inspectionFailure(err, "Choose another node to recover from, or restore a backup into a new cluster.")
 	}
 	if leader := findRunningLeader(s.Ctx(), c, info); leader != "" {
-		return command.Failf(command.ExitRefused,
+		return command.Failf(
+			command.ExitRefused,
 			"To bring this node back, empty its data directory, start it and run `licet cluster replace "+info.Node+"`. "+
 				"To recover from this node anyway, stop the other nodes first.",
-			"cluster %s needs no recovery: node %s is its leader", info.Cluster, leader)
+			"cluster %s needs no recovery: node %s is its leader",
+			info.Cluster,
+			leader,
+		)
 	}
 	d := summariseData(c.Node.DataDir, info)
 	if !s.Bool("accept-loss") {
@@ -112,8 +116,13 @@ func findRunningLeader(ctx context.Context, c config.Config, info *cluster.Inspe
 
 func recoverOptions(c config.Config, log hclog.Logger) cluster.Options {
 	return cluster.Options{
-		ID: c.Node.ID, DataDir: c.Node.DataDir, Advertise: c.Node.Advertise.String(), MaxClockSkew: c.Limits.MaxClockSkew,
-		TrailFileBytes: int64(c.Audit.FileBytes), TrailTotalBytes: int64(c.Audit.TotalBytes), Log: log,
+		ID:              c.Node.ID,
+		DataDir:         c.Node.DataDir,
+		Advertise:       c.Node.Advertise.String(),
+		MaxClockSkew:    c.Limits.MaxClockSkew,
+		TrailFileBytes:  int64(c.Audit.FileBytes),
+		TrailTotalBytes: int64(c.Audit.TotalBytes),
+		Log:             log,
 	}
 }
 

@@ -129,7 +129,8 @@ func (c *converter) resolveEntries(line int, kind, name string) []entry {
 	case kind == "DISPLAY" || kind == "PROJECT":
 		c.warnf(line, "licet has no rules by %s; use users, groups, hosts or networks instead", kind)
 	default:
-		c.warnf(line, "FlexNet has no type %.40q; use USER, GROUP, HOST, HOST_GROUP, DISPLAY, INTERNET or PROJECT", kind)
+		c.warnf(line, "FlexNet has no type %.40q; use USER, GROUP, HOST, HOST_GROUP, DISPLAY, INTERNET or PROJECT",
+			kind)
 	}
 	return nil
 }
@@ -273,7 +274,10 @@ func (c *converter) checkUser(line int, user, email string) bool {
 	case strings.ContainsAny(user, ",;"):
 		c.warnf(line, "FlexNet reads %.80s as a single name, which can't match any user; separate names with spaces",
 			user)
-	case err != nil, len(people) != 1, email == "", strings.Contains(email, "@") && signed.CheckEmail("user", email) != nil:
+	case err != nil,
+		len(people) != 1,
+		email == "",
+		strings.Contains(email, "@") && signed.CheckEmail("user", email) != nil:
 		c.warnf(line, "%.80q is not a login or an e-mail address", email)
 	default:
 		return true

@@ -38,8 +38,8 @@ func splitFeature(word string) (name, qualifier string) {
 	return word[:at], word[at+1:]
 }
 
-// registerFeature records an option's feature before any option is applied. A feature whose name is a valid product name
-// thus keeps that name, whatever the other features are called.
+// registerFeature records an option's feature before any option is applied. A feature whose name is a valid product
+// name thus keeps that name, whatever the other features are called.
 func (c *converter) registerFeature(l optionLine) {
 	k, known := featureKeywords[l.keyword()]
 	at := slices.Index(strings.Fields(k.form), "FEATURE")

@@ -82,7 +82,8 @@ func runImport(s *command.Session) error {
 	}
 	return command.Failf(command.ExitNotAll,
 		"Review these lines before you create the pool. See docs/reference/flexnet-options.md for what licet offers instead.",
-		"%s: licet has no exact equivalent for some lines:\n%v", s.Args[0], c.joinWarnings())
+		"%s: licet has no exact equivalent for some lines:\n%v",
+		s.Args[0], c.joinWarnings())
 }
 
 // printNotes prints the hints about options that were converted or are not needed.
@@ -133,7 +134,8 @@ func (c *converter) buildPoolFile(name string, base *apiv1.PoolDefinition) ([]by
 	}
 	parsed, err := poolfile.Format.Read("the pool's file", text)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("the pool file would be too long (%d bytes); create several pools", len(text)), err)
+		return nil, errors.Join(
+			fmt.Errorf("the pool file would be too long (%d bytes); create several pools", len(text)), err)
 	}
 	if !reflect.DeepEqual(parsed, definition) {
 		return nil, errors.New("licet generated a pool file that it can't read back; please report this bug")
@@ -146,7 +148,8 @@ func (c *converter) noteDifferences(base, d *apiv1.PoolDefinition) {
 	products := slices.Sorted(maps.Keys(d.Products))
 	c.notef("the pool has only %s; FlexNet also serves the other features of the license file, "+
 		"so add them with --product", strings.Join(products, ", "))
-	if len(products) > 1 && slices.ContainsFunc(products, func(name string) bool { return base.Products[name].Cap == 0 }) {
+	if len(products) > 1 &&
+		slices.ContainsFunc(products, func(name string) bool { return base.Products[name].Cap == 0 }) {
 		c.notef("each feature has its own %s; to give a feature a different count, use --product NAME=SEATS",
 			humanize.Plural(base.Size, "seat"))
 	}
@@ -217,7 +220,8 @@ func (rules *featureRules) checkLength(what string) error {
 		all = append(all, rule.entrySet)
 	}
 	for _, w := range all {
-		if n := max(len(w.namesOf(userEntry)), len(w.namesOf(hostEntry)), len(w.namesOf(networkEntry))); n > maxPoolList {
+		n := max(len(w.namesOf(userEntry)), len(w.namesOf(hostEntry)), len(w.namesOf(networkEntry)))
+		if n > maxPoolList {
 			return fmt.Errorf("%s: the list has %d entries, but licet allows at most %d; put them into a GROUP, "+
 				"and store it in the cluster with --groups FILE", what, n, maxPoolList)
 		}

@@ -45,16 +45,19 @@ func imported(t *testing.T, text string) (pool, errs string, code int) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got := run(t, nil, "pool", "from-flexnet", file, "--name", "p", "--contract", "c", "--size", "10", "--domain", "x.example")
+	got := run(t, nil, "pool", "from-flexnet", file, "--name", "p", "--contract", "c", "--size", "10", "--domain",
+		"x.example")
 	pool = regexp.MustCompile(`(?m)^ *#.*\n`).ReplaceAllString(got.Out, "")
 	// TestFlexnetCounts has the counts.
-	pool = regexp.MustCompile(`^name: p\ncontract: c\nsize: \d+\nlogin_domain: x.example\n|    cap: 10\n`).ReplaceAllString(pool, "")
+	pool = regexp.MustCompile(`^name: p\ncontract: c\nsize: \d+\nlogin_domain: x.example\n|    cap: 10\n`).
+		ReplaceAllString(pool, "")
 	for range 2 {
 		pool = regexp.MustCompile(`(?m)^(  \S+:)(\n(?:  \S|limits|\z))`).ReplaceAllString(pool, "$1 {}$2")
 	}
 	return pool,
 		regexp.MustCompile(`note: (each feature|the pool has only|the conversion doesn't read|LINGER:|licet ignores case|licet uses the IP) .*\n`).
-			ReplaceAllString(got.Err, ""), got.Code
+			ReplaceAllString(got.Err, ""),
+		got.Code
 }
 
 func manyUsers(n int) (names []string) {
@@ -198,7 +201,10 @@ func TestFlexnetOptions(t *testing.T) {
 // Options files as people and their programs write them.
 func TestFlexnetOptionsAsTheyAre(t *testing.T) {
 	only := func(feature string, users ...string) string {
-		return "  " + feature + ":\n    restriction:\n      include_emails: [" + strings.Join(users, "@x.example, ") + "@x.example]\n"
+		return "  " + feature + ":\n    restriction:\n      include_emails: [" + strings.Join(
+			users,
+			"@x.example, ",
+		) + "@x.example]\n"
 	}
 	for name, tt := range map[string]struct {
 		text, want string
@@ -321,7 +327,8 @@ func TestFlexnetProductsThatAreNamed(t *testing.T) {
 	if err := os.WriteFile(file, []byte("LINGER pro/ii 5\nLINGER CAD 5"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got := run(t, nil, "pool", "from-flexnet", file, "--name", "p", "--contract", "c", "--size", "10", "--product", "PRO-II,cad,view")
+	got := run(t, nil, "pool", "from-flexnet", file, "--name", "p", "--contract", "c", "--size", "10", "--product",
+		"PRO-II,cad,view")
 	if !strings.HasSuffix(got.Out, "products:\n  PRO-II:\n    cap: 10\n  cad:\n    cap: 10\n  view:\n    cap: 10\n") ||
 		got.Code != command.ExitNotAll {
 		t.Errorf("got %+v, want a partial conversion with 10 seats each of PRO-II, cad and view", got)
@@ -516,13 +523,15 @@ func TestFlexnetCalls(t *testing.T) {
 // Whatever stands in a file, the pool's file reads as it is meant, and what is not in it is told.
 func FuzzFlexnetOptions(f *testing.F) {
 	f.Add("INCLUDE cad USER joe\nMAX 3 cad USER joe\nRESERVE 1 cad USER joe\nTIMEOUTALL 900\nLINGER cad 60")
-	f.Add("GROUP g a \\\n b\nEXCLUDE \"true VERSION=1\" GROUP g\nINCLUDEALL USER null@x\nMAX_BORROW_HOURS 0x1f 48\nBORROW_LOWWATER 1e3 2")
+	f.Add(
+		"GROUP g a \\\n b\nEXCLUDE \"true VERSION=1\" GROUP g\nINCLUDEALL USER null@x\nMAX_BORROW_HOURS 0x1f 48\nBORROW_LOWWATER 1e3 2")
 	base := &apiv1.PoolDefinition{Name: "p", Contract: "c", Size: 10}
 	f.Fuzz(func(t *testing.T, text string) {
 		read := parseOptions(decodeFile([]byte(text)), "x.example", false, base)
 		pool, err := read.buildPoolFile("a.opt", base)
 		if err != nil && strings.Contains(err.Error(), "please report") {
-			t.Fatalf("the pool file can't be read back: %v\n%s", err, read.writePool("a.opt", read.buildDefinition(base)))
+			t.Fatalf("the pool file can't be read back: %v\n%s",
+				err, read.writePool("a.opt", read.buildDefinition(base)))
 		}
 		if (pool == nil) == (err == nil) {
 			t.Fatal("neither a pool nor an error, or both")

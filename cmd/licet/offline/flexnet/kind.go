@@ -9,7 +9,16 @@ import (
 
 // The words that begin the lines of files which people mistake for an options file.
 var (
-	licenseKeywords    = []string{"SERVER", "VENDOR", "DAEMON", "USE_SERVER", "FEATURE", "INCREMENT", "PACKAGE", "UPGRADE"}
+	licenseKeywords = []string{
+		"SERVER",
+		"VENDOR",
+		"DAEMON",
+		"USE_SERVER",
+		"FEATURE",
+		"INCREMENT",
+		"PACKAGE",
+		"UPGRADE",
+	}
 	rlmLicenseKeywords = []string{"HOST", "ISV", "LICENSE"}
 	rlmKeywords        = []string{
 		"CLIENT_CACHE", "EXCLUDE_ROAM", "EXCLUDEALL_ROAM", "EXEMPT_MAX", "EXEMPTALL_MAX", "EXPRESS",
@@ -45,7 +54,8 @@ func checkFileKind(lines []optionLine) error {
 	}
 	// RLM has the seconds of TIMEOUT before the product.
 	isRLMTimeout := func(l optionLine) bool {
-		return l.keyword() == "TIMEOUT" && len(l.words) == 3 && humanize.IsDigits(l.words[1]) && !humanize.IsDigits(l.words[2])
+		return l.keyword() == "TIMEOUT" && len(l.words) == 3 && humanize.IsDigits(l.words[1]) &&
+			!humanize.IsDigits(l.words[2])
 	}
 	isRLMOption := func(l optionLine) bool { return beginsWith(rlmKeywords)(l) || isRLMTimeout(l) }
 	if n, line := count(isRLMOption); n > 0 {

@@ -43,7 +43,8 @@ func (c *converter) splitOptions(text string) (lines []optionLine) {
 	for n, line := range strings.Split(text, "\n") {
 		words, continues := splitWords(line)
 		if len(words) > 0 && utf8.RuneCountInString(line) > maxLineLength {
-			c.notef("line %d is longer than the %d characters that FlexNet allows; licet reads all of it", n+1, maxLineLength)
+			c.notef("line %d is longer than the %d characters that FlexNet allows; licet reads all of it",
+				n+1, maxLineLength)
 		}
 		if len(current.words) > 0 && beginsOption(words) {
 			c.warnf(n, "the line ends with a backslash, so FlexNet reads line %d as part of it; "+
@@ -82,7 +83,20 @@ func beginsOption(words []string) bool {
 }
 
 // straightQuotes undoes the typographic quotes of word processors.
-var straightQuotes = strings.NewReplacer("\u201c", `"`, "\u201d", `"`, "\u201e", `"`, "\u201f", `"`, "\u00ab", `"`, "\u00bb", `"`)
+var straightQuotes = strings.NewReplacer(
+	"\u201c",
+	`"`,
+	"\u201d",
+	`"`,
+	"\u201e",
+	`"`,
+	"\u201f",
+	`"`,
+	"\u00ab",
+	`"`,
+	"\u00bb",
+	`"`,
+)
 
 // splitWords splits a line at spaces outside quotes, and drops a trailing comment. continues is true if the line ends
 // with a backslash.

@@ -120,10 +120,20 @@ var featureKeywords = map[string]struct {
 // warnings.
 func parseOptions(text, domain string, exportsGroups bool, base *apiv1.PoolDefinition) *converter {
 	c := &converter{
-		poolName: base.Name, domain: domain, exportsGroups: exportsGroups, sourceLines: map[int]string{}, usedGroups: map[string]*group{},
-		groups: map[groupKey]*group{}, foldedGroups: map[groupKey]*group{}, features: map[string]*featureRules{},
-		products: newProductNames(base), qualifiers: map[string]map[string]bool{}, spellings: map[string]string{},
-		bytesLeft: command.MaxYAML, commonMembers: map[[2]*group]string{}, limitLines: map[string]int{},
+		poolName:      base.Name,
+		domain:        domain,
+		exportsGroups: exportsGroups,
+		sourceLines:   map[int]string{},
+		usedGroups:    map[string]*group{},
+		groups:        map[groupKey]*group{},
+		foldedGroups:  map[groupKey]*group{},
+		features:      map[string]*featureRules{},
+		products:      newProductNames(base),
+		qualifiers:    map[string]map[string]bool{},
+		spellings:     map[string]string{},
+		bytesLeft:     command.MaxYAML,
+		commonMembers: map[[2]*group]string{},
+		limitLines:    map[string]int{},
 	}
 	lines := c.splitOptions(text)
 	c.fatalErr = checkFileKind(lines)

@@ -15,7 +15,12 @@ import (
 // buildDefinition builds the pool from the parsed options. As in FlexNet, each feature has its own seat count. That
 // count becomes the product's cap, and the pool's size is the sum of the caps.
 func (c *converter) buildDefinition(base *apiv1.PoolDefinition) *apiv1.PoolDefinition {
-	d := &apiv1.PoolDefinition{Name: base.Name, Contract: base.Contract, LoginDomain: c.domain, Products: map[string]apiv1.PoolProduct{}}
+	d := &apiv1.PoolDefinition{
+		Name:        base.Name,
+		Contract:    base.Contract,
+		LoginDomain: c.domain,
+		Products:    map[string]apiv1.PoolProduct{},
+	}
 	for name := range base.Products {
 		if c.features[name] == nil {
 			c.features[name] = new(featureRules)
@@ -79,7 +84,10 @@ func (c *converter) mergeIncludeAll() {
 func (c *converter) convertAccess(access *accessLists, what string) (r *apiv1.Restriction, usable bool) {
 	// EXCLUDE takes precedence over INCLUDE.
 	include, exclude := &access.include, &access.exclude
-	include.entries = slices.DeleteFunc(include.entries, func(e entry) bool { return exclude.has[e] || c.global.use.exclude.has[e] })
+	include.entries = slices.DeleteFunc(
+		include.entries,
+		func(e entry) bool { return exclude.has[e] || c.global.use.exclude.has[e] },
+	)
 	if len(include.lines) > 0 && len(include.entries) == 0 {
 		c.warnf(include.lines[0],
 			"%s is left out: everybody on its INCLUDE lines is excluded or can't be converted, "+
@@ -90,8 +98,16 @@ func (c *converter) convertAccess(access *accessLists, what string) (r *apiv1.Re
 		return nil, true
 	}
 	r = &apiv1.Restriction{
-		IncludeGroups: include.namesOf(groupEntry), IncludeMachines: include.namesOf(hostEntry), IncludeNetworks: include.namesOf(networkEntry),
-		ExcludeGroups: exclude.namesOf(groupEntry), ExcludeMachines: exclude.namesOf(hostEntry), ExcludeNetworks: exclude.namesOf(networkEntry),
+		IncludeGroups: include.namesOf(
+			groupEntry,
+		),
+		IncludeMachines: include.namesOf(hostEntry),
+		IncludeNetworks: include.namesOf(networkEntry),
+		ExcludeGroups: exclude.namesOf(
+			groupEntry,
+		),
+		ExcludeMachines: exclude.namesOf(hostEntry),
+		ExcludeNetworks: exclude.namesOf(networkEntry),
 	}
 	r.IncludeEmails, r.IncludeUsers = include.splitUsers()
 	r.ExcludeEmails, r.ExcludeUsers = exclude.splitUsers()
@@ -110,7 +126,8 @@ func (c *converter) convertReservations(rules *featureRules, product *apiv1.Pool
 					"or reach the limit of %d per product", seats.MaxReservations)
 			continue
 		case r.seats > remaining:
-			c.warnf(r.lines[0], "only %d seats are left to reserve, so the reservation is reduced to that number", remaining)
+			c.warnf(r.lines[0], "only %d seats are left to reserve, so the reservation is reduced to that number",
+				remaining)
 		}
 		// licet uses only the first reservation that matches a request, so warn of overlaps.
 		for _, earlier := range accepted {
@@ -149,8 +166,16 @@ func (c *converter) convertLimits(rules *featureRules, d *apiv1.PoolDefinition, 
 		}
 		c.limitLines[name] = m.lines[0]
 		d.Limits = append(d.Limits, apiv1.SeatLimit{
-			Name: name, Seats: m.seats, Product: product, Each: m.each,
-			Users: m.namesOf(userEntry), Groups: m.namesOf(groupEntry), Machines: m.namesOf(hostEntry), Networks: m.namesOf(networkEntry),
+			Name:    name,
+			Seats:   m.seats,
+			Product: product,
+			Each:    m.each,
+			Users: m.namesOf(
+				userEntry,
+			),
+			Groups:   m.namesOf(groupEntry),
+			Machines: m.namesOf(hostEntry),
+			Networks: m.namesOf(networkEntry),
 		})
 	}
 }
@@ -186,7 +211,8 @@ func (c *converter) convertTimeout(rules *featureRules, keyword string) uint32 {
 // usualBorrowDays is how long FlexNet lets a feature be borrowed if neither of its files sets a limit.
 const usualBorrowDays = 7
 
-// convertBorrowing converts the options for borrowing: how many whole days, who may borrow, and how many seats must stay.
+// convertBorrowing converts the options for borrowing: how many whole days, who may borrow, and how many seats must
+// stay.
 func (c *converter) convertBorrowing(rules *featureRules, product *apiv1.PoolProduct, name string) {
 	var usable bool
 	product.BorrowRestriction, usable = c.convertAccess(&rules.borrow, "borrowing "+name)

@@ -82,8 +82,17 @@ func (c *converter) writePool(name string, d *apiv1.PoolDefinition) []byte {
 		if x.Each != "" {
 			each = ", each: " + x.Each
 		}
-		fmt.Fprintf(w, "  - {name: %s, seats: %d, product: %s%s%s}\n",
-			yamlString(x.Name), x.Seats, yamlString(x.Product), each, formatMembers(x.Users, x.Groups, x.Machines, x.Networks))
+		fmt.Fprintf(
+			w,
+			"  - {name: %s, seats: %d, product: %s%s%s}\n",
+			yamlString(
+				x.Name,
+			),
+			x.Seats,
+			yamlString(x.Product),
+			each,
+			formatMembers(x.Users, x.Groups, x.Machines, x.Networks),
+		)
 	}
 	return []byte(w.String())
 }
@@ -121,8 +130,10 @@ func (w *yamlWriter) writeRestriction(indent, field string, access *accessLists,
 			}
 		}
 	}
-	writeLists("include", access.include.lines, r.IncludeEmails, r.IncludeUsers, r.IncludeGroups, r.IncludeMachines, r.IncludeNetworks)
-	writeLists("exclude", access.exclude.lines, r.ExcludeEmails, r.ExcludeUsers, r.ExcludeGroups, r.ExcludeMachines, r.ExcludeNetworks)
+	writeLists("include", access.include.lines, r.IncludeEmails, r.IncludeUsers, r.IncludeGroups, r.IncludeMachines,
+		r.IncludeNetworks)
+	writeLists("exclude", access.exclude.lines, r.ExcludeEmails, r.ExcludeUsers, r.ExcludeGroups, r.ExcludeMachines,
+		r.ExcludeNetworks)
 }
 
 func (w *yamlWriter) writeProduct(name string, rules *featureRules, p apiv1.PoolProduct) {
@@ -139,7 +150,8 @@ func (w *yamlWriter) writeProduct(name string, rules *featureRules, p apiv1.Pool
 	}
 	for i, r := range p.Reservations {
 		w.writeSources("      ", rules.reservations[i].lines...)
-		fmt.Fprintf(w, "      - {name: %s, seats: %d%s}\n", yamlString(r.Name), r.Seats, formatMembers(r.Users, r.Groups, r.Machines, r.Networks))
+		fmt.Fprintf(w, "      - {name: %s, seats: %d%s}\n",
+			yamlString(r.Name), r.Seats, formatMembers(r.Users, r.Groups, r.Machines, r.Networks))
 	}
 }
 

@@ -31,12 +31,21 @@ func Command() *cli.Command {
 		Args: []string{"FILE..."}, Run: run, New: true,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "html", Usage: "also save the report with its charts as `PAGE`, one HTML file"},
-			&cli.StringFlag{Name: "status", Usage: "take the numbers of seats from `FILE`, the output of lmstat -a or rlmstat -a"},
-			&cli.StringSliceFlag{Name: "seats", Usage: "the seats that you have, as `FEATURE=N`; you can repeat the flag"},
+			&cli.StringFlag{
+				Name:  "status",
+				Usage: "take the numbers of seats from `FILE`, the output of lmstat -a or rlmstat -a",
+			},
+			&cli.StringSliceFlag{
+				Name:  "seats",
+				Usage: "the seats that you have, as `FEATURE=N`; you can repeat the flag",
+			},
 			command.FeaturesFlag(),
 			&cli.StringFlag{Name: "from", Usage: "begin on `DATE`, such as 2026-01-01 (default: the first line)"},
 			&cli.StringFlag{Name: "to", Usage: "end with `DATE` (default: the last line)"},
-			&cli.StringFlag{Name: "zone", Usage: "the server's time `ZONE`, such as Europe/Paris, to allow for summer time"},
+			&cli.StringFlag{
+				Name:  "zone",
+				Usage: "the server's time `ZONE`, such as Europe/Paris, to allow for summer time",
+			},
 		},
 		About: "This command needs no cluster. Give it the vendor's license file and all of a server's debug logs\n" +
 			"or RLM report logs, in any order. They can be rotated, overlapping or compressed with gzip, and\n" +
@@ -89,7 +98,8 @@ func noteUnusedPatterns(s *command.Session, result *logreport.Report) {
 			return serverstatus.Matches([]string{pattern}, strings.TrimPrefix(x.Feature, x.Daemon+"."))
 		}
 		if !slices.ContainsFunc(result.Features, matches) {
-			result.Notes = append(result.Notes, fmt.Sprintf("no feature in the report matches %q of --features", pattern))
+			result.Notes = append(result.Notes,
+				fmt.Sprintf("no feature in the report matches %q of --features", pattern))
 		}
 	}
 }
@@ -148,7 +158,8 @@ func readFiles(s *command.Session, zone *time.Location) (*serverlog.Log, error) 
 		case err != nil:
 			return nil, s.Usagef("FILE: %v", command.PathError(err))
 		case info.IsDir():
-			return nil, s.Usagef("FILE: %s is a directory; name its logs, as in %s", name, filepath.Join(name, "*.log*"))
+			return nil, s.Usagef("FILE: %s is a directory; name its logs, as in %s",
+				name, filepath.Join(name, "*.log*"))
 		default:
 			total += info.Size()
 		}
@@ -236,5 +247,6 @@ func explainError(s *command.Session, err error) error {
 		return command.Failf(command.ExitNotFound, "Choose another period with --from and --to.", "%v", fault)
 	}
 	return command.Failf(command.ExitRefused,
-		"FlexNet's debug log is the file after `lmgrd -l`, and RLM's is the one after `rlm -dlog` or DEBUGLOG.", "%v", err)
+		"FlexNet's debug log is the file after `lmgrd -l`, and RLM's is the one after `rlm -dlog` or DEBUGLOG.", "%v",
+		err)
 }

@@ -21,7 +21,8 @@ func printReport(s *command.Session, result *logreport.Report) error {
 			p.Table(slices.Concat(reportnoun.LoggedFeatures, reportnoun.LoggedDetails).List(result.Features))
 			return
 		}
-		p.Line("License usage from %s, in %s of log.\n", reportnoun.LogPeriod(result), humanize.Plural(result.Lines, "line"))
+		p.Line("License usage from %s, in %s of log.\n",
+			reportnoun.LogPeriod(result), humanize.Plural(result.Lines, "line"))
 		if len(result.Features) == 0 {
 			p.Line("The log has no checkouts or denials in this period.")
 		} else {
@@ -54,7 +55,8 @@ func printRecommendations(p *command.Page, result *logreport.Report) {
 	}
 	lacksHistory := func(x *logreport.FeatureUsage) bool { return x.Advice == recommend.TooEarly }
 	if i := slices.IndexFunc(result.Features, lacksHistory); i >= 0 {
-		p.Line("\n%s: %s Add the older log files.", command.Clean(result.Features[i].Feature), result.Features[i].Sentence)
+		p.Line("\n%s: %s Add the older log files.",
+			command.Clean(result.Features[i].Feature), result.Features[i].Sentence)
 	}
 	if !slices.ContainsFunc(result.Features, func(x *logreport.FeatureUsage) bool { return x.Needed != nil }) {
 		return

@@ -38,7 +38,10 @@ func Flags() []cli.Flag {
 		flags = append(flags, command.FieldFlag(f, topic)...)
 	}
 	return slices.Concat(flags, []cli.Flag{
-		&cli.StringSliceFlag{Name: "product", Usage: "serve `PRODUCT[=CAP]`, with at most CAP seats; you can repeat the flag"},
+		&cli.StringSliceFlag{
+			Name:  "product",
+			Usage: "serve `PRODUCT[=CAP]`, with at most CAP seats; you can repeat the flag",
+		},
 		&cli.StringFlag{
 			Name: "limit-each", Usage: "limit each user to `N` seats (or units) at a time; 0 removes the limit",
 		},
@@ -55,7 +58,8 @@ func FromFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 
 // FromSettingFlags is FromFlags without the access rules, which need the pool's products.
 func FromSettingFlags(s *command.Session, d *apiv1.PoolDefinition) error {
-	return cmp.Or(s.ReadFields(noun.PoolDefinitionFields, d), applyLimitFlag(s, d), applyProductFlags(s, d), applyFollowFlag(s, d))
+	return cmp.Or(s.ReadFields(noun.PoolDefinitionFields, d), applyLimitFlag(s, d), applyProductFlags(s, d),
+		applyFollowFlag(s, d))
 }
 
 // applyFollowFlag clears the size of a pool that takes its size from its contracts (rule P11).

@@ -209,9 +209,11 @@ func setReservation(d *apiv1.PoolDefinition, product string, subject ruleSubject
 		return fmt.Errorf("no reservation is for %.80s alone; use `licet pool edit %s` to change other reservations",
 			subject.name, d.Name)
 	case subject.kind == group:
-		list = append(list, apiv1.Reservation{Name: reservationName(subject, list), Seats: seats, Groups: []string{subject.name}})
+		list = append(list,
+			apiv1.Reservation{Name: reservationName(subject, list), Seats: seats, Groups: []string{subject.name}})
 	default:
-		list = append(list, apiv1.Reservation{Name: reservationName(subject, list), Seats: seats, Users: []string{subject.name}})
+		list = append(list,
+			apiv1.Reservation{Name: reservationName(subject, list), Seats: seats, Users: []string{subject.name}})
 	}
 	x.Reservations = list
 	d.Products[product] = x
@@ -223,7 +225,8 @@ func (s ruleSubject) isSoleMember(r apiv1.Reservation) bool {
 	if s.kind == group {
 		members = r.Groups
 	}
-	return len(slices.Concat(r.Users, r.Groups, r.Domains, r.Machines, r.Networks)) == 1 && slices.ContainsFunc(members, s.matches)
+	return len(slices.Concat(r.Users, r.Groups, r.Domains, r.Machines, r.Networks)) == 1 &&
+		slices.ContainsFunc(members, s.matches)
 }
 
 // reservationName is a group's name if that is valid for a reservation, or else a numbered one. A

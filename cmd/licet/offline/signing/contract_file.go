@@ -118,7 +118,8 @@ func (f *contractFile) parseClusterKey() (ed25519.PublicKey, error) {
 	if f.ClusterKey == "" {
 		return nil, nil
 	}
-	key, err := signed.ParsePublicKey([]byte("-----BEGIN PUBLIC KEY-----\n" + f.ClusterKey + "\n-----END PUBLIC KEY-----\n"))
+	key, err := signed.ParsePublicKey(
+		[]byte("-----BEGIN PUBLIC KEY-----\n" + f.ClusterKey + "\n-----END PUBLIC KEY-----\n"))
 	if err != nil {
 		return nil, fmt.Errorf("cluster_key: %.80q is not a key in the format that `licet cluster keys` prints",
 			f.ClusterKey)

@@ -24,7 +24,13 @@ func verifyUsage(s *command.Session, text string, v *client.Verifier) error {
 				"(`licet cluster keys --out FILE`).", "the usage report is not genuine: %v", err)
 	}
 	return s.PrintOwn(u, func(p *command.Page) {
-		usage := apiv1.ContractUsage{Contract: u.Contract, From: u.From, Until: u.Until, SetBack: u.SetBack, DetailedFrom: u.DetailedFrom}
+		usage := apiv1.ContractUsage{
+			Contract:     u.Contract,
+			From:         u.From,
+			Until:        u.Until,
+			SetBack:      u.SetBack,
+			DetailedFrom: u.DetailedFrom,
+		}
 		usage.Products = map[string]apiv1.PeakUsage{}
 		usage.Areas = map[string]apiv1.PeakUsage{}
 		for name, x := range u.Products {
@@ -48,7 +54,14 @@ func verifyUsage(s *command.Session, text string, v *client.Verifier) error {
 
 // ShowUsage prints a contract's usage in one month. extraFields has pairs of names and values for the header.
 func ShowUsage(p *command.Page, u apiv1.ContractUsage, extraFields ...string) {
-	fields := []string{"contract", u.Contract, "from", humanize.FormatTime(u.From), "until", humanize.FormatTime(u.Until)}
+	fields := []string{
+		"contract",
+		u.Contract,
+		"from",
+		humanize.FormatTime(u.From),
+		"until",
+		humanize.FormatTime(u.Until),
+	}
 	p.Fields(append(fields, extraFields...)...)
 	titles := []string{"PRODUCT", "PEAK", "OVERDRAFT"}
 	if u.DetailedFrom != nil {
@@ -75,10 +88,12 @@ func ShowUsage(p *command.Page, u apiv1.ContractUsage, extraFields ...string) {
 	}
 	if u.SetBack != nil {
 		p.Line("On %s, the cluster's clock was set back, or a program detected that the cluster was running from an "+
-			"older copy of its data. More seats may have been in use than this report shows.", humanize.FormatTime(*u.SetBack))
+			"older copy of its data. More seats may have been in use than this report shows.",
+			humanize.FormatTime(*u.SetBack))
 	}
 	for _, x := range u.ClockSetbacks {
-		p.Line("The clock was set back from %s to %s (audit entry %d).", humanize.FormatTime(x.From), humanize.FormatTime(x.To), x.Row)
+		p.Line("The clock was set back from %s to %s (audit entry %d).",
+			humanize.FormatTime(x.From), humanize.FormatTime(x.To), x.Row)
 	}
 }
 
@@ -87,7 +102,12 @@ func showPeaks(p *command.Page, titles []string, lines map[string]apiv1.PeakUsag
 	var rows [][]string
 	for _, name := range slices.Sorted(maps.Keys(lines)) {
 		x := lines[name]
-		row := []string{name, humanize.FormatUint(x.Peak), humanize.FormatUint(x.Overdraft), fmt.Sprintf("%.1f", float64(x.SeatSeconds)/secondsPerHour)}
+		row := []string{
+			name,
+			humanize.FormatUint(x.Peak),
+			humanize.FormatUint(x.Overdraft),
+			fmt.Sprintf("%.1f", float64(x.SeatSeconds)/secondsPerHour),
+		}
 		rows = append(rows, row[:len(titles)])
 	}
 	if len(rows) > 0 {
@@ -96,8 +116,8 @@ func showPeaks(p *command.Page, titles []string, lines map[string]apiv1.PeakUsag
 	}
 	for _, name := range slices.Sorted(maps.Keys(lines)) {
 		if x := lines[name]; x.PeakUnits > 0 {
-			p.Line("The seats of %s used a peak of %s, and %.1f unit hours.", name, humanize.Plural(x.PeakUnits, "unit"),
-				float64(x.UnitSeconds)/secondsPerHour)
+			p.Line("The seats of %s used a peak of %s, and %.1f unit hours.",
+				name, humanize.Plural(x.PeakUnits, "unit"), float64(x.UnitSeconds)/secondsPerHour)
 		}
 	}
 }

@@ -46,9 +46,17 @@ func Vendor() *cli.Command {
 			About: contractFileHelp + "\n\n" + signerHelp,
 		}.Command(),
 		command.Verb{
-			Name: "verify", Usage: "verify a signed contract and show its contents", Args: []string{"FILE"},
+			Name:  "verify",
+			Usage: "verify a signed contract and show its contents",
+			Args:  []string{"FILE"},
 			Run:   runVerifyContract,
-			Flags: []cli.Flag{&cli.StringFlag{Name: "public-key", Aliases: []string{"key"}, Usage: "`FILE` with the vendor's public key"}},
+			Flags: []cli.Flag{
+				&cli.StringFlag{
+					Name:    "public-key",
+					Aliases: []string{"key"},
+					Usage:   "`FILE` with the vendor's public key",
+				},
+			},
 			About: "Exits with status 3 if the contract is not genuine.",
 		}.Command(),
 		command.Verb{
@@ -230,7 +238,8 @@ func runVerifyContract(s *command.Session) error {
 		return err
 	}
 	if document == "" {
-		return command.Failf(command.ExitRefused, "Ask the vendor to send the document again.", "%s is empty", s.Args[0])
+		return command.Failf(command.ExitRefused, "Ask the vendor to send the document again.", "%s is empty",
+			s.Args[0])
 	}
 	c, id, err := signed.VerifyContract(document, []ed25519.PublicKey{key})
 	if err != nil {
@@ -281,7 +290,8 @@ func showContract(p *command.Page, c *signed.Contract, keyID, cluster string) {
 		var rows [][]string
 		for _, name := range slices.Sorted(maps.Keys(c.Products)) {
 			x := c.Products[name]
-			rows = append(rows, []string{name, string(x.Model), humanize.FormatUint(x.Quantity), humanize.FormatUint(x.Overdraft)})
+			rows = append(rows,
+				[]string{name, string(x.Model), humanize.FormatUint(x.Quantity), humanize.FormatUint(x.Overdraft)})
 		}
 		p.Line("")
 		p.Table([]string{"PRODUCT", "MODEL", "QUANTITY", "OVERDRAFT"}, rows)

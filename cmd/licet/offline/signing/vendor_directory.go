@@ -103,7 +103,8 @@ func saveSigned(s *command.Session, name string, c *signed.Contract, document st
 			return err
 		}
 		s.Note("revision %d of contract %s begins on %s, and was moved to %s; "+
-			"delete that file if the renewal is cancelled", existing.Revision, c.ID, humanize.FormatTime(existing.Start), renewalFile)
+			"delete that file if the renewal is cancelled",
+			existing.Revision, c.ID, humanize.FormatTime(existing.Start), renewalFile)
 	}
 	return s.Save(name, []byte(document+"\n"), command.PublicMode)
 }
@@ -117,7 +118,8 @@ func outlasts(later, c *signed.Contract) bool {
 func hasSameContent(before, after string) bool {
 	contract, binding, bound := strings.Cut(before, "\n")
 	next, nextBinding, _ := strings.Cut(after, "\n")
-	return signed.Payload(next) == signed.Payload(contract) && (!bound || signed.Payload(nextBinding) == signed.Payload(binding))
+	return signed.Payload(next) == signed.Payload(contract) &&
+		(!bound || signed.Payload(nextBinding) == signed.Payload(binding))
 }
 
 // filesWithSuffix returns the paths of the files in dir whose names end with suffix.

@@ -10,13 +10,15 @@ import (
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
-// A vendor's colleagues keep contracts in one directory: nobody signs over what another has signed, and many are renewed at once or none.
+// A vendor's colleagues keep contracts in one directory: nobody signs over what another has signed, and many are
+// renewed at once or none.
 func TestVendorRecord(t *testing.T) {
 	t.Chdir(t.TempDir())
 	run.Want(t, command.ExitOK, "key id", "vendor", "keygen")
 	text := func(id, revision, expiry string) string {
 		return "id: " + id + "\nrevision: " + revision +
-			"   # ours\ncustomer: ACME\nemail: it@acme.example\nstart: 2026-01-01\nexpiry: " + expiry + "\nusers: {primary: 3}\n"
+			"   # ours\ncustomer: ACME\nemail: it@acme.example\nstart: 2026-01-01\nexpiry: " + expiry +
+			"\nusers: {primary: 3}\n"
 	}
 	sign := []string{"vendor", "sign", "a.yaml", "--key", "vendor.key", "--out", "a.contract"}
 	commandtest.Write(t, "a.yaml", text("a", "3", "2026-12-31"))
@@ -48,7 +50,8 @@ func TestVendorRecord(t *testing.T) {
 	run.Want(t, command.ExitUsage, "contract a is already valid until", renew...)
 }
 
-// A contract for one cluster can be signed again as it is, and one for any cluster can get its key; none loses it unseen.
+// A contract for one cluster can be signed again as it is, and one for any cluster can get its key; none loses it
+// unseen.
 func TestBoundContractIsSignedAgain(t *testing.T) {
 	t.Chdir(t.TempDir())
 	_, public := run.KeyPair(t)
@@ -131,13 +134,15 @@ solver has the custom values order="0042"
 		if err := os.Remove("a.contract"); err != nil {
 			t.Fatal(err)
 		}
-		if said := sign(command.ExitOK, "", "{uses: units, cost: 1, borrow: "+borrow+"}"); strings.Contains(said, "early") {
+		said := sign(command.ExitOK, "", "{uses: units, cost: 1, borrow: "+borrow+"}")
+		if strings.Contains(said, "early") {
 			t.Errorf("%s: it says: %s", borrow, said)
 		}
 	}
 }
 
-// A renewal that is signed stays in the list until a revision replaces it, and the contract before it no longer looks urgent.
+// A renewal that is signed stays in the list until a revision replaces it, and the contract before it no longer looks
+// urgent.
 func TestVendorListShowsRenewals(t *testing.T) { // C3
 	t.Chdir(t.TempDir())
 	run.Want(t, command.ExitOK, "key id", "vendor", "keygen")
@@ -145,12 +150,24 @@ func TestVendorListShowsRenewals(t *testing.T) { // C3
 		commandtest.Write(t, id+".yaml",
 			"id: "+id+"\nrevision: "+revision+"\ncustomer: ACME\nemail: it@acme.example\nstart: "+start+"\nexpiry: "+
 				expiry+"\nusers: {primary: 3}\n")
-		return run.Want(t, command.ExitOK, "", "vendor", "sign", id+".yaml", "--key", "vendor.key", "--out", id+".contract").Err
+		return run.Want(
+			t,
+			command.ExitOK,
+			"",
+			"vendor",
+			"sign",
+			id+".yaml",
+			"--key",
+			"vendor.key",
+			"--out",
+			id+".contract",
+		).Err
 	}
 	shows := func(want ...string) {
 		t.Helper()
 		var got []string
-		for _, row := range strings.Split(strings.TrimSpace(run.Want(t, command.ExitOK, "STATE", "vendor", "list").Out), "\n")[1:] {
+		table := run.Want(t, command.ExitOK, "STATE", "vendor", "list").Out
+		for _, row := range strings.Split(strings.TrimSpace(table), "\n")[1:] {
 			cells := strings.Fields(row)
 			got = append(got, strings.Join(slices.Concat(cells[:2], cells[8:]), " "))
 		}

@@ -47,8 +47,15 @@ func runRenew(s *command.Session) error {
 	for _, request := range renewals {
 		old, ok := sources[request.id]
 		if !ok {
-			problems = append(problems,
-				fmt.Sprintf("%s:%d: no file in the directory defines contract %.80s", s.Args[0], request.line, request.id))
+			problems = append(
+				problems,
+				fmt.Sprintf(
+					"%s:%d: no file in the directory defines contract %.80s",
+					s.Args[0],
+					request.line,
+					request.id,
+				),
+			)
 			continue
 		}
 		next, document, err := old.renew(request, key)
@@ -131,7 +138,8 @@ func (src contractSource) renew(request renewal, key crypto.Signer) (next contra
 	}
 	if days := src.contract.TrialDays; extendsExpiry && days > 0 {
 		return next, "", fmt.Errorf("contract %s is a trial, which expires after %s regardless of its expiry date; "+
-			"to turn it into a purchase, remove trial_days from %s", src.contract.ID, humanize.Plural(days, "day"), src.file)
+			"to turn it into a purchase, remove trial_days from %s",
+			src.contract.ID, humanize.Plural(days, "day"), src.file)
 	}
 	text := replaceField(src.text, "revision", strconv.FormatUint(revision+1, 10))
 	if extendsExpiry {
@@ -145,11 +153,13 @@ func (src contractSource) renew(request renewal, key crypto.Signer) (next contra
 		return next, "", parseErr
 	}
 	if extendsExpiry && !c.Expiry.After(src.contract.Expiry) {
-		return next, "", fmt.Errorf("contract %s is already valid until %s", c.ID, humanize.FormatTime(src.contract.Expiry))
+		return next, "", fmt.Errorf("contract %s is already valid until %s",
+			c.ID, humanize.FormatTime(src.contract.Expiry))
 	}
 	for _, name := range products {
 		if previous := src.contract.Updates[name]; !c.Updates[name].After(previous) {
-			return next, "", fmt.Errorf("contract %s already has updates of %s until %s", c.ID, name, humanize.FormatTime(previous))
+			return next, "", fmt.Errorf("contract %s already has updates of %s until %s",
+				c.ID, name, humanize.FormatTime(previous))
 		}
 	}
 	document, err = signAndBind(c, cluster, key)
@@ -189,7 +199,10 @@ var updatesField = regexp.MustCompile(`(?m)^updates:.*(?:\n(?:[ \t#}].*|\r)?$)*`
 // replaceUpdatesDate replaces the end of a product's updates in YAML text. Comments and formatting are kept.
 func replaceUpdatesDate(text []byte, product, until string) []byte {
 	entry := regexp.MustCompile(`([\s{,]["']?` + regexp.QuoteMeta(product) + `["']?:\s+)[^\s,}#]+`)
-	return updatesField.ReplaceAllFunc(text, func(field []byte) []byte { return entry.ReplaceAll(field, []byte("${1}"+until)) })
+	return updatesField.ReplaceAllFunc(
+		text,
+		func(field []byte) []byte { return entry.ReplaceAll(field, []byte("${1}"+until)) },
+	)
 }
 
 // replaceField replaces the value of a top-level field in YAML text. Comments and formatting are kept.

@@ -99,7 +99,8 @@ func (k commandSigner) Sign(_ io.Reader, message []byte, _ crypto.SignerOpts) ([
 	if len(signature) != ed25519.SignatureSize {
 		signature, err = base64.StdEncoding.DecodeString(string(bytes.TrimSpace(signature)))
 		if err != nil || len(signature) != ed25519.SignatureSize {
-			return nil, fmt.Errorf("--sign-with: the command printed %d bytes, which are not an Ed25519 signature", out.Len())
+			return nil, fmt.Errorf("--sign-with: the command printed %d bytes, which are not an Ed25519 signature",
+				out.Len())
 		}
 	}
 	if !ed25519.Verify(k.public, message, signature) {

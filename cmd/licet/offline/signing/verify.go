@@ -177,8 +177,8 @@ func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.
 		}
 	})
 	if err == nil && verifyErr != nil {
-		return command.Failf(command.ExitRefused, nextStep(verifyErr, "Borrow the seat again."), "lease %d: %s", b.Lease,
-			singleLine(verifyErr))
+		return command.Failf(command.ExitRefused, nextStep(verifyErr, "Borrow the seat again."), "lease %d: %s",
+			b.Lease, singleLine(verifyErr))
 	}
 	return err
 }

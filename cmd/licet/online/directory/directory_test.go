@@ -128,7 +128,8 @@ func TestLogin(t *testing.T) {
 		"licet", "sync", "--ldap=ldaps://dc.acme.example", "--base=DC=acme,DC=example",
 		"--bind-dn=licet@acme.example", "--bind-password-file=" + password,
 	})
-	if err != nil || d.host != "dc.acme.example:636" || !d.implicitTLS || d.attribute != "mail" || d.password != " secret " {
+	if err != nil || d.host != "dc.acme.example:636" || !d.implicitTLS || d.attribute != "mail" ||
+		d.password != " secret " {
 		t.Errorf("got %+v, %v; want TLS to dc.acme.example:636, attribute mail and the untrimmed password", d, err)
 	}
 }

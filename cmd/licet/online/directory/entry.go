@@ -60,7 +60,8 @@ func nameOf(entry *ldap.Entry, attribute string) (string, error) {
 		name := names.Person(values[0])
 		return name, accounts.CheckAccountName(attribute, name)
 	}
-	return "", fmt.Errorf("%s has %d values, but licet needs exactly one; choose another attribute with --name-attribute",
+	return "", fmt.Errorf(
+		"%s has %d values, but licet needs exactly one; choose another attribute with --name-attribute",
 		attribute, len(values))
 }
 

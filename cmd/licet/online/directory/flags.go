@@ -19,7 +19,10 @@ import (
 // Flags returns the flags for connecting to an LDAP directory and searching it.
 func Flags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "ldap", Usage: "`URL` of an LDAP directory: ldaps://HOST[:PORT], or ldap:// with StartTLS"},
+		&cli.StringFlag{
+			Name:  "ldap",
+			Usage: "`URL` of an LDAP directory: ldaps://HOST[:PORT], or ldap:// with StartTLS",
+		},
 		&cli.StringFlag{Name: "base", Usage: "base `DN` of the search"},
 		&cli.StringFlag{Name: "filter", Usage: "LDAP `FILTER` that selects people (default (objectClass=person))"},
 		&cli.StringFlag{Name: "name-attribute", Usage: "`ATTRIBUTE` with the user's name (default mail)"},
@@ -58,7 +61,8 @@ func New(s *command.Session) (*Directory, error) {
 		d.attribute = "mail"
 	}
 	if !attributeName().MatchString(d.attribute) {
-		return nil, s.Usagef("--name-attribute: %.80q is not the name of an attribute, such as mail or uid", d.attribute)
+		return nil, s.Usagef("--name-attribute: %.80q is not the name of an attribute, such as mail or uid",
+			d.attribute)
 	}
 	if err := parseAddress(s, d); err != nil {
 		return nil, err
@@ -90,7 +94,9 @@ func parseAddress(s *command.Session, d *Directory) error {
 		return s.Usagef("--ldap: %.200q is not an address such as ldaps://HOST[:PORT] or ldap://HOST[:PORT]", text)
 	}
 	if strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.User != nil || u.Fragment != "" {
-		return s.Usagef("--ldap: %.200q contains more than an address; use --base, --filter and --bind-dn for the rest", u.Redacted())
+		return s.Usagef(
+			"--ldap: %.200q contains more than an address; use --base, --filter and --bind-dn for the rest",
+			u.Redacted())
 	}
 	d.implicitTLS = u.Scheme == "ldaps"
 	port := u.Port()

@@ -11,7 +11,8 @@ import (
 // maxNoted is how many items a note shows.
 const maxNoted = 20
 
-// internalPartition matches the referrals that Active Directory adds to every search of a domain. They lead to no people.
+// internalPartition matches the referrals that Active Directory adds to every search of a domain. They lead to no
+// people.
 var internalPartition = lazy.Regexp(`(?i)/(DC=DomainDnsZones|DC=ForestDnsZones|CN=Configuration),`)
 
 // noteSkipped reports what the searches did not cover.

@@ -76,7 +76,10 @@ func (s *sender) sendLogUpdate(ctx context.Context, c *client.Client) (sum summa
 
 func (s *sender) summariseLog(update *serverlog.Update) *logSummary {
 	sum := &logSummary{
-		First: update.First, Written: update.Written.UTC(), Unreadable: update.Unreadable.Lines, examples: update.Unreadable.Examples,
+		First:      update.First,
+		Written:    update.Written.UTC(),
+		Unreadable: update.Unreadable.Lines,
+		examples:   update.Unreadable.Examples,
 	}
 	for _, e := range update.Entries {
 		switch {
@@ -111,10 +114,12 @@ func (sum *logSummary) fields() []string {
 		fields = append(fields, "not logged", "the log was last written on "+sum.Written.Format(time.DateOnly)+
 			"; check that the server still writes to it")
 	case len(sum.Lacking) > 0:
-		fields = append(fields, "not logged", humanize.AbbreviateList(sum.Lacking)+": the log has no checkout of that vendor daemon yet")
+		fields = append(fields, "not logged",
+			humanize.AbbreviateList(sum.Lacking)+": the log has no checkout of that vendor daemon yet")
 	}
 	if sum.Unreadable > 0 {
-		fields = append(fields, "unreadable", humanize.Plural(sum.Unreadable, "line")+": "+strings.Join(sum.examples, "; "))
+		fields = append(fields, "unreadable",
+			humanize.Plural(sum.Unreadable, "line")+": "+strings.Join(sum.examples, "; "))
 	}
 	return fields
 }

@@ -31,7 +31,8 @@ func Command() *cli.Command {
 			},
 			command.FeaturesFlag(),
 			&cli.StringFlag{
-				Name: "valid-for", Usage: "mark the pools as stale after `DURATION` without a new observation (default 5m)",
+				Name:  "valid-for",
+				Usage: "mark the pools as stale after `DURATION` without a new observation (default 5m)",
 			}),
 		About: "Reads the output of `lmutil lmstat -a -i` or `rlmutil rlmstat -a` from FILE or from a pipe, and\n" +
 			"sends it to the cluster. Run it once a minute:\n\n" +
@@ -145,8 +146,12 @@ func printSummary(s *command.Session, sum summary) error {
 		return err
 	}
 	return cmp.Or(err,
-		command.Failf(command.ExitRefused,
+		command.Failf(
+			command.ExitRefused,
 			"Monitor the server under a different NAME, or delete the conflicting pools.",
-			"licet skipped %s not created by monitoring server %s: %s", humanize.Plural(len(sum.Foreign), "pool"), sum.Server,
-			humanize.AbbreviateList(sum.Foreign)))
+			"licet skipped %s not created by monitoring server %s: %s",
+			humanize.Plural(len(sum.Foreign), "pool"),
+			sum.Server,
+			humanize.AbbreviateList(sum.Foreign),
+		))
 }

@@ -58,7 +58,8 @@ func (s *sender) checkFeatures() error {
 		return nil
 	}
 	return command.Failf(command.ExitRefused, "Check the spelling. Nothing has changed.",
-		"--features %s matches none of the server's %d counted features", strings.Join(s.options.Features, ","), ignored)
+		"--features %s matches none of the server's %d counted features",
+		strings.Join(s.options.Features, ","), ignored)
 }
 
 // sendParts sends the status, in several requests if it is large, and adds up the results.

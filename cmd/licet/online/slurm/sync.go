@@ -167,7 +167,8 @@ func syncAll(s *command.Session, pools *poolReader, licenses []license) (synced 
 			failures = append(failures, licenseError(l, "can't tell what is free", err))
 		}
 		if err := slurm.reserve(l.Name, l.Reserved, reservations); err != nil {
-			failures = append(failures, licenseError(l, "can't update the reservation, so jobs may start too early", err))
+			failures = append(failures,
+				licenseError(l, "can't update the reservation, so jobs may start too early", err))
 			continue
 		}
 		synced = append(synced, l)
