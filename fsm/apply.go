@@ -20,12 +20,12 @@ import (
 // An error means that this build can't understand the entry. It wraps store.ErrUnknown if a newer build
 // wrote the entry. The state is then unchanged, and the caller must stop applying entries.
 func (s *State) Apply(index, term uint64, data []byte) ([]*fsmpb.Outcome, error) {
-	e, err := DecodeEntry(data)
+	entry, err := DecodeEntry(data)
 	if err != nil {
 		return nil, fmt.Errorf("index %d: %w", index, err)
 	}
-	bodies := make([]*fsmpb.Body, len(e.Commands))
-	for i, c := range e.Commands {
+	bodies := make([]*fsmpb.Body, len(entry.Commands))
+	for i, c := range entry.Commands {
 		if bodies[i], err = DecodeBody(c.Body); err != nil {
 			return nil, fmt.Errorf("index %d, command %d: %w", index, i, err)
 		}
@@ -35,14 +35,14 @@ func (s *State) Apply(index, term uint64, data []byte) ([]*fsmpb.Outcome, error)
 	clockBefore := s.Now
 	s.LastIndex, s.LastTerm = index, term
 	s.seats().OfferWaits = s.seats().OfferWaits[:0]
-	if e.Term != term {
-		return superseded(e, index, term), nil
+	if entry.Term != term {
+		return refuseSuperseded(entry, index, term), nil
 	}
-	s.base().Tick(e.WallMs, e.PauseMs)
+	s.base().Tick(entry.WallMs, entry.PauseMs)
 	outcomes := make([]*fsmpb.Outcome, len(bodies))
 	for i, body := range bodies {
 		s.Position = uint32(i)
-		outcomes[i] = s.Step(e.Commands[i], body)
+		outcomes[i] = s.Step(entry.Commands[i], body)
 		if s.unreadable != nil {
 			s.LastIndex = indexBefore
 			s.LastTerm = termBefore
@@ -53,9 +53,9 @@ func (s *State) Apply(index, term uint64, data []byte) ([]*fsmpb.Outcome, error)
 	return outcomes, nil
 }
 
-// superseded refuses all commands of an entry that was stamped in an earlier term. Its timestamp
+// refuseSuperseded refuses all commands of an entry that was stamped in an earlier term. Its timestamp
 // and pause are not valid in this term (rule D2).
-func superseded(e *fsmpb.Entry, index, term uint64) []*fsmpb.Outcome {
+func refuseSuperseded(e *fsmpb.Entry, index, term uint64) []*fsmpb.Outcome {
 	return lists.Map(e.Commands, func(*fsmpb.Command) *fsmpb.Outcome {
 		refusal := refusals.New(refusals.Superseded, "stamped", e.Term, "landed", term)
 		return &fsmpb.Outcome{Index: index, Term: term, Refusal: refusal}
@@ -73,8 +73,10 @@ func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	if kindFor(body).leaderOnly {
 		s.trail().DropOldWrites()
 		outcome := s.execute(c, body)
-		// Nodes renew their standby seats every few seconds, which concerns nobody else.
-		if outcome.GetStandbyKept() == nil || len(outcome.SeatChanges)+len(outcome.Followed) > 0 {
+		// Nodes renew their standby seats every few seconds. The audit trail leaves out a renewal that has changed no
+		// other seats and no pools.
+		hasSideEffects := len(outcome.SeatChanges) > 0 || len(outcome.Followed) > 0
+		if outcome.GetStandbyKept() == nil || hasSideEffects {
 			s.trail().RecordWrite(trail.RequestKey("", ""), "", c.Body, outcome, false)
 		}
 		return outcome
@@ -91,14 +93,16 @@ func (s *State) stepRequest(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		return s.base().RefusedOutcome(refusals.New(refusals.NotInitialised))
 	}
 	key := trail.RequestKey(c.Actor, c.RequestId)
-	// A retry gets its earlier outcome. If another request has used the id, the outcome is a refusal to record.
+	// A retry gets its earlier outcome. If a different request has already used the id, RecordedOutcome returns a
+	// refusal, which goes into the audit trail below.
 	outcome, idReused := s.trail().RecordedOutcome(c, key)
 	if outcome != nil && !idReused {
 		return outcome
 	}
 	s.trail().DropOldWrites()
 	if outcome == nil {
-		if recalled := s.recallStandby(c, body); recalled != nil {
+		recalled := s.recallStandby(c, body)
+		if recalled != nil {
 			return recalled
 		}
 		outcome = s.execute(c, body)
@@ -121,9 +125,10 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	s.RecountedContracts = s.RecountedContracts[:0]
 	metaBefore := s.Meta
 	revision := RulesFor(body)
-	var unmigrated *View
+	// Adopting a recent revision also migrates rows. Keep the old tables, in case the command is refused.
+	var beforeMigration *View
 	if revision > s.Meta.Rules && revision >= rules.OfEntitlements {
-		unmigrated = s.View()
+		beforeMigration = s.View()
 	}
 	s.adoptRules(revision)
 	switch {
@@ -132,7 +137,8 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	case isHeartbeat(body):
 		s.decideHeartbeat(o, body)
 	default:
-		s.decideAndRecordChanges(o, body, len(c.Body) > trail.MaxKeptBody)
+		bodyLost := len(c.Body) > trail.MaxKeptBody
+		s.decideAndRecordChanges(o, body, bodyLost)
 	}
 	s.accounts().FollowContracts(nil)
 	s.accounts().EndSharedEpisodes()
@@ -142,8 +148,8 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	switch {
 	case o.Refusal == nil:
 		s.accounts().ScheduleReviews()
-	case unmigrated != nil:
-		s.tables = unmigrated.tables
+	case beforeMigration != nil:
+		s.tables = beforeMigration.tables
 		o.SeatChanges = nil
 		o.Followed = nil
 	case s.Meta != metaBefore:
@@ -159,7 +165,8 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 	}
 	s.followContracts()
 	s.seats().FinishCommand(o, body)
-	// Serving a queue can end a lingering lease, for which a following pool had kept room.
+	// FinishCommand serves the queues, which can end a lingering lease. A pool whose size follows its contracts may
+	// have been waiting for that lease to end before it shrinks, so repeat until no pool needs an update.
 	for len(s.seats().FollowMarks) > 0 {
 		s.followContracts()
 		s.seats().FinishCommand(o, body)
@@ -171,7 +178,7 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 func (s *State) decideAndRecordChanges(o *fsmpb.Outcome, body *fsmpb.Body, bodyLost bool) {
 	o.Rules = s.Meta.Rules
 	s.seats().Recorder = seats.ChangeRecorder{Out: o, BodyLost: bodyLost}
-	before := s.version(body, false)
+	before := s.version(body, beforeCommand)
 	if expected := s.Command.GetExpected(); expected != 0 {
 		o.Refusal = s.Outdated(body, expected)
 	}
@@ -180,7 +187,7 @@ func (s *State) decideAndRecordChanges(o *fsmpb.Outcome, body *fsmpb.Body, bodyL
 	}
 	s.seats().Recorder = seats.ChangeRecorder{}
 	if before != nil && o.Refusal == nil {
-		o.Before, o.After = store.Difference(before, s.version(body, true))
+		o.Before, o.After = store.Difference(before, s.version(body, afterCommand))
 	}
 }
 
@@ -190,7 +197,8 @@ func isHeartbeat(body *fsmpb.Body) bool {
 	case *fsmpb.Body_Renew, *fsmpb.Body_KeepTicket:
 		return true
 	case *fsmpb.Body_Bulk:
-		return !slices.ContainsFunc(k.Bulk.GetItems(), func(item *fsmpb.Body) bool { return item.GetRenew() == nil })
+		isOtherKind := func(item *fsmpb.Body) bool { return item.GetRenew() == nil }
+		return !slices.ContainsFunc(k.Bulk.GetItems(), isOtherKind)
 	}
 	return false
 }
@@ -211,8 +219,8 @@ func (s *State) decideHeartbeat(o *fsmpb.Outcome, body *fsmpb.Body) {
 // MaxBulk is the maximum number of commands in one Bulk.
 const MaxBulk = 1000
 
-// bulk applies its items in order. Each succeeds or fails on its own.
-func (s *State) bulk(cmd *fsmpb.Bulk) (fsmpb.Result, *fsmpb.Refusal) {
+// applyBulk applies its items in order. Each succeeds or fails on its own.
+func (s *State) applyBulk(cmd *fsmpb.Bulk) (fsmpb.Result, *fsmpb.Refusal) {
 	if n := len(cmd.Items); n == 0 || n > MaxBulk {
 		return nil, refusals.BadInput(fmt.Errorf("items: the list has %d entries, but must have 1 to %d", n, MaxBulk))
 	}

@@ -7,30 +7,39 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// version returns the present values of what a command can change, or nil if the command changes
-// nothing that exists. The audit trail shows the difference between the values before and after the
-// command. done says that the command has been decided.
-func (t *tables) version(body *fsmpb.Body, done bool) *fsmpb.Version {
+// The audit trail shows what a command has changed. For this, the state machine takes a version of the affected object,
+// which is a copy of its editable values, before and after the command, and records the difference. command_kinds.go
+// says which function below returns the version for which kind of command.
+
+// The values for the parameter applied, which says whether the command has been applied yet.
+const (
+	beforeCommand = false
+	afterCommand  = true
+)
+
+// version returns the present values of what a command can change, or nil if the command changes nothing that exists.
+func (t *tables) version(body *fsmpb.Body, applied bool) *fsmpb.Version {
 	if version := kindFor(body).version; version != nil {
-		return version(t, body, done)
+		return version(t, body, applied)
 	}
 	return nil
 }
 
 func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
 	settings := t.Meta.Settings
-	p := settings.Proto()
-	p.WarnPercent = settings.WarnPercent
-	p.AlarmPercent = settings.AlarmPercent
-	p.OfflineHours = settings.OfflineHours
-	// What stays the same is not recorded, so earlier builds write the same rows.
-	p.MissedPerThousand = &settings.MissedPerThousand
-	p.JobWaitMinutes = &settings.JobWaitMinutes
-	p.Currency = &settings.Currency
+	record := settings.Proto()
+	record.WarnPercent = settings.WarnPercent
+	record.AlarmPercent = settings.AlarmPercent
+	record.OfflineHours = settings.OfflineHours
+	// Older builds lack the following settings. They still write the same audit entries, because an entry has only the
+	// values that changed.
+	record.MissedPerThousand = &settings.MissedPerThousand
+	record.JobWaitMinutes = &settings.JobWaitMinutes
+	record.Currency = &settings.Currency
 	for _, price := range cmd.GetSettings().GetPrices() {
-		p.Prices = append(p.Prices, &fsmpb.Quantity{Name: price.GetName(), N: t.Meta.Prices.Get(price.GetName())})
+		record.Prices = append(record.Prices, &fsmpb.Quantity{Name: price.GetName(), N: t.Meta.Prices.Get(price.GetName())})
 	}
-	return &fsmpb.Version{Kind: &fsmpb.Version_Settings{Settings: p}}
+	return &fsmpb.Version{Kind: &fsmpb.Version_Settings{Settings: record}}
 }
 
 func responsibleVersion(t *tables, cmd *fsmpb.SetResponsible, _ bool) *fsmpb.Version {
@@ -56,11 +65,11 @@ func instanceVersion[C interface{ GetSerial() uint64 }](t *tables, cmd C, _ bool
 }
 
 // renamedVersion finds the account under its old name before the command, and under its new name afterwards.
-func renamedVersion(t *tables, cmd *fsmpb.RenameAccount, done bool) *fsmpb.Version {
-	if done {
+func renamedVersion(t *tables, cmd *fsmpb.RenameAccount, applied bool) *fsmpb.Version {
+	if applied {
 		cmd = &fsmpb.RenameAccount{Serial: cmd.GetSerial(), Name: cmd.GetNewName()}
 	}
-	return accountVersion(t, cmd, done)
+	return accountVersion(t, cmd, applied)
 }
 
 func accountVersion[C accountCommand](t *tables, cmd C, _ bool) *fsmpb.Version {
@@ -75,20 +84,20 @@ func accountVersion[C accountCommand](t *tables, cmd C, _ bool) *fsmpb.Version {
 func shareVersion(t *tables, cmd *fsmpb.PutShare, _ bool) *fsmpb.Version {
 	share := cmd.GetShare()
 	r := new(fsmpb.ShareRecord)
-	if x, ok := t.ShareTable.Get(store.NameKey(share.GetContract(), share.GetSite())); ok {
-		r.Areas, r.Products = x.Areas.Proto(), x.Products.Proto()
+	if stored, ok := t.ShareTable.Get(store.NameKey(share.GetContract(), share.GetSite())); ok {
+		r.Areas, r.Products = stored.Areas.Proto(), stored.Products.Proto()
 	}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Share{Share: r}}
 }
 
 func tokenVersion(t *tables, cmd *fsmpb.LimitToken, _ bool) *fsmpb.Version {
-	x, ok := t.TokenTable.Get(cmd.GetToken())
+	token, ok := t.TokenTable.Get(cmd.GetToken())
 	if !ok {
 		return nil
 	}
-	r := &fsmpb.TokenRecord{MaxLeases: x.MaxLeases, MaxTickets: x.MaxTickets, MaxHeadStart: x.MaxHeadStart}
+	r := &fsmpb.TokenRecord{MaxLeases: token.MaxLeases, MaxTickets: token.MaxTickets, MaxHeadStart: token.MaxHeadStart}
 	if len(cmd.GetPools()) > 0 {
-		r.Scope = &fsmpb.TokenScope{Pools: x.Scope.Pools}
+		r.Scope = &fsmpb.TokenScope{Pools: token.Scope.Pools}
 	}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Token{Token: r}}
 }

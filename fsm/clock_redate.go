@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
+// After the cluster's clock has been set back (rule D5), rows may have dates that now lie in the future. This file
+// moves those dates to the present, and merges the statistics of future hours and months into the current ones.
+
 // redateRows moves all future dates back to the present. Otherwise a delivery or the next erasure
 // would wait until the wrong date comes.
 func (s *State) redateRows() {
@@ -28,10 +31,12 @@ func (s *State) redateRows() {
 		return []*int64{&x.SinceMs, &x.HeardMs}
 	})
 	// An account keeps its creation date, because its directory id contains it.
-	redate(s, s.AccountTable, func(x *accounts.Account) {
-		x.LoginMs -= x.LoginMs % base.DayMs
+	accountDates := func(x *accounts.Account) []*int64 { return []*int64{&x.ChangedMs, &x.ActivatedMs, &x.LoginMs} }
+	putAccount := func(x *accounts.Account) {
+		x.LoginMs -= x.LoginMs % base.DayMs // only the day of a login is stored
 		s.accounts().SetAccount(x)
-	}, func(x *accounts.Account) []*int64 { return []*int64{&x.ChangedMs, &x.ActivatedMs, &x.LoginMs} })
+	}
+	redate(s, s.AccountTable, putAccount, accountDates)
 	redate(s, s.RequestTable, nil, func(x *accounts.LicenseRequest) []*int64 {
 		return []*int64{&x.OpenedMs, &x.ClosedMs}
 	})
@@ -59,7 +64,7 @@ func (s *State) redateRows() {
 		next.SinceMs = min(next.SinceMs, now)
 		s.accounts().SetBlock(next)
 	}
-	// An end that was announced too early is announced again.
+	// Forget the expiry notifications that the wrong clock has triggered, so that they go out again when due.
 	store.DeleteRows(&s.Checksum, s.sentNotices, func(x *sentNotice) bool { return x.SentMs > now && x.EndMs != 0 })
 	redate(s, s.sentNotices, nil, func(x *sentNotice) []*int64 { return []*int64{&x.SentMs} })
 	s.seats().DropDenials(func(d *seats.Denial) bool { return max(d.LastMs, d.ServedMs) > now })
@@ -113,61 +118,63 @@ func redate[K cmp.Ordered, T any, R interface {
 	}
 }
 
-// foldUsage merges the usage of future hours into the current hour.
-func (s *State) foldUsage() {
+// mergeFutureUsage merges the usage of future hours into the current hour.
+func (s *State) mergeFutureUsage() {
 	hour := s.seats().CurrentHour()
-	for _, x := range s.UsageTable.Rows.Values() {
-		if x.Hour <= hour {
+	for _, usage := range s.UsageTable.Rows.Values() {
+		if usage.Hour <= hour {
 			continue
 		}
-		s.seats().DeleteUsage(x)
-		sum := &seats.Usage{Pool: x.Pool, Product: x.Product, Hour: hour, Open: x.Open}
-		if old, ok := s.UsageTable.Get(sum.Key()); ok {
-			sum = store.Edit(old)
+		s.seats().DeleteUsage(usage)
+		merged := &seats.Usage{Pool: usage.Pool, Product: usage.Product, Hour: hour, Open: usage.Open}
+		if old, ok := s.UsageTable.Get(merged.Key()); ok {
+			merged = store.Edit(old)
 			s.seats().DeleteUsage(old)
 		}
-		sum.HighWater = max(sum.HighWater, x.HighWater)
-		sum.Denials = sum.Denials.Plus(x.Denials)
-		s.UsageTable.Set(&s.Checksum, sum.Key(), sum)
-		s.IndexUsage(store.Add, sum)
+		merged.HighWater = max(merged.HighWater, usage.HighWater)
+		merged.Denials = merged.Denials.Plus(usage.Denials)
+		s.UsageTable.Set(&s.Checksum, merged.Key(), merged)
+		s.IndexUsage(store.Add, merged)
 	}
 	s.Counters.UsageFrom = min(s.Counters.UsageFrom, hour)
-	for _, u := range s.PoolUses.Values() {
-		s.CacheHighWater(u.Pool, "", 0, 0)
-		for _, x := range u.Products {
-			s.CacheHighWater(u.Pool, x.Product, 0, 0)
+	// Clear the cached high-water marks.
+	for _, poolUse := range s.PoolUses.Values() {
+		s.CacheHighWater(poolUse.Pool, "", 0, 0)
+		for _, usage := range poolUse.Products {
+			s.CacheHighWater(poolUse.Pool, usage.Product, 0, 0)
 		}
 	}
 }
 
-// foldMeters merges the peaks of future months into the current month, and returns those months.
-func (s *State) foldMeters() (months []int64) {
+// mergeFutureMeters merges the peaks of future months into the current month, and returns those months.
+func (s *State) mergeFutureMeters() (months []int64) {
 	month := base.MonthOf(s.Now.Wall())
-	for _, x := range s.MeterTable.Rows.Values() {
-		if x.Month == month && x.CountedMs > s.Now.WallMs {
-			s.MeterTable.Set(&s.Checksum, x.Key(), s.seats().RewindMeter(x))
+	for _, meter := range s.MeterTable.Rows.Values() {
+		if meter.Month == month && meter.CountedMs > s.Now.WallMs {
+			s.MeterTable.Set(&s.Checksum, meter.Key(), s.seats().RewindMeter(meter))
 		}
-		if x.Month <= month {
+		if meter.Month <= month {
 			continue
 		}
-		months = append(months, x.Month)
-		s.MeterTable.Delete(&s.Checksum, x.Key())
-		sum := &seats.Meter{Contract: x.Contract, Product: x.Product, Area: x.Area, Month: month, Open: x.Open}
-		if old, ok := s.MeterTable.Get(sum.Key()); ok {
-			sum = store.Edit(old)
+		months = append(months, meter.Month)
+		s.MeterTable.Delete(&s.Checksum, meter.Key())
+		merged := &seats.Meter{Contract: meter.Contract, Product: meter.Product, Area: meter.Area, Month: month, Open: meter.Open}
+		if old, ok := s.MeterTable.Get(merged.Key()); ok {
+			merged = store.Edit(old)
 		}
-		sum.Peak = max(sum.Peak, x.Peak)
-		sum.Overdraft = max(sum.Overdraft, x.Overdraft)
+		merged.Peak = max(merged.Peak, meter.Peak)
+		merged.Overdraft = max(merged.Overdraft, meter.Overdraft)
 		// The time of a future month never passed, so its seat hours are dropped.
-		s.CountSeatTime(sum, x.Open, s.Now.WallMs)
-		s.MeterTable.Set(&s.Checksum, sum.Key(), sum)
+		s.CountSeatTime(merged, meter.Open, s.Now.WallMs)
+		s.MeterTable.Set(&s.Checksum, merged.Key(), merged)
 	}
+	// Clear the cached monthly peaks.
 	for _, key := range s.Draws.Keys() {
-		d, _ := s.Draws.Get(key)
-		d = store.Edit(d)
-		d.MonthEnds = 0
-		d.Peak = 0
-		s.Draws.Set(key, d)
+		draw, _ := s.Draws.Get(key)
+		draw = store.Edit(draw)
+		draw.MonthEnds = 0
+		draw.Peak = 0
+		s.Draws.Set(key, draw)
 	}
 	slices.Sort(months)
 	return slices.Compact(months)

@@ -15,26 +15,29 @@ import (
 // setClock sets the wall clock to the entry's timestamp (rule D5).
 func (s *State) setClock(cmd *fsmpb.SetClock) (fsmpb.Result, *fsmpb.Refusal) {
 	now := s.Now.WallMs
-	done := &fsmpb.ClockSet{FromMs: now, ToMs: now}
+	result := &fsmpb.ClockSet{FromMs: now, ToMs: now}
 	switch {
 	case cmd.Forward && now-s.Stamp.BeforeMs >= base.ClockTolerance.Milliseconds():
 		// The entry's timestamp has already moved the clock forward.
-		done.FromMs = s.Stamp.BeforeMs
-		done.Contracts = s.endingBetween(s.Stamp.BeforeMs, now, base.MaxClockContracts)
+		result.FromMs = s.Stamp.BeforeMs
+		result.Contracts = s.endingBetween(s.Stamp.BeforeMs, now, base.MaxClockContracts)
 	case !cmd.Forward && s.Stamp.Ms > 0 && now-s.Stamp.Ms >= base.ClockTolerance.Milliseconds():
-		var back *fsmpb.ClockSetback
-		done, back = s.setClockBack(s.Stamp.Ms)
-		s.base().RecordClockSetback(back)
+		var setback *fsmpb.ClockSetback
+		result, setback = s.setClockBack(s.Stamp.Ms)
+		s.base().RecordClockSetback(setback)
 	}
-	return &fsmpb.Outcome_ClockSet{ClockSet: done}, nil
+	return &fsmpb.Outcome_ClockSet{ClockSet: result}, nil
 }
 
 // endingBetween returns up to limit contracts that end or start their next revision in (fromMs,
 // toMs].
 func (t *tables) endingBetween(fromMs, toMs int64, limit int) []string {
-	between := func(ms int64) bool { return fromMs < ms && ms <= toMs }
+	inRange := func(ms int64) bool { return fromMs < ms && ms <= toMs }
 	affected := store.RowsWhere(t.ContractTable, func(c *contracts.Contract) bool {
-		return between(c.EndsMs()) || c.Next != nil && between(c.Next.StartMs())
+		if inRange(c.EndsMs()) {
+			return true
+		}
+		return c.Next != nil && inRange(c.Next.StartMs())
 	})
 	return lists.Map(lists.UpTo(limit, affected), (*contracts.Contract).Key)
 }
@@ -48,16 +51,17 @@ func (v *View) EndsContract(fromMs, toMs int64) bool {
 // setClockBack sets the wall clock back and undoes the effects of the wrong time. The lease clock
 // does not change. It scans all tables, which is acceptable for such a rare command.
 func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) {
-	from := s.Now
-	s.Now = base.Clock{WallMs: toMs, PauseMs: toMs - from.LeaseMs()}
-	back := &fsmpb.ClockSetback{FromMs: from.WallMs, ToMs: toMs, Months: s.foldMeters()}
-	s.foldUsage()
+	wrongClock := s.Now
+	s.Now = base.Clock{WallMs: toMs, PauseMs: toMs - wrongClock.LeaseMs()}
+	setback := &fsmpb.ClockSetback{FromMs: wrongClock.WallMs, ToMs: toMs, Months: s.mergeFutureMeters()}
+	s.mergeFutureUsage()
 	s.redateRows()
 	s.reopenPools()
-	done := &fsmpb.ClockSet{FromMs: from.WallMs, ToMs: toMs}
+	result := &fsmpb.ClockSet{FromMs: wrongClock.WallMs, ToMs: toMs}
 	for _, c := range s.ContractTable.Rows.Values() {
-		if s.reopenContract(c, from) && len(done.Contracts) < base.MaxClockContracts {
-			done.Contracts = append(done.Contracts, c.Key())
+		reopened := s.reopenContract(c, wrongClock)
+		if reopened && len(result.Contracts) < base.MaxClockContracts {
+			result.Contracts = append(result.Contracts, c.Key())
 		}
 	}
 	s.accounts().FollowAllContracts()
@@ -68,18 +72,19 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 		// A borrow keeps its dates and its seats, because its signed token will be valid on those
 		// dates.
 		if l.Borrow && l.SinceMs > toMs {
-			done.Borrows++
+			result.Borrows++
 		}
 	}
-	return done, back
+	return result, setback
 }
 
 // reopenContract restores a contract to its state at the corrected time, and reports whether it is
 // in force again.
-func (s *State) reopenContract(old *contracts.Contract, from base.Clock) bool {
+func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) bool {
 	now := s.Now.WallMs
 	next := store.Edit(old)
 	former := s.formerRevision(old)
+	endedTooEarly := old.Ended && old.EndsMs() > now
 	switch {
 	case former != nil:
 		// The revision started too early, so it becomes pending again.
@@ -93,22 +98,24 @@ func (s *State) reopenContract(old *contracts.Contract, from base.Clock) bool {
 			Binding:   old.Binding,
 			BoundKey:  old.BoundKey,
 		}
-		former.Next = cmp.Or(old.Next, s.asLoaded(pending))
+		former.Next = cmp.Or(old.Next, s.resetTrialExpiry(pending))
 		s.replaceContract(old, former)
 		return !former.Ended
 	case old.TrialMs > max(now, old.StartMs()):
-		next = s.asLoaded(next)
+		// The trial began at a time that has not come yet, so begin it again.
+		next = s.resetTrialExpiry(next)
 		next.BeginTrial(max(now, next.StartMs()))
-	case old.LinesMs <= now && (!old.Ended || old.EndsMs() <= now):
+	case old.LinesMs <= now && !endedTooEarly:
+		// The wrong clock has neither changed the contract's quantities nor ended it.
 		return false
 	}
 	s.replaceContract(old, next)
-	return old.HasEnded(from) && !next.Ended
+	return old.HasEnded(wrongClock) && !next.Ended
 }
 
-// asLoaded resets a trial's expiry to the one in its document. It changes c, which must not be
+// resetTrialExpiry resets a trial's expiry to the one in its document. It changes c, which must not be
 // stored yet.
-func (s *State) asLoaded(c *contracts.Contract) *contracts.Contract {
+func (s *State) resetTrialExpiry(c *contracts.Contract) *contracts.Contract {
 	if verified, err := s.VerifyContract(c.Document, c.Binding); err == nil {
 		c.Doc = verified.Doc
 	}
@@ -131,8 +138,8 @@ func (s *State) formerRevision(c *contracts.Contract) *contracts.Contract {
 	return former
 }
 
-// keepFormer stores in next the last revision with an earlier start, in case the clock turns out to
-// be wrong.
+// keepFormer sets next.Former when the revision next replaces old. Former is the last revision that started before
+// next. It comes back into force if next turns out to have started only because the clock was wrong.
 func (s *State) keepFormer(old, next *contracts.Contract) {
 	if !s.Follows(rules.BackupsKeepTheClock) || next.Former != nil {
 		return

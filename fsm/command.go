@@ -35,16 +35,16 @@ var marshal = proto.MarshalOptions{Deterministic: true}
 // commands.
 func NewCommand(actor, requestID string, body *fsmpb.Body) (*fsmpb.Command, error) {
 	size := body.SizeVT()
-	bytes := store.AppendSized(make([]byte, 0, size), body, size)
+	encoded := store.AppendSized(make([]byte, 0, size), body, size)
 	// The generated encoder accepts invalid UTF-8. If the quick check fails, let proto.Marshal
 	// validate and encode the body.
-	if !bodyShape().fits(bytes, maxNesting) {
+	if !bodyShape().fits(encoded, maxNesting) {
 		var err error
-		if bytes, err = marshal.Marshal(body); err != nil {
+		if encoded, err = marshal.Marshal(body); err != nil {
 			return nil, fmt.Errorf("encode command: %w", err)
 		}
 	}
-	return &fsmpb.Command{Actor: actor, RequestId: requestID, Body: bytes}, nil
+	return &fsmpb.Command{Actor: actor, RequestId: requestID, Body: encoded}, nil
 }
 
 // EncodeEntry encodes a Raft log entry. It rejects invalid UTF-8, which no replica could decode.
@@ -95,7 +95,8 @@ type fastMessage interface {
 	UnmarshalVT(b []byte) error
 }
 
-// The shapes are computed at their first use, because most commands of the program never decode.
+// A shape describes a message's wire format (see command_wire.go). Shapes are computed at their first use, because most
+// subcommands of licet never decode these messages.
 var (
 	entryShape  = lazyShape(&fsmpb.Entry{})
 	bodyShape   = lazyShape(&fsmpb.Body{})
@@ -104,12 +105,12 @@ var (
 )
 
 func lazyShape(m proto.Message) func() *shape {
-	return sync.OnceValue(func() *shape { return shapeCache{}.of(m.ProtoReflect().Descriptor()) })
+	return sync.OnceValue(func() *shape { return shapeCache{}.shapeOf(m.ProtoReflect().Descriptor()) })
 }
 
-// decodeKnown decodes data and rejects unknown fields. It tries the generated decoder first, and
-// falls back to proto.Unmarshal in any doubtful case. That drops unknown fields, so they show up as
-// a difference in size.
+// decodeKnown decodes data and rejects unknown fields. It tries the generated decoder first, and falls back to
+// proto.Unmarshal in any doubtful case. The fallback discards unknown fields, so a message that had any is smaller than
+// data.
 func decodeKnown(data []byte, m fastMessage, s *shape) error {
 	if s.fits(data, maxNesting) && m.UnmarshalVT(data) == nil && m.SizeVT() == len(data) {
 		return nil

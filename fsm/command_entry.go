@@ -6,6 +6,32 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// The protobuf field numbers of fsmpb.Entry.
+const (
+	entryFieldFormat   = 1
+	entryFieldTerm     = 2
+	entryFieldWallMs   = 3
+	entryFieldPauseMs  = 4
+	entryFieldCommands = 5
+)
+
+// The protobuf field numbers of fsmpb.Command.
+const (
+	commandFieldActor       = 1
+	commandFieldRequestID   = 2
+	commandFieldBody        = 3
+	commandFieldActorName   = 4
+	commandFieldIP          = 5
+	commandFieldGroups      = 6
+	commandFieldAnchor      = 7
+	commandFieldProof       = 8
+	commandFieldTrustedKeys = 9
+	commandFieldAway        = 10
+	commandFieldCustomer    = 11
+	commandFieldSite        = 12
+	commandFieldExpected    = 15
+)
+
 // entryDecoder decodes an Entry without an allocation for each string and body. All strings share one copy
 // of the input. The bodies point into the input, which must not change afterwards.
 type entryDecoder struct{ fsmpb.Entry }
@@ -13,86 +39,86 @@ type entryDecoder struct{ fsmpb.Entry }
 // UnmarshalVT decodes data, which must already have passed entryShape().fits.
 func (e *entryDecoder) UnmarshalVT(data []byte) error {
 	text := string(data)
-	e.Commands = make([]*fsmpb.Command, 0, countField(data, 5))
+	e.Commands = make([]*fsmpb.Command, 0, countField(data, entryFieldCommands))
 	commands := make([]fsmpb.Command, cap(e.Commands))
-	for at := 0; at < len(data); {
-		number, n, from, to := nextField(data, at)
+	for offset := 0; offset < len(data); {
+		number, varint, from, to := nextField(data, offset)
 		switch number {
-		case 1:
-			e.Format = uint32(n) //nolint:gosec // G115: its bits are kept, as protobuf keeps them
-		case 2:
-			e.Term = n
-		case 3:
-			e.WallMs = int64(n) //nolint:gosec // G115: its bits are kept, as protobuf keeps them
-		case 4:
-			e.PauseMs = int64(n) //nolint:gosec // G115: its bits are kept, as protobuf keeps them
-		case 5:
+		case entryFieldFormat:
+			e.Format = uint32(varint) //nolint:gosec // G115: its bits are kept, as protobuf keeps them
+		case entryFieldTerm:
+			e.Term = varint
+		case entryFieldWallMs:
+			e.WallMs = int64(varint) //nolint:gosec // G115: its bits are kept, as protobuf keeps them
+		case entryFieldPauseMs:
+			e.PauseMs = int64(varint) //nolint:gosec // G115: its bits are kept, as protobuf keeps them
+		case entryFieldCommands:
 			c := &commands[len(e.Commands)]
 			readCommand(c, data[from:to:to], text[from:to])
 			e.Commands = append(e.Commands, c)
 		}
-		at = to
+		offset = to
 	}
 	return nil
 }
 
 // readCommand decodes a Command. data and text must hold the same bytes.
 func readCommand(c *fsmpb.Command, data []byte, text string) {
-	for at := 0; at < len(data); {
-		number, n, from, to := nextField(data, at)
+	for offset := 0; offset < len(data); {
+		number, varint, from, to := nextField(data, offset)
 		switch number {
-		case 1:
+		case commandFieldActor:
 			c.Actor = text[from:to]
-		case 2:
+		case commandFieldRequestID:
 			c.RequestId = text[from:to]
-		case 3:
+		case commandFieldBody:
 			c.Body = data[from:to:to]
-		case 4:
+		case commandFieldActorName:
 			c.ActorName = text[from:to]
-		case 5:
+		case commandFieldIP:
 			c.Ip = text[from:to]
-		case 6:
+		case commandFieldGroups:
 			c.Groups = append(c.Groups, text[from:to])
-		case 7:
+		case commandFieldAnchor:
 			c.Anchor = text[from:to]
-		case 8:
-			c.Proof = n != 0
-		case 9:
+		case commandFieldProof:
+			c.Proof = varint != 0
+		case commandFieldTrustedKeys:
 			c.TrustedKeys = append(c.TrustedKeys, text[from:to])
-		case 10:
-			c.Away = n != 0
-		case 11:
+		case commandFieldAway:
+			c.Away = varint != 0
+		case commandFieldCustomer:
 			c.Customer = text[from:to]
-		case 12:
+		case commandFieldSite:
 			c.Site = text[from:to]
-		case 15:
-			c.Expected = n
+		case commandFieldExpected:
+			c.Expected = varint
 		}
-		at = to
+		offset = to
 	}
 }
 
 // countField returns how often a field occurs in a message.
 func countField(data []byte, wanted protowire.Number) (count int) {
-	for at := 0; at < len(data); {
-		number, _, _, to := nextField(data, at)
+	for offset := 0; offset < len(data); {
+		number, _, _, to := nextField(data, offset)
 		if number == wanted {
 			count++
 		}
-		at = to
+		offset = to
 	}
 	return count
 }
 
-// nextField decodes the field at the given offset. The value is n for a varint, and data[from:to]
-// otherwise. The message must already have passed shape.fits.
-func nextField(data []byte, at int) (number protowire.Number, n uint64, from, to int) {
-	number, wire, size := protowire.ConsumeTag(data[at:])
-	at += size
-	n, size = protowire.ConsumeVarint(data[at:])
-	from = at + size
+// nextField decodes the field at the given offset. A numeric value is in varint, and any other value is
+// data[from:to]. The next field starts at index to. The message must already have passed shape.fits.
+func nextField(data []byte, offset int) (number protowire.Number, varint uint64, from, to int) {
+	number, wire, size := protowire.ConsumeTag(data[offset:])
+	offset += size
+	varint, size = protowire.ConsumeVarint(data[offset:])
+	from = offset + size
 	if wire == protowire.VarintType {
-		return number, n, from, from
+		return number, varint, from, from
 	}
-	return number, 0, from, from + int(n) //nolint:gosec // G115: shape.fits has checked the length
+	return number, 0, from, from + int(varint) //nolint:gosec // G115: shape.fits has checked the length
 }

@@ -20,8 +20,8 @@ import (
 // commandKind is all that the state machine knows about one kind of command. command_kinds.go has a
 // row for each.
 type commandKind struct {
-	// is reports whether a body is of this kind.
-	is func(*fsmpb.Body) bool
+	// matches reports whether a body is of this kind.
+	matches func(*fsmpb.Body) bool
 	// decide runs the command's handler. It is nil if the kind has none.
 	decide func(*State, *fsmpb.Outcome, *fsmpb.Body)
 	// leaderOnly marks a command that nodes propose themselves. It is safe to repeat and needs no
@@ -40,7 +40,7 @@ type commandKind struct {
 
 var commandKinds []*commandKind
 
-// unknownKind stands in for the kind of an empty body. DecodeBody rejects those, so none is decided.
+// unknownKind is the kind of an empty body. No such body is ever applied, because DecodeBody rejects it.
 var unknownKind = &commandKind{right: "none", decide: func(_ *State, o *fsmpb.Outcome, body *fsmpb.Body) {
 	o.Refusal = refusals.BadInput(fmt.Errorf("kind %T", body.GetKind()))
 }}
@@ -48,14 +48,20 @@ var unknownKind = &commandKind{right: "none", decide: func(_ *State, o *fsmpb.Ou
 // kindFor returns the row for a command. The frequent kinds come first, so a search is faster than
 // asking protobuf for the field's number.
 func kindFor(body *fsmpb.Body) *commandKind {
-	for range 2 {
-		for _, k := range commandKinds {
-			if k.is(body) {
-				return k
-			}
+	if kind := findKind(body); kind != unknownKind {
+		return kind
+	}
+	// A body that was built in code may have a kind with a nil message, which matches no row. Cloning the body
+	// replaces nil with an empty message.
+	return findKind(store.Clone(body))
+}
+
+// findKind returns the first row that matches a body, or unknownKind.
+func findKind(body *fsmpb.Body) *commandKind {
+	for _, kind := range commandKinds {
+		if kind.matches(body) {
+			return kind
 		}
-		// A body that was not decoded may have nil for its message. A copy has an empty one.
-		body = store.Clone(body)
 	}
 	return unknownKind
 }
@@ -68,7 +74,7 @@ type kindRow[C any] struct {
 
 // registerRaw adds a kind whose handler fills in the outcome itself. handler is nil if there is nothing to decide.
 func registerRaw[S, C any](get func(*fsmpb.Body) *C, handler func(*S, *fsmpb.Outcome, *C)) kindRow[C] {
-	k := &commandKind{is: func(body *fsmpb.Body) bool { return get(body) != nil }, right: unknownKind.right}
+	k := &commandKind{matches: func(body *fsmpb.Body) bool { return get(body) != nil }, right: unknownKind.right}
 	if handler != nil {
 		k.decide = func(s *State, o *fsmpb.Outcome, body *fsmpb.Body) { handler(subjectOf[S](s), o, get(body)) }
 	}
@@ -86,7 +92,8 @@ func register[S, C any](get func(*fsmpb.Body) *C, handler func(*S, *C) (fsmpb.Re
 	return r
 }
 
-// subjectOf returns the part of the state machine that has the type S, which is the State of any package.
+// subjectOf returns the receiver for a handler. Each subject, such as seats or accounts, has a package with its own
+// State type, and S is one of those types. If S is this package's State, the result is s.
 func subjectOf[S any](s *State) *S {
 	var subject any = s
 	switch any((*S)(nil)).(type) {

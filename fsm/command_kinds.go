@@ -14,8 +14,9 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// Each kind of command has one row here, and command_kind.go explains the builders. The rows can't
-// initialise a variable, because some handlers look up rows themselves, which would be a cycle.
+// init registers every kind of command. A row names the getter of the command's message and its handler, and then
+// options such as the right that the sender needs; command_kind.go explains them. The rows can't initialise a variable,
+// because some handlers look up rows themselves, which would be an initialisation cycle.
 //
 //nolint:funlen // It is the whole list of what the state machine does.
 func init() {
@@ -26,8 +27,8 @@ func init() {
 	registerRaw((*body).GetCheckout, (*seats.State).Checkout).
 		requires(roles.MayHaveSeats, checkoutTarget).allowInBulk()
 	register((*body).GetCheckIn, (*seats.State).CheckIn).requires(roles.MayHaveSeats, heldLeaseTarget).allowInBulk()
-	// Judge asks about each item of a Bulk.
-	register((*body).GetBulk, (*State).bulk)
+	// A Bulk needs no right of its own, because View.Judge authorises each of its items.
+	register((*body).GetBulk, (*State).applyBulk)
 	register((*body).GetKeepTicket, (*seats.State).KeepTicket).requires(roles.MayHaveSeats, heldTicketTarget)
 	register((*body).GetClaimOffer, (*seats.State).ClaimOffer).requires(roles.MayHaveSeats, heldTicketTarget)
 	register((*body).GetLeaveQueue, (*seats.State).LeaveQueue).requires(roles.MayHaveSeats, heldTicketTarget)
@@ -88,7 +89,7 @@ func init() {
 	register((*body).GetDeletePool, (*seats.State).DeletePool).requires(roles.MayManagePools, poolTarget)
 	register((*body).GetObserve, (*monitoring.State).Observe).
 		requires(roles.MayObserve, nil).minRulesFunc(monitoring.RulesForObserve)
-	// Judge asks about each pool of a PutPools or MoveSeats.
+	// View.Judge authorises each pool of a PutPools or MoveSeats separately.
 	register((*body).GetPutPools, (*seats.State).PutPools).minRulesFunc(rulesForPutPools)
 	register((*body).GetMoveSeats, (*seats.State).MoveSeats).minRules(rules.OfYears)
 	register((*body).GetChangeGroup, (*seats.State).ChangeGroup).
@@ -162,7 +163,8 @@ func init() {
 	registerRaw((*body).GetInitialise, func(s *State, o *fsmpb.Outcome, cmd *fsmpb.Initialise) {
 		o.Refusal = s.initialise(cmd)
 	}).fromLeader().minRulesFunc((*fsmpb.Initialise).GetRules)
-	// execute has already adopted the new rules. They may serve tickets that the former ones left waiting.
+	// State.execute has already adopted the new rules. The handler only has the queues checked again, because the new
+	// rules may serve tickets that the old rules left waiting.
 	registerRaw((*body).GetAdoptRules, func(s *State, _ *fsmpb.Outcome, _ *fsmpb.AdoptRules) {
 		s.seats().MarkContractsChanged(s.ContractTable.Rows.Keys()...)
 	}).fromLeader().minRulesFunc((*fsmpb.AdoptRules).GetRules)

@@ -20,8 +20,8 @@ type shape struct {
 
 type shapeField struct {
 	wire protowire.Type
-	// text is true for a string, which must be UTF-8.
-	text bool
+	// isString is true for a string, which must be UTF-8.
+	isString bool
 	// message is the shape of a nested message, or nil for other fields.
 	message *shape
 }
@@ -32,32 +32,32 @@ const unsupportedWire protowire.Type = -1
 // shapeCache caches the shapes of messages by their full name.
 type shapeCache map[protoreflect.FullName]*shape
 
-// of returns the shape of a message. It caches the shape before it fills it in, because messages can be recursive.
-func (all shapeCache) of(m protoreflect.MessageDescriptor) *shape {
-	if s := all[m.FullName()]; s != nil {
+// shapeOf returns the shape of a message. It caches the shape before it fills it in, because messages can be recursive.
+func (cache shapeCache) shapeOf(m protoreflect.MessageDescriptor) *shape {
+	if s := cache[m.FullName()]; s != nil {
 		return s
 	}
 	s := new(shape)
-	all[m.FullName()] = s
+	cache[m.FullName()] = s
 	for i := range m.Fields().Len() {
 		f := m.Fields().Get(i)
 		for len(s.fields) <= int(f.Number()) {
 			s.fields = append(s.fields, shapeField{wire: unsupportedWire})
 		}
-		s.fields[f.Number()] = all.field(f)
+		s.fields[f.Number()] = cache.field(f)
 	}
 	return s
 }
 
-func (all shapeCache) field(f protoreflect.FieldDescriptor) shapeField {
+func (cache shapeCache) field(f protoreflect.FieldDescriptor) shapeField {
 	if f.IsMap() || f.IsPacked() {
 		return shapeField{wire: unsupportedWire}
 	}
 	switch f.Kind() {
 	case protoreflect.MessageKind:
-		return shapeField{wire: protowire.BytesType, message: all.of(f.Message())}
+		return shapeField{wire: protowire.BytesType, message: cache.shapeOf(f.Message())}
 	case protoreflect.StringKind:
-		return shapeField{wire: protowire.BytesType, text: true}
+		return shapeField{wire: protowire.BytesType, isString: true}
 	case protoreflect.BytesKind:
 		return shapeField{wire: protowire.BytesType}
 	case protoreflect.BoolKind, protoreflect.Uint32Kind, protoreflect.Uint64Kind, protoreflect.Int64Kind:
@@ -68,58 +68,61 @@ func (all shapeCache) field(f protoreflect.FieldDescriptor) shapeField {
 
 // fits reports whether all fields are known and have the right wire type, and all strings are
 // UTF-8. False does not prove the data invalid; the caller must then use the slower check.
-func (s *shape) fits(data []byte, nesting int) bool {
-	if nesting == 0 {
+func (s *shape) fits(data []byte, depthLeft int) bool {
+	if depthLeft == 0 {
 		return false
 	}
 	for len(data) > 0 {
-		number, wire, n := protowire.ConsumeTag(data)
-		if n < 0 || int(number) >= len(s.fields) || s.fields[number].wire != wire {
+		number, wire, size := protowire.ConsumeTag(data)
+		if size < 0 || int(number) >= len(s.fields) || s.fields[number].wire != wire {
 			return false
 		}
-		f := &s.fields[number]
-		rest := data[n:]
+		field := &s.fields[number]
+		rest := data[size:]
 		if wire == protowire.VarintType {
-			_, n = protowire.ConsumeVarint(rest)
+			_, size = protowire.ConsumeVarint(rest)
 		} else {
 			var content []byte
-			content, n = protowire.ConsumeBytes(rest)
-			if f.text && !utf8.Valid(content) {
+			content, size = protowire.ConsumeBytes(rest)
+			if field.isString && !utf8.Valid(content) {
 				return false
 			}
-			if f.message != nil && n >= 0 && !f.message.fits(content, nesting-1) {
+			if field.message != nil && size >= 0 && !field.message.fits(content, depthLeft-1) {
 				return false
 			}
 		}
-		if n < 0 {
+		if size < 0 {
 			return false
 		}
-		data = rest[n:]
+		data = rest[size:]
 	}
 	return true
 }
 
 // maxMessages limits the messages in one snapshot record, and so its memory. The longest command
 // can't hold more.
-const maxMessages = MaxBody / 2
+const maxMessages = MaxBody / minMessageBytes
+
+// minMessageBytes is the size of an empty nested message: one byte each for its tag and its length.
+const minMessageBytes = 2
 
 // countMessages counts the messages that decoding would allocate. Like the decoder, it skips unknown
 // fields and stops at corrupt data.
-func (s *shape) countMessages(data []byte, nesting int) (count int) {
-	if nesting == 0 {
-		return len(data) / 2
+func (s *shape) countMessages(data []byte, depthLeft int) (count int) {
+	if depthLeft == 0 {
+		return len(data) / minMessageBytes // too deep to count, so assume the worst
 	}
 	for len(data) > 0 {
-		number, wire, n := protowire.ConsumeField(data)
-		if n < 0 {
+		number, wire, size := protowire.ConsumeField(data)
+		if size < 0 {
 			break
 		}
 		if wire == protowire.BytesType && int(number) < len(s.fields) && s.fields[number].message != nil {
-			_, _, tag := protowire.ConsumeTag(data)
-			content, _ := protowire.ConsumeBytes(data[tag:])
-			count += 1 + s.fields[number].message.countMessages(content, nesting-1)
+			_, _, tagSize := protowire.ConsumeTag(data)
+			content, _ := protowire.ConsumeBytes(data[tagSize:])
+			count += 1 + s.fields[number].message.countMessages(content, depthLeft-1)
 		}
-		data = data[n:]
+		data = data[size:]
 	}
 	return count
 }

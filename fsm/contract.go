@@ -16,6 +16,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A vendor changes a contract by signing a new revision of it. One revision is in force, and others may be pending
+// until their start dates. A revision is overtaken if it arrives after one with a higher number. The contract's backlog
+// keeps the revisions that are needed to put such a late arrival in its proper place.
+
 // putContract imports a contract or its next revision (rules C2, C3, C4).
 func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	next, err := s.VerifyContract(cmd.Document, cmd.Binding)
@@ -24,16 +28,16 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 		return
 	}
 	present, exists := s.ContractTable.Get(next.Key())
-	var last *contracts.Contract
-	last, o.Refusal = s.vetRevision(present, next, cmd.ReplacesRevoked)
+	var previous *contracts.Contract
+	previous, o.Refusal = s.checkNewRevision(present, next, cmd.ReplacesRevoked)
 	if o.Refusal != nil {
 		return
 	}
 	backlog := s.BacklogWith(present, next)
 	var dropped []uint64
 	switch {
-	case exists && s.contracts().RepeatsRevision(last, next):
-		o.Result = s.accounts().ContractResult(last)
+	case exists && s.contracts().RepeatsRevision(previous, next):
+		o.Result = s.accounts().ContractResult(previous)
 		return
 	case s.IsOvertaken(present, next), cmd.Waits && exists && s.Follows(rules.RenewalsSurviveRevisions):
 		dropped, o.Refusal = s.placeRevision(present, next, backlog)
@@ -50,14 +54,14 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	}
 	s.contracts().SetBacklog(next.Key(), backlog)
 	if exists && s.seats().Recorder.Out != nil {
-		o.Before, o.After = store.Difference(last.Version(), next.Version())
+		o.Before, o.After = store.Difference(previous.Version(), next.Version())
 	}
 	o.Result = s.accounts().ContractResult(next)
 	o.GetContract().Dropped = dropped
 }
 
-// vetRevision checks the signer and the number of a revision, and returns the one before it.
-func (s *State) vetRevision(
+// checkNewRevision checks the signer and the number of a revision, and returns the one before it.
+func (s *State) checkNewRevision(
 	present, next *contracts.Contract, replacesRevoked bool,
 ) (*contracts.Contract, *fsmpb.Refusal) {
 	if s.SignerRevoked(next) {
@@ -71,13 +75,13 @@ func (s *State) vetRevision(
 	if refusal != nil {
 		return nil, refusal
 	}
-	last, refusal := s.contracts().PriorRevision(present, next)
+	previous, refusal := s.contracts().PriorRevision(present, next)
 	if refusal == nil {
-		refusal = s.contracts().CheckRevision(last, next, replacesRevoked)
+		refusal = s.contracts().CheckRevision(previous, next, replacesRevoked)
 	}
 	switch {
 	case s.IsOvertaken(present, next):
-		last = present
+		previous = present
 		refusal = s.contracts().CheckOvertaken(present, next)
 	case refusal.GetCode() == string(refusals.RevisionStale) && s.Follows(rules.RevisionsMayArriveLate):
 		refusal = s.RefuseLower(present, next)
@@ -86,7 +90,7 @@ func (s *State) vetRevision(
 	if refusal == nil && present != nil && s.tokens().SeparatesCustomers(present.Customer(), s.CustomerFor(next)) {
 		refusal = refusals.New(refusals.CustomerDiffers, "what", "Contract "+next.Key())
 	}
-	return last, refusal
+	return previous, refusal
 }
 
 // placeRevision puts next into force, or among the pending revisions (rule C3). It returns the numbers of the
@@ -94,13 +98,14 @@ func (s *State) vetRevision(
 func (s *State) placeRevision(
 	present, next *contracts.Contract, backlog *fsmpb.Backlog,
 ) (dropped []uint64, refusal *fsmpb.Refusal) {
-	first, stays := contracts.Schedule(present, next, s.Now)
+	// first is the revision that is to be in force. The pending revisions are linked to it through Next.
+	first, presentStays := contracts.Schedule(present, next, s.Now)
 	if s.IsOvertaken(present, next) {
 		first, refusal = s.contracts().RescheduleBacklog(present, next, backlog)
 		if refusal != nil {
 			return nil, refusal
 		}
-		stays = first.Document == present.Document
+		presentStays = first.Document == present.Document
 	}
 	if len(first.Waiting()) > contracts.MaxWaiting {
 		return nil, refusals.BadInput(fmt.Errorf("contract %s has reached its limit of %d pending revisions; "+
@@ -111,7 +116,7 @@ func (s *State) placeRevision(
 		renewals = slices.Insert(renewals, 0, present)
 	}
 	kept := first
-	if stays {
+	if presentStays {
 		kept = first.Next
 		s.contracts().SetNextRevision(present, kept)
 	} else {
@@ -120,23 +125,24 @@ func (s *State) placeRevision(
 		}
 		s.replaceContract(present, first)
 	}
-	for _, x := range renewals {
-		if x.Doc.Revision != next.Doc.Revision && kept.Find(x.Document) == nil {
-			dropped = append(dropped, x.Doc.Revision)
+	for _, renewal := range renewals {
+		if renewal.Doc.Revision != next.Doc.Revision && kept.Find(renewal.Document) == nil {
+			dropped = append(dropped, renewal.Doc.Revision)
 		}
 	}
 	return dropped, nil
 }
 
-// leavesGap reports whether a revision that has yet to start replaces one whose seats may be in use. Either the refund
-// between them was overtaken, or no Expire command has applied it yet.
+// leavesGap reports whether next, which has yet to start, replaces a revision that has started and whose seats may be
+// in use. This happens if a refund should have ended present first, but the refund arrived out of order, or no Expire
+// command has applied it yet.
 func (s *State) leavesGap(present, next *contracts.Contract) bool {
 	now := s.Now.WallMs
 	return s.Follows(rules.RevisionsMayArriveLate) && present.StartMs() <= now && now < next.StartMs()
 }
 
-// endNow ends a contract that is about to be replaced, and returns it. Its seats move to other contracts or end, and
-// replaceContract drains the pools that have no other.
+// endNow ends a contract that is about to be replaced, and returns the ended contract. Its leases move to other
+// contracts or end. replaceContract later drains the pools that have no other contract.
 func (s *State) endNow(c *contracts.Contract) *contracts.Contract {
 	if !c.HasEnded(s.Now) {
 		c = store.Edit(c)
@@ -172,9 +178,10 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 		s.seats().CloseMonths(old, next)
 		next.Backlog = old.Backlog
 		next.Terms = old.Terms
-		// The license keys of a contract in a group have the group's dates.
-		redated := !next.Doc.Expiry.Equal(old.Doc.Expiry) || next.Doc.GraceDays != old.Doc.GraceDays
-		if redated && next.UserGrant == nil {
+		// New dates make the contract's license keys outdated. That doesn't apply to a contract that shares its named
+		// users with a group of contracts (UserGrant), because its keys have the group's dates.
+		datesChanged := !next.Doc.Expiry.Equal(old.Doc.Expiry) || next.Doc.GraceDays != old.Doc.GraceDays
+		if datesChanged && next.UserGrant == nil {
 			next.Terms++
 		}
 		s.IndexContract(store.Remove, old)
@@ -211,33 +218,33 @@ func (s *State) revisePools(c *contracts.Contract) {
 // putShare sets or removes a site's quota. A site that is already above its new quota keeps what it
 // has, but can't grow.
 func (s *State) putShare(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal) {
-	areas, badAreas := base.CheckAreas("areas", cmd.Share.GetAreas())
-	products, badProducts := base.CheckAreas("products", cmd.Share.GetProducts())
-	x := &contracts.Share{
+	areas, areasErr := base.CheckAreas("areas", cmd.Share.GetAreas())
+	products, productsErr := base.CheckAreas("products", cmd.Share.GetProducts())
+	quota := &contracts.Share{
 		Contract: cmd.Share.GetContract(),
 		Site:     cmd.Share.GetSite(),
 		Areas:    areas,
 		Products: products,
 	}
-	err := errors.Join(contracts.CheckVendorContract(x.Contract), signed.CheckName("site", x.Site), badAreas,
-		badProducts)
+	err := errors.Join(contracts.CheckVendorContract(quota.Contract), signed.CheckName("site", quota.Site), areasErr,
+		productsErr)
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	c, ok := s.ContractTable.Get(x.Contract)
+	c, ok := s.ContractTable.Get(quota.Contract)
 	if !ok {
-		return nil, refusals.New(refusals.ContractNotFound, "contract", x.Contract)
+		return nil, refusals.New(refusals.ContractNotFound, "contract", quota.Contract)
 	}
 	if cmd.Remove {
-		s.accounts().ReviewGroup(x.Contract)
-		s.ShareTable.Delete(&s.Checksum, store.NameKey(x.Contract, x.Site))
-		s.seats().RestockSite(x)
+		s.accounts().ReviewGroup(quota.Contract)
+		s.ShareTable.Delete(&s.Checksum, store.NameKey(quota.Contract, quota.Site))
+		s.seats().RestockSite(quota)
 		return nil, nil
 	}
-	if err := s.contracts().CheckShare(c, x); err != nil {
+	if err := s.contracts().CheckShare(c, quota); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	s.ShareTable.Set(&s.Checksum, store.NameKey(x.Contract, x.Site), x)
-	s.seats().RestockSite(x)
-	return &fsmpb.Outcome_Share{Share: x.Proto()}, nil
+	s.ShareTable.Set(&s.Checksum, store.NameKey(quota.Contract, quota.Site), quota)
+	s.seats().RestockSite(quota)
+	return &fsmpb.Outcome_Share{Share: quota.Proto()}, nil
 }

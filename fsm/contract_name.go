@@ -13,34 +13,38 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// The state stores a contract under a key. For the cluster's first vendor, whose id is "", the key is the contract's
+// id. For other vendors it also has the vendor's id. This file converts between keys and the names that callers use.
+
 // ContractKey returns the key of the contract that a principal means by ID or VENDOR:ID (rule V2).
 // It refuses a bare id that several vendors use. The contract need not exist.
 func (v *View) ContractKey(p roles.Principal, name string) (string, *fsmpb.Refusal) {
 	if vendor, id, qualified := strings.Cut(name, ":"); qualified {
-		if x, ok := v.FindVendor(vendor); ok {
-			return base.ContractKey(x.ID, id), nil
+		if row, ok := v.FindVendor(vendor); ok {
+			return base.ContractKey(row.ID, id), nil
 		}
 		return name, nil
 	}
 	if vendor, ok := v.soleVendor(p); ok {
 		return base.ContractKey(vendor, name), nil
 	}
-	found := v.VendorsWithContract(p, name)
-	if len(found) == 0 {
-		// The last signed usage report is often fetched after the vendor was removed.
-		for _, x := range v.AllVendors() {
-			if _, ok := v.ShelfTable.Get(base.ContractKey(x.ID, name)); ok && p.Scope.Customer == "" {
-				found = append(found, x)
+	vendors := v.VendorsWithContract(p, name)
+	if len(vendors) == 0 {
+		// Search the contracts of removed vendors (ShelfTable) too, because the last signed usage report is often
+		// fetched after the removal.
+		for _, row := range v.AllVendors() {
+			if _, ok := v.ShelfTable.Get(base.ContractKey(row.ID, name)); ok && p.Scope.Customer == "" {
+				vendors = append(vendors, row)
 			}
 		}
 	}
-	switch len(found) {
+	switch len(vendors) {
 	case 0:
 		return name, nil
 	case 1:
-		return base.ContractKey(found[0].ID, name), nil
+		return base.ContractKey(vendors[0].ID, name), nil
 	}
-	choices := lists.Map(found, func(x *contracts.VendorRow) string { return x.Name + ":" + name })
+	choices := lists.Map(vendors, func(row *contracts.VendorRow) string { return row.Name + ":" + name })
 	return "", refusals.New(refusals.ContractAmbiguous, "contract", name, "choices", strings.Join(choices, ", "))
 }
 
@@ -51,7 +55,7 @@ func (v *View) ContractNames(p roles.Principal) func(key string) string {
 	if _, ok := v.soleVendor(p); ok {
 		return contracts.ContractID
 	}
-	// Many rows of a list have the same contract.
+	// Cache the names, because many rows of a list have the same contract.
 	names := map[string]string{}
 	return func(key string) string {
 		if key == "" || contracts.VendorOf(key) != "" {
@@ -61,7 +65,7 @@ func (v *View) ContractNames(p roles.Principal) func(key string) string {
 			return name
 		}
 		name := key
-		if meant, _ := v.ContractKey(p, key); meant != key {
+		if resolved, _ := v.ContractKey(p, key); resolved != key {
 			name = v.VendorName("") + ":" + key
 		}
 		if len(name) > signed.MaxName {

@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// recordCustomers gives the hosted customers their records when the cluster adopts revision 6. It deletes the records
-// again if the adopting command is refused.
+// recordCustomers creates a record for each hosted customer when the cluster adopts revision 6 of the rules. If the
+// adopting command is refused, the revision is rolled back, and a second call deletes the records.
 func (s *State) recordCustomers() {
 	if !s.Follows(rules.CustomersHaveRecords) {
 		for _, id := range s.CustomerTable.Rows.Keys() {
@@ -26,19 +26,20 @@ func (s *State) recordCustomers() {
 	for _, id := range s.CustomerRefs.Keys() {
 		s.contracts().EnsureCustomerRecord(id)
 	}
-	for _, x := range s.RevokedTokenTable.Rows.Values() {
-		id := x.Scope.Customer
-		keys := store.NamesIn(s.ContractsByCustomer, id)
-		if x.Scope.Site != "" || len(keys) == 0 || s.IsHosted(id) {
+	// A customer whose tokens have all been revoked was hosted too.
+	for _, token := range s.RevokedTokenTable.Rows.Values() {
+		id := token.Scope.Customer
+		contractKeys := store.NamesIn(s.ContractsByCustomer, id)
+		if token.Scope.Site != "" || len(contractKeys) == 0 || s.IsHosted(id) {
 			continue
 		}
-		r := contracts.NewCustomer(id)
+		record := contracts.NewCustomer(id)
 		// Before there were records, vendors removed a customer by deleting their tokens, pools and instances.
-		instances := store.RowsOwned(s.InstanceTable, s.InstancesByContract, keys, 0, 1)
+		instances := store.RowsOwned(s.InstanceTable, s.InstancesByContract, contractKeys, 0, 1)
 		if len(s.CustomerPools(id)) == 0 && len(instances) == 0 {
-			r.State = contracts.Removed
+			record.State = contracts.Removed
 		}
-		s.contracts().SetCustomer(r)
+		s.contracts().SetCustomer(record)
 	}
 }
 
@@ -63,9 +64,10 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 		return nil, refusals.New(refusals.CustomerNameTaken, "wanted", next.Name)
 	}
 	if cmd.State != 0 && s.Follows(rules.SuspensionsHaveTimes) {
-		var overtaken bool
-		next.EventMs, overtaken = s.PlaceEvent(old, cmd)
-		if overtaken {
+		// A shop's suspensions and resumptions can arrive out of order. Ignore one that a later event has replaced.
+		var outdated bool
+		next.EventMs, outdated = s.PlaceEvent(old, cmd)
+		if outdated {
 			unchanged := store.Clone(old.CustomerRecord)
 			unchanged.EventIgnored = true
 			return &fsmpb.Outcome_Customer{Customer: unchanged}, nil

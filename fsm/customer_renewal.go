@@ -9,7 +9,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// lapsedMs is how long an expired pool stays due. After that, it would only hide the customer's other renewals.
+// lapsedMs is how long an expired pool still counts as due for renewal. If it counted for ever, it would hide the
+// customer's other renewals.
 const lapsedMs = 30 * 24 * base.HourMs
 
 // Renewal is the contract or pool that a customer has to renew next. If all have ended, it is the one that ended last.
@@ -19,13 +20,15 @@ type Renewal struct {
 	Pool  string
 	Due   time.Time
 	Ended bool
-	// Lapsed is true if the vendor sold Pool for a limited time, which ran out recently, and the customer goes on.
+	// Lapsed is true if the vendor sold Pool for a limited time, which ran out recently, and the customer still has
+	// other pools or contracts in force.
 	Lapsed bool
 }
 
 // Rank orders renewals by urgency, lowest first. Those that have ended come last, the most recent first.
 func (r Renewal) Rank() int64 {
 	if r.Ended {
+		// The result is above every valid date, and falls as Due gets later.
 		return 2*base.MaxDateMs - r.Due.UnixMilli()
 	}
 	return r.Due.UnixMilli()
@@ -33,11 +36,12 @@ func (r Renewal) Rank() int64 {
 
 // Renewals returns the next renewal of each hosted customer, by id. It reads neither leases nor usage.
 func (v *View) Renewals() (list []Renewal) {
-	// Each step skips the customer's other contracts.
-	k, ok := v.ContractsByCustomer.Keys.Min()
-	for ; ok; k, ok = v.ContractsByCustomer.From(store.OwnedName{Owner: k.Owner + "\x00"}) {
-		if k.Owner != contracts.OwnVendor && v.IsHosted(k.Owner) {
-			list = append(list, v.RenewalOf(k.Owner))
+	// The index has a key for each contract, sorted by customer. Appending a zero byte to a customer's id gives the
+	// lowest possible key of the next customer.
+	key, ok := v.ContractsByCustomer.Keys.Min()
+	for ; ok; key, ok = v.ContractsByCustomer.From(store.OwnedName{Owner: key.Owner + "\x00"}) {
+		if key.Owner != contracts.OwnVendor && v.IsHosted(key.Owner) {
+			list = append(list, v.RenewalOf(key.Owner))
 		}
 	}
 	return list
@@ -45,14 +49,15 @@ func (v *View) Renewals() (list []Renewal) {
 
 // RenewalOf returns a customer's next renewal. Its Contract is nil if the customer has no contract.
 func (v *View) RenewalOf(customer string) (next Renewal) {
-	var all []Renewal
+	var renewals []Renewal
 	for _, c := range v.CustomerContracts(customer) {
-		all = append(all, v.renewalsOf(c)...)
+		renewals = append(renewals, v.renewalsOf(c)...)
 	}
-	continues := slices.ContainsFunc(all, func(r Renewal) bool { return !r.Ended })
-	for _, r := range all {
-		if continues && v.hasLapsed(r) {
-			r.Ended, r.Lapsed = false, true
+	anyInForce := slices.ContainsFunc(renewals, func(r Renewal) bool { return !r.Ended })
+	for _, r := range renewals {
+		if anyInForce && v.hasLapsed(r) {
+			r.Ended = false
+			r.Lapsed = true
 		}
 		if next.Contract == nil || r.Rank() < next.Rank() {
 			next = r
@@ -67,8 +72,8 @@ func (t *tables) hasLapsed(r Renewal) bool {
 		return false
 	}
 	p := t.PoolDefinition(r.Pool)
-	sold := p.GetFixed() || p.ValidUntilMs == r.Contract.Order.GetValidUntilMs()
-	return sold && !p.Deleting && t.Now.WallMs < p.ValidUntilMs+lapsedMs
+	expirySetByVendor := p.GetFixed() || p.ValidUntilMs == r.Contract.Order.GetValidUntilMs()
+	return expirySetByVendor && !p.Deleting && t.Now.WallMs < p.ValidUntilMs+lapsedMs
 }
 
 // renewalsOf returns a contract's renewals. Each pool has one, because a contract for seats is of no use once all its
@@ -77,9 +82,9 @@ func (t *tables) renewalsOf(c *contracts.Contract) (list []Renewal) {
 	if t.IsSuperseded(c) {
 		return nil
 	}
-	ofContract := Renewal{Contract: c, Due: c.Expires(), Ended: c.HasEnded(t.Now)}
+	contractRenewal := Renewal{Contract: c, Due: c.Expires(), Ended: c.HasEnded(t.Now)}
 	for _, p := range t.ContractPools(c.Key()) {
-		r := ofContract
+		r := contractRenewal
 		if p.ValidUntilMs != 0 && p.ValidUntilMs < r.Due.UnixMilli() {
 			r.Pool = p.Name
 			r.Due = time.UnixMilli(p.ValidUntilMs).UTC()
@@ -88,7 +93,7 @@ func (t *tables) renewalsOf(c *contracts.Contract) (list []Renewal) {
 		list = append(list, r)
 	}
 	if len(list) == 0 || len(c.Users) > 0 {
-		list = append(list, ofContract)
+		list = append(list, contractRenewal)
 	}
 	return list
 }

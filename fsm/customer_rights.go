@@ -15,27 +15,30 @@ import (
 
 // judgeCustomerAdmin limits a customer's administrator to their own groups and tokens (rules M3, M4).
 func (v *View) judgeCustomerAdmin(p roles.Principal, t target) (Verdict, string) {
-	const foreign = "the object does not exist, or belongs to a different customer"
+	const foreignReason = "the object does not exist, or belongs to a different customer"
 	switch {
 	case !v.Follows(rules.CustomersAreApart):
 		return Unseen, "the upgrade to this version is not finalised yet"
 	case t.token > v.Counters.LastToken:
-		return Unseen, foreign
+		return Unseen, foreignReason
 	case t.customer != p.Scope.Customer:
-		return Denied, foreign
+		return Denied, foreignReason
 	case t.newToken == nil:
 		return Granted, ""
 	case t.newToken.Person != "":
-		// That would replace the role that the person has, perhaps with another customer.
+		// A person has only one role, so the new role could replace one that they have at another customer.
 		return Denied, "only operators can give a role to a sign-in account"
 	case t.newToken.Scope.Site != "":
-		// With only such tokens left, the customer would no longer count as hosted, and would have no quotas.
+		// A customer whose tokens all have a site doesn't count as hosted, and so would escape their quotas.
 		return Denied, "only operators can assign or remove a site"
 	case t.newToken.Scope.Names && !p.Scope.Names:
 		return Denied, "the caller can't see names in reports, so it can't grant that right"
 	}
 	if object, exists := v.foreignObject(t.newToken.Scope); object != "" {
-		verdict, _ := scopeVerdict(exists, false, false)
+		verdict := Unseen
+		if exists {
+			verdict = Denied
+		}
 		return verdict, object + " does not exist, or belongs to a different customer"
 	}
 	// The state machine refuses the roles that can't be limited to a customer.
@@ -82,8 +85,11 @@ func (v *View) IsOnePerson(name string) bool {
 // ticket there (rule M7).
 func (v *View) KnowsOf(users []string, pool string) bool {
 	p, ok := v.PoolTable.Get(pool)
-	if !v.HostsSeveralCustomers() && (!ok || !v.IsHosted(v.CustomerOf(p.Contract))) {
-		return true
+	if !v.HostsSeveralCustomers() {
+		poolIsHosted := ok && v.IsHosted(v.CustomerOf(p.Contract))
+		if !poolIsHosted {
+			return true
+		}
 	}
 	return ok && slices.ContainsFunc(seats.NormalList(users), func(user string) bool {
 		return v.IsOnePerson(user) && (v.poolNamesUser(p, user) || v.userHoldsOrWaits(p, user))
@@ -92,9 +98,9 @@ func (v *View) KnowsOf(users []string, pool string) bool {
 
 // poolNamesUser reports whether an include list of a pool, or of one of its products, matches a user.
 func (v *View) poolNamesUser(p *seats.Pool, user string) bool {
-	asker := &seats.Requester{Tables: &v.Tables, Pool: p, User: user, Logins: p.LoginDomain != ""}
+	requester := &seats.Requester{Tables: &v.Tables, Pool: p, User: user, Logins: p.LoginDomain != ""}
 	includes := func(r *fsmpb.Restriction) bool {
-		return asker.IsOneOf(r.GetIncludeEmails()) || asker.Matches(seats.Included(r))
+		return requester.IsOneOf(r.GetIncludeEmails()) || requester.Matches(seats.Included(r))
 	}
 	return includes(p.Restriction) ||
 		slices.ContainsFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return includes(x.Restriction) })
@@ -106,8 +112,9 @@ func (v *View) userHoldsOrWaits(p *seats.Pool, user string) bool {
 	return len(leases) > 0 || len(v.UserTicketStatuses(p, user, 1)) > 0
 }
 
-// isShopWork reports whether a command can be a step of an order, a suspension or a resumption (rule M10). A shop
-// lacks the rights for these commands' own routes, so it can't send them with other content.
+// isShopWork reports whether a command can be a step of an order, a suspension or a resumption, which a vendor's shop
+// may send (rule M10). Checking the kind is enough: a shop's token can't use the general API routes for these commands,
+// so it can't choose their content freely.
 func isShopWork(body *fsmpb.Body) bool {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_PutContract, *fsmpb.Body_PutPool, *fsmpb.Body_ActivatePool:

@@ -7,15 +7,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// expire ends everything that is due, up to the limits. It goes by the state's clocks and does not
-// trust the proposer (rule D4).
+// expire handles an Expire command, which the leader proposes when a deadline has passed. It does a bounded amount of
+// the work that is due. It goes by the state's clocks and does not trust the proposer (rule D4).
 func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
-	done := new(fsmpb.Expired)
+	result := new(fsmpb.Expired)
 	if c := cmd.GetConfirmed(); c != nil {
 		s.seats().ApplyConfirmation(c)
 	}
 	s.accounts().SweepAccounts()
-	s.accounts().ExpireDormant(done)
+	s.accounts().ExpireDormant(result)
 	s.accounts().DropOldStagings()
 	s.dropOldRestoration()
 	s.continueErasure()
@@ -27,110 +27,110 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 			break
 		}
 		s.Deadlines.Keys.PopMin()
-		s.applyDeadline(next, done)
+		s.applyDeadline(next, result)
 	}
-	s.accounts().FollowContracts(done)
+	s.accounts().FollowContracts(result)
 	s.accounts().ScheduleReviews()
-	s.accounts().ReviewInstances(done)
+	s.accounts().ReviewInstances(result)
 	// The leases and tickets of pools that have ended.
-	for left := base.ExpireLimit; left > 0 && !s.seats().Recorder.NearlyFull(); {
+	for budget := base.ExpireLimit; budget > 0 && !s.seats().Recorder.NearlyFull(); {
 		name, _, ok := s.EndingPools.Min()
 		if !ok {
 			break
 		}
 		p, _ := s.PoolTable.Get(name)
-		before := len(done.Leases) + len(done.Offers) + len(done.Tickets)
-		withdrawn := s.seats().DrainPool(p, done, left)
-		after := len(done.Leases) + len(done.Offers) + len(done.Tickets)
-		left -= len(withdrawn) + after - before
+		endedBefore := len(result.Leases) + len(result.Offers) + len(result.Tickets)
+		withdrawn := s.seats().DrainPool(p, result, budget)
+		endedAfter := len(result.Leases) + len(result.Offers) + len(result.Tickets)
+		budget -= len(withdrawn) + endedAfter - endedBefore
 	}
-	// Deadlines on the lease clock.
+	// Deadlines on the lease clock, which stands still while the cluster is down.
 	for n := 0; n < base.ExpireLimit && !s.seats().Recorder.NearlyFull(); n++ {
 		next, ok := s.LeaseDue.Keys.Min()
 		if !ok || next.Ms > s.Now.LeaseMs() {
 			break
 		}
-		s.seats().ExpireLeaseOrTicket(next, done)
+		s.seats().ExpireLeaseOrTicket(next, result)
 	}
 	due, ok := s.nextDue()
-	done.More = ok && due <= s.Now.WallMs
-	return &fsmpb.Outcome_Expired{Expired: done}, nil
+	result.More = ok && due <= s.Now.WallMs
+	return &fsmpb.Outcome_Expired{Expired: result}, nil
 }
 
 // applyDeadline applies one wall clock deadline.
-func (s *State) applyDeadline(next base.Deadline, done *fsmpb.Expired) {
-	switch next.Kind {
+func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
+	switch deadline.Kind {
 	case base.ContractRenews:
-		old, _ := s.ContractTable.Get(next.Name)
+		old, _ := s.ContractTable.Get(deadline.Name)
 		s.replaceContract(old, store.Edit(old.Next))
-		done.Renewed = append(done.Renewed, next.Name)
+		result.Renewed = append(result.Renewed, deadline.Name)
 	case base.ContractEnds:
-		old, _ := s.ContractTable.Get(next.Name)
+		old, _ := s.ContractTable.Get(deadline.Name)
 		c := store.Edit(old)
 		c.Ended = true
 		s.contracts().SetContract(c)
-		for _, p := range s.ContractPools(next.Name) {
+		for _, p := range s.ContractPools(deadline.Name) {
 			s.UpdateEndingPools(s.seats().Restock(p))
 		}
-		s.seats().MarkFollowers(seats.FollowMark{Contract: next.Name})
-		done.Contracts++
+		s.seats().MarkFollowers(seats.FollowMark{Contract: deadline.Name})
+		result.Contracts++
 	case base.LineChanges:
-		old, _ := s.ContractTable.Get(next.Name)
+		old, _ := s.ContractTable.Get(deadline.Name)
 		c := store.Edit(old)
-		c.ApplyExtras(next.Ms)
+		c.ApplyExtras(deadline.Ms)
 		s.contracts().SetContract(c)
 		s.revisePools(c)
-		done.Lines = append(done.Lines, next.Name)
+		result.Lines = append(result.Lines, deadline.Name)
 	case base.StockChanges:
-		p, _ := s.PoolTable.Get(next.Name)
-		s.seats().SettleStock(p, done)
+		p, _ := s.PoolTable.Get(deadline.Name)
+		s.seats().SettleStock(p, result)
 		s.seats().MarkFollowers(seats.FollowMark{Contract: p.Contract})
 	case base.PoolEnds:
-		old, _ := s.PoolTable.Get(next.Name)
+		old, _ := s.PoolTable.Get(deadline.Name)
 		p := store.Edit(old)
 		p.Ended = true
 		s.seats().SetPool(p)
 		s.UpdateEndingPools(p)
-		done.Pools++
+		result.Pools++
 	case base.UsersChange:
-		s.accounts().ClearGrantDeadline(next.Name)
+		s.accounts().ClearGrantDeadline(deadline.Name)
 	case base.TicketWakes:
-		t, _ := s.TicketTable.Get(next.ID)
+		t, _ := s.TicketTable.Get(deadline.ID)
 		s.seats().UpdateTicketQueues(t)
 		s.seats().WakeChangedPools()
 	case base.BorrowEnds:
-		l, _ := s.LeaseTable.Get(next.ID)
+		l, _ := s.LeaseTable.Get(deadline.ID)
 		s.seats().EndLease(l, seats.CauseRanOut)
-		done.Leases = append(done.Leases, next.ID)
+		result.Leases = append(result.Leases, deadline.ID)
 	}
 }
 
 // nextDue returns the wall time at which an Expire command next has work to do.
-func (t *tables) nextDue() (ms int64, ok bool) {
+func (t *tables) nextDue() (earliestMs int64, found bool) {
 	if t.EndingPools.Len() > 0 || t.Orphans.Len() > 0 || t.Meta.Erasure.GetRunning() {
 		return t.Now.WallMs, true
 	}
-	next, ok := t.Deadlines.Keys.Min()
-	ms = next.Ms
+	next, found := t.Deadlines.Keys.Min()
+	earliestMs = next.Ms
 	for _, due := range []func() (int64, bool){
 		t.StagingsDue, t.restorationDue, t.retentionDue, t.NextDormancy, t.NextReview,
 	} {
-		if at, some := due(); some && (!ok || at < ms) {
-			ms = at
-			ok = true
+		if dueMs, pending := due(); pending && (!found || dueMs < earliestMs) {
+			earliestMs = dueMs
+			found = true
 		}
 	}
 	for _, due := range []store.Index[base.LeaseDeadline]{t.LeaseDue, t.StaleDue} {
-		first, some := due.Keys.Min()
+		first, pending := due.Keys.Min()
 		// This is the earliest possible wall time. An outage would stop the lease clock and make it
 		// later.
-		at := first.Ms + t.Now.PauseMs
-		if some && (!ok || at < ms) {
-			ms = at
-			ok = true
+		dueMs := first.Ms + t.Now.PauseMs
+		if pending && (!found || dueMs < earliestMs) {
+			earliestMs = dueMs
+			found = true
 		}
 	}
-	return ms, ok
+	return earliestMs, found
 }
 
 // NextDue returns when the next Expire command is due, in Unix milliseconds on the wall clock. It

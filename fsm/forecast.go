@@ -6,49 +6,56 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// Losses tries a command that loads a contract or defines pools at wall time nowMs, and returns
-// what pools lose by it (rule K7). A pending revision is judged at its start, with the seats that
-// are in use now. A pool's own definition counts as a loss only if more is in use than it allows.
-func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) (list []seats.Loss) {
+// Losses previews a command that loads a contract or defines pools. It runs the command on a copy of the state at wall
+// time nowMs, and returns the seats that pools would lose (rule K7).
+//
+// For a contract revision that starts later, it compares the pools just before and at that start, assuming that the
+// same seats are in use as now. If the command itself makes a pool smaller, that counts as a loss only if more seats
+// are in use than the new definition allows.
+func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) (losses []seats.Loss) {
 	before, after := v.afterRecall(), v.afterRecall()
 	before.base().Tick(nowMs, 0)
 	after.base().Tick(nowMs, 0)
-	o := after.Step(c, body)
-	if o.Refusal != nil || o.Repeated {
+	outcome := after.Step(c, body)
+	if outcome.Refusal != nil || outcome.Repeated {
 		return nil
 	}
 	var (
 		contractKeys []string
 		redefined    = map[string]bool{}
-		atMs         int64
+		startMs      int64
 	)
-	for _, item := range withItems(o) {
-		if x := item.GetPool(); x != nil {
-			definition := &seats.Pool{Pool: x.Pool.Pool}
+	for _, item := range withItems(outcome) {
+		if changed := item.GetPool(); changed != nil {
+			definition := &seats.Pool{Pool: changed.Pool.Pool}
 			redefined[definition.Name] = true
 			contractKeys = append(contractKeys, definition.Contracts()...)
 		}
 	}
-	if old, ok := before.ContractTable.Get(o.GetContract().GetId()); ok {
+	if old, ok := before.ContractTable.Get(outcome.GetContract().GetId()); ok {
 		contractKeys = []string{old.Key()}
-		atMs = after.PendingRevisionStart(o.GetContract())
-		if atMs != 0 {
-			before.fastForward(min(atMs, old.EndsMs()) - 1)
-			after.fastForward(atMs)
+		startMs = after.PendingRevisionStart(outcome.GetContract())
+		if startMs != 0 {
+			lastUnchangedMs := min(startMs, old.EndsMs()) - 1
+			before.fastForward(lastUnchangedMs)
+			after.fastForward(startMs)
 		}
 	}
 	for _, name := range after.seats().PoolsOfContracts(contractKeys) {
 		old, _ := before.PoolTable.Get(name)
 		p, _ := after.PoolTable.Get(name)
-		if old == nil || !redefined[name] && (!p.Active || p.Ended) {
+		if old == nil {
 			continue
 		}
-		for _, x := range seats.LossesOf(before.PoolStatus(old), after.PoolStatus(p), redefined[name]) {
-			x.AtMs = atMs
-			list = append(list, x)
+		if !redefined[name] && !isInService(p) {
+			continue
+		}
+		for _, loss := range seats.LossesOf(before.PoolStatus(old), after.PoolStatus(p), redefined[name]) {
+			loss.AtMs = startMs
+			losses = append(losses, loss)
 		}
 	}
-	return list
+	return losses
 }
 
 // fastForward takes a fork to a later date, on which contracts and pools have begun and ended as
@@ -63,3 +70,6 @@ func (s *State) fastForward(ms int64) {
 	}
 	s.followContracts()
 }
+
+// isInService reports whether a pool is active and has not ended.
+func isInService(p *seats.Pool) bool { return p.Active && !p.Ended }

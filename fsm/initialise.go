@@ -20,7 +20,10 @@ func (s *State) initialise(cmd *fsmpb.Initialise) *fsmpb.Refusal {
 	if err := signed.CheckName("cluster_id", cmd.ClusterId); err != nil {
 		return refusals.BadInput(err)
 	}
-	if n := len(cmd.VendorKeys); n == 0 && !s.Follows(rules.VendorsAreMany) || n > base.MaxKeys {
+	n := len(cmd.VendorKeys)
+	// Under the older rules, vendors can't be added later, so the cluster must start with a key.
+	keyMissing := n == 0 && !s.Follows(rules.VendorsAreMany)
+	if keyMissing || n > base.MaxKeys {
 		return refusals.BadInput(fmt.Errorf("vendor_keys: the list has %d keys, but must have 1 to %d", n,
 			base.MaxKeys))
 	}

@@ -28,8 +28,11 @@ const (
 // receiving node calls it first, and may get Unseen if its view lags. The leader calls it again and
 // has the last word. Malformed bodies pass, because the state machine refuses them.
 func (v *View) Judge(p roles.Principal, body *fsmpb.Body) (Verdict, string) {
-	// Any role may send NoteAccess, because the read itself was already authorised.
-	if p.Role == roles.Root || p.Role != "" && body.GetNoteAccess() != nil {
+	if p.Role == roles.Root {
+		return Granted, ""
+	}
+	// NoteAccess records a read in the audit trail. Any role may send it, because the read was already authorised.
+	if p.Role != "" && body.GetNoteAccess() != nil {
 		return Granted, ""
 	}
 	if bulk := body.GetBulk(); bulk != nil {
@@ -43,7 +46,7 @@ func (v *View) Judge(p roles.Principal, body *fsmpb.Body) (Verdict, string) {
 	if moves := body.GetMoveSeats(); moves != nil {
 		return v.judgeMoves(p, moves)
 	}
-	if outlives(p, body) {
+	if outlivesToken(p, body) {
 		return Denied, "a token that expires can't export a private key, or create a token that outlives it"
 	}
 	if p.Scope.Only == roles.OnlyShop && isShopWork(body) {
@@ -57,16 +60,16 @@ func (v *View) judgeItems(p roles.Principal, right roles.Right, items []*fsmpb.B
 	if reason := p.WhyNot(right); reason != "" {
 		return Denied, reason
 	}
-	all := Granted
+	overall := Granted
 	for _, item := range items {
 		switch verdict, reason := v.judge(p, targetOf(item, v)); verdict {
 		case Denied:
 			return Denied, reason
 		case Unseen:
-			all = Unseen
+			overall = Unseen
 		}
 	}
-	return all, ""
+	return overall, ""
 }
 
 // judgeMoves lets a principal move seats only between pools that it may change.
@@ -84,9 +87,9 @@ func (v *View) judgeMoves(p roles.Principal, cmd *fsmpb.MoveSeats) (Verdict, str
 	return Granted, ""
 }
 
-// outlives reports whether an expiring token asks for something that would last longer than itself
+// outlivesToken reports whether an expiring token asks for something that would last longer than itself
 // (rule R1).
-func outlives(p roles.Principal, body *fsmpb.Body) bool {
+func outlivesToken(p roles.Principal, body *fsmpb.Body) bool {
 	if p.ExpiryMs == 0 {
 		return false
 	}
@@ -167,11 +170,13 @@ func (v *View) judgeClient(p roles.Principal, t target) (Verdict, string) {
 	pool, user, seen := v.poolOfTarget(t)
 	switch {
 	case !seen && t.needsHandle:
+		// The lease or ticket is unknown here. Its secret handle protects it, and the state machine checks the handle.
 		return Granted, ""
 	case t.choice == nil && (!seen || !v.ScopeCoversPool(p.Scope, pool)):
 		return Denied, "the caller has no access to this pool"
 	case user == seats.UnnamedUser && t.needsHandle && t.right == roles.MayHaveSeats:
-		// The cluster may not know yet who has a standby seat (rule S10).
+		// Skip the check of the user. A node has granted this seat during a network partition, and the cluster may not
+		// know yet to whom (rule S10).
 	case p.Scope.User != "" && user != "" && !isOwnUser(p, user):
 		return Denied, "the caller is limited to a different user"
 	case t.right == roles.MayEndSeats && p.Scope.User == "":
@@ -188,7 +193,7 @@ func isOwnUser(p roles.Principal, user string) bool {
 
 // judgeVendor limits a vendor to its own contracts, requests and keys (rule V2).
 func (v *View) judgeVendor(p roles.Principal, t target) (Verdict, string) {
-	own, ok := v.VendorOfRole(p)
+	ownVendor, ok := v.VendorOfRole(p)
 	if !ok {
 		return Unseen, "the caller's vendor has not been added, or has been removed"
 	}
@@ -198,7 +203,9 @@ func (v *View) judgeVendor(p roles.Principal, t target) (Verdict, string) {
 	}
 	// The state machine refuses a document with an unknown key.
 	signer, known := v.VendorOfDocument(t.document)
-	if known && signer != own || t.contract != "" && contracts.VendorOf(t.contract) != own {
+	foreignDocument := known && signer != ownVendor
+	foreignContract := t.contract != "" && contracts.VendorOf(t.contract) != ownVendor
+	if foreignDocument || foreignContract {
 		return Denied, "the object belongs to a different vendor"
 	}
 	return Granted, ""
@@ -210,8 +217,11 @@ func (v *View) Covers(p roles.Principal, site, contract string) bool {
 	if p.Scope.Site != "" && site != p.Scope.Site {
 		return false
 	}
+	if p.Scope.Customer == "" {
+		return true
+	}
 	c, ok := v.ContractTable.Get(contract)
-	return p.Scope.Customer == "" || ok && c.Customer() == p.Scope.Customer
+	return ok && c.Customer() == p.Scope.Customer
 }
 
 // CoversPool applies Covers to a pool's site and contract. It returns false if the pool does not

@@ -88,7 +88,7 @@ func resizeTarget(_ *View, cmd *fsmpb.ResizeInstance) target {
 }
 
 func licenseKeyTarget(v *View, cmd *fsmpb.ActivateInstance) target {
-	// The state machine refuses an invalid key, so it needs no check here.
+	// The state machine refuses an invalid key. Until then it is enough to ask for MaySelf, which has no scope.
 	key, err := signed.VerifyLicenseKey(cmd.GetKey(), v.Meta.SigningKeys)
 	if err != nil {
 		return target{right: roles.MaySelf}
@@ -149,13 +149,15 @@ func heldTicketTarget[C interface{ GetTicket() uint64 }](_ *View, cmd C) target 
 	return target{ticket: cmd.GetTicket(), needsHandle: true}
 }
 
+// borrowTarget returns the pool and the user of a borrow token. It leaves an invalid token for the state machine to
+// refuse.
 func borrowTarget[C interface{ GetToken() string }](v *View, cmd C) target {
 	b, err := signed.VerifyBorrow(cmd.GetToken(), v.Meta.SigningKeys)
 	if err != nil {
 		return target{right: roles.MaySelf}
 	}
 	if v.PoolDefinition(b.Pool) == nil {
-		// No scope covers a pool that was deleted, or that a restore has lost.
+		// The pool was deleted, or lost in a restore, so no scope covers it. The signed token serves as the handle.
 		return target{needsHandle: true}
 	}
 	return target{pool: b.Pool, user: b.User}
@@ -168,7 +170,8 @@ func newTokenTarget(_ *View, cmd *fsmpb.CreateToken) target {
 	return target{customer: scope.Customer, newToken: &tokens.Token{Scope: scope, Person: cmd.GetPerson()}}
 }
 
-// tokenTarget also finds a revoked token, so that its revocation can be repeated (rule E1).
+// tokenTarget returns the target for an existing token. It also finds a revoked token, so that its revocation can be
+// repeated (rule E1).
 func (v *View) tokenTarget(id uint64) target {
 	t := target{token: id}
 	if x := v.TokenEvenIfRevoked(id); x != nil {

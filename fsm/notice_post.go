@@ -11,7 +11,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// maxSubjects is the maximum number of subjects in one PostNotices command.
+// maxSubjects is the maximum number of subjects in one PostNotices command. A subject is the object that a notification
+// ("notice" in names) is about, such as a contract, a pool or a node.
 const maxSubjects = 1000
 
 // postNotices rechecks the subjects that the leader found and creates their notifications. It then
@@ -25,13 +26,13 @@ func (s *State) postNotices(o *fsmpb.Outcome, cmd *fsmpb.PostNotices) {
 	}
 	s.notifyAll(cmd)
 	for range notices.PostedAtOnce {
-		n := s.NextUnpostedNotice()
-		if n == nil {
+		notice := s.NextUnpostedNotice()
+		if notice == nil {
 			return
 		}
-		s.Counters.LastPosted = n.ID
-		if s.Now.WallMs-n.WallMs < notices.DeliveryTime {
-			s.notices().PostNotice(n)
+		s.Counters.LastPosted = notice.ID
+		if s.Now.WallMs-notice.WallMs < notices.DeliveryTime {
+			s.notices().PostNotice(notice)
 		}
 	}
 }
@@ -96,23 +97,23 @@ func (s *State) notifyRequest(id uint64) {
 	if !ok || !old.NeedsNotice() {
 		return
 	}
-	r := store.Edit(old)
-	r.Notified = true
-	s.accounts().SetLicenseRequest(r)
-	if s.Now.WallMs-r.ClosedMs < notices.DeliveryTime {
-		n := &notices.Notice{
+	request := store.Edit(old)
+	request.Notified = true
+	s.accounts().SetLicenseRequest(request)
+	if s.Now.WallMs-request.ClosedMs < notices.DeliveryTime {
+		notice := &notices.Notice{
 			Kind:     notices.RequestDone,
-			Contract: r.Contract,
-			Address:  s.ContractContact(r.Contract),
-			Area:     r.Area,
-			Request:  r.ID,
-			State:    r.State,
-			Answer:   r.Answer,
+			Contract: request.Contract,
+			Address:  s.ContractContact(request.Contract),
+			Area:     request.Area,
+			Request:  request.ID,
+			State:    request.State,
+			Answer:   request.Answer,
 		}
 		if s.Follows(rules.NoticesSayMore) {
-			n.Product = r.Product
+			notice.Product = request.Product
 		}
-		s.notices().AddNotice(n)
+		s.notices().AddNotice(notice)
 	}
 }
 
@@ -132,7 +133,7 @@ type sentNotice struct {
 	store.Hashed
 }
 
-// Message returns the row's snapshot record.
+// Message returns the row's snapshot record, whose protobuf name is ToldRecord.
 func (x *sentNotice) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindTold, &fsmpb.ToldRecord{
 		Kind:   string(x.Kind),

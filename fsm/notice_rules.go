@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
+// Each check in this file decides whether one subject, such as a contract or a pool, needs a notification ("notice" in
+// names). Checks change nothing. The leader runs them to find work, and postNotices runs them again and acts on them.
+
 const (
 	// quietMs is the minimum time between two usage warnings for the same subject, unless use
 	// reaches a higher threshold.
@@ -54,13 +57,13 @@ func reminderStep(nowMs, endMs int64) (days uint64) {
 // checkReminder checks whether a reminder of endMs is due. An endMs of 0 means no end. The reminders
 // start again if the end has changed.
 func (t *tables) checkReminder(subject *sentNotice, endMs int64, notice notices.Notice) noticeCheck {
-	sent, known := t.lastSent(subject)
+	sent, wasSent := t.lastSent(subject)
 	check := noticeCheck{sent: sent}
 	step := reminderStep(t.Now.WallMs, endMs)
 	switch {
 	case step == 0:
-		check.obsolete = known
-	case !known || sent.EndMs != endMs || step < sent.Step:
+		check.obsolete = wasSent
+	case !wasSent || sent.EndMs != endMs || step < sent.Step:
 		notice.EndMs = endMs
 		// A part of a day counts as a whole one.
 		daysLeft := (endMs - t.Now.WallMs + base.DayMs - 1) / base.DayMs
@@ -96,12 +99,13 @@ func (t *tables) checkContractGrace(id string, kind notices.NoticeKind) noticeCh
 		return noticeCheck{}
 	}
 	endMs := c.Ends().UnixMilli()
+	// The notification is due from fromMs until untilMs.
 	fromMs, untilMs := c.Expires().UnixMilli(), endMs
 	if kind == notices.ContractOver {
 		fromMs, untilMs = endMs, endMs+recentEndMs
 	}
-	sent, known := t.lastSent(&sentNotice{Kind: kind, Name: id})
-	check := noticeCheck{sent: sent, obsolete: known && sent.EndMs != endMs}
+	sent, wasSent := t.lastSent(&sentNotice{Kind: kind, Name: id})
+	check := noticeCheck{sent: sent, obsolete: wasSent && sent.EndMs != endMs}
 	if sent.EndMs != endMs && fromMs <= t.Now.WallMs && t.Now.WallMs < untilMs {
 		check.notice = &notices.Notice{Kind: kind, Contract: id, Address: t.ContractContact(id), EndMs: endMs}
 		check.next = &sentNotice{Kind: kind, Name: id, EndMs: endMs}
@@ -117,6 +121,7 @@ func (t *tables) checkPoolExpiry(name string) noticeCheck {
 		return t.checkReminder(subject, 0, notices.Notice{})
 	}
 	endMs := p.ValidUntilMs
+	// An inactive pool needs no reminder, and the contract's own reminder covers a pool that lasts as long.
 	if !p.Active || endMs >= t.LastContract(p).Expires().UnixMilli() {
 		endMs = 0
 	}
@@ -132,33 +137,35 @@ func (t *tables) checkPoolExpiry(name string) noticeCheck {
 // notification. The warning is cleared once use is well below the lower threshold and a day has
 // passed, so that fluctuating use does not flood anybody.
 func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notices.Notice) noticeCheck {
-	sent, known := t.lastSent(subject)
+	sent, wasSent := t.lastSent(subject)
 	check := noticeCheck{sent: sent}
 	settings := t.Meta.Settings
-	var percent, step uint64
+	var percent, reachedThreshold uint64
 	if size >= minWarnedSize {
 		percent = used * 100 / size
 	}
 	for _, threshold := range []uint64{settings.WarnPercent, settings.AlarmPercent} {
 		if percent >= threshold {
-			step = max(step, threshold)
+			reachedThreshold = max(reachedThreshold, threshold)
 		}
 	}
 	switch {
-	case step > sent.Step:
-		notice.Used, notice.Size, notice.Percent = used, size, step
+	case reachedThreshold > sent.Step:
+		notice.Used = used
+		notice.Size = size
+		notice.Percent = reachedThreshold
 		check.notice = &notice
 		check.next = &sentNotice{
 			Kind:   subject.Kind,
 			Name:   subject.Name,
 			Serial: subject.Serial,
 			Area:   subject.Area,
-			Step:   step,
+			Step:   reachedThreshold,
 		}
-	case known:
+	case wasSent:
 		wellBelow := percent+reliefPercent <= min(settings.WarnPercent, settings.AlarmPercent)
 		dayHasPassed := t.Now.WallMs-sent.SentMs >= quietMs
-		check.obsolete = size == 0 || wellBelow && dayHasPassed
+		check.obsolete = size == 0 || (wellBelow && dayHasPassed)
 	}
 	return check
 }
@@ -196,15 +203,15 @@ func (t *tables) checkPoolUsage(name string) noticeCheck {
 func (t *tables) checkPoolShrinking(name string) noticeCheck {
 	subject := &sentNotice{Kind: notices.PoolShrinks, Name: name}
 	if p, ok := t.PoolTable.Get(name); ok && p.Active {
-		if x := t.NextShrinking(p); x != nil {
-			return t.checkReminder(subject, x.AtMs, notices.Notice{
+		if shrinking := t.NextShrinking(p); shrinking != nil {
+			return t.checkReminder(subject, shrinking.AtMs, notices.Notice{
 				Kind:       notices.PoolShrinks,
-				Contract:   x.Contract,
-				Address:    t.ContractContact(x.Contract),
+				Contract:   shrinking.Contract,
+				Address:    t.ContractContact(shrinking.Contract),
 				Pool:       name,
-				Product:    x.Line,
-				Size:       x.From,
-				Allocation: x.To,
+				Product:    shrinking.Line,
+				Size:       shrinking.From,
+				Allocation: shrinking.To,
 			})
 		}
 	}
@@ -218,30 +225,30 @@ func (t *tables) checkAreaUsage(serial uint64, area string) noticeCheck {
 	if !ok {
 		return t.checkUsage(subject, 0, 0, notices.Notice{})
 	}
-	n := t.AreaNotice(notices.AreaFilling, i, area)
-	if n.Active > n.Allocation && t.Meta.Rules >= rules.OfApplications {
+	notice := t.AreaNotice(notices.AreaFilling, i, area)
+	if notice.Active > notice.Allocation && t.Meta.Rules >= rules.OfApplications {
 		return noticeCheck{} // checkAreaExcess reports this case
 	}
 	// Warn before the overdraft is used, because the vendor bills it.
-	n.Allocation = min(n.Allocation, i.Allocation.Get(area))
-	return t.checkUsage(subject, n.Active, n.Allocation, *n)
+	notice.Allocation = min(notice.Allocation, i.Allocation.Get(area))
+	return t.checkUsage(subject, notice.Active, notice.Allocation, *notice)
 }
 
 // checkAreaExcess checks whether an area has more active accounts than seats (rule I5). The
 // notification goes out once, and again if the instance's limit is lowered further.
 func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
-	sent, known := t.lastSent(&sentNotice{Kind: notices.AreaOver, Serial: serial, Area: area})
-	i, ok := t.InstanceTable.Get(serial)
-	u, _ := t.AccountCounts.Get(serial)
-	if !ok || u.Active.Get(area) <= t.Limits(i).Get(area) || t.Meta.Rules < rules.OfApplications {
-		return noticeCheck{sent: sent, obsolete: known}
+	sent, wasSent := t.lastSent(&sentNotice{Kind: notices.AreaOver, Serial: serial, Area: area})
+	instance, ok := t.InstanceTable.Get(serial)
+	counts, _ := t.AccountCounts.Get(serial)
+	if !ok || counts.Active.Get(area) <= t.Limits(instance).Get(area) || t.Meta.Rules < rules.OfApplications {
+		return noticeCheck{sent: sent, obsolete: wasSent}
 	}
-	allocation := t.Limits(i).Get(area)
-	if known && allocation >= sent.Step {
+	allocation := t.Limits(instance).Get(area)
+	if wasSent && allocation >= sent.Step {
 		return noticeCheck{}
 	}
 	return noticeCheck{
-		notice: t.AreaNotice(notices.AreaOver, i, area),
+		notice: t.AreaNotice(notices.AreaOver, instance, area),
 		next:   &sentNotice{Kind: notices.AreaOver, Serial: serial, Area: area, Step: allocation},
 	}
 }
@@ -249,9 +256,9 @@ func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
 // checkNodeLost checks for a notification to the operators about an unreachable node. sinceMs is 0 if
 // the node is reachable.
 func (t *tables) checkNodeLost(node string, sinceMs int64) noticeCheck {
-	sent, known := t.lastSent(&sentNotice{Kind: notices.NodeLost, Name: node})
-	check := noticeCheck{sent: sent, obsolete: known && sinceMs == 0}
-	if !known && sinceMs != 0 {
+	sent, wasSent := t.lastSent(&sentNotice{Kind: notices.NodeLost, Name: node})
+	check := noticeCheck{sent: sent, obsolete: wasSent && sinceMs == 0}
+	if !wasSent && sinceMs != 0 {
 		check.notice = &notices.Notice{
 			Kind:    notices.NodeLost,
 			Node:    node,
@@ -277,21 +284,21 @@ func (t *tables) checkCertificateExpiry(node string, endMs int64) noticeCheck {
 // checkOffer checks for a notification to a ticket's user about an offer (rule Q2). Only pools with
 // MailOffers send it.
 func (t *tables) checkOffer(id uint64) noticeCheck {
-	sent, known := t.lastSent(&sentNotice{Kind: notices.SeatsOffered, Serial: id})
-	x, ok := t.TicketTable.Get(id)
-	check := noticeCheck{sent: sent, obsolete: known && !ok}
-	if !ok || known || !x.Offered || signed.CheckEmail("user", x.Ask.User) != nil {
+	sent, wasSent := t.lastSent(&sentNotice{Kind: notices.SeatsOffered, Serial: id})
+	ticket, exists := t.TicketTable.Get(id)
+	check := noticeCheck{sent: sent, obsolete: wasSent && !exists}
+	if !exists || wasSent || !ticket.Offered || signed.CheckEmail("user", ticket.Ask.User) != nil {
 		return check
 	}
-	if p := t.PoolByID(x.PoolID); p.MailOffers {
+	if p := t.PoolByID(ticket.PoolID); p.MailOffers {
 		check.notice = &notices.Notice{
 			Kind:     notices.SeatsOffered,
 			Contract: p.Contract,
-			Address:  x.Ask.User,
+			Address:  ticket.Ask.User,
 			Pool:     p.Name,
-			Product:  x.Ask.Product,
+			Product:  ticket.Ask.Product,
 			Ticket:   id,
-			EndMs:    x.EndsMs + t.Now.PauseMs,
+			EndMs:    ticket.EndsMs + t.Now.PauseMs,
 		}
 		check.next = sent
 	}
@@ -301,22 +308,22 @@ func (t *tables) checkOffer(id uint64) noticeCheck {
 // checkTokenExpiry checks for a reminder that a token is about to expire.
 func (t *tables) checkTokenExpiry(id uint64) noticeCheck {
 	subject := &sentNotice{Kind: notices.TokenExpires, Serial: id}
-	if x, ok := t.TokenTable.Get(id); ok && t.Meta.Rules >= rules.OfPrivacy {
-		if from, warns := x.WarnsFrom(); warns && t.Now.WallMs >= from {
-			return t.checkReminder(subject, x.ExpiryMs, t.tokenNotice(x))
+	if token, ok := t.TokenTable.Get(id); ok && t.Meta.Rules >= rules.OfPrivacy {
+		if from, warns := token.WarnsFrom(); warns && t.Now.WallMs >= from {
+			return t.checkReminder(subject, token.ExpiryMs, t.tokenNotice(token))
 		}
 	}
 	return t.checkReminder(subject, 0, notices.Notice{})
 }
 
 // tokenNotice addresses the reminder of a token to its hosted customer, or else to the operators.
-func (t *tables) tokenNotice(x *tokens.Token) notices.Notice {
-	n := notices.Notice{Kind: notices.TokenExpires, Token: x.ID, TokenName: x.Name}
-	n.Address = t.Meta.Settings.OperatorAddress
-	n.Customer = t.CallerQuotaCustomer(x.Scope)
-	if owner, hosted := t.CustomerTable.Get(x.Scope.Customer); hosted {
-		n.Address = t.CustomerContact(owner)
-		n.Customer = owner.Customer
+func (t *tables) tokenNotice(token *tokens.Token) notices.Notice {
+	notice := notices.Notice{Kind: notices.TokenExpires, Token: token.ID, TokenName: token.Name}
+	notice.Address = t.Meta.Settings.OperatorAddress
+	notice.Customer = t.CallerQuotaCustomer(token.Scope)
+	if owner, hosted := t.CustomerTable.Get(token.Scope.Customer); hosted {
+		notice.Address = t.CustomerContact(owner)
+		notice.Customer = owner.Customer
 	}
-	return n
+	return notice
 }

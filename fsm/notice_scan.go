@@ -27,12 +27,12 @@ type NoticeScan struct {
 
 // Next scans the next batch of rows at wall time nowMs. It returns a command with the subjects that
 // it found, or nil if there are none.
-func (x *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
+func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 	// This is a shallow copy. It shares the view's trees, so only read them.
 	t := v.tables
 	t.Now = t.Now.Tick(nowMs, 0)
 	found := new(fsmpb.PostNotices)
-	x.contract = walkBatch(t.ContractTable, x.contract, func(id string, _ *contracts.Contract) {
+	scan.contract = walkBatch(t.ContractTable, scan.contract, func(id string, _ *contracts.Contract) {
 		if t.checkContractExpiry(id).hasWork() ||
 			t.checkContractGrace(id, notices.GraceBegun).hasWork() ||
 			t.checkContractGrace(id, notices.ContractOver).hasWork() {
@@ -40,8 +40,8 @@ func (x *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 		}
 	})
 	var servers []string
-	x.pool = walkBatch(t.PoolTable, x.pool, func(name string, p *seats.Pool) {
-		if p.Watch != nil {
+	scan.pool = walkBatch(t.PoolTable, scan.pool, func(name string, p *seats.Pool) {
+		if p.Watch != nil { // the pool monitors another license server
 			servers = append(servers, p.Watch.Server)
 		}
 		if t.checkPoolExpiry(name).hasWork() ||
@@ -53,25 +53,25 @@ func (x *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 			t.findOffers(found, p)
 		}
 	})
-	x.shortage = walkBatch(t.ShortageTable, x.shortage, func(_ string, s *seats.ProductShortage) {
+	scan.shortage = walkBatch(t.ShortageTable, scan.shortage, func(_ string, s *seats.ProductShortage) {
 		t.findShortage(found, s)
 	})
 	for _, server := range lists.SortedSet(servers) {
 		t.findServer(found, server)
 	}
-	x.serial = walkBatch(t.InstanceTable, x.serial, func(serial uint64, i *accounts.Instance) {
+	scan.serial = walkBatch(t.InstanceTable, scan.serial, func(serial uint64, i *accounts.Instance) {
 		for _, area := range i.Allocation {
 			if t.checkAreaUsage(serial, area.Name).hasWork() || t.checkAreaExcess(serial, area.Name).hasWork() {
 				found.Areas = append(found.Areas, &fsmpb.AreaSubject{Serial: serial, Area: area.Name})
 			}
 		}
 	})
-	x.token = walkBatch(t.TokenTable, x.token, func(id uint64, _ *tokens.Token) {
+	scan.token = walkBatch(t.TokenTable, scan.token, func(id uint64, _ *tokens.Token) {
 		if t.checkTokenExpiry(id).hasWork() {
 			found.Tokens = append(found.Tokens, id)
 		}
 	})
-	x.sentKey = walkBatch(t.sentNotices, x.sentKey, func(_ string, sent *sentNotice) { t.findGone(found, sent) })
+	scan.sentKey = walkBatch(t.sentNotices, scan.sentKey, func(_ string, sent *sentNotice) { t.findDeletedSubject(found, sent) })
 	t.Unnotified.Scan(func(id uint64, _ struct{}) bool {
 		found.Requests = append(found.Requests, id)
 		return len(found.Requests) < scanBatch
@@ -80,9 +80,9 @@ func (x *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 }
 
 // findShortage collects the pool of a shortage that needs a notification, or is over.
-func (t *tables) findShortage(found *fsmpb.PostNotices, x *seats.ProductShortage) {
-	if t.PoolDefinition(x.Pool) == nil || x.IsDue(t.Now.WallMs) || x.IsOver(t.Now.WallMs) {
-		lists.AddOnce(&found.Pools, x.Pool)
+func (t *tables) findShortage(found *fsmpb.PostNotices, shortage *seats.ProductShortage) {
+	if t.PoolDefinition(shortage.Pool) == nil || shortage.IsDue(t.Now.WallMs) || shortage.IsOver(t.Now.WallMs) {
+		lists.AddOnce(&found.Pools, shortage.Pool)
 	}
 }
 
@@ -96,9 +96,9 @@ func (t *tables) findOffers(found *fsmpb.PostNotices, p *seats.Pool) {
 	})
 }
 
-// findGone collects the subject of a sent notification if that subject no longer exists, so that its
+// findDeletedSubject collects the subject of a sent notification if that subject no longer exists, so that its
 // record gets deleted.
-func (t *tables) findGone(found *fsmpb.PostNotices, sent *sentNotice) {
+func (t *tables) findDeletedSubject(found *fsmpb.PostNotices, sent *sentNotice) {
 	switch sent.Kind {
 	case notices.PoolExpires, notices.PoolFilling, notices.PoolShrinks:
 		if _, ok := t.PoolTable.Get(sent.Name); !ok {
@@ -176,8 +176,8 @@ func (v *View) NotifiedNodes(kind notices.NoticeKind) (list []string) {
 	return list
 }
 
-// CertificateNeedsNotice reports whether a PostNotices command with this end of a node's certificate would
-// change anything at wall time nowMs.
+// CertificateNeedsNotice reports whether there is a reminder to send or to clear at wall time nowMs, for a node whose
+// certificate expires at endMs.
 func (v *View) CertificateNeedsNotice(node string, endMs, nowMs int64) bool {
 	t := v.tables
 	t.Now = t.Now.Tick(nowMs, 0)

@@ -12,7 +12,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A monitored server can have hundreds of features, so it gets one notification for all of them (rule O9).
+// This file has the notifications about other license servers that licet monitors. Each feature of such a server is a
+// pool whose Watch field is set. A server can have hundreds of features, so it gets one notification for all of them
+// (rule O9).
 
 // outageQuietMs is the least time between two notifications about a server that keeps going down.
 const outageQuietMs = base.HourMs
@@ -42,48 +44,49 @@ func (t *tables) serverNotice(kind notices.NoticeKind, pools []*seats.Pool) noti
 	}
 }
 
-// checkServerDown checks whether all pools of a server are stale. The record's Step identifies the outage, by the time
-// at which the server was last seen.
+// checkServerDown checks whether all pools of a server are stale, which means that no recent status has arrived. To
+// report each outage only once, it stores the time at which the server was last seen in sentNotice.Step.
 func (t *tables) checkServerDown(server string, pools []*seats.Pool) noticeCheck {
-	sent, known := t.lastSent(&sentNotice{Kind: notices.ServerDown, Name: server})
-	if known && t.Now.WallMs-sent.SentMs < outageQuietMs {
+	sent, wasSent := t.lastSent(&sentNotice{Kind: notices.ServerDown, Name: server})
+	if wasSent && t.Now.WallMs-sent.SentMs < outageQuietMs {
 		return noticeCheck{}
 	}
 	if len(pools) == 0 || slices.ContainsFunc(pools, func(p *seats.Pool) bool { return !p.Watch.Stale }) {
-		return noticeCheck{sent: sent, obsolete: known}
+		return noticeCheck{sent: sent, obsolete: wasSent}
 	}
 	notice := t.serverNotice(notices.ServerDown, pools)
 	for _, p := range pools {
 		notice.SinceMs = max(notice.SinceMs, t.SightingOf(p).GetSeenMs())
 	}
-	outage := uint64(max(notice.SinceMs, 0))
-	if known && sent.Step == outage {
+	lastSeenMs := uint64(max(notice.SinceMs, 0))
+	if wasSent && sent.Step == lastSeenMs {
 		return noticeCheck{}
 	}
-	return noticeCheck{notice: &notice, next: &sentNotice{Kind: notices.ServerDown, Name: server, Step: outage}}
+	return noticeCheck{notice: &notice, next: &sentNotice{Kind: notices.ServerDown, Name: server, Step: lastSeenMs}}
 }
 
-// checkLicenseExpiries checks for reminders of a server's expiry dates. Each date keeps its record until it has passed,
-// because lmstat may show a date only intermittently.
-func (t *tables) checkLicenseExpiries(server string, pools []*seats.Pool) (list []noticeCheck) {
+// checkLicenseExpiries checks for reminders of the dates on which a server's licenses expire. The record of a sent
+// reminder stays until its date has passed. Otherwise the reminder would repeat, because the server's status (lmstat)
+// may show a date only intermittently.
+func (t *tables) checkLicenseExpiries(server string, pools []*seats.Pool) (checks []noticeCheck) {
 	var dates []int64
 	expiring := map[int64][]*seats.Pool{}
 	for _, p := range pools {
-		for _, x := range p.Watch.Expiries {
-			if reminderStep(t.Now.WallMs, x.EndsMs) != 0 {
-				dates = append(dates, x.EndsMs)
-				expiring[x.EndsMs] = append(expiring[x.EndsMs], p)
+		for _, expiry := range p.Watch.Expiries {
+			if reminderStep(t.Now.WallMs, expiry.EndsMs) != 0 {
+				dates = append(dates, expiry.EndsMs)
+				expiring[expiry.EndsMs] = append(expiring[expiry.EndsMs], p)
 			}
 		}
 	}
 	for _, endMs := range lists.SortedSet(dates) {
 		subject := &sentNotice{Kind: notices.LicensesExpire, Name: server, Serial: uint64(max(endMs, 0))}
 		notice := t.serverNotice(notices.LicensesExpire, expiring[endMs])
-		list = append(list, t.checkReminder(subject, endMs, notice))
+		checks = append(checks, t.checkReminder(subject, endMs, notice))
 	}
 	prefix := store.NameKey(string(notices.LicensesExpire), store.NameKey(server, ""))
 	for sent := range store.RowsUnder(t.sentNotices, prefix) {
-		list = append(list, noticeCheck{sent: sent, obsolete: sent.EndMs <= t.Now.WallMs})
+		checks = append(checks, noticeCheck{sent: sent, obsolete: sent.EndMs <= t.Now.WallMs})
 	}
-	return list
+	return checks
 }

@@ -19,7 +19,8 @@ func rulesForPutContract(cmd *fsmpb.PutContract) uint32 {
 	return cmd.GetRules()
 }
 
-// putContractOrOrder loads a contract. An order also gives its seats their pools, or changes nothing (rule M11).
+// putContractOrOrder loads a contract. For an order it also puts the seats into pools, and changes nothing if either
+// step fails (rule M11).
 func (s *State) putContractOrOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	if cmd.Order == nil {
 		s.putContract(o, cmd)
@@ -29,10 +30,10 @@ func (s *State) putContractOrOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 		o.Refusal = refusals.BadInput(err)
 		return
 	}
-	// Whether the requested pool can take the seats shows only once the contract is loaded.
-	trial := s.View().Fork()
-	trial.Command = s.Command
-	o.Refusal = trial.placeOrder(new(fsmpb.Outcome), cmd)
+	// Try the order on a copy first, because the requested pool can only be checked after the contract is loaded.
+	dryRun := s.View().Fork()
+	dryRun.Command = s.Command
+	o.Refusal = dryRun.placeOrder(new(fsmpb.Outcome), cmd)
 	if o.Refusal == nil {
 		o.Refusal = s.placeOrder(o, cmd)
 	}
@@ -45,7 +46,7 @@ func (s *State) placeOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) *fsmpb.Refu
 		return contracts.RefuseDocument(refusals.DocumentInvalid, err)
 	}
 	old := s.ContractNamed(next.Key())
-	// A repeat must not undo what people have changed since.
+	// If the shop sends an order again, leave the pools alone: administrators may have changed them since.
 	repeated := old.HasRevision(next.Doc.Revision) && old.Pooled
 	if !repeated {
 		pooling.StartFollowing(s.seats(), s.CustomerFor(next))
@@ -58,7 +59,8 @@ func (s *State) placeOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) *fsmpb.Refu
 	return pooling.Settle(s.seats())
 }
 
-// followContracts brings the following pools up to date with what the command has changed (rule P11).
+// followContracts resizes the pools whose sizes follow their contracts (rule P11). FollowMarks lists the contracts and
+// pools that the current command has affected.
 func (s *State) followContracts() {
 	if len(s.seats().FollowMarks) > 0 {
 		// placeOrder reports the refusals of new orders. For earlier ones, the health checks show what is missing.
@@ -66,7 +68,8 @@ func (s *State) followContracts() {
 	}
 }
 
-// startFollowing migrates the pools of hosted customers, which orders enlarged before pools could follow.
+// startFollowing makes the existing pools of hosted customers follow their contracts. It runs when the cluster adopts
+// the rules that allow this. Under the older rules, each order enlarged a pool once.
 func (s *State) startFollowing() {
 	for _, customer := range s.CustomerTable.Rows.Keys() {
 		pooling.StartFollowing(s.seats(), customer)

@@ -16,8 +16,10 @@ import (
 
 // Limits for blocked names. Each spelling of a name counts.
 const (
-	// maxBlocks is for the whole cluster's blocks, and CustomerBlocks for those of each customer.
-	maxBlocks, CustomerBlocks = 100_000, 2000
+	// maxBlocks limits the blocks that apply to the whole cluster.
+	maxBlocks = 100_000
+	// CustomerBlocks limits the blocks of each customer.
+	CustomerBlocks = 2000
 	// maxSpellings bounds the other spellings in one BlockPerson.
 	maxSpellings = 16
 )
@@ -34,20 +36,21 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	// The sender's node may not know of the block yet. Two administrators could then lock each other out.
+	// Refuse a sender who is blocked, because their node may not know of that block yet. Without this check, two
+	// administrators could lock each other out.
 	if sender := s.Command.GetActorName(); s.BlockedAt(s.Command.GetCustomer(), sender) {
 		return nil, refusals.New(refusals.PersonBlocked, "user", sender)
 	}
-	b := &blockPass{State: s, customer: cmd.Customer, result: new(fsmpb.BlockChanged)}
-	b.names = seats.NormalList(append([]string{cmd.User}, cmd.Users...))
-	change := b.add
+	pass := &blockPass{State: s, customer: cmd.Customer, result: new(fsmpb.BlockChanged)}
+	pass.names = seats.NormalList(append([]string{cmd.User}, cmd.Users...))
+	change := pass.add
 	if cmd.Lift {
-		change = b.lift
+		change = pass.lift
 	}
 	if refusal := change(plain.Lower(cmd.User)); refusal != nil {
 		return nil, refusal
 	}
-	return &fsmpb.Outcome_Block{Block: b.result}, nil
+	return &fsmpb.Outcome_Block{Block: pass.result}, nil
 }
 
 func (b *blockPass) key(name string) string {
@@ -86,15 +89,17 @@ func (b *blockPass) add(user string) *fsmpb.Refusal {
 // is always left.
 func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 	token := b.TokenOfActor(b.Actor)
-	if b.covers(b.Command.GetCustomer(), "", b.Command.GetActorName()) || token != nil && b.ownsToken(token) {
+	blocksSender := b.covers(b.Command.GetCustomer(), "", b.Command.GetActorName())
+	blocksSendersToken := token != nil && b.ownsToken(token)
+	if blocksSender || blocksSendersToken {
 		return refusals.New(refusals.BlockOfSelf, "user", user)
 	}
 	limit := maxBlocks
 	if b.customer != "" {
 		limit = CustomerBlocks
 	}
-	own := store.RowsUnder(b.BlockTable, accounts.BlockKey(b.customer, ""))
-	if b.BlockTable.Len() > limit && len(slices.Collect(own)) > limit {
+	blocksOfOwner := store.RowsUnder(b.BlockTable, accounts.BlockKey(b.customer, ""))
+	if b.BlockTable.Len() > limit && len(slices.Collect(blocksOfOwner)) > limit {
 		return refusals.New(refusals.BlockLimitReached, "max", int64(limit))
 	}
 	return nil
@@ -103,10 +108,12 @@ func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 // lift deletes a block. The person's accounts stay blocked, because the directory may have disabled them since.
 func (b *blockPass) lift(user string) *fsmpb.Refusal {
 	old, ok := b.BlockTable.Get(b.key(user))
-	if !ok || old.ByOperator && !b.contracts().SentByOperator() {
+	needsOperator := ok && old.ByOperator && !b.contracts().SentByOperator()
+	if !ok || needsOperator {
 		return refusals.New(refusals.BlockNotFound, "user", user, "customer", b.customer)
 	}
-	b.blockAccounts() // lists their instances
+	// The accounts are blocked already. This call lists their instances in the result.
+	b.blockAccounts()
 	for _, name := range b.names {
 		b.BlockTable.Delete(&b.Checksum, b.key(name))
 	}
@@ -116,8 +123,8 @@ func (b *blockPass) lift(user string) *fsmpb.Refusal {
 
 // keepBlocks gives a restored backup the present blocks. If the present state continues the backup's history, the
 // blocks that were lifted since stay lifted.
-func (s *State) keepBlocks(present *View, continues bool) {
-	store.DeleteRows(&s.Checksum, s.BlockTable, func(*accounts.Block) bool { return continues })
+func (s *State) keepBlocks(present *View, sameHistory bool) {
+	store.DeleteRows(&s.Checksum, s.BlockTable, func(*accounts.Block) bool { return sameHistory })
 	for _, b := range present.BlockTable.Rows.Values() {
 		s.accounts().SetBlock(b.BlockRecord)
 	}
@@ -126,7 +133,8 @@ func (s *State) keepBlocks(present *View, continues bool) {
 // enforceBlocks takes away what a restored backup has given back to blocked people, and offers the free seats.
 func (s *State) enforceBlocks() {
 	if s.BlockTable.Len() > 0 {
-		(&blockPass{State: s, result: new(fsmpb.BlockChanged)}).enforce()
+		pass := &blockPass{State: s, result: new(fsmpb.BlockChanged)}
+		pass.enforce()
 	}
 	if s.Follows(rules.LeaversLoseReservations) {
 		s.followContracts()

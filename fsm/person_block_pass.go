@@ -27,11 +27,15 @@ type blockPass struct {
 }
 
 // enforces reports whether a block is one of those that the pass is about.
-func (b *blockPass) enforces(x *accounts.Block) bool {
-	return b.names == nil || x.Customer == b.customer && slices.Contains(b.names, x.User)
+func (b *blockPass) enforces(block *accounts.Block) bool {
+	if b.names == nil {
+		return true
+	}
+	return block.Customer == b.customer && slices.Contains(b.names, block.User)
 }
 
-// mayCover rules most users out without hashing their names.
+// mayCover is a quick check before covers, which has to hash the name. If it returns false, none of the pass's blocks
+// applies to the user.
 func (b *blockPass) mayCover(user string) bool {
 	login := seats.LoginOf(plain.Lower(user))
 	sameLogin := func(name string) bool { return seats.LoginOf(name) == login }
@@ -44,12 +48,13 @@ func (b *blockPass) covers(customer, loginDomain, user string) bool {
 		slices.ContainsFunc(b.BlocksOn(customer, loginDomain, accounts.NameHash(user)), b.enforces)
 }
 
+// coversIn reports whether one of the pass's blocks applies to a user of a pool.
 func (b *blockPass) coversIn(p *seats.Pool, user string) bool {
 	return b.covers(b.CustomerOf(p.Contract), p.LoginDomain, user)
 }
 
-// listUpTo adds an item to a list of an outcome, unless the list has it or is full.
-func listUpTo[T comparable](list *[]T, x T) {
+// addIfRoom adds an item to a list of an outcome, unless the list has it or is full.
+func addIfRoom[T comparable](list *[]T, x T) {
 	if len(*list) < base.NamedAtOnce {
 		lists.AddOnce(list, x)
 	}
@@ -66,12 +71,12 @@ func (b *blockPass) enforce() {
 			b.result.Tickets += dropped.TicketsTotal
 		}
 		if b.freeReservations(p, isBlocked) {
-			listUpTo(&b.result.Unreserved, p.Name)
+			addIfRoom(&b.result.Unreserved, p.Name)
 		}
 	}
-	// A login matches its addresses at all domains, so the index of users is no help.
-	for _, x := range b.View().Of(b.customer).Leases(seats.LeaseFilter{Named: b.mayCover, Limit: math.MaxInt}) {
-		if l, ok := b.LeaseTable.Get(x.Lease.Id); ok && b.coversIn(b.PoolByID(l.PoolID), l.User) {
+	// Scan all leases. The index by user is no help, because the login jdoe matches jdoe@ at any domain.
+	for _, status := range b.View().Of(b.customer).Leases(seats.LeaseFilter{Named: b.mayCover, Limit: math.MaxInt}) {
+		if l, ok := b.LeaseTable.Get(status.Lease.Id); ok && b.coversIn(b.PoolByID(l.PoolID), l.User) {
 			b.endLease(l)
 		}
 	}
@@ -81,11 +86,11 @@ func (b *blockPass) enforce() {
 // endLease revokes a lease, unless its program would keep working anyway. The seats of such a lease stay counted.
 func (b *blockPass) endLease(l *seats.Lease) {
 	if l.Borrow || l.IsExternal() {
-		listUpTo(&b.result.KeptLeases, l.ID)
+		addIfRoom(&b.result.KeptLeases, l.ID)
 		return
 	}
 	if !l.Withdrawn() {
-		_, _ = b.seats().Revoke(&fsmpb.Revoke{Lease: l.ID}) // it refuses only the leases above
+		_, _ = b.seats().Revoke(&fsmpb.Revoke{Lease: l.ID}) // it refuses only borrowed and external leases
 		b.result.Leases++
 	}
 	if _, stays := b.LeaseTable.Get(l.ID); stays {
@@ -111,19 +116,20 @@ func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool
 	s.seats().ReplacePool(p, next)
 	s.seats().RematchGroups([]*seats.Pool{next}, new(fsmpb.PoolChanged))
 	s.seats().MarkFollowers(seats.FollowMark{Pool: p.Name})
-	// Reports replay requests against the definition.
+	// Record the new definition in the audit trail, because usage reports need each definition that a pool has had.
 	record := next.Proto()
 	record.FormerSize = p.Size
 	s.seats().Recorder.AddFollowed(record)
 	return true
 }
 
+// blockAccounts blocks the accounts that the pass covers, and lists their instances in the result.
 func (b *blockPass) blockAccounts() {
 	for _, i := range b.View().Of(b.customer).ListedInstances() {
 		for _, a := range b.candidates(i.Serial) {
 			if b.BlockedAs(i, a, b.enforces) != "" {
 				b.accounts().ApplyBlock(i, a)
-				listUpTo(&b.result.Instances, i.Serial)
+				addIfRoom(&b.result.Instances, i.Serial)
 			}
 		}
 	}
@@ -143,22 +149,22 @@ func (b *blockPass) candidates(serial uint64) (list []*accounts.Account) {
 }
 
 // ownsToken reports whether a token is for the person, or is an administrator's token with their login as its name.
-func (b *blockPass) ownsToken(x *tokens.Token) bool {
-	owner := cmp.Or(x.Person, x.Scope.User)
-	if owner == "" && tokens.CheckPersonRole(x.Role) == nil && x.Scope.Customer == b.customer {
-		owner = x.Name
+func (b *blockPass) ownsToken(token *tokens.Token) bool {
+	owner := cmp.Or(token.Person, token.Scope.User)
+	if owner == "" && tokens.CheckPersonRole(token.Role) == nil && token.Scope.Customer == b.customer {
+		owner = token.Name
 	}
-	return b.mayCover(owner) && b.covers(b.locationOfToken(x).Customer, "", owner)
+	return b.mayCover(owner) && b.covers(b.locationOfToken(token).Customer, "", owner)
 }
 
-// revokeTokens revokes the person's tokens. It fails at the cluster's last operator token, with which the person
-// could lift the block.
+// revokeTokens revokes the person's tokens. If one is the cluster's last operator token, it returns a refusal: that
+// token can't be revoked, and the person could use it to lift the block.
 func (b *blockPass) revokeTokens() *fsmpb.Refusal {
-	for _, x := range slices.Collect(store.RowsWhere(b.TokenTable, b.ownsToken)) {
-		if _, refusal := b.tokens().RevokeToken(&fsmpb.RevokeToken{Token: x.ID}); refusal != nil {
+	for _, token := range slices.Collect(store.RowsWhere(b.TokenTable, b.ownsToken)) {
+		if _, refusal := b.tokens().RevokeToken(&fsmpb.RevokeToken{Token: token.ID}); refusal != nil {
 			return refusal
 		}
-		listUpTo(&b.result.Tokens, x.ID)
+		addIfRoom(&b.result.Tokens, token.ID)
 	}
 	return nil
 }

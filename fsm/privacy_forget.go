@@ -11,10 +11,14 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
+// Forgetting a person erases their name from the state and the audit trail (rule R4). The command must not contain the
+// name, so it has hashes instead, which are called marks. Its Marks identify the person's names, and its Words identify
+// further words to erase from free text.
+
 const (
 	// maxForgotten is the maximum number of forgotten people whose marks the state keeps for operators.
 	maxForgotten = 100_000
-	// maxMarks bounds the marks of one ForgetPerson, and its words.
+	// maxMarks is the maximum length of both Marks and Words in one ForgetPerson.
 	maxMarks = 256
 	// formerMaxMarks is the bound before rules.ForgettingErasesWords.
 	formerMaxMarks = 64
@@ -38,17 +42,17 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 	if refusal := s.forgetRefusal(person); refusal != nil {
 		return nil, refusal
 	}
-	f := &erasurePass{State: s, names: trail.NewEraser(person), onlyCustomer: cmd.Within.GetCustomer()}
+	pass := &erasurePass{State: s, eraser: trail.NewEraser(person), onlyCustomer: cmd.Within.GetCustomer()}
 	// Don't end a seat that is in use: it could then be issued twice.
-	if leases, tickets := f.heldSeats(); len(leases)+len(tickets) > 0 {
+	if leases, tickets := pass.heldSeats(); len(leases)+len(tickets) > 0 {
 		return nil, refusals.New(refusals.PersonHasSeats,
 			"leases", uint64(len(leases)), "tickets", uint64(len(tickets)))
 	}
-	f.run()
+	pass.run()
 	s.keepForgotten(person)
 	s.base().BeginErasure(0)
-	done := &fsmpb.PersonForgotten{Records: uint64(len(f.found)), Row: person.Row, Customer: f.onlyCustomer}
-	return &fsmpb.Outcome_Forgotten{Forgotten: done}, nil
+	result := &fsmpb.PersonForgotten{Records: uint64(len(pass.found)), Row: person.Row, Customer: pass.onlyCustomer}
+	return &fsmpb.Outcome_Forgotten{Forgotten: result}, nil
 }
 
 // checkMarks checks the number and the size of a command's marks and words.
@@ -72,21 +76,21 @@ func (s *State) forgetRefusal(next *trail.Forgotten) *fsmpb.Refusal {
 		return refusals.BadInput(fmt.Errorf("customer: no contract has the customer %.80q", customer))
 	}
 	used := 0
-	for row, x := range s.ForgottenTable.Rows.Scan {
-		if x.RequestedBy() != customer {
+	for row, record := range s.ForgottenTable.Rows.Scan {
+		if record.RequestedBy() != customer {
 			continue
 		}
-		ageMs := s.Now.WallMs - s.Meta.ClockSetbacks.CorrectedMs(row, x.AskedMs)
+		ageMs := s.Now.WallMs - s.Meta.ClockSetbacks.CorrectedMs(row, record.AskedMs)
 		if ageMs < trail.ForgetsWithinMs {
-			used += x.QuotaWeight()
+			used += record.QuotaWeight()
 		}
 	}
-	asked := used + next.QuotaWeight()
-	return s.contracts().CustomerQuotaRefusal("names forgotten in five weeks", used, asked, trail.CustomerForgets)
+	needed := used + next.QuotaWeight()
+	return s.contracts().CustomerQuotaRefusal("names forgotten in five weeks", used, needed, trail.CustomerForgets)
 }
 
-// keepForgotten stores a record. If the customer or the operators who asked have no room left, it deletes their
-// oldest records.
+// keepForgotten stores the record of a forgotten person. Each customer has a limit on such records, and the operators
+// share another. Above the limit, the requester's oldest records are deleted.
 func (s *State) keepForgotten(next *trail.Forgotten) {
 	s.ForgottenTable.Set(&s.Checksum, next.Row, next)
 	room := maxForgotten
@@ -95,26 +99,26 @@ func (s *State) keepForgotten(next *trail.Forgotten) {
 	} else if s.ForgottenTable.Len() <= room {
 		return
 	}
-	for _, x := range slices.Backward(s.ForgottenTable.Rows.Values()) {
-		if x.RequestedBy() != next.RequestedBy() {
+	for _, record := range slices.Backward(s.ForgottenTable.Rows.Values()) {
+		if record.RequestedBy() != next.RequestedBy() {
 			continue
 		}
-		room -= x.QuotaWeight()
+		room -= record.QuotaWeight()
 		if room < 0 {
-			s.ForgottenTable.Delete(&s.Checksum, x.Row)
+			s.ForgottenTable.Delete(&s.Checksum, record.Row)
 		}
 	}
 }
 
 // forgetAgain erases from a restored backup the people who were forgotten after the backup's last
 // row.
-func (s *State) forgetAgain(present *View, after uint64) {
+func (s *State) forgetAgain(present *View, backupRow uint64) {
 	store.ReplaceRows(&s.Checksum, s.ForgottenTable, present.ForgottenTable)
 	store.ReplaceRows(&s.Checksum, s.BackupTable, present.BackupTable)
-	f := &erasurePass{State: s, names: s.Eraser(after)}
-	if f.names.LastRow != 0 {
-		f.endSeats()
-		f.run()
+	pass := &erasurePass{State: s, eraser: s.Eraser(backupRow)}
+	if pass.eraser.LastRow != 0 {
+		pass.endSeats()
+		pass.run()
 		s.base().BeginErasure(0)
 	}
 }
@@ -127,8 +131,8 @@ func (t *tables) MostMarks() int {
 	return maxMarks
 }
 
-// Forgetting returns the ForgetPerson that a remembered request sent, or nil. A repeat must send
-// the same marks (rule E1), but the rows from which they were made are erased by then.
+// Forgetting returns the ForgetPerson that an earlier request with this id sent, or nil. A retry must send the same
+// marks (rule E1), but can't compute them again, because the person's records have been erased.
 func (v *View) Forgetting(actor, requestID string) *fsmpb.ForgetPerson {
 	seq, _ := v.RequestIndex.Get(trail.RequestKey(actor, requestID))
 	if x, ok := v.ForgottenTable.Get(seq); ok {

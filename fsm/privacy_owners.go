@@ -15,7 +15,7 @@ import (
 // Owners knows which customer owns each pool and instance, and learns their former owners from audit rows (rule R4).
 // It is not safe for concurrent use.
 type Owners struct {
-	t *tables
+	tables *tables
 	// pools has the successive owners of each pool name. lastRow is the last audit row about the name.
 	pools   map[string][]poolOwner
 	lastRow map[string]uint64
@@ -31,60 +31,60 @@ type poolOwner struct {
 	customer string
 }
 
-// NewOwners returns empty Owners. Call Turn, then Take for each audit row, and then Finish. Repeat
-// these calls to catch up with a later view.
+// NewOwners returns empty Owners. Call SetView, then AddRow for each audit row, and then Finish. Repeat these calls to
+// catch up with a later view.
 func NewOwners() *Owners {
 	return &Owners{pools: map[string][]poolOwner{}, lastRow: map[string]uint64{}, instances: map[uint64]string{}}
 }
 
-// SetView sets the view whose audit rows Take gets next.
-func (x *Owners) SetView(v *View) { x.t = &v.tables }
+// SetView sets the view whose audit rows AddRow gets next.
+func (x *Owners) SetView(v *View) { x.tables = &v.tables }
 
-// Kinds returns the kinds of rows that Take needs.
+// Kinds returns the kinds of audit rows that AddRow needs.
 func (*Owners) Kinds() []string {
 	return []string{
 		"put_contract", "put_pool", "put_pools", "delete_pool", "create_instance", "remove_instance", "restore_backup",
 	}
 }
 
-// AddRow learns from a row. Rows must come in order.
-func (x *Owners) AddRow(w *trail.Write) {
-	if w.Kind == trail.KindRestore {
-		x.restoreRow = w.Seq
+// AddRow records the owners of the pools and instances in an audit row. Rows must come in order.
+func (x *Owners) AddRow(row *trail.Write) {
+	if row.Kind == trail.KindRestore {
+		x.restoreRow = row.Seq
 	}
-	o, _ := w.DecodeOutcome() // an unreadable row is skipped
-	if i := o.GetInstance().GetInstance(); i != nil {
-		x.instances[i.Serial] = x.ofContract(i.Contract)
+	outcome, _ := row.DecodeOutcome() // an unreadable row is skipped
+	if i := outcome.GetInstance().GetInstance(); i != nil {
+		x.instances[i.Serial] = x.contractOwner(i.Contract)
 	}
-	for _, item := range withItems(o) {
-		x.addPool(w, item)
+	for _, item := range withItems(outcome) {
+		x.addPool(row, item)
 	}
 }
 
-// addPool learns from an outcome of a row, if it has a pool.
-func (x *Owners) addPool(w *trail.Write, o *fsmpb.Outcome) {
-	for _, r := range o.GetFollowed() {
-		if created := r.Id != 0 && r.FormerSize == 0; created {
-			x.noteOwner(r.Pool.GetName(), x.ofContract(r.Pool.GetContract()), w.Seq)
-			x.lastRow[r.Pool.GetName()] = w.Seq
+// addPool records the owners of the pools that one outcome of an audit row has created or changed.
+func (x *Owners) addPool(row *trail.Write, outcome *fsmpb.Outcome) {
+	for _, record := range outcome.GetFollowed() {
+		if created := record.Id != 0 && record.FormerSize == 0; created {
+			x.noteOwner(record.Pool.GetName(), x.contractOwner(record.Pool.GetContract()), row.Seq)
+			x.lastRow[record.Pool.GetName()] = row.Seq
 		}
 	}
-	r := o.GetPool().GetPool()
-	if r.GetPool() == nil {
+	record := outcome.GetPool().GetPool()
+	if record.GetPool() == nil {
 		return
 	}
-	name := r.Pool.Name
-	customer := x.ofContract(r.Pool.Contract)
-	formerContract := o.Before.GetPool().GetPool().GetContract()
+	name := record.Pool.Name
+	customer := x.contractOwner(record.Pool.Contract)
+	formerContract := outcome.Before.GetPool().GetPool().GetContract()
 	switch {
 	case formerContract != "":
-		x.noteEarlierOwner(name, x.ofContract(formerContract))
-	case r.CreatedMs != w.WallMs || w.KindName() != "put_pool" && w.KindName() != "put_pools":
+		x.noteEarlierOwner(name, x.contractOwner(formerContract))
+	case record.CreatedMs != row.WallMs || !definesPools(row):
 		// The pool existed before this row.
 		x.noteEarlierOwner(name, customer)
 	}
-	x.noteOwner(name, customer, w.Seq)
-	x.lastRow[name] = w.Seq
+	x.noteOwner(name, customer, row.Seq)
+	x.lastRow[name] = row.Seq
 }
 
 // noteEarlierOwner records an owner who got a pool before the first known row, or got it back from a backup.
@@ -105,27 +105,27 @@ func (x *Owners) noteOwner(pool, customer string, row uint64) {
 
 // Finish adds what only the state knows, after the last row.
 func (x *Owners) Finish() {
-	for _, name := range slices.Concat(x.t.PoolTable.Rows.Keys(), x.t.FormerPoolTable.Rows.Keys()) {
-		customer := x.ofPool(name, 0)
+	for _, name := range slices.Concat(x.tables.PoolTable.Rows.Keys(), x.tables.FormerPoolTable.Rows.Keys()) {
+		customer := x.poolOwnerAt(name, 0)
 		x.noteEarlierOwner(name, customer)
 		x.noteOwner(name, customer, x.lastRow[name]+1)
 	}
-	for _, i := range x.t.InstanceTable.Rows.Values() {
-		x.instances[i.Serial] = x.ofContract(i.Contract)
+	for _, i := range x.tables.InstanceTable.Rows.Values() {
+		x.instances[i.Serial] = x.contractOwner(i.Contract)
 	}
 }
 
-func (x *Owners) ofContract(key string) string {
-	if c, ok := x.t.ContractOrShelved(key); ok {
+func (x *Owners) contractOwner(key string) string {
+	if c, ok := x.tables.ContractOrShelved(key); ok {
 		return c.Customer()
 	}
 	return ""
 }
 
-// ofPool returns the owner of a pool name at an audit row, or in the state if row is 0.
-func (x *Owners) ofPool(name string, row uint64) (customer string) {
+// poolOwnerAt returns the owner of a pool name at an audit row, or in the state if row is 0.
+func (x *Owners) poolOwnerAt(name string, row uint64) (customer string) {
 	if row == 0 {
-		return x.t.CustomerOfPool(name)
+		return x.tables.CustomerOfPool(name)
 	}
 	for _, o := range x.pools[name] {
 		if o.from <= row {
@@ -135,32 +135,33 @@ func (x *Owners) ofPool(name string, row uint64) (customer string) {
 	return customer
 }
 
-// ofLocation returns the customer to whom a location belongs, or "" if there is not exactly one.
-func (x *Owners) ofLocation(p *trail.Location) string {
+// locationOwner returns the customer to whom a location belongs, or "" if there is not exactly one. A location says where
+// a name was found: in the records of a customer, a contract, an instance or some pools.
+func (x *Owners) locationOwner(location *trail.Location) string {
 	switch {
-	case p.Customer != "" || !p.Known():
-		return p.Customer
-	case p.Contract != "":
-		return x.ofContract(p.Contract)
-	case p.Serial != 0:
-		if i, ok := x.t.InstanceTable.Get(p.Serial); ok {
-			return x.ofContract(i.Contract)
+	case location.Customer != "" || !location.Known():
+		return location.Customer
+	case location.Contract != "":
+		return x.contractOwner(location.Contract)
+	case location.Serial != 0:
+		if i, ok := x.tables.InstanceTable.Get(location.Serial); ok {
+			return x.contractOwner(i.Contract)
 		}
-		return x.instances[p.Serial]
+		return x.instances[location.Serial]
 	}
-	customer := x.ofPool(p.Pools[0], p.Row)
-	if slices.ContainsFunc(p.Pools[1:], func(name string) bool { return x.ofPool(name, p.Row) != customer }) {
+	customer := x.poolOwnerAt(location.Pools[0], location.Row)
+	if slices.ContainsFunc(location.Pools[1:], func(name string) bool { return x.poolOwnerAt(name, location.Row) != customer }) {
 		return ""
 	}
 	return customer
 }
 
 // resolveLocation returns a location in the state, with its customer filled in.
-func (t *tables) resolveLocation(p trail.Location) *trail.Location {
-	p.Customer = (&Owners{t: t}).ofLocation(&p)
-	p.Contract = ""
-	p.Pools = nil
-	return &p
+func (t *tables) resolveLocation(location trail.Location) *trail.Location {
+	location.Customer = (&Owners{tables: t}).locationOwner(&location)
+	location.Contract = ""
+	location.Pools = nil
+	return &location
 }
 
 // locationOfToken returns a token's location. A token that names no customer still belongs to one if it gives access only
@@ -186,30 +187,36 @@ func (x *Owners) Belongings(customer string) *fsmpb.Belongings {
 	if customer == "" {
 		return nil
 	}
-	b := &fsmpb.Belongings{Customer: customer}
-	keys := slices.Concat(store.NamesIn(x.t.ContractsByCustomer, customer), x.t.ShelfTable.Rows.Keys())
-	b.Contracts = slices.DeleteFunc(keys, func(key string) bool { return x.ofContract(key) != customer })
+	belongings := &fsmpb.Belongings{Customer: customer}
+	keys := slices.Concat(store.NamesIn(x.tables.ContractsByCustomer, customer), x.tables.ShelfTable.Rows.Keys())
+	belongings.Contracts = slices.DeleteFunc(keys, func(key string) bool { return x.contractOwner(key) != customer })
 	serials := slices.Sorted(maps.Keys(x.instances))
-	b.Instances = slices.DeleteFunc(serials, func(serial uint64) bool { return x.instances[serial] != customer })
+	belongings.Instances = slices.DeleteFunc(serials, func(serial uint64) bool { return x.instances[serial] != customer })
 	for _, name := range slices.Sorted(maps.Keys(x.pools)) {
-		var before uint64
-		for _, o := range slices.Backward(x.pools[name]) {
-			if o.customer == customer {
-				b.Pools = append(b.Pools, &fsmpb.Tenure{Pool: name, From: o.from, Before: before})
+		var nextOwnerRow uint64
+		for _, owner := range slices.Backward(x.pools[name]) {
+			if owner.customer == customer {
+				belongings.Pools = append(belongings.Pools, &fsmpb.Tenure{Pool: name, From: owner.from, Before: nextOwnerRow})
 			}
-			before = o.from
+			nextOwnerRow = owner.from
 		}
 	}
-	return b
+	return belongings
 }
 
-// Watch returns an Eraser for a name, which adds to met each hosted customer in whose records it finds the name.
-func (x *Owners) Watch(spellings []string, met map[string]bool) *trail.Eraser {
-	e := trail.EraserOf(spellings, nil)
-	e.OnMatch = func(at *trail.Location) {
-		if customer := x.ofLocation(at); customer != "" && !met[customer] && x.t.IsHosted(customer) {
-			met[customer] = true
+// Watch returns an Eraser for the spellings of a name. Whenever the Eraser finds the name in a hosted customer's
+// records, it adds that customer to the set customers.
+func (x *Owners) Watch(spellings []string, customers map[string]bool) *trail.Eraser {
+	eraser := trail.EraserOf(spellings, nil)
+	eraser.OnMatch = func(at *trail.Location) {
+		if customer := x.locationOwner(at); customer != "" && !customers[customer] && x.tables.IsHosted(customer) {
+			customers[customer] = true
 		}
 	}
-	return e
+	return eraser
+}
+
+// definesPools reports whether an audit row is of a kind that creates or redefines pools.
+func definesPools(row *trail.Write) bool {
+	return row.KindName() == "put_pool" || row.KindName() == "put_pools"
 }

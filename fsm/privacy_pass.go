@@ -18,12 +18,13 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// erasurePass is one pass over the state that erases names.
+// erasurePass is one pass over the state that erases the names of forgotten people (rule R4). A name may be forgotten
+// for one customer only, so each step sets location before it examines a record.
 type erasurePass struct {
 	*State
-	names *trail.Eraser
-	// at says whose the current record is.
-	at *trail.Location
+	eraser *trail.Eraser
+	// location identifies the owner of the current record.
+	location *trail.Location
 	// onlyCustomer, if set, is the customer to whom all the names belong.
 	onlyCustomer string
 	// found holds copies of the records that contained a name.
@@ -31,21 +32,22 @@ type erasurePass struct {
 }
 
 // isForgotten reports whether a name in the current record is one of those to erase.
-func (f *erasurePass) isForgotten(name string) bool { return f.names.ForgottenAt(name, f.at) != 0 }
-
-// enterPool sets the pool to which the next records belong, and returns f.
-func (f *erasurePass) enterPool(pool uint64) *erasurePass {
-	f.at = f.resolveLocation(trail.Location{Contract: f.PoolByID(pool).Contract})
-	return f
+func (f *erasurePass) isForgotten(name string) bool {
+	return f.eraser.ForgottenAt(name, f.location) != 0
 }
 
-// ofOtherCustomer reports whether the current record is another customer's, so that it needn't be searched.
-func (f *erasurePass) ofOtherCustomer() bool {
-	return f.onlyCustomer != "" && cmp.Or(f.at.Customer, f.onlyCustomer) != f.onlyCustomer
+// enterPool sets the pool to which the next records belong.
+func (f *erasurePass) enterPool(pool uint64) {
+	f.location = f.resolveLocation(trail.Location{Contract: f.PoolByID(pool).Contract})
 }
 
-// ownPools returns the pools that the pass can affect.
-func (f *erasurePass) ownPools() []*seats.Pool {
+// belongsToOtherCustomer reports whether the current record is another customer's, so that it needn't be searched.
+func (f *erasurePass) belongsToOtherCustomer() bool {
+	return f.onlyCustomer != "" && f.location.Customer != "" && f.location.Customer != f.onlyCustomer
+}
+
+// affectedPools returns the pools that the pass can affect.
+func (f *erasurePass) affectedPools() []*seats.Pool {
 	if f.onlyCustomer != "" {
 		return f.CustomerPools(f.onlyCustomer)
 	}
@@ -54,10 +56,12 @@ func (f *erasurePass) ownPools() []*seats.Pool {
 
 // erase calls put with an erased copy of the record, if the record contains one of the names.
 func erase[M proto.Message](f *erasurePass, record M, put func(M)) {
-	if f.ofOtherCustomer() {
+	if f.belongsToOtherCustomer() {
 		return
 	}
-	if next := store.Clone(record); f.names.EraseMessage(next, f.at) {
+	next := store.Clone(record)
+	changed := f.eraser.EraseMessage(next, f.location)
+	if changed {
 		f.found = append(f.found, store.Clone(record))
 		put(next)
 	}
@@ -66,10 +70,12 @@ func erase[M proto.Message](f *erasurePass, record M, put func(M)) {
 // heldSeats returns the leases and tickets of the people to forget.
 func (f *erasurePass) heldSeats() (leases []*seats.Lease, tickets []*seats.Ticket) {
 	leases = slices.DeleteFunc(f.LeaseTable.Rows.Values(), func(l *seats.Lease) bool {
-		return !f.enterPool(l.PoolID).isForgotten(l.User)
+		f.enterPool(l.PoolID)
+		return !f.isForgotten(l.User)
 	})
 	tickets = slices.DeleteFunc(f.TicketTable.Rows.Values(), func(t *seats.Ticket) bool {
-		return !f.enterPool(t.PoolID).isForgotten(t.Ask.User)
+		f.enterPool(t.PoolID)
+		return !f.isForgotten(t.Ask.User)
 	})
 	return leases, tickets
 }
@@ -86,7 +92,8 @@ func (f *erasurePass) endSeats() {
 	}
 	for _, l := range leases {
 		f.found = append(f.found, store.Clone(l.Record(new(fsmpb.LeaseRecord))))
-		// Any other cause would leave outside leases with the name.
+		// End the lease as checked in. With any other cause, its seats could stay counted in a lease that still has the
+		// name.
 		f.seats().EndLease(l, seats.CauseReturned)
 	}
 }
@@ -94,36 +101,36 @@ func (f *erasurePass) endSeats() {
 // run erases the names from all tables except the audit trail. The order of the steps is part of the
 // rules, because a replaced account id contains the number of records found so far.
 func (f *erasurePass) run() {
-	f.inAccounts()
-	f.inPools()
-	f.inSeatDetails()
-	f.inOtherLogins()
-	f.inGroups()
-	f.inEndings()
-	f.inTokens()
-	f.inCustomers()
-	f.inNotices()
-	f.inAddresses()
-	f.inVendorKeys()
-	f.inInstances()
-	f.inRequests()
-	f.inBackups()
-	f.inDenials()
-	f.inBlocks()
+	f.eraseInAccounts()
+	f.eraseInPools()
+	f.eraseInSeatDetails()
+	f.eraseInOtherLogins()
+	f.eraseInGroups()
+	f.eraseInEndings()
+	f.eraseInTokens()
+	f.eraseInCustomers()
+	f.eraseInNotices()
+	f.eraseInAddresses()
+	f.eraseInVendorKeys()
+	f.eraseInInstances()
+	f.eraseInRequests()
+	f.eraseInBackups()
+	f.eraseInDenials()
+	f.eraseInBlocks()
 }
 
-// inBlocks erases the names from blocks. Their hashes stay, so the people stay blocked (rule R7).
-func (f *erasurePass) inBlocks() {
+// eraseInBlocks erases the names from blocks. Their hashes stay, so the people stay blocked (rule R7).
+func (f *erasurePass) eraseInBlocks() {
 	for _, x := range f.BlockTable.Rows.Values() {
-		f.at = &trail.Location{Customer: x.Customer}
+		f.location = &trail.Location{Customer: x.Customer}
 		erase(f, x.BlockRecord, f.accounts().SetBlock)
 	}
 }
 
-// inInstances erases the names from the notes of instances.
-func (f *erasurePass) inInstances() {
+// eraseInInstances erases the names from the notes of instances.
+func (f *erasurePass) eraseInInstances() {
 	for _, x := range f.InstanceTable.Rows.Values() {
-		f.at = f.resolveLocation(trail.Location{Contract: x.Contract})
+		f.location = f.resolveLocation(trail.Location{Contract: x.Contract})
 		erase(f, &fsmpb.InstanceRecord{Serial: x.Serial, Name: x.Name, Note: x.Note}, func(r *fsmpb.InstanceRecord) {
 			next := store.Edit(x)
 			next.Note = r.Note
@@ -132,19 +139,19 @@ func (f *erasurePass) inInstances() {
 	}
 }
 
-// inRequests erases the names from license requests.
-func (f *erasurePass) inRequests() {
+// eraseInRequests erases the names from license requests.
+func (f *erasurePass) eraseInRequests() {
 	for _, x := range f.RequestTable.Rows.Values() {
-		f.at = f.resolveLocation(trail.Location{Contract: x.Contract})
+		f.location = f.resolveLocation(trail.Location{Contract: x.Contract})
 		erase(f, x.Proto(), func(r *fsmpb.LicenseRequestRecord) {
 			f.accounts().SetLicenseRequest(accounts.LicenseRequestFromProto(r))
 		})
 	}
 }
 
-// inBackups erases the names from the records of backups.
-func (f *erasurePass) inBackups() {
-	f.at = new(trail.Location)
+// eraseInBackups erases the names from the records of backups.
+func (f *erasurePass) eraseInBackups() {
+	f.location = new(trail.Location)
 	for _, x := range f.BackupTable.Rows.Values() {
 		erase(f, x.BackupRecord, func(r *fsmpb.BackupRecord) {
 			f.BackupTable.Set(&f.Checksum, r.Row, &trail.TakenBackup{BackupRecord: r})
@@ -152,47 +159,47 @@ func (f *erasurePass) inBackups() {
 	}
 }
 
-// inAccounts deletes the people's accounts and the staged lists that have them, and erases the names
+// eraseInAccounts deletes the people's accounts and the staged lists that have them, and erases the names
 // from other accounts.
-func (f *erasurePass) inAccounts() {
-	for _, a := range f.AccountTable.Rows.Values() {
-		f.at = f.resolveLocation(trail.Location{Serial: a.Serial})
+func (f *erasurePass) eraseInAccounts() {
+	for _, account := range f.AccountTable.Rows.Values() {
+		f.location = f.resolveLocation(trail.Location{Serial: account.Serial})
 		switch {
-		case f.ofOtherCustomer():
-		case f.isForgotten(a.Name):
-			f.found = append(f.found, store.Clone(a.Proto()))
-			f.accounts().DropAccount(a)
-			if i, ok := f.InstanceTable.Get(a.Serial); ok {
-				f.accounts().SubtractAccountCounts(i, accounts.CountsOf(a))
-				f.accounts().EndEpisode(i, a.Area)
+		case f.belongsToOtherCustomer():
+		case f.isForgotten(account.Name):
+			f.found = append(f.found, store.Clone(account.Proto()))
+			f.accounts().DropAccount(account)
+			if i, ok := f.InstanceTable.Get(account.Serial); ok {
+				f.accounts().SubtractAccountCounts(i, accounts.CountsOf(account))
+				f.accounts().EndEpisode(i, account.Area)
 			}
-		case a.Profile != nil || a.FixedID != "":
-			erase(f, a.Proto(), func(r *fsmpb.AccountRecord) {
-				next := store.Edit(a)
+		case account.Profile != nil || account.FixedID != "":
+			erase(f, account.Proto(), func(r *fsmpb.AccountRecord) {
+				next := store.Edit(account)
 				next.Profile = r.Profile
-				if r.Id != a.FixedID {
+				if r.Id != account.FixedID {
 					// The id encoded a former name. The dot keeps the new id apart from all normal
 					// ids.
-					next.FixedID = fmt.Sprintf("%d.%d", f.names.LastRow, len(f.found))
+					next.FixedID = fmt.Sprintf("%d.%d", f.eraser.LastRow, len(f.found))
 				}
-				f.accounts().DropAccount(a)
+				f.accounts().DropAccount(account)
 				f.accounts().SetAccount(next)
 			})
 		}
 	}
-	for _, x := range f.StageTable.Rows.Values() {
-		f.at = f.resolveLocation(trail.Location{Serial: x.Serial})
-		i := slices.IndexFunc(x.Accounts, func(a *fsmpb.ListedAccount) bool { return f.isForgotten(a.Name) })
+	for _, part := range f.StageTable.Rows.Values() {
+		f.location = f.resolveLocation(trail.Location{Serial: part.Serial})
+		i := slices.IndexFunc(part.Accounts, func(account *fsmpb.ListedAccount) bool { return f.isForgotten(account.Name) })
 		if i >= 0 {
-			f.found = append(f.found, store.Clone(x.Accounts[i]))
-			f.accounts().DropStaging(x.StagingKey())
+			f.found = append(f.found, store.Clone(part.Accounts[i]))
+			f.accounts().DropStaging(part.StagingKey())
 		}
 	}
 }
 
-// inPools replaces names in pool definitions with placeholders. Deleting them could empty an
+// eraseInPools replaces names in pool definitions with placeholders. Deleting them could empty an
 // include list, which would admit everybody. Reservations for the people end.
-func (f *erasurePass) inPools() {
+func (f *erasurePass) eraseInPools() {
 	normalise := func(r *fsmpb.Restriction) {
 		if r != nil {
 			r.IncludeEmails = seats.NormalList(r.IncludeEmails)
@@ -202,7 +209,7 @@ func (f *erasurePass) inPools() {
 		}
 	}
 	for _, p := range f.PoolTable.Rows.Values() {
-		f.at = f.resolveLocation(trail.Location{Contract: p.Contract})
+		f.location = f.resolveLocation(trail.Location{Contract: p.Contract})
 		erase(f, p.Pool, func(spec *fsmpb.Pool) {
 			normalise(spec.Restriction)
 			for _, x := range spec.Limits {
@@ -226,30 +233,34 @@ func (f *erasurePass) inPools() {
 	}
 }
 
-// inSeatDetails erases the names from the cost centres and jobs of other people's seats.
-func (f *erasurePass) inSeatDetails() {
+// eraseInSeatDetails erases the names from the cost centres and jobs of other people's seats.
+func (f *erasurePass) eraseInSeatDetails() {
 	// Many seats share a cost centre, and searching a text is slow.
 	erased := map[store.OwnedName]string{}
-	without := func(text string) string {
-		key := store.OwnedName{Owner: f.at.Customer, Name: text}
+	eraseText := func(text string) string {
+		key := store.OwnedName{Owner: f.location.Customer, Name: text}
 		if _, known := erased[key]; !known {
-			erased[key] = f.names.EraseProse(text, f.at)
+			erased[key] = f.eraser.EraseProse(text, f.location)
 		}
 		return erased[key]
 	}
-	hasName := func(text string) bool { return without(text) != text }
-	isGroup := func(g string) bool { return f.names.IsForgottenWord(g, f.at) }
+	hasName := func(text string) bool { return eraseText(text) != text }
+	isForgottenGroup := func(g string) bool { return f.eraser.IsForgottenWord(g, f.location) }
 	for _, l := range f.LeaseTable.Rows.Values() {
-		x := l.Details
-		if x == nil || f.enterPool(l.PoolID).ofOtherCustomer() {
+		old := l.Details
+		if old == nil {
 			continue
 		}
-		if !hasName(x.CostCentre) && !hasName(x.Job) && !slices.ContainsFunc(x.Groups, isGroup) {
+		f.enterPool(l.PoolID)
+		if f.belongsToOtherCustomer() {
 			continue
 		}
-		record := &fsmpb.LeaseRecord{Id: l.ID, CostCentre: x.CostCentre, Job: x.Job, Groups: x.Groups}
+		if !hasName(old.CostCentre) && !hasName(old.Job) && !slices.ContainsFunc(old.Groups, isForgottenGroup) {
+			continue
+		}
+		record := &fsmpb.LeaseRecord{Id: l.ID, CostCentre: old.CostCentre, Job: old.Job, Groups: old.Groups}
 		erase(f, record, func(r *fsmpb.LeaseRecord) {
-			details := *x
+			details := *old
 			details.CostCentre = r.CostCentre
 			details.Job = r.Job
 			details.Groups = r.Groups
@@ -266,51 +277,51 @@ func (f *erasurePass) inSeatDetails() {
 			f.found = append(f.found, &fsmpb.TicketRecord{Id: t.ID, Ask: &fsmpb.Checkout{CostCentre: centre, Job: job}})
 			next := store.Edit(t)
 			next.Ask = store.Clone(t.Ask)
-			next.Ask.CostCentre = without(centre)
-			next.Ask.Job = without(job)
+			next.Ask.CostCentre = eraseText(centre)
+			next.Ask.Job = eraseText(job)
 			f.TicketTable.Set(&f.Checksum, t.ID, next)
 		}
 	}
 }
 
-// inGroups takes forgotten people out of all groups (rule R4).
-func (f *erasurePass) inGroups() {
+// eraseInGroups takes forgotten people out of all groups (rule R4).
+func (f *erasurePass) eraseInGroups() {
 	for _, g := range f.GroupTable.Rows.Values() {
-		f.at = &trail.Location{Customer: g.Customer}
-		if f.ofOtherCustomer() {
+		f.location = &trail.Location{Customer: g.Customer}
+		if f.belongsToOtherCustomer() {
 			continue
 		}
 		kept := g.Who()
 		kept.Users = slices.DeleteFunc(slices.Clone(kept.Users), f.isForgotten)
-		gone := g.Who().Without(kept)
-		if gone.Len() == 0 {
+		removed := g.Who().Without(kept)
+		if removed.Len() == 0 {
 			continue
 		}
-		found := &fsmpb.GroupRecord{Name: g.Name, Customer: g.Customer, Members: gone.Members(seats.MaxMembers)}
+		found := &fsmpb.GroupRecord{Name: g.Name, Customer: g.Customer, Members: removed.Members(seats.MaxMembers)}
 		f.found = append(f.found, found)
 		next := &fsmpb.GroupRecord{Name: g.Name, Customer: g.Customer, Members: kept.Members(seats.MaxMembers)}
 		f.seats().SetGroup(next)
 	}
 	// Somebody may hold seats or wait under the login of an address that was just erased.
 	if f.Follows(rules.PoolsKnowWhoAsks) && len(f.found) > 0 {
-		f.seats().RematchGroups(f.ownPools(), new(fsmpb.PoolChanged))
+		f.seats().RematchGroups(f.affectedPools(), new(fsmpb.PoolChanged))
 	}
 }
 
-// inDenials deletes the entries of the list of denials that contain a name.
-func (f *erasurePass) inDenials() {
+// eraseInDenials deletes the entries of the list of denials that contain a name.
+func (f *erasurePass) eraseInDenials() {
 	f.seats().DropDenials(func(d *seats.Denial) (found bool) {
-		f.at = &trail.Location{Customer: d.Customer}
+		f.location = &trail.Location{Customer: d.Customer}
 		erase(f, d.DenialRecord, func(*fsmpb.DenialRecord) { found = true })
 		return found
 	})
 }
 
-// inEndings erases a name from the reasons of revocations.
-func (f *erasurePass) inEndings() {
+// eraseInEndings erases a name from the reasons of revocations.
+func (f *erasurePass) eraseInEndings() {
 	for _, x := range f.EndingTable.Rows.Values() {
 		if x.Reason != "" {
-			f.at = &trail.Location{Lease: x.Lease}
+			f.location = &trail.Location{Lease: x.Lease}
 			erase(f, &fsmpb.EndingRecord{Lease: x.Lease, Reason: x.Reason}, func(r *fsmpb.EndingRecord) {
 				r.Holder = x.Holder
 				r.EndedMs = x.EndedMs
@@ -321,18 +332,18 @@ func (f *erasurePass) inEndings() {
 	}
 }
 
-// inTokens revokes the people's tokens, and erases the names from all tokens.
-func (f *erasurePass) inTokens() {
-	for _, x := range f.RevokedTokenTable.Rows.Values() {
-		f.at = f.locationOfToken(x)
-		erase(f, x.Proto(), func(r *fsmpb.TokenRecord) {
-			f.RevokedTokenTable.Set(&f.Checksum, x.ID, tokens.TokenFromProto(r))
+// eraseInTokens revokes the people's tokens, and erases the names from all tokens.
+func (f *erasurePass) eraseInTokens() {
+	for _, token := range f.RevokedTokenTable.Rows.Values() {
+		f.location = f.locationOfToken(token)
+		erase(f, token.Proto(), func(r *fsmpb.TokenRecord) {
+			f.RevokedTokenTable.Set(&f.Checksum, token.ID, tokens.TokenFromProto(r))
 		})
 	}
-	for _, x := range f.TokenTable.Rows.Values() {
-		f.at = f.locationOfToken(x)
-		erase(f, x.Proto(), func(r *fsmpb.TokenRecord) {
-			if f.isForgotten(x.Scope.User) || f.isForgotten(x.Person) {
+	for _, token := range f.TokenTable.Rows.Values() {
+		f.location = f.locationOfToken(token)
+		erase(f, token.Proto(), func(r *fsmpb.TokenRecord) {
+			if f.isForgotten(token.Scope.User) || f.isForgotten(token.Person) {
 				f.tokens().DropToken(tokens.TokenFromProto(r))
 			} else {
 				f.tokens().SetToken(tokens.TokenFromProto(r))
@@ -341,10 +352,10 @@ func (f *erasurePass) inTokens() {
 	}
 }
 
-// inNotices erases the names from notifications, and drops the deliveries that contain one.
-func (f *erasurePass) inNotices() {
+// eraseInNotices erases the names from notifications, and drops the deliveries that contain one.
+func (f *erasurePass) eraseInNotices() {
 	for _, x := range f.NoticeTable.Rows.Values() {
-		f.at = f.locationOfAddress(x)
+		f.location = f.locationOfAddress(x)
 		erase(f, x.Proto(), func(r *fsmpb.NoticeRecord) {
 			if f.isForgotten(x.Address) {
 				r.Address = ""
@@ -357,7 +368,7 @@ func (f *erasurePass) inNotices() {
 		revoked, _ := f.RevokedTokenTable.Get(x.Token)
 		token, _ := f.TokenTable.Get(x.Token)
 		if token != nil || revoked != nil {
-			f.at = f.locationOfToken(cmp.Or(token, revoked))
+			f.location = f.locationOfToken(cmp.Or(token, revoked))
 			erase(f, &fsmpb.NoticeRecord{Id: x.ID, TokenName: x.TokenName}, func(r *fsmpb.NoticeRecord) {
 				next := store.Edit(x)
 				next.TokenName = r.TokenName
@@ -366,22 +377,22 @@ func (f *erasurePass) inNotices() {
 		}
 	}
 	for _, x := range f.DeliveryTable.Rows.Values() {
-		f.at = new(trail.Location)
+		f.location = new(trail.Location)
 		if n, ok := f.NoticeTable.Get(x.Notice); ok {
-			f.at = f.locationOfAddress(n)
+			f.location = f.locationOfAddress(n)
 		}
 		erase(f, x.Proto(), func(*fsmpb.DeliveryRecord) { f.notices().DropDelivery(x) })
 	}
 }
 
-// inAddresses deletes the contact addresses of contracts and the operators' address, if they contain a name.
-func (f *erasurePass) inAddresses() {
+// eraseInAddresses deletes the contact addresses of contracts and the operators' address, if they contain a name.
+func (f *erasurePass) eraseInAddresses() {
 	for _, x := range f.ResponsibleTable.Rows.Values() {
-		f.at = f.resolveLocation(trail.Location{Contract: x.Contract})
+		f.location = f.resolveLocation(trail.Location{Contract: x.Contract})
 		_, record := x.Message(nil)
 		erase(f, record, func(store.Message) { f.ResponsibleTable.Delete(&f.Checksum, x.Contract) })
 	}
-	f.at = new(trail.Location)
+	f.location = new(trail.Location)
 	m := store.Edit(f.Meta)
 	erase(f, &fsmpb.Settings{OperatorAddress: &f.Meta.Settings.OperatorAddress}, func(*fsmpb.Settings) {
 		m.Settings.OperatorAddress = ""
@@ -389,9 +400,9 @@ func (f *erasurePass) inAddresses() {
 	f.base().SetMeta(m)
 }
 
-// inVendorKeys erases the names of those who added or revoked a vendor key.
-func (f *erasurePass) inVendorKeys() {
-	f.at = new(trail.Location)
+// eraseInVendorKeys erases the names of those who added or revoked a vendor key.
+func (f *erasurePass) eraseInVendorKeys() {
+	f.location = new(trail.Location)
 	for _, x := range f.AllVendors() {
 		keys := slices.Clone(f.VendorKeysOf(x.ID))
 		for i := range keys {
@@ -403,33 +414,34 @@ func (f *erasurePass) inVendorKeys() {
 	}
 }
 
-// inCustomers erases a name from the customers' addresses.
-func (f *erasurePass) inCustomers() {
-	for _, x := range f.CustomerTable.Rows.Values() {
-		f.at = &trail.Location{Customer: x.Customer}
-		erase(f, &fsmpb.CustomerRecord{Address: x.Address}, func(*fsmpb.CustomerRecord) {
-			next := store.Clone(x.CustomerRecord)
+// eraseInCustomers erases a name from the customers' addresses.
+func (f *erasurePass) eraseInCustomers() {
+	for _, customer := range f.CustomerTable.Rows.Values() {
+		f.location = &trail.Location{Customer: customer.Customer}
+		erase(f, &fsmpb.CustomerRecord{Address: customer.Address}, func(*fsmpb.CustomerRecord) {
+			next := store.Clone(customer.CustomerRecord)
 			next.Address = ""
 			f.contracts().SetCustomer(next)
 		})
 	}
-	// The contact is the vendor's.
-	f.at = new(trail.Location)
-	for _, x := range f.CustomerTable.Rows.Values() {
-		erase(f, &fsmpb.CustomerRecord{Contact: x.Contact}, func(*fsmpb.CustomerRecord) {
-			next := store.Clone(x.CustomerRecord)
+	// Contact is the vendor's address for a suspended customer, so it belongs to no customer.
+	f.location = new(trail.Location)
+	for _, customer := range f.CustomerTable.Rows.Values() {
+		erase(f, &fsmpb.CustomerRecord{Contact: customer.Contact}, func(*fsmpb.CustomerRecord) {
+			next := store.Clone(customer.CustomerRecord)
 			next.Contact = ""
 			f.contracts().SetCustomer(next)
 		})
 	}
 }
 
-// inOtherLogins erases the names from the borrows that they share with a machine's other logins.
-func (f *erasurePass) inOtherLogins() {
+// eraseInOtherLogins erases the names from other people's borrows, which list the further logins on their machine.
+func (f *erasurePass) eraseInOtherLogins() {
 	for _, l := range f.LeaseTable.Rows.Values() {
 		// The record leaves out the others' names, because it is shown as the person's data.
 		for _, name := range l.OtherLogins() {
-			erase(f.enterPool(l.PoolID), &fsmpb.LeaseRecord{Id: l.ID, User: name}, func(*fsmpb.LeaseRecord) {
+			f.enterPool(l.PoolID)
+			erase(f, &fsmpb.LeaseRecord{Id: l.ID, User: name}, func(*fsmpb.LeaseRecord) {
 				f.seats().DropLogin(l.ID, name)
 			})
 		}

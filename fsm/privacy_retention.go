@@ -49,41 +49,43 @@ func (s *State) continueErasure() {
 	if !isDue && !s.Meta.Erasure.GetRunning() {
 		return
 	}
-	searched := s.Meta.Erasure.GetSearched()
-	if s.dropOldWrites() {
-		s.base().BeginErasure(searched)
+	lastSearchedRow := s.Meta.Erasure.GetSearched()
+	moreToDrop := s.dropOldWrites()
+	if moreToDrop {
+		// BeginErasure keeps the erasure running, so that the next Expire command continues it.
+		s.base().BeginErasure(lastSearchedRow)
 		return
 	}
-	rows := store.RowsAfter(s.WriteTable, searched, erasureBatch)
+	rows := store.RowsAfter(s.WriteTable, lastSearchedRow, erasureBatch)
 	if len(rows) > 0 {
-		names := s.Eraser(rows[0].Seq)
-		for _, w := range rows {
-			s.replaceWrite(w, names.EraseRow(w))
+		eraser := s.Eraser(rows[0].Seq)
+		for _, row := range rows {
+			s.replaceWrite(row, eraser.EraseRow(row))
 		}
-		searched = rows[len(rows)-1].Seq
-		if searched < names.LastRow {
-			s.base().BeginErasure(searched)
+		lastSearchedRow = rows[len(rows)-1].Seq
+		if lastSearchedRow < eraser.LastRow {
+			s.base().BeginErasure(lastSearchedRow)
 			return
 		}
 	}
 	s.dropOldRecords()
-	s.base().SetErasure(&fsmpb.Erasure{Searched: searched, Index: s.LastIndex, WallMs: s.Now.WallMs})
+	s.base().SetErasure(&fsmpb.Erasure{Searched: lastSearchedRow, Index: s.LastIndex, WallMs: s.Now.WallMs})
 }
 
 // dropOldWrites drops a batch of audit rows that are past the retention period, and reports whether more may be left.
 func (s *State) dropOldWrites() (more bool) {
 	for range erasureBatch {
-		_, w, ok := s.WriteTable.Rows.Min()
-		if !ok || s.WriteDate(w) >= s.RetainedFrom() {
+		_, oldest, ok := s.WriteTable.Rows.Min()
+		if !ok || s.WriteDate(oldest) >= s.RetainedFrom() {
 			return false
 		}
-		s.trail().DropWrite(w)
+		s.trail().DropWrite(oldest)
 	}
 	return true
 }
 
-// replaceWrite replaces an audit row with its erased copy. The digest stays the same, because both
-// have the same chain value.
+// replaceWrite replaces an audit row (a trail.Write) with its erased copy. The state's digest stays the same, because
+// the copy keeps the original's value in the audit trail's hash chain.
 func (s *State) replaceWrite(old, next *trail.Write) {
 	if old == next {
 		return
@@ -98,26 +100,26 @@ func (s *State) replaceWrite(old, next *trail.Write) {
 // dropOldRecords applies the retention period to denials, notices, revoked tokens, closed requests and
 // backups. These tables are bounded, so it scans them whole.
 func (s *State) dropOldRecords() {
-	from := s.RetainedFrom()
-	s.seats().DropDenials(func(d *seats.Denial) bool { return d.LastMs < from })
+	cutoffMs := s.RetainedFrom()
+	s.seats().DropDenials(func(d *seats.Denial) bool { return d.LastMs < cutoffMs })
 	for _, x := range s.NoticeTable.Rows.Values() {
-		if x.WallMs < from {
+		if x.WallMs < cutoffMs {
 			s.notices().DropNotice(x.ID)
 		}
 	}
 	for _, x := range s.RevokedTokenTable.Rows.Values() {
-		if x.RevokedMs < from {
+		if x.RevokedMs < cutoffMs {
 			s.tokens().ForgetRevokedToken(x.ID)
 		}
 	}
 	for _, x := range s.RequestTable.Rows.Values() {
-		if x.State != accounts.RequestOpen && x.ClosedMs < from {
+		if x.State != accounts.RequestOpen && x.ClosedMs < cutoffMs {
 			s.accounts().DropLicenseRequest(x)
 		}
 	}
 	for _, x := range s.BackupTable.Rows.Values() {
 		// The backup may still exist, so keep the record and erase only the actor.
-		if x.WallMs < from && x.Actor != base.ErasedName {
+		if x.WallMs < cutoffMs && x.Actor != base.ErasedName {
 			r := &fsmpb.BackupRecord{Row: x.Row, WallMs: x.WallMs, Actor: base.ErasedName, Node: x.Node}
 			s.BackupTable.Set(&s.Checksum, x.Row, &trail.TakenBackup{BackupRecord: r})
 		}

@@ -16,13 +16,13 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// About returns copies of the records that name a person. Forgetting the person would change
-// exactly these.
+// About returns copies of the records that name a person. It finds them by forgetting the person on a copy of the
+// state, so they are exactly the records that forgetting would change.
 func (v *View) About(person *trail.Eraser) []proto.Message {
-	f := &erasurePass{State: v.Fork(), names: person, onlyCustomer: v.OnlyCustomer}
-	f.endSeats()
-	f.run()
-	return f.found
+	pass := &erasurePass{State: v.Fork(), eraser: person, onlyCustomer: v.OnlyCustomer}
+	pass.endSeats()
+	pass.run()
+	return pass.found
 }
 
 // OtherNames returns the person's other logins and e-mail addresses from their accounts, sorted. It
@@ -30,11 +30,11 @@ func (v *View) About(person *trail.Eraser) []proto.Message {
 func (v *View) OtherNames(spellings []string) (others []string) {
 	for _, i := range v.ListedInstances() {
 		for _, name := range spellings {
-			named, _ := v.AccountTable.Get(accounts.AccountKey(i.Serial, name))
-			if a := cmp.Or(named, v.OnlyAccountWithEmail(i.Serial, name)); a != nil {
-				others = append(others, plain.Lower(a.Name))
-				for _, email := range a.Profile.GetEmails() {
-					if v.OnlyAccountWithEmail(i.Serial, email.Value) == a {
+			byName, _ := v.AccountTable.Get(accounts.AccountKey(i.Serial, name))
+			if account := cmp.Or(byName, v.OnlyAccountWithEmail(i.Serial, name)); account != nil {
+				others = append(others, plain.Lower(account.Name))
+				for _, email := range account.Profile.GetEmails() {
+					if v.OnlyAccountWithEmail(i.Serial, email.Value) == account {
 						others = append(others, plain.Lower(email.Value))
 					}
 				}
@@ -75,9 +75,9 @@ func (v *View) TokensEver() []*tokens.Token {
 	})
 }
 
-// ListedMachines visits the entries of groups and pools that name one of the machines, with or
-// without a domain. Forgetting leaves them: without its entry, a machine would escape an exclusion
-// or a limit, whoever uses it next.
+// ListedMachines visits the entries of groups and pools that name one of the machines, with or without a domain.
+// Forgetting a person doesn't erase these entries, because the machine's next user would then escape an exclusion or a
+// limit.
 func (v *View) ListedMachines(machines []string, visit func(entry, kind, name string)) {
 	search := func(kind, name string, entries []string) {
 		for _, entry := range entries {

@@ -12,24 +12,25 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// Commands keep the counts and indexes up to date as they go, and the digest doesn't cover them. A
-// bug there shows only when a node rebuilds them from a snapshot, and then decides differently
-// from its peers. So nodes compare them with the rows, and the leader has all nodes rebuild them at
-// the same place in the log (rule D6).
+// Counts and indexes are derived from the rows. Commands update them incrementally, and the state's digest doesn't
+// cover them. A wrong count would therefore show only when one node rebuilds it from a snapshot, and then decides
+// differently from its peers. To prevent this, nodes check their counts against the rows. After a mismatch, the leader
+// has all nodes rebuild them at the same log index (rule D6).
 
-// Miscounted returns the names of the counts and indexes that are not what the rows give. It reads
-// the whole state. It calls yield between rows, and stops at its first error; yield may be nil.
+// Miscounted returns the names of the counts and indexes that don't match the rows. It reads the whole state. It calls
+// yield between rows, and stops if yield returns an error; yield may be nil.
 func (v *View) Miscounted(yield func() error) ([]string, error) {
 	rebuilt, err := v.rebuild(yield)
 	if err != nil {
 		return nil, err
 	}
-	// Listing the collections writes to their fields, and other goroutines may be reading v.
+	// Compare on a fork, because eachDerived writes to the tables' fields, and other goroutines may be reading v.
 	return v.Fork().differences(&rebuilt.tables), nil
 }
 
 // differences returns the names of the counts and indexes in which t and other differ.
 func (t *tables) differences(other *tables) (names []string) {
+	// eachDerived visits both states in the same order.
 	var otherData []store.Derived
 	other.eachDerived(func(_ string, data store.Derived) { otherData = append(otherData, data) })
 	t.eachDerived(func(name string, data store.Derived) {
@@ -47,15 +48,15 @@ func (t *tables) rebuild(yield func() error) (*State, error) {
 	s.LastIndex, s.LastTerm = t.LastIndex, t.LastTerm
 	s.Now = t.Now
 	s.Counters = t.Counters
-	var records store.Encoder
-	err := s.reload(t.Meta, &records)
+	var encoder store.Encoder
+	err := s.reload(t.Meta, &encoder)
 	for _, table := range t.stored() {
 		table.Scan(func(r store.Row) bool {
 			if err == nil && yield != nil {
 				err = yield()
 			}
 			if err == nil {
-				err = s.reload(r, &records)
+				err = s.reload(r, &encoder)
 			}
 			return err == nil
 		})
@@ -73,23 +74,23 @@ func (t *tables) rebuild(yield func() error) (*State, error) {
 // reload loads a row of another state. Leases and audit rows can run into millions, so both states
 // share them. A contract's signatures need no second check. All other rows are encoded and
 // decoded, as in a snapshot.
-func (s *State) reload(r store.Row, records *store.Encoder) error {
-	switch x := r.(type) {
+func (s *State) reload(r store.Row, encoder *store.Encoder) error {
+	switch row := r.(type) {
 	case *trail.Write:
-		s.trail().AddWrite(x)
+		s.trail().AddWrite(row)
 	case *contracts.Contract:
-		s.contracts().SetContract(store.Edit(x))
+		s.contracts().SetContract(store.Edit(row))
 	case *seats.Lease:
-		p, err := s.seats().PoolOfRecord("lease", x.ID, x.Pool)
+		p, err := s.seats().PoolOfRecord("lease", row.ID, row.Pool)
 		if err != nil {
 			return err
 		}
-		s.LeaseTable.Rows.Set(x.ID, x)
-		s.Checksum.AddHashed(x)
-		s.CountLease(p, x)
+		s.LeaseTable.Rows.Set(row.ID, row)
+		s.Checksum.AddHashed(row)
+		s.CountLease(p, row)
 	default:
 		record := new(fsmpb.Record)
-		if err := decodeKnown(records.Record(r), record, recordShape()); err != nil {
+		if err := decodeKnown(encoder.Record(r), record, recordShape()); err != nil {
 			return err
 		}
 		return s.load(record)
@@ -97,8 +98,8 @@ func (s *State) reload(r store.Row, records *store.Encoder) error {
 	return nil
 }
 
-// recountAll replaces all counts and indexes by those that the rows give. Holders keep their seats,
-// even beyond a limit, and tickets get the offers that wrong counts kept from them.
+// recountAll rebuilds all counts and indexes from the rows. Holders keep their seats, even beyond a limit. Tickets that
+// were waiting only because of a wrong count get their offers.
 func (s *State) recountAll(o *fsmpb.Outcome) {
 	rebuilt, err := s.rebuild(nil)
 	if err != nil {
@@ -110,8 +111,9 @@ func (s *State) recountAll(o *fsmpb.Outcome) {
 	s.seats().RematchGroups(s.PoolTable.Rows.Values(), new(fsmpb.PoolChanged))
 }
 
-// WouldMiscount reports whether a command changes the limits of a pool in use, and the cluster's
-// revision of the rules would not count that pool's seats for them.
+// WouldMiscount reports whether a command would leave wrong counts under the cluster's revision of the rules. Older
+// revisions don't recount the seats in use when the limits of a pool with a Stock change. A Stock tracks the seats that
+// the pool's contracts supply.
 func (v *View) WouldMiscount(c *fsmpb.Command) bool {
 	if v.Follows(rules.StockRecountsLimits) || trail.CommandName(c) != "put_pool" {
 		return false
@@ -127,5 +129,6 @@ func (v *View) WouldMiscount(c *fsmpb.Command) bool {
 	}
 	v.ResolveTrust(spec, old)
 	next := &seats.Pool{Pool: spec}
-	return (old.Stock != nil || v.NeedsStock(old, next)) && !seats.CountsAlike(old, next)
+	hasStock := old.Stock != nil || v.NeedsStock(old, next)
+	return hasStock && !seats.CountsAlike(old, next)
 }

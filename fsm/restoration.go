@@ -77,10 +77,10 @@ func (s *State) stepRestoration(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outco
 func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestoration) *fsmpb.Outcome {
 	backup := RestoredBackup{Cluster: cmd.Cluster, Index: cmd.Index, Digest: cmd.Digest, SHA256: cmd.BackupSha256}
 	asRecorded := &fsmpb.Command{RequestId: c.RequestId, Body: backup.auditBody()}
-	known, _ := s.trail().RecordedOutcome(asRecorded, trail.RequestKey(c.Actor, c.RequestId))
+	earlierOutcome, _ := s.trail().RecordedOutcome(asRecorded, trail.RequestKey(c.Actor, c.RequestId))
 	switch {
-	case known != nil:
-		return known
+	case earlierOutcome != nil:
+		return earlierOutcome
 	case s.Meta.ClusterID == "":
 		return s.base().RefusedOutcome(refusals.New(refusals.NotInitialised))
 	case s.Position > 0:
@@ -88,12 +88,12 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 		refusal := refusals.BadInput(errors.New("a restore must be the first command of its log entry"))
 		return s.base().RefusedOutcome(refusal)
 	}
-	next, refusal, err := s.loadStaged(cmd)
-	if next == nil {
+	restored, refusal, err := s.loadStaged(cmd)
+	if restored == nil {
 		s.unreadable = err
 		return s.base().RefusedOutcome(refusal)
 	}
-	err = next.TakeOverFrom(&View{tables: s.tables}, Restoration{
+	err = restored.TakeOverFrom(&View{tables: s.tables}, Restoration{
 		Index:      s.LastIndex,
 		Term:       s.LastTerm,
 		NowMs:      s.Now.WallMs,
@@ -105,7 +105,7 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 	if err != nil {
 		return s.base().RefusedOutcome(refusals.BadInput(err))
 	}
-	s.tables = next.tables
+	s.tables = restored.tables
 	return &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
 }
 
@@ -119,7 +119,7 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 //   - Later revisions of contracts stay. So do later contracts, if the backup is the cluster's own (rule C3).
 //   - The cluster id and vendor keys stay, but keys that the backup has revoked are revoked too.
 //     Vendors that only the backup has are added. If the present state has revoked a contract's
-//     key, it must have the same or a higher revision to replace it, or Succeed fails (rule C2).
+//     key, it must have the same or a higher revision to replace it, or the restore fails (rule C2).
 //   - The backup's signing keys are added to the cluster's, so license keys and borrow tokens still
 //     verify. A key that either side has retired stays retired.
 //   - The wall clock continues, and a backup with a later time is set back to it (rule D5). The
@@ -134,60 +134,63 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 //
 // The caller must be the only user of s, and must discard s after an error.
 func (s *State) TakeOverFrom(present *View, r Restoration) error {
-	foreign := s.Meta.ClusterID != present.Meta.ClusterID
-	before := s.Now
+	otherCluster := s.Meta.ClusterID != present.Meta.ClusterID
+	backupClock := s.Now
 	lastLease := s.Counters.LastLease
 	now := max(present.Now.WallMs, r.NowMs)
-	var back *fsmpb.ClockSetback
-	// After a setback, no version that would decide otherwise can be a member.
-	setsBack := s.Follows(rules.BackupsKeepTheClock) ||
+	var setback *fsmpb.ClockSetback
+	// Older versions don't set a backup's clock back. Once the cluster's clock has been set back, none of them can be a
+	// member, so all members decide alike.
+	maySetBack := s.Follows(rules.BackupsKeepTheClock) ||
 		present.Follows(rules.BackupsKeepTheClock) ||
 		len(present.Meta.ClockSetbacks) > 0
-	if setsBack && before.WallMs-now >= base.ClockTolerance.Milliseconds() {
-		_, back = s.setClockBack(now)
+	if maySetBack && backupClock.WallMs-now >= base.ClockTolerance.Milliseconds() {
+		_, setback = s.setClockBack(now)
 	}
-	wall := max(s.Now.WallMs, now)
-	s.Now = base.Clock{WallMs: wall, PauseMs: s.Now.PauseMs + wall - s.Now.WallMs}
+	wallMs := max(s.Now.WallMs, now)
+	s.Now = base.Clock{WallMs: wallMs, PauseMs: s.Now.PauseMs + wallMs - s.Now.WallMs}
 	s.Actor = r.Actor
 	if err := s.mergeIdentity(present, r.SigningKey); err != nil {
 		return err
 	}
-	if foreign {
-		s.skipIDs(wall - before.WallMs)
+	if otherCluster {
+		s.skipIDs(wallMs - backupClock.WallMs)
 	}
-	if present.CopyTokensTo(s.tokens(), foreign) && foreign {
+	tokensCopied := present.CopyTokensTo(s.tokens(), otherCluster)
+	if tokensCopied && otherCluster {
 		s.seats().ClearAPITokens()
 	}
 	s.contracts().CarryOverCustomers(present.CustomerTable.Rows.Values())
-	if !foreign && s.Follows(rules.RestoresKeepContracts) {
+	if !otherCluster && s.Follows(rules.RestoresKeepContracts) {
 		s.keepLaterContracts(present)
 	}
 	s.seats().DropAllAnchors()
 	s.seats().ExpireSightings(math.MaxInt64)
 	s.seats().ClearLogCursors()
 	s.accounts().FollowRestoredContracts(present.ContractTable.Rows.Values())
-	s.seats().MergeMeters(&present.Tables, before.WallMs)
+	s.seats().MergeMeters(&present.Tables, backupClock.WallMs)
 	s.notices().GiveUpOldDeliveries()
 	s.dropRestoration()
 	// Another cluster's backup has seen none of this cluster's erasures.
 	backupRow := s.Counters.LastWrite
-	if foreign {
+	if otherCluster {
 		backupRow = 0
 	}
 	s.continueTrail(present)
 	s.followContracts()
-	s.seats().NoteForgotten(lastLease, wall)
-	if !foreign {
+	s.seats().NoteForgotten(lastLease, wallMs)
+	if !otherCluster {
 		s.seats().CatchUpWith(&present.Tables)
 	}
 	s.seats().KeepDenialsOf(&present.Tables)
-	s.keepBlocks(present, !foreign && present.Counters.LastWrite >= backupRow)
+	sameHistory := !otherCluster && present.Counters.LastWrite >= backupRow
+	s.keepBlocks(present, sameHistory)
 	s.forgetAgain(present, backupRow)
 	s.enforceBlocks()
 	s.accounts().KeepKeyRevisions(present.Instances("", 0, present.InstanceTable.Len()))
 	s.accounts().ScheduleReviews()
-	if back != nil {
-		s.base().RecordClockSetback(back)
+	if setback != nil {
+		s.base().RecordClockSetback(setback)
 	}
 	s.LastIndex, s.LastTerm = r.Index, r.Term
 	s.Position = 0
@@ -199,41 +202,42 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 
 // mergeIdentity gives the restored state the present cluster's id and keys.
 func (s *State) mergeIdentity(present *View, signing ed25519.PublicKey) error {
-	m := store.Edit(present.Meta)
-	m.Settings = s.Meta.Settings
-	m.Prices = s.Meta.Prices
-	m.Forgotten = s.Meta.Forgotten
-	if m.ClusterID == s.Meta.ClusterID {
+	meta := store.Edit(present.Meta)
+	meta.Settings = s.Meta.Settings
+	meta.Prices = s.Meta.Prices
+	meta.Forgotten = s.Meta.Forgotten
+	if meta.ClusterID == s.Meta.ClusterID {
 		// The present audit trail continues, so its privacy settings stay too.
-		m.Settings.RetentionDays = present.Meta.Settings.RetentionDays
-		m.Settings.PseudonymDays = present.Meta.Settings.PseudonymDays
+		meta.Settings.RetentionDays = present.Meta.Settings.RetentionDays
+		meta.Settings.PseudonymDays = present.Meta.Settings.PseudonymDays
 	}
-	m.Rules = max(m.Rules, s.Meta.Rules)
-	if rules.MetersHaveDetails.In(m.Rules) {
+	meta.Rules = max(meta.Rules, s.Meta.Rules)
+	if rules.MetersHaveDetails.In(meta.Rules) {
 		// The backup's meters stay, so the signed usage report begins when they did.
-		m.MeteredMs = s.seats().EarlierTime(m.MeteredMs, s.Meta.MeteredMs)
-		m.DetailedMs = s.seats().EarlierTime(m.DetailedMs, s.Meta.DetailedMs)
+		meta.MeteredMs = s.seats().EarlierTime(meta.MeteredMs, s.Meta.MeteredMs)
+		meta.DetailedMs = s.seats().EarlierTime(meta.DetailedMs, s.Meta.DetailedMs)
 	}
 	var err error
-	if m.VendorKeys, err = s.mergeKeys(m.VendorKeys, s.Meta.VendorKeys); err != nil {
+	if meta.VendorKeys, err = s.mergeKeys(meta.VendorKeys, s.Meta.VendorKeys); err != nil {
 		return err
 	}
-	if err := m.MergeSigningKeys(s.Meta, signing); err != nil {
+	if err := meta.MergeSigningKeys(s.Meta, signing); err != nil {
 		return err
 	}
-	s.SetMetaAndRules(m)
+	s.SetMetaAndRules(meta)
 	if err := s.mergeVendors(present); err != nil {
 		return err
 	}
 	return s.mergeContracts(present)
 }
 
-// mergeContracts verifies the backup's contracts against the vendor keys now in force, and keeps
-// later revisions from the present state. If that state has revoked a contract's signer, or nobody
-// knows it, it must have the contract too. Otherwise a backup could bypass a revocation (rule C2).
+// mergeContracts verifies the backup's contracts against the vendor keys now in force, and keeps later revisions from
+// the present state. If a contract's signing key is unknown, or revoked in the present state, the present state must
+// have a replacement for the contract. Otherwise a backup could bypass a revocation (rule C2).
 func (s *State) mergeContracts(present *View) error {
 	for _, old := range slices.Clone(s.ContractTable.Rows.Values()) {
-		if err := s.mergeContract(s.keepVerifiedPending(old), present); err != nil {
+		old = s.keepVerifiedPending(old)
+		if err := s.mergeContract(old, present); err != nil {
 			return err
 		}
 	}
@@ -249,7 +253,7 @@ func (s *State) keepVerifiedPending(c *contracts.Contract) *contracts.Contract {
 
 // mergeContract does the work of mergeContracts for old, which is one contract of the backup.
 func (s *State) mergeContract(old *contracts.Contract, present *View) error {
-	if old.Own != nil {
+	if old.Own != nil { // a contract for shared resources has no signature
 		return nil
 	}
 	err := s.verifyAgain(old)
@@ -265,8 +269,8 @@ func (s *State) mergeContract(old *contracts.Contract, present *View) error {
 	noReplacement := !ok || current.Doc.Revision < old.Doc.Revision
 	switch {
 	case noReplacement && err == nil && s.Follows(rules.BackupsBringRevokedContracts) && !present.SignerRevoked(old):
-		// Only the backup knows of the revocation, so the contract went on after it. Refusing would
-		// let one vendor's lost key keep all others from a new cluster.
+		// Accept the contract. Only the backup has revoked the key, so the contract stayed in force there after the
+		// revocation. Otherwise one vendor's lost key would prevent restoring all other vendors into a new cluster.
 	case noReplacement && err == nil:
 		return fmt.Errorf("contract %s is signed by vendor key %s, which was revoked: "+
 			"ask the vendor to sign it with an active key, and apply that contract first", old.Key(), old.Signer)
@@ -280,10 +284,10 @@ func (s *State) mergeContract(old *contracts.Contract, present *View) error {
 
 // supersedes reports whether c has a revision that old lacks, and is signed by a key in force.
 func (s *State) supersedes(c, old *contracts.Contract) bool {
-	newer := cmp.Or(
+	order := cmp.Or(
 		cmp.Compare(s.TopRevision(c), s.TopRevision(old)),
 		cmp.Compare(old.MissingRevisions(), c.MissingRevisions()))
-	return newer > 0 && !s.SignerRevoked(c)
+	return order > 0 && !s.SignerRevoked(c)
 }
 
 // keepContract puts a contract of the present state in place of the backup's, which may be nil.

@@ -14,11 +14,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A backup is too large for one log entry. To restore it, the leader compresses it and sends it through the log in
+// parts. The state keeps (stages) the parts until a CompleteRestoration command loads them.
+
 // Limits for the staged parts of a backup.
 const (
-	// maxRestorationPart is the maximum size of a part, in bytes. maxRestorationParts is the
-	// maximum number of parts.
-	maxRestorationPart, maxRestorationParts = 256 << 10, 32 << 10
+	// maxRestorationPart is the maximum size of a part, in bytes.
+	maxRestorationPart = 256 << 10
+	// maxRestorationParts is the maximum number of parts.
+	maxRestorationParts = 32 << 10
 	// restorationTTL is how long the parts are kept after the last one arrived, in seconds.
 	restorationTTL = 600
 )
@@ -127,18 +131,18 @@ func (s *State) SplitForRestore(stage func(*fsmpb.StageRestoration) error) (*fsm
 		s.trail().DropWrite(w)
 	}
 	s.dropRestoration()
-	var packed bytes.Buffer
-	deflate, _ := flate.NewWriter(&packed, flate.BestSpeed) // It only refuses an unknown level.
+	var compressed bytes.Buffer
+	deflate, _ := flate.NewWriter(&compressed, flate.BestSpeed) // It only refuses an unknown level.
 	if err := errors.Join(s.View().Snapshot(deflate), deflate.Close()); err != nil {
 		return nil, err
 	}
-	for part := range slices.Chunk(packed.Bytes(), maxRestorationPart) {
+	for part := range slices.Chunk(compressed.Bytes(), maxRestorationPart) {
 		complete.Parts++
 		if err := stage(&fsmpb.StageRestoration{Part: complete.Parts, Data: part}); err != nil {
 			return nil, err
 		}
 	}
-	sum := sha256.Sum256(packed.Bytes())
+	sum := sha256.Sum256(compressed.Bytes())
 	complete.Sha256 = sum[:]
 	return complete, nil
 }

@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// These functions merge vendors while a backup is restored. The receiver s is the backup's state, and present is the
+// cluster's state before the restore. The cluster's first vendor has the id "", and its keys are in the meta row. The
+// shelf (ShelfTable) holds the contracts of removed vendors.
+
 // mergeKeys returns a vendor's present keys, and revokes those that a backup has revoked (rule C2). If
 // the cluster doesn't know the vendor, it returns the backup's.
 func (s *State) mergeKeys(present, backup base.VendorKeys) (base.VendorKeys, error) {
@@ -36,20 +40,20 @@ func (s *State) mergeKeys(present, backup base.VendorKeys) (base.VendorKeys, err
 // decides whether it is removed, because the backup's pools may need the vendor.
 func (s *State) mergeVendors(present *View) error {
 	for _, current := range present.VendorTable.Rows.Values() {
-		x := store.Edit(current)
-		switch old, known := s.VendorTable.Get(x.ID); {
+		merged := store.Edit(current)
+		switch inBackup, known := s.VendorTable.Get(merged.ID); {
 		case known:
-			x.RemovedMs = old.RemovedMs
-		case x.ID == "":
-			x.RemovedMs = 0
+			merged.RemovedMs = inBackup.RemovedMs
+		case merged.ID == "":
+			merged.RemovedMs = 0
 		}
-		if x.ID != "" {
+		if merged.ID != "" {
 			var err error
-			if x.Keys, err = s.mergeKeys(current.Keys, s.VendorKeysOf(x.ID)); err != nil {
-				return fmt.Errorf("vendor %s: %w", x.Name, err)
+			if merged.Keys, err = s.mergeKeys(current.Keys, s.VendorKeysOf(merged.ID)); err != nil {
+				return fmt.Errorf("vendor %s: %w", merged.Name, err)
 			}
 		}
-		s.contracts().SetVendor(x)
+		s.contracts().SetVendor(merged)
 	}
 	if err := s.reindexVendors(); err != nil {
 		return err
@@ -61,22 +65,22 @@ func (s *State) mergeVendors(present *View) error {
 // reindexVendors rebuilds the index of keys, and checks that no two of the merged vendors share a name or a key.
 func (s *State) reindexVendors() error {
 	s.KeyOwners = store.NewOrdered[string, string]()
-	all := s.AllVendors()
-	if len(all) > contracts.MaxVendors+1 {
+	vendors := s.AllVendors()
+	if len(vendors) > contracts.MaxVendors+1 { // the first vendor doesn't count
 		return fmt.Errorf("the cluster and the backup have %d vendors in total, but the limit is %d",
-			len(all), contracts.MaxVendors)
+			len(vendors), contracts.MaxVendors)
 	}
-	for _, x := range all {
-		if s.VendorNameRefusal(x.Name, x) != nil {
+	for _, vendor := range vendors {
+		if s.VendorNameRefusal(vendor.Name, vendor) != nil {
 			return fmt.Errorf("the name %s belongs to different vendors in the cluster and in the backup; "+
-				"restore the backup into a cluster without vendors", x.Name)
+				"restore the backup into a cluster without vendors", vendor.Name)
 		}
-		for _, k := range x.Keys {
-			if s.KeyTakenRefusal(x.ID, k.ID()) != nil {
+		for _, key := range vendor.Keys {
+			if s.KeyTakenRefusal(vendor.ID, key.ID()) != nil {
 				return fmt.Errorf("the key %s belongs to different vendors in the cluster and in the backup; "+
-					"restore the backup into a cluster without vendors", k.ID())
+					"restore the backup into a cluster without vendors", key.ID())
 			}
-			s.KeyOwners.Set(k.ID(), x.ID)
+			s.KeyOwners.Set(key.ID(), vendor.ID)
 		}
 	}
 	return nil
@@ -85,10 +89,10 @@ func (s *State) reindexVendors() error {
 // mergeShelf brings the contracts of removed vendors up to date, and drops those that the present
 // keys don't verify.
 func (s *State) mergeShelf(present *View) {
-	store.DeleteRows(&s.Checksum, s.ShelfTable, func(x *contracts.Shelved) bool {
-		_, r := x.Contract.Message(nil)
-		c, err := s.contracts().ContractFromRecord(r.(*fsmpb.ContractRecord))
-		return err != nil || c.Key() != x.Contract.Key()
+	store.DeleteRows(&s.Checksum, s.ShelfTable, func(shelved *contracts.Shelved) bool {
+		_, record := shelved.Contract.Message(nil)
+		c, err := s.contracts().ContractFromRecord(record.(*fsmpb.ContractRecord))
+		return err != nil || c.Key() != shelved.Contract.Key()
 	})
 	for _, c := range present.contractsAndShelved() {
 		if s.VendorRemovedRefusal(c.Vendor) != nil {

@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// In this file, a revision is a hash of an object's editable values, like an HTTP ETag. A caller sends the revision
+// that they last saw, and their command is refused if somebody has changed the object since (rule E4).
+
 // AddressRevision returns the revision of a contract's contact address.
 func AddressRevision(address string) uint64 {
 	return store.RevisionOf(&fsmpb.ResponsibleStatus{Address: address})
@@ -30,23 +33,23 @@ func (t *tables) AccountsRevision(serial uint64) uint64 {
 // RecommendationInputs returns a hash of all that recommendations depend on, apart from the history: pools, contracts,
 // settings and prices. It is never 0.
 func (v *View) RecommendationInputs() uint64 {
-	const mix = 1099511628211 // the 64-bit FNV prime
-	n := store.RevisionOf(&fsmpb.Settings{Prices: v.Meta.Prices.Proto()}) + v.Meta.Settings.Revision()
+	const prime = 1099511628211 // the 64-bit FNV prime
+	hash := store.RevisionOf(&fsmpb.Settings{Prices: v.Meta.Prices.Proto()}) + v.Meta.Settings.Revision()
 	for _, p := range v.PoolDefinitions() {
-		n = (n+p.Revision)*mix + p.Size
+		hash = (hash+p.Revision)*prime + p.Size
 	}
 	v.AscendContracts("", func(c *contracts.Contract) bool {
-		n = n*mix + c.Doc.Revision
+		hash = hash*prime + c.Doc.Revision
 		if v.ForbidsFewerSeats(c.Key()) {
-			n++
+			hash++
 		}
 		return true
 	})
-	return max(n, 1)
+	return max(hash, 1)
 }
 
-// Outdated refuses a command unless what it replaces has the expected revision (rule E4). If the
-// command names nothing that exists, its handler refuses it.
+// Outdated returns a refusal if the object that a command replaces doesn't have the expected revision (rule E4). It
+// returns nil for an unknown object (revision 0), which the command's handler then refuses.
 func (t *tables) Outdated(body *fsmpb.Body, expected uint64) *fsmpb.Refusal {
 	replaced := kindFor(body).replaced
 	if replaced == nil {

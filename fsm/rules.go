@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// The state machine's rules have numbered revisions, so that nodes of different versions decide alike. A command that
+// uses a newer feature needs the revision that introduced it. Constants such as rules.OfPrivacy name those revisions.
+
 // RulesFor returns the revision of the rules that a command needs, or 0 if any will do. DecodeBody
 // refuses a command that needs a newer revision than this build has.
 func RulesFor(body *fsmpb.Body) uint32 {
@@ -19,11 +22,12 @@ func RulesFor(body *fsmpb.Body) uint32 {
 }
 
 func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
-	switch x := cmd.GetSettings(); {
-	case x == nil:
-	case x.MissedPerThousand != nil || x.JobWaitMinutes != nil || x.Currency != nil || len(x.Prices) > 0:
+	switch settings := cmd.GetSettings(); {
+	case settings == nil:
+	case settings.MissedPerThousand != nil || settings.JobWaitMinutes != nil || settings.Currency != nil ||
+		len(settings.Prices) > 0:
 		return rules.OfCounts
-	case x.RetentionDays != nil || x.PseudonymDays != nil:
+	case settings.RetentionDays != nil || settings.PseudonymDays != nil:
 		return rules.OfPrivacy
 	}
 	return 0
@@ -32,8 +36,8 @@ func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
 func rulesForPutPool(cmd *fsmpb.PutPool) uint32 {
 	revision := max(cmd.GetRules(), seats.RulesForPool(cmd.GetPool()))
 	if p := cmd.GetPool(); p != nil {
-		for _, w := range seats.WhosOf(p) {
-			revision = max(revision, seats.RulesForGroupNames(w.Groups...))
+		for _, selector := range seats.WhosOf(p) {
+			revision = max(revision, seats.RulesForGroupNames(selector.Groups...))
 		}
 	}
 	return revision
@@ -104,15 +108,15 @@ func (s *State) adoptRules(revision uint32) {
 	if revision <= s.Meta.Rules {
 		return
 	}
-	m := store.Edit(s.Meta)
-	if m.Rules == 0 {
-		m.MeteredMs = s.Now.WallMs
+	meta := store.Edit(s.Meta)
+	if meta.Rules == 0 {
+		meta.MeteredMs = s.Now.WallMs
 	}
-	if !rules.MetersHaveDetails.In(m.Rules) && rules.MetersHaveDetails.In(revision) {
-		m.DetailedMs = s.Now.WallMs
+	if !rules.MetersHaveDetails.In(meta.Rules) && rules.MetersHaveDetails.In(revision) {
+		meta.DetailedMs = s.Now.WallMs
 	}
-	m.Rules = revision
-	s.SetMetaAndRules(m)
+	meta.Rules = revision
+	s.SetMetaAndRules(meta)
 	for _, serial := range s.Dormancies.Keys() {
 		s.ScheduleDormancy(serial)
 	}
@@ -121,18 +125,19 @@ func (s *State) adoptRules(revision uint32) {
 // SetMetaAndRules stores a meta row that may have another rules revision, and updates the data that depends on the
 // revision.
 func (s *State) SetMetaAndRules(m *base.Meta) {
-	before := s.Meta.Rules
+	oldRevision := s.Meta.Rules
 	s.base().SetMeta(m)
-	if s.Follows(rules.GroupsHaveDirectoryNames) != rules.GroupsHaveDirectoryNames.In(before) {
+	// The first two updates also run when the revision goes down again, after a refused command.
+	if s.Follows(rules.GroupsHaveDirectoryNames) != rules.GroupsHaveDirectoryNames.In(oldRevision) {
 		s.ReindexGroups()
 	}
-	if s.Follows(rules.CustomersHaveRecords) != rules.CustomersHaveRecords.In(before) {
+	if s.Follows(rules.CustomersHaveRecords) != rules.CustomersHaveRecords.In(oldRevision) {
 		s.recordCustomers()
 	}
-	if s.Follows(rules.PoolsFollowContracts) && !rules.PoolsFollowContracts.In(before) {
+	if s.Follows(rules.PoolsFollowContracts) && !rules.PoolsFollowContracts.In(oldRevision) {
 		s.startFollowing()
 	}
-	if s.Follows(rules.InstancesFollowContracts) && !rules.InstancesFollowContracts.In(before) {
+	if s.Follows(rules.InstancesFollowContracts) && !rules.InstancesFollowContracts.In(oldRevision) {
 		s.accounts().GroupOlderContracts()
 	}
 }

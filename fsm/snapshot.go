@@ -36,6 +36,8 @@ const (
 	SnapshotVersion = 1
 	// maxFrame limits how much memory a corrupt length can make the reader allocate.
 	maxFrame = 4 << 20
+	// snapshotBufferSize is the size of the read and write buffers.
+	snapshotBufferSize = 64 << 10
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -43,7 +45,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Snapshot writes the view to w. The state can go on applying entries meanwhile.
 func (v *View) Snapshot(w io.Writer) error {
 	// The writer keeps its first error, and Flush returns it.
-	out := bufio.NewWriterSize(w, 64<<10)
+	out := bufio.NewWriterSize(w, snapshotBufferSize)
 	_, _ = out.Write(binary.BigEndian.AppendUint32([]byte(snapshotMagic), SnapshotVersion))
 	digest := v.Digest()
 	header := &fsmpb.SnapshotHeader{
@@ -54,13 +56,13 @@ func (v *View) Snapshot(w io.Writer) error {
 		Digest:  digest[:],
 		Records: v.recordCount(),
 	}
-	var e store.Encoder
+	var encoder store.Encoder
 	kind, counters := v.Counters.Message()
 	writeFrame(out, store.AppendSized(nil, header, header.SizeVT()))
-	writeFrame(out, e.Record(v.Meta))
+	writeFrame(out, encoder.Record(v.Meta))
 	writeFrame(out, store.AppendRecord(nil, kind, counters))
 	for _, table := range v.stored() {
-		table.Scan(func(r store.Row) bool { return writeFrame(out, e.Record(r)) })
+		table.Scan(func(r store.Row) bool { return writeFrame(out, encoder.Record(r)) })
 	}
 	if err := out.Flush(); err != nil {
 		return fmt.Errorf("write snapshot: %w", err)
@@ -89,7 +91,7 @@ func writeFrame(w *bufio.Writer, payload []byte) bool {
 // Restore reads a snapshot into a new state. On an error it returns no state, so the caller keeps
 // its old one. Errors wrap store.ErrSnapshotVersion, store.ErrSnapshotDamaged or the reader's error.
 func Restore(r io.Reader) (*State, error) {
-	in := frameReader{r: bufio.NewReaderSize(r, 64<<10)}
+	in := frameReader{r: bufio.NewReaderSize(r, snapshotBufferSize)}
 	if err := in.readMagic(); err != nil {
 		return nil, err
 	}
@@ -284,7 +286,7 @@ func (f *frameReader) readFrame(into fastMessage, s *shape) error {
 		return fmt.Errorf("%w: a checksum does not match", store.ErrSnapshotDamaged)
 	}
 	// A message takes at least 2 bytes, so only long frames need counting.
-	if size > 2*maxMessages && s.countMessages(payload, maxNesting) > maxMessages {
+	if size > minMessageBytes*maxMessages && s.countMessages(payload, maxNesting) > maxMessages {
 		return fmt.Errorf("%w: a frame holds more than %d messages", store.ErrSnapshotDamaged, maxMessages)
 	}
 	if err := decodeKnown(payload, into, s); err != nil {

@@ -13,7 +13,7 @@ import (
 // A node holds standby seats so that it can grant them during a network partition. While the node is connected, they
 // must not keep anybody from a seat. So a command that needs them recalls them, and queries count them as free.
 
-// MayNeedStandby reports whether standby seats can be in a command's way (rule S9).
+// MayNeedStandby reports whether a command may need seats that nodes hold on standby (rule S9).
 func MayNeedStandby(body *fsmpb.Body) bool {
 	switch body.GetKind().(type) {
 	case *fsmpb.Body_Checkout, *fsmpb.Body_ConvertProject, *fsmpb.Body_ConfirmBorrow,
@@ -23,19 +23,24 @@ func MayNeedStandby(body *fsmpb.Body) bool {
 	return slices.ContainsFunc(body.GetBulk().GetItems(), MayNeedStandby)
 }
 
-// recallStandby asks nodes to release as few standby seats as give a command its best outcome. It returns nil if
-// releasing seats wouldn't help. Otherwise the command stays undecided and leaves no audit entry, so its node can
-// send it again with the same request id (rule S9).
+// recallStandby asks nodes to release the smallest number of standby seats that gives a command its best outcome. It
+// returns nil if releasing seats wouldn't help. Otherwise the command stays undecided and leaves no audit entry, so its
+// node can send it again with the same request id (rule S9).
 func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
-	ask := body.GetCheckout()
-	if !c.MayRecall || ask != nil && !s.seats().LacksPurchasedSeats(ask) {
+	if !c.MayRecall {
 		return nil
 	}
-	leases := s.StandbyNear(cmp.Or(ask.GetPool(), body.GetDeletePool().GetPool()), ask.GetProduct())
+	checkout := body.GetCheckout()
+	if checkout != nil && !s.seats().LacksPurchasedSeats(checkout) {
+		return nil
+	}
+	pool := cmp.Or(checkout.GetPool(), body.GetDeletePool().GetPool())
+	leases := s.StandbyNear(pool, checkout.GetProduct())
 	if len(leases) == 0 {
 		return nil
 	}
 	v := s.View()
+	// Releasing all the leases gives the best outcome. Search for the fewest that do as well.
 	bestScore := v.forkWithout(leases).scoreDisadvantages(c, body)
 	needed := sort.Search(len(leases), func(n int) bool {
 		return v.forkWithout(leases[:n]).scoreDisadvantages(c, body) <= bestScore
@@ -64,17 +69,17 @@ func (v *View) forkWithout(leases []*seats.Lease) *State {
 
 // scoreDisadvantages runs a command on a fork, and rates the outcome; lower is better. Each item that fails or gets
 // no seat counts 2, and each seat from an overdraft counts 1.
-func (s *State) scoreDisadvantages(c *fsmpb.Command, body *fsmpb.Body) (n int) {
+func (s *State) scoreDisadvantages(c *fsmpb.Command, body *fsmpb.Body) (score int) {
 	s.Actor = c.Actor
 	s.Command = c
 	for _, o := range withItems(s.execute(c, store.Clone(body))) {
 		if o.Refusal != nil || o.GetTicket() != nil || o.GetBorrow() != nil {
-			n += 2
+			score += 2
 		} else if s.IsOverdrawn(o.GetLease().GetLease()) {
-			n++
+			score++
 		}
 	}
-	return n
+	return score
 }
 
 // afterRecall returns a fork on which a command gets the outcome that it would get after a recall.
@@ -108,13 +113,14 @@ func (v *View) PlanStandby(node string, nowMs int64) (keep []*seats.Lease, take 
 	return v.At(nowMs).Fork().seats().PlanStandby(node)
 }
 
-// StandbyRequests is seats.State.StandbyRequests at an isolated node. Its earlier grants count towards limits.
+// StandbyRequests runs seats.State.StandbyRequests for a checkout at an isolated node. grants lists what the node has
+// already granted during the partition, which counts towards the pool's limits.
 func (v *View) StandbyRequests(node string, c *fsmpb.Command, cmd *fsmpb.Checkout, grants []*fsmpb.OutageRequest) (
 	[]*fsmpb.Checkout, *fsmpb.Refusal,
 ) {
 	s := v.Fork()
-	for _, x := range grants {
-		s.seats().AssignStandby(x)
+	for _, grant := range grants {
+		s.seats().AssignStandby(grant)
 	}
 	s.Actor = c.Actor
 	s.Command = c

@@ -14,8 +14,8 @@ import (
 type State struct {
 	tables
 	base.Current
-	// seatState points to the two fields above. It is the only subject's State that is kept between calls, because
-	// it collects data during a command.
+	// seatState applies the commands of package seats, and points to the two fields above. The other packages' States
+	// are built for each call, but seatState is kept because it collects data during a command.
 	seatState seats.State
 	// unreadable is set by a command that this build can't apply but a newer build may.
 	unreadable error

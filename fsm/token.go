@@ -38,11 +38,12 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 		return nil, refusal
 	}
 	scope.Pools, _ = s.ResolveTokenPools(scope.Pools)
+	// tokenRefusal has checked that the person has no role in force, so any token of theirs has expired.
 	if expired := s.TokenOfPerson(cmd.Person); expired != nil {
 		s.tokens().DropToken(expired)
 	}
 	s.Counters.LastToken++
-	x := &tokens.Token{
+	token := &tokens.Token{
 		ID:           s.Counters.LastToken,
 		Name:         cmd.Name,
 		Role:         role,
@@ -54,23 +55,23 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 		MaxTickets:   cmd.MaxTickets,
 		MaxHeadStart: cmd.MaxHeadStart,
 	}
-	copy(x.Hash[:], cmd.Hash)
+	copy(token.Hash[:], cmd.Hash)
 	if s.Meta.Rules >= rules.OfPrivacy {
-		x.Maker = s.Actor
+		token.Maker = s.Actor
 	}
-	s.tokens().SetToken(x)
+	s.tokens().SetToken(token)
 	s.contracts().EnsureCustomerRecord(scope.Customer)
-	return tokens.TokenResult(x), nil
+	return tokens.TokenResult(token), nil
 }
 
 // tokenRefusal checks a well-formed CreateToken against the state.
 func (s *State) tokenRefusal(cmd *fsmpb.CreateToken) *fsmpb.Refusal {
-	full := s.tokens().CheckTokenQuota(cmd.GetScope().GetCustomer())
+	quotaRefusal := s.tokens().CheckTokenQuota(cmd.GetScope().GetCustomer())
 	switch {
 	case cmd.Bootstrap && s.PermanentOperatorTokens() > 0:
 		return refusals.New(refusals.AlreadyBootstrapped, "operators", s.PermanentOperatorTokens())
-	case full != nil:
-		return full
+	case quotaRefusal != nil:
+		return quotaRefusal
 	case cmd.ExpiryMs != 0 && cmd.ExpiryMs <= s.Now.WallMs:
 		return refusals.New(refusals.TokenExpired, "expiry", time.UnixMilli(cmd.ExpiryMs).UTC().Format(time.RFC3339))
 	}
@@ -94,27 +95,27 @@ func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal)
 	if refusal != nil {
 		return nil, refusal
 	}
-	x := store.Edit(old)
-	x.MaxLeases = lists.ValueOr(cmd.MaxLeases, x.MaxLeases)
-	x.MaxTickets = lists.ValueOr(cmd.MaxTickets, x.MaxTickets)
-	x.MaxHeadStart = lists.ValueOr(cmd.MaxHeadStart, x.MaxHeadStart)
+	token := store.Edit(old)
+	token.MaxLeases = lists.ValueOr(cmd.MaxLeases, token.MaxLeases)
+	token.MaxTickets = lists.ValueOr(cmd.MaxTickets, token.MaxTickets)
+	token.MaxHeadStart = lists.ValueOr(cmd.MaxHeadStart, token.MaxHeadStart)
 	if len(cmd.Pools) > 0 {
-		x.Scope.Pools = slices.Sorted(slices.Values(cmd.Pools))
-		x.PoolChanges++
+		token.Scope.Pools = slices.Sorted(slices.Values(cmd.Pools))
+		token.PoolChanges++
 	}
 	err := errors.Join(
-		tokens.CheckTokenLimits(x.Role, x.MaxLeases, x.MaxTickets, x.MaxHeadStart),
-		roles.CheckRole(x.Role, x.Scope),
+		tokens.CheckTokenLimits(token.Role, token.MaxLeases, token.MaxTickets, token.MaxHeadStart),
+		roles.CheckRole(token.Role, token.Scope),
 	)
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	if len(cmd.Pools) > 0 {
-		x.Scope.Pools, refusal = s.ResolveTokenPools(x.Scope.Pools)
-		if refusal := cmp.Or(refusal, s.foreignRefusal(x.Scope)); refusal != nil {
+		token.Scope.Pools, refusal = s.ResolveTokenPools(token.Scope.Pools)
+		if refusal := cmp.Or(refusal, s.foreignRefusal(token.Scope)); refusal != nil {
 			return nil, refusal
 		}
 	}
-	s.tokens().SetToken(x)
-	return tokens.TokenResult(x), nil
+	s.tokens().SetToken(token)
+	return tokens.TokenResult(token), nil
 }

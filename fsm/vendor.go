@@ -10,49 +10,48 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// removeVendor removes a vendor with its contracts and tokens (rule V3).
-// It scans all contracts and tokens, which is
-// acceptable for such a rare command.
+// removeVendor removes a vendor with its tokens, and moves its contracts to an archive, the shelf (rule V3). It scans
+// all contracts and tokens, which is acceptable for such a rare command.
 func (s *State) removeVendor(cmd *fsmpb.RemoveVendor) (fsmpb.Result, *fsmpb.Refusal) {
 	old, refusal := s.ActiveVendor(cmd.Name)
 	if refusal != nil {
 		return nil, refusal
 	}
 	ofAnotherVendor := func(c *contracts.Contract) bool { return c.Vendor != old.ID }
-	held := slices.DeleteFunc(s.ContractTable.Rows.Values(), ofAnotherVendor)
-	if refusal := s.vendorInUse(old, held); refusal != nil {
+	vendorContracts := slices.DeleteFunc(s.ContractTable.Rows.Values(), ofAnotherVendor)
+	if refusal := s.vendorInUse(old, vendorContracts); refusal != nil {
 		return nil, refusal
 	}
-	x := store.Edit(old)
-	x.RemovedMs = s.Now.WallMs
-	status := s.VendorStatus(x)
-	for _, c := range held {
+	vendor := store.Edit(old)
+	vendor.RemovedMs = s.Now.WallMs
+	status := s.VendorStatus(vendor)
+	for _, c := range vendorContracts {
 		s.dropContract(c)
 		s.contracts().ShelveContract(c)
 		status.Contracts++
 	}
 	for _, token := range s.TokenTable.Rows.Values() {
-		if own, ok := s.VendorOfRole(token.Principal()); ok && own == x.ID {
+		if vendorID, ok := s.VendorOfRole(token.Principal()); ok && vendorID == vendor.ID {
 			s.tokens().DropToken(token)
 			status.Tokens++
 		}
 	}
-	s.contracts().SetVendor(x)
+	s.contracts().SetVendor(vendor)
 	return &fsmpb.Outcome_Vendor{Vendor: status}, nil
 }
 
 // vendorInUse refuses to remove a vendor if one of its contracts still has a pool or an instance.
-func (t *tables) vendorInUse(x *contracts.VendorRow, held []*contracts.Contract) *fsmpb.Refusal {
-	for _, c := range held {
-		name := x.Name + ":" + c.Doc.ID
+func (t *tables) vendorInUse(vendor *contracts.VendorRow, vendorContracts []*contracts.Contract) *fsmpb.Refusal {
+	for _, c := range vendorContracts {
+		name := vendor.Name + ":" + c.Doc.ID
 		if pools := t.ContractPools(c.Key()); len(pools) > 0 {
 			return refusals.New(refusals.VendorInUse,
-				"vendor", x.Name, "contract", name, "what", "pool", "which", pools[0].Name)
+				"vendor", vendor.Name, "contract", name, "what", "pool", "which", pools[0].Name)
 		}
 		instances := store.RowsOwned(t.InstanceTable, t.InstancesByContract, []string{c.Key()}, 0, 1)
 		if len(instances) > 0 {
 			return refusals.New(refusals.VendorInUse,
-				"vendor", x.Name, "contract", name, "what", "instance", "which", instances[0].Serial)
+				"vendor", vendor.Name, "contract", name, "what", "instance", "which", instances[0].Serial)
 		}
 	}
 	return nil

@@ -32,15 +32,16 @@ func (v *View) DryRun(c *fsmpb.Command, nowMs int64) (*fsmpb.Outcome, error) {
 	}
 	s := v.afterRecall()
 	s.base().Tick(nowMs, 0)
-	o := s.Step(c, body)
-	// Leave a repeated outcome as it was recorded. Its pool may no longer exist.
-	for _, item := range withItems(o) {
-		if changed := item.GetPool(); changed != nil && !changed.Deleted && !o.Repeated {
+	outcome := s.Step(c, body)
+	// For each changed pool, list the holders whom its new definition excludes. Leave the outcome of a retry as it was
+	// recorded, because its pool may no longer exist.
+	for _, item := range withItems(outcome) {
+		if changed := item.GetPool(); changed != nil && !changed.Deleted && !outcome.Repeated {
 			p, _ := s.PoolTable.Get(changed.Pool.Pool.Name)
 			s.seats().FindExcludedHolders(p, changed)
 		}
 	}
-	return o, nil
+	return outcome, nil
 }
 
 // withItems returns an outcome and, if it is a bulk, its items.
@@ -105,9 +106,9 @@ func (v *View) Of(customer string) *View {
 	case "":
 		return v.unfiltered
 	}
-	part := &View{tables: v.tables, unfiltered: cmp.Or(v.unfiltered, v)}
-	part.OnlyCustomer = customer
-	return part
+	filtered := &View{tables: v.tables, unfiltered: cmp.Or(v.unfiltered, v)}
+	filtered.OnlyCustomer = customer
+	return filtered
 }
 
 // WithoutCredentials returns the view to back up for a read-only caller. Anybody with a webhook's
@@ -115,12 +116,12 @@ func (v *View) Of(customer string) *View {
 func (v *View) WithoutCredentials() *View {
 	s := v.Fork()
 	for _, old := range v.Webhooks() {
-		w := store.Edit(old)
+		webhook := store.Edit(old)
 		host := notices.HostsOnly(old.URL)
-		room := notices.MaxWebhookURL - len(notices.WithheldPath)
-		w.URL = host[:min(len(host), room)] + notices.WithheldPath
-		w.EndedMs = max(old.EndedMs, v.Now.WallMs)
-		s.WebhookTable.Set(&s.Checksum, w.Name, w)
+		maxHostLength := notices.MaxWebhookURL - len(notices.WithheldPath)
+		webhook.URL = host[:min(len(host), maxHostLength)] + notices.WithheldPath
+		webhook.EndedMs = max(old.EndedMs, v.Now.WallMs)
+		s.WebhookTable.Set(&s.Checksum, webhook.Name, webhook)
 	}
 	return s.View()
 }
