@@ -55,12 +55,15 @@ type Account struct {
 	Profile *fsmpb.Profile
 	// FixedID holds the DirectoryID after a rename, when the name can't supply it any more.
 	FixedID string
-	// blockedAs is the NameHash by which a person's block has matched the account, or "" (rule R7).
+	// blockedAs is set if the account's owner is blocked as a person, in all instances. It is the NameHash of the name
+	// or address that matched the block (rule R7).
 	blockedAs string
-	// scimAreas holds the areas whose SCIM addresses list the account. enabledIn holds those at which the identity
-	// provider has enabled it, latest last (rule A10).
+	// An identity provider manages each area through a separate SCIM address. scimAreas holds the areas in which the
+	// provider has listed the account. enabledIn holds the areas in which it has enabled the account, the most recent
+	// last (rule A10).
 	scimAreas, enabledIn []string
-	// blockedByHand tells an administrator's block from a provider's deactivation, which has the same reason.
+	// blockedByHand is true if an administrator blocked the account, and false if an identity provider deactivated it.
+	// Blocked is BlockedByAdmin in both cases.
 	blockedByHand bool
 	// afterTrial is true while the account waits for a license because a trial has ended (rule A11).
 	afterTrial bool
@@ -146,9 +149,12 @@ func (a *Account) Revision() uint64 {
 // key returns the account's key in AccountTable.
 func (a *Account) key() string { return AccountKey(a.Serial, a.Name) }
 
+// serialBytes is the length of an instance's serial number at the start of a key.
+const serialBytes = 8
+
 // AccountKey returns a key of AccountTable. The keys order accounts by instance, then by lower-case name.
 func AccountKey(serial uint64, name string) string {
-	b := make([]byte, 8, 8+len(name))
+	b := make([]byte, serialBytes, serialBytes+len(name))
 	binary.BigEndian.PutUint64(b, serial)
 	return string(append(b, plain.Lower(name)...))
 }
@@ -174,10 +180,11 @@ func CheckAccountName(field, name string) error {
 		}
 	}
 	first := plain.Lower(name[:1])[0]
-	isLetter := 'a' <= first && first <= 'z' || first >= utf8.RuneSelf
+	isLetter := 'a' <= first && first <= 'z'
+	isNonASCII := first >= utf8.RuneSelf
 	isDigit := '0' <= first && first <= '9'
-	startsWell := isLetter || isDigit || first == '_'
-	if !startsWell || strings.HasSuffix(name, " ") {
+	validStart := isLetter || isNonASCII || isDigit || first == '_'
+	if !validStart || strings.HasSuffix(name, " ") {
 		return fmt.Errorf("%s: %q must start with a letter, digit or _, and must not end with a space", field, name)
 	}
 	return nil
@@ -280,6 +287,7 @@ func (s *State) putAccount(i *Instance, old, next *Account) {
 	next.blockedAs = s.BlockedAs(i, next, anyBlock)
 	if next.blockedAs != "" {
 		s.setBlockReason(next, BlockedByAdmin)
+		// The block may free a license, which shows only after the totals have been updated below.
 		defer s.EndEpisode(i, next.Area)
 	}
 	s.rememberActiveAccounts(i.Contract)

@@ -11,13 +11,16 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Commands with a ScimArea come from an identity provider, and provision.go has their rules. An episode is a period in
+// which an area is full and denies users; its beginning triggers one notification (see Episode).
+
 // CreateAccount adds an account. It is active unless the command asks for a blocked one (rules A1,
 // A2).
 func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := errors.Join(CheckAccountName("name", cmd.Name), signed.CheckName("area", cmd.Area)); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	i, refusal := s.openManagedInstance(cmd.Serial)
+	i, refusal := s.managedInstanceInForce(cmd.Serial)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -25,13 +28,15 @@ func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Re
 		return nil, refusal
 	}
 	if a, taken := s.AccountTable.Get(AccountKey(cmd.Serial, cmd.Name)); taken {
-		return s.createAgain(i, a, cmd)
+		return s.createExisting(i, a, cmd)
 	}
 	if refusal := s.checkAccountQuota(i, nil, &fsmpb.ListedAccount{Name: cmd.Name}); refusal != nil {
 		return nil, refusal
 	}
 	if cmd.ScimArea != "" && !cmd.Blocked {
-		return s.enableInArea(i, s.NewAccount(i, cmd.Name, cmd.Area, BlockedByAdmin), cmd.Area)
+		// Create the account as blocked. enableInArea then activates it, or lets it wait for a license.
+		created := s.NewAccount(i, cmd.Name, cmd.Area, BlockedByAdmin)
+		return s.enableInArea(i, created, cmd.Area)
 	}
 	if !cmd.Blocked {
 		if refusal := s.blockRefusal(i, &Account{Name: cmd.Name}); refusal != nil {
@@ -55,7 +60,8 @@ func (s *State) BlockAccount(cmd *fsmpb.BlockAccount) (fsmpb.Result, *fsmpb.Refu
 	if cmd.ScimArea != "" {
 		return s.disableInArea(i, a, cmd.ScimArea)
 	}
-	next := store.Edit(s.changeAndVacate(i, a, a.Area, BlockedByAdmin))
+	a = s.changeAndVacate(i, a, a.Area, BlockedByAdmin)
+	next := store.Edit(a)
 	next.blockedByHand = s.Follows(rules.ProvidersAssignAreas)
 	s.SetAccount(next)
 	return s.accountResult(i, next), nil
@@ -100,7 +106,8 @@ func (s *State) MoveAccount(cmd *fsmpb.MoveAccount) (fsmpb.Result, *fsmpb.Refusa
 	if refusal != nil {
 		return nil, refusal
 	}
-	return s.accountResult(i, s.changeAndVacate(i, a, cmd.Area, a.Blocked)), nil
+	a = s.changeAndVacate(i, a, cmd.Area, a.Blocked)
+	return s.accountResult(i, a), nil
 }
 
 // changeAndVacate is like changeAccount, and ends the episode of an area in which the change frees a license.
@@ -118,9 +125,11 @@ func (s *State) DeleteAccount(cmd *fsmpb.DeleteAccount) (fsmpb.Result, *fsmpb.Re
 	if refusal != nil {
 		return nil, refusal
 	}
-	if others := a.EnabledBesides(cmd.ScimArea); len(others) > 0 {
-		a = s.setScimAreas(i, a, withoutArea(a.scimAreas, cmd.ScimArea), others)
-		return s.accountResult(i, s.leaveArea(i, a, cmd.ScimArea)), nil
+	if otherAreas := a.EnabledBesides(cmd.ScimArea); len(otherAreas) > 0 {
+		// The identity provider still has the user enabled in another area, so the account only leaves this one.
+		a = s.setScimAreas(i, a, withoutArea(a.scimAreas, cmd.ScimArea), otherAreas)
+		a = s.leaveArea(i, a, cmd.ScimArea)
+		return s.accountResult(i, a), nil
 	}
 	s.removeAccount(i, a)
 	if a.Active() {
@@ -177,9 +186,9 @@ func (t *Tables) managedInstance(serial uint64) (*Instance, *fsmpb.Refusal) {
 	return i, refusal
 }
 
-// openManagedInstance is like managedInstance, but the contract must also have started and not
+// managedInstanceInForce is like managedInstance, but the contract must also have started and not
 // ended (rule C5). Commands use it before they activate accounts.
-func (s *State) openManagedInstance(serial uint64) (*Instance, *fsmpb.Refusal) {
+func (s *State) managedInstanceInForce(serial uint64) (*Instance, *fsmpb.Refusal) {
 	i, refusal := s.managedInstance(serial)
 	if refusal == nil {
 		_, refusal = s.contracts().StartedContract(s.leadingContract(i.Contract))
@@ -207,7 +216,7 @@ func (s *State) checkFreeLicense(i *Instance, area string) *fsmpb.Refusal {
 
 // checkCanActivate is like checkFreeLicense, but first checks that the contract is in force.
 func (s *State) checkCanActivate(i *Instance, area string) *fsmpb.Refusal {
-	if _, refusal := s.openManagedInstance(i.Serial); refusal != nil {
+	if _, refusal := s.managedInstanceInForce(i.Serial); refusal != nil {
 		return refusal
 	}
 	return s.checkFreeLicense(i, area)
@@ -224,16 +233,16 @@ func blockedIf(blocked bool) fsmpb.BlockReason {
 // accountResult builds the outcome of a command on one account, with the counts of the account's area.
 func (s *State) accountResult(i *Instance, a *Account) *fsmpb.Outcome_Account {
 	counts, _ := s.AccountCounts.Get(i.Serial)
-	shown := a.Proto()
+	record := a.Proto()
 	// Leave out personal data, because the audit trail keeps the outcome.
-	shown.Profile = nil
-	shown.BlockedAs = ""
-	shown.BlockedByHand = false
-	shown.AfterTrial = false
-	shown.LoginMs = 0
-	shown.ActivatedMs = 0
+	record.Profile = nil
+	record.BlockedAs = ""
+	record.BlockedByHand = false
+	record.AfterTrial = false
+	record.LoginMs = 0
+	record.ActivatedMs = 0
 	return &fsmpb.Outcome_Account{Account: &fsmpb.AccountStatus{
-		Account:    shown,
+		Account:    record,
 		Allocation: s.Limits(i).Get(a.Area),
 		Active:     counts.Active.Get(a.Area),
 		Blocked:    counts.Blocked.Get(a.Area),

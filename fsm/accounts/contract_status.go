@@ -10,7 +10,8 @@ import (
 // ContractStatus is a contract with values derived from the rest of the state.
 type ContractStatus struct {
 	*contracts.Contract
-	// Allocated is its part of the allocations of its group's instances, by area.
+	// Allocated is how many of the contract's named users are allocated to instances, by area. If several contracts add
+	// up to a group, it is this contract's part of the group's allocations.
 	Allocated base.Quantities
 	// Over is the amount by which Allocated exceeds the contract's grant (rule C4).
 	Over base.Quantities
@@ -20,14 +21,14 @@ type ContractStatus struct {
 	KeyRevoked bool
 	// Waits is true if the contract has not started yet.
 	Waits bool
-	// Unproven is true if no chain of key rotation records leads from the key in the binding to the cluster's
-	// current signing key.
+	// Unproven is true if the vendor has bound the contract to a signing key, but no chain of key rotation records
+	// leads from that key to the cluster's current one. The cluster then can't prove that the contract is its own.
 	Unproven bool
 }
 
 func (t *Tables) contractStatus(c *contracts.Contract) ContractStatus {
-	g := t.GroupOf(c.Key())
-	allocated := g.Charge(c.Key(), t.allocatedIn(g))
+	group := t.GroupOf(c.Key())
+	allocated := group.Charge(c.Key(), t.allocatedIn(group))
 	return ContractStatus{
 		Contract:   c,
 		Allocated:  allocated,
@@ -68,7 +69,10 @@ func (t *Tables) Contract(id string) (ContractStatus, bool) {
 func (t *Tables) Contracts(after string, limit int) []ContractStatus {
 	return lists.UpTo(limit, func(yield func(ContractStatus) bool) {
 		t.AscendContracts(after, func(c *contracts.Contract) bool {
-			return c.Own != nil || yield(t.contractStatus(c))
+			if c.Own != nil {
+				return true
+			}
+			return yield(t.contractStatus(c))
 		})
 	})
 }

@@ -46,9 +46,9 @@ func combine(q, other base.Quantities, op func(a, b base.Quantities) base.Quanti
 }
 
 // changeCounts applies op to the entry with the given key, and deletes the entry once it is empty.
-func changeCounts[K cmp.Ordered](table store.Ordered[K, Counts], key K, op func(Counts, Counts) Counts, by Counts) {
+func changeCounts[K cmp.Ordered](table store.Ordered[K, Counts], key K, op func(Counts, Counts) Counts, delta Counts) {
 	counts, _ := table.Get(key)
-	counts = op(counts, by)
+	counts = op(counts, delta)
 	store.SetOrDelete(!counts.empty(), table, key, counts)
 }
 
@@ -75,8 +75,9 @@ func (s *State) SubtractAccountCounts(i *Instance, less Counts) {
 	changeCounts(s.ContractCounts, i.Contract, Counts.minus, less)
 }
 
-// rememberActiveAccounts notes the active accounts of a contract's group as they were before the current command,
-// for the usage statistics. Call it before changing the group or its totals.
+// rememberActiveAccounts saves, in RecountedContracts, how many active accounts were charged to each contract of a
+// group before the current command. A group is the contracts whose named users add up. The usage statistics need these
+// numbers, so call it before changing the group or its totals.
 func (s *State) rememberActiveAccounts(contract string) {
 	if !s.Follows(rules.MetersHaveDetails) {
 		return
@@ -85,18 +86,18 @@ func (s *State) rememberActiveAccounts(contract string) {
 	if slices.ContainsFunc(s.RecountedContracts, sameContract) {
 		return
 	}
-	g := s.GroupOf(contract)
-	active := withoutTrialUsers(g, s.countsIn(g).Active)
-	for _, c := range g {
-		before := base.AccountsBefore{Contract: c.Key(), Active: g.Charge(c.Key(), active)}
+	group := s.GroupOf(contract)
+	active := withoutTrialUsers(group, s.countsIn(group).Active)
+	for _, c := range group {
+		before := base.AccountsBefore{Contract: c.Key(), Active: group.Charge(c.Key(), active)}
 		s.RecountedContracts = append(s.RecountedContracts, before)
 	}
 }
 
 // ActiveAccounts returns the number of active accounts in each area that are charged to a contract (rule I8).
 func (t *Tables) ActiveAccounts(contract string) base.Quantities {
-	g := t.GroupOf(contract)
-	return g.Charge(contract, withoutTrialUsers(g, t.countsIn(g).Active))
+	group := t.GroupOf(contract)
+	return group.Charge(contract, withoutTrialUsers(group, t.countsIn(group).Active))
 }
 
 // Totals holds the account counts of one area (rule A5).
@@ -109,16 +110,16 @@ type Totals struct {
 // totalsOf returns the totals, sorted by area, for every area that has a maximum or any accounts.
 func totalsOf(maximum base.Quantities, counts Counts) []Totals {
 	// Only the names in areas matter. Each counts as 1, so that an area with a maximum of 0 is kept.
-	var areas base.Quantities = lists.Map(maximum, func(x base.Quantity) base.Quantity {
-		return base.Quantity{Name: x.Name, N: 1}
+	var areas base.Quantities = lists.Map(maximum, func(area base.Quantity) base.Quantity {
+		return base.Quantity{Name: area.Name, N: 1}
 	})
 	areas = areas.Plus(counts.Active).Plus(counts.Blocked)
-	return lists.Map(areas, func(x base.Quantity) Totals {
+	return lists.Map(areas, func(area base.Quantity) Totals {
 		return Totals{
-			Area:    x.Name,
-			Maximum: maximum.Get(x.Name),
-			Active:  counts.Active.Get(x.Name),
-			Blocked: counts.Blocked.Get(x.Name),
+			Area:    area.Name,
+			Maximum: maximum.Get(area.Name),
+			Active:  counts.Active.Get(area.Name),
+			Blocked: counts.Blocked.Get(area.Name),
 		}
 	})
 }
@@ -140,10 +141,11 @@ func (t *Tables) ContractTotals(id string) ([]Totals, *fsmpb.Refusal) {
 	if !ok {
 		return nil, refusals.New(refusals.ContractNotFound, "contract", id)
 	}
-	g := t.GroupOf(id)
-	counts := t.countsIn(g)
-	counts.Active = g.Charge(id, counts.Active)
-	if g.Leading(t.Now) != c {
+	group := t.GroupOf(id)
+	counts := t.countsIn(group)
+	counts.Active = group.Charge(id, counts.Active)
+	// Blocked accounts take no license. Show them only once, under the group's current contract that ends last.
+	if group.Leading(t.Now) != c {
 		counts.Blocked = nil
 	}
 	return totalsOf(c.Users, counts), nil

@@ -16,13 +16,14 @@ func (a *Account) DirectoryID() string {
 	if a.FixedID != "" {
 		return a.FixedID
 	}
-	return strconv.FormatInt(a.CreatedMs, 36) + "-" + base64.RawURLEncoding.EncodeToString([]byte(a.Name))
+	created := strconv.FormatInt(a.CreatedMs, 36) // base 36 keeps the id short
+	return created + "-" + base64.RawURLEncoding.EncodeToString([]byte(a.Name))
 }
 
 // directoryIDTaken reports whether a renamed account already has a's directory id.
 func (t *Tables) directoryIDTaken(a *Account) bool {
-	_, fixed := t.fixedIDs.Get(InstanceKey(a.Serial, a.DirectoryID()))
-	return fixed
+	_, taken := t.fixedIDs.Get(InstanceKey(a.Serial, a.DirectoryID()))
+	return taken
 }
 
 // AccountByID looks up an account by its directory id. It returns a refusal if there is none.
@@ -30,8 +31,9 @@ func (t *Tables) AccountByID(serial uint64, id string) (*Account, *fsmpb.Refusal
 	if _, refusal := t.managedInstance(serial); refusal != nil {
 		return nil, refusal
 	}
-	key, fixed := t.fixedIDs.Get(InstanceKey(serial, id))
-	if !fixed {
+	// An id contains the account's original name, so only renamed accounts need an index (fixedIDs).
+	key, renamed := t.fixedIDs.Get(InstanceKey(serial, id))
+	if !renamed {
 		key = AccountKey(serial, base.NameOfID(id))
 	}
 	a, ok := t.AccountTable.Get(key)

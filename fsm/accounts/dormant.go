@@ -14,13 +14,19 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// An active account is idle while its user doesn't log in. After enough idle days it can be blocked as dormant, which
+// frees its license until the next login (rule A9). An administrator does this once with BlockDormant, or sets a
+// standing rule (Instance.DormantDays). Accounts are blocked in batches, and Instance.IdleByMs holds the cutoff time
+// until the last batch is done.
+
 // MaxDormantDays is the longest period without a login that a command can specify (rule A9).
 const MaxDormantDays = 3650
 
 // idleFromMs returns the start of the first whole day (UTC) after the account last logged in, got its license
 // or was exempt. The state keeps only the day of a login, so it counts whole days.
 func (a *Account) idleFromMs() int64 {
-	lastMs := max(a.CreatedMs, a.ActivatedMs, a.LoginMs, a.ExemptMs-1)
+	lastExemptMs := a.ExemptMs - 1
+	lastMs := max(a.CreatedMs, a.ActivatedMs, a.LoginMs, lastExemptMs)
 	return startOfNextDay(lastMs)
 }
 
@@ -30,8 +36,11 @@ func startOfNextDay(ms int64) int64 { return (ms/base.DayMs + 1) * base.DayMs }
 // Exempt reports whether the account is exempt from being blocked as dormant at wall time nowMs (rule A9).
 // untilMs is the end of a temporary exemption, and otherwise 0.
 func (a *Account) Exempt(nowMs int64) (exempt bool, untilMs int64) {
-	if a.ExemptMs <= nowMs || a.ExemptMs == base.MaxDateMs {
-		return a.ExemptMs > nowMs, 0
+	if a.ExemptMs <= nowMs {
+		return false, 0
+	}
+	if a.ExemptMs == base.MaxDateMs { // the exemption is permanent
+		return true, 0
 	}
 	return true, a.ExemptMs
 }
@@ -79,7 +88,10 @@ func (t *Tables) HasRecordedLogins(serial uint64) bool { return t.hasAccountsWit
 // for the first recorded login. If the application never reported logins, everybody would look dormant, and
 // nobody would get a license back.
 func (t *Tables) dormancyRuleApplies(i *Instance) bool {
-	return i.DormantDays != 0 && (!t.Follows(rules.DormancyNeedsLogins) || t.HasRecordedLogins(i.Serial))
+	if i.DormantDays == 0 {
+		return false
+	}
+	return !t.Follows(rules.DormancyNeedsLogins) || t.HasRecordedLogins(i.Serial)
 }
 
 // dormancyRuleStartMs returns the earliest time at which a rule that waited for the first login may block
@@ -163,49 +175,49 @@ func (s *State) beginDormancy(next *Instance, days uint32, limit int) *fsmpb.Dor
 			Days:     uint64(days),
 		})
 	}
-	done := s.continueDormancy(next, limit)
-	done.Days = days
-	done.Total = total
-	return done
+	result := s.continueDormancy(next, limit)
+	result.Days = days
+	result.Total = total
+	return result
 }
 
 // continueDormancy blocks up to limit more accounts, longest idle first. It changes and stores next, which
 // must be a copy of the instance.
 func (s *State) continueDormancy(next *Instance, limit int) *fsmpb.DormantAccounts {
-	done := &fsmpb.DormantAccounts{Serial: next.Serial}
+	result := &fsmpb.DormantAccounts{Serial: next.Serial}
 	for {
 		a := s.longestIdleAccount(next.Serial)
 		if a == nil || a.idleFromMs() > next.IdleByMs {
 			next.IdleByMs = 0
 			break
 		}
-		if len(done.Names) == limit {
+		if len(result.Names) == limit {
 			break
 		}
 		s.changeAccount(next, a, a.Area, BlockedAsDormant)
 		s.EndEpisode(next, a.Area)
-		done.Names = append(done.Names, a.Name)
+		result.Names = append(result.Names, a.Name)
 	}
 	s.SetInstanceAndDormancy(next)
-	return done
+	return result
 }
 
 // ExpireDormant blocks up to base.ExpireLimit accounts that are due, over all instances, and lists them in done.
 func (s *State) ExpireDormant(done *fsmpb.Expired) {
-	for left := base.ExpireLimit; left > 0; {
+	for budget := base.ExpireLimit; budget > 0; {
 		due, ok := s.dormancyDue.Keys.Min()
 		if !ok || due.Ms > s.Now.WallMs {
 			return
 		}
 		i, _ := s.InstanceTable.Get(due.ID)
-		var step *fsmpb.DormantAccounts
+		var batch *fsmpb.DormantAccounts
 		if i.IdleByMs == 0 {
-			step = s.beginDormancy(store.Edit(i), i.DormantDays, left)
+			batch = s.beginDormancy(store.Edit(i), i.DormantDays, budget)
 		} else {
-			step = s.continueDormancy(store.Edit(i), left)
+			batch = s.continueDormancy(store.Edit(i), budget)
 		}
-		done.Dormant = append(done.Dormant, step)
-		left -= max(len(step.Names), 1)
+		done.Dormant = append(done.Dormant, batch)
+		budget -= max(len(batch.Names), 1)
 	}
 }
 
@@ -223,7 +235,10 @@ func (t *Tables) ScheduleDormancy(serial uint64) {
 		t.dormancyDue.Keys.Delete(base.Deadline{Ms: ms, ID: serial})
 	}
 	i, ok := t.InstanceTable.Get(serial)
-	if !ok || i.IdleByMs == 0 && !t.dormancyRuleApplies(i) {
+	if !ok {
+		return
+	}
+	if i.IdleByMs == 0 && !t.dormancyRuleApplies(i) {
 		return
 	}
 	// An instance that is in the middle of blocking accounts is due at once.

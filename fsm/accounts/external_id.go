@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A directory can give each person a permanent id, which the protobuf messages call ExternalId. With these ids, a sync
+// can tell a renamed person from a new person who has got somebody's old name (rule A3).
+
 // CheckExternalID validates the permanent id that a directory gives a person. The id may be empty.
 func CheckExternalID(field, id string) error { return plain.CheckOptional(plain.CheckLine, field, id) }
 
@@ -24,35 +27,35 @@ type renaming struct {
 // BelongsToAnother reports whether the account has a permanent id that differs from id. The two are
 // then different people, even if they have the same name (rule A3).
 func (a *Account) BelongsToAnother(id string) bool {
-	own := a.Profile.GetExternalId()
+	storedID := a.Profile.GetExternalId()
 	// Ignore case, because tools write the same GUID in different ways.
-	return id != "" && own != "" && own != base.ErasedName && plain.Lower(own) != plain.Lower(id)
+	return id != "" && storedID != "" && storedID != base.ErasedName && plain.Lower(storedID) != plain.Lower(id)
 }
 
 // belongsToPredecessor reports whether the account belongs to a different person who had the entry's name
 // before.
-func (t *Tables) belongsToPredecessor(a *Account, x *fsmpb.ListedAccount) bool {
-	return t.Follows(rules.IdsTellPeopleApart) && a.BelongsToAnother(x.ExternalId)
+func (t *Tables) belongsToPredecessor(a *Account, entry *fsmpb.ListedAccount) bool {
+	return t.Follows(rules.IdsTellPeopleApart) && a.BelongsToAnother(entry.ExternalId)
 }
 
 // findRenamed uses permanent ids to find the accounts that are listed under a new name (rule A3).
 // Before rules.OfYears, it ignores an id that two entries or two accounts share.
 func (r *syncRun) findRenamed() {
 	// Use these maps for lookups only. Their iteration order is not deterministic (rule D1).
-	listed := map[string]int{}
-	for _, x := range r.list {
-		listed[x.ExternalId]++
+	entriesWithID := map[string]int{}
+	for _, entry := range r.list {
+		entriesWithID[entry.ExternalId]++
 	}
-	for index, x := range r.list {
-		if listed[x.ExternalId] > 1 {
+	for index, entry := range r.list {
+		if entriesWithID[entry.ExternalId] > 1 {
 			continue
 		}
-		owners := r.s.withExternalID(r.i.Serial, x.ExternalId)
-		if len(owners) > 1 && !r.s.Follows(rules.IdsTellPeopleApart) {
+		owners := r.state.withExternalID(r.instance.Serial, entry.ExternalId)
+		if len(owners) > 1 && !r.state.Follows(rules.IdsTellPeopleApart) {
 			continue
 		}
 		for _, a := range owners {
-			if plain.Lower(a.Name) != plain.Lower(x.Name) {
+			if plain.Lower(a.Name) != plain.Lower(entry.Name) {
 				r.renamed = append(r.renamed, renaming{a, index})
 			}
 		}
@@ -63,24 +66,24 @@ func (r *syncRun) findRenamed() {
 // two people may swap names. If a new name is already taken, it merges the two accounts, or deletes the other
 // account if that belongs to a different person.
 func (r *syncRun) applyRenames() (indexes []uint32) {
-	for _, x := range r.renamed {
-		r.s.removeAccount(r.i, x.account)
+	for _, rename := range r.renamed {
+		r.state.removeAccount(r.instance, rename.account)
 	}
-	for _, x := range r.renamed {
-		entry := r.list[x.index]
-		next := store.Edit(x.account)
-		if other, taken := r.findAccount(x.index); taken {
-			if !r.s.belongsToPredecessor(other, entry) {
-				next = mergeAccounts(x.account, other)
+	for _, rename := range r.renamed {
+		entry := r.list[rename.index]
+		next := store.Edit(rename.account)
+		if other, taken := r.findAccount(rename.index); taken {
+			if !r.state.belongsToPredecessor(other, entry) {
+				next = mergeAccounts(rename.account, other)
 			}
-			r.s.removeAccount(r.i, other)
+			r.state.removeAccount(r.instance, other)
 			lists.AddOnce(&r.vacatedAreas, other.Area)
 		}
 		next.Name = entry.Name
-		next.ChangedMs = r.s.Now.WallMs
-		next.FixedID = x.account.DirectoryID()
-		r.s.putAccount(r.i, nil, next)
-		indexes = append(indexes, uint32(x.index)) //nolint:gosec // G115: the index is below MaxListed
+		next.ChangedMs = r.state.Now.WallMs
+		next.FixedID = rename.account.DirectoryID()
+		r.state.putAccount(r.instance, nil, next)
+		indexes = append(indexes, uint32(rename.index)) //nolint:gosec // G115: the index is below MaxListed
 	}
 	return slices.Compact(indexes)
 }
@@ -92,20 +95,20 @@ func (r *syncRun) applyRenames() (indexes []uint32) {
 func (r *syncRun) reassignNames() {
 	for index, entry := range r.list {
 		a, exists := r.findAccount(index)
-		if !exists || !r.s.belongsToPredecessor(a, entry) {
+		if !exists || !r.state.belongsToPredecessor(a, entry) {
 			continue
 		}
 		if !a.Active() {
-			r.s.removeAccount(r.i, a)
+			r.state.removeAccount(r.instance, a)
 			continue
 		}
 		next := store.Edit(a)
 		next.Profile = nil
 		next.ExemptMs = 0
 		next.LoginMs = 0
-		next.ActivatedMs = r.s.Now.WallMs
-		next.ChangedMs = r.s.Now.WallMs
-		r.s.SetAccount(next)
+		next.ActivatedMs = r.state.Now.WallMs
+		next.ChangedMs = r.state.Now.WallMs
+		r.state.SetAccount(next)
 	}
 }
 
@@ -124,14 +127,14 @@ func (t *Tables) newIdentities(entries int) identities {
 }
 
 // addAndCheckDuplicate records an entry, and reports whether an earlier entry had the same name or permanent id.
-func (seen identities) addAndCheckDuplicate(x *fsmpb.ListedAccount) bool {
-	name := plain.Lower(x.Name)
-	twice := seen.names[name] || seen.ids[x.ExternalId]
+func (seen identities) addAndCheckDuplicate(entry *fsmpb.ListedAccount) bool {
+	name := plain.Lower(entry.Name)
+	duplicate := seen.names[name] || seen.ids[entry.ExternalId]
 	seen.names[name] = true
-	if seen.ids != nil && x.ExternalId != "" {
-		seen.ids[x.ExternalId] = true
+	if seen.ids != nil && entry.ExternalId != "" {
+		seen.ids[entry.ExternalId] = true
 	}
-	return twice
+	return duplicate
 }
 
 // hasAccount reports whether an entry's person already has an account, or the entry's name belongs to another
@@ -146,24 +149,24 @@ func (t *Tables) hasAccount(i *Instance, entry *fsmpb.ListedAccount) bool {
 
 // hasNewExternalID reports whether a list entry has a permanent id that is not yet stored in the account of
 // that name.
-func (t *Tables) hasNewExternalID(i *Instance, x *fsmpb.ListedAccount) bool {
-	if x.ExternalId == "" {
+func (t *Tables) hasNewExternalID(i *Instance, entry *fsmpb.ListedAccount) bool {
+	if entry.ExternalId == "" {
 		return false
 	}
-	a, ok := t.AccountTable.Get(AccountKey(i.Serial, x.Name))
-	return !ok || a.Profile.GetExternalId() != x.ExternalId
+	a, ok := t.AccountTable.Get(AccountKey(i.Serial, entry.Name))
+	return !ok || a.Profile.GetExternalId() != entry.ExternalId
 }
 
 // storeExternalIDs stores the permanent ids from a list. All listed accounts must exist.
 func (s *State) storeExternalIDs(i *Instance, list []*fsmpb.ListedAccount) {
-	for _, x := range list {
-		if !s.hasNewExternalID(i, x) {
+	for _, entry := range list {
+		if !s.hasNewExternalID(i, entry) {
 			continue
 		}
-		a, _ := s.AccountTable.Get(AccountKey(i.Serial, x.Name))
+		a, _ := s.AccountTable.Get(AccountKey(i.Serial, entry.Name))
 		next := store.Edit(a)
 		next.Profile = store.Clone(cmp.Or(a.Profile, new(fsmpb.Profile)))
-		next.Profile.ExternalId = x.ExternalId
+		next.Profile.ExternalId = entry.ExternalId
 		s.SetAccount(next)
 	}
 }
@@ -171,7 +174,7 @@ func (s *State) storeExternalIDs(i *Instance, list []*fsmpb.ListedAccount) {
 // renamesForAudit lists the old and new names for the audit trail, so that erasing a person also finds their
 // former name.
 func (r *syncRun) renamesForAudit() (list []*fsmpb.RenameAccount) {
-	if !r.s.Follows(rules.IdsTellPeopleApart) {
+	if !r.state.Follows(rules.IdsTellPeopleApart) {
 		return nil
 	}
 	shown := min(len(r.renamed), base.NamedAtOnce)

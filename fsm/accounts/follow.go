@@ -20,20 +20,23 @@ import (
 // records the total and the dates that were last applied, so that the next change can be compared with them.
 
 // FollowContracts updates the groups of the contracts that the command has stored, and their instances (rules I8 to
-// I10). done is nil unless the command is an Expire, which alone blocks the users of a trial that has ended.
-func (s *State) FollowContracts(done *fsmpb.Expired) {
+// I10). expired is the result of the current Expire command, or nil for any other command. Only an Expire command
+// blocks the users of a trial that has ended.
+func (s *State) FollowContracts(expired *fsmpb.Expired) {
 	if len(s.StoredContracts) == 0 || !s.Follows(rules.InstancesFollowContracts) {
 		return
 	}
 	var groups []string
 	for _, key := range lists.SortedSet(slices.Clone(s.StoredContracts)) {
 		if c := s.ContractNamed(key); c != nil && s.needsGroup(c) {
-			groups = append(groups, c.UserGrant.GetGroup(), s.enterGroup(c))
+			oldGroup := c.UserGrant.GetGroup()
+			newGroup := s.enterGroup(c)
+			groups = append(groups, oldGroup, newGroup)
 		}
 	}
 	for _, name := range lists.SortedSet(groups) {
 		if g := s.GroupNamed(name); len(g) > 0 {
-			s.followGroup(g, done)
+			s.followGroup(g, expired)
 		}
 	}
 	s.StoredContracts = nil
@@ -77,7 +80,7 @@ func (s *State) enterGroup(c *contracts.Contract) string {
 	}
 	s.contracts().SetContract(next)
 	if len(others) > 0 {
-		// An application makes its requests under the instance's own contract.
+		// The contract may answer license requests that were opened under another contract of its new group.
 		s.AnswerLicenseRequests(next)
 	}
 	return name
@@ -88,7 +91,8 @@ func (s *State) enterGroup(c *contracts.Contract) string {
 func (t *Tables) firstGrant(c *contracts.Contract) *fsmpb.UserGrant {
 	allocated, _ := t.Allocated.Get(c.Key())
 	grant := &fsmpb.UserGrant{
-		// Earlier rules left the allocations and license keys as they were before a reduction.
+		// Take the larger of the contract's users and the allocations. Under earlier rules, reducing a contract changed
+		// neither allocations nor license keys.
 		Total:      c.Users.Plus(allocated.Above(c.Users)).Proto(),
 		ExpiryMs:   c.Doc.Expiry.UnixMilli(),
 		GraceDays:  c.Doc.GraceDays,
@@ -105,13 +109,13 @@ func areaNames(areas base.Quantities) []string {
 }
 
 // followGroup applies what a group grants now to its instances, and records it in each contract.
-func (s *State) followGroup(g contracts.Group, done *fsmpb.Expired) {
-	s.rememberActiveAccounts(g[0].Key())
-	total := g.Users(s.Now)
-	dates := g.Longest(s.Now).Doc
-	s.followTotal(g, total, dates)
-	current := g.Current(s.Now)
-	for _, c := range g {
+func (s *State) followGroup(group contracts.Group, expired *fsmpb.Expired) {
+	s.rememberActiveAccounts(group[0].Key())
+	total := group.Users(s.Now)
+	dates := group.Longest(s.Now).Doc
+	s.followTotal(group, total, dates)
+	current := group.Current(s.Now)
+	for _, c := range group {
 		grant := &fsmpb.UserGrant{
 			Group:      c.UserGrant.Group,
 			Total:      total.Proto(),
@@ -123,10 +127,12 @@ func (s *State) followGroup(g contracts.Group, done *fsmpb.Expired) {
 		if slices.Contains(current, c) {
 			grant.Own = c.Users.Proto()
 		}
-		var blocking bool
-		grant.TrialAreas, blocking = s.followTrial(g, c, done)
-		startMatters := len(g) > 1 || c.Doc.TrialDays > 0 || len(grant.TrialAreas) > 0
-		if blocking {
+		var moreToBlock bool
+		grant.TrialAreas, moreToBlock = s.followTrial(group, c, expired)
+		// DueMs schedules the next update: now if more users of a trial must be blocked, or else at the contract's
+		// start.
+		startMatters := len(group) > 1 || c.Doc.TrialDays > 0 || len(grant.TrialAreas) > 0
+		if moreToBlock {
 			grant.DueMs = s.Now.WallMs
 		} else if startMatters && s.Now.WallMs < c.StartMs() {
 			grant.DueMs = c.StartMs()
@@ -162,7 +168,8 @@ func appliedTotal(c *contracts.Contract) base.Quantities {
 	return base.QuantitiesFromProto(c.UserGrant.GetTotal())
 }
 
-// followTotal updates the allocations, license keys and episodes of a group's instances if its total has changed.
+// followTotal updates the allocations and license keys of a group's instances if its total has changed. In areas that
+// have grown, it also ends the periods of denials (see Episode).
 func (s *State) followTotal(g contracts.Group, total base.Quantities, dates *signed.Contract) {
 	if !slices.ContainsFunc(g, func(c *contracts.Contract) bool { return !appliedTotal(c).Equal(total) }) {
 		return
@@ -177,7 +184,7 @@ func (s *State) followTotal(g contracts.Group, total base.Quantities, dates *sig
 		}
 		sameKey := loweredLimits(i.Allocation, before).Equal(loweredLimits(i.Allocation, total))
 		if !sameKey || !next.Allocation.Equal(i.Allocation) {
-			// New dates raise the key's revision anyway.
+			// The license key needs a new revision. If the dates have changed too, setGrant raises the revision.
 			if c.UserGrant.ExpiryMs == dates.Expiry.UnixMilli() && c.UserGrant.GraceDays == dates.GraceDays {
 				next.KeyBase++
 			}
@@ -198,16 +205,17 @@ func (t *Tables) followingAllocation(i *Instance, before, total base.Quantities)
 	quota := t.siteQuota(i.Contract, i.Site)
 	next := i.Allocation
 	for _, area := range areaNames(before.Plus(total)) {
-		had := i.Allocation.Get(area)
-		mayHave := next.Has(area) || hadEverything && len(next) < signed.MaxAreas
-		if had != before.Get(area) || !mayHave {
+		allocated := i.Allocation.Get(area)
+		mayAddArea := hadEverything && len(next) < signed.MaxAreas
+		mayHave := next.Has(area) || mayAddArea
+		if allocated != before.Get(area) || !mayHave {
 			continue
 		}
-		n := total.Get(area)
+		users := total.Get(area)
 		if quota != nil {
-			n = min(n, max(had, quota.Areas.Get(area)))
+			users = min(users, max(allocated, quota.Areas.Get(area)))
 		}
-		next = next.With(base.Quantities{{Name: area, N: n}})
+		next = next.With(base.Quantities{{Name: area, N: users}})
 	}
 	return next
 }

@@ -10,7 +10,7 @@ const MaxRejected = 1000
 
 // ImportAccounts creates all accounts of a list, or none (rule A2).
 func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.Refusal) {
-	i, refusal := s.openManagedInstance(cmd.Serial)
+	i, refusal := s.managedInstanceInForce(cmd.Serial)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -21,23 +21,23 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 	if refusal != nil {
 		return nil, refusal
 	}
-	done := &fsmpb.ImportDone{Serial: i.Serial}
-	result := &fsmpb.Outcome_Imported{Imported: done}
-	s.rejectRows(i, list, done)
-	if done.RejectedTotal > 0 {
+	summary := &fsmpb.ImportDone{Serial: i.Serial}
+	result := &fsmpb.Outcome_Imported{Imported: summary}
+	s.rejectRows(i, list, summary)
+	if summary.RejectedTotal > 0 {
 		return result, refusals.New(refusals.ImportRefused,
-			"serial", i.Serial, "rows", uint64(len(list)), "rejected", done.RejectedTotal)
+			"serial", i.Serial, "rows", uint64(len(list)), "rejected", summary.RejectedTotal)
 	}
-	for _, a := range list {
-		if earlier, taken := s.AccountTable.Get(AccountKey(i.Serial, a.Name)); taken {
+	for _, entry := range list {
+		if earlier, taken := s.AccountTable.Get(AccountKey(i.Serial, entry.Name)); taken {
 			// The name belongs to another person's blocked account, so replace it (rule A3).
 			s.removeAccount(i, earlier)
 		}
-		created := s.NewAccount(i, a.Name, a.Area, blockedIf(a.Blocked))
+		created := s.NewAccount(i, entry.Name, entry.Area, blockedIf(entry.Blocked))
 		if !created.Active() {
-			done.Blocked++
+			summary.Blocked++
 		} else {
-			done.Active++
+			summary.Active++
 		}
 	}
 	s.storeExternalIDs(i, list)
@@ -45,34 +45,35 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 	return result, nil
 }
 
-// rejectRows records in done every row that can't be imported. Earlier rows get the free licenses first.
-func (s *State) rejectRows(i *Instance, list []*fsmpb.ListedAccount, done *fsmpb.ImportDone) {
+// rejectRows records in summary every row that can't be imported. Earlier rows get the free licenses first.
+func (s *State) rejectRows(i *Instance, list []*fsmpb.ListedAccount, summary *fsmpb.ImportDone) {
 	// Use these maps for lookups only. Their iteration order is not deterministic (rule D1).
 	seen := s.newIdentities(len(list))
-	taken := make(map[string]uint64)
+	licensesTaken := make(map[string]uint64)
 	ceilings := s.ceilings(i)
-	for n, a := range list {
+	for index, entry := range list {
 		var code refusals.Code
-		twice := seen.addAndCheckDuplicate(a)
+		duplicate := seen.addAndCheckDuplicate(entry)
 		switch {
-		case !i.Allocation.Has(a.Area):
+		case !i.Allocation.Has(entry.Area):
 			code = refusals.AreaNotFound
-		case s.hasAccount(i, a):
+		case s.hasAccount(i, entry):
 			code = refusals.AccountExists
-		case twice:
+		case duplicate:
 			code = refusals.AccountTwice
-		case a.Blocked || s.blockRefusal(i, &Account{Name: a.Name}) != nil:
+		case entry.Blocked || s.blockRefusal(i, &Account{Name: entry.Name}) != nil:
 			// The account takes no license.
-		case taken[a.Area] >= s.freeWithin(ceilings, i, a.Area):
+		case licensesTaken[entry.Area] >= s.freeWithin(ceilings, i, entry.Area):
 			code = refusals.SeatLimitReached
-			s.beginEpisode(i, a.Area, code)
+			s.beginEpisode(i, entry.Area, code) // notifies the contact address that the area is full
 		default:
-			taken[a.Area]++
+			licensesTaken[entry.Area]++
 		}
 		if code != "" {
-			done.RejectedTotal++
-			if len(done.Rejected) < MaxRejected {
-				done.Rejected = append(done.Rejected, &fsmpb.RejectedRow{Line: lineOf(n, a), Code: string(code)})
+			summary.RejectedTotal++
+			if len(summary.Rejected) < MaxRejected {
+				row := &fsmpb.RejectedRow{Line: lineOf(index, entry), Code: string(code)}
+				summary.Rejected = append(summary.Rejected, row)
 			}
 		}
 	}

@@ -20,7 +20,8 @@ type Instance struct {
 	Contract   string
 	Name       string
 	Allocation base.Quantities
-	// KeyBase plus the contract's Terms is the revision of the license key.
+	// KeyBase is the instance's part of its license key's revision, and grows with each new allocation. The other part
+	// counts the changes to the contract's dates; see keyRevision.
 	KeyBase int64
 	// CreatedMs and ActivatedMs are wall clock milliseconds; ActivatedMs is 0 until the first
 	// activation.
@@ -35,8 +36,8 @@ type Instance struct {
 	Site string
 	// Note is one line of free text.
 	Note string
-	// promised holds the counts after additions that no report has confirmed yet. PromisedMs is the
-	// time of the last addition (rule I6).
+	// promised holds the counts including the users that a reporting instance has been allowed to add, but has not
+	// reported yet. PromisedMs is the time of the last such permission (rule I6).
 	promised   base.Quantities
 	PromisedMs int64
 	// DormantDays is the number of days without a login after which an account is blocked, or 0 for
@@ -45,10 +46,11 @@ type Instance struct {
 	// IdleByMs is set while dormant accounts are being blocked in several steps. Accounts that were
 	// idle by this time are due.
 	IdleByMs int64
-	// FirstLoginMs is the day of the instance's first login, if a standing rule was waiting for it.
+	// FirstLoginMs is the day of the instance's first login. It is set only if DormantDays was set before that login.
 	FirstLoginMs int64
-	// Senders holds the last report of each sender, oldest first, once a report has named one. Disputed is true from
-	// the notification that they disagree until they agree (rule I13).
+	// Senders holds the last report of each running copy of the application, oldest first. It is empty until a report
+	// names its sender. Disputed is true if the administrator has been notified that the senders' counts differ, and
+	// they still do (rule I13).
 	Senders  []*fsmpb.SenderReport
 	Disputed bool
 	// minKeyRevision is the revision of the oldest license key that hasn't been replaced (rule I14).
@@ -63,9 +65,9 @@ func (i *Instance) Message(e *store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindInstance, i.record(&e.InstanceRecord, i.Allocation.ProtoIn(e), i.Active.ProtoIn(e))
 }
 
-// record fills in and returns into. The caller supplies the memory, to save allocations.
-func (i *Instance) record(into *fsmpb.InstanceRecord, allocation, active []*fsmpb.Quantity) *fsmpb.InstanceRecord {
-	*into = fsmpb.InstanceRecord{
+// record writes the instance to dst, and returns dst. The caller supplies the memory, to save allocations.
+func (i *Instance) record(dst *fsmpb.InstanceRecord, allocation, active []*fsmpb.Quantity) *fsmpb.InstanceRecord {
+	*dst = fsmpb.InstanceRecord{
 		Serial:            i.Serial,
 		Contract:          i.Contract,
 		Name:              i.Name,
@@ -87,10 +89,10 @@ func (i *Instance) record(into *fsmpb.InstanceRecord, allocation, active []*fsmp
 		ReviewMs:          i.reviewMs,
 	}
 	if len(i.promised) > 0 {
-		into.Promised = i.promised.Proto()
-		into.PromisedMs = i.PromisedMs
+		dst.Promised = i.promised.Proto()
+		dst.PromisedMs = i.PromisedMs
 	}
-	return into
+	return dst
 }
 
 func instanceFromProto(r *fsmpb.InstanceRecord) *Instance {
@@ -130,8 +132,8 @@ func (i *Instance) Revision() uint64 {
 	})
 }
 
-// keyRevision returns the license key's revision. It grows with every change of the allocation
-// (KeyBase) and of expiry or grace (Terms).
+// keyRevision returns the license key's revision. It grows with every change of the instance's allocation, and of the
+// contract's expiry or grace period.
 func (i *Instance) keyRevision(c *contracts.Contract) uint64 {
 	return uint64(i.KeyBase + int64(c.Terms)) //nolint:gosec // G115: revisions are positive and far below 2^63
 }
@@ -157,8 +159,8 @@ func (t *Tables) IndexInstance(i *Instance) {
 func (t *Tables) unindexInstance(i *Instance) {
 	t.reallocate(i.Contract, i.Allocation, nil)
 	t.InstancesByContract.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
-	t.promising.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
-	t.pending.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
+	t.withPromises.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
+	t.reviewCandidates.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
 	t.reviewsDue.Keys.Delete(i.reviewDeadline())
 	t.InstancesByName.Delete(store.NameKey(i.Contract, i.Name))
 	t.ScheduleDormancy(i.Serial)
@@ -198,8 +200,8 @@ type InstanceStatus struct {
 	Ended bool
 	// Adjusted holds the limits that differ from the allocation (rules C4, I15).
 	Adjusted base.Quantities
-	// keyLimits holds what the contracts grant, where that is below the allocation. Unlike a limit, a license key
-	// must not change whenever another instance gains a user.
+	// keyLimits holds what the contracts grant, where that is below the allocation. License keys use it instead of
+	// Adjusted, which can change whenever another instance gains a user.
 	keyLimits base.Quantities
 }
 

@@ -36,8 +36,9 @@ func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.
 		return nil, refusal
 	}
 	c := s.ContractNamed(cmd.Contract)
-	// The first license key has revision 1.
-	keyBase := 1 - int64(c.Terms) //nolint:gosec // G115: Terms is far below 2^63
+	// A license key's revision is KeyBase plus the number of changes to the contract's dates. The first key must have
+	// revision 1.
+	keyBase := 1 - int64(c.Terms) //nolint:gosec // G115: the count is far below 2^63
 	i := &Instance{
 		Serial:     s.Counters.LastSerial + 1,
 		Contract:   c.Key(),
@@ -75,18 +76,18 @@ func (s *State) checkInstanceName(contract, name string) *fsmpb.Refusal {
 // checkAllocation refuses a change of allocation that would exceed the contract (rule I1). A reduction
 // always passes (rule I2), even if the contract is over-allocated (rule C4).
 func (s *State) checkAllocation(c *contracts.Contract, from, to base.Quantities) *fsmpb.Refusal {
-	g := s.GroupOf(c.Key())
-	allocated := s.allocatedIn(g)
-	users := g.Users(s.Now)
+	group := s.GroupOf(c.Key())
+	allocated := s.allocatedIn(group)
+	users := group.Users(s.Now)
 	for _, area := range to {
 		before := from.Get(area.Name)
 		if area.N <= before {
 			continue
 		}
-		others := allocated.Get(area.Name) - before
+		allocatedToOthers := allocated.Get(area.Name) - before
 		granted := users.Get(area.Name)
-		if area.N+others > granted {
-			free := granted - min(others, granted)
+		if area.N+allocatedToOthers > granted {
+			free := granted - min(allocatedToOthers, granted)
 			return refusals.New(refusals.ContractExhausted,
 				"contract", c.Key(), "of", "area", "line", area.Name, "area", area.Name,
 				"asked", area.N, "free", free, "allocated", allocated.Get(area.Name), "max", granted)
@@ -214,14 +215,15 @@ func (s *State) checkActivation(i *Instance, key *signed.LicenseKey, active base
 		// Record the report as it is. Earlier rules do that only for an instance's first report.
 		return nil
 	}
-	for _, x := range active.Above(i.Allocation) {
-		now := active.Get(x.Name)
-		before := i.Active.Get(x.Name)
-		if now > before {
+	for _, excess := range active.Above(i.Allocation) {
+		reported := active.Get(excess.Name)
+		before := i.Active.Get(excess.Name)
+		if reported > before {
 			// The command is refused, but the notification still goes out (rule A6).
-			s.beginEpisode(i, x.Name, refusals.AreaFull)
-			return refusals.New(refusals.AreaFull, "serial", i.Serial, "area", x.Name, "active", now, "before", before,
-				"allocation", i.Allocation.Get(x.Name), "excess", x.N)
+			s.beginEpisode(i, excess.Name, refusals.AreaFull)
+			return refusals.New(refusals.AreaFull,
+				"serial", i.Serial, "area", excess.Name, "active", reported, "before", before,
+				"allocation", i.Allocation.Get(excess.Name), "excess", excess.N)
 		}
 	}
 	return nil
@@ -229,8 +231,8 @@ func (s *State) checkActivation(i *Instance, key *signed.LicenseKey, active base
 
 // instanceResult builds the outcome of a command on an instance.
 func (s *State) instanceResult(i *Instance) *fsmpb.Outcome_Instance {
-	x := s.instanceStatus(i)
-	// These have the same lifetime, so allocate them together.
+	current := s.instanceStatus(i)
+	// The outcome's three messages have the same lifetime, so allocate them together.
 	var result struct {
 		fsmpb.Outcome_Instance
 		status fsmpb.InstanceStatus
@@ -238,16 +240,16 @@ func (s *State) instanceResult(i *Instance) *fsmpb.Outcome_Instance {
 	}
 	result.Instance = &result.status
 	result.status = fsmpb.InstanceStatus{
-		Instance:    i.record(&result.shown, i.Allocation.Proto(), x.Active.Proto()),
-		KeyRevision: x.KeyRevision,
-		ExpiryMs:    x.Expiry.UnixMilli(),
-		GraceDays:   x.GraceDays,
-		Ended:       x.Ended,
-		Blocked:     x.Blocked.Proto(),
-		Limits:      x.Adjusted.Proto(),
-		KeyLimits:   x.keyLimits.Proto(),
+		Instance:    i.record(&result.shown, i.Allocation.Proto(), current.Active.Proto()),
+		KeyRevision: current.KeyRevision,
+		ExpiryMs:    current.Expiry.UnixMilli(),
+		GraceDays:   current.GraceDays,
+		Ended:       current.Ended,
+		Blocked:     current.Blocked.Proto(),
+		Limits:      current.Adjusted.Proto(),
+		KeyLimits:   current.keyLimits.Proto(),
 	}
-	// The audit trail keeps the outcome, and already has each report.
+	// The audit trail keeps the outcome. Leave out the senders' reports, which it already has, and the internal timer.
 	result.shown.Senders = nil
 	result.shown.ReviewMs = 0
 	return &result.Outcome_Instance

@@ -12,6 +12,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Some applications keep their own accounts, and only report how many are active (rule I5). Such an application asks
+// for permission before it adds a user. The license is then promised to it, and counts as taken until a report confirms
+// the new count or promiseMs has passed.
+
 // promiseMs is how long an application has to create an account after it got permission. During this time the
 // license stays taken, even if another worker reports an older count (rule I6).
 const promiseMs = 60_000
@@ -23,6 +27,7 @@ func (s *State) applyReport(next *Instance, sender string, active base.Quantitie
 		s.recordSender(next, sender, active)
 	}
 	next.Reports = true
+	// If several copies of the application (senders) report, the highest count of each area applies.
 	next.Active = before.With(active).With(highestCounts(next.Senders))
 	if s.Meta.Rules >= rules.OfApplications {
 		// Drop empty areas without an allocation: callers could invent any number of them.
@@ -40,22 +45,23 @@ func (s *State) applyReport(next *Instance, sender string, active base.Quantitie
 	return nil
 }
 
-// updateReportedCounts updates the totals after an instance has reported new counts (rule A5). It ends the
-// episodes of the areas in which a license has become free. The caller then stores i.
+// updateReportedCounts updates the totals after an instance has reported new counts (rule A5). Where a license has
+// become free, it ends the area's period of denials (see Episode). The caller then stores i.
 func (s *State) updateReportedCounts(i *Instance, before base.Quantities) {
 	s.SubtractAccountCounts(i, Counts{Active: before})
 	s.addAccountCounts(i, Counts{Active: i.Active})
 	s.indexPromises(i)
-	s.indexPending(i)
+	s.indexReviewCandidate(i)
 	s.trackDispute(i)
 	for _, x := range before.Above(i.Active) {
 		s.EndEpisode(i, x.Name)
 	}
 }
 
+// indexPromises updates the index of the instances whose last report is below their promised counts.
 func (t *Tables) indexPromises(i *Instance) {
 	unconfirmed := len(i.promised.Above(i.Active)) > 0
-	store.UpdateIndex(&t.promising, store.AddIf(unconfirmed), store.OwnedID{Owner: i.Contract, ID: i.Serial})
+	store.UpdateIndex(&t.withPromises, store.AddIf(unconfirmed), store.OwnedID{Owner: i.Contract, ID: i.Serial})
 }
 
 // checkNoManagedAccounts refuses a report if the cluster already manages accounts of the instance (rule A1).

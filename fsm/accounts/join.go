@@ -15,37 +15,40 @@ import (
 
 // otherGroups returns the contracts for named users that have c's vendor and customer, but don't add up with c.
 func (t *Tables) otherGroups(c *contracts.Contract) []*contracts.Contract {
-	return slices.DeleteFunc(t.CustomerContracts(c.Customer()), func(x *contracts.Contract) bool {
-		return x.Vendor != c.Vendor || !t.needsGroup(x) || x.GroupName() == c.GroupName()
+	return slices.DeleteFunc(t.CustomerContracts(c.Customer()), func(other *contracts.Contract) bool {
+		return other.Vendor != c.Vendor || !t.needsGroup(other) || other.GroupName() == c.GroupName()
 	})
 }
 
 // joinCandidates returns the contracts that a hosted customer's contract without an application could join (rule I8).
 func (t *Tables) joinCandidates(c *contracts.Contract) []*contracts.Contract {
-	installed := t.hasInstances(t.GroupOf(c.Key()))
-	return slices.DeleteFunc(t.otherGroups(c), func(x *contracts.Contract) bool {
-		// Two installations that have had separate licenses may be different applications.
-		return x.Doc.Application != "" || installed && t.hasInstances(t.GroupOf(x.Key()))
+	hasOwnInstances := t.hasInstances(t.GroupOf(c.Key()))
+	return slices.DeleteFunc(t.otherGroups(c), func(other *contracts.Contract) bool {
+		if other.Doc.Application != "" {
+			return true
+		}
+		// If both groups have instances already, those may be of different applications.
+		return hasOwnInstances && t.hasInstances(t.GroupOf(other.Key()))
 	})
 }
 
 // joinGroup decides permanently which contracts c adds up with, and returns c as stored. It prefers a partner with
-// an area in common, then one with an installation, and then the one that ends last.
+// an area in common, then one with an instance, and then the one that ends last.
 func (s *State) joinGroup(c *contracts.Contract, partners []*contracts.Contract) *contracts.Contract {
 	if len(partners) == 0 {
 		return s.setJoined(c, c.Key())
 	}
-	rank := func(x *contracts.Contract) (n int) {
-		instances := s.InstancesOf(s.GroupOf(x.Key()), math.MaxInt)
-		// An installation keeps its areas while its contracts grant no users.
+	rank := func(partner *contracts.Contract) (score int) {
+		instances := s.InstancesOf(s.GroupOf(partner.Key()), math.MaxInt)
+		// Check the instances too, because they keep their areas even while their contracts grant no users.
 		hasArea := func(i *Instance) bool { return slices.ContainsFunc(areaNames(c.Users), i.Allocation.Has) }
-		if shareArea(c, x) || slices.ContainsFunc(instances, hasArea) {
-			n += 2
+		if haveCommonArea(c, partner) || slices.ContainsFunc(instances, hasArea) {
+			score += 2 // outweighs having an instance
 		}
 		if len(instances) > 0 {
-			n++
+			score++
 		}
-		return n
+		return score
 	}
 	best := slices.MaxFunc(partners, func(a, b *contracts.Contract) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), a.Ends().Compare(b.Ends()))
@@ -54,6 +57,7 @@ func (s *State) joinGroup(c *contracts.Contract, partners []*contracts.Contract)
 	return s.setJoined(c, best.Joined)
 }
 
+// setJoined stores and returns a copy of c with a new value of Joined. Contracts with the same value add up.
 func (s *State) setJoined(c *contracts.Contract, name string) *contracts.Contract {
 	next := store.Edit(c)
 	next.Joined = name
@@ -61,7 +65,7 @@ func (s *State) setJoined(c *contracts.Contract, name string) *contracts.Contrac
 	return next
 }
 
-func shareArea(a, b *contracts.Contract) bool {
+func haveCommonArea(a, b *contracts.Contract) bool {
 	return slices.ContainsFunc(a.Users, func(area base.Quantity) bool { return b.Users.Has(area.Name) })
 }
 
@@ -88,19 +92,21 @@ func (s *State) GroupOlderContracts() {
 // FollowRestoredContracts updates the instances of a restored backup. Contracts that add up in the present state go
 // on doing so, even if the backup is from before they were joined.
 func (s *State) FollowRestoredContracts(present []*contracts.Contract) {
-	for _, x := range present {
-		if c := s.ContractNamed(x.Key()); c != nil && x.Joined != "" {
-			s.setJoined(c, x.Joined)
+	for _, current := range present {
+		if restored := s.ContractNamed(current.Key()); restored != nil && current.Joined != "" {
+			s.setJoined(restored, current.Joined)
 		}
 	}
 	s.FollowAllContracts()
-	// The restore has loaded the later contracts in another order, and without their earlier revisions.
-	for _, x := range present {
-		if c := s.ContractNamed(x.Key()); c != nil && c.UserGrant != nil && x.UserGrant != nil {
-			grant := store.Clone(c.UserGrant)
-			grant.Position = x.UserGrant.Position
-			grant.ValuesOnly = x.UserGrant.ValuesOnly
-			s.setGrant(c, grant)
+	// Position and ValuesOnly depend on the order in which contracts and revisions arrived. The restore doesn't repeat
+	// that order, so copy them from the present state.
+	for _, current := range present {
+		restored := s.ContractNamed(current.Key())
+		if restored != nil && restored.UserGrant != nil && current.UserGrant != nil {
+			grant := store.Clone(restored.UserGrant)
+			grant.Position = current.UserGrant.Position
+			grant.ValuesOnly = current.UserGrant.ValuesOnly
+			s.setGrant(restored, grant)
 		}
 	}
 	s.FollowContracts(nil)
@@ -114,10 +120,10 @@ func (t *Tables) SeparateFrom(contract string) (keys []string) {
 	if c == nil || len(c.Users) == 0 || t.hasInstances(t.GroupOf(contract)) {
 		return nil
 	}
-	for _, x := range t.otherGroups(c) {
-		unnamed := c.Doc.Application == "" || x.Doc.Application == ""
-		if unnamed && shareArea(c, x) && t.hasInstances(contracts.Group{x}) {
-			keys = append(keys, x.Key())
+	for _, other := range t.otherGroups(c) {
+		lacksApplication := c.Doc.Application == "" || other.Doc.Application == ""
+		if lacksApplication && haveCommonArea(c, other) && t.hasInstances(contracts.Group{other}) {
+			keys = append(keys, other.Key())
 		}
 	}
 	return keys

@@ -14,31 +14,34 @@ func (s *State) ReplaceLicenseKey(cmd *fsmpb.ReplaceLicenseKey) (fsmpb.Result, *
 		return nil, refusal
 	}
 	next := store.Edit(i)
-	next.KeyBase++
+	next.KeyBase++ // raises the key's revision
 	next.minKeyRevision = next.keyRevision(s.ContractNamed(i.Contract))
 	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
 	return s.instanceResult(next), nil
 }
 
-// KeyReplaced reports whether a license key has been revoked. Unlike a stale key, it can't fetch the current one.
+// KeyReplaced reports whether ReplaceLicenseKey has revoked a license key. An application can exchange a key that is
+// merely outdated for the current one, but can't exchange a revoked key.
 func (t *Tables) KeyReplaced(key *signed.LicenseKey) bool {
 	i, ok := t.InstanceTable.Get(key.Serial)
 	return ok && key.Revision < i.minKeyRevision
 }
 
-// KeepKeyRevisions keeps a restored backup from bringing back replaced license keys. No revision goes back either,
-// because a later replacement would then miss the keys that were issued since the backup.
+// KeepKeyRevisions runs on a restored backup, and keeps revoked license keys revoked. present holds the instances from
+// before the restore. It also raises each key's revision to the present one. Otherwise a later replacement, which
+// revokes only lower revisions, would miss the keys that were issued since the backup.
 func (s *State) KeepKeyRevisions(present []InstanceStatus) {
-	for _, x := range present {
-		i, ok := s.InstanceTable.Get(x.Serial)
-		if !ok || i.CreatedMs != x.CreatedMs || !s.Follows(rules.KeysCanBeReplaced) {
+	for _, current := range present {
+		i, ok := s.InstanceTable.Get(current.Serial)
+		if !ok || i.CreatedMs != current.CreatedMs || !s.Follows(rules.KeysCanBeReplaced) {
 			continue
 		}
 		next := store.Edit(i)
-		next.minKeyRevision = max(i.minKeyRevision, x.minKeyRevision)
-		if restored := i.keyRevision(s.ContractNamed(i.Contract)); restored < x.KeyRevision {
-			next.KeyBase += int64(x.KeyRevision - restored) //nolint:gosec // G115: revisions are far below 2^63
-			if !i.Allocation.Equal(x.Allocation) {
+		next.minKeyRevision = max(i.minKeyRevision, current.minKeyRevision)
+		if restored := i.keyRevision(s.ContractNamed(i.Contract)); restored < current.KeyRevision {
+			next.KeyBase += int64(current.KeyRevision - restored) //nolint:gosec // G115: revisions are far below 2^63
+			// A key with a different allocation needs a revision of its own.
+			if !i.Allocation.Equal(current.Allocation) {
 				next.KeyBase++
 			}
 		}

@@ -98,19 +98,19 @@ func LicenseRequestFromProto(p *fsmpb.LicenseRequestRecord) *LicenseRequest {
 
 // checkNewRequest validates the fields of a new license request.
 func checkNewRequest(cmd *fsmpb.OpenLicenseRequest) error {
-	var subject error
+	var subjectErr error
 	switch {
 	case cmd.Product == "":
-		subject = signed.CheckName("area", cmd.Area)
+		subjectErr = signed.CheckName("area", cmd.Area)
 	case cmd.Area != "" || cmd.From != "":
-		subject = errors.New("product: a request can name a product or an area, but not both")
+		subjectErr = errors.New("product: a request can name a product or an area, but not both")
 	default:
-		subject = signed.CheckName("product", cmd.Product)
+		subjectErr = signed.CheckName("product", cmd.Product)
 	}
 	return errors.Join(
 		contracts.CheckVendorContract(cmd.Contract),
 		plain.CheckNote("note", cmd.Note),
-		subject,
+		subjectErr,
 		plain.CheckOptional(signed.CheckName, "from", cmd.From),
 		plain.ErrorIf(cmd.From == cmd.Area && cmd.Product == "",
 			"from: seats can't be moved from area %s to itself", cmd.Area),
@@ -146,14 +146,14 @@ func (s *State) OpenLicenseRequest(cmd *fsmpb.OpenLicenseRequest) (fsmpb.Result,
 // notifyOperators reports a hosted customer's request to the operators, because they are the customer's
 // vendor (rule M7).
 func (s *State) notifyOperators(r *LicenseRequest) {
-	x, hosted := s.CustomerTable.Get(s.CustomerOf(r.Contract))
+	customer, hosted := s.CustomerTable.Get(s.CustomerOf(r.Contract))
 	if !hosted {
 		return
 	}
 	s.notices().AddNotice(&notices.Notice{
 		Kind:     notices.RequestOpened,
 		Address:  s.Meta.Settings.OperatorAddress,
-		Customer: x.Customer,
+		Customer: customer.Customer,
 		Contract: r.Contract,
 		Request:  r.ID,
 		State:    r.State,

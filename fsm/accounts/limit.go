@@ -14,8 +14,9 @@ import (
 )
 
 // An instance may normally have as many active users in an area as are allocated to it. An overdraft raises that
-// limit, and a contract that has shrunk lowers it. This file computes the limits for the instances of a group of
-// contracts.
+// number, and a contract that has shrunk lowers it. This file computes two values for the instances of a group of
+// contracts, whose named users add up. The ceiling decides whether an instance may add a user. The limit decides
+// whether it must remove users. They differ only while the group as a whole has too many.
 
 // InstancesOf returns up to limit instances of a group of contracts, oldest first.
 func (t *Tables) InstancesOf(g contracts.Group, limit int) []*Instance {
@@ -59,15 +60,16 @@ func (t *Tables) ceilings(i *Instance) base.Quantities {
 	if !t.Follows(rules.InstancesFollowContracts) {
 		return i.Allocation
 	}
-	g := t.GroupOf(i.Contract)
-	taken := combine(t.countsIn(g).Active, t.promisedToOthers(g, i), base.Quantities.Plus)
-	granted := g.Users(t.Now)
+	group := t.GroupOf(i.Contract)
+	taken := combine(t.countsIn(group).Active, t.promisedToOthers(group, i), base.Quantities.Plus)
+	granted := group.Users(t.Now)
 	limits := i.Allocation
 	for _, area := range i.Allocation {
-		others := taken.Get(area.Name) - t.activeIn(i, area.Name)
-		overdraft := g.Overdraft(area.Name, t.Now)
-		remaining := contracts.Excess(granted.Get(area.Name)+overdraft, others)
-		ceiling := min(remaining, area.N+t.usableOverdraft(g, i, area.Name, overdraft), signed.MaxQuantity)
+		takenByOthers := taken.Get(area.Name) - t.activeIn(i, area.Name)
+		overdraft := group.Overdraft(area.Name, t.Now)
+		remaining := contracts.Excess(granted.Get(area.Name)+overdraft, takenByOthers)
+		withOverdraft := area.N + t.usableOverdraft(group, i, area.Name, overdraft)
+		ceiling := min(remaining, withOverdraft, signed.MaxQuantity)
 		if ceiling != area.N {
 			limits = limits.With(base.Quantities{{Name: area.Name, N: ceiling}})
 		}
@@ -94,14 +96,14 @@ func (t *Tables) usableOverdraft(g contracts.Group, i *Instance, area string, ov
 	return contracts.Excess(overdraft, used)
 }
 
-// Limits returns how many users may be active in each area of an instance. If all instances together have too many,
-// each of them would have to remove the whole excess to get below its ceiling, so Limits divides the excess.
+// Limits returns how many users may be active in each area of an instance. If two instances together have 10 users too
+// many, both are 10 above their ceilings. Limits divides that excess, so that they remove 10 users in total.
 func (t *Tables) Limits(i *Instance) base.Quantities {
 	limits := t.ceilings(i)
 	for _, area := range limits {
-		within := min(t.activeIn(i, area.Name), i.Allocation.Get(area.Name))
-		if within > area.N {
-			area.N = within - t.partOfReduction(i, area.Name)
+		activeWithinAllocation := min(t.activeIn(i, area.Name), i.Allocation.Get(area.Name))
+		if activeWithinAllocation > area.N {
+			area.N = activeWithinAllocation - t.partOfReduction(i, area.Name)
 			limits = limits.With(base.Quantities{area})
 		}
 	}
@@ -110,10 +112,10 @@ func (t *Tables) Limits(i *Instance) base.Quantities {
 
 // promisedToOthers returns the licenses that a group's other instances hold beyond their last reports (rule I6).
 func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quantities) {
-	if t.promising.Keys.Len() == 0 {
+	if t.withPromises.Keys.Len() == 0 {
 		return nil
 	}
-	for _, other := range store.RowsOwned(t.InstanceTable, t.promising, g.Keys(), 0, math.MaxInt) {
+	for _, other := range store.RowsOwned(t.InstanceTable, t.withPromises, g.Keys(), 0, math.MaxInt) {
 		if other.Serial != i.Serial {
 			sum = sum.Plus(t.promisedCounts(other).Above(other.Active))
 		}
@@ -125,25 +127,26 @@ func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quan
 // less than is allocated. The parts of all instances add up to the excess. The newest instances lose users first,
 // but none falls below its proportion of the grant. So an instance that has removed its part isn't asked again.
 func (t *Tables) partOfReduction(i *Instance, area string) uint64 {
-	g := t.GroupOf(i.Contract)
-	granted := g.MaxUsers(area, t.Now)
-	allocated := t.allocatedIn(g).Get(area)
+	group := t.GroupOf(i.Contract)
+	granted := group.MaxUsers(area, t.Now)
+	allocated := t.allocatedIn(group).Get(area)
 	if allocated <= granted {
 		return 0
 	}
-	var total, own, newer uint64
-	for _, x := range t.InstancesOf(g, math.MaxInt) {
-		allocation := x.Allocation.Get(area)
-		within := min(t.activeIn(x, area), allocation)
-		total += within
-		spare := contracts.Excess(within, allocation*granted/allocated)
-		if x.Serial == i.Serial {
-			own = spare
-		} else if x.Serial > i.Serial {
-			newer += spare
+	var totalActive, ownRemovable, newerRemovable uint64
+	for _, instance := range t.InstancesOf(group, math.MaxInt) {
+		allocation := instance.Allocation.Get(area)
+		active := min(t.activeIn(instance, area), allocation)
+		totalActive += active
+		fairShare := allocation * granted / allocated
+		removable := contracts.Excess(active, fairShare)
+		if instance.Serial == i.Serial {
+			ownRemovable = removable
+		} else if instance.Serial > i.Serial {
+			newerRemovable += removable
 		}
 	}
-	return min(own, contracts.Excess(total, granted+newer))
+	return min(ownRemovable, contracts.Excess(totalActive, granted+newerRemovable))
 }
 
 // freeLicenses returns the number of free licenses in an area (rules A2, I6).

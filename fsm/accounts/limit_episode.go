@@ -56,8 +56,9 @@ func (s *State) EndEpisode(i *Instance, area string) {
 	}
 }
 
-// EndSharedEpisodes ends the episodes of instances for which another instance has freed a license, in a contract
-// that has an overdraft, or was used up before the current command.
+// EndSharedEpisodes runs after each command. When one instance frees a license, other instances of the same contracts
+// may be able to use it, so their episodes end too. This matters only in areas that have an overdraft, or in which the
+// contract was used up before the command.
 func (s *State) EndSharedEpisodes() {
 	if s.EpisodeTable.Len() == 0 || !s.Follows(rules.InstancesFollowContracts) {
 		return
@@ -65,8 +66,10 @@ func (s *State) EndSharedEpisodes() {
 	for _, before := range s.RecountedContracts {
 		c := s.ContractNamed(before.Contract)
 		freed := before.Active.Above(s.ActiveAccounts(before.Contract))
-		for _, area := range areaNames(freed.Plus(base.QuantitiesOf(c.Doc.UserOverdraft))) {
-			if before.Active.Get(area) < c.Users.Get(area) && c.Doc.UserOverdraft[area] == 0 {
+		overdrafts := base.QuantitiesOf(c.Doc.UserOverdraft)
+		for _, area := range areaNames(freed.Plus(overdrafts)) {
+			wasUsedUp := before.Active.Get(area) >= c.Users.Get(area)
+			if !wasUsedUp && c.Doc.UserOverdraft[area] == 0 {
 				continue
 			}
 			for _, i := range s.InstancesOf(s.GroupOf(before.Contract), math.MaxInt) {
@@ -106,8 +109,9 @@ func (t *Tables) AreaNotice(kind notices.NoticeKind, i *Instance, area string) *
 	}
 }
 
-// instanceContact returns who is notified about an instance. An address that an administrator has set for the
-// instance's own contract outlasts that contract.
+// instanceContact returns the contact address of an instance's contract. Once that contract has ended, it returns the
+// address of the contract that keeps the instance working, unless an administrator has set an address for the ended
+// contract.
 func (t *Tables) instanceContact(i *Instance) string {
 	if _, set := t.ResponsibleTable.Get(i.Contract); set || !t.ContractNamed(i.Contract).HasEnded(t.Now) {
 		return t.ContractContact(i.Contract)

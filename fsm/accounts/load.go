@@ -27,7 +27,8 @@ func (s *State) LoadInstance(r *fsmpb.InstanceRecord) error {
 	return nil
 }
 
-// LoadAccount validates and stores an account from a snapshot. An account of a removed instance becomes an orphan.
+// LoadAccount validates and stores an account from a snapshot. If its instance has been removed, the account is marked
+// for deletion in Orphans.
 func (s *State) LoadAccount(r *fsmpb.AccountRecord) error {
 	a := AccountFromProto(r)
 	if err := CheckAccountName("name", a.Name); err != nil {
@@ -37,7 +38,9 @@ func (s *State) LoadAccount(r *fsmpb.AccountRecord) error {
 		return store.Damaged(fmt.Errorf("user %s of instance %d has the same id as another user", a.Name, a.Serial))
 	}
 	knownReason := NotBlocked <= a.Blocked && a.Blocked <= BlockedAsDormant
-	if !knownReason || a.Active() != (a.BlockedSeq == 0) {
+	// Every blocked account has a position in the waiting order, and no active one has.
+	validPosition := a.Active() == (a.BlockedSeq == 0)
+	if !knownReason || !validPosition {
 		err := fmt.Errorf("user %s of instance %d: blocked %d, %d", a.Name, a.Serial, a.Blocked, a.BlockedSeq)
 		return store.Damaged(err)
 	}
@@ -56,12 +59,12 @@ func (s *State) LoadAccount(r *fsmpb.AccountRecord) error {
 
 // LoadStage validates and stores a part of a staged list from a snapshot.
 func (s *State) LoadStage(r *fsmpb.StageRecord) error {
-	x := newStage(r)
-	err := errors.Join(signed.CheckName("staging", x.Staging), checkPart(x.Part), checkListed(x.Accounts))
+	part := newStage(r)
+	err := errors.Join(signed.CheckName("staging", part.Staging), checkPart(part.Part), checkListed(part.Accounts))
 	if err != nil {
-		return store.Damaged(fmt.Errorf("staging of instance %d: %w", x.Serial, err))
+		return store.Damaged(fmt.Errorf("staging of instance %d: %w", part.Serial, err))
 	}
-	s.putStage(x)
+	s.putStage(part)
 	return nil
 }
 

@@ -27,7 +27,8 @@ func (t *Tables) instanceDenial(serial uint64, nowMs int64) signed.Denial {
 	case now.Wall().Before(c.Doc.Start):
 		return signed.DeniedNotStarted
 	case c.Users.Sum() == 0 && t.Follows(rules.InstancesFollowContracts):
-		// A reduction blocks nobody, but a revision without any users is a refund (rule C4).
+		// A revision with fewer users denies no logins. A revision without any users is a refund, and counts as the
+		// contract's end (rule C4).
 		return signed.DeniedEnded
 	case t.StoppedCustomer(i.Contract) != nil:
 		return signed.DeniedSuspended
@@ -64,10 +65,10 @@ func (t *Tables) LoginDenial(serial uint64, a *Account, nowMs int64) signed.Deni
 // endedAreas returns the areas whose contracts have all ended, while other contracts keep the instance working.
 func (t *Tables) endedAreas(serial uint64, nowMs int64) (areas []string) {
 	i, _ := t.InstanceTable.Get(serial)
-	g := t.GroupOf(i.Contract)
+	group := t.GroupOf(i.Contract)
 	now := t.Now.Tick(nowMs, 0)
 	for _, area := range i.Allocation {
-		if g.AreaHasEnded(area.Name, now) && g.Leading(now).InForce(now) {
+		if group.AreaHasEnded(area.Name, now) && group.Leading(now).InForce(now) {
 			areas = append(areas, area.Name)
 		}
 	}
@@ -122,30 +123,31 @@ func (s *State) NoteLogin(o *fsmpb.Outcome, cmd *fsmpb.NoteLogin) {
 
 // Permit builds the permit that lets an instance and the given accounts work offline from nowMs on
 // (rule I7).
-func (t *Tables) Permit(x InstanceStatus, accounts []string, nowMs int64) *signed.Permit {
-	c := t.GroupOf(x.Contract).Last(t.Now.Tick(nowMs, 0))
-	now := t.Now.Tick(nowMs, 0).Wall().UTC().Truncate(time.Second)
+func (t *Tables) Permit(instance InstanceStatus, accounts []string, nowMs int64) *signed.Permit {
+	clock := t.Now.Tick(nowMs, 0)
+	lastContract := t.GroupOf(instance.Contract).Last(clock)
+	now := clock.Wall().UTC().Truncate(time.Second)
 	offline := time.Duration(t.Meta.Settings.OfflineHours) * time.Hour //nolint:gosec // G115: the setting is bounded
-	p := &signed.Permit{
+	permit := &signed.Permit{
 		Cluster:  t.Meta.ClusterID,
-		Serial:   x.Serial,
-		Contract: contracts.ContractID(x.Contract),
+		Serial:   instance.Serial,
+		Contract: contracts.ContractID(instance.Contract),
 		Issued:   now,
-		Expiry:   c.Expires(),
-		Ends:     c.Ends(),
+		Expiry:   lastContract.Expires(),
+		Ends:     lastContract.Ends(),
 		Until:    now.Add(offline),
-		Denial:   t.instanceDenial(x.Serial, nowMs),
-		Reports:  x.Reports,
+		Denial:   t.instanceDenial(instance.Serial, nowMs),
+		Reports:  instance.Reports,
 		Areas:    map[string]signed.PermitArea{},
 		Accounts: signed.AccountsSum(accounts),
 	}
-	if p.Ends.Before(p.Until) {
-		p.Until = p.Ends
+	if permit.Ends.Before(permit.Until) {
+		permit.Until = permit.Ends
 	}
-	for _, area := range totalsOf(x.Limits(), Counts{Active: x.Active}) {
-		p.Areas[area.Area] = signed.PermitArea{Allocation: area.Maximum, Active: area.Active}
+	for _, area := range totalsOf(instance.Limits(), Counts{Active: instance.Active}) {
+		permit.Areas[area.Area] = signed.PermitArea{Allocation: area.Maximum, Active: area.Active}
 	}
-	return p
+	return permit
 }
 
 // ActiveAccountNames returns the names of an instance's active accounts, sorted. It leaves out the areas that

@@ -26,7 +26,8 @@ func (b *Block) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindBlock, b.BlockRecord
 }
 
-// hashLen is the length of the hash of a customer, a login or a domain.
+// hashLen is the length of the hash of a customer, a login or a domain, in hex digits. Blocks are stored by hash, so
+// that they still work after the person's name has been erased.
 const hashLen = 20
 
 func hashOf(text string) string {
@@ -62,13 +63,13 @@ func (s *State) LoadBlock(r *fsmpb.BlockRecord) error {
 
 // Blocks returns up to limit of the view's blocks whose keys come after the given one, with one for each person.
 func (t *Tables) Blocks(after string, limit int) []*Block {
-	from := after + "\x00"
+	from := after + "\x00" // the lowest key above after
 	if t.OnlyCustomer != "" {
 		from = max(from, BlockKey(t.OnlyCustomer, ""))
 	}
 	inView := func(b *Block) bool { return t.OnlyCustomer == "" || b.Customer == t.OnlyCustomer }
-	listed := func(b *Block) bool { return !b.Respelled }
-	return lists.UpTo(limit, lists.Where(store.RowsWhile(t.BlockTable, from, inView), listed))
+	isMainSpelling := func(b *Block) bool { return !b.Respelled }
+	return lists.UpTo(limit, lists.Where(store.RowsWhile(t.BlockTable, from, inView), isMainSpelling))
 }
 
 // BlocksOn returns the blocks that match a NameHash at a customer, who may be "". As in an access rule, a login
@@ -79,8 +80,14 @@ func (t *Tables) BlocksOn(customer, loginDomain, hash string) (list []*Block) {
 		for b := range store.RowsUnder(t.BlockTable, BlockKey(owner, login)) {
 			// A hosted customer's jdoe is not the vendor's jdoe@vendor.example (rule M7).
 			anyDomain := loginDomain == "" && (owner == customer || !t.QuotasApplyTo(customer, roles.Scope{}))
+			// Both hashes begin with the login's hash, so a bare login sorts before an address.
 			short, long := min(hash, b.Hash), max(hash, b.Hash)
-			if short == long || short == login && (anyDomain || long == login+hashOf(loginDomain)) {
+			if short == long {
+				list = append(list, b)
+				continue
+			}
+			oneIsBareLogin := short == login
+			if oneIsBareLogin && (anyDomain || long == login+hashOf(loginDomain)) {
 				list = append(list, b)
 			}
 		}
@@ -112,7 +119,8 @@ func (t *Tables) BlockedAs(i *Instance, a *Account, chosen func(*Block) bool) st
 	matches := func(domain, hash string) bool {
 		return slices.ContainsFunc(t.BlocksOn(t.CustomerOf(i.Contract), domain, hash), chosen)
 	}
-	// The account has a login of its own, so its address doesn't stand for another one.
+	// The account's name is its login. So a block on the login jdoe must not match merely because the account's address
+	// is jdoe@example.com. No address has the domain "@", which turns such matches off.
 	const noDomain = "@"
 	switch {
 	case a.blockedAs != "" && matches("", a.blockedAs):
@@ -141,6 +149,7 @@ func (t *Tables) ownAddress(i *Instance, a *Account) string {
 	return address
 }
 
+// mainAddress returns the primary address, or else the first one, in lower case.
 func mainAddress(emails []*fsmpb.Email) string {
 	primary := slices.IndexFunc(emails, (*fsmpb.Email).GetPrimary)
 	return plain.Lower(emails[max(primary, 0)].Value)

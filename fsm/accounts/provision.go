@@ -8,8 +8,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Each area has its own SCIM address, which an identity provider treats as a separate application. So the provider
-// moves a user with two requests, in either order, and an account records what each address was told (rule A10).
+// Identity providers manage accounts through SCIM. Each area has its own SCIM address (URL), which a provider treats as
+// a separate application. To move a user, the provider enables them at the new area's address and disables them at the
+// old one, in either order. So an account records at which addresses the provider has listed it (scimAreas), and at
+// which it has enabled it (enabledIn); see rule A10.
 
 // listedIn returns the areas whose SCIM addresses list the account.
 func (a *Account) listedIn() []string {
@@ -39,14 +41,14 @@ func (a *Account) Deactivated() bool {
 	return a.Blocked == BlockedByAdmin && len(a.scimAreas) > 0 && len(a.enabledIn) == 0
 }
 
-// EnabledAt returns the attribute "active" at an area's SCIM address. It is true for waiting and dormant accounts,
-// or the provider would send the false back as a deactivation.
+// EnabledAt returns the SCIM attribute "active" at an area's address. It is true even for waiting and dormant accounts.
+// If it were false, the provider would copy that value into its next update, and so deactivate the account.
 func (a *Account) EnabledAt(area string) bool {
 	return a.Enabled() && (len(a.enabledIn) == 0 || a.Area == area || a.AssignedTo(area))
 }
 
 // EnabledBesides returns the areas in which the account stays enabled after a deactivation at an area's SCIM address.
-// A deactivation at an address that never had the user is no part of a move, so it leaves none.
+// If that address doesn't list the account, the deactivation can't be part of a move, so it applies to all areas.
 func (a *Account) EnabledBesides(area string) []string {
 	if !a.ListedAt(area) {
 		return nil
@@ -54,14 +56,16 @@ func (a *Account) EnabledBesides(area string) []string {
 	return withoutArea(a.enabledIn, area)
 }
 
-// isQueued reports whether the account gets the next free license without a sync (rule A11). Earlier releases
-// recorded no area, but only SCIM stores more of a profile than the permanent id.
+// isQueued reports whether the account waits for a license, and gets the next free one without a directory sync (rule
+// A11). That applies to accounts that came through SCIM, or were blocked at the end of a trial.
 func (a *Account) isQueued() bool {
 	if a == nil || a.Blocked != BlockedByLimit {
 		return false
 	}
-	fromList := fsmpb.Profile{ExternalId: a.Profile.GetExternalId()}
-	return a.afterTrial || len(a.scimAreas) > 0 || a.Profile.SizeVT() > fromList.SizeVT()
+	// Earlier releases didn't record scimAreas. Their SCIM accounts are recognised by a profile that has more than the
+	// permanent id, because a sync stores only that id.
+	idOnly := fsmpb.Profile{ExternalId: a.Profile.GetExternalId()}
+	return a.afterTrial || len(a.scimAreas) > 0 || a.Profile.SizeVT() > idOnly.SizeVT()
 }
 
 func withoutArea(areas []string, area string) []string {
@@ -80,29 +84,32 @@ func (s *State) setScimAreas(i *Instance, a *Account, listed, enabled []string) 
 	return next
 }
 
-// createAgain refuses to create an account that exists, unless a provider is assigning it to another area.
-func (s *State) createAgain(i *Instance, a *Account, cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Refusal) {
-	present := a.AssignedTo(cmd.Area) || a.Area == cmd.Area && a.ListedAt(cmd.Area)
+// createExisting refuses to create an account that exists, unless a provider is assigning it to another area.
+func (s *State) createExisting(i *Instance, a *Account, cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Refusal) {
+	listedInOwnArea := a.Area == cmd.Area && a.ListedAt(cmd.Area)
+	present := a.AssignedTo(cmd.Area) || listedInOwnArea
 	if cmd.ScimArea == "" || cmd.Blocked || present {
 		return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", cmd.Name)
 	}
-	return s.enableInArea(i, s.setScimAreas(i, a, a.listedIn(), a.enabledIn), cmd.Area)
+	a = s.setScimAreas(i, a, a.listedIn(), a.enabledIn)
+	return s.enableInArea(i, a, cmd.Area)
 }
 
 // enableInArea applies a provider's activation at an area's SCIM address.
 func (s *State) enableInArea(i *Instance, a *Account, area string) (fsmpb.Result, *fsmpb.Refusal) {
 	refusal := checkArea(i, area)
 	if refusal == nil && !a.Enabled() {
-		_, refusal = s.openManagedInstance(i.Serial)
+		_, refusal = s.managedInstanceInForce(i.Serial)
 	}
 	if refusal != nil {
 		return nil, refusal
 	}
-	// An administrator's move lasts until the provider changes the user's area itself.
-	moves := !a.AssignedTo(area) && len(withoutArea(a.scimAreas, area)) > 0
+	// Move the account only if the provider is assigning it to a new area. Repeating an activation must not undo a move
+	// that an administrator has made.
+	changesArea := !a.AssignedTo(area) && len(withoutArea(a.scimAreas, area)) > 0
 	a = s.setScimAreas(i, a, withAreaLast(a.scimAreas, area), withAreaLast(a.enabledIn, area))
 	// While the new area is full, an active user keeps their license in the old one.
-	if moves && (!a.Active() || s.freeLicenses(i, area) > 0) {
+	if changesArea && (!a.Active() || s.freeLicenses(i, area) > 0) {
 		a = s.relocateAccount(i, a, area)
 	}
 	if !a.Enabled() && !a.blockedByHand && s.blockRefusal(i, a) == nil {
@@ -117,7 +124,8 @@ func (s *State) disableInArea(i *Instance, a *Account, area string) (fsmpb.Resul
 		return nil, refusal
 	}
 	a = s.setScimAreas(i, a, withAreaLast(a.scimAreas, area), a.EnabledBesides(area))
-	return s.accountResult(i, s.leaveArea(i, a, area)), nil
+	a = s.leaveArea(i, a, area)
+	return s.accountResult(i, a), nil
 }
 
 // leaveArea moves an account out of an area in which it is no longer enabled, or blocks it if it is enabled nowhere.
@@ -139,6 +147,8 @@ func (s *State) relocateAccount(i *Instance, a *Account, area string) *Account {
 	return s.changeAccount(i, a, area, a.Blocked)
 }
 
+// activateOrQueue activates an account in an area if a license is left after those for the accounts that already wait.
+// Otherwise the account waits too.
 func (s *State) activateOrQueue(i *Instance, a *Account, area string) *Account {
 	if s.freeLicenses(i, area) > s.CountAccounts(i.Serial, QueuedIn, area) {
 		return s.changeAndVacate(i, a, area, NotBlocked)

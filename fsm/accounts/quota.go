@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file checks two kinds of quota. A hosted customer's quotas limit their numbers of instances and accounts (rule
+// M6). A site's quota (a contracts.Share) limits how many of a contract's named users the site may have (rule P8).
+
 // instancesInQuota returns all instances of the contract's customer, or none if that customer has no quotas (rule M6).
 func (s *State) instancesInQuota(contract string) []*Instance {
 	keys := s.contracts().QuotaContracts(contract)
@@ -36,8 +39,8 @@ func (s *State) checkAccountQuota(i *Instance, renamed []renaming, list ...*fsmp
 	}
 	// A renamed account gives up its name, and the list may give that name to somebody new.
 	freed := map[*Account]bool{}
-	for _, x := range renamed {
-		freed[x.account] = true
+	for _, rename := range renamed {
+		freed[rename.account] = true
 	}
 	added := -len(renamed)
 	for _, entry := range list {
@@ -53,17 +56,17 @@ func (s *State) checkAccountQuota(i *Instance, renamed []renaming, list ...*fsmp
 		c, _ := s.ContractTable.Get(key)
 		quota += contracts.AccountsPerUser * c.Users.Sum()
 	}
-	asked := uint64(added)
+	total := uint64(added)
 	for _, instance := range s.instancesInQuota(i.Contract) {
 		if !instance.Reports {
 			counts, _ := s.AccountCounts.Get(instance.Serial)
-			asked += counts.Active.Sum() + counts.Blocked.Sum()
+			total += counts.Active.Sum() + counts.Blocked.Sum()
 		}
 	}
-	if asked <= quota {
+	if total <= quota {
 		return nil
 	}
-	return refusals.New(refusals.CustomerLimitReached, "what", refusals.AccountsShared, "asked", asked, "max", quota)
+	return refusals.New(refusals.CustomerLimitReached, "what", refusals.AccountsShared, "asked", total, "max", quota)
 }
 
 // siteQuotas returns a site's quotas of the current contracts in a contract's group. If those have none, the quota
@@ -72,13 +75,13 @@ func (t *Tables) siteQuotas(contract, site string) []*contracts.Share {
 	if t.ShareTable.Len() == 0 {
 		return nil
 	}
-	limited := slices.DeleteFunc(t.GroupOf(contract), func(c *contracts.Contract) bool {
+	withQuota := slices.DeleteFunc(t.GroupOf(contract), func(c *contracts.Contract) bool {
 		return !t.HasShare(c.Key(), site)
 	})
-	if len(limited) == 0 {
+	if len(withQuota) == 0 {
 		return nil
 	}
-	return lists.Map(limited.Current(t.Now), func(c *contracts.Contract) *contracts.Share {
+	return lists.Map(withQuota.Current(t.Now), func(c *contracts.Contract) *contracts.Share {
 		quota, _ := t.ShareTable.Get(store.NameKey(c.Key(), site))
 		return quota
 	})
@@ -97,16 +100,18 @@ func (t *Tables) siteQuota(contract, site string) *contracts.Share {
 	return sum
 }
 
-// QuotaUsedByInstances returns how much of a site's quota its instances use, by area (rule P8). Quotas that add up
-// are filled in order.
+// QuotaUsedByInstances returns how much of a site's quota its instances use, by area (rule P8). If the site has quotas
+// of several contracts that add up, its use fills them in order, and the last quota takes any excess.
 func (t *Tables) QuotaUsedByInstances(quota *contracts.Share) base.Quantities {
 	used := t.usedAtSite(quota)
 	quotas := t.siteQuotas(quota.Contract, quota.Site)
-	for n, x := range quotas {
+	for index, other := range quotas {
 		switch {
-		case x.Contract != quota.Contract:
-			used = used.Above(x.Areas)
-		case n < len(quotas)-1:
+		case other.Contract != quota.Contract:
+			// Subtract the part that fits into the other quota.
+			used = used.Above(other.Areas)
+		case index < len(quotas)-1:
+			// A later quota takes the excess, so cap the use at this one.
 			return used.Minus(used.Above(quota.Areas))
 		}
 	}

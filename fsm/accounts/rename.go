@@ -16,7 +16,8 @@ func (s *State) RenameAccount(cmd *fsmpb.RenameAccount) (fsmpb.Result, *fsmpb.Re
 	}
 	i, a, refusal := s.findInstanceAndAccount(cmd.Serial, cmd.Name)
 	if refusal == nil && s.blockRefusal(i, a) == nil {
-		// The account would keep the block, even if it got its name back.
+		// Refuse the name of a blocked person. The account would become blocked, and renaming it back wouldn't undo
+		// that.
 		refusal = s.blockRefusal(i, &Account{Name: cmd.NewName})
 	}
 	if refusal != nil {
@@ -44,10 +45,11 @@ func (s *State) RenameAccount(cmd *fsmpb.RenameAccount) (fsmpb.Result, *fsmpb.Re
 	}
 	s.removeAccount(i, a)
 	if other != nil {
-		s.DropAccount(other)
+		s.DropAccount(other) // putAccount subtracts it from the totals
 	}
 	s.putAccount(i, other, next)
 	if other != nil && a.Active() && other.Active() {
+		// Merging two active accounts has freed a license.
 		s.EndEpisode(i, a.Area)
 	}
 	return s.accountResult(i, next), nil
@@ -56,7 +58,10 @@ func (s *State) RenameAccount(cmd *fsmpb.RenameAccount) (fsmpb.Result, *fsmpb.Re
 // directoryAccount guesses which of two accounts the directory knows. It picks other, unless other
 // is nil or only a has a profile.
 func directoryAccount(a, other *Account) *Account {
-	if other == nil || a.Profile != nil && other.Profile == nil {
+	if other == nil {
+		return a
+	}
+	if a.Profile != nil && other.Profile == nil {
 		return a
 	}
 	return other

@@ -11,22 +11,26 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A review is the part of an Expire command that gives an instance's free licenses to waiting users (rule A11), and
-// drops its silent senders (rule I13). Other commands only schedule it, however many licenses they free.
+// A review is deferred work on an instance, which an Expire command carries out. It gives free licenses to waiting
+// users (rule A11). It also drops the outdated user counts of senders, which are copies of the application, if they
+// have stopped reporting (rule I13). Other commands only schedule a review, so that their own work stays bounded.
 
 func (i *Instance) reviewDeadline() base.Deadline { return base.Deadline{Ms: i.reviewMs, ID: i.Serial} }
 
 func (t *Tables) indexReview(i *Instance) {
 	store.UpdateIndex(&t.reviewsDue, store.AddIf(i.reviewMs != 0), i.reviewDeadline())
-	t.indexPending(i)
+	t.indexReviewCandidate(i)
 }
 
-// indexPending updates the index of the instances that may need a review: those with a scheduled review, with
+// indexReviewCandidate updates the index of the instances that may need a review: those with a scheduled review, with
 // senders that disagree, or with waiting users.
-func (t *Tables) indexPending(i *Instance) {
+func (t *Tables) indexReviewCandidate(i *Instance) {
 	counts, _ := t.AccountCounts.Get(i.Serial)
-	pending := i.reviewMs != 0 || i.sendersDiffer() || len(counts.Blocked) > 0 && t.hasAccountsWith(i.Serial, QueuedIn)
-	store.UpdateIndex(&t.pending, store.AddIf(pending), store.OwnedID{Owner: i.Contract, ID: i.Serial})
+	pending := i.reviewMs != 0 || i.sendersDiffer()
+	if !pending && len(counts.Blocked) > 0 {
+		pending = t.hasAccountsWith(i.Serial, QueuedIn)
+	}
+	store.UpdateIndex(&t.reviewCandidates, store.AddIf(pending), store.OwnedID{Owner: i.Contract, ID: i.Serial})
 }
 
 // NextReview returns the wall time at which ReviewInstances next has work to do, or false if it has none.
@@ -38,23 +42,25 @@ func (t *Tables) NextReview() (ms int64, ok bool) {
 // ReviewGroup makes ScheduleReviews consider a contract's group. Call it if the group's limits may change although
 // its users and contracts don't.
 func (s *State) ReviewGroup(contract string) {
-	if s.pending.Keys.Len() > 0 {
-		s.rememberActiveAccounts(contract)
+	if s.reviewCandidates.Keys.Len() > 0 {
+		s.rememberActiveAccounts(contract) // adds the group to RecountedContracts
 	}
 }
 
 // ScheduleReviews runs at the end of a command, for the groups whose users, limits or contracts it has changed.
 func (s *State) ScheduleReviews() {
-	if s.pending.Keys.Len() == 0 || !s.Follows(rules.ProvidersAssignAreas) {
+	if s.reviewCandidates.Keys.Len() == 0 || !s.Follows(rules.ProvidersAssignAreas) {
 		return
 	}
-	for _, x := range s.RecountedContracts {
-		for _, i := range store.RowsOwned(s.InstanceTable, s.pending, []string{x.Contract}, 0, math.MaxInt) {
+	for _, changed := range s.RecountedContracts {
+		instances := store.RowsOwned(s.InstanceTable, s.reviewCandidates, []string{changed.Contract}, 0, math.MaxInt)
+		for _, i := range instances {
 			s.scheduleReview(i)
 		}
 	}
 }
 
+// scheduleReview sets an instance's next review to the earliest of its reviewTimes, or cancels it if there are none.
 func (s *State) scheduleReview(i *Instance) {
 	var ms int64
 	if times := s.reviewTimes(i); len(times) > 0 {
@@ -72,19 +78,21 @@ func (s *State) scheduleReview(i *Instance) {
 
 // reviewTimes returns the wall times at which a review may have work to do, even if no other command comes first.
 func (t *Tables) reviewTimes(i *Instance) (times []int64) {
-	for _, r := range i.Senders {
-		if r.ExpiresMs != 0 {
-			times = append(times, r.ExpiresMs+t.Now.PauseMs)
+	for _, report := range i.Senders {
+		if report.ExpiresMs != 0 {
+			times = append(times, report.ExpiresMs+t.Now.PauseMs) // converts the lease clock to wall time
 		}
 	}
 	if !t.hasAccountsWith(i.Serial, QueuedIn) {
 		return times
 	}
-	g := t.GroupOf(i.Contract)
-	if startMs := g.Leading(t.Now).StartMs(); startMs > t.Now.WallMs || len(t.nextInQueue(i, 1)) > 0 {
+	group := t.GroupOf(i.Contract)
+	// Waiting users can get licenses when the contract starts, or now if some are free.
+	if startMs := group.Leading(t.Now).StartMs(); startMs > t.Now.WallMs || len(t.nextInQueue(i, 1)) > 0 {
 		times = append(times, max(startMs, t.Now.WallMs))
 	}
-	for _, other := range store.RowsOwned(t.InstanceTable, t.promising, g.Keys(), 0, math.MaxInt) {
+	// A license that is held for a user whom another instance may add becomes free after promiseMs.
+	for _, other := range store.RowsOwned(t.InstanceTable, t.withPromises, group.Keys(), 0, math.MaxInt) {
 		if len(t.promisedCounts(other)) > 0 {
 			times = append(times, other.PromisedMs+promiseMs)
 		}
@@ -108,22 +116,22 @@ func (t *Tables) nextInQueue(i *Instance, limit int) (list []*Account) {
 
 // ReviewInstances carries out the reviews that are due. It activates up to base.ExpireLimit accounts, and lists them.
 func (s *State) ReviewInstances(done *fsmpb.Expired) {
-	for left := base.ExpireLimit; left > 0; {
+	for budget := base.ExpireLimit; budget > 0; {
 		due, ok := s.reviewsDue.Keys.Min()
 		if !ok || due.Ms > s.Now.WallMs {
 			return
 		}
 		i, _ := s.InstanceTable.Get(due.ID)
 		i = s.dropSilentSenders(i)
-		step := &fsmpb.DormantAccounts{Serial: i.Serial}
-		for _, a := range s.nextInQueue(i, left) {
+		activated := &fsmpb.DormantAccounts{Serial: i.Serial}
+		for _, a := range s.nextInQueue(i, budget) {
 			s.changeAccount(i, a, a.Area, NotBlocked)
-			step.Names = append(step.Names, a.Name)
+			activated.Names = append(activated.Names, a.Name)
 		}
-		if len(step.Names) > 0 {
-			done.Activated = append(done.Activated, step)
+		if len(activated.Names) > 0 {
+			done.Activated = append(done.Activated, activated)
 		}
 		s.scheduleReview(i)
-		left -= max(len(step.Names), 1)
+		budget -= max(len(activated.Names), 1)
 	}
 }

@@ -93,30 +93,30 @@ func (a *Account) appendTerms(terms []accountTerm, key string) []accountTerm {
 func (t *Tables) indexAccount(key string, old, next *Account) {
 	before := old.appendTerms(make([]accountTerm, 0, 4), key)
 	after := next.appendTerms(make([]accountTerm, 0, 4), key)
-	for _, k := range before {
-		if !slices.Contains(after, k) {
-			t.accountTerms.Keys.Delete(k)
+	for _, entry := range before {
+		if !slices.Contains(after, entry) {
+			t.accountTerms.Keys.Delete(entry)
 		}
 	}
-	for _, k := range after {
-		if !slices.Contains(before, k) {
-			t.accountTerms.Keys.Set(k)
+	for _, entry := range after {
+		if !slices.Contains(before, entry) {
+			t.accountTerms.Keys.Set(entry)
 		}
 	}
 	t.ScheduleDormancy(cmp.Or(next, old).Serial)
 	if old.isQueued() != next.isQueued() {
 		if i, ok := t.InstanceTable.Get(cmp.Or(next, old).Serial); ok {
-			t.indexPending(i)
+			t.indexReviewCandidate(i)
 		}
 	}
 }
 
 // termsBefore counts the index entries before from, without visiting them.
 func (t *Tables) termsBefore(from accountTerm) int {
-	all := t.accountTerms.Keys
-	return sort.Search(all.Len(), func(index int) bool {
-		k, _ := all.GetAt(index)
-		return !k.less(from)
+	entries := t.accountTerms.Keys
+	return sort.Search(entries.Len(), func(index int) bool {
+		entry, _ := entries.GetAt(index)
+		return !entry.less(from)
 	})
 }
 
@@ -128,7 +128,7 @@ func (t *Tables) termsBetween(from, to accountTerm) uint64 {
 // CountAccounts returns how many accounts of an instance match a term for an area, without reading them.
 func (t *Tables) CountAccounts(serial uint64, term Term, area string) uint64 {
 	from := accountTerm{serial: serial, term: term, text: area}
-	to := accountTerm{serial: serial, term: term, text: area + "\x00"}
+	to := accountTerm{serial: serial, term: term, text: area + "\x00"} // the lowest text above area
 	return t.termsBetween(from, to)
 }
 
@@ -144,19 +144,19 @@ func (t *Tables) FindAccounts(serial uint64, term Term, text string, skip int) i
 	if term == WithEmail {
 		text = plain.Lower(text)
 	}
-	all := t.accountTerms.Keys
+	entries := t.accountTerms.Keys
 	from := accountTerm{serial: serial, term: term, text: text}
 	inRange := true
 	if skip != 0 {
-		start := t.termsBefore(from) + min(skip, all.Len())
-		from, inRange = all.GetAt(start)
+		start := t.termsBefore(from) + min(skip, entries.Len())
+		from, inRange = entries.GetAt(start)
 	}
 	return func(yield func(*Account) bool) {
-		all.Ascend(from, func(k accountTerm) bool {
-			if !inRange || k.serial != serial || k.term != term || k.text != text {
+		entries.Ascend(from, func(entry accountTerm) bool {
+			if !inRange || entry.serial != serial || entry.term != term || entry.text != text {
 				return false
 			}
-			a, _ := t.AccountTable.Get(k.key)
+			a, _ := t.AccountTable.Get(entry.key)
 			return yield(a)
 		})
 	}

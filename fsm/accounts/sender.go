@@ -12,13 +12,16 @@ import (
 // A sender is one running copy of an application that reports its numbers of active users.
 //
 // Replicas, replaced containers and staging copies all report with the same license key, and the highest count applies
-// (rule I13). Applications report only changes, so a report ages only once another sender has contradicted it.
+// (rule I13). Applications report only when their counts change, so an old report may still be right. A report
+// therefore expires only if another sender contradicts it, and its own sender doesn't repeat it in time.
 const (
 	// maxSenders is the number of senders whose reports an instance keeps.
 	maxSenders = 16
-	// confirmMs is how long a contradicted sender has to report again. Applications ask every five minutes.
+	// confirmMs is how long a contradicted sender has to report again. Applications check every five minutes whether
+	// they must.
 	confirmMs = 10 * 60_000
-	// disputeMs is how long a sender must keep to its counts, against another, before the administrator is notified.
+	// disputeMs is how long a sender must keep reporting the same contradicted counts before the administrator is
+	// notified.
 	disputeMs = 30 * 60_000
 )
 
@@ -59,30 +62,32 @@ func (x InstanceStatus) MustActivate() bool {
 
 // recordSender stores a sender's report in next, a copy of an instance. Reports without a name count as one sender's.
 func (s *State) recordSender(next *Instance, sender string, active base.Quantities) {
+	// Keep the counts from before the first named sender, as a report without a name.
 	if len(next.Senders) == 0 && len(next.Active) > 0 {
 		next.Senders = []*fsmpb.SenderReport{{Active: next.Active.Proto(), ReportedMs: next.ActivatedMs}}
 	}
-	own := &fsmpb.SenderReport{Sender: sender}
+	ownReport := &fsmpb.SenderReport{Sender: sender}
 	var reports []*fsmpb.SenderReport
-	for _, r := range next.Senders {
-		r = store.Clone(r)
-		if r.Sender == sender {
-			own = r
+	for _, report := range next.Senders {
+		report = store.Clone(report)
+		if report.Sender == sender {
+			ownReport = report
 			continue
 		}
-		if r.ExpiresMs == 0 && contradicts(r, active) {
-			r.ExpiresMs = s.Now.LeaseMs() + confirmMs
+		if report.ExpiresMs == 0 && contradicts(report, active) {
+			report.ExpiresMs = s.Now.LeaseMs() + confirmMs
 		}
-		reports = append(reports, r)
+		reports = append(reports, report)
 	}
-	// Replicas also differ for a few minutes after each change, but they then change their counts too.
-	if own.DiffersMs == 0 || contradicts(own, active) {
-		own.DiffersMs = s.Now.LeaseMs()
+	// Restart the dispute timer whenever the sender's own counts change. Healthy replicas differ for a few minutes
+	// after each change, which must not count as a dispute.
+	if ownReport.DiffersMs == 0 || contradicts(ownReport, active) {
+		ownReport.DiffersMs = s.Now.LeaseMs()
 	}
-	own.Active = next.updatedCounts(reportedCounts(own), active).Proto()
-	own.ReportedMs = s.Now.WallMs
-	own.ExpiresMs = 0
-	next.Senders = limitSenders(append(reports, own))
+	ownReport.Active = next.updatedCounts(reportedCounts(ownReport), active).Proto()
+	ownReport.ReportedMs = s.Now.WallMs
+	ownReport.ExpiresMs = 0
+	next.Senders = limitSenders(append(reports, ownReport))
 }
 
 // updatedCounts is like before.With(changes), but keeps a count of 0 for each area that the instance has.
@@ -101,8 +106,8 @@ func limitSenders(reports []*fsmpb.SenderReport) []*fsmpb.SenderReport {
 	if len(reports) <= maxSenders {
 		return reports
 	}
-	for n := range maxSenders {
-		rest := slices.Concat(reports[:n], reports[n+1:])
+	for index := range maxSenders {
+		rest := slices.Concat(reports[:index], reports[index+1:])
 		if highestCounts(rest).Equal(highestCounts(reports)) {
 			return rest
 		}
@@ -116,13 +121,17 @@ func (s *State) trackDispute(next *Instance) {
 	if !next.sendersDiffer() {
 		next.Disputed = false
 		next.Senders = slices.Clone(next.Senders)
-		for n, r := range next.Senders {
-			next.Senders[n] = &fsmpb.SenderReport{Sender: r.Sender, Active: r.Active, ReportedMs: r.ReportedMs}
+		for index, report := range next.Senders {
+			next.Senders[index] = &fsmpb.SenderReport{
+				Sender:     report.Sender,
+				Active:     report.Active,
+				ReportedMs: report.ReportedMs,
+			}
 		}
 		return
 	}
-	last := next.Senders[len(next.Senders)-1]
-	if !next.Disputed && s.Now.LeaseMs()-last.DiffersMs >= disputeMs {
+	latest := next.Senders[len(next.Senders)-1]
+	if !next.Disputed && s.Now.LeaseMs()-latest.DiffersMs >= disputeMs {
 		next.Disputed = true
 		s.notices().AddNotice(s.AreaNotice(notices.SendersDisagree, next, ""))
 	}

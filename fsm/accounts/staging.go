@@ -17,6 +17,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// An account list that is too long for one command is staged: it is uploaded in parts, and an import or sync then
+// refers to it by name. In identifiers, a "stage" is one part, and a "staging" is the whole list.
+
 // Limits for account lists and staging.
 const (
 	// MaxListed is the maximum number of accounts in one import or sync.
@@ -53,7 +56,7 @@ func newStage(r *fsmpb.StageRecord) *Stage { return &Stage{StageRecord: r, size:
 func stagingKey(serial uint64, staging string) string { return InstanceKey(serial, staging+"\x00") }
 
 // serialOfStaging returns the serial number in a stagingKey.
-func serialOfStaging(key string) uint64 { return binary.BigEndian.Uint64([]byte(key[:8])) }
+func serialOfStaging(key string) uint64 { return binary.BigEndian.Uint64([]byte(key[:serialBytes])) }
 
 // StagingKey returns the key of the staged list that this part belongs to.
 func (x *Stage) StagingKey() string { return stagingKey(x.Serial, x.Staging) }
@@ -124,20 +127,20 @@ func (s *State) StageAccounts(cmd *fsmpb.StageAccounts) (fsmpb.Result, *fsmpb.Re
 		return nil, refusal
 	}
 	s.putStage(part)
-	sum, _ := s.Stagings.Get(part.StagingKey())
+	totals, _ := s.Stagings.Get(part.StagingKey())
 	return &fsmpb.Outcome_Staged{Staged: &fsmpb.StageDone{
 		Serial:    part.Serial,
 		Staging:   part.Staging,
-		Parts:     uint32(sum.Parts),    //nolint:gosec // G115: at most MaxParts
-		Accounts:  uint32(sum.Accounts), //nolint:gosec // G115: at most MaxListed
-		ExpiresMs: sum.expiresMs(),
+		Parts:     uint32(totals.Parts),    //nolint:gosec // G115: at most MaxParts
+		Accounts:  uint32(totals.Accounts), //nolint:gosec // G115: at most MaxListed
+		ExpiresMs: totals.expiresMs(),
 	}}, nil
 }
 
 // checkStagingLimits refuses a part that would exceed the staging limits, or the customer's quota of them (rule M6).
 func (s *State) checkStagingLimits(i *Instance, part *Stage) *fsmpb.Refusal {
-	sum, known := s.Stagings.Get(part.StagingKey())
-	accounts := sum.Accounts + len(part.Accounts)
+	totals, listExists := s.Stagings.Get(part.StagingKey())
+	accounts := totals.Accounts + len(part.Accounts)
 	addedBytes := part.size
 	if old, ok := s.StageTable.Get(part.key()); ok {
 		accounts -= len(old.Accounts)
@@ -165,11 +168,11 @@ func (s *State) checkStagingLimits(i *Instance, part *Stage) *fsmpb.Refusal {
 	switch {
 	case accounts > s.maxListed():
 		return refuse("accounts", int64(accounts), int64(s.maxListed()))
-	case !known && allLists >= MaxStagings:
+	case !listExists && allLists >= MaxStagings:
 		return refuse("lists", uint64(allLists+1), uint64(MaxStagings))
 	case allBytes > MaxStagedBytes:
 		return refuse("bytes", uint64(allBytes), uint64(MaxStagedBytes))
-	case !known && ownLists >= listQuota:
+	case !listExists && ownLists >= listQuota:
 		return refuse("lists of one customer", int64(ownLists+1), int64(listQuota))
 	case ownContracts != nil && ownBytes > byteQuota:
 		return refuse("bytes of one customer", int64(ownBytes), int64(byteQuota))
@@ -179,18 +182,18 @@ func (s *State) checkStagingLimits(i *Instance, part *Stage) *fsmpb.Refusal {
 
 // putStage stores a part, replacing any part with the same number, and updates the totals of its list.
 func (s *State) putStage(part *Stage) {
-	sum, _ := s.Stagings.Get(part.StagingKey())
+	totals, _ := s.Stagings.Get(part.StagingKey())
 	if old, ok := s.StageTable.Get(part.key()); ok {
-		sum.Parts--
-		sum.Accounts -= len(old.Accounts)
-		sum.Bytes -= old.size
+		totals.Parts--
+		totals.Accounts -= len(old.Accounts)
+		totals.Bytes -= old.size
 	}
-	sum.Parts++
-	sum.Accounts += len(part.Accounts)
-	sum.Bytes += part.size
-	sum.LastMs = max(sum.LastMs, part.StagedMs)
+	totals.Parts++
+	totals.Accounts += len(part.Accounts)
+	totals.Bytes += part.size
+	totals.LastMs = max(totals.LastMs, part.StagedMs)
 	s.StageTable.Set(&s.Checksum, part.key(), part)
-	s.Stagings.Set(part.StagingKey(), sum)
+	s.Stagings.Set(part.StagingKey(), totals)
 }
 
 // DropStaging deletes all parts of the staged list with the given key.
@@ -311,12 +314,12 @@ func (s *State) stagedList(key string, staged *fsmpb.StagedList) ([]*fsmpb.Liste
 func ListedSum(list []*fsmpb.ListedAccount) [sha256.Size]byte {
 	hash := sha256.New()
 	for _, a := range list {
-		state := "Yes"
+		active := "Yes"
 		if a.Blocked {
-			state = "No"
+			active = "No"
 		}
 		// Writing to a hash never fails.
-		_, _ = io.WriteString(hash, a.Name+"\t"+a.Area+"\t"+state+"\n")
+		_, _ = io.WriteString(hash, a.Name+"\t"+a.Area+"\t"+active+"\n")
 	}
 	return [sha256.Size]byte(hash.Sum(nil))
 }

@@ -31,7 +31,7 @@ const (
 // Accounts that are missing from the list stay unchanged, or are blocked up to a limit that the
 // command sets. The limit keeps a partial answer from the directory from locking people out.
 func (s *State) SyncAccounts(cmd *fsmpb.SyncAccounts) (fsmpb.Result, *fsmpb.Refusal) {
-	i, refusal := s.openManagedInstance(cmd.Serial)
+	i, refusal := s.managedInstanceInForce(cmd.Serial)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -39,7 +39,7 @@ func (s *State) SyncAccounts(cmd *fsmpb.SyncAccounts) (fsmpb.Result, *fsmpb.Refu
 	if refusal != nil {
 		return nil, refusal
 	}
-	run := &syncRun{s: s, i: i, list: list, ceilings: s.ceilings(i), results: make([]byte, len(list))}
+	run := &syncRun{state: s, instance: i, list: list, ceilings: s.ceilings(i), results: make([]byte, len(list))}
 	run.findRenamed()
 	refusal = cmp.Or(
 		run.findMissing(cmd.BlockMissing, cmd.Areas),
@@ -67,8 +67,8 @@ func (s *State) SyncAccounts(cmd *fsmpb.SyncAccounts) (fsmpb.Result, *fsmpb.Refu
 	}}, nil
 }
 
-// syncedList returns the validated list of a sync. The list may be empty if the command names
-// areas, because nobody may be active in them.
+// syncedList returns the validated list of a sync. The list may be empty if the command names areas, because the
+// directory may have no active users in those areas.
 func (s *State) syncedList(i *Instance, cmd *fsmpb.SyncAccounts) ([]*fsmpb.ListedAccount, *fsmpb.Refusal) {
 	if len(cmd.Areas) > signed.MaxAreas {
 		return nil, refusals.BadInput(fmt.Errorf("areas: %d exceed the limit of %d", len(cmd.Areas), signed.MaxAreas))
@@ -99,7 +99,8 @@ func (t *Tables) checkSync(i *Instance, list []*fsmpb.ListedAccount) *fsmpb.Refu
 		if refusal := checkArea(i, a.Area); refusal != nil {
 			return refusal
 		}
-		if seen.addAndCheckDuplicate(a) {
+		duplicate := seen.addAndCheckDuplicate(a)
+		if duplicate {
 			return refusals.New(refusals.AccountTwice, "serial", i.Serial, "line", uint64(lineOf(n, a)))
 		}
 	}
@@ -108,9 +109,9 @@ func (t *Tables) checkSync(i *Instance, list []*fsmpb.ListedAccount) *fsmpb.Refu
 
 // syncRun holds the working state of one sync.
 type syncRun struct {
-	s    *State
-	i    *Instance
-	list []*fsmpb.ListedAccount
+	state    *State
+	instance *Instance
+	list     []*fsmpb.ListedAccount
 	// ceilings holds the number of users up to which each area may grow.
 	ceilings base.Quantities
 	// results holds a SyncResult for each entry of list.
@@ -145,26 +146,27 @@ func (r *syncRun) findMissing(limit uint32, extraAreas []string) *fsmpb.Refusal 
 		return nil
 	}
 	// Use these maps for lookups only. Their iteration order is not deterministic (rule D1).
-	named := make(map[string]bool, len(r.list))
+	listed := make(map[string]bool, len(r.list))
 	areas := map[string]bool{}
 	for _, entry := range r.list {
-		named[AccountKey(r.i.Serial, entry.Name)] = true
+		listed[AccountKey(r.instance.Serial, entry.Name)] = true
 		areas[entry.Area] = true
 	}
-	for _, x := range r.renamed {
-		named[x.account.key()] = true
+	for _, rename := range r.renamed {
+		listed[rename.account.key()] = true
 	}
 	for _, area := range extraAreas {
 		areas[area] = true
 	}
-	for a := range r.s.InstanceAccounts(r.i.Serial) {
-		if (a.Active() || a.Dormant() || a.afterTrial) && areas[a.Area] && !named[a.key()] {
+	for a := range r.state.InstanceAccounts(r.instance.Serial) {
+		mayUseLicense := a.Active() || a.Dormant() || a.afterTrial
+		if mayUseLicense && areas[a.Area] && !listed[a.key()] {
 			r.missing = append(r.missing, a)
 		}
 	}
 	if len(r.missing) > int(limit) {
 		return refusals.New(refusals.TooManyMissing,
-			"serial", r.i.Serial, "missing", uint64(len(r.missing)), "max", uint64(limit))
+			"serial", r.instance.Serial, "missing", uint64(len(r.missing)), "max", uint64(limit))
 	}
 	return nil
 }
@@ -179,31 +181,32 @@ func (r *syncRun) missingNames() []string {
 // waited longest, and creates the new accounts last.
 func (r *syncRun) apply() {
 	for _, a := range r.missing {
-		r.s.changeAccount(r.i, a, a.Area, BlockedByDirectory)
+		r.state.changeAccount(r.instance, a, a.Area, BlockedByDirectory)
 		lists.AddOnce(&r.vacatedAreas, a.Area)
 	}
 	for index := range r.list {
 		r.classify(index)
 	}
 	slices.SortFunc(r.waiting, func(a, b waitingEntry) int { return cmp.Compare(a.seq, b.seq) })
-	r.activate()
-	r.move()
+	r.activateWaiting()
+	r.moveAccounts()
 	// The moves may have freed licenses.
-	r.activate()
+	r.activateWaiting()
 	for _, w := range r.waiting {
 		r.setResult(w.index, syncStillBlocked)
 		r.noteShortage(r.list[w.index].Area)
 	}
 	for _, index := range r.newcomers {
-		r.create(index)
+		r.createAccount(index)
 	}
-	// Update episodes from the final result, so that a license that was only briefly free does not end one.
+	// An episode is a period in which an area denies users, and triggers one notification. Update episodes from the
+	// final result, so that a license that was only briefly free does not end one.
 	for _, area := range r.vacatedAreas {
-		r.s.EndEpisode(r.i, area)
+		r.state.EndEpisode(r.instance, area)
 	}
 	slices.Sort(r.fullAreas)
 	for _, area := range r.fullAreas {
-		r.s.beginEpisode(r.i, area, refusals.SeatLimitReached)
+		r.state.beginEpisode(r.instance, area, refusals.SeatLimitReached)
 	}
 }
 
@@ -213,7 +216,7 @@ func (r *syncRun) setResult(index int, result fsmpb.SyncResult) {
 
 // findAccount looks up the account that has the name of a list entry.
 func (r *syncRun) findAccount(index int) (*Account, bool) {
-	return r.s.AccountTable.Get(AccountKey(r.i.Serial, r.list[index].Name))
+	return r.state.AccountTable.Get(AccountKey(r.instance.Serial, r.list[index].Name))
 }
 
 // noteShortage records that somebody got no license in an area.
@@ -228,14 +231,14 @@ func (r *syncRun) classify(index int) {
 	case !exists:
 		r.newcomers = append(r.newcomers, index)
 	case a.Blocked == BlockedByAdmin:
-		r.s.changeAccount(r.i, a, area, a.Blocked)
+		r.state.changeAccount(r.instance, a, area, a.Blocked)
 		r.setResult(index, syncAdminBlocked)
 	case a.Dormant():
-		r.s.changeAccount(r.i, a, area, a.Blocked)
+		r.state.changeAccount(r.instance, a, area, a.Blocked)
 		r.setResult(index, syncDormant)
 	case !a.Active():
 		// An account that is back in the directory waits for a license like any other.
-		a = r.s.changeAccount(r.i, a, area, BlockedByLimit)
+		a = r.state.changeAccount(r.instance, a, area, BlockedByLimit)
 		r.waiting = append(r.waiting, waitingEntry{index, a.BlockedSeq})
 	case a.Area != area:
 		r.moving = append(r.moving, index)
@@ -244,53 +247,53 @@ func (r *syncRun) classify(index int) {
 	}
 }
 
-// activate gives free licenses to the waiting accounts, first blocked first. The rest stay in waiting.
-func (r *syncRun) activate() {
+// activateWaiting gives free licenses to the waiting accounts, first blocked first. The rest stay in waiting.
+func (r *syncRun) activateWaiting() {
 	var stillWaiting []waitingEntry
 	for _, w := range r.waiting {
 		area := r.list[w.index].Area
-		if r.s.freeWithin(r.ceilings, r.i, area) == 0 {
+		if r.state.freeWithin(r.ceilings, r.instance, area) == 0 {
 			stillWaiting = append(stillWaiting, w)
 			continue
 		}
 		a, _ := r.findAccount(w.index)
-		r.s.changeAccount(r.i, a, area, NotBlocked)
+		r.state.changeAccount(r.instance, a, area, NotBlocked)
 		r.setResult(w.index, syncActivated)
 	}
 	r.waiting = stillWaiting
 }
 
-// move moves each active account to its new area if a license is free there. Otherwise the account stays
+// moveAccounts moves each active account to its new area if a license is free there. Otherwise the account stays
 // active in its old area.
-func (r *syncRun) move() {
+func (r *syncRun) moveAccounts() {
 	for _, index := range r.moving {
 		a, _ := r.findAccount(index)
 		area := r.list[index].Area
-		if r.s.freeWithin(r.ceilings, r.i, area) == 0 {
+		if r.state.freeWithin(r.ceilings, r.instance, area) == 0 {
 			r.setResult(index, syncNotMoved)
 			r.noteShortage(area)
 			continue
 		}
-		r.s.changeAccount(r.i, a, area, NotBlocked)
+		r.state.changeAccount(r.instance, a, area, NotBlocked)
 		lists.AddOnce(&r.vacatedAreas, a.Area)
 		r.setResult(index, syncMoved)
 	}
 }
 
-// create adds an account. It is blocked if no license is free.
-func (r *syncRun) create(index int) {
+// createAccount adds an account. It is blocked if no license is free.
+func (r *syncRun) createAccount(index int) {
 	entry := r.list[index]
 	reason := NotBlocked
 	result := syncCreatedActive
 	switch {
-	case r.s.blockRefusal(r.i, &Account{Name: entry.Name}) != nil:
+	case r.state.blockRefusal(r.instance, &Account{Name: entry.Name}) != nil:
 		reason = BlockedByAdmin
 		result = syncAdminBlocked
-	case r.s.freeWithin(r.ceilings, r.i, entry.Area) == 0:
+	case r.state.freeWithin(r.ceilings, r.instance, entry.Area) == 0:
 		reason = BlockedByLimit
 		result = syncCreatedBlocked
 		r.noteShortage(entry.Area)
 	}
-	r.s.NewAccount(r.i, entry.Name, entry.Area, reason)
+	r.state.NewAccount(r.instance, entry.Name, entry.Area, reason)
 	r.setResult(index, result)
 }

@@ -27,11 +27,12 @@ type Tables struct {
 	InstancesByContract store.Index[store.OwnedID]
 	// InstancesByName maps a contract and an instance name to the serial number.
 	InstancesByName store.Ordered[string, uint64]
-	// promising lists each contract's instances whose last report lacks users that they were allowed to add.
-	promising store.Index[store.OwnedID]
-	// pending lists each contract's instances that may need a review. reviewsDue holds the reviews in time order.
-	pending    store.Index[store.OwnedID]
-	reviewsDue store.Index[base.Deadline]
+	// withPromises lists, by contract, the instances that were allowed to add users and haven't reported them yet.
+	withPromises store.Index[store.OwnedID]
+	// reviewCandidates lists, by contract, the instances that may have deferred work, which review.go calls a review.
+	// reviewsDue holds the scheduled reviews in time order.
+	reviewCandidates store.Index[store.OwnedID]
+	reviewsDue       store.Index[base.Deadline]
 	// accountTerms is the search index for accounts; see Term.
 	accountTerms store.Index[accountTerm]
 	// Dormancies maps an instance to the time when it next has a dormant account to block.
@@ -65,8 +66,8 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.Values("allocated", &t.Allocated))
 	visit(store.Keys("instancesByContract", &t.InstancesByContract, store.OwnedID.Less))
 	visit(store.Values("instancesByName", &t.InstancesByName))
-	visit(store.Keys("promising", &t.promising, store.OwnedID.Less))
-	visit(store.Keys("pending", &t.pending, store.OwnedID.Less))
+	visit(store.Keys("promising", &t.withPromises, store.OwnedID.Less))
+	visit(store.Keys("pending", &t.reviewCandidates, store.OwnedID.Less))
 	visit(store.Keys("reviewsDue", &t.reviewsDue, base.Deadline.Less))
 	visit(store.Keys("accountTerms", &t.accountTerms, accountTerm.less))
 	visit(store.Values("dormancies", &t.Dormancies))

@@ -33,13 +33,15 @@ func (s *State) followTrial(g contracts.Group, c *contracts.Contract, done *fsmp
 		}
 		return areas, false
 	}
-	renews := func(x *contracts.Contract) bool { return x.Next != nil && x.Next.StartMs() <= s.Now.WallMs }
+	renewalDue := func(x *contracts.Contract) bool { return x.Next != nil && x.Next.StartMs() <= s.Now.WallMs }
 	for _, area := range c.UserGrant.TrialAreas {
-		switch {
-		case !g.Leading(s.Now).InForce(s.Now), g.AreaHasEnded(area, s.Now), slices.ContainsFunc(g, renews):
+		if !g.Leading(s.Now).InForce(s.Now) || g.AreaHasEnded(area, s.Now) || slices.ContainsFunc(g, renewalDue) {
 			// It isn't known yet how many users can stay.
 			areas = append(areas, area)
-		case !s.blockBeyondGrant(g, area, done):
+			continue
+		}
+		finished := s.blockBeyondGrant(g, area, done)
+		if !finished {
 			areas = append(areas, area)
 			due = true
 		}
@@ -47,39 +49,42 @@ func (s *State) followTrial(g contracts.Group, c *contracts.Contract, done *fsmp
 	return areas, due
 }
 
-// blockBeyondGrant blocks the users of an area who got their licenses last, until the rest fit the group's grant or
-// done is full. It reports whether they fit. An instance that keeps its own users can only be asked to remove some.
+// blockBeyondGrant blocks an area's newest users until the rest fit into what the group of contracts grants, and
+// reports whether they fit. It stops when done lists base.ExpireLimit users, and blocks nobody if done is nil. It skips
+// instances that keep their own users, because the cluster can't block those.
 func (s *State) blockBeyondGrant(g contracts.Group, area string, done *fsmpb.Expired) bool {
-	instances := slices.DeleteFunc(s.InstancesOf(g, math.MaxInt), func(i *Instance) bool { return i.Reports })
+	keepsOwnUsers := func(i *Instance) bool { return i.Reports }
+	instances := slices.DeleteFunc(s.InstancesOf(g, math.MaxInt), keepsOwnUsers)
 	granted := g.MaxUsers(area, s.Now)
 	if lists.Sum(instances, func(i *Instance) uint64 { return s.activeIn(i, area) }) <= granted {
 		return true
 	}
-	room := base.ExpireLimit
-	for _, step := range done.GetWaiting() {
-		room -= len(step.Names)
+	budget := base.ExpireLimit
+	for _, listed := range done.GetWaiting() {
+		budget -= len(listed.Names)
 	}
-	if done == nil || room == 0 {
+	if done == nil || budget == 0 {
 		return false
 	}
-	// The oldest of them are blocked first, so that they are also the first to get a license again (rule A11).
+	// Among the excess users, block the oldest first, so that they are the first to get a license again (rule A11).
 	excess := s.activeByAge(instances, area)[granted:]
-	batch := excess[:min(len(excess), room)]
+	batch := excess[:min(len(excess), budget)]
 	for _, i := range instances {
-		step := &fsmpb.DormantAccounts{Serial: i.Serial}
+		listed := &fsmpb.DormantAccounts{Serial: i.Serial}
 		for _, a := range batch {
 			if a.Serial == i.Serial {
-				next := store.Edit(s.changeAccount(i, a, area, BlockedByLimit))
+				blocked := s.changeAccount(i, a, area, BlockedByLimit)
+				next := store.Edit(blocked)
 				next.afterTrial = true
 				s.SetAccount(next)
-				step.Names = append(step.Names, a.Name)
+				listed.Names = append(listed.Names, a.Name)
 			}
 		}
-		if len(step.Names) > 0 {
-			done.Waiting = append(done.Waiting, step)
-			n := s.AreaNotice(notices.AreaLimit, i, area)
-			n.Size = uint64(len(step.Names))
-			s.openEpisode(n)
+		if len(listed.Names) > 0 {
+			done.Waiting = append(done.Waiting, listed)
+			notice := s.AreaNotice(notices.AreaLimit, i, area)
+			notice.Size = uint64(len(listed.Names))
+			s.openEpisode(notice)
 		}
 	}
 	return len(batch) == len(excess)

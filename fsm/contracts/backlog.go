@@ -17,8 +17,10 @@ import (
 // revision number is missing, the contract has a backlog of the revisions that came after the gap. When a missing one
 // arrives, they are all scheduled again, in the order of their numbers (rule C3).
 //
-// A revision that arrives after a higher one is "overtaken". A backlog's floor is the highest revision before the
-// gap, and its base is the contract as it was then.
+// A revision that arrives after a higher one is "overtaken". For example, revisions 1, 2 and 4 have arrived. The
+// backlog's Floor is then 2, its Base is the contract as it was after revision 2, and Loaded holds revision 4. Revision
+// 3 is missing, and is overtaken when it arrives. If the backlog has to be given up, Abandoned keeps the highest
+// missing number.
 
 // maxBacklog is the maximum number of revisions above a backlog's floor. maxBacklogBytes limits their total size.
 const (
@@ -33,11 +35,12 @@ func countMissing(b *fsmpb.Backlog) uint64 {
 	if len(b.GetLoaded()) == 0 {
 		return 0
 	}
-	return b.Loaded[len(b.Loaded)-1].Revision - b.Floor - uint64(len(b.Loaded))
+	highest := b.Loaded[len(b.Loaded)-1].Revision
+	return highest - b.Floor - uint64(len(b.Loaded))
 }
 
 // findInBacklog returns where a revision is among those above the floor, or where it belongs.
-func findInBacklog(b *fsmpb.Backlog, revision uint64) (at int, found bool) {
+func findInBacklog(b *fsmpb.Backlog, revision uint64) (index int, found bool) {
 	return slices.BinarySearchFunc(b.GetLoaded(), revision, func(x *fsmpb.LoadedRevision, revision uint64) int {
 		return cmp.Compare(x.Revision, revision)
 	})
@@ -48,9 +51,10 @@ func (t *Tables) IsOvertaken(present, next *Contract) bool {
 	if present == nil {
 		return false
 	}
-	b := present.Backlog
-	at, found := findInBacklog(b, next.Doc.Revision)
-	return !found && at < len(b.GetLoaded()) && next.Doc.Revision > b.Floor && !t.hasRevokedBacklog(present)
+	backlog := present.Backlog
+	index, found := findInBacklog(backlog, next.Doc.Revision)
+	higherIsLoaded := index < len(backlog.GetLoaded())
+	return !found && higherIsLoaded && next.Doc.Revision > backlog.Floor && !t.hasRevokedBacklog(present)
 }
 
 // CheckOvertaken checks the binding of an overtaken revision, which may be from before the contract was bound.
@@ -73,19 +77,19 @@ func (t *Tables) BacklogWith(present, next *Contract) *fsmpb.Backlog {
 	if !t.Follows(rules.RevisionsMayArriveLate) {
 		return nil
 	}
-	b := t.openBacklog(present)
-	at, found := findInBacklog(b, next.Doc.Revision)
-	if found || next.Doc.Revision <= b.Floor {
-		return b
+	backlog := t.openBacklog(present)
+	index, found := findInBacklog(backlog, next.Doc.Revision)
+	if found || next.Doc.Revision <= backlog.Floor {
+		return backlog
 	}
 	loaded := next.asLoaded()
 	loaded.LoadedMs = t.Now.WallMs
-	if at < len(b.Loaded) {
-		// In order, it would have come just before the revision that overtook it.
-		loaded.LoadedMs = b.Loaded[at].LoadedMs
+	if index < len(backlog.Loaded) {
+		// Treat a late revision as if it had arrived just before the one that overtook it.
+		loaded.LoadedMs = backlog.Loaded[index].LoadedMs
 	}
-	b.Loaded = slices.Insert(b.Loaded, at, loaded)
-	return b
+	backlog.Loaded = slices.Insert(backlog.Loaded, index, loaded)
+	return backlog
 }
 
 // openBacklog returns a copy of a contract's backlog, or a new one that begins with the contract as it is.
@@ -110,11 +114,11 @@ func (c *Contract) asLoaded() *fsmpb.LoadedRevision {
 // lastUnseen returns the highest revision number that was skipped and has not arrived since, or 0.
 func lastUnseen(b *fsmpb.Backlog) uint64 {
 	unseen, previous := b.GetAbandoned(), b.GetFloor()
-	for _, x := range b.GetLoaded() {
-		if x.Revision-1 > previous {
-			unseen = x.Revision - 1
+	for _, loaded := range b.GetLoaded() {
+		if loaded.Revision-1 > previous {
+			unseen = loaded.Revision - 1
 		}
-		previous = x.Revision
+		previous = loaded.Revision
 	}
 	return unseen
 }
@@ -139,47 +143,51 @@ func (s *State) SetBacklog(key string, b *fsmpb.Backlog) {
 // RescheduleBacklog returns the contract that would have resulted if the overtaken revision next had arrived in
 // order. present is the stored contract, and b is its backlog including next.
 func (s *State) RescheduleBacklog(present, next *Contract, b *fsmpb.Backlog) (*Contract, *fsmpb.Refusal) {
-	at, _ := findInBacklog(b, next.Doc.Revision)
-	all, err := s.verifyBacklog(present, b)
+	index, _ := findInBacklog(b, next.Doc.Revision)
+	revisions, err := s.verifyBacklog(present, b)
 	if err != nil {
 		return nil, s.conflictRefusal(present, next)
 	}
-	loaded := all[len(b.Base):]
-	if loaded[at+1].restates(next) {
+	loaded := revisions[len(b.Base):]
+	successor := loaded[index+1]
+	if successor.restates(next) {
 		return nil, s.staleRefusal(present, next)
 	}
-	c := linkRevisions(all[:len(b.Base)])
-	if c != nil {
-		c.BeginTrial(min(b.TrialMs, max(s.Now.WallMs, c.StartMs())))
+	result := linkRevisions(revisions[:len(b.Base)])
+	if result != nil {
+		result.BeginTrial(min(b.TrialMs, max(s.Now.WallMs, result.StartMs())))
 	}
-	for i, x := range loaded {
-		// The clock may have been set back since.
+	for i, revision := range loaded {
+		// Replay each revision at the time when it arrived, or now if the clock has been set back since.
 		now := base.Clock{WallMs: min(b.Loaded[i].LoadedMs, s.Now.WallMs)}
-		old := s.advanceRevision(c, now.WallMs)
-		c, _ = Schedule(old, x, now)
-		c.InheritTrial(old, now.WallMs)
-		if old != nil && old.Document == next.Document && next.StartMs() <= now.WallMs && c.Precedes(old, s.Now) {
-			// Either the vendor has refunded next, or x is itself a late order for the period before.
+		old := s.advanceRevision(result, now.WallMs)
+		result, _ = Schedule(old, revision, now)
+		result.InheritTrial(old, now.WallMs)
+		nextWasInForce := old != nil && old.Document == next.Document && next.StartMs() <= now.WallMs
+		if nextWasInForce && result.Precedes(old, s.Now) {
+			// This revision ends before next starts. It may be a refund of next, or a late order for the period before
+			// next. The cluster can't tell which, so it refuses next.
 			return nil, s.RefuseLower(present, next)
 		}
 	}
-	return s.advanceRevision(c, s.Now.WallMs), nil
+	return s.advanceRevision(result, s.Now.WallMs), nil
 }
 
 // restates reports whether c directly follows a revision and has its dates, which makes that revision irrelevant.
 func (c *Contract) restates(before *Contract) bool {
-	x, y := c.Doc, before.Doc
-	return x.Revision-1 == y.Revision && x.Start.Equal(y.Start) && x.Expiry.Equal(y.Expiry) && y.TrialDays == 0
+	followsDirectly := c.Doc.Revision-1 == before.Doc.Revision
+	sameDates := c.Doc.Start.Equal(before.Doc.Start) && c.Doc.Expiry.Equal(before.Doc.Expiry)
+	return followsDirectly && sameDates && before.Doc.TrialDays == 0
 }
 
 // verifyBacklog returns the revisions of a backlog, beginning with its base.
 func (t *Tables) verifyBacklog(present *Contract, b *fsmpb.Backlog) (list []*Contract, err error) {
-	for _, x := range slices.Concat(b.Base, b.Loaded) {
-		if stored := present.Find(x.Document); stored != nil {
-			// It may have got a new binding.
-			x = stored.asLoaded()
+	for _, loaded := range slices.Concat(b.Base, b.Loaded) {
+		if stored := present.Find(loaded.Document); stored != nil {
+			// Prefer the stored revision, which may have got a new binding since.
+			loaded = stored.asLoaded()
 		}
-		c, err := t.VerifyContract(x.Document, x.Binding)
+		c, err := t.VerifyContract(loaded.Document, loaded.Binding)
 		if err != nil {
 			return nil, err
 		}
@@ -206,14 +214,15 @@ func (s *State) advanceRevision(c *Contract, ms int64) *Contract {
 // success. So if the cluster may never have seen the document, and it would grant something, the error is
 // revision_conflict.
 func (t *Tables) RefuseLower(present, next *Contract) *fsmpb.Refusal {
-	b := present.Backlog
+	backlog := present.Backlog
 	revision := next.Doc.Revision
-	at, found := findInBacklog(b, revision)
-	unseen := revision <= b.GetAbandoned() || revision > b.GetFloor() && at < len(b.GetLoaded())
+	index, found := findInBacklog(backlog, revision)
+	inGap := revision > backlog.GetFloor() && index < len(backlog.GetLoaded())
+	neverSeen := revision <= backlog.GetAbandoned() || inGap
 	if found {
-		unseen = signed.Payload(b.Loaded[at].Document) != signed.Payload(next.Document)
+		neverSeen = signed.Payload(backlog.Loaded[index].Document) != signed.Payload(next.Document)
 	}
-	if unseen && !next.HasEnded(t.Now) && !present.covers(next, t.Now) {
+	if neverSeen && !next.HasEnded(t.Now) && !present.covers(next, t.Now) {
 		return t.conflictRefusal(present, next)
 	}
 	return t.staleRefusal(present, next)

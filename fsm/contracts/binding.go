@@ -8,6 +8,10 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A binding is a document in which the vendor ties a contract to one cluster's signing key (rule C6). A licensed
+// program trusts only the vendor's key. It verifies a seat through a proof: a chain of signed documents from the
+// vendor's key, through the binding, to the key with which the cluster signs today.
+
 // BoundTo returns the id of the cluster key that the vendor bound the contract to, or "" for an
 // unbound contract (rule C6).
 func (c *Contract) BoundTo() string {
@@ -39,10 +43,11 @@ func (t *Tables) Origin(contract string) (binding string, documents []string) {
 	return t.OriginUntil(contract, 0, false)
 }
 
-// OriginUntil is like Origin, for a proof that must stay valid until untilMs. A binding ends with its revision, so
-// the result may be that of a waiting revision. If endorsed is true, the documents begin with all key rotation
-// records that lead to the signer (rule C9), which programs built with the client of release b008f8e can't read.
-func (t *Tables) OriginUntil(contract string, untilMs int64, endorsed bool) (binding string, documents []string) {
+// OriginUntil is like Origin, for a proof that must stay valid until untilMs. A binding ends with its revision, so the
+// result may be that of a pending revision. If allRotations is true, the documents begin with all key rotation records
+// that lead to the contract's signer (rule C9). Programs built with the client of release b008f8e can't read those
+// records.
+func (t *Tables) OriginUntil(contract string, untilMs int64, allRotations bool) (binding string, documents []string) {
 	c, ok := t.ContractOrShelved(contract)
 	if !ok {
 		return "", nil
@@ -54,7 +59,7 @@ func (t *Tables) OriginUntil(contract string, untilMs int64, endorsed bool) (bin
 		c = c.Next
 	}
 	documents = t.ProofChain(c)
-	if documents != nil && endorsed {
+	if documents != nil && allRotations {
 		rotations := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, false)
 		fromBinding := documents[slices.Index(documents, c.Binding):]
 		documents = slices.Concat(rotations, fromBinding)
@@ -79,9 +84,9 @@ func (t *Tables) ProofChain(c *Contract) []string {
 // ContractsProvenBy returns the keys of the contracts that have not ended, and whose proofs need a document
 // that the given former signing key has signed.
 func (t *Tables) ContractsProvenBy(key string) (list []string) {
-	signs := func(document string) bool { return signed.SignerOf(document) == key }
+	signedByKey := func(document string) bool { return signed.SignerOf(document) == key }
 	for _, c := range t.ContractTable.Rows.Values() {
-		if !c.Ended && slices.ContainsFunc(t.ProofChain(c), signs) {
+		if !c.Ended && slices.ContainsFunc(t.ProofChain(c), signedByKey) {
 			list = append(list, c.Key())
 		}
 	}

@@ -26,7 +26,8 @@ func (c *Contract) BorrowRefusal(request *fsmpb.Checkout) *fsmpb.Refusal {
 	}
 }
 
-// RequiresMachineLock reports whether borrowing a product needs the fingerprint of a machine (rule C8).
+// RequiresMachineLock reports whether borrowing a product needs the fingerprint of a machine. It does if the vendor
+// limits how often a borrowed seat may move to another machine (rule C8).
 func (c *Contract) RequiresMachineLock(product string) bool {
 	terms := c.Doc.Terms[product].Borrow
 	return terms != nil && terms.Moves != nil
@@ -39,7 +40,7 @@ type ReturnPolicy int
 const (
 	// ReturnsFree allows any number of early returns.
 	ReturnsFree ReturnPolicy = iota
-	// ReturnsCounted allows as many in twelve months as the term "moves" says.
+	// ReturnsCounted allows a limited number of early returns in twelve months. The contract's term "moves" sets it.
 	ReturnsCounted
 	// ReturnsNever allows none.
 	ReturnsNever

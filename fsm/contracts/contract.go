@@ -29,10 +29,11 @@ type Contract struct {
 	Own *fsmpb.OwnSeats
 	// Users is Doc.Users, sorted by area.
 	Users base.Quantities
-	// Joined is the same for a hosted customer's contracts that add up without naming an application (rule I8).
+	// Joined links a hosted customer's contracts that name no application. The named users of contracts with the same
+	// value add up (rule I8).
 	Joined string
-	// UserGrant is the contract's place in its Group. It is nil if the contract has never had named users, and
-	// before rules.InstancesFollowContracts.
+	// UserGrant records the contract's Group, and the totals and dates that were last applied to the group's instances.
+	// It is nil if the contract has never had named users, and before rules.InstancesFollowContracts.
 	UserGrant *fsmpb.UserGrant
 	// Terms counts the changes to expiry or grace. Each change gives the license keys a new
 	// revision (rule I4).
@@ -56,19 +57,21 @@ type Contract struct {
 	// Next is the revision that waits for its start date, or nil (rule C3). Its own Next waits
 	// behind it.
 	Next *Contract
-	// Highest is the highest revision that was in force, if a lower one has taken over from it.
+	// Highest is set if a pending renewal has replaced a revision with a higher number. It identifies that revision, so
+	// that it can't be loaded again.
 	Highest signedRevision
 	// Backlog is set while a lower revision has never arrived (rule C3).
 	Backlog *fsmpb.Backlog
-	// ReducedAfter has, for each product that a revision has reduced, the id of the last lease before that (rule C4).
+	// ReducedAfter maps each product whose quantity a revision has reduced to the id of the last lease that was granted
+	// before the reduction (rule C4).
 	ReducedAfter base.Quantities
 	// Former is the last revision with an earlier start, or nil. A clock setback may bring it back
 	// (rule D5).
 	Former *fsmpb.ContractRecord
 	// customer is the id of the hosted customer. It is empty if Doc.Customer is that id already.
 	customer string
-	// Pooled is set once a pool has used the contract. A repeated order then knows that it has
-	// delivered its seats, even if the pool is gone.
+	// Pooled is set once a pool has used the contract. If a shop then repeats its order, the seats are not put into a
+	// pool again, even if the first pool has been deleted.
 	Pooled bool
 	// Order is the latest order of a hosted customer that brought a revision, or nil (rule M11).
 	Order *fsmpb.Order
@@ -103,7 +106,12 @@ func VendorOf(contract string) string {
 }
 
 // ContractID returns the id that a contract has in signed documents, given its key.
-func ContractID(contract string) string { return contract[strings.IndexByte(contract, ':')+1:] }
+func ContractID(contract string) string {
+	if _, id, hasVendor := strings.Cut(contract, ":"); hasVendor {
+		return id
+	}
+	return contract
+}
 
 // StartMs returns the start of this revision, in Unix milliseconds.
 func (c *Contract) StartMs() int64 { return c.Doc.Start.UnixMilli() }
@@ -260,13 +268,13 @@ func (s *State) SetContract(c *Contract) {
 }
 
 // IndexContract adds a contract to the indexes and deadlines, or removes it from them.
-func (t *Tables) IndexContract(d store.Direction, c *Contract) {
-	store.UpdateIndex(&t.ContractsByCustomer, d, store.OwnedName{Owner: c.Customer(), Name: c.Key()})
-	store.SetOrDelete(d == store.Add && c.Doc.TrialDays > 0, t.Trials, c.Key(), struct{}{})
+func (t *Tables) IndexContract(direction store.Direction, c *Contract) {
+	store.UpdateIndex(&t.ContractsByCustomer, direction, store.OwnedName{Owner: c.Customer(), Name: c.Key()})
+	store.SetOrDelete(direction == store.Add && c.Doc.TrialDays > 0, t.Trials, c.Key(), struct{}{})
 	if c.UserGrant != nil {
-		t.indexGroup(d, c)
+		t.indexGroup(direction, c)
 	}
-	for _, at := range c.deadlines() {
-		store.UpdateIndex(&t.Deadlines, d, at)
+	for _, deadline := range c.deadlines() {
+		store.UpdateIndex(&t.Deadlines, direction, deadline)
 	}
 }

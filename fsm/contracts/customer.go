@@ -25,13 +25,14 @@ func (t *Tables) CustomerContracts(customer string) (list []*Contract) {
 	return list
 }
 
-// AscendForCustomer visits rows until visit returns false. If customer is empty, it visits the table's rows from
-// the key from onwards. Otherwise it ignores from, and visits all that rowsOf returns for the customer.
+// AscendForCustomer visits rows until visit returns false. If customer is empty, it visits the table's rows, beginning
+// at startKey. Otherwise it ignores startKey, and visits all rows that rowsOf returns for the customer.
 func AscendForCustomer[R store.Row](
-	table store.Table[string, R], customer string, rowsOf func(customer string) []R, from string, visit func(R) bool,
+	table store.Table[string, R], customer string, rowsOf func(customer string) []R,
+	startKey string, visit func(R) bool,
 ) {
 	if customer == "" {
-		table.Rows.Ascend(from, func(_ string, r R) bool { return visit(r) })
+		table.Rows.Ascend(startKey, func(_ string, r R) bool { return visit(r) })
 		return
 	}
 	for _, r := range rowsOf(customer) {
@@ -44,6 +45,9 @@ func AscendForCustomer[R store.Row](
 // AscendContracts visits the view's contracts whose keys sort after the given one, until visit returns false.
 func (t *Tables) AscendContracts(after string, visit func(*Contract) bool) {
 	AscendForCustomer(t.ContractTable, t.OnlyCustomer, t.CustomerContracts, after, func(c *Contract) bool {
-		return c.Key() <= after || visit(c)
+		if c.Key() <= after {
+			return true
+		}
+		return visit(c)
 	})
 }

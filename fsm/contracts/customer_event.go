@@ -34,21 +34,22 @@ func (t *Tables) CheckEventTime(cmd *fsmpb.ChangeCustomer) error {
 // LastEventMs returns the time of the event that the customer's state comes from, or 0.
 func (x *Customer) LastEventMs() int64 { return cmp.Or(x.EventMs, x.ChangedMs) }
 
-// PlaceEvent returns the time of a command that sets a customer's state, and whether a later event has overtaken the
-// command (rule M8).
-func (t *Tables) PlaceEvent(x *Customer, cmd *fsmpb.ChangeCustomer) (ms int64, overtaken bool) {
-	last := x.LastEventMs()
-	if last > t.Now.WallMs+2*maxEventLeadMs {
-		// The cluster's clock was wrong, and has been set back since (rule D5).
-		last = 0
+// PlaceEvent returns the event time of a command that sets a customer's state. overtaken is true if a later event has
+// already been applied, so that the command must be ignored (rule M8).
+func (t *Tables) PlaceEvent(customer *Customer, cmd *fsmpb.ChangeCustomer) (ms int64, overtaken bool) {
+	lastMs := customer.LastEventMs()
+	if lastMs > t.Now.WallMs+2*maxEventLeadMs {
+		// No shop's clock can be this far ahead. The cluster's clock was wrong, and has been set back since (rule D5).
+		lastMs = 0
 	}
 	switch cmd.EventMs {
 	case 0:
 		// A command without a time comes after all known events, even if the shop's clock is ahead.
-		return max(t.Now.WallMs, last+1), false
-	case last:
-		// The order of arrival must not matter, so the resumption wins: the customer has probably paid.
-		return last, x.State == Active && RequestedState(cmd) == Suspended
+		return max(t.Now.WallMs, lastMs+1), false
+	case lastMs:
+		// Two events have the same time. The resumption wins whichever arrives first, because the customer has probably
+		// paid.
+		return lastMs, customer.State == Active && RequestedState(cmd) == Suspended
 	}
-	return cmd.EventMs, cmd.EventMs < last
+	return cmd.EventMs, cmd.EventMs < lastMs
 }

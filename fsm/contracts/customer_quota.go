@@ -26,15 +26,16 @@ const (
 // command, because an application's token need not name its customer.
 const (
 	CustomerInstances = 100
-	// CustomerStagings and CustomerStagedBytes are part of MaxStagings and MaxStagedBytes in package accounts.
+	// CustomerStagings and CustomerStagedBytes limit the number and the total size of the account lists that a customer
+	// is uploading in parts.
 	CustomerStagings    = 2
 	CustomerStagedBytes = 8 << 20
 	// CustomerAccounts includes blocked accounts. Each user of the customer's contracts adds AccountsPerUser.
 	CustomerAccounts = 10_000
 	AccountsPerUser  = 10
-	// CustomerSessions is for each shared seat or project token whose contract sets no number.
+	// CustomerSessions limits the sessions on one shared seat or project token, unless its contract sets a limit.
 	CustomerSessions = 250
-	// CustomerTickets is for all queues together.
+	// CustomerTickets limits a customer's tickets in all queues together.
 	CustomerTickets = 10_000
 	// CustomerNotices, CustomerRevoked and CustomerEndings limit the notifications, revoked tokens and reasons for
 	// revoked leases that the state keeps. A new one displaces the same customer's oldest.
@@ -43,7 +44,7 @@ const (
 	CustomerEndings = 500
 	// CustomerDenials does the same for the list of recent denials.
 	CustomerDenials = 1000
-	// CustomersInUsage is how many customers it takes to fill Settings.UsageLimit.
+	// CustomersInUsage divides Settings.UsageLimit: one customer may keep a twentieth of the usage statistics.
 	CustomersInUsage = 20
 )
 
@@ -65,9 +66,9 @@ func (s *State) CustomerQuotaRefusal(what string, current, requested, quota int)
 // proportion to how much of the total the others use, and is rounded up. So the last of the resource goes only to
 // customers who have none.
 func ScaledQuota(quota, total, usedByOthers int) int {
-	left := int64(max(total-usedByOthers, 0))
+	unused := int64(max(total-usedByOthers, 0))
 	roundUp := int64(total) - 1
-	return int((int64(quota)*left + roundUp) / int64(max(total, 1)))
+	return int((int64(quota)*unused + roundUp) / int64(max(total, 1)))
 }
 
 // OldestBetween reports whether the range [from, to) of an index holds at least quota keys. If so, oldest is the
@@ -134,12 +135,12 @@ func (s *State) QuotaContracts(contract string) []string {
 }
 
 // PurchasedQuantity returns the sum of the seats and named users in all of a customer's contracts.
-func (t *Tables) PurchasedQuantity(customer string) (n uint64) {
+func (t *Tables) PurchasedQuantity(customer string) (total uint64) {
 	for _, c := range t.CustomerContracts(customer) {
-		n += c.Users.Sum()
+		total += c.Users.Sum()
 		for _, name := range slices.Sorted(maps.Keys(c.Doc.Products)) {
-			n += c.Doc.Products[name].Quantity
+			total += c.Doc.Products[name].Quantity
 		}
 	}
-	return n
+	return total
 }

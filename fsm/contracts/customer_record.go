@@ -77,6 +77,7 @@ func (t *Tables) CustomerID(name string) string {
 	if t.IsHosted(name) {
 		return name
 	}
+	// In this index, Owner is the customer's name and Name is their id.
 	if k, ok := t.customerNames.From(store.OwnedName{Owner: name}); ok && k.Owner == name {
 		return k.Name
 	}
@@ -88,8 +89,8 @@ func (t *Tables) CustomerID(name string) string {
 func (t *Tables) CustomerFor(next *Contract) string {
 	if t.Follows(rules.CustomersHaveRecords) {
 		present := t.ContractNamed(next.Key())
-		for x := present; x != nil; x = x.Next {
-			if x.Doc.Customer == next.Doc.Customer && t.IsHosted(present.Customer()) {
+		for revision := present; revision != nil; revision = revision.Next {
+			if revision.Doc.Customer == next.Doc.Customer && t.IsHosted(present.Customer()) {
 				return present.Customer()
 			}
 		}
@@ -104,7 +105,8 @@ func (s *State) AssignCustomer(old, next *Contract) {
 		return
 	}
 	id := s.CustomerID(next.Doc.Customer)
-	// A contract that outlasts a restore has its customer already, who may have been renamed since.
+	// A hosted customer keeps their contract, even if they have been renamed since it was signed. Without old, next may
+	// still have an owner, because a restore copies contracts from the state that it replaces.
 	if owner := cmp.Or(old, next).Customer(); s.IsHosted(owner) {
 		id = owner
 	}
@@ -156,7 +158,7 @@ func (t *Tables) indexCustomer(d store.Direction, x *Customer) {
 	}
 	store.UpdateIndex(&t.customerNames, d, store.OwnedName{Owner: x.Name, Name: x.Customer})
 	if x.State != Active {
-		t.stoppedCustomers += int(d)
+		t.stoppedCustomers += int(d) // d is 1 or -1
 	}
 }
 
@@ -178,13 +180,13 @@ func RequestedState(cmd *fsmpb.ChangeCustomer) fsmpb.CustomerState {
 
 // CheckCustomerChange validates the fields of a ChangeCustomer command.
 func CheckCustomerChange(cmd *fsmpb.ChangeCustomer) error {
-	var badName error
+	var nameErr error
 	if cmd.Name != nil {
-		badName = CheckCustomerName("name", *cmd.Name)
+		nameErr = CheckCustomerName("name", *cmd.Name)
 	}
 	return errors.Join(
 		plain.CheckLine("customer", cmd.Customer),
-		badName,
+		nameErr,
 		plain.CheckOptional(signed.CheckEmail, "contact_address", cmd.GetAddress()),
 		plain.CheckOptional(plain.CheckLine, "contact", cmd.Contact),
 		plain.ErrorIf(cmd.State > uint32(Removed), "state: %d is unknown", cmd.State),
@@ -194,11 +196,11 @@ func CheckCustomerChange(cmd *fsmpb.ChangeCustomer) error {
 // CheckCustomerName validates a name that both contracts and tokens can have as their customer.
 func CheckCustomerName(field, name string) error {
 	// A URL can't have these in its path.
-	dots := plain.ErrorIf(name == "." || name == "..", "%s: %q is not a valid name", field, name)
+	dotsErr := plain.ErrorIf(name == "." || name == "..", "%s: %q is not a valid name", field, name)
 	return cmp.Or(
 		plain.CheckLine(field, name),
 		signed.CheckText(field, name, signed.MaxCustomer),
-		dots,
+		dotsErr,
 	)
 }
 
@@ -230,8 +232,8 @@ func (t *Tables) hasTokenOrGroup(customer string) bool {
 }
 
 // CountCustomerRef adds a token or group with the given scope to CustomerRefs, or removes it.
-func (t *Tables) CountCustomerRef(d store.Direction, x roles.Scope) {
-	if x.Customer != "" && x.Site == "" {
-		store.UpdateCount(t.CustomerRefs, d, x.Customer, 1)
+func (t *Tables) CountCustomerRef(d store.Direction, scope roles.Scope) {
+	if scope.Customer != "" && scope.Site == "" {
+		store.UpdateCount(t.CustomerRefs, d, scope.Customer, 1)
 	}
 }

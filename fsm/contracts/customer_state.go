@@ -14,25 +14,25 @@ func (t *Tables) StoppedCustomer(contract string) *Customer {
 	if t.stoppedCustomers == 0 {
 		return nil
 	}
-	x, hosted := t.CustomerTable.Get(t.CustomerOf(contract))
-	if !hosted || x.State == Active {
+	customer, hosted := t.CustomerTable.Get(t.CustomerOf(contract))
+	if !hosted || customer.State == Active {
 		return nil
 	}
-	return x
+	return customer
 }
 
 // CustomerRefusal denies the seats of a contract whose customer is suspended or removed.
 func (t *Tables) CustomerRefusal(contract string) *fsmpb.Refusal {
-	x := t.StoppedCustomer(contract)
+	customer := t.StoppedCustomer(contract)
 	switch {
-	case x == nil:
+	case customer == nil:
 		return nil
-	case x.State == Removed:
+	case customer.State == Removed:
 		return refusals.New(refusals.CustomerRemoved)
-	case t.VendorContact(x) == "":
+	case t.VendorContact(customer) == "":
 		return refusals.New(refusals.CustomerSuspended)
 	default:
-		return refusals.New(refusals.CustomerSuspended, "contact", t.VendorContact(x))
+		return refusals.New(refusals.CustomerSuspended, "contact", t.VendorContact(customer))
 	}
 }
 
@@ -46,9 +46,9 @@ func (t *Tables) IsSuperseded(c *Contract) bool {
 	if c.Doc.TrialDays == 0 || !t.IsHosted(c.Customer()) {
 		return false
 	}
-	return slices.ContainsFunc(t.CustomerContracts(c.Customer()), func(x *Contract) bool {
-		continues := x.StartMs() <= c.EndsMs() && x.EndsMs() > c.EndsMs()
-		return x.Doc.TrialDays == 0 && continues && grantsOverlap(x, c)
+	return slices.ContainsFunc(t.CustomerContracts(c.Customer()), func(other *Contract) bool {
+		followsWithoutGap := other.StartMs() <= c.EndsMs() && other.EndsMs() > c.EndsMs()
+		return other.Doc.TrialDays == 0 && followsWithoutGap && grantsOverlap(other, c)
 	})
 }
 
@@ -57,8 +57,11 @@ func (t *Tables) IsConverted(c *Contract) bool {
 	if c.Doc.TrialDays == 0 || !t.IsHosted(c.Customer()) {
 		return false
 	}
-	bought := func(x *Contract) bool { return x.Doc.TrialDays == 0 && x.InForce(t.Now) && grantsOverlap(x, c) }
-	return t.IsSuperseded(c) || c.HasEnded(t.Now) && slices.ContainsFunc(t.CustomerContracts(c.Customer()), bought)
+	isPurchase := func(x *Contract) bool { return x.Doc.TrialDays == 0 && x.InForce(t.Now) && grantsOverlap(x, c) }
+	if t.IsSuperseded(c) {
+		return true
+	}
+	return c.HasEnded(t.Now) && slices.ContainsFunc(t.CustomerContracts(c.Customer()), isPurchase)
 }
 
 // grantsOverlap reports whether two contracts are from the same vendor, and either have a product in common
@@ -68,7 +71,7 @@ func grantsOverlap(a, b *Contract) bool {
 		_, granted := b.Doc.Products[product]
 		return granted
 	}
-	common := slices.ContainsFunc(slices.Sorted(maps.Keys(a.Doc.Products)), inB)
+	sameProduct := slices.ContainsFunc(slices.Sorted(maps.Keys(a.Doc.Products)), inB)
 	sameUsers := len(a.Users) > 0 && len(b.Users) > 0 && a.UserGrant.GetGroup() == b.UserGrant.GetGroup()
-	return a.Vendor == b.Vendor && (common || sameUsers)
+	return a.Vendor == b.Vendor && (sameProduct || sameUsers)
 }

@@ -73,20 +73,20 @@ func (t *Tables) VerifyContract(document, binding string) (*Contract, error) {
 // nowMs would create.
 func (t *Tables) PreviewContract(document, binding string, nowMs int64) (*Contract, error) {
 	// Work on a copy that has the given time and the newest rules.
-	later := *t
-	later.Now = later.Now.Tick(nowMs, 0)
-	later.Meta = store.Edit(later.Meta)
-	later.Meta.Rules = rules.Newest
-	c, err := later.VerifyContract(document, binding)
+	preview := *t
+	preview.Now = preview.Now.Tick(nowMs, 0)
+	preview.Meta = store.Edit(preview.Meta)
+	preview.Meta.Rules = rules.Newest
+	c, err := preview.VerifyContract(document, binding)
 	if err == nil {
-		c.BeginTrial(max(later.Now.WallMs, c.StartMs()))
-		c.ApplyExtras(later.Now.WallMs)
+		c.BeginTrial(max(preview.Now.WallMs, c.StartMs()))
+		c.ApplyExtras(preview.Now.WallMs)
 	}
 	return c, err
 }
 
-// IDLengthRefusal refuses a contract whose key, VENDOR:ID, would be longer than a name may be. The id must also
-// fit behind FirstVendor, because that vendor may have a contract with the same id.
+// IDLengthRefusal refuses a contract whose key, VENDOR:ID, would be longer than a name may be. "first:ID" must fit too,
+// because callers need that form if the cluster's first vendor has a contract with the same id.
 func IDLengthRefusal(c *Contract) *fsmpb.Refusal {
 	prefixLen := max(len(c.Vendor), len(FirstVendor)) + len(":")
 	maxLen := max(signed.MaxName-prefixLen, 0)

@@ -31,8 +31,11 @@ func NewOwnContract(own *fsmpb.OwnSeats) *Contract {
 
 // CheckVendorContract validates the key of a contract that must come from a vendor.
 func CheckVendorContract(key string) error {
-	if err := signed.CheckContractName("contract", key); err != nil || !IsOwn(key) {
+	if err := signed.CheckContractName("contract", key); err != nil {
 		return err
+	}
+	if !IsOwn(key) {
+		return nil
 	}
 	return fmt.Errorf("contract: %s belongs to a resource pool, and can't be used anywhere else", key)
 }

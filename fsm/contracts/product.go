@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A contract has a line for each product, with a quantity of seats. Extra seats raise that quantity for a limited time.
+// A product's seats can also use units of another line (Terms.Uses), and the product then needs no quantity of its own.
+
 // ProductLine returns what the contract grants of a product, including the extra seats in force. It returns
 // false if the contract does not list the product.
 func (c *Contract) ProductLine(product string) (signed.Product, bool) {
@@ -27,26 +30,26 @@ func (c *Contract) ApplyExtras(ms int64) {
 }
 
 // nextExtraChange returns when extra seats next begin or end, or false if none will.
-func (c *Contract) nextExtraChange() (ms int64, ok bool) {
-	for _, x := range c.Doc.Extra {
-		for _, at := range []int64{x.Start.UnixMilli(), x.Expiry.UnixMilli()} {
-			if at > c.LinesMs && (!ok || at < ms) {
-				ms = at
-				ok = true
+func (c *Contract) nextExtraChange() (earliestMs int64, found bool) {
+	for _, extra := range c.Doc.Extra {
+		for _, changeMs := range []int64{extra.Start.UnixMilli(), extra.Expiry.UnixMilli()} {
+			if changeMs > c.LinesMs && (!found || changeMs < earliestMs) {
+				earliestMs = changeMs
+				found = true
 			}
 		}
 	}
-	return ms, ok
+	return earliestMs, found
 }
 
 // ReductionTimes returns the wall times at which a contract may begin to grant less, in order. Some may have
 // passed, if Expire has yet to apply them.
 func (c *Contract) ReductionTimes() (times []int64) {
-	for x := c; x != nil; x = x.Next {
-		if x != c {
-			times = append(times, x.StartMs())
+	for revision := c; revision != nil; revision = revision.Next {
+		if revision != c {
+			times = append(times, revision.StartMs())
 		}
-		for _, extra := range x.Doc.Extra {
+		for _, extra := range revision.Doc.Extra {
 			if ms := extra.Expiry.UnixMilli(); ms > c.LinesMs {
 				times = append(times, ms)
 			}
@@ -67,7 +70,8 @@ func (c *Contract) LimitAt(product string, ms int64) (limit uint64, limited bool
 	return limit, limit > 0 || c.Doc.Terms[product].Uses == ""
 }
 
-// NoteReductions sets ReducedAfter in next, which is about to replace old.
+// NoteReductions records in next.ReducedAfter, for each product that has fewer seats than in old, the id of the last
+// lease so far. This tells the leases from before the reduction from later ones. next is about to replace old.
 func (s *State) NoteReductions(old, next *Contract) {
 	if !s.Follows(rules.BorrowsSurviveReductions) {
 		return
@@ -76,18 +80,17 @@ func (s *State) NoteReductions(old, next *Contract) {
 	for _, name := range slices.Sorted(maps.Keys(next.Doc.Products)) {
 		oldLine, _ := old.ProductLine(name)
 		newLine, _ := next.ProductLine(name)
-		lease := old.ReducedAfter.Get(name)
+		lastLeaseID := old.ReducedAfter.Get(name)
 		if newLine.Quantity+newLine.Overdraft < oldLine.Quantity+oldLine.Overdraft {
-			lease = s.Counters.LastLease
+			lastLeaseID = s.Counters.LastLease
 		}
-		if lease > 0 {
-			next.ReducedAfter = append(next.ReducedAfter, base.Quantity{Name: name, N: lease})
+		if lastLeaseID > 0 {
+			next.ReducedAfter = append(next.ReducedAfter, base.Quantity{Name: name, N: lastLeaseID})
 		}
 	}
 }
 
-// UnitsSuffix follows a product's name in the meter that counts the units of its seats. No product has it in
-// its name.
+// UnitsSuffix is appended to a product's name to name the usage meter for its units. No product's own name contains it.
 const UnitsSuffix = "/units"
 
 // Overdrawn returns by how much used exceeds a product's quantity. A product that is limited only by units

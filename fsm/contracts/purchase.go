@@ -18,6 +18,7 @@ func (g Group) Purchase(now base.Clock) signed.Purchase {
 	first := current[0].Doc
 	purchase := signed.Purchase{Application: first.Application, Trial: first.TrialDays > 0, Values: map[string]string{}}
 	for _, c := range slices.SortedStableFunc(slices.Values(g), byStartAndArrival) {
+		// A contract that has never had named users is an upgrade: it only sets custom values.
 		upgrade := c.UserGrant.GetValuesOnly() && c.InForce(now) && c.Doc.TrialDays == 0
 		if upgrade || slices.Contains(current, c) {
 			maps.Copy(purchase.Values, c.Doc.Values)
@@ -33,11 +34,11 @@ func byStartAndArrival(a, b *Contract) int {
 // AreaEnds returns when the last contract that grants users in an area ends, unless further contracts are loaded.
 // AreaHasEnded is true from then on.
 func (g Group) AreaEnds(area string, now base.Clock) time.Time {
-	grants := func(c *Contract) bool {
+	anyRevisionHasArea := func(c *Contract) bool {
 		for c != nil && c.Users.Get(area) == 0 {
 			c = c.Next
 		}
 		return c != nil
 	}
-	return g.filterOrAll(grants).Last(now).Ends()
+	return g.filterOrAll(anyRevisionHasArea).Last(now).Ends()
 }

@@ -12,7 +12,8 @@ import (
 type signedRevision struct {
 	Number uint64
 	signer string
-	// content tells a repeat from another document with the same number. Earlier rules leave it 0.
+	// content is a hash of the document. It shows whether a document with the same number is a repeat. Earlier rules
+	// leave it 0.
 	content uint64
 }
 
@@ -25,9 +26,9 @@ func (s *State) PriorRevision(present, next *Contract) (*Contract, *fsmpb.Refusa
 	if present == nil || !s.Follows(rules.RenewalsSurviveRevisions) {
 		return present.lastRevision(), nil
 	}
-	for x := present; x != nil; x = x.Next {
-		if signed.Payload(x.Document) == signed.Payload(next.Document) {
-			return x, nil
+	for stored := present; stored != nil; stored = stored.Next {
+		if signed.Payload(stored.Document) == signed.Payload(next.Document) {
+			return stored, nil
 		}
 	}
 	revision := next.Doc.Revision
@@ -43,10 +44,11 @@ func (s *State) PriorRevision(present, next *Contract) (*Contract, *fsmpb.Refusa
 }
 
 // CheckRevision checks that next may follow last, which is nil for a new contract (rule C3). With
-// overRevoked, any revision may replace one whose key was revoked: a thief could have signed the
+// replacesRevoked, any revision may replace one whose key was revoked: a thief could have signed the
 // highest possible revision.
-func (s *State) CheckRevision(last, next *Contract, overRevoked bool) *fsmpb.Refusal {
-	if last == nil || overRevoked && s.SignerRevoked(last) {
+func (s *State) CheckRevision(last, next *Contract, replacesRevoked bool) *fsmpb.Refusal {
+	startsAfresh := last == nil || (replacesRevoked && s.SignerRevoked(last))
+	if startsAfresh {
 		return s.checkBinding(last, next)
 	}
 	id := next.Key()
@@ -87,9 +89,9 @@ func (t *Tables) revisionToExceed(c *Contract) *Contract {
 	if !t.Follows(rules.RenewalsSurviveRevisions) {
 		return last
 	}
-	for x := c; x != nil; x = x.Next {
-		if x.Doc.Revision > last.Doc.Revision && !t.SignerRevoked(x) {
-			last = x
+	for revision := c; revision != nil; revision = revision.Next {
+		if revision.Doc.Revision > last.Doc.Revision && !t.SignerRevoked(revision) {
+			last = revision
 		}
 	}
 	return last
@@ -100,8 +102,9 @@ func (t *Tables) TopRevision(c *Contract) uint64 {
 	return max(t.revisionToExceed(c).Doc.Revision, c.Highest.Number)
 }
 
-// RememberHighestRevision notes old's number in next if next is a renewal with a lower number. Otherwise old
-// could be loaded again, and would end the renewal.
+// RememberHighestRevision sets next.Highest if next replaces a revision with a higher number. For example, revision 2
+// is next year's renewal, and revision 3 adds seats for this year. Once revision 2 has started, revision 3 must not be
+// loaded again, because it would end the renewal.
 func (s *State) RememberHighestRevision(old, next *Contract) {
 	if !s.Follows(rules.RenewalsSurviveRevisions) {
 		return
@@ -110,9 +113,9 @@ func (s *State) RememberHighestRevision(old, next *Contract) {
 	if s.Follows(rules.RevisionsMayArriveLate) {
 		replaced.content = old.contentHash()
 	}
-	for _, h := range []signedRevision{old.Highest, replaced} {
-		if h.Number > s.TopRevision(next) && !s.VendorKeysOf(next.Vendor).Revoked(h.signer) {
-			next.Highest = h
+	for _, candidate := range []signedRevision{old.Highest, replaced} {
+		if candidate.Number > s.TopRevision(next) && !s.VendorKeysOf(next.Vendor).Revoked(candidate.signer) {
+			next.Highest = candidate
 		}
 	}
 }

@@ -67,21 +67,21 @@ func (t *Tables) HasShare(contract, site string) (limited bool) {
 	return limited
 }
 
-// CheckShare checks that a site's quota names only areas and products of contract c, and that c has room for
-// it.
-func (s *State) CheckShare(c *Contract, x *Share) error {
-	for _, area := range x.Areas {
+// CheckShare checks that a site's quota names only areas and products of contract c, and that c would not have more
+// than maxShares quotas.
+func (s *State) CheckShare(c *Contract, quota *Share) error {
+	for _, area := range quota.Areas {
 		if !c.Users.Has(area.Name) {
-			return fmt.Errorf("areas: contract %s has no area %s", x.Contract, area.Name)
+			return fmt.Errorf("areas: contract %s has no area %s", quota.Contract, area.Name)
 		}
 	}
-	for _, product := range x.Products {
+	for _, product := range quota.Products {
 		if _, granted := c.ProductLine(product.Name); !granted {
-			return fmt.Errorf("products: contract %s has no product %s", x.Contract, product.Name)
+			return fmt.Errorf("products: contract %s has no product %s", quota.Contract, product.Name)
 		}
 	}
-	_, known := s.ShareTable.Get(store.NameKey(x.Contract, x.Site))
-	if !known && len(s.Shares(x.Contract)) >= maxShares {
+	_, known := s.ShareTable.Get(store.NameKey(quota.Contract, quota.Site))
+	if !known && len(s.Shares(quota.Contract)) >= maxShares {
 		return fmt.Errorf("site: this contract has reached its limit of %d sites with a quota", maxShares)
 	}
 	return nil
@@ -90,11 +90,11 @@ func (s *State) CheckShare(c *Contract, x *Share) error {
 // ExceededRefusal refuses an increase that would take the site above its quota. limits is x.Areas or x.Products,
 // and used is what the site has of them now.
 func (x *Share) ExceededRefusal(limits, used, increase base.Quantities) *fsmpb.Refusal {
-	for _, q := range increase {
-		requested := used.Get(q.Name) + q.N
-		limit := limits.Get(q.Name)
+	for _, added := range increase {
+		requested := used.Get(added.Name) + added.N
+		limit := limits.Get(added.Name)
 		if requested > limit {
-			return refusals.New(refusals.ShareExceeded, "contract", x.Contract, "site", x.Site, "line", q.Name,
+			return refusals.New(refusals.ShareExceeded, "contract", x.Contract, "site", x.Site, "line", added.Name,
 				"asked", requested, "max", limit)
 		}
 	}

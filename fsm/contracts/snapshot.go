@@ -31,7 +31,8 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindContract, r
 }
 
-// saveWaiting writes the waiting revisions and the highest one into a contract's record.
+// saveWaiting writes c.Highest and the revisions that wait for their start into a contract's record. The first waiting
+// revision has fields of its own, and the others go into Later.
 func (c *Contract) saveWaiting(r *fsmpb.ContractRecord) {
 	r.Highest = c.Highest.Number
 	r.HighestSigner = c.Highest.signer

@@ -50,9 +50,17 @@ func (t *Tables) appendGroup(g Group, name string) Group {
 		g = append(g, t.ContractNamed(key))
 	}
 	slices.SortStableFunc(g, func(a, b *Contract) int {
-		return cmp.Compare(min(a.Doc.TrialDays, 1), min(b.Doc.TrialDays, 1))
+		return cmp.Compare(trialRank(a), trialRank(b))
 	})
 	return g
+}
+
+// trialRank sorts purchases before trials.
+func trialRank(c *Contract) int {
+	if c.Doc.TrialDays > 0 {
+		return 1
+	}
+	return 0
 }
 
 // groupKeys holds the sorted keys of a group's contracts. It is never changed in place.
@@ -150,8 +158,10 @@ func (g Group) UsersAt(ms int64) (sum base.Quantities) {
 // without a gap.
 func (g Group) Last(now base.Clock) *Contract {
 	last := g.Leading(now)
-	for before := (*Contract)(nil); last != before; {
-		before = last
+	// Move on to any revision that continues beyond the end of last, until a round finds none.
+	var previous *Contract
+	for last != previous {
+		previous = last
 		for _, c := range g {
 			for ; c != nil; c = c.Next {
 				if c.hasUsers() && c.StartMs() <= last.EndsMs() && last.EndsMs() < c.EndsMs() {
@@ -163,16 +173,16 @@ func (g Group) Last(now base.Clock) *Contract {
 	return last
 }
 
-// Longest returns the contract whose present revision lasts longest, without those that start after a gap. License
-// keys have its dates.
+// Longest returns the contract whose present revision ends last. It ignores contracts that start only after a gap. The
+// license keys of the group's instances have the expiry and grace period of this contract.
 func (g Group) Longest(now base.Clock) *Contract {
 	endMs := g.Last(now).EndsMs()
 	g = g.filterOrAll(func(c *Contract) bool { return c.hasUsers() && c.StartMs() <= endMs })
 	return slices.MaxFunc(g, func(a, b *Contract) int { return a.Doc.Ends().Compare(b.Doc.Ends()) })
 }
 
-// AreaHasEnded reports whether only contracts that aren't in force have an area. An area that a revision has dropped
-// hasn't ended, because that is a reduction (rule C4).
+// AreaHasEnded reports whether some contracts grant users in an area, but none of them is in force. An area that a
+// revision has dropped hasn't ended, because dropping it counts as a reduction (rule C4).
 func (g Group) AreaHasEnded(area string, now base.Clock) (ended bool) {
 	for _, c := range g {
 		grants := c.Users.Get(area) > 0
@@ -184,16 +194,17 @@ func (g Group) AreaHasEnded(area string, now base.Clock) (ended bool) {
 	return ended
 }
 
-// InstanceProver returns the key of the contract whose binding proves the documents of a contract's instances for the
-// longest time (rule C6).
+// InstanceProver returns the key of the contract with which a group's instances prove that the vendor has licensed this
+// cluster. It is the longest-lasting contract that is bound to the cluster (rule C6).
 func (t *Tables) InstanceProver(contract string) string {
 	bound := t.GroupOf(contract).filterOrAll(func(c *Contract) bool { return t.ProofChain(c) != nil })
 	return bound.Longest(t.Now).Key()
 }
 
 // Charge returns the part of a total for the whole group, such as its active users, that is charged to one contract.
-// The contracts are filled in order, and then their overdrafts. The first that contributes to an area takes the rest.
-// The result doesn't depend on the clock, so that the usage statistics see each change.
+// The total fills the contracts in order, and then their overdrafts. Any remainder is charged to the first contract
+// that has the area. The result doesn't depend on the clock, so it changes only in commands, where the usage statistics
+// record it.
 func (g Group) Charge(contract string, total base.Quantities) (part base.Quantities) {
 	if len(g) < 2 {
 		return total
@@ -202,9 +213,10 @@ func (g Group) Charge(contract string, total base.Quantities) (part base.Quantit
 		payers := g.filterOrAll(func(c *Contract) bool { return c.contribution().Has(area.Name) })
 		payers = payers.filterOrAll(func(c *Contract) bool { return c.Users.Has(area.Name) })
 		var charged uint64
+		remaining := area.N
 		fill := func(c *Contract, room uint64) {
-			n := min(area.N, room)
-			area.N -= n
+			n := min(remaining, room)
+			remaining -= n
 			if c.Key() == contract {
 				charged += n
 			}
@@ -216,7 +228,7 @@ func (g Group) Charge(contract string, total base.Quantities) (part base.Quantit
 			fill(c, c.Doc.UserOverdraft[area.Name])
 		}
 		if payers[0].Key() == contract {
-			charged += area.N
+			charged += remaining
 		}
 		if charged > 0 {
 			part = append(part, base.Quantity{Name: area.Name, N: charged})

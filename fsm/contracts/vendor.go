@@ -129,17 +129,18 @@ type VendorInfo struct {
 	// ID is empty for the first vendor, and the name for the others.
 	ID string
 	*fsmpb.VendorStatus
-	// AllKeys includes the revoked keys. The most senior comes first.
+	// AllKeys includes the revoked keys. They are in order of rank: a key can't revoke one that comes before it.
 	AllKeys []base.VendorKey
 }
 
 // Vendors returns the vendors that a principal may know of, including removed ones: the first
 // vendor, and then the others by name.
 func (t *Tables) Vendors(p roles.Principal) (list []VendorInfo) {
-	own, hasOwn := t.VendorOfRole(p)
-	for _, x := range t.AllVendors() {
-		if p.Role != roles.Vendor || hasOwn && own == x.ID {
-			list = append(list, VendorInfo{x.ID, t.VendorStatus(x), slices.Clone(t.VendorKeysOf(x.ID))})
+	ownID, hasOwn := t.VendorOfRole(p)
+	for _, vendor := range t.AllVendors() {
+		isOwn := hasOwn && ownID == vendor.ID
+		if p.Role != roles.Vendor || isOwn {
+			list = append(list, VendorInfo{vendor.ID, t.VendorStatus(vendor), slices.Clone(t.VendorKeysOf(vendor.ID))})
 		}
 	}
 	return list

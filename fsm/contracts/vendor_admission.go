@@ -22,12 +22,12 @@ func (s *State) AdmitVendor(cmd *fsmpb.AdmitVendor) (fsmpb.Result, *fsmpb.Refusa
 	if err = errors.Join(checkNewVendorName("name", cmd.Name), err); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	x := &VendorRow{ID: cmd.Name, Name: cmd.Name, Keys: keys, admittedMs: s.Now.WallMs}
-	if refusal := s.admissionRefusal(x); refusal != nil {
+	vendor := &VendorRow{ID: cmd.Name, Name: cmd.Name, Keys: keys, admittedMs: s.Now.WallMs}
+	if refusal := s.admissionRefusal(vendor); refusal != nil {
 		return nil, refusal
 	}
-	s.SetVendor(x)
-	return &fsmpb.Outcome_Vendor{Vendor: s.VendorStatus(x)}, nil
+	s.SetVendor(vendor)
+	return &fsmpb.Outcome_Vendor{Vendor: s.VendorStatus(vendor)}, nil
 }
 
 // parseVendorKeys validates and converts the public keys of a new vendor.
@@ -55,13 +55,13 @@ func checkNewVendorName(field, name string) error {
 }
 
 // admissionRefusal refuses a new vendor whose name or keys are taken, or for which there is no room.
-func (t *Tables) admissionRefusal(x *VendorRow) *fsmpb.Refusal {
-	if r := t.VendorNameRefusal(x.Name, nil); r != nil {
-		return r
+func (t *Tables) admissionRefusal(vendor *VendorRow) *fsmpb.Refusal {
+	if refusal := t.VendorNameRefusal(vendor.Name, nil); refusal != nil {
+		return refusal
 	}
-	for _, k := range x.Keys {
-		if r := t.KeyTakenRefusal(x.ID, k.ID()); r != nil {
-			return r
+	for _, key := range vendor.Keys {
+		if refusal := t.KeyTakenRefusal(vendor.ID, key.ID()); refusal != nil {
+			return refusal
 		}
 	}
 	admitted := t.VendorTable.Len()
@@ -92,17 +92,17 @@ func (s *State) readmitVendor(old *VendorRow, keys base.VendorKeys) (fsmpb.Resul
 	if slices.ContainsFunc(keys, isNew) {
 		return nil, refusals.New(refusals.VendorExists, "vendor", old.Name)
 	}
-	x := old
-	var restored uint64
+	vendor := old
+	var restoredContracts uint64
 	if old.RemovedMs != 0 {
-		x = store.Edit(old)
-		x.admittedMs = s.Now.WallMs
-		x.RemovedMs = 0
-		s.SetVendor(x)
-		restored = s.unshelve(x.ID)
+		vendor = store.Edit(old)
+		vendor.admittedMs = s.Now.WallMs
+		vendor.RemovedMs = 0
+		s.SetVendor(vendor)
+		restoredContracts = s.unshelve(vendor.ID)
 	}
-	status := s.VendorStatus(x)
-	status.Contracts = restored
+	status := s.VendorStatus(vendor)
+	status.Contracts = restoredContracts
 	return &fsmpb.Outcome_Vendor{Vendor: status}, nil
 }
 
@@ -122,8 +122,8 @@ func (s *State) RenameVendor(cmd *fsmpb.RenameVendor) (fsmpb.Result, *fsmpb.Refu
 	if refusal := s.VendorNameRefusal(cmd.To, old); refusal != nil {
 		return nil, refusal
 	}
-	x := store.Edit(old)
-	x.Name = cmd.To
-	s.SetVendor(x)
-	return &fsmpb.Outcome_Vendor{Vendor: s.VendorStatus(x)}, nil
+	vendor := store.Edit(old)
+	vendor.Name = cmd.To
+	s.SetVendor(vendor)
+	return &fsmpb.Outcome_Vendor{Vendor: s.VendorStatus(vendor)}, nil
 }

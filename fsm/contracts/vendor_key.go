@@ -13,6 +13,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A vendor's keys are ranked from senior to junior, and a key can't revoke one that is senior to it. The vendor changes
+// its keys with signed key rotation records, which identifiers call statements. A key's endorsements are the records in
+// which other keys have signed it. They let a program that knows only an older key trust the new one.
+
 // VendorKeysOf returns the keys of the vendor with this id, most senior first.
 func (t *Tables) VendorKeysOf(vendor string) base.VendorKeys {
 	if vendor == "" {

@@ -26,10 +26,10 @@ func (t *Tables) VendorOfRole(p roles.Principal) (id string, ok bool) {
 // VendorsWithContract returns the vendors that have a contract with the given id. If the principal is limited to a
 // customer, only that customer's contracts count.
 func (t *Tables) VendorsWithContract(p roles.Principal, id string) (list []*VendorRow) {
-	for _, x := range t.AllVendors() {
-		c, ok := t.ContractTable.Get(base.ContractKey(x.ID, id))
+	for _, vendor := range t.AllVendors() {
+		c, ok := t.ContractTable.Get(base.ContractKey(vendor.ID, id))
 		if ok && (p.Scope.Customer == "" || c.Customer() == p.Scope.Customer) {
-			list = append(list, x)
+			list = append(list, vendor)
 		}
 	}
 	return list
@@ -39,20 +39,20 @@ func (t *Tables) VendorsWithContract(p roles.Principal, id string) (list []*Vend
 // empty if the cluster has only one vendor.
 func (t *Tables) TokenVendor(name string) (string, *fsmpb.Refusal) {
 	if name == "" {
-		var present []string
-		for _, x := range t.AllVendors() {
-			if x.RemovedMs == 0 {
-				present = append(present, x.Name)
+		var activeNames []string
+		for _, vendor := range t.AllVendors() {
+			if vendor.RemovedMs == 0 {
+				activeNames = append(activeNames, vendor.Name)
 			}
 		}
-		if len(present) != 1 {
-			return "", refusals.New(refusals.VendorNeeded, "vendors", cmp.Or(strings.Join(present, ", "), "none"))
+		if len(activeNames) != 1 {
+			return "", refusals.New(refusals.VendorNeeded, "vendors", cmp.Or(strings.Join(activeNames, ", "), "none"))
 		}
-		name = present[0]
+		name = activeNames[0]
 	}
-	x, refusal := t.ActiveVendor(name)
+	vendor, refusal := t.ActiveVendor(name)
 	if refusal != nil {
 		return "", refusal
 	}
-	return x.ID, nil
+	return vendor.ID, nil
 }

@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A revision of a contract that starts in the future, such as a renewal, waits for its start; it is also called
+// pending. The waiting revisions form a list in the order of their starts, linked through Next from the one in force.
+
 // MaxWaiting is the maximum number of revisions of one contract that can wait for their start (rule C3).
 const MaxWaiting = 8
 
@@ -33,13 +36,13 @@ func (c *Contract) Find(document string) (found *Contract) {
 	return found
 }
 
-// Precedes reports whether c expires before a renewal starts that has not yet expired itself.
+// Precedes reports whether c expires no later than renewal starts, and renewal has not expired yet.
 func (c *Contract) Precedes(renewal *Contract, now base.Clock) bool {
 	return c.Doc.Expiry.UnixMilli() <= renewal.StartMs() && now.Wall().Before(renewal.Doc.Expiry)
 }
 
-// Schedule adds next to present, which is nil for a new contract (rule C3). It returns a copy of the revision that
-// is then in force, with the pending ones behind it, and whether next is among those.
+// Schedule adds the revision next to present, which is nil for a new contract (rule C3). first is a copy of the
+// revision that is then in force, with the waiting ones linked to it. pending is true if next has to wait.
 func Schedule(present, next *Contract, now base.Clock) (first *Contract, pending bool) {
 	if present == nil {
 		return store.Edit(next), false
@@ -49,30 +52,31 @@ func Schedule(present, next *Contract, now base.Clock) (first *Contract, pending
 	if pending {
 		earlier = append(earlier, present)
 	}
-	// before is the revision that next takes over from, or whose place it takes.
-	before := present
-	for _, w := range present.Waiting() {
+	// predecessor is the revision that next follows or replaces. A waiting revision that goes into neither earlier nor
+	// later is cancelled.
+	predecessor := present
+	for _, waiting := range present.Waiting() {
 		switch {
-		case w.Doc.Revision == next.Doc.Revision, w.StartMs() == next.StartMs():
-			before = w
-		case w.StartMs() > next.StartMs() && renewalSurvives(w, before, next):
-			later = append(later, w)
-		case w.StartMs() < next.StartMs() && pending:
-			earlier = append(earlier, w)
-			before = w
+		case waiting.Doc.Revision == next.Doc.Revision, waiting.StartMs() == next.StartMs():
+			predecessor = waiting
+		case waiting.StartMs() > next.StartMs() && renewalSurvives(waiting, predecessor, next):
+			later = append(later, waiting)
+		case waiting.StartMs() < next.StartMs() && pending:
+			earlier = append(earlier, waiting)
+			predecessor = waiting
 		}
 	}
 	return linkRevisions(slices.Concat(earlier, []*Contract{next}, later)), pending
 }
 
-// renewalSurvives reports whether a renewal goes on waiting when next replaces before. It does unless the vendor
+// renewalSurvives reports whether a renewal goes on waiting when next replaces predecessor. It does unless the vendor
 // has shortened the contract, or has extended it to the renewal's expiry or beyond.
-func renewalSurvives(renewal, before, next *Contract) bool {
+func renewalSurvives(renewal, predecessor, next *Contract) bool {
 	expiry := next.Doc.Expiry
-	if expiry.Equal(before.Doc.Expiry) {
+	if expiry.Equal(predecessor.Doc.Expiry) {
 		return true
 	}
-	return before.Doc.Expiry.Before(expiry) && expiry.Before(renewal.Doc.Expiry)
+	return predecessor.Doc.Expiry.Before(expiry) && expiry.Before(renewal.Doc.Expiry)
 }
 
 // linkRevisions copies the revisions, makes each copy the Next of the one before it, and returns the first.
@@ -95,9 +99,9 @@ func (s *State) SetNextRevision(old, next *Contract) {
 // FilterWaiting drops the waiting revisions of c for which keep returns false. It returns the stored contract.
 func (s *State) FilterWaiting(c *Contract, keep func(*Contract) bool) *Contract {
 	waiting := c.Waiting()
-	before := len(waiting)
+	oldCount := len(waiting)
 	waiting = slices.DeleteFunc(waiting, func(w *Contract) bool { return !keep(w) })
-	if len(waiting) < before {
+	if len(waiting) < oldCount {
 		s.SetNextRevision(c, linkRevisions(waiting))
 		c, _ = s.ContractTable.Get(c.Key())
 	}
