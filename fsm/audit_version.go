@@ -37,7 +37,8 @@ func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
 	record.JobWaitMinutes = &settings.JobWaitMinutes
 	record.Currency = &settings.Currency
 	for _, price := range cmd.GetSettings().GetPrices() {
-		record.Prices = append(record.Prices, &fsmpb.Quantity{Name: price.GetName(), N: t.Meta.Prices.Get(price.GetName())})
+		name := price.GetName()
+		record.Prices = append(record.Prices, &fsmpb.Quantity{Name: name, N: t.Meta.Prices.Get(name)})
 	}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Settings{Settings: record}}
 }
@@ -85,7 +86,8 @@ func shareVersion(t *tables, cmd *fsmpb.PutShare, _ bool) *fsmpb.Version {
 	share := cmd.GetShare()
 	r := new(fsmpb.ShareRecord)
 	if stored, ok := t.ShareTable.Get(store.NameKey(share.GetContract(), share.GetSite())); ok {
-		r.Areas, r.Products = stored.Areas.Proto(), stored.Products.Proto()
+		r.Areas = stored.Areas.Proto()
+		r.Products = stored.Products.Proto()
 	}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Share{Share: r}}
 }

@@ -158,7 +158,13 @@ func (s *State) mergeFutureMeters() (months []int64) {
 		}
 		months = append(months, meter.Month)
 		s.MeterTable.Delete(&s.Checksum, meter.Key())
-		merged := &seats.Meter{Contract: meter.Contract, Product: meter.Product, Area: meter.Area, Month: month, Open: meter.Open}
+		merged := &seats.Meter{
+			Contract: meter.Contract,
+			Product:  meter.Product,
+			Area:     meter.Area,
+			Month:    month,
+			Open:     meter.Open,
+		}
 		if old, ok := s.MeterTable.Get(merged.Key()); ok {
 			merged = store.Edit(old)
 		}

@@ -71,7 +71,9 @@ func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 			found.Tokens = append(found.Tokens, id)
 		}
 	})
-	scan.sentKey = walkBatch(t.sentNotices, scan.sentKey, func(_ string, sent *sentNotice) { t.findDeletedSubject(found, sent) })
+	scan.sentKey = walkBatch(t.sentNotices, scan.sentKey, func(_ string, sent *sentNotice) {
+		t.findDeletedSubject(found, sent)
+	})
 	t.Unnotified.Scan(func(id uint64, _ struct{}) bool {
 		found.Requests = append(found.Requests, id)
 		return len(found.Requests) < scanBatch

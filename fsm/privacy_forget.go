@@ -12,8 +12,8 @@ import (
 )
 
 // Forgetting a person erases their name from the state and the audit trail (rule R4). The command must not contain the
-// name, so it has hashes instead, which are called marks. Its Marks identify the person's names, and its Words identify
-// further words to erase from free text.
+// name, so it has hashes instead, which are called marks. Its Marks stand for the spellings of the name. Its Words
+// stand for the names of the person's machines and tokens, which are erased from free text.
 
 const (
 	// maxForgotten is the maximum number of forgotten people whose marks the state keeps for operators.

@@ -135,8 +135,8 @@ func (x *Owners) poolOwnerAt(name string, row uint64) (customer string) {
 	return customer
 }
 
-// locationOwner returns the customer to whom a location belongs, or "" if there is not exactly one. A location says where
-// a name was found: in the records of a customer, a contract, an instance or some pools.
+// locationOwner returns the customer to whom a location belongs, or "" if there is not exactly one. A location says
+// where a name was found: in the records of a customer, a contract, an instance or some pools.
 func (x *Owners) locationOwner(location *trail.Location) string {
 	switch {
 	case location.Customer != "" || !location.Known():
@@ -150,7 +150,8 @@ func (x *Owners) locationOwner(location *trail.Location) string {
 		return x.instances[location.Serial]
 	}
 	customer := x.poolOwnerAt(location.Pools[0], location.Row)
-	if slices.ContainsFunc(location.Pools[1:], func(name string) bool { return x.poolOwnerAt(name, location.Row) != customer }) {
+	hasOtherOwner := func(name string) bool { return x.poolOwnerAt(name, location.Row) != customer }
+	if slices.ContainsFunc(location.Pools[1:], hasOtherOwner) {
 		return ""
 	}
 	return customer
@@ -191,12 +192,15 @@ func (x *Owners) Belongings(customer string) *fsmpb.Belongings {
 	keys := slices.Concat(store.NamesIn(x.tables.ContractsByCustomer, customer), x.tables.ShelfTable.Rows.Keys())
 	belongings.Contracts = slices.DeleteFunc(keys, func(key string) bool { return x.contractOwner(key) != customer })
 	serials := slices.Sorted(maps.Keys(x.instances))
-	belongings.Instances = slices.DeleteFunc(serials, func(serial uint64) bool { return x.instances[serial] != customer })
+	belongings.Instances = slices.DeleteFunc(serials, func(serial uint64) bool {
+		return x.instances[serial] != customer
+	})
 	for _, name := range slices.Sorted(maps.Keys(x.pools)) {
 		var nextOwnerRow uint64
 		for _, owner := range slices.Backward(x.pools[name]) {
 			if owner.customer == customer {
-				belongings.Pools = append(belongings.Pools, &fsmpb.Tenure{Pool: name, From: owner.from, Before: nextOwnerRow})
+				tenure := &fsmpb.Tenure{Pool: name, From: owner.from, Before: nextOwnerRow}
+				belongings.Pools = append(belongings.Pools, tenure)
 			}
 			nextOwnerRow = owner.from
 		}

@@ -189,7 +189,7 @@ func (f *erasurePass) eraseInAccounts() {
 	}
 	for _, part := range f.StageTable.Rows.Values() {
 		f.location = f.resolveLocation(trail.Location{Serial: part.Serial})
-		i := slices.IndexFunc(part.Accounts, func(account *fsmpb.ListedAccount) bool { return f.isForgotten(account.Name) })
+		i := slices.IndexFunc(part.Accounts, func(a *fsmpb.ListedAccount) bool { return f.isForgotten(a.Name) })
 		if i >= 0 {
 			f.found = append(f.found, store.Clone(part.Accounts[i]))
 			f.accounts().DropStaging(part.StagingKey())
