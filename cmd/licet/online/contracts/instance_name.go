@@ -31,13 +31,34 @@ func SerialOf(s *command.Session, text string) (uint64, error) {
 	}
 	all, err := readAllInstances(s, "")
 	if client.CodeOf(err) == apiv1.CodeForbidden {
-		return 0, s.Usagef("INSTANCE: your role can't look up instances by name, so use the serial number; " +
-			"`licet token self` shows it")
+		return ownSerial(s, typed)
 	}
 	if err != nil {
 		return 0, err
 	}
 	return serialByName(s, all.Value.Instances, text)
+}
+
+// ownSerial looks up a name for a caller who may not list instances, but whose token may belong to one.
+func ownSerial(s *command.Session, name string) (uint64, error) {
+	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Principal], error) {
+		return c.Principal(s.Ctx(), o...)
+	}
+	caller, err := command.Read(s, read)
+	if err != nil && client.CodeOf(err) != apiv1.CodeForbidden {
+		return 0, err
+	}
+	if err == nil && caller.Value.Instance != 0 {
+		own, err := readInstance(s, caller.Value.Instance)
+		if err != nil {
+			return 0, err
+		}
+		if strings.EqualFold(own.Value.Name, name) {
+			return own.Value.Serial, nil
+		}
+	}
+	return 0, s.Usagef("INSTANCE: your role can't look up instances by name, so use the serial number; " +
+		"`licet token self` shows it")
 }
 
 func serialByName(s *command.Session, all []apiv1.Instance, name string) (uint64, error) {
