@@ -15,8 +15,7 @@ ROOMY := GOGC=400 GOMEMLIMIT=2GiB
 # The linter's cache holds paths, which would be wrong in another clone.
 export GOLANGCI_LINT_CACHE := $(CURDIR)/.bin/lint-cache
 
-# The last release and the commits since; before the first release the program names its commit itself.
-VERSION ?= $(patsubst v%,%,$(shell git describe --tags --match 'v[0-9]*' --dirty 2>/dev/null))
+VERSION ?= $(shell deploy/version)
 BUILDFLAGS = -trimpath -buildvcs=$(if $(VERSION),false,auto) -ldflags '-s -w $(if $(VERSION),-X main.release=$(VERSION))'
 
 # All random choices of tests follow from this number. `.ci/run all` draws a fresh one.
