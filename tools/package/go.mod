@@ -2,7 +2,7 @@ module github.com/licet/licet/tools/package
 
 go 1.26
 
-tool github.com/goreleaser/nfpm/v2/cmd/nfpm // the Debian package
+tool github.com/goreleaser/nfpm/v2/cmd/nfpm // the Debian package and the RPM
 
 require (
 	dario.cat/mergo v1.0.2 // indirect
