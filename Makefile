@@ -53,7 +53,7 @@ SUITE       = '$(BIN)/e2e.test' -program '$(CURDIR)/licet' -test.v -test.paralle
 
 .DEFAULT_GOAL := build
 .PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap oidc slurm haproxy browser languages console-picture upgrade \
-         image docker-up docker-down docker-test manifests generated-client dist release package package-test reproducible vagrant-up ci ahead-test suites clean
+         image docker-up docker-down docker-test manifests generated-client dist dist-test release package package-test reproducible vagrant-up ci ahead-test suites clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9_-]+:.*## / { printf "  %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -245,10 +245,10 @@ docker-test: image suites ## test nodes in containers, also as the pods of the K
 manifests: ## check the Kubernetes files against Kubernetes' own types
 	cd tools/manifests && go test $(BRIEF) -count=1 .
 
-package: build $(BIN)/package.stamp ## make the Debian package of ./licet in dist/
+package: build $(BIN)/package.stamp ## build the Debian package and the RPM of ./licet in dist/
 	@NFPM=$(BIN)/nfpm deploy/package dist
 
-dist: build $(BIN)/package.stamp ## build archives, Debian packages, wheels and jar into dist/; VERSION=1.2.3 names it, TARGETS='linux/amd64 …' chooses; needs python3 and javac
+dist: build $(BIN)/package.stamp ## build archives, packages and libraries into dist/; VERSION=1.2.3 names it, TARGETS='linux/amd64 …' chooses; needs python3 and javac
 	@NFPM=$(BIN)/nfpm deploy/release dist $(TARGETS)
 
 release: ## make dist for a commit on which `.ci/run all` has passed, and check that its build can be reproduced
@@ -260,6 +260,11 @@ package-test: package suites ## install and upgrade the package on three machine
 	.ci/debian
 	earlier=$$(RELEASES=latest .ci/earlier) && (cd "$$earlier" && NFPM=$(BIN)/nfpm deploy/package dist) && \
 	cd e2e && $(SUITE) -test.run '^TestPackage' $(TESTFLAGS) -package '$(CURDIR)/dist' -earlier "$$earlier/dist" -nfpm $(BIN)/nfpm
+
+dist-test: build $(BIN)/package.stamp ## install and use what `dist` builds for this machine; needs root and Docker
+	NFPM=$(BIN)/nfpm deploy/release '$(BIN)/dist' "linux/$$(go env GOARCH)"
+	.ci/debian
+	for check in versions rpm libraries services; do NFPM=$(BIN)/nfpm .ci/installs/$$check '$(BIN)/dist' || exit; done
 
 reproducible: $(BIN)/package.stamp ## build program and package twice, in two directories and from an empty cache, and compare
 	NFPM=$(BIN)/nfpm .ci/reproducible
