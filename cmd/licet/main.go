@@ -1,10 +1,10 @@
-// Command licet is a license server that is a cluster, its operator's tool and its client. This package only wires it:
+// Command licet is a clustered license server, its administration tool and its client. The code is in subpackages:
 //
 //   - catalog lists the commands, and command has what they all share;
 //   - install sets nodes up, and server and dev run them;
 //   - the packages in online call the API, and those in offline need no cluster;
 //   - live has the screens that keep themselves up to date;
-//   - process runs the job of `licet run`.
+//   - run implements `licet run`, and process supervises the program that it starts.
 package main
 
 import (

@@ -2,7 +2,8 @@ package catalog
 
 import "github.com/licet/licet/cmd/licet/command"
 
-// aliases are the spellings of the releases in .ci/promised. Only add to them.
+// aliases keep the command names of earlier releases working (.ci/promised lists the releases). Never remove an
+// entry.
 var aliases = []command.Alias{
 	{Old: "account move", New: "account update"},
 	{Old: "alive", New: "cluster alive"},

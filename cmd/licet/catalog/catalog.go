@@ -28,7 +28,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
-// Program is licet. release is the version of a released program, or "".
+// Program returns licet with all its commands. release is the version of a release build, or "".
 func Program(release string) command.Program {
 	var roleNames []string
 	for _, role := range roles.Roles() {
@@ -40,7 +40,7 @@ func Program(release string) command.Program {
 	}
 }
 
-// commands are in the order of the help.
+// commands returns the constructors of the top-level commands, in the order of the help.
 func commands() []func() *cli.Command {
 	cluster := command.With(admin.Cluster,
 		admin.Backup, admin.Restore, install.RecoveryFile, install.Invite, install.ShutOut, install.Convert,

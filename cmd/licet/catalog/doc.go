@@ -1,2 +1,3 @@
-// Package catalog lists the commands of licet. It is apart from main so that tests can run a command without starting a process.
+// Package catalog lists the commands of licet. It is separate from main so that tests can run a command without
+// starting a process.
 package catalog

@@ -5,11 +5,12 @@ import (
 	"strings"
 )
 
-// Alias is a spelling of an earlier release. It keeps working, but help and completion don't list it.
+// Alias maps a command's name in an earlier release to its current name. The old spelling keeps working, but help and
+// completion don't list it.
 type Alias struct {
-	// Old and New are the words that name the command. The commands below a group follow it.
+	// Old and New are full command names, such as "cluster backup". The alias of a group covers its subcommands.
 	Old, New string
-	// Flag is a switch of the new command that the old spelling implies.
+	// Flag is a boolean flag of the new command that the old spelling implies.
 	Flag string
 	// SecondArg is the flag of the new command that the old spelling took as its second argument.
 	SecondArg string
@@ -35,7 +36,7 @@ func (a *arranger) followAlias(word string) bool {
 	return true
 }
 
-// incompleteAlias is the error for the beginning of an old spelling without its rest.
+// incompleteAliasError is the error for a command line that has only the first words of an old spelling.
 func (a *arranger) incompleteAlias() error {
 	return Usagef(a.hint(), "`licet %s` is now `licet %s`", a.alias.Old, a.alias.New)
 }

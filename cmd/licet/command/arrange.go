@@ -10,10 +10,9 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// Arrange puts arguments into the order that the library wants, which stops to
-// look for flags at the first argument that is none: global flags, commands, the
-// last command's flags, "--", its arguments. It refuses what is no command and
-// no flag. Arguments that ask for help become the help command's.
+// Arrange lets users write flags anywhere on the command line. urfave/cli stops parsing flags at the first positional
+// argument, so the result has this order: global flags, command names, the command's flags, "--", and positional
+// arguments. Unknown commands and flags are errors. --help becomes a call of the help command.
 func Arrange(app *cli.App, args []string) ([]string, error) {
 	a := &arranger{app: app, seen: map[string]bool{}}
 	for a.rest = args; len(a.rest) > 0; {
@@ -37,27 +36,28 @@ func Arrange(app *cli.App, args []string) ([]string, error) {
 	return arranged, nil
 }
 
-// errHelp ends the arranging: help was asked for.
+// errHelp stops the parser when it finds --help or -h.
 var errHelp = errors.New("help")
 
+// argParser reads a command line word by word, and sorts the words into command names, flags and arguments.
 type arranger struct {
 	app     *cli.App
 	rest    []string
 	command *cli.Command
-	// path names the command as the help does, and typed as the caller did.
+	// path is the command's current name, and typedPath is its name as the user typed it.
 	path, typed []string
-	// alias is the old spelling that was typed, if any. incomplete is true until all its words have come.
+	// alias is the old spelling that was typed, if any. aliasIncomplete is true until all its words have been read.
 	alias      *Alias
 	incomplete bool
-	// global and local are flags as --name=value, words are arguments.
+	// Flags are stored as --name=value.
 	global, local, words []string
 	seen                 map[string]bool
-	// open is a flag whose value is missing; ended says that only arguments follow.
+	// flagWithoutValue is set if the line ends where a flag needs its value. afterDashes is true after "--".
 	open  cli.Flag
 	ended bool
 }
 
-// next takes the next word, with what belongs to it.
+// parseNext consumes the next word and, if it is a flag, its value.
 func (a *arranger) next() error {
 	word := a.rest[0]
 	a.rest = a.rest[1:]
@@ -81,14 +81,14 @@ func (a *arranger) next() error {
 
 func isFlag(word string) bool { return strings.HasPrefix(word, "-") && word != "-" }
 
-// name is the command so far, for errors.
+// commandName returns the name of the command parsed so far, for error messages.
 func (a *arranger) name() string { return cmp.Or(strings.Join(a.path, " "), "licet") }
 
 func (a *arranger) hint() string {
 	return "`" + strings.Join(append([]string{"licet", "help"}, a.path...), " ") + "` shows how to use it."
 }
 
-// commands are those that may stand next.
+// nextCommands returns the commands that the next word may name.
 func (a *arranger) commands() []*cli.Command {
 	if a.command != nil {
 		return a.command.Subcommands
@@ -96,6 +96,7 @@ func (a *arranger) commands() []*cli.Command {
 	return a.app.Commands
 }
 
+// parseWord handles a word that is not a flag: a command name or a positional argument.
 func (a *arranger) word(word string) error {
 	if len(a.commands()) == 0 && !a.incomplete {
 		a.words = append(a.words, word)
@@ -140,8 +141,8 @@ func resolve(app *cli.App, words []string) (*arranger, error) {
 }
 
 func (a *arranger) flag(word string) error {
-	name, value, hasValue := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(word, "-"), "-"), "=")
-	shown := strings.SplitN(word, "=", 2)[0]
+	shown, value, hasValue := strings.Cut(word, "=")
+	name := strings.TrimPrefix(strings.TrimPrefix(shown, "-"), "-")
 	if name == "help" || name == "h" {
 		return errHelp
 	}
@@ -174,7 +175,7 @@ func (a *arranger) flag(word string) error {
 	return nil
 }
 
-// required refuses to go on without a flag that must be there.
+// checkRequiredFlags returns an error if a required flag is missing.
 func (a *arranger) required() error {
 	if a.command == nil {
 		return nil
@@ -187,7 +188,7 @@ func (a *arranger) required() error {
 	return nil
 }
 
-// find looks for a flag in the last command, then in the global ones.
+// findFlag looks for a flag among the command's flags, and then among the global ones.
 func (a *arranger) find(name string) (flag cli.Flag, global bool) {
 	if a.command != nil {
 		if flag := flagNamed(a.command.Flags, name); flag != nil {
@@ -197,7 +198,7 @@ func (a *arranger) find(name string) (flag cli.Flag, global bool) {
 	return flagNamed(a.app.Flags, name), true
 }
 
-// findTyped is find for a name with its dashes: one before a letter, two before a word.
+// findDashedFlag is findFlag for a name with its dashes: one before a letter, two before a word.
 func (a *arranger) findTyped(typed string) (flag cli.Flag, global bool) {
 	name := strings.TrimPrefix(strings.TrimPrefix(typed, "-"), "-")
 	if strings.HasPrefix(typed, "--") != (len(name) > 1) {
@@ -217,7 +218,7 @@ func flagNamed(flags []cli.Flag, name string) cli.Flag {
 	return nil
 }
 
-// kindOf tells whether a flag takes a value, and whether it may stand there more than once.
+// flagArity reports whether a flag takes a value, and whether it may be repeated.
 func kindOf(f cli.Flag) (takes, many bool) {
 	if d, ok := f.(cli.DocGenerationFlag); ok {
 		takes = d.TakesValue()
@@ -241,14 +242,16 @@ func (a *arranger) unknownFlag(shown, name string) error {
 	if a.runsProgram() {
 		hint = "If the flag is meant for the program, put -- before the program. " + hint
 	}
-	meant := slices.DeleteFunc(slices.Clone(names), func(full string) bool { return !strings.HasPrefix(full, name+"-") })
-	if near := cmp.Or(strings.Join(meant, " or --"), nearest(name, names)); near != "" {
+	longerNames := slices.DeleteFunc(slices.Clone(names), func(full string) bool {
+		return !strings.HasPrefix(full, name+"-")
+	})
+	if near := cmp.Or(strings.Join(longerNames, " or --"), nearest(name, names)); near != "" {
 		return Usagef(hint, "%s has no flag %.40s; did you mean --%s?", a.name(), shown, near)
 	}
 	return Usagef(hint, "%s has no flag %.40s", a.name(), shown)
 }
 
-// Usagef is an error in how the program was called; next says what to do.
+// Usagef returns an error for invalid usage (exit status 2). next tells the user what to do.
 func Usagef(next, format string, args ...any) error {
 	return &Failure{Exit: ExitUsage, Code: "usage", Detail: fmt.Sprintf(format, args...), Next: next}
 }

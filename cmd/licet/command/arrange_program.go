@@ -5,23 +5,23 @@ import (
 	"strings"
 )
 
-// programArgs ends the arguments of a command that runs another program.
+// programArgs is the last argument in the usage of a command that runs another program, such as `licet run`.
 const programArgs = "PROGRAM..."
 
 func (a *arranger) runsProgram() bool {
 	return a.command != nil && strings.HasSuffix(a.command.ArgsUsage, programArgs)
 }
 
-// atProgram reports whether the last word has named the program, without a -- before it.
+// atProgramName reports whether the word just parsed is the program's name, without a -- before it.
 func (a *arranger) atProgram() bool {
 	return a.runsProgram() && len(a.words) == len(strings.Fields(a.command.ArgsUsage))
 }
 
-// afterProgram refuses flags after the program's name that may be the program's. The releases took
-// them all for licet's.
+// checkFlagsAfterProgram rejects a line such as `licet run pool cad make --wait 1m`, where a flag could be meant for
+// licet or for the program. Earlier releases treated all such flags as licet's.
 func (a *arranger) afterProgram() error {
 	t := a.readTail()
-	// The first release needed --user and --client, and its help put flags last.
+	// The first release required --user and --client, and its help put flags last. Such lines must keep working.
 	user := slices.Contains(t.flags, "--user")
 	client := slices.Contains(t.flags, "--client")
 	switch {
@@ -30,7 +30,7 @@ func (a *arranger) afterProgram() error {
 	case user && client, (user || client) && t.last:
 		return nil
 	case t.unknown:
-		return nil // it is refused when its turn comes
+		return nil // parseFlag reports the unknown flag later
 	case len(t.flags) > 0:
 		return a.ambiguous(t.flags[0])
 	case t.dashes > 0:
@@ -39,15 +39,15 @@ func (a *arranger) afterProgram() error {
 	return nil
 }
 
-// tail describes the words between the program's name and a --, or the end.
+// programTail describes the words after the program's name, up to a -- or the end of the line.
 type tail struct {
-	// flags are those that licet has, apart from help. unknown is true if there are others.
+	// licetFlags are the flags that licet knows, apart from helpFlag (--help or -h).
 	flags   []string
 	help    string
 	unknown bool
-	// last is true if no argument follows one of licet's flags.
+	// flagsComeLast is true if no argument follows one of licet's flags.
 	last bool
-	// dashes is the number of words before the --, or -1 if there is none.
+	// wordsBeforeDashes is -1 if there is no --.
 	dashes int
 }
 

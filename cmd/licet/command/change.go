@@ -14,6 +14,7 @@ func (p *Page) Done(verb, format string, args ...any) {
 	p.Line("%s %s.", p.did(verb), Clean(fmt.Sprintf(format, args...)))
 }
 
+// conjugate turns "create" into "Created", or into "Would create" for a dry run.
 func (p *Page) did(verb string) string {
 	if p.DryRun {
 		return "Would " + verb
@@ -40,7 +41,8 @@ func (p *Page) Updated(what string, changes []noun.Change) {
 	}
 }
 
-// NoteChanges tells what an update changes if the output doesn't, because scripts parse it.
+// NoteChanges lists an update's changes on standard error. It does nothing if the output is brief, because brief
+// output already lists them. The full output can't, because scripts parse it.
 func (s *Session) NoteChanges(changes []noun.Change) {
 	if s.Brief() {
 		return
@@ -50,7 +52,8 @@ func (s *Session) NoteChanges(changes []noun.Change) {
 	}
 }
 
-// Before reads what an update is about to change, if the output will compare it with the result.
+// Before reads an object before an update, so that brief output can show what changed. For other forms of output it
+// sends no request, and returns the zero value.
 func Before[T any](s *Session, read func(*client.Client) (*client.Answer[T], error)) (before T, err error) {
 	if !s.Brief() {
 		return before, nil
@@ -62,7 +65,7 @@ func Before[T any](s *Session, read func(*client.Client) (*client.Answer[T], err
 	return a.Value, nil
 }
 
-// BriefOr prints with confirm on a brief page, and otherwise with details.
+// BriefOr returns a print function that calls confirm on a brief page, and details on any other.
 func BriefOr[T any](confirm, details func(*Page, T)) func(*Page, T) {
 	return func(p *Page, x T) {
 		if p.Brief {

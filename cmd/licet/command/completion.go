@@ -42,7 +42,7 @@ var shells = map[string]shell{
 	"zsh":  {zshCompletion, func(x suggestion) string { return strings.ReplaceAll(x.word, ":", `\:`) + ":" + x.about }},
 }
 
-// suggestion is a word that may stand next on a command line, and what it means.
+// suggestion is a possible next word of a command line, with its description.
 type suggestion struct{ word, about string }
 
 // Completion is `licet completion`.
@@ -59,6 +59,8 @@ func Completion() *cli.Command {
 	}.Command()
 }
 
+// runCompletion prints a shell's script. When that script calls back with the words typed so far, it prints one
+// suggestion per line. The line ":files" asks the shell to complete file names.
 func complete(s *Session) error {
 	sh, ok := shells[s.Args[0]]
 	if !ok {
@@ -79,13 +81,13 @@ func complete(s *Session) error {
 	return s.Write(p.Bytes())
 }
 
-// typed is a command line that is not finished.
+// completer suggests how to continue an unfinished command line.
 type typed struct {
 	s *Session
 	*arranger
 }
 
-// complete says what the last word may become; files says that it is the name of one.
+// complete returns the suggestions for the last word. wantsFile is true if that word is a file name.
 func (t typed) complete(words []string) (found []suggestion, files bool) {
 	last := words[len(words)-1]
 	for t.rest = words[:len(words)-1]; len(t.rest) > 0; {
@@ -119,7 +121,7 @@ func (t typed) complete(words []string) (found []suggestion, files bool) {
 	return startWith(last, found, ""), files
 }
 
-// startWith leaves what begins as the user did, and puts before it what stands there already.
+// filterByPrefix returns the suggestions that start with prefix, and prepends flagPart, such as "--output=", to each.
 func startWith(begun string, all []suggestion, before string) []suggestion {
 	var found []suggestion
 	for _, x := range all {
@@ -138,7 +140,7 @@ func about(commands []*cli.Command) []suggestion {
 	return found
 }
 
-// flags are those that may still stand there.
+// suggestFlags returns the flags that are not used yet, or can be repeated.
 func (t typed) flags() []suggestion {
 	flags := t.app.Flags
 	if t.command != nil {
@@ -154,7 +156,7 @@ func (t typed) flags() []suggestion {
 	return found
 }
 
-// argument is what the command calls its next argument, empty if it takes no more.
+// nextPlaceholder returns the name of the command's next argument, such as POOL, or "" if it takes no more.
 func (t typed) argument() string {
 	names := strings.Fields(t.command.ArgsUsage)
 	if n := len(names); n > 0 && len(t.words) >= n && strings.Contains(names[n-1], "...") {
@@ -178,7 +180,7 @@ func (t typed) flagValues(flag cli.Flag) (found []suggestion, files bool) {
 	return t.values(of)
 }
 
-// values are those of a flag or argument, by what the help calls them.
+// suggestValues returns the values for a placeholder of the help, such as POOL or FILE.
 func (t typed) values(of string) (found []suggestion, files bool) {
 	switch of {
 	case "FILE", "DIRECTORY", "CONTRACT.yaml", "PROGRAM":
@@ -213,7 +215,7 @@ func words(list ...string) []suggestion {
 	return found
 }
 
-// names are those that the cluster has. A name that could mean something to a shell is none.
+// suggestClusterNames asks the cluster for names. It drops invalid names, which could contain shell syntax.
 func (t typed) names(of string) (found []suggestion) {
 	var list struct {
 		Contracts []apiv1.Contract
@@ -244,7 +246,8 @@ func (t typed) names(of string) (found []suggestion) {
 	return slices.DeleteFunc(found, func(x suggestion) bool { return signed.CheckName("", x.word) != nil })
 }
 
-// list has the cluster that the command line names list something. What goes wrong is not told: it would be in the midst of what is typed.
+// fetchList runs `licet GROUP list` with the global flags typed so far, and decodes its JSON output. It ignores
+// errors, because a message would appear in the middle of the user's command line.
 func (t typed) list(into any, what string) {
 	ctx, cancel := context.WithTimeout(t.s.Ctx(), CompletionTime)
 	defer cancel()
@@ -255,5 +258,5 @@ func (t typed) list(into any, what string) {
 	args := []string{"licet", what, "list", "--stale", "--output=json", "--timeout=" + CompletionTime.String()}
 	streams := Streams{In: strings.NewReader(""), Out: &out, Err: io.Discard, Environ: t.s.Environ}
 	t.s.Program.Run(ctx, slices.Concat(args, whom), streams)
-	_ = json.Unmarshal(out.Bytes(), into) // nothing came, or no JSON
+	_ = json.Unmarshal(out.Bytes(), into) // a failure leaves the list empty
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// Client makes the client that the flags and the environment describe.
+// Client returns a client for the cluster that the flags and the environment name.
 func (s *Session) Client() (*client.Client, error) {
 	if s.Kept != nil {
 		return s.Kept, nil
@@ -23,7 +23,7 @@ func (s *Session) Client() (*client.Client, error) {
 	return s.Connect(s.noteWaiting())
 }
 
-// Connect makes a new client, which tells waiting why it waits.
+// Connect creates a new client. The client calls onWait, if not nil, with the reason while it retries a request.
 func (s *Session) Connect(waiting func(string, time.Duration)) (*client.Client, error) {
 	o, err := s.ClientOptions()
 	if err != nil {
@@ -41,7 +41,8 @@ func (s *Session) Connect(waiting func(string, time.Duration)) (*client.Client, 
 	return c, nil
 }
 
-// noteWaiting tells a user at a terminal, once, why the command is waiting. It is nil without a terminal.
+// waitNotifier returns a callback that tells the user, once, why the command is waiting. It returns nil without a
+// terminal.
 func (s *Session) noteWaiting() func(string, time.Duration) {
 	if s.Terminal(s.Err) == nil {
 		return nil
@@ -55,7 +56,8 @@ func (s *Session) noteWaiting() func(string, time.Duration) {
 	}
 }
 
-// Connection is the connection file that counts. Its Path is empty if there is none.
+// Connection finds the connection file, which holds a cluster's addresses, its CA and a token. The result's Path is
+// empty if there is no such file.
 func (s *Session) Connection() (connection.File, error) {
 	file, err := connection.Find(s.Getenv, s.Vendor, s.IsSet("endpoints") || s.Getenv("LICET_ENDPOINTS") != "")
 	if err == nil || errors.Is(err, connection.ErrNone) && !s.Program.Desktop {
@@ -68,8 +70,8 @@ func (s *Session) Connection() (connection.File, error) {
 	return file, Usagef(next, "%v", err)
 }
 
-// ClientOptions are what the global flags, the environment, the saved login and the connection file
-// say about the cluster, in that order.
+// ClientOptions collects the client's settings. In order of precedence, they come from the global flags, the
+// environment, the saved login and the connection file.
 func (s *Session) ClientOptions() (o client.Options, err error) {
 	saved, err := s.login()
 	if err != nil {
@@ -105,8 +107,9 @@ func (s *Session) ClientOptions() (o client.Options, err error) {
 	return o, err
 }
 
-// EachNode returns the addresses for a command that asks nodes one by one. These are exactly those of the flag or
-// the environment. Saved addresses count only while they are current, and the members replace them if none is.
+// EachNode returns the addresses for a command that queries nodes one by one. Addresses from --endpoints or the
+// environment are used as they are. Saved addresses are used only if they still belong to members of the cluster; if
+// none does, the result is all members.
 func (s *Session) EachNode(c *client.Client) []string {
 	if s.givenEndpoints() != nil {
 		return c.Endpoints()
@@ -119,7 +122,7 @@ func (s *Session) EachNode(c *client.Client) []string {
 	return current
 }
 
-// givenEndpoints are those of the flag or the environment, or nil.
+// explicitEndpoints returns the addresses from --endpoints or the environment, or nil.
 func (s *Session) givenEndpoints() []string {
 	endpoints, _ := s.Setting("endpoints", "LICET_ENDPOINTS")
 	if endpoints == "" && !s.IsSet("endpoints") {
@@ -159,7 +162,8 @@ func (s *Session) readCertificates(o *client.Options, saved *Login) (err error) 
 	return nil
 }
 
-// Token is that of the flag or the environment. It never comes from an argument, which other users of the machine can see.
+// Token returns the token from --token-file or the environment. No flag takes the token itself, because other users
+// of the machine can see command lines.
 func (s *Session) Token() (string, error) {
 	token, _, err := s.tokenAndFile()
 	return token, err
@@ -177,7 +181,8 @@ func (s *Session) tokenAndFile() (token, file string, err error) {
 	if name == "" && !s.IsSet("token-file") {
 		return "", "", nil
 	}
-	saved, err := s.ReadFile(source, name, 16<<10)
+	const maxTokenFileSize = 16 << 10
+	saved, err := s.ReadFile(source, name, maxTokenFileSize)
 	if err != nil {
 		return "", "", err
 	}

@@ -12,10 +12,10 @@ import (
 	"golang.org/x/term"
 )
 
-// steers reports a character that can steer a terminal, or reorder what it shows.
+// isControl reports whether a character can control a terminal, or reorder the text that it shows.
 func steers(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
 
-// Clean replaces control characters, so that a text from elsewhere can't steer the terminal.
+// Clean replaces control characters with '?', so that untrusted text can't control the terminal.
 func Clean(text string) string { return cleanExcept(text, "") }
 
 func cleanExcept(text, kept string) string {
@@ -31,7 +31,7 @@ func cleanExcept(text, kept string) string {
 // JSON keeps its meaning. A character may be split between two writes.
 func Escaped(w io.Writer) io.Writer { return &escaper{w: w} }
 
-// ForTerminal escapes what goes to a terminal. Files and pipes get the exact bytes.
+// ForTerminal wraps w to escape control characters if w is a terminal. Files and pipes get the exact bytes.
 func ForTerminal(w io.Writer) io.Writer {
 	if isTerminal(w) {
 		return Escaped(w)
@@ -44,6 +44,7 @@ func isTerminal(w io.Writer) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
+// escaper is a writer that escapes control characters and invalid UTF-8.
 type escaper struct {
 	w io.Writer
 	// coloured lets licet's own colours pass.
@@ -53,7 +54,7 @@ type escaper struct {
 }
 
 func (e *escaper) Write(p []byte) (int, error) {
-	rest := append(e.begun, p...) //nolint:gocritic // begun is set anew below
+	rest := append(e.begun, p...) //nolint:gocritic // partialRune is replaced below
 	out := make([]byte, 0, len(rest))
 	for len(rest) > 0 && utf8.FullRune(rest) {
 		r, size := utf8.DecodeRune(rest)
@@ -71,11 +72,12 @@ func (e *escaper) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// escapes looks at the character r, with which the text begins.
+// mustEscape reports whether r, the first character of text, has to be escaped.
 func (e *escaper) escapes(r rune, text []byte) bool {
 	if r == '\n' || r == '\t' || !steers(r) || bytes.HasPrefix(text, []byte("\r\n")) {
 		return false
 	}
 	sequence := string(text[:min(len(text), len(usual))])
-	return !e.coloured || sequence != usual && sequence != red && sequence != yellow
+	isOwnColour := sequence == usual || sequence == red || sequence == yellow
+	return !e.coloured || !isOwnColour
 }

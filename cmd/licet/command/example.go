@@ -10,7 +10,7 @@ import (
 
 // Example is a command line for the help.
 type Example struct {
-	// Comment says what it does, and begins with #.
+	// Comment begins with # and describes Line, the whole command line.
 	Comment, Line string
 	// Call is the part of Line after the program's name.
 	Call string
@@ -33,7 +33,8 @@ func (p Program) ParsedExamples() (all []Example) {
 	return all
 }
 
-// listExamples prints the examples of a verb, or the first one of each of a group's first verbs.
+// listExamples prints the examples of a command. For a group, it prints one example each for the first few
+// subcommands.
 func listExamples(p *Page, app *cli.App, name string) {
 	const mostInGroup = 3
 	examples := programOf(app).ParsedExamples()

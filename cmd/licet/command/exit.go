@@ -26,7 +26,7 @@ const (
 	ExitNotMember   = 8
 	ExitSeatLost    = 9
 	ExitNotAll      = 10
-	// Those that shells give.
+	// Shells use the same two codes.
 	ExitNotExecutable = 126
 	ExitNoProgram     = 127
 )
@@ -52,7 +52,7 @@ const ExitCodesHelp = `Exit codes:
 // Failure is an error with an exit code.
 type Failure struct {
 	Exit int
-	// Code is the problem's code in JSON.
+	// Code is the error code in JSON output, Detail is the message, and Next tells the user what to do.
 	Code, Detail, Next string
 	Cause              error
 }
@@ -61,7 +61,7 @@ func (f *Failure) Error() string { return f.Detail }
 
 func (f *Failure) Unwrap() error { return f.Cause }
 
-// Failf is an error with an exit code; next says what to do.
+// Failf returns an error with an exit code. next tells the user what to do.
 func Failf(code int, next, format string, args ...any) error {
 	words := map[int]string{
 		ExitUsage:       "usage",
@@ -78,7 +78,7 @@ func Failf(code int, next, format string, args ...any) error {
 	return &Failure{Exit: code, Code: word, Detail: fmt.Sprintf(format, args...), Next: next}
 }
 
-// exitCode is the exit code for a problem.
+// exitCode maps an error of the API or the client to an exit code.
 func exitCode(e *client.Error) int {
 	switch e.Code {
 	case apiv1.CodeOutcomeUnknown:
@@ -128,7 +128,8 @@ func AsFailure(err error) (*Failure, []byte) {
 	return f, f.json()
 }
 
-// RepeatedWith is the error of a request that the user must repeat with further flags.
+// RepeatedWith wraps the error of a request whose outcome is unknown. Flags are the flags that the user must add,
+// besides --request-id, to retry the same request.
 type RepeatedWith struct {
 	Err   error
 	Flags string
@@ -146,7 +147,7 @@ func moreFlags(err error) string {
 	return ""
 }
 
-// Misuse marks an error as one of how the program was called or configured.
+// Misuse wraps an error as invalid usage or configuration (exit status 2).
 func Misuse(err error) error {
 	return &Failure{Exit: ExitUsage, Code: "usage", Detail: err.Error(), Cause: err}
 }
@@ -162,7 +163,7 @@ func (f *Failure) json() []byte {
 	return text
 }
 
-// Report says what went wrong and returns the exit code.
+// Report prints an error and its next step to w, and returns the exit code.
 func Report(err error, asJSON, coloured bool, w io.Writer) int {
 	f, text := AsFailure(err)
 	if asJSON {

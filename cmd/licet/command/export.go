@@ -10,7 +10,8 @@ import (
 // Download writes what a node sends to w.
 type Download func(c *client.Client, w io.Writer, o []client.ReadOption) (*client.Answer[struct{}], error)
 
-// Export saves personal data to the file of --out, or prints it. what describes the data.
+// Export downloads personal data to the file named by --out, or to standard output. description names the data in the
+// confirmation.
 func Export(s *Session, what string, download Download) error {
 	name := cmp.Or(s.String("out"), "-")
 	out, err := s.SaveTo(name, SecretMode)

@@ -15,7 +15,8 @@ import (
 // MaxInput bounds the files that commands read. No valid file comes near it.
 const MaxInput = 1 << 20
 
-// ReadFile reads a file of bounded length, "-" being the input; what says in errors what it is.
+// ReadFile reads a text file of at most limit bytes, and converts it to UTF-8. The name "-" means standard input.
+// label names the flag or argument in error messages, here and in the functions below.
 func (s *Session) ReadFile(what, name string, limit int64) ([]byte, error) {
 	source := s.In
 	if name != "-" {
@@ -42,7 +43,7 @@ func (s *Session) ReadPEM(what, name string) ([]byte, error) {
 	return text.PEM(saved), err
 }
 
-// ReadDocument reads a signed document of one of the kinds, also out of a mail.
+// ReadDocument reads a signed document of one of the given kinds from a file, which may be a saved e-mail.
 func (s *Session) ReadDocument(what, name string, kinds ...string) (string, error) {
 	saved, err := s.ReadFile(what, name, MaxInput)
 	if err != nil {
@@ -51,7 +52,7 @@ func (s *Session) ReadDocument(what, name string, kinds ...string) (string, erro
 	return s.Received(what, string(saved), kinds...)
 }
 
-// Received finds a signed document of one of the kinds in a text; what says in errors what the text is.
+// Received extracts a signed document of one of the given kinds from surrounding text, such as an e-mail.
 func (s *Session) Received(what, given string, kinds ...string) (string, error) {
 	document, err := signed.Received(given, kinds...)
 	if err != nil {
@@ -60,7 +61,7 @@ func (s *Session) Received(what, given string, kinds ...string) (string, error) 
 	return document, nil
 }
 
-// ContractIn finds a signed contract in a text, and the binding that says for which cluster it is.
+// ContractIn extracts a signed contract from a text, with the binding that ties the contract to one cluster.
 func (s *Session) ContractIn(text string) (document, binding string, err error) {
 	if document, err = s.Received("FILE", text, signed.ContractKinds()...); err != nil {
 		return "", "", err
@@ -71,7 +72,8 @@ func (s *Session) ContractIn(text string) (document, binding string, err error) 
 	return document, binding, nil
 }
 
-// ReadSigned takes a license key or a borrow token itself, or the name of a file that has one of the kinds.
+// ReadSigned returns the signed document in an argument, which is a license key, a borrow token, or the name of a
+// file.
 func (s *Session) ReadSigned(what, given string, kinds ...string) (string, error) {
 	text, err := s.ReadGiven(what, given)
 	if err != nil {
@@ -89,8 +91,8 @@ func (s *Session) ReadGiven(what, given string) (string, error) {
 	return string(text), err
 }
 
-// PathError is the system's error without the system call. A name is cut: a whole
-// document may have been pasted in its place.
+// PathError removes the system call's name from a file error. It also truncates the path, because a user may have
+// pasted a whole document in place of a file name.
 func PathError(err error) error {
 	var at *fs.PathError
 	if errors.As(err, &at) {

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// FieldFlags are the flags for the fields of a noun, and then more.
+// FieldFlags returns a flag for each field of an API object, as package noun describes it, followed by more.
 func FieldFlags(fields noun.Fields, more ...cli.Flag) (flags []cli.Flag) {
 	for _, f := range fields {
 		flags = append(flags, FieldFlag(f, "")...)
@@ -20,7 +20,7 @@ func FieldFlags(fields noun.Fields, more ...cli.Flag) (flags []cli.Flag) {
 	return append(flags, more...)
 }
 
-// FieldFlag is the flag of a field, if it has one. topic is the help topic that explains it, or "".
+// FieldFlag returns the flag of a field, or nil if it has none. topic is the help topic that lists the flag, or "".
 func FieldFlag(f noun.Field, topic string) []cli.Flag {
 	switch {
 	case f.Flag == "":
@@ -52,7 +52,7 @@ func (s *Session) ReadFields(fields noun.Fields, into any) error {
 	return nil
 }
 
-// TimeOf reads a flag that is a time. A date that ends something means the end of that day.
+// TimeOf parses a flag as a time. If endOfDay is true, a plain date means the end of that day.
 func (s *Session) TimeOf(flag string, end bool) (time.Time, error) {
 	at, err := humanize.ParseTime(s.String(flag), end)
 	if err != nil {
@@ -75,12 +75,12 @@ func (s *Session) Period() (from, to time.Time, err error) {
 	return from, to, err
 }
 
-// FeaturesFlag chooses features of a FlexNet or RLM server.
+// FeaturesFlag returns --features, which selects features of a FlexNet or RLM server.
 func FeaturesFlag() cli.Flag {
 	return &cli.StringFlag{Name: "features", Usage: "only the features that match `PATTERNS`, such as 'solver,mesh_*'"}
 }
 
-// Features reads FeaturesFlag.
+// Features returns the patterns given with --features.
 func (s *Session) Features() ([]string, error) {
 	patterns, err := s.List("features")
 	for _, pattern := range patterns {
@@ -94,7 +94,7 @@ func (s *Session) Features() ([]string, error) {
 // LongestDuration bounds the durations that have no limit of their own.
 const LongestDuration = 100 * 365 * 24 * time.Hour
 
-// Duration reads a flag that is a duration. It returns usual if the flag is not set.
+// Duration parses a flag as a duration within bounds. It returns fallback if the flag is not set.
 func (s *Session) Duration(flag string, usual, least, most time.Duration) (time.Duration, error) {
 	if !s.IsSet(flag) {
 		return usual, nil
@@ -124,27 +124,35 @@ func Items(values []string) (list []string) {
 	for _, value := range values {
 		begin := len(list)
 		for _, part := range strings.Split(value, ",") {
-			if last := len(list) - 1; last >= begin && len(part) == 3 && humanize.IsDigits(part) {
-				if _, count, ok := strings.Cut(list[last], "="); ok && humanize.IsDigits(humanize.StripSeparators(count+","+part)) {
-					list[last] += "," + part
-					continue
-				}
+			if last := len(list) - 1; last >= begin && continuesNumber(list[last], part) {
+				list[last] += "," + part
+			} else {
+				list = append(list, part)
 			}
-			list = append(list, part)
 		}
 	}
 	return list
 }
 
-// IsNodeID reports whether a text can be the id of a node.
-func IsNodeID(id string) bool {
-	if id == "" || len(id) > 63 || id[0] == '-' {
-		return false
-	}
-	return !strings.ContainsFunc(id, func(r rune) bool { return !('a' <= r && r <= 'z' || '0' <= r && r <= '9' || r == '-') })
+// continuesNumber reports whether part is the next three digits of the count in an item such as cad=1.
+func continuesNumber(item, part string) bool {
+	_, count, hasCount := strings.Cut(item, "=")
+	return hasCount && isDigitGroup(part) && humanize.IsDigits(humanize.StripSeparators(count+","+part))
 }
 
-// List reads a comma-separated flag; what is given twice is refused.
+// isDigitGroup reports whether text is three digits, as after a thousands separator.
+func isDigitGroup(text string) bool { return len(text) == 3 && humanize.IsDigits(text) }
+
+// IsNodeID reports whether a text can be the id of a node.
+func IsNodeID(id string) bool {
+	const maxLength = 63
+	if id == "" || len(id) > maxLength || id[0] == '-' {
+		return false
+	}
+	return strings.Trim(id, "abcdefghijklmnopqrstuvwxyz0123456789-") == ""
+}
+
+// List parses a comma-separated flag. Empty and duplicate items are errors.
 func (s *Session) List(flag string) ([]string, error) {
 	if !s.IsSet(flag) {
 		return nil, nil

@@ -12,31 +12,31 @@ import (
 	"github.com/licet/licet/internal/input/yamlfile"
 )
 
-// MaxYAML bounds the file of a pool or a contract. That is twice the longest command.
+// MaxYAML is the size limit of a pool file or a contract file. It is twice the size of the largest Raft command.
 const MaxYAML = 1 << 20
 
-// Format says what a kind of YAML file holds.
+// Format describes a kind of YAML file that users edit, such as a pool file, and maps it to the struct T.
 type Format[T any] struct {
-	// What is the noun with its article, such as "a pool".
+	// What names the content in error messages, with its article, such as "a pool".
 	What string
-	// Fields have the limits, if the API knows the noun.
+	// Fields has the limits of each field, if the API defines the object.
 	Fields noun.Fields
-	// NoBlanks refuses an optional field without a value. Otherwise it counts as left out.
+	// NoBlanks makes an optional field without a value an error. Otherwise, such a field counts as omitted.
 	NoBlanks bool
 	// Defaults has the values of the fields that a file leaves out. It must have no lists or maps.
 	Defaults T
 	// Waives reports whether a file may leave out a required field, given its other fields. It may be nil.
 	Waives func(file *T, field string) bool
-	// Validate may find more, each on a line that begins with the path of its field and a colon.
+	// Validate runs additional checks, and may be nil. Each line of its error begins with a field's path and a colon.
 	Validate func(*T) error
 }
 
 // Read reads a file of one mapping into a struct. The error lists every mistake on a line of its
 // own, with the file's name and a line number.
 //
-// The tag yaml, or else json, names a field. A field is required unless its tag says omitempty. A
-// date means the end of that day, unless the tag says begins. A time may be the word "never" if its
-// tag says never.
+// A field's name comes from its yaml tag, or else its json tag. A field is required unless the tag has the option
+// "omitempty". A date means the end of that day, unless the tag has "begins". A time may be the word never if the tag
+// has "never".
 func (format Format[T]) Read(name string, text []byte) (*T, error) {
 	f := &reading{name: name, noBlanks: format.NoBlanks, lines: map[string]int{}, missing: map[string]bool{}}
 	into := new(format.Defaults)
@@ -60,23 +60,26 @@ func (format Format[T]) Read(name string, text []byte) (*T, error) {
 	return into, nil
 }
 
-// reading is the state of one Read.
+// yamlDecoder holds the state of one Read. It collects problems instead of stopping at the first.
 type reading struct {
 	name     string
 	noBlanks bool
 	waives   func(field string) bool
-	// lines tells where a field stands, and missing whether it is missing, by its path.
+	// lines has each field's line number, and missing has the required fields that are absent. The keys are field
+	// paths, such as products.cad.cap.
 	lines   map[string]int
 	missing map[string]bool
 	faults  []fault
 }
 
+// problem is one mistake in a file. line is 0 if the mistake is not on any line.
 type fault struct {
 	line int
 	text string
 }
 
-// place adds each line of an error where its field stands, unless something is wrong there already.
+// addValidationErrors records each line of err at the line of its field, or of the nearest enclosing field. It skips
+// lines that already have a problem.
 func (f *reading) place(err error) {
 	if err == nil {
 		return
@@ -105,8 +108,9 @@ func (f *reading) fault(line int, format string, args ...any) {
 	f.faults = append(f.faults, fault{line, fmt.Sprintf(format, args...)})
 }
 
+// joinProblems returns the problems as one error, in line order.
 func (f *reading) error() error {
-	// What is missing has no line, and comes last.
+	// Problems without a line sort last, because uint(-1) is the largest value.
 	slices.SortStableFunc(f.faults, func(a, b fault) int { return cmp.Compare(uint(a.line-1), uint(b.line-1)) })
 	const most = 20
 	var errs []error

@@ -11,7 +11,8 @@ import (
 	"github.com/licet/licet/internal/input/yamlfile"
 )
 
-// fields calls set for each field of a mapping; path is the mapping's own, with a dot.
+// forEachField calls visit for each field of a YAML mapping, and records a problem for each invalid key. path is the
+// mapping's path with a trailing dot, or "" at the top level.
 func (f *reading) fields(pairs []yamlfile.Pair, path string, set func(path, name string, value *yamlfile.Node)) {
 	for i, pair := range pairs {
 		line := pair.Key.Line
@@ -33,10 +34,10 @@ func (f *reading) fields(pairs []yamlfile.Pair, path string, set func(path, name
 // isSplitNumber reports whether a field is really the end of the previous field's number. Inside braces, YAML reads
 // "size: 1,000" as a size of 1 followed by an empty field named 000.
 func isSplitNumber(previous *yamlfile.Node, name string, value *yamlfile.Node) bool {
-	return previous.Kind == yamlfile.Integer && value.Kind == yamlfile.Nothing && len(name) == 3 && humanize.IsDigits(name)
+	return previous.Kind == yamlfile.Integer && value.Kind == yamlfile.Nothing && isDigitGroup(name)
 }
 
-// is reports whether a value has one of the kinds, and adds a fault if not.
+// expectKind reports whether a value has one of the kinds, and records a problem if not.
 func (f *reading) is(path string, value *yamlfile.Node, wanted string, kinds ...yamlfile.Kind) bool {
 	for _, kind := range kinds {
 		if value.Kind == kind {
@@ -51,7 +52,8 @@ func (f *reading) is(path string, value *yamlfile.Node, wanted string, kinds ...
 	return false
 }
 
-// pasted names a space or an invisible character that makes a text other than it looks.
+// invisibleCharacterHint returns a suffix for an error message if the input contains an invisible character or an
+// unusual space, as pasted text often does. Otherwise it returns "".
 func pasted(typed string) string {
 	for _, r := range typed {
 		if r != '\t' && text.NormaliseSpaces(string(r)) != string(r) {
@@ -61,6 +63,7 @@ func pasted(typed string) string {
 	return ""
 }
 
+// forEachItem calls visit for each item of a YAML list.
 func (f *reading) list(path string, value *yamlfile.Node, item func(path string, value *yamlfile.Node)) {
 	if !f.is(path, value, "a list", yamlfile.List) {
 		return
@@ -76,11 +79,12 @@ func (f *reading) text(path string, value *yamlfile.Node) string {
 	if !f.is(path, value, "text", yamlfile.Text, yamlfile.Integer, yamlfile.Fraction) {
 		return ""
 	}
-	// A text after | or > ends with a line end.
+	// A block scalar (| or >) ends with a newline.
 	return strings.TrimSuffix(value.Text, "\n")
 }
 
-// number reads any whole number. The field, which may be nil, only words the fault.
+// decodeNumber reads a whole number. field may be nil. It supplies the unit for values such as 5m, and the range that
+// error messages name.
 func (f *reading) number(path string, value *yamlfile.Node, field *noun.Field) uint64 {
 	typed := value.Text
 	if scale, has := noun.Scales[cmp.Or(field, new(noun.Field)).Name]; has && value.Kind == yamlfile.Text {

@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/internal/input/yamlfile"
 )
 
-// member is a field of a struct as its tag describes it.
+// structField is a field of a Go struct, with the name and the options from its yaml or json tag.
 type member struct {
 	name    string
 	options []string
@@ -31,7 +31,7 @@ func membersOf(t reflect.Type) (list []member) {
 	return list
 }
 
-// object reads the pairs of a mapping into a struct. The path is the mapping's own.
+// decodeObject reads the YAML mapping at path into a struct, and records unknown and missing fields.
 func (f *reading) object(pairs []yamlfile.Pair, path string, into reflect.Value, limits noun.Fields) {
 	members := membersOf(into.Type())
 	prefix := strings.TrimPrefix(path+".", ".")
@@ -53,7 +53,7 @@ func (f *reading) object(pairs []yamlfile.Pair, path string, into reflect.Value,
 	}
 }
 
-// choice names the fields of an inner mapping. Those of the whole file are too many.
+// validFieldsHint lists the fields of a nested mapping for an error message. The top level has too many to list.
 func choice(path string, members []member) string {
 	if path == "" {
 		return ""
@@ -65,7 +65,7 @@ func choice(path string, members []member) string {
 	return "; the valid fields are " + strings.Join(names, ", ")
 }
 
-// value reads a node into a variable. The field is nil if nothing bounds it.
+// decodeValue reads a YAML node into a Go value of any supported type. field has the value's limits, or is nil.
 func (f *reading) value(path string, node *yamlfile.Node, into reflect.Value, options []string, field *noun.Field) {
 	inner := cmp.Or(field, new(noun.Field))
 	switch into.Kind() {
@@ -89,7 +89,7 @@ func (f *reading) value(path string, node *yamlfile.Node, into reflect.Value, op
 		}
 		f.fields(node.Pairs, path+".", func(path, name string, node *yamlfile.Node) {
 			item := reflect.New(into.Type().Elem()).Elem()
-			// A name alone is enough for a thing whose fields are all optional.
+			// A key without a value is valid for a struct whose fields are all optional.
 			if node.Kind == yamlfile.Nothing && item.Kind() == reflect.Struct && item.Type() != timeType {
 				f.object(nil, path, item, nil)
 			} else {
@@ -100,7 +100,8 @@ func (f *reading) value(path string, node *yamlfile.Node, into reflect.Value, op
 	default:
 		f.scalar(path, node, into, field)
 	}
-	if (inner.Kind == noun.KindList || inner.Kind == noun.KindMap) && uint64(into.Len()) > inner.Max { //nolint:gosec // G115: a length
+	isCollection := inner.Kind == noun.KindList || inner.Kind == noun.KindMap
+	if isCollection && uint64(into.Len()) > inner.Max { //nolint:gosec // G115: a length
 		f.fault(f.lines[path], "%.80s: %d entries exceed the limit of %d", path, into.Len(), inner.Max)
 	}
 }
@@ -130,7 +131,8 @@ func (f *reading) time(path string, node *yamlfile.Node, options []string) time.
 	return at
 }
 
-// scalar reads a text, a number or a truth. Zero and an empty text ask for the default, so they need not be within the limits.
+// decodeScalar reads a string, a number or a boolean. In an optional field, 0 and "" select the default, so they are
+// not checked against the limits.
 func (f *reading) scalar(path string, node *yamlfile.Node, into reflect.Value, field *noun.Field) {
 	before := len(f.faults)
 	switch into.Kind() {

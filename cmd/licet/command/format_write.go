@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// Write prints a file from which Read gets the same value. Fields stand in the order of
-// format.Fields. Empty ones are left out, unless always names them.
+// Write encodes a value as YAML that Read can decode again. Fields appear in the order of format.Fields. Empty fields
+// are omitted, unless they are named in always.
 func (format Format[T]) Write(value *T, always ...string) []byte {
 	lines := objectLines(reflect.ValueOf(value), format.Fields, always)
 	return []byte(strings.Join(lines, "\n") + "\n")
@@ -23,7 +23,8 @@ func (format Format[T]) Write(value *T, always ...string) []byte {
 func objectLines(pointer reflect.Value, fields noun.Fields, always []string) (lines []string) {
 	for _, f := range fields {
 		value := reflect.Indirect(f.ValueIn(pointer.Interface()))
-		empty := !value.IsValid() || value.IsZero() || (f.Kind == noun.KindList || f.Kind == noun.KindMap) && value.Len() == 0
+		isCollection := f.Kind == noun.KindList || f.Kind == noun.KindMap
+		empty := !value.IsValid() || value.IsZero() || isCollection && value.Len() == 0
 		if !empty || slices.Contains(always, f.Name) {
 			lines = append(lines, pairLines(f.Name, value, &f)...)
 		}
@@ -75,6 +76,7 @@ func pointerTo(value reflect.Value) reflect.Value {
 	return pointer
 }
 
+// indentLines puts prefix before the first line, and two spaces before the others.
 func indented(first string, lines []string) []string {
 	for i := range lines {
 		lines[i] = first + lines[i]
@@ -96,7 +98,7 @@ func scalarText(value reflect.Value, f *noun.Field) string {
 	return fmt.Sprint(value)
 }
 
-// yamlText quotes a text unless every YAML reader takes it for a text as it is.
+// quoteIfNeeded quotes a string unless every YAML parser would read it as a string without quotes.
 func yamlText(text string) string {
 	const letters = "abcdefghijklmnopqrstuvwxyz"
 	lower := strings.ToLower(text)

@@ -14,7 +14,8 @@ import (
 
 const defaultEndpoints = "http://127.0.0.1:7001,http://127.0.0.1:7002,http://127.0.0.1:7003"
 
-// globalFlags may stand anywhere. Their environment is read from Streams, not by the library.
+// globalFlags returns the flags of all commands. Their environment variables are read from Streams, not by
+// urfave/cli.
 func globalFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "endpoints", Usage: "comma-separated `URLS` of nodes. Any node can handle any request; " +
@@ -36,7 +37,8 @@ func globalFlags() []cli.Flag {
 	}
 }
 
-// Setting is a flag's value, else that of the environment.
+// Setting returns a flag's value if the flag is set, and otherwise the environment variable's. source names the one
+// that was used, for error messages.
 func (s *Session) Setting(flag, variable string) (value, source string) {
 	if s.IsSet(flag) {
 		return s.String(flag), "--" + flag
@@ -44,7 +46,7 @@ func (s *Session) Setting(flag, variable string) (value, source string) {
 	return s.Getenv(variable), variable
 }
 
-// Output is the form that this verb prints in.
+// Output returns the command's output format: table, json, csv or yaml.
 func (s *Session) Output() string {
 	form, _ := s.Setting("output", "LICET_OUTPUT")
 	if IsWorkbook(form) {
@@ -62,14 +64,14 @@ func (s *Session) Short() bool {
 	return form == outputShort || s.Interactive() && form != outputWide
 }
 
-// Brief reports whether a change is confirmed in a sentence, instead of printing the whole object.
-// Scripts parse what the released spellings print into a pipe.
+// Brief reports whether a change is confirmed in a sentence, instead of printing the whole object. Command names from
+// before 0.5.0 still print the whole object into a pipe, because scripts parse it.
 func (s *Session) Brief() bool {
 	form, _ := s.Setting("output", "LICET_OUTPUT")
 	return s.Short() || !s.Released && s.Output() == OutputTable && form != outputWide
 }
 
-// lists tells whether the verb shows one table.
+// printsList reports whether the command prints a list, which can be written as CSV.
 func (s *Session) lists() bool {
 	name := s.Spelling
 	return strings.HasSuffix(name, " list") || name == "cluster members" || name == "pool usage" ||
@@ -89,7 +91,7 @@ func (s *Session) Timeout() (time.Duration, error) {
 	return d, nil
 }
 
-// checkGlobals refuses bad global flags also where they have no effect.
+// checkGlobalFlags validates --output and --timeout, even for commands that don't use them.
 func (s *Session) checkGlobals() error {
 	form, source := s.Setting("output", "LICET_OUTPUT")
 	switch {
@@ -107,14 +109,14 @@ func (s *Session) checkGlobals() error {
 	return err
 }
 
-// ReadFlags are those of verbs that read the state.
+// ReadFlags adds the flags of commands that read the cluster's state: --stale and --min-index.
 func ReadFlags(more ...cli.Flag) []cli.Flag {
 	return append(more,
 		&cli.BoolFlag{Name: "stale", Category: SharedFlags, Usage: "accept data that may be out of date; this works without a leader"},
 		&cli.StringFlag{Name: "min-index", Category: SharedFlags, Usage: "wait until the node has applied Raft index `N`"})
 }
 
-// ReadOptions are what ReadFlags say.
+// ReadOptions converts --stale and --min-index to options of the client.
 func (s *Session) ReadOptions() ([]client.ReadOption, error) {
 	var options []client.ReadOption
 	if s.Bool("stale") {
@@ -130,17 +132,17 @@ func (s *Session) ReadOptions() ([]client.ReadOption, error) {
 	return options, nil
 }
 
-// WriteFlags are those of verbs that change the state.
+// WriteFlags adds the flags of commands that change the cluster's state: --dry-run and --request-id.
 func WriteFlags(more ...cli.Flag) []cli.Flag {
 	return append(more, DryRunFlag(), RequestIDFlag())
 }
 
-// DryRunFlag is for writes that need no request id, because repeating them is harmless.
+// DryRunFlag returns --dry-run. Use it alone for writes that are harmless to repeat, and so need no request id.
 func DryRunFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "dry-run", Usage: "show what would happen, and change nothing"}
 }
 
-// RequestIDFlag is for writes that have no dry run.
+// RequestIDFlag returns --request-id. Use it alone for writes that have no dry run.
 func RequestIDFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name: "request-id", Category: SharedFlags,
@@ -148,7 +150,7 @@ func RequestIDFlag() cli.Flag {
 	}
 }
 
-// WriteContext returns a context that carries what WriteFlags and ReplaceFlags say.
+// WriteContext returns a context that passes --request-id, --dry-run and --if-revision to the client.
 func (s *Session) WriteContext() (context.Context, error) {
 	ctx := s.Ctx()
 	if s.IsSet("request-id") {
@@ -164,7 +166,7 @@ func (s *Session) WriteContext() (context.Context, error) {
 	return client.WithRevision(ctx, revision), err
 }
 
-// Read asks the cluster, with the client and the options that the flags describe.
+// Read sends a read request, with the client and the options that the flags describe.
 func Read[T any](s *Session, ask func(*client.Client, []client.ReadOption) (*client.Answer[T], error)) (*client.Answer[T], error) {
 	options, err := s.ReadOptions()
 	if err != nil {
@@ -217,14 +219,14 @@ func ChangeAndPrint[T any](
 	return PrintAnswer(s, a, table)
 }
 
-// WatchFlags are those of verbs that show something which changes.
+// WatchFlags adds --watch and --every, for commands whose output can refresh itself.
 func WatchFlags(more ...cli.Flag) []cli.Flag {
 	return append(more,
 		&cli.BoolFlag{Name: "watch", Usage: "show every change, until you press q or Ctrl-C"},
 		&cli.StringFlag{Name: "every", Category: SharedFlags, Usage: "with --watch: refresh every `DURATION`, 1s to 1h (default 2s)"})
 }
 
-// ViewFlags are those of verbs that show the state.
+// ViewFlags adds both ReadFlags and WatchFlags.
 func ViewFlags(more ...cli.Flag) []cli.Flag { return ReadFlags(WatchFlags(more...)...) }
 
 // Interactive reports whether a person reads the output at a terminal.

@@ -68,7 +68,10 @@ func helpCommand(app *cli.App) *cli.Command {
 
 func helpOnAll(p *Page, app *cli.App) {
 	p.Line("licet - %s\n\nUsage: licet COMMAND [ARGUMENTS] [FLAGS]\n", app.Usage)
-	width := len(slices.MaxFunc(namesOf(app.Commands), func(a, b string) int { return len(a) - len(b) }))
+	width := 0
+	for _, name := range namesOf(app.Commands) {
+		width = max(width, len(name))
+	}
 	for i, c := range app.Commands {
 		if i == 0 || c.Category != app.Commands[i-1].Category {
 			p.Line("%s:", cmp.Or(c.Category, "Commands"))
@@ -78,7 +81,7 @@ func helpOnAll(p *Page, app *cli.App) {
 	p.Line("\n`licet help COMMAND` explains a command, with examples. Other topics: flags, environment, exit-codes.")
 }
 
-// topicFlags has the flags of each topic, each flag once.
+// flagsByTopic groups the flags of all commands by their help topic, without duplicates.
 func topicFlags(app *cli.App) map[string][]cli.Flag {
 	topics := map[string][]cli.Flag{SharedFlags: {}}
 	Walk(app.Commands, func(_ string, c *cli.Command) {
@@ -198,7 +201,8 @@ func listFlags(p *Page, flags []cli.Flag) {
 	_ = w.Flush()
 }
 
-// MeaningOf returns the name of a flag's value, which is empty if it takes none, and the flag's help.
+// MeaningOf returns a flag's placeholder, such as FILE, and its help text. The placeholder is the word in backquotes
+// in the flag's usage. It is empty if the flag takes no value.
 func MeaningOf(f cli.Flag) (value, about string) {
 	if d, ok := f.(cli.DocGenerationFlag); ok {
 		about = d.GetUsage()

@@ -10,13 +10,13 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// onlyReads reports whether the verb has ReadFlags. Any other verb may base a change on what it reads.
+// isReadOnly reports whether the command has ReadFlags. Any other command may base a change on what it reads.
 func (s *Session) onlyReads() bool {
 	return slices.ContainsFunc(s.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "stale" })
 }
 
-// showsLastKnown reports whether old data is better than none, because a person sees it together with its age.
-// A file would outlast that warning, and might replace a newer one.
+// mayShowLastKnown reports whether the command may fall back to stale data. It may at a terminal, where the user sees
+// a warning with the data's age. A file would lack that warning, and might replace a newer one.
 func (s *Session) showsLastKnown() bool {
 	return s.Interactive() && !s.IsSet("out") && s.Name() != "cluster backup"
 }
@@ -42,8 +42,8 @@ func readOrLastKnown[T any](
 	return ask(s.isolated, append(options, client.Stale()))
 }
 
-// stayAtIsolated directs the verb's reads to the node that sent the error, and says how old its state is. The age
-// takes a read of its own, because reports and errors such as "not found" carry none.
+// useIsolatedNode directs the command's reads to the node that sent the error, and prints the age of its state.
+// Finding the age takes an extra request, because reports and errors such as "not found" don't carry it.
 func (s *Session) stayAtIsolated(c *client.Client, e *client.Error) error {
 	local, err := c.At(e.Meta.Endpoint)
 	if err != nil {

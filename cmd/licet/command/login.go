@@ -18,11 +18,12 @@ type Login struct {
 	Attach func(*client.Options) `json:"-"`
 }
 
-// login returns the saved login if it applies. Otherwise it returns a Login with only the connection file.
+// effectiveLogin returns the saved login if it applies. Otherwise it returns a Login with only the connection file.
 func (s *Session) login() (*Login, error) {
 	file, err := s.Connection()
 	// A login overrides the default file, but not one that the caller has chosen.
-	chosen := s.Getenv(connection.Variable) != "" || file.Path != "" && filepath.Base(file.Path) != connection.DefaultName
+	isNamedFile := file.Path != "" && filepath.Base(file.Path) != connection.DefaultName
+	chosen := s.Getenv(connection.Variable) != "" || isNamedFile
 	if err != nil || chosen || s.Program.Login == nil {
 		return &Login{File: file}, err
 	}
@@ -30,12 +31,14 @@ func (s *Session) login() (*Login, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Its token must not go to another cluster.
-	if saved == nil || slices.ContainsFunc(s.givenEndpoints(), func(e string) bool { return !slices.Contains(saved.Endpoints, e) }) {
+	// The saved token must not be sent to another cluster.
+	isForeign := func(endpoint string) bool { return !slices.Contains(saved.Endpoints, endpoint) }
+	if saved == nil || slices.ContainsFunc(s.givenEndpoints(), isForeign) {
 		return &Login{File: file}, nil
 	}
 	return saved, nil
 }
 
-// IgnoreLogin is for commands about this machine's own node. The login may be for another cluster.
+// IgnoreLogin disables the saved login. Commands about this machine's own node call it, because the login may be for
+// another cluster.
 func (s *Session) IgnoreLogin() { s.Program.Login = nil }

@@ -2,12 +2,11 @@ package command
 
 import "strings"
 
-// Omitted stands for a first argument in brackets that the caller left out, such as the pool in
-// `licet checkout cad`. Nobody can type it, so an empty shell variable is still an error.
+// Omitted is the value of an optional first argument that the user left out, such as the pool in `licet checkout
+// cad`. It is a NUL byte rather than "", so that an empty shell variable is still an error.
 const Omitted = "\x00"
 
-// markOmitted puts Omitted first if the command may go without its first argument, and only one
-// argument has come so far.
+// markOmitted inserts OmittedArg if the command's first argument is optional, and only one argument has been parsed.
 func (a *arranger) markOmitted() {
 	if a.command != nil && len(a.words) == 1 && optionalFirst(strings.Fields(a.command.ArgsUsage)) {
 		a.words = []string{Omitted, a.words[0]}

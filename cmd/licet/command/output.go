@@ -27,17 +27,17 @@ const (
 	outputCSV = "csv"
 )
 
-// Page collects what a verb prints, so that it is written at once or not at all.
+// Page buffers a command's output, so that it is written completely or not at all.
 type Page struct {
 	bytes.Buffer
-	// Sheet says that the page is for a spreadsheet or a program. It then keeps only its tables.
+	// Sheet is true if the output is CSV or a workbook. The page then keeps only its tables.
 	Sheet bool
-	// Short and Brief are those of the session. Wide is true with -o wide.
+	// Short and Wide select fewer or more columns. Brief confirms a change in one sentence.
 	Short, Brief, Wide bool
 	// DryRun is true if the page shows what would happen.
 	DryRun bool
 	tables [][][]string
-	// coloured: what needs somebody's eye stands out.
+	// coloured is true if cells that need attention are highlighted.
 	coloured bool
 }
 
@@ -46,7 +46,7 @@ func (s *Session) page() Page {
 	return Page{Sheet: s.Output() == outputCSV, Short: s.Short(), Brief: s.Brief(), Wide: form == outputWide, coloured: s.Coloured}
 }
 
-// List adds the table of a noun. A short page leaves out the wide columns, and those that are empty.
+// List adds a table with one row per item. A short page leaves out the wide columns, and those that are empty.
 func List[T any](p *Page, columns noun.Table[T], all []T) {
 	switch {
 	case p.Short:
@@ -57,17 +57,15 @@ func List[T any](p *Page, columns noun.Table[T], all []T) {
 	p.Table(columns.List(all))
 }
 
-// name is a heading or a key as this page's reader knows it. Only the short and the wide form are for people.
-func (p *Page) name(declared string) string { return noun.NameFor(declared, p.Short || p.Wide) }
-
-// Word picks one side of a value such as "whole|intact", as is done for headings; see [noun.NameFor].
-func (p *Page) Word(declared string) string { return p.name(declared) }
+// Word picks one side of a heading, key or value with two spellings, such as "CLIENT|HOST". Scripts get the first, as
+// in earlier releases. The short and wide forms, which are for people, get the second; see [noun.NameFor].
+func (p *Page) Word(declared string) string { return noun.NameFor(declared, p.Short || p.Wide) }
 
 // named returns the header and then the rows, with only the columns that have a name on this page.
 func (p *Page) named(header []string, rows [][]string) [][]string {
 	table := make([][]string, 1+len(rows))
 	for column, declared := range header {
-		name := p.name(declared)
+		name := p.Word(declared)
 		if name == "" {
 			continue
 		}
@@ -103,7 +101,7 @@ func (p *Page) Table(header []string, rows [][]string) {
 		}
 		fmt.Fprintln(w, strings.Join(cells, "\t"))
 	}
-	_ = w.Flush() // a Buffer takes everything
+	_ = w.Flush() // writing to a Buffer can't fail
 }
 
 // print writes the page to the output, or into the workbook that --output names.
@@ -138,14 +136,14 @@ func (p *Page) Fields(pairs ...string) {
 	}
 	w := tabwriter.NewWriter(&p.Buffer, 0, 8, 2, ' ', 0)
 	for i := 0; i+1 < len(pairs); i += 2 {
-		if key := p.name(pairs[i]); key != "" && pairs[i+1] != "" {
+		if key := p.Word(pairs[i]); key != "" && pairs[i+1] != "" {
 			fmt.Fprintf(w, "%s\t%s\n", Clean(key), Clean(pairs[i+1]))
 		}
 	}
 	_ = w.Flush()
 }
 
-// Line adds a line, unless the page is for a spreadsheet. It cleans all but tabs and line ends.
+// Line adds a line, unless the page is for a spreadsheet. It replaces control characters, except tabs and newlines.
 func (p *Page) Line(format string, args ...any) {
 	if !p.Sheet {
 		fmt.Fprintln(p, cleanExcept(fmt.Sprintf(format, args...), "\n\t"))
@@ -172,10 +170,10 @@ func (s *Session) Write(text []byte) error {
 	return nil
 }
 
-// JSON reports whether the output is for a program.
+// JSON reports whether the output format is JSON.
 func (s *Session) JSON() bool { return s.Output() == OutputJSON }
 
-// PrintAnswer prints the API's own JSON, or what table makes of the value.
+// PrintAnswer prints a response of the API: unchanged with -o json, and otherwise by calling render.
 func PrintAnswer[T any](s *Session, a *client.Answer[T], table func(*Page, T)) error {
 	if s.JSON() {
 		if a.Raw == nil {
@@ -200,7 +198,7 @@ func PrintAnswer[T any](s *Session, a *client.Answer[T], table func(*Page, T)) e
 	return nil
 }
 
-// PrintOwn prints a value that is no answer of the API: as JSON, or as table shows it.
+// PrintOwn prints a value that the command built itself: as JSON with -o json, and otherwise by calling render.
 func (s *Session) PrintOwn(value any, table func(*Page)) error {
 	p := s.page()
 	if !s.JSON() {
@@ -215,14 +213,14 @@ func (s *Session) PrintOwn(value any, table func(*Page)) error {
 	return s.Write(p.Bytes())
 }
 
-// Note tells a person something beside the output.
+// Note prints a remark on standard error, unless the output format is JSON.
 func (s *Session) Note(format string, args ...any) {
 	if !s.JSON() {
 		fmt.Fprintln(s.Err, "note: "+Clean(fmt.Sprintf(format, args...)))
 	}
 }
 
-// wantsJSON guesses the form of errors, also where the arguments are wrong.
+// wantsJSON reports whether errors are printed as JSON. It scans the raw arguments, because they may fail to parse.
 func wantsJSON(args []string, streams Streams) bool {
 	for i, word := range args {
 		switch {
@@ -239,7 +237,8 @@ func wantsJSON(args []string, streams Streams) bool {
 	return streams.Getenv("LICET_OUTPUT") == OutputJSON
 }
 
-// Caveats prints notes on what the numbers of a page lack. A spreadsheet gets them as its last rows, because people pass it on alone.
+// Caveats prints notes about gaps in a page's data. A spreadsheet also gets them as its last rows, because people
+// forward the file without the terminal's output.
 func (s *Session) Caveats(p *Page, notes ...string) {
 	for _, note := range notes {
 		s.Note("%s", note)
@@ -251,7 +250,7 @@ func (s *Session) Caveats(p *Page, notes ...string) {
 	}
 }
 
-// PemLine returns the lines between the first and the last of a PEM text, as one.
+// PemLine returns the base64 body of a PEM block as a single line.
 func PemLine(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	if len(lines) < 3 {
@@ -260,7 +259,7 @@ func PemLine(text string) string {
 	return strings.Join(lines[1:len(lines)-1], "")
 }
 
-// PrintFiles lists what was made.
+// PrintFiles lists the files that a command created. key names the list in JSON output.
 func (s *Session) PrintFiles(what string, made []string) error {
 	return s.PrintOwn(map[string][]string{what: made}, func(p *Page) {
 		for _, name := range made {

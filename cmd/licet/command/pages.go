@@ -6,7 +6,8 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// Pages joins all pages of a list into the answer that one long page would be.
+// Pages fetches every page of a paginated list, and merges them into one response. nextCursor returns the cursor of
+// the following page, or the zero value after the last page.
 func Pages[T any, K comparable](fetch func(after K) (*client.Answer[T], error), next func(*T) K) (*client.Answer[T], error) {
 	var end, after K
 	var first *client.Answer[T]
@@ -32,7 +33,7 @@ func Pages[T any, K comparable](fetch func(after K) (*client.Answer[T], error), 
 	}
 }
 
-// joinPages joins objects that have one list each.
+// joinPages concatenates the array fields of the pages' JSON objects. It drops other fields, such as the cursor.
 func joinPages[T any](first *client.Answer[T], parts []json.RawMessage) (*client.Answer[T], error) {
 	if len(parts) == 1 {
 		return first, nil

@@ -61,7 +61,7 @@ func (s *Session) AskSecret(what string) (string, error) {
 	var password string
 	select {
 	case password = <-typed:
-	case <-s.Ctx().Done(): // Ctrl-C: the terminal shows again what is typed.
+	case <-s.Ctx().Done(): // After Ctrl-C, turn the terminal's echo back on.
 		_ = term.Restore(int(keys.Fd()), before) // it fails only if the terminal is gone
 		return "", Failf(ExitInternal, "", "%s: interrupted", s.Name())
 	}

@@ -1,5 +1,5 @@
-// Package command is what all commands of licet share: arguments and flags, the client, output, files, errors and exit codes.
-// A command is a [Verb], and one run of it is a [Session].
+// Package command is the framework for licet's commands, built on urfave/cli. It handles arguments and flags, the API
+// client, output, files, errors and exit codes. A [Verb] defines a command, and a [Session] is one run of it.
 package command
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// Streams is all that a run sees of its surroundings, besides files and the network.
+// Streams holds the standard streams and the environment of a run. Tests supply their own.
 type Streams struct {
 	In       io.Reader
 	Out, Err io.Writer
@@ -25,23 +25,27 @@ type Streams struct {
 func (s Streams) Getenv(name string) string {
 	value := ""
 	for _, entry := range s.Environ {
-		if n, v, ok := strings.Cut(entry, "="); ok && (n == name || runtime.GOOS == "windows" && strings.EqualFold(n, name)) {
-			value = v
+		key, text, ok := strings.Cut(entry, "=")
+		matches := key == name || runtime.GOOS == "windows" && strings.EqualFold(key, name)
+		if ok && matches {
+			value = text
 		}
 	}
 	return strings.TrimRight(value, "\r\n")
 }
 
-// Program is a tree of commands, with what they share.
+// Program describes an executable, licet or licet-seat: its commands and their shared settings.
 type Program struct {
-	// Name and Usage head the help. They are those of licet if they are empty.
+	// Name and Usage are the first line of the help. They default to licet's.
 	Name, Usage string
 	Version     string
-	// Desktop programs look for no nodes on their own machine, and remember the seats that they hold.
+	// Desktop is true for licet-seat, which doesn't default to nodes on localhost, and records the seats that it
+	// holds.
 	Desktop bool
-	// Roles are those that completion suggests.
+	// Roles are the role names that shell completion suggests.
 	Roles []string
-	// Commands make the topmost commands, in the order of the help. Each run makes them anew, as the library keeps a run's state in them.
+	// Commands are the constructors of the top-level commands, in the order of the help. Each run builds its own
+	// commands, because urfave/cli stores state in them.
 	Commands []func() *cli.Command
 	// Aliases are the spellings of earlier releases.
 	Aliases []Alias
@@ -49,12 +53,12 @@ type Program struct {
 	Examples string
 	// Login returns what `licet login` has saved, or nil. Programs without that command leave it nil.
 	Login func(*Session) (*Login, error)
-	// Show runs a verb, once or as often as WatchFlags say. Without it, verbs run once.
+	// Show wraps every command's Run to implement --watch. If it is nil, commands run once.
 	Show func(s *Session, run func(*Session) error) error
 }
 
-// Run runs what the arguments say, the first of which is the program's name, until it is done or the context ends, and
-// returns the exit code. It may be called concurrently.
+// Run executes a command line, whose first word is the program's name, and returns the exit code. It may be called
+// concurrently.
 func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 	if len(args) == 0 {
 		args = []string{"licet"}
@@ -77,8 +81,8 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 	return code
 }
 
-// renamed puts this program's name into a text that was written for licet, wherever the text names
-// a command that this program has.
+// adaptText rewrites a help text or an error that was written for licet, so that it names this program wherever it
+// mentions one of this program's commands.
 func (p Program) renamed(app *cli.App, text string) string {
 	if p.Name == "" {
 		return text
@@ -86,8 +90,10 @@ func (p Program) renamed(app *cli.App, text string) string {
 	var pairs []string
 	if p.Desktop {
 		pairs = []string{
-			adviceOnToken, "Ask your license administrator for a new connection file.", ", or else " + defaultEndpoints, "",
-			"your login or ", "the ", "licet lease mine", p.Name + " mine",
+			adviceOnToken, "Ask your license administrator for a new connection file.",
+			", or else " + defaultEndpoints, "",
+			"your login or ", "the ",
+			"licet lease mine", p.Name + " mine",
 		}
 	}
 	for _, word := range append(namesOf(app.Commands), "COMMAND", "has no", "- ") {
@@ -96,7 +102,7 @@ func (p Program) renamed(app *cli.App, text string) string {
 	return strings.NewReplacer(pairs...).Replace(text)
 }
 
-// App is the tree of commands for one run.
+// App builds the urfave/cli application for one run.
 func (p Program) App(streams Streams) *cli.App {
 	session := Session{Program: p, Streams: streams, Coloured: streams.colours(streams.Out), interactive: isTerminal(streams.Out)}
 	app := &cli.App{
@@ -105,7 +111,7 @@ func (p Program) App(streams Streams) *cli.App {
 		Flags:    globalFlags(),
 		Metadata: map[string]any{sessionKey: session},
 		Reader:   streams.In, Writer: streams.Out, ErrWriter: streams.Err,
-		// The library's own help, exits and completion print where they like.
+		// This package prints help and errors, and chooses exit codes, so turn off urfave/cli's own handling.
 		HideHelp: true, HideVersion: true, DisableSliceFlagSeparator: true, ExitErrHandler: func(*cli.Context, error) {},
 		OnUsageError: onUsageError,
 	}
@@ -120,8 +126,8 @@ func (p Program) App(streams Streams) *cli.App {
 	return app
 }
 
-// tame has a command and those below it leave help and errors to this package.
-// name has no "licet" in front: the library adds that to the topmost commands.
+// disableBuiltInHelp makes a command and its subcommands leave help and usage errors to this package. name has no
+// "licet" in front, because urfave/cli adds that to the top-level commands.
 func tame(c *cli.Command, name string) {
 	c.HelpName = name
 	c.HideHelp = true

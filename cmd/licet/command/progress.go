@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// Progress tells on a terminal how much went by.
+// Progress shows a running count on one line of the terminal. A nil Progress is valid, and shows nothing.
 type Progress struct {
 	w     io.Writer
 	what  string
 	total int64
-	// show has a number as people read it.
+	// format formats the count and the total.
 	show func(int64) string
 
 	n         int64
@@ -24,7 +24,7 @@ func (s *Session) ProgressOn(what string, total int64) *Progress {
 	return s.ProgressOf(what, total, Mebibytes)
 }
 
-// ProgressOf makes a Progress that prints its numbers with show. It returns nil if there is no terminal.
+// ProgressOf returns a Progress that prints its numbers with format. It returns nil if there is no terminal.
 func (s *Session) ProgressOf(what string, total int64, show func(int64) string) *Progress {
 	file, ok := s.Err.(*os.File)
 	if !ok || s.JSON() {
@@ -41,7 +41,7 @@ func (p *Progress) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Add counts more, and shows the sum five times a second at most.
+// Add increases the count, and redraws the line at most five times a second.
 func (p *Progress) Add(n int64) {
 	if p == nil {
 		return
@@ -69,5 +69,5 @@ func (p *Progress) Done() {
 	}
 }
 
-// Mebibytes is a number of bytes for people.
+// Mebibytes formats a number of bytes, such as "1.5 MiB".
 func Mebibytes(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }

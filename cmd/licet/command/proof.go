@@ -6,7 +6,8 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// ProofFlag is the flag that WithProof reads.
+// ProofFlag returns --proof. A proof is the chain of signed documents that links the cluster's signing key to the
+// vendor's key, so that an application can verify a license key or a borrow token with the vendor's key alone.
 func ProofFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "proof", Usage: "also write the proof for programs that trust only their vendor's key"}
 }

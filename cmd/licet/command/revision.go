@@ -10,7 +10,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// ReplaceFlags are those of verbs that replace something (rule E4).
+// ReplaceFlags adds WriteFlags and --if-revision, for commands that replace an object. The revision keeps two users
+// from overwriting each other's changes (rule E4).
 func ReplaceFlags(more ...cli.Flag) []cli.Flag {
 	return WriteFlags(append(more, &cli.StringFlag{
 		Name:     "if-revision",

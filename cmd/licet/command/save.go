@@ -15,24 +15,25 @@ import (
 
 // Modes of the files that are saved.
 const (
-	// SecretMode also narrows the mode of a file that was there before.
+	// SecretMode is also applied to a file that already exists.
 	SecretMode = 0o600
-	// PublicMode is for new files: one that was there keeps its mode.
+	// PublicMode applies only to new files. An existing file keeps its mode.
 	PublicMode = 0o644
 )
 
-// maxLinks is how many links to links are followed, as Linux does.
+// maxLinks is the longest chain of symbolic links that is followed. Linux has the same limit.
 const maxLinks = 40
 
-// Saving is a file that is being written. A regular one appears whole at commit, or not at all; a device, a pipe or the
-// output gets what is written at once, and stays what it is.
+// Saving is a file that a command is writing. A regular file is replaced atomically by Commit. A device, a pipe or
+// standard output is written directly, and is never replaced.
 type Saving struct {
 	io.Writer
+	// pending is set for a regular file, and special for a device or a pipe.
 	pending *atomicfile.Pending
 	special *os.File
 }
 
-// SaveTo begins to write what a name stands for, links being followed. All that licet writes over what may be there goes this way.
+// SaveTo opens a file for writing, following symbolic links. Commands use it for every file that may already exist.
 func SaveTo(ctx context.Context, name string, mode fs.FileMode) (*Saving, error) {
 	at, special, err := target(ctx, name)
 	switch {
@@ -55,7 +56,7 @@ func SaveTo(ctx context.Context, name string, mode fs.FileMode) (*Saving, error)
 	return &Saving{Writer: pending, pending: pending}, nil
 }
 
-// Commit ends the writing. The file is then whole and on disk.
+// Commit finishes the file. A regular file is then complete and on disk.
 func (f *Saving) Commit() error {
 	switch {
 	case f.pending != nil:
@@ -66,12 +67,12 @@ func (f *Saving) Commit() error {
 	return nil
 }
 
-// Discard ends the writing and leaves a regular file as it was. After commit it does nothing.
+// Discard abandons the write, and leaves a regular file as it was. After Commit it does nothing.
 func (f *Saving) Discard() {
 	if f.pending != nil {
 		f.pending.Discard()
 	} else if f.special != nil {
-		_ = f.special.Close() // it has had what was written
+		_ = f.special.Close() // writes were not buffered, so nothing is lost
 	}
 }
 
@@ -83,7 +84,8 @@ func (f *Saving) Left() string {
 	return "The output is incomplete."
 }
 
-// target is the path of the regular file, there or not, that a name stands for, or opens what is none.
+// resolveTarget follows symbolic links. For a regular or missing file, it returns the path. For a device, a pipe or
+// an inherited descriptor, it returns the open file.
 func target(ctx context.Context, name string) (path string, special *os.File, err error) {
 	info, err := os.Stat(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -104,7 +106,7 @@ func target(ctx context.Context, name string) (path string, special *os.File, er
 			return "", special, err
 		}
 		next, err := os.Readlink(path)
-		if err != nil { // it is no link, or not there
+		if err != nil { // the path is not a link, or doesn't exist
 			if info == nil || info.Mode().IsRegular() {
 				return path, nil, nil
 			}
@@ -119,7 +121,7 @@ func target(ctx context.Context, name string) (path string, special *os.File, er
 	return "", nil, &fs.PathError{Op: "open", Path: name, Err: syscall.ELOOP}
 }
 
-// openSpecial opens a device or a pipe. That of a pipe waits for its reader, and ends with the context.
+// openSpecial opens a device or a pipe. Opening a pipe blocks until it has a reader, or until ctx ends.
 func openSpecial(ctx context.Context, path string) (*os.File, error) {
 	type opened struct {
 		file *os.File
@@ -131,7 +133,7 @@ func openSpecial(ctx context.Context, path string) (*os.File, error) {
 		select {
 		case done <- opened{file, err}:
 		case <-ctx.Done():
-			_ = file.Close() // a reader came when nobody wanted to write any more
+			_ = file.Close() // the caller has stopped waiting
 		}
 	}()
 	select {
@@ -142,7 +144,7 @@ func openSpecial(ctx context.Context, path string) (*os.File, error) {
 	}
 }
 
-// Save writes a file whole or not at all, or into what is not a regular file.
+// Save replaces a regular file atomically, or writes to a device or a pipe.
 func Save(ctx context.Context, name string, text []byte, mode fs.FileMode) error {
 	file, err := SaveTo(ctx, name, mode)
 	if err != nil {
@@ -169,7 +171,7 @@ func (f *Saving) All(name string, text []byte) error {
 	return nil
 }
 
-// SaveTo is what a flag or an argument names. "-" is the output, which then gets nothing else.
+// SaveTo opens a file that the user named. "-" means standard output, and discards the command's other output.
 func (s *Session) SaveTo(name string, mode fs.FileMode) (*Saving, error) {
 	if name == "-" {
 		f := &Saving{Writer: ForTerminal(s.Out)}
@@ -179,7 +181,7 @@ func (s *Session) SaveTo(name string, mode fs.FileMode) (*Saving, error) {
 	return SaveTo(s.Ctx(), name, mode)
 }
 
-// Save writes what a flag or an argument names, whole or not at all.
+// Save writes a file that the user named, atomically if it is a regular file. "-" means standard output.
 func (s *Session) Save(name string, text []byte, mode fs.FileMode) error {
 	file, err := s.SaveTo(name, mode)
 	if err != nil {
@@ -188,7 +190,7 @@ func (s *Session) Save(name string, text []byte, mode fs.FileMode) error {
 	return file.All(name, text)
 }
 
-// Disk remembers an error of this machine's disk, which is not the node's.
+// Disk is a writer that records its errors, so that a download can tell a local disk error from a node's error.
 type Disk struct {
 	io.Writer
 	Err error
@@ -200,7 +202,7 @@ func (l *Disk) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// Absent refuses to go on if a file exists.
+// Absent returns an error if any of the files exists.
 func (s *Session) Absent(names ...string) error {
 	for _, name := range names {
 		_, err := os.Lstat(name)
@@ -215,7 +217,7 @@ func (s *Session) Absent(names ...string) error {
 	return nil
 }
 
-// MakeDirectory makes a directory, for secrets, if it is not there.
+// MakeDirectory creates a directory that only its owner can enter, unless the directory exists.
 func MakeDirectory(name string) error {
 	if name == "" {
 		return nil

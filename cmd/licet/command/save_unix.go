@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// inherited keeps the position of a file that the process was started with, such as /dev/stdout.
-// It may be at the end of a log.
+// openInherited duplicates the descriptor that a path in /proc/PID/fd names, such as the target of /dev/stdout.
+// Opening the path again would lose the file offset, and could overwrite a log that the shell appends to.
 func inherited(path string) (*os.File, error) {
 	number, err := strconv.Atoi(filepath.Base(path))
 	if err != nil {

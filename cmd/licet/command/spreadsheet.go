@@ -2,9 +2,9 @@ package command
 
 import "strings"
 
-// workbookEnd is how files are called that are written as workbooks of Excel. A CSV file opens there as it should in some
-// languages only, since they differ in separators.
+// workbookExtension marks output files that are written as Excel workbooks. CSV is not enough, because the separator
+// that Excel expects depends on the user's locale.
 const workbookEnd = ".xlsx"
 
-// IsWorkbook reports whether a file is called like a workbook.
+// IsWorkbook reports whether a file name ends in .xlsx.
 func IsWorkbook(file string) bool { return strings.HasSuffix(strings.ToLower(file), workbookEnd) }

@@ -46,17 +46,19 @@ func (a *arranger) meant(word string, names []string) string {
 			below = append(below, path)
 		}
 	})
-	if len(below) > 0 && len(below) <= 3 {
+	const maxSuggestions = 3
+	if len(below) > 0 && len(below) <= maxSuggestions {
 		return strings.Join(below, `" or "`)
 	}
 	return nearest(word, names)
 }
 
-// nearest is the name that a word is a slip of the fingers away from, or empty.
+// closestName returns the name that word is most likely a typo of, or "" if no name is close enough.
 func nearest(word string, names []string) string {
+	const maxTypos, maxWordLength = 2, 40
 	best := ""
-	least := 3
-	if len(word) > 40 {
+	least := maxTypos + 1
+	if len(word) > maxWordLength {
 		return ""
 	}
 	for _, name := range names {
@@ -68,7 +70,7 @@ func nearest(word string, names []string) string {
 	return best
 }
 
-// distance is Levenshtein's.
+// editDistance returns the Levenshtein distance between two strings.
 func distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {
@@ -82,7 +84,9 @@ func distance(a, b string) int {
 			if a[i] == b[j] {
 				cost = 0
 			}
-			diagonal, row[j+1] = row[j+1], min(row[j+1]+1, row[j]+1, diagonal+cost)
+			above := row[j+1]
+			row[j+1] = min(above+1, row[j]+1, diagonal+cost)
+			diagonal = above
 		}
 	}
 	return row[len(b)]

@@ -6,12 +6,12 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// Group is a command that only has others below it.
+// Group returns a command that only holds subcommands, such as `licet pool`.
 func Group(name, usage string, subcommands ...*cli.Command) *cli.Command {
 	return &cli.Command{Name: name, Usage: usage, Subcommands: subcommands}
 }
 
-// With adds commands below a group, which may come from other packages.
+// With adds subcommands, usually from other packages, to a group.
 func With(group func() *cli.Command, more ...func() *cli.Command) func() *cli.Command {
 	return func() *cli.Command {
 		c := group()

@@ -9,22 +9,23 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/humanize"
 )
 
-// Verb is a command that does something, with a fixed number of arguments.
+// Verb defines a command that can be run, such as `licet pool create`, as opposed to a group of commands.
 type Verb struct {
+	// Usage is the one-line summary in the help, and About is the long description.
 	Name, Usage, About string
-	// Args names the arguments; one that ends in "..." is one or more, one in brackets any number.
-	// A first one in brackets is Omitted if the caller leaves it out.
+	// Args names the arguments. Brackets mark an optional argument, and "..." one that can be repeated. An optional
+	// first argument before a required one has the value OmittedArg if the user leaves it out.
 	Args  []string
 	Flags []cli.Flag
 	Run   func(*Session) error
-	// New marks a name that came with release 0.5.0 or later. Its output has always been brief, in pipes too.
+	// New is set for commands added in 0.5.0 or later. They confirm a change in one sentence even in a pipe, where
+	// older commands print the whole object for scripts.
 	New bool
 }
 
-// Session is one run of a verb.
+// Session is one run of a command. It gives the command its flags, arguments, streams and API client.
 type Session struct {
 	*cli.Context
 	Streams
@@ -33,14 +34,14 @@ type Session struct {
 	Args []string
 	// Spelling is the verb's name as it was typed, which may be an alias.
 	Spelling string
-	// Released is true if the spelling is that of a release before 0.5.0.
+	// Released is true if the command was called by a name from before 0.5.0, whose output scripts may parse.
 	Released bool
 	// Coloured says that the output gets colours.
 	Coloured bool
-	// Kept is the client of a verb that is watched, and else nil. Rows is how many lines its screen has.
+	// Kept is the client that all refreshes of --watch share, or nil. ScreenRows is then the terminal's height.
 	Kept *client.Client
 	Rows int
-	// LicenseKey serves as the token if there is neither one nor a certificate.
+	// LicenseKey is used as the token if the user has given neither a token nor a client certificate.
 	LicenseKey string
 	// Vendor chooses among connection files.
 	Vendor string
@@ -48,17 +49,17 @@ type Session struct {
 	interactive bool
 	// isolated is the client for the node whose last known state the verb shows, or nil.
 	isolated *client.Client
-	// background is read-locked by each task of Background.
+	// background is read-locked by each background task. The command takes the write lock to wait for them.
 	background *sync.RWMutex
 }
 
-// sessionKey is where the library keeps the part of a session that is known before the arguments are read.
+// sessionKey is the key in cli.App.Metadata for the part of the Session that is known before parsing.
 const sessionKey = "session"
 
-// spellingKey is where Arrange leaves the verb's name as it was typed.
+// spellingKey is the key in cli.App.Metadata for the command's name as it was typed.
 const spellingKey = "spelling"
 
-// Command is the verb as the library wants it.
+// Command converts the verb to a command of urfave/cli.
 func (v Verb) Command() *cli.Command {
 	return &cli.Command{
 		Name: v.Name, Usage: v.Usage, Description: v.About, ArgsUsage: strings.Join(v.Args, " "), Flags: v.Flags,
@@ -72,7 +73,7 @@ func (v Verb) Command() *cli.Command {
 				return err
 			}
 			s.background = new(sync.RWMutex)
-			defer s.background.Lock()
+			defer s.background.Lock() // waits for background tasks, and prevents new ones
 			if s.Program.Show == nil {
 				return v.Run(&s)
 			}
@@ -81,7 +82,7 @@ func (v Verb) Command() *cli.Command {
 	}
 }
 
-// OfCustomer gives the verb the flag with which an operator means what a hosted customer has.
+// OfCustomer adds --customer, with which an operator runs the command on a hosted customer's data.
 func (v Verb) OfCustomer() Verb {
 	run := v.Run
 	customer := &cli.StringFlag{Name: "customer", Usage: "act on the hosted `CUSTOMER`, named as in its contracts"}
@@ -96,6 +97,7 @@ func (v Verb) OfCustomer() Verb {
 	return v
 }
 
+// checkArgs checks the number of arguments, and the global flags.
 func (v Verb) check(s *Session) error {
 	open := len(v.Args) > 0 && strings.Contains(v.Args[len(v.Args)-1], "...")
 	for i, name := range v.Args {
@@ -114,7 +116,7 @@ func (v Verb) check(s *Session) error {
 	}
 	if !open && len(s.Args) > len(v.Args) {
 		extra := s.Args[len(v.Args)]
-		if len(extra) == 3 && humanize.IsDigits(extra) {
+		if isDigitGroup(extra) {
 			return s.Usagef("%s is one argument too many. Write numbers without spaces", extra)
 		}
 		return s.Usagef("%.60q is one argument too many", extra)
@@ -122,7 +124,7 @@ func (v Verb) check(s *Session) error {
 	return s.checkGlobals()
 }
 
-// missing is the error for the argument at a place.
+// missingArgError is the error for a required argument that is absent or empty.
 func (s *Session) missing(name string, at int) error {
 	if name == programArgs && at == len(s.Args) && s.Args[0] != Omitted {
 		return s.Usagef("PROGRAM is missing. If %.200s is the program, write -- before it", s.Args[at-1])
@@ -130,7 +132,7 @@ func (s *Session) missing(name string, at int) error {
 	return s.Usagef("%s is missing", strings.TrimSuffix(name, "..."))
 }
 
-// Usagef is an error in how this verb was called.
+// Usagef returns a usage error that names this command and points to its help.
 func (s *Session) Usagef(format string, args ...any) error {
 	return Usagef("`licet help "+s.Name()+"` shows how to use it.", s.Name()+": "+format, args...)
 }
@@ -154,7 +156,7 @@ func (s *Session) Background(task func()) bool {
 	return true
 }
 
-// Within is the same session with another context, a client that stays, and an output in memory.
+// Within returns a copy of the session for one refresh of a live view, with the given context, client and output.
 func (s *Session) Within(ctx context.Context, c *client.Client, out, errs io.Writer) *Session {
 	inner := *s.Context
 	one := *s

@@ -8,18 +8,19 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// VersionOf is a release's version, with the commit that it was built from if that is known.
+// VersionOf returns the version string: the release, followed by the commit of the build if that is known.
 func VersionOf(release string) string {
 	release = cmp.Or(release, "0.6.0-dev")
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return release
 	}
-	commit, modified := "", ""
+	const hashLength = 12
+	var commit, modified string
 	for _, s := range info.Settings {
 		switch {
 		case s.Key == "vcs.revision":
-			commit = "+" + s.Value[:min(12, len(s.Value))]
+			commit = "+" + s.Value[:min(hashLength, len(s.Value))]
 		case s.Key == "vcs.modified" && s.Value == "true":
 			modified = ".modified"
 		}

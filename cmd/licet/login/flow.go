@@ -27,7 +27,7 @@ const signInTime = 10 * time.Minute
 // errNoDeviceFlow means that the provider doesn't offer the device flow, or not to this client.
 var errNoDeviceFlow = errors.New("the device flow is not available")
 
-// signIn gets a token from the cluster's provider.
+// signIn signs the user in at the cluster's OpenID Connect provider, and stores the tokens in the login.
 func (x *saved) signIn(s *command.Session, named apiv1.LoginProvider) error {
 	ctx, cancel := context.WithTimeout(s.Ctx(), signInTime)
 	defer cancel()
@@ -150,7 +150,7 @@ func browserFlow(ctx context.Context, s *command.Session, c *oidc.Client, a oidc
 	}
 }
 
-// callback passes on the query with which the provider sends the browser back.
+// callbackHandler receives the provider's redirect of the browser, and sends its query to the channel.
 func callback(state string, returned chan<- url.Values) http.HandlerFunc {
 	const page = "You can close this page, and go back to the terminal.\n"
 	return func(w http.ResponseWriter, r *http.Request) {

@@ -80,7 +80,7 @@ func describe(who *apiv1.Principal) string {
 	return "with the role " + who.Role
 }
 
-// target is the cluster to log in to, with what the connection file and the flags say about it.
+// loginFromArgs builds a login from the command's argument and its TLS flags.
 func target(s *command.Session) (*saved, error) {
 	given, _ := s.Setting("endpoints", "LICET_ENDPOINTS")
 	if len(s.Args) > 0 {
@@ -111,7 +111,7 @@ func target(s *command.Session) (*saved, error) {
 	return x, err
 }
 
-// clusterAt reads a connection file or a list of URLs. Without either, it takes the saved cluster.
+// parseClusterArg reads a connection file or a list of URLs. If the argument is empty, it uses the saved cluster.
 func clusterAt(s *command.Session, given string) (*saved, error) {
 	x := new(saved)
 	switch {
@@ -201,7 +201,7 @@ func (x *saved) askForProvider(s *command.Session) (named apiv1.LoginProvider, e
 	return named, err
 }
 
-// connect makes a client from the login alone, so that variables can't hide a mistake in it.
+// connect creates a client from the login alone, so that environment variables can't hide a mistake in the login.
 func (x *saved) connect(s *command.Session) (*client.Client, error) {
 	timeout, err := s.Timeout()
 	if err != nil {

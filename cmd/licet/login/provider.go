@@ -26,7 +26,7 @@ type provider struct {
 	TokenURL     string    `json:"token_url"`
 	RefreshToken string    `json:"refresh_token,omitempty"`
 	Expires      time.Time `json:"expires"`
-	// Session is random. It tells a refreshed login from a new one.
+	// Session is a random id that stays the same across refreshes, and changes with each `licet login`.
 	Session string `json:"session"`
 	// Relayed is set if the provider demands the client's secret, so that requests go through a node.
 	Relayed bool `json:"relayed,omitempty"`
@@ -47,6 +47,7 @@ func (x *saved) providerClient(s *command.Session) *oidc.Client {
 	return c
 }
 
+// relaySender sends requests to the provider through a node, which adds the client secret.
 func (x *saved) relay(s *command.Session) oidc.Sender {
 	return func(ctx context.Context, to oidc.Endpoint, form url.Values) (oidc.Reply, error) {
 		c, err := x.connect(s)
@@ -62,8 +63,8 @@ func (x *saved) relay(s *command.Session) oidc.Sender {
 	}
 }
 
-// bearerFor asks the cluster for a token with the role that the person has in the console. The token that comes
-// with an error still works, but has only the claims of the ID token.
+// exchangeToken trades the provider's tokens for a cluster token with the role that the user has in the console. On
+// an error it still returns a usable token, which has only the claims of the ID token.
 func (x *saved) bearerFor(ctx context.Context, s *command.Session, t oidc.Tokens) (string, error) {
 	c, err := x.connect(s)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// refreshEarly is how long before its end a token is refreshed. It allows for clocks that differ.
+	// refreshMargin is how long before its expiry a token is refreshed. It allows for clock skew.
 	refreshEarly = time.Minute
 	// refreshPause is the time between two attempts of a running command.
 	refreshPause = 5 * time.Second
@@ -31,12 +31,12 @@ type refresher struct {
 	login *saved
 	// running is closed when the current attempt ends. It is nil between attempts.
 	running chan struct{}
-	// tried is when the last attempt ended, and failure is its error.
+	// lastAttempt is when the last attempt ended, and lastErr is its error.
 	tried   time.Time
 	failure error
 }
 
-// attach is [command.Login.Attach].
+// attach makes a client get its token from the refresher. It implements [command.Login.Attach].
 func (r *refresher) attach(o *client.Options) {
 	o.CurrentToken = r.current
 	o.Reauthenticate = r.await
@@ -55,6 +55,7 @@ func (r *refresher) latest() *saved {
 	return r.login
 }
 
+// currentToken returns the token without blocking, and starts a refresh if one is due.
 func (r *refresher) current() string {
 	x := r.latest()
 	if x.isDue() {
@@ -77,13 +78,14 @@ func (r *refresher) await(ctx context.Context) error {
 	return r.failure
 }
 
-// start returns the channel of the running attempt, or nil during a pause.
+// startRefresh starts an attempt if one is allowed. It returns a channel that is closed when the running attempt
+// ends, or nil during the pause between attempts.
 func (r *refresher) start() <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	// The pause ends early if the user has just logged in again.
 	wanted := r.running == nil && (r.pauseIsOver() || r.hasNewerLogin())
-	// A command that exited during the attempt would lose the provider's new refresh token.
+	// The command waits for background tasks. If it exited during the attempt, it would lose the new refresh token.
 	if wanted && r.s.Background(r.attempt) {
 		r.running = make(chan struct{})
 	}
@@ -115,10 +117,10 @@ func (r *refresher) attempt() {
 	r.running = nil
 }
 
-// successor returns the login with a newer token. Another command may have saved one already. A login that comes
-// with an error works, but could not be saved.
+// loadOrRefresh returns the login with a newer token, which another command may have saved already. If it returns
+// both a login and an error, the login works but could not be saved.
 func (x *saved) successor(s *command.Session) (*saved, error) {
-	// A job returns its seat after Ctrl-C, too.
+	// Ignore cancellation, because a job needs a token to release its seat after Ctrl-C.
 	ctx := context.WithoutCancel(s.Ctx())
 	waiting, cancel := context.WithTimeout(ctx, refreshTime)
 	defer cancel()
@@ -153,6 +155,7 @@ func (x *saved) hasAccountOf(other *saved) bool {
 	return a.Session == b.Session || sameClient && claimsOf(x.Token).Subject == claimsOf(other.Token).Subject
 }
 
+// isReplacedBy reports whether other has a different, unexpired token for the same account.
 func (x *saved) isReplacedBy(other *saved) bool {
 	return x.hasAccountOf(other) && other.Token != x.Token && time.Until(other.Provider.Expires) > time.Second
 }

@@ -17,10 +17,10 @@ import (
 	"github.com/licet/licet/internal/connection"
 )
 
-// fileName is not that of a connection file, because applications must not find an administrator's token.
+// fileName differs from the names of connection files, so that applications don't pick up an administrator's token.
 const fileName = "login.json"
 
-// saved is the content of the file: a connection file, with more fields.
+// savedLogin is the content of login.json, which `licet login` writes to the user's configuration directory.
 type saved struct {
 	command.Login
 	// Provider is set if the token came from an OpenID Connect provider.
@@ -36,7 +36,7 @@ func pathOf(s *command.Session) (string, error) {
 	return filepath.Join(dir, fileName), nil
 }
 
-// load returns nil if nobody has logged in.
+// loadLogin reads the saved login. It returns nil if the user has not logged in.
 func load(s *command.Session) (*saved, error) {
 	path, noHome := pathOf(s)
 	text, err := os.ReadFile(path)
@@ -57,7 +57,8 @@ func (x *saved) save(ctx context.Context, path string) error {
 	return command.Save(ctx, path, append(text, '\n'), command.SecretMode)
 }
 
-// lock keeps two commands from using the same refresh token, which many providers take for theft.
+// lockLogin takes a file lock, so that two commands don't use the same refresh token. Many providers treat a reused
+// token as stolen.
 func lock(ctx context.Context, path string) (*flock.Flock, error) {
 	const retry = 20 * time.Millisecond
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -89,7 +90,8 @@ func remove(s *command.Session, path string) (*saved, error) {
 	return x, atomicfile.Remove(path)
 }
 
-// Saved is [command.Program.Login].
+// Saved returns the saved login, or nil if there is none. A token from an identity provider is refreshed while the
+// command runs. The function implements [command.Program.Login].
 func Saved(s *command.Session) (*command.Login, error) {
 	x, err := load(s)
 	if x == nil {

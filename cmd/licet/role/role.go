@@ -16,7 +16,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Flags say which role somebody gets, and how far it reaches.
+// Flags returns the flags that select a role and limit its scope, followed by more.
 func Flags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
 		&cli.StringFlag{Name: "role", Usage: "`ROLE` to assign, from the list above"},
@@ -70,13 +70,15 @@ func Read(s *command.Session) (role roles.Role, x roles.Scope, err error) {
 		}
 	}
 	if err := roles.CheckRole(role, x); err != nil {
+		// Each line of the error begins with a field's name. Turn those names into flags.
 		words := strings.NewReplacer("\n", "; --", "site-operator needs one", "site-operator needs one, or --customer")
 		return "", x, s.Usagef("--%s", words.Replace(err.Error()))
 	}
 	return role, x, nil
 }
 
-// Text is a role with its scope as a certificate carries it, after licet-role:.
+// Text encodes a role and its scope, such as "client?pool=cad". A client certificate carries this after
+// "licet-role:".
 func Text(role roles.Role, x roles.Scope) string {
 	q := url.Values{}
 	set := func(name, value string) {

@@ -1,6 +1,6 @@
 package commandtest
 
-// answers are what a node says, by verb; the golden files have what a person is shown.
+// Sample JSON responses of the API, for fake nodes to return. The golden files record how commands print them.
 const (
 	ContractAnswer = `{"id":"themis","revision":2,"customer":"ACME SARL","email":"licenses@acme.example","start":"2026-01-01T00:00:00Z","expiry":"2027-01-01T00:00:00Z","grace_days":14,"ends":"2027-01-15T00:00:00Z","ended":false,"over_allocated":true,"areas":{"primary":{"max":20,"allocated":25,"free":0,"over":5},"extranet":{"max":10,"allocated":0,"free":10,"over":0}},"products":{"editor":{"model":"floating","quantity":10,"overdraft":2}},"vendor_key":"9f86d081884c7d65","document":"licet-contract-v1.x.y.z"}`
 	InstanceAnswer = `{"serial":1,"contract":"themis","name":"bordeaux","note":"paid by sales","state":"over_allocation","areas":{"primary":{"allocation":10,"active":12,"must_remove":2},"extranet":{"allocation":5,"must_remove":0}},"key_revision":2,"key":"licet-key-v1.a.b.c","expiry":"2027-01-01T00:00:00Z","grace_days":14,"ends":"2027-01-15T00:00:00Z","created":"2026-09-01T08:01:00Z","activated":"2026-09-01T08:05:00Z","activated_revision":2}`

@@ -50,6 +50,7 @@ func shellWords(line string) (words []string) {
 	return words
 }
 
+// matchesUsage reports whether a number of arguments is valid for a usage such as "[POOL] PRODUCT".
 func fits(usage string, arguments int) bool {
 	most := len(strings.Fields(usage))
 	least := most - strings.Count(" "+usage, " [")

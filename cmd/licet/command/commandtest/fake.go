@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// Nobody listens at this address, nor is it given to a listener that asks for any port.
+// Nobody is an address at which nothing listens. The system never assigns port 1 to a listener on port 0.
 const Nobody = "127.0.0.1:1"
 
-// PagesOf answers each path, with its query, with a text of JSON, and others with 404.
+// PagesOf returns a handler that serves fixed JSON by request URI (path and query), and 404 for other URIs.
 func PagesOf(pages map[string]string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		page, known := pages[r.URL.RequestURI()]
@@ -26,24 +26,27 @@ func PagesOf(pages map[string]string) http.Handler {
 	})
 }
 
-// At is the environment that leads to a server.
+// At returns the environment variables that point a command at a test server.
 func At(s *httptest.Server) []string {
 	return []string{"LICET_ENDPOINTS=" + s.URL, "LICET_TOKEN=secret", "LICET_TIMEOUT=5s"}
 }
 
-// Fake is a node that answers everything alike, and remembers what it was asked.
+// Fake is a node that sends the same response to every request, and records the requests.
 type Fake struct {
 	*httptest.Server
+	// The response.
 	status     int
 	Kind, Body string
 	Header     map[string]string
-	Asked      []string
-	Bodies     []string
-	Keys       []string
-	Token      string
+	// The method and URI, the body and the Idempotency-Key of each request.
+	Asked  []string
+	Bodies []string
+	Keys   []string
+	// Token is the Authorization header of the last request.
+	Token string
 }
 
-// NewFake starts a node that ends with the test.
+// NewFake starts a fake node, and stops it when the test ends.
 func NewFake(t *testing.T, status int, body string) *Fake {
 	t.Helper()
 	f := &Fake{status: status, Body: body, Kind: "application/json"}
@@ -70,7 +73,8 @@ func NewFake(t *testing.T, status int, body string) *Fake {
 	return f
 }
 
-// Queue answers a checkout with a ticket, which is offered seats after so many waits.
+// Queue returns a handler that queues every checkout. The ticket waits for the given number of polls, and is then
+// offered a seat.
 func Queue(waits int) http.Handler {
 	var mu sync.Mutex
 	ticket := strings.TrimSuffix(TicketAnswer, "}")
@@ -79,11 +83,11 @@ func Queue(waits int) http.Handler {
 		defer mu.Unlock()
 		w.Header().Set("Content-Type", "application/json")
 		answer := TicketAnswer
-		status := 200
+		status := http.StatusOK
 		switch r.Method + " " + r.URL.Path {
 		case "POST /v1/checkouts":
 			answer = `{"ticket":` + ticket + `,"handle":"secret"}}`
-			status = 202
+			status = http.StatusAccepted
 		case "GET /v1/pools/design":
 			answer = PoolAnswer
 		case "GET /v1/tickets/7":
@@ -93,7 +97,7 @@ func Queue(waits int) http.Handler {
 			}
 		case "POST /v1/tickets/7/claim":
 			answer = `{"lease":` + strings.TrimSuffix(LeaseAnswer, "}") + `,"handle":"secret"}}`
-			status = 201
+			status = http.StatusCreated
 		}
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, answer)

@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// ContractYAML is the file of a contract that is right.
+// ContractYAML is a valid contract file.
 const ContractYAML = `id: themis
 revision: 2
 customer: ACME SARL
@@ -36,7 +36,7 @@ func Write(t *testing.T, name, text string) {
 	}
 }
 
-// Mode is who may read and write a file.
+// Mode returns a file's permission bits.
 func Mode(t *testing.T, name string) os.FileMode {
 	t.Helper()
 	info, err := os.Stat(name)
@@ -46,7 +46,7 @@ func Mode(t *testing.T, name string) os.FileMode {
 	return info.Mode().Perm()
 }
 
-// Savings are how people and their programs save a text.
+// Savings convert a text to the encodings and line endings in which editors and shells save files.
 var Savings = map[string]func(clean string) string{
 	"by Notepad":                 func(s string) string { return "\ufeff" + crlf(s) },
 	"with CR LF":                 crlf,
@@ -57,7 +57,7 @@ var Savings = map[string]func(clean string) string{
 	"in UTF-16LE without a mark": func(s string) string { return wide(binary.LittleEndian, s) },
 }
 
-// Mailings are how mail has keys and documents.
+// Mailings alter a text as mail programs do, to test that keys and documents survive being mailed.
 var Mailings = map[string]func(clean string) string{
 	"quoted":           func(s string) string { return "Ann wrote:\n" + Lined(Folded(s), "> ") + "-- \nAnn\n" },
 	"indented":         func(s string) string { return Lined(Folded(s), "\t") },
@@ -74,12 +74,12 @@ var Mailings = map[string]func(clean string) string{
 
 func crlf(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") }
 
-// Lined puts something before each line.
+// Lined puts a prefix before each line.
 func Lined(text, before string) string {
 	return before + strings.ReplaceAll(strings.TrimSuffix(text, "\n"), "\n", "\n"+before) + "\n"
 }
 
-// Folded wraps lines as fold does.
+// Folded breaks lines after 60 characters.
 func Folded(text string) string {
 	return regexp.MustCompile(`[^\n]{60}`).ReplaceAllString(text, "$0\n")
 }
@@ -92,7 +92,7 @@ func wide(order binary.AppendByteOrder, text string) string {
 	return string(b)
 }
 
-// KeyPair makes the keys of a vendor in the directory pair. The program must have `licet vendor`.
+// KeyPair generates a vendor's keys in the directory "pair". The program must have `licet vendor`.
 func (run Run) KeyPair(t *testing.T) (key ed25519.PrivateKey, public string) {
 	t.Helper()
 	run.Want(t, command.ExitOK, "", "vendor", "keygen", "--dir", "pair")

@@ -2,6 +2,7 @@ package commandtest
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,7 +11,8 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 )
 
-// CommandsStay fails unless the program has each command and flag of testdata/commands.txt.
+// CommandsStay fails unless the program still has each released command and flag. testdata/commands.txt has one line
+// for each command: its name, a colon, and its flags. A flag that takes a value ends in "=".
 func CommandsStay(t *testing.T, program command.Program) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/commands.txt")
@@ -42,10 +44,10 @@ func CommandsStay(t *testing.T, program command.Program) {
 func hasFlag(list []cli.Flag, want string) bool {
 	name, takes := strings.CutSuffix(strings.TrimLeft(want, "-"), "=")
 	for _, f := range list {
-		for _, other := range f.Names() {
-			if valued, ok := f.(cli.DocGenerationFlag); other == name && (ok && valued.TakesValue()) == takes {
-				return true
-			}
+		documented, ok := f.(cli.DocGenerationFlag)
+		takesValue := ok && documented.TakesValue()
+		if slices.Contains(f.Names(), name) && takesValue == takes {
+			return true
 		}
 	}
 	return false

@@ -1,4 +1,4 @@
-// Package commandtest runs commands in tests, against nodes that only pretend.
+// Package commandtest runs commands inside a test's process, and provides fake nodes and sample files.
 package commandtest
 
 import (
@@ -14,13 +14,13 @@ import (
 // Run runs a program with an environment, arguments and an empty input.
 type Run func(t *testing.T, environ []string, args ...string) Ran
 
-// Ran is what became of a run.
+// Ran is the exit code and the output of a command.
 type Ran struct {
 	Code     int
 	Out, Err string
 }
 
-// Of runs a whole program.
+// Of returns a function that runs the given program.
 func Of(p command.Program) Run {
 	return func(t *testing.T, environ []string, args ...string) Ran {
 		t.Helper()
@@ -35,20 +35,21 @@ func Of(p command.Program) Run {
 	}
 }
 
-// Only runs a program that has only these commands. Asking for another fails the test, which could take that for the error it wants.
+// Only returns a function that runs a program with only the given commands. Calling any other command fails the test,
+// so that "no such command" can't be mistaken for an expected usage error.
 func Only(commands ...func() *cli.Command) Run {
 	run := Of(command.Program{Commands: commands})
 	return func(t *testing.T, environ []string, args ...string) Ran {
 		t.Helper()
 		got := run(t, environ, args...)
 		if strings.Contains(got.Err, "licet has no command") {
-			t.Fatal(got.Err)
+			t.Fatalf("the test called a command that its program lacks: %s", got.Err)
 		}
 		return got
 	}
 }
 
-// Want runs a command, which must end with an exit code and say a text.
+// Want runs a command, and checks its exit code and that its output contains a text.
 func (run Run) Want(t *testing.T, code int, part string, args ...string) Ran {
 	t.Helper()
 	got := run(t, nil, args...)
