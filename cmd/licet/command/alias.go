@@ -17,43 +17,43 @@ type Alias struct {
 }
 
 // followAlias handles a word that completes or begins an old spelling, and reports whether it did.
-func (a *arranger) followAlias(word string) bool {
-	typed := strings.Join(append(slices.Clone(a.typed), word), " ")
-	all := programOf(a.app).Aliases
-	i := slices.IndexFunc(all, func(x Alias) bool { return x.Old == typed })
+func (a *argParser) followAlias(word string) bool {
+	typed := strings.Join(append(slices.Clone(a.typedPath), word), " ")
+	aliases := programOf(a.app).Aliases
+	i := slices.IndexFunc(aliases, func(x Alias) bool { return x.Old == typed })
 	complete := i >= 0
-	if !complete && commandNamed(a.commands(), word) == nil {
-		i = slices.IndexFunc(all, func(x Alias) bool { return strings.HasPrefix(x.Old, typed+" ") })
+	if !complete && commandNamed(a.nextCommands(), word) == nil {
+		i = slices.IndexFunc(aliases, func(x Alias) bool { return strings.HasPrefix(x.Old, typed+" ") })
 	}
 	if i < 0 {
 		return false
 	}
-	a.typed = append(a.typed, word)
-	a.alias = &all[i]
-	a.incomplete = !complete
+	a.typedPath = append(a.typedPath, word)
+	a.alias = &aliases[i]
+	a.aliasIncomplete = !complete
 	a.path = strings.Fields(a.alias.New)
 	a.command = Find(a.app, a.path...)
 	return true
 }
 
 // incompleteAliasError is the error for a command line that has only the first words of an old spelling.
-func (a *arranger) incompleteAlias() error {
-	return Usagef(a.hint(), "`licet %s` is now `licet %s`", a.alias.Old, a.alias.New)
+func (a *argParser) incompleteAliasError() error {
+	return Usagef(a.helpHint(), "`licet %s` is now `licet %s`", a.alias.Old, a.alias.New)
 }
 
 // applyAlias adds the flags that an old spelling stands for.
-func (a *arranger) applyAlias() error {
+func (a *argParser) applyAlias() error {
 	switch {
 	case a.alias == nil:
-	case a.incomplete:
-		return a.incompleteAlias()
+	case a.aliasIncomplete:
+		return a.incompleteAliasError()
 	case a.alias.Flag != "":
-		a.local = append(a.local, "--"+a.alias.Flag+"=true")
-	case a.alias.SecondArg != "" && len(a.words) != 2:
-		return Usagef(a.hint(), "%s: it takes 2 arguments, not %d", a.alias.Old, len(a.words))
+		a.commandFlags = append(a.commandFlags, "--"+a.alias.Flag+"=true")
+	case a.alias.SecondArg != "" && len(a.positional) != 2:
+		return Usagef(a.helpHint(), "%s: it takes 2 arguments, not %d", a.alias.Old, len(a.positional))
 	case a.alias.SecondArg != "":
-		a.local = append(a.local, "--"+a.alias.SecondArg+"="+a.words[1])
-		a.words = a.words[:1]
+		a.commandFlags = append(a.commandFlags, "--"+a.alias.SecondArg+"="+a.positional[1])
+		a.positional = a.positional[:1]
 	}
 	return nil
 }

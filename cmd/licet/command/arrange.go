@@ -14,24 +14,24 @@ import (
 // argument, so the result has this order: global flags, command names, the command's flags, "--", and positional
 // arguments. Unknown commands and flags are errors. --help becomes a call of the help command.
 func Arrange(app *cli.App, args []string) ([]string, error) {
-	a := &arranger{app: app, seen: map[string]bool{}}
-	for a.rest = args; len(a.rest) > 0; {
-		err := a.next()
+	a := &argParser{app: app, seenFlags: map[string]bool{}}
+	for a.remaining = args; len(a.remaining) > 0; {
+		err := a.parseNext()
 		if errors.Is(err, errHelp) {
-			return append([]string{"help", "--"}, a.typed...), nil
+			return append([]string{"help", "--"}, a.typedPath...), nil
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
-	if err := cmp.Or(a.applyAlias(), a.required()); err != nil {
+	if err := cmp.Or(a.applyAlias(), a.checkRequiredFlags()); err != nil {
 		return nil, err
 	}
-	app.Metadata[spellingKey] = strings.Join(a.typed, " ")
+	app.Metadata[spellingKey] = strings.Join(a.typedPath, " ")
 	a.markOmitted()
-	arranged := slices.Concat(a.global, a.path, a.local)
+	arranged := slices.Concat(a.globalFlags, a.path, a.commandFlags)
 	if a.command != nil && len(a.command.Subcommands) == 0 {
-		arranged = append(append(arranged, "--"), a.words...)
+		arranged = append(append(arranged, "--"), a.positional...)
 	}
 	return arranged, nil
 }
@@ -40,56 +40,56 @@ func Arrange(app *cli.App, args []string) ([]string, error) {
 var errHelp = errors.New("help")
 
 // argParser reads a command line word by word, and sorts the words into command names, flags and arguments.
-type arranger struct {
-	app     *cli.App
-	rest    []string
-	command *cli.Command
+type argParser struct {
+	app       *cli.App
+	remaining []string
+	command   *cli.Command
 	// path is the command's current name, and typedPath is its name as the user typed it.
-	path, typed []string
+	path, typedPath []string
 	// alias is the old spelling that was typed, if any. aliasIncomplete is true until all its words have been read.
-	alias      *Alias
-	incomplete bool
+	alias           *Alias
+	aliasIncomplete bool
 	// Flags are stored as --name=value.
-	global, local, words []string
-	seen                 map[string]bool
+	globalFlags, commandFlags, positional []string
+	seenFlags                             map[string]bool
 	// flagWithoutValue is set if the line ends where a flag needs its value. afterDashes is true after "--".
-	open  cli.Flag
-	ended bool
+	flagWithoutValue cli.Flag
+	afterDashes      bool
 }
 
 // parseNext consumes the next word and, if it is a flag, its value.
-func (a *arranger) next() error {
-	word := a.rest[0]
-	a.rest = a.rest[1:]
+func (a *argParser) parseNext() error {
+	word := a.remaining[0]
+	a.remaining = a.remaining[1:]
 	switch {
 	case word == "--":
-		if len(a.rest) > 0 && a.command != nil && strings.HasSuffix(a.command.ArgsUsage, "...") {
+		if len(a.remaining) > 0 && a.command != nil && strings.HasSuffix(a.command.ArgsUsage, "...") {
 			// What follows is the last argument, so those before it are complete.
 			a.markOmitted()
 		}
-		a.words = append(a.words, a.rest...)
-		a.rest = nil
-		a.ended = true
+		a.positional = append(a.positional, a.remaining...)
+		a.remaining = nil
+		a.afterDashes = true
 		return nil
 	case word == "--version" && a.command == nil:
-		return a.word("version")
+		return a.parseWord("version")
 	case isFlag(word):
-		return a.flag(word)
+		return a.parseFlag(word)
 	}
-	return a.word(word)
+	return a.parseWord(word)
 }
 
 func isFlag(word string) bool { return strings.HasPrefix(word, "-") && word != "-" }
 
 // commandName returns the name of the command parsed so far, for error messages.
-func (a *arranger) name() string { return cmp.Or(strings.Join(a.path, " "), "licet") }
+func (a *argParser) commandName() string { return cmp.Or(strings.Join(a.path, " "), "licet") }
 
-func (a *arranger) hint() string {
+func (a *argParser) helpHint() string {
 	return "`" + strings.Join(append([]string{"licet", "help"}, a.path...), " ") + "` shows how to use it."
 }
 
 // nextCommands returns the commands that the next word may name.
-func (a *arranger) commands() []*cli.Command {
+func (a *argParser) nextCommands() []*cli.Command {
 	if a.command != nil {
 		return a.command.Subcommands
 	}
@@ -97,99 +97,99 @@ func (a *arranger) commands() []*cli.Command {
 }
 
 // parseWord handles a word that is not a flag: a command name or a positional argument.
-func (a *arranger) word(word string) error {
-	if len(a.commands()) == 0 && !a.incomplete {
-		a.words = append(a.words, word)
-		if a.atProgram() {
-			return a.afterProgram()
+func (a *argParser) parseWord(word string) error {
+	if len(a.nextCommands()) == 0 && !a.aliasIncomplete {
+		a.positional = append(a.positional, word)
+		if a.atProgramName() {
+			return a.checkFlagsAfterProgram()
 		}
 		return nil
 	}
 	if a.followAlias(word) {
 		return nil
 	}
-	if a.incomplete {
-		return a.incompleteAlias()
+	if a.aliasIncomplete {
+		return a.incompleteAliasError()
 	}
-	c := commandNamed(a.commands(), word)
+	c := commandNamed(a.nextCommands(), word)
 	if c == nil {
-		return a.unknownCommand(word)
+		return a.unknownCommandError(word)
 	}
 	a.command = c
 	a.path = append(a.path, c.Name)
-	a.typed = append(a.typed, word)
+	a.typedPath = append(a.typedPath, word)
 	return nil
 }
 
 // Resolve finds the command that some words name, in its current or an old spelling.
 func Resolve(app *cli.App, words ...string) (*cli.Command, error) {
-	a, err := resolve(app, words)
+	a, err := parseCommandPath(app, words)
 	return a.command, err
 }
 
-func resolve(app *cli.App, words []string) (*arranger, error) {
-	a := &arranger{app: app}
+func parseCommandPath(app *cli.App, words []string) (*argParser, error) {
+	a := &argParser{app: app}
 	for _, word := range words {
-		if len(a.commands()) == 0 && !a.incomplete {
-			return a, Usagef(a.hint(), "%s has no command %.40q", a.name(), word)
+		if len(a.nextCommands()) == 0 && !a.aliasIncomplete {
+			return a, Usagef(a.helpHint(), "%s has no command %.40q", a.commandName(), word)
 		}
-		if err := a.word(word); err != nil {
+		if err := a.parseWord(word); err != nil {
 			return a, err
 		}
 	}
 	return a, nil
 }
 
-func (a *arranger) flag(word string) error {
-	shown, value, hasValue := strings.Cut(word, "=")
-	name := strings.TrimPrefix(strings.TrimPrefix(shown, "-"), "-")
+func (a *argParser) parseFlag(word string) error {
+	dashedName, value, hasValue := strings.Cut(word, "=")
+	name := strings.TrimPrefix(strings.TrimPrefix(dashedName, "-"), "-")
 	if name == "help" || name == "h" {
 		return errHelp
 	}
-	flag, global := a.findTyped(shown)
+	flag, global := a.findDashedFlag(dashedName)
 	if flag == nil {
-		return a.unknownFlag(shown, name)
+		return a.unknownFlagError(dashedName, name)
 	}
 	canonical := flag.Names()[0]
-	takes, many := kindOf(flag)
+	takesValue, repeatable := flagArity(flag)
 	switch {
-	case a.seen[canonical] && !many:
-		return Usagef(a.hint(), "%s: --%s is given twice", a.name(), canonical)
-	case takes && !hasValue:
-		if len(a.rest) == 0 {
-			a.open = flag
-			return Usagef(a.hint(), "%s: %s needs a value", a.name(), shown)
+	case a.seenFlags[canonical] && !repeatable:
+		return Usagef(a.helpHint(), "%s: --%s is given twice", a.commandName(), canonical)
+	case takesValue && !hasValue:
+		if len(a.remaining) == 0 {
+			a.flagWithoutValue = flag
+			return Usagef(a.helpHint(), "%s: %s needs a value", a.commandName(), dashedName)
 		}
-		value = a.rest[0]
-		a.rest = a.rest[1:]
-	case !takes && !hasValue:
+		value = a.remaining[0]
+		a.remaining = a.remaining[1:]
+	case !takesValue && !hasValue:
 		value = "true"
 	}
-	a.seen[canonical] = true
+	a.seenFlags[canonical] = true
 	arranged := "--" + canonical + "=" + value
 	if global {
-		a.global = append(a.global, arranged)
+		a.globalFlags = append(a.globalFlags, arranged)
 	} else {
-		a.local = append(a.local, arranged)
+		a.commandFlags = append(a.commandFlags, arranged)
 	}
 	return nil
 }
 
 // checkRequiredFlags returns an error if a required flag is missing.
-func (a *arranger) required() error {
+func (a *argParser) checkRequiredFlags() error {
 	if a.command == nil {
 		return nil
 	}
 	for _, f := range a.command.Flags {
-		if r, ok := f.(cli.RequiredFlag); ok && r.IsRequired() && !a.seen[f.Names()[0]] {
-			return Usagef(a.hint(), "%s: --%s is missing", a.name(), f.Names()[0])
+		if r, ok := f.(cli.RequiredFlag); ok && r.IsRequired() && !a.seenFlags[f.Names()[0]] {
+			return Usagef(a.helpHint(), "%s: --%s is missing", a.commandName(), f.Names()[0])
 		}
 	}
 	return nil
 }
 
 // findFlag looks for a flag among the command's flags, and then among the global ones.
-func (a *arranger) find(name string) (flag cli.Flag, global bool) {
+func (a *argParser) findFlag(name string) (flag cli.Flag, global bool) {
 	if a.command != nil {
 		if flag := flagNamed(a.command.Flags, name); flag != nil {
 			return flag, false
@@ -199,12 +199,12 @@ func (a *arranger) find(name string) (flag cli.Flag, global bool) {
 }
 
 // findDashedFlag is findFlag for a name with its dashes: one before a letter, two before a word.
-func (a *arranger) findTyped(typed string) (flag cli.Flag, global bool) {
+func (a *argParser) findDashedFlag(typed string) (flag cli.Flag, global bool) {
 	name := strings.TrimPrefix(strings.TrimPrefix(typed, "-"), "-")
 	if strings.HasPrefix(typed, "--") != (len(name) > 1) {
 		return nil, false
 	}
-	return a.find(name)
+	return a.findFlag(name)
 }
 
 func flagNamed(flags []cli.Flag, name string) cli.Flag {
@@ -219,17 +219,17 @@ func flagNamed(flags []cli.Flag, name string) cli.Flag {
 }
 
 // flagArity reports whether a flag takes a value, and whether it may be repeated.
-func kindOf(f cli.Flag) (takes, many bool) {
+func flagArity(f cli.Flag) (takesValue, repeatable bool) {
 	if d, ok := f.(cli.DocGenerationFlag); ok {
-		takes = d.TakesValue()
+		takesValue = d.TakesValue()
 	}
 	if s, ok := f.(cli.DocGenerationSliceFlag); ok {
-		many = s.IsSliceFlag()
+		repeatable = s.IsSliceFlag()
 	}
-	return takes, many
+	return takesValue, repeatable
 }
 
-func (a *arranger) unknownFlag(shown, name string) error {
+func (a *argParser) unknownFlagError(dashedName, name string) error {
 	var names []string
 	flags := a.app.Flags
 	if a.command != nil {
@@ -238,17 +238,17 @@ func (a *arranger) unknownFlag(shown, name string) error {
 	for _, f := range flags {
 		names = append(names, f.Names()[0])
 	}
-	hint := a.hint()
+	hint := a.helpHint()
 	if a.runsProgram() {
 		hint = "If the flag is meant for the program, put -- before the program. " + hint
 	}
 	longerNames := slices.DeleteFunc(slices.Clone(names), func(full string) bool {
 		return !strings.HasPrefix(full, name+"-")
 	})
-	if near := cmp.Or(strings.Join(longerNames, " or --"), nearest(name, names)); near != "" {
-		return Usagef(hint, "%s has no flag %.40s; did you mean --%s?", a.name(), shown, near)
+	if guess := cmp.Or(strings.Join(longerNames, " or --"), closestName(name, names)); guess != "" {
+		return Usagef(hint, "%s has no flag %.40s; did you mean --%s?", a.commandName(), dashedName, guess)
 	}
-	return Usagef(hint, "%s has no flag %.40s", a.name(), shown)
+	return Usagef(hint, "%s has no flag %.40s", a.commandName(), dashedName)
 }
 
 // Usagef returns an error for invalid usage (exit status 2). next tells the user what to do.

@@ -8,76 +8,76 @@ import (
 // programArgs is the last argument in the usage of a command that runs another program, such as `licet run`.
 const programArgs = "PROGRAM..."
 
-func (a *arranger) runsProgram() bool {
+func (a *argParser) runsProgram() bool {
 	return a.command != nil && strings.HasSuffix(a.command.ArgsUsage, programArgs)
 }
 
 // atProgramName reports whether the word just parsed is the program's name, without a -- before it.
-func (a *arranger) atProgram() bool {
-	return a.runsProgram() && len(a.words) == len(strings.Fields(a.command.ArgsUsage))
+func (a *argParser) atProgramName() bool {
+	return a.runsProgram() && len(a.positional) == len(strings.Fields(a.command.ArgsUsage))
 }
 
 // checkFlagsAfterProgram rejects a line such as `licet run pool cad make --wait 1m`, where a flag could be meant for
 // licet or for the program. Earlier releases treated all such flags as licet's.
-func (a *arranger) afterProgram() error {
-	t := a.readTail()
+func (a *argParser) checkFlagsAfterProgram() error {
+	tail := a.scanProgramTail()
 	// The first release required --user and --client, and its help put flags last. Such lines must keep working.
-	user := slices.Contains(t.flags, "--user")
-	client := slices.Contains(t.flags, "--client")
+	hasUser := slices.Contains(tail.licetFlags, "--user")
+	hasClient := slices.Contains(tail.licetFlags, "--client")
 	switch {
-	case t.help != "":
-		return a.ambiguous(t.help)
-	case user && client, (user || client) && t.last:
+	case tail.helpFlag != "":
+		return a.ambiguousFlagError(tail.helpFlag)
+	case hasUser && hasClient, (hasUser || hasClient) && tail.flagsComeLast:
 		return nil
-	case t.unknown:
+	case tail.hasUnknownFlag:
 		return nil // parseFlag reports the unknown flag later
-	case len(t.flags) > 0:
-		return a.ambiguous(t.flags[0])
-	case t.dashes > 0:
-		return a.ambiguous("--")
+	case len(tail.licetFlags) > 0:
+		return a.ambiguousFlagError(tail.licetFlags[0])
+	case tail.wordsBeforeDashes > 0:
+		return a.ambiguousFlagError("--")
 	}
 	return nil
 }
 
 // programTail describes the words after the program's name, up to a -- or the end of the line.
-type tail struct {
+type programTail struct {
 	// licetFlags are the flags that licet knows, apart from helpFlag (--help or -h).
-	flags   []string
-	help    string
-	unknown bool
+	licetFlags     []string
+	helpFlag       string
+	hasUnknownFlag bool
 	// flagsComeLast is true if no argument follows one of licet's flags.
-	last bool
+	flagsComeLast bool
 	// wordsBeforeDashes is -1 if there is no --.
-	dashes int
+	wordsBeforeDashes int
 }
 
-func (a *arranger) readTail() tail {
-	t := tail{last: true, dashes: -1}
-	for i := 0; i < len(a.rest) && t.dashes < 0; i++ {
-		word := a.rest[i]
-		shown, _, hasValue := strings.Cut(word, "=")
-		flag, _ := a.findTyped(shown)
+func (a *argParser) scanProgramTail() programTail {
+	tail := programTail{flagsComeLast: true, wordsBeforeDashes: -1}
+	for i := 0; i < len(a.remaining) && tail.wordsBeforeDashes < 0; i++ {
+		word := a.remaining[i]
+		dashedName, _, hasValue := strings.Cut(word, "=")
+		flag, _ := a.findDashedFlag(dashedName)
 		switch {
 		case word == "--":
-			t.dashes = i
+			tail.wordsBeforeDashes = i
 		case !isFlag(word):
-			t.last = len(t.flags) == 0
-		case shown == "--help", shown == "-h":
-			t.help = shown
+			tail.flagsComeLast = len(tail.licetFlags) == 0
+		case dashedName == "--help", dashedName == "-h":
+			tail.helpFlag = dashedName
 		case flag == nil:
-			t.unknown = true
+			tail.hasUnknownFlag = true
 		default:
-			t.flags = append(t.flags, shown)
-			if takes, _ := kindOf(flag); takes && !hasValue {
+			tail.licetFlags = append(tail.licetFlags, dashedName)
+			if takesValue, _ := flagArity(flag); takesValue && !hasValue {
 				i++
 			}
 		}
 	}
-	return t
+	return tail
 }
 
-func (a *arranger) ambiguous(word string) error {
-	program := a.words[len(a.words)-1]
+func (a *argParser) ambiguousFlagError(word string) error {
+	program := a.positional[len(a.positional)-1]
 	return Usagef("Write licet's flags first, then --, and then the program with its arguments.",
-		"%s: %s could be meant for licet or for %.200s, so the program needs a -- before it", a.name(), word, program)
+		"%s: %s could be meant for licet or for %.200s, so the program needs a -- before it", a.commandName(), word, program)
 }

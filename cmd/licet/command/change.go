@@ -11,11 +11,11 @@ import (
 // Done confirms a change in one line, such as "Created pool cad.", or says what a dry run would do.
 // verb is in the present tense.
 func (p *Page) Done(verb, format string, args ...any) {
-	p.Line("%s %s.", p.did(verb), Clean(fmt.Sprintf(format, args...)))
+	p.Line("%s %s.", p.conjugate(verb), Clean(fmt.Sprintf(format, args...)))
 }
 
 // conjugate turns "create" into "Created", or into "Would create" for a dry run.
-func (p *Page) did(verb string) string {
+func (p *Page) conjugate(verb string) string {
 	if p.DryRun {
 		return "Would " + verb
 	}
@@ -26,15 +26,15 @@ func (p *Page) did(verb string) string {
 }
 
 // Updated confirms an update with the old and the new values.
-func (p *Page) Updated(what string, changes []noun.Change) {
-	what = Clean(what)
+func (p *Page) Updated(subject string, changes []noun.Change) {
+	subject = Clean(subject)
 	switch len(changes) {
 	case 0:
-		p.Line("%s is unchanged.", strings.ToUpper(what[:1])+what[1:])
+		p.Line("%s is unchanged.", strings.ToUpper(subject[:1])+subject[1:])
 	case 1:
-		p.Line("%s %s: %s", p.did("update"), what, Clean(changes[0].String()))
+		p.Line("%s %s: %s", p.conjugate("update"), subject, Clean(changes[0].String()))
 	default:
-		p.Line("%s %s:", p.did("update"), what)
+		p.Line("%s %s:", p.conjugate("update"), subject)
 		for _, c := range changes {
 			p.Line("  %s", Clean(c.String()))
 		}

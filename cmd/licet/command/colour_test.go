@@ -14,12 +14,12 @@ func TestColours(t *testing.T) {
 	plain.Table(header, rows)
 	coloured.Table(header, rows)
 	text := coloured.String()
-	for _, want := range []string{red + "no" + usual, yellow + "inactive" + usual, red + "ended" + usual} {
+	for _, want := range []string{red + "no" + defaultColour, yellow + "inactive" + defaultColour, red + "ended" + defaultColour} {
 		if strings.Count(text, want) != 1 {
 			t.Errorf("%q is not there once: %q", want, text)
 		}
 	}
-	if got := strings.NewReplacer(red, "", yellow, "", usual, "").Replace(text); got != plain.String() {
+	if got := strings.NewReplacer(red, "", yellow, "", defaultColour, "").Replace(text); got != plain.String() {
 		t.Errorf("\n%s, want\n%s", got, plain.String())
 	}
 }

@@ -38,17 +38,17 @@ type shell struct {
 
 var shells = map[string]shell{
 	"bash": {bashCompletion, func(x suggestion) string { return x.word }},
-	"fish": {fishCompletion, func(x suggestion) string { return x.word + "\t" + x.about }},
-	"zsh":  {zshCompletion, func(x suggestion) string { return strings.ReplaceAll(x.word, ":", `\:`) + ":" + x.about }},
+	"fish": {fishCompletion, func(x suggestion) string { return x.word + "\t" + x.description }},
+	"zsh":  {zshCompletion, func(x suggestion) string { return strings.ReplaceAll(x.word, ":", `\:`) + ":" + x.description }},
 }
 
 // suggestion is a possible next word of a command line, with its description.
-type suggestion struct{ word, about string }
+type suggestion struct{ word, description string }
 
 // Completion is `licet completion`.
 func Completion() *cli.Command {
 	return Verb{
-		Name: "completion", Usage: "print a completion script for your shell", Args: []string{"SHELL", "[WORD...]"}, Run: complete,
+		Name: "completion", Usage: "print a completion script for your shell", Args: []string{"SHELL", "[WORD...]"}, Run: runCompletion,
 		About: "SHELL is bash, zsh or fish. Run the command, and add it to the shell's startup file:\n" +
 			"  bash  source <(licet completion bash)       in ~/.bashrc\n" +
 			"  zsh   source <(licet completion zsh)        in ~/.zshrc, after compinit\n" +
@@ -61,7 +61,7 @@ func Completion() *cli.Command {
 
 // runCompletion prints a shell's script. When that script calls back with the words typed so far, it prints one
 // suggestion per line. The line ":files" asks the shell to complete file names.
-func complete(s *Session) error {
+func runCompletion(s *Session) error {
 	sh, ok := shells[s.Args[0]]
 	if !ok {
 		return s.Usagef("%.40q is not one of the shells bash, zsh and fish", s.Args[0])
@@ -69,70 +69,70 @@ func complete(s *Session) error {
 	if len(s.Args) == 1 {
 		return s.Write([]byte(sh.script))
 	}
-	t := typed{s, &arranger{app: s.App, seen: map[string]bool{}}}
-	found, files := t.complete(s.Args[1:])
+	c := completer{s, &argParser{app: s.App, seenFlags: map[string]bool{}}}
+	found, wantsFile := c.complete(s.Args[1:])
 	var p Page
-	if files {
+	if wantsFile {
 		p.Line(":files")
 	}
 	for _, x := range found {
-		p.Line("%s", sh.format(suggestion{Clean(x.word), Clean(x.about)}))
+		p.Line("%s", sh.format(suggestion{Clean(x.word), Clean(x.description)}))
 	}
 	return s.Write(p.Bytes())
 }
 
 // completer suggests how to continue an unfinished command line.
-type typed struct {
-	s *Session
-	*arranger
+type completer struct {
+	session *Session
+	*argParser
 }
 
 // complete returns the suggestions for the last word. wantsFile is true if that word is a file name.
-func (t typed) complete(words []string) (found []suggestion, files bool) {
+func (c completer) complete(words []string) (found []suggestion, wantsFile bool) {
 	last := words[len(words)-1]
-	for t.rest = words[:len(words)-1]; len(t.rest) > 0; {
-		if err := t.next(); err != nil && t.open == nil {
+	for c.remaining = words[:len(words)-1]; len(c.remaining) > 0; {
+		if err := c.parseNext(); err != nil && c.flagWithoutValue == nil {
 			return nil, false
 		}
 	}
-	name, value, inOne := strings.Cut(last, "=")
+	name, value, hasValue := strings.Cut(last, "=")
 	switch {
-	case t.open != nil:
-		found, files = t.flagValues(t.open)
-	case strings.HasPrefix(last, "-") && inOne && !t.ended:
-		flag, _ := t.find(strings.TrimLeft(name, "-"))
+	case c.flagWithoutValue != nil:
+		found, wantsFile = c.suggestFlagValues(c.flagWithoutValue)
+	case strings.HasPrefix(last, "-") && hasValue && !c.afterDashes:
+		flag, _ := c.findFlag(strings.TrimLeft(name, "-"))
 		if flag == nil {
 			return nil, false
 		}
-		found, files = t.flagValues(flag)
-		if files {
+		found, wantsFile = c.suggestFlagValues(flag)
+		if wantsFile {
 			return nil, true
 		}
-		return startWith(value, found, name+"="), false
-	case strings.HasPrefix(last, "-") && !t.ended:
-		found = t.flags()
-	case len(t.commands()) > 0:
-		found = about(t.commands())
-	case t.argument() != "":
-		found, files = t.values(t.argument())
-	case !t.ended:
-		found = t.flags()
+		return filterByPrefix(value, found, name+"="), false
+	case strings.HasPrefix(last, "-") && !c.afterDashes:
+		found = c.suggestFlags()
+	case len(c.nextCommands()) > 0:
+		found = suggestCommands(c.nextCommands())
+	case c.nextPlaceholder() != "":
+		found, wantsFile = c.suggestValues(c.nextPlaceholder())
+	case !c.afterDashes:
+		found = c.suggestFlags()
 	}
-	return startWith(last, found, ""), files
+	return filterByPrefix(last, found, ""), wantsFile
 }
 
 // filterByPrefix returns the suggestions that start with prefix, and prepends flagPart, such as "--output=", to each.
-func startWith(begun string, all []suggestion, before string) []suggestion {
+func filterByPrefix(prefix string, all []suggestion, flagPart string) []suggestion {
 	var found []suggestion
 	for _, x := range all {
-		if strings.HasPrefix(x.word, begun) {
-			found = append(found, suggestion{before + x.word, x.about})
+		if strings.HasPrefix(x.word, prefix) {
+			found = append(found, suggestion{flagPart + x.word, x.description})
 		}
 	}
 	return found
 }
 
-func about(commands []*cli.Command) []suggestion {
+func suggestCommands(commands []*cli.Command) []suggestion {
 	var found []suggestion
 	for _, c := range commands {
 		found = append(found, suggestion{c.Name, c.Usage})
@@ -141,14 +141,14 @@ func about(commands []*cli.Command) []suggestion {
 }
 
 // suggestFlags returns the flags that are not used yet, or can be repeated.
-func (t typed) flags() []suggestion {
-	flags := t.app.Flags
-	if t.command != nil {
-		flags = slices.Concat(t.command.Flags, flags)
+func (c completer) suggestFlags() []suggestion {
+	flags := c.app.Flags
+	if c.command != nil {
+		flags = slices.Concat(c.command.Flags, flags)
 	}
 	var found []suggestion
 	for _, f := range flags {
-		if _, many := kindOf(f); many || !t.seen[f.Names()[0]] {
+		if _, repeatable := flagArity(f); repeatable || !c.seenFlags[f.Names()[0]] {
 			_, meaning := MeaningOf(f)
 			found = append(found, suggestion{"--" + f.Names()[0], meaning})
 		}
@@ -157,57 +157,57 @@ func (t typed) flags() []suggestion {
 }
 
 // nextPlaceholder returns the name of the command's next argument, such as POOL, or "" if it takes no more.
-func (t typed) argument() string {
-	names := strings.Fields(t.command.ArgsUsage)
-	if n := len(names); n > 0 && len(t.words) >= n && strings.Contains(names[n-1], "...") {
+func (c completer) nextPlaceholder() string {
+	names := strings.Fields(c.command.ArgsUsage)
+	if n := len(names); n > 0 && len(c.positional) >= n && strings.Contains(names[n-1], "...") {
 		return strings.Trim(names[n-1], "[.]")
 	}
-	if len(t.words) >= len(names) {
+	if len(c.positional) >= len(names) {
 		return ""
 	}
-	return strings.Trim(names[len(t.words)], "[.]")
+	return strings.Trim(names[len(c.positional)], "[.]")
 }
 
-// flagValues suggests values for a flag. Flags that share the placeholder ACTION are told apart by name.
-func (t typed) flagValues(flag cli.Flag) (found []suggestion, files bool) {
+// suggestFlagValues suggests values for a flag. Flags that share the placeholder ACTION are told apart by name.
+func (c completer) suggestFlagValues(flag cli.Flag) (found []suggestion, wantsFile bool) {
 	switch flag.Names()[0] {
 	case "on-loss":
-		return words("terminate", "warn"), false
+		return suggestWords("terminate", "warn"), false
 	case "leftovers":
-		return words("wait", "end", "leave"), false
+		return suggestWords("wait", "end", "leave"), false
 	}
-	of, _ := MeaningOf(flag)
-	return t.values(of)
+	placeholder, _ := MeaningOf(flag)
+	return c.suggestValues(placeholder)
 }
 
 // suggestValues returns the values for a placeholder of the help, such as POOL or FILE.
-func (t typed) values(of string) (found []suggestion, files bool) {
-	switch of {
+func (c completer) suggestValues(placeholder string) (found []suggestion, wantsFile bool) {
+	switch placeholder {
 	case "FILE", "DIRECTORY", "CONTRACT.yaml", "PROGRAM":
 		return nil, true
 	case "SHELL":
-		return words(slices.Sorted(maps.Keys(shells))...), false
+		return suggestWords(slices.Sorted(maps.Keys(shells))...), false
 	case "FORM":
-		return words(outputShort, outputWide, OutputJSON, OutputYAML, outputCSV), false
+		return suggestWords(outputShort, outputWide, OutputJSON, OutputYAML, outputCSV), false
 	case "ROLE":
-		for _, role := range t.s.Program.Roles {
+		for _, role := range c.session.Program.Roles {
 			found = append(found, suggestion{role, ""})
 		}
 	case "COMMAND":
-		topic := &arranger{app: t.app, rest: t.words}
-		for len(topic.rest) > 0 {
-			if topic.next() != nil {
+		topic := &argParser{app: c.app, remaining: c.positional}
+		for len(topic.remaining) > 0 {
+			if topic.parseNext() != nil {
 				return nil, false
 			}
 		}
-		return about(topic.commands()), false
+		return suggestCommands(topic.nextCommands()), false
 	case "CONTRACT", "POOL", "PRODUCT", "INSTANCE":
-		return t.names(of), false
+		return c.suggestClusterNames(placeholder), false
 	}
 	return found, false
 }
 
-func words(list ...string) []suggestion {
+func suggestWords(list ...string) []suggestion {
 	var found []suggestion
 	for _, word := range list {
 		found = append(found, suggestion{word, ""})
@@ -216,19 +216,19 @@ func words(list ...string) []suggestion {
 }
 
 // suggestClusterNames asks the cluster for names. It drops invalid names, which could contain shell syntax.
-func (t typed) names(of string) (found []suggestion) {
+func (c completer) suggestClusterNames(placeholder string) (found []suggestion) {
 	var list struct {
 		Contracts []apiv1.Contract
 		Instances []apiv1.Instance
 		Pools     []apiv1.Pool
 	}
-	switch of {
+	switch placeholder {
 	case "CONTRACT":
-		t.list(&list, "contract")
+		c.fetchList(&list, "contract")
 	case "INSTANCE":
-		t.list(&list, "instance")
+		c.fetchList(&list, "instance")
 	default:
-		t.list(&list, "pool")
+		c.fetchList(&list, "pool")
 	}
 	for _, x := range list.Contracts {
 		found = append(found, suggestion{x.ID, x.Customer})
@@ -237,10 +237,10 @@ func (t typed) names(of string) (found []suggestion) {
 		found = append(found, suggestion{x.Name, "number " + strconv.FormatUint(x.Serial, 10) + " of " + x.Contract})
 	}
 	for _, x := range list.Pools {
-		if of == "POOL" {
+		if placeholder == "POOL" {
 			found = append(found, suggestion{x.Definition.Name, string(x.State)})
-		} else if len(t.words) > 0 && t.words[0] == x.Definition.Name {
-			found = words(slices.Sorted(maps.Keys(x.Definition.Products))...)
+		} else if len(c.positional) > 0 && c.positional[0] == x.Definition.Name {
+			found = suggestWords(slices.Sorted(maps.Keys(x.Definition.Products))...)
 		}
 	}
 	return slices.DeleteFunc(found, func(x suggestion) bool { return signed.CheckName("", x.word) != nil })
@@ -248,15 +248,15 @@ func (t typed) names(of string) (found []suggestion) {
 
 // fetchList runs `licet GROUP list` with the global flags typed so far, and decodes its JSON output. It ignores
 // errors, because a message would appear in the middle of the user's command line.
-func (t typed) list(into any, what string) {
-	ctx, cancel := context.WithTimeout(t.s.Ctx(), CompletionTime)
+func (c completer) fetchList(into any, group string) {
+	ctx, cancel := context.WithTimeout(c.session.Ctx(), CompletionTime)
 	defer cancel()
-	whom := slices.DeleteFunc(slices.Clone(t.global), func(flag string) bool {
+	connectionFlags := slices.DeleteFunc(slices.Clone(c.globalFlags), func(flag string) bool {
 		return strings.HasPrefix(flag, "--output=") || strings.HasPrefix(flag, "--timeout=")
 	})
 	var out bytes.Buffer
-	args := []string{"licet", what, "list", "--stale", "--output=json", "--timeout=" + CompletionTime.String()}
-	streams := Streams{In: strings.NewReader(""), Out: &out, Err: io.Discard, Environ: t.s.Environ}
-	t.s.Program.Run(ctx, slices.Concat(args, whom), streams)
+	args := []string{"licet", group, "list", "--stale", "--output=json", "--timeout=" + CompletionTime.String()}
+	streams := Streams{In: strings.NewReader(""), Out: &out, Err: io.Discard, Environ: c.session.Environ}
+	c.session.Program.Run(ctx, slices.Concat(args, connectionFlags), streams)
 	_ = json.Unmarshal(out.Bytes(), into) // a failure leaves the list empty
 }

@@ -20,21 +20,21 @@ func (s *Session) Client() (*client.Client, error) {
 	if s.Kept != nil {
 		return s.Kept, nil
 	}
-	return s.Connect(s.noteWaiting())
+	return s.Connect(s.waitNotifier())
 }
 
 // Connect creates a new client. The client calls onWait, if not nil, with the reason while it retries a request.
-func (s *Session) Connect(waiting func(string, time.Duration)) (*client.Client, error) {
-	o, err := s.ClientOptions()
+func (s *Session) Connect(onWait func(string, time.Duration)) (*client.Client, error) {
+	options, err := s.ClientOptions()
 	if err != nil {
 		return nil, err
 	}
-	o.Waiting = waiting
-	o.SetBack = func(uint64, uint64) {
+	options.Waiting = onWait
+	options.SetBack = func(uint64, uint64) {
 		s.Note("the cluster has restarted from an older copy of its data, so some seats may be granted twice")
 	}
-	o.ProvableSeats = s.Bool("proof")
-	c, err := client.New(o)
+	options.ProvableSeats = s.Bool("proof")
+	c, err := client.New(options)
 	if err != nil {
 		return nil, s.Usagef("%v", err)
 	}
@@ -43,7 +43,7 @@ func (s *Session) Connect(waiting func(string, time.Duration)) (*client.Client, 
 
 // waitNotifier returns a callback that tells the user, once, why the command is waiting. It returns nil without a
 // terminal.
-func (s *Session) noteWaiting() func(string, time.Duration) {
+func (s *Session) waitNotifier() func(string, time.Duration) {
 	if s.Terminal(s.Err) == nil {
 		return nil
 	}
@@ -72,46 +72,46 @@ func (s *Session) Connection() (connection.File, error) {
 
 // ClientOptions collects the client's settings. In order of precedence, they come from the global flags, the
 // environment, the saved login and the connection file.
-func (s *Session) ClientOptions() (o client.Options, err error) {
-	saved, err := s.login()
+func (s *Session) ClientOptions() (options client.Options, err error) {
+	saved, err := s.effectiveLogin()
 	if err != nil {
-		return o, err
+		return options, err
 	}
-	o.Endpoints = s.givenEndpoints()
-	if o.Endpoints == nil {
-		o.Endpoints = splitEndpoints(cmp.Or(strings.Join(saved.Endpoints, ","), defaultEndpoints))
-		o.Discover = saved.Endpoints != nil
+	options.Endpoints = s.explicitEndpoints()
+	if options.Endpoints == nil {
+		options.Endpoints = splitEndpoints(cmp.Or(strings.Join(saved.Endpoints, ","), defaultEndpoints))
+		options.Discover = saved.Endpoints != nil
 	}
-	o.MembersDir = connection.MembersDirectory(s.Getenv)
-	o.ResumeDir = connection.UserDirectory(s.Getenv)
-	o.Timeout, err = s.Timeout()
+	options.MembersDir = connection.MembersDirectory(s.Getenv)
+	options.ResumeDir = connection.UserDirectory(s.Getenv)
+	options.Timeout, err = s.Timeout()
 	if err != nil {
-		return o, err
+		return options, err
 	}
-	if err := s.readCertificates(&o, saved); err != nil {
-		return o, err
+	if err := s.readCertificates(&options, saved); err != nil {
+		return options, err
 	}
 	var file string
-	o.Token, file, err = s.tokenAndFile()
+	options.Token, file, err = s.tokenAndFile()
 	switch {
 	case file != "" && file != "-":
-		o.FollowTokenFile(file)
-	case err != nil, o.Token != "":
-	case o.Certificate == nil && strings.HasPrefix(s.LicenseKey, signed.LicenseKeyKind):
-		o.Token = s.LicenseKey
+		options.FollowTokenFile(file)
+	case err != nil, options.Token != "":
+	case options.Certificate == nil && strings.HasPrefix(s.LicenseKey, signed.LicenseKeyKind):
+		options.Token = s.LicenseKey
 	case saved.Attach != nil:
-		saved.Attach(&o)
+		saved.Attach(&options)
 	default:
-		o.Token = saved.Token
+		options.Token = saved.Token
 	}
-	return o, err
+	return options, err
 }
 
 // EachNode returns the addresses for a command that queries nodes one by one. Addresses from --endpoints or the
 // environment are used as they are. Saved addresses are used only if they still belong to members of the cluster; if
 // none does, the result is all members.
 func (s *Session) EachNode(c *client.Client) []string {
-	if s.givenEndpoints() != nil {
+	if s.explicitEndpoints() != nil {
 		return c.Endpoints()
 	}
 	nodes := c.Nodes()
@@ -123,7 +123,7 @@ func (s *Session) EachNode(c *client.Client) []string {
 }
 
 // explicitEndpoints returns the addresses from --endpoints or the environment, or nil.
-func (s *Session) givenEndpoints() []string {
+func (s *Session) explicitEndpoints() []string {
 	endpoints, _ := s.Setting("endpoints", "LICET_ENDPOINTS")
 	if endpoints == "" && !s.IsSet("endpoints") {
 		return nil
@@ -182,11 +182,11 @@ func (s *Session) tokenAndFile() (token, file string, err error) {
 		return "", "", nil
 	}
 	const maxTokenFileSize = 16 << 10
-	saved, err := s.ReadFile(source, name, maxTokenFileSize)
+	content, err := s.ReadFile(source, name, maxTokenFileSize)
 	if err != nil {
 		return "", "", err
 	}
-	token = text.Word(saved)
+	token = text.Word(content)
 	if token == "" {
 		return "", "", s.Usagef("%s: the file %s is empty", source, name)
 	}

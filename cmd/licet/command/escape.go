@@ -13,14 +13,14 @@ import (
 )
 
 // isControl reports whether a character can control a terminal, or reorder the text that it shows.
-func steers(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
+func isControl(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
 
 // Clean replaces control characters with '?', so that untrusted text can't control the terminal.
-func Clean(text string) string { return cleanExcept(text, "") }
+func Clean(text string) string { return sanitiseExcept(text, "") }
 
-func cleanExcept(text, kept string) string {
+func sanitiseExcept(text, kept string) string {
 	return strings.Map(func(r rune) rune {
-		if steers(r) && !strings.ContainsRune(kept, r) || r == unicode.ReplacementChar {
+		if isControl(r) && !strings.ContainsRune(kept, r) || r == unicode.ReplacementChar {
 			return '?'
 		}
 		return r
@@ -49,23 +49,23 @@ type escaper struct {
 	w io.Writer
 	// coloured lets licet's own colours pass.
 	coloured bool
-	// begun is the start of a character whose rest comes with the next write.
-	begun []byte
+	// partialRune is the start of a character whose rest comes with the next write.
+	partialRune []byte
 }
 
 func (e *escaper) Write(p []byte) (int, error) {
-	rest := append(e.begun, p...) //nolint:gocritic // partialRune is replaced below
+	rest := append(e.partialRune, p...) //nolint:gocritic // partialRune is replaced below
 	out := make([]byte, 0, len(rest))
 	for len(rest) > 0 && utf8.FullRune(rest) {
 		r, size := utf8.DecodeRune(rest)
-		if e.escapes(r, rest) || r == utf8.RuneError && size == 1 {
+		if e.mustEscape(r, rest) || r == utf8.RuneError && size == 1 {
 			out = fmt.Appendf(out, `\u%04x`, r)
 		} else {
 			out = append(out, rest[:size]...)
 		}
 		rest = rest[size:]
 	}
-	e.begun = bytes.Clone(rest)
+	e.partialRune = bytes.Clone(rest)
 	if _, err := e.w.Write(out); err != nil {
 		return 0, err
 	}
@@ -73,11 +73,11 @@ func (e *escaper) Write(p []byte) (int, error) {
 }
 
 // mustEscape reports whether r, the first character of text, has to be escaped.
-func (e *escaper) escapes(r rune, text []byte) bool {
-	if r == '\n' || r == '\t' || !steers(r) || bytes.HasPrefix(text, []byte("\r\n")) {
+func (e *escaper) mustEscape(r rune, text []byte) bool {
+	if r == '\n' || r == '\t' || !isControl(r) || bytes.HasPrefix(text, []byte("\r\n")) {
 		return false
 	}
-	sequence := string(text[:min(len(text), len(usual))])
-	isOwnColour := sequence == usual || sequence == red || sequence == yellow
+	sequence := string(text[:min(len(text), len(defaultColour))])
+	isOwnColour := sequence == defaultColour || sequence == red || sequence == yellow
 	return !e.coloured || !isOwnColour
 }

@@ -17,8 +17,8 @@ func TestEscaped(t *testing.T) {
 		t.Errorf("%q", &got)
 	}
 	got.Reset()
-	_, err := io.WriteString(&escaper{w: &got, coloured: true}, shade("no", red)+"\x1b[2J\r\n")
-	if err != nil || got.String() != shade("no", red)+`\u001b[2J`+"\r\n" {
+	_, err := io.WriteString(&escaper{w: &got, coloured: true}, colourise("no", red)+"\x1b[2J\r\n")
+	if err != nil || got.String() != colourise("no", red)+`\u001b[2J`+"\r\n" {
 		t.Errorf("%q, %v", &got, err)
 	}
 }

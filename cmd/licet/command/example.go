@@ -36,17 +36,17 @@ func (p Program) ParsedExamples() (all []Example) {
 // listExamples prints the examples of a command. For a group, it prints one example each for the first few
 // subcommands.
 func listExamples(p *Page, app *cli.App, name string) {
-	const mostInGroup = 3
+	const maxPerGroup = 3
 	examples := programOf(app).ParsedExamples()
-	of := func(verb string) []Example {
+	examplesOf := func(verb string) []Example {
 		return slices.DeleteFunc(slices.Clone(examples), func(x Example) bool { return !strings.HasPrefix(x.Call+" ", verb+" ") })
 	}
-	shown := of(name)
-	if below := Find(app, strings.Fields(name)...).Subcommands; len(below) > 0 {
+	shown := examplesOf(name)
+	if subcommands := Find(app, strings.Fields(name)...).Subcommands; len(subcommands) > 0 {
 		shown = nil
-		for _, c := range below[:min(len(below), mostInGroup)] {
-			own := of(name + " " + c.Name)
-			shown = append(shown, own[:min(len(own), 1)]...)
+		for _, c := range subcommands[:min(len(subcommands), maxPerGroup)] {
+			matches := examplesOf(name + " " + c.Name)
+			shown = append(shown, matches[:min(len(matches), 1)]...)
 		}
 	}
 	if len(shown) > 0 {

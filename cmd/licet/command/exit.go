@@ -62,8 +62,8 @@ func (f *Failure) Error() string { return f.Detail }
 func (f *Failure) Unwrap() error { return f.Cause }
 
 // Failf returns an error with an exit code. next tells the user what to do.
-func Failf(code int, next, format string, args ...any) error {
-	words := map[int]string{
+func Failf(exit int, next, format string, args ...any) error {
+	errorCodes := map[int]string{
 		ExitUsage:       "usage",
 		ExitRefused:     "refused",
 		ExitNotFound:    "not_found",
@@ -71,11 +71,11 @@ func Failf(code int, next, format string, args ...any) error {
 		ExitQueued:      "queued",
 		ExitNotAll:      "not_all",
 	}
-	word := words[code]
-	if word == "" {
-		word = "internal"
+	errorCode := errorCodes[exit]
+	if errorCode == "" {
+		errorCode = "internal"
 	}
-	return &Failure{Exit: code, Code: word, Detail: fmt.Sprintf(format, args...), Next: next}
+	return &Failure{Exit: exit, Code: errorCode, Detail: fmt.Sprintf(format, args...), Next: next}
 }
 
 // exitCode maps an error of the API or the client to an exit code.
@@ -117,7 +117,7 @@ func AsFailure(err error) (*Failure, []byte) {
 		f := &Failure{Exit: exitCode(e), Code: string(e.Code), Detail: e.Detail, Next: e.Next}
 		switch {
 		case e.Code == apiv1.CodeOutcomeUnknown && e.RequestID != "":
-			f.Next = "Run the same command again with --request-id " + e.RequestID + moreFlags(err) +
+			f.Next = "Run the same command again with --request-id " + e.RequestID + retryFlags(err) +
 				". The cluster applies it only once."
 		case e.Code == apiv1.CodeUnauthorized && !strings.HasPrefix(e.Detail, "The license key"):
 			f.Next = adviceOnToken
@@ -139,7 +139,7 @@ func (r RepeatedWith) Error() string { return r.Err.Error() }
 
 func (r RepeatedWith) Unwrap() error { return r.Err }
 
-func moreFlags(err error) string {
+func retryFlags(err error) string {
 	var r RepeatedWith
 	if errors.As(err, &r) {
 		return " " + r.Flags
@@ -176,7 +176,7 @@ func Report(err error, asJSON, coloured bool, w io.Writer) int {
 		case i > 0:
 			prefix = "       "
 		case coloured:
-			prefix = shade("licet:", red) + " "
+			prefix = colourise("licet:", red) + " "
 		}
 		fmt.Fprintln(w, prefix+Clean(line))
 	}

@@ -12,7 +12,7 @@ type Download func(c *client.Client, w io.Writer, o []client.ReadOption) (*clien
 
 // Export downloads personal data to the file named by --out, or to standard output. description names the data in the
 // confirmation.
-func Export(s *Session, what string, download Download) error {
+func Export(s *Session, description string, download Download) error {
 	name := cmp.Or(s.String("out"), "-")
 	out, err := s.SaveTo(name, SecretMode)
 	if err != nil {
@@ -33,6 +33,6 @@ func Export(s *Session, what string, download Download) error {
 		return err
 	}
 	return s.PrintOwn(map[string]string{"file": name}, func(p *Page) {
-		p.Line("Saved %s to %s.", Clean(what), Clean(name))
+		p.Line("Saved %s to %s.", Clean(description), Clean(name))
 	})
 }

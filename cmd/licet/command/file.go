@@ -17,46 +17,46 @@ const MaxInput = 1 << 20
 
 // ReadFile reads a text file of at most limit bytes, and converts it to UTF-8. The name "-" means standard input.
 // label names the flag or argument in error messages, here and in the functions below.
-func (s *Session) ReadFile(what, name string, limit int64) ([]byte, error) {
+func (s *Session) ReadFile(label, name string, limit int64) ([]byte, error) {
 	source := s.In
 	if name != "-" {
 		f, err := os.Open(name)
 		if err != nil {
-			return nil, s.Usagef("%s: %v", what, PathError(err))
+			return nil, s.Usagef("%s: %v", label, PathError(err))
 		}
 		defer func() { _ = f.Close() }() // it was only read
 		source = f
 	}
-	saved, err := io.ReadAll(io.LimitReader(source, limit+1))
+	content, err := io.ReadAll(io.LimitReader(source, limit+1))
 	switch {
 	case err != nil:
-		return nil, s.Usagef("%s: %v", what, PathError(err))
-	case int64(len(saved)) > limit:
-		return nil, s.Usagef("%s: %s is larger than %d bytes", what, name, limit)
+		return nil, s.Usagef("%s: %v", label, PathError(err))
+	case int64(len(content)) > limit:
+		return nil, s.Usagef("%s: %s is larger than %d bytes", label, name, limit)
 	}
-	return text.Decode(saved), nil
+	return text.Decode(content), nil
 }
 
 // ReadPEM reads a file with keys or certificates.
-func (s *Session) ReadPEM(what, name string) ([]byte, error) {
-	saved, err := s.ReadFile(what, name, MaxInput)
-	return text.PEM(saved), err
+func (s *Session) ReadPEM(label, name string) ([]byte, error) {
+	content, err := s.ReadFile(label, name, MaxInput)
+	return text.PEM(content), err
 }
 
 // ReadDocument reads a signed document of one of the given kinds from a file, which may be a saved e-mail.
-func (s *Session) ReadDocument(what, name string, kinds ...string) (string, error) {
-	saved, err := s.ReadFile(what, name, MaxInput)
+func (s *Session) ReadDocument(label, name string, kinds ...string) (string, error) {
+	content, err := s.ReadFile(label, name, MaxInput)
 	if err != nil {
 		return "", err
 	}
-	return s.Received(what, string(saved), kinds...)
+	return s.Received(label, string(content), kinds...)
 }
 
 // Received extracts a signed document of one of the given kinds from surrounding text, such as an e-mail.
-func (s *Session) Received(what, given string, kinds ...string) (string, error) {
-	document, err := signed.Received(given, kinds...)
+func (s *Session) Received(label, input string, kinds ...string) (string, error) {
+	document, err := signed.Received(input, kinds...)
 	if err != nil {
-		return "", Failf(ExitRefused, "", "%s: %s: %v", s.Name(), what, err)
+		return "", Failf(ExitRefused, "", "%s: %s: %v", s.Name(), label, err)
 	}
 	return document, nil
 }
@@ -74,29 +74,29 @@ func (s *Session) ContractIn(text string) (document, binding string, err error) 
 
 // ReadSigned returns the signed document in an argument, which is a license key, a borrow token, or the name of a
 // file.
-func (s *Session) ReadSigned(what, given string, kinds ...string) (string, error) {
-	text, err := s.ReadGiven(what, given)
+func (s *Session) ReadSigned(label, argument string, kinds ...string) (string, error) {
+	text, err := s.ReadGiven(label, argument)
 	if err != nil {
 		return "", err
 	}
-	return s.Received(what, text, kinds...)
+	return s.Received(label, text, kinds...)
 }
 
 // ReadGiven returns its argument if that is a license key or a borrow token. Otherwise it reads the file of that name.
-func (s *Session) ReadGiven(what, given string) (string, error) {
-	if strings.HasPrefix(given, signed.BorrowKind+".") || strings.HasPrefix(given, signed.LicenseKeyKind+".") {
-		return given, nil
+func (s *Session) ReadGiven(label, argument string) (string, error) {
+	if strings.HasPrefix(argument, signed.BorrowKind+".") || strings.HasPrefix(argument, signed.LicenseKeyKind+".") {
+		return argument, nil
 	}
-	text, err := s.ReadFile(what, given, MaxInput)
+	text, err := s.ReadFile(label, argument, MaxInput)
 	return string(text), err
 }
 
 // PathError removes the system call's name from a file error. It also truncates the path, because a user may have
 // pasted a whole document in place of a file name.
 func PathError(err error) error {
-	var at *fs.PathError
-	if errors.As(err, &at) {
-		return fmt.Errorf("%.200s: %w", at.Path, at.Err)
+	var pathErr *fs.PathError
+	if errors.As(err, &pathErr) {
+		return fmt.Errorf("%.200s: %w", pathErr.Path, pathErr.Err)
 	}
 	return err
 }

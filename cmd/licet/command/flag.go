@@ -53,8 +53,8 @@ func (s *Session) ReadFields(fields noun.Fields, into any) error {
 }
 
 // TimeOf parses a flag as a time. If endOfDay is true, a plain date means the end of that day.
-func (s *Session) TimeOf(flag string, end bool) (time.Time, error) {
-	at, err := humanize.ParseTime(s.String(flag), end)
+func (s *Session) TimeOf(flag string, endOfDay bool) (time.Time, error) {
+	at, err := humanize.ParseTime(s.String(flag), endOfDay)
 	if err != nil {
 		return at, s.Usagef("--%s: %v", flag, err)
 	}
@@ -95,11 +95,11 @@ func (s *Session) Features() ([]string, error) {
 const LongestDuration = 100 * 365 * 24 * time.Hour
 
 // Duration parses a flag as a duration within bounds. It returns fallback if the flag is not set.
-func (s *Session) Duration(flag string, usual, least, most time.Duration) (time.Duration, error) {
+func (s *Session) Duration(flag string, fallback, minimum, maximum time.Duration) (time.Duration, error) {
 	if !s.IsSet(flag) {
-		return usual, nil
+		return fallback, nil
 	}
-	d, err := noun.ParseDuration(s.String(flag), least, most)
+	d, err := noun.ParseDuration(s.String(flag), minimum, maximum)
 	if err != nil {
 		return 0, s.Usagef("--%s: %v", flag, err)
 	}
@@ -108,11 +108,11 @@ func (s *Session) Duration(flag string, usual, least, most time.Duration) (time.
 
 // Whole reads a flag that is a whole number of seconds or days, with or without a unit. It returns 0
 // if the flag is not set.
-func (s *Session) Whole(flag string, scale noun.Scale, least, most uint32) (uint32, error) {
+func (s *Session) Whole(flag string, scale noun.Scale, minimum, maximum uint32) (uint32, error) {
 	if !s.IsSet(flag) {
 		return 0, nil
 	}
-	n, err := scale.Parse(s.String(flag), uint64(least), uint64(most))
+	n, err := scale.Parse(s.String(flag), uint64(minimum), uint64(maximum))
 	if err != nil {
 		return 0, s.Usagef("--%s: %v", flag, err)
 	}

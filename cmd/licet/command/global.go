@@ -52,7 +52,7 @@ func (s *Session) Output() string {
 	if IsWorkbook(form) {
 		return outputCSV // the rows are the same
 	}
-	if form == OutputJSON || form == outputCSV && s.lists() || form == OutputYAML && s.IsSet("output") {
+	if form == OutputJSON || form == outputCSV && s.printsList() || form == OutputYAML && s.IsSet("output") {
 		return form
 	}
 	return OutputTable
@@ -72,7 +72,7 @@ func (s *Session) Brief() bool {
 }
 
 // printsList reports whether the command prints a list, which can be written as CSV.
-func (s *Session) lists() bool {
+func (s *Session) printsList() bool {
 	name := s.Spelling
 	return strings.HasSuffix(name, " list") || name == "cluster members" || name == "pool usage" ||
 		name == "denials" || strings.HasPrefix(name, "report ")
@@ -92,7 +92,7 @@ func (s *Session) Timeout() (time.Duration, error) {
 }
 
 // checkGlobalFlags validates --output and --timeout, even for commands that don't use them.
-func (s *Session) checkGlobals() error {
+func (s *Session) checkGlobalFlags() error {
 	form, source := s.Setting("output", "LICET_OUTPUT")
 	switch {
 	case form == "" && !s.IsSet("output"), form == OutputTable, form == outputShort, form == outputWide, form == OutputJSON:
@@ -101,8 +101,8 @@ func (s *Session) checkGlobals() error {
 			return s.Usagef("--output: only `licet pool show` prints yaml; use json")
 		}
 	case form != outputCSV && !(IsWorkbook(form) && s.IsSet("output")):
-		return s.Usagef("%s: %.40q is not table, short, wide, json, csv or a file that ends in "+workbookEnd, source, form)
-	case s.IsSet("output") && !s.lists():
+		return s.Usagef("%s: %.40q is not table, short, wide, json, csv or a file that ends in "+workbookExtension, source, form)
+	case s.IsSet("output") && !s.printsList():
 		return s.Usagef("--output: only lists can be printed as csv")
 	}
 	_, err := s.Timeout()
@@ -167,7 +167,7 @@ func (s *Session) WriteContext() (context.Context, error) {
 }
 
 // Read sends a read request, with the client and the options that the flags describe.
-func Read[T any](s *Session, ask func(*client.Client, []client.ReadOption) (*client.Answer[T], error)) (*client.Answer[T], error) {
+func Read[T any](s *Session, read func(*client.Client, []client.ReadOption) (*client.Answer[T], error)) (*client.Answer[T], error) {
 	options, err := s.ReadOptions()
 	if err != nil {
 		return nil, err
@@ -177,10 +177,10 @@ func Read[T any](s *Session, ask func(*client.Client, []client.ReadOption) (*cli
 		return nil, err
 	}
 	defer c.Close()
-	if s.onlyReads() && !s.Bool("stale") {
-		return readOrLastKnown(s, c, options, ask)
+	if s.isReadOnly() && !s.Bool("stale") {
+		return readOrLastKnown(s, c, options, read)
 	}
-	return ask(c, options)
+	return read(c, options)
 }
 
 // Change sends a write, with the client and the context that the flags describe.
@@ -199,24 +199,24 @@ func Change[T any](s *Session, send func(context.Context, *client.Client) (*clie
 
 // ReadAndPrint calls Read, and prints the answer as PrintAnswer does.
 func ReadAndPrint[T any](
-	s *Session, read func(*client.Client, []client.ReadOption) (*client.Answer[T], error), table func(*Page, T),
+	s *Session, read func(*client.Client, []client.ReadOption) (*client.Answer[T], error), render func(*Page, T),
 ) error {
 	a, err := Read(s, read)
 	if err != nil {
 		return err
 	}
-	return PrintAnswer(s, a, table)
+	return PrintAnswer(s, a, render)
 }
 
 // ChangeAndPrint calls Change, and prints the answer as PrintAnswer does.
 func ChangeAndPrint[T any](
-	s *Session, send func(context.Context, *client.Client) (*client.Answer[T], error), table func(*Page, T),
+	s *Session, send func(context.Context, *client.Client) (*client.Answer[T], error), render func(*Page, T),
 ) error {
 	a, err := Change(s, send)
 	if err != nil {
 		return err
 	}
-	return PrintAnswer(s, a, table)
+	return PrintAnswer(s, a, render)
 }
 
 // WatchFlags adds --watch and --every, for commands whose output can refresh itself.

@@ -43,21 +43,21 @@ func helpCommand(app *cli.App) *cli.Command {
 		Run: func(s *Session) error {
 			var p Page
 			topic := strings.Join(s.Args, " ")
-			switch flags := topicFlags(app)[topic]; {
+			switch flags := flagsByTopic(app)[topic]; {
 			case topic == "":
-				helpOnAll(&p, app)
+				printMainHelp(&p, app)
 			case topic == "exit-codes":
 				fmt.Fprint(&p, ExitCodesHelp)
 			case topic == "environment":
 				fmt.Fprint(&p, environmentHelp)
 			case flags != nil:
-				helpOnFlags(&p, app, topic, flags)
+				printTopicHelp(&p, app, topic, flags)
 			default:
-				if err := helpOn(&p, app, s.Args); err != nil {
+				if err := printCommandHelp(&p, app, s.Args); err != nil {
 					return err
 				}
 			}
-			return s.Write([]byte(s.Program.renamed(app, p.String())))
+			return s.Write([]byte(s.Program.adaptText(app, p.String())))
 		},
 	}.Command()
 	if n := len(app.Commands); n > 0 {
@@ -66,10 +66,10 @@ func helpCommand(app *cli.App) *cli.Command {
 	return c
 }
 
-func helpOnAll(p *Page, app *cli.App) {
+func printMainHelp(p *Page, app *cli.App) {
 	p.Line("licet - %s\n\nUsage: licet COMMAND [ARGUMENTS] [FLAGS]\n", app.Usage)
 	width := 0
-	for _, name := range namesOf(app.Commands) {
+	for _, name := range visibleNames(app.Commands) {
 		width = max(width, len(name))
 	}
 	for i, c := range app.Commands {
@@ -82,7 +82,7 @@ func helpOnAll(p *Page, app *cli.App) {
 }
 
 // flagsByTopic groups the flags of all commands by their help topic, without duplicates.
-func topicFlags(app *cli.App) map[string][]cli.Flag {
+func flagsByTopic(app *cli.App) map[string][]cli.Flag {
 	topics := map[string][]cli.Flag{SharedFlags: {}}
 	Walk(app.Commands, func(_ string, c *cli.Command) {
 		for _, f := range c.Flags {
@@ -103,7 +103,7 @@ func TopicOf(f cli.Flag) string {
 	return ""
 }
 
-func helpOnFlags(p *Page, app *cli.App, topic string, flags []cli.Flag) {
+func printTopicHelp(p *Page, app *cli.App, topic string, flags []cli.Flag) {
 	if topic == SharedFlags {
 		p.Line("Flags can come before or after arguments. A duration takes a unit, such as 90s, 30m, 4h or 7d.")
 		p.Line("\nFlags of all commands:")
@@ -114,31 +114,31 @@ func helpOnFlags(p *Page, app *cli.App, topic string, flags []cli.Flag) {
 		}
 		return
 	}
-	var users []string
+	var commandNames []string
 	Walk(app.Commands, func(path string, c *cli.Command) {
 		if slices.ContainsFunc(c.Flags, func(f cli.Flag) bool { return TopicOf(f) == topic }) {
-			users = append(users, "`licet "+path+"`")
+			commandNames = append(commandNames, "`licet "+path+"`")
 		}
 	})
-	p.Line("Less common flags of %s:", strings.Join(users, ", "))
+	p.Line("Less common flags of %s:", strings.Join(commandNames, ", "))
 	listFlags(p, flags)
 }
 
-func helpOn(p *Page, app *cli.App, words []string) error {
-	a, err := resolve(app, words)
+func printCommandHelp(p *Page, app *cli.App, words []string) error {
+	parser, err := parseCommandPath(app, words)
 	if err != nil {
 		return err
 	}
-	c := a.command
-	name := "licet " + a.name()
-	if typed := strings.Join(a.typed, " "); typed != a.name() {
+	c := parser.command
+	name := "licet " + parser.commandName()
+	if typed := strings.Join(parser.typedPath, " "); typed != parser.commandName() {
 		p.Line("`licet %s` is now `%s`. The old spelling keeps working.\n", typed, name)
 	}
 	p.Line("%s - %s\n", name, c.Usage)
 	if len(c.Subcommands) > 0 {
 		p.Line("Usage: %s COMMAND [ARGUMENTS] [FLAGS]\n\nCommands:", name)
 		listCommands(p, c.Subcommands)
-		listExamples(p, app, a.name())
+		listExamples(p, app, parser.commandName())
 		return nil
 	}
 	usage := c.ArgsUsage + " [FLAGS]"
@@ -149,7 +149,7 @@ func helpOn(p *Page, app *cli.App, words []string) error {
 	if c.Description != "" {
 		p.Line("\n%s", strings.TrimSpace(c.Description))
 	}
-	listExamples(p, app, a.name())
+	listExamples(p, app, parser.commandName())
 	listOwnFlags(p, c.Flags)
 	return nil
 }
@@ -192,27 +192,27 @@ func listFlags(p *Page, flags []cli.Flag) {
 		for _, name := range f.Names() {
 			names = append(names, strings.Repeat("-", min(2, len(name)))+name)
 		}
-		value, about := MeaningOf(f)
-		if value != "" {
-			value = " " + value
+		placeholder, usage := MeaningOf(f)
+		if placeholder != "" {
+			placeholder = " " + placeholder
 		}
-		fmt.Fprintf(w, "  %s%s\t%s\n", strings.Join(names, ", "), value, about)
+		fmt.Fprintf(w, "  %s%s\t%s\n", strings.Join(names, ", "), placeholder, usage)
 	}
 	_ = w.Flush()
 }
 
 // MeaningOf returns a flag's placeholder, such as FILE, and its help text. The placeholder is the word in backquotes
 // in the flag's usage. It is empty if the flag takes no value.
-func MeaningOf(f cli.Flag) (value, about string) {
+func MeaningOf(f cli.Flag) (placeholder, usage string) {
 	if d, ok := f.(cli.DocGenerationFlag); ok {
-		about = d.GetUsage()
+		usage = d.GetUsage()
 		if d.TakesValue() {
-			value = "VALUE"
+			placeholder = "VALUE"
 		}
 	}
-	if before, rest, ok := strings.Cut(about, "`"); ok {
+	if before, rest, ok := strings.Cut(usage, "`"); ok {
 		name, after, _ := strings.Cut(rest, "`")
 		return name, before + name + after
 	}
-	return value, about
+	return placeholder, usage
 }

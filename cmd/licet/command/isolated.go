@@ -11,13 +11,13 @@ import (
 )
 
 // isReadOnly reports whether the command has ReadFlags. Any other command may base a change on what it reads.
-func (s *Session) onlyReads() bool {
+func (s *Session) isReadOnly() bool {
 	return slices.ContainsFunc(s.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "stale" })
 }
 
 // mayShowLastKnown reports whether the command may fall back to stale data. It may at a terminal, where the user sees
 // a warning with the data's age. A file would lack that warning, and might replace a newer one.
-func (s *Session) showsLastKnown() bool {
+func (s *Session) mayShowLastKnown() bool {
 	return s.Interactive() && !s.IsSet("out") && s.Name() != "cluster backup"
 }
 
@@ -25,26 +25,26 @@ func (s *Session) showsLastKnown() bool {
 // the last known state, and a script gets an error.
 func readOrLastKnown[T any](
 	s *Session, c *client.Client, options []client.ReadOption,
-	ask func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
+	read func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
 ) (*client.Answer[T], error) {
-	if s.isolated == nil {
-		a, err := ask(c, append(options, client.FailIfIsolated()))
+	if s.isolatedClient == nil {
+		a, err := read(c, append(options, client.FailIfIsolated()))
 		e, failed := errors.AsType[*client.Error](err)
 		if !failed || !e.Isolated() {
 			return a, err
 		}
-		if !s.showsLastKnown() || s.stayAtIsolated(c, e) != nil {
+		if !s.mayShowLastKnown() || s.useIsolatedNode(c, e) != nil {
 			e.Next = "Add --stale to get the last known state. " + e.Next
 			e.Raw = nil
 			return nil, err
 		}
 	}
-	return ask(s.isolated, append(options, client.Stale()))
+	return read(s.isolatedClient, append(options, client.Stale()))
 }
 
 // useIsolatedNode directs the command's reads to the node that sent the error, and prints the age of its state.
 // Finding the age takes an extra request, because reports and errors such as "not found" don't carry it.
-func (s *Session) stayAtIsolated(c *client.Client, e *client.Error) error {
+func (s *Session) useIsolatedNode(c *client.Client, e *client.Error) error {
 	local, err := c.At(e.Meta.Endpoint)
 	if err != nil {
 		return err
@@ -53,7 +53,7 @@ func (s *Session) stayAtIsolated(c *client.Client, e *client.Error) error {
 	if err != nil {
 		return err
 	}
-	s.isolated = local
+	s.isolatedClient = local
 	s.Note("site %s can't reach a quorum; this is the last known state, from %s ago",
 		e.Facts["site"], humanize.FormatElapsed(a.Age))
 	return nil

@@ -19,7 +19,7 @@ type Login struct {
 }
 
 // effectiveLogin returns the saved login if it applies. Otherwise it returns a Login with only the connection file.
-func (s *Session) login() (*Login, error) {
+func (s *Session) effectiveLogin() (*Login, error) {
 	file, err := s.Connection()
 	// A login overrides the default file, but not one that the caller has chosen.
 	isNamedFile := file.Path != "" && filepath.Base(file.Path) != connection.DefaultName
@@ -33,7 +33,7 @@ func (s *Session) login() (*Login, error) {
 	}
 	// The saved token must not be sent to another cluster.
 	isForeign := func(endpoint string) bool { return !slices.Contains(saved.Endpoints, endpoint) }
-	if saved == nil || slices.ContainsFunc(s.givenEndpoints(), isForeign) {
+	if saved == nil || slices.ContainsFunc(s.explicitEndpoints(), isForeign) {
 		return &Login{File: file}, nil
 	}
 	return saved, nil

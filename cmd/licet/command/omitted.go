@@ -7,13 +7,13 @@ import "strings"
 const Omitted = "\x00"
 
 // markOmitted inserts OmittedArg if the command's first argument is optional, and only one argument has been parsed.
-func (a *arranger) markOmitted() {
-	if a.command != nil && len(a.words) == 1 && optionalFirst(strings.Fields(a.command.ArgsUsage)) {
-		a.words = []string{Omitted, a.words[0]}
+func (a *argParser) markOmitted() {
+	if a.command != nil && len(a.positional) == 1 && hasOptionalFirstArg(strings.Fields(a.command.ArgsUsage)) {
+		a.positional = []string{Omitted, a.positional[0]}
 	}
 }
 
-// optionalFirst reports whether the first argument is optional although the second is not.
-func optionalFirst(args []string) bool {
+// hasOptionalFirstArg reports whether the first argument is optional although the second is not.
+func hasOptionalFirstArg(args []string) bool {
 	return len(args) > 1 && args[0][0] == '[' && args[1][0] != '['
 }

@@ -41,28 +41,28 @@ type Page struct {
 	coloured bool
 }
 
-func (s *Session) page() Page {
+func (s *Session) newPage() Page {
 	form, _ := s.Setting("output", "LICET_OUTPUT")
 	return Page{Sheet: s.Output() == outputCSV, Short: s.Short(), Brief: s.Brief(), Wide: form == outputWide, coloured: s.Coloured}
 }
 
 // List adds a table with one row per item. A short page leaves out the wide columns, and those that are empty.
-func List[T any](p *Page, columns noun.Table[T], all []T) {
+func List[T any](p *Page, columns noun.Table[T], items []T) {
 	switch {
 	case p.Short:
-		columns = columns.Short(all)
+		columns = columns.Short(items)
 	case p.Wide:
 		columns = columns.Wide()
 	}
-	p.Table(columns.List(all))
+	p.Table(columns.List(items))
 }
 
 // Word picks one side of a heading, key or value with two spellings, such as "CLIENT|HOST". Scripts get the first, as
 // in earlier releases. The short and wide forms, which are for people, get the second; see [noun.NameFor].
 func (p *Page) Word(declared string) string { return noun.NameFor(declared, p.Short || p.Wide) }
 
-// named returns the header and then the rows, with only the columns that have a name on this page.
-func (p *Page) named(header []string, rows [][]string) [][]string {
+// visibleColumns returns the header and then the rows, with only the columns that have a name on this page.
+func (p *Page) visibleColumns(header []string, rows [][]string) [][]string {
 	table := make([][]string, 1+len(rows))
 	for column, declared := range header {
 		name := p.Word(declared)
@@ -81,7 +81,7 @@ func (p *Page) named(header []string, rows [][]string) [][]string {
 
 // Table adds a table, its columns aligned. A heading may have two names; see [noun.NameFor].
 func (p *Page) Table(header []string, rows [][]string) {
-	table := p.named(header, rows)
+	table := p.visibleColumns(header, rows)
 	if p.Sheet {
 		p.tables = append(p.tables, table)
 		return
@@ -94,8 +94,8 @@ func (p *Page) Table(header []string, rows [][]string) {
 			if cell == "" {
 				cell = "-"
 			}
-			if shades := striking[table[0][i]]; p.coloured && shades != nil {
-				cell = shade(cell, shades[cell])
+			if colours := cellColours[table[0][i]]; p.coloured && colours != nil {
+				cell = colourise(cell, colours[cell])
 			}
 			cells[i] = cell
 		}
@@ -104,8 +104,8 @@ func (p *Page) Table(header []string, rows [][]string) {
 	_ = w.Flush() // writing to a Buffer can't fail
 }
 
-// print writes the page to the output, or into the workbook that --output names.
-func (s *Session) print(p *Page) error {
+// printPage writes the page to the output, or into the workbook that --output names.
+func (s *Session) printPage(p *Page) error {
 	rows := slices.Concat(p.tables...)
 	for _, row := range rows {
 		for i, cell := range row {
@@ -146,7 +146,7 @@ func (p *Page) Fields(pairs ...string) {
 // Line adds a line, unless the page is for a spreadsheet. It replaces control characters, except tabs and newlines.
 func (p *Page) Line(format string, args ...any) {
 	if !p.Sheet {
-		fmt.Fprintln(p, cleanExcept(fmt.Sprintf(format, args...), "\n\t"))
+		fmt.Fprintln(p, sanitiseExcept(fmt.Sprintf(format, args...), "\n\t"))
 	}
 }
 
@@ -174,36 +174,36 @@ func (s *Session) Write(text []byte) error {
 func (s *Session) JSON() bool { return s.Output() == OutputJSON }
 
 // PrintAnswer prints a response of the API: unchanged with -o json, and otherwise by calling render.
-func PrintAnswer[T any](s *Session, a *client.Answer[T], table func(*Page, T)) error {
+func PrintAnswer[T any](s *Session, answer *client.Answer[T], render func(*Page, T)) error {
 	if s.JSON() {
-		if a.Raw == nil {
+		if answer.Raw == nil {
 			return nil
 		}
-		return s.Write(append(bytes.TrimSpace(a.Raw), '\n'))
+		return s.Write(append(bytes.TrimSpace(answer.Raw), '\n'))
 	}
-	p := s.page()
-	p.DryRun = a.DryRun
-	table(&p, a.Value)
-	if err := s.print(&p); err != nil {
+	p := s.newPage()
+	p.DryRun = answer.DryRun
+	render(&p, answer.Value)
+	if err := s.printPage(&p); err != nil {
 		return err
 	}
 	switch {
-	case a.DryRun:
+	case answer.DryRun:
 		s.Note("this was a dry run; nothing was changed")
-	case a.Repeated:
-		s.Note("request id %s was already used; this is the recorded outcome of the earlier attempt", a.RequestID)
-	case a.Age > 0 && s.isolated == nil:
-		s.Note("this is the local data of node %s, which may be up to %s old", a.Node, a.Age)
+	case answer.Repeated:
+		s.Note("request id %s was already used; this is the recorded outcome of the earlier attempt", answer.RequestID)
+	case answer.Age > 0 && s.isolatedClient == nil:
+		s.Note("this is the local data of node %s, which may be up to %s old", answer.Node, answer.Age)
 	}
 	return nil
 }
 
 // PrintOwn prints a value that the command built itself: as JSON with -o json, and otherwise by calling render.
-func (s *Session) PrintOwn(value any, table func(*Page)) error {
-	p := s.page()
+func (s *Session) PrintOwn(value any, render func(*Page)) error {
+	p := s.newPage()
 	if !s.JSON() {
-		table(&p)
-		return s.print(&p)
+		render(&p)
+		return s.printPage(&p)
 	}
 	e := json.NewEncoder(&p)
 	e.SetEscapeHTML(false)
@@ -260,9 +260,9 @@ func PemLine(text string) string {
 }
 
 // PrintFiles lists the files that a command created. key names the list in JSON output.
-func (s *Session) PrintFiles(what string, made []string) error {
-	return s.PrintOwn(map[string][]string{what: made}, func(p *Page) {
-		for _, name := range made {
+func (s *Session) PrintFiles(key string, files []string) error {
+	return s.PrintOwn(map[string][]string{key: files}, func(p *Page) {
+		for _, name := range files {
 			p.Line("%s", Clean(name))
 		}
 	})

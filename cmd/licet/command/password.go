@@ -24,11 +24,11 @@ func (s *Session) NewPassword() (string, error) {
 }
 
 // AskPassword returns the password in the environment, or asks for it.
-func (s *Session) AskPassword(what string) (string, error) {
+func (s *Session) AskPassword(prompt string) (string, error) {
 	if given := s.Getenv(PasswordVariable); given != "" {
 		return given, nil
 	}
-	password, err := s.AskSecret(what)
+	password, err := s.AskSecret(prompt)
 	switch {
 	case errors.Is(err, ErrNoTerminal):
 		return "", Usagef("Run the command in a terminal, or set "+PasswordVariable+" to the password.",
@@ -43,26 +43,26 @@ func (s *Session) AskPassword(what string) (string, error) {
 var ErrNoTerminal = errors.New("the input is not a terminal")
 
 // AskSecret reads a line from the terminal without showing it.
-func (s *Session) AskSecret(what string) (string, error) {
-	keys, ok := s.In.(*os.File)
-	if !ok || !term.IsTerminal(int(keys.Fd())) {
+func (s *Session) AskSecret(prompt string) (string, error) {
+	terminal, ok := s.In.(*os.File)
+	if !ok || !term.IsTerminal(int(terminal.Fd())) {
 		return "", ErrNoTerminal
 	}
-	before, err := term.GetState(int(keys.Fd()))
+	oldState, err := term.GetState(int(terminal.Fd()))
 	if err != nil {
 		return "", err
 	}
-	fmt.Fprintf(s.Err, "%s: ", what)
+	fmt.Fprintf(s.Err, "%s: ", prompt)
 	typed := make(chan string, 1)
 	go func() {
-		text, _ := term.ReadPassword(int(keys.Fd())) // Without an answer it is empty.
+		text, _ := term.ReadPassword(int(terminal.Fd())) // Without an answer it is empty.
 		typed <- string(text)
 	}()
 	var password string
 	select {
 	case password = <-typed:
 	case <-s.Ctx().Done(): // After Ctrl-C, turn the terminal's echo back on.
-		_ = term.Restore(int(keys.Fd()), before) // it fails only if the terminal is gone
+		_ = term.Restore(int(terminal.Fd()), oldState) // it fails only if the terminal is gone
 		return "", Failf(ExitInternal, "", "%s: interrupted", s.Name())
 	}
 	fmt.Fprintln(s.Err)

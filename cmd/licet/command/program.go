@@ -71,19 +71,19 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 	if err == nil {
 		return ExitOK
 	}
-	var other Ended
-	if errors.As(err, &other) {
-		return other.Code
+	var programExit Ended
+	if errors.As(err, &programExit) {
+		return programExit.Code
 	}
 	var message strings.Builder
-	code := Report(err, wantsJSON(args, streams), streams.colours(streams.Err), &message)
-	_, _ = io.WriteString(streams.Err, p.renamed(app, message.String())) // there is nowhere left to say it
+	code := Report(err, wantsJSON(args, streams), streams.usesColour(streams.Err), &message)
+	_, _ = io.WriteString(streams.Err, p.adaptText(app, message.String())) // there is nowhere left to say it
 	return code
 }
 
 // adaptText rewrites a help text or an error that was written for licet, so that it names this program wherever it
 // mentions one of this program's commands.
-func (p Program) renamed(app *cli.App, text string) string {
+func (p Program) adaptText(app *cli.App, text string) string {
 	if p.Name == "" {
 		return text
 	}
@@ -96,7 +96,7 @@ func (p Program) renamed(app *cli.App, text string) string {
 			"licet lease mine", p.Name + " mine",
 		}
 	}
-	for _, word := range append(namesOf(app.Commands), "COMMAND", "has no", "- ") {
+	for _, word := range append(visibleNames(app.Commands), "COMMAND", "has no", "- ") {
 		pairs = append(pairs, "licet "+word, p.Name+" "+word)
 	}
 	return strings.NewReplacer(pairs...).Replace(text)
@@ -104,7 +104,7 @@ func (p Program) renamed(app *cli.App, text string) string {
 
 // App builds the urfave/cli application for one run.
 func (p Program) App(streams Streams) *cli.App {
-	session := Session{Program: p, Streams: streams, Coloured: streams.colours(streams.Out), interactive: isTerminal(streams.Out)}
+	session := Session{Program: p, Streams: streams, Coloured: streams.usesColour(streams.Out), interactive: isTerminal(streams.Out)}
 	app := &cli.App{
 		Name:     "licet",
 		Usage:    cmp.Or(p.Usage, "a floating-license server that runs as a cluster"),
@@ -119,25 +119,25 @@ func (p Program) App(streams Streams) *cli.App {
 		app.Commands = append(app.Commands, command())
 	}
 	app.Commands = append(app.Commands, helpCommand(app))
-	app.Action = func(*cli.Context) error { return whichOf("", app.Commands) }
+	app.Action = func(*cli.Context) error { return missingCommandError("", app.Commands) }
 	for _, c := range app.Commands {
-		tame(c, c.Name)
+		disableBuiltInHelp(c, c.Name)
 	}
 	return app
 }
 
 // disableBuiltInHelp makes a command and its subcommands leave help and usage errors to this package. name has no
 // "licet" in front, because urfave/cli adds that to the top-level commands.
-func tame(c *cli.Command, name string) {
+func disableBuiltInHelp(c *cli.Command, name string) {
 	c.HelpName = name
 	c.HideHelp = true
 	c.HideHelpCommand = true
 	c.OnUsageError = onUsageError
 	if len(c.Subcommands) > 0 {
-		c.Action = func(*cli.Context) error { return whichOf(name, c.Subcommands) }
+		c.Action = func(*cli.Context) error { return missingCommandError(name, c.Subcommands) }
 	}
 	for _, sub := range c.Subcommands {
-		tame(sub, name+" "+sub.Name)
+		disableBuiltInHelp(sub, name+" "+sub.Name)
 		sub.HelpName = "licet " + sub.HelpName
 	}
 }
@@ -146,9 +146,9 @@ func onUsageError(c *cli.Context, err error, _ bool) error {
 	return Usagef("`licet help` shows the usage.", "%v", err)
 }
 
-func whichOf(name string, commands []*cli.Command) error {
+func missingCommandError(name string, commands []*cli.Command) error {
 	return Usagef("`licet help"+strings.TrimRight(" "+name, " ")+"` shows what they do.",
-		"%s: a command is missing: %s", cmp.Or(name, "licet"), strings.Join(namesOf(commands), ", "))
+		"%s: a command is missing: %s", cmp.Or(name, "licet"), strings.Join(visibleNames(commands), ", "))
 }
 
 func programOf(app *cli.App) Program { return app.Metadata[sessionKey].(Session).Program }

@@ -10,22 +10,22 @@ import (
 // Progress shows a running count on one line of the terminal. A nil Progress is valid, and shows nothing.
 type Progress struct {
 	w     io.Writer
-	what  string
+	label string
 	total int64
 	// format formats the count and the total.
-	show func(int64) string
+	format func(int64) string
 
-	n         int64
+	count     int64
 	lastShown time.Time
 }
 
 // ProgressOn makes a Progress that counts bytes. It returns nil if there is no terminal.
-func (s *Session) ProgressOn(what string, total int64) *Progress {
-	return s.ProgressOf(what, total, Mebibytes)
+func (s *Session) ProgressOn(label string, total int64) *Progress {
+	return s.ProgressOf(label, total, Mebibytes)
 }
 
 // ProgressOf returns a Progress that prints its numbers with format. It returns nil if there is no terminal.
-func (s *Session) ProgressOf(what string, total int64, show func(int64) string) *Progress {
+func (s *Session) ProgressOf(label string, total int64, format func(int64) string) *Progress {
 	file, ok := s.Err.(*os.File)
 	if !ok || s.JSON() {
 		return nil
@@ -33,7 +33,7 @@ func (s *Session) ProgressOf(what string, total int64, show func(int64) string) 
 	if info, err := file.Stat(); err != nil || info.Mode()&os.ModeCharDevice == 0 {
 		return nil
 	}
-	return &Progress{w: file, what: what, total: total, show: show}
+	return &Progress{w: file, label: label, total: total, format: format}
 }
 
 func (p *Progress) Write(b []byte) (int, error) {
@@ -46,25 +46,25 @@ func (p *Progress) Add(n int64) {
 	if p == nil {
 		return
 	}
-	p.n += n
+	p.count += n
 	if now := time.Now(); now.Sub(p.lastShown) >= 200*time.Millisecond {
 		p.lastShown = now
-		p.say()
+		p.draw()
 	}
 }
 
-func (p *Progress) say() {
-	of := ""
+func (p *Progress) draw() {
+	suffix := ""
 	if p.total > 0 {
-		of = fmt.Sprintf(" of %s", p.show(p.total))
+		suffix = fmt.Sprintf(" of %s", p.format(p.total))
 	}
-	fmt.Fprintf(p.w, "\r%s: %s%s ", p.what, p.show(p.n), of)
+	fmt.Fprintf(p.w, "\r%s: %s%s ", p.label, p.format(p.count), suffix)
 }
 
 // Done ends the line.
 func (p *Progress) Done() {
 	if p != nil {
-		p.say()
+		p.draw()
 		fmt.Fprintln(p.w)
 	}
 }

@@ -35,18 +35,18 @@ type Saving struct {
 
 // SaveTo opens a file for writing, following symbolic links. Commands use it for every file that may already exist.
 func SaveTo(ctx context.Context, name string, mode fs.FileMode) (*Saving, error) {
-	at, special, err := target(ctx, name)
+	path, special, err := resolveTarget(ctx, name)
 	switch {
 	case err != nil:
 		return nil, err
 	case special != nil:
 		return &Saving{Writer: ForTerminal(special), special: special}, nil
 	}
-	pending, err := atomicfile.Create(at)
+	pending, err := atomicfile.Create(path)
 	if err != nil {
 		return nil, err
 	}
-	if old, err := os.Stat(at); err == nil && mode != SecretMode {
+	if old, err := os.Stat(path); err == nil && mode != SecretMode {
 		mode = old.Mode()
 	}
 	if err := pending.SetMode(mode); err != nil {
@@ -86,7 +86,7 @@ func (f *Saving) Left() string {
 
 // resolveTarget follows symbolic links. For a regular or missing file, it returns the path. For a device, a pipe or
 // an inherited descriptor, it returns the open file.
-func target(ctx context.Context, name string) (path string, special *os.File, err error) {
+func resolveTarget(ctx context.Context, name string) (path string, special *os.File, err error) {
 	info, err := os.Stat(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", nil, err
@@ -102,7 +102,7 @@ func target(ctx context.Context, name string) (path string, special *os.File, er
 		}
 		path = filepath.Join(dir, filepath.Base(path))
 		if dir == "/proc/"+strconv.Itoa(os.Getpid())+"/fd" {
-			special, err := inherited(path)
+			special, err := openInherited(path)
 			return "", special, err
 		}
 		next, err := os.Readlink(path)
@@ -196,9 +196,9 @@ type Disk struct {
 	Err error
 }
 
-func (l *Disk) Write(b []byte) (int, error) {
-	n, err := l.Writer.Write(b)
-	l.Err = errors.Join(l.Err, err)
+func (w *Disk) Write(b []byte) (int, error) {
+	n, err := w.Writer.Write(b)
+	w.Err = errors.Join(w.Err, err)
 	return n, err
 }
 

@@ -6,6 +6,6 @@ import (
 )
 
 // openInherited always fails. It opens descriptors in /proc, which Windows doesn't have.
-func inherited(path string) (*os.File, error) {
+func openInherited(path string) (*os.File, error) {
 	return nil, &fs.PathError{Op: "open", Path: path, Err: fs.ErrNotExist}
 }

@@ -17,22 +17,22 @@ var synonyms = [][]string{
 	{"checkin", "return", "release"},
 }
 
-// twins are groups whose names are easily confused.
-var twins = map[string]string{"vendor": "vendors", "vendors": "vendor"}
+// similarGroups are groups whose names are easily confused.
+var similarGroups = map[string]string{"vendor": "vendors", "vendors": "vendor"}
 
-// unknownCommand is the error for a word that names no command.
-func (a *arranger) unknownCommand(word string) error {
-	names := namesOf(a.commands())
-	if meant := a.meant(word, names); meant != "" {
-		return Usagef(a.hint(), "%s has no command %.40q; did you mean \"%s\"?", a.name(), word, meant)
+// unknownCommandError is the error for a word that names no command.
+func (a *argParser) unknownCommandError(word string) error {
+	names := visibleNames(a.nextCommands())
+	if guess := a.guessCommand(word, names); guess != "" {
+		return Usagef(a.helpHint(), "%s has no command %.40q; did you mean \"%s\"?", a.commandName(), word, guess)
 	}
-	return Usagef(a.hint(), "%s has no command %.40q; its commands are %s", a.name(), word, strings.Join(names, ", "))
+	return Usagef(a.helpHint(), "%s has no command %.40q; its commands are %s", a.commandName(), word, strings.Join(names, ", "))
 }
 
-// meant guesses the command for a synonym, a command of another group, or a typo. It may return "".
-func (a *arranger) meant(word string, names []string) string {
-	if twin := a.app.Command(twins[a.name()]); twin != nil && slices.Contains(namesOf(twin.Subcommands), word) {
-		return "licet " + twin.Name + " " + word
+// guessCommand guesses the command for a synonym, a command of another group, or a typo. It may return "".
+func (a *argParser) guessCommand(word string, names []string) string {
+	if similar := a.app.Command(similarGroups[a.commandName()]); similar != nil && slices.Contains(visibleNames(similar.Subcommands), word) {
+		return "licet " + similar.Name + " " + word
 	}
 	for _, verbs := range synonyms {
 		i := slices.IndexFunc(verbs, func(verb string) bool { return slices.Contains(names, verb) })
@@ -40,38 +40,38 @@ func (a *arranger) meant(word string, names []string) string {
 			return verbs[i]
 		}
 	}
-	var below []string
-	Walk(a.commands(), func(path string, c *cli.Command) {
+	var nestedMatches []string
+	Walk(a.nextCommands(), func(path string, c *cli.Command) {
 		if c.Name == word {
-			below = append(below, path)
+			nestedMatches = append(nestedMatches, path)
 		}
 	})
 	const maxSuggestions = 3
-	if len(below) > 0 && len(below) <= maxSuggestions {
-		return strings.Join(below, `" or "`)
+	if len(nestedMatches) > 0 && len(nestedMatches) <= maxSuggestions {
+		return strings.Join(nestedMatches, `" or "`)
 	}
-	return nearest(word, names)
+	return closestName(word, names)
 }
 
 // closestName returns the name that word is most likely a typo of, or "" if no name is close enough.
-func nearest(word string, names []string) string {
+func closestName(word string, names []string) string {
 	const maxTypos, maxWordLength = 2, 40
 	best := ""
-	least := maxTypos + 1
+	bestDistance := maxTypos + 1
 	if len(word) > maxWordLength {
 		return ""
 	}
 	for _, name := range names {
-		if d := distance(word, name); d < least && 2*d <= len(name) {
+		if d := editDistance(word, name); d < bestDistance && 2*d <= len(name) {
 			best = name
-			least = d
+			bestDistance = d
 		}
 	}
 	return best
 }
 
 // editDistance returns the Levenshtein distance between two strings.
-func distance(a, b string) int {
+func editDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j

@@ -63,7 +63,7 @@ func commandNamed(commands []*cli.Command, name string) *cli.Command {
 	return commands[i]
 }
 
-func namesOf(commands []*cli.Command) []string {
+func visibleNames(commands []*cli.Command) []string {
 	var names []string
 	for _, c := range commands {
 		if !c.Hidden {

@@ -47,8 +47,8 @@ type Session struct {
 	Vendor string
 	// interactive is true if the output goes to a terminal, even if it is collected in memory first.
 	interactive bool
-	// isolated is the client for the node whose last known state the verb shows, or nil.
-	isolated *client.Client
+	// isolatedClient is the client for the node whose last known state the verb shows, or nil.
+	isolatedClient *client.Client
 	// background is read-locked by each background task. The command takes the write lock to wait for them.
 	background *sync.RWMutex
 }
@@ -69,7 +69,7 @@ func (v Verb) Command() *cli.Command {
 			s.Args = c.Args().Slice()
 			s.Spelling, _ = c.App.Metadata[spellingKey].(string)
 			s.Released = !v.New || s.Spelling != s.Name()
-			if err := v.check(&s); err != nil {
+			if err := v.checkArgs(&s); err != nil {
 				return err
 			}
 			s.background = new(sync.RWMutex)
@@ -98,10 +98,10 @@ func (v Verb) OfCustomer() Verb {
 }
 
 // checkArgs checks the number of arguments, and the global flags.
-func (v Verb) check(s *Session) error {
-	open := len(v.Args) > 0 && strings.Contains(v.Args[len(v.Args)-1], "...")
+func (v Verb) checkArgs(s *Session) error {
+	variadic := len(v.Args) > 0 && strings.Contains(v.Args[len(v.Args)-1], "...")
 	for i, name := range v.Args {
-		if i == 0 && optionalFirst(v.Args) {
+		if i == 0 && hasOptionalFirstArg(v.Args) {
 			if len(s.Args) > 0 && s.Args[0] == "" {
 				return s.Usagef("%s is empty", strings.Trim(name, "[]"))
 			}
@@ -111,23 +111,23 @@ func (v Verb) check(s *Session) error {
 			break
 		}
 		if i >= len(s.Args) || s.Args[i] == "" {
-			return s.missing(name, i)
+			return s.missingArgError(name, i)
 		}
 	}
-	if !open && len(s.Args) > len(v.Args) {
+	if !variadic && len(s.Args) > len(v.Args) {
 		extra := s.Args[len(v.Args)]
 		if isDigitGroup(extra) {
 			return s.Usagef("%s is one argument too many. Write numbers without spaces", extra)
 		}
 		return s.Usagef("%.60q is one argument too many", extra)
 	}
-	return s.checkGlobals()
+	return s.checkGlobalFlags()
 }
 
 // missingArgError is the error for a required argument that is absent or empty.
-func (s *Session) missing(name string, at int) error {
-	if name == programArgs && at == len(s.Args) && s.Args[0] != Omitted {
-		return s.Usagef("PROGRAM is missing. If %.200s is the program, write -- before it", s.Args[at-1])
+func (s *Session) missingArgError(name string, index int) error {
+	if name == programArgs && index == len(s.Args) && s.Args[0] != Omitted {
+		return s.Usagef("PROGRAM is missing. If %.200s is the program, write -- before it", s.Args[index-1])
 	}
 	return s.Usagef("%s is missing", strings.TrimSuffix(name, "..."))
 }
@@ -158,12 +158,12 @@ func (s *Session) Background(task func()) bool {
 
 // Within returns a copy of the session for one refresh of a live view, with the given context, client and output.
 func (s *Session) Within(ctx context.Context, c *client.Client, out, errs io.Writer) *Session {
-	inner := *s.Context
-	one := *s
-	inner.Context = ctx
-	one.Context = &inner
-	one.Kept = c
-	one.Rows = s.Height()
-	one.Out, one.Err = out, errs
-	return &one
+	cliContext := *s.Context
+	session := *s
+	cliContext.Context = ctx
+	session.Context = &cliContext
+	session.Kept = c
+	session.Rows = s.Height()
+	session.Out, session.Err = out, errs
+	return &session
 }

@@ -34,13 +34,13 @@ func VersionOf(release string) string {
 // Version is `licet version`.
 func Version() *cli.Command {
 	return Verb{Name: "version", Usage: "show the version of licet", Run: func(s *Session) error {
-		about := struct {
+		info := struct {
 			Version string `json:"version"`
 			Go      string `json:"go"`
 			System  string `json:"system"`
 		}{s.Program.Version, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
-		return s.PrintOwn(about, func(p *Page) {
-			p.Line("%s %s (%s, %s)", cmp.Or(s.Program.Name, "licet"), about.Version, about.Go, about.System)
+		return s.PrintOwn(info, func(p *Page) {
+			p.Line("%s %s (%s, %s)", cmp.Or(s.Program.Name, "licet"), info.Version, info.Go, info.System)
 		})
 	}}.Command()
 }

@@ -21,76 +21,76 @@ import (
 // callbackAddress is tried first, for providers that want the port of a redirect URI registered.
 const callbackAddress = "127.0.0.1:7250"
 
-// signInTime is how long a user has to sign in.
-const signInTime = 10 * time.Minute
+// signInTimeout is how long a user has to sign in.
+const signInTimeout = 10 * time.Minute
 
 // errNoDeviceFlow means that the provider doesn't offer the device flow, or not to this client.
 var errNoDeviceFlow = errors.New("the device flow is not available")
 
 // signIn signs the user in at the cluster's OpenID Connect provider, and stores the tokens in the login.
-func (x *saved) signIn(s *command.Session, named apiv1.LoginProvider) error {
-	ctx, cancel := context.WithTimeout(s.Ctx(), signInTime)
+func (login *savedLogin) signIn(s *command.Session, config apiv1.LoginProvider) error {
+	ctx, cancel := context.WithTimeout(s.Ctx(), signInTimeout)
 	defer cancel()
-	x.Provider = &provider{Issuer: named.Issuer, ClientID: named.ClientID, Session: rand.Text()}
-	c := x.providerClient(s)
-	if named.Relays {
-		c.Relay = x.relay(s)
+	login.Provider = &provider{Issuer: config.Issuer, ClientID: config.ClientID, Session: rand.Text()}
+	c := login.providerClient(s)
+	if config.Relays {
+		c.Relay = login.relaySender(s)
 	}
-	if err := c.Discover(ctx, named.Issuer); err != nil {
+	if err := c.Discover(ctx, config.Issuer); err != nil {
 		return command.Failf(command.ExitUnreachable,
 			"Try again later, or log in with a token. "+
 				"If the provider uses a private CA, add the CA certificate to the --ca file.",
-			"can't use the OpenID Connect provider %s: %.300v", named.Issuer, err)
+			"can't use the OpenID Connect provider %s: %.300v", config.Issuer, err)
 	}
-	t, err := runFlows(ctx, s, c)
+	tokens, err := runFlows(ctx, s, c)
 	if err != nil {
-		return signInFailed(cmp.Or(ctx.Err(), err), named)
+		return signInError(cmp.Or(ctx.Err(), err), config)
 	}
-	if err := x.checkIDToken(t); err != nil {
+	if err := login.checkIDToken(tokens); err != nil {
 		return err
 	}
-	x.Provider.TokenURL = c.URLs[oidc.TokenEndpoint]
-	x.Provider.RefreshToken = t.Refresh
-	x.Provider.Relayed = c.Relayed
-	if t.Refresh == "" {
+	login.Provider.TokenURL = c.URLs[oidc.TokenEndpoint]
+	login.Provider.RefreshToken = tokens.Refresh
+	login.Provider.Relayed = c.Relayed
+	if tokens.Refresh == "" {
 		s.Note("the identity provider issued no refresh token, " +
 			"so you will have to log in again when this token expires")
 	}
-	token, err := x.bearerFor(ctx, s, t)
+	token, err := login.exchangeToken(ctx, s, tokens)
 	if err != nil {
 		s.Note("you may lack a role that you have in the console. %v", err)
 	}
-	x.setToken(token)
+	login.setToken(token)
 	return nil
 }
 
 // runFlows tries flows and scopes until the provider accepts one, or none is left.
 func runFlows(ctx context.Context, s *command.Session, c *oidc.Client) (oidc.Tokens, error) {
 	flow := browserFlow
-	if s.Bool("device") || browserOf(s) == "" {
+	if s.Bool("device") || browserCommand(s) == "" {
 		flow = deviceFlow
 	}
-	for a := (oidc.Attempt{}); ; {
-		a.Randomise()
-		t, err := flow(ctx, s, c, a)
-		next, again := c.Retry(a, oidc.OAuthCode(err))
+	for attempt := (oidc.Attempt{}); ; {
+		attempt.Randomise()
+		tokens, err := flow(ctx, s, c, attempt)
+		next, retry := c.Retry(attempt, oidc.OAuthCode(err))
 		switch {
-		case again:
+		case retry:
 			s.Note("trying again with other scopes. %v", err)
-			a = next
+			attempt = next
 		case errors.Is(err, errNoDeviceFlow) && !s.Bool("device"):
 			s.Note("%v To use the browser of your own computer, connect with `ssh -L 7250:%s`", err, callbackAddress)
 			flow = browserFlow
 		default:
-			return t, err
+			return tokens, err
 		}
 	}
 }
 
-func signInFailed(err error, named apiv1.LoginProvider) error {
+func signInError(err error, config apiv1.LoginProvider) error {
 	exit := command.ExitRefused
 	next := "Try again. If it keeps failing, ask an operator to check the identity provider's client " +
-		named.ClientID + ", oidc.client_secret_file and oidc.login_client_id (docs/sign-in.md)."
+		config.ClientID + ", oidc.client_secret_file and oidc.login_client_id (docs/sign-in.md)."
 	switch {
 	case errors.Is(err, context.Canceled):
 		return command.Failf(command.ExitInternal, "", "the sign-in was interrupted")
@@ -98,7 +98,7 @@ func signInFailed(err error, named apiv1.LoginProvider) error {
 		return command.Failf(command.ExitUnreachable, "Run the command again.", "the sign-in timed out")
 	case errors.Is(err, errNoDeviceFlow):
 		next = "Omit --device to sign in with a browser, " +
-			"or ask an operator to allow the device flow for the client " + named.ClientID + "."
+			"or ask an operator to allow the device flow for the client " + config.ClientID + "."
 		if oidc.OAuthCode(err) == "" {
 			exit = command.ExitUsage
 		}
@@ -107,8 +107,8 @@ func signInFailed(err error, named apiv1.LoginProvider) error {
 }
 
 // deviceFlow lets the user sign in on any device (RFC 8628).
-func deviceFlow(ctx context.Context, s *command.Session, c *oidc.Client, a oidc.Attempt) (oidc.Tokens, error) {
-	code, err := c.StartDevice(ctx, a)
+func deviceFlow(ctx context.Context, s *command.Session, c *oidc.Client, attempt oidc.Attempt) (oidc.Tokens, error) {
+	code, err := c.StartDevice(ctx, attempt)
 	switch {
 	case oidc.IsTemporary(err), oidc.OAuthCode(err) == "invalid_scope":
 		return oidc.Tokens{}, err
@@ -117,11 +117,11 @@ func deviceFlow(ctx context.Context, s *command.Session, c *oidc.Client, a oidc.
 	}
 	fmt.Fprintf(s.Err, "To sign in, open %s and enter the code %s\n",
 		command.Clean(code.VerificationURI), command.Clean(code.UserCode))
-	return c.AwaitDevice(ctx, a, code)
+	return c.AwaitDevice(ctx, attempt, code)
 }
 
 // browserFlow lets the user sign in with a browser on this machine (RFC 8252).
-func browserFlow(ctx context.Context, s *command.Session, c *oidc.Client, a oidc.Attempt) (oidc.Tokens, error) {
+func browserFlow(ctx context.Context, s *command.Session, c *oidc.Client, attempt oidc.Attempt) (oidc.Tokens, error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", callbackAddress)
 	if err != nil {
 		listener, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
@@ -129,29 +129,29 @@ func browserFlow(ctx context.Context, s *command.Session, c *oidc.Client, a oidc
 	if err != nil {
 		return oidc.Tokens{}, err
 	}
-	returned := make(chan url.Values, 1)
-	server := &http.Server{Handler: callback(a.State, returned), ReadHeaderTimeout: time.Second}
+	redirects := make(chan url.Values, 1)
+	server := &http.Server{Handler: callbackHandler(attempt.State, redirects), ReadHeaderTimeout: time.Second}
 	go func() { _ = server.Serve(listener) }() // it ends with Close
 	defer func() { _ = server.Close() }()
 
-	a.Return = "http://" + listener.Addr().String() + "/callback"
-	link := c.SignInURL(a)
+	attempt.Return = "http://" + listener.Addr().String() + "/callback"
+	link := c.SignInURL(attempt)
 	fmt.Fprintf(s.Err, "Sign in with a browser on this machine. If no browser opens, use this link:\n  %s\n",
 		command.Clean(link))
 	openBrowser(ctx, s, link)
 	select {
 	case <-ctx.Done():
 		return oidc.Tokens{}, ctx.Err()
-	case query := <-returned:
+	case query := <-redirects:
 		if query.Has("error") {
 			return oidc.Tokens{}, oidc.Rejection(cmp.Or(query.Get("error"), "error"), query.Get("error_description"))
 		}
-		return c.Redeem(ctx, a, query.Get("code"))
+		return c.Redeem(ctx, attempt, query.Get("code"))
 	}
 }
 
 // callbackHandler receives the provider's redirect of the browser, and sends its query to the channel.
-func callback(state string, returned chan<- url.Values) http.HandlerFunc {
+func callbackHandler(state string, redirects chan<- url.Values) http.HandlerFunc {
 	const page = "You can close this page, and go back to the terminal.\n"
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("state") != state {
@@ -163,14 +163,14 @@ func callback(state string, returned chan<- url.Values) http.HandlerFunc {
 		fmt.Fprint(w, page)
 		_ = http.NewResponseController(w).Flush() // the terminal tells the result anyway
 		select {
-		case returned <- r.URL.Query():
+		case redirects <- r.URL.Query():
 		default:
 		}
 	}
 }
 
-// browserOf is the program that opens a link, or "" if this session has no screen.
-func browserOf(s *command.Session) string {
+// browserCommand is the program that opens a link, or "" if this session has no screen.
+func browserCommand(s *command.Session) string {
 	switch {
 	case s.Getenv("BROWSER") != "":
 		return s.Getenv("BROWSER")
@@ -187,10 +187,10 @@ func browserOf(s *command.Session) string {
 }
 
 func openBrowser(ctx context.Context, s *command.Session, link string) {
-	if browserOf(s) == "" {
+	if browserCommand(s) == "" {
 		return
 	}
 	// The browser outlives the command.
-	c := s.Shell(context.WithoutCancel(ctx), browserOf(s), link)
+	c := s.Shell(context.WithoutCancel(ctx), browserCommand(s), link)
 	go func() { _ = c.Run() }() // the user has the link if it fails
 }

@@ -21,7 +21,7 @@ import (
 // Login is `licet login`.
 func Login() *cli.Command {
 	return command.Verb{
-		Name: "login", Usage: "save the address of a cluster and your credentials", Args: []string{"[URL|FILE]"}, Run: login, New: true,
+		Name: "login", Usage: "save the address of a cluster and your credentials", Args: []string{"[URL|FILE]"}, Run: runLogin, New: true,
 		Flags: []cli.Flag{&cli.BoolFlag{Name: "device", Usage: "sign in with a code on another device, instead of a browser on this one"}},
 		About: "Pass the URL of a node, a comma-separated list of URLs, or a connection file. Without an\n" +
 			"argument, you log in to the same cluster again. licet checks your credentials and saves them in\n" +
@@ -35,29 +35,29 @@ func Login() *cli.Command {
 // Logout is `licet logout`.
 func Logout() *cli.Command {
 	return command.Verb{
-		Name: "logout", Usage: "delete the saved address and credentials", Run: logout, New: true,
+		Name: "logout", Usage: "delete the saved address and credentials", Run: runLogout, New: true,
 		About: "If you signed in with your company account, licet also revokes the refresh token at the identity\n" +
 			"provider. Running jobs keep their seats. An API token stays valid until `licet token revoke`.",
 	}.Command()
 }
 
-func login(s *command.Session) error {
-	path, err := pathOf(s)
+func runLogin(s *command.Session) error {
+	path, err := loginPath(s)
 	if err != nil {
 		return err
 	}
-	x, err := target(s)
+	login, err := loginFromArgs(s)
 	if err != nil {
 		return err
 	}
-	if err := x.findCredentials(s); err != nil {
+	if err := login.findCredentials(s); err != nil {
 		return err
 	}
-	who, err := x.check(s)
+	principal, err := login.fetchPrincipal(s)
 	if err != nil {
 		return err
 	}
-	if err := x.saveLocked(s, path); err != nil {
+	if err := login.saveLocked(s, path); err != nil {
 		return err
 	}
 	for _, name := range []string{"LICET_ENDPOINTS", "LICET_TOKEN", "LICET_TOKEN_FILE", connection.Variable} {
@@ -65,28 +65,28 @@ func login(s *command.Session) error {
 			s.Note("%s is set, and overrides the login until you unset it", name)
 		}
 	}
-	return s.PrintOwn(map[string]any{"endpoints": x.Endpoints, "file": path, "principal": who}, func(p *command.Page) {
-		p.Line("Logged in to %s %s.", command.Clean(strings.Join(x.Endpoints, ", ")), command.Clean(describe(who)))
+	return s.PrintOwn(map[string]any{"endpoints": login.Endpoints, "file": path, "principal": principal}, func(p *command.Page) {
+		p.Line("Logged in to %s %s.", command.Clean(strings.Join(login.Endpoints, ", ")), command.Clean(describeRole(principal)))
 	})
 }
 
-func describe(who *apiv1.Principal) string {
+func describeRole(principal *apiv1.Principal) string {
 	switch {
-	case who == nil:
+	case principal == nil:
 		return "without a role; `licet lease mine` shows your own seats"
-	case who.Token != nil:
-		return "with token " + who.Token.Name + " and the role " + who.Role
+	case principal.Token != nil:
+		return "with token " + principal.Token.Name + " and the role " + principal.Role
 	}
-	return "with the role " + who.Role
+	return "with the role " + principal.Role
 }
 
 // loginFromArgs builds a login from the command's argument and its TLS flags.
-func target(s *command.Session) (*saved, error) {
-	given, _ := s.Setting("endpoints", "LICET_ENDPOINTS")
+func loginFromArgs(s *command.Session) (*savedLogin, error) {
+	argument, _ := s.Setting("endpoints", "LICET_ENDPOINTS")
 	if len(s.Args) > 0 {
-		given = s.Args[0]
+		argument = s.Args[0]
 	}
-	x, err := clusterAt(s, given)
+	login, err := parseClusterArg(s, argument)
 	if err != nil {
 		return nil, err
 	}
@@ -95,55 +95,55 @@ func target(s *command.Session) (*saved, error) {
 		if err != nil {
 			return nil, err
 		}
-		x.CA = connection.New(nil, nil, pem, "").CA
-		if x.CA == "" {
+		login.CA = connection.New(nil, nil, pem, "").CA
+		if login.CA == "" {
 			return nil, s.Usagef("%s: %s contains no certificate", source, name)
 		}
 	}
 	cert, _ := s.Setting("client-cert", "LICET_CLIENT_CERT")
 	key, _ := s.Setting("client-key", "LICET_CLIENT_KEY")
 	if cert != "" && key != "" {
-		x.ClientCert, err = filepath.Abs(cert)
+		login.ClientCert, err = filepath.Abs(cert)
 	}
 	if cert != "" && key != "" && err == nil {
-		x.ClientKey, err = filepath.Abs(key)
+		login.ClientKey, err = filepath.Abs(key)
 	}
-	return x, err
+	return login, err
 }
 
 // parseClusterArg reads a connection file or a list of URLs. If the argument is empty, it uses the saved cluster.
-func clusterAt(s *command.Session, given string) (*saved, error) {
-	x := new(saved)
+func parseClusterArg(s *command.Session, argument string) (*savedLogin, error) {
+	login := new(savedLogin)
 	switch {
-	case given == "":
-		before, err := load(s)
-		if err != nil || before == nil {
+	case argument == "":
+		previous, err := loadLogin(s)
+		if err != nil || previous == nil {
 			return nil, s.Usagef("the URL of a node or a connection file is missing")
 		}
-		x.Login = before.Login
-		x.Token = ""
-	case strings.HasPrefix(given, "licet_"):
+		login.Login = previous.Login
+		login.Token = ""
+	case strings.HasPrefix(argument, "licet_"):
 		return nil, s.Usagef("this is a token, not a URL. " +
 			"Other users of this machine may have seen it on the command line, so revoke it")
-	case connection.IsLine(given):
+	case connection.IsLine(argument):
 		return nil, s.Usagef("this connection string contains a token, which other users of this machine can see on " +
 			"the command line. Save it in a file, and give the file's name")
-	case isFile(given):
-		file, err := connection.Read(given)
+	case isFile(argument):
+		file, err := connection.Read(argument)
 		if err != nil {
 			return nil, command.Usagef("For a file with only a token, use `licet login URL --token-file FILE`.", "%v", err)
 		}
-		x.File = file
+		login.File = file
 	default:
-		for address := range strings.SplitSeq(given, ",") {
+		for address := range strings.SplitSeq(argument, ",") {
 			address = strings.TrimRight(strings.TrimSpace(address), "/")
 			if !strings.Contains(address, "://") {
 				address = "https://" + address
 			}
-			x.Endpoints = append(x.Endpoints, address)
+			login.Endpoints = append(login.Endpoints, address)
 		}
 	}
-	return x, nil
+	return login, nil
 }
 
 func isFile(name string) bool {
@@ -152,42 +152,42 @@ func isFile(name string) bool {
 }
 
 // findCredentials gets a token, unless a client certificate stands in for it.
-func (x *saved) findCredentials(s *command.Session) error {
-	if x.Token != "" && !s.IsSet("token-file") && !s.Bool("device") {
+func (login *savedLogin) findCredentials(s *command.Session) error {
+	if login.Token != "" && !s.IsSet("token-file") && !s.Bool("device") {
 		return nil
 	}
 	token, err := s.Token()
 	if err != nil {
 		return err
 	}
-	x.Token = token
+	login.Token = token
 	if token != "" && !s.Bool("device") {
 		return nil
 	}
-	named, err := x.askForProvider(s)
+	config, err := login.fetchProvider(s)
 	switch {
 	case err != nil:
 		return err
-	case named.Issuer != "":
-		return x.signIn(s, named)
+	case config.Issuer != "":
+		return login.signIn(s, config)
 	case s.Bool("device"):
 		return s.Usagef("--device: the cluster has no OpenID Connect provider; log in with a token")
-	case x.ClientCert != "":
+	case login.ClientCert != "":
 		return nil
 	}
 	typed, err := s.AskSecret("Token")
 	if errors.Is(err, command.ErrNoTerminal) {
 		return s.Usagef("a token is missing; pass it with --token-file FILE, or with --token-file - on standard input")
 	}
-	x.Token = text.Word([]byte(typed))
+	login.Token = text.Word([]byte(typed))
 	return err
 }
 
-// askForProvider returns a provider without an issuer if the cluster names none.
-func (x *saved) askForProvider(s *command.Session) (named apiv1.LoginProvider, err error) {
-	c, err := x.connect(s)
+// fetchProvider returns a provider without an issuer if the cluster names none.
+func (login *savedLogin) fetchProvider(s *command.Session) (config apiv1.LoginProvider, err error) {
+	c, err := login.connect(s)
 	if err != nil {
-		return named, err
+		return config, err
 	}
 	defer c.Close()
 	a, err := c.LoginProvider(s.Ctx())
@@ -196,25 +196,25 @@ func (x *saved) askForProvider(s *command.Session) (named apiv1.LoginProvider, e
 		return a.Value, nil
 	case code == apiv1.CodeRouteNotFound, code == apiv1.CodeUnauthorized:
 		// Earlier releases don't have the route.
-		return named, nil
+		return config, nil
 	}
-	return named, err
+	return config, err
 }
 
 // connect creates a client from the login alone, so that environment variables can't hide a mistake in the login.
-func (x *saved) connect(s *command.Session) (*client.Client, error) {
+func (login *savedLogin) connect(s *command.Session) (*client.Client, error) {
 	timeout, err := s.Timeout()
 	if err != nil {
 		return nil, err
 	}
-	o := client.Options{Endpoints: x.Endpoints, Token: x.Token, CA: x.Authority(), Timeout: timeout}
+	o := client.Options{Endpoints: login.Endpoints, Token: login.Token, CA: login.Authority(), Timeout: timeout}
 	o.Discover = true
 	o.MembersDir = connection.MembersDirectory(s.Getenv)
-	if x.ClientCert != "" {
-		var badCert, badKey error
-		o.Certificate, badCert = s.ReadPEM("--client-cert", x.ClientCert)
-		o.Key, badKey = s.ReadPEM("--client-key", x.ClientKey)
-		if err := cmp.Or(badCert, badKey); err != nil {
+	if login.ClientCert != "" {
+		var certErr, keyErr error
+		o.Certificate, certErr = s.ReadPEM("--client-cert", login.ClientCert)
+		o.Key, keyErr = s.ReadPEM("--client-key", login.ClientKey)
+		if err := cmp.Or(certErr, keyErr); err != nil {
 			return nil, err
 		}
 	}
@@ -225,9 +225,9 @@ func (x *saved) connect(s *command.Session) (*client.Client, error) {
 	return c, nil
 }
 
-// check asks the cluster who the caller is. It returns nil for a company account without a role.
-func (x *saved) check(s *command.Session) (*apiv1.Principal, error) {
-	c, err := x.connect(s)
+// fetchPrincipal asks the cluster who the caller is. It returns nil for a company account without a role.
+func (login *savedLogin) fetchPrincipal(s *command.Session) (*apiv1.Principal, error) {
+	c, err := login.connect(s)
 	if err != nil {
 		return nil, err
 	}
@@ -248,18 +248,18 @@ func (x *saved) check(s *command.Session) (*apiv1.Principal, error) {
 	return nil, err
 }
 
-func logout(s *command.Session) error {
-	path, err := pathOf(s)
+func runLogout(s *command.Session) error {
+	path, err := loginPath(s)
 	if err != nil {
 		return err
 	}
-	x, err := remove(s, path)
+	login, err := removeLogin(s, path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return command.PathError(err)
 	}
-	if err := x.revoke(s); err != nil {
+	if err := login.revoke(s); err != nil {
 		s.Note("the refresh token was deleted, but not revoked. If somebody may have a copy, "+
-			"end your sessions at %s. Cause: %.300v", x.Provider.Issuer, err)
+			"end your sessions at %s. Cause: %.300v", login.Provider.Issuer, err)
 	}
 	return s.PrintOwn(map[string]bool{"logged_out": err == nil}, func(p *command.Page) {
 		if err == nil {

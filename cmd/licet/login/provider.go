@@ -33,24 +33,24 @@ type provider struct {
 }
 
 // providerClient returns a client that trusts the system's CAs and the cluster's. It knows only the token endpoint.
-func (x *saved) providerClient(s *command.Session) *oidc.Client {
+func (login *savedLogin) providerClient(s *command.Session) *oidc.Client {
 	roots, err := x509.SystemCertPool()
 	if err != nil {
 		roots = x509.NewCertPool()
 	}
-	roots.AppendCertsFromPEM(x.Authority())
-	c := &oidc.Client{ID: x.Provider.ClientID, HTTP: oidc.HTTPClient(roots), Offline: true, Relayed: x.Provider.Relayed}
-	c.URLs = map[oidc.Endpoint]string{oidc.TokenEndpoint: x.Provider.TokenURL}
+	roots.AppendCertsFromPEM(login.Authority())
+	c := &oidc.Client{ID: login.Provider.ClientID, HTTP: oidc.HTTPClient(roots), Offline: true, Relayed: login.Provider.Relayed}
+	c.URLs = map[oidc.Endpoint]string{oidc.TokenEndpoint: login.Provider.TokenURL}
 	if c.Relayed {
-		c.Relay = x.relay(s)
+		c.Relay = login.relaySender(s)
 	}
 	return c
 }
 
 // relaySender sends requests to the provider through a node, which adds the client secret.
-func (x *saved) relay(s *command.Session) oidc.Sender {
+func (login *savedLogin) relaySender(s *command.Session) oidc.Sender {
 	return func(ctx context.Context, to oidc.Endpoint, form url.Values) (oidc.Reply, error) {
-		c, err := x.connect(s)
+		c, err := login.connect(s)
 		if err != nil {
 			return oidc.Reply{}, err
 		}
@@ -65,82 +65,82 @@ func (x *saved) relay(s *command.Session) oidc.Sender {
 
 // exchangeToken trades the provider's tokens for a cluster token with the role that the user has in the console. On
 // an error it still returns a usable token, which has only the claims of the ID token.
-func (x *saved) bearerFor(ctx context.Context, s *command.Session, t oidc.Tokens) (string, error) {
-	c, err := x.connect(s)
+func (login *savedLogin) exchangeToken(ctx context.Context, s *command.Session, tokens oidc.Tokens) (string, error) {
+	c, err := login.connect(s)
 	if err != nil {
-		return t.ID, err
+		return tokens.ID, err
 	}
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(ctx, refreshTime)
+	ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
 	defer cancel()
-	a, err := c.CompleteLogin(ctx, apiv1.ProviderTokens{IDToken: t.ID, AccessToken: t.Access})
+	a, err := c.CompleteLogin(ctx, apiv1.ProviderTokens{IDToken: tokens.ID, AccessToken: tokens.Access})
 	switch code := client.CodeOf(err); {
 	case code == apiv1.CodeRouteNotFound, code == apiv1.CodeUnauthorized:
 		// Earlier releases don't have the route. The next request reports a token that is invalid.
-		return t.ID, nil
+		return tokens.ID, nil
 	case err != nil:
-		return t.ID, err
+		return tokens.ID, err
 	case a.Value.Warning != "":
 		return a.Value.Token, errors.New(a.Value.Warning)
 	}
 	return a.Value.Token, nil
 }
 
-func (x *saved) checkIDToken(t oidc.Tokens) error {
-	if claimsOf(t.ID).Expiry == nil {
-		return loginNeeded("the response from %s contains no ID token; licet's client there needs the scope openid",
-			x.Provider.Issuer)
+func (login *savedLogin) checkIDToken(t oidc.Tokens) error {
+	if unverifiedClaims(t.ID).Expiry == nil {
+		return loginNeededError("the response from %s contains no ID token; licet's client there needs the scope openid",
+			login.Provider.Issuer)
 	}
 	return nil
 }
 
-func (x *saved) setToken(token string) {
-	x.Token = token
-	x.Provider.Expires = claimsOf(token).Expiry.Time()
+func (login *savedLogin) setToken(token string) {
+	login.Token = token
+	login.Provider.Expires = unverifiedClaims(token).Expiry.Time()
 }
 
 // refresh gets a new token. The caller holds the lock, and saves the login afterwards.
-func (x *saved) refresh(ctx context.Context, s *command.Session) error {
-	if x.Provider.RefreshToken == "" {
-		return loginNeeded("your login expired at %s", humanize.FormatTime(x.Provider.Expires))
+func (login *savedLogin) refresh(ctx context.Context, s *command.Session) error {
+	if login.Provider.RefreshToken == "" {
+		return loginNeededError("your login expired at %s", humanize.FormatTime(login.Provider.Expires))
 	}
-	t, err := x.providerClient(s).Refresh(ctx, x.Provider.RefreshToken)
+	tokens, err := login.providerClient(s).Refresh(ctx, login.Provider.RefreshToken)
 	switch {
 	case oidc.IsTemporary(err):
-		return x.unreachable(err)
+		return login.unreachableError(err)
 	case err != nil:
-		return loginNeeded("your login has expired, and %s did not refresh it. %v", x.Provider.Issuer, err)
+		return loginNeededError("your login has expired, and %s did not refresh it. %v", login.Provider.Issuer, err)
 	}
 	// The old refresh token is used up, whatever happens next.
-	x.Provider.RefreshToken = t.Refresh
-	_ = x.save(ctx, x.Path) // the new token is of use to this command anyway
-	if err := x.checkIDToken(t); err != nil {
+	login.Provider.RefreshToken = tokens.Refresh
+	_ = login.save(ctx, login.Path) // the new token is of use to this command anyway
+	if err := login.checkIDToken(tokens); err != nil {
 		return err
 	}
-	token, err := x.bearerFor(ctx, s, t)
-	if err != nil && oidc.IsLoginToken(x.Token) && !oidc.IsLoginToken(token) {
+	token, err := login.exchangeToken(ctx, s, tokens)
+	if err != nil && oidc.IsLoginToken(login.Token) && !oidc.IsLoginToken(token) {
 		// The ID token alone would cost the user their role until it expires.
 		return command.Failf(command.ExitUnreachable, "Try again later.",
 			"your token has expired, and the cluster can't look up your role. %v", err)
 	}
-	x.setToken(token)
+	login.setToken(token)
 	return nil
 }
 
 // revoke makes the login's refresh token invalid, if it has one.
-func (x *saved) revoke(s *command.Session) error {
-	if x == nil || x.Provider == nil || x.Provider.RefreshToken == "" {
+func (login *savedLogin) revoke(s *command.Session) error {
+	if login == nil || login.Provider == nil || login.Provider.RefreshToken == "" {
 		return nil
 	}
-	c := x.providerClient(s)
-	if err := c.Discover(s.Ctx(), x.Provider.Issuer); err != nil {
+	c := login.providerClient(s)
+	if err := c.Discover(s.Ctx(), login.Provider.Issuer); err != nil {
 		return err
 	}
-	return c.Revoke(s.Ctx(), x.Provider.RefreshToken)
+	return c.Revoke(s.Ctx(), login.Provider.RefreshToken)
 }
 
-// claimsOf reads a token's claims without verifying them, which the cluster does. A malformed token has none.
-func claimsOf(token string) (claims jwt.Claims) {
+// unverifiedClaims reads a token's claims without verifying them, which the cluster does. A malformed token has none.
+func unverifiedClaims(token string) (claims jwt.Claims) {
 	_, rest, _ := strings.Cut(token, ".")
 	payload, _, _ := strings.Cut(rest, ".")
 	text, _ := base64.RawURLEncoding.DecodeString(payload)

@@ -27,7 +27,7 @@ func TestLoginOfReleases(t *testing.T) {
 	}
 	file.Token = "id-token"
 	file.Path = filepath.Join(dir, "login.json")
-	want := &saved{
+	want := &savedLogin{
 		Login: command.Login{File: file, ClientCert: "/home/ann/cert.pem", ClientKey: "/home/ann/key.pem"},
 		Provider: &provider{
 			Issuer: "https://id.example", ClientID: "licet-cli", TokenURL: "https://id.example/token",
@@ -35,7 +35,7 @@ func TestLoginOfReleases(t *testing.T) {
 			Session: "session-1",
 		},
 	}
-	got, err := load(s)
+	got, err := loadLogin(s)
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("%v, -want +got:\n%s", err, diff)
 	}

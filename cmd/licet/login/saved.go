@@ -21,13 +21,13 @@ import (
 const fileName = "login.json"
 
 // savedLogin is the content of login.json, which `licet login` writes to the user's configuration directory.
-type saved struct {
+type savedLogin struct {
 	command.Login
 	// Provider is set if the token came from an OpenID Connect provider.
 	Provider *provider `json:"oidc,omitempty"`
 }
 
-func pathOf(s *command.Session) (string, error) {
+func loginPath(s *command.Session) (string, error) {
 	dir := connection.UserDirectory(s.Getenv)
 	if dir == "" {
 		return "", s.Usagef("there is no directory to save the login in; " +
@@ -37,29 +37,29 @@ func pathOf(s *command.Session) (string, error) {
 }
 
 // loadLogin reads the saved login. It returns nil if the user has not logged in.
-func load(s *command.Session) (*saved, error) {
-	path, noHome := pathOf(s)
+func loadLogin(s *command.Session) (*savedLogin, error) {
+	path, pathErr := loginPath(s)
 	text, err := os.ReadFile(path)
 	// sudo can leave HOME at a directory that this user can't enter.
-	if noHome != nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ENOTDIR) {
+	if pathErr != nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ENOTDIR) {
 		return nil, nil //nolint:nilnil,nilerr // There is no login.
 	}
-	x := new(saved)
-	if err != nil || json.Unmarshal(text, x) != nil || len(x.Endpoints) == 0 {
+	login := new(savedLogin)
+	if err != nil || json.Unmarshal(text, login) != nil || len(login.Endpoints) == 0 {
 		return nil, command.Usagef("Run `licet login URL` again, or `licet logout`.", "the saved login in %s is damaged", path)
 	}
-	x.Path = path
-	return x, nil
+	login.Path = path
+	return login, nil
 }
 
-func (x *saved) save(ctx context.Context, path string) error {
-	text, _ := json.MarshalIndent(x, "", "  ") // it has only texts and a time
+func (login *savedLogin) save(ctx context.Context, path string) error {
+	text, _ := json.MarshalIndent(login, "", "  ") // it has only texts and a time
 	return command.Save(ctx, path, append(text, '\n'), command.SecretMode)
 }
 
 // lockLogin takes a file lock, so that two commands don't use the same refresh token. Many providers treat a reused
 // token as stolen.
-func lock(ctx context.Context, path string) (*flock.Flock, error) {
+func lockLogin(ctx context.Context, path string) (*flock.Flock, error) {
 	const retry = 20 * time.Millisecond
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, command.PathError(err)
@@ -69,37 +69,37 @@ func lock(ctx context.Context, path string) (*flock.Flock, error) {
 	return l, err
 }
 
-func (x *saved) saveLocked(s *command.Session, path string) error {
-	l, err := lock(s.Ctx(), path)
+func (login *savedLogin) saveLocked(s *command.Session, path string) error {
+	l, err := lockLogin(s.Ctx(), path)
 	if err != nil {
 		return err
 	}
-	return errors.Join(x.save(s.Ctx(), path), l.Close())
+	return errors.Join(login.save(s.Ctx(), path), l.Close())
 }
 
-// remove deletes the saved login, and returns it unless it was damaged.
-func remove(s *command.Session, path string) (*saved, error) {
+// removeLogin deletes the saved login, and returns it unless it was damaged.
+func removeLogin(s *command.Session, path string) (*savedLogin, error) {
 	if _, err := os.Lstat(path); err != nil {
 		return nil, err
 	}
 	// A refresh that is under way would save the login again, with another refresh token.
-	if l, err := lock(s.Ctx(), path); err == nil {
+	if l, err := lockLogin(s.Ctx(), path); err == nil {
 		defer func() { _ = l.Close() }() // the lock ends with the process anyway
 	}
-	x, _ := load(s)
-	return x, atomicfile.Remove(path)
+	login, _ := loadLogin(s)
+	return login, atomicfile.Remove(path)
 }
 
 // Saved returns the saved login, or nil if there is none. A token from an identity provider is refreshed while the
 // command runs. The function implements [command.Program.Login].
 func Saved(s *command.Session) (*command.Login, error) {
-	x, err := load(s)
-	if x == nil {
+	login, err := loadLogin(s)
+	if login == nil {
 		return nil, err
 	}
-	if x.Provider != nil {
-		r := &refresher{s: s, login: x}
-		x.Attach = r.attach
+	if login.Provider != nil {
+		r := &refresher{session: s, login: login}
+		login.Attach = r.attach
 	}
-	return &x.Login, nil
+	return &login.Login, nil
 }

@@ -42,14 +42,14 @@ func Flags(more ...cli.Flag) []cli.Flag {
 }
 
 // Read returns the role and the scope that were given with the flags of Flags.
-func Read(s *command.Session) (role roles.Role, x roles.Scope, err error) {
+func Read(s *command.Session) (role roles.Role, scope roles.Scope, err error) {
 	for _, flag := range []string{"role", "site", "user", "customer", "only", "vendor"} {
 		if s.IsSet(flag) && s.String(flag) == "" {
-			return "", x, s.Usagef("--%s is empty", flag)
+			return "", scope, s.Usagef("--%s is empty", flag)
 		}
 	}
 	role = roles.Role(s.String("role"))
-	x = roles.Scope{
+	scope = roles.Scope{
 		Site:     s.String("site"),
 		User:     s.String("user"),
 		Customer: s.String("customer"),
@@ -58,47 +58,47 @@ func Read(s *command.Session) (role roles.Role, x roles.Scope, err error) {
 		Vendor:   s.String("vendor"),
 	}
 	if role == "" {
-		role = roles.RoleOfTask(x.Only)
+		role = roles.RoleOfTask(scope.Only)
 	}
-	if x.Pools, err = s.List("pools"); err != nil {
-		return "", x, err
+	if scope.Pools, err = s.List("pools"); err != nil {
+		return "", scope, err
 	}
-	slices.Sort(x.Pools)
+	slices.Sort(scope.Pools)
 	if s.IsSet("instance") {
-		if x.Instance, err = humanize.ParseUint(s.String("instance"), 1, humanize.MaxSafeInteger); err != nil {
-			return "", x, s.Usagef("--instance: %v", err)
+		if scope.Instance, err = humanize.ParseUint(s.String("instance"), 1, humanize.MaxSafeInteger); err != nil {
+			return "", scope, s.Usagef("--instance: %v", err)
 		}
 	}
-	if err := roles.CheckRole(role, x); err != nil {
+	if err := roles.CheckRole(role, scope); err != nil {
 		// Each line of the error begins with a field's name. Turn those names into flags.
-		words := strings.NewReplacer("\n", "; --", "site-operator needs one", "site-operator needs one, or --customer")
-		return "", x, s.Usagef("--%s", words.Replace(err.Error()))
+		asFlags := strings.NewReplacer("\n", "; --", "site-operator needs one", "site-operator needs one, or --customer")
+		return "", scope, s.Usagef("--%s", asFlags.Replace(err.Error()))
 	}
-	return role, x, nil
+	return role, scope, nil
 }
 
 // Text encodes a role and its scope, such as "client?pool=cad". A client certificate carries this after
 // "licet-role:".
-func Text(role roles.Role, x roles.Scope) string {
+func Text(role roles.Role, scope roles.Scope) string {
 	q := url.Values{}
 	set := func(name, value string) {
 		if value != "" {
 			q.Add(name, value)
 		}
 	}
-	set("site", x.Site)
-	set("user", x.User)
-	set("customer", x.Customer)
-	set("only", x.Only)
-	set("vendor", x.Vendor)
-	if x.Names {
+	set("site", scope.Site)
+	set("user", scope.User)
+	set("customer", scope.Customer)
+	set("only", scope.Only)
+	set("vendor", scope.Vendor)
+	if scope.Names {
 		set("names", "true")
 	}
-	for _, pool := range x.Pools {
+	for _, pool := range scope.Pools {
 		set("pool", pool)
 	}
-	if x.Instance != 0 {
-		set("instance", strconv.FormatUint(x.Instance, 10))
+	if scope.Instance != 0 {
+		set("instance", strconv.FormatUint(scope.Instance, 10))
 	}
 	if len(q) == 0 {
 		return string(role)
@@ -107,13 +107,13 @@ func Text(role roles.Role, x roles.Scope) string {
 }
 
 // Parse is the inverse of Text. It accepts only the exact form that Text writes.
-func Parse(text string) (role roles.Role, x roles.Scope, err error) {
+func Parse(text string) (role roles.Role, scope roles.Scope, err error) {
 	name, query, _ := strings.Cut(text, "?")
 	q, err := url.ParseQuery(query)
 	if err != nil {
-		return "", x, errors.New("its role is malformed")
+		return "", scope, errors.New("its role is malformed")
 	}
-	x = roles.Scope{
+	scope = roles.Scope{
 		Site:     q.Get("site"),
 		User:     q.Get("user"),
 		Pools:    q["pool"],
@@ -123,18 +123,18 @@ func Parse(text string) (role roles.Role, x roles.Scope, err error) {
 		Vendor:   q.Get("vendor"),
 	}
 	if q.Has("instance") {
-		if x.Instance, err = strconv.ParseUint(q.Get("instance"), 10, 64); err != nil {
-			return "", x, errors.New("its role is malformed")
+		if scope.Instance, err = strconv.ParseUint(q.Get("instance"), 10, 64); err != nil {
+			return "", scope, errors.New("its role is malformed")
 		}
 	}
 	role = roles.Role(name)
-	if err := roles.CheckRole(role, x); err != nil {
-		return "", x, fmt.Errorf("its role is invalid (%w)", err)
+	if err := roles.CheckRole(role, scope); err != nil {
+		return "", scope, fmt.Errorf("its role is invalid (%w)", err)
 	}
-	if Text(role, x) != text {
-		return "", x, errors.New("its role is malformed")
+	if Text(role, scope) != text {
+		return "", scope, errors.New("its role is malformed")
 	}
-	return role, x, nil
+	return role, scope, nil
 }
 
 // Help lists the roles.

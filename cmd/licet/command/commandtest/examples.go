@@ -20,20 +20,20 @@ func HasExamples(t *testing.T, program command.Program) {
 			t.Errorf("the help of %s has no example: %+v", name, page)
 		}
 	})
-	for _, x := range program.ParsedExamples() {
-		call, _, _ := strings.Cut(x.Call, " > ")
+	for _, example := range program.ParsedExamples() {
+		call, _, _ := strings.Cut(example.Call, " > ")
 		arranged, err := command.Arrange(app, shellWords(call))
 		end := slices.Index(arranged, "--")
 		if err != nil || end < 0 {
-			t.Errorf("%s: %v", x.Line, err)
+			t.Errorf("%s: %v", example.Line, err)
 			continue
 		}
 		path := slices.DeleteFunc(slices.Clone(arranged[:end]), func(word string) bool { return word[0] == '-' })
 		if !strings.HasPrefix(call, strings.Join(path, " ")) {
-			t.Errorf("%s is an old spelling", x.Line)
+			t.Errorf("%s is an old spelling", example.Line)
 		}
-		if usage := command.Find(app, path...).ArgsUsage; !fits(usage, len(arranged)-end-1) {
-			t.Errorf("%s doesn't have the arguments %s", x.Line, usage)
+		if usage := command.Find(app, path...).ArgsUsage; !matchesUsage(usage, len(arranged)-end-1) {
+			t.Errorf("%s doesn't have the arguments %s", example.Line, usage)
 		}
 	}
 }
@@ -51,8 +51,8 @@ func shellWords(line string) (words []string) {
 }
 
 // matchesUsage reports whether a number of arguments is valid for a usage such as "[POOL] PRODUCT".
-func fits(usage string, arguments int) bool {
-	most := len(strings.Fields(usage))
-	least := most - strings.Count(" "+usage, " [")
-	return arguments >= least && (arguments <= most || strings.Contains(usage, "..."))
+func matchesUsage(usage string, arguments int) bool {
+	maximum := len(strings.Fields(usage))
+	minimum := maximum - strings.Count(" "+usage, " [")
+	return arguments >= minimum && (arguments <= maximum || strings.Contains(usage, "..."))
 }

@@ -75,7 +75,7 @@ func NewFake(t *testing.T, status int, body string) *Fake {
 
 // Queue returns a handler that queues every checkout. The ticket waits for the given number of polls, and is then
 // offered a seat.
-func Queue(waits int) http.Handler {
+func Queue(polls int) http.Handler {
 	var mu sync.Mutex
 	ticket := strings.TrimSuffix(TicketAnswer, "}")
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -91,8 +91,8 @@ func Queue(waits int) http.Handler {
 		case "GET /v1/pools/design":
 			answer = PoolAnswer
 		case "GET /v1/tickets/7":
-			waits--
-			if waits < 0 {
+			polls--
+			if polls < 0 {
 				answer = strings.Replace(TicketAnswer, "waiting", "offered", 1)
 			}
 		case "POST /v1/tickets/7/claim":

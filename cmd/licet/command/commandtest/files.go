@@ -52,9 +52,9 @@ var Savings = map[string]func(clean string) string{
 	"with CR LF":                 crlf,
 	"with CR":                    func(s string) string { return strings.ReplaceAll(s, "\n", "\r") },
 	"without the last line end":  func(s string) string { return strings.TrimRight(s, "\n") },
-	"by PowerShell":              func(s string) string { return wide(binary.LittleEndian, "\ufeff"+crlf(s)) },
-	"in UTF-16BE":                func(s string) string { return wide(binary.BigEndian, "\ufeff"+s) },
-	"in UTF-16LE without a mark": func(s string) string { return wide(binary.LittleEndian, s) },
+	"by PowerShell":              func(s string) string { return encodeUTF16(binary.LittleEndian, "\ufeff"+crlf(s)) },
+	"in UTF-16BE":                func(s string) string { return encodeUTF16(binary.BigEndian, "\ufeff"+s) },
+	"in UTF-16LE without a mark": func(s string) string { return encodeUTF16(binary.LittleEndian, s) },
 }
 
 // Mailings alter a text as mail programs do, to test that keys and documents survive being mailed.
@@ -69,14 +69,14 @@ var Mailings = map[string]func(clean string) string{
 		_ = w.Close()
 		return b.String()
 	},
-	"quoted, by PowerShell": func(s string) string { return wide(binary.LittleEndian, "\ufeff"+crlf(Lined(Folded(s), ">> "))) },
+	"quoted, by PowerShell": func(s string) string { return encodeUTF16(binary.LittleEndian, "\ufeff"+crlf(Lined(Folded(s), ">> "))) },
 }
 
 func crlf(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") }
 
 // Lined puts a prefix before each line.
-func Lined(text, before string) string {
-	return before + strings.ReplaceAll(strings.TrimSuffix(text, "\n"), "\n", "\n"+before) + "\n"
+func Lined(text, prefix string) string {
+	return prefix + strings.ReplaceAll(strings.TrimSuffix(text, "\n"), "\n", "\n"+prefix) + "\n"
 }
 
 // Folded breaks lines after 60 characters.
@@ -84,7 +84,7 @@ func Folded(text string) string {
 	return regexp.MustCompile(`[^\n]{60}`).ReplaceAllString(text, "$0\n")
 }
 
-func wide(order binary.AppendByteOrder, text string) string {
+func encodeUTF16(order binary.AppendByteOrder, text string) string {
 	var b []byte
 	for _, unit := range utf16.Encode([]rune(text)) {
 		b = order.AppendUint16(b, unit)

@@ -42,11 +42,11 @@ func CommandsStay(t *testing.T, program command.Program) {
 }
 
 func hasFlag(list []cli.Flag, want string) bool {
-	name, takes := strings.CutSuffix(strings.TrimLeft(want, "-"), "=")
+	name, wantsValue := strings.CutSuffix(strings.TrimLeft(want, "-"), "=")
 	for _, f := range list {
 		documented, ok := f.(cli.DocGenerationFlag)
 		takesValue := ok && documented.TakesValue()
-		if slices.Contains(f.Names(), name) && takesValue == takes {
+		if slices.Contains(f.Names(), name) && takesValue == wantsValue {
 			return true
 		}
 	}

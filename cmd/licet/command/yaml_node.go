@@ -13,20 +13,20 @@ import (
 
 // forEachField calls visit for each field of a YAML mapping, and records a problem for each invalid key. path is the
 // mapping's path with a trailing dot, or "" at the top level.
-func (f *reading) fields(pairs []yamlfile.Pair, path string, set func(path, name string, value *yamlfile.Node)) {
+func (d *yamlDecoder) forEachField(pairs []yamlfile.Pair, path string, visit func(path, name string, value *yamlfile.Node)) {
 	for i, pair := range pairs {
 		line := pair.Key.Line
 		name := pair.Key.Text
 		switch {
 		case pair.Key.Kind == yamlfile.Merge:
-			f.fault(line, "merging (<<) is not supported")
+			d.addProblem(line, "merging (<<) is not supported")
 		case i > 0 && isSplitNumber(pairs[i-1].Value, name, pair.Value):
-			f.fault(line, "%.80s: the number %s,%s has a comma; leave it out", strings.TrimSuffix(path, "."), pairs[i-1].Value.Text, name)
+			d.addProblem(line, "%.80s: the number %s,%s has a comma; leave it out", strings.TrimSuffix(path, "."), pairs[i-1].Value.Text, name)
 		case pair.FirstLine != 0:
-			f.fault(line, "%.80s: the field is set twice, first in line %d", path+name, pair.FirstLine)
+			d.addProblem(line, "%.80s: the field is set twice, first in line %d", path+name, pair.FirstLine)
 		default:
-			f.lines[path+name] = line
-			set(path+name, name, pair.Value)
+			d.lines[path+name] = line
+			visit(path+name, name, pair.Value)
 		}
 	}
 }
@@ -38,24 +38,24 @@ func isSplitNumber(previous *yamlfile.Node, name string, value *yamlfile.Node) b
 }
 
 // expectKind reports whether a value has one of the kinds, and records a problem if not.
-func (f *reading) is(path string, value *yamlfile.Node, wanted string, kinds ...yamlfile.Kind) bool {
+func (d *yamlDecoder) expectKind(path string, value *yamlfile.Node, wanted string, kinds ...yamlfile.Kind) bool {
 	for _, kind := range kinds {
 		if value.Kind == kind {
 			return true
 		}
 	}
-	hint := pasted(value.Text)
+	hint := invisibleCharacterHint(value.Text)
 	if kinds[0] == yamlfile.Text && (value.Kind == yamlfile.Bool || value.Kind == yamlfile.Reference) {
 		hint = "; put the text in quotes"
 	}
-	f.fault(value.Line, "%.80s: expected %s, but found %s%s", path, wanted, value.Kind, hint)
+	d.addProblem(value.Line, "%.80s: expected %s, but found %s%s", path, wanted, value.Kind, hint)
 	return false
 }
 
 // invisibleCharacterHint returns a suffix for an error message if the input contains an invisible character or an
 // unusual space, as pasted text often does. Otherwise it returns "".
-func pasted(typed string) string {
-	for _, r := range typed {
+func invisibleCharacterHint(input string) string {
+	for _, r := range input {
 		if r != '\t' && text.NormaliseSpaces(string(r)) != string(r) {
 			return fmt.Sprintf("; it contains the character %U, which is invisible or looks like a space", r)
 		}
@@ -64,19 +64,19 @@ func pasted(typed string) string {
 }
 
 // forEachItem calls visit for each item of a YAML list.
-func (f *reading) list(path string, value *yamlfile.Node, item func(path string, value *yamlfile.Node)) {
-	if !f.is(path, value, "a list", yamlfile.List) {
+func (d *yamlDecoder) forEachItem(path string, value *yamlfile.Node, visit func(path string, value *yamlfile.Node)) {
+	if !d.expectKind(path, value, "a list", yamlfile.List) {
 		return
 	}
-	for i, x := range value.Items {
-		full := fmt.Sprintf("%s[%d]", path, i)
-		f.lines[full] = x.Line
-		item(full, x)
+	for i, item := range value.Items {
+		itemPath := fmt.Sprintf("%s[%d]", path, i)
+		d.lines[itemPath] = item.Line
+		visit(itemPath, item)
 	}
 }
 
-func (f *reading) text(path string, value *yamlfile.Node) string {
-	if !f.is(path, value, "text", yamlfile.Text, yamlfile.Integer, yamlfile.Fraction) {
+func (d *yamlDecoder) decodeString(path string, value *yamlfile.Node) string {
+	if !d.expectKind(path, value, "text", yamlfile.Text, yamlfile.Integer, yamlfile.Fraction) {
 		return ""
 	}
 	// A block scalar (| or >) ends with a newline.
@@ -85,25 +85,25 @@ func (f *reading) text(path string, value *yamlfile.Node) string {
 
 // decodeNumber reads a whole number. field may be nil. It supplies the unit for values such as 5m, and the range that
 // error messages name.
-func (f *reading) number(path string, value *yamlfile.Node, field *noun.Field) uint64 {
-	typed := value.Text
-	if scale, has := noun.Scales[cmp.Or(field, new(noun.Field)).Name]; has && value.Kind == yamlfile.Text {
-		n, err := scale.Parse(typed, field.Min, field.Max)
+func (d *yamlDecoder) decodeNumber(path string, value *yamlfile.Node, field *noun.Field) uint64 {
+	input := value.Text
+	if scale, hasUnit := noun.Scales[cmp.Or(field, new(noun.Field)).Name]; hasUnit && value.Kind == yamlfile.Text {
+		n, err := scale.Parse(input, field.Min, field.Max)
 		if err != nil {
-			f.fault(value.Line, "%.80s: %v%s", path, err, pasted(typed))
+			d.addProblem(value.Line, "%.80s: %v%s", path, err, invisibleCharacterHint(input))
 		}
 		return n
 	}
-	n, err := humanize.ParseUint(typed, 0, humanize.MaxSafeInteger)
-	grouped := humanize.StripSeparators(typed) != typed
+	n, err := humanize.ParseUint(input, 0, humanize.MaxSafeInteger)
+	hasSeparators := humanize.StripSeparators(input) != input
 	switch {
 	// For YAML, 1.000 is 1.
-	case value.Kind == yamlfile.Fraction, grouped && err != nil:
-		f.fault(value.Line, "%.80s: %.40s is not a whole number; write only digits, such as 1000", path, typed)
-	case !grouped && !f.is(path, value, "a whole number", yamlfile.Integer):
+	case value.Kind == yamlfile.Fraction, hasSeparators && err != nil:
+		d.addProblem(value.Line, "%.80s: %.40s is not a whole number; write only digits, such as 1000", path, input)
+	case !hasSeparators && !d.expectKind(path, value, "a whole number", yamlfile.Integer):
 	case err != nil:
 		field = cmp.Or(field, &noun.Field{Max: humanize.MaxSafeInteger})
-		f.fault(value.Line, "%.80s: %.40s is not a whole number from %d to %d", path, typed, field.Min, field.Max)
+		d.addProblem(value.Line, "%.80s: %.40s is not a whole number from %d to %d", path, input, field.Min, field.Max)
 	default:
 		return n
 	}

@@ -8,27 +8,27 @@ import (
 
 // Pages fetches every page of a paginated list, and merges them into one response. nextCursor returns the cursor of
 // the following page, or the zero value after the last page.
-func Pages[T any, K comparable](fetch func(after K) (*client.Answer[T], error), next func(*T) K) (*client.Answer[T], error) {
-	var end, after K
+func Pages[T any, K comparable](fetch func(after K) (*client.Answer[T], error), nextCursor func(*T) K) (*client.Answer[T], error) {
+	var noCursor, after K
 	var first *client.Answer[T]
 	var parts []json.RawMessage
 	for {
-		a, err := fetch(after)
+		page, err := fetch(after)
 		if err != nil {
 			return nil, err
 		}
 		if first == nil {
-			first = a
+			first = page
 		}
-		parts = append(parts, a.Raw)
-		seen := after
-		after = next(&a.Value)
-		if after == end {
+		parts = append(parts, page.Raw)
+		previous := after
+		after = nextCursor(&page.Value)
+		if after == noCursor {
 			return joinPages(first, parts)
 		}
-		if after == seen {
+		if after == previous {
 			return nil, Failf(ExitInternal, "Check that the endpoint is a licet node.",
-				"%s: the next page of the list is one that was already read", a.Endpoint)
+				"%s: the next page of the list is one that was already read", page.Endpoint)
 		}
 	}
 }

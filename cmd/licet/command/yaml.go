@@ -38,91 +38,91 @@ type Format[T any] struct {
 // "omitempty". A date means the end of that day, unless the tag has "begins". A time may be the word never if the tag
 // has "never".
 func (format Format[T]) Read(name string, text []byte) (*T, error) {
-	f := &reading{name: name, noBlanks: format.NoBlanks, lines: map[string]int{}, missing: map[string]bool{}}
-	into := new(format.Defaults)
-	f.waives = func(field string) bool { return format.Waives != nil && format.Waives(into, field) }
-	switch root, fault := yamlfile.Parse(text); {
-	case fault != nil:
-		f.fault(fault.Line, "%s", fault.Text)
+	d := &yamlDecoder{fileName: name, noBlanks: format.NoBlanks, lines: map[string]int{}, missing: map[string]bool{}}
+	result := new(format.Defaults)
+	d.mayOmit = func(field string) bool { return format.Waives != nil && format.Waives(result, field) }
+	switch root, syntaxErr := yamlfile.Parse(text); {
+	case syntaxErr != nil:
+		d.addProblem(syntaxErr.Line, "%s", syntaxErr.Text)
 	case root == nil:
-		f.fault(0, "the file is empty")
+		d.addProblem(0, "the file is empty")
 	case root.Kind != yamlfile.Mapping:
-		f.fault(root.Line, "expected %s's fields, but found %s", format.What, root.Kind)
+		d.addProblem(root.Line, "expected %s's fields, but found %s", format.What, root.Kind)
 	default:
-		f.object(root.Pairs, "", reflect.ValueOf(into).Elem(), format.Fields)
+		d.decodeObject(root.Pairs, "", reflect.ValueOf(result).Elem(), format.Fields)
 		if format.Validate != nil {
-			f.place(format.Validate(into))
+			d.addValidationErrors(format.Validate(result))
 		}
 	}
-	if len(f.faults) > 0 {
-		return nil, f.error()
+	if len(d.problems) > 0 {
+		return nil, d.joinProblems()
 	}
-	return into, nil
+	return result, nil
 }
 
 // yamlDecoder holds the state of one Read. It collects problems instead of stopping at the first.
-type reading struct {
-	name     string
+type yamlDecoder struct {
+	fileName string
 	noBlanks bool
-	waives   func(field string) bool
+	mayOmit  func(field string) bool
 	// lines has each field's line number, and missing has the required fields that are absent. The keys are field
 	// paths, such as products.cad.cap.
-	lines   map[string]int
-	missing map[string]bool
-	faults  []fault
+	lines    map[string]int
+	missing  map[string]bool
+	problems []problem
 }
 
 // problem is one mistake in a file. line is 0 if the mistake is not on any line.
-type fault struct {
+type problem struct {
 	line int
 	text string
 }
 
 // addValidationErrors records each line of err at the line of its field, or of the nearest enclosing field. It skips
 // lines that already have a problem.
-func (f *reading) place(err error) {
+func (d *yamlDecoder) addValidationErrors(err error) {
 	if err == nil {
 		return
 	}
-	hasFault := map[int]bool{}
-	for _, fault := range f.faults {
-		hasFault[fault.line] = true
+	hasProblem := map[int]bool{}
+	for _, p := range d.problems {
+		hasProblem[p.line] = true
 	}
 	for text := range strings.SplitSeq(err.Error(), "\n") {
 		field, _, _ := strings.Cut(text, ":")
-		if f.missing[field] {
+		if d.missing[field] {
 			continue
 		}
-		line := f.lines[field]
+		line := d.lines[field]
 		for line == 0 && strings.Contains(field, ".") {
 			field = field[:strings.LastIndexByte(field, '.')]
-			line = f.lines[field]
+			line = d.lines[field]
 		}
-		if line == 0 || !hasFault[line] {
-			f.fault(line, "%s", text)
+		if line == 0 || !hasProblem[line] {
+			d.addProblem(line, "%s", text)
 		}
 	}
 }
 
-func (f *reading) fault(line int, format string, args ...any) {
-	f.faults = append(f.faults, fault{line, fmt.Sprintf(format, args...)})
+func (d *yamlDecoder) addProblem(line int, format string, args ...any) {
+	d.problems = append(d.problems, problem{line, fmt.Sprintf(format, args...)})
 }
 
 // joinProblems returns the problems as one error, in line order.
-func (f *reading) error() error {
+func (d *yamlDecoder) joinProblems() error {
 	// Problems without a line sort last, because uint(-1) is the largest value.
-	slices.SortStableFunc(f.faults, func(a, b fault) int { return cmp.Compare(uint(a.line-1), uint(b.line-1)) })
-	const most = 20
+	slices.SortStableFunc(d.problems, func(a, b problem) int { return cmp.Compare(uint(a.line-1), uint(b.line-1)) })
+	const maxShown = 20
 	var errs []error
-	for i, fault := range f.faults {
+	for i, p := range d.problems {
 		switch {
-		case i == most:
-			errs = append(errs, fmt.Errorf("and %d more", len(f.faults)-most))
+		case i == maxShown:
+			errs = append(errs, fmt.Errorf("and %d more", len(d.problems)-maxShown))
 			return errors.Join(errs...)
-		case fault.line > 0:
-			errs = append(errs, fmt.Errorf("%s:%d: %s", f.name, fault.line, fault.text))
+		case p.line > 0:
+			errs = append(errs, fmt.Errorf("%s:%d: %s", d.fileName, p.line, p.text))
 		default:
-			errs = append(errs, fmt.Errorf("%s: %s", f.name, fault.text))
+			errs = append(errs, fmt.Errorf("%s: %s", d.fileName, p.text))
 		}
 	}
 	return errors.Join(errs...)

@@ -34,39 +34,39 @@ func objectLines(pointer reflect.Value, fields noun.Fields, always []string) (li
 
 // pairLines writes a key with its value, on the same line or indented below it.
 func pairLines(key string, value reflect.Value, f *noun.Field) []string {
-	const width = 80
-	var below []string
+	const maxLineWidth = 80
+	var nested []string
 	switch f.Kind {
 	case noun.KindObject:
-		below = objectLines(pointerTo(value), f.Fields, nil)
+		nested = objectLines(pointerTo(value), f.Fields, nil)
 	case noun.KindMap:
 		entries := map[string]reflect.Value{}
 		for name, entry := range value.Seq2() {
 			entries[name.String()] = entry
 		}
 		for _, name := range slices.Sorted(maps.Keys(entries)) {
-			below = append(below, pairLines(yamlText(name), entries[name], f.Of)...)
+			nested = append(nested, pairLines(quoteIfNeeded(name), entries[name], f.Of)...)
 		}
 	case noun.KindList:
 		var items []string
 		for _, item := range value.Seq2() {
 			if f.Of.Kind == noun.KindObject {
-				below = append(below, indented("- ", objectLines(pointerTo(item), f.Of.Fields, nil))...)
+				nested = append(nested, indentLines("- ", objectLines(pointerTo(item), f.Of.Fields, nil))...)
 				continue
 			}
 			items = append(items, scalarText(item, f.Of))
-			below = append(below, "- "+scalarText(item, f.Of))
+			nested = append(nested, "- "+scalarText(item, f.Of))
 		}
-		if line := key + ": [" + strings.Join(items, ", ") + "]"; items != nil && len(line) <= width {
+		if line := key + ": [" + strings.Join(items, ", ") + "]"; items != nil && len(line) <= maxLineWidth {
 			return []string{line}
 		}
 	default:
 		return []string{key + ": " + scalarText(value, f)}
 	}
-	if below == nil {
+	if nested == nil {
 		return []string{key + ": {}"}
 	}
-	return append([]string{key + ":"}, indented("  ", below)...)
+	return append([]string{key + ":"}, indentLines("  ", nested)...)
 }
 
 // pointerTo points to a copy, because the entries of a map have no address.
@@ -77,10 +77,10 @@ func pointerTo(value reflect.Value) reflect.Value {
 }
 
 // indentLines puts prefix before the first line, and two spaces before the others.
-func indented(first string, lines []string) []string {
+func indentLines(prefix string, lines []string) []string {
 	for i := range lines {
-		lines[i] = first + lines[i]
-		first = "  "
+		lines[i] = prefix + lines[i]
+		prefix = "  "
 	}
 	return lines
 }
@@ -91,7 +91,7 @@ func scalarText(value reflect.Value, f *noun.Field) string {
 	case f.Kind == noun.KindTime:
 		return value.Interface().(time.Time).UTC().Format(time.RFC3339Nano)
 	case value.Kind() == reflect.String:
-		return yamlText(value.String())
+		return quoteIfNeeded(value.String())
 	case hasUnit && !value.IsZero():
 		return scale.Format(value.Uint(), f.Max)
 	}
@@ -99,7 +99,7 @@ func scalarText(value reflect.Value, f *noun.Field) string {
 }
 
 // quoteIfNeeded quotes a string unless every YAML parser would read it as a string without quotes.
-func yamlText(text string) string {
+func quoteIfNeeded(text string) string {
 	const letters = "abcdefghijklmnopqrstuvwxyz"
 	lower := strings.ToLower(text)
 	isWord := strings.IndexAny(lower, letters) == 0 && strings.Trim(lower, letters+"0123456789._@/-") == ""
