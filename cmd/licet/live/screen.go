@@ -13,7 +13,8 @@ import (
 
 // Escape sequences that all modern terminals understand.
 const (
-	// A second screen, without cursor, that cuts lines which are too long; and back to the first one.
+	// screenOpen switches to the alternate screen, hides the cursor and turns line wrapping off. screenClose undoes
+	// that.
 	screenOpen  = "\x1b[?1049h\x1b[?25l\x1b[?7l"
 	screenClose = "\x1b[?7h\x1b[?25h\x1b[?1049l"
 	screenHome  = "\x1b[H"
@@ -21,16 +22,17 @@ const (
 	screenRest  = "\x1b[J"
 )
 
-// screen is a terminal on which each view takes the place of the one before.
+// screen is a full-screen display on a terminal, where each view replaces the previous one.
 type screen struct {
 	command.Streams
 	file *os.File
-	// keys is where somebody may type, and typed how it was before; nil if nobody can.
+	// keyboard is the input in raw mode, and oldState is its mode before. Both are nil if the input is not a
+	// terminal.
 	keys  *os.File
 	typed *term.State
 }
 
-// openScreen leaves what the terminal shows for when the screen is closed. It calls stop when somebody presses q or Ctrl-C.
+// openScreen switches the terminal to its alternate screen. It calls stop when the user presses q or Ctrl-C.
 func openScreen(s command.Streams, file *os.File, stop context.CancelFunc) *screen {
 	x := &screen{Streams: s, file: file}
 	if keys, ok := s.In.(*os.File); ok && term.IsTerminal(int(keys.Fd())) {
@@ -44,7 +46,7 @@ func openScreen(s command.Streams, file *os.File, stop context.CancelFunc) *scre
 	return x
 }
 
-// listen ends with the process at the latest: nothing else ends a wait for a key.
+// waitForQuitKey calls stop after q or Ctrl-C. The read can't be cancelled, so it may block until the process exits.
 func (x *screen) listen(stop context.CancelFunc) {
 	const interrupt = 3
 	key := make([]byte, 1)
@@ -60,7 +62,7 @@ func (x *screen) listen(stop context.CancelFunc) {
 func (x *screen) close() {
 	fmt.Fprint(x.file, screenClose)
 	if x.typed != nil {
-		_ = term.Restore(int(x.keys.Fd()), x.typed) // there is no more to do than to try
+		_ = term.Restore(int(x.keys.Fd()), x.typed) // it fails only if the terminal is gone
 	}
 }
 

@@ -18,10 +18,13 @@ import (
 )
 
 const (
-	// mostRows is for how many rows the overview is made at most, and where no window says it: each pool is a request.
+	// maxRows limits the overview's height, also without a terminal, because each pool shown costs a request.
 	mostRows = 50
-	// fewRows have room for pools alone.
+	// minRowsForAllTables is the height below which the overview shows only pools.
 	fewRows = 16
+	// headlineRows is the summary at the top. tableOverhead is a table's header and the empty line before it.
+	headlineRows  = 1
+	tableOverhead = 2
 )
 
 // Top is `licet top`.
@@ -35,14 +38,14 @@ func Top() *cli.Command {
 	}.Command()
 }
 
-// overview is what matters now, as far as there is room for it.
+// overview is the data of one screen of `licet top`. It has only the pools and tickets that fit.
 type overview struct {
 	Members []apiv1.Member `json:"members"`
 	Pools   []apiv1.Pool   `json:"pools"`
 	Usage   []apiv1.Usage  `json:"usage"`
 	Tickets []apiv1.Ticket `json:"tickets"`
 
-	// all is how many pools there are, waiting how many tickets.
+	// totalPools and totalWaiting also count the pools and tickets that don't fit.
 	all     int
 	waiting uint64
 	// nodes is how many members there is room for.
@@ -63,7 +66,7 @@ func top(s *command.Session) error {
 	return showOverview(s.Within(s.Ctx(), c, s.Out, s.Err))
 }
 
-// showOverview leaves the connections open for the next time.
+// showOverview prints one screen. It leaves the client open for the next refresh.
 func showOverview(s *command.Session) error {
 	o, err := readOverview(s, s.Kept, min(s.Rows, mostRows))
 	if err != nil {
@@ -72,7 +75,8 @@ func showOverview(s *command.Session) error {
 	return s.PrintOwn(o, o.show)
 }
 
-// readOverview asks for what so many rows have room for: a quarter each for nodes and who waits, unless there are few, the rest for pools.
+// readOverview fetches as much as fits into the given rows. Nodes and tickets get up to a quarter each, and pools get
+// the rest.
 func readOverview(s *command.Session, c *client.Client, rows int) (*overview, error) {
 	a, err := command.Pages(func(after string) (*client.Answer[apiv1.PoolList], error) {
 		return c.Pools(s.Ctx(), client.PoolPage{After: after, Limit: 1000}, client.Stale())
@@ -104,14 +108,13 @@ func readOverview(s *command.Session, c *client.Client, rows int) (*overview, er
 			}
 		}
 	}
-	// Each table has a header and a line before it.
-	left := rows - 1 - 2
+	left := rows - headlineRows - tableOverhead
 	o.nodes = min(len(o.Members), aside)
 	if o.nodes > 0 {
-		left -= o.nodes + 2
+		left -= o.nodes + tableOverhead
 	}
 	if len(o.Tickets) > 0 {
-		left -= len(o.Tickets) + 2
+		left -= len(o.Tickets) + tableOverhead
 	}
 	o.Pools = o.Pools[:min(len(o.Pools), max(left, 1))]
 	o.Usage = usageOf(s, c, o.Pools)
@@ -167,7 +170,8 @@ func (o *overview) show(p *command.Page) {
 					denials += n
 				}
 			}
-			peak, denied = humanize.FormatUint(most), humanize.FormatUint(denials)
+			peak = humanize.FormatUint(most)
+			denied = humanize.FormatUint(denials)
 			kept = cmp.Or(kept, o.Usage[i].KeptFrom)
 		}
 		rows = append(rows, []string{

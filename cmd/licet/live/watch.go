@@ -1,4 +1,4 @@
-// Package live has the screens that keep themselves up to date: --watch, and licet top.
+// Package live implements the views that refresh themselves: the --watch flag and `licet top`.
 package live
 
 import (
@@ -18,7 +18,7 @@ const (
 	longestPause  = time.Hour
 )
 
-// pauseOf is how long to wait until the next look.
+// refreshInterval reads --every.
 func pauseOf(s *command.Session) (time.Duration, error) {
 	if s.IsSet("every") && !s.Bool("watch") {
 		return 0, s.Usagef("--every requires --watch")
@@ -26,13 +26,14 @@ func pauseOf(s *command.Session) (time.Duration, error) {
 	return s.Duration("every", usualPause, shortestPause, longestPause)
 }
 
-// display is where views go that follow each other. With a failure, the view is the one before, and notes say what failed.
+// display shows a command's output (the view) and its notes after each refresh. If the refresh failed, view is the
+// last output, and notes has the error.
 type display interface {
 	draw(view, notes string, failed bool) error
 	close()
 }
 
-// roll prints each view below the last one, unless they are the same.
+// scrollingDisplay is the display for pipes and files. It prints each view below the previous one, if they differ.
 type roll struct {
 	*command.Session
 	last string
@@ -43,7 +44,7 @@ type roll struct {
 func (r *roll) draw(view, notes string, failed bool) error {
 	fresh := view != r.last
 	if notes != "" && (fresh || failed && notes != r.lastFailure) {
-		_, _ = io.WriteString(r.Err, notes) // it is beside the output
+		_, _ = io.WriteString(r.Err, notes) // a lost note is no reason to stop
 	}
 	r.lastFailure = ""
 	if failed {
@@ -62,7 +63,7 @@ func (r *roll) draw(view, notes string, failed bool) error {
 
 func (r *roll) close() {}
 
-// Show runs a verb, once or again and again. Of what was watched on a terminal, the last stays there.
+// Show runs a command once, or repeatedly with --watch. On a terminal, the last view stays visible afterwards.
 func Show(s *command.Session, run func(*command.Session) error) error {
 	every, err := pauseOf(s)
 	switch {
@@ -101,7 +102,9 @@ func watch(s *command.Session, every time.Duration, run func(*command.Session) e
 			return last, nil
 		}
 		if err != nil {
-			if f, _ := command.AsFailure(err); view.Len() == 0 && (last == "" || f.Exit != command.ExitUnreachable) {
+			failure, _ := command.AsFailure(err)
+			lostContact := last != "" && failure.Exit == command.ExitUnreachable
+			if view.Len() == 0 && !lostContact {
 				return last, err
 			}
 			command.Report(err, s.JSON(), s.Coloured, &notes)
@@ -118,7 +121,7 @@ func watch(s *command.Session, every time.Duration, run func(*command.Session) e
 	}
 }
 
-// openDisplay calls stop when somebody presses q.
+// openDisplay chooses the display that suits the output. On a terminal, it calls stop when the user presses q.
 func openDisplay(s *command.Session, stop context.CancelFunc) display {
 	if file := s.Terminal(s.Out); file != nil {
 		return openScreen(s.Streams, file, stop)

@@ -21,8 +21,8 @@ func isBatch(path string) bool {
 	return ext == ".bat" || ext == ".cmd"
 }
 
-// throughShell has cmd.exe run a batch file. Windows would do that itself, but with arguments that are
-// quoted for other programs: cmd.exe would run what follows the & in R&D.dwg.
+// wrapInCmdExe changes c to run its batch file through cmd.exe. Windows would do that itself, but with quoting that
+// is unsafe for cmd.exe, which would run what follows the & in R&D.dwg.
 func throughShell(c *exec.Cmd) error {
 	line, err := batchLine(filepath.Clean(c.Path), c.Args[1:], windows.UTF16PtrToString(windows.GetCommandLine()))
 	if err != nil {
@@ -32,15 +32,16 @@ func throughShell(c *exec.Cmd) error {
 	if err != nil {
 		return os.NewSyscallError("GetSystemDirectory", err)
 	}
-	c.Path, c.SysProcAttr = filepath.Join(system, "cmd.exe"), &syscall.SysProcAttr{CmdLine: `cmd.exe /d /v:off /s /c "` + line + `"`}
+	c.Path = filepath.Join(system, "cmd.exe")
+	c.SysProcAttr = &syscall.SysProcAttr{CmdLine: `cmd.exe /d /v:off /s /c "` + line + `"`}
 	if strings.Contains(line, "%") {
 		c.Env = append(c.Environ(), percent+"=%")
 	}
 	return nil
 }
 
-// batchLine returns the command with which a batch file gets its arguments as text. An argument that has
-// quotes in licet's own command line keeps them, because a batch file parts the others at , ; and =.
+// batchLine returns a command line that passes args to a batch file literally. An argument that is quoted in licet's
+// own command line stays quoted, because a batch file splits unquoted arguments at , ; and =.
 func batchLine(path string, args []string, own string) (string, error) {
 	words := []string{`"` + path + `"`}
 	for _, arg := range args {

@@ -24,9 +24,9 @@ var (
 	ancestor         = user32.NewProc("GetAncestor")
 )
 
-// console is the one that licet was started in. When it is closed, Windows ends every process that is
-// attached to it, and licet's end would be the job's. So licet leaves it once the job has a window of
-// its own, and comes back only to write.
+// console is the Windows console that licet was started in. Closing a console terminates every attached process, and
+// terminating licet would terminate the job. So licet detaches once the job has a window of its own, and attaches
+// again only to write messages.
 type console struct {
 	window windows.HWND
 	// showing is true while a message box is open.
@@ -34,25 +34,27 @@ type console struct {
 
 	mu   sync.Mutex
 	left bool
-	// others were attached when licet left. Each of them is a way back.
+	// otherPIDs are the processes that were attached when licet detached. AttachConsole needs one of them.
 	others []uint32
 }
 
 func findConsole() *console {
 	window, _, _ := consoleWindow.Call()
 	if window != 0 {
-		// Wine starts its desktop at the first look, and that must not become part of the job.
+		// Wine starts its desktop process when windows are first listed. Do that now, so that it doesn't join the
+		// job.
 		windowsOf(nil)
 	}
 	return &console{window: windows.HWND(window)}
 }
 
-// leaveFor leaves the console if one of the processes has a window.
+// detachIfJobHasWindow detaches from the console if one of the job's processes has a window.
 func (c *console) leaveFor(members []uint32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	// Windows says that a console's window belongs to one of the processes in it.
-	if c.left || c.window == 0 || !slices.ContainsFunc(windowsOf(members), func(w windows.HWND) bool { return w != c.window }) {
+	isOtherWindow := func(w windows.HWND) bool { return w != c.window }
+	if c.left || c.window == 0 || !slices.ContainsFunc(windowsOf(members), isOtherWindow) {
 		return
 	}
 	var ids [256]uint32
@@ -71,7 +73,7 @@ func (c *console) attach() bool {
 	})
 }
 
-// rejoin returns to the console for good, if that is still there.
+// reattach attaches to the console permanently, if it still exists.
 func (c *console) rejoin() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -141,7 +143,7 @@ var collect = syscall.NewCallback(func(window windows.HWND, list *[]windows.HWND
 	return 1
 })
 
-// listed is not on a stack, which Go may move while Windows has its address.
+// windowList is global, because Go may move a stack while Windows has the list's address.
 var listed struct {
 	sync.Mutex
 	windows []windows.HWND

@@ -15,24 +15,24 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// guardName lacks the word licet, so that whoever kills licet by its name spares the guard.
+// guardName lacks the word licet, so that killing licet by name doesn't kill the guard.
 const guardName = "seat-guard"
 
-// charge is licet's first message to the guard. Names are bytes, because they need not be UTF-8.
+// startMessage is licet's first message to the guard. Path and Args are bytes, because they need not be UTF-8.
 type charge struct {
 	Terms
 	Path []byte
 	Args [][]byte
 }
 
-// order is each later message.
+// controlMessage is any later message from licet: a new deadline, a signal to forward, or a request to terminate.
 type order struct {
 	Until  *time.Time
 	Signal syscall.Signal
 	End    bool
 }
 
-// report is a message of the guard. It sends one when the program has started, and one when that has ended.
+// report is a message from the guard to licet. The guard sends one when the program starts, and one when it exits.
 type report struct {
 	Witness int
 	Ended   bool
@@ -52,7 +52,8 @@ func (r report) status() Status {
 	return Status{Code: r.Wait.ExitStatus()}
 }
 
-// The guard takes over here and not in main, so that it is spared the start of licet's other packages.
+// init turns this process into the guard if it was started under guardName. Doing so here instead of in main skips
+// the initialisation of licet's other packages.
 func init() {
 	if len(os.Args) != 2 || os.Args[0] != guardName {
 		return
@@ -70,8 +71,9 @@ func init() {
 	os.Exit(0)
 }
 
-// guard is the parent of the program and of the job's orphans. The job stays in licet's process group
-// and terminal, but the guard leaves them, so what stops or kills that whole group spares it.
+// guard is a second licet process that supervises the job, even if licet itself is stopped or killed. It is the
+// parent of the program and of the job's orphans. The job stays in licet's process group and terminal, but the guard
+// leaves them, so signals to that group don't reach it.
 type guard struct {
 	warden
 	pauser
@@ -79,24 +81,26 @@ type guard struct {
 	witness *witness
 	// group is licet's process group, and program the program's id while it runs.
 	group, program int
-	// pending are the signals that licet has got, and that are not passed on yet.
+	// pending are the signals that licet has received, and that are not forwarded yet.
 	pending []syscall.Signal
 	// early are the signals that the group got while the program was being started.
 	early map[syscall.Signal]bool
-	// asked is the last signal that told the job to end. shared says that the whole group got it.
+	// cancelSignal is the last signal that told the job to end. sentToGroup is true if the whole group received it.
 	asked  syscall.Signal
 	shared bool
 }
 
-// exit is the end of a child.
+// childExit is the exit status of a child process.
 type exit struct {
 	pid  int
 	wait syscall.WaitStatus
 }
 
+// serve reads licet's start message, starts the program, and supervises it until the job is over.
 func (g *guard) serve(line *json.Decoder) {
 	early := make(chan os.Signal, 16)
 	signal.Notify(early, passedOn...)
+	// A second channel keeps these signals caught after the first is stopped.
 	signal.Notify(make(chan os.Signal, 1), passedOn...)
 	nameSelf(guardName)
 	adoptOrphans()
@@ -108,7 +112,11 @@ func (g *guard) serve(line *json.Decoder) {
 	orders := make(chan order)
 	go func() {
 		defer close(orders)
-		for o := (order{}); line.Decode(&o) == nil; o = (order{}) {
+		for {
+			var o order
+			if line.Decode(&o) != nil {
+				return
+			}
 			orders <- o
 		}
 	}()
@@ -133,8 +141,8 @@ func (g *guard) sendReport(r report) {
 	_ = g.reports.Encode(r) // watch notices a licet that is gone
 }
 
-// start starts the program, and leaves its session. In another group of the same session, the guard
-// would have Ctrl-Z stop the job even where no shell can let it go on.
+// start starts the program, and moves the guard to a new session. If the guard only changed its process group, Ctrl-Z
+// would stop the job even where no shell can resume it.
 func (g *guard) start(c charge, early chan os.Signal) bool {
 	path := string(c.Path)
 	args := make([]string, len(c.Args))
@@ -159,14 +167,15 @@ func (g *guard) start(c charge, early chan os.Signal) bool {
 	}
 	_, _ = unix.Setsid() // it fails only for the leader of a group
 	signal.Stop(early)
-	for g.early = map[syscall.Signal]bool{}; len(early) > 0; {
+	g.early = map[syscall.Signal]bool{}
+	for len(early) > 0 {
 		g.early[number(<-early)] = true
 	}
 	g.sendReport(report{})
 	return true
 }
 
-// watch returns when the job is over.
+// watch handles licet's messages, exits of children and the deadline, until the job is over.
 func (g *guard) watch(orders <-chan order) {
 	exits := make(chan exit, 64)
 	go reap(exits)
@@ -226,8 +235,8 @@ func reap(exits chan<- exit) {
 	}
 }
 
-// bury acts on the end of a child, after which more may follow at once. It reports whether the rest
-// of the job is left to itself.
+// handleExit handles the exit of a child. more is true if further exits are queued. It reports whether the guard
+// should exit, and leave the remaining processes running.
 func (g *guard) bury(e exit, more bool) bool {
 	switch e.pid {
 	case g.witness.pid:
@@ -239,7 +248,8 @@ func (g *guard) bury(e exit, more bool) bool {
 			g.resume()
 			return true
 		}
-		// A program that lives on after Ctrl-C has taken it for something else than the end.
+		// Forward the cancel signal to the remaining processes, unless the program handled Ctrl-C and exited
+		// normally.
 		typed := g.shared && (g.asked == syscall.SIGINT || g.asked == syscall.SIGQUIT)
 		if g.asked != 0 && !g.ending() && (!typed || e.wait.Signal() > 0) {
 			g.signalRest(g.asked, g.shared)
@@ -251,7 +261,8 @@ func (g *guard) bury(e exit, more bool) bool {
 	return false
 }
 
-// pass passes the pending signals on: to the program, or to what it has left behind.
+// forwardPending forwards the pending signals to the program or, if it has exited, to the remaining processes. It
+// skips processes that already received a signal through their process group.
 func (g *guard) pass() {
 	seen := g.witness.ask()
 	for _, x := range g.pending {
@@ -274,7 +285,7 @@ func (g *guard) pass() {
 	g.early = nil
 }
 
-// signalRest signals the job's processes, but not those of licet's group if that has had the signal.
+// signalMembers signals the job's processes. If sentToGroup is true, it skips those in licet's process group.
 func (g *guard) signalRest(x syscall.Signal, shared bool) {
 	for pid := range g.members() {
 		if group, err := unix.Getpgid(pid); err == nil && (!shared || group != g.group) {
@@ -283,7 +294,7 @@ func (g *guard) signalRest(x syscall.Signal, shared bool) {
 	}
 }
 
-// members has the program also where the system lists no processes.
+// members returns the job's processes. It includes the program even if the system can't list processes.
 func (g *guard) members() map[int]entry {
 	all := below(os.Getpid(), map[int]entry{g.witness.pid: {}})
 	if g.program != 0 {

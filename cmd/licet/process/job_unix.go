@@ -19,7 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Find returns the file of the program that args begin with. It looks where env does.
+// Find returns the path of the program args[0]. It searches the same directories as env(1).
 func Find(args []string) (string, error) {
 	if _, set := os.LookupEnv("PATH"); !set && !strings.Contains(args[0], "/") {
 		for _, dir := range []string{"/bin/", "/usr/bin/"} {
@@ -35,7 +35,7 @@ func Find(args []string) (string, error) {
 	return path, err
 }
 
-// Job is licet's end of the line to a guard. Only one goroutine may use it.
+// Job controls a running job through a socket to its guard process (guard_unix.go). Only one goroutine may use it.
 type Job struct {
 	progress
 	guard   *exec.Cmd
@@ -60,7 +60,7 @@ func Start(p Program, signals Signals) (*Job, error) {
 	j.guard.Stdin = p.In
 	j.guard.Stdout = p.Out
 	j.guard.Stderr = p.Err
-	// A shell leaves children of its own to the command that replaces it.
+	// If a shell started licet with exec, licet has inherited the shell's children. They are not part of the job.
 	strangers := below(os.Getpid(), nil)
 	adoptOrphans()
 	err = j.guard.Start()
@@ -70,7 +70,7 @@ func Start(p Program, signals Signals) (*Job, error) {
 		// The error is not wrapped, because it is not the program that is missing.
 		return nil, fmt.Errorf("its supervisor process (seat-guard) failed to start: %s", err.Error())
 	}
-	// The program inherits what was ignored, but may catch it after all.
+	// Forward ignored signals too. The program inherits them as ignored, but may install a handler.
 	signal.Notify(signals.C, passedOn...)
 	first := charge{Terms: p.Terms, Path: []byte(p.Path)}
 	for _, arg := range p.Args {
@@ -84,7 +84,9 @@ func Start(p Program, signals Signals) (*Job, error) {
 // sendToGuard passes a message to the guard. It also wakes the guard, which may have been stopped together with the
 // process group just as it was leaving the group.
 func (j *Job) sendToGuard(x any) {
-	_, _ = j.guard.Process.Signal(syscall.SIGCONT), j.orders.Encode(x) // follow notices a guard that is gone
+	// readReports notices a guard that is gone.
+	_ = j.guard.Process.Signal(syscall.SIGCONT)
+	_ = j.orders.Encode(x)
 }
 
 // follow reads the guard's reports until it ends. If it was killed, the job's processes have become
@@ -104,7 +106,8 @@ func (j *Job) follow(line *os.File, tied bool, strangers map[int]entry) {
 			close(j.ended)
 		}
 	}
-	_, _ = j.guard.Wait(), line.Close() // how it ended is in ProcessState
+	_ = j.guard.Wait() // the exit status is in ProcessState
+	_ = line.Close()
 	if j.guard.ProcessState.Success() && endReported {
 		return
 	}
@@ -123,10 +126,10 @@ func (j *Job) follow(line *os.File, tied bool, strangers map[int]entry) {
 	}
 }
 
-// Pass gives the job a signal that licet has got, unless the job has got it too.
+// Forward sends the job a signal that licet received, unless the job received it too.
 func (j *Job) Pass(x os.Signal) { j.sendToGuard(order{Signal: number(x)}) }
 
-// Allow changes the job's Until.
+// SetDeadline changes the time at which the job is paused.
 func (j *Job) Allow(until time.Time) { j.sendToGuard(order{Until: &until}) }
 
 // End asks all of the job to end, and kills it after Grace.
@@ -148,24 +151,25 @@ func (j *Job) Names() map[int]string {
 // Signs returns the job's processor time, and when its terminal was last read.
 func (j *Job) Signs() (x Signs, known bool) {
 	var stat unix.Stat_t
-	if in, ok := j.guard.Stdin.(*os.File); ok && unix.Fstat(int(in.Fd()), &stat) == nil && stat.Mode&unix.S_IFMT == unix.S_IFCHR {
+	in, isFile := j.guard.Stdin.(*os.File)
+	if isFile && unix.Fstat(int(in.Fd()), &stat) == nil && stat.Mode&unix.S_IFMT == unix.S_IFCHR {
 		x.Input = stat.Atim.Nano()
 	}
 	for _, member := range j.members() {
-		x.Worked = x.Worked + member.worked
+		x.Worked += member.worked
 		known = true
 	}
 	return x, known
 }
 
-// entry is what the system tells of a process.
+// processInfo is one entry of the system's process table.
 type entry struct {
 	parent int
 	name   string
 	worked time.Duration
 }
 
-// below returns the descendants of a process, without some and theirs.
+// descendants returns the descendants of a process by pid. It skips the excluded processes and their descendants.
 func below(root int, without map[int]entry) map[int]entry {
 	all := processes()
 	children := map[int][]int{}

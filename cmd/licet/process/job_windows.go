@@ -17,7 +17,7 @@ import (
 var (
 	// deadly are Ctrl-C and the closing of the console.
 	deadly = []os.Signal{syscall.SIGINT, syscall.SIGTERM}
-	// ignored is empty: Windows itself hands down that Ctrl-C is ignored.
+	// ignoredSignals is empty, because on Windows a child inherits an ignored Ctrl-C without licet's help.
 	ignored []os.Signal
 
 	kernel32       = windows.NewLazySystemDLL("kernel32.dll")
@@ -28,10 +28,10 @@ var (
 	resumeProcess  = ntdll.NewProc("NtResumeProcess")
 )
 
-// dieOf leaves it to the exit code.
+// raiseSignal does nothing, because a Windows process can't exit by a signal.
 func dieOf(syscall.Signal) {}
 
-// Find returns the file of the program that args begin with, and refuses arguments that it can't take.
+// Find returns the path of the program args[0]. For a batch file, it also checks that the arguments can be passed.
 func Find(args []string) (string, error) {
 	path, err := exec.LookPath(args[0])
 	switch {
@@ -51,14 +51,18 @@ type Job struct {
 
 	mu sync.Mutex
 	warden
-	// paused are the processes that are suspended. Windows counts how often, so each is only once.
+	// paused are the suspended processes. Windows counts suspensions, so each process is suspended only once.
 	paused map[uint32]windows.Handle
 }
 
 // Start starts a job. This process joins the job object, so the program is in it from its first moment.
 func Start(p Program, _ Signals) (*Job, error) {
 	c := exec.CommandContext(context.Background(), p.Path) //nolint:gosec // G204: to run what the user names is what licet run does.
-	c.Args, c.Env, c.Stdin, c.Stdout, c.Stderr = p.Args, p.Env, p.In, p.Out, p.Err
+	c.Args = p.Args
+	c.Env = p.Env
+	c.Stdin = p.In
+	c.Stdout = p.Out
+	c.Stderr = p.Err
 	if isBatch(p.Path) {
 		if err := throughShell(c); err != nil {
 			return nil, err
@@ -89,7 +93,7 @@ func Start(p Program, _ Signals) (*Job, error) {
 	return j, nil
 }
 
-// tie says whether the job ends with this process. In either case a process may leave the job with
+// setKillOnClose sets whether the job ends with this process. In either case a process may leave the job with
 // CREATE_BREAKAWAY_FROM_JOB, because it would otherwise not start at all.
 func (j *Job) tie(tied bool) error {
 	var limits windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION
@@ -100,13 +104,15 @@ func (j *Job) tie(tied bool) error {
 	return onJob(j, setJob, windows.JobObjectExtendedLimitInformation, &limits)
 }
 
-// watch looks after the job until it is over. It must ask, because Windows tells only of an empty job.
+// watch supervises the job until it is over. It polls, because Windows only reports a job object that is empty, and
+// this one always contains licet.
 func (j *Job) watch() {
 	defer close(j.gone)
 	defer j.console.rejoin()
 	for ended := j.ended; ; {
 		j.mu.Lock()
-		wait, leave := j.step(time.Now()), ended == nil && j.Leave && !j.ending()
+		wait := j.step(time.Now())
+		leave := ended == nil && j.Leave && !j.ending()
 		if leave {
 			j.resume()
 			_ = j.tie(false) // it worked before
@@ -125,10 +131,10 @@ func (j *Job) watch() {
 	}
 }
 
-// Pass has nothing to do: Windows tells every process of a console.
+// Forward does nothing, because Windows sends Ctrl-C to every process of a console.
 func (*Job) Pass(os.Signal) {}
 
-// Allow changes the job's Until.
+// SetDeadline changes the time at which the job is paused.
 func (j *Job) Allow(until time.Time) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -157,11 +163,11 @@ func onJob[T any](j *Job, call *windows.LazyProc, class uintptr, info *T) error 
 // members lists the job's other processes, or the first thousand of them.
 func (j *Job) members() (others []uint32) {
 	var list struct {
-		_, listed uint32
-		ids       [1024]uintptr
+		_, count uint32
+		ids      [1024]uintptr
 	}
 	_ = onJob(j, queryJob, windows.JobObjectBasicProcessIdList, &list) // a list that is too long is cut
-	for _, id := range list.ids[:min(int(list.listed), len(list.ids))] {
+	for _, id := range list.ids[:min(int(list.count), len(list.ids))] {
 		if pid := uint32(id); pid != windows.GetCurrentProcessId() { //nolint:gosec // G115: ids have 32 bits.
 			others = append(others, pid)
 		}
@@ -197,7 +203,8 @@ func (j *Job) signal(x syscall.Signal) {
 	}
 	for _, pid := range j.members() {
 		if process, err := os.FindProcess(int(pid)); err == nil {
-			_, _ = process.Kill(), process.Release() // it may have ended meanwhile
+			_ = process.Kill() // it may have ended meanwhile
+			_ = process.Release()
 		}
 	}
 }
@@ -208,7 +215,8 @@ func (j *Job) pause() (found bool) {
 			continue
 		}
 		if process, err := windows.OpenProcess(windows.PROCESS_SUSPEND_RESUME, false, pid); err == nil {
-			j.paused[pid], found = process, true
+			j.paused[pid] = process
+			found = true
 			_, _, _ = suspendProcess.Call(uintptr(process)) // it may have ended meanwhile
 		}
 	}

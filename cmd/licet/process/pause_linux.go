@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// seize pauses the threads of a process and adds them to seized. It fails for a process that has a
-// debugger or other rights, and where the system forbids debugging.
+// seizeThreads pauses the threads of a process with ptrace, and adds them to seized. It returns false if the process
+// is being debugged or has other privileges, or if the system forbids ptrace.
 func seize(pid int, seized map[int]bool) bool {
 	threads := numbered("/proc/" + strconv.Itoa(pid) + "/task")
 	for _, thread := range threads {
@@ -27,7 +27,8 @@ func seize(pid int, seized map[int]bool) bool {
 	return len(threads) > 0
 }
 
-// release lets a thread go on. It fails while the thread has yet to stop, such as in a slow call.
+// detachThread resumes a seized thread. It returns false if the thread has not stopped yet, such as during a slow
+// system call.
 func release(thread int) bool {
 	var info unix.Siginfo
 	//nolint:gosec // G103, G115: the call takes a pointer, and an id is not negative.
@@ -36,7 +37,7 @@ func release(thread int) bool {
 	if errno != 0 {
 		return errors.Is(unix.Kill(thread, 0), unix.ESRCH)
 	}
-	// A thread that stopped with a signal in its hands gets that back.
+	// If the thread stopped while receiving a signal, detaching delivers that signal. Our own interrupt has none.
 	if info.Code>>8 == unix.PTRACE_EVENT_STOP {
 		info.Signo = 0
 	}

@@ -4,11 +4,11 @@ package process
 
 import "syscall"
 
-// pauser pauses processes as a debugger does, where the system allows it. Then nobody else can let
-// them go on: neither fg, nor a scheduler that resumes a job whose rig has gone to another. It stops
-// the others with STOP. Only one thread may use it.
+// pauser pauses processes with ptrace where the system allows it, and with SIGSTOP otherwise. ptrace is better
+// because nobody else can resume the processes: neither fg, nor a scheduler that resumes a job whose rig has gone to
+// another job. Only one thread may use a pauser.
 type pauser struct {
-	// seized are threads, and stopped processes.
+	// seized has the ids of threads paused with ptrace, and stopped has the ids of processes paused with SIGSTOP.
 	seized, stopped map[int]bool
 }
 
@@ -26,7 +26,7 @@ func (p *pauser) hold(members map[int]entry) (found bool) {
 	return len(p.seized)+len(p.stopped) > before
 }
 
-// resume lets all go on, and reports whether some could not yet.
+// resume resumes all processes, and reports whether some threads need another attempt.
 func (p *pauser) resume() bool {
 	for thread := range p.seized {
 		if release(thread) {

@@ -29,16 +29,16 @@ type Program struct {
 	Terms
 }
 
-// Terms say how closely a job is kept.
+// Terms say when a job is paused or terminated.
 type Terms struct {
 	// Tied jobs end if licet is killed.
 	Tied bool
 	// Exclusive jobs never run past Until, not even to clean up.
 	Exclusive bool
-	// Leave lets the job be over when the program is. What that started then goes on by itself.
+	// Leave ends supervision when the program exits. The processes that it started keep running.
 	Leave bool
-	// Until is when the job is paused, unless Allow gives it more time. Zero means never. It is a time
-	// of the wall clock, which all processes share and which goes on while the machine sleeps.
+	// Until is when the job is paused, unless SetDeadline changes it. Zero means never. It is a wall-clock time,
+	// because all processes share that clock, and it advances while the machine sleeps.
 	Until time.Time
 }
 
@@ -77,11 +77,11 @@ func (x *progress) Status() Status {
 	return x.status
 }
 
-// Signs are what the system tells of a job's use. Only their changes mean something.
+// Activity has the counters that show whether a job is in use. Only the difference between two readings matters.
 type Signs struct {
 	// Worked is the processor time of the job.
 	Worked time.Duration
-	// Input changes when a person types or points.
+	// Input changes when the user types or moves the mouse.
 	Input int64
 }
 
@@ -91,14 +91,15 @@ const signalled = 128
 // fatal is the signal that Exit ends this process with.
 var fatal syscall.Signal
 
-// EndBy returns the exit code that shells give for a signal, and has Exit use the signal for that code.
+// SetExitSignal returns the exit code that shells report for a signal. If Exit is later called with that code, it
+// raises the signal.
 func EndBy(x os.Signal) int {
 	fatal, _ = x.(syscall.Signal)
 	return signalled + int(fatal)
 }
 
-// Exit ends this process. For a code from EndBy it dies of that signal, because a shell leaves a
-// loop only if Ctrl-C has killed its command.
+// Exit ends this process. For a code from SetExitSignal it raises that signal, because a shell breaks out of a loop
+// only if Ctrl-C has killed its command.
 func Exit(code int) {
 	if fatal != 0 && code == signalled+int(fatal) {
 		dieOf(fatal)

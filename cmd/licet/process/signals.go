@@ -7,15 +7,15 @@ import (
 	"syscall"
 )
 
-// Signals are those that licet gets in place of the job.
+// Signals receives the signals that licet catches on behalf of the job.
 type Signals struct {
-	// C has them. Until the job starts, it has only those that would end a program.
+	// C delivers the signals. Until the job starts, it delivers only those that would terminate a program.
 	C chan os.Signal
-	// pipe keeps a message to a closed pipe from ending licet, and with it the job.
+	// pipe catches SIGPIPE, so that writing to a closed pipe doesn't terminate licet and the job.
 	pipe chan os.Signal
 }
 
-// Listen catches the signals that would end licet. Those that were ignored when it started stay so.
+// Listen catches the signals that would terminate licet. Signals that were ignored when licet started stay ignored.
 func Listen() Signals {
 	s := Signals{C: make(chan os.Signal, 16), pipe: make(chan os.Signal, 1)}
 	signal.Notify(s.C, deadly...)
@@ -30,7 +30,7 @@ func (s Signals) Stop() {
 	signal.Stop(s.pipe)
 }
 
-// ignoreAgain ignores what was ignored when this process started, so that its children inherit that.
+// restoreIgnored ignores the signals that were ignored when this process started, so that its children do too.
 func ignoreAgain() {
 	for _, x := range ignored {
 		signal.Ignore(x)
@@ -39,5 +39,6 @@ func ignoreAgain() {
 
 // Cancels reports whether a signal is one with which people tell a job to end.
 func Cancels(x os.Signal) bool {
-	return (x == syscall.SIGHUP || x == syscall.SIGINT || x == syscall.SIGQUIT || x == syscall.SIGTERM) && !slices.Contains(ignored, x)
+	cancelSignals := []os.Signal{syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM}
+	return slices.Contains(cancelSignals, x) && !slices.Contains(ignored, x)
 }

@@ -10,19 +10,20 @@ import (
 )
 
 var (
-	// deadly are the signals that are sent to programs and end them, unless they decide otherwise.
+	// fatalSignals terminate a program that doesn't handle them.
 	deadly = []os.Signal{
 		syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGABRT,
 		syscall.SIGALRM, syscall.SIGTERM, syscall.SIGUSR1, syscall.SIGUSR2,
 	}
-	// passedOn are the signals that the program gets.
+	// forwardedSignals are the signals that licet passes to the program.
 	passedOn = append(slices.Clone(deadly), syscall.SIGWINCH)
 	// ignored are the signals that were ignored when this process started.
 	ignored = ignoredAtStart()
 )
 
-// ignoredAtStart can know only of HUP and INT: Go sets handlers for most others before any of our code
-// runs, and leaves those of job control as they are. But what a script starts with & ignores INT and QUIT alike.
+// ignoredAtStart can only detect SIGHUP and SIGINT. The Go runtime installs handlers for most other signals before
+// this code runs, and leaves the job-control signals unchanged. SIGQUIT is assumed to follow SIGINT, because a
+// command that a script starts with & ignores both.
 func ignoredAtStart() (all []os.Signal) {
 	if signal.Ignored(syscall.SIGHUP) {
 		all = append(all, syscall.SIGHUP)

@@ -16,7 +16,7 @@ import (
 // clockTick is the unit of the times in /proc, on all processors that Go supports.
 const clockTick = 10 * time.Millisecond
 
-// self is this program, even if an upgrade has replaced its file during the wait.
+// ownExecutable returns a path to this program, which works even if an upgrade has replaced its file.
 func self() string {
 	const link = "/proc/self/exe"
 	if _, err := os.Stat(link); err == nil {
@@ -33,10 +33,10 @@ func nameSelf(name string) {
 	_, _, _ = unix.Syscall(unix.SYS_PRCTL, unix.PR_SET_NAME, uintptr(unsafe.Pointer(&text[0])), 0) // it is only a name
 }
 
-// endsWithParent has the kernel kill the program if its guard is killed.
+// killWithParent returns attributes that make the kernel kill the program if its guard is killed.
 func endsWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
 
-// adoptOrphans has the descendants of this process stay below it when their parents end.
+// adoptOrphans makes this process a subreaper: it becomes the parent of descendants whose own parent exits.
 func adoptOrphans() {
 	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // only emulators refuse, and the job is then as on macOS
 }
@@ -52,12 +52,12 @@ func numbered(dir string) (ids []int) {
 	return ids
 }
 
-// processes lists all that have not ended.
+// listProcesses returns all live processes by pid.
 func processes() map[int]entry {
 	all := map[int]entry{}
 	for _, pid := range numbered("/proc") {
 		text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // it may have ended meanwhile
-		// PID (NAME) STATE PARENT …, where the name may have anything.
+		// The format is "PID (NAME) STATE PARENT …", and NAME may contain spaces and brackets. See proc(5).
 		from := bytes.IndexByte(text, '(')
 		to := bytes.LastIndexByte(text, ')')
 		fields := bytes.Fields(text[to+1:])
@@ -71,7 +71,7 @@ func processes() map[int]entry {
 		}
 		// A process whose first thread has ended looks like a zombie, although its others run.
 		if string(fields[state]) != "Z" || field(threads) > 1 {
-			// The times are its own and those of the children that it waited for, as user and in the kernel.
+			// Add utime, stime, cutime and cstime: the process's own time and that of its reaped children.
 			ticks := field(times) + field(times+1) + field(times+2) + field(times+3)
 			all[pid] = entry{parent: field(parent), name: string(text[from+1 : to]), worked: time.Duration(ticks) * clockTick}
 		}
@@ -84,7 +84,7 @@ func dieOf(x syscall.Signal) {
 	runtime.LockOSThread()
 	// If a call fails, the exit code stands for the signal.
 	_ = unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0) // a core of licet would replace the program's
-	// Package signal can't give a signal its default action back. An action of zeros is that.
+	// Package signal can't restore a signal's default action. A zeroed sigaction does (SIG_DFL).
 	var action [8]uint64
 	const maskSize = 8
 	//nolint:gosec // G103, G115: the call takes a pointer, and a signal is small.

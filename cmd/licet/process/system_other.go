@@ -18,7 +18,8 @@ func self() string {
 	return path
 }
 
-// What follows needs Linux. Here, a process whose parent has ended is no longer part of the job.
+// The next five functions need Linux, and do nothing here. So an orphaned process is no longer part of the job, and
+// processes are paused with SIGSTOP.
 
 func nameSelf(string) {}
 
@@ -30,7 +31,7 @@ func seize(int, map[int]bool) bool { return false }
 
 func release(int) bool { return true }
 
-// processes asks ps, because macOS tells no processor times otherwise without cgo.
+// listProcesses runs ps, which is the only way to get CPU times on macOS without cgo.
 func processes() map[int]entry {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
@@ -52,7 +53,8 @@ func processes() map[int]entry {
 	return all
 }
 
-// dieOf ends this process by a signal. Go keeps its handlers for most, so a shell takes its place.
+// raiseSignal ends this process by a signal. Go keeps its handlers for most signals, so the process replaces itself
+// with a shell that kills itself.
 func dieOf(x syscall.Signal) {
 	args := []string{"sh", "-c", `ulimit -c 0; kill -$0 $$; exit $((128 + $0))`, strconv.Itoa(int(x))}
 	// If this fails, the exit status stands for the signal.

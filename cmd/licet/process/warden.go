@@ -6,13 +6,14 @@ import (
 )
 
 const (
-	// soon is the wait for processes that were being started while the others were paused or killed.
+	// shortInterval is the wait before a retry, which catches processes that started while others were paused or
+	// killed.
 	soon = 50 * time.Millisecond
-	// later is the longest wait. Timers stop while the machine sleeps, so the clock must be read.
+	// longInterval is the longest wait. Timers stop while the machine sleeps, so the clock must be polled.
 	later = 500 * time.Millisecond
 )
 
-// crew are the processes of a job.
+// processSet controls all processes of a job. Unix and Windows each implement it.
 type crew interface {
 	signal(syscall.Signal)
 	// pause and resume report whether they should be called again soon.
@@ -47,13 +48,13 @@ func (w *warden) end(now time.Time) {
 	}
 }
 
-// step does what is due, and returns how long it is until the next step.
+// enforce kills, pauses or resumes the job as needed, and returns the time until it should be called again.
 func (w *warden) step(now time.Time) time.Duration {
 	var again bool
 	switch {
 	case w.mustKill(now):
 		w.crew.signal(syscall.SIGKILL)
-		// What has survived for a second belongs to another user or hangs in the kernel.
+		// A process that survives SIGKILL for a second belongs to another user, or hangs in the kernel.
 		again = now.Sub(w.killAt) < time.Second
 	case w.lapsed(now) && !w.ending():
 		again = w.crew.pause()

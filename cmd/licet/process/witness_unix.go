@@ -23,9 +23,11 @@ const (
 while :; do woken=; if read -r line; then told=$seen seen=; echo "$told"; elif [ -z "$woken" ]; then exit; fi; done`
 )
 
-// witness tells whether a signal was for licet alone, or for its whole process group and so for the
-// job too. The system doesn't say, so the witness waits in that group, beside the program. It is a
-// shell and not licet, so that a signal for all processes of licet's name misses it.
+// witness is a small process in licet's process group that records the signals it receives. The system doesn't say
+// whether a signal was sent to licet alone or to the whole group. If the witness received it, so did the job, and
+// licet must not forward it again. The witness is a shell, so that signalling licet by name misses it.
+//
+// Without a shell there is no witness, and every signal is forwarded.
 //
 // Without a shell there is no witness, and every signal is passed on.
 type witness struct {
@@ -51,7 +53,9 @@ func startWitness() *witness {
 	}
 	//nolint:gosec // G204: the arguments are our own.
 	w.pid, _ = syscall.ForkExec(shell, args, &syscall.ProcAttr{Files: []uintptr{in.Fd(), out.Fd()}})
-	_, _ = in.Close(), out.Close() // the witness has its own copies
+	// The witness has its own copies.
+	_ = in.Close()
+	_ = out.Close()
 	w.questions = questions
 	w.answers = answers
 	w.lines = bufio.NewReader(answers)
@@ -83,7 +87,7 @@ func (w *witness) stop() {
 	}
 }
 
-// close leaves no zombie behind.
+// close kills the witness and reaps it.
 func (w *witness) close() {
 	w.stop()
 	if w.pid != 0 {

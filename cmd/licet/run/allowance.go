@@ -18,11 +18,11 @@ const (
 // wallClock returns a time that keeps advancing while the machine sleeps, unlike the monotonic clock.
 func wallClock() time.Time { return time.Now().Round(0) }
 
-// allowance works out until when a job may run. With a shared resource, the job may run only while no other job can
-// have that resource. A vendor's program is paused only once it is known that no seat is free, so that people can work
-// while their laptop finds its network.
+// allowance computes the deadline at which a job is paused. A job with a shared resource, such as a test rig, may run
+// only while no other job can have that resource. A job with an ordinary license is paused only once it is known that
+// no seat is free, so that people can work while their laptop reconnects.
 type allowance struct {
-	// tied is false if the job may keep running without a seat.
+	// enforced is false if the job may keep running without a seat (--on-loss warn).
 	tied bool
 	// own is true if one of the job's seats is a shared resource.
 	own bool
@@ -30,35 +30,42 @@ type allowance struct {
 	idle bool
 	// waits is true if the job needs a seat, and none is free.
 	waits bool
-	// graceUntil is until when a vendor's program may act on a signal without a seat.
+	// graceUntil is the end of the time in which a job with an ordinary license may handle a signal without a seat.
 	graceUntil time.Time
-	// ends is when the seat ends, as last seen, and until is when the job must stop. Zero means never.
+	// seatEnd is when the seat ends, as last seen, and deadline is when the job must stop. Zero means never.
 	ends, until time.Time
 	// paused is whether the job's time was over at the last check.
 	paused bool
 }
 
-// longAgo is an end that has passed.
+// longAgo is a deadline that has always passed.
 var longAgo = time.Unix(1, 0)
 
 func (a *allowance) over(now time.Time) bool { return !a.until.IsZero() && !now.Before(a.until) }
 
-// update takes the time that the seat has left, which was read after now. It reports whether until has changed.
+// update recomputes the deadline from the time that the seat has left, and reports whether the deadline changed. The
+// caller reads now before left, so that the deadline errs on the early side.
 func (a *allowance) update(now time.Time, left time.Duration) bool {
 	before := a.until
 	switch end := now.Add(left); {
 	case !a.tied:
 	case a.own && left > 0:
 		if end.Sub(a.ends).Abs() > endTolerance {
-			a.ends, a.until = end, end.Add(left/overtimeDivisor)
+			a.ends = end
+			a.until = end.Add(left / overtimeDivisor)
 		}
 	case left == 0 && a.waits && now.Before(a.graceUntil):
 		a.until = a.graceUntil
 	case left == 0 && a.waits:
-		a.ends, a.until = longAgo, longAgo
+		// No seat is free: pause the job.
+		a.ends = longAgo
+		a.until = longAgo
 	case !a.own || a.idle:
-		a.ends, a.until = longAgo, time.Time{}
+		// An ordinary license or an idle program needs no deadline.
+		a.ends = longAgo
+		a.until = time.Time{}
 	case a.until.IsZero():
+		// The job needs a shared resource, and doesn't have it.
 		a.until = longAgo
 	}
 	return !a.until.Equal(before)

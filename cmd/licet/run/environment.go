@@ -13,6 +13,8 @@ func prefixOf(product string) string {
 	return "LICET_OF_" + strings.NewReplacer("-", "_", ".", "_").Replace(strings.ToUpper(product)) + "_"
 }
 
+// environ returns the program's environment: the inherited one, plus the variables that describe the job's seats.
+// Each product gets LICET_OF_PRODUCT_*, and the main product also gets LICET_*. LICET_HELD is for nested jobs.
 func (x *seatSet) environ(inherited []string) []string {
 	environ := slices.Clone(inherited)
 	held := x.s.Getenv(heldVariable)

@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
-// held is what a job holds while it runs. The methods without a comment are those of client.Seat.
+// heldSeats is a running job's view of its seats. The methods without a comment are those of client.Seat.
 type held interface {
 	Lost() <-chan struct{}
 	Err() error
@@ -33,36 +33,38 @@ type held interface {
 	poolGone() string
 }
 
-// seatSet checks out and holds all seats of a job. It waits for them as turn.go describes, also when it checks them
-// out again after a suspension.
+// seatSet checks out and holds all seats of a job. Each request has a goroutine (wait.go), which sends updates to
+// eventLoop. That loop decides what to request and what to release next (turn.go), both before the job starts and
+// after a suspension.
 type seatSet struct {
 	s *command.Session
 	c *client.Client
-	// kinds are in the order in which they are checked out. first is the product that the arguments name.
+	// requests are in checkout order. mainProduct is the PRODUCT argument, as opposed to those of --also.
 	kinds []*seatKind
 	first string
-	// outage is called with the reason why the job waits for the cluster. begun is when it first asked for a seat.
+	// onOutage is called with the reason why the job waits for the cluster. requestedAt is when it first asked for a
+	// seat.
 	outage func(error) bool
 	begun  time.Time
-	// complete is closed when the job may start, and over when all seats have been released.
+	// ready is closed when the job may start, and done when all seats have been released.
 	complete, over chan struct{}
-	// lost ends with the reason why the job can't have its seats.
+	// lost is cancelled, with the cause, when the job can't get or keep its seats.
 	lost   context.Context
 	lose   context.CancelCauseFunc
 	end    context.CancelFunc
 	news   chan seatNews
 	events chan client.SeatEvent
 
-	// Only keep uses the rest, until over is closed. awaited is nil while the job has all its seats.
+	// Only eventLoop uses the fields below, until done is closed. awaited is nil while the job has all its seats.
 	started bool
 	awaited *seatKind
 	turns
 }
 
-// seatKind is one request of a job.
+// productRequest is a job's request for seats of one product, with its current state.
 type seatKind struct {
 	ask apiv1.Checkout
-	// group is the same for the kinds that can compete for the same seats.
+	// group is the same for requests that can compete for the same seats.
 	group string
 	seat  atomic.Pointer[desktop.Seat]
 	// began is the lease with which the job started.
@@ -70,27 +72,28 @@ type seatKind struct {
 	// queued is the pool of its last ticket, or nil if it has had none.
 	queued atomic.Pointer[string]
 
-	// Only keep uses the rest. stop is nil unless a goroutine checks out or holds the seat. away is true
-	// while the seat is getting a new lease.
+	// Only eventLoop uses the fields below. stop is nil unless a goroutine checks out or holds the seat. regaining is
+	// true while the seat is getting a new lease.
 	stop func()
 	away bool
-	// waits is true while the request is queued, and broken if it waits for a resource that is out of service.
+	// waiting is true while the request is queued, and outOfService if the resource that it waits for is disabled.
 	waits, broken bool
-	// kept is true if its ticket has stayed while the job gave way. had is true once it has had a seat.
+	// keptTicket is true if the request stayed queued while the job yielded its other seats. hadSeat is true once the
+	// request has been granted.
 	kept, had bool
 }
 
-// seatNews is an update about one kind: it got a seat, failed, has to wait, or else its seat had an event.
+// seatUpdate is a message from a request's goroutine to eventLoop. One of the fields after request is set.
 type seatNews struct {
 	of    *seatKind
 	seat  *desktop.Seat
 	err   error
 	event client.SeatEvent
-	// waits is the ticket. It is empty in a wait for a borrowed seat.
+	// ticket means that the request has to wait. It points to an empty ticket in a wait for a borrowed seat.
 	waits *apiv1.Ticket
 }
 
-// takeSeats begins to take seats in the given order. The caller closes the set.
+// startSeatSet starts to check out seats in the given order. The caller closes the set.
 func takeSeats(s *command.Session, c *client.Client, kinds []*seatKind, outage func(error) bool) *seatSet {
 	x := &seatSet{
 		s:        s,
@@ -170,8 +173,9 @@ func (x *seatSet) endWait() {
 	}
 }
 
-// confirm gives the seats of a job with several products their home nodes, and reports whether the job still has them
-// all. One that was revoked during the wait would otherwise count until its next renewal.
+// confirmSeats starts the leases of a job with several products, which gives them their home nodes. It reports
+// whether the job still has them all. A seat that was revoked during the wait would otherwise count until its next
+// renewal.
 func (x *seatSet) confirm(ctx context.Context) bool {
 	if len(x.kinds) == 1 {
 		return true
@@ -187,7 +191,7 @@ func (x *seatSet) confirm(ctx context.Context) bool {
 			x.handleNews(ctx, seatNews{of: k, err: err})
 		}
 		if !x.started {
-			// These have home nodes by now, so a partition during the next wait would strand them.
+			// The earlier seats have home nodes by now, so a partition during the next wait would strand them.
 			x.release(x.kinds[:i]...)
 		}
 		return false
@@ -269,8 +273,8 @@ func (x *seatSet) Left() time.Duration {
 	return left
 }
 
-// only returns the seat of a job with one kind, or nil. A job with several is never idle: it would
-// have to give up its rig to wait for its license again.
+// singleSeat returns the seat of a job with one product, or nil. A job with several is never idle: it would have to
+// give up its rig to wait for its license again.
 func (x *seatSet) only() *desktop.Seat {
 	if len(x.kinds) > 1 {
 		return nil

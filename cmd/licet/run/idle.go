@@ -8,26 +8,28 @@ import (
 )
 
 const (
-	// usageInterval is how often licet looks whether somebody uses the program.
+	// usageInterval is how often licet checks whether the program is in use.
 	usageInterval = 2 * time.Second
-	// busyShare says that a program works if it takes more than a hundredth of one processor. Timers
-	// and blinking cursors take less.
+	// busyDivisor sets the threshold of activity at 1/100 of one processor. Timers and blinking cursors use less.
 	busyShare = 100
 )
 
-// usage is one look at a program's use.
+// usageSample is a reading of the job's activity counters, from which licet detects an idle program.
 type usage struct {
 	process.Signs
 	at time.Time
 }
 
-// usedSince reports whether the program was used between an earlier look and this one. Processor time
-// also falls, when a process ends.
+// usedSince reports whether the program was used between an earlier sample and this one. The CPU time can also
+// decrease, when a process exits.
 func (x usage) usedSince(before usage) bool {
-	return x.Input != before.Input || (x.Worked-before.Worked).Abs() > x.at.Sub(before.at)/busyShare
+	cpuTime := (x.Worked - before.Worked).Abs()
+	elapsed := x.at.Sub(before.at)
+	return x.Input != before.Input || cpuTime > elapsed/busyShare
 }
 
-// reportUse tells the seat when the program is used (rule L1). If the system can't tell, it counts as used.
+// reportUse marks the seat as active if the program was used, so that the seat is not released as idle (rule L1). If
+// the system can't measure activity, the program counts as used.
 func (r *running) reportUse() {
 	now := usage{at: time.Now()}
 	known := false

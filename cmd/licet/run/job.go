@@ -103,7 +103,7 @@ func newJob(s *command.Session, args []string) (*job, error) {
 // listen catches the signals that would end licet. Until the job runs, they are the caller's to read.
 func (j *job) listen() <-chan os.Signal {
 	j.signals = process.Listen()
-	// One that came before has only ended the session's context.
+	// An earlier signal has only cancelled the session's context, so put it into the channel.
 	if cause := context.Cause(j.s.Ctx()); cause != nil {
 		x := syscall.SIGTERM
 		if strings.HasPrefix(cause.Error(), syscall.SIGINT.String()) {
@@ -118,10 +118,10 @@ func (j *job) listen() <-chan os.Signal {
 
 func (j *job) close() { j.signals.Stop() }
 
-// endedBy is how licet ends when a signal has ended its wait or its program.
+// exitBySignal returns the error that makes licet exit by the signal that ended its wait or its program.
 func endedBy(x os.Signal) error { return command.Ended{Code: process.EndBy(x)} }
 
-// notStarted has the exit codes that shells give for this.
+// startError is the error for a program that can't be started. It has the exit code that a shell would use.
 func notStarted(name string, err error) error {
 	code := command.ExitNotExecutable
 	if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, process.ErrNoInterpreter) {
@@ -139,7 +139,7 @@ type running struct {
 	use  usage
 	// lost is true if the job was told to end because the seat was lost.
 	lost bool
-	// cancelled is a signal that told the job to end while it was paused. It is killed when giveUp fires,
+	// cancelSignal is a signal that told the job to end while it was paused. The job is killed when killTimer fires,
 	// unless its seat is back by then.
 	cancelled os.Signal
 	giveUp    <-chan time.Time
@@ -263,7 +263,8 @@ func (r *running) allow() {
 	}
 }
 
-// pass passes a signal on. A paused program may run for a while to act on it, but not on a rig that may be another job's.
+// forwardSignal passes a signal to the job. A paused program may run for a while to handle it, unless it uses a
+// shared resource, which another job may have by now.
 func (r *running) pass(x os.Signal) {
 	r.all.Pass(x)
 	switch now := wallClock(); {
@@ -276,7 +277,7 @@ func (r *running) pass(x os.Signal) {
 	}
 }
 
-// lose ends the job before it says so, because writing may block.
+// handleLoss reacts to a lost seat. It terminates the job before it prints a note, because printing may block.
 func (r *running) lose() {
 	if !r.time.tied {
 		r.s.Note("%s; the program keeps running", r.loss())
@@ -301,8 +302,10 @@ func (r *running) noteLeftovers() {
 	if len(left) == 0 || r.lost || r.leftovers != leftoversWait {
 		return
 	}
+	const maxShown = 5
+	pids := slices.Sorted(maps.Keys(left))
 	var names []string
-	for _, pid := range slices.Sorted(maps.Keys(left))[:min(len(left), 5)] {
+	for _, pid := range pids[:min(len(pids), maxShown)] {
 		names = append(names, fmt.Sprintf("%s (%d)", command.Clean(left[pid]), pid))
 	}
 	r.s.Note("the program has exited, but licet keeps the seat until the processes that it started exit too: %s. Use "+

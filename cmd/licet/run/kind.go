@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// maxKinds is how many kinds of seats one job can take.
+// maxProducts is how many products one job can check out.
 const maxKinds = 16
 
 func alsoFlag() cli.Flag {
@@ -37,7 +37,8 @@ func withAlso(s *command.Session, first apiv1.Checkout) ([]apiv1.Checkout, error
 		if err != nil {
 			return nil, s.Usagef("--also %.80q: %v", text, err)
 		}
-		if slices.ContainsFunc(asks, func(x apiv1.Checkout) bool { return prefixOf(x.Product) == prefixOf(ask.Product) }) {
+		sameProduct := func(other apiv1.Checkout) bool { return prefixOf(other.Product) == prefixOf(ask.Product) }
+		if slices.ContainsFunc(asks, sameProduct) {
 			return nil, s.Usagef("--also: %s is named twice. "+
 				"For several seats of one product, use --count, or --also %s=2",
 				ask.Product, ask.Product)
@@ -47,39 +48,38 @@ func withAlso(s *command.Session, first apiv1.Checkout) ([]apiv1.Checkout, error
 	return asks, nil
 }
 
-// alsoOf reads [POOL/]PRODUCT[=COUNT|@SEAT]. Who asks, and on what terms, is as in the first request.
+// parseAlso parses [POOL/]PRODUCT[=COUNT|@SEAT]. The user, the host and the other terms are copied from checkout.
 func alsoOf(text string, ask apiv1.Checkout) (_ apiv1.Checkout, err error) {
 	ask.Pool = ""
 	ask.Vendor = ""
 	ask.Project = ""
 	ask.Count = 0
 	ask.Seat = ""
-	var errs [3]error
+	var suffixErr, poolErr error
 	if rest, seat, named := strings.Cut(text, "@"); named {
 		text = rest
 		ask.Seat = seat
-		errs[0] = signed.CheckName("SEAT", seat)
+		suffixErr = signed.CheckName("SEAT", seat)
 	} else if rest, count, counted := strings.Cut(text, "="); counted {
 		text = rest
-		ask.Count, errs[0] = humanize.ParseUint(count, 1, signed.MaxQuantity)
+		ask.Count, suffixErr = humanize.ParseUint(count, 1, signed.MaxQuantity)
 	}
 	if pool, rest, named := strings.Cut(text, "/"); named {
 		text = rest
 		ask.Pool = pool
-		errs[1] = signed.CheckName("POOL", pool)
+		poolErr = signed.CheckName("POOL", pool)
 	}
 	ask.Product = text
-	errs[2] = signed.CheckName("PRODUCT", text)
-	return ask, cmp.Or(errs[:]...)
+	return ask, cmp.Or(suffixErr, poolErr, signed.CheckName("PRODUCT", text))
 }
 
 // sharedPools is the group of all shared pools, which can draw on the same seats of a contract. It sorts after the
 // name of any pool.
 const sharedPools = "~shared"
 
-// putInOrder sorts requests into the order in which all jobs take their seats, so that no two wait for each other.
-// Each pool that has seats of its own is a group, and the shared pools together are the last. That needs the pools,
-// which a dry run chooses. The dry run also reports a denial before the job has waited for anything.
+// orderRequests sorts requests into the order in which all jobs check out seats, which prevents deadlocks. Each pool
+// that has seats of its own is a group, and the shared pools together are the last group. A dry run finds each
+// request's pool, and also reports a denial before the job has waited for anything.
 func putInOrder(ctx context.Context, s *command.Session, c *client.Client, asks []apiv1.Checkout) ([]*seatKind, error) {
 	if len(asks) == 1 {
 		return []*seatKind{{ask: asks[0]}}, nil
@@ -101,7 +101,7 @@ func putInOrder(ctx context.Context, s *command.Session, c *client.Client, asks 
 // kindOf finds the pool and the group of a request.
 func kindOf(ctx context.Context, s *command.Session, c *client.Client, ask apiv1.Checkout) (*seatKind, error) {
 	if pool := borrowedFrom(s, c, ask); pool != "" {
-		// A job may have to wait for a borrowed rig, too. Only the cluster can tell whose a pool is.
+		// A job may have to wait for a borrowed rig, too. Only the cluster knows which vendor a pool belongs to.
 		if ask.Vendor == "" {
 			ask.Pool = pool
 		}

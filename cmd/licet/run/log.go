@@ -17,28 +17,29 @@ import (
 const (
 	// queryTimeout limits a request that is only needed for a message. The ticket is not kept alive meanwhile.
 	queryTimeout = 5 * time.Second
-	// holdersInterval is the least time between two looks at who has the seats.
+	// holdersInterval is the minimum time between two queries for who holds the seats.
 	holdersInterval = 30 * time.Second
 	// holdersShown is how many leases the log names, of the holdersRead that it looks at.
 	holdersShown, holdersRead = 5, 100
 )
 
-// waitLog reports on the wait for one kind of seat.
+// waitLog tells the user about the wait for one product: the queue position, the cause, and who holds the seats.
 type waitLog struct {
 	x    *seatSet
 	kind *seatKind
-	// position, cause and holders are what was said last. asked is when the cluster was asked for the last two.
+	// position, cause and holders are the values printed last. lastQuery is when cause and holders were fetched.
 	position uint64
 	cause    string
 	holders  []uint64
 	asked    time.Time
-	// broken is why the seat was out of service then.
+	// outOfService is why the resource was out of service at lastQuery, or "".
 	broken string
-	// brief is true if the log of another kind says who has the seats of the same pool.
+	// positionOnly is true if another product's log already reports on the same pool.
 	brief bool
 }
 
-// wanted says what the job waits for. After a suspension it asks for its seat, even if the user has named none.
+// describeWanted names what the job waits for. After a suspension, the job asks for the resource that it had, so seat
+// may be set even if the user named none.
 func (w *waitLog) wanted(seat string) string {
 	switch ask := w.kind.ask; {
 	case seat != "":
@@ -53,9 +54,11 @@ func (w *waitLog) wanted(seat string) string {
 func (w *waitLog) ticket(ctx context.Context, t apiv1.Ticket) {
 	if t.Position != w.position {
 		w.position = t.Position
-		w.x.s.Note("waiting for %s: position %d in the queue%s", w.wanted(t.Seat), t.Position, seatrequest.Clause(noun.FormatEstimatedWait(t)))
+		estimate := seatrequest.Clause(noun.FormatEstimatedWait(t))
+		w.x.s.Note("waiting for %s: position %d in the queue%s", w.wanted(t.Seat), t.Position, estimate)
 	}
-	if time.Since(w.asked) < holdersInterval && t.OutOfService == w.broken || w.brief || w.x.s.JSON() {
+	upToDate := time.Since(w.asked) < holdersInterval && t.OutOfService == w.broken
+	if upToDate || w.brief || w.x.s.JSON() {
 		return
 	}
 	w.asked = time.Now()
@@ -63,7 +66,9 @@ func (w *waitLog) ticket(ctx context.Context, t apiv1.Ticket) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	ask := w.kind.ask
-	ask.Pool, ask.Vendor, ask.Seat = t.Pool, "", t.Seat
+	ask.Pool = t.Pool
+	ask.Vendor = ""
+	ask.Seat = t.Seat
 	if cause, _ := whyNoSeat(ctx, w.x.c, ask); cause != "" && cause != w.cause {
 		w.cause = cause
 		w.x.s.Note("%s", cause)
@@ -98,9 +103,10 @@ func (w *waitLog) noteHolders(leases []apiv1.Lease) {
 	}
 }
 
-// holdersOf returns the leases in a request's way, as far as the token may know them. Those of its product come first.
+// blockingLeases returns the leases that a request waits for, as far as the token may read them. Leases of the
+// requested product come first.
 func holdersOf(ctx context.Context, c *client.Client, ask apiv1.Checkout) (leases []apiv1.Lease) {
-	// To try the list would put a refusal into the node's log for every job that waits.
+	// Check the role first. Otherwise every waiting job would put a forbidden request into the node's log.
 	switch who, err := c.Principal(ctx); {
 	case err != nil:
 	case who.Value.Role != "client":

@@ -15,22 +15,25 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
+// This file detects a job that would wait forever, because the seats that it needs are held by the job itself or by
+// an enclosing `licet run`.
+
 const (
-	// heldVariable tells a licet run within a job which seats the jobs around it have. Its entries have
-	// commas between them, and are in heldFormat.
+	// heldVariable tells a nested `licet run` which seats the enclosing jobs hold. It is a comma-separated list of
+	// outerSeat values in heldFormat.
 	heldVariable = "LICET_HELD"
 	heldFormat   = "%d %d %s %s %d %s"
-	// maxOuter is how many of them licet reads.
+	// maxOuterSeats is how many entries licet reads.
 	maxOuter = 64
 )
 
-// outerSeat is a lease that can't end while this job waits.
+// outerSeat is a lease of an enclosing job. It can't be released while this job waits.
 type outerSeat struct {
-	// pid is that of the licet run that holds it.
+	// pid is the process of the `licet run` that holds the lease.
 	pid           int
 	lease         uint64
 	pool, product string
-	// weight is its seats, or its units. names has the numbers and names of shared resources, between slashes.
+	// weight is the number of seats or units. names has the numbers and names of shared resources, between slashes.
 	weight uint64
 	names  string
 }
@@ -84,8 +87,8 @@ func processExists(pid int) bool {
 	return !errors.Is(p.Signal(syscall.Signal(0)), os.ErrProcessDone)
 }
 
-// waitsForItself returns an error if a request can only be served with seats that the jobs around this
-// one have, or that this one has taken before. If the cluster does not say, the job may wait.
+// checkSelfDeadlock returns an error if a request can only be served with seats that this job or an enclosing one
+// holds. If the cluster doesn't respond, it returns nil, and the job keeps waiting.
 func waitsForItself(ctx context.Context, s *command.Session, c *client.Client, ask apiv1.Checkout, own []apiv1.Lease) error {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
@@ -95,12 +98,13 @@ func waitsForItself(ctx context.Context, s *command.Session, c *client.Client, a
 			k.own += outerOf(l).weight
 		}
 	}
-	if len(k.outer) == 0 && k.own == 0 && !slices.ContainsFunc(own, func(l apiv1.Lease) bool { return l.Units > 0 }) {
+	holdsUnits := slices.ContainsFunc(own, func(l apiv1.Lease) bool { return l.Units > 0 })
+	if len(k.outer) == 0 && k.own == 0 && !holdsUnits {
 		return nil
 	}
 	a, err := explainAsk(ctx, c, ask)
 	if err != nil {
-		return nil // it asks again with the next news of the ticket
+		return nil // the check runs again with the ticket's next update
 	}
 	answers := a.Value.Pools
 	if len(answers) == 0 {
@@ -126,7 +130,8 @@ func waitsForItself(ctx context.Context, s *command.Session, c *client.Client, a
 type deadlockCheck struct {
 	ask   apiv1.Checkout
 	outer []outerSeat
-	// own is what the job itself has in the request's pool, and leases is all that it has.
+	// ownWeight is the seats or units of other products that this job holds in the request's pool. leases are all its
+	// leases.
 	own    uint64
 	leases []apiv1.Lease
 }
@@ -141,7 +146,8 @@ func (k deadlockCheck) weight(pool, product string) (sum uint64) {
 	return sum
 }
 
-// blocks reports whether a condition will fail for as long as those seats are held.
+// failsForever reports whether a condition of the checkout will fail as long as this job and the enclosing ones hold
+// their seats.
 func (k deadlockCheck) blocks(ctx context.Context, c *client.Client, pool string, x apiv1.Condition) bool {
 	if k.ask.Seat != "" && x.Code != apiv1.CodePoolFull && x.Code != apiv1.CodeLimitReached {
 		return slices.ContainsFunc(k.outer, func(o outerSeat) bool {
@@ -166,7 +172,7 @@ func (k deadlockCheck) blocks(ctx context.Context, c *client.Client, pool string
 	if stays > 0 && most > 0 && stays+k.asked(x) > most {
 		return true
 	}
-	// It also waits for them if nobody else has a seat to return.
+	// The wait is also endless if the enclosing jobs hold all seats that are in use.
 	stays = k.weight(pool, "")
 	if stays == 0 {
 		return false
@@ -193,7 +199,7 @@ func (k deadlockCheck) blocksItself(ctx context.Context, c *client.Client, pool 
 	}
 	a, err := c.Pool(ctx, pool)
 	if err != nil {
-		return false // it asks again with the next news of the ticket
+		return false // the check runs again with the ticket's next update
 	}
 	switch x.Code {
 	case apiv1.CodeLimitReached:
@@ -228,7 +234,7 @@ func (k deadlockCheck) unitsIn(ctx context.Context, c *client.Client, pool apiv1
 	return sum
 }
 
-// failure is the error for a pool that is blocked, or nil if there is none.
+// errorFor returns the error for a deadlock in a pool, or nil if pool is "".
 func (k deadlockCheck) failure(pool string) error {
 	switch {
 	case pool == "":

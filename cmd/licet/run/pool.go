@@ -11,8 +11,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// findPoolBeforeDashes keeps `licet run POOL -- PRODUCT PROGRAM` working, which b008f8e accepted. It
-// looks like `licet run PRODUCT -- PROGRAM ARGUMENT`, so the cluster is asked if both could be meant.
+// findPoolBeforeDashes keeps `licet run POOL -- PRODUCT PROGRAM` working, which an earlier release accepted. That
+// form looks like `licet run PRODUCT -- PROGRAM ARGUMENT`. If both could be meant, the function asks the cluster
+// whether such a pool has such a product, and if so removes the placeholder for the omitted pool from s.Args.
 func findPoolBeforeDashes(s *command.Session) error {
 	// licet-seat never had that form, and must start a borrowed seat without the network.
 	if s.Program.Desktop || s.Args[0] != command.Omitted || len(s.Args) < 4 {

@@ -1,7 +1,6 @@
 package run
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,8 +16,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// withRealCause adds to a refusal what only licet run knows, or what the cluster has left out: a
-// full queue says nothing of why the request had to wait.
+// explainDenial adds to a denial what only `licet run` knows, or what the cluster has left out. For example, "the
+// queue is full" doesn't say why the request had to wait.
 func withRealCause(s *command.Session, c *client.Client, ask apiv1.Checkout, err error) error {
 	var e *client.Error
 	if !errors.As(err, &e) {
@@ -35,7 +34,8 @@ func withRealCause(s *command.Session, c *client.Client, ask apiv1.Checkout, err
 	if e.Status == http.StatusConflict {
 		var own *command.Failure
 		if errors.As(waitsForItself(ctx, s, c, ask, nil), &own) {
-			e.Detail, e.Next = e.Detail+"\n"+own.Detail, own.Next
+			e.Detail += "\n" + own.Detail
+			e.Next = own.Next
 			return err
 		}
 	}
@@ -69,7 +69,10 @@ func (x *seatSet) poolGone() string {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.s.Ctx()), queryTimeout)
 	defer cancel()
 	for _, k := range x.kinds {
-		pool := cmp.Or(k.began.Pool, *cmp.Or(k.queued.Load(), new("")))
+		pool := k.began.Pool
+		if queuedPool := k.queued.Load(); pool == "" && queuedPool != nil {
+			pool = *queuedPool
+		}
 		if pool == "" {
 			continue
 		}
@@ -107,7 +110,8 @@ func (x *seatSet) timeoutError(waitLimit time.Duration) error {
 		defer cancel()
 		var err error
 		cause, err = whyNoSeat(ctx, x.c, k.ask)
-		if code := client.CodeOf(err); k.queued.Load() == nil && (code == client.CodeUnreachable || code == apiv1.CodeNoLeader) {
+		code := client.CodeOf(err)
+		if k.queued.Load() == nil && (code == client.CodeUnreachable || code == apiv1.CodeNoLeader) {
 			return seatrequest.ForEndUser(err)
 		}
 	}
@@ -115,7 +119,8 @@ func (x *seatSet) timeoutError(waitLimit time.Duration) error {
 		humanize.JoinNonEmpty(": ", fmt.Sprint("no seat became free within ", waitLimit), cause))
 }
 
-// explainAsk is Explain for a request of licet run. Earlier versions would refuse its job.
+// explainCheckout asks the cluster which conditions a checkout meets. It omits the job field, which older nodes
+// reject.
 func explainAsk(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*client.Answer[apiv1.Explanation], error) {
 	ask.Job = ""
 	return c.Explain(ctx, ask)

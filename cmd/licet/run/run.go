@@ -45,7 +45,7 @@ func Command() *cli.Command {
 	}.Command()
 }
 
-// asksOf reads which seats the job needs, and for how long it waits for them. 0 is for ever.
+// parseCheckouts reads which seats the job needs, and how long it may wait for them. A waitLimit of 0 means no limit.
 func asksOf(s *command.Session) (asks []apiv1.Checkout, waitLimit time.Duration, err error) {
 	if err := cmp.Or(seatrequest.SetDefaultUserAndHost(s), findPoolBeforeDashes(s)); err != nil {
 		return nil, 0, err

@@ -30,16 +30,16 @@ const (
 	fullQueuePause = 10 * time.Second
 )
 
-// turns is the part of a seatSet that belongs to one wait for all of its seats.
+// waitState is the part of a seatSet that is reset after each wait for all of its seats.
 type turns struct {
 	// since is when the job first had to wait.
 	since time.Time
-	// turnsOver counts the turns that have run out. onTurn is true if giveWay measures one.
+	// expiredTurns counts the turns that have run out. onTurn is true if yieldTimer measures a turn.
 	turnsOver int
 	onTurn    bool
-	// giveWay fires when the job must release its seats. It asks for nothing until pause fires.
+	// yieldTimer fires when the job must release its seats. The job sends no request while pauseTimer is running.
 	giveWay, pause <-chan time.Time
-	// resting is true from giving way until a ticket is served. explained is true once the log has said so.
+	// yielded is true from releasing the seats until a ticket is served. yieldNoted is true once the user was told.
 	resting, explained bool
 }
 
@@ -47,7 +47,7 @@ func (k *seatKind) held() bool    { return k.seat.Load() != nil && !k.away }
 func (k *seatKind) missing() bool { return !k.held() }
 func (k *seatKind) waiting() bool { return k.waits }
 
-// groupOf returns the kinds of k's group, and those of the later groups.
+// splitAtGroup returns the requests in the same group as req, and those in later groups.
 func (x *seatSet) groupOf(k *seatKind) (group, later []*seatKind) {
 	same := func(other *seatKind) bool { return other.group == k.group }
 	from := slices.IndexFunc(x.kinds, same)
@@ -58,7 +58,8 @@ func (x *seatSet) groupOf(k *seatKind) (group, later []*seatKind) {
 	return x.kinds[from:to], x.kinds[to:]
 }
 
-// pursue sends the next request for the group of the first missing kind. If there is none to send, the job waits.
+// requestNext sends the next request in the group of the first request without a seat. If there is none to send, the
+// job waits.
 func (x *seatSet) pursue(ctx context.Context, first *seatKind) {
 	x.awaited = first
 	group, _ := x.groupOf(first)
@@ -119,7 +120,7 @@ func (x *seatSet) yield() {
 	x.resting = slices.ContainsFunc(x.kinds, (*seatKind).waiting)
 }
 
-// mustWait acts on the news that a kind has no seat yet. broken is true if it waits for a repair.
+// markWaiting records that a request has to wait, and releases the seats that the job must not hold meanwhile.
 func (x *seatSet) mustWait(k *seatKind, broken bool) {
 	if x.lost.Err() != nil {
 		return
@@ -145,7 +146,7 @@ func (x *seatSet) mustWait(k *seatKind, broken bool) {
 	}
 }
 
-// served acts on the news that a kind has its seat.
+// markGranted records that a request has its seat.
 func (x *seatSet) served(k *seatKind) {
 	k.had = true
 	k.away, k.waits, k.broken = false, false, false
@@ -169,7 +170,7 @@ func (x *seatSet) mayAskAgain(k *seatKind, err error) bool {
 	return false
 }
 
-// askAgainLater makes a kind wait outside the queue.
+// retryLater makes a request wait outside the queue.
 func (x *seatSet) askAgainLater(k *seatKind) {
 	x.mustWait(k, false)
 	x.release(k)
@@ -177,8 +178,8 @@ func (x *seatSet) askAgainLater(k *seatKind) {
 	x.pause = time.After(fullQueuePause)
 }
 
-// release checks in the seats of some kinds, and leaves their queues. The earlier ones go first, so that a job
-// which is offered a later one finds them free.
+// release checks in the seats of some requests, and leaves their queues. Earlier requests go first, so that another
+// job which is offered a later seat finds the earlier ones free.
 func (x *seatSet) release(kinds ...*seatKind) {
 	for _, k := range kinds {
 		k.seat.Store(nil)

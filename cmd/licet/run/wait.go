@@ -34,7 +34,7 @@ func (x *seatSet) await(signals <-chan os.Signal, begun time.Time, waitLimit tim
 				withoutStop(x.Err().Error()))
 		}
 		if gone := x.poolGone(); gone != "" {
-			if e := (*client.Error)(nil); errors.As(x.Err(), &e) {
+			if e, ok := errors.AsType[*client.Error](x.Err()); ok {
 				e.Detail = "While the job was waiting, " + gone + "."
 				e.Next = "Ask the operator which pool to use now."
 			}
@@ -186,7 +186,7 @@ func (x *seatSet) take(
 		send(seatNews{of: log.kind, waits: new(apiv1.Ticket)})
 	}
 	seat, err := holdSeat(ctx, x.s, x.c, ask, onTicket, busy)
-	// Earlier versions know no jobs and take no seat's number. Unless the user gave them, they are not needed.
+	// Older nodes reject the job field and a seat's number. Retry without them, unless the user gave them.
 	plain := ask
 	plain.Seat = log.kind.ask.Seat
 	if !x.s.IsSet("job") {
