@@ -19,9 +19,9 @@ import (
 
 const (
 	// maxRows limits the overview's height, also without a terminal, because each pool shown costs a request.
-	mostRows = 50
+	maxRows = 50
 	// minRowsForAllTables is the height below which the overview shows only pools.
-	fewRows = 16
+	minRowsForAllTables = 16
 	// headlineRows is the summary at the top. tableOverhead is a table's header and the empty line before it.
 	headlineRows  = 1
 	tableOverhead = 2
@@ -30,7 +30,7 @@ const (
 // Top is `licet top`.
 func Top() *cli.Command {
 	return command.Verb{
-		Name: "top", Usage: "watch pools, queues and nodes on one screen", Run: top,
+		Name: "top", Usage: "watch pools, queues and nodes on one screen", Run: runTop,
 		About: "The fullest pools come first. PEAK and DENIED cover the last 24 hours. The screen refreshes\n" +
 			"every 2 seconds, until you press q or Ctrl-C. Rows that don't fit are left out.\n" +
 			"Without a terminal, or with -o json, the command prints everything once. It also works while the\n" +
@@ -46,16 +46,16 @@ type overview struct {
 	Tickets []apiv1.Ticket `json:"tickets"`
 
 	// totalPools and totalWaiting also count the pools and tickets that don't fit.
-	all     int
-	waiting uint64
-	// nodes is how many members there is room for.
-	nodes int
-	meta  client.Meta
+	totalPools   int
+	totalWaiting uint64
+	// shownNodes is how many members there is room for.
+	shownNodes int
+	meta       client.Meta
 }
 
-func top(s *command.Session) error {
+func runTop(s *command.Session) error {
 	if s.Terminal(s.Out) != nil && !s.JSON() {
-		_, err := watch(s, usualPause, showOverview)
+		_, err := watch(s, defaultInterval, showOverview)
 		return err
 	}
 	c, err := s.Client()
@@ -68,7 +68,7 @@ func top(s *command.Session) error {
 
 // showOverview prints one screen. It leaves the client open for the next refresh.
 func showOverview(s *command.Session) error {
-	o, err := readOverview(s, s.Kept, min(s.Rows, mostRows))
+	o, err := readOverview(s, s.Kept, min(s.Rows, maxRows))
 	if err != nil {
 		return err
 	}
@@ -84,10 +84,10 @@ func readOverview(s *command.Session, c *client.Client, rows int) (*overview, er
 	if err != nil {
 		return nil, err
 	}
-	o := &overview{Members: []apiv1.Member{}, Pools: a.Value.Pools, Tickets: []apiv1.Ticket{}, all: len(a.Value.Pools), meta: a.Meta}
+	o := &overview{Members: []apiv1.Member{}, Pools: a.Value.Pools, Tickets: []apiv1.Ticket{}, totalPools: len(a.Value.Pools), meta: a.Meta}
 	slices.SortStableFunc(o.Pools, func(a, b apiv1.Pool) int {
 		return cmp.Or(
-			cmp.Compare(fullness(b), fullness(a)),
+			cmp.Compare(percentUsed(b), percentUsed(a)),
 			cmp.Compare(b.Use.Waiting, a.Use.Waiting),
 			cmp.Compare(a.Definition.Name, b.Definition.Name),
 		)
@@ -96,28 +96,28 @@ func readOverview(s *command.Session, c *client.Client, rows int) (*overview, er
 	if members, err := c.Members(s.Ctx()); err == nil {
 		o.Members = members.Value.Members
 	}
-	aside := rows / 4
-	if rows < fewRows {
-		aside = 0
+	sideRows := rows / 4
+	if rows < minRowsForAllTables {
+		sideRows = 0
 	}
-	for _, x := range o.Pools {
-		o.waiting += x.Use.Waiting
-		if room := aside - len(o.Tickets); x.Use.Waiting > 0 && room > 0 {
-			if tickets, err := c.Tickets(s.Ctx(), x.Definition.Name, 0, room, client.Stale()); err == nil {
+	for _, pool := range o.Pools {
+		o.totalWaiting += pool.Use.Waiting
+		if room := sideRows - len(o.Tickets); pool.Use.Waiting > 0 && room > 0 {
+			if tickets, err := c.Tickets(s.Ctx(), pool.Definition.Name, 0, room, client.Stale()); err == nil {
 				o.addTickets(tickets.Value.Tickets)
 			}
 		}
 	}
-	left := rows - headlineRows - tableOverhead
-	o.nodes = min(len(o.Members), aside)
-	if o.nodes > 0 {
-		left -= o.nodes + tableOverhead
+	poolRows := rows - headlineRows - tableOverhead
+	o.shownNodes = min(len(o.Members), sideRows)
+	if o.shownNodes > 0 {
+		poolRows -= o.shownNodes + tableOverhead
 	}
 	if len(o.Tickets) > 0 {
-		left -= len(o.Tickets) + tableOverhead
+		poolRows -= len(o.Tickets) + tableOverhead
 	}
-	o.Pools = o.Pools[:min(len(o.Pools), max(left, 1))]
-	o.Usage = usageOf(s, c, o.Pools)
+	o.Pools = o.Pools[:min(len(o.Pools), max(poolRows, 1))]
+	o.Usage = fetchUsage(s, c, o.Pools)
 	return o, nil
 }
 
@@ -126,73 +126,73 @@ func (o *overview) addTickets(list []apiv1.Ticket) {
 	for _, t := range list {
 		if !slices.ContainsFunc(o.Tickets, func(shown apiv1.Ticket) bool { return shown.ID == t.ID }) {
 			o.Tickets = append(o.Tickets, t)
-		} else if o.waiting > 0 {
-			o.waiting--
+		} else if o.totalWaiting > 0 {
+			o.totalWaiting--
 		}
 	}
 }
 
-// fullness is how much of a pool is taken, in percent. The seats in use include the offered ones.
-func fullness(x apiv1.Pool) uint64 {
-	return x.Use.Used * 100 / max(noun.PoolCapacity(x), 1)
+// percentUsed is how much of a pool is taken, in percent. The seats in use include the offered ones.
+func percentUsed(pool apiv1.Pool) uint64 {
+	return pool.Use.Used * 100 / max(noun.PoolCapacity(pool), 1)
 }
 
-// usageOf reads the last day's usage of the pools in parallel. A pool's entry stays empty if its request fails.
-func usageOf(s *command.Session, c *client.Client, pools []apiv1.Pool) []apiv1.Usage {
+// fetchUsage reads the last day's usage of the pools in parallel. A pool's entry stays empty if its request fails.
+func fetchUsage(s *command.Session, c *client.Client, pools []apiv1.Pool) []apiv1.Usage {
 	list := make([]apiv1.Usage, len(pools))
-	var asked sync.WaitGroup
-	for i, x := range pools {
-		asked.Go(func() {
-			if a, err := c.Usage(s.Ctx(), client.UsageOf{Pool: x.Definition.Name}, client.Stale()); err == nil {
+	var requests sync.WaitGroup
+	for i, pool := range pools {
+		requests.Go(func() {
+			if a, err := c.Usage(s.Ctx(), client.UsageOf{Pool: pool.Definition.Name}, client.Stale()); err == nil {
 				list[i] = a.Value
 			}
 		})
 	}
-	asked.Wait()
+	requests.Wait()
 	return list
 }
 
 func (o *overview) show(p *command.Page) {
 	p.Line("%s", o.headline())
-	if o.nodes > 0 {
+	if o.shownNodes > 0 {
 		p.Line("")
 		o.showMembers(p)
 	}
 	var rows [][]string
-	var kept *time.Time
-	for i, x := range o.Pools {
+	var dataFrom *time.Time
+	for i, pool := range o.Pools {
 		peak, denied := "", ""
 		if hours := o.Usage[i].Hours; hours != nil {
-			most, denials := uint64(0), uint64(0)
+			highWater, denials := uint64(0), uint64(0)
 			for _, h := range hours {
-				most = max(most, h.HighWater)
+				highWater = max(highWater, h.HighWater)
 				for _, n := range h.Denials {
 					denials += n
 				}
 			}
-			peak = humanize.FormatUint(most)
+			peak = humanize.FormatUint(highWater)
 			denied = humanize.FormatUint(denials)
-			kept = cmp.Or(kept, o.Usage[i].KeptFrom)
+			dataFrom = cmp.Or(dataFrom, o.Usage[i].KeptFrom)
 		}
 		rows = append(rows, []string{
-			x.Definition.Name,
-			fmt.Sprintf("%d %%", fullness(x)),
-			humanize.FormatUint(x.Use.Used),
-			noun.FormatAmount(x, noun.PoolCapacity(x)),
+			pool.Definition.Name,
+			fmt.Sprintf("%d %%", percentUsed(pool)),
+			humanize.FormatUint(pool.Use.Used),
+			noun.FormatAmount(pool, noun.PoolCapacity(pool)),
 			peak,
-			humanize.FormatUint(x.Use.Waiting),
+			humanize.FormatUint(pool.Use.Waiting),
 			denied,
-			string(x.State),
-			noun.FormatFreeSeats(x),
-			noun.PoolNoneFreeReason(x),
+			string(pool.State),
+			noun.FormatFreeSeats(pool),
+			noun.PoolNoneFreeReason(pool),
 		})
 	}
 	if len(rows) > 0 {
 		p.Line("")
 		p.Table([]string{"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE", "FREE", "WHY NONE|WHY NONE FREE"}, rows)
 	}
-	if kept != nil {
-		p.Line("PEAK and DENIED start at %s: the cluster no longer has data for earlier hours.", humanize.FormatTime(*kept))
+	if dataFrom != nil {
+		p.Line("PEAK and DENIED start at %s: the cluster no longer has data for earlier hours.", humanize.FormatTime(*dataFrom))
 	}
 	if len(o.Tickets) > 0 {
 		p.Line("")
@@ -211,7 +211,7 @@ func (o *overview) headline() string {
 			healthy++
 		}
 	}
-	text := fmt.Sprintf("%s, %d waiting; ", humanize.Plural(o.all, "pool"), o.waiting)
+	text := fmt.Sprintf("%s, %d waiting; ", humanize.Plural(o.totalPools, "pool"), o.totalWaiting)
 	if len(o.Members) > 0 {
 		text += fmt.Sprintf("%d of %d nodes are healthy, %s; ", healthy, len(o.Members), leader)
 	}
@@ -230,7 +230,7 @@ func (o *overview) showMembers(p *command.Page) {
 		}
 	}
 	var rows [][]string
-	for _, m := range o.Members[:o.nodes] {
+	for _, m := range o.Members[:o.shownNodes] {
 		behind := ""
 		if m.Index != nil {
 			behind = humanize.FormatUint(newest - *m.Index)
@@ -242,16 +242,16 @@ func (o *overview) showMembers(p *command.Page) {
 
 func (o *overview) showTickets(p *command.Page) {
 	var rows [][]string
-	for _, x := range o.Tickets {
+	for _, ticket := range o.Tickets {
 		rows = append(rows, []string{
-			x.User,
-			x.Client,
-			x.Pool,
-			x.Product,
-			humanize.FormatUint(noun.SeatCount(x.Count)),
-			cmp.Or(noun.QueuePosition(x).Code, string(x.State)),
-			noun.FormatEstimatedWait(x),
-			humanize.FormatTime(x.Since),
+			ticket.User,
+			ticket.Client,
+			ticket.Pool,
+			ticket.Product,
+			humanize.FormatUint(noun.SeatCount(ticket.Count)),
+			cmp.Or(noun.QueuePosition(ticket).Code, string(ticket.State)),
+			noun.FormatEstimatedWait(ticket),
+			humanize.FormatTime(ticket.Since),
 		})
 	}
 	p.Table([]string{"WHO WAITS", "CLIENT|HOST", "POOL", "PRODUCT", "COUNT", "POSITION", "ESTIMATED WAIT", "SINCE"}, rows)

@@ -13,17 +13,17 @@ import (
 
 // The bounds and the default of --every.
 const (
-	shortestPause = time.Second
-	usualPause    = 2 * time.Second
-	longestPause  = time.Hour
+	minInterval     = time.Second
+	defaultInterval = 2 * time.Second
+	maxInterval     = time.Hour
 )
 
 // refreshInterval reads --every.
-func pauseOf(s *command.Session) (time.Duration, error) {
+func refreshInterval(s *command.Session) (time.Duration, error) {
 	if s.IsSet("every") && !s.Bool("watch") {
 		return 0, s.Usagef("--every requires --watch")
 	}
-	return s.Duration("every", usualPause, shortestPause, longestPause)
+	return s.Duration("every", defaultInterval, minInterval, maxInterval)
 }
 
 // display shows a command's output (the view) and its notes after each refresh. If the refresh failed, view is the
@@ -34,45 +34,45 @@ type display interface {
 }
 
 // scrollingDisplay is the display for pipes and files. It prints each view below the previous one, if they differ.
-type roll struct {
+type scrollingDisplay struct {
 	*command.Session
 	last string
 	// lastFailure holds the notes of the previous view if it failed, so that the same error is printed only once.
 	lastFailure string
 }
 
-func (r *roll) draw(view, notes string, failed bool) error {
-	fresh := view != r.last
-	if notes != "" && (fresh || failed && notes != r.lastFailure) {
-		_, _ = io.WriteString(r.Err, notes) // a lost note is no reason to stop
+func (d *scrollingDisplay) draw(view, notes string, failed bool) error {
+	changed := view != d.last
+	if notes != "" && (changed || failed && notes != d.lastFailure) {
+		_, _ = io.WriteString(d.Err, notes) // a lost note is no reason to stop
 	}
-	r.lastFailure = ""
+	d.lastFailure = ""
 	if failed {
-		r.lastFailure = notes
+		d.lastFailure = notes
 	}
-	if !fresh {
+	if !changed {
 		return nil
 	}
-	between := ""
-	if r.last != "" && r.Output() == command.OutputTable {
-		between = "\n"
+	separator := ""
+	if d.last != "" && d.Output() == command.OutputTable {
+		separator = "\n"
 	}
-	r.last = view
-	return r.Write([]byte(between + view))
+	d.last = view
+	return d.Write([]byte(separator + view))
 }
 
-func (r *roll) close() {}
+func (d *scrollingDisplay) close() {}
 
 // Show runs a command once, or repeatedly with --watch. On a terminal, the last view stays visible afterwards.
 func Show(s *command.Session, run func(*command.Session) error) error {
-	every, err := pauseOf(s)
+	interval, err := refreshInterval(s)
 	switch {
 	case err != nil:
 		return err
 	case !s.Bool("watch"):
 		return run(s)
 	}
-	last, err := watch(s, every, run)
+	last, err := watch(s, interval, run)
 	if err == nil && s.Terminal(s.Out) != nil {
 		return s.Write([]byte(last))
 	}
@@ -84,16 +84,16 @@ func Show(s *command.Session, run func(*command.Session) error) error {
 //
 // It polls instead of waiting for a higher index, because a node counts a wait that times out as a failure (504),
 // which can alert its operators.
-func watch(s *command.Session, every time.Duration, run func(*command.Session) error) (last string, err error) {
+func watch(s *command.Session, interval time.Duration, run func(*command.Session) error) (last string, err error) {
 	ctx, stop := context.WithCancel(s.Ctx())
 	defer stop()
 	c, err := s.Connect(nil) // no notes about waiting: the view shows errors
 	if err != nil {
 		return "", err
 	}
-	on := openDisplay(s, stop)
-	defer on.close()
-	tick := time.NewTicker(every)
+	output := openDisplay(s, stop)
+	defer output.close()
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
 		var view, notes bytes.Buffer
@@ -110,7 +110,7 @@ func watch(s *command.Session, every time.Duration, run func(*command.Session) e
 			command.Report(err, s.JSON(), s.Coloured, &notes)
 		}
 		last = cmp.Or(view.String(), last)
-		if err := on.draw(last, notes.String(), err != nil); err != nil {
+		if err := output.draw(last, notes.String(), err != nil); err != nil {
 			return last, err
 		}
 		select {
@@ -126,5 +126,5 @@ func openDisplay(s *command.Session, stop context.CancelFunc) display {
 	if file := s.Terminal(s.Out); file != nil {
 		return openScreen(s.Streams, file, stop)
 	}
-	return &roll{Session: s}
+	return &scrollingDisplay{Session: s}
 }

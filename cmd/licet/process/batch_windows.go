@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// percent names a variable whose value is a percent sign. cmd.exe expands variables even between quotes
+// percentVariable names a variable whose value is a percent sign. cmd.exe expands variables even between quotes
 // and has no escape for that, but it does not look at their values again.
-const percent = "PERCENT_SIGN"
+const percentVariable = "PERCENT_SIGN"
 
 func isBatch(path string) bool {
 	// Windows drops dots and spaces at the end of a name.
@@ -23,7 +23,7 @@ func isBatch(path string) bool {
 
 // wrapInCmdExe changes c to run its batch file through cmd.exe. Windows would do that itself, but with quoting that
 // is unsafe for cmd.exe, which would run what follows the & in R&D.dwg.
-func throughShell(c *exec.Cmd) error {
+func wrapInCmdExe(c *exec.Cmd) error {
 	line, err := batchLine(filepath.Clean(c.Path), c.Args[1:], windows.UTF16PtrToString(windows.GetCommandLine()))
 	if err != nil {
 		return err
@@ -35,30 +35,30 @@ func throughShell(c *exec.Cmd) error {
 	c.Path = filepath.Join(system, "cmd.exe")
 	c.SysProcAttr = &syscall.SysProcAttr{CmdLine: `cmd.exe /d /v:off /s /c "` + line + `"`}
 	if strings.Contains(line, "%") {
-		c.Env = append(c.Environ(), percent+"=%")
+		c.Env = append(c.Environ(), percentVariable+"=%")
 	}
 	return nil
 }
 
 // batchLine returns a command line that passes args to a batch file literally. An argument that is quoted in licet's
 // own command line stays quoted, because a batch file splits unquoted arguments at , ; and =.
-func batchLine(path string, args []string, own string) (string, error) {
+func batchLine(path string, args []string, ownCommandLine string) (string, error) {
 	words := []string{`"` + path + `"`}
 	for _, arg := range args {
 		if strings.ContainsAny(arg, "\r\n") {
 			return "", errors.New("a batch file can't take an argument with a line break")
 		}
-		if arg == "" || strings.ContainsAny(arg, " \t&|<>^()%!\"") || strings.Contains(own, ` "`+arg+`"`) {
-			arg = quote(arg)
+		if arg == "" || strings.ContainsAny(arg, " \t&|<>^()%!\"") || strings.Contains(ownCommandLine, ` "`+arg+`"`) {
+			arg = quoteBatchArg(arg)
 		}
 		words = append(words, arg)
 	}
-	return strings.ReplaceAll(strings.Join(words, " "), "%", "%"+percent+"%"), nil
+	return strings.ReplaceAll(strings.Join(words, " "), "%", "%"+percentVariable+"%"), nil
 }
 
-// quote doubles the quotes in an argument, which keeps cmd.exe between quotes. It also doubles the
+// quoteBatchArg doubles the quotes in an argument, which keeps cmd.exe between quotes. It also doubles the
 // backslashes before a quote, for the program that the batch file hands the argument to.
-func quote(arg string) string {
+func quoteBatchArg(arg string) string {
 	parts := strings.Split(arg, `"`)
 	for i, part := range parts {
 		parts[i] += part[len(strings.TrimRight(part, `\`)):]

@@ -29,13 +29,13 @@ var (
 // again only to write messages.
 type console struct {
 	window windows.HWND
-	// showing is true while a message box is open.
-	showing atomic.Bool
+	// showingMessage is true while a message box is open.
+	showingMessage atomic.Bool
 
-	mu   sync.Mutex
-	left bool
+	mu       sync.Mutex
+	detached bool
 	// otherPIDs are the processes that were attached when licet detached. AttachConsole needs one of them.
-	others []uint32
+	otherPIDs []uint32
 }
 
 func findConsole() *console {
@@ -49,40 +49,40 @@ func findConsole() *console {
 }
 
 // detachIfJobHasWindow detaches from the console if one of the job's processes has a window.
-func (c *console) leaveFor(members []uint32) {
+func (c *console) detachIfJobHasWindow(members []uint32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	// Windows says that a console's window belongs to one of the processes in it.
 	isOtherWindow := func(w windows.HWND) bool { return w != c.window }
-	if c.left || c.window == 0 || !slices.ContainsFunc(windowsOf(members), isOtherWindow) {
+	if c.detached || c.window == 0 || !slices.ContainsFunc(windowsOf(members), isOtherWindow) {
 		return
 	}
 	var ids [256]uint32
 	//nolint:gosec // G103: the call takes a pointer.
 	if n, _, _ := consoleProcesses.Call(uintptr(unsafe.Pointer(&ids)), uintptr(len(ids))); n <= uintptr(len(ids)) {
-		c.others = ids[:n]
+		c.otherPIDs = ids[:n]
 	}
-	c.left = true
+	c.detached = true
 	_, _, _ = freeConsole.Call() // it fails only without a console
 }
 
 func (c *console) attach() bool {
-	return slices.ContainsFunc(c.others, func(pid uint32) bool {
+	return slices.ContainsFunc(c.otherPIDs, func(pid uint32) bool {
 		ok, _, _ := attachConsole.Call(uintptr(pid))
 		return ok != 0
 	})
 }
 
 // reattach attaches to the console permanently, if it still exists.
-func (c *console) rejoin() {
+func (c *console) reattach() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.left = c.left && !c.attach()
+	c.detached = c.detached && !c.attach()
 }
 
-// mayBe reports whether a window may be the one that shows the console. Windows Terminal gives a console
+// mayBeShownBy reports whether a window may be the one that shows the console. Windows Terminal gives a console
 // a hidden window, which its own window owns. Other terminals leave that without an owner.
-func (c *console) mayBe(window windows.HWND) bool {
+func (c *console) mayBeShownBy(window windows.HWND) bool {
 	if c.window == 0 {
 		return false
 	}
@@ -90,7 +90,7 @@ func (c *console) mayBe(window windows.HWND) bool {
 	root, _, _ := ancestor.Call(uintptr(c.window), rootOwner)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	isOurConsole := !c.left && windows.HWND(root) == c.window
+	isOurConsole := !c.detached && windows.HWND(root) == c.window
 	unknown := isOurConsole && (!windows.IsWindowVisible(c.window) || classOf(c.window) == "PseudoConsoleWindow")
 	return unknown || root != 0 && windows.HWND(root) == window
 }
@@ -104,30 +104,30 @@ func classOf(window windows.HWND) string {
 // notesFor returns the writer for messages that are meant for w.
 func (c *console) notesFor(w io.Writer) io.Writer {
 	if f, ok := w.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
-		return notes{c, w}
+		return noteWriter{c, w}
 	}
 	return w
 }
 
-// notes writes to the console, or into a message box once the console is gone.
-type notes struct {
+// noteWriter writes to the console, or into a message box once the console is gone.
+type noteWriter struct {
 	*console
 	w io.Writer
 }
 
-func (n notes) Write(text []byte) (int, error) {
+func (n noteWriter) Write(text []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if !n.left {
+	if !n.detached {
 		return n.w.Write(text)
 	}
 	if n.attach() {
 		defer func() { _, _, _ = freeConsole.Call() }() // it has just been attached
 		return n.w.Write(text)
 	}
-	if message, err := windows.UTF16PtrFromString(string(text)); err == nil && !n.showing.Swap(true) {
+	if message, err := windows.UTF16PtrFromString(string(text)); err == nil && !n.showingMessage.Swap(true) {
 		go func() {
-			defer n.showing.Store(false)
+			defer n.showingMessage.Store(false)
 			// If this fails, there is nowhere left to report it.
 			_, _ = windows.MessageBox(0, message, windows.StringToUTF16Ptr("licet"), windows.MB_ICONINFORMATION)
 		}()
@@ -135,8 +135,8 @@ func (n notes) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// collect adds a visible window to a list. There is one callback for all calls, because Go never frees any.
-var collect = syscall.NewCallback(func(window windows.HWND, list *[]windows.HWND) uintptr {
+// collectWindow adds a visible window to a list. There is one callback for all calls, because Go never frees any.
+var collectWindow = syscall.NewCallback(func(window windows.HWND, list *[]windows.HWND) uintptr {
 	if windows.IsWindowVisible(window) {
 		*list = append(*list, window)
 	}
@@ -144,22 +144,22 @@ var collect = syscall.NewCallback(func(window windows.HWND, list *[]windows.HWND
 })
 
 // windowList is global, because Go may move a stack while Windows has the list's address.
-var listed struct {
+var windowList struct {
 	sync.Mutex
 	windows []windows.HWND
 }
 
 // windowsOf returns the visible windows of some processes.
 func windowsOf(members []uint32) []windows.HWND {
-	listed.Lock()
-	defer listed.Unlock()
-	listed.windows = nil
+	windowList.Lock()
+	defer windowList.Unlock()
+	windowList.windows = nil
 	// The call fails without a desktop, and then there are no windows.
-	_ = windows.EnumWindows(collect, unsafe.Pointer(&listed.windows)) //nolint:gosec // G103: the call takes a pointer
-	return slices.DeleteFunc(listed.windows, func(w windows.HWND) bool { return !belongs(w, members) })
+	_ = windows.EnumWindows(collectWindow, unsafe.Pointer(&windowList.windows)) //nolint:gosec // G103: the call takes a pointer
+	return slices.DeleteFunc(windowList.windows, func(w windows.HWND) bool { return !belongsTo(w, members) })
 }
 
-func belongs(window windows.HWND, members []uint32) bool {
+func belongsTo(window windows.HWND, members []uint32) bool {
 	var pid uint32
 	_, err := windows.GetWindowThreadProcessId(window, &pid)
 	return err == nil && slices.Contains(members, pid)

@@ -19,14 +19,14 @@ import (
 const guardName = "seat-guard"
 
 // startMessage is licet's first message to the guard. Path and Args are bytes, because they need not be UTF-8.
-type charge struct {
+type startMessage struct {
 	Terms
 	Path []byte
 	Args [][]byte
 }
 
 // controlMessage is any later message from licet: a new deadline, a signal to forward, or a request to terminate.
-type order struct {
+type controlMessage struct {
 	Until  *time.Time
 	Signal syscall.Signal
 	End    bool
@@ -65,9 +65,9 @@ func init() {
 	// The kernel regards one particular thread as the program's parent, and as the tracer that paused it.
 	runtime.LockOSThread()
 	unix.CloseOnExec(int(fd))
-	line := os.NewFile(uintptr(fd), "licet")
-	g := &guard{reports: json.NewEncoder(line), group: unix.Getpgrp()}
-	g.serve(json.NewDecoder(line))
+	socket := os.NewFile(uintptr(fd), "licet")
+	g := &guard{reports: json.NewEncoder(socket), group: unix.Getpgrp()}
+	g.serve(json.NewDecoder(socket))
 	os.Exit(0)
 }
 
@@ -75,7 +75,7 @@ func init() {
 // parent of the program and of the job's orphans. The job stays in licet's process group and terminal, but the guard
 // leaves them, so signals to that group don't reach it.
 type guard struct {
-	warden
+	enforcer
 	pauser
 	reports *json.Encoder
 	witness *witness
@@ -86,53 +86,53 @@ type guard struct {
 	// early are the signals that the group got while the program was being started.
 	early map[syscall.Signal]bool
 	// cancelSignal is the last signal that told the job to end. sentToGroup is true if the whole group received it.
-	asked  syscall.Signal
-	shared bool
+	cancelSignal syscall.Signal
+	sentToGroup  bool
 }
 
 // childExit is the exit status of a child process.
-type exit struct {
+type childExit struct {
 	pid  int
 	wait syscall.WaitStatus
 }
 
 // serve reads licet's start message, starts the program, and supervises it until the job is over.
-func (g *guard) serve(line *json.Decoder) {
+func (g *guard) serve(socket *json.Decoder) {
 	early := make(chan os.Signal, 16)
-	signal.Notify(early, passedOn...)
+	signal.Notify(early, forwardedSignals...)
 	// A second channel keeps these signals caught after the first is stopped.
-	signal.Notify(make(chan os.Signal, 1), passedOn...)
-	nameSelf(guardName)
+	signal.Notify(make(chan os.Signal, 1), forwardedSignals...)
+	setProcessName(guardName)
 	adoptOrphans()
-	var c charge
-	if line.Decode(&c) != nil {
+	var launch startMessage
+	if socket.Decode(&launch) != nil {
 		return
 	}
-	g.warden = warden{Terms: c.Terms, crew: g}
-	orders := make(chan order)
+	g.enforcer = enforcer{Terms: launch.Terms, processSet: g}
+	control := make(chan controlMessage)
 	go func() {
-		defer close(orders)
+		defer close(control)
 		for {
-			var o order
-			if line.Decode(&o) != nil {
+			var message controlMessage
+			if socket.Decode(&message) != nil {
 				return
 			}
-			orders <- o
+			control <- message
 		}
 	}()
 	g.witness = startWitness()
 	defer g.witness.close()
 	// If licet was stopped for a while, the seat may be somebody else's by now.
-	for g.lapsed(time.Now()) {
-		o, open := <-orders
-		if !open || o.End {
+	for g.isPastDeadline(time.Now()) {
+		message, open := <-control
+		if !open || message.End {
 			g.sendReport(report{Ended: true, Wait: syscall.WaitStatus(syscall.SIGKILL)})
 			return
 		}
-		g.obey(o)
+		g.handleMessage(message)
 	}
-	if g.start(c, early) {
-		g.watch(orders)
+	if g.start(launch, early) {
+		g.watch(control)
 	}
 }
 
@@ -143,16 +143,16 @@ func (g *guard) sendReport(r report) {
 
 // start starts the program, and moves the guard to a new session. If the guard only changed its process group, Ctrl-Z
 // would stop the job even where no shell can resume it.
-func (g *guard) start(c charge, early chan os.Signal) bool {
-	path := string(c.Path)
-	args := make([]string, len(c.Args))
-	for i, arg := range c.Args {
+func (g *guard) start(launch startMessage, early chan os.Signal) bool {
+	path := string(launch.Path)
+	args := make([]string, len(launch.Args))
+	for i, arg := range launch.Args {
 		args[i] = string(arg)
 	}
-	ignoreAgain()
+	restoreIgnored()
 	attr := &syscall.ProcAttr{Env: os.Environ(), Files: []uintptr{0, 1, 2}}
 	if g.Tied {
-		attr.Sys = endsWithParent()
+		attr.Sys = killWithParent()
 	}
 	var err error
 	//nolint:gosec // G204: to run what the user names is what licet run does.
@@ -169,59 +169,59 @@ func (g *guard) start(c charge, early chan os.Signal) bool {
 	signal.Stop(early)
 	g.early = map[syscall.Signal]bool{}
 	for len(early) > 0 {
-		g.early[number(<-early)] = true
+		g.early[signalNumber(<-early)] = true
 	}
 	g.sendReport(report{})
 	return true
 }
 
 // watch handles licet's messages, exits of children and the deadline, until the job is over.
-func (g *guard) watch(orders <-chan order) {
-	exits := make(chan exit, 64)
-	go reap(exits)
-	var pass <-chan time.Time
-	for step := time.NewTimer(0); ; {
-		if pass == nil && len(g.pending) > 0 {
+func (g *guard) watch(control <-chan controlMessage) {
+	exits := make(chan childExit, 64)
+	go reapChildren(exits)
+	var forwardTimer <-chan time.Time
+	for enforceTimer := time.NewTimer(0); ; {
+		if forwardTimer == nil && len(g.pending) > 0 {
 			// A sender that signals one process at a time, as systemd does, needs a moment to reach the witness.
-			pass = time.After(soon)
+			forwardTimer = time.After(shortInterval)
 		}
 		select {
-		case o, open := <-orders:
+		case message, open := <-control:
 			if !open && !g.Tied {
 				return
 			}
 			if !open {
-				orders = nil
-				o.End = true
+				control = nil
+				message.End = true
 			}
-			g.obey(o)
-			step.Reset(0)
-		case <-pass:
-			pass = nil
-			g.pass()
+			g.handleMessage(message)
+			enforceTimer.Reset(0)
+		case <-forwardTimer:
+			forwardTimer = nil
+			g.forwardPending()
 		case e, open := <-exits:
-			if !open || g.bury(e, len(exits) > 0) {
+			if !open || g.handleExit(e, len(exits) > 0) {
 				return
 			}
-		case <-step.C:
-			step.Reset(g.step(time.Now()))
+		case <-enforceTimer.C:
+			enforceTimer.Reset(g.enforce(time.Now()))
 		}
 	}
 }
 
-func (g *guard) obey(o order) {
+func (g *guard) handleMessage(message controlMessage) {
 	switch {
-	case o.Until != nil:
-		g.Until = *o.Until
-	case o.End:
-		g.end(time.Now())
+	case message.Until != nil:
+		g.Until = *message.Until
+	case message.End:
+		g.terminate(time.Now())
 	default:
-		g.pending = append(g.pending, o.Signal)
+		g.pending = append(g.pending, message.Signal)
 	}
 }
 
-// reap collects each child as soon as it ends, and closes exits when there is none left.
-func reap(exits chan<- exit) {
+// reapChildren collects each child as soon as it ends, and closes exits when there is none left.
+func reapChildren(exits chan<- childExit) {
 	defer close(exits)
 	for {
 		var wait syscall.WaitStatus
@@ -230,29 +230,29 @@ func reap(exits chan<- exit) {
 		case err != nil:
 			return
 		case !wait.Stopped():
-			exits <- exit{pid, wait}
+			exits <- childExit{pid, wait}
 		}
 	}
 }
 
 // handleExit handles the exit of a child. more is true if further exits are queued. It reports whether the guard
 // should exit, and leave the remaining processes running.
-func (g *guard) bury(e exit, more bool) bool {
+func (g *guard) handleExit(e childExit, more bool) bool {
 	switch e.pid {
 	case g.witness.pid:
 		g.witness.pid = 0
 	case g.program:
 		g.program = 0
 		g.sendReport(report{Ended: true, Wait: e.wait})
-		if g.Leave && !g.ending() {
+		if g.Leave && !g.isTerminating() {
 			g.resume()
 			return true
 		}
 		// Forward the cancel signal to the remaining processes, unless the program handled Ctrl-C and exited
 		// normally.
-		typed := g.shared && (g.asked == syscall.SIGINT || g.asked == syscall.SIGQUIT)
-		if g.asked != 0 && !g.ending() && (!typed || e.wait.Signal() > 0) {
-			g.signalRest(g.asked, g.shared)
+		fromKeyboard := g.sentToGroup && (g.cancelSignal == syscall.SIGINT || g.cancelSignal == syscall.SIGQUIT)
+		if g.cancelSignal != 0 && !g.isTerminating() && (!fromKeyboard || e.wait.Signal() > 0) {
+			g.signalMembers(g.cancelSignal, g.sentToGroup)
 		}
 	}
 	if g.program == 0 && !more && len(g.members()) == 0 {
@@ -263,22 +263,22 @@ func (g *guard) bury(e exit, more bool) bool {
 
 // forwardPending forwards the pending signals to the program or, if it has exited, to the remaining processes. It
 // skips processes that already received a signal through their process group.
-func (g *guard) pass() {
-	seen := g.witness.ask()
-	for _, x := range g.pending {
-		shared := seen[x] && !g.early[x]
-		if Cancels(x) {
-			g.asked = x
-			g.shared = shared
+func (g *guard) forwardPending() {
+	seen := g.witness.receivedSignals()
+	for _, sig := range g.pending {
+		sentToGroup := seen[sig] && !g.early[sig]
+		if IsCancelSignal(sig) {
+			g.cancelSignal = sig
+			g.sentToGroup = sentToGroup
 		}
 		switch group, err := unix.Getpgid(g.program); {
 		case g.program == 0:
-			g.signalRest(x, shared)
-		case !shared:
-			_ = unix.Kill(g.program, x) // it may have ended meanwhile
+			g.signalMembers(sig, sentToGroup)
+		case !sentToGroup:
+			_ = unix.Kill(g.program, sig) // it may have ended meanwhile
 		case err == nil && group != g.group:
 			// Without licet, the program would have led the group that the signal was for.
-			_ = unix.Kill(-group, x) // it may have ended meanwhile
+			_ = unix.Kill(-group, sig) // it may have ended meanwhile
 		}
 	}
 	g.pending = nil
@@ -286,28 +286,28 @@ func (g *guard) pass() {
 }
 
 // signalMembers signals the job's processes. If sentToGroup is true, it skips those in licet's process group.
-func (g *guard) signalRest(x syscall.Signal, shared bool) {
+func (g *guard) signalMembers(sig syscall.Signal, sentToGroup bool) {
 	for pid := range g.members() {
-		if group, err := unix.Getpgid(pid); err == nil && (!shared || group != g.group) {
-			_ = unix.Kill(pid, x) // it may have ended meanwhile
+		if group, err := unix.Getpgid(pid); err == nil && (!sentToGroup || group != g.group) {
+			_ = unix.Kill(pid, sig) // it may have ended meanwhile
 		}
 	}
 }
 
 // members returns the job's processes. It includes the program even if the system can't list processes.
-func (g *guard) members() map[int]entry {
-	all := below(os.Getpid(), map[int]entry{g.witness.pid: {}})
+func (g *guard) members() map[int]processInfo {
+	all := descendants(os.Getpid(), map[int]processInfo{g.witness.pid: {}})
 	if g.program != 0 {
-		all[g.program] = entry{}
+		all[g.program] = processInfo{}
 	}
 	return all
 }
 
-func (g *guard) signal(x syscall.Signal) {
-	g.signalRest(x, false)
-	if x == syscall.SIGTERM {
-		g.signalRest(syscall.SIGCONT, false) // a process that is stopped can't act on it
+func (g *guard) signal(sig syscall.Signal) {
+	g.signalMembers(sig, false)
+	if sig == syscall.SIGTERM {
+		g.signalMembers(syscall.SIGCONT, false) // a process that is stopped can't act on it
 	}
 }
 
-func (g *guard) pause() bool { return g.hold(g.members()) }
+func (g *guard) pause() bool { return g.pauseAll(g.members()) }

@@ -23,8 +23,8 @@ func started(t *testing.T, terms Terms, script string) (j *Job, dir string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		j.End()
-		<-j.Gone()
+		j.Terminate()
+		<-j.AllExited()
 	})
 	return j, dir
 }
@@ -59,15 +59,15 @@ const twoProcesses = `trap ': > "$0/told"; exit 5' TERM; setsid sh -c ': > "$0/r
 func TestWorkIsSeen(t *testing.T) {
 	j, _ := started(t, Terms{}, "while :; do :; done & wait")
 	eventually(t, "processor time is seen", func() bool {
-		x, known := j.Signs()
-		return known && x.Worked >= 30*time.Millisecond
+		x, known := j.Activity()
+		return known && x.CPUTime >= 30*time.Millisecond
 	})
 }
 
 func TestOnlyTheGuardLetsAPausedJobGoOn(t *testing.T) {
 	j, dir := started(t, Terms{Exclusive: true}, twoProcesses)
 	eventually(t, "it runs", func() bool { return exists(dir, "ready") })
-	j.Allow(time.Now().Add(50 * time.Millisecond))
+	j.SetDeadline(time.Now().Add(50 * time.Millisecond))
 	eventually(t, "it is paused", func() bool { return paused(j) == 2 })
 	for pid := range j.Names() {
 		if err := errors.Join(syscall.Kill(pid, syscall.SIGTERM), syscall.Kill(pid, syscall.SIGCONT)); err != nil {
@@ -77,7 +77,7 @@ func TestOnlyTheGuardLetsAPausedJobGoOn(t *testing.T) {
 	if paused(j) != 2 || exists(dir, "told") {
 		t.Error("CONT has let it go on")
 	}
-	j.Allow(time.Time{})
+	j.SetDeadline(time.Time{})
 	if got := j.Status(); got.Code != 5 {
 		t.Errorf("the signal that came meanwhile was lost: %+v", got)
 	}
@@ -87,10 +87,10 @@ func TestPausedJobCleansUpUnlessItIsExclusive(t *testing.T) {
 	for exclusive, want := range map[bool]Status{false: {Code: 5}, true: {Signal: syscall.SIGKILL}} {
 		j, dir := started(t, Terms{Exclusive: exclusive}, twoProcesses)
 		eventually(t, "it runs", func() bool { return exists(dir, "ready") })
-		j.Allow(time.Now())
+		j.SetDeadline(time.Now())
 		eventually(t, "it is paused", func() bool { return paused(j) == 2 })
-		j.End()
-		<-j.Gone()
+		j.Terminate()
+		<-j.AllExited()
 		if j.Status() != want || exists(dir, "told") == exclusive {
 			t.Errorf("exclusive %v: %+v, want %+v", exclusive, j.Status(), want)
 		}
@@ -99,8 +99,8 @@ func TestPausedJobCleansUpUnlessItIsExclusive(t *testing.T) {
 
 func TestProgramDoesNotStartAfterItsTime(t *testing.T) {
 	j, dir := started(t, Terms{Until: time.Now()}, `: > "$0/ready"`)
-	j.End()
-	<-j.Gone()
+	j.Terminate()
+	<-j.AllExited()
 	if exists(dir, "ready") {
 		t.Error("it has run")
 	}
@@ -109,14 +109,14 @@ func TestProgramDoesNotStartAfterItsTime(t *testing.T) {
 func TestWitnessTellsOfEachSignalOnce(t *testing.T) {
 	signals := Listen()
 	defer signals.Stop()
-	signal.Notify(signals.C, passedOn...) // a shell can't trap what it finds ignored
+	signal.Notify(signals.C, forwardedSignals...) // a shell can't trap what it finds ignored
 	w := startWitness()
 	defer w.close()
-	for _, x := range slices.Repeat(passedOn, 20) {
-		if w.pid == 0 || syscall.Kill(w.pid, number(x)) != nil {
+	for _, x := range slices.Repeat(forwardedSignals, 20) {
+		if w.pid == 0 || syscall.Kill(w.pid, signalNumber(x)) != nil {
 			t.Fatal("there is no witness")
 		}
-		if seen := w.ask(); len(seen) != 1 || !seen[number(x)] {
+		if seen := w.receivedSignals(); len(seen) != 1 || !seen[signalNumber(x)] {
 			t.Fatalf("after %v it tells of %v", x, seen)
 		}
 	}

@@ -37,9 +37,9 @@ func Find(args []string) (string, error) {
 
 // Job controls a running job through a socket to its guard process (guard_unix.go). Only one goroutine may use it.
 type Job struct {
-	progress
+	jobState
 	guard   *exec.Cmd
-	orders  *json.Encoder
+	control *json.Encoder
 	witness atomic.Int64
 }
 
@@ -52,49 +52,49 @@ func Start(p Program, signals Signals) (*Job, error) {
 		return nil, os.NewSyscallError("socketpair", err)
 	}
 	unix.CloseOnExec(ends[0])
-	line := os.NewFile(uintptr(ends[0]), "guard")
-	j := &Job{progress: newProgress(p), orders: json.NewEncoder(line)}
-	j.guard = exec.CommandContext(context.Background(), self()) //nolint:gosec // G204: it is this program.
+	socket := os.NewFile(uintptr(ends[0]), "guard")
+	j := &Job{jobState: newJobState(p), control: json.NewEncoder(socket)}
+	j.guard = exec.CommandContext(context.Background(), ownExecutable()) //nolint:gosec // G204: it is this program.
 	j.guard.Args = []string{guardName, strconv.Itoa(ends[1])}
 	j.guard.Env = p.Env
 	j.guard.Stdin = p.In
 	j.guard.Stdout = p.Out
 	j.guard.Stderr = p.Err
 	// If a shell started licet with exec, licet has inherited the shell's children. They are not part of the job.
-	strangers := below(os.Getpid(), nil)
+	unrelated := descendants(os.Getpid(), nil)
 	adoptOrphans()
 	err = j.guard.Start()
 	_ = unix.Close(ends[1]) // the guard has its own copy
 	if err != nil {
-		_ = line.Close() // nothing was written
+		_ = socket.Close() // nothing was written
 		// The error is not wrapped, because it is not the program that is missing.
 		return nil, fmt.Errorf("its supervisor process (seat-guard) failed to start: %s", err.Error())
 	}
 	// Forward ignored signals too. The program inherits them as ignored, but may install a handler.
-	signal.Notify(signals.C, passedOn...)
-	first := charge{Terms: p.Terms, Path: []byte(p.Path)}
+	signal.Notify(signals.C, forwardedSignals...)
+	first := startMessage{Terms: p.Terms, Path: []byte(p.Path)}
 	for _, arg := range p.Args {
 		first.Args = append(first.Args, []byte(arg))
 	}
 	j.sendToGuard(first)
-	go j.follow(line, p.Tied, strangers)
+	go j.readReports(socket, p.Tied, unrelated)
 	return j, nil
 }
 
 // sendToGuard passes a message to the guard. It also wakes the guard, which may have been stopped together with the
 // process group just as it was leaving the group.
-func (j *Job) sendToGuard(x any) {
+func (j *Job) sendToGuard(message any) {
 	// readReports notices a guard that is gone.
 	_ = j.guard.Process.Signal(syscall.SIGCONT)
-	_ = j.orders.Encode(x)
+	_ = j.control.Encode(message)
 }
 
-// follow reads the guard's reports until it ends. If it was killed, the job's processes have become
+// readReports reads the guard's reports until it ends. If it was killed, the job's processes have become
 // licet's children, and licet kills them.
-func (j *Job) follow(line *os.File, tied bool, strangers map[int]entry) {
-	defer close(j.gone)
+func (j *Job) readReports(socket *os.File, tied bool, unrelated map[int]processInfo) {
+	defer close(j.allExited)
 	endReported := false
-	for reports := json.NewDecoder(line); ; {
+	for reports := json.NewDecoder(socket); ; {
 		var r report
 		if reports.Decode(&r) != nil {
 			break
@@ -107,17 +107,17 @@ func (j *Job) follow(line *os.File, tied bool, strangers map[int]entry) {
 		}
 	}
 	_ = j.guard.Wait() // the exit status is in ProcessState
-	_ = line.Close()
+	_ = socket.Close()
 	if j.guard.ProcessState.Success() && endReported {
 		return
 	}
-	for left := below(os.Getpid(), strangers); len(left) > 0; left = below(os.Getpid(), strangers) {
-		for pid := range left {
+	for orphans := descendants(os.Getpid(), unrelated); len(orphans) > 0; orphans = descendants(os.Getpid(), unrelated) {
+		for pid := range orphans {
 			if tied {
 				_ = unix.Kill(pid, unix.SIGKILL) // it may have ended meanwhile
 			}
 		}
-		<-time.After(later)
+		<-time.After(longInterval)
 	}
 	if !endReported {
 		wait, _ := j.guard.ProcessState.Sys().(syscall.WaitStatus)
@@ -127,58 +127,58 @@ func (j *Job) follow(line *os.File, tied bool, strangers map[int]entry) {
 }
 
 // Forward sends the job a signal that licet received, unless the job received it too.
-func (j *Job) Pass(x os.Signal) { j.sendToGuard(order{Signal: number(x)}) }
+func (j *Job) Forward(sig os.Signal) { j.sendToGuard(controlMessage{Signal: signalNumber(sig)}) }
 
 // SetDeadline changes the time at which the job is paused.
-func (j *Job) Allow(until time.Time) { j.sendToGuard(order{Until: &until}) }
+func (j *Job) SetDeadline(until time.Time) { j.sendToGuard(controlMessage{Until: &until}) }
 
-// End asks all of the job to end, and kills it after Grace.
-func (j *Job) End() { j.sendToGuard(order{End: true}) }
+// Terminate asks all of the job to end, and kills it after Grace.
+func (j *Job) Terminate() { j.sendToGuard(controlMessage{End: true}) }
 
-func (j *Job) members() map[int]entry {
-	return below(j.guard.Process.Pid, map[int]entry{int(j.witness.Load()): {}})
+func (j *Job) members() map[int]processInfo {
+	return descendants(j.guard.Process.Pid, map[int]processInfo{int(j.witness.Load()): {}})
 }
 
 // Names returns the names of the job's processes, by their ids.
 func (j *Job) Names() map[int]string {
 	names := map[int]string{}
-	for pid, x := range j.members() {
-		names[pid] = x.name
+	for pid, info := range j.members() {
+		names[pid] = info.name
 	}
 	return names
 }
 
-// Signs returns the job's processor time, and when its terminal was last read.
-func (j *Job) Signs() (x Signs, known bool) {
+// Activity returns the job's processor time, and when its terminal was last read.
+func (j *Job) Activity() (activity Activity, known bool) {
 	var stat unix.Stat_t
 	in, isFile := j.guard.Stdin.(*os.File)
 	if isFile && unix.Fstat(int(in.Fd()), &stat) == nil && stat.Mode&unix.S_IFMT == unix.S_IFCHR {
-		x.Input = stat.Atim.Nano()
+		activity.Input = stat.Atim.Nano()
 	}
 	for _, member := range j.members() {
-		x.Worked += member.worked
+		activity.CPUTime += member.cpuTime
 		known = true
 	}
-	return x, known
+	return activity, known
 }
 
 // processInfo is one entry of the system's process table.
-type entry struct {
-	parent int
-	name   string
-	worked time.Duration
+type processInfo struct {
+	parent  int
+	name    string
+	cpuTime time.Duration
 }
 
 // descendants returns the descendants of a process by pid. It skips the excluded processes and their descendants.
-func below(root int, without map[int]entry) map[int]entry {
-	all := processes()
+func descendants(root int, excluded map[int]processInfo) map[int]processInfo {
+	all := listProcesses()
 	children := map[int][]int{}
-	for pid, x := range all {
-		if _, skip := without[pid]; !skip && pid != root {
-			children[x.parent] = append(children[x.parent], pid)
+	for pid, info := range all {
+		if _, skip := excluded[pid]; !skip && pid != root {
+			children[info.parent] = append(children[info.parent], pid)
 		}
 	}
-	found := map[int]entry{}
+	found := map[int]processInfo{}
 	for next := children[root]; len(next) > 0; next = next[1:] {
 		found[next[0]] = all[next[0]]
 		next = append(next, children[next[0]]...)

@@ -15,10 +15,10 @@ import (
 )
 
 var (
-	// deadly are Ctrl-C and the closing of the console.
-	deadly = []os.Signal{syscall.SIGINT, syscall.SIGTERM}
+	// fatalSignals are Ctrl-C and the closing of the console.
+	fatalSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM}
 	// ignoredSignals is empty, because on Windows a child inherits an ignored Ctrl-C without licet's help.
-	ignored []os.Signal
+	ignoredSignals []os.Signal
 
 	kernel32       = windows.NewLazySystemDLL("kernel32.dll")
 	setJob         = kernel32.NewProc("SetInformationJobObject")
@@ -29,7 +29,7 @@ var (
 )
 
 // raiseSignal does nothing, because a Windows process can't exit by a signal.
-func dieOf(syscall.Signal) {}
+func raiseSignal(syscall.Signal) {}
 
 // Find returns the path of the program args[0]. For a batch file, it also checks that the arguments can be passed.
 func Find(args []string) (string, error) {
@@ -45,12 +45,12 @@ func Find(args []string) (string, error) {
 
 // Job is a job object, which holds this process and all that it starts. Only one goroutine may use it.
 type Job struct {
-	progress
+	jobState
 	object  windows.Handle
 	console *console
 
 	mu sync.Mutex
-	warden
+	enforcer
 	// paused are the suspended processes. Windows counts suspensions, so each process is suspended only once.
 	paused map[uint32]windows.Handle
 }
@@ -64,7 +64,7 @@ func Start(p Program, _ Signals) (*Job, error) {
 	c.Stdout = p.Out
 	c.Stderr = p.Err
 	if isBatch(p.Path) {
-		if err := throughShell(c); err != nil {
+		if err := wrapInCmdExe(c); err != nil {
 			return nil, err
 		}
 	}
@@ -72,10 +72,10 @@ func Start(p Program, _ Signals) (*Job, error) {
 	if err != nil {
 		return nil, os.NewSyscallError("CreateJobObject", err)
 	}
-	j := &Job{progress: newProgress(p), object: object, console: findConsole(), paused: map[uint32]windows.Handle{}}
+	j := &Job{jobState: newJobState(p), object: object, console: findConsole(), paused: map[uint32]windows.Handle{}}
 	j.notes = j.console.notesFor(p.Err)
-	j.warden = warden{Terms: p.Terms, crew: j}
-	if err := j.tie(p.Tied); err != nil {
+	j.enforcer = enforcer{Terms: p.Terms, processSet: j}
+	if err := j.setKillOnClose(p.Tied); err != nil {
 		return nil, err
 	}
 	if err := windows.AssignProcessToJobObject(object, windows.CurrentProcess()); err != nil {
@@ -95,34 +95,34 @@ func Start(p Program, _ Signals) (*Job, error) {
 
 // setKillOnClose sets whether the job ends with this process. In either case a process may leave the job with
 // CREATE_BREAKAWAY_FROM_JOB, because it would otherwise not start at all.
-func (j *Job) tie(tied bool) error {
+func (j *Job) setKillOnClose(tied bool) error {
 	var limits windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION
 	limits.BasicLimitInformation.LimitFlags = windows.JOB_OBJECT_LIMIT_BREAKAWAY_OK
 	if tied {
 		limits.BasicLimitInformation.LimitFlags |= windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE
 	}
-	return onJob(j, setJob, windows.JobObjectExtendedLimitInformation, &limits)
+	return callJobInformation(j, setJob, windows.JobObjectExtendedLimitInformation, &limits)
 }
 
 // watch supervises the job until it is over. It polls, because Windows only reports a job object that is empty, and
 // this one always contains licet.
 func (j *Job) watch() {
-	defer close(j.gone)
-	defer j.console.rejoin()
+	defer close(j.allExited)
+	defer j.console.reattach()
 	for ended := j.ended; ; {
 		j.mu.Lock()
-		wait := j.step(time.Now())
-		leave := ended == nil && j.Leave && !j.ending()
+		wait := j.enforce(time.Now())
+		leave := ended == nil && j.Leave && !j.isTerminating()
 		if leave {
 			j.resume()
-			_ = j.tie(false) // it worked before
+			_ = j.setKillOnClose(false) // it worked before
 		}
 		j.mu.Unlock()
 		members := j.members()
 		if leave || ended == nil && len(members) == 0 {
 			return
 		}
-		j.console.leaveFor(members)
+		j.console.detachIfJobHasWindow(members)
 		select {
 		case <-ended:
 			ended = nil
@@ -132,27 +132,27 @@ func (j *Job) watch() {
 }
 
 // Forward does nothing, because Windows sends Ctrl-C to every process of a console.
-func (*Job) Pass(os.Signal) {}
+func (*Job) Forward(os.Signal) {}
 
 // SetDeadline changes the time at which the job is paused.
-func (j *Job) Allow(until time.Time) {
+func (j *Job) SetDeadline(until time.Time) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.Until = until
-	j.step(time.Now())
+	j.enforce(time.Now())
 }
 
-// End closes the job's windows, and kills it after Grace.
-func (j *Job) End() {
+// Terminate closes the job's windows, and kills it after Grace.
+func (j *Job) Terminate() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.end(time.Now())
-	j.step(time.Now())
+	j.terminate(time.Now())
+	j.enforce(time.Now())
 }
 
-// onJob sets or queries a class of the job's information. Package windows has these calls too, but
+// callJobInformation sets or queries a class of the job's information. Package windows has these calls too, but
 // they take the address as a number, and Go may move what it points to.
-func onJob[T any](j *Job, call *windows.LazyProc, class uintptr, info *T) error {
+func callJobInformation[T any](j *Job, call *windows.LazyProc, class uintptr, info *T) error {
 	//nolint:gosec // G103: the call takes a pointer.
 	if ok, _, err := call.Call(uintptr(j.object), class, uintptr(unsafe.Pointer(info)), unsafe.Sizeof(*info), 0); ok == 0 {
 		return os.NewSyscallError(call.Name, err)
@@ -166,7 +166,7 @@ func (j *Job) members() (others []uint32) {
 		_, count uint32
 		ids      [1024]uintptr
 	}
-	_ = onJob(j, queryJob, windows.JobObjectBasicProcessIdList, &list) // a list that is too long is cut
+	_ = callJobInformation(j, queryJob, windows.JobObjectBasicProcessIdList, &list) // a list that is too long is cut
 	for _, id := range list.ids[:min(int(list.count), len(list.ids))] {
 		if pid := uint32(id); pid != windows.GetCurrentProcessId() { //nolint:gosec // G115: ids have 32 bits.
 			others = append(others, pid)
@@ -193,8 +193,8 @@ func (j *Job) Names() map[int]string {
 
 // signal ends the job's processes for KILL. For any other signal it closes their windows, so that
 // people can save their work.
-func (j *Job) signal(x syscall.Signal) {
-	if x != syscall.SIGKILL {
+func (j *Job) signal(sig syscall.Signal) {
+	if sig != syscall.SIGKILL {
 		const wmClose = 0x0010
 		for _, window := range windowsOf(j.members()) {
 			_, _, _ = postMessage.Call(uintptr(window), wmClose, 0, 0) // KILL follows anyway
@@ -232,26 +232,26 @@ func (j *Job) resume() bool {
 	return false
 }
 
-// Signs returns the processor time of the job's other processes. While one of their windows or their
+// Activity returns the processor time of the job's other processes. While one of their windows or their
 // console is in front, it adds when the keyboard or mouse was last used.
-func (j *Job) Signs() (x Signs, known bool) {
+func (j *Job) Activity() (activity Activity, known bool) {
 	// JOBOBJECT_BASIC_ACCOUNTING_INFORMATION, with times in units of 100 ns.
 	var all struct {
 		user, kernel, _, _ int64
 		_                  [4]uint32
 	}
 	var created, ended, kernel, user windows.Filetime
-	if onJob(j, queryJob, windows.JobObjectBasicAccountingInformation, &all) != nil ||
+	if callJobInformation(j, queryJob, windows.JobObjectBasicAccountingInformation, &all) != nil ||
 		windows.GetProcessTimes(windows.CurrentProcess(), &created, &ended, &kernel, &user) != nil {
-		return x, false
+		return activity, false
 	}
 	units := func(t windows.Filetime) int64 { return int64(t.HighDateTime)<<32 | int64(t.LowDateTime) }
-	x.Worked = time.Duration(all.user+all.kernel-units(user)-units(kernel)) * 100
+	activity.CPUTime = time.Duration(all.user+all.kernel-units(user)-units(kernel)) * 100
 	input := struct{ size, tick uint32 }{size: 8}
-	if front := windows.GetForegroundWindow(); belongs(front, j.members()) || j.console.mayBe(front) {
+	if front := windows.GetForegroundWindow(); belongsTo(front, j.members()) || j.console.mayBeShownBy(front) {
 		// If the call fails, the tick stays 0, as when the program is not in front.
 		_, _, _ = lastInputInfo.Call(uintptr(unsafe.Pointer(&input))) //nolint:gosec // G103: the call takes a pointer.
 	}
-	x.Input = int64(input.tick)
-	return x, true
+	activity.Input = int64(input.tick)
+	return activity, true
 }

@@ -10,8 +10,8 @@ import (
 
 // seizeThreads pauses the threads of a process with ptrace, and adds them to seized. It returns false if the process
 // is being debugged or has other privileges, or if the system forbids ptrace.
-func seize(pid int, seized map[int]bool) bool {
-	threads := numbered("/proc/" + strconv.Itoa(pid) + "/task")
+func seizeThreads(pid int, seized map[int]bool) bool {
+	threads := numericEntries("/proc/" + strconv.Itoa(pid) + "/task")
 	for _, thread := range threads {
 		if seized[thread] {
 			continue
@@ -29,7 +29,7 @@ func seize(pid int, seized map[int]bool) bool {
 
 // detachThread resumes a seized thread. It returns false if the thread has not stopped yet, such as during a slow
 // system call.
-func release(thread int) bool {
+func detachThread(thread int) bool {
 	var info unix.Siginfo
 	//nolint:gosec // G103, G115: the call takes a pointer, and an id is not negative.
 	_, _, errno := unix.Syscall6(

@@ -12,14 +12,14 @@ type pauser struct {
 	seized, stopped map[int]bool
 }
 
-// hold pauses processes, and reports whether any of them was new.
-func (p *pauser) hold(members map[int]entry) (found bool) {
+// pauseAll pauses processes, and reports whether any of them was new.
+func (p *pauser) pauseAll(members map[int]processInfo) (found bool) {
 	if p.seized == nil {
 		p.seized, p.stopped = map[int]bool{}, map[int]bool{}
 	}
 	before := len(p.seized) + len(p.stopped)
 	for pid := range members {
-		if !seize(pid, p.seized) && syscall.Kill(pid, syscall.SIGSTOP) == nil {
+		if !seizeThreads(pid, p.seized) && syscall.Kill(pid, syscall.SIGSTOP) == nil {
 			p.stopped[pid] = true
 		}
 	}
@@ -29,7 +29,7 @@ func (p *pauser) hold(members map[int]entry) (found bool) {
 // resume resumes all processes, and reports whether some threads need another attempt.
 func (p *pauser) resume() bool {
 	for thread := range p.seized {
-		if release(thread) {
+		if detachThread(thread) {
 			delete(p.seized, thread)
 		}
 	}

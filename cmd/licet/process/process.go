@@ -51,58 +51,58 @@ type Status struct {
 	Code   int
 }
 
-// progress is the part of a Job that all systems share.
-type progress struct {
-	ended, gone chan struct{}
-	status      Status
-	notes       io.Writer
+// jobState is the part of a Job that all systems share.
+type jobState struct {
+	ended, allExited chan struct{}
+	status           Status
+	notes            io.Writer
 }
 
-func newProgress(p Program) progress {
-	return progress{ended: make(chan struct{}), gone: make(chan struct{}), notes: p.Err}
+func newJobState(p Program) jobState {
+	return jobState{ended: make(chan struct{}), allExited: make(chan struct{}), notes: p.Err}
 }
 
 // Notes returns the writer for licet's own messages while the job runs.
-func (x *progress) Notes() io.Writer { return x.notes }
+func (s *jobState) Notes() io.Writer { return s.notes }
 
-// Ended is closed when the program has ended.
-func (x *progress) Ended() <-chan struct{} { return x.ended }
+// ProgramExited is closed when the program has ended.
+func (s *jobState) ProgramExited() <-chan struct{} { return s.ended }
 
-// Gone is closed when all of the job has ended.
-func (x *progress) Gone() <-chan struct{} { return x.gone }
+// AllExited is closed when all of the job has ended.
+func (s *jobState) AllExited() <-chan struct{} { return s.allExited }
 
 // Status waits for the program to end.
-func (x *progress) Status() Status {
-	<-x.ended
-	return x.status
+func (s *jobState) Status() Status {
+	<-s.ended
+	return s.status
 }
 
 // Activity has the counters that show whether a job is in use. Only the difference between two readings matters.
-type Signs struct {
-	// Worked is the processor time of the job.
-	Worked time.Duration
+type Activity struct {
+	// CPUTime is the processor time of the job.
+	CPUTime time.Duration
 	// Input changes when the user types or moves the mouse.
 	Input int64
 }
 
-// signalled is what shells add to a signal's number.
-const signalled = 128
+// signalExitBase is what shells add to a signal's number.
+const signalExitBase = 128
 
-// fatal is the signal that Exit ends this process with.
-var fatal syscall.Signal
+// exitSignal is the signal that Exit ends this process with.
+var exitSignal syscall.Signal
 
 // SetExitSignal returns the exit code that shells report for a signal. If Exit is later called with that code, it
 // raises the signal.
-func EndBy(x os.Signal) int {
-	fatal, _ = x.(syscall.Signal)
-	return signalled + int(fatal)
+func SetExitSignal(sig os.Signal) int {
+	exitSignal, _ = sig.(syscall.Signal)
+	return signalExitBase + int(exitSignal)
 }
 
 // Exit ends this process. For a code from SetExitSignal it raises that signal, because a shell breaks out of a loop
 // only if Ctrl-C has killed its command.
 func Exit(code int) {
-	if fatal != 0 && code == signalled+int(fatal) {
-		dieOf(fatal)
+	if exitSignal != 0 && code == signalExitBase+int(exitSignal) {
+		raiseSignal(exitSignal)
 	}
 	os.Exit(code)
 }

@@ -18,9 +18,9 @@ type Signals struct {
 // Listen catches the signals that would terminate licet. Signals that were ignored when licet started stay ignored.
 func Listen() Signals {
 	s := Signals{C: make(chan os.Signal, 16), pipe: make(chan os.Signal, 1)}
-	signal.Notify(s.C, deadly...)
+	signal.Notify(s.C, fatalSignals...)
 	signal.Notify(s.pipe, syscall.SIGPIPE)
-	ignoreAgain()
+	restoreIgnored()
 	return s
 }
 
@@ -31,14 +31,14 @@ func (s Signals) Stop() {
 }
 
 // restoreIgnored ignores the signals that were ignored when this process started, so that its children do too.
-func ignoreAgain() {
-	for _, x := range ignored {
-		signal.Ignore(x)
+func restoreIgnored() {
+	for _, sig := range ignoredSignals {
+		signal.Ignore(sig)
 	}
 }
 
-// Cancels reports whether a signal is one with which people tell a job to end.
-func Cancels(x os.Signal) bool {
+// IsCancelSignal reports whether a signal is one with which people tell a job to end.
+func IsCancelSignal(sig os.Signal) bool {
 	cancelSignals := []os.Signal{syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM}
-	return slices.Contains(cancelSignals, x) && !slices.Contains(ignored, x)
+	return slices.Contains(cancelSignals, sig) && !slices.Contains(ignoredSignals, sig)
 }

@@ -11,14 +11,14 @@ import (
 
 var (
 	// fatalSignals terminate a program that doesn't handle them.
-	deadly = []os.Signal{
+	fatalSignals = []os.Signal{
 		syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGABRT,
 		syscall.SIGALRM, syscall.SIGTERM, syscall.SIGUSR1, syscall.SIGUSR2,
 	}
 	// forwardedSignals are the signals that licet passes to the program.
-	passedOn = append(slices.Clone(deadly), syscall.SIGWINCH)
-	// ignored are the signals that were ignored when this process started.
-	ignored = ignoredAtStart()
+	forwardedSignals = append(slices.Clone(fatalSignals), syscall.SIGWINCH)
+	// ignoredSignals are the signals that were ignored when this process started.
+	ignoredSignals = ignoredAtStart()
 )
 
 // ignoredAtStart can only detect SIGHUP and SIGINT. The Go runtime installs handlers for most other signals before
@@ -34,7 +34,7 @@ func ignoredAtStart() (all []os.Signal) {
 	return all
 }
 
-func number(x os.Signal) syscall.Signal {
-	n, _ := x.(syscall.Signal)
+func signalNumber(sig os.Signal) syscall.Signal {
+	n, _ := sig.(syscall.Signal)
 	return n
 }

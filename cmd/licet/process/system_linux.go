@@ -17,32 +17,32 @@ import (
 const clockTick = 10 * time.Millisecond
 
 // ownExecutable returns a path to this program, which works even if an upgrade has replaced its file.
-func self() string {
+func ownExecutable() string {
 	const link = "/proc/self/exe"
 	if _, err := os.Stat(link); err == nil {
 		return link
 	}
-	path, _ := exec.LookPath(os.Args[0]) // starting it says what is wrong
+	path, _ := exec.LookPath(os.Args[0]) // starting the guard reports the error
 	return path
 }
 
-// nameSelf sets the name that ps shows for this thread's process.
-func nameSelf(name string) {
+// setProcessName sets the name that ps shows for this thread's process.
+func setProcessName(name string) {
 	text := append([]byte(name), 0)
 	//nolint:gosec // G103: the call takes a pointer.
 	_, _, _ = unix.Syscall(unix.SYS_PRCTL, unix.PR_SET_NAME, uintptr(unsafe.Pointer(&text[0])), 0) // it is only a name
 }
 
 // killWithParent returns attributes that make the kernel kill the program if its guard is killed.
-func endsWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
+func killWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
 
 // adoptOrphans makes this process a subreaper: it becomes the parent of descendants whose own parent exits.
 func adoptOrphans() {
 	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // only emulators refuse, and the job is then as on macOS
 }
 
-// numbered returns the entries of a directory whose names are numbers.
-func numbered(dir string) (ids []int) {
+// numericEntries returns the entries of a directory whose names are numbers.
+func numericEntries(dir string) (ids []int) {
 	entries, _ := os.ReadDir(dir) // a process that has ended has none
 	for _, e := range entries {
 		if id, err := strconv.Atoi(e.Name()); err == nil {
@@ -53,9 +53,9 @@ func numbered(dir string) (ids []int) {
 }
 
 // listProcesses returns all live processes by pid.
-func processes() map[int]entry {
-	all := map[int]entry{}
-	for _, pid := range numbered("/proc") {
+func listProcesses() map[int]processInfo {
+	all := map[int]processInfo{}
+	for _, pid := range numericEntries("/proc") {
 		text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // it may have ended meanwhile
 		// The format is "PID (NAME) STATE PARENT …", and NAME may contain spaces and brackets. See proc(5).
 		from := bytes.IndexByte(text, '(')
@@ -73,14 +73,14 @@ func processes() map[int]entry {
 		if string(fields[state]) != "Z" || field(threads) > 1 {
 			// Add utime, stime, cutime and cstime: the process's own time and that of its reaped children.
 			ticks := field(times) + field(times+1) + field(times+2) + field(times+3)
-			all[pid] = entry{parent: field(parent), name: string(text[from+1 : to]), worked: time.Duration(ticks) * clockTick}
+			all[pid] = processInfo{parent: field(parent), name: string(text[from+1 : to]), cpuTime: time.Duration(ticks) * clockTick}
 		}
 	}
 	return all
 }
 
-// dieOf ends this process by a signal, unless it is a container's first process.
-func dieOf(x syscall.Signal) {
+// raiseSignal ends this process by a signal, unless it is a container's first process.
+func raiseSignal(sig syscall.Signal) {
 	runtime.LockOSThread()
 	// If a call fails, the exit code stands for the signal.
 	_ = unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0) // a core of licet would replace the program's
@@ -88,6 +88,6 @@ func dieOf(x syscall.Signal) {
 	var action [8]uint64
 	const maskSize = 8
 	//nolint:gosec // G103, G115: the call takes a pointer, and a signal is small.
-	_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(x), uintptr(unsafe.Pointer(&action)), 0, maskSize, 0, 0)
-	_ = unix.Tgkill(os.Getpid(), unix.Gettid(), x)
+	_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(sig), uintptr(unsafe.Pointer(&action)), 0, maskSize, 0, 0)
+	_ = unix.Tgkill(os.Getpid(), unix.Gettid(), sig)
 }

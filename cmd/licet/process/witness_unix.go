@@ -48,8 +48,8 @@ func startWitness() *witness {
 		return w
 	}
 	args := []string{"sh", "-c", witnessScript, "seat-witness"}
-	for _, x := range passedOn {
-		args = append(args, strconv.Itoa(int(number(x))))
+	for _, sig := range forwardedSignals {
+		args = append(args, strconv.Itoa(int(signalNumber(sig))))
 	}
 	//nolint:gosec // G204: the arguments are our own.
 	w.pid, _ = syscall.ForkExec(shell, args, &syscall.ProcAttr{Files: []uintptr{in.Fd(), out.Fd()}})
@@ -59,12 +59,12 @@ func startWitness() *witness {
 	w.questions = questions
 	w.answers = answers
 	w.lines = bufio.NewReader(answers)
-	w.ask() // its traps are set once it answers
+	w.receivedSignals() // its traps are set once it answers
 	return w
 }
 
-// ask returns the signals that the witness has got since it was last asked.
-func (w *witness) ask() map[syscall.Signal]bool {
+// receivedSignals returns the signals that the witness has got since it was last asked.
+func (w *witness) receivedSignals() map[syscall.Signal]bool {
 	if w.pid == 0 {
 		return nil
 	}

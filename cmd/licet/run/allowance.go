@@ -23,17 +23,17 @@ func wallClock() time.Time { return time.Now().Round(0) }
 // no seat is free, so that people can work while their laptop reconnects.
 type allowance struct {
 	// enforced is false if the job may keep running without a seat (--on-loss warn).
-	tied bool
-	// own is true if one of the job's seats is a shared resource.
-	own bool
+	enforced bool
+	// exclusive is true if one of the job's seats is a shared resource.
+	exclusive bool
 	// idle is true if the seat was released because nobody used the program.
 	idle bool
-	// waits is true if the job needs a seat, and none is free.
-	waits bool
+	// waiting is true if the job needs a seat, and none is free.
+	waiting bool
 	// graceUntil is the end of the time in which a job with an ordinary license may handle a signal without a seat.
 	graceUntil time.Time
 	// seatEnd is when the seat ends, as last seen, and deadline is when the job must stop. Zero means never.
-	ends, until time.Time
+	seatEnd, deadline time.Time
 	// paused is whether the job's time was over at the last check.
 	paused bool
 }
@@ -41,32 +41,34 @@ type allowance struct {
 // longAgo is a deadline that has always passed.
 var longAgo = time.Unix(1, 0)
 
-func (a *allowance) over(now time.Time) bool { return !a.until.IsZero() && !now.Before(a.until) }
+func (a *allowance) isExpired(now time.Time) bool {
+	return !a.deadline.IsZero() && !now.Before(a.deadline)
+}
 
 // update recomputes the deadline from the time that the seat has left, and reports whether the deadline changed. The
 // caller reads now before left, so that the deadline errs on the early side.
 func (a *allowance) update(now time.Time, left time.Duration) bool {
-	before := a.until
+	before := a.deadline
 	switch end := now.Add(left); {
-	case !a.tied:
-	case a.own && left > 0:
-		if end.Sub(a.ends).Abs() > endTolerance {
-			a.ends = end
-			a.until = end.Add(left / overtimeDivisor)
+	case !a.enforced:
+	case a.exclusive && left > 0:
+		if end.Sub(a.seatEnd).Abs() > endTolerance {
+			a.seatEnd = end
+			a.deadline = end.Add(left / overtimeDivisor)
 		}
-	case left == 0 && a.waits && now.Before(a.graceUntil):
-		a.until = a.graceUntil
-	case left == 0 && a.waits:
+	case left == 0 && a.waiting && now.Before(a.graceUntil):
+		a.deadline = a.graceUntil
+	case left == 0 && a.waiting:
 		// No seat is free: pause the job.
-		a.ends = longAgo
-		a.until = longAgo
-	case !a.own || a.idle:
+		a.seatEnd = longAgo
+		a.deadline = longAgo
+	case !a.exclusive || a.idle:
 		// An ordinary license or an idle program needs no deadline.
-		a.ends = longAgo
-		a.until = time.Time{}
-	case a.until.IsZero():
+		a.seatEnd = longAgo
+		a.deadline = time.Time{}
+	case a.deadline.IsZero():
 		// The job needs a shared resource, and doesn't have it.
-		a.until = longAgo
+		a.deadline = longAgo
 	}
-	return !a.until.Equal(before)
+	return !a.deadline.Equal(before)
 }

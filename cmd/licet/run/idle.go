@@ -11,60 +11,60 @@ const (
 	// usageInterval is how often licet checks whether the program is in use.
 	usageInterval = 2 * time.Second
 	// busyDivisor sets the threshold of activity at 1/100 of one processor. Timers and blinking cursors use less.
-	busyShare = 100
+	busyDivisor = 100
 )
 
 // usageSample is a reading of the job's activity counters, from which licet detects an idle program.
-type usage struct {
-	process.Signs
+type usageSample struct {
+	process.Activity
 	at time.Time
 }
 
 // usedSince reports whether the program was used between an earlier sample and this one. The CPU time can also
 // decrease, when a process exits.
-func (x usage) usedSince(before usage) bool {
-	cpuTime := (x.Worked - before.Worked).Abs()
-	elapsed := x.at.Sub(before.at)
-	return x.Input != before.Input || cpuTime > elapsed/busyShare
+func (u usageSample) usedSince(before usageSample) bool {
+	cpuTime := (u.CPUTime - before.CPUTime).Abs()
+	elapsed := u.at.Sub(before.at)
+	return u.Input != before.Input || cpuTime > elapsed/busyDivisor
 }
 
 // reportUse marks the seat as active if the program was used, so that the seat is not released as idle (rule L1). If
 // the system can't measure activity, the program counts as used.
-func (r *running) reportUse() {
-	now := usage{at: time.Now()}
+func (r *runningJob) reportUse() {
+	sample := usageSample{at: time.Now()}
 	known := false
-	if now.at.Sub(r.use.at) < usageInterval-pollInterval/2 {
+	if sample.at.Sub(r.lastUsage.at) < usageInterval-pollInterval/2 {
 		return
 	}
 	if r.seat.IdleAfter() > 0 {
-		now.Signs, known = r.all.Signs()
+		sample.Activity, known = r.processes.Activity()
 	}
-	if !known || r.time.waits || r.time.paused || r.use.at.IsZero() || now.usedSince(r.use) {
+	if !known || r.allowance.waiting || r.allowance.paused || r.lastUsage.at.IsZero() || sample.usedSince(r.lastUsage) {
 		r.seat.Active()
 	}
-	r.use = now
+	r.lastUsage = sample
 }
 
 // handleEvent tells the user what happened to the seat (rule L2).
-func (r *running) handleEvent(e client.SeatEvent) {
+func (r *runningJob) handleEvent(e client.SeatEvent) {
 	switch e.Kind {
 	case client.SeatWarned:
-		r.s.Note("the program appears to be idle. Its seat will be released in %s unless you use it",
+		r.session.Note("the program appears to be idle. Its seat will be released in %s unless you use it",
 			e.Left.Round(time.Second))
 	case client.SeatKept:
-		r.s.Note("the program keeps its seat")
+		r.session.Note("the program keeps its seat")
 	case client.SeatReleased:
-		r.time.idle = true
-		r.s.Note("%v. The program stays open, and gets a seat again when you next use it", e.Err)
+		r.allowance.idle = true
+		r.session.Note("%v. The program stays open, and gets a seat again when you next use it", e.Err)
 	case client.SeatWaiting:
-		r.time.waits = true
+		r.allowance.waiting = true
 		r.seat.noteWait(e)
 	case client.SeatCutOff, client.SeatEnding, client.SeatAllWell, client.SeatLicenseEnding:
-		r.s.Note("%s", e.Message)
+		r.session.Note("%s", e.Message)
 	case client.SeatRegained:
-		r.time.idle = false
-		r.time.waits = false
-		r.time.graceUntil = time.Time{}
+		r.allowance.idle = false
+		r.allowance.waiting = false
+		r.allowance.graceUntil = time.Time{}
 		r.seat.noteWait(e)
 	}
 }

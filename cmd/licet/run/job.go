@@ -71,7 +71,7 @@ func jobFlags() []cli.Flag {
 
 // job is a program that runs with a seat, and all that it starts.
 type job struct {
-	s                 *command.Session
+	session           *command.Session
 	path              string
 	args              []string
 	onLoss, leftovers string
@@ -80,7 +80,7 @@ type job struct {
 
 // newJob checks the job's flags and finds its program, which is the first of args. The caller closes the job.
 func newJob(s *command.Session, args []string) (*job, error) {
-	j := &job{s: s, args: args, onLoss: lossTerminate, leftovers: leftoversWait}
+	j := &job{session: s, args: args, onLoss: lossTerminate, leftovers: leftoversWait}
 	if s.IsSet("on-loss") {
 		j.onLoss = s.String("on-loss")
 	}
@@ -95,22 +95,22 @@ func newJob(s *command.Session, args []string) (*job, error) {
 	}
 	var err error
 	if j.path, err = process.Find(args); err != nil {
-		return nil, notStarted(args[0], err)
+		return nil, startError(args[0], err)
 	}
 	return j, nil
 }
 
-// listen catches the signals that would end licet. Until the job runs, they are the caller's to read.
-func (j *job) listen() <-chan os.Signal {
+// catchSignals catches the signals that would end licet. Until the job runs, they are the caller's to read.
+func (j *job) catchSignals() <-chan os.Signal {
 	j.signals = process.Listen()
 	// An earlier signal has only cancelled the session's context, so put it into the channel.
-	if cause := context.Cause(j.s.Ctx()); cause != nil {
-		x := syscall.SIGTERM
+	if cause := context.Cause(j.session.Ctx()); cause != nil {
+		sig := syscall.SIGTERM
 		if strings.HasPrefix(cause.Error(), syscall.SIGINT.String()) {
-			x = syscall.SIGINT
+			sig = syscall.SIGINT
 		}
-		if process.Cancels(x) {
-			j.signals.C <- x
+		if process.IsCancelSignal(sig) {
+			j.signals.C <- sig
 		}
 	}
 	return j.signals.C
@@ -119,10 +119,10 @@ func (j *job) listen() <-chan os.Signal {
 func (j *job) close() { j.signals.Stop() }
 
 // exitBySignal returns the error that makes licet exit by the signal that ended its wait or its program.
-func endedBy(x os.Signal) error { return command.Ended{Code: process.EndBy(x)} }
+func exitBySignal(sig os.Signal) error { return command.Ended{Code: process.SetExitSignal(sig)} }
 
 // startError is the error for a program that can't be started. It has the exit code that a shell would use.
-func notStarted(name string, err error) error {
+func startError(name string, err error) error {
 	code := command.ExitNotExecutable
 	if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, process.ErrNoInterpreter) {
 		code = command.ExitNoProgram
@@ -130,68 +130,68 @@ func notStarted(name string, err error) error {
 	return command.Failf(code, "", "%.200s can't be run: %v", name, err)
 }
 
-// running is a job that has started.
-type running struct {
+// runningJob is a job that has started.
+type runningJob struct {
 	*job
-	seat held
-	all  *process.Job
-	time allowance
-	use  usage
+	seat      heldSeats
+	processes *process.Job
+	allowance allowance
+	lastUsage usageSample
 	// lost is true if the job was told to end because the seat was lost.
 	lost bool
 	// cancelSignal is a signal that told the job to end while it was paused. The job is killed when killTimer fires,
 	// unless its seat is back by then.
-	cancelled os.Signal
-	giveUp    <-chan time.Time
+	cancelSignal os.Signal
+	killTimer    <-chan time.Time
 }
 
 // run starts the program, and returns when all of the job has ended.
-func (j *job) run(seat held) error {
-	r := &running{job: j, seat: seat}
-	r.time = allowance{tied: j.onLoss == lossTerminate, own: seat.own()}
-	r.time.update(wallClock(), seat.Left())
+func (j *job) run(seat heldSeats) error {
+	r := &runningJob{job: j, seat: seat}
+	r.allowance = allowance{enforced: j.onLoss == lossTerminate, exclusive: seat.hasResource()}
+	r.allowance.update(wallClock(), seat.Left())
 	var err error
-	r.all, err = process.Start(process.Program{
+	r.processes, err = process.Start(process.Program{
 		Path: j.path,
 		Args: j.args,
-		Env:  seat.environ(j.s.Environ),
-		In:   j.s.In,
-		Out:  j.s.Out,
-		Err:  j.s.Err,
+		Env:  seat.environ(j.session.Environ),
+		In:   j.session.In,
+		Out:  j.session.Out,
+		Err:  j.session.Err,
 		Terms: process.Terms{
-			Tied:      r.time.tied,
-			Exclusive: r.time.own,
+			Tied:      r.allowance.enforced,
+			Exclusive: r.allowance.exclusive,
 			Leave:     j.leftovers == leftoversLeave,
-			Until:     r.time.until,
+			Until:     r.allowance.deadline,
 		},
 	}, j.signals)
 	if err != nil {
-		return notStarted(j.args[0], err)
+		return startError(j.args[0], err)
 	}
-	j.s.Err = r.all.Notes()
+	j.session.Err = r.processes.Notes()
 	r.watch()
-	switch status := r.all.Status(); {
+	switch status := r.processes.Status(); {
 	case r.lost:
-		if gone := seat.poolGone(); gone != "" {
+		if gone := seat.describeEndedPool(); gone != "" {
 			next := cmp.Or(desktop.LicenseAdvice(r.seat.Err()), "Ask the operator which pool to use now.")
-			return command.Failf(command.ExitSeatLost, next, "%s, and %s; the program was terminated", r.loss(), gone)
+			return command.Failf(command.ExitSeatLost, next, "%s, and %s; the program was terminated", r.lossReason(), gone)
 		}
-		return command.Failf(command.ExitSeatLost, r.afterLoss(), "%s; the program was terminated", r.loss())
+		return command.Failf(command.ExitSeatLost, r.adviceAfterLoss(), "%s; the program was terminated", r.lossReason())
 	case status.Err != nil:
-		return notStarted(j.args[0], status.Err)
-	case r.cancelled != nil && r.giveUp == nil:
-		return endedBy(r.cancelled)
+		return startError(j.args[0], status.Err)
+	case r.cancelSignal != nil && r.killTimer == nil:
+		return exitBySignal(r.cancelSignal)
 	case status.Signal != 0:
-		return endedBy(status.Signal)
+		return exitBySignal(status.Signal)
 	default:
 		return command.Ended{Code: status.Code}
 	}
 }
 
-// loss says why the seat is lost, as the first half of a sentence.
-func (r *running) loss() string { return strings.TrimSuffix(r.seat.Err().Error(), ".") }
+// lossReason says why the seat is lost, as the first half of a sentence.
+func (r *runningJob) lossReason() string { return strings.TrimSuffix(r.seat.Err().Error(), ".") }
 
-func (r *running) afterLoss() string {
+func (r *runningJob) adviceAfterLoss() string {
 	if client.CodeOf(r.seat.Err()) == apiv1.CodeNoLeader {
 		return "Start the program again when the license servers are back."
 	}
@@ -202,113 +202,113 @@ func (r *running) afterLoss() string {
 }
 
 // watch passes signals on, and keeps the job within its seat's time.
-func (r *running) watch() {
+func (r *runningJob) watch() {
 	lost := r.seat.Lost()
 	events := r.seat.Events()
-	ended := r.all.Ended()
-	looks := time.NewTicker(pollInterval)
-	defer looks.Stop()
-	var lingers <-chan time.Time
+	ended := r.processes.ProgramExited()
+	ticker := time.NewTicker(pollInterval)
+	defer ticker.Stop()
+	var leftoverTimer <-chan time.Time
 	for {
 		select {
-		case <-looks.C:
+		case <-ticker.C:
 			r.reportUse()
 		case e, open := <-events:
 			r.handleEvent(e)
 			if !open {
 				events = nil
 			}
-		case x := <-r.signals.C:
-			r.pass(x)
-		case <-r.giveUp:
-			r.giveUp = nil
-			r.all.End()
-			r.s.Note("licet is killing the program, because it can't be allowed to clean up without its seat")
+		case sig := <-r.signals.C:
+			r.forwardSignal(sig)
+		case <-r.killTimer:
+			r.killTimer = nil
+			r.processes.Terminate()
+			r.session.Note("licet is killing the program, because it can't be allowed to clean up without its seat")
 		case <-lost:
 			lost = nil
-			r.lose()
+			r.handleLoss()
 		case <-ended:
 			// Most leftover processes exit by themselves in a moment.
 			ended = nil
-			lingers = time.After(time.Second)
+			leftoverTimer = time.After(time.Second)
 			if r.leftovers == leftoversEnd {
-				r.all.End()
+				r.processes.Terminate()
 			}
-		case <-lingers:
+		case <-leftoverTimer:
 			r.noteLeftovers()
-		case <-r.all.Gone():
+		case <-r.processes.AllExited():
 			return
 		}
-		r.allow()
+		r.updateDeadline()
 	}
 }
 
-// allow tells the job for how long it may run.
-func (r *running) allow() {
+// updateDeadline tells the job for how long it may run.
+func (r *runningJob) updateDeadline() {
 	if r.lost {
 		return
 	}
 	now := wallClock()
-	if r.time.update(now, r.seat.Left()) {
-		r.all.Allow(r.time.until)
+	if r.allowance.update(now, r.seat.Left()) {
+		r.processes.SetDeadline(r.allowance.deadline)
 	}
-	was := r.time.paused
-	r.time.paused = r.time.over(now)
+	wasPaused := r.allowance.paused
+	r.allowance.paused = r.allowance.isExpired(now)
 	switch {
-	case r.time.paused && !was && r.seat.Err() == nil:
-		r.s.Note("the program is paused until it has a seat")
-	case !r.time.paused && r.giveUp != nil:
-		r.cancelled = nil
-		r.giveUp = nil
+	case r.allowance.paused && !wasPaused && r.seat.Err() == nil:
+		r.session.Note("the program is paused until it has a seat")
+	case !r.allowance.paused && r.killTimer != nil:
+		r.cancelSignal = nil
+		r.killTimer = nil
 	}
 }
 
 // forwardSignal passes a signal to the job. A paused program may run for a while to handle it, unless it uses a
 // shared resource, which another job may have by now.
-func (r *running) pass(x os.Signal) {
-	r.all.Pass(x)
+func (r *runningJob) forwardSignal(sig os.Signal) {
+	r.processes.Forward(sig)
 	switch now := wallClock(); {
-	case !process.Cancels(x):
-	case !r.time.own:
-		r.time.graceUntil = now.Add(process.Grace)
-	case r.time.over(now) && r.cancelled == nil:
-		r.cancelled = x
-		r.giveUp = time.After(regainTimeout)
+	case !process.IsCancelSignal(sig):
+	case !r.allowance.exclusive:
+		r.allowance.graceUntil = now.Add(process.Grace)
+	case r.allowance.isExpired(now) && r.cancelSignal == nil:
+		r.cancelSignal = sig
+		r.killTimer = time.After(regainTimeout)
 	}
 }
 
 // handleLoss reacts to a lost seat. It terminates the job before it prints a note, because printing may block.
-func (r *running) lose() {
-	if !r.time.tied {
-		r.s.Note("%s; the program keeps running", r.loss())
+func (r *runningJob) handleLoss() {
+	if !r.allowance.enforced {
+		r.session.Note("%s; the program keeps running", r.lossReason())
 		return
 	}
 	r.lost = true
-	r.all.End()
+	r.processes.Terminate()
 	grace := process.Grace
-	if r.time.own && !r.time.until.IsZero() {
-		grace = min(grace, time.Until(r.time.until).Round(time.Second/10))
+	if r.allowance.exclusive && !r.allowance.deadline.IsZero() {
+		grace = min(grace, time.Until(r.allowance.deadline).Round(time.Second/10))
 	}
 	if grace <= 0 {
-		r.s.Note("%s; licet is killing the program, because another job may have the seat", r.loss())
+		r.session.Note("%s; licet is killing the program, because another job may have the seat", r.lossReason())
 		return
 	}
-	r.s.Note("%s; licet is asking the program to exit, and will kill it after %s", r.loss(), grace)
+	r.session.Note("%s; licet is asking the program to exit, and will kill it after %s", r.lossReason(), grace)
 }
 
 // noteLeftovers names the processes that are still running after the program has exited.
-func (r *running) noteLeftovers() {
-	left := r.all.Names()
-	if len(left) == 0 || r.lost || r.leftovers != leftoversWait {
+func (r *runningJob) noteLeftovers() {
+	leftovers := r.processes.Names()
+	if len(leftovers) == 0 || r.lost || r.leftovers != leftoversWait {
 		return
 	}
 	const maxShown = 5
-	pids := slices.Sorted(maps.Keys(left))
+	pids := slices.Sorted(maps.Keys(leftovers))
 	var names []string
 	for _, pid := range pids[:min(len(pids), maxShown)] {
-		names = append(names, fmt.Sprintf("%s (%d)", command.Clean(left[pid]), pid))
+		names = append(names, fmt.Sprintf("%s (%d)", command.Clean(leftovers[pid]), pid))
 	}
-	r.s.Note("the program has exited, but licet keeps the seat until the processes that it started exit too: %s. Use "+
+	r.session.Note("the program has exited, but licet keeps the seat until the processes that it started exit too: %s. Use "+
 		"--leftovers end to terminate them, or --leftovers leave to let them run without a seat",
 		strings.Join(names, ", "))
 }

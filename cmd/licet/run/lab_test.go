@@ -137,17 +137,17 @@ func (l *lab) run(args string, lasts time.Duration) (j labJob) {
 	verb := command.Verb{Name: "run", Args: []string{"[POOL]", "PRODUCT", "PROGRAM..."}, Flags: Command().Flags}
 	verb.Run = func(s *command.Session) error {
 		begun := time.Now()
-		asks, waitLimit, err := asksOf(s)
+		asks, waitLimit, err := parseCheckouts(s)
 		if err != nil {
 			return err
 		}
-		kinds, err := putInOrder(s.Ctx(), s, l.c, asks)
+		kinds, err := orderRequests(s.Ctx(), s, l.c, asks)
 		if err != nil {
 			return err
 		}
-		seats := takeSeats(s, l.c, kinds, seatrequest.OutageNote(s))
+		seats := startSeatSet(s, l.c, kinds, seatrequest.OutageNote(s))
 		defer seats.close()
-		if err := seats.await(nil, begun, waitLimit); err != nil {
+		if err := seats.awaitSeats(nil, begun, waitLimit); err != nil {
 			return err
 		}
 		pass(lasts)

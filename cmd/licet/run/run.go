@@ -46,30 +46,30 @@ func Command() *cli.Command {
 }
 
 // parseCheckouts reads which seats the job needs, and how long it may wait for them. A waitLimit of 0 means no limit.
-func asksOf(s *command.Session) (asks []apiv1.Checkout, waitLimit time.Duration, err error) {
+func parseCheckouts(s *command.Session) (checkouts []apiv1.Checkout, waitLimit time.Duration, err error) {
 	if err := cmp.Or(seatrequest.SetDefaultUserAndHost(s), findPoolBeforeDashes(s)); err != nil {
 		return nil, 0, err
 	}
-	ask, err := seatrequest.FromFlags(s)
+	checkout, err := seatrequest.FromFlags(s)
 	if err != nil {
 		return nil, 0, err
 	}
-	ask.Queue = s.String("wait") != "0"
-	if ask.Queue && s.IsSet("wait") {
+	checkout.Queue = s.String("wait") != "0"
+	if checkout.Queue && s.IsSet("wait") {
 		if waitLimit, err = seatrequest.WaitLimit(s); err != nil {
 			return nil, 0, err
 		}
 	}
-	if ask.Job == "" {
-		ask.Job = seatrequest.CIJob(s.Getenv)
+	if checkout.Job == "" {
+		checkout.Job = seatrequest.CIJob(s.Getenv)
 	}
-	seatrequest.ChooseVendor(s, &ask)
-	asks, err = withAlso(s, ask)
-	return asks, waitLimit, err
+	seatrequest.ChooseVendor(s, &checkout)
+	checkouts, err = addAlsoCheckouts(s, checkout)
+	return checkouts, waitLimit, err
 }
 
 func runProgram(s *command.Session) error {
-	asks, waitLimit, err := asksOf(s)
+	checkouts, waitLimit, err := parseCheckouts(s)
 	if err != nil {
 		return err
 	}
@@ -79,27 +79,27 @@ func runProgram(s *command.Session) error {
 		return err
 	}
 	defer j.close()
-	c, err := jobClient(s, asks[0])
+	c, err := jobClient(s, checkouts[0])
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	begun := time.Now()
-	outage := seatrequest.OutageNote(s)
-	ctx := client.WithOutageHandler(s.Ctx(), seatrequest.GiveUpAfter(waitLimit, outage))
-	kinds, err := putInOrder(ctx, s, c, asks)
-	signals := j.listen()
+	start := time.Now()
+	onOutage := seatrequest.OutageNote(s)
+	ctx := client.WithOutageHandler(s.Ctx(), seatrequest.GiveUpAfter(waitLimit, onOutage))
+	requests, err := orderRequests(ctx, s, c, checkouts)
+	signals := j.catchSignals()
 	if err != nil {
 		select {
 		case signal := <-signals:
-			return endedBy(signal)
+			return exitBySignal(signal)
 		default:
 			return err
 		}
 	}
-	seats := takeSeats(s, c, kinds, outage)
+	seats := startSeatSet(s, c, requests, onOutage)
 	defer seats.close()
-	if err := seats.await(signals, begun, waitLimit); err != nil {
+	if err := seats.awaitSeats(signals, start, waitLimit); err != nil {
 		return err
 	}
 	return j.run(seats)
@@ -107,11 +107,11 @@ func runProgram(s *command.Session) error {
 
 // jobClient returns the client for a job. A desktop that was activated by file has no connection file, and needs none
 // while its borrow lasts. Its client gets the addresses that came with the borrow.
-func jobClient(s *command.Session, ask apiv1.Checkout) (*client.Client, error) {
+func jobClient(s *command.Session, checkout apiv1.Checkout) (*client.Client, error) {
 	if !isOffline(s) {
 		return s.Client()
 	}
-	endpoints := desktop.Open(s.Getenv).EndpointsOf(desktop.Request{Checkout: ask})
+	endpoints := desktop.Open(s.Getenv).EndpointsOf(desktop.Request{Checkout: checkout})
 	if endpoints == nil {
 		return s.Client() // its error asks for a connection file
 	}

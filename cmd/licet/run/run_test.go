@@ -35,7 +35,7 @@ func TestRunNamesNoCommands(t *testing.T) {
 
 func TestRunRefusesWrongRequests(t *testing.T) {
 	var many string
-	for i := range maxKinds {
+	for i := range maxProducts {
 		many += fmt.Sprint(" --also p", i)
 	}
 	for flags, want := range map[string]string{

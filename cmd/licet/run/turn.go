@@ -12,7 +12,7 @@ import (
 
 // This file decides what a job with several products asks for and keeps while it waits.
 //
-//   - Products that can compete for the same seats form a group (see putInOrder). A job takes its groups in order,
+//   - Products that can compete for the same seats form a group (see orderRequests). A job takes its groups in order,
 //     and never waits for one while it holds a later one.
 //   - It queues for all products of a group at once, so that its tickets are next to each other. Otherwise, each job
 //     in a deep queue would get its first product, and need the whole queue to pass before it got its second.
@@ -31,139 +31,139 @@ const (
 )
 
 // waitState is the part of a seatSet that is reset after each wait for all of its seats.
-type turns struct {
-	// since is when the job first had to wait.
-	since time.Time
+type waitState struct {
+	// waitingSince is when the job first had to wait.
+	waitingSince time.Time
 	// expiredTurns counts the turns that have run out. onTurn is true if yieldTimer measures a turn.
-	turnsOver int
-	onTurn    bool
+	expiredTurns int
+	onTurn       bool
 	// yieldTimer fires when the job must release its seats. The job sends no request while pauseTimer is running.
-	giveWay, pause <-chan time.Time
+	yieldTimer, pauseTimer <-chan time.Time
 	// yielded is true from releasing the seats until a ticket is served. yieldNoted is true once the user was told.
-	resting, explained bool
+	yielded, yieldNoted bool
 }
 
-func (k *seatKind) held() bool    { return k.seat.Load() != nil && !k.away }
-func (k *seatKind) missing() bool { return !k.held() }
-func (k *seatKind) waiting() bool { return k.waits }
+func (req *productRequest) hasSeat() bool   { return req.seat.Load() != nil && !req.regaining }
+func (req *productRequest) lacksSeat() bool { return !req.hasSeat() }
+func (req *productRequest) isWaiting() bool { return req.waiting }
 
 // splitAtGroup returns the requests in the same group as req, and those in later groups.
-func (x *seatSet) groupOf(k *seatKind) (group, later []*seatKind) {
-	same := func(other *seatKind) bool { return other.group == k.group }
-	from := slices.IndexFunc(x.kinds, same)
+func (set *seatSet) splitAtGroup(req *productRequest) (group, later []*productRequest) {
+	same := func(other *productRequest) bool { return other.group == req.group }
+	from := slices.IndexFunc(set.requests, same)
 	to := from + 1
-	for to < len(x.kinds) && same(x.kinds[to]) {
+	for to < len(set.requests) && same(set.requests[to]) {
 		to++
 	}
-	return x.kinds[from:to], x.kinds[to:]
+	return set.requests[from:to], set.requests[to:]
 }
 
 // requestNext sends the next request in the group of the first request without a seat. If there is none to send, the
 // job waits.
-func (x *seatSet) pursue(ctx context.Context, first *seatKind) {
-	x.awaited = first
-	group, _ := x.groupOf(first)
-	next := slices.IndexFunc(group, func(k *seatKind) bool { return k.missing() && !k.waits })
-	if next >= 0 && !x.resting && x.pause == nil {
-		x.awaited = group[next]
-		if x.awaited.stop == nil {
-			x.begin(ctx, x.awaited)
+func (set *seatSet) requestNext(ctx context.Context, first *productRequest) {
+	set.awaited = first
+	group, _ := set.splitAtGroup(first)
+	next := slices.IndexFunc(group, func(req *productRequest) bool { return req.lacksSeat() && !req.waiting })
+	if next >= 0 && !set.yielded && set.pauseTimer == nil {
+		set.awaited = group[next]
+		if set.awaited.stop == nil {
+			set.startRequest(ctx, set.awaited)
 		}
 		return
 	}
-	if i := slices.IndexFunc(x.kinds, (*seatKind).waiting); i >= 0 {
-		x.awaited = x.kinds[i]
+	if i := slices.IndexFunc(set.requests, (*productRequest).isWaiting); i >= 0 {
+		set.awaited = set.requests[i]
 	}
-	if x.giveWay == nil && slices.ContainsFunc(x.kinds, (*seatKind).held) {
-		x.limitHolding(group)
+	if set.yieldTimer == nil && slices.ContainsFunc(set.requests, (*productRequest).hasSeat) {
+		set.limitHolding(group)
 	}
 }
 
 // limitHolding sets how long the job keeps its seats while it waits for a group.
-func (x *seatSet) limitHolding(group []*seatKind) {
-	limit := time.Since(x.since)
-	if slices.ContainsFunc(group, func(k *seatKind) bool { return k.broken }) {
+func (set *seatSet) limitHolding(group []*productRequest) {
+	limit := time.Since(set.waitingSince)
+	if slices.ContainsFunc(group, func(req *productRequest) bool { return req.outOfService }) {
 		limit = 0
 	}
 	turn := firstTurn
-	for range x.turnsOver {
+	for range set.expiredTurns {
 		turn = min(turnGrowth*turn, longestTurn)
 	}
-	x.onTurn = turn < limit && slices.ContainsFunc(group, (*seatKind).held)
-	if x.onTurn {
+	set.onTurn = turn < limit && slices.ContainsFunc(group, (*productRequest).hasSeat)
+	if set.onTurn {
 		limit = turn
 	}
-	x.giveWay = time.After(limit + upTo(2*limit))
+	set.yieldTimer = time.After(limit + randomDuration(2*limit))
 }
 
-func upTo(most time.Duration) time.Duration {
-	return rand.N(most + 1) //nolint:gosec // G404: it only keeps jobs out of step
+func randomDuration(limit time.Duration) time.Duration {
+	return rand.N(limit + 1) //nolint:gosec // G404: it only keeps jobs out of step
 }
 
-// yield releases the job's seats when their time is up, and keeps its tickets.
-func (x *seatSet) yield() {
-	if !x.explained {
-		x.explained = true
-		x.s.Note("the job lets others use its other seats while it waits for %s, and checks them out again later",
-			x.awaited.ask.Product)
+// yieldSeats releases the job's seats when their time is up, and keeps its tickets.
+func (set *seatSet) yieldSeats() {
+	if !set.yieldNoted {
+		set.yieldNoted = true
+		set.session.Note("the job lets others use its other seats while it waits for %s, and checks them out again later",
+			set.awaited.checkout.Product)
 	}
-	if x.onTurn {
-		x.turnsOver++
+	if set.onTurn {
+		set.expiredTurns++
 	}
-	for _, k := range x.kinds {
-		k.kept = k.waits
-		if !k.waits {
-			x.release(k)
+	for _, req := range set.requests {
+		req.keptTicket = req.waiting
+		if !req.waiting {
+			set.release(req)
 		}
 	}
-	x.giveWay = nil
-	x.resting = slices.ContainsFunc(x.kinds, (*seatKind).waiting)
+	set.yieldTimer = nil
+	set.yielded = slices.ContainsFunc(set.requests, (*productRequest).isWaiting)
 }
 
 // markWaiting records that a request has to wait, and releases the seats that the job must not hold meanwhile.
-func (x *seatSet) mustWait(k *seatKind, broken bool) {
-	if x.lost.Err() != nil {
+func (set *seatSet) markWaiting(req *productRequest, outOfService bool) {
+	if set.lost.Err() != nil {
 		return
 	}
-	if broken && !k.broken {
-		x.giveWay = nil
+	if outOfService && !req.outOfService {
+		set.yieldTimer = nil
 	}
-	k.broken = broken
-	if k.waits {
+	req.outOfService = outOfService
+	if req.waiting {
 		return
 	}
-	k.waits = true
-	if x.since.IsZero() {
-		x.since = time.Now()
+	req.waiting = true
+	if set.waitingSince.IsZero() {
+		set.waitingSince = time.Now()
 	}
-	group, later := x.groupOf(k)
-	x.release(later...)
-	if slices.ContainsFunc(group, func(other *seatKind) bool { return other.kept }) {
+	group, later := set.splitAtGroup(req)
+	set.release(later...)
+	if slices.ContainsFunc(group, func(other *productRequest) bool { return other.keptTicket }) {
 		// The group's tickets are no longer next to each other.
-		x.release(group...)
-		x.resting = false
-		x.pause = time.After(upTo(requeueJitter))
+		set.release(group...)
+		set.yielded = false
+		set.pauseTimer = time.After(randomDuration(requeueJitter))
 	}
 }
 
 // markGranted records that a request has its seat.
-func (x *seatSet) served(k *seatKind) {
-	k.had = true
-	k.away, k.waits, k.broken = false, false, false
-	x.resting = false
-	x.giveWay, x.pause = nil, nil
-	if x.awaited != nil {
-		x.awaited = k
+func (set *seatSet) markGranted(req *productRequest) {
+	req.hadSeat = true
+	req.regaining, req.waiting, req.outOfService = false, false, false
+	set.yielded = false
+	set.yieldTimer, set.pauseTimer = nil, nil
+	if set.awaited != nil {
+		set.awaited = req
 	}
 }
 
-// mayAskAgain reports whether a request found no room in a queue only because of this job's own doing: it has released
+// mayRetry reports whether a request found no room in a queue only because of this job's own doing: it has released
 // that seat, or has other tickets. Such a denial doesn't fail the job.
-func (x *seatSet) mayAskAgain(k *seatKind, err error) bool {
-	queued := slices.ContainsFunc(x.kinds, func(other *seatKind) bool { return other != k && other.waits })
+func (set *seatSet) mayRetry(req *productRequest, err error) bool {
+	queued := slices.ContainsFunc(set.requests, func(other *productRequest) bool { return other != req && other.waiting })
 	switch client.CodeOf(err) {
 	case apiv1.CodeQueueFull, apiv1.CodeUserQueueFull:
-		return k.ask.Queue && (k.had || queued)
+		return req.checkout.Queue && (req.hadSeat || queued)
 	case apiv1.CodeClientLimitReached:
 		return queued
 	}
@@ -171,28 +171,28 @@ func (x *seatSet) mayAskAgain(k *seatKind, err error) bool {
 }
 
 // retryLater makes a request wait outside the queue.
-func (x *seatSet) askAgainLater(k *seatKind) {
-	x.mustWait(k, false)
-	x.release(k)
-	x.resting = false
-	x.pause = time.After(fullQueuePause)
+func (set *seatSet) retryLater(req *productRequest) {
+	set.markWaiting(req, false)
+	set.release(req)
+	set.yielded = false
+	set.pauseTimer = time.After(fullQueuePause)
 }
 
 // release checks in the seats of some requests, and leaves their queues. Earlier requests go first, so that another
 // job which is offered a later seat finds the earlier ones free.
-func (x *seatSet) release(kinds ...*seatKind) {
-	for _, k := range kinds {
-		k.seat.Store(nil)
-		if k.stop != nil {
-			k.stop()
+func (set *seatSet) release(requests ...*productRequest) {
+	for _, req := range requests {
+		req.seat.Store(nil)
+		if req.stop != nil {
+			req.stop()
 		}
-		k.stop = nil
-		k.away = false
-		k.waits = false
-		k.broken = false
-		k.kept = false
+		req.stop = nil
+		req.regaining = false
+		req.waiting = false
+		req.outOfService = false
+		req.keptTicket = false
 	}
-	if !slices.ContainsFunc(x.kinds, (*seatKind).held) {
-		x.giveWay = nil
+	if !slices.ContainsFunc(set.requests, (*productRequest).hasSeat) {
+		set.yieldTimer = nil
 	}
 }

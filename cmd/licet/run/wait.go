@@ -17,79 +17,79 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
-// await returns when the job has all its seats, a request is denied, the wait limit has passed, or a signal arrives.
-func (x *seatSet) await(signals <-chan os.Signal, begun time.Time, waitLimit time.Duration) error {
-	var late <-chan time.Time
+// awaitSeats returns when the job has all its seats, a request is denied, the wait limit has passed, or a signal arrives.
+func (set *seatSet) awaitSeats(signals <-chan os.Signal, start time.Time, waitLimit time.Duration) error {
+	var timeout <-chan time.Time
 	if waitLimit > 0 {
-		late = time.After(waitLimit - time.Since(begun))
+		timeout = time.After(waitLimit - time.Since(start))
 	}
 	select {
-	case <-x.complete:
+	case <-set.ready:
 		return nil
-	case <-x.Lost():
-		x.close()
-		if x.started {
-			next := cmp.Or(desktop.LicenseAdvice(x.Err()), "Start the program again.")
+	case <-set.Lost():
+		set.close()
+		if set.started {
+			next := cmp.Or(desktop.LicenseAdvice(set.Err()), "Start the program again.")
 			return command.Failf(command.ExitSeatLost, next, "%s; the program was not started",
-				withoutStop(x.Err().Error()))
+				trimFullStop(set.Err().Error()))
 		}
-		if gone := x.poolGone(); gone != "" {
-			if e, ok := errors.AsType[*client.Error](x.Err()); ok {
+		if gone := set.describeEndedPool(); gone != "" {
+			if e, ok := errors.AsType[*client.Error](set.Err()); ok {
 				e.Detail = "While the job was waiting, " + gone + "."
 				e.Next = "Ask the operator which pool to use now."
 			}
 		}
-		return withRealCause(x.s, x.c, x.awaited.ask, x.Err())
-	case <-late:
-		x.close()
-		return x.timeoutError(waitLimit)
+		return explainDenial(set.session, set.client, set.awaited.checkout, set.Err())
+	case <-timeout:
+		set.close()
+		return set.timeoutError(waitLimit)
 	case signal := <-signals:
-		return endedBy(signal)
+		return exitBySignal(signal)
 	}
 }
 
-// begin starts the goroutine that checks out a seat, forwards its updates, and releases it when stopped.
-func (x *seatSet) begin(ctx context.Context, k *seatKind) {
-	ask := rig.RequestSame(k.ask, k.began)
+// startRequest starts the goroutine that checks out a seat, forwards its updates, and releases it when stopped.
+func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
+	checkout := rig.RequestSame(req.checkout, req.initialLease)
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
-	k.stop = func() { cancel(); <-done }
-	send := func(n seatNews) {
+	req.stop = func() { cancel(); <-done }
+	send := func(update seatUpdate) {
 		select {
-		case x.news <- n:
+		case set.updates <- update:
 		case <-ctx.Done():
 		}
 	}
-	samePool := func(other *seatKind) bool { return other.waits && other.ask.Pool == ask.Pool }
-	log := &waitLog{x: x, kind: k, brief: slices.ContainsFunc(x.kinds, samePool)}
+	samePool := func(other *productRequest) bool { return other.waiting && other.checkout.Pool == checkout.Pool }
+	log := &waitLog{set: set, request: req, positionOnly: slices.ContainsFunc(set.requests, samePool)}
 	go func() {
 		defer close(done)
-		first := ctx
-		if len(x.kinds) > 1 {
-			first = client.WithDeferredStart(ctx)
+		checkoutCtx := ctx
+		if len(set.requests) > 1 {
+			checkoutCtx = client.WithDeferredStart(ctx)
 		}
-		seat, err := x.take(first, ask, log, send)
+		seat, err := set.acquireSeat(checkoutCtx, checkout, log, send)
 		if err != nil {
-			send(seatNews{of: k, err: err})
+			send(seatUpdate{request: req, err: err})
 			return
 		}
-		for x.hold(ctx, k, seat, log, send) {
-			if seat, err = x.followBorrow(ctx, seat, ask, log, send); err != nil {
-				send(seatNews{of: k, err: err})
+		for set.watchSeat(ctx, req, seat, log, send) {
+			if seat, err = set.replaceBorrowedSeat(ctx, seat, checkout, log, send); err != nil {
+				send(seatUpdate{request: req, err: err})
 				return
 			}
 		}
 	}()
 }
 
-// followBorrow gets an ordinary seat after a borrowed one. A user who returns that seat, or lets it expire within reach
+// replaceBorrowedSeat gets an ordinary seat after a borrowed one. A user who returns that seat, or lets it expire within reach
 // of the cluster, doesn't mean to end the program.
-func (x *seatSet) followBorrow(
-	ctx context.Context, old *desktop.Seat, ask apiv1.Checkout, log *waitLog, send func(seatNews),
+func (set *seatSet) replaceBorrowedSeat(
+	ctx context.Context, old *desktop.Seat, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
 ) (*desktop.Seat, error) {
-	ask.Queue = false
+	checkout.Queue = false
 	if !errors.Is(old.Err(), client.ErrBorrowEnded) {
-		seat, err := x.take(ctx, ask, log, send)
+		seat, err := set.acquireSeat(ctx, checkout, log, send)
 		if err != nil {
 			return nil, fmt.Errorf("the borrowed seat was returned, and no other seat is available: %w", err)
 		}
@@ -101,35 +101,35 @@ func (x *seatSet) followBorrow(
 	defer timer.Stop()
 	// The cluster may count the expired seat for another moment.
 	for retries := time.Tick(pollInterval); ctx.Err() == nil; <-retries {
-		if seat, err := x.take(ctx, ask, log, send); err == nil {
+		if seat, err := set.acquireSeat(ctx, checkout, log, send); err == nil {
 			return seat, nil
 		}
 	}
 	return nil, old.Err()
 }
 
-// hold forwards a seat's updates until it is stopped, and then releases the seat. It ends earlier, with true, if the
+// watchSeat forwards a seat's updates until it is stopped, and then releases the seat. It ends earlier, with true, if the
 // seat was borrowed, and was returned or has expired.
-func (x *seatSet) hold(ctx context.Context, k *seatKind, seat *desktop.Seat, log *waitLog, send func(seatNews)) bool {
-	var note *desktop.Tracker
-	var looks <-chan time.Time
-	if x.s.Program.Desktop {
-		note = desktop.Open(x.s.Getenv).Follow(seat, desktop.Request{Checkout: k.ask, Endpoints: x.c.Endpoints()})
-		looks = time.Tick(pollInterval)
+func (set *seatSet) watchSeat(ctx context.Context, req *productRequest, seat *desktop.Seat, log *waitLog, send func(seatUpdate)) bool {
+	var tracker *desktop.Tracker
+	var ticks <-chan time.Time
+	if set.session.Program.Desktop {
+		tracker = desktop.Open(set.session.Getenv).Follow(seat, desktop.Request{Checkout: req.checkout, Endpoints: set.client.Endpoints()})
+		ticks = time.Tick(pollInterval)
 	}
 	defer func() {
-		err := x.returnSeat(seat)
+		err := set.checkIn(seat)
 		if errors.Is(seat.Err(), client.ErrLost) {
 			err = seat.Err()
 		}
-		if note != nil {
-			note.Stop(err)
+		if tracker != nil {
+			tracker.Stop(err)
 		}
 	}()
-	if k.ask.Queue {
+	if req.checkout.Queue {
 		seat.WaitAfterSleep()
 	}
-	send(seatNews{of: k, seat: seat})
+	send(seatUpdate{request: req, seat: seat})
 	for events := seat.Events(); ; {
 		select {
 		case e, open := <-events:
@@ -137,17 +137,17 @@ func (x *seatSet) hold(ctx context.Context, k *seatKind, seat *desktop.Seat, log
 				events = nil
 				continue
 			}
-			send(seatNews{of: k, event: e})
+			send(seatUpdate{request: req, event: e})
 			log.handleEvent(ctx, e)
-		case <-looks:
-			if note.WasReturned() {
+		case <-ticks:
+			if tracker.WasReturned() {
 				return true
 			}
 		case <-seat.Lost():
 			if errors.Is(seat.Err(), client.ErrBorrowEnded) && seat.Lease().SeatNumbers == nil {
 				return true
 			}
-			send(seatNews{of: k, err: seat.Err()})
+			send(seatUpdate{request: req, err: seat.Err()})
 			// Other jobs can get a lost seat once it is released, so wait until this job has ended.
 			<-ctx.Done()
 			return false
@@ -155,114 +155,114 @@ func (x *seatSet) hold(ctx context.Context, k *seatKind, seat *desktop.Seat, log
 	}
 }
 
-// take waits for a seat, unless that wait could never end.
-func (x *seatSet) take(
-	ctx context.Context, ask apiv1.Checkout, log *waitLog, send func(seatNews),
+// acquireSeat waits for a seat, unless that wait could never end.
+func (set *seatSet) acquireSeat(
+	ctx context.Context, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
 ) (*desktop.Seat, error) {
-	ctx, refuse := context.WithCancelCause(client.WithOutageHandler(ctx, x.outage))
+	ctx, abort := context.WithCancelCause(client.WithOutageHandler(ctx, set.onOutage))
 	ctx = resume.WithDelay(ctx, desktop.KillGrace)
-	if x.s.String("on-loss") == lossWarn {
+	if set.session.String("on-loss") == lossWarn {
 		ctx = resume.WithDelay(ctx, resume.Never)
 	}
-	var hopeless error
+	var deadlock error
 	onTicket := func(t apiv1.Ticket) {
-		log.kind.queued.Store(&t.Pool)
-		if t.State != apiv1.TicketStateWaiting || hopeless != nil {
+		log.request.queuedPool.Store(&t.Pool)
+		if t.State != apiv1.TicketStateWaiting || deadlock != nil {
 			return
 		}
 		// Check this before sending the update, which may make the job release the seats that block it.
-		hopeless = x.waitsInVain(ctx, ask)
-		if hopeless != nil {
-			refuse(hopeless)
+		deadlock = set.checkDeadlock(ctx, checkout)
+		if deadlock != nil {
+			abort(deadlock)
 			return
 		}
-		send(seatNews{of: log.kind, waits: &t})
+		send(seatUpdate{request: log.request, ticket: &t})
 		if ctx.Err() == nil {
-			log.ticket(ctx, t)
+			log.noteTicket(ctx, t)
 		}
 	}
-	busy := func() {
-		log.borrowBusy()
-		send(seatNews{of: log.kind, waits: new(apiv1.Ticket)})
+	onBorrowBusy := func() {
+		log.noteBorrowBusy()
+		send(seatUpdate{request: log.request, ticket: new(apiv1.Ticket)})
 	}
-	seat, err := holdSeat(ctx, x.s, x.c, ask, onTicket, busy)
+	seat, err := holdSeat(ctx, set.session, set.client, checkout, onTicket, onBorrowBusy)
 	// Older nodes reject the job field and a seat's number. Retry without them, unless the user gave them.
-	plain := ask
-	plain.Seat = log.kind.ask.Seat
-	if !x.s.IsSet("job") {
-		plain.Job = ""
+	compatible := checkout
+	compatible.Seat = log.request.checkout.Seat
+	if !set.session.IsSet("job") {
+		compatible.Job = ""
 	}
 	code := client.CodeOf(err)
 	rejected := code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
-	if rejected && (plain.Job != ask.Job || plain.Seat != ask.Seat) {
-		seat, err = holdSeat(ctx, x.s, x.c, plain, onTicket, busy)
+	if rejected && (compatible.Job != checkout.Job || compatible.Seat != checkout.Seat) {
+		seat, err = holdSeat(ctx, set.session, set.client, compatible, onTicket, onBorrowBusy)
 	}
-	if hopeless != nil {
+	if deadlock != nil {
 		if seat != nil {
-			_ = x.returnSeat(seat) // returnSeat has reported the error
+			_ = set.checkIn(seat) // checkIn has reported the error
 		}
-		return nil, hopeless
+		return nil, deadlock
 	}
 	return seat, err
 }
 
-// waitsInVain returns an error if a request could only be served with seats that this job or one around it holds.
-func (x *seatSet) waitsInVain(ctx context.Context, ask apiv1.Checkout) error {
-	own := x.leases()
-	err := waitsForItself(ctx, x.s, x.c, ask, own)
-	if len(x.leases()) < len(own) {
-		return nil // the job gave way meanwhile, so the cluster may have counted another job's seats
+// checkDeadlock returns an error if a request could only be served with seats that this job or one around it holds.
+func (set *seatSet) checkDeadlock(ctx context.Context, checkout apiv1.Checkout) error {
+	own := set.leases()
+	err := checkSelfDeadlock(ctx, set.session, set.client, checkout, own)
+	if len(set.leases()) < len(own) {
+		return nil // the job yielded seats meanwhile, so the cluster may have counted another job's seats
 	}
 	return err
 }
 
 // holdSeat checks out a seat. On a desktop, it prefers a seat that is already borrowed.
 func holdSeat(
-	ctx context.Context, s *command.Session, c *client.Client, ask apiv1.Checkout,
-	onTicket func(apiv1.Ticket), waits func(),
+	ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout,
+	onTicket func(apiv1.Ticket), onBorrowBusy func(),
 ) (*desktop.Seat, error) {
 	if !s.Program.Desktop {
-		seat, err := c.Hold(ctx, ask, onTicket)
+		seat, err := c.Hold(ctx, checkout, onTicket)
 		if err != nil {
 			return nil, err
 		}
 		return &desktop.Seat{Seat: seat}, nil
 	}
-	r := desktop.Request{Checkout: ask, Endpoints: c.Endpoints(), Offline: isOffline(s)}
+	r := desktop.Request{Checkout: checkout, Endpoints: c.Endpoints(), Offline: isOffline(s)}
 	// An enclosing job would never free the borrowed seat, so don't wait for it.
-	holdsProduct := func(o outerSeat) bool { return o.product == ask.Product && processExists(o.pid) }
-	if !slices.ContainsFunc(namedOuter(s), holdsProduct) {
-		r.OnWait = waits
+	holdsProduct := func(o outerSeat) bool { return o.product == checkout.Product && processExists(o.pid) }
+	if !slices.ContainsFunc(parseOuterSeats(s), holdsProduct) {
+		r.OnWait = onBorrowBusy
 	}
 	return desktop.Open(s.Getenv).Take(ctx, c, r, onTicket)
 }
 
 // borrowedFrom returns the pool from which this desktop has borrowed the seat, or "". It needs no cluster for that.
-func borrowedFrom(s *command.Session, c *client.Client, ask apiv1.Checkout) string {
+func borrowedFrom(s *command.Session, c *client.Client, checkout apiv1.Checkout) string {
 	if !s.Program.Desktop {
 		return ""
 	}
-	return desktop.Open(s.Getenv).BorrowedFrom(s.Ctx(), desktop.Request{Checkout: ask, Endpoints: c.Endpoints()})
+	return desktop.Open(s.Getenv).BorrowedFrom(s.Ctx(), desktop.Request{Checkout: checkout, Endpoints: c.Endpoints()})
 }
 
 // leases returns the job's current leases.
-func (x *seatSet) leases() (list []apiv1.Lease) {
-	for _, k := range x.kinds {
-		if seat := k.seat.Load(); seat != nil {
+func (set *seatSet) leases() (list []apiv1.Lease) {
+	for _, req := range set.requests {
+		if seat := req.seat.Load(); seat != nil {
 			list = append(list, seat.Lease())
 		}
 	}
 	return list
 }
 
-// returnSeat releases a seat. If that fails, it prints a note and returns the error.
-func (x *seatSet) returnSeat(seat *desktop.Seat) error {
+// checkIn releases a seat. If that fails, it prints a note and returns the error.
+func (set *seatSet) checkIn(seat *desktop.Seat) error {
 	err := seat.Close()
 	switch lease := seat.Lease(); {
 	case err == nil:
 	case lease.Anchor == "" && seat.CutUntil().IsZero():
-		x.s.Note("the seat could not be released (%s); it becomes free when the cluster lets its lease expire, "+
-			"at the earliest one lease time (TTL) after the last renewal", withoutStop(err.Error()))
+		set.session.Note("the seat could not be released (%s); it becomes free when the cluster lets its lease expire, "+
+			"at the earliest one lease time (TTL) after the last renewal", trimFullStop(err.Error()))
 	default:
 		next := ""
 		if lease.SeatNumbers != nil {
@@ -271,8 +271,8 @@ func (x *seatSet) returnSeat(seat *desktop.Seat) error {
 		} else if client.CodeOf(err) == apiv1.CodeNoLeader && lease.Project == "" && !lease.Watched {
 			next = ". Until then, you can start a program with it again on this host"
 		}
-		x.s.Note("the seat could not be released (%s); it stays taken until its lease has expired and its home "+
-			"node can reach the cluster, or until the partition grace period is over%s", withoutStop(err.Error()), next)
+		set.session.Note("the seat could not be released (%s); it stays taken until its lease has expired and its home "+
+			"node can reach the cluster, or until the partition grace period is over%s", trimFullStop(err.Error()), next)
 	}
 	return err
 }

@@ -25,62 +25,62 @@ const (
 
 // waitLog tells the user about the wait for one product: the queue position, the cause, and who holds the seats.
 type waitLog struct {
-	x    *seatSet
-	kind *seatKind
+	set     *seatSet
+	request *productRequest
 	// position, cause and holders are the values printed last. lastQuery is when cause and holders were fetched.
-	position uint64
-	cause    string
-	holders  []uint64
-	asked    time.Time
+	position  uint64
+	cause     string
+	holders   []uint64
+	lastQuery time.Time
 	// outOfService is why the resource was out of service at lastQuery, or "".
-	broken string
+	outOfService string
 	// positionOnly is true if another product's log already reports on the same pool.
-	brief bool
+	positionOnly bool
 }
 
 // describeWanted names what the job waits for. After a suspension, the job asks for the resource that it had, so seat
 // may be set even if the user named none.
-func (w *waitLog) wanted(seat string) string {
-	switch ask := w.kind.ask; {
+func (w *waitLog) describeWanted(seat string) string {
+	switch checkout := w.request.checkout; {
 	case seat != "":
-		return "seat " + seat + " of " + ask.Product
-	case len(w.x.kinds) > 1:
-		return "a seat of " + ask.Product
+		return "seat " + seat + " of " + checkout.Product
+	case len(w.set.requests) > 1:
+		return "a seat of " + checkout.Product
 	}
 	return "a seat"
 }
 
-// ticket reports only what has changed, because the client also passes on unchanged tickets.
-func (w *waitLog) ticket(ctx context.Context, t apiv1.Ticket) {
+// noteTicket reports only what has changed, because the client also passes on unchanged tickets.
+func (w *waitLog) noteTicket(ctx context.Context, t apiv1.Ticket) {
 	if t.Position != w.position {
 		w.position = t.Position
 		estimate := seatrequest.Clause(noun.FormatEstimatedWait(t))
-		w.x.s.Note("waiting for %s: position %d in the queue%s", w.wanted(t.Seat), t.Position, estimate)
+		w.set.session.Note("waiting for %s: position %d in the queue%s", w.describeWanted(t.Seat), t.Position, estimate)
 	}
-	upToDate := time.Since(w.asked) < holdersInterval && t.OutOfService == w.broken
-	if upToDate || w.brief || w.x.s.JSON() {
+	upToDate := time.Since(w.lastQuery) < holdersInterval && t.OutOfService == w.outOfService
+	if upToDate || w.positionOnly || w.set.session.JSON() {
 		return
 	}
-	w.asked = time.Now()
-	w.broken = t.OutOfService
+	w.lastQuery = time.Now()
+	w.outOfService = t.OutOfService
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	ask := w.kind.ask
-	ask.Pool = t.Pool
-	ask.Vendor = ""
-	ask.Seat = t.Seat
-	if cause, _ := whyNoSeat(ctx, w.x.c, ask); cause != "" && cause != w.cause {
+	checkout := w.request.checkout
+	checkout.Pool = t.Pool
+	checkout.Vendor = ""
+	checkout.Seat = t.Seat
+	if cause, _ := whyNoSeat(ctx, w.set.client, checkout); cause != "" && cause != w.cause {
 		w.cause = cause
-		w.x.s.Note("%s", cause)
+		w.set.session.Note("%s", cause)
 	}
-	w.noteHolders(holdersOf(ctx, w.x.c, ask))
+	w.noteHolders(blockingLeases(ctx, w.set.client, checkout))
 }
 
-// borrowBusy says once that the job waits for a borrowed seat.
-func (w *waitLog) borrowBusy() {
+// noteBorrowBusy says once that the job waits for a borrowed seat.
+func (w *waitLog) noteBorrowBusy() {
 	if w.position == 0 {
 		w.position = 1
-		w.x.s.Note("waiting for your borrowed seat of %s, which another job is using", w.kind.ask.Product)
+		w.set.session.Note("waiting for your borrowed seat of %s, which another job is using", w.request.checkout.Product)
 	}
 }
 
@@ -95,36 +95,36 @@ func (w *waitLog) noteHolders(leases []apiv1.Lease) {
 	}
 	w.holders = ids
 	for _, l := range shown {
-		w.x.s.Note("%s on %s has had %s for %s%s",
-			l.User, l.Client, seatsIn(l), humanize.FormatElapsed(time.Since(l.Since)), seatrequest.Clause(l.Job))
+		w.set.session.Note("%s on %s has had %s for %s%s",
+			l.User, l.Client, describeSeats(l), humanize.FormatElapsed(time.Since(l.Since)), seatrequest.Clause(l.Job))
 	}
 	if len(leases) > len(shown) {
-		w.x.s.Note("more seats are in use than are listed here")
+		w.set.session.Note("more seats are in use than are listed here")
 	}
 }
 
 // blockingLeases returns the leases that a request waits for, as far as the token may read them. Leases of the
 // requested product come first.
-func holdersOf(ctx context.Context, c *client.Client, ask apiv1.Checkout) (leases []apiv1.Lease) {
+func blockingLeases(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (leases []apiv1.Lease) {
 	// Check the role first. Otherwise every waiting job would put a forbidden request into the node's log.
-	switch who, err := c.Principal(ctx); {
+	switch principal, err := c.Principal(ctx); {
 	case err != nil:
-	case who.Value.Role != "client":
-		if a, err := c.Leases(ctx, client.LeasePage{Pool: ask.Pool, Limit: holdersRead}); err == nil {
+	case principal.Value.Role != "client":
+		if a, err := c.Leases(ctx, client.LeasePage{Pool: checkout.Pool, Limit: holdersRead}); err == nil {
 			leases = a.Value.Leases
 		}
-	case seatrequest.IsPerson(who.Value):
+	case seatrequest.IsPerson(principal.Value):
 		if a, err := c.MySeats(ctx); err == nil {
 			leases = a.Value.Leases
 		}
 	}
 	var others []apiv1.Lease
 	leases = slices.DeleteFunc(leases, func(l apiv1.Lease) bool {
-		if l.Pool == ask.Pool && l.Product != ask.Product {
+		if l.Pool == checkout.Pool && l.Product != checkout.Product {
 			others = append(others, l)
 			return true
 		}
-		return l.Pool != ask.Pool || ask.Seat != "" && !hasSeat(l, ask.Seat)
+		return l.Pool != checkout.Pool || checkout.Seat != "" && !hasSeat(l, checkout.Seat)
 	})
 	return append(leases, others...)
 }
@@ -134,8 +134,8 @@ func hasSeat(l apiv1.Lease, seat string) bool {
 	return slices.Contains(strings.Split(noun.SeatNumbers(l)+","+noun.SeatNames(l), ","), seat)
 }
 
-// seatsIn names the seats of a lease.
-func seatsIn(l apiv1.Lease) string {
+// describeSeats names the seats of a lease.
+func describeSeats(l apiv1.Lease) string {
 	switch {
 	case l.SeatNumbers == nil:
 		return humanize.Plural(max(l.Count, 1), "seat") + " of " + l.Product
@@ -146,12 +146,12 @@ func seatsIn(l apiv1.Lease) string {
 }
 
 // noteGranted says which seat the job starts with, unless the job didn't wait and the seat has no name.
-func (x *seatSet) noteGranted(l apiv1.Lease) {
+func (set *seatSet) noteGranted(l apiv1.Lease) {
 	switch {
-	case !x.since.IsZero():
-		x.s.Note("got %s after %s (lease %d)", seatsIn(l), humanize.FormatElapsed(time.Since(x.begun)), l.ID)
+	case !set.waitingSince.IsZero():
+		set.session.Note("got %s after %s (lease %d)", describeSeats(l), humanize.FormatElapsed(time.Since(set.requestedAt)), l.ID)
 	case noun.SeatNames(l) != noun.SeatNumbers(l):
-		x.s.Note("got %s immediately (lease %d)", seatsIn(l), l.ID)
+		set.session.Note("got %s immediately (lease %d)", describeSeats(l), l.ID)
 	}
 }
 
@@ -159,14 +159,14 @@ func (x *seatSet) noteGranted(l apiv1.Lease) {
 func (w *waitLog) handleEvent(ctx context.Context, e client.SeatEvent) {
 	switch {
 	case e.Kind == client.SeatLapsed, e.Kind == client.SeatReleased:
-		*w = waitLog{x: w.x, kind: w.kind}
+		*w = waitLog{set: w.set, request: w.request}
 	case e.Kind != client.SeatWaiting:
 	case e.Ticket != nil:
-		w.kind.queued.Store(&e.Ticket.Pool)
-		w.ticket(ctx, *e.Ticket)
+		w.request.queuedPool.Store(&e.Ticket.Pool)
+		w.noteTicket(ctx, *e.Ticket)
 	case client.CodeOf(e.Err) == apiv1.CodeUnauthorized:
-		w.x.s.Note("waiting until you run `licet login` in another terminal: %v", e.Err)
+		w.set.session.Note("waiting until you run `licet login` in another terminal: %v", e.Err)
 	default:
-		w.x.s.Note("waiting for %s: %v", w.wanted(w.kind.ask.Seat), e.Err)
+		w.set.session.Note("waiting for %s: %v", w.describeWanted(w.request.checkout.Seat), e.Err)
 	}
 }

@@ -24,7 +24,7 @@ const (
 	heldVariable = "LICET_HELD"
 	heldFormat   = "%d %d %s %s %d %s"
 	// maxOuterSeats is how many entries licet reads.
-	maxOuter = 64
+	maxOuterSeats = 64
 )
 
 // outerSeat is a lease of an enclosing job. It can't be released while this job waits.
@@ -38,7 +38,7 @@ type outerSeat struct {
 	names  string
 }
 
-func outerOf(l apiv1.Lease) outerSeat {
+func newOuterSeat(l apiv1.Lease) outerSeat {
 	names := strings.ReplaceAll(noun.SeatNumbers(l)+","+noun.SeatNames(l), ",", "/")
 	return outerSeat{os.Getpid(), l.ID, l.Pool, l.Product, max(l.Count, l.Units, 1), "/" + names + "/"}
 }
@@ -49,13 +49,13 @@ func (o outerSeat) String() string {
 
 // outerSeats returns the seats of the jobs around this one.
 func outerSeats(ctx context.Context, s *command.Session, c *client.Client) []outerSeat {
-	return slices.DeleteFunc(namedOuter(s), func(o outerSeat) bool { return !o.isHeld(ctx, c) })
+	return slices.DeleteFunc(parseOuterSeats(s), func(o outerSeat) bool { return !o.isHeld(ctx, c) })
 }
 
-// namedOuter returns the seats that the environment names.
-func namedOuter(s *command.Session) (list []outerSeat) {
+// parseOuterSeats returns the seats that the environment names.
+func parseOuterSeats(s *command.Session) (list []outerSeat) {
 	entries := strings.Split(s.Getenv(heldVariable), ",")
-	for _, entry := range entries[max(len(entries)-maxOuter, 0):] {
+	for _, entry := range entries[max(len(entries)-maxOuterSeats, 0):] {
 		var o outerSeat
 		if _, err := fmt.Sscanf(entry, heldFormat, &o.pid, &o.lease, &o.pool, &o.product, &o.weight, &o.names); err == nil {
 			list = append(list, o)
@@ -89,56 +89,56 @@ func processExists(pid int) bool {
 
 // checkSelfDeadlock returns an error if a request can only be served with seats that this job or an enclosing one
 // holds. If the cluster doesn't respond, it returns nil, and the job keeps waiting.
-func waitsForItself(ctx context.Context, s *command.Session, c *client.Client, ask apiv1.Checkout, own []apiv1.Lease) error {
+func checkSelfDeadlock(ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout, ownLeases []apiv1.Lease) error {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	k := deadlockCheck{ask: ask, outer: outerSeats(ctx, s, c), leases: own}
-	for _, l := range own {
-		if l.Pool == ask.Pool && l.Product != ask.Product {
-			k.own += outerOf(l).weight
+	check := deadlockCheck{checkout: checkout, outer: outerSeats(ctx, s, c), leases: ownLeases}
+	for _, l := range ownLeases {
+		if l.Pool == checkout.Pool && l.Product != checkout.Product {
+			check.ownWeight += newOuterSeat(l).weight
 		}
 	}
-	holdsUnits := slices.ContainsFunc(own, func(l apiv1.Lease) bool { return l.Units > 0 })
-	if len(k.outer) == 0 && k.own == 0 && !holdsUnits {
+	holdsUnits := slices.ContainsFunc(ownLeases, func(l apiv1.Lease) bool { return l.Units > 0 })
+	if len(check.outer) == 0 && check.ownWeight == 0 && !holdsUnits {
 		return nil
 	}
-	a, err := explainAsk(ctx, c, ask)
+	a, err := explainCheckout(ctx, c, checkout)
 	if err != nil {
 		return nil // the check runs again with the ticket's next update
 	}
 	answers := a.Value.Pools
 	if len(answers) == 0 {
-		answers = []apiv1.PoolAnswer{{Pool: ask.Pool, Conditions: a.Value.Conditions}}
+		answers = []apiv1.PoolAnswer{{Pool: checkout.Pool, Conditions: a.Value.Conditions}}
 	}
 	causesWait := []string{"limit", "seats", "queue"}
-	deniesOutright := func(x apiv1.Condition) bool { return !slices.Contains(causesWait, x.Name) }
+	deniesOutright := func(condition apiv1.Condition) bool { return !slices.Contains(causesWait, condition.Name) }
 	pool := ""
 	for _, answer := range answers {
-		failed := failing(answer.Conditions)
+		failed := failedConditions(answer.Conditions)
 		if slices.ContainsFunc(failed, deniesOutright) {
 			continue // that pool would not serve it anyway
 		}
-		if !slices.ContainsFunc(failed, func(x apiv1.Condition) bool { return k.blocks(ctx, c, answer.Pool, x) }) {
+		if !slices.ContainsFunc(failed, func(condition apiv1.Condition) bool { return check.failsForever(ctx, c, answer.Pool, condition) }) {
 			return nil
 		}
 		pool = answer.Pool
 	}
-	return k.failure(pool)
+	return check.errorFor(pool)
 }
 
 // deadlockCheck checks a request against the seats that can't be released while the request waits.
 type deadlockCheck struct {
-	ask   apiv1.Checkout
-	outer []outerSeat
+	checkout apiv1.Checkout
+	outer    []outerSeat
 	// ownWeight is the seats or units of other products that this job holds in the request's pool. leases are all its
 	// leases.
-	own    uint64
-	leases []apiv1.Lease
+	ownWeight uint64
+	leases    []apiv1.Lease
 }
 
-// weight adds up the outer seats of a pool and a product. An empty name stands for any.
-func (k deadlockCheck) weight(pool, product string) (sum uint64) {
-	for _, o := range k.outer {
+// outerWeight adds up the outer seats of a pool and a product. An empty name stands for any.
+func (check deadlockCheck) outerWeight(pool, product string) (sum uint64) {
+	for _, o := range check.outer {
 		if (pool == "" || o.pool == pool) && (product == "" || o.product == product) {
 			sum += o.weight
 		}
@@ -148,86 +148,86 @@ func (k deadlockCheck) weight(pool, product string) (sum uint64) {
 
 // failsForever reports whether a condition of the checkout will fail as long as this job and the enclosing ones hold
 // their seats.
-func (k deadlockCheck) blocks(ctx context.Context, c *client.Client, pool string, x apiv1.Condition) bool {
-	if k.ask.Seat != "" && x.Code != apiv1.CodePoolFull && x.Code != apiv1.CodeLimitReached {
-		return slices.ContainsFunc(k.outer, func(o outerSeat) bool {
-			return o.pool == pool && strings.Contains(o.names, "/"+k.ask.Seat+"/")
+func (check deadlockCheck) failsForever(ctx context.Context, c *client.Client, pool string, condition apiv1.Condition) bool {
+	if check.checkout.Seat != "" && condition.Code != apiv1.CodePoolFull && condition.Code != apiv1.CodeLimitReached {
+		return slices.ContainsFunc(check.outer, func(o outerSeat) bool {
+			return o.pool == pool && strings.Contains(o.names, "/"+check.checkout.Seat+"/")
 		})
 	}
-	if k.blocksItself(ctx, c, pool, x) {
+	if check.blockedByOwnSeats(ctx, c, pool, condition) {
 		return true
 	}
-	stays := k.weight(pool, k.ask.Product)
-	most := factOf(x, "limit")
-	switch x.Code {
+	heldWeight := check.outerWeight(pool, check.checkout.Product)
+	limit := numericFact(condition, "limit")
+	switch condition.Code {
 	case apiv1.CodePoolFull:
-		stays = k.weight(pool, "") + k.own
+		heldWeight = check.outerWeight(pool, "") + check.ownWeight
 	case apiv1.CodeQuantityReached:
 		// Other pools may have the rest of the contract's seats.
-		stays = k.weight("", k.ask.Product)
-		return stays > 0 && stays+k.asked(x) > most
+		heldWeight = check.outerWeight("", check.checkout.Product)
+		return heldWeight > 0 && heldWeight+check.requestedWeight(condition) > limit
 	case apiv1.CodeLimitReached:
-		most = factOf(x, "max")
+		limit = numericFact(condition, "max")
 	}
-	if stays > 0 && most > 0 && stays+k.asked(x) > most {
+	if heldWeight > 0 && limit > 0 && heldWeight+check.requestedWeight(condition) > limit {
 		return true
 	}
 	// The wait is also endless if the enclosing jobs hold all seats that are in use.
-	stays = k.weight(pool, "")
-	if stays == 0 {
+	heldWeight = check.outerWeight(pool, "")
+	if heldWeight == 0 {
 		return false
 	}
 	a, err := c.Pool(ctx, pool)
-	return err == nil && a.Value.Use.Used <= stays
+	return err == nil && a.Value.Use.Used <= heldWeight
 }
 
-func factOf(x apiv1.Condition, name string) uint64 {
-	n, _ := x.Facts[name].Int() // a missing fact counts as 0
+func numericFact(condition apiv1.Condition, name string) uint64 {
+	n, _ := condition.Facts[name].Int() // a missing fact counts as 0
 	return uint64(max(n, 0))
 }
 
-// asked returns the seats or units that the request needs.
-func (k deadlockCheck) asked(x apiv1.Condition) uint64 {
-	return max(factOf(x, "asked"), max(k.ask.Count, 1)*factOf(x, "cost"))
+// requestedWeight returns the seats or units that the request needs.
+func (check deadlockCheck) requestedWeight(condition apiv1.Condition) uint64 {
+	return max(numericFact(condition, "asked"), max(check.checkout.Count, 1)*numericFact(condition, "cost"))
 }
 
-// blocksItself reports whether a limit, a reservation or a contract's units leave no room for the request beside the
+// blockedByOwnSeats reports whether a limit, a reservation or a contract's units leave no room for the request beside the
 // job's other seats.
-func (k deadlockCheck) blocksItself(ctx context.Context, c *client.Client, pool string, x apiv1.Condition) bool {
-	if len(k.leases) == 0 {
+func (check deadlockCheck) blockedByOwnSeats(ctx context.Context, c *client.Client, pool string, condition apiv1.Condition) bool {
+	if len(check.leases) == 0 {
 		return false
 	}
 	a, err := c.Pool(ctx, pool)
 	if err != nil {
 		return false // the check runs again with the ticket's next update
 	}
-	switch x.Code {
+	switch condition.Code {
 	case apiv1.CodeLimitReached:
 		allProducts := slices.ContainsFunc(a.Value.Definition.Limits, func(l apiv1.SeatLimit) bool {
-			return l.Name == x.Facts["name"].String() && l.Product == ""
+			return l.Name == condition.Facts["name"].String() && l.Product == ""
 		})
-		return allProducts && k.own > 0 && k.own+k.asked(x) > factOf(x, "max")
+		return allProducts && check.ownWeight > 0 && check.ownWeight+check.requestedWeight(condition) > numericFact(condition, "max")
 	case apiv1.CodeSeatsReserved:
-		return k.own > 0 && a.Value.Use.Used <= k.own
+		return check.ownWeight > 0 && a.Value.Use.Used <= check.ownWeight
 	case apiv1.CodeQuantityReached:
-		units := k.unitsIn(ctx, c, a.Value)
-		return units > 0 && units+k.asked(x) > factOf(x, "limit")
+		units := check.unitsIn(ctx, c, a.Value)
+		return units > 0 && units+check.requestedWeight(condition) > numericFact(condition, "limit")
 	}
 	return false
 }
 
 // unitsIn adds up the job's units that surely come from the same supply as those of a pool.
-func (k deadlockCheck) unitsIn(ctx context.Context, c *client.Client, pool apiv1.Pool) (sum uint64) {
-	d := pool.Definition
-	for _, l := range k.leases {
-		if pool.Units == "" || len(d.MoreContracts) > 0 || l.Contracts != d.Contract {
+func (check deadlockCheck) unitsIn(ctx context.Context, c *client.Client, pool apiv1.Pool) (sum uint64) {
+	definition := pool.Definition
+	for _, l := range check.leases {
+		if pool.Units == "" || len(definition.MoreContracts) > 0 || l.Contracts != definition.Contract {
 			continue
 		}
 		other, err := c.Pool(ctx, l.Pool)
 		if err != nil {
 			continue // the job then keeps waiting, and asks again later
 		}
-		if other.Value.Units == pool.Units && (l.Pool == d.Name || d.Shared && other.Value.Definition.Shared) {
+		if other.Value.Units == pool.Units && (l.Pool == definition.Name || definition.Shared && other.Value.Definition.Shared) {
 			sum += l.Units
 		}
 	}
@@ -235,15 +235,15 @@ func (k deadlockCheck) unitsIn(ctx context.Context, c *client.Client, pool apiv1
 }
 
 // errorFor returns the error for a deadlock in a pool, or nil if pool is "".
-func (k deadlockCheck) failure(pool string) error {
+func (check deadlockCheck) errorFor(pool string) error {
 	switch {
 	case pool == "":
 		return nil
-	case len(k.outer) == 0:
+	case len(check.outer) == 0:
 		return command.Failf(command.ExitRefused,
 			"Ask for fewer seats, or ask the operator for a larger pool or a higher limit.",
 			"pool %s, or what it allows you, is too small for %s together with the job's other seats",
-			pool, k.ask.Product)
+			pool, check.checkout.Product)
 	}
 	return command.Failf(command.ExitRefused,
 		"To use the outer job's seat, start the program without a second licet run. If it needs more seats, "+

@@ -20,7 +20,7 @@ func findPoolBeforeDashes(s *command.Session) error {
 		return nil
 	}
 	pool, product, program := s.Args[1], s.Args[2], s.Args[3]
-	if signed.CheckName("POOL", pool) != nil || signed.CheckName("PRODUCT", product) != nil || !runnable(program) {
+	if signed.CheckName("POOL", pool) != nil || signed.CheckName("PRODUCT", product) != nil || !isExecutable(program) {
 		return nil
 	}
 	c, err := s.Client()
@@ -38,17 +38,17 @@ func findPoolBeforeDashes(s *command.Session) error {
 	case code == client.CodeUnreachable, code == client.CodeUntrusted:
 		return seatrequest.ForEndUser(err)
 	case err == nil:
-		_, has := a.Value.Definition.Products[product]
+		_, hasProduct := a.Value.Definition.Products[product]
 		// In `licet run cad -- cad test`, pool, product and program may all have one name.
 		_, isProduct := a.Value.Definition.Products[pool]
-		if has && (!isProduct || !runnable(product)) {
+		if hasProduct && (!isProduct || !isExecutable(product)) {
 			s.Args = s.Args[1:]
 		}
 	}
 	return nil
 }
 
-func runnable(name string) bool {
+func isExecutable(name string) bool {
 	_, err := exec.LookPath(name)
 	return err == nil
 }
