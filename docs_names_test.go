@@ -67,7 +67,7 @@ func TestMentionedPagesExist(t *testing.T) {
 		for _, mentioned := range page.FindAllString(string(text), -1) {
 			checked++
 			if _, err := fs.Stat(root, mentioned); err != nil && !strings.HasSuffix(name, ".md") {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("%s mentions a page that doesn't exist: %v", name, err)
 			}
 		}
 	}

@@ -82,7 +82,7 @@ func TestLinks(t *testing.T) {
 				target = filepath.Join(filepath.Dir(file), name)
 			}
 			if _, err := os.Stat(target); err != nil {
-				t.Errorf("%s: %v", file, err)
+				t.Errorf("%s has a broken link: %v", file, err)
 				continue
 			}
 			if heading != "" && known[target] == nil {

@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"crypto/tls"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -406,7 +405,7 @@ func TestReplayedFrames(t *testing.T) {
 	before := c.contents()
 	for _, protocol := range []string{"h2", "licet-raft/1"} {
 		if err := send(loopback(c.nodes[1].port), c.recordNode(protocol)); err != nil {
-			t.Errorf("%s: %v", protocol, err)
+			t.Errorf("replaying a recorded %s connection: %v", protocol, err)
 		}
 	}
 	if after := c.contents(); after != before {
@@ -523,7 +522,7 @@ func TestLimitsOfAClient(t *testing.T) {
 	leader.Start()
 	c.WaitReady(leader)
 	if self, err := limited.Principal(t.Context()); err != nil || self.Value.Token.Leases != 2 || self.Value.Token.MaxLeases != 2 {
-		t.Error(errors.Join(err, fmt.Errorf("%+v", self)))
+		t.Errorf("Principal = %+v, %v; want a token with 2 of 2 leases", self, err)
 	}
 	c.Settled()
 }

@@ -59,7 +59,7 @@ func followAdvice(t *testing.T, o company.Options) {
 	c.startAll()
 	verdicts := c.ask(report.Question{Kind: "verdict", Span: core.Span{From: o.From, To: o.Until}}).Verdicts
 	if len(verdicts) != company.Small.Products {
-		t.Fatal(verdicts)
+		t.Fatalf("got the recommendations %+v, want one for each product", verdicts)
 	}
 	advised, fewer := withAdvice(t, year, verdicts, 0), withAdvice(t, year, verdicts, 1)
 	for _, v := range verdicts {
@@ -141,7 +141,7 @@ func TestFiguresAgree(t *testing.T) {
 	a.Product = "render"
 	v := a.ask(report.Question{Kind: "verdict"}).Verdicts[0]
 	if v.Buy == 0 || v.Cost != 1000.5*float64(v.Buy) || v.Target.MissedPerThousand != 20 {
-		t.Fatalf("%+v", v)
+		t.Fatalf("recommendation = %+v, want seats to buy at 1000.5 each, and a target of 20 per thousand", v)
 	}
 	says(fmt.Sprintf("render,buy,%d,%d,%d,", v.Seats, v.Peak, v.Buy), "report", "verdict", "--vendor", "first", "-o", "csv")
 	says(v.Sentence, "report", "verdict")

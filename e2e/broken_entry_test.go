@@ -55,7 +55,7 @@ func buggy(t *testing.T) *edition {
 	}
 	build := exec.CommandContext(t.Context(), "go", append(args, "../cmd/licet")...)
 	if said, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, said)
+		t.Fatalf("building licet: %v\n%s", err, said)
 	}
 	return &edition{path: out}
 }

@@ -115,7 +115,7 @@ func (n *Node) Resume() { n.must(syscall.SIGCONT) }
 func (n *Node) must(s syscall.Signal) {
 	n.c.t.Helper()
 	if err := n.signal(s); err != nil {
-		n.c.t.Fatalf("%s: %v: %v", n.id, s, err)
+		n.c.t.Fatalf("node %s: sending the signal %v: %v", n.id, s, err)
 	}
 }
 

@@ -32,11 +32,11 @@ func TestColoursInATerminal(t *testing.T) {
 	}{{"", true}, {"NO_COLOR=1", false}, {"TERM=dumb", false}, {"NO_COLOR=", true}} {
 		list := startTerminal(t, 24, 100, []string{node, test.env}, program, "pool", "list")
 		if shown := list.reads(`inactive.*\n`); strings.Contains(shown, "\x1b[33minactive") != test.coloured {
-			t.Errorf("%s: %q", test.env, shown)
+			t.Errorf("pool list with %q shows %q, want coloured = %v", test.env, shown, test.coloured)
 		}
 		wrong := startTerminal(t, 24, 100, []string{node, test.env}, program, "frobnicate")
 		if shown := wrong.reads(`licet.*no command`); strings.Contains(shown, "\x1b[31mlicet:") != test.coloured {
-			t.Errorf("%s: %q", test.env, shown)
+			t.Errorf("an error with %q shows %q, want coloured = %v", test.env, shown, test.coloured)
 		}
 	}
 }

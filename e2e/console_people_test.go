@@ -83,7 +83,7 @@ func TestConsolePeople(t *testing.T) {
 			headers = []string{"Licet-Ride-Out: true"}
 		}
 		if a := mustAsk(t, x.method, n.URL()+"/v1"+x.path, x.body, headers...); a.status == 400 {
-			t.Fatal(a)
+			t.Fatalf("the request was rejected as malformed: %+v", a)
 		}
 		operator.reads("/audit", x.reads)
 	}

@@ -33,7 +33,7 @@ func (c *Cluster) takes(ask apiv1.Checkout, want apiv1.Code) {
 	c.t.Helper()
 	ask.Client = cmp.Or(ask.Client, "ws")
 	if _, err := c.http.Checkout(c.t.Context(), ask); client.CodeOf(err) != want {
-		c.t.Fatalf("%+v: %v", ask, err)
+		c.t.Fatalf("checkout %+v: got error %v, want the code %q", ask, err, want)
 	}
 }
 
@@ -266,7 +266,7 @@ func TestConsoleSessions(t *testing.T) {
 	cookie, err := http.ParseSetCookie(bare.send("/sign-in", "token="+own.Token, "X-Forwarded-Proto", "https").header.Get("Set-Cookie"))
 	if err != nil || !cookie.HttpOnly || !cookie.Secure || cookie.SameSite != http.SameSiteLaxMode ||
 		strings.Contains(cookie.Value, own.Token) {
-		t.Fatalf("%v: %v", cookie, err)
+		t.Fatalf("session cookie = %v (%v), want HttpOnly, Secure, SameSite=Lax and no token in it", cookie, err)
 	}
 	sent := cookie.Name + "=" + cookie.Value
 	for _, other := range c.nodes {

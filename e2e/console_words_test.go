@@ -28,6 +28,6 @@ func jargon(page string) (found []string) {
 func TestJargonIsFound(t *testing.T) {
 	page := `<p class="a_b">offer_ttl: no (not_included), 36500 is never.</p><input name="c_d" value="268435456"> <code>e_f</code> 1 Jan 2027`
 	if got := strings.Join(jargon(page), " "); got != "offer_ttl not_included 36500 268435456" {
-		t.Error(got)
+		t.Errorf("jargon found %q, want the page's two identifiers and two raw numbers", got)
 	}
 }

@@ -72,7 +72,7 @@ func (r *syslogReceiver) lines(t *testing.T) (lines []string) {
 	for _, m := range r.messages {
 		_, text, found := strings.Cut(m, " bordeaux licet - audit - ")
 		if !found || strings.ContainsAny(m, "\r\n") {
-			t.Fatalf("%q", m)
+			t.Fatalf("syslog message = %q, want one line with the audit header of bordeaux", m)
 		}
 		if !seen[text] {
 			lines = append(lines, text)
@@ -133,7 +133,7 @@ func TestAuditCopies(t *testing.T) {
 	received := c.write("received.jsonl", strings.Join(to.lines(t), "\n")+"\n")
 	for _, args := range [][]string{{"--file", path}, {"--file", received}, {"--file", path, "--file", received, "--server"}} {
 		if out := c.fails(0, append([]string{"audit", "verify"}, args...)...); !strings.Contains(out, "\nwhole\n") {
-			t.Errorf("%v: %s", args, out)
+			t.Errorf("audit verify %v printed %q, want the line 'whole'", args, out)
 		}
 	}
 	for _, secret := range []string{lease.Value.Lease.Handle, token} {

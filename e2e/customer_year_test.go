@@ -113,7 +113,7 @@ func (s *webShop) order(x sold, existing bool) apiv1.CustomerSetup {
 	for _, node := range s.nodes {
 		a, err := node.AddCustomer(s.t.Context(), order)
 		if err != nil {
-			s.t.Fatalf("%+v: %v", x, err)
+			s.t.Fatalf("placing the order %+v: %v", x, err)
 		}
 		answers = append(answers, a.Value)
 	}
@@ -180,7 +180,7 @@ func TestYearOfACustomer(t *testing.T) {
 	app.await("held", "value.edition=full")
 
 	if said := c.fails(0, "customer", "update", "Bolt", "--name", "Bolt Group"); !strings.Contains(said, "Bolt -> Bolt Group") {
-		t.Errorf("%s", said)
+		t.Errorf("customer update printed %q, want the old and the new name", said)
 	}
 	bought.revision, bought.customer, bought.expiry = 3, "Bolt Group", "2092-12-31"
 	shop.wantPool(shop.order(bought, true), 7)
@@ -207,7 +207,7 @@ func leave(c *Cluster, customer string) {
 	for _, x := range [][]string{{"Would remove", "--dry-run"}, {"Removed"}} {
 		said := c.fails(0, append([]string{"customer", "remove", customer}, x[1:]...)...)
 		if !strings.Contains(said, x[0]+" customer "+customer+" (pool trial, 2 tokens)") || !strings.Contains(said, "What remains") {
-			c.t.Errorf("%s", said)
+			c.t.Errorf("customer remove printed %q, want %q with the pool and tokens, and what remains", said, x[0])
 		}
 	}
 }

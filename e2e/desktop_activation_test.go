@@ -143,7 +143,7 @@ func TestActivationRunsOneProgram(t *testing.T) {
 	marks, _ := filepath.Glob(s.path("ann/licet/seats/*.mark"))
 	keys, err := client.ParsePublicKeys([]byte(s.fails(0, "keys", "--out", "-")))
 	if err != nil || len(marks) != 1 {
-		t.Fatal(marks, err)
+		t.Fatalf("found the files %q (%v), want exactly one", marks, err)
 	}
 	runAhead := func() {
 		t.Helper()

@@ -59,7 +59,7 @@ func TestSeatMovesToANewLaptop(t *testing.T) {
 	third := exec.CommandContext(t.Context(), seat, "keep", "1")
 	third.Env, third.Stdin = laptop("third"), strings.NewReader("borrow\tproduct=cad\tuser=ann\tdays=3650\n")
 	if said, err := third.Output(); err != nil || !regexp.MustCompile(`\ttrial=1\tcontract_ends=\S+\tdays_left=23\n`).Match(said) {
-		t.Errorf("%s%v", said, err)
+		t.Errorf("borrowing printed %q (%v), want a trial with 23 days left", said, err)
 	}
 
 	// A purchase in another pool takes the trial's place.

@@ -50,7 +50,7 @@ func TestProgramOutsideTheSource(t *testing.T) {
 	var errs strings.Builder
 	shell.Stderr = &errs
 	if out, err := shell.Output(); err != nil || string(out) != fenceWith(t, developersPage, "Drawing, with a seat.\n") {
-		t.Errorf("%v: %s\n%s", err, out, errs.String())
+		t.Errorf("the example: error %v, output %q; want the output that the manual shows\n%s", err, out, errs.String())
 	}
 }
 

@@ -128,7 +128,7 @@ func newestSnapshot(t *testing.T, dir string) string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, "snapshots", "*", "state.bin"))
 	if err != nil || len(files) == 0 {
-		t.Fatalf("%q, %v", files, err)
+		t.Fatalf("found the snapshots %q (%v), want at least one", files, err)
 	}
 	for _, name := range files[1:] {
 		change(t, name, func(size int) int { return size / 2 })

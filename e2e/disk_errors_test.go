@@ -51,7 +51,7 @@ func (n *Node) mount() {
 func (n *Node) tool(args ...string) {
 	n.c.t.Helper()
 	if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
-		n.c.t.Fatalf("%s: %v\n%s", strings.Join(args, " "), err, out)
+		n.c.t.Fatalf("running %s: %v\n%s", strings.Join(args, " "), err, out)
 	}
 }
 
@@ -227,7 +227,7 @@ func (n *Node) shutDownDisk() {
 	defer dir.Close()
 	how := uint32(noFlush)
 	if _, _, failed := syscall.Syscall(syscall.SYS_IOCTL, dir.Fd(), shutDown, uintptr(unsafe.Pointer(&how))); failed != 0 {
-		n.c.t.Fatal(failed)
+		n.c.t.Fatalf("shutting down the file system: %v", failed)
 	}
 }
 

@@ -265,7 +265,7 @@ func TestDockerShortWay(t *testing.T) {
 		).Replace(fenceWith(t, "../docs/containers.md", part))
 		out, err := exec.Command("bash", "-euc", commands).CombinedOutput()
 		if err != nil {
-			t.Fatalf("%s: %v\n%s", commands, err, out)
+			t.Fatalf("running %s: %v\n%s", commands, err, out)
 		}
 		return string(out)
 	}

@@ -62,7 +62,7 @@ func (c *Cluster) forgotten(text string) {
 		verify = append(verify, "--dir", n.dataDir())
 	}
 	if out := c.on(c.Leader(), verify...); !strings.Contains(out, "names were erased") {
-		c.t.Error(out)
+		c.t.Errorf("audit verify printed %q, want a note that names were erased", out)
 	}
 }
 
@@ -173,7 +173,7 @@ func TestForgetForOneCustomer(t *testing.T) {
 	do("lease revoke 2")
 	all, one := do("person forget jdoe --dry-run"), do("person forget jdoe --dry-run --customer rose")
 	if !strings.Contains(all, "rose, tulip") || strings.Contains(one, "tulip") {
-		t.Error(all, one)
+		t.Errorf("got %q for all customers and %q for one; want rose and tulip, and then no tulip", all, one)
 	}
 	c.Settled()
 	away := c.Follower()
@@ -182,7 +182,8 @@ func TestForgetForOneCustomer(t *testing.T) {
 		[]string{"LICET_ENDPOINTS=" + c.Leader().URL(), "LICET_TOKEN_FILE=" + tokens["rose"]}, "person",
 		"forget", "jdoe")
 	if code != 0 || !strings.Contains(out, "rose-laptop") || strings.Contains(out, "tulip") || strings.Contains(out, c.Leader().id) {
-		t.Error(code, out, errs)
+		t.Errorf("got exit %d, output %q and errors %q; want rose-laptop, without tulip or the leader's id",
+			code, out, errs)
 	}
 	away.Start()
 	c.WaitReady(away)
@@ -195,7 +196,8 @@ func TestForgetForOneCustomer(t *testing.T) {
 	for _, n := range c.nodes {
 		file := c.on(n, "person", "show", "jdoe", "--customer", "tulip")
 		if !strings.Contains(file, `"kind":"checkout"`) || strings.Contains(file, "forgotten") {
-			t.Errorf("%s: %s", n.id, file)
+			t.Errorf("person show on %s printed %q, want the checkout of tulip's jdoe, who is not forgotten",
+				n.id, file)
 		}
 	}
 }
@@ -217,7 +219,8 @@ func TestEventsEndWithTheirToken(t *testing.T) {
 	c.on(c.nodes[0], "token", "revoke", "1")
 	text, err := io.ReadAll(stream.Body)
 	if err != nil || stream.StatusCode != http.StatusOK || bytes.Contains(text, []byte("revoke_token")) {
-		t.Errorf("%v: %s", err, text)
+		t.Errorf("stream of a revoked token: error %v, body %q; want status 200 and an end before revoke_token",
+			err, text)
 	}
 }
 

@@ -280,7 +280,7 @@ func TestHostileRequests(t *testing.T) {
 	t.Run("bytes that are no HTTP", func(t *testing.T) {
 		for name, bytes := range hostileBytes() {
 			if err := send(loopback(node.httpPort), bytes); err != nil {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("sending %s to the HTTP port: %v", name, err)
 			}
 		}
 		unchanged(t)
@@ -288,7 +288,7 @@ func TestHostileRequests(t *testing.T) {
 	t.Run("bytes on the nodes' port", func(t *testing.T) {
 		for name, bytes := range hostileBytes() {
 			if err := send(loopback(node.port), bytes); err != nil {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("sending %s to the cluster port: %v", name, err)
 			}
 		}
 		unchanged(t)
@@ -296,7 +296,7 @@ func TestHostileRequests(t *testing.T) {
 	t.Run("bytes on the port of gossip", func(t *testing.T) {
 		for name, bytes := range hostileBytes() {
 			if err := send(loopback(node.gPort), bytes); err != nil {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("sending %s to the gossip port: %v", name, err)
 			}
 			packet, err := net.Dial("udp", loopback(node.gPort))
 			if err != nil {
@@ -304,7 +304,7 @@ func TestHostileRequests(t *testing.T) {
 			}
 			_, err = packet.Write(bytes[:min(len(bytes), 1400)])
 			if err := errors.Join(err, packet.Close()); err != nil {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("sending %s as a packet: %v", name, err)
 			}
 		}
 		unchanged(t)

@@ -70,7 +70,7 @@ func mustAsk(t testing.TB, method, url, body string, headers ...string) reply {
 	t.Helper()
 	r, err := ask(method, url, body, headers...)
 	if err != nil {
-		t.Fatalf("%s %s: %v", method, url, err)
+		t.Fatalf("request %s %s failed: %v", method, url, err)
 	}
 	return r
 }

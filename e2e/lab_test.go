@@ -77,7 +77,7 @@ func (l *lab) runIn(enter []string, input string, args ...string) {
 	cmd := exec.Command(all[0], all[1:]...)
 	cmd.Stdin = strings.NewReader(input)
 	if text, err := cmd.CombinedOutput(); err != nil {
-		l.t.Fatalf("%s: %v\n%s%s", strings.Join(all, " "), err, text, input)
+		l.t.Fatalf("running %s: %v\n%s%s", strings.Join(all, " "), err, text, input)
 	}
 }
 

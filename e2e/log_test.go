@@ -57,7 +57,7 @@ func TestLogs(t *testing.T) {
 	for _, n := range c.nodes {
 		for _, line := range strings.Split(clean[n], "\n") {
 			if strings.Contains(line, "[ERROR]") {
-				t.Errorf("%s: %s", n.id, line)
+				t.Errorf("node %s logged an error: %s", n.id, line)
 			}
 		}
 		log := n.log()

@@ -51,7 +51,7 @@ func (u user) expire() {
 	text, err := os.ReadFile(file)
 	var saved map[string]any
 	if err != nil || json.Unmarshal(text, &saved) != nil {
-		u.t.Fatalf("%s: %v", text, err)
+		u.t.Fatalf("the saved login is %q (read error %v), want JSON", text, err)
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 		u.t.Errorf("the login is no secret: %v, %v", info, err)

@@ -131,7 +131,7 @@ func TestOpenIDConnect(t *testing.T) {
 	// All nodes are there without the issuer, and who has another token is not held up.
 	status, body := follower.asks(ops)
 	if status != http.StatusServiceUnavailable || !strings.Contains(body, "not_ready") || !strings.Contains(body, p.URL) {
-		t.Errorf("%d: %s", status, body)
+		t.Errorf("without the issuer: got status %d and %s, want 503 not_ready with the issuer's URL", status, body)
 	}
 	c.on(follower, "token", "self")
 	p.down.Store(false)
@@ -149,7 +149,7 @@ func TestOpenIDConnect(t *testing.T) {
 		"another issuer":   startOpenID(t).token(t, "ann", "ops", nil), "cut": ops[:len(ops)-3],
 	} {
 		if status, body := follower.asks(token); status != http.StatusUnauthorized {
-			t.Errorf("%s: %d: %s", what, status, body)
+			t.Errorf("invalid token (%s): got status %d and %s, want 401", what, status, body)
 		}
 	}
 	if status, body := follower.asks(p.token(t, "eve", "guests", nil)); status != http.StatusForbidden {
@@ -202,7 +202,7 @@ func TestOpenIDConnect(t *testing.T) {
 	// The keys are known, so that it does no harm that the issuer is down again.
 	p.down.Store(true)
 	if status, body := follower.asks(audit); status != http.StatusOK {
-		t.Errorf("%d: %s", status, body)
+		t.Errorf("with known keys and the issuer down: got status %d and %s, want 200", status, body)
 	}
 	for _, n := range c.nodes {
 		for _, token := range []string{ops, audit, lyon, designer} {

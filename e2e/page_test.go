@@ -300,7 +300,8 @@ func TestPageReader(t *testing.T) {
 	const good = "# Page\n\n## Part\n\n<!-- commands: in a new cluster -->\n\n<!-- before: kill paris, wipe paris -->\n```sh\nlicet status\n```\n"
 	sections, err := readPage("page.md", good)
 	if err != nil || len(sections) != 2 || len(sections[1].fences) != 1 || len(sections[1].fences[0].before) != 2 {
-		t.Fatalf("%v, %v", sections, err)
+		t.Fatalf("readPage = %v, %v; want 2 sections, the second with 1 code block and 2 steps before it",
+			sections, err)
 	}
 	if _, err := readPage("page.md", "# Page\n<!-- commands: not run: a drawing -->\n## Part\n```\no-o\n```\n"); err != nil {
 		t.Errorf("an excused page: %v", err)

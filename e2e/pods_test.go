@@ -58,7 +58,7 @@ func (p *pods) remove() {
 func (p *pods) shell(commands string) {
 	p.t.Helper()
 	if out, err := exec.Command("bash", "-euc", commands).CombinedOutput(); err != nil {
-		p.t.Fatalf("%s: %v\n%s", commands, err, out)
+		p.t.Fatalf("running %s: %v\n%s", commands, err, out)
 	}
 }
 

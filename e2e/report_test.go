@@ -42,7 +42,7 @@ func (x *demand) ask(user, product string, change func(*apiv1.Checkout)) apiv1.C
 	}
 	a, err := x.next().Checkout(x.t.Context(), ask)
 	if err != nil {
-		x.t.Fatalf("%s, %s: %v", user, product, err)
+		x.t.Fatalf("checkout by %s of %s: %v", user, product, err)
 	}
 	return a.Value
 }

@@ -36,7 +36,7 @@ func TestRetention(t *testing.T) {
 	do("keys", "--out", c.path("cluster.pem"))
 	verified := do("audit", "verify", "--dir", c.nodes[0].dataDir(), "--public-key", c.path("cluster.pem"))
 	if !strings.Contains(verified, "were deleted at the end of their retention period") {
-		t.Error(verified)
+		t.Errorf("audit verify printed %q, want a note about the retention period", verified)
 	}
 	eventually(t, "reports begin later, with the seats that were taken before", func() error {
 		out := do("report", "denials", "-o", "csv") + do("report", "holders")
@@ -49,7 +49,7 @@ func TestRetention(t *testing.T) {
 		t.Errorf("the hourly figures do not outlive the rows: %s", out)
 	}
 	if out := do("audit", "list", "--kind", "put_contract", "-o", "json"); !strings.Contains(out, `"missing":[{"from":1,`) {
-		t.Error(out)
+		t.Errorf("audit list printed %s, want a missing range from entry 1", out)
 	}
 
 	// The auditors' token is about to expire.

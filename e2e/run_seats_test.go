@@ -122,7 +122,7 @@ func (j *farmJob) says(pattern string) *farmJob {
 		return nil
 	})
 	if wrong != nil {
-		j.t.Fatalf("%s: %v", j.name, wrong)
+		j.t.Fatalf("job %s has exited: %v", j.name, wrong)
 	}
 	return j
 }

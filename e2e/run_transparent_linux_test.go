@@ -172,7 +172,7 @@ func (x situation) play(t *testing.T, with string, env []string) string {
 		// Not by this process: a fork beside it could hold the file open, and nobody could run it then.
 		out, err := exec.Command("sh", "-c", `printf %s "$1" > "$0"; chmod +x "$0"`, filepath.Join(dir, name), text).CombinedOutput()
 		if err != nil {
-			t.Fatal(err, string(out))
+			t.Fatalf("the command failed: %v\n%s", err, string(out))
 		}
 	}
 	write("with", "#!/bin/sh\nexec "+with+"\n")

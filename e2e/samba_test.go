@@ -180,7 +180,7 @@ func TestSamba(t *testing.T) {
 
 	// Contacts and computers get no license, and the domain's own partitions are no other directories.
 	if out := shell(sync+"--area primary", 0, "contacts, computers or groups: 3"); strings.Contains(out, "other directories") {
-		t.Error(out)
+		t.Errorf("sync printed %q, want no mention of other directories", out)
 	}
 	active("ann bob emil")
 	shell(local.Replace(fenceWith(t, "../docs/named-users.md", "ldaps://dc1.acme.example")), 0, "unchanged  3")

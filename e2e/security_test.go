@@ -103,7 +103,7 @@ func (c *Cluster) rotateUnderLoad(l *load) {
 	for _, n := range c.nodes {
 		info, err := os.Stat(c.path(n.id + "/gossip.keys"))
 		if err != nil || info.Mode().Perm() != 0o600 {
-			t.Errorf("%v, %v", info, err)
+			t.Errorf("gossip.keys: got %v and error %v, want mode 0600", info, err)
 		}
 	}
 }
@@ -205,7 +205,7 @@ func TestDevelopmentClusterIsSecured(t *testing.T) {
 	}
 	for _, secret := range []string{"gossip.key", "ca-key.pem", "bordeaux-key.pem", "token", "lyon/gossip.keys"} {
 		if info, err := os.Stat(filepath.Join(dir, secret)); err != nil || info.Mode().Perm() != 0o600 {
-			t.Errorf("%s: %v, %v", secret, info, err)
+			t.Errorf("%s: got %v and error %v, want mode 0600", secret, info, err)
 		}
 	}
 }

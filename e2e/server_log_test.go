@@ -58,12 +58,12 @@ func (c *Cluster) reportedFromFiles(log string, features []*company.Feature) map
 	args := []string{"report", "logs", log + "*", "--status", c.statusOf(features), "-o", "json"}
 	var a logreport.Report
 	if err := json.Unmarshal([]byte(mustRun(t, args...)), &a); err != nil || len(a.Notes) > 0 {
-		t.Fatal(err, a.Notes)
+		t.Fatalf("got error %v and the notes %v, want valid JSON without notes", err, a.Notes)
 	}
 	all := map[string]loggedFigures{}
 	for _, x := range a.Features {
 		if x.Needed == nil {
-			t.Fatalf("%s: %s", x.Feature, x.Sentence)
+			t.Fatalf("feature %s has no number of needed seats: %s", x.Feature, x.Sentence)
 		}
 		all[x.Feature] = loggedFigures{x.Peak, x.Denials, x.True, *x.Needed}
 	}
@@ -74,7 +74,7 @@ func (c *Cluster) ask(q report.Question) *report.Answer {
 	c.t.Helper()
 	a, err := remote.Ask(c.t.Context(), c.http, q, func(int) {})
 	if err != nil {
-		c.t.Fatalf("%+v: %v", q, err)
+		c.t.Fatalf("requesting the report %+v: %v", q, err)
 	}
 	return a
 }

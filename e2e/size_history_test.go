@@ -116,7 +116,7 @@ func (c sized) timed(line string) string {
 	var errs strings.Builder
 	command.Stderr = &errs
 	if err := command.Run(); err != nil {
-		c.t.Errorf("%s: %v: %s", line, err, &errs)
+		c.t.Errorf("running %s: %v: %s", line, err, &errs)
 		return "failed"
 	}
 	used := c.processor() - before + command.ProcessState.UserTime() + command.ProcessState.SystemTime()

@@ -101,7 +101,7 @@ func (c sized) running() (used time.Duration) {
 		var ns time.Duration
 		text, _ := os.ReadFile(path)
 		if _, err := fmt.Sscan(string(text), &ns); err != nil {
-			c.t.Fatal(path, err)
+			c.t.Fatalf("parsing %s: %v", path, err)
 		}
 		used += ns
 	}

@@ -117,7 +117,7 @@ var questions = []struct {
 		_, _, errs := runLicet(c.t, nil, "import", "flexnet-options", c.path("all.opt"), "--name", "all", "--contract",
 			"many", "--size", "9", "--domain", "acme.example")
 		if !strings.Contains(errs, "1000") {
-			c.t.Fatal(errs)
+			c.t.Fatalf("got the error %q, want it to mention 1000", errs)
 		}
 	}},
 	{"SCIM: create beside a blocked account", func(c sized) {
@@ -173,7 +173,7 @@ func (c sized) besideLongWork() {
 		work.Go(func() {
 			for !over.Load() {
 				if err := c.command(line).Run(); err != nil {
-					c.t.Errorf("%s: %v", line, err)
+					c.t.Errorf("running %s: %v", line, err)
 					return
 				}
 			}

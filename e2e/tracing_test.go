@@ -154,7 +154,7 @@ func TestTraceOfAWrite(t *testing.T) {
 		fmt.Sprintf(`{"pool": "design", "product": "cad", "user": %q, "client": "ws-17"}`, user),
 		"traceparent: 00-"+trace+"-"+parent+"-01", "Idempotency-Key: "+requestID)
 	if done.status != http.StatusCreated {
-		t.Fatal(done)
+		t.Fatalf("got the response %+v, want status 201", done)
 	}
 	route := "POST /v1/checkouts"
 	spans := to.trace(t, trace, route, "forward", "batch", "entry", "replicate", "apply")
@@ -222,7 +222,7 @@ func TestNoTracingUnasked(t *testing.T) {
 	c.putContract("load", 10)
 	r := mustAsk(t, "GET", c.nodes[0].URL()+"/v1/contracts", "", "traceparent: 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
 	if r.status != http.StatusOK {
-		t.Fatal(r)
+		t.Fatalf("got the response %+v, want status 200", r)
 	}
 	// A stop sends what there is.
 	c.nodes[0].Stop()

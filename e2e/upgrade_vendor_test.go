@@ -41,7 +41,8 @@ func TestVendorsAcrossAnUpgrade(t *testing.T) {
 		run := exec.CommandContext(t.Context(), *shipped, c.path(vendor), "editor", c.path("mark"))
 		run.Env = []string{"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN=" + token}
 		if out, err := run.CombinedOutput(); (err == nil) != want || !want && !strings.Contains(string(out), signed.ErrUnproven.Error()) {
-			t.Fatalf("%s: %v: %s", what, err, out)
+			t.Fatalf("%s: got error %v and the output %q; want success = %v, and any failure to be about the proof",
+				what, err, out, want)
 		}
 	}
 	c.fails(0, "contract", "apply", contract(1, "", "vendor.key"))

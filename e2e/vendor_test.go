@@ -48,13 +48,13 @@ func TestVendorsProgram(t *testing.T) {
 			_, err = program.Return(t.Context(), a.Value.Lease.ID, a.Value.Lease.Handle)
 		}
 		if err != nil {
-			t.Fatalf("%s: %v", what, err)
+			t.Fatalf("%s: checking a seat out and in: %v", what, err)
 		}
 	}
 	refused := func(what string) {
 		t.Helper()
 		if _, err := program.Checkout(t.Context(), ask); client.CodeOf(err) != client.CodeUnproven {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: got error %v, want the code %s", what, err, client.CodeUnproven)
 		}
 		if left := c.open("desk"); len(left.leases) > 0 {
 			t.Errorf("%s: a seat was not given back: %s", what, left)
@@ -107,7 +107,7 @@ func TestVendorsProgram(t *testing.T) {
 		return err
 	})
 	if err := seat.Close(); err != nil || !strings.Contains(fmt.Sprint(seat.Err()), "released") {
-		t.Errorf("%v, %v", err, seat.Err())
+		t.Errorf("Close = %v and Err = %v, want nil and a released seat", err, seat.Err())
 	}
 
 	// Thirty lines that say yes to everything.

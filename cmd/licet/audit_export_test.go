@@ -83,7 +83,8 @@ func TestAuditExport(t *testing.T) {
 			append([]string{"audit", "export", "--out", out}, strings.Fields(c.args)...)...)
 		text, err := os.ReadFile(out)
 		if got.Code != command.ExitOK || err != nil || !strings.HasPrefix(string(text), c.first) {
-			t.Fatalf("%s: %+v %v\n%s", c.args, got, err, text)
+			t.Fatalf("audit export %s: got %+v, read error %v and the file\n%s\nwant success and the prefix %q",
+				c.args, got, err, text, c.first)
 		}
 		var seqs []string
 		for _, line := range strings.Split(string(text), "\n") {
@@ -96,14 +97,15 @@ func TestAuditExport(t *testing.T) {
 		}
 		const missing = "entries from before 1970-01-05T00:00:00Z are missing (1 in total)"
 		if strings.Contains(got.Err, missing) != strings.Contains(string(text), `"gap"`) {
-			t.Errorf("%s: %s", c.args, got.Err)
+			t.Errorf("audit export %s printed %q; want a warning about missing entries only if the file has a gap",
+				c.args, got.Err)
 		}
 		want := command.ExitOK
 		if strings.Contains(string(text), `"gap"`) {
 			want = command.ExitNotFound
 		}
 		if verified := run(t, nil, "audit", "verify", "--file", out); verified.Code != want {
-			t.Errorf("%s: %+v", c.args, verified)
+			t.Errorf("verifying the export of %s: got %+v, want exit %d", c.args, verified, want)
 		}
 	}
 	// A node that gives no whole rows; what was in the file stays there.
@@ -115,7 +117,8 @@ func TestAuditExport(t *testing.T) {
 	text, err := os.ReadFile(out)
 	if got.Code != command.ExitInternal || !strings.Contains(got.Err, "too old to return complete entries") ||
 		err != nil || string(text) != "before" {
-		t.Errorf("%+v %q %v", got, text, err)
+		t.Errorf("export from an old node: got %+v and the file %q (%v), want a failure and an unchanged file",
+			got, text, err)
 	}
 }
 
@@ -124,6 +127,6 @@ func TestAuditExportAcrossASetback(t *testing.T) {
 	node := exportFake(t, true, apiv1.ClockSetback{Row: 6, To: time.Date(1970, 1, 3, 0, 0, 0, 0, time.UTC)})
 	got := run(t, commandtest.At(node.Server), "audit", "export", "--to", "1970-01-03")
 	if !strings.Contains(got.Err, "exported entries 1 to 5") {
-		t.Errorf("%+v", got)
+		t.Errorf("export across a clock setback: got %+v, want entries 1 to 5", got)
 	}
 }

@@ -61,7 +61,7 @@ func TestCompletion(t *testing.T) {
 	}
 	for shell, want := range map[string]string{"fish": "--stale\taccept data", "zsh": "--stale:accept data"} {
 		if got := run(t, commandtest.At(f.Server), "completion", shell, "--", "pool", "list", "--st"); !strings.HasPrefix(got.Out, want) {
-			t.Errorf("%s: %+v", shell, got)
+			t.Errorf("%s completion of --st: got %+v, want the prefix %q", shell, got, want)
 		}
 	}
 }

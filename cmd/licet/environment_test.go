@@ -26,7 +26,7 @@ func TestNodesAcceptTheVariablesOfTheHelp(t *testing.T) {
 	for _, name := range append(named, "LICET_SEATS") {
 		got := run(t, []string{name + "="}, "config", "check", "licet.yaml")
 		if refused := strings.Contains(got.Err, "environment "+name); refused != (name == "LICET_SEATS") {
-			t.Errorf("%s: %+v", name, got)
+			t.Errorf("config check with %s set: got %+v, want only LICET_SEATS to be rejected", name, got)
 		}
 	}
 }
@@ -37,6 +37,6 @@ func TestMissingAuthorityKeepsItsExitCode(t *testing.T) {
 	defer node.Close()
 	got := run(t, commandtest.At(node), "pool", "list", "-o", "json")
 	if got.Code != command.ExitUnreachable || !strings.Contains(got.Err, `"untrusted"`) {
-		t.Errorf("%+v", got)
+		t.Errorf("pool list at an untrusted node: got %+v, want exit 6 and the code untrusted", got)
 	}
 }

@@ -23,7 +23,7 @@ func TestNoCommandPrintsControlCharacters(t *testing.T) {
 		// A few commands find the answer malformed, and ask again until their time is up.
 		got := run(t, append(commandtest.At(commandtest.NewFake(t, status, answer).Server), "LICET_TIMEOUT=1s"), args...)
 		if strings.ContainsAny(got.Out+got.Err, "\u009b\x7f\u202e\x1b") {
-			t.Errorf("%s: %q", args, got.Out+got.Err)
+			t.Errorf("licet %s printed control characters: %q", args, got.Out+got.Err)
 		}
 		return got
 	}

@@ -24,7 +24,7 @@ func TestExitCodes(t *testing.T) {
 		var code string
 		var status, exit int
 		if _, err := fmt.Sscan(row, &code, &status, &exit); err != nil {
-			t.Fatalf("%s: %v", row, err)
+			t.Fatalf("can't parse the row %q: %v", row, err)
 		}
 		t.Run(code, func(t *testing.T) {
 			t.Parallel()
@@ -38,7 +38,7 @@ func TestExitCodes(t *testing.T) {
 			}
 			hint := "Run the same command again with --request-id one"
 			if strings.Contains(got.Err, hint) != (exit == command.ExitUnknown) {
-				t.Errorf("E2: %q", got.Err)
+				t.Errorf("E2: got %q, want a hint about --request-id if and only if the outcome is unknown", got.Err)
 			}
 			asJSON := run(t, environ, "instance", "remove", "7", "-o", "json")
 			if exit != command.ExitUnknown && asJSON.Err != body+"\n" || asJSON.Code != exit {
@@ -56,7 +56,7 @@ func TestUnreachable(t *testing.T) {
 			got := run(t, environ, strings.Fields(args)...)
 			if got.Code != command.ExitUnreachable || !strings.Contains(got.Err+got.Out, "connection refused") ||
 				!strings.Contains(got.Err, "\nnext: ") {
-				t.Errorf("%+v", got)
+				t.Errorf("without a node: got %+v, want exit 6, 'connection refused' and a next step", got)
 			}
 		})
 	}
@@ -70,13 +70,13 @@ func TestOutcomeUnknown(t *testing.T) {
 	got := run(t, environ, "instance", "remove", "7")
 	if got.Code != command.ExitUnknown || !strings.Contains(got.Err, "The request may or may not have been applied") ||
 		!strings.Contains(got.Err, "with --request-id 01") {
-		t.Errorf("%+v", got)
+		t.Errorf("unanswered write: got %+v, want exit 5 and a request id to retry with", got)
 	}
 	if got := run(t, environ, "cluster", "leave"); got.Code != command.ExitUnknown || strings.Contains(got.Err, "--request-id") {
-		t.Errorf("%+v", got)
+		t.Errorf("unanswered cluster leave: got %+v, want exit 5 without a request id", got)
 	}
 	if got := run(t, environ, "instance", "remove", "7", "--dry-run"); got.Code != command.ExitUnreachable {
-		t.Errorf("%+v", got)
+		t.Errorf("unanswered dry run: got %+v, want exit 6", got)
 	}
 }
 
@@ -86,11 +86,11 @@ func TestControlCharacters(t *testing.T) {
 	f := commandtest.NewFake(t, 409, `{"detail":"a`+evil+`b","code":"key_stale","next":"`+evil+`"}`)
 	got := run(t, commandtest.At(f.Server), "instance", "remove", "7")
 	if got.Code != command.ExitRefused || got.Err != "licet: a?[2Jx?y?b\nnext: ?[2Jx?y?\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("error with control characters: got %+v, want exit 3 and question marks in their place", got)
 	}
 	f = commandtest.NewFake(t, 200, `{"contracts":[{"id":"a`+evil+`","customer":"`+evil+`"}]}`)
 	got = run(t, commandtest.At(f.Server), "contract", "list")
 	if got.Code != command.ExitOK || strings.ContainsAny(got.Out, "\x1b\x00") || strings.Contains(got.Out, "\u202e") {
-		t.Errorf("%+v", got)
+		t.Errorf("contract list: got %+v, want success without control characters", got)
 	}
 }

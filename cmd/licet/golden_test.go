@@ -385,7 +385,7 @@ func TestPages(t *testing.T) {
 	}
 	got = run(t, commandtest.At(f.Server), "contract", "list")
 	if got.Code != command.ExitInternal || !strings.Contains(got.Err, "already read") {
-		t.Errorf("%+v", got)
+		t.Errorf("list with a repeating cursor: got %+v, want exit 1 and 'already read'", got)
 	}
 }
 

@@ -32,12 +32,13 @@ func TestNumbersInLists(t *testing.T) {
 		got := run(t, commandtest.At(f.Server), args...)
 		if c.says != "" {
 			if got.Code != command.ExitUsage || !strings.Contains(got.Err, c.says) {
-				t.Errorf("%v: %+v", c.args, got)
+				t.Errorf("licet %v: got %+v, want a usage error with %q", c.args, got, c.says)
 			}
 			continue
 		}
 		if got.Code != command.ExitOK || !strings.Contains(f.Bodies[0], c.body) {
-			t.Errorf("%v: %+v %v", c.args, got, f.Bodies)
+			t.Errorf("licet %v: got %+v and the requests %v, want success and a request with %s",
+				c.args, got, f.Bodies, c.body)
 		}
 	}
 	for value, want := range map[string]string{
@@ -51,11 +52,11 @@ func TestNumbersInLists(t *testing.T) {
 		got := run(t, commandtest.At(f.Server), "pool", "create", "--name", "desk", "--contract", "themis", "--size",
 			"2,000", "--product", value)
 		if text := strings.Join(f.Bodies, "") + got.Err; !strings.Contains(text, want) {
-			t.Errorf("%s: %s", value, text)
+			t.Errorf("--product %s: got the request or error %q, want it to contain %q", value, text, want)
 		}
 	}
 	got := run(t, nil, "instance", "create", "themis", "Paris", "--allocate", "primary=1", "000")
 	if got.Code != command.ExitUsage || !strings.Contains(got.Err, "without spaces") {
-		t.Errorf("%+v", got)
+		t.Errorf("number with a space: got %+v, want a usage error with 'without spaces'", got)
 	}
 }

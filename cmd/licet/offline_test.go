@@ -36,7 +36,7 @@ func TestGossipKeyMake(t *testing.T) {
 	}
 	commandtest.Write(t, "own/gossip.key", keys[0])
 	if got := run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "a", "--dir", "own"); strings.Contains(got.Out, "gossip") {
-		t.Errorf("%+v", got)
+		t.Errorf("tls init with an existing gossip key: got %+v, want no new gossip key", got)
 	}
 	if text, _ := os.ReadFile("own/gossip.key"); string(text) != keys[0] {
 		t.Error("the key was overwritten")
@@ -51,12 +51,12 @@ func TestConfig(t *testing.T) {
 	// A list's commas are the configuration's, not the flag's.
 	if got := run.Want(t, command.ExitUsage, "tls.ca", "config", "check", "licet.yaml", "--set",
 		"cluster.peers=127.0.0.1:1,127.0.0.1:2"); strings.Contains(got.Err, "--set") {
-		t.Errorf("%+v", got)
+		t.Errorf("config check with a list in --set: got %+v, want no error about --set", got)
 	}
 	commandtest.Write(t, "bad.yaml", "node: {id: A_B, sight: x}\n")
 	got := run.Want(t, command.ExitUsage, "bad.yaml:1: node.id", "config", "check", "bad.yaml")
 	if !strings.Contains(got.Err, "\n       ") || !strings.Contains(got.Err, "next: ") {
-		t.Errorf("%+v", got)
+		t.Errorf("config check with two mistakes: got %+v, want an indented second line and a next step", got)
 	}
 }
 
@@ -65,14 +65,14 @@ func TestKeysAreSaved(t *testing.T) {
 	f := commandtest.NewFake(t, 200, commandtest.KeysAnswer)
 	if got := run(t, commandtest.At(f.Server), "keys", "--out", "cluster.pub"); got.Code != command.ExitOK ||
 		!strings.Contains(got.Out, "in cluster.pub.") {
-		t.Errorf("%+v", got)
+		t.Errorf("keys --out: got %+v, want success and the file's name", got)
 	}
 	const pemText = "-----BEGIN PUBLIC KEY-----\nSSSS\n-----END PUBLIC KEY-----\n"
 	if text, err := os.ReadFile("cluster.pub"); string(text) != pemText {
-		t.Errorf("%q, %v", text, err)
+		t.Errorf("cluster.pub contains %q (%v), want %q", text, err, pemText)
 	}
 	if got := run(t, commandtest.At(f.Server), "keys", "--out=-"); got.Out != pemText {
-		t.Errorf("%+v", got)
+		t.Errorf("keys --out=-: got %+v, want the output %q", got, pemText)
 	}
 	i := commandtest.NewFake(t, 201, commandtest.InstanceAnswer)
 	for _, args := range []string{
@@ -81,16 +81,16 @@ func TestKeysAreSaved(t *testing.T) {
 	} {
 		got := run(t, commandtest.At(i.Server), strings.Fields(args)...)
 		if got.Code != command.ExitOK || strings.Contains(got.Out, "licet-key-v1") {
-			t.Errorf("%+v", got)
+			t.Errorf("saving a license key: got %+v, want success without the key in the output", got)
 		}
 		if text, err := os.ReadFile("l.key"); string(text) != "licet-key-v1.a.b.c\n" || commandtest.Mode(t, "l.key") != 0o600 {
-			t.Errorf("%q, %v", text, err)
+			t.Errorf("l.key contains %q (%v), want the license key, with mode 0600", text, err)
 		}
 	}
 	got := run(t, commandtest.At(i.Server), "instance", "create", "themis", "b", "--allocate", "primary=1", "--out", "no/l.key")
 	if got.Code != command.ExitInternal ||
 		!strings.Contains(got.Err, "The change itself succeeded. Get the key with `licet instance key 1`") {
-		t.Errorf("%+v", got)
+		t.Errorf("--out in a missing directory: got %+v, want exit 1 and advice on getting the key", got)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestToken(t *testing.T) {
 	}
 	got := run(t, []string{"LICET_TOKEN_FILE=none"}, "settings", "show")
 	if got.Code != command.ExitUsage || !strings.Contains(got.Err, "the file none is empty") {
-		t.Errorf("%+v", got)
+		t.Errorf("empty token file: got %+v, want a usage error that says so", got)
 	}
 }
 

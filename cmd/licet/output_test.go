@@ -23,7 +23,7 @@ func TestListsAsCSV(t *testing.T) {
 		got := run(t, commandtest.At(f.Server), append(words, "-o", "csv")...)
 		rows, err := csv.NewReader(strings.NewReader(got.Out)).ReadAll()
 		if got.Code != command.ExitOK || err != nil || len(rows) == 0 || len(rows[0]) < 3 {
-			t.Errorf("%s: %v, %+v", g.args, err, got)
+			t.Errorf("%s -o csv: parse error %v, result %+v; want success and at least 3 columns", g.args, err, got)
 		}
 	}
 	if lists < 8 {
@@ -39,10 +39,10 @@ func TestListsAsCSV(t *testing.T) {
 	f = commandtest.NewFake(t, 200, commandtest.LeaseAnswer)
 	got := run(t, commandtest.At(f.Server), "lease", "show", "42", "-o", "csv")
 	if got.Code != command.ExitUsage || !strings.Contains(got.Err, "only lists can be printed as csv") || len(f.Asked) > 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("lease show -o csv: got %+v, want a usage error before any request", got)
 	}
 	got = run(t, append(commandtest.At(f.Server), "LICET_OUTPUT=csv"), "lease", "show", "42")
 	if got.Code != command.ExitOK || !strings.HasPrefix(got.Out, "lease     42") {
-		t.Errorf("%+v", got)
+		t.Errorf("lease show with LICET_OUTPUT=csv: got %+v, want the ordinary output", got)
 	}
 }

@@ -334,18 +334,18 @@ func TestHelp(t *testing.T) {
 		got := run(t, nil, args)
 		if got.Code != command.ExitOK || !strings.Contains(got.Out, "\nUse seats:\n") ||
 			strings.Count(got.Out, "\n") > 50 || got.Err != "" {
-			t.Errorf("%s: %+v", args, got)
+			t.Errorf("licet %s: got %+v, want the main help in at most 50 lines", args, got)
 		}
 	}
 	if got := run(t, nil, "help", "exit-codes"); got.Out != command.ExitCodesHelp {
-		t.Errorf("%+v", got)
+		t.Errorf("help exit-codes: got %+v, want the list of exit codes", got)
 	}
 	for _, words := range verbs(program().App(command.Streams{}).Commands) {
 		name := strings.Join(words, " ")
 		before := run(t, nil, append([]string{"help"}, words...)...)
 		after := run(t, nil, append(words, "x", "--help")...)
 		if before.Code != command.ExitOK || before != after || !strings.HasPrefix(before.Out, "licet "+name+" - ") {
-			t.Errorf("%s: %+v", name, before)
+			t.Errorf("help %s: got %+v, want the command's help, and the same as from --help: %+v", name, before, after)
 		}
 	}
 }

@@ -152,7 +152,7 @@ func TestWhatIsNotSaved(t *testing.T) {
 		dir + "/loop": "too many levels",
 	} {
 		if err := command.Save(t.Context(), name, nil, command.SecretMode); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("Save(%s) = %v, want an error with %q", name, err, says)
 		}
 	}
 }
@@ -163,6 +163,6 @@ func TestSaveToTheOutput(t *testing.T) {
 	f := commandtest.NewFake(t, 201, `{"id":7,"name":"ci","role":"auditor","token":"licet_secret"}`)
 	got := run(t, commandtest.At(f.Server), "token", "create", "ci", "--role", "auditor", "--out", "-")
 	if got.Code != command.ExitOK || got.Out != "licet_secret\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("token create --out -: got %+v, want only the token", got)
 	}
 }

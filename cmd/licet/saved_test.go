@@ -50,7 +50,7 @@ func inputs(t *testing.T) map[string]input {
 	signing := func(d interface{ Validate() error }, document string, err error) string {
 		t.Helper()
 		if err != nil {
-			t.Fatal(d.Validate(), err)
+			t.Fatalf("preparing the document: validation error %v, error %v", d.Validate(), err)
 		}
 		return document + "\n"
 	}
@@ -88,7 +88,7 @@ func inputs(t *testing.T) map[string]input {
 	run.Want(t, command.ExitOK, "", "tls", "request", "lyon")
 	got := run(t, commandtest.At(exportFake(t, true).Server), "audit", "export", "--after", "4", "--out", "trail")
 	if got.Code != command.ExitOK {
-		t.Fatalf("%+v", got)
+		t.Fatalf("audit export: got %+v, want success", got)
 	}
 	const serverStatus = "Users of fem:  (Total of 4 licenses issued;  Total of 1 license in use)\n\n" +
 		"    chloé ws (v1) (flex/27000 1), start Mon 3/2 9:05\n"

@@ -26,20 +26,20 @@ func TestListsAsWorkbook(t *testing.T) {
 		got := run(t, commandtest.At(f.Server), append(strings.Fields(g.args), "-o", file)...)
 		packed, err := os.ReadFile(file)
 		if got.Code != command.ExitOK || got.Out != "" || err != nil || !strings.HasPrefix(string(packed), "PK") {
-			t.Errorf("%s: %v, %+v", g.args, err, got)
+			t.Errorf("%s: read error %v, result %+v; want a workbook and no output", g.args, err, got)
 		}
 		if g.name != "account-list" {
 			continue
 		}
 		list, err := accountlist.ReadAny(packed, accountlist.Options{})
 		if err != nil || len(list.Accounts) == 0 {
-			t.Errorf("%v, %v", list, err)
+			t.Errorf("reading the workbook back: got %v and error %v, want named users", list, err)
 		}
 	}
 	f := commandtest.NewFake(t, 200, commandtest.LeaseAnswer)
 	got := run(t, commandtest.At(f.Server), "lease", "show", "42", "-o", filepath.Join(dir, "x.xlsx"))
 	if got.Code != command.ExitUsage || len(f.Asked) > 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("lease show into a workbook: got %+v, want a usage error before any request", got)
 	}
 }
 

@@ -95,7 +95,7 @@ func startNode(t *testing.T) *node {
 	check(t, err)
 	for began := time.Now(); running.Ready() != nil; pace.Sleep(t.Context(), 10*time.Millisecond) {
 		if time.Since(began) > time.Minute {
-			t.Fatal(running.Ready())
+			t.Fatalf("the node is not ready after a minute: %v", running.Ready())
 		}
 	}
 	n := &node{t: t, next: make(chan exchange)}

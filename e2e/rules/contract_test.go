@@ -263,7 +263,7 @@ func (p *player) instanceState(ts *testscript.TestScript, name string) string {
 	case client.CodeOf(err) == apiv1.CodeInstanceRemoved:
 		return "removed"
 	case err != nil:
-		ts.Fatalf("%v", err)
+		ts.Fatalf("reading the instance: %v", err)
 	case a.Value.State == apiv1.InstanceStateEnded:
 		return "ended"
 	}

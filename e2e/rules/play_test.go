@@ -141,7 +141,7 @@ func (p *player) write(ts *testscript.TestScript, neg bool, s send) {
 	p.request, p.dry = "", false
 	var err error
 	if p.last, err = s(ctx, p.client(ts, p.token)); err != nil {
-		ts.Fatalf("%s: %v", client.CodeOf(err), err)
+		ts.Fatalf("the write failed with the code %s: %v", client.CodeOf(err), err)
 	}
 	switch refusal := p.last.refusal; {
 	case dry:

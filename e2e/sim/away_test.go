@@ -38,7 +38,7 @@ func propose(t *testing.T, n *cluster.Node, most time.Duration, body *fsmpb.Body
 	defer cancel()
 	o, err := n.Propose(ctx, c)
 	if err == nil && o.Refusal != nil {
-		t.Fatal(refusals.Detail(o.Refusal))
+		t.Fatalf("the command was rejected: %s", refusals.Detail(o.Refusal))
 	}
 	return err
 }

@@ -32,7 +32,7 @@ func takeSeat(t *testing.T, c *client) *fsmpb.Body {
 	t.Helper()
 	o, err := c.write(checkoutBody(c))
 	if err != nil || o.Refusal != nil {
-		t.Fatal(o, err)
+		t.Fatalf("got the outcome %+v and error %v, want success", o, err)
 	}
 	return &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: o.GetLease().GetLease().GetId(), Holder: c.holder()}}}
 }
@@ -149,7 +149,7 @@ func TestWhileRenewalsWait(t *testing.T) {
 			},
 		})
 		if err != nil || o.Refusal != nil {
-			t.Fatal(o, err)
+			t.Fatalf("got the outcome %+v and error %v, want success", o, err)
 		}
 		id := o.GetToken().GetId()
 		all.Go(func() {

@@ -28,7 +28,7 @@ func inCompany(t *testing.T, bought purchase, want map[string]int, story func(*c
 		c.closeDown()
 		w.end()
 		if w.violation != "" {
-			t.Fatal(w.violation)
+			t.Fatalf("an invariant was violated: %s", w.violation)
 		}
 		for what, n := range want {
 			if w.counts[what] != n {

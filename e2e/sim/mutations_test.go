@@ -66,7 +66,7 @@ func seekMutation(t *testing.T, dir, name, test string) string {
 	small := strings.HasSuffix(test, " TestSmallBounds")
 	output, err := command(t, "go", "run", "./overlay", fmt.Sprint("-small=", small), "-mutation", name, dir)
 	if err != nil {
-		t.Fatalf("%s: %v\n%s", name, err, output)
+		t.Fatalf("applying the mutation %s: %v\n%s", name, err, output)
 	}
 	flags := []string{"-tags", "hashicorpmetrics,smallbounds", "-overlay", filepath.Join(dir, "overlay.json")}
 	if module := filepath.Join(dir, "go.mod"); exists(module) {
@@ -78,7 +78,7 @@ func seekMutation(t *testing.T, dir, name, test string) string {
 	}
 	program := filepath.Join(dir, "sim.test")
 	if output, err := command(t, "go", append(append([]string{"test", "-c", "-o", program}, flags...), ".")...); err != nil {
-		t.Fatalf("%s: %v\n%s", name, err, output)
+		t.Fatalf("compiling the mutation %s: %v\n%s", name, err, output)
 	}
 	begun := time.Now()
 	for seed := uint64(1); seed <= *mutationSeeds; seed++ {

@@ -14,11 +14,11 @@ func TestEscaped(t *testing.T) {
 		t.Fatal(err)
 	}
 	if want := `é\u009b2J\u001b[31m\u007f\u202e\ufffd\u000da` + "\t😀\n"; got.String() != want {
-		t.Errorf("%q", &got)
+		t.Errorf("escaped text = %q, want %q", &got, want)
 	}
 	got.Reset()
 	_, err := io.WriteString(&escaper{w: &got, coloured: true}, colourise("no", red)+"\x1b[2J\r\n")
 	if err != nil || got.String() != colourise("no", red)+`\u001b[2J`+"\r\n" {
-		t.Errorf("%q, %v", &got, err)
+		t.Errorf("escaped text = %q (%v), want the colour kept and the other sequence escaped", &got, err)
 	}
 }

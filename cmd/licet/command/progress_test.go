@@ -14,7 +14,7 @@ func TestProgress(t *testing.T) {
 	part := make([]byte, 1<<20)
 	for range 3 {
 		if n, err := p.Write(part); n != len(part) || err != nil {
-			t.Fatal(n, err)
+			t.Fatalf("Write = %d, %v; want all bytes written", n, err)
 		}
 	}
 	p.Done()
@@ -24,7 +24,7 @@ func TestProgress(t *testing.T) {
 	p.lastShown = time.Time{}
 	var nobody *Progress
 	if n, err := io.MultiWriter(io.Discard, nobody).Write(part); n != len(part) || err != nil {
-		t.Error(n, err)
+		t.Errorf("Write to a nil Progress = %d, %v; want all bytes written", n, err)
 	}
 	nobody.Done()
 }

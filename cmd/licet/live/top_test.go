@@ -43,12 +43,12 @@ bob@acme.example  ws-18   design  cad      1      2         about 1m20s     2026
 	}
 	got = run(t, commandtest.At(f.Server), "top", "-o", "json")
 	if !strings.HasPrefix(got.Out, `{"members":[{`) || strings.Count(got.Out, "\n") != 1 || got.Code != command.ExitOK {
-		t.Errorf("%+v", got)
+		t.Errorf("top -o json: got %+v, want one line of JSON that starts with the members", got)
 	}
 	// Who may not see the nodes sees the pools.
 	delete(pages, "/v1/cluster/members")
 	got = run(t, commandtest.At(f.Server), "top")
 	if !strings.HasPrefix(got.Out, "3 pools, 2 waiting; index 0\n\nPOOL") || got.Code != command.ExitOK {
-		t.Errorf("%+v", got)
+		t.Errorf("top without access to the members: got %+v, want the headline and then the pools", got)
 	}
 }

@@ -21,7 +21,7 @@ func TestEachPlaceInTheQueueIsSaidOnce(t *testing.T) {
 	f.Config.Handler = commandtest.Queue(1_000_000)
 	got := run(t, commandtest.At(f.Server), strings.Fields("run design cad --wait 1s -- true")...)
 	if got.Code != command.ExitRefused || strings.Count(got.Err, "position 2") != 1 {
-		t.Errorf("%+v", got)
+		t.Errorf("run --wait 1s: got %+v, want exit 3 and the queue position once", got)
 	}
 }
 
@@ -29,7 +29,7 @@ func TestRunNamesNoCommands(t *testing.T) {
 	err := seatrequest.ForEndUser(&client.Error{Detail: "There is no pool desk.", Next: "`licet pool list` shows the pools."})
 	var e *client.Error
 	if !errors.As(err, &e) || e.Next != "Tell your license administrator." {
-		t.Errorf("%+v", e)
+		t.Errorf("ForEndUser = %+v, want advice to tell the license administrator", e)
 	}
 }
 
@@ -75,7 +75,7 @@ func TestGuessedJobIsDropped(t *testing.T) {
 	environ := append(commandtest.At(f.Server), "CI_JOB_URL=https://ci.example/7")
 	for flags, want := range map[string]string{"": "not active", "--job nightly": "Omit --job"} {
 		if got := run(t, environ, strings.Fields("run design cad "+flags+" -- true")...); !strings.Contains(got.Err, want) {
-			t.Errorf("%q: %+v", flags, got)
+			t.Errorf("run with the flags %q: got %+v, want an error with %q", flags, got, want)
 		}
 	}
 }

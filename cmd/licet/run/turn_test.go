@@ -188,7 +188,7 @@ func TestJobThatCanNeverBeServedFails(t *testing.T) {
 			"reserved cad --also reserved/fem", "solver --also viewer",
 		} {
 			if j := l.run(args+" --wait 1m", 0); j.code != command.ExitRefused || !strings.Contains(j.log, "too small") {
-				t.Errorf("%s: %+v", args, j)
+				t.Errorf("run %s: got %+v, want exit 3 because the pool is too small", args, j)
 			}
 		}
 	})
