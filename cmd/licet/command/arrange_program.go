@@ -78,6 +78,11 @@ func (a *argParser) scanProgramTail() programTail {
 
 func (a *argParser) ambiguousFlagError(word string) error {
 	program := a.positional[len(a.positional)-1]
-	return Usagef("Write licet's flags first, then --, and then the program with its arguments.",
-		"%s: %s could be meant for licet or for %.200s, so the program needs a -- before it", a.commandName(), word, program)
+	return Usagef(
+		"Write licet's flags first, then --, and then the program with its arguments.",
+		"%s: %s could be meant for licet or for %.200s, so the program needs a -- before it",
+		a.commandName(),
+		word,
+		program,
+	)
 }

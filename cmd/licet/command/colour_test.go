@@ -14,7 +14,8 @@ func TestColours(t *testing.T) {
 	plain.Table(header, rows)
 	coloured.Table(header, rows)
 	text := coloured.String()
-	for _, want := range []string{red + "no" + defaultColour, yellow + "inactive" + defaultColour, red + "ended" + defaultColour} {
+	cells := []string{red + "no" + defaultColour, yellow + "inactive" + defaultColour, red + "ended" + defaultColour}
+	for _, want := range cells {
 		if strings.Count(text, want) != 1 {
 			t.Errorf("%q is not there once: %q", want, text)
 		}

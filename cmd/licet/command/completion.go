@@ -39,7 +39,10 @@ type shell struct {
 var shells = map[string]shell{
 	"bash": {bashCompletion, func(x suggestion) string { return x.word }},
 	"fish": {fishCompletion, func(x suggestion) string { return x.word + "\t" + x.description }},
-	"zsh":  {zshCompletion, func(x suggestion) string { return strings.ReplaceAll(x.word, ":", `\:`) + ":" + x.description }},
+	"zsh": {
+		zshCompletion,
+		func(x suggestion) string { return strings.ReplaceAll(x.word, ":", `\:`) + ":" + x.description },
+	},
 }
 
 // suggestion is a possible next word of a command line, with its description.
@@ -48,7 +51,10 @@ type suggestion struct{ word, description string }
 // Completion is `licet completion`.
 func Completion() *cli.Command {
 	return Verb{
-		Name: "completion", Usage: "print a completion script for your shell", Args: []string{"SHELL", "[WORD...]"}, Run: runCompletion,
+		Name:  "completion",
+		Usage: "print a completion script for your shell",
+		Args:  []string{"SHELL", "[WORD...]"},
+		Run:   runCompletion,
 		About: "SHELL is bash, zsh or fish. Run the command, and add it to the shell's startup file:\n" +
 			"  bash  source <(licet completion bash)       in ~/.bashrc\n" +
 			"  zsh   source <(licet completion zsh)        in ~/.zshrc, after compinit\n" +

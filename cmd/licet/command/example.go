@@ -39,7 +39,9 @@ func listExamples(p *Page, app *cli.App, name string) {
 	const maxPerGroup = 3
 	examples := programOf(app).ParsedExamples()
 	examplesOf := func(verb string) []Example {
-		return slices.DeleteFunc(slices.Clone(examples), func(x Example) bool { return !strings.HasPrefix(x.Call+" ", verb+" ") })
+		return slices.DeleteFunc(slices.Clone(examples), func(x Example) bool {
+			return !strings.HasPrefix(x.Call+" ", verb+" ")
+		})
 	}
 	shown := examplesOf(name)
 	if subcommands := Find(app, strings.Fields(name)...).Subcommands; len(subcommands) > 0 {

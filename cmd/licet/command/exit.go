@@ -85,7 +85,11 @@ func exitCode(e *client.Error) int {
 		return ExitUnknown
 	case client.CodeUnreachable, client.CodeUntrusted, client.CodeBadAnswer, apiv1.CodeTimeout, apiv1.CodeIndexTimeout:
 		return ExitUnreachable
-	case apiv1.CodeBadRequest, apiv1.CodeInvalid, apiv1.CodeUnauthorized, apiv1.CodeBodyTooLarge, apiv1.CodeUnsupportedMediaType:
+	case apiv1.CodeBadRequest,
+		apiv1.CodeInvalid,
+		apiv1.CodeUnauthorized,
+		apiv1.CodeBodyTooLarge,
+		apiv1.CodeUnsupportedMediaType:
 		return ExitUsage
 	case desktop.CodeNotBorrowed:
 		return ExitNotFound
@@ -95,7 +99,9 @@ func exitCode(e *client.Error) int {
 	switch {
 	case e.Status == http.StatusNotFound, e.Status == http.StatusGone:
 		return ExitNotFound
-	case e.Status == http.StatusServiceUnavailable, e.Status == http.StatusTooManyRequests, e.Status == http.StatusGatewayTimeout:
+	case e.Status == http.StatusServiceUnavailable,
+		e.Status == http.StatusTooManyRequests,
+		e.Status == http.StatusGatewayTimeout:
 		return ExitUnreachable
 	case e.Status >= 400 && e.Status < 500:
 		return ExitRefused
@@ -154,8 +160,11 @@ func Misuse(err error) error {
 
 func (f *Failure) json() []byte {
 	text, err := json.Marshal(apiv1.Problem{
-		Type: "urn:licet:problem:" + f.Code, Title: strings.ToUpper(f.Code[:1]) + strings.ReplaceAll(f.Code[1:], "_", " "),
-		Code: apiv1.Code(f.Code), Detail: f.Detail, Next: f.Next,
+		Type:   "urn:licet:problem:" + f.Code,
+		Title:  strings.ToUpper(f.Code[:1]) + strings.ReplaceAll(f.Code[1:], "_", " "),
+		Code:   apiv1.Code(f.Code),
+		Detail: f.Detail,
+		Next:   f.Next,
 	})
 	if err != nil {
 		return []byte(`{"code":"internal"}`)

@@ -21,13 +21,22 @@ func globalFlags() []cli.Flag {
 		&cli.StringFlag{Name: "endpoints", Usage: "comma-separated `URLS` of nodes. Any node can handle any request; " +
 			"if one fails, licet tries the next (LICET_ENDPOINTS; default: from your login or connection file, or else " +
 			defaultEndpoints + ")"},
-		&cli.StringFlag{Name: "token-file", Usage: "`FILE` with your token (LICET_TOKEN_FILE, or the token itself in LICET_TOKEN)"},
+		&cli.StringFlag{
+			Name:  "token-file",
+			Usage: "`FILE` with your token (LICET_TOKEN_FILE, or the token itself in LICET_TOKEN)",
+		},
 		&cli.StringFlag{
 			Name:  "ca",
 			Usage: "`FILE` with the certificate authorities (CAs) of https endpoints (LICET_CA; default: the system's)",
 		},
-		&cli.StringFlag{Name: "client-cert", Usage: "`FILE` with your client certificate, if the nodes require one (LICET_CLIENT_CERT)"},
-		&cli.StringFlag{Name: "client-key", Usage: "`FILE` with the private key of that certificate (LICET_CLIENT_KEY)"},
+		&cli.StringFlag{
+			Name:  "client-cert",
+			Usage: "`FILE` with your client certificate, if the nodes require one (LICET_CLIENT_CERT)",
+		},
+		&cli.StringFlag{
+			Name:  "client-key",
+			Usage: "`FILE` with the private key of that certificate (LICET_CLIENT_KEY)",
+		},
 		&cli.StringFlag{
 			Name:  "timeout",
 			Usage: "maximum `DURATION` of a request, including retries, up to 1h (LICET_TIMEOUT; default 15s)",
@@ -95,13 +104,18 @@ func (s *Session) Timeout() (time.Duration, error) {
 func (s *Session) checkGlobalFlags() error {
 	form, source := s.Setting("output", "LICET_OUTPUT")
 	switch {
-	case form == "" && !s.IsSet("output"), form == OutputTable, form == outputShort, form == outputWide, form == OutputJSON:
+	case form == "" && !s.IsSet("output"),
+		form == OutputTable,
+		form == outputShort,
+		form == outputWide,
+		form == OutputJSON:
 	case form == OutputYAML && s.IsSet("output"):
 		if s.Name() != "pool show" {
 			return s.Usagef("--output: only `licet pool show` prints yaml; use json")
 		}
 	case form != outputCSV && !(IsWorkbook(form) && s.IsSet("output")):
-		return s.Usagef("%s: %.40q is not table, short, wide, json, csv or a file that ends in "+workbookExtension, source, form)
+		return s.Usagef("%s: %.40q is not table, short, wide, json, csv or a file that ends in "+workbookExtension,
+			source, form)
 	case s.IsSet("output") && !s.printsList():
 		return s.Usagef("--output: only lists can be printed as csv")
 	}
@@ -111,9 +125,19 @@ func (s *Session) checkGlobalFlags() error {
 
 // ReadFlags adds the flags of commands that read the cluster's state: --stale and --min-index.
 func ReadFlags(more ...cli.Flag) []cli.Flag {
-	return append(more,
-		&cli.BoolFlag{Name: "stale", Category: SharedFlags, Usage: "accept data that may be out of date; this works without a leader"},
-		&cli.StringFlag{Name: "min-index", Category: SharedFlags, Usage: "wait until the node has applied Raft index `N`"})
+	return append(
+		more,
+		&cli.BoolFlag{
+			Name:     "stale",
+			Category: SharedFlags,
+			Usage:    "accept data that may be out of date; this works without a leader",
+		},
+		&cli.StringFlag{
+			Name:     "min-index",
+			Category: SharedFlags,
+			Usage:    "wait until the node has applied Raft index `N`",
+		},
+	)
 }
 
 // ReadOptions converts --stale and --min-index to options of the client.
@@ -167,7 +191,9 @@ func (s *Session) WriteContext() (context.Context, error) {
 }
 
 // Read sends a read request, with the client and the options that the flags describe.
-func Read[T any](s *Session, read func(*client.Client, []client.ReadOption) (*client.Answer[T], error)) (*client.Answer[T], error) {
+func Read[T any](
+	s *Session, read func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
+) (*client.Answer[T], error) {
 	options, err := s.ReadOptions()
 	if err != nil {
 		return nil, err
@@ -184,7 +210,9 @@ func Read[T any](s *Session, read func(*client.Client, []client.ReadOption) (*cl
 }
 
 // Change sends a write, with the client and the context that the flags describe.
-func Change[T any](s *Session, send func(context.Context, *client.Client) (*client.Answer[T], error)) (*client.Answer[T], error) {
+func Change[T any](
+	s *Session, send func(context.Context, *client.Client) (*client.Answer[T], error),
+) (*client.Answer[T], error) {
 	ctx, err := s.WriteContext()
 	if err != nil {
 		return nil, err
@@ -208,7 +236,7 @@ func ReadAndPrint[T any](
 	return PrintAnswer(s, a, render)
 }
 
-// ChangeAndPrint calls Change, and prints the answer as PrintAnswer does.
+// ChangeAndPrint calls SendChange, and prints the answer as PrintAnswer does.
 func ChangeAndPrint[T any](
 	s *Session, send func(context.Context, *client.Client) (*client.Answer[T], error), render func(*Page, T),
 ) error {
@@ -221,9 +249,15 @@ func ChangeAndPrint[T any](
 
 // WatchFlags adds --watch and --every, for commands whose output can refresh itself.
 func WatchFlags(more ...cli.Flag) []cli.Flag {
-	return append(more,
+	return append(
+		more,
 		&cli.BoolFlag{Name: "watch", Usage: "show every change, until you press q or Ctrl-C"},
-		&cli.StringFlag{Name: "every", Category: SharedFlags, Usage: "with --watch: refresh every `DURATION`, 1s to 1h (default 2s)"})
+		&cli.StringFlag{
+			Name:     "every",
+			Category: SharedFlags,
+			Usage:    "with --watch: refresh every `DURATION`, 1s to 1h (default 2s)",
+		},
+	)
 }
 
 // ViewFlags adds both ReadFlags and WatchFlags.

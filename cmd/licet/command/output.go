@@ -43,7 +43,13 @@ type Page struct {
 
 func (s *Session) newPage() Page {
 	form, _ := s.Setting("output", "LICET_OUTPUT")
-	return Page{Sheet: s.Output() == outputCSV, Short: s.Short(), Brief: s.Brief(), Wide: form == outputWide, coloured: s.Coloured}
+	return Page{
+		Sheet:    s.Output() == outputCSV,
+		Short:    s.Short(),
+		Brief:    s.Brief(),
+		Wide:     form == outputWide,
+		coloured: s.Coloured,
+	}
 }
 
 // List adds a table with one row per item. A short page leaves out the wide columns, and those that are empty.

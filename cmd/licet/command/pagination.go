@@ -8,7 +8,9 @@ import (
 
 // Pages fetches every page of a paginated list, and merges them into one response. nextCursor returns the cursor of
 // the following page, or the zero value after the last page.
-func Pages[T any, K comparable](fetch func(after K) (*client.Answer[T], error), nextCursor func(*T) K) (*client.Answer[T], error) {
+func Pages[T any, K comparable](
+	fetch func(after K) (*client.Answer[T], error), nextCursor func(*T) K,
+) (*client.Answer[T], error) {
 	var noCursor, after K
 	var first *client.Answer[T]
 	var parts []json.RawMessage

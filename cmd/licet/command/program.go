@@ -104,16 +104,26 @@ func (p Program) adaptText(app *cli.App, text string) string {
 
 // App builds the urfave/cli application for one run.
 func (p Program) App(streams Streams) *cli.App {
-	session := Session{Program: p, Streams: streams, Coloured: streams.usesColour(streams.Out), interactive: isTerminal(streams.Out)}
+	session := Session{
+		Program:     p,
+		Streams:     streams,
+		Coloured:    streams.usesColour(streams.Out),
+		interactive: isTerminal(streams.Out),
+	}
 	app := &cli.App{
-		Name:     "licet",
-		Usage:    cmp.Or(p.Usage, "a floating-license server that runs as a cluster"),
-		Flags:    globalFlags(),
-		Metadata: map[string]any{sessionKey: session},
-		Reader:   streams.In, Writer: streams.Out, ErrWriter: streams.Err,
+		Name:      "licet",
+		Usage:     cmp.Or(p.Usage, "a floating-license server that runs as a cluster"),
+		Flags:     globalFlags(),
+		Metadata:  map[string]any{sessionKey: session},
+		Reader:    streams.In,
+		Writer:    streams.Out,
+		ErrWriter: streams.Err,
 		// This package prints help and errors, and chooses exit codes, so turn off urfave/cli's own handling.
-		HideHelp: true, HideVersion: true, DisableSliceFlagSeparator: true, ExitErrHandler: func(*cli.Context, error) {},
-		OnUsageError: onUsageError,
+		HideHelp:                  true,
+		HideVersion:               true,
+		DisableSliceFlagSeparator: true,
+		ExitErrHandler:            func(*cli.Context, error) {},
+		OnUsageError:              onUsageError,
 	}
 	for _, command := range p.Commands {
 		app.Commands = append(app.Commands, command())

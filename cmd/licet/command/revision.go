@@ -35,7 +35,9 @@ func (s *Session) Revision() (uint64, error) {
 
 // UnlessChanged sends a write that fails if its object no longer has the revision that the verb has
 // read. --if-revision overrides that revision.
-func UnlessChanged[T any](ctx context.Context, s *Session, revision uint64, send func(context.Context) (T, error)) (T, error) {
+func UnlessChanged[T any](
+	ctx context.Context, s *Session, revision uint64, send func(context.Context) (T, error),
+) (T, error) {
 	if s.IsSet("if-revision") {
 		return send(ctx)
 	}

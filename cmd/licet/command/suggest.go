@@ -26,12 +26,14 @@ func (a *argParser) unknownCommandError(word string) error {
 	if guess := a.guessCommand(word, names); guess != "" {
 		return Usagef(a.helpHint(), "%s has no command %.40q; did you mean \"%s\"?", a.commandName(), word, guess)
 	}
-	return Usagef(a.helpHint(), "%s has no command %.40q; its commands are %s", a.commandName(), word, strings.Join(names, ", "))
+	return Usagef(a.helpHint(), "%s has no command %.40q; its commands are %s",
+		a.commandName(), word, strings.Join(names, ", "))
 }
 
 // guessCommand guesses the command for a synonym, a command of another group, or a typo. It may return "".
 func (a *argParser) guessCommand(word string, names []string) string {
-	if similar := a.app.Command(similarGroups[a.commandName()]); similar != nil && slices.Contains(visibleNames(similar.Subcommands), word) {
+	similar := a.app.Command(similarGroups[a.commandName()])
+	if similar != nil && slices.Contains(visibleNames(similar.Subcommands), word) {
 		return "licet " + similar.Name + " " + word
 	}
 	for _, verbs := range synonyms {

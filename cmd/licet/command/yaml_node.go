@@ -13,7 +13,9 @@ import (
 
 // forEachField calls visit for each field of a YAML mapping, and records a problem for each invalid key. path is the
 // mapping's path with a trailing dot, or "" at the top level.
-func (d *yamlDecoder) forEachField(pairs []yamlfile.Pair, path string, visit func(path, name string, value *yamlfile.Node)) {
+func (d *yamlDecoder) forEachField(
+	pairs []yamlfile.Pair, path string, visit func(path, name string, value *yamlfile.Node),
+) {
 	for i, pair := range pairs {
 		line := pair.Key.Line
 		name := pair.Key.Text
@@ -21,7 +23,8 @@ func (d *yamlDecoder) forEachField(pairs []yamlfile.Pair, path string, visit fun
 		case pair.Key.Kind == yamlfile.Merge:
 			d.addProblem(line, "merging (<<) is not supported")
 		case i > 0 && isSplitNumber(pairs[i-1].Value, name, pair.Value):
-			d.addProblem(line, "%.80s: the number %s,%s has a comma; leave it out", strings.TrimSuffix(path, "."), pairs[i-1].Value.Text, name)
+			d.addProblem(line, "%.80s: the number %s,%s has a comma; leave it out",
+				strings.TrimSuffix(path, "."), pairs[i-1].Value.Text, name)
 		case pair.FirstLine != 0:
 			d.addProblem(line, "%.80s: the field is set twice, first in line %d", path+name, pair.FirstLine)
 		default:

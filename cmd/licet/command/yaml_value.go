@@ -39,7 +39,8 @@ func (d *yamlDecoder) decodeObject(pairs []yamlfile.Pair, path string, into refl
 		i := slices.IndexFunc(fields, func(field structField) bool { return field.name == name })
 		switch {
 		case i < 0:
-			d.addProblem(d.lines[fieldPath], "%.80s: there is no such field%s", fieldPath, cmp.Or(invisibleCharacterHint(name), validFieldsHint(path, fields)))
+			d.addProblem(d.lines[fieldPath], "%.80s: there is no such field%s",
+				fieldPath, cmp.Or(invisibleCharacterHint(name), validFieldsHint(path, fields)))
 		case value.Kind != yamlfile.Nothing || d.noBlanks || !slices.Contains(fields[i].options, "omitempty"):
 			d.decodeValue(fieldPath, value, into.FieldByIndex(fields[i].index), fields[i].options, limits.Named(name))
 		}
@@ -66,7 +67,9 @@ func validFieldsHint(path string, fields []structField) string {
 }
 
 // decodeValue reads a YAML node into a Go value of any supported type. field has the value's limits, or is nil.
-func (d *yamlDecoder) decodeValue(path string, node *yamlfile.Node, into reflect.Value, options []string, field *noun.Field) {
+func (d *yamlDecoder) decodeValue(
+	path string, node *yamlfile.Node, into reflect.Value, options []string, field *noun.Field,
+) {
 	limits := cmp.Or(field, new(noun.Field))
 	switch into.Kind() {
 	case reflect.Pointer:
@@ -108,7 +111,9 @@ func (d *yamlDecoder) decodeValue(path string, node *yamlfile.Node, into reflect
 
 var timeType = reflect.TypeFor[time.Time]()
 
-func (d *yamlDecoder) decodeStruct(path string, node *yamlfile.Node, into reflect.Value, options []string, limits noun.Fields) {
+func (d *yamlDecoder) decodeStruct(
+	path string, node *yamlfile.Node, into reflect.Value, options []string, limits noun.Fields,
+) {
 	if into.Type() == timeType {
 		into.Set(reflect.ValueOf(d.decodeTime(path, node, options)))
 	} else if d.expectKind(path, node, "names with values", yamlfile.Mapping) {

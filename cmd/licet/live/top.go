@@ -84,7 +84,13 @@ func readOverview(s *command.Session, c *client.Client, rows int) (*overview, er
 	if err != nil {
 		return nil, err
 	}
-	o := &overview{Members: []apiv1.Member{}, Pools: a.Value.Pools, Tickets: []apiv1.Ticket{}, totalPools: len(a.Value.Pools), meta: a.Meta}
+	o := &overview{
+		Members:    []apiv1.Member{},
+		Pools:      a.Value.Pools,
+		Tickets:    []apiv1.Ticket{},
+		totalPools: len(a.Value.Pools),
+		meta:       a.Meta,
+	}
 	slices.SortStableFunc(o.Pools, func(a, b apiv1.Pool) int {
 		return cmp.Or(
 			cmp.Compare(percentUsed(b), percentUsed(a)),
@@ -189,10 +195,14 @@ func (o *overview) show(p *command.Page) {
 	}
 	if len(rows) > 0 {
 		p.Line("")
-		p.Table([]string{"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE", "FREE", "WHY NONE|WHY NONE FREE"}, rows)
+		header := []string{
+			"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE", "FREE", "WHY NONE|WHY NONE FREE",
+		}
+		p.Table(header, rows)
 	}
 	if dataFrom != nil {
-		p.Line("PEAK and DENIED start at %s: the cluster no longer has data for earlier hours.", humanize.FormatTime(*dataFrom))
+		p.Line("PEAK and DENIED start at %s: the cluster no longer has data for earlier hours.",
+			humanize.FormatTime(*dataFrom))
 	}
 	if len(o.Tickets) > 0 {
 		p.Line("")
@@ -235,7 +245,8 @@ func (o *overview) showMembers(p *command.Page) {
 		if m.Index != nil {
 			behind = humanize.FormatUint(newest - *m.Index)
 		}
-		rows = append(rows, []string{m.ID, noun.MemberRole(m).Code, humanize.YesNo(m.Healthy), behind, noun.FormatLastContact(m.LastContactMs)})
+		lastContact := noun.FormatLastContact(m.LastContactMs)
+		rows = append(rows, []string{m.ID, noun.MemberRole(m).Code, humanize.YesNo(m.Healthy), behind, lastContact})
 	}
 	p.Table([]string{"NODE", "ROLE", "HEALTHY", "BEHIND", "LAST CONTACT"}, rows)
 }
@@ -254,5 +265,6 @@ func (o *overview) showTickets(p *command.Page) {
 			humanize.FormatTime(ticket.Since),
 		})
 	}
-	p.Table([]string{"WHO WAITS", "CLIENT|HOST", "POOL", "PRODUCT", "COUNT", "POSITION", "ESTIMATED WAIT", "SINCE"}, rows)
+	header := []string{"WHO WAITS", "CLIENT|HOST", "POOL", "PRODUCT", "COUNT", "POSITION", "ESTIMATED WAIT", "SINCE"}
+	p.Table(header, rows)
 }

@@ -21,8 +21,17 @@ import (
 // Login is `licet login`.
 func Login() *cli.Command {
 	return command.Verb{
-		Name: "login", Usage: "save the address of a cluster and your credentials", Args: []string{"[URL|FILE]"}, Run: runLogin, New: true,
-		Flags: []cli.Flag{&cli.BoolFlag{Name: "device", Usage: "sign in with a code on another device, instead of a browser on this one"}},
+		Name:  "login",
+		Usage: "save the address of a cluster and your credentials",
+		Args:  []string{"[URL|FILE]"},
+		Run:   runLogin,
+		New:   true,
+		Flags: []cli.Flag{
+			&cli.BoolFlag{
+				Name:  "device",
+				Usage: "sign in with a code on another device, instead of a browser on this one",
+			},
+		},
 		About: "Pass the URL of a node, a comma-separated list of URLs, or a connection file. Without an\n" +
 			"argument, you log in to the same cluster again. licet checks your credentials and saves them in\n" +
 			"a file that only you can read, together with --ca, --client-cert and --client-key.\n\n" +
@@ -65,8 +74,10 @@ func runLogin(s *command.Session) error {
 			s.Note("%s is set, and overrides the login until you unset it", name)
 		}
 	}
-	return s.PrintOwn(map[string]any{"endpoints": login.Endpoints, "file": path, "principal": principal}, func(p *command.Page) {
-		p.Line("Logged in to %s %s.", command.Clean(strings.Join(login.Endpoints, ", ")), command.Clean(describeRole(principal)))
+	result := map[string]any{"endpoints": login.Endpoints, "file": path, "principal": principal}
+	return s.PrintOwn(result, func(p *command.Page) {
+		endpoints := strings.Join(login.Endpoints, ", ")
+		p.Line("Logged in to %s %s.", command.Clean(endpoints), command.Clean(describeRole(principal)))
 	})
 }
 
@@ -131,7 +142,8 @@ func parseClusterArg(s *command.Session, argument string) (*savedLogin, error) {
 	case isFile(argument):
 		file, err := connection.Read(argument)
 		if err != nil {
-			return nil, command.Usagef("For a file with only a token, use `licet login URL --token-file FILE`.", "%v", err)
+			return nil, command.Usagef("For a file with only a token, use `licet login URL --token-file FILE`.", "%v",
+				err)
 		}
 		login.File = file
 	default:

@@ -39,7 +39,12 @@ func (login *savedLogin) providerClient(s *command.Session) *oidc.Client {
 		roots = x509.NewCertPool()
 	}
 	roots.AppendCertsFromPEM(login.Authority())
-	c := &oidc.Client{ID: login.Provider.ClientID, HTTP: oidc.HTTPClient(roots), Offline: true, Relayed: login.Provider.Relayed}
+	c := &oidc.Client{
+		ID:      login.Provider.ClientID,
+		HTTP:    oidc.HTTPClient(roots),
+		Offline: true,
+		Relayed: login.Provider.Relayed,
+	}
 	c.URLs = map[oidc.Endpoint]string{oidc.TokenEndpoint: login.Provider.TokenURL}
 	if c.Relayed {
 		c.Relay = login.relaySender(s)
@@ -88,8 +93,10 @@ func (login *savedLogin) exchangeToken(ctx context.Context, s *command.Session, 
 
 func (login *savedLogin) checkIDToken(t oidc.Tokens) error {
 	if unverifiedClaims(t.ID).Expiry == nil {
-		return loginNeededError("the response from %s contains no ID token; licet's client there needs the scope openid",
-			login.Provider.Issuer)
+		return loginNeededError(
+			"the response from %s contains no ID token; licet's client there needs the scope openid",
+			login.Provider.Issuer,
+		)
 	}
 	return nil
 }

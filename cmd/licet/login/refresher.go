@@ -137,7 +137,9 @@ func (login *savedLogin) loadOrRefresh(s *command.Session) (*savedLogin, error) 
 	stored, _ := loadLogin(s)
 	switch {
 	case !login.isSameAccount(stored):
-		return nil, loginNeededError("you have logged out, or logged in with another account, since this command started")
+		return nil, loginNeededError(
+			"you have logged out, or logged in with another account, since this command started",
+		)
 	case login.isReplacedBy(stored):
 		return stored, nil
 	}
@@ -154,7 +156,8 @@ func (login *savedLogin) isSameAccount(other *savedLogin) bool {
 	}
 	a, b := login.Provider, other.Provider
 	sameClient := a.Issuer == b.Issuer && a.ClientID == b.ClientID
-	return a.Session == b.Session || sameClient && unverifiedClaims(login.Token).Subject == unverifiedClaims(other.Token).Subject
+	return a.Session == b.Session ||
+		sameClient && unverifiedClaims(login.Token).Subject == unverifiedClaims(other.Token).Subject
 }
 
 // isReplacedBy reports whether other has a different, unexpired token for the same account.

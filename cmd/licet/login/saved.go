@@ -41,12 +41,17 @@ func loadLogin(s *command.Session) (*savedLogin, error) {
 	path, pathErr := loginPath(s)
 	text, err := os.ReadFile(path)
 	// sudo can leave HOME at a directory that this user can't enter.
-	if pathErr != nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ENOTDIR) {
+	if pathErr != nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) ||
+		errors.Is(err, syscall.ENOTDIR) {
 		return nil, nil //nolint:nilnil,nilerr // There is no login.
 	}
 	login := new(savedLogin)
 	if err != nil || json.Unmarshal(text, login) != nil || len(login.Endpoints) == 0 {
-		return nil, command.Usagef("Run `licet login URL` again, or `licet logout`.", "the saved login in %s is damaged", path)
+		return nil, command.Usagef(
+			"Run `licet login URL` again, or `licet logout`.",
+			"the saved login in %s is damaged",
+			path,
+		)
 	}
 	login.Path = path
 	return login, nil

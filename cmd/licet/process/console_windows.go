@@ -155,7 +155,8 @@ func windowsOf(members []uint32) []windows.HWND {
 	defer windowList.Unlock()
 	windowList.windows = nil
 	// The call fails without a desktop, and then there are no windows.
-	_ = windows.EnumWindows(collectWindow, unsafe.Pointer(&windowList.windows)) //nolint:gosec // G103: the call takes a pointer
+	//nolint:gosec // G103: the call takes a pointer.
+	_ = windows.EnumWindows(collectWindow, unsafe.Pointer(&windowList.windows))
 	return slices.DeleteFunc(windowList.windows, func(w windows.HWND) bool { return !belongsTo(w, members) })
 }
 

@@ -155,7 +155,7 @@ func (g *guard) start(launch startMessage, early chan os.Signal) bool {
 		attr.Sys = killWithParent()
 	}
 	var err error
-	//nolint:gosec // G204: to run what the user names is what licet run does.
+	//nolint:gosec // G204: the user has chosen the program.
 	if g.program, err = syscall.ForkExec(path, args, attr); errors.Is(err, syscall.ENOEXEC) {
 		g.program, err = syscall.ForkExec(shell, append([]string{shell, path}, args[1:]...), attr)
 	}

@@ -111,7 +111,11 @@ func (j *Job) readReports(socket *os.File, tied bool, unrelated map[int]processI
 	if j.guard.ProcessState.Success() && endReported {
 		return
 	}
-	for orphans := descendants(os.Getpid(), unrelated); len(orphans) > 0; orphans = descendants(os.Getpid(), unrelated) {
+	for {
+		orphans := descendants(os.Getpid(), unrelated)
+		if len(orphans) == 0 {
+			break
+		}
 		for pid := range orphans {
 			if tied {
 				_ = unix.Kill(pid, unix.SIGKILL) // it may have ended meanwhile

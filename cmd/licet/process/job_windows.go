@@ -57,7 +57,8 @@ type Job struct {
 
 // Start starts a job. This process joins the job object, so the program is in it from its first moment.
 func Start(p Program, _ Signals) (*Job, error) {
-	c := exec.CommandContext(context.Background(), p.Path) //nolint:gosec // G204: to run what the user names is what licet run does.
+	//nolint:gosec // G204: the user has chosen the program.
+	c := exec.CommandContext(context.Background(), p.Path)
 	c.Args = p.Args
 	c.Env = p.Env
 	c.Stdin = p.In
@@ -154,7 +155,8 @@ func (j *Job) Terminate() {
 // they take the address as a number, and Go may move what it points to.
 func callJobInformation[T any](j *Job, call *windows.LazyProc, class uintptr, info *T) error {
 	//nolint:gosec // G103: the call takes a pointer.
-	if ok, _, err := call.Call(uintptr(j.object), class, uintptr(unsafe.Pointer(info)), unsafe.Sizeof(*info), 0); ok == 0 {
+	ok, _, err := call.Call(uintptr(j.object), class, uintptr(unsafe.Pointer(info)), unsafe.Sizeof(*info), 0)
+	if ok == 0 {
 		return os.NewSyscallError(call.Name, err)
 	}
 	return nil

@@ -73,7 +73,11 @@ func listProcesses() map[int]processInfo {
 		if string(fields[state]) != "Z" || field(threads) > 1 {
 			// Add utime, stime, cutime and cstime: the process's own time and that of its reaped children.
 			ticks := field(times) + field(times+1) + field(times+2) + field(times+3)
-			all[pid] = processInfo{parent: field(parent), name: string(text[from+1 : to]), cpuTime: time.Duration(ticks) * clockTick}
+			all[pid] = processInfo{
+				parent:  field(parent),
+				name:    string(text[from+1 : to]),
+				cpuTime: time.Duration(ticks) * clockTick,
+			}
 		}
 	}
 	return all

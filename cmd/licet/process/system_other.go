@@ -35,7 +35,8 @@ func detachThread(int) bool { return true }
 func listProcesses() map[int]processInfo {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
-	ps := exec.CommandContext(ctx, "/bin/ps", "-A", "-o", "pid=", "-o", "ppid=", "-o", "state=", "-o", "time=", "-o", "comm=")
+	ps := exec.CommandContext(ctx, "/bin/ps",
+		"-A", "-o", "pid=", "-o", "ppid=", "-o", "state=", "-o", "time=", "-o", "comm=")
 	list, _ := ps.Output() // the guard collects all its children, so it may take this one's status away
 	all := map[int]processInfo{}
 	for line := range strings.Lines(string(list)) {

@@ -71,7 +71,12 @@ func Read(s *command.Session) (role roles.Role, scope roles.Scope, err error) {
 	}
 	if err := roles.CheckRole(role, scope); err != nil {
 		// Each line of the error begins with a field's name. Turn those names into flags.
-		asFlags := strings.NewReplacer("\n", "; --", "site-operator needs one", "site-operator needs one, or --customer")
+		asFlags := strings.NewReplacer(
+			"\n",
+			"; --",
+			"site-operator needs one",
+			"site-operator needs one, or --customer",
+		)
 		return "", scope, s.Usagef("--%s", asFlags.Replace(err.Error()))
 	}
 	return role, scope, nil
@@ -106,7 +111,7 @@ func Text(role roles.Role, scope roles.Scope) string {
 	return string(role) + "?" + q.Encode()
 }
 
-// Parse is the inverse of Text. It accepts only the exact form that Text writes.
+// Parse is the inverse of Encode. It accepts only the exact form that Encode writes.
 func Parse(text string) (role roles.Role, scope roles.Scope, err error) {
 	name, query, _ := strings.Cut(text, "?")
 	q, err := url.ParseQuery(query)

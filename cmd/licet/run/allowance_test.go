@@ -31,14 +31,20 @@ func TestWhoIsPausedWithoutASeat(t *testing.T) {
 		allowance
 		paused bool
 	}{
-		"a rig's job":                            {allowance{enforced: true, exclusive: true}, true},
-		"a rig's job with --on-loss warn":        {allowance{exclusive: true, waiting: true}, false},
-		"a program whose laptop has just woken":  {allowance{enforced: true}, false},
-		"a program that waits":                   {allowance{enforced: true, waiting: true}, true},
-		"a program that waits, and got a signal": {allowance{enforced: true, waiting: true, graceUntil: now.Add(time.Second)}, false},
-		"a program that had time for its signal": {allowance{enforced: true, waiting: true, graceUntil: now}, true},
-		"an idle program":                        {allowance{enforced: true, exclusive: true, idle: true}, false},
-		"an idle program that is used again":     {allowance{enforced: true, exclusive: true, idle: true, waiting: true}, true},
+		"a rig's job":                           {allowance{enforced: true, exclusive: true}, true},
+		"a rig's job with --on-loss warn":       {allowance{exclusive: true, waiting: true}, false},
+		"a program whose laptop has just woken": {allowance{enforced: true}, false},
+		"a program that waits":                  {allowance{enforced: true, waiting: true}, true},
+		"a program that waits, and got a signal": {
+			allowance{enforced: true, waiting: true, graceUntil: now.Add(time.Second)}, false,
+		},
+		"a program that had time for its signal": {
+			allowance{enforced: true, waiting: true, graceUntil: now}, true,
+		},
+		"an idle program": {allowance{enforced: true, exclusive: true, idle: true}, false},
+		"an idle program that is used again": {
+			allowance{enforced: true, exclusive: true, idle: true, waiting: true}, true,
+		},
 	} {
 		tt.update(now, 0)
 		if tt.isExpired(now) != tt.paused {
@@ -55,7 +61,10 @@ func TestWhoIsPausedWithoutASeat(t *testing.T) {
 func TestSignsOfUse(t *testing.T) {
 	before := usageSample{process.Activity{CPUTime: time.Second}, time.Now()}
 	for now, used := range map[process.Activity]bool{
-		{CPUTime: 1020 * time.Millisecond}: false, {CPUTime: 1030 * time.Millisecond}: true, {CPUTime: time.Second, Input: 1}: true, {}: true,
+		{CPUTime: 1020 * time.Millisecond}: false,
+		{CPUTime: 1030 * time.Millisecond}: true,
+		{CPUTime: time.Second, Input: 1}:   true,
+		{}:                                 true,
 	} {
 		if (usageSample{now, before.at.Add(usageInterval)}).usedSince(before) != used {
 			t.Errorf("%+v: used should be %v", now, used)

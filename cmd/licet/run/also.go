@@ -82,7 +82,9 @@ const sharedPools = "~shared"
 // orderRequests sorts requests into the order in which all jobs check out seats, which prevents deadlocks. Each pool
 // that has seats of its own is a group, and the shared pools together are the last group. A dry run finds each
 // request's pool, and also reports a denial before the job has waited for anything.
-func orderRequests(ctx context.Context, s *command.Session, c *client.Client, checkouts []apiv1.Checkout) ([]*productRequest, error) {
+func orderRequests(
+	ctx context.Context, s *command.Session, c *client.Client, checkouts []apiv1.Checkout,
+) ([]*productRequest, error) {
 	if len(checkouts) == 1 {
 		return []*productRequest{{checkout: checkouts[0]}}, nil
 	}
@@ -101,7 +103,9 @@ func orderRequests(ctx context.Context, s *command.Session, c *client.Client, ch
 }
 
 // resolveRequest finds the pool and the group of a request.
-func resolveRequest(ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout) (*productRequest, error) {
+func resolveRequest(
+	ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout,
+) (*productRequest, error) {
 	if pool := borrowedFrom(s, c, checkout); pool != "" {
 		// A job may have to wait for a borrowed rig, too. Only the cluster knows which vendor a pool belongs to.
 		if checkout.Vendor == "" {

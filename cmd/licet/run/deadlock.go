@@ -57,7 +57,8 @@ func parseOuterSeats(s *command.Session) (list []outerSeat) {
 	entries := strings.Split(s.Getenv(heldVariable), ",")
 	for _, entry := range entries[max(len(entries)-maxOuterSeats, 0):] {
 		var o outerSeat
-		if _, err := fmt.Sscanf(entry, heldFormat, &o.pid, &o.lease, &o.pool, &o.product, &o.weight, &o.names); err == nil {
+		_, err := fmt.Sscanf(entry, heldFormat, &o.pid, &o.lease, &o.pool, &o.product, &o.weight, &o.names)
+		if err == nil {
 			list = append(list, o)
 		}
 	}
@@ -89,7 +90,9 @@ func processExists(pid int) bool {
 
 // checkSelfDeadlock returns an error if a request can only be served with seats that this job or an enclosing one
 // holds. If the cluster doesn't respond, it returns nil, and the job keeps waiting.
-func checkSelfDeadlock(ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout, ownLeases []apiv1.Lease) error {
+func checkSelfDeadlock(
+	ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout, ownLeases []apiv1.Lease,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	check := deadlockCheck{checkout: checkout, outer: outerSeats(ctx, s, c), leases: ownLeases}
@@ -118,7 +121,8 @@ func checkSelfDeadlock(ctx context.Context, s *command.Session, c *client.Client
 		if slices.ContainsFunc(failed, deniesOutright) {
 			continue // that pool would not serve it anyway
 		}
-		if !slices.ContainsFunc(failed, func(condition apiv1.Condition) bool { return check.failsForever(ctx, c, answer.Pool, condition) }) {
+		isPermanent := func(cause apiv1.Condition) bool { return check.failsForever(ctx, c, answer.Pool, cause) }
+		if !slices.ContainsFunc(failed, isPermanent) {
 			return nil
 		}
 		pool = answer.Pool
@@ -148,7 +152,9 @@ func (check deadlockCheck) outerWeight(pool, product string) (sum uint64) {
 
 // failsForever reports whether a condition of the checkout will fail as long as this job and the enclosing ones hold
 // their seats.
-func (check deadlockCheck) failsForever(ctx context.Context, c *client.Client, pool string, condition apiv1.Condition) bool {
+func (check deadlockCheck) failsForever(
+	ctx context.Context, c *client.Client, pool string, condition apiv1.Condition,
+) bool {
 	if check.checkout.Seat != "" && condition.Code != apiv1.CodePoolFull && condition.Code != apiv1.CodeLimitReached {
 		return slices.ContainsFunc(check.outer, func(o outerSeat) bool {
 			return o.pool == pool && strings.Contains(o.names, "/"+check.checkout.Seat+"/")
@@ -191,9 +197,11 @@ func (check deadlockCheck) requestedWeight(condition apiv1.Condition) uint64 {
 	return max(numericFact(condition, "asked"), max(check.checkout.Count, 1)*numericFact(condition, "cost"))
 }
 
-// blockedByOwnSeats reports whether a limit, a reservation or a contract's units leave no room for the request beside the
-// job's other seats.
-func (check deadlockCheck) blockedByOwnSeats(ctx context.Context, c *client.Client, pool string, condition apiv1.Condition) bool {
+// blockedByOwnSeats reports whether a limit, a reservation or a contract's units leave no room for the request beside
+// the job's other seats.
+func (check deadlockCheck) blockedByOwnSeats(
+	ctx context.Context, c *client.Client, pool string, condition apiv1.Condition,
+) bool {
 	if len(check.leases) == 0 {
 		return false
 	}
@@ -206,7 +214,8 @@ func (check deadlockCheck) blockedByOwnSeats(ctx context.Context, c *client.Clie
 		allProducts := slices.ContainsFunc(a.Value.Definition.Limits, func(l apiv1.SeatLimit) bool {
 			return l.Name == condition.Facts["name"].String() && l.Product == ""
 		})
-		return allProducts && check.ownWeight > 0 && check.ownWeight+check.requestedWeight(condition) > numericFact(condition, "max")
+		return allProducts && check.ownWeight > 0 &&
+			check.ownWeight+check.requestedWeight(condition) > numericFact(condition, "max")
 	case apiv1.CodeSeatsReserved:
 		return check.ownWeight > 0 && a.Value.Use.Used <= check.ownWeight
 	case apiv1.CodeQuantityReached:
@@ -227,7 +236,8 @@ func (check deadlockCheck) unitsIn(ctx context.Context, c *client.Client, pool a
 		if err != nil {
 			continue // the job then keeps waiting, and asks again later
 		}
-		if other.Value.Units == pool.Units && (l.Pool == definition.Name || definition.Shared && other.Value.Definition.Shared) {
+		sameSupply := l.Pool == definition.Name || definition.Shared && other.Value.Definition.Shared
+		if other.Value.Units == pool.Units && sameSupply {
 			sum += l.Units
 		}
 	}

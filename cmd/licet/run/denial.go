@@ -44,7 +44,9 @@ func explainDenial(s *command.Session, c *client.Client, checkout apiv1.Checkout
 }
 
 // improveDenial adds the cause or a better next step to the denials that users misread.
-func improveDenial(ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout, e *client.Error) {
+func improveDenial(
+	ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout, e *client.Error,
+) {
 	switch {
 	case e.Code == apiv1.CodeQueueFull, e.Code == apiv1.CodeUserQueueFull:
 		if cause, _ := whyNoSeat(ctx, c, checkout); cause != "" {
@@ -63,7 +65,8 @@ func improveDenial(ctx context.Context, s *command.Session, c *client.Client, ch
 }
 
 func (set *seatSet) describeEndedPool() string {
-	if !slices.Contains([]apiv1.Code{apiv1.CodeLeaseEnded, apiv1.CodeNoPool, apiv1.CodePoolNotFound}, client.CodeOf(set.Err())) {
+	code := client.CodeOf(set.Err())
+	if code != apiv1.CodeLeaseEnded && code != apiv1.CodeNoPool && code != apiv1.CodePoolNotFound {
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(set.session.Ctx()), queryTimeout)
@@ -94,10 +97,12 @@ func explainToken(ctx context.Context, c *client.Client, checkout apiv1.Checkout
 	}
 	switch principal := a.Value; {
 	case checkout.Pool != "" && len(principal.Pools) > 0 && !slices.Contains(principal.Pools, checkout.Pool):
-		e.Detail = fmt.Sprintf("The token is not valid for pool %s, only for %s.", checkout.Pool, humanize.AbbreviateList(principal.Pools))
+		e.Detail = fmt.Sprintf("The token is not valid for pool %s, only for %s.",
+			checkout.Pool, humanize.AbbreviateList(principal.Pools))
 		e.Next = "Check the pool's name, or ask the operator for a token for that pool."
 	case principal.User != "" && !strings.EqualFold(principal.User, checkout.User):
-		e.Detail = fmt.Sprintf("The token is for the user %s, but the seat was requested for %s.", principal.User, checkout.User)
+		e.Detail = fmt.Sprintf("The token is for the user %s, but the seat was requested for %s.",
+			principal.User, checkout.User)
 		e.Next = "If the token is yours, add --user " + principal.User + "."
 	}
 }
@@ -121,7 +126,9 @@ func (set *seatSet) timeoutError(waitLimit time.Duration) error {
 
 // explainCheckout asks the cluster which conditions a checkout meets. It omits the job field, which older nodes
 // reject.
-func explainCheckout(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (*client.Answer[apiv1.Explanation], error) {
+func explainCheckout(
+	ctx context.Context, c *client.Client, checkout apiv1.Checkout,
+) (*client.Answer[apiv1.Explanation], error) {
 	checkout.Job = ""
 	return c.Explain(ctx, checkout)
 }
@@ -155,11 +162,14 @@ func whyNoSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (
 		}
 		return cause, nil
 	case apiv1.CodeCapReached:
-		return fmt.Sprintf("pool %s has %s of %s %s for %s in use", facts["pool"], facts["used"], facts["limit"], unit, facts["product"]), nil
+		return fmt.Sprintf("pool %s has %s of %s %s for %s in use",
+			facts["pool"], facts["used"], facts["limit"], unit, facts["product"]), nil
 	case apiv1.CodeQuantityReached:
-		return fmt.Sprintf("%s of the contract's %s %s for %s are in use", facts["used"], facts["limit"], unit, facts["product"]), nil
+		return fmt.Sprintf("%s of the contract's %s %s for %s are in use",
+			facts["used"], facts["limit"], unit, facts["product"]), nil
 	case apiv1.CodeSeatsReserved:
-		return fmt.Sprintf("the seats of %s in pool %s are in use or reserved for others", facts["product"], facts["pool"]), nil
+		return fmt.Sprintf("the seats of %s in pool %s are in use or reserved for others",
+			facts["product"], facts["pool"]), nil
 	case apiv1.CodeQueueAhead:
 		return fmt.Sprintf("the free seats of pool %s are held for earlier requests", facts["pool"]), nil
 	}
@@ -167,7 +177,9 @@ func whyNoSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (
 }
 
 func failedConditions(conditions []apiv1.Condition) []apiv1.Condition {
-	return slices.DeleteFunc(conditions, func(c apiv1.Condition) bool { return c.Outcome != apiv1.ConditionOutcomeFails })
+	return slices.DeleteFunc(conditions, func(c apiv1.Condition) bool {
+		return c.Outcome != apiv1.ConditionOutcomeFails
+	})
 }
 
 func trimFullStop(sentence string) string { return strings.TrimSuffix(sentence, ".") }

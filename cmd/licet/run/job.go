@@ -174,9 +174,11 @@ func (j *job) run(seat heldSeats) error {
 	case r.lost:
 		if gone := seat.describeEndedPool(); gone != "" {
 			next := cmp.Or(desktop.LicenseAdvice(r.seat.Err()), "Ask the operator which pool to use now.")
-			return command.Failf(command.ExitSeatLost, next, "%s, and %s; the program was terminated", r.lossReason(), gone)
+			return command.Failf(command.ExitSeatLost, next, "%s, and %s; the program was terminated",
+				r.lossReason(), gone)
 		}
-		return command.Failf(command.ExitSeatLost, r.adviceAfterLoss(), "%s; the program was terminated", r.lossReason())
+		return command.Failf(command.ExitSeatLost, r.adviceAfterLoss(), "%s; the program was terminated",
+			r.lossReason())
 	case status.Err != nil:
 		return startError(j.args[0], status.Err)
 	case r.cancelSignal != nil && r.killTimer == nil:
@@ -308,7 +310,9 @@ func (r *runningJob) noteLeftovers() {
 	for _, pid := range pids[:min(len(pids), maxShown)] {
 		names = append(names, fmt.Sprintf("%s (%d)", command.Clean(leftovers[pid]), pid))
 	}
-	r.session.Note("the program has exited, but licet keeps the seat until the processes that it started exit too: %s. Use "+
-		"--leftovers end to terminate them, or --leftovers leave to let them run without a seat",
-		strings.Join(names, ", "))
+	r.session.Note(
+		"the program has exited, but licet keeps the seat until the processes that it started exit too: %s. Use "+
+			"--leftovers end to terminate them, or --leftovers leave to let them run without a seat",
+		strings.Join(names, ", "),
+	)
 }

@@ -94,7 +94,9 @@ type seatUpdate struct {
 }
 
 // startSeatSet starts to check out seats in the given order. The caller closes the set.
-func startSeatSet(s *command.Session, c *client.Client, requests []*productRequest, onOutage func(error) bool) *seatSet {
+func startSeatSet(
+	s *command.Session, c *client.Client, requests []*productRequest, onOutage func(error) bool,
+) *seatSet {
 	set := &seatSet{
 		session:     s,
 		client:      c,
@@ -167,7 +169,8 @@ func (set *seatSet) advance(ctx context.Context) {
 
 // endWait forgets the wait that is over, so that one after a suspension starts afresh.
 func (set *seatSet) endWait() {
-	set.awaited, set.waitState = nil, waitState{}
+	set.awaited = nil
+	set.waitState = waitState{}
 	for _, req := range set.requests {
 		req.keptTicket = false
 	}
@@ -183,7 +186,9 @@ func (set *seatSet) confirmSeats(ctx context.Context) bool {
 	for i, req := range set.requests {
 		seat := req.seat.Load()
 		keepWaiting := func(err error) bool { return req.checkout.Queue && seat.Left() > 0 && set.onOutage(err) }
-		err := set.client.RetryInOutage(client.WithOutageHandler(ctx, keepWaiting), func() error { return seat.Start(ctx) })
+		err := set.client.RetryInOutage(client.WithOutageHandler(ctx, keepWaiting), func() error {
+			return seat.Start(ctx)
+		})
 		if err == nil {
 			continue
 		}
@@ -199,6 +204,8 @@ func (set *seatSet) confirmSeats(ctx context.Context) bool {
 	return true
 }
 
+// handleUpdate applies an update from a request. An error fails the job, unless the request may be retried, or it has
+// lost its seat before the job started.
 func (set *seatSet) handleUpdate(ctx context.Context, update seatUpdate) {
 	switch req := update.request; {
 	case update.seat != nil:
@@ -220,7 +227,8 @@ func (set *seatSet) handleUpdate(ctx context.Context, update seatUpdate) {
 		set.awaited = req
 		set.fail(update.err)
 	default:
-		set.session.Note("%s: %v; the job has not started yet, and is queuing again", req.checkout.Product, trimFullStop(update.err.Error()))
+		set.session.Note("%s: %v; the job has not started yet, and is queuing again",
+			req.checkout.Product, trimFullStop(update.err.Error()))
 		set.release(req)
 	}
 }
@@ -296,7 +304,9 @@ func (set *seatSet) Active() {
 }
 
 func (set *seatSet) hasResource() bool {
-	return slices.ContainsFunc(set.requests, func(req *productRequest) bool { return req.initialLease.SeatNumbers != nil })
+	return slices.ContainsFunc(set.requests, func(req *productRequest) bool {
+		return req.initialLease.SeatNumbers != nil
+	})
 }
 
 func (set *seatSet) noteWait(e client.SeatEvent) {

@@ -104,8 +104,10 @@ func randomDuration(limit time.Duration) time.Duration {
 func (set *seatSet) yieldSeats() {
 	if !set.yieldNoted {
 		set.yieldNoted = true
-		set.session.Note("the job lets others use its other seats while it waits for %s, and checks them out again later",
-			set.awaited.checkout.Product)
+		set.session.Note(
+			"the job lets others use its other seats while it waits for %s, and checks them out again later",
+			set.awaited.checkout.Product,
+		)
 	}
 	if set.onTurn {
 		set.expiredTurns++
@@ -149,7 +151,9 @@ func (set *seatSet) markWaiting(req *productRequest, outOfService bool) {
 // markGranted records that a request has its seat.
 func (set *seatSet) markGranted(req *productRequest) {
 	req.hadSeat = true
-	req.regaining, req.waiting, req.outOfService = false, false, false
+	req.regaining = false
+	req.waiting = false
+	req.outOfService = false
 	set.yielded = false
 	set.yieldTimer, set.pauseTimer = nil, nil
 	if set.awaited != nil {
@@ -160,7 +164,9 @@ func (set *seatSet) markGranted(req *productRequest) {
 // mayRetry reports whether a request found no room in a queue only because of this job's own doing: it has released
 // that seat, or has other tickets. Such a denial doesn't fail the job.
 func (set *seatSet) mayRetry(req *productRequest, err error) bool {
-	queued := slices.ContainsFunc(set.requests, func(other *productRequest) bool { return other != req && other.waiting })
+	queued := slices.ContainsFunc(set.requests, func(other *productRequest) bool {
+		return other != req && other.waiting
+	})
 	switch client.CodeOf(err) {
 	case apiv1.CodeQueueFull, apiv1.CodeUserQueueFull:
 		return req.checkout.Queue && (req.hadSeat || queued)

@@ -17,7 +17,8 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
-// awaitSeats returns when the job has all its seats, a request is denied, the wait limit has passed, or a signal arrives.
+// awaitSeats returns when the job has all its seats, a request is denied, the wait limit has passed, or a signal
+// arrives.
 func (set *seatSet) awaitSeats(signals <-chan os.Signal, start time.Time, waitLimit time.Duration) error {
 	var timeout <-chan time.Time
 	if waitLimit > 0 {
@@ -82,8 +83,8 @@ func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
 	}()
 }
 
-// replaceBorrowedSeat gets an ordinary seat after a borrowed one. A user who returns that seat, or lets it expire within reach
-// of the cluster, doesn't mean to end the program.
+// replaceBorrowedSeat gets an ordinary seat after a borrowed one. A user who returns that seat, or lets it expire
+// within reach of the cluster, doesn't mean to end the program.
 func (set *seatSet) replaceBorrowedSeat(
 	ctx context.Context, old *desktop.Seat, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
 ) (*desktop.Seat, error) {
@@ -108,13 +109,16 @@ func (set *seatSet) replaceBorrowedSeat(
 	return nil, old.Err()
 }
 
-// watchSeat forwards a seat's updates until it is stopped, and then releases the seat. It ends earlier, with true, if the
-// seat was borrowed, and was returned or has expired.
-func (set *seatSet) watchSeat(ctx context.Context, req *productRequest, seat *desktop.Seat, log *waitLog, send func(seatUpdate)) bool {
+// watchSeat forwards a seat's updates until it is stopped, and then releases the seat. It ends earlier, with true, if
+// the seat was borrowed, and was returned or has expired.
+func (set *seatSet) watchSeat(
+	ctx context.Context, req *productRequest, seat *desktop.Seat, log *waitLog, send func(seatUpdate),
+) bool {
 	var tracker *desktop.Tracker
 	var ticks <-chan time.Time
 	if set.session.Program.Desktop {
-		tracker = desktop.Open(set.session.Getenv).Follow(seat, desktop.Request{Checkout: req.checkout, Endpoints: set.client.Endpoints()})
+		request := desktop.Request{Checkout: req.checkout, Endpoints: set.client.Endpoints()}
+		tracker = desktop.Open(set.session.Getenv).Follow(seat, request)
 		ticks = time.Tick(pollInterval)
 	}
 	defer func() {
@@ -261,8 +265,11 @@ func (set *seatSet) checkIn(seat *desktop.Seat) error {
 	switch lease := seat.Lease(); {
 	case err == nil:
 	case lease.Anchor == "" && seat.CutUntil().IsZero():
-		set.session.Note("the seat could not be released (%s); it becomes free when the cluster lets its lease expire, "+
-			"at the earliest one lease time (TTL) after the last renewal", trimFullStop(err.Error()))
+		set.session.Note(
+			"the seat could not be released (%s); it becomes free when the cluster lets its lease expire, "+
+				"at the earliest one lease time (TTL) after the last renewal",
+			trimFullStop(err.Error()),
+		)
 	default:
 		next := ""
 		if lease.SeatNumbers != nil {
@@ -271,8 +278,12 @@ func (set *seatSet) checkIn(seat *desktop.Seat) error {
 		} else if client.CodeOf(err) == apiv1.CodeNoLeader && lease.Project == "" && !lease.Watched {
 			next = ". Until then, you can start a program with it again on this host"
 		}
-		set.session.Note("the seat could not be released (%s); it stays taken until its lease has expired and its home "+
-			"node can reach the cluster, or until the partition grace period is over%s", trimFullStop(err.Error()), next)
+		set.session.Note(
+			"the seat could not be released (%s); it stays taken until its lease has expired and its home "+
+				"node can reach the cluster, or until the partition grace period is over%s",
+			trimFullStop(err.Error()),
+			next,
+		)
 	}
 	return err
 }

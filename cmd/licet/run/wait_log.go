@@ -80,7 +80,8 @@ func (w *waitLog) noteTicket(ctx context.Context, t apiv1.Ticket) {
 func (w *waitLog) noteBorrowBusy() {
 	if w.position == 0 {
 		w.position = 1
-		w.set.session.Note("waiting for your borrowed seat of %s, which another job is using", w.request.checkout.Product)
+		w.set.session.Note("waiting for your borrowed seat of %s, which another job is using",
+			w.request.checkout.Product)
 	}
 }
 
@@ -149,7 +150,8 @@ func describeSeats(l apiv1.Lease) string {
 func (set *seatSet) noteGranted(l apiv1.Lease) {
 	switch {
 	case !set.waitingSince.IsZero():
-		set.session.Note("got %s after %s (lease %d)", describeSeats(l), humanize.FormatElapsed(time.Since(set.requestedAt)), l.ID)
+		set.session.Note("got %s after %s (lease %d)",
+			describeSeats(l), humanize.FormatElapsed(time.Since(set.requestedAt)), l.ID)
 	case noun.SeatNames(l) != noun.SeatNumbers(l):
 		set.session.Note("got %s immediately (lease %d)", describeSeats(l), l.ID)
 	}

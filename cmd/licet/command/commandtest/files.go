@@ -69,7 +69,10 @@ var Mailings = map[string]func(clean string) string{
 		_ = w.Close()
 		return b.String()
 	},
-	"quoted, by PowerShell": func(s string) string { return encodeUTF16(binary.LittleEndian, "\ufeff"+crlf(Lined(Folded(s), ">> "))) },
+	"quoted, by PowerShell": func(s string) string {
+		quoted := Lined(Folded(s), ">> ")
+		return encodeUTF16(binary.LittleEndian, "\ufeff"+crlf(quoted))
+	},
 }
 
 func crlf(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") }
