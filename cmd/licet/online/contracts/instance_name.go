@@ -31,7 +31,7 @@ func SerialOf(s *command.Session, text string) (uint64, error) {
 	}
 	all, err := readAllInstances(s, "")
 	if client.CodeOf(err) == apiv1.CodeForbidden {
-		return ownSerial(s, typed)
+		return ownSerial(s, text)
 	}
 	if err != nil {
 		return 0, err
