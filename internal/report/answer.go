@@ -48,6 +48,7 @@ type Source struct {
 	// Yield is called between small steps, with the progress so far. If it returns an error, the report stops.
 	Yield func(percent int) error
 
+	// ownPools lists the pools of the hosted customer who asked. It is nil for any other user.
 	ownPools core.CustomerPools
 }
 
@@ -198,7 +199,8 @@ func (r *reportRun) answerWhatIf() error {
 		return err
 	}
 	for _, more := range withZero(demand.WithWholeSeats(r.question.More)) {
-		switch scenario, err := demand.WhatIf(more, r.Until); {
+		scenario, err := demand.WhatIf(more, r.Until)
+		switch {
 		case errors.Is(err, replay.ErrNoPool):
 			return core.Faultf(core.NoPool, "the audit trail has no record of pool %s", r.question.Pool)
 		case err != nil:
@@ -220,7 +222,9 @@ func (r *reportRun) sumHours() ([]*stats.Hour, error) {
 	level := stats.PerProduct
 	sums := map[int64]*stats.Hour{}
 	// The stored statistics of a product include pools that a user with a limited role may not see.
-	if r.question.Pool != "" || r.source.Covers != nil || r.question.Product == "" && r.question.Kind == "usage" {
+	onlySomePools := r.question.Pool != "" || r.source.Covers != nil
+	usageOfAllProducts := r.question.Product == "" && r.question.Kind == "usage"
+	if onlySomePools || usageOfAllProducts {
 		level = stats.PerPool
 	}
 	err := r.visitHours(r.question.From, level, func(hour *stats.Hour) {

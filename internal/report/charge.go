@@ -90,7 +90,8 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 		*fsmpb.Checkout
 		hidden bool
 	}
-	// Whether names are shown depends on the time alone (rule R5).
+	// Whether names are shown depends on the time alone (rule R5). So try an empty name for each day: if a pseudonym
+	// comes back, that day's names are hidden.
 	hidden := map[int64]bool{}
 	for _, record := range reader.records {
 		hidden[record.Date.Unix()] = b.source.Name("person", "", calc.Later(record.Date, b.From)) != ""
@@ -127,8 +128,10 @@ func (b *bill) addSeatTime(account *fsmpb.Checkout, key chargeKey, ms int64) {
 	for _, payer := range payers {
 		// A group or cost centre can reveal a person too. Unix, for example, names a group after each user.
 		isPerson := payer != "" && (strings.EqualFold(payer, account.User) || strings.EqualFold(payer, login))
-		b.hasNames = b.hasNames || isPerson && !hidden
-		b.hasPseudonyms = b.hasPseudonyms || isPerson && hidden
+		if isPerson {
+			b.hasNames = b.hasNames || !hidden
+			b.hasPseudonyms = b.hasPseudonyms || hidden
+		}
 		key.payer = payer
 		key.hidden = isPerson && hidden
 		if key.hidden {

@@ -14,6 +14,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// A day record stores one day's events, so that reports needn't read the audit entries again. For each pool, it has
+// two pages of encoded events: one with the requests, and one with the time for which each account used seats.
+
 // dayBuilder reads audit entries, and sorts their events into one dayrecord.Record for each day.
 type dayBuilder struct {
 	*reportRun
@@ -65,9 +68,10 @@ func (b *dayBuilder) readNewEntries() error {
 	return cmp.Or(err, b.err)
 }
 
+// addEvent updates the state of an event's pool, and adds the event to the current day.
 func (b *dayBuilder) addEvent(event *events.Event) {
-	if event.Pool == "" || cmp.Or(b.question.Pool, event.Pool) != event.Pool ||
-		!b.source.ownPools.Contains([]byte(event.Pool)) {
+	otherPool := b.question.Pool != "" && b.question.Pool != event.Pool
+	if event.Pool == "" || otherPool || !b.source.ownPools.Contains([]byte(event.Pool)) {
 		return
 	}
 	b.advance(b.ledger.End)
@@ -192,7 +196,7 @@ func (b *dayBuilder) advance(now time.Time) {
 		b.openDay(b.From)
 	}
 	for end := b.date.Add(calc.Day); !b.date.IsZero() && !now.Before(end) && b.err == nil; end = end.Add(calc.Day) {
-		// Years can lie between two audit entries.
+		// Yield after each day, because years can lie between two audit entries.
 		b.err = cmp.Or(b.onDay(b.record(end, nil)), b.yield())
 		b.openDay(end)
 	}

@@ -137,7 +137,12 @@ func (h *HourlyStats) UpdateToday(source Source) {
 	defer current.unlock()
 	isBehind := current.builder == nil || current.builder.ledger.Last < source.Last
 	// After a failure, the next report tries again and reports the error.
-	if !current.failed && isBehind && current.update(source) {
+	if current.failed || !isBehind {
+		return
+	}
+	updated := current.update(source)
+	if updated {
+		// Don't count these audit entries as read by the next report.
 		current.builder.Rows = 0
 	}
 }
@@ -200,8 +205,8 @@ func (h *HourlyStats) currentDaysFrom(from time.Time, source Source) *currentDay
 	return current
 }
 
-// update reads the new audit entries. It returns false after an error or a remark. The report then reads the entries
-// itself, and reports the problem.
+// update reads the new audit entries. It returns false after an error, or if the history has a flaw such as a gap. The
+// report then reads the entries itself, and reports the problem.
 func (c *currentDays) update(source Source) bool {
 	var err error
 	if c.builder == nil {
@@ -215,7 +220,10 @@ func (c *currentDays) update(source Source) bool {
 		source.Yield = func(int) error { return nil }
 	}
 	c.builder.source = source
-	c.failed = err != nil || c.builder.readNewEntries() != nil || len(c.builder.remarks) > 0
+	if err == nil {
+		err = c.builder.readNewEntries()
+	}
+	c.failed = err != nil || len(c.builder.remarks) > 0
 	if c.failed {
 		c.builder = nil
 		c.finished = nil

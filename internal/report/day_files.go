@@ -115,9 +115,8 @@ func EraseDayRecords(trail string, names *trail.Eraser, beforeMs int64, yield fu
 // eraseDayRecord rewrites one file without the forgotten names. It deletes the file if it is too old, is damaged, or
 // can't be erased with certainty.
 func eraseDayRecord(path string, names *trail.Eraser, beforeMs int64, yield func() error) error {
-	record, err := dayrecord.Open(path, new([]byte), dayrecord.GroupMask(nil), func(_, _ []byte, _ int) bool {
-		return true
-	})
+	allPages := func(_, _ []byte, _ int) bool { return true }
+	record, err := dayrecord.Open(path, new([]byte), dayrecord.GroupMask(nil), allPages)
 	if err != nil {
 		return os.Remove(path)
 	}
@@ -135,10 +134,13 @@ func eraseDayRecord(path string, names *trail.Eraser, beforeMs int64, yield func
 		hasName := false
 		encoded, err := record.ReadPage(key, nil)
 		decodeErr := new(dayrecord.Decoder).Decode(encoded, record.Date, func(event *events.Event) {
-			hasName = erase(event.Checkout) || erase(event.Definition) || hasName
+			// erase changes the message, and reports whether it had a forgotten name.
+			nameErased := erase(event.Checkout) || erase(event.Definition)
+			hasName = hasName || nameErased
 			erased = dayrecord.AppendEvent(erased, record.Date, event)
 		})
-		if err != nil || decodeErr != nil || hasName && !certain {
+		erasureUncertain := hasName && !certain
+		if err != nil || decodeErr != nil || erasureUncertain {
 			return os.Remove(path)
 		}
 		page.Compressed = dayrecord.Compress(erased)

@@ -15,6 +15,9 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
+// A day record stores one day's events. For each pool, it has two kinds of page: one with the requests, and one with
+// the time for which seats were used.
+
 // dayReader reads the events of a report's period pool by pool, from one kind of page. It uses the stored day
 // records, and builds the missing ones from the audit entries.
 type dayReader struct {
@@ -59,6 +62,7 @@ func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 	return read(reader)
 }
 
+// wantsPage reports whether the report needs a page, given the page's entry in a record's index.
 func (r *dayReader) wantsPage(pool, products []byte, kind int) bool {
 	if r.question.Pool != "" {
 		return kind == r.kind && string(pool) == r.question.Pool
@@ -81,6 +85,7 @@ func (r *dayReader) openRecords() error {
 		if err != nil {
 			continue
 		}
+		// A day with a flaw in its history is rebuilt from the audit entries, which yields the notes on the flaw.
 		if record.HasRemarks {
 			record.Close()
 			continue
@@ -108,8 +113,11 @@ func (r *dayReader) addRemainingRecords(next time.Time) error {
 			return err
 		}
 	}
-	if !r.isPastEnd(r.source.Now) && r.source.Stats.addCurrentDays(r, next) {
-		return r.stopErr
+	if !r.isPastEnd(r.source.Now) {
+		addedFromCache := r.source.Stats.addCurrentDays(r, next)
+		if addedFromCache {
+			return r.stopErr
+		}
 	}
 	rest, err := r.buildRecords(next, r.question.To)
 	r.records = append(r.records, rest...)

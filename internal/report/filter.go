@@ -37,7 +37,8 @@ func (r *reportRun) applyFilters() {
 			pools[name] = true
 		}
 	}
-	// Nobody checks out the product that grants units, so report the usage of the pools that count them.
+	// Some products only grant units, which other products consume. Nobody checks out such a product, so report the
+	// usage of the pools that count its units.
 	if len(pools) > 0 && r.question.Kind != "verdict" && r.question.Kind != "what-if" {
 		r.question.Product = ""
 		r.unitsProduct = units
@@ -79,7 +80,7 @@ func (r *reportRun) vendorID(name string) string {
 	return name
 }
 
-// vendorName is the reverse of VendorID.
+// vendorName is the reverse of vendorID.
 func (r *reportRun) vendorName(id string) string {
 	if r.source.State != nil && id == "" {
 		id = r.source.State.VendorName(id)

@@ -13,6 +13,9 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// The hourly statistics are stored in one file for each day. A file has several levels, such as by pool or by site,
+// and each level has a series of hours for every pool or site.
+
 // hourReader collects the hourly statistics for a report. It takes whole hours from the stored files, and computes
 // the rest from the recent changes in memory or from the audit entries.
 type hourReader struct {
@@ -189,7 +192,10 @@ func (r *hourReader) entriesCover(at time.Time) bool {
 			}
 		}
 	}
-	return r.trailComplete || !r.entriesFrom.IsZero() && !at.Before(r.entriesFrom)
+	if r.trailComplete {
+		return true
+	}
+	return !r.entriesFrom.IsZero() && !at.Before(r.entriesFrom)
 }
 
 // compute computes and visits the hours up to a time, or up to the report's end if to is zero.
@@ -319,7 +325,8 @@ func (s sumVisibility) check(label *stats.Label) bool {
 	}
 	pool := &fsmpb.Pool{Name: label.Pool, Site: label.Site, Contract: label.Contract}
 	visible := s.covers(pool, calc.TimeFromMs(label.CreatedMs))
-	for _, sum := range stats.LabelsOf(&fsmpb.PoolRecord{Pool: pool}, label.Product)[1:] {
+	sums := stats.LabelsOf(&fsmpb.PoolRecord{Pool: pool}, label.Product)[1:] // the first label is the pool's own
+	for _, sum := range sums {
 		s.hasVisible[sum] = s.hasVisible[sum] || visible
 		s.hasHidden[sum] = s.hasHidden[sum] || !visible
 	}

@@ -101,6 +101,7 @@ func (h *HourlyStats) Update(view *fsm.View, last uint64, setbacks base.ClockSet
 	return nil
 }
 
+// newestSetback returns the number of the audit entry at which the cluster's clock was last set back, or 0.
 func newestSetback(list base.ClockSetbacks) uint64 {
 	if len(list) == 0 {
 		return 0
@@ -291,7 +292,8 @@ func (h *HourlyStats) recentOf(source Source, pool string) *stats.RecentChanges 
 	if h == nil || source.Last > h.lastSeq.Load()+maxLag {
 		return nil
 	}
-	if h.Update(source.wholeState(), source.Last, source.Setbacks, func() error { return nil }) != nil {
+	err := h.Update(source.wholeState(), source.Last, source.Setbacks, func() error { return nil })
+	if err != nil {
 		return nil // the node's upkeep logs the error
 	}
 	h.mu.Lock()

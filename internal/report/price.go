@@ -44,7 +44,9 @@ func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
 	scan := &reportRun{source: r.source, question: Question{Span: span}, percent: r.percent}
 	err := scan.visitHours(span.From, levels, func(hour *stats.Hour) {
 		// A pool of units is priced as a whole, and any other pool by product.
-		if (hour.Level == stats.PerPool) != (r.unitPools[hour.Pool] != nil) {
+		isWholePool := hour.Level == stats.PerPool
+		countsUnits := r.unitPools[hour.Pool] != nil
+		if isWholePool != countsUnits {
 			return
 		}
 		key := r.billedAs(hour.Pool, hour.Product)

@@ -40,7 +40,8 @@ func (r *reportRun) readUnitUsage(productOf func(*recommend.PoolUsage) *recommen
 			pools[hour.Pool].AddHour(hour)
 		})
 		for _, pool := range pools {
-			if product := productOf(pool); !pool.Gone && pool.Size > 0 {
+			product := productOf(pool)
+			if !pool.Gone && pool.Size > 0 {
 				product.PoolUsages = append(product.PoolUsages, pool)
 				product.Measure = "unit"
 				product.HasGaps = part.gaps.Overlap(part.From, part.Until)
@@ -96,7 +97,8 @@ func (r *reportRun) countSharedDays(products []*recommend.ProductUsage) error {
 	shared := map[string][]*recommend.PoolUsage{}
 	for _, product := range products {
 		for _, pool := range product.PoolUsages {
-			if pool.Definition == nil && !pool.Watched || len(pool.Definition.GetPool().GetProducts()) > 1 {
+			productsUnknown := pool.Definition == nil && !pool.Watched
+			if productsUnknown || len(pool.Definition.GetPool().GetProducts()) > 1 {
 				shared[pool.Pool] = append(shared[pool.Pool], pool)
 			}
 		}
@@ -152,8 +154,8 @@ func (r *reportRun) readProductUsage() ([]*recommend.ProductUsage, error) {
 		slices.SortFunc(product.PoolUsages, func(a, b *recommend.PoolUsage) int { return cmp.Compare(a.Pool, b.Pool) })
 	}
 	return slices.DeleteFunc(list, func(product *recommend.ProductUsage) bool {
-		return len(product.PoolUsages) == 0 ||
-			r.question.Vendor != "" && product.VendorID != r.vendorID(r.question.Vendor)
+		otherVendor := r.question.Vendor != "" && product.VendorID != r.vendorID(r.question.Vendor)
+		return len(product.PoolUsages) == 0 || otherVendor
 	}), err
 }
 

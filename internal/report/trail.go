@@ -31,12 +31,14 @@ func (r *reportRun) listSnapshots() {
 // report's end.
 func (r *reportRun) snapshotFrom(seq uint64) *audit.SeatSnapshot {
 	i := slices.IndexFunc(r.snapshots, func(s audit.SeatSnapshot) bool { return s.Seq >= seq })
-	if i < 0 || r.isPastEnd(calc.TimeFromMs(r.snapshots[i].WallMs)) ||
-		r.source.Last != 0 && r.snapshots[i].Seq > r.source.Last {
+	if i < 0 || r.isPastEnd(calc.TimeFromMs(r.snapshots[i].WallMs)) || r.source.endsBefore(r.snapshots[i].Seq) {
 		return nil
 	}
 	return &r.snapshots[i]
 }
+
+// endsBefore reports whether an audit entry is newer than the last one that the report may read.
+func (s Source) endsBefore(seq uint64) bool { return s.Last != 0 && seq > s.Last }
 
 // firstEntry returns the oldest audit entry, or nil if there is none.
 func (s Source) firstEntry() (*trail.Write, error) {
@@ -110,7 +112,7 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 	now := r.source.Now
 	failure := r.loadDueSnapshot(r.startAfter)
 	err := auditdir.Walk(r.source.Path, r.startAfter, func(entry *trail.Write, _ *auditfile.Hash) bool {
-		if failure != nil || r.source.Last != 0 && entry.Seq > r.source.Last {
+		if failure != nil || r.source.endsBefore(entry.Seq) {
 			return false
 		}
 		entry = auditdir.WithCorrectedTime(entry, r.source.Setbacks)

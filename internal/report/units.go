@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -57,7 +56,10 @@ func (r *reportRun) noteUnits() {
 			return p.Pool == name
 		})
 		costs := base.QuantitiesFromProto(r.unitPools[name].Costs)
-		otherPool := cmp.Or(r.question.Pool, name) != name || r.question.Pool == "" && !shown
+		otherPool := !shown
+		if r.question.Pool != "" {
+			otherPool = r.question.Pool != name
+		}
 		otherProduct := r.question.Product != "" && costs.Get(r.question.Product) == 0
 		if r.question.Kind == "denials" || r.question.Kind == "holders" || otherPool || otherProduct {
 			continue

@@ -48,7 +48,7 @@ func (c *Bars) Figure() *Figure {
 	const row = 40.0
 	bottom := row * float64(len(c.Bars))
 	highest := uint64(0)
-	figure := &Figure{Kind: "bars", Label: c.Label, Height: bottom + 24}
+	figure := &Figure{Kind: "bars", Label: c.Label, Height: bottom + axisHeight}
 	for _, bar := range c.Bars {
 		highest = max(highest, bar.Value, bar.Limit)
 		if bar.Limit > 0 {
@@ -67,7 +67,7 @@ func (c *Bars) Figure() *Figure {
 		case top:
 			align = "end"
 		}
-		figure.Texts = append(figure.Texts, Text{Class: align, Text: formatTick(n), X: x(n), Y: bottom + 18})
+		figure.Texts = append(figure.Texts, Text{Class: align, Text: formatTick(n), X: x(n), Y: bottom + axisLabelOffset})
 	}
 	for i, bar := range c.Bars {
 		y := row * float64(i)
@@ -82,13 +82,13 @@ func (c *Bars) Figure() *Figure {
 			class = "refused"
 		}
 		figure.Boxes = append(figure.Boxes,
-			Box{Class: "track", Width: 100, Y: y + 21, Height: 12},
-			Box{Class: class, Width: x(bar.Value), Y: y + 21, Height: 12})
-		figure.Texts = append(figure.Texts, Text{Class: "name", Text: name, Y: y + 15}, Text{
+			Box{Class: "track", Width: 100, Y: y + barOffset, Height: barHeight},
+			Box{Class: class, Width: x(bar.Value), Y: y + barOffset, Height: barHeight})
+		figure.Texts = append(figure.Texts, Text{Class: "name", Text: name, Y: y + barLabelOffset}, Text{
 			Class: "end",
 			Text:  value,
 			X:     100,
-			Y:     y + 15,
+			Y:     y + barLabelOffset,
 		})
 		figure.addSpot(Box{Width: 100, Y: y, Height: row}, y, name, c.Unit+": "+value)
 	}
@@ -109,6 +109,7 @@ func (c *Bars) Picture() Picture {
 	for i, bar := range bars {
 		left := float64(i)
 		height := float64(bar.Value)
+		// Trace the four corners of a column that fills the middle 70 % of its slot.
 		series.XValues = append(series.XValues, left+0.15, left+0.15, left+0.85, left+0.85)
 		series.YValues = append(series.YValues, 0, height, height, 0)
 		ticks = append(ticks, chartdraw.Tick{Value: left + 0.5, Label: fmt.Sprintf("%.24s", bar.Name)})

@@ -16,9 +16,10 @@ func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Fig
 	figure := &Figure{
 		Kind:   "curve",
 		Label:  "Unserved requests, by number of " + measure + "s",
-		Height: bottom + 24,
+		Height: bottom + axisHeight,
 		Legend: []Key{{"today", "current"}, {"mean", "recommended"}, {"limit", "target"}},
 	}
+	// classes has the CSS classes of the highlighted columns, by their change from today's seats.
 	classes := map[int64]string{0: "today"}
 	if pool.Size == 0 {
 		// The current number of seats is unknown.
@@ -28,7 +29,8 @@ func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Fig
 	classes[pool.Change()] = "mean"
 	unit := " unserved"
 	height := func(s replay.Scenario) float64 { return float64(s.Unmet) }
-	allowed := float64(target.MissedPerThousand*(points[0].Needs-points[0].Jobs-points[0].Held)) / 1000
+	peopleRequests := points[0].Needs - points[0].Jobs - points[0].Held
+	allowed := float64(target.MissedPerThousand*peopleRequests) / 1000
 	if points[0].Unmet == 0 && points[0].Jobs > 0 {
 		figure.Label = "Average job wait in minutes, by number of " +
 			measure + "s"
@@ -47,18 +49,22 @@ func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Fig
 		figure.Texts = append(figure.Texts, Text{Class: "left", Text: formatTick(n), Y: y(float64(n)) + 4})
 	}
 	figure.Lines = []Line{{"limit", 0, 100, y(allowed), y(allowed)}}
-	// Large numbers of units still get columns that can be seen.
+	// A column takes at most a sixth of the width, and at least a hundredth so that it stays visible.
+	const minSlots, maxSlots = 6, 100
 	first := points[0].Size
 	span := points[len(points)-1].Size - points[0].Size
-	width := 100 / Percent(min(max(span+1, 6), 100))
-	left := func(seats uint64) Percent { return (100 - width) * Percent(seats-first) / Percent(max(span, 5)) }
+	width := 100 / Percent(min(max(span+1, minSlots), maxSlots))
+	left := func(seats uint64) Percent {
+		return (100 - width) * Percent(seats-first) / Percent(max(span, minSlots-1))
+	}
 	interval, _ = axisScale(span+1, 9)
-	for n := (first + interval - 1) / interval * interval; n <= first+span; n += interval {
+	firstTick := (first + interval - 1) / interval * interval // rounded up to a multiple of the interval
+	for n := firstTick; n <= first+span; n += interval {
 		figure.Texts = append(figure.Texts, Text{
 			Class: "middle",
 			Text:  formatTick(n),
 			X:     left(n) + width/2,
-			Y:     bottom + 18,
+			Y:     bottom + axisLabelOffset,
 		})
 	}
 	for _, scenario := range points {

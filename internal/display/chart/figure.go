@@ -7,6 +7,15 @@ import (
 	"unicode/utf8"
 )
 
+// The layout that the figures share, in pixels.
+const (
+	// axisHeight is the room below a plot, and axisLabelOffset is where the labels' baseline is in that room.
+	axisHeight, axisLabelOffset = 24, 18
+	// A horizontal bar and the baseline of its label are this far below the top of their row.
+	barOffset, barLabelOffset = 21, 15
+	barHeight                 = 12
+)
+
 // Figure is a chart as a page draws it in SVG. Horizontal positions are in per cent of its width and
 // vertical ones in pixels, so it fits any screen while its text keeps its size. Classes choose the
 // colours.
@@ -102,7 +111,7 @@ func axisScale(highest, maxTicks uint64) (interval, top uint64) {
 	intervals := func() uint64 { return (highest + interval - 1) / interval }
 	// Try 1, 2, 5, 10, 20, 50 and so on.
 	for i := 0; intervals() > maxTicks; i++ {
-		if i%3 == 1 {
+		if startsWithTwo := i%3 == 1; startsWithTwo {
 			interval = interval * 5 / 2
 		} else {
 			interval *= 2

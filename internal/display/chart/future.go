@@ -82,7 +82,7 @@ func (f *forecastFigure) addRow(forecast stats.Forecast) {
 	f.Height += height
 	addBar := func(class string, from, to time.Time) {
 		if width := f.x(to) - f.x(from); width > 0 {
-			f.Boxes = append(f.Boxes, Box{Class: class, X: f.x(from), Width: width, Y: y + 21, Height: 12})
+			f.Boxes = append(f.Boxes, Box{Class: class, X: f.x(from), Width: width, Y: y + barOffset, Height: barHeight})
 		}
 	}
 	maybeFull, full, end := f.milestones(forecast)
@@ -106,8 +106,8 @@ func (f *forecastFigure) addRow(forecast stats.Forecast) {
 		class = "end minor"
 	}
 	f.Texts = append(f.Texts,
-		Text{Class: "name", Text: name, Y: y + 15},
-		Text{Class: class, Text: outlook, X: 100, Y: y + 15})
+		Text{Class: "name", Text: name, Y: y + barLabelOffset},
+		Text{Class: class, Text: outlook, X: 100, Y: y + barLabelOffset})
 	f.addSpot(Box{Width: 100, Y: y, Height: height}, y, name, outlook,
 		fmt.Sprintf("recent peak %d of %d", forecast.Peak, forecast.Size))
 }
@@ -128,8 +128,9 @@ func (f *forecastFigure) addTimeAxis() {
 		}
 	}
 	bottom := f.Height
-	stride := (len(starts) + 6) / 7
-	f.Height += 24
+	const maxLabels = 7
+	stride := (len(starts) + maxLabels - 1) / maxLabels
+	f.Height += axisHeight
 	f.Boxes = append(f.Boxes, Box{Class: "grid", Width: 100, Y: bottom, Height: 1})
 	for i := 0; i < len(starts); i += stride {
 		class := "middle"
@@ -138,6 +139,7 @@ func (f *forecastFigure) addTimeAxis() {
 		}
 		x := f.x(starts[i])
 		f.Boxes = append(f.Boxes, Box{Class: "tick", X: x, Y: bottom, Height: 5})
-		f.Texts = append(f.Texts, Text{Class: class, Text: starts[i].Format(format), X: x, Y: bottom + 18})
+		label := Text{Class: class, Text: starts[i].Format(format), X: x, Y: bottom + axisLabelOffset}
+		f.Texts = append(f.Texts, label)
 	}
 }

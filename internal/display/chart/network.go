@@ -15,10 +15,13 @@ func Network(sites []string, link func(a, b string) string) *Figure {
 	for i, site := range sites {
 		// The first two sites are side by side at the top.
 		sin, cos := math.Sincos(step * (float64(i) - 0.5))
-		dot := Dot{X: Percent(50 + 35*sin), Y: math.Round(top + radius*(math.Cos(step/2)-cos)), Radius: 10}
+		const centreX, radiusX = 50, 35 // in per cent of the width
+		belowTop := radius * (math.Cos(step/2) - cos)
+		dot := Dot{X: Percent(centreX + radiusX*sin), Y: math.Round(top + belowTop), Radius: 10}
 		for j, other := range figure.Dots {
 			figure.Lines = append(figure.Lines, Line{link(site, sites[j]), dot.X, other.X, dot.Y, other.Y})
 		}
+		// A name goes below its dot, except for the two sites at the top.
 		label := Text{"name middle", site, dot.X, dot.Y + 28}
 		if i < 2 {
 			label.Y = dot.Y - 18

@@ -10,8 +10,9 @@ import (
 
 // People who confuse red and green can tell these colours apart.
 var (
-	blue, vermilion, grey = drawing.ColorFromHex("0072b2"), drawing.ColorFromHex("d55e00"), drawing.ColorFromHex(
-		"555555")
+	blue        = drawing.ColorFromHex("0072b2")
+	vermilion   = drawing.ColorFromHex("d55e00")
+	grey        = drawing.ColorFromHex("555555")
 	dashes      = []float64{6, 4}
 	lineColours = []drawing.Color{
 		blue, drawing.ColorFromHex("009e73"), drawing.ColorFromHex("cc79a7"), drawing.ColorFromHex("e69f00"),
@@ -97,7 +98,9 @@ func legend(unit string, all []chartdraw.Series) chartdraw.Renderable {
 				r.LineTo(x+25, y-4)
 				r.Stroke()
 			}
-			x += 32 + write(series.GetName(), x+32, y) + 25
+			const nameOffset, spacing = 32, 25
+			nameWidth := write(series.GetName(), x+nameOffset, y)
+			x += nameOffset + nameWidth + spacing
 		}
 	}
 }

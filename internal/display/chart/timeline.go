@@ -38,14 +38,15 @@ func (s Step) start(t time.Time) time.Time {
 	year, month, day := t.Date()
 	switch s {
 	case Hourly:
-		// The figures are for hours of UTC, which some zones divide.
+		// The statistics are for whole hours of UTC, even in a zone whose offset has half an hour.
 		return t.Truncate(time.Hour)
 	case Weekly:
-		day -= (int(t.Weekday()) + 6) % 7
+		daysSinceMonday := (int(t.Weekday()) + 6) % 7
+		day -= daysSinceMonday
 	case Monthly:
 		day = 1
 	}
-	// Where summer time begins at midnight, that hour doesn't exist.
+	// Where summer time begins at midnight, 0:00 doesn't exist, and time.Date may return 23:00 of the day before.
 	at := time.Date(year, month, day, 0, 0, 0, 0, t.Location())
 	if at.Hour() > 12 {
 		at = at.Add(time.Hour)
@@ -110,7 +111,7 @@ func Timeline(hours []stats.Point, zone *time.Location, measure string) *Figure 
 	if len(hours) == 0 {
 		return nil
 	}
-	// Whole days, so that a first hour is one column among 24.
+	// The axis covers whole days, so that a single hour of data doesn't fill the whole width.
 	from := Daily.start(hours[0].From.In(zone))
 	to := Daily.next(Daily.start(hours[len(hours)-1].From.In(zone)))
 	t := &timeline{step: stepFor(to.Sub(from)), bottom: plotBottom}
@@ -129,7 +130,7 @@ func Timeline(hours []stats.Point, zone *time.Location, measure string) *Figure 
 		t.Legend = append(t.Legend, Key{"refused", "denials"})
 		t.bottom = stripBottom
 	}
-	t.Height = t.bottom + 24
+	t.Height = t.bottom + axisHeight
 	t.addCountAxis()
 	t.addTimeAxis()
 	for _, point := range sums {
@@ -168,10 +169,12 @@ func (t *timeline) addTimeAxis() {
 	var labels []Text
 	for i := range t.starts {
 		if text := t.label(i); text != "" {
-			labels = append(labels, Text{Text: text, X: t.x(float64(i) + 0.5), Y: t.bottom + 18})
+			labels = append(labels, Text{Text: text, X: t.x(float64(i) + 0.5), Y: t.bottom + axisLabelOffset})
 		}
 	}
 	const maxLabels, maxMajorLabels = 14, 5
+	// Every stride-th label is drawn, and every major-th one also on narrow screens. Both divisions round up, and
+	// major is a multiple of stride.
 	stride := (len(labels) + maxLabels - 1) / maxLabels
 	major := (len(labels) + maxMajorLabels*stride - 1) / max(maxMajorLabels*stride, 1) * stride
 	for i, label := range labels {

@@ -131,6 +131,7 @@ func Forecast(days []stats.Point, list []stats.Forecast, split stats.Split) Pict
 	chart.XAxis = timeAxis(append(days, stats.Point{From: *next.Exhausted}), 24*time.Hour)
 	last := days[len(days)-1].From
 	ahead := []float64{float64(last.Unix()), float64(next.Exhausted.Unix())}
+	remainingGrowth := next.PerWeek / 7 * next.Exhausted.Sub(last).Hours() / 24
 	size := float64(next.Size)
 	chart.Series = append(chart.Series,
 		chartdraw.ContinuousSeries{
@@ -141,7 +142,8 @@ func Forecast(days []stats.Point, list []stats.Forecast, split stats.Split) Pict
 		chartdraw.ContinuousSeries{
 			Name:    "busiest day of the week, if usage keeps growing",
 			Style:   chartdraw.Style{StrokeColor: vermilion, StrokeWidth: 2},
-			XValues: ahead, YValues: []float64{size - next.PerWeek/7*next.Exhausted.Sub(last).Hours()/24, size},
+			XValues: ahead,
+			YValues: []float64{size - remainingGrowth, size},
 		})
 	return Picture{chart}
 }

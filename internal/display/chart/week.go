@@ -40,7 +40,8 @@ func Week(week []stats.WeekHour, measure string) *Figure {
 		if hour.Hour == 0 {
 			figure.Texts = append(figure.Texts, Text{Class: "left", Text: hour.Weekday, Y: area.Y + 16})
 		}
-		if i < 24 && i%3 == 0 {
+		// Label every third hour, once for all days. Narrow screens hide the labels of the class "minor".
+		if isFirstDay := i < 24; isFirstDay && i%3 == 0 {
 			label := Text{Text: fmt.Sprintf("%02d:00", i), X: area.X, Y: 7*row + 15}
 			if i%2 == 1 {
 				label.Class = "minor"
@@ -54,6 +55,7 @@ func Week(week []stats.WeekHour, measure string) *Figure {
 			continue
 		}
 		cell.Class = "cell mean"
+		// The opacity runs from 0.1 for an idle hour to 1 for the busiest. 1e-9 avoids a division by zero.
 		cell.Shade = rounded(0.1+0.9*hour.Average/max(busiest, 1e-9), 2)
 		figure.Boxes = append(figure.Boxes, cell)
 		tooltip := []string{
@@ -62,6 +64,7 @@ func Week(week []stats.WeekHour, measure string) *Figure {
 			fmt.Sprint("peak ", hour.Peak),
 		}
 		if hour.Denials > 0 {
+			// The radius runs from 1.5 to 5 pixels. The square root makes the area follow the number of denials.
 			radius := 1.5 + 3.5*math.Sqrt(float64(hour.Denials)/float64(maxDenials))
 			figure.Dots = append(figure.Dots, Dot{area.X + width/2, area.Y + row/2, rounded(radius, 1)})
 			tooltip = append(tooltip, humanize.Plural(hour.Denials, "denial"))

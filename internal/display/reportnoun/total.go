@@ -22,7 +22,9 @@ func TotalOf(list ...recommend.Recommendation) (t Total) {
 		t.Cost += x.Cost
 		t.Saving += x.Saving
 		t.Currency = x.Currency
-		t.Unpriced = t.Unpriced || x.Buy+x.Drop > 0 && x.Price == 0
+		if x.Buy+x.Drop > 0 && x.Price == 0 {
+			t.Unpriced = true
+		}
 	}
 	return t
 }

@@ -24,8 +24,9 @@ func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
 		message, _ = event.Checkout.MarshalVTStrict()
 	case events.Granted:
 		lease := event.LeaseRecord
-		// A machine without a name shares no seat, like a borrow.
-		unshared := lease.Borrow || lease.Seat == "" && names.Machine(event.Client) == "localhost"
+		// A lease on an unnamed host never shares its seat. Neither does a borrow, so both are stored as Borrow.
+		onUnnamedHost := lease.Seat == "" && names.Machine(event.Client) == "localhost"
+		unshared := lease.Borrow || onUnnamedHost
 		record := &fsmpb.LeaseRecord{
 			Seat:        lease.Seat,
 			Sessions:    lease.Sessions,

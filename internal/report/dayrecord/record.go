@@ -32,7 +32,8 @@ const (
 // headerSize is the size of the two big-endian uint32 that start a file: the index's length and its CRC-32.
 const headerSize = 8
 
-// indexGroups is how many groups an index has: one for each bit of a GroupMask.
+// indexGroups is the number of groups into which a file's index is divided, by a hash of the pool's name. A reader can
+// skip the groups that have none of its pools. Each group has one bit in a GroupMask.
 const indexGroups = 64
 
 func groupOf(pool string) uint32 { return crc32.ChecksumIEEE([]byte(pool)) % indexGroups }
@@ -140,7 +141,8 @@ func Open(
 	record.HasRemarks = in.Uint64() != 0
 	for i := range indexGroups {
 		group := varint.Reader{Data: in.Bytes()}
-		for groups&(1<<i) != 0 && len(group.Data) > 0 {
+		inMask := groups&(1<<i) != 0
+		for inMask && len(group.Data) > 0 {
 			pool := group.Bytes()
 			products := group.Bytes()
 			kind := int(group.Int48())

@@ -14,6 +14,8 @@ var notDenials = []refusals.Code{
 	refusals.TicketGone, refusals.TicketNotFound, refusals.NotTicketHolder, refusals.NotOffered,
 }
 
+// emitDenial emits a Denied event for a failed checkout, unless its error is one of notDenials. The state machine
+// calls any such error a refusal.
 func (l *Ledger) emitDenial(checkout *fsmpb.Checkout, body *fsmpb.Body, refusal *fsmpb.Refusal) {
 	if !slices.Contains(notDenials, refusals.Code(refusal.Code)) {
 		l.emitRequest(Denied, checkout, &Event{
@@ -39,7 +41,10 @@ var SettingByDenial = map[refusals.Code]string{
 
 // IsShortage reports whether a checkout was denied or queued for lack of seats, rather than because of a rule.
 func IsShortage(code refusals.Code) bool {
-	return code == refusals.PoolFull || code.Is(refusals.Scarce) && SettingByDenial[code] == ""
+	if code == refusals.PoolFull {
+		return true
+	}
+	return code.Is(refusals.Scarce) && SettingByDenial[code] == ""
 }
 
 // costOf returns the units per seat that a denial mentions, or 0.

@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// Early revisions of the state machine's rules wrote audit entries that don't list their changes of seats. This file
+// infers those changes from each command and its outcome.
+
 // The command numbers, which identify a command if the audit trail omits its body.
 const (
 	kindCheckout   = 43
@@ -59,6 +62,7 @@ func (l *Ledger) inferChanges(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 	case outcome.GetLease().GetLease().GetPool() != "":
 		l.inferGrant(body, outcome)
 	case outcome.GetLeaseEnded() != nil && !outcome.GetLeaseEnded().Already:
+		// A kind of 0 marks an item of a bulk command, where only a check-in can end a lease.
 		l.inferCheckIn(outcome.GetLeaseEnded().Lease, body.GetCheckIn() != nil || kind == 0)
 	case outcome.GetTicket().GetTicket() != nil:
 		l.inferTicket(outcome.GetTicket())
@@ -192,6 +196,7 @@ func (l *Ledger) inferExpiry(expired *fsmpb.Expired) {
 		}
 	}
 	slices.SortFunc(ends, func(a, b end) int {
+		// Only one of lease and ticket is set, so their sum is the ID.
 		return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.lease+a.ticket, b.lease+b.ticket))
 	})
 	for _, e := range ends {
@@ -225,7 +230,8 @@ func (l *Ledger) inferOffers() {
 	for pool := range l.offersDue {
 		delete(l.offersDue, pool)
 		if pool.Active && !pool.Deleting && !pool.Pool.Shared && !slices.ContainsFunc(pool.Pool.Products, reserves) {
-			for l.inferNextOffer(pool) {
+			for offered := true; offered; {
+				offered = l.inferNextOffer(pool)
 			}
 		}
 	}

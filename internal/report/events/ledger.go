@@ -145,7 +145,8 @@ func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 	l.applyMonitoredPools(outcome, true)
 	l.applyFollowedPools(outcome)
 	for _, change := range changes {
-		if !l.addToTotal(change, outcome) {
+		addedToTotal := l.addToTotal(change, outcome)
+		if !addedToTotal {
 			l.Flush()
 			l.applyChange(change, checkout, outcome)
 		}
@@ -214,6 +215,7 @@ func (l *Ledger) applyChange(change *fsmpb.SeatChange, checkout *fsmpb.Checkout,
 	}
 }
 
+// applySeatCount adds the seats of a change, which may be negative, to those that a lease occupies.
 func (l *Ledger) applySeatCount(lease *Lease, change *fsmpb.SeatChange) {
 	held := l.holdingOf(lease)
 	l.setSeats(held, max(held.seats+change.Seats, 0))

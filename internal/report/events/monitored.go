@@ -18,8 +18,11 @@ import (
 // count its former holders.
 func (l *Ledger) applyMonitoredPools(outcome *fsmpb.Outcome, created bool) {
 	for _, record := range outcome.Watched {
+		isNew := record.Id != 0 // the record of a changed pool has no ID
+		if record.Pool == nil || isNew != created {
+			continue
+		}
 		switch {
-		case record.Pool == nil || created != (record.Id != 0):
 		case created:
 			l.definePool(record, false)
 		default:
@@ -45,6 +48,7 @@ func (l *Ledger) beginExternalLease(change *fsmpb.SeatChange) {
 		CostCentre: change.CostCentre,
 	}}
 	if !status.Lease.Outside {
+		// An isolated node granted the lease. Outside is set only for a monitored server's leases.
 		status.EndsMs = l.End.UnixMilli()
 		status.Lease.Count = 1
 	}

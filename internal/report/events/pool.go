@@ -28,6 +28,7 @@ type poolState struct {
 func (l *Ledger) definePool(record *fsmpb.PoolRecord, deleted bool) {
 	l.Flush()
 	pool := l.pool(record.Pool.Name)
+	// A holding counts the seats that one lease, offer or project occupies.
 	moved := map[*holding]int64{}
 	if pool.Pool.Site != record.Pool.Site || pool.Watch.GetStale() != record.Watch.GetStale() {
 		for held := range l.holdings(record.Pool.Name) {

@@ -66,8 +66,12 @@ func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkou
 // session adds nothing while its shared seat has room.
 func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
 	shared := l.shared[sharedKeyOf(record)]
-	if shared != nil && (record.Sessions == 0 || shared.leaseCount%int(record.Sessions) != 0) {
-		return 0
+	if shared != nil {
+		// Sessions is how many leases can share a seat, or 0 for any number.
+		seatHasRoom := record.Sessions == 0 || shared.leaseCount%int(record.Sessions) != 0
+		if seatHasRoom {
+			return 0
+		}
 	}
 	if record.Project != "" && l.shared[SharedKey{record.Pool, record.Project}] == nil {
 		return 1
@@ -99,6 +103,8 @@ func (l *Ledger) removeAbsent(snapshot audit.SeatSnapshot, yield func() error) e
 	if len(l.Pools) == 0 {
 		return nil
 	}
+	// Start with everything, and strike out what the snapshot has. Lingering leases are ended too, and LoadSnapshot
+	// then adds them again.
 	leases := maps.Clone(l.Leases)
 	tickets := maps.Clone(l.tickets)
 	pools := maps.Clone(l.Pools)

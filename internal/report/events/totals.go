@@ -49,6 +49,8 @@ func (l *Ledger) SwitchToTotals(view *fsm.View) {
 	}
 }
 
+// totalOf finds or adds the total of a product in a pool. A total is a holding, that is, a count of occupied seats,
+// without a user.
 func (l *Ledger) totalOf(pool, product string) *holding {
 	state := l.pool(pool)
 	if state.totals[product] == nil {

@@ -76,11 +76,13 @@ func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_
 		irrelevant := func(d *loggedDaemon) bool { return d.checkouts == 0 || !item.isServedBy(d) }
 		active := slices.DeleteFunc(slices.Clone(daemons), irrelevant)
 		i := slices.IndexFunc(byName[name], func(f *loggedFeature) bool { return item.isServedBy(f.daemon) })
-		if i < 0 && (len(item.Daemons) == 0 || len(active) < len(item.Daemons)) {
+		mayBeInOtherLog := len(item.Daemons) == 0 || len(active) < len(item.Daemons)
+		if i < 0 && mayBeInOtherLog {
 			absent = append(absent, item.Name)
 			continue
 		}
 		if i < 0 {
+			// The feature's daemons write to this log, so nobody has used the feature.
 			i = len(byName[name])
 			byName[name] = append(byName[name], &loggedFeature{log: active[0].log, name: item.Name, daemon: active[0]})
 			list = append(list, byName[name][i])

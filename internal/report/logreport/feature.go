@@ -65,8 +65,9 @@ func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.
 	until = until.Add(time.Second)
 	f.year = core.Span{Pool: f.Feature, From: calc.Later(from, core.YearBefore(until))}
 	f.usage = recommend.NewPoolUsage(f.Feature)
-	if rule := f.chooseSharing(until); rule != nil && f.Package == "" {
-		if err := f.addSharingAlternative(ctx, *rule, report.Target, until); err != nil {
+	otherRule := f.chooseSharing(until)
+	if otherRule != nil && f.Package == "" {
+		if err := f.addSharingAlternative(ctx, *otherRule, report.Target, until); err != nil {
 			return err
 		}
 	}
@@ -126,7 +127,9 @@ func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Loca
 	err := cmp.Or(aggregator.Finish(until), denials.flush())
 	for _, count := range denials.Counts() {
 		f.True += count.True
-		f.Scarce += count.True * calc.OneIf(count.Scarce)
+		if count.Scarce {
+			f.Scarce += count.True
+		}
 	}
 	f.Users = f.countUsers(users)
 	f.Week = hours.List()
@@ -185,6 +188,7 @@ func (c *batchedDenials) flush() error {
 // whyNoRecommendation says why the log doesn't show how many seats are needed, or returns no sentence. The advice is
 // Check if the administrator can do something about that.
 func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
+	const maxStuckPercent = 5
 	const fewCheckouts = 10
 	switch daemon := f.daemon; {
 	case daemon.checkouts == 0:
@@ -192,7 +196,7 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 	case daemon.checkins == 0 && daemon.checkouts >= fewCheckouts:
 		return recommend.Check, "The log has no check-ins at all, so the peak is too high. " +
 			"If the options file has NOLOG IN, remove that."
-	case f.stuck >= fewCheckouts && 20*f.stuck > f.Checkouts:
+	case f.stuck >= fewCheckouts && 100*f.stuck > maxStuckPercent*f.Checkouts:
 		return recommend.Check, fmt.Sprintf(
 			"%d checkouts have no check-in after weeks, so the peak is probably too high. "+
 				"Add any missing files, and check the options file for NOLOG IN.", f.stuck)
@@ -202,6 +206,7 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 				"license file, which says whether sessions share seats, and any missing log files.", f.usage.Peak,
 			f.Seats)
 	case f.usage.Peak > 0:
+	// The log shows usage, so a recommendation is possible.
 	case f.usage.Denials+f.usage.Refusals > 0:
 		return "", "All requests were denied, so the log can't tell how many seats you need."
 	case f.unmatched > 0 || f.inUse:

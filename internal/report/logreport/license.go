@@ -86,7 +86,8 @@ func (f *loggedFeature) joinPackage(moved map[*loggedFeature][]uint32) {
 	}
 	alone := slices.DeleteFunc(slices.Clone(f.entries), f.loggedWithSuite)
 	isOut := func(i uint32) bool { return f.log.Entries[i].Kind == serverlog.Out }
-	if f.license.Seats > 0 || parent.license.Seats == 0 && slices.ContainsFunc(alone, isOut) {
+	usedWithoutSuite := parent.license.Seats == 0 && slices.ContainsFunc(alone, isOut)
+	if f.license.Seats > 0 || usedWithoutSuite {
 		// The component has also been bought by itself.
 		f.entries = alone
 		return
@@ -124,8 +125,12 @@ func (f *loggedFeature) loggedWithSuite(index uint32) bool {
 	entry := f.log.Entries[index]
 	sameRequest := func(i uint32) bool {
 		other := f.log.Entries[i]
-		return other.Holder == entry.Holder && max(other.At-entry.At, entry.At-other.At) <= withinSeconds &&
-			(other.Kind == entry.Kind || other.Kind.IsDenial() && entry.Kind.IsDenial())
+		secondsApart := max(other.At-entry.At, entry.At-other.At)
+		if other.Holder != entry.Holder || secondsApart > withinSeconds {
+			return false
+		}
+		bothDenied := other.Kind.IsDenial() && entry.Kind.IsDenial()
+		return other.Kind == entry.Kind || bothDenied
 	}
 	return slices.ContainsFunc(f.packages, func(suite *loggedFeature) bool {
 		i, _ := slices.BinarySearch(suite.entries, index)

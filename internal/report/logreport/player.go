@@ -176,6 +176,7 @@ func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
 	since := p.held[holder].since
 	sameSize := func(c heldSeats) bool { return c.seats == seats }
 	if i := slices.IndexFunc(held[:min(len(held), searchLimit)], sameSize); i > 0 {
+		// Move that checkout to the front, so that it is released first.
 		found := held[i]
 		copy(held[1:], held[:i])
 		held[0] = found

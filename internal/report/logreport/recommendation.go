@@ -91,7 +91,8 @@ func (f *loggedFeature) checkMissingLines() {
 			"The log has no check-in for %s after more than two weeks. If lines are missing, you need fewer seats.",
 			phrase.CountOf(f.stuck, "checkout"))
 	}
-	if 100*f.Substituted > f.Checkouts {
+	overOnePercent := 100*f.Substituted > f.Checkouts
+	if overOnePercent {
 		f.usage.AddDoubtf(recommend.MediumCertainty,
 			"licet has left out %s after which the program went on to another feature or server. "+
 				"If users couldn't do their work that way, you need more seats.",
@@ -107,8 +108,11 @@ func (f *loggedFeature) checkLicenseFiles(until time.Time) {
 		return
 	}
 	evidence := f.gatherEvidence(f.sharing, until)
-	switch i, _ := slices.BinarySearch(sizes, evidence.peak); {
-	case i < len(sizes) && until.Sub(time.Unix(evidence.lastDenial, 0)) < core.RecentWeeks*calc.Week:
+	// sizes[i] is the smallest file that covers the peak by itself.
+	i, _ := slices.BinarySearch(sizes, evidence.peak)
+	recentlyDenied := until.Sub(time.Unix(evidence.lastDenial, 0)) < core.RecentWeeks*calc.Week
+	switch {
+	case i < len(sizes) && recentlyDenied:
 		f.usage.AddDoubtf(recommend.MediumCertainty,
 			"The license files add up to %d seats, but users were denied with at most %d in use, "+
 				"so licet counts only the file with %d. If that is wrong, add --seats.", f.Seats, evidence.peak,
@@ -186,10 +190,12 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 		case first != nil:
 			pair := [2]*loggedFeature{first, feature}
 			together[pair]++
-			if 2*together[pair] > max(checkouts[entry.Feature], 2*minEvidence) {
+			mostlyTogether := 2*together[pair] > checkouts[entry.Feature]
+			if mostlyTogether && together[pair] > minEvidence {
 				feature.prerequisite = first
 			}
 		case 100*denials[entry.Feature] > checkouts[entry.Feature]:
+			// The feature is often denied: more than once in 100 checkouts.
 			held[entry.Holder] = feature
 		}
 	}

@@ -157,8 +157,11 @@ func selectFeatures(features []*loggedFeature, wanted func(name string) bool) []
 
 // NeedsDecision reports whether the administrator should look at the feature before the others.
 func (f *FeatureUsage) NeedsDecision() bool {
-	return f.Scarce > 0 && f.Package == "" || f.Range != nil ||
-		f.Advice != "" && (&recommend.Recommendation{Advice: f.Advice}).NeedsDecision()
+	lacksSeats := f.Scarce > 0 && f.Package == ""
+	if lacksSeats || f.Range != nil {
+		return true
+	}
+	return f.Advice != "" && (&recommend.Recommendation{Advice: f.Advice}).NeedsDecision()
 }
 
 // compareFeatures orders features as recommend.ByUrgency orders products. The components of packages come last.

@@ -42,6 +42,7 @@ func (g *sessionGroup) seats(rule serverlog.Sharing) uint64 {
 func (g *sessionGroup) apply(entry serverlog.Entry) {
 	size := uint64(entry.Seats)
 	if entry.Kind != serverlog.Out && len(g.sizes) > 0 {
+		// Pick the largest session that is no larger than the entry, or else the smallest.
 		i, _ := slices.BinarySearch(g.sizes, size+1)
 		i = max(i-1, 0)
 		if entry.Kind == serverlog.In {
@@ -131,7 +132,8 @@ func (e sharingEvidence) impossible(until time.Time) bool {
 
 // explainsDenials reports whether the denials happened at the peak far more often than under the other rule.
 func (e sharingEvidence) explainsDenials(other sharingEvidence) bool {
-	return e.denialsByUsage[e.peak] >= 3*other.denialsByUsage[other.peak]+10
+	const factor, margin = 3, 10
+	return e.denialsByUsage[e.peak] >= factor*other.denialsByUsage[other.peak]+margin
 }
 
 // chooseSharing sets the likeliest rule. It returns another rule that the log allows too, or nil.
@@ -151,7 +153,8 @@ func (f *loggedFeature) chooseSharing(until time.Time) (other *serverlog.Sharing
 	// A program can ask for sharing even if its license doesn't mention it.
 	unshared := f.gatherEvidence(noSharing, until)
 	f.exceedsSeats = unshared.impossible(until)
-	if !unshared.parallel || rule != nil && !f.exceedsSeats {
+	licenseFitsLog := rule != nil && !f.exceedsSeats
+	if !unshared.parallel || licenseFitsLog {
 		return nil
 	}
 	shared := f.gatherEvidence(usualSharing, until)

@@ -56,6 +56,7 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 	}
 	var fullDates []time.Time
 	for _, pool := range p.PoolUsages {
+		// A pool that was not simulated, but never lacked seats, can still give up the seats above its peak.
 		if pool.Trial == nil && pool.Refusals == 0 && pool.mayShrink() {
 			pool.Spare = pool.seatsAbovePeak()
 		}
@@ -209,13 +210,14 @@ func (b *builder) daysInUse() int {
 func (b *builder) adviseSufficient() {
 	used := b.daysInUse()
 	peak := fmt.Sprintf("usage peaked at %d of %s", b.Peak, phrase.CountOf(b.Owned, b.Measure))
+	hardlyUsed := hardlyUsedSeatRatio*b.Peak <= b.Seats || hardlyUsedDayRatio*used <= b.Days
 	polled := b.poolsWhere((*PoolUsage).LacksLog)
 	switch {
 	case len(polled) > 0 && b.Drop == 0:
 		b.advisePolled(polled, peak)
 	case used == 0 && len(polled) == 0 && !b.hasProtectedSeats():
 		b.adviseUnused()
-	case b.Drop > 0 && (hardlyUsedSeatRatio*b.Peak <= b.Seats || hardlyUsedDayRatio*used <= b.Days):
+	case b.Drop > 0 && hardlyUsed:
 		b.setAdvicef(HardlyUsed, "This product is hardly used: it was in use on %s, and %s. %s",
 			phrase.CountOf(used, "day"), peak, b.describeActions())
 	case b.Drop > 0:
@@ -226,9 +228,12 @@ func (b *builder) adviseSufficient() {
 	}
 }
 
+// adviseKeep recommends keeping the current seats. peak is a phrase such as "usage peaked at 3 of 5 seats".
 func (b *builder) adviseKeep(peak string) {
-	switch short := b.poolsWhere(func(p *PoolUsage) bool { return p.Refusals > 0 || p.bestChange > 0 }); {
-	case slices.ContainsFunc(short, func(p *PoolUsage) bool { return p.bestChange > 0 || p.Trial == nil }):
+	short := b.poolsWhere(func(p *PoolUsage) bool { return p.Refusals > 0 || p.bestChange > 0 })
+	mayMissTarget := func(p *PoolUsage) bool { return p.bestChange > 0 || p.Trial == nil }
+	switch {
+	case slices.ContainsFunc(short, mayMissTarget):
 		b.setAdvicef(Keep, "%s short of seats on only a few days. %s", poolsWithVerb(short, "was", "were"), noNeedToBuy)
 	case len(short) > 0 || slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.Denials > 0 }):
 		b.setAdvicef(Keep, "Your current %ss meet the target. %s", b.Measure, noNeedToBuy)
@@ -237,6 +242,7 @@ func (b *builder) adviseKeep(peak string) {
 	}
 }
 
+// adviseUnused chooses the advice for a product that nobody has used.
 func (b *builder) adviseUnused() {
 	subject := "this product"
 	if b.PoolUsages[0].IsFeature {

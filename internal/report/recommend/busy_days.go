@@ -26,7 +26,7 @@ type BusyDays struct {
 	Enough uint64   `json:"enough"`
 }
 
-// dailyDemand returns the daily peaks. Unlike usage, demand goes on growing when a pool is full.
+// dailyDemand returns the daily peaks as they would have been if nobody had been denied a seat.
 func (p *PoolUsage) dailyDemand() []stats.Point {
 	days := slices.Clone(p.days)
 	for i := range days {
@@ -39,20 +39,23 @@ func (p *PoolUsage) dailyDemand() []stats.Point {
 func farAbove(a, b uint64) bool { return a > b+max(1, b/4) }
 
 // exceptionalDays returns the few days whose demand was far above the rest, and the seats that cover the peak of all
-// other days.
+// other days. floor is the fewest seats that the pool may have, and wanted is the number that all days together need.
 func (p *PoolUsage) exceptionalDays(demand *replay.Demand, floor, wanted uint64) (dates []time.Time, rest uint64) {
 	days := slices.DeleteFunc(p.dailyDemand(), func(point stats.Point) bool { return point.Peak == 0 })
 	slices.SortStableFunc(days, func(a, b stats.Point) int { return cmp.Compare(b.Peak, a.Peak) })
+	// A tenth of the days in use may be exceptional, within fixed bounds.
 	maxCount := min(max(minShortageDays, len(days)/10), maxBusyDays, len(days))
+	// An empty day at the end keeps days[n] valid even if all days are left out.
 	days = append(days, stats.Point{})
 	// seatsWithout returns the seats for the highest peak that remains without the n busiest days.
 	seatsWithout := func(n int) uint64 {
 		return max(days[n].Peak+demand.ReservedSeats()+demand.Definition.Watch.GetReserved(), floor)
 	}
+	// count is the number of exceptional days. Peaks above ceiling are treated as equal to it.
 	count := 0
 	ceiling := seatsWithout(0)
 	if farAbove(min(ceiling, wanted), seatsWithout(maxCount)) {
-		// The busiest days decide the number, so only the steps below that number matter.
+		// The busiest days decide how many seats are wanted, so look for a drop below that number of seats.
 		count = maxCount
 		ceiling = wanted
 	}
@@ -75,8 +78,8 @@ func (p *PoolUsage) exceptionalDays(demand *replay.Demand, floor, wanted uint64)
 	return dates, seatsWithout(count)
 }
 
-// findBusyDays tells the user about exceptional days, which either decide the recommended number or need more than
-// it. seatsFor returns the seats that a demand needs.
+// findBusyDays adds a warning about exceptional days to the recommendation. Either the recommended seats are needed
+// only on those days, or they are too few for those days. seatsFor returns the seats that a demand needs.
 func (p *PoolUsage) findBusyDays(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
 	wanted := max(p.Needed(), p.Trial.At(p.bestChange).Size)
 	floor := demand.MinimumSeats()

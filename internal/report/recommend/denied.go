@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
+// This file checks a simulation's result against the recorded true denials: the requests whose users got no seat in
+// time.
+
 // keepSeatsIfDenied prevents dropping seats while users are really being denied for lack of them, whatever the replay
 // says.
 func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
@@ -25,6 +28,7 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 	simulated := p.Needed()
 	current := p.Size
 	if p.AssumedSize {
+		// The real size is unknown, so use the highest usage since the first denial.
 		current = nthPeak(p.days[p.dayIndex(times[0]):], 1)
 	}
 	if simulated < current {
@@ -39,10 +43,12 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 	var free []uint64
 	for _, request := range denied {
 		required := request.InUse + demand.Definition.Watch.GetReserved() + max(demand.LargestLease, request.Weight)
+		// The request would have fitted into required seats, so at most required-1 were available to its user.
 		free = append(free, calc.SubOrZero(current+1, required))
 	}
 	slices.Sort(free)
-	if unusable := free[(len(free)-1)/2]; unusable > 0 {
+	median := (len(free) - 1) / 2
+	if unusable := free[median]; unusable > 0 {
 		p.AddDoubtf(LowCertainty, "Users were denied while the log shows %s free.", phrase.CountOf(unusable, "seat"))
 		why := fmt.Sprintf("If all seats are open to everybody, you need %d. "+
 			"If the free ones are reserved or of another version, you need %d. "+
@@ -56,7 +62,8 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 func (p *PoolUsage) currentDenials(demand *replay.Demand, until time.Time) (denied []*replay.Request) {
 	from := until.Add(-core.RecentWeeks * calc.Week)
 	dayIndex := -1
-	// The highest usage up to the current denial's day, and whether several later days have exceeded it.
+	// ceiling is the highest usage up to the current denial's day. surpassed is true if several later days exceeded
+	// the ceiling.
 	ceiling := uint64(0)
 	surpassed := false
 	for _, request := range demand.Requests {

@@ -92,10 +92,14 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 		b.addReasonf(MediumCertainty, "The simulation of %s only starts on %s, so it keeps enough seats for its peak.",
 			pool.title(), simulation.From.Format(time.DateOnly))
 	}
-	if today := simulation.At(0); 5*min(today.Unmet, pool.Refusals) > today.Needs {
+	today := simulation.At(0)
+	overFifthUnserved := 5*min(today.Unmet, pool.Refusals) > today.Needs
+	if overFifthUnserved {
 		b.addReasonf(MediumCertainty, "So many requests for %s went unserved that some users may have stopped trying.",
 			pool.title())
 	}
+	const minSignificantUnserved = 10
+	productsShareSeats := len(definition.Products) > 1 && b.Measure == "seat"
 	switch {
 	case pool.sufficientSize > 0:
 		b.addReasonf(HighCertainty, "The products in pool %s compete for its seats. "+
@@ -104,13 +108,14 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 	case pool.Covered < highCertaintyDays*calc.Day && b.Days >= highCertaintyDays:
 		b.addReasonf(MediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.Covered/calc.Day)
 	case pool.More == 0:
+	// The remaining hints are for pools that need more seats.
 	case definition.Linger > 0:
 		b.addReasonf(MediumCertainty, "Seats in pool %s linger after check-in, so a shorter linger time may also help.",
 			pool.Pool)
-	case definition.Shared || len(definition.Products) > 1 && b.Measure == "seat":
+	case definition.Shared || productsShareSeats:
 		b.addReasonf(MediumCertainty, "Pool %s shares its seats with other pools or products, "+
 			"so more seats for them may also help.", pool.Pool)
-	case simulation.Missed < 10 && simulation.At(0).Jobs == 0:
+	case simulation.Missed < minSignificantUnserved && today.Jobs == 0:
 		b.addReasonf(MediumCertainty, "So few requests for %s went unserved that this may be chance.", pool.title())
 	}
 }
@@ -138,9 +143,11 @@ func (b *builder) compareScenarios(pool *PoolUsage) string {
 	countUnserved := func(s replay.Scenario) uint64 { return s.Unmet + s.BlockedByReservation() + s.JobsLost }
 	moreUnserved := calc.SignedDiff(countUnserved(fewer), countUnserved(advised))
 	switch {
+	// A Size of 0 means that one seat fewer was not simulated, because it is below the pool's minimum.
 	case fewer.Size == 0 && advised.Size > 1:
 		text += " That many are needed for the largest request, or for seats that are reserved or requested by name."
 	case fewer.Size == 0:
+	// A pool can't have less than one seat.
 	case b.Target.Accepts(fewer.ServiceLevel()) && !b.Target.Accepts(fewer.RecentService()):
 		text += oneFewer + fmt.Sprintf("miss the target in the last %d weeks.", core.RecentWeeks)
 	case b.Target.MetBy(fewer) && !b.Target.SafelyMetBy(fewer):
@@ -184,7 +191,8 @@ func (b *builder) describeUserWaiting(pool *PoolUsage, scenario replay.Scenario)
 	return text
 }
 
-// howOften is "about 44 times a year", or names the number of days that were simulated if those are not a year.
+// howOften returns a phrase such as "about 44 times a year", or "twice in 30 days" if the simulation didn't cover a
+// year.
 func (b *builder) howOften(simulation *Trial, n uint64) string {
 	times := fmt.Sprintf("about %d times", n)
 	switch n {
@@ -200,7 +208,7 @@ func (b *builder) howOften(simulation *Trial, n uint64) string {
 	return times + " in " + phrase.CountOf(days, "day")
 }
 
-// shareOf is "0.7 % of 6439 requests".
+// shareOf returns a phrase such as "0.7 % of 6439 requests".
 func shareOf(n, requests uint64) string {
 	return percentOf(n, requests) + " of " + phrase.CountOf(requests, "request")
 }

@@ -14,20 +14,34 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// A monitored pool mirrors a feature of another license server. It gets the same recommendation as any other once licet
-// has read its server's log for long enough. Until then only the server's status is polled: licet may have missed any
-// number of denials and checkouts, and claims nothing about them (rule O7).
+// A monitored pool mirrors a feature of another license server. (The protobuf messages call its monitoring state
+// Watch.) licet learns about the pool by polling the server's status, and optionally by reading the server's log.
+//
+// Once licet has read the log for long enough, the pool gets the same recommendation as any other. Until then it
+// counts as a polled pool. Polling misses denials and short checkouts, so licet doesn't say how many seats a polled
+// pool needs (rule O7).
+
+const (
+	// recentlyFullPeriod is how long ago a polled pool may have been full for that day to suggest a shortage.
+	recentlyFullPeriod = 8 * calc.Week
+	// Time without data lowers the certainty once it reaches 1/staleTimeDivisor of the time with data.
+	staleTimeDivisor = 50
+)
 
 // logCoverage tracks for how long licet has read a monitored pool's log. A break of more than a day resets it.
 type logCoverage struct {
-	from           time.Time
-	length, missed time.Duration
+	// from is when licet began to read the log, and length is for how long it has read the log since.
+	from   time.Time
+	length time.Duration
+	// currentBreak is the time since the last hour in which licet read the log.
+	currentBreak time.Duration
 }
 
+// addHour extends either the coverage or the current break by an hour of statistics.
 func (c *logCoverage) addHour(hour *stats.Hour) {
 	if hour.LoggedMs == 0 {
-		c.missed += hour.CoveredTime()
-		if c.missed > calc.Day {
+		c.currentBreak += hour.CoveredTime()
+		if c.currentBreak > calc.Day {
 			*c = logCoverage{}
 		}
 		return
@@ -36,16 +50,17 @@ func (c *logCoverage) addHour(hour *stats.Hour) {
 		c.from = hour.From
 	}
 	c.length += hour.CoveredTime()
-	c.missed = 0
+	c.currentBreak = 0
 }
 
-// LacksLog reports whether the pool is monitored, and licet has read its server's log for too short a time or not at
-// all.
+// LacksLog reports whether the pool counts as polled: it is monitored, and licet has read its server's log for too
+// short a time or not at all. A pool in a report on a log file never counts as polled.
 func (p *PoolUsage) LacksLog() bool {
 	return p.Watched && !p.IsFeature && p.log.length < stats.MinDays*calc.Day
 }
 
-// ServerPool returns a pool that grants seats as a monitored server does. licet's own rules don't bind that server.
+// ServerPool returns a pool definition for replaying a monitored server's requests. The definition has no limits or
+// other rules, because that server doesn't apply licet's rules.
 func ServerPool(name, product string, size uint64, watch *fsmpb.Watch) *fsmpb.PoolRecord {
 	return &fsmpb.PoolRecord{Active: true, Watch: watch, Pool: &fsmpb.Pool{
 		Name: name, Contract: contracts.OwnContract(name), Size: size, QueueLimit: seats.MaxQueue,
@@ -66,7 +81,9 @@ func (p *PoolUsage) isPolledAndOftenFull(until time.Time) bool {
 	if !p.LacksLog() || p.FullDays < minShortageDays {
 		return false
 	}
-	return until.Sub(p.fullDates[p.FullDays-minShortageDays]) <= 8*calc.Week
+	// fullDates is in ascending order.
+	latestFullDates := p.fullDates[p.FullDays-minShortageDays:]
+	return until.Sub(latestFullDates[0]) <= recentlyFullPeriod
 }
 
 // explainMonitored says what the recommendation for monitored pools is based on.
@@ -74,6 +91,7 @@ func (b *builder) explainMonitored() {
 	for _, pool := range b.poolsWhere(func(p *PoolUsage) bool { return p.Watched }) {
 		switch {
 		case !pool.LacksLog() || b.Advice == TooEarly:
+		// Either the log is sufficient, or there is no recommendation to explain.
 		case pool.log.length > 0:
 			b.addReasonf(LowCertainty, "licet has read the log of pool %s for only %d of the %d days that it needs.",
 				pool.Pool, pool.log.length/calc.Day, stats.MinDays)
@@ -82,7 +100,7 @@ func (b *builder) explainMonitored() {
 				"or run `licet report logs` on the server's debug log.", pool.Pool,
 				phrase.CountOf(pool.roundedFullHours(), "hour"))
 		}
-		if pool.stale >= max(time.Hour, pool.Covered/50) {
+		if pool.stale >= max(time.Hour, pool.Covered/staleTimeDivisor) {
 			b.addReasonf(MediumCertainty, "The usage of %s is unknown for %s.",
 				pool.title(), phrase.CountOf(int(pool.stale/time.Hour), "hour"))
 		}
@@ -101,7 +119,8 @@ func (b *builder) adviseOftenFull(pools []*PoolUsage) {
 		describeFullDays(pools), phrase.CountOf(max(hours, 1), "hour"))
 }
 
-// advisePolled chooses the advice for a product whose polled pools showed no shortage.
+// advisePolled chooses the advice for a product whose polled pools showed no shortage. peak is a phrase such as "usage
+// peaked at 3 of 5 seats".
 func (b *builder) advisePolled(pools []*PoolUsage, peak string) {
 	frequency := "never"
 	if slices.ContainsFunc(pools, func(p *PoolUsage) bool { return p.FullDays > 0 }) {

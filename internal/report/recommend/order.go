@@ -19,6 +19,7 @@ func (p *PoolUsage) ContractIDs() []string {
 	return append([]string{p.Contract}, p.Definition.GetPool().GetMoreContracts()...)
 }
 
+// isShared reports whether the pool has no seats of its own, and draws on its contracts' unallocated seats instead.
 func (p *PoolUsage) isShared() bool { return p.Definition.GetPool().GetShared() }
 
 // CountBought adds up the seats of all current contracts, including those that no pool uses yet. It does nothing if
@@ -108,9 +109,14 @@ func (b *builder) reconcileWithContracts() {
 		used += max(poolNeed, pool.Peak)
 		denials += pool.Denials
 	}
-	// Shared pools have their peaks at different times.
+	// Shared pools have their peaks at different times, so together they need at most the product's peak, plus the
+	// seats that they lacked.
 	sharedNeed := min(shared, b.Peak+sharedMore)
-	needed := max(allocated+sharedNeed, b.Peak*calc.OneIf(b.DeletedPoolsPeak > 0))
+	needed := allocated + sharedNeed
+	if b.DeletedPoolsPeak > 0 {
+		// The product's peak includes the users of deleted pools, who still need seats.
+		needed = max(needed, b.Peak)
+	}
 	b.Unused = calc.SubOrZero(b.Owned, max(used, needed))
 	if b.bought > 0 {
 		shortfall := min(b.Buy, calc.SubOrZero(needed, b.bought))
@@ -120,6 +126,7 @@ func (b *builder) reconcileWithContracts() {
 		b.Buy = buy
 		b.Drop = calc.SubOrZero(b.bought, needed)
 	}
+	mayHideDemand := func(p *PoolUsage) bool { return p.blockedByRules || p.hasUnexplainedDenials() }
 	switch {
 	case b.hasProtectedSeats():
 		b.Drop = 0
@@ -129,9 +136,7 @@ func (b *builder) reconcileWithContracts() {
 	case b.Peak == 0 && denials == 0 && !slices.ContainsFunc(b.PoolUsages, (*PoolUsage).LacksLog):
 		b.Drop = b.Owned
 		b.Unused = b.Owned
-	case b.Drop > 0 && slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool {
-		return p.blockedByRules || p.hasUnexplainedDenials()
-	}):
+	case b.Drop > 0 && slices.ContainsFunc(b.PoolUsages, mayHideDemand):
 		b.addReasonf(MediumCertainty,
 			"At the recorded usage you could drop %s, but the users who were denied may need more.",
 			phrase.CountOf(b.Drop, b.Measure))

@@ -67,13 +67,17 @@ func (p *PoolUsage) tryAlternatives(demand *replay.Demand, seatsFor func(*replay
 		demand.LinkRetries()
 		demand.FillInAssumptions()
 		try(demand, "Denials of one user on several hosts count as retries. If they were separate jobs")
-	} else if demand.LinkRetriesAcrossHosts() > 0 {
+		return
+	}
+	linked := demand.LinkRetriesAcrossHosts()
+	if linked > 0 {
 		demand.RefineHoldTimes()
 		try(demand, "Denials of one user on several hosts count as separate jobs. If they were retries")
 	}
 }
 
-// CertaintyBetween returns the certainty that remains if either of two numbers of seats may be right.
+// CertaintyBetween returns the certainty that remains if either of two numbers of seats may be right. The certainty is
+// high if they differ by at most one seat or a tenth, and medium up to a seventh.
 func CertaintyBetween(a, b uint64) int {
 	switch gap := max(a, b) - min(a, b); {
 	case gap <= max(1, min(a, b)/10):
@@ -97,9 +101,10 @@ func (b *builder) addRange() {
 		}
 		var fewer, more uint64
 		for _, other := range pool.alternatives {
+			negligible := CertaintyBetween(other.seats, pool.Needed()) == HighCertainty
 			// A hosted customer gets no hint to give up seats (rule M7).
-			if CertaintyBetween(other.seats, pool.Needed()) == HighCertainty ||
-				pool.Protected && other.seats < pool.Size {
+			forbidden := pool.Protected && other.seats < pool.Size
+			if negligible || forbidden {
 				continue
 			}
 			fewer = max(fewer, calc.SubOrZero(pool.Needed(), other.seats))

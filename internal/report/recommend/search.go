@@ -33,6 +33,7 @@ func newSeatSearch(demand *replay.Demand, until time.Time, minChange int64) *sea
 	}
 }
 
+// scenario replays the demand with a change of seats, or returns the cached result.
 func (s *seatSearch) scenario(more int64) replay.Scenario {
 	if _, known := s.scenarios[more]; !known && s.err == nil {
 		s.scenarios[more], s.err = s.Simulate(more, s.until, s.fast)
@@ -77,8 +78,11 @@ func (s *seatSearch) recommendedChange(target replay.Target, guess int64) int64 
 	return more
 }
 
-// curve returns the scenarios that the recommendation refers to, and about extraPoints more at even distances.
+// curve returns the scenarios that the recommendation refers to, and about extraPoints more at even distances. The
+// other arguments are changes of seats: advised is the recommended change, best is the smallest that meets the target,
+// and enough is the smallest that serves everybody.
 func (s *seatSearch) curve(advised, best, enough int64, extraPoints int) (list []replay.Scenario) {
+	// The curve starts 5 % of today's seats, and at least two seats, below the lowest number of interest.
 	margin := max(2, int64(s.CurrentSeats()&calc.Mask48)/20)
 	from := max(s.minChange, min(0, best)-margin)
 	to := max(enough, best)
@@ -90,7 +94,8 @@ func (s *seatSearch) curve(advised, best, enough int64, extraPoints int) (list [
 		max(s.minChange, advised-1): true,
 		best:                        true,
 	}
-	for more := from; more < to; more += 1 + (to-from)/int64(max(extraPoints, 1)) {
+	stride := 1 + (to-from)/int64(max(extraPoints, 1))
+	for more := from; more < to; more += stride {
 		wanted[more] = true
 	}
 	for _, more := range slices.Sorted(maps.Keys(wanted)) {

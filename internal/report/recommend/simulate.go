@@ -83,7 +83,8 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 		demand.KeepLatest(maxStateMachineRequests)
 	}
 	search := newSeatSearch(demand, until, minChange)
-	// With unlimited seats, the peak shows roughly how many would serve everybody, as the zero Target demands.
+	// Find the change that serves everybody, which is what an empty Target demands. The peak with unlimited seats is a
+	// good first guess.
 	unlimited := search.scenario(signed.MaxQuantity / 2)
 	enough := search.smallestChange(replay.Target{}.MetBy,
 		calc.SignedDiff(unlimited.PeakSeats(), demand.CurrentSeats()))
@@ -109,7 +110,8 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	if search.err != nil || p.blockedByRules || p.isShared() {
 		return search.err
 	}
-	// For speed, other interpretations of the demand ignore the pool's rules, and only their difference counts.
+	// seatsFor returns the seats that another interpretation of the demand needs. It uses fast replays, which ignore
+	// the pool's rules, and so applies only the difference between two fast results to the exact result.
 	seatsFor := func(demand *replay.Demand) uint64 {
 		variant := newSeatSearch(demand, until, minChange)
 		change := variant.recommendedChange(target, fastBest) - fastBest
@@ -149,7 +151,9 @@ func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target repla
 	blocked := today.BlockedByReservation() + today.BlockedByLimit()
 	p.bestChange = best
 	partial := length < p.Covered-2*calc.Day
-	oftenShort := today.DaysWithShortage() >= minShortageDays || partial && p.shortDays() >= minShortageDays
+	// A partial replay may miss the days with a shortage, so the statistics count too.
+	shortInStatistics := partial && p.shortDays() >= minShortageDays
+	oftenShort := today.DaysWithShortage() >= minShortageDays || shortInStatistics
 	short := best > 0 && oftenShort
 	switch {
 	case short && !target.MetBy(today.IgnoringReservations()):

@@ -15,6 +15,7 @@ func TradeOff(recommendations ...Recommendation) string {
 	return describeTradeOff(replay.DefaultWithin, recommendations...)
 }
 
+// describeTradeOff is like TradeOff, given how long a request may wait before it counts as unserved.
 func describeTradeOff(within time.Duration, recommendations ...Recommendation) string {
 	var today, advised replay.ServiceLevel
 	simulated := false
@@ -23,7 +24,9 @@ func describeTradeOff(within time.Duration, recommendations ...Recommendation) s
 		for _, pool := range result.Pools {
 			switch {
 			case result.Drop == 0:
+			// The product keeps its seats.
 			case pool.Trial == nil || pool.Spare == 0:
+				// The totals leave this pool out, so the sentence must say which pools it is about.
 				lead = "In the pools that lose seats, "
 			default:
 				simulated = true

@@ -14,7 +14,8 @@ import (
 // Demand that has changed by these factors, in either direction, lowers the certainty to medium and to low.
 const someChange, greatChange = 1.1, 1.5
 
-// demandTrend returns the trend of all pools together, over the whole days for which the demand of each is known.
+// demandTrend returns the trend of all pools together, over the whole days for which every pool's demand is known. If
+// a pool has lately denied all requests, demandTrend leaves out that time, and adds a reason that says so.
 func (b *builder) demandTrend() (sum stats.Trend, days int) {
 	var pools [][]stats.Point
 	days = b.Days
@@ -27,6 +28,7 @@ func (b *builder) demandTrend() (sum stats.Trend, days int) {
 				pool.title(), until.Format(time.DateOnly))
 		}
 		if pool.Trial != nil && pool.Refusals > 0 {
+			// The demand of denied users is known only for the simulated period.
 			from = calc.Later(from, pool.Trial.From)
 		}
 		unknown := func(p stats.Point) bool { return p.From.Before(from) || p.From.Add(calc.Day).After(until) }
@@ -69,10 +71,12 @@ func (b *builder) explainTrend() {
 		return
 	}
 	b.addReasonf(level, "Demand is growing: its daily peak was %.0f %% higher %s.", growth.Percent(), when)
+	// Extrapolating needs a longer history than detecting a trend does.
 	if days < 2*stats.MinDays {
 		return
 	}
-	weeksAhead := min(52, stats.HorizonFactor*days/calc.DaysPerWeek)
+	const maxWeeksAhead = 52
+	weeksAhead := min(maxWeeksAhead, stats.HorizonFactor*days/calc.DaysPerWeek)
 	// Where requests can wait, the seats cover only a part of the peak.
 	covered := min(1, float64(b.Needed())/growth.Last)
 	more := uint64(math.Ceil(covered * growth.PerWeek * float64(weeksAhead)))

@@ -63,7 +63,8 @@ type PoolUsage struct {
 	whyNotSimulated string
 	// bestChange is the smallest change of seats that meets the target. It may be negative.
 	bestChange int64
-	// since is where the statistics begin. hiddenDemand is the result of replay.Demand.HiddenDemand.
+	// since is where the statistics begin. hiddenDemand says by how much each day's peak would have been higher
+	// without denials. Its keys are midnights in Unix milliseconds.
 	since        time.Time
 	hiddenDemand map[int64]uint64
 	busyDays     *BusyDays
@@ -196,6 +197,7 @@ func comparePoint(p stats.Point, date time.Time) int { return p.From.Compare(dat
 
 // nthPeak returns the usage that was reached on at least n days.
 func nthPeak(days []stats.Point, n int) uint64 {
+	// Start with n zeros, so that the result is 0 if there are fewer than n days.
 	peaks := make([]uint64, n, n+len(days))
 	for _, point := range days {
 		peaks = append(peaks, point.Peak)

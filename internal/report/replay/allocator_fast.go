@@ -25,14 +25,16 @@ func (d *Demand) AllowsFastReplay() bool {
 		return false
 	}
 	hasRules := needsStateMachine(pool) || len(pool.Limits)+len(pool.Seats) > 0
-	if hasRules || len(pool.Products) > 1 && d.resizedProduct() != nil {
+	resizesOneOfSeveral := len(pool.Products) > 1 && d.resizedProduct() != nil
+	if hasRules || resizesOneOfSeveral {
 		return false
 	}
 	return !slices.ContainsFunc(pool.Products, func(product *fsmpb.PoolProduct) bool {
 		observed := d.products[product.Name]
-		restricted := len(product.Reservations) > 0 || product.LowWater > 0 ||
-			product.Cap != 0 && product.Cap < pool.Size
-		return restricted || observed != nil && (observed.model != signed.Floating || observed.terms.Seat != "")
+		reservesSeats := len(product.Reservations) > 0 || product.LowWater > 0
+		capped := product.Cap != 0 && product.Cap < pool.Size
+		sharesSeats := observed != nil && (observed.model != signed.Floating || observed.terms.Seat != "")
+		return reservesSeats || capped || sharesSeats
 	})
 }
 
@@ -40,6 +42,8 @@ func newFastAllocator(pool *fsmpb.Pool) *fastAllocator {
 	return &fastAllocator{size: pool.Size, queueLimit: int(pool.QueueLimit)}
 }
 
+// checkOut grants, queues or denies a request. It returns why the request got no seats, or "", and whether it was
+// queued.
 func (a *fastAllocator) checkOut(request *Request, checkout *fsmpb.Checkout) (refusals.Code, bool) {
 	switch {
 	case len(a.queue) == 0 && a.used+request.seatsWanted <= a.size:
@@ -52,6 +56,7 @@ func (a *fastAllocator) checkOut(request *Request, checkout *fsmpb.Checkout) (re
 	return refusals.PoolFull, true
 }
 
+// release frees a request's seats, or takes it out of the queue if it has none. A nil request has no effect.
 func (a *fastAllocator) release(request *Request) {
 	if request != nil && request.acquiredMs != 0 {
 		a.used -= request.seatsWanted
@@ -60,6 +65,8 @@ func (a *fastAllocator) release(request *Request) {
 	}
 }
 
+// serveNext grants seats to the first request in the queue. It returns nil if there is none, or if too few seats are
+// free.
 func (a *fastAllocator) serveNext() (request *Request) {
 	if len(a.queue) > 0 && a.used+a.queue[0].seatsWanted <= a.size {
 		request = a.queue[0]

@@ -162,6 +162,8 @@ func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 	return outcomes[0]
 }
 
+// checkOut sends a recorded checkout to the state machine. It returns why the request got no seats, or "", and whether
+// it was queued.
 func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (refusals.Code, bool) {
 	checkout := events.EssentialFields(recorded)
 	checkout.Pool = a.run.Pool
@@ -175,6 +177,7 @@ func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (r
 	}
 	outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
 	for _, change := range outcome.GetSeatChanges() {
+		// Lacks is set if the checkout was queued, and gives the reason.
 		if change.Lacks != "" {
 			request.id = outcome.GetTicket().GetTicket().GetId()
 			a.tickets[request.id] = request
@@ -187,7 +190,7 @@ func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (r
 	if code := refusals.Code(outcome.GetRefusal().GetCode()); code != refusals.CountAboveLimit {
 		return code, false
 	}
-	// The pool was large enough for the request when it was recorded.
+	// The request is larger than the whole resized pool. It fitted the real pool, so it counts as a lack of seats.
 	return refusals.PoolFull, false
 }
 
@@ -201,6 +204,7 @@ func (a *stateAllocator) recordLease(request *Request, outcome *fsmpb.Outcome) b
 	return lease != nil
 }
 
+// release checks in a request's seats, or gives up its ticket. With nil, it frees the seats whose linger time is over.
 func (a *stateAllocator) release(request *Request) {
 	switch {
 	case request == nil:
@@ -213,7 +217,8 @@ func (a *stateAllocator) release(request *Request) {
 		delete(a.tickets, request.id)
 	default:
 		checkIn := &fsmpb.CheckIn{Lease: request.id, Holder: a.holder}
-		if a.execute(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: checkIn}}).GetRefusal() != nil {
+		outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: checkIn}})
+		if outcome.GetRefusal() != nil {
 			// Checking in a borrowed seat takes its token, which a replay doesn't have.
 			a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: request.id}}})
 		}
@@ -221,6 +226,8 @@ func (a *stateAllocator) release(request *Request) {
 	}
 }
 
+// serveNext claims the seats that are offered to a queued request, and returns that request, or nil if there is no
+// offer.
 func (a *stateAllocator) serveNext() *Request {
 	if !a.queueChanged {
 		return nil
@@ -229,7 +236,8 @@ func (a *stateAllocator) serveNext() *Request {
 		if request := a.tickets[status.Ticket.Id]; status.Ticket.Offered && request != nil {
 			delete(a.tickets, request.id)
 			claim := &fsmpb.ClaimOffer{Ticket: request.id, Holder: a.holder}
-			if a.recordLease(request, a.execute(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}})) {
+			outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}})
+			if a.recordLease(request, outcome) {
 				return request
 			}
 		}

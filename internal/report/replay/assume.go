@@ -9,8 +9,10 @@ import (
 
 // A user who keeps retrying does so each minute or at their own pace, for half an hour but at least once.
 const (
+	// usualRetryMs is the shortest pause between the retries that a replay assumes.
 	usualRetryMs = 60_000
-	patienceMs   = calc.HourMs / 2
+	// patienceMs is how long a user is assumed to keep retrying.
+	patienceMs = calc.HourMs / 2
 )
 
 // anyHour is the index in requestsByHour that has the requests of all hours.
@@ -37,8 +39,9 @@ func (d *Demand) FillInAssumptions() {
 		if request.grantedMs != 0 && request.checkout.BorrowDays == 0 {
 			request.retryMs = retryMs
 		}
-		// This is 0 if the lease has not ended, and at least 1 otherwise.
-		request.holdMs = max(request.endedMs-request.grantedMs, min(request.endedMs, 1))
+		// A hold time of 0 means that the lease never ends, so a lease that has ended gets at least 1 ms.
+		minHoldMs := min(request.endedMs, 1)
+		request.holdMs = max(request.endedMs-request.grantedMs, minHoldMs)
 		if request.grantedMs == 0 {
 			others := finished[request.checkout.Product]
 			borrowMs := int64(request.checkout.BorrowDays) * 24 * calc.HourMs
@@ -106,6 +109,9 @@ func sampleHoldTime(finished []*Request, request *Request) int64 {
 		return 0
 	}
 	i, _ := slices.BinarySearchFunc(finished, request, func(a, b *Request) int { return cmp.Compare(a.AtMs, b.AtMs) })
-	sample := finished[max(0, i-candidates)+int(request.AtMs%int64(candidates))]
+	firstCandidate := max(0, i-candidates)
+	// The request's time serves as a random number that is the same in every report.
+	choice := int(request.AtMs % int64(candidates))
+	sample := finished[firstCandidate+choice]
 	return sample.endedMs - sample.grantedMs
 }

@@ -83,6 +83,7 @@ type queueHosts struct {
 	hosts []string
 }
 
+// isFarm reports whether the user queues from so many hosts that they are probably a compute farm. q may be nil.
 func (q *queueHosts) isFarm() bool { return q != nil && len(q.hosts) >= farmHosts }
 
 // Add processes an event. It ignores a lease or a ticket that it already knows.
@@ -122,6 +123,8 @@ func (d *Demand) Add(event *events.Event) {
 	}
 }
 
+// setDefinition stores the pool's new definition. If the pool has a new size or other contracts, its contracts no
+// longer count as used up.
 func (d *Demand) setDefinition(next *fsmpb.PoolRecord) {
 	previous := d.Definition.GetPool()
 	if d.exhaustedMs != 0 && !next.Pool.Shared &&
@@ -145,7 +148,9 @@ func (d *Demand) addTicket(event *events.Event) {
 
 // addLease records that a request got its seats, either at once or from a queue.
 func (d *Demand) addLease(event *events.Event) {
-	if d.leases[event.Lease] != nil || event.CarriedOver && d.OnlyDenied {
+	// A lease from an earlier day matters only to a replay.
+	irrelevant := event.CarriedOver && d.OnlyDenied
+	if d.leases[event.Lease] != nil || irrelevant {
 		return
 	}
 	// Borrows share no seat under any terms (rule H1).
@@ -187,7 +192,8 @@ func (d *Demand) endLease(event *events.Event) {
 	}
 	request.endedMs = event.At.UnixMilli()
 	d.inUse = calc.SubOrZero(d.inUse, request.lastAttempt().checkout.Count)
-	if len(d.justEnded) > 0 && d.justEnded[0].endedMs != request.endedMs || len(d.justEnded) > maxReplaced {
+	outdated := len(d.justEnded) > 0 && d.justEnded[0].endedMs != request.endedMs
+	if outdated || len(d.justEnded) > maxReplaced {
 		d.justEnded = d.justEnded[:0]
 	}
 	d.justEnded = append(d.justEnded, endedLease{event.Lease, request})
@@ -221,10 +227,12 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 	}
 	d.noteQueueHost(event)
 	history := d.requesterOf(event)
+	// Close the user's open request if it has moved to another pool, or if they are no longer waiting for it.
 	if history.open != nil && (history.open.moved || !history.open.isContinuedBy(event, max(d.Within, promptRetry))) {
 		history.open = nil
 	}
 	if request := history.open; request != nil && request.queuedMs == 0 {
+		// The checkout is a retry of the open request.
 		current.intervalMs = max(0, current.AtMs-request.lastAttempt().AtMs) / (1 + current.repeats)
 		request.laterAttempts = append(request.laterAttempts, current)
 		d.AttemptCount++
@@ -332,7 +340,11 @@ func (d *Demand) finalise() error {
 		d.markJobs()
 		d.LinkRetries()
 		if !d.OnlyDenied {
-			d.RetriesAcrossHosts = d.retriesChangeHosts() && d.LinkRetriesAcrossHosts() > 0
+			linked := 0
+			if d.retriesChangeHosts() {
+				linked = d.LinkRetriesAcrossHosts()
+			}
+			d.RetriesAcrossHosts = linked > 0
 			d.FillInAssumptions()
 			d.contractLimit = d.findContractLimit()
 		}

@@ -11,29 +11,39 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// This file counts denials for the denials report. A request is one user's wish for seats, and consists of one or more
+// attempts to check them out. A denial is a true denial if the user got no seat within Demand.Within of the first
+// attempt.
+
 // Queueing is the reason shown for a request that was not denied, but had to wait in the queue.
 const Queueing refusals.Code = "queued"
 
-// DenialCount counts requests that got no seat at once, of one group and for one reason.
+// DenialCount is one row of the denials report: the denied or queued attempts of one group, for one reason.
 type DenialCount struct {
-	// Of is the group: a user, a pool, a product, a site, an hour or a day; empty if all are one group.
+	// Of is a user, a pool, a product, a site, an hour or a day. It is empty if the report isn't grouped.
 	Of     string        `json:"of,omitempty"`
 	Reason refusals.Code `json:"reason"`
-	// Scarce is true if the cause was a lack of seats. Setting is the pool's setting that was the cause, if
-	// any.
-	Scarce   bool   `json:"scarce"`
-	Setting  string `json:"setting,omitempty"`
+	// Scarce is true if the cause was a lack of seats.
+	Scarce bool `json:"scarce"`
+	// Setting names the pool's setting that caused the denials, if any.
+	Setting string `json:"setting,omitempty"`
+	// Requests counts every denied or queued attempt, including retries.
 	Requests uint64 `json:"requests"`
-	// True counts the true denials: people's unserved requests, each under its first attempt. Later counts
-	// the requests that were served in time, and Open those whose result is not known yet. Jobs counts the
-	// requests of batch jobs, which are meant to wait.
-	True  uint64 `json:"true"`
+
+	// The next four fields count each request only once, in the row of its first attempt.
+
+	// True counts people's requests that got no seat in time.
+	True uint64 `json:"true"`
+	// Later counts people's requests that got a seat in time after all.
 	Later uint64 `json:"later"`
-	Open  uint64 `json:"open"`
-	Jobs  uint64 `json:"jobs"`
-	// Users counts the distinct users.
-	Users int `json:"users"`
-	users map[string]struct{}
+	// Open counts people's requests that could still be served in time when the report ends.
+	Open uint64 `json:"open"`
+	// Jobs counts the requests of batch jobs, which are meant to wait.
+	Jobs uint64 `json:"jobs"`
+
+	// Users is the number of names in seenUsers.
+	Users     int `json:"users"`
+	seenUsers map[string]struct{}
 }
 
 // DenialCounter counts the requests that got no seat at once, by group and reason, and whether they were served
@@ -45,6 +55,7 @@ type DenialCounter struct {
 	counts map[denialKey]*DenialCount
 }
 
+// denialKey identifies a DenialCount.
 type denialKey struct {
 	group, setting string
 	reason         refusals.Code
@@ -59,10 +70,12 @@ func (c *DenialCounter) Add(demand *Demand, until time.Time) error {
 	for _, request := range demand.Requests {
 		for i := range len(request.laterAttempts) + 1 {
 			attempt := request.attemptAt(i)
-			if attempt.code == "" || !demand.includes(attempt) {
+			grantedAtOnce := attempt.code == ""
+			if grantedAtOnce || !demand.includes(attempt) {
 				continue
 			}
-			switch count := c.countAttempt(demand, request, attempt); {
+			count := c.countAttempt(demand, request, attempt)
+			switch {
 			case i > 0 || !demand.ShouldCount(request):
 				// A request's outcome is counted only once, under its first attempt.
 			case request.isJob:
@@ -112,17 +125,18 @@ func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *
 	count := c.counts[key]
 	if count == nil {
 		count = &DenialCount{
-			Of:      key.group,
-			Reason:  key.reason,
-			Scarce:  key.scarce,
-			Setting: key.setting,
-			users:   map[string]struct{}{},
+			Of:        key.group,
+			Reason:    key.reason,
+			Scarce:    key.scarce,
+			Setting:   key.setting,
+			seenUsers: map[string]struct{}{},
 		}
 		c.counts[key] = count
 	}
-	count.users[user] = struct{}{}
+	count.seenUsers[user] = struct{}{}
+	// The audit trail compacts identical denials into one entry, which has the number of repeats.
 	count.Requests += 1 + uint64(max(attempt.repeats, 0))
-	count.Users = len(count.users)
+	count.Users = len(count.seenUsers)
 	return count
 }
 

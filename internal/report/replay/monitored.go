@@ -18,8 +18,8 @@ import (
 // grantedWithinMs is how soon a checkout follows if a request left the server's queue because it was served.
 const grantedWithinMs = 2000
 
-// addDenial adds a denial. If the program got another feature instead, the user went on working, and wanted no seat
-// here.
+// addDenial adds a denial. If the program got another feature instead, the user went on working. A replay then leaves
+// the denial out, and the denials report counts it as served.
 func (d *Demand) addDenial(event *events.Event) {
 	if event.Code != monitoring.Substituted {
 		d.addAttempt(event)
@@ -85,10 +85,12 @@ func (d *Demand) takeFromServerQueue(event *events.Event) *Request {
 	return request
 }
 
-// assumeCounts guesses the size of each denied request for which the log has none. The request must have been larger
-// than the free seats, so it gets the latest such size that its user has checked out, or else that anybody has.
+// assumeCounts guesses how many seats a denied request asked for, if the log doesn't say. The request must have asked
+// for more than were free. The guess is the size of the same user's latest checkout that was so large, or else that of
+// anybody's.
 func (d *Demand) assumeCounts() {
 	var sizes recentSizes
+	// held has the active leases by the time at which they end, and used counts their seats.
 	var held schedule
 	var used uint64
 	capacity := d.peakSince(0)

@@ -44,9 +44,10 @@ func (d *Demand) AsParallelJobs() *Demand {
 		switch stream := streams[request.requester]; {
 		case stream == nil || len(parallel.Requests) > len(d.Requests)+maxParallel:
 			parallel.Requests = append(parallel.Requests, request)
-		case stream.denials > pollingDenials*stream.waits && stream.waits > 0 && !request.gaveUp():
+		case stream.pollsForSeats() && !request.gaveUp():
 			// The jobs poll for a seat, so this one may have waited since the shortage began.
-			if at := stream.shortageStart(request); !request.retried {
+			at := stream.trackShortage(request)
+			if !request.retried {
 				addJob(request, at)
 			}
 		default:
@@ -67,7 +68,8 @@ func (d *Demand) jobStreams() map[*requester]*jobStream {
 	streams := map[*requester]*jobStream{}
 	for _, request := range d.Requests {
 		history := request.requester
-		if len(request.laterAttempts) == 0 && request.retryOf == nil || !history.isFrequent(history.bursts) {
+		isRepeated := len(request.laterAttempts) > 0 || request.retryOf != nil
+		if !isRepeated || !history.isFrequent(history.bursts) {
 			continue
 		}
 		streams[history] = cmp.Or(streams[history], new(jobStream))
@@ -81,9 +83,9 @@ func (d *Demand) jobStreams() map[*requester]*jobStream {
 	return streams
 }
 
-// shortageStart returns the start of the shortage in which a request was made, or else the request's own time. Call
-// it in order of time.
-func (s *jobStream) shortageStart(request *Request) int64 {
+// trackShortage updates the current shortage with a request. It returns when that shortage began, or the request's own
+// time if there was none. Call it in order of time.
+func (s *jobStream) trackShortage(request *Request) int64 {
 	if request.retryOf == nil && request.AtMs > s.until+promptRetry.Milliseconds() {
 		s.from = request.AtMs
 	}
@@ -92,3 +94,6 @@ func (s *jobStream) shortageStart(request *Request) int64 {
 	}
 	return s.from
 }
+
+// pollsForSeats reports whether the jobs are denied so often before each checkout that they seem to retry in a loop.
+func (s *jobStream) pollsForSeats() bool { return s.waits > 0 && s.denials > pollingDenials*s.waits }

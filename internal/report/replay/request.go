@@ -18,9 +18,10 @@ type Request struct {
 	laterAttempts []attempt
 	// grantedMs and endedMs are the times of its lease. queuedMs and dequeuedMs are the times of its ticket.
 	grantedMs, endedMs, queuedMs, dequeuedMs int64
-	// primary is an earlier request of the same user that was still waiting, or nil. Each ticket wants its own seat,
-	// but a person waits only once, so only the primary request counts. Its servedMs is when any of them got a seat.
-	primary  *Request
+	// primary is an earlier request of the same user that was still waiting, or nil. A person with several queued
+	// requests waits only once, so only the primary request counts in the results.
+	primary *Request
+	// servedMs is when this request, or one that has it as its primary, first got a seat.
 	servedMs int64
 	site     string
 	// requester is nil if the request predates the replay. previousFailed is the requester's previous request if that
@@ -86,7 +87,9 @@ func (r *Request) leasePeriod() (from, to int64) {
 
 // failed reports whether the request got no seat, and doesn't wait in a queue.
 func (r *Request) failed() bool {
-	return r.code != "" && r.grantedMs == 0 && r.servedMs == 0 && !r.moved && (r.queuedMs == 0 || r.dequeuedMs != 0)
+	gotNoSeat := r.code != "" && r.grantedMs == 0 && r.servedMs == 0
+	stillQueued := r.queuedMs != 0 && r.dequeuedMs == 0
+	return gotNoSeat && !r.moved && !stillQueued
 }
 
 // gaveUp reports whether the request lacked seats, and was never repeated.
@@ -118,8 +121,11 @@ func (d *Demand) markJobs() {
 // ShouldCount reports whether a request counts in the results. Retries, and requests outside the report's period,
 // don't.
 func (d *Demand) ShouldCount(request *Request) bool {
-	return !request.predatesStart && request.retryOf == nil && (request.primary == nil || request.isJob) &&
-		d.includes(&request.attempt)
+	personAlreadyWaits := request.primary != nil && !request.isJob
+	if request.predatesStart || request.retryOf != nil || personAlreadyWaits {
+		return false
+	}
+	return d.includes(&request.attempt)
 }
 
 // outcome says whether a person's request got a seat in time.

@@ -87,7 +87,10 @@ func (r *requester) notePause(event *events.Event) (failed *Request, pause time.
 }
 
 // isFrequent reports whether something happened after more than a fifth of the requester's checkouts.
-func (r *requester) isFrequent(times int32) bool { return 5*times > r.afterCheckout[0] }
+func (r *requester) isFrequent(times int32) bool {
+	checkouts := r.afterCheckout[0] // the first class includes all longer pauses
+	return 5*times > checkouts
+}
 
 // retryEvidence counts the attempts that followed a denial after one class of pause, and how many of them new work
 // alone would explain. Both are integers in thousandths, so that a sum doesn't depend on its order.
@@ -103,7 +106,8 @@ func (r *requester) retryEvidence(class int) retryEvidence {
 	}
 }
 
-// showsRetries reports whether most of the attempts were retries. It returns assumed if that may be chance.
+// showsRetries reports whether most of the attempts were retries, that is, whether there were more than twice as many
+// as new work explains. If the numbers are too close to tell, it returns the caller's assumption.
 func (e retryEvidence) showsRetries(assumed bool) bool {
 	observed := float64(e.observed) / 1000
 	threshold := 2 * float64(e.expected) / 1000
@@ -130,11 +134,13 @@ func (d *Demand) LinkRetries() {
 		request.retried = false
 		request.firstAttemptMs = request.AtMs
 		class := pauseClass(request.pause)
-		if request.previousFailed == nil || class == len(overall) || !request.mayBeRetryOf(request.previousFailed) {
+		pauseTooLong := class == len(pauseLimits)
+		if request.previousFailed == nil || pauseTooLong || !request.mayBeRetryOf(request.previousFailed) {
 			continue
 		}
 		usual := overall[class].showsRetries(request.pause <= usualRetry)
-		if class == 0 || request.requester.retryEvidence(class).showsRetries(usual) {
+		isPrompt := class == 0
+		if isPrompt || request.requester.retryEvidence(class).showsRetries(usual) {
 			request.markAsRetryOf(request.previousFailed)
 		}
 	}
@@ -150,8 +156,10 @@ func (r *Request) markAsRetryOf(earlier *Request) {
 // hide one reason. A chain of retries also ends after a day, or an hourly job that never runs would count only once.
 func (r *Request) mayBeRetryOf(earlier *Request) bool {
 	inTime := earlier.AtMs <= r.AtMs && r.AtMs-earlier.firstAttemptMs < calc.Day.Milliseconds()
-	return inTime && !r.predatesStart && !r.isJob &&
-		(r.code == "" || events.IsShortage(r.code) == events.IsShortage(earlier.code))
+	if !inTime || r.predatesStart || r.isJob {
+		return false
+	}
+	return r.code == "" || events.IsShortage(r.code) == events.IsShortage(earlier.code)
 }
 
 // LinkRetriesAcrossHosts treats a request as a retry if its user has just given up on another host, as happens when a
@@ -189,7 +197,8 @@ func (r *Request) userKey() requesterKey {
 	return requesterKey{r.checkout.Product, r.checkout.User, r.checkout.Project, r.checkout.Seat, r.checkout.Job}
 }
 
-// retriesChangeHosts reports whether users ask again twice as soon after giving up on a host as after a checkout.
+// retriesChangeHosts reports whether denied users seem to retry from other hosts. The sign is that their pause after
+// giving up on a host is less than half of their pause after a successful checkout.
 func (d *Demand) retriesChangeHosts() bool {
 	type sum struct{ count, ms float64 }
 	type history struct {

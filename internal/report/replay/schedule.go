@@ -23,8 +23,14 @@ func (s *schedule) push(at int64, request *Request) {
 	*s = append(*s, scheduled{})
 	heap := *s
 	i := len(*s) - 1
-	for ; i > 0 && heap[(i-1)/2].at > at; i = (i - 1) / 2 {
-		heap[i] = heap[(i-1)/2]
+	// Move later parents down until the new entry's place is found.
+	for i > 0 {
+		parent := (i - 1) / 2
+		if heap[parent].at <= at {
+			break
+		}
+		heap[i] = heap[parent]
+		i = parent
 	}
 	heap[i] = scheduled{at, request}
 }
@@ -35,6 +41,7 @@ func (s *schedule) pop() scheduled {
 	last := len(*s) - 1
 	i := 0
 	first := heap[0]
+	// The root is now a hole at i. Move the earlier child up into the hole, until the last entry fits there.
 	for child := 1; child < last; child = 2*i + 1 {
 		if child+1 < last && heap[child+1].at < heap[child].at {
 			child++

@@ -142,8 +142,8 @@ func (s *simulation) release(entry scheduled) {
 	// A linger time has ended.
 	case request.stoppedMs != 0:
 		return
-	case request.acquiredMs != 0 && (request.holdMs == 0 || entry.at != request.acquiredMs+request.holdMs):
-		return // the request would have left the queue now, but has got its seats
+	case request.acquiredMs != 0 && !request.leaseEndsAt(entry.at):
+		return // the entry is for giving up in the queue, but the request has got its seats since
 	default:
 		if request.acquiredMs != 0 {
 			s.seatsHeld -= request.seatsWanted
@@ -182,6 +182,8 @@ func (r *Request) nextAttempt() (next *attempt, recorded bool) {
 	case r.attemptIndex <= last:
 		return r.attemptAt(int(r.attemptIndex)), true
 	case r.attemptIndex == last+1 && r.retryMs > 0:
+		// The count includes the last recorded checkout. Of the others, one is the new attempt, and the rest are its
+		// repeats.
 		retries := max(2, patienceMs/r.retryMs)
 		return &attempt{
 			checkout:   r.lastAttempt().checkout,
@@ -241,9 +243,11 @@ func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
 		switch {
 		case !justDenied && attempt.checkout != request.attemptAt(int(request.attemptIndex-1)).checkout:
 		// A different checkout may succeed at any time.
-		case attempt.AtMs < earliestChance || justDenied && !needsRelease:
+		case attempt.AtMs < earliestChance, justDenied && !needsRelease:
+			// The remaining checkouts all come too early, or would be denied whatever is released.
 			remaining = 0
 		case attempt.intervalMs > 0:
+			// Keep only the checkouts from earliestChance on.
 			remaining = min(remaining, (attempt.AtMs-earliestChance)/attempt.intervalMs+1)
 		}
 		if recorded && dependsOnUsage(attempt.code) && s.includes(attempt) {
@@ -306,6 +310,7 @@ func (s *simulation) countDelayed(request *Request) {
 		s.JobWait += waited(request.acquiredMs)
 		s.JobsLost += calc.OneIf(request.acquiredMs == 0 && request.stoppedMs != 0)
 	case request.isJob:
+	// More seats would not have helped this job.
 	case shortage:
 		s.Unmet += unservedCount
 		s.PeopleWait += waited(request.userServedMs)
@@ -320,3 +325,6 @@ func (s *simulation) countDelayed(request *Request) {
 		}
 	}
 }
+
+// leaseEndsAt reports whether a request that has its seats is due to check them in at exactly this time.
+func (r *Request) leaseEndsAt(at int64) bool { return r.holdMs != 0 && at == r.acquiredMs+r.holdMs }

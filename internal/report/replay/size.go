@@ -82,7 +82,8 @@ func (d *Demand) peakSince(since int64) (peak uint64) {
 // changes. period returns when a request holds its seats, or 0 if it never does. That must not be before its first
 // attempt.
 func (d *Demand) dailyPeaks(period func(*Request) (from, to int64)) map[int64]uint64 {
-	// Times are doubled in the schedule, and starts get 1 added, so that the ends of the same moment come first.
+	// The schedule has the start of a lease under 2*time+1, and its end under 2*time. At the same moment, ends thus
+	// come before starts.
 	var changes schedule
 	var used uint64
 	peaks := map[int64]uint64{}
@@ -145,9 +146,12 @@ func (d *Demand) MinimumSeats() (seats uint64) {
 func (d *Demand) KeepLatest(limit int) {
 	if len(d.Requests) > limit {
 		d.From = calc.Later(d.From, calc.TimeFromMs(d.Requests[len(d.Requests)-limit].AtMs).Truncate(calc.Day))
+		// Keep one more day, so that the replay has seats in use when the period begins.
 		start := d.From.Add(-calc.Day).UnixMilli()
 		d.Requests = slices.DeleteFunc(d.Requests, func(request *Request) bool {
-			return request.AtMs < start && (request.grantedMs == 0 || cmp.Or(request.endedMs, start) < start)
+			endedEarlier := request.endedMs != 0 && request.endedMs < start
+			holdsNoSeats := request.grantedMs == 0 || endedEarlier
+			return request.AtMs < start && holdsNoSeats
 		})
 		d.finalised = false
 	}
@@ -156,7 +160,8 @@ func (d *Demand) KeepLatest(limit int) {
 // HiddenDemand returns by how much each day's peak would have been higher if nobody had lacked a seat.
 func (d *Demand) HiddenDemand() map[int64]uint64 {
 	peaks := d.dailyPeaks(func(request *Request) (from, to int64) {
-		if request.retryOf != nil || request.grantedMs == 0 && !events.IsShortage(request.code) {
+		blockedByRule := request.grantedMs == 0 && !events.IsShortage(request.code)
+		if request.retryOf != nil || blockedByRule {
 			return 0, 0
 		}
 		return request.AtMs, min(request.AtMs+cmp.Or(request.holdMs, calc.EndOfTimeMs), calc.EndOfTimeMs)

@@ -35,8 +35,8 @@ func (t Target) Accepts(level ServiceLevel) bool {
 // MetBy reports whether a scenario meets the target, both over the whole period and in the recent weeks.
 func (t Target) MetBy(s Scenario) bool { return t.Accepts(s.ServiceLevel()) && t.Accepts(s.recent) }
 
-// SafelyMetBy keeps a margin of a fifth in the recent weeks. The replay has to guess who would retry, and is off by
-// about that much for any number of seats but today's.
+// SafelyMetBy is like MetBy, but allows only 4/5 as many unserved requests in the recent weeks. The margin is needed
+// because a replay has to guess who would retry, which makes its results wrong by about a fifth.
 func (t Target) SafelyMetBy(scenario Scenario) bool {
 	return t.MetBy(scenario) &&
 		t.Allows(5*scenario.recent.Unserved, 4*(scenario.recent.Requests+scenario.recent.reserved))
@@ -53,8 +53,8 @@ func (s *ServiceLevel) AddPool(scenario, today Scenario) {
 	s.Requests += scenario.Needs - scenario.Jobs
 	// In a smaller pool, reservations block more requests.
 	s.Unserved += scenario.Unmet + calc.SubOrZero(scenario.Held, today.Held)
-	s.JobWait = (s.JobWait*float64(s.jobs) + scenario.JobWait*float64(scenario.Jobs)) / float64(
-		max(s.jobs+scenario.Jobs, 1))
+	totalJobWait := s.JobWait*float64(s.jobs) + scenario.JobWait*float64(scenario.Jobs)
+	s.JobWait = totalJobWait / float64(max(s.jobs+scenario.Jobs, 1))
 	s.jobs += scenario.Jobs
 	s.JobsLost += scenario.JobsLost
 }

@@ -37,6 +37,7 @@ func DefaultChanges() []int64 { return []int64{1, 2, 5, 10} }
 // WithWholeSeats extends the default changes for a pool of units, where a few more units would serve nobody. It adds
 // the units for the same numbers of seats of the most expensive product.
 func (d *Demand) WithWholeSeats(more []int64) []int64 {
+	// If any default is missing, the user has chosen the changes, so leave them alone.
 	if slices.ContainsFunc(DefaultChanges(), func(n int64) bool { return !slices.Contains(more, n) }) {
 		return more
 	}

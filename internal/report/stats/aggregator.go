@@ -96,6 +96,12 @@ type trackedPool struct {
 	contributions map[string]*contribution
 }
 
+// isConfirmedBy reports whether a change proves the existence of a pool that only denials have mentioned so far. Such
+// a pool has no contract, and is tracked as deleted.
+func (p *trackedPool) isConfirmedBy(c *change) bool {
+	return p.deleted && p.definition.Pool.Contract == "" && c.denials == 0
+}
+
 // contribution is what a pool, or one of its products, adds to its counters.
 type contribution struct {
 	seats, tickets int64
@@ -114,7 +120,9 @@ func (a *Aggregator) AddEvent(event *events.Event) {
 
 // ignores reports whether a change is in another pool, or after the end of the period.
 func (a *Aggregator) ignores(c *change) bool {
-	return a.Pool != "" && a.Pool != c.pool || !a.To.IsZero() && c.atMs >= a.To.UnixMilli()
+	otherPool := a.Pool != "" && a.Pool != c.pool
+	afterEnd := !a.To.IsZero() && c.atMs >= a.To.UnixMilli()
+	return otherPool || afterEnd
 }
 
 // AddChange counts a change. Changes must come in order of time.
@@ -130,7 +138,7 @@ func (a *Aggregator) AddChange(c *change) {
 		return
 	}
 	// The audit trail may begin after the pool was defined. A denial alone doesn't prove that it exists.
-	if pool := a.pools[c.pool]; pool == nil || pool.deleted && pool.definition.Pool.Contract == "" && c.denials == 0 {
+	if pool := a.pools[c.pool]; pool == nil || pool.isConfirmedBy(c) {
 		a.definePool(c.pool, &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: c.pool}}, c.denials > 0, c.atMs)
 	}
 	pool := a.pools[c.pool]
@@ -173,7 +181,8 @@ func (c *hourCounter) adjust(now, seats, tickets int64) {
 func (c *hourCounter) accumulate(until int64) {
 	c.SeatMs += uint64(max(c.seats*(until-c.countedUntilMs), 0))
 	c.WaitMs += uint64(max(c.tickets*(until-c.countedUntilMs), 0))
-	if c.byOrigin[OriginLicet] < c.existing {
+	hasMonitoredPool := c.byOrigin[OriginLicet] < c.existing
+	if hasMonitoredPool {
 		c.accumulateMonitored(uint64(max(until-c.countedUntilMs, 0)))
 	}
 	c.countedUntilMs = until
@@ -189,7 +198,8 @@ func (c *hourCounter) accumulateMonitored(ms uint64) {
 		c.StaleMs += ms
 		return
 	}
-	if c.logged == c.existing-c.byOrigin[OriginLicet] {
+	monitoredPools := c.existing - c.byOrigin[OriginLicet]
+	if c.logged == monitoredPools {
 		c.LoggedMs += ms
 	}
 	allInUse := c.seats > 0 && uint64(c.seats)+c.watch.GetReserved() >= c.Size
@@ -237,7 +247,8 @@ func (a *Aggregator) attach(pool *trackedPool, product string) {
 		part.size = definition.Size
 	}
 	part.exists = inPool && !pool.deleted
-	if pool.hidden || a.Product != "" && a.Product != product {
+	otherProduct := a.Product != "" && a.Product != product
+	if pool.hidden || otherProduct {
 		return
 	}
 	for _, label := range LabelsOf(pool.definition, product) {
@@ -387,7 +398,8 @@ func (a *Aggregator) openHour(at int64) {
 
 // prune forgets deleted pools and products once their last seat is free.
 func (a *Aggregator) prune() {
-	if !slices.ContainsFunc(a.order, func(c *hourCounter) bool { return c.existing < max(c.attached, 1) }) {
+	needsPruning := func(c *hourCounter) bool { return c.existing < max(c.attached, 1) }
+	if !slices.ContainsFunc(a.order, needsPruning) {
 		return
 	}
 	for name, pool := range a.pools {

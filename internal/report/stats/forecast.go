@@ -90,7 +90,8 @@ func forecastSeries(days []Point) Forecast {
 		f.Peak = max(f.Peak, point.Peak)
 		f.FullDays += point.FullDays
 		// A pool that has grown since is not full any more.
-		if seats.Full(point.Peak, f.Size) || point.FullDays > 0 && point.Size >= f.Size {
+		fullAtCurrentSize := point.FullDays > 0 && point.Size >= f.Size
+		if seats.Full(point.Peak, f.Size) || fullAtCurrentSize {
 			f.Outlook = Full
 		}
 	}

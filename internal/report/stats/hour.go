@@ -86,7 +86,8 @@ func (h *Hour) SeatHours() float64 { return float64(h.SeatMs) / float64(calc.Hou
 // WasFull reports whether all seats were in use at some moment of the hour. A monitored pool is also full if a request
 // didn't fit, because its requests may take several tokens each.
 func (h *Hour) WasFull() bool {
-	return h.FullMs > 0 || seats.Full(h.Peak, h.Size) || h.Origin != OriginLicet && h.Scarce+h.Queued > 0
+	monitoredShortage := h.Origin != OriginLicet && h.Scarce+h.Queued > 0
+	return h.FullMs > 0 || seats.Full(h.Peak, h.Size) || monitoredShortage
 }
 
 // Origin says how licet knows about the seats in an Hour. Files store these numbers.
@@ -111,8 +112,8 @@ func originOf(record *fsmpb.PoolRecord) Origin {
 	return OriginMonitored
 }
 
-// OnlyPolled reports whether the hour has a monitored pool whose log was not read. Its events arrive later if the log
-// is missed for a moment, so a part of an hour doesn't count.
+// OnlyPolled reports whether the hour has a monitored pool whose server's log was not read at any time in the hour. A
+// shorter break does no harm, because licet reads the missed lines afterwards.
 func (h *Hour) OnlyPolled() bool {
 	return h.Origin != OriginLicet && h.LoggedMs == 0 && h.CoveredTime() > 0
 }

@@ -22,7 +22,7 @@ const (
 type RecentChanges struct {
 	pools map[string][]numberedChange
 	// From is the time since which every single change is known, and End is the time of the last audit entry.
-	// complete is true if nothing happened earlier.
+	// Complete is true if nothing happened earlier.
 	From, End time.Time
 	Complete  bool
 	Remarks   []core.Remark
@@ -97,6 +97,7 @@ func collapse(list []numberedChange) (sum []numberedChange) {
 			sum = append(sum, change)
 		}
 	}
+	// Forget a deleted pool that has nothing in use.
 	if len(sum) == 1 && sum[0].deleted {
 		return nil
 	}
@@ -123,7 +124,8 @@ func (r *RecentChanges) Feed(aggregator *Aggregator) {
 	var deferred []*numberedChange
 	for _, list := range r.pools {
 		for i := range list {
-			// The order across pools matters only for the peaks of sums, and so only after From.
+			// The order across pools matters only for the peaks of sums, which are counted from aggregator.From on.
+			// Earlier changes can be applied at once, unless they would overtake a deferred change of their own pool.
 			change := &list[i]
 			followsDeferred := len(deferred) > 0 && deferred[len(deferred)-1].pool == change.pool
 			if change.atMs < aggregator.From.UnixMilli() && !followsDeferred {

@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// significantStdErrs is the number of standard errors above which a growth is unlikely to be chance.
+const significantStdErrs = 2.5
+
 // Trend is how the peak of a working day has changed. The forecast and the recommendation both use it.
 type Trend struct {
 	// First and Last are the typical peaks at the start and at the end of the period, each taken over this many
@@ -20,7 +23,7 @@ type Trend struct {
 
 // TrendOf computes the trend of consecutive whole days, of which there must be at least MinDays.
 func TrendOf(days []Point) Trend {
-	peaks := workingPeaks(days)
+	peaks := workingPeaks(days) // the latest week is first
 	t := Trend{Weeks: min(core.RecentWeeks, len(peaks)/2)}
 	distance := len(peaks) - t.Weeks
 	t.First = typicalPeak(peaks[distance:])
@@ -33,7 +36,9 @@ func TrendOf(days []Point) Trend {
 	}
 	slices.Sort(jumps)
 	// The upper quartile ignores odd weeks, and errs on the side of no trend.
-	deviation := 0.85 * jumps[3*len(jumps)/4]
+	upperQuartile := jumps[3*len(jumps)/4]
+	const deviationPerQuartile = 0.85
+	deviation := deviationPerQuartile * upperQuartile
 	// A few weeks can be alike by chance, but the peaks of independent users vary by at least this much.
 	deviation = max(deviation, math.Sqrt(t.Last)/4, 1)
 	t.stdErr = deviation * math.Sqrt(2/float64(t.Weeks)) / float64(distance)
@@ -49,7 +54,7 @@ func (t Trend) Plus(other Trend) Trend {
 }
 
 // IsSignificant reports whether the change is more than chance.
-func (t Trend) IsSignificant() bool { return math.Abs(t.PerWeek) > 2.5*t.stdErr }
+func (t Trend) IsSignificant() bool { return math.Abs(t.PerWeek) > significantStdErrs*t.stdErr }
 
 // Percent is the change from the first weeks to the last. Less than one seat counts as one.
 func (t Trend) Percent() float64 { return 100 * (t.Last - t.First) / max(t.First, 1) }
@@ -71,7 +76,8 @@ func workingPeaks(days []Point) []float64 {
 	peaks := weeklyPeaks(days, 0)
 	for i, highest := range peaks {
 		var sum, count float64
-		for _, point := range days[len(days)-calc.DaysPerWeek*(i+1):][:calc.DaysPerWeek] {
+		weekStart := len(days) - calc.DaysPerWeek*(i+1)
+		for _, point := range days[weekStart : weekStart+calc.DaysPerWeek] {
 			if 2*float64(point.Peak) >= highest {
 				sum += float64(point.Peak)
 				count++

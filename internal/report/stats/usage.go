@@ -21,8 +21,8 @@ const (
 	ByPool    Split = "pool"
 	ByProduct Split = "product"
 	BySite    Split = "site"
-	// Total adds up all pools. The peak of a product is exact unless pools are left out; any other
-	// is the sum of the pools' peaks in an hour.
+	// Total adds up all pools. Its peak is exact for one product in all its pools. Otherwise it is the sum of the
+	// pools' peaks in an hour, which can be too high.
 	Total Split = "total"
 )
 
@@ -79,7 +79,7 @@ type pointSeries struct {
 	// seatMs is the seat time of the last point. length is the time that it covers, if SinglePoint is set.
 	seatMs uint64
 	length time.Duration
-	// stale is the time of the last point in which its pools were stale.
+	// stale is the time within the last point for which a monitored license server supplied no current data.
 	stale time.Duration
 	// lastFullDay is the last day that FullDays has counted.
 	lastFullDay time.Time
@@ -91,7 +91,8 @@ func (u *Usage) Add(hour *Hour) {
 	if series.gone && hour.From.After(series.lastHourEnd) {
 		series.existsSince = hour.From
 	}
-	if len(series.points) == 0 || !u.SinglePoint && !hour.From.Before(series.pointEnd) {
+	pastLastPoint := !u.SinglePoint && !hour.From.Before(series.pointEnd)
+	if len(series.points) == 0 || pastLastPoint {
 		u.pointCount++
 		if u.pointCount > MaxPoints {
 			return
@@ -201,6 +202,7 @@ func (u *Usage) Points(until time.Time) ([]Point, error) {
 // that still exist. Step must be a day.
 func (u *Usage) WholeDays(until time.Time) ([]Point, error) {
 	points, err := u.Points(until)
+	// The last day is incomplete and will be dropped, so note a size that changed then on the day before.
 	for i, point := range points {
 		if i == 0 || !point.From.Add(u.Step).After(until) {
 			continue

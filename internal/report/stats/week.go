@@ -43,7 +43,9 @@ func (w *WeekSums) List() []WeekHour {
 	list := make([]WeekHour, len(w))
 	for i := range w {
 		hour := w[i].WeekHour
-		hour.Weekday = time.Weekday((i/24 + 1) % calc.DaysPerWeek).String()[:3]
+		daysSinceMonday := i / 24
+		weekday := (time.Monday + time.Weekday(daysSinceMonday)) % calc.DaysPerWeek
+		hour.Weekday = weekday.String()[:len("Mon")]
 		hour.Hour = i % 24
 		hour.Hours = w[i].covered.Hours()
 		if ms := w[i].covered.Milliseconds(); ms > 0 {
