@@ -53,7 +53,7 @@ type Source struct {
 }
 
 // Answer runs a report. It returns a *core.Fault, or the error of Yield.
-func (s Source) Answer(q Question) (*Answer, error) {
+func (s Source) Answer(question Question) (*Answer, error) {
 	s.ownPools = core.CustomerPoolsOf(s.State)
 	pseudonymise := s.Name
 	s.Name = func(what, name string, at time.Time) string {
@@ -62,44 +62,44 @@ func (s Source) Answer(q Question) (*Answer, error) {
 		}
 		return pseudonymise(what, name, at)
 	}
-	q.Within = cmp.Or(q.Within, replay.DefaultWithin)
-	q.Idle = cmp.Or(q.Idle, DefaultIdle)
-	defaultsToYear := slices.Contains([]string{"verdict", "what-if", "forecast"}, q.Kind)
-	if end := cmp.Or(q.To, s.Now); defaultsToYear && q.From.IsZero() && !end.IsZero() {
-		q.From = core.YearBefore(end)
+	question.Within = cmp.Or(question.Within, replay.DefaultWithin)
+	question.Idle = cmp.Or(question.Idle, DefaultIdle)
+	defaultsToYear := slices.Contains([]string{"verdict", "what-if", "forecast"}, question.Kind)
+	if end := cmp.Or(question.To, s.Now); defaultsToYear && question.From.IsZero() && !end.IsZero() {
+		question.From = core.YearBefore(end)
 	}
-	r := &reportRun{
-		source:       s,
-		question:     q,
-		visiblePools: map[string]bool{},
-		unitPools:    unitPoolsOf(s.State),
-		scoped:       s.Covers != nil,
-		monitored:    new(monitoredSummary),
+	run := &reportRun{
+		source:            s,
+		question:          question,
+		visiblePools:      map[string]bool{},
+		unitPools:         unitPoolsOf(s.State),
+		seesOnlySomePools: s.Covers != nil,
+		monitored:         new(monitoredSummary),
 	}
-	r.applyFilters()
+	run.applyFilters()
 	build := map[string]func() error{
-		"usage":      r.answerUsage,
-		"forecast":   r.answerUsage,
-		"denials":    r.answerDenials,
-		"holders":    r.answerHolders,
-		"what-if":    r.answerWhatIf,
-		"verdict":    r.answerRecommendations,
-		"week":       r.answerWeek,
-		"seat-hours": r.answerSeatHours,
-	}[q.Kind]
+		"usage":      run.answerUsage,
+		"forecast":   run.answerUsage,
+		"denials":    run.answerDenials,
+		"holders":    run.answerHolders,
+		"what-if":    run.answerWhatIf,
+		"verdict":    run.answerRecommendations,
+		"week":       run.answerWeek,
+		"seat-hours": run.answerSeatHours,
+	}[question.Kind]
 	err := build()
-	r.noteRemarks()
-	r.noteUnits()
+	run.noteRemarks()
+	run.noteUnits()
 	if err == nil {
-		r.noteMonitored()
+		run.noteMonitored()
 	}
-	if err == nil && q.Pool != "" && !r.poolFound {
-		r.notef("there was no pool %s in this period", q.Pool)
+	if err == nil && question.Pool != "" && !run.poolFound {
+		run.notef("there was no pool %s in this period", question.Pool)
 	}
 	if _, known := errors.AsType[*core.Fault](err); err != nil && !known {
 		err = core.Faultf(core.Unreadable, "licet could not read the audit trail: %v", err)
 	}
-	return &r.Answer, cmp.Or(r.stopErr, r.hideOtherCustomers(err))
+	return &run.Answer, cmp.Or(run.stopErr, run.hideOtherCustomers(err))
 }
 
 // answerUsage makes the reports "usage" and "forecast".
@@ -198,8 +198,8 @@ func (r *reportRun) answerWhatIf() error {
 	}); err != nil {
 		return err
 	}
-	for _, more := range withZero(demand.WithWholeSeats(r.question.More)) {
-		scenario, err := demand.WhatIf(more, r.Until)
+	for _, change := range withZero(demand.WithWholeSeats(r.question.More)) {
+		scenario, err := demand.WhatIf(change, r.Until)
 		switch {
 		case errors.Is(err, replay.ErrNoPool):
 			return core.Faultf(core.NoPool, "the audit trail has no record of pool %s", r.question.Pool)

@@ -38,8 +38,8 @@ type poolDay struct {
 	accounts        map[account]*balance
 	pages           [dayrecord.PageKinds][]byte
 	// products are the products that occur in the events. denied is true if a request got no seat at once.
-	products map[string]bool
-	denied   bool
+	products   map[string]bool
+	hasDenials bool
 }
 
 // account says who is charged for seat time. Its groups are joined into one string, so that it can be a map key.
@@ -49,8 +49,8 @@ const groupSeparator = "\n"
 
 // balance is an account's seats in use, and its seat time up to a moment.
 type balance struct {
-	seats, ms int64
-	at        time.Time
+	seats, seatMs int64
+	countedUntil  time.Time
 }
 
 // newDayBuilder returns a builder that starts where the report does. It calls onDay with each finished day.
@@ -115,7 +115,7 @@ func (b *dayBuilder) addEvent(event *events.Event) {
 func (p *poolDay) appendToPages(date time.Time, event *events.Event) {
 	p.pages[dayrecord.RequestsPage] = dayrecord.AppendEvent(p.pages[dayrecord.RequestsPage], date, event)
 	p.products[event.Product] = true
-	p.denied = p.denied || event.Code != ""
+	p.hasDenials = p.hasDenials || event.Code != ""
 	if event.Kind == events.Defined {
 		p.pages[dayrecord.SeatTimePage] = dayrecord.AppendEvent(p.pages[dayrecord.SeatTimePage], date, event)
 		p.products[event.Definition.Stock.GetUnits()] = true
@@ -137,13 +137,13 @@ func (b *dayBuilder) addUsage(pool *poolDay, event *events.Event) {
 	}
 	b.accumulate(pool.accounts[key], event.At)
 	pool.accounts[key].seats += event.Seats
-	pool.accounts[key].ms += int64(event.EarlierSeatMs) //nolint:gosec // G115: it is far below 2^63
+	pool.accounts[key].seatMs += int64(event.EarlierSeatMs) //nolint:gosec // G115: it is far below 2^63
 }
 
 // accumulate adds an account's seat time up to a moment, leaving out the gaps in the history.
 func (b *dayBuilder) accumulate(total *balance, until time.Time) {
-	from := calc.Later(total.at, b.From)
-	total.at = calc.Later(total.at, until)
+	from := calc.Later(total.countedUntil, b.From)
+	total.countedUntil = calc.Later(total.countedUntil, until)
 	if total.seats <= 0 || !until.After(from) {
 		return
 	}
@@ -153,7 +153,7 @@ func (b *dayBuilder) accumulate(total *balance, until time.Time) {
 		overlapEnd := min(gap[1].UnixMilli(), until.UnixMilli())
 		ms -= max(0, overlapEnd-overlapStart)
 	}
-	total.ms += total.seats * max(ms, 0)
+	total.seatMs += total.seats * max(ms, 0)
 }
 
 // encodeSeatTime returns a pool's seat time page, with the time that its accounts have used up to a moment.
@@ -161,7 +161,7 @@ func (b *dayBuilder) encodeSeatTime(pool *poolDay, until time.Time) []byte {
 	encoded := slices.Clone(pool.pages[dayrecord.SeatTimePage])
 	for key, total := range pool.accounts {
 		b.accumulate(total, until)
-		if total.ms > 0 {
+		if total.seatMs > 0 {
 			checkout := &fsmpb.Checkout{
 				Product:    key.product,
 				User:       key.user,
@@ -171,7 +171,7 @@ func (b *dayBuilder) encodeSeatTime(pool *poolDay, until time.Time) []byte {
 			encoded = dayrecord.AppendEvent(encoded, b.date, &events.Event{
 				Kind:     events.SeatTimeUsed,
 				At:       b.date,
-				Seats:    total.ms,
+				Seats:    total.seatMs,
 				Checkout: checkout,
 			})
 			pool.products[key.product] = true
@@ -183,7 +183,7 @@ func (b *dayBuilder) encodeSeatTime(pool *poolDay, until time.Time) []byte {
 // clearAccounts resets the seat time of all accounts, and drops those without seats.
 func (p *poolDay) clearAccounts() {
 	for key, total := range p.accounts {
-		total.ms = 0
+		total.seatMs = 0
 		if total.seats == 0 {
 			delete(p.accounts, key)
 		}
@@ -210,7 +210,7 @@ func (b *dayBuilder) openDay(at time.Time) {
 		pool.clearAccounts()
 		pool.pages = [dayrecord.PageKinds][]byte{}
 		pool.products = map[string]bool{}
-		pool.denied = false
+		pool.hasDenials = false
 		if pool.definition != nil && !pool.definition.Deleted {
 			pool.appendToPages(b.date, &events.Event{
 				Kind:       events.Defined,
@@ -237,11 +237,11 @@ func (b *dayBuilder) record(until time.Time, reader *dayReader) *dayrecord.Recor
 		Pages:       map[dayrecord.PageKey]dayrecord.Page{},
 	}
 	record.HasRemarks = slices.ContainsFunc(b.remarks, func(r core.Remark) bool { return r.Overlaps(b.date, until) })
-	var own core.CustomerPools
+	var customerPools core.CustomerPools
 	if reader != nil {
-		own = reader.source.ownPools
+		customerPools = reader.source.ownPools
 	}
-	for name, pool := range core.OnlyPools(own, b.pools) {
+	for name, pool := range core.OnlyPools(customerPools, b.pools) {
 		if reader != nil && reader.question.Product != "" && !pool.products[reader.question.Product] {
 			continue
 		}
@@ -253,7 +253,7 @@ func (b *dayBuilder) record(until time.Time, reader *dayReader) *dayrecord.Recor
 			products := " " + strings.Join(slices.Sorted(maps.Keys(pool.products)), " ") + " "
 			record.Pages[dayrecord.PageKey{Pool: name, Kind: kind}] = dayrecord.Page{
 				Products:   products,
-				HasDenials: pool.denied,
+				HasDenials: pool.hasDenials,
 				Compressed: dayrecord.Compress(encoded),
 			}
 		}

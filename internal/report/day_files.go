@@ -59,13 +59,13 @@ func dayRecordFiles(dir string) (paths []string) {
 // at the same time as EraseDayRecords or audit.Erase.
 func UpdateDayRecords(source Source) error {
 	today := source.Now.UTC().Truncate(calc.Day)
-	first := &reportRun{source: source}
-	if err := first.seek(time.Time{}); core.IsNoEntries(err) {
+	trailStart := &reportRun{source: source}
+	if err := trailStart.seek(time.Time{}); core.IsNoEntries(err) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	firstWholeDay := first.From.Add(calc.Day - 1).Truncate(calc.Day)
+	firstWholeDay := trailStart.From.Add(calc.Day - 1).Truncate(calc.Day)
 	from := calc.Later(firstWholeDay, today.Add(-maxDayRecords*calc.Day))
 	keep := map[string]bool{}
 	for _, date := range source.daysWithRecord() {
@@ -88,9 +88,9 @@ func UpdateDayRecords(source Source) error {
 	if err := os.MkdirAll(filepath.Join(source.Path, dayRecordDir), 0o700); err != nil {
 		return err
 	}
-	r := &reportRun{source: source, question: Question{Span: core.Span{From: from}}, visiblePools: map[string]bool{}}
-	builder, err := r.newDayBuilder(func(record *dayrecord.Record) error {
-		if record.Date.Before(r.From) || !record.Date.Before(today) || keep[source.dayRecordPath(record.Date)] {
+	run := &reportRun{source: source, question: Question{Span: core.Span{From: from}}, visiblePools: map[string]bool{}}
+	builder, err := run.newDayBuilder(func(record *dayrecord.Record) error {
+		if record.Date.Before(run.From) || !record.Date.Before(today) || keep[source.dayRecordPath(record.Date)] {
 			return nil
 		}
 		return record.Write(source.dayRecordPath(record.Date))

@@ -22,9 +22,9 @@ import (
 // records, and builds the missing ones from the audit entries.
 type dayReader struct {
 	*reportRun
-	kind    int
-	start   time.Time
-	records []*dayrecord.Record
+	pageKind int
+	start    time.Time
+	records  []*dayrecord.Record
 	// clusterCreated is the time of audit entry 1, if the audit trail still has it.
 	clusterCreated time.Time
 	// productPattern is the question's product with spaces around it, as a page lists its products.
@@ -41,7 +41,7 @@ func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 	}
 	reader := &dayReader{
 		reportRun:      r,
-		kind:           kind,
+		pageKind:       kind,
 		start:          r.From,
 		productPattern: []byte(" " + r.question.Product + " "),
 	}
@@ -65,9 +65,9 @@ func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 // wantsPage reports whether the report needs a page, given the page's entry in a record's index.
 func (r *dayReader) wantsPage(pool, products []byte, kind int) bool {
 	if r.question.Pool != "" {
-		return kind == r.kind && string(pool) == r.question.Pool
+		return kind == r.pageKind && string(pool) == r.question.Pool
 	}
-	return kind == r.kind && r.source.ownPools.Contains(pool) &&
+	return kind == r.pageKind && r.source.ownPools.Contains(pool) &&
 		(r.question.Product == "" || bytes.Contains(products, r.productPattern))
 }
 
@@ -186,7 +186,7 @@ func (r *dayReader) eachPool(onlyDenied bool, visit func(pool string) error) err
 func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) (err error) {
 	isVisible := func(p *fsmpb.Pool, at time.Time) bool { return r.source.Covers == nil || r.source.Covers(p, at) }
 	pageDecoder := dayrecord.Decoder{Pool: pool}
-	key := dayrecord.PageKey{Pool: pool, Kind: r.kind}
+	key := dayrecord.PageKey{Pool: pool, Kind: r.pageKind}
 	site := ""
 	visible := isVisible(&fsmpb.Pool{Name: pool}, r.start)
 	for i := 0; i < len(r.records) && err == nil; i++ {

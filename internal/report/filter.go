@@ -17,7 +17,7 @@ func (r *reportRun) applyFilters() {
 	if r.question.Vendor != "" {
 		id := r.vendorID(r.question.Vendor)
 		r.restrictTo(func(p *fsmpb.Pool) bool { return contracts.VendorOf(p.Contract) == id })
-		if view := r.source.State; view != nil && !r.scoped {
+		if view := r.source.State; view != nil && !r.seesOnlySomePools {
 			if _, known := view.VendorNamed(r.question.Vendor); !known {
 				r.notef("there is no vendor %s", r.question.Vendor)
 			}
@@ -26,7 +26,7 @@ func (r *reportRun) applyFilters() {
 	if r.question.Server != "" {
 		prefix := seats.MonitoredPoolName(r.question.Server, "")
 		r.restrictTo(func(p *fsmpb.Pool) bool { return strings.HasPrefix(p.Name, prefix) })
-		if view := r.source.State; view != nil && !r.scoped && !isMonitored(view, r.question.Server) {
+		if view := r.source.State; view != nil && !r.seesOnlySomePools && !isMonitored(view, r.question.Server) {
 			r.notef("no server is monitored under the name %s", r.question.Server)
 		}
 	}

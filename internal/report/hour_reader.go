@@ -284,18 +284,18 @@ var errMixedSum = errors.New("the sum includes other pools")
 func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
 	levels := r.storedLevels
 	covers := r.source.Covers
-	own := r.source.ownPools
+	customerPools := r.source.ownPools
 	if covers != nil && levels&stats.SumLevels != 0 {
 		// The series of all single pools show which pools each sum includes.
 		levels |= stats.PerPool | stats.PerPoolProduct
-		own = nil
+		customerPools = nil
 	}
 	scope := sumVisibility{covers, map[stats.Label]bool{}, map[stats.Label]bool{}}
-	stored, err := r.source.Stats.readDay(r.source.Path, date, levels, own, func(label *stats.Label) bool {
+	stored, err := r.source.Stats.readDay(r.source.Path, date, levels, customerPools, func(label *stats.Label) bool {
 		if r.question.Pool != "" && label.Pool != r.question.Pool {
 			return false
 		}
-		visible := scope.check(label)
+		visible := scope.recordVisibility(label)
 		r.poolFound = r.poolFound || visible
 		return visible && label.Level&r.storedLevels != 0 &&
 			(r.question.Product == "" || label.Product == r.question.Product)
@@ -318,8 +318,8 @@ type sumVisibility struct {
 	hasVisible, hasHidden map[stats.Label]bool
 }
 
-// check reports whether the user may see a label's pool, and notes that for the sums that include the pool.
-func (s sumVisibility) check(label *stats.Label) bool {
+// recordVisibility reports whether the user may see a label's pool, and notes that for the sums that include the pool.
+func (s sumVisibility) recordVisibility(label *stats.Label) bool {
 	if s.covers == nil || label.Level&stats.SumLevels != 0 {
 		return true
 	}

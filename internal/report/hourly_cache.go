@@ -22,7 +22,7 @@ const (
 
 // readDay returns a stored day's series of some levels that pass a filter. h may be nil.
 func (h *HourlyStats) readDay(
-	dir string, date time.Time, levels stats.Level, own core.CustomerPools, keep func(*stats.Label) bool,
+	dir string, date time.Time, levels stats.Level, customerPools core.CustomerPools, keep func(*stats.Label) bool,
 ) (*stats.StoredDay, error) {
 	info, err := os.Stat(stats.DayPath(dir, date))
 	if err != nil {
@@ -31,12 +31,12 @@ func (h *HourlyStats) readDay(
 	result := new(stats.StoredDay)
 	for level := range levels.All {
 		version := levelKey{dir, date.Unix(), info.ModTime().UnixNano(), info.Size(), level}
-		unpacked, err := h.readCached(version, own != nil)
+		unpacked, err := h.readCached(version, customerPools != nil)
 		if err != nil {
 			return nil, err
 		}
 		result.DayHeader = unpacked.DayHeader
-		series := stats.CustomerSeries(own, unpacked.Series)
+		series := stats.CustomerSeries(customerPools, unpacked.Series)
 		for i := range series {
 			if keep(&series[i].Label) {
 				result.Series = append(result.Series, series[i])

@@ -52,7 +52,7 @@ type HourlyStats struct {
 	cachedSeries atomic.Int64
 	periodCache  atomic.Pointer[lru.Cache[periodKey, *cachedPeriod]]
 
-	beginning auditdir.FirstEntryCache
+	firstEntryCache auditdir.FirstEntryCache
 
 	mu sync.Mutex
 	// run reads the audit trail. It is nil before the first update and after an error.

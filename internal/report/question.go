@@ -81,24 +81,24 @@ func (q Question) Step() time.Duration {
 }
 
 // ParseChanges parses a comma-separated list for Question.More.
-func ParseChanges(text string) (more []int64, err error) {
+func ParseChanges(text string) (changes []int64, err error) {
 	for word := range strings.SplitSeq(text, ",") {
 		n, err := strconv.ParseInt(strings.TrimSpace(word), 10, 32)
 		if err != nil {
 			return nil, fmt.Errorf("%.40q is not a whole number", word)
 		}
-		more = append(more, n)
+		changes = append(changes, n)
 	}
-	more = withZero(more)
-	if len(more) > MaxScenarios {
-		return nil, fmt.Errorf("you gave %d numbers; %d is the limit", len(more)-1, MaxScenarios-1)
+	changes = withZero(changes)
+	if len(changes) > MaxScenarios {
+		return nil, fmt.Errorf("you gave %d numbers; %d is the limit", len(changes)-1, MaxScenarios-1)
 	}
-	return more, nil
+	return changes, nil
 }
 
 // withZero sorts the changes and adds 0. The replay with today's seats shows how accurate the others are.
-func withZero(more []int64) []int64 {
-	return slices.Compact(slices.Sorted(slices.Values(append([]int64{0}, more...))))
+func withZero(changes []int64) []int64 {
+	return slices.Compact(slices.Sorted(slices.Values(append([]int64{0}, changes...))))
 }
 
 // Answer is a finished report. Only the lists that belong to its kind are filled.

@@ -167,7 +167,7 @@ func (r *reportRun) readPoolUsage() (
 	pools = map[poolProduct]*recommend.PoolUsage{}
 	totals = map[string]*recommend.DailyUsage{}
 	levels := stats.PerPoolProduct | stats.PerProduct
-	if r.scoped {
+	if r.seesOnlySomePools {
 		// The stored statistics of a product include pools that this user may not see.
 		levels = stats.PerPoolProduct
 		r.notef("the recommendations cover only your pools, and a product's peak is the sum of those pools' peaks")
@@ -178,7 +178,7 @@ func (r *reportRun) readPoolUsage() (
 	}
 	span := core.Span{Product: r.question.Product, From: r.question.From, To: r.question.To}
 	err = r.runPart(span, statisticsPercent, func(part *reportRun) error {
-		if !r.scoped && r.question.Vendor != "" && r.question.Server == "" {
+		if !r.seesOnlySomePools && r.question.Vendor != "" && r.question.Server == "" {
 			// The vendor's products are picked afterwards, so that their peaks stay exact.
 			part.source.Covers = nil
 			part.monitored = nil

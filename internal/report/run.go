@@ -23,8 +23,8 @@ type reportRun struct {
 	snapshots []audit.SeatSnapshot
 	// visiblePools says for each pool whether the user may see it under its current definition.
 	visiblePools map[string]bool
-	// scoped is true if the user may see only some pools.
-	scoped bool
+	// seesOnlySomePools is true if the user may see only some pools.
+	seesOnlySomePools bool
 	// unitsProduct is the product that the user asked about, if it grants units. question.Product is empty in that
 	// case.
 	unitsProduct string

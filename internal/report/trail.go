@@ -45,12 +45,12 @@ func (s Source) firstEntry() (*trail.Write, error) {
 	if s.Stats == nil {
 		return new(auditdir.FirstEntryCache).Entry(s.Path)
 	}
-	return s.Stats.beginning.Entry(s.Path)
+	return s.Stats.firstEntryCache.Entry(s.Path)
 }
 
 // seek chooses where to start reading: at the last snapshot before a time, or else at the first audit entry. If the
 // audit trail doesn't reach back that far, the report starts later.
-func (r *reportRun) seek(needed time.Time) error {
+func (r *reportRun) seek(from time.Time) error {
 	first, err := r.source.firstEntry()
 	if err == nil && r.source.Last == 0 {
 		r.source.Setbacks, err = auditdir.FindSetbacks(r.source.Path)
@@ -70,11 +70,11 @@ func (r *reportRun) seek(needed time.Time) error {
 	r.startAfter = first.FirstSeq() - 1
 	r.listSnapshots()
 	if r.startAfter > 0 {
-		r.seekInTrimmedTrail(first, needed)
+		r.seekInTrimmedTrail(first, from)
 	}
 	for i, snapshot := range r.snapshots {
 		if snapshot.Seq >= r.startAfter && snapshot.Seq <= r.source.Last &&
-			calc.TimeFromMs(snapshot.WallMs).Before(needed) {
+			calc.TimeFromMs(snapshot.WallMs).Before(from) {
 			r.pendingSnapshot = &r.snapshots[i]
 		}
 	}
@@ -86,14 +86,14 @@ func (r *reportRun) seek(needed time.Time) error {
 
 // seekInTrimmedTrail handles an audit trail whose first entries were deleted. Only a snapshot can say who had seats
 // then.
-func (r *reportRun) seekInTrimmedTrail(first *trail.Write, needed time.Time) {
+func (r *reportRun) seekInTrimmedTrail(first *trail.Write, from time.Time) {
 	r.pendingSnapshot = r.snapshotFrom(r.startAfter)
 	if r.pendingSnapshot == nil {
 		r.remarkf(time.Time{}, calc.TimeFromMs(calc.EndOfTimeMs),
 			"the trail begins with row %d, at %s; seats that were taken before are not counted, "+
 				"so more may have been in use",
 			first.Seq, calc.FormatTime(calc.TimeFromMs(first.WallMs)))
-	} else if at := calc.TimeFromMs(r.pendingSnapshot.WallMs); at.After(needed) {
+	} else if at := calc.TimeFromMs(r.pendingSnapshot.WallMs); at.After(from) {
 		r.From = calc.Later(r.question.From, at)
 		r.question.From = r.From
 		r.remarkf(time.Time{}, at,

@@ -45,8 +45,8 @@ func (c *Bars) Figure() *Figure {
 	if len(c.Bars) == 0 {
 		return nil
 	}
-	const row = 40.0
-	bottom := row * float64(len(c.Bars))
+	const rowHeight = 40.0
+	bottom := rowHeight * float64(len(c.Bars))
 	highest := uint64(0)
 	figure := &Figure{Kind: "bars", Label: c.Label, Height: bottom + axisHeight}
 	for _, bar := range c.Bars {
@@ -56,10 +56,10 @@ func (c *Bars) Figure() *Figure {
 		}
 	}
 	interval, top := axisScale(highest, 5)
-	x := func(n uint64) Percent { return Percent(100 * float64(n) / float64(top)) }
+	xOf := func(n uint64) Percent { return Percent(100 * float64(n) / float64(top)) }
 	figure.Boxes = append(figure.Boxes, Box{Class: "grid", Width: 100, Y: bottom, Height: 1})
 	for n := uint64(0); n <= top; n += interval {
-		figure.Boxes = append(figure.Boxes, Box{Class: "tick", X: x(n), Y: bottom, Height: 5})
+		figure.Boxes = append(figure.Boxes, Box{Class: "tick", X: xOf(n), Y: bottom, Height: 5})
 		align := "middle"
 		switch n {
 		case 0:
@@ -67,30 +67,30 @@ func (c *Bars) Figure() *Figure {
 		case top:
 			align = "end"
 		}
-		figure.Texts = append(figure.Texts, Text{Class: align, Text: formatTick(n), X: x(n), Y: bottom + axisLabelOffset})
+		figure.Texts = append(figure.Texts, Text{Class: align, Text: formatTick(n), X: xOf(n), Y: bottom + axisLabelOffset})
 	}
 	for i, bar := range c.Bars {
-		y := row * float64(i)
+		y := rowHeight * float64(i)
 		name := fmt.Sprintf("%.32s", bar.Name)
 		value := fmt.Sprint(bar.Value)
 		class := "mean"
 		if bar.Limit > 0 {
 			value += fmt.Sprint(" of ", bar.Limit)
-			figure.Lines = append(figure.Lines, Line{"limit solid", x(bar.Limit), x(bar.Limit), y + 18, y + 36})
+			figure.Lines = append(figure.Lines, Line{"limit solid", xOf(bar.Limit), xOf(bar.Limit), y + 18, y + 36})
 		}
 		if bar.Limit > 0 && bar.Value >= bar.Limit {
 			class = "refused"
 		}
 		figure.Boxes = append(figure.Boxes,
 			Box{Class: "track", Width: 100, Y: y + barOffset, Height: barHeight},
-			Box{Class: class, Width: x(bar.Value), Y: y + barOffset, Height: barHeight})
+			Box{Class: class, Width: xOf(bar.Value), Y: y + barOffset, Height: barHeight})
 		figure.Texts = append(figure.Texts, Text{Class: "name", Text: name, Y: y + barLabelOffset}, Text{
 			Class: "end",
 			Text:  value,
 			X:     100,
 			Y:     y + barLabelOffset,
 		})
-		figure.addSpot(Box{Width: 100, Y: y, Height: row}, y, name, c.Unit+": "+value)
+		figure.addSpot(Box{Width: 100, Y: y, Height: rowHeight}, y, name, c.Unit+": "+value)
 	}
 	return figure
 }

@@ -28,7 +28,7 @@ func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Fig
 	}
 	classes[pool.Change()] = "mean"
 	unit := " unserved"
-	height := func(s replay.Scenario) float64 { return float64(s.Unmet) }
+	valueOf := func(s replay.Scenario) float64 { return float64(s.Unmet) }
 	peopleRequests := points[0].Needs - points[0].Jobs - points[0].Held
 	allowed := float64(target.MissedPerThousand*peopleRequests) / 1000
 	if points[0].Unmet == 0 && points[0].Jobs > 0 {
@@ -36,47 +36,47 @@ func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Fig
 			measure + "s"
 		unit = " minutes"
 		allowed = float64(target.JobWaitMinutes)
-		height = func(s replay.Scenario) float64 { return s.JobWait / 60 }
+		valueOf = func(s replay.Scenario) float64 { return s.JobWait / 60 }
 	}
 	highest := allowed
 	for _, scenario := range points {
-		highest = max(highest, height(scenario))
+		highest = max(highest, valueOf(scenario))
 	}
-	interval, end := axisScale(uint64(math.Ceil(highest)), 4)
-	y := func(n float64) float64 { return rounded(bottom-(bottom-top)*n/float64(end), 1) }
-	for n := uint64(0); n <= end; n += interval {
-		figure.Boxes = append(figure.Boxes, Box{Class: "grid", Width: 100, Y: y(float64(n)), Height: 1})
-		figure.Texts = append(figure.Texts, Text{Class: "left", Text: formatTick(n), Y: y(float64(n)) + 4})
+	interval, axisTop := axisScale(uint64(math.Ceil(highest)), 4)
+	yOf := func(n float64) float64 { return rounded(bottom-(bottom-top)*n/float64(axisTop), 1) }
+	for n := uint64(0); n <= axisTop; n += interval {
+		figure.Boxes = append(figure.Boxes, Box{Class: "grid", Width: 100, Y: yOf(float64(n)), Height: 1})
+		figure.Texts = append(figure.Texts, Text{Class: "left", Text: formatTick(n), Y: yOf(float64(n)) + 4})
 	}
-	figure.Lines = []Line{{"limit", 0, 100, y(allowed), y(allowed)}}
+	figure.Lines = []Line{{"limit", 0, 100, yOf(allowed), yOf(allowed)}}
 	// A column takes at most a sixth of the width, and at least a hundredth so that it stays visible.
 	const minSlots, maxSlots = 6, 100
-	first := points[0].Size
+	smallestSize := points[0].Size
 	span := points[len(points)-1].Size - points[0].Size
 	width := 100 / Percent(min(max(span+1, minSlots), maxSlots))
-	left := func(seats uint64) Percent {
-		return (100 - width) * Percent(seats-first) / Percent(max(span, minSlots-1))
+	leftOf := func(seats uint64) Percent {
+		return (100 - width) * Percent(seats-smallestSize) / Percent(max(span, minSlots-1))
 	}
 	interval, _ = axisScale(span+1, 9)
-	firstTick := (first + interval - 1) / interval * interval // rounded up to a multiple of the interval
-	for n := firstTick; n <= first+span; n += interval {
+	firstTick := (smallestSize + interval - 1) / interval * interval // rounded up to a multiple of the interval
+	for n := firstTick; n <= smallestSize+span; n += interval {
 		figure.Texts = append(figure.Texts, Text{
 			Class: "middle",
 			Text:  formatTick(n),
-			X:     left(n) + width/2,
+			X:     leftOf(n) + width/2,
 			Y:     bottom + axisLabelOffset,
 		})
 	}
 	for _, scenario := range points {
-		column := Box{Class: "peak", X: left(scenario.Size) + width/10, Width: width * 0.8, Y: y(height(scenario))}
+		column := Box{Class: "peak", X: leftOf(scenario.Size) + width/10, Width: width * 0.8, Y: yOf(valueOf(scenario))}
 		if class := classes[scenario.More]; class != "" {
 			column.Class = class
 			column.Y = min(column.Y, bottom-3)
 		}
 		column.Height = rounded(bottom-column.Y, 1)
 		figure.Boxes = append(figure.Boxes, column)
-		hover := Box{X: left(scenario.Size), Width: width, Y: top, Height: bottom - top}
-		figure.addSpot(hover, top, humanize.Plural(scenario.Size, measure), formatDecimal(height(scenario), 1)+unit)
+		hover := Box{X: leftOf(scenario.Size), Width: width, Y: top, Height: bottom - top}
+		figure.addSpot(hover, top, humanize.Plural(scenario.Size, measure), formatDecimal(valueOf(scenario), 1)+unit)
 	}
 	return figure
 }

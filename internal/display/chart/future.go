@@ -27,7 +27,7 @@ type forecastFigure struct {
 
 // Future draws a bar for each pool, which shows for how long its seats will be enough. The pools that run out first
 // are at the top. days are the points that the forecasts were made from. It returns nil if there are none.
-func Future(days []stats.Point, list []stats.Forecast) *Figure {
+func Future(days []stats.Point, forecasts []stats.Forecast) *Figure {
 	if len(days) == 0 {
 		return nil
 	}
@@ -36,14 +36,14 @@ func Future(days []stats.Point, list []stats.Forecast) *Figure {
 	f.Kind = "future"
 	f.Label = "When the seats run out"
 	f.Legend = []Key{{"peak", "enough seats"}, {"maybe", "may be full"}, {"refused", "full on busy days"}}
-	if len(list) > maxBars {
-		f.Label += fmt.Sprintf(", in the first %d of %d pools", maxBars, len(list))
+	if len(forecasts) > maxBars {
+		f.Label += fmt.Sprintf(", in the first %d of %d pools", maxBars, len(forecasts))
 	}
-	list = slices.SortedStableFunc(slices.Values(list), f.byUrgency)[:min(len(list), maxBars)]
-	for _, forecast := range list {
+	forecasts = slices.SortedStableFunc(slices.Values(forecasts), f.byUrgency)[:min(len(forecasts), maxBars)]
+	for _, forecast := range forecasts {
 		f.length = max(f.length, forecast.Horizon())
 	}
-	for _, forecast := range list {
+	for _, forecast := range forecasts {
 		f.addRow(forecast)
 	}
 	f.addTimeAxis()

@@ -113,36 +113,36 @@ func splitIntoLines(points []stats.Point) (lines [][]stats.Point) {
 // Forecast draws the usage of the pool that will run out of seats first, and extends its trend to that day. If no
 // pool will, it is like Usage.
 func Forecast(days []stats.Point, list []stats.Forecast, split stats.Split) Picture {
-	var next stats.Forecast
+	var soonest stats.Forecast
 	for _, forecast := range list {
-		if forecast.Exhausted != nil && (next.Exhausted == nil || forecast.Exhausted.Before(*next.Exhausted)) {
-			next = forecast
+		if forecast.Exhausted != nil && (soonest.Exhausted == nil || forecast.Exhausted.Before(*soonest.Exhausted)) {
+			soonest = forecast
 		}
 	}
-	if next.Exhausted == nil {
+	if soonest.Exhausted == nil {
 		return Usage(days, 24*time.Hour, split)
 	}
 	days = slices.DeleteFunc(slices.Clone(days), func(p stats.Point) bool {
-		return p.Pool != next.Pool || p.Product != next.Product
+		return p.Pool != soonest.Pool || p.Product != soonest.Product
 	})
 	chart := Usage(days, 24*time.Hour, split).chart
 	chart.Title = reportnoun.SubjectOf(split, days[0]) + ": all seats will be in use around " +
-		next.Exhausted.Format(time.DateOnly)
-	chart.XAxis = timeAxis(append(days, stats.Point{From: *next.Exhausted}), 24*time.Hour)
+		soonest.Exhausted.Format(time.DateOnly)
+	chart.XAxis = timeAxis(append(days, stats.Point{From: *soonest.Exhausted}), 24*time.Hour)
 	last := days[len(days)-1].From
-	ahead := []float64{float64(last.Unix()), float64(next.Exhausted.Unix())}
-	remainingGrowth := next.PerWeek / 7 * next.Exhausted.Sub(last).Hours() / 24
-	size := float64(next.Size)
+	futureTimes := []float64{float64(last.Unix()), float64(soonest.Exhausted.Unix())}
+	remainingGrowth := soonest.PerWeek / 7 * soonest.Exhausted.Sub(last).Hours() / 24
+	size := float64(soonest.Size)
 	chart.Series = append(chart.Series,
 		chartdraw.ContinuousSeries{
 			Style:   chartdraw.Style{StrokeColor: grey, StrokeWidth: 1.5, StrokeDashArray: dashes},
-			XValues: ahead,
+			XValues: futureTimes,
 			YValues: []float64{size, size},
 		},
 		chartdraw.ContinuousSeries{
 			Name:    "busiest day of the week, if usage keeps growing",
 			Style:   chartdraw.Style{StrokeColor: vermilion, StrokeWidth: 2},
-			XValues: ahead,
+			XValues: futureTimes,
 			YValues: []float64{size - remainingGrowth, size},
 		})
 	return Picture{chart}

@@ -15,7 +15,7 @@ func Week(week []stats.WeekHour, measure string) *Figure {
 	if !slices.ContainsFunc(week, func(h stats.WeekHour) bool { return h.Hours > 0 }) {
 		return nil
 	}
-	const row, width = 24.0, Percent(100.0 / 24)
+	const rowHeight, width = 24.0, Percent(100.0 / 24)
 	busiest := 0.0
 	maxDenials := uint64(0)
 	for _, hour := range week {
@@ -29,20 +29,20 @@ func Week(week []stats.WeekHour, measure string) *Figure {
 	figure := &Figure{
 		Kind:   "week",
 		Label:  "Average usage in " + measure + "s",
-		Height: 7*row + 20,
+		Height: 7*rowHeight + 20,
 		Legend: []Key{{"idle", "0"}, {"mean", formatDecimal(busiest, digits)}},
 	}
 	if maxDenials > 0 {
 		figure.Legend = append(figure.Legend, Key{"dot", "denials"})
 	}
 	for i, hour := range week {
-		area := Box{X: Percent(hour.Hour) * width, Width: width, Y: float64(i/24) * row, Height: row}
+		area := Box{X: Percent(hour.Hour) * width, Width: width, Y: float64(i/24) * rowHeight, Height: rowHeight}
 		if hour.Hour == 0 {
 			figure.Texts = append(figure.Texts, Text{Class: "left", Text: hour.Weekday, Y: area.Y + 16})
 		}
 		// Label every third hour, once for all days. Narrow screens hide the labels of the class "minor".
 		if isFirstDay := i < 24; isFirstDay && i%3 == 0 {
-			label := Text{Text: fmt.Sprintf("%02d:00", i), X: area.X, Y: 7*row + 15}
+			label := Text{Text: fmt.Sprintf("%02d:00", i), X: area.X, Y: 7*rowHeight + 15}
 			if i%2 == 1 {
 				label.Class = "minor"
 			}
@@ -66,7 +66,7 @@ func Week(week []stats.WeekHour, measure string) *Figure {
 		if hour.Denials > 0 {
 			// The radius runs from 1.5 to 5 pixels. The square root makes the area follow the number of denials.
 			radius := 1.5 + 3.5*math.Sqrt(float64(hour.Denials)/float64(maxDenials))
-			figure.Dots = append(figure.Dots, Dot{area.X + width/2, area.Y + row/2, rounded(radius, 1)})
+			figure.Dots = append(figure.Dots, Dot{area.X + width/2, area.Y + rowHeight/2, rounded(radius, 1)})
 			tooltip = append(tooltip, humanize.Plural(hour.Denials, "denial"))
 		}
 		figure.addSpot(area, area.Y, tooltip...)

@@ -45,28 +45,28 @@ var LoggedDetails = newTable([]column[feature]{
 })
 
 // LogAdvice is the recommendation for a feature in a few words.
-func LogAdvice(x feature) string {
+func LogAdvice(usage feature) string {
 	switch {
-	case x.Package != "":
-		return "part of " + x.Package
-	case x.Advice == recommend.TooEarly:
+	case usage.Package != "":
+		return "part of " + usage.Package
+	case usage.Advice == recommend.TooEarly:
 		return "too little history"
-	case x.Needed == nil:
+	case usage.Needed == nil:
 		return "can't tell"
-	case x.Range != nil && x.Seats > 0 && x.Range.Lowest > x.Seats:
-		return fmt.Sprint("buy at least ", x.Range.Lowest-x.Seats, " more")
-	case x.Range != nil && x.Range.Highest < x.Seats:
-		return fmt.Sprint("drop at least ", x.Seats-x.Range.Highest)
-	case x.Range != nil:
-		return "check " + strings.Join(x.Range.Topics, " and ") + " first"
-	case x.Seats == 0, *x.Needed == x.Seats:
-		return fmt.Sprint("renew ", *x.Needed)
-	case *x.Needed == 0:
+	case usage.Range != nil && usage.Seats > 0 && usage.Range.Lowest > usage.Seats:
+		return fmt.Sprint("buy at least ", usage.Range.Lowest-usage.Seats, " more")
+	case usage.Range != nil && usage.Range.Highest < usage.Seats:
+		return fmt.Sprint("drop at least ", usage.Seats-usage.Range.Highest)
+	case usage.Range != nil:
+		return "check " + strings.Join(usage.Range.Topics, " and ") + " first"
+	case usage.Seats == 0, *usage.Needed == usage.Seats:
+		return fmt.Sprint("renew ", *usage.Needed)
+	case *usage.Needed == 0:
 		return "don't renew"
-	case *x.Needed > x.Seats:
-		return fmt.Sprint("buy ", *x.Needed-x.Seats, " more")
+	case *usage.Needed > usage.Seats:
+		return fmt.Sprint("buy ", *usage.Needed-usage.Seats, " more")
 	}
-	return fmt.Sprint("drop ", x.Seats-*x.Needed)
+	return fmt.Sprint("drop ", usage.Seats-*usage.Needed)
 }
 
 // LogPeriod formats the period of a report, such as "1 Jan 2026 to 31 Dec 2026".
@@ -84,12 +84,12 @@ func DescribeLogTarget(t replay.Target) string {
 }
 
 // LogNeed is how many seats a feature needs, such as "12" or "5 to 10". It is empty without a recommendation.
-func LogNeed(x feature) string {
+func LogNeed(usage feature) string {
 	switch {
-	case x.Needed == nil:
+	case usage.Needed == nil:
 		return ""
-	case x.Range != nil:
-		return x.Range.String()
+	case usage.Range != nil:
+		return usage.Range.String()
 	}
-	return fmt.Sprint(*x.Needed)
+	return fmt.Sprint(*usage.Needed)
 }

@@ -47,8 +47,8 @@ var Recommendations = newTable([]column[recommendation]{
 func twoDecimals(x float64) string { return strconv.FormatFloat(x, 'f', 2, 64) }
 
 // PoolSentences returns the PoolSentence of each pool that was simulated.
-func PoolSentences(x recommend.Recommendation) (lines []string) {
-	for _, pool := range x.Pools {
+func PoolSentences(product recommend.Recommendation) (lines []string) {
+	for _, pool := range product.Pools {
 		if pool.Why != "" {
 			lines = append(lines, PoolSentence(pool))
 		}
@@ -57,12 +57,12 @@ func PoolSentences(x recommend.Recommendation) (lines []string) {
 }
 
 // PoolSentence says how often a pool was full, and how long users would wait with its seats.
-func PoolSentence(x recommend.PoolResult) string {
+func PoolSentence(pool recommend.PoolResult) string {
 	full := "never had all its seats in use"
-	if x.FullDays != 0 {
-		full = "was full on " + humanize.Plural(x.FullDays, "day")
+	if pool.FullDays != 0 {
+		full = "was full on " + humanize.Plural(pool.FullDays, "day")
 	}
-	return fmt.Sprintf("Pool %s %s. %s", x.Pool, full, x.Why)
+	return fmt.Sprintf("Pool %s %s. %s", pool.Pool, full, pool.Why)
 }
 
 // DescribeTarget states the target of the recommendations.
@@ -101,8 +101,8 @@ func ProductName(x recommend.Recommendation) string {
 // Moves says which seats to move, such as "6 from paris to lyon".
 func Moves(list []recommend.Transfer) string {
 	parts := make([]string, len(list))
-	for i, x := range list {
-		parts[i] = fmt.Sprintf("%d from %s to %s", x.Seats, cmp.Or(x.From, "the contract's unallocated seats"), x.To)
+	for i, move := range list {
+		parts[i] = fmt.Sprintf("%d from %s to %s", move.Seats, cmp.Or(move.From, "the contract's unallocated seats"), move.To)
 	}
 	return strings.Join(parts, ", ")
 }
@@ -125,12 +125,12 @@ func WeekGrid(week []stats.WeekHour) (header []string, rows [][]string) {
 	for hour := range rows {
 		rows[hour] = []string{fmt.Sprintf("%02d:00", hour)}
 	}
-	for i, x := range week {
+	for i, hour := range week {
 		if i%24 == 0 {
-			header = append(header, strings.ToUpper(x.Weekday))
+			header = append(header, strings.ToUpper(hour.Weekday))
 		}
-		cell := noun.FormatValue(showIf(x.Hours > 0, x.Average))
-		if x.Denials > 0 {
+		cell := noun.FormatValue(showIf(hour.Hours > 0, hour.Average))
+		if hour.Denials > 0 {
 			cell += "*"
 		}
 		rows[i%24] = append(rows[i%24], cell)
@@ -178,12 +178,12 @@ func Mark(pool recommend.PoolResult, x replay.Scenario) string {
 	return scenarioLabel(pool, x, "recommended")
 }
 
-func scenarioLabel(pool recommend.PoolResult, x replay.Scenario, recommended string) string {
+func scenarioLabel(pool recommend.PoolResult, candidate replay.Scenario, recommended string) string {
 	var labels []string
-	if x.More == 0 {
+	if candidate.More == 0 {
 		labels = append(labels, "today")
 	}
-	if x.More == pool.Change() {
+	if candidate.More == pool.Change() {
 		labels = append(labels, recommended)
 	}
 	return strings.Join(labels, ", ")

@@ -17,16 +17,16 @@ type Total struct {
 }
 
 // TotalOf adds up recommendations.
-func TotalOf(list ...recommend.Recommendation) (t Total) {
-	for _, x := range list {
-		t.Cost += x.Cost
-		t.Saving += x.Saving
-		t.Currency = x.Currency
-		if x.Buy+x.Drop > 0 && x.Price == 0 {
-			t.Unpriced = true
+func TotalOf(list ...recommend.Recommendation) (total Total) {
+	for _, product := range list {
+		total.Cost += product.Cost
+		total.Saving += product.Saving
+		total.Currency = product.Currency
+		if product.Buy+product.Drop > 0 && product.Price == 0 {
+			total.Unpriced = true
 		}
 	}
-	return t
+	return total
 }
 
 // Net is the amount that is saved, or spent in addition.

@@ -176,14 +176,14 @@ func (l *Ledger) inferTicket(status *fsmpb.TicketStatus) {
 // inferExpiry ends expired leases and tickets in the same order as the state machine did, because the seats that one
 // frees are offered before the next one ends.
 func (l *Ledger) inferExpiry(expired *fsmpb.Expired) {
-	type end struct {
+	type expiry struct {
 		lease, ticket uint64
 		at            time.Time
 	}
-	var ends []end
+	var expiries []expiry
 	for _, id := range expired.Leases {
 		if known := l.Leases[id]; known != nil && !known.Borrowed {
-			ends = append(ends, end{lease: id, at: known.Ends})
+			expiries = append(expiries, expiry{lease: id, at: known.Ends})
 			continue
 		}
 		// Borrows end by the wall clock, before all others.
@@ -192,14 +192,14 @@ func (l *Ledger) inferExpiry(expired *fsmpb.Expired) {
 	}
 	for _, id := range slices.Concat(expired.Offers, expired.Tickets) {
 		if queued := l.findTicket(id); queued != nil {
-			ends = append(ends, end{ticket: id, at: queued.ends})
+			expiries = append(expiries, expiry{ticket: id, at: queued.ends})
 		}
 	}
-	slices.SortFunc(ends, func(a, b end) int {
+	slices.SortFunc(expiries, func(a, b expiry) int {
 		// Only one of lease and ticket is set, so their sum is the ID.
 		return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.lease+a.ticket, b.lease+b.ticket))
 	})
-	for _, e := range ends {
+	for _, e := range expiries {
 		l.endLease(e.lease)
 		l.removeTicket(e.ticket)
 		l.inferOffers()

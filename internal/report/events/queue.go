@@ -109,7 +109,7 @@ func (l *Ledger) setOffer(queued *ticket, seats int64) {
 // removeTicket takes a ticket out of the queue.
 func (l *Ledger) removeTicket(id uint64) { l.dequeue(id, "") }
 
-func (l *Ledger) dequeue(id uint64, why refusals.Code) {
+func (l *Ledger) dequeue(id uint64, reason refusals.Code) {
 	queued := l.findTicket(id)
 	pool := l.tickets[id]
 	if queued == nil {
@@ -119,7 +119,7 @@ func (l *Ledger) dequeue(id uint64, why refusals.Code) {
 	delete(l.tickets, id)
 	pool.tickets = slices.Delete(pool.tickets, pool.queueIndex(id), pool.queueIndex(id)+1)
 	l.countWaiting(pool, queued, -1)
-	l.emitRequest(Dequeued, queued.checkout, &Event{Ticket: id, Code: why})
+	l.emitRequest(Dequeued, queued.checkout, &Event{Ticket: id, Code: reason})
 }
 
 // moveTicket takes a ticket that named no pool into another pool's queue (rule Q7).

@@ -29,12 +29,12 @@ func (l *Ledger) CanSwitchToTotals(view *fsm.View) bool {
 // audit entry.
 func (l *Ledger) SwitchToTotals(view *fsm.View) {
 	l.totalsOnly = true
-	carry := func(h *holding) { l.totalOf(h.pool, h.product).seats += h.seats }
+	addToTotals := func(h *holding) { l.totalOf(h.pool, h.product).seats += h.seats }
 	for _, lease := range l.Leases {
-		carry(&lease.held)
+		addToTotals(&lease.held)
 	}
 	for _, shared := range l.shared {
-		carry(&shared.held)
+		addToTotals(&shared.held)
 	}
 	l.Leases = map[uint64]*Lease{}
 	l.shared = map[SharedKey]*sharedHolding{}

@@ -25,16 +25,16 @@ type loggedDaemon struct {
 // groupByFeature sorts a log's entries by feature.
 func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature, daemons []*loggedDaemon) {
 	byName := map[string]*loggedDaemon{}
-	all := make([]*loggedFeature, len(log.Features))
+	features := make([]*loggedFeature, len(log.Features))
 	for i, id := range log.Features {
 		if byName[id.Daemon] == nil {
 			byName[id.Daemon] = &loggedDaemon{log: log, name: id.Daemon, periods: log.Periods[id.Daemon]}
 			daemons = append(daemons, byName[id.Daemon])
 		}
-		all[i] = &loggedFeature{log: log, name: id.Name, daemon: byName[id.Daemon]}
+		features[i] = &loggedFeature{log: log, name: id.Name, daemon: byName[id.Daemon]}
 	}
 	for i, entry := range log.Entries {
-		feature := all[entry.Feature]
+		feature := features[entry.Feature]
 		index := uint32(i)
 		switch {
 		case entry.Kind == serverlog.Started:
@@ -52,11 +52,11 @@ func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature,
 		}
 		feature.entries = append(feature.entries, index)
 	}
-	for _, feature := range all {
+	for _, feature := range features {
 		feature.findParallelUsers()
 	}
-	findPrerequisites(log, all, until)
-	return slices.DeleteFunc(all, func(f *loggedFeature) bool { return len(f.entries) == 0 }), daemons
+	findPrerequisites(log, features, until)
+	return slices.DeleteFunc(features, func(f *loggedFeature) bool { return len(f.entries) == 0 }), daemons
 }
 
 func (o Owned) isServedBy(daemon *loggedDaemon) bool {
@@ -74,9 +74,9 @@ func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_
 	for _, item := range owned {
 		name := strings.ToLower(item.Name)
 		irrelevant := func(d *loggedDaemon) bool { return d.checkouts == 0 || !item.isServedBy(d) }
-		active := slices.DeleteFunc(slices.Clone(daemons), irrelevant)
+		activeDaemons := slices.DeleteFunc(slices.Clone(daemons), irrelevant)
 		i := slices.IndexFunc(byName[name], func(f *loggedFeature) bool { return item.isServedBy(f.daemon) })
-		mayBeInOtherLog := len(item.Daemons) == 0 || len(active) < len(item.Daemons)
+		mayBeInOtherLog := len(item.Daemons) == 0 || len(activeDaemons) < len(item.Daemons)
 		if i < 0 && mayBeInOtherLog {
 			absent = append(absent, item.Name)
 			continue
@@ -84,7 +84,7 @@ func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_
 		if i < 0 {
 			// The feature's daemons write to this log, so nobody has used the feature.
 			i = len(byName[name])
-			byName[name] = append(byName[name], &loggedFeature{log: active[0].log, name: item.Name, daemon: active[0]})
+			byName[name] = append(byName[name], &loggedFeature{log: activeDaemons[0].log, name: item.Name, daemon: activeDaemons[0]})
 			list = append(list, byName[name][i])
 		}
 		feature := byName[name][i]

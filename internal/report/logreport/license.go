@@ -26,10 +26,10 @@ import (
 // of a feature counts.
 func ownedIn(licenses []*serverlog.License) (list []Owned) {
 	seats := map[serverlog.Feature]uint64{}
-	add := func(daemon, name string, more uint64) {
+	add := func(daemon, name string, addedSeats uint64) {
 		key := serverlog.Feature{Daemon: daemon, Name: name}.Folded()
-		seats[key] = min(seats[key]+more, signed.MaxQuantity)
-		if more > 0 {
+		seats[key] = min(seats[key]+addedSeats, signed.MaxQuantity)
+		if addedSeats > 0 {
 			list = append(list, Owned{Daemons: []string{daemon}, Name: name, Seats: seats[key], fromLicense: true})
 		}
 	}
@@ -84,16 +84,16 @@ func (f *loggedFeature) joinPackage(moved map[*loggedFeature][]uint32) {
 		f.inheritSeats(parent)
 		return
 	}
-	alone := slices.DeleteFunc(slices.Clone(f.entries), f.loggedWithSuite)
-	isOut := func(i uint32) bool { return f.log.Entries[i].Kind == serverlog.Out }
-	usedWithoutSuite := parent.license.Seats == 0 && slices.ContainsFunc(alone, isOut)
+	ownEntries := slices.DeleteFunc(slices.Clone(f.entries), f.loggedWithSuite)
+	isCheckout := func(i uint32) bool { return f.log.Entries[i].Kind == serverlog.Out }
+	usedWithoutSuite := parent.license.Seats == 0 && slices.ContainsFunc(ownEntries, isCheckout)
 	if f.license.Seats > 0 || usedWithoutSuite {
 		// The component has also been bought by itself.
-		f.entries = alone
+		f.entries = ownEntries
 		return
 	}
 	f.Package = parent.Feature
-	for _, i := range alone {
+	for _, i := range ownEntries {
 		if len(parent.entries) == 0 || f.log.Entries[i].Kind >= serverlog.Queued {
 			moved[parent] = append(moved[parent], i)
 		}

@@ -149,13 +149,13 @@ func (f *loggedFeature) assumeReservations(until time.Time) (seats uint64) {
 }
 
 // checkReservations says how reserved seats affect the recommended number.
-func (f *loggedFeature) checkReservations(logged uint64) {
+func (f *loggedFeature) checkReservations(reservedInLog uint64) {
 	switch usage := f.usage; {
 	case usage.Peak == 0:
-	case logged+f.reserved > 0:
+	case reservedInLog+f.reserved > 0:
 		usage.AddDoubtf(recommend.HighCertainty, "The number includes %s.",
-			phrase.CountOf(max(logged, f.reserved), "reserved seat"))
-		if seats := max(calc.SubOrZero(usage.Needed(), f.reserved), logged); logged > 0 {
+			phrase.CountOf(max(reservedInLog, f.reserved), "reserved seat"))
+		if seats := max(calc.SubOrZero(usage.Needed(), f.reserved), reservedInLog); reservedInLog > 0 {
 			why := fmt.Sprintf("If the reserved seats are in use at busy times, you need %d. "+
 				"To settle that, add --status with the server's status at such a time.", seats)
 			usage.AddAlternative(seats, why, "reservations")
@@ -169,10 +169,10 @@ func (f *loggedFeature) checkReservations(logged uint64) {
 // findPrerequisites finds the features that are mostly checked out after another feature that is often denied. The
 // shortage of that prerequisite holds down their usage. Only the recent weeks count.
 func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time.Time) {
-	index := func(at time.Time) int {
+	indexAfter := func(at time.Time) int {
 		return sort.Search(len(log.Entries), func(i int) bool { return log.Entries[i].At > at.Unix() })
 	}
-	recent := log.Entries[index(until.Add(-core.RecentWeeks*calc.Week)):index(until)]
+	recent := log.Entries[indexAfter(until.Add(-core.RecentWeeks*calc.Week)):indexAfter(until)]
 	checkouts := make([]uint64, len(features))
 	denials := make([]uint64, len(features))
 	for _, entry := range recent {
@@ -181,18 +181,18 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 	}
 	// For each holder, remember the often denied feature that they have checked out, and count what they add to it.
 	held := make([]*loggedFeature, len(log.Holders)+1)
-	together := map[[2]*loggedFeature]uint64{}
+	jointCheckouts := map[[2]*loggedFeature]uint64{}
 	for _, entry := range recent {
-		switch feature, first := features[entry.Feature], held[entry.Holder]; {
-		case entry.Kind == serverlog.In && first == feature:
+		switch feature, candidate := features[entry.Feature], held[entry.Holder]; {
+		case entry.Kind == serverlog.In && candidate == feature:
 			held[entry.Holder] = nil
-		case entry.Kind != serverlog.Out || first == feature:
-		case first != nil:
-			pair := [2]*loggedFeature{first, feature}
-			together[pair]++
-			mostlyTogether := 2*together[pair] > checkouts[entry.Feature]
-			if mostlyTogether && together[pair] > minEvidence {
-				feature.prerequisite = first
+		case entry.Kind != serverlog.Out || candidate == feature:
+		case candidate != nil:
+			pair := [2]*loggedFeature{candidate, feature}
+			jointCheckouts[pair]++
+			mostlyTogether := 2*jointCheckouts[pair] > checkouts[entry.Feature]
+			if mostlyTogether && jointCheckouts[pair] > minEvidence {
+				feature.prerequisite = candidate
 			}
 		case 100*denials[entry.Feature] > checkouts[entry.Feature]:
 			// The feature is often denied: more than once in 100 checkouts.

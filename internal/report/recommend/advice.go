@@ -91,30 +91,30 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 
 // chooseAdvice picks the most urgent advice that applies.
 func (b *builder) chooseAdvice() {
-	short := b.poolsWhere(func(p *PoolUsage) bool { return p.More > 0 })
-	blocked := b.poolsWhere(func(p *PoolUsage) bool { return p.blockedByRules })
-	full := b.poolsWhere(func(p *PoolUsage) bool { return p.isPolledAndOftenFull(b.until) })
+	shortPools := b.poolsWhere(func(p *PoolUsage) bool { return p.More > 0 })
+	blockedPools := b.poolsWhere(func(p *PoolUsage) bool { return p.blockedByRules })
+	fullPools := b.poolsWhere(func(p *PoolUsage) bool { return p.isPolledAndOftenFull(b.until) })
 	unexplained := b.poolsWhere((*PoolUsage).hasUnexplainedDenials)
 	switch {
-	case b.Buy > 0 && len(short) == 0:
+	case b.Buy > 0 && len(shortPools) == 0:
 		b.setAdvicef(Buy, "The contracts grant only %s, and the pools need more. %s",
 			phrase.CountOf(b.Owned, b.Measure), b.describeActions())
 	case b.Buy > 0:
-		b.setAdvicef(Buy, "%s too few %ss. %s", poolsWithVerb(short, "has", "have"), b.Measure, b.describeActions())
+		b.setAdvicef(Buy, "%s too few %ss. %s", poolsWithVerb(shortPools, "has", "have"), b.Measure, b.describeActions())
 	case b.ownedElsewhere > 0 && b.moved == 0:
 		b.setAdvicef(Check, "%s too few %ss, but you own enough. %s",
-			poolsWithVerb(short, "has", "have"), b.Measure, b.describeActions())
-	case len(short) > 0:
+			poolsWithVerb(shortPools, "has", "have"), b.Measure, b.describeActions())
+	case len(shortPools) > 0:
 		b.setAdvicef(Move, "%s too few %ss, but there are enough elsewhere. %s",
-			poolsWithVerb(short, "has", "have"), b.Measure, b.describeActions())
-	case len(blocked) > 0:
+			poolsWithVerb(shortPools, "has", "have"), b.Measure, b.describeActions())
+	case len(blockedPools) > 0:
 		b.setAdvicef(Check, "%s settings that make users wait. Change the settings before you buy or drop any %ss.",
-			poolsWithVerb(blocked, "has", "have"), b.Measure)
+			poolsWithVerb(blockedPools, "has", "have"), b.Measure)
 	case len(unexplained) > 0:
 		b.setAdvicef(Check, "%s checkouts, but licet can't tell how many seats would have prevented that. "+
 			"Check the denials report.", poolsWithVerb(unexplained, "denied", "denied"))
-	case len(full) > 0:
-		b.adviseOftenFull(full)
+	case len(fullPools) > 0:
+		b.adviseOftenFull(fullPools)
 	default:
 		b.adviseSufficient()
 	}
@@ -141,7 +141,7 @@ func (b *builder) describeActions() string {
 	}
 	smaller := b.poolsWhere(func(p *PoolUsage) bool { return p.Trial != nil && p.Spare > 0 })
 	if b.Drop > 0 && len(smaller) > 0 {
-		sentences = append(sentences, describeTradeOff(smaller[0].within, b.Recommendation))
+		sentences = append(sentences, describeTradeOff(smaller[0].allowedWait, b.Recommendation))
 	}
 	if b.Buy+b.Drop == 0 {
 		sentences = append(sentences, noNeedToBuy)
@@ -208,23 +208,23 @@ func (b *builder) daysInUse() int {
 
 // adviseSufficient chooses the advice for a product that needs no more seats.
 func (b *builder) adviseSufficient() {
-	used := b.daysInUse()
-	peak := fmt.Sprintf("usage peaked at %d of %s", b.Peak, phrase.CountOf(b.Owned, b.Measure))
-	hardlyUsed := hardlyUsedSeatRatio*b.Peak <= b.Seats || hardlyUsedDayRatio*used <= b.Days
+	daysUsed := b.daysInUse()
+	peakPhrase := fmt.Sprintf("usage peaked at %d of %s", b.Peak, phrase.CountOf(b.Owned, b.Measure))
+	hardlyUsed := hardlyUsedSeatRatio*b.Peak <= b.Seats || hardlyUsedDayRatio*daysUsed <= b.Days
 	polled := b.poolsWhere((*PoolUsage).LacksLog)
 	switch {
 	case len(polled) > 0 && b.Drop == 0:
-		b.advisePolled(polled, peak)
-	case used == 0 && len(polled) == 0 && !b.hasProtectedSeats():
+		b.advisePolled(polled, peakPhrase)
+	case daysUsed == 0 && len(polled) == 0 && !b.hasProtectedSeats():
 		b.adviseUnused()
 	case b.Drop > 0 && hardlyUsed:
 		b.setAdvicef(HardlyUsed, "This product is hardly used: it was in use on %s, and %s. %s",
-			phrase.CountOf(used, "day"), peak, b.describeActions())
+			phrase.CountOf(daysUsed, "day"), peakPhrase, b.describeActions())
 	case b.Drop > 0:
 		b.setAdvicef(Drop, "This product's %s, and fewer %ss would still meet the target. %s",
-			peak, b.Measure, b.describeActions())
+			peakPhrase, b.Measure, b.describeActions())
 	default:
-		b.adviseKeep(peak)
+		b.adviseKeep(peakPhrase)
 	}
 }
 

@@ -40,7 +40,7 @@ func farAbove(a, b uint64) bool { return a > b+max(1, b/4) }
 
 // exceptionalDays returns the few days whose demand was far above the rest, and the seats that cover the peak of all
 // other days. floor is the fewest seats that the pool may have, and wanted is the number that all days together need.
-func (p *PoolUsage) exceptionalDays(demand *replay.Demand, floor, wanted uint64) (dates []time.Time, rest uint64) {
+func (p *PoolUsage) exceptionalDays(demand *replay.Demand, floor, wanted uint64) (dates []time.Time, otherDaysSeats uint64) {
 	days := slices.DeleteFunc(p.dailyDemand(), func(point stats.Point) bool { return point.Peak == 0 })
 	slices.SortStableFunc(days, func(a, b stats.Point) int { return cmp.Compare(b.Peak, a.Peak) })
 	// A tenth of the days in use may be exceptional, within fixed bounds.
@@ -86,7 +86,7 @@ func (p *PoolUsage) findBusyDays(demand *replay.Demand, seatsFor func(*replay.De
 	if !p.mayShrink() {
 		floor = p.Size
 	}
-	dates, rest := p.exceptionalDays(demand, floor, wanted)
+	dates, otherDaysSeats := p.exceptionalDays(demand, floor, wanted)
 	if len(dates) == 0 {
 		return
 	}
@@ -97,22 +97,22 @@ func (p *PoolUsage) findBusyDays(demand *replay.Demand, seatsFor func(*replay.De
 			request.Counted = false
 		}
 	}
-	busy := &BusyDays{Pool: p.Pool, Enough: max(min(seatsFor(demand), rest), floor)}
+	busy := &BusyDays{Pool: p.Pool, Enough: max(min(seatsFor(demand), otherDaysSeats), floor)}
 	for _, request := range demand.Requests {
 		request.Counted = demand.ShouldCount(request)
 	}
 	for _, date := range dates {
 		busy.Days = append(busy.Days, date.Format(time.DateOnly))
 	}
-	days := phrase.CountOf(len(dates), "day") + ": " + phrase.JoinAnd(busy.Days)
+	daysPhrase := phrase.CountOf(len(dates), "day") + ": " + phrase.JoinAnd(busy.Days)
 	if !farAbove(wanted, busy.Enough) {
 		p.AddDoubtf(MediumCertainty,
 			"The demand for %s was far higher than usual on %s. To serve everybody on such a day, "+
-				"you would need %d.", p.title(), days, nthPeak(p.dailyDemand(), 1))
+				"you would need %d.", p.title(), daysPhrase, nthPeak(p.dailyDemand(), 1))
 		return
 	}
 	why := fmt.Sprintf("The number for %s depends on only %s. On the other days, %d would have met the target. "+
-		"Find out what happened, and choose %d only if it will happen again.", p.title(), days, busy.Enough, wanted)
+		"Find out what happened, and choose %d only if it will happen again.", p.title(), daysPhrase, busy.Enough, wanted)
 	p.busyDays = busy
 	p.AddAlternative(busy.Enough, why, "busy days")
 	p.AddAlternative(wanted, why, "busy days")

@@ -123,7 +123,7 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 // compareScenarios compares today's seats with the recommended number, and says what one seat fewer would mean.
 func (b *builder) compareScenarios(pool *PoolUsage) string {
 	today := pool.Trial.At(0)
-	advised := pool.Trial.At(pool.Change())
+	recommended := pool.Trial.At(pool.Change())
 	fewer := pool.Trial.At(pool.Change() - 1)
 	if today.Needs == 0 {
 		return "Nobody requested a seat."
@@ -136,15 +136,15 @@ func (b *builder) compareScenarios(pool *PoolUsage) string {
 	}
 	if pool.Change() != 0 || pool.AssumedSize {
 		sentences = append(sentences,
-			fmt.Sprintf("With %s, %s.", phrase.CountOf(advised.Size, b.Measure), b.describeWaiting(pool, advised)))
+			fmt.Sprintf("With %s, %s.", phrase.CountOf(recommended.Size, b.Measure), b.describeWaiting(pool, recommended)))
 	}
 	text := strings.Join(sentences, " ")
 	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", b.Measure, b.withPrice("save %s a year, but ", b.Price))
 	countUnserved := func(s replay.Scenario) uint64 { return s.Unmet + s.BlockedByReservation() + s.JobsLost }
-	moreUnserved := calc.SignedDiff(countUnserved(fewer), countUnserved(advised))
+	moreUnserved := calc.SignedDiff(countUnserved(fewer), countUnserved(recommended))
 	switch {
 	// A Size of 0 means that one seat fewer was not simulated, because it is below the pool's minimum.
-	case fewer.Size == 0 && advised.Size > 1:
+	case fewer.Size == 0 && recommended.Size > 1:
 		text += " That many are needed for the largest request, or for seats that are reserved or requested by name."
 	case fewer.Size == 0:
 	// A pool can't have less than one seat.
@@ -154,8 +154,8 @@ func (b *builder) compareScenarios(pool *PoolUsage) string {
 		text += oneFewer + "only just meet the target."
 	case moreUnserved > 0:
 		text += oneFewer + fmt.Sprintf("leave %s unserved.", phrase.CountOf(int(moreUnserved), "more request"))
-	case fewer.JobWait > advised.JobWait:
-		text += oneFewer + fmt.Sprintf("make jobs wait %.1f minutes longer.", (fewer.JobWait-advised.JobWait)/60)
+	case fewer.JobWait > recommended.JobWait:
+		text += oneFewer + fmt.Sprintf("make jobs wait %.1f minutes longer.", (fewer.JobWait-recommended.JobWait)/60)
 	}
 	return text
 }
@@ -178,7 +178,7 @@ func (b *builder) describeWaiting(pool *PoolUsage, scenario replay.Scenario) str
 
 // describeUserWaiting says how often a user's request would go unserved.
 func (b *builder) describeUserWaiting(pool *PoolUsage, scenario replay.Scenario) string {
-	wait := "would wait for more than " + phrase.CountOf(int(pool.within/time.Minute), "minute")
+	wait := "would wait for more than " + phrase.CountOf(int(pool.allowedWait/time.Minute), "minute")
 	text := "nobody " + wait
 	if scenario.Unmet > 0 {
 		share := shareOf(scenario.Unmet, scenario.Needs-scenario.Jobs)

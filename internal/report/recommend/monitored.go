@@ -56,7 +56,7 @@ func (c *logCoverage) addHour(hour *stats.Hour) {
 // LacksLog reports whether the pool counts as polled: it is monitored, and licet has read its server's log for too
 // short a time or not at all. A pool in a report on a log file never counts as polled.
 func (p *PoolUsage) LacksLog() bool {
-	return p.Watched && !p.IsFeature && p.log.length < stats.MinDays*calc.Day
+	return p.Watched && !p.IsFeature && p.logCoverage.length < stats.MinDays*calc.Day
 }
 
 // ServerPool returns a pool definition for replaying a monitored server's requests. The definition has no limits or
@@ -71,7 +71,7 @@ func ServerPool(name, product string, size uint64, watch *fsmpb.Watch) *fsmpb.Po
 // AdaptToServer prepares the replay of a monitored pool for the time that its log covers.
 func (p *PoolUsage) AdaptToServer(demand *replay.Demand) {
 	if p.Watched && demand.Definition != nil {
-		demand.From = calc.Later(demand.From, p.log.from)
+		demand.From = calc.Later(demand.From, p.logCoverage.from)
 		demand.Definition = ServerPool(p.Pool, p.Product, demand.Definition.Pool.Size, demand.Definition.Watch)
 	}
 }
@@ -92,17 +92,17 @@ func (b *builder) explainMonitored() {
 		switch {
 		case !pool.LacksLog() || b.Advice == TooEarly:
 		// Either the log is sufficient, or there is no recommendation to explain.
-		case pool.log.length > 0:
+		case pool.logCoverage.length > 0:
 			b.addReasonf(LowCertainty, "licet has read the log of pool %s for only %d of the %d days that it needs.",
-				pool.Pool, pool.log.length/calc.Day, stats.MinDays)
+				pool.Pool, pool.logCoverage.length/calc.Day, stats.MinDays)
 		default:
 			b.addReasonf(LowCertainty, "Pool %s is only polled, and was full for %s. Add --log to `licet observe`, "+
 				"or run `licet report logs` on the server's debug log.", pool.Pool,
 				phrase.CountOf(pool.roundedFullHours(), "hour"))
 		}
-		if pool.stale >= max(time.Hour, pool.Covered/staleTimeDivisor) {
+		if pool.staleTime >= max(time.Hour, pool.Covered/staleTimeDivisor) {
 			b.addReasonf(MediumCertainty, "The usage of %s is unknown for %s.",
-				pool.title(), phrase.CountOf(int(pool.stale/time.Hour), "hour"))
+				pool.title(), phrase.CountOf(int(pool.staleTime/time.Hour), "hour"))
 		}
 	}
 }

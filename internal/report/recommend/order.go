@@ -96,31 +96,31 @@ func (b *builder) planOrder() {
 // reconcileWithContracts corrects the order by comparing what the pools need with all the seats that were bought,
 // which may be more or fewer than the pools have.
 func (b *builder) reconcileWithContracts() {
-	var allocated, shared, sharedMore, used, denials uint64
+	var ownPoolsNeed, sharedPoolsNeed, sharedShortage, usedOrNeeded, denials uint64
 	for _, pool := range b.PoolUsages {
 		poolNeed := pool.Size + pool.More - pool.Spare
 		if pool.isShared() {
 			poolNeed = min(pool.Size, pool.Peak) + pool.More
-			sharedMore += pool.More
-			shared += poolNeed
+			sharedShortage += pool.More
+			sharedPoolsNeed += poolNeed
 		} else {
-			allocated += poolNeed
+			ownPoolsNeed += poolNeed
 		}
-		used += max(poolNeed, pool.Peak)
+		usedOrNeeded += max(poolNeed, pool.Peak)
 		denials += pool.Denials
 	}
 	// Shared pools have their peaks at different times, so together they need at most the product's peak, plus the
 	// seats that they lacked.
-	sharedNeed := min(shared, b.Peak+sharedMore)
-	needed := allocated + sharedNeed
+	sharedNeed := min(sharedPoolsNeed, b.Peak+sharedShortage)
+	needed := ownPoolsNeed + sharedNeed
 	if b.DeletedPoolsPeak > 0 {
 		// The product's peak includes the users of deleted pools, who still need seats.
 		needed = max(needed, b.Peak)
 	}
-	b.Unused = calc.SubOrZero(b.Owned, max(used, needed))
+	b.Unused = calc.SubOrZero(b.Owned, max(usedOrNeeded, needed))
 	if b.bought > 0 {
 		shortfall := min(b.Buy, calc.SubOrZero(needed, b.bought))
-		overallocated := calc.SubOrZero(allocated, b.bought+b.overdraft)
+		overallocated := calc.SubOrZero(ownPoolsNeed, b.bought+b.overdraft)
 		buy := max(shortfall, overallocated)
 		b.ownedElsewhere = calc.SubOrZero(b.Buy, buy)
 		b.Buy = buy

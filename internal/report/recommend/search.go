@@ -34,11 +34,11 @@ func newSeatSearch(demand *replay.Demand, until time.Time, minChange int64) *sea
 }
 
 // scenario replays the demand with a change of seats, or returns the cached result.
-func (s *seatSearch) scenario(more int64) replay.Scenario {
-	if _, known := s.scenarios[more]; !known && s.err == nil {
-		s.scenarios[more], s.err = s.Simulate(more, s.until, s.fast)
+func (s *seatSearch) scenario(change int64) replay.Scenario {
+	if _, known := s.scenarios[change]; !known && s.err == nil {
+		s.scenarios[change], s.err = s.Simulate(change, s.until, s.fast)
 	}
-	return s.scenarios[more]
+	return s.scenarios[change]
 }
 
 var errNoNumber = errors.New("no number of seats meets the target")
@@ -71,11 +71,11 @@ func (s *seatSearch) smallestChange(meets func(replay.Scenario) bool, guess int6
 
 // recommendedChange returns the change that meets a target with a margin. Seats that meet it today need no margin.
 func (s *seatSearch) recommendedChange(target replay.Target, guess int64) int64 {
-	more := s.smallestChange(target.SafelyMetBy, guess)
+	change := s.smallestChange(target.SafelyMetBy, guess)
 	if target.MetBy(s.scenario(0)) {
-		return min(more, 0)
+		return min(change, 0)
 	}
-	return more
+	return change
 }
 
 // curve returns the scenarios that the recommendation refers to, and about extraPoints more at even distances. The
@@ -95,11 +95,11 @@ func (s *seatSearch) curve(advised, best, enough int64, extraPoints int) (list [
 		best:                        true,
 	}
 	stride := 1 + (to-from)/int64(max(extraPoints, 1))
-	for more := from; more < to; more += stride {
-		wanted[more] = true
+	for change := from; change < to; change += stride {
+		wanted[change] = true
 	}
-	for _, more := range slices.Sorted(maps.Keys(wanted)) {
-		list = append(list, s.scenario(more))
+	for _, change := range slices.Sorted(maps.Keys(wanted)) {
+		list = append(list, s.scenario(change))
 	}
 	return WithAvoidedDenials(list)
 }

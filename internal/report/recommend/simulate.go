@@ -41,8 +41,8 @@ type Trial struct {
 }
 
 // At returns the scenario for a change from today's seats. Its Size is 0 if the curve lacks it.
-func (t *Trial) At(more int64) replay.Scenario {
-	if i := slices.IndexFunc(t.Curve, func(s replay.Scenario) bool { return s.More == more }); i >= 0 {
+func (t *Trial) At(change int64) replay.Scenario {
+	if i := slices.IndexFunc(t.Curve, func(s replay.Scenario) bool { return s.More == change }); i >= 0 {
 		return t.Curve[i]
 	}
 	return replay.Scenario{}
@@ -67,7 +67,7 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	}
 	p.Definition = demand.Definition
 	p.Size = min(p.Size, demand.CurrentSeats())
-	p.within = demand.Within
+	p.allowedWait = demand.Within
 	minChange := calc.SignedDiff(demand.MinimumSeats(), demand.CurrentSeats())
 	for _, count := range recorded.Counts() {
 		if count.Setting != "" && count.True+count.Jobs > 0 {
@@ -86,27 +86,27 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	// Find the change that serves everybody, which is what an empty Target demands. The peak with unlimited seats is a
 	// good first guess.
 	unlimited := search.scenario(signed.MaxQuantity / 2)
-	enough := search.smallestChange(replay.Target{}.MetBy,
+	changeForAll := search.smallestChange(replay.Target{}.MetBy,
 		calc.SignedDiff(unlimited.PeakSeats(), demand.CurrentSeats()))
-	best := search.recommendedChange(target, min(0, enough))
-	fastBest := best
+	bestChange := search.recommendedChange(target, min(0, changeForAll))
+	fastBest := bestChange
 	if !fast {
 		// Search again with the state machine, starting from the results of the fast replays.
 		search.fast = false
 		search.scenarios = map[int64]replay.Scenario{}
 		budget = stateMachineBudget
-		best = search.recommendedChange(target, best)
-		enough = search.smallestChange(replay.Target{}.MetBy, enough)
+		bestChange = search.recommendedChange(target, bestChange)
+		changeForAll = search.smallestChange(replay.Target{}.MetBy, changeForAll)
 	}
-	p.chooseChange(search.scenario(0), best, target, until.Sub(demand.From))
+	p.chooseChange(search.scenario(0), bestChange, target, until.Sub(demand.From))
 	p.tryLargerPool(*demand, target, until)
 	p.keepSeatsIfDenied(demand, until)
-	more := p.Change()
-	affordable := budget / max(len(demand.Requests), 1)
-	points := search.curve(more, best, enough, min(maxCurvePoints, affordable))
+	chosenChange := p.Change()
+	affordablePoints := budget / max(len(demand.Requests), 1)
+	points := search.curve(chosenChange, bestChange, changeForAll, min(maxCurvePoints, affordablePoints))
 	p.Trial = &Trial{From: demand.From, Until: until, More: p.More, Curve: points}
 	p.Trial.Missed = int(calc.SignedDiff(search.scenario(0).Unmet, 0))
-	p.Trial.Served = int(max(0, calc.SignedDiff(search.scenario(0).Unmet, search.scenario(more).Unmet)))
+	p.Trial.Served = int(max(0, calc.SignedDiff(search.scenario(0).Unmet, search.scenario(chosenChange).Unmet)))
 	if search.err != nil || p.blockedByRules || p.isShared() {
 		return search.err
 	}
@@ -116,7 +116,7 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 		variant := newSeatSearch(demand, until, minChange)
 		change := variant.recommendedChange(target, fastBest) - fastBest
 		search.err = cmp.Or(search.err, variant.err)
-		return uint64(max(1, calc.SignedDiff(p.Size, 0)+best+change))
+		return uint64(max(1, calc.SignedDiff(p.Size, 0)+bestChange+change))
 	}
 	p.findBusyDays(demand, seatsFor)
 	p.tryAlternatives(demand, seatsFor)

@@ -17,9 +17,9 @@ func TradeOff(recommendations ...Recommendation) string {
 
 // describeTradeOff is like TradeOff, given how long a request may wait before it counts as unserved.
 func describeTradeOff(within time.Duration, recommendations ...Recommendation) string {
-	var today, advised replay.ServiceLevel
+	var today, recommended replay.ServiceLevel
 	simulated := false
-	lead := "In return, "
+	opening := "In return, "
 	for _, result := range recommendations {
 		for _, pool := range result.Pools {
 			switch {
@@ -27,39 +27,39 @@ func describeTradeOff(within time.Duration, recommendations ...Recommendation) s
 			// The product keeps its seats.
 			case pool.Trial == nil || pool.Spare == 0:
 				// The totals leave this pool out, so the sentence must say which pools it is about.
-				lead = "In the pools that lose seats, "
+				opening = "In the pools that lose seats, "
 			default:
 				simulated = true
 				today.AddPool(pool.Trial.At(0), pool.Trial.At(0))
-				advised.AddPool(pool.Trial.At(pool.Change()), pool.Trial.At(0))
+				recommended.AddPool(pool.Trial.At(pool.Change()), pool.Trial.At(0))
 			}
 		}
 	}
 	if !simulated {
 		return ""
 	}
-	losses := describeLosses(advised, today, within)
+	losses := describeLosses(recommended, today, within)
 	if len(losses) == 0 {
 		return "Dropping seats would add little or no waiting."
 	}
-	return lead + strings.Join(losses, ", and ") + "."
+	return opening + strings.Join(losses, ", and ") + "."
 }
 
 // describeLosses returns a phrase for each way in which a service level is worse than today's.
-func describeLosses(advised, today replay.ServiceLevel, within time.Duration) (losses []string) {
-	if advised.Unserved > today.Unserved {
+func describeLosses(recommended, today replay.ServiceLevel, within time.Duration) (losses []string) {
+	if recommended.Unserved > today.Unserved {
 		losses = append(losses, fmt.Sprintf("%s of requests would wait for more than %s (today: %s)",
-			percentOf(advised.Unserved, advised.Requests), phrase.CountOf(int(within/time.Minute), "minute"),
+			percentOf(recommended.Unserved, recommended.Requests), phrase.CountOf(int(within/time.Minute), "minute"),
 			percentOf(today.Unserved, today.Requests)))
 	}
 	// The sentence shows tenths of a minute, so a smaller difference would be invisible.
 	const precisionSeconds = 6
-	if advised.JobWait >= today.JobWait+precisionSeconds {
+	if recommended.JobWait >= today.JobWait+precisionSeconds {
 		losses = append(losses, fmt.Sprintf("jobs would wait %.1f minutes on average instead of %.1f",
-			advised.JobWait/60, today.JobWait/60))
+			recommended.JobWait/60, today.JobWait/60))
 	}
-	if advised.JobsLost > today.JobsLost {
-		losses = append(losses, phrase.CountOf(advised.JobsLost-today.JobsLost, "more job")+" would never run")
+	if recommended.JobsLost > today.JobsLost {
+		losses = append(losses, phrase.CountOf(recommended.JobsLost-today.JobsLost, "more job")+" would never run")
 	}
 	return losses
 }

@@ -54,23 +54,23 @@ func (b *builder) explainTrend() {
 		}
 		return
 	}
-	level := HighCertainty
+	certainty := HighCertainty
 	switch lower, higher := min(growth.First, growth.Last), max(growth.First, growth.Last); {
 	case higher >= greatChange*lower:
-		level = LowCertainty
+		certainty = LowCertainty
 	case higher >= someChange*lower:
-		level = MediumCertainty
+		certainty = MediumCertainty
 	}
 	when := fmt.Sprintf("in the last %d weeks than in the first %[1]d", growth.Weeks)
 	if growth.Weeks == 1 {
 		when = "in the last week than in the first"
 	}
 	if growth.PerWeek < 0 {
-		b.addReasonf(level, "Demand is falling: its daily peak was %.0f %% lower %s. "+
+		b.addReasonf(certainty, "Demand is falling: its daily peak was %.0f %% lower %s. "+
 			"If that lasts, you will need fewer seats.", -growth.Percent(), when)
 		return
 	}
-	b.addReasonf(level, "Demand is growing: its daily peak was %.0f %% higher %s.", growth.Percent(), when)
+	b.addReasonf(certainty, "Demand is growing: its daily peak was %.0f %% higher %s.", growth.Percent(), when)
 	// Extrapolating needs a longer history than detecting a trend does.
 	if days < 2*stats.MinDays {
 		return
@@ -78,11 +78,11 @@ func (b *builder) explainTrend() {
 	const maxWeeksAhead = 52
 	weeksAhead := min(maxWeeksAhead, stats.HorizonFactor*days/calc.DaysPerWeek)
 	// Where requests can wait, the seats cover only a part of the peak.
-	covered := min(1, float64(b.Needed())/growth.Last)
-	more := uint64(math.Ceil(covered * growth.PerWeek * float64(weeksAhead)))
-	b.addReasonf(level, "At that rate you will need about %s in %d weeks, which the recommendation doesn't include.",
-		phrase.CountOf(more, "more "+b.Measure), weeksAhead)
-	if b.Drop > 0 && more >= b.Drop && !b.PoolUsages[0].AssumedSize {
+	coveredShare := min(1, float64(b.Needed())/growth.Last)
+	extraSeats := uint64(math.Ceil(coveredShare * growth.PerWeek * float64(weeksAhead)))
+	b.addReasonf(certainty, "At that rate you will need about %s in %d weeks, which the recommendation doesn't include.",
+		phrase.CountOf(extraSeats, "more "+b.Measure), weeksAhead)
+	if b.Drop > 0 && extraSeats >= b.Drop && !b.PoolUsages[0].AssumedSize {
 		b.addReasonf(MediumCertainty, "So drop %ss only if you can buy them back.", b.Measure)
 	}
 }

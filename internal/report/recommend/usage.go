@@ -15,8 +15,8 @@ type DailyUsage struct {
 	days []stats.Point
 	// Covered is the total time with statistics.
 	Covered time.Duration
-	// stale is the total time in which monitored pools had no current data.
-	stale time.Duration
+	// staleTime is the total time in which monitored pools had no current data.
+	staleTime time.Duration
 }
 
 // ProductKey distinguishes the products of different vendors (rule V2). It has the vendor's ID.
@@ -57,8 +57,8 @@ type PoolUsage struct {
 	lastUsed, lastDenied time.Time
 	// Definition is nil unless the pool's requests were read.
 	Definition *fsmpb.PoolRecord
-	// within is how long a request may wait in the replay before it counts as unserved.
-	within time.Duration
+	// allowedWait is how long a request may wait in the replay before it counts as unserved.
+	allowedWait time.Duration
 	// whyNotSimulated says why the demand was not replayed.
 	whyNotSimulated string
 	// bestChange is the smallest change of seats that meets the target. It may be negative.
@@ -75,7 +75,7 @@ type PoolUsage struct {
 	// Denials counts denials of all kinds. InheritedPeak is the peak of the product's deleted pools, whose users may
 	// come here.
 	Denials, InheritedPeak uint64
-	log                    logCoverage
+	logCoverage            logCoverage
 	// IsFeature is true in a report on a server's log, whose reader knows of no pools. AssumedSize is true if that
 	// report doesn't know the number of seats.
 	IsFeature, AssumedSize bool
@@ -108,7 +108,7 @@ func (p *ProductUsage) HasSameName(other *ProductUsage) bool {
 // AddHour adds an hour. Hours must come in order of time.
 func (d *DailyUsage) AddHour(hour *stats.Hour) {
 	d.Covered += hour.CoveredTime()
-	d.stale += hour.StaleTime()
+	d.staleTime += hour.StaleTime()
 	if hour.StaleTime() > 0 && hour.CoveredTime() <= 0 && hour.Peak == 0 {
 		// Skip hours without data, which would look like a day without demand.
 		return
@@ -124,7 +124,7 @@ func (d *DailyUsage) AddHour(hour *stats.Hour) {
 // AddPool adds the peaks and sizes of a pool.
 func (d *DailyUsage) AddPool(pool DailyUsage) {
 	d.Covered = max(d.Covered, pool.Covered)
-	d.stale = max(d.stale, pool.stale)
+	d.staleTime = max(d.staleTime, pool.staleTime)
 	for _, point := range pool.days {
 		i, found := slices.BinarySearchFunc(d.days, point.From, comparePoint)
 		if !found {
@@ -150,7 +150,7 @@ func (p *PoolUsage) AddHour(hour *stats.Hour) {
 	p.Watched = hour.Origin != stats.OriginLicet
 	p.FullHours += float64(hour.FullMs) / float64(calc.HourMs)
 	if p.Watched {
-		p.log.addHour(hour)
+		p.logCoverage.addHour(hour)
 	}
 	if hour.Peak > 0 {
 		p.lastUsed = hour.From

@@ -16,28 +16,28 @@ import (
 // Ask runs a report on a node, and calls progress with the percentage done. It returns a *core.Fault, or an error of
 // the client.
 func Ask(
-	ctx context.Context, c *client.Client, q report.Question, progress func(percent int), options ...client.ReadOption,
+	ctx context.Context, c *client.Client, question report.Question, progress func(percent int), options ...client.ReadOption,
 ) (*report.Answer, error) {
 	stream := &lineMerger{progress: progress}
 	zone := ""
-	if q.Zone != nil {
-		zone = q.Zone.String()
+	if question.Zone != nil {
+		zone = question.Zone.String()
 	}
 	_, err := c.Report(ctx, client.ReportQuestion{
-		Kind:    q.Kind,
-		Pool:    q.Pool,
-		Product: q.Product,
-		From:    q.From,
-		To:      q.To,
-		By:      q.By,
-		Per:     q.Per,
-		Within:  q.Within,
-		Idle:    q.Idle,
-		Seats:   q.More,
-		Names:   q.Names,
+		Kind:    question.Kind,
+		Pool:    question.Pool,
+		Product: question.Product,
+		From:    question.From,
+		To:      question.To,
+		By:      question.By,
+		Per:     question.Per,
+		Within:  question.Within,
+		Idle:    question.Idle,
+		Seats:   question.More,
+		Names:   question.Names,
 		Zone:    zone,
-		Vendor:  q.Vendor,
-		Server:  q.Server,
+		Vendor:  question.Vendor,
+		Server:  question.Server,
 	}, stream, options...)
 	switch {
 	case err != nil:

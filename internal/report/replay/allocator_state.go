@@ -31,8 +31,8 @@ const renewalMs = 29 * 24 * calc.HourMs
 type stateAllocator struct {
 	run      *simulation
 	state    *fsm.State
-	index    uint64
-	holder   []byte
+	logIndex uint64
+	handle   []byte
 	distinct *distinctSeats
 	// leases and tickets are the active ones, by ID. renewedMs is when they were last renewed.
 	leases, tickets map[uint64]*Request
@@ -46,7 +46,7 @@ func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 	a := &stateAllocator{
 		run:       run,
 		state:     fsm.New(),
-		holder:    make([]byte, seats.HolderSize),
+		handle:    make([]byte, seats.HolderSize),
 		distinct:  run.distinctSeats(),
 		leases:    map[uint64]*Request{},
 		tickets:   map[uint64]*Request{},
@@ -131,11 +131,11 @@ func (a *stateAllocator) execute(body *fsmpb.Body) *fsmpb.Outcome {
 	for a.renewedMs+renewalMs <= a.run.nowMs {
 		a.renewedMs += renewalMs
 		for _, id := range slices.Sorted(maps.Keys(a.leases)) {
-			renew := &fsmpb.Renew{Lease: id, Holder: a.holder}
+			renew := &fsmpb.Renew{Lease: id, Holder: a.handle}
 			a.applyAt(a.renewedMs, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renew}})
 		}
 		for _, id := range slices.Sorted(maps.Keys(a.tickets)) {
-			keep := &fsmpb.KeepTicket{Ticket: id, Holder: a.holder}
+			keep := &fsmpb.KeepTicket{Ticket: id, Holder: a.handle}
 			a.applyAt(a.renewedMs, &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: keep}})
 		}
 	}
@@ -143,8 +143,8 @@ func (a *stateAllocator) execute(body *fsmpb.Body) *fsmpb.Outcome {
 }
 
 func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
-	a.index++
-	command, err := fsm.NewCommand(replayName, strconv.FormatUint(a.index, 10), body)
+	a.logIndex++
+	command, err := fsm.NewCommand(replayName, strconv.FormatUint(a.logIndex, 10), body)
 	a.run.err = cmp.Or(a.run.err, err)
 	if a.run.err != nil {
 		return nil
@@ -153,7 +153,7 @@ func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 	command.Ip = body.GetCheckout().GetIp()
 	command.Groups = body.GetCheckout().GetVouchedGroups()
 	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: at, Commands: []*fsmpb.Command{command}})
-	outcomes, applyErr := a.state.Apply(a.index, 1, data)
+	outcomes, applyErr := a.state.Apply(a.logIndex, 1, data)
 	a.run.err = cmp.Or(err, applyErr)
 	if a.run.err != nil {
 		return nil
@@ -167,7 +167,7 @@ func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (refusals.Code, bool) {
 	checkout := events.EssentialFields(recorded)
 	checkout.Pool = a.run.Pool
-	checkout.Holder = a.holder
+	checkout.Holder = a.handle
 	checkout.Seat = a.distinct.seatOf(request)
 	checkout.Replaces = nil
 	checkout.User = cmp.Or(checkout.User, replayName)
@@ -212,11 +212,11 @@ func (a *stateAllocator) release(request *Request) {
 			more = a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}}).GetExpired().GetMore()
 		}
 	case request.acquiredMs == 0:
-		leave := &fsmpb.LeaveQueue{Ticket: request.id, Holder: a.holder}
+		leave := &fsmpb.LeaveQueue{Ticket: request.id, Holder: a.handle}
 		a.execute(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}})
 		delete(a.tickets, request.id)
 	default:
-		checkIn := &fsmpb.CheckIn{Lease: request.id, Holder: a.holder}
+		checkIn := &fsmpb.CheckIn{Lease: request.id, Holder: a.handle}
 		outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: checkIn}})
 		if outcome.GetRefusal() != nil {
 			// Checking in a borrowed seat takes its token, which a replay doesn't have.
@@ -235,7 +235,7 @@ func (a *stateAllocator) serveNext() *Request {
 	for _, status := range a.state.View().Tickets(a.run.Pool, 0, seats.MaxQueue) {
 		if request := a.tickets[status.Ticket.Id]; status.Ticket.Offered && request != nil {
 			delete(a.tickets, request.id)
-			claim := &fsmpb.ClaimOffer{Ticket: request.id, Holder: a.holder}
+			claim := &fsmpb.ClaimOffer{Ticket: request.id, Holder: a.handle}
 			outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}})
 			if a.recordLease(request, outcome) {
 				return request

@@ -40,23 +40,23 @@ func (d *Demand) distinctSeats() *distinctSeats {
 // listSeats rewrites the list of seats for a resized pool. If the pool has grown, the new seats have no names. If it
 // has shrunk, it keeps the seats that were requested by name first. s may be nil.
 func (s *distinctSeats) listSeats(pool *fsmpb.Pool, realSize uint64) {
-	list := pool.Seats
+	realSeats := pool.Seats
 	pool.Seats = nil
 	if s == nil {
 		return
 	}
 	pool.Contract = contracts.OwnContract(pool.Name)
-	if pool.Size > seats.MaxListedSeats && len(list) == 0 {
+	if pool.Size > seats.MaxListedSeats && len(realSeats) == 0 {
 		return
 	}
-	if len(list) == 0 {
+	if len(realSeats) == 0 {
 		for n := uint32(1); uint64(n) <= realSize; n++ {
-			list = append(list, &fsmpb.OwnSeat{Number: n})
+			realSeats = append(realSeats, &fsmpb.OwnSeat{Number: n})
 		}
 	}
 	s.numbers = map[string]string{}
 	var named, others []*fsmpb.OwnSeat
-	for _, original := range list {
+	for _, original := range realSeats {
 		number := fmt.Sprint(original.Number)
 		seat := &fsmpb.OwnSeat{Number: original.Number, OutOfService: new(original.GetOutOfService())}
 		s.numbers[original.Name] = number
@@ -69,7 +69,7 @@ func (s *distinctSeats) listSeats(pool *fsmpb.Pool, realSize uint64) {
 	pool.Seats = slices.Concat(named, others)
 	// Additional seats get the highest free numbers.
 	for n := uint32(seats.MaxOwnSeats); uint64(len(pool.Seats)) < min(pool.Size, seats.MaxListedSeats); n-- {
-		if !slices.ContainsFunc(list, func(original *fsmpb.OwnSeat) bool { return original.Number == n }) {
+		if !slices.ContainsFunc(realSeats, func(original *fsmpb.OwnSeat) bool { return original.Number == n }) {
 			pool.Seats = append(pool.Seats, &fsmpb.OwnSeat{Number: n})
 		}
 	}

@@ -124,9 +124,9 @@ func (d *Demand) LinkRetries() {
 	var overall [len(pauseLimits)]retryEvidence
 	for _, history := range d.requesters {
 		for class := range overall {
-			own := history.retryEvidence(class)
-			overall[class].observed += own.observed
-			overall[class].expected += own.expected
+			evidence := history.retryEvidence(class)
+			overall[class].observed += evidence.observed
+			overall[class].expected += evidence.expected
 		}
 	}
 	for _, request := range d.Requests {
@@ -138,9 +138,9 @@ func (d *Demand) LinkRetries() {
 		if request.previousFailed == nil || pauseTooLong || !request.mayBeRetryOf(request.previousFailed) {
 			continue
 		}
-		usual := overall[class].showsRetries(request.pause <= usualRetry)
+		othersRetry := overall[class].showsRetries(request.pause <= usualRetry)
 		isPrompt := class == 0
-		if isPrompt || request.requester.retryEvidence(class).showsRetries(usual) {
+		if isPrompt || request.requester.retryEvidence(class).showsRetries(othersRetry) {
 			request.markAsRetryOf(request.previousFailed)
 		}
 	}
@@ -200,10 +200,10 @@ func (r *Request) userKey() requesterKey {
 // retriesChangeHosts reports whether denied users seem to retry from other hosts. The sign is that their pause after
 // giving up on a host is less than half of their pause after a successful checkout.
 func (d *Demand) retriesChangeHosts() bool {
-	type sum struct{ count, ms float64 }
+	type pauseSum struct{ count, ms float64 }
 	type history struct {
 		next           int64
-		failed, served sum
+		failed, served pauseSum
 	}
 	var users []*history
 	byName := map[string]*history{}
@@ -216,16 +216,16 @@ func (d *Demand) retriesChangeHosts() bool {
 		}
 		pause := float64(min(user.next-request.AtMs, usualRetry.Milliseconds()))
 		if request.gaveUp() {
-			user.failed = sum{user.failed.count + 1, user.failed.ms + pause}
+			user.failed = pauseSum{user.failed.count + 1, user.failed.ms + pause}
 		} else if request.code == "" {
-			user.served = sum{user.served.count + 1, user.served.ms + pause}
+			user.served = pauseSum{user.served.count + 1, user.served.ms + pause}
 		}
 		user.next = request.AtMs
 	}
-	var seen, expected float64
+	var observedMs, expectedMs float64
 	for _, user := range users {
-		seen += user.failed.ms
-		expected += user.failed.count * user.served.ms / cmp.Or(user.served.count, 1)
+		observedMs += user.failed.ms
+		expectedMs += user.failed.count * user.served.ms / cmp.Or(user.served.count, 1)
 	}
-	return 2*seen < expected
+	return 2*observedMs < expectedMs
 }

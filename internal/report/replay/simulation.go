@@ -228,11 +228,11 @@ func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
 	if needsRelease {
 		earliestChance = min(s.releases.nextTime(), s.untilMs+1)
 	}
-	stopped := s.nowMs
+	stoppedMs := s.nowMs
 	for justDenied := true; ; justDenied = false {
 		attempt, recorded := request.nextAttempt()
 		if attempt == nil {
-			request.stoppedMs = stopped
+			request.stoppedMs = stoppedMs
 			return
 		}
 		// An attempt stands for 1+repeats checkouts. Find out how many of them are still worth sending.
@@ -254,7 +254,7 @@ func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
 			s.Denials += uint64(max(0, attempt.repeats+1-remaining-request.checkoutsSent))
 		}
 		request.checkoutsSent = attempt.repeats + 1 - remaining
-		stopped = min(attempt.AtMs, s.untilMs)
+		stoppedMs = min(attempt.AtMs, s.untilMs)
 		if remaining > 0 {
 			s.retries.push(attempt.AtMs-(remaining-1)*attempt.intervalMs, request)
 			return
@@ -300,20 +300,20 @@ func (s *simulation) countDelayed(request *Request) {
 		s.lastShortDay = date
 		s.shortDays++
 	}
-	waited := func(servedMs int64) float64 {
+	secondsWaited := func(servedMs int64) float64 {
 		return float64(cmp.Or(servedMs, request.stoppedMs, s.untilMs)-request.AtMs) / 1000
 	}
 	shortage := events.IsShortage(request.firstDenial)
 	unservedCount := calc.OneIf(s.outcomeOf(request, request.userServedMs, s.untilMs) == unserved)
 	switch {
 	case request.isJob && (shortage || request.firstDenial == refusals.SeatsReserved):
-		s.JobWait += waited(request.acquiredMs)
+		s.JobWait += secondsWaited(request.acquiredMs)
 		s.JobsLost += calc.OneIf(request.acquiredMs == 0 && request.stoppedMs != 0)
 	case request.isJob:
 	// More seats would not have helped this job.
 	case shortage:
 		s.Unmet += unservedCount
-		s.PeopleWait += waited(request.userServedMs)
+		s.PeopleWait += secondsWaited(request.userServedMs)
 	default:
 		s.Held += unservedCount
 		switch request.firstDenial {

@@ -36,10 +36,10 @@ func DefaultChanges() []int64 { return []int64{1, 2, 5, 10} }
 
 // WithWholeSeats extends the default changes for a pool of units, where a few more units would serve nobody. It adds
 // the units for the same numbers of seats of the most expensive product.
-func (d *Demand) WithWholeSeats(more []int64) []int64 {
+func (d *Demand) WithWholeSeats(changes []int64) []int64 {
 	// If any default is missing, the user has chosen the changes, so leave them alone.
-	if slices.ContainsFunc(DefaultChanges(), func(n int64) bool { return !slices.Contains(more, n) }) {
-		return more
+	if slices.ContainsFunc(DefaultChanges(), func(n int64) bool { return !slices.Contains(changes, n) }) {
+		return changes
 	}
 	var cost uint64
 	for product := range d.products {
@@ -47,14 +47,14 @@ func (d *Demand) WithWholeSeats(more []int64) []int64 {
 			cost = max(cost, d.unitsPerSeat(product))
 		}
 	}
-	more = slices.Clone(more)
+	changes = slices.Clone(changes)
 	for _, n := range DefaultChanges() {
 		// Larger sizes would be refused.
 		if units := n * int64(cost); units <= signed.MaxQuantity/2 {
-			more = append(more, units)
+			changes = append(changes, units)
 		}
 	}
-	return more
+	return changes
 }
 
 // includesProduct reports whether the report is about a product, or about the units that the product takes.

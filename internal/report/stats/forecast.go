@@ -79,7 +79,7 @@ func Forecasts(days []Point) []Forecast {
 // forecastSeries makes the forecast for the days of one pool or product.
 func forecastSeries(days []Point) Forecast {
 	last := days[len(days)-1]
-	f := Forecast{
+	forecast := Forecast{
 		Pool:    last.Pool,
 		Product: last.Product,
 		Size:    cmp.Or(last.SizeNow, last.Size),
@@ -87,32 +87,32 @@ func forecastSeries(days []Point) Forecast {
 		Days:    len(days),
 	}
 	for _, point := range days[max(0, len(days)-recentDays):] {
-		f.Peak = max(f.Peak, point.Peak)
-		f.FullDays += point.FullDays
+		forecast.Peak = max(forecast.Peak, point.Peak)
+		forecast.FullDays += point.FullDays
 		// A pool that has grown since is not full any more.
-		fullAtCurrentSize := point.FullDays > 0 && point.Size >= f.Size
-		if seats.Full(point.Peak, f.Size) || fullAtCurrentSize {
-			f.Outlook = Full
+		fullAtCurrentSize := point.FullDays > 0 && point.Size >= forecast.Size
+		if seats.Full(point.Peak, forecast.Size) || fullAtCurrentSize {
+			forecast.Outlook = Full
 		}
 	}
-	if f.Outlook == Full || f.Days < MinDays || f.Size == 0 {
-		return f
+	if forecast.Outlook == Full || forecast.Days < MinDays || forecast.Size == 0 {
+		return forecast
 	}
 	growth := TrendOf(days)
-	f.Outlook = Enough
-	f.Change = growth.Percent()
-	f.PerWeek = growth.PerWeek
-	f.Slowest = growth.PerWeek - growth.stdErr
-	f.Fastest = growth.PerWeek + growth.stdErr
+	forecast.Outlook = Enough
+	forecast.Change = growth.Percent()
+	forecast.PerWeek = growth.PerWeek
+	forecast.Slowest = growth.PerWeek - growth.stdErr
+	forecast.Fastest = growth.PerWeek + growth.stdErr
 	if growth.IsSignificant() {
-		f.Exhausted = f.exhaustionDate(days, growth, f.PerWeek)
-		f.Earliest = f.exhaustionDate(days, growth, f.Fastest)
-		f.Latest = f.exhaustionDate(days, growth, f.Slowest)
+		forecast.Exhausted = forecast.exhaustionDate(days, growth, forecast.PerWeek)
+		forecast.Earliest = forecast.exhaustionDate(days, growth, forecast.Fastest)
+		forecast.Latest = forecast.exhaustionDate(days, growth, forecast.Slowest)
 	}
-	if f.Exhausted != nil {
-		f.Outlook = Grows
+	if forecast.Exhausted != nil {
+		forecast.Outlook = Grows
 	}
-	return f
+	return forecast
 }
 
 // exhaustionDate returns the day on which the weekly peak reaches the size, or nil if that is too far away.
@@ -120,8 +120,8 @@ func (f Forecast) exhaustionDate(days []Point, growth Trend, perWeek float64) *t
 	if perWeek <= 0 {
 		return nil
 	}
-	today := typicalPeak(weeklyPeaks(days, perWeek)[:growth.Weeks])
-	daysAhead := math.Ceil(max(0, calc.DaysPerWeek*(float64(f.Size)-today)/perWeek))
+	currentPeak := typicalPeak(weeklyPeaks(days, perWeek)[:growth.Weeks])
+	daysAhead := math.Ceil(max(0, calc.DaysPerWeek*(float64(f.Size)-currentPeak)/perWeek))
 	if daysAhead > float64(HorizonFactor*len(days)) {
 		return nil
 	}

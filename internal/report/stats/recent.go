@@ -63,12 +63,12 @@ func (r *RecentChanges) Trim(before time.Time) {
 	r.Complete = false
 	r.count = 0
 	for pool, list := range r.pools {
-		old := slices.IndexFunc(list, func(c numberedChange) bool { return c.atMs >= before.UnixMilli() })
-		if old < 0 {
-			old = len(list)
+		firstKept := slices.IndexFunc(list, func(c numberedChange) bool { return c.atMs >= before.UnixMilli() })
+		if firstKept < 0 {
+			firstKept = len(list)
 		}
-		r.count += len(list) - old
-		r.pools[pool] = slices.Concat(collapse(list[:old]), list[old:])
+		r.count += len(list) - firstKept
+		r.pools[pool] = slices.Concat(collapse(list[:firstKept]), list[firstKept:])
 		if len(r.pools[pool]) == 0 {
 			delete(r.pools, pool)
 		}
@@ -76,11 +76,11 @@ func (r *RecentChanges) Trim(before time.Time) {
 }
 
 // collapse reduces a pool's changes to its definition and to what is in use of each product.
-func collapse(list []numberedChange) (sum []numberedChange) {
+func collapse(list []numberedChange) (collapsed []numberedChange) {
 	products := map[string]numberedChange{}
 	for _, c := range list {
 		if c.definition != nil {
-			sum = []numberedChange{{change: c.change}}
+			collapsed = []numberedChange{{change: c.change}}
 			continue
 		}
 		previous := products[c.product]
@@ -94,14 +94,14 @@ func collapse(list []numberedChange) (sum []numberedChange) {
 	}
 	for _, product := range slices.Sorted(maps.Keys(products)) {
 		if change := products[product]; change.seats != 0 || change.tickets != 0 {
-			sum = append(sum, change)
+			collapsed = append(collapsed, change)
 		}
 	}
 	// Forget a deleted pool that has nothing in use.
-	if len(sum) == 1 && sum[0].deleted {
+	if len(collapsed) == 1 && collapsed[0].deleted {
 		return nil
 	}
-	return sum
+	return collapsed
 }
 
 // CopyFor returns a copy with one pool, or with all of own if pool is empty.

@@ -24,15 +24,15 @@ type Trend struct {
 // TrendOf computes the trend of consecutive whole days, of which there must be at least MinDays.
 func TrendOf(days []Point) Trend {
 	peaks := workingPeaks(days) // the latest week is first
-	t := Trend{Weeks: min(core.RecentWeeks, len(peaks)/2)}
-	distance := len(peaks) - t.Weeks
-	t.First = typicalPeak(peaks[distance:])
-	t.Last = typicalPeak(peaks[:t.Weeks])
-	t.PerWeek = (t.Last - t.First) / float64(distance)
+	trend := Trend{Weeks: min(core.RecentWeeks, len(peaks)/2)}
+	weeksApart := len(peaks) - trend.Weeks
+	trend.First = typicalPeak(peaks[weeksApart:])
+	trend.Last = typicalPeak(peaks[:trend.Weeks])
+	trend.PerWeek = (trend.Last - trend.First) / float64(weeksApart)
 	// Estimate the weekly standard deviation from the changes between weeks that the growth doesn't explain.
 	var jumps []float64
 	for i := 1; i < len(peaks); i++ {
-		jumps = append(jumps, math.Abs(peaks[i-1]-peaks[i]-t.PerWeek))
+		jumps = append(jumps, math.Abs(peaks[i-1]-peaks[i]-trend.PerWeek))
 	}
 	slices.Sort(jumps)
 	// The upper quartile ignores odd weeks, and errs on the side of no trend.
@@ -40,9 +40,9 @@ func TrendOf(days []Point) Trend {
 	const deviationPerQuartile = 0.85
 	deviation := deviationPerQuartile * upperQuartile
 	// A few weeks can be alike by chance, but the peaks of independent users vary by at least this much.
-	deviation = max(deviation, math.Sqrt(t.Last)/4, 1)
-	t.stdErr = deviation * math.Sqrt(2/float64(t.Weeks)) / float64(distance)
-	return t
+	deviation = max(deviation, math.Sqrt(trend.Last)/4, 1)
+	trend.stdErr = deviation * math.Sqrt(2/float64(trend.Weeks)) / float64(weeksApart)
+	return trend
 }
 
 // Plus returns the trend of two pools together, which must cover the same weeks.

@@ -68,16 +68,16 @@ func (r Recorder) Flush() {
 func (r Recorder) CheckUsage(from time.Time) *report.Answer {
 	r.T.Helper()
 	r.Flush()
-	a, err := r.Source().Answer(report.Question{Kind: "usage", By: "hour", Span: core.Span{From: from, Product: "cad"}})
-	if err != nil || len(a.Points) == 0 {
-		r.T.Fatalf("the usage report is %+v, %v; want some points", a, err)
+	answer, err := r.Source().Answer(report.Question{Kind: "usage", By: "hour", Span: core.Span{From: from, Product: "cad"}})
+	if err != nil || len(answer.Points) == 0 {
+		r.T.Fatalf("the usage report is %+v, %v; want some points", answer, err)
 	}
-	for _, point := range a.Points {
+	for _, point := range answer.Points {
 		if want := r.UsageInState(point); point.Peak != want.HighWater {
 			r.T.Fatalf("the point is %+v, want the peak of the state's count %+v", point, want)
 		}
 	}
-	return a
+	return answer
 }
 
 // KeepAllEntries has each audit entry written before the state can forget it.
@@ -147,12 +147,12 @@ func (r Recorder) AddSite(name string, size uint64, reservations ...*fsmpb.Reser
 
 // RunWorkdays simulates days on which some users of the pools "lyon" and "paris" request a seat in the morning, and
 // keep it for four hours.
-func (r Recorder) RunWorkdays(days, lyon, paris int) {
+func (r Recorder) RunWorkdays(days, lyonUsers, parisUsers int) {
 	for range days {
 		var leases []uint64
-		for i := range lyon + paris {
+		for i := range lyonUsers + parisUsers {
 			checkout := &fsmpb.Checkout{Pool: "lyon", Product: "cad", User: fmt.Sprint("user", i)}
-			if i >= lyon {
+			if i >= lyonUsers {
 				checkout.Pool = "paris"
 			}
 			if got := r.Do(Checkout(checkout)).GetLease(); got != nil {
