@@ -17,7 +17,7 @@ import (
 
 // Charge is how much of a product a site, a group, a person or a cost centre used.
 type Charge struct {
-	// Of is the payer. It is empty for seats without a site, group or cost centre.
+	// Payer is empty for seats without a site, group or cost centre.
 	Of      string `json:"of"`
 	Product string `json:"product"`
 	// SeatHours includes offered and lingering seats. A seat of several groups is split evenly.

@@ -28,7 +28,9 @@ import (
 func hosting(t *testing.T, others, days int) *node {
 	t.Helper()
 	c, _ := reporttest.NewOffice(t, 90)
-	files, _, err := audit.Open(auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 26, TotalBytes: 1 << 30})
+	files, _, err := audit.Open(
+		auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 26, TotalBytes: 1 << 30},
+	)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -147,7 +147,7 @@ func (h *HourlyStats) UpdateToday(source Source) {
 	}
 }
 
-// WarmCaches fills the caches that all hosted customers share, so that the first customer doesn't have to wait for that.
+// WarmCaches fills the caches that all hosted customers share, so that the first customer needn't wait for that.
 // It does so by running the reports of a customer without pools. source is as for UpdateDayRecords.
 func (h *HourlyStats) WarmCaches(source Source, view *fsm.View) {
 	const noSuchCustomer = "\x00"

@@ -73,8 +73,8 @@ func NewHourlyStats(dir string) *HourlyStats {
 	return h
 }
 
-// NeededSnapshot returns the number of an audit entry if the statistics can't go on until there is a seat snapshot at or
-// after it.
+// NeededSnapshot returns the number of an audit entry if the statistics can't go on until there is a seat snapshot at
+// or after that entry.
 func (h *HourlyStats) NeededSnapshot() uint64 { return h.snapshotWanted.Load() }
 
 // Update counts the audit entries up to last, and stores the hours that are complete. setbacks must include all clock

@@ -409,7 +409,9 @@ func TestStatisticsOfAReplacedNode(t *testing.T) {
 	n := newNode(t)
 	n.PutPool(sited("lab", "lyon", 2))
 	n.workdays("lab", 3)
-	files, _, err := audit.Open(auditdir.Options{Dir: t.TempDir(), Node: "paris", FileBytes: 1 << 20, TotalBytes: 1 << 30})
+	files, _, err := audit.Open(
+		auditdir.Options{Dir: t.TempDir(), Node: "paris", FileBytes: 1 << 20, TotalBytes: 1 << 30},
+	)
 	if err != nil {
 		t.Fatal(err)
 	}

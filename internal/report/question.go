@@ -80,7 +80,7 @@ func (q Question) Step() time.Duration {
 	return calc.Day
 }
 
-// ParseChanges parses a comma-separated list for Question.More.
+// ParseChanges parses a comma-separated list for Question.SeatChanges.
 func ParseChanges(text string) (changes []int64, err error) {
 	for word := range strings.SplitSeq(text, ",") {
 		n, err := strconv.ParseInt(strings.TrimSpace(word), 10, 32)
@@ -126,7 +126,7 @@ type Answer struct {
 type Line struct {
 	// Percent is how much of the audit trail is read.
 	Percent int `json:"percent"`
-	// Points, Holders, Verdicts and Charges are parts of the answer's lists, which can be long.
+	// Points, Holders, Recommendations and Charges are parts of the answer's lists, which can be long.
 	Points   []stats.Point              `json:"points,omitempty"`
 	Holders  []Holder                   `json:"holders,omitempty"`
 	Verdicts []recommend.Recommendation `json:"verdicts,omitempty"`

@@ -67,7 +67,10 @@ func (c *Bars) Figure() *Figure {
 		case top:
 			align = "end"
 		}
-		figure.Texts = append(figure.Texts, Text{Class: align, Text: formatTick(n), X: xOf(n), Y: bottom + axisLabelOffset})
+		figure.Texts = append(
+			figure.Texts,
+			Text{Class: align, Text: formatTick(n), X: xOf(n), Y: bottom + axisLabelOffset},
+		)
 	}
 	for i, bar := range c.Bars {
 		y := rowHeight * float64(i)

@@ -82,7 +82,10 @@ func (f *forecastFigure) addRow(forecast stats.Forecast) {
 	f.Height += height
 	addBar := func(class string, from, to time.Time) {
 		if width := f.x(to) - f.x(from); width > 0 {
-			f.Boxes = append(f.Boxes, Box{Class: class, X: f.x(from), Width: width, Y: y + barOffset, Height: barHeight})
+			f.Boxes = append(
+				f.Boxes,
+				Box{Class: class, X: f.x(from), Width: width, Y: y + barOffset, Height: barHeight},
+			)
 		}
 	}
 	maybeFull, full, end := f.milestones(forecast)

@@ -102,7 +102,12 @@ func ProductName(x recommend.Recommendation) string {
 func Moves(list []recommend.Transfer) string {
 	parts := make([]string, len(list))
 	for i, move := range list {
-		parts[i] = fmt.Sprintf("%d from %s to %s", move.Seats, cmp.Or(move.From, "the contract's unallocated seats"), move.To)
+		parts[i] = fmt.Sprintf(
+			"%d from %s to %s",
+			move.Seats,
+			cmp.Or(move.From, "the contract's unallocated seats"),
+			move.To,
+		)
 	}
 	return strings.Join(parts, ", ")
 }

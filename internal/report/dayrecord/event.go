@@ -25,8 +25,10 @@ func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
 	case events.Granted:
 		lease := event.LeaseRecord
 		// A lease on an unnamed host never shares its seat. Neither does a borrow, so both are stored as Borrow.
-		onUnnamedHost := lease.Seat == "" && names.Machine(event.Client) == "localhost"
-		unshared := lease.Borrow || onUnnamedHost
+		unshared := lease.Borrow
+		if !unshared && lease.Seat == "" {
+			unshared = names.Machine(event.Client) == "localhost"
+		}
 		record := &fsmpb.LeaseRecord{
 			Seat:        lease.Seat,
 			Sessions:    lease.Sessions,

@@ -84,8 +84,9 @@ func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_
 		if i < 0 {
 			// The feature's daemons write to this log, so nobody has used the feature.
 			i = len(byName[name])
-			byName[name] = append(byName[name], &loggedFeature{log: activeDaemons[0].log, name: item.Name, daemon: activeDaemons[0]})
-			list = append(list, byName[name][i])
+			unused := &loggedFeature{log: activeDaemons[0].log, name: item.Name, daemon: activeDaemons[0]}
+			byName[name] = append(byName[name], unused)
+			list = append(list, unused)
 		}
 		feature := byName[name][i]
 		feature.Seats = item.Seats

@@ -94,7 +94,9 @@ func (f *loggedFeature) joinPackage(moved map[*loggedFeature][]uint32) {
 	}
 	f.Package = parent.Feature
 	for _, i := range ownEntries {
-		if len(parent.entries) == 0 || f.log.Entries[i].Kind >= serverlog.Queued {
+		// The kinds from Queued on are changes of the queue, and denials.
+		gotNoSeat := f.log.Entries[i].Kind >= serverlog.Queued
+		if len(parent.entries) == 0 || gotNoSeat {
 			moved[parent] = append(moved[parent], i)
 		}
 	}

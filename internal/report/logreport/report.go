@@ -70,8 +70,8 @@ type FeatureUsage struct {
 	Denials     uint64 `json:"denials"`
 	Queued      uint64 `json:"queued"`
 	Substituted uint64 `json:"substituted"`
-	// True counts the true denials, which are the requests that got no seat in time. Scarce counts those of them that
-	// were caused by a lack of seats.
+	// TrueDenials counts the requests that got no seat in time. ShortageDenials counts the true denials that a lack of
+	// seats caused.
 	True   uint64 `json:"true"`
 	Scarce uint64 `json:"scarce"`
 	Peak   uint64 `json:"peak"`

@@ -23,7 +23,7 @@ const (
 	hardlyUsedSeatRatio, hardlyUsedDayRatio = 5, 10
 )
 
-// The levels of Recommendation.Sure. A greater number means more doubt.
+// The levels of Recommendation.Certainty. A greater number means more doubt.
 const (
 	HighCertainty = iota
 	MediumCertainty
@@ -100,7 +100,13 @@ func (b *builder) chooseAdvice() {
 		b.setAdvicef(Buy, "The contracts grant only %s, and the pools need more. %s",
 			phrase.CountOf(b.Owned, b.Measure), b.describeActions())
 	case b.Buy > 0:
-		b.setAdvicef(Buy, "%s too few %ss. %s", poolsWithVerb(shortPools, "has", "have"), b.Measure, b.describeActions())
+		b.setAdvicef(
+			Buy,
+			"%s too few %ss. %s",
+			poolsWithVerb(shortPools, "has", "have"),
+			b.Measure,
+			b.describeActions(),
+		)
 	case b.ownedElsewhere > 0 && b.moved == 0:
 		b.setAdvicef(Check, "%s too few %ss, but you own enough. %s",
 			poolsWithVerb(shortPools, "has", "have"), b.Measure, b.describeActions())

@@ -40,7 +40,10 @@ func farAbove(a, b uint64) bool { return a > b+max(1, b/4) }
 
 // exceptionalDays returns the few days whose demand was far above the rest, and the seats that cover the peak of all
 // other days. floor is the fewest seats that the pool may have, and wanted is the number that all days together need.
-func (p *PoolUsage) exceptionalDays(demand *replay.Demand, floor, wanted uint64) (dates []time.Time, otherDaysSeats uint64) {
+func (p *PoolUsage) exceptionalDays(
+	demand *replay.Demand,
+	floor, wanted uint64,
+) (dates []time.Time, otherDaysSeats uint64) {
 	days := slices.DeleteFunc(p.dailyDemand(), func(point stats.Point) bool { return point.Peak == 0 })
 	slices.SortStableFunc(days, func(a, b stats.Point) int { return cmp.Compare(b.Peak, a.Peak) })
 	// A tenth of the days in use may be exceptional, within fixed bounds.
@@ -112,7 +115,8 @@ func (p *PoolUsage) findBusyDays(demand *replay.Demand, seatsFor func(*replay.De
 		return
 	}
 	why := fmt.Sprintf("The number for %s depends on only %s. On the other days, %d would have met the target. "+
-		"Find out what happened, and choose %d only if it will happen again.", p.title(), daysPhrase, busy.Enough, wanted)
+		"Find out what happened, and choose %d only if it will happen again.",
+		p.title(), daysPhrase, busy.Enough, wanted)
 	p.busyDays = busy
 	p.AddAlternative(busy.Enough, why, "busy days")
 	p.AddAlternative(wanted, why, "busy days")

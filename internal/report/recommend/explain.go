@@ -135,8 +135,8 @@ func (b *builder) compareScenarios(pool *PoolUsage) string {
 		}
 	}
 	if pool.Change() != 0 || pool.AssumedSize {
-		sentences = append(sentences,
-			fmt.Sprintf("With %s, %s.", phrase.CountOf(recommended.Size, b.Measure), b.describeWaiting(pool, recommended)))
+		size := phrase.CountOf(recommended.Size, b.Measure)
+		sentences = append(sentences, fmt.Sprintf("With %s, %s.", size, b.describeWaiting(pool, recommended)))
 	}
 	text := strings.Join(sentences, " ")
 	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", b.Measure, b.withPrice("save %s a year, but ", b.Price))

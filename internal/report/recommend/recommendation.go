@@ -41,7 +41,7 @@ type Recommendation struct {
 
 	Advice   Advice `json:"advice"`
 	Sentence string `json:"sentence"`
-	// Sure is the certainty: high, medium or low. Why gives the reasons.
+	// Certainty is high, medium or low. Why gives the reasons.
 	Sure string `json:"sure"`
 	Why  string `json:"why"`
 	Caveats
@@ -97,7 +97,7 @@ type PoolResult struct {
 	FullHours float64 `json:"full_hours,omitempty"`
 	// Refusals counts the requests that were denied or queued for lack of seats.
 	Refusals uint64 `json:"refusals"`
-	// Spare is how many seats it can do without, and More how many it needs, to meet the target.
+	// Spare is how many seats the pool can do without, and Shortfall how many more it needs, to meet the target.
 	Spare uint64 `json:"spare"`
 	More  uint64 `json:"more"`
 	// Held counts the requests that a rule of the pool blocked, by the name of the setting.

@@ -30,7 +30,7 @@ const (
 type Trial struct {
 	From  time.Time `json:"from"`
 	Until time.Time `json:"until"`
-	// More is how many more seats licet recommends. Missed counts the unserved requests with today's seats, and
+	// Shortfall is how many more seats licet recommends. Unserved counts the unserved requests with today's seats, and
 	// Served is how many of them the recommended seats would serve.
 	More   uint64 `json:"more"`
 	Missed int    `json:"missed"`
@@ -151,9 +151,11 @@ func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target repla
 	blocked := today.BlockedByReservation() + today.BlockedByLimit()
 	p.bestChange = best
 	partial := length < p.Covered-2*calc.Day
-	// A partial replay may miss the days with a shortage, so the statistics count too.
-	shortInStatistics := partial && p.shortDays() >= minShortageDays
-	oftenShort := today.DaysWithShortage() >= minShortageDays || shortInStatistics
+	oftenShort := today.DaysWithShortage() >= minShortageDays
+	if !oftenShort && partial {
+		// A partial replay may miss the days with a shortage, so consult the statistics.
+		oftenShort = p.shortDays() >= minShortageDays
+	}
 	short := best > 0 && oftenShort
 	switch {
 	case short && !target.MetBy(today.IgnoringReservations()):
@@ -169,7 +171,7 @@ func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target repla
 	}
 }
 
-// WithAvoidedDenials fills in Vanished, by comparing each scenario with the one that has today's seats.
+// WithAvoidedDenials fills in DenialsAvoided, by comparing each scenario with the one that has today's seats.
 func WithAvoidedDenials(list []replay.Scenario) []replay.Scenario {
 	today := (&Trial{Curve: list}).At(0)
 	for i := range list {

@@ -16,7 +16,8 @@ import (
 // Ask runs a report on a node, and calls progress with the percentage done. It returns a *core.Fault, or an error of
 // the client.
 func Ask(
-	ctx context.Context, c *client.Client, question report.Question, progress func(percent int), options ...client.ReadOption,
+	ctx context.Context, c *client.Client, question report.Question, progress func(percent int),
+	options ...client.ReadOption,
 ) (*report.Answer, error) {
 	stream := &lineMerger{progress: progress}
 	zone := ""

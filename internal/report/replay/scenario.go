@@ -6,8 +6,8 @@ type Scenario struct {
 	// More is the change from today's seats, and Size is the resulting size of the pool or cap of the product.
 	More int64  `json:"more"`
 	Size uint64 `json:"size"`
-	// Needs counts the requests that began within the period. Unmet counts people's requests that went
-	// unserved for lack of seats, and Held those that went unserved because of a rule.
+	// RequestCount counts the requests that began within the period. Unserved counts people's requests that got no
+	// seat in time for lack of seats, and BlockedByRules those that got none because of a rule.
 	Needs uint64 `json:"needs"`
 	Unmet uint64 `json:"unmet"`
 	Held  uint64 `json:"held"`
@@ -15,7 +15,7 @@ type Scenario struct {
 	Denials uint64 `json:"denials"`
 	// Vanished is how many fewer denials there are than with today's seats. It is negative if there are more.
 	Vanished int64 `json:"vanished"`
-	// Waited counts the requests that were served from the queue, and Wait is their average wait in seconds.
+	// ServedFromQueue counts the requests that got their seats after queueing. Wait is their average wait in seconds.
 	Waited uint64  `json:"waited"`
 	Wait   float64 `json:"wait_seconds"`
 	// PeopleWait is the total time that people waited or kept retrying for lack of seats.
@@ -33,10 +33,10 @@ type Scenario struct {
 	shortDays                            int
 }
 
-// BlockedByReservation is the part of Held that found only reserved seats.
+// BlockedByReservation is the part of BlockedByRules that found only reserved seats.
 func (s Scenario) BlockedByReservation() uint64 { return s.blockedByReservation }
 
-// BlockedByLimit is the part of Held that exceeded a limit.
+// BlockedByLimit is the part of BlockedByRules that exceeded a limit.
 func (s Scenario) BlockedByLimit() uint64 { return s.blockedByLimit }
 
 // RecentService is the service level of the last RecentWeeks.

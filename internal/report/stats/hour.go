@@ -60,7 +60,7 @@ type Hour struct {
 	// SeatMs is the time for which seats were in use, and WaitMs the time that tickets spent in the
 	// queue.
 	SeatMs, WaitMs uint64
-	// Denials counts the denied checkouts, and Scarce the denials that more seats would have prevented.
+	// Denials counts the denied checkouts, and ShortageDenials those that more seats would have prevented.
 	// Queued counts the checkouts that got a ticket because no seat was free.
 	Denials, Scarce, Queued uint64
 	// Gone means that the pool or product no longer existed at the end.

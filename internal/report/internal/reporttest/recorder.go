@@ -68,7 +68,8 @@ func (r Recorder) Flush() {
 func (r Recorder) CheckUsage(from time.Time) *report.Answer {
 	r.T.Helper()
 	r.Flush()
-	answer, err := r.Source().Answer(report.Question{Kind: "usage", By: "hour", Span: core.Span{From: from, Product: "cad"}})
+	question := report.Question{Kind: "usage", By: "hour", Span: core.Span{From: from, Product: "cad"}}
+	answer, err := r.Source().Answer(question)
 	if err != nil || len(answer.Points) == 0 {
 		r.T.Fatalf("the usage report is %+v, %v; want some points", answer, err)
 	}
@@ -126,7 +127,9 @@ func (r Recorder) PutLyon(pool *fsmpb.Pool) {
 // clock starts on Monday, 2 March 2026, at 8:00 UTC.
 func NewCompany(t *testing.T) Recorder {
 	t.Helper()
-	files, _, err := audit.Open(auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 << 30})
+	files, _, err := audit.Open(
+		auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 << 30},
+	)
 	if err != nil {
 		t.Fatal(err)
 	}
