@@ -162,7 +162,7 @@ linters:
       forbid:
         # A file that the user names may be a link, a device or a pipe.
         - pattern: ^os\.(Create|WriteFile)$
-          msg: "it replaces devices, or writes half a file: use Save or SaveTo of cmd/licet/command/save.go"
+          msg: "it replaces devices, or writes half a file: use Save or OpenOutput of cmd/licet/command/save.go"
         - pattern: ^rand\.(N|(Int|Uint|Float|Perm|Shuffle|Norm|Exp)\w*)$
           pkg: ^math/rand/v2$
           msg: "a failure could not be repeated: draw from seed.Rand of e2e/seed"

@@ -124,10 +124,10 @@ func (s *service) putContract(c *call) (*response, error) {
 	}
 	waits := accepted.Doc.Start.After(s.Node.Wall())
 	status := accounts.ContractStatus{
-		Contract:  accepted,
-		Waits:     waits,
-		Allocated: base.QuantitiesFromProto(result.Allocated),
-		Ended:     result.Ended,
+		Contract:   accepted,
+		NotStarted: waits,
+		Allocated:  base.QuantitiesFromProto(result.Allocated),
+		Ended:      result.Ended,
 	}
 	if stored, found := v.Contract(accepted.Key()); found && stored.UserGrant != nil {
 		// The outcome has the allocations from before the instances followed the contract.

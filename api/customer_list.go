@@ -63,7 +63,7 @@ func passesCustomerFilter(only string, v *fsm.View, customer *contracts.Customer
 	case "trials":
 		return !renewal.Ended && trial
 	case "requests":
-		return countOpenRequests(v.Of(customer.Customer)) > 0
+		return countOpenRequests(v.ForCustomer(customer.Customer)) > 0
 	case "suspended":
 		return customer.State == contracts.Suspended
 	}
@@ -94,7 +94,7 @@ func (s *service) customerOf(v *fsm.View, customer *contracts.Customer) apiv1.Cu
 		out.Contract = renewal.Contract.Key()
 		out.Trial = renewal.Contract.Doc.TrialDays > 0
 	}
-	v = v.Of(customer.Customer)
+	v = v.ForCustomer(customer.Customer)
 	countSeats(v, &out)
 	out.Refusals = countRecentDenials(v, s.Node.Wall().UnixMilli()/hourMs)
 	out.OpenRequests = countOpenRequests(v)
@@ -113,7 +113,7 @@ func countOpenRequests(v *fsm.View) (n uint64) {
 // countSeats adds up the purchased and used seats and named users of the contracts that are in force.
 func countSeats(v *fsm.View, out *apiv1.Customer) {
 	for _, contract := range v.Contracts("", math.MaxInt) {
-		if contract.Ended || contract.Waits || v.IsSuperseded(contract.Contract) {
+		if contract.Ended || contract.NotStarted || v.IsSuperseded(contract.Contract) {
 			continue
 		}
 		for _, p := range v.Products(contract.Contract) {

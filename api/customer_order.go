@@ -210,7 +210,7 @@ func invalidFieldProblem(field, next, format string, args ...any) error {
 // claimName rejects the order if its customer name already belongs to another buyer. Only the customer's name says
 // who owns a contract (rule M1).
 func (o *order) claimName() error {
-	customerView := o.state.Of(o.customer)
+	customerView := o.state.ForCustomer(o.customer)
 	// A token for one site doesn't make a customer hosted, but it would open the new customer's pools.
 	hosted := o.customerRecord() != nil || len(customerView.Tokens(0, 1)) > 0
 	// A refund that has overtaken the first order doesn't take the name.
@@ -249,7 +249,7 @@ func (o *order) claimFreeName() error {
 func (o *order) hasCreatedCustomer() bool {
 	administrator, _ := o.tokenCommands()
 	token, err := o.createdToken(administrator)
-	return err == nil && token != nil && len(o.state.Of(o.customer).Contracts("", 1)) == 0
+	return err == nil && token != nil && len(o.state.ForCustomer(o.customer).Contracts("", 1)) == 0
 }
 
 func (o *order) nameTakenProblem() error {
@@ -296,7 +296,7 @@ func (o *order) createTokens() error {
 // ensureToken creates a token unless the customer has one of its kind. A repeated order does not replace a token
 // that has expired or was revoked.
 func (o *order) ensureToken(command *fsmpb.CreateToken) error {
-	customerView := o.state.Of(o.customer)
+	customerView := o.state.ForCustomer(o.customer)
 	now := o.Node.Wall().UnixMilli()
 	isEquivalent := func(x *tokens.Token) bool {
 		// A removal has revoked the tokens from before the customer came back.
@@ -331,7 +331,7 @@ func (o *order) createdToken(command *fsmpb.CreateToken) (out *apiv1.Token, err 
 	if personal != nil && personal.Scope.Customer == o.customer && personal.Name == command.Name {
 		return new(o.tokenOf(personal)), nil
 	}
-	for _, token := range o.state.Of(o.customer).Tokens(0, math.MaxInt) {
+	for _, token := range o.state.ForCustomer(o.customer).Tokens(0, math.MaxInt) {
 		// The leader may have stamped it in another hour than that of the node that asked.
 		for ms := token.CreatedMs - hourMs; token.Name == command.Name && ms <= token.CreatedMs+hourMs; ms += hourMs {
 			secret, err := o.deriveSecret(command, ms)

@@ -40,7 +40,7 @@ func (s *service) removeCustomer(c *call) (*response, error) {
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
-	r := &removal{plan: p, initialState: p.state.Of(customer.Customer)}
+	r := &removal{plan: p, initialState: p.state.ForCustomer(customer.Customer)}
 	r.result = apiv1.CustomerRemoval{Customer: customer.Customer, Name: customer.Name, Pools: []string{}}
 	stages := []func() error{r.markRemoved, r.revokeTokens, r.deletePools, r.deleteInstances, r.deleteGroups, r.commit}
 	for _, stage := range stages {

@@ -141,7 +141,7 @@ var AddressOf = request.ClientAddress
 
 // OnListener returns the context of a request to a listener that allows so many connections.
 func OnListener(ctx context.Context, most int) context.Context {
-	conn, err := Connections{Most: most, Each: most}.Listen(pipeListener{}).Accept()
+	conn, err := Connections{MaxTotal: most, MaxPerAddress: most}.Listen(pipeListener{}).Accept()
 	if err != nil {
 		panic(err)
 	}

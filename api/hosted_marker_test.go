@@ -106,7 +106,7 @@ func (f *fixture) plainRoles() (list []string) {
 
 // markedState is all that the marked customer has.
 func (f *fixture) markedState() string {
-	v, all := f.node.view().Of("marked"), math.MaxInt
+	v, all := f.node.view().ForCustomer("marked"), math.MaxInt
 	accounts, _ := v.Accounts(2, "", all)
 	state := []any{
 		v.Contracts("", all), slices.Collect(v.Seats), v.Instances("", 0, all), accounts, v.StagedAccounts(2, "list"),

@@ -36,14 +36,14 @@ func (s *service) forgetPerson(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	v = v.Of(c.customer)
+	v = v.ForCustomer(c.customer)
 	spellings := names.Spellings(name)
 	out := apiv1.PersonForgotten{
 		Backups:    []apiv1.TakenBackup{},
 		OtherNames: v.OtherNames(spellings),
 		Customer:   c.customer,
 	}
-	cmd := v.Forgetting(c.actor, c.requestKey)
+	cmd := v.EarlierForgetCommand(c.actor, c.requestKey)
 	if !erasesSamePerson(cmd, c.customer, spellings) {
 		if cmd, err = s.buildErasure(c, v, spellings, &out); err != nil {
 			return nil, err
@@ -102,7 +102,7 @@ func (s *service) searchPerson(
 		// Ignore an error: the state knows most owners, and the name must be erased anyway.
 		_ = s.readOwnerHistory(c, v, owners, yield)
 		search.Observer = owners.Watch(spellings, customers)
-		v.About(search.Observer)
+		v.RecordsAbout(search.Observer)
 	}
 	keepGoing := func() bool { return yield() == nil && ctx.Err() == nil }
 	if err := search.Run(dir, spellings, keepGoing); err != nil || search.Belongings == nil {

@@ -43,14 +43,14 @@ func (s *service) changeBlock(c *call, lift bool) (*response, error) {
 		return nil, request.Malformed(request.FaultsOf("name", errNoPerson))
 	}
 	// The block ends the leases that show who else has this login.
-	namesakes := warnings.Namesakes(s.Node.View().Of(c.customer), name)
+	namesakes := warnings.Namesakes(s.Node.View().ForCustomer(c.customer), name)
 	spellings := names.Spellings(name)
 	cmd := &fsmpb.BlockPerson{User: name, Users: spellings[1:], Customer: c.customer, Lift: lift}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: cmd}})
 	if err != nil {
 		return nil, err
 	}
-	v := s.viewAfter(c, outcome).Of(c.customer)
+	v := s.viewAfter(c, outcome).ForCustomer(c.customer)
 	out := blockChangeOf(v, name, outcome.GetBlock())
 	if lift {
 		out.Warnings = warnings.AfterUnblock(outcome.GetBlock(), out)

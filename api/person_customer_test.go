@@ -92,7 +92,7 @@ func (f *fixture) lastRow() uint64 {
 }
 
 func (f *fixture) recordsWithJdoe() (list []string) {
-	for _, m := range f.node.view().About(trail.EraserOf([]string{jdoe}, nil)) {
+	for _, m := range f.node.view().RecordsAbout(trail.EraserOf([]string{jdoe}, nil)) {
 		if x, ok := m.(*fsmpb.TokenRecord); ok {
 			x.UsedMs = 0 // it may be noted at any moment
 		}
@@ -154,7 +154,7 @@ func TestACustomerForgetsOnlyHerOwn(t *testing.T) {
 	if err := backup.TakeOverFrom(f.node.view(), fsm.Restoration{Actor: "operator", RequestID: "r"}); err != nil {
 		t.Fatal(err)
 	}
-	if got := backup.View().About(trail.EraserOf([]string{jdoe}, nil)); len(got) != len(left) || strings.Contains(fmt.Sprint(got), "rose") {
+	if got := backup.View().RecordsAbout(trail.EraserOf([]string{jdoe}, nil)); len(got) != len(left) || strings.Contains(fmt.Sprint(got), "rose") {
 		t.Errorf("a restored backup has %v", got)
 	}
 }

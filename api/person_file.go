@@ -66,7 +66,7 @@ func (s *service) showPerson(c *call) (*response, error) {
 		file.writeText(fmt.Sprintf(`{"node":%q,"made":%q,"name":`, s.Node.ID(), now))
 		file.writeLine(names.Person(name))
 		file.beginList(`,"stored":[`)
-		for _, m := range v.About(file.eraser) {
+		for _, m := range v.RecordsAbout(file.eraser) {
 			file.writeStored(m)
 		}
 		file.beginList(`],"history":[`)

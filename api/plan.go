@@ -42,7 +42,7 @@ func (s *service) newPlan(c *call, unfinished string) (*plan, error) {
 	if c.dryRun {
 		c.header.Set("Licet-Dry-Run", "true")
 	}
-	return &plan{service: s, call: c, state: v.Of(""), unfinishedMessage: unfinished}, nil
+	return &plan{service: s, call: c, state: v.ForCustomer(""), unfinishedMessage: unfinished}, nil
 }
 
 // addStep tries a command on the plan's copy of the state, and adds it to the plan unless it is refused.

@@ -42,7 +42,7 @@ func (p poolCache) getOrEncode(
 	c *call, v *fsm.View, pool string, encode func() (*cachedPool, error),
 ) (*cachedPool, error) {
 	key := poolCacheKey{pool, c.actor}
-	fullView := v.Of("")
+	fullView := v.ForCustomer("")
 	// The same actor can come with other rights, for example with another token of an issuer.
 	cached, ok := p.entries.Get(key)
 	if ok && cached.view.Value() == fullView && reflect.DeepEqual(&cached.principal, &c.principal) {

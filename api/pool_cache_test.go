@@ -25,7 +25,7 @@ func TestAPoolIsWorkedOutOnceForEachStateAndCaller(t *testing.T) {
 	}
 	ask("at first", ann, v, "lab", 1, true)
 	ask("again", ann, v, "lab", 1, false)
-	ask("in a customer's view of that state", ann, v.Of("acme"), "lab", 1, false)
+	ask("in a customer's view of that state", ann, v.ForCustomer("acme"), "lab", 1, false)
 	ask("in another state", ann, later, "lab", 1, true)
 	ask("with other rights", &call{actor: "ann", principal: roles.Principal{Role: roles.Licensee}}, later, "lab", 1,
 		true)

@@ -256,7 +256,7 @@ func TestConnectionsAreBounded(t *testing.T) {
 	server := api.Server(f.handler, api.Timeouts{Header: time.Hour}, nil)
 	defer server.Close()
 	go func() {
-		_ = server.Serve(api.Connections{Most: 16, Each: 4, Meter: meter, Log: hclog.NewNullLogger()}.Listen(inner))
+		_ = server.Serve(api.Connections{MaxTotal: 16, MaxPerAddress: 4, Meter: meter, Log: hclog.NewNullLogger()}.Listen(inner))
 	}()
 	dial := func() net.Conn {
 		conn, err := net.Dial("tcp", inner.Addr().String())

@@ -69,15 +69,15 @@ func (s *service) getReport(c *call) (*response, error) {
 		for part := range slices.Chunk(result.Holders, reportChunkSize) {
 			stream.writeLine(report.Line{Percent: 100, Holders: part})
 		}
-		for part := range slices.Chunk(result.Verdicts, reportChunkSize) {
-			stream.writeLine(report.Line{Percent: 100, Verdicts: part})
+		for part := range slices.Chunk(result.Recommendations, reportChunkSize) {
+			stream.writeLine(report.Line{Percent: 100, Recommendations: part})
 		}
 		for part := range slices.Chunk(result.Charges, reportChunkSize) {
 			stream.writeLine(report.Line{Percent: 100, Charges: part})
 		}
 		result.Points = nil
 		result.Holders = nil
-		result.Verdicts = nil
+		result.Recommendations = nil
 		result.Charges = nil
 		stream.writeLine(report.Line{Percent: 100, Answer: result})
 	})
@@ -115,7 +115,7 @@ func (c *call) readReportQuestion() report.Question {
 		Server: query.Text("server", signed.CheckName),
 	}
 	query.Text("seats", func(field, text string) (err error) {
-		if question.More, err = report.ParseChanges(text); err != nil {
+		if question.SeatChanges, err = report.ParseChanges(text); err != nil {
 			return fmt.Errorf("%s: %w", field, err)
 		}
 		return nil

@@ -42,7 +42,7 @@ func (s *service) readView(c *call) (*fsm.View, error) {
 	if v.ClusterID() == "" {
 		return nil, problems.NotInitialised()
 	}
-	return v.Of(c.customer), c.checkScope(v)
+	return v.ForCustomer(c.customer), c.checkScope(v)
 }
 
 // setViewHeaders puts the view's index and term into the response headers.

@@ -146,7 +146,7 @@ func TestRemovalIsNotOvertakenByAJoin(t *testing.T) {
 			}
 		}()
 		done := make(chan error)
-		go func() { done <- leader.node.Remove(t.Context(), removed.options.ID, byOperator) }()
+		go func() { done <- leader.node.RemoveMember(t.Context(), removed.options.ID, byOperator) }()
 		after := 0
 		for after < 20 {
 			select {

@@ -182,7 +182,7 @@ func TestNodeJoinsAgainWhoseAdmissionWasNotAnswered(t *testing.T) {
 	if got, want := fourth.node.Belongs(), leader.node.Belongs(); got != want {
 		t.Errorf("it belongs to cluster %q, the others to %q", got, want)
 	}
-	if err := leader.node.Transfer(t.Context(), fourth.options.ID, byOperator); err != nil {
+	if err := leader.node.TransferLeadership(t.Context(), fourth.options.ID, byOperator); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "it leads", func() error {
@@ -238,7 +238,7 @@ func TestRemovedNodeStopsItself(t *testing.T) {
 			if s == leader {
 				continue
 			}
-			if err := leader.node.Remove(t.Context(), s.options.ID, byOperator); err != nil {
+			if err := leader.node.RemoveMember(t.Context(), s.options.ID, byOperator); err != nil {
 				t.Fatal(err)
 			}
 			select {
@@ -262,16 +262,16 @@ func TestLeaderRefusesImpossibleChanges(t *testing.T) {
 			code cluster.Code
 		}{
 			"remove a stranger": {func(n *cluster.Node) error {
-				return n.Remove(t.Context(), "nobody", byOperator)
+				return n.RemoveMember(t.Context(), "nobody", byOperator)
 			}, cluster.MemberNotFound},
 			"remove the leader": {func(n *cluster.Node) error {
-				return n.Remove(t.Context(), leader.options.ID, byOperator)
+				return n.RemoveMember(t.Context(), leader.options.ID, byOperator)
 			}, cluster.MemberRefused},
 			"lead through a stranger": {func(n *cluster.Node) error {
-				return n.Transfer(t.Context(), "nobody", byOperator)
+				return n.TransferLeadership(t.Context(), "nobody", byOperator)
 			}, cluster.MemberNotFound},
 			"the present leader is one": {func(n *cluster.Node) error {
-				return n.Transfer(t.Context(), leader.options.ID, byOperator)
+				return n.TransferLeadership(t.Context(), leader.options.ID, byOperator)
 			}, ""},
 		} {
 			for _, s := range list {

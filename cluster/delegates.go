@@ -144,9 +144,9 @@ func (n *Node) SignLicenseKey(k *signed.LicenseKey) (string, error) {
 	return n.keys.SignLicenseKey(k)
 }
 
-// Replace lets an empty node join with the id of a current or former member, within the next 30
+// ReplaceMember lets an empty node join with the id of a current or former member, within the next 30
 // seconds.
-func (n *Node) Replace(ctx context.Context, id string, principal roles.Principal) error {
+func (n *Node) ReplaceMember(ctx context.Context, id string, principal roles.Principal) error {
 	return n.members.Replace(ctx, id, principal)
 }
 
@@ -158,13 +158,13 @@ func (n *Node) SignJoinToken(node string, lifetime time.Duration) (token string,
 // Members lists the members, and probes each for its status.
 func (n *Node) Members(ctx context.Context) ([]Member, error) { return n.members.Members(ctx) }
 
-// Remove asks the leader to remove a member.
-func (n *Node) Remove(ctx context.Context, id string, principal roles.Principal) error {
+// RemoveMember asks the leader to remove a member.
+func (n *Node) RemoveMember(ctx context.Context, id string, principal roles.Principal) error {
 	return n.members.Remove(ctx, id, principal)
 }
 
-// Transfer hands leadership to a voter.
-func (n *Node) Transfer(ctx context.Context, id string, principal roles.Principal) error {
+// TransferLeadership hands leadership to a voter.
+func (n *Node) TransferLeadership(ctx context.Context, id string, principal roles.Principal) error {
 	return n.members.Transfer(ctx, id, principal)
 }
 

@@ -123,7 +123,7 @@ func TestDivergentLogMeetsASnapshot(t *testing.T) {
 			// A stuck node can always be wiped and join again with another id.
 			old.stop()
 			leader = leaderOf(t, rest)
-			if err := leader.node.Remove(t.Context(), old.options.ID, byOperator); err != nil {
+			if err := leader.node.RemoveMember(t.Context(), old.options.ID, byOperator); err != nil {
 				t.Fatal(err)
 			}
 			spare.options.Peers = []string{leader.options.Advertise}

@@ -41,7 +41,7 @@ func TestForwardedWriteOutlivesALeaderThatHangs(t *testing.T) {
 		answered <- err
 	}()
 	waiting(t, old, 2)
-	if err := old.node.Transfer(t.Context(), follower.options.ID, byOperator); err != nil {
+	if err := old.node.TransferLeadership(t.Context(), follower.options.ID, byOperator); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-answered; err != nil {

@@ -148,7 +148,7 @@ func TestSeatsOfAReplacedNode(t *testing.T) {
 		lost.wipe()
 		lost.start()
 		eventually(t, "it says what to do", lost.saysLost)
-		if err := leader.node.Replace(t.Context(), lost.options.ID, byOperator); err != nil {
+		if err := leader.node.ReplaceMember(t.Context(), lost.options.ID, byOperator); err != nil {
 			t.Fatal(err)
 		}
 		eventually(t, "it votes again", lost.voter)

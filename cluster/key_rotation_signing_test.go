@@ -184,7 +184,7 @@ func TestSigningKeyRotates(t *testing.T) {
 		late.start()
 		late.ready()
 		eventually(t, late.options.ID+" leads", func() error {
-			if err := late.node.Transfer(t.Context(), late.options.ID, byOperator); err != nil {
+			if err := late.node.TransferLeadership(t.Context(), late.options.ID, byOperator); err != nil {
 				return err
 			}
 			if late.node.Status().Role != cluster.Leader {
@@ -260,7 +260,7 @@ func TestLeaderEndsWithinARotation(t *testing.T) {
 		for range 3 {
 			killed := leaderOf(t, list)
 			if killed == through {
-				if err := through.node.Transfer(t.Context(), "", byOperator); err != nil {
+				if err := through.node.TransferLeadership(t.Context(), "", byOperator); err != nil {
 					t.Log(err)
 				}
 				continue

@@ -96,14 +96,14 @@ func TestChangesOfMembersAreLogged(t *testing.T) {
 		})
 		once("member promoted to voter", "autopilot", map[string]any{"node": fourth.options.ID})
 		// Send this request through a follower.
-		err := fourth.node.Remove(t.Context(), fourth.options.ID,
+		err := fourth.node.RemoveMember(t.Context(), fourth.options.ID,
 			roles.Principal{Kind: roles.ByCertificate, ID: "ann", Role: roles.Operator})
 		if err != nil {
 			t.Fatal(err)
 		}
 		once("member removed", "cert-ann", map[string]any{"node": fourth.options.ID, "voter": true})
 		next := another(list[:3], leaderOf(t, list[:3]))
-		err = next.node.Transfer(t.Context(), next.options.ID, roles.Principal{Kind: roles.ByCertificate, ID: "bob", Role: roles.Operator})
+		err = next.node.TransferLeadership(t.Context(), next.options.ID, roles.Principal{Kind: roles.ByCertificate, ID: "bob", Role: roles.Operator})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -31,7 +31,7 @@ func TestDirectoryTurnedBackIsRefused(t *testing.T) {
 				}
 				if role == "leader" {
 					eventually(t, "it leads again", func() error {
-						return victim.node.Transfer(t.Context(), victim.options.ID, byOperator)
+						return victim.node.TransferLeadership(t.Context(), victim.options.ID, byOperator)
 					})
 				}
 				others := []*site{list[(at(list, victim)+1)%3], list[(at(list, victim)+2)%3]}

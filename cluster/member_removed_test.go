@@ -82,7 +82,7 @@ func TestRemovedNodeIsNotHeard(t *testing.T) {
 		t.Fatal(err)
 	}
 	down.stop()
-	if err := leader.node.Remove(t.Context(), gone.options.ID, byOperator); err != nil {
+	if err := leader.node.RemoveMember(t.Context(), gone.options.ID, byOperator); err != nil {
 		t.Fatal(err)
 	}
 	down.start()

@@ -62,7 +62,7 @@ func TestDeadMemberIsRemovedAndTheQuorumKept(t *testing.T) {
 		leader.propose(putContract(t, 30))
 		dead.stop()
 		for _, asked := range []*site{leader, other} {
-			err := asked.node.Remove(t.Context(), other.options.ID, byOperator)
+			err := asked.node.RemoveMember(t.Context(), other.options.ID, byOperator)
 			if codeOf(err) != cluster.MemberRefused || !strings.Contains(err.Error(), "2 are needed") {
 				t.Fatalf("with %s down, %s was removed through %s: %v", dead.options.ID, other.options.ID, asked.options.ID, err)
 			}
@@ -70,7 +70,7 @@ func TestDeadMemberIsRemovedAndTheQuorumKept(t *testing.T) {
 		if err := other.node.Leave(t.Context(), byOperator); codeOf(err) != cluster.MemberRefused {
 			t.Fatalf("with %s down, %s left: %v", dead.options.ID, other.options.ID, err)
 		}
-		if err := other.node.Remove(t.Context(), dead.options.ID, byOperator); err != nil {
+		if err := other.node.RemoveMember(t.Context(), dead.options.ID, byOperator); err != nil {
 			t.Fatal(err)
 		}
 		leader.propose(createInstance("without-the-dead", 1))
@@ -83,7 +83,7 @@ func TestDeadMemberIsRemovedAndTheQuorumKept(t *testing.T) {
 		// On a busy machine, the other node may be the leader by now.
 		order = followers(t, []*site{other, leader})
 		other, leader = order[0], order[1]
-		if err := leader.node.Remove(t.Context(), other.options.ID, byOperator); err != nil {
+		if err := leader.node.RemoveMember(t.Context(), other.options.ID, byOperator); err != nil {
 			t.Fatal(err)
 		}
 		endsAsNoMember(t, other)
@@ -134,7 +134,7 @@ func TestReplicaNeverVotes(t *testing.T) {
 			}
 			replica.moveTo(freeAddress(t), list[0])
 		}
-		if err := list[0].node.Transfer(t.Context(), replica.options.ID, byOperator); codeOf(err) != cluster.MemberRefused {
+		if err := list[0].node.TransferLeadership(t.Context(), replica.options.ID, byOperator); codeOf(err) != cluster.MemberRefused {
 			t.Errorf("leadership went to a replica: %v", err)
 		}
 		sameDigests(t, append(list, replica, ordinary))
@@ -249,7 +249,7 @@ func TestLeadershipIsHandedToWhoIsThere(t *testing.T) {
 			t.Helper()
 			// The leader may just have stopped, and another node may be elected first.
 			eventually(t, "bordeaux leads", func() error {
-				if err := list[0].node.Transfer(t.Context(), "bordeaux", byOperator); err != nil {
+				if err := list[0].node.TransferLeadership(t.Context(), "bordeaux", byOperator); err != nil {
 					return err
 				}
 				// A transfer ends when the old leader steps down, and the election comes after that.
@@ -396,7 +396,7 @@ func TestD3FollowersWrongClockIsSeen(t *testing.T) {
 		oneCluster(t, list)
 		order := followers(t, list)
 		if order[2] == list[2] {
-			if err := list[2].node.Transfer(t.Context(), list[0].options.ID, byOperator); err != nil {
+			if err := list[2].node.TransferLeadership(t.Context(), list[0].options.ID, byOperator); err != nil {
 				t.Fatal(err)
 			}
 			order = followers(t, list)

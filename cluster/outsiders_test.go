@@ -21,7 +21,7 @@ func (s *site) bringBack(by *site) {
 	s.t.Helper()
 	eventually(s.t, s.options.ID+" is back", func() error {
 		if err := s.voter(); err != nil {
-			return errors.Join(err, by.node.Replace(s.t.Context(), s.options.ID, byOperator))
+			return errors.Join(err, by.node.ReplaceMember(s.t.Context(), s.options.ID, byOperator))
 		}
 		return s.node.Ready()
 	})
@@ -158,7 +158,7 @@ func TestFirstNodeLosesItsDisk(t *testing.T) {
 			if m, err := memberOf(t, list[1], first); err != nil || !m.Differs {
 				t.Errorf("the members: %+v, %v", m, err)
 			}
-			if err := list[1].node.Replace(
+			if err := list[1].node.ReplaceMember(
 				t.Context(),
 				first.options.ID,
 				byOperator,
@@ -245,7 +245,7 @@ func TestNodeThatDiffersDoesNotServe(t *testing.T) {
 				) != cluster.NotReady {
 					t.Errorf("a write through it: %v", err)
 				}
-				if err := good.node.Replace(
+				if err := good.node.ReplaceMember(
 					t.Context(),
 					odd.options.ID,
 					byOperator,

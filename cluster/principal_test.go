@@ -215,8 +215,8 @@ func TestLeaderJudgesWhoAdministers(t *testing.T) {
 	} {
 		for _, s := range []*site{leader, follower} {
 			for what, got := range map[string]error{
-				"remove":   s.node.Remove(t.Context(), "nobody", c.who),
-				"transfer": s.node.Transfer(t.Context(), leader.options.ID, c.who),
+				"remove":   s.node.RemoveMember(t.Context(), "nobody", c.who),
+				"transfer": s.node.TransferLeadership(t.Context(), leader.options.ID, c.who),
 				"rotate":   second(s.node.RotateGossipKey(t.Context(), c.who)),
 			} {
 				if refused := codeOf(got) == cluster.Forbidden; refused == c.may {
@@ -277,7 +277,7 @@ func TestTokenSecrets(t *testing.T) {
 		var first []byte
 		for _, s := range list {
 			secret, err := s.node.TokenSecret("operator", "one")
-			if err != nil || len(secret) != connection.TokenSecret {
+			if err != nil || len(secret) != connection.TokenSecretBytes {
 				t.Fatalf("%d bytes, %v", len(secret), err)
 			}
 			if first == nil {

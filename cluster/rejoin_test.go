@@ -99,7 +99,7 @@ func TestCopyAndOriginalNeverBothVote(t *testing.T) {
 			if moved.node.Ready() == nil {
 				return nil
 			}
-			return errors.Join(errors.New("not yet"), list[0].node.Replace(t.Context(), moved.options.ID, byOperator))
+			return errors.Join(errors.New("not yet"), list[0].node.ReplaceMember(t.Context(), moved.options.ID, byOperator))
 		})
 		list[2] = moved
 		allVote(t, list)

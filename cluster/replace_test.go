@@ -55,13 +55,13 @@ func TestLostDiskIsReplacedInOneStep(t *testing.T) {
 		if _, err := lyon.node.Handle("ann", "r", 0); err == nil || !strings.Contains(err.Error(), "has lost its data") {
 			t.Errorf("a checkout through it: %v", err)
 		}
-		if err := other.node.Replace(t.Context(), lyon.options.ID, byOperator); err != nil {
+		if err := other.node.ReplaceMember(t.Context(), lyon.options.ID, byOperator); err != nil {
 			t.Fatal(err)
 		}
 		eventually(t, "it votes again", lyon.voter)
 		lyon.propose(createInstance("b", 1))
 		sameDigests(t, list)
-		if err := leader.node.Transfer(t.Context(), lyon.options.ID, byOperator); err != nil {
+		if err := leader.node.TransferLeadership(t.Context(), lyon.options.ID, byOperator); err != nil {
 			t.Fatal(err)
 		}
 		eventually(t, "it can lead", func() error {
@@ -123,7 +123,7 @@ func TestFormerDiskIsNotHeard(t *testing.T) {
 		lyon.stop()
 		former := lyon.wipe()
 		lyon.start()
-		if err := leader.node.Replace(t.Context(), lyon.options.ID, byOperator); err != nil {
+		if err := leader.node.ReplaceMember(t.Context(), lyon.options.ID, byOperator); err != nil {
 			t.Fatal(err)
 		}
 		eventually(t, "it votes again", lyon.voter)
@@ -210,7 +210,7 @@ func TestNodeThatWasDownHearsWhoCameBack(t *testing.T) {
 		order := followers(t, list)
 		lyon, down, leader := order[0], order[1], order[4]
 		leader.propose(putContract(t, 30))
-		if err := leader.node.Remove(t.Context(), lyon.options.ID, byOperator); err != nil {
+		if err := leader.node.RemoveMember(t.Context(), lyon.options.ID, byOperator); err != nil {
 			t.Fatal(err)
 		}
 		endsAsNoMember(t, lyon)
@@ -226,11 +226,11 @@ func TestNodeThatWasDownHearsWhoCameBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		lyon.start()
-		if err := leader.node.Replace(t.Context(), lyon.options.ID, byOperator); err != nil {
+		if err := leader.node.ReplaceMember(t.Context(), lyon.options.ID, byOperator); err != nil {
 			t.Fatal(err)
 		}
 		eventually(t, "it votes again", lyon.voter)
-		if err := leader.node.Transfer(t.Context(), lyon.options.ID, byOperator); err != nil {
+		if err := leader.node.TransferLeadership(t.Context(), lyon.options.ID, byOperator); err != nil {
 			t.Fatal(err)
 		}
 		eventually(t, "it leads", func() error {
@@ -258,7 +258,7 @@ func TestNobodyComesBackDuringAnUpgrade(t *testing.T) {
 		lyon.wipe()
 		lyon.start()
 		eventually(t, "the leader says who is to be upgraded", func() error {
-			err := leader.node.Replace(t.Context(), lyon.options.ID, byOperator)
+			err := leader.node.ReplaceMember(t.Context(), lyon.options.ID, byOperator)
 			if codeOf(err) != cluster.MemberRefused ||
 				!strings.Contains(err.Error(), "Nodes to upgrade: "+old.options.ID+" (version 0.0.1-old)") {
 				return fmt.Errorf("it says %w", err)
@@ -267,9 +267,9 @@ func TestNobodyComesBackDuringAnUpgrade(t *testing.T) {
 		})
 		old.stop()
 		old.start()
-		eventually(t, "then it is taken in", func() error { return leader.node.Replace(t.Context(), lyon.options.ID, byOperator) })
+		eventually(t, "then it is taken in", func() error { return leader.node.ReplaceMember(t.Context(), lyon.options.ID, byOperator) })
 		eventually(t, "it votes again", lyon.voter)
-		if err := leader.node.Replace(t.Context(), "nobody", byOperator); codeOf(err) != cluster.MemberNotFound {
+		if err := leader.node.ReplaceMember(t.Context(), "nobody", byOperator); codeOf(err) != cluster.MemberNotFound {
 			t.Errorf("a name that nobody had: %v", err)
 		}
 	})

@@ -56,7 +56,7 @@ var outputKeys = []key{
 		name: "backup.copy_dir", reload: true,
 		doc: "Directory on a network share that gets a copy of each backup, and keeps as many as backup.dir does. " +
 			"licet doesn't create it: use a subdirectory of the share, so that the copy fails if the share is not " +
-			"mounted. The Debian service can write to directories under /mnt.",
+			"mounted. The Linux service can write to directories under /mnt.",
 		kind: scalar(func(c *Config) *string { return &c.Backup.CopyDir }, optional(parseAbsolute), formatString,
 			"an absolute path, starting with /"),
 	},

@@ -46,8 +46,8 @@ func (s Settings) YAML() string {
 	return b.String()
 }
 
-// Own returns the per-node settings that differ from the defaults, such as the node's name and addresses.
-func (c Config) Own() Settings { return c.nonDefaultSettings(true) }
+// NodeSettings returns the per-node settings that differ from the defaults, such as the node's name and addresses.
+func (c Config) NodeSettings() Settings { return c.nonDefaultSettings(true) }
 
 func (c Config) nonDefaultSettings(perNode bool) Settings {
 	s := Settings{}

@@ -57,7 +57,7 @@ func followAdvice(t *testing.T, o company.Options) {
 	c := startCluster(t, setup{nodes: sites[:1]})
 	year := c.fill(o)
 	c.startAll()
-	verdicts := c.ask(report.Question{Kind: "verdict", Span: core.Span{From: o.From, To: o.Until}}).Verdicts
+	verdicts := c.ask(report.Question{Kind: "verdict", Span: core.Span{From: o.From, To: o.Until}}).Recommendations
 	if len(verdicts) != company.Small.Products {
 		t.Fatalf("got the recommendations %+v, want one for each product", verdicts)
 	}
@@ -85,7 +85,7 @@ func checkAdvice(t *testing.T, v recommend.Recommendation, advised, fewer map[st
 	var promised, lived, quarters, tight, pools float64
 	for _, p := range v.Pools {
 		point := p.Trial.At(p.Change())
-		promised += float64(point.Unmet) + point.JobWait/60*float64(point.Jobs)
+		promised += float64(point.Unserved) + point.JobWait/60*float64(point.Jobs)
 		lived += lost(advised[p.Pool].Service)
 		quarter := ofTarget(advised[p.Pool].LastQuarter, v.Target)
 		withFewer := max(ofTarget(fewer[p.Pool].Service, v.Target), ofTarget(fewer[p.Pool].LastQuarter, v.Target))
@@ -139,7 +139,7 @@ func TestFiguresAgree(t *testing.T) {
 	c.on(n, "price", "set", "render", "1000,5")
 	says("render,first,1000.50,CHF", "price", "list", "-o", "csv")
 	a.Product = "render"
-	v := a.ask(report.Question{Kind: "verdict"}).Verdicts[0]
+	v := a.ask(report.Question{Kind: "verdict"}).Recommendations[0]
 	if v.Buy == 0 || v.Cost != 1000.5*float64(v.Buy) || v.Target.MissedPerThousand != 20 {
 		t.Fatalf("recommendation = %+v, want seats to buy at 1000.5 each, and a target of 20 per thousand", v)
 	}
@@ -165,7 +165,7 @@ func TestFiguresAgree(t *testing.T) {
 func (a audited) totalsAgree(page *visitor, says func(string, ...string)) {
 	a.Product = ""
 	var net float64
-	for _, v := range a.ask(report.Question{Kind: "verdict"}).Verdicts {
+	for _, v := range a.ask(report.Question{Kind: "verdict"}).Recommendations {
 		net += v.Saving - v.Cost
 		if v.Product == "mesh" {
 			saving, tradeOff := recommend.Money(v.Saving, "CHF"), recommend.TradeOff(v)
@@ -198,15 +198,15 @@ func (a audited) poolAgrees(p recommend.PoolResult, page *visitor, says func(str
 	}
 	today := p.Trial.At(0)
 	for _, x := range []replay.Scenario{today, p.Trial.At(p.Change())} {
-		line := fmt.Sprintf("%+d,%d,%d,%d,%d,", x.More, x.Size, x.Needs, x.Unmet, x.Denials)
-		csv(line, "what-if", "--seats", fmt.Sprint(x.More))
+		line := fmt.Sprintf("%+d,%d,%d,%d,%d,", x.SeatChange, x.Size, x.RequestCount, x.Unserved, x.Denials)
+		csv(line, "what-if", "--seats", fmt.Sprint(x.SeatChange))
 		says(line, "report", "verdict", "--curve", "-o", "csv")
-		shows(fmt.Sprintf("/reports/what-if?seats=%d&", x.Size), "%d|%d|%d|%d|%d|", x.Size, x.More, x.Needs, x.Unmet, x.Denials)
-		shows("/products/render?", "|%d|%d|%.1f|", x.Size, x.Unmet, x.PeopleWait/3600)
+		shows(fmt.Sprintf("/reports/what-if?seats=%d&", x.Size), "%d|%d|%d|%d|%d|", x.Size, x.SeatChange, x.RequestCount, x.Unserved, x.Denials)
+		shows("/products/render?", "|%d|%d|%.1f|", x.Size, x.Unserved, x.PeopleWait/3600)
 	}
-	csv(fmt.Sprintf("pool_full,%d,%d,", today.Denials, today.Unmet), "denials")
-	shows("/reports/refusals?days=60&", "pool full|%d|%d|", today.Denials, today.Unmet)
-	page.reads("/products/render?pool="+p.Pool, fmt.Sprint(today.Unmet, " requests unserved"), p.Why)
+	csv(fmt.Sprintf("pool_full,%d,%d,", today.Denials, today.Unserved), "denials")
+	shows("/reports/refusals?days=60&", "pool full|%d|%d|", today.Denials, today.Unserved)
+	page.reads("/products/render?pool="+p.Pool, fmt.Sprint(today.Unserved, " requests unserved"), p.Why)
 
 	days, full := a.ask(report.Question{Kind: "usage"}).Points, map[string]int{}
 	for i, x := range days {

@@ -472,7 +472,7 @@ func TestBadCalls(t *testing.T) {
 		app := catalog.Program("").App(command.Streams{})
 		tried := map[*cli.Command]bool{}
 		for verb := range badCalls {
-			c, err := command.Resolve(app, strings.Fields(verb)...)
+			c, err := command.ResolveCommand(app, strings.Fields(verb)...)
 			if err != nil {
 				t.Errorf("licet %s is tried and is not there: %v", verb, err)
 			}

@@ -192,7 +192,7 @@ func (a audited) usage(by, per string) {
 func (a audited) denials(by string) {
 	got := figures{}
 	for _, d := range a.ask(report.Question{Kind: "denials", By: by}).Denials {
-		got[d.Of] += float64(d.Requests)
+		got[d.Group] += float64(d.Attempts)
 	}
 	sameFigures(a.t, "denials by "+by, got, a.denied(keys[by], true))
 }
@@ -213,7 +213,7 @@ func (a audited) holders() {
 func (a audited) seatHours(by string) {
 	got := figures{}
 	for _, x := range a.ask(report.Question{Kind: "seat-hours", By: by}).Charges {
-		got[x.Of+" "+x.Product] = x.SeatHours
+		got[x.Payer+" "+x.Product] = x.SeatHours
 	}
 	_, want := a.use(keyOfBoth(by, "product"))
 	sameFigures(a.t, "seat hours by "+by, got, want)
@@ -238,11 +238,11 @@ func (a audited) week(zone *time.Location) {
 // verdict checks the figures of the verdicts, and returns them by product.
 func (a audited) verdict() map[string]recommend.Recommendation {
 	verdicts, peaks, refusals, fullDays := map[string]recommend.Recommendation{}, figures{}, figures{}, figures{}
-	for _, v := range a.ask(report.Question{Kind: "verdict"}).Verdicts {
-		a.t.Logf("%s (%s: %s)", v.Sentence, v.Sure, v.Why)
+	for _, v := range a.ask(report.Question{Kind: "verdict"}).Recommendations {
+		a.t.Logf("%s (%s: %s)", v.Sentence, v.Certainty, v.Why)
 		verdicts[v.Product], peaks[v.Product] = v, float64(v.Peak)
 		for _, p := range v.Pools {
-			peaks[p.Pool], refusals[p.Pool], fullDays[p.Pool] = float64(p.Peak), float64(p.Refusals), float64(p.FullDays)
+			peaks[p.Pool], refusals[p.Pool], fullDays[p.Pool] = float64(p.Peak), float64(p.ShortageDenials), float64(p.FullDays)
 		}
 	}
 	wantPeaks, _ := a.use(keys["product"])

@@ -67,8 +67,8 @@ func watchWeek(t *testing.T, direct bool) *company.Feature {
 		if len(points) != 7*24 || math.Abs(charged/hours[""]-1) > 0.01 {
 			t.Errorf("%s: %d hours have %.1f seat hours instead of %.1f", f.Name, len(points), charged, hours[""])
 		}
-		replay := a.ask(report.Question{Kind: "what-if", More: []int64{0}}).Scenarios[0]
-		if direct && (replay.Needs == 0 || replay.Unmet > 0) {
+		replay := a.ask(report.Question{Kind: "what-if", SeatChanges: []int64{0}}).Scenarios[0]
+		if direct && (replay.RequestCount == 0 || replay.Unserved > 0) {
 			t.Errorf("%s: with the seats that there were, all who were seen must get theirs: %+v", f.Name, replay)
 		}
 	}

@@ -65,7 +65,7 @@ func (c *Cluster) reportedFromFiles(log string, features []*company.Feature) map
 		if x.Needed == nil {
 			t.Fatalf("feature %s has no number of needed seats: %s", x.Feature, x.Sentence)
 		}
-		all[x.Feature] = loggedFigures{x.Peak, x.Denials, x.True, *x.Needed}
+		all[x.Feature] = loggedFigures{x.Peak, x.Denials, x.TrueDenials, *x.Needed}
 	}
 	return all
 }
@@ -82,13 +82,13 @@ func (c *Cluster) ask(q report.Question) *report.Answer {
 func (c *Cluster) reportedFromHistory(span core.Span) map[string]loggedFigures {
 	c.t.Helper()
 	all := map[string]loggedFigures{}
-	for _, v := range c.ask(report.Question{Kind: "verdict", Span: span, Server: company.Server}).Verdicts {
+	for _, v := range c.ask(report.Question{Kind: "verdict", Span: span, Server: company.Server}).Recommendations {
 		all[v.Product] = loggedFigures{peak: v.Peak, needed: v.Seats + v.Buy - v.Drop}
 	}
 	for _, x := range c.ask(report.Question{Kind: "denials", By: "product", Span: span}).Denials {
-		sum := all[x.Of]
-		sum.denials, sum.missed = sum.denials+x.Requests, sum.missed+x.True
-		all[x.Of] = sum
+		sum := all[x.Group]
+		sum.denials, sum.missed = sum.denials+x.Attempts, sum.missed+x.TrueDenials
+		all[x.Group] = sum
 	}
 	return all
 }
@@ -196,7 +196,7 @@ func TestObserveFollowsTheLog(t *testing.T) {
 	observe(3, "matches none", "--features", "slover")
 
 	counts := c.ask(report.Question{Kind: "denials"}).Denials
-	if len(counts) != 1 || counts[0].Requests != 3000 || counts[0].Users != 3000 || !counts[0].Scarce {
+	if len(counts) != 1 || counts[0].Attempts != 3000 || counts[0].Users != 3000 || !counts[0].IsShortage {
 		t.Errorf("denials: %+v", counts[0])
 	}
 	usage := c.ask(report.Question{Kind: "usage", By: "all", Span: core.Span{Pool: "cae.solver"}})
@@ -207,7 +207,7 @@ func TestObserveFollowsTheLog(t *testing.T) {
 	if err != nil || !pools.Value.Pools[0].Watch.Logged || !pools.Value.Pools[1].Watch.Ignored {
 		t.Errorf("pools: %+v, %v", pools, err)
 	}
-	if verdicts := c.ask(report.Question{Kind: "verdict"}).Verdicts; len(verdicts) != 1 {
+	if verdicts := c.ask(report.Question{Kind: "verdict"}).Recommendations; len(verdicts) != 1 {
 		t.Errorf("the ignored feature has a recommendation: %+v", verdicts)
 	}
 }

@@ -52,7 +52,7 @@ func benchView(b *testing.B, n int) *fsm.View {
 		x := &accounts.Instance{
 			Serial: uint64(i + 1), Contract: benchContract(i / instancesPerContract), Name: fmt.Sprint("n", i),
 			Allocation: base.Quantities{{Name: "primary", N: 15}}, KeyBase: 1, CreatedMs: Epoch.UnixMilli(),
-			Reports: true, Active: base.Quantities{{Name: "primary", N: 12}},
+			KeepsOwnAccounts: true, Active: base.Quantities{{Name: "primary", N: 12}},
 		}
 		s.InstanceTable.Set(&s.Checksum, x.Serial, x)
 		s.IndexInstance(x)

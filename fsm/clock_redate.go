@@ -53,9 +53,9 @@ func (s *State) redateRows() {
 	now := s.Now.WallMs
 	for _, i := range s.InstanceTable.Rows.Values() {
 		// Cancel unfinished blocking of dormant accounts, because the wrong time selected them.
-		if i.IdleByMs != 0 {
+		if i.IdleCutoffMs != 0 {
 			i = store.Edit(i)
-			i.IdleByMs = 0
+			i.IdleCutoffMs = 0
 			s.accounts().SetInstanceAndDormancy(i)
 		}
 	}

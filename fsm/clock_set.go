@@ -105,7 +105,7 @@ func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) b
 		// The trial began at a time that has not come yet, so begin it again.
 		next = s.resetTrialExpiry(next)
 		next.BeginTrial(max(now, next.StartMs()))
-	case old.LinesMs <= now && !endedTooEarly:
+	case old.ExtrasAppliedMs <= now && !endedTooEarly:
 		// The wrong clock has neither changed the contract's quantities nor ended it.
 		return false
 	}

@@ -177,12 +177,12 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 		s.contracts().NoteReductions(old, next)
 		s.seats().CloseMonths(old, next)
 		next.Backlog = old.Backlog
-		next.Terms = old.Terms
+		next.DateChanges = old.DateChanges
 		// New dates make the contract's license keys outdated. That doesn't apply to a contract that shares its named
 		// users with a group of contracts (UserGrant), because its keys have the group's dates.
 		datesChanged := !next.Doc.Expiry.Equal(old.Doc.Expiry) || next.Doc.GraceDays != old.Doc.GraceDays
 		if datesChanged && next.UserGrant == nil {
-			next.Terms++
+			next.DateChanges++
 		}
 		s.IndexContract(store.Remove, old)
 	}

@@ -80,7 +80,7 @@ func plainInstance(x accounts.InstanceStatus) *fsmpb.InstanceStatus {
 	return &fsmpb.InstanceStatus{
 		Instance: &fsmpb.InstanceRecord{
 			Serial: x.Serial, Contract: x.Contract, Name: x.Name, Allocation: nonZero(x.Allocation.Map()),
-			Active: nonZero(x.Active.Map()), Reports: x.Reports,
+			Active: nonZero(x.Active.Map()), Reports: x.KeepsOwnAccounts,
 		},
 		KeyRevision: x.KeyRevision, ExpiryMs: x.Expiry.UnixMilli(), GraceDays: x.GraceDays, Ended: x.Ended,
 	}

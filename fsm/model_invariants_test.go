@@ -97,7 +97,7 @@ func (x *transition) accounts() string {
 	for _, now := range x.now.Instances("", 0, 1000) {
 		was, _ := x.was.Instance(now.Serial)
 		for _, over := range now.Excess() {
-			if !now.Reports && !x.kinds["resize_instance"] && now.Active.Get(over.Name) > was.Active.Get(over.Name) {
+			if !now.KeepsOwnAccounts && !x.kinds["resize_instance"] && now.Active.Get(over.Name) > was.Active.Get(over.Name) {
 				return "area " + over.Name + " of " + now.Name
 			}
 		}

@@ -62,7 +62,7 @@ func addIfRoom[T comparable](list *[]T, x T) {
 
 // enforce ends tickets, leases and reservations, and blocks accounts.
 func (b *blockPass) enforce() {
-	for _, p := range b.View().Of(b.customer).PoolDefinitions() {
+	for _, p := range b.View().ForCustomer(b.customer).PoolDefinitions() {
 		isBlocked := func(user string) bool { return b.coversIn(p, user) }
 		ofBlockedUser := func(t *seats.Ticket) bool { return isBlocked(t.Ask.User) }
 		if slices.ContainsFunc(b.PoolTickets(p, math.MaxInt), ofBlockedUser) {
@@ -75,7 +75,7 @@ func (b *blockPass) enforce() {
 		}
 	}
 	// Scan all leases. The index by user is no help, because the login jdoe matches jdoe@ at any domain.
-	for _, status := range b.View().Of(b.customer).Leases(seats.LeaseFilter{Named: b.mayCover, Limit: math.MaxInt}) {
+	for _, status := range b.View().ForCustomer(b.customer).Leases(seats.LeaseFilter{Named: b.mayCover, Limit: math.MaxInt}) {
 		if l, ok := b.LeaseTable.Get(status.Lease.Id); ok && b.coversIn(b.PoolByID(l.PoolID), l.User) {
 			b.endLease(l)
 		}
@@ -125,7 +125,7 @@ func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool
 
 // blockAccounts blocks the accounts that the pass covers, and lists their instances in the result.
 func (b *blockPass) blockAccounts() {
-	for _, i := range b.View().Of(b.customer).ListedInstances() {
+	for _, i := range b.View().ForCustomer(b.customer).ListedInstances() {
 		for _, a := range b.candidates(i.Serial) {
 			if b.BlockedAs(i, a, b.enforces) != "" {
 				b.accounts().ApplyBlock(i, a)

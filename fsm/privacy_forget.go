@@ -27,7 +27,7 @@ const (
 // forgetPerson erases a name from the state at once, and starts erasing it from the audit trail
 // (rule R4).
 func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refusal) {
-	if err := checkMarks(cmd, s.MostMarks()); err != nil {
+	if err := checkMarks(cmd, s.MarkLimit()); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	person := &trail.Forgotten{ForgottenRecord: &fsmpb.ForgottenRecord{
@@ -123,17 +123,17 @@ func (s *State) forgetAgain(present *View, backupRow uint64) {
 	}
 }
 
-// MostMarks returns how many marks, and how many words, one ForgetPerson may have.
-func (t *tables) MostMarks() int {
+// MarkLimit returns how many marks, and how many words, one ForgetPerson may have.
+func (t *tables) MarkLimit() int {
 	if !t.Follows(rules.ForgettingErasesWords) {
 		return formerMaxMarks
 	}
 	return maxMarks
 }
 
-// Forgetting returns the ForgetPerson that an earlier request with this id sent, or nil. A retry must send the same
+// EarlierForgetCommand returns the ForgetPerson that an earlier request with this id sent, or nil. A retry must send the same
 // marks (rule E1), but can't compute them again, because the person's records have been erased.
-func (v *View) Forgetting(actor, requestID string) *fsmpb.ForgetPerson {
+func (v *View) EarlierForgetCommand(actor, requestID string) *fsmpb.ForgetPerson {
 	seq, _ := v.RequestIndex.Get(trail.RequestKey(actor, requestID))
 	if x, ok := v.ForgottenTable.Get(seq); ok {
 		return &fsmpb.ForgetPerson{Marks: x.Marks, Words: x.Words, Within: x.Within}

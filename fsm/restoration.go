@@ -332,9 +332,9 @@ func (s *State) continueTrail(present *View) {
 	s.Counters.ChainBase = counters.Chain
 }
 
-// Recovered prepares the state of a node that continues without the other nodes. It skips the ids
+// PrepareRecovery prepares the state of a node that continues without the other nodes. It skips the ids
 // that they may have issued in the meantime. nowMs is the current time, in Unix milliseconds.
-func (s *State) Recovered(nowMs int64) {
+func (s *State) PrepareRecovery(nowMs int64) {
 	lastLease := s.Counters.LastLease
 	s.skipIDs(nowMs - s.Now.WallMs)
 	s.seats().NoteForgotten(lastLease, nowMs)

@@ -16,7 +16,7 @@ type View struct {
 	tables
 	// forkMu serialises Fork, which marks the trees as shared.
 	forkMu sync.Mutex
-	// unfiltered is set by Of. It is the view with which this one shares its trees.
+	// unfiltered is set by ForCustomer. It is the view with which this one shares its trees.
 	unfiltered *View
 	// standbyFree caches the result of withStandbyFree.
 	standbyFree *tables
@@ -97,9 +97,9 @@ func (v *View) At(nowMs int64) *View {
 	return &View{tables: s.tables}
 }
 
-// Of returns a view whose lists have only what belongs to a customer, without a scan of the other customers' rows. An
+// ForCustomer returns a view whose lists have only what belongs to a customer, without a scan of the other customers' rows. An
 // empty customer stands for all. Lookups by name or number still find everything, so rights have to be checked.
-func (v *View) Of(customer string) *View {
+func (v *View) ForCustomer(customer string) *View {
 	switch customer {
 	case v.OnlyCustomer:
 		return v

@@ -55,7 +55,7 @@ func TestDigestDiffers(t *testing.T) {
 		"contract": func(s *fsm.State) {
 			c, _ := s.ContractTable.Get("themis")
 			c = store.Edit(c)
-			c.Terms++
+			c.DateChanges++
 			s.ContractTable.Set(&s.Checksum, "themis", c)
 		},
 		"instance": func(s *fsm.State) {

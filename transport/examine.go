@@ -9,8 +9,8 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// Examined describes a certificate that Examine has verified.
-type Examined struct {
+// CertificateInfo describes a certificate that Examine has verified.
+type CertificateInfo struct {
 	Identity Identity
 	// Subject and Issuer are distinguished names.
 	Subject, Issuer string
@@ -22,28 +22,28 @@ type Examined struct {
 
 // Examine verifies a node or client certificate in the same way as nodes do, whichever tool has issued it.
 // Files.Key may be empty. Errors name the file, and wrap a *CertificateError if they concern the certificate.
-func Examine(files Files) (Examined, error) {
+func Examine(files Files) (CertificateInfo, error) {
 	state, err := readCertState(files)
 	if err != nil {
-		return Examined{}, err
+		return CertificateInfo{}, err
 	}
 	leaf := state.presented[0]
 	identity, err := IdentityOf(leaf)
 	if err != nil {
-		return Examined{}, fmt.Errorf("%s: %w", files.Certificate, newCertificateError(leaf, err))
+		return CertificateInfo{}, fmt.Errorf("%s: %w", files.Certificate, newCertificateError(leaf, err))
 	}
 	usages := []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	if identity.Role == RoleNode {
 		usages = append(usages, x509.ExtKeyUsageServerAuth)
 	}
-	found := Examined{
+	found := CertificateInfo{
 		Identity: identity, Subject: leaf.Subject.String(), Issuer: leaf.Issuer.String(),
 		NotBefore: leaf.NotBefore, Hosts: append([]string(nil), leaf.DNSNames...),
 	}
 	for _, usage := range usages {
 		chain, err := state.verifyChain(state.presented, usage)
 		if err != nil {
-			return Examined{}, fmt.Errorf("%s: %w", files.Certificate, err)
+			return CertificateInfo{}, fmt.Errorf("%s: %w", files.Certificate, err)
 		}
 		found.NotAfter = firstExpiry(chain)
 	}

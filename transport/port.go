@@ -76,9 +76,9 @@ func (p *Port) Addr() net.Addr { return p.listener.Addr() }
 // Raft's side open. Every call returns the same listener.
 func (p *Port) RPC() net.Listener { return p.rpc }
 
-// BorrowRPC is like RPC, for a temporary server that runs before the real one. Closing the result leaves RPC's
+// TemporaryRPC is like RPC, for a temporary server that runs before the real one. Closing the result leaves RPC's
 // listener open.
-func (p *Port) BorrowRPC() net.Listener {
+func (p *Port) TemporaryRPC() net.Listener {
 	ctx, cancel := context.WithCancel(p.ctx)
 	return temporaryListener{p.rpc, ctx, cancel}
 }

@@ -32,7 +32,7 @@ func releasedCertificates(t *testing.T, now time.Time) *Certificates {
 // would no longer trust the node.
 func TestFormerAuthorityOfReleases(t *testing.T) {
 	c := releasedCertificates(t, invitationEnds)
-	chain, err := x509.ParseCertificates(slices.Concat(c.Own().Certificate...))
+	chain, err := x509.ParseCertificates(slices.Concat(c.APICertificate().Certificate...))
 	must(t, err)
 	bridges := x509.NewCertPool()
 	for _, bridge := range chain[1:] {

@@ -69,8 +69,8 @@ func (i Identity) String() string {
 	return text
 }
 
-// At reports whether the certificate allows its node to run at a site.
-func (i Identity) At(site string) bool { return i.Site == "" || i.Site == site }
+// AllowsSite reports whether the certificate allows its node to run at a site.
+func (i Identity) AllowsSite(site string) bool { return i.Site == "" || i.Site == site }
 
 // IdentityOf reads the identity from a certificate, without verifying the certificate. URIs of other schemes are
 // ignored. The error is ErrNoRole, ErrSeveralRoles (also for a repeated role), ErrUnknownRole, ErrSite or

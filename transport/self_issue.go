@@ -55,8 +55,8 @@ func (s *certState) isRenewalDue() bool {
 	return s.authority != nil && s.now().Sub(s.issuedAt).Abs() >= reissueAfter
 }
 
-// Own returns the certificate that the node has issued for its API.
-func (c *Certificates) Own() *tls.Certificate { return &c.renewedState().api }
+// APICertificate returns the certificate that the node has issued for its API.
+func (c *Certificates) APICertificate() *tls.Certificate { return &c.renewedState().api }
 
 // issue issues new certificates with new keys, for the nodes' port and for the API.
 func (s *certState) issue() (err error) {

@@ -25,7 +25,7 @@ func TestBridgeVouchesForNoNode(t *testing.T) {
 	next, err := issuing(stolen.Pair()).Successor("next", year)
 	must(t, err)
 	c := issuing(next)
-	chain, err := x509.ParseCertificates(slices.Concat(c.Own().Certificate...))
+	chain, err := x509.ParseCertificates(slices.Concat(c.APICertificate().Certificate...))
 	must(t, err)
 	bridges := x509.NewCertPool()
 	bridges.AddCert(chain[1])

@@ -170,7 +170,7 @@ func checkSite(leaf *x509.Certificate, site string) error {
 	if err != nil {
 		return newCertificateError(leaf, err)
 	}
-	if !identity.At(site) {
+	if !identity.AllowsSite(site) {
 		refusal := newCertificateError(leaf, ErrWrongSite)
 		refusal.Want = site
 		return refusal

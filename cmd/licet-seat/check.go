@@ -55,7 +55,7 @@ func newCheckResult(check, successDetail string, err error) checkResult {
 
 func runCheck(s *command.Session) error {
 	s.Vendor = s.String("vendor")
-	file, err := s.Connection()
+	file, err := s.ConnectionFile()
 	if err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func runCheck(s *command.Session) error {
 	checks, decisive := checkCluster(s.Ctx(), c)
 	source := cmp.Or(file.Path, "from flags and environment variables")
 	results := append([]checkResult{newCheckResult("connection", source, nil)}, checks...)
-	err = s.PrintOwn(map[string]any{"checks": results}, func(p *command.Page) {
+	err = s.PrintValue(map[string]any{"checks": results}, func(p *command.Page) {
 		var rows [][]string
 		var advice []string
 		for _, check := range results {
@@ -94,7 +94,7 @@ func runCheck(s *command.Session) error {
 		return err
 	}
 	failure, _ := command.AsFailure(decisive.err)
-	return command.Ended{Code: failure.Exit}
+	return command.ProgramExit{Code: failure.Exit}
 }
 
 // checkCluster checks each node and the token. decisive is the result that determines the exit status.

@@ -23,7 +23,7 @@ func keepCommand() *cli.Command {
 			ctx, stop := signal.NotifyContext(context.WithoutCancel(s.Ctx()), syscall.SIGTERM)
 			defer stop()
 			if !keeper.Serve(ctx, s.Args[0], s.In, s.Out) {
-				return command.Ended{Code: command.ExitInternal}
+				return command.ProgramExit{Code: command.ExitInternal}
 			}
 			return nil
 		},

@@ -41,7 +41,7 @@ licet-seat help borrow
 func program() command.Program {
 	return command.Program{
 		Desktop: true, Name: "licet-seat", Usage: "check out, borrow and return seats from a licet license server",
-		Version:  command.VersionOf(release),
+		Version:  command.FullVersion(release),
 		Examples: examples,
 		Commands: []func() *cli.Command{
 			run.Command, seats.DesktopBorrow, seats.DesktopReturn, seats.DesktopMine, seats.DesktopFree,

@@ -7,6 +7,6 @@ import (
 )
 
 // Scripts that were written for an earlier version find each command and flag.
-func TestCommandsStay(t *testing.T) { commandtest.CommandsStay(t, program()) }
+func TestCommandsStay(t *testing.T) { commandtest.CheckReleasedCommands(t, program()) }
 
-func TestEveryVerbHasAnExample(t *testing.T) { commandtest.HasExamples(t, program()) }
+func TestEveryVerbHasAnExample(t *testing.T) { commandtest.CheckExamples(t, program()) }

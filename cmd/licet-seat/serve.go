@@ -120,7 +120,7 @@ func listen(s *command.Session) (_ net.Listener, secret string, _ error) {
 	case s.IsSet("listen"):
 		return listenOnLoopback(s)
 	}
-	if err := command.MakeDirectory(s.String("dir")); err != nil {
+	if err := command.MakePrivateDirectory(s.String("dir")); err != nil {
 		return nil, "", err
 	}
 	path := cmp.Or(s.String("socket"), filepath.Join(s.String("dir"), "licet.sock"))

@@ -79,7 +79,7 @@ func TestAuditExport(t *testing.T) {
 		{"--from 1970-01-03 --to 1970-01-05", `{"licet_audit":1,"node":"","first":2,`, "2 4"},
 	} {
 		out := filepath.Join(t.TempDir(), "out")
-		got := run(t, commandtest.At(exportFake(t, true).Server),
+		got := run(t, commandtest.EnvironFor(exportFake(t, true).Server),
 			append([]string{"audit", "export", "--out", out}, strings.Fields(c.args)...)...)
 		text, err := os.ReadFile(out)
 		if got.Code != command.ExitOK || err != nil || !strings.HasPrefix(string(text), c.first) {
@@ -113,7 +113,7 @@ func TestAuditExport(t *testing.T) {
 	if err := os.WriteFile(out, []byte("before"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got := run(t, commandtest.At(exportFake(t, false).Server), "audit", "export", "--out", out)
+	got := run(t, commandtest.EnvironFor(exportFake(t, false).Server), "audit", "export", "--out", out)
 	text, err := os.ReadFile(out)
 	if got.Code != command.ExitInternal || !strings.Contains(got.Err, "too old to return complete entries") ||
 		err != nil || string(text) != "before" {
@@ -125,7 +125,7 @@ func TestAuditExport(t *testing.T) {
 // D5: a row with a wrong date does not end an export early.
 func TestAuditExportAcrossASetback(t *testing.T) {
 	node := exportFake(t, true, apiv1.ClockSetback{Row: 6, To: time.Date(1970, 1, 3, 0, 0, 0, 0, time.UTC)})
-	got := run(t, commandtest.At(node.Server), "audit", "export", "--to", "1970-01-03")
+	got := run(t, commandtest.EnvironFor(node.Server), "audit", "export", "--to", "1970-01-03")
 	if !strings.Contains(got.Err, "exported entries 1 to 5") {
 		t.Errorf("export across a clock setback: got %+v, want entries 1 to 5", got)
 	}

@@ -13,7 +13,7 @@ import (
 
 func TestCompletion(t *testing.T) {
 	f := commandtest.NewFake(t, 200, "")
-	f.Config.Handler = commandtest.PagesOf(map[string]string{
+	f.Config.Handler = commandtest.JSONHandler(map[string]string{
 		"/v1/pools?consistency=stale":     `{"pools":[` + commandtest.PoolAnswer + `,{"definition":{"name":"$(reboot)"}}]}`,
 		"/v1/contracts?consistency=stale": `{"contracts":[` + commandtest.ContractAnswer + `]}`,
 		"/v1/instances?consistency=stale": `{"instances":[` + commandtest.InstanceAnswer + `]}`,
@@ -54,13 +54,13 @@ func TestCompletion(t *testing.T) {
 		{"pool list --nonsense=", ""},
 		{"pool list --help ", ""},
 	} {
-		got := run(t, commandtest.At(f.Server), append([]string{"completion", "bash", "--"}, strings.Split(tt.typed, " ")...)...)
+		got := run(t, commandtest.EnvironFor(f.Server), append([]string{"completion", "bash", "--"}, strings.Split(tt.typed, " ")...)...)
 		if words := strings.Join(strings.Fields(got.Out), " "); words != tt.want || got.Err != "" || got.Code != command.ExitOK {
 			t.Errorf("%q: %+v, want %s", tt.typed, got, tt.want)
 		}
 	}
 	for shell, want := range map[string]string{"fish": "--stale\taccept data", "zsh": "--stale:accept data"} {
-		if got := run(t, commandtest.At(f.Server), "completion", shell, "--", "pool", "list", "--st"); !strings.HasPrefix(got.Out, want) {
+		if got := run(t, commandtest.EnvironFor(f.Server), "completion", shell, "--", "pool", "list", "--st"); !strings.HasPrefix(got.Out, want) {
 			t.Errorf("%s completion of --st: got %+v, want the prefix %q", shell, got, want)
 		}
 	}
@@ -81,7 +81,7 @@ func TestCompletionWithoutACluster(t *testing.T) {
 	} {
 		began := time.Now()
 		got := run(t, environ, "completion", "bash", "--", "pool", "show", "--timeout", "1h", "")
-		if took := time.Since(began); got != (commandtest.Ran{}) || took >= client.DefaultTimeout {
+		if took := time.Since(began); got != (commandtest.Result{}) || took >= client.DefaultTimeout {
 			t.Errorf("%v: %+v after %s", environ, got, took)
 		}
 	}

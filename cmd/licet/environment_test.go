@@ -22,7 +22,7 @@ func TestNodesAcceptTheVariablesOfTheHelp(t *testing.T) {
 		}
 	}
 	t.Chdir(t.TempDir())
-	commandtest.Write(t, "licet.yaml", config.Example())
+	commandtest.WriteFile(t, "licet.yaml", config.Example())
 	for _, name := range append(named, "LICET_SEATS") {
 		got := run(t, []string{name + "="}, "config", "check", "licet.yaml")
 		if refused := strings.Contains(got.Err, "environment "+name); refused != (name == "LICET_SEATS") {
@@ -35,7 +35,7 @@ func TestNodesAcceptTheVariablesOfTheHelp(t *testing.T) {
 func TestMissingAuthorityKeepsItsExitCode(t *testing.T) {
 	node := httptest.NewTLSServer(http.NotFoundHandler())
 	defer node.Close()
-	got := run(t, commandtest.At(node), "pool", "list", "-o", "json")
+	got := run(t, commandtest.EnvironFor(node), "pool", "list", "-o", "json")
 	if got.Code != command.ExitUnreachable || !strings.Contains(got.Err, `"untrusted"`) {
 		t.Errorf("pool list at an untrusted node: got %+v, want exit 6 and the code untrusted", got)
 	}

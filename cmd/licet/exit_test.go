@@ -31,17 +31,17 @@ func TestExitCodes(t *testing.T) {
 			body := `{"type":"t","title":"T","status":1,"detail":"Because of it.","code":"` + code + `","request_id":"X","next":"Do."}`
 			f := commandtest.NewFake(t, status, body)
 			f.Header = map[string]string{"Retry-After": "60"}
-			environ := append(commandtest.At(f.Server), "LICET_TIMEOUT=300ms")
+			environ := append(commandtest.EnvironFor(f.Server), "LICET_TIMEOUT=300ms")
 			got := run(t, environ, "instance", "remove", "7", "--request-id", "one")
 			if got.Code != exit || got.Out != "" || !strings.HasPrefix(got.Err, "licet: ") || !strings.Contains(got.Err, "Because of it") {
 				t.Errorf("exit %d, %q, want %d", got.Code, got.Err, exit)
 			}
 			hint := "Run the same command again with --request-id one"
-			if strings.Contains(got.Err, hint) != (exit == command.ExitUnknown) {
+			if strings.Contains(got.Err, hint) != (exit == command.ExitOutcomeUnknown) {
 				t.Errorf("E2: got %q, want a hint about --request-id if and only if the outcome is unknown", got.Err)
 			}
 			asJSON := run(t, environ, "instance", "remove", "7", "-o", "json")
-			if exit != command.ExitUnknown && asJSON.Err != body+"\n" || asJSON.Code != exit {
+			if exit != command.ExitOutcomeUnknown && asJSON.Err != body+"\n" || asJSON.Code != exit {
 				t.Errorf("as JSON: exit %d, %q", asJSON.Code, asJSON.Err)
 			}
 		})
@@ -49,7 +49,7 @@ func TestExitCodes(t *testing.T) {
 }
 
 func TestUnreachable(t *testing.T) {
-	environ := []string{"LICET_ENDPOINTS=http://" + commandtest.Nobody, "LICET_TIMEOUT=2s"}
+	environ := []string{"LICET_ENDPOINTS=http://" + commandtest.UnreachableAddress, "LICET_TIMEOUT=2s"}
 	for _, args := range []string{"contract list", "instance remove 7", "cluster members", "status", "keys"} {
 		t.Run(args, func(t *testing.T) {
 			t.Parallel()
@@ -66,13 +66,13 @@ func TestUnreachable(t *testing.T) {
 func TestOutcomeUnknown(t *testing.T) {
 	f := commandtest.NewFake(t, 200, "")
 	f.Config.Handler = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
-	environ := append(commandtest.At(f.Server), "LICET_TIMEOUT=300ms")
+	environ := append(commandtest.EnvironFor(f.Server), "LICET_TIMEOUT=300ms")
 	got := run(t, environ, "instance", "remove", "7")
-	if got.Code != command.ExitUnknown || !strings.Contains(got.Err, "The request may or may not have been applied") ||
+	if got.Code != command.ExitOutcomeUnknown || !strings.Contains(got.Err, "The request may or may not have been applied") ||
 		!strings.Contains(got.Err, "with --request-id 01") {
 		t.Errorf("unanswered write: got %+v, want exit 5 and a request id to retry with", got)
 	}
-	if got := run(t, environ, "cluster", "leave"); got.Code != command.ExitUnknown || strings.Contains(got.Err, "--request-id") {
+	if got := run(t, environ, "cluster", "leave"); got.Code != command.ExitOutcomeUnknown || strings.Contains(got.Err, "--request-id") {
 		t.Errorf("unanswered cluster leave: got %+v, want exit 5 without a request id", got)
 	}
 	if got := run(t, environ, "instance", "remove", "7", "--dry-run"); got.Code != command.ExitUnreachable {
@@ -84,12 +84,12 @@ func TestOutcomeUnknown(t *testing.T) {
 func TestControlCharacters(t *testing.T) {
 	const evil = "\\u001b[2Jx\\u202ey\\u0000"
 	f := commandtest.NewFake(t, 409, `{"detail":"a`+evil+`b","code":"key_stale","next":"`+evil+`"}`)
-	got := run(t, commandtest.At(f.Server), "instance", "remove", "7")
+	got := run(t, commandtest.EnvironFor(f.Server), "instance", "remove", "7")
 	if got.Code != command.ExitRefused || got.Err != "licet: a?[2Jx?y?b\nnext: ?[2Jx?y?\n" {
 		t.Errorf("error with control characters: got %+v, want exit 3 and question marks in their place", got)
 	}
 	f = commandtest.NewFake(t, 200, `{"contracts":[{"id":"a`+evil+`","customer":"`+evil+`"}]}`)
-	got = run(t, commandtest.At(f.Server), "contract", "list")
+	got = run(t, commandtest.EnvironFor(f.Server), "contract", "list")
 	if got.Code != command.ExitOK || strings.ContainsAny(got.Out, "\x1b\x00") || strings.Contains(got.Out, "\u202e") {
 		t.Errorf("contract list: got %+v, want success without control characters", got)
 	}

@@ -323,8 +323,8 @@ func TestTables(t *testing.T) {
 				status = 200
 			}
 			f := commandtest.NewFake(t, status, tt.answer)
-			f.Header, f.Kind = tt.header, cmp.Or(tt.kind, f.Kind)
-			got := run(t, append(commandtest.At(f.Server), handleVariable), strings.Fields(tt.args)...)
+			f.Header, f.ContentType = tt.header, cmp.Or(tt.kind, f.ContentType)
+			got := run(t, append(commandtest.EnvironFor(f.Server), handleVariable), strings.Fields(tt.args)...)
 			text := "$ licet " + tt.args + "\n" + got.Out + got.Err
 			file := filepath.Join("testdata", "golden", tt.name+".txt")
 			if *update {
@@ -336,7 +336,7 @@ func TestTables(t *testing.T) {
 			if err != nil || text != string(want) || got.Code != command.ExitOK {
 				t.Errorf("exit %d, %v\n%s\nwant\n%s", got.Code, err, text, want)
 			}
-			asJSON := run(t, append(commandtest.At(f.Server), handleVariable), append(strings.Fields(tt.args), "-o", "json")...)
+			asJSON := run(t, append(commandtest.EnvironFor(f.Server), handleVariable), append(strings.Fields(tt.args), "-o", "json")...)
 			if _, columns, read := strings.Cut(got.Err, "note: testdata/accounts.csv: "); read {
 				columns, _, _ = strings.Cut(columns, "\n")
 				tt.answer = withField(t, tt.answer, "columns", columns)
@@ -345,8 +345,8 @@ func TestTables(t *testing.T) {
 			if strings.TrimSuffix(asJSON.Out, "\n") != exact || asJSON.Err != "" || asJSON.Code != command.ExitOK {
 				t.Errorf("as JSON: %+v", asJSON)
 			}
-			if !slices.Contains(f.Asked, tt.request) {
-				t.Errorf("asked %v, want %s", f.Asked, tt.request)
+			if !slices.Contains(f.Requests, tt.request) {
+				t.Errorf("asked %v, want %s", f.Requests, tt.request)
 			}
 		})
 	}
@@ -370,7 +370,7 @@ func withField(t *testing.T, object, name, value string) string {
 // A list of several pages is shown as one, also as JSON.
 func TestPages(t *testing.T) {
 	f := commandtest.NewFake(t, 200, "")
-	f.Config.Handler = commandtest.PagesOf(map[string]string{
+	f.Config.Handler = commandtest.JSONHandler(map[string]string{
 		"/v1/instances":                           `{"instances":[{"serial":1},{"serial":2}],"next":2}`,
 		"/v1/instances?after=2":                   `{"instances":[{"serial":5,"new_field":[1]}],"next":5}`,
 		"/v1/instances?after=5":                   `{"instances":[]}`,
@@ -378,12 +378,12 @@ func TestPages(t *testing.T) {
 		"/v1/contracts?after=a":                   `{"contracts":[{"id":"b"}],"next":"a"}`,
 		"/v1/contracts?after=a&consistency=stale": `{}`,
 	})
-	got := run(t, commandtest.At(f.Server), "instance", "list", "-o", "json")
+	got := run(t, commandtest.EnvironFor(f.Server), "instance", "list", "-o", "json")
 	want := `{"instances":[{"serial":1},{"serial":2},{"serial":5,"new_field":[1]}]}` + "\n"
 	if got.Out != want || got.Code != command.ExitOK {
 		t.Errorf("%+v, want %s", got, want)
 	}
-	got = run(t, commandtest.At(f.Server), "contract", "list")
+	got = run(t, commandtest.EnvironFor(f.Server), "contract", "list")
 	if got.Code != command.ExitInternal || !strings.Contains(got.Err, "already read") {
 		t.Errorf("list with a repeating cursor: got %+v, want exit 1 and 'already read'", got)
 	}
@@ -395,9 +395,9 @@ func TestGroupImport(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := commandtest.NewFake(t, 200, groupAnswer)
-	got := run(t, commandtest.At(f.Server), "group", "import", file)
-	if got.Code != command.ExitOK || !slices.Equal(f.Asked, []string{"PUT /v1/groups/lab", "PUT /v1/groups/staff"}) {
-		t.Errorf("%+v, asked %v", got, f.Asked)
+	got := run(t, commandtest.EnvironFor(f.Server), "group", "import", file)
+	if got.Code != command.ExitOK || !slices.Equal(f.Requests, []string{"PUT /v1/groups/lab", "PUT /v1/groups/staff"}) {
+		t.Errorf("%+v, asked %v", got, f.Requests)
 	}
 }
 

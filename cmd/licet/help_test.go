@@ -15,14 +15,14 @@ import (
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
-func TestEveryVerbHasAnExample(t *testing.T) { commandtest.HasExamples(t, program()) }
+func TestEveryVerbHasAnExample(t *testing.T) { commandtest.CheckExamples(t, program()) }
 
 // calledBy is the command that a command line begins with.
 func calledBy(t *testing.T, app *cli.App, line string) *cli.Command {
 	t.Helper()
 	words := strings.Fields(line)
 	for n := len(words); n > 0; n-- {
-		if c, err := command.Resolve(app, words[:n]...); err == nil {
+		if c, err := command.ResolveCommand(app, words[:n]...); err == nil {
 			return c
 		}
 	}

@@ -49,7 +49,7 @@ func ownFlags(flags []cli.Flag) string {
 
 // flagName is a flag with the name of its value.
 func flagName(f cli.Flag) string {
-	value, _ := command.MeaningOf(f)
+	value, _ := command.DescribeFlag(f)
 	var names []string
 	for _, name := range f.Names() {
 		names = append(names, strings.Repeat("-", min(2, len(name)))+name)
@@ -58,7 +58,7 @@ func flagName(f cli.Flag) string {
 }
 
 func flagRow(f cli.Flag) string {
-	_, about := command.MeaningOf(f)
+	_, about := command.DescribeFlag(f)
 	return manual.Row(flagName(f), about)
 }
 

@@ -29,7 +29,7 @@ func TestNumbersInLists(t *testing.T) {
 			args = append(args, "--allocate", x)
 		}
 		f := commandtest.NewFake(t, 201, `{"serial":1,"name":"Paris","contract":"themis"}`)
-		got := run(t, commandtest.At(f.Server), args...)
+		got := run(t, commandtest.EnvironFor(f.Server), args...)
 		if c.says != "" {
 			if got.Code != command.ExitUsage || !strings.Contains(got.Err, c.says) {
 				t.Errorf("licet %v: got %+v, want a usage error with %q", c.args, got, c.says)
@@ -49,7 +49,7 @@ func TestNumbersInLists(t *testing.T) {
 		"cad=5,office=1,365": "could mean a cap of 1365",
 	} {
 		f := commandtest.NewFake(t, 201, `{"name":"desk"}`)
-		got := run(t, commandtest.At(f.Server), "pool", "create", "--name", "desk", "--contract", "themis", "--size",
+		got := run(t, commandtest.EnvironFor(f.Server), "pool", "create", "--name", "desk", "--contract", "themis", "--size",
 			"2,000", "--product", value)
 		if text := strings.Join(f.Bodies, "") + got.Err; !strings.Contains(text, want) {
 			t.Errorf("--product %s: got the request or error %q, want it to contain %q", value, text, want)

@@ -22,8 +22,8 @@ func TestGossipKeyMake(t *testing.T) {
 			t.Fatal(err)
 		}
 		key, err := base64.StdEncoding.DecodeString(strings.TrimSpace(string(text)))
-		if err != nil || len(key) != 32 || commandtest.Mode(t, file) != 0o600 {
-			t.Errorf("%s: %d bytes, mode %o, %v", file, len(key), commandtest.Mode(t, file), err)
+		if err != nil || len(key) != 32 || commandtest.FileMode(t, file) != 0o600 {
+			t.Errorf("%s: %d bytes, mode %o, %v", file, len(key), commandtest.FileMode(t, file), err)
 		}
 		keys = append(keys, string(key))
 	}
@@ -34,7 +34,7 @@ func TestGossipKeyMake(t *testing.T) {
 	if err := os.Mkdir("own", 0o700); err != nil {
 		t.Fatal(err)
 	}
-	commandtest.Write(t, "own/gossip.key", keys[0])
+	commandtest.WriteFile(t, "own/gossip.key", keys[0])
 	if got := run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "a", "--dir", "own"); strings.Contains(got.Out, "gossip") {
 		t.Errorf("tls init with an existing gossip key: got %+v, want no new gossip key", got)
 	}
@@ -46,14 +46,14 @@ func TestGossipKeyMake(t *testing.T) {
 func TestConfig(t *testing.T) {
 	t.Chdir(t.TempDir())
 	example := run.Want(t, command.ExitOK, "vendor_keys", "config", "example")
-	commandtest.Write(t, "licet.yaml", example.Out)
+	commandtest.WriteFile(t, "licet.yaml", example.Out)
 	run.Want(t, command.ExitUsage, "tls.ca", "config", "check", "licet.yaml")
 	// A list's commas are the configuration's, not the flag's.
 	if got := run.Want(t, command.ExitUsage, "tls.ca", "config", "check", "licet.yaml", "--set",
 		"cluster.peers=127.0.0.1:1,127.0.0.1:2"); strings.Contains(got.Err, "--set") {
 		t.Errorf("config check with a list in --set: got %+v, want no error about --set", got)
 	}
-	commandtest.Write(t, "bad.yaml", "node: {id: A_B, sight: x}\n")
+	commandtest.WriteFile(t, "bad.yaml", "node: {id: A_B, sight: x}\n")
 	got := run.Want(t, command.ExitUsage, "bad.yaml:1: node.id", "config", "check", "bad.yaml")
 	if !strings.Contains(got.Err, "\n       ") || !strings.Contains(got.Err, "next: ") {
 		t.Errorf("config check with two mistakes: got %+v, want an indented second line and a next step", got)
@@ -63,7 +63,7 @@ func TestConfig(t *testing.T) {
 func TestKeysAreSaved(t *testing.T) {
 	t.Chdir(t.TempDir())
 	f := commandtest.NewFake(t, 200, commandtest.KeysAnswer)
-	if got := run(t, commandtest.At(f.Server), "keys", "--out", "cluster.pub"); got.Code != command.ExitOK ||
+	if got := run(t, commandtest.EnvironFor(f.Server), "keys", "--out", "cluster.pub"); got.Code != command.ExitOK ||
 		!strings.Contains(got.Out, "in cluster.pub.") {
 		t.Errorf("keys --out: got %+v, want success and the file's name", got)
 	}
@@ -71,7 +71,7 @@ func TestKeysAreSaved(t *testing.T) {
 	if text, err := os.ReadFile("cluster.pub"); string(text) != pemText {
 		t.Errorf("cluster.pub contains %q (%v), want %q", text, err, pemText)
 	}
-	if got := run(t, commandtest.At(f.Server), "keys", "--out=-"); got.Out != pemText {
+	if got := run(t, commandtest.EnvironFor(f.Server), "keys", "--out=-"); got.Out != pemText {
 		t.Errorf("keys --out=-: got %+v, want the output %q", got, pemText)
 	}
 	i := commandtest.NewFake(t, 201, commandtest.InstanceAnswer)
@@ -79,15 +79,15 @@ func TestKeysAreSaved(t *testing.T) {
 		"instance create themis b --allocate primary=1 --out l.key",
 		"instance resize 1 --allocate primary=1 --out l.key",
 	} {
-		got := run(t, commandtest.At(i.Server), strings.Fields(args)...)
+		got := run(t, commandtest.EnvironFor(i.Server), strings.Fields(args)...)
 		if got.Code != command.ExitOK || strings.Contains(got.Out, "licet-key-v1") {
 			t.Errorf("saving a license key: got %+v, want success without the key in the output", got)
 		}
-		if text, err := os.ReadFile("l.key"); string(text) != "licet-key-v1.a.b.c\n" || commandtest.Mode(t, "l.key") != 0o600 {
+		if text, err := os.ReadFile("l.key"); string(text) != "licet-key-v1.a.b.c\n" || commandtest.FileMode(t, "l.key") != 0o600 {
 			t.Errorf("l.key contains %q (%v), want the license key, with mode 0600", text, err)
 		}
 	}
-	got := run(t, commandtest.At(i.Server), "instance", "create", "themis", "b", "--allocate", "primary=1", "--out", "no/l.key")
+	got := run(t, commandtest.EnvironFor(i.Server), "instance", "create", "themis", "b", "--allocate", "primary=1", "--out", "no/l.key")
 	if got.Code != command.ExitInternal ||
 		!strings.Contains(got.Err, "The change itself succeeded. Get the key with `licet instance key 1`") {
 		t.Errorf("--out in a missing directory: got %+v, want exit 1 and advice on getting the key", got)
@@ -96,9 +96,9 @@ func TestKeysAreSaved(t *testing.T) {
 
 func TestToken(t *testing.T) {
 	t.Chdir(t.TempDir())
-	commandtest.Write(t, "one", " first-token \n")
-	commandtest.Write(t, "two", "second-token")
-	commandtest.Write(t, "none", "\n")
+	commandtest.WriteFile(t, "one", " first-token \n")
+	commandtest.WriteFile(t, "two", "second-token")
+	commandtest.WriteFile(t, "none", "\n")
 	f := commandtest.NewFake(t, 200, `{"request_ttl_seconds":1,"request_limit":2}`)
 	for _, tt := range []struct{ environ, flag, want string }{
 		{"", "", ""},
@@ -125,6 +125,6 @@ func TestToken(t *testing.T) {
 // A vendor's file that was sent without its signature.
 func TestUnsignedContractIsNotApplied(t *testing.T) {
 	t.Chdir(t.TempDir())
-	commandtest.Write(t, "c.yaml", commandtest.ContractYAML)
+	commandtest.WriteFile(t, "c.yaml", commandtest.ContractYAML)
 	run.Want(t, command.ExitUsage, "contains no signed contract", "contract", "apply", "c.yaml")
 }

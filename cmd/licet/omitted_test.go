@@ -29,7 +29,7 @@ func TestPoolIsOptional(t *testing.T) {
 	} {
 		arranged, err := command.Arrange(program().App(command.Streams{}), strings.Fields(line))
 		got := strings.Join(arranged[slices.Index(arranged, "--")+1:], " ")
-		got = strings.ReplaceAll(got, command.Omitted, "?")
+		got = strings.ReplaceAll(got, command.OmittedArg, "?")
 		if err != nil || got != want {
 			t.Errorf("%s: %q instead of %q, %v", line, got, want, err)
 		}
@@ -69,7 +69,7 @@ func TestFlagsAfterTheProgram(t *testing.T) {
 
 // The releases accepted the -- between pool and product, too.
 func TestRunWithPoolBeforeDashes(t *testing.T) {
-	pages := commandtest.PagesOf(map[string]string{
+	pages := commandtest.JSONHandler(map[string]string{
 		"/v1/pools/design": `{"definition":{"products":{"cad":{},"sh":{}}}}`,
 		"/v1/pools/cad":    `{"definition":{"products":{"cad":{}}}}`,
 		"/v1/pools/sh":     `{"definition":{"products":{"sh":{}}}}`,
@@ -92,7 +92,7 @@ func TestRunWithPoolBeforeDashes(t *testing.T) {
 			r.URL.RawQuery = "" // a stale read gets the same page
 			pages.ServeHTTP(w, r)
 		}))
-		got := run(t, commandtest.At(node), strings.Fields("run "+line)...)
+		got := run(t, commandtest.EnvironFor(node), strings.Fields("run "+line)...)
 		node.Close()
 		if ask.Pool+"/"+ask.Product != want {
 			t.Errorf("%s: asked for %s/%s instead of %s: %+v", line, ask.Pool, ask.Product, want, got)

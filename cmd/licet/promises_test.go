@@ -7,4 +7,4 @@ import (
 )
 
 // Scripts that were written for an earlier version find each command and flag.
-func TestCommandsStay(t *testing.T) { commandtest.CommandsStay(t, program()) }
+func TestCommandsStay(t *testing.T) { commandtest.CheckReleasedCommands(t, program()) }

@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
-var run = commandtest.Of(program())
+var run = commandtest.ProgramRunner(program())
 
 // verbs are all commands that do something, by their words.
 func verbs(commands []*cli.Command, path ...string) [][]string {
@@ -51,7 +51,7 @@ func TestEveryVerbRefusesWhatItDoesNotKnow(t *testing.T) {
 			"a negative time":      {"--timeout", "-1s"},
 			"a long time":          {"--timeout", "2h"},
 		} {
-			got := run(t, commandtest.At(f.Server), append(append(append([]string{}, words...), arguments...), more...)...)
+			got := run(t, commandtest.EnvironFor(f.Server), append(append(append([]string{}, words...), arguments...), more...)...)
 			if got.Code != command.ExitUsage || got.Out != "" ||
 				!strings.Contains(got.Err, name) && !strings.Contains(got.Err, `"detail":"`+name) {
 				t.Errorf("%s with %s: exit %d, %q, %q", name, what, got.Code, got.Out, got.Err)
@@ -65,7 +65,7 @@ func TestEveryVerbRefusesWhatItDoesNotKnow(t *testing.T) {
 				continue // one argument is enough
 			}
 			for _, short := range [][]string{arguments[:i], append(append([]string{}, arguments[:i]...), "")} {
-				got := run(t, commandtest.At(f.Server), append(append([]string{}, words...), short...)...)
+				got := run(t, commandtest.EnvironFor(f.Server), append(append([]string{}, words...), short...)...)
 				want := name + ": " + arguments[i] + " is missing\n"
 				if got.Code != command.ExitUsage || !strings.Contains(got.Err, want) && !strings.Contains(got.Err, "is missing") {
 					t.Errorf("%s %q: exit %d, %q, want %q", name, short, got.Code, got.Err, want)
@@ -73,14 +73,14 @@ func TestEveryVerbRefusesWhatItDoesNotKnow(t *testing.T) {
 			}
 		}
 		if !open && find(t, words).Flags == nil {
-			got := run(t, commandtest.At(f.Server), append(append(append([]string{}, words...), arguments...), "extra")...)
+			got := run(t, commandtest.EnvironFor(f.Server), append(append(append([]string{}, words...), arguments...), "extra")...)
 			if got.Code != command.ExitUsage || !strings.Contains(got.Err, `"extra" is one argument too many`) {
 				t.Errorf("%s with one too many: exit %d, %q", name, got.Code, got.Err)
 			}
 		}
 	}
-	if len(f.Asked) > 0 {
-		t.Errorf("requests were sent: %v", f.Asked)
+	if len(f.Requests) > 0 {
+		t.Errorf("requests were sent: %v", f.Requests)
 	}
 }
 
@@ -274,12 +274,12 @@ func TestMisuse(t *testing.T) {
 	for _, tt := range misuse {
 		t.Run(tt.args, func(t *testing.T) {
 			args := strings.Fields(tt.args)
-			got := run(t, commandtest.At(f.Server), args...)
+			got := run(t, commandtest.EnvironFor(f.Server), args...)
 			if got.Code != command.ExitUsage || got.Out != "" || !strings.Contains(got.Err, tt.want) ||
 				!strings.HasPrefix(got.Err, "licet: ") || !strings.Contains(got.Err, "\nnext: ") {
 				t.Errorf("exit %d, %q, %q, want %q", got.Code, got.Out, got.Err, tt.want)
 			}
-			asJSON := run(t, append(commandtest.At(f.Server), "LICET_OUTPUT=json"), args...)
+			asJSON := run(t, append(commandtest.EnvironFor(f.Server), "LICET_OUTPUT=json"), args...)
 			if asJSON.Code != command.ExitUsage || !strings.HasPrefix(asJSON.Err, `{"code":"usage",`) ||
 				strings.Count(asJSON.Err, "\n") != 1 {
 				t.Errorf("as JSON: exit %d, %q", asJSON.Code, asJSON.Err)
@@ -289,8 +289,8 @@ func TestMisuse(t *testing.T) {
 			}
 		})
 	}
-	if entries, err := os.ReadDir("."); err != nil || len(entries) > 0 || len(f.Asked) > 0 {
-		t.Errorf("something was done all the same: %v %v, requests %v", entries, err, f.Asked)
+	if entries, err := os.ReadDir("."); err != nil || len(entries) > 0 || len(f.Requests) > 0 {
+		t.Errorf("something was done all the same: %v %v, requests %v", entries, err, f.Requests)
 	}
 }
 
@@ -303,7 +303,7 @@ func TestLongNamesAreCut(t *testing.T) {
 		"contract list --token-file ", "contract list --ca ",
 		"config check ", "server --config ", "vendor sign --key vendor.key ", "contract list ",
 	} {
-		got := run(t, commandtest.At(f.Server), strings.Fields(args+long)...)
+		got := run(t, commandtest.EnvironFor(f.Server), strings.Fields(args+long)...)
 		if got.Code != command.ExitUsage || len(got.Err) > 600 {
 			t.Errorf("%s: exit %d, an error of %d bytes: %.300s", args, got.Code, len(got.Err), got.Err)
 		}
@@ -321,10 +321,10 @@ func TestFlagsStandAnywhere(t *testing.T) {
 		"instance create --allocate primary=15 --request-id one -o=json -- themis bordeaux",
 	} {
 		f := commandtest.NewFake(t, 201, body)
-		got := run(t, commandtest.At(f.Server), strings.Fields(args)...)
-		if got.Code != command.ExitOK || got.Out != body+"\n" || got.Err != "" || f.Keys[0] != "one" ||
-			f.Asked[0] != "POST /v1/instances" || f.Bodies[0] != `{"allocation":{"primary":15},"contract":"themis","name":"bordeaux"}` {
-			t.Errorf("%s: %+v, asked %v %v", args, got, f.Asked, f.Bodies)
+		got := run(t, commandtest.EnvironFor(f.Server), strings.Fields(args)...)
+		if got.Code != command.ExitOK || got.Out != body+"\n" || got.Err != "" || f.RequestIDs[0] != "one" ||
+			f.Requests[0] != "POST /v1/instances" || f.Bodies[0] != `{"allocation":{"primary":15},"contract":"themis","name":"bordeaux"}` {
+			t.Errorf("%s: %+v, asked %v %v", args, got, f.Requests, f.Bodies)
 		}
 	}
 }
@@ -361,12 +361,12 @@ func TestClosedOutput(t *testing.T) {
 	} {
 		var err bytes.Buffer
 		code := program().Run(context.Background(), append([]string{"licet"}, args...),
-			command.Streams{Out: closedPipe{}, Err: &err, Environ: commandtest.At(f.Server)})
+			command.Streams{Out: closedPipe{}, Err: &err, Environ: commandtest.EnvironFor(f.Server)})
 		if code != command.ExitInternal || !strings.Contains(err.String(), "broken pipe") {
 			t.Errorf("%v: exit %d, %q", args, code, err.String())
 		}
 		code = program().Run(context.Background(), append([]string{"licet"}, args...), command.Streams{
-			Out: closedPipe{}, Err: closedPipe{}, Environ: commandtest.At(f.Server),
+			Out: closedPipe{}, Err: closedPipe{}, Environ: commandtest.EnvironFor(f.Server),
 		})
 		if code != command.ExitInternal {
 			t.Errorf("%v: exit %d", args, code)

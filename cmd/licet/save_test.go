@@ -55,7 +55,7 @@ func TestSave(t *testing.T) {
 			if text, err := os.ReadFile(filepath.Join(dir, c.file)); err != nil || string(text) != "new" {
 				t.Errorf("%s has %q, %v", c.file, text, err)
 			}
-			if got := commandtest.Mode(t, filepath.Join(dir, c.file)); got != c.after {
+			if got := commandtest.FileMode(t, filepath.Join(dir, c.file)); got != c.after {
 				t.Errorf("its mode is %o", got)
 			}
 			after, err := os.Lstat(filepath.Join(dir, "out"))
@@ -161,7 +161,7 @@ func TestWhatIsNotSaved(t *testing.T) {
 func TestSaveToTheOutput(t *testing.T) {
 	t.Parallel()
 	f := commandtest.NewFake(t, 201, `{"id":7,"name":"ci","role":"auditor","token":"licet_secret"}`)
-	got := run(t, commandtest.At(f.Server), "token", "create", "ci", "--role", "auditor", "--out", "-")
+	got := run(t, commandtest.EnvironFor(f.Server), "token", "create", "ci", "--role", "auditor", "--out", "-")
 	if got.Code != command.ExitOK || got.Out != "licet_secret\n" {
 		t.Errorf("token create --out -: got %+v, want only the token", got)
 	}

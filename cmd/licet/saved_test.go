@@ -78,15 +78,15 @@ func inputs(t *testing.T) map[string]input {
 	if err != nil {
 		t.Fatal(err)
 	}
-	commandtest.Write(t, "vendor.key", string(private))
-	commandtest.Write(t, "vendor.pub", public)
-	commandtest.Write(t, "contract.yaml", commandtest.ContractYAML)
-	commandtest.Write(t, "license", licenseText)
-	commandtest.Write(t, "renewals", "themis,2026-06-30\n") // so that it is refused, and renews nothing
+	commandtest.WriteFile(t, "vendor.key", string(private))
+	commandtest.WriteFile(t, "vendor.pub", public)
+	commandtest.WriteFile(t, "contract.yaml", commandtest.ContractYAML)
+	commandtest.WriteFile(t, "license", licenseText)
+	commandtest.WriteFile(t, "renewals", "themis,2026-06-30\n") // so that it is refused, and renews nothing
 	run.Want(t, command.ExitOK, "", "vendor", "sign", "contract.yaml", "--key", "vendor.key", "--out", "contract")
 	run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "paris", "--clients", "app", "--hosts", "localhost")
 	run.Want(t, command.ExitOK, "", "tls", "request", "lyon")
-	got := run(t, commandtest.At(exportFake(t, true).Server), "audit", "export", "--after", "4", "--out", "trail")
+	got := run(t, commandtest.EnvironFor(exportFake(t, true).Server), "audit", "export", "--after", "4", "--out", "trail")
 	if got.Code != command.ExitOK {
 		t.Fatalf("audit export: got %+v, want success", got)
 	}
@@ -94,7 +94,7 @@ func inputs(t *testing.T) map[string]input {
 		"    chloé ws (v1) (flex/27000 1), start Mon 3/2 9:05\n"
 	const serverLog = "9:00:00 (lmgrd) TIMESTAMP 3/2/2026\n9:05:00 (acmelm) OUT: \"fem\" chloé@ws\n" +
 		"9:35:00 (acmelm) IN: \"fem\" chloé@ws\n"
-	commandtest.Write(t, "lmgrd.log", serverLog)
+	commandtest.WriteFile(t, "lmgrd.log", serverLog)
 	has := func(name string) string {
 		text, err := os.ReadFile(name)
 		if err != nil {
@@ -216,9 +216,9 @@ func TestFilesAreReadHoweverTheyAreSaved(t *testing.T) {
 			if garbage := in.try(t, "garbage\x01"); garbage == clean {
 				t.Fatalf("whatever the file has, it comes to the same: %s", clean)
 			}
-			ways := []map[string]func(string) string{commandtest.Savings}
+			ways := []map[string]func(string) string{commandtest.FileEncodings}
 			if in.mailed {
-				ways = append(ways, commandtest.Mailings)
+				ways = append(ways, commandtest.MailFormats)
 			}
 			for _, way := range ways {
 				for how, save := range way {
@@ -236,32 +236,32 @@ func TestMailsThatCantBeRead(t *testing.T) {
 	t.Chdir(t.TempDir())
 	all := inputs(t)
 	older := all["contract apply FILE"].clean
-	commandtest.Write(t, "contract.yaml", strings.Replace(commandtest.ContractYAML, "revision: 2", "revision: 3", 1))
+	commandtest.WriteFile(t, "contract.yaml", strings.Replace(commandtest.ContractYAML, "revision: 2", "revision: 3", 1))
 	newer := run.Want(t, command.ExitOK, "", "vendor", "sign", "contract.yaml", "--key", "vendor.key").Out
-	commandtest.Write(t, "mail", commandtest.Folded(newer)+"\nAnn wrote:\n"+commandtest.Lined(commandtest.Folded(older), "> "))
+	commandtest.WriteFile(t, "mail", commandtest.WrapLines(newer)+"\nAnn wrote:\n"+commandtest.PrefixLines(commandtest.WrapLines(older), "> "))
 	run.Want(t, command.ExitRefused, "revision 3 of contract themis and revision 2 of contract themis", "vendor",
 		"verify", "mail", "--public-key", "vendor.pub")
-	commandtest.Write(t, "mail", "\r\n")
+	commandtest.WriteFile(t, "mail", "\r\n")
 	run.Want(t, command.ExitRefused, "mail is empty", "vendor", "verify", "mail", "--public-key", "vendor.pub")
-	commandtest.Write(t, "mail", newer[:200])
+	commandtest.WriteFile(t, "mail", newer[:200])
 	run.Want(t, command.ExitRefused, "its end is missing", "vendor", "verify", "mail", "--public-key", "vendor.pub")
-	commandtest.Write(t, "mail", "Dear Ann,\n"+commandtest.Folded(newer[:200]))
+	commandtest.WriteFile(t, "mail", "Dear Ann,\n"+commandtest.WrapLines(newer[:200]))
 	run.Want(t, command.ExitRefused, "its end is missing", "vendor", "verify", "mail", "--public-key", "vendor.pub")
 }
 
 // try runs the command on a file with this text, and returns all that came of it.
 func (in input) try(t *testing.T, text string) string {
 	t.Helper()
-	commandtest.Write(t, "input", text)
+	commandtest.WriteFile(t, "input", text)
 	if in.made != "" {
 		_ = os.Remove(in.made)
 	}
 	f := commandtest.NewFake(t, 200, "{}")
-	got := run(t, commandtest.At(f.Server), strings.Fields(strings.ReplaceAll(in.args, "{}", "input"))...)
+	got := run(t, commandtest.EnvironFor(f.Server), strings.Fields(strings.ReplaceAll(in.args, "{}", "input"))...)
 	files, err := filepath.Glob("*")
 	if err != nil {
 		t.Fatal(err)
 	}
 	bodies := strings.TrimRight(strings.Join(f.Bodies, ""), "\n")
-	return fmt.Sprintf("exit %d, %s%s, asked for %v %s with %s; files: %v", got.Code, got.Out, got.Err, f.Asked, bodies, f.Token, files)
+	return fmt.Sprintf("exit %d, %s%s, asked for %v %s with %s; files: %v", got.Code, got.Out, got.Err, f.Requests, bodies, f.Token, files)
 }

@@ -23,7 +23,7 @@ func TestListsAsWorkbook(t *testing.T) {
 		}
 		f := commandtest.NewFake(t, 200, g.answer)
 		file := filepath.Join(dir, g.name+".xlsx")
-		got := run(t, commandtest.At(f.Server), append(strings.Fields(g.args), "-o", file)...)
+		got := run(t, commandtest.EnvironFor(f.Server), append(strings.Fields(g.args), "-o", file)...)
 		packed, err := os.ReadFile(file)
 		if got.Code != command.ExitOK || got.Out != "" || err != nil || !strings.HasPrefix(string(packed), "PK") {
 			t.Errorf("%s: read error %v, result %+v; want a workbook and no output", g.args, err, got)
@@ -37,8 +37,8 @@ func TestListsAsWorkbook(t *testing.T) {
 		}
 	}
 	f := commandtest.NewFake(t, 200, commandtest.LeaseAnswer)
-	got := run(t, commandtest.At(f.Server), "lease", "show", "42", "-o", filepath.Join(dir, "x.xlsx"))
-	if got.Code != command.ExitUsage || len(f.Asked) > 0 {
+	got := run(t, commandtest.EnvironFor(f.Server), "lease", "show", "42", "-o", filepath.Join(dir, "x.xlsx"))
+	if got.Code != command.ExitUsage || len(f.Requests) > 0 {
 		t.Errorf("lease show into a workbook: got %+v, want a usage error before any request", got)
 	}
 }
@@ -50,8 +50,8 @@ func TestExportForPeople(t *testing.T) {
 		"accent": "name,area,account state\r\nchloé,primary,Yes\r\n\"ann;=1+1\",primary,No\r\n",
 	} {
 		f := commandtest.NewFake(t, 200, export)
-		f.Kind = "text/csv"
-		if got := run(t, commandtest.At(f.Server), "account", "export", "1"); got.Out != export {
+		f.ContentType = "text/csv"
+		if got := run(t, commandtest.EnvironFor(f.Server), "account", "export", "1"); got.Out != export {
 			t.Errorf("%s: the output is %q", name, got.Out)
 		}
 		rows, err := csv.NewReader(strings.NewReader(export)).ReadAll()
@@ -60,7 +60,7 @@ func TestExportForPeople(t *testing.T) {
 		}
 		for _, end := range []string{".csv", ".xlsx"} {
 			file := filepath.Join(t.TempDir(), name+end)
-			run(t, commandtest.At(f.Server), "account", "export", "1", "--out", file)
+			run(t, commandtest.EnvironFor(f.Server), "account", "export", "1", "--out", file)
 			saved, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)

@@ -44,7 +44,7 @@ func TestVendorEndorse(t *testing.T) {
 	}
 	f := commandtest.NewFake(t, 200,
 		`{"added":{"id":"881c57196f63382c","pem":"p","state":"in_force","name":"desk"},"revoked":{"id":"9f86d081884c7d65","pem":"p","state":"revoked"}}`)
-	got := run(t, commandtest.At(f.Server), "vendor-key", "apply", out)
+	got := run(t, commandtest.EnvironFor(f.Server), "vendor-key", "apply", out)
 	if got.Code != command.ExitOK || !strings.Contains(got.Out, "accepts contracts from key 881c57196f63382c (desk)") ||
 		!strings.Contains(got.Out, "rejects new contracts signed with key 9f86d081884c7d65") {
 		t.Errorf("vendor-key apply: got %+v, want it to name the new key and the revoked one", got)

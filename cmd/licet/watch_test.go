@@ -65,7 +65,7 @@ func TestWatch(t *testing.T) {
 		}
 		_, _ = io.WriteString(w, body)
 	})
-	environ := append(commandtest.At(f.Server), "LICET_TIMEOUT=200ms")
+	environ := append(commandtest.EnvironFor(f.Server), "LICET_TIMEOUT=200ms")
 	pool := func(name string) string {
 		return `{"pools":[{"definition":{"name":"` + name + `","contract":"c","size":1,"products":{}},"state":"active"}]}`
 	}

@@ -189,7 +189,7 @@ func (x *site) start() error {
 		tokens = append(tokens, api.NewToken(actor, tokenOf(actor)))
 	}
 	handler, err := api.New(api.Options{
-		Node: server.Node{Node: x.node, Left: func() {}}, Tokens: tokens, Log: o.Log, RequestTimeout: o.RequestTimeout,
+		Node: server.Node{Node: x.node, OnLeave: func() {}}, Tokens: tokens, Log: o.Log, RequestTimeout: o.RequestTimeout,
 		TrustedProxies: proxies,
 	})
 	if err != nil {

@@ -57,7 +57,7 @@ func newShop(h *hosting) *shop {
 	s := &shop{hosting: h}
 	for _, x := range h.list {
 		handler, err := api.New(api.Options{
-			Node:           unluckyNode{server.Node{Node: x.node, Left: func() {}}},
+			Node:           unluckyNode{server.Node{Node: x.node, OnLeave: func() {}}},
 			Tokens:         []api.Token{api.NewToken("shop", tokenOf("shop"))},
 			RequestTimeout: patience,
 		})

@@ -26,7 +26,7 @@ func (s *site) apiHost() string { return s.id + ":80" }
 func (s *site) serveAPI(p *process) {
 	const timeout = 3 * time.Second
 	handler, err := api.New(api.Options{
-		Node:           server.Node{Node: p.node, Left: func() {}},
+		Node:           server.Node{Node: p.node, OnLeave: func() {}},
 		Tokens:         []api.Token{api.NewToken("desks", deskToken)},
 		RequestTimeout: timeout,
 	})

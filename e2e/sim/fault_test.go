@@ -311,7 +311,7 @@ func (w *world) transfer(_ fault, s *site) {
 	}
 	ctx, cancel := context.WithTimeout(w.ctx, 5*time.Second)
 	defer cancel()
-	w.note("%s asks for another leader: %v", s.id, n.Transfer(ctx, "", theOperator))
+	w.note("%s asks for another leader: %v", s.id, n.TransferLeadership(ctx, "", theOperator))
 }
 
 var errDown = errors.New("it is down")
@@ -352,7 +352,7 @@ func (w *world) remove(asked, s *site) error {
 	ctx, cancel := context.WithTimeout(w.ctx, 5*time.Second)
 	defer cancel()
 	s.removed.Store(true)
-	err := n.Remove(ctx, s.id, theOperator)
+	err := n.RemoveMember(ctx, s.id, theOperator)
 	w.note("%s is to be removed: %v", s.id, err)
 	return err
 }

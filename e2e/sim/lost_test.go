@@ -134,7 +134,7 @@ func (w *world) askFor(s *site) {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(w.ctx, 2*time.Second)
-		err := n.Replace(ctx, s.id, theOperator)
+		err := n.ReplaceMember(ctx, s.id, theOperator)
 		cancel()
 		if err == nil {
 			return

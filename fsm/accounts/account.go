@@ -49,8 +49,8 @@ type Account struct {
 	// ActivatedMs is when the account last got a license after its creation, or 0 if that is not known
 	// (rule A9).
 	ActivatedMs int64
-	// ExemptMs is when its exemption from being blocked as dormant ends or ended, or 0 if it never had one.
-	ExemptMs int64
+	// ExemptUntilMs is when its exemption from being blocked as dormant ends or ended, or 0 if it never had one.
+	ExemptUntilMs int64
 	// Profile is nil unless a directory sent one. It must not be changed.
 	Profile *fsmpb.Profile
 	// FixedID holds the DirectoryID after a rename, when the name can't supply it any more.
@@ -108,7 +108,7 @@ func (a *Account) Proto() *fsmpb.AccountRecord {
 		AfterTrial:    a.afterTrial,
 		LoginMs:       a.LoginMs,
 		ActivatedMs:   a.ActivatedMs,
-		ExemptUntilMs: a.ExemptMs,
+		ExemptUntilMs: a.ExemptUntilMs,
 	}
 }
 
@@ -131,7 +131,7 @@ func AccountFromProto(r *fsmpb.AccountRecord) *Account {
 		afterTrial:    r.GetAfterTrial(),
 		LoginMs:       r.GetLoginMs(),
 		ActivatedMs:   r.GetActivatedMs(),
-		ExemptMs:      r.GetExemptUntilMs(),
+		ExemptUntilMs: r.GetExemptUntilMs(),
 	}
 }
 
@@ -142,7 +142,7 @@ func (a *Account) Revision() uint64 {
 		Name:          a.Name,
 		Area:          a.Area,
 		Blocked:       a.Blocked,
-		ExemptUntilMs: a.ExemptMs,
+		ExemptUntilMs: a.ExemptUntilMs,
 	})
 }
 

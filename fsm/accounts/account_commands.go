@@ -180,7 +180,7 @@ func (s *State) findInstanceAndAccount(serial uint64, name string) (*Instance, *
 // reports its own counts, because the two sets of counts would conflict (rules A1, I5).
 func (t *Tables) managedInstance(serial uint64) (*Instance, *fsmpb.Refusal) {
 	i, refusal := t.FindInstance(serial)
-	if refusal == nil && i.Reports {
+	if refusal == nil && i.KeepsOwnAccounts {
 		return nil, refusals.New(refusals.InstanceReports, "serial", serial)
 	}
 	return i, refusal

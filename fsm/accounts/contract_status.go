@@ -19,8 +19,8 @@ type ContractStatus struct {
 	Ended bool
 	// KeyRevoked is true if the signer's key has been revoked. The contract stays in force.
 	KeyRevoked bool
-	// Waits is true if the contract has not started yet.
-	Waits bool
+	// NotStarted is true if the contract has not started yet.
+	NotStarted bool
 	// Unproven is true if the vendor has bound the contract to a signing key, but no chain of key rotation records
 	// leads from that key to the cluster's current one. The cluster then can't prove that the contract is its own.
 	Unproven bool
@@ -35,7 +35,7 @@ func (t *Tables) contractStatus(c *contracts.Contract) ContractStatus {
 		Over:       allocated.Above(c.Users),
 		Ended:      c.HasEnded(t.Now),
 		KeyRevoked: t.SignerRevoked(c),
-		Waits:      t.Now.WallMs < c.StartMs(),
+		NotStarted: t.Now.WallMs < c.StartMs(),
 		Unproven:   c.Binding != "" && t.ProofChain(c) == nil,
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 // An active account is idle while its user doesn't log in. After enough idle days it can be blocked as dormant, which
 // frees its license until the next login (rule A9). An administrator does this once with BlockDormant, or sets a
-// standing rule (Instance.DormantDays). Accounts are blocked in batches, and Instance.IdleByMs holds the cutoff time
+// standing rule (Instance.DormantDays). Accounts are blocked in batches, and Instance.IdleCutoffMs holds the cutoff time
 // until the last batch is done.
 
 // MaxDormantDays is the longest period without a login that a command can specify (rule A9).
@@ -25,7 +25,7 @@ const MaxDormantDays = 3650
 // idleFromMs returns the start of the first whole day (UTC) after the account last logged in, got its license
 // or was exempt. The state keeps only the day of a login, so it counts whole days.
 func (a *Account) idleFromMs() int64 {
-	lastExemptMs := a.ExemptMs - 1
+	lastExemptMs := a.ExemptUntilMs - 1
 	lastMs := max(a.CreatedMs, a.ActivatedMs, a.LoginMs, lastExemptMs)
 	return startOfNextDay(lastMs)
 }
@@ -36,13 +36,13 @@ func startOfNextDay(ms int64) int64 { return (ms/base.DayMs + 1) * base.DayMs }
 // Exempt reports whether the account is exempt from being blocked as dormant at wall time nowMs (rule A9).
 // untilMs is the end of a temporary exemption, and otherwise 0.
 func (a *Account) Exempt(nowMs int64) (exempt bool, untilMs int64) {
-	if a.ExemptMs <= nowMs {
+	if a.ExemptUntilMs <= nowMs {
 		return false, 0
 	}
-	if a.ExemptMs == base.MaxDateMs { // the exemption is permanent
+	if a.ExemptUntilMs == base.MaxDateMs { // the exemption is permanent
 		return true, 0
 	}
-	return true, a.ExemptMs
+	return true, a.ExemptUntilMs
 }
 
 // ExemptAccount begins or ends an exemption (rule A9). A dormant account that becomes exempt gets a license,
@@ -58,13 +58,13 @@ func (s *State) ExemptAccount(cmd *fsmpb.ExemptAccount) (fsmpb.Result, *fsmpb.Re
 		return nil, refusal
 	}
 	// Unless the command sets an exemption, a running one ends now.
-	until := min(a.ExemptMs, s.Now.WallMs)
+	until := min(a.ExemptUntilMs, s.Now.WallMs)
 	if cmd.Exempt {
 		until = cmp.Or(cmd.UntilMs, base.MaxDateMs)
 		a = s.reactivateDormant(i, a)
 	}
 	next := store.Edit(a)
-	next.ExemptMs = until
+	next.ExemptUntilMs = until
 	s.SetAccount(next)
 	return s.accountResult(i, next), nil
 }
@@ -162,8 +162,8 @@ func (s *State) PutDormancyRule(cmd *fsmpb.PutDormancyRule) (fsmpb.Result, *fsmp
 // the instance.
 func (s *State) beginDormancy(next *Instance, days uint32, limit int) *fsmpb.DormantAccounts {
 	cutoffMs := s.Now.WallMs - int64(days)*base.DayMs
-	next.IdleByMs = max(next.IdleByMs, cutoffMs)
-	total := s.termsBetween(idleTerm(next.Serial, 0), idleTerm(next.Serial, next.IdleByMs+1))
+	next.IdleCutoffMs = max(next.IdleCutoffMs, cutoffMs)
+	total := s.termsBetween(idleTerm(next.Serial, 0), idleTerm(next.Serial, next.IdleCutoffMs+1))
 	if total > 0 {
 		s.notices().AddNotice(&notices.Notice{
 			Kind:     notices.AccountsDormant,
@@ -187,8 +187,8 @@ func (s *State) continueDormancy(next *Instance, limit int) *fsmpb.DormantAccoun
 	result := &fsmpb.DormantAccounts{Serial: next.Serial}
 	for {
 		a := s.longestIdleAccount(next.Serial)
-		if a == nil || a.idleFromMs() > next.IdleByMs {
-			next.IdleByMs = 0
+		if a == nil || a.idleFromMs() > next.IdleCutoffMs {
+			next.IdleCutoffMs = 0
 			break
 		}
 		if len(result.Names) == limit {
@@ -211,7 +211,7 @@ func (s *State) ExpireDormant(done *fsmpb.Expired) {
 		}
 		i, _ := s.InstanceTable.Get(due.ID)
 		var batch *fsmpb.DormantAccounts
-		if i.IdleByMs == 0 {
+		if i.IdleCutoffMs == 0 {
 			batch = s.beginDormancy(store.Edit(i), i.DormantDays, budget)
 		} else {
 			batch = s.continueDormancy(store.Edit(i), budget)
@@ -238,14 +238,14 @@ func (t *Tables) ScheduleDormancy(serial uint64) {
 	if !ok {
 		return
 	}
-	if i.IdleByMs == 0 && !t.dormancyRuleApplies(i) {
+	if i.IdleCutoffMs == 0 && !t.dormancyRuleApplies(i) {
 		return
 	}
 	// An instance that is in the middle of blocking accounts is due at once.
 	due := base.Deadline{ID: serial}
-	if i.IdleByMs == 0 {
+	if i.IdleCutoffMs == 0 {
 		a := t.longestIdleAccount(serial)
-		if a == nil || a.ExemptMs == base.MaxDateMs {
+		if a == nil || a.ExemptUntilMs == base.MaxDateMs {
 			return
 		}
 		dormantMs := a.idleFromMs() + int64(i.DormantDays)*base.DayMs

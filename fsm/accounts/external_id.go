@@ -104,7 +104,7 @@ func (r *syncRun) reassignNames() {
 		}
 		next := store.Edit(a)
 		next.Profile = nil
-		next.ExemptMs = 0
+		next.ExemptUntilMs = 0
 		next.LoginMs = 0
 		next.ActivatedMs = r.state.Now.WallMs
 		next.ChangedMs = r.state.Now.WallMs

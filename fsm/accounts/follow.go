@@ -149,7 +149,7 @@ func (s *State) setGrant(c *contracts.Contract, grant *fsmpb.UserGrant) {
 	next := store.Edit(c)
 	next.UserGrant = grant
 	if grant.ExpiryMs != c.UserGrant.ExpiryMs || grant.GraceDays != c.UserGrant.GraceDays {
-		next.Terms++
+		next.DateChanges++
 	}
 	s.contracts().SetContract(next)
 }

@@ -28,10 +28,10 @@ type Instance struct {
 	CreatedMs, ActivatedMs int64
 	// ActivatedRevision is the revision of the license key used in the last activation.
 	ActivatedRevision uint64
-	// Reports is true if the instance keeps its own accounts. Active then holds its last reported
+	// KeepsOwnAccounts is true if the instance keeps its own accounts. Active then holds its last reported
 	// counts (rule I5).
-	Reports bool
-	Active  base.Quantities
+	KeepsOwnAccounts bool
+	Active           base.Quantities
 	// Site is the site whose site-operators may change the instance. It may be empty.
 	Site string
 	// Note is one line of free text.
@@ -43,9 +43,9 @@ type Instance struct {
 	// DormantDays is the number of days without a login after which an account is blocked, or 0 for
 	// never (rule A9).
 	DormantDays uint32
-	// IdleByMs is set while dormant accounts are being blocked in several steps. Accounts that were
+	// IdleCutoffMs is set while dormant accounts are being blocked in several steps. Accounts that were
 	// idle by this time are due.
-	IdleByMs int64
+	IdleCutoffMs int64
 	// FirstLoginMs is the day of the instance's first login. It is set only if DormantDays was set before that login.
 	FirstLoginMs int64
 	// Senders holds the last report of each running copy of the application, oldest first. It is empty until a report
@@ -76,12 +76,12 @@ func (i *Instance) record(dst *fsmpb.InstanceRecord, allocation, active []*fsmpb
 		CreatedMs:         i.CreatedMs,
 		ActivatedMs:       i.ActivatedMs,
 		ActivatedRevision: i.ActivatedRevision,
-		Reports:           i.Reports,
+		Reports:           i.KeepsOwnAccounts,
 		Active:            active,
 		Site:              i.Site,
 		Note:              i.Note,
 		DormantDays:       i.DormantDays,
-		IdleByMs:          i.IdleByMs,
+		IdleByMs:          i.IdleCutoffMs,
 		FirstLoginMs:      i.FirstLoginMs,
 		Senders:           i.Senders,
 		Disputed:          i.Disputed,
@@ -105,14 +105,14 @@ func instanceFromProto(r *fsmpb.InstanceRecord) *Instance {
 		CreatedMs:         r.GetCreatedMs(),
 		ActivatedMs:       r.GetActivatedMs(),
 		ActivatedRevision: r.GetActivatedRevision(),
-		Reports:           r.GetReports(),
+		KeepsOwnAccounts:  r.GetReports(),
 		Active:            base.QuantitiesFromProto(r.GetActive()),
 		Site:              r.GetSite(),
 		Note:              r.GetNote(),
 		promised:          base.QuantitiesFromProto(r.GetPromised()),
 		PromisedMs:        r.GetPromisedMs(),
 		DormantDays:       r.GetDormantDays(),
-		IdleByMs:          r.GetIdleByMs(),
+		IdleCutoffMs:      r.GetIdleByMs(),
 		FirstLoginMs:      r.GetFirstLoginMs(),
 		Senders:           r.GetSenders(),
 		Disputed:          r.GetDisputed(),
@@ -135,7 +135,7 @@ func (i *Instance) Revision() uint64 {
 // keyRevision returns the license key's revision. It grows with every change of the instance's allocation, and of the
 // contract's expiry or grace period.
 func (i *Instance) keyRevision(c *contracts.Contract) uint64 {
-	return uint64(i.KeyBase + int64(c.Terms)) //nolint:gosec // G115: revisions are positive and far below 2^63
+	return uint64(i.KeyBase + int64(c.DateChanges)) //nolint:gosec // G115: revisions are positive and far below 2^63
 }
 
 // InstanceKey returns the key of something that has a name within an instance.
@@ -240,7 +240,7 @@ func (t *Tables) instanceStatus(i *Instance) InstanceStatus {
 		status.GraceDays = grant.GraceDays
 		status.keyLimits = keyLimits(i.Allocation, grant)
 	}
-	if !i.Reports {
+	if !i.KeepsOwnAccounts {
 		counts, _ := t.AccountCounts.Get(i.Serial)
 		status.Active = counts.Active
 		status.Blocked = counts.Blocked

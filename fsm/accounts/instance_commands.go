@@ -38,7 +38,7 @@ func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.
 	c := s.ContractNamed(cmd.Contract)
 	// A license key's revision is KeyBase plus the number of changes to the contract's dates. The first key must have
 	// revision 1.
-	keyBase := 1 - int64(c.Terms) //nolint:gosec // G115: the count is far below 2^63
+	keyBase := 1 - int64(c.DateChanges) //nolint:gosec // G115: the count is far below 2^63
 	i := &Instance{
 		Serial:     s.Counters.LastSerial + 1,
 		Contract:   c.Key(),
@@ -211,7 +211,7 @@ func (s *State) checkActivation(i *Instance, key *signed.LicenseKey, active base
 	if current := i.keyRevision(s.ContractNamed(i.Contract)); key.Revision != current {
 		return refusals.New(refusals.KeyStale, "serial", i.Serial, "revision", key.Revision, "current", current)
 	}
-	if !i.Reports || s.Meta.Rules >= rules.OfApplications {
+	if !i.KeepsOwnAccounts || s.Meta.Rules >= rules.OfApplications {
 		// Record the report as it is. Earlier rules do that only for an instance's first report.
 		return nil
 	}

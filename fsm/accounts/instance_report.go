@@ -26,7 +26,7 @@ func (s *State) applyReport(next *Instance, sender string, active base.Quantitie
 	if sender != "" || len(next.Senders) > 0 {
 		s.recordSender(next, sender, active)
 	}
-	next.Reports = true
+	next.KeepsOwnAccounts = true
 	// If several copies of the application (senders) report, the highest count of each area applies.
 	next.Active = before.With(active).With(highestCounts(next.Senders))
 	if s.Meta.Rules >= rules.OfApplications {
@@ -67,7 +67,7 @@ func (t *Tables) indexPromises(i *Instance) {
 // checkNoManagedAccounts refuses a report if the cluster already manages accounts of the instance (rule A1).
 func (s *State) checkNoManagedAccounts(i *Instance) *fsmpb.Refusal {
 	counts, _ := s.AccountCounts.Get(i.Serial)
-	if i.Reports || counts.empty() {
+	if i.KeepsOwnAccounts || counts.empty() {
 		return nil
 	}
 	total := counts.Active.Sum() + counts.Blocked.Sum()
@@ -85,7 +85,7 @@ func (t *Tables) promisedCounts(i *Instance) base.Quantities {
 // reportingInstance finds an instance that keeps its own accounts.
 func (t *Tables) reportingInstance(serial uint64) (*Instance, *fsmpb.Refusal) {
 	i, refusal := t.FindInstance(serial)
-	if refusal == nil && !i.Reports {
+	if refusal == nil && !i.KeepsOwnAccounts {
 		return nil, refusals.New(refusals.ReportMissing, "serial", serial)
 	}
 	return i, refusal
@@ -130,7 +130,7 @@ func (s *State) ForgetReport(cmd *fsmpb.ForgetReport) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusal
 	}
 	next := store.Edit(i)
-	next.Reports = false
+	next.KeepsOwnAccounts = false
 	next.Active = nil
 	next.Senders = nil
 	next.promised = nil

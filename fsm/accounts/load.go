@@ -48,7 +48,7 @@ func (s *State) LoadAccount(r *fsmpb.AccountRecord) error {
 	switch {
 	case refusal != nil && refusals.Code(refusal.Code) == refusals.InstanceRemoved:
 		s.Orphans.Set(a.Serial, true)
-	case refusal != nil || i.Reports || !i.Allocation.Has(a.Area):
+	case refusal != nil || i.KeepsOwnAccounts || !i.Allocation.Has(a.Area):
 		return store.Damaged(fmt.Errorf("user %s is not valid for instance %d", a.Name, a.Serial))
 	default:
 		s.addAccountCounts(i, CountsOf(a))

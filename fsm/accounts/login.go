@@ -137,7 +137,7 @@ func (t *Tables) Permit(instance InstanceStatus, accounts []string, nowMs int64)
 		Ends:     lastContract.Ends(),
 		Until:    now.Add(offline),
 		Denial:   t.instanceDenial(instance.Serial, nowMs),
-		Reports:  instance.Reports,
+		Reports:  instance.KeepsOwnAccounts,
 		Areas:    map[string]signed.PermitArea{},
 		Accounts: signed.AccountsSum(accounts),
 	}

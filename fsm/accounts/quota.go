@@ -58,7 +58,7 @@ func (s *State) checkAccountQuota(i *Instance, renamed []renaming, list ...*fsmp
 	}
 	total := uint64(added)
 	for _, instance := range s.instancesInQuota(i.Contract) {
-		if !instance.Reports {
+		if !instance.KeepsOwnAccounts {
 			counts, _ := s.AccountCounts.Get(instance.Serial)
 			total += counts.Active.Sum() + counts.Blocked.Sum()
 		}

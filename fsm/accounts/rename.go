@@ -76,7 +76,7 @@ func mergeAccounts(into, from *Account) *Account {
 	next.CreatedMs = min(into.CreatedMs, from.CreatedMs)
 	next.LoginMs = max(into.LoginMs, from.LoginMs)
 	next.ActivatedMs = max(into.ActivatedMs, from.ActivatedMs)
-	next.ExemptMs = max(into.ExemptMs, from.ExemptMs)
+	next.ExemptUntilMs = max(into.ExemptUntilMs, from.ExemptUntilMs)
 	next.blockedAs = cmp.Or(into.blockedAs, from.blockedAs)
 	next.scimAreas = directoryAccount(from, into).scimAreas
 	next.enabledIn = directoryAccount(from, into).enabledIn

@@ -12,7 +12,7 @@ const sweepLimit = 1000
 // them in batches, and other writes don't have to wait.
 func (s *State) orphanAccounts(i *Instance) {
 	counts, _ := s.AccountCounts.Get(i.Serial)
-	if !i.Reports && !counts.empty() {
+	if !i.KeepsOwnAccounts && !counts.empty() {
 		s.Orphans.Set(i.Serial, true)
 	}
 	s.SubtractAccountCounts(i, counts)

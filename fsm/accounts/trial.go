@@ -53,7 +53,7 @@ func (s *State) followTrial(g contracts.Group, c *contracts.Contract, done *fsmp
 // reports whether they fit. It stops when done lists base.ExpireLimit users, and blocks nobody if done is nil. It skips
 // instances that keep their own users, because the cluster can't block those.
 func (s *State) blockBeyondGrant(g contracts.Group, area string, done *fsmpb.Expired) bool {
-	keepsOwnUsers := func(i *Instance) bool { return i.Reports }
+	keepsOwnUsers := func(i *Instance) bool { return i.KeepsOwnAccounts }
 	instances := slices.DeleteFunc(s.InstancesOf(g, math.MaxInt), keepsOwnUsers)
 	granted := g.MaxUsers(area, s.Now)
 	if lists.Sum(instances, func(i *Instance) uint64 { return s.activeIn(i, area) }) <= granted {

@@ -35,9 +35,9 @@ type Contract struct {
 	// UserGrant records the contract's Group, and the totals and dates that were last applied to the group's instances.
 	// It is nil if the contract has never had named users, and before rules.InstancesFollowContracts.
 	UserGrant *fsmpb.UserGrant
-	// Terms counts the changes to expiry or grace. Each change gives the license keys a new
+	// DateChanges counts the changes to expiry or grace. Each change gives the license keys a new
 	// revision (rule I4).
-	Terms uint64
+	DateChanges uint64
 	// Signer is the id of the vendor key that signed Document.
 	Signer string
 	// Ended is set once an Expire command has applied the contract's end (rules C5, D4).
@@ -50,9 +50,9 @@ type Contract struct {
 	// TrialMs is when the trial began. It is 0 if the contract is not a trial, or is a waiting
 	// revision.
 	TrialMs int64
-	// LinesMs is the wall time up to which the starts and ends of extra seats have been applied (rule D4).
-	LinesMs int64
-	// extra caches the extra seats in force at LinesMs by product, so that a checkout need not scan Doc.Extra.
+	// ExtrasAppliedMs is the wall time up to which the starts and ends of extra seats have been applied (rule D4).
+	ExtrasAppliedMs int64
+	// extra caches the extra seats in force at ExtrasAppliedMs by product, so that a checkout need not scan Doc.Extra.
 	extra map[string]uint64
 	// Next is the revision that waits for its start date, or nil (rule C3). Its own Next waits
 	// behind it.

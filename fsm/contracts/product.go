@@ -25,7 +25,7 @@ func (c *Contract) ProductLine(product string) (signed.Product, bool) {
 
 // ApplyExtras sets the extra seats to those in force at wall time ms.
 func (c *Contract) ApplyExtras(ms int64) {
-	c.LinesMs = ms
+	c.ExtrasAppliedMs = ms
 	c.extra = c.Doc.ExtraAt(time.UnixMilli(ms))
 }
 
@@ -33,7 +33,7 @@ func (c *Contract) ApplyExtras(ms int64) {
 func (c *Contract) nextExtraChange() (earliestMs int64, found bool) {
 	for _, extra := range c.Doc.Extra {
 		for _, changeMs := range []int64{extra.Start.UnixMilli(), extra.Expiry.UnixMilli()} {
-			if changeMs > c.LinesMs && (!found || changeMs < earliestMs) {
+			if changeMs > c.ExtrasAppliedMs && (!found || changeMs < earliestMs) {
 				earliestMs = changeMs
 				found = true
 			}
@@ -50,7 +50,7 @@ func (c *Contract) ReductionTimes() (times []int64) {
 			times = append(times, revision.StartMs())
 		}
 		for _, extra := range revision.Doc.Extra {
-			if ms := extra.Expiry.UnixMilli(); ms > c.LinesMs {
+			if ms := extra.Expiry.UnixMilli(); ms > c.ExtrasAppliedMs {
 				times = append(times, ms)
 			}
 		}

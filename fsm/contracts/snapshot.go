@@ -12,11 +12,11 @@ import (
 func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	r := &fsmpb.ContractRecord{
 		Document: c.Document,
-		Terms:    c.Terms,
+		Terms:    c.DateChanges,
 		Ended:    c.Ended,
 		Binding:  c.Binding,
 		TrialMs:  c.TrialMs,
-		LinesMs:  c.LinesMs,
+		LinesMs:  c.ExtrasAppliedMs,
 		Former:   c.Former,
 		Backlog:  c.Backlog,
 		Own:      c.Own,
@@ -71,7 +71,7 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	}
 	c.Joined = r.Joined
 	c.UserGrant = r.UserGrant
-	c.Terms = r.Terms
+	c.DateChanges = r.Terms
 	c.Ended = r.Ended
 	c.Former = r.Former
 	c.Backlog = r.Backlog

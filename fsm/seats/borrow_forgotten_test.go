@@ -54,7 +54,7 @@ func TestForgottenBorrowCountsOnce(t *testing.T) {
 	was, bob := activateLab(r, "bob")
 	r.Now = r.Now.Add(time.Hour)
 	r.State = MustRestore(t, survivor)
-	r.State.Recovered(r.Now.UnixMilli())
+	r.State.PrepareRecovery(r.Now.UnixMilli())
 
 	r.Must(ann)
 	got := r.Must(bob).GetLease().GetLease()

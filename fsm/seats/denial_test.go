@@ -115,7 +115,7 @@ func TestListOfDenials(t *testing.T) {
 	r.OpenPoolOfOne("a", "a2")
 	r.Must(askFor("a2", "ann"))
 	WantNotices(t, "list", listDenials(r), "b zacharias 1 false", "b ann 1 false", "a ann 2 true")
-	Equal(t, "entries of a", len(r.State.View().Of("a").RecentDenials(r.Now.UnixMilli())), 1)
+	Equal(t, "entries of a", len(r.State.View().ForCustomer("a").RecentDenials(r.Now.UnixMilli())), 1)
 	r.Must(ForgetBody("zacharias"))
 	r.FinishErasure()
 	Equal(t, "the name is stored", bytes.Contains(SnapshotBytes(t, r.State.View()), []byte("zacharias")), false)

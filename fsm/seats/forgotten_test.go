@@ -120,15 +120,15 @@ func TestRecoveriesForgetLeases(t *testing.T) {
 	r := rigReplica(t, 1)
 	lost := takeRig(r, 1) + 1
 	for range seats.MaxForgottenRanges {
-		r.State.Recovered(r.Now.UnixMilli())
+		r.State.PrepareRecovery(r.Now.UnixMilli())
 	}
 	wantCause(r, lost, 2, "forgotten")
-	r.State.Recovered(r.Now.UnixMilli())
+	r.State.PrepareRecovery(r.Now.UnixMilli())
 	wantCause(r, lost, 2, "")
 
 	old := NewReplica(t)
 	old.SetRules(rules.OfActivation)
-	old.State.Recovered(old.Now.UnixMilli())
+	old.State.PrepareRecovery(old.Now.UnixMilli())
 	wantCause(old, 1, 1, "")
 }
 
@@ -139,7 +139,7 @@ func TestForgottenLeaseSupersedesAnEarlierOne(t *testing.T) {
 		earlier := takeRig(r, 1)
 		r.Take("f", 3, 1)
 		r.Now = r.Now.Add(time.Second)
-		r.State.Recovered(r.Now.UnixMilli())
+		r.State.PrepareRecovery(r.Now.UnixMilli())
 		again := CheckoutBody(&fsmpb.Checkout{
 			Pool: "f", Product: "f", User: "bob", Client: "ci", Seat: "1", Holder: Holder(4),
 			Replaces: &fsmpb.Replaced{Lease: earlier + 1, Holder: Holder(2), SeatNumbers: []uint32{1}},
@@ -165,7 +165,7 @@ func TestRecoveryRemovesHomeNodes(t *testing.T) {
 	if o := r.MustVia("lyon", CheckoutBody(ask)); o.GetLease().GetAnchor() == nil {
 		t.Fatalf("want a lease with a home node, got %v", o)
 	}
-	r.State.Recovered(r.Now.UnixMilli())
+	r.State.PrepareRecovery(r.Now.UnixMilli())
 	advance(r, time.Hour)
 	takeRig(r, 2)
 }

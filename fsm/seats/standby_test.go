@@ -241,7 +241,7 @@ func TestRecoveryForgetsAllStandbySeats(t *testing.T) {
 	r.Revise(2, 100, Epoch.AddDate(1, 0, 0))
 	editPool(r, func(p *fsmpb.Pool) { p.Size, p.Products[0].Standby[0].N = 100, 100 })
 	wantStandby(r, AtLyon, 100)
-	r.State.Recovered(r.Now.UnixMilli())
+	r.State.PrepareRecovery(r.Now.UnixMilli())
 	for id := range uint64(101) {
 		wantCause(r, id+1, 1, "forgotten")
 	}

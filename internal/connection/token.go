@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// TokenSecret is the length of a token's secret, in bytes. The bytes are random, so a fast hash is
+// TokenSecretBytes is the length of a token's secret, in bytes. The bytes are random, so a fast hash is
 // enough: nobody can try 2^256 values.
-const TokenSecret = 32
+const TokenSecretBytes = 32
 
 const tokenPrefix = "licet_"
 
@@ -32,8 +32,8 @@ func ParseToken(text string) (id uint64, secret []byte, ok bool) {
 	// Parse errors can be ignored, because a malformed token fails the comparison with TokenText below.
 	id, _ = strconv.ParseUint(number, 10, 64)
 	secret, _ = hex.DecodeString(secretHex)
-	if id == 0 || len(secret) != TokenSecret+crc32.Size || TokenText(id, secret[:TokenSecret]) != text {
+	if id == 0 || len(secret) != TokenSecretBytes+crc32.Size || TokenText(id, secret[:TokenSecretBytes]) != text {
 		return 0, nil, false
 	}
-	return id, secret[:TokenSecret], true
+	return id, secret[:TokenSecretBytes], true
 }

@@ -13,16 +13,16 @@ import (
 // FuzzParseToken checks that ParseToken accepts only a token's exact text, and rejects it after any
 // character has changed.
 func FuzzParseToken(f *testing.F) {
-	good := TokenText(7, bytes.Repeat([]byte{0xab}, TokenSecret))
+	good := TokenText(7, bytes.Repeat([]byte{0xab}, TokenSecretBytes))
 	for _, seed := range []string{
-		"", good, TokenText(1<<64-1, make([]byte, TokenSecret)), strings.ToUpper(good), good[:len(good)-1], good + "0",
+		"", good, TokenText(1<<64-1, make([]byte, TokenSecretBytes)), strings.ToUpper(good), good[:len(good)-1], good + "0",
 		strings.Replace(good, "_7_", "_07_", 1), strings.Replace(good, "_7_", "_+7_", 1),
 		strings.Replace(good, "_7_", "__", 1), "licet_", "licet_1_",
 	} {
 		f.Add(seed, 3, byte(1))
 	}
 	// These are other spellings of a token, each with a valid checksum.
-	secret := strings.Repeat("ab", TokenSecret)
+	secret := strings.Repeat("ab", TokenSecretBytes)
 	for _, seed := range []string{
 		"licet_07_" + secret, "licet_+7_" + secret, "licet_0_" + secret, "licet_7_" + strings.ToUpper(secret),
 		"licet_7_" + secret, "licet_18446744073709551616_" + secret,
@@ -37,7 +37,7 @@ func FuzzParseToken(f *testing.F) {
 			}
 			return
 		}
-		if id == 0 || len(secret) != TokenSecret || TokenText(id, secret) != text {
+		if id == 0 || len(secret) != TokenSecretBytes || TokenText(id, secret) != text {
 			t.Fatalf("%q is token %d, whose text is %q", text, id, TokenText(id, secret))
 		}
 		if at < 0 || at >= len(text) || bits == 0 {
@@ -56,7 +56,7 @@ func TestTokenText(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		id := rapid.Uint64Range(1, 1<<53).Draw(t, "id")
-		secret := rapid.SliceOfN(rapid.Byte(), TokenSecret, TokenSecret).Draw(t, "secret")
+		secret := rapid.SliceOfN(rapid.Byte(), TokenSecretBytes, TokenSecretBytes).Draw(t, "secret")
 		text := TokenText(id, secret)
 		if gotID, got, ok := ParseToken(text); !ok || gotID != id || !bytes.Equal(got, secret) {
 			t.Fatalf("ParseToken(%q) = %d, %x, %t; want %d, %x, true", text, gotID, got, ok, id, secret)

@@ -60,7 +60,7 @@ func logFigures(p *page, features []*logreport.FeatureUsage) {
 	for _, x := range features {
 		checkouts = checkouts + x.Checkouts
 		denials = denials + x.Denials
-		missed = missed + x.True
+		missed = missed + x.TrueDenials
 		if x.Needed != nil && x.Seats > 0 {
 			short += either[uint64](*x.Needed > x.Seats, 1, 0)
 			spare += either[uint64](*x.Needed < x.Seats, 1, 0)
@@ -84,7 +84,7 @@ func logTable(p *page, features []*logreport.FeatureUsage) {
 		"The estimates further down come from a simulation, so they differ somewhat from these counts."
 	for _, x := range features {
 		values := reportnoun.LoggedFeatures.Values(x)
-		s.add(append(values, x.Sure, spokenDates(x.Expires))...)
+		s.add(append(values, x.Certainty, spokenDates(x.Expires))...)
 		row := s.Rows[len(s.Rows)-1]
 		row[len(values)-1].Level = map[recommend.Advice]string{recommend.Buy: "fail", recommend.Check: "warn"}[x.Advice]
 	}
@@ -96,7 +96,7 @@ func logCharts(p *page, x *logreport.FeatureUsage, target replay.Target) {
 	if x.Range != nil {
 		toCheck = x.Range.Why
 	}
-	s.Lead = spokenDates(humanize.JoinNonEmpty(" ", x.Sentence, toCheck, either(x.Sure == "", "", "Certainty: "+x.Sure+".")))
+	s.Lead = spokenDates(humanize.JoinNonEmpty(" ", x.Sentence, toCheck, either(x.Certainty == "", "", "Certainty: "+x.Certainty+".")))
 	s.Footnote = spokenDates(strings.Replace(x.Why, toCheck, "", 1))
 	s.Figure = chart.Timeline(x.Points, time.UTC, "seat")
 	if s.Figure != nil && x.Seats == 0 {

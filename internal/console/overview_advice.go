@@ -104,7 +104,7 @@ func (x *advice) renew(v *visit, name string, basis uint64) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	close(x.done)
-	x.verdicts = cmp.Or(a, new(report.Answer)).Verdicts
+	x.verdicts = cmp.Or(a, new(report.Answer)).Recommendations
 	x.basis = basis
 	x.err = err
 	x.done = nil

@@ -178,7 +178,7 @@ func (h *history) fullDays() map[string]int {
 	r.Pool = ""
 	if h.period.key != "year" {
 		a, _ := r.ask(report.Question{Kind: "verdict"}) // the page then lacks the column
-		verdicts = cmp.Or(a, new(report.Answer)).Verdicts
+		verdicts = cmp.Or(a, new(report.Answer)).Recommendations
 	}
 	for _, verdict := range verdicts {
 		for _, x := range verdict.Pools {
@@ -201,8 +201,8 @@ func (h *history) curve() {
 		s.Half = true
 		s.Ordered = true
 		for _, x := range pool.Trial.Curve {
-			if h.Pool != "" || x.More == 0 || max(x.More-pool.Change(), pool.Change()-x.More) <= 2 {
-				s.add(x.Size, x.Unmet, x.PeopleWait/3600, either[any](x.Jobs > 0, x.JobWait/60, ""), reportnoun.Mark(pool, x))
+			if h.Pool != "" || x.SeatChange == 0 || max(x.SeatChange-pool.Change(), pool.Change()-x.SeatChange) <= 2 {
+				s.add(x.Size, x.Unserved, x.PeopleWait/3600, either[any](x.Jobs > 0, x.JobWait/60, ""), reportnoun.Mark(pool, x))
 			}
 		}
 		s.Actions = h.offer(roles.MayAdminister, link{Text: "Edit the target", To: "/cluster/settings"})
@@ -243,20 +243,20 @@ func (h *history) refusals() (*section, error) {
 	var people []replay.DenialCount
 	var missed uint64
 	for _, x := range a.Denials {
-		missed += either(x.Scarce, x.True, 0)
-		if n := len(people); n > 0 && people[n-1].Of == x.Of {
-			people[n-1].True = people[n-1].True + x.True
-			people[n-1].Requests = people[n-1].Requests + x.Requests
+		missed += either(x.IsShortage, x.TrueDenials, 0)
+		if n := len(people); n > 0 && people[n-1].Group == x.Group {
+			people[n-1].TrueDenials = people[n-1].TrueDenials + x.TrueDenials
+			people[n-1].Attempts = people[n-1].Attempts + x.Attempts
 		} else {
 			people = append(people, *x)
 		}
 	}
 	slices.SortStableFunc(people, func(a, b replay.DenialCount) int {
-		return cmp.Or(cmp.Compare(b.True, a.True), cmp.Compare(b.Requests, a.Requests))
+		return cmp.Or(cmp.Compare(b.TrueDenials, a.TrueDenials), cmp.Compare(b.Attempts, a.Attempts))
 	})
 	for _, x := range people {
 		reason := either(x.Reason == replay.Queueing, "had to wait", humanize.CodeToWords(x.Reason))
-		s.add(h.reported(x.Of), x.True, x.Requests, humanize.JoinNonEmpty(": see the pool's ", reason, humanize.CodeToWords(x.Setting)))
+		s.add(h.reported(x.Group), x.TrueDenials, x.Attempts, humanize.JoinNonEmpty(": see the pool's ", reason, humanize.CodeToWords(x.Setting)))
 	}
 	if len(people) > 0 {
 		s.Lead = "True denials are requests that got no seat within ten minutes. " +
@@ -286,11 +286,11 @@ func (h *history) seatHours() (*section, error) {
 	all := 0.0
 	most := 0.0
 	for _, x := range a.Charges {
-		sums[x.Of] += x.SeatHours
+		sums[x.Payer] += x.SeatHours
 		if x.Amount > 0 {
-			amounts[x.Of] += x.Amount
+			amounts[x.Payer] += x.Amount
 		}
-		all, most = all+x.SeatHours, max(most, sums[x.Of])
+		all, most = all+x.SeatHours, max(most, sums[x.Payer])
 	}
 	if len(amounts) > 0 {
 		s.Head = append(s.Head, either(h.query.Has("download"), a.Currency, "Cost"))

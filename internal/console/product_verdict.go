@@ -96,7 +96,7 @@ func (x *product) noteBusyNow(p *page, used uint64) {
 // curves draws the verdict's curve of one pool, or of the first few, and returns those pools.
 func (x *product) curves(p *page, only string) (drawn []recommend.PoolResult) {
 	for _, pool := range cmp.Or(x.verdict, new(recommend.Recommendation)).Pools {
-		if pool.Trial != nil && cmp.Or(only, pool.Pool) == pool.Pool && (len(drawn) < fewRows || pool.More > 0) {
+		if pool.Trial != nil && cmp.Or(only, pool.Pool) == pool.Pool && (len(drawn) < fewRows || pool.Shortfall > 0) {
 			s := p.table("How many "+x.measure()+"s "+pool.Pool+" needs", "")
 			s.Lead, s.Half, s.Figure = reportnoun.PoolSentence(pool), true, chart.Curve(pool, x.verdict.Target, x.measure())
 			drawn = append(drawn, pool)
@@ -108,7 +108,7 @@ func (x *product) curves(p *page, only string) (drawn []recommend.PoolResult) {
 // reasons is the recommendation in full.
 func (x *product) reasons() string {
 	v := x.verdict
-	return spokenDates(v.Sentence+" "+v.Why) + either(v.Advice == recommend.TooEarly, "", " Certainty: "+v.Sure+".")
+	return spokenDates(v.Sentence+" "+v.Why) + either(v.Advice == recommend.TooEarly, "", " Certainty: "+v.Certainty+".")
 }
 
 // moving says what the verdict moves, and where. People call a pool by its site, if that has no other.
@@ -216,8 +216,8 @@ func (x *product) neediest() string {
 	if x.verdict == nil {
 		return ""
 	}
-	pool := slices.MaxFunc(x.verdict.Pools, func(a, b recommend.PoolResult) int { return cmp.Compare(a.More, b.More) })
-	return either(pool.More > 0, pool.Pool, "")
+	pool := slices.MaxFunc(x.verdict.Pools, func(a, b recommend.PoolResult) int { return cmp.Compare(a.Shortfall, b.Shortfall) })
+	return either(pool.Shortfall > 0, pool.Pool, "")
 }
 
 func (x *product) pool(name string) *apiv1.Pool {

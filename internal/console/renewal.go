@@ -100,7 +100,7 @@ func (v *visit) renewal(p *page, of RenewalOf) error {
 	if err != nil {
 		return err
 	}
-	all, err := v.catalogue("", func() []recommend.Recommendation { return a.Verdicts })
+	all, err := v.catalogue("", func() []recommend.Recommendation { return a.Recommendations })
 	all = slices.DeleteFunc(all, func(x *product) bool { return !x.isRenewedWith(of) })
 	areas, areasErr := v.renewedAreas(of)
 	if err := cmp.Or(err, areasErr); err != nil || len(all)+len(areas) == 0 {
@@ -119,13 +119,13 @@ func (v *visit) renewal(p *page, of RenewalOf) error {
 		return nil
 	}
 	p.Title = humanize.JoinNonEmpty(" with ", p.Title, either(vendor == "", "", all[0].maker()))
-	if slices.ContainsFunc(a.Verdicts, lacksCurves) {
+	if slices.ContainsFunc(a.Recommendations, lacksCurves) {
 		p.Lead = "This report came from a node with an earlier version, which doesn't recommend seats to drop. " +
 			"Generate it again after the upgrade."
-	} else if len(a.Verdicts) > 0 {
+	} else if len(a.Recommendations) > 0 {
 		p.Lead = fmt.Sprintf("These recommendations are based on usage from %s to %s. %s",
 			humanize.FirstDay(a.From.Truncate(day)),
-			humanize.FirstDay(a.Until.Truncate(day)), reportnoun.DescribeTarget(a.Verdicts[0].Target))
+			humanize.FirstDay(a.Until.Truncate(day)), reportnoun.DescribeTarget(a.Recommendations[0].Target))
 	}
 	v.renewalTable(p, all, a.Currency).Footnote = noted(r.notes)
 	renewalUsers(p, areas)
@@ -208,7 +208,7 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 		needed := x.toOrder(either(len(all) > fewPools, "undecided", "see below"))
 		s.add(name, ends, has, j.Peak, cell{Text: needed, Number: true},
 			cell{Text: either(j.Price > 0, recommend.Money(j.Price, currency), ""), Number: true},
-			cell{Text: x.amount(), Number: true}, x.tradeOff(), j.Sure)
+			cell{Text: x.amount(), Number: true}, x.tradeOff(), j.Certainty)
 		today += j.Price * float64(has)
 		verdicts = append(verdicts, *j)
 		if j.Price == 0 {

@@ -100,11 +100,11 @@ func (v *visit) forecasts(s *section, days []stats.Point) {
 }
 
 func whatIfReport(r *reading, s *section) error {
-	q := report.Question{Kind: "what-if", More: replay.DefaultChanges()}
+	q := report.Question{Kind: "what-if", SeatChanges: replay.DefaultChanges()}
 	a, err := r.ask(q)
 	if err == nil && r.seats > 0 && len(a.Scenarios) > 0 {
 		// Only the answer tells how many seats there were.
-		q.More = append(q.More, int64(r.seats)-int64(min(a.Scenarios[0].Size, math.MaxInt32)))
+		q.SeatChanges = append(q.SeatChanges, int64(r.seats)-int64(min(a.Scenarios[0].Size, math.MaxInt32)))
 		a, err = r.ask(q)
 	}
 	if err != nil {

@@ -142,7 +142,7 @@ func (r *reportRun) answerUsage() (err error) {
 
 // answerDenials makes the report "denials".
 func (r *reportRun) answerDenials() error {
-	counts := &replay.DenialCounter{By: map[string]func(*events.Event) string{
+	counts := &replay.DenialCounter{GroupOf: map[string]func(*events.Event) string{
 		"user":    func(e *events.Event) string { return r.source.Name("person", e.User, e.At) },
 		"pool":    func(e *events.Event) string { return e.Pool },
 		"product": func(e *events.Event) string { return e.Product },
@@ -198,7 +198,7 @@ func (r *reportRun) answerWhatIf() error {
 	}); err != nil {
 		return err
 	}
-	for _, change := range withZero(demand.WithWholeSeats(r.question.More)) {
+	for _, change := range withZero(demand.WithWholeSeats(r.question.SeatChanges)) {
 		scenario, err := demand.WhatIf(change, r.Until)
 		switch {
 		case errors.Is(err, replay.ErrNoPool):

@@ -81,7 +81,7 @@ func TestSnapshotsChangeNoAnswer(t *testing.T) {
 			{Kind: "usage", By: "hour", Per: "product", Span: from},
 			{Kind: "denials", Span: from},
 			{Kind: "holders", Idle: 2 * time.Hour},
-			{Kind: "what-if", More: []int64{1}, Span: core.Span{Pool: "design", From: from.From}},
+			{Kind: "what-if", SeatChanges: []int64{1}, Span: core.Span{Pool: "design", From: from.From}},
 		} {
 			diff := cmp.Diff(r.Answer(q, 0), r.Answer(q, r.Files.Last()),
 				cmpopts.IgnoreUnexported(replay.DenialCount{}, replay.Scenario{}), cmpopts.EquateApprox(0, 1e-9))

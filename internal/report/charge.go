@@ -18,7 +18,7 @@ import (
 // Charge is how much of a product a site, a group, a person or a cost centre used.
 type Charge struct {
 	// Payer is empty for seats without a site, group or cost centre.
-	Of      string `json:"of"`
+	Payer   string `json:"of"`
 	Product string `json:"product"`
 	// SeatHours includes offered and lingering seats. A seat of several groups is split evenly.
 	SeatHours float64 `json:"seat_hours"`
@@ -154,7 +154,7 @@ func (b *bill) charges(rates map[poolProduct]float64) []Charge {
 			shown.payer = b.source.Name("person", key.payer, b.From)
 		}
 		merged[shown] = Charge{
-			Of:        shown.payer,
+			Payer:     shown.payer,
 			Product:   shown.product,
 			SeatHours: merged[shown].SeatHours + ms/float64(calc.HourMs),
 			Amount:    merged[shown].Amount + ms*rates[key.billedAs],
@@ -163,7 +163,7 @@ func (b *bill) charges(rates map[poolProduct]float64) []Charge {
 	list := slices.AppendSeq([]Charge{}, maps.Values(merged))
 	totals := map[string]float64{}
 	slices.SortFunc(list, func(a, b Charge) int {
-		return cmp.Or(cmp.Compare(a.Of, b.Of), cmp.Compare(a.Product, b.Product))
+		return cmp.Or(cmp.Compare(a.Payer, b.Payer), cmp.Compare(a.Product, b.Product))
 	})
 	for _, charge := range list {
 		totals[charge.Product] += charge.SeatHours

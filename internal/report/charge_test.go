@@ -56,7 +56,7 @@ func charged(t *testing.T, s report.Source, by string, span core.Span) (string, 
 	}
 	var rows []string
 	for _, x := range a.Charges {
-		rows = append(rows, fmt.Sprintf("%s=%g", strings.TrimSuffix(x.Of, "@acme.example"), x.SeatHours))
+		rows = append(rows, fmt.Sprintf("%s=%g", strings.TrimSuffix(x.Payer, "@acme.example"), x.SeatHours))
 	}
 	return strings.Join(rows, " "), a
 }

@@ -19,7 +19,7 @@ func (s Source) wholeState() *fsm.View {
 	if s.State == nil {
 		return nil
 	}
-	return s.State.Of("")
+	return s.State.ForCustomer("")
 }
 
 // unlessCustomer returns text, or "" for a hosted customer. Use it for details that may reveal the node's files or

@@ -76,7 +76,7 @@ func hosting(t *testing.T, others, days int) *node {
 }
 
 func (n *node) sourceOf(customer string) report.Source {
-	s, v := n.source(), n.State.View().Of(customer)
+	s, v := n.source(), n.State.View().ForCustomer(customer)
 	pools := v.VisiblePoolNames()
 	s.State, s.Covers = v, func(p *fsmpb.Pool, _ time.Time) bool { return slices.Contains(pools, p.Name) }
 	return s
@@ -104,7 +104,7 @@ func TestCustomerReportsAreAsIfAlone(t *testing.T) {
 	for _, days := range []int{1, 4} {
 		alone, among := hosting(t, 0, days).sourceOf("Acme"), hosting(t, 410, days).sourceOf("Acme")
 		unaided := alone
-		unaided.State, unaided.Stats = alone.State.Of(""), nil
+		unaided.State, unaided.Stats = alone.State.ForCustomer(""), nil
 		questions := customerQuestions
 		if days > 1 {
 			// Today, east of Greenwich.
@@ -231,7 +231,7 @@ func TestCustomerIsToldToDropSeatsOnlyIfTheVendorAllows(t *testing.T) {
 	for _, allowed := range []bool{false, true} {
 		change := &fsmpb.ChangeCustomer{Customer: "Acme", RecommendFewerSeats: &allowed}
 		n.Do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeCustomer{ChangeCustomer: change}})
-		verdicts := answer(t, n.sourceOf("Acme"), report.Question{Kind: "verdict"}).Verdicts
+		verdicts := answer(t, n.sourceOf("Acme"), report.Question{Kind: "verdict"}).Recommendations
 		drops := slices.ContainsFunc(verdicts, func(x recommend.Recommendation) bool {
 			return x.Drop+x.Unused+x.Pools[0].Spare > 0 || x.Advice == recommend.HardlyUsed
 		})

@@ -152,7 +152,7 @@ func (h *HourlyStats) UpdateToday(source Source) {
 func (h *HourlyStats) WarmCaches(source Source, view *fsm.View) {
 	const noSuchCustomer = "\x00"
 	source.Stats = h
-	source.State = view.Of(noSuchCustomer)
+	source.State = view.ForCustomer(noSuchCustomer)
 	source.Covers = func(*fsmpb.Pool, time.Time) bool { return false }
 	questions := []Question{
 		{Kind: "usage", Per: string(stats.ByPool)},

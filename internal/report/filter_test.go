@@ -60,7 +60,7 @@ func TestReportsTellVendorsApart(t *testing.T) {
 		return a
 	}
 	verdicts := func() (got []string) {
-		for _, x := range answer(report.Question{Kind: "verdict"}).Verdicts {
+		for _, x := range answer(report.Question{Kind: "verdict"}).Recommendations {
 			got = append(got,
 				fmt.Sprintf("%s/%s %s %d of %d %v", x.Product, x.Vendor, x.Advice, x.Peak, x.Seats, x.Units))
 		}

@@ -20,8 +20,8 @@ type Holder struct {
 	Project string    `json:"project,omitempty"`
 	Seats   uint64    `json:"seats"`
 	Since   time.Time `json:"since"`
-	// Sign is the lease's last renewal. Borrowed seats and those of monitored servers are never renewed.
-	Sign time.Time `json:"sign"`
+	// LastRenewal is the lease's last renewal. Borrowed seats and those of monitored servers are never renewed.
+	LastRenewal time.Time `json:"sign"`
 	// Idle is the sign that the seat is idle, or empty if there is none.
 	Idle Idleness `json:"idle,omitempty"`
 	// Elsewhere is the host on which the user has since checked out the same product.
@@ -82,15 +82,15 @@ func (h *HolderList) List(ledger *events.Ledger, at time.Time) []Holder {
 			continue
 		}
 		holder := Holder{
-			Lease:   lease.ID,
-			Pool:    lease.Pool,
-			Product: lease.Product,
-			User:    lease.User,
-			Client:  lease.Client,
-			Project: lease.Project,
-			Seats:   lease.Seats,
-			Since:   lease.Since,
-			Sign:    lease.Renewed,
+			Lease:       lease.ID,
+			Pool:        lease.Pool,
+			Product:     lease.Product,
+			User:        lease.User,
+			Client:      lease.Client,
+			Project:     lease.Project,
+			Seats:       lease.Seats,
+			Since:       lease.Since,
+			LastRenewal: lease.Renewed,
 		}
 		if lease.IsSession() {
 			perSession, total := ledger.SharedSeats(lease)

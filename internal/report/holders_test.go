@@ -33,7 +33,7 @@ func TestSecondWindowIsNoSecondSeat(t *testing.T) {
 		t.Errorf("%d leases are listed with %d seats", len(list), seats)
 	}
 	for more, unmet := range map[int64]uint64{-1: 2, 0: 1, 1: 0} {
-		if got, err := d.WhatIf(more, c.Now.Add(time.Second)); err != nil || got.Needs != 5 || got.Unmet != unmet {
+		if got, err := d.WhatIf(more, c.Now.Add(time.Second)); err != nil || got.RequestCount != 5 || got.Unserved != unmet {
 			t.Errorf("%+d seats: %+v, %v; want %d unmet", more, got, err, unmet)
 		}
 	}
@@ -101,21 +101,21 @@ func TestHolders(t *testing.T) {
 	var got []report.Holder
 	for _, x := range h.List(ledger, c.Now) {
 		got = append(got, report.Holder{
-			Lease:     x.Lease,
-			User:      x.User,
-			Since:     x.Since,
-			Sign:      x.Sign,
-			Idle:      x.Idle,
-			Elsewhere: x.Elsewhere,
+			Lease:       x.Lease,
+			User:        x.User,
+			Since:       x.Since,
+			LastRenewal: x.LastRenewal,
+			Idle:        x.Idle,
+			Elsewhere:   x.Elsewhere,
 		})
 	}
 	late, now := reporttest.Epoch.Add(11*time.Hour), reporttest.Epoch.Add(12*time.Hour)
 	want := []report.Holder{
-		{Lease: forgotten, User: "ann", Since: reporttest.Epoch, Sign: late, Idle: report.Unbroken},
-		{Lease: 2, User: "bob", Since: reporttest.Epoch, Sign: reporttest.Epoch},
-		{Lease: moved, User: "cho", Since: late, Sign: late, Idle: report.Elsewhere, Elsewhere: "laptop"},
-		{Lease: 4, User: "cho", Since: now, Sign: now},
-		{Lease: 5, User: "dan", Since: now, Sign: now, Idle: report.Lingers},
+		{Lease: forgotten, User: "ann", Since: reporttest.Epoch, LastRenewal: late, Idle: report.Unbroken},
+		{Lease: 2, User: "bob", Since: reporttest.Epoch, LastRenewal: reporttest.Epoch},
+		{Lease: moved, User: "cho", Since: late, LastRenewal: late, Idle: report.Elsewhere, Elsewhere: "laptop"},
+		{Lease: 4, User: "cho", Since: now, LastRenewal: now},
+		{Lease: 5, User: "dan", Since: now, LastRenewal: now, Idle: report.Lingers},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("holders (-want +got):\n%s", diff)

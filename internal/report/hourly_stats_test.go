@@ -206,7 +206,7 @@ func TestStatisticsOfAnHour(t *testing.T) {
 	for _, h := range list {
 		if h.Peak > 0 {
 			got[fmt.Sprint(h.Pool, "/", h.Product, "/", h.Site)] = fmt.Sprint(h.Peak, h.Size, h.SeatHours(), h.Denials,
-				h.Scarce, h.Queued, h.WaitMs)
+				h.ShortageDenials, h.Queued, h.WaitMs)
 		}
 	}
 	want := map[string]string{
@@ -511,9 +511,9 @@ func TestCompactionChangesNoReport(t *testing.T) {
 	}
 	n.Request("bob", "cad")
 	questions := []report.Question{{By: "hour"}, {Kind: "denials"}, {
-		Kind: "what-if",
-		More: []int64{1},
-		Span: core.Span{Pool: "design"},
+		Kind:        "what-if",
+		SeatChanges: []int64{1},
+		Span:        core.Span{Pool: "design"},
 	}}
 	var want []*report.Answer
 	for _, q := range questions {
@@ -535,7 +535,7 @@ func TestCompactionChangesNoReport(t *testing.T) {
 			t.Errorf("compaction changed the answer to %+v (-want +got):\n%s", q, diff)
 		}
 	}
-	if c := want[1].Denials[0]; c.Requests != 51 || c.True != 1 {
+	if c := want[1].Denials[0]; c.Attempts != 51 || c.TrueDenials != 1 {
 		t.Errorf("denials are %+v, want 51 with 1 true denial", c)
 	}
 	a := answer(t, n.rowsAlone(), report.Question{
@@ -548,7 +548,7 @@ func TestCompactionChangesNoReport(t *testing.T) {
 	live := n.rowsAlone()
 	live.State = n.State.View()
 	a = answer(t, live, report.Question{Kind: "holders"})
-	if !a.Holders[0].Sign.Equal(n.Now.Add(-time.Minute)) || a.Notes != nil {
+	if !a.Holders[0].LastRenewal.Equal(n.Now.Add(-time.Minute)) || a.Notes != nil {
 		t.Errorf("holders are %+v, want a renewal a minute ago, and no note", a)
 	}
 }

@@ -94,7 +94,7 @@ func TestRecommendationOnAMonitoredPool(t *testing.T) {
 		v := reporttest.MustAnswer(t, n.source(), report.Question{
 			Kind: "verdict",
 			Span: core.Span{Product: "fem", From: reporttest.Epoch},
-		}).Verdicts[0]
+		}).Recommendations[0]
 		if !strings.Contains(v.Sentence, want) || !strings.Contains(v.Why, "is only polled") || v.Drop != 0 {
 			t.Errorf("the recommendation is %+v, want %q, a warning about polling and no seats to drop", v, want)
 		}

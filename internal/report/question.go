@@ -38,8 +38,8 @@ type Question struct {
 	By, Per string
 	// Within is how soon a request must get a seat to count as served, and Idle is when a held seat counts as idle.
 	Within, Idle time.Duration
-	// More are the changes to the number of seats that the what-if report tries, in addition to 0.
-	More []int64
+	// SeatChanges are the changes to the number of seats that the what-if report tries, in addition to 0.
+	SeatChanges []int64
 	// Zone is the time zone of the report week; nil means UTC.
 	Zone *time.Location
 	// Names asks a cluster for names where it would show pseudonyms.
@@ -111,15 +111,15 @@ type Answer struct {
 	// Currency applies to all amounts. It is empty if no product has a price.
 	Currency string `json:"currency,omitempty"`
 	// Rows counts the audit entries that were read.
-	Rows      uint64                     `json:"rows"`
-	Points    []stats.Point              `json:"points,omitzero"`
-	Denials   []*replay.DenialCount      `json:"denials,omitzero"`
-	Holders   []Holder                   `json:"holders,omitzero"`
-	Forecasts []stats.Forecast           `json:"forecasts,omitzero"`
-	Scenarios []replay.Scenario          `json:"scenarios,omitzero"`
-	Verdicts  []recommend.Recommendation `json:"verdicts,omitzero"`
-	Week      []stats.WeekHour           `json:"week,omitzero"`
-	Charges   []Charge                   `json:"charges,omitzero"`
+	Rows            uint64                     `json:"rows"`
+	Points          []stats.Point              `json:"points,omitzero"`
+	Denials         []*replay.DenialCount      `json:"denials,omitzero"`
+	Holders         []Holder                   `json:"holders,omitzero"`
+	Forecasts       []stats.Forecast           `json:"forecasts,omitzero"`
+	Scenarios       []replay.Scenario          `json:"scenarios,omitzero"`
+	Recommendations []recommend.Recommendation `json:"verdicts,omitzero"`
+	Week            []stats.WeekHour           `json:"week,omitzero"`
+	Charges         []Charge                   `json:"charges,omitzero"`
 }
 
 // Line is one line of a report as a node streams it. The last line has Answer or Fault.
@@ -127,12 +127,12 @@ type Line struct {
 	// Percent is how much of the audit trail is read.
 	Percent int `json:"percent"`
 	// Points, Holders, Recommendations and Charges are parts of the answer's lists, which can be long.
-	Points   []stats.Point              `json:"points,omitempty"`
-	Holders  []Holder                   `json:"holders,omitempty"`
-	Verdicts []recommend.Recommendation `json:"verdicts,omitempty"`
-	Charges  []Charge                   `json:"charges,omitempty"`
-	Answer   *Answer                    `json:"answer,omitempty"`
-	Fault    *core.Fault                `json:"fault,omitempty"`
+	Points          []stats.Point              `json:"points,omitempty"`
+	Holders         []Holder                   `json:"holders,omitempty"`
+	Recommendations []recommend.Recommendation `json:"verdicts,omitempty"`
+	Charges         []Charge                   `json:"charges,omitempty"`
+	Answer          *Answer                    `json:"answer,omitempty"`
+	Fault           *core.Fault                `json:"fault,omitempty"`
 }
 
 // Zone finds a time zone by its IANA name.

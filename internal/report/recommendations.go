@@ -75,7 +75,7 @@ func (r *reportRun) answerRecommendations() error {
 		return err
 	}
 	prices := r.prices()
-	r.Verdicts = []recommend.Recommendation{}
+	r.Recommendations = []recommend.Recommendation{}
 	for _, product := range products {
 		r.countOwnedSeats(product)
 		product.PriceCents = float64(prices.Get(base.ProductKey(product.VendorID, product.Name)))
@@ -84,7 +84,7 @@ func (r *reportRun) answerRecommendations() error {
 			result.Vendor = r.vendorName(product.VendorID)
 		}
 		result.Units = product.Measure == "unit"
-		r.Verdicts = append(r.Verdicts, result)
+		r.Recommendations = append(r.Recommendations, result)
 	}
 	if len(products) == 0 && r.question.Product != "" {
 		r.notef("no pool had the product %s at the end of this period", r.question.Product)
@@ -97,7 +97,7 @@ func (r *reportRun) countSharedDays(products []*recommend.ProductUsage) error {
 	shared := map[string][]*recommend.PoolUsage{}
 	for _, product := range products {
 		for _, pool := range product.PoolUsages {
-			productsUnknown := pool.Definition == nil && !pool.Watched
+			productsUnknown := pool.Definition == nil && !pool.Monitored
 			if productsUnknown || len(pool.Definition.GetPool().GetProducts()) > 1 {
 				shared[pool.Pool] = append(shared[pool.Pool], pool)
 			}

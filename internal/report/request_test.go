@@ -29,9 +29,9 @@ func TestWhatIfAcrossAResize(t *testing.T) {
 	r.RunWorkdays(2, 3, 0)
 	r.AddSite("lyon", 3)
 	r.RunWorkdays(1, 3, 0)
-	for i, x := range r.Answer(report.Question{Kind: "what-if", More: []int64{-2, -1}, Span: core.Span{Pool: "lyon"}},
+	for i, x := range r.Answer(report.Question{Kind: "what-if", SeatChanges: []int64{-2, -1}, Span: core.Span{Pool: "lyon"}},
 		r.Files.Last()).Scenarios {
-		if x.Size != uint64(i+1) || x.Unmet != 3*(3-x.Size) {
+		if x.Size != uint64(i+1) || x.Unserved != 3*(3-x.Size) {
 			t.Errorf("the scenario is %+v, want size %d with %d unserved requests", x, i+1, 3*(2-i))
 		}
 	}
@@ -65,7 +65,7 @@ func TestDayRecordsTellWhatEntriesDo(t *testing.T) {
 			}
 			for _, q := range []report.Question{
 				{Kind: "denials", By: "user"}, {Kind: "seat-hours", By: "user"}, {
-					Kind: "what-if", More: []int64{1}, Span: core.Span{Pool: "design"},
+					Kind: "what-if", SeatChanges: []int64{1}, Span: core.Span{Pool: "design"},
 				},
 			} {
 				got, err := s.Answer(q)
@@ -119,7 +119,7 @@ func TestForgottenPeopleLeaveTheDenials(t *testing.T) {
 		By:   "user",
 		Span: core.Span{From: reporttest.Epoch.Add(16 * time.Hour), To: reporttest.Epoch.Add(64 * time.Hour)},
 	}, r.Files.Last())
-	if len(a.Denials) != 1 || !strings.HasPrefix(a.Denials[0].Of, "forgotten-") || a.Denials[0].True != 2 {
+	if len(a.Denials) != 1 || !strings.HasPrefix(a.Denials[0].Group, "forgotten-") || a.Denials[0].TrueDenials != 2 {
 		t.Errorf("denials are %+v, want 2 true denials of one forgotten user", a.Denials)
 	}
 }

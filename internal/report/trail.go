@@ -188,7 +188,7 @@ func (r *reportRun) skipToSnapshot(seq uint64, next time.Time, why, advice strin
 	from := r.ledger.End
 	until, caveat := r.effectOfBreak(next)
 	r.addRemark(core.Remark{
-		From: from, To: next, Gap: true, Lasts: until,
+		From: from, To: next, Gap: true, AppliesUntil: until,
 		Text: fmt.Sprintf("%s from %s to %s; the report leaves that time out%s%s",
 			why, calc.FormatTime(from), calc.FormatTime(next), caveat, advice),
 	})

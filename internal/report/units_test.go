@@ -74,24 +74,24 @@ func TestReportsOfUnits(t *testing.T) {
 		t.Errorf("notes: %q", a.Notes)
 	}
 	a = r.Answer(report.Question{
-		Kind: "what-if",
-		More: []int64{4, 5},
-		Span: core.Span{Pool: "cae", From: reporttest.Epoch},
+		Kind:        "what-if",
+		SeatChanges: []int64{4, 5},
+		Span:        core.Span{Pool: "cae", From: reporttest.Epoch},
 	}, r.Files.Last())
 	for _, x := range a.Scenarios {
-		if want := map[int64]uint64{0: days, 4: days, 5: 0}[x.More]; x.Unmet != want || len(a.Scenarios) != 3 {
+		if want := map[int64]uint64{0: days, 4: days, 5: 0}[x.SeatChange]; x.Unserved != want || len(a.Scenarios) != 3 {
 			t.Errorf("what-if: %+v", a.Scenarios)
 		}
 	}
 	a = r.Answer(report.Question{
-		Kind: "what-if", More: replay.DefaultChanges(), Span: core.Span{Pool: "cae", From: r.Now.Add(-24 * time.Hour)},
+		Kind: "what-if", SeatChanges: replay.DefaultChanges(), Span: core.Span{Pool: "cae", From: r.Now.Add(-24 * time.Hour)},
 	}, r.Files.Last())
-	if last := a.Scenarios[len(a.Scenarios)-1]; last.More != 420 {
+	if last := a.Scenarios[len(a.Scenarios)-1]; last.SeatChange != 420 {
 		t.Errorf("what-if does not try whole seats: %+v", a.Scenarios)
 	}
 	a = r.Answer(report.Question{Kind: "verdict", Span: core.Span{From: reporttest.Epoch}}, r.Files.Last())
-	if len(a.Verdicts) != 1 || a.Verdicts[0].Product != "tokens" || a.Verdicts[0].Buy != 5 {
-		t.Errorf("verdicts: %+v", a.Verdicts)
+	if len(a.Recommendations) != 1 || a.Recommendations[0].Product != "tokens" || a.Recommendations[0].Buy != 5 {
+		t.Errorf("verdicts: %+v", a.Recommendations)
 	}
 }
 

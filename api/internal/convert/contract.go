@@ -32,7 +32,7 @@ func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) 
 		VendorKeyRevoked: contract.KeyRevoked,
 		ClusterKey:       contract.BoundTo(),
 		Unproven:         contract.Unproven,
-		Waits:            contract.Waits,
+		Waits:            contract.NotStarted,
 		TrialDays:        doc.TrialDays,
 		Application:      doc.Application,
 		Values:           doc.Values,

@@ -26,8 +26,8 @@ const (
 
 // Connections limits the number of open connections on a listener.
 type Connections struct {
-	// Most is the total limit. Each is the limit per address (see PrefixOf).
-	Most, Each int
+	// MaxTotal is the total limit. Each is the limit per address (see PrefixOf).
+	MaxTotal, MaxPerAddress int
 	// Meter counts refused connections.
 	Meter interface{ Refused(kind string) }
 	Log   hclog.Logger
@@ -74,7 +74,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 		l.limits.Meter.Refused(c.ExceededLimit)
 		l.logLimiter.Do(func() {
 			l.limits.Log.Warn("rejecting connections because too many are open",
-				"from", c.address, "most", l.limits.Most, "most_of_an_address", l.limits.Each)
+				"from", c.address, "most", l.limits.MaxTotal, "most_of_an_address", l.limits.MaxPerAddress)
 		})
 	}
 	return c, nil
@@ -86,9 +86,9 @@ func (l *limitedListener) addConn(c *Conn) *Conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
-	case l.open >= l.limits.Most:
+	case l.open >= l.limits.MaxTotal:
 		c.ExceededLimit = KindConnections
-	case l.openByAddress[c.address] >= l.limits.Each:
+	case l.openByAddress[c.address] >= l.limits.MaxPerAddress:
 		c.ExceededLimit = KindAddressConnections
 	default:
 		l.open++
@@ -98,7 +98,7 @@ func (l *limitedListener) addConn(c *Conn) *Conn {
 	}
 	c.excessElement = l.excess.PushBack(c)
 	c.timer = time.AfterFunc(excessTimeout, func() { _ = c.Close() })
-	if l.excess.Len() <= min(maxExcess, l.limits.Most) {
+	if l.excess.Len() <= min(maxExcess, l.limits.MaxTotal) {
 		return nil
 	}
 	return l.excess.Front().Value.(*Conn)
@@ -145,18 +145,18 @@ func (c *Conn) ShouldClose() bool {
 	l := c.listener
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return c.ExceededLimit != "" || l.open > l.limits.Most/2 || l.openByAddress[c.address] > l.limits.Each/2
+	return c.ExceededLimit != "" || l.open > l.limits.MaxTotal/2 || l.openByAddress[c.address] > l.limits.MaxPerAddress/2
 }
 
 // LimitProblem returns the problem that tells an excess connection which limit it exceeded.
 func (c *Conn) LimitProblem() *problems.Problem {
 	p := problems.Newf(apiv1.CodeOverloaded,
 		"The node already has %d connections, which is the maximum (limits.connections). Nothing was changed.",
-		c.listener.limits.Most)
+		c.listener.limits.MaxTotal)
 	if c.ExceededLimit == KindAddressConnections {
 		p = problems.Newf(apiv1.CodeOverloaded,
 			"Address %s already has %d connections, which is the maximum (limits.connections_each). "+
-				"Nothing was changed.", c.address, c.listener.limits.Each)
+				"Nothing was changed.", c.address, c.listener.limits.MaxPerAddress)
 	}
 	p.Next = "Try again in a second, or use another node."
 	p.RetryAfter = time.Second
@@ -180,4 +180,4 @@ func ConnOf(ctx context.Context) *Conn {
 }
 
 // ListenerLimit returns how many connections the connection's listener allows in total.
-func (c *Conn) ListenerLimit() int { return c.listener.limits.Most }
+func (c *Conn) ListenerLimit() int { return c.listener.limits.MaxTotal }

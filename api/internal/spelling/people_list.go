@@ -26,7 +26,7 @@ func ParsePeopleLists(v *fsm.View, body *fsmpb.Body) error {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_ChangeGroup:
 		var before proto.Message
-		if old, refusal := v.Of(k.ChangeGroup.Customer).Group(k.ChangeGroup.Group); refusal == nil {
+		if old, refusal := v.ForCustomer(k.ChangeGroup.Customer).Group(k.ChangeGroup.Group); refusal == nil {
 			before = old.Members
 		}
 		faults = readPeopleLists(k.ChangeGroup, before)

@@ -88,7 +88,7 @@ func (s *Search) addFormerName(name string) {
 	name = names.LowerASCII(name)
 	switch {
 	case s.IsPerson(name), slices.Contains(s.ReusedNames, name), base.IsErased(name):
-	case s.View.HasAccount(name) || 3*(len(s.Spellings)+len(names.Spellings(name))) > s.View.MostMarks():
+	case s.View.HasAccount(name) || 3*(len(s.Spellings)+len(names.Spellings(name))) > s.View.MarkLimit():
 		s.ReusedNames = append(s.ReusedNames, name)
 	default:
 		s.Spellings = append(s.Spellings, names.Spellings(name)...)
@@ -161,7 +161,7 @@ func (s *Search) CompleteBelongings(belongings *fsmpb.Belongings) *fsmpb.Belongi
 	}
 	belongings.Leases = s.leases
 	belongings.Actors = trail.WordMarks(s.actors)
-	for _, m := range s.View.About(trail.EraserWithin(belongings, s.Spellings, s.Words())) {
+	for _, m := range s.View.RecordsAbout(trail.EraserWithin(belongings, s.Spellings, s.Words())) {
 		if d, ok := m.(*fsmpb.DeliveryRecord); ok {
 			belongings.Deliveries = append(belongings.Deliveries, d.Id)
 		}
@@ -223,5 +223,5 @@ func (s *Search) Words() []string {
 		seen[text] = true
 		return duplicate
 	})
-	return list[:min(len(list), s.View.MostMarks())]
+	return list[:min(len(list), s.View.MarkLimit())]
 }

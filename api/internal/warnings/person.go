@@ -53,7 +53,7 @@ func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChang
 		}
 	}
 	for _, i := range v.ListedInstances() {
-		if i.Reports {
+		if i.KeepsOwnAccounts {
 			elsewhere = append(elsewhere, "instance "+i.Name)
 		}
 	}

@@ -99,7 +99,7 @@ func TestSheetsAreKeptAndErased(t *testing.T) {
 		if a.Rows != 0 || len(a.Charges) != 1 || a.Charges[0].SeatHours != 24 {
 			t.Fatalf("the sheet should give the whole answer: %+v", a)
 		}
-		return a.Charges[0].Of
+		return a.Charges[0].Payer
 	}
 	if got := payer(); got != "quist" {
 		t.Errorf("the seat hours are charged to %q, want quist", got)

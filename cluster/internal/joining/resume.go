@@ -51,7 +51,7 @@ func (c *waitingCopy) serve(port *transport.Port) (stop func()) {
 	rpc := grpc.NewServer(grpc.Creds(transport.ServerCredentials()))
 	clusterpb.RegisterNodeServer(rpc, c)
 	var serving sync.WaitGroup
-	serving.Go(func() { _ = rpc.Serve(port.BorrowRPC()) }) // on failure, the others report this copy as missing
+	serving.Go(func() { _ = rpc.Serve(port.TemporaryRPC()) }) // on failure, the others report this copy as missing
 	return func() {
 		rpc.Stop()
 		serving.Wait()

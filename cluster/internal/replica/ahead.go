@@ -43,4 +43,4 @@ func (r *Replica) Hold() (release func()) {
 }
 
 // Diverge changes an idle replica's state, as a bug or faulty memory would. Tests of whole nodes use it.
-func (r *Replica) Diverge() { r.state.Recovered(0) }
+func (r *Replica) Diverge() { r.state.PrepareRecovery(0) }

@@ -32,7 +32,7 @@ func (r recoveryReplica) Snapshot() (raft.FSMSnapshot, error) {
 	if r.state.View().ClusterID() == "" {
 		return nil, errors.New("the state has no identity: the cluster was never initialised")
 	}
-	r.state.Recovered(r.wall().UnixMilli())
+	r.state.PrepareRecovery(r.wall().UnixMilli())
 	if err := r.publish(nil); err != nil {
 		return nil, err
 	}

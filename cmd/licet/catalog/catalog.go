@@ -35,29 +35,29 @@ func Program(release string) command.Program {
 		roleNames = append(roleNames, string(role))
 	}
 	return command.Program{
-		Version: command.VersionOf(release), Roles: roleNames, Show: live.Show, Login: login.Saved,
+		Version: command.FullVersion(release), Roles: roleNames, RunOrWatch: live.RunOrWatch, Login: login.LoadSaved,
 		Commands: commandsFor(runtime.GOOS), Aliases: aliases, Examples: examples,
 	}
 }
 
 // commands returns the constructors of the top-level commands, in the order of the help.
 func commands() []func() *cli.Command {
-	cluster := command.With(admin.Cluster,
-		admin.Backup, admin.Restore, install.RecoveryFile, install.Invite, install.ShutOut, install.Convert,
+	cluster := command.WithSubcommands(admin.Cluster,
+		admin.Backup, admin.Restore, install.RecoveryFile, install.Invite, install.RevokeNode, install.Convert,
 		health.Alive, health.Ready, server.Config, certs.TLS, admin.Keys, admin.Gossip, datadir.Debug)
-	settings := command.With(admin.Settings, history.Price, admin.Webhook, admin.Notice)
+	settings := command.WithSubcommands(admin.Settings, history.Price, admin.Webhook, admin.Notification)
 	return slices.Concat(
-		command.Section("Get started", dev.Command, login.Login, health.Status, live.Top),
-		command.Section("Use seats",
-			run.Command, seats.Checkout, seats.Checkin, seats.Explain, command.With(seats.Lease, seats.Mine, seats.Project), seats.Queue,
+		command.HelpSection("Get started", dev.Command, login.Login, health.Status, live.Top),
+		command.HelpSection("Use seats",
+			run.Command, seats.Checkout, seats.Checkin, seats.Explain, command.WithSubcommands(seats.Lease, seats.Mine, seats.Project), seats.Queue,
 			seats.Denials, slurm.Command),
-		command.Section("Manage licenses",
-			contracts.Vendors, contracts.Contract, command.With(seats.Pool, flexnet.Import), admin.Group, contracts.Instance,
-			contracts.Account, history.Person, command.With(history.Report, logs.Command),
-			command.With(history.Audit, history.Events), observe.Command),
-		command.Section("Sell licenses", signing.Vendor, admin.Customer, signing.Verify),
-		command.Section("Operate the cluster",
+		command.HelpSection("Manage licenses",
+			contracts.Vendors, contracts.Contract, command.WithSubcommands(seats.Pool, flexnet.Import), admin.Group, contracts.Instance,
+			contracts.Account, history.Person, command.WithSubcommands(history.Report, logs.Command),
+			command.WithSubcommands(history.Audit, history.Events), observe.Command),
+		command.HelpSection("Sell licenses", signing.Vendor, admin.Customer, signing.Verify),
+		command.HelpSection("Operate the cluster",
 			install.Init, install.Join, server.Command, health.Doctor, cluster, admin.Token, settings),
-		command.Section("Other", login.Logout, command.Completion, command.Version),
+		command.HelpSection("Other", login.Logout, command.Completion, command.Version),
 	)
 }

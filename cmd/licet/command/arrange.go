@@ -121,8 +121,8 @@ func (a *argParser) parseWord(word string) error {
 	return nil
 }
 
-// Resolve finds the command that some words name, in its current or an old spelling.
-func Resolve(app *cli.App, words ...string) (*cli.Command, error) {
+// ResolveCommand finds the command that some words name, in its current or an old spelling.
+func ResolveCommand(app *cli.App, words ...string) (*cli.Command, error) {
 	a, err := parseCommandPath(app, words)
 	return a.command, err
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// Done confirms a change in one line, such as "Created pool cad.", or says what a dry run would do.
+// Confirm confirms a change in one line, such as "Created pool cad.", or says what a dry run would do.
 // verb is in the present tense.
-func (p *Page) Done(verb, format string, args ...any) {
-	p.Line("%s %s.", p.conjugate(verb), Clean(fmt.Sprintf(format, args...)))
+func (p *Page) Confirm(verb, format string, args ...any) {
+	p.Line("%s %s.", p.conjugate(verb), Sanitise(fmt.Sprintf(format, args...)))
 }
 
 // conjugate turns "create" into "Created", or into "Would create" for a dry run.
@@ -25,18 +25,18 @@ func (p *Page) conjugate(verb string) string {
 	return strings.ToUpper(verb[:1]) + strings.TrimSuffix(verb[1:], "e") + "ed"
 }
 
-// Updated confirms an update with the old and the new values.
-func (p *Page) Updated(subject string, changes []noun.Change) {
-	subject = Clean(subject)
+// ConfirmUpdate confirms an update with the old and the new values.
+func (p *Page) ConfirmUpdate(subject string, changes []noun.Change) {
+	subject = Sanitise(subject)
 	switch len(changes) {
 	case 0:
 		p.Line("%s is unchanged.", strings.ToUpper(subject[:1])+subject[1:])
 	case 1:
-		p.Line("%s %s: %s", p.conjugate("update"), subject, Clean(changes[0].String()))
+		p.Line("%s %s: %s", p.conjugate("update"), subject, Sanitise(changes[0].String()))
 	default:
 		p.Line("%s %s:", p.conjugate("update"), subject)
 		for _, c := range changes {
-			p.Line("  %s", Clean(c.String()))
+			p.Line("  %s", Sanitise(c.String()))
 		}
 	}
 }
@@ -52,9 +52,9 @@ func (s *Session) NoteChanges(changes []noun.Change) {
 	}
 }
 
-// Before reads an object before an update, so that brief output can show what changed. For other forms of output it
+// ReadBeforeUpdate reads an object before an update, so that brief output can show what changed. For other forms of output it
 // sends no request, and returns the zero value.
-func Before[T any](s *Session, read func(*client.Client) (*client.Answer[T], error)) (before T, err error) {
+func ReadBeforeUpdate[T any](s *Session, read func(*client.Client) (*client.Answer[T], error)) (before T, err error) {
 	if !s.Brief() {
 		return before, nil
 	}
@@ -65,8 +65,8 @@ func Before[T any](s *Session, read func(*client.Client) (*client.Answer[T], err
 	return a.Value, nil
 }
 
-// BriefOr returns a print function that calls confirm on a brief page, and details on any other.
-func BriefOr[T any](confirm, details func(*Page, T)) func(*Page, T) {
+// BriefOrDetailed returns a print function that calls confirm on a brief page, and details on any other.
+func BriefOrDetailed[T any](confirm, details func(*Page, T)) func(*Page, T) {
 	return func(p *Page, x T) {
 		if p.Brief {
 			confirm(p, x)

@@ -44,8 +44,8 @@ func (s Streams) Terminal(w io.Writer) *os.File {
 	return file
 }
 
-// Height returns the number of rows of the terminal, or math.MaxInt without a terminal.
-func (s Streams) Height() int {
+// TerminalHeight returns the number of rows of the terminal, or math.MaxInt without a terminal.
+func (s Streams) TerminalHeight() int {
 	if file := s.Terminal(s.Out); file != nil {
 		if _, rows, err := term.GetSize(int(file.Fd())); err == nil && rows > 0 {
 			return rows

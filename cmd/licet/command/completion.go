@@ -59,7 +59,7 @@ func Completion() *cli.Command {
 			"  bash  source <(licet completion bash)       in ~/.bashrc\n" +
 			"  zsh   source <(licet completion zsh)        in ~/.zshrc, after compinit\n" +
 			"  fish  licet completion fish | source        in ~/.config/fish/config.fish\n" +
-			"The Debian package does this for you; bash also needs the package bash-completion.\n" +
+			"The Linux package does this for you; bash also needs the package bash-completion.\n" +
 			"The shell also completes names of pools, products, contracts and instances, if the cluster responds within a second.\n" +
 			"The scripts call the command with the WORDs that you have typed.",
 	}.Command()
@@ -82,7 +82,7 @@ func runCompletion(s *Session) error {
 		p.Line(":files")
 	}
 	for _, x := range found {
-		p.Line("%s", sh.format(suggestion{Clean(x.word), Clean(x.description)}))
+		p.Line("%s", sh.format(suggestion{Sanitise(x.word), Sanitise(x.description)}))
 	}
 	return s.Write(p.Bytes())
 }
@@ -155,7 +155,7 @@ func (c completer) suggestFlags() []suggestion {
 	var found []suggestion
 	for _, f := range flags {
 		if _, repeatable := flagArity(f); repeatable || !c.seenFlags[f.Names()[0]] {
-			_, meaning := MeaningOf(f)
+			_, meaning := DescribeFlag(f)
 			found = append(found, suggestion{"--" + f.Names()[0], meaning})
 		}
 	}
@@ -182,7 +182,7 @@ func (c completer) suggestFlagValues(flag cli.Flag) (found []suggestion, wantsFi
 	case "leftovers":
 		return suggestWords("wait", "end", "leave"), false
 	}
-	placeholder, _ := MeaningOf(flag)
+	placeholder, _ := DescribeFlag(flag)
 	return c.suggestValues(placeholder)
 }
 

@@ -17,8 +17,8 @@ import (
 
 // Client returns a client for the cluster that the flags and the environment name.
 func (s *Session) Client() (*client.Client, error) {
-	if s.Kept != nil {
-		return s.Kept, nil
+	if s.SharedClient != nil {
+		return s.SharedClient, nil
 	}
 	return s.Connect(s.waitNotifier())
 }
@@ -51,14 +51,14 @@ func (s *Session) waitNotifier() func(string, time.Duration) {
 	return func(reason string, left time.Duration) {
 		once.Do(func() {
 			fmt.Fprintf(s.Err, "licet: %s Retrying for another %s; press Ctrl-C to stop.\n",
-				Clean(reason), left.Round(time.Second))
+				Sanitise(reason), left.Round(time.Second))
 		})
 	}
 }
 
-// Connection finds the connection file, which holds a cluster's addresses, its CA and a token. The result's Path is
+// ConnectionFile finds the connection file, which holds a cluster's addresses, its CA and a token. The result's Path is
 // empty if there is no such file.
-func (s *Session) Connection() (connection.File, error) {
+func (s *Session) ConnectionFile() (connection.File, error) {
 	file, err := connection.Find(s.Getenv, s.Vendor, s.IsSet("endpoints") || s.Getenv("LICET_ENDPOINTS") != "")
 	if err == nil || errors.Is(err, connection.ErrNone) && !s.Program.Desktop {
 		return file, nil
@@ -107,10 +107,10 @@ func (s *Session) ClientOptions() (options client.Options, err error) {
 	return options, err
 }
 
-// EachNode returns the addresses for a command that queries nodes one by one. Addresses from --endpoints or the
+// NodeEndpoints returns the addresses for a command that queries nodes one by one. Addresses from --endpoints or the
 // environment are used as they are. Saved addresses are used only if they still belong to members of the cluster; if
 // none does, the result is all members.
-func (s *Session) EachNode(c *client.Client) []string {
+func (s *Session) NodeEndpoints(c *client.Client) []string {
 	if s.explicitEndpoints() != nil {
 		return c.Endpoints()
 	}
@@ -124,7 +124,7 @@ func (s *Session) EachNode(c *client.Client) []string {
 
 // explicitEndpoints returns the addresses from --endpoints or the environment, or nil.
 func (s *Session) explicitEndpoints() []string {
-	endpoints, _ := s.Setting("endpoints", "LICET_ENDPOINTS")
+	endpoints, _ := s.FlagOrEnv("endpoints", "LICET_ENDPOINTS")
 	if endpoints == "" && !s.IsSet("endpoints") {
 		return nil
 	}
@@ -148,7 +148,7 @@ func (s *Session) readCertificates(o *client.Options, saved *Login) (err error) 
 		{"client-cert", "LICET_CLIENT_CERT", saved.ClientCert, &o.Certificate},
 		{"client-key", "LICET_CLIENT_KEY", saved.ClientKey, &o.Key},
 	} {
-		name, source := s.Setting(pem.flag, pem.variable)
+		name, source := s.FlagOrEnv(pem.flag, pem.variable)
 		if name == "" && !s.IsSet(pem.flag) {
 			name, source = pem.saved, "the saved login"
 		}
@@ -177,7 +177,7 @@ func (s *Session) tokenAndFile() (token, file string, err error) {
 			return token, "", nil
 		}
 	}
-	name, source := s.Setting("token-file", "LICET_TOKEN_FILE")
+	name, source := s.FlagOrEnv("token-file", "LICET_TOKEN_FILE")
 	if name == "" && !s.IsSet("token-file") {
 		return "", "", nil
 	}

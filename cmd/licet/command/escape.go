@@ -15,8 +15,8 @@ import (
 // isControl reports whether a character can control a terminal, or reorder the text that it shows.
 func isControl(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
 
-// Clean replaces control characters with '?', so that untrusted text can't control the terminal.
-func Clean(text string) string { return sanitiseExcept(text, "") }
+// Sanitise replaces control characters with '?', so that untrusted text can't control the terminal.
+func Sanitise(text string) string { return sanitiseExcept(text, "") }
 
 func sanitiseExcept(text, kept string) string {
 	return strings.Map(func(r rune) rune {
@@ -31,8 +31,8 @@ func sanitiseExcept(text, kept string) string {
 // JSON keeps its meaning. A character may be split between two writes.
 func Escaped(w io.Writer) io.Writer { return &escaper{w: w} }
 
-// ForTerminal wraps w to escape control characters if w is a terminal. Files and pipes get the exact bytes.
-func ForTerminal(w io.Writer) io.Writer {
+// EscapeIfTerminal wraps w to escape control characters if w is a terminal. Files and pipes get the exact bytes.
+func EscapeIfTerminal(w io.Writer) io.Writer {
 	if isTerminal(w) {
 		return Escaped(w)
 	}

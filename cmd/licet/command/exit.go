@@ -15,17 +15,17 @@ import (
 
 // Exit codes. Scripts rely on them; docs/reference/cli.md and `licet help exit-codes` list them.
 const (
-	ExitOK          = 0
-	ExitInternal    = 1
-	ExitUsage       = 2
-	ExitRefused     = 3
-	ExitNotFound    = 4
-	ExitUnknown     = 5
-	ExitUnreachable = 6
-	ExitQueued      = 7
-	ExitNotMember   = 8
-	ExitSeatLost    = 9
-	ExitNotAll      = 10
+	ExitOK             = 0
+	ExitInternal       = 1
+	ExitUsage          = 2
+	ExitRefused        = 3
+	ExitNotFound       = 4
+	ExitOutcomeUnknown = 5
+	ExitUnreachable    = 6
+	ExitQueued         = 7
+	ExitNotMember      = 8
+	ExitSeatLost       = 9
+	ExitIncomplete     = 10
 	// Shells use the same two codes.
 	ExitNotExecutable = 126
 	ExitNoProgram     = 127
@@ -69,7 +69,7 @@ func Failf(exit int, next, format string, args ...any) error {
 		ExitNotFound:    "not_found",
 		ExitUnreachable: "unreachable",
 		ExitQueued:      "queued",
-		ExitNotAll:      "not_all",
+		ExitIncomplete:  "not_all",
 	}
 	errorCode := errorCodes[exit]
 	if errorCode == "" {
@@ -82,7 +82,7 @@ func Failf(exit int, next, format string, args ...any) error {
 func exitCode(e *client.Error) int {
 	switch e.Code {
 	case apiv1.CodeOutcomeUnknown:
-		return ExitUnknown
+		return ExitOutcomeUnknown
 	case client.CodeUnreachable, client.CodeUntrusted, client.CodeBadAnswer, apiv1.CodeTimeout, apiv1.CodeIndexTimeout:
 		return ExitUnreachable
 	case apiv1.CodeBadRequest,
@@ -134,27 +134,27 @@ func AsFailure(err error) (*Failure, []byte) {
 	return f, f.json()
 }
 
-// RepeatedWith wraps the error of a request whose outcome is unknown. Flags are the flags that the user must add,
+// RetryFlagsError wraps the error of a request whose outcome is unknown. Flags are the flags that the user must add,
 // besides --request-id, to retry the same request.
-type RepeatedWith struct {
+type RetryFlagsError struct {
 	Err   error
 	Flags string
 }
 
-func (r RepeatedWith) Error() string { return r.Err.Error() }
+func (r RetryFlagsError) Error() string { return r.Err.Error() }
 
-func (r RepeatedWith) Unwrap() error { return r.Err }
+func (r RetryFlagsError) Unwrap() error { return r.Err }
 
 func retryFlags(err error) string {
-	var r RepeatedWith
+	var r RetryFlagsError
 	if errors.As(err, &r) {
 		return " " + r.Flags
 	}
 	return ""
 }
 
-// Misuse wraps an error as invalid usage or configuration (exit status 2).
-func Misuse(err error) error {
+// AsUsageError wraps an error as invalid usage or configuration (exit status 2).
+func AsUsageError(err error) error {
 	return &Failure{Exit: ExitUsage, Code: "usage", Detail: err.Error(), Cause: err}
 }
 
@@ -172,8 +172,8 @@ func (f *Failure) json() []byte {
 	return text
 }
 
-// Report prints an error and its next step to w, and returns the exit code.
-func Report(err error, asJSON, coloured bool, w io.Writer) int {
+// PrintError prints an error and its next step to w, and returns the exit code.
+func PrintError(err error, asJSON, coloured bool, w io.Writer) int {
 	f, text := AsFailure(err)
 	if asJSON {
 		fmt.Fprintf(Escaped(w), "%s\n", strings.TrimSpace(string(text)))
@@ -187,15 +187,15 @@ func Report(err error, asJSON, coloured bool, w io.Writer) int {
 		case coloured:
 			prefix = colourise("licet:", red) + " "
 		}
-		fmt.Fprintln(w, prefix+Clean(line))
+		fmt.Fprintln(w, prefix+Sanitise(line))
 	}
 	if f.Next != "" {
-		fmt.Fprintln(w, "next: "+Clean(f.Next))
+		fmt.Fprintln(w, "next: "+Sanitise(f.Next))
 	}
 	return f.Exit
 }
 
-// Ended passes on the exit code of a program that licet ran. licet prints nothing for it.
-type Ended struct{ Code int }
+// ProgramExit passes on the exit code of a program that licet ran. licet prints nothing for it.
+type ProgramExit struct{ Code int }
 
-func (e Ended) Error() string { return fmt.Sprintf("the program exited with status %d", e.Code) }
+func (e ProgramExit) Error() string { return fmt.Sprintf("the program exited with status %d", e.Code) }

@@ -10,16 +10,16 @@ import (
 // Download writes what a node sends to w.
 type Download func(c *client.Client, w io.Writer, o []client.ReadOption) (*client.Answer[struct{}], error)
 
-// Export downloads personal data to the file named by --out, or to standard output. description names the data in the
+// ExportPersonalData downloads personal data to the file named by --out, or to standard output. description names the data in the
 // confirmation.
-func Export(s *Session, description string, download Download) error {
+func ExportPersonalData(s *Session, description string, download Download) error {
 	name := cmp.Or(s.String("out"), "-")
-	out, err := s.SaveTo(name, SecretMode)
+	out, err := s.OpenOutput(name, SecretMode)
 	if err != nil {
-		return NotSaved(name, err)
+		return SaveError(name, err)
 	}
 	defer out.Discard()
-	sink := &Disk{Writer: Escaped(out)}
+	sink := &ErrorRecorder{Writer: Escaped(out)}
 	_, err = Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
 		return download(c, sink, o)
 	})
@@ -27,12 +27,12 @@ func Export(s *Session, description string, download Download) error {
 		sink.Err = out.Commit()
 	}
 	if sink.Err != nil {
-		return NotSaved(name, sink.Err)
+		return SaveError(name, sink.Err)
 	}
 	if err != nil {
 		return err
 	}
-	return s.PrintOwn(map[string]string{"file": name}, func(p *Page) {
-		p.Line("Saved %s to %s.", Clean(description), Clean(name))
+	return s.PrintValue(map[string]string{"file": name}, func(p *Page) {
+		p.Line("Saved %s to %s.", Sanitise(description), Sanitise(name))
 	})
 }

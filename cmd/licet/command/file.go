@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// MaxInput bounds the files that commands read. No valid file comes near it.
-const MaxInput = 1 << 20
+// MaxInputSize bounds the files that commands read. No valid file comes near it.
+const MaxInputSize = 1 << 20
 
 // ReadFile reads a text file of at most limit bytes, and converts it to UTF-8. The name "-" means standard input.
 // label names the flag or argument in error messages, here and in the functions below.
@@ -22,7 +22,7 @@ func (s *Session) ReadFile(label, name string, limit int64) ([]byte, error) {
 	if name != "-" {
 		f, err := os.Open(name)
 		if err != nil {
-			return nil, s.Usagef("%s: %v", label, PathError(err))
+			return nil, s.Usagef("%s: %v", label, ShortenPathError(err))
 		}
 		defer func() { _ = f.Close() }() // it was only read
 		source = f
@@ -30,7 +30,7 @@ func (s *Session) ReadFile(label, name string, limit int64) ([]byte, error) {
 	content, err := io.ReadAll(io.LimitReader(source, limit+1))
 	switch {
 	case err != nil:
-		return nil, s.Usagef("%s: %v", label, PathError(err))
+		return nil, s.Usagef("%s: %v", label, ShortenPathError(err))
 	case int64(len(content)) > limit:
 		return nil, s.Usagef("%s: %s is larger than %d bytes", label, name, limit)
 	}
@@ -39,21 +39,21 @@ func (s *Session) ReadFile(label, name string, limit int64) ([]byte, error) {
 
 // ReadPEM reads a file with keys or certificates.
 func (s *Session) ReadPEM(label, name string) ([]byte, error) {
-	content, err := s.ReadFile(label, name, MaxInput)
+	content, err := s.ReadFile(label, name, MaxInputSize)
 	return text.PEM(content), err
 }
 
 // ReadDocument reads a signed document of one of the given kinds from a file, which may be a saved e-mail.
 func (s *Session) ReadDocument(label, name string, kinds ...string) (string, error) {
-	content, err := s.ReadFile(label, name, MaxInput)
+	content, err := s.ReadFile(label, name, MaxInputSize)
 	if err != nil {
 		return "", err
 	}
-	return s.Received(label, string(content), kinds...)
+	return s.ExtractDocument(label, string(content), kinds...)
 }
 
-// Received extracts a signed document of one of the given kinds from surrounding text, such as an e-mail.
-func (s *Session) Received(label, input string, kinds ...string) (string, error) {
+// ExtractDocument extracts a signed document of one of the given kinds from surrounding text, such as an e-mail.
+func (s *Session) ExtractDocument(label, input string, kinds ...string) (string, error) {
 	document, err := signed.Received(input, kinds...)
 	if err != nil {
 		return "", Failf(ExitRefused, "", "%s: %s: %v", s.Name(), label, err)
@@ -61,9 +61,9 @@ func (s *Session) Received(label, input string, kinds ...string) (string, error)
 	return document, nil
 }
 
-// ContractIn extracts a signed contract from a text, with the binding that ties the contract to one cluster.
-func (s *Session) ContractIn(text string) (document, binding string, err error) {
-	if document, err = s.Received("FILE", text, signed.ContractKinds()...); err != nil {
+// ExtractContract extracts a signed contract from a text, with the binding that ties the contract to one cluster.
+func (s *Session) ExtractContract(text string) (document, binding string, err error) {
+	if document, err = s.ExtractDocument("FILE", text, signed.ContractKinds()...); err != nil {
 		return "", "", err
 	}
 	if binding, err = signed.ReceivedBeside(text, signed.BindingKind); err != nil {
@@ -75,25 +75,25 @@ func (s *Session) ContractIn(text string) (document, binding string, err error) 
 // ReadSigned returns the signed document in an argument, which is a license key, a borrow token, or the name of a
 // file.
 func (s *Session) ReadSigned(label, argument string, kinds ...string) (string, error) {
-	text, err := s.ReadGiven(label, argument)
+	text, err := s.ReadInlineOrFile(label, argument)
 	if err != nil {
 		return "", err
 	}
-	return s.Received(label, text, kinds...)
+	return s.ExtractDocument(label, text, kinds...)
 }
 
-// ReadGiven returns its argument if that is a license key or a borrow token. Otherwise it reads the file of that name.
-func (s *Session) ReadGiven(label, argument string) (string, error) {
+// ReadInlineOrFile returns its argument if that is a license key or a borrow token. Otherwise it reads the file of that name.
+func (s *Session) ReadInlineOrFile(label, argument string) (string, error) {
 	if strings.HasPrefix(argument, signed.BorrowKind+".") || strings.HasPrefix(argument, signed.LicenseKeyKind+".") {
 		return argument, nil
 	}
-	text, err := s.ReadFile(label, argument, MaxInput)
+	text, err := s.ReadFile(label, argument, MaxInputSize)
 	return string(text), err
 }
 
-// PathError removes the system call's name from a file error. It also truncates the path, because a user may have
+// ShortenPathError removes the system call's name from a file error. It also truncates the path, because a user may have
 // pasted a whole document in place of a file name.
-func PathError(err error) error {
+func ShortenPathError(err error) error {
 	var pathErr *fs.PathError
 	if errors.As(err, &pathErr) {
 		return fmt.Errorf("%.200s: %w", pathErr.Path, pathErr.Err)

@@ -26,18 +26,18 @@ func FieldFlag(f noun.Field, topic string) []cli.Flag {
 	case f.Flag == "":
 		return nil
 	case f.Kind == noun.KindBool:
-		return []cli.Flag{&cli.BoolFlag{Name: FlagOf(&f), Usage: f.Flag, Category: topic}}
+		return []cli.Flag{&cli.BoolFlag{Name: FieldFlagName(&f), Usage: f.Flag, Category: topic}}
 	}
-	return []cli.Flag{&cli.StringFlag{Name: FlagOf(&f), Usage: f.Flag, Category: topic}}
+	return []cli.Flag{&cli.StringFlag{Name: FieldFlagName(&f), Usage: f.Flag, Category: topic}}
 }
 
-// FlagOf is the name of a field's flag.
-func FlagOf(f *noun.Field) string { return strings.ReplaceAll(f.Name, "_", "-") }
+// FieldFlagName is the name of a field's flag.
+func FieldFlagName(f *noun.Field) string { return strings.ReplaceAll(f.Name, "_", "-") }
 
 // ReadFields puts the values of FieldFlags into a struct of package apiv1.
 func (s *Session) ReadFields(fields noun.Fields, into any) error {
 	for _, f := range fields {
-		switch flag := FlagOf(&f); {
+		switch flag := FieldFlagName(&f); {
 		case f.Flag == "" || !s.IsSet(flag):
 		case f.Kind == noun.KindBool:
 			f.Set(into, s.Bool(flag))
@@ -52,8 +52,8 @@ func (s *Session) ReadFields(fields noun.Fields, into any) error {
 	return nil
 }
 
-// TimeOf parses a flag as a time. If endOfDay is true, a plain date means the end of that day.
-func (s *Session) TimeOf(flag string, endOfDay bool) (time.Time, error) {
+// TimeFlag parses a flag as a time. If endOfDay is true, a plain date means the end of that day.
+func (s *Session) TimeFlag(flag string, endOfDay bool) (time.Time, error) {
 	at, err := humanize.ParseTime(s.String(flag), endOfDay)
 	if err != nil {
 		return at, s.Usagef("--%s: %v", flag, err)
@@ -64,10 +64,10 @@ func (s *Session) TimeOf(flag string, endOfDay bool) (time.Time, error) {
 // Period reads --from and --to. Each is zero without its flag.
 func (s *Session) Period() (from, to time.Time, err error) {
 	if s.IsSet("from") {
-		from, err = s.TimeOf("from", false)
+		from, err = s.TimeFlag("from", false)
 	}
 	if s.IsSet("to") && err == nil {
-		to, err = s.TimeOf("to", true)
+		to, err = s.TimeFlag("to", true)
 	}
 	if s.IsSet("to") && err == nil && !from.Before(to) {
 		err = s.Usagef("--from must be before --to")
@@ -82,7 +82,7 @@ func FeaturesFlag() cli.Flag {
 
 // Features returns the patterns given with --features.
 func (s *Session) Features() ([]string, error) {
-	patterns, err := s.List("features")
+	patterns, err := s.ListFlag("features")
 	for _, pattern := range patterns {
 		if _, err := path.Match(pattern, ""); err != nil {
 			return nil, s.Usagef("--features: %.80q is not a name or a pattern such as mesh_*", pattern)
@@ -106,9 +106,9 @@ func (s *Session) Duration(flag string, fallback, minimum, maximum time.Duration
 	return d, nil
 }
 
-// Whole reads a flag that is a whole number of seconds or days, with or without a unit. It returns 0
+// ScaledFlag reads a flag that is a whole number of seconds or days, with or without a unit. It returns 0
 // if the flag is not set.
-func (s *Session) Whole(flag string, scale noun.Scale, minimum, maximum uint32) (uint32, error) {
+func (s *Session) ScaledFlag(flag string, scale noun.Scale, minimum, maximum uint32) (uint32, error) {
 	if !s.IsSet(flag) {
 		return 0, nil
 	}
@@ -119,8 +119,8 @@ func (s *Session) Whole(flag string, scale noun.Scale, minimum, maximum uint32) 
 	return uint32(n), nil //nolint:gosec // G115: it is within its bounds
 }
 
-// Items splits the values of a flag at commas, except for those that separate thousands, as in cad=1,000.
-func Items(values []string) (list []string) {
+// SplitItems splits the values of a flag at commas, except for those that separate thousands, as in cad=1,000.
+func SplitItems(values []string) (list []string) {
 	for _, value := range values {
 		begin := len(list)
 		for _, part := range strings.Split(value, ",") {
@@ -152,8 +152,8 @@ func IsNodeID(id string) bool {
 	return strings.Trim(id, "abcdefghijklmnopqrstuvwxyz0123456789-") == ""
 }
 
-// List parses a comma-separated flag. Empty and duplicate items are errors.
-func (s *Session) List(flag string) ([]string, error) {
+// ListFlag parses a comma-separated flag. Empty and duplicate items are errors.
+func (s *Session) ListFlag(flag string) ([]string, error) {
 	if !s.IsSet(flag) {
 		return nil, nil
 	}

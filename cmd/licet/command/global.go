@@ -46,18 +46,18 @@ func globalFlags() []cli.Flag {
 	}
 }
 
-// Setting returns a flag's value if the flag is set, and otherwise the environment variable's. source names the one
+// FlagOrEnv returns a flag's value if the flag is set, and otherwise the environment variable's. source names the one
 // that was used, for error messages.
-func (s *Session) Setting(flag, variable string) (value, source string) {
+func (s *Session) FlagOrEnv(flag, variable string) (value, source string) {
 	if s.IsSet(flag) {
 		return s.String(flag), "--" + flag
 	}
 	return s.Getenv(variable), variable
 }
 
-// Output returns the command's output format: table, json, csv or yaml.
-func (s *Session) Output() string {
-	form, _ := s.Setting("output", "LICET_OUTPUT")
+// OutputFormat returns the command's output format: table, json, csv or yaml.
+func (s *Session) OutputFormat() string {
+	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
 	if IsWorkbook(form) {
 		return outputCSV // the rows are the same
 	}
@@ -69,15 +69,15 @@ func (s *Session) Output() string {
 
 // Short reports whether tables show only the columns that most people need.
 func (s *Session) Short() bool {
-	form, _ := s.Setting("output", "LICET_OUTPUT")
+	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
 	return form == outputShort || s.Interactive() && form != outputWide
 }
 
 // Brief reports whether a change is confirmed in a sentence, instead of printing the whole object. Command names from
 // before 0.5.0 still print the whole object into a pipe, because scripts parse it.
 func (s *Session) Brief() bool {
-	form, _ := s.Setting("output", "LICET_OUTPUT")
-	return s.Short() || !s.Released && s.Output() == OutputTable && form != outputWide
+	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
+	return s.Short() || !s.LegacyOutput && s.OutputFormat() == OutputTable && form != outputWide
 }
 
 // printsList reports whether the command prints a list, which can be written as CSV.
@@ -89,7 +89,7 @@ func (s *Session) printsList() bool {
 
 // Timeout is the time for a request with all its attempts.
 func (s *Session) Timeout() (time.Duration, error) {
-	text, source := s.Setting("timeout", "LICET_TIMEOUT")
+	text, source := s.FlagOrEnv("timeout", "LICET_TIMEOUT")
 	if text == "" && !s.IsSet("timeout") {
 		return client.DefaultTimeout, nil
 	}
@@ -102,7 +102,7 @@ func (s *Session) Timeout() (time.Duration, error) {
 
 // checkGlobalFlags validates --output and --timeout, even for commands that don't use them.
 func (s *Session) checkGlobalFlags() error {
-	form, source := s.Setting("output", "LICET_OUTPUT")
+	form, source := s.FlagOrEnv("output", "LICET_OUTPUT")
 	switch {
 	case form == "" && !s.IsSet("output"),
 		form == OutputTable,
@@ -209,8 +209,8 @@ func Read[T any](
 	return read(c, options)
 }
 
-// Change sends a write, with the client and the context that the flags describe.
-func Change[T any](
+// SendChange sends a write, with the client and the context that the flags describe.
+func SendChange[T any](
 	s *Session, send func(context.Context, *client.Client) (*client.Answer[T], error),
 ) (*client.Answer[T], error) {
 	ctx, err := s.WriteContext()
@@ -240,7 +240,7 @@ func ReadAndPrint[T any](
 func ChangeAndPrint[T any](
 	s *Session, send func(context.Context, *client.Client) (*client.Answer[T], error), render func(*Page, T),
 ) error {
-	a, err := Change(s, send)
+	a, err := SendChange(s, send)
 	if err != nil {
 		return err
 	}
@@ -264,4 +264,4 @@ func WatchFlags(more ...cli.Flag) []cli.Flag {
 func ViewFlags(more ...cli.Flag) []cli.Flag { return ReadFlags(WatchFlags(more...)...) }
 
 // Interactive reports whether a person reads the output at a terminal.
-func (s *Session) Interactive() bool { return s.interactive && s.Output() == OutputTable }
+func (s *Session) Interactive() bool { return s.interactive && s.OutputFormat() == OutputTable }

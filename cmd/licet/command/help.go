@@ -192,7 +192,7 @@ func listFlags(p *Page, flags []cli.Flag) {
 		for _, name := range f.Names() {
 			names = append(names, strings.Repeat("-", min(2, len(name)))+name)
 		}
-		placeholder, usage := MeaningOf(f)
+		placeholder, usage := DescribeFlag(f)
 		if placeholder != "" {
 			placeholder = " " + placeholder
 		}
@@ -201,9 +201,9 @@ func listFlags(p *Page, flags []cli.Flag) {
 	_ = w.Flush()
 }
 
-// MeaningOf returns a flag's placeholder, such as FILE, and its help text. The placeholder is the word in backquotes
+// DescribeFlag returns a flag's placeholder, such as FILE, and its help text. The placeholder is the word in backquotes
 // in the flag's usage. It is empty if the flag takes no value.
-func MeaningOf(f cli.Flag) (placeholder, usage string) {
+func DescribeFlag(f cli.Flag) (placeholder, usage string) {
 	if d, ok := f.(cli.DocGenerationFlag); ok {
 		usage = d.GetUsage()
 		if d.TakesValue() {

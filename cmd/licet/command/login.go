@@ -20,7 +20,7 @@ type Login struct {
 
 // effectiveLogin returns the saved login if it applies. Otherwise it returns a Login with only the connection file.
 func (s *Session) effectiveLogin() (*Login, error) {
-	file, err := s.Connection()
+	file, err := s.ConnectionFile()
 	// A login overrides the default file, but not one that the caller has chosen.
 	isNamedFile := file.Path != "" && filepath.Base(file.Path) != connection.DefaultName
 	chosen := s.Getenv(connection.Variable) != "" || isNamedFile

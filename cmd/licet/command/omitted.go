@@ -2,14 +2,14 @@ package command
 
 import "strings"
 
-// Omitted is the value of an optional first argument that the user left out, such as the pool in `licet checkout
+// OmittedArg is the value of an optional first argument that the user left out, such as the pool in `licet checkout
 // cad`. It is a NUL byte rather than "", so that an empty shell variable is still an error.
-const Omitted = "\x00"
+const OmittedArg = "\x00"
 
 // markOmitted inserts OmittedArg if the command's first argument is optional, and only one argument has been parsed.
 func (a *argParser) markOmitted() {
 	if a.command != nil && len(a.positional) == 1 && hasOptionalFirstArg(strings.Fields(a.command.ArgsUsage)) {
-		a.positional = []string{Omitted, a.positional[0]}
+		a.positional = []string{OmittedArg, a.positional[0]}
 	}
 }
 

@@ -30,8 +30,8 @@ const (
 // Page buffers a command's output, so that it is written completely or not at all.
 type Page struct {
 	bytes.Buffer
-	// Sheet is true if the output is CSV or a workbook. The page then keeps only its tables.
-	Sheet bool
+	// Spreadsheet is true if the output is CSV or a workbook. The page then keeps only its tables.
+	Spreadsheet bool
 	// Short and Wide select fewer or more columns. Brief confirms a change in one sentence.
 	Short, Brief, Wide bool
 	// DryRun is true if the page shows what would happen.
@@ -42,18 +42,18 @@ type Page struct {
 }
 
 func (s *Session) newPage() Page {
-	form, _ := s.Setting("output", "LICET_OUTPUT")
+	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
 	return Page{
-		Sheet:    s.Output() == outputCSV,
-		Short:    s.Short(),
-		Brief:    s.Brief(),
-		Wide:     form == outputWide,
-		coloured: s.Coloured,
+		Spreadsheet: s.OutputFormat() == outputCSV,
+		Short:       s.Short(),
+		Brief:       s.Brief(),
+		Wide:        form == outputWide,
+		coloured:    s.Coloured,
 	}
 }
 
-// List adds a table with one row per item. A short page leaves out the wide columns, and those that are empty.
-func List[T any](p *Page, columns noun.Table[T], items []T) {
+// PrintList adds a table with one row per item. A short page leaves out the wide columns, and those that are empty.
+func PrintList[T any](p *Page, columns noun.Table[T], items []T) {
 	switch {
 	case p.Short:
 		columns = columns.Short(items)
@@ -63,15 +63,17 @@ func List[T any](p *Page, columns noun.Table[T], items []T) {
 	p.Table(columns.List(items))
 }
 
-// Word picks one side of a heading, key or value with two spellings, such as "CLIENT|HOST". Scripts get the first, as
+// ChooseWording picks one side of a heading, key or value with two spellings, such as "CLIENT|HOST". Scripts get the first, as
 // in earlier releases. The short and wide forms, which are for people, get the second; see [noun.NameFor].
-func (p *Page) Word(declared string) string { return noun.NameFor(declared, p.Short || p.Wide) }
+func (p *Page) ChooseWording(declared string) string {
+	return noun.NameFor(declared, p.Short || p.Wide)
+}
 
 // visibleColumns returns the header and then the rows, with only the columns that have a name on this page.
 func (p *Page) visibleColumns(header []string, rows [][]string) [][]string {
 	table := make([][]string, 1+len(rows))
 	for column, declared := range header {
-		name := p.Word(declared)
+		name := p.ChooseWording(declared)
 		if name == "" {
 			continue
 		}
@@ -88,7 +90,7 @@ func (p *Page) visibleColumns(header []string, rows [][]string) [][]string {
 // Table adds a table, its columns aligned. A heading may have two names; see [noun.NameFor].
 func (p *Page) Table(header []string, rows [][]string) {
 	table := p.visibleColumns(header, rows)
-	if p.Sheet {
+	if p.Spreadsheet {
 		p.tables = append(p.tables, table)
 		return
 	}
@@ -96,7 +98,7 @@ func (p *Page) Table(header []string, rows [][]string) {
 	for _, row := range table {
 		cells := make([]string, len(row))
 		for i, cell := range row {
-			cell = Clean(cell)
+			cell = Sanitise(cell)
 			if cell == "" {
 				cell = "-"
 			}
@@ -115,10 +117,10 @@ func (s *Session) printPage(p *Page) error {
 	rows := slices.Concat(p.tables...)
 	for _, row := range rows {
 		for i, cell := range row {
-			row[i] = Clean(cell)
+			row[i] = Sanitise(cell)
 		}
 	}
-	if file := s.String("output"); p.Sheet && IsWorkbook(file) {
+	if file := s.String("output"); p.Spreadsheet && IsWorkbook(file) {
 		packed, err := sheet.Workbook(p.tables...)
 		if err != nil {
 			return err
@@ -137,13 +139,13 @@ func (s *Session) printPage(p *Page) error {
 
 // Fields adds keys and values, one pair a line. A key may have two names; see [noun.NameFor].
 func (p *Page) Fields(pairs ...string) {
-	if p.Sheet {
+	if p.Spreadsheet {
 		return
 	}
 	w := tabwriter.NewWriter(&p.Buffer, 0, 8, 2, ' ', 0)
 	for i := 0; i+1 < len(pairs); i += 2 {
-		if key := p.Word(pairs[i]); key != "" && pairs[i+1] != "" {
-			fmt.Fprintf(w, "%s\t%s\n", Clean(key), Clean(pairs[i+1]))
+		if key := p.ChooseWording(pairs[i]); key != "" && pairs[i+1] != "" {
+			fmt.Fprintf(w, "%s\t%s\n", Sanitise(key), Sanitise(pairs[i+1]))
 		}
 	}
 	_ = w.Flush()
@@ -151,7 +153,7 @@ func (p *Page) Fields(pairs ...string) {
 
 // Line adds a line, unless the page is for a spreadsheet. It replaces control characters, except tabs and newlines.
 func (p *Page) Line(format string, args ...any) {
-	if !p.Sheet {
+	if !p.Spreadsheet {
 		fmt.Fprintln(p, sanitiseExcept(fmt.Sprintf(format, args...), "\n\t"))
 	}
 }
@@ -177,7 +179,7 @@ func (s *Session) Write(text []byte) error {
 }
 
 // JSON reports whether the output format is JSON.
-func (s *Session) JSON() bool { return s.Output() == OutputJSON }
+func (s *Session) JSON() bool { return s.OutputFormat() == OutputJSON }
 
 // PrintAnswer prints a response of the API: unchanged with -o json, and otherwise by calling render.
 func PrintAnswer[T any](s *Session, answer *client.Answer[T], render func(*Page, T)) error {
@@ -204,8 +206,8 @@ func PrintAnswer[T any](s *Session, answer *client.Answer[T], render func(*Page,
 	return nil
 }
 
-// PrintOwn prints a value that the command built itself: as JSON with -o json, and otherwise by calling render.
-func (s *Session) PrintOwn(value any, render func(*Page)) error {
+// PrintValue prints a value that the command built itself: as JSON with -o json, and otherwise by calling render.
+func (s *Session) PrintValue(value any, render func(*Page)) error {
 	p := s.newPage()
 	if !s.JSON() {
 		render(&p)
@@ -222,7 +224,7 @@ func (s *Session) PrintOwn(value any, render func(*Page)) error {
 // Note prints a remark on standard error, unless the output format is JSON.
 func (s *Session) Note(format string, args ...any) {
 	if !s.JSON() {
-		fmt.Fprintln(s.Err, "note: "+Clean(fmt.Sprintf(format, args...)))
+		fmt.Fprintln(s.Err, "note: "+Sanitise(fmt.Sprintf(format, args...)))
 	}
 }
 
@@ -243,12 +245,12 @@ func wantsJSON(args []string, streams Streams) bool {
 	return streams.Getenv("LICET_OUTPUT") == OutputJSON
 }
 
-// Caveats prints notes about gaps in a page's data. A spreadsheet also gets them as its last rows, because people
+// PrintCaveats prints notes about gaps in a page's data. A spreadsheet also gets them as its last rows, because people
 // forward the file without the terminal's output.
-func (s *Session) Caveats(p *Page, notes ...string) {
+func (s *Session) PrintCaveats(p *Page, notes ...string) {
 	for _, note := range notes {
 		s.Note("%s", note)
-		if p.Sheet && len(p.tables) > 0 {
+		if p.Spreadsheet && len(p.tables) > 0 {
 			row := make([]string, len(p.tables[0][0]))
 			row[0] = "note: " + note
 			p.tables = append(p.tables, [][]string{row})
@@ -256,8 +258,8 @@ func (s *Session) Caveats(p *Page, notes ...string) {
 	}
 }
 
-// PemLine returns the base64 body of a PEM block as a single line.
-func PemLine(text string) string {
+// PEMBody returns the base64 body of a PEM block as a single line.
+func PEMBody(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	if len(lines) < 3 {
 		return ""
@@ -267,9 +269,9 @@ func PemLine(text string) string {
 
 // PrintFiles lists the files that a command created. key names the list in JSON output.
 func (s *Session) PrintFiles(key string, files []string) error {
-	return s.PrintOwn(map[string][]string{key: files}, func(p *Page) {
+	return s.PrintValue(map[string][]string{key: files}, func(p *Page) {
 		for _, name := range files {
-			p.Line("%s", Clean(name))
+			p.Line("%s", Sanitise(name))
 		}
 	})
 }

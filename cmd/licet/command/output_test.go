@@ -20,12 +20,12 @@ func TestPipesKeepReleasedNames(t *testing.T) {
 		column("pool", "cad"), column("client|host", "ws-1"), column("state|", "outside"), column("|state", "external"),
 	}
 	list := func(s *command.Session) error {
-		return s.PrintOwn(nil, func(p *command.Page) {
-			command.List(p, columns, []int{1})
+		return s.PrintValue(nil, func(p *command.Page) {
+			command.PrintList(p, columns, []int{1})
 			p.Fields("client|host", "ws-1", "groups|", "believed", "|groups sent by clients", "trusted")
 		})
 	}
-	run := commandtest.Only(func() *cli.Command {
+	run := commandtest.CommandRunner(func() *cli.Command {
 		return command.Group("lease", "", command.Verb{Name: "list", Run: list}.Command())
 	})
 	const released = "POOL CLIENT STATE cad ws-1 outside client ws-1 groups believed"

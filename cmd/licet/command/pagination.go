@@ -6,9 +6,9 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// Pages fetches every page of a paginated list, and merges them into one response. nextCursor returns the cursor of
+// FetchAllPages fetches every page of a paginated list, and merges them into one response. nextCursor returns the cursor of
 // the following page, or the zero value after the last page.
-func Pages[T any, K comparable](
+func FetchAllPages[T any, K comparable](
 	fetch func(after K) (*client.Answer[T], error), nextCursor func(*T) K,
 ) (*client.Answer[T], error) {
 	var noCursor, after K

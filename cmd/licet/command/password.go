@@ -11,8 +11,8 @@ import (
 // PasswordVariable holds the password of a protected file, for scripts.
 const PasswordVariable = "LICET_KEY_PASSWORD" //nolint:gosec // G101: it is where the password is, not the password.
 
-// NewPassword asks twice for the password of a new file.
-func (s *Session) NewPassword() (string, error) {
+// AskNewPassword asks twice for the password of a new file.
+func (s *Session) AskNewPassword() (string, error) {
 	password, err := s.AskPassword("New password")
 	if err != nil || s.Getenv(PasswordVariable) != "" {
 		return password, err

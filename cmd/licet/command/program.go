@@ -53,8 +53,8 @@ type Program struct {
 	Examples string
 	// Login returns what `licet login` has saved, or nil. Programs without that command leave it nil.
 	Login func(*Session) (*Login, error)
-	// Show wraps every command's Run to implement --watch. If it is nil, commands run once.
-	Show func(s *Session, run func(*Session) error) error
+	// RunOrWatch wraps every command's Run to implement --watch. If it is nil, commands run once.
+	RunOrWatch func(s *Session, run func(*Session) error) error
 }
 
 // Run executes a command line, whose first word is the program's name, and returns the exit code. It may be called
@@ -71,12 +71,12 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 	if err == nil {
 		return ExitOK
 	}
-	var programExit Ended
+	var programExit ProgramExit
 	if errors.As(err, &programExit) {
 		return programExit.Code
 	}
 	var message strings.Builder
-	code := Report(err, wantsJSON(args, streams), streams.usesColour(streams.Err), &message)
+	code := PrintError(err, wantsJSON(args, streams), streams.usesColour(streams.Err), &message)
 	_, _ = io.WriteString(streams.Err, p.adaptText(app, message.String())) // there is nowhere left to say it
 	return code
 }

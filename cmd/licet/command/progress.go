@@ -19,13 +19,13 @@ type Progress struct {
 	lastShown time.Time
 }
 
-// ProgressOn makes a Progress that counts bytes. It returns nil if there is no terminal.
-func (s *Session) ProgressOn(label string, total int64) *Progress {
-	return s.ProgressOf(label, total, Mebibytes)
+// NewByteProgress makes a Progress that counts bytes. It returns nil if there is no terminal.
+func (s *Session) NewByteProgress(label string, total int64) *Progress {
+	return s.NewProgress(label, total, FormatMebibytes)
 }
 
-// ProgressOf returns a Progress that prints its numbers with format. It returns nil if there is no terminal.
-func (s *Session) ProgressOf(label string, total int64, format func(int64) string) *Progress {
+// NewProgress returns a Progress that prints its numbers with format. It returns nil if there is no terminal.
+func (s *Session) NewProgress(label string, total int64, format func(int64) string) *Progress {
 	file, ok := s.Err.(*os.File)
 	if !ok || s.JSON() {
 		return nil
@@ -69,5 +69,5 @@ func (p *Progress) Done() {
 	}
 }
 
-// Mebibytes formats a number of bytes, such as "1.5 MiB".
-func Mebibytes(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }
+// FormatMebibytes formats a number of bytes, such as "1.5 MiB".
+func FormatMebibytes(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }

@@ -10,7 +10,7 @@ import (
 // Progress shows on a terminal how much is done.
 func TestProgress(t *testing.T) {
 	var b bytes.Buffer
-	p := &Progress{w: &b, label: "restore", total: 3 << 20, format: Mebibytes}
+	p := &Progress{w: &b, label: "restore", total: 3 << 20, format: FormatMebibytes}
 	part := make([]byte, 1<<20)
 	for range 3 {
 		if n, err := p.Write(part); n != len(part) || err != nil {

@@ -15,17 +15,17 @@ func ProofFlag() cli.Flag {
 // WithProof puts the proof on the lines before a license key or a borrow token, if --proof is set.
 func (s *Session) WithProof(proof, document string) string {
 	if !s.Bool("proof") {
-		return Clean(document)
+		return Sanitise(document)
 	}
 	lines := append(strings.Fields(proof), document)
 	for i, line := range lines {
-		lines[i] = Clean(line)
+		lines[i] = Sanitise(line)
 	}
 	return strings.Join(lines, "\n")
 }
 
-// Unproven is the error for --proof if there is no proof.
-func Unproven(what string) error {
+// NoProofError is the error for --proof if there is no proof.
+func NoProofError(what string) error {
 	return Failf(ExitRefused,
 		"Ask the vendor to issue the contract for this cluster's key, which `licet cluster keys` shows.",
 		"there is no proof for %s, because the vendor did not sign the contract for this cluster", what)

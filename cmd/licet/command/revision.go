@@ -33,9 +33,9 @@ func (s *Session) Revision() (uint64, error) {
 	return revision, nil
 }
 
-// UnlessChanged sends a write that fails if its object no longer has the revision that the verb has
+// SendIfUnchanged sends a write that fails if its object no longer has the revision that the verb has
 // read. --if-revision overrides that revision.
-func UnlessChanged[T any](
+func SendIfUnchanged[T any](
 	ctx context.Context, s *Session, revision uint64, send func(context.Context) (T, error),
 ) (T, error) {
 	if s.IsSet("if-revision") {
@@ -44,7 +44,7 @@ func UnlessChanged[T any](
 	answer, err := send(client.WithRevision(ctx, revision))
 	if client.CodeOf(err) == apiv1.CodeOutcomeUnknown && revision != 0 {
 		// A repeated request must be the same, although the object may have a new revision by then.
-		err = RepeatedWith{Err: err, Flags: "--if-revision " + humanize.FormatUint(revision)}
+		err = RetryFlagsError{Err: err, Flags: "--if-revision " + humanize.FormatUint(revision)}
 	}
 	return answer, err
 }

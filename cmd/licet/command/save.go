@@ -24,23 +24,23 @@ const (
 // maxLinks is the longest chain of symbolic links that is followed. Linux has the same limit.
 const maxLinks = 40
 
-// Saving is a file that a command is writing. A regular file is replaced atomically by Commit. A device, a pipe or
+// OutputFile is a file that a command is writing. A regular file is replaced atomically by Commit. A device, a pipe or
 // standard output is written directly, and is never replaced.
-type Saving struct {
+type OutputFile struct {
 	io.Writer
 	// pending is set for a regular file, and special for a device or a pipe.
 	pending *atomicfile.Pending
 	special *os.File
 }
 
-// SaveTo opens a file for writing, following symbolic links. Commands use it for every file that may already exist.
-func SaveTo(ctx context.Context, name string, mode fs.FileMode) (*Saving, error) {
+// OpenOutput opens a file for writing, following symbolic links. Commands use it for every file that may already exist.
+func OpenOutput(ctx context.Context, name string, mode fs.FileMode) (*OutputFile, error) {
 	path, special, err := resolveTarget(ctx, name)
 	switch {
 	case err != nil:
 		return nil, err
 	case special != nil:
-		return &Saving{Writer: ForTerminal(special), special: special}, nil
+		return &OutputFile{Writer: EscapeIfTerminal(special), special: special}, nil
 	}
 	pending, err := atomicfile.Create(path)
 	if err != nil {
@@ -53,11 +53,11 @@ func SaveTo(ctx context.Context, name string, mode fs.FileMode) (*Saving, error)
 		pending.Discard()
 		return nil, err
 	}
-	return &Saving{Writer: pending, pending: pending}, nil
+	return &OutputFile{Writer: pending, pending: pending}, nil
 }
 
 // Commit finishes the file. A regular file is then complete and on disk.
-func (f *Saving) Commit() error {
+func (f *OutputFile) Commit() error {
 	switch {
 	case f.pending != nil:
 		return f.pending.Commit()
@@ -68,7 +68,7 @@ func (f *Saving) Commit() error {
 }
 
 // Discard abandons the write, and leaves a regular file as it was. After Commit it does nothing.
-func (f *Saving) Discard() {
+func (f *OutputFile) Discard() {
 	if f.pending != nil {
 		f.pending.Discard()
 	} else if f.special != nil {
@@ -76,8 +76,8 @@ func (f *Saving) Discard() {
 	}
 }
 
-// Left describes the state of the file after a failure.
-func (f *Saving) Left() string {
+// StateAfterFailure describes the state of the file after a failure.
+func (f *OutputFile) StateAfterFailure() string {
 	if f.pending != nil {
 		return "Any existing file is unchanged."
 	}
@@ -146,64 +146,64 @@ func openSpecial(ctx context.Context, path string) (*os.File, error) {
 
 // Save replaces a regular file atomically, or writes to a device or a pipe.
 func Save(ctx context.Context, name string, text []byte, mode fs.FileMode) error {
-	file, err := SaveTo(ctx, name, mode)
+	file, err := OpenOutput(ctx, name, mode)
 	if err != nil {
-		return NotSaved(name, err)
+		return SaveError(name, err)
 	}
-	return file.All(name, text)
+	return file.WriteAndCommit(name, text)
 }
 
-// NotSaved is the error of a file that could not be written.
-func NotSaved(name string, err error) error {
-	return Failf(ExitInternal, "", "%.200s could not be written: %v", name, PathError(err))
+// SaveError is the error of a file that could not be written.
+func SaveError(name string, err error) error {
+	return Failf(ExitInternal, "", "%.200s could not be written: %v", name, ShortenPathError(err))
 }
 
-// All writes the whole text, and commits it. name is for the error.
-func (f *Saving) All(name string, text []byte) error {
+// WriteAndCommit writes the whole text, and commits it. name is for the error.
+func (f *OutputFile) WriteAndCommit(name string, text []byte) error {
 	defer f.Discard()
 	_, err := f.Write(text)
 	if err == nil {
 		err = f.Commit()
 	}
 	if err != nil {
-		return NotSaved(name, err)
+		return SaveError(name, err)
 	}
 	return nil
 }
 
-// SaveTo opens a file that the user named. "-" means standard output, and discards the command's other output.
-func (s *Session) SaveTo(name string, mode fs.FileMode) (*Saving, error) {
+// OpenOutput opens a file that the user named. "-" means standard output, and discards the command's other output.
+func (s *Session) OpenOutput(name string, mode fs.FileMode) (*OutputFile, error) {
 	if name == "-" {
-		f := &Saving{Writer: ForTerminal(s.Out)}
+		f := &OutputFile{Writer: EscapeIfTerminal(s.Out)}
 		s.Out = io.Discard
 		return f, nil
 	}
-	return SaveTo(s.Ctx(), name, mode)
+	return OpenOutput(s.Ctx(), name, mode)
 }
 
 // Save writes a file that the user named, atomically if it is a regular file. "-" means standard output.
 func (s *Session) Save(name string, text []byte, mode fs.FileMode) error {
-	file, err := s.SaveTo(name, mode)
+	file, err := s.OpenOutput(name, mode)
 	if err != nil {
-		return NotSaved(name, err)
+		return SaveError(name, err)
 	}
-	return file.All(name, text)
+	return file.WriteAndCommit(name, text)
 }
 
-// Disk is a writer that records its errors, so that a download can tell a local disk error from a node's error.
-type Disk struct {
+// ErrorRecorder is a writer that records its errors, so that a download can tell a local disk error from a node's error.
+type ErrorRecorder struct {
 	io.Writer
 	Err error
 }
 
-func (w *Disk) Write(b []byte) (int, error) {
+func (w *ErrorRecorder) Write(b []byte) (int, error) {
 	n, err := w.Writer.Write(b)
 	w.Err = errors.Join(w.Err, err)
 	return n, err
 }
 
-// Absent returns an error if any of the files exists.
-func (s *Session) Absent(names ...string) error {
+// CheckFilesAbsent returns an error if any of the files exists.
+func (s *Session) CheckFilesAbsent(names ...string) error {
 	for _, name := range names {
 		_, err := os.Lstat(name)
 		switch {
@@ -211,19 +211,19 @@ func (s *Session) Absent(names ...string) error {
 			return Usagef("Choose another directory, or move the file away.",
 				"%s: %s already exists and will not be overwritten", s.Name(), name)
 		case !errors.Is(err, fs.ErrNotExist): // such as a file where a directory should be
-			return s.Usagef("%v", PathError(err))
+			return s.Usagef("%v", ShortenPathError(err))
 		}
 	}
 	return nil
 }
 
-// MakeDirectory creates a directory that only its owner can enter, unless the directory exists.
-func MakeDirectory(name string) error {
+// MakePrivateDirectory creates a directory that only its owner can enter, unless the directory exists.
+func MakePrivateDirectory(name string) error {
 	if name == "" {
 		return nil
 	}
 	if err := os.MkdirAll(name, 0o700); err != nil {
-		return Failf(ExitInternal, "", "%v", PathError(err))
+		return Failf(ExitInternal, "", "%v", ShortenPathError(err))
 	}
 	return nil
 }

@@ -11,8 +11,8 @@ func Group(name, usage string, subcommands ...*cli.Command) *cli.Command {
 	return &cli.Command{Name: name, Usage: usage, Subcommands: subcommands}
 }
 
-// With adds subcommands, usually from other packages, to a group.
-func With(group func() *cli.Command, more ...func() *cli.Command) func() *cli.Command {
+// WithSubcommands adds subcommands, usually from other packages, to a group.
+func WithSubcommands(group func() *cli.Command, more ...func() *cli.Command) func() *cli.Command {
 	return func() *cli.Command {
 		c := group()
 		for _, sub := range more {
@@ -22,8 +22,8 @@ func With(group func() *cli.Command, more ...func() *cli.Command) func() *cli.Co
 	}
 }
 
-// Section puts commands under a heading of the first page of help.
-func Section(heading string, commands ...func() *cli.Command) (section []func() *cli.Command) {
+// HelpSection puts commands under a heading of the first page of help.
+func HelpSection(heading string, commands ...func() *cli.Command) (section []func() *cli.Command) {
 	for _, command := range commands {
 		section = append(section, func() *cli.Command {
 			c := command()

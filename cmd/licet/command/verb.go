@@ -20,9 +20,9 @@ type Verb struct {
 	Args  []string
 	Flags []cli.Flag
 	Run   func(*Session) error
-	// New is set for commands added in 0.5.0 or later. They confirm a change in one sentence even in a pipe, where
+	// BriefInPipes is set for commands added in 0.5.0 or later. They confirm a change in one sentence even in a pipe, where
 	// older commands print the whole object for scripts.
-	New bool
+	BriefInPipes bool
 }
 
 // Session is one run of a command. It gives the command its flags, arguments, streams and API client.
@@ -34,13 +34,13 @@ type Session struct {
 	Args []string
 	// Spelling is the verb's name as it was typed, which may be an alias.
 	Spelling string
-	// Released is true if the command was called by a name from before 0.5.0, whose output scripts may parse.
-	Released bool
+	// LegacyOutput is true if the command was called by a name from before 0.5.0, whose output scripts may parse.
+	LegacyOutput bool
 	// Coloured says that the output gets colours.
 	Coloured bool
-	// Kept is the client that all refreshes of --watch share, or nil. ScreenRows is then the terminal's height.
-	Kept *client.Client
-	Rows int
+	// SharedClient is the client that all refreshes of --watch share, or nil. ScreenRows is then the terminal's height.
+	SharedClient *client.Client
+	ScreenRows   int
 	// LicenseKey is used as the token if the user has given neither a token nor a client certificate.
 	LicenseKey string
 	// Vendor chooses among connection files.
@@ -68,22 +68,22 @@ func (v Verb) Command() *cli.Command {
 			s.Context = c
 			s.Args = c.Args().Slice()
 			s.Spelling, _ = c.App.Metadata[spellingKey].(string)
-			s.Released = !v.New || s.Spelling != s.Name()
+			s.LegacyOutput = !v.BriefInPipes || s.Spelling != s.Name()
 			if err := v.checkArgs(&s); err != nil {
 				return err
 			}
 			s.background = new(sync.RWMutex)
 			defer s.background.Lock() // waits for background tasks, and prevents new ones
-			if s.Program.Show == nil {
+			if s.Program.RunOrWatch == nil {
 				return v.Run(&s)
 			}
-			return s.Program.Show(&s, v.Run)
+			return s.Program.RunOrWatch(&s, v.Run)
 		},
 	}
 }
 
-// OfCustomer adds --customer, with which an operator runs the command on a hosted customer's data.
-func (v Verb) OfCustomer() Verb {
+// WithCustomerFlag adds --customer, with which an operator runs the command on a hosted customer's data.
+func (v Verb) WithCustomerFlag() Verb {
 	run := v.Run
 	customer := &cli.StringFlag{Name: "customer", Usage: "act on the hosted `CUSTOMER`, named as in its contracts"}
 	v.Flags = append([]cli.Flag{customer}, v.Flags...)
@@ -126,7 +126,7 @@ func (v Verb) checkArgs(s *Session) error {
 
 // missingArgError is the error for a required argument that is absent or empty.
 func (s *Session) missingArgError(name string, index int) error {
-	if name == programArgs && index == len(s.Args) && s.Args[0] != Omitted {
+	if name == programArgs && index == len(s.Args) && s.Args[0] != OmittedArg {
 		return s.Usagef("PROGRAM is missing. If %.200s is the program, write -- before it", s.Args[index-1])
 	}
 	return s.Usagef("%s is missing", strings.TrimSuffix(name, "..."))
@@ -143,9 +143,9 @@ func (s *Session) Name() string { return strings.TrimPrefix(s.Command.HelpName, 
 // Ctx is the context of the run.
 func (s *Session) Ctx() context.Context { return s.Context.Context }
 
-// Background starts a short task, for which the verb waits before it ends. It returns false, and starts nothing, if
+// RunInBackground starts a short task, for which the verb waits before it ends. It returns false, and starts nothing, if
 // the verb is already ending.
-func (s *Session) Background(task func()) bool {
+func (s *Session) RunInBackground(task func()) bool {
 	if !s.background.TryRLock() {
 		return false
 	}
@@ -156,14 +156,14 @@ func (s *Session) Background(task func()) bool {
 	return true
 }
 
-// Within returns a copy of the session for one refresh of a live view, with the given context, client and output.
-func (s *Session) Within(ctx context.Context, c *client.Client, out, errs io.Writer) *Session {
+// ForRefresh returns a copy of the session for one refresh of a live view, with the given context, client and output.
+func (s *Session) ForRefresh(ctx context.Context, c *client.Client, out, errs io.Writer) *Session {
 	cliContext := *s.Context
 	session := *s
 	cliContext.Context = ctx
 	session.Context = &cliContext
-	session.Kept = c
-	session.Rows = s.Height()
+	session.SharedClient = c
+	session.ScreenRows = s.TerminalHeight()
 	session.Out, session.Err = out, errs
 	return &session
 }

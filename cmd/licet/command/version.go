@@ -8,8 +8,8 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// VersionOf returns the version string: the release, followed by the commit of the build if that is known.
-func VersionOf(release string) string {
+// FullVersion returns the version string: the release, followed by the commit of the build if that is known.
+func FullVersion(release string) string {
 	release = cmp.Or(release, "0.6.0-dev")
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
@@ -39,7 +39,7 @@ func Version() *cli.Command {
 			Go      string `json:"go"`
 			System  string `json:"system"`
 		}{s.Program.Version, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
-		return s.PrintOwn(info, func(p *Page) {
+		return s.PrintValue(info, func(p *Page) {
 			p.Line("%s %s (%s, %s)", cmp.Or(s.Program.Name, "licet"), info.Version, info.Go, info.System)
 		})
 	}}.Command()

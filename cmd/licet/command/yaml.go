@@ -12,21 +12,21 @@ import (
 	"github.com/licet/licet/internal/input/yamlfile"
 )
 
-// MaxYAML is the size limit of a pool file or a contract file. It is twice the size of the largest Raft command.
-const MaxYAML = 1 << 20
+// MaxYAMLSize is the size limit of a pool file or a contract file. It is twice the size of the largest Raft command.
+const MaxYAMLSize = 1 << 20
 
-// Format describes a kind of YAML file that users edit, such as a pool file, and maps it to the struct T.
-type Format[T any] struct {
-	// What names the content in error messages, with its article, such as "a pool".
-	What string
+// YAMLFormat describes a kind of YAML file that users edit, such as a pool file, and maps it to the struct T.
+type YAMLFormat[T any] struct {
+	// Description names the content in error messages, with its article, such as "a pool".
+	Description string
 	// Fields has the limits of each field, if the API defines the object.
 	Fields noun.Fields
-	// NoBlanks makes an optional field without a value an error. Otherwise, such a field counts as omitted.
-	NoBlanks bool
+	// RejectBlanks makes an optional field without a value an error. Otherwise, such a field counts as omitted.
+	RejectBlanks bool
 	// Defaults has the values of the fields that a file leaves out. It must have no lists or maps.
 	Defaults T
-	// Waives reports whether a file may leave out a required field, given its other fields. It may be nil.
-	Waives func(file *T, field string) bool
+	// MayOmit reports whether a file may leave out a required field, given its other fields. It may be nil.
+	MayOmit func(file *T, field string) bool
 	// Validate runs additional checks, and may be nil. Each line of its error begins with a field's path and a colon.
 	Validate func(*T) error
 }
@@ -37,17 +37,17 @@ type Format[T any] struct {
 // A field's name comes from its yaml tag, or else its json tag. A field is required unless the tag has the option
 // "omitempty". A date means the end of that day, unless the tag has "begins". A time may be the word never if the tag
 // has "never".
-func (format Format[T]) Read(name string, text []byte) (*T, error) {
-	d := &yamlDecoder{fileName: name, noBlanks: format.NoBlanks, lines: map[string]int{}, missing: map[string]bool{}}
+func (format YAMLFormat[T]) Read(name string, text []byte) (*T, error) {
+	d := &yamlDecoder{fileName: name, noBlanks: format.RejectBlanks, lines: map[string]int{}, missing: map[string]bool{}}
 	result := new(format.Defaults)
-	d.mayOmit = func(field string) bool { return format.Waives != nil && format.Waives(result, field) }
+	d.mayOmit = func(field string) bool { return format.MayOmit != nil && format.MayOmit(result, field) }
 	switch root, syntaxErr := yamlfile.Parse(text); {
 	case syntaxErr != nil:
 		d.addProblem(syntaxErr.Line, "%s", syntaxErr.Text)
 	case root == nil:
 		d.addProblem(0, "the file is empty")
 	case root.Kind != yamlfile.Mapping:
-		d.addProblem(root.Line, "expected %s's fields, but found %s", format.What, root.Kind)
+		d.addProblem(root.Line, "expected %s's fields, but found %s", format.Description, root.Kind)
 	default:
 		d.decodeObject(root.Pairs, "", reflect.ValueOf(result).Elem(), format.Fields)
 		if format.Validate != nil {

@@ -14,7 +14,7 @@ import (
 
 // Write encodes a value as YAML that Read can decode again. Fields appear in the order of format.Fields. Empty fields
 // are omitted, unless they are named in always.
-func (format Format[T]) Write(value *T, always ...string) []byte {
+func (format YAMLFormat[T]) Write(value *T, always ...string) []byte {
 	lines := objectLines(reflect.ValueOf(value), format.Fields, always)
 	return []byte(strings.Join(lines, "\n") + "\n")
 }

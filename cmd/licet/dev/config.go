@@ -56,7 +56,7 @@ func (d *localCluster) writeConfigs(ctx context.Context, dir string) error {
 		}
 		effective, err := d.writeConfig(ctx, filepath.Join(dir, site+".yaml"), c)
 		if err != nil {
-			return command.Misuse(
+			return command.AsUsageError(
 				fmt.Errorf("%w\nCorrect %s, or remove it to get a new one", err, d.path(site+".yaml")))
 		}
 		d.configs = append(d.configs, effective)

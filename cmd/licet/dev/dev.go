@@ -171,7 +171,7 @@ func (d *localCluster) prepareDirectory(ctx context.Context) error {
 		return d.writeConfigs(ctx, dir)
 	}
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
-		return command.Misuse(fmt.Errorf(
+		return command.AsUsageError(fmt.Errorf(
 			"%s already exists and contains other files; choose another directory with --dir", d.dir))
 	}
 	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -239,7 +239,7 @@ func (d *localCluster) checkPorts(ctx context.Context) error {
 		}
 	}
 	if err := errors.Join(errs...); err != nil {
-		return command.Misuse(fmt.Errorf(
+		return command.AsUsageError(fmt.Errorf(
 			"%w\nStop the programs that use these ports, or choose other ports with --base-port", err))
 	}
 	return nil

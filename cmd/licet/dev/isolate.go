@@ -38,7 +38,7 @@ func runIsolateOrHeal(s *command.Session) error {
 	if err := d.setLinkState(s.Ctx(), site, state); err != nil {
 		return err
 	}
-	return s.PrintOwn(map[string]string{"site": site, "line": state}, func(p *command.Page) {
+	return s.PrintValue(map[string]string{"site": site, "line": state}, func(p *command.Page) {
 		p.Line("%s", strings.ReplaceAll(message, "SITE", site))
 	})
 }

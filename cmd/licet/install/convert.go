@@ -37,7 +37,7 @@ func Convert() *cli.Command {
 		About: "Run it as root on each node, one at a time. CA-KEY is the ca-key.pem that make-secrets or\n" +
 			"`licet cluster tls init` created; - reads it from standard input.\n" +
 			"The node can then renew its own certificate, invite machines and revoke nodes, and root needs no\n" +
-			"flags to run commands on it. With the Debian package, the command restarts the node, and backups\n" +
+			"flags to run commands on it. With the Linux package, the command restarts the node, and backups\n" +
 			"are then written to " + systemBackups + ".\n" +
 			"The node keeps its data and settings, and clients need no changes. The previous configuration is\n" +
 			"saved next to the new one.",
@@ -54,12 +54,12 @@ func runConvert(s *command.Session) error {
 	former, err := loadAndCheckConfig(inst.configPath())
 	if err != nil {
 		return command.Usagef("Run the command as root on a node, or specify its directory with --dir.",
-			"convert: %v", command.PathError(err))
+			"convert: %v", command.ShortenPathError(err))
 	}
-	contents, err := recovery.Of(former)
+	contents, err := recovery.Collect(former)
 	if err != nil {
 		return command.Failf(command.ExitRefused, "Use `licet join` for a machine that is not a member.",
-			"convert: %v", command.PathError(err))
+			"convert: %v", command.ShortenPathError(err))
 	}
 	if err := inst.addCAKey(former, contents.Shared); err != nil {
 		return err
@@ -74,7 +74,7 @@ func runConvert(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return s.PrintOwn(map[string]any{
+	return s.PrintValue(map[string]any{
 		"cluster": contents.Cluster,
 		"node":    c.Node.ID,
 		"config":  inst.configPath(),
@@ -120,7 +120,7 @@ func (inst *installer) addCAKey(former config.Config, shared config.Shared) erro
 		inst.settings["http.insecure"] = []string{"true"}
 	}
 	if former.TLS.CaKey == "" && former.HTTP.Cert == former.TLS.Cert {
-		own := server.OwnHosts(former)
+		own := server.CertificateHosts(former)
 		shared.Settings["tls.hosts"] = slices.DeleteFunc(server.APIHosts(former.HTTP), func(host string) bool {
 			return slices.Contains(own, host)
 		})
@@ -132,11 +132,11 @@ func (inst *installer) saveRecoveryFile(c config.Config, name string) error {
 	if name == "" {
 		return nil
 	}
-	contents, err := recovery.Of(c)
+	contents, err := recovery.Collect(c)
 	if err != nil {
 		return err
 	}
-	password, err := inst.NewPassword()
+	password, err := inst.AskNewPassword()
 	if err != nil {
 		return err
 	}

@@ -98,7 +98,7 @@ func (inst *installer) moveIntoPlace(stagingDir string, files map[string][]byte)
 			if err := os.Rename(path, backup); err != nil {
 				return err
 			}
-			inst.Note("the previous %s was saved as %s", name, command.Clean(backup))
+			inst.Note("the previous %s was saved as %s", name, command.Sanitise(backup))
 		}
 		if err := os.Rename(filepath.Join(stagingDir, name), path); err != nil {
 			return err

@@ -30,7 +30,7 @@ func Init() *cli.Command {
 			Usage: "use the keys and settings of a lost cluster from `FILE`; restore its backup afterwards",
 		}),
 		About: "The command creates the cluster's certificate authority (CA), its keys and the node's\n" +
-			"configuration. With the Debian package, it also starts the node. Every node gets the CA key, and\n" +
+			"configuration. With the Linux package, it also starts the node. Every node gets the CA key, and\n" +
 			"uses it to renew its own certificate.\n" +
 			"Exit code 3: this machine already has a node. Nothing was changed.",
 	}.Command()
@@ -87,7 +87,7 @@ func runInit(s *command.Session) error {
 
 func (inst *installer) printCreated(c config.Config, id string, join joinCommand, started bool) error {
 	console, _ := server.ConsoleURL(c) // install has checked it
-	return inst.PrintOwn(map[string]any{
+	return inst.PrintValue(map[string]any{
 		"cluster":    id,
 		"node":       c.Node.ID,
 		"config":     inst.configPath(),
@@ -181,6 +181,6 @@ func createCluster(s *command.Session, c config.Config, recovered *recovery.Cont
 			return "", err
 		}
 	}
-	id, err := server.Process{Version: s.Program.Version}.Found(s.Ctx(), c, discoveryTime)
-	return id, server.PortTaken(err)
+	id, err := server.Process{Version: s.Program.Version}.CreateCluster(s.Ctx(), c, discoveryTime)
+	return id, server.ExplainPortInUse(err)
 }

@@ -22,7 +22,7 @@ import (
 	"github.com/licet/licet/config"
 )
 
-// The paths that the Debian package and the container image use.
+// The paths that the Linux package and the container image use.
 const (
 	systemDir     = "/etc/licet"
 	systemData    = "/var/lib/licet"
@@ -120,7 +120,7 @@ func (inst *installer) keepFormerSettings() error {
 		return command.Usagef("Correct that file, or move it elsewhere.",
 			"%s: this machine has a configuration that can't be read: %v", inst.Name(), err)
 	}
-	inst.settings = former.Own()
+	inst.settings = former.NodeSettings()
 	inst.hasConfig = true
 	for _, key := range []string{"tls.cert", "tls.key", "cluster.expect", "cluster.peers", "cluster.join_token_file"} {
 		delete(inst.settings, key)
@@ -298,5 +298,5 @@ func (inst *installer) writeFailure(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		next = "Run the command as root, or use --dir with a directory that you can write to."
 	}
-	return command.Failf(command.ExitInternal, next, "%s: %v", inst.Name(), command.PathError(err))
+	return command.Failf(command.ExitInternal, next, "%s: %v", inst.Name(), command.ShortenPathError(err))
 }

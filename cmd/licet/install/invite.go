@@ -80,7 +80,7 @@ func (i joinCommand) show(p *command.Page) {
 }
 
 func runInvite(s *command.Session) error {
-	ttl, err := s.Duration("ttl", defaultInvitationTTL, time.Minute, server.LongestInvitation)
+	ttl, err := s.Duration("ttl", defaultInvitationTTL, time.Minute, server.MaxInvitationTTL)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func runInvite(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return s.PrintOwn(join, join.show)
+	return s.PrintValue(join, join.show)
 }
 
 func withdrawInvitations(s *command.Session, c config.Config) error {
@@ -108,9 +108,9 @@ func withdrawInvitations(s *command.Session, c config.Config) error {
 	}
 	n, err := server.InvitationsOf(c).Withdraw(0)
 	if err != nil {
-		return command.Failf(command.ExitInternal, "Run the command as root.", "invite: %v", command.PathError(err))
+		return command.Failf(command.ExitInternal, "Run the command as root.", "invite: %v", command.ShortenPathError(err))
 	}
-	return s.PrintOwn(map[string]int{"withdrawn": n}, func(p *command.Page) {
+	return s.PrintValue(map[string]int{"withdrawn": n}, func(p *command.Page) {
 		p.Line("Node %s has withdrawn %s. A join command that ends with another node's "+
 			"address must be withdrawn on that node.", c.Node.ID, humanize.Plural(n, "join command"))
 		p.Line("`licet audit list --actor invitation` shows which machines have fetched the keys.")

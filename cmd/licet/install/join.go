@@ -34,7 +34,7 @@ func Join() *cli.Command {
 		About: "TOKEN comes from `licet init` or `licet cluster invite`; with -, licet reads it from standard\n" +
 			"input. This machine uses the token to verify the cluster, and to fetch the cluster's keys and\n" +
 			"settings.\n" +
-			"With the Debian package, the command also starts the node. Otherwise, start it within a day.\n" +
+			"With the Linux package, the command also starts the node. Otherwise, start it within a day.\n" +
 			"A machine with the same name as a member that has lost its data replaces that member.\n" +
 			"If the other nodes can't reach this one because --host was wrong, run the command again with the\n" +
 			"correct host.\n" +
@@ -45,7 +45,7 @@ func Join() *cli.Command {
 func runJoin(s *command.Session) error {
 	token := s.Args[0]
 	if token == "-" {
-		text, err := s.ReadFile("TOKEN", "-", command.MaxInput)
+		text, err := s.ReadFile("TOKEN", "-", command.MaxInputSize)
 		if err != nil {
 			return err
 		}
@@ -77,7 +77,7 @@ func runJoin(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return s.PrintOwn(map[string]any{
+	return s.PrintValue(map[string]any{
 		"cluster": welcome.Cluster,
 		"node":    c.Node.ID,
 		"config":  inst.configPath(),

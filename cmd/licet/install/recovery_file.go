@@ -34,10 +34,10 @@ func runRecoveryFile(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	contents, err := recovery.Of(c)
+	contents, err := recovery.Collect(c)
 	if err != nil {
 		return command.Failf(command.ExitRefused, "Run the command as root on a node that is a member of the cluster.",
-			"recovery-file: %v", command.PathError(err))
+			"recovery-file: %v", command.ShortenPathError(err))
 	}
 	password, err := newPassword(s)
 	if err != nil {
@@ -47,7 +47,7 @@ func runRecoveryFile(s *command.Session) error {
 	if err := writeRecoveryFile(s, c, contents, name, password); err != nil {
 		return err
 	}
-	return s.PrintOwn(map[string]string{
+	return s.PrintValue(map[string]string{
 		"file":    name,
 		"cluster": contents.Cluster,
 	}, func(p *command.Page) { printRecoveryFileHint(p, name, contents.Cluster) })
@@ -61,26 +61,26 @@ func writeRecoveryFile(s *command.Session, c config.Config, contents *recovery.C
 	if err := s.Save(name, sealed, command.SecretMode); err != nil {
 		return err
 	}
-	markErr := contents.Mark(s, c.Node.DataDir, time.Now())
-	chownErr := chownLike(c.Node.DataDir, recovery.MarkFile(c.Node.DataDir))
+	markErr := contents.WriteMarker(s, c.Node.DataDir, time.Now())
+	chownErr := chownLike(c.Node.DataDir, recovery.MarkerFile(c.Node.DataDir))
 	if err := errors.Join(markErr, chownErr); err != nil {
-		s.Note("`licet doctor` won't know that this file was written: %v", command.PathError(err))
+		s.Note("`licet doctor` won't know that this file was written: %v", command.ShortenPathError(err))
 	}
 	return nil
 }
 
 func printRecoveryFileHint(p *command.Page, name, cluster string) {
 	p.Line("%s contains the keys and settings of cluster %s. "+
-		"Store the file and its password somewhere other than the nodes.", command.Clean(name), cluster)
+		"Store the file and its password somewhere other than the nodes.", command.Sanitise(name), cluster)
 }
 
 // newPassword gets the password for a new recovery file. If the file goes to a pipe, the password can come from
 // standard input, because `kubectl exec` passes no environment variables.
 func newPassword(s *command.Session) (string, error) {
 	if s.Args[0] != "-" || s.Getenv(command.PasswordVariable) != "" || s.Terminal(s.Out) != nil {
-		return s.NewPassword()
+		return s.AskNewPassword()
 	}
-	text, err := s.ReadFile("the password", "-", command.MaxInput)
+	text, err := s.ReadFile("the password", "-", command.MaxInputSize)
 	password := strings.TrimRight(string(text), "\r\n")
 	if err == nil && password == "" {
 		err = s.Usagef("the password is empty")

@@ -26,8 +26,8 @@ import (
 // stepTimeout is how long one step may take. It allows for a leader election.
 const stepTimeout = 30 * time.Second
 
-// ShutOut is `licet cluster revoke-node`.
-func ShutOut() *cli.Command {
+// RevokeNode is `licet cluster revoke-node`.
+func RevokeNode() *cli.Command {
 	return command.Verb{
 		Name:  "revoke-node",
 		Usage: "remove a stolen node, and replace the secrets that it knew",
@@ -146,7 +146,7 @@ func (r *revocation) reportAlreadyRevoked(at time.Time) error {
 	message := fmt.Sprintf("Node %s was already revoked at %s, so nothing was changed. %s",
 		r.node, humanize.FormatTime(at), forceHint)
 	p.Changes = sentences{message}
-	return r.PrintOwn(p, func(page *command.Page) {
+	return r.PrintValue(p, func(page *command.Page) {
 		page.Line("%s", message)
 		p.Changes = nil
 		p.show(page)
@@ -169,7 +169,7 @@ func (r *revocation) runSteps(p plan, steps ...func() error) error {
 			}
 		}
 	}
-	return r.PrintOwn(p, p.show)
+	return r.PrintValue(p, p.show)
 }
 
 // retryChange retries a cluster operation for up to stepTimeout. The client doesn't retry such operations itself.
@@ -340,7 +340,7 @@ func (r *revocation) finish() error {
 		return command.Failf(command.ExitRefused, "Begin with `licet cluster revoke-node NODE --dry-run`.",
 			"no node was revoked, so there is nothing to finish")
 	case health.RevocationFinished:
-		return r.PrintOwn(plan{}, func(p *command.Page) {
+		return r.PrintValue(plan{}, func(p *command.Page) {
 			p.Line("The revocation was already finished at %s. Nothing is left to do.",
 				humanize.FormatTime(last.Created))
 		})

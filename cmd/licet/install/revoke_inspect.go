@@ -44,7 +44,7 @@ func (r *revocation) replacesAuthority() bool {
 // connect creates a client for the local node, with the token and the CA that are in its files now.
 func (r *revocation) connect() error {
 	r.disconnect()
-	local, err := server.OwnConnection(r.config)
+	local, err := server.LocalConnection(r.config)
 	if err == nil {
 		r.api, err = newLocalClient(r.Session, local, stepTimeout)
 	}
@@ -129,7 +129,7 @@ func (r *revocation) readCluster() (err error) {
 		return err
 	}
 	r.lastMarker = health.LastMarker(r.markers)
-	contracts, err := command.Pages(func(after string) (*client.Answer[apiv1.ContractList], error) {
+	contracts, err := command.FetchAllPages(func(after string) (*client.Answer[apiv1.ContractList], error) {
 		return r.api.Contracts(ctx, client.ContractPage{After: after})
 	}, func(l *apiv1.ContractList) string { return l.Next })
 	if err != nil {

@@ -51,7 +51,7 @@ func (x plan) show(p *command.Page) {
 			p.Line("%s", part.title)
 		}
 		for _, line := range part.lines {
-			p.Line("- %s", command.Clean(line))
+			p.Line("- %s", command.Sanitise(line))
 		}
 	}
 }

@@ -34,7 +34,7 @@ func (inst *installer) systemctl(verb string) error {
 	return nil
 }
 
-// hasService reports whether systemd runs this node, as it does with the Debian package.
+// hasService reports whether systemd runs this node, as it does with the Linux package.
 func (inst *installer) hasService() bool {
 	_, err := os.Stat("/run/systemd/system")
 	return err == nil && inst.dir == systemDir && inst.systemctl("cat") == nil
@@ -129,7 +129,7 @@ func checkFullMember(ctx context.Context, node *client.Client, c config.Config) 
 // writeConnectionFile writes a connection file with the operator's token beside the configuration, so that
 // commands on this machine need no flags. Only those who can read the token can read it.
 func (inst *installer) writeConnectionFile(c config.Config) (connection.File, error) {
-	file, err := server.OwnConnection(c)
+	file, err := server.LocalConnection(c)
 	if err != nil {
 		return file, err
 	}

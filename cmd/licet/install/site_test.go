@@ -25,7 +25,7 @@ import (
 	"github.com/licet/licet/config"
 )
 
-var run = commandtest.Of(catalog.Program(""))
+var run = commandtest.ProgramRunner(catalog.Program(""))
 
 // patience only ends a test that hangs.
 const patience = 2 * time.Minute
@@ -94,7 +94,7 @@ func (s *site) url() string { return fmt.Sprint("https://127.0.0.1:", s.ports[1]
 func (s *site) token() string { return strings.TrimSpace(string(s.read("token"))) }
 
 // try runs a command as root of the machine would.
-func (s *site) try(args ...string) commandtest.Ran {
+func (s *site) try(args ...string) commandtest.Result {
 	s.t.Helper()
 	return run(s.t, []string{"LICET_CONNECTION=" + filepath.Join(s.dir, "default.licet"), "LICET_KEY_PASSWORD=secret"}, args...)
 }
@@ -157,7 +157,7 @@ func (s *site) start() {
 	ended := make(chan error)
 	go func() {
 		ended <- server.Process{
-			Read: read, Logs: s.t.Output(), Version: "test", Clock: s.clock, BackupTick: 100 * time.Millisecond,
+			ReadConfig: read, Logs: s.t.Output(), Version: "test", Clock: s.clock, FirstBackupDelay: 100 * time.Millisecond,
 		}.Run(ctx, c)
 	}()
 	s.stop = func() {

@@ -2,4 +2,4 @@ package live
 
 import "github.com/licet/licet/cmd/licet/command/commandtest"
 
-var run = commandtest.Only(Top)
+var run = commandtest.CommandRunner(Top)

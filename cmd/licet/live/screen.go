@@ -69,7 +69,7 @@ func (s *screen) close() {
 // draw shows as many lines as there is room for, notes first.
 func (s *screen) draw(view, notes string, _ bool) error {
 	lines := strings.Split(strings.TrimRight(notes+view, "\n"), "\n")
-	rows := s.Height()
+	rows := s.TerminalHeight()
 	if more := len(lines) - rows; more > 0 {
 		lines = append(lines[:rows-1:rows-1], fmt.Sprintf("... and %d more lines: the window is too small", more+1))
 	}

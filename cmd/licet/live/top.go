@@ -63,22 +63,22 @@ func runTop(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	return showOverview(s.Within(s.Ctx(), c, s.Out, s.Err))
+	return showOverview(s.ForRefresh(s.Ctx(), c, s.Out, s.Err))
 }
 
 // showOverview prints one screen. It leaves the client open for the next refresh.
 func showOverview(s *command.Session) error {
-	o, err := readOverview(s, s.Kept, min(s.Rows, maxRows))
+	o, err := readOverview(s, s.SharedClient, min(s.ScreenRows, maxRows))
 	if err != nil {
 		return err
 	}
-	return s.PrintOwn(o, o.show)
+	return s.PrintValue(o, o.show)
 }
 
 // readOverview fetches as much as fits into the given rows. Nodes and tickets get up to a quarter each, and pools get
 // the rest.
 func readOverview(s *command.Session, c *client.Client, rows int) (*overview, error) {
-	a, err := command.Pages(func(after string) (*client.Answer[apiv1.PoolList], error) {
+	a, err := command.FetchAllPages(func(after string) (*client.Answer[apiv1.PoolList], error) {
 		return c.Pools(s.Ctx(), client.PoolPage{After: after, Limit: 1000}, client.Stale())
 	}, func(l *apiv1.PoolList) string { return l.Next })
 	if err != nil {
@@ -229,7 +229,7 @@ func (o *overview) headline() string {
 	if o.meta.Age.Milliseconds() > health.MaxContactAgeMs {
 		text += fmt.Sprintf(", as seen by node %s %s ago", o.meta.Node, humanize.FormatDuration(o.meta.Age))
 	}
-	return command.Clean(text)
+	return command.Sanitise(text)
 }
 
 func (o *overview) showMembers(p *command.Page) {

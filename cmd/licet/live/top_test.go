@@ -20,8 +20,8 @@ func TestTop(t *testing.T) {
 		"/v1/pools/spare/usage?consistency=stale":             `{"pool":"spare"}`,
 		"/v1/pools/design/tickets?consistency=stale&limit=12": `{"tickets":[` + commandtest.TicketAnswer + `]}`,
 	}
-	f.Config.Handler = commandtest.PagesOf(pages)
-	got := run(t, commandtest.At(f.Server), "top")
+	f.Config.Handler = commandtest.JSONHandler(pages)
+	got := run(t, commandtest.EnvironFor(f.Server), "top")
 	want := `3 pools, 2 waiting; 3 of 4 nodes are healthy, lyon is the leader; index 0
 
 NODE      ROLE       HEALTHY  BEHIND  LAST CONTACT
@@ -41,13 +41,13 @@ bob@acme.example  ws-18   design  cad      1      2         about 1m20s     2026
 	if got.Out != want || got.Err != "" || got.Code != command.ExitOK {
 		t.Errorf("%+v, want\n%s", got, want)
 	}
-	got = run(t, commandtest.At(f.Server), "top", "-o", "json")
+	got = run(t, commandtest.EnvironFor(f.Server), "top", "-o", "json")
 	if !strings.HasPrefix(got.Out, `{"members":[{`) || strings.Count(got.Out, "\n") != 1 || got.Code != command.ExitOK {
 		t.Errorf("top -o json: got %+v, want one line of JSON that starts with the members", got)
 	}
 	// Who may not see the nodes sees the pools.
 	delete(pages, "/v1/cluster/members")
-	got = run(t, commandtest.At(f.Server), "top")
+	got = run(t, commandtest.EnvironFor(f.Server), "top")
 	if !strings.HasPrefix(got.Out, "3 pools, 2 waiting; index 0\n\nPOOL") || got.Code != command.ExitOK {
 		t.Errorf("top without access to the members: got %+v, want the headline and then the pools", got)
 	}

@@ -54,7 +54,7 @@ func (d *scrollingDisplay) draw(view, notes string, failed bool) error {
 		return nil
 	}
 	separator := ""
-	if d.last != "" && d.Output() == command.OutputTable {
+	if d.last != "" && d.OutputFormat() == command.OutputTable {
 		separator = "\n"
 	}
 	d.last = view
@@ -63,8 +63,8 @@ func (d *scrollingDisplay) draw(view, notes string, failed bool) error {
 
 func (d *scrollingDisplay) close() {}
 
-// Show runs a command once, or repeatedly with --watch. On a terminal, the last view stays visible afterwards.
-func Show(s *command.Session, run func(*command.Session) error) error {
+// RunOrWatch runs a command once, or repeatedly with --watch. On a terminal, the last view stays visible afterwards.
+func RunOrWatch(s *command.Session, run func(*command.Session) error) error {
 	interval, err := refreshInterval(s)
 	switch {
 	case err != nil:
@@ -97,7 +97,7 @@ func watch(s *command.Session, interval time.Duration, run func(*command.Session
 	defer tick.Stop()
 	for {
 		var view, notes bytes.Buffer
-		err := run(s.Within(ctx, c, &view, &notes))
+		err := run(s.ForRefresh(ctx, c, &view, &notes))
 		if ctx.Err() != nil {
 			return last, nil
 		}
@@ -107,7 +107,7 @@ func watch(s *command.Session, interval time.Duration, run func(*command.Session
 			if view.Len() == 0 && !lostContact {
 				return last, err
 			}
-			command.Report(err, s.JSON(), s.Coloured, &notes)
+			command.PrintError(err, s.JSON(), s.Coloured, &notes)
 		}
 		last = cmp.Or(view.String(), last)
 		if err := output.draw(last, notes.String(), err != nil); err != nil {

@@ -116,7 +116,7 @@ func deviceFlow(ctx context.Context, s *command.Session, c *oidc.Client, attempt
 		return oidc.Tokens{}, fmt.Errorf("%w. %w", errNoDeviceFlow, err)
 	}
 	fmt.Fprintf(s.Err, "To sign in, open %s and enter the code %s\n",
-		command.Clean(code.VerificationURI), command.Clean(code.UserCode))
+		command.Sanitise(code.VerificationURI), command.Sanitise(code.UserCode))
 	return c.AwaitDevice(ctx, attempt, code)
 }
 
@@ -137,7 +137,7 @@ func browserFlow(ctx context.Context, s *command.Session, c *oidc.Client, attemp
 	attempt.Return = "http://" + listener.Addr().String() + "/callback"
 	link := c.SignInURL(attempt)
 	fmt.Fprintf(s.Err, "Sign in with a browser on this machine. If no browser opens, use this link:\n  %s\n",
-		command.Clean(link))
+		command.Sanitise(link))
 	openBrowser(ctx, s, link)
 	select {
 	case <-ctx.Done():

@@ -21,11 +21,11 @@ import (
 // Login is `licet login`.
 func Login() *cli.Command {
 	return command.Verb{
-		Name:  "login",
-		Usage: "save the address of a cluster and your credentials",
-		Args:  []string{"[URL|FILE]"},
-		Run:   runLogin,
-		New:   true,
+		Name:         "login",
+		Usage:        "save the address of a cluster and your credentials",
+		Args:         []string{"[URL|FILE]"},
+		Run:          runLogin,
+		BriefInPipes: true,
 		Flags: []cli.Flag{
 			&cli.BoolFlag{
 				Name:  "device",
@@ -44,7 +44,7 @@ func Login() *cli.Command {
 // Logout is `licet logout`.
 func Logout() *cli.Command {
 	return command.Verb{
-		Name: "logout", Usage: "delete the saved address and credentials", Run: runLogout, New: true,
+		Name: "logout", Usage: "delete the saved address and credentials", Run: runLogout, BriefInPipes: true,
 		About: "If you signed in with your company account, licet also revokes the refresh token at the identity\n" +
 			"provider. Running jobs keep their seats. An API token stays valid until `licet token revoke`.",
 	}.Command()
@@ -75,9 +75,9 @@ func runLogin(s *command.Session) error {
 		}
 	}
 	result := map[string]any{"endpoints": login.Endpoints, "file": path, "principal": principal}
-	return s.PrintOwn(result, func(p *command.Page) {
+	return s.PrintValue(result, func(p *command.Page) {
 		endpoints := strings.Join(login.Endpoints, ", ")
-		p.Line("Logged in to %s %s.", command.Clean(endpoints), command.Clean(describeRole(principal)))
+		p.Line("Logged in to %s %s.", command.Sanitise(endpoints), command.Sanitise(describeRole(principal)))
 	})
 }
 
@@ -93,7 +93,7 @@ func describeRole(principal *apiv1.Principal) string {
 
 // loginFromArgs builds a login from the command's argument and its TLS flags.
 func loginFromArgs(s *command.Session) (*savedLogin, error) {
-	argument, _ := s.Setting("endpoints", "LICET_ENDPOINTS")
+	argument, _ := s.FlagOrEnv("endpoints", "LICET_ENDPOINTS")
 	if len(s.Args) > 0 {
 		argument = s.Args[0]
 	}
@@ -101,7 +101,7 @@ func loginFromArgs(s *command.Session) (*savedLogin, error) {
 	if err != nil {
 		return nil, err
 	}
-	if name, source := s.Setting("ca", "LICET_CA"); name != "" {
+	if name, source := s.FlagOrEnv("ca", "LICET_CA"); name != "" {
 		pem, err := s.ReadPEM(source, name)
 		if err != nil {
 			return nil, err
@@ -111,8 +111,8 @@ func loginFromArgs(s *command.Session) (*savedLogin, error) {
 			return nil, s.Usagef("%s: %s contains no certificate", source, name)
 		}
 	}
-	cert, _ := s.Setting("client-cert", "LICET_CLIENT_CERT")
-	key, _ := s.Setting("client-key", "LICET_CLIENT_KEY")
+	cert, _ := s.FlagOrEnv("client-cert", "LICET_CLIENT_CERT")
+	key, _ := s.FlagOrEnv("client-key", "LICET_CLIENT_KEY")
 	if cert != "" && key != "" {
 		login.ClientCert, err = filepath.Abs(cert)
 	}
@@ -267,13 +267,13 @@ func runLogout(s *command.Session) error {
 	}
 	login, err := removeLogin(s, path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return command.PathError(err)
+		return command.ShortenPathError(err)
 	}
 	if err := login.revoke(s); err != nil {
 		s.Note("the refresh token was deleted, but not revoked. If somebody may have a copy, "+
 			"end your sessions at %s. Cause: %.300v", login.Provider.Issuer, err)
 	}
-	return s.PrintOwn(map[string]bool{"logged_out": err == nil}, func(p *command.Page) {
+	return s.PrintValue(map[string]bool{"logged_out": err == nil}, func(p *command.Page) {
 		if err == nil {
 			p.Line("Logged out.")
 		} else {

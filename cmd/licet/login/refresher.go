@@ -88,7 +88,7 @@ func (r *refresher) startRefresh() <-chan struct{} {
 	// The pause ends early if the user has just logged in again.
 	wanted := r.attemptDone == nil && (r.pauseIsOver() || r.hasNewerLogin())
 	// The command waits for background tasks. If it exited during the attempt, it would lose the new refresh token.
-	if wanted && r.session.Background(r.attemptRefresh) {
+	if wanted && r.session.RunInBackground(r.attemptRefresh) {
 		r.attemptDone = make(chan struct{})
 	}
 	return r.attemptDone

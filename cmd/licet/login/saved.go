@@ -67,7 +67,7 @@ func (login *savedLogin) save(ctx context.Context, path string) error {
 func lockLogin(ctx context.Context, path string) (*flock.Flock, error) {
 	const retry = 20 * time.Millisecond
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return nil, command.PathError(err)
+		return nil, command.ShortenPathError(err)
 	}
 	l := flock.New(path + ".lock")
 	_, err := l.TryLockContext(ctx, retry)
@@ -95,9 +95,9 @@ func removeLogin(s *command.Session, path string) (*savedLogin, error) {
 	return login, atomicfile.Remove(path)
 }
 
-// Saved returns the saved login, or nil if there is none. A token from an identity provider is refreshed while the
+// LoadSaved returns the saved login, or nil if there is none. A token from an identity provider is refreshed while the
 // command runs. The function implements [command.Program.Login].
-func Saved(s *command.Session) (*command.Login, error) {
+func LoadSaved(s *command.Session) (*command.Login, error) {
 	login, err := loadLogin(s)
 	if login == nil {
 		return nil, err

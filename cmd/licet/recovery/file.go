@@ -39,8 +39,8 @@ type Contents struct {
 	SigningKeys []byte `json:"signing_keys"`
 }
 
-// Of collects the contents from a node's configuration and data directory.
-func Of(c config.Config) (*Contents, error) {
+// Collect collects the contents from a node's configuration and data directory.
+func Collect(c config.Config) (*Contents, error) {
 	identity, err := cluster.DirectoryOf(c.Node.DataDir)
 	switch {
 	case err != nil:
@@ -112,7 +112,7 @@ func Open(s *command.Session) (*Contents, error) {
 		return nil, s.Usagef("--recovery-file: %.200s is incomplete, or was not written by "+
 			"`licet cluster recovery-file`", name)
 	}
-	password, err := s.AskPassword("Password for " + command.Clean(name))
+	password, err := s.AskPassword("Password for " + command.Sanitise(name))
 	if err != nil {
 		return nil, err
 	}

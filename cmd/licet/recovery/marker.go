@@ -20,8 +20,8 @@ type marker struct {
 	Keys string `json:"keys"`
 }
 
-// MarkFile returns the path of the marker in a data directory.
-func MarkFile(dataDir string) string { return filepath.Join(dataDir, "recovery-file.json") }
+// MarkerFile returns the path of the marker in a data directory.
+func MarkerFile(dataDir string) string { return filepath.Join(dataDir, "recovery-file.json") }
 
 func (c *Contents) hashKeys() string {
 	sum := sha256.New()
@@ -32,22 +32,22 @@ func (c *Contents) hashKeys() string {
 	return hex.EncodeToString(sum.Sum(nil))
 }
 
-// Mark records in a data directory that a file with these contents was written.
-func (c *Contents) Mark(s *command.Session, dataDir string, at time.Time) error {
+// WriteMarker records in a data directory that a file with these contents was written.
+func (c *Contents) WriteMarker(s *command.Session, dataDir string, at time.Time) error {
 	text, err := json.Marshal(marker{at.UTC().Truncate(time.Second), c.hashKeys()})
 	if err != nil {
 		return err
 	}
-	return s.Save(MarkFile(dataDir), text, command.SecretMode)
+	return s.Save(MarkerFile(dataDir), text, command.SecretMode)
 }
 
-// Last returns when a recovery file was last written on this node, or zero. The file is outdated if the signing key,
+// LastWritten returns when a recovery file was last written on this node, or zero. The file is outdated if the signing key,
 // the CA or the operator token has changed since.
-func Last(c config.Config) (written time.Time, outdated bool) {
+func LastWritten(c config.Config) (written time.Time, outdated bool) {
 	var m marker
-	if text, err := os.ReadFile(MarkFile(c.Node.DataDir)); err != nil || json.Unmarshal(text, &m) != nil {
+	if text, err := os.ReadFile(MarkerFile(c.Node.DataDir)); err != nil || json.Unmarshal(text, &m) != nil {
 		return time.Time{}, false
 	}
-	current, err := Of(c)
+	current, err := Collect(c)
 	return m.Written, err == nil && current.hashKeys() != m.Keys
 }

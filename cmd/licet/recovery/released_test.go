@@ -32,7 +32,7 @@ func TestFileOfReleases(t *testing.T) {
 	} {
 		t.Run(release, func(t *testing.T) {
 			dir := "testdata/released/" + release
-			written, _ := Last(config.Config{Node: config.Node{DataDir: dir}})
+			written, _ := LastWritten(config.Config{Node: config.Node{DataDir: dir}})
 			if !written.Equal(want.written) {
 				t.Errorf("the mark says %s", written)
 			}
@@ -69,15 +69,15 @@ func openReleased(t *testing.T, dir string, written time.Time) *Contents {
 			if x, err = Open(s); err != nil {
 				return err
 			}
-			return x.Mark(s, again, written)
+			return x.WriteMarker(s, again, written)
 		},
 	}
 	environ := []string{command.PasswordVariable + "=secret"}
-	if got := commandtest.Only(open.Command)(t, environ, "open", "--recovery-file", dir+"/recovery"); got.Code != 0 {
+	if got := commandtest.CommandRunner(open.Command)(t, environ, "open", "--recovery-file", dir+"/recovery"); got.Code != 0 {
 		t.Fatalf("opening the released recovery file: got %+v, want success", got)
 	}
-	then, _ := os.ReadFile(MarkFile(dir))
-	if now, err := os.ReadFile(MarkFile(again)); err != nil || !bytes.Equal(now, then) {
+	then, _ := os.ReadFile(MarkerFile(dir))
+	if now, err := os.ReadFile(MarkerFile(again)); err != nil || !bytes.Equal(now, then) {
 		t.Errorf("its mark is now %s, %v", now, err)
 	}
 	return x

@@ -41,8 +41,8 @@ func Flags(more ...cli.Flag) []cli.Flag {
 	}, more...)
 }
 
-// Read returns the role and the scope that were given with the flags of Flags.
-func Read(s *command.Session) (role roles.Role, scope roles.Scope, err error) {
+// FromFlags returns the role and the scope that were given with the flags of Flags.
+func FromFlags(s *command.Session) (role roles.Role, scope roles.Scope, err error) {
 	for _, flag := range []string{"role", "site", "user", "customer", "only", "vendor"} {
 		if s.IsSet(flag) && s.String(flag) == "" {
 			return "", scope, s.Usagef("--%s is empty", flag)
@@ -60,7 +60,7 @@ func Read(s *command.Session) (role roles.Role, scope roles.Scope, err error) {
 	if role == "" {
 		role = roles.RoleOfTask(scope.Only)
 	}
-	if scope.Pools, err = s.List("pools"); err != nil {
+	if scope.Pools, err = s.ListFlag("pools"); err != nil {
 		return "", scope, err
 	}
 	slices.Sort(scope.Pools)
@@ -82,9 +82,9 @@ func Read(s *command.Session) (role roles.Role, scope roles.Scope, err error) {
 	return role, scope, nil
 }
 
-// Text encodes a role and its scope, such as "client?pool=cad". A client certificate carries this after
+// Encode encodes a role and its scope, such as "client?pool=cad". A client certificate carries this after
 // "licet-role:".
-func Text(role roles.Role, scope roles.Scope) string {
+func Encode(role roles.Role, scope roles.Scope) string {
 	q := url.Values{}
 	set := func(name, value string) {
 		if value != "" {
@@ -136,7 +136,7 @@ func Parse(text string) (role roles.Role, scope roles.Scope, err error) {
 	if err := roles.CheckRole(role, scope); err != nil {
 		return "", scope, fmt.Errorf("its role is invalid (%w)", err)
 	}
-	if Text(role, scope) != text {
+	if Encode(role, scope) != text {
 		return "", scope, errors.New("its role is malformed")
 	}
 	return role, scope, nil

@@ -119,7 +119,7 @@ func (j *job) catchSignals() <-chan os.Signal {
 func (j *job) close() { j.signals.Stop() }
 
 // exitBySignal returns the error that makes licet exit by the signal that ended its wait or its program.
-func exitBySignal(sig os.Signal) error { return command.Ended{Code: process.SetExitSignal(sig)} }
+func exitBySignal(sig os.Signal) error { return command.ProgramExit{Code: process.SetExitSignal(sig)} }
 
 // startError is the error for a program that can't be started. It has the exit code that a shell would use.
 func startError(name string, err error) error {
@@ -186,7 +186,7 @@ func (j *job) run(seat heldSeats) error {
 	case status.Signal != 0:
 		return exitBySignal(status.Signal)
 	default:
-		return command.Ended{Code: status.Code}
+		return command.ProgramExit{Code: status.Code}
 	}
 }
 
@@ -308,7 +308,7 @@ func (r *runningJob) noteLeftovers() {
 	pids := slices.Sorted(maps.Keys(leftovers))
 	var names []string
 	for _, pid := range pids[:min(len(pids), maxShown)] {
-		names = append(names, fmt.Sprintf("%s (%d)", command.Clean(leftovers[pid]), pid))
+		names = append(names, fmt.Sprintf("%s (%d)", command.Sanitise(leftovers[pid]), pid))
 	}
 	r.session.Note(
 		"the program has exited, but licet keeps the seat until the processes that it started exit too: %s. Use "+

@@ -53,7 +53,7 @@ func inLab(t *testing.T, test func(*lab)) {
 		const address, token = "127.0.0.1:7001", "the-token-of-the-operator"
 		node := l.startNode(wires)
 		handler, err := api.New(api.Options{
-			Node: server.Node{Node: node, Left: func() {}}, Tokens: []api.Token{api.NewToken("operator", token)},
+			Node: server.Node{Node: node, OnLeave: func() {}}, Tokens: []api.Token{api.NewToken("operator", token)},
 			Log: hclog.NewNullLogger(), RequestTimeout: 10 * time.Second,
 		})
 		l.must(nil, err)

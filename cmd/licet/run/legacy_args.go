@@ -16,7 +16,7 @@ import (
 // whether such a pool has such a product, and if so removes the placeholder for the omitted pool from s.Args.
 func findPoolBeforeDashes(s *command.Session) error {
 	// licet-seat never had that form, and must start a borrowed seat without the network.
-	if s.Program.Desktop || s.Args[0] != command.Omitted || len(s.Args) < 4 {
+	if s.Program.Desktop || s.Args[0] != command.OmittedArg || len(s.Args) < 4 {
 		return nil
 	}
 	pool, product, program := s.Args[1], s.Args[2], s.Args[3]

@@ -2,4 +2,4 @@ package run
 
 import "github.com/licet/licet/cmd/licet/command/commandtest"
 
-var run = commandtest.Only(Command)
+var run = commandtest.CommandRunner(Command)

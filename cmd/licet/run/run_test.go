@@ -18,8 +18,8 @@ import (
 
 func TestEachPlaceInTheQueueIsSaidOnce(t *testing.T) {
 	f := commandtest.NewFake(t, 200, "")
-	f.Config.Handler = commandtest.Queue(1_000_000)
-	got := run(t, commandtest.At(f.Server), strings.Fields("run design cad --wait 1s -- true")...)
+	f.Config.Handler = commandtest.QueueHandler(1_000_000)
+	got := run(t, commandtest.EnvironFor(f.Server), strings.Fields("run design cad --wait 1s -- true")...)
 	if got.Code != command.ExitRefused || strings.Count(got.Err, "position 2") != 1 {
 		t.Errorf("run --wait 1s: got %+v, want exit 3 and the queue position once", got)
 	}
@@ -72,7 +72,7 @@ func TestGuessedJobIsDropped(t *testing.T) {
 		w.WriteHeader(http.StatusConflict)
 		_, _ = io.WriteString(w, `{"status":409,"code":"pool_inactive","detail":"Pool design is not active."}`)
 	})
-	environ := append(commandtest.At(f.Server), "CI_JOB_URL=https://ci.example/7")
+	environ := append(commandtest.EnvironFor(f.Server), "CI_JOB_URL=https://ci.example/7")
 	for flags, want := range map[string]string{"": "not active", "--job nightly": "Omit --job"} {
 		if got := run(t, environ, strings.Fields("run design cad "+flags+" -- true")...); !strings.Contains(got.Err, want) {
 			t.Errorf("run with the flags %q: got %+v, want an error with %q", flags, got, want)

@@ -54,7 +54,7 @@ func (w *waitLog) describeWanted(seat string) string {
 func (w *waitLog) noteTicket(ctx context.Context, t apiv1.Ticket) {
 	if t.Position != w.position {
 		w.position = t.Position
-		estimate := seatrequest.Clause(noun.FormatEstimatedWait(t))
+		estimate := seatrequest.CommaClause(noun.FormatEstimatedWait(t))
 		w.set.session.Note("waiting for %s: position %d in the queue%s", w.describeWanted(t.Seat), t.Position, estimate)
 	}
 	upToDate := time.Since(w.lastQuery) < holdersInterval && t.OutOfService == w.outOfService
@@ -97,7 +97,7 @@ func (w *waitLog) noteHolders(leases []apiv1.Lease) {
 	w.holders = ids
 	for _, l := range shown {
 		w.set.session.Note("%s on %s has had %s for %s%s",
-			l.User, l.Client, describeSeats(l), humanize.FormatElapsed(time.Since(l.Since)), seatrequest.Clause(l.Job))
+			l.User, l.Client, describeSeats(l), humanize.FormatElapsed(time.Since(l.Since)), seatrequest.CommaClause(l.Job))
 	}
 	if len(leases) > len(shown) {
 		w.set.session.Note("more seats are in use than are listed here")

@@ -11,9 +11,9 @@ import (
 	"github.com/licet/licet/config"
 )
 
-// APICertificateEnd returns the earliest expiry of the certificates in http.cert. It returns zero if the setting is
+// APICertificateExpiry returns the earliest expiry of the certificates in http.cert. It returns zero if the setting is
 // empty or the files can't be read; opening the API's port reports that error.
-func APICertificateEnd(c config.HTTP) (ends time.Time) {
+func APICertificateExpiry(c config.HTTP) (ends time.Time) {
 	if c.Cert == "" {
 		return ends
 	}

@@ -203,6 +203,6 @@ func (b *backupScheduler) safeguards() cluster.Safeguards {
 		s.Copy = copied.At
 		s.CopyFault = copied.failure
 	}
-	s.RecoveryFile, s.RecoveryFileOutdated = recovery.Last(b.config)
+	s.RecoveryFile, s.RecoveryFileOutdated = recovery.LastWritten(b.config)
 	return s
 }

@@ -62,8 +62,8 @@ func runConfigCheck(s *command.Session) error {
 	if notYetValid != nil {
 		result.ValidFrom = &notYetValid.NotBefore
 	}
-	return s.PrintOwn(result, func(p *command.Page) {
-		fmt.Fprintln(p, command.Clean(fmt.Sprintf("%s is valid: node %s", result.File, result.Node)))
+	return s.PrintValue(result, func(p *command.Page) {
+		fmt.Fprintln(p, command.Sanitise(fmt.Sprintf("%s is valid: node %s", result.File, result.Node)))
 		if notYetValid != nil {
 			fmt.Fprintf(p,
 				"The node will wait before it starts: "+
@@ -138,13 +138,13 @@ func CertificateFiles(c config.Config) transport.Files {
 	files.Self = &transport.SelfIssue{
 		AuthorityKey: c.TLS.CaKey,
 		Identity:     transport.Identity{Role: transport.RoleNode, Name: c.Node.ID},
-		Hosts:        OwnHosts(c),
+		Hosts:        CertificateHosts(c),
 	}
 	return files
 }
 
-// OwnHosts returns the names and addresses for a certificate that the node issues itself.
-func OwnHosts(c config.Config) []string {
+// CertificateHosts returns the names and addresses for a certificate that the node issues itself.
+func CertificateHosts(c config.Config) []string {
 	hosts := append([]string{"localhost", "127.0.0.1", "::1", c.Node.Advertise.Host()}, c.TLS.Hosts...)
 	for _, address := range []string{c.HTTP.Advertise, c.HTTP.PublicURL} {
 		if api, err := url.Parse(address); err == nil && address != "" {
@@ -204,5 +204,5 @@ func LoadConfig(s *command.Session, file string) (config.Config, error) {
 			err)
 	}
 	return c, command.Usagef("Specify a configuration file that licet can read. "+
-		"`licet cluster config example` prints an example.", "configuration: %v", command.PathError(err))
+		"`licet cluster config example` prints an example.", "configuration: %v", command.ShortenPathError(err))
 }

@@ -23,13 +23,13 @@ func withConsole(
 		return handler
 	}
 	return console.New(console.Options{
-		Basis: func(customer string) uint64 { return node.View().Of(customer).RecommendationInputs() },
+		Basis: func(customer string) uint64 { return node.View().ForCustomer(customer).RecommendationInputs() },
 		API:   handler, Key: node.SessionKey, Issuer: issuer, Stopping: ctx.Done(), Log: log,
 		IsNamed:   func(group string) bool { return node.View().GroupIsNamed(group) },
 		Authority: func() []byte { return apiAuthority(c) },
 		OnlyBrowsers: func(host string) bool {
 			consoleCert, _ := consoleCertificate(c.HTTP) // reloading the certificate logs any error
-			return usesConsoleCertificate(host, consoleCert, certificates.Own())
+			return usesConsoleCertificate(host, consoleCert, certificates.APICertificate())
 		},
 	})
 }

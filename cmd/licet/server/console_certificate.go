@@ -33,7 +33,7 @@ func ConsoleURL(c config.Config) (string, error) {
 	if console == nil {
 		return c.HTTP.Advertise + "/", err
 	}
-	nodeHosts := OwnHosts(c)
+	nodeHosts := CertificateHosts(c)
 	for _, name := range console.Leaf.DNSNames {
 		if !slices.Contains(nodeHosts, name) {
 			return fmt.Sprintf("https://%s:%d/", strings.Replace(name, "*", "NAME", 1), c.HTTP.Listen.Port()), nil

@@ -18,9 +18,9 @@ const (
 	createPollInterval = 50 * time.Millisecond
 )
 
-// Found runs the configured node just long enough to create a one-node cluster, and returns the cluster's id. The
+// CreateCluster runs the configured node just long enough to create a one-node cluster, and returns the cluster's id. The
 // node first spends discoveryTime looking for an existing cluster. `licet init` calls it.
-func (p Process) Found(ctx context.Context, c config.Config, discoveryTime time.Duration) (id string, err error) {
+func (p Process) CreateCluster(ctx context.Context, c config.Config, discoveryTime time.Duration) (id string, err error) {
 	log := hclog.NewNullLogger()
 	// Opening the API's port reveals a port conflict now, instead of when the service first starts.
 	listener, _, certificates, err := p.openAPI(ctx, c, metrics.New(), log)

@@ -16,8 +16,8 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// LongestInvitation is the maximum lifetime of an invitation.
-const LongestInvitation = 24 * time.Hour
+// MaxInvitationTTL is the maximum lifetime of an invitation.
+const MaxInvitationTTL = 24 * time.Hour
 
 // Invitations is the directory in which a node tracks its invitations, which are the tokens of join commands. Each
 // invitation is a file named after its id. The first line has the number of machines that may join, and each further
@@ -34,7 +34,7 @@ func (dir Invitations) Add(id string, machines uint64) error {
 	if err := os.MkdirAll(string(dir), 0o700); err != nil {
 		return err
 	}
-	if _, err := dir.Withdraw(LongestInvitation); err != nil {
+	if _, err := dir.Withdraw(MaxInvitationTTL); err != nil {
 		return err
 	}
 	return transport.WriteSecret(filepath.Join(string(dir), id), fmt.Appendln(nil, machines))

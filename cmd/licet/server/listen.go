@@ -127,7 +127,7 @@ func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 			notAfter = console.Leaf.NotAfter
 		}
 		c.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			if own := s.nodeCerts.Own(); !usesConsoleCertificate(hello.ServerName, console, own) {
+			if own := s.nodeCerts.APICertificate(); !usesConsoleCertificate(hello.ServerName, console, own) {
 				return own, nil
 			}
 			return console, nil

@@ -25,7 +25,7 @@ import (
 // TestCertificateOfTheAPIReloads: connections in use go on with what they began with, new
 // ones get the new certificate, and a file that is broken changes nothing.
 // manyConnections is more than a test has.
-var manyConnections = api.Connections{Most: 1000, Each: 1000, Meter: metrics.New(), Log: hclog.NewNullLogger()}
+var manyConnections = api.Connections{MaxTotal: 1000, MaxPerAddress: 1000, Meter: metrics.New(), Log: hclog.NewNullLogger()}
 
 func TestCertificateOfTheAPIReloads(t *testing.T) {
 	t.Chdir(t.TempDir())
@@ -39,8 +39,8 @@ func TestCertificateOfTheAPIReloads(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		commandtest.Write(t, "web.pem", string(pair.Certificate))
-		commandtest.Write(t, "web-key.pem", string(pair.Key))
+		commandtest.WriteFile(t, "web.pem", string(pair.Certificate))
+		commandtest.WriteFile(t, "web-key.pem", string(pair.Key))
 	}
 	install("old", transport.Validity{For: time.Hour})
 	log := hclog.NewNullLogger()
@@ -96,10 +96,13 @@ func TestCertificateOfTheAPIReloads(t *testing.T) {
 	}
 	expect("new")
 	for name, wreck := range map[string]func(){
-		"expired":         func() { install("late", transport.Validity{From: time.Now().Add(-2 * time.Hour), For: time.Hour}) },
-		"not valid yet":   func() { install("early", transport.Validity{From: time.Now().Add(time.Hour), For: time.Hour}) },
-		"damaged":         func() { commandtest.Write(t, "web.pem", "-----BEGIN") },
-		"another's key":   func() { install("other", transport.Validity{For: time.Hour}); commandtest.Write(t, "web-key.pem", "") },
+		"expired":       func() { install("late", transport.Validity{From: time.Now().Add(-2 * time.Hour), For: time.Hour}) },
+		"not valid yet": func() { install("early", transport.Validity{From: time.Now().Add(time.Hour), For: time.Hour}) },
+		"damaged":       func() { commandtest.WriteFile(t, "web.pem", "-----BEGIN") },
+		"another's key": func() {
+			install("other", transport.Validity{For: time.Hour})
+			commandtest.WriteFile(t, "web-key.pem", "")
+		},
 		"no certificate":  func() { _ = os.Remove("web.pem") },
 		"half way copied": func() { install("half", transport.Validity{For: time.Hour}); _ = os.Truncate("web.pem", 200) },
 	} {
@@ -122,7 +125,7 @@ func TestAPIAsksClientsForCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	commandtest.Write(t, "clients.pem", string(clients))
+	commandtest.WriteFile(t, "clients.pem", string(clients))
 	listener, served, err := listenHTTP(t.Context(), config.HTTP{
 		Listen: "127.0.0.1:0", Cert: "tls/lyon.pem", Key: "tls/lyon-key.pem", ClientCA: "clients.pem",
 	}, nil, manyConnections, hclog.NewNullLogger())
@@ -159,7 +162,7 @@ func TestAPIAsksClientsForCertificates(t *testing.T) {
 	ask(command.ExitUnreachable, "other")
 	ask(command.ExitUnreachable, "")
 	ask(command.ExitUsage, "nowhere")
-	commandtest.Write(t, "clients.pem", "")
+	commandtest.WriteFile(t, "clients.pem", "")
 	if err := served.Reload(); err == nil ||
 		!strings.Contains(err.Error(), "http.client_ca: clients.pem contains no PEM certificate") {
 		t.Errorf("an empty file: %v", err)
@@ -169,7 +172,7 @@ func TestAPIAsksClientsForCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	commandtest.Write(t, "clients.pem", string(others))
+	commandtest.WriteFile(t, "clients.pem", string(others))
 	if err := served.Reload(); err != nil {
 		t.Fatal(err)
 	}

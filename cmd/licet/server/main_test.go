@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/signing"
 )
 
-var run = commandtest.Only(Config, certs.TLS, signing.Vendor, keys)
+var run = commandtest.CommandRunner(Config, certs.TLS, signing.Vendor, keys)
 
 // keys asks a node, as any command of package online does.
 func keys() *cli.Command {

@@ -20,8 +20,8 @@ import (
 // convert the cluster's types to the API's.
 type Node struct {
 	*cluster.Node
-	// Left is called once the node has left its cluster.
-	Left func()
+	// OnLeave is called once the node has left its cluster.
+	OnLeave func()
 	// APICertificate returns the expiry of the API's certificate, or zero for plain HTTP.
 	APICertificate func() time.Time
 	// Copies has the exporters of the audit trail, by target name.
@@ -123,7 +123,7 @@ func (n Node) SignJoinToken(_ context.Context, id string, lasts time.Duration) (
 func (n Node) Leave(ctx context.Context, caller roles.Principal) error {
 	err := n.Node.Leave(ctx, caller)
 	if err == nil {
-		n.Left()
+		n.OnLeave()
 	}
 	return err
 }

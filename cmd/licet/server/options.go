@@ -101,7 +101,7 @@ func readPublicKey(file string) (ed25519.PublicKey, error) {
 
 // readTokens reads the tokens that the API accepts.
 func readTokens(a config.Auth) ([]api.Token, error) {
-	token, err := ReadSecret("auth.operator_token_file", a.OperatorTokenFile, MinToken)
+	token, err := ReadSecret("auth.operator_token_file", a.OperatorTokenFile, MinTokenBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func readTokens(a config.Auth) ([]api.Token, error) {
 	if a.MetricsTokenFile == "" {
 		return tokens, nil
 	}
-	metricsToken, err := ReadSecret("auth.metrics_token_file", a.MetricsTokenFile, MinToken)
+	metricsToken, err := ReadSecret("auth.metrics_token_file", a.MetricsTokenFile, MinTokenBytes)
 	if err != nil {
 		return nil, err
 	}

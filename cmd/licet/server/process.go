@@ -28,14 +28,14 @@ import (
 // Process starts and stops the parts of one node: the cluster member, the API, the console, backups and audit
 // exports. Its fields come from the calling command.
 type Process struct {
-	// Read reads the configuration again, for a reload.
-	Read    func() (config.Config, error)
-	Logs    io.Writer
-	Version string
-	// Clock and BackupTick are for tests that move the clock. If they are zero, the node has the
+	// ReadConfig reads the configuration again, for a reload.
+	ReadConfig func() (config.Config, error)
+	Logs       io.Writer
+	Version    string
+	// Clock and FirstBackupDelay are for tests that move the clock. If they are zero, the node has the
 	// system's clock and writes no scheduled backup in its first minute.
-	Clock      cluster.Clock
-	BackupTick time.Duration
+	Clock            cluster.Clock
+	FirstBackupDelay time.Duration
 }
 
 // wallClock returns the wall clock for certificates, or nil for the system's.
@@ -110,7 +110,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	}
 	// The exports stop after the node, so that they include its last audit entries.
 	defer stopCopies()
-	apiNode := Node{Node: node, Left: cancel, APICertificate: httpTLS.NotAfter, Copies: copies, backups: backups}
+	apiNode := Node{Node: node, OnLeave: cancel, APICertificate: httpTLS.NotAfter, Copies: copies, backups: backups}
 	meter.RegisterNode(apiNode.Sample)
 	handler, err := api.New(withIssuer(apiOptions(c, apiNode, tokens, meter, traces.tracer(), log), issuer))
 	if err != nil {
@@ -119,10 +119,10 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	secrets.attachHandler(handler)
 	go tuneGarbageCollector(ctx)
 	go checkVendorKeys(ctx, apiNode, c.Cluster.VendorKeys, log)
-	stopBackups := backups.start(ctx, node, cmp.Or(p.BackupTick, firstBackupDelay))
+	stopBackups := backups.start(ctx, node, cmp.Or(p.FirstBackupDelay, firstBackupDelay))
 	defer stopBackups()
 	reloader := &configReloader{
-		read:    p.Read,
+		read:    p.ReadConfig,
 		current: c,
 		loggers: loggers,
 		node:    node,
@@ -252,10 +252,10 @@ func (p Process) openAPI(
 		nodeCerts = certificates
 	}
 	limits := api.Connections{
-		Most:  c.Limits.Connections,
-		Each:  c.Limits.ConnectionsEach,
-		Meter: meter,
-		Log:   log.Named("http"),
+		MaxTotal:      c.Limits.Connections,
+		MaxPerAddress: c.Limits.ConnectionsEach,
+		Meter:         meter,
+		Log:           log.Named("http"),
 	}
 	listener, httpTLS, err := listenHTTP(ctx, c.HTTP, nodeCerts, limits, log)
 	return listener, httpTLS, certificates, err
@@ -276,7 +276,7 @@ func (p Process) newLog(c config.Config) (hclog.Logger, *loggerSet) {
 	return hclog.New(&hclog.LoggerOptions{
 		Level:             hclog.LevelFromString(c.Log.Level),
 		JSONFormat:        c.Log.Format == "json",
-		Output:            command.ForTerminal(p.Logs),
+		Output:            command.EscapeIfTerminal(p.Logs),
 		IndependentLevels: true,
 		TimeFn:            func() time.Time { return time.Now().UTC() },
 		SubloggerHook:     loggers.add,

@@ -12,7 +12,7 @@ import (
 
 func TestCertificatesNeedThePublicAddress(t *testing.T) {
 	c := config.HTTP{PublicURL: "https://public.example:7001"}
-	if hosts := OwnHosts(config.Config{HTTP: c}); !slices.Contains(hosts, "public.example") {
+	if hosts := CertificateHosts(config.Config{HTTP: c}); !slices.Contains(hosts, "public.example") {
 		t.Errorf("a node issues its certificate for %q, want public.example too", hosts)
 	}
 

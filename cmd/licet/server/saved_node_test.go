@@ -79,11 +79,11 @@ func TestNodesReadFilesHoweverTheyAreSaved(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	commandtest.Write(t, "join", joinText+"\n")
-	commandtest.Write(t, "operator", "made-up-operator-token\n")
-	commandtest.Write(t, "metrics", "made-up-metrics-token\n")
-	commandtest.Write(t, "password", " with spaces \n")
-	commandtest.Write(t, "vendor.pub", public)
+	commandtest.WriteFile(t, "join", joinText+"\n")
+	commandtest.WriteFile(t, "operator", "made-up-operator-token\n")
+	commandtest.WriteFile(t, "metrics", "made-up-metrics-token\n")
+	commandtest.WriteFile(t, "password", " with spaces \n")
+	commandtest.WriteFile(t, "vendor.pub", public)
 	c := config.Defaults()
 	c.Node.ID, c.Node.Site = "paris", "paris"
 	c.Mail.Server, c.Mail.User, c.Mail.From, c.Audit.CopySyslog = "mail.example:587", "licet", "licet@acme.example",
@@ -129,7 +129,7 @@ func TestNodesReadFilesHoweverTheyAreSaved(t *testing.T) {
 			t.Fatal(err)
 		}
 		try := func(saved string) string {
-			commandtest.Write(t, filepath.Join("pair", "saved"), saved)
+			commandtest.WriteFile(t, filepath.Join("pair", "saved"), saved)
 			*f.key, c.Cluster.VendorKeys[0] = "pair/saved", "vendor.pub"
 			if name == "cluster.vendor_keys" {
 				c.Cluster.VendorKeys[0] = "pair/saved"
@@ -140,12 +140,12 @@ func TestNodesReadFilesHoweverTheyAreSaved(t *testing.T) {
 		if got := try("garbage"); got == clean {
 			t.Errorf("%s: whatever the file has, it comes to the same", name)
 		}
-		for how, save := range commandtest.Savings {
+		for how, save := range commandtest.FileEncodings {
 			if got := try(save(string(text))); got != clean {
 				t.Errorf("%s %s: %s\ninstead of %s", name, how, got, clean)
 			}
 		}
-		for how, send := range commandtest.Mailings {
+		for how, send := range commandtest.MailFormats {
 			if got := try(send(string(text))); mailed[f.name] && got != clean {
 				t.Errorf("%s %s: %s\ninstead of %s", name, how, got, clean)
 			}

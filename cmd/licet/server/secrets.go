@@ -107,7 +107,7 @@ func (s *secretFiles) Describe() (authorities []byte, obstacle error) {
 	}
 	clients, _ := readCertPool("http.client_ca", s.config.HTTP.ClientCA)
 	if clients != nil && s.config.TLS.CaKey != "" {
-		if _, err := s.certificates.Own().Leaf.Verify(x509.VerifyOptions{Roots: clients}); err == nil {
+		if _, err := s.certificates.APICertificate().Leaf.Verify(x509.VerifyOptions{Roots: clients}); err == nil {
 			return nil, errors.New("its http.client_ca contains the cluster's CA, so each client first needs a " +
 				"certificate from a different CA")
 		}
@@ -147,7 +147,7 @@ func refreshConnection(c config.Config) error {
 	path := filepath.Join(filepath.Dir(c.Auth.OperatorTokenFile), connection.DefaultName)
 	info, statErr := os.Stat(path)
 	existing, _ := connection.Read(path) // without endpoints, it is left alone
-	updated, err := OwnConnection(c)
+	updated, err := LocalConnection(c)
 	if err != nil || statErr != nil {
 		return err
 	}
@@ -164,9 +164,9 @@ func refreshConnection(c config.Config) error {
 	return atomicfile.WriteDurably(path, updated.Text())
 }
 
-// OwnConnection returns the connection file with which root reaches the node on the same machine.
-func OwnConnection(c config.Config) (connection.File, error) {
-	token, err := ReadSecret(OperatorTokenFile, c.Auth.OperatorTokenFile, MinToken)
+// LocalConnection returns the connection file with which root reaches the node on the same machine.
+func LocalConnection(c config.Config) (connection.File, error) {
+	token, err := ReadSecret(OperatorTokenFile, c.Auth.OperatorTokenFile, MinTokenBytes)
 	endpoint := c.HTTP.Advertise
 	// A container may not reach the address that it advertises.
 	if listen := c.HTTP.Listen; c.APIUsesOwnCertificate() && listen.Host() == "0.0.0.0" {

@@ -18,8 +18,8 @@ const (
 	// These are the names of the callers who use the operator token and the metrics token.
 	operatorActor = "operator"
 	metricsActor  = "metrics"
-	// MinToken is the shortest token that is accepted, in bytes.
-	MinToken = 16
+	// MinTokenBytes is the shortest token that is accepted, in bytes.
+	MinTokenBytes = 16
 	// drainTimeout limits how long a shutdown waits for requests in progress.
 	drainTimeout = 5 * time.Second
 )
@@ -54,9 +54,9 @@ func Command() *cli.Command {
 			read := func() (config.Config, error) { return LoadConfig(s, s.String("config")) }
 			c, err := read()
 			if err == nil {
-				process := Process{Read: read, Logs: s.Err, Version: s.Program.Version}
+				process := Process{ReadConfig: read, Logs: s.Err, Version: s.Program.Version}
 				err = process.Run(s.Ctx(), c)
-				err = explainNotMember(PortTaken(err))
+				err = explainNotMember(ExplainPortInUse(err))
 			}
 			if s.Bool("stay-down") && s.Ctx().Err() == nil {
 				return stayDown(s, err)
@@ -70,13 +70,13 @@ func Command() *cli.Command {
 func stayDown(s *command.Session, err error) error {
 	code := command.ExitOK
 	if err != nil {
-		code = command.Report(err, s.Output() == command.OutputJSON, false, s.Err)
+		code = command.PrintError(err, s.OutputFormat() == command.OutputJSON, false, s.Err)
 	}
 	if code != command.ExitInternal {
 		s.Note("the node stays down (exit code %d); fix the cause, then restart it", code)
 		<-s.Ctx().Done()
 	}
-	return command.Ended{Code: code}
+	return command.ProgramExit{Code: code}
 }
 
 // explainNotMember adds an exit code and a next step to the error of a node that was removed or has left.
@@ -92,8 +92,8 @@ func explainNotMember(err error) error {
 	}
 }
 
-// PortTaken adds a next step to an "address already in use" error, and returns other errors unchanged.
-func PortTaken(err error) error {
+// ExplainPortInUse adds a next step to an "address already in use" error, and returns other errors unchanged.
+func ExplainPortInUse(err error) error {
 	// errors.Is would not work, because memberlist doesn't wrap the error.
 	if err == nil || !strings.Contains(err.Error(), syscall.EADDRINUSE.Error()) {
 		return err

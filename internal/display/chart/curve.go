@@ -28,10 +28,10 @@ func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Fig
 	}
 	classes[pool.Change()] = "mean"
 	unit := " unserved"
-	valueOf := func(s replay.Scenario) float64 { return float64(s.Unmet) }
-	peopleRequests := points[0].Needs - points[0].Jobs - points[0].Held
+	valueOf := func(s replay.Scenario) float64 { return float64(s.Unserved) }
+	peopleRequests := points[0].RequestCount - points[0].Jobs - points[0].BlockedByRules
 	allowed := float64(target.MissedPerThousand*peopleRequests) / 1000
-	if points[0].Unmet == 0 && points[0].Jobs > 0 {
+	if points[0].Unserved == 0 && points[0].Jobs > 0 {
 		figure.Label = "Average job wait in minutes, by number of " +
 			measure + "s"
 		unit = " minutes"
@@ -69,7 +69,7 @@ func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Fig
 	}
 	for _, scenario := range points {
 		column := Box{Class: "peak", X: leftOf(scenario.Size) + width/10, Width: width * 0.8, Y: yOf(valueOf(scenario))}
-		if class := classes[scenario.More]; class != "" {
+		if class := classes[scenario.SeatChange]; class != "" {
 			column.Class = class
 			column.Y = min(column.Y, bottom-3)
 		}

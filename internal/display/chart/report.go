@@ -18,10 +18,10 @@ func Denials(counts []*replay.DenialCount, by string) *Bars {
 		Unit:          "requests",
 		chronological: by == "hour" || by == "day",
 	}
-	name := func(c *replay.DenialCount) string { return cmp.Or(c.Of, humanize.CodeToWords(c.Reason)) }
+	name := func(c *replay.DenialCount) string { return cmp.Or(c.Group, humanize.CodeToWords(c.Reason)) }
 	var requests uint64
 	for i, count := range counts {
-		requests += count.Requests
+		requests += count.Attempts
 		if i+1 == len(counts) || name(counts[i+1]) != name(count) {
 			bars.Add(name(count), requests, 0)
 			requests = 0
@@ -37,7 +37,7 @@ func Denials(counts []*replay.DenialCount, by string) *Bars {
 func Denied(pool string, list []replay.Scenario) *Bars {
 	bars := &Bars{Label: pool + ": checkouts that would have been denied", Unit: "denials"}
 	for _, scenario := range list {
-		bars.Add(fmt.Sprintf("%d seats (%+d)", scenario.Size, scenario.More), scenario.Denials, 0)
+		bars.Add(fmt.Sprintf("%d seats (%+d)", scenario.Size, scenario.SeatChange), scenario.Denials, 0)
 	}
 	return bars
 }
@@ -47,7 +47,7 @@ func Denied(pool string, list []replay.Scenario) *Bars {
 func Unserved(list []replay.Scenario) *Bars {
 	bars := &Bars{Label: "Unserved requests", Unit: "requests"}
 	for _, scenario := range list {
-		bars.Add(humanize.Plural(scenario.Size, "seat"), scenario.Unmet, 0)
+		bars.Add(humanize.Plural(scenario.Size, "seat"), scenario.Unserved, 0)
 	}
 	return bars
 }

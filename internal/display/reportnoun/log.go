@@ -18,7 +18,7 @@ var LoggedFeatures = newTable([]column[feature]{
 	{"feature", inList, "Feature", func(x feature) any { return x.Feature }},
 	{"checkouts", inList, "Checkouts", func(x feature) any { return x.Checkouts }},
 	{"denials", inList, "Denials", func(x feature) any { return x.Denials }},
-	{"true|true denials", inList, "True denials", func(x feature) any { return x.True }},
+	{"true|true denials", inList, "True denials", func(x feature) any { return x.TrueDenials }},
 	{"peak", inList, "Peak", func(x feature) any { return x.Peak }},
 	{"seats", inList, "You have", func(x feature) any { return showIf(x.Seats > 0, x.Seats) }},
 	{"|needed", inList, "You need", func(x feature) any { return LogNeed(x) }},
@@ -33,10 +33,10 @@ var LoggedFeatures = newTable([]column[feature]{
 
 // LoggedDetails are the further columns that a spreadsheet has.
 var LoggedDetails = newTable([]column[feature]{
-	{"certainty", inList, "", func(x feature) any { return x.Sure }},
+	{"certainty", inList, "", func(x feature) any { return x.Certainty }},
 	{"daemon", inList, "", func(x feature) any { return x.Daemon }},
 	{"users", inList, "", func(x feature) any { return x.Users }},
-	{"no seat", inList, "", func(x feature) any { return x.Scarce }},
+	{"no seat", inList, "", func(x feature) any { return x.ShortageDenials }},
 	{"substituted", inList, "", func(x feature) any { return x.Substituted }},
 	{"queued", inList, "", func(x feature) any { return x.Queued }},
 	{"first", inList, "", func(x feature) any { return showIf(!x.First.IsZero(), x.First.Format(time.DateOnly)) }},

@@ -31,7 +31,7 @@ var Recommendations = newTable([]column[recommendation]{
 	{"buy", inList, "", func(x recommendation) any { return x.Buy }},
 	{"move", inList, "", func(x recommendation) any { return Moves(x.Moves) }},
 	{"verdict|recommendation", inList, "", func(x recommendation) any { return x.Sentence }},
-	{"sure|certainty", inList, "", func(x recommendation) any { return x.Sure }},
+	{"sure|certainty", inList, "", func(x recommendation) any { return x.Certainty }},
 	{"why", inList, "", func(x recommendation) any { return strings.Join(append(PoolSentences(x), x.Why), " ") }},
 	{"drop", inList, "", func(x recommendation) any { return x.Drop }},
 	{"unused", inList, "", func(x recommendation) any { return x.Unused }},
@@ -146,7 +146,7 @@ func WeekGrid(week []stats.WeekHour) (header []string, rows [][]string) {
 // Charges has the columns of the report seat-hours.
 func Charges(by string) noun.Table[charge] {
 	return newTable([]column[charge]{
-		{strings.ReplaceAll(by, "-", " "), inList, "", func(x charge) any { return x.Of }},
+		{strings.ReplaceAll(by, "-", " "), inList, "", func(x charge) any { return x.Payer }},
 		{"product", inList, "", func(x charge) any { return x.Product }},
 		{"seat hours", inList, "", func(x charge) any { return twoDecimals(x.SeatHours) }},
 		{"percent", inList, "", func(x charge) any { return twoDecimals(x.Percent) }},
@@ -185,10 +185,10 @@ func Mark(pool recommend.PoolResult, x replay.Scenario) string {
 
 func scenarioLabel(pool recommend.PoolResult, candidate replay.Scenario, recommended string) string {
 	var labels []string
-	if candidate.More == 0 {
+	if candidate.SeatChange == 0 {
 		labels = append(labels, "today")
 	}
-	if candidate.More == pool.Change() {
+	if candidate.SeatChange == pool.Change() {
 		labels = append(labels, recommended)
 	}
 	return strings.Join(labels, ", ")

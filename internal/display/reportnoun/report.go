@@ -69,16 +69,16 @@ func Denials(by string) noun.Table[denial] {
 		groupShown = inConsole
 	}
 	return newTable([]column[denial]{
-		{by, groupShown, "", func(x denial) any { return x.Of }},
+		{by, groupShown, "", func(x denial) any { return x.Group }},
 		{"reason", inList, "Reason", func(x denial) any {
 			return codeWithText(string(x.Reason), humanize.CodeToWords(x.Reason))
 		}},
-		{"requests|denials", inList, "Denials", func(x denial) any { return x.Requests }},
-		{"true|true denials", inList, "True denials", func(x denial) any { return x.True }},
-		{"later|served later", inList, "Served within 10 minutes", func(x denial) any { return x.Later }},
-		{"open|undecided", inList, "Undecided", func(x denial) any { return x.Open }},
+		{"requests|denials", inList, "Denials", func(x denial) any { return x.Attempts }},
+		{"true|true denials", inList, "True denials", func(x denial) any { return x.TrueDenials }},
+		{"later|served later", inList, "Served within 10 minutes", func(x denial) any { return x.ServedLater }},
+		{"open|undecided", inList, "Undecided", func(x denial) any { return x.Undecided }},
 		{"users", inList, "Users", func(x denial) any { return x.Users }},
-		{"scarce|seat shortage", inList, "Seat shortage", func(x denial) any { return x.Scarce }},
+		{"scarce|seat shortage", inList, "Seat shortage", func(x denial) any { return x.IsShortage }},
 		{"jobs", inList | ifUsed, "Jobs", func(x denial) any { return showIf(x.Jobs > 0, x.Jobs) }},
 		{"setting", inList | ifUsed, "Setting to change", func(x denial) any {
 			return showIf(x.Setting != "", codeWithText(x.Setting, humanize.CodeToWords(x.Setting)))
@@ -100,7 +100,7 @@ func Holders(at time.Time) noun.Table[holder] {
 		{"since", inList, "", func(x holder) any { return x.Since }},
 		{"held|held for", inList, "", func(x holder) any { return shortDuration(at.Sub(x.Since)) }},
 		{"", inConsole, "Hours held", func(x holder) any { return max(0, at.Sub(x.Since).Hours()) }},
-		{"last sign|last renewed", inList, "", func(x holder) any { return x.Sign }},
+		{"last sign|last renewed", inList, "", func(x holder) any { return x.LastRenewal }},
 		{"idle|why idle", inList, "Why it seems idle", func(x holder) any {
 			return codeWithText(humanize.JoinNonEmpty(": ", string(x.Idle), x.Elsewhere), map[report.Idleness]string{
 				report.Unbroken:  "held for 12 hours without a break",
@@ -162,21 +162,21 @@ func Forecasts(split stats.Split) noun.Table[forecast] {
 
 // Scenarios are the columns of the report what-if.
 var Scenarios = newTable([]column[scenario]{
-	{"more|change", inList, "", func(x scenario) any { return fmt.Sprintf("%+d", x.More) }},
+	{"more|change", inList, "", func(x scenario) any { return fmt.Sprintf("%+d", x.SeatChange) }},
 	{"size", inList, "Seats", func(x scenario) any { return x.Size }},
-	{"", inConsole, "Change", func(x scenario) any { return x.More }},
-	{"needs|requests", inList, "Requests", func(x scenario) any { return x.Needs }},
-	{"unmet|unserved", inList, "Unserved", func(x scenario) any { return x.Unmet }},
+	{"", inConsole, "Change", func(x scenario) any { return x.SeatChange }},
+	{"needs|requests", inList, "Requests", func(x scenario) any { return x.RequestCount }},
+	{"unmet|unserved", inList, "Unserved", func(x scenario) any { return x.Unserved }},
 	{"denials", inList, "Denials", func(x scenario) any { return x.Denials }},
-	{"vanished|denials avoided", inList, "", func(x scenario) any { return x.Vanished }},
-	{"waited|served from queue", inList, "Served from the queue", func(x scenario) any { return x.Waited }},
+	{"vanished|denials avoided", inList, "", func(x scenario) any { return x.DenialsAvoided }},
+	{"waited|served from queue", inList, "Served from the queue", func(x scenario) any { return x.ServedFromQueue }},
 	{"average wait", inList, "", func(x scenario) any {
 		return time.Duration(x.Wait * float64(time.Second)).Round(time.Second)
 	}},
 	{"", inConsole, "Average wait in minutes", func(x scenario) any { return x.Wait / 60 }},
 	{"hours lost|hours waited", inList, "Hours that users wait", func(x scenario) any { return x.PeopleWait / 3600 }},
 	{"held|blocked by rules", inList | ifUsed, "Blocked by rules", func(x scenario) any {
-		return showIf(x.Held > 0, x.Held)
+		return showIf(x.BlockedByRules > 0, x.BlockedByRules)
 	}},
 	{"jobs", inList | ifUsed, "Jobs", func(x scenario) any { return showIf(x.Jobs > 0, x.Jobs) }},
 	{"job minutes|job wait (min)", inList | ifUsed, "Average job wait in minutes", func(x scenario) any {

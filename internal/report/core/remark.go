@@ -23,13 +23,13 @@ type Remark struct {
 	Text string    `json:"text"`
 	// Gap means that reports leave the time out.
 	Gap bool `json:"gap,omitempty"`
-	// Lasts is until when the note applies, if that is after To.
-	Lasts time.Time `json:"lasts,omitzero"`
+	// AppliesUntil is until when the note applies, if that is after To.
+	AppliesUntil time.Time `json:"lasts,omitzero"`
 }
 
 // Overlaps reports whether the remark applies to a period. A zero to means that the period has no end.
 func (r Remark) Overlaps(from, to time.Time) bool {
-	return !calc.Later(r.To, r.Lasts).Before(from) && (to.IsZero() || r.From.Before(to))
+	return !calc.Later(r.To, r.AppliesUntil).Before(from) && (to.IsZero() || r.From.Before(to))
 }
 
 // MaxNotes is how many gaps or names a report lists individually.

@@ -126,9 +126,9 @@ func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Loca
 	f.stuck = player.stuck
 	err := cmp.Or(aggregator.Finish(until), denials.flush())
 	for _, count := range denials.Counts() {
-		f.True += count.True
-		if count.Scarce {
-			f.Scarce += count.True
+		f.TrueDenials += count.TrueDenials
+		if count.IsShortage {
+			f.ShortageDenials += count.TrueDenials
 		}
 	}
 	f.Users = f.countUsers(users)
@@ -207,7 +207,7 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 			f.Seats)
 	case f.usage.Peak > 0:
 	// The log shows usage, so a recommendation is possible.
-	case f.usage.Denials+f.usage.Refusals > 0:
+	case f.usage.Denials+f.usage.ShortageDenials > 0:
 		return "", "All requests were denied, so the log can't tell how many seats you need."
 	case f.unmatched > 0 || f.inUse:
 		return "", "Its seats were checked out before the log begins. Add the older log files."

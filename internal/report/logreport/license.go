@@ -194,7 +194,7 @@ func (f *loggedFeature) clearRecommendation(sentence string) {
 	f.Pool = recommend.PoolResult{}
 	f.Advice = ""
 	f.Sentence = sentence
-	f.Sure = ""
+	f.Certainty = ""
 	f.Why = ""
 }
 

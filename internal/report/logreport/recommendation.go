@@ -52,7 +52,7 @@ func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Ta
 	f.Needed = new(result.Needed())
 	f.Caveats = result.Caveats
 	f.Sentence = f.renewalSentence(result)
-	f.Sure = result.Sure
+	f.Certainty = result.Certainty
 	f.Why = strings.TrimSpace(f.Pool.Why + " " + result.Why)
 	if result.Range != nil {
 		// The open question comes first, because the reader has to settle it.

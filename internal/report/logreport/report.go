@@ -72,10 +72,10 @@ type FeatureUsage struct {
 	Substituted uint64 `json:"substituted"`
 	// TrueDenials counts the requests that got no seat in time. ShortageDenials counts the true denials that a lack of
 	// seats caused.
-	True   uint64 `json:"true"`
-	Scarce uint64 `json:"scarce"`
-	Peak   uint64 `json:"peak"`
-	Users  int    `json:"users"`
+	TrueDenials     uint64 `json:"true"`
+	ShortageDenials uint64 `json:"scarce"`
+	Peak            uint64 `json:"peak"`
+	Users           int    `json:"users"`
 	// First and Last are the times of its first and last line.
 	First time.Time `json:"first,omitzero"`
 	Last  time.Time `json:"last,omitzero"`
@@ -83,10 +83,10 @@ type FeatureUsage struct {
 	Seats  uint64  `json:"seats,omitempty"`
 	Needed *uint64 `json:"needed,omitempty"`
 	// Advice is empty if the log calls for no decision that licet can name, as when Seats is unknown.
-	Advice   recommend.Advice `json:"advice,omitempty"`
-	Sentence string           `json:"sentence"`
-	Sure     string           `json:"sure,omitempty"`
-	Why      string           `json:"why,omitempty"`
+	Advice    recommend.Advice `json:"advice,omitempty"`
+	Sentence  string           `json:"sentence"`
+	Certainty string           `json:"sure,omitempty"`
+	Why       string           `json:"why,omitempty"`
 	recommend.Caveats
 
 	// Points, Week and Pool are for charts. Pool has no Trial without a recommendation.
@@ -157,7 +157,7 @@ func selectFeatures(features []*loggedFeature, wanted func(name string) bool) []
 
 // NeedsDecision reports whether the administrator should look at the feature before the others.
 func (f *FeatureUsage) NeedsDecision() bool {
-	lacksSeats := f.Scarce > 0 && f.Package == ""
+	lacksSeats := f.ShortageDenials > 0 && f.Package == ""
 	if lacksSeats || f.Range != nil {
 		return true
 	}
@@ -169,7 +169,7 @@ func compareFeatures(a, b *FeatureUsage) int {
 	asRecommendation := func(feature *FeatureUsage) *recommend.Recommendation {
 		result := &recommend.Recommendation{Advice: cmp.Or(feature.Advice, recommend.Keep)}
 		switch {
-		case !result.NeedsDecision() && feature.Scarce > 0 && feature.Seats == 0:
+		case !result.NeedsDecision() && feature.ShortageDenials > 0 && feature.Seats == 0:
 			result.Advice = recommend.Check
 		case result.NeedsDecision() && feature.Needed != nil:
 			result.Buy = calc.SubOrZero(*feature.Needed, feature.Seats)
@@ -181,6 +181,6 @@ func compareFeatures(a, b *FeatureUsage) int {
 		return result
 	}
 	return cmp.Or(cmp.Compare(a.Package, b.Package), recommend.ByUrgency(asRecommendation(a), asRecommendation(b)),
-		cmp.Compare(b.Scarce, a.Scarce),
+		cmp.Compare(b.ShortageDenials, a.ShortageDenials),
 		cmp.Compare(b.Peak, a.Peak), cmp.Compare(a.Feature, b.Feature))
 }

@@ -57,7 +57,7 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 	var fullDates []time.Time
 	for _, pool := range p.PoolUsages {
 		// A pool that was not simulated, but never lacked seats, can still give up the seats above its peak.
-		if pool.Trial == nil && pool.Refusals == 0 && pool.mayShrink() {
+		if pool.Trial == nil && pool.ShortageDenials == 0 && pool.mayShrink() {
 			pool.Spare = pool.seatsAbovePeak()
 		}
 		if b.brieflyIdle() {
@@ -84,14 +84,14 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 		b.explain()
 	}
 	b.explainMonitored()
-	b.Sure = [...]string{"high", "medium", "low"}[b.certainty]
+	b.Certainty = [...]string{"high", "medium", "low"}[b.certainty]
 	b.Why = strings.Join(b.reasons, " ")
 	return b.Recommendation
 }
 
 // chooseAdvice picks the most urgent advice that applies.
 func (b *builder) chooseAdvice() {
-	shortPools := b.poolsWhere(func(p *PoolUsage) bool { return p.More > 0 })
+	shortPools := b.poolsWhere(func(p *PoolUsage) bool { return p.Shortfall > 0 })
 	blockedPools := b.poolsWhere(func(p *PoolUsage) bool { return p.blockedByRules })
 	fullPools := b.poolsWhere(func(p *PoolUsage) bool { return p.isPolledAndOftenFull(b.until) })
 	unexplained := b.poolsWhere((*PoolUsage).hasUnexplainedDenials)
@@ -183,7 +183,7 @@ func (b *builder) poolsWhere(matches func(*PoolUsage) bool) []*PoolUsage {
 // hasUnexplainedDenials reports whether users were denied, and licet can't tell how many seats would have helped.
 func (p *PoolUsage) hasUnexplainedDenials() bool {
 	shortWithoutReplay := p.Trial == nil && !p.LacksLog() && p.shortDays() >= minShortageDays
-	alwaysDenied := p.Peak == 0 && p.Denials > 0 && p.More == 0
+	alwaysDenied := p.Peak == 0 && p.Denials > 0 && p.Shortfall == 0
 	return shortWithoutReplay || alwaysDenied
 }
 
@@ -236,7 +236,7 @@ func (b *builder) adviseSufficient() {
 
 // adviseKeep recommends keeping the current seats. peak is a phrase such as "usage peaked at 3 of 5 seats".
 func (b *builder) adviseKeep(peak string) {
-	short := b.poolsWhere(func(p *PoolUsage) bool { return p.Refusals > 0 || p.bestChange > 0 })
+	short := b.poolsWhere(func(p *PoolUsage) bool { return p.ShortageDenials > 0 || p.bestChange > 0 })
 	mayMissTarget := func(p *PoolUsage) bool { return p.bestChange > 0 || p.Trial == nil }
 	switch {
 	case slices.ContainsFunc(short, mayMissTarget):

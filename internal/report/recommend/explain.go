@@ -46,10 +46,10 @@ func (b *builder) explain() {
 			b.addReasonf(MediumCertainty, "Pool %s could not be simulated, because %s.",
 				pool.Pool, pool.whyNotSimulated)
 		}
-		for _, setting := range slices.Sorted(maps.Keys(pool.Held)) {
+		for _, setting := range slices.Sorted(maps.Keys(pool.BlockedBySetting)) {
 			b.addReasonf(MediumCertainty,
 				"The setting %q of pool %s blocked %s, for which the recommendation includes no seats.",
-				setting, pool.Pool, phrase.CountOf(pool.Held[setting], "request"))
+				setting, pool.Pool, phrase.CountOf(pool.BlockedBySetting[setting], "request"))
 		}
 	}
 	if b.Unused > 0 && b.Price > 0 {
@@ -93,7 +93,7 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 			pool.title(), simulation.From.Format(time.DateOnly))
 	}
 	today := simulation.At(0)
-	overFifthUnserved := 5*min(today.Unmet, pool.Refusals) > today.Needs
+	overFifthUnserved := 5*min(today.Unserved, pool.ShortageDenials) > today.RequestCount
 	if overFifthUnserved {
 		b.addReasonf(MediumCertainty, "So many requests for %s went unserved that some users may have stopped trying.",
 			pool.title())
@@ -107,7 +107,7 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 			pool.sufficientSize)
 	case pool.Covered < highCertaintyDays*calc.Day && b.Days >= highCertaintyDays:
 		b.addReasonf(MediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.Covered/calc.Day)
-	case pool.More == 0:
+	case pool.Shortfall == 0:
 	// The remaining hints are for pools that need more seats.
 	case definition.Linger > 0:
 		b.addReasonf(MediumCertainty, "Seats in pool %s linger after check-in, so a shorter linger time may also help.",
@@ -115,7 +115,7 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 	case definition.Shared || productsShareSeats:
 		b.addReasonf(MediumCertainty, "Pool %s shares its seats with other pools or products, "+
 			"so more seats for them may also help.", pool.Pool)
-	case simulation.Missed < minSignificantUnserved && today.Jobs == 0:
+	case simulation.Unserved < minSignificantUnserved && today.Jobs == 0:
 		b.addReasonf(MediumCertainty, "So few requests for %s went unserved that this may be chance.", pool.title())
 	}
 }
@@ -125,7 +125,7 @@ func (b *builder) compareScenarios(pool *PoolUsage) string {
 	today := pool.Trial.At(0)
 	recommended := pool.Trial.At(pool.Change())
 	fewer := pool.Trial.At(pool.Change() - 1)
-	if today.Needs == 0 {
+	if today.RequestCount == 0 {
 		return "Nobody requested a seat."
 	}
 	var sentences []string
@@ -140,7 +140,7 @@ func (b *builder) compareScenarios(pool *PoolUsage) string {
 	}
 	text := strings.Join(sentences, " ")
 	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", b.Measure, b.withPrice("save %s a year, but ", b.Price))
-	countUnserved := func(s replay.Scenario) uint64 { return s.Unmet + s.BlockedByReservation() + s.JobsLost }
+	countUnserved := func(s replay.Scenario) uint64 { return s.Unserved + s.BlockedByReservation() + s.JobsLost }
 	moreUnserved := calc.SignedDiff(countUnserved(fewer), countUnserved(recommended))
 	switch {
 	// A Size of 0 means that one seat fewer was not simulated, because it is below the pool's minimum.
@@ -163,7 +163,7 @@ func (b *builder) compareScenarios(pool *PoolUsage) string {
 // describeWaiting says how users and jobs would wait in one of a pool's scenarios.
 func (b *builder) describeWaiting(pool *PoolUsage, scenario replay.Scenario) string {
 	var parts []string
-	if scenario.Needs > scenario.Jobs {
+	if scenario.RequestCount > scenario.Jobs {
 		parts = append(parts, b.describeUserWaiting(pool, scenario))
 	}
 	if scenario.Jobs > 0 {
@@ -180,12 +180,12 @@ func (b *builder) describeWaiting(pool *PoolUsage, scenario replay.Scenario) str
 func (b *builder) describeUserWaiting(pool *PoolUsage, scenario replay.Scenario) string {
 	wait := "would wait for more than " + phrase.CountOf(int(pool.allowedWait/time.Minute), "minute")
 	text := "nobody " + wait
-	if scenario.Unmet > 0 {
-		share := shareOf(scenario.Unmet, scenario.Needs-scenario.Jobs)
-		text = fmt.Sprintf("somebody %s %s (%s)", wait, b.howOften(pool.Trial, scenario.Unmet), share)
+	if scenario.Unserved > 0 {
+		share := shareOf(scenario.Unserved, scenario.RequestCount-scenario.Jobs)
+		text = fmt.Sprintf("somebody %s %s (%s)", wait, b.howOften(pool.Trial, scenario.Unserved), share)
 	}
-	if scenario.Held > 0 {
-		text += ", not counting " + phrase.CountOf(scenario.Held, "request") +
+	if scenario.BlockedByRules > 0 {
+		text += ", not counting " + phrase.CountOf(scenario.BlockedByRules, "request") +
 			" blocked by causes such as a rule or an expired license"
 	}
 	return text

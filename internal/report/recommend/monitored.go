@@ -56,7 +56,7 @@ func (c *logCoverage) addHour(hour *stats.Hour) {
 // LacksLog reports whether the pool counts as polled: it is monitored, and licet has read its server's log for too
 // short a time or not at all. A pool in a report on a log file never counts as polled.
 func (p *PoolUsage) LacksLog() bool {
-	return p.Watched && !p.IsFeature && p.logCoverage.length < stats.MinDays*calc.Day
+	return p.Monitored && !p.IsFeature && p.logCoverage.length < stats.MinDays*calc.Day
 }
 
 // ServerPool returns a pool definition for replaying a monitored server's requests. The definition has no limits or
@@ -70,7 +70,7 @@ func ServerPool(name, product string, size uint64, watch *fsmpb.Watch) *fsmpb.Po
 
 // AdaptToServer prepares the replay of a monitored pool for the time that its log covers.
 func (p *PoolUsage) AdaptToServer(demand *replay.Demand) {
-	if p.Watched && demand.Definition != nil {
+	if p.Monitored && demand.Definition != nil {
 		demand.From = calc.Later(demand.From, p.logCoverage.from)
 		demand.Definition = ServerPool(p.Pool, p.Product, demand.Definition.Pool.Size, demand.Definition.Watch)
 	}
@@ -88,7 +88,7 @@ func (p *PoolUsage) isPolledAndOftenFull(until time.Time) bool {
 
 // explainMonitored says what the recommendation for monitored pools is based on.
 func (b *builder) explainMonitored() {
-	for _, pool := range b.poolsWhere(func(p *PoolUsage) bool { return p.Watched }) {
+	for _, pool := range b.poolsWhere(func(p *PoolUsage) bool { return p.Monitored }) {
 		switch {
 		case !pool.LacksLog() || b.Advice == TooEarly:
 		// Either the log is sufficient, or there is no recommendation to explain.

@@ -73,7 +73,7 @@ func (b *builder) spareSources() (list []*spareSource) {
 func (b *builder) planOrder() {
 	sources := b.spareSources()
 	for _, pool := range b.PoolUsages {
-		missing := pool.More
+		missing := pool.Shortfall
 		for _, source := range sources {
 			if n := min(missing, source.seats); n > 0 && slices.Contains(pool.ContractIDs(), source.contract) {
 				b.Moves = append(b.Moves, Transfer{source.pool, pool.Pool, n})
@@ -98,10 +98,10 @@ func (b *builder) planOrder() {
 func (b *builder) reconcileWithContracts() {
 	var ownPoolsNeed, sharedPoolsNeed, sharedShortage, usedOrNeeded, denials uint64
 	for _, pool := range b.PoolUsages {
-		poolNeed := pool.Size + pool.More - pool.Spare
+		poolNeed := pool.Size + pool.Shortfall - pool.Spare
 		if pool.isShared() {
-			poolNeed = min(pool.Size, pool.Peak) + pool.More
-			sharedShortage += pool.More
+			poolNeed = min(pool.Size, pool.Peak) + pool.Shortfall
+			sharedShortage += pool.Shortfall
 			sharedPoolsNeed += poolNeed
 		} else {
 			ownPoolsNeed += poolNeed

@@ -47,11 +47,11 @@ func (p *PoolUsage) AddAlternative(seats uint64, why, topic string) {
 // tryAlternatives replays the other ways to interpret the denials, as retries or as separate jobs. It leaves the
 // demand changed.
 func (p *PoolUsage) tryAlternatives(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
-	if p.Refusals == 0 {
+	if p.ShortageDenials == 0 {
 		return
 	}
 	nextStep := "Give each job a name with --job to settle that."
-	if p.Watched {
+	if p.Monitored {
 		nextStep = "The job history of your scheduler or build server settles that."
 	}
 	try := func(other *replay.Demand, condition string) {

@@ -42,8 +42,8 @@ type Recommendation struct {
 	Advice   Advice `json:"advice"`
 	Sentence string `json:"sentence"`
 	// Certainty is high, medium or low. Why gives the reasons.
-	Sure string `json:"sure"`
-	Why  string `json:"why"`
+	Certainty string `json:"sure"`
+	Why       string `json:"why"`
 	Caveats
 	// Seats is how many the pools have at the end. Peak is the most that were in use at once.
 	Seats uint64 `json:"seats"`
@@ -92,16 +92,16 @@ type PoolResult struct {
 	Peak uint64 `json:"peak"`
 	// FullDays counts the days of UTC on which all seats of the pool, or all of the product, were in use.
 	FullDays int `json:"full_days"`
-	// Watched is true for a monitored pool, and FullHours is for how long its server had no free seat.
-	Watched   bool    `json:"watched,omitempty"`
+	// Monitored is true for a monitored pool, and FullHours is for how long its server had no free seat.
+	Monitored bool    `json:"watched,omitempty"`
 	FullHours float64 `json:"full_hours,omitempty"`
-	// Refusals counts the requests that were denied or queued for lack of seats.
-	Refusals uint64 `json:"refusals"`
+	// ShortageDenials counts the requests that were denied or queued for lack of seats.
+	ShortageDenials uint64 `json:"refusals"`
 	// Spare is how many seats the pool can do without, and Shortfall how many more it needs, to meet the target.
-	Spare uint64 `json:"spare"`
-	More  uint64 `json:"more"`
-	// Held counts the requests that a rule of the pool blocked, by the name of the setting.
-	Held map[string]uint64 `json:"held,omitempty"`
+	Spare     uint64 `json:"spare"`
+	Shortfall uint64 `json:"more"`
+	// BlockedBySetting counts the requests that a rule of the pool blocked, by the name of the setting.
+	BlockedBySetting map[string]uint64 `json:"held,omitempty"`
 	// Why explains the results with today's seats and with the recommended number.
 	Why string `json:"why,omitempty"`
 	// Trial is nil unless the pool's demand was replayed.
@@ -109,7 +109,7 @@ type PoolResult struct {
 }
 
 // Change is the recommended change to the pool's seats. It is negative if the pool can give some up.
-func (p PoolResult) Change() int64 { return calc.SignedDiff(p.More, p.Spare) }
+func (p PoolResult) Change() int64 { return calc.SignedDiff(p.Shortfall, p.Spare) }
 
 // NeedsDecision reports whether somebody should act on the recommendation.
 func (r *Recommendation) NeedsDecision() bool { return r.Advice != Keep && r.Advice != TooEarly }
@@ -132,7 +132,7 @@ func Money(amount float64, currency string) string {
 }
 
 // Needed is how many seats the recommendation leaves the pool with.
-func (p PoolResult) Needed() uint64 { return p.Size + p.More - p.Spare }
+func (p PoolResult) Needed() uint64 { return p.Size + p.Shortfall - p.Spare }
 
 // Needed is how many seats the recommendation leaves the product with.
 func (r *Recommendation) Needed() uint64 {
@@ -140,4 +140,4 @@ func (r *Recommendation) Needed() uint64 {
 }
 
 // Polled reports whether the pool is monitored, and the recommendation is not based on its server's log.
-func (p PoolResult) Polled() bool { return p.Watched && p.Trial == nil }
+func (p PoolResult) Polled() bool { return p.Monitored && p.Trial == nil }

@@ -144,10 +144,10 @@ func TestRecommendation(t *testing.T) {
 			source := r.Source()
 			source.Unpooled = func(string, string) uint64 { return tt.unpooled }
 			a, err := source.Answer(report.Question{Kind: "verdict"})
-			if err != nil || len(a.Verdicts) != 1 || a.Notes != nil {
+			if err != nil || len(a.Recommendations) != 1 || a.Notes != nil {
 				t.Fatalf("got %+v, %v; want one recommendation and no note", a, err)
 			}
-			got := a.Verdicts[0]
+			got := a.Recommendations[0]
 			sentence, ranged := strings.CutSuffix(got.Sentence,
 				" This is uncertain: you may need from "+tt.span+" seats in all.")
 			if ranged != (tt.span != "") {
@@ -156,7 +156,7 @@ func TestRecommendation(t *testing.T) {
 			// TestTradeOff covers the other trade-offs.
 			sentence = strings.TrimSuffix(sentence, " Dropping seats would add little or no waiting.")
 			explained := strings.Contains(got.Pools[0].Why+" "+got.Why, tt.why)
-			if got.Advice != tt.advice || sentence != tt.sentence || got.Sure != tt.sure || !explained {
+			if got.Advice != tt.advice || sentence != tt.sentence || got.Certainty != tt.sure || !explained {
 				t.Errorf("the recommendation is %+v, want the advice, sentence, certainty and reasons of %+v", got, tt)
 			}
 			if diff := cmp.Diff(append(moves{}, tt.moves...), got.Moves); diff != "" {
@@ -169,17 +169,17 @@ func TestRecommendation(t *testing.T) {
 func TestTradeOff(t *testing.T) {
 	t.Parallel()
 	shrunk := func(today, after replay.Scenario) recommend.PoolResult {
-		after.More = -6
+		after.SeatChange = -6
 		return recommend.PoolResult{Spare: 6, Trial: &recommend.Trial{Curve: []replay.Scenario{after, today}}}
 	}
 	farm := shrunk(
-		replay.Scenario{Needs: 50, Jobs: 50, JobWait: 960},
-		replay.Scenario{Needs: 50, Jobs: 50, JobWait: 2400, JobsLost: 1})
-	office := shrunk(replay.Scenario{Needs: 1000, Held: 4}, replay.Scenario{Needs: 1000, Unmet: 5, Held: 6})
+		replay.Scenario{RequestCount: 50, Jobs: 50, JobWait: 960},
+		replay.Scenario{RequestCount: 50, Jobs: 50, JobWait: 2400, JobsLost: 1})
+	office := shrunk(replay.Scenario{RequestCount: 1000, BlockedByRules: 4}, replay.Scenario{RequestCount: 1000, Unserved: 5, BlockedByRules: 6})
 	for want, pools := range map[string][]recommend.PoolResult{
 		"In return, jobs would wait 40.0 minutes on average instead of 16.0, and 1 more job would never run.": {farm},
 		"In the pools that lose seats, 0.7 % of requests would wait for more than 10 minutes (today: none).": {
-			office, {More: 2},
+			office, {Shortfall: 2},
 		},
 		"": {{Spare: 6}},
 	} {
@@ -199,7 +199,7 @@ func TestRecommendationOfOneSite(t *testing.T) {
 	source.Covers = func(p *fsmpb.Pool, _ time.Time) bool { return p.Name == "lyon" }
 	a, err := source.Answer(report.Question{Kind: "verdict"})
 	text := fmt.Sprint(a)
-	if err != nil || a.Verdicts[0].Buy != 3 || a.Verdicts[0].Peak != 4 || strings.Contains(text, "paris") ||
+	if err != nil || a.Recommendations[0].Buy != 3 || a.Recommendations[0].Peak != 4 || strings.Contains(text, "paris") ||
 		!strings.Contains(text, "only your pools") {
 		t.Errorf("got %s, %v; want to buy 3 at a peak of 4, with a note and without the pool paris", text, err)
 	}
@@ -215,7 +215,7 @@ func TestRecommendationOnProductsThatShareAPool(t *testing.T) {
 	})
 	r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lyon", Product: "sim", User: "ann"}))
 	r.RunWorkdays(21, 4, 0)
-	v := r.Answer(report.Question{Kind: "verdict", Span: core.Span{Product: "cad"}}, r.Files.Last()).Verdicts[0]
+	v := r.Answer(report.Question{Kind: "verdict", Span: core.Span{Product: "cad"}}, r.Files.Last()).Recommendations[0]
 	if v.Advice != recommend.Check || v.Buy != 0 || v.Pools[0].FullDays != 21 ||
 		!strings.Contains(v.Why, "raise the pool's size to 5") {
 		t.Errorf("the recommendation is %+v, want 21 full days, no purchase and a hint to raise the size to 5", v)

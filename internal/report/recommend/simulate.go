@@ -32,9 +32,9 @@ type Trial struct {
 	Until time.Time `json:"until"`
 	// Shortfall is how many more seats licet recommends. Unserved counts the unserved requests with today's seats, and
 	// Served is how many of them the recommended seats would serve.
-	More   uint64 `json:"more"`
-	Missed int    `json:"missed"`
-	Served int    `json:"served"`
+	Shortfall uint64 `json:"more"`
+	Unserved  int    `json:"missed"`
+	Served    int    `json:"served"`
 	// Curve has scenarios in order of size, from a little below today's or the recommended seats up to enough for
 	// everybody.
 	Curve []replay.Scenario `json:"curve"`
@@ -42,7 +42,7 @@ type Trial struct {
 
 // At returns the scenario for a change from today's seats. Its Size is 0 if the curve lacks it.
 func (t *Trial) At(change int64) replay.Scenario {
-	if i := slices.IndexFunc(t.Curve, func(s replay.Scenario) bool { return s.More == change }); i >= 0 {
+	if i := slices.IndexFunc(t.Curve, func(s replay.Scenario) bool { return s.SeatChange == change }); i >= 0 {
 		return t.Curve[i]
 	}
 	return replay.Scenario{}
@@ -54,7 +54,7 @@ func (p *PoolUsage) Simulate(demand *replay.Demand, target replay.Target, until 
 	if err := p.findSeats(demand, target, until); err != nil {
 		p.whyNotSimulated = err.Error()
 		p.Trial = nil
-		p.More = 0
+		p.Shortfall = 0
 		p.Spare = 0
 	}
 }
@@ -70,11 +70,11 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	p.allowedWait = demand.Within
 	minChange := calc.SignedDiff(demand.MinimumSeats(), demand.CurrentSeats())
 	for _, count := range recorded.Counts() {
-		if count.Setting != "" && count.True+count.Jobs > 0 {
-			p.Held[count.Setting] += count.True + count.Jobs
+		if count.Setting != "" && count.TrueDenials+count.Jobs > 0 {
+			p.BlockedBySetting[count.Setting] += count.TrueDenials + count.Jobs
 		}
 	}
-	if p.Refusals > 0 {
+	if p.ShortageDenials > 0 {
 		p.hiddenDemand = demand.HiddenDemand()
 	}
 	fast := demand.AllowsFastReplay()
@@ -104,9 +104,9 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	chosenChange := p.Change()
 	affordablePoints := budget / max(len(demand.Requests), 1)
 	points := search.curve(chosenChange, bestChange, changeForAll, min(maxCurvePoints, affordablePoints))
-	p.Trial = &Trial{From: demand.From, Until: until, More: p.More, Curve: points}
-	p.Trial.Missed = int(calc.SignedDiff(search.scenario(0).Unmet, 0))
-	p.Trial.Served = int(max(0, calc.SignedDiff(search.scenario(0).Unmet, search.scenario(chosenChange).Unmet)))
+	p.Trial = &Trial{From: demand.From, Until: until, Shortfall: p.Shortfall, Curve: points}
+	p.Trial.Unserved = int(calc.SignedDiff(search.scenario(0).Unserved, 0))
+	p.Trial.Served = int(max(0, calc.SignedDiff(search.scenario(0).Unserved, search.scenario(chosenChange).Unserved)))
 	if search.err != nil || p.blockedByRules || p.isShared() {
 		return search.err
 	}
@@ -128,7 +128,7 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 func (p *PoolUsage) tryLargerPool(demand replay.Demand, target replay.Target, until time.Time) {
 	pool := demand.Definition.Pool
 	countsUnits := demand.Definition.Stock.GetUnits() != ""
-	if p.More == 0 || len(pool.Products) == 1 || pool.Shared || contracts.IsOwn(pool.Contract) || countsUnits {
+	if p.Shortfall == 0 || len(pool.Products) == 1 || pool.Shared || contracts.IsOwn(pool.Contract) || countsUnits {
 		return
 	}
 	demand.Definition = proto.CloneOf(demand.Definition)
@@ -138,7 +138,7 @@ func (p *PoolUsage) tryLargerPool(demand replay.Demand, target replay.Target, un
 		demand.Definition.Pool.Size += product.Cap
 	}
 	if scenario, err := demand.WhatIf(0, until); err == nil && target.MetBy(scenario) {
-		p.More = 0
+		p.Shortfall = 0
 		p.blockedByRules = true
 		p.sufficientSize = demand.Definition.Pool.Size
 	}
@@ -159,8 +159,8 @@ func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target repla
 	short := best > 0 && oftenShort
 	switch {
 	case short && !target.MetBy(today.IgnoringReservations()):
-		p.More = uint64(best) //nolint:gosec // G115: a pool is short only if best is positive.
-	case !target.Allows(blocked, today.Needs-today.Jobs), short:
+		p.Shortfall = uint64(best) //nolint:gosec // G115: a pool is short only if best is positive.
+	case !target.Allows(blocked, today.RequestCount-today.Jobs), short:
 		p.blockedByRules = true
 	case best > 0 || !p.mayShrink():
 		// The pool keeps its size.
@@ -175,7 +175,7 @@ func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target repla
 func WithAvoidedDenials(list []replay.Scenario) []replay.Scenario {
 	today := (&Trial{Curve: list}).At(0)
 	for i := range list {
-		list[i].Vanished = calc.SignedDiff(today.Denials, list[i].Denials)
+		list[i].DenialsAvoided = calc.SignedDiff(today.Denials, list[i].Denials)
 	}
 	return list
 }

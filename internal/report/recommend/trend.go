@@ -27,7 +27,7 @@ func (b *builder) demandTrend() (sum stats.Trend, days int) {
 			b.addReasonf(MediumCertainty, "All requests for %s after %s were denied.",
 				pool.title(), until.Format(time.DateOnly))
 		}
-		if pool.Trial != nil && pool.Refusals > 0 {
+		if pool.Trial != nil && pool.ShortageDenials > 0 {
 			// The demand of denied users is known only for the simulated period.
 			from = calc.Later(from, pool.Trial.From)
 		}

@@ -95,7 +95,7 @@ func (p *PoolUsage) title() string {
 // NewPoolUsage returns an empty usage of a product.
 func NewPoolUsage(product string) *PoolUsage {
 	return &PoolUsage{
-		PoolResult: PoolResult{Held: map[string]uint64{}}, Product: product,
+		PoolResult: PoolResult{BlockedBySetting: map[string]uint64{}}, Product: product,
 		whyNotSimulated: "the audit trail no longer covers that period",
 	}
 }
@@ -145,11 +145,11 @@ func (p *PoolUsage) AddHour(hour *stats.Hour) {
 	p.Size = hour.Size
 	p.Gone = hour.Gone
 	p.Peak = max(p.Peak, hour.Peak)
-	p.Refusals += hour.Scarce + hour.Queued
+	p.ShortageDenials += hour.ShortageDenials + hour.Queued
 	p.Denials += hour.Denials
-	p.Watched = hour.Origin != stats.OriginLicet
+	p.Monitored = hour.Origin != stats.OriginLicet
 	p.FullHours += float64(hour.FullMs) / float64(calc.HourMs)
-	if p.Watched {
+	if p.Monitored {
 		p.logCoverage.addHour(hour)
 	}
 	if hour.Peak > 0 {
@@ -158,7 +158,7 @@ func (p *PoolUsage) AddHour(hour *stats.Hour) {
 	if hour.Denials > 0 {
 		p.lastDenied = hour.From
 	}
-	if hour.Scarce+hour.Queued > 0 {
+	if hour.ShortageDenials+hour.Queued > 0 {
 		p.shortHours = append(p.shortHours, hour.From)
 	}
 	p.CountFullDay(hour)

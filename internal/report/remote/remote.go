@@ -34,7 +34,7 @@ func Ask(
 		Per:     question.Per,
 		Within:  question.Within,
 		Idle:    question.Idle,
-		Seats:   question.More,
+		Seats:   question.SeatChanges,
 		Names:   question.Names,
 		Zone:    zone,
 		Vendor:  question.Vendor,
@@ -50,7 +50,7 @@ func Ask(
 	}
 	stream.merged.Answer.Points = append([]stats.Point{}, stream.merged.Points...)
 	stream.merged.Answer.Holders = append([]report.Holder{}, stream.merged.Holders...)
-	stream.merged.Answer.Verdicts = append([]recommend.Recommendation{}, stream.merged.Verdicts...)
+	stream.merged.Answer.Recommendations = append([]recommend.Recommendation{}, stream.merged.Recommendations...)
 	stream.merged.Answer.Charges = append([]report.Charge{}, stream.merged.Charges...)
 	return stream.merged.Answer, nil
 }
@@ -74,7 +74,7 @@ func (l *lineMerger) Write(b []byte) (int, error) {
 		}
 		line.Points = append(l.merged.Points, line.Points...)
 		line.Holders = append(l.merged.Holders, line.Holders...)
-		line.Verdicts = append(l.merged.Verdicts, line.Verdicts...)
+		line.Recommendations = append(l.merged.Recommendations, line.Recommendations...)
 		line.Charges = append(l.merged.Charges, line.Charges...)
 		l.merged = line
 		l.partial = l.partial[:0]

@@ -91,7 +91,7 @@ func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 	} {
 		if refusal := a.execute(body).GetRefusal(); refusal != nil {
 			run.err = fmt.Errorf("with %+d seats, the pool's definition would be invalid: %s",
-				run.More, refusals.Detail(refusal))
+				run.SeatChange, refusals.Detail(refusal))
 		}
 	}
 	return a

@@ -30,12 +30,12 @@ func TestReplaysAgree(t *testing.T) {
 		missed := map[bool]uint64{}
 		var refused uint64
 		for _, x := range countDenials(t, d, c.Now) {
-			missed[x.Scarce] += x.True
+			missed[x.IsShortage] += x.TrueDenials
 			if x.Reason != replay.Queueing {
-				refused += x.Requests
+				refused += x.Attempts
 			}
 		}
-		if x, err := d.WhatIf(0, c.Now); err != nil || x.Unmet != missed[true] || x.Held != missed[false] ||
+		if x, err := d.WhatIf(0, c.Now); err != nil || x.Unserved != missed[true] || x.BlockedByRules != missed[false] ||
 			x.Denials != refused {
 			rt.Fatalf("missed %v, refused %d; replayed %+v, %v", missed, refused, x, err)
 		}

@@ -20,24 +20,24 @@ const Queueing refusals.Code = "queued"
 
 // DenialCount is one row of the denials report: the denied or queued attempts of one group, for one reason.
 type DenialCount struct {
-	// Of is a user, a pool, a product, a site, an hour or a day. It is empty if the report isn't grouped.
-	Of     string        `json:"of,omitempty"`
+	// Group is a user, a pool, a product, a site, an hour or a day. It is empty if the report isn't grouped.
+	Group  string        `json:"of,omitempty"`
 	Reason refusals.Code `json:"reason"`
-	// Scarce is true if the cause was a lack of seats.
-	Scarce bool `json:"scarce"`
+	// IsShortage is true if the cause was a lack of seats.
+	IsShortage bool `json:"scarce"`
 	// Setting names the pool's setting that caused the denials, if any.
 	Setting string `json:"setting,omitempty"`
-	// Requests counts every denied or queued attempt, including retries.
-	Requests uint64 `json:"requests"`
+	// Attempts counts every denied or queued attempt, including retries.
+	Attempts uint64 `json:"requests"`
 
 	// The next four fields count each request only once, in the row of its first attempt.
 
-	// True counts people's requests that got no seat in time.
-	True uint64 `json:"true"`
-	// Later counts people's requests that got a seat in time after all.
-	Later uint64 `json:"later"`
-	// Open counts people's requests that could still be served in time when the report ends.
-	Open uint64 `json:"open"`
+	// TrueDenials counts people's requests that got no seat in time.
+	TrueDenials uint64 `json:"true"`
+	// ServedLater counts people's requests that got a seat in time after all.
+	ServedLater uint64 `json:"later"`
+	// Undecided counts people's requests that could still be served in time when the report ends.
+	Undecided uint64 `json:"open"`
 	// Jobs counts the requests of batch jobs, which are meant to wait.
 	Jobs uint64 `json:"jobs"`
 
@@ -49,8 +49,8 @@ type DenialCount struct {
 // DenialCounter counts the requests that got no seat at once, by group and reason, and whether they were served
 // later.
 type DenialCounter struct {
-	// By says which group a request belongs to; nil puts all into one.
-	By func(*events.Event) string
+	// GroupOf says which group a request belongs to; nil puts all into one.
+	GroupOf func(*events.Event) string
 
 	counts map[denialKey]*DenialCount
 }
@@ -91,11 +91,11 @@ func (c *DenialCounter) Add(demand *Demand, until time.Time) error {
 func (c *DenialCount) addOutcome(outcome outcome) {
 	switch outcome {
 	case served:
-		c.Later++
+		c.ServedLater++
 	case unserved:
-		c.True++
+		c.TrueDenials++
 	case undecided:
-		c.Open++
+		c.Undecided++
 	}
 }
 
@@ -110,8 +110,8 @@ func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *
 	if attempt.gotTicket {
 		key.reason = Queueing
 	}
-	if c.By != nil {
-		key.group = c.By(&events.Event{
+	if c.GroupOf != nil {
+		key.group = c.GroupOf(&events.Event{
 			At:      calc.TimeFromMs(attempt.AtMs),
 			Pool:    demand.Pool,
 			Product: attempt.checkout.Product,
@@ -125,17 +125,17 @@ func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *
 	count := c.counts[key]
 	if count == nil {
 		count = &DenialCount{
-			Of:        key.group,
-			Reason:    key.reason,
-			Scarce:    key.scarce,
-			Setting:   key.setting,
-			seenUsers: map[string]struct{}{},
+			Group:      key.group,
+			Reason:     key.reason,
+			IsShortage: key.scarce,
+			Setting:    key.setting,
+			seenUsers:  map[string]struct{}{},
 		}
 		c.counts[key] = count
 	}
 	count.seenUsers[user] = struct{}{}
 	// The audit trail compacts identical denials into one entry, which has the number of repeats.
-	count.Requests += 1 + uint64(max(attempt.repeats, 0))
+	count.Attempts += 1 + uint64(max(attempt.repeats, 0))
 	count.Users = len(count.seenUsers)
 	return count
 }
@@ -145,11 +145,11 @@ func (c *DenialCounter) Counts() []*DenialCount {
 	list := slices.AppendSeq([]*DenialCount{}, maps.Values(c.counts))
 	slices.SortFunc(list, func(a, b *DenialCount) int {
 		return cmp.Or(
-			cmp.Compare(a.Of, b.Of),
-			cmp.Compare(b.Requests, a.Requests),
+			cmp.Compare(a.Group, b.Group),
+			cmp.Compare(b.Attempts, a.Attempts),
 			cmp.Compare(a.Reason, b.Reason),
 			cmp.Compare(a.Setting, b.Setting),
-			cmp.Compare(calc.OneIf(b.Scarce), calc.OneIf(a.Scarce)),
+			cmp.Compare(calc.OneIf(b.IsShortage), calc.OneIf(a.IsShortage)),
 		)
 	})
 	return list

@@ -29,7 +29,7 @@ func TestALimitIsNoShortage(t *testing.T) {
 		for range 4 {
 			c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lab", Product: "cad", User: "ann", Queue: true}))
 		}
-		want := []*replay.DenialCount{{Reason: replay.Queueing, Setting: "limits", Requests: 3, True: 1, Users: 1}}
+		want := []*replay.DenialCount{{Reason: replay.Queueing, Setting: "limits", Attempts: 3, TrueDenials: 1, Users: 1}}
 		if diff := cmp.Diff(want, countDenials(t, d, c.Now.Add(time.Hour)),
 			cmpopts.IgnoreUnexported(replay.DenialCount{})); diff != "" {
 			t.Errorf("denials under the rules %d (-want +got):\n%s", rules, diff)
@@ -79,9 +79,9 @@ func TestTrueDenials(t *testing.T) {
 	c.Request("fay", "cad")
 	want := []*replay.DenialCount{
 		// Bob got his seat only after half an hour. Cho's second attempt is a retry.
-		{Reason: refusals.PoolFull, Scarce: true, Requests: 6, True: 2, Open: 1, Users: 3},
-		{Reason: refusals.ProductNotInPool, Requests: 1, Open: 1, Users: 1},
-		{Reason: replay.Queueing, Scarce: true, Requests: 1, Later: 1, Users: 1},
+		{Reason: refusals.PoolFull, IsShortage: true, Attempts: 6, TrueDenials: 2, Undecided: 1, Users: 3},
+		{Reason: refusals.ProductNotInPool, Attempts: 1, Undecided: 1, Users: 1},
+		{Reason: replay.Queueing, IsShortage: true, Attempts: 1, ServedLater: 1, Users: 1},
 	}
 	if diff := cmp.Diff(want, countDenials(t, d, c.Now), cmpopts.IgnoreUnexported(replay.DenialCount{})); diff != "" {
 		t.Errorf("denials (-want +got):\n%s", diff)

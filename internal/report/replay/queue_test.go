@@ -61,7 +61,7 @@ func TestWhatIfKnowsTheChosenPool(t *testing.T) {
 		wait          float64
 	}{{east, 0, 1, 0, 0}, {west, 0, 2, 1, 600}, {west, 1, 2, 0, 0}} {
 		got, err := tt.of.WhatIf(tt.more, c.Now)
-		if err != nil || got.Needs != tt.needs || got.Waited != tt.waited || got.Wait != tt.wait {
+		if err != nil || got.RequestCount != tt.needs || got.ServedFromQueue != tt.waited || got.Wait != tt.wait {
 			t.Errorf("%s: WhatIf(%+d) = %+v, %v; want %v requests, of which %v waited %v s",
 				tt.of.Pool, tt.more, got, err, tt.needs, tt.waited, tt.wait)
 		}
@@ -88,7 +88,7 @@ func TestWhatIfLetsRequestsPass(t *testing.T) {
 	c.Wait(11 * time.Minute)
 	c.Do(reporttest.CheckIn(bob))
 	ask("cho", 1)
-	if got, err := d.WhatIf(0, c.Now); err != nil || got.Needs != 4 || got.Denials != 1 {
+	if got, err := d.WhatIf(0, c.Now); err != nil || got.RequestCount != 4 || got.Denials != 1 {
 		t.Errorf("WhatIf(0) = %+v, %v; want 4 requests and 1 denial", got, err)
 	}
 }
@@ -109,7 +109,7 @@ func TestWhatIfKnowsHeadStarts(t *testing.T) {
 	ask("hot", 3600)
 	c.Do(reporttest.CheckIn(ann))
 	// With one seat, Bob would have waited for 20 minutes, and the urgent request for 10.
-	if got, err := d.WhatIf(-2, c.Now); err != nil || got.Waited != 1 || got.Wait != 600 {
+	if got, err := d.WhatIf(-2, c.Now); err != nil || got.ServedFromQueue != 1 || got.Wait != 600 {
 		t.Errorf("WhatIf(-2) = %+v, %v; want 1 request that waited 600 s", got, err)
 	}
 }
@@ -131,7 +131,7 @@ func TestWhatIfFollowsReplacedLeases(t *testing.T) {
 		Replaces: &fsmpb.Replaced{Lease: ann, Holder: first.Holder},
 	}))
 	c.Wait(time.Minute)
-	if got, err := d.WhatIf(0, c.Now); err != nil || got.Needs != 2 || got.Unmet != 1 || got.Waited != 0 {
+	if got, err := d.WhatIf(0, c.Now); err != nil || got.RequestCount != 2 || got.Unserved != 1 || got.ServedFromQueue != 0 {
 		t.Errorf("WhatIf(0) = %+v, %v; want 2 requests, 1 unserved and none served from the queue", got, err)
 	}
 }

@@ -3,21 +3,21 @@ package replay
 // Scenario is the result of one replay: what would have happened to the recorded requests with a given number of
 // seats.
 type Scenario struct {
-	// More is the change from today's seats, and Size is the resulting size of the pool or cap of the product.
-	More int64  `json:"more"`
-	Size uint64 `json:"size"`
+	// SeatChange is the change from today's seats, and Size is the resulting size of the pool or cap of the product.
+	SeatChange int64  `json:"more"`
+	Size       uint64 `json:"size"`
 	// RequestCount counts the requests that began within the period. Unserved counts people's requests that got no
 	// seat in time for lack of seats, and BlockedByRules those that got none because of a rule.
-	Needs uint64 `json:"needs"`
-	Unmet uint64 `json:"unmet"`
-	Held  uint64 `json:"held"`
+	RequestCount   uint64 `json:"needs"`
+	Unserved       uint64 `json:"unmet"`
+	BlockedByRules uint64 `json:"held"`
 	// Denials counts the denied checkouts.
 	Denials uint64 `json:"denials"`
-	// Vanished is how many fewer denials there are than with today's seats. It is negative if there are more.
-	Vanished int64 `json:"vanished"`
+	// DenialsAvoided is how many fewer denials there are than with today's seats. It is negative if there are more.
+	DenialsAvoided int64 `json:"vanished"`
 	// ServedFromQueue counts the requests that got their seats after queueing. Wait is their average wait in seconds.
-	Waited uint64  `json:"waited"`
-	Wait   float64 `json:"wait_seconds"`
+	ServedFromQueue uint64  `json:"waited"`
+	Wait            float64 `json:"wait_seconds"`
 	// PeopleWait is the total time that people waited or kept retrying for lack of seats.
 	PeopleWait float64 `json:"people_wait_seconds"`
 	// Jobs counts the requests of batch jobs, which are meant to wait. JobWait is their average wait for lack of seats,
@@ -58,7 +58,7 @@ func (s Scenario) IgnoringReservations() Scenario {
 // ServiceLevel returns how well the requests of the whole period were served.
 func (s Scenario) ServiceLevel() ServiceLevel {
 	return ServiceLevel{
-		Requests: s.Needs - s.Jobs - s.Held, Unserved: s.Unmet, reserved: s.blockedByReservation,
+		Requests: s.RequestCount - s.Jobs - s.BlockedByRules, Unserved: s.Unserved, reserved: s.blockedByReservation,
 		jobs: s.Jobs, JobsLost: s.JobsLost, JobWait: s.JobWait,
 	}
 }

@@ -94,7 +94,7 @@ func (d *Demand) Simulate(more int64, until time.Time, fast bool) (Scenario, err
 	if size < 1 {
 		return Scenario{}, fmt.Errorf("a change of %+d would leave none of the %d seats", more, d.CurrentSeats())
 	}
-	run := &simulation{Demand: d, Scenario: Scenario{More: more, Size: uint64(size)}, untilMs: until.UnixMilli()}
+	run := &simulation{Demand: d, Scenario: Scenario{SeatChange: more, Size: uint64(size)}, untilMs: until.UnixMilli()}
 	if len(d.Requests) == 0 {
 		return run.Scenario, nil
 	}
@@ -273,13 +273,13 @@ func (s *simulation) sumResults() {
 			earlier.stoppedMs = request.stoppedMs
 		}
 		if request.waitingSinceMs != 0 && request.acquiredMs != 0 && (request.Counted || request.retryOf != nil) {
-			s.Waited++
+			s.ServedFromQueue++
 			s.Wait += float64(request.acquiredMs-request.waitingSinceMs) / 1000
 		}
 		if !request.Counted {
 			continue
 		}
-		s.Needs++
+		s.RequestCount++
 		s.Jobs += calc.OneIf(request.isJob)
 		if request.firstDenial != "" {
 			s.countDelayed(request)
@@ -288,7 +288,7 @@ func (s *simulation) sumResults() {
 			s.recent = s.ServiceLevel()
 		}
 	}
-	s.Wait /= float64(max(s.Waited, 1))
+	s.Wait /= float64(max(s.ServedFromQueue, 1))
 	s.JobWait /= float64(max(s.Jobs, 1))
 	s.recent.JobWait /= float64(max(s.recent.jobs, 1))
 }
@@ -312,10 +312,10 @@ func (s *simulation) countDelayed(request *Request) {
 	case request.isJob:
 	// More seats would not have helped this job.
 	case shortage:
-		s.Unmet += unservedCount
+		s.Unserved += unservedCount
 		s.PeopleWait += secondsWaited(request.userServedMs)
 	default:
-		s.Held += unservedCount
+		s.BlockedByRules += unservedCount
 		switch request.firstDenial {
 		case refusals.SeatsReserved, refusals.BorrowLowWater:
 			s.blockedByReservation += unservedCount

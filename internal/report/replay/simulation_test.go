@@ -42,14 +42,14 @@ func TestWhatIf(t *testing.T) {
 		c.Wait(79 * time.Minute)
 	}
 	for _, tt := range []replay.Scenario{
-		{More: 0, Size: 2, Needs: 12, Unmet: 4, Denials: 6, Waited: 1, Wait: 2460, PeopleWait: 3360},
-		{More: 1, Size: 3, Needs: 12},
+		{SeatChange: 0, Size: 2, RequestCount: 12, Unserved: 4, Denials: 6, ServedFromQueue: 1, Wait: 2460, PeopleWait: 3360},
+		{SeatChange: 1, Size: 3, RequestCount: 12},
 		// Bob is denied now, too, and does not try again; cho does.
-		{More: -1, Size: 1, Needs: 12, Unmet: 8, Denials: 10, Waited: 1, Wait: 2460, PeopleWait: 3360},
+		{SeatChange: -1, Size: 1, RequestCount: 12, Unserved: 8, Denials: 10, ServedFromQueue: 1, Wait: 2460, PeopleWait: 3360},
 	} {
-		got, err := d.WhatIf(tt.More, c.Now)
+		got, err := d.WhatIf(tt.SeatChange, c.Now)
 		if diff := cmp.Diff(tt, got, cmpopts.IgnoreUnexported(replay.Scenario{})); err != nil || diff != "" {
-			t.Errorf("WhatIf(%+d): error %v, difference (-want +got):\n%s", tt.More, err, diff)
+			t.Errorf("WhatIf(%+d): error %v, difference (-want +got):\n%s", tt.SeatChange, err, diff)
 		}
 	}
 	if _, err := d.WhatIf(-2, c.Now); err == nil {
@@ -80,8 +80,8 @@ func TestWhatIfKnowsGroupsAndLimits(t *testing.T) {
 		c.Wait(time.Second)
 	}
 	for more, want := range [][2]uint64{{2, 0}, {0, 1}, {0, 1}} {
-		if got, err := d.WhatIf(int64(more), c.Now); err != nil || got.Needs != 3 ||
-			[2]uint64{got.Unmet, got.Held} != want {
+		if got, err := d.WhatIf(int64(more), c.Now); err != nil || got.RequestCount != 3 ||
+			[2]uint64{got.Unserved, got.BlockedByRules} != want {
 			t.Errorf("WhatIf(%+d) = %+v, %v; want 3 requests, with unserved and blocked %v", more, got, err, want)
 		}
 	}

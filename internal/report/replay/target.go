@@ -50,9 +50,9 @@ func DefaultTarget() Target {
 // AddPool adds a pool's scenario. It uses only fields that the API has, so that the console gets the same result as
 // the node.
 func (s *ServiceLevel) AddPool(scenario, today Scenario) {
-	s.Requests += scenario.Needs - scenario.Jobs
+	s.Requests += scenario.RequestCount - scenario.Jobs
 	// In a smaller pool, reservations block more requests.
-	s.Unserved += scenario.Unmet + calc.SubOrZero(scenario.Held, today.Held)
+	s.Unserved += scenario.Unserved + calc.SubOrZero(scenario.BlockedByRules, today.BlockedByRules)
 	totalJobWait := s.JobWait*float64(s.jobs) + scenario.JobWait*float64(scenario.Jobs)
 	s.JobWait = totalJobWait / float64(max(s.jobs+scenario.Jobs, 1))
 	s.jobs += scenario.Jobs

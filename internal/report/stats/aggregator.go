@@ -160,7 +160,7 @@ func (a *Aggregator) addToCounters(part *contribution, c *change, queued bool) {
 		counter.SeatMs += c.earlierSeatMs
 		counter.Denials += c.denials
 		if c.shortage {
-			counter.Scarce += c.denials
+			counter.ShortageDenials += c.denials
 		}
 		if queued {
 			counter.Queued++

@@ -143,7 +143,7 @@ func (w *DayWriter) Add(hour *Hour) {
 		fieldPeak:         hour.Peak,
 		fieldSeatMs:       hour.SeatMs,
 		fieldDenials:      hour.Denials,
-		fieldScarce:       hour.Scarce,
+		fieldScarce:       hour.ShortageDenials,
 		fieldQueued:       hour.Queued,
 		fieldWaitMs:       hour.WaitMs,
 		fieldSize:         hour.Size,
@@ -310,7 +310,7 @@ func (f *hourFields) copyCountsTo(hour *Hour) {
 	hour.Peak = f[fieldPeak]
 	hour.SeatMs = f[fieldSeatMs]
 	hour.Denials = f[fieldDenials]
-	hour.Scarce = f[fieldScarce]
+	hour.ShortageDenials = f[fieldScarce]
 	hour.Queued = f[fieldQueued]
 	hour.WaitMs = f[fieldWaitMs]
 	hour.Size = f[fieldSize]

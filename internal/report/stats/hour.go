@@ -62,7 +62,7 @@ type Hour struct {
 	SeatMs, WaitMs uint64
 	// Denials counts the denied checkouts, and ShortageDenials those that more seats would have prevented.
 	// Queued counts the checkouts that got a ticket because no seat was free.
-	Denials, Scarce, Queued uint64
+	Denials, ShortageDenials, Queued uint64
 	// Gone means that the pool or product no longer existed at the end.
 	Gone bool
 	// The rest is for monitored pools, which mirror another license server. StaleMs is the time without current data
@@ -86,7 +86,7 @@ func (h *Hour) SeatHours() float64 { return float64(h.SeatMs) / float64(calc.Hou
 // WasFull reports whether all seats were in use at some moment of the hour. A monitored pool is also full if a request
 // didn't fit, because its requests may take several tokens each.
 func (h *Hour) WasFull() bool {
-	monitoredShortage := h.Origin != OriginLicet && h.Scarce+h.Queued > 0
+	monitoredShortage := h.Origin != OriginLicet && h.ShortageDenials+h.Queued > 0
 	return h.FullMs > 0 || seats.Full(h.Peak, h.Size) || monitoredShortage
 }
 

@@ -36,7 +36,7 @@ func checkAccounts(t TB, s *fsm.State) {
 			orphans[a.Serial] = true
 			continue
 		}
-		if i.Reports {
+		if i.KeepsOwnAccounts {
 			t.Fatalf("A1: instance %d reports, and has account %s here", a.Serial, a.Name)
 		}
 		state := "active"

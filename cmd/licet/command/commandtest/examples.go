@@ -10,13 +10,13 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 )
 
-// HasExamples fails unless each verb's help has an example, and each example has the right flags
+// CheckExamples fails unless each verb's help has an example, and each example has the right flags
 // and enough arguments.
-func HasExamples(t *testing.T, program command.Program) {
+func CheckExamples(t *testing.T, program command.Program) {
 	t.Helper()
 	app := program.App(command.Streams{})
 	command.Walk(app.Commands, func(name string, _ *cli.Command) {
-		if page := Of(program)(t, nil, strings.Fields("help "+name)...); !strings.Contains(page.Out, "\nExamples:\n") {
+		if page := ProgramRunner(program)(t, nil, strings.Fields("help "+name)...); !strings.Contains(page.Out, "\nExamples:\n") {
 			t.Errorf("the help of %s has no example: %+v", name, page)
 		}
 	})

@@ -9,11 +9,11 @@ import (
 	"testing"
 )
 
-// Nobody is an address at which nothing listens. The system never assigns port 1 to a listener on port 0.
-const Nobody = "127.0.0.1:1"
+// UnreachableAddress is an address at which nothing listens. The system never assigns port 1 to a listener on port 0.
+const UnreachableAddress = "127.0.0.1:1"
 
-// PagesOf returns a handler that serves fixed JSON by request URI (path and query), and 404 for other URIs.
-func PagesOf(pages map[string]string) http.Handler {
+// JSONHandler returns a handler that serves fixed JSON by request URI (path and query), and 404 for other URIs.
+func JSONHandler(pages map[string]string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		page, known := pages[r.URL.RequestURI()]
 		w.Header().Set("Content-Type", "application/json")
@@ -26,8 +26,8 @@ func PagesOf(pages map[string]string) http.Handler {
 	})
 }
 
-// At returns the environment variables that point a command at a test server.
-func At(s *httptest.Server) []string {
+// EnvironFor returns the environment variables that point a command at a test server.
+func EnvironFor(s *httptest.Server) []string {
 	return []string{"LICET_ENDPOINTS=" + s.URL, "LICET_TOKEN=secret", "LICET_TIMEOUT=5s"}
 }
 
@@ -35,13 +35,13 @@ func At(s *httptest.Server) []string {
 type Fake struct {
 	*httptest.Server
 	// The response.
-	status     int
-	Kind, Body string
-	Header     map[string]string
+	status            int
+	ContentType, Body string
+	Header            map[string]string
 	// The method and URI, the body and the Idempotency-Key of each request.
-	Asked  []string
-	Bodies []string
-	Keys   []string
+	Requests   []string
+	Bodies     []string
+	RequestIDs []string
 	// Token is the Authorization header of the last request.
 	Token string
 }
@@ -49,22 +49,22 @@ type Fake struct {
 // NewFake starts a fake node, and stops it when the test ends.
 func NewFake(t *testing.T, status int, body string) *Fake {
 	t.Helper()
-	f := &Fake{status: status, Body: body, Kind: "application/json"}
+	f := &Fake{status: status, Body: body, ContentType: "application/json"}
 	if status >= 400 {
-		f.Kind = "application/problem+json"
+		f.ContentType = "application/problem+json"
 	}
 	f.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		text, _ := io.ReadAll(r.Body)
-		f.Asked = append(f.Asked, r.Method+" "+r.URL.RequestURI())
+		f.Requests = append(f.Requests, r.Method+" "+r.URL.RequestURI())
 		f.Bodies = append(f.Bodies, string(text))
 		f.Token = r.Header.Get("Authorization")
-		f.Keys = append(f.Keys, r.Header.Get("Idempotency-Key"))
+		f.RequestIDs = append(f.RequestIDs, r.Header.Get("Idempotency-Key"))
 		w.Header().Set("Idempotency-Key", r.Header.Get("Idempotency-Key"))
 		for name, value := range f.Header {
 			w.Header().Set(name, value)
 		}
 		if f.status != http.StatusNoContent {
-			w.Header().Set("Content-Type", f.Kind)
+			w.Header().Set("Content-Type", f.ContentType)
 		}
 		w.WriteHeader(f.status)
 		_, _ = io.WriteString(w, f.Body)
@@ -73,9 +73,9 @@ func NewFake(t *testing.T, status int, body string) *Fake {
 	return f
 }
 
-// Queue returns a handler that queues every checkout. The ticket waits for the given number of polls, and is then
+// QueueHandler returns a handler that queues every checkout. The ticket waits for the given number of polls, and is then
 // offered a seat.
-func Queue(polls int) http.Handler {
+func QueueHandler(polls int) http.Handler {
 	var mu sync.Mutex
 	ticket := strings.TrimSuffix(TicketAnswer, "}")
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

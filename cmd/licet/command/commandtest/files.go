@@ -28,16 +28,16 @@ products:
   editor: {model: floating, quantity: 10, overdraft: 2}
 `
 
-// Write writes a file.
-func Write(t *testing.T, name, text string) {
+// WriteFile writes a file.
+func WriteFile(t *testing.T, name, text string) {
 	t.Helper()
 	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// Mode returns a file's permission bits.
-func Mode(t *testing.T, name string) os.FileMode {
+// FileMode returns a file's permission bits.
+func FileMode(t *testing.T, name string) os.FileMode {
 	t.Helper()
 	info, err := os.Stat(name)
 	if err != nil {
@@ -46,8 +46,8 @@ func Mode(t *testing.T, name string) os.FileMode {
 	return info.Mode().Perm()
 }
 
-// Savings convert a text to the encodings and line endings in which editors and shells save files.
-var Savings = map[string]func(clean string) string{
+// FileEncodings convert a text to the encodings and line endings in which editors and shells save files.
+var FileEncodings = map[string]func(clean string) string{
 	"by Notepad":                 func(s string) string { return "\ufeff" + crlf(s) },
 	"with CR LF":                 crlf,
 	"with CR":                    func(s string) string { return strings.ReplaceAll(s, "\n", "\r") },
@@ -57,11 +57,11 @@ var Savings = map[string]func(clean string) string{
 	"in UTF-16LE without a mark": func(s string) string { return encodeUTF16(binary.LittleEndian, s) },
 }
 
-// Mailings alter a text as mail programs do, to test that keys and documents survive being mailed.
-var Mailings = map[string]func(clean string) string{
-	"quoted":           func(s string) string { return "Ann wrote:\n" + Lined(Folded(s), "> ") + "-- \nAnn\n" },
-	"indented":         func(s string) string { return Lined(Folded(s), "\t") },
-	"with hard spaces": func(s string) string { return Lined(Folded(s), "\u00a0 ") },
+// MailFormats alter a text as mail programs do, to test that keys and documents survive being mailed.
+var MailFormats = map[string]func(clean string) string{
+	"quoted":           func(s string) string { return "Ann wrote:\n" + PrefixLines(WrapLines(s), "> ") + "-- \nAnn\n" },
+	"indented":         func(s string) string { return PrefixLines(WrapLines(s), "\t") },
+	"with hard spaces": func(s string) string { return PrefixLines(WrapLines(s), "\u00a0 ") },
 	"in quoted-printable": func(s string) string {
 		var b strings.Builder
 		w := quotedprintable.NewWriter(&b)
@@ -70,20 +70,20 @@ var Mailings = map[string]func(clean string) string{
 		return b.String()
 	},
 	"quoted, by PowerShell": func(s string) string {
-		quoted := Lined(Folded(s), ">> ")
+		quoted := PrefixLines(WrapLines(s), ">> ")
 		return encodeUTF16(binary.LittleEndian, "\ufeff"+crlf(quoted))
 	},
 }
 
 func crlf(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") }
 
-// Lined puts a prefix before each line.
-func Lined(text, prefix string) string {
+// PrefixLines puts a prefix before each line.
+func PrefixLines(text, prefix string) string {
 	return prefix + strings.ReplaceAll(strings.TrimSuffix(text, "\n"), "\n", "\n"+prefix) + "\n"
 }
 
-// Folded breaks lines after 60 characters.
-func Folded(text string) string {
+// WrapLines breaks lines after 60 characters.
+func WrapLines(text string) string {
 	return regexp.MustCompile(`[^\n]{60}`).ReplaceAllString(text, "$0\n")
 }
 

@@ -11,9 +11,9 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 )
 
-// CommandsStay fails unless the program still has each released command and flag. testdata/commands.txt has one line
+// CheckReleasedCommands fails unless the program still has each released command and flag. testdata/commands.txt has one line
 // for each command: its name, a colon, and its flags. A flag that takes a value ends in "=".
-func CommandsStay(t *testing.T, program command.Program) {
+func CheckReleasedCommands(t *testing.T, program command.Program) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/commands.txt")
 	if err != nil {
@@ -25,7 +25,7 @@ func CommandsStay(t *testing.T, program command.Program) {
 		}
 		name, flags, _ := strings.Cut(strings.TrimSpace(line), ":")
 		app := program.App(command.Streams{})
-		c, err := command.Resolve(app, strings.Fields(name)[1:]...)
+		c, err := command.ResolveCommand(app, strings.Fields(name)[1:]...)
 		if err != nil {
 			t.Errorf("%s is gone: %v", name, err)
 			continue

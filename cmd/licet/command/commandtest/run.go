@@ -12,17 +12,17 @@ import (
 )
 
 // Run runs a program with an environment, arguments and an empty input.
-type Run func(t *testing.T, environ []string, args ...string) Ran
+type Run func(t *testing.T, environ []string, args ...string) Result
 
-// Ran is the exit code and the output of a command.
-type Ran struct {
+// Result is the exit code and the output of a command.
+type Result struct {
 	Code     int
 	Out, Err string
 }
 
-// Of returns a function that runs the given program.
-func Of(p command.Program) Run {
-	return func(t *testing.T, environ []string, args ...string) Ran {
+// ProgramRunner returns a function that runs the given program.
+func ProgramRunner(p command.Program) Run {
+	return func(t *testing.T, environ []string, args ...string) Result {
 		t.Helper()
 		var out, err bytes.Buffer
 		code := p.Run(t.Context(), append([]string{"licet"}, args...), command.Streams{
@@ -31,15 +31,15 @@ func Of(p command.Program) Run {
 			Err:     &err,
 			Environ: environ,
 		})
-		return Ran{code, out.String(), err.String()}
+		return Result{code, out.String(), err.String()}
 	}
 }
 
-// Only returns a function that runs a program with only the given commands. Calling any other command fails the test,
+// CommandRunner returns a function that runs a program with only the given commands. Calling any other command fails the test,
 // so that "no such command" can't be mistaken for an expected usage error.
-func Only(commands ...func() *cli.Command) Run {
-	run := Of(command.Program{Commands: commands})
-	return func(t *testing.T, environ []string, args ...string) Ran {
+func CommandRunner(commands ...func() *cli.Command) Run {
+	run := ProgramRunner(command.Program{Commands: commands})
+	return func(t *testing.T, environ []string, args ...string) Result {
 		t.Helper()
 		got := run(t, environ, args...)
 		if strings.Contains(got.Err, "licet has no command") {
@@ -50,7 +50,7 @@ func Only(commands ...func() *cli.Command) Run {
 }
 
 // Want runs a command, and checks its exit code and that its output contains a text.
-func (run Run) Want(t *testing.T, code int, part string, args ...string) Ran {
+func (run Run) Want(t *testing.T, code int, part string, args ...string) Result {
 	t.Helper()
 	got := run(t, nil, args...)
 	if got.Code != code || !strings.Contains(got.Out+got.Err, part) {

@@ -20,7 +20,7 @@ func runRequest(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	hosts, err := s.List("hosts")
+	hosts, err := s.ListFlag("hosts")
 	if err != nil {
 		return err
 	}
@@ -31,14 +31,14 @@ func runRequest(s *command.Session) error {
 	dir := s.String("dir")
 	cert, key := pairFiles(dir, identity)
 	request := strings.TrimSuffix(cert, ".pem") + ".csr"
-	if err := s.Absent(request, key); err != nil {
+	if err := s.CheckFilesAbsent(request, key); err != nil {
 		return err
 	}
-	if err := command.MakeDirectory(dir); err != nil {
+	if err := command.MakePrivateDirectory(dir); err != nil {
 		return err
 	}
 	if err := pair.Write(request, key); err != nil {
-		return command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
+		return command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
 	}
 	return s.PrintFiles("files", []string{request, key})
 }
@@ -66,11 +66,11 @@ func runSign(s *command.Session) error {
 		return s.Usagef("%.200s: %v", s.Args[1], err)
 	}
 	cert, _ := pairFiles(s.String("dir"), identity)
-	if err := s.Absent(cert); err != nil {
+	if err := s.CheckFilesAbsent(cert); err != nil {
 		return err
 	}
 	if err := transport.WriteNew(cert, signed); err != nil {
-		return command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
+		return command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
 	}
 	return s.PrintFiles("certificates", []string{cert})
 }
@@ -99,7 +99,7 @@ func runCheck(s *command.Session) error {
 				"`licet cluster tls request` creates a CSR with those fields.",
 			"Nodes will reject this certificate: %v", err)
 	case err != nil:
-		return s.Usagef("%v", command.PathError(err))
+		return s.Usagef("%v", command.ShortenPathError(err))
 	}
 	e := certificateSummary{
 		Role:       string(details.Identity.Role),
@@ -112,15 +112,15 @@ func runCheck(s *command.Session) error {
 		ValidUntil: details.NotAfter.UTC(),
 		Hosts:      details.Hosts,
 	}
-	return s.PrintOwn(e, func(p *command.Page) {
+	return s.PrintValue(e, func(p *command.Page) {
 		p.Line("%s %s", e.Role, e.ID)
 		p.Line("site      %s", cmp.Or(e.Site, "any"))
 		if e.Access != "" {
-			p.Line("at the API %s", command.Clean(e.Access))
+			p.Line("at the API %s", command.Sanitise(e.Access))
 		}
-		p.Line("subject   %s", command.Clean(e.Subject))
-		p.Line("issuer    %s", command.Clean(e.Issuer))
+		p.Line("subject   %s", command.Sanitise(e.Subject))
+		p.Line("issuer    %s", command.Sanitise(e.Issuer))
 		p.Line("valid     %s to %s", e.ValidFrom.Format(time.RFC3339), e.ValidUntil.Format(time.RFC3339))
-		p.Line("hosts     %s", cmp.Or(command.Clean(strings.Join(e.Hosts, ", ")), "none, so it can't serve the API"))
+		p.Line("hosts     %s", cmp.Or(command.Sanitise(strings.Join(e.Hosts, ", ")), "none, so it can't serve the API"))
 	})
 }

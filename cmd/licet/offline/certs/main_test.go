@@ -2,4 +2,4 @@ package certs
 
 import "github.com/licet/licet/cmd/licet/command/commandtest"
 
-var run = commandtest.Only(TLS)
+var run = commandtest.CommandRunner(TLS)

@@ -159,14 +159,14 @@ func pairFiles(dir string, identity transport.Identity) (cert, key string) {
 }
 
 func runInit(s *command.Session) error {
-	nodes, err := s.List("nodes")
+	nodes, err := s.ListFlag("nodes")
 	if err != nil {
 		return err
 	}
 	if len(nodes) == 0 {
 		return s.Usagef("--nodes is missing")
 	}
-	clients, err := s.List("clients")
+	clients, err := s.ListFlag("clients")
 	if err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func runInit(s *command.Session) error {
 	dir := s.String("dir")
 	ca := filepath.Join(dir, caFile)
 	caKey := filepath.Join(dir, caKeyFile)
-	if err := s.Absent(ca, caKey); err != nil {
+	if err := s.CheckFilesAbsent(ca, caKey); err != nil {
 		return err
 	}
 	authority, err := transport.NewAuthority("licet", transport.Validity{For: caDays * 24 * time.Hour})
@@ -194,7 +194,7 @@ func runInit(s *command.Session) error {
 	}
 	return issueCertificates(s, authority, identities, func() ([]string, error) {
 		if err := authority.Pair().Write(ca, caKey); err != nil {
-			return nil, command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
+			return nil, command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
 		}
 		gossip := filepath.Join(dir, gossipKeyFile)
 		if _, err := os.Lstat(gossip); err == nil {
@@ -214,11 +214,11 @@ func runIssue(s *command.Session, client bool) error {
 		return err
 	}
 	if client && slices.ContainsFunc([]string{"role", "site", "instance", "pools", "user"}, s.IsSet) {
-		accessRole, scope, err := role.Read(s)
+		accessRole, scope, err := role.FromFlags(s)
 		if err != nil {
 			return err
 		}
-		identity.Access = role.Text(accessRole, scope)
+		identity.Access = role.Encode(accessRole, scope)
 	}
 	return issueCertificates(s, authority, []transport.Identity{identity}, func() ([]string, error) { return nil, nil })
 }
@@ -255,7 +255,7 @@ func issueCertificates(
 	var hosts []string
 	if slices.ContainsFunc(s.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "hosts" }) {
 		var err error
-		if hosts, err = s.List("hosts"); err != nil {
+		if hosts, err = s.ListFlag("hosts"); err != nil {
 			return err
 		}
 	}
@@ -274,11 +274,11 @@ func issueCertificates(
 		if err != nil {
 			return s.Usagef("%v", err)
 		}
-		if err := s.Absent(pairFiles(dir, identity)); err != nil {
+		if err := s.CheckFilesAbsent(pairFiles(dir, identity)); err != nil {
 			return err
 		}
 	}
-	if err := command.MakeDirectory(dir); err != nil {
+	if err := command.MakePrivateDirectory(dir); err != nil {
 		return err
 	}
 	files, err := writeCA()
@@ -288,7 +288,7 @@ func issueCertificates(
 	for i, identity := range identities {
 		cert, key := pairFiles(dir, identity)
 		if err := pairs[i].Write(cert, key); err != nil {
-			return command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
+			return command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
 		}
 		files = append(files, cert)
 	}
@@ -300,7 +300,7 @@ func MakeGossipKey(file string) error {
 	key := make([]byte, 32)
 	rand.Read(key)
 	if err := transport.WriteSecret(file, []byte(base64.StdEncoding.EncodeToString(key)+"\n")); err != nil {
-		return command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
+		return command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func TestTLS(t *testing.T) {
 		"bordeaux": {Role: transport.RoleNode, Name: "bordeaux"}, "nice": {Role: transport.RoleNode, Name: "nice"},
 		"client-backup": {Role: transport.RoleClient, Name: "backup"},
 	} {
-		if got := commandtest.Mode(t, filepath.Join("tls", name+"-key.pem")); got != 0o600 {
+		if got := commandtest.FileMode(t, filepath.Join("tls", name+"-key.pem")); got != 0o600 {
 			t.Errorf("the key of %s has mode %o", name, got)
 		}
 		text, err := os.ReadFile(filepath.Join("tls", name+".pem"))
@@ -60,7 +60,7 @@ func TestTLS(t *testing.T) {
 			t.Errorf("%s left something behind", args)
 		}
 	}
-	commandtest.Write(t, "plain", "")
+	commandtest.WriteFile(t, "plain", "")
 	run.Want(t, command.ExitUsage, "plain/ca.pem: not a directory", "tls", "init", "--nodes", "a", "--dir", "plain")
 }
 
@@ -69,7 +69,7 @@ func TestTLSFromElsewhere(t *testing.T) {
 	t.Chdir(t.TempDir())
 	run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "bordeaux", "--dir", "pki")
 	got := run.Want(t, command.ExitOK, "", "tls", "request", "lyon@east", "--hosts", "lyon.example", "--dir", "lyon")
-	if got.Out != "lyon/lyon.csr\nlyon/lyon-key.pem\n" || commandtest.Mode(t, "lyon/lyon-key.pem") != 0o600 {
+	if got.Out != "lyon/lyon.csr\nlyon/lyon-key.pem\n" || commandtest.FileMode(t, "lyon/lyon-key.pem") != 0o600 {
 		t.Errorf("tls request: got %+v, want a CSR and a key with mode 0600", got)
 	}
 	run.Want(t, command.ExitUsage, "lyon/lyon.csr already exists", "tls", "request", "lyon", "--dir", "lyon")
@@ -79,7 +79,7 @@ func TestTLSFromElsewhere(t *testing.T) {
 	run.Want(t, command.ExitOK, "pki/lyon.pem", "tls", "sign", "lyon@east", "lyon/lyon.csr", "--dir", "pki")
 	run.Want(t, command.ExitUsage, "pki/lyon.pem already exists", "tls", "sign", "lyon@east", "lyon/lyon.csr", "--dir", "pki")
 
-	check := func(code int, contains string, args ...string) commandtest.Ran {
+	check := func(code int, contains string, args ...string) commandtest.Result {
 		t.Helper()
 		return run.Want(t, code, contains, append([]string{"tls", "check", "--authority", "pki/ca.pem"}, args...)...)
 	}

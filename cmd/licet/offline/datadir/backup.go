@@ -52,7 +52,7 @@ func OpenBackup(s *command.Session, name string, source io.Reader) (*backup.Back
 		const next = "Use another copy of the backup, or the version of licet that wrote it."
 		return nil, command.Failf(command.ExitRefused, next, "%.200s: %v", name, err)
 	case err != nil:
-		return nil, s.Usagef("%v", command.PathError(err))
+		return nil, s.Usagef("%v", command.ShortenPathError(err))
 	}
 	if !s.IsSet("public-key") {
 		return b, nil

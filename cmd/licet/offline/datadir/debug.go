@@ -48,7 +48,7 @@ func Debug() *cli.Command {
 func runDebugBackup(s *command.Session) error {
 	file, err := os.Open(s.Args[0])
 	if err != nil {
-		return s.Usagef("FILE: %v", command.PathError(err))
+		return s.Usagef("FILE: %v", command.ShortenPathError(err))
 	}
 	defer func() { _ = file.Close() }() // it was only read
 	b, err := OpenBackup(s, file.Name(), file)
@@ -61,7 +61,7 @@ func runDebugBackup(s *command.Session) error {
 		summary.Seal = "verified"
 		signature = "signed by one of the keys in --public-key"
 	}
-	return s.PrintOwn(summary, func(p *command.Page) {
+	return s.PrintValue(summary, func(p *command.Page) {
 		p.Fields(
 			"cluster", b.Cluster,
 			"written by", fmt.Sprintf("node %s, version %s", b.Node, b.Version),
@@ -87,7 +87,7 @@ func showCounts(p *command.Page, counts []fsm.Count) {
 	var rows [][]string
 	for _, c := range counts {
 		n := uint64(c.N) //nolint:gosec // G115: a count or a length is not negative
-		rows = append(rows, []string{p.Word(c.Name + renamed[c.Name]), humanize.FormatUint(n)})
+		rows = append(rows, []string{p.ChooseWording(c.Name + renamed[c.Name]), humanize.FormatUint(n)})
 	}
 	p.Table([]string{"HOLDS|CONTENTS", "NUMBER"}, rows)
 }
@@ -157,7 +157,7 @@ func runDebugData(s *command.Session) error {
 				"start the node and run `licet cluster replace` with the node's id.")
 	}
 	d := summariseData(s.Args[0], info)
-	return s.PrintOwn(d, func(p *command.Page) { showData(p, d) })
+	return s.PrintValue(d, func(p *command.Page) { showData(p, d) })
 }
 
 // inspectionFailure adds an exit code and a next step to an error from cluster.Inspect. next is the step for a
@@ -252,11 +252,11 @@ func showData(p *command.Page, d dataSummary) {
 	p.Table([]string{"MEMBER", "ROLE", "ADDRESS"}, rows)
 	rows = nil
 	for _, f := range d.Snapshots {
-		state := p.Word("whole|intact")
+		state := p.ChooseWording("whole|intact")
 		if f.Fault != "" {
 			state = f.Fault
 		}
-		rows = append(rows, []string{f.ID, humanize.FormatUint(f.Index), command.Mebibytes(f.Bytes), state})
+		rows = append(rows, []string{f.ID, humanize.FormatUint(f.Index), command.FormatMebibytes(f.Bytes), state})
 	}
 	p.Line("")
 	p.Table([]string{"SNAPSHOT", "INDEX", "SIZE", "STATE"}, rows)

@@ -60,7 +60,7 @@ func runRecover(s *command.Session) error {
 	}
 	d := summariseData(c.Node.DataDir, info)
 	if !s.Bool("accept-loss") {
-		if err := s.PrintOwn(d, func(p *command.Page) { showPossibleLoss(p, d) }); err != nil {
+		if err := s.PrintValue(d, func(p *command.Page) { showPossibleLoss(p, d) }); err != nil {
 			return err
 		}
 		return command.Failf(command.ExitRefused,
@@ -77,7 +77,7 @@ func runRecover(s *command.Session) error {
 		return command.Failf(command.ExitInternal, "Fix the cause, and run the command again.",
 			"the node could not be recovered: %v", err)
 	}
-	return s.PrintOwn(map[string]any{"node": d.Node, "cluster": d.Cluster, "dropped": dropped}, func(p *command.Page) {
+	return s.PrintValue(map[string]any{"node": d.Node, "cluster": d.Cluster, "dropped": dropped}, func(p *command.Page) {
 		showBrokenEntries(p, d,
 			"Entry %d (%s) triggers a bug in this version of licet and was skipped. "+
 				"Make sure that its sender doesn't repeat the request.")

@@ -58,7 +58,7 @@ func runImport(s *command.Session) error {
 	if err := checkFlags(s, base); err != nil {
 		return err
 	}
-	text, err := s.ReadFile("FILE", s.Args[0], command.MaxInput)
+	text, err := s.ReadFile("FILE", s.Args[0], command.MaxInputSize)
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func runImport(s *command.Session) error {
 	if len(c.warnings) == 0 {
 		return nil
 	}
-	return command.Failf(command.ExitNotAll,
+	return command.Failf(command.ExitIncomplete,
 		"Review these lines before you create the pool. See docs/reference/flexnet-options.md for what licet offers instead.",
 		"%s: licet has no exact equivalent for some lines:\n%v",
 		s.Args[0], c.joinWarnings())
@@ -129,7 +129,7 @@ func (c *converter) buildPoolFile(name string, base *apiv1.PoolDefinition) ([]by
 	}
 	c.noteDifferences(base, definition)
 	text := c.writePool(name, definition)
-	if len(text) > command.MaxYAML {
+	if len(text) > command.MaxYAMLSize {
 		return nil, c.tooLongError()
 	}
 	parsed, err := poolfile.Format.Read("the pool's file", text)
@@ -177,7 +177,7 @@ func (c *converter) tooLongError() error {
 	if c.exportsGroups {
 		advice = "split the options file"
 	}
-	return fmt.Errorf("the pool file would be longer than the %d bytes that licet allows; %s", command.MaxYAML, advice)
+	return fmt.Errorf("the pool file would be longer than the %d bytes that licet allows; %s", command.MaxYAMLSize, advice)
 }
 
 func tooManyProducts(n int) error {

@@ -31,7 +31,7 @@ func TestManualMigration(t *testing.T) {
 	line, _, _ := strings.Cut(strings.TrimPrefix(fence(1), "licet "), " >")
 	got := run(t, nil, strings.Fields(strings.Replace(line, "caddy.opt", file, 1))...)
 	errs := strings.ReplaceAll(got.Err, file, "caddy.opt")
-	if got.Code != command.ExitNotAll {
+	if got.Code != command.ExitIncomplete {
 		t.Errorf("exit code %d\n%s%s", got.Code, got.Out, errs)
 	}
 	example = example[:fences[2][4]] + got.Out + example[fences[2][5]:fences[3][4]] + errs + example[fences[3][5]:]
@@ -83,7 +83,7 @@ func TestFlexnetOptions(t *testing.T) {
 		"excluded goes first": {
 			"INCLUDE f1 USER a\nINCLUDE f1 USER b\nEXCLUDE f1 USER A",
 			"products:\n  f1:\n    restriction:\n      include_emails: [b@x.example]\n      exclude_emails: [a@x.example]\n",
-			"line 3: FlexNet has two users a and A, but licet treats them as one", command.ExitNotAll,
+			"line 3: FlexNet has two users a and A, but licet treats them as one", command.ExitIncomplete,
 		},
 		"case does not matter": {
 			"GROUPCASEINSENSITIVE ON\nGROUP g Joe\nINCLUDE f1 GROUP g\nINCLUDE f1 USER joe",
@@ -96,7 +96,7 @@ func TestFlexnetOptions(t *testing.T) {
 		"a limit for each": {
 			"MAX 5 f1 USER a\nMAX 2 f1 USER ALL_USERS\nMAX 9 f1 USER b",
 			"products:\n  f1: {}\nlimits:\n  - {name: f1-a, seats: 5, product: f1, each: person, users: [a@x.example]}\n  - {name: f1-each-person, seats: 2, product: f1, each: person}\n",
-			"line 3: FlexNet ignores this limit", command.ExitNotAll,
+			"line 3: FlexNet ignores this limit", command.ExitIncomplete,
 		},
 		"a limit for each group": {
 			"GROUP g a\nGROUP h b\nMAX 5 f1 GROUP g\nMAX 2 f1 GROUP ALL_GROUPS",
@@ -113,20 +113,20 @@ func TestFlexnetOptions(t *testing.T) {
 		"reserved beyond the size": {
 			"RESERVE 8 f1 USER a\nRESERVE 30 f2 USER a",
 			"products:\n  f1:\n    reservations:\n      - {name: a, seats: 8, users: [a@x.example]}\n  f2:\n    reservations:\n      - {name: a, seats: 10, users: [a@x.example]}\n",
-			"line 2: only 10 seats are left", command.ExitNotAll,
+			"line 2: only 10 seats are left", command.ExitIncomplete,
 		},
 		"reserved twice": {
 			"GROUP g a b\nRESERVE 1 f1 GROUP g\nRESERVE 1 f1 USER b\nRESERVE 1 f1 GROUP g",
 			"products:\n  f1:\n    reservations:\n      - {name: g, seats: 1, users: [a@x.example, b@x.example]}\n      - {name: b, seats: 1, users: [b@x.example]}\n",
-			"line 3: b@x.example already belongs to the reservation g", command.ExitNotAll,
+			"line 3: b@x.example already belongs to the reservation g", command.ExitIncomplete,
 		},
 		// Without its restriction f1 would be open to all.
 		"displays alone": {
-			"INCLUDE f1 DISPLAY h\nLINGER f2 0", "products:\n  f2: {}\n", "line 1: f1 is left out", command.ExitNotAll,
+			"INCLUDE f1 DISPLAY h\nLINGER f2 0", "products:\n  f2: {}\n", "line 1: f1 is left out", command.ExitIncomplete,
 		},
 		"all are excluded": {
 			"INCLUDE f1 USER a\nEXCLUDE f1 USER a\nLINGER f2 0", "products:\n  f2: {}\n", "line 1: f1 is left out",
-			command.ExitNotAll,
+			command.ExitIncomplete,
 		},
 		"nobody": {
 			"INCLUDEALL DISPLAY h\nLINGER f1 5", "",
@@ -143,7 +143,7 @@ func TestFlexnetOptions(t *testing.T) {
 		"borrowing": {
 			"MAX_BORROW_HOURS f1 30\nBORROW_LOWWATER f1 2",
 			"products:\n  f1:\n    max_checkout_days: 1\n    low_water: 2\n",
-			"line 1: licet counts whole days, up to 3650; the pool turns 30 hours into 1", command.ExitNotAll,
+			"line 1: licet counts whole days, up to 3650; the pool turns 30 hours into 1", command.ExitIncomplete,
 		},
 		"who may borrow": {
 			"BORROW_LOWWATER f1 2\nINCLUDE_BORROW f1 HOST lap*\nEXCLUDE_BORROW f1 USER a",
@@ -152,7 +152,7 @@ func TestFlexnetOptions(t *testing.T) {
 		},
 		"nobody may borrow": {
 			"MAX_BORROW_HOURS f1 24\nINCLUDE_BORROW f1 DISPLAY d", "products:\n  f1: {}\n",
-			"line 2: borrowing f1 is left out", command.ExitNotAll,
+			"line 2: borrowing f1 is left out", command.ExitIncomplete,
 		},
 		"a license file": {
 			"SERVER h ANY\nVENDOR v\nINCREMENT cad v 1.0 permanent 5 \\\n SIGN=0", "",
@@ -172,16 +172,16 @@ func TestFlexnetOptions(t *testing.T) {
 		},
 		"said anew": {
 			"LINGER f1 5\nLINGER f1 7", "linger: 7\nproducts:\n  f1: {}\n", "line 1: line 2 sets the same option again",
-			command.ExitNotAll,
+			command.ExitIncomplete,
 		},
 		"not understood": {
 			"LINGER f1 0\nRESERVE 1 f1 USER\nFROB x\nMAX x f1 USER a\nEXCLUDE f1 GROUP g\nEXCLUDE f1 COLOUR red",
 			"products:\n  f1: {}\n",
-			"line 2: the line has 4 words, but this option needs 5: RESERVE NUMBER FEATURE TYPE NAME\n       line 3: FlexNet options files have no keyword \"FROB\"", command.ExitNotAll,
+			"line 2: the line has 4 words, but this option needs 5: RESERVE NUMBER FEATURE TYPE NAME\n       line 3: FlexNet options files have no keyword \"FROB\"", command.ExitIncomplete,
 		},
 		"not understood, and closed": {
 			"LINGER f1 0\nLINGER f2 0\nINCLUDE f1 USER John Smith", "products:\n  f2: {}\n",
-			"line 3: the line has 5 words, but this option needs 4: INCLUDE FEATURE TYPE NAME", command.ExitNotAll,
+			"line 3: the line has 5 words, but this option needs 4: INCLUDE FEATURE TYPE NAME", command.ExitIncomplete,
 		},
 		"all closed": {"LINGER f1 0\nINCLUDEALL ann", "", "nobody could use any product of this pool", command.ExitRefused},
 		"the server's": {
@@ -330,7 +330,7 @@ func TestFlexnetProductsThatAreNamed(t *testing.T) {
 	got := run(t, nil, "pool", "from-flexnet", file, "--name", "p", "--contract", "c", "--size", "10", "--product",
 		"PRO-II,cad,view")
 	if !strings.HasSuffix(got.Out, "products:\n  PRO-II:\n    cap: 10\n  cad:\n    cap: 10\n  view:\n    cap: 10\n") ||
-		got.Code != command.ExitNotAll {
+		got.Code != command.ExitIncomplete {
 		t.Errorf("got %+v, want a partial conversion with 10 seats each of PRO-II, cad and view", got)
 	}
 }
@@ -377,21 +377,21 @@ func TestFlexnetSaysWhatDiffers(t *testing.T) {
 			"the pool has only cad, fem; FlexNet also serves the other features", command.ExitOK, "",
 		},
 		{"LINGER cad 0", "PACKAGE, BORROW or DUP_GROUP", command.ExitOK, ""},
-		{"MAX_OVERDRAFT cad 1", "the pool has only cad;", command.ExitNotAll, ""},
+		{"MAX_OVERDRAFT cad 1", "the pool has only cad;", command.ExitIncomplete, ""},
 		{
-			"TIMEOUTALL 899\nLINGER cad 0", "line 1: TIMEOUTALL: FlexNet raises 899 seconds", command.ExitNotAll,
+			"TIMEOUTALL 899\nLINGER cad 0", "line 1: TIMEOUTALL: FlexNet raises 899 seconds", command.ExitIncomplete,
 			"TIMEOUTALL 900\nLINGER cad 0",
 		},
 		{"TIMEOUT cad 900", "if the vendor's minimum is higher", command.ExitOK, "LINGER cad 0"},
 		{"LINGER cad 5", "longer than 5 seconds if the vendor's minimum", command.ExitOK, "LINGER cad 0"},
-		{"MAX_BORROW_HOURS cad 8", "turns 8 hours into 0 days", command.ExitNotAll, "MAX_BORROW_HOURS cad 24"},
+		{"MAX_BORROW_HOURS cad 8", "turns 8 hours into 0 days", command.ExitIncomplete, "MAX_BORROW_HOURS cad 24"},
 		{
 			"INCLUDE cad HOST ws1", "note: licet ignores case in host names", command.ExitOK,
 			"INCLUDE cad HOST ws1\nFQDN_MATCHING exact\nFQDN_MATCHING lenient",
 		},
 		{
 			"HOST_GROUP g ws1\nINCLUDE cad HOST_GROUP g\nFQDN_MATCHING exact", "line 3: FQDN_MATCHING: licet",
-			command.ExitNotAll, "INCLUDE cad USER ann\nFQDN_MATCHING exact",
+			command.ExitIncomplete, "INCLUDE cad USER ann\nFQDN_MATCHING exact",
 		},
 		{"INCLUDE cad INTERNET 10.1.*.*", "the IP address that the node sees", command.ExitOK, "INCLUDE cad HOST ws1"},
 		{
@@ -400,14 +400,14 @@ func TestFlexnetSaysWhatDiffers(t *testing.T) {
 		},
 		{
 			"GROUP g ann bob\nGROUP h cid bob\nRESERVE 1 cad GROUP g\nRESERVE 1 cad GROUP h\nRESERVE 1 fem GROUP g\nRESERVE 1 fem GROUP h",
-			"line 6: bob already belongs to the reservation g", command.ExitNotAll,
+			"line 6: bob already belongs to the reservation g", command.ExitIncomplete,
 			"GROUP g ann bob\nGROUP h cid\nRESERVE 1 cad GROUP g\nRESERVE 1 cad GROUP h\nRESERVE 1 fem GROUP g\nRESERVE 1 fem GROUP h",
 		},
 		{
-			"MAX 1 cad USER ann\nMAX 5 cad USER ann", "line 2: line 1 already has a limit for ann", command.ExitNotAll,
+			"MAX 1 cad USER ann\nMAX 5 cad USER ann", "line 2: line 1 already has a limit for ann", command.ExitIncomplete,
 			"MAX 1 cad USER ann\nMAX 5 fem USER ann",
 		},
-		{"MAX 1 cad HOST ALL_HOSTS", "line 1: ALL_HOSTS is left out", command.ExitNotAll, "MAX 1 cad HOST ws1"},
+		{"MAX 1 cad HOST ALL_HOSTS", "line 1: ALL_HOSTS is left out", command.ExitIncomplete, "MAX 1 cad HOST ws1"},
 		{
 			"LINGER cad 0\nGROUP g " + strings.Repeat("ann ", 1000), "line 2 is longer than the 4000 characters",
 			command.ExitOK, "LINGER cad 0\nGROUP g " + strings.Repeat("ann \\\n", 1000),
@@ -480,7 +480,7 @@ func TestFlexnetCostGrowsWithTheFile(t *testing.T) {
 		if (err == nil) != (tt.refusal == "") || err != nil && !strings.Contains(err.Error(), tt.refusal) {
 			t.Errorf("%s: %v, want %q", name, err, tt.refusal)
 		}
-		allocated, most := after.TotalAlloc-before.TotalAlloc, uint64(150*len(tt.text)+50*command.MaxYAML)
+		allocated, most := after.TotalAlloc-before.TotalAlloc, uint64(150*len(tt.text)+50*command.MaxYAMLSize)
 		t.Logf("%s: %d KB allocate %d MB", name, len(tt.text)>>10, allocated>>20)
 		if allocated > most {
 			t.Errorf("%s: that is more than %d MB", name, most>>20)

@@ -7,4 +7,4 @@ import (
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
-var run = commandtest.Only(func() *cli.Command { return command.Group("pool", "", Import()) })
+var run = commandtest.CommandRunner(func() *cli.Command { return command.Group("pool", "", Import()) })

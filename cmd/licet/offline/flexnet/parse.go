@@ -131,7 +131,7 @@ func parseOptions(text, domain string, exportsGroups bool, base *apiv1.PoolDefin
 		products:      newProductNames(base),
 		qualifiers:    map[string]map[string]bool{},
 		spellings:     map[string]string{},
-		bytesLeft:     command.MaxYAML,
+		bytesLeft:     command.MaxYAMLSize,
 		commonMembers: map[[2]*group]string{},
 		limitLines:    map[string]int{},
 	}

@@ -92,7 +92,7 @@ func TestSharingAndPackages(t *testing.T) {
 		"separate seats":             {parts, all + `"a:1:2 b c"`, "--features b", "a in all, all 9>3, b in all"},
 	} {
 		log := month(t, byTime(c.lines)...)
-		commandtest.Write(t, log+".lic", c.license)
+		commandtest.WriteFile(t, log+".lic", c.license)
 		if got := needs(t, append(strings.Fields(c.flags), log, log+".lic")...); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
@@ -108,7 +108,7 @@ func TestFewerSeatsThanBefore(t *testing.T) {
 	}
 	cut := strings.Index(string(text), "3/21/")
 	denied := strings.NewReplacer(`OUT: "a" bob@y`, `DENIED: "a" bob@y`+noSeat, `IN: "a" bob@y`, "")
-	commandtest.Write(t, log, string(text[:cut])+denied.Replace(string(text[cut:])))
+	commandtest.WriteFile(t, log, string(text[:cut])+denied.Replace(string(text[cut:])))
 	if got := needs(t, log, "--seats", "a=1"); got != "a 1>2" {
 		t.Errorf("owned and needed seats are %q, want a 1>2", got)
 	}
@@ -155,7 +155,7 @@ func TestSeatsAndDoubts(t *testing.T) {
 		log := month(t, byTime(append(morning("a", four), c.lines...))...)
 		args := append(strings.Fields(c.flags), log)
 		for i, text := range strings.Split(c.licenses, "|") {
-			commandtest.Write(t, fmt.Sprint(log, i), text)
+			commandtest.WriteFile(t, fmt.Sprint(log, i), text)
 			args = append(args, fmt.Sprint(log, i))
 		}
 		shown := licet(t, nil, append([]string{"report", "logs"}, args...)...)
@@ -173,7 +173,7 @@ func TestExpiryIsNoFallInDemand(t *testing.T) {
 	}
 	cut := strings.Index(string(text), "3/16/")
 	denied := strings.NewReplacer("OUT:", "DENIED:", "IN:", "DENIED:")
-	commandtest.Write(t, log, string(text[:cut])+denied.Replace(string(text[cut:])))
+	commandtest.WriteFile(t, log, string(text[:cut])+denied.Replace(string(text[cut:])))
 	got := licet.Want(t, 0, "after 2026-03-15 were denied", "report", "logs", log)
 	if strings.Contains(got.Out, "falling") || !strings.Contains(got.Out, "an expired license") {
 		t.Errorf("got %+v, want a mention of an expired license, and none of falling use", got)

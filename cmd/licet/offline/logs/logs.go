@@ -28,7 +28,7 @@ import (
 func Command() *cli.Command {
 	return command.Verb{
 		Name: "logs", Usage: "show usage, denials and the seats to renew from a FlexNet or RLM log",
-		Args: []string{"FILE..."}, Run: run, New: true,
+		Args: []string{"FILE..."}, Run: run, BriefInPipes: true,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "html", Usage: "also save the report with its charts as `PAGE`, one HTML file"},
 			&cli.StringFlag{
@@ -156,7 +156,7 @@ func readFiles(s *command.Session, zone *time.Location) (*serverlog.Log, error) 
 		switch {
 		case name == "-":
 		case err != nil:
-			return nil, s.Usagef("FILE: %v", command.PathError(err))
+			return nil, s.Usagef("FILE: %v", command.ShortenPathError(err))
 		case info.IsDir():
 			return nil, s.Usagef("FILE: %s is a directory; name its logs, as in %s",
 				name, filepath.Join(name, "*.log*"))
@@ -165,7 +165,7 @@ func readFiles(s *command.Session, zone *time.Location) (*serverlog.Log, error) 
 		}
 	}
 	reader := &serverlog.Reader{Zone: zone}
-	progress := s.ProgressOn("reading", total)
+	progress := s.NewByteProgress("reading", total)
 	var err error
 	for i := 0; i < len(names) && err == nil; i++ {
 		err = readFile(s, reader, names[i], progress)
@@ -187,12 +187,12 @@ func readFile(s *command.Session, reader *serverlog.Reader, name string, progres
 	}
 	file, err := os.Open(name)
 	if err != nil {
-		return command.PathError(err)
+		return command.ShortenPathError(err)
 	}
 	defer func() { _ = file.Close() }() // it was only read
 	info, err := file.Stat()
 	if err != nil {
-		return command.PathError(err)
+		return command.ShortenPathError(err)
 	}
 	return reader.Read(name, io.TeeReader(contextReader{s.Ctx(), file}, progress), info.ModTime())
 }
@@ -213,7 +213,7 @@ func (r contextReader) Read(b []byte) (int, error) {
 // analyseLog builds the report, and shows its progress.
 func analyseLog(s *command.Session, log *serverlog.Log, options logreport.Options) (*logreport.Report, error) {
 	total := max(int64(len(log.Entries)), 1)
-	progress := s.ProgressOf("analysing", 0, func(n int64) string { return fmt.Sprint(100*n/total, " %") })
+	progress := s.NewProgress("analysing", 0, func(n int64) string { return fmt.Sprint(100*n/total, " %") })
 	var mu sync.Mutex
 	done := int64(0)
 	options.Progress = func(entries int) {

@@ -21,7 +21,7 @@ import (
 
 func group() *cli.Command { return command.Group("report", "", Command()) }
 
-var licet = commandtest.Only(group)
+var licet = commandtest.CommandRunner(group)
 
 // month writes 30 days with the same lines, such as `9:00 OUT: "a" ann@ws`.
 func month(t *testing.T, lines ...string) string {
@@ -35,7 +35,7 @@ func month(t *testing.T, lines ...string) string {
 		}
 	}
 	name := filepath.Join(t.TempDir(), "lmgrd.log")
-	commandtest.Write(t, name, text.String())
+	commandtest.WriteFile(t, name, text.String())
 	return name
 }
 
@@ -100,7 +100,7 @@ func TestFigures(t *testing.T) {
 func TestMissingFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for day, request := range map[int]string{1: `OUT: "a" ann@ws`, 3: `OUT: "a" bob@ws`} {
-		commandtest.Write(t, fmt.Sprint("log.", day), fmt.Sprintf("0:00:01 (lmgrd) TIMESTAMP 3/%d/2026\n"+
+		commandtest.WriteFile(t, fmt.Sprint("log.", day), fmt.Sprintf("0:00:01 (lmgrd) TIMESTAMP 3/%d/2026\n"+
 			"9:00:00 (loom) %s\n18:00:01 (lmgrd) TIMESTAMP 3/%[1]d/2026\n", day, request))
 	}
 	got := licet(t, nil, "report", "logs", "log.*", "--features", "a,typo", "-o", "json")
@@ -117,7 +117,7 @@ func TestStatusAndPage(t *testing.T) {
 	users := func(name string) string {
 		return "Users of " + name + ":  (Total of 3 licenses issued;  Total of 0 licenses in use)\n\n"
 	}
-	commandtest.Write(t, status, "loom: UP v11\n"+users("<b>")+users("idle")+"kiln: UP v11\n"+users("elsewhere"))
+	commandtest.WriteFile(t, status, "loom: UP v11\n"+users("<b>")+users("idle")+"kiln: UP v11\n"+users("elsewhere"))
 	got := licet.Want(t, 0, "idle: Nobody has used this feature in 29 days", "report", "logs", log, "--status", status, "--html", page)
 	for _, note := range []string{"30 of 120 lines could not be read", "lmgrd.log, line 3:", "no lines about elsewhere"} {
 		if !strings.Contains(got.Err, note) {
@@ -129,7 +129,7 @@ func TestStatusAndPage(t *testing.T) {
 		strings.Contains(text, "<b>") || strings.Contains(text, "src=") || strings.Contains(text, "OUT:") {
 		t.Errorf("want an escaped page with a chart, and no external source or log line; got %v\n%s", err, html)
 	}
-	commandtest.Write(t, status, "lmutil - Copyright\n")
+	commandtest.WriteFile(t, status, "lmutil - Copyright\n")
 	licet.Want(t, command.ExitRefused, "put --status before it", "report", "logs", log, status)
 	licet.Want(t, command.ExitNotFound, "no feature in the log matches", "report", "logs", log, "--features", "x")
 	licet.Want(t, command.ExitNotFound, "it covers 2026-03-01 to 2026-03-30", "report", "logs", log, "--from", "2026-05-01")

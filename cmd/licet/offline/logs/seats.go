@@ -19,7 +19,7 @@ func readOwnedSeats(s *command.Session) (list []logreport.Owned, err error) {
 			return nil, err
 		}
 	}
-	for _, item := range command.Items(s.StringSlice("seats")) {
+	for _, item := range command.SplitItems(s.StringSlice("seats")) {
 		name, count, _ := strings.Cut(item, "=")
 		seats, err := humanize.ParseUint(count, 1, signed.MaxQuantity)
 		if err != nil || name == "" {
@@ -34,7 +34,7 @@ func readOwnedSeats(s *command.Session) (list []logreport.Owned, err error) {
 func readStatusFile(s *command.Session) (list []logreport.Owned, err error) {
 	file, err := os.Open(s.String("status"))
 	if err != nil {
-		return nil, s.Usagef("--status: %v", command.PathError(err))
+		return nil, s.Usagef("--status: %v", command.ShortenPathError(err))
 	}
 	defer func() { _ = file.Close() }() // it was only read
 	status, err := serverstatus.Read(file)

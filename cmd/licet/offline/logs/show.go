@@ -16,8 +16,8 @@ const maxExplained = 5
 
 // printReport prints the table of features, followed by recommendations and notes.
 func printReport(s *command.Session, result *logreport.Report) error {
-	err := s.PrintOwn(result, func(p *command.Page) {
-		if p.Sheet {
+	err := s.PrintValue(result, func(p *command.Page) {
+		if p.Spreadsheet {
 			p.Table(slices.Concat(reportnoun.LoggedFeatures, reportnoun.LoggedDetails).List(result.Features))
 			return
 		}
@@ -26,11 +26,11 @@ func printReport(s *command.Session, result *logreport.Report) error {
 		if len(result.Features) == 0 {
 			p.Line("The log has no checkouts or denials in this period.")
 		} else {
-			command.List(p, reportnoun.LoggedFeatures, result.Features)
+			command.PrintList(p, reportnoun.LoggedFeatures, result.Features)
 			printRecommendations(p, result)
 		}
 		if s.IsSet("html") {
-			p.Line("\nSaved the report with its charts to %s.", command.Clean(s.String("html")))
+			p.Line("\nSaved the report with its charts to %s.", command.Sanitise(s.String("html")))
 		}
 	})
 	for _, note := range result.Notes {
@@ -48,15 +48,15 @@ func printRecommendations(p *command.Page, result *logreport.Report) {
 			continue
 		}
 		explained++
-		p.Line("\n%s: %s", command.Clean(x.Feature), x.Sentence)
+		p.Line("\n%s: %s", command.Sanitise(x.Feature), x.Sentence)
 		if x.Why != "" {
-			p.Line("  %s\n  Certainty: %s.", strings.ReplaceAll(x.Why, ". ", ".\n  "), x.Sure)
+			p.Line("  %s\n  Certainty: %s.", strings.ReplaceAll(x.Why, ". ", ".\n  "), x.Certainty)
 		}
 	}
 	lacksHistory := func(x *logreport.FeatureUsage) bool { return x.Advice == recommend.TooEarly }
 	if i := slices.IndexFunc(result.Features, lacksHistory); i >= 0 {
 		p.Line("\n%s: %s Add the older log files.",
-			command.Clean(result.Features[i].Feature), result.Features[i].Sentence)
+			command.Sanitise(result.Features[i].Feature), result.Features[i].Sentence)
 	}
 	if !slices.ContainsFunc(result.Features, func(x *logreport.FeatureUsage) bool { return x.Needed != nil }) {
 		return

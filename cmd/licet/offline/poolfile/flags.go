@@ -80,7 +80,7 @@ func applyFollowFlag(s *command.Session, d *apiv1.PoolDefinition) error {
 // applyProductFlags adds and removes products. A product that is already in the pool keeps its rules.
 func applyProductFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	products := map[string]apiv1.PoolProduct{}
-	for _, text := range command.Items(s.StringSlice("product")) {
+	for _, text := range command.SplitItems(s.StringSlice("product")) {
 		name, capText, hasCap := strings.Cut(text, "=")
 		if err := signed.CheckName("--product", name); err != nil {
 			return s.Usagef("%v", err)
@@ -102,7 +102,7 @@ func applyProductFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 		d.Products = products
 	}
 	maps.Copy(d.Products, products)
-	for _, name := range command.Items(s.StringSlice("remove-product")) {
+	for _, name := range command.SplitItems(s.StringSlice("remove-product")) {
 		if err := checkProduct(s, "--remove-product", d, name); err != nil {
 			return err
 		}

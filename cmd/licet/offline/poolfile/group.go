@@ -18,8 +18,8 @@ type Groups struct {
 }
 
 // GroupFormat reads a file of groups.
-var GroupFormat = command.Format[Groups]{
-	What: "a list of groups",
+var GroupFormat = command.YAMLFormat[Groups]{
+	Description: "a list of groups",
 	Fields: noun.Fields{{
 		Name: "groups",
 		Kind: noun.KindMap,

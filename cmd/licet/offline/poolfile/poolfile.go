@@ -18,9 +18,9 @@ var exampleFile string
 var Example = exampleFile[strings.IndexByte(exampleFile, '\n')+1:]
 
 // Format reads the file of a pool.
-var Format = command.Format[apiv1.PoolDefinition]{
-	What: "a pool", Fields: noun.PoolDefinitionFields,
-	Waives: func(d *apiv1.PoolDefinition, field string) bool { return field == "size" && noun.FollowsContracts(*d) },
+var Format = command.YAMLFormat[apiv1.PoolDefinition]{
+	Description: "a pool", Fields: noun.PoolDefinitionFields,
+	MayOmit: func(d *apiv1.PoolDefinition, field string) bool { return field == "size" && noun.FollowsContracts(*d) },
 }
 
 // Read reads a pool's file. The fields that it leaves out get the values of defaults.
@@ -28,14 +28,14 @@ func Read(s *command.Session, name string, defaults apiv1.PoolDefinition) (*apiv
 	if name == "" {
 		return nil, s.Usagef("FILE is missing")
 	}
-	text, err := s.ReadFile("FILE", name, command.MaxYAML)
+	text, err := s.ReadFile("FILE", name, command.MaxYAMLSize)
 	if err != nil {
 		return nil, err
 	}
 	// Don't validate the fields that a flag overrides.
 	format := Format
 	format.Defaults = defaults
-	overridden := func(f noun.Field) bool { return s.IsSet(command.FlagOf(&f)) }
+	overridden := func(f noun.Field) bool { return s.IsSet(command.FieldFlagName(&f)) }
 	format.Fields = slices.DeleteFunc(slices.Clone(format.Fields), overridden)
 	d, err := format.Read(name, text)
 	if err != nil {

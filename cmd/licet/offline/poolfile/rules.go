@@ -73,7 +73,7 @@ func applyRuleFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	for _, action := range []string{"allow", "deny", "clear", "reserve"} {
 		for _, kind := range []string{user, group, domain} {
 			flag := action + "-" + kind
-			for _, text := range command.Items(s.StringSlice(flag)) {
+			for _, text := range command.SplitItems(s.StringSlice(flag)) {
 				if err := applyRule(d, s.String("for-product"), action, kind, text); err != nil {
 					return s.Usagef("--%s: %v", flag, err)
 				}

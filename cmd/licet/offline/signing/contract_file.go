@@ -134,7 +134,7 @@ func parseContract(name string, text []byte) (*signed.Contract, ed25519.PublicKe
 		cluster, err = f.parseClusterKey()
 		return errors.Join(f.copyProducts(), f.Validate(), err)
 	}
-	f, err := command.Format[contractFile]{What: "a contract", Validate: validate}.Read(name, text)
+	f, err := command.YAMLFormat[contractFile]{Description: "a contract", Validate: validate}.Read(name, text)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -58,12 +58,12 @@ its seats or units allow, and a limited key can't sign custom values.`
 
 // readLimits reads the file of --limits, which restricts what the added key can sign.
 func readLimits(s *command.Session, name string) (*signed.Limits, error) {
-	text, err := s.ReadFile("--limits", name, command.MaxYAML)
+	text, err := s.ReadFile("--limits", name, command.MaxYAMLSize)
 	if err != nil {
 		return nil, err
 	}
 	// A forgotten value must not lift a limit.
-	l, err := command.Format[signed.Limits]{What: "a key", NoBlanks: true}.Read(name, text)
+	l, err := command.YAMLFormat[signed.Limits]{Description: "a key", RejectBlanks: true}.Read(name, text)
 	if err != nil {
 		return nil, &command.Failure{
 			Exit: command.ExitUsage, Code: "usage", Detail: err.Error(),
@@ -78,7 +78,7 @@ func runEndorse(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	days, err := s.Whole("days", noun.InDays, 1, signed.MaxStatementDays)
+	days, err := s.ScaledFlag("days", noun.InDays, 1, signed.MaxStatementDays)
 	if err != nil {
 		return err
 	}

@@ -2,4 +2,4 @@ package signing
 
 import "github.com/licet/licet/cmd/licet/command/commandtest"
 
-var run = commandtest.Only(Vendor, Verify)
+var run = commandtest.CommandRunner(Vendor, Verify)

@@ -20,7 +20,7 @@ func TestOpenSSLKeys(t *testing.T) {
 		}
 	}
 	secret := []string{command.PasswordVariable + "=correct horse"}
-	commandtest.Write(t, "contract.yaml", commandtest.ContractYAML)
+	commandtest.WriteFile(t, "contract.yaml", commandtest.ContractYAML)
 	if got := run(t, secret, "vendor", "keygen", "--password", "--dir", "ours"); got.Code != command.ExitOK {
 		t.Fatalf("keygen with a password: got %+v, want success", got)
 	}

@@ -23,7 +23,7 @@ func verifyUsage(s *command.Session, text string, v *client.Verifier) error {
 			"Ask the customer for the signed usage report (`licet contract usage`) and the cluster's public keys "+
 				"(`licet cluster keys --out FILE`).", "the usage report is not genuine: %v", err)
 	}
-	return s.PrintOwn(u, func(p *command.Page) {
+	return s.PrintValue(u, func(p *command.Page) {
 		usage := apiv1.ContractUsage{
 			Contract:     u.Contract,
 			From:         u.From,

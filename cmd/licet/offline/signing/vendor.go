@@ -85,7 +85,7 @@ func runKeygen(s *command.Session) error {
 	dir := s.String("dir")
 	secret := filepath.Join(dir, "vendor.key")
 	public := filepath.Join(dir, "vendor.pub")
-	if err := s.Absent(secret, public); err != nil {
+	if err := s.CheckFilesAbsent(secret, public); err != nil {
 		return err
 	}
 	pub, key, err := ed25519.GenerateKey(rand.Reader)
@@ -97,7 +97,7 @@ func runKeygen(s *command.Session) error {
 		return err
 	}
 	if s.Bool("password") {
-		password, err := s.NewPassword()
+		password, err := s.AskNewPassword()
 		if err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func runKeygen(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if err := command.MakeDirectory(dir); err != nil {
+	if err := command.MakePrivateDirectory(dir); err != nil {
 		return err
 	}
 	if err := createNewFile(secret, secretText, 0o600); err != nil {
@@ -123,7 +123,7 @@ func runKeygen(s *command.Session) error {
 		Private string `json:"private_key_file"`
 		Public  string `json:"public_key_file"`
 	}{signed.KeyID(pub), secret, public}
-	return s.PrintOwn(result, func(p *command.Page) {
+	return s.PrintValue(result, func(p *command.Page) {
 		p.Fields(
 			"key id", result.ID,
 			"private key", secret+" (keep it secret, and keep a copy)",
@@ -136,11 +136,11 @@ func runKeygen(s *command.Session) error {
 func createNewFile(name string, text []byte, mode fs.FileMode) error {
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
-		return command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
+		return command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
 	}
 	_, err = f.Write(text)
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return errors.Join(command.Failf(command.ExitInternal, "", "%v", command.PathError(err)), os.Remove(name))
+		return errors.Join(command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err)), os.Remove(name))
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ func runSign(s *command.Session) error {
 	if s.String("key") == "" {
 		return s.Usagef("--key is missing")
 	}
-	text, err := s.ReadFile("CONTRACT.yaml", s.Args[0], command.MaxYAML)
+	text, err := s.ReadFile("CONTRACT.yaml", s.Args[0], command.MaxYAMLSize)
 	if err != nil {
 		return err
 	}
@@ -190,8 +190,8 @@ func runSign(s *command.Session) error {
 	if !s.IsSet("out") {
 		return nil
 	}
-	return s.PrintOwn(nil, func(p *command.Page) {
-		p.Done("sign", "contract %s, revision %d, into %s", contract.ID, contract.Revision, s.String("out"))
+	return s.PrintValue(nil, func(p *command.Page) {
+		p.Confirm("sign", "contract %s, revision %d, into %s", contract.ID, contract.Revision, s.String("out"))
 	})
 }
 
@@ -229,11 +229,11 @@ func runVerifyContract(s *command.Session) error {
 	if err != nil {
 		return s.Usagef("--public-key: %s: %v", s.String("public-key"), err)
 	}
-	text, err = s.ReadFile("FILE", s.Args[0], command.MaxInput)
+	text, err = s.ReadFile("FILE", s.Args[0], command.MaxInputSize)
 	if err != nil {
 		return err
 	}
-	document, binding, err := s.ContractIn(string(text))
+	document, binding, err := s.ExtractContract(string(text))
 	if err != nil {
 		return err
 	}
@@ -258,7 +258,7 @@ func runVerifyContract(s *command.Session) error {
 		}
 		cluster = "with key " + signed.KeyID(b.PublicKey())
 	}
-	return s.PrintOwn(c.Content(), func(p *command.Page) { showContract(p, c, id, cluster) })
+	return s.PrintValue(c.Content(), func(p *command.Page) { showContract(p, c, id, cluster) })
 }
 
 func showContract(p *command.Page, c *signed.Contract, keyID, cluster string) {

@@ -49,7 +49,7 @@ func readSignedFile(name string) (*signed.Contract, string, error) {
 		saved, err = os.ReadFile(name)
 	}
 	if err != nil {
-		return nil, "", command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
+		return nil, "", command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
 	}
 	document, err := signed.Received(string(saved), signed.ContractKinds()...)
 	if err != nil {
@@ -126,7 +126,7 @@ func hasSameContent(before, after string) bool {
 func filesWithSuffix(s *command.Session, dir, suffix string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil, s.Usagef("%v", command.PathError(err))
+		return nil, s.Usagef("%v", command.ShortenPathError(err))
 	}
 	var names []string
 	for _, x := range entries {
@@ -148,7 +148,7 @@ func readSources(s *command.Session, dir string) (map[string]contractSource, err
 	}
 	sources := map[string]contractSource{}
 	for _, name := range names {
-		text, err := s.ReadFile("--dir", name, command.MaxYAML)
+		text, err := s.ReadFile("--dir", name, command.MaxYAMLSize)
 		if err != nil {
 			return nil, err
 		}

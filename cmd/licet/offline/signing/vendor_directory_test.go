@@ -21,27 +21,27 @@ func TestVendorRecord(t *testing.T) {
 			"\nusers: {primary: 3}\n"
 	}
 	sign := []string{"vendor", "sign", "a.yaml", "--key", "vendor.key", "--out", "a.contract"}
-	commandtest.Write(t, "a.yaml", text("a", "3", "2026-12-31"))
+	commandtest.WriteFile(t, "a.yaml", text("a", "3", "2026-12-31"))
 	run.Want(t, command.ExitOK, "", sign...)
 	run.Want(t, command.ExitOK, "", sign...)
-	commandtest.Write(t, "a.yaml", text("a", "3", "2026-11-30"))
+	commandtest.WriteFile(t, "a.yaml", text("a", "3", "2026-11-30"))
 	run.Want(t, command.ExitUsage, "already has revision 3 of contract a, with different content", sign...)
-	commandtest.Write(t, "a.yaml", text("a", "2", "2026-12-31"))
+	commandtest.WriteFile(t, "a.yaml", text("a", "2", "2026-12-31"))
 	run.Want(t, command.ExitUsage, "already has revision 3 of contract a; revision 2 is older", sign...)
 
-	commandtest.Write(t, "b.yaml", text("b", "1", "2026-06-30"))
+	commandtest.WriteFile(t, "b.yaml", text("b", "1", "2026-06-30"))
 	run.Want(t, command.ExitOK, "", "vendor", "sign", "b.yaml", "--key", "vendor.key", "--out", "b.contract")
 	if out := run.Want(t, command.ExitOK, "ENDS", "vendor", "list").Out; !listedBefore(out, "b", "a") {
 		t.Errorf("b ends first:\n%s", out)
 	}
 
 	renew := []string{"vendor", "renew", "list.csv", "--key", "vendor.key"}
-	commandtest.Write(t, "list.csv", "id;expiry\r\na;2027-12-31\r\nnobody;2027-12-31\r\n")
+	commandtest.WriteFile(t, "list.csv", "id;expiry\r\na;2027-12-31\r\nnobody;2027-12-31\r\n")
 	run.Want(t, command.ExitUsage, "list.csv:3: no file in the directory defines contract nobody", renew...)
-	commandtest.Write(t, "list.csv", "a,2027-12-31\nb,tomorrow\n")
+	commandtest.WriteFile(t, "list.csv", "a,2027-12-31\nb,tomorrow\n")
 	run.Want(t, command.ExitUsage, `expiry: "tomorrow" is neither a date`, renew...)
 	run.Want(t, command.ExitOK, "\na   3 ", "vendor", "list")
-	commandtest.Write(t, "list.csv", "a,2027-12-31\nb,2027-12-31\n")
+	commandtest.WriteFile(t, "list.csv", "a,2027-12-31\nb,2027-12-31\n")
 	run.Want(t, command.ExitOK, "\na   4 ", renew...)
 	if a, err := os.ReadFile("a.yaml"); err != nil || string(a) != text("a", "4", "2027-12-31") {
 		t.Errorf("want revision 4 until 2027-12-31 in a.yaml; got %v\n%s", err, a)
@@ -58,10 +58,10 @@ func TestBoundContractIsSignedAgain(t *testing.T) {
 	bound := commandtest.ContractYAML + "cluster_key: " + strings.Split(public, "\n")[1] + "\n"
 	sign := []string{"vendor", "sign", "contract.yaml", "--key", "pair/vendor.key", "--out", "signed"}
 	for _, text := range []string{commandtest.ContractYAML, bound, bound} {
-		commandtest.Write(t, "contract.yaml", text)
+		commandtest.WriteFile(t, "contract.yaml", text)
 		run.Want(t, command.ExitOK, "", sign...)
 	}
-	commandtest.Write(t, "contract.yaml", commandtest.ContractYAML)
+	commandtest.WriteFile(t, "contract.yaml", commandtest.ContractYAML)
 	run.Want(t, command.ExitUsage, "already has revision 2 of contract themis, with different content", sign...)
 }
 
@@ -79,7 +79,7 @@ func TestVendorRenewsUpdates(t *testing.T) {
 		"b": {"never", "\n  cad: 2029-06-30 # paid\n\n  cam: 2027-01-31"},
 		"c": {"2030-12-31", " {cad: 2030-12-31, cam: 2028-01-31}"},
 	} {
-		commandtest.Write(t, id+".yaml", text(id, "1", x[0], x[1]))
+		commandtest.WriteFile(t, id+".yaml", text(id, "1", x[0], x[1]))
 		run.Want(t, command.ExitOK, "", "vendor", "sign", id+".yaml", "--key", "vendor.key", "--out", id+".contract")
 	}
 	if out := run.Want(t, command.ExitOK, "2031-07-01", "vendor", "list").Out; !listedBefore(out, "b", "c") {
@@ -90,10 +90,10 @@ func TestVendorRenewsUpdates(t *testing.T) {
 		"b,2032-06-30": "list the products after the date", "b,2032-06-30,cae": `no updates date for "cae"`,
 		"a,2030-06-30": "already has updates of cad until",
 	} {
-		commandtest.Write(t, "list.csv", list)
+		commandtest.WriteFile(t, "list.csv", list)
 		run.Want(t, command.ExitUsage, says, renew...)
 	}
-	commandtest.Write(t, "list.csv", "a,2032-06-30\nb,2032-06-30,cad\nc,2031-12-31\n")
+	commandtest.WriteFile(t, "list.csv", "a,2032-06-30\nb,2032-06-30,cad\nc,2031-12-31\n")
 	run.Want(t, command.ExitOK, "2032-07-01", renew...)
 	for id, x := range map[string][2]string{
 		"a": {"never", " {cad: 2032-06-30, cam: 2032-06-30}"},
@@ -111,7 +111,7 @@ func TestVendorSignsTerms(t *testing.T) {
 	t.Chdir(t.TempDir())
 	run.Want(t, command.ExitOK, "key id", "vendor", "keygen")
 	sign := func(exit int, says, solver string) string {
-		commandtest.Write(t, "a.yaml",
+		commandtest.WriteFile(t, "a.yaml",
 			"id: a\nrevision: 1\ncustomer: ACME\nemail: it@acme.example\nstart: 2026-01-01\nexpiry: never\nproducts:\n  units: {quantity: 100}\n  solver: "+solver+"\n")
 		return run.Want(t, exit, says, "vendor", "sign", "a.yaml", "--key", "vendor.key", "--out", "a.contract").Err
 	}
@@ -147,7 +147,7 @@ func TestVendorListShowsRenewals(t *testing.T) { // C3
 	t.Chdir(t.TempDir())
 	run.Want(t, command.ExitOK, "key id", "vendor", "keygen")
 	sign := func(id, revision, start, expiry string) string {
-		commandtest.Write(t, id+".yaml",
+		commandtest.WriteFile(t, id+".yaml",
 			"id: "+id+"\nrevision: "+revision+"\ncustomer: ACME\nemail: it@acme.example\nstart: "+start+"\nexpiry: "+
 				expiry+"\nusers: {primary: 3}\n")
 		return run.Want(
@@ -206,14 +206,14 @@ func TestTrialIsNotRenewed(t *testing.T) {
 	run.Want(t, command.ExitOK, "key id", "vendor", "keygen")
 	const text = "id: a\nrevision: 1\ncustomer: ACME\nemail: it@acme.example\nstart: 2026-01-01\nexpiry: 2090-01-31\n" +
 		"users: {primary: 3}\n"
-	commandtest.Write(t, "a.yaml", text+"trial_days: 14\n")
+	commandtest.WriteFile(t, "a.yaml", text+"trial_days: 14\n")
 	run.Want(t, command.ExitOK, "", "vendor", "sign", "a.yaml", "--key", "vendor.key", "--out", "a.contract")
 	run.Want(t, command.ExitOK, "trial of 14 days", "vendor", "list")
 	run.Want(t, command.ExitOK, "trial_days", "vendor", "list", "-o", "json")
-	commandtest.Write(t, "list.csv", "a,2091-01-31\n")
+	commandtest.WriteFile(t, "list.csv", "a,2091-01-31\n")
 	renew := []string{"vendor", "renew", "list.csv", "--key", "vendor.key"}
 	run.Want(t, command.ExitUsage, "remove trial_days from a.yaml", renew...)
-	commandtest.Write(t, "a.yaml", text)
+	commandtest.WriteFile(t, "a.yaml", text)
 	run.Want(t, command.ExitOK, "\na   2 ", renew...)
 }
 
@@ -223,8 +223,8 @@ func TestFailedRenewalKeepsTheContractFile(t *testing.T) {
 	run.Want(t, command.ExitOK, "key id", "vendor", "keygen")
 	const text = "id: a\nrevision: 1\ncustomer: ACME\nemail: it@acme.example\nstart: 2026-01-01\nexpiry: 2090-01-31\n" +
 		"users: {primary: 3}\n"
-	commandtest.Write(t, "a.yaml", text)
-	commandtest.Write(t, "list.csv", "a,2091-01-31\n")
+	commandtest.WriteFile(t, "a.yaml", text)
+	commandtest.WriteFile(t, "list.csv", "a,2091-01-31\n")
 	if err := os.Symlink("missing/a.contract", "a.contract"); err != nil {
 		t.Skip(err)
 	}

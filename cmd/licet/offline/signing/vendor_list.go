@@ -76,7 +76,7 @@ func runList(s *command.Session) error {
 	slices.SortStableFunc(list, func(a, b listEntry) int {
 		return cmp.Or(a.due.Compare(b.due), strings.Compare(a.ID, b.ID), a.Start.Compare(b.Start))
 	})
-	return s.PrintOwn(map[string]any{"contracts": list}, func(p *command.Page) {
+	return s.PrintValue(map[string]any{"contracts": list}, func(p *command.Page) {
 		var rows [][]string
 		for _, x := range list {
 			rows = append(rows, []string{

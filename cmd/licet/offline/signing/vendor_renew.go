@@ -78,7 +78,7 @@ func runRenew(s *command.Session) error {
 			return err
 		}
 	}
-	return s.PrintOwn(map[string]any{"renewed": len(renewed)}, func(p *command.Page) {
+	return s.PrintValue(map[string]any{"renewed": len(renewed)}, func(p *command.Page) {
 		var rows [][]string
 		for _, x := range renewed {
 			c := x.contract
@@ -100,7 +100,7 @@ type renewal struct {
 
 // readRenewals reads a list of ids and dates, also as spreadsheets save it, with or without a header.
 func readRenewals(s *command.Session, name string) (list []renewal, err error) {
-	saved, err := s.ReadFile("LIST", name, command.MaxInput)
+	saved, err := s.ReadFile("LIST", name, command.MaxInputSize)
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ import (
 // A key file can have a password, which signs nothing by itself and is asked for where somebody can type it.
 func TestKeyWithPassword(t *testing.T) {
 	t.Chdir(t.TempDir())
-	commandtest.Write(t, "contract.yaml", commandtest.ContractYAML)
+	commandtest.WriteFile(t, "contract.yaml", commandtest.ContractYAML)
 	secret := []string{command.PasswordVariable + "=correct horse"}
 	if got := run(t, secret, "vendor", "keygen", "--password"); got.Code != command.ExitOK {
 		t.Fatalf("keygen with a password: got %+v, want success", got)
@@ -53,16 +53,16 @@ func TestKeyWithPassword(t *testing.T) {
 func TestSignWithACommand(t *testing.T) {
 	t.Chdir(t.TempDir())
 	_, public := run.KeyPair(t)
-	commandtest.Write(t, "vendor.pub", public)
-	commandtest.Write(t, "contract.yaml", commandtest.ContractYAML)
+	commandtest.WriteFile(t, "vendor.pub", public)
+	commandtest.WriteFile(t, "contract.yaml", commandtest.ContractYAML)
 	document := run.Want(t, command.ExitOK, "", "vendor", "sign", "contract.yaml", "--key", "pair/vendor.key").Out
 	signature, err := base64.RawURLEncoding.DecodeString(strings.TrimSpace(document[strings.LastIndex(document, ".")+1:]))
 	if err != nil {
 		t.Fatal(err)
 	}
-	commandtest.Write(t, "plain", string(signature))
-	commandtest.Write(t, "base64", base64.StdEncoding.EncodeToString(signature)+"\n")
-	commandtest.Write(t, "foreign", strings.Repeat("x", ed25519.SignatureSize))
+	commandtest.WriteFile(t, "plain", string(signature))
+	commandtest.WriteFile(t, "base64", base64.StdEncoding.EncodeToString(signature)+"\n")
+	commandtest.WriteFile(t, "foreign", strings.Repeat("x", ed25519.SignatureSize))
 	with := func(line string) []string {
 		return []string{"vendor", "sign", "contract.yaml", "--key", "vendor.pub", "--sign-with", line}
 	}

@@ -18,7 +18,7 @@ import (
 func TestVendor(t *testing.T) {
 	t.Chdir(t.TempDir())
 	run.Want(t, command.ExitOK, "key id", "vendor", "keygen")
-	if got := commandtest.Mode(t, "vendor.key"); got != 0o600 {
+	if got := commandtest.FileMode(t, "vendor.key"); got != 0o600 {
 		t.Errorf("vendor.key has mode %o", got)
 	}
 	secret, _ := os.ReadFile("vendor.key")
@@ -33,10 +33,10 @@ func TestVendor(t *testing.T) {
 	if _, err := os.Stat("vendor.key"); err == nil {
 		t.Error("half a pair was made")
 	}
-	commandtest.Write(t, "vendor.key", string(secret))
+	commandtest.WriteFile(t, "vendor.key", string(secret))
 	run.Want(t, command.ExitOK, "key id", "vendor", "keygen", "--dir", "a/stranger")
 
-	commandtest.Write(t, "c.yaml", commandtest.ContractYAML)
+	commandtest.WriteFile(t, "c.yaml", commandtest.ContractYAML)
 	run.Want(t, command.ExitOK, "", "vendor", "sign", "c.yaml", "--key", "vendor.key", "--out", "c.signed")
 	printed := run.Want(t, command.ExitOK, signed.ContractKind+".", "vendor", "sign", "--key=vendor.key", "c.yaml")
 	if text, _ := os.ReadFile("c.signed"); string(text) != printed.Out {
@@ -53,7 +53,7 @@ func TestVendor(t *testing.T) {
 	}
 	run.Want(t, command.ExitOK, `"users":{"primary":30}`, "vendor", "verify", "c.signed", "--key", "vendor.pub", "-o", "json")
 	run.Want(t, command.ExitRefused, "signed by an unknown key", "vendor", "verify", "c.signed", "--key", "a/stranger/vendor.pub")
-	commandtest.Write(t, "altered", strings.Replace(printed.Out, ".ey", ".ez", 1))
+	commandtest.WriteFile(t, "altered", strings.Replace(printed.Out, ".ey", ".ez", 1))
 	run.Want(t, command.ExitRefused, "signature does not match", "vendor", "verify", "altered", "--key", "vendor.pub")
 	run.Want(t, command.ExitRefused, "malformed", "vendor", "verify", "c.yaml", "--key", "vendor.pub")
 	run.Want(t, command.ExitUsage, "no PEM block", "vendor", "verify", "c.signed", "--key", "c.yaml")
@@ -62,7 +62,7 @@ func TestVendor(t *testing.T) {
 	if body := strings.Split(string(secret), "\n")[1]; strings.Contains(leak.Err, body) {
 		t.Error("the secret is shown")
 	}
-	commandtest.Write(t, "bad.yaml", strings.Replace(commandtest.ContractYAML, "revision: 2", "revison: 2", 1))
+	commandtest.WriteFile(t, "bad.yaml", strings.Replace(commandtest.ContractYAML, "revision: 2", "revison: 2", 1))
 	run.Want(t, command.ExitUsage, "bad.yaml:2: revison: there is no such field", "vendor", "sign", "bad.yaml", "--key",
 		"vendor.key", "--out", "bad.signed")
 	if _, err := os.Stat("bad.signed"); err == nil {
@@ -92,7 +92,7 @@ func TestVerify(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	commandtest.Write(t, "lic.key", key+"\n")
+	commandtest.WriteFile(t, "lic.key", key+"\n")
 	for _, tt := range []struct {
 		at, state string
 		code      int
@@ -166,7 +166,7 @@ func TestVerifyWithAMark(t *testing.T) {
 	run.Want(t, command.ExitUsage, "--user and --client are missing", append(anybody, "--user", "ann@acme.example")...)
 	run.Want(t, command.ExitUsage, "either --mark", append(whole, "--at", "2026-06-01")...)
 	run.Want(t, command.ExitOK, "valid    true", whole...)
-	if got := commandtest.Mode(t, "mark"); got != 0o600 {
+	if got := commandtest.FileMode(t, "mark"); got != 0o600 {
 		t.Errorf("the mark has mode %o", got)
 	}
 	run.Want(t, command.ExitOK, "state         valid", "verify", license, "--public-key", "vendor.pub", "--mark", "mark")
@@ -178,7 +178,7 @@ func TestVerifyWithAMark(t *testing.T) {
 			t.Errorf("got %q, want the next step to correct the clock", got.Err)
 		}
 	}
-	commandtest.Write(t, "mark", "licet-mark-v1 2026-01-01T00:00:00Z 00000000\n")
+	commandtest.WriteFile(t, "mark", "licet-mark-v1 2026-01-01T00:00:00Z 00000000\n")
 	run.Want(t, command.ExitRefused, "the record of the last known time can't be read", whole...)
 	if err := os.Remove("mark"); err != nil {
 		t.Fatal(err)

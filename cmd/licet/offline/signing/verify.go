@@ -75,11 +75,11 @@ func runVerify(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	text, err := s.ReadGiven("KEY", s.Args[0])
+	text, err := s.ReadInlineOrFile("KEY", s.Args[0])
 	if err != nil {
 		return err
 	}
-	key, err := s.Received("KEY", text, signed.LicenseKeyKind, signed.BorrowKind, signed.UsageKind)
+	key, err := s.ExtractDocument("KEY", text, signed.LicenseKeyKind, signed.BorrowKind, signed.UsageKind)
 	if err != nil {
 		return err
 	}
@@ -156,7 +156,7 @@ func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.
 		result.UpdatesUntil = g.UpdatesUntil
 		result.Values = g.Values
 	}
-	err := s.PrintOwn(result, func(p *command.Page) {
+	err := s.PrintValue(result, func(p *command.Page) {
 		p.Fields(
 			"valid", fmt.Sprint(result.Valid),
 			"lease", humanize.FormatUint(b.Lease),
@@ -192,7 +192,7 @@ func verifyKey(s *command.Session, key string, v *client.Verifier, at time.Time)
 		return command.Failf(command.ExitRefused, next, "the license key is not genuine: %s", reason)
 	}
 	result := licenseKeyResult{phase, at, k.Ends(), k}
-	if err := s.PrintOwn(result, func(p *command.Page) { showLicenseKey(p, result) }); err != nil {
+	if err := s.PrintValue(result, func(p *command.Page) { showLicenseKey(p, result) }); err != nil {
 		return err
 	}
 	if verifyErr != nil {
@@ -221,7 +221,7 @@ func verificationTime(s *command.Session) (time.Time, error) {
 	if !s.IsSet("at") {
 		return time.Now().UTC(), nil
 	}
-	return s.TimeOf("at", false)
+	return s.TimeFlag("at", false)
 }
 
 func showLicenseKey(p *command.Page, v licenseKeyResult) {

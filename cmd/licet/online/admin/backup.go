@@ -71,19 +71,19 @@ func saveBackup(s *command.Session) error {
 		dir = name
 		name = filepath.Join(dir, ".new") // the final name depends on the backup's header
 	}
-	file, err := s.SaveTo(name, command.SecretMode)
+	file, err := s.OpenOutput(name, command.SecretMode)
 	if err != nil {
-		return command.NotSaved(name, err)
+		return command.SaveError(name, err)
 	}
 	defer file.Discard()
 	writeError := func(err error) error {
 		return command.Failf(command.ExitInternal,
-			file.Left()+" Check whether the disk is full, or choose another location.",
-			"%.200s could not be written: %v", name, command.PathError(err))
+			file.StateAfterFailure()+" Check whether the disk is full, or choose another location.",
+			"%.200s could not be written: %v", name, command.ShortenPathError(err))
 	}
-	sink := &command.Disk{Writer: file}
+	sink := &command.ErrorRecorder{Writer: file}
 	verifier := newBackupVerifier()
-	progress := s.ProgressOn("backup", 0)
+	progress := s.NewByteProgress("backup", 0)
 	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
 		if s.Bool("with-signing-key") {
 			o = append(o, client.WithSigningKey())
@@ -98,7 +98,7 @@ func saveBackup(s *command.Session) error {
 	case err != nil:
 		return err
 	case verifyErr != nil:
-		return command.Failf(command.ExitInternal, file.Left()+" Try again, through another node.",
+		return command.Failf(command.ExitInternal, file.StateAfterFailure()+" Try again, through another node.",
 			"node %s sent an incomplete backup: %v", a.Node, verifyErr)
 	}
 	if err := checkSameCluster(s.Args[0], b); err != nil {
@@ -127,9 +127,9 @@ func printBackup(s *command.Session, name string, b *backup.Backup) error {
 		s.Note("this backup doesn't include webhook URLs, which only operators may read; " +
 			"add the webhooks again after a restore")
 	}
-	return s.PrintOwn(datadir.Describe(name, b), func(p *command.Page) {
-		size := command.Mebibytes(int64(b.Bytes)) //nolint:gosec // G115: sizes of files and disks are below 2^63
-		p.Line("%s is a backup of cluster %s at index %d, %s.", command.Clean(name), b.Cluster, b.Index, size)
+	return s.PrintValue(datadir.Describe(name, b), func(p *command.Page) {
+		size := command.FormatMebibytes(int64(b.Bytes)) //nolint:gosec // G115: sizes of files and disks are below 2^63
+		p.Line("%s is a backup of cluster %s at index %d, %s.", command.Sanitise(name), b.Cluster, b.Index, size)
 		p.Line("digest %s", b.Digest)
 		p.Line("sha256 %s", b.SHA256)
 		if b.SigningKey != nil {

@@ -12,12 +12,12 @@ import (
 // A node that sends no backup leaves the file as it was.
 func TestBackupThatIsNone(t *testing.T) {
 	f := commandtest.NewFake(t, 200, "no backup")
-	f.Kind = "application/vnd.licet.backup"
+	f.ContentType = "application/vnd.licet.backup"
 	name := t.TempDir() + "/cluster.backup"
 	if err := os.WriteFile(name, []byte("an older one"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got := run(t, commandtest.At(f.Server), "backup", name)
+	got := run(t, commandtest.EnvironFor(f.Server), "backup", name)
 	if got.Code != command.ExitInternal || got.Out != "" || !strings.Contains(got.Err, "incomplete backup") {
 		t.Errorf("incomplete backup: got %+v, want an internal error that says so, and no output", got)
 	}

@@ -49,7 +49,7 @@ func setClock(s *command.Session) error {
 		p.Line("The cluster's time moves %s from %s to %s.", direction, humanize.FormatTime(result.From),
 			humanize.FormatTime(result.To))
 		if len(result.Contracts) > 0 {
-			p.Line("These contracts %s: %s.", contracts, command.Clean(strings.Join(result.Contracts, ", ")))
+			p.Line("These contracts %s: %s.", contracts, command.Sanitise(strings.Join(result.Contracts, ", ")))
 		}
 		if result.Borrows > 0 {
 			p.Line("The wrong date remains on %s. Have each one returned and borrowed again; "+

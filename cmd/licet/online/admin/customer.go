@@ -33,16 +33,16 @@ func Customer() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "show", Usage: "show a customer", Args: name, Flags: command.ViewFlags(), Run: customerShow,
-			New:   true,
-			About: "CUSTOMER is the customer's current name or its id, which is the name in its first contract.",
+			BriefInPipes: true,
+			About:        "CUSTOMER is the customer's current name or its id, which is the name in its first contract.",
 		}.Command(),
 		customerUpdateVerb().Command(),
 		command.Verb{
-			Name:  "suspend",
-			Usage: "stop a customer's licenses, such as after a missed payment",
-			Args:  name,
-			Run:   customerSuspend,
-			New:   true,
+			Name:         "suspend",
+			Usage:        "stop a customer's licenses, such as after a missed payment",
+			Args:         name,
+			Run:          customerSuspend,
+			BriefInPipes: true,
 			Flags: command.WriteFlags(&cli.StringFlag{
 				Name:  "contact",
 				Usage: "tell users to contact `WHOM`, such as an e-mail address (default: the setting operator_address)",
@@ -52,25 +52,25 @@ func Customer() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "resume", Usage: "let a suspended customer use its licenses again", Args: name,
-			Flags: command.WriteFlags(eventTimeFlag()), Run: customerResume, New: true,
+			Flags: command.WriteFlags(eventTimeFlag()), Run: customerResume, BriefInPipes: true,
 		}.Command(),
 		command.Verb{
-			Name:  "export",
-			Usage: "export a customer's data, as JSON",
-			Args:  name,
-			Run:   customerExport,
-			New:   true,
-			Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
+			Name:         "export",
+			Usage:        "export a customer's data, as JSON",
+			Args:         name,
+			Run:          customerExport,
+			BriefInPipes: true,
+			Flags:        command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
 			About: "The file has the customer's contracts, pools, groups, instances, named users, tokens, leases, requests\n" +
 				"and usage by day. It has no secrets and nothing of other customers, so you can hand it over.",
 		}.Command(),
 		command.Verb{
-			Name:  "remove",
-			Usage: "remove a customer with its pools, tokens, groups and instances",
-			Args:  name,
-			Flags: command.WriteFlags(),
-			Run:   customerRemove,
-			New:   true,
+			Name:         "remove",
+			Usage:        "remove a customer with its pools, tokens, groups and instances",
+			Args:         name,
+			Flags:        command.WriteFlags(),
+			Run:          customerRemove,
+			BriefInPipes: true,
 			About: "You can't undo this, so run `licet customer export` first. --dry-run says what would be deleted, and\n" +
 				"what would remain and why. It is safe to run the command again.",
 		}.Command(),
@@ -80,7 +80,7 @@ func Customer() *cli.Command {
 func customerUpdateVerb() command.Verb {
 	return command.Verb{
 		Name: "update", Usage: "rename a customer, or change its contact address", Args: []string{"CUSTOMER"},
-		Run: customerUpdate, New: true,
+		Run: customerUpdate, BriefInPipes: true,
 		Flags: command.ReplaceFlags(
 			&cli.StringFlag{Name: "name", Usage: "rename the customer to `NAME`"},
 			&cli.StringFlag{
@@ -103,10 +103,10 @@ func customerList(s *command.Session) error {
 			o = append(o, client.WithRemoved())
 		}
 		page := func(after string) (*answer, error) { return c.Customers(s.Ctx(), after, 0, o...) }
-		return command.Pages(page, func(l *apiv1.CustomerList) string { return l.Next })
+		return command.FetchAllPages(page, func(l *apiv1.CustomerList) string { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.CustomerList) {
-		command.List(p, noun.CustomerColumns(), list.Customers)
+		command.PrintList(p, noun.CustomerColumns(), list.Customers)
 	})
 }
 
@@ -138,7 +138,7 @@ func customerUpdate(s *command.Session) error {
 	if change == (apiv1.CustomerUpdate{}) {
 		return s.Usagef("give at least one of --name, --contact-address and --recommend-fewer-seats")
 	}
-	before, err := command.Before(s, func(c *client.Client) (*customerAnswer, error) {
+	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*customerAnswer, error) {
 		return c.Customer(s.Ctx(), s.Args[0])
 	})
 	if err != nil {
@@ -148,7 +148,7 @@ func customerUpdate(s *command.Session) error {
 		return c.UpdateCustomer(ctx, s.Args[0], change)
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.Customer) {
-		p.Updated("customer "+before.Name, noun.CustomerChanges(before, x))
+		p.ConfirmUpdate("customer "+before.Name, noun.CustomerChanges(before, x))
 	})
 }
 
@@ -180,7 +180,7 @@ func confirmUnlessIgnored(confirm func(*command.Page, apiv1.Customer)) func(*com
 			return
 		}
 		p.Line("Customer %s stays %s, because the event of %s has overtaken this one.",
-			command.Clean(customer.Name), command.Clean(customer.State), customer.EventTime.Format(time.RFC3339Nano))
+			command.Sanitise(customer.Name), command.Sanitise(customer.State), customer.EventTime.Format(time.RFC3339Nano))
 		p.Line("To make the change anyway, run the command without --event-time.")
 	}
 }
@@ -197,8 +197,8 @@ func customerSuspend(s *command.Session) error {
 		return c.SuspendCustomer(ctx, s.Args[0], apiv1.CustomerSuspension{Contact: s.String("contact"), EventTime: at})
 	}
 	return command.ChangeAndPrint(s, send, confirmUnlessIgnored(func(p *command.Page, x apiv1.Customer) {
-		p.Done("suspend", "customer %s", x.Name)
-		p.Line("%s\n%s", noun.SuspensionNote, command.Clean(noun.ContactNote(x)))
+		p.Confirm("suspend", "customer %s", x.Name)
+		p.Line("%s\n%s", noun.SuspensionNote, command.Sanitise(noun.ContactNote(x)))
 		if x.VendorContact == "" {
 			p.Line("To have them contact you instead, run the command again with --contact.")
 		}
@@ -217,7 +217,7 @@ func customerResume(s *command.Session) error {
 		return c.ResumeCustomer(ctx, s.Args[0])
 	}
 	return command.ChangeAndPrint(s, send, confirmUnlessIgnored(func(p *command.Page, x apiv1.Customer) {
-		p.Done("resume", "customer %s", x.Name)
+		p.Confirm("resume", "customer %s", x.Name)
 	}))
 }
 
@@ -225,7 +225,7 @@ func customerExport(s *command.Session) error {
 	export := func(c *client.Client, w io.Writer, o []client.ReadOption) (*client.Answer[struct{}], error) {
 		return c.ExportCustomer(s.Ctx(), s.Args[0], w, o...)
 	}
-	return command.Export(s, "the data of customer "+s.Args[0], export)
+	return command.ExportPersonalData(s, "the data of customer "+s.Args[0], export)
 }
 
 func customerRemove(s *command.Session) error {
@@ -233,10 +233,10 @@ func customerRemove(s *command.Session) error {
 		return c.RemoveCustomer(ctx, s.Args[0])
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.CustomerRemoval) {
-		p.Done("remove", "%s", noun.DescribeRemoval(x))
+		p.Confirm("remove", "%s", noun.DescribeRemoval(x))
 		p.Line("\nWhat remains:")
 		for _, r := range x.Remains {
-			p.Line("- %s. %s", command.Clean(r.What), command.Clean(r.Why))
+			p.Line("- %s. %s", command.Sanitise(r.What), command.Sanitise(r.Why))
 		}
 	})
 }

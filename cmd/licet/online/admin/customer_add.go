@@ -76,7 +76,7 @@ func readOrder(s *command.Session) (order apiv1.CustomerOrder, err error) {
 		}
 	}
 	if s.IsSet("valid-until") {
-		until, err := s.TimeOf("valid-until", true)
+		until, err := s.TimeFlag("valid-until", true)
 		if err != nil {
 			return order, err
 		}
@@ -105,17 +105,17 @@ func customerAdd(s *command.Session) error {
 		return err
 	}
 	defer file.output.Discard()
-	var tokenFile *command.Saving
+	var tokenFile *command.OutputFile
 	if s.IsSet("out") {
-		if tokenFile, err = s.SaveTo(s.String("out"), command.SecretMode); err != nil {
-			return command.NotSaved(s.String("out"), err)
+		if tokenFile, err = s.OpenOutput(s.String("out"), command.SecretMode); err != nil {
+			return command.SaveError(s.String("out"), err)
 		}
 		defer tokenFile.Discard()
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CustomerSetup], error) {
 		return c.AddCustomer(ctx, order)
 	}
-	a, err := command.Change(s, send)
+	a, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func customerAdd(s *command.Session) error {
 // saveSetup writes the connection file and, with --out, the administrator's token. The output omits saved secrets.
 func saveSetup(
 	s *command.Session, setup apiv1.CustomerSetup, lines []string, name string, file *connectionFile,
-	tokenFile *command.Saving,
+	tokenFile *command.OutputFile,
 ) (err error) {
 	output := struct {
 		apiv1.CustomerSetup
@@ -143,30 +143,30 @@ func saveSetup(
 		file.addEndpoints(setup.ConnectionString)
 		output.ConnectionString = ""
 		replaces := fileDiffers(name, file.content(s))
-		err = file.output.All(name, file.content(s))
+		err = file.output.WriteAndCommit(name, file.content(s))
 		if err == nil && replaces {
 			s.Note("replaced the existing file %s, which had different content", name)
 		}
 	}
 	if admin := setup.Administrator; err == nil && admin != nil && tokenFile != nil {
 		output.File = s.String("out")
-		err = tokenFile.All(output.File, []byte(admin.Token+"\n"))
+		err = tokenFile.WriteAndCommit(output.File, []byte(admin.Token+"\n"))
 		admin.Token = ""
 	}
 	if err != nil {
 		return command.Failf(command.ExitInternal, "The customer was added. Run the command again to get the files.",
 			"%v", err)
 	}
-	return s.PrintOwn(output, func(p *command.Page) {
+	return s.PrintValue(output, func(p *command.Page) {
 		showSetup(p, lines)
 		if output.Connection != "" {
-			p.Line("\nThe connection file is %s. It points to %s.", command.Clean(name),
+			p.Line("\nThe connection file is %s. It points to %s.", command.Sanitise(name),
 				strings.Join(file.Endpoints, ", "))
 		}
 		if admin := setup.Administrator; output.File != "" {
-			p.Line("The administrator's token is in %s.", command.Clean(output.File))
+			p.Line("The administrator's token is in %s.", command.Sanitise(output.File))
 		} else if admin != nil && admin.Token != "" {
-			p.Line("\nthe administrator's token\n%s", command.Clean(admin.Token))
+			p.Line("\nthe administrator's token\n%s", command.Sanitise(admin.Token))
 		}
 	})
 }
@@ -183,6 +183,6 @@ func fileDiffers(name string, text []byte) bool {
 
 func showSetup(p *command.Page, lines []string) {
 	for _, line := range lines {
-		p.Line("%s", command.Clean(line))
+		p.Line("%s", command.Sanitise(line))
 	}
 }

@@ -31,7 +31,7 @@ func listDeliveries(s *command.Session) error {
 		}
 	}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.DeliveryList], error) {
-		return command.Pages(func(after uint64) (*client.Answer[apiv1.DeliveryList], error) {
+		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.DeliveryList], error) {
 			page.After = after
 			return c.Deliveries(s.Ctx(), page, o...)
 		}, func(l *apiv1.DeliveryList) uint64 { return l.Next })
@@ -40,7 +40,7 @@ func listDeliveries(s *command.Session) error {
 }
 
 func showDeliveries(p *command.Page, list apiv1.DeliveryList) {
-	command.List(p, noun.DeliveryColumns, list.Deliveries)
+	command.PrintList(p, noun.DeliveryColumns, list.Deliveries)
 }
 
 // notificationResend retries the given deliveries, or all that the cluster has given up on ("dead").
@@ -109,7 +109,7 @@ func sendTestNotification(s *command.Session, test apiv1.NoticeTest) error {
 		}
 		return awaitDelivery(ctx, c, sent.Value.ID)
 	}
-	a, err := command.Change(s, send)
+	a, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func awaitDelivery(ctx context.Context, c *client.Client, notice uint64) (*clien
 	defer cancel()
 	a, err := c.AwaitDelivery(ctx, notice)
 	if err != nil && ctx.Err() != nil {
-		return nil, command.Failf(command.ExitUnknown,
+		return nil, command.Failf(command.ExitOutcomeUnknown,
 			"`licet settings notification deliveries --notice "+humanize.FormatUint(notice)+"` shows the result.",
 			"notification %d was not sent within %s", notice, testTimeout)
 	}

@@ -38,10 +38,10 @@ func Gossip() *cli.Command {
 
 func gossipKeyCreate(s *command.Session) error {
 	file := s.Args[0]
-	if err := s.Absent(file); err != nil {
+	if err := s.CheckFilesAbsent(file); err != nil {
 		return err
 	}
-	if err := command.MakeDirectory(filepath.Dir(file)); err != nil {
+	if err := command.MakePrivateDirectory(filepath.Dir(file)); err != nil {
 		return err
 	}
 	if err := certs.MakeGossipKey(file); err != nil {
@@ -103,7 +103,7 @@ func gossipKeyRotate(s *command.Session) error {
 		p.Line("Gossip is now encrypted with key %s on these members: %s.", r.Key, strings.Join(r.Reached, ", "))
 		for _, m := range r.Missed {
 			p.Line("%s could not be reached (%s). It gets the key when it is reachable again.", m.ID,
-				command.Clean(m.Reason))
+				command.Sanitise(m.Reason))
 		}
 	})
 }

@@ -54,11 +54,11 @@ func Group() *cli.Command {
 		"group",
 		"manage groups of users and machines, for the access rules of pools",
 		command.Verb{
-			Name:  "create",
-			Usage: "create a group",
-			Args:  withUsers,
-			Run:   groupCreate,
-			New:   true,
+			Name:         "create",
+			Usage:        "create a group",
+			Args:         withUsers,
+			Run:          groupCreate,
+			BriefInPipes: true,
 			Flags: append(
 				memberFlags(),
 				&cli.BoolFlag{Name: "replace", Usage: "if the group exists, replace its members"},
@@ -66,34 +66,34 @@ func Group() *cli.Command {
 			About: "With --replace, removed members keep their current seats. " +
 				"--dry-run shows who would be added and removed.\n" +
 				"With --ldap, the members are the people whom --filter selects in a directory.",
-		}.OfCustomer().Command(),
+		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name:  "list",
 			Usage: "list the groups",
 			Flags: command.ViewFlags(),
 			Run:   groupList,
-		}.OfCustomer().Command(),
+		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name:  "show",
 			Usage: "show a group and its members",
 			Args:  name,
 			Flags: command.ViewFlags(),
 			Run:   groupShow,
-		}.OfCustomer().Command(),
+		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name:  "add",
 			Usage: "add members to a group",
 			Args:  withUsers,
 			Flags: memberFlags(),
 			Run:   groupEdit(true),
-		}.OfCustomer().Command(),
+		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name:  "remove",
 			Usage: "remove members from a group",
 			Args:  withUsers,
 			Flags: memberFlags(),
 			Run:   groupEdit(false),
-		}.OfCustomer().Command(),
+		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name: "import", Usage: "create or replace groups from a file", Args: []string{"FILE"},
 			Flags: command.WriteFlags(), Run: groupImport,
@@ -101,22 +101,22 @@ func Group() *cli.Command {
 				"  groups: {staff: {users: [ann, bob]}, lab: {machines: [lab-*], networks: [192.0.2.0/24]}}\n" +
 				"The groups are imported one at a time, and groups that are not in the file stay unchanged. It is\n" +
 				"safe to run the command again.",
-		}.OfCustomer().Command(),
+		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name: "delete", Usage: "delete a group that no pool uses", Args: name, Flags: command.ReplaceFlags(),
 			Run: groupDelete,
-		}.OfCustomer().Command(),
+		}.WithCustomerFlag().Command(),
 	)
 }
 
 func groupList(s *command.Session) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.GroupList], error) {
-		return command.Pages(func(after string) (*client.Answer[apiv1.GroupList], error) {
+		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.GroupList], error) {
 			return c.Groups(s.Ctx(), client.GroupPage{After: after}, o...)
 		}, func(l *apiv1.GroupList) string { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.GroupList) {
-		command.List(p, noun.GroupColumns, x.Groups)
+		command.PrintList(p, noun.GroupColumns, x.Groups)
 	})
 }
 
@@ -141,7 +141,7 @@ func readMembers(s *command.Session) (*apiv1.GroupMembers, error) {
 	if !hasMemberArguments(s) {
 		return nil, s.Usagef("--user, --users-from, --ldap, --machine or --network is missing")
 	}
-	items := func(flag string) []string { return command.Items(s.StringSlice(flag)) }
+	items := func(flag string) []string { return command.SplitItems(s.StringSlice(flag)) }
 	members := &apiv1.GroupMembers{Machines: items("machine"), Networks: items("network")}
 	for _, value := range slices.Concat(s.Args[1:], s.StringSlice("user")) {
 		// An empty value usually comes from an unset variable in a script, and would empty the group.
@@ -176,7 +176,7 @@ func readDirectoryUsers(s *command.Session) (users []string, err error) {
 	}
 	var people []directory.Person
 	err = d.Read(func() error {
-		people, err = d.People("group "+s.Args[0], d.Filter)
+		people, err = d.FindPeople("group "+s.Args[0], d.Filter)
 		return err
 	})
 	if err != nil {
@@ -184,8 +184,8 @@ func readDirectoryUsers(s *command.Session) (users []string, err error) {
 	}
 	var skipped []string
 	for _, p := range people {
-		if p.Fault != nil {
-			skipped = append(skipped, p.DN+": "+p.Fault.Error())
+		if p.NameErr != nil {
+			skipped = append(skipped, p.DN+": "+p.NameErr.Error())
 			continue
 		}
 		users = append(users, p.Name)
@@ -193,7 +193,7 @@ func readDirectoryUsers(s *command.Session) (users []string, err error) {
 	directory.NoteAll(s, "entries were skipped", skipped)
 	// Emptying a group that pools exclude would let its members in.
 	if len(users) == 0 {
-		return nil, d.Nobody()
+		return nil, d.NoUsersError()
 	}
 	return users, nil
 }
@@ -232,7 +232,7 @@ func readFileUsers(s *command.Session) ([]string, error) {
 type groupAnswer = client.Answer[apiv1.GroupChange]
 
 func changeGroup(s *command.Session, send func(context.Context, *client.Client) (*groupAnswer, error)) error {
-	a, err := command.Change(s, send)
+	a, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
@@ -242,13 +242,13 @@ func changeGroup(s *command.Session, send func(context.Context, *client.Client) 
 func showGroupChange(p *command.Page, change apiv1.GroupChange) {
 	sentences := noun.DescribeGroupChange(change)
 	if p.Brief && len(sentences) > 0 {
-		p.Line("%s It has %s.", command.Clean(strings.Join(sentences, " ")), humanize.Plural(change.Size, "member"))
+		p.Line("%s It has %s.", command.Sanitise(strings.Join(sentences, " ")), humanize.Plural(change.Size, "member"))
 		return
 	}
 	for _, sentence := range sentences {
-		p.Line("%s", command.Clean(sentence))
+		p.Line("%s", command.Sanitise(sentence))
 	}
-	p.Line("Group %s has %s.", command.Clean(change.Name), humanize.Plural(change.Size, "member"))
+	p.Line("Group %s has %s.", command.Sanitise(change.Name), humanize.Plural(change.Size, "member"))
 }
 
 func groupCreate(s *command.Session) (err error) {
@@ -264,7 +264,7 @@ func groupCreate(s *command.Session) (err error) {
 		if s.Bool("replace") {
 			return put(ctx)
 		}
-		a, err := command.UnlessChanged(ctx, s, client.AbsentRevision, put)
+		a, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
 		return a, explainAlreadyExists(
 			err,
 			"Group "+s.Args[0],
@@ -309,7 +309,7 @@ func groupImport(s *command.Session) error {
 		return s.Usagef("--request-id can't be used here, because each group is a separate request; " +
 			"it is safe to run the command again without it")
 	}
-	text, err := s.ReadFile("FILE", s.Args[0], command.MaxYAML)
+	text, err := s.ReadFile("FILE", s.Args[0], command.MaxYAMLSize)
 	if err != nil {
 		return err
 	}
@@ -330,7 +330,7 @@ func groupImport(s *command.Session) error {
 	}
 	all := &client.Answer[[]apiv1.GroupChange]{Value: []apiv1.GroupChange{}}
 	for _, name := range slices.Sorted(maps.Keys(file.Groups)) {
-		a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
+		a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
 			return c.PutGroup(ctx, name, file.Groups[name])
 		})
 		if err != nil {
@@ -378,6 +378,6 @@ func groupDelete(s *command.Session) error {
 		return c.DeleteGroup(ctx, s.Args[0])
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.GroupChange) {
-		p.Line("Group %s was deleted; it had %s.", command.Clean(x.Name), humanize.Plural(x.RemovedTotal, "member"))
+		p.Line("Group %s was deleted; it had %s.", command.Sanitise(x.Name), humanize.Plural(x.RemovedTotal, "member"))
 	})
 }

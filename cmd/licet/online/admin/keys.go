@@ -40,24 +40,24 @@ func showKeys(s *command.Session) error {
 		}
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, keys apiv1.Keys) {
-		p.Line("cluster %s\n", command.Clean(keys.Cluster))
+		p.Line("cluster %s\n", command.Sanitise(keys.Cluster))
 		var rows [][]string
 		purpose := "license keys"
 		for _, key := range keys.SigningKeys {
-			rows = append(rows, []string{key.ID, purpose, command.PemLine(key.Pem)})
+			rows = append(rows, []string{key.ID, purpose, command.PEMBody(key.Pem)})
 			purpose = "license keys, formerly"
 		}
 		for _, key := range keys.VendorKeys {
 			contracts := humanize.JoinNonEmpty(" of ", "contracts", key.Vendor)
-			rows = append(rows, []string{key.ID, contracts, command.PemLine(key.Pem)})
+			rows = append(rows, []string{key.ID, contracts, command.PEMBody(key.Pem)})
 		}
 		p.Table([]string{"ID", "SIGNS", "PUBLIC KEY"}, rows)
 		if len(keys.SigningKeys) > 0 {
 			p.Line("\nTo bind a contract to this cluster, the vendor adds this line to it:\n  cluster_key: %s",
-				command.Clean(command.PemLine(keys.SigningKeys[0].Pem)))
+				command.Sanitise(command.PEMBody(keys.SigningKeys[0].Pem)))
 		}
 		if file != "" {
-			p.Line("\nThe public keys for verifying license keys are in %s.", command.Clean(file))
+			p.Line("\nThe public keys for verifying license keys are in %s.", command.Sanitise(file))
 		}
 	})
 }

@@ -38,7 +38,7 @@ func markSiteDown(s *command.Session) error {
 	if err := signed.CheckName("SITE", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DarkSite], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DarkSite], error) {
 		if err := checkSiteIsDown(s, c, s.Args[0]); err != nil {
 			return nil, err
 		}
@@ -52,7 +52,7 @@ func markSiteDown(s *command.Session) error {
 		if a.DryRun {
 			format = "Marking site %s as down would free %s held by %s."
 		}
-		p.Line(format, command.Clean(x.Site), humanize.Plural(x.Seats, "seat"), humanize.Plural(x.Leases, "lease"))
+		p.Line(format, command.Sanitise(x.Site), humanize.Plural(x.Seats, "seat"), humanize.Plural(x.Leases, "lease"))
 	})
 }
 

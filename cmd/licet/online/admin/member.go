@@ -110,7 +110,7 @@ func clusterJoinToken(s *command.Session) error {
 	if !command.IsNodeID(id) {
 		return s.Usagef("ID: %.80q is not a valid node id: use a-z, 0-9 and hyphens, and don't start with a hyphen", id)
 	}
-	seconds, err := s.Whole("ttl", noun.InSeconds, minJoinTokenSeconds, maxJoinTokenSeconds)
+	seconds, err := s.ScaledFlag("ttl", noun.InSeconds, minJoinTokenSeconds, maxJoinTokenSeconds)
 	if err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func clusterJoinToken(s *command.Session) error {
 	if err := s.Save(file, []byte(a.Value.Token+"\n"), command.SecretMode); err != nil {
 		return err
 	}
-	return s.PrintOwn(map[string]any{"node": id, "expires": a.Value.Expires, "file": file}, func(p *command.Page) {
+	return s.PrintValue(map[string]any{"node": id, "expires": a.Value.Expires, "file": file}, func(p *command.Page) {
 		p.Line("The token in %s lets %s join until %s.", file, id, humanize.FormatTime(a.Value.Expires))
 	})
 }

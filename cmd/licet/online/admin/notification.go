@@ -9,8 +9,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Notice is `licet settings notification`.
-func Notice() *cli.Command {
+// Notification is `licet settings notification`.
+func Notification() *cli.Command {
 	return command.Group("notification", "list, test and resend the notifications that the cluster sends",
 		command.Verb{
 			Name: "list", Usage: "list the notifications, oldest first", Flags: command.ViewFlags(),
@@ -39,7 +39,7 @@ func Notice() *cli.Command {
 
 func notificationList(s *command.Session) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.NoticeList], error) {
-		return command.Pages(func(after uint64) (*client.Answer[apiv1.NoticeList], error) {
+		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.NoticeList], error) {
 			return c.Notices(s.Ctx(), client.NumberPage{After: after}, o...)
 		}, func(l *apiv1.NoticeList) uint64 { return l.Next })
 	}

@@ -76,7 +76,7 @@ func clusterReplace(s *command.Session) error {
 	if err := r.replaceNode(wait); err != nil {
 		return err
 	}
-	return s.PrintOwn(map[string]string{"old": oldID, "new": newID}, func(p *command.Page) {
+	return s.PrintValue(map[string]string{"old": oldID, "new": newID}, func(p *command.Page) {
 		if !r.oldWasMember {
 			p.Line("%s is a member and %s is not, so nothing was removed. The members are %s.",
 				newID, oldID, strings.Join(r.remaining, ", "))
@@ -117,7 +117,7 @@ func (r *replacement) readMembers(ctx context.Context) (list apiv1.MemberList, e
 		return list, err
 	}
 	// Use the session's context, because ctx may have expired while waiting for a node that is not ready.
-	nodes := health.QueryNodes(r.Ctx(), r.client, r.EachNode(r.client))
+	nodes := health.QueryNodes(r.Ctx(), r.client, r.NodeEndpoints(r.client))
 	if lost := health.QuorumLost(nodes); lost != nil {
 		return list, &command.Failure{
 			Exit: command.ExitUnreachable, Code: string(apiv1.CodeNoLeader), Detail: lost.NotReady,
@@ -262,7 +262,7 @@ func (r *replacement) rejoinNode(wait time.Duration) error {
 			m := findMember(list, id)
 			state = describeRejoinWait(m, id)
 			if state == "" {
-				return r.PrintOwn(map[string]string{"old": id, "new": id}, func(p *command.Page) {
+				return r.PrintValue(map[string]string{"old": id, "new": id}, func(p *command.Page) {
 					p.Line("%s", confirmation)
 				})
 			}

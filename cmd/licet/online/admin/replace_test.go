@@ -73,7 +73,7 @@ func TestReplace(t *testing.T) {
 			if wait == "" {
 				wait = "1m"
 			}
-			got := run(t, commandtest.At(f.Server), "cluster", "replace", "paris", "nice", "--wait", wait)
+			got := run(t, commandtest.EnvironFor(f.Server), "cluster", "replace", "paris", "nice", "--wait", wait)
 			if text := got.Err + got.Out; got.Code != c.code || !strings.Contains(text, c.says) || strings.Join(calls, ", ") != c.calls {
 				t.Errorf("exit %d, calls %q:\n%s", got.Code, calls, text)
 			}
@@ -152,7 +152,7 @@ func TestReplaceInPlace(t *testing.T) {
 				w.Header().Set("Content-Type", "application/json")
 				fmt.Fprintf(w, `{"leader":"bordeaux","members":[%s]}`, list)
 			})
-			got := run(t, commandtest.At(f.Server), "cluster", "replace", "paris", "--wait", cmp.Or(c.wait, "1m"))
+			got := run(t, commandtest.EnvironFor(f.Server), "cluster", "replace", "paris", "--wait", cmp.Or(c.wait, "1m"))
 			if text := got.Err + got.Out; got.Code != c.code || !strings.Contains(text, c.says) || asked != c.asked {
 				t.Errorf("exit %d, asked %d times:\n%s", got.Code, asked, text)
 			}

@@ -95,8 +95,8 @@ func restoreBackup(s *command.Session) error {
 	s.Note("named users who were blocked or deleted after the backup can log in again. Block these leavers again, " +
 		"and restart provisioning at your identity provider or repeat your last sync")
 	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.Restored) {
-		p.Line("Cluster %s was restored from the backup that node %s wrote at %s.", command.Clean(into),
-			command.Clean(r.Node), humanize.FormatTime(r.Created))
+		p.Line("Cluster %s was restored from the backup that node %s wrote at %s.", command.Sanitise(into),
+			command.Sanitise(r.Node), humanize.FormatTime(r.Created))
 		p.Line("The cluster continues at index %d with digest %s.", r.NowIndex, r.NowDigest)
 	})
 }
@@ -108,7 +108,7 @@ func readBackup(s *command.Session, name string) (*backup.Backup, []byte, error)
 	if name != "-" {
 		file, err := os.Open(name)
 		if err != nil {
-			return nil, nil, s.Usagef("FILE: %v", command.PathError(err))
+			return nil, nil, s.Usagef("FILE: %v", command.ShortenPathError(err))
 		}
 		defer func() { _ = file.Close() }() // it was only read
 		source = file
@@ -148,7 +148,7 @@ func restoreThroughLeader(
 	if err != nil {
 		return nil, err
 	}
-	progress := s.ProgressOn("restore", request.Bytes)
+	progress := s.NewByteProgress("restore", request.Bytes)
 	request.Backup = io.TeeReader(file, progress)
 	a, err := leader.Restore(ctx, request)
 	progress.Done()
@@ -158,7 +158,7 @@ func restoreThroughLeader(
 // findLeader asks the nodes for the leader, and returns a client for it.
 func findLeader(ctx context.Context, s *command.Session, c *client.Client) (*client.Client, error) {
 	var lastErr error
-	for _, endpoint := range s.EachNode(c) {
+	for _, endpoint := range s.NodeEndpoints(c) {
 		node, err := c.At(endpoint)
 		if err != nil {
 			return nil, s.Usagef("%v", err)

@@ -49,7 +49,7 @@ func (f backupFilter) findBackup(s *command.Session, name string) (*backup.Backu
 	}
 	list, err := backup.List(name)
 	if err != nil {
-		return nil, nil, s.Usagef("FILE: %v", command.PathError(err))
+		return nil, nil, s.Usagef("FILE: %v", command.ShortenPathError(err))
 	}
 	best, reasons := f.chooseBackup(s, list)
 	if best < 0 {
@@ -65,7 +65,7 @@ func (f backupFilter) findBackup(s *command.Session, name string) (*backup.Backu
 	for i, reason := range reasons[:best] {
 		if reason != "" && slices.Index(reasons, reason) == i {
 			s.Note("%s is newer, but %s. To use it anyway, restore that file with --from %s",
-				command.Clean(list[i].Path), reason, list[i].Cluster)
+				command.Sanitise(list[i].Path), reason, list[i].Cluster)
 		}
 	}
 	return readBackup(s, list[best].Path)

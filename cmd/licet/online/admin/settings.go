@@ -84,7 +84,7 @@ func settingsSet(s *command.Session) error {
 		}
 		field.Set(&change, parsed)
 	}
-	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Settings], error) {
+	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.Settings], error) {
 		return c.Settings(s.Ctx())
 	})
 	if err != nil {
@@ -93,8 +93,8 @@ func settingsSet(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Settings], error) {
 		return c.UpdateSettings(ctx, change)
 	}
-	return command.ChangeAndPrint(s, send, command.BriefOr(func(p *command.Page, x apiv1.Settings) {
-		p.Updated("the cluster", noun.Changes(before, x))
+	return command.ChangeAndPrint(s, send, command.BriefOrDetailed(func(p *command.Page, x apiv1.Settings) {
+		p.ConfirmUpdate("the cluster", noun.Changes(before, x))
 	}, showSettings))
 }
 

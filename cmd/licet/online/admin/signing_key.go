@@ -75,13 +75,13 @@ func signingKeyRotate(s *command.Session) error {
 		p.Line("The cluster now signs with key %s on these members: %s.", r.Key, strings.Join(r.Reached, ", "))
 		for _, m := range r.Missed {
 			p.Line("%s could not be reached (%s). It gets the key when it is reachable again.", m.ID,
-				command.Clean(m.Reason))
+				command.Sanitise(m.Reason))
 		}
 	})
 }
 
 func signingKeyRetire(s *command.Session) error {
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.SigningKey], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.SigningKey], error) {
 		return c.RetireSigningKey(ctx, s.Args[0])
 	})
 	if err != nil {
@@ -95,7 +95,7 @@ func signingKeyRetire(s *command.Session) error {
 		p.Line("Everything signed with key %s %s rejected.", k.ID, stateVerb)
 		if k.Stops != nil {
 			p.Line("The vendors' programs %s the seats of these contracts, including seats in use: %s.", rejectVerb,
-				command.Clean(strings.Join(*k.Stops, ", ")))
+				command.Sanitise(strings.Join(*k.Stops, ", ")))
 			p.Line("next: Send the vendors the cluster_key line from `licet cluster keys`, and load the contracts " +
 				"that they sign with it.")
 		}

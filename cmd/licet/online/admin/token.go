@@ -31,7 +31,7 @@ func Token() *cli.Command {
 			Name: "list", Usage: "list the tokens, without their secrets", Run: tokenList,
 			Flags: command.ViewFlags(&cli.BoolFlag{Name: "revoked", Usage: "list revoked tokens instead"}),
 			About: "The time of a token's last use is accurate to the hour.",
-		}.OfCustomer().Command(),
+		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name: "show", Usage: "show a token, without its secret", Args: []string{"TOKEN"},
 			Flags: command.ViewFlags(), Run: tokenShow,
@@ -115,7 +115,7 @@ func tokenCreateVerb() command.Verb {
 
 func tokenUpdateVerb() command.Verb {
 	return command.Verb{
-		Name: "update", New: true,
+		Name: "update", BriefInPipes: true,
 		Usage: "change the pools or limits of a client token, without changing its secret", Args: []string{"TOKEN"},
 		Run: tokenUpdate,
 		Flags: command.ReplaceFlags(
@@ -144,7 +144,7 @@ func tokenBootstrap(s *command.Session) error {
 			return s.Usagef("%v", err)
 		}
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
 		return c.BootstrapTokens(ctx, s.String("name"))
 	})
 	return printToken(s, a, err)
@@ -165,7 +165,7 @@ func tokenCreate(s *command.Session) error {
 		}
 		defer file.output.Discard()
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
 		return c.CreateToken(ctx, request)
 	})
 	if err == nil {
@@ -191,7 +191,7 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 	if err := resolveInstance(s); err != nil {
 		return request, err
 	}
-	role, scope, err := role.Read(s)
+	role, scope, err := role.FromFlags(s)
 	if err != nil {
 		return request, err
 	}
@@ -207,7 +207,7 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 		Only:     scope.Only,
 		Names:    scope.Names,
 		Vendor:   scope.Vendor,
-		Groups:   command.Items(s.StringSlice("group")),
+		Groups:   command.SplitItems(s.StringSlice("group")),
 		Person:   s.String("person"),
 	}
 	if err := checkPerson(s); err != nil {
@@ -224,7 +224,7 @@ func resolveInstance(s *command.Session) error {
 	if !isName {
 		return nil
 	}
-	serial, err := contracts.SerialOf(s, name)
+	serial, err := contracts.ResolveSerial(s, name)
 	if err != nil {
 		return err
 	}
@@ -247,7 +247,7 @@ func checkPerson(s *command.Session) error {
 // noteUnknownCustomer warns if a customer has no contract. That is not an error, because the contract may be
 // loaded later.
 func noteUnknownCustomer(s *command.Session, name string) {
-	all, err := contracts.AllContracts(s)
+	all, err := contracts.ReadAll(s)
 	belongsToCustomer := func(c apiv1.Contract) bool { return c.Customer == name }
 	if err != nil || slices.ContainsFunc(all.Value.Contracts, belongsToCustomer) {
 		return
@@ -273,15 +273,15 @@ func printToken(s *command.Session, a *client.Answer[apiv1.Token], err error) er
 		}
 		redacted := a.Value
 		redacted.Token = ""
-		return s.PrintOwn(map[string]any{"token": redacted, "file": file}, func(p *command.Page) {
+		return s.PrintValue(map[string]any{"token": redacted, "file": file}, func(p *command.Page) {
 			showNewToken(p, redacted)
-			p.Paragraph("The token is in %s.", command.Clean(file))
+			p.Paragraph("The token is in %s.", command.Sanitise(file))
 		})
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Token) {
 		showNewToken(p, x)
 		if x.Token != "" {
-			p.Paragraph("token (shown only once)\n%s", command.Clean(x.Token))
+			p.Paragraph("token (shown only once)\n%s", command.Sanitise(x.Token))
 		}
 	})
 }
@@ -301,13 +301,13 @@ func tokenList(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.TokenList) {
-		command.List(p, noun.TokenColumns, list.Tokens)
+		command.PrintList(p, noun.TokenColumns, list.Tokens)
 	})
 }
 
 func readAllTokens(s *command.Session) (*client.Answer[apiv1.TokenList], error) {
 	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.TokenList], error) {
-		return command.Pages(func(after uint64) (*client.Answer[apiv1.TokenList], error) {
+		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.TokenList], error) {
 			if s.Bool("revoked") {
 				return c.RevokedTokens(s.Ctx(), client.NumberPage{After: after}, o...)
 			}
@@ -362,7 +362,7 @@ func tokenRevoke(s *command.Session) error {
 		return c.RevokeToken(ctx, id)
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, token apiv1.Token) {
-		p.Line("Token %d (%s, %s) is revoked.", token.ID, command.Clean(token.Name), command.Clean(string(token.Role)))
+		p.Line("Token %d (%s, %s) is revoked.", token.ID, command.Sanitise(token.Name), command.Sanitise(string(token.Role)))
 		showCreatedWithToken(s, p, token)
 	})
 }
@@ -414,7 +414,7 @@ func showToken(p *command.Page, x apiv1.Token) { p.Fields(noun.TokenColumns.Deta
 func showNewToken(p *command.Page, token apiv1.Token) {
 	if p.Brief {
 		access := humanize.JoinNonEmpty(", for ", string(token.Role), noun.TokenScope(token))
-		p.Done("create", "token %s (number %d) with the role %s", token.Name, token.ID, access)
+		p.Confirm("create", "token %s (number %d) with the role %s", token.Name, token.ID, access)
 	} else {
 		showToken(p, token)
 	}
@@ -447,7 +447,7 @@ func tokenUpdate(s *command.Session) error {
 	if limits.MaxHeadStart, err = readMaxPriority(s); err != nil {
 		return err
 	}
-	if pools, err := s.List("pools"); err != nil {
+	if pools, err := s.ListFlag("pools"); err != nil {
 		return err
 	} else if s.IsSet("pools") {
 		limits.Pools = &pools
@@ -455,13 +455,13 @@ func tokenUpdate(s *command.Session) error {
 	if limits == (apiv1.TokenLimits{}) {
 		return s.Usagef("--pools, --max-leases, --max-tickets or --max-head-start is missing")
 	}
-	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Token], error) {
+	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.Token], error) {
 		return c.Token(s.Ctx(), id)
 	})
 	if err != nil {
 		return err
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
 		return c.LimitToken(ctx, id, limits)
 	})
 	if err != nil {
@@ -475,8 +475,8 @@ func tokenUpdate(s *command.Session) error {
 			MaxHeadStart: &token.MaxHeadStart,
 		}
 	}
-	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, token apiv1.Token) {
-		p.Updated("token "+token.Name, noun.Changes(fields(before), fields(token)))
+	return command.PrintAnswer(s, a, command.BriefOrDetailed(func(p *command.Page, token apiv1.Token) {
+		p.ConfirmUpdate("token "+token.Name, noun.Changes(fields(before), fields(token)))
 	}, showToken))
 }
 
@@ -485,7 +485,7 @@ func tokenUpdate(s *command.Session) error {
 func showCreatedWithToken(s *command.Session, p *command.Page, x apiv1.Token) {
 	for _, child := range x.Made {
 		p.Line("It created token %d (%s, %s), which still works. To revoke that one too: `licet token revoke %[1]d`",
-			child.ID, command.Clean(child.Name), command.Clean(child.Role))
+			child.ID, command.Sanitise(child.Name), command.Sanitise(child.Role))
 	}
 	var entries apiv1.AuditList
 	actor := "token-" + humanize.FormatUint(x.ID)
@@ -520,7 +520,7 @@ func readMaxPriority(s *command.Session) (*uint32, error) {
 	if !s.IsSet("max-head-start") {
 		return nil, nil
 	}
-	seconds, err := s.Whole("max-head-start", noun.InSeconds, 0, base.MaxTTL)
+	seconds, err := s.ScaledFlag("max-head-start", noun.InSeconds, 0, base.MaxTTL)
 	return &seconds, err
 }
 
@@ -540,7 +540,7 @@ func readTokenLimits(s *command.Session, request *apiv1.TokenCreation) error {
 		request.MaxHeadStart = *headStart
 	}
 	if s.IsSet("expires") {
-		until, err := s.TimeOf("expires", true)
+		until, err := s.TimeFlag("expires", true)
 		if err != nil {
 			return err
 		}

@@ -19,7 +19,7 @@ on macOS, and /etc/licet on Linux. For a named-user application, set LICET_CONNE
 // its CA certificate and a token. The token is filled in last.
 type connectionFile struct {
 	connection.File
-	output *command.Saving
+	output *command.OutputFile
 }
 
 func oneLineFlag() cli.Flag {
@@ -63,9 +63,9 @@ func prepareConnectionFile(s *command.Session, name string) (*connectionFile, er
 		return nil, err
 	}
 	defer c.Close()
-	output, err := s.SaveTo(name, command.SecretMode)
+	output, err := s.OpenOutput(name, command.SecretMode)
 	if err != nil {
-		return nil, command.NotSaved(name, err)
+		return nil, command.SaveError(name, err)
 	}
 	endpoints, err := desktopEndpoints(s, c)
 	if err != nil {
@@ -91,7 +91,7 @@ func desktopEndpoints(s *command.Session, c *client.Client) ([]string, error) {
 	}
 	a, err := c.Members(s.Ctx())
 	var members []apiv1.Member
-	endpoints := s.EachNode(c)
+	endpoints := s.NodeEndpoints(c)
 	switch {
 	case err == nil:
 		members = a.Value.Members
@@ -108,7 +108,7 @@ func desktopEndpoints(s *command.Session, c *client.Client) ([]string, error) {
 		if m.HTTP == "" {
 			s.Note("member %s is unreachable, so its address may be missing from the file. "+
 				"Add the address, or the desktops at its site can't keep working through a network partition",
-				command.Clean(m.ID))
+				command.Sanitise(m.ID))
 		}
 	}
 	return endpoints, nil
@@ -124,7 +124,7 @@ func (f *connectionFile) saveAndPrint(s *command.Session, token apiv1.Token) err
 		err = f.output.Commit()
 	}
 	if err != nil {
-		return tokenNotSavedError(token, command.NotSaved(name, err))
+		return tokenNotSavedError(token, command.SaveError(name, err))
 	}
 	if out := s.String("out"); out != "" {
 		if err := s.Save(out, []byte(f.Token+"\n"), command.SecretMode); err != nil {
@@ -135,11 +135,11 @@ func (f *connectionFile) saveAndPrint(s *command.Session, token apiv1.Token) err
 		s.Note("the addresses in the connection file work only on this machine")
 	}
 	output := map[string]any{"token": token, "connection": name, "endpoints": f.Endpoints}
-	return s.PrintOwn(output, func(p *command.Page) {
+	return s.PrintValue(output, func(p *command.Page) {
 		showNewToken(p, token)
 		p.Paragraph(
 			"The connection file is %s. It points to %s.",
-			command.Clean(name),
+			command.Sanitise(name),
 			strings.Join(f.Endpoints, ", "),
 		)
 		p.Line("`licet help token create` says where desktops look for it.")

@@ -27,11 +27,11 @@ func Webhook() *cli.Command {
 	args := []string{"NAME", "URL"}
 	return command.Group("webhook", "send notifications to a chat service or a program",
 		command.Verb{
-			Name:  "create",
-			Usage: "create a webhook",
-			Args:  args,
-			Run:   webhookPut,
-			New:   true,
+			Name:         "create",
+			Usage:        "create a webhook",
+			Args:         args,
+			Run:          webhookPut,
+			BriefInPipes: true,
 			Flags: command.ReplaceFlags(
 				kindsFlag("all"),
 				&cli.BoolFlag{Name: "replace", Usage: "if the webhook exists, replace it"},
@@ -41,19 +41,19 @@ func Webhook() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "update", Usage: "change a webhook's URL or its kinds of notifications", Args: args,
-			Run: webhookPut, New: true,
+			Run: webhookPut, BriefInPipes: true,
 			Flags: command.ReplaceFlags(kindsFlag("as before")),
 			About: "The URL is a secret that the cluster never shows, so you must " +
 				"specify it even if it doesn't change.",
 		}.Command(),
 		command.Verb{Name: "list", Usage: "list the webhooks", Flags: command.ViewFlags(), Run: webhookList}.Command(),
 		command.Verb{
-			Name:  "delete",
-			New:   true,
-			Usage: "delete a webhook",
-			Args:  []string{"NAME"},
-			Flags: command.ReplaceFlags(),
-			Run:   webhookDelete,
+			Name:         "delete",
+			BriefInPipes: true,
+			Usage:        "delete a webhook",
+			Args:         []string{"NAME"},
+			Flags:        command.ReplaceFlags(),
+			Run:          webhookDelete,
 		}.Command(),
 		command.Verb{
 			Name: "test", Usage: "send a test notification to a webhook, and show its response",
@@ -84,7 +84,7 @@ func webhookPut(s *command.Session) error {
 		return err
 	}
 	var before apiv1.Webhook
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Webhook], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Webhook], error) {
 		if before, err = findWebhook(s, c, name); err != nil {
 			return nil, err
 		}
@@ -98,11 +98,11 @@ func webhookPut(s *command.Session) error {
 				"there is no webhook %s", name)
 		case isUpdate:
 			definition.Kinds = before.Kinds
-			return command.UnlessChanged(ctx, s, before.Revision, put)
+			return command.SendIfUnchanged(ctx, s, before.Revision, put)
 		case s.Bool("replace"):
 			return put(ctx)
 		}
-		a, err := command.UnlessChanged(ctx, s, client.AbsentRevision, put)
+		a, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
 		return a, explainAlreadyExists(err, "Webhook "+name, "`licet settings webhook update` changes it.")
 	})
 	if err != nil {
@@ -113,15 +113,15 @@ func webhookPut(s *command.Session) error {
 	if before.Name != "" {
 		s.NoteChanges(changes)
 	}
-	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, w apiv1.Webhook) {
+	return command.PrintAnswer(s, a, command.BriefOrDetailed(func(p *command.Page, w apiv1.Webhook) {
 		switch {
 		case before.Name == "":
-			p.Done("create", "webhook %s for these notifications: %s", name, formatKinds(w.Kinds))
+			p.Confirm("create", "webhook %s for these notifications: %s", name, formatKinds(w.Kinds))
 		case changes == nil:
 			// Only the secret part of the URL can have changed.
-			p.Done("update", "the URL of webhook %s", name)
+			p.Confirm("update", "the URL of webhook %s", name)
 		default:
-			p.Updated("webhook "+name, changes)
+			p.ConfirmUpdate("webhook "+name, changes)
 		}
 	}, showWebhook))
 }
@@ -159,8 +159,8 @@ func webhookDelete(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Webhook], error) {
 		return c.DeleteWebhook(ctx, name)
 	}
-	return command.ChangeAndPrint(s, send, command.BriefOr(func(p *command.Page, w apiv1.Webhook) {
-		p.Done("delete", "webhook %s", w.Name)
+	return command.ChangeAndPrint(s, send, command.BriefOrDetailed(func(p *command.Page, w apiv1.Webhook) {
+		p.Confirm("delete", "webhook %s", w.Name)
 	}, showWebhook))
 }
 

@@ -45,7 +45,7 @@ func Account() *cli.Command {
 			Run: setAccountState(apiv1.AccountStateActive),
 		}.Command(),
 		command.Verb{
-			Name: "update", New: true, Usage: "move a user to another area", Args: oneUser,
+			Name: "update", BriefInPipes: true, Usage: "move a user to another area", Args: oneUser,
 			Flags: command.ReplaceFlags(area()), Run: accountMove,
 			About: "An active user needs a free seat in the new area.",
 		}.Command(),
@@ -242,18 +242,18 @@ func changeAccount(
 	s *command.Session, verb string,
 	send func(context.Context, *client.Client) (*client.Answer[apiv1.AccountChanged], error),
 ) error {
-	a, err := command.Change(s, send)
+	a, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.AccountChanged) {
-		p.Done(verb, "user %s; area %s has %d of %d seats in use", x.Account.Name, x.Account.Area, x.Totals.Active,
+	return command.PrintAnswer(s, a, command.BriefOrDetailed(func(p *command.Page, x apiv1.AccountChanged) {
+		p.Confirm(verb, "user %s; area %s has %d of %d seats in use", x.Account.Name, x.Account.Area, x.Totals.Active,
 			x.Totals.Maximum)
 	}, showAccountChange))
 }
 
 func updateAccount(s *command.Session, serial uint64, name string, change apiv1.AccountChange) error {
-	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Account], error) {
+	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.Account], error) {
 		return c.Account(s.Ctx(), serial, name)
 	})
 	if err != nil {
@@ -262,7 +262,7 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
 		return c.ChangeAccount(ctx, serial, name, change)
 	}
-	a, err := command.Change(s, send)
+	a, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
@@ -274,8 +274,8 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 			"exempt": noun.DormancyExemption(x),
 		}
 	}
-	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.AccountChanged) {
-		p.Updated("user "+before.Name, noun.Changes(fields(before), fields(x.Account)))
+	return command.PrintAnswer(s, a, command.BriefOrDetailed(func(p *command.Page, x apiv1.AccountChanged) {
+		p.ConfirmUpdate("user "+before.Name, noun.Changes(fields(before), fields(x.Account)))
 	}, showAccountChange))
 }
 
@@ -313,7 +313,7 @@ func showAccount(p *command.Page, account apiv1.Account, deleted bool) {
 	if account.Login != nil {
 		loginState := "allowed"
 		if !account.Login.Allowed {
-			loginState = p.Word("refused|denied") + " (" + account.Login.Reason + ")"
+			loginState = p.ChooseWording("refused|denied") + " (" + account.Login.Reason + ")"
 		}
 		fields = append(fields, "login", loginState, "last login", noun.FormatValue(noun.LastLogin(account)))
 	}
@@ -352,7 +352,7 @@ func accountList(s *command.Session) error {
 
 func printAccounts(s *command.Session, serial uint64, filters ...client.ReadOption) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AccountList], error) {
-		return command.Pages(func(after string) (*client.Answer[apiv1.AccountList], error) {
+		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.AccountList], error) {
 			return c.Accounts(s.Ctx(), serial, client.AccountPage{After: after}, slices.Concat(o, filters)...)
 		}, func(l *apiv1.AccountList) string { return l.Next })
 	}
@@ -360,7 +360,7 @@ func printAccounts(s *command.Session, serial uint64, filters ...client.ReadOpti
 		for n := range list.Accounts {
 			markProviderBlock(p, &list.Accounts[n])
 		}
-		command.List(p, noun.AccountColumns, list.Accounts)
+		command.PrintList(p, noun.AccountColumns, list.Accounts)
 	})
 }
 
@@ -442,7 +442,7 @@ func importAccounts(
 	s *command.Session, serial uint64, list []accountlist.Account,
 ) (*client.Answer[apiv1.Imported], error) {
 	text := accountlist.Write(list)
-	return command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Imported], error) {
+	return command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Imported], error) {
 		if text != nil && len(text) <= maxUnstagedBytes {
 			return c.ImportAccounts(ctx, serial, text)
 		}
@@ -454,5 +454,5 @@ func importAccounts(
 }
 
 func showImported(p *command.Page, x apiv1.Imported) {
-	p.Done("create", "%d active and %d blocked users", x.Active, x.Blocked)
+	p.Confirm("create", "%d active and %d blocked users", x.Active, x.Blocked)
 }

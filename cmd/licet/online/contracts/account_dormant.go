@@ -63,7 +63,7 @@ func readDormancyArguments(s *command.Session) (serial uint64, days uint32, err 
 		return 0, 0, s.Usagef("--days is missing; " +
 			"it sets the number of days without a login after which a user is dormant")
 	}
-	days, err = s.Whole("days", noun.InDays, 1, accounts.MaxDormantDays)
+	days, err = s.ScaledFlag("days", noun.InDays, 1, accounts.MaxDormantDays)
 	return serial, days, err
 }
 
@@ -130,7 +130,7 @@ func dormantExempt(s *command.Session) error {
 		if s.Bool("off") {
 			return s.Usagef("--off ends the exemption now, so omit --until")
 		}
-		until, err := s.TimeOf("until", true)
+		until, err := s.TimeFlag("until", true)
 		if err != nil {
 			return err
 		}

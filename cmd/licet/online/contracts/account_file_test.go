@@ -33,17 +33,17 @@ func TestSyncOfThoseWhoLeft(t *testing.T) {
 		"all left": {"name;area;state\nann;primary;No\n", " --block-missing 3", "/syncs?areas=primary&block_missing=3", `[]`},
 	} {
 		f := commandtest.NewFake(t, 200, `{"results":[],"active":{},"blocked":{},"missing":[],"missing_total":0}`)
-		got := run(t, commandtest.At(f.Server), strings.Fields("account sync 1 "+peopleFile(t, test.file)+test.flags)...)
-		if got.Code != command.ExitOK || fmt.Sprint(f.Asked) != "[POST /v1/instances/1"+test.request+"]" ||
+		got := run(t, commandtest.EnvironFor(f.Server), strings.Fields("account sync 1 "+peopleFile(t, test.file)+test.flags)...)
+		if got.Code != command.ExitOK || fmt.Sprint(f.Requests) != "[POST /v1/instances/1"+test.request+"]" ||
 			f.Bodies[0] != `{"accounts":`+test.body+`}` {
 			t.Errorf("%s: got %+v after requests %s with %s, want success after %s with accounts %s",
-				name, got, f.Asked, f.Bodies, test.request, test.body)
+				name, got, f.Requests, f.Bodies, test.request, test.body)
 		}
 	}
 	f := commandtest.NewFake(t, 200, "{}")
-	got := run(t, commandtest.At(f.Server), "account", "sync", "1",
+	got := run(t, commandtest.EnvironFor(f.Server), "account", "sync", "1",
 		peopleFile(t, "name,area,state\nann,primary,active\n\nANN,primary,inactive\n"))
-	if got.Code != command.ExitRefused || !strings.Contains(got.Err, "line 4 repeats the user from line 2") || len(f.Asked) > 0 {
+	if got.Code != command.ExitRefused || !strings.Contains(got.Err, "line 4 repeats the user from line 2") || len(f.Requests) > 0 {
 		t.Errorf("duplicate user: got %+v, want a rejection that names lines 4 and 2, before any request", got)
 	}
 }
@@ -69,8 +69,8 @@ func TestStagedInVain(t *testing.T) {
 		if test.flag != "" {
 			f.Header = map[string]string{"Licet-Dry-Run": "true"}
 		}
-		run(t, commandtest.At(f.Server), strings.Fields("account import 1 "+file+test.flag)...)
-		last := f.Asked[len(f.Asked)-1]
+		run(t, commandtest.EnvironFor(f.Server), strings.Fields("account import 1 "+file+test.flag)...)
+		last := f.Requests[len(f.Requests)-1]
 		if strings.HasPrefix(last, "DELETE /v1/instances/1/stagings/list-") != test.dropped || strings.Contains(last, "dry_run") {
 			t.Errorf("%s ended with %s", name, last)
 		}
@@ -101,7 +101,7 @@ func TestExportAsSaved(t *testing.T) {
 		},
 	} {
 		f := commandtest.NewFake(t, 200, test.answer)
-		got := run(t, commandtest.At(f.Server), append(strings.Fields("account "+test.args), "1", file)...)
+		got := run(t, commandtest.EnvironFor(f.Server), append(strings.Fields("account "+test.args), "1", file)...)
 		sent := strings.Join(f.Bodies, "")
 		if got.Code != test.code || !strings.Contains(got.Err, test.says) || !strings.Contains(sent, test.sends) ||
 			test.sends == "" && sent != "" {

@@ -65,7 +65,7 @@ func accountSync(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Synced], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Synced], error) {
 		options := []client.SyncOption{
 			client.BlockMissing(uint32(maxMissing)), //nolint:gosec // G115: ParseUint has checked the range
 			client.EmptiedAreas(emptiedAreas...),
@@ -106,7 +106,7 @@ func stageAndApply[T any](
 	ctx context.Context, s *command.Session, c *client.Client, serial uint64, list []apiv1.StagedAccount,
 	apply func(apiv1.StagedList) (*client.Answer[T], error),
 ) (a *client.Answer[T], err error) {
-	progress := s.ProgressOf("users sent", int64(len(list)), formatCount)
+	progress := s.NewProgress("users sent", int64(len(list)), formatCount)
 	upload, err := c.Stage(ctx, serial, list, func(accounts int) { progress.Add(int64(accounts)) })
 	progress.Done()
 	if err == nil {

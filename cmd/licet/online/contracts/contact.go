@@ -15,7 +15,7 @@ import (
 func contactVerb() command.Verb {
 	return command.Verb{
 		Name: "contact", Usage: "show or change the contact address that receives a contract's notifications",
-		Args: []string{"CONTRACT"}, Run: contractContact, New: true,
+		Args: []string{"CONTRACT"}, Run: contractContact, BriefInPipes: true,
 		Flags: command.ReplaceFlags(&cli.StringFlag{Name: "set", Usage: "send notifications to `ADDRESS`"},
 			&cli.BoolFlag{Name: "own", Usage: "go back to the address in the signed contract"}),
 		About: "Without --set or --own, the command shows the address.",
@@ -35,7 +35,7 @@ func contractContact(s *command.Session) error {
 			return s.Usagef("--set and --own can't be used together")
 		}
 	}
-	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Responsible], error) {
+	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.Responsible], error) {
 		return c.Responsible(s.Ctx(), s.Args[0])
 	})
 	if err != nil {
@@ -54,7 +54,7 @@ func contractContact(s *command.Session) error {
 		if p.Brief && (address != "" || s.Bool("own")) {
 			oldFields := map[string]string{"contact": before.Address}
 			newFields := map[string]string{"contact": r.Address}
-			p.Updated("contract "+r.Contract, noun.Changes(oldFields, newFields))
+			p.ConfirmUpdate("contract "+r.Contract, noun.Changes(oldFields, newFields))
 			return
 		}
 		source := "comes from the signed contract"

@@ -68,11 +68,11 @@ func Contract() *cli.Command {
 
 // ReadSigned returns the signed contract in the file of the first argument, with its binding.
 func ReadSigned(s *command.Session) (string, error) {
-	content, err := s.ReadFile("FILE", s.Args[0], command.MaxInput)
+	content, err := s.ReadFile("FILE", s.Args[0], command.MaxInputSize)
 	if err != nil {
 		return "", err
 	}
-	document, binding, err := s.ContractIn(string(content))
+	document, binding, err := s.ExtractContract(string(content))
 	if err != nil {
 		return "", err
 	}
@@ -99,12 +99,12 @@ func contractApply(s *command.Session) error {
 			showShortfalls(s, p, c.ID)
 		}
 	}
-	return command.ChangeAndPrint(s, send, command.BriefOr(confirm, showContract))
+	return command.ChangeAndPrint(s, send, command.BriefOrDetailed(confirm, showContract))
 }
 
 // showShortfalls names the pools that keep people from using all seats of a contract.
 func showShortfalls(s *command.Session, p *command.Page, id string) {
-	all, err := AllContracts(s)
+	all, err := ReadAll(s)
 	if err != nil {
 		return // the contract is loaded, and `licet doctor` has the same warnings
 	}
@@ -119,7 +119,7 @@ func showShortfalls(s *command.Session, p *command.Page, id string) {
 
 func confirmContract(p *command.Page, c apiv1.Contract) {
 	grants := humanize.AbbreviateList(noun.DescribeGrants(c))
-	p.Done("load", "contract %s. Revision %d grants %s until %s", c.ID, c.Revision, grants,
+	p.Confirm("load", "contract %s. Revision %d grants %s until %s", c.ID, c.Revision, grants,
 		humanize.LastDay(c.Expiry))
 	for _, line := range contractNotes(c) {
 		p.Line("%s", line)
@@ -152,22 +152,22 @@ func contractShow(s *command.Session) error {
 	return command.ReadAndPrint(s, read, showContract)
 }
 
-// AllContracts reads all pages of the list of contracts.
-func AllContracts(s *command.Session) (*client.Answer[apiv1.ContractList], error) {
+// ReadAll reads all pages of the list of contracts.
+func ReadAll(s *command.Session) (*client.Answer[apiv1.ContractList], error) {
 	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ContractList], error) {
-		return command.Pages(func(after string) (*client.Answer[apiv1.ContractList], error) {
+		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.ContractList], error) {
 			return c.Contracts(s.Ctx(), client.ContractPage{After: after}, o...)
 		}, func(l *apiv1.ContractList) string { return l.Next })
 	})
 }
 
 func contractList(s *command.Session) error {
-	all, err := AllContracts(s)
+	all, err := ReadAll(s)
 	if err != nil {
 		return err
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.ContractList) {
-		command.List(p, noun.ContractColumns, list.Contracts)
+		command.PrintList(p, noun.ContractColumns, list.Contracts)
 	})
 }
 
@@ -175,12 +175,12 @@ func showContract(p *command.Page, c apiv1.Contract) {
 	p.Fields(noun.ContractColumns.Details(c)...)
 	if len(c.Areas) > 0 {
 		p.Line("")
-		command.List(p, noun.ContractAreaColumns, noun.ContractAreasOf(c, nil))
+		command.PrintList(p, noun.ContractAreaColumns, noun.ContractAreasOf(c, nil))
 	}
 	products := noun.ContractProductsOf(c)
 	if len(products) > 0 {
 		p.Line("")
-		command.List(p, noun.ContractProductColumns, products)
+		command.PrintList(p, noun.ContractProductColumns, products)
 	}
 	for _, line := range contractNotes(c) {
 		p.Line("%s", line)

@@ -49,17 +49,17 @@ func Instance() *cli.Command {
 			Run:   instanceShow,
 		}.Command(),
 		command.Verb{
-			Name:  "update",
-			New:   true,
-			Usage: "change an instance's allocation, site or note",
-			Args:  []string{"INSTANCE"},
-			Run:   instanceUpdate,
-			Flags: command.ReplaceFlags(command.FieldFlags(noun.InstanceChangeFields, allocate(), out())...),
+			Name:         "update",
+			BriefInPipes: true,
+			Usage:        "change an instance's allocation, site or note",
+			Args:         []string{"INSTANCE"},
+			Run:          instanceUpdate,
+			Flags:        command.ReplaceFlags(command.FieldFlags(noun.InstanceChangeFields, allocate(), out())...),
 			About: "Areas that you don't name keep their allocation. You can always reduce an allocation.\n" +
 				"Changing the allocation creates a new license key, and the old key becomes stale.",
 		}.Command(),
 		command.Verb{
-			Name: "delete", New: true, Usage: "delete an instance permanently", Args: []string{"INSTANCE"},
+			Name: "delete", BriefInPipes: true, Usage: "delete an instance permanently", Args: []string{"INSTANCE"},
 			Flags: command.WriteFlags(), Run: instanceWrite("delete", "instance", (*client.Client).RemoveInstance),
 			About: "The license key stops working, and the instance's allocation is immediately available to other\n" +
 				"instances.",
@@ -72,7 +72,7 @@ func Instance() *cli.Command {
 			Run:   instanceKey,
 		}.Command(),
 		command.Verb{
-			Name: "replace-key", New: true, Usage: "replace a license key that has leaked", Args: []string{"INSTANCE"},
+			Name: "replace-key", BriefInPipes: true, Usage: "replace a license key that has leaked", Args: []string{"INSTANCE"},
 			Flags: command.WriteFlags(out()),
 			Run:   instanceWrite("replace", "the license key of instance", (*client.Client).ReplaceInstanceKey),
 			About: "All earlier keys stop working, and the instance keeps its users. Install the new key in the\n" +
@@ -117,7 +117,7 @@ func readQuantities(s *command.Session, flag string) (apiv1.Quantities, error) {
 	if flag == "product" {
 		kind = flag
 	}
-	for _, text := range command.Items(s.StringSlice(flag)) {
+	for _, text := range command.SplitItems(s.StringSlice(flag)) {
 		area, count, ok := strings.Cut(text, "=")
 		if !ok {
 			return nil, s.Usagef("--%s: %.60q is not of the form %s=NUMBER", flag, text, strings.ToUpper(kind))
@@ -173,11 +173,11 @@ func instanceCreate(s *command.Session) error {
 }
 
 func createInstance(s *command.Session, creation apiv1.InstanceCreation) error {
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.CreateInstanceFor(ctx, creation)
 	})
 	return printInstance(s, a, err, func(p *command.Page, x apiv1.Instance) {
-		p.Done("create", "instance %s with the serial number %d", x.Name, x.Serial)
+		p.Confirm("create", "instance %s with the serial number %d", x.Name, x.Serial)
 	})
 }
 
@@ -196,17 +196,17 @@ func instanceUpdate(s *command.Session) error {
 			return err
 		}
 	}
-	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Instance], error) {
+	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.Instance(s.Ctx(), serial)
 	})
 	if err != nil {
 		return err
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.ChangeInstance(ctx, serial, change)
 	})
 	return printInstance(s, a, err, func(p *command.Page, x apiv1.Instance) {
-		p.Updated("instance "+x.Name, noun.Changes(updatableFields(before), updatableFields(x)))
+		p.ConfirmUpdate("instance "+x.Name, noun.Changes(updatableFields(before), updatableFields(x)))
 		showExcessUsers(p, x)
 	})
 }
@@ -223,7 +223,7 @@ func updatableFields(x apiv1.Instance) any {
 func showExcessUsers(p *command.Page, x apiv1.Instance) {
 	for _, area := range noun.AreasOf(x) {
 		if area.MustRemove > 0 {
-			p.Line("Warning: area %s has %s too many.", command.Clean(area.Name),
+			p.Line("Warning: area %s has %s too many.", command.Sanitise(area.Name),
 				humanize.Plural(area.MustRemove, "active user"))
 		}
 	}
@@ -245,15 +245,15 @@ func printInstance(
 		}
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, instance apiv1.Instance) {
-		command.BriefOr(confirm, showInstance)(p, instance)
+		command.BriefOrDetailed(confirm, showInstance)(p, instance)
 		switch {
 		case instance.Key == "":
 		case file != "":
-			p.Paragraph("The license key is in %s.", command.Clean(file))
+			p.Paragraph("The license key is in %s.", command.Sanitise(file))
 		case p.Brief:
-			p.Line("`licet instance key %s` prints its new license key.", command.Clean(instance.Name))
+			p.Line("`licet instance key %s` prints its new license key.", command.Sanitise(instance.Name))
 		default:
-			p.Line("\nlicense key\n%s", command.Clean(instance.Key))
+			p.Line("\nlicense key\n%s", command.Sanitise(instance.Key))
 		}
 	})
 }
@@ -271,11 +271,11 @@ func instanceWrite(
 		change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 			return send(c, ctx, serial)
 		}
-		confirm := func(p *command.Page, x apiv1.Instance) { p.Done(verb, "%s %s", object, x.Name) }
+		confirm := func(p *command.Page, x apiv1.Instance) { p.Confirm(verb, "%s %s", object, x.Name) }
 		if verb != "replace" { // Only a replacement issues a key.
-			return command.ChangeAndPrint(s, change, command.BriefOr(confirm, showInstance))
+			return command.ChangeAndPrint(s, change, command.BriefOrDetailed(confirm, showInstance))
 		}
-		a, err := command.Change(s, change)
+		a, err := command.SendChange(s, change)
 		return printInstance(s, a, err, confirm)
 	}
 }
@@ -304,7 +304,7 @@ func instanceList(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.InstanceList) {
-		command.List(p, noun.InstanceColumns, list.Instances)
+		command.PrintList(p, noun.InstanceColumns, list.Instances)
 	})
 }
 
@@ -320,7 +320,7 @@ func instanceKey(s *command.Session) error {
 		return err
 	}
 	if s.Bool("proof") && a.Value.Proof == "" {
-		return command.Unproven("the license key")
+		return command.NoProofError("the license key")
 	}
 	text := s.WithProof(a.Value.Proof, a.Value.Key)
 	file := s.String("out")
@@ -331,7 +331,7 @@ func instanceKey(s *command.Session) error {
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, k apiv1.LicenseKey) {
 		if file != "" {
-			p.Line("The license key of instance %d, revision %d, is in %s.", k.Serial, k.Revision, command.Clean(file))
+			p.Line("The license key of instance %d, revision %d, is in %s.", k.Serial, k.Revision, command.Sanitise(file))
 			return
 		}
 		p.Line("%s", text)
@@ -357,7 +357,7 @@ func instanceActivate(s *command.Session) error {
 		return s.Usagef("--key: %s is empty", s.String("key"))
 	}
 	s.LicenseKey = key
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.Activate(ctx, key, active)
 	})
 	if client.CodeOf(err) == apiv1.CodeUnauthorized && !strings.HasPrefix(key, signed.LicenseKeyKind) {
@@ -366,8 +366,8 @@ func instanceActivate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.Instance) {
-		p.Done("activate", "instance %s", x.Name)
+	return command.PrintAnswer(s, a, command.BriefOrDetailed(func(p *command.Page, x apiv1.Instance) {
+		p.Confirm("activate", "instance %s", x.Name)
 		showExcessUsers(p, x)
 	}, showInstance))
 }
@@ -379,7 +379,7 @@ func showInstance(p *command.Page, instance apiv1.Instance) {
 	}
 	p.Fields(fields...)
 	p.Line("")
-	command.List(p, noun.InstanceAreaColumns, noun.AreasOf(instance))
+	command.PrintList(p, noun.InstanceAreaColumns, noun.AreasOf(instance))
 	for _, area := range noun.AreasOf(instance) {
 		if p.Brief && area.Limit != nil {
 			p.Line("In area %s, the contracts leave this instance only %d of the %d licenses that are allocated to it.",
@@ -388,7 +388,7 @@ func showInstance(p *command.Page, instance apiv1.Instance) {
 	}
 	if len(instance.Senders) > 0 && (p.Brief || instance.SendersDisagree) {
 		p.Line("")
-		command.List(p, noun.SenderColumns, instance.Senders)
+		command.PrintList(p, noun.SenderColumns, instance.Senders)
 	}
 	for _, line := range noun.InstanceWarnings(instance) {
 		p.Line("%s", line)

@@ -17,10 +17,10 @@ import (
 const listInstancesHint = "`licet instance list` shows the instances with their names and serial numbers."
 
 // readSerial reads the first argument, which is an instance's serial number or its name.
-func readSerial(s *command.Session) (uint64, error) { return SerialOf(s, s.Args[0]) }
+func readSerial(s *command.Session) (uint64, error) { return ResolveSerial(s, s.Args[0]) }
 
-// SerialOf finds the instance that a name or a serial number stands for.
-func SerialOf(s *command.Session, text string) (uint64, error) {
+// ResolveSerial finds the instance that a name or a serial number stands for.
+func ResolveSerial(s *command.Session, text string) (uint64, error) {
 	if humanize.IsDigits(humanize.StripSeparators(text)) || signed.CheckName("", text) != nil {
 		n, err := humanize.ParseUint(text, 1, humanize.MaxSafeInteger)
 		if err != nil {
@@ -81,7 +81,7 @@ func serialByName(s *command.Session, all []apiv1.Instance, name string) (uint64
 
 func readAllInstances(s *command.Session, contract string) (*client.Answer[apiv1.InstanceList], error) {
 	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.InstanceList], error) {
-		return command.Pages(func(after uint64) (*client.Answer[apiv1.InstanceList], error) {
+		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.InstanceList], error) {
 			return c.Instances(s.Ctx(), client.InstancePage{Contract: contract, After: after}, o...)
 		}, func(l *apiv1.InstanceList) uint64 { return l.Next })
 	})

@@ -76,7 +76,7 @@ func readDirectoryUsers(
 			"already have one", humanize.Plural(builder.disabled, "disabled account"))
 	}
 	if len(builder.accounts)+len(builder.emptiedAreas) == 0 {
-		return nil, nil, d.Nobody()
+		return nil, nil, d.NoUsersError()
 	}
 	for _, area := range areas {
 		builder.noteEmptyArea(s, area.name)
@@ -89,7 +89,7 @@ func (builder *userListBuilder) build(
 	s *command.Session, d *directory.Directory, serial uint64, areas []ldapArea,
 ) error {
 	for _, area := range areas {
-		people, err := d.People("area "+area.name, area.filter)
+		people, err := d.FindPeople("area "+area.name, area.filter)
 		if err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func (builder *userListBuilder) build(
 		builder.addExistingAccounts(a.Value.Accounts)
 		page.After = a.Value.Next
 		if page.After == "" {
-			return builder.resolveNames(d.Named)
+			return builder.resolveNames(d.FindByName)
 		}
 	}
 }

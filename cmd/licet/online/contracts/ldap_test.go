@@ -32,7 +32,7 @@ func TestListing(t *testing.T) {
 	l.addEntries("nobody", nil)
 	l.addEntries("extranet", people("2 ann", "3 Eve"))
 	l.addEntries("primary", append(people("2 ann", "4 eve", "-5 bob", "6 fay"),
-		directory.Person{DN: "7", Enabled: true, Fault: errors.New("no mail")}))
+		directory.Person{DN: "7", Enabled: true, NameErr: errors.New("no mail")}))
 	err := l.resolveNames(nil)
 	want := []apiv1.StagedAccount{
 		{Name: "ann", Area: "extranet", ExternalID: "2"},
@@ -134,9 +134,9 @@ func TestDirectoryAreas(t *testing.T) {
 
 // A directory that is not there, or says nothing, is one that can't be reached (exit code 6).
 func TestDirectoryUnreachable(t *testing.T) {
-	got := run(t, nil, "account", "sync", "1", "--ldap", "ldap://"+commandtest.Nobody, "--base", "dc=acme", "--area", "primary")
+	got := run(t, nil, "account", "sync", "1", "--ldap", "ldap://"+commandtest.UnreachableAddress, "--base", "dc=acme", "--area", "primary")
 	if got.Code != command.ExitUnreachable ||
-		!strings.Contains(got.Err, "directory "+commandtest.Nobody+": licet could not connect") ||
+		!strings.Contains(got.Err, "directory "+commandtest.UnreachableAddress+": licet could not connect") ||
 		!strings.Contains(got.Err, "Nothing was changed.") {
 		t.Errorf("unreachable directory: got %+v, want a connection error saying that nothing was changed", got)
 	}
@@ -156,7 +156,7 @@ func TestDirectoriesPage(t *testing.T) {
 			args = append(args, strings.Trim(word, "'"))
 		}
 		// What is missing is its files.
-		got := run(t, commandtest.At(node.Server), args...)
+		got := run(t, commandtest.EnvironFor(node.Server), args...)
 		if got.Code != command.ExitUsage || !strings.Contains(got.Err, "/etc/licet/ldap") {
 			t.Errorf("command %q: got %+v, want a usage error about a file in /etc/licet/ldap", args, got)
 		}

@@ -53,8 +53,8 @@ func (builder *userListBuilder) addEntries(area string, people []directory.Perso
 		case builder.seen[p.DN]:
 		case !p.Enabled:
 			builder.disabled++
-		case p.Fault != nil:
-			builder.skipped = append(builder.skipped, fmt.Sprintf("%s: %v", p.DN, p.Fault))
+		case p.NameErr != nil:
+			builder.skipped = append(builder.skipped, fmt.Sprintf("%s: %v", p.DN, p.NameErr))
 		default:
 			if builder.entries[key] == nil {
 				builder.order = append(builder.order, key)

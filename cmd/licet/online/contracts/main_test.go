@@ -2,4 +2,4 @@ package contracts
 
 import "github.com/licet/licet/cmd/licet/command/commandtest"
 
-var run = commandtest.Only(Account)
+var run = commandtest.CommandRunner(Account)

@@ -24,7 +24,7 @@ func quotaGroup() *cli.Command {
 			Flags: command.ViewFlags(), Run: quotaList,
 		}.Command(),
 		command.Verb{
-			Name: "set", Usage: "create or update the quota of a site", Args: site, Run: quotaSet, New: true,
+			Name: "set", Usage: "create or update the quota of a site", Args: site, Run: quotaSet, BriefInPipes: true,
 			Flags: command.ReplaceFlags(
 				&cli.StringSliceFlag{
 					Name:  "area",
@@ -62,7 +62,7 @@ func quotaSet(s *command.Session) error {
 		return s.Usagef("--area or --product is missing")
 	}
 	before := apiv1.Share{Revision: client.AbsentRevision}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Share], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Share], error) {
 		all, err := c.Shares(s.Ctx(), s.Args[0])
 		if err != nil {
 			return nil, err
@@ -79,7 +79,7 @@ func quotaSet(s *command.Session) error {
 		put := func(ctx context.Context) (*client.Answer[apiv1.Share], error) {
 			return c.PutShare(ctx, s.Args[0], s.Args[1], change)
 		}
-		return command.UnlessChanged(ctx, s, before.Revision, put)
+		return command.SendIfUnchanged(ctx, s, before.Revision, put)
 	})
 	if err != nil {
 		return err
@@ -88,8 +88,8 @@ func quotaSet(s *command.Session) error {
 	if len(before.Lines) > 0 {
 		s.NoteChanges(changes)
 	}
-	return command.PrintAnswer(s, a, command.BriefOr(
-		func(p *command.Page, x apiv1.Share) { p.Updated("the quota of site "+x.Site, changes) },
+	return command.PrintAnswer(s, a, command.BriefOrDetailed(
+		func(p *command.Page, x apiv1.Share) { p.ConfirmUpdate("the quota of site "+x.Site, changes) },
 		func(p *command.Page, x apiv1.Share) { showQuotas(p, x) }))
 }
 
@@ -111,7 +111,7 @@ func quotaDelete(s *command.Session) error {
 		return c.RemoveShare(ctx, s.Args[0], s.Args[1])
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.Share) {
-		p.Line("Site %s has no quota in contract %s.", command.Clean(x.Site), command.Clean(x.Contract))
+		p.Line("Site %s has no quota in contract %s.", command.Sanitise(x.Site), command.Sanitise(x.Contract))
 	})
 }
 

@@ -18,11 +18,11 @@ func requestGroup() *cli.Command {
 	note := func() cli.Flag { return &cli.StringFlag{Name: "note", Usage: "add a one-line note with `TEXT`"} }
 	return command.Group("request", "ask a vendor for more seats, and track your requests",
 		command.Verb{
-			Name:  "create",
-			New:   true,
-			Usage: "ask the vendor for more seats, or to move seats between areas",
-			Args:  []string{"CONTRACT"},
-			Run:   requestOpen,
+			Name:         "create",
+			BriefInPipes: true,
+			Usage:        "ask the vendor for more seats, or to move seats between areas",
+			Args:         []string{"CONTRACT"},
+			Run:          requestOpen,
 			Flags: command.WriteFlags(
 				&cli.StringFlag{Name: "area", Usage: "`AREA` that needs the seats"},
 				&cli.StringFlag{Name: "product", Usage: "`PRODUCT` that needs the seats"},
@@ -98,7 +98,7 @@ func requestOpen(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LicenseRequest], error) {
 		return c.OpenRequest(ctx, opening)
 	}
-	a, err := command.Change(s, send)
+	a, err := command.SendChange(s, send)
 	return printRequest(s, a, err)
 }
 
@@ -120,7 +120,7 @@ func requestClose(state string) func(*command.Session) error {
 		send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LicenseRequest], error) {
 			return c.CloseRequest(ctx, id, apiv1.LicenseRequestClosing{As: state, Note: s.String("note")})
 		}
-		a, err := command.Change(s, send)
+		a, err := command.SendChange(s, send)
 		return printRequest(s, a, err)
 	}
 }
@@ -143,7 +143,7 @@ func printRequest(s *command.Session, a *client.Answer[apiv1.LicenseRequest], er
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.LicenseRequest) {
 		if p.Brief && s.Command.Name != "show" {
-			p.Done(s.Command.Name, "request %d for %s", r.ID, noun.DescribeRequest(r))
+			p.Confirm(s.Command.Name, "request %d for %s", r.ID, noun.DescribeRequest(r))
 		} else {
 			p.Fields(noun.RequestColumns.Details(r)...)
 		}
@@ -158,11 +158,11 @@ func requestList(s *command.Session) error {
 		}
 	}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LicenseRequestList], error) {
-		return command.Pages(func(after uint64) (*client.Answer[apiv1.LicenseRequestList], error) {
+		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.LicenseRequestList], error) {
 			return c.LicenseRequests(s.Ctx(), contract, client.NumberPage{After: after}, o...)
 		}, func(l *apiv1.LicenseRequestList) uint64 { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.LicenseRequestList) {
-		command.List(p, noun.RequestColumns, list.Requests)
+		command.PrintList(p, noun.RequestColumns, list.Requests)
 	})
 }

@@ -55,7 +55,7 @@ func vendorKeyApply(s *command.Session) error {
 		if k := changed.Added; k != nil {
 			name, limits := "", ""
 			if k.Name != "" {
-				name = " (" + command.Clean(k.Name) + ")"
+				name = " (" + command.Sanitise(k.Name) + ")"
 			}
 			if k.Limits != nil {
 				limits = ", within its limits"
@@ -103,7 +103,7 @@ func vendorKeyList(s *command.Session) error {
 				signedWith = k.RevokedWith
 			}
 			rank := humanize.JoinNonEmpty(" of ", strconv.Itoa(ranks[k.Vendor]), k.Vendor)
-			rows = append(rows, []string{rank, k.ID, k.Name, state, since, actor, signedWith, command.PemLine(k.Pem)})
+			rows = append(rows, []string{rank, k.ID, k.Name, state, since, actor, signedWith, command.PEMBody(k.Pem)})
 		}
 		p.Table([]string{"RANK", "ID", "NAME", "STATE", "SINCE", "BY", "SIGNED WITH", "PUBLIC KEY"}, rows)
 	})

@@ -55,7 +55,7 @@ func vendorsAdd(s *command.Session) error {
 	}
 	var keys []byte
 	for _, file := range s.Args[1:] {
-		content, err := s.ReadFile("FILE", file, command.MaxInput)
+		content, err := s.ReadFile("FILE", file, command.MaxInputSize)
 		if err != nil {
 			return err
 		}
@@ -90,12 +90,12 @@ func vendorsRemove(s *command.Session) error {
 }
 
 func changeVendor(s *command.Session, send func(context.Context, *client.Client) (*vendorAnswer, error)) error {
-	a, err := command.Change(s, send)
+	a, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Vendor) {
-		p.Line("%s", command.Clean(noun.DescribeVendorChange(x)))
+		p.Line("%s", command.Sanitise(noun.DescribeVendorChange(x)))
 	})
 }
 
@@ -104,6 +104,6 @@ func vendorsList(s *command.Session) error {
 		return c.Vendors(s.Ctx(), o...)
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.VendorList) {
-		command.List(p, noun.VendorColumns, list.Vendors)
+		command.PrintList(p, noun.VendorColumns, list.Vendors)
 	})
 }

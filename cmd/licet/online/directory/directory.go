@@ -68,15 +68,15 @@ func (d *Directory) Read(read func() error) error {
 	}
 	d.ctx = ctx
 	d.conn = conn
-	d.progress = d.session.ProgressOf("entries read", 0, func(n int64) string { return fmt.Sprint(n) })
+	d.progress = d.session.NewProgress("entries read", 0, func(n int64) string { return fmt.Sprint(n) })
 	err = read()
 	d.progress.Done()
 	d.noteSkipped()
 	return err
 }
 
-// People returns the people whom a filter selects. Errors mention purpose, such as "area primary".
-func (d *Directory) People(purpose, filter string) ([]Person, error) {
+// FindPeople returns the people whom a filter selects. Errors mention purpose, such as "area primary".
+func (d *Directory) FindPeople(purpose, filter string) ([]Person, error) {
 	if err := d.checkGroups(purpose, filter); err != nil {
 		return nil, err
 	}
@@ -88,8 +88,8 @@ func (d *Directory) People(purpose, filter string) ([]Person, error) {
 	return d.peopleOf(entries), nil
 }
 
-// Named returns the people below the base DN who have the given name, whether or not the filter selects them.
-func (d *Directory) Named(name string) ([]Person, error) {
+// FindByName returns the people below the base DN who have the given name, whether or not the filter selects them.
+func (d *Directory) FindByName(name string) ([]Person, error) {
 	entries, err := d.search("("+d.attribute+"="+ldap.EscapeFilter(name)+")", accounts.MaxListed, func(int64) {})
 	if err != nil {
 		return nil, d.explainError(d.ctx, "search for "+name, err)
@@ -97,8 +97,8 @@ func (d *Directory) Named(name string) ([]Person, error) {
 	return d.peopleOf(entries), nil
 }
 
-// Nobody returns the error for a search that has found no users.
-func (d *Directory) Nobody() error {
+// NoUsersError returns the error for a search that has found no users.
+func (d *Directory) NoUsersError() error {
 	return command.Failf(command.ExitRefused,
 		"Nothing was changed. Check --base, the filters and --name-attribute, and that the bind DN is "+
 			"allowed to read the entries. Directories hide unreadable entries without reporting an error.",

@@ -32,7 +32,7 @@ func TestNamesOfEntries(t *testing.T) {
 	var got []string
 	d := &Directory{attribute: "mail"}
 	for _, p := range d.peopleOf(entries("Mail", "ann=ann@acme.example", "bob=", "cid=cid@a,cid@b", "dan==dan")) {
-		got = append(got, fmt.Sprint(p.Fault))
+		got = append(got, fmt.Sprint(p.NameErr))
 	}
 	want := []string{
 		"<nil>",

@@ -19,8 +19,8 @@ type Person struct {
 	DN, Name, ID string
 	// Enabled is false if the entry is disabled or has expired.
 	Enabled bool
-	// Fault says why the entry has no usable name. It is nil if it has one.
-	Fault error
+	// NameErr says why the entry has no usable name. It is nil if it has one.
+	NameErr error
 }
 
 // peopleOf converts LDAP entries to people, and records the entries that it skips.
@@ -31,7 +31,7 @@ func (d *Directory) peopleOf(entries []*ldap.Entry) (people []Person) {
 			continue
 		}
 		p := Person{DN: entry.DN, ID: permanentID(entry), Enabled: isEnabled(entry)}
-		p.Name, p.Fault = nameOf(entry, d.attribute)
+		p.Name, p.NameErr = nameOf(entry, d.attribute)
 		people = append(people, p)
 	}
 	return people

@@ -108,7 +108,7 @@ func runDoctor(s *command.Session) error {
 		d.checkEndpoints(options)
 	}
 	failures := d.Count(health.Failed)
-	if err := s.PrintOwn(map[string]any{"checks": d.Findings}, d.show); err != nil || failures == 0 {
+	if err := s.PrintValue(map[string]any{"checks": d.Findings}, d.show); err != nil || failures == 0 {
 		return err
 	}
 	return &command.Failure{
@@ -124,9 +124,9 @@ func (d *doctor) show(p *command.Page) {
 		if p.Short {
 			name = finding.Title()
 		}
-		p.Line("%-4s  %-13s %s", finding.Result, name, command.Clean(finding.Detail))
+		p.Line("%-4s  %-13s %s", finding.Result, name, command.Sanitise(finding.Detail))
 		if finding.Next != "" {
-			p.Line("      next: %s", command.Clean(finding.Next))
+			p.Line("      next: %s", command.Sanitise(finding.Next))
 		}
 	}
 	p.Line("\n%s: %d ok, %s, %d failed", humanize.Plural(len(d.Findings), "check"),

@@ -14,7 +14,7 @@ func TestDoctorOfTwoSpellings(t *testing.T) {
 		return apiv1.Account{Serial: 7, Name: name, Area: "primary", State: apiv1.AccountStateActive}
 	}
 	f := commandtest.NewFake(t, 200, "")
-	f.Config.Handler = commandtest.PagesOf(map[string]string{
+	f.Config.Handler = commandtest.JSONHandler(map[string]string{
 		"/v1/status": encoded(t, statusOf("lyon", "leader", "lyon", 5000, "a")), "/v1/cluster/members": `{"leader":"lyon","members":[]}`,
 		"/v1/instances?limit=1000": encoded(t, apiv1.InstanceList{Instances: []apiv1.Instance{{Serial: 7, Name: "crm"}}}),
 		"/v1/instances/7/accounts?limit=1000": encoded(t, apiv1.AccountList{
@@ -39,7 +39,7 @@ func TestDoctorOfTwoSpellings(t *testing.T) {
 			},
 		}}}}),
 	})
-	got := run(t, commandtest.At(f.Server), "doctor")
+	got := run(t, commandtest.EnvironFor(f.Server), "doctor")
 	for _, want := range []string{
 		"warn  names         instance 7 (crm) has 2 named users for the same person: chloe\u0301 (primary, active), chloé (primary, active)\n      next: Merge them into one named user with one license: `licet account rename 7 chloé chloé --merge`.",
 		`next: Merge them into one named user with one license: ` + "`" +

@@ -52,7 +52,7 @@ func (d *doctor) checkConfiguredNode(c config.Config, options *client.Options) {
 	if len(endpoints) == 0 {
 		endpoints = []string{c.HTTP.Advertise}
 	}
-	if given, _ := d.Setting("endpoints", "LICET_ENDPOINTS"); given == "" {
+	if given, _ := d.FlagOrEnv("endpoints", "LICET_ENDPOINTS"); given == "" {
 		options.Endpoints = endpoints
 		options.Discover = false
 	}
@@ -61,7 +61,7 @@ func (d *doctor) checkConfiguredNode(c config.Config, options *client.Options) {
 	}
 	if options.Token == "" {
 		// The check of the configuration reports an invalid token file.
-		options.Token, _ = server.ReadSecret("auth.operator_token_file", c.Auth.OperatorTokenFile, server.MinToken)
+		options.Token, _ = server.ReadSecret("auth.operator_token_file", c.Auth.OperatorTokenFile, server.MinTokenBytes)
 	}
 }
 
@@ -70,7 +70,7 @@ func (d *doctor) checkHTTPCertificate(c config.HTTP) {
 	if c.Cert == "" {
 		return
 	}
-	expiry := server.APICertificateEnd(c)
+	expiry := server.APICertificateExpiry(c)
 	switch left := time.Until(expiry); {
 	case expiry.IsZero():
 		d.Fail("certificates", "Correct http.cert and http.key.",

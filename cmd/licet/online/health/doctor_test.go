@@ -84,8 +84,8 @@ func TestDoctorOfACluster(t *testing.T) {
 			s := statusOf("lyon", "leader", "lyon", 5000, "a")
 			tt.status(&s)
 			f := commandtest.NewFake(t, 200, "")
-			f.Config.Handler = commandtest.PagesOf(map[string]string{"/v1/status": encoded(t, s), "/v1/cluster/members": tt.members})
-			got := run(t, commandtest.At(f.Server), "doctor")
+			f.Config.Handler = commandtest.JSONHandler(map[string]string{"/v1/status": encoded(t, s), "/v1/cluster/members": tt.members})
+			got := run(t, commandtest.EnvironFor(f.Server), "doctor")
 			if got.Code != tt.code {
 				t.Errorf("exit %d, want %d: %s", got.Code, tt.code, got.Err)
 			}
@@ -104,7 +104,7 @@ func TestDoctorOfARevokedVendorKey(t *testing.T) {
 		return apiv1.Contract{ID: id, VendorKey: "9f86d081884c7d65", VendorKeyRevoked: revoked, Ended: ended}
 	}
 	f := commandtest.NewFake(t, 200, "")
-	f.Config.Handler = commandtest.PagesOf(map[string]string{
+	f.Config.Handler = commandtest.JSONHandler(map[string]string{
 		"/v1/status": encoded(t, statusOf("lyon", "leader", "lyon", 5000, "a")), "/v1/cluster/members": `{"leader":"lyon","members":[]}`,
 		"/v1/contracts": encoded(t, apiv1.ContractList{
 			Contracts: []apiv1.Contract{
@@ -113,7 +113,7 @@ func TestDoctorOfARevokedVendorKey(t *testing.T) {
 		}),
 		"/v1/contracts?after=initech": encoded(t, apiv1.ContractList{Contracts: []apiv1.Contract{contract("umbrella", true, false)}}),
 	})
-	got := run(t, commandtest.At(f.Server), "doctor")
+	got := run(t, commandtest.EnvironFor(f.Server), "doctor")
 	for _, id := range []string{"acme", "umbrella"} {
 		want := "warn  contracts     contract " +
 			id + " is signed by vendor key 9f86d081884c7d65, which was revoked\n      next: Ask the vendor whether the contract is genuine"
@@ -168,11 +168,11 @@ func TestDoctorDuringAPartition(t *testing.T) {
 		status := statusOf("lyon", "leader", "lyon", 5000, "a")
 		status.Riding = riding
 		f := commandtest.NewFake(t, 200, "")
-		f.Config.Handler = commandtest.PagesOf(map[string]string{
+		f.Config.Handler = commandtest.JSONHandler(map[string]string{
 			"/v1/status": encoded(t, status), "/v1/cluster/members": members,
 			"/v1/cluster/exposure?consistency=stale": encoded(t, apiv1.Exposure{Safe: 3}),
 		})
-		got := run(t, commandtest.At(f.Server), "doctor").Out
+		got := run(t, commandtest.EnvironFor(f.Server), "doctor").Out
 		if !strings.Contains(got, "warn  cuts          "+want) || strings.Contains(got, "ok    cuts") {
 			t.Errorf("want %q in\n%s", want, got)
 		}

@@ -13,14 +13,14 @@ func TestBrokenLinkThroughOneAddress(t *testing.T) {
 	closed := commandtest.NewFake(t, 200, "")
 	closed.Close()
 	f := commandtest.NewFake(t, 200, "")
-	f.Config.Handler = commandtest.PagesOf(map[string]string{
+	f.Config.Handler = commandtest.JSONHandler(map[string]string{
 		"/v1/status": encoded(t, statusOf("lyon", "leader", "lyon", 5000, "a")),
 		"/v1/cluster/members": `{"members":[{"id":"lyon","voter":true,"leader":true,"healthy":true},
 			{"id":"nice","voter":true,"healthy":true,"links":{"unreachable":["paris"]},"http":"` + closed.URL + `"},
 			{"id":"paris","voter":true,"healthy":true,"links":{"unreachable":["nice"]}}]}`,
 	})
 	for _, verb := range []string{"doctor", "status"} {
-		got := run(t, commandtest.At(f.Server), verb)
+		got := run(t, commandtest.EnvironFor(f.Server), verb)
 		for _, want := range []string{
 			"would lose its quorum without lyon", "nodes nice and paris can't reach each other",
 			"if site lyon is lost, the cluster loses its quorum",

@@ -51,10 +51,10 @@ func TestThroughThePublicAddress(t *testing.T) {
 			tt.change(&members[1])
 		}
 		f := commandtest.NewFake(t, 200, "")
-		f.Config.Handler = commandtest.PagesOf(map[string]string{
+		f.Config.Handler = commandtest.JSONHandler(map[string]string{
 			"/v1/status": encoded(t, status), "/v1/cluster/members": encoded(t, apiv1.MemberList{Members: members}),
 		})
-		got := run(t, commandtest.At(f.Server), strings.Fields(tt.command)...)
+		got := run(t, commandtest.EnvironFor(f.Server), strings.Fields(tt.command)...)
 		if got.Code != tt.code || !strings.Contains(got.Out, tt.want) {
 			t.Errorf("%s: got %+v, want exit code %d and %q", tt.command, got, tt.code, tt.want)
 		}

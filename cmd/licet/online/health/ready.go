@@ -42,7 +42,7 @@ func probeEach(
 			return err
 		}
 		defer c.Close()
-		endpoints := s.EachNode(c)
+		endpoints := s.NodeEndpoints(c)
 		for _, endpoint := range endpoints {
 			nodeClient, err := c.At(endpoint)
 			if err != nil {
@@ -52,13 +52,13 @@ func probeEach(
 				return err
 			}
 		}
-		return s.PrintOwn(map[string][]string{s.Command.Name: endpoints}, func(p *command.Page) {
+		return s.PrintValue(map[string][]string{s.Command.Name: endpoints}, func(p *command.Page) {
 			text := pipeText
 			if p.Short {
 				text = terminalText
 			}
 			for _, endpoint := range endpoints {
-				p.Line("%s %s", command.Clean(endpoint), text)
+				p.Line("%s %s", command.Sanitise(endpoint), text)
 			}
 		})
 	}

@@ -30,7 +30,7 @@ func Status() *cli.Command {
 
 // takeSnapshot queries the command's endpoints and, if allMembers is set, the other members too.
 func takeSnapshot(s *command.Session, c *client.Client, allMembers bool) *health.Snapshot {
-	snapshot := health.TakeSnapshot(s.Ctx(), c, s.EachNode(c))
+	snapshot := health.TakeSnapshot(s.Ctx(), c, s.NodeEndpoints(c))
 	if allMembers {
 		snapshot.QueryOtherMembers(s.Ctx(), c)
 	}
@@ -64,10 +64,10 @@ func showStatus(s *command.Session) error {
 	if rollback != "" {
 		output["rollback"] = rollback
 	}
-	err = s.PrintOwn(output, func(p *command.Page) {
+	err = s.PrintValue(output, func(p *command.Page) {
 		showCluster(p, snapshot, diagnosis)
 		if rollback != "" {
-			p.Line("%s", command.Clean(rollback))
+			p.Line("%s", command.Sanitise(rollback))
 		}
 	})
 	if err != nil {

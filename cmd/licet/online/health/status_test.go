@@ -147,13 +147,13 @@ func TestStatusOfAll(t *testing.T) {
 	members := fmt.Sprintf(`{"members":[{"id":"lyon","http":"http://elsewhere:1","healthy":true},{"id":"nice","http":%q,"healthy":true},{"id":"gone","healthy":false}]}`,
 		third.URL)
 	leader := commandtest.NewFake(t, 200, encoded(t, statusOf("lyon", "leader", "lyon", 5000, "a")))
-	leader.Config.Handler = commandtest.PagesOf(map[string]string{"/v1/status": leader.Body, "/v1/cluster/members": members})
+	leader.Config.Handler = commandtest.JSONHandler(map[string]string{"/v1/status": leader.Body, "/v1/cluster/members": members})
 	for _, all := range []bool{false, true} {
 		args := []string{"status"}
 		if all {
 			args = append(args, "--all")
 		}
-		got := run(t, commandtest.At(leader.Server), args...)
+		got := run(t, commandtest.EnvironFor(leader.Server), args...)
 		if strings.Contains(got.Out, third.URL) != all || strings.Contains(got.Out, "elsewhere") ||
 			got.Code != command.ExitOK || !strings.Contains(got.Out, "licet cluster remove gone") {
 			t.Errorf("%v: got %+v, want success, advice on the missing member, and nice only with --all", args, got)
@@ -167,9 +167,9 @@ func TestStatusOfMembers(t *testing.T) {
 		`{"id":"paris","address":"b:1","voter":true,"leader":false,"healthy":true,"version":"2","clock_offset_ms":-1200},` +
 		`{"id":"nice","address":"c:1","voter":true,"leader":false,"healthy":false}]}`
 	leader := commandtest.NewFake(t, 200, encoded(t, statusOf("lyon", "leader", "lyon", 5000, "a")))
-	leader.Config.Handler = commandtest.PagesOf(map[string]string{"/v1/status": leader.Body, "/v1/cluster/members": members})
+	leader.Config.Handler = commandtest.JSONHandler(map[string]string{"/v1/status": leader.Body, "/v1/cluster/members": members})
 	for _, args := range [][]string{{"status"}, {"cluster", "members"}} {
-		got := run(t, commandtest.At(leader.Server), args...)
+		got := run(t, commandtest.EnvironFor(leader.Server), args...)
 		for _, want := range []string{
 			"licet cluster remove nice", "2 of 3 voters are healthy: if one more fails",
 			"paris's clock differs by -1.2 s from", "the limit is 5.0 s",
@@ -179,7 +179,7 @@ func TestStatusOfMembers(t *testing.T) {
 			}
 		}
 	}
-	got := run(t, commandtest.At(leader.Server), "cluster", "members")
+	got := run(t, commandtest.EnvironFor(leader.Server), "cluster", "members")
 	if !strings.Contains(got.Out, "the members run 2 different versions") {
 		t.Errorf("got %+v, want a warning about two versions", got)
 	}
@@ -194,7 +194,7 @@ func TestStatusBesideASilentNode(t *testing.T) {
 	t.Cleanup(func() { _ = silent.Close() })
 	members := `{"members":[{"id":"nice","voter":true,"healthy":false},{"id":"lyon","voter":true,"healthy":true},{"id":"paris","voter":true,"healthy":true}]}`
 	leader := commandtest.NewFake(t, 200, "")
-	leader.Config.Handler = commandtest.PagesOf(map[string]string{
+	leader.Config.Handler = commandtest.JSONHandler(map[string]string{
 		"/v1/status": encoded(t, statusOf("lyon", "leader", "lyon", 5000, "a")), "/v1/cluster/members": members, "/healthz": "{}",
 	})
 	endpoints := []string{"LICET_ENDPOINTS=http://" + silent.Addr().String() + "," + leader.URL}
@@ -220,12 +220,12 @@ func encoded(t *testing.T, s any) string {
 	return string(text)
 }
 
-func runStatus(t *testing.T, args []string, nodes ...apiv1.NodeStatus) commandtest.Ran {
+func runStatus(t *testing.T, args []string, nodes ...apiv1.NodeStatus) commandtest.Result {
 	t.Helper()
 	var endpoints []string
 	for _, s := range nodes {
 		f := commandtest.NewFake(t, 200, "")
-		f.Config.Handler = commandtest.PagesOf(map[string]string{"/v1/status": encoded(t, s), "/v1/cluster/members": `{"members":[]}`})
+		f.Config.Handler = commandtest.JSONHandler(map[string]string{"/v1/status": encoded(t, s), "/v1/cluster/members": `{"members":[]}`})
 		endpoints = append(endpoints, f.URL)
 	}
 	return run(t, []string{"LICET_ENDPOINTS=" + strings.Join(endpoints, ",")}, append([]string{"status"}, args...)...)

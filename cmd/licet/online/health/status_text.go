@@ -19,25 +19,25 @@ func showCluster(p *command.Page, snapshot *health.Snapshot, diagnosis health.Di
 	}
 	showNodes(p, snapshot.Nodes)
 	showResources(p, snapshot.Statuses())
-	p.Line("\n%s", command.Clean(diagnosis.Summary))
+	p.Line("\n%s", command.Sanitise(diagnosis.Summary))
 	members := topology.Cluster(snapshot.Members)
 	if address := snapshot.PublicURL(); address != "" && members != nil {
 		p.Line("Healthy members behind the public address %s: %d of %d.",
-			command.Clean(address), len(members.Healthy()), len(members))
+			command.Sanitise(address), len(members.Healthy()), len(members))
 	}
 	showProblems(p, diagnosis.Problems)
 	for _, line := range members.Findings() {
 		// A terminal also shows which sites the cluster can lose without harm.
 		if p.Short && line.Check == "sites" && line.Next == "" {
-			p.Line("Sites: %s.", command.Clean(line.What))
+			p.Line("Sites: %s.", command.Sanitise(line.What))
 		}
 	}
 }
 
 func showProblems(p *command.Page, problems health.Problems) {
 	for _, problem := range problems {
-		p.Line("- %s", command.Clean(problem.Detail))
-		p.Line("  next: %s", command.Clean(problem.Next))
+		p.Line("- %s", command.Sanitise(problem.Detail))
+		p.Line("  next: %s", command.Sanitise(problem.Next))
 	}
 }
 

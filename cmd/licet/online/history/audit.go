@@ -69,7 +69,7 @@ func auditList(s *command.Session) error {
 	}
 	if err := command.PrintAnswer(s, a, func(p *command.Page, x apiv1.AuditList) {
 		ShowAuditList(p, x)
-		s.Caveats(p, describeMissingEntries(a)...)
+		s.PrintCaveats(p, describeMissingEntries(a)...)
 	}); err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func readAuditPage(s *command.Session) (page client.AuditPage, err error) {
 		}
 	}
 	if s.IsSet("from") {
-		page.From, err = s.TimeOf("from", false)
+		page.From, err = s.TimeFlag("from", false)
 	}
 	return page, err
 }
@@ -177,7 +177,7 @@ func ShowAuditList(p *command.Page, x apiv1.AuditList) {
 	}
 	// People don't need the last two columns if they are empty.
 	for _, column := range []int{columnSummary, columnToken} {
-		if !p.Sheet && !slices.ContainsFunc(rows, func(row []string) bool { return row[column] != "" }) {
+		if !p.Spreadsheet && !slices.ContainsFunc(rows, func(row []string) bool { return row[column] != "" }) {
 			header = slices.Delete(header, column, column+1)
 			for i := range rows {
 				rows[i] = slices.Delete(rows[i], column, column+1)
@@ -251,11 +251,11 @@ func showAuditEntry(p *command.Page, entry apiv1.AuditRow) {
 		return
 	}
 	p.Line("")
-	p.Line("%s", command.Clean(entry.Detail))
+	p.Line("%s", command.Sanitise(entry.Detail))
 	for _, name := range slices.Sorted(maps.Keys(entry.Facts)) {
-		p.Line("  %s: %s", command.Clean(name), command.Clean(entry.Facts[name].String()))
+		p.Line("  %s: %s", command.Sanitise(name), command.Sanitise(entry.Facts[name].String()))
 	}
-	p.Line("next: %s", command.Clean(entry.Next))
+	p.Line("next: %s", command.Sanitise(entry.Next))
 }
 
 // showEntryEffects lists the fields and the seats that an entry has changed.

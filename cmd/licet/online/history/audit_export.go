@@ -107,17 +107,17 @@ func auditExport(s *command.Session) error {
 	dir := s.String("dir")
 	if dir != "" {
 		if dir, err = findAuditDirectory(dir); err != nil {
-			return s.Usagef("--dir: %v", command.PathError(err))
+			return s.Usagef("--dir: %v", command.ShortenPathError(err))
 		}
 	}
-	out := &command.Saving{Writer: command.ForTerminal(s.Out)}
+	out := &command.OutputFile{Writer: command.EscapeIfTerminal(s.Out)}
 	if name := s.String("out"); name != "" {
-		if out, err = s.SaveTo(name, command.SecretMode); err != nil {
-			return command.NotSaved(name, err)
+		if out, err = s.OpenOutput(name, command.SecretMode); err != nil {
+			return command.SaveError(name, err)
 		}
 		defer out.Discard()
 	}
-	sink := &command.Disk{Writer: out}
+	sink := &command.ErrorRecorder{Writer: out}
 	buffered := bufio.NewWriterSize(sink, exportBufferSize)
 	e.out = buffered
 	if dir != "" {
@@ -133,9 +133,9 @@ func auditExport(s *command.Session) error {
 	switch {
 	case sink.Err != nil:
 		return command.Failf(command.ExitInternal, "Check whether the disk is full, or choose another location.",
-			"the entries could not be written: %v", command.PathError(sink.Err))
+			"the entries could not be written: %v", command.ShortenPathError(sink.Err))
 	case err != nil && dir != "":
-		return command.Failf(command.ExitInternal, "", "the files can't be read: %v", command.PathError(err))
+		return command.Failf(command.ExitInternal, "", "the files can't be read: %v", command.ShortenPathError(err))
 	case err != nil:
 		return err
 	}
@@ -166,12 +166,12 @@ func newExporter(s *command.Session) (e *exporter, after uint64, err error) {
 		e.encoder.Next = after + 1
 	}
 	if s.IsSet("from") {
-		if e.from, err = s.TimeOf("from", false); err != nil {
+		if e.from, err = s.TimeFlag("from", false); err != nil {
 			return nil, 0, err
 		}
 	}
 	if s.IsSet("to") {
-		if e.to, err = s.TimeOf("to", true); err != nil {
+		if e.to, err = s.TimeFlag("to", true); err != nil {
 			return nil, 0, err
 		}
 		if !e.from.Before(e.to) {

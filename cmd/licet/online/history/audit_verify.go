@@ -93,7 +93,7 @@ func auditVerify(s *command.Session) error {
 	for _, dir := range s.StringSlice("dir") {
 		found, err := findAuditDirectory(dir)
 		if err != nil {
-			return s.Usagef("--dir: %v", command.PathError(err))
+			return s.Usagef("--dir: %v", command.ShortenPathError(err))
 		}
 		paths = append(paths, found)
 	}
@@ -103,7 +103,7 @@ func auditVerify(s *command.Session) error {
 			err = fmt.Errorf("%s is not a regular file", file)
 		}
 		if err != nil {
-			return s.Usagef("--file: %v", command.PathError(err))
+			return s.Usagef("--file: %v", command.ShortenPathError(err))
 		}
 		paths = append(paths, file)
 	}
@@ -113,7 +113,7 @@ func auditVerify(s *command.Session) error {
 	}
 	summary, err := verify.All(paths, anchors)
 	if err != nil {
-		return command.Failf(command.ExitInternal, "", "the files can't be verified: %v", command.PathError(err))
+		return command.Failf(command.ExitInternal, "", "the files can't be verified: %v", command.ShortenPathError(err))
 	}
 	v := verification{Summary: summary, checkpointsChecked: anchors != nil}
 	if s.Bool("server") {
@@ -193,7 +193,7 @@ func readNodeChains(s *command.Session) ([]nodeChain, error) {
 	var list []nodeChain
 	var lastErr error
 	answered := false
-	for _, endpoint := range s.EachNode(cluster) {
+	for _, endpoint := range s.NodeEndpoints(cluster) {
 		c, err := cluster.At(endpoint)
 		if err != nil {
 			return nil, s.Usagef("%v", err)
@@ -342,7 +342,7 @@ func reportVerification(s *command.Session, v *verification) error {
 	case v.Incomplete():
 		v.State = "incomplete"
 	}
-	if err := s.PrintOwn(v, func(p *command.Page) { showVerification(p, v) }); err != nil {
+	if err := s.PrintValue(v, func(p *command.Page) { showVerification(p, v) }); err != nil {
 		return err
 	}
 	switch v.State {
@@ -390,7 +390,7 @@ func showVerification(p *command.Page, v *verification) {
 		showReport(p, r)
 		if !v.checkpointsChecked && r.Erased+r.Cut > 0 {
 			p.Line("note: %s: use --public-key to prove that the cluster itself deleted entries or erased names",
-				command.Clean(r.Dir))
+				command.Sanitise(r.Dir))
 		}
 		showCompacted(p, r, v.checkpointsChecked)
 		if v.checkpointsChecked {
@@ -398,14 +398,14 @@ func showVerification(p *command.Page, v *verification) {
 		}
 	}
 	for _, c := range v.Conflicts {
-		p.Line("damage: %s", command.Clean(c.String()))
+		p.Line("damage: %s", command.Sanitise(c.String()))
 	}
 	for _, g := range v.Gaps {
 		p.Line("gap: %s are in none of the files", g)
 	}
 	state := v.State
 	if state == "whole" {
-		state = p.Word("whole|intact")
+		state = p.ChooseWording("whole|intact")
 	}
 	p.Line("%s", state)
 }
@@ -421,7 +421,7 @@ func showCompacted(p *command.Page, r *verify.Report, checkpointsChecked bool) {
 		proof = "; use --public-key to prove that the cluster itself compacted them"
 	}
 	p.Line("note: %s: heartbeats and repeated denials were compacted (%s)%s",
-		command.Clean(r.Dir), formatEntryCount(r.Folded), proof)
+		command.Sanitise(r.Dir), formatEntryCount(r.Folded), proof)
 }
 
 // formatEntryCount returns "1 entry" or "N entries".
@@ -434,36 +434,36 @@ func formatEntryCount(n uint64) string {
 
 func showSigned(p *command.Page, r *verify.Report) {
 	if r.Signed == nil {
-		p.Line("note: %s: no checkpoint covers its entries", command.Clean(r.Dir))
+		p.Line("note: %s: no checkpoint covers its entries", command.Sanitise(r.Dir))
 		return
 	}
 	p.Line("signed: %s: up to entry %d, by node %s at %s (checkpoints: %d)",
-		command.Clean(r.Dir), r.Signed.Row, r.Signed.Node, humanize.FormatTime(r.Signed.Issued), r.Signed.Checkpoints)
+		command.Sanitise(r.Dir), r.Signed.Row, r.Signed.Node, humanize.FormatTime(r.Signed.Issued), r.Signed.Checkpoints)
 }
 
 func showReport(p *command.Page, r *verify.Report) {
 	for _, f := range r.Damage {
-		p.Line("damage: %s: %s", command.Clean(r.Dir), command.Clean(f.String()))
+		p.Line("damage: %s: %s", command.Sanitise(r.Dir), command.Sanitise(f.String()))
 	}
 	if r.MoreDamage > 0 {
-		p.Line("damage: %s: %d more", command.Clean(r.Dir), r.MoreDamage)
+		p.Line("damage: %s: %d more", command.Sanitise(r.Dir), r.MoreDamage)
 	}
 	for _, g := range r.Gaps {
-		p.Line("gap: %s: the node never had the %s", command.Clean(r.Dir), g)
+		p.Line("gap: %s: the node never had the %s", command.Sanitise(r.Dir), g)
 	}
 	if r.Cut > 0 {
-		p.Line("note: %s: entries up to %d were deleted at the end of their retention period", command.Clean(r.Dir),
+		p.Line("note: %s: entries up to %d were deleted at the end of their retention period", command.Sanitise(r.Dir),
 			r.Cut)
 	}
 	if r.Erased > 0 {
-		p.Line("note: %s: names were erased from %s", command.Clean(r.Dir), formatEntryCount(r.Erased))
+		p.Line("note: %s: names were erased from %s", command.Sanitise(r.Dir), formatEntryCount(r.Erased))
 	}
 	if r.Unfinished > 0 {
 		p.Line("note: %s: entry %d is unfinished; the node completes it when it resumes writing",
-			command.Clean(r.Dir), r.Unfinished)
+			command.Sanitise(r.Dir), r.Unfinished)
 	}
 	for _, name := range r.Aside {
-		p.Line("note: %s: %s is a copy of a file that was damaged when the node started", command.Clean(r.Dir),
-			command.Clean(name))
+		p.Line("note: %s: %s is a copy of a file that was damaged when the node started", command.Sanitise(r.Dir),
+			command.Sanitise(name))
 	}
 }

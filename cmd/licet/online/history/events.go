@@ -77,10 +77,10 @@ func showEvents(s *command.Session) error {
 
 // writeEvent prints an event at once. The columns have fixed widths, because later events are not known yet.
 func writeEvent(s *command.Session, entry apiv1.AuditRow) error {
-	return s.PrintOwn(entry, func(p *command.Page) {
+	return s.PrintValue(entry, func(p *command.Page) {
 		p.Line("%-8d %s  %-18s %-12s %s",
-			entry.Seq, humanize.FormatTime(entry.Time), command.Clean(entry.Event), command.Clean(entry.Actor),
-			command.Clean(summariseEvent(entry)))
+			entry.Seq, humanize.FormatTime(entry.Time), command.Sanitise(entry.Event), command.Sanitise(entry.Actor),
+			command.Sanitise(summariseEvent(entry)))
 	})
 }
 

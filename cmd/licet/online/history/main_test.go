@@ -4,4 +4,4 @@ import (
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
-var run = commandtest.Only(Audit, Report, Events)
+var run = commandtest.CommandRunner(Audit, Report, Events)

@@ -28,31 +28,31 @@ const eraseTimeout = 10 * time.Minute
 func Person() *cli.Command {
 	return command.Group("person", "block somebody who leaves, or show or erase their data",
 		command.Verb{
-			Name:  "block",
-			Usage: "block somebody who leaves, in all pools and instances",
-			Args:  []string{"NAME"},
-			Flags: command.WriteFlags(),
-			Run:   personBlock,
-			New:   true,
+			Name:         "block",
+			Usage:        "block somebody who leaves, in all pools and instances",
+			Args:         []string{"NAME"},
+			Flags:        command.WriteFlags(),
+			Run:          personBlock,
+			BriefInPipes: true,
 			About: "This ends the person's seats, queued requests and reservations, blocks them as a named user, revokes\n" +
 				"their personal tokens, and rejects their company sign-in. It says what keeps working offline.\n" +
 				"NAME is an e-mail address or a login, and each also stands for the other. Try --dry-run first.",
-		}.OfCustomer().Command(),
+		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name: "unblock", Usage: "lift a person's block", Args: []string{"NAME"},
-			Flags: command.WriteFlags(), Run: personUnblock, New: true,
-		}.OfCustomer().Command(),
+			Flags: command.WriteFlags(), Run: personUnblock, BriefInPipes: true,
+		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name: "blocked", Usage: "list the people who are blocked",
-			Flags: command.ViewFlags(), Run: personBlocked, New: true,
-		}.OfCustomer().Command(),
+			Flags: command.ViewFlags(), Run: personBlocked, BriefInPipes: true,
+		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name: "show", Usage: "export all data that is stored about a person, as JSON", Args: []string{"NAME"},
 			Run:   personShow,
 			Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
 			About: "NAME is a login or an e-mail address. The file lists no other users, so you can hand it over. " +
 				"docs/privacy.md explains it.",
-		}.OfCustomer().Command(),
+		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name:  "forget",
 			Usage: "erase a person's data on all nodes",
@@ -65,7 +65,7 @@ func Person() *cli.Command {
 				"The command waits for the nodes in --endpoints, and lists the backups that may still contain the name.\n" +
 				"The person's hosts stay in groups and pools, and the command says where.\n" +
 				"With --customer, or with a customer's own token, only that customer's data about the person is erased.",
-		}.OfCustomer().Command(),
+		}.WithCustomerFlag().Command(),
 	)
 }
 
@@ -73,7 +73,7 @@ func personShow(s *command.Session) error {
 	export := func(c *client.Client, w io.Writer, o []client.ReadOption) (*client.Answer[struct{}], error) {
 		return c.Person(s.Ctx(), s.Args[0], w, o...)
 	}
-	return command.Export(s, "the data about "+s.Args[0], export)
+	return command.ExportPersonalData(s, "the data about "+s.Args[0], export)
 }
 
 func personForget(s *command.Session) error {
@@ -97,29 +97,29 @@ func personForget(s *command.Session) error {
 		p.Line("")
 		if result.Records == 0 {
 			p.Line("No named user, list or token has this name. If you expected one, check the spelling.")
-			p.Done("erase", "the name from the audit trail and the reports, if it appears there")
+			p.Confirm("erase", "the name from the audit trail and the reports, if it appears there")
 		} else {
-			p.Done("erase", "the name wherever it appears in the audit trail and the reports")
+			p.Confirm("erase", "the name wherever it appears in the audit trail and the reports")
 		}
 		printWarnings(p, result.Warnings)
 		if len(result.Customers) > 0 {
 			p.Line("\n%s Use --customer to erase it for only one.",
-				command.Clean(noun.SameNameWarning(result.Customers)))
+				command.Sanitise(noun.SameNameWarning(result.Customers)))
 		}
 		if len(result.OtherNames) > 0 {
 			p.Line(
 				"\nThe person is also known by other names. Run this command for each, "+
 					"unless it is somebody else's: %s",
-				command.Clean(strings.Join(result.OtherNames, ", ")),
+				command.Sanitise(strings.Join(result.OtherNames, ", ")),
 			)
 		}
 		printLoginHint(p, s.Args[0], result)
 		if len(result.NotErased) > 0 {
 			p.Line("\nThe upgrade is not finalised yet, so these remain in free text. Run this command for each: %s",
-				command.Clean(strings.Join(result.NotErased, ", ")))
+				command.Sanitise(strings.Join(result.NotErased, ", ")))
 		}
 		for _, kept := range result.KeptMachines {
-			p.Line("\n%s", command.Clean(noun.KeptHostNote(kept)))
+			p.Line("\n%s", command.Sanitise(noun.KeptHostNote(kept)))
 		}
 		if result.UnsearchedFrom > 0 {
 			p.Line(
@@ -137,7 +137,7 @@ func personForget(s *command.Session) error {
 func printLoginHint(p *command.Page, name string, x apiv1.PersonForgotten) {
 	login, _, isAddress := strings.Cut(name, "@")
 	if p.Brief && isAddress && !slices.Contains(slices.Concat(x.AlsoErased, x.OtherNames), login) {
-		p.Line("\nIf the person also used a login such as %s, run this command for it too.", command.Clean(login))
+		p.Line("\nIf the person also used a login such as %s, run this command for it too.", command.Sanitise(login))
 	}
 }
 

@@ -16,7 +16,7 @@ func personBlock(s *command.Session) error {
 		return c.BlockPerson(ctx, s.Args[0])
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.BlockChange) {
-		noun.BlockEffects(x, func(verb, what string) { p.Done(verb, "%s", what) })
+		noun.BlockEffects(x, func(verb, what string) { p.Confirm(verb, "%s", what) })
 		printWarnings(p, x.Warnings)
 	})
 }
@@ -26,7 +26,7 @@ func personUnblock(s *command.Session) error {
 		return c.UnblockPerson(ctx, s.Args[0])
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.BlockChange) {
-		p.Done("lift", "the block of %s", x.Name)
+		p.Confirm("lift", "the block of %s", x.Name)
 		printWarnings(p, x.Warnings)
 	})
 }
@@ -34,16 +34,16 @@ func personUnblock(s *command.Session) error {
 func personBlocked(s *command.Session) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.BlockList], error) {
 		page := func(after string) (*client.Answer[apiv1.BlockList], error) { return c.Blocks(s.Ctx(), after, o...) }
-		return command.Pages(page, func(l *apiv1.BlockList) string { return l.Next })
+		return command.FetchAllPages(page, func(l *apiv1.BlockList) string { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.BlockList) {
 		slices.SortStableFunc(x.Blocks, func(a, b apiv1.Block) int { return strings.Compare(a.Name, b.Name) })
-		command.List(p, noun.BlockColumns, x.Blocks)
+		command.PrintList(p, noun.BlockColumns, x.Blocks)
 	})
 }
 
 func printWarnings(p *command.Page, warnings []string) {
 	for _, w := range warnings {
-		p.Line("\n%s", command.Clean(w))
+		p.Line("\n%s", command.Sanitise(w))
 	}
 }

@@ -19,11 +19,11 @@ func Price() *cli.Command {
 	return command.Group("price", "record seat prices, so that reports can show costs",
 		command.Verb{Name: "list", Usage: "list the prices", Flags: command.ReadFlags(), Run: priceList}.Command(),
 		command.Verb{
-			Name:  "set",
-			Usage: "set the yearly price of a seat of a product",
-			Args:  []string{"PRODUCT", "PRICE"},
-			Run:   priceSet,
-			New:   true,
+			Name:         "set",
+			Usage:        "set the yearly price of a seat of a product",
+			Args:         []string{"PRODUCT", "PRICE"},
+			Run:          priceSet,
+			BriefInPipes: true,
 			Flags: command.WriteFlags(
 				&cli.StringFlag{Name: "vendor", Usage: "the product of `VENDOR`, if several vendors use that name"},
 			),
@@ -50,7 +50,7 @@ func priceSet(s *command.Session) error {
 	if err != nil {
 		return s.Usagef("PRICE: %v", err)
 	}
-	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.PriceList], error) {
+	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.PriceList], error) {
 		return c.Prices(s.Ctx())
 	})
 	if err != nil {
@@ -70,7 +70,7 @@ func priceSet(s *command.Session) error {
 				old = y
 			}
 		}
-		p.Updated("product "+x.Product, noun.Changes(priceFields(old), priceFields(x)))
+		p.ConfirmUpdate("product "+x.Product, noun.Changes(priceFields(old), priceFields(x)))
 	})
 }
 

@@ -163,7 +163,7 @@ func reportUsage(s *command.Session, q reports.Question, a *reports.Answer) erro
 func reportDenials(s *command.Session, q reports.Question, a *reports.Answer) error {
 	if user := strings.ToLower(s.String("user")); user != "" {
 		a.Denials = slices.DeleteFunc(a.Denials, func(x *replay.DenialCount) bool {
-			return x.Of != user && !strings.HasPrefix(x.Of, user+"@")
+			return x.Group != user && !strings.HasPrefix(x.Group, user+"@")
 		})
 	}
 	if err := saveChart(s, chart.Denials(a.Denials, q.By).Picture(), a.Notes); err != nil {
@@ -226,7 +226,7 @@ func saveChart(s *command.Session, picture chart.Picture, notes []string) error 
 		s.Note("the report has no data for a chart")
 		return nil
 	}
-	file, err := command.SaveTo(s.Ctx(), s.String("picture"), command.PublicMode)
+	file, err := command.OpenOutput(s.Ctx(), s.String("picture"), command.PublicMode)
 	if err == nil {
 		defer file.Discard()
 		if err = picture.Draw(file, format, notes); err == nil {
@@ -235,7 +235,7 @@ func saveChart(s *command.Session, picture chart.Picture, notes []string) error 
 	}
 	if err != nil {
 		return command.Failf(command.ExitInternal, "Check whether the disk is full, or choose another location.",
-			"licet could not write the chart: %v", command.PathError(err))
+			"licet could not write the chart: %v", command.ShortenPathError(err))
 	}
 	return nil
 }

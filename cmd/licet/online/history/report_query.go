@@ -66,7 +66,7 @@ func readQuery(s *command.Session) (q reports.Question, err error) {
 	if s.IsSet("seats") {
 		text = s.String("seats")
 	}
-	if q.More, err = reports.ParseChanges(text); err != nil {
+	if q.SeatChanges, err = reports.ParseChanges(text); err != nil {
 		return q, s.Usagef("--seats: %v", err)
 	}
 	return q, nil
@@ -152,7 +152,7 @@ func runQuery(s *command.Session, q reports.Question) (a *reports.Answer, err er
 		}
 		return reports.Source{Path: path, Yield: func(int) error { return s.Ctx().Err() }}.Answer(q)
 	}
-	progress := s.ProgressOf("reading history", 0, func(n int64) string { return fmt.Sprint(n, " %") })
+	progress := s.NewProgress("reading history", 0, func(n int64) string { return fmt.Sprint(n, " %") })
 	percentShown := 0
 	_, err = command.Read(s, func(c *client.Client, o []client.ReadOption) (_ *client.Answer[struct{}], err error) {
 		a, err = remote.Ask(s.Ctx(), c, q, func(percent int) {
@@ -187,9 +187,9 @@ func printPage(s *command.Session, a *reports.Answer, value map[string]any, fill
 	if a.Currency != "" {
 		value["currency"] = a.Currency
 	}
-	return s.PrintOwn(value, func(p *command.Page) {
+	return s.PrintValue(value, func(p *command.Page) {
 		fill(p)
-		s.Caveats(p, a.Notes...)
+		s.PrintCaveats(p, a.Notes...)
 	})
 }
 
@@ -198,7 +198,7 @@ func checkTrailIntact(path string) error {
 	summary, err := verify.All([]string{path}, nil)
 	switch {
 	case err != nil:
-		return command.Failf(command.ExitInternal, "", "licet could not read the files: %v", command.PathError(err))
+		return command.Failf(command.ExitInternal, "", "licet could not read the files: %v", command.ShortenPathError(err))
 	case summary.Damaged():
 		return command.Failf(command.ExitRefused,
 			"`licet audit verify` lists all problems. Use another node's files, or run the report against the cluster.",
@@ -215,7 +215,7 @@ func readTrailPath(s *command.Session) (string, error) {
 		return "", s.Usagef("use either --dir or --file")
 	case file != "":
 		if _, err := os.Stat(file); err != nil {
-			return "", s.Usagef("--file: %v", command.PathError(err))
+			return "", s.Usagef("--file: %v", command.ShortenPathError(err))
 		}
 		return file, nil
 	case dir == "":
@@ -223,7 +223,7 @@ func readTrailPath(s *command.Session) (string, error) {
 	}
 	path, err := findAuditDirectory(dir)
 	if err != nil {
-		return "", s.Usagef("--dir: %v", command.PathError(err))
+		return "", s.Usagef("--dir: %v", command.ShortenPathError(err))
 	}
 	return path, nil
 }

@@ -76,8 +76,8 @@ func reportRenewal(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return s.PrintOwn(map[string]any{"file": file}, func(p *command.Page) {
-		p.Line("Saved the renewal page to %s. Open it in a browser to print it.", command.Clean(file))
+	return s.PrintValue(map[string]any{"file": file}, func(p *command.Page) {
+		p.Line("Saved the renewal page to %s. Open it in a browser to print it.", command.Sanitise(file))
 	})
 }
 
@@ -119,41 +119,41 @@ func seatHoursCommand() *cli.Command {
 }
 
 func reportRecommendations(s *command.Session, _ reports.Question, a *reports.Answer) error {
-	return printPage(s, a, map[string]any{"until": a.Until, "verdicts": a.Verdicts}, func(p *command.Page) {
+	return printPage(s, a, map[string]any{"until": a.Until, "verdicts": a.Recommendations}, func(p *command.Page) {
 		if s.Bool("curve") {
-			p.Table(reportnoun.Curves(a.Verdicts))
+			p.Table(reportnoun.Curves(a.Recommendations))
 			return
 		}
-		if p.Sheet || len(a.Verdicts) == 0 {
-			p.Table(reportnoun.Recommendations.List(a.Verdicts))
+		if p.Spreadsheet || len(a.Recommendations) == 0 {
+			p.Table(reportnoun.Recommendations.List(a.Recommendations))
 			return
 		}
-		shown, omitted := selectRecommendations(a.Verdicts)
+		shown, omitted := selectRecommendations(a.Recommendations)
 		for i, x := range shown {
 			if i > 0 {
 				p.Line("")
 			}
-			p.Line("%s: %s", command.Clean(reportnoun.ProductName(x)), command.Clean(x.Sentence))
+			p.Line("%s: %s", command.Sanitise(reportnoun.ProductName(x)), command.Sanitise(x.Sentence))
 			if len(x.Moves) > 0 {
-				p.Line("  Move %s.", command.Clean(reportnoun.Moves(x.Moves)))
+				p.Line("  Move %s.", command.Sanitise(reportnoun.Moves(x.Moves)))
 			}
 			for _, sentence := range reportnoun.PoolSentences(x) {
-				p.Line("  %s", strings.ReplaceAll(command.Clean(sentence), ". ", ".\n    "))
+				p.Line("  %s", strings.ReplaceAll(command.Sanitise(sentence), ". ", ".\n    "))
 			}
-			reasons := strings.ReplaceAll(command.Clean(x.Why), ". ", ".\n  ")
-			p.Line("  Certainty: %s. %s", command.Clean(x.Sure), reasons)
+			reasons := strings.ReplaceAll(command.Sanitise(x.Why), ". ", ".\n  ")
+			p.Line("  Certainty: %s. %s", command.Sanitise(x.Certainty), reasons)
 		}
 		if len(omitted) > 0 {
 			p.Line("\nNo decision is due for %s: %s. Use --product to see one, or -o csv for all.",
-				humanize.Plural(len(omitted), "monitored feature"), command.Clean(humanize.AbbreviateList(omitted)))
+				humanize.Plural(len(omitted), "monitored feature"), command.Sanitise(humanize.AbbreviateList(omitted)))
 		}
-		if total := reportnoun.TotalOf(a.Verdicts...); len(a.Verdicts) > 1 && total.Effect() != "" {
+		if total := reportnoun.TotalOf(a.Recommendations...); len(a.Recommendations) > 1 && total.Effect() != "" {
 			sum := "In total, following these recommendations " + total.Effect() + " a year."
-			p.Line("\n%s", command.Clean(humanize.JoinNonEmpty(" ", sum, total.Parts())))
+			p.Line("\n%s", command.Sanitise(humanize.JoinNonEmpty(" ", sum, total.Parts())))
 		}
 		hasPoolDetails := func(x recommend.Recommendation) bool { return len(reportnoun.PoolSentences(x)) > 0 }
-		if i := slices.IndexFunc(a.Verdicts, hasPoolDetails); i >= 0 {
-			p.Line("\n%s", reportnoun.DescribeTarget(a.Verdicts[i].Target))
+		if i := slices.IndexFunc(a.Recommendations, hasPoolDetails); i >= 0 {
+			p.Line("\n%s", reportnoun.DescribeTarget(a.Recommendations[i].Target))
 		}
 	})
 }
@@ -162,7 +162,7 @@ func reportRecommendations(s *command.Session, _ reports.Question, a *reports.An
 // names the monitored features that need no decision.
 func selectRecommendations(all []recommend.Recommendation) (shown []recommend.Recommendation, omitted []string) {
 	const maxFullList = 15
-	notMonitored := func(pool recommend.PoolResult) bool { return !pool.Watched }
+	notMonitored := func(pool recommend.PoolResult) bool { return !pool.Monitored }
 	for _, x := range all {
 		if len(all) <= maxFullList || x.NeedsDecision() || slices.ContainsFunc(x.Pools, notMonitored) {
 			shown = append(shown, x)
@@ -182,7 +182,7 @@ func reportWeek(s *command.Session, q reports.Question, a *reports.Answer) error
 		"until": a.Until,
 		"week":  a.Week,
 	}, func(p *command.Page) {
-		if p.Sheet {
+		if p.Spreadsheet {
 			p.Table(reportnoun.WeekHours.List(a.Week))
 		} else {
 			p.Table(reportnoun.WeekGrid(a.Week))

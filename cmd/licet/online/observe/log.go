@@ -59,7 +59,7 @@ func (s *sender) sendLogUpdate(ctx context.Context, c *client.Client) (sum summa
 	update, err := serverlog.Follow(s.logs, cursor.Value.Cursor, time.Now())
 	if err != nil {
 		s.logError = command.Failf(command.ExitRefused, "Give --log the server's debug log, and let this user read it.",
-			"the status was sent without the log: %v", command.PathError(err))
+			"the status was sent without the log: %v", command.ShortenPathError(err))
 		return sum, nil
 	}
 	o := s.options

@@ -67,7 +67,7 @@ func runObserve(s *command.Session) error {
 	if len(s.Args) > 1 && s.Args[1] != "-" {
 		f, err := os.Open(s.Args[1])
 		if err != nil {
-			return s.Usagef("FILE: %v", command.PathError(err))
+			return s.Usagef("FILE: %v", command.ShortenPathError(err))
 		}
 		defer func() { _ = f.Close() }() // it was only read
 		source = f
@@ -80,7 +80,7 @@ func runObserve(s *command.Session) error {
 	if len(status.Features) > 0 {
 		upload.logs = s.StringSlice("log")
 	}
-	a, err := command.Change(s, upload.send)
+	a, err := command.SendChange(s, upload.send)
 	switch {
 	case err != nil:
 		return err
@@ -101,7 +101,7 @@ func parseOptions(s *command.Session) (o serverstatus.Options, err error) {
 	if o.Features, err = s.Features(); err != nil {
 		return o, err
 	}
-	o.ValidFor, err = s.Whole("valid-for", noun.InSeconds, 1, monitoring.MaxValidFor)
+	o.ValidFor, err = s.ScaledFlag("valid-for", noun.InSeconds, 1, monitoring.MaxValidFor)
 	return o, err
 }
 
@@ -121,7 +121,7 @@ func printSummary(s *command.Session, sum summary) error {
 		return command.Failf(command.ExitRefused, sum.describeEffect(s),
 			"the status output has no feature that licet can monitor (%s)", humanize.AbbreviateList(sum.Skipped))
 	}
-	err := s.PrintOwn(sum, func(p *command.Page) {
+	err := s.PrintValue(sum, func(p *command.Page) {
 		fields := []string{
 			"server", sum.Server,
 			"pools", fmt.Sprint(sum.Pools),

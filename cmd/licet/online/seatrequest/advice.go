@@ -48,8 +48,8 @@ func PoolExists(s *command.Session, pool string) bool {
 // IsPerson reports whether a token belongs to one user, rather than being shared.
 func IsPerson(caller apiv1.Principal) bool { return caller.Person != "" || caller.User != "" }
 
-// Clause returns text with a leading comma, for the end of a sentence. Empty text stays empty.
-func Clause(text string) string {
+// CommaClause returns text with a leading comma, for the end of a sentence. Empty text stays empty.
+func CommaClause(text string) string {
 	if text == "" {
 		return ""
 	}

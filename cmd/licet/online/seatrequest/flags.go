@@ -92,7 +92,7 @@ func SetDefaultUserAndHost(s *command.Session) error {
 // FromFlags reads a checkout from arguments and flags.
 func FromFlags(s *command.Session) (request apiv1.Checkout, err error) {
 	for i, argName := range []string{"POOL", "PRODUCT"} {
-		if err := signed.CheckName(argName, s.Args[i]); err != nil && s.Args[i] != command.Omitted {
+		if err := signed.CheckName(argName, s.Args[i]); err != nil && s.Args[i] != command.OmittedArg {
 			return request, s.Usagef("%v", err)
 		}
 	}
@@ -103,7 +103,7 @@ func FromFlags(s *command.Session) (request apiv1.Checkout, err error) {
 		Client:  s.String("client"),
 		Project: s.String("project"),
 	}
-	if request.Pool == command.Omitted {
+	if request.Pool == command.OmittedArg {
 		request.Pool = ""
 	}
 	request.Vendor = s.String("vendor")
@@ -122,7 +122,7 @@ func FromFlags(s *command.Session) (request apiv1.Checkout, err error) {
 			return request, s.Usagef("--count: %v", err)
 		}
 	}
-	if request.TTL, err = s.Whole("ttl", noun.InSeconds, 1, MaxTTL); err != nil {
+	if request.TTL, err = s.ScaledFlag("ttl", noun.InSeconds, 1, MaxTTL); err != nil {
 		return request, err
 	}
 	request.CostCentre = s.String("cost-centre")
@@ -173,7 +173,7 @@ func readJobFlags(s *command.Session, request *apiv1.Checkout) error {
 		}
 	}
 	var err error
-	request.HeadStart, err = s.Whole("priority", noun.InSeconds, 0, MaxTTL)
+	request.HeadStart, err = s.ScaledFlag("priority", noun.InSeconds, 0, MaxTTL)
 	return err
 }
 
@@ -189,7 +189,7 @@ func WaitLimit(s *command.Session) (time.Duration, error) {
 // vendor's name, because that file's cluster may not know the name.
 func ChooseVendor(s *command.Session, request *apiv1.Checkout) {
 	s.Vendor = s.String("vendor")
-	if file, err := s.Connection(); err == nil && filepath.Base(file.Path) == s.Vendor+".licet" {
+	if file, err := s.ConnectionFile(); err == nil && filepath.Base(file.Path) == s.Vendor+".licet" {
 		request.Vendor = ""
 	} else {
 		request.Vendor = s.Vendor

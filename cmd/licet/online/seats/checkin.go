@@ -18,7 +18,7 @@ import (
 func Checkin() *cli.Command {
 	return command.Verb{
 		Name: "checkin", Usage: "check in a seat that you checked out or borrowed", Args: []string{"[LEASE|TOKEN]"},
-		Flags: command.WriteFlags(handleFlag()), Run: checkin, New: true,
+		Flags: command.WriteFlags(handleFlag()), Run: checkin, BriefInPipes: true,
 		About: "Pass the --handle-file that you gave to `licet checkout`. licet ends the lease, or leaves the\n" +
 			"queue if the checkout was still waiting. It is not an error if there is nothing left to check in.\n" +
 			"With any other handle, such as one from --out, also pass the lease's number.\n" +
@@ -42,11 +42,11 @@ func checkin(s *command.Session) error {
 	if humanize.IsDigits(humanize.StripSeparators(s.Args[0])) && (hasHandle(s) || statErr != nil) {
 		return checkinLease(s)
 	}
-	text, err := s.ReadGiven("TOKEN", s.Args[0])
+	text, err := s.ReadInlineOrFile("TOKEN", s.Args[0])
 	if handle := parseHandle([]byte(text)); handle.kind != kindBare {
 		return checkinHandle(s, handle)
 	}
-	if !s.Released && !strings.Contains(text, "licet-") {
+	if !s.LegacyOutput && !strings.Contains(text, "licet-") {
 		return command.Usagef("Pass the lease number from `licet lease list` and the handle: "+
 			"`licet checkin LEASE --handle-file FILE`.",
 			"%s: %.60q is neither the number of a lease nor a file with a borrow token", s.Name(), s.Args[0])
@@ -54,14 +54,14 @@ func checkin(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	token, err := s.Received("TOKEN", text, signed.BorrowKind)
+	token, err := s.ExtractDocument("TOKEN", text, signed.BorrowKind)
 	if err != nil {
 		return err
 	}
 	if token == "" {
 		return s.Usagef("TOKEN: %s is empty", s.Args[0])
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 		return c.ReturnBorrow(ctx, token)
 	})
 	return printLeaseEnded(s, a, err)
@@ -85,17 +85,17 @@ func checkinLease(s *command.Session) error {
 func checkinHandle(s *command.Session, handle savedHandle) error {
 	switch handle.kind {
 	case kindNone:
-		return s.PrintOwn(map[string]bool{"already": true}, func(p *command.Page) {
+		return s.PrintValue(map[string]bool{"already": true}, func(p *command.Page) {
 			p.Line("There is nothing to check in, because the checkout saved no lease or ticket.")
 		})
 	case kindTicket:
 		leave := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.TicketLeft], error) {
 			return c.LeaveQueue(ctx, handle.id, handle.secret)
 		}
-		a, err := command.Change(s, leave)
+		a, err := command.SendChange(s, leave)
 		return printTicketLeft(s, a, err)
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 		return c.Return(ctx, handle.id, handle.secret)
 	})
 	return printLeaseEnded(s, a, err)

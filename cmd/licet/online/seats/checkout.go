@@ -92,7 +92,7 @@ func checkout(s *command.Session) error {
 		}
 		return waitAndClaim(ctx, s, c, request, waitLimit)
 	}
-	a, err := command.Change(s, send)
+	a, err := command.SendChange(s, send)
 	e, ok := errors.AsType[*client.Error](err)
 	if ok && e.Code == apiv1.CodeNoPool && seatrequest.PoolExists(s, request.Product) {
 		e.Next = "If you mean the pool " + request.Product + ", name the product after it: " +
@@ -145,9 +145,9 @@ func checkoutSecret(s *command.Session, result apiv1.CheckoutDone) (secret, kind
 	case result.Lease != nil && result.Lease.Borrow:
 		return s.WithProof(result.Lease.Proof+" "+result.Lease.SignedValidity, result.Lease.Token), "token"
 	case result.Lease != nil:
-		return command.Clean(result.Lease.Handle), "handle"
+		return command.Sanitise(result.Lease.Handle), "handle"
 	case result.Ticket != nil:
-		return command.Clean(result.Ticket.Handle), "handle"
+		return command.Sanitise(result.Ticket.Handle), "handle"
 	}
 	return "", ""
 }
@@ -182,7 +182,7 @@ func showCheckout(p *command.Page, result apiv1.CheckoutDone) {
 	case result.Lease != nil:
 		showLease(p, *result.Lease)
 	case result.Ticket != nil && p.Brief:
-		p.Done("create", "ticket %d in the queue of pool %s", result.Ticket.ID, result.Ticket.Pool)
+		p.Confirm("create", "ticket %d in the queue of pool %s", result.Ticket.ID, result.Ticket.Pool)
 	case result.Ticket != nil:
 		showTicket(p, *result.Ticket)
 	}
@@ -192,8 +192,8 @@ func showCheckout(p *command.Page, result apiv1.CheckoutDone) {
 func showSecret(s *command.Session, p *command.Page, result apiv1.CheckoutDone) {
 	secret, kind := checkoutSecret(s, result)
 	// A user who claims an offer already has the handle, possibly in a file.
-	outFile := command.Clean(s.String("out"))
-	handleFile := command.Clean(s.String("handle-file"))
+	outFile := command.Sanitise(s.String("out"))
+	handleFile := command.Sanitise(s.String("handle-file"))
 	isNumbered := peekHandleFile(s).kind != kindBare
 	showsCheckin := p.Brief && result.Lease != nil && !result.Lease.Borrow
 	switch {
@@ -224,21 +224,21 @@ func confirmLease(p *command.Page, lease apiv1.Lease) {
 	if lease.Borrow {
 		until = humanize.FormatTime(lease.Ends) + ", for offline use"
 	}
-	p.Done("grant", "%s from pool %s to %s as lease %d, until %s", what, lease.Pool, lease.User, lease.ID, until)
+	p.Confirm("grant", "%s from pool %s to %s as lease %d, until %s", what, lease.Pool, lease.User, lease.ID, until)
 }
 
 // checkGranted returns an error if the request is still in the queue, or if the proof for --proof is missing.
 func checkGranted(s *command.Session, a *client.Answer[apiv1.CheckoutDone], file string) error {
 	if x := a.Value.Lease; x != nil && x.Token != "" && x.Proof == "" && s.Bool("proof") {
-		return command.Unproven("the token of lease " + humanize.FormatUint(x.ID))
+		return command.NoProofError("the token of lease " + humanize.FormatUint(x.ID))
 	}
 	if t := a.Value.Ticket; t != nil && t.State == apiv1.TicketStateWaiting && !a.DryRun {
 		next := fmt.Sprintf("Wait with `licet queue wait %d`, "+
 			"and claim the seats with `licet queue claim %d --handle-file %s`.",
-			t.ID, t.ID, cmp.Or(command.Clean(file), "FILE"))
+			t.ID, t.ID, cmp.Or(command.Sanitise(file), "FILE"))
 		return command.Failf(command.ExitQueued, next,
 			"no seats yet: ticket %d is waiting in the queue with %d ahead of it%s", t.ID, t.Ahead,
-			seatrequest.Clause(noun.FormatEstimatedWait(*t)))
+			seatrequest.CommaClause(noun.FormatEstimatedWait(*t)))
 	}
 	return nil
 }

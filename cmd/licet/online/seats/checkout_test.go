@@ -18,9 +18,9 @@ var bob = strings.Fields("checkout design cad --user bob@acme.example --client w
 // A ticket is no lease: scripts see that by the exit code.
 func TestCheckoutQueues(t *testing.T) {
 	f := commandtest.NewFake(t, 200, "")
-	f.Config.Handler = commandtest.Queue(0)
+	f.Config.Handler = commandtest.QueueHandler(0)
 	file := filepath.Join(t.TempDir(), "handle")
-	got := run(t, commandtest.At(f.Server), append(bob, "--queue", "--out", file)...)
+	got := run(t, commandtest.EnvironFor(f.Server), append(bob, "--queue", "--out", file)...)
 	if got.Code != command.ExitQueued || !strings.Contains(got.Out, "position        2") ||
 		!strings.Contains(got.Err, "ticket 7 is waiting in the queue with 1 ahead of it, about 1m20s") ||
 		strings.Contains(got.Out, "secret") {
@@ -35,13 +35,13 @@ func TestCheckoutQueues(t *testing.T) {
 // Who waits keeps the ticket until seats are offered, and claims them.
 func TestCheckoutWaits(t *testing.T) {
 	f := commandtest.NewFake(t, 200, "")
-	f.Config.Handler = commandtest.Queue(2)
-	got := run(t, commandtest.At(f.Server), append(bob, "--wait", "1m")...)
+	f.Config.Handler = commandtest.QueueHandler(2)
+	got := run(t, commandtest.EnvironFor(f.Server), append(bob, "--wait", "1m")...)
 	if got.Code != command.ExitOK || !strings.Contains(got.Out, "lease     42") {
 		t.Errorf("checkout --wait 1m: got %+v, want success with lease 42", got)
 	}
-	f.Config.Handler = commandtest.Queue(1_000_000)
-	if got := run(t, commandtest.At(f.Server), append(bob, "--wait", "30ms")...); got.Code != command.ExitQueued {
+	f.Config.Handler = commandtest.QueueHandler(1_000_000)
+	if got := run(t, commandtest.EnvironFor(f.Server), append(bob, "--wait", "30ms")...); got.Code != command.ExitQueued {
 		t.Errorf("checkout whose wait times out: got %+v, want the status for a queued request", got)
 	}
 }
@@ -55,7 +55,7 @@ func TestCommandsWaitThroughAPartition(t *testing.T) {
 		"run design cad --wait 0 -- true":             command.ExitUnreachable,
 	} {
 		var checkouts, polls atomic.Int32
-		healed := commandtest.Queue(0)
+		healed := commandtest.QueueHandler(0)
 		f := commandtest.NewFake(t, 200, "")
 		f.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Content-Type", "application/problem+json")
@@ -70,7 +70,7 @@ func TestCommandsWaitThroughAPartition(t *testing.T) {
 				healed.ServeHTTP(w, r)
 			}
 		})
-		got := run(t, commandtest.At(f.Server), strings.Fields(args)...)
+		got := run(t, commandtest.EnvironFor(f.Server), strings.Fields(args)...)
 		if got.Code != want || strings.Count(got.Err, "Lyon is isolated") != 1 {
 			t.Errorf("%s: got %+v, want status %d and one message about the outage", args, got, want)
 		}

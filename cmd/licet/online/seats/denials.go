@@ -15,7 +15,7 @@ const maxDenials = 1000
 // Denials is `licet denials`.
 func Denials() *cli.Command {
 	return command.Verb{
-		Name: "denials", Usage: "list who was denied a seat in the last 24 hours, and why", Run: denialList, New: true,
+		Name: "denials", Usage: "list who was denied a seat in the last 24 hours, and why", Run: denialList, BriefInPipes: true,
 		Flags: command.ViewFlags(
 			&cli.StringFlag{Name: "pool", Usage: "show only the denials in `POOL`"},
 			&cli.BoolFlag{Name: "unserved", Usage: "show only people who still need a seat"}),
@@ -30,7 +30,7 @@ func denialList(s *command.Session) error {
 		return c.Denials(s.Ctx(), q, o...)
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.DenialList) {
-		command.List(p, noun.DenialColumns, list.Denials)
+		command.PrintList(p, noun.DenialColumns, list.Denials)
 		if note := noun.MissingDenialsNote(list); note != "" {
 			s.Note("%s", note)
 		}

@@ -124,7 +124,7 @@ func readDesktopRequest(s *command.Session) (r desktop.Request, err error) {
 	if !s.IsSet("client") {
 		r.Checkout.Client = desktop.Host()
 	}
-	r.Checkout.Groups, err = s.List("groups")
+	r.Checkout.Groups, err = s.ListFlag("groups")
 	return r, err
 }
 
@@ -231,7 +231,7 @@ func printBorrow(s *command.Session, lease apiv1.Lease, next string) error {
 		s.Note("you also have a seat on: %s. If you meant one of those, borrow again on %s with --move-from HOST",
 			lease.OtherMachines, lease.MovedFrom)
 	}
-	return s.PrintOwn(withoutSecrets(lease), func(p *command.Page) {
+	return s.PrintValue(withoutSecrets(lease), func(p *command.Page) {
 		p.Line("%s has borrowed %s of %s on %s until %s, from pool %s.",
 			lease.User, humanize.Plural(lease.Count, "seat"), lease.Product, lease.Client,
 			humanize.FormatTime(lease.Ends), lease.Pool)
@@ -292,7 +292,7 @@ func toLeaseList(leases []apiv1.Lease) apiv1.LeaseList {
 }
 
 func printReturned(s *command.Session, leases []apiv1.Lease) error {
-	return s.PrintOwn(toLeaseList(leases), func(p *command.Page) {
+	return s.PrintValue(toLeaseList(leases), func(p *command.Page) {
 		for _, l := range leases {
 			p.Line("You have returned %s of %s (lease %d) to pool %s.", humanize.Plural(l.Count, "seat"), l.Product,
 				l.ID, l.Pool)
@@ -379,7 +379,7 @@ func listLocalSeats(ctx context.Context, s *command.Session, c *client.Client, e
 			humanize.FormatTime(l.Since), borrowedUntil, noun.SeatNames(l), l.Job,
 		})
 	}
-	return s.PrintOwn(mySeats, func(p *command.Page) {
+	return s.PrintValue(mySeats, func(p *command.Page) {
 		p.Table(withSeatAndJob([]string{"LEASE", "POOL", "PRODUCT", "SEATS", "SINCE", "BORROWED UNTIL"}, rows))
 	})
 }

@@ -31,7 +31,7 @@ func readTransferFile(s *command.Session, flag string, allowed ...string) ([]byt
 		}
 	}
 	s.Vendor = s.String("vendor")
-	return s.ReadFile("--"+flag, s.String(flag), command.MaxInput)
+	return s.ReadFile("--"+flag, s.String(flag), command.MaxInputSize)
 }
 
 // explainFileError is like seatrequest.ForEndUser. It keeps the advice about a bad file, which names the right command.
@@ -52,7 +52,7 @@ func writeRequest(s *command.Session, r desktop.Request) error {
 	if err := s.Save(name, file, transferFileMode); err != nil {
 		return err
 	}
-	return s.PrintOwn(map[string]string{"file": name}, func(p *command.Page) {
+	return s.PrintValue(map[string]string{"file": name}, func(p *command.Page) {
 		p.Line("The request is in %s. On a connected machine, "+
 			"run `licet-seat borrow --for %[1]s --out RESPONSE`.", name)
 	})
@@ -75,16 +75,16 @@ func sendRequest(s *command.Session) error {
 	}
 	defer c.Close()
 	// A file that can't be written should fail before a seat is taken.
-	out, err := s.SaveTo(name, transferFileMode)
+	out, err := s.OpenOutput(name, transferFileMode)
 	if err != nil {
-		return command.NotSaved(name, err)
+		return command.SaveError(name, err)
 	}
 	defer out.Discard()
 	lease, response, err := desktop.Respond(s.Ctx(), c, request)
 	if err != nil {
 		return adviseMove(explainFileError(err), "write the request again, with %s added to that command.")
 	}
-	if err := out.All(name, response); err != nil {
+	if err := out.WriteAndCommit(name, response); err != nil {
 		return err
 	}
 	return printBorrow(s, lease, "Take "+name+" to that computer, and run `licet-seat borrow --load "+name+"` there.")
@@ -114,7 +114,7 @@ func writeReturn(s *command.Session, r desktop.Request) error {
 	if err != nil {
 		return seatrequest.ForEndUser(err)
 	}
-	return s.PrintOwn(toLeaseList(leases), func(p *command.Page) {
+	return s.PrintValue(toLeaseList(leases), func(p *command.Page) {
 		p.Line("This computer no longer uses %s. To free the seat, "+
 			"run `licet-seat return --for %s` on a connected machine.",
 			r.Checkout.Product, name)

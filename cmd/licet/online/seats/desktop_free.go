@@ -54,7 +54,7 @@ func desktopFree(s *command.Session) error {
 			})
 		}
 	}
-	return s.PrintOwn(map[string]any{"products": products}, func(p *command.Page) {
+	return s.PrintValue(map[string]any{"products": products}, func(p *command.Page) {
 		p.Table([]string{"POOL", "PRODUCT", "FREE", "IN USE", "WAITING"}, rows)
 	})
 }

@@ -48,7 +48,7 @@ func explain(s *command.Session) error {
 		return seatrequest.ExplainOlderNode(err)
 	}
 	// Earlier releases rejected --user without --client, so no script depends on the old table in that case.
-	s.Released = s.Released && !guessesHost
+	s.LegacyOutput = s.LegacyOutput && !guessesHost
 	return command.PrintAnswer(s, a, func(p *command.Page, explanation apiv1.Explanation) {
 		switch {
 		case p.Brief:
@@ -76,10 +76,10 @@ func isFailed(c apiv1.Condition) bool { return c.Outcome == apiv1.ConditionOutco
 
 // showFailures says in one line whether the checkout would be granted, and then lists the conditions that fail.
 func showFailures(p *command.Page, request apiv1.Checkout, explanation apiv1.Explanation) {
-	requester := command.Clean(request.User + " on " + request.Client)
+	requester := command.Sanitise(request.User + " on " + request.Client)
 	if explanation.Granted {
 		p.Line("%s would be granted %s from pool %s.", requester, request.Product,
-			command.Clean(cmp.Or(explanation.Pool, request.Pool)))
+			command.Sanitise(cmp.Or(explanation.Pool, request.Pool)))
 		return
 	}
 	p.Line("%s would be denied %s:", requester, request.Product)
@@ -92,7 +92,7 @@ func showFailures(p *command.Page, request apiv1.Checkout, explanation apiv1.Exp
 	}
 	for _, c := range conditions {
 		if isFailed(c) {
-			p.Line("  %s (%s)", command.Clean(c.Detail), command.Clean(string(c.Code)))
+			p.Line("  %s (%s)", command.Sanitise(c.Detail), command.Sanitise(string(c.Code)))
 		}
 	}
 }
@@ -126,8 +126,8 @@ func showPoolAnswers(p *command.Page, explanation apiv1.Explanation) {
 	}
 	p.Table([]string{"POOL", "ANSWER", "CODE", "WHY"}, rows)
 	if explanation.Granted {
-		p.Line("\nThe checkout would be granted by pool %s.", command.Clean(explanation.Pool))
+		p.Line("\nThe checkout would be granted by pool %s.", command.Sanitise(explanation.Pool))
 	} else {
-		p.Line("\nThe checkout would be denied, with the reason from pool %s.", command.Clean(explanation.Pool))
+		p.Line("\nThe checkout would be denied, with the reason from pool %s.", command.Sanitise(explanation.Pool))
 	}
 }

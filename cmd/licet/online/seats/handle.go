@@ -48,7 +48,7 @@ func parseHandle(content []byte) savedHandle {
 
 // save writes the handle to the file that --handle-file names.
 func (h savedHandle) save(s *command.Session) error {
-	content := fmt.Appendf(nil, "%s:%d:%s\n", h.kind, h.id, command.Clean(h.secret))
+	content := fmt.Appendf(nil, "%s:%d:%s\n", h.kind, h.id, command.Sanitise(h.secret))
 	return s.Save(s.String("handle-file"), content, command.SecretMode)
 }
 

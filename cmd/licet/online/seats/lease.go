@@ -93,7 +93,7 @@ func readLeases(s *command.Session, pool string) (*client.Answer[apiv1.LeaseList
 		return nil, s.Usagef("%v", err)
 	}
 	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LeaseList], error) {
-		return command.Pages(func(after uint64) (*client.Answer[apiv1.LeaseList], error) {
+		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.LeaseList], error) {
 			page.After = after
 			return c.Leases(s.Ctx(), page, o...)
 		}, func(l *apiv1.LeaseList) uint64 { return l.Next })
@@ -114,7 +114,7 @@ func leasesOfProduct(s *command.Session, product string) (*client.Answer[apiv1.L
 }
 
 func showLeases(p *command.Page, list apiv1.LeaseList) {
-	command.List(p, noun.LeaseColumns, list.Leases)
+	command.PrintList(p, noun.LeaseColumns, list.Leases)
 }
 
 func showLease(p *command.Page, x apiv1.Lease) { p.Fields(noun.LeaseColumns.Details(x)...) }
@@ -138,11 +138,11 @@ func leaseRenew(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	idle, err := s.Whole("idle", noun.InSeconds, 0, signed.MaxIdleMinutes*60)
+	idle, err := s.ScaledFlag("idle", noun.InSeconds, 0, signed.MaxIdleMinutes*60)
 	if err != nil {
 		return err
 	}
-	ttl, err := s.Whole("ttl", noun.InSeconds, 1, seatrequest.MaxTTL)
+	ttl, err := s.ScaledFlag("ttl", noun.InSeconds, 1, seatrequest.MaxTTL)
 	if err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ func leaseRenew(s *command.Session) error {
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, renewal apiv1.Renewed) {
 		if p.Brief {
-			p.Done("renew", "lease %d until %s", renewal.Lease, humanize.FormatTime(renewal.Ends))
+			p.Confirm("renew", "lease %d until %s", renewal.Lease, humanize.FormatTime(renewal.Ends))
 		} else {
 			p.Fields(
 				"lease", humanize.FormatUint(renewal.Lease),
@@ -189,7 +189,7 @@ func describeLeaseEnd(a *client.Answer[apiv1.LeaseEnded]) string {
 		return fmt.Sprintf("Lease %d would end.", x.Lease)
 	case x.EndsBy != nil:
 		return fmt.Sprintf("Lease %d will end when %s is reachable again, or at %s at the latest.", x.Lease,
-			command.Clean(x.WaitsFor), humanize.FormatTime(*x.EndsBy))
+			command.Sanitise(x.WaitsFor), humanize.FormatTime(*x.EndsBy))
 	case x.HeldUntil != nil:
 		return fmt.Sprintf("Lease %d has ended. Its seats become free when its job stops, or at %s at the latest. "+
 			"If the job has already stopped, `licet lease revoke %[1]d --force` frees them now.",

@@ -66,7 +66,7 @@ func leaseRevoke(s *command.Session) error {
 	}
 	err = command.PrintAnswer(s, a, func(p *command.Page, x apiv1.LeaseEnded) {
 		if description != "" && !x.Already {
-			p.Done("revoke", "%s", description)
+			p.Confirm("revoke", "%s", description)
 		}
 		showLeaseEnded(p, a)
 	})
@@ -117,7 +117,7 @@ func noteForce(s *command.Session, a *client.Answer[apiv1.LeaseEnded]) {
 }
 
 func revokeLease(s *command.Session, id uint64) (*client.Answer[apiv1.LeaseEnded], error) {
-	return command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+	return command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 		if s.Bool("force") {
 			return c.RevokeByForce(ctx, id, s.String("reason"))
 		}
@@ -160,10 +160,10 @@ func revokeUserLeases(s *command.Session) error {
 		e.RequestID = ""
 		e.Next = "Run the same command again."
 	}
-	err = s.PrintOwn(map[string]any{"leases": ended}, func(p *command.Page) {
+	err = s.PrintValue(map[string]any{"leases": ended}, func(p *command.Page) {
 		for i, a := range answers {
 			x := leases.Value.Leases[i]
-			p.Line("%s on %s: %s", command.Clean(x.Product), command.Clean(x.Client), describeLeaseEnd(a))
+			p.Line("%s on %s: %s", command.Sanitise(x.Product), command.Sanitise(x.Client), describeLeaseEnd(a))
 		}
 	})
 	for _, a := range answers {

@@ -8,7 +8,7 @@ import (
 	runcmd "github.com/licet/licet/cmd/licet/run"
 )
 
-var run = commandtest.Of(command.Program{
+var run = commandtest.ProgramRunner(command.Program{
 	Commands: []func() *cli.Command{Pool, Checkout, runcmd.Command, Lease, Queue},
 	Aliases:  []command.Alias{{Old: "pool change", New: "pool update", Flag: "replace-products"}},
 })

@@ -51,10 +51,10 @@ func runMine(s *command.Session) error {
 		send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 			return c.ReturnMine(ctx, id)
 		}
-		a, err := command.Change(s, send)
+		a, err := command.SendChange(s, send)
 		return printLeaseEnded(s, a, err)
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.TicketLeft], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.TicketLeft], error) {
 		return c.LeaveMine(ctx, id)
 	})
 	return printTicketLeft(s, a, err)
@@ -103,7 +103,7 @@ func withSeatAndJob(header []string, rows [][]string) ([]string, [][]string) {
 
 func mineFree(s *command.Session) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.MyPoolList], error) {
-		return command.Pages(func(after string) (*client.Answer[apiv1.MyPoolList], error) {
+		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.MyPoolList], error) {
 			return c.MyPools(s.Ctx(), after, 0, o...)
 		}, func(l *apiv1.MyPoolList) string { return l.Next })
 	}

@@ -83,7 +83,7 @@ func poolVerb(
 		change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 			return send(c, ctx, pool)
 		}
-		a, err := command.Change(s, change)
+		a, err := command.SendChange(s, change)
 		return printPoolChange(s, name, a, err)
 	}
 	return command.Verb{Name: name, Usage: usage, Args: []string{"POOL"}, Flags: command.WriteFlags(), Run: run}
@@ -94,7 +94,7 @@ func poolDelete(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		return c.DeletePool(ctx, pool, s.Bool("force"))
 	})
 	return printPoolChange(s, "delete", a, err)
@@ -111,7 +111,7 @@ func poolShow(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if s.Output() == command.OutputYAML {
+	if s.OutputFormat() == command.OutputYAML {
 		return s.Write(poolfile.Print(a.Value.Definition))
 	}
 	return command.PrintAnswer(s, a, showPool)
@@ -125,12 +125,12 @@ func poolList(s *command.Session) error {
 		}
 	}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.PoolList], error) {
-		return command.Pages(func(after string) (*client.Answer[apiv1.PoolList], error) {
+		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.PoolList], error) {
 			return c.Pools(s.Ctx(), client.PoolPage{Contract: contract, After: after}, o...)
 		}, func(l *apiv1.PoolList) string { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.PoolList) {
-		command.List(p, noun.PoolColumns, list.Pools)
+		command.PrintList(p, noun.PoolColumns, list.Pools)
 		for _, note := range noun.StandbyNotes(list.Pools) {
 			s.Note("%s", note)
 		}
@@ -145,7 +145,7 @@ func poolUsage(s *command.Session) error {
 	query := client.UsageOf{Pool: pool, Product: s.String("product")}
 	for flag, at := range map[string]*time.Time{"from": &query.From, "to": &query.To} {
 		if s.IsSet(flag) {
-			if *at, err = s.TimeOf(flag, flag == "to"); err != nil {
+			if *at, err = s.TimeFlag(flag, flag == "to"); err != nil {
 				return err
 			}
 		}
@@ -166,7 +166,7 @@ func poolUsage(s *command.Session) error {
 		}
 		p.Table([]string{"HOUR", "HIGH WATER|PEAK", "DENIALS"}, rows)
 		if u.KeptFrom != nil {
-			s.Caveats(p, "hours before "+humanize.FormatTime(*u.KeptFrom)+" are no longer kept "+
+			s.PrintCaveats(p, "hours before "+humanize.FormatTime(*u.KeptFrom)+" are no longer kept "+
 				"(settings usage_hours, usage_limit); `licet report usage` may still have them")
 		}
 	})

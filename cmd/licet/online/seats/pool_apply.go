@@ -27,7 +27,7 @@ import (
 func applyVerb() *cli.Command {
 	return command.Verb{
 		Name: "apply", Usage: "create or update pools from files", Args: []string{"[FILE...]"}, Run: poolApply,
-		New: true,
+		BriefInPipes: true,
 		Flags: []cli.Flag{
 			&cli.StringSliceFlag{
 				Name: "filename", Aliases: []string{"f"},
@@ -111,7 +111,7 @@ func expandPoolFiles(s *command.Session, names []string) (files []string, err er
 		}
 		entries, err := os.ReadDir(name)
 		if err != nil {
-			return nil, s.Usagef("%v", command.PathError(err))
+			return nil, s.Usagef("%v", command.ShortenPathError(err))
 		}
 		entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool {
 			return e.IsDir() || !hasPoolExtension(e.Name()) || strings.HasPrefix(e.Name(), ".")
@@ -432,11 +432,11 @@ func (step *applyStep) show(p *command.Page) {
 	case step.shortageErr != nil:
 		f, _ := command.AsFailure(step.shortageErr)
 		p.Line("Pool %s can't be checked until the other pools have been changed. With their current settings: %s",
-			name, command.Clean(f.Detail))
+			name, command.Sanitise(f.Detail))
 	case step.current == nil:
 		showCreated(p, step.result.Value)
 	case step.result == nil:
-		p.Updated("pool "+name, nil)
+		p.ConfirmUpdate("pool "+name, nil)
 	default:
 		showUpdate(p, updateResult{step.result, step.current.Definition})
 	}

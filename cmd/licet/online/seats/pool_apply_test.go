@@ -49,7 +49,7 @@ func TestApplyFallsBackToSingleRequests(t *testing.T) {
 				fmt.Fprint(w, `{"pool":{"definition":{"size":1}}}`)
 			}
 		})
-		got := run(t, commandtest.At(f.Server), "pool", "apply", "-f", dir)
+		got := run(t, commandtest.EnvironFor(f.Server), "pool", "apply", "-f", dir)
 		if got.Code != x.exit || writes != x.writes || !strings.Contains(got.Err, x.says) {
 			t.Errorf("%s: %d writes, %+v", x.code, writes, got)
 		}

@@ -70,7 +70,7 @@ var limitQueue = strings.Fields("pool change --name design --queue-limit 7")
 // E4: what somebody else changes between reading and replacing stays.
 func TestPoolChangeKeepsOthersChanges(t *testing.T) {
 	f, p := newPoolFake(t, 2)
-	got := run(t, commandtest.At(f.Server), limitQueue...)
+	got := run(t, commandtest.EnvironFor(f.Server), limitQueue...)
 	if got.Code != command.ExitOK || !strings.Contains(got.Out, "revision     1745") {
 		t.Errorf("update after two concurrent changes: got %+v, want success at revision 1745", got)
 	}
@@ -86,7 +86,7 @@ func TestPoolChangeKeepsOthersChanges(t *testing.T) {
 // Who changes a pool all the time is not fought for ever.
 func TestPoolChangeGivesUp(t *testing.T) {
 	f, p := newPoolFake(t, 100)
-	got := run(t, commandtest.At(f.Server), limitQueue...)
+	got := run(t, commandtest.EnvironFor(f.Server), limitQueue...)
 	if got.Code != command.ExitRefused || len(p.matches) != poolAttempts || !strings.Contains(got.Err, "next: Look at it again.") {
 		t.Errorf("%+v after %d attempts", got, len(p.matches))
 	}
@@ -96,7 +96,7 @@ func TestPoolChangeGivesUp(t *testing.T) {
 func TestPoolChangeOnce(t *testing.T) {
 	for _, more := range []string{"--if-revision 1742", "--request-id one"} {
 		f, p := newPoolFake(t, 1)
-		got := run(t, commandtest.At(f.Server), append(limitQueue, strings.Fields(more)...)...)
+		got := run(t, commandtest.EnvironFor(f.Server), append(limitQueue, strings.Fields(more)...)...)
 		if got.Code != command.ExitRefused || len(p.matches) != 1 || p.pool.Definition.QueueLimit == 7 {
 			t.Errorf("%s: %+v after %d attempts", more, got, len(p.matches))
 		}
@@ -112,12 +112,12 @@ func TestPoolChangeOnce(t *testing.T) {
 		{"--if-revision=x", command.ExitUsage},
 		{"--if-revision=1742", command.ExitOK},
 	} {
-		if got := run(t, commandtest.At(f.Server), append(file, c.flag)...); got.Code != c.exit {
+		if got := run(t, commandtest.EnvironFor(f.Server), append(file, c.flag)...); got.Code != c.exit {
 			t.Errorf("update with %s: got %+v, want status %d", c.flag, got, c.exit)
 		}
 	}
 	// A file is all that the pool is to be, so that nothing is read before.
-	if got := run(t, commandtest.At(f.Server), file...); got.Code != command.ExitOK || p.matches[len(p.matches)-1] != "" {
+	if got := run(t, commandtest.EnvironFor(f.Server), file...); got.Code != command.ExitOK || p.matches[len(p.matches)-1] != "" {
 		t.Errorf("%+v, If-Match %q", got, p.matches)
 	}
 }
@@ -131,8 +131,8 @@ func TestPoolChangeUnknown(t *testing.T) {
 		}
 		p.ServeHTTP(w, r)
 	})
-	got := run(t, append(commandtest.At(f.Server), "LICET_TIMEOUT=300ms"), append(limitQueue, "--request-id", "one")...)
-	if got.Code != command.ExitUnknown ||
+	got := run(t, append(commandtest.EnvironFor(f.Server), "LICET_TIMEOUT=300ms"), append(limitQueue, "--request-id", "one")...)
+	if got.Code != command.ExitOutcomeUnknown ||
 		!strings.Contains(got.Err, "with --request-id one --if-revision 1742. The cluster applies it only once.") {
 		t.Errorf("unknown outcome: got %+v, want advice to repeat with the request id and the revision", got)
 	}

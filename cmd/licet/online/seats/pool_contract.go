@@ -95,7 +95,7 @@ func changeContracts(
 func showSupply(p *command.Page, x apiv1.Pool) {
 	if x.Supply != nil {
 		p.Line("")
-		command.List(p, noun.PoolContractColumns, x.Supply.Contracts)
+		command.PrintList(p, noun.PoolContractColumns, x.Supply.Contracts)
 	}
 	for _, w := range noun.PoolWarnings(x, time.Now()) {
 		p.Line("\nWarning: %s. %s", w.What, w.Next)

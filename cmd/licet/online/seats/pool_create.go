@@ -32,12 +32,12 @@ func createVerb() *cli.Command {
 	}
 	settings := withoutFlags(poolfile.Flags(), "clear-user", "clear-group", "clear-domain")
 	return command.Verb{
-		Name:  "create",
-		Usage: "create a pool of a vendor's seats, or of shared resources such as test rigs",
-		Args:  []string{"[NAME]"},
-		Flags: command.WriteFlags(append([]cli.Flag{resources}, settings...)...),
-		Run:   poolCreate,
-		New:   true,
+		Name:         "create",
+		Usage:        "create a pool of a vendor's seats, or of shared resources such as test rigs",
+		Args:         []string{"[NAME]"},
+		Flags:        command.WriteFlags(append([]cli.Flag{resources}, settings...)...),
+		Run:          poolCreate,
+		BriefInPipes: true,
 		About: "For a vendor's seats, pass --product, or --contract for all products of a contract. The size\n" +
 			"and the caps default to the contract's seats that no other pool has. With --follow, the pool\n" +
 			"also gets all that you buy later.\n" +
@@ -70,7 +70,7 @@ func poolCreate(s *command.Session) error {
 	case len(s.Args) == 0 && !s.IsSet("name"):
 		return s.Usagef("NAME is missing")
 	case !s.IsSet("resources") && (s.IsSet("name") || isPoolFile(s.Args[0])):
-		s.Released = true
+		s.LegacyOutput = true
 		return createInactive(s)
 	}
 	name, err := poolToChange(s)
@@ -83,7 +83,7 @@ func poolCreate(s *command.Session) error {
 			return err
 		}
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		d, err := completeDefinition(s, c, initial)
 		if err != nil {
 			return nil, err
@@ -158,7 +158,7 @@ func findContract(s *command.Session, c *client.Client, d *apiv1.PoolDefinition)
 		}
 		return nil
 	}
-	all, err := command.Pages(func(after string) (*client.Answer[apiv1.ContractList], error) {
+	all, err := command.FetchAllPages(func(after string) (*client.Answer[apiv1.ContractList], error) {
 		return c.Contracts(s.Ctx(), client.ContractPage{After: after})
 	}, func(l *apiv1.ContractList) string { return l.Next })
 	if client.CodeOf(err) == apiv1.CodeForbidden {
@@ -245,7 +245,7 @@ func createInactive(s *command.Session) (err error) {
 			"--name needs --contract, --size and --product; `licet pool create NAME` can look some of them up",
 		)
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		if len(s.Args) == 0 && !s.IsSet("ride-out") {
 			defaults, err := pooldef.Defaults(s.Ctx(), c)
 			if err != nil {

@@ -23,7 +23,7 @@ const editHeader = `# Save this file and close the editor to update the pool. De
 func editVerb() *cli.Command {
 	return command.Verb{
 		Name: "edit", Usage: "open a pool's file in your editor, and apply your changes", Args: []string{"POOL"},
-		Flags: []cli.Flag{command.DryRunFlag()}, Run: poolEdit, New: true,
+		Flags: []cli.Flag{command.DryRunFlag()}, Run: poolEdit, BriefInPipes: true,
 		About: "The editor is $VISUAL, $EDITOR or vi (on Windows, Notepad). If the changes can't be applied,\n" +
 			"licet keeps the file and tells you where.",
 	}.Command()

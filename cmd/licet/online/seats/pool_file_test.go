@@ -17,11 +17,11 @@ func TestFlagsReplaceWhatIsWrongInAFile(t *testing.T) {
 	if err := os.WriteFile(file, []byte("name: NAME HERE\ncontract: b\nsize: 0\nproducts: {cad: {}}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got := run(t, commandtest.At(f.Server), "pool", "create", file, "--name", "a")
-	if got.Code != command.ExitUsage || !strings.Contains(got.Err, "p.yaml:3: size: ") || len(f.Asked) > 0 {
+	got := run(t, commandtest.EnvironFor(f.Server), "pool", "create", file, "--name", "a")
+	if got.Code != command.ExitUsage || !strings.Contains(got.Err, "p.yaml:3: size: ") || len(f.Requests) > 0 {
 		t.Errorf("invalid size in the file: got %+v, want a usage error for line 3, before any request", got)
 	}
-	got = run(t, commandtest.At(f.Server), "pool", "create", file, "--name", "a", "--size", "2")
+	got = run(t, commandtest.EnvironFor(f.Server), "pool", "create", file, "--name", "a", "--size", "2")
 	if got.Code != command.ExitOK || !strings.Contains(f.Bodies[0], `"size":2`) {
 		t.Errorf("--size overriding the file: got %+v, want success after a request with size 2", got)
 	}

@@ -37,16 +37,16 @@ func seatGroup() *cli.Command {
 			Flags: command.ViewFlags(), Run: listSeats,
 		}.Command(),
 		command.Verb{
-			Name:  "create",
-			New:   true,
-			Usage: "add a named resource to a pool",
-			Args:  []string{"POOL", "NAME"},
-			Flags: flags(valueFlag("")),
-			Run:   addSeat,
-			About: "The resource gets the lowest unused number.",
+			Name:         "create",
+			BriefInPipes: true,
+			Usage:        "add a named resource to a pool",
+			Args:         []string{"POOL", "NAME"},
+			Flags:        flags(valueFlag("")),
+			Run:          addSeat,
+			About:        "The resource gets the lowest unused number.",
 		}.Command(),
 		command.Verb{
-			Name: "update", New: true, Usage: "rename a resource, or change the values that its jobs get", Args: args,
+			Name: "update", BriefInPipes: true, Usage: "rename a resource, or change the values that its jobs get", Args: args,
 			Run: changeSeat,
 			Flags: flags(&cli.StringFlag{
 				Name:  "name",
@@ -56,13 +56,13 @@ func seatGroup() *cli.Command {
 			About: "SEAT is the resource's name or number. A running job keeps the values that it started with.",
 		}.Command(),
 		command.Verb{
-			Name: "delete", New: true, Usage: "remove a resource permanently", Args: args, Flags: flags(),
+			Name: "delete", BriefInPipes: true, Usage: "remove a resource permanently", Args: args, Flags: flags(),
 			Run: removeSeat,
 			About: "SEAT is the resource's name or number. The other resources keep their numbers. A named resource\n" +
 				"can't be removed while a job is using it.",
 		}.Command(),
 		command.Verb{
-			Name: "disable", New: true, Usage: "take a resource out of service", Args: args, Run: disableSeat,
+			Name: "disable", BriefInPipes: true, Usage: "take a resource out of service", Args: args, Run: disableSeat,
 			Flags: flags(&cli.StringFlag{
 				Name:  "reason",
 				Usage: "`TEXT` shown in lists and to anybody who requests the resource (required)",
@@ -72,12 +72,12 @@ func seatGroup() *cli.Command {
 				"`licet pool seat enable`. Without --now, a running job is allowed to finish.",
 		}.Command(),
 		command.Verb{
-			Name:  "enable",
-			New:   true,
-			Usage: "put a resource back into service",
-			Args:  args,
-			Flags: flags(),
-			Run:   enableSeat,
+			Name:         "enable",
+			BriefInPipes: true,
+			Usage:        "put a resource back into service",
+			Args:         args,
+			Flags:        flags(),
+			Run:          enableSeat,
 		}.Command(),
 	)
 }
@@ -97,7 +97,7 @@ func listSeats(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x seatList) {
-		command.List(p, noun.ResourceColumns, x.Seats)
+		command.PrintList(p, noun.ResourceColumns, x.Seats)
 	})
 }
 
@@ -115,7 +115,7 @@ func readSeats(
 	if err := checkResourcePool(s, x.Value); err != nil {
 		return nil, err
 	}
-	all, err := command.Pages(func(after uint64) (*client.Answer[apiv1.LeaseList], error) {
+	all, err := command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.LeaseList], error) {
 		return c.Leases(s.Ctx(), client.LeasePage{Pool: pool, After: after}, o...)
 	}, func(l *apiv1.LeaseList) uint64 { return l.Next })
 	if err != nil {
@@ -257,7 +257,7 @@ func disableSeat(s *command.Session) error {
 		return err
 	}
 	// The seat is now out of service, so no new lease can follow the one that is found here.
-	_, err = command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+	_, err = command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 		all, err := readSeats(s, c, s.Args[0])
 		if err != nil {
 			return nil, err
@@ -271,7 +271,7 @@ func disableSeat(s *command.Session) error {
 		l := all.Value.Seats[i].Lease
 		if !s.Bool("now") {
 			s.Note("lease %d of %s is still using the resource; its job is allowed to finish", l.ID,
-				command.Clean(l.User))
+				command.Sanitise(l.User))
 			return nil, nil //nolint:nilnil // As above.
 		}
 		ended, err := c.Revoke(client.WithRequestID(ctx, rand.Text()), l.ID, reason)
@@ -289,7 +289,7 @@ func disableSeat(s *command.Session) error {
 // printSeats prints the update of a pool's seats.
 func printSeats(s *command.Session, u updateResult, err error) error {
 	return printUpdate(s, u, err, func(p *command.Page, x apiv1.PoolChange) {
-		command.List(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(x.Pool.Definition, nil))
+		command.PrintList(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(x.Pool.Definition, nil))
 		showDroppedTickets(p, x)
 	})
 }

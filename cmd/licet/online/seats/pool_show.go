@@ -25,7 +25,7 @@ func printPoolChange(s *command.Session, verb string, a *client.Answer[apiv1.Poo
 		case verb == "create":
 			showCreated(p, change)
 		default:
-			p.Done(verb, "pool %s", change.Pool.Definition.Name)
+			p.Confirm(verb, "pool %s", change.Pool.Definition.Name)
 			showEffects(p, change)
 		}
 	})
@@ -58,7 +58,7 @@ func showCreated(p *command.Page, change apiv1.PoolChange) {
 	if reserved > 0 {
 		contents += ", " + humanize.FormatUint(reserved) + " of them reserved"
 	}
-	p.Done("create", "pool %s with %s", d.Name, contents)
+	p.Confirm("create", "pool %s with %s", d.Name, contents)
 	showInactive(p, change.Pool)
 	showEffects(p, change)
 }
@@ -91,7 +91,7 @@ func showEffects(p *command.Page, change apiv1.PoolChange) {
 	}
 	if change.UsersTotal > 0 {
 		p.Line("Held by %s: %s", humanize.Plural(change.UsersTotal, "user"),
-			command.Clean(strings.Join(change.Users, ", ")))
+			command.Sanitise(strings.Join(change.Users, ", ")))
 	}
 	if lines := noun.DescribeLosses(change.Losses); len(lines) > 0 {
 		p.Paragraph("%s", strings.Join(lines, "\n"))
@@ -116,7 +116,7 @@ func showEffects(p *command.Page, change apiv1.PoolChange) {
 
 func showWarnings(p *command.Page, warnings []string) {
 	for _, text := range warnings {
-		p.Paragraph("Warning: %s", command.Clean(text))
+		p.Paragraph("Warning: %s", command.Sanitise(text))
 	}
 }
 
@@ -137,18 +137,18 @@ func joinNumbers(list []uint64) string {
 func showPool(p *command.Page, pool apiv1.Pool) {
 	p.Fields(noun.PoolColumns.Details(pool)...)
 	p.Line("")
-	command.List(p, noun.PoolProductColumns, noun.ProductsOf(pool))
+	command.PrintList(p, noun.PoolProductColumns, noun.ProductsOf(pool))
 	if len(pool.Definition.Seats) > 0 {
 		p.Line("")
-		command.List(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(pool.Definition, nil))
+		command.PrintList(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(pool.Definition, nil))
 	}
 	if reserved := noun.ReservationsOf(pool); len(reserved) > 0 {
 		p.Line("")
-		command.List(p, noun.ReservationColumns, reserved)
+		command.PrintList(p, noun.ReservationColumns, reserved)
 	}
 	if limits := noun.LimitsOf(pool); len(limits) > 0 {
 		p.Line("")
-		command.List(p, noun.SeatLimitColumns, limits)
+		command.PrintList(p, noun.SeatLimitColumns, limits)
 	}
 	showSupply(p, pool)
 }

@@ -20,11 +20,11 @@ import (
 
 func updateVerb() *cli.Command {
 	return command.Verb{
-		Name:  "update",
-		Usage: "change a pool's size, products, access rules or other settings",
-		Args:  []string{"[POOL]"},
-		Run:   poolUpdate,
-		New:   true,
+		Name:         "update",
+		Usage:        "change a pool's size, products, access rules or other settings",
+		Args:         []string{"[POOL]"},
+		Run:          poolUpdate,
+		BriefInPipes: true,
 		Flags: command.ReplaceFlags(append(poolfile.Flags(),
 			&cli.StringSliceFlag{Name: "remove-product", Usage: "stop serving `PRODUCT`"},
 			&cli.BoolFlag{
@@ -53,7 +53,7 @@ func poolToChange(s *command.Session) (string, error) {
 
 func poolUpdate(s *command.Session) error {
 	// The old spelling also took a file.
-	if s.Released && len(s.Args) > 0 && isPoolFile(s.Args[0]) {
+	if s.LegacyOutput && len(s.Args) > 0 && isPoolFile(s.Args[0]) {
 		return replaceFromFile(s)
 	}
 	noFlags := !slices.ContainsFunc(s.LocalFlagNames(), func(flag string) bool { return flag != "dry-run" })
@@ -65,7 +65,7 @@ func poolUpdate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if !s.Released && noFlags {
+	if !s.LegacyOutput && noFlags {
 		return s.Usagef("nothing to change; pass a flag, or run `licet pool edit %s` to open the pool in an editor",
 			pool)
 	}
@@ -106,7 +106,7 @@ func replaceFromFile(s *command.Session) error {
 		u.before = current.Value.Definition
 		return c.ReplacePool(ctx, *d)
 	}
-	u.Answer, err = command.Change(s, send)
+	u.Answer, err = command.SendChange(s, send)
 	return printUpdate(s, u, err, showPoolChange)
 }
 
@@ -155,7 +155,7 @@ func updatePool(
 			a, err := c.ReplacePool(ctx, d, client.IfRevision(expected))
 			switch {
 			case client.CodeOf(err) == apiv1.CodeOutcomeUnknown && expected != 0:
-				return nil, command.RepeatedWith{Err: err, Flags: "--if-revision " + humanize.FormatUint(expected)}
+				return nil, command.RetryFlagsError{Err: err, Flags: "--if-revision " + humanize.FormatUint(expected)}
 			case client.CodeOf(err) != apiv1.CodePoolChanged,
 				s.IsSet("if-revision"),
 				s.IsSet("request-id"),
@@ -164,7 +164,7 @@ func updatePool(
 			}
 		}
 	}
-	u.Answer, err = command.Change(s, send)
+	u.Answer, err = command.SendChange(s, send)
 	return u, err
 }
 
@@ -192,7 +192,7 @@ func printUpdate(s *command.Session, u updateResult, err error, details func(*co
 
 func showUpdate(p *command.Page, u updateResult) {
 	after := u.Value.Pool.Definition
-	p.Updated("pool "+after.Name, u.changes())
+	p.ConfirmUpdate("pool "+after.Name, u.changes())
 	noteAllowList(p, "the pool", u.before.Restriction, after.Restriction)
 	for _, name := range slices.Sorted(maps.Keys(after.Products)) {
 		noteAllowList(p, name, u.before.Products[name].Restriction, after.Products[name].Restriction)

@@ -44,12 +44,12 @@ func projectList(s *command.Session) error {
 		return err
 	}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ProjectList], error) {
-		return command.Pages(func(after string) (*client.Answer[apiv1.ProjectList], error) {
+		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.ProjectList], error) {
 			return c.Projects(s.Ctx(), pool, after, 0, o...)
 		}, func(l *apiv1.ProjectList) string { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.ProjectList) {
-		command.List(p, noun.ProjectColumns, list.Projects)
+		command.PrintList(p, noun.ProjectColumns, list.Projects)
 	})
 }
 
@@ -75,7 +75,7 @@ func projectConvert(s *command.Session) error {
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.Project) {
 		if p.Brief {
-			p.Done("convert", "project %s to product %s", x.Project, x.Product)
+			p.Confirm("convert", "project %s to product %s", x.Project, x.Product)
 		} else {
 			p.Fields(noun.ProjectColumns.Details(x)...)
 		}

@@ -65,12 +65,12 @@ func queueList(s *command.Session) error {
 		return err
 	}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.TicketList], error) {
-		return command.Pages(func(after uint64) (*client.Answer[apiv1.TicketList], error) {
+		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.TicketList], error) {
 			return c.Tickets(s.Ctx(), pool, after, 0, o...)
 		}, func(l *apiv1.TicketList) uint64 { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.TicketList) {
-		command.List(p, noun.TicketColumns, list.Tickets)
+		command.PrintList(p, noun.TicketColumns, list.Tickets)
 	})
 }
 
@@ -128,7 +128,7 @@ func changeTicket[T any](
 	if err != nil {
 		return nil, err
 	}
-	return command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[T], error) {
+	return command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[T], error) {
 		return send(c, ctx, id, handle)
 	})
 }
@@ -140,7 +140,7 @@ func queueKeep(s *command.Session) error {
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Ticket) {
 		if p.Brief {
-			p.Done("renew", "ticket %d until %s; it is %s, with %d ahead of it", x.ID, humanize.FormatTime(x.Ends),
+			p.Confirm("renew", "ticket %d until %s; it is %s, with %d ahead of it", x.ID, humanize.FormatTime(x.Ends),
 				x.State, x.Ahead)
 		} else {
 			showTicket(p, x)
@@ -176,7 +176,7 @@ func printTicketLeft(s *command.Session, a *client.Answer[apiv1.TicketLeft], err
 		case result.Already:
 			p.Line("Ticket %d had already left the queue.", result.Ticket)
 		case p.DryRun:
-			p.Done("remove", "ticket %d from the queue", result.Ticket)
+			p.Confirm("remove", "ticket %d from the queue", result.Ticket)
 		default:
 			p.Line("Ticket %d has left the queue.", result.Ticket)
 		}

@@ -22,7 +22,7 @@ import (
 // Command is the group of commands for Slurm.
 func Command() *cli.Command {
 	return command.Group("slurm", "keep Slurm jobs pending until their licenses are free", command.Verb{
-		Name: "sync", Usage: "tell Slurm how many seats are free", New: true,
+		Name: "sync", Usage: "tell Slurm how many seats are free", BriefInPipes: true,
 		Args: []string{"LICENSE..."}, Run: run,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "interval", Usage: "keep running, and sync every `DURATION`, 1s to 1h"},
@@ -127,7 +127,7 @@ func syncRepeatedly(s *command.Session, pools *poolReader, licenses []license, i
 			}
 		}
 		if failure != nil && failure.Error() != reported {
-			command.Report(failure, s.JSON(), false, s.Err)
+			command.PrintError(failure, s.JSON(), false, s.Err)
 		}
 		shown = synced
 		reported = fmt.Sprint(failure)
@@ -196,7 +196,7 @@ func printLicenses(s *command.Session, licenses []license) error {
 	if len(licenses) == 0 {
 		return nil
 	}
-	return s.PrintOwn(map[string][]license{"licenses": licenses}, func(p *command.Page) {
+	return s.PrintValue(map[string][]license{"licenses": licenses}, func(p *command.Page) {
 		var rows [][]string
 		for _, l := range licenses {
 			rows = append(rows, []string{

@@ -96,7 +96,7 @@ func fakes(t *testing.T, handler http.Handler) (environ []string, changes func()
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
 	log := filepath.Join(dir, "changes")
-	environ = append(commandtest.At(server), "CHANGES="+log, "SQUEUE_USERS=nobody", reservation(5, 365),
+	environ = append(commandtest.EnvironFor(server), "CHANGES="+log, "SQUEUE_USERS=nobody", reservation(5, 365),
 		"LICENSES=LicenseName=cad Total=10 Used=0\nLicenseName=cam@db Total=1 Used=0")
 	return environ, func() string {
 		text, err := os.ReadFile(log)
@@ -107,7 +107,7 @@ func fakes(t *testing.T, handler http.Handler) (environ []string, changes func()
 	}
 }
 
-var licet = commandtest.Only(Command)
+var licet = commandtest.CommandRunner(Command)
 
 func TestSync(t *testing.T) {
 	type list = []string
