@@ -40,7 +40,7 @@ func (n *Node) View() *fsm.View { return n.core.View() }
 // Wall returns the time that the node uses for dates.
 func (n *Node) Wall() time.Time { return n.timekeeper.Wall() }
 
-// Read returns an immutable view.
+// Read returns an immutable view of the state that is as up to date as r requires.
 func (n *Node) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, error) {
 	return n.reader.Read(ctx, r)
 }
@@ -55,11 +55,11 @@ func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.standby.Ex
 // MayResume reports whether a new program may start with an existing lease while this node is isolated (rule S7).
 func (n *Node) MayResume(lease uint64) bool { return n.grace.HomeNode.MayResume(lease) }
 
-// GrantedStandby returns the standby leases that this node has granted, but not yet reported.
+// GrantedStandby returns the standby leases that this node has granted, but not yet reported to the cluster. Standby seats are set aside for a node, so that it can grant them while it is isolated.
 func (n *Node) GrantedStandby() []uint64 { return n.standby.Granted() }
 
 // GrantStandby answers a checkout with a standby seat while this node is isolated (rule S10).
-func (n *Node) GrantStandby(origin *fsmpb.Command, checkout *fsmpb.Checkout) (o *fsmpb.Outcome, handle string) {
+func (n *Node) GrantStandby(origin *fsmpb.Command, checkout *fsmpb.Checkout) (outcome *fsmpb.Outcome, handle string) {
 	return n.standby.Grant(origin, checkout)
 }
 
@@ -84,8 +84,7 @@ func (n *Node) ProposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Comma
 	return n.writer.ProposeFor(ctx, p, c)
 }
 
-// ProposePatiently is like ProposeFor, but a renewal may wait up to a second to share its entry
-// with others.
+// ProposePatiently is like ProposeFor, but a renewal may wait up to a second to share a Raft log entry with other renewals.
 func (n *Node) ProposePatiently(ctx context.Context, p roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
 	return n.writer.ProposePatiently(ctx, p, c)
 }
@@ -130,8 +129,7 @@ func (n *Node) Handle(actor, requestID string, item int) (string, error) {
 	return n.keys.Handle(actor, requestID, item)
 }
 
-// Sign calls sign with the signing key that is current in v, so that the signature matches the
-// proof chain in the same view.
+// Sign calls sign with the signing key that is current in v, so that the signature can be verified with the keys in the same view.
 func (n *Node) Sign(v *fsm.View, sign func(crypto.Signer) (string, error)) (string, error) {
 	return n.keys.Sign(v, sign)
 }

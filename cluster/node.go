@@ -194,7 +194,7 @@ func (n *Node) openRaft() error {
 		Detour:    func(address string) string { return n.core.Locate(address).Address },
 	})
 	n.core.Transport = raftnet.New(n.guard.Stream(), log, raftnet.Options{
-		Repeat:      o.HeartbeatTimeout / 10,
+		Repeat:      o.HeartbeatTimeout / 10, // Raft's interval between heartbeats
 		Stopped:     n.core.Stopped,
 		Logs:        n.core.Logs,
 		DialAddress: transport.NodeAddress[raft.ServerID, raft.ServerAddress],
@@ -316,7 +316,7 @@ func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, er
 	return n.writer.DryRun(view, c)
 }
 
-// watchCounts checks this node's counts against its rows, once it has caught up (rule D6).
+// watchCounts regularly checks that the counters in this node's state match its stored data, once the node has caught up (rule D6).
 func (n *Node) watchCounts() {
 	n.core.Replica.Counts.Watch(n.core.Ctx, func() *fsm.View {
 		if n.Ready() != nil {

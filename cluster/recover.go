@@ -39,7 +39,8 @@ func Recover(o Options) (dropped []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if before.Cluster == "" || before.LastIndex == 0 && len(before.Snapshots) == 0 {
+	isEmpty := before.LastIndex == 0 && len(before.Snapshots) == 0
+	if before.Cluster == "" || isEmpty {
 		return nil, fmt.Errorf("%s: %w: it contains no cluster data", o.DataDir, inspection.ErrNoData)
 	}
 	others := slices.DeleteFunc(slices.Clone(before.Members), func(m identity.Member) bool { return m.ID == o.ID })
@@ -52,10 +53,12 @@ func Recover(o Options) (dropped []string, err error) {
 	}
 	defer func() { err = errors.Join(err, directory.Close()) }()
 	if left, superseded := directory.HasLeft(); left && !superseded {
+		// A removed member can't be recovered. CheckMayVote returns the error that explains this.
 		return nil, directory.CheckMayVote()
 	}
 	now, _ := o.Clock.Now()
 	previousMs := directory.Recovery().AtMs
+	// Recoveries are ordered by time, so this one must be later than the last even if the clock is wrong.
 	recovery := identity.Recovery{AtMs: max(now.UnixMilli(), previousMs+1), AfterMs: previousMs, End: before.End}
 	if err := directory.SaveRecovery(recovery, others); err != nil {
 		return nil, err

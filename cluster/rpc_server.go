@@ -34,7 +34,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 		Formed:          n.core.HasClusterData(),
 		Expect:          uint32(n.core.Options.Expect), //nolint:gosec // G115: the configuration bounds it
 		WallMs:          n.core.Clock.Wall().UnixMilli(),
-		ContactMs:       -1,
+		ContactMs:       -1, // no contact with a leader, unless DescribeTime finds one
 		LastTerm:        n.core.Raft.CurrentTerm(),
 		LastIndex:       n.core.Raft.LastIndex(),
 		AppliedIndex:    view.Index(),

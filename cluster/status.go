@@ -99,7 +99,9 @@ func (n *Node) Status() Status {
 	}
 	s.LeaderHTTP = n.endpoints.URL(s.Leader)
 	for _, m := range n.core.Members() {
-		s.Voter = s.Voter || m.Suffrage == raft.Voter && string(m.ID) == o.ID
+		if m.Suffrage == raft.Voter && string(m.ID) == o.ID {
+			s.Voter = true
+		}
 	}
 	// Only the leader stamps entries, so a follower with a wrong clock can still serve.
 	if s.Fault == nil && s.Role == Leader && s.Clock.Fault != nil {

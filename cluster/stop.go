@@ -31,7 +31,8 @@ func (n *Node) Stop(ctx context.Context) error {
 	if ctx.Err() == nil {
 		n.standby.Close()
 	}
-	if n.core.Stopping.Swap(true) {
+	alreadyStopping := n.core.Stopping.Swap(true)
+	if alreadyStopping {
 		<-n.core.Stopped
 		return nil
 	}

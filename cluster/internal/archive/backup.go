@@ -232,7 +232,8 @@ func (a *Archive) completeRestore(
 	case fault != nil:
 		return nil, fault
 	}
-	switch refusal := done.Outcomes[0].Refusal; refusals.Code(refusal.GetCode()) {
+	refusal := done.Outcomes[0].Refusal
+	switch refusals.Code(refusal.GetCode()) {
 	case "":
 		return done.View, nil
 	case refusals.Superseded:

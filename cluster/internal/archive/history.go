@@ -32,6 +32,7 @@ type Archive struct {
 	writer     *writer.Writer
 	keys       *keys.Keys
 
+	// Keeper writes the audit trail (also called the history) to this node's disk.
 	Keeper *history.Keeper
 	// restoring is held while a backup is read and restored.
 	restoring sync.Mutex
@@ -76,6 +77,8 @@ func (a *Archive) MaintainHistory() {
 	})
 }
 
+const daysPerYear = 365
+
 // Reach says how far back this node's audit trail goes, and how far it should.
 type Reach struct {
 	auditindex.Retention
@@ -91,7 +94,7 @@ func (a *Archive) Reach() *Reach {
 	}
 	days := a.core.View().Settings().RetentionDays
 	if days == 0 || days == base.ForEver {
-		days = 365
+		days = daysPerYear
 	}
 	return &Reach{*measured, time.Duration(days) * 24 * time.Hour}
 }
@@ -117,7 +120,7 @@ func (a *Archive) signTrail(end history.Checkpoint) (string, error) {
 	return c.Sign(key)
 }
 
-// eraseLog replaces all log entries and snapshots before index with a new snapshot.
+// eraseLog replaces all log entries and snapshots before index with a new snapshot. Raft's files would otherwise still contain the personal data that has been erased from the state.
 func (a *Archive) eraseLog(index uint64) error {
 	snapshots, err := a.core.Snapshots.List()
 	if err == nil && (len(snapshots) == 0 || snapshots[0].Index < index) {
@@ -133,11 +136,13 @@ func (a *Archive) eraseLog(index uint64) error {
 		}
 	}
 	first, indexErr := a.core.Logs.FirstIndex()
-	if err = cmp.Or(err, indexErr); err == nil && first != 0 && first < index {
-		err = a.core.Logs.DeleteRange(first, index-1)
-	}
-	if err != nil {
+	if err := cmp.Or(err, indexErr); err != nil {
 		return err
+	}
+	if first != 0 && first < index {
+		if err := a.core.Logs.DeleteRange(first, index-1); err != nil {
+			return err
+		}
 	}
 	return a.core.Store.Rewrite()
 }

@@ -28,7 +28,7 @@ const (
 type Batcher[T any] struct {
 	// queue holds the waiting items. Offer fails when it is full.
 	queue chan T
-	// slots limits the in-flight batches that hold back the next one. inFlight limits all in-flight batches.
+	// slots and inFlight are semaphores, and a batch needs a place in both to start. It keeps its place in inFlight until it is flushed. When the latency is high, it gives up its place in slots early, so that the next batch can start.
 	slots, inFlight chan struct{}
 	// slowAfter is how long a batch holds back the next one when the latency is high. A batch that
 	// takes longer counts as slow.
@@ -94,7 +94,7 @@ func (b *Batcher[T]) Offer(item T) bool {
 	return true
 }
 
-// isFull reports whether the queue fills a batch whose first item has been taken.
+// isFull reports whether enough items are queued to fill a batch. The batch's first item is not in the queue, because run has already taken it.
 func (b *Batcher[T]) isFull() bool { return len(b.queue) >= min(b.maxItems-1, cap(b.queue)) }
 
 // Waiting returns how many items are queued.
@@ -107,6 +107,7 @@ func (b *Batcher[T]) Close() {
 	b.running.Wait()
 }
 
+// run builds one batch after another, and flushes each in its own goroutine, until the batcher stops.
 func (b *Batcher[T]) run() {
 	defer b.running.Done()
 	var leftover []T
@@ -158,7 +159,8 @@ func (b *Batcher[T]) flushBatch(batch []T) {
 	release := sync.OnceFunc(func() { <-b.slots })
 	slow := b.slowBatches.Load()
 	if slow == highLatencyAfter {
-		defer time.AfterFunc(b.slowAfter, release).Stop()
+		earlyRelease := time.AfterFunc(b.slowAfter, release)
+		defer earlyRelease.Stop()
 	}
 	b.flush(batch)
 	if time.Since(began) < b.slowAfter {

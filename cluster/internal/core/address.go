@@ -41,7 +41,11 @@ func (c *Core) UpdateOverrides(probes []peers.ProbeResult) {
 		known := c.Locate(from).Address
 		to := ""
 		for _, probe := range probes {
-			if probe.Reply.Node == id && probe.Reply.Admission == admission && (to == "" || probe.Dialled == known) {
+			if probe.Reply.Node != id || probe.Reply.Admission != admission {
+				continue
+			}
+			// If the member answered at several addresses, prefer the one that is already in use.
+			if to == "" || probe.Dialled == known {
 				to = probe.Dialled
 			}
 		}

@@ -101,9 +101,8 @@ type Options struct {
 
 // SecretFiles are the files with the secrets that all nodes share.
 type SecretFiles interface {
-	// Replace writes files, by the setting that names them, and puts them to use.
+	// Replace overwrites secret files, and makes the node use the new secrets. Each key of files is the name of the setting that holds the file's path.
 	Replace(files map[string][]byte) error
-	// Describe returns the CA certificates that the node trusts, in PEM, and any reason why Replace would
-	// not help.
+	// Describe returns the CA certificates that the node trusts, in PEM, and any reason why Replace would not take effect.
 	Describe() (authorities []byte, obstacle error)
 }

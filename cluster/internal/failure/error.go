@@ -152,7 +152,7 @@ func LostQuorum(kind Code, detail string) *Error {
 const RecoverAdvice = "Stop a node that still has its data, and run `licet cluster recover --config FILE` on it, " +
 	"as described in docs/backup.md."
 
-// Alone returns the node's site and for how long it has been isolated. That is 0 for other errors.
+// Alone returns the node's site and for how long it has been isolated. The duration is 0 unless the error comes from Isolated.
 func (e *Error) Alone() (site string, since time.Duration) { return e.site, e.isolatedFor }
 
 // Error returns a sentence that explains the failure, with the relevant numbers.
@@ -186,7 +186,7 @@ func (e *Error) Proto() *clusterpb.Fault {
 	return &clusterpb.Fault{Code: string(e.Kind), Detail: e.Detail}
 }
 
-// FromProto is the reverse of Error.Proto. Only the code and the text travel.
+// FromProto is the reverse of Error.Proto. Only the code and the text are sent between nodes.
 func FromProto(f *clusterpb.Fault) *Error {
 	if f == nil {
 		return nil

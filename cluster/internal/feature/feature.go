@@ -13,11 +13,11 @@ import (
 )
 
 // feature is something that a version may or may not support: a field of a command, at any depth,
-// or a revision of the rules. Nodes announce their features to each other as hashes of the names.
+// or a revision of the state machine's rules. Nodes announce their features to each other as hashes of the names.
 type feature struct {
 	name string
 	hash uint32
-	// kind is the command's kind if the field stands for one, else 0.
+	// kind is the field number if the field is a whole kind of command, such as a checkout. Otherwise it is 0.
 	kind int32
 }
 
@@ -92,6 +92,7 @@ func unknownField(m protoreflect.Message, lacks map[string]bool) string {
 		case lacks[name]:
 			found = name
 		case f.Message() == nil:
+			// A scalar has no fields of its own.
 		case f.IsList():
 			for i := 0; i < v.List().Len() && found == ""; i++ {
 				found = unknownField(v.List().Get(i).Message(), lacks)

@@ -70,7 +70,11 @@ func (g Gate) CheckEncoded(c *fsmpb.Command) error {
 		return gateErrorf("The command can't be read: %v.", err)
 	}
 	fault := g.Check(body)
-	if fault == nil || !dropOptionalFields(body) || g.Check(body) != nil {
+	if fault == nil {
+		return nil
+	}
+	dropped := dropOptionalFields(body)
+	if !dropped || g.Check(body) != nil {
 		return fault
 	}
 	reduced, err := fsm.NewCommand(c.Actor, c.RequestId, body)

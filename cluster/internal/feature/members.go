@@ -36,7 +36,7 @@ type Announcement struct {
 	// Kinds are the numbers of command kinds.
 	Kinds []int32 `json:"kinds"`
 	// Features holds the hashes of the node's features. It is empty for versions that announce
-	// none.
+	// none. The file and the protobuf message call them "words".
 	Features []uint32 `json:"words"`
 	// Snapshot is the newest snapshot version that the node can read.
 	Snapshot uint32 `json:"snapshot_version"`
@@ -111,10 +111,10 @@ func Open(dir, node, version string) (*Members, error) {
 	members := map[string]Announcement{}
 	m.members.Store(&members)
 	text, err := os.ReadFile(m.path)
-	switch {
-	case err != nil && !errors.Is(err, fs.ErrNotExist):
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
-	case json.Unmarshal(text, &members) != nil:
+	}
+	if err := json.Unmarshal(text, &members); err != nil {
 		clear(members)
 	}
 	m.loadPreviousVersion()
@@ -124,7 +124,7 @@ func Open(dir, node, version string) (*Members, error) {
 			return nil, err
 		}
 	}
-	// The node's own announcement tells the next version where it comes from.
+	// Save the node's own announcement too. After an upgrade, it tells the new version which version ran before.
 	if own := m.Announcement(node); !own.equal(members[node]) {
 		members[node] = own
 		return m, saveJSON(m.path, members)

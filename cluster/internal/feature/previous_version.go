@@ -21,8 +21,7 @@ type PreviousVersion struct {
 	Announcement
 	// UpgradedTo is the version that wrote this record. A later upgrade starts afresh.
 	UpgradedTo string `json:"successor"`
-	// ClosedBy says what the previous version can't read, and ClosedMs when that happened. They are empty while the
-	// upgrade can be undone.
+	// ClosedBy names the first write that the previous version can't read, and that therefore blocks a rollback. ClosedMs is the time of that write. Both are empty while a rollback is possible.
 	ClosedBy string `json:"closed_by,omitempty"`
 	ClosedMs int64  `json:"closed_ms,omitempty"`
 }
@@ -35,6 +34,7 @@ func (m *Members) PreviousVersion() *PreviousVersion { return m.previous.Load() 
 func (f *PreviousVersion) MissingFeature(c *fsmpb.Command, body *fsmpb.Body) string {
 	name := unknownFeature(body, f.missing)
 	if name == "" && c.ActorName != "" && f.LacksRules(rules.OfYears) {
+		// ActorName is outside the command's body, so it is no feature itself. It needs this revision of the rules.
 		name = rulesName(rules.OfYears)
 	}
 	return strings.TrimPrefix(name, "licet.fsm.v1.")
@@ -61,7 +61,10 @@ func (m *Members) previousVersionPath() string {
 func (m *Members) loadPreviousVersion() {
 	var f PreviousVersion
 	text, err := os.ReadFile(m.previousVersionPath())
-	if err != nil || json.Unmarshal(text, &f) != nil || f.UpgradedTo != m.own.Load().Version {
+	if err != nil {
+		return
+	}
+	if err := json.Unmarshal(text, &f); err != nil || f.UpgradedTo != m.own.Load().Version {
 		return
 	}
 	f.Announcement = f.withMissingFeatures()

@@ -39,7 +39,8 @@ var _ memberlist.ConflictDelegate = (*gossipConflicts)(nil)
 
 // NotifyConflict implements memberlist.ConflictDelegate.
 func (c *gossipConflicts) NotifyConflict(existing, other *memberlist.Node) {
-	if c.recordConflict(existing.Name) {
+	shouldLog := c.recordConflict(existing.Name)
+	if shouldLog {
 		c.log.Error("two nodes use the same node id; stop one of them",
 			"node", existing.Name, "address", existing.Address(), "other", other.Address())
 	}

@@ -27,6 +27,9 @@ const keyringFile = "gossip.keys"
 // gossipKeyBytes is the length of the keys that a rotation creates.
 const gossipKeyBytes = 32
 
+// keyIDBytes is how many bytes of a key's hash make up its id.
+const keyIDBytes = 6
+
 // Keyring holds this node's gossip keys for memberlist. After a rotation it also saves them in the
 // data directory. They are never stored anywhere else, in particular not in the replicated state.
 // It is safe for concurrent use.
@@ -87,8 +90,9 @@ func checkKeyring(keys *clusterpb.Keyring) error {
 	}
 	hasOneKey := len(keys.Other) == 0
 	wantsOneKey := keys.Step == clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED
+	isKnownStep := keys.Step >= 0 && keys.Step <= clusterpb.KeyringStep_KEYRING_STEP_USED
 	switch {
-	case hasOneKey != wantsOneKey, keys.Step < 0, keys.Step > clusterpb.KeyringStep_KEYRING_STEP_USED:
+	case hasOneKey != wantsOneKey, !isKnownStep:
 		return fmt.Errorf("rotation step %d does not match the keys", keys.Step)
 	case hasOneKey:
 		return nil
@@ -138,6 +142,7 @@ func (k *Keyring) install(keys *clusterpb.Keyring) error {
 	if len(keys.Other) > 0 {
 		wanted = append(wanted, keys.Other)
 	}
+	// UseKey moves a key to the front, so the primary key must come last.
 	for _, key := range slices.Backward(wanted) {
 		if err := errors.Join(k.list.AddKey(key), k.list.UseKey(key)); err != nil {
 			return err
@@ -194,5 +199,5 @@ func KeyID(key []byte) string {
 		return ""
 	}
 	sum := sha256.Sum256(append([]byte("licet gossip key\x00"), key...))
-	return hex.EncodeToString(sum[:6])
+	return hex.EncodeToString(sum[:keyIDBytes])
 }

@@ -25,6 +25,7 @@ func newGossipLog(log hclog.Logger) *stdlog.Logger {
 }
 
 var (
+	// gossipLine splits a line into its level, written as "[WARN] " or as "Err: ", and its text.
 	gossipLine = lazy.Regexp(`^(?:\[(\w+)\] |(Err): )?(?:memberlist: )?(.*)`)
 	// gossipPort matches port numbers, which differ between otherwise equal messages.
 	gossipPort = lazy.Regexp(`:\d+`)
@@ -33,9 +34,10 @@ var (
 // Write implements io.Writer. Each call is one log line.
 func (l gossipLog) Write(line []byte) (int, error) {
 	parts := gossipLine().FindStringSubmatch(strings.TrimSpace(string(line)))
+	kind := parts[1] + parts[2] // at most one of the two forms has matched
 	text := parts[3]
 	level := hclog.Info
-	switch kind := parts[1] + parts[2]; {
+	switch {
 	case kind == "DEBUG", strings.HasPrefix(text, "Conflicting address for "): // see gossipConflicts
 		level = hclog.Debug
 	case slices.Contains([]string{"ERR", "ERROR", "Err", "WARN"}, kind):

@@ -47,8 +47,10 @@ func (g *Gossip) AddMember(id, address string) {
 		r = &route{to: to}
 		g.routes[id] = r
 	}
+	// After a first failure, check again at once to confirm it.
 	failedOnce := r.tcpFailures == 1 || r.udpFailures == 1
-	if r.checking || !failedOnce && time.Since(r.checked) < checkEvery {
+	isDue := failedOnce || time.Since(r.checked) >= checkEvery
+	if r.checking || !isDue {
 		return
 	}
 	r.checked = time.Now()
@@ -56,6 +58,7 @@ func (g *Gossip) AddMember(id, address string) {
 	go g.checkRoute(id, r)
 }
 
+// checkRoute tests UDP with a ping and TCP by joining the member, and records both results in r.
 func (g *Gossip) checkRoute(id string, r *route) {
 	udpWorks := g.ping(id, r.to)
 	_, err := g.list.Join([]string{r.to.String()})
@@ -78,6 +81,7 @@ func (g *Gossip) ping(id string, to netip.AddrPort) bool {
 	return false
 }
 
+// countFailure returns the number of consecutive failures after one more check, up to blockedAfter.
 func countFailure(failures int, works bool) int {
 	if works {
 		return 0
@@ -85,7 +89,7 @@ func countFailure(failures int, works bool) int {
 	return min(failures+1, blockedAfter)
 }
 
-// State returns this node's gossip address, and the members that it can't reach.
+// State returns this node's gossip address, and the members that it can't reach. It also deletes outdated routes.
 func (g *Gossip) State() *clusterpb.GossipState {
 	state := &clusterpb.GossipState{Address: g.address.String()}
 	g.mu.Lock()

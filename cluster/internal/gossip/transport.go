@@ -63,7 +63,11 @@ func (t *limitedTransport) acceptStreams() {
 			continue
 		}
 		open <- struct{}{}
-		stream := &limitedStream{conn, io.LimitReader(conn, maxStreamBytes), sync.OnceFunc(func() { <-open })}
+		stream := &limitedStream{
+			Conn:    conn,
+			limited: io.LimitReader(conn, maxStreamBytes),
+			release: sync.OnceFunc(func() { <-open }),
+		}
 		select {
 		case t.streams <- stream:
 		case <-t.stopped:

@@ -28,7 +28,7 @@ type comparisons struct {
 	fault atomic.Pointer[failure.Error]
 }
 
-// comparison is the latest result for one member, under one admission number.
+// comparison is the latest result for one member. The admission number tells the member from earlier nodes with the same id.
 type comparison struct {
 	admission, index uint64
 	differs          bool
@@ -36,7 +36,7 @@ type comparison struct {
 	serves bool
 }
 
-// compareState compares a member's state with this node's, if both remember the same index.
+// compareState compares a member's state with this node's, if both have a digest for the same index. It then decides again whether this node may serve.
 func (g *Guard) compareState(reply *clusterpb.ProbeReply) {
 	index := reply.AppliedIndex
 	theirs := reply.Digest
@@ -64,7 +64,8 @@ func (g *Guard) compareState(reply *clusterpb.ProbeReply) {
 	}
 	c.byMember = next
 	fault := g.checkDivergence(servers, next)
-	switch before := c.fault.Swap(fault); {
+	before := c.fault.Swap(fault)
+	switch {
 	case fault != nil && before == nil:
 		g.core.Log.Error("this node's state has diverged from the cluster's; it has stopped serving requests",
 			"reason", fault, "next", fault.Advice)
@@ -124,7 +125,8 @@ func (g *Guard) Differs(reply *clusterpb.ProbeReply) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := c.byMember[reply.GetNode()]
-	seen := last.differs && reply.Formed && last.admission == reply.Admission && c.fault.Load() == nil
+	// The last comparison counts only if it was with the same node, and this node's own state is not suspect.
+	seen := last.differs && reply.Formed && last.admission == reply.Admission && !g.HasDiverged()
 	return seen || reply.GetDiffers() || identity.IsOtherCluster(own, reply.GetCluster())
 }
 
@@ -139,7 +141,9 @@ func (g *Guard) FindDivergence() (disputed bool, successor string) {
 	c.mu.Lock()
 	for id, last := range c.byMember {
 		disputed = disputed || last.differs
-		if _, notVoter := g.core.FindVoter(id); last.differs && last.serves && notVoter == nil {
+		_, fault := g.core.FindVoter(id)
+		isVoter := fault == nil
+		if isVoter && last.differs && last.serves {
 			successor = id
 		}
 	}

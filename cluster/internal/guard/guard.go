@@ -24,6 +24,7 @@ type Guard struct {
 	core    *core.Core
 	upgrade *upgrade.Upgrade
 
+	// Progress holds the highest term and index that each other member has reported.
 	Progress Progress
 	// committedServers is the last Raft configuration known to be committed, or nil.
 	committedServers atomic.Pointer[[]raft.Server]
@@ -36,7 +37,7 @@ type Guard struct {
 	Outsiders Outsiders
 	// comparisons tracks whether the members' states match.
 	comparisons comparisons
-	// resumed is set only if this process resumed from a copy of its directory.
+	// resumed is set only if this process runs on a copied data directory that has taken the original's place (see resume.go).
 	resumed atomic.Pointer[Resumption]
 }
 

@@ -9,17 +9,19 @@ import (
 
 // checkMissedRecovery returns an error if a probe reply shows that this node's cluster was recovered without it.
 // `licet cluster recover` makes one node the only member after the quorum is lost. If the other members came back
-// and carried on, there would be two clusters with the same seats, so they must stop.
+// and carried on, there would be two clusters with the same seats, so they must stop. The data directory is then marked, so that the node can't start again.
 func (g *Guard) checkMissedRecovery(reply *clusterpb.ProbeReply) error {
 	own := g.core.Identity.Recovery()
 	theirs := identity.RecoveryOf(reply.Recovery)
 	switch {
 	case theirs.AtMs < own.AtMs && reply.Removed && reply.Leads:
+		// This node was recovered although the cluster had removed it and still has a leader.
 		reason := fmt.Errorf("node %s was recovered after it had been removed from the cluster, "+
 			"according to leader %s; to rejoin, %s: %w",
 			g.core.Options.ID, reply.Node, g.core.RejoinAdvice(), identity.ErrNotMember)
 		return g.core.Identity.MarkSuperseded(reason)
 	case theirs.AtMs <= own.AtMs:
+		// This node has missed no recovery.
 		return nil
 	case g.core.Identity.WasRemoved(reply.Node):
 		// A removed member's certificate must not be enough to stop the cluster.

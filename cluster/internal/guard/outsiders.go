@@ -13,7 +13,7 @@ import (
 
 // A node with an empty disk knows only the peers in its configuration, and those may be empty too.
 // A node that a recovery left behind knows only the former members. Neither can find the cluster,
-// so the cluster probes them every second. They probe back, and decide from the reply what to do.
+// so the cluster probes them every second. They probe back, and decide from the reply what to do. A "caller" is a node that has probed this one, and waits to be probed in return.
 
 // maxCallers limits how many nodes can wait to be called back.
 const maxCallers = 32
@@ -35,7 +35,9 @@ func (o *Outsiders) Add(node, address string) {
 		o.callers = map[string]string{}
 	}
 	oldAddress, isKnown := o.callers[node]
-	if (isKnown || len(o.callers) < maxCallers) && (address != "" || oldAddress == "") {
+	hasRoom := isKnown || len(o.callers) < maxCallers
+	wouldLoseAddress := address == "" && oldAddress != ""
+	if hasRoom && !wouldLoseAddress {
 		o.callers[node] = address
 	}
 }
@@ -87,7 +89,8 @@ func (g *Guard) ProbeOutsiders() map[string]peers.ProbeResult {
 	ctx, cancel := context.WithTimeout(g.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
 	// A caller may use a member's address, so always call it back.
-	return g.core.Peers.ProbeBy(ctx, peers.AnyNodeAt, append(addresses, g.TakeCallers()...), g.core.ProbeRequest())
+	addresses = append(addresses, g.TakeCallers()...)
+	return g.core.Peers.ProbeBy(ctx, peers.AnyNodeAt, addresses, g.core.ProbeRequest())
 }
 
 // TakeCallers returns the callers' addresses and forgets them. That is safe, because a cluster

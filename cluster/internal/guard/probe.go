@@ -14,7 +14,7 @@ import (
 // Nodes exchange their status in probes. This file writes the membership fields of a probe reply, and checks other
 // nodes' replies for signs that this node must stop, or that the other node belongs to another cluster.
 
-// HandleProbeReply handles every probe reply, and passes on those that come from this node's cluster.
+// HandleProbeReply stops this node if a reply shows that the cluster continues without it. If the reply comes from this node's cluster, it records the sender's status and compares the two states.
 func (g *Guard) HandleProbeReply(reply *clusterpb.ProbeReply) {
 	if g.core.RunningRaft.Load() == nil {
 		return // during start-up, CheckDataIsCurrent checks the replies
@@ -28,15 +28,19 @@ func (g *Guard) HandleProbeReply(reply *clusterpb.ProbeReply) {
 		g.core.Fail(err)
 		return
 	}
-	if foreign || g.core.Identity.WasDropped(reply.Node) && reply.Recovery.GetAtMs() < g.core.Identity.Recovery().AtMs {
+	if foreign || g.wasLeftBehind(reply) {
 		return
 	}
 	g.recordReply(reply)
 	g.compareState(reply)
 }
 
-// recordForeignNode keeps Raft away from a member's address while another cluster answers there. The
-// greeting does the same, but older versions neither send nor read it.
+// wasLeftBehind reports whether a reply comes from a member that `licet cluster recover` dropped, and that still has its data from before the recovery.
+func (g *Guard) wasLeftBehind(reply *clusterpb.ProbeReply) bool {
+	return g.core.Identity.WasDropped(reply.Node) && reply.Recovery.GetAtMs() < g.core.Identity.Recovery().AtMs
+}
+
+// recordForeignNode keeps Raft away from a member's address while another cluster answers there. Raft connections also carry the cluster id for this purpose (see Greet), but older versions neither send nor check it.
 func (g *Guard) recordForeignNode(reply *clusterpb.ProbeReply, foreign bool) {
 	if !foreign {
 		g.Outsiders.foreign.Delete(reply.Node)
@@ -65,17 +69,20 @@ func (g *Guard) checkSuperseded(reply *clusterpb.ProbeReply) error {
 // checkDuplicateCluster returns an error if this node created a second cluster while the first couldn't reach it.
 // Cluster ids start with a timestamp, so the smaller id is the older cluster.
 //
-// A cluster with contracts may be the intended replacement for a lost one. It gives way only to a leader that still
-// expects this node, and its directory stays usable.
+// A cluster with contracts may be the intended replacement for a lost one. A node of such a cluster stops only if the older cluster's leader has not removed it, and its data directory stays usable.
 func (g *Guard) checkDuplicateCluster(own string, reply *clusterpb.ProbeReply) error {
-	if reply.Cluster > own || !reply.Member && !reply.Former {
+	theirsIsNewer := reply.Cluster > own
+	knowsThisNode := reply.Member || reply.Former
+	if theirsIsNewer || !knowsThisNode {
 		return nil
 	}
 	err := fmt.Errorf("node %s has data of cluster %s, but node %s knows it as a member of the older cluster %s. "+
 		"To rejoin the older cluster, %s: %w",
 		g.core.Options.ID, own, reply.Node, reply.Cluster, g.core.RejoinAdvice(), identity.ErrNotMember)
-	switch view := g.core.View(); {
-	case view.ClusterID() != "" && len(view.Contracts("", 1)) == 0:
+	view := g.core.View()
+	hasNoContracts := view.ClusterID() != "" && len(view.Contracts("", 1)) == 0
+	switch {
+	case hasNoContracts:
 		return g.core.Identity.MarkSuperseded(err)
 	case reply.Leads && !reply.Removed:
 		return fmt.Errorf(
@@ -134,7 +141,7 @@ func (g *Guard) recordReply(reply *clusterpb.ProbeReply) {
 	for _, m := range servers {
 		members[string(m.ID)] = true
 	}
-	// A node without members is still creating or joining a cluster. It keeps what its peers know, so that
+	// A node without members is still creating or joining a cluster. It records which features its peers support, so that
 	// a new cluster starts with the newest rules even if its first leader misses a probe.
 	isRelevant := func(id string) bool { return members[id] || len(members) == 0 }
 	if !isRelevant(reply.Node) || reply.Node == g.core.Options.ID {

@@ -33,7 +33,7 @@ type Progress struct {
 	nodes map[string]MemberProgress
 }
 
-// MemberProgress is a node's term and applied index under one admission number.
+// MemberProgress is a node's term and applied index. The admission number tells the node from earlier ones with the same id.
 type MemberProgress struct{ admission, term, Index uint64 }
 
 // record records the progress that a node has reported, and forgets former members.
@@ -174,7 +174,8 @@ func (g *Guard) CheckDataIsCurrent() error {
 // index or term.
 func (g *Guard) checkProgress(reply *clusterpb.ProbeReply, lastIndex, term uint64) error {
 	cluster, _ := g.core.Identity.Cluster()
-	if reply.Cluster != cluster || reply.SeenIndex <= lastIndex && reply.SeenTerm <= term {
+	wasFurther := reply.SeenIndex > lastIndex || reply.SeenTerm > term
+	if reply.Cluster != cluster || !wasFurther {
 		return nil
 	}
 	return fmt.Errorf("%w: the log in %s ends at entry %d, term %d, but node %s saw this node at entry %d, term %d. "+

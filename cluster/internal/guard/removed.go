@@ -48,14 +48,15 @@ func (g *Guard) logRejection(node string) {
 }
 
 // AuthoriseCall is a gRPC interceptor that refuses excluded nodes. They may still call Probe and Join, so that they
-// learn that they were removed, and then hand over their seats.
+// learn that they were removed, and HandOverSeats, so that their seats are freed. It also refuses most calls from nodes of other clusters.
 func (g *Guard) AuthoriseCall(
 	ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler,
 ) (any, error) {
 	caller, _ := transport.PeerNode(ctx)
 	method := info.FullMethod
 	openToAll := method == clusterpb.Node_Probe_FullMethodName || method == clusterpb.Node_Join_FullMethodName
-	if !openToAll && method != clusterpb.Node_HandOverSeats_FullMethodName && g.core.Identity.IsExcluded(caller) {
+	openToExcluded := openToAll || method == clusterpb.Node_HandOverSeats_FullMethodName
+	if !openToExcluded && g.core.Identity.IsExcluded(caller) {
 		g.logRejection(caller)
 		return nil, status.Errorf(codes.PermissionDenied,
 			"node %s is no longer a member, according to node %s; to rejoin, wipe its data directory, start it and "+

@@ -49,7 +49,9 @@ func (g *Guard) awaitedLeader() string {
 // EndWaiting lets a resumed copy accept all members again, once there is a leader.
 func (g *Guard) EndWaiting() {
 	if g.awaitedLeader() != "" {
-		g.resumed.Store(&Resumption{Copies: g.resumed.Load().Copies, LongestLogNode: g.resumed.Load().LongestLogNode})
+		// The same resumption without a deadline no longer waits.
+		r := g.resumed.Load()
+		g.resumed.Store(&Resumption{Copies: r.Copies, LongestLogNode: r.LongestLogNode})
 	}
 }
 
@@ -90,7 +92,8 @@ func (g *Guard) ServeCompareLogs(
 	if len(snapshots) > 0 {
 		end = identity.Position{Term: snapshots[0].Term, Index: snapshots[0].Index}
 	}
-	if last := new(raft.Log); g.core.Logs.GetLog(g.core.Raft.LastIndex(), last) == nil && last.Index > end.Index {
+	last := new(raft.Log)
+	if err := g.core.Logs.GetLog(g.core.Raft.LastIndex(), last); err == nil && last.Index > end.Index {
 		end = identity.Position{Term: last.Term, Index: last.Index}
 	}
 	reply := DescribeLog(ctx, g.core.Identity, g.core.RaftServers(), end, request)

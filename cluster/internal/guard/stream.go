@@ -23,7 +23,8 @@ type guardedStream struct {
 
 // Dial implements raft.StreamLayer.
 func (s guardedStream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	if node, _, _ := strings.Cut(string(address), "@"); s.isForeign(node) {
+	node, _, _ := strings.Cut(string(address), "@") // the address has the form ID@HOST:PORT
+	if s.isForeign(node) {
 		return nil, fmt.Errorf("node %s belongs to another cluster", node)
 	}
 	return s.RaftLayer.Dial(address, timeout)

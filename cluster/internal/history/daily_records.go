@@ -36,7 +36,11 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 		setbacks:     len(view.ClockSetbacks()),
 		hasCustomers: view.HostsSeveralCustomers(),
 	}
-	if !view.Follows(rules.HistoryIsPacked) || k.Last() < last || k.Erased() != view.Erased() {
+	if !view.Follows(rules.HistoryIsPacked) {
+		return nil
+	}
+	filesAreBehind := k.Last() < last || k.Erased() != view.Erased()
+	if filesAreBehind {
 		return nil
 	}
 	yieldOrStop := func(int) error {
@@ -65,7 +69,8 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 	}
 	before := k.maintenance.daily
 	k.maintenance.daily = inputs
-	if inputs.hasCustomers && (!before.hasCustomers || inputs.day() != before.day() || inputs.erased != before.erased) {
+	cachesAreCold := !before.hasCustomers || inputs.day() != before.day() || inputs.erased != before.erased
+	if inputs.hasCustomers && cachesAreCold {
 		k.maintenance.stats.WarmCaches(source, view)
 	}
 	return nil

@@ -19,8 +19,9 @@ const erasedFile = "erased.json"
 // erasureProgress records which erasures have been carried out on this node's disk. An erasure removes expired
 // history or a person's name, first from the replicated state and then from each node's files.
 type erasureProgress struct {
+	// Index is the Raft log index of the last completed erasure.
 	Index uint64 `json:"index"`
-	// Row is the last "forget person" entry that has been applied to the files.
+	// Row is the number of the last "forget person" audit entry that has been applied to the files.
 	Row uint64 `json:"row"`
 }
 
@@ -68,7 +69,7 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 	}
 	k.maintenance.stats.ClearCaches()
 	if lastDeleted > 0 {
-		// Saved seats may have been deleted with the entries, so force a new save.
+		// Reports start from a snapshot of the seats in use. The snapshots may have been deleted with the entries, so ask for a new one.
 		k.maintenance.saveNeededAt.Store(last)
 	}
 	text, err := json.Marshal(erasureProgress{index, max(before.Row, names.Last())})

@@ -26,7 +26,7 @@ const syncEvery = 5 * time.Second
 // checkpointEvery is how often new entries are signed. A node also signs the remaining entries when it stops.
 const checkpointEvery = time.Hour
 
-// Keeper copies audit entries from views into the node's files, in its own goroutine. The apply loop only hands it
+// Keeper copies audit entries from views (immutable versions of the state, which hold only the recent entries) into the node's files, in its own goroutine. Entries are numbered; other packages call an entry a "row" or a "write". The apply loop only hands it
 // views, and blocks only if entries would otherwise be lost.
 type Keeper struct {
 	files trailFiles
@@ -69,7 +69,7 @@ type Checkpoint struct {
 	Chain      auditfile.Hash
 	// Cut means that all entries up to this one have been deleted.
 	Cut bool
-	// Kept is the hash of the entries in a packed file. It is nil for other checkpoints.
+	// Kept is the hash of the entries that remain in a compacted file. It is nil for other checkpoints.
 	Kept []byte
 }
 
@@ -141,7 +141,7 @@ func (k *Keeper) Submit(v *fsm.View, outcomes ...*fsmpb.Outcome) error {
 	k.maintenance.outcomes.Keep(v.Index(), outcomes)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for k.err == nil && k.pending != nil && v.OldestWrite() > k.taken+1 {
+	for k.err == nil && k.wouldLoseEntries(v) {
 		k.changed.Wait()
 	}
 	if k.err != nil {
@@ -152,6 +152,12 @@ func (k *Keeper) Submit(v *fsm.View, outcomes ...*fsmpb.Outcome) error {
 	return nil
 }
 
+// wouldLoseEntries reports whether the pending view has unwritten entries that v no longer holds. The caller holds k.mu.
+func (k *Keeper) wouldLoseEntries(v *fsm.View) bool {
+	nextToWrite := k.taken + 1
+	return k.pending != nil && v.OldestWrite() > nextToWrite
+}
+
 func (k *Keeper) wakeWriter() {
 	select {
 	case k.wake <- struct{}{}:
@@ -159,6 +165,7 @@ func (k *Keeper) wakeWriter() {
 	}
 }
 
+// run is the goroutine that writes, syncs, rotates and signs the files, until Close is called.
 func (k *Keeper) run() {
 	defer close(k.done)
 	tick := time.NewTicker(syncEvery)
@@ -198,7 +205,8 @@ func (k *Keeper) writePending() {
 		k.log.Warn("this node's audit trail has a gap because the node caught up from a snapshot; "+
 			"other nodes have the missing entries", "from", gap.From, "to", gap.To)
 	}
-	if k.failOnError(err) {
+	if err != nil {
+		k.failOnError(err)
 		return
 	}
 	last, head, _ := v.Chain()
@@ -235,7 +243,11 @@ func (k *Keeper) syncFiles() {
 	written := k.written
 	broken := k.err != nil
 	k.mu.Unlock()
-	if broken || k.failOnError(k.files.Sync()) {
+	if broken {
+		return
+	}
+	if err := k.files.Sync(); err != nil {
+		k.failOnError(err)
 		return
 	}
 	k.mu.Lock()
@@ -258,18 +270,19 @@ func (k *Keeper) signCheckpoint(minInterval time.Duration) {
 	if err == nil && document != "" {
 		err = auditdir.AppendCheckpoint(k.dir, document)
 	}
-	if k.failOnError(err) || document == "" {
+	k.failOnError(err)
+	if err != nil || document == "" {
 		return
 	}
 	k.signed = end.Row
 	k.signedAt = time.Now()
 }
 
-// failOnError stops the node if err is not nil, and reports whether it did. A node that can't store its audit
+// failOnError stops the node if err is not nil. A node that can't store its audit
 // entries must not accept more writes.
-func (k *Keeper) failOnError(err error) bool {
+func (k *Keeper) failOnError(err error) {
 	if err == nil {
-		return false
+		return
 	}
 	err = fmt.Errorf("can't write the audit trail: %w; %s", err, raftstore.Remedy(err))
 	k.mu.Lock()
@@ -280,7 +293,6 @@ func (k *Keeper) failOnError(err error) bool {
 	if first {
 		k.fail(err)
 	}
-	return true
 }
 
 // AwaitSync returns once all entries of a view are on disk.

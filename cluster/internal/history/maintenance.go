@@ -35,7 +35,7 @@ const (
 )
 
 // maintenanceState tracks the index, the saved seats and the hourly statistics that accompany the audit trail. They
-// let a query avoid reading the whole trail.
+// let a query avoid reading the whole trail. A "save" is a file that lists the seats in use at one audit entry, from which a report can start.
 type maintenanceState struct {
 	// outcomes caches the newest commands' outcomes, so that the index and the statistics needn't decode them
 	// again.
@@ -45,7 +45,7 @@ type maintenanceState struct {
 	stats    *report.HourlyStats
 	// daily holds the inputs from the last update of the daily records.
 	daily dailyInputs
-	// compactedUpTo is the last entry at the end of the last round of packing and indexing. reach is how far back
+	// compactedUpTo is the last entry at the end of the last round of compacting and indexing. reach is how far back
 	// the trail will go, as of estimatedAt.
 	compactedUpTo uint64
 	reach         atomic.Pointer[auditindex.Retention]
@@ -87,12 +87,13 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 		view := node.View()
 		yield := node.Pacer.Job(ctx)
 		last, _, _ := view.Chain()
-		if k.awaitWritten(ctx, last) != nil {
+		if err := k.awaitWritten(ctx, last); err != nil {
 			return // the node stops
 		}
 		// Update the statistics first, because the later steps may delete entries.
 		err := state.stats.Update(view, last, view.ClockSetbacks(), yield)
-		if pause == busyInterval && time.Since(lastFullRound) < maintenanceInterval {
+		isShortRound := pause == busyInterval && time.Since(lastFullRound) < maintenanceInterval
+		if isShortRound {
 			err = errors.Join(err, state.index.Update(k.dir, view, last, yield))
 		} else {
 			lastFullRound = time.Now()
@@ -103,7 +104,8 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 				state.index.Recall(k.dir, view.Clock().WallMs, yield),
 				k.saveDailyRecords(node, view, yield))
 		}
-		if state.outcomes.Forget(view.Index()) >= busyOutcomes {
+		newOutcomes := state.outcomes.Forget(view.Index())
+		if newOutcomes >= busyOutcomes {
 			lastBusyRound = time.Now()
 		}
 		pause = maintenanceInterval
@@ -123,7 +125,7 @@ func (state *maintenanceState) needsSave() bool {
 	return max(state.saveNeededAt.Load(), state.stats.NeededSnapshot()) > state.saved.Load()
 }
 
-// compactAndIndex packs and indexes the files. It does not touch the disk of an idle node.
+// compactAndIndex compacts (in package audit, "packs") and indexes the files. It does not touch the disk of an idle node.
 func (k *Keeper) compactAndIndex(v *fsm.View, yield func() error) error {
 	state := k.maintenance
 	last, _, _ := v.Chain()
@@ -161,7 +163,8 @@ func (k *Keeper) saveSeats(v *fsm.View, yield func() error) error {
 	state.savedMs = cmp.Or(state.savedMs, v.Clock().WallMs)
 	manyEntries := last-saved >= uint64(max(minEntriesPerSave, entriesPerSavedLease*v.LeaseCount()))
 	sinceSaveMs := v.Clock().WallMs - v.ClockSetbacks().CorrectedMs(saved, state.savedMs)
-	if !manyEntries && !state.needsSave() && sinceSaveMs < (24*time.Hour).Milliseconds() {
+	dayHasPassed := sinceSaveMs >= (24 * time.Hour).Milliseconds()
+	if !manyEntries && !state.needsSave() && !dayHasPassed {
 		return nil
 	}
 	save, err := audit.SaveSeats(k.dir, v, yield)

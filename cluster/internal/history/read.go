@@ -12,10 +12,11 @@ import (
 )
 
 // Entries returns up to limit audit entries that follow entry number after. It reads them from the view, or from
-// this node's files if the view no longer holds them. It skips entries that are in neither.
+// this node's files if the view no longer holds them. It skips entries that are in neither. A trail.Write is one audit entry.
 func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*trail.Write, error) {
 	oldest := v.OldestWrite()
-	if after+1 >= oldest {
+	allInView := after+1 >= oldest
+	if allInView {
 		return k.signErased(v, v.WritesAfter(after, limit)), nil
 	}
 	if err := k.awaitWritten(ctx, oldest-1); err != nil {
@@ -25,6 +26,7 @@ func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit i
 	if err != nil {
 		return nil, fmt.Errorf("can't read the audit trail: %w", err)
 	}
+	// Use the files only for the entries that the view no longer holds. The view supplies the rest.
 	first := oldest
 	for i, row := range entries {
 		if row.Seq >= oldest {
@@ -35,8 +37,7 @@ func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit i
 	}
 	recent := k.signErased(v, v.WritesAfter(oldest-1, limit-len(entries)))
 	if first < oldest && len(recent) > 0 {
-		// Compaction has folded the entries from first to oldest-1 into the next one. That entry comes from the
-		// view, which doesn't know of the fold, so add it here.
+		// Compaction has removed the entries just before the view's oldest one. In the files, that entry has a Fold, which records how many were removed. The view's version lacks the Fold, so add it to a copy.
 		_, _, before := v.Chain()
 		recent[0] = new(*recent[0])
 		recent[0].Fold = &trail.Fold{Rows: oldest - first, Before: before}

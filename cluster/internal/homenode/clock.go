@@ -26,9 +26,10 @@ type leaseClock struct {
 	wall, steady time.Time
 	// downtimeUnknown is set if the wall clock went back while the node was down, so the length of the outage is
 	// unknown.
-	downtimeUnknown     bool
+	downtimeUnknown bool
+	// applied is the last log entry that the previous process recorded as applied. lastCommit is the last entry that made this node a lease's home node.
 	applied, lastCommit Entry
-	// lapsedMs is record.LapsedMs. The next committed request resets it.
+	// lapsedMs is set if the node was down for longer than any extension lasts. Leases that ended by this time on the lease clock are no longer extended. The next committed request resets it.
 	lapsedMs int64
 	// extendedUntil is when the extensions since the last committed renewal run out.
 	extendedUntil time.Time
@@ -52,7 +53,9 @@ func (c *leaseClock) restore(options Options, saved record) {
 		return
 	}
 	c.leaseMs = saved.LeaseMs + withDrift(downtime).Milliseconds()
-	if minDowntime := downtime - 2*options.Skew() - saveEvery; minDowntime > saved.LongestExtension {
+	// downtime is an upper bound. For the lower bound, assume the opposite clock skew, and that the node kept running for a while after it last saved the record.
+	minDowntime := downtime - 2*options.Skew() - saveEvery
+	if minDowntime > saved.LongestExtension {
 		c.lapsedMs = saved.LeaseMs + minDowntime.Milliseconds()
 	}
 }
@@ -140,7 +143,8 @@ func (c *leaseClock) upperBound() (ms int64, known bool) {
 // extrapolate adds the time since the last committed request to leaseMs. The steady clock may stop while a machine
 // is suspended, and the wall clock may be set back, so the faster one counts.
 func (c *leaseClock) extrapolate(wall, steady time.Time) int64 {
-	return c.leaseMs + withDrift(max(wall.Sub(c.wall), steady.Sub(c.steady))).Milliseconds() + 1
+	elapsed := max(wall.Sub(c.wall), steady.Sub(c.steady))
+	return c.leaseMs + withDrift(elapsed).Milliseconds() + 1 // round up
 }
 
 // saveTo copies the current reading into a record that is about to be saved.

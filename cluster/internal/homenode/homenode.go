@@ -92,8 +92,7 @@ type HomeNode struct {
 	writtenVersion atomic.Uint64
 	write          func(path string, text []byte) error
 
-	// mu guards the fields below, and is never held while the file is written. A change of current binds the node
-	// at once, but the node reveals it only when it is on disk.
+	// mu guards the fields below, and is never held while the file is written. The node obeys a change of the record at once, but sends no reply that depends on the change until it is on disk.
 	mu        sync.Mutex
 	current   record
 	updatedAt time.Time
@@ -172,7 +171,8 @@ func (h *HomeNode) extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, ui
 	}
 	ttl := time.Duration(result.Lease.Ttl) * time.Second
 	result.EndsMs = wall.Add(ttl).UnixMilli()
-	result.Anchor.UntilMs = wall.Unix()*1000 + int64(result.Anchor.RideFor)*1000
+	graceEndSeconds := wall.Unix() + int64(result.Anchor.RideFor) // RideFor is the rest of the grace period
+	result.Anchor.UntilMs = graceEndSeconds * 1000
 	h.clock.recordExtension(steady.Add(ttl))
 	granted := extension{
 		endsMs:  endsMs,
@@ -197,8 +197,7 @@ func (h *HomeNode) extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, ui
 }
 
 // MayResume reports whether a new program may start with a lease (rule S7). A node that has restarted during a
-// partition may have an old copy of its disk, with leases whose end it has confirmed since. So it trusts only those
-// that a running program has renewed.
+// partition may have an old copy of its disk, with leases whose end it has confirmed since. So until its first commit, it trusts only the leases that a running program has renewed.
 func (h *HomeNode) MayResume(lease uint64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -263,7 +262,7 @@ func (h *HomeNode) recordProgress(force bool) (version uint64) {
 	if !force && steady.Sub(h.updatedAt) < saveEvery {
 		return 0
 	}
-	// While extensions may be running, the file also follows the clock.
+	// While extensions may be running, keep saving, so that the file has a recent reading of the lease clock.
 	if h.current.LongestExtension == 0 && h.clock.lastCommitEntry() == h.current.LastCommit {
 		return 0
 	}

@@ -48,10 +48,10 @@ type Document struct {
 	Directory uint64 `json:"directory"`
 	// Cluster is empty until the node is promised to a cluster or joins one.
 	Cluster string `json:"cluster,omitempty"`
-	// Founder is the node that is creating the cluster which this node has promised to join.
+	// Founder is the node that creates the cluster. It first collects a promise to join from each of the others.
 	Founder string `json:"founder,omitempty"`
 	// Admission tells this node from earlier ones with the same id. It is 0 for the nodes that created the cluster.
-	// While Cluster is empty, it is only a leader's offer.
+	// While Cluster is empty, a leader has offered the number but not yet added the node.
 	Admission uint64 `json:"admission,omitempty"`
 	// Left is set when the node left or was removed.
 	Left bool `json:"left,omitempty"`
@@ -88,7 +88,9 @@ func Open(dir, node string) (*Identity, error) {
 func (i *Identity) CheckMayVote() error {
 	switch node := i.doc.Node; {
 	case i.doc.Left && i.doc.Superseded != "":
-		return fmt.Errorf("%s: %w", strings.TrimSuffix(i.doc.Superseded, ": "+ErrNotMember.Error()), ErrNotMember)
+		// The saved text already ends with ErrNotMember's, which wrapping would repeat.
+		reason := strings.TrimSuffix(i.doc.Superseded, ": "+ErrNotMember.Error())
+		return fmt.Errorf("%s: %w", reason, ErrNotMember)
 	case i.doc.Left:
 		return fmt.Errorf("node %q left its cluster or was removed from it; to rejoin, %s: %w",
 			node, RejoinAdvice(node, i.dir), ErrNotMember)
@@ -129,6 +131,7 @@ func Lock(dir, node string) (*Identity, error) {
 	return i, nil
 }
 
+// load reads the identity and the signing keys. In a new directory, it creates the identity.
 func (i *Identity) load(node string) error {
 	inode, err := inodeOf(i.lock.Path())
 	if err != nil {

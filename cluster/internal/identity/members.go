@@ -27,10 +27,17 @@ func (i *Identity) SaveMembers(index uint64, members []string) (newlyRemoved []s
 			newlyRemoved = append(newlyRemoved, node)
 		}
 	}
-	known := func(node string) bool { return slices.Contains(members, node) || slices.Contains(newlyRemoved, node) }
-	removed := append(slices.DeleteFunc(slices.Clone(i.doc.Removed), known), newlyRemoved...)
-	i.doc.Removed = removed[max(0, len(removed)-maxRemoved):]
-	i.doc.Dropped = slices.DeleteFunc(i.doc.Dropped, func(node string) bool { return slices.Contains(members, node) })
+	isMember := func(node string) bool { return slices.Contains(members, node) }
+	// Removed is ordered by age, so the newly removed nodes go to its end.
+	removed := slices.DeleteFunc(slices.Clone(i.doc.Removed), func(node string) bool {
+		return isMember(node) || slices.Contains(newlyRemoved, node)
+	})
+	removed = append(removed, newlyRemoved...)
+	excess := max(0, len(removed)-maxRemoved)
+	i.doc.Removed = removed[excess:]
+
+	// Dropped lists the members that `licet cluster recover` left behind. Some may have rejoined.
+	i.doc.Dropped = slices.DeleteFunc(i.doc.Dropped, isMember)
 	maps.DeleteFunc(i.doc.DroppedAt, func(node, _ string) bool { return !slices.Contains(i.doc.Dropped, node) })
 	i.doc.Members = members
 	i.doc.MembersIndex = index
@@ -58,7 +65,7 @@ func (i *Identity) ClearExclusions(index uint64, members []string) error {
 	return i.save()
 }
 
-// Admission returns the number that tells this node from earlier ones with the same id. It is 0 for a founder, and
+// Admission returns the number that tells this node from earlier ones with the same id. It is 0 for the nodes that created the cluster, and
 // for a node without a cluster.
 func (i *Identity) Admission() uint64 {
 	i.mu.Lock()

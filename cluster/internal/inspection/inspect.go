@@ -141,26 +141,29 @@ func (i *Inspection) readVotes(store raft.StableStore) error {
 		}
 		return err
 	}
-	var errs [3]error
-	var candidate []byte
-	i.Term, errs[0] = store.GetUint64([]byte(core.CurrentTerm))
-	i.VotedTerm, errs[1] = store.GetUint64([]byte(core.LastVoteTerm))
-	candidate, errs[2] = store.Get([]byte("LastVoteCand"))
+	term, termErr := store.GetUint64([]byte(core.CurrentTerm))
+	votedTerm, votedTermErr := store.GetUint64([]byte(core.LastVoteTerm))
+	candidate, candidateErr := store.Get([]byte("LastVoteCand"))
+	i.Term = term
+	i.VotedTerm = votedTerm
 	i.VotedFor = string(candidate)
-	return errors.Join(ignoreMissing(errs[0]), ignoreMissing(errs[1]), ignoreMissing(errs[2]))
+	return errors.Join(ignoreMissing(termErr), ignoreMissing(votedTermErr), ignoreMissing(candidateErr))
 }
 
 // readLog rebuilds the state from the newest intact snapshot and the log, as the node would.
 func (i *Inspection) readLog(dir string, store raft.LogStore, entries int) error {
-	var errs [2]error
-	i.FirstIndex, errs[0] = store.FirstIndex()
-	i.LastIndex, errs[1] = store.LastIndex()
+	var firstErr, lastErr error
+	i.FirstIndex, firstErr = store.FirstIndex()
+	i.LastIndex, lastErr = store.LastIndex()
 	state, snapshotIndex, err := i.loadSnapshot(dir)
-	if err := errors.Join(errs[0], errs[1], err); err != nil {
+	if err := errors.Join(firstErr, lastErr, err); err != nil {
 		return err
 	}
-	listAfter := i.LastIndex - min(i.LastIndex, uint64(max(entries, 0)))
-	for index := max(min(snapshotIndex, listAfter)+1, i.FirstIndex); index <= i.LastIndex; index++ {
+	// Entries after snapshotIndex are applied, and entries after listAfter are listed.
+	listCount := min(i.LastIndex, uint64(max(entries, 0)))
+	listAfter := i.LastIndex - listCount
+	firstNeeded := min(snapshotIndex, listAfter) + 1
+	for index := max(firstNeeded, i.FirstIndex); index <= i.LastIndex; index++ {
 		entry := new(raft.Log)
 		err := store.GetLog(index, entry)
 		if errors.Is(err, raft.ErrLogNotFound) && index <= snapshotIndex {
@@ -200,7 +203,7 @@ func (i *Inspection) apply(state *fsm.State, entry *raft.Log) (*fsm.State, error
 }
 
 // loadSnapshot returns the state and index of the newest intact snapshot, or an empty state if there is no
-// snapshot.
+// snapshot. It also sets i.Members and i.End from the snapshot.
 func (i *Inspection) loadSnapshot(dir string) (*fsm.State, uint64, error) {
 	for _, f := range i.Snapshots {
 		if f.Fault != "" {

@@ -34,6 +34,7 @@ func (j *Joiner) join(ctx context.Context, probe peers.ProbeResult) string {
 	fault := failure.FromProto(reply.Fault)
 	switch {
 	case fault == nil:
+		// The leader has added this node.
 	case fault.Kind == failure.NotLeader, fault.Kind == failure.NumberOffered:
 		return "looking for the leader of cluster " + probe.Reply.Cluster
 	case reply.Lost:
@@ -99,7 +100,7 @@ func signingKeysOf(reply *clusterpb.JoinReply) (signingkey.Set, error) {
 	return signingkey.New(key, reply.Derivation)
 }
 
-// askToJoin sends a join request. If the leader offers an admission number, it saves the number and
+// askToJoin sends a join request. The leader may first offer an admission number, which tells this node from earlier ones with the same id. askToJoin then saves the number and
 // asks again.
 func (j *Joiner) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.JoinReply, error) {
 	sendRequest := func() (*clusterpb.JoinReply, error) {

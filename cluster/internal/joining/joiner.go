@@ -44,7 +44,8 @@ const retryInterval = 250 * time.Millisecond
 // peers, so the founder first waits Options.CreateAfter for them to call (see guard.Outsiders).
 func (j *Joiner) JoinOrCreate(ctx context.Context) {
 	var allPresentSince time.Time // when all expected nodes were first present
-	for logged := ""; !j.core.HasClusterData(); {
+	logged := ""
+	for !j.core.HasClusterData() {
 		founders, state := j.tryToJoin(ctx)
 		switch {
 		case state != "" || founders == nil:
@@ -101,11 +102,13 @@ func (j *Joiner) tryToJoin(ctx context.Context) (founders []*clusterpb.ProbeRepl
 	return append([]*clusterpb.ProbeReply{}, emptyNodes...), ""
 }
 
-// dropUnrelatedCallers forgets callers that no longer have data, or whose cluster never knew this node.
+// dropUnrelatedCallers forgets the nodes that have probed this one, if they no longer have data or their cluster never knew this node.
 // It also removes their replies, unless they are peers.
 func (j *Joiner) dropUnrelatedCallers(answers map[string]peers.ProbeResult) {
 	for address, probe := range answers {
-		if r := probe.Reply; !r.Formed || !r.Member && !r.Former {
+		r := probe.Reply
+		knowsThisNode := r.Member || r.Former
+		if !r.Formed || !knowsThisNode {
 			j.guard.Outsiders.Forget(r.Node)
 			if !slices.Contains(j.guard.KnownAddresses(), address) {
 				delete(answers, address)

@@ -36,7 +36,8 @@ const rejoinTimeout = 15 * time.Second
 func (j *Joiner) Rejoin() (err error) {
 	o := j.core.Options
 	directory, readErr := identity.DirectoryOf(o.DataDir)
-	if readErr != nil || !directory.Copy && !directory.Left {
+	mustRejoin := directory.Copy || directory.Left
+	if readErr != nil || !mustRejoin {
 		return nil // Open reports any problem
 	}
 	log := inspectCopy(o)
@@ -47,7 +48,8 @@ func (j *Joiner) Rejoin() (err error) {
 	defer func() { err = errors.Join(err, own.Close()) }()
 	isOtherVoter := func(m identity.Member) bool { return m.Voter && m.ID != o.ID }
 	needsOthers := len(log.Members) == 0 || slices.ContainsFunc(log.Members, isOtherVoter)
-	if !directory.Left && (directory.Cluster == "" || !needsOthers) {
+	isAlone := directory.Cluster == "" || !needsOthers
+	if !directory.Left && isAlone {
 		return own.MarkAsOriginal()
 	}
 	resumed, err := j.resumeOrLeave(own, log)
@@ -106,6 +108,7 @@ func (j *Joiner) resumeOrLeave(
 		addresses = append(addresses, m.Address)
 	}
 	addresses = j.core.OtherAddresses(addresses)
+	// The number identifies this process to other copies. It is never 0, which stands for an original.
 	number := rand.Uint64() | 1 //nolint:gosec // G404: it is no secret
 	waiting := &waitingCopy{identity: own, log: log, number: number, address: j.core.Options.Advertise}
 	left, _ := own.HasLeft()
@@ -125,7 +128,8 @@ func (j *Joiner) resumeOrLeave(
 		}
 		if mayResume {
 			compareCtx, done := context.WithTimeout(j.core.Ctx, peers.ProbeTimeout)
-			resumed, missing = waiting.decideResumption(waiting.compareWithOthers(compareCtx, others, addresses))
+			answers := waiting.compareWithOthers(compareCtx, others, addresses)
+			resumed, missing = waiting.decideResumption(answers)
 			done()
 		}
 		if resumed != nil {
@@ -169,6 +173,7 @@ func (j *Joiner) findLeader(
 	for _, probe := range others.Probe(ctx, *addresses, request) {
 		switch r := probe.Reply; {
 		case r.Cluster != cluster:
+			// Ignore a node of another cluster.
 		case r.Node == j.core.Options.ID:
 			return nil, fmt.Errorf("the original node is still running at %s; stop it first", probe.Address)
 		case r.Recovery.GetAtMs() < latest && own.WasDropped(r.Node):
@@ -191,7 +196,10 @@ func (j *Joiner) checkLogCanBeDeleted(
 	const choose = "To keep this node's log, stop the cluster and run `licet cluster recover` here. To discard it"
 	ours := own.Recovery()
 	theirs := identity.RecoveryOf(leader.Recovery)
-	forked := theirs.AtMs > ours.AtMs && !(leader.Member && leader.CallerAdmission == own.Admission())
+	isStillMember := leader.Member && leader.CallerAdmission == own.Admission()
+	// The logs have forked if the cluster was recovered without this node.
+	forked := theirs.AtMs > ours.AtMs && !isStillMember
+	// Their ends can be compared only if this node missed exactly one recovery, and both ends are known.
 	incomparable := theirs.AfterMs != ours.AtMs || theirs.End.Index == 0 || end == unreadableLogEnd
 	switch {
 	case forked && incomparable && end.Index != 0:

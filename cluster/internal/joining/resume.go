@@ -27,7 +27,7 @@ type waitingCopy struct {
 	clusterpb.UnimplementedNodeServer
 	identity *identity.Identity
 	log      *inspection.Inspection
-	// number distinguishes this process from others with the same node id.
+	// number distinguishes this process from others with the same node id. Replies carry it in the field Copy, which is 0 for a node that runs on its original directory.
 	number uint64
 	// address is this copy's address. callers holds the other copies, which may have new addresses.
 	address string
@@ -83,7 +83,12 @@ func (c *waitingCopy) compareWithOthers(
 	answers := map[string]*clusterpb.CompareLogsReply{}
 	for _, r := range append([]*clusterpb.CompareLogsReply{self}, replies...) {
 		sameHistory := r != nil && r.Cluster == self.Cluster && r.RecoveredMs == self.RecoveredMs
-		if sameHistory && (r == self || r.Copy != c.number) {
+		if !sameHistory {
+			continue
+		}
+		// One of the addresses may lead back to this process.
+		isEcho := r != self && r.Copy == c.number
+		if !isEcho {
 			answers[r.Node] = r
 		}
 	}
@@ -144,7 +149,8 @@ func (c *waitingCopy) decideWithoutLeader(
 			resumption.LongestLogNode = id
 		}
 	}
-	if len(missing) > 0 || originals > voters/2 || voters == 0 {
+	originalsHaveQuorum := originals > voters/2
+	if len(missing) > 0 || originalsHaveQuorum || voters == 0 {
 		return nil, missing
 	}
 	return resumption, nil

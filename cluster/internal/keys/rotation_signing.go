@@ -142,16 +142,17 @@ func (ks *Keys) RotateSigningKeyAsLeader(
 	return reply, nil
 }
 
-// signingKeyCommand builds the command that adds a signing key. It checks the feature gate and the
-// caller's rights, and does a dry run.
+// signingKeyCommand builds the command that adds a signing key. It checks that all voters can read the command and that the caller may send it, and does a dry run.
 func (ks *Keys) signingKeyCommand(
 	key ed25519.PrivateKey, principal roles.Principal, requestID string,
 ) (*fsmpb.Command, *failure.Error) {
 	add := &fsmpb.AddSigningKey{Key: signingkey.PublicOf(key)}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_AddSigningKey{AddSigningKey: add}}
 	if current := ks.SigningKeyOrNil(ks.core.View()); current != nil {
+		// The current key signs the new one. The result is the key rotation record (Successor).
+		record := &signed.Successor{Key: hex.EncodeToString(add.Key)}
 		var err error
-		if add.Successor, err = (&signed.Successor{Key: hex.EncodeToString(add.Key)}).Sign(current); err != nil {
+		if add.Successor, err = record.Sign(current); err != nil {
 			return nil, failure.Errorf(failure.StorageFailed, "%v.", err)
 		}
 		if ks.upgrade.Gate().Check(body) != nil {

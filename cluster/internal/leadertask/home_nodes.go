@@ -18,7 +18,7 @@ const (
 
 // HomeNodes holds the callbacks that ConfirmWhenDue needs besides the leader.
 type HomeNodes struct {
-	// LeaseMs returns the lease clock as it would be after an entry proposed now.
+	// LeaseMs returns the lease clock (the cluster's clock for lease expiry) as it would be after an entry proposed now.
 	LeaseMs func() int64
 	// RequestConfirmation asks a home node to confirm that its leases have ended. It may confirm less than
 	// requested.
@@ -27,13 +27,13 @@ type HomeNodes struct {
 
 // ConfirmWhenDue asks the home nodes of leases that have ended to confirm the end, and proposes an Expire command
 // with each answer (rule S3). A lease's home node may have extended it during a network partition, so the seat
-// stays taken until then. An isolated home node doesn't delay the others.
+// stays taken until then. An isolated home node doesn't delay the others. Package fsm calls a home node an "anchor".
 func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
 	var inProgress sync.Map
 	var running sync.WaitGroup
 	defer running.Wait()
 	for pace.Beat(ctx, confirmInterval) {
-		// Read the time first: a restored backup may set it back, but its leases have no home nodes.
+		// Read the time before the view. If a restore sets the clock back in between, the view holds the restored leases, which have no home nodes, so the outdated time is not used.
 		now := homeNodes.LeaseMs()
 		view := leader.View()
 		for _, node := range view.DueAnchors(now) {
@@ -43,7 +43,8 @@ func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
 			running.Go(func() {
 				defer inProgress.Delete(node)
 				request := &fsmpb.Confirmation{Node: node, EndedMs: now, Index: view.Index()}
-				if !confirmEndedLeases(ctx, leader, homeNodes, request) {
+				committed := confirmEndedLeases(ctx, leader, homeNodes, request)
+				if !committed {
 					pace.Sleep(ctx, confirmTimeout/2)
 				}
 			})

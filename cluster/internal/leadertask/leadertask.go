@@ -1,8 +1,8 @@
 // Package leadertask has the work that a leader does by itself during its term.
 //
-// A task reads the state, and proposes a command when something is due. It proposes nothing while nothing is (rule
+// A task reads the state, and proposes a command when something is due. Otherwise it proposes nothing (rule
 // D4). Tasks keep their progress in the state, so the next leader carries on where this one stopped. The node
-// starts them once it has opened its term, and cancels their context when the term ends.
+// starts them once it is ready to serve as the leader, and cancels their context when the term ends.
 package leadertask
 
 import (
@@ -45,6 +45,7 @@ func WhileLeading(ctx context.Context, elected <-chan bool, lead func(context.Co
 	}
 }
 
+// startTerm runs lead in a goroutine. stop cancels its context and waits for it to return.
 func startTerm(ctx context.Context, lead func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})

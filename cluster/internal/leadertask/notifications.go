@@ -40,7 +40,7 @@ type Notifier struct {
 }
 
 // dispatcher delivers notifications during one term. The state records which deliveries are due, so the next leader
-// continues where this one stopped. It repeats only the attempts that were not recorded.
+// continues where this one stopped. It repeats only the attempts that were not recorded. Package fsm calls a notification a "notice".
 type dispatcher struct {
 	Notifier
 	leader Leader
@@ -115,7 +115,9 @@ func (d *dispatcher) createNotifications() error {
 // is nothing.
 func (d *dispatcher) scanForSubjects(view *fsm.View) *fsmpb.PostNotices {
 	found := d.scan.Next(view, d.leader.NowMs(view))
-	if nodes, certificates := d.MemberChanges(view), d.ExpiringCertificates(view); len(nodes)+len(certificates) > 0 {
+	nodes := d.MemberChanges(view)
+	certificates := d.ExpiringCertificates(view)
+	if len(nodes)+len(certificates) > 0 {
 		if found == nil {
 			found = new(fsmpb.PostNotices)
 		}
@@ -163,8 +165,10 @@ func (d *dispatcher) attemptDelivery(ctx context.Context, view *fsm.View, letter
 			"delivery", letter.ID, "to", loggedReceiver(letter), "attempt", letter.Attempts+1,
 			"hopeless", result.Hopeless, "reason", mailAddresses().ReplaceAllString(result.Reason, "*@"))
 	}
-	// A test gets one attempt, so that the next test needn't wait for its retries.
-	result.Hopeless = result.Hopeless || letter.Test && !result.Delivered
+	// A test notification gets one attempt, so that the next test needn't wait for its retries.
+	if letter.Test && !result.Delivered {
+		result.Hopeless = true
+	}
 	fault := d.leader.Propose(result.Command(letter.ID))
 	if errors.Is(fault, errors.ErrUnsupported) {
 		// An older voter doesn't know these fields. Record the attempt without them, so that it

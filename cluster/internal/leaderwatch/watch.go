@@ -72,7 +72,8 @@ func (w *Watch) Run(ctx context.Context) {
 }
 
 func (w *Watch) refresh(ctx context.Context) {
-	if id, outage, changed := w.update(ctx); changed {
+	id, outage, changed := w.update(ctx)
+	if changed {
 		w.onChange(id, outage)
 	}
 }
@@ -120,8 +121,9 @@ func (w *Watch) Outage() time.Duration {
 	if w.address == "" {
 		return w.leaderlessFor()
 	}
-	// Probes that failed before the leader was heard from may only mean that it was down.
-	if failing := min(w.Links.FailingFor(w.id), time.Since(w.changedAt)); failing >= links.BrokenAfter {
+	// Count failed probes only since that node became the leader. Before, it may simply have been down.
+	failing := min(w.Links.FailingFor(w.id), time.Since(w.changedAt))
+	if failing >= links.BrokenAfter {
 		return failing
 	}
 	return 0

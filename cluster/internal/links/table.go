@@ -15,8 +15,7 @@ import (
 const (
 	// BrokenAfter is how long all probes must fail before a link counts as broken. Until then, its state is unknown.
 	BrokenAfter = 4 * time.Second
-	// rowLifetime is how long a row stays valid. It allows for two relays, at the five seconds between a follower's
-	// probes.
+	// rowLifetime is how long a row stays valid. A follower probes every five seconds, so this is enough for a row to arrive through two other nodes.
 	rowLifetime = 15 * time.Second
 )
 
@@ -36,6 +35,7 @@ type failures struct{ first, last time.Time }
 
 func (f failures) duration() time.Duration { return f.last.Sub(f.first) }
 
+// datedRow is a member's row, with the time at which that member wrote it.
 type datedRow struct {
 	*clusterpb.LinkRow
 	written time.Time
@@ -58,7 +58,7 @@ func New(id, site, url string, steady func() time.Time) *Table {
 func (t *Table) Merge(reply *clusterpb.ProbeReply, sent time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	// Releases before 0.6.0 send no rows.
+	// Start with a row without links for the sender, because releases before 0.6.0 send no rows.
 	t.rows[reply.Node] = datedRow{&clusterpb.LinkRow{Site: reply.Site, HttpAddress: reply.HttpAddress}, sent}
 	for id, row := range reply.Links {
 		written := sent.Add(-time.Duration(row.GetAgeMs()) * time.Millisecond)
@@ -102,8 +102,9 @@ func (t *Table) Rows() Rows {
 	for id, known := range t.rows {
 		age := t.steady().Sub(known.written)
 		row := &clusterpb.LinkRow{Site: known.GetSite(), HttpAddress: known.GetHttpAddress()}
-		row.AgeMs = age.Milliseconds() + 1 // rounded up, so that a copy never replaces its original
-		if age < rowLifetime && known.written.After(t.probed[id].first) {
+		row.AgeMs = age.Milliseconds() + 1                                   // rounded up, so that a copy never replaces its original
+		writtenSinceFailuresBegan := known.written.After(t.probed[id].first) // also true without failures
+		if age < rowLifetime && writtenSinceFailuresBegan {
 			row.Reaches = known.GetReaches()
 			row.Unreachable = known.GetUnreachable()
 			row.Healthy = known.GetHealthy()

@@ -87,7 +87,8 @@ func (mgr *Manager) freeAddress(request *clusterpb.JoinRequest) *failure.Error {
 	ctx, cancel := context.WithTimeout(mgr.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
 	moved := peers.Peer{Address: request.Address, ID: request.Node}
-	if mgr.core.Peers.ProbeOne(ctx, moved, mgr.core.ProbeRequest()).Err != nil {
+	probe := mgr.core.Peers.ProbeOne(ctx, moved, mgr.core.ProbeRequest())
+	if probe.Err != nil {
 		return mgr.checkAddress(request)
 	}
 	placeholder := former.ID + ":moved"

@@ -31,8 +31,9 @@ type Manager struct {
 	rights  *rights.Checker
 	keys    *keys.Keys
 
+	// Pilot promotes and removes members automatically while this node leads.
 	Pilot *pilot.Pilot
-	// rounds passes each round of probe replies to the leader's term.
+	// rounds passes each round of the pilot's probe replies to package term, which runs the leader's periodic work.
 	rounds chan map[string]peers.ProbeResult
 	// changing is held while the leader changes Raft's configuration.
 	changing core.ChanMutex
@@ -160,7 +161,8 @@ func (mgr *Manager) countVotersExcept(id string) (voters, healthy int) {
 		}
 		voters++
 		probe, ok := answers[string(m.Address)]
-		if string(m.ID) == mgr.core.Options.ID || ok && probe.Reply.LeaderAddress == mgr.core.Options.Advertise {
+		followsThisLeader := ok && probe.Reply.LeaderAddress == mgr.core.Options.Advertise
+		if string(m.ID) == mgr.core.Options.ID || followsThisLeader {
 			healthy++
 		}
 	}

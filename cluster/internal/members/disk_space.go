@@ -36,8 +36,11 @@ func (mgr *Manager) WatchDiskSpace() {
 			mgr.core.Log.Info("the disk has enough free space again", "free_bytes", free)
 		}
 		low = free < minSpace
-		transferred = transferred && low
-		if transferred || !low || mgr.core.Raft.State() != raft.Leader {
+		if !low {
+			transferred = false
+			continue
+		}
+		if transferred || mgr.core.Raft.State() != raft.Leader {
 			continue
 		}
 		transferred = true

@@ -25,7 +25,9 @@ func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinReques
 		return refuse(failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID))
 	}
 	if request.Cluster != "" {
-		return refuse(mgr.Move(request))
+		// The node already belongs to a cluster, and only reports a new address.
+		fault := mgr.Move(request)
+		return &clusterpb.JoinReply{Fault: fault.Proto()}, nil
 	}
 	m, member := mgr.core.FindMember(request.Node)
 	if member && string(m.Address) != request.Address && mgr.hasDuplicateAt(string(m.Address), request) {
@@ -60,8 +62,9 @@ func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinReques
 }
 
 // addOrReplaceMember adds a node and returns its admission number. With NumberOffered, it returns the number to ask
-// again with. The caller holds mgr.changing, so this leader's own membership changes are applied. Earlier leaders'
-// changes are applied once the term is open.
+// again with. The caller holds mgr.changing.
+//
+// The list of members is up to date here: the lock waits for this leader's own changes, and LeaderTerm is set only after those of earlier leaders are applied.
 func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (number uint64, fault *failure.Error) {
 	term := mgr.core.LeaderTerm.Load()
 	if term == 0 {
@@ -69,15 +72,17 @@ func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (number u
 	}
 	servers := mgr.core.RaftServers()
 	i := slices.IndexFunc(servers, func(m raft.Server) bool { return string(m.ID) == request.Node })
+	isMember := i >= 0
+	isVoter := isMember && servers[i].Suffrage == raft.Voter
 	var address string
-	if i >= 0 {
+	if isMember {
 		address, number = core.SplitAdmission(servers[i].Address)
 	}
-	isRetry := i >= 0 && servers[i].Suffrage != raft.Voter && address == request.Address
+	isRetry := isMember && !isVoter && address == request.Address
 	if isRetry && number != 0 && number == request.Admission {
 		return number, nil // a retry after a lost reply
 	}
-	actor, fault := mgr.authoriseJoin(request, i >= 0, isRetry)
+	actor, fault := mgr.authoriseJoin(request, isMember, isRetry)
 	if fault != nil {
 		return 0, fault
 	}
@@ -85,7 +90,7 @@ func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (number u
 	if fault != nil {
 		return number, fault
 	}
-	if i >= 0 && servers[i].Suffrage == raft.Voter {
+	if isVoter {
 		if fault := mgr.removeMember(servers[i], actor); fault != nil {
 			return 0, fault
 		}
@@ -99,7 +104,7 @@ func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (number u
 	return number, nil
 }
 
-// newAdmission accepts the admission number in the request if it is still fresh, and otherwise
+// newAdmission accepts the admission number in the request if no earlier node can have used it, and otherwise
 // offers another. It returns 0 while the caller or a voter doesn't support admission numbers.
 func (mgr *Manager) newAdmission(request *clusterpb.JoinRequest) (uint64, *failure.Error) {
 	if !request.Admissions || len(mgr.upgrade.VotersWithoutAdmissions(request.Node)) > 0 {
@@ -142,6 +147,7 @@ func (mgr *Manager) authoriseJoin(
 	return actor, fault
 }
 
+// checkJoin applies the rules for joining, and returns the actor who allowed it. A new id needs at most a join token. The id of a current or former member needs permission to be reused.
 func (mgr *Manager) checkJoin(
 	request *clusterpb.JoinRequest, member, isRetry bool,
 ) (actor string, fault *failure.Error) {

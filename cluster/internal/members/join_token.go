@@ -3,6 +3,8 @@ package members
 import (
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm/signed"
@@ -19,7 +21,7 @@ func (mgr *Manager) SignJoinToken(node string, lifetime time.Duration) (token st
 		return "", time.Time{}, fault
 	}
 	m, member := mgr.core.FindMember(node)
-	if member && (node == mgr.core.Options.ID || mgr.core.ProbeAddress(string(m.Address)).GetFormed()) {
+	if member && mgr.hasClusterData(m) {
 		return "", time.Time{}, failure.Errorf(failure.MemberRefused,
 			"Node %s is already a member and still has its data, so it needs no join token.", node)
 	}
@@ -30,6 +32,11 @@ func (mgr *Manager) SignJoinToken(node string, lifetime time.Duration) (token st
 	}
 	mgr.core.Log.Info("join token issued", "for", node, "expiry", expiry)
 	return token, expiry, nil
+}
+
+// hasClusterData reports whether a member still has its data. It probes the member, unless that is this node.
+func (mgr *Manager) hasClusterData(m raft.Server) bool {
+	return string(m.ID) == mgr.core.Options.ID || mgr.core.ProbeAddress(string(m.Address)).GetFormed()
 }
 
 // checkJoinToken verifies the join token if the policy requires one. Its errors never quote the

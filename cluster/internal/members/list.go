@@ -26,7 +26,7 @@ type Member struct {
 	// Differs is set if the member's data belongs to another cluster, or its state differs from
 	// this cluster's.
 	Differs bool
-	// Miscounted names the counts that the member has found wrong, until the cluster has recounted.
+	// Miscounted names the counters in the member's state that don't match its stored data. It is empty again once the cluster has recomputed them.
 	Miscounted []string
 	// LastIndex is the end of the member's log. AppliedIndex and Digest describe its state.
 	LastIndex, AppliedIndex uint64
@@ -42,7 +42,7 @@ type Member struct {
 	Rollback        *Rollback
 	// Gossip is nil if the member doesn't report it.
 	Gossip *clusterpb.GossipState
-	// Links is the member's row in the table of links, or nil if it has not reported one recently. Like Site, it may
+	// Links says which other members this member can reach. It is nil if the member has not reported that recently. Like Site, it may
 	// be known although the member is not Reachable.
 	Links *clusterpb.LinkRow
 	// HealthyElsewhere is set if this node's link to the member is broken, but other nodes report that it is healthy.

@@ -54,7 +54,7 @@ func (mgr *Manager) probeRound(ctx context.Context) (list []pilot.Answer) {
 	answers := mgr.core.ProbeMembers(ctx, 0)
 	select {
 	case mgr.rounds <- answers:
-	default: // the leader's term is still busy with the previous round
+	default: // the reader of ProbeRounds is still busy with the previous round
 	}
 	for _, probe := range answers {
 		list = append(list, pilot.Answer{Reply: probe.Reply, At: probe.RepliedAt})

@@ -21,14 +21,14 @@ func (mgr *Manager) CheckClock(answers map[string]peers.ProbeResult) bool {
 		}
 	}
 	if len(differences) == 0 && len(mgr.core.Members()) > 1 {
-		return mgr.core.Clock.Fault() == nil
+		return mgr.core.Clock.Fault() == nil // nobody answered, so the last result stands
 	}
 	before := mgr.core.Clock.Fault()
 	disagree, fault := mgr.core.Clock.Compare(differences)
 	switch {
 	case fault == nil && before != nil:
 		mgr.core.Log.Info("this node's clock is trusted again")
-		fallthrough
+		return true
 	case fault == nil:
 		return true
 	case before == nil:

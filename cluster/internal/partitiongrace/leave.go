@@ -23,18 +23,20 @@ func (e *Extender) HandOverSeats(ctx context.Context) {
 	if left, superseded := e.core.Identity.HasLeft(); !left || superseded {
 		return
 	}
-	// There are several names if the node's site was renamed.
+	// With the maximum time, DueAnchors lists the names of all home nodes ("anchors"). A name includes the site, so this node has several if its site was renamed.
 	for _, name := range e.core.View().DueAnchors(math.MaxInt64) {
 		if !e.isThisNode(name) {
 			continue
 		}
-		if err := e.sendToAnyMember(ctx, e.HomeNode.Leave(name)); err != nil {
+		confirmation := e.HomeNode.Leave(name)
+		if err := e.sendToAnyMember(ctx, confirmation); err != nil {
 			e.core.Log.Warn("failed to hand over the leases that have this node as their home node; "+
 				"to free their seats, run `licet cluster mark-down` with this node's id", "reason", err)
 		}
 	}
 }
 
+// sendToAnyMember tries the other members in turn until one accepts the confirmation. If none does, it returns the last error.
 func (e *Extender) sendToAnyMember(ctx context.Context, confirmation *fsmpb.Confirmation) (err error) {
 	for _, m := range e.core.Members() {
 		if string(m.ID) == e.core.Options.ID {

@@ -58,7 +58,8 @@ func (e *Extender) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	e.applyCommitted()
 	first := !e.HomeNode.IsExtending()
 	outcome, err := e.HomeNode.Extend(renewal, e.HomeNodeName())
-	if e.failOnError(err) {
+	if err != nil {
+		e.failOnError(err)
 		return nil
 	}
 	if outcome.GetLease() != nil {
@@ -103,12 +104,11 @@ func (e *Extender) SavePeriodically() {
 	e.failOnError(e.HomeNode.Save(true))
 }
 
-// failOnError stops the node if the home node's record could not be written, and reports whether err is set.
-func (e *Extender) failOnError(err error) bool {
+// failOnError stops the node if the home node's record could not be written.
+func (e *Extender) failOnError(err error) {
 	if err != nil && e.core.Ctx.Err() == nil {
 		e.core.FailToWrite(err)
 	}
-	return err != nil
 }
 
 // ServeConfirm handles the leader's request to confirm that leases have ended.
@@ -159,8 +159,11 @@ func (e *Extender) IsReachable(ctx context.Context, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	defer cancel()
 	_, err := e.RequestConfirmation(ctx, &fsmpb.Confirmation{Node: name})
+	if err == nil {
+		return true
+	}
 	_, id, _ := seats.SplitAnchor(name)
-	return err == nil || e.core.Links.Rows().Broken(e.core.Options.ID, id) && e.isRunning(name)
+	return e.core.Links.Rows().Broken(e.core.Options.ID, id) && e.isRunning(name)
 }
 
 // IsolatedFor returns for how long the node has reached no leader, or 0 if that is less than

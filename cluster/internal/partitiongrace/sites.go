@@ -9,7 +9,7 @@ import (
 )
 
 // During a network partition, an isolated site keeps its seats for the partition grace period, because the leases'
-// home nodes extend them. This file works out which sites are in that state, for the status and the metrics.
+// home nodes extend them. This file works out which sites are in that state, for the status and the metrics. Package seats calls a home node an "anchor", and such a site a RidingSite.
 
 // Site counts the seats that are kept for a site during its partition grace period.
 type Site struct {
@@ -28,8 +28,7 @@ type Site struct {
 func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 	var leaseMs int64
 	var inGracePeriod func(name string, overdue bool) bool
-	selfIsolated = e.IsolatedFor() > 0 ||
-		e.HomeNode.IsExtending() && !e.core.Links.Rows().Works(e.core.Options.ID, e.core.Leader.ID())
+	selfIsolated = e.isSelfIsolated()
 	switch {
 	case selfIsolated:
 		leaseMs = e.HomeNode.MaxLeaseClockMs()
@@ -65,19 +64,29 @@ func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 	return sites, selfIsolated
 }
 
+// isSelfIsolated reports whether this node has been without a leader for a while, or is already extending leases and has no working link to the leader.
+func (e *Extender) isSelfIsolated() bool {
+	if e.IsolatedFor() > 0 {
+		return true
+	}
+	return e.HomeNode.IsExtending() && !e.core.Links.Rows().Works(e.core.Options.ID, e.core.Leader.ID())
+}
+
 // firstLossMs returns the earliest time at which a lease of these home nodes loses its seat, or 0 if none will.
 func firstLossMs(view *fsm.View, homeNodes []string, leaseMs int64) (first int64) {
 	for _, name := range homeNodes {
 		ms := view.FirstLossMs(name, leaseMs)
-		if first == 0 || ms != 0 && ms < first {
+		if ms == 0 {
+			continue
+		}
+		if first == 0 || ms < first {
 			first = ms
 		}
 	}
 	return first
 }
 
-// isIsolated reports whether a home node is gone, or has lost its link with the leader. An overdue confirmation
-// doesn't show that by itself, because a node that is back still waits for its extensions to expire.
+// isIsolated reports whether a home node is gone, or has lost its link with the leader. overdue means that the node is late in confirming the end of a lease. That alone doesn't prove isolation, because a node that is back still waits for its extensions to expire.
 func (e *Extender) isIsolated(name string, overdue bool) bool {
 	_, id, _ := seats.SplitAnchor(name)
 	if !e.isMember(name) {
@@ -89,7 +98,10 @@ func (e *Extender) isIsolated(name string, overdue bool) bool {
 	if !rows.HasReported(from) {
 		from = e.core.Options.ID // the leader runs an older release
 	}
-	return rows.Broken(from, id) || rows.Broken(id, from) || overdue && !rows.Works(from, id)
+	if rows.Broken(from, id) || rows.Broken(id, from) {
+		return true
+	}
+	return overdue && !rows.Works(from, id)
 }
 
 // isRunning reports whether the table of links has recent news from a home node.
@@ -98,7 +110,7 @@ func (e *Extender) isRunning(name string) bool {
 	return e.isMember(name) && e.core.Links.Rows().HasReported(id)
 }
 
-// isMember reports whether a home node's name stands for a current member, and not for its predecessor.
+// isMember reports whether a home node's name stands for a current member, and not for an earlier node with the same id.
 func (e *Extender) isMember(name string) bool {
 	_, id, admission := seats.SplitAnchor(name)
 	_, member := e.core.FindMember(id)

@@ -215,7 +215,9 @@ func (p *Pool) ProbeOne(ctx context.Context, peer Peer, request *clusterpb.Probe
 // through the call.
 func (r ProbeResult) ClockOffset(own clock.Source) time.Duration {
 	wall, steady := own.Now()
-	ownTime := wall.Add(-steady.Sub(r.SentAt)).Add(r.RepliedAt.Sub(r.SentAt) / 2)
+	sentWall := wall.Add(-steady.Sub(r.SentAt))
+	roundTrip := r.RepliedAt.Sub(r.SentAt)
+	ownTime := sentWall.Add(roundTrip / 2)
 	return time.UnixMilli(r.Reply.WallMs).Sub(ownTime)
 }
 

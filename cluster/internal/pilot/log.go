@@ -23,12 +23,17 @@ func (l pilotLog) Info(message string, args ...any) { l.Debug(message, args...) 
 // leadership, and a member that was promoted or removed since autopilot last looked.
 func (l pilotLog) Error(message string, args ...any) {
 	level := hclog.Error
-	if slices.ContainsFunc(args, func(value any) bool {
-		err, _ := value.(error)
-		// Autopilot doesn't wrap the error, so match its text.
-		return errors.Is(err, context.Canceled) || err != nil && strings.Contains(err.Error(), errNotNonvoter.Error())
-	}) {
+	if slices.ContainsFunc(args, isHarmlessError) {
 		level = hclog.Debug
 	}
 	l.Log(level, message, args...)
+}
+
+func isHarmlessError(value any) bool {
+	err, ok := value.(error)
+	if !ok {
+		return false
+	}
+	// Autopilot doesn't wrap errNotNonvoter, so match its text.
+	return errors.Is(err, context.Canceled) || strings.Contains(err.Error(), errNotNonvoter.Error())
 }

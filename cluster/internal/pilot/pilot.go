@@ -16,6 +16,7 @@ import (
 // preferred site. It removes members only if configured to, because automatic removal shrinks the
 // quorum (hashicorp/consul #5922).
 const (
+	// maxTrailing is how many log entries a healthy member may lag behind.
 	maxTrailing    = 1024
 	autopilotEvery = time.Second
 	// nodeReplica is autopilot's node type for nodes that never vote.
@@ -179,7 +180,9 @@ func (p *Pilot) FetchServerStats(
 	p.recordReplies(answers)
 	for _, a := range answers {
 		id := raft.ServerID(a.Reply.Node)
-		if _, ok := servers[id]; !ok || a.Reply.ContactMs < 0 {
+		_, isMember := servers[id]
+		neverHeardLeader := a.Reply.ContactMs < 0
+		if !isMember || neverHeardLeader {
 			continue
 		}
 		stats[id] = &autopilot.ServerStats{

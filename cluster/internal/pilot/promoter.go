@@ -66,6 +66,9 @@ func (p *promoter) preferredLeader(s *autopilot.State) raft.ServerID {
 	return found
 }
 
+// maxSuccessorSilence is how long a voter counts as reachable after its last reply: three rounds of probes.
+const maxSuccessorSilence = 3 * autopilotEvery
+
 // Successor picks the next leader from the reachable voters with a correct clock. It prefers the
 // best site, and then the longest log.
 func (p *Pilot) Successor() (best raft.Server, found bool) {
@@ -75,12 +78,13 @@ func (p *Pilot) Successor() (best raft.Server, found bool) {
 	var bestIndex uint64
 	for _, m := range n.Members() {
 		reply, silence := p.LastReply(m.ID)
-		reachable := reply != nil && silence <= 3*autopilotEvery
+		reachable := reply != nil && silence <= maxSuccessorSilence
 		if m.Suffrage != raft.Voter || string(m.ID) == n.ID || !reachable || !n.ClockAgrees(string(m.ID)) {
 			continue
 		}
 		rank := siteRank(order, reply.Site)
-		if !found || rank < bestRank || rank == bestRank && reply.LastIndex > bestIndex {
+		winsTie := rank == bestRank && reply.LastIndex > bestIndex
+		if !found || rank < bestRank || winsTie {
 			best = m
 			bestRank = rank
 			bestIndex = reply.LastIndex

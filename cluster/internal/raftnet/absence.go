@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// absenceEvery is how often a held message checks whether its follower still needs it.
+// absenceEvery is how often a call that waits for an absent follower checks whether this node still replicates to that follower.
 const absenceEvery = time.Second
 
 // errFollowerAbsent is returned for a message that was held for an absent follower and not sent.

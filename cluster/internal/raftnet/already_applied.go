@@ -26,6 +26,7 @@ func (t Transport) skipApplied(args *raft.AppendEntriesRequest) {
 	// Don't commit beyond this message, because later local entries may not match the leader's.
 	args.LeaderCommitIndex = min(args.LeaderCommitIndex, args.PrevLogEntry+uint64(len(args.Entries)))
 	args.Entries = slices.DeleteFunc(args.Entries, func(e *raft.Log) bool { return e.Index <= applied })
+	// Without a preceding entry, Raft skips its check of the log.
 	args.PrevLogEntry = 0
 	args.PrevLogTerm = 0
 }

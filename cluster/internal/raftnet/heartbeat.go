@@ -25,6 +25,7 @@ func (t Transport) handleHeartbeat(message raft.RPC) {
 	}
 	header := raft.RPCHeader{ProtocolVersion: args.ProtocolVersion}
 	message.Respond(&raft.AppendEntriesResponse{RPCHeader: header, Term: args.Term, Success: true}, nil)
+	// The main loop must still see the heartbeat, or it would start an election. Its response is discarded.
 	select {
 	case t.heartbeats <- raft.RPC{Command: args, RespChan: make(chan raft.RPCResponse, 1)}:
 	default: // one is already queued

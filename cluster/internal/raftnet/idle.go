@@ -69,11 +69,12 @@ func (s *idleState) recordHeartbeat(follower raft.ServerID, healthy bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for p, id := range s.pauses {
-		switch {
-		case id != follower:
-		case healthy:
+		if id != follower {
+			continue
+		}
+		if healthy {
 			p.timer.Reset(min(s.heartbeatDeadline, time.Until(p.until)))
-		default:
+		} else {
 			p.timer.Reset(0)
 			delete(s.pauses, p)
 		}

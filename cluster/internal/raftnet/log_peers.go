@@ -65,8 +65,11 @@ func isCertificateError(args []any) bool {
 // failureOf extracts the peer and the error from a Raft log line. It ignores other values, such as
 // pauses and terms, because they differ each time.
 func failureOf(args []any) (peer, reason string) {
+	// args alternates between keys and values.
 	for i := 0; i+1 < len(args); i += 2 {
-		switch value := args[i+1]; args[i] {
+		key := args[i]
+		value := args[i+1]
+		switch key {
 		case "peer", "target":
 			peer = fmt.Sprint(value)
 		case "error":

@@ -20,10 +20,11 @@ func (t Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAdd
 // index.
 type commitUpdate struct{ term, previous, previousTerm, committed uint64 }
 
-// pipeline closes itself when it has been full for Timeout; Raft then continues without a pipeline.
+// pipeline wraps Raft's pipeline to one follower, and skips redundant commit updates. It closes itself when it has been full for Timeout; Raft then continues without a pipeline.
 // Raft calls it from one goroutine.
 type pipeline struct {
 	raft.AppendPipeline
+	// repeat is the minimum time between two identical commit updates.
 	repeat time.Duration
 	// pauseWhileIdle is idleState.pauseWhileIdle for this follower.
 	pauseWhileIdle func(index uint64) bool
@@ -38,8 +39,15 @@ type pipeline struct {
 func (p *pipeline) AppendEntries(
 	args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) (raft.AppendFuture, error) {
-	if p.canSkip(args) {
-		if args.LeaderCommitIndex != args.PrevLogEntry || !p.pauseWhileIdle(args.PrevLogEntry) {
+	redundant := p.canSkip(args)
+	if redundant {
+		allCommitted := args.LeaderCommitIndex == args.PrevLogEntry
+		if !allCommitted {
+			return nil, nil //nolint:nilnil // see above
+		}
+		// The log is idle. Block until that changes, or until the update is due again.
+		due := p.pauseWhileIdle(args.PrevLogEntry)
+		if !due {
 			return nil, nil //nolint:nilnil // see above
 		}
 		p.sentAt = time.Now()
@@ -50,7 +58,7 @@ func (p *pipeline) AppendEntries(
 	return p.AppendPipeline.AppendEntries(args, resp)
 }
 
-// canSkip reports whether an append only repeats what the follower was told a moment ago. A commit update is still
+// canSkip records an append that Raft wants to send, and reports whether it only repeats what the follower was told a moment ago. A commit update is still
 // repeated now and then, because a restarted follower has forgotten the commit index, and only a write reveals a
 // broken connection. Appends in quick succession are never skipped: Raft is then waiting for an answer during a
 // leadership transfer, and only a full pipeline keeps it from spinning.
@@ -59,7 +67,8 @@ func (p *pipeline) canSkip(args *raft.AppendEntriesRequest) bool {
 	now := time.Now()
 	spins := now.Sub(p.attemptedAt) < CommitTimeout/2
 	p.attemptedAt = now
-	if len(args.Entries) == 0 && next == p.lastSent && now.Sub(p.sentAt) < p.repeat && !spins {
+	unchanged := len(args.Entries) == 0 && next == p.lastSent
+	if unchanged && now.Sub(p.sentAt) < p.repeat && !spins {
 		return true
 	}
 	p.lastSent = next

@@ -54,8 +54,7 @@ type Transport struct {
 
 // Options configure a Transport.
 type Options struct {
-	// Repeat is the minimum time between two identical appends without entries. It is also Raft's
-	// minimum between two heartbeats, and half its maximum.
+	// Repeat is the minimum time between two identical appends without entries. Raft's heartbeats are between Repeat and twice Repeat apart.
 	Repeat time.Duration
 	// Stopped is closed before Raft shuts down.
 	Stopped <-chan struct{}
@@ -141,7 +140,8 @@ func (t Transport) receive() {
 				})
 				t.skipApplied(args)
 			case *raft.InstallSnapshotRequest:
-				if t.skipAppliedSnapshot(message, args) {
+				answered := t.skipAppliedSnapshot(message, args)
+				if answered {
 					continue
 				}
 			case *raft.RequestVoteRequest:
@@ -182,8 +182,9 @@ func (t Transport) AppendEntries(
 	send := func() error {
 		return t.NetworkTransport.AppendEntries(id, t.options.DialAddress(id, target), args, resp)
 	}
-	if args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0 {
-		// This is a heartbeat. Raft sends them for as long as replication is paused, also after its term.
+	isHeartbeat := args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0
+	if isHeartbeat {
+		// Raft keeps sending heartbeats while replication is paused, even after this node has lost leadership. Such a heartbeat must end the pause instead of extending it.
 		t.idle.recordHeartbeat(id, t.isReplicatingTo(id, target, args.Term))
 		err := send()
 		if err == nil {

@@ -37,8 +37,7 @@ func (f *boltFile) open() error {
 	return err
 }
 
-// touchPages visits each page of a database, and panics at a damaged one. Opening it for writing does the same in a
-// goroutine of bbolt's own, where nobody can recover. That opening reports all other errors.
+// touchPages visits each page of a database, and panics at a damaged one. The caller can recover from that panic. Opening the database for writing would panic too, but in a goroutine of bbolt's own, which would crash the process. Errors are ignored here, because the caller gets them when it opens the database for writing.
 func touchPages(path string) {
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: time.Second})
 	if err != nil {
@@ -46,7 +45,8 @@ func touchPages(path string) {
 	}
 	defer func() { _ = db.Close() }() // it was only read
 	// A damaged page can point beyond the file.
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	previous := debug.SetPanicOnFault(true)
+	defer debug.SetPanicOnFault(previous)
 	// Only a panic matters here.
 	_ = db.View(func(tx *bbolt.Tx) error {
 		tx.Cursor().Bucket().Stats()
@@ -83,7 +83,9 @@ func copyBolt(to, from string) error {
 	if err != nil {
 		return errors.Join(err, source.Close())
 	}
-	return errors.Join(bbolt.Compact(target, source, 16<<20), target.Close(), source.Close())
+	const maxTransactionBytes = 16 << 20
+	err = bbolt.Compact(target, source, maxTransactionBytes)
+	return errors.Join(err, target.Close(), source.Close())
 }
 
 func (f *boltFile) FirstIndex() (uint64, error) {

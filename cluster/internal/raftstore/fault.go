@@ -56,12 +56,12 @@ func Remedy(err error) string {
 	return adviceReplaceNode
 }
 
-// WithRemedy adds the remedy to an error of the disk that lacks it. It returns other errors as they are.
+// WithRemedy appends the advice for a disk error, unless the error's text already contains it. It returns other errors as they are.
 func WithRemedy(err error) error {
 	if err == nil {
 		return nil
 	}
-	if advice := remedyOf(err); !strings.Contains(err.Error(), advice) {
+	if advice := remedyOf(err); advice != "" && !strings.Contains(err.Error(), advice) {
 		return fmt.Errorf("%w; %s", err, advice)
 	}
 	return err

@@ -87,6 +87,7 @@ func SnapshotFiles(dir string) ([]SnapshotFile, error) {
 	return list, nil
 }
 
+// check fills in f from the snapshot directory at path, and verifies the checksum.
 func (f *SnapshotFile) check(path string) error {
 	text, err := os.ReadFile(filepath.Join(path, "meta.json"))
 	if err != nil {

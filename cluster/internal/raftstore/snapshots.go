@@ -61,6 +61,7 @@ func OpenSnapshots(dir string, log hclog.Logger, fail func(error)) (*Snapshots, 
 	return &Snapshots{FileSnapshotStore: files, fail: fail}, nil
 }
 
+// failOnError stops the node if err is a fault of the disk. It returns err unchanged.
 func (s *Snapshots) failOnError(action string, err error) error {
 	// A missing snapshot is not a fault: a newer one has replaced it.
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -92,6 +93,7 @@ func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	return meta, source, s.failOnError("read", err)
 }
 
+// watchedSink stops the node if a write fails, and calls store.persisted once the snapshot is on disk.
 type watchedSink struct {
 	raft.SnapshotSink
 	store       *Snapshots

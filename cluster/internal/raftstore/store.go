@@ -229,17 +229,22 @@ func withChecksum(l *raft.Log) *raft.Log {
 
 // entryChecksum returns the checksum of an entry's index, term, type and data.
 func entryChecksum(l *raft.Log) []byte {
-	var head [17]byte
+	const (
+		termOffset = 8
+		typeOffset = 16
+	)
+	var head [typeOffset + 1]byte
 	binary.BigEndian.PutUint64(head[:], l.Index)
-	binary.BigEndian.PutUint64(head[8:], l.Term)
-	head[16] = byte(l.Type)
+	binary.BigEndian.PutUint64(head[termOffset:], l.Term)
+	head[typeOffset] = byte(l.Type)
 	sum := crc32.Update(crc32.Checksum(head[:], castagnoli), castagnoli, l.Data)
 	return binary.BigEndian.AppendUint32([]byte{checksumVersion}, sum)
 }
 
 // checkEntry verifies an entry's index and checksum. Entries from older versions have no checksum.
 func checkEntry(index uint64, l *raft.Log) error {
-	if l.Index != index || len(l.Extensions) > 0 && !bytes.Equal(l.Extensions, entryChecksum(l)) {
+	badChecksum := len(l.Extensions) > 0 && !bytes.Equal(l.Extensions, entryChecksum(l))
+	if l.Index != index || badChecksum {
 		return fmt.Errorf("%w: entry %d differs from what was written", errDamaged, index)
 	}
 	return nil
@@ -270,7 +275,8 @@ func (s Store) DeleteRange(from, to uint64) error {
 // start of the log is deleted in parts. Other ranges go in one piece, because a crash in between
 // would leave a gap in the log.
 func splitDeletion(from, to, first, last uint64) (parts [][2]uint64) {
-	if from <= first && to < last {
+	isStartOfLog := from <= first && to < last
+	if isStartOfLog {
 		for ; from+deleteAtOnce <= to; from += deleteAtOnce {
 			parts = append(parts, [2]uint64{from, from + deleteAtOnce - 1})
 		}

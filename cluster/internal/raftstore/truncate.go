@@ -41,10 +41,13 @@ func (s *Snapshots) truncateAtSnapshots(logs raft.LogStore) error {
 // needsRestart reports whether the removed entries reached the snapshot's end. A running Raft remembers the old end
 // of its log, so it must be restarted in that case.
 func truncateConflicts(logs raft.LogStore, index, term uint64) (needsRestart bool, err error) {
-	first, err := logs.FirstIndex()
-	last, err2 := logs.LastIndex()
-	if err = errors.Join(err, err2); err != nil || last == 0 || first > index {
+	first, firstErr := logs.FirstIndex()
+	last, lastErr := logs.LastIndex()
+	if err := errors.Join(firstErr, lastErr); err != nil {
 		return false, err
+	}
+	if last == 0 || first > index {
+		return false, nil // the log is empty, or starts after the snapshot
 	}
 	var entry raft.Log
 	to := min(last, index)
@@ -57,6 +60,7 @@ func truncateConflicts(logs raft.LogStore, index, term uint64) (needsRestart boo
 	case entry.Term == term:
 		return false, nil
 	default:
+		// The terms differ at the snapshot's end, so the whole log must go.
 		to = last
 		needsRestart = true
 	}

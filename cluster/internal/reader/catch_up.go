@@ -30,8 +30,7 @@ func (rd *Reader) WatchLog() {
 	}
 }
 
-// catchUp waits until this node either serves as leader or has caught up. A follower has caught up
-// once it has applied the commit index of an up-to-date append, and that index is complete.
+// catchUp waits until this node either serves as leader or has caught up. It returns false if the leader changes first. A follower learns the leader's commit index from the last AppendEntries request (an "append"). It has caught up once it has applied that index, provided that isUpToDate and isCommitComplete hold.
 func (rd *Reader) catchUp(leaderCtx context.Context) bool {
 	for pace.Sleep(leaderCtx, catchUpInterval) {
 		if rd.core.Raft.State() == raft.Leader {
@@ -44,7 +43,8 @@ func (rd *Reader) catchUp(leaderCtx context.Context) bool {
 		if lastAppend == nil || !rd.isUpToDate(lastAppend) {
 			continue
 		}
-		if rd.awaitApplied(leaderCtx, lastAppend.Committed) && rd.isCommitComplete(lastAppend) {
+		applied := rd.awaitApplied(leaderCtx, lastAppend.Committed)
+		if applied && rd.isCommitComplete(lastAppend) {
 			return true
 		}
 	}
@@ -60,7 +60,7 @@ func (rd *Reader) isUpToDate(lastAppend *raftnet.Append) bool {
 }
 
 // isCommitComplete reports whether an append's commit index covers all earlier terms. A leader knows
-// that only once it has committed an entry of its own term. After a restart of all nodes, it begins with 0.
+// that only once it has committed an entry of its own term. After a restart of all nodes, the leader's commit index starts at 0.
 func (rd *Reader) isCommitComplete(lastAppend *raftnet.Append) bool {
 	var entry raft.Log
 	if err := rd.core.Logs.GetLog(lastAppend.Committed, &entry); err != nil {

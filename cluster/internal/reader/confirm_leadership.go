@@ -42,7 +42,8 @@ func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, caller str
 	// or fail.
 	first := min(missing, len(voterAddresses))
 	askOthers := sync.OnceFunc(func() { requestTerms(voterAddresses[first:]) })
-	defer time.AfterFunc(core.SlowBatch, askOthers).Stop()
+	slowTimer := time.AfterFunc(core.SlowBatch, askOthers)
+	defer slowTimer.Stop()
 	requestTerms(voterAddresses[:first])
 	fault := failure.Errorf(failure.NotLeader,
 		"This node can't reach the voting nodes to confirm that it is still the leader.")
@@ -74,8 +75,7 @@ func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, caller str
 	return fault
 }
 
-// VotersToAsk returns how many confirmations the leader still needs, and the addresses of the voters that can give
-// them, first the one that confirmed last. The caller counts as one confirmation if it is in the leader's term.
+// VotersToAsk returns how many confirmations the leader still needs, and the addresses of the voters that can give them. The voter that completed the previous check comes first. The caller counts as one confirmation if it is in the leader's term.
 func (rd *Reader) VotersToAsk(caller string, sameTerm bool) (missing int, voterAddresses []raft.ServerAddress) {
 	voters := 0
 	confirmed := 0
@@ -83,7 +83,7 @@ func (rd *Reader) VotersToAsk(caller string, sameTerm bool) (missing int, voterA
 		switch id := string(m.ID); {
 		case m.Suffrage != raft.Voter:
 			continue
-		case id == rd.core.Options.ID || id == caller && sameTerm:
+		case id == rd.core.Options.ID, id == caller && sameTerm:
 			confirmed++
 		default:
 			voterAddresses = append(voterAddresses, m.Address)
@@ -95,7 +95,8 @@ func (rd *Reader) VotersToAsk(caller string, sameTerm bool) (missing int, voterA
 			voterAddresses[0], voterAddresses[i] = voterAddresses[i], voterAddresses[0]
 		}
 	}
-	return voters/2 + 1 - confirmed, voterAddresses
+	quorum := voters/2 + 1
+	return quorum - confirmed, voterAddresses
 }
 
 // termReply is a voter's term, or the error that kept it from answering.
@@ -116,7 +117,7 @@ func (rd *Reader) requestTerm(ctx context.Context, voter raft.ServerAddress) ter
 }
 
 // ServeVouch returns this node's term to a leader that is confirming its leadership. A node that lost its data
-// refuses, because it has forgotten in which terms it voted. A node with another admission number also refuses.
+// refuses, because it has forgotten in which terms it voted. So does a node whose admission number shows that the leader means another node with the same id.
 func (rd *Reader) ServeVouch(_ context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
 	if rd.core.IsBlank() || request.Admission != rd.core.Identity.Admission() {
 		return nil, status.Errorf(codes.FailedPrecondition, "node %s is not the voting member with that id",

@@ -1,4 +1,4 @@
-// Package recount finds out whether a node's counts and indexes still follow from its rows (rule
+// Package recount finds out whether a node's derived data (its counts and indexes) still matches the stored rows from which it is computed (rule
 // D6).
 //
 // A node never fixes them by itself, since it would then decide differently from the other nodes. It
@@ -47,7 +47,7 @@ type Checker struct {
 
 // checkResult is the result of one check.
 type checkResult struct {
-	// index and countedAt are those of the view that was checked.
+	// index is the log index of the view that was checked, and countedAt the index of its last recount.
 	index, countedAt uint64
 	wrongCounts      []string
 }
@@ -76,13 +76,15 @@ func (c *Checker) CheckIfDue(ctx context.Context, v *fsm.View) {
 	}
 }
 
+// check returns the names of a view's wrong counts. It records the result, and reports new findings.
 func (c *Checker) check(ctx context.Context, v *fsm.View) ([]string, error) {
 	began := time.Now()
 	wrongCounts, err := findWrongCounts(v, c.Pacer.Job(ctx))
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	if c.recordResult(checkResult{v.Index(), v.CountedAt(), wrongCounts}, time.Since(began)) {
+	isNew := c.recordResult(checkResult{v.Index(), v.CountedAt(), wrongCounts}, time.Since(began))
+	if isNew {
 		c.OnMiscount()
 		c.Log.Warn("this node's counts don't match its data; the cluster will recount as soon as no node runs an "+
 			"older version",
@@ -128,7 +130,7 @@ func (c *Checker) WrongCounts(v *fsm.View) []string {
 
 // AllowSnapshot returns an error if a view has wrong counts. A node that started from its snapshot would have the
 // right ones, and decide differently from its peers. A node that replays the log from an earlier snapshot gets the
-// same counts as its peers.
+// same counts as its peers. After maxSnapshotDelay, a snapshot is allowed anyway.
 func (c *Checker) AllowSnapshot(v *fsm.View) error {
 	wrongCounts, err := c.check(context.Background(), v)
 	if len(wrongCounts) > 0 {
@@ -137,8 +139,9 @@ func (c *Checker) AllowSnapshot(v *fsm.View) error {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	heldTooLong := !c.heldSince.IsZero() && time.Since(c.heldSince) >= maxSnapshotDelay
 	switch {
-	case err == nil, !c.heldSince.IsZero() && time.Since(c.heldSince) >= maxSnapshotDelay:
+	case err == nil, heldTooLong:
 		c.heldSince = time.Time{}
 		return nil
 	case c.heldSince.IsZero():

@@ -11,15 +11,16 @@ func (r *Replica) ApplyAhead(logs raft.LogStore, term, index uint64) {
 	}
 	r.applying.Lock()
 	defer r.applying.Unlock()
-	// A log with this entry equals the leader's up to there.
-	if last := new(raft.Log); logs.GetLog(index, last) != nil || last.Term != term {
+	// If the local log has this entry with the same term, Raft guarantees that all earlier entries match the leader's too.
+	last := new(raft.Log)
+	if err := logs.GetLog(index, last); err != nil || last.Term != term {
 		return
 	}
 	for next := r.view.Load().Index() + 1; next <= index && r.failed == nil; next++ {
 		entry := new(raft.Log)
 		switch err := logs.GetLog(next, entry); {
 		case err != nil && next <= r.StartedFrom:
-			// A snapshot can end with entries of Raft's own, which the state's index leaves out.
+			// The snapshot that the node started from covers this entry. The state's index is lower only because it doesn't count Raft's internal entries.
 		case err != nil:
 			return
 		case entry.Type == raft.LogCommand:

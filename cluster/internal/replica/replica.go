@@ -26,7 +26,7 @@ import (
 type Replica struct {
 	// applying guards state, failed and appliedAhead.
 	applying sync.Mutex
-	// appliedAhead is the last entry that ApplyAhead has applied, until Raft has come as far.
+	// appliedAhead is the last entry that ApplyAhead has applied, before Raft delivered it. It is reset to 0 when Raft delivers that entry.
 	appliedAhead uint64
 	// StartedFrom is the index of the snapshot that the process started from.
 	StartedFrom uint64
@@ -76,7 +76,7 @@ func New(steady func() time.Time, fail func(error)) *Replica {
 type Applied struct {
 	Outcomes     []*fsmpb.Outcome
 	Began, Ended time.Time
-	// Waits holds the waiting time of each ticket that got an offer, in milliseconds.
+	// Waits holds the waiting time of each queued request that was offered a seat, in milliseconds.
 	Waits []int64
 	// View is the state after the entry.
 	View *fsm.View
@@ -89,6 +89,7 @@ func (r *Replica) Apply(l *raft.Log) any {
 	if l.Index > r.appliedAhead {
 		return r.apply(l)
 	}
+	// ApplyAhead has already applied this entry.
 	if l.Index == r.appliedAhead {
 		r.appliedAhead = 0
 	}
@@ -139,8 +140,7 @@ func (r *Replica) LastApplied() (view *fsm.View, at time.Time) {
 	return view, at
 }
 
-// publish makes the current state visible to readers. It passes the view to the audit writer first, so that readers
-// find the audit entries that the view has dropped in the files.
+// publish makes the current state visible to readers. It passes the view to the audit writer first, because a view holds only the recent audit entries, and readers expect the older ones in the files.
 func (r *Replica) publish(outcomes []*fsmpb.Outcome) error {
 	now := r.steady()
 	r.applied.Store(&now)

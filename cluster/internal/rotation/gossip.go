@@ -15,7 +15,7 @@ import (
 )
 
 // RotateGossipKey takes all members that answer through the remaining steps of a rotation, and
-// logs who asked for it.
+// logs who asked for it. The steps are: accept the new key, encrypt with it, and drop the old key.
 func (l Leader) RotateGossipKey(ctx context.Context, actor string) (*clusterpb.RotateKeyringReply, *Error) {
 	others, missed, fault := l.gatherKeyrings(ctx)
 	if fault == nil {
@@ -82,7 +82,8 @@ func (l Leader) gatherKeyrings(
 // applyStep applies one rotation step to this node and then to the other members. It must succeed on
 // every member in others.
 func (l Leader) applyStep(ctx context.Context, step *clusterpb.Keyring, others []raft.Server) *Error {
-	switch done, err := l.Keyring.Replace(step, true); {
+	done, err := l.Keyring.Replace(step, true)
+	switch {
 	case err != nil:
 		return errorf(Incomplete, "The gossip key was not rotated: node %s failed to install key generation %d: %v.",
 			l.ID, step.Generation, err)

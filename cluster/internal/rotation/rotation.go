@@ -71,7 +71,9 @@ func (l Leader) checkQuorum(keyKind string, others []raft.Server) *Error {
 		}
 		return count
 	}
-	if answering, all := 1+countVoters(others), countVoters(l.Members()); answering <= all/2 {
+	answering := 1 + countVoters(others) // includes this node
+	all := countVoters(l.Members())
+	if answering <= all/2 {
 		return errorf(Incomplete, "The %s key was not rotated: only %d of %d voting nodes are reachable.",
 			keyKind, answering, all)
 	}

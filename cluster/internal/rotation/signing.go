@@ -36,7 +36,8 @@ func (l Leader) ShareSigningKey(
 		return struct{}{}, putSigningKey(ctx, node, text)
 	})
 	for _, result := range results {
-		switch _, refused := result.err.(*Error); { //nolint:errorlint // It is not wrapped.
+		_, refused := result.err.(*Error) //nolint:errorlint // It is not wrapped.
+		switch {
 		case status.Code(result.err) == codes.Unimplemented:
 			return nil, nil, errorf(Unsupported, "Node %s runs a version that can't rotate signing keys.",
 				result.member.ID)
@@ -77,9 +78,10 @@ func (l Leader) SyncSigningKey(ctx context.Context, answers map[string]*clusterp
 	id := signed.KeyID(current)
 	own := l.SigningKeys().PrivateKeyFor(current)
 	for address, reply := range answers {
+		leaderHasKey := own != nil
 		memberHasKey := slices.Contains(reply.SigningKeys, id)
 		// Versions that can't rotate keys report none.
-		if len(reply.SigningKeys) == 0 || memberHasKey == (own != nil) {
+		if len(reply.SigningKeys) == 0 || memberHasKey == leaderHasKey {
 			continue
 		}
 		client, err := l.Client(address)

@@ -21,7 +21,7 @@ const derivationBlock = "LICET DERIVATION KEY"
 type Set struct {
 	// Private holds the current key and possibly the next one, oldest first.
 	Private []ed25519.PrivateKey
-	// derivation is nil if there is no key.
+	// derivation holds the keys from which lease handles and token secrets are derived. It is nil if there is no key.
 	derivation *derivation
 }
 
@@ -71,8 +71,12 @@ func (k Set) Encode() ([]byte, error) {
 		text = append(text, block...)
 	}
 	defaultDerivation, err := deriveFrom(k.Private[0])
-	if err != nil || len(k.Private) == 1 && *k.derivation == *defaultDerivation {
+	if err != nil {
 		return text, err
+	}
+	neverRotated := len(k.Private) == 1 && *k.derivation == *defaultDerivation
+	if neverRotated {
+		return text, nil
 	}
 	return append(text, pem.EncodeToMemory(&pem.Block{Type: derivationBlock, Bytes: k.derivation[:]})...), nil
 }
@@ -130,7 +134,9 @@ func (k Set) WithoutObsolete(v *fsm.View) (next Set, removed []string) {
 	}
 	next = Set{derivation: k.derivation}
 	for _, held := range k.Private {
-		if len(next.Private) == 0 && !current[0].Equal(PublicOf(held)) || isFormer(PublicOf(held), v) {
+		// The keys are in order of age, and the current one is the first to be kept.
+		olderThanCurrent := len(next.Private) == 0 && !current[0].Equal(PublicOf(held))
+		if olderThanCurrent || isFormer(PublicOf(held), v) {
 			removed = append(removed, signed.KeyID(PublicOf(held)))
 		} else {
 			next.Private = append(next.Private, held)
@@ -142,6 +148,7 @@ func (k Set) WithoutObsolete(v *fsm.View) (next Set, removed []string) {
 // isFormer reports whether a key was once the cluster's signing key but no longer is.
 func isFormer(key ed25519.PublicKey, v *fsm.View) bool {
 	matches := func(k ed25519.PublicKey) bool { return bytes.Equal(k, key) }
+	// The current key is at index 0, and the previous ones follow.
 	return slices.IndexFunc(v.SigningKeys(), matches) > 0 || slices.ContainsFunc(v.RetiredKeys(), matches)
 }
 

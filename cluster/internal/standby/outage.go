@@ -15,15 +15,18 @@ import (
 // maxDenials is the maximum number of denials that a node remembers during one partition.
 const maxDenials = 10_000
 
+// maxReportBytes is the size at which a report takes no more requests. It is well below the limit for a command.
+const maxReportBytes = fsm.MaxBody / 4
+
 // grant is a standby seat that this node has granted to a client during a network partition.
 type grant struct {
 	*fsmpb.OutageRequest
 	requestKey, handle string
 }
 
-// Grant answers a checkout at an isolated node. origin has the caller, the request id and what the node observed. The
-// outcome has a lease or a denial, whose code is seats.SiteIsolated if no standby seat suits. It is nil if the
-// request's pools keep no standby seats at this site.
+// Grant answers a checkout at an isolated node. It uses a standby seat, which is a lease that the node checked out in advance. origin identifies the caller and the request.
+//
+// The outcome is a lease with its secret handle, or a denial. If no standby seat matches, the denial has the code seats.SiteIsolated. The outcome is nil if the requested pools keep no standby seats at this site.
 func (k *Keeper) Grant(origin *fsmpb.Command, cmd *fsmpb.Checkout) (outcome *fsmpb.Outcome, handle string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -33,6 +36,7 @@ func (k *Keeper) Grant(origin *fsmpb.Command, cmd *fsmpb.Checkout) (outcome *fsm
 	var granted []*fsmpb.OutageRequest
 	for _, earlier := range k.grants {
 		if earlier.requestKey == requestKey {
+			// A retry gets the same seat again.
 			start.Lease = earlier.Lease
 			start.Holder = earlier.Ask.Holder
 			return view.StartLocally(start), earlier.handle
@@ -47,7 +51,8 @@ func (k *Keeper) Grant(origin *fsmpb.Command, cmd *fsmpb.Checkout) (outcome *fsm
 		return nil, ""
 	}
 	for _, checkout := range checkouts {
-		if outcome, handle := k.grantUnusedSeat(view, start, checkout, requestKey); outcome != nil {
+		outcome, handle := k.grantUnusedSeat(view, start, checkout, requestKey)
+		if outcome != nil {
 			return outcome, handle
 		}
 	}
@@ -122,7 +127,7 @@ func (k *Keeper) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	return outcome
 }
 
-// reportOutage sends all unreported requests to the cluster. The caller holds k.updating.
+// reportOutage tells the cluster which requests this node granted or denied during a partition. The caller holds k.updating.
 func (k *Keeper) reportOutage(ctx context.Context) error {
 	for {
 		if err := k.prepareReport(); err != nil || k.pendingReport == nil {
@@ -151,7 +156,7 @@ func (k *Keeper) prepareReport() (err error) {
 		return nil
 	}
 	cmd := new(fsmpb.ReportOutage)
-	for len(k.unreported) > 0 && len(cmd.Requests) < seats.MaxOutageRequests && cmd.SizeVT() < fsm.MaxBody/4 {
+	for len(k.unreported) > 0 && len(cmd.Requests) < seats.MaxOutageRequests && cmd.SizeVT() < maxReportBytes {
 		cmd.Requests = append(cmd.Requests, k.unreported[0])
 		k.unreported = k.unreported[1:]
 	}

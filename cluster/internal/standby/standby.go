@@ -4,7 +4,7 @@
 //
 // A lease's handle is the secret that lets a client use it. The handles are random and exist only in this process's
 // memory, so a restarted, rolled-back or cloned node has none. Each handle leaves the list of unused seats once:
-// either it goes to one caller, or its lease is released.
+// either it goes to one caller, or its lease is released. The cluster knows only a handle's hash, in the field Holder.
 package standby
 
 import (
@@ -64,7 +64,7 @@ type Keeper struct {
 	// mu is never held while the keeper waits for the cluster.
 	mu     sync.Mutex
 	unused []seat
-	// unreported has the requests that the cluster doesn't know of yet. grants and denied index them.
+	// unreported has the requests that the cluster doesn't know of yet. grants holds the granted ones and denied the keys of the denied ones, so that retries are recognised.
 	unreported []*fsmpb.OutageRequest
 	grants     []grant
 	denied     map[string]bool
@@ -108,7 +108,8 @@ func (k *Keeper) update(closing bool) {
 	ctx, cancel := context.WithTimeout(k.core.Ctx, commitTimeout)
 	defer cancel()
 	err := k.reportOutage(ctx)
-	if view := k.core.View(); err == nil && (view.WantsStandby() || view.StandbyCount() > 0) {
+	view := k.core.View()
+	if err == nil && usesStandby(view) {
 		err = k.commitSeats(ctx)
 	}
 	if err != nil {
@@ -116,12 +117,16 @@ func (k *Keeper) update(closing bool) {
 	}
 }
 
+// usesStandby reports whether any standby seats are configured or still checked out.
+func usesStandby(view *fsm.View) bool { return view.WantsStandby() || view.StandbyCount() > 0 }
+
 // commitSeats commits the node's seats if they have changed, or are due for renewal.
 func (k *Keeper) commitSeats(ctx context.Context) error {
 	view, err := k.core.Replica.Wait(ctx, k.lastIndex)
 	if err != nil {
 		return err
 	}
+	// Plan every planEvery, but at once if the keeper is closing or the cluster wants a seat back.
 	recalled := func(lease *seats.Lease) bool { return lease.Standby().RecalledMs != 0 && !lease.Standby().Abandoned }
 	if !k.closed && time.Since(k.plannedAt) < planEvery &&
 		!slices.ContainsFunc(view.StandbyAt(k.grace.HomeNodeName()), recalled) {
@@ -150,7 +155,8 @@ func (k *Keeper) commitSeats(ctx context.Context) error {
 func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
 	keep, take := view.PlanStandby(k.grace.HomeNodeName(), k.timekeeper.NowMs(view))
 	// A seat that has just come free may have been recalled for a request, so give that request time to get it.
-	mayTake := k.sawSpare && time.Since(k.plannedAt) >= planEvery && !k.closed && len(k.releasing) == 0
+	stayedFree := k.sawSpare && time.Since(k.plannedAt) >= planEvery
+	mayTake := stayedFree && !k.closed && len(k.releasing) == 0
 	k.plannedAt = time.Now()
 	k.sawSpare = len(take) > 0
 	if !mayTake {
@@ -167,7 +173,8 @@ func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
 		return surplus
 	})
 	changed := len(take)+len(k.releasing) > 0 || len(keep) != len(k.unused)
-	if !changed && (len(keep) == 0 || time.Since(k.renewedAt) < renewEvery) {
+	renewalDue := len(keep) > 0 && time.Since(k.renewedAt) >= renewEvery
+	if !changed && !renewalDue {
 		return nil
 	}
 	return k.buildCommand(take)

@@ -53,6 +53,7 @@ func (ld *Leader) memberChanges(view *fsm.View) (list []*fsmpb.NodeSubject) {
 		}
 		delete(reported, id)
 	}
+	// The remaining nodes are back or were removed. A subject without LostMs announces that.
 	for _, id := range slices.Sorted(maps.Keys(reported)) {
 		list = append(list, &fsmpb.NodeSubject{Node: id})
 	}
@@ -76,7 +77,7 @@ func (ld *Leader) expiringCertificates(view *fsm.View) (list []*fsmpb.Certificat
 		case id == ld.core.Options.ID:
 			expiries[id] = ld.core.CertificateEndsMs()
 		case reply != nil && ld.core.Clock.Wall().Sub(time.UnixMilli(reply.WallMs)) < lostAfter:
-			// An older answer says nothing: a node may renew its certificate when it starts.
+			// Use only a recent reply, because a node may renew its certificate when it starts.
 			expiries[id] = reply.CertificateEndsMs
 		default:
 			delete(expiries, id)

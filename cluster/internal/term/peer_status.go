@@ -43,7 +43,8 @@ func (ld *Leader) recordPeerStatus(answers map[string]peers.ProbeResult) {
 		}
 		seen = append(seen, p)
 	}
-	if before := ld.peerStatus.Swap(&seen); before != nil {
+	before := ld.peerStatus.Swap(&seen)
+	if before != nil {
 		ld.logPeerChanges(*before, seen)
 	} else {
 		ld.logPeerChanges(nil, seen)

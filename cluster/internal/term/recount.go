@@ -8,21 +8,26 @@ import (
 )
 
 // fixCounts proposes a Recount if this leader or a member has found counts in its state that don't match the stored
-// rows (rule D6). An older version would stop at that command, so it waits until no member runs one.
+// rows (rule D6). An older version would stop at that command, so fixCounts does nothing until all members are upgraded.
 func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 	v := ld.core.View()
 	recount := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.Counts.WrongCounts(v)}
 	for _, probe := range answers {
-		// A member that has not applied the last Recount still reports the counts that it fixed.
+		// Use the first report of wrong counts. Skip members that have not applied the last Recount, because their reports are outdated.
 		if r := probe.Reply; len(recount.Wrong) == 0 && r.AppliedIndex >= v.CountedAt() {
 			recount.Node = r.Node
 			recount.Wrong = r.Miscounted
 		}
 	}
-	if len(recount.Wrong) == 0 || v.Rules() < rules.OfCounts && !ld.upgrade.AwaitsRules(v) {
+	if len(recount.Wrong) == 0 {
 		return
 	}
-	switch o, err := ld.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: recount}}); {
+	allSupportRecount := v.Rules() >= rules.OfCounts || ld.upgrade.AwaitsRules(v)
+	if !allSupportRecount {
+		return
+	}
+	o, err := ld.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: recount}})
+	switch {
 	case err != nil:
 		ld.core.Log.Warn("the recount failed; will retry", "reason", err)
 	case o.Refusal != nil:

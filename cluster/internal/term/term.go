@@ -72,8 +72,10 @@ func (ld *Leader) lead(ctx context.Context) {
 	defer ld.peerStatus.Store(nil)
 	ld.members.ForgetReplacements()
 	for !ld.openTerm(ctx, term) {
-		if !pace.Sleep(ctx, leadertask.RetryDelay) || ld.core.Raft.State() != raft.Leader ||
-			ld.core.Raft.CurrentTerm() != term {
+		if !pace.Sleep(ctx, leadertask.RetryDelay) {
+			return
+		}
+		if ld.core.Raft.State() != raft.Leader || ld.core.Raft.CurrentTerm() != term {
 			return
 		}
 	}
@@ -109,7 +111,8 @@ func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 		return false
 	}
 	answers := ld.core.ProbeMembers(ctx, term)
-	if !ld.members.CheckClock(answers) {
+	clockTrusted := ld.members.CheckClock(answers)
+	if !clockTrusted {
 		return false
 	}
 	ld.core.Clock.ContinueFrom(ld.timekeeper.LastLeaderTimeMs(answers))
@@ -168,7 +171,7 @@ func (ld *Leader) initialise(term uint64) *failure.Error {
 }
 
 // handleProbeRounds runs on the leader, and processes the probe replies that autopilot collects every second. It
-// compares clocks, and gives up leadership if its own is wrong (rule D3). It also adopts new rules, fixes
+// compares clocks, and gives up leadership if its own is wrong (rule D3). It also finalises an upgrade when that is due, fixes
 // wrong counts, and keeps the members' gossip and signing keys in sync.
 func (ld *Leader) handleProbeRounds(ctx context.Context, term uint64) {
 	for {

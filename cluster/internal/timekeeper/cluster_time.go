@@ -27,6 +27,7 @@ func New(core *core.Core, upgrade *upgrade.Upgrade) *Timekeeper {
 	return &Timekeeper{core: core, upgrade: upgrade}
 }
 
+// If the wall clocks jump so far forward that a contract would end, they may well be wrong. The cluster then "holds the jump back": it ignores the wall clocks, and advances its own time with the steady (monotonic) clock.
 const (
 	// minHeldJump is the smallest jump that can be held back. A shorter one may just be an outage
 	// that spans a contract's end.
@@ -43,6 +44,7 @@ func (t *Timekeeper) ClusterTime() time.Time {
 		return t.core.Clock.Wall()
 	}
 	elapsed := t.core.Clock.Since(applied)
+	// The leader's timestamps may run slow by one part in clock.Slew, so assume that they do.
 	return view.Clock().Wall().Add(elapsed - elapsed/clock.Slew)
 }
 
@@ -81,7 +83,10 @@ func (t *Timekeeper) TimeAhead() time.Duration {
 	wall := t.core.Clock.Wall()
 	compared := t.core.Clock.Status()
 	ahead := now.Sub(wall)
-	if compared.Fault == nil && (ahead > base.ClockTolerance+compared.Limit || t.HoldsJumpBack(now, wall)) {
+	if compared.Fault != nil {
+		return 0
+	}
+	if ahead > base.ClockTolerance+compared.Limit || t.HoldsJumpBack(now, wall) {
 		return ahead
 	}
 	return 0

@@ -55,7 +55,7 @@ func (c *leaderContact) lastBefore(term uint64) time.Time {
 	return c.beforeTerm
 }
 
-// WatchContact records contact with the leader (rule D2), and advances the stopwatches.
+// WatchContact records contact with the leader (rule D2), and advances the stopwatches, which measure durations across restarts.
 func (t *Timekeeper) WatchContact() {
 	for pace.Beat(t.core.Ctx, ContactEvery) {
 		resumedAt := t.core.Clock.Pulse()
@@ -72,13 +72,13 @@ func (t *Timekeeper) WatchContact() {
 		}
 		view, applied := t.core.Replica.LastApplied()
 		if view.Term() != term {
-			// The lease clock stands still until the leader has opened its term.
+			// Time doesn't count against leases until the new leader has committed its first entry.
 			continue
 		}
 		t.contact.observe(term, at)
-		if !resumedAt.After(applied) {
-			// Skip this after a hang of the process, because the node can't tell whether there was a leader
-			// meanwhile.
+		// After a hang of the process, the node can't tell whether there was a leader meanwhile.
+		hungSinceLastEntry := resumedAt.After(applied)
+		if !hungSinceLastEntry {
 			t.Stopwatches.recordLeader(entryOf(view), at.Sub(applied))
 		}
 		err := t.Stopwatches.advance(t.core.Clock.Steady(), t.upgrade.AwaitsRules(view), t.isJumpPending())
@@ -88,8 +88,7 @@ func (t *Timekeeper) WatchContact() {
 	}
 }
 
-// DescribeTime adds what this node has measured to a probe reply. Contact counts only with leaders
-// before the given term, or with any if that is 0.
+// DescribeTime adds what this node has measured to a probe reply. The last contact that it reports is with a leader of a term before beforeTerm, or of any term if beforeTerm is 0.
 func (t *Timekeeper) DescribeTime(reply *clusterpb.ProbeReply, view *fsm.View, beforeTerm uint64) {
 	reply.LedMs = t.Stopwatches.timeWithLeaderAfter(entryOf(view)).Milliseconds()
 	reply.RulesKnownMs = new(t.Stopwatches.Read().RulesKnown.Milliseconds())

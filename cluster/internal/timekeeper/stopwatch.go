@@ -36,7 +36,7 @@ type Readings struct {
 	// WithLeader is how long there was a leader after Entry. That time counts against leases (rule D2).
 	Entry      entryID       `json:"entry"`
 	WithLeader time.Duration `json:"led_ns"`
-	// RulesKnown is how long all members have supported revision Rules without the cluster adopting it.
+	// RulesKnown is how long all members have supported the revision of the state machine's rules in the field Rules, while the upgrade to it is not finalised.
 	Rules      uint32        `json:"rules"`
 	RulesKnown time.Duration `json:"known_ns"`
 	// JumpHeld is how long the wall clock has shown a jump that would end a contract (rule D3).
@@ -57,10 +57,14 @@ type Stopwatches struct {
 }
 
 // OpenStopwatches resumes from the saved readings. It ignores an unreadable file. Leases then last
-// a little longer, and the waits start again.
+// a little longer, and the waiting periods for finalising an upgrade and accepting a clock jump start again.
 func OpenStopwatches(dir string) *Stopwatches {
 	s := &Stopwatches{path: filepath.Join(dir, ContactFile)}
-	if text, err := os.ReadFile(s.path); err != nil || json.Unmarshal(text, &s.Earlier) != nil {
+	text, err := os.ReadFile(s.path)
+	if err == nil {
+		err = json.Unmarshal(text, &s.Earlier)
+	}
+	if err != nil {
 		s.Earlier = Readings{}
 	}
 	s.current = s.Earlier
@@ -100,7 +104,7 @@ func (s *Stopwatches) Read() Readings {
 	return s.current
 }
 
-// advance advances the stopwatches whose condition still holds, and resets the others. It saves the
+// advance adds the elapsed time to RulesKnown if awaitsRules is set, and to JumpHeld if jumpPending is set. A reading whose flag is false is reset. It saves the
 // readings regularly. That needs no fsync, because a lost write only makes them shorter.
 func (s *Stopwatches) advance(steady time.Time, awaitsRules, jumpPending bool) error {
 	s.mu.Lock()

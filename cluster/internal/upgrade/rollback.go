@@ -30,13 +30,14 @@ type rollbackScan struct {
 // WatchRollback searches the log in the background, so that applying an entry costs no extra time.
 func (u *Upgrade) WatchRollback() {
 	for pace.Beat(u.core.Ctx, rollbackEvery) {
-		if u.Rollback().GetClosedBy() != "" {
-			return
+		status := u.Rollback()
+		if status.GetClosedBy() != "" {
+			return // a rollback never becomes possible again
 		}
 	}
 }
 
-// Rollback says whether the last upgrade can be undone. It is nil if the node knows of none.
+// Rollback searches the new log entries for anything that the previous version can't read, saves what it finds, and returns whether the last upgrade can still be rolled back. If it can't, ClosedBy gives the reason. The result is nil if the node knows of no upgrade.
 func (u *Upgrade) Rollback() *clusterpb.Rollback {
 	u.scan.mu.Lock()
 	defer u.scan.mu.Unlock()
@@ -60,12 +61,10 @@ func (u *Upgrade) Rollback() *clusterpb.Rollback {
 // findRollbackBlocker returns the first thing that keeps the previous version from running, or "".
 func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason string, wallMs int64) {
 	v := u.core.View()
-	first, _ := u.core.Store.FirstIndex() // without it, the missing entries are skipped below
+	first, _ := u.core.Store.FirstIndex() // after an error first is 0, and missing entries are skipped below
 	for index := max(first, u.scan.lastIndex+1); index <= v.Index(); index++ {
-		var log raft.Log
 		var entry fsmpb.Entry
-		if u.core.Store.GetLog(index, &log) != nil || log.Type != raft.LogCommand ||
-			entry.UnmarshalVT(log.Data) != nil {
+		if ok := u.readCommandEntry(index, &entry); !ok {
 			continue
 		}
 		for _, c := range entry.Commands {
@@ -75,18 +74,29 @@ func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason
 		}
 	}
 	u.scan.lastIndex = v.Index()
+	// A member that joined later has an admission number in its Raft address, which old versions can't parse.
 	hasAdmission := func(m raft.Server) bool { return u.core.AdmissionOf(string(m.ID)) != 0 }
 	switch {
-	case previous.LacksRules(v.Rules()): // it came with a snapshot
+	case previous.LacksRules(v.Rules()):
+		// The upgrade was finalised, but this node learnt that from a snapshot and not from the log.
 		return adoptionReason(v.Rules()), v.Clock().WallMs
 	case !previous.Admissions && slices.ContainsFunc(u.core.Members(), hasAdmission):
 		return "a node joined or was replaced", u.core.Clock.Wall().UnixMilli()
 	case previous.LacksRules(rules.OfCounts) && u.core.Options.Certificates.HasFormerAuthority():
-		// Support for former CAs came with the same release as those rules.
+		// Only versions that know rules.OfCounts also support a replaced CA.
 		return "`licet cluster revoke-node` replaced the CA, and that version would lock out the clients that " +
 			"trust the old one", u.core.Clock.Wall().UnixMilli()
 	}
 	return "", 0
+}
+
+// readCommandEntry decodes the log entry at index into entry. It returns false if the entry is missing, unreadable or one of Raft's own.
+func (u *Upgrade) readCommandEntry(index uint64, entry *fsmpb.Entry) bool {
+	var log raft.Log
+	if err := u.core.Store.GetLog(index, &log); err != nil || log.Type != raft.LogCommand {
+		return false
+	}
+	return entry.UnmarshalVT(log.Data) == nil
 }
 
 // unreadableReason says why the previous version can't read a command, or returns "" if it can.

@@ -23,7 +23,8 @@ func (w *Watcher) probeAnyNode(ctx context.Context, addresses []string) []peers.
 	for _, answers := range []map[string]peers.ProbeResult{expected, found} {
 		for _, address := range addresses {
 			probe, ok := answers[address]
-			if ok && !slices.ContainsFunc(list, func(b peers.ProbeResult) bool { return b.Dialled == probe.Dialled }) {
+			isDuplicate := func(other peers.ProbeResult) bool { return other.Dialled == probe.Dialled }
+			if ok && !slices.ContainsFunc(list, isDuplicate) {
 				list = append(list, probe)
 			}
 		}

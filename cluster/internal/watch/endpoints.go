@@ -13,7 +13,7 @@ import (
 )
 
 // Endpoints tracks the URLs at which the members serve the API. Raft's configuration doesn't have
-// them, so they come from the table of links. It is safe for concurrent use.
+// them, so they come from the members' probe replies, which core.Links stores. It is safe for concurrent use.
 type Endpoints struct {
 	core *core.Core
 	list atomic.Pointer[endpointList]
@@ -59,6 +59,7 @@ func (e *Endpoints) publish() {
 	}
 	slices.Sort(urls)
 	urls = slices.Compact(urls)
+	const digestBytes = 8
 	sum := sha256.Sum256([]byte(strings.Join(urls, " ")))
-	e.list.Store(&endpointList{urls, hex.EncodeToString(sum[:8])})
+	e.list.Store(&endpointList{urls, hex.EncodeToString(sum[:digestBytes])})
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// HandleProbe passes the result of a probe to the parts that learn from it. id is the expected member, if any. A
+// HandleProbe passes the result of a probe to the guard, and to the table of which members reach which. id is the expected member, if any. A
 // node without this cluster's data doesn't count as that member.
 func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 	if result.Err == nil {
@@ -40,7 +40,8 @@ func (w *Watcher) WatchLinks() {
 		if w.core.Leader.ID() != "" {
 			w.core.Links.KeepOnly(ids)
 		}
-		if len(w.core.Links.Rows()[w.core.Options.ID].Reaches) < len(ids) {
+		reached := w.core.Links.Rows()[w.core.Options.ID].Reaches
+		if len(reached) < len(ids) {
 			ctx, cancel := context.WithTimeout(w.core.Ctx, links.BrokenAfter/2)
 			w.core.Peers.Probe(ctx, addresses, w.core.ProbeRequest())
 			cancel()

@@ -18,6 +18,8 @@ type voterCount struct {
 	lost []string
 }
 
+func (c *voterCount) quorum() int { return c.voters/2 + 1 }
+
 // countVoters records which voters have replied, and which have lost their data. emptyNodes maps the address of
 // each node without data to its id.
 func (w *Watcher) countVoters(replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
@@ -41,12 +43,15 @@ func (w *Watcher) countVoters(replies []*clusterpb.ProbeReply, emptyNodes map[st
 // lost, because a network partition looks the same.
 func (w *Watcher) QuorumLost() string {
 	count := w.voterCount.Load()
-	if count == nil || len(count.lost) == 0 || count.voters-len(count.lost) > count.voters/2 ||
-		w.core.Leader.Address() != "" {
+	if count == nil || len(count.lost) == 0 {
+		return ""
+	}
+	votersWithData := count.voters - len(count.lost)
+	if votersWithData >= count.quorum() || w.core.Leader.Address() != "" {
 		return ""
 	}
 	return fmt.Sprintf("The cluster has lost its quorum for good. It needs %d of its %d voting nodes to elect a "+
-		"leader, but the data of %s is gone.", count.voters/2+1, count.voters, strings.Join(count.lost, " and "))
+		"leader, but the data of %s is gone.", count.quorum(), count.voters, strings.Join(count.lost, " and "))
 }
 
 // NoLeaderError returns a NoLeader error that says why the node reaches no leader.
@@ -70,5 +75,5 @@ func (w *Watcher) NoLeaderError() *failure.Error {
 	}
 	return failure.Errorf(failure.NoLeader,
 		"Node %s has no leader. It can reach %d of %d voting nodes, and a quorum of %d is needed to elect one.%s",
-		id, count.reachable, count.voters, count.voters/2+1, missing)
+		id, count.reachable, count.voters, count.quorum(), missing)
 }

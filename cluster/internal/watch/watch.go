@@ -45,7 +45,7 @@ const compareClocksEvery = 5 * time.Second
 // has a wrong clock.
 func (w *Watcher) WatchMembership() {
 	var clocksComparedAt time.Time
-	var outsiders map[string]peers.ProbeResult
+	var outsiders map[string]peers.ProbeResult // the last replies of nodes that are not members
 	warned := false
 	for pace.Beat(w.core.Ctx, time.Second) {
 		if w.core.Gossip != nil {
@@ -63,21 +63,23 @@ func (w *Watcher) WatchMembership() {
 		if w.core.Removed.Load() {
 			continue
 		}
-		switch {
-		case w.core.Leader.Address() != "":
+		if w.core.Leader.Address() != "" {
 			w.voterCount.Store(nil)
 			w.guard.EndWaiting()
 			w.joining.JoinAgain()
 			outsiders = w.guard.ProbeOutsiders()
 			w.members.ResolveDivergence()
-		case w.stopIfRemoved():
-			return
-		default:
+		} else {
+			removed := w.stopIfRemoved()
+			if removed {
+				return
+			}
 			w.joining.JoinAgain()
 		}
 		w.reportNewAddress()
-		own, _ := w.core.FindMember(w.core.Options.ID)
-		if w.core.Options.Nonvoter && own.Suffrage == raft.Voter && own.ID != "" && !warned {
+		own, isMember := w.core.FindMember(w.core.Options.ID)
+		isVoter := isMember && own.Suffrage == raft.Voter
+		if w.core.Options.Nonvoter && isVoter && !warned {
 			w.core.Log.Warn("node.voter: false is ignored because this node is already a voter; " +
 				"to make it a non-voter, run `licet cluster leave`, wipe its data directory, start it and run " +
 				"`licet cluster replace`")
@@ -112,7 +114,7 @@ func (w *Watcher) stopIfRemoved() bool {
 }
 
 // probeLeader probes all known peers and members, and then the leaders that they name. It returns
-// the replies from this cluster, and the ids of the nodes without any data, by address.
+// the replies from this cluster, and the ids of the nodes without any data, by address. It also records the new addresses of members that have moved.
 func (w *Watcher) probeLeader() (replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
 	cluster, _ := w.core.Identity.Cluster()
 	addresses := append(w.guard.KnownAddresses(), w.guard.TakeCallers()...)
@@ -121,6 +123,7 @@ func (w *Watcher) probeLeader() (replies []*clusterpb.ProbeReply, emptyNodes map
 	}
 	emptyNodes = map[string]string{}
 	var clusterProbes []peers.ProbeResult
+	// The second round probes the leaders that the first round's replies name.
 	for range 2 {
 		addresses = w.core.OtherAddresses(addresses)
 		ctx, cancel := context.WithTimeout(w.core.Ctx, peers.ProbeTimeout)

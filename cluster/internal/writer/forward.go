@@ -33,6 +33,7 @@ func (w *Writer) ProposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Com
 	return w.proposeFor(ctx, p, c, false)
 }
 
+// proposeFor implements ProposeFor. If mayWait is set, a renewal may be delayed so that it shares a log entry with other renewals.
 func (w *Writer) proposeFor(
 	ctx context.Context, p roles.Principal, c *fsmpb.Command, mayWait bool,
 ) (*fsmpb.Outcome, error) {
@@ -45,6 +46,7 @@ func (w *Writer) proposeFor(
 	deadline, _ := ctx.Deadline()
 	mayWait = mayWait && w.canWait(body, deadline)
 	began := time.Now()
+	// Anchor names this node as the lease's home node, which extends the lease during a network partition. For that, the node must know when it sent the command.
 	var wall, steady time.Time
 	if c.Anchor != "" {
 		wall, steady = w.core.Clock.Now()
@@ -69,9 +71,10 @@ func (w *Writer) sendWithRetries(
 	ctx context.Context, principal roles.Principal, c *fsmpb.Command, body *fsmpb.Body, mayWait bool,
 ) (*fsmpb.Outcome, *failure.Error) {
 	var unknownOutcome *failure.Error
-	for ; ; mayWait = false {
+	for {
 		changed := w.core.Leader.Changed()
 		result := w.sendOnce(ctx, principal, c, body, mayWait)
+		mayWait = false
 		switch {
 		case result.err == nil && refusals.Code(result.outcome.Refusal.GetCode()) != refusals.Superseded:
 			return result.outcome, nil
@@ -80,6 +83,7 @@ func (w *Writer) sendWithRetries(
 		case result.err != nil && result.err.Kind != failure.NotLeader:
 			return nil, firstError(unknownOutcome, result.err)
 		}
+		// The leader has changed or didn't answer, so wait and try again.
 		if err := w.core.Leader.Wait(ctx, changed); err != nil {
 			return nil, firstError(unknownOutcome, err)
 		}
@@ -126,12 +130,12 @@ func (w *Writer) sendOnce(
 	return w.sendToLeader(ctx, p)
 }
 
-// sendToLeader queues a command for the next frame to the leader, and waits for the answer.
+// sendToLeader queues a command for the next batch to the leader, and waits for the answer.
 func (w *Writer) sendToLeader(ctx context.Context, p *proposal) answer {
 	if p.mayWait && w.renewalForwards.Offer(p) {
 		return w.awaitAnswer(ctx, p)
 	}
-	// An ordinary frame may have urgent commands, and the leader would delay all of them if one could wait.
+	// An ordinary batch may have urgent commands, and the leader would delay all of them if one could wait.
 	p.mayWait = false
 	if !w.forwards.Offer(p) {
 		return answer{err: failure.Errorf(failure.Overloaded,
@@ -146,6 +150,7 @@ func (w *Writer) CheckCommand(c *fsmpb.Command) *failure.Error {
 	return err
 }
 
+// decodeCommand returns a command's body, or an error if the command must not enter the log.
 func (w *Writer) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 	if len(c.GetBody()) > fsm.MaxBody {
 		return nil, failure.Errorf(failure.Unsupported, "The command is %d bytes long, and the limit is %d.",
@@ -172,8 +177,7 @@ func (w *Writer) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 	return body, nil
 }
 
-// forwardBatch is the batcher's flush function on a follower. It sends one batch to the leader as a
-// frame, which is a single Forward call.
+// forwardBatch is the batcher's flush function on a follower. It sends one batch to the leader in a single Forward call.
 func (w *Writer) forwardBatch(batch []*proposal) {
 	batch = w.startBatch(batch, w.core.Metrics.ForwardedCommands)
 	if len(batch) == 0 {

@@ -40,6 +40,7 @@ type trialRuns struct {
 	passed sync.Map
 }
 
+// tryCommand runs a command on a copy of the state, unless its kind has already passed in this term. It returns an error only if the command panics.
 func (t *trialRuns) tryCommand(term uint64, v *fsm.View, c *fsmpb.Command, nowMs int64) (fault *failure.Error) {
 	name := trail.CommandName(c)
 	if last, _ := t.passed.Load(name); last == term {
@@ -52,13 +53,15 @@ func (t *trialRuns) tryCommand(term uint64, v *fsm.View, c *fsmpb.Command, nowMs
 				name, p)
 		}
 	}()
-	if o, err := v.DryRun(c, nowMs); err == nil && !o.GetExpired().GetMore() {
+	outcome, err := v.DryRun(c, nowMs)
+	hasWorkLeft := outcome.GetExpired().GetMore()
+	if err == nil && !hasWorkLeft {
 		t.passed.Store(name, term)
 	}
 	return nil
 }
 
-// adoptAfter is how long all members must support newer rules before the cluster adopts them. Until
+// adoptAfter is how long all members must support a newer revision of the state machine's rules before the cluster adopts it, which finalises the upgrade. Until
 // then the upgrade can be rolled back.
 const adoptAfter = 24 * time.Hour
 
@@ -80,6 +83,6 @@ func (w *Writer) AdoptRules(term uint64, supportedFor time.Duration) {
 func (w *Writer) adoptBeforeMiscount(batch []*proposal) {
 	v := w.core.View()
 	if slices.ContainsFunc(batch, func(p *proposal) bool { return v.WouldMiscount(p.command) }) {
-		w.AdoptRules(w.core.LeaderTerm.Load(), adoptAfter)
+		w.AdoptRules(w.core.LeaderTerm.Load(), adoptAfter) // passing adoptAfter skips the waiting period
 	}
 }

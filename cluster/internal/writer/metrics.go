@@ -15,6 +15,7 @@ func (w *Writer) recordMetrics(body *fsmpb.Body, o *fsmpb.Outcome, err *failure.
 	case o.GetRepeated():
 		return
 	}
+	// A bulk command counts once itself, and once for each of its items.
 	bulk := o.GetBulk().GetOutcomes()
 	items := body.GetBulk().GetItems()
 	w.countOutcome(body, o)

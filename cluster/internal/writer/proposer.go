@@ -34,6 +34,7 @@ type Writer struct {
 	rights     *rights.Checker
 	grace      *partitiongrace.Extender
 
+	// proposals queues commands for the log, on the leader. forwards queues them for the leader, on a follower.
 	proposals *batcher.Batcher[*proposal]
 	forwards  *batcher.Batcher[*proposal]
 	// renewals and renewalForwards are like proposals and forwards, for renewals that may wait.
@@ -59,8 +60,8 @@ const (
 	// maxEntriesInFlight is how many of the leader's batches are in Raft at a time on a fast network.
 	// The next batch fills up meanwhile.
 	maxEntriesInFlight = 1
-	// maxFramesInFlight is how many frames a follower has in flight to the leader. The leader commits
-	// one entry at a time, so a second frame would mostly wait, and both would be half the size.
+	// maxFramesInFlight is how many forwarded batches a follower has in flight to the leader. The leader commits
+	// one entry at a time, so a second batch would mostly wait, and both would be half the size.
 	maxFramesInFlight = 1
 )
 
@@ -151,14 +152,9 @@ func failAll(batch []*proposal, err *failure.Error) {
 // and sends each caller its outcome.
 func (w *Writer) proposeBatch(batch []*proposal) {
 	w.traceWait(batch)
-	batch = w.dropUnreadable(w.startBatch(batch, w.core.Metrics.EntryCommands))
-	batch = slices.DeleteFunc(batch, func(p *proposal) bool {
-		needsOwnEntry := setsClock(p.command)
-		if needsOwnEntry {
-			p.done <- w.setClock(w.core.LeaderTerm.Load(), p.command)
-		}
-		return needsOwnEntry
-	})
+	batch = w.startBatch(batch, w.core.Metrics.EntryCommands)
+	batch = w.dropUnreadable(batch)
+	batch = w.commitClockCommands(batch)
 	if len(batch) == 0 {
 		return
 	}
@@ -177,6 +173,17 @@ func (w *Writer) proposeBatch(batch []*proposal) {
 	for i, p := range batch {
 		p.done <- answer{outcome: done.Outcomes[i]}
 	}
+}
+
+// commitClockCommands commits and answers each SetClock command of a batch, because it needs an entry of its own. It returns the other proposals.
+func (w *Writer) commitClockCommands(batch []*proposal) []*proposal {
+	return slices.DeleteFunc(batch, func(p *proposal) bool {
+		needsOwnEntry := setsClock(p.command)
+		if needsOwnEntry {
+			p.done <- w.setClock(w.core.LeaderTerm.Load(), p.command)
+		}
+		return needsOwnEntry
+	})
 }
 
 // startBatch drops the expired proposals from a batch, and records the batch's size and waiting times.
@@ -224,8 +231,7 @@ func (w *Writer) Commit(term uint64, commands []*fsmpb.Command, traced *entryTra
 	}
 	done, fault := w.awaitEntry(entry, future, traced)
 	if fault == nil && done.View.Clock().WallMs > entry.WallMs {
-		// A restored backup can bring a later time, and leases would stand still until the stamps
-		// reach it.
+		// A restored backup can bring a later time, and no lease would expire until this leader's timestamps reached it.
 		w.stamping.Lock()
 		defer w.stamping.Unlock()
 		w.core.Clock.AdvanceTo(w.core.View().Clock().WallMs)

@@ -31,18 +31,22 @@ func (w *Writer) ProposePatiently(ctx context.Context, p roles.Principal, c *fsm
 // canWait reports whether a command is a renewal with time to spare.
 func (w *Writer) canWait(body *fsmpb.Body, deadline time.Time) bool {
 	renewal := body.GetRenew()
-	return renewal != nil && time.Until(deadline) >= minRequestTimeLeft &&
-		w.core.View().LeaseLastsUntil(renewal.Lease, w.timekeeper.LeaseNowMs()+minLeaseTimeLeft.Milliseconds())
+	if renewal == nil || time.Until(deadline) < minRequestTimeLeft {
+		return false
+	}
+	minEndMs := w.timekeeper.LeaseNowMs() + minLeaseTimeLeft.Milliseconds()
+	return w.core.View().LeaseLastsUntil(renewal.Lease, minEndMs)
 }
 
 // proposeRenewals commits the renewals that have waited at the leader. Rights are checked after the
 // wait, so that a token that was revoked meanwhile renews nothing.
 func (w *Writer) proposeRenewals(batch []*proposal) {
-	w.proposeBatch(slices.DeleteFunc(batch, func(p *proposal) bool {
+	authorised := slices.DeleteFunc(batch, func(p *proposal) bool {
 		fault := w.mayCommit(p)
 		if fault != nil {
 			p.done <- answer{err: fault}
 		}
 		return fault != nil
-	}))
+	})
+	w.proposeBatch(authorised)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// The timestamps of log entries normally never go back, and hold large jumps back. With a SetClock command, an
+// The timestamps of log entries normally never go back, and don't follow a large forward jump of the clock at once. With a SetClock command, an
 // operator sets the cluster's time to the leader's wall clock anyway, for example after a wrong clock was
 // corrected.
 
@@ -30,8 +30,7 @@ func (w *Writer) DryRun(view *fsm.View, c *fsmpb.Command) (*fsmpb.Outcome, error
 func (w *Writer) setClock(term uint64, c *fsmpb.Command) answer {
 	body, fault := w.decodeCommand(c)
 	if fault == nil {
-		// Commit an empty entry first, so that the lease clock advances by the time since the last
-		// entry. An earlier stamp wouldn't do that.
+		// Commit an empty entry first, so that the time since the last entry counts against leases. That time would be lost if the next entry set the clock back.
 		_, fault = w.Commit(term, nil, nil)
 	}
 	if fault != nil {
@@ -48,9 +47,10 @@ func (w *Writer) setClock(term uint64, c *fsmpb.Command) answer {
 	}
 	// Move the stamp to the wall clock, but only in the direction that the command asks for.
 	jump := w.core.Clock.Wall().UnixMilli() - entry.WallMs
-	if (jump > 0) == body.GetSetClock().GetForward() {
+	isForward := jump > 0
+	if isForward == body.GetSetClock().GetForward() {
 		entry.WallMs += jump
-		entry.PauseMs += max(0, jump)
+		entry.PauseMs += max(0, jump) // the skipped time doesn't count against leases
 	}
 	future, fault := w.submitToRaft(entry)
 	if fault != nil {
