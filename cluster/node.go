@@ -285,11 +285,11 @@ func (n *Node) goBackground(f func()) {
 
 // Ready returns an *Error that says why the node can't serve now, or nil.
 func (n *Node) Ready() error {
-	switch unfit := n.guard.CheckCanServe(); {
+	switch dataFault := n.guard.CheckCanServe(); {
 	case n.core.Stopping.Load():
 		return failure.Errorf(failure.ShuttingDown, "Node %s is shutting down.", n.core.Options.ID)
-	case unfit != nil:
-		return unfit
+	case dataFault != nil:
+		return dataFault
 	case !n.core.HasClusterData():
 		return failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.core.Options.ID)
 	case n.core.View().ClusterID() == "":

@@ -64,7 +64,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	}
 	if request.Thorough {
 		reply.Safeguards = n.core.Safeguards()
-		reply.Rollback = n.upgrade.Rollback()
+		reply.Rollback = n.upgrade.UpdateRollbackStatus()
 	}
 	return reply, nil
 }

@@ -57,7 +57,7 @@ type Restored struct {
 //
 // Errors are *Error or come from source. After any error but OutcomeUnknown, nothing has changed. A
 // retry with the same request id restores at most once (rule E1).
-func (a *Archive) Restore(ctx context.Context, source io.Reader, r Restore) (*Restored, error) {
+func (a *Archive) Restore(ctx context.Context, source io.Reader, request Restore) (*Restored, error) {
 	if err := a.core.CheckIsLeader(); err != nil {
 		return nil, err
 	}
@@ -73,9 +73,9 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, r Restore) (*Re
 		return nil, fault
 	}
 	currentView := a.core.View()
-	if r.Into != currentView.ClusterID() {
+	if request.Into != currentView.ClusterID() {
 		return nil, failure.Errorf(failure.WrongCluster, "This is cluster %s, not %s; nothing was changed.",
-			currentView.ClusterID(), r.Into)
+			currentView.ClusterID(), request.Into)
 	}
 	b, err := backup.Read(source)
 	switch {
@@ -83,14 +83,14 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, r Restore) (*Re
 		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 	case err != nil:
 		return nil, err
-	case b.Cluster != r.Into && b.Cluster != r.From:
+	case b.Cluster != request.Into && b.Cluster != request.From:
 		return nil, failure.Errorf(failure.WrongCluster,
-			"The backup is from cluster %s, but this is cluster %s. Nothing was changed.", b.Cluster, r.Into)
-	case r.From != "" && r.From != b.Cluster:
+			"The backup is from cluster %s, but this is cluster %s. Nothing was changed.", b.Cluster, request.Into)
+	case request.From != "" && request.From != b.Cluster:
 		return nil, failure.Errorf(failure.WrongCluster,
-			"The backup is from cluster %s, not from %s. Nothing was changed.", b.Cluster, r.From)
+			"The backup is from cluster %s, not from %s. Nothing was changed.", b.Cluster, request.From)
 	}
-	if b.Cluster == r.Into {
+	if b.Cluster == request.Into {
 		if err := b.Verify(currentView.SigningKeys()); err != nil {
 			return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 		}
@@ -98,7 +98,7 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, r Restore) (*Re
 	if fault := refuseRetiredKey(b, currentView); fault != nil {
 		return nil, fault
 	}
-	return a.replaceState(ctx, b, r)
+	return a.replaceState(ctx, b, request)
 }
 
 // refuseRetiredKey keeps a retired key from signing again. That could happen if the cluster was created
@@ -118,12 +118,12 @@ func refuseRetiredKey(b *backup.Backup, currentView *fsm.View) *failure.Error {
 }
 
 // replaceState stages a backup and then makes it the state.
-func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, r Restore) (*Restored, error) {
+func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Restore) (*Restored, error) {
 	term := a.core.LeaderTerm.Load()
 	currentView := a.core.View()
-	done, fault := a.findEarlierResult(currentView, b, r)
-	if done != nil || fault != nil {
-		return done, failure.AsError(fault)
+	earlierResult, fault := a.findEarlierResult(currentView, b, request)
+	if earlierResult != nil || fault != nil {
+		return earlierResult, failure.AsError(fault)
 	}
 	signingKey, fault := a.keys.ImportBackupKey(ctx, b, currentView)
 	if fault != nil {
@@ -135,8 +135,8 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, r Restore)
 		Index:      currentView.Index(),
 		Term:       term,
 		NowMs:      a.timekeeper.Wall().UnixMilli(),
-		Actor:      r.Actor,
-		RequestID:  r.RequestID,
+		Actor:      request.Actor,
+		RequestID:  request.RequestID,
 		SigningKey: signingKey,
 	})
 	if err != nil {
@@ -144,9 +144,9 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, r Restore)
 	}
 	a.core.Log.Warn("restoring a backup",
 		"cluster", b.Cluster, "index", b.Index, "digest", b.Digest, "written_by", b.Node,
-		"actor", r.Actor, "request_id", r.RequestID)
+		"actor", request.Actor, "request_id", request.RequestID)
 	stage := func(part *fsmpb.StageRestoration) error { return failure.AsError(a.stagePart(ctx, term, part)) }
-	complete, err := b.State.SplitForRestore(stage)
+	completion, err := b.State.SplitForRestore(stage)
 	if fault, ok := errors.AsType[*failure.Error](err); ok {
 		return nil, fault
 	}
@@ -154,9 +154,9 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, r Restore)
 		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 	}
 	b.State = nil // Avoid holding three states in memory at once.
-	complete.BackupSha256 = b.SHA256
-	complete.SigningKey = signingKey
-	restoredView, fault := a.completeRestore(term, complete, r)
+	completion.BackupSha256 = b.SHA256
+	completion.SigningKey = signingKey
+	restoredView, fault := a.completeRestore(term, completion, request)
 	if fault != nil {
 		return nil, fault
 	}
@@ -200,16 +200,16 @@ func (a *Archive) stagePart(ctx context.Context, term uint64, part *fsmpb.StageR
 		return failure.Errorf(failure.Timeout,
 			"The request timed out or was cancelled before the restore finished. Nothing was changed.")
 	}
-	o, fault := a.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_StageRestoration{StageRestoration: part}})
+	outcome, fault := a.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_StageRestoration{StageRestoration: part}})
 	switch {
 	case fault != nil && (fault.Kind == failure.NotLeader || fault.Kind == failure.OutcomeUnknown):
 		return failure.Errorf(failure.NoLeader,
 			"Nothing was changed: this node lost leadership before the other nodes had received the backup.")
 	case fault != nil:
 		return fault
-	case o.Refusal != nil:
+	case outcome.Refusal != nil:
 		return failure.Errorf(failure.BackupInvalid, "Nothing was changed: part %d of the backup was rejected: %s",
-			part.Part, refusals.Detail(o.Refusal))
+			part.Part, refusals.Detail(outcome.Refusal))
 	}
 	return nil
 }
@@ -222,7 +222,7 @@ func (a *Archive) completeRestore(
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
-	done, fault := a.writer.Commit(term, []*fsmpb.Command{command}, nil)
+	committed, fault := a.writer.Commit(term, []*fsmpb.Command{command}, nil)
 	switch {
 	case fault != nil && fault.Kind == failure.NotLeader:
 		return nil, failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost leadership.")
@@ -232,10 +232,10 @@ func (a *Archive) completeRestore(
 	case fault != nil:
 		return nil, fault
 	}
-	refusal := done.Outcomes[0].Refusal
+	refusal := committed.Outcomes[0].Refusal
 	switch refusals.Code(refusal.GetCode()) {
 	case "":
-		return done.View, nil
+		return committed.View, nil
 	case refusals.Superseded:
 		return nil, failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost leadership.")
 	case refusals.StagingIncomplete:

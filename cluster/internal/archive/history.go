@@ -135,12 +135,12 @@ func (a *Archive) eraseLog(index uint64) error {
 			err = errors.Join(err, os.RemoveAll(path))
 		}
 	}
-	first, indexErr := a.core.Logs.FirstIndex()
+	firstIndex, indexErr := a.core.Logs.FirstIndex()
 	if err := cmp.Or(err, indexErr); err != nil {
 		return err
 	}
-	if first != 0 && first < index {
-		if err := a.core.Logs.DeleteRange(first, index-1); err != nil {
+	if firstIndex != 0 && firstIndex < index {
+		if err := a.core.Logs.DeleteRange(firstIndex, index-1); err != nil {
 			return err
 		}
 	}

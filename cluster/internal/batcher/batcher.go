@@ -44,9 +44,9 @@ type Batcher[T any] struct {
 	// flush handles a batch. Its slot is freed when flush returns.
 	flush func([]T)
 
-	stop    chan struct{}
-	once    sync.Once
-	running sync.WaitGroup
+	stop     chan struct{}
+	stopOnce sync.Once
+	running  sync.WaitGroup
 }
 
 // New starts a Batcher that queues up to queueSize items, and runs up to slots batches at a time while they are
@@ -103,7 +103,7 @@ func (b *Batcher[T]) Waiting() int { return len(b.queue) }
 // Close stops the batcher and waits for the batches in flight. It drops the queued items, so their
 // owners must watch for shutdown themselves.
 func (b *Batcher[T]) Close() {
-	b.once.Do(func() { close(b.stop) })
+	b.stopOnce.Do(func() { close(b.stop) })
 	b.running.Wait()
 }
 
@@ -156,19 +156,19 @@ func (b *Batcher[T]) waitForMoreItems() bool {
 // flushBatch flushes one batch, tracks whether it was slow, and frees its slots.
 func (b *Batcher[T]) flushBatch(batch []T) {
 	began := time.Now()
-	release := sync.OnceFunc(func() { <-b.slots })
-	slow := b.slowBatches.Load()
-	if slow == highLatencyAfter {
-		earlyRelease := time.AfterFunc(b.slowAfter, release)
+	releaseSlot := sync.OnceFunc(func() { <-b.slots })
+	slowCount := b.slowBatches.Load()
+	if slowCount == highLatencyAfter {
+		earlyRelease := time.AfterFunc(b.slowAfter, releaseSlot)
 		defer earlyRelease.Stop()
 	}
 	b.flush(batch)
 	if time.Since(began) < b.slowAfter {
 		b.slowBatches.Store(0)
-	} else if slow < highLatencyAfter {
-		b.slowBatches.Store(slow + 1)
+	} else if slowCount < highLatencyAfter {
+		b.slowBatches.Store(slowCount + 1)
 	}
-	release()
+	releaseSlot()
 	<-b.inFlight
 }
 

@@ -34,11 +34,11 @@ type Status struct {
 // Worst returns the node whose clock differs most, and how far that clock is ahead. node is empty
 // if no clocks were compared.
 func (s Status) Worst() (node string, ahead time.Duration) {
-	for id, d := range s.Others {
-		winsTie := d.Abs() == ahead.Abs() && id < node
-		if node == "" || d.Abs() > ahead.Abs() || winsTie {
+	for id, offset := range s.Others {
+		winsTie := offset.Abs() == ahead.Abs() && id < node
+		if node == "" || offset.Abs() > ahead.Abs() || winsTie {
 			node = id
-			ahead = d
+			ahead = offset
 		}
 	}
 	return node, ahead
@@ -232,31 +232,31 @@ func (c *Clock) smoothedTime(now, steady time.Time) time.Time {
 // Compare records how far the other nodes' clocks differ from this one, and keeps the map. This
 // clock is trusted only if more nodes agree with it than disagree, counting this node. Nodes that
 // didn't answer don't count.
-func (c *Clock) Compare(differences map[string]time.Duration) (disagree int, fault *failure.Error) {
+func (c *Clock) Compare(differences map[string]time.Duration) (disagreeCount int, fault *failure.Error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var worst time.Duration
 	var worstNode string
-	for node, d := range differences {
-		if d.Abs() > c.maxSkew {
-			disagree++
-			if d.Abs() > worst.Abs() {
-				worst = d
+	for node, offset := range differences {
+		if offset.Abs() > c.maxSkew {
+			disagreeCount++
+			if offset.Abs() > worst.Abs() {
+				worst = offset
 				worstNode = node
 			}
 		}
 	}
-	agree := 1 + len(differences) - disagree
+	agreeCount := 1 + len(differences) - disagreeCount
 	c.fault = nil
 	c.offsets = differences
-	if disagree >= agree {
+	if disagreeCount >= agreeCount {
 		c.fault = failure.Errorf(failure.ClockSkew,
 			"This node's clock disagrees with %d of the %d nodes that responded. "+
 				"The largest difference is with node %s (%s), and the limit is %s.",
-			disagree, len(differences), worstNode, worst.Round(time.Millisecond), c.maxSkew)
+			disagreeCount, len(differences), worstNode, worst.Round(time.Millisecond), c.maxSkew)
 	}
 	c.markCompared()
-	return disagree, c.fault
+	return disagreeCount, c.fault
 }
 
 // Fault returns the reason why the clock is not trusted, or nil.

@@ -34,28 +34,28 @@ func (c *Core) Locate(address string) peers.Peer {
 // UpdateOverrides rebuilds the overrides from probe replies. A member gets one if it answered only
 // at another address than its configured one.
 func (c *Core) UpdateOverrides(probes []peers.ProbeResult) {
-	next := map[string]addressOverride{}
+	overrides := map[string]addressOverride{}
 	for _, m := range c.RaftServers() {
 		id := string(m.ID)
 		from, admission := SplitAdmission(m.Address)
-		known := c.Locate(from).Address
+		currentAddress := c.Locate(from).Address
 		to := ""
 		for _, probe := range probes {
 			if probe.Reply.Node != id || probe.Reply.Admission != admission {
 				continue
 			}
 			// If the member answered at several addresses, prefer the one that is already in use.
-			if to == "" || probe.Dialled == known {
+			if to == "" || probe.Dialled == currentAddress {
 				to = probe.Dialled
 			}
 		}
 		if to != "" && to != from {
-			next[id] = addressOverride{from, to}
+			overrides[id] = addressOverride{from, to}
 		}
 	}
 	c.overrides.mu.Lock()
 	defer c.overrides.mu.Unlock()
-	c.overrides.byID = next
+	c.overrides.byID = overrides
 }
 
 // Redirect changes a member's override, if it has one.

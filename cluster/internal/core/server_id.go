@@ -72,9 +72,9 @@ func (c *Core) FindMember(id string) (raft.Server, bool) {
 
 // FindVoter looks up a member by id, and returns an error unless it is a voter.
 func (c *Core) FindVoter(id string) (raft.Server, *failure.Error) {
-	m, member := c.FindMember(id)
+	m, isMember := c.FindMember(id)
 	switch {
-	case !member:
+	case !isMember:
 		return m, failure.Errorf(failure.MemberNotFound, "No member has the id %q.", id)
 	case m.Suffrage != raft.Voter:
 		return m, failure.Errorf(failure.MemberRefused, "Node %s is not a voter.", id)

@@ -31,9 +31,9 @@ type PreviousVersion struct {
 func (m *Members) PreviousVersion() *PreviousVersion { return m.previous.Load() }
 
 // MissingFeature returns a feature that a command needs and the previous version lacks, or "".
-func (f *PreviousVersion) MissingFeature(c *fsmpb.Command, body *fsmpb.Body) string {
-	name := unknownFeature(body, f.missing)
-	if name == "" && c.ActorName != "" && f.LacksRules(rules.OfYears) {
+func (p *PreviousVersion) MissingFeature(c *fsmpb.Command, body *fsmpb.Body) string {
+	name := unknownFeature(body, p.missing)
+	if name == "" && c.ActorName != "" && p.LacksRules(rules.OfYears) {
 		// ActorName is outside the command's body, so it is no feature itself. It needs this revision of the rules.
 		name = rulesName(rules.OfYears)
 	}
@@ -41,16 +41,16 @@ func (f *PreviousVersion) MissingFeature(c *fsmpb.Command, body *fsmpb.Body) str
 }
 
 // LacksRules reports whether the previous version doesn't know a revision of the rules.
-func (f *PreviousVersion) LacksRules(revision uint32) bool { return f.missing[rulesName(revision)] }
+func (p *PreviousVersion) LacksRules(revision uint32) bool { return p.missing[rulesName(revision)] }
 
 // BlockRollback records why the previous version can't run any more.
 func (m *Members) BlockRollback(reason string, wallMs int64) error {
 	m.changing.Lock()
 	defer m.changing.Unlock()
-	f := *m.previous.Load()
-	f.ClosedBy = reason
-	f.ClosedMs = wallMs
-	return m.savePreviousVersion(&f)
+	previous := *m.previous.Load()
+	previous.ClosedBy = reason
+	previous.ClosedMs = wallMs
+	return m.savePreviousVersion(&previous)
 }
 
 func (m *Members) previousVersionPath() string {
@@ -59,16 +59,16 @@ func (m *Members) previousVersionPath() string {
 
 // loadPreviousVersion reads what an earlier process of this version saved. A damaged file counts as none.
 func (m *Members) loadPreviousVersion() {
-	var f PreviousVersion
+	var previous PreviousVersion
 	text, err := os.ReadFile(m.previousVersionPath())
 	if err != nil {
 		return
 	}
-	if err := json.Unmarshal(text, &f); err != nil || f.UpgradedTo != m.own.Load().Version {
+	if err := json.Unmarshal(text, &previous); err != nil || previous.UpgradedTo != m.own.Load().Version {
 		return
 	}
-	f.Announcement = f.withMissingFeatures()
-	m.previous.Store(&f)
+	previous.Announcement = previous.withMissingFeatures()
+	m.previous.Store(&previous)
 }
 
 // detectPreviousVersion takes the first announcement that lacks a feature as that of the previous version. The
@@ -80,9 +80,9 @@ func (m *Members) detectPreviousVersion(a Announcement) error {
 	return m.savePreviousVersion(&PreviousVersion{Announcement: a, UpgradedTo: m.own.Load().Version})
 }
 
-func (m *Members) savePreviousVersion(f *PreviousVersion) error {
-	m.previous.Store(f)
-	return saveJSON(m.previousVersionPath(), f)
+func (m *Members) savePreviousVersion(previous *PreviousVersion) error {
+	m.previous.Store(previous)
+	return saveJSON(m.previousVersionPath(), previous)
 }
 
 func saveJSON(path string, v any) error {

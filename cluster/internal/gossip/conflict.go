@@ -27,8 +27,8 @@ type gossipConflicts struct {
 
 // conflict records when a conflict was first and last seen, and whether it has been logged.
 type conflict struct {
-	began, last time.Time
-	logged      bool
+	firstSeen, lastSeen time.Time
+	logged              bool
 }
 
 func newGossipConflicts(own string, log hclog.Logger) *gossipConflicts {
@@ -51,7 +51,7 @@ func (c *gossipConflicts) NotifyConflict(existing, other *memberlist.Node) {
 func (c *gossipConflicts) ownAddressDisputed() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.now().Sub(c.seen[c.ownID].last) <= conflictGracePeriod
+	return c.now().Sub(c.seen[c.ownID].lastSeen) <= conflictGracePeriod
 }
 
 // recordConflict records a conflict. It returns true once, when the conflict has persisted for
@@ -61,11 +61,11 @@ func (c *gossipConflicts) recordConflict(node string) bool {
 	defer c.mu.Unlock()
 	state := c.seen[node]
 	now := c.now()
-	if now.Sub(state.last) > conflictGracePeriod {
-		state = conflict{began: now}
+	if now.Sub(state.lastSeen) > conflictGracePeriod {
+		state = conflict{firstSeen: now}
 	}
-	state.last = now
-	due := !state.logged && now.Sub(state.began) >= conflictGracePeriod
+	state.lastSeen = now
+	due := !state.logged && now.Sub(state.firstSeen) >= conflictGracePeriod
 	state.logged = state.logged || due
 	c.seen[node] = state
 	return due

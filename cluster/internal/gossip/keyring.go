@@ -105,7 +105,7 @@ func (k *Keyring) Current() *clusterpb.Keyring { return k.current.Load() }
 
 // Replace switches to newer keys, and saves them before it uses them. It returns false for an older
 // generation. Different keys of the same generation are accepted only if they come from the leader.
-func (k *Keyring) Replace(keys *clusterpb.Keyring, fromLeader bool) (done bool, err error) {
+func (k *Keyring) Replace(keys *clusterpb.Keyring, fromLeader bool) (accepted bool, err error) {
 	if err := checkKeyring(keys); err != nil {
 		return false, err
 	}

@@ -23,10 +23,10 @@ const (
 // route tracks whether this node can reach another member's gossip port. Memberlist's own list can't tell, because
 // nodes also hear of each other through third nodes.
 type route struct {
-	to netip.AddrPort
-	// checked is when the last check began.
-	checked  time.Time
-	checking bool
+	address netip.AddrPort
+	// checkedAt is when the last check began.
+	checkedAt time.Time
+	checking  bool
 	// tcpFailures and udpFailures count the failed checks since the last one that succeeded.
 	tcpFailures, udpFailures int
 }
@@ -43,25 +43,25 @@ func (g *Gossip) AddMember(id, address string) {
 		return
 	}
 	r := g.routes[id]
-	if r == nil || r.to != to {
-		r = &route{to: to}
+	if r == nil || r.address != to {
+		r = &route{address: to}
 		g.routes[id] = r
 	}
 	// After a first failure, check again at once to confirm it.
 	failedOnce := r.tcpFailures == 1 || r.udpFailures == 1
-	isDue := failedOnce || time.Since(r.checked) >= checkEvery
+	isDue := failedOnce || time.Since(r.checkedAt) >= checkEvery
 	if r.checking || !isDue {
 		return
 	}
-	r.checked = time.Now()
+	r.checkedAt = time.Now()
 	r.checking = true
 	go g.checkRoute(id, r)
 }
 
 // checkRoute tests UDP with a ping and TCP by joining the member, and records both results in r.
 func (g *Gossip) checkRoute(id string, r *route) {
-	udpWorks := g.ping(id, r.to)
-	_, err := g.list.Join([]string{r.to.String()})
+	udpWorks := g.ping(id, r.address)
+	_, err := g.list.Join([]string{r.address.String()})
 	if err != nil {
 		g.log.Debug("a member's gossip port is unreachable", "member", id, "reason", err)
 	}
@@ -95,7 +95,7 @@ func (g *Gossip) State() *clusterpb.GossipState {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for id, r := range g.routes {
-		if time.Since(r.checked) > forgetAfter {
+		if time.Since(r.checkedAt) > forgetAfter {
 			delete(g.routes, id)
 			continue
 		}

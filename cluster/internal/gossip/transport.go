@@ -50,7 +50,7 @@ func (t *limitedTransport) Shutdown() error {
 
 // acceptStreams passes incoming connections on to memberlist, and closes those beyond maxStreams.
 func (t *limitedTransport) acceptStreams() {
-	open := make(chan struct{}, maxStreams)
+	openSlots := make(chan struct{}, maxStreams)
 	for {
 		var conn net.Conn
 		select {
@@ -58,15 +58,15 @@ func (t *limitedTransport) acceptStreams() {
 		case <-t.stopped:
 			return
 		}
-		if len(open) == maxStreams {
+		if len(openSlots) == maxStreams {
 			_ = conn.Close() // nothing was written
 			continue
 		}
-		open <- struct{}{}
+		openSlots <- struct{}{}
 		stream := &limitedStream{
 			Conn:    conn,
 			limited: io.LimitReader(conn, maxStreamBytes),
-			release: sync.OnceFunc(func() { <-open }),
+			release: sync.OnceFunc(func() { <-openSlots }),
 		}
 		select {
 		case t.streams <- stream:

@@ -39,31 +39,31 @@ type comparison struct {
 // compareState compares a member's state with this node's, if both have a digest for the same index. It then decides again whether this node may serve.
 func (g *Guard) compareState(reply *clusterpb.ProbeReply) {
 	index := reply.AppliedIndex
-	theirs := reply.Digest
+	theirDigest := reply.Digest
 	if reply.EarlierDigest != "" {
 		index = reply.EarlierIndex
-		theirs = reply.EarlierDigest
+		theirDigest = reply.EarlierDigest
 	}
-	own := g.core.Replica.Digests.At(index)
-	if own == "" || reply.Node == g.core.Options.ID {
+	ownDigest := g.core.Replica.Digests.At(index)
+	if ownDigest == "" || reply.Node == g.core.Options.ID {
 		return
 	}
 	c := &g.comparisons
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	servers := g.core.RaftServers()
-	next := map[string]comparison{}
+	results := map[string]comparison{}
 	for _, m := range servers {
 		id := string(m.ID)
 		_, admission := core.SplitAdmission(m.Address)
 		if id == reply.Node && admission == reply.Admission {
-			next[id] = comparison{admission: admission, index: index, differs: own != theirs, serves: !reply.Differs}
+			results[id] = comparison{admission: admission, index: index, differs: ownDigest != theirDigest, serves: !reply.Differs}
 		} else if last, ok := c.byMember[id]; ok && last.admission == admission {
-			next[id] = last
+			results[id] = last
 		}
 	}
-	c.byMember = next
-	fault := g.checkDivergence(servers, next)
+	c.byMember = results
+	fault := g.checkDivergence(servers, results)
 	before := c.fault.Swap(fault)
 	switch {
 	case fault != nil && before == nil:
@@ -78,9 +78,9 @@ func (g *Guard) compareState(reply *clusterpb.ProbeReply) {
 // state differs from the leader's, unless most voters agree with this node.
 func (g *Guard) checkDivergence(servers []raft.Server, results map[string]comparison) *failure.Error {
 	voters := 0
-	agree := 0
-	differ := 0
-	other := ""
+	matchingVoters := 0
+	differingVoters := 0
+	differingNode := ""
 	for _, m := range servers {
 		if m.Suffrage != raft.Voter {
 			continue
@@ -88,21 +88,21 @@ func (g *Guard) checkDivergence(servers []raft.Server, results map[string]compar
 		voters++
 		switch result, known := results[string(m.ID)]; {
 		case result.differs:
-			differ++
-			other = string(m.ID)
+			differingVoters++
+			differingNode = string(m.ID)
 		case known || string(m.ID) == g.core.Options.ID:
-			agree++
+			matchingVoters++
 		}
 	}
 	_, leader := g.core.Raft.LeaderWithID()
 	switch {
-	case results[string(leader)].differs && agree <= voters/2:
-		other = string(leader)
-	case differ <= voters/2:
+	case results[string(leader)].differs && matchingVoters <= voters/2:
+		differingNode = string(leader)
+	case differingVoters <= voters/2:
 		return nil
 	}
 	fault := failure.Errorf(failure.NotReady, "The state of node %s has diverged from node %s at index %d.",
-		g.core.Options.ID, other, results[other].index)
+		g.core.Options.ID, differingNode, results[differingNode].index)
 	fault.Advice = divergenceAdvice(g.core.Options.ID)
 	if g.core.View().Rules() == rules.OfYears {
 		// A replaced node would replay the log as this one did, and differ again.
@@ -120,14 +120,14 @@ func divergenceAdvice(id string) string {
 
 // Differs reports whether a probe reply shows that the member's data differs from the cluster's.
 func (g *Guard) Differs(reply *clusterpb.ProbeReply) bool {
-	own, _ := g.core.Identity.Cluster()
+	ownCluster, _ := g.core.Identity.Cluster()
 	c := &g.comparisons
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := c.byMember[reply.GetNode()]
 	// The last comparison counts only if it was with the same node, and this node's own state is not suspect.
-	seen := last.differs && reply.Formed && last.admission == reply.Admission && !g.HasDiverged()
-	return seen || reply.GetDiffers() || identity.IsOtherCluster(own, reply.GetCluster())
+	knownToDiffer := last.differs && reply.Formed && last.admission == reply.Admission && !g.HasDiverged()
+	return knownToDiffer || reply.GetDiffers() || identity.IsOtherCluster(ownCluster, reply.GetCluster())
 }
 
 // HasDiverged reports whether this node's own state is the one that differs.
@@ -135,12 +135,12 @@ func (g *Guard) HasDiverged() bool { return g.comparisons.fault.Load() != nil }
 
 // FindDivergence reports whether any state differs. successor is a voter that differs from this node and
 // still serves, or "".
-func (g *Guard) FindDivergence() (disputed bool, successor string) {
+func (g *Guard) FindDivergence() (anyDiffers bool, successor string) {
 	c := &g.comparisons
-	disputed = c.fault.Load() != nil
+	anyDiffers = c.fault.Load() != nil
 	c.mu.Lock()
 	for id, last := range c.byMember {
-		disputed = disputed || last.differs
+		anyDiffers = anyDiffers || last.differs
 		_, fault := g.core.FindVoter(id)
 		isVoter := fault == nil
 		if isVoter && last.differs && last.serves {
@@ -148,7 +148,7 @@ func (g *Guard) FindDivergence() (disputed bool, successor string) {
 		}
 	}
 	c.mu.Unlock()
-	return disputed, successor
+	return anyDiffers, successor
 }
 
 // CompareWithLeader probes the leader, so that a node notices a different state before it reports

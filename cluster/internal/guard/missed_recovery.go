@@ -11,16 +11,16 @@ import (
 // `licet cluster recover` makes one node the only member after the quorum is lost. If the other members came back
 // and carried on, there would be two clusters with the same seats, so they must stop. The data directory is then marked, so that the node can't start again.
 func (g *Guard) checkMissedRecovery(reply *clusterpb.ProbeReply) error {
-	own := g.core.Identity.Recovery()
-	theirs := identity.RecoveryOf(reply.Recovery)
+	ownRecovery := g.core.Identity.Recovery()
+	theirRecovery := identity.RecoveryOf(reply.Recovery)
 	switch {
-	case theirs.AtMs < own.AtMs && reply.Removed && reply.Leads:
+	case theirRecovery.AtMs < ownRecovery.AtMs && reply.Removed && reply.Leads:
 		// This node was recovered although the cluster had removed it and still has a leader.
 		reason := fmt.Errorf("node %s was recovered after it had been removed from the cluster, "+
 			"according to leader %s; to rejoin, %s: %w",
 			g.core.Options.ID, reply.Node, g.core.RejoinAdvice(), identity.ErrNotMember)
 		return g.core.Identity.MarkSuperseded(reason)
-	case theirs.AtMs <= own.AtMs:
+	case theirRecovery.AtMs <= ownRecovery.AtMs:
 		// This node has missed no recovery.
 		return nil
 	case g.core.Identity.WasRemoved(reply.Node):
@@ -28,7 +28,7 @@ func (g *Guard) checkMissedRecovery(reply *clusterpb.ProbeReply) error {
 		return nil
 	case reply.Member && reply.CallerAdmission == g.core.Identity.Admission():
 		// An older version added this node, and couldn't tell it about the recovery.
-		return g.core.Identity.AdoptRecovery(theirs)
+		return g.core.Identity.AdoptRecovery(theirRecovery)
 	}
 	reason := fmt.Errorf("node %s was left behind: the cluster was recovered without it, "+
 		"according to node %s, so seats could be granted twice. Keep a copy of its data, which may contain writes "+

@@ -70,12 +70,12 @@ func (o *Outsiders) isForeign(node string) bool {
 
 // recordCaller remembers the sender of a probe if this node may belong to the sender's cluster.
 func (g *Guard) recordCaller(caller string, request *clusterpb.ProbeRequest) {
-	own, _ := g.core.Identity.Cluster()
+	ownCluster, _ := g.core.Identity.Cluster()
 	switch {
 	case request.Cluster == "" && request.AppliedIndex == 0:
 		// The caller has no data.
-	case own == "",
-		identity.IsOtherCluster(own, request.Cluster),
+	case ownCluster == "",
+		identity.IsOtherCluster(ownCluster, request.Cluster),
 		request.RecoveredMs > g.core.Identity.Recovery().AtMs:
 		g.Outsiders.Add(caller, request.Address)
 	}

@@ -19,8 +19,8 @@ func (g *Guard) HandleProbeReply(reply *clusterpb.ProbeReply) {
 	if g.core.RunningRaft.Load() == nil {
 		return // during start-up, CheckDataIsCurrent checks the replies
 	}
-	own, _ := g.core.Identity.Cluster()
-	foreign := identity.IsOtherCluster(own, reply.Cluster)
+	ownCluster, _ := g.core.Identity.Cluster()
+	foreign := identity.IsOtherCluster(ownCluster, reply.Cluster)
 	if m, member := g.core.FindMember(reply.Node); member && string(m.Address) == reply.Address {
 		g.recordForeignNode(reply, foreign)
 	}
@@ -56,13 +56,13 @@ func (g *Guard) recordForeignNode(reply *clusterpb.ProbeReply, foreign bool) {
 // checkSuperseded returns an error if a probe reply shows that the real cluster continues without this
 // node.
 func (g *Guard) checkSuperseded(reply *clusterpb.ProbeReply) error {
-	switch own, _ := g.core.Identity.Cluster(); {
-	case own == "" || reply.Cluster == "" || !reply.Formed || reply.Node == g.core.Options.ID:
+	switch ownCluster, _ := g.core.Identity.Cluster(); {
+	case ownCluster == "" || reply.Cluster == "" || !reply.Formed || reply.Node == g.core.Options.ID:
 		return nil
-	case reply.Cluster == own:
+	case reply.Cluster == ownCluster:
 		return g.checkMissedRecovery(reply)
 	default:
-		return g.checkDuplicateCluster(own, reply)
+		return g.checkDuplicateCluster(ownCluster, reply)
 	}
 }
 
@@ -70,15 +70,15 @@ func (g *Guard) checkSuperseded(reply *clusterpb.ProbeReply) error {
 // Cluster ids start with a timestamp, so the smaller id is the older cluster.
 //
 // A cluster with contracts may be the intended replacement for a lost one. A node of such a cluster stops only if the older cluster's leader has not removed it, and its data directory stays usable.
-func (g *Guard) checkDuplicateCluster(own string, reply *clusterpb.ProbeReply) error {
-	theirsIsNewer := reply.Cluster > own
+func (g *Guard) checkDuplicateCluster(ownCluster string, reply *clusterpb.ProbeReply) error {
+	theirsIsNewer := reply.Cluster > ownCluster
 	knowsThisNode := reply.Member || reply.Former
 	if theirsIsNewer || !knowsThisNode {
 		return nil
 	}
 	err := fmt.Errorf("node %s has data of cluster %s, but node %s knows it as a member of the older cluster %s. "+
 		"To rejoin the older cluster, %s: %w",
-		g.core.Options.ID, own, reply.Node, reply.Cluster, g.core.RejoinAdvice(), identity.ErrNotMember)
+		g.core.Options.ID, ownCluster, reply.Node, reply.Cluster, g.core.RejoinAdvice(), identity.ErrNotMember)
 	view := g.core.View()
 	hasNoContracts := view.ClusterID() != "" && len(view.Contracts("", 1)) == 0
 	switch {
@@ -87,7 +87,7 @@ func (g *Guard) checkDuplicateCluster(own string, reply *clusterpb.ProbeReply) e
 	case reply.Leads && !reply.Removed:
 		return fmt.Errorf(
 			"%w. To keep cluster %s instead, shut down the older cluster, or run `licet cluster remove %s` there",
-			err, own, g.core.Options.ID)
+			err, ownCluster, g.core.Options.ID)
 	}
 	return nil
 }

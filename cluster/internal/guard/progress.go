@@ -107,9 +107,9 @@ func (g *Guard) savedProgress() (term, index uint64) {
 			index = 0
 		}
 	}
-	if members := g.core.Identity.MembersIndex(); members > 0 {
+	if membersIndex := g.core.Identity.MembersIndex(); membersIndex > 0 {
 		term = max(term, 1)
-		index = max(index, members)
+		index = max(index, membersIndex)
 	}
 	return term, index
 }

@@ -62,13 +62,13 @@ func (g *Guard) AuthoriseCall(
 			"node %s is no longer a member, according to node %s; to rejoin, wipe its data directory, start it and "+
 				"run `licet cluster replace %s`", caller, g.core.Options.ID, caller)
 	}
-	own, _ := g.core.Identity.Cluster()
-	theirs := metadata.ValueFromIncomingContext(ctx, peers.ClusterHeader)
+	ownCluster, _ := g.core.Identity.Cluster()
+	callerCluster := metadata.ValueFromIncomingContext(ctx, peers.ClusterHeader)
 	membersOnly := !openToAll && method != clusterpb.Node_Promise_FullMethodName
-	if membersOnly && len(theirs) > 0 && identity.IsOtherCluster(own, theirs[0]) {
+	if membersOnly && len(callerCluster) > 0 && identity.IsOtherCluster(ownCluster, callerCluster[0]) {
 		return nil, status.Errorf(codes.PermissionDenied,
 			"node %s belongs to cluster %s, but node %s belongs to cluster %s",
-			caller, theirs[0], g.core.Options.ID, own)
+			caller, callerCluster[0], g.core.Options.ID, ownCluster)
 	}
 	return handle(ctx, request)
 }

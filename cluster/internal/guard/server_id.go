@@ -36,20 +36,20 @@ func (g *Guard) isCommitted(servers []raft.Server) bool {
 
 // LastMembershipChange returns the log index of the last committed membership change that this node knows.
 func (g *Guard) LastMembershipChange() uint64 {
-	at := g.core.Identity.MembersIndex()
+	index := g.core.Identity.MembersIndex()
 	if list, err := g.core.Snapshots.List(); err == nil && len(list) > 0 {
-		at = max(at, list[0].ConfigurationIndex)
+		index = max(index, list[0].ConfigurationIndex)
 	}
-	return at
+	return index
 }
 
 // Greet converts an address from Raft's configuration to the address to dial and a greeting. The
 // greeting holds the expected admission number, this node's own, and its cluster id. Older versions
 // read only the two numbers.
 func (g *Guard) Greet(address string) (dialled, greeting string) {
-	dialled, to := core.SplitAdmission(raft.ServerAddress(address))
+	dialled, expectedAdmission := core.SplitAdmission(raft.ServerAddress(address))
 	cluster, _ := g.core.Identity.Cluster()
-	greeting = fmt.Sprintf("%d.%d.%s", to, g.core.Identity.Admission(), cluster)
+	greeting = fmt.Sprintf("%d.%d.%s", expectedAdmission, g.core.Identity.Admission(), cluster)
 	return dialled, strings.TrimSuffix(greeting, ".")
 }
 
@@ -61,16 +61,16 @@ func (g *Guard) acceptsRaftFrom(conn net.Conn) bool {
 	// Versions without admission numbers send no greeting. Both numbers then stay 0, as for the nodes that created the cluster.
 	_, _ = fmt.Sscanf(greeting, "%d.%d.%s", &expectedAdmission, &senderAdmission, &senderCluster)
 	cluster, _ := g.core.Identity.Cluster()
-	first := g.awaitedLeader()
+	awaitedLeader := g.awaitedLeader()
 	switch ownAdmission := g.core.Identity.Admission(); {
 	case g.core.IsBlank():
 		g.core.Log.Debug("ignoring Raft messages until this node belongs to a cluster", "from", node)
 		g.Outsiders.Add(node, "")
 	case identity.IsOtherCluster(cluster, senderCluster), senderCluster == "" && g.Outsiders.isForeign(node):
 		g.core.Log.Debug("ignoring Raft messages from another cluster", "from", node, "its_cluster", senderCluster)
-	case first != "" && node != first:
+	case awaitedLeader != "" && node != awaitedLeader:
 		g.core.Log.Debug("ignoring Raft messages until the node with the longest log is the leader",
-			"from", node, "longest_log", first)
+			"from", node, "longest_log", awaitedLeader)
 	case g.core.Identity.IsExcluded(node), senderAdmission < g.core.AdmissionOf(node):
 		g.logRejection(node)
 	case expectedAdmission != ownAdmission:

@@ -28,7 +28,7 @@ var errErasurePending = errors.New("an erasure waits")
 // day's audit entries. Earlier releases would not erase the names in the records, so it does nothing until the
 // upgrade is finalised.
 func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error) error {
-	last, _, _ := view.Chain()
+	lastEntry, _, _ := view.Chain()
 	now := time.UnixMilli(view.Clock().WallMs)
 	inputs := dailyInputs{
 		hour:         now.Unix() / secondsPerHour,
@@ -39,7 +39,7 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 	if !view.Follows(rules.HistoryIsPacked) {
 		return nil
 	}
-	filesAreBehind := k.Last() < last || k.Erased() != view.Erased()
+	filesAreBehind := k.Last() < lastEntry || k.Erased() != view.Erased()
 	if filesAreBehind {
 		return nil
 	}
@@ -50,7 +50,7 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 		}
 		return yield()
 	}
-	source := report.Source{Path: k.dir, Last: last, Now: now, Setbacks: view.ClockSetbacks(), Yield: yieldOrStop}
+	source := report.Source{Path: k.dir, Last: lastEntry, Now: now, Setbacks: view.ClockSetbacks(), Yield: yieldOrStop}
 	if inputs == k.maintenance.daily {
 		if inputs.hasCustomers {
 			k.maintenance.stats.UpdateToday(source)

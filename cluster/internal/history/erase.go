@@ -42,17 +42,17 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 	if index == 0 || index == k.Erased() || key == nil {
 		return nil
 	}
-	last, _, _ := view.Chain()
-	if err := k.rotateAfter(ctx, last); err != nil {
+	lastEntry, _, _ := view.Chain()
+	if err := k.rotateAfter(ctx, lastEntry); err != nil {
 		return err
 	}
 	k.maintenance.index.ForgetRequesters()
-	before := k.readErasureProgress()
-	names := view.Eraser(before.Row)
+	progress := k.readErasureProgress()
+	nameEraser := view.Eraser(progress.Row)
 	lastDeleted, err := audit.Erase(k.dir, audit.Erasure{
 		BeforeMs: view.RetainedFrom(),
 		Setbacks: view.ClockSetbacks(),
-		Names:    names,
+		Names:    nameEraser,
 		Key:      key,
 		Keys:     view.SigningKeys(),
 		Yield:    yield,
@@ -61,18 +61,18 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 		},
 	})
 	// Every step runs, even if an earlier one has failed.
-	sheetsErr := report.EraseDayRecords(k.dir, names, view.RetainedFrom(), yield)
+	dayRecordsErr := report.EraseDayRecords(k.dir, nameEraser, view.RetainedFrom(), yield)
 	indexErr := k.maintenance.index.Trim(k.dir)
 	logErr := node.EraseLog(index)
-	if err := cmp.Or(err, sheetsErr, indexErr, logErr); err != nil {
+	if err := cmp.Or(err, dayRecordsErr, indexErr, logErr); err != nil {
 		return err
 	}
 	k.maintenance.stats.ClearCaches()
 	if lastDeleted > 0 {
 		// Reports start from a snapshot of the seats in use. The snapshots may have been deleted with the entries, so ask for a new one.
-		k.maintenance.saveNeededAt.Store(last)
+		k.maintenance.saveNeededAt.Store(lastEntry)
 	}
-	text, err := json.Marshal(erasureProgress{index, max(before.Row, names.Last())})
+	text, err := json.Marshal(erasureProgress{index, max(progress.Row, nameEraser.Last())})
 	if err == nil {
 		err = atomicfile.Write(filepath.Join(k.dir, erasedFile), text)
 	}

@@ -47,8 +47,8 @@ type Keeper struct {
 	// taken is the last entry of the view being written. written is the last entry in the files, and synced the
 	// last one synced to disk.
 	taken, written, synced uint64
-	// wanted is the last entry that a caller of AwaitSync waits for.
-	wanted uint64
+	// syncWantedUpTo is the last entry that a caller of AwaitSync waits for.
+	syncWantedUpTo uint64
 	// end is the last entry in the files. signed is the last signed entry, and signedAt is when it was signed.
 	end      Checkpoint
 	signed   uint64
@@ -235,7 +235,7 @@ func (k *Keeper) takePending() *fsm.View {
 func (k *Keeper) isSyncWanted() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.wanted > k.synced
+	return k.syncWantedUpTo > k.synced
 }
 
 func (k *Keeper) syncFiles() {
@@ -301,7 +301,7 @@ func (k *Keeper) AwaitSync(v *fsm.View) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for k.err == nil && k.synced < last {
-		k.wanted = max(k.wanted, last)
+		k.syncWantedUpTo = max(k.syncWantedUpTo, last)
 		k.wakeWriter()
 		k.changed.Wait()
 	}
@@ -309,7 +309,7 @@ func (k *Keeper) AwaitSync(v *fsm.View) error {
 }
 
 // awaitWritten waits until the files contain the given entry, or ctx ends.
-func (k *Keeper) awaitWritten(ctx context.Context, row uint64) error {
+func (k *Keeper) awaitWritten(ctx context.Context, entry uint64) error {
 	stop := context.AfterFunc(ctx, func() {
 		k.mu.Lock()
 		defer k.mu.Unlock()
@@ -318,7 +318,7 @@ func (k *Keeper) awaitWritten(ctx context.Context, row uint64) error {
 	defer stop()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for k.err == nil && k.written < row && ctx.Err() == nil {
+	for k.err == nil && k.written < entry && ctx.Err() == nil {
 		k.changed.Wait()
 	}
 	if k.err == nil {
@@ -328,8 +328,8 @@ func (k *Keeper) awaitWritten(ctx context.Context, row uint64) error {
 }
 
 // rotateAfter waits until the files contain the given entry, and then starts a new file.
-func (k *Keeper) rotateAfter(ctx context.Context, row uint64) error {
-	if err := k.awaitWritten(ctx, row); err != nil {
+func (k *Keeper) rotateAfter(ctx context.Context, entry uint64) error {
+	if err := k.awaitWritten(ctx, entry); err != nil {
 		return err
 	}
 	done := make(chan error, 1)

@@ -86,15 +86,15 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 		state := k.maintenance
 		view := node.View()
 		yield := node.Pacer.Job(ctx)
-		last, _, _ := view.Chain()
-		if err := k.awaitWritten(ctx, last); err != nil {
+		lastEntry, _, _ := view.Chain()
+		if err := k.awaitWritten(ctx, lastEntry); err != nil {
 			return // the node stops
 		}
 		// Update the statistics first, because the later steps may delete entries.
-		err := state.stats.Update(view, last, view.ClockSetbacks(), yield)
+		err := state.stats.Update(view, lastEntry, view.ClockSetbacks(), yield)
 		isShortRound := pause == busyInterval && time.Since(lastFullRound) < maintenanceInterval
 		if isShortRound {
-			err = errors.Join(err, state.index.Update(k.dir, view, last, yield))
+			err = errors.Join(err, state.index.Update(k.dir, view, lastEntry, yield))
 		} else {
 			lastFullRound = time.Now()
 			err = errors.Join(err,
@@ -155,13 +155,13 @@ func (k *Keeper) estimateReach(v *fsm.View) error {
 // alone can't reproduce them.
 func (k *Keeper) saveSeats(v *fsm.View, yield func() error) error {
 	state := k.maintenance
-	last, _, _ := v.Chain()
+	lastEntry, _, _ := v.Chain()
 	saved := state.saved.Load()
-	if last <= saved {
+	if lastEntry <= saved {
 		return nil
 	}
 	state.savedMs = cmp.Or(state.savedMs, v.Clock().WallMs)
-	manyEntries := last-saved >= uint64(max(minEntriesPerSave, entriesPerSavedLease*v.LeaseCount()))
+	manyEntries := lastEntry-saved >= uint64(max(minEntriesPerSave, entriesPerSavedLease*v.LeaseCount()))
 	sinceSaveMs := v.Clock().WallMs - v.ClockSetbacks().CorrectedMs(saved, state.savedMs)
 	dayHasPassed := sinceSaveMs >= (24 * time.Hour).Milliseconds()
 	if !manyEntries && !state.needsSave() && !dayHasPassed {

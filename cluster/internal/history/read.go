@@ -14,12 +14,12 @@ import (
 // Entries returns up to limit audit entries that follow entry number after. It reads them from the view, or from
 // this node's files if the view no longer holds them. It skips entries that are in neither. A trail.Write is one audit entry.
 func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*trail.Write, error) {
-	oldest := v.OldestWrite()
-	allInView := after+1 >= oldest
+	oldestInView := v.OldestWrite()
+	allInView := after+1 >= oldestInView
 	if allInView {
 		return k.signErased(v, v.WritesAfter(after, limit)), nil
 	}
-	if err := k.awaitWritten(ctx, oldest-1); err != nil {
+	if err := k.awaitWritten(ctx, oldestInView-1); err != nil {
 		return nil, err
 	}
 	entries, err := auditdir.ReadEntries(k.dir, after, limit)
@@ -27,20 +27,20 @@ func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit i
 		return nil, fmt.Errorf("can't read the audit trail: %w", err)
 	}
 	// Use the files only for the entries that the view no longer holds. The view supplies the rest.
-	first := oldest
-	for i, row := range entries {
-		if row.Seq >= oldest {
+	firstCompacted := oldestInView
+	for i, entry := range entries {
+		if entry.Seq >= oldestInView {
 			entries = entries[:i]
-			first = row.FirstSeq()
+			firstCompacted = entry.FirstSeq()
 			break
 		}
 	}
-	recent := k.signErased(v, v.WritesAfter(oldest-1, limit-len(entries)))
-	if first < oldest && len(recent) > 0 {
+	recent := k.signErased(v, v.WritesAfter(oldestInView-1, limit-len(entries)))
+	if firstCompacted < oldestInView && len(recent) > 0 {
 		// Compaction has removed the entries just before the view's oldest one. In the files, that entry has a Fold, which records how many were removed. The view's version lacks the Fold, so add it to a copy.
-		_, _, before := v.Chain()
+		_, _, precedingHash := v.Chain()
 		recent[0] = new(*recent[0])
-		recent[0].Fold = &trail.Fold{Rows: oldest - first, Before: before}
+		recent[0].Fold = &trail.Fold{Rows: oldestInView - firstCompacted, Before: precedingHash}
 	}
 	return append(entries, recent...), nil
 }
@@ -48,9 +48,9 @@ func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit i
 // signErased signs the entries whose names were erased. The state machine can't do that, because it has no private
 // key.
 func (k *Keeper) signErased(v *fsm.View, entries []*trail.Write) []*trail.Write {
-	for i, row := range entries {
-		if row.Erased() {
-			entries[i] = row.Sealed(k.key(v))
+	for i, entry := range entries {
+		if entry.Erased() {
+			entries[i] = entry.Sealed(k.key(v))
 		}
 	}
 	return entries

@@ -126,12 +126,12 @@ func (c *leaseClock) lastCommitEntry() Entry {
 // upperBound returns the highest value that the lease clock can have now. known is false if the node can't tell how
 // long it was down.
 func (c *leaseClock) upperBound() (ms int64, known bool) {
-	view, applied := c.options.Applied()
+	view, appliedAt := c.options.Applied()
 	skew := c.options.Skew()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	wall, steady := c.options.Now()
-	ms = view.Clock().LeaseMs() + withDrift(steady.Sub(applied)).Milliseconds()
+	ms = view.Clock().LeaseMs() + withDrift(steady.Sub(appliedAt)).Milliseconds()
 	if c.leaseMs == 0 {
 		// The node never got the outcome of the request that made it a home node, so use the last entry's time.
 		sinceEntry := wall.Sub(view.Clock().Wall()) + skew
@@ -148,13 +148,13 @@ func (c *leaseClock) extrapolate(wall, steady time.Time) int64 {
 }
 
 // saveTo copies the current reading into a record that is about to be saved.
-func (c *leaseClock) saveTo(p *record) {
+func (c *leaseClock) saveTo(saved *record) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	p.LastCommit = c.lastCommit
-	p.LapsedMs = c.lapsedMs
+	saved.LastCommit = c.lastCommit
+	saved.LapsedMs = c.lapsedMs
 	if wall, steady := c.options.Now(); c.leaseMs != 0 && !c.downtimeUnknown {
-		p.LeaseMs = c.extrapolate(wall, steady)
-		p.WallMs = wall.UnixMilli()
+		saved.LeaseMs = c.extrapolate(wall, steady)
+		saved.WallMs = wall.UnixMilli()
 	}
 }

@@ -56,12 +56,12 @@ func (i *Identity) IsExcluded(node string) bool {
 func (i *Identity) ClearExclusions(index uint64, members []string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	member := func(node string) bool { return slices.Contains(members, node) }
-	if index <= i.doc.MembersIndex || !slices.ContainsFunc(slices.Concat(i.doc.Removed, i.doc.Dropped), member) {
+	isMember := func(node string) bool { return slices.Contains(members, node) }
+	if index <= i.doc.MembersIndex || !slices.ContainsFunc(slices.Concat(i.doc.Removed, i.doc.Dropped), isMember) {
 		return nil
 	}
-	i.doc.Removed = slices.DeleteFunc(i.doc.Removed, member)
-	i.doc.Dropped = slices.DeleteFunc(i.doc.Dropped, member)
+	i.doc.Removed = slices.DeleteFunc(i.doc.Removed, isMember)
+	i.doc.Dropped = slices.DeleteFunc(i.doc.Dropped, isMember)
 	return i.save()
 }
 

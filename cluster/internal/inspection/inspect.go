@@ -83,7 +83,7 @@ type Command struct{ Kind, Actor, RequestID string }
 
 // Read reads a data directory, and lists the given number of entries from the end of the log. It uses only the
 // options DataDir and OpenStore.
-func Read(o core.Options, entries int) (i *Inspection, err error) {
+func Read(o core.Options, entriesToList int) (i *Inspection, err error) {
 	dir := o.DataDir
 	defer func() {
 		if p := recover(); p != nil {
@@ -116,7 +116,7 @@ func Read(o core.Options, entries int) (i *Inspection, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
-	return i, errors.Join(i.readVotes(store), i.readLog(dir, store, entries))
+	return i, errors.Join(i.readVotes(store), i.readLog(dir, store, entriesToList))
 }
 
 func (i *Inspection) readIdentity(dir string) error {
@@ -151,7 +151,7 @@ func (i *Inspection) readVotes(store raft.StableStore) error {
 }
 
 // readLog rebuilds the state from the newest intact snapshot and the log, as the node would.
-func (i *Inspection) readLog(dir string, store raft.LogStore, entries int) error {
+func (i *Inspection) readLog(dir string, store raft.LogStore, entriesToList int) error {
 	var firstErr, lastErr error
 	i.FirstIndex, firstErr = store.FirstIndex()
 	i.LastIndex, lastErr = store.LastIndex()
@@ -160,7 +160,7 @@ func (i *Inspection) readLog(dir string, store raft.LogStore, entries int) error
 		return err
 	}
 	// Entries after snapshotIndex are applied, and entries after listAfter are listed.
-	listCount := min(i.LastIndex, uint64(max(entries, 0)))
+	listCount := min(i.LastIndex, uint64(max(entriesToList, 0)))
 	listAfter := i.LastIndex - listCount
 	firstNeeded := min(snapshotIndex, listAfter) + 1
 	for index := max(firstNeeded, i.FirstIndex); index <= i.LastIndex; index++ {

@@ -78,11 +78,11 @@ func (j *Joiner) ResetInterruptedBootstrap() error {
 	if _, founder := j.core.Identity.Cluster(); founder != j.core.Options.ID {
 		return nil
 	}
-	voted, err := j.core.StoredTerm(core.LastVoteTerm)
+	votedTerm, err := j.core.StoredTerm(core.LastVoteTerm)
 	if err != nil {
 		return err
 	}
-	last, err := j.core.Store.LastIndex()
+	lastIndex, err := j.core.Store.LastIndex()
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (j *Joiner) ResetInterruptedBootstrap() error {
 	if err != nil {
 		return err
 	}
-	hasOnlyFirstTerm := term == 1 && voted == 0 && last == 0 && len(snapshots) == 0
+	hasOnlyFirstTerm := term == 1 && votedTerm == 0 && lastIndex == 0 && len(snapshots) == 0
 	if !hasOnlyFirstTerm {
 		return nil
 	}

@@ -15,8 +15,8 @@ import (
 
 // join asks a cluster's leader to add this node, and returns a status for the log.
 func (j *Joiner) join(ctx context.Context, probe peers.ProbeResult) string {
-	if bound := j.alreadyBoundMessage(probe); bound != "" {
-		return bound
+	if message := j.alreadyBoundMessage(probe); message != "" {
+		return message
 	}
 	if probe.Reply.LeaderAddress == "" {
 		return j.recordNoLeader(probe.Reply)

@@ -46,19 +46,19 @@ func (j *Joiner) JoinOrCreate(ctx context.Context) {
 	var allPresentSince time.Time // when all expected nodes were first present
 	logged := ""
 	for !j.core.HasClusterData() {
-		founders, state := j.tryToJoin(ctx)
+		emptyNodes, status := j.tryToJoin(ctx)
 		switch {
-		case state != "" || founders == nil:
+		case status != "" || emptyNodes == nil:
 			allPresentSince = time.Time{}
 		case allPresentSince.IsZero() && j.core.Options.CreateAfter > 0:
 			allPresentSince = j.core.Clock.Steady()
-			state = "all expected nodes are reachable and have no data; checking for an existing cluster"
+			status = "all expected nodes are reachable and have no data; checking for an existing cluster"
 		case j.core.Clock.Since(allPresentSince) >= j.core.Options.CreateAfter:
-			state = j.createIfLowestID(ctx, founders)
+			status = j.createIfLowestID(ctx, emptyNodes)
 		}
-		if state != logged && state != "" {
-			j.core.Log.Info("looking for a cluster", "state", state)
-			logged = state
+		if status != logged && status != "" {
+			j.core.Log.Info("looking for a cluster", "state", status)
+			logged = status
 		}
 		if !pace.Sleep(ctx, retryInterval) {
 			return
@@ -136,26 +136,26 @@ func (j *Joiner) classifyPeers(
 ) (emptyNodes []*clusterpb.ProbeReply, clusterNode *peers.ProbeResult, conflict string) {
 	for _, address := range slices.Sorted(maps.Keys(answers)) {
 		probe := answers[address]
-		switch r := probe.Reply; {
-		case r.Node == j.core.Options.ID && r.Address == j.core.Options.Advertise:
+		switch reply := probe.Reply; {
+		case reply.Node == j.core.Options.ID && reply.Address == j.core.Options.Advertise:
 			// This is the node itself, reached through another name for its address.
-		case r.Node == j.core.Options.ID:
+		case reply.Node == j.core.Options.ID:
 			return nil, nil, fmt.Sprintf("node id %s is also used by the node at %s; each node needs its own id",
-				r.Node, address)
-		case r.Formed && clusterNode != nil && clusterNode.Reply.Cluster != r.Cluster:
+				reply.Node, address)
+		case reply.Formed && clusterNode != nil && clusterNode.Reply.Cluster != reply.Cluster:
 			return nil, nil, fmt.Sprintf("%s belongs to cluster %s, but %s belongs to cluster %s; "+
 				"list only nodes of one cluster in cluster.peers",
-				clusterNode.Reply.Node, clusterNode.Reply.Cluster, r.Node, r.Cluster)
-		case r.Formed:
+				clusterNode.Reply.Node, clusterNode.Reply.Cluster, reply.Node, reply.Cluster)
+		case reply.Formed:
 			clusterNode = withLaterRecovery(clusterNode, &probe)
-		case r.Nonvoter || r.Expect == 0 || j.core.Options.Expect == 0:
+		case reply.Nonvoter || reply.Expect == 0 || j.core.Options.Expect == 0:
 			// Such a node waits for a cluster and takes no part in creating it.
-		case int(r.Expect) != j.core.Options.Expect:
+		case int(reply.Expect) != j.core.Options.Expect:
 			conflict = fmt.Sprintf(
 				"%s expects %d nodes, but this node expects %d; set cluster.expect to the same value on both",
-				r.Node, r.Expect, j.core.Options.Expect)
+				reply.Node, reply.Expect, j.core.Options.Expect)
 		default:
-			emptyNodes = append(emptyNodes, r)
+			emptyNodes = append(emptyNodes, reply)
 		}
 	}
 	if clusterNode != nil {

@@ -41,18 +41,18 @@ func (j *Joiner) Rejoin() (err error) {
 		return nil // Open reports any problem
 	}
 	log := inspectCopy(o)
-	own, err := identity.Lock(o.DataDir, o.ID)
+	ownIdentity, err := identity.Lock(o.DataDir, o.ID)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, own.Close()) }()
+	defer func() { err = errors.Join(err, ownIdentity.Close()) }()
 	isOtherVoter := func(m identity.Member) bool { return m.Voter && m.ID != o.ID }
 	needsOthers := len(log.Members) == 0 || slices.ContainsFunc(log.Members, isOtherVoter)
 	isAlone := directory.Cluster == "" || !needsOthers
 	if !directory.Left && isAlone {
-		return own.MarkAsOriginal()
+		return ownIdentity.MarkAsOriginal()
 	}
-	resumed, err := j.resumeOrLeave(own, log)
+	resumed, err := j.resumeOrLeave(ownIdentity, log)
 	if err != nil {
 		return fmt.Errorf("node %s can't rejoin, and %s is unchanged: %w", o.ID, o.DataDir, err)
 	}
@@ -60,11 +60,11 @@ func (j *Joiner) Rejoin() (err error) {
 		j.core.Log.Info("most voting nodes were moved; continuing with their existing data",
 			"longest_log", resumed.LongestLogNode)
 		j.guard.Resume(resumed)
-		return own.MarkAsOriginal()
+		return ownIdentity.MarkAsOriginal()
 	}
 	j.core.Log.Info("rejoining as a new member; the audit trail is kept", "copy", directory.Copy)
 	// Delete the identity last, so that an interrupted start repeats this step.
-	err = own.MarkLeft()
+	err = ownIdentity.MarkLeft()
 	files := []string{
 		raftstore.File, raftstore.SnapshotDir, guard.ProgressFile, timekeeper.ContactFile, homenode.File, identity.File,
 	}
@@ -168,7 +168,7 @@ func (j *Joiner) findLeader(
 	ctx, cancel := context.WithTimeout(j.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
 	cluster, _ := own.Cluster()
-	latest := own.Recovery().AtMs
+	latestRecoveryMs := own.Recovery().AtMs
 	request := &clusterpb.ProbeRequest{Node: j.core.Options.ID, Admission: own.Admission()}
 	for _, probe := range others.Probe(ctx, *addresses, request) {
 		switch r := probe.Reply; {
@@ -176,11 +176,11 @@ func (j *Joiner) findLeader(
 			// Ignore a node of another cluster.
 		case r.Node == j.core.Options.ID:
 			return nil, fmt.Errorf("the original node is still running at %s; stop it first", probe.Address)
-		case r.Recovery.GetAtMs() < latest && own.WasDropped(r.Node):
+		case r.Recovery.GetAtMs() < latestRecoveryMs && own.WasDropped(r.Node):
 			// Ignore a node that a recovery left behind.
 		case r.Leads:
 			leader = r
-			latest = max(latest, r.Recovery.GetAtMs())
+			latestRecoveryMs = max(latestRecoveryMs, r.Recovery.GetAtMs())
 		case r.LeaderAddress != "" && !slices.Contains(*addresses, r.LeaderAddress):
 			*addresses = append(*addresses, r.LeaderAddress)
 		}
@@ -193,7 +193,7 @@ func (j *Joiner) findLeader(
 func (j *Joiner) checkLogCanBeDeleted(
 	own *identity.Identity, end identity.Position, leader *clusterpb.ProbeReply,
 ) error {
-	const choose = "To keep this node's log, stop the cluster and run `licet cluster recover` here. To discard it"
+	const advice = "To keep this node's log, stop the cluster and run `licet cluster recover` here. To discard it"
 	ours := own.Recovery()
 	theirs := identity.RecoveryOf(leader.Recovery)
 	isStillMember := leader.Member && leader.CallerAdmission == own.Admission()
@@ -204,16 +204,16 @@ func (j *Joiner) checkLogCanBeDeleted(
 	switch {
 	case forked && incomparable && end.Index != 0:
 		return fmt.Errorf("the cluster was recovered from a log that can't be compared with this node's log, which "+
-			"may contain additional writes. %s, %s: %w", choose, j.core.RejoinAdvice(), identity.ErrNotMember)
+			"may contain additional writes. %s, %s: %w", advice, j.core.RejoinAdvice(), identity.ErrNotMember)
 	case forked && end.Compare(theirs.End) > 0:
 		return fmt.Errorf(
 			"this node's log is ahead of the cluster's: it ends at %s, but the recovered log ended at %s. %s, %s: %w",
-			end, theirs.End, choose, j.core.RejoinAdvice(), identity.ErrNotMember)
+			end, theirs.End, advice, j.core.RejoinAdvice(), identity.ErrNotMember)
 	case !forked && end.Compare(identity.Position{Term: leader.LastTerm, Index: leader.LastIndex}) > 0:
 		// That leader may be out of date, so this error lets the node ask again.
 		return fmt.Errorf(
 			"this node's log is ahead of the cluster's: it ends at %s, but leader %s is in term %d at entry %d. "+
-				"%s, %s", end, leader.Node, leader.LastTerm, leader.LastIndex, choose, j.core.RejoinAdvice())
+				"%s, %s", end, leader.Node, leader.LastTerm, leader.LastIndex, advice, j.core.RejoinAdvice())
 	}
 	if j.core.Options.Expect == 1 {
 		return errors.New("with cluster.expect set to 1, the node could create a second cluster; " +

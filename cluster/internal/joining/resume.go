@@ -128,10 +128,10 @@ func (c *waitingCopy) decideWithoutLeader(
 	for _, m := range c.log.Servers {
 		id := string(m.ID)
 		_, admission := core.SplitAdmission(m.Address)
-		r := answers[id]
-		present := r.GetMember() && r.Admission == admission
-		if present && r.Copy != 0 {
-			resumption.Copies = append(resumption.Copies, r.Copy)
+		reply := answers[id]
+		present := reply.GetMember() && reply.Admission == admission
+		if present && reply.Copy != 0 {
+			resumption.Copies = append(resumption.Copies, reply.Copy)
 		}
 		if m.Suffrage != raft.Voter {
 			continue
@@ -141,10 +141,10 @@ func (c *waitingCopy) decideWithoutLeader(
 			missing = append(missing, id)
 			continue
 		}
-		if r.Copy == 0 {
+		if reply.Copy == 0 {
 			originals++
 		}
-		if end := (identity.Position{Term: r.Term, Index: r.Index}); end.Compare(longest) > 0 {
+		if end := (identity.Position{Term: reply.Term, Index: reply.Index}); end.Compare(longest) > 0 {
 			longest = end
 			resumption.LongestLogNode = id
 		}

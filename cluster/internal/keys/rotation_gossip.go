@@ -163,11 +163,11 @@ func (ks *Keys) ServePutKeyring(
 	if fault == nil {
 		caller, _ := transport.PeerNode(ctx)
 		before := ks.KeyringState()
-		done, err := ks.Keyring.Replace(request.Keyring, caller == ks.core.Leader.ID())
+		accepted, err := ks.Keyring.Replace(request.Keyring, caller == ks.core.Leader.ID())
 		switch {
 		case err != nil:
 			fault = failure.Errorf(failure.RotationIncomplete, "%v.", err)
-		case !done:
+		case !accepted:
 			fault = failure.Errorf(failure.RotationIncomplete,
 				"Node %s already has key generation %d; another rotation is in progress.",
 				ks.core.Options.ID, before.Generation)

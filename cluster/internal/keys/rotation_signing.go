@@ -125,11 +125,11 @@ func (ks *Keys) RotateSigningKeyAsLeader(
 			"key", signed.KeyID(signingkey.PublicOf(key)), "reason", fault)
 		return nil, fault
 	}
-	done, fault := ks.writer.Commit(term, []*fsmpb.Command{command}, nil)
+	committed, fault := ks.writer.Commit(term, []*fsmpb.Command{command}, nil)
 	if fault != nil {
 		return nil, fault
 	}
-	if r := done.Outcomes[0].Refusal; r != nil {
+	if r := committed.Outcomes[0].Refusal; r != nil {
 		return nil, rejectedKeyError(r)
 	}
 	reply := &clusterpb.RotateSigningKeyReply{
@@ -171,12 +171,12 @@ func (ks *Keys) signingKeyCommand(
 	if fault := ks.writer.Authorise(principal, command, body); fault != nil {
 		return nil, fault
 	}
-	o, err := ks.core.View().DryRun(command, ks.core.Clock.Wall().UnixMilli())
+	outcome, err := ks.core.View().DryRun(command, ks.core.Clock.Wall().UnixMilli())
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
-	if o.Refusal != nil {
-		return nil, rejectedKeyError(o.Refusal)
+	if outcome.Refusal != nil {
+		return nil, rejectedKeyError(outcome.Refusal)
 	}
 	return command, nil
 }

@@ -97,34 +97,34 @@ func (d *dispatcher) waitForWork(ctx context.Context) bool {
 // createNotifications proposes a command that creates any new notifications and queues their deliveries.
 func (d *dispatcher) createNotifications() error {
 	view := d.leader.View()
-	var found *fsmpb.PostNotices
+	var command *fsmpb.PostNotices
 	if now := time.Now(); now.Sub(d.lastScan) >= scanInterval {
 		d.lastScan = now
-		found = d.scanForSubjects(view)
+		command = d.scanForSubjects(view)
 	}
-	if found == nil && !view.HasUnpostedNotices() {
+	if command == nil && !view.HasUnpostedNotices() {
 		return nil
 	}
-	if found == nil {
-		found = new(fsmpb.PostNotices)
+	if command == nil {
+		command = new(fsmpb.PostNotices)
 	}
-	return d.leader.Propose(&fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: found}})
+	return d.leader.Propose(&fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: command}})
 }
 
 // scanForSubjects checks the state and the members for anything that needs a notification. It returns nil if there
 // is nothing.
 func (d *dispatcher) scanForSubjects(view *fsm.View) *fsmpb.PostNotices {
-	found := d.scan.Next(view, d.leader.NowMs(view))
+	command := d.scan.Next(view, d.leader.NowMs(view))
 	nodes := d.MemberChanges(view)
 	certificates := d.ExpiringCertificates(view)
 	if len(nodes)+len(certificates) > 0 {
-		if found == nil {
-			found = new(fsmpb.PostNotices)
+		if command == nil {
+			command = new(fsmpb.PostNotices)
 		}
-		found.Nodes = nodes
-		found.Certificates = certificates
+		command.Nodes = nodes
+		command.Certificates = certificates
 	}
-	return found
+	return command
 }
 
 // startDeliveries starts the due deliveries, each in its own goroutine.

@@ -122,9 +122,9 @@ func (w *Watch) Outage() time.Duration {
 		return w.leaderlessFor()
 	}
 	// Count failed probes only since that node became the leader. Before, it may simply have been down.
-	failing := min(w.Links.FailingFor(w.id), time.Since(w.changedAt))
-	if failing >= links.BrokenAfter {
-		return failing
+	failingFor := min(w.Links.FailingFor(w.id), time.Since(w.changedAt))
+	if failingFor >= links.BrokenAfter {
+		return failingFor
 	}
 	return 0
 }

@@ -38,7 +38,7 @@ func (f failures) duration() time.Duration { return f.last.Sub(f.first) }
 // datedRow is a member's row, with the time at which that member wrote it.
 type datedRow struct {
 	*clusterpb.LinkRow
-	written time.Time
+	writtenAt time.Time
 }
 
 // New returns an empty table for the node with this id, site and API URL. steady reads the steady clock.
@@ -62,7 +62,7 @@ func (t *Table) Merge(reply *clusterpb.ProbeReply, sent time.Time) {
 	t.rows[reply.Node] = datedRow{&clusterpb.LinkRow{Site: reply.Site, HttpAddress: reply.HttpAddress}, sent}
 	for id, row := range reply.Links {
 		written := sent.Add(-time.Duration(row.GetAgeMs()) * time.Millisecond)
-		if id == reply.Node || written.After(t.rows[id].written) {
+		if id == reply.Node || written.After(t.rows[id].writtenAt) {
 			t.rows[id] = datedRow{row, written}
 		}
 	}
@@ -99,28 +99,28 @@ func (t *Table) Rows() Rows {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	rows := Rows{}
-	for id, known := range t.rows {
-		age := t.steady().Sub(known.written)
-		row := &clusterpb.LinkRow{Site: known.GetSite(), HttpAddress: known.GetHttpAddress()}
-		row.AgeMs = age.Milliseconds() + 1                                   // rounded up, so that a copy never replaces its original
-		writtenSinceFailuresBegan := known.written.After(t.probed[id].first) // also true without failures
+	for id, stored := range t.rows {
+		age := t.steady().Sub(stored.writtenAt)
+		row := &clusterpb.LinkRow{Site: stored.GetSite(), HttpAddress: stored.GetHttpAddress()}
+		row.AgeMs = age.Milliseconds() + 1                                      // rounded up, so that a copy never replaces its original
+		writtenSinceFailuresBegan := stored.writtenAt.After(t.probed[id].first) // also true without failures
 		if age < rowLifetime && writtenSinceFailuresBegan {
-			row.Reaches = known.GetReaches()
-			row.Unreachable = known.GetUnreachable()
-			row.Healthy = known.GetHealthy()
+			row.Reaches = stored.GetReaches()
+			row.Unreachable = stored.GetUnreachable()
+			row.Healthy = stored.GetHealthy()
 		}
 		rows[id] = row
 	}
-	own := &clusterpb.LinkRow{Site: t.site, HttpAddress: t.url}
+	ownRow := &clusterpb.LinkRow{Site: t.site, HttpAddress: t.url}
 	for _, id := range slices.Sorted(maps.Keys(t.probed)) {
 		switch f := t.probed[id]; {
 		case f.first.IsZero():
-			own.Reaches = append(own.Reaches, id)
+			ownRow.Reaches = append(ownRow.Reaches, id)
 		case f.duration() >= BrokenAfter:
-			own.Unreachable = append(own.Unreachable, id)
+			ownRow.Unreachable = append(ownRow.Unreachable, id)
 		}
 	}
-	rows[t.id] = own
+	rows[t.id] = ownRow
 	return rows
 }
 

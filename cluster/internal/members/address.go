@@ -34,8 +34,8 @@ func (mgr *Manager) Move(request *clusterpb.JoinRequest) *failure.Error {
 	}
 	mgr.changing.Lock()
 	defer mgr.changing.Unlock()
-	m, member := mgr.core.FindMember(request.Node)
-	if !member {
+	m, isMember := mgr.core.FindMember(request.Node)
+	if !isMember {
 		return failure.Errorf(failure.MemberNotFound, "No member has the id %q.", request.Node)
 	}
 	if mgr.core.AdmissionOf(request.Node) != request.Admission {
@@ -79,9 +79,9 @@ func (mgr *Manager) setAddress(m raft.Server, address string) *failure.Error {
 // allows no duplicates. The previous owner gets a dummy address until it announces its new one. The
 // caller holds mgr.changing.
 func (mgr *Manager) freeAddress(request *clusterpb.JoinRequest) *failure.Error {
-	former := mgr.core.Locate(request.Address)
-	m, taken := mgr.core.FindMember(former.ID)
-	if !taken || former.ID == request.Node {
+	previousOwner := mgr.core.Locate(request.Address)
+	m, taken := mgr.core.FindMember(previousOwner.ID)
+	if !taken || previousOwner.ID == request.Node {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(mgr.core.Ctx, peers.ProbeTimeout)
@@ -91,7 +91,7 @@ func (mgr *Manager) freeAddress(request *clusterpb.JoinRequest) *failure.Error {
 	if probe.Err != nil {
 		return mgr.checkAddress(request)
 	}
-	placeholder := former.ID + ":moved"
-	mgr.core.Redirect(former.ID, placeholder, former.Address)
+	placeholder := previousOwner.ID + ":moved"
+	mgr.core.Redirect(previousOwner.ID, placeholder, previousOwner.Address)
 	return mgr.setAddress(m, placeholder)
 }

@@ -21,7 +21,7 @@ const (
 // node. It does so once per shortage, so that nodes with full disks don't pass leadership round for
 // ever.
 func (mgr *Manager) WatchDiskSpace() {
-	low := false
+	almostFull := false
 	transferred := false
 	for pace.Beat(mgr.core.Ctx, diskCheckInterval) {
 		free, err := mgr.core.Options.FreeSpace(mgr.core.Options.DataDir)
@@ -29,14 +29,14 @@ func (mgr *Manager) WatchDiskSpace() {
 		case err != nil:
 			mgr.core.Log.Debug("can't measure the free disk space", "reason", err)
 			continue
-		case free < minSpace && !low:
+		case free < minSpace && !almostFull:
 			mgr.core.Log.Error("the disk is almost full; free up space, or the node will stop",
 				"free_bytes", free, "directory", filepath.Clean(mgr.core.Options.DataDir))
-		case free >= minSpace && low:
+		case free >= minSpace && almostFull:
 			mgr.core.Log.Info("the disk has enough free space again", "free_bytes", free)
 		}
-		low = free < minSpace
-		if !low {
+		almostFull = free < minSpace
+		if !almostFull {
 			transferred = false
 			continue
 		}

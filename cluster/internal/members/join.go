@@ -29,13 +29,13 @@ func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinReques
 		fault := mgr.Move(request)
 		return &clusterpb.JoinReply{Fault: fault.Proto()}, nil
 	}
-	m, member := mgr.core.FindMember(request.Node)
-	if member && string(m.Address) != request.Address && mgr.hasDuplicateAt(string(m.Address), request) {
+	m, isMember := mgr.core.FindMember(request.Node)
+	if isMember && string(m.Address) != request.Address && mgr.hasDuplicateAt(string(m.Address), request) {
 		return refuse(failure.Errorf(failure.MemberRefused,
 			"Node id %s belongs to the member running at %s; each node needs its own id.", request.Node, m.Address))
 	}
-	v := mgr.core.View()
-	signing, fault := mgr.keys.SigningKey(v)
+	view := mgr.core.View()
+	signing, fault := mgr.keys.SigningKey(view)
 	if fault != nil {
 		return refuse(fault)
 	}
@@ -48,15 +48,15 @@ func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinReques
 	if ctx.Err() != nil {
 		return nil, ctx.Err() // the caller gave up and will ask again
 	}
-	number, fault := mgr.addOrReplaceMember(request)
+	admission, fault := mgr.addOrReplaceMember(request)
 	if fault != nil {
-		return &clusterpb.JoinReply{Fault: fault.Proto(), Admission: number, Lost: fault.Lost}, nil
+		return &clusterpb.JoinReply{Fault: fault.Proto(), Admission: admission, Lost: fault.Lost}, nil
 	}
 	return &clusterpb.JoinReply{
-		Cluster:    v.ClusterID(),
+		Cluster:    view.ClusterID(),
 		SigningKey: key,
 		Derivation: mgr.core.Identity.SigningKeys().Derivation(),
-		Admission:  number,
+		Admission:  admission,
 		Recovery:   mgr.core.Identity.Recovery().Proto(),
 	}, nil
 }
@@ -65,7 +65,7 @@ func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinReques
 // again with. The caller holds mgr.changing.
 //
 // The list of members is up to date here: the lock waits for this leader's own changes, and LeaderTerm is set only after those of earlier leaders are applied.
-func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (number uint64, fault *failure.Error) {
+func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (admission uint64, fault *failure.Error) {
 	term := mgr.core.LeaderTerm.Load()
 	if term == 0 {
 		return 0, failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID)
@@ -76,19 +76,19 @@ func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (number u
 	isVoter := isMember && servers[i].Suffrage == raft.Voter
 	var address string
 	if isMember {
-		address, number = core.SplitAdmission(servers[i].Address)
+		address, admission = core.SplitAdmission(servers[i].Address)
 	}
 	isRetry := isMember && !isVoter && address == request.Address
-	if isRetry && number != 0 && number == request.Admission {
-		return number, nil // a retry after a lost reply
+	if isRetry && admission != 0 && admission == request.Admission {
+		return admission, nil // a retry after a lost reply
 	}
 	actor, fault := mgr.authoriseJoin(request, isMember, isRetry)
 	if fault != nil {
 		return 0, fault
 	}
-	number, fault = mgr.newAdmission(request)
+	admission, fault = mgr.newAdmission(request)
 	if fault != nil {
-		return number, fault
+		return admission, fault
 	}
 	if isVoter {
 		if fault := mgr.removeMember(servers[i], actor); fault != nil {
@@ -98,10 +98,10 @@ func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (number u
 	if mgr.core.LeaderTerm.Load() != term {
 		return 0, failure.Errorf(failure.NotLeader, "Node %s is no longer the leader.", mgr.core.Options.ID)
 	}
-	if fault := mgr.addMember(request, number, actor); fault != nil {
+	if fault := mgr.addMember(request, admission, actor); fault != nil {
 		return 0, fault
 	}
-	return number, nil
+	return admission, nil
 }
 
 // newAdmission accepts the admission number in the request if no earlier node can have used it, and otherwise
@@ -112,15 +112,15 @@ func (mgr *Manager) newAdmission(request *clusterpb.JoinRequest) (uint64, *failu
 	}
 	// Every earlier admission number is below the log index of its own entry, so a number at or
 	// above the last membership change is unused.
-	last := mgr.core.Raft.LastIndex()
-	if request.Admission < mgr.guard.LastMembershipChange() || request.Admission > last {
-		return last, failure.Errorf(failure.NumberOffered, "Admission %d is offered.", last)
+	lastIndex := mgr.core.Raft.LastIndex()
+	if request.Admission < mgr.guard.LastMembershipChange() || request.Admission > lastIndex {
+		return lastIndex, failure.Errorf(failure.NumberOffered, "Admission %d is offered.", lastIndex)
 	}
 	return request.Admission, nil
 }
 
-func (mgr *Manager) addMember(request *clusterpb.JoinRequest, number uint64, actor string) *failure.Error {
-	id, raftAddress := core.RaftServer(request.Node, request.Address, number)
+func (mgr *Manager) addMember(request *clusterpb.JoinRequest, admission uint64, actor string) *failure.Error {
+	id, raftAddress := core.RaftServer(request.Node, request.Address, admission)
 	// gofail: var beforeAdmission struct{}
 	if err := mgr.core.Raft.AddNonvoter(id, raftAddress, 0, core.MemberTimeout).Error(); err != nil {
 		return failure.FromRaft(err)
@@ -134,9 +134,9 @@ func (mgr *Manager) addMember(request *clusterpb.JoinRequest, number uint64, act
 // authoriseJoin checks whether a node may join, and returns the actor who allowed it. It logs a missing or invalid
 // token. isRetry is set for a non-voter that repeats its request.
 func (mgr *Manager) authoriseJoin(
-	request *clusterpb.JoinRequest, member, isRetry bool,
+	request *clusterpb.JoinRequest, isMember, isRetry bool,
 ) (actor string, fault *failure.Error) {
-	actor, fault = mgr.checkJoin(request, member, isRetry)
+	actor, fault = mgr.checkJoin(request, isMember, isRetry)
 	if fault == nil {
 		fault = mgr.checkAddress(request)
 	}
@@ -149,13 +149,13 @@ func (mgr *Manager) authoriseJoin(
 
 // checkJoin applies the rules for joining, and returns the actor who allowed it. A new id needs at most a join token. The id of a current or former member needs permission to be reused.
 func (mgr *Manager) checkJoin(
-	request *clusterpb.JoinRequest, member, isRetry bool,
+	request *clusterpb.JoinRequest, isMember, isRetry bool,
 ) (actor string, fault *failure.Error) {
-	former := mgr.core.Identity.IsExcluded(request.Node)
+	isFormerMember := mgr.core.Identity.IsExcluded(request.Node)
 	switch {
 	case isRetry:
 		return NodeActor(request.Node), nil
-	case !member && !former:
+	case !isMember && !isFormerMember:
 		return NodeActor(request.Node), mgr.checkJoinToken(request)
 	}
 	actor, allowed := mgr.mayReuseID(request)
@@ -168,7 +168,7 @@ func (mgr *Manager) checkJoin(
 	}
 	fault = failure.Errorf(failure.MemberRefused, "Node %s is a member of this cluster, but has lost its data.",
 		request.Node)
-	if !member {
+	if !isMember {
 		fault = failure.Errorf(failure.MemberRefused, "Node %s was removed from the cluster.", request.Node)
 	}
 	fault.Lost = true

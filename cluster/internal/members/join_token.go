@@ -20,8 +20,8 @@ func (mgr *Manager) SignJoinToken(node string, lifetime time.Duration) (token st
 	if fault != nil {
 		return "", time.Time{}, fault
 	}
-	m, member := mgr.core.FindMember(node)
-	if member && mgr.hasClusterData(m) {
+	m, isMember := mgr.core.FindMember(node)
+	if isMember && mgr.hasClusterData(m) {
 		return "", time.Time{}, failure.Errorf(failure.MemberRefused,
 			"Node %s is already a member and still has its data, so it needs no join token.", node)
 	}
@@ -66,9 +66,9 @@ func (mgr *Manager) verifyJoinToken(r *clusterpb.JoinRequest) *failure.Error {
 		return failure.Errorf(failure.JoinRefused, "Node %s presented a join token that is for node %s.",
 			r.Node, claims.Node)
 	}
-	if late := mgr.core.Clock.Wall().Sub(claims.Expiry); late >= 0 {
+	if expiredFor := mgr.core.Clock.Wall().Sub(claims.Expiry); expiredFor >= 0 {
 		return failure.Errorf(failure.JoinRefused, "The join token of node %s expired %s ago.",
-			r.Node, late.Round(time.Second))
+			r.Node, expiredFor.Round(time.Second))
 	}
 	return nil
 }

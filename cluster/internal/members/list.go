@@ -50,9 +50,9 @@ type Member struct {
 }
 
 // setMaintenanceStatus fills in what a member says about its certificates, backups and last upgrade.
-func (m *Member) setMaintenanceStatus(r *clusterpb.ProbeReply) {
-	m.CertificateEnds = timeOrZero(r.CertificateEndsMs)
-	if s := r.Safeguards; s != nil {
+func (m *Member) setMaintenanceStatus(reply *clusterpb.ProbeReply) {
+	m.CertificateEnds = timeOrZero(reply.CertificateEndsMs)
+	if s := reply.Safeguards; s != nil {
 		m.Safeguards = &core.Safeguards{
 			Backup:               timeOrZero(s.BackupMs),
 			BackupEvery:          time.Duration(s.BackupEveryMs) * time.Millisecond,
@@ -65,11 +65,11 @@ func (m *Member) setMaintenanceStatus(r *clusterpb.ProbeReply) {
 			HasAuthority:         s.HasAuthority,
 		}
 	}
-	if x := r.Rollback; x != nil {
+	if rollback := reply.Rollback; rollback != nil {
 		m.Rollback = &Rollback{
-			Version:  x.Version,
-			ClosedBy: upgrade.DisplayReason(x.ClosedBy),
-			Closed:   timeOrZero(x.ClosedMs),
+			Version:  rollback.Version,
+			ClosedBy: upgrade.DisplayReason(rollback.ClosedBy),
+			Closed:   timeOrZero(rollback.ClosedMs),
 		}
 	}
 }

@@ -86,24 +86,24 @@ func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.
 	if mgr.core.LeaderTerm.Load() == 0 {
 		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID)
 	}
-	m, member := mgr.core.FindMember(id)
+	m, isMember := mgr.core.FindMember(id)
 	switch {
 	case id == mgr.core.Options.ID:
 		return failure.Errorf(failure.MemberRefused,
 			"Node %s is the leader, so it still has its data and doesn't need replacing.", id)
-	case !member && !mgr.core.Identity.IsExcluded(id):
+	case !isMember && !mgr.core.Identity.IsExcluded(id):
 		return failure.Errorf(failure.MemberNotFound,
 			"No member has the id %q, and node %s knows of no former member with that id.", id, mgr.core.Options.ID)
 	}
 	if err := mgr.checkAdmissions(id); err != nil {
 		return err
 	}
-	if member && mgr.guard.Differs(mgr.core.ProbeAddress(string(m.Address))) {
+	if isMember && mgr.guard.Differs(mgr.core.ProbeAddress(string(m.Address))) {
 		return failure.Errorf(failure.MemberRefused,
 			"Node %s is running with data that differs from the cluster's. "+
 				"Stop it, keep a copy of its data directory, wipe the directory, start the node and try again.", id)
 	}
-	if !member || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
+	if !isMember || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
 		mgr.replacing.allow(id, replacement{
 			actor: principal.Actor(),
 			until: mgr.core.Clock.Steady().Add(replaceTimeout),

@@ -23,19 +23,19 @@ func (mgr *Manager) CheckClock(answers map[string]peers.ProbeResult) bool {
 	if len(differences) == 0 && len(mgr.core.Members()) > 1 {
 		return mgr.core.Clock.Fault() == nil // nobody answered, so the last result stands
 	}
-	before := mgr.core.Clock.Fault()
-	disagree, fault := mgr.core.Clock.Compare(differences)
+	previousFault := mgr.core.Clock.Fault()
+	disagreeCount, fault := mgr.core.Clock.Compare(differences)
 	switch {
-	case fault == nil && before != nil:
+	case fault == nil && previousFault != nil:
 		mgr.core.Log.Info("this node's clock is trusted again")
 		return true
 	case fault == nil:
 		return true
-	case before == nil:
+	case previousFault == nil:
 		mgr.core.Log.Error("this node's clock is not trusted, so it accepts no writes as leader", "reason", fault)
 	}
-	agree := 1 + len(differences) - disagree // includes this node
-	if mgr.core.Raft.State() == raft.Leader && disagree > agree {
+	agreeCount := 1 + len(differences) - disagreeCount // includes this node
+	if mgr.core.Raft.State() == raft.Leader && disagreeCount > agreeCount {
 		if err := mgr.AwaitTransfer(mgr.core.Raft.LeadershipTransfer()); err != nil {
 			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
 		} else {

@@ -44,8 +44,8 @@ func (e *Extender) HomeNodeName() string {
 // isThisNode reports whether a name stands for this node. Its site may have been renamed since.
 func (e *Extender) isThisNode(name string) bool {
 	_, node, admission := seats.SplitAnchor(name)
-	_, id, own := seats.SplitAnchor(e.HomeNodeName())
-	return node == id && admission == own
+	_, ownID, ownAdmission := seats.SplitAnchor(e.HomeNodeName())
+	return node == ownID && admission == ownAdmission
 }
 
 // Extend answers a renewal that could not be committed, from this node's own state (rule S2). It
@@ -56,7 +56,7 @@ func (e *Extender) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 		return nil
 	}
 	e.applyCommitted()
-	first := !e.HomeNode.IsExtending()
+	isFirstExtension := !e.HomeNode.IsExtending()
 	outcome, err := e.HomeNode.Extend(renewal, e.HomeNodeName())
 	if err != nil {
 		e.failOnError(err)
@@ -64,7 +64,7 @@ func (e *Extender) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	}
 	if outcome.GetLease() != nil {
 		e.core.Metrics.Extensions.Inc()
-		if first {
+		if isFirstExtension {
 			e.core.Log.Warn(
 				"can't commit renewals; this node is extending its own leases locally for the partition grace period")
 		}

@@ -40,19 +40,19 @@ func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 		inGracePeriod = e.isIsolated
 	}
 	view := e.core.View()
-	isolated := map[string][]string{}
+	homeNodesBySite := map[string][]string{}
 	list := view.IsolatedSites(leaseMs, func(name string, overdue bool) bool {
 		if !inGracePeriod(name, overdue) {
 			return false
 		}
 		if selfIsolated || e.isMember(name) {
 			site, _, _ := seats.SplitAnchor(name)
-			isolated[site] = append(isolated[site], name)
+			homeNodesBySite[site] = append(homeNodesBySite[site], name)
 		}
 		return true
 	})
 	for _, counts := range list {
-		homeNodes := isolated[counts.Site]
+		homeNodes := homeNodesBySite[counts.Site]
 		running := slices.ContainsFunc(homeNodes, e.isRunning)
 		sites = append(sites, Site{
 			RidingSite:  counts,

@@ -16,9 +16,9 @@ import (
 // preferred site. It removes members only if configured to, because automatic removal shrinks the
 // quorum (hashicorp/consul #5922).
 const (
-	// maxTrailing is how many log entries a healthy member may lag behind.
-	maxTrailing    = 1024
-	autopilotEvery = time.Second
+	// maxTrailingEntries is how many log entries a healthy member may lag behind.
+	maxTrailingEntries = 1024
+	autopilotEvery     = time.Second
 	// nodeReplica is autopilot's node type for nodes that never vote.
 	nodeReplica autopilot.NodeType = "replica"
 	// Actor is the name logged for automatic changes of members or leadership.
@@ -130,7 +130,7 @@ func (p *Pilot) AutopilotConfig() *autopilot.Config {
 		CleanupDeadServers:      policy.RemoveDeadAfter > 0,
 		MinQuorum:               policy.MinVoters,
 		LastContactThreshold:    max(time.Second, p.node.HeartbeatTimeout),
-		MaxTrailingLogs:         maxTrailing,
+		MaxTrailingLogs:         maxTrailingEntries,
 		ServerStabilizationTime: policy.Stabilisation,
 	}
 }
@@ -144,11 +144,11 @@ func (p *Pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
 	removeAfter := p.node.Policy().RemoveDeadAfter
 	known := map[raft.ServerID]*autopilot.Server{}
 	for _, m := range p.node.Members() {
-		self := string(m.ID) == p.node.ID
+		isSelf := string(m.ID) == p.node.ID
 		reply, silence := p.LastReply(m.ID)
 		status := autopilot.NodeAlive
 		kind := autopilot.NodeVoter
-		if removeAfter > 0 && silence > removeAfter && !self {
+		if removeAfter > 0 && silence > removeAfter && !isSelf {
 			status = autopilot.NodeFailed
 		}
 		if reply.GetNonvoter() && m.Suffrage != raft.Voter {
@@ -161,7 +161,7 @@ func (p *Pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
 			NodeStatus:  status,
 			NodeType:    kind,
 			RaftVersion: int(raft.ProtocolVersionMax),
-			IsLeader:    self,
+			IsLeader:    isSelf,
 		}
 	}
 	return known
@@ -178,17 +178,17 @@ func (p *Pilot) FetchServerStats(
 	}
 	answers := n.Probe(ctx)
 	p.recordReplies(answers)
-	for _, a := range answers {
-		id := raft.ServerID(a.Reply.Node)
+	for _, answer := range answers {
+		id := raft.ServerID(answer.Reply.Node)
 		_, isMember := servers[id]
-		neverHeardLeader := a.Reply.ContactMs < 0
+		neverHeardLeader := answer.Reply.ContactMs < 0
 		if !isMember || neverHeardLeader {
 			continue
 		}
 		stats[id] = &autopilot.ServerStats{
-			LastContact: time.Duration(a.Reply.ContactMs) * time.Millisecond,
-			LastTerm:    a.Reply.LastTerm,
-			LastIndex:   a.Reply.LastIndex,
+			LastContact: time.Duration(answer.Reply.ContactMs) * time.Millisecond,
+			LastTerm:    answer.Reply.LastTerm,
+			LastIndex:   answer.Reply.LastIndex,
 		}
 	}
 	return stats

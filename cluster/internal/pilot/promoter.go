@@ -49,7 +49,7 @@ func (p *promoter) preferredLeader(s *autopilot.State) raft.ServerID {
 		return ""
 	}
 	bestRank := siteRank(order, n.Site)
-	found := raft.ServerID("")
+	bestID := raft.ServerID("")
 	now := time.Now()
 	for _, id := range slices.SortedFunc(maps.Keys(s.Servers), cmp.Compare[raft.ServerID]) {
 		server := s.Servers[id]
@@ -60,10 +60,10 @@ func (p *promoter) preferredLeader(s *autopilot.State) raft.ServerID {
 		rank := siteRank(order, reply.Site)
 		if rank < bestRank && slices.Equal(reply.PreferredSites, order) && n.ClockAgrees(string(id)) {
 			bestRank = rank
-			found = id
+			bestID = id
 		}
 	}
-	return found
+	return bestID
 }
 
 // maxSuccessorSilence is how long a voter counts as reachable after its last reply: three rounds of probes.

@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// absenceEvery is how often a call that waits for an absent follower checks whether this node still replicates to that follower.
-const absenceEvery = time.Second
+// absenceCheckInterval is how often a call that waits for an absent follower checks whether this node still replicates to that follower.
+const absenceCheckInterval = time.Second
 
 // errFollowerAbsent is returned for a message that was held for an absent follower and not sent.
 var errFollowerAbsent = errors.New("the follower was unreachable")
@@ -28,8 +28,8 @@ type absences struct {
 
 // absence is one follower's absence during a term. back is closed when it ends.
 type absence struct {
-	term uint64
-	back chan struct{}
+	term     uint64
+	returned chan struct{}
 }
 
 // begin marks a follower as absent.
@@ -54,7 +54,7 @@ func (a *absences) end(follower raft.ServerAddress) {
 
 func (a *absences) endLocked(follower raft.ServerAddress) {
 	if absent, found := a.byFollower[follower]; found {
-		close(absent.back)
+		close(absent.returned)
 		delete(a.byFollower, follower)
 	}
 }
@@ -65,7 +65,7 @@ func (a *absences) returnSignal(follower raft.ServerAddress, term uint64) <-chan
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if absent, found := a.byFollower[follower]; found && absent.term == term {
-		return absent.back
+		return absent.returned
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ func (t Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAdd
 		return nil, err
 	}
 	pauseWhileIdle := func(index uint64) bool { return t.idle.pauseWhileIdle(id, index) }
-	return &pipeline{AppendPipeline: p, repeat: t.options.Repeat, pauseWhileIdle: pauseWhileIdle}, nil
+	return &pipeline{AppendPipeline: p, repeatInterval: t.options.Repeat, pauseWhileIdle: pauseWhileIdle}, nil
 }
 
 // commitUpdate is the content of an append without entries: the end of the follower's log, and the commit
@@ -24,8 +24,8 @@ type commitUpdate struct{ term, previous, previousTerm, committed uint64 }
 // Raft calls it from one goroutine.
 type pipeline struct {
 	raft.AppendPipeline
-	// repeat is the minimum time between two identical commit updates.
-	repeat time.Duration
+	// repeatInterval is the minimum time between two identical commit updates.
+	repeatInterval time.Duration
 	// pauseWhileIdle is idleState.pauseWhileIdle for this follower.
 	pauseWhileIdle func(index uint64) bool
 	// lastSent is the last commit update, and sentAt is when it was sent. attemptedAt is when Raft last tried to
@@ -39,7 +39,7 @@ type pipeline struct {
 func (p *pipeline) AppendEntries(
 	args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) (raft.AppendFuture, error) {
-	redundant := p.canSkip(args)
+	redundant := p.recordAttempt(args)
 	if redundant {
 		allCommitted := args.LeaderCommitIndex == args.PrevLogEntry
 		if !allCommitted {
@@ -58,17 +58,17 @@ func (p *pipeline) AppendEntries(
 	return p.AppendPipeline.AppendEntries(args, resp)
 }
 
-// canSkip records an append that Raft wants to send, and reports whether it only repeats what the follower was told a moment ago. A commit update is still
+// recordAttempt records an append that Raft wants to send, and reports whether it only repeats what the follower was told a moment ago. A commit update is still
 // repeated now and then, because a restarted follower has forgotten the commit index, and only a write reveals a
 // broken connection. Appends in quick succession are never skipped: Raft is then waiting for an answer during a
 // leadership transfer, and only a full pipeline keeps it from spinning.
-func (p *pipeline) canSkip(args *raft.AppendEntriesRequest) bool {
+func (p *pipeline) recordAttempt(args *raft.AppendEntriesRequest) bool {
 	next := commitUpdate{args.Term, args.PrevLogEntry, args.PrevLogTerm, args.LeaderCommitIndex}
 	now := time.Now()
-	spins := now.Sub(p.attemptedAt) < CommitTimeout/2
+	inQuickSuccession := now.Sub(p.attemptedAt) < CommitTimeout/2
 	p.attemptedAt = now
 	unchanged := len(args.Entries) == 0 && next == p.lastSent
-	if unchanged && now.Sub(p.sentAt) < p.repeat && !spins {
+	if unchanged && now.Sub(p.sentAt) < p.repeatInterval && !inQuickSuccession {
 		return true
 	}
 	p.lastSent = next

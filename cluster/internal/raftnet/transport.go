@@ -22,9 +22,9 @@ const CommitTimeout = 10 * time.Millisecond
 // answers: with a round trip of 200 ms, 20 are in flight.
 const maxAppendsInFlight = 32
 
-// messageBytes roughly bounds the entries of one message. Raft would send 64 at a time, of up to a
+// maxMessageBytes roughly bounds the entries of one message. Raft would send 64 at a time, of up to a
 // megabyte each. A message must arrive within Timeout, which this size does at 5 Mbit/s.
-const messageBytes = 1 << 20
+const maxMessageBytes = 1 << 20
 
 // Transport wraps Raft's network transport, and changes how it sends:
 //   - A pipeline that stays full is closed. After a follower has rejected an append, Raft may keep
@@ -249,7 +249,7 @@ func (t Transport) replicate(id raft.ServerID, target raft.ServerAddress, term u
 
 // awaitReturn returns when the follower is back, or when this node no longer replicates to it.
 func (t Transport) awaitReturn(back <-chan struct{}, id raft.ServerID, target raft.ServerAddress, term uint64) {
-	ticker := time.NewTicker(absenceEvery)
+	ticker := time.NewTicker(absenceCheckInterval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -266,13 +266,13 @@ func (t Transport) awaitReturn(back <-chan struct{}, id raft.ServerID, target ra
 	}
 }
 
-// trimToSizeLimit drops the entries of a message that exceed messageBytes. Raft continues after the last one
+// trimToSizeLimit drops the entries of a message that exceed maxMessageBytes. Raft continues after the last one
 // that was sent.
 func trimToSizeLimit(args *raft.AppendEntriesRequest) {
 	size := 0
 	for i, e := range args.Entries {
 		size += len(e.Data)
-		if size > messageBytes && i > 0 {
+		if size > maxMessageBytes && i > 0 {
 			clear(args.Entries[i:]) // frees them while the message waits for its follower
 			args.Entries = args.Entries[:i]
 			return

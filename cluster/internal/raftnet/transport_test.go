@@ -133,7 +133,7 @@ func TestNoticesThatSayNothingNew(t *testing.T) {
 		to := &sink{}
 		p := &pipeline{
 			AppendPipeline: to,
-			repeat:         50 * time.Millisecond,
+			repeatInterval: 50 * time.Millisecond,
 			pauseWhileIdle: func(uint64) bool { return false },
 		}
 		entry := []*raft.Log{{Index: 8, Term: 2}}

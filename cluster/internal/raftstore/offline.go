@@ -76,7 +76,7 @@ func SnapshotFiles(dir string) ([]SnapshotFile, error) {
 		f := SnapshotFile{ID: e.Name()}
 		// The name gives the term and index even if the metadata is unreadable.
 		_, _ = fmt.Sscanf(f.ID, "%d-%d-", &f.Term, &f.Index)
-		if err := f.check(filepath.Join(base, f.ID)); err != nil {
+		if err := f.loadAndVerify(filepath.Join(base, f.ID)); err != nil {
 			f.Fault = err.Error()
 		}
 		list = append(list, f)
@@ -87,8 +87,8 @@ func SnapshotFiles(dir string) ([]SnapshotFile, error) {
 	return list, nil
 }
 
-// check fills in f from the snapshot directory at path, and verifies the checksum.
-func (f *SnapshotFile) check(path string) error {
+// loadAndVerify fills in f from the snapshot directory at path, and verifies the checksum.
+func (f *SnapshotFile) loadAndVerify(path string) error {
 	text, err := os.ReadFile(filepath.Join(path, "meta.json"))
 	if err != nil {
 		return err

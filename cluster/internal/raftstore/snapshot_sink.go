@@ -16,8 +16,8 @@ type SyncingSink struct {
 	sink raft.SnapshotSink
 	// file is a second handle on the sink's file, used for syncing. It is nil if there is no
 	// directory.
-	file    syncer
-	pending int
+	file          syncer
+	unsyncedBytes int
 }
 
 type syncer interface {
@@ -39,9 +39,9 @@ func NewSyncingSink(sink raft.SnapshotSink, dir string) (*SyncingSink, error) {
 // Write implements io.Writer.
 func (s *SyncingSink) Write(b []byte) (int, error) {
 	n, err := s.sink.Write(b)
-	s.pending += n
-	if err == nil && s.pending >= bytesPerSync && s.file != nil {
-		s.pending = 0
+	s.unsyncedBytes += n
+	if err == nil && s.unsyncedBytes >= bytesPerSync && s.file != nil {
+		s.unsyncedBytes = 0
 		err = s.file.Sync()
 	}
 	return n, err

@@ -72,14 +72,14 @@ func (s *Snapshots) failOnError(action string, err error) error {
 
 // Create implements raft.SnapshotStore.
 func (s *Snapshots) Create(
-	version raft.SnapshotVersion, index, term uint64, c raft.Configuration, at uint64, t raft.Transport,
+	version raft.SnapshotVersion, index, term uint64, c raft.Configuration, configIndex uint64, t raft.Transport,
 ) (raft.SnapshotSink, error) {
 	// Raft names a snapshot by term, index and millisecond, and fails if the name is taken.
 	if time.Now().UnixMilli() == s.createdMs.Load() {
 		time.Sleep(time.Millisecond) //nolint:forbidigo // The next millisecond is the condition.
 	}
 	// gofail: var beforeSnapshotFile struct{}
-	sink, err := s.FileSnapshotStore.Create(version, index, term, c, at, t)
+	sink, err := s.FileSnapshotStore.Create(version, index, term, c, configIndex, t)
 	s.createdMs.Store(time.Now().UnixMilli())
 	if err != nil {
 		return nil, s.failOnError("created", err)

@@ -31,8 +31,8 @@ const checksumVersion = 1
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// deleteAtOnce is the number of entries deleted in one transaction.
-const deleteAtOnce = 256
+// deleteBatchSize is the number of entries deleted in one transaction.
+const deleteBatchSize = 256
 
 // Store keeps Raft's log and votes on disk, and stops the node on any disk error. Raft itself would
 // carry on, and a follower with a failed append can then be stuck for ever while heartbeats hide it
@@ -108,8 +108,8 @@ func (s Store) Rewrite() error {
 func checkLength(path string) error {
 	const (
 		magic           = 0xED0CDAED
-		header          = 16
-		length          = 64
+		headerSize      = 16
+		metaSize        = 64
 		pageSizeOffset  = 8
 		pageCountOffset = 40
 		txOffset        = 48
@@ -129,12 +129,12 @@ func checkLength(path string) error {
 	var newestTx, wantedSize uint64
 	pageSize := uint64(os.Getpagesize()) //nolint:gosec // G115: sizes of files and disks are below 2^63
 	for page := range uint64(2) {
-		meta := make([]byte, header+length)
+		meta := make([]byte, headerSize+metaSize)
 		offset := int64(page * pageSize) //nolint:gosec // G115: sizes of files and disks are below 2^63
 		if _, err := f.ReadAt(meta, offset); err != nil {
 			continue
 		}
-		meta = meta[header:]
+		meta = meta[headerSize:]
 		if binary.NativeEndian.Uint32(meta) != magic {
 			continue
 		}
@@ -277,8 +277,8 @@ func (s Store) DeleteRange(from, to uint64) error {
 func splitDeletion(from, to, first, last uint64) (parts [][2]uint64) {
 	isStartOfLog := from <= first && to < last
 	if isStartOfLog {
-		for ; from+deleteAtOnce <= to; from += deleteAtOnce {
-			parts = append(parts, [2]uint64{from, from + deleteAtOnce - 1})
+		for ; from+deleteBatchSize <= to; from += deleteBatchSize {
+			parts = append(parts, [2]uint64{from, from + deleteBatchSize - 1})
 		}
 	}
 	return append(parts, [2]uint64{from, to})

@@ -123,7 +123,7 @@ func TestLostPageIsAnError(t *testing.T) {
 
 // Compaction deletes in parts. A truncation at the end of the log happens in one piece.
 func TestDeletions(t *testing.T) {
-	const n = deleteAtOnce
+	const n = deleteBatchSize
 	for _, c := range []struct {
 		name                  string
 		from, to, first, last uint64

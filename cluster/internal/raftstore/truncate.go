@@ -50,7 +50,7 @@ func truncateConflicts(logs raft.LogStore, index, term uint64) (needsRestart boo
 		return false, nil // the log is empty, or starts after the snapshot
 	}
 	var entry raft.Log
-	to := min(last, index)
+	deleteUpTo := min(last, index)
 	switch err := logs.GetLog(index, &entry); {
 	case errors.Is(err, raft.ErrLogNotFound):
 		// The log ends before index, or an earlier snapshot left a gap here. Entries after the gap
@@ -61,11 +61,11 @@ func truncateConflicts(logs raft.LogStore, index, term uint64) (needsRestart boo
 		return false, nil
 	default:
 		// The terms differ at the snapshot's end, so the whole log must go.
-		to = last
+		deleteUpTo = last
 		needsRestart = true
 	}
-	if err := logs.DeleteRange(first, to); err != nil {
-		return false, fmt.Errorf("drop entries %d to %d: %w", first, to, err)
+	if err := logs.DeleteRange(first, deleteUpTo); err != nil {
+		return false, fmt.Errorf("drop entries %d to %d: %w", first, deleteUpTo, err)
 	}
 	return needsRestart, nil
 }

@@ -19,19 +19,19 @@ const catchUpInterval = 10 * time.Millisecond
 // enough to be ready: heartbeats arrive before entries do, and a node that was away may need many
 // entries. Until then it isn't safe to stop another node.
 func (rd *Reader) WatchLog() {
-	var first sync.Once
+	var compareOnce sync.Once
 	for rd.core.Ctx.Err() == nil {
 		leaderCtx := rd.core.Leader.Context()
-		if rd.core.Leader.Address() != "" && rd.catchUp(leaderCtx) {
-			first.Do(func() { rd.guard.CompareWithLeader(leaderCtx) })
+		if rd.core.Leader.Address() != "" && rd.awaitCaughtUp(leaderCtx) {
+			compareOnce.Do(func() { rd.guard.CompareWithLeader(leaderCtx) })
 			rd.core.Leader.MarkCaughtUp(leaderCtx)
 		}
 		<-leaderCtx.Done()
 	}
 }
 
-// catchUp waits until this node either serves as leader or has caught up. It returns false if the leader changes first. A follower learns the leader's commit index from the last AppendEntries request (an "append"). It has caught up once it has applied that index, provided that isUpToDate and isCommitComplete hold.
-func (rd *Reader) catchUp(leaderCtx context.Context) bool {
+// awaitCaughtUp waits until this node either serves as leader or has caught up. It returns false if the leader changes first. A follower learns the leader's commit index from the last AppendEntries request (an "append"). It has caught up once it has applied that index, provided that isUpToDate and isCommitComplete hold.
+func (rd *Reader) awaitCaughtUp(leaderCtx context.Context) bool {
 	for pace.Sleep(leaderCtx, catchUpInterval) {
 		if rd.core.Raft.State() == raft.Leader {
 			if rd.core.LeaderTerm.Load() != 0 {

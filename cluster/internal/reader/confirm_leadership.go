@@ -40,11 +40,11 @@ func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, caller str
 	}
 	// Asking costs as much as a dozen reads, so the others are asked only if the first ones are slow
 	// or fail.
-	first := min(missing, len(voterAddresses))
-	askOthers := sync.OnceFunc(func() { requestTerms(voterAddresses[first:]) })
+	firstRoundSize := min(missing, len(voterAddresses))
+	askOthers := sync.OnceFunc(func() { requestTerms(voterAddresses[firstRoundSize:]) })
 	slowTimer := time.AfterFunc(core.SlowBatch, askOthers)
 	defer slowTimer.Stop()
-	requestTerms(voterAddresses[:first])
+	requestTerms(voterAddresses[:firstRoundSize])
 	fault := failure.Errorf(failure.NotLeader,
 		"This node can't reach the voting nodes to confirm that it is still the leader.")
 	for range voterAddresses {

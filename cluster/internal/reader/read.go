@@ -130,12 +130,12 @@ func (rd *Reader) readIndex(ctx context.Context) (uint64, error) {
 				rd.core.Options.Queue)
 		}
 		select {
-		case a := <-r.done:
-			if a.err == nil {
-				return a.index, nil
+		case answer := <-r.done:
+			if answer.err == nil {
+				return answer.index, nil
 			}
-			if a.err.Kind != failure.NotLeader {
-				return 0, a.err
+			if answer.err.Kind != failure.NotLeader {
+				return 0, answer.err
 			}
 		case <-ctx.Done():
 			return 0, failure.Errorf(failure.Timeout, "The leader did not confirm its leadership in time.")

@@ -35,8 +35,8 @@ type Replica struct {
 	view  atomic.Pointer[fsm.View]
 	// steady reads the steady clock. applied is the steady time at which the last entry was
 	// applied.
-	steady  func() time.Time
-	applied atomic.Pointer[time.Time]
+	steady    func() time.Time
+	appliedAt atomic.Pointer[time.Time]
 	// fail stops the node. A replica must not continue after it fails to apply an entry.
 	fail   func(error)
 	failed error
@@ -134,7 +134,7 @@ func (r *Replica) View() *fsm.View { return r.view.Load() }
 // LastApplied returns the current view, and a steady time by which it had been applied here.
 func (r *Replica) LastApplied() (view *fsm.View, at time.Time) {
 	view = r.view.Load()
-	if now := r.applied.Load(); now != nil {
+	if now := r.appliedAt.Load(); now != nil {
 		at = *now
 	}
 	return view, at
@@ -143,7 +143,7 @@ func (r *Replica) LastApplied() (view *fsm.View, at time.Time) {
 // publish makes the current state visible to readers. It passes the view to the audit writer first, because a view holds only the recent audit entries, and readers expect the older ones in the files.
 func (r *Replica) publish(outcomes []*fsmpb.Outcome) error {
 	now := r.steady()
-	r.applied.Store(&now)
+	r.appliedAt.Store(&now)
 	view := r.state.View()
 	if r.Trail != nil {
 		if err := r.Trail.Submit(view, outcomes...); err != nil {

@@ -82,12 +82,12 @@ func (l Leader) gatherKeyrings(
 // applyStep applies one rotation step to this node and then to the other members. It must succeed on
 // every member in others.
 func (l Leader) applyStep(ctx context.Context, step *clusterpb.Keyring, others []raft.Server) *Error {
-	done, err := l.Keyring.Replace(step, true)
+	accepted, err := l.Keyring.Replace(step, true)
 	switch {
 	case err != nil:
 		return errorf(Incomplete, "The gossip key was not rotated: node %s failed to install key generation %d: %v.",
 			l.ID, step.Generation, err)
-	case !done:
+	case !accepted:
 		return errorf(Incomplete, "The gossip key was not rotated: another rotation has reached key generation %d.",
 			l.Keyring.Current().Generation)
 	}

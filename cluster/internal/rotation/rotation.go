@@ -71,11 +71,11 @@ func (l Leader) checkQuorum(keyKind string, others []raft.Server) *Error {
 		}
 		return count
 	}
-	answering := 1 + countVoters(others) // includes this node
-	all := countVoters(l.Members())
-	if answering <= all/2 {
+	reachableVoters := 1 + countVoters(others) // includes this node
+	allVoters := countVoters(l.Members())
+	if reachableVoters <= allVoters/2 {
 		return errorf(Incomplete, "The %s key was not rotated: only %d of %d voting nodes are reachable.",
-			keyKind, answering, all)
+			keyKind, reachableVoters, allVoters)
 	}
 	return nil
 }

@@ -76,9 +76,9 @@ func (l Leader) SyncSigningKey(ctx context.Context, answers map[string]*clusterp
 	defer cancel()
 	current := v.SigningKeys()[0]
 	id := signed.KeyID(current)
-	own := l.SigningKeys().PrivateKeyFor(current)
+	ownKey := l.SigningKeys().PrivateKeyFor(current)
 	for address, reply := range answers {
-		leaderHasKey := own != nil
+		leaderHasKey := ownKey != nil
 		memberHasKey := slices.Contains(reply.SigningKeys, id)
 		// Versions that can't rotate keys report none.
 		if len(reply.SigningKeys) == 0 || memberHasKey == leaderHasKey {
@@ -86,7 +86,7 @@ func (l Leader) SyncSigningKey(ctx context.Context, answers map[string]*clusterp
 		}
 		client, err := l.Client(address)
 		if err == nil {
-			err = l.exchangeSigningKey(ctx, client, own, id, v)
+			err = l.exchangeSigningKey(ctx, client, ownKey, id, v)
 		}
 		if err != nil {
 			reason := status.Convert(err).Message()
@@ -94,7 +94,7 @@ func (l Leader) SyncSigningKey(ctx context.Context, answers map[string]*clusterp
 				"node", reply.Node, "reason", reason)
 			continue
 		}
-		own = l.SigningKeys().PrivateKeyFor(current)
+		ownKey = l.SigningKeys().PrivateKeyFor(current)
 		l.Log.Info("signing keys synchronised", "node", reply.Node, "key", id)
 	}
 }

@@ -116,9 +116,9 @@ func (k Set) With(key ed25519.PrivateKey, v *fsm.View) (next Set, changed bool, 
 	}
 	current := v.SigningKeys()
 	next = Set{derivation: k.derivation}
-	for _, held := range k.Private {
-		if len(current) == 0 || current[0].Equal(PublicOf(held)) {
-			next.Private = append(next.Private, held)
+	for _, existing := range k.Private {
+		if len(current) == 0 || current[0].Equal(PublicOf(existing)) {
+			next.Private = append(next.Private, existing)
 		}
 	}
 	next.Private = append(next.Private, key)
@@ -133,13 +133,13 @@ func (k Set) WithoutObsolete(v *fsm.View) (next Set, removed []string) {
 		return k, nil
 	}
 	next = Set{derivation: k.derivation}
-	for _, held := range k.Private {
+	for _, key := range k.Private {
 		// The keys are in order of age, and the current one is the first to be kept.
-		olderThanCurrent := len(next.Private) == 0 && !current[0].Equal(PublicOf(held))
-		if olderThanCurrent || isFormer(PublicOf(held), v) {
-			removed = append(removed, signed.KeyID(PublicOf(held)))
+		olderThanCurrent := len(next.Private) == 0 && !current[0].Equal(PublicOf(key))
+		if olderThanCurrent || isFormer(PublicOf(key), v) {
+			removed = append(removed, signed.KeyID(PublicOf(key)))
 		} else {
-			next.Private = append(next.Private, held)
+			next.Private = append(next.Private, key)
 		}
 	}
 	return next, removed

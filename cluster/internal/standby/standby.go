@@ -54,8 +54,8 @@ type Keeper struct {
 	plannedAt, renewedAt time.Time
 	// lastIndex is the log index of the keeper's last command. The next plan needs a view that includes it.
 	lastIndex uint64
-	// sawSpare is true if the last plan found free seats to check out. closed is set by Close.
-	sawSpare, closed bool
+	// sawFreeSeats is true if the last plan found free seats to check out. closed is set by Close.
+	sawFreeSeats, closed bool
 	// releasing has the hashes of destroyed handles, until the cluster has released their leases.
 	releasing [][]byte
 	// pendingReport is the command that reports the oldest requests to the cluster. It stays until it is committed.
@@ -127,9 +127,9 @@ func (k *Keeper) commitSeats(ctx context.Context) error {
 		return err
 	}
 	// Plan every planEvery, but at once if the keeper is closing or the cluster wants a seat back.
-	recalled := func(lease *seats.Lease) bool { return lease.Standby().RecalledMs != 0 && !lease.Standby().Abandoned }
+	isRecalled := func(lease *seats.Lease) bool { return lease.Standby().RecalledMs != 0 && !lease.Standby().Abandoned }
 	if !k.closed && time.Since(k.plannedAt) < planEvery &&
-		!slices.ContainsFunc(view.StandbyAt(k.grace.HomeNodeName()), recalled) {
+		!slices.ContainsFunc(view.StandbyAt(k.grace.HomeNodeName()), isRecalled) {
 		return nil
 	}
 	cmd := k.planSeats(view)
@@ -153,18 +153,18 @@ func (k *Keeper) commitSeats(ctx context.Context) error {
 // planSeats destroys the handles of surplus seats, and creates those of new ones. It returns nil if the cluster
 // needs no update.
 func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
-	keep, take := view.PlanStandby(k.grace.HomeNodeName(), k.timekeeper.NowMs(view))
+	keptLeases, newSeats := view.PlanStandby(k.grace.HomeNodeName(), k.timekeeper.NowMs(view))
 	// A seat that has just come free may have been recalled for a request, so give that request time to get it.
-	stayedFree := k.sawSpare && time.Since(k.plannedAt) >= planEvery
-	mayTake := stayedFree && !k.closed && len(k.releasing) == 0
+	stayedFree := k.sawFreeSeats && time.Since(k.plannedAt) >= planEvery
+	mayCheckOut := stayedFree && !k.closed && len(k.releasing) == 0
 	k.plannedAt = time.Now()
-	k.sawSpare = len(take) > 0
-	if !mayTake {
-		take = nil
+	k.sawFreeSeats = len(newSeats) > 0
+	if !mayCheckOut {
+		newSeats = nil
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	leases := byHolder(keep)
+	leases := byHolder(keptLeases)
 	k.unused = slices.DeleteFunc(k.unused, func(spare seat) bool {
 		surplus := k.closed || leases[string(spare.Holder)] == nil
 		if surplus {
@@ -172,17 +172,17 @@ func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
 		}
 		return surplus
 	})
-	changed := len(take)+len(k.releasing) > 0 || len(keep) != len(k.unused)
-	renewalDue := len(keep) > 0 && time.Since(k.renewedAt) >= renewEvery
+	changed := len(newSeats)+len(k.releasing) > 0 || len(keptLeases) != len(k.unused)
+	renewalDue := len(keptLeases) > 0 && time.Since(k.renewedAt) >= renewEvery
 	if !changed && !renewalDue {
 		return nil
 	}
-	return k.buildCommand(take)
+	return k.buildCommand(newSeats)
 }
 
 // buildCommand adds new seats to the unused ones, and lists them all. The caller holds k.mu.
-func (k *Keeper) buildCommand(take []*fsmpb.StandbySeat) *fsmpb.KeepStandby {
-	for _, spare := range take {
+func (k *Keeper) buildCommand(newSeats []*fsmpb.StandbySeat) *fsmpb.KeepStandby {
+	for _, spare := range newSeats {
 		handle := (rand.Text() + rand.Text())[:handleLength]
 		sum := sha256.Sum256([]byte(handle))
 		spare.Holder = sum[:seats.HolderSize]

@@ -21,8 +21,8 @@ type Peer struct {
 
 // PeerStatus returns the other members' status from the leader's last probe, or nil on a follower.
 func (ld *Leader) PeerStatus() []Peer {
-	if seen := ld.peerStatus.Load(); seen != nil {
-		return *seen
+	if statuses := ld.peerStatus.Load(); statuses != nil {
+		return *statuses
 	}
 	return nil
 }
@@ -30,7 +30,7 @@ func (ld *Leader) PeerStatus() []Peer {
 // recordPeerStatus stores the other members' status from the leader's latest probe.
 func (ld *Leader) recordPeerStatus(answers map[string]peers.ProbeResult) {
 	lastIndex := ld.core.Raft.LastIndex()
-	var seen []Peer
+	var statuses []Peer
 	for _, m := range ld.core.Members() {
 		if string(m.ID) == ld.core.Options.ID {
 			continue
@@ -41,13 +41,13 @@ func (ld *Leader) recordPeerStatus(answers map[string]peers.ProbeResult) {
 			p.Offset = probe.ClockOffset(ld.core.Clock)
 			p.Lag = lastIndex - min(lastIndex, probe.Reply.LastIndex)
 		}
-		seen = append(seen, p)
+		statuses = append(statuses, p)
 	}
-	before := ld.peerStatus.Swap(&seen)
+	before := ld.peerStatus.Swap(&statuses)
 	if before != nil {
-		ld.logPeerChanges(*before, seen)
+		ld.logPeerChanges(*before, statuses)
 	} else {
-		ld.logPeerChanges(nil, seen)
+		ld.logPeerChanges(nil, statuses)
 	}
 }
 

@@ -10,11 +10,11 @@ import (
 // fixCounts proposes a Recount if this leader or a member has found counts in its state that don't match the stored
 // rows (rule D6). An older version would stop at that command, so fixCounts does nothing until all members are upgraded.
 func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
-	v := ld.core.View()
-	recount := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.Counts.WrongCounts(v)}
+	view := ld.core.View()
+	recount := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.Counts.WrongCounts(view)}
 	for _, probe := range answers {
 		// Use the first report of wrong counts. Skip members that have not applied the last Recount, because their reports are outdated.
-		if r := probe.Reply; len(recount.Wrong) == 0 && r.AppliedIndex >= v.CountedAt() {
+		if r := probe.Reply; len(recount.Wrong) == 0 && r.AppliedIndex >= view.CountedAt() {
 			recount.Node = r.Node
 			recount.Wrong = r.Miscounted
 		}
@@ -22,18 +22,18 @@ func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 	if len(recount.Wrong) == 0 {
 		return
 	}
-	allSupportRecount := v.Rules() >= rules.OfCounts || ld.upgrade.AwaitsRules(v)
+	allSupportRecount := view.Rules() >= rules.OfCounts || ld.upgrade.AwaitsRules(view)
 	if !allSupportRecount {
 		return
 	}
-	o, err := ld.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: recount}})
+	outcome, err := ld.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: recount}})
 	switch {
 	case err != nil:
 		ld.core.Log.Warn("the recount failed; will retry", "reason", err)
-	case o.Refusal != nil:
+	case outcome.Refusal != nil:
 		ld.core.Log.Error("the recount was rejected; this is a bug, please report it",
-			"reason", refusals.Detail(o.Refusal))
+			"reason", refusals.Detail(outcome.Refusal))
 	default:
-		ld.core.Log.Info("recount completed", "found_by", recount.Node, "index", o.Index)
+		ld.core.Log.Info("recount completed", "found_by", recount.Node, "index", outcome.Index)
 	}
 }

@@ -39,11 +39,11 @@ const (
 
 // ClusterTime returns the state's wall clock advanced by the steady time since its last entry.
 func (t *Timekeeper) ClusterTime() time.Time {
-	view, applied := t.core.Replica.LastApplied()
+	view, appliedAt := t.core.Replica.LastApplied()
 	if view.Clock().WallMs == 0 {
 		return t.core.Clock.Wall()
 	}
-	elapsed := t.core.Clock.Since(applied)
+	elapsed := t.core.Clock.Since(appliedAt)
 	// The leader's timestamps may run slow by one part in clock.Slew, so assume that they do.
 	return view.Clock().Wall().Add(elapsed - elapsed/clock.Slew)
 }
@@ -69,8 +69,8 @@ func (t *Timekeeper) isJumpPending() bool {
 // while a jump is held back. It is safe for concurrent use.
 func (t *Timekeeper) Wall() time.Time {
 	wall := t.core.Clock.Wall()
-	if now := t.ClusterTime(); t.HoldsJumpBack(now, wall) {
-		return now
+	if clusterTime := t.ClusterTime(); t.HoldsJumpBack(clusterTime, wall) {
+		return clusterTime
 	}
 	return wall
 }
@@ -79,14 +79,14 @@ func (t *Timekeeper) Wall() time.Time {
 // a jump is held back. It is 0 if the difference is harmless, or if only this node's clock is
 // wrong.
 func (t *Timekeeper) TimeAhead() time.Duration {
-	now := t.ClusterTime()
+	clusterTime := t.ClusterTime()
 	wall := t.core.Clock.Wall()
-	compared := t.core.Clock.Status()
-	ahead := now.Sub(wall)
-	if compared.Fault != nil {
+	clockStatus := t.core.Clock.Status()
+	ahead := clusterTime.Sub(wall)
+	if clockStatus.Fault != nil {
 		return 0
 	}
-	if ahead > base.ClockTolerance+compared.Limit || t.HoldsJumpBack(now, wall) {
+	if ahead > base.ClockTolerance+clockStatus.Limit || t.HoldsJumpBack(clusterTime, wall) {
 		return ahead
 	}
 	return 0
@@ -101,6 +101,6 @@ func (t *Timekeeper) NowMs(v *fsm.View) int64 {
 // LeaseNowMs returns the lease clock as it would be after an entry now. It uses the steady clock,
 // because a jump of the wall clock doesn't count against leases (rule D2).
 func (t *Timekeeper) LeaseNowMs() int64 {
-	view, applied := t.core.Replica.LastApplied()
-	return view.Clock().LeaseMs() + t.core.Clock.Since(applied).Milliseconds()
+	view, appliedAt := t.core.Replica.LastApplied()
+	return view.Clock().LeaseMs() + t.core.Clock.Since(appliedAt).Milliseconds()
 }

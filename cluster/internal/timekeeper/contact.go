@@ -60,26 +60,26 @@ func (t *Timekeeper) WatchContact() {
 	for pace.Beat(t.core.Ctx, ContactEvery) {
 		resumedAt := t.core.Clock.Pulse()
 		term := t.core.Raft.CurrentTerm()
-		at := t.core.Clock.Steady()
+		contactSteady := t.core.Clock.Steady()
 		lastContact := time.Now()
 		if t.core.Raft.State() != raft.Leader {
 			lastContact = t.core.Raft.LastContact()
-			at = at.Add(-time.Since(lastContact))
+			contactSteady = contactSteady.Add(-time.Since(lastContact))
 		}
 		leader, _ := t.core.Raft.LeaderWithID()
 		if leader == "" || lastContact.IsZero() || t.core.Raft.CurrentTerm() != term {
 			continue
 		}
-		view, applied := t.core.Replica.LastApplied()
+		view, appliedAt := t.core.Replica.LastApplied()
 		if view.Term() != term {
 			// Time doesn't count against leases until the new leader has committed its first entry.
 			continue
 		}
-		t.contact.observe(term, at)
+		t.contact.observe(term, contactSteady)
 		// After a hang of the process, the node can't tell whether there was a leader meanwhile.
-		hungSinceLastEntry := resumedAt.After(applied)
+		hungSinceLastEntry := resumedAt.After(appliedAt)
 		if !hungSinceLastEntry {
-			t.Stopwatches.recordLeader(entryOf(view), at.Sub(applied))
+			t.Stopwatches.recordLeader(entryOf(view), contactSteady.Sub(appliedAt))
 		}
 		err := t.Stopwatches.advance(t.core.Clock.Steady(), t.upgrade.AwaitsRules(view), t.isJumpPending())
 		if err != nil {

@@ -121,7 +121,7 @@ func (s *Stopwatches) advance(steady time.Time, awaitsRules, jumpPending bool) e
 	if !jumpPending {
 		s.current.JumpHeld = 0
 	}
-	r := s.current
+	readings := s.current
 	due := steady.Sub(s.savedAt) >= contactSaveEvery
 	if due {
 		s.savedAt = steady
@@ -130,7 +130,7 @@ func (s *Stopwatches) advance(steady time.Time, awaitsRules, jumpPending bool) e
 	if !due {
 		return nil
 	}
-	text, err := json.Marshal(r)
+	text, err := json.Marshal(readings)
 	if err == nil {
 		err = os.WriteFile(s.path, append(text, '\n'), 0o600)
 	}

@@ -17,9 +17,9 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// rollbackEvery is how often the log is searched for entries that prevent a rollback. It is short enough that the
+// rollbackScanInterval is how often the log is searched for entries that prevent a rollback. It is short enough that the
 // log still has all entries since the last search.
-const rollbackEvery = 2 * time.Second
+const rollbackScanInterval = 2 * time.Second
 
 // rollbackScan remembers how far the log was searched for an entry that the previous version can't read.
 type rollbackScan struct {
@@ -29,16 +29,16 @@ type rollbackScan struct {
 
 // WatchRollback searches the log in the background, so that applying an entry costs no extra time.
 func (u *Upgrade) WatchRollback() {
-	for pace.Beat(u.core.Ctx, rollbackEvery) {
-		status := u.Rollback()
+	for pace.Beat(u.core.Ctx, rollbackScanInterval) {
+		status := u.UpdateRollbackStatus()
 		if status.GetClosedBy() != "" {
 			return // a rollback never becomes possible again
 		}
 	}
 }
 
-// Rollback searches the new log entries for anything that the previous version can't read, saves what it finds, and returns whether the last upgrade can still be rolled back. If it can't, ClosedBy gives the reason. The result is nil if the node knows of no upgrade.
-func (u *Upgrade) Rollback() *clusterpb.Rollback {
+// UpdateRollbackStatus searches the new log entries for anything that the previous version can't read, saves what it finds, and returns whether the last upgrade can still be rolled back. If it can't, ClosedBy gives the reason. The result is nil if the node knows of no upgrade.
+func (u *Upgrade) UpdateRollbackStatus() *clusterpb.Rollback {
 	u.scan.mu.Lock()
 	defer u.scan.mu.Unlock()
 	previous := u.Features.PreviousVersion()
@@ -60,9 +60,9 @@ func (u *Upgrade) Rollback() *clusterpb.Rollback {
 
 // findRollbackBlocker returns the first thing that keeps the previous version from running, or "".
 func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason string, wallMs int64) {
-	v := u.core.View()
+	view := u.core.View()
 	first, _ := u.core.Store.FirstIndex() // after an error first is 0, and missing entries are skipped below
-	for index := max(first, u.scan.lastIndex+1); index <= v.Index(); index++ {
+	for index := max(first, u.scan.lastIndex+1); index <= view.Index(); index++ {
 		var entry fsmpb.Entry
 		if ok := u.readCommandEntry(index, &entry); !ok {
 			continue
@@ -73,13 +73,13 @@ func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason
 			}
 		}
 	}
-	u.scan.lastIndex = v.Index()
+	u.scan.lastIndex = view.Index()
 	// A member that joined later has an admission number in its Raft address, which old versions can't parse.
 	hasAdmission := func(m raft.Server) bool { return u.core.AdmissionOf(string(m.ID)) != 0 }
 	switch {
-	case previous.LacksRules(v.Rules()):
+	case previous.LacksRules(view.Rules()):
 		// The upgrade was finalised, but this node learnt that from a snapshot and not from the log.
-		return adoptionReason(v.Rules()), v.Clock().WallMs
+		return adoptionReason(view.Rules()), view.Clock().WallMs
 	case !previous.Admissions && slices.ContainsFunc(u.core.Members(), hasAdmission):
 		return "a node joined or was replaced", u.core.Clock.Wall().UnixMilli()
 	case previous.LacksRules(rules.OfCounts) && u.core.Options.Certificates.HasFormerAuthority():

@@ -50,11 +50,11 @@ func TestNewAuthorityPreventsRollback(t *testing.T) {
 		must(t, u.Features.Record("lyon", old, func(string) bool { return true }))
 
 		c.Options.Certificates = before
-		if r := u.Rollback(); r == nil || r.ClosedBy != "" {
+		if r := u.UpdateRollbackStatus(); r == nil || r.ClosedBy != "" {
 			t.Errorf("without %s, before the revocation: %v", lacks, r)
 		}
 		c.Options.Certificates = selfIssuing(t, next)
-		if r := u.Rollback(); (r.GetClosedBy() != "") != closes {
+		if r := u.UpdateRollbackStatus(); (r.GetClosedBy() != "") != closes {
 			t.Errorf("without %s, after the revocation: %v", lacks, r)
 		}
 		must(t, c.Store.Close())

@@ -14,13 +14,13 @@ import (
 // probeAnyNode probes each address twice: once for the expected member, and once for any node.
 // Members may have swapped addresses.
 func (w *Watcher) probeAnyNode(ctx context.Context, addresses []string) []peers.ProbeResult {
-	var found map[string]peers.ProbeResult
+	var fromAnyNode map[string]peers.ProbeResult
 	var probing sync.WaitGroup
-	probing.Go(func() { found = w.core.Peers.ProbeBy(ctx, peers.AnyNodeAt, addresses, w.core.ProbeRequest()) })
-	expected := w.core.Peers.Probe(ctx, addresses, w.core.ProbeRequest())
+	probing.Go(func() { fromAnyNode = w.core.Peers.ProbeBy(ctx, peers.AnyNodeAt, addresses, w.core.ProbeRequest()) })
+	fromMembers := w.core.Peers.Probe(ctx, addresses, w.core.ProbeRequest())
 	probing.Wait()
 	var list []peers.ProbeResult
-	for _, answers := range []map[string]peers.ProbeResult{expected, found} {
+	for _, answers := range []map[string]peers.ProbeResult{fromMembers, fromAnyNode} {
 		for _, address := range addresses {
 			probe, ok := answers[address]
 			isDuplicate := func(other peers.ProbeResult) bool { return other.Dialled == probe.Dialled }

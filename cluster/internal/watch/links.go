@@ -16,8 +16,8 @@ func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 	if result.Err == nil {
 		w.guard.HandleProbeReply(result.Reply)
 	}
-	own, _ := w.core.Identity.Cluster()
-	sameCluster := result.Err == nil && !identity.IsOtherCluster(own, result.Reply.Cluster)
+	ownCluster, _ := w.core.Identity.Cluster()
+	sameCluster := result.Err == nil && !identity.IsOtherCluster(ownCluster, result.Reply.Cluster)
 	if sameCluster {
 		w.core.Links.Merge(result.Reply, result.SentAt)
 	}

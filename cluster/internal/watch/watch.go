@@ -51,13 +51,13 @@ func (w *Watcher) WatchMembership() {
 		if w.core.Gossip != nil {
 			w.core.Gossip.Join()
 		}
-		wanted := w.core.MemberPeers()
+		peersToKeep := w.core.MemberPeers()
 		for address := range outsiders {
 			// Keep only the connections that answered. The others are dialled afresh, which avoids
 			// gRPC's backoff.
-			wanted[peers.AnyNodeAt(address)] = true
+			peersToKeep[peers.AnyNodeAt(address)] = true
 		}
-		if err := w.core.Peers.KeepOnly(wanted); err != nil {
+		if err := w.core.Peers.KeepOnly(peersToKeep); err != nil {
 			w.core.Log.Debug("closing connections", "reason", err)
 		}
 		if w.core.Removed.Load() {

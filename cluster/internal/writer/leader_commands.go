@@ -25,11 +25,11 @@ func (w *Writer) ProposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *fai
 	if fault := w.trials.tryCommand(term, view, c, w.timekeeper.NowMs(view)); fault != nil {
 		return nil, fault
 	}
-	done, fault := w.Commit(term, []*fsmpb.Command{c}, nil)
+	applied, fault := w.Commit(term, []*fsmpb.Command{c}, nil)
 	if fault != nil {
 		return nil, fault
 	}
-	return done.Outcomes[0], nil
+	return applied.Outcomes[0], nil
 }
 
 // trialRuns keeps a leader from repeatedly writing an entry that crashes the state machine. For example, if ending

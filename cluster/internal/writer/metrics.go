@@ -16,14 +16,14 @@ func (w *Writer) recordMetrics(body *fsmpb.Body, o *fsmpb.Outcome, err *failure.
 		return
 	}
 	// A bulk command counts once itself, and once for each of its items.
-	bulk := o.GetBulk().GetOutcomes()
+	itemOutcomes := o.GetBulk().GetOutcomes()
 	items := body.GetBulk().GetItems()
 	w.countOutcome(body, o)
-	if len(bulk) != len(items) {
+	if len(itemOutcomes) != len(items) {
 		return
 	}
 	for i, item := range items {
-		w.countOutcome(item, bulk[i])
+		w.countOutcome(item, itemOutcomes[i])
 	}
 }
 

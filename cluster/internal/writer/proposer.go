@@ -60,9 +60,9 @@ const (
 	// maxEntriesInFlight is how many of the leader's batches are in Raft at a time on a fast network.
 	// The next batch fills up meanwhile.
 	maxEntriesInFlight = 1
-	// maxFramesInFlight is how many forwarded batches a follower has in flight to the leader. The leader commits
+	// maxForwardsInFlight is how many forwarded batches a follower has in flight to the leader. The leader commits
 	// one entry at a time, so a second batch would mostly wait, and both would be half the size.
-	maxFramesInFlight = 1
+	maxForwardsInFlight = 1
 )
 
 // Start opens the queues for writes.
@@ -80,7 +80,7 @@ func (w *Writer) Start() {
 	)
 	w.forwards = batcher.New(
 		o.Queue,
-		maxFramesInFlight,
+		maxForwardsInFlight,
 		core.SlowBatch,
 		o.BatchCommands,
 		o.BatchBytes,
@@ -118,8 +118,8 @@ type proposal struct {
 	deadline  time.Time
 	// mayWait is set for a renewal that waits for others. Latency metrics leave it out.
 	mayWait bool
-	// queued is when the proposal was created.
-	queued time.Time
+	// queuedAt is when the proposal was created.
+	queuedAt time.Time
 	// span is the caller's span or the forwarding span. It is nil if the command is not traced.
 	span trace.Span
 	// done receives the answer. It is buffered, so that sending doesn't block if the caller has
@@ -134,7 +134,7 @@ type answer struct {
 }
 
 func newProposal(p roles.Principal, c *fsmpb.Command, deadline time.Time) *proposal {
-	return &proposal{principal: p, command: c, deadline: deadline, queued: time.Now(), done: make(chan answer, 1)}
+	return &proposal{principal: p, command: c, deadline: deadline, queuedAt: time.Now(), done: make(chan answer, 1)}
 }
 
 func (p *proposal) size() int {
@@ -164,14 +164,14 @@ func (w *Writer) proposeBatch(batch []*proposal) {
 		commands[i] = p.command
 	}
 	traced := w.traceEntry(batch)
-	done, err := w.Commit(w.core.LeaderTerm.Load(), commands, traced)
+	applied, err := w.Commit(w.core.LeaderTerm.Load(), commands, traced)
 	traced.end(err)
 	if err != nil {
 		failAll(batch, err)
 		return
 	}
 	for i, p := range batch {
-		p.done <- answer{outcome: done.Outcomes[i]}
+		p.done <- answer{outcome: applied.Outcomes[i]}
 	}
 }
 
@@ -195,7 +195,7 @@ func (w *Writer) startBatch(batch []*proposal, size interface{ Observe(float64) 
 	now := time.Now()
 	for _, p := range batch {
 		if !p.mayWait {
-			w.core.Metrics.QueueWait.Observe(now.Sub(p.queued).Seconds())
+			w.core.Metrics.QueueWait.Observe(now.Sub(p.queuedAt).Seconds())
 		}
 	}
 	size.Observe(float64(len(batch)))
@@ -229,14 +229,14 @@ func (w *Writer) Commit(term uint64, commands []*fsmpb.Command, traced *entryTra
 	if fault != nil {
 		return nil, fault
 	}
-	done, fault := w.awaitEntry(entry, future, traced)
-	if fault == nil && done.View.Clock().WallMs > entry.WallMs {
+	applied, fault := w.awaitEntry(entry, future, traced)
+	if fault == nil && applied.View.Clock().WallMs > entry.WallMs {
 		// A restored backup can bring a later time, and no lease would expire until this leader's timestamps reached it.
 		w.stamping.Lock()
 		defer w.stamping.Unlock()
 		w.core.Clock.AdvanceTo(w.core.View().Clock().WallMs)
 	}
-	return done, fault
+	return applied, fault
 }
 
 // awaitEntry waits for an entry that Raft has accepted, and returns its outcomes.
@@ -250,16 +250,16 @@ func (w *Writer) awaitEntry(
 	}
 	// gofail: var afterCommit struct{}
 	w.core.Metrics.Commit.Observe(time.Since(began).Seconds())
-	done, err := replica.AppliedOf(future)
+	applied, err := replica.AppliedOf(future)
 	if err != nil {
 		return nil, failure.Errorf(failure.OutcomeUnknown, "This node failed while applying the log entry: %v", err)
 	}
-	traced.recordApplied(future.Index(), entry.Term, done)
+	traced.recordApplied(future.Index(), entry.Term, applied)
 	// Record this here and not in Apply, which runs on every node and again after a restart.
-	for _, ms := range done.Waits {
+	for _, ms := range applied.Waits {
 		w.core.Metrics.TicketWait.Observe(float64(ms) / 1000)
 	}
-	return done, nil
+	return applied, nil
 }
 
 // stampAndApply stamps an entry and hands it to Raft. The lock keeps entries in the order of their
@@ -329,13 +329,13 @@ func (w *Writer) awaitAnswer(ctx context.Context, p *proposal) answer {
 
 // dropUnreadable refuses the proposals that some voter can't read, and returns the others.
 func (w *Writer) dropUnreadable(batch []*proposal) []*proposal {
-	g := w.upgrade.Gate()
-	if g == nil {
+	gate := w.upgrade.Gate()
+	if gate == nil {
 		return batch
 	}
 	kept := batch[:0]
 	for _, p := range batch {
-		if fault := g.CheckEncoded(p.command); fault != nil {
+		if fault := gate.CheckEncoded(p.command); fault != nil {
 			p.done <- answer{err: fault}
 		} else {
 			kept = append(kept, p)

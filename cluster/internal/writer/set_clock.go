@@ -56,15 +56,15 @@ func (w *Writer) setClock(term uint64, c *fsmpb.Command) answer {
 	if fault != nil {
 		return answer{err: fault}
 	}
-	done, fault := w.awaitEntry(entry, future, nil)
+	applied, fault := w.awaitEntry(entry, future, nil)
 	if fault != nil {
 		return answer{err: fault}
 	}
-	w.core.Clock.ContinueFrom(done.View.Clock().WallMs)
-	o := done.Outcomes[0]
-	if change := o.GetClockSet(); change.GetFromMs() != change.GetToMs() && !o.Repeated {
+	w.core.Clock.ContinueFrom(applied.View.Clock().WallMs)
+	outcome := applied.Outcomes[0]
+	if change := outcome.GetClockSet(); change.GetFromMs() != change.GetToMs() && !outcome.Repeated {
 		w.core.Log.Warn("the cluster's time was set",
 			"from", time.UnixMilli(change.FromMs).UTC(), "to", time.UnixMilli(change.ToMs).UTC(), "actor", c.Actor)
 	}
-	return answer{outcome: o}
+	return answer{outcome: outcome}
 }

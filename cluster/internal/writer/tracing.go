@@ -87,7 +87,7 @@ func (w *Writer) traceWait(batch []*proposal) {
 	}
 	for _, p := range batch {
 		if p.span != nil {
-			_, span := w.core.Options.Tracer.Start(p.context(), spanBatch, trace.WithTimestamp(p.queued))
+			_, span := w.core.Options.Tracer.Start(p.context(), spanBatch, trace.WithTimestamp(p.queuedAt))
 			span.End()
 		}
 	}
