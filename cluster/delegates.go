@@ -55,7 +55,8 @@ func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.standby.Ex
 // MayResume reports whether a new program may start with an existing lease while this node is isolated (rule S7).
 func (n *Node) MayResume(lease uint64) bool { return n.grace.HomeNode.MayResume(lease) }
 
-// GrantedStandby returns the standby leases that this node has granted, but not yet reported to the cluster. Standby seats are set aside for a node, so that it can grant them while it is isolated.
+// GrantedStandby returns the standby leases that this node has granted, but not yet reported to the cluster. Standby
+// seats are set aside for a node, so that it can grant them while it is isolated.
 func (n *Node) GrantedStandby() []uint64 { return n.standby.Granted() }
 
 // GrantStandby answers a checkout with a standby seat while this node is isolated (rule S10).
@@ -68,8 +69,8 @@ func (n *Node) IsHomeNodeReachable(ctx context.Context, homeNode string) bool {
 	return n.grace.IsReachable(ctx, homeNode)
 }
 
-// SitesInGracePeriod returns the sites whose seats are in the partition grace period, as far as this node knows. selfIsolated
-// is true if this node is isolated itself.
+// SitesInGracePeriod returns the sites whose seats are in the partition grace period, as far as this node knows.
+// selfIsolated is true if this node is isolated itself.
 func (n *Node) SitesInGracePeriod() (sites []partitiongrace.Site, selfIsolated bool) {
 	return n.grace.SitesInGracePeriod()
 }
@@ -84,7 +85,8 @@ func (n *Node) ProposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Comma
 	return n.writer.ProposeFor(ctx, p, c)
 }
 
-// ProposePatiently is like ProposeFor, but a renewal may wait up to a second to share a Raft log entry with other renewals.
+// ProposePatiently is like ProposeFor, but a renewal may wait up to a second to share a Raft log entry with other
+// renewals.
 func (n *Node) ProposePatiently(ctx context.Context, p roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
 	return n.writer.ProposePatiently(ctx, p, c)
 }
@@ -129,7 +131,8 @@ func (n *Node) Handle(actor, requestID string, item int) (string, error) {
 	return n.keys.Handle(actor, requestID, item)
 }
 
-// Sign calls sign with the signing key that is current in v, so that the signature can be verified with the keys in the same view.
+// Sign calls sign with the signing key that is current in v, so that the signature can be verified with the keys in
+// the same view.
 func (n *Node) Sign(v *fsm.View, sign func(crypto.Signer) (string, error)) (string, error) {
 	return n.keys.Sign(v, sign)
 }

@@ -101,8 +101,8 @@ func TestAnchorRidesOutTheLossOfTheMajority(t *testing.T) {
 		lyon.stop()
 		lyon.start()
 		extend("after a restart")
-		if sites, here := lyon.node.SitesInGracePeriod(); len(sites) != 1 || sites[0].Site != "lyon" || sites[0].Seats != 1 ||
-			!here {
+		sites, here := lyon.node.SitesInGracePeriod()
+		if len(sites) != 1 || sites[0].Site != "lyon" || sites[0].Seats != 1 || !here {
 			t.Errorf("Lyon shows %+v, %t", sites, here)
 		}
 
@@ -133,7 +133,8 @@ func TestSeatsOfAReplacedNode(t *testing.T) {
 		}
 		kept := func(gone bool) func() error {
 			return func() error {
-				if sites, _ := leader.node.SitesInGracePeriod(); len(sites) != 1 || sites[0].Seats != 2 || sites[0].Gone != gone {
+				sites, _ := leader.node.SitesInGracePeriod()
+				if len(sites) != 1 || sites[0].Seats != 2 || sites[0].Gone != gone {
 					return fmt.Errorf("the leader shows %+v", sites)
 				}
 				return nil

@@ -316,7 +316,8 @@ func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, er
 	return n.writer.DryRun(view, c)
 }
 
-// watchCounts regularly checks that the counters in this node's state match its stored data, once the node has caught up (rule D6).
+// watchCounts regularly checks that the counters in this node's state match its stored data, once the node has caught
+// up (rule D6).
 func (n *Node) watchCounts() {
 	n.core.Replica.Counts.Watch(n.core.Ctx, func() *fsm.View {
 		if n.Ready() != nil {

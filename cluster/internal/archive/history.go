@@ -120,7 +120,8 @@ func (a *Archive) signTrail(end history.Checkpoint) (string, error) {
 	return c.Sign(key)
 }
 
-// eraseLog replaces all log entries and snapshots before index with a new snapshot. Raft's files would otherwise still contain the personal data that has been erased from the state.
+// eraseLog replaces all log entries and snapshots before index with a new snapshot. Raft's files would otherwise
+// still contain the personal data that has been erased from the state.
 func (a *Archive) eraseLog(index uint64) error {
 	snapshots, err := a.core.Snapshots.List()
 	if err == nil && (len(snapshots) == 0 || snapshots[0].Index < index) {

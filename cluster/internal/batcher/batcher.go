@@ -28,7 +28,9 @@ const (
 type Batcher[T any] struct {
 	// queue holds the waiting items. Offer fails when it is full.
 	queue chan T
-	// slots and inFlight are semaphores, and a batch needs a place in both to start. It keeps its place in inFlight until it is flushed. When the latency is high, it gives up its place in slots early, so that the next batch can start.
+	// slots and inFlight are semaphores, and a batch needs a place in both to start. It keeps its place in inFlight
+	// until it is flushed. When the latency is high, it gives up its place in slots early, so that the next batch can
+	// start.
 	slots, inFlight chan struct{}
 	// slowAfter is how long a batch holds back the next one when the latency is high. A batch that
 	// takes longer counts as slow.
@@ -94,7 +96,8 @@ func (b *Batcher[T]) Offer(item T) bool {
 	return true
 }
 
-// isFull reports whether enough items are queued to fill a batch. The batch's first item is not in the queue, because run has already taken it.
+// isFull reports whether enough items are queued to fill a batch. The batch's first item is not in the queue, because
+// run has already taken it.
 func (b *Batcher[T]) isFull() bool { return len(b.queue) >= min(b.maxItems-1, cap(b.queue)) }
 
 // Waiting returns how many items are queued.

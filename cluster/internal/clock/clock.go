@@ -73,8 +73,8 @@ type Clock struct {
 	comparedWall   time.Time                // wall time of the last comparison
 	fault          *failure.Error
 
-	// smoothed is the time used for stamps. It advances with the steady clock, so it doesn't follow the wall clock backwards. It had this value when the steady clock read
-	// smoothedAt.
+	// smoothed is the time used for stamps. It advances with the steady clock, so it doesn't follow the wall clock
+	// backwards. It had this value when the steady clock read smoothedAt.
 	smoothed, smoothedAt time.Time
 	// unreportedJumpMs is the part of a jump that no entry has reported yet, in milliseconds.
 	unreportedJumpMs int64
@@ -83,7 +83,8 @@ type Clock struct {
 	lastPulse, resumedAt time.Time
 }
 
-// Slew sets the rate at which stamps that are ahead of the wall clock fall back to it: by one second in every Slew seconds. adjtime(3) uses the same rate.
+// Slew sets the rate at which stamps that are ahead of the wall clock fall back to it: by one second in every Slew
+// seconds. adjtime(3) uses the same rate.
 const Slew = 2000
 
 // New returns a Clock that reads source, and may differ from other nodes by up to maxSkew.
@@ -168,7 +169,8 @@ func (c *Clock) Since(t time.Time) time.Duration { return c.Steady().Sub(t) }
 //
 // Normally this is the wall time. If the wall clock is behind earlier stamps, from this leader or another, the
 // stamps keep advancing at almost full speed until it catches up. Stopping them would make leases last longer (rule
-// D2). If the wall clock is ahead, the stamp jumps forward to it, unless c.HoldsJumpBack returns true. jumpMs is the size of the jump, which doesn't count against leases.
+// D2). If the wall clock is ahead, the stamp jumps forward to it, unless c.HoldsJumpBack returns true. jumpMs is the
+// size of the jump, which doesn't count against leases.
 func (c *Clock) Stamp() (ms, jumpMs int64, fault *failure.Error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

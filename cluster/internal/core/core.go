@@ -56,7 +56,8 @@ type Core struct {
 	// RunningRaft is the same as Raft, but safe to read from goroutines that Raft starts before
 	// that field is set.
 	RunningRaft atomic.Pointer[raft.Raft]
-	// LeaderTerm is the Raft term in which this node is the leader. It is 0 until the node is ready to accept writes in that term, and on followers.
+	// LeaderTerm is the Raft term in which this node is the leader. It is 0 until the node is ready to accept writes
+	// in that term, and on followers.
 	LeaderTerm atomic.Uint64
 	Stopping   atomic.Bool
 	Removed    atomic.Bool

@@ -101,8 +101,10 @@ type Options struct {
 
 // SecretFiles are the files with the secrets that all nodes share.
 type SecretFiles interface {
-	// Replace overwrites secret files, and makes the node use the new secrets. Each key of files is the name of the setting that holds the file's path.
+	// Replace overwrites secret files, and makes the node use the new secrets. Each key of files is the name of the
+	// setting that holds the file's path.
 	Replace(files map[string][]byte) error
-	// Describe returns the CA certificates that the node trusts, in PEM, and any reason why Replace would not take effect.
+	// Describe returns the CA certificates that the node trusts, in PEM, and any reason why Replace would not take
+	// effect.
 	Describe() (authorities []byte, obstacle error)
 }

@@ -13,7 +13,8 @@ type Safeguards struct {
 	Backup      time.Time
 	BackupEvery time.Duration
 	BackupFault string
-	// Copies is set if the node is configured to copy its backups off the machine. Copy is the time of the last copy, and CopyFault says why the last attempt failed.
+	// Copies is set if the node is configured to copy its backups off the machine. Copy is the time of the last copy,
+	// and CopyFault says why the last attempt failed.
 	Copies    bool
 	Copy      time.Time
 	CopyFault string

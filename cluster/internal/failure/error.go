@@ -152,7 +152,8 @@ func LostQuorum(kind Code, detail string) *Error {
 const RecoverAdvice = "Stop a node that still has its data, and run `licet cluster recover --config FILE` on it, " +
 	"as described in docs/backup.md."
 
-// Alone returns the node's site and for how long it has been isolated. The duration is 0 unless the error comes from Isolated.
+// Alone returns the node's site and for how long it has been isolated. The duration is 0 unless the error comes from
+// Isolated.
 func (e *Error) Alone() (site string, since time.Duration) { return e.site, e.isolatedFor }
 
 // Error returns a sentence that explains the failure, with the relevant numbers.

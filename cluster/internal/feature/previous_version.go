@@ -21,7 +21,8 @@ type PreviousVersion struct {
 	Announcement
 	// UpgradedTo is the version that wrote this record. A later upgrade starts afresh.
 	UpgradedTo string `json:"successor"`
-	// ClosedBy names the first write that the previous version can't read, and that therefore blocks a rollback. ClosedMs is the time of that write. Both are empty while a rollback is possible.
+	// ClosedBy names the first write that the previous version can't read, and that therefore blocks a rollback.
+	// ClosedMs is the time of that write. Both are empty while a rollback is possible.
 	ClosedBy string `json:"closed_by,omitempty"`
 	ClosedMs int64  `json:"closed_ms,omitempty"`
 }

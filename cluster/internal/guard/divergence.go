@@ -28,7 +28,8 @@ type comparisons struct {
 	fault atomic.Pointer[failure.Error]
 }
 
-// comparison is the latest result for one member. The admission number tells the member from earlier nodes with the same id.
+// comparison is the latest result for one member. The admission number tells the member from earlier nodes with the
+// same id.
 type comparison struct {
 	admission, index uint64
 	differs          bool
@@ -36,7 +37,8 @@ type comparison struct {
 	serves bool
 }
 
-// compareState compares a member's state with this node's, if both have a digest for the same index. It then decides again whether this node may serve.
+// compareState compares a member's state with this node's, if both have a digest for the same index. It then decides
+// again whether this node may serve.
 func (g *Guard) compareState(reply *clusterpb.ProbeReply) {
 	index := reply.AppliedIndex
 	theirDigest := reply.Digest
@@ -57,7 +59,12 @@ func (g *Guard) compareState(reply *clusterpb.ProbeReply) {
 		id := string(m.ID)
 		_, admission := core.SplitAdmission(m.Address)
 		if id == reply.Node && admission == reply.Admission {
-			results[id] = comparison{admission: admission, index: index, differs: ownDigest != theirDigest, serves: !reply.Differs}
+			results[id] = comparison{
+				admission: admission,
+				index:     index,
+				differs:   ownDigest != theirDigest,
+				serves:    !reply.Differs,
+			}
 		} else if last, ok := c.byMember[id]; ok && last.admission == admission {
 			results[id] = last
 		}

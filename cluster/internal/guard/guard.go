@@ -37,7 +37,8 @@ type Guard struct {
 	Outsiders Outsiders
 	// comparisons tracks whether the members' states match.
 	comparisons comparisons
-	// resumed is set only if this process runs on a copied data directory that has taken the original's place (see resume.go).
+	// resumed is set only if this process runs on a copied data directory that has taken the original's place (see
+	// resume.go).
 	resumed atomic.Pointer[Resumption]
 }
 

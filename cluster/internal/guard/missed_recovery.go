@@ -9,7 +9,8 @@ import (
 
 // checkMissedRecovery returns an error if a probe reply shows that this node's cluster was recovered without it.
 // `licet cluster recover` makes one node the only member after the quorum is lost. If the other members came back
-// and carried on, there would be two clusters with the same seats, so they must stop. The data directory is then marked, so that the node can't start again.
+// and carried on, there would be two clusters with the same seats, so they must stop. The data directory is then
+// marked, so that the node can't start again.
 func (g *Guard) checkMissedRecovery(reply *clusterpb.ProbeReply) error {
 	ownRecovery := g.core.Identity.Recovery()
 	theirRecovery := identity.RecoveryOf(reply.Recovery)

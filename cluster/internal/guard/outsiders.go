@@ -13,7 +13,8 @@ import (
 
 // A node with an empty disk knows only the peers in its configuration, and those may be empty too.
 // A node that a recovery left behind knows only the former members. Neither can find the cluster,
-// so the cluster probes them every second. They probe back, and decide from the reply what to do. A "caller" is a node that has probed this one, and waits to be probed in return.
+// so the cluster probes them every second. They probe back, and decide from the reply what to do. A "caller" is a
+// node that has probed this one, and waits to be probed in return.
 
 // maxCallers limits how many nodes can wait to be called back.
 const maxCallers = 32

@@ -14,7 +14,8 @@ import (
 // Nodes exchange their status in probes. This file writes the membership fields of a probe reply, and checks other
 // nodes' replies for signs that this node must stop, or that the other node belongs to another cluster.
 
-// HandleProbeReply stops this node if a reply shows that the cluster continues without it. If the reply comes from this node's cluster, it records the sender's status and compares the two states.
+// HandleProbeReply stops this node if a reply shows that the cluster continues without it. If the reply comes from
+// this node's cluster, it records the sender's status and compares the two states.
 func (g *Guard) HandleProbeReply(reply *clusterpb.ProbeReply) {
 	if g.core.RunningRaft.Load() == nil {
 		return // during start-up, CheckDataIsCurrent checks the replies
@@ -35,12 +36,14 @@ func (g *Guard) HandleProbeReply(reply *clusterpb.ProbeReply) {
 	g.compareState(reply)
 }
 
-// wasLeftBehind reports whether a reply comes from a member that `licet cluster recover` dropped, and that still has its data from before the recovery.
+// wasLeftBehind reports whether a reply comes from a member that `licet cluster recover` dropped, and that still has
+// its data from before the recovery.
 func (g *Guard) wasLeftBehind(reply *clusterpb.ProbeReply) bool {
 	return g.core.Identity.WasDropped(reply.Node) && reply.Recovery.GetAtMs() < g.core.Identity.Recovery().AtMs
 }
 
-// recordForeignNode keeps Raft away from a member's address while another cluster answers there. Raft connections also carry the cluster id for this purpose (see Greet), but older versions neither send nor check it.
+// recordForeignNode keeps Raft away from a member's address while another cluster answers there. Raft connections
+// also carry the cluster id for this purpose (see Greet), but older versions neither send nor check it.
 func (g *Guard) recordForeignNode(reply *clusterpb.ProbeReply, foreign bool) {
 	if !foreign {
 		g.Outsiders.foreign.Delete(reply.Node)
@@ -69,7 +72,8 @@ func (g *Guard) checkSuperseded(reply *clusterpb.ProbeReply) error {
 // checkDuplicateCluster returns an error if this node created a second cluster while the first couldn't reach it.
 // Cluster ids start with a timestamp, so the smaller id is the older cluster.
 //
-// A cluster with contracts may be the intended replacement for a lost one. A node of such a cluster stops only if the older cluster's leader has not removed it, and its data directory stays usable.
+// A cluster with contracts may be the intended replacement for a lost one. A node of such a cluster stops only if the
+// older cluster's leader has not removed it, and its data directory stays usable.
 func (g *Guard) checkDuplicateCluster(ownCluster string, reply *clusterpb.ProbeReply) error {
 	theirsIsNewer := reply.Cluster > ownCluster
 	knowsThisNode := reply.Member || reply.Former
@@ -141,8 +145,8 @@ func (g *Guard) recordReply(reply *clusterpb.ProbeReply) {
 	for _, m := range servers {
 		members[string(m.ID)] = true
 	}
-	// A node without members is still creating or joining a cluster. It records which features its peers support, so that
-	// a new cluster starts with the newest rules even if its first leader misses a probe.
+	// A node without members is still creating or joining a cluster. It records which features its peers support, so
+	// that a new cluster starts with the newest rules even if its first leader misses a probe.
 	isRelevant := func(id string) bool { return members[id] || len(members) == 0 }
 	if !isRelevant(reply.Node) || reply.Node == g.core.Options.ID {
 		return

@@ -33,7 +33,8 @@ type Progress struct {
 	nodes map[string]MemberProgress
 }
 
-// MemberProgress is a node's term and applied index. The admission number tells the node from earlier ones with the same id.
+// MemberProgress is a node's term and applied index. The admission number tells the node from earlier ones with the
+// same id.
 type MemberProgress struct{ admission, term, Index uint64 }
 
 // record records the progress that a node has reported, and forgets former members.

@@ -48,7 +48,8 @@ func (g *Guard) logRejection(node string) {
 }
 
 // AuthoriseCall is a gRPC interceptor that refuses excluded nodes. They may still call Probe and Join, so that they
-// learn that they were removed, and HandOverSeats, so that their seats are freed. It also refuses most calls from nodes of other clusters.
+// learn that they were removed, and HandOverSeats, so that their seats are freed. It also refuses most calls from
+// nodes of other clusters.
 func (g *Guard) AuthoriseCall(
 	ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler,
 ) (any, error) {

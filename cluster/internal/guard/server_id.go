@@ -58,7 +58,8 @@ func (g *Guard) acceptsRaftFrom(conn net.Conn) bool {
 	node, greeting := identifyPeer(conn)
 	var expectedAdmission, senderAdmission uint64
 	var senderCluster string
-	// Versions without admission numbers send no greeting. Both numbers then stay 0, as for the nodes that created the cluster.
+	// Versions without admission numbers send no greeting. Both numbers then stay 0, as for the nodes that created
+	// the cluster.
 	_, _ = fmt.Sscanf(greeting, "%d.%d.%s", &expectedAdmission, &senderAdmission, &senderCluster)
 	cluster, _ := g.core.Identity.Cluster()
 	awaitedLeader := g.awaitedLeader()
@@ -95,7 +96,8 @@ func (g *Guard) checkReplaced(reply *clusterpb.ProbeReply) error {
 }
 
 // checkMembership stops this node if a probe reply shows that it was replaced or rolled back. It also accepts
-// former members that have been added again. Otherwise, if such a member became the leader, this node would refuse the very log entries that announce its return.
+// former members that have been added again. Otherwise, if such a member became the leader, this node would refuse
+// the very log entries that announce its return.
 func (g *Guard) checkMembership(reply *clusterpb.ProbeReply) {
 	if err := g.checkReplaced(reply); err != nil {
 		g.core.Fail(errors.Join(err, g.core.Identity.MarkLeft()))

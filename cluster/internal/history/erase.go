@@ -69,7 +69,8 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 	}
 	k.maintenance.stats.ClearCaches()
 	if lastDeleted > 0 {
-		// Reports start from a snapshot of the seats in use. The snapshots may have been deleted with the entries, so ask for a new one.
+		// Reports start from a snapshot of the seats in use. The snapshots may have been deleted with the entries, so
+		// ask for a new one.
 		k.maintenance.saveNeededAt.Store(lastEntry)
 	}
 	text, err := json.Marshal(erasureProgress{index, max(progress.Row, nameEraser.Last())})

@@ -26,8 +26,9 @@ const syncEvery = 5 * time.Second
 // checkpointEvery is how often new entries are signed. A node also signs the remaining entries when it stops.
 const checkpointEvery = time.Hour
 
-// Keeper copies audit entries from views (immutable versions of the state, which hold only the recent entries) into the node's files, in its own goroutine. Entries are numbered; other packages call an entry a "row" or a "write". The apply loop only hands it
-// views, and blocks only if entries would otherwise be lost.
+// Keeper copies audit entries from views (immutable versions of the state, which hold only the recent entries) into
+// the node's files, in its own goroutine. Entries are numbered; other packages call an entry a "row" or a "write".
+// The apply loop only hands it views, and blocks only if entries would otherwise be lost.
 type Keeper struct {
 	files trailFiles
 	dir   string
@@ -152,7 +153,8 @@ func (k *Keeper) Submit(v *fsm.View, outcomes ...*fsmpb.Outcome) error {
 	return nil
 }
 
-// wouldLoseEntries reports whether the pending view has unwritten entries that v no longer holds. The caller holds k.mu.
+// wouldLoseEntries reports whether the pending view has unwritten entries that v no longer holds. The caller holds
+// k.mu.
 func (k *Keeper) wouldLoseEntries(v *fsm.View) bool {
 	nextToWrite := k.taken + 1
 	return k.pending != nil && v.OldestWrite() > nextToWrite

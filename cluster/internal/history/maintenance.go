@@ -35,7 +35,8 @@ const (
 )
 
 // maintenanceState tracks the index, the saved seats and the hourly statistics that accompany the audit trail. They
-// let a query avoid reading the whole trail. A "save" is a file that lists the seats in use at one audit entry, from which a report can start.
+// let a query avoid reading the whole trail. A "save" is a file that lists the seats in use at one audit entry, from
+// which a report can start.
 type maintenanceState struct {
 	// outcomes caches the newest commands' outcomes, so that the index and the statistics needn't decode them
 	// again.
@@ -125,7 +126,8 @@ func (state *maintenanceState) needsSave() bool {
 	return max(state.saveNeededAt.Load(), state.stats.NeededSnapshot()) > state.saved.Load()
 }
 
-// compactAndIndex compacts (in package audit, "packs") and indexes the files. It does not touch the disk of an idle node.
+// compactAndIndex compacts (in package audit, "packs") and indexes the files. It does not touch the disk of an idle
+// node.
 func (k *Keeper) compactAndIndex(v *fsm.View, yield func() error) error {
 	state := k.maintenance
 	last, _, _ := v.Chain()

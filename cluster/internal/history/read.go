@@ -12,7 +12,8 @@ import (
 )
 
 // Entries returns up to limit audit entries that follow entry number after. It reads them from the view, or from
-// this node's files if the view no longer holds them. It skips entries that are in neither. A trail.Write is one audit entry.
+// this node's files if the view no longer holds them. It skips entries that are in neither. A trail.Write is one
+// audit entry.
 func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*trail.Write, error) {
 	oldestInView := v.OldestWrite()
 	allInView := after+1 >= oldestInView
@@ -37,7 +38,8 @@ func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit i
 	}
 	recent := k.signErased(v, v.WritesAfter(oldestInView-1, limit-len(entries)))
 	if firstCompacted < oldestInView && len(recent) > 0 {
-		// Compaction has removed the entries just before the view's oldest one. In the files, that entry has a Fold, which records how many were removed. The view's version lacks the Fold, so add it to a copy.
+		// Compaction has removed the entries just before the view's oldest one. In the files, that entry has a Fold,
+		// which records how many were removed. The view's version lacks the Fold, so add it to a copy.
 		_, _, precedingHash := v.Chain()
 		recent[0] = new(*recent[0])
 		recent[0].Fold = &trail.Fold{Rows: oldestInView - firstCompacted, Before: precedingHash}

@@ -27,9 +27,11 @@ type leaseClock struct {
 	// downtimeUnknown is set if the wall clock went back while the node was down, so the length of the outage is
 	// unknown.
 	downtimeUnknown bool
-	// applied is the last log entry that the previous process recorded as applied. lastCommit is the last entry that made this node a lease's home node.
+	// applied is the last log entry that the previous process recorded as applied. lastCommit is the last entry that
+	// made this node a lease's home node.
 	applied, lastCommit Entry
-	// lapsedMs is set if the node was down for longer than any extension lasts. Leases that ended by this time on the lease clock are no longer extended. The next committed request resets it.
+	// lapsedMs is set if the node was down for longer than any extension lasts. Leases that ended by this time on the
+	// lease clock are no longer extended. The next committed request resets it.
 	lapsedMs int64
 	// extendedUntil is when the extensions since the last committed renewal run out.
 	extendedUntil time.Time
@@ -53,7 +55,8 @@ func (c *leaseClock) restore(options Options, saved record) {
 		return
 	}
 	c.leaseMs = saved.LeaseMs + withDrift(downtime).Milliseconds()
-	// downtime is an upper bound. For the lower bound, assume the opposite clock skew, and that the node kept running for a while after it last saved the record.
+	// downtime is an upper bound. For the lower bound, assume the opposite clock skew, and that the node kept running
+	// for a while after it last saved the record.
 	minDowntime := downtime - 2*options.Skew() - saveEvery
 	if minDowntime > saved.LongestExtension {
 		c.lapsedMs = saved.LeaseMs + minDowntime.Milliseconds()

@@ -92,7 +92,8 @@ type HomeNode struct {
 	writtenVersion atomic.Uint64
 	write          func(path string, text []byte) error
 
-	// mu guards the fields below, and is never held while the file is written. The node obeys a change of the record at once, but sends no reply that depends on the change until it is on disk.
+	// mu guards the fields below, and is never held while the file is written. The node obeys a change of the record
+	// at once, but sends no reply that depends on the change until it is on disk.
 	mu        sync.Mutex
 	current   record
 	updatedAt time.Time
@@ -197,7 +198,8 @@ func (h *HomeNode) extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, ui
 }
 
 // MayResume reports whether a new program may start with a lease (rule S7). A node that has restarted during a
-// partition may have an old copy of its disk, with leases whose end it has confirmed since. So until its first commit, it trusts only the leases that a running program has renewed.
+// partition may have an old copy of its disk, with leases whose end it has confirmed since. So until its first
+// commit, it trusts only the leases that a running program has renewed.
 func (h *HomeNode) MayResume(lease uint64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

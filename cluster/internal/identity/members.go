@@ -65,8 +65,8 @@ func (i *Identity) ClearExclusions(index uint64, members []string) error {
 	return i.save()
 }
 
-// Admission returns the number that tells this node from earlier ones with the same id. It is 0 for the nodes that created the cluster, and
-// for a node without a cluster.
+// Admission returns the number that tells this node from earlier ones with the same id. It is 0 for the nodes that
+// created the cluster, and for a node without a cluster.
 func (i *Identity) Admission() uint64 {
 	i.mu.Lock()
 	defer i.mu.Unlock()

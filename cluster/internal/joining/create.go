@@ -22,7 +22,8 @@ import (
 // The empty node with the lowest id, the founder, creates a new cluster. It first collects a promise from each of
 // the other nodes to join this cluster and no other, so that two founders can't both succeed.
 
-// createIfLowestID creates the cluster if this node has the lowest id among the nodes that take part. It returns a status for the log, or "" if it has created the cluster.
+// createIfLowestID creates the cluster if this node has the lowest id among the nodes that take part. It returns a
+// status for the log, or "" if it has created the cluster.
 func (j *Joiner) createIfLowestID(ctx context.Context, emptyNodes []*clusterpb.ProbeReply) string {
 	slices.SortFunc(emptyNodes, func(a, b *clusterpb.ProbeReply) int { return strings.Compare(a.Node, b.Node) })
 	others := emptyNodes[:j.core.Options.Expect-1]

@@ -100,8 +100,8 @@ func signingKeysOf(reply *clusterpb.JoinReply) (signingkey.Set, error) {
 	return signingkey.New(key, reply.Derivation)
 }
 
-// askToJoin sends a join request. The leader may first offer an admission number, which tells this node from earlier ones with the same id. askToJoin then saves the number and
-// asks again.
+// askToJoin sends a join request. The leader may first offer an admission number, which tells this node from earlier
+// ones with the same id. askToJoin then saves the number and asks again.
 func (j *Joiner) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.JoinReply, error) {
 	sendRequest := func() (*clusterpb.JoinReply, error) {
 		return leader.Join(ctx, &clusterpb.JoinRequest{

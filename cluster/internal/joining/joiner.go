@@ -102,8 +102,8 @@ func (j *Joiner) tryToJoin(ctx context.Context) (founders []*clusterpb.ProbeRepl
 	return append([]*clusterpb.ProbeReply{}, emptyNodes...), ""
 }
 
-// dropUnrelatedCallers forgets the nodes that have probed this one, if they no longer have data or their cluster never knew this node.
-// It also removes their replies, unless they are peers.
+// dropUnrelatedCallers forgets the nodes that have probed this one, if they no longer have data or their cluster
+// never knew this node. It also removes their replies, unless they are peers.
 func (j *Joiner) dropUnrelatedCallers(answers map[string]peers.ProbeResult) {
 	for address, probe := range answers {
 		r := probe.Reply

@@ -27,7 +27,8 @@ type waitingCopy struct {
 	clusterpb.UnimplementedNodeServer
 	identity *identity.Identity
 	log      *inspection.Inspection
-	// number distinguishes this process from others with the same node id. Replies carry it in the field Copy, which is 0 for a node that runs on its original directory.
+	// number distinguishes this process from others with the same node id. Replies carry it in the field Copy, which
+	// is 0 for a node that runs on its original directory.
 	number uint64
 	// address is this copy's address. callers holds the other copies, which may have new addresses.
 	address string

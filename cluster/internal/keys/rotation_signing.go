@@ -142,7 +142,8 @@ func (ks *Keys) RotateSigningKeyAsLeader(
 	return reply, nil
 }
 
-// signingKeyCommand builds the command that adds a signing key. It checks that all voters can read the command and that the caller may send it, and does a dry run.
+// signingKeyCommand builds the command that adds a signing key. It checks that all voters can read the command and
+// that the caller may send it, and does a dry run.
 func (ks *Keys) signingKeyCommand(
 	key ed25519.PrivateKey, principal roles.Principal, requestID string,
 ) (*fsmpb.Command, *failure.Error) {

@@ -51,7 +51,8 @@ func (ks *Keys) Handle(actor, requestID string, item int) (string, error) {
 	return handle, nil
 }
 
-// Sign calls sign with the signing key that is current in v, so that the signature can be verified with the keys in the same view.
+// Sign calls sign with the signing key that is current in v, so that the signature can be verified with the keys in
+// the same view.
 func (ks *Keys) Sign(v *fsm.View, sign func(crypto.Signer) (string, error)) (string, error) {
 	key, fault := ks.SigningKey(v)
 	if fault != nil {

@@ -15,8 +15,8 @@ const RetryDelay = 200 * time.Millisecond
 // deadline forward.
 const expiryTick = 200 * time.Millisecond
 
-// ExpireWhenDue proposes an Expire command whenever a deadline in the state, such as a lease's end, has passed, and nothing otherwise (rule
-// D4).
+// ExpireWhenDue proposes an Expire command whenever a deadline in the state, such as a lease's end, has passed, and
+// nothing otherwise (rule D4).
 func ExpireWhenDue(ctx context.Context, leader Leader) {
 	logged := ""
 	for pace.Sleep(ctx, timeUntilNextCheck(leader)) {

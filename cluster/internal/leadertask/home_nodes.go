@@ -18,7 +18,8 @@ const (
 
 // HomeNodes holds the callbacks that ConfirmWhenDue needs besides the leader.
 type HomeNodes struct {
-	// LeaseMs returns the lease clock (the cluster's clock for lease expiry) as it would be after an entry proposed now.
+	// LeaseMs returns the lease clock (the cluster's clock for lease expiry) as it would be after an entry proposed
+	// now.
 	LeaseMs func() int64
 	// RequestConfirmation asks a home node to confirm that its leases have ended. It may confirm less than
 	// requested.
@@ -33,7 +34,8 @@ func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	for pace.Beat(ctx, confirmInterval) {
-		// Read the time before the view. If a restore sets the clock back in between, the view holds the restored leases, which have no home nodes, so the outdated time is not used.
+		// Read the time before the view. If a restore sets the clock back in between, the view holds the restored
+		// leases, which have no home nodes, so the outdated time is not used.
 		now := homeNodes.LeaseMs()
 		view := leader.View()
 		for _, node := range view.DueAnchors(now) {

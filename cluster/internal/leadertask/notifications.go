@@ -40,7 +40,8 @@ type Notifier struct {
 }
 
 // dispatcher delivers notifications during one term. The state records which deliveries are due, so the next leader
-// continues where this one stopped. It repeats only the attempts that were not recorded. Package fsm calls a notification a "notice".
+// continues where this one stopped. It repeats only the attempts that were not recorded. Package fsm calls a
+// notification a "notice".
 type dispatcher struct {
 	Notifier
 	leader Leader

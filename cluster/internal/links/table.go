@@ -15,7 +15,8 @@ import (
 const (
 	// BrokenAfter is how long all probes must fail before a link counts as broken. Until then, its state is unknown.
 	BrokenAfter = 4 * time.Second
-	// rowLifetime is how long a row stays valid. A follower probes every five seconds, so this is enough for a row to arrive through two other nodes.
+	// rowLifetime is how long a row stays valid. A follower probes every five seconds, so this is enough for a row to
+	// arrive through two other nodes.
 	rowLifetime = 15 * time.Second
 )
 
@@ -102,8 +103,9 @@ func (t *Table) Rows() Rows {
 	for id, stored := range t.rows {
 		age := t.steady().Sub(stored.writtenAt)
 		row := &clusterpb.LinkRow{Site: stored.GetSite(), HttpAddress: stored.GetHttpAddress()}
-		row.AgeMs = age.Milliseconds() + 1                                      // rounded up, so that a copy never replaces its original
-		writtenSinceFailuresBegan := stored.writtenAt.After(t.probed[id].first) // also true without failures
+		row.AgeMs = age.Milliseconds() + 1 // rounded up, so that a copy never replaces its original
+		// Without failed probes, first is the zero time, so this is true.
+		writtenSinceFailuresBegan := stored.writtenAt.After(t.probed[id].first)
 		if age < rowLifetime && writtenSinceFailuresBegan {
 			row.Reaches = stored.GetReaches()
 			row.Unreachable = stored.GetUnreachable()

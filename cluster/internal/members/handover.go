@@ -77,9 +77,9 @@ func (mgr *Manager) logHandover(to string, handover Handover) {
 // NodeActor returns the actor name for something that a node does on its own initiative.
 func NodeActor(id string) string { return "node " + id }
 
-// transferToBest transfers leadership to the voter that Pilot.Successor chooses, and returns its id. If there is none or
-// the transfer fails, it lets Raft choose and returns "". That is only a fallback, because in an
-// idle cluster Raft may pick a node that is down.
+// transferToBest transfers leadership to the voter that Pilot.Successor chooses, and returns its id. If there is none
+// or the transfer fails, it lets Raft choose and returns "". That is only a fallback, because in an idle cluster Raft
+// may pick a node that is down.
 func (mgr *Manager) transferToBest() (to string, err error) {
 	if s, ok := mgr.Pilot.Successor(); ok {
 		if err := mgr.AwaitTransfer(mgr.startTransfer(s.ID)); err == nil {

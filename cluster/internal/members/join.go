@@ -64,7 +64,8 @@ func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinReques
 // addOrReplaceMember adds a node and returns its admission number. With NumberOffered, it returns the number to ask
 // again with. The caller holds mgr.changing.
 //
-// The list of members is up to date here: the lock waits for this leader's own changes, and LeaderTerm is set only after those of earlier leaders are applied.
+// The list of members is up to date here: the lock waits for this leader's own changes, and LeaderTerm is set only
+// after those of earlier leaders are applied.
 func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (admission uint64, fault *failure.Error) {
 	term := mgr.core.LeaderTerm.Load()
 	if term == 0 {
@@ -147,7 +148,8 @@ func (mgr *Manager) authoriseJoin(
 	return actor, fault
 }
 
-// checkJoin applies the rules for joining, and returns the actor who allowed it. A new id needs at most a join token. The id of a current or former member needs permission to be reused.
+// checkJoin applies the rules for joining, and returns the actor who allowed it. A new id needs at most a join token.
+// The id of a current or former member needs permission to be reused.
 func (mgr *Manager) checkJoin(
 	request *clusterpb.JoinRequest, isMember, isRetry bool,
 ) (actor string, fault *failure.Error) {

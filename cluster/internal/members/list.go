@@ -26,7 +26,8 @@ type Member struct {
 	// Differs is set if the member's data belongs to another cluster, or its state differs from
 	// this cluster's.
 	Differs bool
-	// Miscounted names the counters in the member's state that don't match its stored data. It is empty again once the cluster has recomputed them.
+	// Miscounted names the counters in the member's state that don't match its stored data. It is empty again once
+	// the cluster has recomputed them.
 	Miscounted []string
 	// LastIndex is the end of the member's log. AppliedIndex and Digest describe its state.
 	LastIndex, AppliedIndex uint64
@@ -42,8 +43,8 @@ type Member struct {
 	Rollback        *Rollback
 	// Gossip is nil if the member doesn't report it.
 	Gossip *clusterpb.GossipState
-	// Links says which other members this member can reach. It is nil if the member has not reported that recently. Like Site, it may
-	// be known although the member is not Reachable.
+	// Links says which other members this member can reach. It is nil if the member has not reported that recently.
+	// Like Site, it may be known although the member is not Reachable.
 	Links *clusterpb.LinkRow
 	// HealthyElsewhere is set if this node's link to the member is broken, but other nodes report that it is healthy.
 	HealthyElsewhere bool

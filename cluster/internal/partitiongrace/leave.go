@@ -23,7 +23,8 @@ func (e *Extender) HandOverSeats(ctx context.Context) {
 	if left, superseded := e.core.Identity.HasLeft(); !left || superseded {
 		return
 	}
-	// With the maximum time, DueAnchors lists the names of all home nodes ("anchors"). A name includes the site, so this node has several if its site was renamed.
+	// With the maximum time, DueAnchors lists the names of all home nodes ("anchors"). A name includes the site, so
+	// this node has several if its site was renamed.
 	for _, name := range e.core.View().DueAnchors(math.MaxInt64) {
 		if !e.isThisNode(name) {
 			continue
@@ -36,7 +37,8 @@ func (e *Extender) HandOverSeats(ctx context.Context) {
 	}
 }
 
-// sendToAnyMember tries the other members in turn until one accepts the confirmation. If none does, it returns the last error.
+// sendToAnyMember tries the other members in turn until one accepts the confirmation. If none does, it returns the
+// last error.
 func (e *Extender) sendToAnyMember(ctx context.Context, confirmation *fsmpb.Confirmation) (err error) {
 	for _, m := range e.core.Members() {
 		if string(m.ID) == e.core.Options.ID {

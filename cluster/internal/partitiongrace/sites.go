@@ -9,7 +9,8 @@ import (
 )
 
 // During a network partition, an isolated site keeps its seats for the partition grace period, because the leases'
-// home nodes extend them. This file works out which sites are in that state, for the status and the metrics. Package seats calls a home node an "anchor", and such a site a RidingSite.
+// home nodes extend them. This file works out which sites are in that state, for the status and the metrics. Package
+// seats calls a home node an "anchor", and such a site a RidingSite.
 
 // Site counts the seats that are kept for a site during its partition grace period.
 type Site struct {
@@ -64,7 +65,8 @@ func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 	return sites, selfIsolated
 }
 
-// isSelfIsolated reports whether this node has been without a leader for a while, or is already extending leases and has no working link to the leader.
+// isSelfIsolated reports whether this node has been without a leader for a while, or is already extending leases and
+// has no working link to the leader.
 func (e *Extender) isSelfIsolated() bool {
 	if e.IsolatedFor() > 0 {
 		return true
@@ -86,7 +88,9 @@ func firstLossMs(view *fsm.View, homeNodes []string, leaseMs int64) (first int64
 	return first
 }
 
-// isIsolated reports whether a home node is gone, or has lost its link with the leader. overdue means that the node is late in confirming the end of a lease. That alone doesn't prove isolation, because a node that is back still waits for its extensions to expire.
+// isIsolated reports whether a home node is gone, or has lost its link with the leader. overdue means that the node
+// is late in confirming the end of a lease. That alone doesn't prove isolation, because a node that is back still
+// waits for its extensions to expire.
 func (e *Extender) isIsolated(name string, overdue bool) bool {
 	_, id, _ := seats.SplitAnchor(name)
 	if !e.isMember(name) {
@@ -110,7 +114,8 @@ func (e *Extender) isRunning(name string) bool {
 	return e.isMember(name) && e.core.Links.Rows().HasReported(id)
 }
 
-// isMember reports whether a home node's name stands for a current member, and not for an earlier node with the same id.
+// isMember reports whether a home node's name stands for a current member, and not for an earlier node with the same
+// id.
 func (e *Extender) isMember(name string) bool {
 	_, id, admission := seats.SplitAnchor(name)
 	_, member := e.core.FindMember(id)

@@ -9,7 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// absenceCheckInterval is how often a call that waits for an absent follower checks whether this node still replicates to that follower.
+// absenceCheckInterval is how often a call that waits for an absent follower checks whether this node still
+// replicates to that follower.
 const absenceCheckInterval = time.Second
 
 // errFollowerAbsent is returned for a message that was held for an absent follower and not sent.
@@ -26,7 +27,7 @@ type absences struct {
 	byFollower map[raft.ServerAddress]absence
 }
 
-// absence is one follower's absence during a term. back is closed when it ends.
+// absence is one follower's absence during a term. The channel is closed when the absence ends.
 type absence struct {
 	term     uint64
 	returned chan struct{}

@@ -20,8 +20,8 @@ func (t Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAdd
 // index.
 type commitUpdate struct{ term, previous, previousTerm, committed uint64 }
 
-// pipeline wraps Raft's pipeline to one follower, and skips redundant commit updates. It closes itself when it has been full for Timeout; Raft then continues without a pipeline.
-// Raft calls it from one goroutine.
+// pipeline wraps Raft's pipeline to one follower, and skips redundant commit updates. It closes itself when it has
+// been full for Timeout; Raft then continues without a pipeline. Raft calls it from one goroutine.
 type pipeline struct {
 	raft.AppendPipeline
 	// repeatInterval is the minimum time between two identical commit updates.
@@ -58,10 +58,10 @@ func (p *pipeline) AppendEntries(
 	return p.AppendPipeline.AppendEntries(args, resp)
 }
 
-// recordAttempt records an append that Raft wants to send, and reports whether it only repeats what the follower was told a moment ago. A commit update is still
-// repeated now and then, because a restarted follower has forgotten the commit index, and only a write reveals a
-// broken connection. Appends in quick succession are never skipped: Raft is then waiting for an answer during a
-// leadership transfer, and only a full pipeline keeps it from spinning.
+// recordAttempt records an append that Raft wants to send, and reports whether it only repeats what the follower was
+// told a moment ago. A commit update is still repeated now and then, because a restarted follower has forgotten the
+// commit index, and only a write reveals a broken connection. Appends in quick succession are never skipped: Raft is
+// then waiting for an answer during a leadership transfer, and only a full pipeline keeps it from spinning.
 func (p *pipeline) recordAttempt(args *raft.AppendEntriesRequest) bool {
 	next := commitUpdate{args.Term, args.PrevLogEntry, args.PrevLogTerm, args.LeaderCommitIndex}
 	now := time.Now()

@@ -54,7 +54,8 @@ type Transport struct {
 
 // Options configure a Transport.
 type Options struct {
-	// Repeat is the minimum time between two identical appends without entries. Raft's heartbeats are between Repeat and twice Repeat apart.
+	// Repeat is the minimum time between two identical appends without entries. Raft's heartbeats are between Repeat
+	// and twice Repeat apart.
 	Repeat time.Duration
 	// Stopped is closed before Raft shuts down.
 	Stopped <-chan struct{}
@@ -184,7 +185,8 @@ func (t Transport) AppendEntries(
 	}
 	isHeartbeat := args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0
 	if isHeartbeat {
-		// Raft keeps sending heartbeats while replication is paused, even after this node has lost leadership. Such a heartbeat must end the pause instead of extending it.
+		// Raft keeps sending heartbeats while replication is paused, even after this node has lost leadership. Such a
+		// heartbeat must end the pause instead of extending it.
 		t.idle.recordHeartbeat(id, t.isReplicatingTo(id, target, args.Term))
 		err := send()
 		if err == nil {

@@ -56,7 +56,8 @@ func Remedy(err error) string {
 	return adviceReplaceNode
 }
 
-// WithRemedy appends the advice for a disk error, unless the error's text already contains it. It returns other errors as they are.
+// WithRemedy appends the advice for a disk error, unless the error's text already contains it. It returns other
+// errors as they are.
 func WithRemedy(err error) error {
 	if err == nil {
 		return nil

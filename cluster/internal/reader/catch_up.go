@@ -30,7 +30,9 @@ func (rd *Reader) WatchLog() {
 	}
 }
 
-// awaitCaughtUp waits until this node either serves as leader or has caught up. It returns false if the leader changes first. A follower learns the leader's commit index from the last AppendEntries request (an "append"). It has caught up once it has applied that index, provided that isUpToDate and isCommitComplete hold.
+// awaitCaughtUp waits until this node either serves as leader or has caught up. It returns false if the leader
+// changes first. A follower learns the leader's commit index from the last AppendEntries request (an "append"). It
+// has caught up once it has applied that index, provided that isUpToDate and isCommitComplete hold.
 func (rd *Reader) awaitCaughtUp(leaderCtx context.Context) bool {
 	for pace.Sleep(leaderCtx, catchUpInterval) {
 		if rd.core.Raft.State() == raft.Leader {
@@ -60,7 +62,8 @@ func (rd *Reader) isUpToDate(lastAppend *raftnet.Append) bool {
 }
 
 // isCommitComplete reports whether an append's commit index covers all earlier terms. A leader knows
-// that only once it has committed an entry of its own term. After a restart of all nodes, the leader's commit index starts at 0.
+// that only once it has committed an entry of its own term. After a restart of all nodes, the leader's commit index
+// starts at 0.
 func (rd *Reader) isCommitComplete(lastAppend *raftnet.Append) bool {
 	var entry raft.Log
 	if err := rd.core.Logs.GetLog(lastAppend.Committed, &entry); err != nil {

@@ -75,7 +75,9 @@ func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, caller str
 	return fault
 }
 
-// VotersToAsk returns how many confirmations the leader still needs, and the addresses of the voters that can give them. The voter that completed the previous check comes first. The caller counts as one confirmation if it is in the leader's term.
+// VotersToAsk returns how many confirmations the leader still needs, and the addresses of the voters that can give
+// them. The voter that completed the previous check comes first. The caller counts as one confirmation if it is in
+// the leader's term.
 func (rd *Reader) VotersToAsk(caller string, sameTerm bool) (missing int, voterAddresses []raft.ServerAddress) {
 	voters := 0
 	confirmed := 0
@@ -117,7 +119,8 @@ func (rd *Reader) requestTerm(ctx context.Context, voter raft.ServerAddress) ter
 }
 
 // ServeVouch returns this node's term to a leader that is confirming its leadership. A node that lost its data
-// refuses, because it has forgotten in which terms it voted. So does a node whose admission number shows that the leader means another node with the same id.
+// refuses, because it has forgotten in which terms it voted. So does a node whose admission number shows that the
+// leader means another node with the same id.
 func (rd *Reader) ServeVouch(_ context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
 	if rd.core.IsBlank() || request.Admission != rd.core.Identity.Admission() {
 		return nil, status.Errorf(codes.FailedPrecondition, "node %s is not the voting member with that id",

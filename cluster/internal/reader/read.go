@@ -189,8 +189,8 @@ func (rd *Reader) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
 
 // leaderIndex returns this leader's commit index from just before it confirmed its leadership. That index covers
 // every acknowledged write: those of this term were committed before they were acknowledged, and earlier ones
-// before this node began to serve as leader (see package term). caller and callerTerm are the id and term of the node that wants
-// the read, if any.
+// before this node began to serve as leader (see package term). caller and callerTerm are the id and term of the node
+// that wants the read, if any.
 func (rd *Reader) leaderIndex(ctx context.Context, caller string, callerTerm uint64) (uint64, *failure.Error) {
 	term := rd.core.LeaderTerm.Load()
 	index := rd.lastCommittedCommand()
@@ -200,8 +200,8 @@ func (rd *Reader) leaderIndex(ctx context.Context, caller string, callerTerm uin
 	}
 	// gofail: var afterProof struct{}
 
-	// The confirmed term must still be the one in which this node serves as leader. A node that lost leadership and was re-elected may
-	// not have applied the writes in between.
+	// The confirmed term must still be the one in which this node serves as leader. A node that lost leadership and
+	// was re-elected may not have applied the writes in between.
 	if term == 0 || rd.core.Raft.CurrentTerm() != term || rd.core.LeaderTerm.Load() != term {
 		return 0, failure.Errorf(failure.NotLeader, "This node is not the leader.")
 	}

@@ -1,5 +1,5 @@
-// Package recount finds out whether a node's derived data (its counts and indexes) still matches the stored rows from which it is computed (rule
-// D6).
+// Package recount finds out whether a node's derived data (its counts and indexes) still matches the stored rows from
+// which it is computed (rule D6).
 //
 // A node never fixes them by itself, since it would then decide differently from the other nodes. It
 // reports them, and the leader proposes a Recount, which all nodes apply at the same index.
@@ -47,7 +47,8 @@ type Checker struct {
 
 // checkResult is the result of one check.
 type checkResult struct {
-	// index is the log index of the view that was checked, and countedAt the index of its last recount.
+	// index is the log index of the view that was checked, and countedAt the index at which its counts were last
+	// rebuilt.
 	index, countedAt uint64
 	wrongCounts      []string
 }

@@ -11,7 +11,8 @@ func (r *Replica) ApplyAhead(logs raft.LogStore, term, index uint64) {
 	}
 	r.applying.Lock()
 	defer r.applying.Unlock()
-	// If the local log has this entry with the same term, Raft guarantees that all earlier entries match the leader's too.
+	// If the local log has this entry with the same term, Raft guarantees that all earlier entries match the leader's
+	// too.
 	last := new(raft.Log)
 	if err := logs.GetLog(index, last); err != nil || last.Term != term {
 		return
@@ -20,7 +21,8 @@ func (r *Replica) ApplyAhead(logs raft.LogStore, term, index uint64) {
 		entry := new(raft.Log)
 		switch err := logs.GetLog(next, entry); {
 		case err != nil && next <= r.StartedFrom:
-			// The snapshot that the node started from covers this entry. The state's index is lower only because it doesn't count Raft's internal entries.
+			// The snapshot that the node started from covers this entry. The state's index is lower only because it
+			// doesn't count Raft's internal entries.
 		case err != nil:
 			return
 		case entry.Type == raft.LogCommand:

@@ -7,15 +7,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// recoveryReplica replays the log for `licet cluster recover`, after the other members are lost. Before its snapshot, it advances the id counters past any ids that the lost nodes may have issued.
+// recoveryReplica replays the log for `licet cluster recover`, after the other members are lost. Before its snapshot,
+// it advances the id counters past any ids that the lost nodes may have issued.
 type recoveryReplica struct {
 	*Replica
 	wall     func() time.Time
 	isBroken func(index uint64) bool
 }
 
-// Apply implements raft.FSM. It skips broken entries, on which the state machine panics. That is safe because no node of this version
-// has acknowledged their commands.
+// Apply implements raft.FSM. It skips broken entries, on which the state machine panics. That is safe because no node
+// of this version has acknowledged their commands.
 func (r recoveryReplica) Apply(l *raft.Log) any {
 	if r.isBroken(l.Index) {
 		return nil

@@ -26,14 +26,15 @@ import (
 type Replica struct {
 	// applying guards state, failed and appliedAhead.
 	applying sync.Mutex
-	// appliedAhead is the last entry that ApplyAhead has applied, before Raft delivered it. It is reset to 0 when Raft delivers that entry.
+	// appliedAhead is the last entry that ApplyAhead has applied, before Raft delivered it. It is reset to 0 when
+	// Raft delivers that entry.
 	appliedAhead uint64
 	// StartedFrom is the index of the snapshot that the process started from.
 	StartedFrom uint64
 
 	state *fsm.State
 	view  atomic.Pointer[fsm.View]
-	// steady reads the steady clock. applied is the steady time at which the last entry was
+	// steady reads the steady clock. appliedAt is the steady time at which the last entry was
 	// applied.
 	steady    func() time.Time
 	appliedAt atomic.Pointer[time.Time]
@@ -140,7 +141,8 @@ func (r *Replica) LastApplied() (view *fsm.View, at time.Time) {
 	return view, at
 }
 
-// publish makes the current state visible to readers. It passes the view to the audit writer first, because a view holds only the recent audit entries, and readers expect the older ones in the files.
+// publish makes the current state visible to readers. It passes the view to the audit writer first, because a view
+// holds only the recent audit entries, and readers expect the older ones in the files.
 func (r *Replica) publish(outcomes []*fsmpb.Outcome) error {
 	now := r.steady()
 	r.appliedAt.Store(&now)

@@ -22,9 +22,9 @@ const (
 //nolint:gosec // G101: it is no credential, but a label.
 const tokenInfo = "licet API tokens v1"
 
-// derivation holds two keys, one for deriving handles (the secrets with which clients use their leases) and one for token secrets. It comes from the
-// cluster's first signing key and survives rotations, so that a retried request still gets the same
-// handle or token (rule E1). Only `licet cluster revoke-node` replaces it.
+// derivation holds two keys, one for deriving handles (the secrets with which clients use their leases) and one for
+// token secrets. It comes from the cluster's first signing key and survives rotations, so that a retried request
+// still gets the same handle or token (rule E1). Only `licet cluster revoke-node` replaces it.
 type derivation [2 * sha256.Size]byte
 
 func (d *derivation) handles() []byte { return d[:sha256.Size] }

@@ -24,9 +24,11 @@ type grant struct {
 	requestKey, handle string
 }
 
-// Grant answers a checkout at an isolated node. It uses a standby seat, which is a lease that the node checked out in advance. origin identifies the caller and the request.
+// Grant answers a checkout at an isolated node. It uses a standby seat, which is a lease that the node checked out in
+// advance. origin identifies the caller and the request.
 //
-// The outcome is a lease with its secret handle, or a denial. If no standby seat matches, the denial has the code seats.SiteIsolated. The outcome is nil if the requested pools keep no standby seats at this site.
+// The outcome is a lease with its secret handle, or a denial. If no standby seat matches, the denial has the code
+// seats.SiteIsolated. The outcome is nil if the requested pools keep no standby seats at this site.
 func (k *Keeper) Grant(origin *fsmpb.Command, cmd *fsmpb.Checkout) (outcome *fsmpb.Outcome, handle string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -127,7 +129,8 @@ func (k *Keeper) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	return outcome
 }
 
-// reportOutage tells the cluster which requests this node granted or denied during a partition. The caller holds k.updating.
+// reportOutage tells the cluster which requests this node granted or denied during a partition. The caller holds
+// k.updating.
 func (k *Keeper) reportOutage(ctx context.Context) error {
 	for {
 		if err := k.prepareReport(); err != nil || k.pendingReport == nil {

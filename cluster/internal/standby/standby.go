@@ -64,7 +64,8 @@ type Keeper struct {
 	// mu is never held while the keeper waits for the cluster.
 	mu     sync.Mutex
 	unused []seat
-	// unreported has the requests that the cluster doesn't know of yet. grants holds the granted ones and denied the keys of the denied ones, so that retries are recognised.
+	// unreported has the requests that the cluster doesn't know of yet. grants holds the granted ones and denied the
+	// keys of the denied ones, so that retries are recognised.
 	unreported []*fsmpb.OutageRequest
 	grants     []grant
 	denied     map[string]bool

@@ -8,12 +8,14 @@ import (
 )
 
 // fixCounts proposes a Recount if this leader or a member has found counts in its state that don't match the stored
-// rows (rule D6). An older version would stop at that command, so fixCounts does nothing until all members are upgraded.
+// rows (rule D6). An older version would stop at that command, so fixCounts does nothing until all members are
+// upgraded.
 func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 	view := ld.core.View()
 	recount := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.Counts.WrongCounts(view)}
 	for _, probe := range answers {
-		// Use the first report of wrong counts. Skip members that have not applied the last Recount, because their reports are outdated.
+		// Use the first report of wrong counts. Skip members that have not applied the last Recount, because their
+		// reports are outdated.
 		if r := probe.Reply; len(recount.Wrong) == 0 && r.AppliedIndex >= view.CountedAt() {
 			recount.Node = r.Node
 			recount.Wrong = r.Miscounted

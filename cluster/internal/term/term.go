@@ -171,8 +171,8 @@ func (ld *Leader) initialise(term uint64) *failure.Error {
 }
 
 // handleProbeRounds runs on the leader, and processes the probe replies that autopilot collects every second. It
-// compares clocks, and gives up leadership if its own is wrong (rule D3). It also finalises an upgrade when that is due, fixes
-// wrong counts, and keeps the members' gossip and signing keys in sync.
+// compares clocks, and gives up leadership if its own is wrong (rule D3). It also finalises an upgrade when that is
+// due, fixes wrong counts, and keeps the members' gossip and signing keys in sync.
 func (ld *Leader) handleProbeRounds(ctx context.Context, term uint64) {
 	for {
 		select {

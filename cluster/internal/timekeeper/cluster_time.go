@@ -27,7 +27,8 @@ func New(core *core.Core, upgrade *upgrade.Upgrade) *Timekeeper {
 	return &Timekeeper{core: core, upgrade: upgrade}
 }
 
-// If the wall clocks jump so far forward that a contract would end, they may well be wrong. The cluster then "holds the jump back": it ignores the wall clocks, and advances its own time with the steady (monotonic) clock.
+// If the wall clocks jump so far forward that a contract would end, they may well be wrong. The cluster then "holds
+// the jump back": it ignores the wall clocks, and advances its own time with the steady (monotonic) clock.
 const (
 	// minHeldJump is the smallest jump that can be held back. A shorter one may just be an outage
 	// that spans a contract's end.

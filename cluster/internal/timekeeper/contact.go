@@ -55,7 +55,8 @@ func (c *leaderContact) lastBefore(term uint64) time.Time {
 	return c.beforeTerm
 }
 
-// WatchContact records contact with the leader (rule D2), and advances the stopwatches, which measure durations across restarts.
+// WatchContact records contact with the leader (rule D2), and advances the stopwatches, which measure durations
+// across restarts.
 func (t *Timekeeper) WatchContact() {
 	for pace.Beat(t.core.Ctx, ContactEvery) {
 		resumedAt := t.core.Clock.Pulse()
@@ -88,7 +89,8 @@ func (t *Timekeeper) WatchContact() {
 	}
 }
 
-// DescribeTime adds what this node has measured to a probe reply. The last contact that it reports is with a leader of a term before beforeTerm, or of any term if beforeTerm is 0.
+// DescribeTime adds what this node has measured to a probe reply. The last contact that it reports is with a leader
+// of a term before beforeTerm, or of any term if beforeTerm is 0.
 func (t *Timekeeper) DescribeTime(reply *clusterpb.ProbeReply, view *fsm.View, beforeTerm uint64) {
 	reply.LedMs = t.Stopwatches.timeWithLeaderAfter(entryOf(view)).Milliseconds()
 	reply.RulesKnownMs = new(t.Stopwatches.Read().RulesKnown.Milliseconds())

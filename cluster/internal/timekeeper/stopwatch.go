@@ -36,7 +36,8 @@ type Readings struct {
 	// WithLeader is how long there was a leader after Entry. That time counts against leases (rule D2).
 	Entry      entryID       `json:"entry"`
 	WithLeader time.Duration `json:"led_ns"`
-	// RulesKnown is how long all members have supported the revision of the state machine's rules in the field Rules, while the upgrade to it is not finalised.
+	// RulesKnown is how long all members have supported the revision of the state machine's rules in the field Rules,
+	// while the upgrade to it is not finalised.
 	Rules      uint32        `json:"rules"`
 	RulesKnown time.Duration `json:"known_ns"`
 	// JumpHeld is how long the wall clock has shown a jump that would end a contract (rule D3).
@@ -104,8 +105,9 @@ func (s *Stopwatches) Read() Readings {
 	return s.current
 }
 
-// advance adds the elapsed time to RulesKnown if awaitsRules is set, and to JumpHeld if jumpPending is set. A reading whose flag is false is reset. It saves the
-// readings regularly. That needs no fsync, because a lost write only makes them shorter.
+// advance adds the elapsed time to RulesKnown if awaitsRules is set, and to JumpHeld if jumpPending is set. A reading
+// whose flag is false is reset. It saves the readings regularly. That needs no fsync, because a lost write only makes
+// them shorter.
 func (s *Stopwatches) advance(steady time.Time, awaitsRules, jumpPending bool) error {
 	s.mu.Lock()
 	var elapsed time.Duration

@@ -73,7 +73,8 @@ func (u *Upgrade) CheckSnapshotFormat() error {
 	return u.Features.CheckSnapshotFormat(members)
 }
 
-// AwaitsRules reports whether all members support a newer revision of the state machine's rules than the cluster uses, so that the upgrade can be finalised.
+// AwaitsRules reports whether all members support a newer revision of the state machine's rules than the cluster
+// uses, so that the upgrade can be finalised.
 func (u *Upgrade) AwaitsRules(v *fsm.View) bool {
 	if v.Rules() == rules.Newest {
 		return false
@@ -85,8 +86,8 @@ func (u *Upgrade) AwaitsRules(v *fsm.View) bool {
 	return u.Features.Gate(members) == nil
 }
 
-// VotersWithoutAdmissions lists the voters whose version doesn't support admission numbers, which tell a node from earlier ones with the same id. It skips the one named
-// by except.
+// VotersWithoutAdmissions lists the voters whose version doesn't support admission numbers, which tell a node from
+// earlier ones with the same id. It skips the one named by except.
 func (u *Upgrade) VotersWithoutAdmissions(except string) (outdated []string) {
 	for _, m := range u.core.Members() {
 		a := u.Features.Announcement(string(m.ID))

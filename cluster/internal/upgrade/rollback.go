@@ -17,8 +17,8 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// rollbackScanInterval is how often the log is searched for entries that prevent a rollback. It is short enough that the
-// log still has all entries since the last search.
+// rollbackScanInterval is how often the log is searched for entries that prevent a rollback. It is short enough that
+// the log still has all entries since the last search.
 const rollbackScanInterval = 2 * time.Second
 
 // rollbackScan remembers how far the log was searched for an entry that the previous version can't read.
@@ -37,7 +37,9 @@ func (u *Upgrade) WatchRollback() {
 	}
 }
 
-// UpdateRollbackStatus searches the new log entries for anything that the previous version can't read, saves what it finds, and returns whether the last upgrade can still be rolled back. If it can't, ClosedBy gives the reason. The result is nil if the node knows of no upgrade.
+// UpdateRollbackStatus searches the new log entries for anything that the previous version can't read, saves what it
+// finds, and returns whether the last upgrade can still be rolled back. If it can't, ClosedBy gives the reason. The
+// result is nil if the node knows of no upgrade.
 func (u *Upgrade) UpdateRollbackStatus() *clusterpb.Rollback {
 	u.scan.mu.Lock()
 	defer u.scan.mu.Unlock()
@@ -90,7 +92,8 @@ func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason
 	return "", 0
 }
 
-// readCommandEntry decodes the log entry at index into entry. It returns false if the entry is missing, unreadable or one of Raft's own.
+// readCommandEntry decodes the log entry at index into entry. It returns false if the entry is missing, unreadable or
+// one of Raft's own.
 func (u *Upgrade) readCommandEntry(index uint64, entry *fsmpb.Entry) bool {
 	var log raft.Log
 	if err := u.core.Store.GetLog(index, &log); err != nil || log.Type != raft.LogCommand {

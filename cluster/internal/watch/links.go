@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// HandleProbe passes the result of a probe to the guard, and to the table of which members reach which. id is the expected member, if any. A
-// node without this cluster's data doesn't count as that member.
+// HandleProbe passes the result of a probe to the guard, and to the table of which members reach which. id is the
+// expected member, if any. A node without this cluster's data doesn't count as that member.
 func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 	if result.Err == nil {
 		w.guard.HandleProbeReply(result.Reply)

@@ -114,7 +114,8 @@ func (w *Watcher) stopIfRemoved() bool {
 }
 
 // probeLeader probes all known peers and members, and then the leaders that they name. It returns
-// the replies from this cluster, and the ids of the nodes without any data, by address. It also records the new addresses of members that have moved.
+// the replies from this cluster, and the ids of the nodes without any data, by address. It also records the new
+// addresses of members that have moved.
 func (w *Watcher) probeLeader() (replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
 	cluster, _ := w.core.Identity.Cluster()
 	addresses := append(w.guard.KnownAddresses(), w.guard.TakeCallers()...)

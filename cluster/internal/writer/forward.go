@@ -33,7 +33,8 @@ func (w *Writer) ProposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Com
 	return w.proposeFor(ctx, p, c, false)
 }
 
-// proposeFor implements ProposeFor. If mayWait is set, a renewal may be delayed so that it shares a log entry with other renewals.
+// proposeFor implements ProposeFor. If mayWait is set, a renewal may be delayed so that it shares a log entry with
+// other renewals.
 func (w *Writer) proposeFor(
 	ctx context.Context, p roles.Principal, c *fsmpb.Command, mayWait bool,
 ) (*fsmpb.Outcome, error) {
@@ -46,7 +47,8 @@ func (w *Writer) proposeFor(
 	deadline, _ := ctx.Deadline()
 	mayWait = mayWait && w.canWait(body, deadline)
 	began := time.Now()
-	// Anchor names this node as the lease's home node, which extends the lease during a network partition. For that, the node must know when it sent the command.
+	// Anchor names this node as the lease's home node, which extends the lease during a network partition. For that,
+	// the node must know when it sent the command.
 	var wall, steady time.Time
 	if c.Anchor != "" {
 		wall, steady = w.core.Clock.Now()
@@ -177,7 +179,8 @@ func (w *Writer) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 	return body, nil
 }
 
-// forwardBatch is the batcher's flush function on a follower. It sends one batch to the leader in a single Forward call.
+// forwardBatch is the batcher's flush function on a follower. It sends one batch to the leader in a single Forward
+// call.
 func (w *Writer) forwardBatch(batch []*proposal) {
 	batch = w.startBatch(batch, w.core.Metrics.ForwardedCommands)
 	if len(batch) == 0 {

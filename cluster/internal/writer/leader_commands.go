@@ -40,7 +40,8 @@ type trialRuns struct {
 	passed sync.Map
 }
 
-// tryCommand runs a command on a copy of the state, unless its kind has already passed in this term. It returns an error only if the command panics.
+// tryCommand runs a command on a copy of the state, unless its kind has already passed in this term. It returns an
+// error only if the command panics.
 func (t *trialRuns) tryCommand(term uint64, v *fsm.View, c *fsmpb.Command, nowMs int64) (fault *failure.Error) {
 	name := trail.CommandName(c)
 	if last, _ := t.passed.Load(name); last == term {
@@ -61,8 +62,8 @@ func (t *trialRuns) tryCommand(term uint64, v *fsm.View, c *fsmpb.Command, nowMs
 	return nil
 }
 
-// adoptAfter is how long all members must support a newer revision of the state machine's rules before the cluster adopts it, which finalises the upgrade. Until
-// then the upgrade can be rolled back.
+// adoptAfter is how long all members must support a newer revision of the state machine's rules before the cluster
+// adopts it, which finalises the upgrade. Until then the upgrade can be rolled back.
 const adoptAfter = 24 * time.Hour
 
 // AdoptRules proposes the newest rules once all members have supported them for adoptAfter.

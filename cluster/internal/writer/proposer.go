@@ -175,7 +175,8 @@ func (w *Writer) proposeBatch(batch []*proposal) {
 	}
 }
 
-// commitClockCommands commits and answers each SetClock command of a batch, because it needs an entry of its own. It returns the other proposals.
+// commitClockCommands commits and answers each SetClock command of a batch, because it needs an entry of its own. It
+// returns the other proposals.
 func (w *Writer) commitClockCommands(batch []*proposal) []*proposal {
 	return slices.DeleteFunc(batch, func(p *proposal) bool {
 		needsOwnEntry := setsClock(p.command)
@@ -231,7 +232,8 @@ func (w *Writer) Commit(term uint64, commands []*fsmpb.Command, traced *entryTra
 	}
 	applied, fault := w.awaitEntry(entry, future, traced)
 	if fault == nil && applied.View.Clock().WallMs > entry.WallMs {
-		// A restored backup can bring a later time, and no lease would expire until this leader's timestamps reached it.
+		// A restored backup can bring a later time, and no lease would expire until this leader's timestamps reached
+		// it.
 		w.stamping.Lock()
 		defer w.stamping.Unlock()
 		w.core.Clock.AdvanceTo(w.core.View().Clock().WallMs)

@@ -9,9 +9,9 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// The timestamps of log entries normally never go back, and don't follow a large forward jump of the clock at once. With a SetClock command, an
-// operator sets the cluster's time to the leader's wall clock anyway, for example after a wrong clock was
-// corrected.
+// The timestamps of log entries normally never go back, and don't follow a large forward jump of the clock at once.
+// With a SetClock command, an operator sets the cluster's time to the leader's wall clock anyway, for example after a
+// wrong clock was corrected.
 
 // setsClock reports whether a command is a SetClock, which must be stamped with the wall clock
 // itself.
@@ -30,7 +30,8 @@ func (w *Writer) DryRun(view *fsm.View, c *fsmpb.Command) (*fsmpb.Outcome, error
 func (w *Writer) setClock(term uint64, c *fsmpb.Command) answer {
 	body, fault := w.decodeCommand(c)
 	if fault == nil {
-		// Commit an empty entry first, so that the time since the last entry counts against leases. That time would be lost if the next entry set the clock back.
+		// Commit an empty entry first, so that the time since the last entry counts against leases. That time would
+		// be lost if the next entry set the clock back.
 		_, fault = w.Commit(term, nil, nil)
 	}
 	if fault != nil {

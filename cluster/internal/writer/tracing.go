@@ -62,8 +62,8 @@ func (w *Writer) traceForward(ctx context.Context, p *proposal) answer {
 	return a
 }
 
-// traceSent adds a "sent" event with the size of the forwarded batch (the "frame") to the span. It returns the traceparent for the
-// leader, or "" if the command is not traced.
+// traceSent adds a "sent" event with the size of the forwarded batch (the "frame") to the span. It returns the
+// traceparent for the leader, or "" if the command is not traced.
 func (p *proposal) traceSent(commands int) string {
 	if p.span == nil {
 		return ""
