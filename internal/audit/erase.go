@@ -19,7 +19,8 @@ import (
 // Erasure says what Erase removes from a directory: entries past their retention period, and the names of people who
 // are to be forgotten.
 type Erasure struct {
-	// BeforeMs is the time before which entries are deleted (rule R3). SignCut certifies the last of them.
+	// BeforeMs is the time before which entries are deleted (rule R3). SignCut returns a signed checkpoint of the last
+	// deleted entry, which is called the cut.
 	BeforeMs int64
 	SignCut  func(last *trail.Write) (string, error)
 	// Setbacks correct the times of entries.
@@ -70,14 +71,15 @@ func (e Erasure) deleteUpTo(dir string, list []auditdir.File, last *trail.Write)
 	if err != nil {
 		return err
 	}
-	if err := auditdir.Replace(filepath.Join(dir, auditdir.CutFile), func(entry io.Writer) error {
-		_, err := io.WriteString(entry, document+"\n")
+	if err := auditdir.Replace(filepath.Join(dir, auditdir.CutFile), func(out io.Writer) error {
+		_, err := io.WriteString(out, document+"\n")
 		return err
 	}); err != nil {
 		return err
 	}
 	for i := 0; i+1 < len(list) && list[i].First <= last.Seq; i++ {
-		if list[i+1].First > last.Seq+1 {
+		lastOfFile := list[i+1].First - 1
+		if lastOfFile > last.Seq {
 			err = e.rewriteFile(list[i], last, func(entry *trail.Write) *trail.Write { return entry })
 		} else {
 			err = list[i].Delete()
@@ -89,6 +91,7 @@ func (e Erasure) deleteUpTo(dir string, list []auditdir.File, last *trail.Write)
 	return nil
 }
 
+// eraseNamesInFiles rewrites the closed files that begin before the newest request to erase a name.
 func (e Erasure) eraseNamesInFiles(dir string) error {
 	list, _, err := auditdir.ListFiles(dir)
 	for i := 0; err == nil && i+1 < len(list) && list[i].First < e.Names.Last(); i++ {
@@ -97,13 +100,14 @@ func (e Erasure) eraseNamesInFiles(dir string) error {
 	return err
 }
 
-// entry returns an entry with its names erased. An entry that somebody has altered still fails verification afterwards.
+// eraseNames returns an entry with its names erased. An entry that somebody has altered still fails verification
+// afterwards.
 func (e Erasure) eraseNames(entry *trail.Write) *trail.Write {
 	erased := e.Names.EraseRow(entry)
 	if erased == entry {
 		return entry
 	}
-	// Do not seal an erased entry whose earlier seal is invalid, because that would make a forgery look genuine.
+	// Don't sign ("seal") the entry if an earlier erasure's signature is invalid: a forgery would then look genuine.
 	if !entry.Erased() || entry.SealedBy(e.Keys) {
 		erased = erased.Sealed(e.Key)
 	}
@@ -157,7 +161,7 @@ func (e Erasure) rewriteFile(f auditdir.File, cut *trail.Write, change func(*tra
 		case !errors.Is(err, fs.ErrNotExist):
 			return err
 		}
-		// The Writer has packed the file meanwhile.
+		// The Writer has packed the file meanwhile, so try again with the packed file.
 	}
 }
 
@@ -190,10 +194,12 @@ func (r *fileRewriter) rewritePlain(source *os.File, out io.Writer) error {
 			return err
 		}
 		text := auditfile.WithNewline(scanner.Text)
-		switch record, err := auditfile.SkimLine(scanner.Text); {
-		case auditfile.PeekSeq(scanner.Text) > 0 && r.omits(auditfile.PeekSeq(scanner.Text)):
+		seq := auditfile.PeekSeq(scanner.Text)
+		record, err := auditfile.SkimLine(scanner.Text)
+		switch {
+		case seq > 0 && r.omits(seq):
 			continue
-		case err != nil:
+		case err != nil: // copy the line unchanged
 		case record.Header != nil:
 			text = auditfile.AppendHeader(nil, r.adjustHeader(*record.Header))
 		case record.Entry != nil:
@@ -201,7 +207,7 @@ func (r *fileRewriter) rewritePlain(source *os.File, out io.Writer) error {
 				text = encoder.Append(nil, next)
 			}
 		}
-		_, err := out.Write(text)
+		_, err = out.Write(text)
 		if err := cmp.Or(err, r.yield()); err != nil {
 			return err
 		}
@@ -236,10 +242,12 @@ func (r *fileRewriter) rewritePacked(source *os.File, out io.Writer) error {
 	return writer.Close()
 }
 
+// rewriteRecord copies one record of a packed file. An expired record is instead added to the hash with which the file
+// starts, so that the final, signed hash stays the same.
 func (r *fileRewriter) rewriteRecord(record auditfile.Record, writer *auditfile.PackWriter) error {
 	if r.omits(record.LastSeq()) {
 		writer.KeptBefore = auditfile.NextKeptHash(writer.KeptBefore, record)
-		writer.FromMs = 0
+		writer.FromMs = 0 // the first remaining entry sets it below
 		return nil
 	}
 	if record.Entry != nil {

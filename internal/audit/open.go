@@ -106,8 +106,9 @@ func (w *Writer) resumeFile(f auditdir.File) (repair Recovery, err error) {
 	return repair, source.Truncate(end)
 }
 
-// scanValidLines reads a file up to the first invalid line, which begins at end and is invalid for reason.
-// entriesFollow reports that complete entries follow that line, which an interrupted write cannot explain.
+// scanValidLines reads a file up to its first invalid line, and advances the writer's last entry and hash chain. It
+// returns the offset at which the valid lines end, and the reason why the next line is invalid. entriesFollow is set if
+// complete entries follow the invalid line, which indicates damage rather than an interrupted write.
 func (w *Writer) scanValidLines(source io.Reader, first uint64) (end int64, entriesFollow bool, reason, err error) {
 	chain := &auditfile.ChainChecker{Next: first}
 	scanner := auditfile.NewLineScanner(source)
@@ -120,6 +121,7 @@ func (w *Writer) scanValidLines(source io.Reader, first uint64) (end int64, entr
 		}
 		record, err := auditfile.DecodeLine(scanner.Text)
 		if reason != nil {
+			// The scan is past the invalid line, and only looks for a complete entry.
 			if scanner.Complete && err == nil && record.Entry != nil {
 				return end, true, reason, nil
 			}

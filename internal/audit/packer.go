@@ -37,9 +37,9 @@ type Packer struct {
 	tempName string
 }
 
-// Pack packs the files that were closed an hour before a time, and more if they take too much room.
-// It does nothing until the cluster has adopted rules that earlier releases lack, because these
-// cannot read packed files. An error of yield ends the work.
+// Pack packs the files that were closed at least an hour before nowMs, and newer ones if they take too much room.
+// Earlier releases can't read packed files, so Pack does nothing until the cluster has adopted newer rules. yield is
+// called between entries, and its error ends the work.
 func (p *Packer) Pack(nowMs int64, yield func() error) error {
 	list, _, err := auditdir.ListFiles(p.Dir)
 	if err != nil || len(list) < 2 || !auditdir.AllowsFolding(list) {
@@ -48,7 +48,8 @@ func (p *Packer) Pack(nowMs int64, yield func() error) error {
 	return p.packWhile(list[:len(list)-1], yield, func(i int) bool {
 		_, closedMs := list[i+1].ReadStart(nil)
 		// After the clock was set back, the file seems to be closed in the future.
-		return closedMs != 0 && max(nowMs-closedMs, closedMs-nowMs) >= heartbeatRetention.Milliseconds()
+		ageMs := max(nowMs-closedMs, closedMs-nowMs)
+		return closedMs != 0 && ageMs >= heartbeatRetention.Milliseconds()
 	})
 }
 
@@ -65,16 +66,21 @@ func (p *Packer) packWhile(closed []auditdir.File, yield func() error, due func(
 		if !needsPacking(f) {
 			continue
 		}
-		if p.Seal == nil || plainBytes <= p.MaxUnpackedBytes() && !due(i) {
+		if p.Seal == nil {
+			break
+		}
+		if plainBytes <= p.MaxUnpackedBytes() && !due(i) {
 			break
 		}
 		plainBytes -= f.Size()
 		var previous auditfile.Contents
 		if i > 0 {
-			// If the previous file can't be read, the hash of kept entries starts again from zero.
+			// Each packed file continues a hash of the previous one. If that file is unreadable, the hash starts at
+			// zero.
 			previous, _ = auditfile.ReadContents(closed[i-1].PackedPath())
 		}
-		switch err := p.packFile(f, previous, yield); {
+		err := p.packFile(f, previous, yield)
+		switch {
 		case errors.Is(err, errNoSigningKey):
 			return nil
 		case errors.Is(err, fs.ErrNotExist): // it was packed, erased or deleted meanwhile
@@ -140,8 +146,8 @@ type packJob struct {
 	out          *auditfile.PackWriter
 	checkpointed map[uint64]bool
 	yield        func() error
-	// held is the last entry that was read, and before is the chain before it. It can be folded only if another entry
-	// follows to record the fold, so it waits for the next line.
+	// held is the last entry that was read, and before is the hash chain before it. A folded entry must be recorded in
+	// the entry that follows it, so the job holds each entry back until it has seen the next line.
 	held   *trail.Write
 	before auditfile.Hash
 	// index is the Raft index of the last entry.
@@ -162,7 +168,8 @@ func (j *packJob) readPlainFile(source io.Reader) error {
 		if err = j.checker.CheckLine(scanner, record, err); err != nil {
 			return fmt.Errorf("%w on line %d: %w", auditfile.ErrDamaged, scanner.Number, err)
 		}
-		if err := cmp.Or(j.releaseHeld(record.Entry == nil), j.yield()); err != nil {
+		mustKeepHeld := record.Entry == nil
+		if err := cmp.Or(j.releaseHeld(mustKeepHeld), j.yield()); err != nil {
 			return err
 		}
 		switch {
@@ -204,6 +211,7 @@ func (j *packJob) releaseHeld(keep bool) error {
 	return j.folder.AddEntry(entry, j.before, keep)
 }
 
+// writeRecord adds an entry or a gap that was not folded to the packed file.
 func (j *packJob) writeRecord(record auditfile.Record) error {
 	if record.Gap != nil || record.Entry.RestoredJSON() != nil {
 		j.out.Broken = record.LastSeq()
@@ -212,6 +220,7 @@ func (j *packJob) writeRecord(record auditfile.Record) error {
 	return j.out.Add(record)
 }
 
+// sealAndClose signs the packed file, and finishes writing it.
 func (j *packJob) sealAndClose(sign auditdir.SealFunc) (err error) {
 	if j.checker.Next <= j.out.First || j.out.First == 0 {
 		return fmt.Errorf("%w: it has no entries", auditfile.ErrDamaged)

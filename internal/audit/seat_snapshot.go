@@ -32,7 +32,7 @@ type SeatSnapshot struct {
 	Seq    uint64
 	WallMs int64
 	dir    string
-	// correctionMs is how much later than WallMs the time in the file's name is.
+	// correctionMs is what WithCorrectedTime subtracted from WallMs. The file's name has the uncorrected time.
 	correctionMs int64
 }
 
@@ -93,8 +93,10 @@ func (s SeatSnapshot) write(produce func(put func(*fsmpb.Outcome) error) error) 
 			size := outcome.SizeVT()
 			b = protowire.AppendVarint(b[:0], uint64(size)) //nolint:gosec // G115: a length is not negative
 			b = slices.Grow(b, size)
-			if _, err = outcome.MarshalToSizedBufferVTStrict(b[len(b) : len(b)+size]); err == nil {
-				_, err = compressor.Write(b[:len(b)+size])
+			prefixSize := len(b)
+			b = b[:prefixSize+size]
+			if _, err = outcome.MarshalToSizedBufferVTStrict(b[prefixSize:]); err == nil {
+				_, err = compressor.Write(b)
 			}
 			return err
 		})
@@ -126,6 +128,7 @@ func (s SeatSnapshot) Read(visit func(*fsmpb.Outcome) error) error {
 	}
 }
 
+// dropOldSnapshots deletes the snapshots that are useless because the entries directly after them were deleted.
 func dropOldSnapshots(dir string) error {
 	list, _, err := auditdir.ListFiles(dir)
 	if err != nil || len(list) == 0 {
@@ -141,7 +144,8 @@ func thinSnapshots(dir string, packed *auditfile.Contents) (err error) {
 	for _, snapshot := range ListSeatSnapshots(dir) {
 		outsideFile := snapshot.Seq < packed.First || snapshot.Seq > packed.Last
 		firstOfDay := kept.Seq == 0 || dayOf(kept.WallMs) != dayOf(snapshot.WallMs)
-		if outsideFile || firstOfDay || kept.Seq < packed.Broken {
+		predatesBreak := kept.Seq < packed.Broken // a gap or a restore has outdated the last kept snapshot
+		if outsideFile || firstOfDay || predatesBreak {
 			kept = snapshot
 		} else {
 			err = errors.Join(err, auditdir.RemoveIfExists(snapshot.path()))
@@ -150,6 +154,7 @@ func thinSnapshots(dir string, packed *auditfile.Contents) (err error) {
 	return err
 }
 
+// dropSnapshots deletes the snapshots that drop selects, and any temporary file that a crash left behind.
 func dropSnapshots(dir string, drop func(SeatSnapshot) bool) error {
 	err := auditdir.RemoveIfExists(filepath.Join(dir, auditdir.TempName))
 	for _, snapshot := range ListSeatSnapshots(dir) {
@@ -160,6 +165,7 @@ func dropSnapshots(dir string, drop func(SeatSnapshot) bool) error {
 	return err
 }
 
+// eraseNamesInSnapshots rewrites the snapshots that were taken before the newest request to erase a name.
 func (e Erasure) eraseNamesInSnapshots(dir string) error {
 	for _, snapshot := range ListSeatSnapshots(dir) {
 		if snapshot.Seq >= e.Names.Last() {

@@ -31,7 +31,7 @@ type Writer struct {
 	// line is a reusable buffer for the encoder.
 	line    []byte
 	encoder auditfile.LineEncoder
-	// last is the last entry that is accounted for, chain the chain after it.
+	// last is the last entry that was written or recorded as part of a gap, and chain is the hash chain after it.
 	last  uint64
 	chain auditfile.Hash
 	// chainChecked is set once an entry of the state has been checked against the chain in the files.
@@ -47,7 +47,7 @@ type Writer struct {
 
 func dayOf(ms int64) int64 { return ms / (24 * time.Hour).Milliseconds() }
 
-// Last is the number of the last entry that is accounted for.
+// Last returns the number of the last entry that was written or recorded as part of a gap.
 func (w *Writer) Last() uint64 { return w.last }
 
 // Append writes the entries of a view that the files lack. If the view no longer has some of them, Append records a gap
@@ -93,7 +93,9 @@ func (w *Writer) appendEntry(entry *trail.Write) error {
 	}
 	// Only closed files are packed, so a quiet cluster closes one each day.
 	newDay := w.day != 0 && w.day != dayOf(entry.WallMs)
-	if w.allowedVersion >= auditfile.FoldingVersion && (w.version < w.allowedVersion || newDay) {
+	canPack := w.allowedVersion >= auditfile.FoldingVersion
+	oldFormat := w.version < w.allowedVersion
+	if canPack && (oldFormat || newDay) {
 		if err := w.Rotate(); err != nil {
 			return err
 		}
@@ -106,7 +108,7 @@ func (w *Writer) appendEntry(entry *trail.Write) error {
 
 // appendLine buffers a line, after starting a new file if the current one is full.
 func (w *Writer) appendLine(text []byte, last uint64, chain auditfile.Hash) error {
-	if w.file == nil || w.size > 0 && w.size+int64(len(text)) > w.FileBytes && w.hasEntries() {
+	if w.file == nil || w.lacksRoomFor(text) {
 		if err := w.startNextFile(); err != nil {
 			return err
 		}
@@ -121,7 +123,13 @@ func (w *Writer) appendLine(text []byte, last uint64, chain auditfile.Hash) erro
 	return nil
 }
 
-// hasEntries reports whether the file has more than its header. A file without entries takes an entry of any length.
+// lacksRoomFor reports whether a line would make the file too large. A file without entries takes a line of any length.
+func (w *Writer) lacksRoomFor(line []byte) bool {
+	return w.size > 0 && w.size+int64(len(line)) > w.FileBytes && w.hasEntries()
+}
+
+// hasEntries reports whether the file has more than its header. A file is named after its first entry, so a file that
+// is named after the next entry has none yet.
 func (w *Writer) hasEntries() bool {
 	return w.file.Name() != filepath.Join(w.Dir, auditdir.FileName(w.last+1))
 }

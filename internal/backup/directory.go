@@ -77,8 +77,9 @@ func List(dir string) ([]Stored, error) {
 	return list, nil
 }
 
-// Prune deletes old backups among the selected ones. It keeps the newest backups, and the first of each of the last
-// days and weeks that have one. It ignores files that somebody has renamed.
+// Prune deletes old backups among the selected ones. It keeps the 3 newest backups, the first backup of each of the
+// last 7 days, and the first of each of the last 5 weeks. Days and weeks without a backup don't count. Prune ignores
+// files that somebody has renamed.
 func Prune(dir string, selects func(Stored) bool) error {
 	list, err := List(dir)
 	list = slices.DeleteFunc(list, func(s Stored) bool {
@@ -88,6 +89,7 @@ func Prune(dir string, selects func(Stored) bool) error {
 	keepFirstOfPeriods := func(period time.Duration, count int) {
 		for i, s := range list {
 			start := s.Created.Truncate(period)
+			// The list has the newest backup first, so list[i+1] is the next older one.
 			isFirst := i+1 == len(list) || !list[i+1].Created.Truncate(period).Equal(start)
 			if isFirst && count > 0 {
 				kept[s.Path] = true
@@ -95,7 +97,7 @@ func Prune(dir string, selects func(Stored) bool) error {
 			}
 		}
 	}
-	keepFirstOfPeriods(time.Second, keptNewest)
+	keepFirstOfPeriods(time.Second, keptNewest) // with so short a period, each backup is the first of its own
 	keepFirstOfPeriods(24*time.Hour, keptDays)
 	keepFirstOfPeriods(7*24*time.Hour, keptWeeks)
 	for _, s := range list {

@@ -27,15 +27,14 @@ type Backup struct {
 	SigningKey ed25519.PrivateKey
 	// Bytes is the length of the file.
 	Bytes uint64
-	// SHA256 is the checksum of everything before the seal.
+	// SHA256 is the checksum of everything before the seal, which is the signed document at the end of the file.
 	SHA256 string
 
 	seal string
 }
 
-// Read reads a backup and checks that it is complete. Errors wrap ErrDamaged, ErrNewer, or
-// store.ErrSnapshotVersion if a newer build wrote it, or come from r. Use Verify to check who signed the
-// backup.
+// Read reads a backup and checks that it is complete. An error comes from r, or wraps ErrDamaged. For a backup of a
+// newer build, it wraps ErrNewer or store.ErrSnapshotVersion. Use Verify to check who signed the backup.
 func Read(r io.Reader) (*Backup, error) {
 	in := &frameReader{r: r, sum: sha256.New()}
 	b := new(Backup)

@@ -38,7 +38,7 @@ func Write(w io.Writer, view *fsm.View, header signed.BackupHeader, key ed25519.
 		return err
 	}
 	out.flush()
-	out.writeFrame(nil)
+	out.writeFrame(nil) // an empty frame ends the snapshot
 	if withKey {
 		secret, err := signed.EncodePrivateKey(key)
 		if err != nil {

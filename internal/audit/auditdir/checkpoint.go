@@ -40,12 +40,13 @@ func AppendCheckpoint(dir, document string) error {
 		return err
 	}
 	text, err := io.ReadAll(io.LimitReader(f, maxCheckpointBytes))
+	end := int64(len(auditfile.CompleteLines(text)))
 	if err == nil {
 		// Overwrite a line that a crash left unfinished.
-		err = f.Truncate(int64(len(auditfile.CompleteLines(text))))
+		err = f.Truncate(end)
 	}
 	if err == nil {
-		_, err = f.WriteAt([]byte(document+"\n"), int64(len(auditfile.CompleteLines(text))))
+		_, err = f.WriteAt([]byte(document+"\n"), end)
 	}
 	return errors.Join(err, f.Sync(), f.Close(), atomicfile.SyncDir(dir))
 }

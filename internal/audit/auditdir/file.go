@@ -29,7 +29,8 @@ const (
 // Directory returns the audit directory within a node's data directory.
 func Directory(dataDir string) string { return filepath.Join(dataDir, "audit") }
 
-// File is one file of an audit trail: either plain JSON lines, or packed.
+// File is one file of an audit trail: either plain JSON lines, or packed, which is the compressed form that replaces a
+// plain file some time after it was closed.
 type File struct {
 	Path string
 	// First is the number of the file's first entry.
@@ -83,7 +84,8 @@ func (f File) ReadStart(cache *auditfile.LayoutCache) (version int, ms int64) {
 		return 0, 0
 	}
 	for scanner := auditfile.NewLineScanner(source); scanner.Scan() == nil; {
-		switch record, err := auditfile.SkimLine(scanner.Text); {
+		record, err := auditfile.SkimLine(scanner.Text)
+		switch {
 		case err != nil:
 			return version, 0
 		case record.Header != nil:
@@ -159,7 +161,7 @@ func readFirstSeq(path string) (uint64, error) {
 		return 0, err
 	}
 	switch record, err := auditfile.DecodeLine(scanner.Text); {
-	case err != nil:
+	case err != nil: // the start of a damaged line may still have the number
 	case record.Header != nil:
 		return record.Header.First, nil
 	case record.Entry != nil:
@@ -168,7 +170,8 @@ func readFirstSeq(path string) (uint64, error) {
 	return auditfile.PeekSeq(scanner.Text), nil
 }
 
-// AllowsFolding reports whether the newest of a directory's files was begun under rules that allow folding.
+// AllowsFolding reports whether the format version of a directory's newest file allows folding, which means dropping
+// heartbeats and repeated denials.
 func AllowsFolding(list []File) bool {
 	for _, f := range slices.Backward(list) {
 		// The header of the newest file may not be written yet.

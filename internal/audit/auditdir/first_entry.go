@@ -8,8 +8,8 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// FirstEntryCache remembers the first entry of a directory, so that not every report unpacks a block for it. The zero
-// value is ready. It is safe for concurrent use.
+// FirstEntryCache remembers the first entry of an audit directory. Every report needs that entry, and reading it means
+// decompressing a block of a file. The zero value is ready. It is safe for concurrent use.
 type FirstEntryCache struct{ cached atomic.Pointer[cachedEntry] }
 
 // cachedEntry is valid as long as its file is unchanged.
@@ -18,8 +18,8 @@ type cachedEntry struct {
 	entry *trail.Write
 }
 
-// Entry returns the directory's first entry, with only its number, time and fold, or nil if there is none. The caller
-// must not change it.
+// Entry returns the directory's first entry, or nil if there is none. Only its fields Seq, WallMs and Fold are set. The
+// caller must not change it.
 func (c *FirstEntryCache) Entry(dir string) (*trail.Write, error) {
 	var current cachedEntry
 	if list, _, _ := ListFiles(dir); len(list) > 0 { // ReadEntries reports the error below

@@ -7,8 +7,9 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// SealFunc signs the checkpoint that seals a packed file. It gets the number of the last entry, that entry's Raft
-// index, the hash chain, and the hash of the kept entries. The document is empty while the node has no key.
+// SealFunc signs a packed (compacted) audit file, and returns the signed checkpoint. seq, index and chain are the
+// number, the Raft index and the hash chain of the file's last entry. kept is the hash of the entries that packing did
+// not drop. The document is empty while the node has no key.
 type SealFunc func(seq, index uint64, chain, kept auditfile.Hash) (document string, err error)
 
 // Options configure a node's audit directory. All fields except the functions are required.
@@ -24,8 +25,8 @@ type Options struct {
 	Seal SealFunc
 	// Removed is called with the last entry of the files that were deleted to stay within TotalBytes.
 	Removed func(upTo uint64)
-	// Broken is called at the end of a gap and for a restored backup, where earlier entries no longer show who has
-	// seats.
+	// Broken is called when earlier entries no longer show who holds seats: with the last entry of a gap in the trail,
+	// and with the entry that records the restore of a backup.
 	Broken func(seq uint64)
 }
 

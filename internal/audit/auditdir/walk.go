@@ -26,10 +26,12 @@ func ReadEntries(dir string, after uint64, limit int) ([]*trail.Write, error) {
 	return entries, err
 }
 
-// Walk visits the entries of a directory or an exported file whose numbers are greater than after, until visit returns
-// false. It skips missing entries and unreadable lines, and may run while the files are written or packed. An entry may
-// stand for folded entries before it (see trail.Fold), but never for one up to after. visit also gets the hash chain
-// before the entry's FirstSeq, or nil if that is unknown.
+// Walk visits the entries of a directory or an exported file, beginning with number after+1, until visit returns false.
+// It skips missing entries and unreadable lines, and may run while the files are written or packed.
+//
+// Packing drops ("folds") some entries, and the next entry that is kept then covers the numbers from its FirstSeq to
+// its Seq. Walk shortens that range if it begins below after+1. visit also gets the hash chain before FirstSeq, or nil
+// if that is unknown.
 func Walk(dir string, after uint64, visit func(w *trail.Write, before *auditfile.Hash) bool) error {
 	list, _, err := ListFiles(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -128,7 +130,8 @@ func (w *walker) walkPacked(source *os.File) error {
 	return nil
 }
 
-// visitEntry visits an entry, without those folded entries that the caller did not ask for.
+// visitEntry visits an entry. If the entry covers folded entries with numbers up to w.after, it first removes those
+// numbers from the entry's range.
 func (w *walker) visitEntry(entry *trail.Write, before *auditfile.Hash) {
 	if entry.FirstSeq() <= w.after {
 		entry.Fold.Rows = entry.Seq - w.after - 1
@@ -151,22 +154,29 @@ func (w *walker) walkPlain(source *os.File, f File) error {
 		}
 	}
 	scanner := auditfile.NewLineScanner(f.TextReader(source))
-	for ; !w.done; w.previousLine = append(w.previousLine[:0], scanner.Text...) {
+	for !w.done {
 		if err := scanner.Scan(); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", f.Path, err)
 		}
-		if auditfile.PeekSeq(scanner.Text) <= w.after || !scanner.Complete && !f.Exported {
-			continue
-		}
-		record, err := auditfile.SkimLine(scanner.Text)
-		if err == nil && record.Entry != nil {
-			w.visitEntry(record.Entry, w.chainBefore(record.Entry))
-		}
-		w.previousEntry = record.Entry
+		w.visitLine(scanner, f)
+		w.previousLine = append(w.previousLine[:0], scanner.Text...)
 	}
 	return nil
+}
+
+// visitLine visits the entry on the scanner's current line, if the line has one that the caller asked for.
+func (w *walker) visitLine(scanner *auditfile.LineScanner, f File) {
+	stillBeingWritten := !scanner.Complete && !f.Exported
+	if auditfile.PeekSeq(scanner.Text) <= w.after || stillBeingWritten {
+		return
+	}
+	record, err := auditfile.SkimLine(scanner.Text)
+	if err == nil && record.Entry != nil {
+		w.visitEntry(record.Entry, w.chainBefore(record.Entry))
+	}
+	w.previousEntry = record.Entry
 }
 
 // chainBefore returns the hash chain before an entry according to the previous line, or nil if it is unknown.
@@ -180,6 +190,7 @@ func (w *walker) chainBefore(entry *trail.Write) *auditfile.Hash {
 	case entry.FirstSeq() == 1:
 		return new(auditfile.Hash)
 	case err != nil:
+		return nil
 	case previous.Header != nil && previous.Header.First == entry.FirstSeq():
 		return (*auditfile.Hash)(&previous.Header.Before)
 	case previous.Gap != nil && previous.Gap.To+1 == entry.FirstSeq():
@@ -190,7 +201,7 @@ func (w *walker) chainBefore(entry *trail.Write) *auditfile.Hash {
 	return nil
 }
 
-// findOffset returns the offset of a line at or before the first entry after a number. Entries are in order, so it uses
+// findOffset returns the offset of a line from which a scan will reach entry after+1. Entries are in order, so it uses
 // a binary search.
 func findOffset(source *os.File, after uint64) (int64, error) {
 	info, err := source.Stat()

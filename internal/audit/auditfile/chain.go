@@ -40,8 +40,8 @@ func (c *ChainChecker) SkipGap(gap *Gap) {
 	}
 }
 
-// CheckLine checks the scanner's current line. The first line of a file must be its header. record and err are the
-// results of decoding the line.
+// CheckLine checks the scanner's current line, and advances past it. The first line of a file must be its header.
+// record and err are the results of decoding the line.
 func (c *ChainChecker) CheckLine(scanner *LineScanner, record Record, err error) error {
 	switch {
 	case !scanner.Complete:

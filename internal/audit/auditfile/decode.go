@@ -68,10 +68,14 @@ func decodeEntryLine(text []byte) (*trail.Write, error) {
 	if err != nil {
 		return nil, err
 	}
-	if fields.Folded >= max(entry.Seq, 1) || (fields.Folded > 0) != (fields.Before != nil) {
+	// Folded counts the preceding entries that compaction dropped. Before, their final hash, is set only with them.
+	tooManyFolded := fields.Folded >= max(entry.Seq, 1)
+	hasFolded := fields.Folded > 0
+	hasHashBefore := fields.Before != nil
+	if tooManyFolded || hasFolded != hasHashBefore {
 		return nil, fmt.Errorf("the record of compacted entries in entry %d is altered or damaged", fields.Seq)
 	}
-	if fields.Folded > 0 || fields.Repeats > 0 {
+	if hasFolded || fields.Repeats > 0 {
 		entry.Fold = &trail.Fold{
 			Rows:    fields.Folded,
 			Before:  *cmp.Or(fields.Before, new(HexHash)),
@@ -79,7 +83,7 @@ func decodeEntryLine(text []byte) (*trail.Write, error) {
 		}
 	}
 	encoded := new(LineEncoder).Append(nil, entry)
-	if fields.Chain != "" {
+	if fields.Chain != "" { // only exported lines have this field
 		encoded, err = appendExportLine(nil, entry, subject.Of, fields.Subject)
 		if err == nil && !bytes.Equal(encoded, WithNewline(text)) {
 			// Older builds exported the command as the subject of every entry.
@@ -89,15 +93,16 @@ func decodeEntryLine(text []byte) (*trail.Write, error) {
 			return nil, err
 		}
 	}
-	// Builds that do not know the kind have another name for it.
-	if entry.Seq == 0 || entry.KindName() != "" && !bytes.Equal(encoded, WithNewline(text)) {
+	// If this build doesn't know the entry's kind, it can't reproduce the line, and so can't compare it.
+	isAltered := entry.KindName() != "" && !bytes.Equal(encoded, WithNewline(text))
+	if entry.Seq == 0 || isAltered {
 		return nil, fmt.Errorf("the readable fields of entry %d don't match its encoded content", fields.Seq)
 	}
 	return entry, nil
 }
 
-// SkimLine is like DecodeLine, for callers that verify nothing. It skips the readable fields, and so takes a tenth of
-// the time.
+// SkimLine is like DecodeLine, for callers that verify nothing. It decodes only the field "row", which holds the whole
+// entry in base64, and so takes a tenth of the time. For any unusual line, it falls back to DecodeLine.
 func SkimLine(text []byte) (Record, error) {
 	readable, rest, _ := bytes.Cut(text, []byte(`,"row":"`))
 	if bytes.Contains(readable, []byte(`,"folded":`)) || bytes.Contains(readable, []byte(`,"repeats":`)) {

@@ -82,8 +82,9 @@ func kindName(entry *trail.Write) string {
 
 // OutcomeCode returns "ok", or the error code if the entry's request was denied.
 func OutcomeCode(entry *trail.Write) string {
-	// A denial is field 1 of an outcome. Decoding every outcome would double the cost of a line.
-	if first, _, _ := protowire.ConsumeTag(entry.Outcome()); first != 1 {
+	// A denial comes first in an encoded outcome. Decoding every outcome would double the cost of a line.
+	const denialField = 1 // the field number of fsmpb.Outcome.Refusal
+	if firstField, _, _ := protowire.ConsumeTag(entry.Outcome()); firstField != denialField {
 		return "ok"
 	}
 	outcome, err := entry.DecodeOutcome()

@@ -40,8 +40,8 @@ func (c *ExportEncoder) AppendEntry(b []byte, entry *trail.Write, before *Hash) 
 	return appendExportLine(b, entry, subject.Of, nil)
 }
 
-// appendExportLine appends an entry as a line of an exported file. If this build can't decode the request, the line
-// gets fallback as its subject.
+// appendExportLine appends an entry as a line of an exported file. subjectOf returns the line's field "subject", which
+// is the request as JSON. If this build can't decode the request, fallback is used instead.
 func appendExportLine(
 	b []byte, entry *trail.Write, subjectOf func(*trail.Write) (json.RawMessage, error), fallback json.RawMessage,
 ) ([]byte, error) {
@@ -61,6 +61,7 @@ func appendExportLine(
 		Chain:     hex.EncodeToString(entry.Chain[:]),
 		Row:       new(trail.RowEncoder).Encode(entry),
 	}
+	// Compaction may have dropped ("folded") the preceding entries, and earlier repeats of the same denial.
 	fields.Folded = entry.Seq - entry.FirstSeq()
 	fields.Repeats = entry.Occurrences() - 1
 	if fields.Folded > 0 {

@@ -26,7 +26,11 @@ func ProbeOf(term string) (p Probe) {
 }
 
 // NewFilter returns an empty filter with room for a number of terms.
-func NewFilter(termCount int) Filter { return make(Filter, 2*termCount+8) }
+func NewFilter(termCount int) Filter {
+	const bytesPerTerm = 2
+	const minBytes = 8
+	return make(Filter, minBytes+bytesPerTerm*termCount)
+}
 
 // Add sets the bits of a term.
 func (f Filter) Add(p Probe) {
@@ -35,6 +39,7 @@ func (f Filter) Add(p Probe) {
 	}
 }
 
+// byteOf returns the byte that holds a bit. Positions beyond the end of the filter wrap around.
 func (f Filter) byteOf(bit uint32) *byte {
 	return &f[bit/8%uint32(len(f))] //nolint:gosec // G115: a filter has some megabytes at most
 }
@@ -44,8 +49,18 @@ func (f Filter) Lacks(probes []Probe) bool {
 	if len(f) == 0 {
 		return false
 	}
-	isClear := func(bit uint32) bool { return *f.byteOf(bit)&(1<<(bit%8)) == 0 }
-	return slices.ContainsFunc(probes, func(p Probe) bool { return slices.ContainsFunc(p[:], isClear) })
+	return slices.ContainsFunc(probes, f.lacksTerm)
+}
+
+// lacksTerm reports whether one of a term's bits is clear.
+func (f Filter) lacksTerm(p Probe) bool {
+	for _, bit := range &p {
+		mask := byte(1) << (bit % 8)
+		if *f.byteOf(bit)&mask == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // termSet collects the terms of one block of a packed file.

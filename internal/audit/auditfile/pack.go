@@ -10,8 +10,8 @@ import (
 // block, then its Contents as JSON, and finally the length and the CRC-32 of that JSON. A block is one Zstandard frame
 // of records, each of which begins with one of these tags.
 const (
-	// tagEntry is followed by the number of folded entries, the number of repeats, the preceding hash chain if entries
-	// were folded, and the length-prefixed entry.
+	// tagEntry is followed by the number of preceding entries that packing dropped, the number of repeats of a denial,
+	// the hash chain after the dropped entries if there are any, and the length-prefixed entry.
 	tagEntry = iota + 1
 	// tagGap is followed by the length-prefixed JSON line of a gap.
 	tagGap
@@ -39,11 +39,11 @@ type Contents struct {
 	// KeptBefore and Kept are the hash of kept entries before and after the file; see NextKeptHash.
 	KeptBefore HexHash `json:"kept_before"`
 	Kept       HexHash `json:"kept"`
-	// Seal is a checkpoint of Last, Chain and Kept.
+	// Seal is a document in which the node signs Last, Chain and Kept.
 	Seal string `json:"seal"`
 	// FromMs is the time of the first entry.
 	FromMs int64 `json:"from_ms"`
-	// Broken is the last gap or restored backup in this file or an earlier one.
+	// Broken is the entry number of the last gap or restored backup, in this file or an earlier one.
 	Broken     uint64      `json:"broken,omitempty"`
 	FiltersCRC uint32      `json:"filters_crc"`
 	Blocks     []blockInfo `json:"blocks"`

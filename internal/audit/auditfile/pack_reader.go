@@ -61,9 +61,9 @@ type Unpacker struct {
 	records []packedRecord
 }
 
-// LayoutCache caches the layouts of the files that were searched last. The busier a cluster is, the more blocks its
-// files list, and a customer's page should not have to parse those of other customers each time. The key is a file's
-// size and its footer, which has the checksum of its contents.
+// LayoutCache caches the layouts of the files that were searched last. The files of a busy cluster list many blocks,
+// and parsing those lists for every search would be slow. The key is a file's size and its footer, which has the
+// checksum of its contents.
 type LayoutCache = lru.Cache[layoutKey, layout]
 
 type layoutKey struct {
@@ -71,7 +71,7 @@ type layoutKey struct {
 	footer [footerBytes]byte
 }
 
-// maxLayouts is more than the days that a person's page looks back.
+// maxLayouts is enough, at one file a day, for the period that the console's page about a person searches.
 const maxLayouts = 64
 
 // NewLayoutCache returns an empty cache.
@@ -104,7 +104,8 @@ func NewPackReader(source *os.File, cache *LayoutCache) (*PackReader, error) {
 	if err != nil {
 		return nil, err
 	}
-	if crc32.ChecksumIEEE(text) != binary.BigEndian.Uint32(footer[4:]) || json.Unmarshal(text, &p.Contents) != nil {
+	checksum := binary.BigEndian.Uint32(footer[4:])
+	if crc32.ChecksumIEEE(text) != checksum || json.Unmarshal(text, &p.Contents) != nil {
 		return nil, ErrDamaged
 	}
 	if p.Version > Version {
@@ -114,7 +115,8 @@ func NewPackReader(source *os.File, cache *LayoutCache) (*PackReader, error) {
 		p.starts = append(p.starts, p.starts[i]+int64(b.Bytes))
 		p.filterBytes += int64(b.FilterBytes)
 	}
-	if p.First == 0 || p.starts[len(p.Blocks)]+p.filterBytes != start {
+	filtersEnd := p.starts[len(p.Blocks)] + p.filterBytes
+	if p.First == 0 || filtersEnd != start {
 		return nil, ErrDamaged
 	}
 	if cache != nil {
@@ -201,7 +203,8 @@ func (p *PackReader) unpackBlock(i int) ([]packedRecord, error) {
 // ReadBlock returns the entries and gaps of a block.
 func (p *PackReader) ReadBlock(i int) ([]Record, error) { return p.readRange(i, 0, math.MaxUint64) }
 
-// readRange returns the records of block i that cover the entries in a range. It decodes few other records.
+// readRange returns the records of block i that cover the entries in a range. It finds the first one with a binary
+// search, to avoid decoding the whole block.
 func (p *PackReader) readRange(i int, from, to uint64) ([]Record, error) {
 	encoded, err := p.unpackBlock(i)
 	if err != nil {
@@ -252,6 +255,7 @@ func (e packedRecord) decode() (record Record, err error) {
 		if e.fold.Rows > 0 || e.fold.Repeats > 0 {
 			record.Entry.Fold = new(e.fold)
 		}
+		// fold.Rows counts the entries that were dropped before this one, so it must be below the entry's number.
 		if e.fold.Rows < record.Entry.Seq {
 			return record, nil
 		}
@@ -268,7 +272,7 @@ type recordParser struct {
 func (r *recordParser) next() (record packedRecord) {
 	record.tag = r.readVarint()
 	switch record.tag {
-	case tagGap:
+	case tagGap: // a gap has only its data
 	case tagEntry:
 		record.fold.Rows = r.readVarint()
 		record.fold.Repeats = r.readVarint()
@@ -276,7 +280,7 @@ func (r *recordParser) next() (record packedRecord) {
 			copy(record.fold.Before[:], r.readBytes(sha256.Size))
 		}
 	default:
-		r.rest = nil
+		r.rest = nil // an unknown tag: the next read sets truncated
 	}
 	record.data = r.readBytes(r.readVarint())
 	return record

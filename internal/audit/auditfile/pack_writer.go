@@ -38,9 +38,11 @@ func NewPackWriter(out io.Writer, c Contents) (*PackWriter, error) {
 // Add appends an entry or a gap, and writes the current block if it is full.
 func (p *PackWriter) Add(record Record) error {
 	if entry := record.Entry; entry != nil {
+		droppedBefore := entry.Seq - entry.FirstSeq()
+		repeats := entry.Occurrences() - 1
 		p.records = append(p.records, tagEntry)
-		p.records = protowire.AppendVarint(p.records, entry.Seq-entry.FirstSeq())
-		p.records = protowire.AppendVarint(p.records, entry.Occurrences()-1)
+		p.records = protowire.AppendVarint(p.records, droppedBefore)
+		p.records = protowire.AppendVarint(p.records, repeats)
 		if entry.FirstSeq() < entry.Seq {
 			p.records = append(p.records, entry.Fold.Before[:]...)
 		}
@@ -49,7 +51,9 @@ func (p *PackWriter) Add(record Record) error {
 	} else {
 		text := AppendGap(nil, *record.Gap)
 		p.hasGap = true
-		p.records = protowire.AppendBytes(append(p.records, tagGap), text[:len(text)-1])
+		withoutNewline := text[:len(text)-1]
+		p.records = append(p.records, tagGap)
+		p.records = protowire.AppendBytes(p.records, withoutNewline)
 	}
 	p.lastSeq = record.LastSeq()
 	p.count++

@@ -21,8 +21,9 @@ const Version = FoldingVersion
 const (
 	// FirstVersion is the version of exported files, and of a node's files until the cluster adopts rules.OfYears.
 	FirstVersion = 1
-	// FoldingVersion has the same lines. It says that the file may be folded, and that the files
-	// before it may be packed. Earlier releases refuse it, as they would overlook packed files.
+	// FoldingVersion has the same line format. It says that heartbeats and repeated denials may be dropped ("folded")
+	// from the file, and that older files may be packed. Earlier releases refuse this version, because they would
+	// overlook packed files.
 	FoldingVersion = 2
 )
 

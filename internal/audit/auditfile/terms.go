@@ -120,6 +120,7 @@ func (t *termScanner) scanMessage(b []byte, fields termFields, depth int) {
 	}
 }
 
+// scanLeaseIDs visits the lease ids in a field's value, which is one varint or a list of them.
 func (t *termScanner) scanLeaseIDs(b []byte) {
 	for id, size := protowire.ConsumeVarint(b); size > 0; id, size = protowire.ConsumeVarint(b) {
 		b = b[size:]

@@ -11,7 +11,8 @@ import (
 // terms of every write, and these filters are never stored, so the hash is cheaper than that of packed files.
 type hashedTerms struct {
 	hashes []uint64
-	// recent catches most duplicates. Each one that it misses only makes the filter two bytes longer.
+	// recent is a small hash table that keeps most duplicates out of hashes. A duplicate that gets through only makes
+	// the filter two bytes longer.
 	recent [4096]uint64
 }
 

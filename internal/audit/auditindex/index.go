@@ -54,7 +54,7 @@ func (x *Index) Update(dir string, view *fsm.View, last uint64, yield func() err
 	if lastPacked := plain[0].First - 1; lastPacked > x.last {
 		x.requesters.setUnread(lastPacked)
 	}
-	var owners func(string) string
+	var owners func(pool string) (customer string)
 	if view != nil {
 		owners = view.OwnerOfName
 	}
@@ -64,9 +64,11 @@ func (x *Index) Update(dir string, view *fsm.View, last uint64, yield func() err
 	after := max(x.last, plain[0].First-1)
 	err = auditdir.Follow(dir, view, after, func(entry *trail.Write) bool {
 		x.requesters.recordGap(max(after, x.last), entry)
+		// Keep the file that holds this entry at plain[0].
 		for len(plain) > 1 && plain[1].First <= entry.Seq {
 			plain = plain[1:]
 		}
+		// Packing drops heartbeats and repeated denials, so they add nothing to a file's packed size.
 		if !fold.IsHeartbeatCached(entry, x.Outcomes) {
 			outcome, _ := x.Outcomes.Of(entry) // an entry that can't be read is not a repeat, and names nobody
 			x.requesters.addEntry(entry, outcome)
@@ -83,7 +85,9 @@ func (x *Index) Update(dir string, view *fsm.View, last uint64, yield func() err
 
 // addTerms adds an entry's terms to the current block, and publishes the block's filter once the block is complete.
 func (x *Index) addTerms(entry *trail.Write) {
-	if entry.Seq%BlockEntries == 1 || entry.Seq != x.last+1 {
+	startsBlock := entry.Seq%BlockEntries == 1
+	followsGap := entry.Seq != x.last+1
+	if startsBlock || followsGap {
 		x.terms = hashedTerms{hashes: make([]uint64, 0, len(x.terms.hashes))}
 		x.entries = 0
 	}
@@ -124,7 +128,10 @@ func (x *Index) trimToPlainFiles(dir string) (plain []auditdir.File, err error) 
 		x.layouts = auditfile.NewLayoutCache()
 	}
 	if len(plain) > 0 {
-		maps.DeleteFunc(x.blocks, func(n uint64, _ auditfile.Filter) bool { return n*BlockEntries+1 < plain[0].First })
+		maps.DeleteFunc(x.blocks, func(block uint64, _ auditfile.Filter) bool {
+			firstOfBlock := block*BlockEntries + 1
+			return firstOfBlock < plain[0].First
+		})
 		maps.DeleteFunc(x.packedBytes, func(first uint64, _ int64) bool { return first < plain[0].First })
 	}
 	return plain, nil

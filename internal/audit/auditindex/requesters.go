@@ -28,8 +28,8 @@ const (
 	maxEntriesPerRequester = 32
 )
 
-// Requester is a user who requested seats from a pool on a host. User may have capitals, and Pool is empty if no pool
-// matched the request.
+// Requester is a user who requested seats from a pool. Client is the user's host. User is spelt as in the request, and
+// Pool is empty if no pool matched the request.
 type Requester struct{ User, Client, Pool string }
 
 // VisitRequesters visits the people whose seats or requests appear in an audit entry and its outcome.
@@ -40,7 +40,9 @@ func VisitRequesters(entry *trail.Write, outcome *fsmpb.Outcome, visit func(Requ
 			holder := seats.NamesOf(change, item)
 			visit(Requester{holder.GetUser(), holder.GetClient(), holder.GetPool()})
 		}
-		if kind := entry.KindName(); len(item.GetSeatChanges()) > 0 || kind != "checkout" && kind != "bulk" {
+		kind := entry.KindName()
+		mayRequestSeats := kind == "checkout" || kind == "bulk"
+		if len(item.GetSeatChanges()) > 0 || !mayRequestSeats {
 			continue
 		}
 		// Denials, and all entries of earlier rules revisions, have the name only in the command.
@@ -145,24 +147,27 @@ type requesterRecord struct {
 // addEntry records an entry's number, and drops the oldest number if the list is full. Entries may arrive out of order,
 // because Recall reads older ones than Update.
 func (r *requesterRecord) addEntry(entry *trail.Write) {
-	older := min(r.last, entry.Seq)
 	r.lastMs = max(r.lastMs, entry.WallMs)
-	if r.last == entry.Seq {
-		return
-	}
-	i := len(r.earlier)
-	known := false
-	if entry.Seq < r.last {
-		i, known = slices.BinarySearch(r.earlier, older)
-	}
-	r.last = max(r.last, entry.Seq)
 	switch {
-	case known, older == 0:
+	case entry.Seq > r.last:
+		r.insertEarlier(len(r.earlier), r.last)
+		r.last = entry.Seq
+	case entry.Seq < r.last:
+		if position, known := slices.BinarySearch(r.earlier, entry.Seq); !known {
+			r.insertEarlier(position, entry.Seq)
+		}
+	}
+}
+
+// insertEarlier inserts an entry number into r.earlier. If the list is full, the oldest number is dropped.
+func (r *requesterRecord) insertEarlier(position int, seq uint64) {
+	switch {
+	case seq == 0: // a new record has no previous entry
 	case len(r.earlier) < maxEntriesPerRequester-1:
-		r.earlier = slices.Insert(r.earlier, i, older)
-	case i > 0:
-		copy(r.earlier, r.earlier[1:i])
-		r.earlier[i-1] = older
+		r.earlier = slices.Insert(r.earlier, position, seq)
+	case position > 0:
+		copy(r.earlier, r.earlier[1:position])
+		r.earlier[position-1] = seq
 	}
 }
 
@@ -194,7 +199,8 @@ func (r *recentRequesters) addEntry(entry *trail.Write, outcome *fsmpb.Outcome) 
 	})
 	if entry.WallMs-r.prunedMs > (24 * time.Hour).Milliseconds() {
 		r.prunedMs = entry.WallMs
-		r.incompleteUpTo = max(r.incompleteUpTo, r.prune(nil, entry.WallMs-RecentPeriod.Milliseconds()))
+		lastDropped := r.prune(nil, entry.WallMs-RecentPeriod.Milliseconds())
+		r.incompleteUpTo = max(r.incompleteUpTo, lastDropped)
 	}
 }
 

@@ -23,7 +23,8 @@ type Retention struct {
 	Since time.Time
 	// Expected is how much history the directory will hold when it is full, at the growth rate of the last week.
 	Expected time.Duration
-	// Folds is false while the rules of an earlier release keep heartbeats in the files.
+	// Folds reports whether packing drops ("folds") heartbeats from the files. It is false while the cluster follows
+	// the rules of an earlier release.
 	Folds bool
 }
 
@@ -68,7 +69,9 @@ func (x *Index) measureGrowth(
 		if fromMs == 0 {
 			continue
 		}
-		if folding && version < auditfile.FoldingVersion || span >= rateSpan {
+		// Files from before folding began grew faster, and would distort the estimate.
+		predatesFolding := folding && version < auditfile.FoldingVersion
+		if predatesFolding || span >= rateSpan {
 			break
 		}
 		span = max(span, time.Duration(nowMs-fromMs)*time.Millisecond)

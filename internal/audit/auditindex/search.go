@@ -32,8 +32,8 @@ type Part struct {
 	From, To uint64
 	// CanSkip says that no entry in it has all the terms.
 	CanSkip bool
-	// ReadEntries returns the entries of a packed part that cover a range. It is nil for others, and valid until the next
-	// Part.
+	// ReadEntries returns the part's entries that cover a range. It is nil unless the part is a block of a packed file,
+	// and is valid until the next call of Search.Part.
 	ReadEntries func(from, to uint64) ([]*trail.Write, error)
 }
 
@@ -68,10 +68,12 @@ func (s *Search) Part(seq uint64) Part {
 			}
 		}
 	}
+	// The entry is not in a readable packed file, so use the blocks of the index in memory.
 	blockNumber := (seq - 1) / BlockEntries
 	from := blockNumber*BlockEntries + 1
-	if s.reader == nil && s.current > 0 && s.files[s.current-1].IsPacked() {
-		from = max(from, s.files[s.current].First) // the entries before have parts of their own
+	followsPackedFile := s.reader == nil && s.current > 0 && s.files[s.current-1].IsPacked()
+	if followsPackedFile {
+		from = max(from, s.files[s.current].First) // don't overlap the last block of the packed file
 	}
 	s.index.mu.RLock()
 	defer s.index.mu.RUnlock()

@@ -38,14 +38,16 @@ func (x *Index) EntriesOfUser(pools []string, user string) UserEntries {
 	return found
 }
 
-// Expect tells a search about entries that have its terms, so that it needs no filters for them.
+// Expect tells a search which entries are known to match, so that it reads them without loading Bloom filters.
 func (s *Search) Expect(known UserEntries) { s.expected = known.seqs }
 
-// Part returns the part that holds an entry, for a search that goes backwards. A range without entries of the user is
-// marked to be skipped. For other entries, Part narrows the result of partOf.
+// Part returns the range of entries that a search, going from newer to older entries, handles next when it has reached
+// seq. If the list shows that seq is not the user's entry, the range reaches back to the user's previous entry, and can
+// be skipped. Otherwise the range comes from partOf, without the older entries for which the list is complete.
 func (s UserEntries) Part(seq uint64, partOf func(uint64) Part) Part {
 	i, listed := slices.BinarySearch(s.seqs, seq)
-	if !listed && s.after < seq && seq <= s.last {
+	listCoversSeq := s.after < seq && seq <= s.last
+	if listCoversSeq && !listed {
 		part := Part{From: s.after + 1, To: seq, CanSkip: true}
 		if i > 0 {
 			part.From = max(part.From, s.seqs[i-1]+1)
@@ -54,7 +56,8 @@ func (s UserEntries) Part(seq uint64, partOf func(uint64) Part) Part {
 	}
 	part := partOf(seq)
 	if seq > s.after {
-		part.From = max(part.From, min(seq, s.last+1))
+		firstUnindexed := s.last + 1
+		part.From = max(part.From, min(seq, firstUnindexed))
 	}
 	return part
 }

@@ -112,8 +112,8 @@ func SampleFile(t testing.TB) []byte {
 			RequestId:   "a\"\\\x7fé",
 			Kind:        7,
 			Fingerprint: make([]byte, 32),
-			Body:        []byte{0x3a, 0x02, 0x08, 0x07},
-			Outcome:     []byte{0x0a, 0x04, 0x0a, 0x02, 'n', 'o'},
+			Body:        []byte{0x3a, 0x02, 0x08, 0x07},           // an encoded command of kind 7
+			Outcome:     []byte{0x0a, 0x04, 0x0a, 0x02, 'n', 'o'}, // an encoded denial with the code "no"
 		}
 		before = trail.NextChain(before, p)
 		p.Chain = before[:]
@@ -156,7 +156,8 @@ func EditLines(t testing.TB, path string, change func([]string) []string) {
 		t.Fatal(err)
 	}
 	lines := strings.SplitAfter(string(text), "\n")
-	if err := os.WriteFile(path, []byte(strings.Join(change(lines[:len(lines)-1]), "")), 0o600); err != nil {
+	edited := change(lines[:len(lines)-1]) // the last element is the empty text after the final newline
+	if err := os.WriteFile(path, []byte(strings.Join(edited, "")), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }

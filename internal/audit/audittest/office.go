@@ -25,10 +25,12 @@ const OfficeSeats = 8
 // which entries are renewals and denials, so that tests can check compaction independently.
 type Office struct {
 	*History
-	Leases   []uint64
-	Holders  map[uint64][]byte
-	people   int
-	Entries  []*trail.Write
+	Leases []uint64
+	// Holders has the secret with which each lease is renewed and checked in.
+	Holders map[uint64][]byte
+	people  int
+	Entries []*trail.Write
+	// Renewals and Denials are sets of entry numbers.
 	Renewals map[uint64]bool
 	Denials  map[uint64]bool
 }

@@ -22,8 +22,9 @@ func WantEntries(t testing.TB, dir string, first, last uint64) *verify.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(r.Damage) > 0 || len(r.Gaps) > 0 || r.Unfinished != 0 || r.First != first || r.Last != last ||
-		r.Rows != last-first+1 {
+	hasFaults := len(r.Damage) > 0 || len(r.Gaps) > 0 || r.Unfinished != 0
+	hasRange := r.First == first && r.Last == last && r.Rows == last-first+1
+	if hasFaults || !hasRange {
 		t.Fatalf("%+v; want rows %d to %d without fault", r, first, last)
 	}
 	return r
@@ -58,7 +59,7 @@ func AddCheckpoint(t testing.TB, dir, document string) {
 	}
 }
 
-// ClusterAnchors returns anchors with ClusterKey and some checkpoints.
+// ClusterAnchors returns the trust anchors for a verification: ClusterKey, and the given checkpoints.
 func ClusterAnchors(kept ...string) *verify.Anchors {
 	return &verify.Anchors{Keys: []ed25519.PublicKey{ClusterKey.Public().(ed25519.PublicKey)}, Kept: kept}
 }

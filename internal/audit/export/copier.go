@@ -63,7 +63,8 @@ type Copier struct {
 	// Dir is the directory of the entries. Name names the file that holds the position.
 	Dir, Name string
 	Target    Target
-	// Folds leaves out heartbeats and repeated denials, once the node also leaves them out of its own files.
+	// Folds makes the copier skip ("fold") heartbeats and repeated denials, once the node drops them from its own
+	// files.
 	Folds bool
 	// Failed is called for the first of a series of failures, and Recovered once entries sent since then are durable.
 	// Lost is called for entries that were deleted before they were copied.
@@ -81,8 +82,8 @@ type Copier struct {
 	gapsCountedTo uint64
 	// lastRead is the last entry that was read from the directory.
 	lastRead uint64
-	// firstSkipped is the first of the entries up to lastRead that were left out, or 0 if there are none. The next
-	// entry that is sent accounts for them.
+	// firstSkipped begins the run of skipped entries that ends at lastRead, or is 0 if there is none. The next entry
+	// that is sent records the run in its Fold.
 	firstSkipped uint64
 	repeats      fold.RepeatDetector
 	savedAt      time.Time
@@ -94,7 +95,7 @@ type Copier struct {
 
 // Progress says how far a copier has come.
 type Progress struct {
-	// Sent is the last entry that the target accepted or that was left out.
+	// Sent is the last entry that the target accepted or that was skipped.
 	Sent uint64
 	// Lost counts the entries that were deleted before they were copied, since Run began.
 	Lost    uint64
@@ -135,9 +136,11 @@ func (c *Copier) Run(ctx context.Context) {
 	// ctx has ended, so the remaining entries get a deadline of their own.
 	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
-	for stopCtx.Err() == nil && c.copyBatch(stopCtx, stopTimeout) {
+	for more := true; more && stopCtx.Err() == nil; {
+		more = c.copyBatch(stopCtx, stopTimeout)
 	}
 	if c.opened {
+		// Closing can make more entries durable, so the position is saved both before and after.
 		err := c.savePosition()
 		c.Target.Close(stopTimeout)
 		if err = errors.Join(err, c.savePosition()); err != nil {
@@ -149,7 +152,8 @@ func (c *Copier) Run(ctx context.Context) {
 // copyBatch copies some entries, and says whether there may be more.
 func (c *Copier) copyBatch(ctx context.Context, timeout time.Duration) (more bool) {
 	if err := c.openTarget(ctx); err != nil {
-		return c.handleFailure(err)
+		c.handleFailure(err)
+		return false
 	}
 	entries, more, err := c.readBatch()
 	if err == nil && len(entries) > 0 {
@@ -163,7 +167,8 @@ func (c *Copier) copyBatch(ctx context.Context, timeout time.Duration) (more boo
 		err = c.savePosition()
 	}
 	if err != nil {
-		return c.handleFailure(err)
+		c.handleFailure(err)
+		return false
 	}
 	c.backoff = 0
 	c.publishProgress()
@@ -198,7 +203,7 @@ func (c *Copier) readBatch() (entries []Outgoing, more bool, err error) {
 	size := 0
 	err = auditdir.Walk(c.Dir, c.lastRead, func(entry *trail.Write, before *auditfile.Hash) bool {
 		if entry.FirstSeq() != c.lastRead+1 {
-			c.firstSkipped = 0
+			c.firstSkipped = 0 // a run of skipped entries can't span a gap
 		}
 		more = true
 		c.lastRead = entry.Seq
@@ -213,11 +218,13 @@ func (c *Copier) readBatch() (entries []Outgoing, more bool, err error) {
 	return entries, more, err
 }
 
-// withSkipped prepares an entry for sending, and records in it the entries that were left out before it.
+// withSkipped prepares an entry for sending. It ends the current run of skipped entries, and records the run in the
+// entry's Fold.
 func (c *Copier) withSkipped(entry *trail.Write, before *auditfile.Hash) Outgoing {
 	first := c.firstSkipped
 	c.firstSkipped = 0
 	if entry.FirstSeq() < entry.Seq && first != 0 {
+		// Packing has already folded entries into this one, and stored the hash that directly precedes it.
 		before = &entry.Fold.Before
 	}
 	if first == 0 || before == nil {
@@ -239,8 +246,8 @@ func (c *Copier) countLost(first uint64) {
 	c.gapsCountedTo = max(c.gapsCountedTo, first-1)
 }
 
-// handleFailure closes the target and goes back to the saved position. It returns false, as the result of copyBatch.
-func (c *Copier) handleFailure(err error) bool {
+// handleFailure closes the target, goes back to the saved position, and increases the back-off.
+func (c *Copier) handleFailure(err error) {
 	if c.opened {
 		c.Target.Close(0)
 	}
@@ -256,7 +263,6 @@ func (c *Copier) handleFailure(err error) bool {
 	c.backoff = max(2*c.backoff, minBackoff)
 	c.backoff = min(c.backoff, maxBackoff)
 	c.publishProgress()
-	return false
 }
 
 func (c *Copier) publishProgress() {
@@ -292,7 +298,8 @@ func (c *Copier) loadPosition() (uint64, error) {
 	return p.Row, nil
 }
 
-// savePosition stores the last entry that is durable at the target.
+// savePosition stores the last entry that is durable at the target. After a failure, it calls Recovered once all sent
+// entries are durable.
 func (c *Copier) savePosition() error {
 	c.savedAt = time.Now()
 	last, err := c.Target.Durable()

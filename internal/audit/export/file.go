@@ -61,7 +61,8 @@ func resumeCopy(file *os.File) (last uint64, err error) {
 	if err := scanner.Scan(); err != nil {
 		return 0, err
 	}
-	if _, err := auditfile.DecodeLine(scanner.Text); err != nil && (scanner.Complete || !startsLikeCopy(scanner.Text)) {
+	firstLineInterrupted := !scanner.Complete && startsLikeCopy(scanner.Text)
+	if _, err := auditfile.DecodeLine(scanner.Text); err != nil && !firstLineInterrupted {
 		return 0, fmt.Errorf("the file is not a copy of the audit trail; move it away, or use another file: %w", err)
 	}
 	size := min(info.Size(), auditfile.MaxLineBytes)
@@ -76,7 +77,8 @@ func resumeCopy(file *os.File) (last uint64, err error) {
 		}
 	}
 	complete = bytes.TrimSuffix(complete, []byte("\n"))
-	record, err := auditfile.DecodeLine(complete[bytes.LastIndexByte(complete, '\n')+1:])
+	lastLine := complete[bytes.LastIndexByte(complete, '\n')+1:]
+	record, err := auditfile.DecodeLine(lastLine)
 	switch {
 	case len(complete) == 0:
 		return 0, nil
@@ -118,7 +120,7 @@ func (f *FileTarget) Write(entries []Outgoing, _ time.Duration) error {
 		}
 	}
 	if _, err := f.file.Write(text); err != nil {
-		// Half an entry would be in the way of the next one.
+		// Remove a partly written line, which would corrupt the next one.
 		return errors.Join(err, f.file.Truncate(info.Size()))
 	}
 	f.last = entries[len(entries)-1].Seq
@@ -132,8 +134,11 @@ func (f *FileTarget) reopenIfMoved() error {
 		return err
 	}
 	opened, openedErr := f.file.Stat()
-	if openedErr != nil || err == nil && os.SameFile(atPath, opened) {
+	if openedErr != nil {
 		return openedErr
+	}
+	if err == nil && os.SameFile(atPath, opened) {
+		return nil
 	}
 	if err := errors.Join(f.file.Sync(), f.file.Close()); err != nil {
 		return err

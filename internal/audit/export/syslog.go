@@ -125,7 +125,7 @@ func (s *Syslog) Write(entries []Outgoing, timeout time.Duration) error {
 // formatMessage formats an entry as a syslog message. Its text is one line of JSON, so no character of an entry can end
 // the message or start another.
 func (s *Syslog) formatMessage(entry *trail.Write) ([]byte, error) {
-	s.encoder.Next = 0
+	s.encoder.Next = 0 // so that the encoder never adds a second line for a gap
 	text, err := s.encoder.AppendEntry(nil, entry, nil)
 	if err != nil {
 		return nil, err
@@ -154,7 +154,8 @@ func (s *Syslog) Durable() (uint64, error) {
 // Close implements Target. If the receiver closes the connection in response to a half-close, it has read all entries.
 func (s *Syslog) Close(timeout time.Duration) {
 	stream, ok := s.conn.(interface{ CloseWrite() error })
-	if ok && timeout > 0 && len(s.marks) > 0 && stream.CloseWrite() == nil {
+	awaitsDelivery := timeout > 0 && len(s.marks) > 0
+	if ok && awaitsDelivery && stream.CloseWrite() == nil {
 		select {
 		case <-s.peerClosed:
 			s.durable = s.marks[len(s.marks)-1].seq

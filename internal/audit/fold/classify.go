@@ -12,7 +12,8 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// IsHeartbeat reports whether an entry only kept leases, tickets or an observation alive.
+// IsHeartbeat reports whether an entry changed nothing but deadlines: it renewed leases or queue tickets, or reported
+// that a monitored license server is unchanged.
 func IsHeartbeat(entry *trail.Write) bool { return IsHeartbeatCached(entry, nil) }
 
 // IsHeartbeatCached is like IsHeartbeat, but takes the decoded outcome from a cache, which may be nil.
@@ -24,14 +25,19 @@ func IsHeartbeatCached(entry *trail.Write, outcomes *OutcomeCache) bool {
 		outcome, err := outcomes.Of(entry)
 		return err == nil && outcome.Refusal == nil && len(outcome.SeatChanges)+len(outcome.Watched) == 0
 	case "bulk":
-		// The body of a long bulk is not in the entry, but only a renewal answers with a renewed lease.
+		// The entry of a long bulk command omits the requests, so renewals are recognised by their outcomes.
 		outcome, err := outcomes.Of(entry)
 		items := outcome.GetBulk().GetOutcomes()
-		return err == nil && len(items) > 0 && !slices.ContainsFunc(items, func(item *fsmpb.Outcome) bool {
-			return item.GetLease().GetLease().GetRenewals() == 0 || len(item.SeatChanges)+len(item.Followed) > 0
-		})
+		return err == nil && len(items) > 0 && !slices.ContainsFunc(items, isMoreThanRenewal)
 	}
 	return false
+}
+
+// isMoreThanRenewal reports whether an item of a bulk outcome is not a renewal, or has also changed seats or
+// pools.
+func isMoreThanRenewal(item *fsmpb.Outcome) bool {
+	isRenewal := item.GetLease().GetLease().GetRenewals() != 0
+	return !isRenewal || len(item.SeatChanges) > 0 || len(item.Followed) > 0
 }
 
 // changesSeats reports whether an encoded outcome has changed seats or pools. Most entries are renewals, so it
@@ -40,12 +46,15 @@ func changesSeats(outcome []byte) bool {
 	// Field numbers of fsmpb.Outcome.
 	const (
 		seatChanges = 6
-		followed    = 211
+		followed    = 211 // changes to pools
 	)
 	for {
 		number, _, n := protowire.ConsumeField(outcome)
-		if n < 0 || number == seatChanges || number == followed {
-			return n > 0
+		if n < 0 { // no more fields
+			return false
+		}
+		if number == seatChanges || number == followed {
+			return true
 		}
 		outcome = outcome[n:]
 	}
@@ -73,5 +82,6 @@ func OutcomeItems(outcome *fsmpb.Outcome) []*fsmpb.Outcome {
 // IsFoldable reports whether any node may have folded an entry.
 func IsFoldable(entry *trail.Write) bool {
 	outcome, err := entry.DecodeOutcome()
-	return IsHeartbeat(entry) || err == nil && denialCodes(outcome) != ""
+	isDenial := err == nil && denialCodes(outcome) != ""
+	return IsHeartbeat(entry) || isDenial
 }

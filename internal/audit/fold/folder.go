@@ -8,7 +8,8 @@ import (
 // pendingEntry is an entry that is kept unless a later repeat of the same denial replaces it.
 type pendingEntry struct {
 	// entry is nil once it was replaced.
-	entry   *trail.Write
+	entry *trail.Write
+	// before is the hash chain before the entry, and repeats counts the earlier denials that the entry replaces.
 	before  auditfile.Hash
 	repeats uint64
 }
@@ -18,7 +19,7 @@ type pendingEntry struct {
 type Folder struct {
 	// Emit receives the entries and gaps that are kept.
 	Emit func(auditfile.Record) error
-	// Next is the first entry that is not accounted for yet.
+	// Next is the first entry number that no emitted record covers yet.
 	Next    uint64
 	repeats RepeatDetector
 	pending []*pendingEntry
@@ -26,7 +27,7 @@ type Folder struct {
 
 // AddEntry adds the next entry, with the hash chain before it. If keep is set, the entry is never dropped.
 func (f *Folder) AddEntry(entry *trail.Write, before auditfile.Hash, keep bool) error {
-	// The chain does not prove what an erased entry says, so folding it could hide a forgery.
+	// The hash chain can't verify an entry whose names were erased, so dropping such an entry could hide a forgery.
 	keep = keep || entry.Erased()
 	isHeartbeat := IsHeartbeat(entry)
 	if isHeartbeat && !keep {
@@ -35,7 +36,9 @@ func (f *Folder) AddEntry(entry *trail.Write, before auditfile.Hash, keep bool) 
 	p := &pendingEntry{entry: entry, before: before}
 	f.pending = append(f.pending, p)
 	if !isHeartbeat {
-		f.repeats.findSeries(entry).add(p, keep)
+		if series := f.repeats.findSeries(entry); series != nil {
+			series.add(p, keep)
+		}
 	}
 	if len(f.pending) >= maxPending {
 		return f.Flush()
@@ -43,11 +46,9 @@ func (f *Folder) AddEntry(entry *trail.Write, before auditfile.Hash, keep bool) 
 	return nil
 }
 
-// add makes an entry the newest repeat, and drops the previous one. It does nothing on a nil series.
+// add makes an entry the newest repeat of a denial, and drops the previous repeat. If keep is set, the next repeat
+// won't drop this entry.
 func (s *denialSeries) add(p *pendingEntry, keep bool) {
-	if s == nil {
-		return
-	}
 	if s.last != nil {
 		p.repeats = s.last.repeats + 1
 		s.last.entry = nil

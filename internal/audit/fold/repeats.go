@@ -32,10 +32,12 @@ type RepeatDetector struct {
 	series      map[string]*denialSeries
 	// grants counts the grants to each user and product that had a denial. A grant ends the series, because reports
 	// need to know whether somebody got a seat soon after a denial.
-	grants map[[2]string]uint64
+	grants map[userProduct]uint64
 }
 
-// findSeries returns the series that an entry continues, or nil if the entry is not a repeat.
+type userProduct struct{ user, product string }
+
+// findSeries records an entry, and returns the series that it continues, or nil if the entry is not a repeat.
 func (r *RepeatDetector) findSeries(entry *trail.Write) *denialSeries {
 	outcome, _ := entry.DecodeOutcome() // an entry that can't be read is not a repeat
 	return r.findSeriesByOutcome(entry, outcome)
@@ -58,19 +60,12 @@ func (r *RepeatDetector) findSeriesByOutcome(entry *trail.Write, outcome *fsmpb.
 		*r = RepeatDetector{
 			quarterHour: quarterHour,
 			series:      map[string]*denialSeries{},
-			grants:      map[[2]string]uint64{},
+			grants:      map[userProduct]uint64{},
 		}
 	}
 	codes := denialCodes(outcome)
 	if codes == "" {
-		for _, item := range OutcomeItems(outcome) {
-			if lease := item.GetLease().GetLease(); lease != nil && len(r.grants) > 0 {
-				key := [2]string{names.Key(lease.User), lease.Product}
-				if n, denied := r.grants[key]; denied {
-					r.grants[key] = n + 1
-				}
-			}
-		}
+		r.countGrants(outcome)
 		return nil
 	}
 	key := codes + entry.Actor() + "\x00" + r.requestKey(entry)
@@ -81,8 +76,20 @@ func (r *RepeatDetector) findSeriesByOutcome(entry *trail.Write, outcome *fsmpb.
 	return existing
 }
 
-// requestKey returns the same key for two entries with the same request, unless the user was granted a seat between
-// them.
+// countGrants counts the leases in an outcome whose user was denied the same product earlier.
+func (r *RepeatDetector) countGrants(outcome *fsmpb.Outcome) {
+	for _, item := range OutcomeItems(outcome) {
+		if lease := item.GetLease().GetLease(); lease != nil && len(r.grants) > 0 {
+			key := userProduct{names.Key(lease.User), lease.Product}
+			if count, wasDenied := r.grants[key]; wasDenied {
+				r.grants[key] = count + 1
+			}
+		}
+	}
+}
+
+// requestKey returns the same key for two denials of the same request, unless the user was granted a seat between them.
+// To detect such a grant, it adds the user and product to r.grants.
 func (r *RepeatDetector) requestKey(entry *trail.Write) string {
 	body := new(fsmpb.Body)
 	if len(entry.Body()) == 0 || body.UnmarshalVT(entry.Body()) != nil {
@@ -91,11 +98,11 @@ func (r *RepeatDetector) requestKey(entry *trail.Write) string {
 	var grants uint64
 	for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
 		if checkout := item.GetCheckout(); checkout != nil {
-			checkout.Holder = nil // each attempt has its own
-			key := [2]string{names.Key(checkout.User), checkout.Product}
-			n := r.grants[key]
-			r.grants[key] = n // the key's presence starts the counting
-			grants += n
+			checkout.Holder = nil // this secret differs in each attempt
+			key := userProduct{names.Key(checkout.User), checkout.Product}
+			count := r.grants[key]
+			r.grants[key] = count // creates a missing key, because countGrants counts only existing ones
+			grants += count
 		}
 	}
 	text, err := proto.MarshalOptions{Deterministic: true}.Marshal(body)

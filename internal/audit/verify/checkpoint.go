@@ -11,8 +11,9 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// Anchors prove that a chain is the cluster's own. The chain alone can't, because a trail that was forged as a whole
-// has a consistent chain too.
+// Anchors are the trusted keys and checkpoints that prove that an audit trail is the cluster's own. A checkpoint is a
+// document in which a node signs the hash chain up to an entry. The chain alone is no proof, because a trail that was
+// forged as a whole has a consistent chain too.
 type Anchors struct {
 	// Keys are the cluster's public signing keys, including replaced ones.
 	Keys []ed25519.PublicKey
@@ -35,7 +36,8 @@ type Signed struct {
 // entries were altered or removed.
 func (r *Report) checkCheckpoints(own []string, anchors *Anchors) error {
 	for i, document := range slices.Concat(own, anchors.Kept) {
-		if err := r.checkCheckpoint(document, i < len(own), anchors.Keys); err != nil {
+		isOwn := i < len(own)
+		if err := r.checkCheckpoint(document, isOwn, anchors.Keys); err != nil {
 			return err
 		}
 	}
@@ -54,12 +56,14 @@ func parseCheckpoint(document string, keys []ed25519.PublicKey) (*signed.Checkpo
 // from the directory itself.
 func (r *Report) checkCheckpoint(document string, own bool, keys []ed25519.PublicKey) error {
 	checkpoint, err := parseCheckpoint(document, keys)
-	switch {
-	case err != nil:
+	if err != nil {
 		r.addFault(Fault{Text: fmt.Sprintf("a checkpoint is invalid: %v", err)})
 		return nil
+	}
+	signedByThisNode := own || checkpoint.Node == r.Node
+	switch {
 	// The node signed entries that its files lack. An exported file may simply be older than the checkpoint.
-	case checkpoint.Row > r.Last && (own || checkpoint.Node == r.Node) && !r.exported:
+	case checkpoint.Row > r.Last && signedByThisNode && !r.exported:
 		missing := auditfile.Gap{From: r.Last + 1, To: checkpoint.Row}
 		r.addFault(Fault{Row: checkpoint.Row, Text: fmt.Sprintf(
 			"%s missing at the end: the checkpoint of %s covers entries up to %d",
@@ -71,7 +75,8 @@ func (r *Report) checkCheckpoint(document string, own bool, keys []ed25519.Publi
 	return r.compareWithEntry(checkpoint, keys != nil)
 }
 
-// compareWithEntry compares a checkpoint with the entry that it names.
+// compareWithEntry compares a checkpoint with the entry that it names. It records a mismatch as a fault, and a match in
+// r.Signed if the signature was verified.
 func (r *Report) compareWithEntry(checkpoint *signed.Checkpoint, signatureVerified bool) error {
 	if r.contradictsSeal(checkpoint) {
 		r.addFault(Fault{Row: checkpoint.Row, Text: fmt.Sprintf(

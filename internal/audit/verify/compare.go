@@ -11,107 +11,143 @@ import (
 	"github.com/licet/licet/internal/audit/fold"
 )
 
-// findConflict finds the first entry in which two directories differ. The chain at an entry shows whether all earlier
-// entries are the same, so it uses a binary search.
-func (s *Summary) findConflict(a, b *Report) error {
-	low := max(a.First, b.First)
-	high := min(a.Last, b.Last)
+// findConflict compares the audit directories of two reports, and adds the first entry in which they differ to
+// s.Conflicts.
+//
+// Each entry has a chain hash, which covers that entry and all earlier ones. Once two directories differ, all their
+// later hashes differ too, so a binary search finds the first difference.
+func (s *Summary) findConflict(left, right *Report) error {
+	// low and high bound the entry numbers that both directories cover.
+	low := max(left.First, right.First)
+	high := min(left.Last, right.Last)
 	if low == 0 || low > high {
 		return nil
 	}
-	if a.Folded+b.Folded > 0 {
-		return s.findConflictInFolded(a, b, low, high)
+	if left.Folded > 0 || right.Folded > 0 {
+		return s.findConflictInFolded(left, right, low, high)
 	}
-	same, known, err := sameChainAt(a.Dir, b.Dir, high)
-	if err != nil || !known || same {
+	differ, err := hashesDifferAt(left.Dir, right.Dir, high)
+	if err != nil || !differ {
 		return err
 	}
 	for low < high {
 		middle := low + (high-low)/2
-		same, known, err := sameChainAt(a.Dir, b.Dir, middle)
+		differ, err := hashesDifferAt(left.Dir, right.Dir, middle)
 		if err != nil {
 			return err
 		}
-		if same || !known {
-			low = middle + 1
-		} else {
+		if differ {
 			high = middle
+		} else {
+			low = middle + 1
 		}
 	}
-	s.Conflicts = append(s.Conflicts, Fault{Row: high, Text: fmt.Sprintf("%s and %s differ from entry %d onwards",
-		a.Dir, b.Dir, high)})
+	s.addConflict(left, right, high)
 	return nil
 }
 
-// findConflictInFolded compares entry by entry, because the hash chain can't be followed across entries that packing
-// dropped ("folded"). Nodes may drop different entries, but only heartbeats and denials.
-func (s *Summary) findConflictInFolded(a, b *Report, low, high uint64) error {
-	var errA, errB error
-	nextA, stopA := iter.Pull(iterateEntries(a.Dir, low-1, &errA))
-	defer stopA()
-	nextB, stopB := iter.Pull(iterateEntries(b.Dir, low-1, &errB))
-	defer stopB()
-	entryA, _ := nextA()
-	entryB, _ := nextB()
-	for entryA != nil && entryB != nil && min(entryA.Seq, entryB.Seq) <= high {
-		seq := min(entryA.Seq, entryB.Seq)
-		if !areConsistent(entryA, entryB) {
-			s.Conflicts = append(s.Conflicts, Fault{Row: seq, Text: fmt.Sprintf(
-				"%s and %s differ from entry %d onwards", a.Dir, b.Dir, seq)})
-			break
-		}
-		if entryA.Seq == seq {
-			entryA, _ = nextA()
-		}
-		if entryB.Seq == seq {
-			entryB, _ = nextB()
-		}
-	}
-	return errors.Join(errA, errB)
+func (s *Summary) addConflict(left, right *Report, seq uint64) {
+	text := fmt.Sprintf("%s and %s differ from entry %d onwards", left.Dir, right.Dir, seq)
+	s.Conflicts = append(s.Conflicts, Fault{Row: seq, Text: text})
 }
 
+// findConflictInFolded is like findConflict, for directories with folded entries.
+//
+// Folding removes heartbeats and repeated denials to save space. For example, if entries 5 to 7 are folded, entry 8 has
+// Seq 8 and FirstSeq 5, and its Fold.Before is the chain hash of entry 7. The hashes of entries 5 and 6 are lost, which
+// rules out a binary search, so the two directories are read side by side.
+func (s *Summary) findConflictInFolded(left, right *Report, low, high uint64) error {
+	var leftErr, rightErr error
+	nextLeft, stopLeft := iter.Pull(iterateEntries(left.Dir, low-1, &leftErr))
+	defer stopLeft()
+	nextRight, stopRight := iter.Pull(iterateEntries(right.Dir, low-1, &rightErr))
+	defer stopRight()
+
+	leftEntry, _ := nextLeft()
+	rightEntry, _ := nextRight()
+	for leftEntry != nil && rightEntry != nil {
+		seq := min(leftEntry.Seq, rightEntry.Seq)
+		if seq > high {
+			break
+		}
+		if !areConsistent(leftEntry, rightEntry) {
+			s.addConflict(left, right, seq)
+			break
+		}
+		// Advance the directory that is behind, or both if they are at the same entry.
+		if leftEntry.Seq == seq {
+			leftEntry, _ = nextLeft()
+		}
+		if rightEntry.Seq == seq {
+			rightEntry, _ = nextRight()
+		}
+	}
+	return errors.Join(leftErr, rightErr)
+}
+
+// iterateEntries yields a directory's entries, which have the type trail.Write, from number after+1 onwards. When the
+// iteration ends, it stores any read error in *err.
 func iterateEntries(dir string, after uint64, err *error) iter.Seq[*trail.Write] {
 	return func(yield func(*trail.Write) bool) {
 		*err = auditdir.Walk(dir, after, func(entry *trail.Write, _ *auditfile.Hash) bool { return yield(entry) })
 	}
 }
 
-// areConsistent reports whether the next entries of two directories can belong to the same trail.
-func areConsistent(early, late *trail.Write) bool {
-	if early.Seq > late.Seq {
-		early, late = late, early
+// areConsistent reports whether the current entries of two directories can belong to the same trail. Their numbers may
+// differ, because nodes may fold different entries.
+func areConsistent(left, right *trail.Write) bool {
+	if left.Seq == right.Seq {
+		return left.Chain == right.Chain
 	}
-	switch {
-	case early.Seq == late.Seq:
-		return early.Chain == late.Chain
-	case early.Seq < late.FirstSeq():
-		return true // the other directory lacks the entry
+	if left.Seq < right.Seq {
+		return mayBeAbsent(left, right)
 	}
-	return fold.IsFoldable(early) && (early.Seq+1 < late.Seq || early.Chain == late.Fold.Before)
+	return mayBeAbsent(right, left)
 }
 
-func sameChainAt(a, b string, seq uint64) (same, known bool, err error) {
-	chainA, known, err := ChainAt(a, seq)
+// mayBeAbsent reports whether an entry of one directory may be absent from the other directory, which continues with
+// the later entry nextInOther.
+func mayBeAbsent(entry, nextInOther *trail.Write) bool {
+	foldedInOther := entry.Seq >= nextInOther.FirstSeq()
+	if !foldedInOther {
+		return true // the other directory has a gap here, which is not a conflict
+	}
+	if !fold.IsFoldable(entry) {
+		return false
+	}
+	// Only the last of the folded entries has left a hash to compare with.
+	isLastFolded := entry.Seq+1 == nextInOther.Seq
+	return !isLastFolded || entry.Chain == nextInOther.Fold.Before
+}
+
+// hashesDifferAt reports whether both directories know the chain hash of an entry, and disagree about it.
+func hashesDifferAt(leftDir, rightDir string, seq uint64) (bool, error) {
+	leftHash, known, err := ChainAt(leftDir, seq)
 	if err != nil || !known {
-		return false, false, err
+		return false, err
 	}
-	chainB, known, err := ChainAt(b, seq)
-	return chainA == chainB, known, err
+	rightHash, known, err := ChainAt(rightDir, seq)
+	return known && leftHash != rightHash, err
 }
 
-// ChainAt returns the hash chain after an entry of a directory. known is false if the directory lacks the entry.
+// ChainAt returns the chain hash of entry seq in a directory. known is false if the directory lacks that hash.
 func ChainAt(dir string, seq uint64) (chain auditfile.Hash, known bool, err error) {
 	if seq == 0 {
-		return auditfile.Hash{}, true, nil
+		return auditfile.Hash{}, true, nil // every chain starts with the zero hash
 	}
+	// Read the first stored entry whose number is at least seq.
 	entries, err := auditdir.ReadEntries(dir, seq-1, 1)
-	switch {
-	case err != nil || len(entries) == 0:
+	if err != nil || len(entries) == 0 {
 		return auditfile.Hash{}, false, err
-	case entries[0].Seq == seq:
-		return entries[0].Chain, true, nil
-	case entries[0].Seq == seq+1 && entries[0].FirstSeq() == seq:
-		return entries[0].Fold.Before, true, nil
+	}
+	entry := entries[0]
+	if entry.Seq == seq {
+		return entry.Chain, true, nil
+	}
+	// If entry seq was the last of some folded entries, the entry after it has its hash.
+	isLastFolded := entry.Seq == seq+1 && entry.FirstSeq() == seq
+	if isLastFolded {
+		return entry.Fold.Before, true, nil
 	}
 	return auditfile.Hash{}, false, nil
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// packSummary has the range of a packed file, and the computed hash of the entries that packing kept (see
-// auditfile.NextKeptHash).
+// packSummary describes a packed file, which is a compressed audit file without heartbeats and repeated denials. first
+// and last are its range of entries. kept is the computed hash of the entries that remain, which continues from file to
+// file (see auditfile.NextKeptHash).
 type packSummary struct {
 	first, last uint64
 	kept        auditfile.HexHash
@@ -78,20 +79,26 @@ func (v *verifier) checkBlocks(reader *auditfile.PackReader) (kept auditfile.Hex
 	return kept, complete, nil
 }
 
+// checkSeal checks that a file's seal is valid, and signs the last entry and the two hashes that were just computed.
 func (v *verifier) checkSeal(reader *auditfile.PackReader, kept auditfile.HexHash) {
-	switch c, err := parseCheckpoint(reader.Seal, v.keys); {
-	case err != nil:
+	seal, err := parseCheckpoint(reader.Seal, v.keys)
+	if err != nil {
 		v.addFaultf(reader.First, "the file's signature is invalid: %v", err)
-	case c.Row != v.Next-1 || c.Chain != hex.EncodeToString(v.Head[:]) || c.Kept != hex.EncodeToString(kept[:]):
+		return
+	}
+	lastEntryMatches := seal.Row == v.Next-1 && seal.Chain == hex.EncodeToString(v.Head[:])
+	if !lastEntryMatches || seal.Kept != hex.EncodeToString(kept[:]) {
 		v.addFaultf(reader.First,
 			"the file's entries don't match its signature: an entry was altered, added or removed")
 	}
 }
 
-// contradictsSeal reports whether a checkpoint is a seal of this node, and the packed files hold other entries than it
-// sealed. So a seal that was kept elsewhere also exposes files that were sealed again.
-func (r *Report) contradictsSeal(c *signed.Checkpoint) bool {
-	return c.Kept != "" && c.Node == r.Node && slices.ContainsFunc(r.packs, func(p packSummary) bool {
-		return p.first <= c.Row && c.Row <= p.last && c.Kept != hex.EncodeToString(p.kept[:])
+// contradictsSeal reports whether a checkpoint is the seal of one of this node's packed files, and that file now has
+// different entries. A copy of the original seal thus exposes a file that somebody altered and signed again.
+func (r *Report) contradictsSeal(checkpoint *signed.Checkpoint) bool {
+	isOwnSeal := checkpoint.Kept != "" && checkpoint.Node == r.Node
+	return isOwnSeal && slices.ContainsFunc(r.packs, func(pack packSummary) bool {
+		isInFile := pack.first <= checkpoint.Row && checkpoint.Row <= pack.last
+		return isInFile && checkpoint.Kept != hex.EncodeToString(pack.kept[:])
 	})
 }

@@ -36,13 +36,14 @@ type Report struct {
 	// First and Last are the first and last entry; both are 0 if there is none.
 	First uint64 `json:"first"`
 	Last  uint64 `json:"last"`
-	Rows  uint64 `json:"rows"`
+	// Rows counts the stored entries. The JSON output calls an entry a row.
+	Rows uint64 `json:"rows"`
 	// Chain is the chain after the last entry, in hexadecimal digits.
 	Chain string `json:"chain,omitempty"`
 	// Gaps are the entries that the node never had, according to its own records.
 	Gaps []auditfile.Gap `json:"gaps,omitempty"`
-	// Unfinished is the entry in the middle of which the last file ends, 0 if there is none. It is being written, or
-	// the node was killed meanwhile; it completes the entry when it starts.
+	// Unfinished is the number of a partly written entry at the end of the last file, or 0. Either the node is still
+	// writing the entry, or the node was killed and will complete the entry at its next start.
 	Unfinished uint64 `json:"unfinished,omitempty"`
 	// Aside lists the copies of files that the node found damaged when it started.
 	Aside []string `json:"aside,omitempty"`

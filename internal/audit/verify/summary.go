@@ -47,7 +47,8 @@ func All(dirs []string, anchors *Anchors) (*Summary, error) {
 			return nil, err
 		}
 		summary.Reports = append(summary.Reports, report)
-		if report.First != 0 && (summary.First == 0 || report.First < summary.First) {
+		startsEarlier := summary.First == 0 || report.First < summary.First
+		if report.First != 0 && startsEarlier {
 			summary.First = report.First
 		}
 		summary.Last = max(summary.Last, report.Last)
@@ -74,7 +75,7 @@ func (s *Summary) checkContinuity() (between []auditfile.Gap, err error) {
 		switch {
 		case report.First == 0:
 			continue
-		case previous == nil || report.First <= previous.Last:
+		case previous == nil || report.First <= previous.Last: // findConflict has compared overlapping directories
 		case report.First > previous.Last+1:
 			between = append(between, auditfile.Gap{From: previous.Last + 1, To: report.First - 1})
 		default:
@@ -89,7 +90,7 @@ func (s *Summary) checkContinuity() (between []auditfile.Gap, err error) {
 	return between, nil
 }
 
-// checkContinues checks that the first entry of b follows from the last entry of a.
+// checkContinues records a conflict unless the later directory continues the hash chain of the earlier one.
 func (s *Summary) checkContinues(a, b *Report) error {
 	end, known, err := ChainAt(a.Dir, a.Last)
 	if err != nil || !known {
@@ -137,6 +138,7 @@ func (s *Summary) collectGaps(missing []auditfile.Gap) {
 			missing = append(missing, auditfile.Gap{From: g.From, To: g.To})
 		}
 	}
+	// Remove the ranges that some directory has.
 	for _, r := range s.Reports {
 		for _, verified := range r.verifiedRanges {
 			var rest []auditfile.Gap
@@ -146,6 +148,7 @@ func (s *Summary) collectGaps(missing []auditfile.Gap) {
 			missing = rest
 		}
 	}
+	// Merge the gaps that overlap or touch.
 	slices.SortFunc(missing, func(a, b auditfile.Gap) int { return cmp.Compare(a.From, b.From) })
 	for _, g := range missing {
 		if end := len(s.Gaps) - 1; end >= 0 && s.Gaps[end].To >= g.From-1 {

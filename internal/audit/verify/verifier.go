@@ -57,7 +57,7 @@ type verifier struct {
 	// first is where the first file begins.
 	first   uint64
 	missing []auditfile.Gap
-	// FileName and line are the current position, for faults.
+	// fileName and line are the current position, for faults.
 	fileName string
 	line     int
 }
@@ -94,7 +94,7 @@ func (v *verifier) checkFile(f auditdir.File, newest bool) error {
 		}
 	}
 	switch {
-	case scanner.NextOffset > 0:
+	case scanner.NextOffset > 0: // the file is not empty
 	case newest:
 		v.Unfinished = v.Next
 	default:
@@ -105,11 +105,13 @@ func (v *verifier) checkFile(f auditdir.File, newest bool) error {
 
 func (v *verifier) checkPlainLine(scanner *auditfile.LineScanner, f auditdir.File, newest bool) error {
 	record, err := auditfile.DecodeLine(scanner.Text)
+	// An editor may have removed an exported file's final newline, so its last line counts if it can be decoded.
+	lacksOnlyNewline := f.Exported && err == nil
 	switch {
 	case errors.Is(err, auditfile.ErrNewer):
 		return fmt.Errorf("line %d: %w", scanner.Number, err)
-	case f.Exported && len(bytes.TrimSpace(scanner.Text)) == 0:
-	case !scanner.Complete && newest && (err != nil || !f.Exported):
+	case f.Exported && len(bytes.TrimSpace(scanner.Text)) == 0: // ignore a blank line
+	case !scanner.Complete && newest && !lacksOnlyNewline:
 		v.Unfinished = v.Next
 	case err != nil:
 		v.reportUnreadable(auditfile.PeekSeq(scanner.Text), err)
@@ -155,7 +157,8 @@ func (v *verifier) checkHeader(h *auditfile.Header, f auditdir.File) {
 	}
 	v.Node = h.Node
 	v.oldest = h.Oldest
-	if v.cut.Cut && v.cut.Row+1 == h.First && v.cut.Chain != hex.EncodeToString(h.Before[:]) {
+	followsDeletion := v.cut.Cut && v.cut.Row+1 == h.First
+	if followsDeletion && v.cut.Chain != hex.EncodeToString(h.Before[:]) {
 		v.addFaultf(h.First, "the file does not continue from the signed record of the deletion of entries up to %d",
 			v.cut.Row)
 	}
@@ -195,7 +198,8 @@ func (v *verifier) checkEntry(entry *trail.Write) {
 		v.reportOutOfOrder(entry.Seq)
 		return
 	}
-	// A copy that was sent again may account for some entries twice.
+	// An entry also covers the entries that compaction dropped ("folded") before it. Count those from v.Next rather
+	// than from FirstSeq, because the ranges may overlap in an export that was sent again.
 	first := v.Next
 	v.Rows++
 	v.Folded += entry.Seq - first
@@ -212,18 +216,24 @@ func (v *verifier) checkEntry(entry *trail.Write) {
 	}
 	v.Last = entry.Seq
 	v.Chain = fmt.Sprintf("%x", entry.Chain)
+	// Verifying needs the preceding hash, which comes from the previous line or is stored with the folded range.
 	verifiable := v.HeadKnown || first < entry.Seq
 	if !v.Advance(entry) {
 		v.addFaultf(entry.Seq, "entry %d is altered: it does not follow from entry %d", entry.Seq, entry.Seq-1)
 		return
 	}
-	switch end := len(v.verifiedRanges) - 1; {
-	case !verifiable:
-	case end >= 0 && v.verifiedRanges[end].To == first-1:
-		v.verifiedRanges[end].To = entry.Seq
-	default:
-		v.verifiedRanges = append(v.verifiedRanges, auditfile.Gap{From: first, To: entry.Seq})
+	if verifiable {
+		v.markVerified(first, entry.Seq)
 	}
+}
+
+// markVerified adds entries to verifiedRanges, and extends the last range if they follow it directly.
+func (v *verifier) markVerified(from, to uint64) {
+	if last := len(v.verifiedRanges) - 1; last >= 0 && v.verifiedRanges[last].To == from-1 {
+		v.verifiedRanges[last].To = to
+		return
+	}
+	v.verifiedRanges = append(v.verifiedRanges, auditfile.Gap{From: from, To: to})
 }
 
 // reportOutOfOrder reports an entry that appears after later ones.
