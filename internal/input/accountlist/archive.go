@@ -41,7 +41,7 @@ func openArchive(file []byte) (*archive, error) {
 	return a, nil
 }
 
-// normalisePartName is the one spelling of a part's name.
+// normalisePartName converts a part's name to lower case, with forward slashes and no leading slash.
 func normalisePartName(name string) string {
 	return strings.ToLower(strings.TrimPrefix(strings.ReplaceAll(name, `\`, "/"), "/"))
 }

@@ -32,14 +32,7 @@ func (t *table) chooseColumns() error {
 		needsRows = needsRows || s.observe != nil
 	}
 	if needsRows {
-		if err := t.eachRow(func(r row) error {
-			for _, s := range surveys {
-				if s.observe != nil && !t.isNonPerson(r) {
-					s.observe(r)
-				}
-			}
-			return nil
-		}); err != nil {
+		if err := t.observeRows(surveys); err != nil {
 			return err
 		}
 	}
@@ -52,6 +45,18 @@ func (t *table) chooseColumns() error {
 		}
 	}
 	return t.chooseArea()
+}
+
+// observeRows passes each row that describes a person to the surveys.
+func (t *table) observeRows(surveys []columnSurvey) error {
+	return t.eachRow(func(r row) error {
+		for _, survey := range surveys {
+			if survey.observe != nil && !t.isNonPerson(r) {
+				survey.observe(r)
+			}
+		}
+		return nil
+	})
 }
 
 // planName chooses the column of user names.
@@ -74,6 +79,7 @@ func (t *table) planName() (s columnSurvey, err error) {
 		if principalTitles[t.name.key] {
 			t.fallbackName = t.firstColumn(samTitles)
 		}
+		// If a column of logins was preferred to the column "name", the list may have people without a login.
 		t.nameOptional = names.name != nil && t.name != names.name.column
 		return err
 	}
@@ -124,10 +130,12 @@ func (t *table) planID() (s columnSurvey, err error) {
 	return s, nil
 }
 
+// chooseArea decides where the accounts' area, which is a part of the licensed application, comes from: an option, a
+// column, or the default.
 func (t *table) chooseArea() (err error) {
 	areas := t.columnsWithKey("area")
 	switch {
-	case t.options.namesOnly:
+	case t.options.namesOnly: // no area is needed
 	case t.options.Area != "":
 		t.commonArea = t.options.Area
 		if len(areas) > 0 {
@@ -149,6 +157,7 @@ func (t *table) chooseArea() (err error) {
 func (t *table) findClassColumn() column {
 	found := slices.Concat(t.columnsWithKey("objectclass"), t.columnsWithKey("objecttype"),
 		t.columnsWithKey("odatatype"), t.columnsWithKey("membertype"))
+	// A column "Type" has the class only in an export of Active Directory's console, which has these titles.
 	if len(t.columnsWithKey("userlogonname"))+len(t.columnsWithKey("prewindows2000logonname")) > 0 {
 		found = append(found, t.columnsWithKey("type")...)
 	}

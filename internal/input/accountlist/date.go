@@ -66,7 +66,10 @@ func (p *dateParser) parse(cell string) (ends []time.Time) {
 	if separator == "-" && len(year) == 2 {
 		return nil // the year may as well be first
 	}
-	yearLayout := "2006"[4-len(year):]
+	yearLayout := "2006"
+	if len(year) == 2 {
+		yearLayout = "06"
+	}
 	date := match[1] + " " + match[3] + " " + year
 	dayFirst, dayFirstErr := time.Parse("2 1 "+yearLayout, date)
 	monthFirst, monthFirstErr := time.Parse("1 2 "+yearLayout, date)
@@ -102,18 +105,20 @@ func (p *dateParser) resolveOrder(dayFirst, monthFirst time.Time, dots bool) []t
 // parseNumber reads a date that is a number. The unit is inferred from the number's size.
 func (p *dateParser) parseNumber(cell string) []time.Time {
 	const windowsEpoch = -11644473600 // 1601, in seconds
+	const windowsTicksPerSecond = 1e7
 	n, err := strconv.ParseFloat(strings.Replace(cell, ",", ".", 1), 64)
 	switch {
 	case err != nil:
-	case n >= 1e16 && n < 1e19: // Active Directory counts 100 ns
-		return []time.Time{time.Unix(int64(n/1e7)+windowsEpoch, 0)}
-	case n >= 1e11 && n < 1e13:
+		return nil
+	case n >= 1e16 && n < 1e19: // ticks since 1601, as in Active Directory
+		return []time.Time{time.Unix(int64(n/windowsTicksPerSecond)+windowsEpoch, 0)}
+	case n >= 1e11 && n < 1e13: // Unix milliseconds
 		return []time.Time{time.UnixMilli(int64(n))}
-	case n >= 1e8 && n < 1e10:
+	case n >= 1e8 && n < 1e10: // Unix seconds
 		return []time.Time{time.Unix(int64(n), 0)}
-	case n >= 1 && n < 1e7 && p.epoch.Equal(unixEpoch): // shadowExpire is the first day without the account
+	case n >= 1 && n < 1e7 && p.epoch.Equal(unixEpoch): // days, as in LDAP's shadowExpire: the first day without access
 		return []time.Time{p.epoch.AddDate(0, 0, int(n))}
-	case n >= 2e4 && n < 3e6: // a smaller number is more likely a year, or a count of days
+	case n >= 2e4 && n < 3e6: // days, as in a spreadsheet; a smaller number is more likely a year or a duration
 		return []time.Time{p.endOfDay(p.epoch.AddDate(0, 0, int(n)))}
 	}
 	return nil
@@ -136,5 +141,7 @@ func (p *dateParser) hasPassed(cell string) (passed, ok bool) {
 		return false, false
 	}
 	isPast := func(end time.Time) bool { return end.After(unixEpoch) && !end.After(p.now) }
-	return isPast(ends[0]), isPast(ends[0]) == isPast(ends[len(ends)-1])
+	passed = isPast(ends[0])
+	readingsAgree := passed == isPast(ends[len(ends)-1])
+	return passed, readingsAgree
 }

@@ -22,9 +22,11 @@ var fileTypes = []struct{ prefix, contains, description string }{
 
 // detectFileType describes the type of a file that is not a text list. It returns "" if the file may be a text list.
 func detectFileType(file []byte) string {
-	start := strings.TrimSpace(strings.TrimPrefix(string(file[:min(len(file), 64)]), "\ufeff"))
+	const sniffBytes = 64
+	start := string(file[:min(len(file), sniffBytes)])
+	start = strings.TrimSpace(strings.TrimPrefix(start, "\ufeff"))
 	if first, _, _ := strings.Cut(start, " "); strings.HasPrefix(first, "<") && isAddress(first) {
-		return "" // a mail's recipient
+		return "" // not XML, but an address such as <ann@acme.example>
 	}
 	for _, kind := range fileTypes {
 		if strings.HasPrefix(start, kind.prefix) && bytes.Contains(file, []byte(kind.contains)) {

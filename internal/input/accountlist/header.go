@@ -80,7 +80,8 @@ func (h *header) outranks(other *header) bool {
 
 func (h *header) isCertain() bool { return h != nil && h.rank == rankCertain }
 
-// noHeaderError doesn't quote the file, because somebody may have passed a file with a secret by mistake.
+// noHeaderError returns the error for a file without a header. where begins its sentence, as in "none of the first 50
+// lines is". The error doesn't quote the file, which may be a secret that was passed by mistake.
 func noHeaderError(where string, o Options) error {
 	advice := "select that column with " + o.displayName(OptionName)
 	if o.namesOnly {

@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// readHeaderless reads a file without a header, which has one or more names or e-mail recipients on each line. For
-// named users it accepts only addresses, so that a wrong file, such as a token's, is neither imported nor quoted.
+// readHeaderless reads a file without a header, which has one or more names or e-mail recipients on each line. When
+// importing accounts (without the option namesOnly), it accepts only addresses. A file that was passed by mistake, such
+// as one with a secret token, is then neither imported nor quoted in an error.
 func (t *table) readHeaderless() (*List, error) {
 	t.header = new(header)
 	builder := &headerlessBuilder{listBuilder: listBuilder{table: t}}
@@ -44,10 +45,12 @@ type headerlessBuilder struct {
 
 func (b *headerlessBuilder) addRow(r row) error {
 	line := strings.Join(r.cells, ";")
-	switch unreadableAt := slices.IndexFunc(r.cells, isUnreadable); {
+	unreadableAt := slices.IndexFunc(r.cells, isUnreadable)
+	mayBeHeading := b.options.namesOnly && len(b.accounts) == 0 && !b.skippedHeading
+	switch {
 	case isComment(line):
 		return nil
-	case b.options.namesOnly && len(b.accounts) == 0 && listHeadings[titleKey(line)] && !b.skippedHeading:
+	case mayBeHeading && listHeadings[titleKey(line)]:
 		b.skippedHeading = true
 		b.addNote("line %d was skipped as a heading: %.40q", r.line, line)
 		return nil
@@ -74,9 +77,14 @@ func (b *headerlessBuilder) addRow(r row) error {
 	return b.addPeople(r, people)
 }
 
+// isNameColumnTitle reports whether a text is a title such as "name" or "mail".
+func isNameColumnTitle(text string) bool {
+	return parseHeader(row{cells: []string{text}}, Options{}) != nil
+}
+
 func (b *headerlessBuilder) addPeople(r row, people []string) error {
 	for _, name := range people {
-		if strings.Contains(name, " ") || parseHeader(row{cells: []string{name}}, Options{}) != nil {
+		if strings.Contains(name, " ") || isNameColumnTitle(name) {
 			b.unlikelyLogins.add(r)
 		}
 		a := Account{Name: name, Line: r.line}

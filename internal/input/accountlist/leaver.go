@@ -25,10 +25,11 @@ var LeaverAttributes = []string{
 	"ds-pwp-account-disabled",
 }
 
-// HasLeft reports whether the value of an attribute in Marks means that the person has left. It reads the
-// value as it would in a column of a list.
+// HasLeft reports whether the value of one of the LeaverAttributes means that the person has left the organisation. It
+// reads the value as it would in a column of a list.
 func HasLeft(attribute, value string, now time.Time) bool {
-	enabled, ok := newStateColumn(column{title: attribute, key: titleKey(attribute)}, now, excelEpoch).parseCell(value)
+	state := newStateColumn(column{title: attribute, key: titleKey(attribute)}, now, excelEpoch)
+	enabled, ok := state.parseCell(value)
 	return ok && !enabled
 }
 
@@ -50,8 +51,11 @@ func (t *table) newStateColumn(c column) stateColumn {
 
 // isOneLogin reports whether the table looks like an export of OneLogin, which writes states as numbers.
 func (t *table) isOneLogin() bool {
-	return t.hasColumn(oneLoginTitles) ||
-		len(t.columnsWithKey("status")) > 0 && len(t.columnsWithKey("state")) > 0 && !t.hasColumn(postalTitles)
+	if t.hasColumn(oneLoginTitles) {
+		return true
+	}
+	hasStatusAndState := len(t.columnsWithKey("status")) > 0 && len(t.columnsWithKey("state")) > 0
+	return hasStatusAndState && !t.hasColumn(postalTitles)
 }
 
 // isEndTitle reports whether a title names the end of an account or of an employment, and nothing else.
@@ -61,14 +65,15 @@ func isEndTitle(title string) bool {
 	return endDateTitles[strings.Join(words, " ")] || joinedEnding().MatchString(titleKey(title))
 }
 
-// planDates learns from the end dates whether the day or the month comes first. It also detects dates in a state column
-// that the user chose.
+// planDates returns a survey that parses all end dates, from which each column's parser learns whether the day or the
+// month comes first. If the user chose a state column of unclear kind, a date in it makes it a column of end dates.
 func (t *table) planDates() (s columnSurvey, err error) {
 	chosenByUser := t.options.State != "" && len(t.states) == 1 && t.states[0].kind == kindUnclear
 	if chosenByUser || slices.ContainsFunc(t.states, stateColumn.isEndDate) {
 		s.observe = func(r row) {
 			for i, c := range t.states {
-				if (chosenByUser || c.isEndDate()) && c.dates.parse(r.cell(c.column)) != nil {
+				mayHaveDates := chosenByUser || c.isEndDate()
+				if mayHaveDates && c.dates.parse(r.cell(c.column)) != nil {
 					t.states[i].kind = kindEndDate
 				}
 			}
@@ -85,7 +90,8 @@ func (t *table) ignoredStateColumns() (ignored []stateColumn) {
 	}
 	for _, c := range t.columns {
 		_, aboutState := classifyTitle(c)
-		suspect := aboutState && !doubtfulTitles[c.key] || hintsAtLeaving(c)
+		clearlyAboutState := aboutState && !doubtfulTitles[c.key]
+		suspect := clearlyAboutState || hintsAtLeaving(c)
 		if suspect && c != t.name && !t.isStateColumn(c.number) {
 			ignored = append(ignored, t.newStateColumn(c))
 		}
@@ -93,31 +99,47 @@ func (t *table) ignoredStateColumns() (ignored []stateColumn) {
 	return ignored
 }
 
+// hintsAtLeaving reports whether a column's title has a word such as "exit" or "disabled", and is not about another
+// topic, such as passwords.
 func hintsAtLeaving(c column) bool {
 	words := titleWords(c.title)
 	hints := containsAny(words, leavingWords) || containsAny(words, inactiveWords) || leavingStem().MatchString(c.key)
-	return lockOutTitles[c.key] || hints && !containsAny(words, otherTopicWords) && !strings.Contains(c.key, "passw")
+	if lockOutTitles[c.key] {
+		return true
+	}
+	return hints && !containsAny(words, otherTopicWords) && !strings.Contains(c.key, "passw")
 }
 
 func (t *table) isStateColumn(number int) bool {
 	return slices.ContainsFunc(t.states, func(c stateColumn) bool { return c.number == number })
 }
 
-// noteIgnoredColumns adds a note about an ignored column, the first time that the column says something about an active
-// account.
+// mayMarkLeaver reports whether a cell of an ignored column could mean that the person has left.
+func (c stateColumn) mayMarkLeaver(cell string) bool {
+	enabled, understood := c.parseCell(cell)
+	if cell == "" {
+		return false
+	}
+	if understood {
+		return !enabled
+	}
+	// "No" is harmless under the title "Offboarded", but not under "Mailbox enabled".
+	value := normaliseState(cell)
+	if words := titleWords(c.title); containsAny(words, activeWords) || containsAny(words, stateWords) {
+		return !yesWords[value]
+	}
+	if c.key == "sambaacctflags" {
+		return strings.Contains(cell, "D") // Samba's flag for a disabled account
+	}
+	return !neverWords[value] && !noWords[value]
+}
+
+// noteIgnoredColumns takes the row of an active account, and adds a note for each ignored column which suggests that
+// the person has left. It removes such a column from ignoredColumns, so that each gets only one note.
 func (b *listBuilder) noteIgnoredColumns(r row) {
 	b.ignoredColumns = slices.DeleteFunc(b.ignoredColumns, func(c stateColumn) bool {
 		cell := r.cell(c.column)
-		enabled, ok := c.parseCell(cell)
-		// Whether a no is harmless depends on the title: it is under "Offboarded", and not under "Mailbox enabled".
-		harmless := neverWords[normaliseState(cell)] || noWords[normaliseState(cell)]
-		// "No" is harmless under the title "Offboarded", but not under "Mailbox enabled".
-		if words := titleWords(c.title); containsAny(words, activeWords) || containsAny(words, stateWords) {
-			harmless = yesWords[normaliseState(cell)]
-		} else if c.key == "sambaacctflags" {
-			harmless = !strings.Contains(cell, "D")
-		}
-		if cell == "" || ok && enabled || !ok && harmless {
+		if !c.mayMarkLeaver(cell) {
 			return false
 		}
 		b.addNote(

@@ -69,10 +69,10 @@ func (b *listBuilder) finish(columns string) (*List, error) {
 
 func (b *listBuilder) addRow(r row) error {
 	switch {
-	case r.line < b.line && b.isMisplacedAccount(r):
+	case r.line < b.header.line && b.isMisplacedAccount(r):
 		return b.addFault(r, fmt.Errorf("this row is above the header, which is in line %d: "+
-			"remove the row, or move it below the header", b.line))
-	case r.line < b.line:
+			"remove the row, or move it below the header", b.header.line))
+	case r.line < b.header.line:
 		if b.options.namesOnly && !isComment(r.cells[0]) {
 			b.aboveHeader.add(r)
 		}
@@ -109,7 +109,7 @@ func (b *listBuilder) addAccount(r row, a Account, invalid error) error {
 		return faultf(0, "the list's names, areas and ids take more than the maximum of %d MiB: split the list",
 			maxListBytes>>20)
 	}
-	// A cell shares its memory with the whole line.
+	// A cell shares its memory with the whole line. Copying it lets the line be freed.
 	a.Name = strings.Clone(a.Name)
 	a.Area = strings.Clone(a.Area)
 	a.ExternalID = strings.Clone(a.ExternalID)
@@ -143,6 +143,8 @@ func (b *listBuilder) addNotes() {
 	}
 }
 
+// parseAccount converts a row to an account and validates it. It also updates the counters for the notes, and the list
+// of locked accounts.
 func (b *listBuilder) parseAccount(r row) (Account, error) {
 	a := Account{
 		Name:       r.cell(b.name),
@@ -176,12 +178,12 @@ func (b *listBuilder) parseAccount(r row) (Account, error) {
 		return a, err
 	}
 	state, err := b.rowState(r)
-	a.Blocked = state >= stateEnded
+	a.Blocked = state == stateEnded || state == stateInactive
 	switch state {
 	case stateEnded:
 		b.ended.add(r)
 	case stateLocked:
-		b.locked = append(b.locked, len(b.accounts))
+		b.locked = append(b.locked, len(b.accounts)) // the index that this account is about to get
 	case stateActive:
 		b.noteIgnoredColumns(r)
 	}
@@ -191,7 +193,7 @@ func (b *listBuilder) parseAccount(r row) (Account, error) {
 // countInactive counts inactive people in a list that is read only for its names. An unreadable state is harmless
 // there.
 func (b *listBuilder) countInactive(r row) {
-	if state, _ := b.rowState(r); state >= stateEnded {
+	if state, _ := b.rowState(r); state == stateEnded || state == stateInactive {
 		b.inactive.add(r)
 	}
 }

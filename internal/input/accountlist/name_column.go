@@ -55,20 +55,32 @@ func (t *table) newNameSurvey() (*nameSurvey, error) {
 	return s, nil
 }
 
-// needsRows is false for a list like licet's own: it has areas, and one column of names.
+// needsRows reports whether the choice depends on the columns' values. It doesn't for a list like licet's own, which
+// has an area column and only one candidate.
 func (s *nameSurvey) needsRows() bool {
-	return !s.table.isCertain() || len(s.logins) > 1 || len(s.logins) == 1 && s.name != nil
+	candidates := len(s.logins)
+	if s.name != nil {
+		candidates++
+	}
+	return !s.table.isCertain() || candidates > 1
 }
 
+// hasLicetTitle reports whether the title is exactly "name", in lower case, as in the lists that licet writes.
+func (c *candidate) hasLicetTitle() bool { return c.title == Columns[0] }
+
+// observe adds a row to the candidates' statistics.
 func (s *nameSurvey) observe(r row) {
 	for i, c := range s.logins {
 		value := extractAddress(r.cell(c.column))
 		c.count(value, strings.Contains(value, " "))
-		c.differs = c.differs || i > 0 && !strings.EqualFold(value, r.cell(s.logins[i-1].column))
+		if i > 0 && !c.differs {
+			c.differs = !strings.EqualFold(value, r.cell(s.logins[i-1].column))
+		}
 	}
 	if s.name != nil {
 		value := extractAddress(r.cell(s.name.column))
 		sam := r.cell(s.sam)
+		// In Active Directory, a name that is neither the short login nor an address is the person's full name.
 		commonName := sam != "" && !strings.EqualFold(value, sam) && !strings.Contains(value, "@")
 		s.name.count(value, commonName || strings.ContainsFunc(value, suggestsFullName))
 		if surnamePattern().MatchString(value) {
@@ -91,8 +103,10 @@ var surnamePattern = lazy.Regexp(`^\p{Lu}[\p{L}\p{M} '’-]+$`)
 // suggestsFullName reports whether a character is a space, or belongs to a script that writes full names without
 // spaces.
 func suggestsFullName(r rune) bool {
-	return unicode.IsSpace(r) ||
-		r > unicode.MaxLatin1 && unicode.In(r, unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana)
+	if unicode.IsSpace(r) {
+		return true
+	}
+	return r > unicode.MaxLatin1 && unicode.In(r, unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana)
 }
 
 // chooseColumn returns the best candidate, or an error if the user has to choose between two.
@@ -104,8 +118,9 @@ func (s *nameSurvey) chooseColumn() (column, error) {
 	}
 	best := usable[0]
 	switch {
-	case s.name == nil || s.name.filled == 0:
+	case s.name == nil || s.name.filled == 0: // only the logins are left to choose from
 	case s.nameHasSurnames():
+		// The surnames might be logins, unless the list has given names or a column that is clearly titled as logins.
 		if !s.table.hasColumn(givenNameTitles) && loginRank(best.column) > plainLoginRank {
 			return column{}, s.ambiguityError(s.name, best)
 		}
@@ -124,22 +139,25 @@ func (s *nameSurvey) chooseColumn() (column, error) {
 
 // nameHasSurnames reports whether the column "name" looks like the surnames of a German or French staff list.
 func (s *nameSurvey) nameHasSurnames() bool {
-	otherFormat := s.name.title != Columns[0] && !s.table.isCertain() && !s.name.hasMostlyFullNames()
-	return 2*s.name.surnames > s.name.filled && (otherFormat || s.table.hasColumn(givenNameTitles))
+	otherFormat := !s.name.hasLicetTitle() && !s.table.isCertain() && !s.name.hasMostlyFullNames()
+	mostlySurnames := 2*s.name.surnames > s.name.filled
+	return mostlySurnames && (otherFormat || s.table.hasColumn(givenNameTitles))
 }
 
 // prefersNameColumn decides between the column "name" and the best column of logins. A few odd values must
 // not switch a list from one column to the other: a sync would then replace all its accounts.
 func (s *nameSurvey) prefersNameColumn(login *candidate) (bool, error) {
-	licetTitle := s.name.title == Columns[0]
+	licetTitle := s.name.hasLicetTitle()
 	fullNames := s.name.hasMostlyFullNames()
 	directoryLogin := principalTitles[login.key] || samTitles[login.key]
+	looksLikeExport := !s.table.isCertain() || s.table.hasColumn(dnTitles)
+	nameIsDoubtful := fullNames || !licetTitle || s.sam.number > 0
 	switch {
-	case directoryLogin && !licetTitle && (!s.table.isCertain() || s.table.hasColumn(dnTitles)):
-		return false, nil // an export, even if no name in it has a space yet
+	case directoryLogin && !licetTitle && looksLikeExport:
+		return false, nil // a directory has full names in "name", even if none has a space yet
 	case s.name.fullNames == 0:
 		return true, nil
-	case directoryLogin && (fullNames || !licetTitle || s.sam.number > 0), fullNames && !licetTitle:
+	case directoryLogin && nameIsDoubtful, fullNames && !licetTitle:
 		return false, nil
 	case licetTitle && !fullNames:
 		return true, nil
@@ -154,7 +172,7 @@ func (s *nameSurvey) chooseFallback() (column, error) {
 	if best == nil {
 		best = slices.MaxFunc(s.logins, func(a, b *candidate) int { return a.filled - b.filled })
 	}
-	if best.hasMostlyFullNames() && !s.table.isCertain() && best.title != Columns[0] {
+	if best.hasMostlyFullNames() && !s.table.isCertain() && !best.hasLicetTitle() {
 		return column{}, faultf(s.table.line, "the column %v has people's full names, and no column has logins: "+
 			"export the logins too, or choose a column with %s",
 			best, s.table.options.displayName(OptionName))

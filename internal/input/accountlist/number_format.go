@@ -30,6 +30,13 @@ const (
 	exactBelow = 1e15
 )
 
+// The indexes of numberFormat.sections that are used for numbers, and the most sections that a format has.
+const (
+	positiveSection = 0
+	zeroSection     = 2
+	maxSections     = 4
+)
+
 var (
 	generalFormat     = &numberFormat{sections: []string{string(markValue)}}
 	integerFormat     = &numberFormat{sections: []string{string(markDigit)}}
@@ -61,12 +68,17 @@ func parseFormat(code string) *numberFormat {
 			return unsupportedFormat
 		}
 		marked.WriteString(text)
-		forText = token == "@" || forText && token != ";"
+		switch token {
+		case "@":
+			forText = true
+		case ";": // a new section begins
+			forText = false
+		}
 	}
 	if marked.Len() == 0 {
 		return generalFormat
 	}
-	return &numberFormat{strings.SplitN(marked.String(), "\x00", 4), forText}
+	return &numberFormat{strings.SplitN(marked.String(), "\x00", maxSections), forText}
 }
 
 // formatMarks maps tokens to marks. A NUL separates the sections.
@@ -86,16 +98,19 @@ func translateToken(token string) (text string, ok bool) {
 	}
 	switch first := token[0]; {
 	case len(token) == 1:
-		return token, !strings.ContainsAny(strings.ToLower(token), `.,%/"[abdeghmsy`)
+		const unsupported = `.,%/"[abdeghmsy` // decimals, fractions, unclosed quotes and brackets, and parts of dates
+		return token, !strings.ContainsAny(strings.ToLower(token), unsupported)
 	case first == '"':
 		return token[1 : len(token)-1], true
 	case first == '\\':
 		return token[1:], true
-	case first == '_', first == '*':
+	case first == '_', first == '*': // padding
 		return "", true
 	case first == '[':
 		// A colour or a language changes no character; a condition, a currency or a time does.
-		return "", strings.HasPrefix(token, "[$-") || len(token) > len("[hh]") && !strings.ContainsAny(token, "<=>$")
+		isLanguage := strings.HasPrefix(token, "[$-")
+		isColour := len(token) > len("[hh]") && !strings.ContainsAny(token, "<=>$")
+		return "", isLanguage || isColour
 	}
 	return token, true
 }
@@ -117,13 +132,13 @@ func (f *numberFormat) renderNumber(stored string) string {
 	digits := significantDigits(stored, n)
 	var section string
 	switch {
-	case len(f.sections) == 0 || n < 0 && f != generalFormat:
+	case len(f.sections) == 0, n < 0 && f != generalFormat:
 		return unreadableCell(digits,
 			"the cell is formatted as a date, or with decimals or thousands: format the column as text")
-	case n == 0 && len(f.sections) > 2:
-		section = f.sections[2]
+	case n == 0 && len(f.sections) > zeroSection:
+		section = f.sections[zeroSection]
 	default:
-		section = f.sections[0]
+		section = f.sections[positiveSection]
 	}
 	switch {
 	case strings.Contains(digits, "E"):
@@ -131,7 +146,7 @@ func (f *numberFormat) renderNumber(stored string) string {
 	case strings.ContainsRune(section, markValue):
 		return strings.Replace(section, string(markValue), digits, 1)
 	case math.Round(n) == 0:
-		digits = ""
+		digits = "" // the marks decide whether a zero is shown
 	case n != math.Trunc(n):
 		digits = strconv.FormatFloat(math.Round(n), 'f', 0, 64)
 	}
@@ -155,7 +170,10 @@ func fillDigits(section, digits string) string {
 	first := strings.IndexAny(section, string(markDigit)+string(markOptional))
 	result := make([]byte, len(section)+len(digits))
 	start := len(result)
-	prepend := func(text string) { start -= copy(result[start-len(text):], text) }
+	prepend := func(text string) {
+		start -= len(text)
+		copy(result[start:], text)
+	}
 	for i := len(section) - 1; i >= 0; i-- {
 		switch mark := section[i]; {
 		case mark != markDigit && mark != markOptional:

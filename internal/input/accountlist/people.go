@@ -9,7 +9,7 @@ import (
 
 // People reads the names for a group, an exclusion or a reservation. It accepts everything that ReadAny does, and also
 // logins without a header. It includes inactive people, because the list may be an exclusion. A text without names is
-// an empty list. Only the options Name, Sheet and Spell apply. Errors are Faults.
+// an empty list. Only the options Name, Sheet and DisplayName apply. Errors are Faults.
 func People(file []byte, o Options) (people, notes []string, err error) {
 	return readPeople(ReadAny, file, o)
 }
@@ -20,7 +20,8 @@ func PeopleFromText(text string, o Options) (people, notes []string, err error) 
 }
 
 func readPeople(read func([]byte, Options) (*List, error), file []byte, o Options) (people, notes []string, err error) {
-	list, err := read(file, Options{Name: o.Name, Sheet: o.Sheet, DisplayName: o.DisplayName, ID: noColumn, namesOnly: true})
+	options := Options{Name: o.Name, Sheet: o.Sheet, DisplayName: o.DisplayName, ID: noColumn, namesOnly: true}
+	list, err := read(file, options)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -48,11 +49,18 @@ func HoldsPeople(field string) bool {
 	return field == "users" || strings.HasSuffix(field, "_users") || strings.HasSuffix(field, "_emails")
 }
 
-// isComment distinguishes a comment, or Excel's line sep=;, from a header whose first column is called #.
+// isComment reports whether a line is a comment that begins with #, or Excel's hint "sep=;". A header such as "#,name"
+// and a failed formula such as "#N/A" are not comments.
 func isComment(line string) bool {
 	rest, marked := strings.CutPrefix(trim(line), "#")
-	return strings.HasPrefix(rest, "sep=") ||
-		marked && strings.IndexAny(rest, separators) != 0 && !failedFormula().MatchString(rest)
+	if strings.HasPrefix(rest, "sep=") {
+		return true
+	}
+	if !marked {
+		return false
+	}
+	isColumnTitle := strings.IndexAny(rest, separators) == 0
+	return !isColumnTitle && !failedFormula().MatchString(rest)
 }
 
 // failedFormula is what follows the # where a spreadsheet's formula has failed, in English, German and French.

@@ -80,7 +80,8 @@ func Recipients(line string) (people []string, err error) {
 	fromMail := strings.Contains(line, "<") && isAddress(line)
 	for _, entry := range entries {
 		name := names.Person(extractAddress(trim(strings.TrimRight(entry, ",;"))))
-		if !isAddress(name) && (fromMail || len(entries) > 1 && strings.Contains(name, " ")) {
+		isFullNameInList := len(entries) > 1 && strings.Contains(name, " ")
+		if !isAddress(name) && (fromMail || isFullNameInList) {
 			return nil, noAddressError(name)
 		}
 		if err := checkPerson(name); err != nil {
@@ -91,6 +92,7 @@ func Recipients(line string) (people []string, err error) {
 	return people, nil
 }
 
+// splitEntries splits a line at its separators. It drops empty entries, and the surname in "Adler, Ann <address>".
 func splitEntries(line string) (entries []string) {
 	semicolons := strings.Contains(line, ">;")
 	for _, entry := range entryPattern().FindAllString(line, -1) {
@@ -104,13 +106,16 @@ func splitEntries(line string) (entries []string) {
 	return entries
 }
 
-// isSurname reports whether an entry belongs to the next one: Outlook puts no quotes around Adler, Ann
-// <ann@acme.example>. "Bob Baker," before "Ann Adler" is another person, unless semicolons part the people
-// of the line.
+// isSurname reports whether an entry is only the surname of the person in the next entry. Outlook writes "Adler, Ann
+// <ann@acme.example>" without quotes, so the comma looks like a separator. If both sides have several words, as in "Bob
+// Baker, Ann Adler <...>", they are two people, unless the line separates people with semicolons.
 func isSurname(entry, next string, semicolons bool) bool {
 	givenName, _, hasAddress := strings.Cut(next, "<")
-	if !hasAddress || trim(givenName) == "" || isAddress(entry) || !strings.HasSuffix(entry, ",") ||
-		entry == strings.ToLower(entry) {
+	if !hasAddress || trim(givenName) == "" {
+		return false
+	}
+	mayBeSurname := !isAddress(entry) && strings.HasSuffix(entry, ",") && entry != strings.ToLower(entry)
+	if !mayBeSurname {
 		return false
 	}
 	return len(strings.Fields(entry)) == 1 || len(strings.Fields(givenName)) == 1 || semicolons
@@ -137,7 +142,7 @@ func ParseEntry(entry string) ([]string, error) {
 // nobody.
 func checkPerson(name string) error {
 	switch {
-	case name == "":
+	case name == "": // left to the general checks below
 	case strings.ContainsAny(name, ",;") && !surnameFirst().MatchString(name),
 		strings.Count(name, "@") > 1,
 		tableRowPattern().MatchString(name):

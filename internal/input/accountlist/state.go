@@ -21,8 +21,7 @@ type stateColumn struct {
 
 func (c stateColumn) isEndDate() bool { return c.kind == kindEndDate }
 
-// stateKind says how a column expresses an account's state. The order matters: the kinds before kindDeletionTime are
-// flags, and the others are times.
+// stateKind says how a column expresses an account's state.
 type stateKind int
 
 const (
@@ -40,6 +39,11 @@ const (
 	kindLockTime
 )
 
+// holdsTimes reports whether the column's values are dates or times, rather than flags such as Yes and No.
+func (k stateKind) holdsTimes() bool {
+	return k == kindDeletionTime || k == kindEndDate || k == kindLockTime
+}
+
 // accountState is the state of one account. If a row's columns disagree, the greatest value wins.
 type accountState int
 
@@ -47,6 +51,7 @@ const (
 	stateActive accountState = iota
 	// stateLocked may mean a mistyped password, or that the person has left. See resolveLocked.
 	stateLocked
+	// stateEnded means that the account's end date has passed.
 	stateEnded
 	stateInactive
 )
@@ -103,8 +108,11 @@ func (c stateColumn) parseCell(cell string) (enabled, ok bool) {
 // cellWord normalises a cell, and translates a numeric code to its word.
 func (c stateColumn) cellWord(cell string) string {
 	word := normaliseState(cell)
-	if len(word) == 1 && int(word[0]-'0') < len(c.codes) {
-		return c.codes[word[0]-'0']
+	if len(word) != 1 {
+		return word
+	}
+	if code := int(word[0] - '0'); code < len(c.codes) {
+		return c.codes[code]
 	}
 	return word
 }
@@ -117,7 +125,9 @@ func (c stateColumn) parseWord(word string) (enabled, ok bool) {
 	case inactiveWords[withoutReason], otherInactiveStates[withoutReason]:
 		return false, true
 	case c.kind != kindUnclear && (yesWords[word] || noWords[word]):
-		return yesWords[word] == (c.kind == kindYesIsActive), true
+		meansYes := yesWords[word]
+		yesIsActive := c.kind == kindYesIsActive
+		return meansYes == yesIsActive, true
 	}
 	return false, false
 }
@@ -128,10 +138,12 @@ func (t *table) rowState(r row) (state accountState, err error) {
 	var hasFlagValue, hasFlagColumn bool
 	for _, c := range t.states {
 		cell := r.cell(c.column)
-		isFlag := c.kind < kindEndDate
+		// A deletion time acts as a flag too: only its presence matters.
+		isFlag := c.kind != kindEndDate && c.kind != kindLockTime
 		hasFlagColumn = hasFlagColumn || isFlag
 		if cell == "" && c.activeValues == nil {
-			if c.kind != kindYesIsInactive && c.kind < kindDeletionTime {
+			// An empty cell is normal under a title such as "Disabled" or "End date", but unclear under "Enabled".
+			if c.kind != kindYesIsInactive && !c.kind.holdsTimes() {
 				emptyColumn = c.column
 			}
 			continue
@@ -144,7 +156,7 @@ func (t *table) rowState(r row) (state accountState, err error) {
 		state = max(state, columnState)
 	}
 	switch {
-	case state >= stateEnded:
+	case state == stateEnded, state == stateInactive: // no other column could change the result
 	case !hasFlagColumn:
 		err = t.checkOtherColumns(r)
 	case !hasFlagValue && emptyColumn.number > 0:
@@ -170,9 +182,11 @@ func (t *table) cellState(c stateColumn, cell string) (accountState, error) {
 			c.title, storedValue(cell), t.stateOptionAdvice(c.column))
 	case enabled:
 		return stateActive, nil
-	case c.isEndDate() && c.activeValues == nil && c.dates.parse(cell) != nil:
+	case c.activeValues != nil:
+		return stateInactive, nil
+	case c.isEndDate() && c.dates.parse(cell) != nil:
 		return stateEnded, nil
-	case c.activeValues == nil && (c.cellWord(cell) == "locked" || c.isLock() && t.options.State == ""):
+	case c.cellWord(cell) == "locked", c.isLock() && t.options.State == "":
 		return stateLocked, nil
 	}
 	return stateInactive, nil
@@ -191,7 +205,7 @@ func (t *table) checkOtherColumns(r row) error {
 		if cell == "" || len(cell) > maxStateBytes || nameOrArea || !inactiveWords[strings.ToLower(cell)] {
 			continue
 		}
-		c.title = t.cell(c)
+		c.title = t.header.cell(c)
 		if !containsAny(titleWords(c.title), otherTopicWords) && !t.isStateColumn(c.number) {
 			return fmt.Errorf("%.40s: %q suggests that the user is inactive: %s", c.title, cell, t.stateOptionAdvice(c))
 		}

@@ -28,7 +28,8 @@ func classifyTitle(c column) (kind stateKind, aboutState bool) {
 	case len(words) == 1 && negative:
 		return kindYesIsInactive, true
 	}
-	return kindUnclear, negative || positive && !containsAny(words, timeWords)
+	describesActivity := positive && !containsAny(words, timeWords) // unlike "Last active"
+	return kindUnclear, negative || describesActivity
 }
 
 // isLock reports whether a column only says that an account is locked.
@@ -41,8 +42,10 @@ func (t *table) planStates() (s columnSurvey, err error) {
 		return s, t.useStateOption()
 	}
 	for _, c := range t.columns {
+		kind, aboutState := classifyTitle(c)
 		// Somebody who was rehired may still have a leaving date.
-		if kind, aboutState := classifyTitle(c); aboutState && !(kind == kindEndDate && t.hasColumn(rehireTitles)) {
+		mayBeOutdated := kind == kindEndDate && t.hasColumn(rehireTitles)
+		if aboutState && !mayBeOutdated {
 			if duplicates := t.columnsWithKey(c.key); len(duplicates) > 1 && !t.options.namesOnly {
 				return s, t.duplicateColumnError(duplicates, t.options.displayName(OptionState))
 			}
@@ -52,15 +55,17 @@ func (t *table) planStates() (s columnSurvey, err error) {
 	return t.dropVagueStates(), nil
 }
 
-// dropVagueStates drops the columns with unclear titles if another one certainly has the state. The survey that it
-// returns decides about titles with two meanings, such as "State".
+// dropVagueStates drops the columns with unclear titles if another one certainly has the state. A "doubtful" title,
+// such as "State", may also be part of a postal address. The returned survey decides about such columns by their
+// values.
 func (t *table) dropVagueStates() (s columnSurvey) {
 	certain := slices.ContainsFunc(t.states, func(c stateColumn) bool {
-		return c.kind != kindUnclear && c.kind < kindDeletionTime && !doubtfulTitles[c.key] && !c.isLock()
+		return c.kind != kindUnclear && !c.kind.holdsTimes() && !doubtfulTitles[c.key] && !c.isLock()
 	})
 	if certain {
 		t.states = slices.DeleteFunc(t.states, func(c stateColumn) bool {
-			return c.isLock() || c.kind == kindUnclear && !containsAny(titleWords(c.title), employmentWords)
+			isVague := c.kind == kindUnclear && !containsAny(titleWords(c.title), employmentWords)
+			return c.isLock() || isVague
 		})
 	}
 	doubtful := slices.DeleteFunc(slices.Clone(t.states), func(c stateColumn) bool { return !doubtfulTitles[c.key] })
@@ -71,21 +76,24 @@ func (t *table) dropVagueStates() (s columnSurvey) {
 	return s
 }
 
-// planDoubtful drops columns such as a postal "state", unless a value is an account's state.
+// planDoubtful returns a survey that drops each doubtful column from t.states, unless one of its values is an account's
+// state. besideCertain is set if another column certainly has the state.
 func (t *table) planDoubtful(doubtful []stateColumn, besideCertain bool) columnSurvey {
 	for i, c := range doubtful {
-		// An address may say "No". Beside a certain column, only a word like "inactive" counts.
+		// A postal column may contain "No", so accept only explicit words such as "inactive" as evidence.
 		if besideCertain && t.hasColumn(postalTitles) && stateWords[c.key] {
 			doubtful[i].kind = kindUnclear
 		}
 	}
 	return columnSurvey{
 		observe: func(r row) {
+			// A column stops being doubtful at its first value that is a state.
 			doubtful = slices.DeleteFunc(doubtful, func(c stateColumn) bool {
 				cell := r.cell(c.column)
 				_, isState := c.parseCell(cell)
 				// NE is Nebraska, and not the Czech for no.
-				return isState && (len(cell) != 2 || cell != strings.ToUpper(cell))
+				isRegionCode := len(cell) == 2 && cell == strings.ToUpper(cell)
+				return isState && !isRegionCode
 			})
 		},
 		decide: func() error {

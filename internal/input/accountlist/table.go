@@ -67,6 +67,7 @@ type table struct {
 	// epoch is the day from which a workbook counts its dates, if not the usual one.
 	epoch time.Time
 
+	// These are the chosen columns. class says whether a row is a person, a group or a computer.
 	name, area, id, class column
 	states                []stateColumn
 	// fallbackName is used for rows in which the name column is empty.
@@ -86,13 +87,14 @@ func (t *table) addNote(format string, args ...any) {
 // eachRow visits the rows below the header that have something in them.
 func (t *table) eachRow(visit func(row) error) error {
 	return t.eachNonEmptyRow(func(r row) error {
-		if r.line < t.line {
+		if r.line < t.header.line {
 			return nil
 		}
 		return visit(r)
 	})
 }
 
+// eachNonEmptyRow is like eachRow, but also visits the rows above the header.
 func (t *table) eachNonEmptyRow(visit func(row) error) error {
 	count := 0
 	return t.rows(func(r row) error {
@@ -104,7 +106,9 @@ func (t *table) eachNonEmptyRow(visit func(row) error) error {
 			return tooManyUsersError()
 		}
 		// Concatenated lists repeat their header, and a plain list of names may have comments.
-		if slices.Equal(r.cells, t.cells) || t.options.namesOnly && len(t.columns) == 1 && isComment(r.cells[0]) {
+		repeatsHeader := slices.Equal(r.cells, t.header.cells)
+		allowsComments := t.options.namesOnly && len(t.columns) == 1
+		if repeatsHeader || (allowsComments && isComment(r.cells[0])) {
 			return nil
 		}
 		return visit(r)

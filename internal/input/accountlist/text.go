@@ -32,19 +32,25 @@ func openText(text string, o Options) (*table, error) {
 	}
 	t.rows = func(visit func(row) error) error { return eachLine(text, '\n', visit) }
 	rest := text
-	afterName := false
-	for line, tried := 1, 0; tried < headerSearchLines && rest != "" && !t.isCertain(); line++ {
+	afterName := false // an earlier line had a single word, which is probably a login
+	tried := 0
+	for line := 1; tried < headerSearchLines && rest != "" && !t.isCertain(); line++ {
 		above := text[:len(text)-len(rest)]
 		fromLine := rest
 		current, below, _ := strings.Cut(rest, "\n")
 		rest = below
-		if trim(current) == "" || o.namesOnly && isComment(current) {
+		skipAsComment := o.namesOnly && isComment(current)
+		if trim(current) == "" || skipAsComment {
 			continue
 		}
 		tried++
-		// In a plain list of names, "user" or "mail" is a login rather than a header.
-		t.tryHeader(line, above, fromLine, o.namesOnly && (afterName || trim(below) == ""))
-		afterName = afterName || len(strings.Fields(strings.Trim(current, separators+`"`))) == 1
+		// In a plain list of names, a lone "user" or "mail" is a login if it follows another name or ends the file.
+		needsSeveralColumns := o.namesOnly && (afterName || trim(below) == "")
+		t.tryHeader(line, above, fromLine, needsSeveralColumns)
+		if !afterName {
+			words := strings.Fields(strings.Trim(current, separators+`"`))
+			afterName = len(words) == 1
+		}
 	}
 	return t, nil
 }

@@ -69,9 +69,9 @@ func openWorkbook(file []byte, o Options) (*table, error) {
 	}
 	t := &table{header: s.header, options: o, sheet: s.name, epoch: b.epoch, noHeaderErr: noSheetError(o)}
 	t.rows = func(visit func(row) error) (err error) {
-		b.remaining = b.limit
+		b.remaining = b.limit // each pass over the rows may unpack the full limit of bytes
 		t.hiddenRows, err = b.eachRow(s.part, func(r row) error {
-			if r.line == t.line {
+			if r.line == t.header.line {
 				return nil
 			}
 			return visit(r)
@@ -101,12 +101,12 @@ func (b *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error) {
 			rank++
 		}
 		if !s.hidden {
-			rank += 2
+			rank += 2 // being visible outweighs an area column
 		}
 		if rank > bestRank {
 			candidates = nil
 			bestRank = rank
-			s.header = h
+			s.header = h // later sheets of this rank need none, because a tie is an error
 		}
 		if rank == bestRank {
 			candidates = append(candidates, s)
@@ -131,6 +131,7 @@ func noSheetError(o Options) error {
 
 var errStopReading = errors.New("no more rows are needed")
 
+// findHeader returns the most likely header among a sheet's first rows, or nil. It also sets s.hasRows.
 func (b *workbookReader) findHeader(s *sheet, o Options) (best *header, err error) {
 	seen := 0
 	_, err = b.eachRow(s.part, func(r row) error {
@@ -171,11 +172,13 @@ func (b *workbookReader) readSheetProperties(sheets []sheet) error {
 	for i, s := range sheets {
 		byFile[path.Base(s.part)] = &sheets[i]
 	}
+	// The workbook refers to sheets by id, and its relationships file maps each id to a sheet's file.
 	err := b.parsePart("xl/_rels/workbook.xml.rels", xmlHandler{start: func(e xml.StartElement) error {
 		id := attribute(e, "Id")
 		target := normalisePartName(attribute(e, "Target"))
 		s := byFile[path.Base(target)]
-		if s != nil && strings.Contains(target, "worksheets/") && len(id) <= maxName && len(byID) < maxSheets {
+		withinLimits := len(id) <= maxName && len(byID) < maxSheets
+		if s != nil && strings.Contains(target, "worksheets/") && withinLimits {
 			byID[id] = s
 		}
 		return nil

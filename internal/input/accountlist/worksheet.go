@@ -41,6 +41,7 @@ func (c *cellText) add(text []byte) {
 	}
 }
 
+// take returns the collected text, and empties the buffer.
 func (c *cellText) take() string {
 	text := string(c.text)
 	c.text = c.text[:0]
@@ -57,7 +58,8 @@ func unescape(text string) string {
 	return escapes().ReplaceAllStringFunc(text, func(run string) string {
 		var units []uint16
 		for ; run != ""; run = run[len("_x0000_"):] {
-			unit, _ := strconv.ParseUint(run[2:6], 16, 16) // the pattern matched
+			digits := run[len("_x"):len("_x0000")]
+			unit, _ := strconv.ParseUint(digits, 16, 16) // the pattern matched
 			units = append(units, uint16(unit))
 		}
 		return string(utf16.Decode(units))
@@ -159,7 +161,8 @@ func (s *sheetReader) cellFormat() *numberFormat {
 func (s *sheetReader) renderCell(stored string) (string, error) {
 	format := s.cellFormat()
 	if stored == "" {
-		if s.hasFormula && !(s.hasValue && s.kind == "str") {
+		resultIsEmptyText := s.hasValue && s.kind == "str"
+		if s.hasFormula && !resultIsEmptyText {
 			return unreadableCell("",
 				"the cell has a formula without a result: open the workbook, and save it again"), nil
 		}

@@ -11,8 +11,8 @@ var commonEndings = []string{
 	".com", ".org", ".net", ".edu", ".gov", ".io", ".eu", ".uk", ".fr", ".de", ".ch", ".nl", ".example", ".test",
 }
 
-// Domain returns the e-mail domain that somebody may have meant by a user's name, or "". certain is true for the forms
-// that can't be a login: *@acme.com, @acme.com and *.acme.com.
+// Domain detects an e-mail domain that was entered in place of a user name, and otherwise returns "". certain is true
+// for the forms that can't be a login: *@acme.com, @acme.com and *.acme.com.
 func Domain(user string) (domain string, certain bool) {
 	local, rest, isAddress := strings.Cut(user, "@")
 	switch {

@@ -39,7 +39,9 @@ func Key(typed string) string { return LowerASCII(Person(typed)) }
 // IsKey is a quick test of whether a name already equals its Key. It may return false for a name that does.
 func IsKey(name []byte) bool {
 	for _, c := range name {
-		if c >= utf8.RuneSelf || c <= '\'' || 'A' <= c && c <= 'Z' {
+		mayBeTrimmed := c <= '\'' // this range of ASCII includes white space and both quotation marks
+		isCapital := 'A' <= c && c <= 'Z'
+		if c >= utf8.RuneSelf || mayBeTrimmed || isCapital {
 			return false
 		}
 	}
@@ -58,11 +60,20 @@ func trimTrailingDots(name string) string {
 func trimQuotes(name string) string {
 	for {
 		name = strings.TrimSpace(name)
-		if last := len(name) - 1; last < 2 || name[0] != name[last] || name[0] != '"' && name[0] != '\'' {
+		if !isQuoted(name) {
 			return name
 		}
 		name = name[1 : len(name)-1]
 	}
+}
+
+// isQuoted reports whether a name consists of at least one character between matching quotes.
+func isQuoted(name string) bool {
+	if len(name) < len(`"x"`) {
+		return false
+	}
+	first := name[0]
+	return (first == '"' || first == '\'') && name[len(name)-1] == first
 }
 
 // localDomains are the suffixes that hosts add to their name on a network without a domain.
@@ -99,10 +110,10 @@ func plainRune(r rune) rune {
 	case '\uff20':
 		return '@'
 	case '\u201c', '\u201d', '\u201e', '\u201f', '\u00ab', '\u00bb':
-		return -1
+		return -1 // double quotes
 	case '\u00ad', '\u200b', '\u200e', '\u200f', '\u2060', '\ufeff',
 		'\u202a', '\u202b', '\u202c', '\u202d', '\u202e', '\u2066', '\u2067', '\u2068', '\u2069':
-		return -1
+		return -1 // invisible characters
 	}
 	if r > unicode.MaxASCII && unicode.IsSpace(r) {
 		return ' '

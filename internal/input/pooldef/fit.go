@@ -11,11 +11,13 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// FillSizeAndCaps fills in the size and the product caps that a new pool's definition omits. The size defaults to the contract's
-// unallocated seats. A product gets a cap if the contract has fewer of its seats left than the size.
+// FillSizeAndCaps fills in the size and the product caps that a new pool's definition omits. The size defaults to the
+// contract's unallocated seats. A cap limits the seats of one product within the pool; a product gets one if the
+// contract has fewer of its seats left than the pool's size.
 func FillSizeAndCaps(ctx context.Context, c *client.Client, pool apiv1.PoolDefinition) (apiv1.PoolDefinition, error) {
 	needsCaps := len(pool.Products) > 1 && !pool.Shared && !noun.HasResources(apiv1.Pool{Definition: pool})
-	if noun.FollowsContracts(pool) || pool.Size != 0 && !needsCaps {
+	isComplete := pool.Size != 0 && !needsCaps
+	if noun.FollowsContracts(pool) || isComplete {
 		return pool, nil
 	}
 	pool.Products = maps.Clone(pool.Products)
@@ -43,13 +45,16 @@ func fillFromExisting(pool, existing apiv1.PoolDefinition) apiv1.PoolDefinition 
 	return pool
 }
 
+// fillFromContract derives the missing size and caps from the seats that the contract has left.
 func fillFromContract(pool apiv1.PoolDefinition, contract apiv1.Contract) apiv1.PoolDefinition {
-	// A line is what the contract counts: the product itself, or the units that several products share (rule U2).
+	// Seats are counted per line item of the contract. That is usually the product itself, but several products can
+	// consume the same item of shared units (rule U2).
 	seatsByLine := map[string]uint64{}
 	for name, product := range pool.Products {
 		line := cmp.Or(unitsOf(contract.Products[name]), name)
 		free := availableSeats(contract.Products[line], pool.Shared)
-		seatsByLine[line] = min(free, seatsByLine[line]+cmp.Or(product.Cap, free))
+		wanted := cmp.Or(product.Cap, free)
+		seatsByLine[line] = min(free, seatsByLine[line]+wanted)
 	}
 	var total uint64
 	for _, n := range seatsByLine {
@@ -68,13 +73,14 @@ func fillFromContract(pool apiv1.PoolDefinition, contract apiv1.Contract) apiv1.
 	return pool
 }
 
-// availableSeats returns how many seats of a product a new pool can have. It is at least 1, so that the cluster says
-// why if there are none.
+// availableSeats returns how many seats of a product a new pool can have. If none are left, it still returns 1, so that
+// the cluster rejects the pool with an error that explains the shortage.
 func availableSeats(product apiv1.Product, shared bool) uint64 {
 	if shared {
 		return max(1, product.Quantity+product.Overdraft)
 	}
-	return max(1, product.Quantity-min(product.Quantity, product.Promised))
+	allocated := min(product.Quantity, product.Promised)
+	return max(1, product.Quantity-allocated)
 }
 
 // unitsOf returns the name of the shared units that a product consumes, or "".

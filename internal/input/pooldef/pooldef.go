@@ -23,7 +23,7 @@ func Defaults(ctx context.Context, c *client.Client) (apiv1.PoolDefinition, erro
 	members, err := c.Members(ctx)
 	switch {
 	case client.CodeOf(err) == apiv1.CodeForbidden:
-		// A site's operator may not see the members.
+		// A site's operator is not allowed to list the members, so assume that there are several sites.
 	case err != nil || len(noun.Sites(members.Value.Members)) < 2:
 		return pool, err
 	}
@@ -47,7 +47,7 @@ func Create(
 	if answer.DryRun {
 		answer.Value.Pool.State = apiv1.PoolStateActive
 	} else {
-		// The caller's request id belongs to the creation.
+		// The creation has used the caller's request id, so the activation needs a new one.
 		active, err := c.ActivatePool(client.WithRequestID(ctx, rand.Text()), pool.Name)
 		if err != nil {
 			return nil, explainNotActivated(pool.Name, err)

@@ -10,10 +10,15 @@ import (
 // dashes matches hyphens, and the dashes that autocorrection turns them into.
 const dashes = `[-\x{2010}-\x{2015}\x{2212}]+`
 
+// optionalSpace matches any white space, including no-break spaces.
+const optionalSpace = `[\s\x{a0}]*`
+
 // pemBlock matches a PEM block even if its lines were reformatted, and captures the label and the body. It doesn't
 // match blocks with headers, which contain a hyphen.
-var pemBlock = lazy.Regexp(`(?s)` + dashes + `[\s\x{a0}]*BEGIN[\s\x{a0}]+([A-Z0-9 \x{a0}]+?)[\s\x{a0}]*` + dashes +
-	`([^-\x{2010}-\x{2015}\x{2212}]*)` + dashes + `[\s\x{a0}]*END[\s\x{a0}]+[A-Z0-9 \x{a0}]+?[\s\x{a0}]*` + dashes)
+var pemBlock = lazy.Regexp(`(?s)` +
+	dashes + optionalSpace + `BEGIN[\s\x{a0}]+([A-Z0-9 \x{a0}]+?)` + optionalSpace + dashes +
+	`([^-\x{2010}-\x{2015}\x{2212}]*)` + // the body: anything but dashes
+	dashes + optionalSpace + `END[\s\x{a0}]+[A-Z0-9 \x{a0}]+?` + optionalSpace + dashes)
 
 // escapes matches what JSON, environment variables and e-mail put in place of line endings and "=".
 var escapes = lazy.Regexp(`\\[nrt]|=3D|=20|=0A|=0D|=\n`)
@@ -39,7 +44,8 @@ func PEM(content []byte) []byte {
 
 // keepBase64 drops all characters except the digits of Base64, for bytes.Map.
 func keepBase64(c rune) rune {
-	if 'A' <= c && c <= 'Z' || 'a' <= c && c <= 'z' || '0' <= c && c <= '9' || c == '+' || c == '/' {
+	switch {
+	case 'A' <= c && c <= 'Z', 'a' <= c && c <= 'z', '0' <= c && c <= '9', c == '+', c == '/':
 		return c
 	}
 	return -1

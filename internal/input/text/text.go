@@ -62,10 +62,13 @@ func detectEncoding(start []byte) transform.Transformer {
 		}
 	}
 	fallback := transform.Transformer(encoding.Nop.NewDecoder())
-	switch threshold := len(start) / 3; {
-	case nuls[0] > threshold && nuls[0] > 8*nuls[1]:
+	evenNULs, oddNULs := nuls[0], nuls[1]
+	threshold := len(start) / 3 // two thirds of the even, or of the odd, bytes
+	const minRatio = 8          // binary data has NULs at both even and odd offsets
+	switch {
+	case evenNULs > threshold && evenNULs > minRatio*oddNULs:
 		fallback = utf.UTF16(utf.BigEndian, utf.IgnoreBOM).NewDecoder()
-	case nuls[1] > threshold && nuls[1] > 8*nuls[0]:
+	case oddNULs > threshold && oddNULs > minRatio*evenNULs:
 		fallback = utf.UTF16(utf.LittleEndian, utf.IgnoreBOM).NewDecoder()
 	}
 	return utf.BOMOverride(fallback)

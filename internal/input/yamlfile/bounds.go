@@ -7,8 +7,8 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// The parser's time grows with the square of these. No valid file comes near them: the longest
-// mapping is that of a contract's 1,000 products. Lists cost little, however long they are.
+// These limit the structure of a YAML file, because the parser's time grows with the square of each quantity. No valid
+// file comes near them: the longest mapping is that of a contract's 1,000 products. Long lists cost little time.
 const (
 	maxDepth     = 32
 	maxKeys      = 2000
@@ -27,7 +27,7 @@ func (p *pathEstimate) add(t *token.Token, depth int) {
 	switch t.Type {
 	case token.CommentType:
 		return
-	case token.MappingValueType:
+	case token.MappingValueType: // a colon, so the previous token was a key
 		p.longestKey = max(p.longestKey, p.previousTokenBytes)
 		fallthrough
 	case token.SequenceEntryType, token.CollectEntryType:
@@ -42,6 +42,8 @@ func checkBounds(tokens token.Tokens) *Fault {
 	var estimate pathEstimate
 	// open counts the keys of each open mapping or list, by the column in which it begins.
 	open := map[int]int{}
+	// enter closes everything that is indented further than column, adds keys to the mapping at column, and returns
+	// that mapping's number of keys.
 	enter := func(column, keys int) int {
 		maps.DeleteFunc(open, func(inner, _ int) bool { return inner > column })
 		open[column] += keys
@@ -69,10 +71,11 @@ func checkBounds(tokens token.Tokens) *Fault {
 				keys = enter(t.Prev.Position.Column, 1)
 			}
 		}
-		if text := describeExceededLimit(brackets+len(open), keys, keyBytes, documents); text != "" {
+		depth := brackets + len(open)
+		if text := describeExceededLimit(depth, keys, keyBytes, documents); text != "" {
 			return &Fault{t.Position.Line, text}
 		}
-		estimate.add(t, brackets+len(open))
+		estimate.add(t, depth)
 		if estimate.bytes > maxPathBytes {
 			return &Fault{t.Position.Line, "the file has too many values under long keys"}
 		}

@@ -25,7 +25,7 @@ import (
 type Fault struct {
 	// Line counts from 1. It is 0 if the fault is in no single line.
 	Line int
-	// Text may quote the file, always after a double quote.
+	// Text describes the fault. Any excerpt from the file comes after a double quote.
 	Text string
 }
 

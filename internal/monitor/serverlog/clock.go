@@ -73,10 +73,11 @@ func (c *clock) advanceYearless(d date) {
 // wrong, the server was stopped for days, or two files were joined. That most likely happened at the longest pause
 // since the last date.
 func (c *clock) confirmDate(today int64) {
-	if drift := today - c.today; drift != 0 && c.dated {
-		shiftTimes(c.entries[c.longestPause():], drift*day)
-	} else if !c.dated {
-		shiftTimes(c.entries, drift*day)
+	drift := (today - c.today) * day
+	if !c.dated {
+		shiftTimes(c.entries, drift)
+	} else if drift != 0 {
+		shiftTimes(c.entries[c.longestPause():], drift)
 	}
 	c.today = today
 	c.dated = true
@@ -92,7 +93,7 @@ func (c *clock) longestPause() int {
 	for i := len(c.entries) - 1; i >= max(c.unconfirmed-1, 0); i-- {
 		pause := next - c.entries[i].At
 		if pause < -minute {
-			pause += day
+			pause += day // the time went back, so assume an uncounted midnight
 		}
 		if pause > longest {
 			found = i + 1
@@ -116,6 +117,7 @@ func (c *clock) finish(written time.Time) {
 	case c.yearless:
 		c.addYears(written.Unix() + day)
 	case !c.dated:
+		// Choose the day that puts the last line closest to the time of writing.
 		days := (written.Unix() - int64(c.second) + day/2) / day
 		shiftTimes(c.entries, (days-c.today)*day)
 	}
@@ -127,7 +129,8 @@ func (c *clock) addYears(latest int64) {
 	firstYear := time.Unix(latest, 0).UTC().Year() - int(c.today/yearDays)
 	withYear := func(at int64) int64 {
 		days := int(at / day)
-		d := date{year: firstYear + days/yearDays, month: days%yearDays/monthDays + 1, day: days%monthDays + 1}
+		dayOfYear := days % yearDays
+		d := date{year: firstYear + days/yearDays, month: dayOfYear/monthDays + 1, day: dayOfYear%monthDays + 1}
 		return d.unixDays()*day + at%day
 	}
 	if withYear(c.now()) > latest {

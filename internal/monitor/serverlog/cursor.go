@@ -19,8 +19,8 @@ const (
 	maxDaemonName = 32
 	// hashBytes is how much of the hash of a file's head a cursor stores.
 	hashBytes = 9
-	// headBytes is how much of a file's beginning identifies it, whatever it is called after rotation. A restarted
-	// server writes a new date within that.
+	// headBytes is the length of a file's head: its first bytes, which identify the file even after it was renamed. The
+	// log of a restarted server has a different date within these bytes.
 	headBytes = 4096
 )
 
@@ -63,6 +63,8 @@ func readHead(r *bufio.Reader) (head fileHead, err error) {
 	}
 }
 
+// positionIn returns the position at an offset of a file. It hashes only text before the offset, so the hash stays the
+// same when the file grows.
 func positionIn(head fileHead, offset int64) position {
 	length := min(offset-head.hole, int64(len(head.text)))
 	sum := sha256.Sum256(head.text[:length])
@@ -71,7 +73,8 @@ func positionIn(head fileHead, offset int64) position {
 
 // belongsTo reports whether the position belongs to the file that begins with head.
 func (p position) belongsTo(head fileHead) bool {
-	if p.Offset <= head.hole || int64(len(head.text)) < min(p.Offset-head.hole, headBytes) {
+	hashedBytes := min(p.Offset-head.hole, headBytes)
+	if p.Offset <= head.hole || int64(len(head.text)) < hashedBytes {
 		return false
 	}
 	// Release 0.5.0 hashed the hole too.
@@ -96,7 +99,8 @@ func (c cursor) withOffset(head fileHead, offset int64) cursor {
 		return c
 	}
 	others := slices.DeleteFunc(slices.Clone(c.Files), func(p position) bool { return p.belongsTo(head) })
-	c.Files = append([]position{positionIn(head, offset)}, others[:min(len(others), MaxFollowed-1)]...)
+	others = others[:min(len(others), MaxFollowed-1)]
+	c.Files = append([]position{positionIn(head, offset)}, others...)
 	return c
 }
 

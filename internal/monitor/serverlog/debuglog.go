@@ -19,8 +19,8 @@ type debugParser struct {
 	// suite whose list is being read.
 	suites       map[Feature]map[string]bool
 	currentSuite Feature
-	// announcements counts FlexNet's banners and rereads. listedAfter has that count at each daemon's last list of
-	// features.
+	// announcements counts FlexNet's start-up banners and "Rereading license" lines. listedAfter has, for each daemon,
+	// the value of that count at the daemon's last "Server started on" line. See startsDaemon.
 	announcements int
 	listedAfter   map[uint32]int
 }
@@ -30,8 +30,12 @@ func (p *debugParser) matchesFormat(l line) bool {
 	if p.recognised == 0 {
 		return true
 	}
+	if l.rlm != p.rlm {
+		return false
+	}
+	// In an RLM log, either all dates have a year or none has.
 	yearless := l.date.year == 0
-	return l.rlm == p.rlm && (!l.rlm || yearless == p.yearless)
+	return !l.rlm || yearless == p.yearless
 }
 
 // parseLine adds at most one entry for a line. It reports false if the line can't be read.
@@ -70,20 +74,22 @@ func (p *debugParser) parseOther(l line) {
 	var feature string
 	if m := reservation().FindStringSubmatch(l.text); m != nil && len(l.text) <= maxName {
 		e.Kind = Reserved
-		feature = m[2]
-		e.Seats = max(parseSeats(m[1]), 1)
-		e.Holder = p.names.holderIndex(m[3], "")
+		seats, name, reservedFor := m[1], m[2], m[3]
+		feature = name
+		e.Seats = max(parseSeats(seats), 1)
+		e.Holder = p.names.holderIndex(reservedFor, "")
 	} else if p.startsDaemon(l) {
 		e.Kind = Started
 	} else if n := len(p.entries); n > 0 && p.entries[n-1].At == e.At {
-		return
+		return // the previous entry already shows that the server was running at this time
 	}
 	e.Feature = p.names.featureIndex(l.daemon, feature)
 	p.entries = append(p.entries, e)
 }
 
-// startsDaemon reports whether a line is the first sign of a vendor daemon's start. FlexNet also writes "Server started
-// on" after it has reread the license file, which frees no seats.
+// startsDaemon updates the count of announcements, and reports whether a line is the first sign of a vendor daemon's
+// start. FlexNet's "Server started on" counts only if no announcement preceded it: after a banner, the start is already
+// recorded, and after rereading the license file, the daemon has not restarted.
 func (p *debugParser) startsDaemon(l line) bool {
 	isBanner := banner().MatchString(l.text)
 	if isBanner || strings.HasPrefix(l.text, "Rereading license") {
@@ -102,8 +108,9 @@ func (p *debugParser) startsDaemon(l line) bool {
 // take several lines.
 func (p *debugParser) parseComponents(l line) {
 	before, text, begins := strings.Cut(l.text, " (consisting of:")
+	continues := p.currentSuite.Name != "" && p.currentSuite.Daemon == l.daemon
 	switch {
-	case p.suites == nil, !begins && (p.currentSuite.Name == "" || p.currentSuite.Daemon != l.daemon):
+	case p.suites == nil, !begins && !continues:
 		return
 	case begins:
 		suite := before[strings.LastIndexAny(before, " \t")+1:]

@@ -40,7 +40,7 @@ const (
 	Substituted
 )
 
-// Name returns the kind's name in an observation, or "" if observations leave the kind out.
+// Name returns the name under which the kind is reported to the cluster, or "" if it isn't reported.
 func (k Kind) Name() string {
 	return [...]string{
 		Out: monitoring.LogOut, In: monitoring.LogIn, Queued: monitoring.LogQueued, Dequeued: monitoring.LogDequeued,

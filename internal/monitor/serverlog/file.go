@@ -54,11 +54,12 @@ func eachLine(r io.Reader, complete bool, visit func(raw string, end int64) erro
 		end += int64(len(raw))
 		switch {
 		case errors.Is(err, bufio.ErrBufferFull):
-			// A file that was truncated under the server begins with NULs, and its first line follows them.
+			// Skip the start of an overlong line. A log that was truncated while the server had it open begins with a
+			// long run of NULs, which its first line follows.
 			continue
 		case err != nil && !errors.Is(err, io.EOF):
 			return err
-		case err == nil || complete && len(raw) > 0:
+		case err == nil, complete && len(raw) > 0:
 			if err := visit(strings.Trim(string(raw), "\x00 \t\r\n"), end); err != nil {
 				return err
 			}

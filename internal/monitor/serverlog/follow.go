@@ -20,11 +20,12 @@ import (
 const (
 	// initialTailBytes is how much of a file's end the first run reads, to learn which daemons write to it.
 	initialTailBytes = 1 << 20
-	// SilentAfter is for how long a log can go unwritten before it is taken to be the wrong one.
+	// SilentAfter is how long a log can go unwritten before licet assumes that the server no longer uses it.
 	SilentAfter = maxSilence * time.Second
 )
 
-// Update has the entries that a license server has appended to its debug log since a cursor.
+// Update has the entries that a license server has appended to its debug log since the previous read. A cursor records
+// where a read ended in each file.
 type Update struct {
 	Names
 	// Entries have their real times, in the order of each file.
@@ -133,7 +134,8 @@ func matchingFiles(patterns []string) (files []logFile, err error) {
 			if err != nil || !info.Mode().IsRegular() {
 				continue
 			}
-			found = found || i < len(matching)
+			matchesPattern := i < len(matching)
+			found = found || matchesPattern
 			if !slices.ContainsFunc(files, func(f logFile) bool { return f.name == name && !f.rotated() }) {
 				files = append(files, logFile{name, info.ModTime(), suffixOf(name, matching)})
 			}
@@ -143,6 +145,7 @@ func matchingFiles(patterns []string) (files []logFile, err error) {
 		}
 	}
 	slices.SortStableFunc(files, func(a, b logFile) int {
+		// At equal times, the longer name is the rotated file, and so the older one.
 		return cmp.Or(a.written.Compare(b.written), cmp.Compare(len(b.name), len(a.name)))
 	})
 	return files, nil
@@ -162,7 +165,8 @@ func suffixOf(name string, matching []string) string {
 // readFile adds the new lines of one file.
 func (u *Update) readFile(f logFile) error {
 	file, err := os.Open(f.name)
-	if errors.Is(err, os.ErrNotExist) || err != nil && f.rotated() {
+	unreadableRotated := err != nil && f.rotated()
+	if errors.Is(err, os.ErrNotExist) || unreadableRotated {
 		return nil // it is being rotated, or belongs to somebody else
 	} else if err != nil {
 		return err
@@ -176,15 +180,17 @@ func (u *Update) readFile(f logFile) error {
 	}
 	start, wanted := u.startOffset(f, head, compressed)
 	switch {
-	case err != nil || !wanted:
+	case err != nil || !wanted: // there is nothing to read
 	case compressed:
+		// A compressed file can't seek. readHead has already consumed the leading NULs (head.hole).
 		if _, err = io.CopyN(io.Discard, buffered, start-head.hole); err == nil {
 			err = u.parse(f, buffered, head, start)
 		}
 	default:
 		err = u.readFrom(f, file, head, start)
 	}
-	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) { // gzip may still be at work
+	endsEarly := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) // gzip may still be writing the file
+	if err != nil && !endsEarly {
 		return fmt.Errorf("%s can't be read: %w", f.name, err)
 	}
 	return nil
@@ -198,9 +204,11 @@ func (u *Update) startOffset(f logFile, head fileHead, compressed bool) (int64, 
 	isOlderCopy := u.before.offsetIn(head) > 0
 	isSameLog := !f.rotated() || rotationSuffix().MatchString(f.suffix)
 	writtenSinceLastRun := !u.First && f.written.UnixNano() > u.before.Written
-	return head.hole, isSameLog && !isOlderCopy && (!compressed || writtenSinceLastRun)
+	mayHaveNewLines := !compressed || writtenSinceLastRun
+	return head.hole, isSameLog && !isOlderCopy && mayHaveNewLines
 }
 
+// readFrom parses an uncompressed file from an offset. The first run reads only the file's tail.
 func (u *Update) readFrom(f logFile, file *os.File, head fileHead, start int64) error {
 	size, err := file.Seek(0, io.SeekEnd)
 	if err != nil {

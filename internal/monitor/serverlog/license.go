@@ -58,6 +58,7 @@ func (l *Log) Licenses(at time.Time) []*License {
 	}
 	for suite, components := range l.suites {
 		license := set.getOrAdd(suite)
+		// A package that only the log lists is assumed to be a suite.
 		license.Suite = license.Suite || len(license.Components) == 0
 		for name := range components {
 			license.Components[name] = max(license.Components[name], 1)
@@ -82,6 +83,7 @@ func (line licenseLine) hasExpired(at time.Time) bool {
 // each feature. It keeps superseded PACKAGE lines, because the log may still have their components.
 func (l *Log) effectiveLines(at time.Time) []licenseLine {
 	lines := l.startedLines(at)
+	// superseded has, for each feature, the time before which its issued licenses no longer count.
 	superseded := map[Feature]int64{}
 	for _, line := range lines {
 		for _, name := range line.supersedes() {
@@ -100,7 +102,8 @@ func (l *Log) effectiveLines(at time.Time) []licenseLine {
 		exclusive := line.keyword == "FEATURE" && !line.hasExpired(at)
 		duplicate := exclusive && taken[f]
 		current := max(line.issued.Unix(), 0) >= superseded[f]
-		if line.keyword == "PACKAGE" || line.seats > 0 && current && !duplicate {
+		grantsSeats := line.seats > 0 && current && !duplicate
+		if line.keyword == "PACKAGE" || grantsSeats {
 			kept = append(kept, line)
 			taken[f] = taken[f] || exclusive
 		}
@@ -108,8 +111,8 @@ func (l *Log) effectiveLines(at time.Time) []licenseLine {
 	return kept
 }
 
-// startedLines leaves out the licenses that start after a time. The file may be newer than the log, so a feature
-// without a valid license keeps those that start next.
+// startedLines leaves out the licenses that start after a time. The license file may be newer than the log, so if all
+// of a feature's unexpired licenses start later, the earliest of them are kept.
 func (l *Log) startedLines(at time.Time) []licenseLine {
 	first := map[Feature]time.Time{}
 	for _, line := range l.licenseLines {
@@ -130,8 +133,9 @@ func (l *License) add(line licenseLine, at time.Time) {
 	if line.keyword == "PACKAGE" {
 		l.Suite = l.Suite || strings.HasPrefix(strings.ToUpper(line.options["OPTIONS"]), "SUITE")
 		for component := range strings.FieldsSeq(strings.ToLower(line.options["COMPONENTS"])) {
-			parts := strings.Split(component+"::", ":") // the name, the version and the seats
-			l.Components[parts[0]] = cmp.Or(l.Components[parts[0]], uint64(parseSeats(parts[2])), 1)
+			parts := strings.Split(component+"::", ":") // name[:version[:seats]], padded to three parts
+			name, seats := parts[0], parts[2]
+			l.Components[name] = cmp.Or(l.Components[name], uint64(parseSeats(seats)), 1)
 		}
 		return
 	}
@@ -142,7 +146,10 @@ func (l *License) add(line licenseLine, at time.Time) {
 		l.Expired = slices.MaxFunc([]time.Time{l.Expired, line.lastDay}, time.Time.Compare)
 		return
 	}
-	if rule := line.sharing(); rule == nil || l.Sharing != nil && *rule != *l.Sharing {
+	// The feature's sharing rule is known only if all its valid licenses agree.
+	rule := line.sharing()
+	rulesAgree := rule != nil && l.Sharing != nil && *rule == *l.Sharing
+	if !rulesAgree {
 		l.Sharing = nil
 	}
 	l.Seats = min(l.Seats+line.seats, maxSeats)

@@ -51,8 +51,10 @@ func ParseLicenseDate(text string) (time.Time, bool) {
 func eachStatement(text string, visit func(number int, fields []string)) {
 	lines := strings.Split(text, "\n")
 	continues := func(i int) bool {
-		return strings.HasSuffix(lines[i-1], `\`) ||
-			lines[i] != "" && lines[i][0] != '#' && !licenseKeyword().MatchString(lines[i])
+		if strings.HasSuffix(lines[i-1], `\`) {
+			return true
+		}
+		return lines[i] != "" && lines[i][0] != '#' && !licenseKeyword().MatchString(lines[i])
 	}
 	for i := 0; i < len(lines); i++ {
 		if !licenseKeyword().MatchString(lines[i]) {
@@ -73,7 +75,7 @@ func (l *Log) readLicenseFile(name, text string) (found bool) {
 	rlm := false
 	eachStatement(text, func(number int, fields []string) {
 		keyword := strings.ToUpper(fields[0])
-		rlm = rlm || fields[0] == "ISV"
+		rlm = rlm || fields[0] == "ISV" // only RLM has this keyword
 		if rlm && keyword == "FEATURE" {
 			keyword = "LICENSE"
 		}
@@ -83,9 +85,9 @@ func (l *Log) readLicenseFile(name, text string) (found bool) {
 		license, ok := readLicenseLine(keyword, fields)
 		statement := strings.Join(fields, " ")
 		switch {
-		case !ok && keyword == fields[0]: // anything else is the text of the vendor's e-mail
+		case !ok && keyword == fields[0]: // a keyword that isn't in capitals is probably prose from the vendor's e-mail
 			l.Unreadable.add(name, "line", int64(number), statement)
-		case l.licenseTexts[statement] != nil:
+		case l.licenseTexts[statement] != nil: // a duplicate: only record that this file has it too
 			l.licenseTexts[statement][name] = true
 		case ok:
 			license.files = map[string]bool{name: true}
@@ -103,27 +105,28 @@ func (l *Log) readLicenseFile(name, text string) (found bool) {
 //	LICENSE daemon name version expiry seats [key=value ...]
 //	PACKAGE name daemon [version] COMPONENTS="..." [KEY=value ...]
 func readLicenseLine(keyword string, fields []string) (license licenseLine, ok bool) {
-	if len(fields) < 4 || max(len(fields[1]), len(fields[2])) > maxName {
+	const nameField, daemonField, versionField, expiryField, seatsField = 1, 2, 3, 4, 5
+	if len(fields) <= versionField || max(len(fields[nameField]), len(fields[daemonField])) > maxName {
 		return license, false
 	}
-	license = licenseLine{Feature: Feature{Name: fields[1], Daemon: fields[2]}, keyword: keyword}
+	license = licenseLine{Feature: Feature{Name: fields[nameField], Daemon: fields[daemonField]}, keyword: keyword}
 	license.options = map[string]string{}
 	if keyword == "LICENSE" {
 		license.Name, license.Daemon = license.Daemon, license.Name
 	}
-	for _, field := range fields[3:] {
+	for _, field := range fields[versionField:] {
 		key, value, _ := strings.Cut(field, "=")
 		license.options[strings.ToUpper(key)] = strings.Trim(value, `"`)
 	}
-	license.version, _ = strconv.ParseFloat(fields[3], 64) // a package needs no version
+	license.version, _ = strconv.ParseFloat(fields[versionField], 64) // a package needs no version
 	license.start, _ = ParseLicenseDate(license.options["START"])
 	license.issued, _ = ParseLicenseDate(cmp.Or(license.options["ISSUED"], license.options["START"]))
-	if keyword == "PACKAGE" || len(fields) < 6 {
+	if keyword == "PACKAGE" || len(fields) <= seatsField {
 		return license, license.options["COMPONENTS"] != ""
 	}
-	license.seats = uint64(parseSeats(fields[5]))
-	license.lastDay, ok = ParseLicenseDate(fields[4])
-	return license, ok && licenseCount().MatchString(fields[5])
+	license.seats = uint64(parseSeats(fields[seatsField]))
+	license.lastDay, ok = ParseLicenseDate(fields[expiryField])
+	return license, ok && licenseCount().MatchString(fields[seatsField])
 }
 
 // supersedes returns the features whose earlier licenses the line replaces.
@@ -139,7 +142,8 @@ func (license licenseLine) supersedes() []string {
 	return strings.Fields(strings.ReplaceAll(cmp.Or(names, license.Name), ",", " "))
 }
 
-// sharing returns nil if the rule depends only on details that a log doesn't have, such as the display.
+// sharing parses the rule by which sessions share a seat, such as "UH:4": up to 4 sessions of one user on one host. It
+// returns nil if the rule depends only on details that a log doesn't have, such as the display.
 func (license licenseLine) sharing() *Sharing {
 	options := license.options
 	rule := strings.ToUpper(cmp.Or(options["SUITE_DUP_GROUP"], options["DUP_GROUP"], options["SHARE"], "NONE"))

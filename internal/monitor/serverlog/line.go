@@ -27,7 +27,7 @@ const (
 type date struct{ year, month, day int }
 
 func (d date) valid() bool {
-	validYear := d.year == 0 || d.year >= 1990 && d.year < 2100
+	validYear := d.year == 0 || (d.year >= 1990 && d.year < 2100)
 	return validYear && d.month >= 1 && d.month <= 12 && d.day >= 1 && d.day <= 31
 }
 
@@ -40,7 +40,8 @@ type line struct {
 	rlm          bool
 }
 
-// parseNumbers reads up to three numbers between separators, and returns how many it found.
+// parseNumbers reads up to three numbers of up to four digits, as in "9:05:01" or "2026-03-02". n is how many it found,
+// or 0 if the text has any other form.
 func parseNumbers(text string, separator byte) (found [3]int, n int) {
 	digits := 0
 	for i := range len(text) {
@@ -80,17 +81,20 @@ func splitLine(raw string) (l line, ok bool) {
 		stamp = strings.TrimSuffix(strings.TrimSpace(stamp[i+1:]), "Z")
 	}
 	clock, n := parseNumbers(stamp, ':')
-	l.second = hour*clock[0] + minute*clock[1] + clock[2]
-	complete := n == 3 || n == 2 && l.rlm // RLM can omit the seconds
-	return l, complete && clock[0] < 24 && clock[1] < 60 && clock[2] <= 60
+	hours, minutes, seconds := clock[0], clock[1], clock[2]
+	l.second = hour*hours + minute*minutes + seconds
+	omitsSeconds := n == 2 && l.rlm // only RLM may do so
+	complete := n == 3 || omitsSeconds
+	return l, complete && hours < 24 && minutes < 60 && seconds <= 60
 }
 
-// readDate parses FlexNet's year-month-day or RLM's month/day[/year], and reports whether the date is valid.
+// readDate sets l.date from FlexNet's year-month-day or RLM's month/day[/year], and sets l.rlm for the latter. It
+// reports whether the date is valid.
 func (l *line) readDate(text string) bool {
 	if iso, n := parseNumbers(text, '-'); n == 3 {
 		l.date = date{iso[0], iso[1], iso[2]}
 	} else if american, n := parseNumbers(text, '/'); n >= 2 {
-		l.date = date{american[2], american[0], american[1]}
+		l.date = date{month: american[0], day: american[1], year: american[2]}
 		l.rlm = true
 	}
 	return l.date.valid()
@@ -108,11 +112,11 @@ func (l *line) dateInText() (d date) {
 	case strings.HasPrefix(l.text, "TIMESTAMP ") || strings.Contains(l.text, " started on "):
 		if m := numericDate().FindStringSubmatch(l.text); m != nil {
 			american, _ := parseNumbers(m[1], '/')
-			d = date{american[2], american[0], american[1]}
+			d = date{month: american[0], day: american[1], year: american[2]}
 		}
 	case strings.Contains(l.text, "Time: "):
 		if m := spelledDate().FindStringSubmatch(l.text); m != nil {
-			at, _ := time.Parse("Jan 2 2006", m[1]) // the year 1 is not valid
+			at, _ := time.Parse("Jan 2 2006", m[1]) // an error gives the year 1, which is rejected below
 			d = date{at.Year(), int(at.Month()), at.Day()}
 		}
 	}
@@ -143,7 +147,7 @@ func (l *line) kind() (Kind, string) {
 	case "DEQUEUED", "DE-QUEUED":
 		return Dequeued, rest
 	case "DENIED":
-		if strings.Contains(rest, "(-4,") {
+		if strings.Contains(rest, "(-4,") { // FlexNet's error code for "all seats are in use"
 			return NoSeat, rest
 		}
 		return Denied, rest
@@ -174,7 +178,7 @@ func (l *line) readRequest(text string) (r request, ok bool) {
 	if at < 0 || strings.Contains(r.feature, "@") {
 		return r, false
 	}
-	// A user can have spaces and an @, and a host can't.
+	// A user name can contain spaces and an @, but a host name can't. So the host follows the last @ of this word.
 	host, tail, _ := strings.Cut(text[at:], " ")
 	last := strings.LastIndexByte(host, '@')
 	r.user = strings.TrimSpace(text[:at+last])
@@ -205,9 +209,11 @@ func seatsIn(text string) int {
 		if !found {
 			return 0
 		}
-		from, to, grew := strings.Cut(before[strings.LastIndexByte(before, '(')+1:], "->")
+		count := before[strings.LastIndexByte(before, '(')+1:]
+		from, to, grew := strings.Cut(count, "->")
+		closesBracket := strings.HasPrefix(after, ")") || strings.HasPrefix(after, "s)")
 		switch {
-		case !strings.HasPrefix(strings.TrimPrefix(after, "s"), ")") || parseCount(from) == 0:
+		case !closesBracket || parseCount(from) == 0:
 			text = after
 		case grew:
 			return max(parseCount(to)-parseCount(from), 0)
@@ -235,7 +241,7 @@ func quotedFields(text string) []string {
 	quoted := false
 	for i := range len(text) + 1 {
 		switch {
-		case i == len(text) || text[i] == ' ' && !quoted:
+		case i == len(text), text[i] == ' ' && !quoted:
 			if i > start {
 				fields = append(fields, text[start:i])
 			}

@@ -10,8 +10,8 @@ import (
 // Log files can overlap, have gaps and come in any order. So each file is split into pieces, which are continuous
 // runs of entries, and the pieces are then merged by time without their duplicates.
 
-// maxSilence is the longest time between two files, or before a restart, that counts as a time without use. A longer
-// one is a gap in the log. A long weekend is shorter.
+// maxSilence is the longest pause between two files, or before a restart, during which the server is assumed to have
+// been idle. It allows for a long weekend. A longer pause is a gap in the log.
 const maxSilence = 4 * day
 
 // maxTimestampGap replaces maxSilence between the files of a server that writes a TIMESTAMP line every six hours.
@@ -35,6 +35,7 @@ func splitAtGaps(entries []Entry) (pieces [][]Entry) {
 		case step > maxSilence:
 			afterSilence = i
 		}
+		// A long silence is a gap only if the daemon restarts before the next request.
 		if entries[i].Kind == Started && afterSilence > 0 {
 			cut(afterSilence)
 		} else if entries[i].Kind.isRequest() {
@@ -75,7 +76,7 @@ func byStart(a, b []Entry) int {
 	return cmp.Or(cmp.Compare(a[0].At, b[0].At), cmp.Compare(a[len(a)-1].At, b[len(b)-1].At))
 }
 
-// periods returns the times that the pieces cover, for each daemon that has a line in them.
+// periods sorts the pieces by their start, and returns the times that they cover for each daemon that appears in them.
 func (r *Reader) periods() map[string][]Period {
 	slices.SortStableFunc(r.pieces, byStart)
 	periods := map[string][]Period{}
@@ -84,7 +85,8 @@ func (r *Reader) periods() map[string][]Period {
 	for _, piece := range r.pieces {
 		next := Period{piece[0].At, piece[len(piece)-1].At}
 		seen := map[uint32]bool{}
-		if r.hasTimestamps && !r.rlm && next.From-end > maxTimestampGap {
+		fileIsMissing := r.hasTimestamps && !r.rlm && next.From-end > maxTimestampGap
+		if fileIsMissing {
 			resumed = next.From
 		}
 		end = max(end, next.Until)
@@ -94,8 +96,10 @@ func (r *Reader) periods() map[string][]Period {
 		for feature := range seen {
 			daemon := r.log.Features[feature].Daemon
 			list := periods[daemon]
-			if n := len(list); n > 0 && next.From-list[n-1].Until <= maxSilence && list[n-1].Until >= resumed {
-				list[n-1].Until = max(list[n-1].Until, next.Until)
+			last := len(list) - 1
+			continuesLast := last >= 0 && next.From-list[last].Until <= maxSilence && list[last].Until >= resumed
+			if continuesLast {
+				list[last].Until = max(list[last].Until, next.Until)
 			} else {
 				periods[daemon] = append(list, next)
 			}
@@ -115,9 +119,11 @@ func merge(pieces [][]Entry, features []Feature) (entries []Entry, repeated int)
 	overlaps := 0
 	end := int64(math.MinInt64)
 	for i, piece := range pieces {
-		// A file that merely continues another may have equal lines in the same second, and they both count.
+		// Each overlapping piece gets its own source number, and only entries of different sources can be duplicates. A
+		// piece that merely continues another keeps source 0, so equal lines in the same second both count.
 		source := uint16(0)
-		if piece[0].At < end || i > 0 && byStart(piece, pieces[i-1]) == 0 {
+		sameSpanAsPrevious := i > 0 && byStart(piece, pieces[i-1]) == 0
+		if piece[0].At < end || sameSpanAsPrevious {
 			source = uint16(overlaps%math.MaxUint16 + 1)
 			overlaps++
 		}
@@ -138,8 +144,9 @@ func merge(pieces [][]Entry, features []Feature) (entries []Entry, repeated int)
 	return kept, len(entries) - len(kept)
 }
 
-// withoutStandbyStarts handles the logs of three redundant servers, of which only one grants seats. The start of
-// another server frees no seats until that server takes over, when the programs check out again.
+// withoutStandbyStarts handles the logs of three redundant servers, of which only one grants seats at a time. A Started
+// entry normally frees all seats, but the start of a standby server must not. So such an entry is postponed until that
+// server handles a request, and is dropped if it never does.
 func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 	type server struct {
 		daemon string
@@ -151,12 +158,13 @@ func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 	for _, e := range entries {
 		from := server{features[e.Feature].Daemon, e.source}
 		last, served := lastRequest[from.daemon]
-		if e.Kind == Started && (!served || last.source != e.source) {
+		isActiveServer := served && last.source == e.source
+		if e.Kind == Started && !isActiveServer {
 			standby[from] = e
 			continue
 		}
 		if e.Kind.isRequest() {
-			// A request in the same second as another source's comes from a copy of that log.
+			// If another source had a request in the same second, this log is a copy of it, and no server took over.
 			if start, waiting := standby[from]; waiting && last.At < e.At {
 				start.At = e.At
 				list = append(list, start)
@@ -172,7 +180,9 @@ func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 // withoutRepeats removes the duplicates between sources. Equal entries within one source are separate events, so an
 // entry is kept as many times as the source with the most copies has it.
 func withoutRepeats(entries []Entry) []Entry {
-	kept, inSource := map[Entry]int{}, map[Entry]int{}
+	// Both maps count equal entries within the current second: in the result, and in each source.
+	kept := map[Entry]int{}
+	inSource := map[Entry]int{}
 	list := entries[:0]
 	for _, e := range entries {
 		if len(list) > 0 && e.At != list[len(list)-1].At {

@@ -82,7 +82,7 @@ func (r *Reader) Read(name string, file io.Reader, written time.Time) error {
 	if err != nil {
 		return fmt.Errorf("%s can't be read: %w", name, err)
 	}
-	if r.log.suites == nil {
+	if r.log.suites == nil { // this is the first file
 		r.limit = cmp.Or(r.limit, defaultLimits)
 		r.log.suites = map[Feature]map[string]bool{}
 		r.log.licenseTexts = map[string]map[string]bool{}
@@ -90,10 +90,12 @@ func (r *Reader) Read(name string, file io.Reader, written time.Time) error {
 	}
 	f := &inputFile{Reader: r, name: name, unreadable: r.log.Unreadable}
 	f.debug = debugParser{names: &r.log.Names, suites: r.log.suites, listedAfter: map[uint32]int{}}
-	limited := &io.LimitedReader{R: content, N: r.limit.bytes - r.consumed.bytes + 1}
+	allowedBytes := r.limit.bytes - r.consumed.bytes + 1 // one extra byte reveals that the limit is exceeded
+	limited := &io.LimitedReader{R: content, N: allowedBytes}
 	err = eachLine(text.NewReader(limited), true, f.parseLine)
-	r.consumed.bytes = r.limit.bytes + 1 - limited.N
-	switch err = cmp.Or(r.checkSize(), err); {
+	r.consumed.bytes += allowedBytes - limited.N
+	err = cmp.Or(r.checkSize(), err)
+	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		r.log.Truncated = append(r.log.Truncated, fmt.Sprintf("%s, after line %d", name, f.lines))
 	case err != nil:
@@ -135,7 +137,8 @@ func (f *inputFile) parseLine(raw string, _ int64) error {
 	f.lines++
 	f.consumed.lines++
 	f.firstLine = cmp.Or(f.firstLine, raw)
-	if f.report == nil && f.debug.recognised == 0 {
+	formatUnknown := f.report == nil && f.debug.recognised == 0
+	if formatUnknown {
 		if beginsReportLog(raw) {
 			f.report = newReportParser(&f.log.Names)
 		} else if f.licenseText.Len() <= f.limit.licenseBytes {
@@ -154,7 +157,8 @@ func (f *inputFile) parseLine(raw string, _ int64) error {
 
 // finish adds the file's content to the Reader, according to the kind of file that it turned out to be.
 func (f *inputFile) finish(written time.Time) error {
-	switch p := &f.debug; {
+	p := &f.debug
+	switch {
 	case f.report != nil:
 		f.reportPieces = append(f.reportPieces, splitAtGaps(f.report.entries)...)
 		f.report.entries = nil
@@ -162,13 +166,13 @@ func (f *inputFile) finish(written time.Time) error {
 		if last := cmp.Or(f.log.reportLogs[daemon], new(reportParser)); last.now.Before(f.report.now) {
 			f.log.reportLogs[daemon] = f.report
 		}
-	case p.recognised == 0 && f.firstLine != "":
+	case p.recognised == 0 && f.firstLine != "": // not a log, so it must be a license file
 		if !f.log.readLicenseFile(f.name, f.licenseText.String()) {
 			return notALogError(f.name, f.firstLine)
 		}
 		f.consumed.licenseBytes += f.licenseText.Len()
 		return f.checkSize()
-	default:
+	default: // a debug log, or an empty file
 		if !p.dated && len(p.entries) > 0 {
 			f.log.Guessed = append(f.log.Guessed, f.name)
 		}
@@ -182,7 +186,8 @@ func (f *inputFile) finish(written time.Time) error {
 	return nil
 }
 
-// preferReportLogs leaves out the debug log of a daemon that has a report log, because both have the same requests.
+// preferReportLogs combines the pieces of both kinds of log in r.pieces. It leaves out the debug log of a daemon that
+// has a report log, because both have the same requests.
 func (r *Reader) preferReportLogs() {
 	reported := func(e Entry) bool { return r.log.CountsSeats(r.log.Features[e.Feature].Daemon) }
 	for _, piece := range r.pieces {

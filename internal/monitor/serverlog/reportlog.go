@@ -7,12 +7,14 @@ import (
 	"time"
 )
 
-// reportLayout has the positions of a line's fields in an RLM report log, or 0 for those that the line lacks. The
-// host follows the user. The detailed format only appends fields to the standard one.
+// reportLayout has the positions of a line's fields in an RLM report log, or 0 for the fields that the line lacks. The
+// host always follows the user. RLM's "detailed" format only appends fields, so it needs no layouts of its own.
 type reportLayout struct {
-	keyword                                    string
-	kind                                       Kind
-	minFields                                  int
+	keyword   string
+	kind      Kind
+	minFields int
+	// total is the server's count of the product's seats in use. handle identifies the session, and share is the handle
+	// of the session whose seat it shares.
 	product, user, seats, total, handle, share int
 }
 
@@ -98,20 +100,27 @@ func (p *reportParser) parseOther(fields []string) {
 		clear(p.used)
 		clear(p.products)
 	}
-	if len(fields) <= 5 && strings.Contains(fields[len(fields)-2], "/") && p.advance(fields[len(fields)-2:]) {
+	const maxDatedFields = 5
+	dateAndTime := fields[len(fields)-2:]
+	if len(fields) > maxDatedFields || !strings.Contains(dateAndTime[0], "/") {
+		return
+	}
+	validTime := p.advance(dateAndTime)
+	if validTime {
 		p.entries = append(p.entries, Entry{At: p.now.Unix(), Kind: kind, Feature: p.names.featureIndex(p.daemon, "")})
 	}
 }
 
-// parseProduct reads a product's name, version and pool, and then its unreserved and its reserved seats.
+// parseProduct reads a line of the form "PRODUCT name version pool unreserved-seats reserved-seats ...".
 func (p *reportParser) parseProduct(fields []string) {
 	if len(fields) < 6 || len(fields[3]) > maxName {
 		return
 	}
-	e := Entry{At: p.now.Unix(), Kind: Reserved, Feature: p.names.featureIndex(p.daemon, fields[1])}
-	e.Seats = parseSeats(fields[5])
-	e.Holder = p.names.holderIndex(fields[3], "")
-	p.products[p.names.Features[e.Feature]] += uint64(parseSeats(fields[4]) + e.Seats)
+	name, pool, unreserved, reserved := fields[1], fields[3], fields[4], fields[5]
+	e := Entry{At: p.now.Unix(), Kind: Reserved, Feature: p.names.featureIndex(p.daemon, name)}
+	e.Seats = parseSeats(reserved)
+	e.Holder = p.names.holderIndex(pool, "")
+	p.products[p.names.Features[e.Feature]] += uint64(parseSeats(unreserved) + e.Seats)
 	if e.Seats > 0 && !p.now.IsZero() {
 		p.entries = append(p.entries, e)
 	}
@@ -129,7 +138,8 @@ func (p *reportParser) advance(fields []string) bool {
 	var l line
 	dated := l.readDate(fields[i-1])
 	yearUnknown := p.now.IsZero() && l.date.year == 0
-	badDate := l.rlm != dated // a date must be both valid and in RLM's format
+	// Having no date is fine. An invalid date in RLM's format is not, nor is a date in FlexNet's format.
+	badDate := l.rlm != dated
 	if n < 2 || clock[0] > 23 || yearUnknown || badDate {
 		return false
 	}
@@ -141,7 +151,8 @@ func (p *reportParser) advance(fields []string) bool {
 		at = at.AddDate(0, 0, 1) // midnight has passed
 	case l.date.year == 0:
 		// A jump of more than half a year means that the line belongs to a neighbouring year.
-		at = at.AddDate(int(back/(yearDays*day/2)), 0, 0)
+		const halfYear = yearDays * day / 2
+		at = at.AddDate(int(back/halfYear), 0, 0)
 	}
 	p.now = at
 	return true
@@ -152,7 +163,11 @@ func (p *reportParser) parseRequest(l reportLayout, fields []string) bool {
 	user := fields[l.user]
 	host := fields[l.user+1]
 	handle := fields[l.handle]
-	if max(len(product), len(user), len(host), len(handle)) > maxName || !p.advance(fields[l.seats:]) {
+	if max(len(product), len(user), len(host), len(handle)) > maxName {
+		return false
+	}
+	validTime := p.advance(fields[l.seats:])
+	if !validTime {
 		return false
 	}
 	e := Entry{At: p.now.Unix(), Kind: l.kind, Seats: parseSeats(fields[l.seats])}
@@ -164,7 +179,8 @@ func (p *reportParser) parseRequest(l reportLayout, fields []string) bool {
 	return true
 }
 
-// trackSession completes an entry with what the earlier lines have said about its handle.
+// trackSession begins or ends the session that a line's handle names, completes the entry from that session, and
+// appends the entry.
 func (p *reportParser) trackSession(e Entry, l reportLayout, fields []string) {
 	handle := fields[l.handle]
 	seat := p.handles[handle]
@@ -179,7 +195,7 @@ func (p *reportParser) trackSession(e Entry, l reportLayout, fields []string) {
 		return // the checkout is older than the file, or is listed again at the file's end
 	case !ends:
 		p.beginSession(&e, handle, fields[l.share])
-	case l.kind == In:
+	case l.kind == In: // the checkout is older than the file, so add has counted it for a holder without a name
 		e.Holder = p.names.holderIndex("", "")
 	}
 	p.add(e, int64(parseSeats(fields[l.total])))
@@ -206,8 +222,8 @@ func (p *reportParser) add(e Entry, total int64) {
 	p.used[e.Feature] = max(used, total)
 }
 
-// beginSession records a new session. If it shares the seat of the session whose handle is shared, the entry is
-// reduced to the additional seats.
+// beginSession records a new session. If sharedHandle names another session whose seat it shares, the entry is reduced
+// to the additional seats.
 func (p *reportParser) beginSession(e *Entry, handle, shared string) {
 	seat := p.handles[shared]
 	switch {

@@ -1,16 +1,18 @@
 package serverlog
 
 const (
-	// substituteWithin is how soon a program checks out another feature if it can use that instead.
+	// substituteWithin is how many seconds after a denial a checkout of another feature counts as its substitute.
 	substituteWithin = 2
 	// retryWithin is how soon a user asks again if the other feature was no substitute after all.
 	retryWithin = 10 * minute
 )
 
-// markSubstitutes finds the denials that kept nobody from working: the program tries several features, such as a
-// product and then a suite that contains it, and stops at the first that it gets.
+// markSubstitutes changes the kind of harmless denials to Substituted. A program may try several features, such as a
+// product and then a suite that contains it, and stop at the first that it gets. The denials on the way kept nobody
+// from working.
 func markSubstitutes(entries []Entry) {
 	type requester struct{ holder, feature uint32 }
+	// The loop runs backwards, so these hold the next checkout and the next real denial after the current entry.
 	nextOut := map[uint32]Entry{}
 	nextDenial := map[requester]int64{}
 	for i := len(entries) - 1; i >= 0; i-- {

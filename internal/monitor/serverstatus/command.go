@@ -73,8 +73,8 @@ func holderToProto(h apiv1.ObservedHolder) *fsmpb.ObservedLine {
 		User:   names.Person(h.User),
 		Client: h.Client,
 	}
-	// Words has the text after the user, which may continue a name with spaces. It ends at the first slash, because
-	// no user or host has one, and most displays do.
+	// If a user name has spaces, its later words may have been mistaken for the host. Words therefore keeps the text
+	// after the user. It ends at the first slash, which no user or host has, but a display such as /dev/tty does.
 	rest, _, _ := strings.Cut(h.Rest, "/")
 	if words := truncateName(names.Person(h.Client + " " + rest)); words != h.Client {
 		x.Words = words

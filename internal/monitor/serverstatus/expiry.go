@@ -59,7 +59,8 @@ func (p *parser) parseTableLine(line string, truncated bool) bool {
 		return ""
 	}
 	day, ok := serverlog.ParseLicenseDate(cell("Expires"))
-	if !ok || truncated && day.IsZero() {
+	yearMayBeCutOff := truncated && day.IsZero() // a partial year, as in 31-dec-20, would be read as "never"
+	if !ok || yearMayBeCutOff {
 		return false
 	}
 	if p.licenses == nil {
@@ -75,6 +76,7 @@ func (p *parser) parseTableLine(line string, truncated bool) bool {
 func (t *expiryTable) applyExpiries(e *entry) {
 	var dated Feature
 	for _, x := range t.licenses[strings.ToLower(e.Name)] {
+		// Qualified means that several daemons have a feature of this name, so the daemon must match too.
 		if !e.Qualified || x.daemon == e.Daemons[0] {
 			dated.addExpiry(x.lastDay, x.seats)
 		}

@@ -35,7 +35,8 @@ type flexNet struct {
 	omitsHolders     bool // the previous feature with seats in use listed no holders
 }
 
-// parseFlexNetLine reads a line of a feature's section, and reports whether it has consumed the line.
+// parseFlexNetLine reads a line of a feature's section, and reports whether it has consumed the line. truncated is set
+// if the output ends in the middle of this line.
 func (p *parser) parseFlexNetLine(line string, truncated bool) bool {
 	if m := flexHeading().FindStringSubmatch(line); m != nil {
 		p.beginFeature(m[1], m[2], truncated)
@@ -54,26 +55,29 @@ func (p *parser) parseFlexNetLine(line string, truncated bool) bool {
 		p.awaitsHolder = truncated && p.feature.unlistedSeats != 0
 		return true
 	}
-	if strings.HasPrefix(line, `"`) && !truncated {
+	beginsLicenseBlock := strings.HasPrefix(line, `"`)
+	if beginsLicenseBlock && !truncated {
 		p.feature.parseExpiry("expiry: ", line, 0)
 	}
-	p.awaitsHolder = p.awaitsHolder || strings.HasPrefix(line, `"`) || truncated && line != ""
+	mayBePartialHolder := truncated && line != ""
+	p.awaitsHolder = p.awaitsHolder || beginsLicenseBlock || mayBePartialHolder
 	return strings.HasPrefix(line, "vendor_string:") // the vendor's own words, even if they look like an error
 }
 
 func (p *parser) beginFeature(name, rest string, truncated bool) {
 	p.endFeature(false)
 	e := &entry{Feature: Feature{Name: name, Daemons: p.daemons}, host: p.host}
-	p.complete = true
+	p.daemonList.complete = true
 	p.entries = append(p.entries, e)
 	switch m := flexTotals().FindStringSubmatch(rest); {
 	case p.isDown():
 		e.skipReason = "the license server reports " + quote(p.serverError)
 	case m != nil:
-		e.Issued = parseSeats(m[1])
-		e.InUse = parseSeats(m[2])
-		e.unlistedSeats = parseSeats(m[2])
-		p.flexNet = flexNet{feature: e, excludesReserved: m[3] != "", omitsHolders: p.omitsHolders}
+		issued, inUse, nonReserved := m[1], m[2], m[3]
+		e.Issued = parseSeats(issued)
+		e.InUse = parseSeats(inUse)
+		e.unlistedSeats = e.InUse
+		p.flexNet = flexNet{feature: e, excludesReserved: nonReserved != "", omitsHolders: p.omitsHolders}
 	case strings.HasPrefix(strings.ToLower(rest), "(uncounted"):
 		e.skipReason = reasonUncounted
 	case truncated:
@@ -87,24 +91,24 @@ func (p *parser) beginFeature(name, rest string, truncated bool) {
 // parseUsageLine reads a holder, a reservation or a queued request, and returns the seats that it accounts for.
 func (f *flexNet) parseUsageLine(line string) (seats int64, ok bool) {
 	if m := flexHolder().FindStringSubmatch(line); len(m) > 4 && !strings.Contains(m[4], "queued for") {
-		holder := m[1]
+		holder, handle, start, rest := m[1], m[2], m[3], m[4]
 		version := ""
 		if i := strings.LastIndex(holder, " (v"); i >= 0 && strings.HasSuffix(holder, ")") {
-			version = holder[i+2 : len(holder)-1]
+			version = holder[i+len(" (") : len(holder)-len(")")]
 			holder = holder[:i]
 		}
 		user, machine := userAndMachine(holder)
 		seats = 1
-		if count := flexSeats().FindStringSubmatch(m[4]); count != nil {
+		if count := flexSeats().FindStringSubmatch(rest); count != nil {
 			seats = parseSeats(count[1])
 		}
 		f.feature.Lines = append(f.feature.Lines, HolderLine{
-			User: user, Machine: machine, RawHolder: holder, Mark: version + " " + m[2] + " " + m[3], Seats: seats,
+			User: user, Machine: machine, RawHolder: holder, Mark: version + " " + handle + " " + start, Seats: seats,
 		})
 		return seats, true
 	}
 	if m := flexReserved().FindStringSubmatch(line); m != nil {
-		seats = parseSeats(m[1] + m[2])
+		seats = parseSeats(m[1] + m[2]) // one of the two groups is empty
 		f.feature.Reserved += seats
 		return seats, true
 	}
@@ -118,10 +122,10 @@ func (f *flexNet) parseUsageLine(line string) (seats int64, ok bool) {
 // maxNameWords is how many words a user's name can have.
 const maxNameWords = 5
 
-// userAndMachine splits the beginning of a holder's line. Any of user, machine and display can have spaces, but the
-// display usually looks like one, or repeats the machine.
+// userAndMachine splits the text "user machine display" of a holder's line. Each part can have spaces, so it looks for
+// the display, which usually has a form such as /dev/tty or :0, or repeats the machine's name.
 func userAndMachine(holder string) (user, machine string) {
-	words := strings.SplitN(holder, " ", maxNameWords+3)
+	words := strings.SplitN(holder, " ", maxNameWords+3) // the name, then the machine, the display and the rest
 	for i := 1; i <= maxNameWords && i+1 < len(words); i++ {
 		machine := strings.ToLower(shortHostName(words[i]))
 		next := strings.ToLower(words[i+1])

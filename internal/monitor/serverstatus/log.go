@@ -50,15 +50,19 @@ func (s Status) Logs(server string, update *serverlog.Update) []*apiv1.ObservedL
 // Find returns the feature that a log's lines are about, or nil. FlexNet ignores the case of a feature's name.
 func (s Status) Find(daemon, name string) *Feature {
 	for i, f := range s.Features {
-		if strings.EqualFold(f.Name, name) && (len(f.Daemons) != 1 || strings.EqualFold(f.Daemons[0], daemon)) {
+		if !strings.EqualFold(f.Name, name) {
+			continue
+		}
+		daemonUnknown := len(f.Daemons) != 1
+		if daemonUnknown || strings.EqualFold(f.Daemons[0], daemon) {
 			return &s.Features[i]
 		}
 	}
 	return nil
 }
 
-// productsOf returns the product's name for each feature of a log, or "" if it can't have a pool. A feature that is
-// missing from this status may still have one.
+// productsOf returns licet's product name for each feature of a log, or "" if that name would be invalid. Features that
+// this status doesn't list get a name too, because the cluster may already have a pool for them.
 func (s Status) productsOf(server string, features []serverlog.Feature) []string {
 	products := make([]string, len(features))
 	for i, logged := range features {

@@ -7,8 +7,9 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// A license path can name several servers, and each can run several vendor daemons. One daemon's feature adds up over
-// servers. Two daemons' features of the same name are different products.
+// One status can cover several license servers, and each can run several vendor daemons. If the same daemon has a
+// feature on several servers, the seats are added up. Features of the same name from different daemons are different
+// products.
 
 var (
 	daemonsHeading = lazy.Regexp(`^Vendor daemon status \(on (\S+)\)`)
@@ -47,7 +48,7 @@ func (e *entry) ofOtherDaemon(other *entry) bool {
 	return len(e.Daemons) == 1 && len(other.Daemons) == 1 && e.Daemons[0] != other.Daemons[0]
 }
 
-// add counts another server's seats of the same feature. If they are unknown, so is the sum.
+// add adds another server's seats of the same feature. If that server's entry is unreadable, the sum is skipped too.
 func (e *entry) add(other *entry) {
 	if other.unreadable() {
 		e.skipReason = other.skipReason
@@ -67,17 +68,19 @@ func (e *entry) add(other *entry) {
 func (p *parser) mergeEntries() (list []*entry) {
 	// maxDaemons bounds the work for a text that repeats one name.
 	const maxDaemons = 16
+	// source identifies one server's contribution to a merged entry.
 	type source struct {
-		firstLine *entry
-		host      string
+		merged *entry
+		host   string
 	}
 	byName := map[string][]*entry{}
 	counted := map[source]bool{}
 	for _, e := range p.entries {
 		sameName := byName[e.Name]
+		// sameName has one entry for each daemon. Find the one that this entry would be merged into.
 		i := slices.IndexFunc(sameName, func(first *entry) bool { return !e.ofOtherDaemon(first) })
 		switch {
-		case e.skipReason == reasonUncounted:
+		case e.skipReason == reasonUncounted: // it has no seats to add up
 		case i < 0 && len(sameName) < maxDaemons: // the first entry of this daemon
 			byName[e.Name] = append(sameName, e)
 			counted[source{e, e.host}] = true
@@ -86,7 +89,7 @@ func (p *parser) mergeEntries() (list []*entry) {
 				sameName[0].Qualified = true
 			}
 		case i < 0 || e.host == "" || sameName[i].host == "" || counted[source{sameName[i], e.host}]:
-			// This server may have been counted already.
+			// There are too many daemons, or this server is unnamed or already counted. Never count seats twice.
 			e.skipReason = reasonRepeated
 		default: // the same feature on another server
 			counted[source{sameName[i], e.host}] = true
@@ -98,6 +101,7 @@ func (p *parser) mergeEntries() (list []*entry) {
 	return list
 }
 
+// status merges the parsed entries, and divides them into usable and skipped features.
 func (p *parser) status() Status {
 	status := Status{Partial: p.partial || p.isDown()}
 	for _, e := range p.mergeEntries() {

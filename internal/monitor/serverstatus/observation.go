@@ -52,8 +52,8 @@ type Options struct {
 	Logged []string
 }
 
-// Matches reports whether a feature's name matches one of some patterns, such as "ansys*". Case doesn't matter, and no
-// patterns match all names.
+// Matches reports whether a feature's name matches one of some patterns, such as "ansys*". Case doesn't matter, and an
+// empty list of patterns matches every name.
 func Matches(patterns []string, name string) bool {
 	return len(patterns) == 0 || slices.ContainsFunc(patterns, func(pattern string) bool {
 		matches, _ := path.Match(strings.ToLower(pattern), strings.ToLower(name)) // a bad pattern matches nothing
@@ -81,6 +81,7 @@ func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) 
 			})
 		}
 		if size > bytesLeft {
+			// Each part covers a range of feature names. End this range, and begin the next with this feature.
 			part.Before = x.Name
 			parts = append(parts, part)
 			part = empty
@@ -176,8 +177,8 @@ func (f Feature) expiries() (list []apiv1.Expiry) {
 	return list
 }
 
-// holdersFirst puts each user's first line on a machine before all further ones. If sessions share a seat, the lines
-// outnumber the seats, and the first lines get them (rule O2).
+// holdersFirst returns the feature's holder lines, with the first line of each user and machine ahead of all repeats.
+// If sessions share a seat, there are more lines than seats, and the cluster assigns seats in this order (rule O2).
 func (f Feature) holdersFirst() []HolderLine {
 	var first, further []HolderLine
 	seen := map[[2]string]bool{}
@@ -210,6 +211,7 @@ func (f namedFeature) toObserved(o Options) (x apiv1.ObservedFeature, size, unli
 			Mark: strconv.FormatUint(hashOf(l.RawHolder, l.Mark), 36),
 		}
 		text, _ := json.Marshal(h) // texts and a number can always be encoded
+		// The limit for JSON is twice that for protobuf, so the JSON counts with half its length.
 		holderSize := max(holderToProto(h).SizeVT()+frameBytes, len(text)/2+1, holderBytes)
 		if size+holderSize > partBytes-logBytes {
 			return x, size, len(f.Lines) - i

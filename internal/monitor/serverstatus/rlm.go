@@ -20,7 +20,7 @@ var (
 	rlmCounts  = lazy.Regexp(`^count: (\d+),.* in ?use: (\d+)`)
 	rlmReserve = lazy.Regexp(`# ?res\w*: (\d+)`)
 	rlmNoCount = lazy.Regexp(`(?i)^(count: )?(uncounted|unlimited|single|token|meter|alias)`)
-	// A user may have an @, a host can't. Old versions print the handle before the seats.
+	// A user name may contain an @, but a host name can't. Old versions print the handle before the seats.
 	rlmHolder = lazy.Regexp(`^(\S+) (v[^\s:,]*)(?:, pool: \d+)?: (.+)@([^@(]*?) ?(\(.*\))? ` +
 		`(\d+)/(\d+) at ([^:]*:\d\d)(.*)`)
 	rlmHandle = lazy.Regexp(`\(handle: \w+\)`)
@@ -56,7 +56,8 @@ type product struct {
 	free        int64 // the sum of what each pool has free
 }
 
-// parseRLMLine reads a line of RLM's output, and reports whether it has consumed the line.
+// parseRLMLine reads a line of RLM's output, and reports whether it has consumed the line. truncated is set if the
+// output ends in the middle of this line.
 func (p *parser) parseRLMLine(line string, truncated bool) bool {
 	if m := rlmHeading().FindStringSubmatch(line); m != nil {
 		p.beginSection(m[1], strings.ToLower(m[3]), m[2] == "usage")
@@ -72,7 +73,7 @@ func (p *parser) parseRLMLine(line string, truncated bool) bool {
 	case v.inUsageSection:
 		return v.parseHolderLine(line, truncated)
 	case truncated:
-		v.truncated = !strings.Contains(line, "total checkouts: ") // that ends a pool
+		v.truncated = !strings.Contains(line, "total checkouts: ") // this is a pool's last field, so no count was lost
 	default:
 		return p.parsePoolLine(v, line)
 	}
@@ -91,11 +92,15 @@ func (p *parser) beginWithoutHeading(line string, truncated bool) bool {
 	return p.parseRLMLine(line, truncated)
 }
 
+// beginSection selects or creates the ISV server whose pool section, or usage section, begins.
 func (p *parser) beginSection(name, host string, usage bool) {
 	key := name + " " + host
 	p.endSection()
 	p.isStatus = true
-	if first := p.vendors[unnamed]; usage && p.vendors[key] == nil && first != nil && !first.inUsageSection {
+	// If the pools came without a heading, the first usage section of an unknown server belongs to them.
+	headless := p.vendors[unnamed]
+	headlessAwaitsUsage := headless != nil && !headless.inUsageSection
+	if usage && p.vendors[key] == nil && headlessAwaitsUsage {
 		key = unnamed
 	}
 	if earlier := p.vendors[key]; earlier != nil {
@@ -159,18 +164,18 @@ func (v *vendor) parseHolderLine(line string, truncated bool) bool {
 		v.truncated = truncated && !v.holdersComplete
 		return false
 	}
-	handle := m[5] + rlmHandle().FindString(m[9])
+	name, version, user, host, oldStyleHandle := m[1], m[2], m[3], m[4], m[5]
+	unreserved, reserved, start, rest := m[6], m[7], m[8], m[9]
+	handle := oldStyleHandle + rlmHandle().FindString(rest)
 	v.hasHolders = true
 	v.holdersComplete = false
 	v.truncated = truncated && handle == ""
-	switch e := v.products[m[1]]; {
-	case e == nil:
-	case strings.Contains(strings.ToLower(m[9]), "queued"):
+	switch e := v.products[name]; {
+	case e == nil: // no pool was listed for this product
+	case strings.Contains(strings.ToLower(rest), "queued"):
 		e.Queued++
 	default:
-		seats := min(parseSeats(m[6])+parseSeats(m[7]), maxSeats) // unreserved and reserved ones
-		user, host := m[3], m[4]
-		version, start := m[2], m[8]
+		seats := min(parseSeats(unreserved)+parseSeats(reserved), maxSeats)
 		e.Lines = append(e.Lines, HolderLine{
 			User: user, Machine: host, RawHolder: user + " " + host,
 			Mark: version + " " + handle + " " + start, Seats: seats,
@@ -180,8 +185,8 @@ func (v *vendor) parseHolderLine(line string, truncated bool) bool {
 	return true
 }
 
-// lacksPools reports whether the text broke off before the holders. Any product may then have had another
-// pool.
+// lacksPools reports whether the output was cut off before the usage section, so that any product may have more pools
+// than were read. Seats in use are a sign of that, because a usage section would have had to follow.
 func (v *vendor) lacksPools() bool {
 	truncated := v.truncated || v.pendingProduct != nil
 	for _, e := range v.products {
@@ -194,8 +199,10 @@ func (v *vendor) lacksPools() bool {
 func (v *vendor) finish() {
 	lacksPools := v.lacksPools()
 	for _, e := range v.products {
+		lacksHolders := e.unlistedSeats > 0 && !v.holdersComplete
+		mayLackHolders := v.truncated && e.InUse+e.Reserved > 0
 		switch {
-		case lacksPools, e.unlistedSeats > 0 && !v.holdersComplete, v.truncated && e.InUse+e.Reserved > 0:
+		case lacksPools, lacksHolders, mayLackHolders:
 			e.skipReason = reasonTruncated
 		case e.unreadPools > 0:
 			e.skipReason = "its seat counts can't be read"
@@ -206,9 +213,10 @@ func (v *vendor) finish() {
 			// the output would make more seats look free.
 			e.Issued = e.InUse + e.Reserved + e.free
 		}
-		// Holders beyond the total are using reserved seats. Moving these seats leaves the number of free seats
-		// unchanged, which must not depend on holder lines that may be missing.
-		taken := min(e.Reserved, max(0, -e.unlistedSeats))
+		// If the holders have more seats than the pools report as in use, the excess seats are reserved ones. Move them
+		// from Reserved to InUse, which leaves the number of free seats unchanged.
+		excess := max(0, -e.unlistedSeats)
+		taken := min(e.Reserved, excess)
 		e.InUse += taken
 		e.Reserved -= taken
 	}

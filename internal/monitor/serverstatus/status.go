@@ -55,7 +55,7 @@ type Feature struct {
 	Issued, InUse, Reserved int64
 	Lines                   []HolderLine // holders, in the order of the text; they need not add up to InUse
 	Queued                  int64        // requests in the server's own queue
-	// Daemons has the vendor daemon that serves it, or all that the text lists if it doesn't say which one does.
+	// Daemons has the feature's vendor daemon. If the output doesn't say which one that is, it has all listed daemons.
 	Daemons []string
 	// Qualified is true if another daemon has a feature of the same name.
 	Qualified bool
@@ -139,8 +139,13 @@ func Read(r io.Reader) (Status, error) {
 func (p *parser) parseLine(line string, truncated bool) {
 	p.firstLine = cmp.Or(p.firstLine, line)
 	p.parseDaemonLine(line)
+	consumed := p.parseTableLine(line, truncated) ||
+		p.parseFlexNetLine(line, truncated) ||
+		p.parseRLMLine(line, truncated)
+	if consumed {
+		return
+	}
 	switch {
-	case p.parseTableLine(line, truncated), p.parseFlexNetLine(line, truncated), p.parseRLMLine(line, truncated):
 	case banner().MatchString(line):
 		p.endSection()
 		p.partial = p.partial || p.isDown()
@@ -197,7 +202,7 @@ func normaliseLine(raw string) string {
 
 // parseSeats returns 0 for an empty text, and at most maxSeats. Vendors write huge counts for "no limit".
 func parseSeats(digits string) int64 {
-	n, _ := strconv.ParseInt(digits, 10, 64) // too many give the largest number
+	n, _ := strconv.ParseInt(digits, 10, 64) // on overflow, ParseInt returns the largest int64
 	return min(n, maxSeats)
 }
 

@@ -41,14 +41,17 @@ func (b *Budget) Count(sender string, body io.ReadCloser) (counted io.ReadCloser
 	}
 }
 
-// add changes what a sender holds, unless that would cross a limit.
+// add adds n bytes, which may be negative, to a sender's count. If that would exceed a limit, it changes nothing and
+// returns false.
 func (b *Budget) add(sender string, n int) bool {
 	if n == 0 {
 		return true
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if own := b.held[sender]; n > 0 && own+n > contracts.ScaledQuota(Each, Total, b.total-own) {
+	heldBySender := b.held[sender]
+	heldByOthers := b.total - heldBySender
+	if n > 0 && heldBySender+n > contracts.ScaledQuota(Each, Total, heldByOthers) {
 		return false
 	}
 	if b.held == nil {
@@ -64,8 +67,9 @@ func (b *Budget) add(sender string, n int) bool {
 
 type countingReader struct {
 	io.ReadCloser
-	budget     *Budget
-	sender     string
+	budget *Budget
+	sender string
+	// read counts all bytes so far, and held counts the ones that are charged to the budget.
 	read, held int
 }
 

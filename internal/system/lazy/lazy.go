@@ -1,5 +1,5 @@
-// Package lazy puts off work that would otherwise slow down every start of the program. Shell
-// completion starts it for each key.
+// Package lazy puts off work that would otherwise slow down every start of the program. Start-up time matters because
+// shell completion runs the program each time that the user presses Tab.
 package lazy
 
 import (

@@ -39,7 +39,7 @@ func (p *Pacer) reserveSlice(now time.Time) time.Duration {
 		return 0
 	}
 	wait := max(timeSlice, p.next.Sub(now))
-	p.next = now.Add(wait + 2*timeSlice)
+	p.next = now.Add(wait + 2*timeSlice) // one slice of work, and one of rest
 	return wait
 }
 
