@@ -81,7 +81,7 @@ func (w *Writer) resumeFile(f auditdir.File) (repair Recovery, err error) {
 			err = errors.Join(err, source.Close())
 		}
 	}()
-	end, entriesFollow, reason, err := w.scanValidLines(source, f.First)
+	end, entriesFollow, reason, err := w.replayLines(source, f.First)
 	if err != nil {
 		return repair, err
 	}
@@ -106,10 +106,10 @@ func (w *Writer) resumeFile(f auditdir.File) (repair Recovery, err error) {
 	return repair, source.Truncate(end)
 }
 
-// scanValidLines reads a file up to its first invalid line, and advances the writer's last entry and hash chain. It
+// replayLines reads a file up to its first invalid line, and advances the writer's last entry and hash chain. It
 // returns the offset at which the valid lines end, and the reason why the next line is invalid. entriesFollow is set if
 // complete entries follow the invalid line, which indicates damage rather than an interrupted write.
-func (w *Writer) scanValidLines(source io.Reader, first uint64) (end int64, entriesFollow bool, reason, err error) {
+func (w *Writer) replayLines(source io.Reader, first uint64) (end int64, entriesFollow bool, reason, err error) {
 	chain := &auditfile.ChainChecker{Next: first}
 	scanner := auditfile.NewLineScanner(source)
 	for {

@@ -23,8 +23,8 @@ type ExportEncoder struct {
 	Next uint64
 }
 
-// AppendHeader appends the first line of a file. It has the first entry's number and the chain before that entry, so that the
-// entry can be verified.
+// AppendHeader appends the first line of a file. It has the first entry's number and the chain before that entry, so
+// that the entry can be verified.
 func (c *ExportEncoder) AppendHeader(b []byte, first uint64, before Hash) []byte {
 	h := Header{Version: FirstVersion, Node: c.Node, First: first, Before: HexHash(before), Oldest: first}
 	return AppendHeader(b, h)

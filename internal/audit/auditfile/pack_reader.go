@@ -86,43 +86,43 @@ func NewPackReader(source *os.File, cache *LayoutCache) (*PackReader, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &PackReader{layout{starts: []int64{0}}, new(Unpacker), source}
-	footer, err := p.readAt(info.Size()-footerBytes, footerBytes)
+	reader := &PackReader{layout{starts: []int64{0}}, new(Unpacker), source}
+	footer, err := reader.readAt(info.Size()-footerBytes, footerBytes)
 	if err != nil {
 		return nil, err
 	}
 	key := layoutKey{info.Size(), [footerBytes]byte(footer)}
 	if cache != nil {
 		if l, ok := cache.Get(key); ok {
-			p.layout = l
-			return p, nil
+			reader.layout = l
+			return reader, nil
 		}
 	}
-	size := int64(binary.BigEndian.Uint32(footer))
-	start := info.Size() - footerBytes - size
-	text, err := p.readAt(start, size)
+	contentsSize := int64(binary.BigEndian.Uint32(footer))
+	contentsStart := info.Size() - footerBytes - contentsSize
+	text, err := reader.readAt(contentsStart, contentsSize)
 	if err != nil {
 		return nil, err
 	}
 	checksum := binary.BigEndian.Uint32(footer[4:])
-	if crc32.ChecksumIEEE(text) != checksum || json.Unmarshal(text, &p.Contents) != nil {
+	if crc32.ChecksumIEEE(text) != checksum || json.Unmarshal(text, &reader.Contents) != nil {
 		return nil, ErrDamaged
 	}
-	if p.Version > Version {
+	if reader.Version > Version {
 		return nil, ErrNewer
 	}
-	for i, b := range p.Blocks {
-		p.starts = append(p.starts, p.starts[i]+int64(b.Bytes))
-		p.filterBytes += int64(b.FilterBytes)
+	for i, b := range reader.Blocks {
+		reader.starts = append(reader.starts, reader.starts[i]+int64(b.Bytes))
+		reader.filterBytes += int64(b.FilterBytes)
 	}
-	filtersEnd := p.starts[len(p.Blocks)] + p.filterBytes
-	if p.First == 0 || filtersEnd != start {
+	filtersEnd := reader.starts[len(reader.Blocks)] + reader.filterBytes
+	if reader.First == 0 || filtersEnd != contentsStart {
 		return nil, ErrDamaged
 	}
 	if cache != nil {
-		cache.Add(key, p.layout)
+		cache.Add(key, reader.layout)
 	}
-	return p, nil
+	return reader, nil
 }
 
 // ReadContents reads the contents of the packed file at a path.

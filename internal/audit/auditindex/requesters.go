@@ -118,7 +118,7 @@ func (r *recentRequesters) makeRoom() {
 
 // key identifies a requester within a pool. It is a hash, because a large map of names would read them all again each
 // time that it grows. The seed is secret, so in practice the 64 bits never collide.
-func (a Requester) key() uint64 { return maphash.Comparable(termSeed, [2]string{a.User, a.Client}) }
+func (r Requester) key() uint64 { return maphash.Comparable(termSeed, [2]string{r.User, r.Client}) }
 
 // poolRequesters holds the requesters of one pool. The map has only indexes, so that it stays in the processor's cache.
 type poolRequesters struct {
@@ -272,8 +272,8 @@ func (r *recentRequesters) setProgress(seq uint64, owners func(string) string) {
 // IsErasedName reports whether a name is the placeholder for an erased name (rule R4).
 func IsErasedName(name string) bool { return strings.HasPrefix(name, "forgotten") }
 
-// VisitRequesters visits the recent requesters of some pools, or of all pools if pools is nil, with the time of their last
-// entry. It returns the number of the newest indexed entry.
+// VisitRequesters visits the recent requesters of some pools, or of all pools if pools is nil, with the time of their
+// last entry. It returns the number of the newest indexed entry.
 func (x *Index) VisitRequesters(pools []string, visit func(a Requester, wallMs int64)) (last uint64) {
 	x.requesters.mu.RLock()
 	defer x.requesters.mu.RUnlock()

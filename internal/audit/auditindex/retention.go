@@ -35,7 +35,8 @@ func estimatePackedBytes(entry *trail.Write) int64 {
 	return int64(incompressibleBytes + (len(entry.Body())+len(entry.Outcome()))/3)
 }
 
-// EstimateRetention estimates the retention of the indexed directory. Only the goroutine that updates the index may call it.
+// EstimateRetention estimates the retention of the indexed directory. Only the goroutine that updates the index may
+// call it.
 func (x *Index) EstimateRetention(options auditdir.Options, nowMs int64) (Retention, error) {
 	list, _, err := auditdir.ListFiles(options.Dir)
 	if err != nil || len(list) == 0 {

@@ -44,19 +44,19 @@ func (s *Search) Expect(known UserEntries) { s.expected = known.seqs }
 // Part returns the range of entries that a search, going from newer to older entries, handles next when it has reached
 // seq. If the list shows that seq is not the user's entry, the range reaches back to the user's previous entry, and can
 // be skipped. Otherwise the range comes from partOf, without the older entries for which the list is complete.
-func (s UserEntries) Part(seq uint64, partOf func(uint64) Part) Part {
-	i, listed := slices.BinarySearch(s.seqs, seq)
-	listCoversSeq := s.after < seq && seq <= s.last
+func (u UserEntries) Part(seq uint64, partOf func(uint64) Part) Part {
+	i, listed := slices.BinarySearch(u.seqs, seq)
+	listCoversSeq := u.after < seq && seq <= u.last
 	if listCoversSeq && !listed {
-		part := Part{From: s.after + 1, To: seq, CanSkip: true}
+		part := Part{From: u.after + 1, To: seq, CanSkip: true}
 		if i > 0 {
-			part.From = max(part.From, s.seqs[i-1]+1)
+			part.From = max(part.From, u.seqs[i-1]+1)
 		}
 		return part
 	}
 	part := partOf(seq)
-	if seq > s.after {
-		firstUnindexed := s.last + 1
+	if seq > u.after {
+		firstUnindexed := u.last + 1
 		part.From = max(part.From, min(seq, firstUnindexed))
 	}
 	return part

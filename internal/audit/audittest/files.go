@@ -59,16 +59,16 @@ func FileNames(t testing.TB, dir string) []string {
 func ExportRange(t testing.TB, dir string, after, last uint64, header bool) []byte {
 	t.Helper()
 	var text []byte
-	c := auditfile.ExportEncoder{Node: "lyon"}
-	err := auditdir.Walk(dir, after, func(w *trail.Write, before *auditfile.Hash) bool {
-		if w.Seq > last {
+	encoder := auditfile.ExportEncoder{Node: "lyon"}
+	err := auditdir.Walk(dir, after, func(entry *trail.Write, before *auditfile.Hash) bool {
+		if entry.Seq > last {
 			return false
 		}
 		if header && text == nil {
-			text = c.AppendHeader(text, w.FirstSeq(), *before)
+			text = encoder.AppendHeader(text, entry.FirstSeq(), *before)
 		}
 		var err error
-		if text, err = c.AppendEntry(text, w, before); err != nil {
+		if text, err = encoder.AppendEntry(text, entry, before); err != nil {
 			t.Fatal(err)
 		}
 		return true
@@ -104,7 +104,7 @@ func SampleFile(t testing.TB) []byte {
 	text := auditfile.AppendHeader(nil, auditfile.Header{Version: auditfile.Version, Node: "lyon", First: 1, Oldest: 1})
 	text = auditfile.AppendGap(text, auditfile.Gap{From: 1, To: 4, After: new(before)})
 	for seq := uint64(5); seq < 9; seq++ {
-		p := &fsmpb.WriteRecord{
+		record := &fsmpb.WriteRecord{
 			Seq:         seq,
 			Index:       10 + seq,
 			WallMs:      1_780_000_000_000,
@@ -115,13 +115,13 @@ func SampleFile(t testing.TB) []byte {
 			Body:        []byte{0x3a, 0x02, 0x08, 0x07},           // an encoded command of kind 7
 			Outcome:     []byte{0x0a, 0x04, 0x0a, 0x02, 'n', 'o'}, // an encoded denial with the code "no"
 		}
-		before = trail.NextChain(before, p)
-		p.Chain = before[:]
-		w, err := trail.WriteFromProto(p)
+		before = trail.NextChain(before, record)
+		record.Chain = before[:]
+		entry, err := trail.WriteFromProto(record)
 		if err != nil {
 			t.Fatal(err)
 		}
-		text = new(auditfile.LineEncoder).Append(text, w)
+		text = new(auditfile.LineEncoder).Append(text, entry)
 	}
 	return text
 }

@@ -14,11 +14,11 @@ import (
 
 // History is a state machine to which a test applies commands, in order to produce audit entries.
 type History struct {
-	t     testing.TB
-	State *fsm.State
-	index uint64
-	ids   int
-	NowMs int64
+	t             testing.TB
+	State         *fsm.State
+	index         uint64
+	lastRequestID int
+	NowMs         int64
 }
 
 // NewHistory returns the history of a new cluster, which has one entry.
@@ -40,8 +40,8 @@ func (h *History) Apply(after time.Duration, bodies ...*fsmpb.Body) {
 	h.NowMs += after.Milliseconds()
 	e := &fsmpb.Entry{Term: 1, WallMs: h.NowMs}
 	for _, body := range bodies {
-		h.ids++
-		c, err := fsm.NewCommand(fmt.Sprintf("actor-%d", h.ids%3), fmt.Sprint("id-", h.ids), body)
+		h.lastRequestID++
+		c, err := fsm.NewCommand(fmt.Sprintf("actor-%d", h.lastRequestID%3), fmt.Sprint("id-", h.lastRequestID), body)
 		if err != nil {
 			h.t.Fatal(err)
 		}

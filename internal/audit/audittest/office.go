@@ -82,30 +82,30 @@ func NewOffice(t testing.TB, rules uint32) *Office {
 // Request applies one command, always as the same actor, and returns the number of its entry and its outcome.
 func (o *Office) Request(after time.Duration, body *fsmpb.Body) (uint64, *fsmpb.Outcome) {
 	o.t.Helper()
-	o.ids += 2 // Apply cycles through three actors, so skipping two ids keeps the actor
+	o.lastRequestID += 2 // Apply cycles through three actors, so skipping two ids keeps the actor
 	o.Apply(after, body)
-	rows := o.State.View().WritesAfter(uint64(len(o.Entries)), 10)
-	o.Entries = append(o.Entries, rows...)
-	outcome, err := rows[0].DecodeOutcome()
+	entries := o.State.View().WritesAfter(uint64(len(o.Entries)), 10)
+	o.Entries = append(o.Entries, entries...)
+	outcome, err := entries[0].DecodeOutcome()
 	if err != nil {
 		o.t.Fatal(err)
 	}
-	return rows[0].Seq, outcome
+	return entries[0].Seq, outcome
 }
 
 // MustApply is like Request, but fails the test on a denial.
 func (o *Office) MustApply(body *fsmpb.Body) (uint64, *fsmpb.Outcome) {
 	o.t.Helper()
-	row, outcome := o.Request(0, body)
+	seq, outcome := o.Request(0, body)
 	if outcome.Refusal != nil {
 		o.t.Fatalf("the command was denied: %s", refusals.Detail(outcome.Refusal))
 	}
-	return row, outcome
+	return seq, outcome
 }
 
 // CheckoutCommand returns a request for one seat.
 func (o *Office) CheckoutCommand(user string) *fsmpb.Body {
-	holder := sha256.Sum256(fmt.Append(nil, o.ids))
+	holder := sha256.Sum256(fmt.Append(nil, o.lastRequestID))
 	return &fsmpb.Body{
 		Kind: &fsmpb.Body_Checkout{
 			Checkout: &fsmpb.Checkout{
@@ -149,8 +149,8 @@ func (o *Office) RenewCommand(i int) *fsmpb.Body {
 
 // AddDenial makes the script request a seat from the full pool.
 func (o *Office) AddDenial(after time.Duration) {
-	row, outcome := o.Request(after, o.CheckoutCommand("script"))
-	o.Denials[row] = outcome.Refusal != nil
+	seq, outcome := o.Request(after, o.CheckoutCommand("script"))
+	o.Denials[seq] = outcome.Refusal != nil
 }
 
 // Work simulates some seconds. Each has a denial and a renewal, and each minute a seat changes hands.
@@ -158,8 +158,8 @@ func (o *Office) Work(seconds int) *fsm.View {
 	o.t.Helper()
 	for i := range seconds {
 		o.AddDenial(time.Second)
-		row, _ := o.MustApply(o.RenewCommand(i))
-		o.Renewals[row] = true
+		seq, _ := o.MustApply(o.RenewCommand(i))
+		o.Renewals[seq] = true
 		if i%60 == 59 {
 			o.Leave()
 			o.Arrive()
@@ -175,8 +175,8 @@ func (o *Office) WriteAndRotate(options auditdir.Options) {
 	_, err := w.Append(o.State.View())
 	err = errors.Join(err, w.Rotate())
 	o.MustApply(ExpireCommand())
-	_, again := w.Append(o.State.View())
-	if err := errors.Join(err, again, w.Close()); err != nil {
+	_, appendErr := w.Append(o.State.View())
+	if err := errors.Join(err, appendErr, w.Close()); err != nil {
 		o.t.Fatal(err)
 	}
 }
@@ -192,29 +192,29 @@ func (o *Office) PackAll(options auditdir.Options) {
 
 // WantAllDecisions checks that a trail omits only renewals and denials. It returns how many of each were kept, and how
 // many occurrences the kept denials stand for.
-func (o *Office) WantAllDecisions(path string) (renewals, refusals int, times uint64) {
+func (o *Office) WantAllDecisions(path string) (renewals, denials int, occurrences uint64) {
 	o.t.Helper()
 	next := uint64(1)
-	rows, err := auditdir.ReadEntries(path, 0, len(o.Entries))
-	for _, w := range rows {
-		if w.FirstSeq() != next || w.Chain != o.Entries[w.Seq-1].Chain {
-			o.t.Fatalf("entry %d starts at %d, want %d and the original chain", w.Seq, w.FirstSeq(), next)
+	entries, err := auditdir.ReadEntries(path, 0, len(o.Entries))
+	for _, entry := range entries {
+		if entry.FirstSeq() != next || entry.Chain != o.Entries[entry.Seq-1].Chain {
+			o.t.Fatalf("entry %d starts at %d, want %d and the original chain", entry.Seq, entry.FirstSeq(), next)
 		}
-		for ; next < w.Seq; next++ {
+		for ; next < entry.Seq; next++ {
 			if !o.Renewals[next] && !o.Denials[next] {
 				o.t.Fatalf("row %d is folded: %s", next, o.Entries[next-1].KindName())
 			}
 		}
 		next++
-		if o.Renewals[w.Seq] {
+		if o.Renewals[entry.Seq] {
 			renewals++
-		} else if o.Denials[w.Seq] {
-			refusals++
-			times += w.Occurrences()
+		} else if o.Denials[entry.Seq] {
+			denials++
+			occurrences += entry.Occurrences()
 		}
 	}
 	if err != nil || next != uint64(len(o.Entries))+1 {
 		o.t.Fatalf("the rows end before row %d of %d: %v", next, len(o.Entries), err)
 	}
-	return renewals, refusals, times
+	return renewals, denials, occurrences
 }

@@ -81,7 +81,9 @@ func OutcomeItems(outcome *fsmpb.Outcome) []*fsmpb.Outcome {
 
 // IsFoldable reports whether any node may have folded an entry.
 func IsFoldable(entry *trail.Write) bool {
+	if IsHeartbeat(entry) {
+		return true
+	}
 	outcome, err := entry.DecodeOutcome()
-	isDenial := err == nil && denialCodes(outcome) != ""
-	return IsHeartbeat(entry) || isDenial
+	return err == nil && denialCodes(outcome) != ""
 }

@@ -36,7 +36,7 @@ func (f *Folder) AddEntry(entry *trail.Write, before auditfile.Hash, keep bool) 
 	p := &pendingEntry{entry: entry, before: before}
 	f.pending = append(f.pending, p)
 	if !isHeartbeat {
-		if series := f.repeats.findSeries(entry); series != nil {
+		if series := f.repeats.trackEntry(entry); series != nil {
 			series.add(p, keep)
 		}
 	}

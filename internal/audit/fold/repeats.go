@@ -37,24 +37,24 @@ type RepeatDetector struct {
 
 type userProduct struct{ user, product string }
 
-// findSeries records an entry, and returns the series that it continues, or nil if the entry is not a repeat.
-func (r *RepeatDetector) findSeries(entry *trail.Write) *denialSeries {
+// trackEntry records an entry, and returns the series that it continues, or nil if the entry is not a repeat.
+func (r *RepeatDetector) trackEntry(entry *trail.Write) *denialSeries {
 	outcome, _ := entry.DecodeOutcome() // an entry that can't be read is not a repeat
-	return r.findSeriesByOutcome(entry, outcome)
+	return r.trackOutcome(entry, outcome)
 }
 
 // IsRepeat records an entry with its outcome, and reports whether it repeats an earlier denial.
 func (r *RepeatDetector) IsRepeat(entry *trail.Write, outcome *fsmpb.Outcome) bool {
-	return r.findSeriesByOutcome(entry, outcome) != nil
+	return r.trackOutcome(entry, outcome) != nil
 }
 
 // CanSkip records an entry, and reports whether it is a heartbeat or repeats an earlier denial.
 func (r *RepeatDetector) CanSkip(entry *trail.Write) bool {
-	return IsHeartbeat(entry) || r.findSeries(entry) != nil
+	return IsHeartbeat(entry) || r.trackEntry(entry) != nil
 }
 
-// findSeriesByOutcome is like findSeries, for an entry whose outcome is already decoded.
-func (r *RepeatDetector) findSeriesByOutcome(entry *trail.Write, outcome *fsmpb.Outcome) *denialSeries {
+// trackOutcome is like trackEntry, for an entry whose outcome is already decoded.
+func (r *RepeatDetector) trackOutcome(entry *trail.Write, outcome *fsmpb.Outcome) *denialSeries {
 	quarterHour := entry.WallMs / seriesSpan.Milliseconds()
 	if r.series == nil || quarterHour != r.quarterHour || len(r.series)+len(r.grants) >= maxPending {
 		*r = RepeatDetector{

@@ -11,12 +11,12 @@ import (
 	"github.com/licet/licet/internal/audit/fold"
 )
 
-// findConflict compares the audit directories of two reports, and adds the first entry in which they differ to
+// recordFirstConflict compares the audit directories of two reports, and adds the first entry in which they differ to
 // s.Conflicts.
 //
 // Each entry has a chain hash, which covers that entry and all earlier ones. Once two directories differ, all their
 // later hashes differ too, so a binary search finds the first difference.
-func (s *Summary) findConflict(left, right *Report) error {
+func (s *Summary) recordFirstConflict(left, right *Report) error {
 	// low and high bound the entry numbers that both directories cover.
 	low := max(left.First, right.First)
 	high := min(left.Last, right.Last)
@@ -24,7 +24,7 @@ func (s *Summary) findConflict(left, right *Report) error {
 		return nil
 	}
 	if left.Folded > 0 || right.Folded > 0 {
-		return s.findConflictInFolded(left, right, low, high)
+		return s.recordFirstConflictInFolded(left, right, low, high)
 	}
 	differ, err := hashesDifferAt(left.Dir, right.Dir, high)
 	if err != nil || !differ {
@@ -51,12 +51,12 @@ func (s *Summary) addConflict(left, right *Report, seq uint64) {
 	s.Conflicts = append(s.Conflicts, Fault{Row: seq, Text: text})
 }
 
-// findConflictInFolded is like findConflict, for directories with folded entries.
+// recordFirstConflictInFolded is like recordFirstConflict, for directories with folded entries.
 //
 // Folding removes heartbeats and repeated denials to save space. For example, if entries 5 to 7 are folded, entry 8 has
 // Seq 8 and FirstSeq 5, and its Fold.Before is the chain hash of entry 7. The hashes of entries 5 and 6 are lost, which
 // rules out a binary search, so the two directories are read side by side.
-func (s *Summary) findConflictInFolded(left, right *Report, low, high uint64) error {
+func (s *Summary) recordFirstConflictInFolded(left, right *Report, low, high uint64) error {
 	var leftErr, rightErr error
 	nextLeft, stopLeft := iter.Pull(iterateEntries(left.Dir, low-1, &leftErr))
 	defer stopLeft()

@@ -55,7 +55,7 @@ func All(dirs []string, anchors *Anchors) (*Summary, error) {
 	}
 	for i, report := range summary.Reports {
 		for _, other := range summary.Reports[:i] {
-			if err := summary.findConflict(other, report); err != nil {
+			if err := summary.recordFirstConflict(other, report); err != nil {
 				return nil, err
 			}
 		}
@@ -75,7 +75,7 @@ func (s *Summary) checkContinuity() (between []auditfile.Gap, err error) {
 		switch {
 		case report.First == 0:
 			continue
-		case previous == nil || report.First <= previous.Last: // findConflict has compared overlapping directories
+		case previous == nil || report.First <= previous.Last: // overlapping directories were already compared
 		case report.First > previous.Last+1:
 			between = append(between, auditfile.Gap{From: previous.Last + 1, To: report.First - 1})
 		default:
@@ -91,18 +91,18 @@ func (s *Summary) checkContinuity() (between []auditfile.Gap, err error) {
 }
 
 // checkContinues records a conflict unless the later directory continues the hash chain of the earlier one.
-func (s *Summary) checkContinues(a, b *Report) error {
-	end, known, err := ChainAt(a.Dir, a.Last)
+func (s *Summary) checkContinues(earlier, later *Report) error {
+	end, known, err := ChainAt(earlier.Dir, earlier.Last)
 	if err != nil || !known {
 		return err
 	}
-	entries, err := auditdir.ReadEntries(b.Dir, a.Last, 1)
+	entries, err := auditdir.ReadEntries(later.Dir, earlier.Last, 1)
 	if err != nil || len(entries) == 0 {
 		return err
 	}
-	if first := entries[0]; first.Seq == b.First && trail.NextChain(end, first.Proto()) != first.Chain {
-		s.Conflicts = append(s.Conflicts, Fault{Row: b.First, Text: fmt.Sprintf(
-			"entry %d of %s does not follow from entry %d of %s", b.First, b.Dir, a.Last, a.Dir)})
+	if first := entries[0]; first.Seq == later.First && trail.NextChain(end, first.Proto()) != first.Chain {
+		s.Conflicts = append(s.Conflicts, Fault{Row: later.First, Text: fmt.Sprintf(
+			"entry %d of %s does not follow from entry %d of %s", later.First, later.Dir, earlier.Last, earlier.Dir)})
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &verifier{Report: Report{Dir: dir}, keys: keys, cut: auditdir.ReadCut(dir)}
+	v := &verifier{Report: Report{Dir: dir}, keys: keys, deletion: auditdir.ReadCut(dir)}
 	for _, f := range damaged {
 		v.Aside = append(v.Aside, filepath.Base(f.Path))
 	}
@@ -50,8 +50,8 @@ type verifier struct {
 	auditfile.ChainChecker
 	started, oldestFileDeleted bool
 	keys                       []ed25519.PublicKey
-	// cut certifies the deletion of entries at the end of their retention period.
-	cut signed.Checkpoint
+	// deletion certifies the deletion of entries at the end of their retention period.
+	deletion signed.Checkpoint
 	// oldest is the entry with which the directory should begin, according to the newest header.
 	oldest uint64
 	// first is where the first file begins.
@@ -157,10 +157,10 @@ func (v *verifier) checkHeader(h *auditfile.Header, f auditdir.File) {
 	}
 	v.Node = h.Node
 	v.oldest = h.Oldest
-	followsDeletion := v.cut.Cut && v.cut.Row+1 == h.First
-	if followsDeletion && v.cut.Chain != hex.EncodeToString(h.Before[:]) {
+	followsDeletion := v.deletion.Cut && v.deletion.Row+1 == h.First
+	if followsDeletion && v.deletion.Chain != hex.EncodeToString(h.Before[:]) {
 		v.addFaultf(h.First, "the file does not continue from the signed record of the deletion of entries up to %d",
-			v.cut.Row)
+			v.deletion.Row)
 	}
 	v.skipTo(h.First)
 	if v.HeadKnown && v.Head != auditfile.Hash(h.Before) {
@@ -264,9 +264,9 @@ func subtractRange(base, removed auditfile.Gap) []auditfile.Gap {
 func (v *verifier) finish() {
 	v.fileName = ""
 	v.line = 0
-	if v.cut.Cut {
-		v.Cut = v.cut.Row
-		v.oldest = max(v.oldest, v.cut.Row+1)
+	if v.deletion.Cut {
+		v.Cut = v.deletion.Row
+		v.oldest = max(v.oldest, v.deletion.Row+1)
 	}
 	if v.oldest != 0 && v.oldest < v.first && !v.oldestFileDeleted {
 		v.missing = append(v.missing, auditfile.Gap{From: v.oldest, To: v.first - 1})

@@ -20,27 +20,27 @@ type columnSurvey struct {
 // chooseColumns decides which columns hold the name, id, state and area of the accounts.
 func (t *table) chooseColumns() error {
 	t.class = t.findClassColumn()
-	t.csvde = t.hasColumn(dnTitles)
+	t.mayHaveHexCells = t.hasColumn(distinguishedNameTitles)
 	var surveys []columnSurvey
 	needsRows := false
 	for _, plan := range []func() (columnSurvey, error){t.planName, t.planID, t.planStates, t.planDates} {
-		s, err := plan()
+		survey, err := plan()
 		if err != nil {
 			return err
 		}
-		surveys = append(surveys, s)
-		needsRows = needsRows || s.observe != nil
+		surveys = append(surveys, survey)
+		needsRows = needsRows || survey.observe != nil
 	}
 	if needsRows {
 		if err := t.observeRows(surveys); err != nil {
 			return err
 		}
 	}
-	for _, s := range surveys {
-		if s.decide == nil {
+	for _, survey := range surveys {
+		if survey.decide == nil {
 			continue
 		}
-		if err := s.decide(); err != nil {
+		if err := survey.decide(); err != nil {
 			return err
 		}
 	}
@@ -60,30 +60,30 @@ func (t *table) observeRows(surveys []columnSurvey) error {
 }
 
 // planName chooses the column of user names.
-func (t *table) planName() (s columnSurvey, err error) {
+func (t *table) planName() (survey columnSurvey, err error) {
 	if t.options.Name != "" {
 		t.name, err = t.columnForOption(t.options.Name, t.options.displayName(OptionName))
 		t.nameOptional = true
-		return s, err
+		return survey, err
 	}
-	names, err := t.newNameSurvey()
+	candidates, err := t.newNameSurvey()
 	if err != nil {
-		return s, err
+		return survey, err
 	}
-	if names.needsRows() {
-		s.observe = names.observe
+	if candidates.needsRows() {
+		survey.observe = candidates.observe
 	}
-	s.decide = func() (err error) {
-		t.name, err = names.chooseColumn()
+	survey.decide = func() (err error) {
+		t.name, err = candidates.chooseColumn()
 		// Active Directory's built-in and older accounts have only the short login.
 		if principalTitles[t.name.key] {
-			t.fallbackName = t.firstColumn(samTitles)
+			t.fallbackName = t.firstColumn(shortLoginTitles)
 		}
 		// If a column of logins was preferred to the column "name", the list may have people without a login.
-		t.nameOptional = names.name != nil && t.name != names.name.column
+		t.nameOptional = candidates.name != nil && t.name != candidates.name.column
 		return err
 	}
-	return s, nil
+	return survey, nil
 }
 
 // providerID matches a GUID, an Okta id or a Google id.
@@ -93,22 +93,22 @@ var providerID = lazy.Regexp(
 
 // planID chooses the column of permanent ids. A vague title such as "id" counts only if all values look like a
 // directory's ids.
-func (t *table) planID() (s columnSurvey, err error) {
+func (t *table) planID() (survey columnSurvey, err error) {
 	switch {
 	case strings.EqualFold(t.options.ID, noColumn):
-		return s, nil
+		return survey, nil
 	case t.options.ID != "":
 		t.id, err = t.columnForOption(t.options.ID, t.options.displayName(OptionID))
-		return s, err
+		return survey, err
 	}
 	candidates := t.filterColumns(func(c column) bool { return possibleIDTitles[c.key] })
 	t.id = t.firstColumn(permanentIDTitles)
 	if t.id.number > 0 || len(candidates) == 0 {
-		return s, nil
+		return survey, nil
 	}
 	allMatch := make([]bool, len(candidates))
 	ruledOut := make([]bool, len(candidates))
-	s.observe = func(r row) {
+	survey.observe = func(r row) {
 		for i, c := range candidates {
 			if value := r.cell(c); value != "" && !ruledOut[i] {
 				allMatch[i] = providerID().MatchString(value)
@@ -116,7 +116,7 @@ func (t *table) planID() (s columnSurvey, err error) {
 			}
 		}
 	}
-	s.decide = func() error {
+	survey.decide = func() error {
 		for i, c := range candidates {
 			if allMatch[i] {
 				t.id = c
@@ -127,10 +127,10 @@ func (t *table) planID() (s columnSurvey, err error) {
 			"if they never change, select it with %s", candidates[0], t.options.displayName(OptionID))
 		return nil
 	}
-	return s, nil
+	return survey, nil
 }
 
-// chooseArea decides where the accounts' area, which is a part of the licensed application, comes from: an option, a
+// chooseArea decides where the accounts' area, which is their class of users, comes from: an option, a
 // column, or the default.
 func (t *table) chooseArea() (err error) {
 	areas := t.columnsWithKey("area")

@@ -40,8 +40,8 @@ type header struct {
 // A row with columns for both names and areas is certainly the header. Next best is a row with the column that the user
 // chose. Otherwise the row with the most cells wins, because a heading above the table has fewer.
 const (
-	rankChosen  = maxColumns + 1
-	rankCertain = 2 * rankChosen
+	rankChosen      = maxColumns + 1
+	rankNameAndArea = 2 * rankChosen
 )
 
 // parseHeader ranks a row as a possible header. It returns nil if no cell is the title of a column of user names.
@@ -61,7 +61,7 @@ func parseHeader(r row, o Options) *header {
 	case !chosen && len(nameColumns) == 0:
 		return nil
 	case len(h.columnsWithKey("area")) > 0:
-		h.rank = rankCertain
+		h.rank = rankNameAndArea
 	case chosen:
 		h.rank = rankChosen + len(h.columns)
 	case strings.HasSuffix(nameColumns[0].title, ":"),
@@ -78,7 +78,7 @@ func (h *header) outranks(other *header) bool {
 	return h != nil && (other == nil || h.rank > other.rank)
 }
 
-func (h *header) isCertain() bool { return h != nil && h.rank == rankCertain }
+func (h *header) hasNameAndArea() bool { return h != nil && h.rank == rankNameAndArea }
 
 // noHeaderError returns the error for a file without a header. where begins its sentence, as in "none of the first 50
 // lines is". The error doesn't quote the file, which may be a secret that was passed by mistake.

@@ -64,13 +64,13 @@ func (b *headerlessBuilder) addRow(r row) error {
 		b.multiNameLines++
 		b.multiNameLogins = b.multiNameLogins || !allAddresses(people)
 	}
-	needsAddresses := !b.options.namesOnly && !allAddresses(people)
+	lacksRequiredAddress := !b.options.namesOnly && !allAddresses(people)
 	// The cells of a table with an unrecognised header must not be read as logins.
 	looksLikeTable := b.multiNameLines > 1 && b.multiNameLogins
 	switch {
-	case looksLikeTable, needsAddresses && len(b.accounts) == 0:
+	case looksLikeTable, lacksRequiredAddress && len(b.accounts) == 0:
 		return b.noHeaderErr
-	case err != nil, needsAddresses:
+	case err != nil, lacksRequiredAddress:
 		return b.addFault(r, cmp.Or(err, errors.New("the line contains something other than e-mail addresses: "+
 			"put a header above the list")))
 	}

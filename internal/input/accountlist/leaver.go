@@ -67,10 +67,10 @@ func isEndTitle(title string) bool {
 
 // planDates returns a survey that parses all end dates, from which each column's parser learns whether the day or the
 // month comes first. If the user chose a state column of unclear kind, a date in it makes it a column of end dates.
-func (t *table) planDates() (s columnSurvey, err error) {
+func (t *table) planDates() (survey columnSurvey, err error) {
 	chosenByUser := t.options.State != "" && len(t.states) == 1 && t.states[0].kind == kindUnclear
 	if chosenByUser || slices.ContainsFunc(t.states, stateColumn.isEndDate) {
-		s.observe = func(r row) {
+		survey.observe = func(r row) {
 			for i, c := range t.states {
 				mayHaveDates := chosenByUser || c.isEndDate()
 				if mayHaveDates && c.dates.parse(r.cell(c.column)) != nil {
@@ -79,7 +79,7 @@ func (t *table) planDates() (s columnSurvey, err error) {
 			}
 		}
 	}
-	return s, nil
+	return survey, nil
 }
 
 // ignoredStateColumns returns the columns that are not read, although their titles suggest that they mark people who

@@ -146,39 +146,38 @@ func (b *listBuilder) addNotes() {
 // parseAccount converts a row to an account and validates it. It also updates the counters for the notes, and the list
 // of locked accounts.
 func (b *listBuilder) parseAccount(r row) (Account, error) {
-	a := Account{
+	account := Account{
 		Name:       r.cell(b.name),
 		Area:       cmp.Or(b.commonArea, r.cell(b.area)),
 		ExternalID: r.cell(b.id),
 		Line:       r.line,
 	}
-	if fallback := r.cell(b.fallbackName); a.Name == "" && fallback != "" {
-		a.Name = fallback
+	if fallback := r.cell(b.fallbackName); account.Name == "" && fallback != "" {
+		account.Name = fallback
 		b.fallbackUsed = true
 	}
-	if b.csvde {
-		a.Name = decodeHexText(a.Name)
-		a.ExternalID = decodeHexGUID(a.ExternalID)
+	if b.mayHaveHexCells {
+		account.Name = decodeHexText(account.Name)
+		account.ExternalID = decodeHexGUID(account.ExternalID)
 	}
-	a.Name = extractAddress(a.Name)
-	if isGuest(a.Name) && principalTitles[b.name.key] && b.options.Name == "" {
-		a.Name = b.guestAddress(r, a.Name)
+	account.Name = extractAddress(account.Name)
+	if isGuest(account.Name) && principalTitles[b.name.key] && b.options.Name == "" {
+		account.Name = b.guestAddress(r, account.Name)
 		b.guests.add(r)
 	}
 	if b.width > 0 && r.hasValuesFrom(b.width) {
-		return a, fmt.Errorf("the row has %d columns, but the header has %d: "+
+		return account, fmt.Errorf("the row has %d columns, but the header has %d: "+
 			"put quotes around values that contain a separator", len(r.cells), b.width)
 	}
-	if err := b.checkName(a); err != nil || b.options.namesOnly {
+	if err := b.checkName(account); err != nil || b.options.namesOnly {
 		b.countInactive(r)
-		return a, err
+		return account, err
 	}
-	invalid := errors.Join(signed.CheckName("area", a.Area), accounts.CheckExternalID("external id", a.ExternalID))
-	if err := cmp.Or(checkIntact("area", a.Area), checkIntact("external id", a.ExternalID), invalid); err != nil {
-		return a, err
+	if err := checkAreaAndID(account); err != nil {
+		return account, err
 	}
 	state, err := b.rowState(r)
-	a.Blocked = state == stateEnded || state == stateInactive
+	account.Blocked = state.isBlocked()
 	switch state {
 	case stateEnded:
 		b.ended.add(r)
@@ -187,13 +186,13 @@ func (b *listBuilder) parseAccount(r row) (Account, error) {
 	case stateActive:
 		b.noteIgnoredColumns(r)
 	}
-	return a, err
+	return account, err
 }
 
 // countInactive counts inactive people in a list that is read only for its names. An unreadable state is harmless
 // there.
 func (b *listBuilder) countInactive(r row) {
-	if state, _ := b.rowState(r); state == stateEnded || state == stateInactive {
+	if state, _ := b.rowState(r); state.isBlocked() {
 		b.inactive.add(r)
 	}
 }
@@ -207,6 +206,11 @@ func (t *table) checkName(a Account) error {
 		return cmp.Or(checkIntact("name", a.Name), checkPerson(name))
 	}
 	return cmp.Or(checkIntact("name", a.Name), accounts.CheckAccountName("name", name), CheckPasted(name))
+}
+
+func checkAreaAndID(a Account) error {
+	invalid := errors.Join(signed.CheckName("area", a.Area), accounts.CheckExternalID("external id", a.ExternalID))
+	return cmp.Or(checkIntact("area", a.Area), checkIntact("external id", a.ExternalID), invalid)
 }
 
 var roundedNumber = lazy.Regexp(`^\d([.,]\d+)?E\+\d\d$`)

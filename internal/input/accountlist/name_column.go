@@ -32,8 +32,8 @@ type nameSurvey struct {
 	name *candidate
 	// logins are the other candidates, the preferred ones first.
 	logins []*candidate
-	// sam is the column sAMAccountName, the short login in an export of Active Directory.
-	sam column
+	// shortLogin is the column sAMAccountName, the short login in an export of Active Directory.
+	shortLogin column
 }
 
 func (t *table) newNameSurvey() (*nameSurvey, error) {
@@ -49,8 +49,8 @@ func (t *table) newNameSurvey() (*nameSurvey, error) {
 		}
 	}
 	slices.SortStableFunc(s.logins, func(a, b *candidate) int { return loginRank(a.column) - loginRank(b.column) })
-	if t.hasColumn(dnTitles) {
-		s.sam = t.firstColumn(samTitles)
+	if t.hasColumn(distinguishedNameTitles) {
+		s.shortLogin = t.firstColumn(shortLoginTitles)
 	}
 	return s, nil
 }
@@ -62,7 +62,7 @@ func (s *nameSurvey) needsRows() bool {
 	if s.name != nil {
 		candidates++
 	}
-	return !s.table.isCertain() || candidates > 1
+	return !s.table.hasNameAndArea() || candidates > 1
 }
 
 // hasLicetTitle reports whether the title is exactly "name", in lower case, as in the lists that licet writes.
@@ -79,9 +79,9 @@ func (s *nameSurvey) observe(r row) {
 	}
 	if s.name != nil {
 		value := extractAddress(r.cell(s.name.column))
-		sam := r.cell(s.sam)
+		shortLogin := r.cell(s.shortLogin)
 		// In Active Directory, a name that is neither the short login nor an address is the person's full name.
-		commonName := sam != "" && !strings.EqualFold(value, sam) && !strings.Contains(value, "@")
+		commonName := shortLogin != "" && !strings.EqualFold(value, shortLogin) && !strings.Contains(value, "@")
 		s.name.count(value, commonName || strings.ContainsFunc(value, suggestsFullName))
 		if surnamePattern().MatchString(value) {
 			s.name.surnames++
@@ -139,7 +139,7 @@ func (s *nameSurvey) chooseColumn() (column, error) {
 
 // nameHasSurnames reports whether the column "name" looks like the surnames of a German or French staff list.
 func (s *nameSurvey) nameHasSurnames() bool {
-	otherFormat := !s.name.hasLicetTitle() && !s.table.isCertain() && !s.name.hasMostlyFullNames()
+	otherFormat := !s.name.hasLicetTitle() && !s.table.hasNameAndArea() && !s.name.hasMostlyFullNames()
 	mostlySurnames := 2*s.name.surnames > s.name.filled
 	return mostlySurnames && (otherFormat || s.table.hasColumn(givenNameTitles))
 }
@@ -149,9 +149,9 @@ func (s *nameSurvey) nameHasSurnames() bool {
 func (s *nameSurvey) prefersNameColumn(login *candidate) (bool, error) {
 	licetTitle := s.name.hasLicetTitle()
 	fullNames := s.name.hasMostlyFullNames()
-	directoryLogin := principalTitles[login.key] || samTitles[login.key]
-	looksLikeExport := !s.table.isCertain() || s.table.hasColumn(dnTitles)
-	nameIsDoubtful := fullNames || !licetTitle || s.sam.number > 0
+	directoryLogin := principalTitles[login.key] || shortLoginTitles[login.key]
+	looksLikeExport := !s.table.hasNameAndArea() || s.table.hasColumn(distinguishedNameTitles)
+	nameIsDoubtful := fullNames || !licetTitle || s.shortLogin.number > 0
 	switch {
 	case directoryLogin && !licetTitle && looksLikeExport:
 		return false, nil // a directory has full names in "name", even if none has a space yet
@@ -172,7 +172,7 @@ func (s *nameSurvey) chooseFallback() (column, error) {
 	if best == nil {
 		best = slices.MaxFunc(s.logins, func(a, b *candidate) int { return a.filled - b.filled })
 	}
-	if best.hasMostlyFullNames() && !s.table.isCertain() && !best.hasLicetTitle() {
+	if best.hasMostlyFullNames() && !s.table.hasNameAndArea() && !best.hasLicetTitle() {
 		return column{}, faultf(s.table.line, "the column %v has people's full names, and no column has logins: "+
 			"export the logins too, or choose a column with %s",
 			best, s.table.options.displayName(OptionName))

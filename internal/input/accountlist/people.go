@@ -34,7 +34,8 @@ func readPeople(read func([]byte, Options) (*List, error), file []byte, o Option
 	return people, append(notes, list.Notes...), nil
 }
 
-// FindUnlikelyLogin returns the first name that is more likely a full name, or a guest's name in Entra ID, than a login.
+// FindUnlikelyLogin returns the first name that is more likely a full name, or a guest's name in Entra ID, than a
+// login.
 func FindUnlikelyLogin(people []string) string {
 	for _, name := range people {
 		if strings.Contains(name, " ") || isGuest(name) {

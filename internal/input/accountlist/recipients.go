@@ -129,8 +129,8 @@ func noAddressError(name string) error {
 	return fmt.Errorf("%.80q has no address: write the person's address or login on a line of its own", name)
 }
 
-// ParseEntry returns the people that one entry of a list in JSON or YAML stands for: itself, or the addresses of a mail's
-// recipients. Logins between commas are refused, as they may be a row of a table.
+// ParseEntry returns the people that one entry of a list in JSON or YAML stands for: itself, or the addresses of a
+// mail's recipients. Logins between commas are refused, as they may be a row of a table.
 func ParseEntry(entry string) ([]string, error) {
 	if people, err := Recipients(entry); err == nil && allAddresses(people) {
 		return people, nil

@@ -56,6 +56,8 @@ const (
 	stateInactive
 )
 
+func (s accountState) isBlocked() bool { return s == stateEnded || s == stateInactive }
+
 // maxStateBytes is longer than any word for a state, in bytes.
 const maxStateBytes = 60
 
@@ -156,7 +158,7 @@ func (t *table) rowState(r row) (state accountState, err error) {
 		state = max(state, columnState)
 	}
 	switch {
-	case state == stateEnded, state == stateInactive: // no other column could change the result
+	case state.isBlocked(): // an empty or unknown column would not make the account active
 	case !hasFlagColumn:
 		err = t.checkOtherColumns(r)
 	case !hasFlagValue && emptyColumn.number > 0:

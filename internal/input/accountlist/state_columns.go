@@ -37,9 +37,9 @@ func (c stateColumn) isLock() bool { return c.key == "locked" || c.key == "isloc
 
 // planStates chooses the columns that say whether an account is active. Columns with vague titles are used only if
 // there is no clear one: next to "Enabled", "Mailbox status" is about something else.
-func (t *table) planStates() (s columnSurvey, err error) {
+func (t *table) planStates() (survey columnSurvey, err error) {
 	if t.options.State != "" {
-		return s, t.useStateOption()
+		return survey, t.useStateOption()
 	}
 	for _, c := range t.columns {
 		kind, aboutState := classifyTitle(c)
@@ -47,7 +47,7 @@ func (t *table) planStates() (s columnSurvey, err error) {
 		mayBeOutdated := kind == kindEndDate && t.hasColumn(rehireTitles)
 		if aboutState && !mayBeOutdated {
 			if duplicates := t.columnsWithKey(c.key); len(duplicates) > 1 && !t.options.namesOnly {
-				return s, t.duplicateColumnError(duplicates, t.options.displayName(OptionState))
+				return survey, t.duplicateColumnError(duplicates, t.options.displayName(OptionState))
 			}
 			t.states = append(t.states, t.newStateColumn(c))
 		}
@@ -58,7 +58,7 @@ func (t *table) planStates() (s columnSurvey, err error) {
 // dropVagueStates drops the columns with unclear titles if another one certainly has the state. A "doubtful" title,
 // such as "State", may also be part of a postal address. The returned survey decides about such columns by their
 // values.
-func (t *table) dropVagueStates() (s columnSurvey) {
+func (t *table) dropVagueStates() (survey columnSurvey) {
 	certain := slices.ContainsFunc(t.states, func(c stateColumn) bool {
 		return c.kind != kindUnclear && !c.kind.holdsTimes() && !doubtfulTitles[c.key] && !c.isLock()
 	})
@@ -69,11 +69,11 @@ func (t *table) dropVagueStates() (s columnSurvey) {
 		})
 	}
 	doubtful := slices.DeleteFunc(slices.Clone(t.states), func(c stateColumn) bool { return !doubtfulTitles[c.key] })
-	mayHaveAddresses := t.hasColumn(postalTitles) || t.hasColumn(principalTitles) || t.hasColumn(samTitles)
+	mayHaveAddresses := t.hasColumn(postalTitles) || t.hasColumn(principalTitles) || t.hasColumn(shortLoginTitles)
 	if len(doubtful) > 0 && (certain || mayHaveAddresses) {
-		s = t.planDoubtful(doubtful, certain)
+		survey = t.planDoubtful(doubtful, certain)
 	}
-	return s
+	return survey
 }
 
 // planDoubtful returns a survey that drops each doubtful column from t.states, unless one of its values is an account's
@@ -90,10 +90,12 @@ func (t *table) planDoubtful(doubtful []stateColumn, besideCertain bool) columnS
 			// A column stops being doubtful at its first value that is a state.
 			doubtful = slices.DeleteFunc(doubtful, func(c stateColumn) bool {
 				cell := r.cell(c.column)
-				_, isState := c.parseCell(cell)
+				if _, isState := c.parseCell(cell); !isState {
+					return false
+				}
 				// NE is Nebraska, and not the Czech for no.
 				isRegionCode := len(cell) == 2 && cell == strings.ToUpper(cell)
-				return isState && !isRegionCode
+				return !isRegionCode
 			})
 		},
 		decide: func() error {

@@ -58,8 +58,9 @@ type table struct {
 	width int
 	// windows1252 is set if the file was decoded as Windows-1252.
 	windows1252 bool
-	// csvde is set if the file may come from Active Directory's csvde, which writes some values in hexadecimal.
-	csvde bool
+	// mayHaveHexCells is set if the file may come from Active Directory's csvde, which writes some values in
+	// hexadecimal.
+	mayHaveHexCells bool
 	// sheet is the name of a workbook's sheet.
 	sheet string
 	// hiddenRows counts the rows that the sheet hides.
@@ -126,7 +127,7 @@ func (t *table) isMisplacedAccount(r row) bool {
 	switch {
 	case name == "" || strings.HasPrefix(trim(r.cells[0]), "#"):
 		return false
-	case t.isCertain():
+	case t.hasNameAndArea():
 		return r.cell(t.columnsWithKey("area")[0]) != ""
 	case strings.Contains(name, "@") && !strings.Contains(name, " "):
 		return true

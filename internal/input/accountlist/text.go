@@ -34,7 +34,7 @@ func openText(text string, o Options) (*table, error) {
 	rest := text
 	afterName := false // an earlier line had a single word, which is probably a login
 	tried := 0
-	for line := 1; tried < headerSearchLines && rest != "" && !t.isCertain(); line++ {
+	for line := 1; tried < headerSearchLines && rest != "" && !t.hasNameAndArea(); line++ {
 		above := text[:len(text)-len(rest)]
 		fromLine := rest
 		current, below, _ := strings.Cut(rest, "\n")

@@ -107,11 +107,11 @@ var (
 		userprincipalname upn userlogonname benutzerprinzipalname nomdutilisateurprincipal
 		nomprincipaldelutilisateur nombreprincipaldeusuario nombreprincipaldelusuario nomeentitàutente
 		nomeprincipaldousuário`)
-	samTitles = wordSet(`samaccountname prewindows2000logonname`)
+	shortLoginTitles = wordSet(`samaccountname prewindows2000logonname`)
 	// loginTitles are the columns that people log in with, the preferred ones first.
 	loginTitles = []map[string]bool{
 		principalTitles,
-		samTitles,
+		shortLoginTitles,
 		wordSet(`
 			login loginname logon logonname username oktausername userlogin accountname benutzername anmeldename
 			identifiant nomdutilisateur`),
@@ -184,7 +184,7 @@ var (
 	postalTitles = wordSet(`
 		city country countryregion countryorregion postalcode postcode zip zipcode street streetaddress address`)
 
-	dnTitles = wordSet(`distinguishedname dn`)
+	distinguishedNameTitles = wordSet(`distinguishedname dn`)
 	// nonPersonClasses are the classes of directory objects other than people, including their names in Active
 	// Directory's console.
 	nonPersonClasses = wordSet(`

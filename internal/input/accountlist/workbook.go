@@ -50,27 +50,27 @@ func openWorkbook(file []byte, o Options) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &workbookReader{archive: a}
-	sheets, err := b.listSheets()
-	if err := cmp.Or(err, b.readSharedStrings(), b.readStyles()); err != nil {
+	book := &workbookReader{archive: a}
+	sheets, err := book.listSheets()
+	if err := cmp.Or(err, book.readSharedStrings(), book.readStyles()); err != nil {
 		return nil, err
 	}
 	if o.Sheet != "" {
-		i := slices.IndexFunc(sheets, func(s sheet) bool { return strings.EqualFold(s.name, o.Sheet) })
+		i := slices.IndexFunc(sheets, func(chosen sheet) bool { return strings.EqualFold(chosen.name, o.Sheet) })
 		if i < 0 {
 			return nil, faultf(0, "%s is %.40q, but the workbook has the sheets %s",
 				o.displayName(OptionSheet), o.Sheet, joinWithAnd(sheets))
 		}
 		sheets = sheets[i : i+1]
 	}
-	s, err := b.chooseSheet(sheets, o)
+	chosen, err := book.chooseSheet(sheets, o)
 	if err != nil {
 		return nil, err
 	}
-	t := &table{header: s.header, options: o, sheet: s.name, epoch: b.epoch, noHeaderErr: noSheetError(o)}
+	t := &table{header: chosen.header, options: o, sheet: chosen.name, epoch: book.epoch, noHeaderErr: noSheetError(o)}
 	t.rows = func(visit func(row) error) (err error) {
-		b.remaining = b.limit // each pass over the rows may unpack the full limit of bytes
-		t.hiddenRows, err = b.eachRow(s.part, func(r row) error {
+		book.remaining = book.limit // each pass over the rows may unpack the full limit of bytes
+		t.hiddenRows, err = book.eachRow(chosen.part, func(r row) error {
 			if r.line == t.header.line {
 				return nil
 			}
@@ -82,11 +82,11 @@ func openWorkbook(file []byte, o Options) (*table, error) {
 }
 
 // chooseSheet finds the sheet with the list. It prefers visible sheets, and then sheets with an area column.
-func (b *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error) {
+func (book *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error) {
 	var candidates, nonEmpty []sheet
 	bestRank := 0
 	for _, s := range sheets {
-		h, err := b.findHeader(&s, o)
+		h, err := book.findHeader(&s, o)
 		if err != nil {
 			return s, err
 		}
@@ -97,7 +97,7 @@ func (b *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error) {
 			continue
 		}
 		rank := 1
-		if h.isCertain() {
+		if h.hasNameAndArea() {
 			rank++
 		}
 		if !s.hidden {
@@ -132,15 +132,15 @@ func noSheetError(o Options) error {
 var errStopReading = errors.New("no more rows are needed")
 
 // findHeader returns the most likely header among a sheet's first rows, or nil. It also sets s.hasRows.
-func (b *workbookReader) findHeader(s *sheet, o Options) (best *header, err error) {
+func (book *workbookReader) findHeader(s *sheet, o Options) (best *header, err error) {
 	seen := 0
-	_, err = b.eachRow(s.part, func(r row) error {
+	_, err = book.eachRow(s.part, func(r row) error {
 		s.hasRows = true
 		if h := parseHeader(r, o); h.outranks(best) {
 			best = h
 		}
 		seen++
-		if seen == headerSearchLines || best.isCertain() {
+		if seen == headerSearchLines || best.hasNameAndArea() {
 			return errStopReading
 		}
 		return nil
@@ -152,9 +152,9 @@ func (b *workbookReader) findHeader(s *sheet, o Options) (best *header, err erro
 }
 
 // listSheets lists the worksheets, with the names that the workbook gives them.
-func (b *workbookReader) listSheets() ([]sheet, error) {
+func (book *workbookReader) listSheets() ([]sheet, error) {
 	var sheets []sheet
-	for _, part := range slices.Sorted(maps.Keys(b.parts)) {
+	for _, part := range slices.Sorted(maps.Keys(book.parts)) {
 		if path.Base(path.Dir(part)) == "worksheets" && path.Ext(part) == ".xml" {
 			sheets = append(sheets, sheet{part: part})
 		}
@@ -162,18 +162,18 @@ func (b *workbookReader) listSheets() ([]sheet, error) {
 	if len(sheets) > maxSheets {
 		return nil, faultf(0, "the workbook has more than %d sheets: save its list as CSV UTF-8", maxSheets)
 	}
-	return sheets, b.readSheetProperties(sheets)
+	return sheets, book.readSheetProperties(sheets)
 }
 
 // readSheetProperties sets the name and visibility of each sheet, and the workbook's epoch.
-func (b *workbookReader) readSheetProperties(sheets []sheet) error {
+func (book *workbookReader) readSheetProperties(sheets []sheet) error {
 	byFile := map[string]*sheet{}
 	byID := map[string]*sheet{}
 	for i, s := range sheets {
 		byFile[path.Base(s.part)] = &sheets[i]
 	}
 	// The workbook refers to sheets by id, and its relationships file maps each id to a sheet's file.
-	err := b.parsePart("xl/_rels/workbook.xml.rels", xmlHandler{start: func(e xml.StartElement) error {
+	err := book.parsePart("xl/_rels/workbook.xml.rels", xmlHandler{start: func(e xml.StartElement) error {
 		id := attribute(e, "Id")
 		target := normalisePartName(attribute(e, "Target"))
 		s := byFile[path.Base(target)]
@@ -186,9 +186,9 @@ func (b *workbookReader) readSheetProperties(sheets []sheet) error {
 	if err != nil {
 		return err
 	}
-	return b.parsePart("xl/workbook.xml", xmlHandler{start: func(e xml.StartElement) error {
+	return book.parsePart("xl/workbook.xml", xmlHandler{start: func(e xml.StartElement) error {
 		if system := attribute(e, "date1904"); system == "1" || system == "true" {
-			b.epoch = macEpoch
+			book.epoch = macEpoch
 		}
 		s := byID[attribute(e, "id")]
 		name := attribute(e, "name")
@@ -201,10 +201,10 @@ func (b *workbookReader) readSheetProperties(sheets []sheet) error {
 }
 
 // readSharedStrings reads the table of strings, each of which is an <si> element.
-func (b *workbookReader) readSharedStrings() error {
+func (book *workbookReader) readSharedStrings() error {
 	var text cellText
 	size := 0
-	return b.parsePart("xl/sharedStrings.xml", xmlHandler{
+	return book.parsePart("xl/sharedStrings.xml", xmlHandler{
 		start: func(e xml.StartElement) error {
 			text.start(e.Name.Local)
 			return nil
@@ -220,28 +220,28 @@ func (b *workbookReader) readSharedStrings() error {
 			if size > maxShared {
 				return faultf(0, "the workbook has more than %d MiB of text: save its list as CSV UTF-8", maxShared>>20)
 			}
-			b.sharedStrings = append(b.sharedStrings, value)
+			book.sharedStrings = append(book.sharedStrings, value)
 			return nil
 		},
 	})
 }
 
 // readStyles reads the number format of each cell style (<xf>), which is built in or defined by a <numFmt>.
-func (b *workbookReader) readStyles() error {
+func (book *workbookReader) readStyles() error {
 	formats := map[int]*numberFormat{}
 	section := ""
-	return b.parsePart("xl/styles.xml", xmlHandler{
+	return book.parsePart("xl/styles.xml", xmlHandler{
 		start: func(e xml.StartElement) error {
 			id, _ := strconv.Atoi(attribute(e, "numFmtId")) // 0 is General
 			switch name := e.Name.Local; {
 			case name == "numFmts", name == "cellXfs":
 				section = name
-			case len(formats) > maxStyles, len(b.styles) > maxStyles:
+			case len(formats) > maxStyles, len(book.styles) > maxStyles:
 				return damagedError(fmt.Errorf("it has more than %d formats", maxStyles))
 			case name == "numFmt" && section == "numFmts":
 				formats[id] = parseFormat(attribute(e, "formatCode"))
 			case name == "xf" && section == "cellXfs":
-				b.styles = append(b.styles, cmp.Or(formats[id], builtInFormat(id)))
+				book.styles = append(book.styles, cmp.Or(formats[id], builtInFormat(id)))
 			}
 			return nil
 		},

@@ -77,16 +77,16 @@ type sheetReader struct {
 	rowHidden bool
 
 	// The cell that is being read.
-	columnIndex            int
-	reference, kind, style string
-	hasFormula, hasValue   bool
-	text                   cellText
+	columnIndex                int
+	reference, cellType, style string
+	hasFormula, hasValue       bool
+	text                       cellText
 }
 
 // eachRow visits the rows that have something in them, and returns how many of them are hidden.
-func (b *workbookReader) eachRow(part string, visit func(row) error) (hidden int, err error) {
-	s := &sheetReader{workbookReader: b, visit: visit}
-	err = b.parsePart(part, xmlHandler{s.startElement, s.text.add, s.endElement})
+func (book *workbookReader) eachRow(part string, visit func(row) error) (hidden int, err error) {
+	s := &sheetReader{workbookReader: book, visit: visit}
+	err = book.parsePart(part, xmlHandler{s.startElement, s.text.add, s.endElement})
 	return s.hidden, err
 }
 
@@ -103,7 +103,7 @@ func (s *sheetReader) startElement(e xml.StartElement) error {
 		s.rowHidden, _ = strconv.ParseBool(cmp.Or(attribute(e, "hidden"), "0")) // shown, unless it says otherwise
 	case "c":
 		s.reference = attribute(e, "r")
-		s.kind = attribute(e, "t")
+		s.cellType = attribute(e, "t")
 		s.style = attribute(e, "s")
 		s.hasFormula = false
 		s.hasValue = false
@@ -161,14 +161,14 @@ func (s *sheetReader) cellFormat() *numberFormat {
 func (s *sheetReader) renderCell(stored string) (string, error) {
 	format := s.cellFormat()
 	if stored == "" {
-		resultIsEmptyText := s.hasValue && s.kind == "str"
+		resultIsEmptyText := s.hasValue && s.cellType == "str"
 		if s.hasFormula && !resultIsEmptyText {
 			return unreadableCell("",
 				"the cell has a formula without a result: open the workbook, and save it again"), nil
 		}
 		return "", nil
 	}
-	switch s.kind {
+	switch s.cellType {
 	case "s": // the index of a shared string
 		n, err := strconv.Atoi(stored)
 		if err != nil || n < 0 || n >= len(s.sharedStrings) {

@@ -10,8 +10,8 @@ func Trim(pasted string) string {
 	return strings.TrimFunc(pasted, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
 }
 
-// NormaliseSpaces replaces tabs and typographic spaces with plain spaces, and drops invisible characters such as soft hyphens.
-// It keeps line endings, and returns invalid UTF-8 unchanged.
+// NormaliseSpaces replaces tabs and typographic spaces with plain spaces, and drops invisible characters such as soft
+// hyphens. It keeps line endings, and returns invalid UTF-8 unchanged.
 func NormaliseSpaces(pasted string) string {
 	if strings.ToValidUTF8(pasted, "") != pasted {
 		return pasted

@@ -41,13 +41,13 @@ func checkBounds(tokens token.Tokens) *Fault {
 	var brackets, documents int
 	var estimate pathEstimate
 	// open counts the keys of each open mapping or list, by the column in which it begins.
-	open := map[int]int{}
+	keysByColumn := map[int]int{}
 	// enter closes everything that is indented further than column, adds keys to the mapping at column, and returns
 	// that mapping's number of keys.
 	enter := func(column, keys int) int {
-		maps.DeleteFunc(open, func(inner, _ int) bool { return inner > column })
-		open[column] += keys
-		return open[column]
+		maps.DeleteFunc(keysByColumn, func(inner, _ int) bool { return inner > column })
+		keysByColumn[column] += keys
+		return keysByColumn[column]
 	}
 	for _, t := range tokens {
 		var keys, keyBytes int
@@ -71,7 +71,7 @@ func checkBounds(tokens token.Tokens) *Fault {
 				keys = enter(t.Prev.Position.Column, 1)
 			}
 		}
-		depth := brackets + len(open)
+		depth := brackets + len(keysByColumn)
 		if text := describeExceededLimit(depth, keys, keyBytes, documents); text != "" {
 			return &Fault{t.Position.Line, text}
 		}

@@ -57,43 +57,43 @@ type Pair struct {
 
 // convertNode converts the YAML library's syntax tree to a Node.
 func convertNode(source ast.Node) *Node {
-	n := &Node{Kind: Reference, Line: lineOf(source), Text: source.GetToken().Value}
+	node := &Node{Kind: Reference, Line: lineOf(source), Text: source.GetToken().Value}
 	switch x := source.(type) {
 	case *ast.NullNode:
-		n.Kind = Nothing
+		node.Kind = Nothing
 	case *ast.StringNode:
-		n.Kind = Text
-		n.Text = x.Value
+		node.Kind = Text
+		node.Text = x.Value
 		if x.Token.Type == token.StringType {
 			// The library drops a tab between two words.
 			if written := strings.TrimSpace(x.Token.Origin); strings.ReplaceAll(written, "\t", "") == x.Value {
-				n.Text = strings.ReplaceAll(written, "\t", " ")
+				node.Text = strings.ReplaceAll(written, "\t", " ")
 			}
-			n.trimSpaces()
+			node.trimSpaces()
 		}
 	case *ast.LiteralNode:
-		n.Kind = Text
-		n.Text = x.Value.Value
+		node.Kind = Text
+		node.Text = x.Value.Value
 	case *ast.IntegerNode:
-		n.Kind = Integer
+		node.Kind = Integer
 	case *ast.FloatNode, *ast.InfinityNode, *ast.NanNode:
-		n.Kind = Fraction
+		node.Kind = Fraction
 	case *ast.BoolNode:
-		n.Kind = Bool
+		node.Kind = Bool
 	case *ast.MergeKeyNode:
-		n.Kind = Merge
+		node.Kind = Merge
 	case *ast.SequenceNode:
-		n.Kind = List
-		n.Text = ""
+		node.Kind = List
+		node.Text = ""
 		for _, item := range x.Values {
-			n.Items = append(n.Items, convertNode(item))
+			node.Items = append(node.Items, convertNode(item))
 		}
 	case ast.MapNode:
-		n.Kind = Mapping
-		n.Text = ""
-		n.Pairs = convertPairs(x)
+		node.Kind = Mapping
+		node.Text = ""
+		node.Pairs = convertPairs(x)
 	}
-	return n
+	return node
 }
 
 func convertPairs(m ast.MapNode) (pairs []Pair) {

@@ -81,10 +81,10 @@ func syntaxFault(err error, lines [][]byte) *Fault {
 	if !errors.As(err, &yamlErr) || yamlErr.GetToken() == nil || yamlErr.GetToken().Position == nil {
 		return &Fault{0, fmt.Sprintf("invalid YAML: %.200q", err)}
 	}
-	n := yamlErr.GetToken().Position.Line
+	lineNumber := yamlErr.GetToken().Position.Line
 	var line string
-	if 0 < n && n <= len(lines) {
-		line = string(lines[n-1])
+	if 0 < lineNumber && lineNumber <= len(lines) {
+		line = string(lines[lineNumber-1])
 	}
 	message := strings.ReplaceAll(strings.TrimSpace(yamlErr.GetMessage()), "\t", `\t`)
 	switch {
@@ -93,5 +93,5 @@ func syntaxFault(err error, lines [][]byte) *Fault {
 	case strings.HasPrefix(message, "mapping value is not allowed") && strings.Count(line+" ", ": ") > 1:
 		message = "the line has a second colon; put quotes around a value that contains a colon"
 	}
-	return &Fault{n, "invalid YAML: " + message}
+	return &Fault{lineNumber, "invalid YAML: " + message}
 }

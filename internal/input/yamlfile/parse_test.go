@@ -36,7 +36,9 @@ func TestScalarsStayAsWritten(t *testing.T) {
 		text        string
 		line, first int
 	}{{Integer, "010", 1, 0}, {Text, "c\u00a0d", 3, 0}, {Text, " e\u00a0", 4, 0}, {Text, "1.0", 5, 1}} {
-		if p := root.Pairs[i]; p.Value.Kind != want.kind || p.Value.Text != want.text || p.Key.Line != want.line || p.FirstLine != want.first {
+		p := root.Pairs[i]
+		if p.Value.Kind != want.kind || p.Value.Text != want.text ||
+			p.Key.Line != want.line || p.FirstLine != want.first {
 			t.Errorf("%+v, first in %d; want %+v", p.Value, p.FirstLine, want)
 		}
 	}

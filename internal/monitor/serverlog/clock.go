@@ -26,8 +26,8 @@ type clock struct {
 	second int
 	// dated is true once a line has had a full date.
 	dated bool
-	// unconfirmed is the index of the first entry since the last full date.
-	unconfirmed int
+	// firstUnconfirmed is the index of the first entry since the last full date.
+	firstUnconfirmed int
 	// yearless is true if the dates have no year. today then counts in the provisional calendar.
 	yearless bool
 }
@@ -81,7 +81,7 @@ func (c *clock) confirmDate(today int64) {
 	}
 	c.today = today
 	c.dated = true
-	c.unconfirmed = len(c.entries)
+	c.firstUnconfirmed = len(c.entries)
 }
 
 // longestPause returns the index of the entry that follows the longest pause since the last full date. It returns
@@ -90,7 +90,7 @@ func (c *clock) longestPause() int {
 	found := len(c.entries)
 	longest := int64(-1)
 	next := c.now()
-	for i := len(c.entries) - 1; i >= max(c.unconfirmed-1, 0); i-- {
+	for i := len(c.entries) - 1; i >= max(c.firstUnconfirmed-1, 0); i-- {
 		pause := next - c.entries[i].At
 		if pause < -minute {
 			pause += day // the time went back, so assume an uncounted midnight

@@ -79,8 +79,8 @@ func (p position) belongsTo(head fileHead) bool {
 	}
 	// Release 0.5.0 hashed the hole too.
 	withHole := append(make([]byte, min(head.hole, headBytes)), head.text...)
-	earlier := fileHead{text: withHole[:min(len(withHole), headBytes)]}
-	return positionIn(head, p.Offset) == p || positionIn(earlier, p.Offset) == p
+	legacyHead := fileHead{text: withHole[:min(len(withHole), headBytes)]}
+	return positionIn(head, p.Offset) == p || positionIn(legacyHead, p.Offset) == p
 }
 
 // offsetIn returns how far a file has been read, or 0 if the cursor doesn't know it.

@@ -8,9 +8,9 @@ import (
 type debugParser struct {
 	clock
 	names *Names
-	// recognised counts the lines that begin like those of a debug log. rlm is true if they are in RLM's format.
-	recognised int
-	rlm        bool
+	// recognisedLines counts the lines that begin like those of a debug log. rlm is true if they are in RLM's format.
+	recognisedLines int
+	rlm             bool
 	// hasTimestamps is true if the file has one of FlexNet's six-hourly TIMESTAMP lines.
 	hasTimestamps bool
 	// pendingDenial is 1 plus the index of an RLM denial whose reason comes in the next line, or 0.
@@ -20,14 +20,14 @@ type debugParser struct {
 	suites       map[Feature]map[string]bool
 	currentSuite Feature
 	// announcements counts FlexNet's start-up banners and "Rereading license" lines. listedAfter has, for each daemon,
-	// the value of that count at the daemon's last "Server started on" line. See startsDaemon.
+	// the value of that count at the daemon's last "Server started on" line. See trackDaemonStart.
 	announcements int
 	listedAfter   map[uint32]int
 }
 
 // matchesFormat reports whether a line has the same format as the file's earlier lines.
 func (p *debugParser) matchesFormat(l line) bool {
-	if p.recognised == 0 {
+	if p.recognisedLines == 0 {
 		return true
 	}
 	if l.rlm != p.rlm {
@@ -44,7 +44,7 @@ func (p *debugParser) parseLine(raw string) bool {
 	if !ok || !p.matchesFormat(l) {
 		return raw == "" || strings.HasPrefix(raw, "Shut down FlexNet ")
 	}
-	p.recognised++
+	p.recognisedLines++
 	p.rlm = l.rlm
 	if p.pendingDenial > 0 && strings.Contains(raw, "All licenses in use") {
 		p.entries[p.pendingDenial-1].Kind = NoSeat
@@ -70,27 +70,27 @@ func (p *debugParser) parseOther(l line) {
 	}
 	p.hasTimestamps = p.hasTimestamps || strings.HasPrefix(l.text, "TIMESTAMP ")
 	p.parseComponents(l)
-	e := Entry{At: p.advance(l.date, l.second)}
+	entry := Entry{At: p.advance(l.date, l.second)}
 	var feature string
 	if m := reservation().FindStringSubmatch(l.text); m != nil && len(l.text) <= maxName {
-		e.Kind = Reserved
+		entry.Kind = Reserved
 		seats, name, reservedFor := m[1], m[2], m[3]
 		feature = name
-		e.Seats = max(parseSeats(seats), 1)
-		e.Holder = p.names.holderIndex(reservedFor, "")
-	} else if p.startsDaemon(l) {
-		e.Kind = Started
-	} else if n := len(p.entries); n > 0 && p.entries[n-1].At == e.At {
+		entry.Seats = max(parseSeats(seats), 1)
+		entry.Holder = p.names.holderIndex(reservedFor, "")
+	} else if p.trackDaemonStart(l) {
+		entry.Kind = Started
+	} else if n := len(p.entries); n > 0 && p.entries[n-1].At == entry.At {
 		return // the previous entry already shows that the server was running at this time
 	}
-	e.Feature = p.names.featureIndex(l.daemon, feature)
-	p.entries = append(p.entries, e)
+	entry.Feature = p.names.featureIndex(l.daemon, feature)
+	p.entries = append(p.entries, entry)
 }
 
-// startsDaemon updates the count of announcements, and reports whether a line is the first sign of a vendor daemon's
-// start. FlexNet's "Server started on" counts only if no announcement preceded it: after a banner, the start is already
-// recorded, and after rereading the license file, the daemon has not restarted.
-func (p *debugParser) startsDaemon(l line) bool {
+// trackDaemonStart updates the count of announcements, and reports whether a line is the first sign of a vendor
+// daemon's start. FlexNet's "Server started on" counts only if no announcement preceded it: after a banner, the start
+// is already recorded, and after rereading the license file, the daemon has not restarted.
+func (p *debugParser) trackDaemonStart(l line) bool {
 	isBanner := banner().MatchString(l.text)
 	if isBanner || strings.HasPrefix(l.text, "Rereading license") {
 		p.announcements++

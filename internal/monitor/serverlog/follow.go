@@ -111,11 +111,11 @@ func (u *Update) CursorBefore(index int) string {
 	}
 	c := u.before
 	c.Daemons = u.after.Daemons
-	for _, x := range u.segments {
-		if index < x.endIndex {
-			return c.withOffset(x.head, u.lineOffsets[index]).String()
+	for _, part := range u.segments {
+		if index < part.endIndex {
+			return c.withOffset(part.head, u.lineOffsets[index]).String()
 		}
-		c = c.withOffset(x.head, x.endOffset)
+		c = c.withOffset(part.head, part.endOffset)
 	}
 	return c.String()
 }
@@ -127,9 +127,9 @@ func matchingFiles(patterns []string) (files []logFile, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", pattern, err)
 		}
-		longer, _ := filepath.Glob(pattern + "?*") // the pattern is valid
+		withSuffix, _ := filepath.Glob(pattern + "?*") // the pattern is valid
 		found := false
-		for i, name := range slices.Concat(matching, longer) {
+		for i, name := range slices.Concat(matching, withSuffix) {
 			info, err := os.Stat(name)
 			if err != nil || !info.Mode().IsRegular() {
 				continue
@@ -222,16 +222,16 @@ func (u *Update) readFrom(f logFile, file *os.File, head fileHead, start int64) 
 
 // parse adds the entries in content, which begins at the file offset start, and advances the cursor.
 func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64) error {
-	p := &debugParser{names: &u.Names, listedAfter: map[uint32]int{}}
+	parser := &debugParser{names: &u.Names, listedAfter: map[uint32]int{}}
 	end := start
 	lines := 0
-	var starts []int64
+	var lineOffsets []int64
 	err := eachLine(content, false, func(raw string, read int64) error {
-		if !p.parseLine(raw) && !u.First {
+		if !parser.parseLine(raw) && !u.First {
 			u.Unreadable.add(f.name, "at byte", end, raw)
 		}
-		if len(p.entries) > len(starts) {
-			starts = append(starts, end)
+		if len(parser.entries) > len(lineOffsets) {
+			lineOffsets = append(lineOffsets, end)
 		}
 		end = start + read
 		lines++
@@ -240,21 +240,21 @@ func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64)
 	if err != nil {
 		return err
 	}
-	if u.First && lines > 0 && p.recognised == 0 {
+	if u.First && lines > 0 && parser.recognisedLines == 0 {
 		firstLine, _, _ := bytes.Cut(head.text, []byte("\n"))
 		return notALogError(f.name, string(bytes.TrimSpace(firstLine)))
 	}
-	for _, e := range p.entries {
+	for _, e := range parser.entries {
 		if e.Kind == Out {
 			u.after.addDaemon(u.Features[e.Feature].Daemon)
 		}
 	}
 	u.after = u.after.withOffset(head, end)
-	if !u.First && len(p.entries) > 0 {
-		p.finish(f.written)
-		u.assignTimes(p.entries, f.written)
-		u.Entries = append(u.Entries, p.entries...)
-		u.lineOffsets = append(u.lineOffsets, starts...)
+	if !u.First && len(parser.entries) > 0 {
+		parser.finish(f.written)
+		u.assignTimes(parser.entries, f.written)
+		u.Entries = append(u.Entries, parser.entries...)
+		u.lineOffsets = append(u.lineOffsets, lineOffsets...)
 	}
 	u.segments = append(u.segments, segment{head, end, len(u.Entries)})
 	return nil

@@ -96,16 +96,16 @@ func (l *Log) effectiveLines(at time.Time) []licenseLine {
 		return cmp.Or(cmp.Compare(b.version, a.version), b.issued.Compare(a.issued))
 	})
 	var kept []licenseLine
-	taken := map[Feature]bool{}
+	hasFeatureLine := map[Feature]bool{}
 	for _, line := range lines {
 		f := line.Folded()
 		exclusive := line.keyword == "FEATURE" && !line.hasExpired(at)
-		duplicate := exclusive && taken[f]
+		duplicate := exclusive && hasFeatureLine[f]
 		current := max(line.issued.Unix(), 0) >= superseded[f]
 		grantsSeats := line.seats > 0 && current && !duplicate
 		if line.keyword == "PACKAGE" || grantsSeats {
 			kept = append(kept, line)
-			taken[f] = taken[f] || exclusive
+			hasFeatureLine[f] = hasFeatureLine[f] || exclusive
 		}
 	}
 	return kept
@@ -114,17 +114,17 @@ func (l *Log) effectiveLines(at time.Time) []licenseLine {
 // startedLines leaves out the licenses that start after a time. The license file may be newer than the log, so if all
 // of a feature's unexpired licenses start later, the earliest of them are kept.
 func (l *Log) startedLines(at time.Time) []licenseLine {
-	first := map[Feature]time.Time{}
+	earliestStart := map[Feature]time.Time{}
 	for _, line := range l.licenseLines {
 		if line.seats == 0 || line.hasExpired(at) {
 			continue
 		}
-		if start, found := first[line.Folded()]; !found || line.start.Before(start) {
-			first[line.Folded()] = line.start
+		if start, found := earliestStart[line.Folded()]; !found || line.start.Before(start) {
+			earliestStart[line.Folded()] = line.start
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(l.licenseLines), func(line licenseLine) bool {
-		return line.start.After(at) && line.start.After(first[line.Folded()])
+		return line.start.After(at) && line.start.After(earliestStart[line.Folded()])
 	})
 }
 

@@ -174,15 +174,15 @@ func (l *line) readRequest(text string) (r request, ok bool) {
 		text = rest
 	}
 	r.feature, text = l.cutFeature(text)
-	at := strings.IndexByte(text, '@')
-	if at < 0 || strings.Contains(r.feature, "@") {
+	firstAtSign := strings.IndexByte(text, '@')
+	if firstAtSign < 0 || strings.Contains(r.feature, "@") {
 		return r, false
 	}
 	// A user name can contain spaces and an @, but a host name can't. So the host follows the last @ of this word.
-	host, tail, _ := strings.Cut(text[at:], " ")
-	last := strings.LastIndexByte(host, '@')
-	r.user = strings.TrimSpace(text[:at+last])
-	r.host = host[last+1:]
+	host, tail, _ := strings.Cut(text[firstAtSign:], " ")
+	lastAtSign := strings.LastIndexByte(host, '@')
+	r.user = strings.TrimSpace(text[:firstAtSign+lastAtSign])
+	r.host = host[lastAtSign+1:]
 	if seats := seatsIn(tail); seats > 0 {
 		r.seats = seats
 	}

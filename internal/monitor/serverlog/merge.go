@@ -153,24 +153,24 @@ func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 		source uint16
 	}
 	lastRequest := map[string]Entry{}
-	standby := map[server]Entry{}
+	postponedStarts := map[server]Entry{}
 	list := entries[:0]
 	for _, e := range entries {
-		from := server{features[e.Feature].Daemon, e.source}
-		last, served := lastRequest[from.daemon]
+		origin := server{features[e.Feature].Daemon, e.source}
+		last, served := lastRequest[origin.daemon]
 		isActiveServer := served && last.source == e.source
 		if e.Kind == Started && !isActiveServer {
-			standby[from] = e
+			postponedStarts[origin] = e
 			continue
 		}
 		if e.Kind.isRequest() {
 			// If another source had a request in the same second, this log is a copy of it, and no server took over.
-			if start, waiting := standby[from]; waiting && last.At < e.At {
+			if start, waiting := postponedStarts[origin]; waiting && last.At < e.At {
 				start.At = e.At
 				list = append(list, start)
 			}
-			delete(standby, from)
-			lastRequest[from.daemon] = e
+			delete(postponedStarts, origin)
+			lastRequest[origin.daemon] = e
 		}
 		list = append(list, e)
 	}
@@ -190,9 +190,9 @@ func withoutRepeats(entries []Entry) []Entry {
 			clear(inSource)
 		}
 		inSource[e]++
-		times := inSource[e]
+		occurrences := inSource[e]
 		e.source = 0
-		if times > kept[e] {
+		if occurrences > kept[e] {
 			kept[e]++
 			list = append(list, e)
 		}

@@ -137,7 +137,7 @@ func (f *inputFile) parseLine(raw string, _ int64) error {
 	f.lines++
 	f.consumed.lines++
 	f.firstLine = cmp.Or(f.firstLine, raw)
-	formatUnknown := f.report == nil && f.debug.recognised == 0
+	formatUnknown := f.report == nil && f.debug.recognisedLines == 0
 	if formatUnknown {
 		if beginsReportLog(raw) {
 			f.report = newReportParser(&f.log.Names)
@@ -157,7 +157,7 @@ func (f *inputFile) parseLine(raw string, _ int64) error {
 
 // finish adds the file's content to the Reader, according to the kind of file that it turned out to be.
 func (f *inputFile) finish(written time.Time) error {
-	p := &f.debug
+	debug := &f.debug
 	switch {
 	case f.report != nil:
 		f.reportPieces = append(f.reportPieces, splitAtGaps(f.report.entries)...)
@@ -166,20 +166,20 @@ func (f *inputFile) finish(written time.Time) error {
 		if last := cmp.Or(f.log.reportLogs[daemon], new(reportParser)); last.now.Before(f.report.now) {
 			f.log.reportLogs[daemon] = f.report
 		}
-	case p.recognised == 0 && f.firstLine != "": // not a log, so it must be a license file
+	case debug.recognisedLines == 0 && f.firstLine != "": // not a log, so it must be a license file
 		if !f.log.readLicenseFile(f.name, f.licenseText.String()) {
 			return notALogError(f.name, f.firstLine)
 		}
 		f.consumed.licenseBytes += f.licenseText.Len()
 		return f.checkSize()
 	default: // a debug log, or an empty file
-		if !p.dated && len(p.entries) > 0 {
+		if !debug.dated && len(debug.entries) > 0 {
 			f.log.Guessed = append(f.log.Guessed, f.name)
 		}
-		p.finish(written)
-		f.hasTimestamps = f.hasTimestamps || p.hasTimestamps
-		f.rlm = f.rlm || p.rlm
-		f.pieces = append(f.pieces, splitAtGaps(p.entries)...)
+		debug.finish(written)
+		f.hasTimestamps = f.hasTimestamps || debug.hasTimestamps
+		f.rlm = f.rlm || debug.rlm
+		f.pieces = append(f.pieces, splitAtGaps(debug.entries)...)
 	}
 	f.log.Lines += f.lines
 	f.log.Unreadable = f.unreadable

@@ -105,7 +105,7 @@ func (p *reportParser) parseOther(fields []string) {
 	if len(fields) > maxDatedFields || !strings.Contains(dateAndTime[0], "/") {
 		return
 	}
-	validTime := p.advance(dateAndTime)
+	validTime := p.advanceClock(dateAndTime)
 	if validTime {
 		p.entries = append(p.entries, Entry{At: p.now.Unix(), Kind: kind, Feature: p.names.featureIndex(p.daemon, "")})
 	}
@@ -116,7 +116,10 @@ func (p *reportParser) parseProduct(fields []string) {
 	if len(fields) < 6 || len(fields[3]) > maxName {
 		return
 	}
-	name, pool, unreserved, reserved := fields[1], fields[3], fields[4], fields[5]
+	name := fields[1]
+	pool := fields[3]
+	unreserved := fields[4]
+	reserved := fields[5]
 	e := Entry{At: p.now.Unix(), Kind: Reserved, Feature: p.names.featureIndex(p.daemon, name)}
 	e.Seats = parseSeats(reserved)
 	e.Holder = p.names.holderIndex(pool, "")
@@ -126,79 +129,81 @@ func (p *reportParser) parseProduct(fields []string) {
 	}
 }
 
-// advance sets p.now to the first time of day among the fields, and reports whether it is valid. The field before
+// advanceClock sets p.now to the first time of day among the fields, and reports whether it is valid. The field before
 // the time may have a date, with or without a year.
-func (p *reportParser) advance(fields []string) bool {
+func (p *reportParser) advanceClock(fields []string) bool {
 	i := slices.IndexFunc(fields, func(field string) bool { return strings.Contains(field, ":") && field[0] != '"' })
 	if i < 1 {
 		return false
 	}
 	text, _, _ := strings.Cut(fields[i], ".")
 	clock, n := parseNumbers(text, ':')
-	var l line
-	dated := l.readDate(fields[i-1])
-	yearUnknown := p.now.IsZero() && l.date.year == 0
+	var parsed line
+	dated := parsed.readDate(fields[i-1])
+	yearUnknown := p.now.IsZero() && parsed.date.year == 0
 	// Having no date is fine. An invalid date in RLM's format is not, nor is a date in FlexNet's format.
-	badDate := l.rlm != dated
+	badDate := parsed.rlm != dated
 	if n < 2 || clock[0] > 23 || yearUnknown || badDate {
 		return false
 	}
 	year, month, today := p.now.Date()
-	at := time.Date(cmp.Or(l.date.year, year), cmp.Or(time.Month(l.date.month), month), cmp.Or(l.date.day, today),
-		clock[0], clock[1], clock[2], 0, time.UTC)
-	switch back := p.now.Unix() - at.Unix(); {
-	case !dated && back > maxStepBack:
+	year = cmp.Or(parsed.date.year, year)
+	month = cmp.Or(time.Month(parsed.date.month), month)
+	dayOfMonth := cmp.Or(parsed.date.day, today)
+	at := time.Date(year, month, dayOfMonth, clock[0], clock[1], clock[2], 0, time.UTC)
+	switch secondsBack := p.now.Unix() - at.Unix(); {
+	case !dated && secondsBack > maxStepBack:
 		at = at.AddDate(0, 0, 1) // midnight has passed
-	case l.date.year == 0:
+	case parsed.date.year == 0:
 		// A jump of more than half a year means that the line belongs to a neighbouring year.
 		const halfYear = yearDays * day / 2
-		at = at.AddDate(int(back/halfYear), 0, 0)
+		at = at.AddDate(int(secondsBack/halfYear), 0, 0)
 	}
 	p.now = at
 	return true
 }
 
-func (p *reportParser) parseRequest(l reportLayout, fields []string) bool {
-	product := fields[l.product]
-	user := fields[l.user]
-	host := fields[l.user+1]
-	handle := fields[l.handle]
+func (p *reportParser) parseRequest(layout reportLayout, fields []string) bool {
+	product := fields[layout.product]
+	user := fields[layout.user]
+	host := fields[layout.user+1]
+	handle := fields[layout.handle]
 	if max(len(product), len(user), len(host), len(handle)) > maxName {
 		return false
 	}
-	validTime := p.advance(fields[l.seats:])
+	validTime := p.advanceClock(fields[layout.seats:])
 	if !validTime {
 		return false
 	}
-	e := Entry{At: p.now.Unix(), Kind: l.kind, Seats: parseSeats(fields[l.seats])}
-	if l.product > 0 {
-		e.Feature = p.names.featureIndex(p.daemon, product)
-		e.Holder = p.names.holderIndex(strings.Trim(user, `"`), strings.Trim(host, `"`))
+	entry := Entry{At: p.now.Unix(), Kind: layout.kind, Seats: parseSeats(fields[layout.seats])}
+	if layout.product > 0 {
+		entry.Feature = p.names.featureIndex(p.daemon, product)
+		entry.Holder = p.names.holderIndex(strings.Trim(user, `"`), strings.Trim(host, `"`))
 	}
-	p.trackSession(e, l, fields)
+	p.trackSession(entry, layout, fields)
 	return true
 }
 
 // trackSession begins or ends the session that a line's handle names, completes the entry from that session, and
 // appends the entry.
-func (p *reportParser) trackSession(e Entry, l reportLayout, fields []string) {
-	handle := fields[l.handle]
+func (p *reportParser) trackSession(entry Entry, layout reportLayout, fields []string) {
+	handle := fields[layout.handle]
 	seat := p.handles[handle]
-	ends := l.kind == In || l.kind == Dequeued
+	endsSession := layout.kind == In || layout.kind == Dequeued
 	switch {
-	case l.kind == Denied:
-		e.Kind = reportedDenial(fields[l.seats+1], fields[l.seats+2])
-	case ends && seat != nil:
+	case layout.kind == Denied:
+		entry.Kind = reportedDenial(fields[layout.seats+1], fields[layout.seats+2])
+	case endsSession && seat != nil:
 		delete(p.handles, handle)
-		seat.endSession(&e)
-	case l.product == 0, l.kind == Added && seat != nil:
+		seat.endSession(&entry)
+	case layout.product == 0, layout.kind == Added && seat != nil:
 		return // the checkout is older than the file, or is listed again at the file's end
-	case !ends:
-		p.beginSession(&e, handle, fields[l.share])
-	case l.kind == In: // the checkout is older than the file, so add has counted it for a holder without a name
-		e.Holder = p.names.holderIndex("", "")
+	case !endsSession:
+		p.beginSession(&entry, handle, fields[layout.share])
+	case layout.kind == In: // the checkout is older than the file, so add has counted it for a holder without a name
+		entry.Holder = p.names.holderIndex("", "")
 	}
-	p.add(e, int64(parseSeats(fields[l.total])))
+	p.add(entry, int64(parseSeats(fields[layout.total])))
 }
 
 // add appends an entry. If the server's total is higher than the log explains, the rest was checked out before the
@@ -224,10 +229,10 @@ func (p *reportParser) add(e Entry, total int64) {
 
 // beginSession records a new session. If sharedHandle names another session whose seat it shares, the entry is reduced
 // to the additional seats.
-func (p *reportParser) beginSession(e *Entry, handle, shared string) {
-	seat := p.handles[shared]
+func (p *reportParser) beginSession(e *Entry, handle, sharedHandle string) {
+	seat := p.handles[sharedHandle]
 	switch {
-	case seat == nil, shared == handle, seat.Feature != e.Feature, seat.Kind == Queued:
+	case seat == nil, sharedHandle == handle, seat.Feature != e.Feature, seat.Kind == Queued:
 		seat = &reportedSeat{Entry: *e}
 	case e.Seats > seat.Seats:
 		e.Holder = seat.Holder

@@ -16,21 +16,21 @@ func markSubstitutes(entries []Entry) {
 	nextOut := map[uint32]Entry{}
 	nextDenial := map[requester]int64{}
 	for i := len(entries) - 1; i >= 0; i-- {
-		e := &entries[i]
-		if e.Kind == Out {
-			nextOut[e.Holder] = *e
+		entry := &entries[i]
+		if entry.Kind == Out {
+			nextOut[entry.Holder] = *entry
 		}
-		if !e.Kind.IsDenial() {
+		if !entry.Kind.IsDenial() {
 			continue
 		}
-		out, served := nextOut[e.Holder]
-		retryAt, retried := nextDenial[requester{e.Holder, e.Feature}]
-		gotOtherFeature := served && out.Feature != e.Feature && out.At-e.At <= substituteWithin
-		retriedSoon := retried && retryAt-e.At <= retryWithin
+		checkout, served := nextOut[entry.Holder]
+		retryAt, retried := nextDenial[requester{entry.Holder, entry.Feature}]
+		gotOtherFeature := served && checkout.Feature != entry.Feature && checkout.At-entry.At <= substituteWithin
+		retriedSoon := retried && retryAt-entry.At <= retryWithin
 		if gotOtherFeature && !retriedSoon {
-			e.Kind = Substituted
+			entry.Kind = Substituted
 		} else {
-			nextDenial[requester{e.Holder, e.Feature}] = e.At
+			nextDenial[requester{entry.Holder, entry.Feature}] = entry.At
 		}
 	}
 }

@@ -12,9 +12,14 @@ import (
 
 // LegacyObservation reduces an observation to the fields that release 0.4.0 knows. It omits ignored features, so
 // their pools become stale.
-func LegacyObservation(x apiv1.Observation) apiv1.Observation {
-	basic := apiv1.Observation{Server: x.Server, ValidFor: x.ValidFor, From: x.From, Before: x.Before}
-	for _, f := range x.Features {
+func LegacyObservation(observation apiv1.Observation) apiv1.Observation {
+	basic := apiv1.Observation{
+		Server:   observation.Server,
+		ValidFor: observation.ValidFor,
+		From:     observation.From,
+		Before:   observation.Before,
+	}
+	for _, f := range observation.Features {
 		if !f.Ignored {
 			basic.Features = append(basic.Features, apiv1.ObservedFeature{
 				Name: f.Name, Issued: f.Issued, InUse: f.InUse, Reserved: f.Reserved, Holders: f.Holders,
@@ -26,17 +31,20 @@ func LegacyObservation(x apiv1.Observation) apiv1.Observation {
 
 // Command converts an observation, which reports a monitored server's status through the API, to a command for the
 // state machine. The features must be sorted.
-func Command(x apiv1.Observation) *fsmpb.Body {
+func Command(observation apiv1.Observation) *fsmpb.Body {
 	cmd := &fsmpb.Observe{
-		Server: x.Server, ValidFor: cmp.Or(x.ValidFor, monitoring.DefaultValidFor), From: x.From, Before: x.Before,
-		Partial: x.Partial,
+		Server:   observation.Server,
+		ValidFor: cmp.Or(observation.ValidFor, monitoring.DefaultValidFor),
+		From:     observation.From,
+		Before:   observation.Before,
+		Partial:  observation.Partial,
 	}
-	for _, f := range x.Features {
+	for _, f := range observation.Features {
 		cmd.Features = append(cmd.Features, featureToProto(f))
 	}
-	if x.Log != nil {
-		cmd.Log = &fsmpb.ObservedLog{From: x.Log.From, To: x.Log.To}
-		for _, e := range x.Log.Events {
+	if observation.Log != nil {
+		cmd.Log = &fsmpb.ObservedLog{From: observation.Log.From, To: observation.Log.To}
+		for _, e := range observation.Log.Events {
 			cmd.Log.Events = append(cmd.Log.Events, eventToProto(e))
 		}
 	}
@@ -44,17 +52,17 @@ func Command(x apiv1.Observation) *fsmpb.Body {
 }
 
 func featureToProto(f apiv1.ObservedFeature) *fsmpb.ObservedFeature {
-	x := &fsmpb.ObservedFeature{
+	feature := &fsmpb.ObservedFeature{
 		Name: f.Name, Issued: f.Issued, InUse: f.InUse, Reserved: f.Reserved,
 		Queued: f.Queued, Dated: f.Dated || len(f.Expiries) > 0, Logged: f.Logged, Ignored: f.Ignored,
 	}
 	for _, h := range f.Holders {
-		x.Lines = append(x.Lines, holderToProto(h))
+		feature.Lines = append(feature.Lines, holderToProto(h))
 	}
 	for _, expiry := range f.Expiries {
-		x.Expiries = append(x.Expiries, &fsmpb.Expiry{EndsMs: expiry.Ends.UnixMilli(), Seats: expiry.Seats})
+		feature.Expiries = append(feature.Expiries, &fsmpb.Expiry{EndsMs: expiry.Ends.UnixMilli(), Seats: expiry.Seats})
 	}
-	return x
+	return feature
 }
 
 func eventToProto(e apiv1.LogEvent) *fsmpb.LogEvent {
@@ -67,7 +75,7 @@ func eventToProto(e apiv1.LogEvent) *fsmpb.LogEvent {
 // holderToProto normalises a holder's names like those of a checkout, so that the state machine can compare them
 // (rule N1).
 func holderToProto(h apiv1.ObservedHolder) *fsmpb.ObservedLine {
-	x := &fsmpb.ObservedLine{
+	line := &fsmpb.ObservedLine{
 		Key:    hashOf(h.User, h.Client, h.Rest, h.Mark),
 		Seats:  h.Seats,
 		User:   names.Person(h.User),
@@ -77,7 +85,7 @@ func holderToProto(h apiv1.ObservedHolder) *fsmpb.ObservedLine {
 	// after the user. It ends at the first slash, which no user or host has, but a display such as /dev/tty does.
 	rest, _, _ := strings.Cut(h.Rest, "/")
 	if words := truncateName(names.Person(h.Client + " " + rest)); words != h.Client {
-		x.Words = words
+		line.Words = words
 	}
-	return x
+	return line
 }

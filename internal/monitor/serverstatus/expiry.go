@@ -75,10 +75,10 @@ func (p *parser) parseTableLine(line string, truncated bool) bool {
 // the status only cover the licenses in use.
 func (t *expiryTable) applyExpiries(e *entry) {
 	var dated Feature
-	for _, x := range t.licenses[strings.ToLower(e.Name)] {
+	for _, row := range t.licenses[strings.ToLower(e.Name)] {
 		// Qualified means that several daemons have a feature of this name, so the daemon must match too.
-		if !e.Qualified || x.daemon == e.Daemons[0] {
-			dated.addExpiry(x.lastDay, x.seats)
+		if !e.Qualified || row.daemon == e.Daemons[0] {
+			dated.addExpiry(row.lastDay, row.seats)
 		}
 	}
 	if dated.Expiries != nil {

@@ -69,11 +69,13 @@ func (p *parser) beginFeature(name, rest string, truncated bool) {
 	e := &entry{Feature: Feature{Name: name, Daemons: p.daemons}, host: p.host}
 	p.daemonList.complete = true
 	p.entries = append(p.entries, e)
-	switch m := flexTotals().FindStringSubmatch(rest); {
+	switch totals := flexTotals().FindStringSubmatch(rest); {
 	case p.isDown():
 		e.skipReason = "the license server reports " + quote(p.serverError)
-	case m != nil:
-		issued, inUse, nonReserved := m[1], m[2], m[3]
+	case totals != nil:
+		issued := totals[1]
+		inUse := totals[2]
+		nonReserved := totals[3]
 		e.Issued = parseSeats(issued)
 		e.InUse = parseSeats(inUse)
 		e.unlistedSeats = e.InUse
@@ -90,8 +92,11 @@ func (p *parser) beginFeature(name, rest string, truncated bool) {
 
 // parseUsageLine reads a holder, a reservation or a queued request, and returns the seats that it accounts for.
 func (f *flexNet) parseUsageLine(line string) (seats int64, ok bool) {
-	if m := flexHolder().FindStringSubmatch(line); len(m) > 4 && !strings.Contains(m[4], "queued for") {
-		holder, handle, start, rest := m[1], m[2], m[3], m[4]
+	if match := flexHolder().FindStringSubmatch(line); len(match) > 4 && !strings.Contains(match[4], "queued for") {
+		holder := match[1]
+		handle := match[2]
+		start := match[3]
+		rest := match[4]
 		version := ""
 		if i := strings.LastIndex(holder, " (v"); i >= 0 && strings.HasSuffix(holder, ")") {
 			version = holder[i+len(" (") : len(holder)-len(")")]
@@ -107,8 +112,8 @@ func (f *flexNet) parseUsageLine(line string) (seats int64, ok bool) {
 		})
 		return seats, true
 	}
-	if m := flexReserved().FindStringSubmatch(line); m != nil {
-		seats = parseSeats(m[1] + m[2]) // one of the two groups is empty
+	if match := flexReserved().FindStringSubmatch(line); match != nil {
+		seats = parseSeats(match[1] + match[2]) // one of the two groups is empty
 		f.feature.Reserved += seats
 		return seats, true
 	}

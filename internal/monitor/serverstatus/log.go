@@ -18,33 +18,37 @@ func (s Status) Logs(server string, update *serverlog.Update) []*apiv1.ObservedL
 	const eventBytes = logBytes/monitoring.MaxLogEvents + 1
 	const bytesPerLog = logBytes - 2*monitoring.MaxLogCursor
 	products := s.productsOf(server, update.Features)
-	log := &apiv1.ObservedLog{From: update.From}
+	batch := &apiv1.ObservedLog{From: update.From}
 	bytesLeft := bytesPerLog
-	logs := []*apiv1.ObservedLog{log}
-	for i, e := range update.Entries {
-		kind := e.Kind.Name()
-		if kind == "" || products[e.Feature] == "" {
+	batches := []*apiv1.ObservedLog{batch}
+	for i, logEntry := range update.Entries {
+		kind := logEntry.Kind.Name()
+		if kind == "" || products[logEntry.Feature] == "" {
 			continue
 		}
-		holder := update.Holders[e.Holder]
-		x := apiv1.LogEvent{
-			Feature: products[e.Feature], Kind: kind, At: time.Unix(max(e.At, 1), 0).UTC(), Seats: uint64(e.Seats),
-			User: userName(holder.User), Client: machineName(holder.Host),
+		holder := update.Holders[logEntry.Holder]
+		event := apiv1.LogEvent{
+			Feature: products[logEntry.Feature],
+			Kind:    kind,
+			At:      time.Unix(max(logEntry.At, 1), 0).UTC(),
+			Seats:   uint64(logEntry.Seats),
+			User:    userName(holder.User),
+			Client:  machineName(holder.Host),
 		}
-		text, _ := json.Marshal(x) // the time is in range, and the rest can always be encoded
+		text, _ := json.Marshal(event) // the time is in range, and the rest can always be encoded
 		// The event must fit both as protobuf and as JSON, for which the limit is twice as high.
-		size := max(eventToProto(x).SizeVT()+frameBytes, len(text)/2+1, eventBytes)
+		size := max(eventToProto(event).SizeVT()+frameBytes, len(text)/2+1, eventBytes)
 		if size > bytesLeft {
-			log.To = update.CursorBefore(i)
-			log = &apiv1.ObservedLog{From: log.To}
+			batch.To = update.CursorBefore(i)
+			batch = &apiv1.ObservedLog{From: batch.To}
 			bytesLeft = bytesPerLog
-			logs = append(logs, log)
+			batches = append(batches, batch)
 		}
-		log.Events = append(log.Events, x)
+		batch.Events = append(batch.Events, event)
 		bytesLeft -= size
 	}
-	log.To = update.CursorBefore(len(update.Entries))
-	return logs
+	batch.To = update.CursorBefore(len(update.Entries))
+	return batches
 }
 
 // Find returns the feature that a log's lines are about, or nil. FlexNet ignores the case of a feature's name.

@@ -73,7 +73,7 @@ func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) 
 		bytesLeft -= logBytes
 	}
 	for _, f := range features {
-		x, size, unlisted := f.toObserved(o)
+		observed, size, unlisted := f.toObserved(o)
 		if unlisted > 0 {
 			skipped = append(skipped, Skipped{
 				Name: fmt.Sprintf("the names of %d users of %s", unlisted, f.Name),
@@ -82,13 +82,13 @@ func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) 
 		}
 		if size > bytesLeft {
 			// Each part covers a range of feature names. End this range, and begin the next with this feature.
-			part.Before = x.Name
+			part.Before = observed.Name
 			parts = append(parts, part)
 			part = empty
 			bytesLeft = partBytes
-			part.From = x.Name
+			part.From = observed.Name
 		}
-		part.Features = append(part.Features, x)
+		part.Features = append(part.Features, observed)
 		bytesLeft -= size
 	}
 	return append(parts, part), skipped
@@ -120,21 +120,21 @@ func (s Status) nameFeatures(o Options) (list []namedFeature, skipped []Skipped)
 	for _, f := range s.Features {
 		nameCounts[productName(o.Server, f.FullName())]++
 	}
-	for _, x := range s.Skipped {
-		if x.Unreadable {
-			nameCounts[productName(o.Server, x.Name)]++
+	for _, candidate := range s.Skipped {
+		if candidate.Unreadable {
+			nameCounts[productName(o.Server, candidate.Name)]++
 		}
-		if Matches(o.Features, x.Name) {
-			skipped = append(skipped, x)
+		if Matches(o.Features, candidate.Name) {
+			skipped = append(skipped, candidate)
 		}
 	}
 	for _, f := range s.Features {
-		x := namedFeature{Feature: f, product: productName(o.Server, f.FullName())}
-		x.ignored = !Matches(o.Features, f.Name) && !Matches(o.Features, x.product)
-		switch why := x.whySkipped(o.Server, nameCounts[x.product]); {
+		candidate := namedFeature{Feature: f, product: productName(o.Server, f.FullName())}
+		candidate.ignored = !Matches(o.Features, f.Name) && !Matches(o.Features, candidate.product)
+		switch why := candidate.whySkipped(o.Server, nameCounts[candidate.product]); {
 		case why == "":
-			list = append(list, x)
-		case !x.ignored:
+			list = append(list, candidate)
+		case !candidate.ignored:
 			skipped = append(skipped, Skipped{Name: f.FullName(), Why: why})
 		}
 	}
@@ -177,9 +177,10 @@ func (f Feature) expiries() (list []apiv1.Expiry) {
 	return list
 }
 
-// holdersFirst returns the feature's holder lines, with the first line of each user and machine ahead of all repeats.
-// If sessions share a seat, there are more lines than seats, and the cluster assigns seats in this order (rule O2).
-func (f Feature) holdersFirst() []HolderLine {
+// linesWithRepeatsLast returns the feature's holder lines, with the first line of each user and machine ahead of all
+// repeats. If sessions share a seat, there are more lines than seats, and the cluster assigns seats in this order (rule
+// O2).
+func (f Feature) linesWithRepeatsLast() []HolderLine {
 	var first, further []HolderLine
 	seen := map[[2]string]bool{}
 	for _, l := range f.Lines {
@@ -195,33 +196,34 @@ func (f Feature) holdersFirst() []HolderLine {
 
 // toObserved converts a feature with as many holders as fit into one part. It also returns the encoded size, and
 // the number of holders left out, whose seats still count in the total (rule O2).
-func (f namedFeature) toObserved(o Options) (x apiv1.ObservedFeature, size, unlisted int) {
+func (f namedFeature) toObserved(o Options) (observed apiv1.ObservedFeature, size, unlisted int) {
 	if f.ignored {
 		return apiv1.ObservedFeature{Name: f.product, Issued: quantity(f.Issued), Ignored: true}, featureBytes, 0
 	}
-	x = apiv1.ObservedFeature{
+	observed = apiv1.ObservedFeature{
 		Name: f.product, Issued: quantity(f.Issued), InUse: quantity(f.InUse), Reserved: quantity(f.Reserved),
 		Queued: quantity(f.Queued), Dated: f.Expiries != nil, Expiries: f.expiries(), Logged: f.IsLogged(o.Logged),
 	}
-	size = featureBytes + len(x.Expiries)*holderBytes
-	for i, l := range f.holdersFirst() {
+	size = featureBytes + len(observed.Expiries)*holderBytes
+	for i, line := range f.linesWithRepeatsLast() {
 		h := apiv1.ObservedHolder{
-			User: userName(l.User), Client: machineName(l.Machine),
-			Rest: truncateName(strings.TrimPrefix(l.RawHolder, l.User+" "+l.Machine)), Seats: quantity(l.Seats),
-			Mark: strconv.FormatUint(hashOf(l.RawHolder, l.Mark), 36),
+			User: userName(line.User), Client: machineName(line.Machine),
+			Rest:  truncateName(strings.TrimPrefix(line.RawHolder, line.User+" "+line.Machine)),
+			Seats: quantity(line.Seats),
+			Mark:  strconv.FormatUint(hashOf(line.RawHolder, line.Mark), 36),
 		}
 		text, _ := json.Marshal(h) // texts and a number can always be encoded
 		// The limit for JSON is twice that for protobuf, so the JSON counts with half its length.
 		holderSize := max(holderToProto(h).SizeVT()+frameBytes, len(text)/2+1, holderBytes)
 		if size+holderSize > partBytes-logBytes {
-			return x, size, len(f.Lines) - i
+			return observed, size, len(f.Lines) - i
 		}
 		if h.Seats > 0 {
-			x.Holders = append(x.Holders, h)
+			observed.Holders = append(observed.Holders, h)
 			size += holderSize
 		}
 	}
-	return x, size, 0
+	return observed, size, 0
 }
 
 func quantity(n int64) uint64 { return uint64(max(n, 0)) }

@@ -136,7 +136,7 @@ func (p *parser) parsePoolLine(v *vendor, line string) bool {
 }
 
 // addPool adds a pool's seat counts. It reports false if the line is not a pool's line of counts.
-func (e *product) addPool(line string) bool {
+func (p *product) addPool(line string) bool {
 	m := rlmCounts().FindStringSubmatch(line)
 	if m == nil {
 		return rlmNoCount().MatchString(line)
@@ -148,39 +148,46 @@ func (e *product) addPool(line string) bool {
 	if r := rlmReserve().FindStringSubmatch(line); r != nil {
 		reserved = min(parseSeats(r[1]), left)
 	}
-	e.counted = true
-	e.Issued += count
-	e.InUse += used
-	e.unlistedSeats += used
-	e.Reserved += reserved
-	e.free += left - reserved
-	e.parseExpiry("exp: ", line, count)
+	p.counted = true
+	p.Issued += count
+	p.InUse += used
+	p.unlistedSeats += used
+	p.Reserved += reserved
+	p.free += left - reserved
+	p.parseExpiry("exp: ", line, count)
 	return true
 }
 
 func (v *vendor) parseHolderLine(line string, truncated bool) bool {
-	m := rlmHolder().FindStringSubmatch(line)
-	if m == nil {
+	match := rlmHolder().FindStringSubmatch(line)
+	if match == nil {
 		v.truncated = truncated && !v.holdersComplete
 		return false
 	}
-	name, version, user, host, oldStyleHandle := m[1], m[2], m[3], m[4], m[5]
-	unreserved, reserved, start, rest := m[6], m[7], m[8], m[9]
+	name := match[1]
+	version := match[2]
+	user := match[3]
+	host := match[4]
+	oldStyleHandle := match[5]
+	unreserved := match[6]
+	reserved := match[7]
+	start := match[8]
+	rest := match[9]
 	handle := oldStyleHandle + rlmHandle().FindString(rest)
 	v.hasHolders = true
 	v.holdersComplete = false
 	v.truncated = truncated && handle == ""
-	switch e := v.products[name]; {
-	case e == nil: // no pool was listed for this product
+	switch totals := v.products[name]; {
+	case totals == nil: // no pool was listed for this product
 	case strings.Contains(strings.ToLower(rest), "queued"):
-		e.Queued++
+		totals.Queued++
 	default:
 		seats := min(parseSeats(unreserved)+parseSeats(reserved), maxSeats)
-		e.Lines = append(e.Lines, HolderLine{
+		totals.Lines = append(totals.Lines, HolderLine{
 			User: user, Machine: host, RawHolder: user + " " + host,
 			Mark: version + " " + handle + " " + start, Seats: seats,
 		})
-		e.unlistedSeats -= seats
+		totals.unlistedSeats -= seats
 	}
 	return true
 }
@@ -198,26 +205,26 @@ func (v *vendor) lacksPools() bool {
 // finish computes the final counts of the server's products, and marks those that must be skipped.
 func (v *vendor) finish() {
 	lacksPools := v.lacksPools()
-	for _, e := range v.products {
-		lacksHolders := e.unlistedSeats > 0 && !v.holdersComplete
-		mayLackHolders := v.truncated && e.InUse+e.Reserved > 0
+	for _, totals := range v.products {
+		lacksHolders := totals.unlistedSeats > 0 && !v.holdersComplete
+		mayLackHolders := v.truncated && totals.InUse+totals.Reserved > 0
 		switch {
 		case lacksPools, lacksHolders, mayLackHolders:
-			e.skipReason = reasonTruncated
-		case e.unreadPools > 0:
-			e.skipReason = "its seat counts can't be read"
-		case !e.counted:
-			e.skipReason = reasonUncounted
-		case e.free > 0:
+			totals.skipReason = reasonTruncated
+		case totals.unreadPools > 0:
+			totals.skipReason = "its seat counts can't be read"
+		case !totals.counted:
+			totals.skipReason = reasonUncounted
+		case totals.free > 0:
 			// An overdrawn pool must not reduce the free seats of the others. Otherwise a pool that is missing from
 			// the output would make more seats look free.
-			e.Issued = e.InUse + e.Reserved + e.free
+			totals.Issued = totals.InUse + totals.Reserved + totals.free
 		}
 		// If the holders have more seats than the pools report as in use, the excess seats are reserved ones. Move them
 		// from Reserved to InUse, which leaves the number of free seats unchanged.
-		excess := max(0, -e.unlistedSeats)
-		taken := min(e.Reserved, excess)
-		e.InUse += taken
-		e.Reserved -= taken
+		excess := max(0, -totals.unlistedSeats)
+		taken := min(totals.Reserved, excess)
+		totals.InUse += taken
+		totals.Reserved -= taken
 	}
 }
