@@ -23,8 +23,8 @@ const (
 	MaxClockContracts = 100
 )
 
-// Clock is the state's time. It holds the wall clock and the total time for which the lease clock
-// has stood still. The lease clock is their difference (rule D2).
+// Clock is the state's time. It consists of two clocks: the wall clock for dates, and the lease clock, by which leases
+// expire. The lease clock is WallMs minus PauseMs, so an outage uses up no lease time (rule D2).
 type Clock struct {
 	// WallMs is the wall clock, in Unix milliseconds. Only an operator can set it back.
 	WallMs int64
@@ -63,8 +63,8 @@ func (s *State) Tick(stampMs, pauseMs int64) {
 
 	pausedMs := s.Now.PauseMs - before.PauseMs
 	if pausedMs >= ClockTolerance.Milliseconds() && s.Follows(rules.OutcomesOutlastOutages) {
-		// A jump or an outage makes all outcomes look old, just when clients retry their requests.
-		// Keep them for another RequestTTL (rule E1).
+		// The state remembers the outcome of each request for RequestTTL, to answer retries. A clock jump or an outage
+		// makes all outcomes look old, just when clients retry. Keep them for another RequestTTL (rule E1).
 		ttlMs := int64(s.Meta.Settings.RequestTTL) * 1000 //nolint:gosec // G115: settings are bounded
 		s.Counters.RememberUntil = s.Now.LeaseMs() + ttlMs
 	}

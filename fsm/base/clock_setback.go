@@ -26,8 +26,9 @@ func (s *State) RecordClockSetback(setback *fsmpb.ClockSetback) {
 	s.SetMeta(m)
 }
 
-// CorrectedMs corrects the time ms of an audit row, which can't be later than any time that the clock was set back
-// to afterwards. Rows keep their wrong times, but the corrected times never go back.
+// CorrectedMs returns the corrected time of the audit row with the given number and timestamp. For example, if the row
+// is stamped 15:00 and the clock was later set back to 12:00, the result is 12:00. Stored rows keep their wrong
+// timestamps, but corrected times never decrease from one row to the next.
 func (l ClockSetbacks) CorrectedMs(row uint64, ms int64) int64 {
 	for i := len(l) - 1; i >= 0 && l[i].Row > row; i-- {
 		ms = min(ms, l[i].ToMs)
@@ -35,12 +36,12 @@ func (l ClockSetbacks) CorrectedMs(row uint64, ms int64) int64 {
 	return ms
 }
 
-// InMonth returns the setbacks that may have changed the peaks of a Meter.Month.
+// InMonth returns the setbacks that may have changed the peak usage that is recorded for a month (see MonthOf).
 func (l ClockSetbacks) InMonth(month int64) (found ClockSetbacks) {
 	for _, x := range l {
 		from := MonthOf(Clock{WallMs: x.FromMs}.Wall())
 		to := MonthOf(Clock{WallMs: x.ToMs}.Wall())
-		// While the clock was ahead, the month may have looked old enough to be dropped.
+		// While the clock was ahead, the month may have looked so old that its usage was deleted.
 		dropped := month <= min(to, from-MeteredMonths)
 		if month == from || month == to || dropped || slices.Contains(x.Months, month) {
 			found = append(found, x)

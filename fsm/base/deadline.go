@@ -20,12 +20,12 @@ const (
 	PoolEnds
 	// BorrowEnds ends the lease of a borrowed seat.
 	BorrowEnds
-	// LineChanges starts or ends an extra line of a contract.
+	// LineChanges starts or ends a contract's temporary extra seats (signed.Extra).
 	LineChanges
-	// StockChanges updates what a pool draws from its contracts. It sorts after the deadlines of contracts, so
-	// that the pool sees all that has happened to them.
+	// StockChanges updates the seats that a pool gets from its contracts. It sorts after the deadlines of contracts,
+	// so that the contracts are already up to date.
 	StockChanges
-	// TicketWakes looks again for pools that can serve a ticket whose pool licet chooses.
+	// TicketWakes repeats the search for a pool, for a queued request (a ticket) that names no pool itself.
 	TicketWakes
 	// UsersChange adds the named users of a contract that starts, or blocks more users of a trial that has ended.
 	UsersChange

@@ -24,17 +24,18 @@ type Meta struct {
 	Prices     Quantities
 	// Rules is the revision of the rules that the cluster has adopted.
 	Rules uint32
-	// Setback is the last report that the cluster went back to an older state, or nil.
+	// Setback is the last report that the cluster went back to an older copy of its data, or nil. It is unrelated to
+	// ClockSetbacks.
 	Setback *fsmpb.Setback
 	// MeteredMs is when the cluster began to record monthly peaks.
 	MeteredMs int64
-	// DetailedMs is when it began to record seat hours and the peaks of named users.
+	// DetailedMs is when the cluster began to record seat hours and the peaks of named users.
 	DetailedMs int64
-	// Erasure is nil until something is erased.
+	// Erasure is the progress of erasing people's names and old history. It is nil before the first erasure.
 	Erasure *fsmpb.Erasure
 	// ClockSetbacks lists the most recent setbacks of the wall clock.
 	ClockSetbacks ClockSetbacks
-	// Forgotten is nil until a restore or a recovery has lost leases or tickets (rule K14).
+	// Forgotten describes the leases and tickets that a restore or a recovery has lost, or is nil (rule K14).
 	Forgotten *fsmpb.Forgotten
 	store.Hashed
 }
@@ -119,7 +120,7 @@ func (t *Tables) Follows(change rules.Change) bool { return change.In(t.Meta.Rul
 // Seats that the cluster does not know about may then be in use.
 func (s *State) NoteSetback(_ *fsmpb.Outcome, cmd *fsmpb.NoteSetback) {
 	if last := s.Meta.Setback; last != nil && cmd.Seen <= last.Seen {
-		return
+		return // the stored report already covers this one
 	}
 	m := store.Edit(s.Meta)
 	m.Setback = &fsmpb.Setback{Seen: cmd.Seen, Met: cmd.Met, WallMs: s.Now.WallMs}

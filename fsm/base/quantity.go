@@ -94,11 +94,12 @@ func (q Quantities) combine(other Quantities, op func(a, b uint64) uint64) Quant
 	next := make(Quantities, 0, len(q)+len(other))
 	for len(q) > 0 || len(other) > 0 {
 		var x Quantity
+		onlyInQ := len(other) == 0 || (len(q) > 0 && q[0].Name < other[0].Name)
 		switch {
-		case len(other) == 0 || len(q) > 0 && q[0].Name < other[0].Name:
+		case onlyInQ:
 			x = q[0]
 			q = q[1:]
-		case len(q) == 0 || other[0].Name < q[0].Name:
+		case len(q) == 0 || other[0].Name < q[0].Name: // the next name is only in other
 			x = Quantity{other[0].Name, op(0, other[0].N)}
 			other = other[1:]
 		default:

@@ -48,13 +48,15 @@ func (s *State) AddSigningKey(cmd *fsmpb.AddSigningKey) (fsmpb.Result, *fsmpb.Re
 		return nil, refusals.BadInput(fmt.Errorf("key: it has %d bytes instead of %d", n, ed25519.PublicKeySize))
 	}
 	id := signed.KeyID(cmd.Key)
-	i := indexOfKey(s.Meta.SigningKeys, id) // 0 if the key is already the current one
+	i := indexOfKey(s.Meta.SigningKeys, id)
+	isNew := i < 0
+	isFormer := i > 0 // the current key has index 0, and adding it again changes nothing
 	switch {
-	case i > 0 || containsKey(s.Meta.RetiredKeys, id):
+	case isFormer || containsKey(s.Meta.RetiredKeys, id):
 		return nil, refusals.BadInput(fmt.Errorf("key: %s was a signing key before, and can't be used again", id))
-	case i < 0 && len(s.Meta.SigningKeys) >= MaxKeys:
+	case isNew && len(s.Meta.SigningKeys) >= MaxKeys:
 		return nil, refusals.New(refusals.SigningKeyLimitReached, "max", uint64(MaxKeys))
-	case i < 0:
+	case isNew:
 		m := store.Edit(s.Meta)
 		if refusal := m.recordSuccessor(cmd); refusal != nil {
 			return nil, refusal
@@ -101,6 +103,7 @@ func (m *Meta) retire(i int) {
 // is among the resulting keys, it becomes the current key; it may be nil. The merge fails if it results in more
 // than MaxKeys keys. m must not be stored yet.
 func (m *Meta) MergeSigningKeys(from *Meta, current ed25519.PublicKey) error {
+	// The loop leaves out index 0, because the current key can't be retired.
 	for i := len(m.SigningKeys) - 1; i > 0; i-- {
 		if containsKey(from.RetiredKeys, signed.KeyID(m.SigningKeys[i])) {
 			m.retire(i)

@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Tables holds the data that all subjects need. The tables of each subject embed it.
+// Tables holds the data that every part of the state machine needs. The Tables of the other packages embed it.
 type Tables struct {
 	// LastIndex and LastTerm identify the last log entry that was applied.
 	LastIndex, LastTerm uint64
@@ -31,14 +31,15 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.Keys("deadlines", &t.Deadlines, Deadline.Less))
 }
 
-// Init creates empty tables. each is the method Each of the outermost tables that embed t.
+// Init creates empty tables. The argument must visit the tables of all packages, so pass the Each method of the
+// outermost struct that embeds t.
 func (t *Tables) Init(each func(func(store.Named))) {
 	t.Meta = &Meta{Settings: DefaultSettings}
 	t.Checksum.Add(t.Meta)
 	each(store.Named.Clear)
 }
 
-// Detach makes a shallow copy of the tables independent of the original. each is as for Init.
+// Detach turns t, a shallow copy, into a copy that is independent of its original. The argument is as for Init.
 func (t *Tables) Detach(each func(func(store.Named))) {
 	t.Checksum.Scratch = nil
 	each(store.Named.Detach)
@@ -53,8 +54,8 @@ func (t *Tables) Term() uint64 { return t.LastTerm }
 // Clock returns the state's time at the last entry.
 func (t *Tables) Clock() Clock { return t.Now }
 
-// CountedAt returns the log index at which this copy of the state last built its counts from the rows:
-// that of a Recount, a snapshot or a restored backup.
+// CountedAt returns the log index at which this node last rebuilt its derived counts from the rows. That happens when
+// it applies a Recount command, loads a snapshot or restores a backup.
 func (t *Tables) CountedAt() uint64 { return t.RecountIndex }
 
 // Digest returns the digest of the state, including its index and clock.
@@ -80,7 +81,7 @@ type Current struct {
 	Actor string
 	// Command is the command itself, with what the receiving node observed about the request.
 	Command *fsmpb.Command
-	// StoredContracts lists the contracts that the command has stored, until their instances have followed them.
+	// StoredContracts lists the contracts that the command has stored, and whose instances have yet to be updated.
 	StoredContracts []string
 	// RecountedContracts lists the contracts whose named users the command changes.
 	RecountedContracts []AccountsBefore

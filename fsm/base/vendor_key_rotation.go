@@ -11,7 +11,8 @@ import (
 )
 
 // A vendor adds, limits and revokes keys with key rotation records, whose type is signed.Statement. In this
-// file, signer is the id of the key that signed such a record.
+// file, signer is the id of the key that signed such a record. A key outranks the keys that come after it in
+// VendorKeys. An endorsement is a record in which one key adds another without limits.
 
 // MaxEndorsements is the maximum number of key rotation records that are kept for one vendor key.
 const MaxEndorsements = 4
@@ -130,8 +131,11 @@ func (l VendorKeys) RotationChain(id string, olderProgram bool) (list []string) 
 	seen := []string{id}
 	for n := 0; n < len(seen); n++ {
 		i := l.IndexOf(seen[n])
-		if i < 0 || n > 0 && l[i].Limited != nil {
+		if i < 0 {
 			continue
+		}
+		if isSigner := n > 0; isSigner && l[i].Limited != nil {
+			continue // a limited key can't endorse other keys
 		}
 		statements := l[i].Endorsements
 		if l[i].Limits != "" {

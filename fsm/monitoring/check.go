@@ -14,7 +14,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// RulesForObserve returns the revision of the rules that an observation needs. cmd may be nil.
+// RulesForObserve returns the oldest revision of the state machine's rules that supports all the fields that the
+// command uses. cmd may be nil.
 func RulesForObserve(cmd *fsmpb.Observe) uint32 {
 	hasNewerFields := func(f *fsmpb.ObservedFeature) bool {
 		return f.Queued > 0 || f.Dated || len(f.Expiries) > 0 || f.Logged || f.Ignored
@@ -25,6 +26,8 @@ func RulesForObserve(cmd *fsmpb.Observe) uint32 {
 	return rules.OfCounts
 }
 
+// checkObserve validates an observation: the status of another license server, such as FlexNet. The status lists the
+// server's features in order of their names, each with one line for each holder of its seats.
 func checkObserve(cmd *fsmpb.Observe) error {
 	lines := uint64(0)
 	for i, f := range cmd.Features {

@@ -13,14 +13,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A job checks out a seat from licet and then one from the monitored server, where it shows as a status line. The
-// line fills the job's lease, so that the job counts once. Seats that fill no lease become external leases (rule
-// O3).
+// The status of a monitored license server, such as FlexNet, has one status line for each holder of seats. A job is
+// a program that checks out a seat from licet and then one from that server, so it has both a lease and a status
+// line. To count the job only once, this file matches the two: the line's seats "fill" the job's lease. Seats that
+// fill no lease were checked out without licet, and become external leases (rule O3).
 
 // maxNameWords is how many words a user's name can have, and still be found at the start of a line.
 const maxNameWords = 6
 
-// statusLine is an observed status line. left counts its seats that have not been matched with a lease yet.
+// statusLine is an observed status line, with the number of its seats that are not matched with a lease yet.
 type statusLine struct {
 	*fsmpb.ObservedLine
 	left uint64
@@ -59,7 +60,7 @@ func (s *State) matchLines(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb
 	fillByUser(jobs, newLines)
 	s.fillFromLeftoverLines(p, jobs, all, external)
 
-	// rest counts the seats that the server has in use, and that no lease accounts for yet.
+	// Count the seats that the server has in use, and that no lease accounts for yet.
 	rest := f.InUse
 	for _, j := range jobs {
 		rest = contracts.Excess(rest, j.filledSeats())
@@ -69,7 +70,7 @@ func (s *State) matchLines(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb
 		rest -= s.shrinkExpiredJob(p, j, rest)
 	}
 
-	// The rest becomes external leases. A last line takes the seats that no status line accounts for (rule O2).
+	// Those seats become external leases. A last line takes the seats that no status line accounts for (rule O2).
 	unnamed := &statusLine{&fsmpb.ObservedLine{User: seats.UnnamedUser, Client: p.Watch.Server}, rest}
 	ending, beginning := diffExternalLeases(external, append(all, unnamed), rest)
 	s.replayLog(p, f, log, ending, beginning)
@@ -118,8 +119,9 @@ func (s *State) leasesByKind(p *seats.Pool) (jobs, expired []*job, external []*s
 	return jobs, expired, external
 }
 
-// fillFromKnownLines gives the jobs the status lines that they had, if those are still there. A program can check
-// out more seats under the same line. The job gets those too, but only after every job has got back what it had.
+// fillFromKnownLines matches each job with the status lines that it had in the previous observation, if they still
+// exist. A line can have gained seats since then. The job gets the additional seats in a second pass, after every job
+// has got its previous seats back.
 func fillFromKnownLines(jobs []*job, known map[uint64][]*statusLine) {
 	var grow []func()
 	for _, j := range jobs {
@@ -142,9 +144,9 @@ func fillFromKnownLines(jobs []*job, known map[uint64][]*statusLine) {
 	}
 }
 
-// fillFromLeftoverLines corrects a wrong guess. Two jobs of one user that start together may get each other's
-// lines, or the first may get the only line so far. When one job ends, its line is left over, and can fill the
-// other job, unless that job is newer than the line. Lines that belong to external leases stay there.
+// fillFromLeftoverLines corrects earlier wrong matches. If a user starts jobs A and B together, B's status line may be
+// matched with A. When A ends, that line is left over, and is now matched with B. A job that is newer than the
+// previous observation gets no such line, and the lines of external leases are not reassigned.
 func (s *State) fillFromLeftoverLines(p *seats.Pool, jobs []*job, all []*statusLine, external []*seats.Lease) {
 	if !s.Follows(rules.ObservationsSayMore) {
 		keptItsLines := func(j *job) bool { return seats.SeatsOfLines(j.Lines()) <= j.filledSeats() }
@@ -193,6 +195,7 @@ func fillByUserAndPlace(jobs []*job, lines []*statusLine, place func(host string
 				if j.who.IsOneOf([]string{user}) {
 					j.fill(x, x.left)
 				}
+				// Drop a job that is completely filled, so that later lines skip it.
 				if open[at][0].unfilled == 0 {
 					open[at] = open[at][1:]
 				}

@@ -10,9 +10,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Only a server's status decides who has seats, so a line that is missing from its log does no lasting harm. The log
-// adds what lies between two observations: denials, short checkouts, and when the other checkouts began and ended
-// (rule O8).
+// licet observes another license server by reading its status at intervals, and mirrors each of its checkouts as an
+// external lease. Only the status decides who has seats, so an event that is missing from the server's log does no
+// lasting harm. The log adds what happened between two observations: denials, checkouts that were too short for any
+// status to show, and the exact times of the other checkouts (rule O8). A cursor records how far the log was read.
 
 // MaxLogEvents and MaxLogCursor limit the log in one observation.
 const MaxLogEvents, MaxLogCursor = 4000, 2048
@@ -114,7 +115,8 @@ func (s *State) finishLog(cmd *fsmpb.Observe, logs featureLogs) {
 	}
 }
 
-// jobLogins returns the hashed logins of all who have had a lease from licet since the pool's last observation.
+// jobLogins returns the hashed logins of the users who have run a job since the pool's last observation. A job is a
+// program that checks out from licet as well as from the server.
 func (s *State) jobLogins(p *seats.Pool) map[uint64]bool {
 	logins := map[uint64]bool{}
 	for _, login := range s.SightingOf(p).GetJobs() {
@@ -149,8 +151,9 @@ func (s *State) replayLog(
 		case step.ends != nil:
 			open.end(step.ends, e.AtMs)
 		case step.begins != nil:
-			l := open.begin(*step.begins, e.AtMs, step.checkIn != 0)
-			if step.checkIn != 0 {
+			isShort := step.checkIn != 0
+			l := open.begin(*step.begins, e.AtMs, isShort)
+			if isShort {
 				steps[step.checkIn].ends = l
 			}
 		case e.Kind != LogOut && e.Kind != LogIn:
@@ -167,7 +170,7 @@ func (s *State) replayLog(
 type logStep struct {
 	ends   *seats.Lease
 	begins *externalHolder
-	// checkIn is the index of the event that ends a short checkout.
+	// checkInIndex is the index of the event that ends a short checkout. It is 0 for all other events.
 	checkIn int
 }
 
@@ -219,7 +222,8 @@ func matchLeases(log []*fsmpb.LogEvent, steps []logStep, ending []*seats.Lease, 
 func pairShortCheckouts(log []*fsmpb.LogEvent, steps []logStep, jobLogins map[uint64]bool) {
 	open := map[logHolder][]int{}
 	for i, e := range log {
-		if steps[i] != (logStep{}) || e.Seats == 0 {
+		alreadyMatched := steps[i] != (logStep{})
+		if alreadyMatched || e.Seats == 0 {
 			continue
 		}
 		if len(jobLogins) > 0 && jobLogins[store.Hash64(seats.LoginOf(e.User))] {

@@ -15,6 +15,10 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// An observation is the status of another license server, such as FlexNet. licet mirrors each feature of that server
+// in a monitored pool. Two stored messages describe such a pool: a Watch has the feature's properties, and a
+// SightingRecord has the latest observation. A pool is stale while it has no valid observation.
+
 // Limits and defaults for observations.
 const (
 	// MaxWatchedPools is the maximum number of monitored pools in a cluster.
@@ -65,8 +69,10 @@ func (s *State) poolLimitRefusal(cmd *fsmpb.Observe) *fsmpb.Refusal {
 	return nil
 }
 
-// observeFeature creates or updates the pool of one feature. If it can't, it notes the reason in done.
-func (s *State) observeFeature(cmd *fsmpb.Observe, f *fsmpb.ObservedFeature, logs featureLogs, done *fsmpb.Observed) {
+// observeFeature creates or updates the pool of one feature. If it can't, it notes the reason in result.
+func (s *State) observeFeature(
+	cmd *fsmpb.Observe, f *fsmpb.ObservedFeature, logs featureLogs, done *fsmpb.Observed,
+) {
 	p, exists := s.PoolTable.Get(seats.MonitoredPoolName(cmd.Server, f.Name))
 	switch {
 	case f.Ignored:
@@ -82,7 +88,8 @@ func (s *State) observeFeature(cmd *fsmpb.Observe, f *fsmpb.ObservedFeature, log
 	case s.PoolHasEnded(p):
 		done.Ended = append(done.Ended, p.Name)
 	case cmd.Partial && f.Issued < p.Size:
-		// The missing seats are probably those of the server that is down (rule O6).
+		// The status is incomplete because a server is down. That server probably has the missing seats, so the
+		// pool keeps its size (rule O6).
 		s.MarkPoolStale(p)
 		done.Stale++
 	default:
@@ -116,7 +123,8 @@ func (s *State) nextWatch(old *fsmpb.Watch, f *fsmpb.ObservedFeature) *fsmpb.Wat
 		next.Expiries = f.Expiries
 		return next
 	}
-	// Without -i, lmstat shows a date only while the feature is in use (rule O9).
+	// This status has no expiry dates, so keep the known ones that are still in the future. Without its option -i,
+	// FlexNet's lmstat shows a date only while the feature is in use (rule O9).
 	for _, x := range old.Expiries {
 		if x.EndsMs > s.Now.WallMs {
 			next.Expiries = append(next.Expiries, x)

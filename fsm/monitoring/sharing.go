@@ -9,9 +9,10 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// A log has a checkout for each session, even if the server lets a user's sessions on one host share a seat. So a
-// short checkout joins the lease that its holder already has, unless a status has shown that the server counts each
-// session (rule O8).
+// The log of a monitored license server has a checkout for each session (a running program), even if the server lets
+// a user's sessions on one host share a seat. licet mirrors the server's seats as external leases. A short session,
+// whose checkout and check-in are both in the log, therefore joins the lease that the user already has on that host,
+// unless the server is known to count each session (rule O8).
 
 type userOnHost struct{ user, host string }
 
@@ -19,8 +20,9 @@ func holderAt(user, client string) userOnHost {
 	return userOnHost{plain.Lower(user), seats.ShortHostName(plain.Lower(client))}
 }
 
-// countsSessions reports whether the server gives each session its own seat. Only a status with several lines of one
-// holder shows that, so the answer is otherwise the same as last time.
+// countsSessions reports whether the server gives each session its own seat. A status reveals this only if it has
+// several lines for the same user and host: the server counts each session if its total includes the seats of all
+// lines. For any other status, the previous answer stays.
 func (s *State) countsSessions(p *seats.Pool, f *fsmpb.ObservedFeature) bool {
 	holders := map[userOnHost]bool{}
 	total := uint64(0)
@@ -40,8 +42,9 @@ type sessionReplay struct {
 	pool *seats.Pool
 	// seatPerSession is the result of countsSessions.
 	seatPerSession bool
-	// latest has each holder's newest lease. joined counts the further sessions on a lease.
+	// newestLease has the newest lease of each user on each host.
 	latest map[userOnHost]*seats.Lease
+	// extraSessions counts the sessions on a lease besides the first, by lease id.
 	joined map[uint64]int
 	// ending has the leases that the log will end.
 	ending map[uint64]bool
@@ -66,13 +69,15 @@ func (s *State) newSessionReplay(p *seats.Pool, f *fsmpb.ObservedFeature, steps 
 	return x
 }
 
-// begin returns the lease of a new session. A short session is one that the log ends too.
+// begin starts a session, and returns the new or shared lease that it uses.
 func (x *sessionReplay) begin(holder externalHolder, atMs int64, short bool) *seats.Lease {
 	key := holderAt(holder.user, holder.client)
 	l := x.latest[key]
 	switch {
 	case l == nil || l.SinceMs > atMs || !x.Follows(rules.LoggedSessionsShareSeats):
+		// There is no lease to share.
 	case x.seatPerSession && x.UseOf(x.pool).Used+holder.seats <= x.pool.Size:
+		// The session takes a seat of its own.
 	case short && holder.seats <= l.Held.Count:
 		x.joined[l.ID]++
 		return l
@@ -87,7 +92,7 @@ func (x *sessionReplay) begin(holder externalHolder, atMs int64, short bool) *se
 	return l
 }
 
-// end ends a lease with its last session.
+// end ends one session on a lease. If that was the last session, the lease ends too.
 func (x *sessionReplay) end(l *seats.Lease, atMs int64) {
 	if x.joined[l.ID] > 0 {
 		x.joined[l.ID]--

@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Responsible is a contact address that overrides the one in a contract (rule A6). It is immutable.
+// x
 type Responsible struct {
 	Contract, Address string
 	SinceMs           int64

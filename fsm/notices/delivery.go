@@ -14,6 +14,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A notification (a Notice) is "posted" by creating one Delivery for each of its receivers. Deliveries wait in the
+// Outbox until they succeed or are given up. A delivery that was given up is "dead".
+
 // The retry schedule for deliveries, in milliseconds.
 const (
 	// DeliveryTime is how long a delivery is retried. A delivery that is already older when its turn comes
@@ -117,7 +120,8 @@ func (d *Delivery) Receiver() string {
 	return name
 }
 
-// isLost reports whether a real notification was given up. Whoever sent a failed test has seen the failure.
+// isLost reports whether the delivery counts in DeadDeliveries. Tests don't count, because their sender has already
+// seen the failure.
 func (d *Delivery) isLost() bool { return d.State == DeliveryDead && !d.Test }
 
 // setDelivery stores a delivery, and updates Outbox and DeadDeliveries.
@@ -152,8 +156,8 @@ func (s *State) dropDeliveries(notice uint64) {
 	}
 }
 
-// searchDeliveries returns the lowest id from which on no delivery belongs to an earlier notification.
-// Deliveries are in the order of their notifications, so it uses a binary search.
+// searchDeliveries returns the id at which to start looking for a notification's deliveries: the first id after all
+// deliveries of earlier notifications. Deliveries are in the order of their notifications, so it uses a binary search.
 func (t *Tables) searchDeliveries(notice uint64) uint64 {
 	low, high := uint64(0), t.Counters.LastDelivery+1
 	for low < high {
@@ -340,7 +344,9 @@ func (t *Tables) Deliveries(page DeliveryPage, limit int) []*Delivery {
 	start := min(page.After, t.Counters.LastDelivery) + 1
 	later := store.RowsWhile(t.DeliveryTable, start, func(*Delivery) bool { return true })
 	matches := func(d *Delivery) bool {
-		return (page.Notice == 0 || d.Notice == page.Notice) && (page.State == 0 || d.State == page.State)
+		noticeMatches := page.Notice == 0 || d.Notice == page.Notice
+		stateMatches := page.State == 0 || d.State == page.State
+		return noticeMatches && stateMatches
 	}
 	return lists.UpTo(limit, lists.Where(later, matches))
 }

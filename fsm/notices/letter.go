@@ -11,7 +11,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Letter is a delivery with everything needed to send it.
+// Letter is an outgoing message: the delivery of one notification to one e-mail address or webhook, with everything
+// that the leader needs to send it.
 type Letter struct {
 	*Delivery
 	// Cluster is the cluster's id.
@@ -29,8 +30,9 @@ func (l *Letter) quotaCustomer() string {
 	return l.Notice.Customer
 }
 
-// DueLetters returns the letters to send at wall time nowMs, so that up to limit are under way. It takes the
-// first waiting delivery of each receiver that has none under way, if that delivery's pause is over.
+// DueLetters returns the letters to send at wall time nowMs. inFlight lists the letters that are already being sent,
+// which count towards limit. Each receiver without a letter in flight gets its oldest waiting delivery, unless that
+// delivery is waiting for a retry.
 func (t *Tables) DueLetters(nowMs int64, limit int, underWay ...*Letter) []*Letter {
 	letters := slices.Clip(underWay)
 	var next store.OwnedID
@@ -57,7 +59,7 @@ func (t *Tables) DueLetters(nowMs int64, limit int, underWay ...*Letter) []*Lett
 	return letters[len(underWay):]
 }
 
-// canSendWith reports whether l may be under way at the same time as the others. Each receiver gets one
+// canSendWith reports whether l may be in flight at the same time as the others. Each receiver gets one
 // letter at a time, and a customer's quota is at most a quarter of limit (rule M6).
 func (l *Letter) canSendWith(others []*Letter, limit int) bool {
 	customer := l.quotaCustomer()

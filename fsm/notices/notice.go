@@ -115,9 +115,9 @@ type Notice struct {
 	// Allocation, Active and Blocked are the area's counts at the time of the notification.
 	Allocation, Active, Blocked uint64
 	Pool, Product               string
-	// Used is how many of Size seats were in use. Percent is the warning threshold that was reached.
-	// For the end of a contract, Size is the named users that other contracts still grant. For AreaLimit, it is the
-	// users whom the end of a trial has blocked.
+	// Used is how many of Size seats were in use. Percent is the warning threshold that was reached. Size has another
+	// meaning for some kinds: when a contract ends, it is the number of named users that other contracts still grant,
+	// and for AreaLimit it is the number of users who were blocked because a trial ended.
 	Used, Size, Percent uint64
 	// EndMs is when the contract, pool, offer or token ends. Days is the number of days left.
 	EndMs int64
@@ -317,5 +317,8 @@ func (t *Tables) IsNoticeIrrelevant(n *Notice) bool {
 		return false
 	}
 	c := t.ContractNamed(n.Contract)
-	return t.IsSuperseded(c) || c.Doc.TrialDays > 0 && n.Days > trialReminderDays
+	if t.IsSuperseded(c) {
+		return true
+	}
+	return c.Doc.TrialDays > 0 && n.Days > trialReminderDays
 }

@@ -76,7 +76,10 @@ func (w *Webhook) receives(n *Notice) bool {
 	if n.Kind == NoticeTest || n.Webhook != "" {
 		return n.Webhook == w.Name
 	}
-	return w.EndedMs == 0 && (len(w.Kinds) == 0 || slices.Contains(w.Kinds, n.Kind))
+	if w.EndedMs != 0 {
+		return false
+	}
+	return len(w.Kinds) == 0 || slices.Contains(w.Kinds, n.Kind)
 }
 
 func sortedKinds(names []string) []NoticeKind {
@@ -114,7 +117,8 @@ func checkKinds(kinds []NoticeKind) error {
 	return nil
 }
 
-// RulesForWebhook returns the revision of the rules without which a webhook would not get what it asks for.
+// RulesForWebhook returns the oldest revision of the state machine's rules that sends all the kinds of notification to
+// which the webhook subscribes, or 0 if any revision will do.
 func RulesForWebhook(cmd *fsmpb.PutWebhook) uint32 {
 	if slices.Contains(cmd.GetKinds(), string(SeatsDenied)) {
 		return uint32(rules.DenialsAreListed)

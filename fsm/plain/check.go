@@ -23,7 +23,7 @@ func CheckEach(field string, list []string, check func(field, entry string) erro
 	return nil
 }
 
-// CheckRange returns an error unless n is between least and most, inclusive.
+// CheckRange returns an error unless n is between minimum and maximum, inclusive.
 func CheckRange(field string, n, least, most uint64) error {
 	if n < least || n > most {
 		return fmt.Errorf("%s: %d is not between %d and %d", field, n, least, most)
@@ -31,7 +31,7 @@ func CheckRange(field string, n, least, most uint64) error {
 	return nil
 }
 
-// ErrorIf returns the formatted error if wrong is true, and otherwise nil. It lets a list of checks include a
+// ErrorIf returns the formatted error if failed is true, and otherwise nil. It lets a list of checks include a
 // condition.
 func ErrorIf(wrong bool, format string, args ...any) error {
 	if wrong {

@@ -73,13 +73,17 @@ func CheckGroup(field, name string) error {
 func Unprintable(r rune) bool {
 	switch {
 	case r < ' ', 0x7f <= r && r <= 0xa0, r == 0xad:
+		// Control characters, the no-break space and the soft hyphen.
 		return true
 	case 0x2000 <= r && r <= 0x200f, 0x2028 <= r && r <= 0x202f, 0x205f <= r && r <= 0x206f, r == 0x3000:
 		// Spaces, joiners and direction marks would make different names look alike.
 		return true
+	case 0xd800 <= r && r <= 0xf8ff, r == 0xfeff, 0xfff0 <= r && r <= 0xffff:
+		// Surrogates and private use, the byte order mark, and specials.
+		return true
 	}
-	// Surrogates and private use, the byte order mark, specials, and the planes from the tags on.
-	return 0xd800 <= r && r <= 0xf8ff || r == 0xfeff || 0xfff0 <= r && r <= 0xffff || r >= 0xe0000
+	const firstTagCharacter = 0xe0000
+	return r >= firstTagCharacter
 }
 
 // Lower converts only ASCII letters to lower case, because Unicode tables differ between builds

@@ -1,8 +1,10 @@
 // Package pooling gets the seats that customers have bought into pools (rules M11, P11). It has no tables of its own.
 //
-// A command marks the contracts that it changes, and Settle does the rest at the command's end. It first delivers
-// orders (order.go), then finds a pool for every product that has none (placement.go), and last derives the size of
-// each following pool. Checkouts are checked against the contracts anyway, so no size can grant more than was sold.
+// A pool "follows" its contracts if they determine its size and products. A command that changes a contract only
+// leaves a mark (a seats.FollowMark), and Settle updates the pools at the end of the command. Settle first applies
+// the orders from a vendor's shop (order.go), then finds a pool for every product that has none (placement.go), and
+// last resizes each following pool. Checkouts are also checked against the contracts, so even a pool that is too
+// large can't grant more than was sold.
 package pooling
 
 import (
@@ -25,8 +27,9 @@ type poolUpdate struct {
 	before  map[string]*seats.Pool
 }
 
-// Settle applies and clears the marks of the current command. It returns a refusal if an order can't have the pool
-// that it asks for. The other changes stay, so try an order on a copy of the state first.
+// Settle updates the pools of the contracts that the current command has marked, and clears the marks. It returns a
+// refusal if an order can't have the pool that it asks for. A refusal doesn't undo the other changes, so callers try
+// an order on a copy of the state first.
 func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 	r := &poolUpdate{State: s, before: map[string]*seats.Pool{}}
 	marks := s.FollowMarks
@@ -83,10 +86,11 @@ func (u *poolUpdate) resize(p *seats.Pool) {
 	}
 	next := editPool(p)
 	u.pruneContracts(next)
+	// The pool stays larger than its contracts grant while additional seats are still held.
 	granted, held := u.FollowedSize(p, next)
 	next.Oversized = held > 0
 	next.Size = min(granted+held, signed.MaxQuantity)
-	// With a smaller size, the definition would be invalid, and the administrator couldn't save it.
+	// A pool that is smaller than its reservations is invalid, and the administrator couldn't save changes to it.
 	next.Size = max(next.Size, lists.Sum(p.Products, reservedSeats))
 	if next.Size != p.Size || next.Oversized != p.Oversized || !slices.Equal(next.Contracts(), p.Contracts()) {
 		u.replacePool(p, next)
@@ -97,17 +101,19 @@ func reservedSeats(x *fsmpb.PoolProduct) uint64 {
 	return lists.Sum(x.Reservations, (*fsmpb.Reservation).GetSeats)
 }
 
-// pruneContracts takes the contracts that give nothing out of an edited pool, unless none would be left. A pool draws
-// on its contracts in order, so purchases go before trials (rule U3).
+// pruneContracts removes the contracts that supply no seats from an edited pool, unless none would be left. A pool
+// uses its contracts in order, so pruneContracts also puts purchases before trials (rule U3).
 func (u *poolUpdate) pruneContracts(next *seats.Pool) {
 	var purchases, trials []string
 	for _, c := range u.ContractsOfPool(next) {
-		// A contract whose seats are now counted differently stays until they have another pool.
+		// A new revision may count a product's seats in a way that this pool can't serve. The contract then stays in
+		// this pool until the product has another one.
 		unpooled := Unpooled(u.Tables, c)
 		needed := func(product string) bool { return u.Serves(next, c, product) || slices.Contains(unpooled, product) }
 		gives := !c.HasEnded(u.Now) && slices.ContainsFunc(productNames(next), needed)
 		switch {
 		case !gives && c.Next == nil && !u.UsesContract(next, c.Key()):
+			// Drop the contract: it supplies nothing, has no pending revision, and is not in use.
 		case isTrial(c):
 			trials = append(trials, c.Key())
 		default:
@@ -166,8 +172,8 @@ func StartFollowing(s *seats.State, customer string) {
 	}
 }
 
-// hasAllSeats reports whether a pool is as large as its purchases, and none of their products was left without a
-// pool. Without a current purchase, its last contract counts.
+// hasAllSeats reports whether a pool has room for all seats of its purchased contracts, and every product of those
+// contracts is in some pool. If the pool has no current purchase, its last contract is checked instead.
 func hasAllSeats(t *seats.Tables, p *seats.Pool) bool {
 	counted := purchasesOf(t, p)
 	if len(counted) == 0 {

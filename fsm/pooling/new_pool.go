@@ -14,12 +14,12 @@ import (
 const (
 	// firstQueueLimit is how many requests may wait in a customer's first pool.
 	firstQueueLimit = 100
-	// maxNameAttempts is how many names a new pool tries, if other pools have its contract's id.
+	// maxNameAttempts is the highest number that is appended to a new pool's name to make it unique.
 	maxNameAttempts = 999
 )
 
-// createPools creates pools for products that fit nowhere. Products whose access rules are in different pools stay
-// apart.
+// createPools creates pools for the products of a contract that fit into no existing pool. A new pool copies its
+// access rules from an existing pool, its template. Products with different templates get separate pools.
 func (x *placement) createPools(products []string) *fsmpb.Refusal {
 	byTemplate := map[string][]string{}
 	for _, product := range products {
@@ -36,7 +36,8 @@ func (x *placement) createPools(products []string) *fsmpb.Refusal {
 	return nil
 }
 
-// createNumberedPool appends a number to the pool's name if that is taken.
+// createNumberedPool creates a pool with the name from the order, or else with the contract's id. If that name is
+// taken, it tries NAME.2, NAME.3 and so on, and shortens NAME to leave room for the number.
 func (x *placement) createNumberedPool(products []string) *fsmpb.Refusal {
 	name := cmp.Or(x.order.Pool, x.contract.Doc.ID)
 	refusal := x.createPool(name, products)

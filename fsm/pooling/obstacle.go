@@ -16,11 +16,19 @@ type Obstacle struct {
 	Pool *seats.Pool
 }
 
-// causes lists the reasons, the most likely oversight first. "fixed" is last, because it means that the vendor has
-// limited the pool deliberately (rule M5).
-var causes = []string{"no_pool", "inactive", "cap", "size", "expired", "supply", "fixed"}
+// causes lists the values of Obstacle.Cause, with the most likely oversight first.
+var causes = []string{
+	"no_pool",  // no pool takes the product from the contract
+	"inactive", // the pool is not active
+	"cap",      // the product's cap is below the pool's size
+	"size",     // the pool is too small
+	"expired",  // the pool has expired
+	"supply",   // the pool is sized automatically, but gets too few seats from its contracts
+	"fixed",    // the vendor has limited the pool deliberately (rule M5)
+}
 
-// ObstacleOf returns the reason for a shortfall. It prefers the pools that certainly cause a part of it.
+// ObstacleOf returns the most likely reason for a shortfall. Every pool that takes the product from one of the
+// contracts is a candidate. Pools that are certain to cause a part of the shortfall are preferred.
 func ObstacleOf(t *seats.Tables, x Shortfall) Obstacle {
 	var all, certain []Obstacle
 	for _, key := range x.Contracts {
@@ -30,7 +38,7 @@ func ObstacleOf(t *seats.Tables, x Shortfall) Obstacle {
 		}
 		fixed := slices.ContainsFunc(t.ContractPools(key), (*seats.Pool).GetFixed)
 		for _, p := range alone.Pools {
-			found := Obstacle{causeIn(t, p, x.Product, fixed), key, p}
+			found := Obstacle{Cause: causeIn(t, p, x.Product, fixed), Contract: key, Pool: p}
 			all = append(all, found)
 			// A pool can have room for each of its contracts, but not for all of them.
 			tooSmall := len(p.MoreContracts) > 0 && roomIn(p, x.Product, false) < boughtFor(t, p, x.Product)

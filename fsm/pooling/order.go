@@ -18,14 +18,16 @@ import (
 
 // An order is a contract revision from a vendor's shop, which may also name a pool, a size and an expiry. Loading it
 // only marks the contract. At the end of the command, Settle "delivers" the order by putting its products into
-// pools.
+// pools. A pool "follows" its contracts if they determine its size. It is "fixed" if the customer may not change its
+// size or expiry.
 
-// MarkRevision marks a contract whose revision next has come into force. old is nil for a new contract.
+// MarkRevision tells Settle that a new revision of a contract has come into force, and which products the revision
+// adds. old is the previous revision, or nil for a new contract.
 func MarkRevision(s *seats.State, old, next *contracts.Contract) {
 	m := seats.FollowMark{Contract: next.Key(), Added: Products(next.Doc), Order: next.Order}
 	if old != nil {
 		m.EndsTrial = isTrial(old) && !isTrial(next) && next.Order.GetRevision() >= next.Doc.Revision
-		// Only a restore brings a revision together with an order that has yet to be delivered.
+		// An unchanged order has been delivered already. The order differs only when a backup is restored.
 		if !m.EndsTrial && old.Order.GetRevision() == next.Order.GetRevision() {
 			m.Order = nil
 		}
@@ -71,8 +73,8 @@ func CheckOrder(order *fsmpb.Order) error {
 	)
 }
 
-// deliverOrder gets the products of an order into pools (rule M11). added lists those that its contract has just
-// gained.
+// deliverOrder puts the products of an order into pools (rule M11). added lists the products that are new in the
+// order's contract.
 func (u *poolUpdate) deliverOrder(m seats.FollowMark, added []string) *fsmpb.Refusal {
 	c := u.ContractNamed(m.Contract)
 	if !u.needsPools(c) {
@@ -82,7 +84,8 @@ func (u *poolUpdate) deliverOrder(m seats.FollowMark, added []string) *fsmpb.Ref
 	if refusal := x.limitOwnPools(m.EndsTrial); refusal != nil {
 		return refusal
 	}
-	if len(Unpooled(u.Tables, c)) == len(Products(c.Doc)) {
+	hasNoPool := len(Unpooled(u.Tables, c)) == len(Products(c.Doc))
+	if hasNoPool {
 		added = Products(c.Doc)
 	}
 	inherited := u.newPlacement(c).order
@@ -97,7 +100,7 @@ func (u *poolUpdate) deliverOrder(m seats.FollowMark, added []string) *fsmpb.Ref
 	return x.createPools(x.undeliveredProducts(added))
 }
 
-// limitOwnPools applies an order's size and expiry to the best pool that has each product of the contract already.
+// limitOwnPools applies an order's size and expiry to the pools that already have the contract's products.
 func (x *placement) limitOwnPools(endsTrial bool) *fsmpb.Refusal {
 	limits := x.order.Size != 0 || x.order.ValidUntilMs != 0
 	if !limits && !x.order.Fixed && !endsTrial {
@@ -139,7 +142,10 @@ func (x *placement) ownPools() (own []*seats.Pool) {
 
 // isSizedByVendor reports whether a pool's size says what was sold, and not how the customer divides their seats.
 func (x *placement) isSizedByVendor(p *seats.Pool) bool {
-	return p.GetFixed() || p.Follow == nil && len(x.ContractPools(p.Contract)) == 1
+	if p.GetFixed() {
+		return true
+	}
+	return p.Follow == nil && len(x.ContractPools(p.Contract)) == 1
 }
 
 // liftLimits removes the expiry and the vendor's size from a pool, so that a purchase doesn't inherit them from a
@@ -161,7 +167,8 @@ func (x *placement) limitJoined(old, next *seats.Pool) {
 	case len(purchases) == 0:
 		x.liftLimits(old, next)
 	case order.Size != 0, order.Pool != "" && !old.GetFollow():
-		// The order asks for room in this pool. The size won't follow, so it leaves out the seats of trials.
+		// The order enlarges this pool to an explicit size. That size won't shrink when a trial ends, so it counts
+		// only the purchased seats that the pool has, plus those of the order.
 		bought := lists.Sum(purchases, func(c *contracts.Contract) uint64 { return Peak(c.Doc, productNames(old)) })
 		kept := min(old.Size, bought)
 		more := cmp.Or(order.Size, Peak(x.contract.Doc, Products(x.contract.Doc)))
@@ -170,6 +177,7 @@ func (x *placement) limitJoined(old, next *seats.Pool) {
 	applyOrder(next, order)
 }
 
+// applyOrder copies the settings that an order specifies to an edited pool.
 func applyOrder(p *seats.Pool, order *fsmpb.Order) {
 	if order.Size != 0 {
 		p.Size = order.Size

@@ -12,6 +12,10 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// A contract "joins" a pool when it is added to the contracts from which the pool takes its seats. A pool "follows"
+// its contracts if they determine its size and products. An order is a contract revision from a vendor's shop, and is
+// "delivered" by putting its products into pools.
+
 // placement finds pools for the products of one contract. It prefers the customer's existing pools, so that their
 // access rules also apply to the new seats, and creates a pool only if none fits.
 type placement struct {
@@ -23,20 +27,21 @@ type placement struct {
 	delivering bool
 }
 
-// newPlacement starts from the limits of the contract's present pools, so that a further product of a contract that
-// is sold by the month ends with the others.
+// newPlacement returns a placement whose order inherits the expiry and the setting Fixed from the contract's existing
+// pools. For example, a product that is added to a monthly subscription then expires with the other products.
 func (u *poolUpdate) newPlacement(c *contracts.Contract) *placement {
 	x := &placement{poolUpdate: u, contract: c, order: new(fsmpb.Order)}
 	for _, p := range u.ContractPools(c.Key()) {
-		if p.GetFixed() || p.ValidUntilMs != 0 && c.Order.GetValidUntilMs() != 0 {
+		expiresByOrder := p.ValidUntilMs != 0 && c.Order.GetValidUntilMs() != 0
+		if p.GetFixed() || expiresByOrder {
 			x.order = &fsmpb.Order{ValidUntilMs: p.ValidUntilMs, Fixed: p.GetFixed()}
 		}
 	}
 	return x
 }
 
-// placeContracts offers a customer's products without a pool to the following pools. added has the products that
-// each contract has just gained.
+// placeContracts finds pools for those products of a customer that have none. It creates new pools only for a hosted
+// customer. added lists the new products of each contract.
 func (u *poolUpdate) placeContracts(customer string, added map[string][]string) {
 	if !u.IsHosted(customer) && !slices.ContainsFunc(u.CustomerPools(customer), isFollowing) {
 		return
@@ -102,8 +107,8 @@ func (x *placement) candidatePools(product string) []*seats.Pool {
 	return pools
 }
 
-// joinPools puts the contract's products into existing pools where it can. The products that the customer has
-// already come first, so that the new ones go to the same pool.
+// joinPools puts the contract's products into existing pools where it can. The first pass places the products that
+// some pool already lists. The second pass places the others, which then prefer the pools of the first pass.
 func (x *placement) joinPools() {
 	for _, known := range []bool{true, false} {
 		for _, product := range Unpooled(x.Tables, x.contract) {
@@ -120,12 +125,12 @@ func (x *placement) isPooled(c *contracts.Contract, product string) bool {
 	return slices.ContainsFunc(x.ContractPools(c.Key()), func(p *seats.Pool) bool { return x.Serves(p, c, product) })
 }
 
-// joinBest adds a product of the contract to the first pool that can take it. Pools that have the product from the
-// same contracts get it too, or they would end with those contracts.
+// joinBest adds the contract to the first pool that can take the product. It also adds the contract to that pool's
+// siblings, which would otherwise end with their old contracts.
 func (x *placement) joinBest(pools []*seats.Pool, product string) {
 	var chosen, results []*seats.Pool
 	for _, p := range pools {
-		if len(chosen) > 0 && (x.order.Size != 0 || p.Product(product) == nil || !p.HasContractsOf(chosen[0])) {
+		if len(chosen) > 0 && !x.joinsAsSibling(p, chosen[0], product) {
 			continue
 		}
 		if !x.mayJoin(p, product) {
@@ -140,6 +145,12 @@ func (x *placement) joinBest(pools []*seats.Pool, product string) {
 	for i, p := range chosen {
 		x.replacePool(p, results[i])
 	}
+}
+
+// joinsAsSibling reports whether p has the product from the same contracts as the first chosen pool. An order with
+// an explicit size goes to one pool only, so it has no siblings.
+func (x *placement) joinsAsSibling(p, first *seats.Pool, product string) bool {
+	return x.order.Size == 0 && p.Product(product) != nil && p.HasContractsOf(first)
 }
 
 // mayJoin reports whether the contract may join a pool for a product. The pool's size and expiry must leave the
@@ -158,11 +169,14 @@ func (x *placement) mayJoin(p *seats.Pool, product string) bool {
 	case x.order.Size != 0 && x.order.ValidUntilMs == p.ValidUntilMs:
 		return true
 	}
-	// The contract may take over from the pool's purchases. A further purchase would find no room there.
+	// The pool won't grow, so the contract may join only as a successor to the pool's purchased contracts.
 	purchases := purchasesOf(x.Tables, p)
 	begins := max(x.contract.StartMs(), x.Now.WallMs)
 	overlaps := func(c *contracts.Contract) bool { return c.Expires().UnixMilli() > begins }
-	return len(purchases) == 0 || sameLimits && !x.isSizedByVendor(p) && !slices.ContainsFunc(purchases, overlaps)
+	if len(purchases) == 0 {
+		return true
+	}
+	return sameLimits && !x.isSizedByVendor(p) && !slices.ContainsFunc(purchases, overlaps)
 }
 
 // poolWithContract returns a pool with the contract and a product, or a refusal if they don't fit.

@@ -11,8 +11,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// Products returns the products of a contract that programs ask for, sorted. That leaves out the units in which
-// other products are priced (rule U2).
+// Products returns the products of a contract that programs can check out, sorted. A contract can also have a product
+// that serves only as a currency: each seat of another product costs some of its units (rule U2). Such products are
+// left out.
 func Products(doc *signed.Contract) []string {
 	names := slices.Sorted(maps.Keys(doc.Products))
 	units := lists.SortedSet(lists.Map(names, func(name string) string { return doc.Terms[name].Uses }))
@@ -27,7 +28,8 @@ func Unpooled(t *seats.Tables, c *contracts.Contract) []string {
 	})
 }
 
-// Lots divides products of a contract into the sets that fit into one pool each (rule U2).
+// Lots divides products of a contract into groups that fit into one pool each. The products of a pool must all be paid
+// for with the same units, or with none (rule U2).
 func Lots(doc *signed.Contract, products []string) (lots [][]string) {
 	byUnits := map[string][]string{}
 	for _, name := range products {
@@ -40,7 +42,8 @@ func Lots(doc *signed.Contract, products []string) (lots [][]string) {
 	return lots
 }
 
-// linesOf returns what the seats of some products are charged to: each product itself, or its units.
+// linesOf returns the keys of doc.Products to which the seats of some products are charged: the product that provides
+// the units, or else the product itself.
 func linesOf(doc *signed.Contract, products []string) []string {
 	return lists.SortedSet(lists.Map(products, func(name string) string { return cmp.Or(doc.Terms[name].Uses, name) }))
 }

@@ -16,9 +16,9 @@ import (
 // Shortfall says that a customer has bought more of a product than all their pools together can grant.
 type Shortfall struct {
 	Vendor, Product string
-	// Bought and Usable count units if the product costs some. They leave out trials and overdrafts.
+	// Bought and Usable count seats, or units if the product is priced in units. They leave out trials and overdrafts.
 	Bought, Usable uint64
-	// Contracts lists the purchases of the product, and Unpooled those from which no pool takes it.
+	// Contracts lists the purchased contracts with the product. Unpooled lists those that supply it to no pool.
 	Contracts, Unpooled []string
 	// Pools lists the pools that take the product from these contracts, including inactive and expired ones.
 	Pools []*seats.Pool
@@ -51,7 +51,7 @@ func ShortfallsAt(t *seats.Tables, customer string, ms int64) (list []Shortfall)
 	return list
 }
 
-// boughtAt returns how many seats of a product, or of its units, a contract has sold for a time.
+// boughtAt returns how many purchased seats of a product, or units, a contract grants at wall time ms.
 func boughtAt(c *contracts.Contract, product string, ms int64) uint64 {
 	for c.Next != nil && c.Next.StartMs() <= ms {
 		c = c.Next
@@ -68,6 +68,7 @@ func boughtAt(c *contracts.Contract, product string, ms int64) uint64 {
 func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product string, ms int64) Shortfall {
 	x := Shortfall{Vendor: purchases[0].Vendor, Product: product}
 	isOpen := func(p *seats.Pool) bool { return p.Active && (p.ValidUntilMs == 0 || ms < p.ValidUntilMs) }
+	isFuture := ms > t.Now.WallMs
 	supply := map[*seats.Pool]uint64{}
 	for _, c := range purchases {
 		bought := boughtAt(c, product, ms)
@@ -83,23 +84,24 @@ func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product strin
 			lists.AddOnce(&x.Pools, p)
 			if isOpen(p) {
 				supply[p] += bought
-				room += roomIn(p, product, ms > t.Now.WallMs)
+				room += roomIn(p, product, isFuture)
 			}
 		}
 		x.Usable += min(bought, room)
 	}
-	byPool := func(p *seats.Pool) uint64 { return min(supply[p], roomIn(p, product, ms > t.Now.WallMs)) }
+	byPool := func(p *seats.Pool) uint64 { return min(supply[p], roomIn(p, product, isFuture)) }
 	x.Usable = min(x.Usable, lists.Sum(x.Pools, byPool))
 	return x
 }
 
-// roomIn returns how much of a product a pool's definition allows, now or later.
+// roomIn returns how much of a product a pool's size and cap allow. For a future time, the size of a pool that grows
+// with its contracts (Follow) is no limit.
 func roomIn(p *seats.Pool, product string, later bool) uint64 {
 	room := p.Size
 	if later && p.GetFollow() {
 		room = signed.MaxQuantity
 	}
-	// The units beyond a cap are left to the other products.
+	// In a pool of units, a cap wastes nothing, because the other products can use the remaining units.
 	if limit := p.Product(product).Cap; limit != 0 && p.Stock.GetUnits() == "" {
 		return min(room, limit)
 	}

@@ -7,6 +7,10 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// A refusal has a code and named values, its facts. Each code has two templates in codes.go: a message (Detail) and a
+// next step (Next). This file replaces them in special cases. In a template, {name} stands for a fact, and {name:s}
+// for a plural "s".
+
 // The values of the fact "what" for the quotas of a hosted customer that no operator can raise.
 const (
 	AccountsShared = "accounts"
@@ -26,7 +30,7 @@ func definitionFor(r *fsmpb.Refusal) definition {
 		m = cmp.Or(emptyPoolTexts[why], emptyPoolTexts[""])
 		m.Detail += seatCost
 	case code == ContractExhausted && Fact(r, "of").GetText() == "product":
-		// The operator may never have typed the number that the pool needs (rule P1).
+		// licet computes how many seats the pool needs, so the usual "you asked for" would confuse (rule P1).
 		m.Detail = "Contract {contract} has {max} seat{max:s} of {line}, of which this pool can have at most {free}. " +
 			"The pool would need {asked}."
 		m.Next = "Make this pool or another one smaller, cap the product, make the pool shared, " +

@@ -9,7 +9,7 @@ const (
 	NoneNotStarted NoneFree = "not_started"
 	NoneEnded      NoneFree = "ended"
 	NoneNotGranted NoneFree = "not_granted"
-	NonePromised   NoneFree = "promised"
+	NonePromised   NoneFree = "promised" // the contract's seats are allocated to other pools
 	NoneTooSmall   NoneFree = "too_small"
 	NoneReserved   NoneFree = "reserved"
 	NoneOffered    NoneFree = "offered"
@@ -17,19 +17,20 @@ const (
 	NoneOtherPools NoneFree = "other_pools"
 	NoneQueue      NoneFree = "queue"
 	NoneOverdrawn  NoneFree = "overdrawn"
-	NoneShare      NoneFree = "share"
-	NoneStale      NoneFree = "stale"
+	NoneShare      NoneFree = "share" // the site's quota leaves no seats
+	NoneStale      NoneFree = "stale" // the status of a monitored server is out of date
 	NoneSuspended  NoneFree = "suspended"
 	// NoneStandby means that standby seats can't be recalled from their node (rule S9).
 	NoneStandby NoneFree = "standby"
 	// NoneInService means that shared resources are out of service (rule V7).
 	NoneInService NoneFree = "out_of_service"
-	// NoneCaps only limits a capacity: the caps of a pool's products add up to less than its size.
+	// NoneCaps means that the caps of a pool's products add up to less than its size. It is given only as the reason
+	// for a reduced capacity.
 	NoneCaps NoneFree = "caps"
 )
 
-// emptyPoolTexts holds the texts of count_above_limit for a pool that can grant the caller nothing, by the fact
-// "why". Earlier revisions of the rules did not record that fact, and get the entry for "".
+// emptyPoolTexts replaces the texts of the error count_above_limit if the pool can grant the caller no seats at all.
+// The key is the refusal's fact "why". Refusals from earlier releases lack that fact, and get the entry for "".
 var emptyPoolTexts = map[NoneFree]definition{
 	NonePromised: {
 		Detail: "Pool {pool} is shared, and all of the contract's seats of {product} are allocated to other pools.",

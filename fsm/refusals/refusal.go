@@ -17,8 +17,8 @@ type Code string
 // Class is a set of flags that say how licet treats a denial, the refusal of a checkout.
 type Class uint16
 
-// The classes. The state machine decides by Queues and the classes after it, so changing those for a released code
-// needs a new revision of the rules.
+// The classes. Those before Queues affect only reports, metrics and the console. The others affect the state
+// machine's decisions, so changing them for a released code needs a new revision of the rules.
 const (
 	// Denial marks every code with which licet can deny a checkout.
 	Denial Class = 1 << iota

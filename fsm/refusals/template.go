@@ -115,7 +115,10 @@ var rewordings = []struct{ fact, stored, shown string }{
 func shownText(name, stored string) string {
 	for _, x := range rewordings {
 		rest, found := strings.CutPrefix(stored, x.stored)
-		if x.fact == name && found && (rest == "" || strings.HasSuffix(x.stored, " ")) {
+		if x.fact != name || !found {
+			continue
+		}
+		if rest == "" || strings.HasSuffix(x.stored, " ") {
 			return x.shown + rest
 		}
 	}

@@ -89,7 +89,10 @@ func (p Principal) hasAsCustomerAdmin(r Right) bool {
 	if p.Role != SiteOperator || p.Scope.Customer == "" {
 		return false
 	}
-	return slices.Contains(CustomerRights, r) || p.Scope.Site == "" && slices.Contains(WholeCustomerRights, r)
+	if slices.Contains(CustomerRights, r) {
+		return true
+	}
+	return p.Scope.Site == "" && slices.Contains(WholeCustomerRights, r)
 }
 
 // Scoped reports whether a scope limits what the principal can access.
@@ -103,10 +106,12 @@ func (p Principal) Scoped() bool {
 
 // MayRevoke reports whether a principal may revoke the leases of a user for whom it may check out.
 func (p Principal) MayRevoke() bool {
-	return p.WhyNot(MayEndSeats) == "" && (p.Role != Client || p.Scope.User != "")
+	isSharedClient := p.Role == Client && p.Scope.User == ""
+	return p.WhyNot(MayEndSeats) == "" && !isSharedClient
 }
 
-// MayChoose reports whether the pools from which a checkout lets licet choose are within the principal's scope.
+// MayChoose reports whether a Choice is within the principal's scope. A checkout that names no pool has a Choice,
+// which describes the pools from which licet may pick one.
 func (p Principal) MayChoose(c *fsmpb.Choice) bool {
 	if p.Role != Client {
 		return c.Site == p.Scope.Site && c.Customer == p.Scope.Customer

@@ -104,14 +104,16 @@ func CheckRole(r Role, x Scope) error {
 		}
 	}
 	mayHaveSite := r == SiteOperator || x.Only == OnlyReports
-	checkField("site", x.Site != "", mayHaveSite, r == SiteOperator && x.Customer+x.Only == "")
-	checkField("customer", x.Customer != "", x.FitsCustomer(r), false)
-	checkField("names", x.Names, mayHaveSite && x.Only != OnlyHelpDesk, false)
+	needsSite := r == SiteOperator && x.Customer == "" && x.Only == ""
+	const optional = false
+	checkField("site", x.Site != "", mayHaveSite, needsSite)
+	checkField("customer", x.Customer != "", x.FitsCustomer(r), optional)
+	checkField("names", x.Names, mayHaveSite && x.Only != OnlyHelpDesk, optional)
 	checkField("instance", x.Instance != 0, r == Instance, r == Instance)
 	checkField("pools", len(x.Pools) > 0, r == Client, r == Client)
-	checkField("groups", len(x.Groups) > 0, r == Client, false)
-	checkField("vendor", x.Vendor != "", r == Vendor, false)
-	checkField("user", x.User != "", r == Client, false)
+	checkField("groups", len(x.Groups) > 0, r == Client, optional)
+	checkField("vendor", x.Vendor != "", r == Vendor, optional)
+	checkField("user", x.User != "", r == Client, optional)
 	return errors.Join(
 		errors.Join(errs...),
 		plain.ErrorIf(x.ReadOnly && r != Instance, "read_only: only the role instance supports it"),

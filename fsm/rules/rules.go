@@ -5,7 +5,7 @@ package rules
 // reaches the same state on every node, and a rollback works until a newer revision is adopted.
 const Newest = OfEntitlements
 
-// The revisions of the rules.
+// The revisions of the rules. Codes in parentheses, such as (Q5), refer to docs/internals/rules.md.
 const (
 	// OfTerms gives each request its own ticket (Q5) and lets a pool move to another contract (P1). It accepts
 	// full contracts and limited vendor keys (C1, C2), and records monthly peaks for billing.
@@ -291,8 +291,9 @@ const (
 // DenialsAreListed keeps a list of recent denials, and sends notifications about shortages of seats (K16, K17).
 const DenialsAreListed Change = OfEntitlements
 
-// HoldersLearnOfRestores tells a lease that a restore or a recovery has lost from one that has ended, and keeps ended
-// leases from coming back with a backup. A checkout can ask for the shared resources that it had (K14).
+// HoldersLearnOfRestores distinguishes a lease that was lost in a restore or a recovery from a lease that has ended,
+// and keeps a backup from bringing ended leases back. The holder of a lost lease can ask for the same shared resources
+// again (K14).
 const HoldersLearnOfRestores Change = OfEntitlements
 
 // SitesKeepStandbySeats adds the pool setting standby, and the commands KeepStandby and ReportOutage (S8 to S10).

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// Collection holds the operations common to all tables and indexes. Separate adapter types
-// implement it. If the field types did, every importing package would compile their methods and the
-// B-trees too.
+// Collection holds the operations common to all tables and indexes. The adapter types in this file implement it. Table
+// and Index don't implement it themselves, because every importing package would then compile those generic methods
+// and the B-trees again.
 type Collection interface {
 	// Clear makes the collection empty. A new collection must be cleared before its first use.
 	Clear()
@@ -39,7 +39,7 @@ type Named struct {
 	Collection
 }
 
-// Primary names a table of rows. The collection implements Stored.
+// Primary returns the Named entry for a table of rows. Its collection implements Stored.
 func Primary[K cmp.Ordered, R Row](name string, t *Table[K, R]) Named { return Named{name, Rows(t)} }
 
 // sameEntries compares entries with their method Equal, or else with ==.
@@ -71,7 +71,7 @@ func (x *tableCollection[K, R]) Scan(visit func(Row) bool) {
 // indexCollection adapts an Index to Derived.
 type indexCollection[T any] Index[T]
 
-// Keys names an index, and sets its order. The collection implements Derived.
+// Keys sets the order of an index, and returns the Named entry for it. Its collection implements Derived.
 func Keys[T any](name string, x *Index[T], less func(a, b T) bool) Named {
 	x.Less = less
 	return Named{name, (*indexCollection[T])(x)}
@@ -90,7 +90,7 @@ func (x *indexCollection[T]) Entries() any { return x.Keys.Items() }
 // mapCollection adapts an Ordered map to Derived.
 type mapCollection[K cmp.Ordered, V any] struct{ target *Ordered[K, V] }
 
-// Values names a map of derived data. The collection implements Derived.
+// Values returns the Named entry for a map of derived data. Its collection implements Derived.
 func Values[K cmp.Ordered, V any](name string, target *Ordered[K, V]) Named {
 	return Named{name, mapCollection[K, V]{target}}
 }
@@ -109,7 +109,7 @@ func (x mapCollection[K, V]) Entries() any { return []any{(*x.target).Keys(), (*
 // totalCollection adapts a plain value to Derived.
 type totalCollection[T comparable] struct{ target *T }
 
-// Total names derived data that is a plain value, such as a count.
+// Total returns the Named entry for derived data that is a plain value, such as a count.
 func Total[T comparable](name string, target *T) Named {
 	return Named{name, totalCollection[T]{target}}
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// A replacement can name the revision that it is based on (rule E4). A pool stores its revision.
-// All other revisions are checksums of what operators can change, so they take no room in the
-// state. Commands are decided by these checksums, so changing their input needs a new revision
-// of the rules.
+// An object's revision works like an HTTP ETag: a command that replaces the object can name the revision that it
+// expects, and is refused if the object has changed since (rule E4). A pool stores its revision. For all other
+// objects, the revision is a checksum of the fields that operators can change, so it takes no room in the state.
+// All nodes must compute the same checksums, so a change to their input needs a new rules.Change.
 
 // AbsentRevision is the revision of a group, quota or webhook that does not exist.
 const AbsentRevision = 1
@@ -26,11 +26,13 @@ func AsRevision(hash uint64) uint64 {
 
 // RevisionOf returns a revision that is a checksum of m.
 func RevisionOf(m Message) uint64 {
-	sum := sha256.Sum256(AppendRecord(nil, 1, m))
+	const kind RecordKind = 1 // arbitrary, but part of the checksum
+	sum := sha256.Sum256(AppendRecord(nil, kind, m))
 	return AsRevision(binary.LittleEndian.Uint64(sum[:]))
 }
 
-// Difference returns copies of two versions without the fields that are equal, or nil if all are.
+// Difference returns copies of an object's old and new version that have only the fields that differ. It returns nil
+// for both if nothing has changed.
 func Difference(before, after *fsmpb.Version) (_, _ *fsmpb.Version) {
 	if after == nil || proto.Equal(before, after) {
 		return nil, nil

@@ -24,6 +24,7 @@ func Changes(o *fsmpb.Outcome) (list []Change) {
 	for _, r := range o.GetSynced().GetRenames() {
 		list = append(list, Change{"name", r.Name, r.NewName})
 	}
+	// These pools were resized automatically, because their contracts changed.
 	for _, x := range o.GetFollowed() {
 		change := Change{Field: "pools." + x.Pool.GetName() + ".size", After: fmt.Sprint(x.Pool.GetSize())}
 		if x.FormerSize != 0 {
@@ -33,6 +34,7 @@ func Changes(o *fsmpb.Outcome) (list []Change) {
 			list = append(list, change)
 		}
 	}
+	// These pools mirror a monitored license server, whose status changed.
 	for _, x := range o.GetWatched() {
 		observed := fmt.Sprintf("%d issued, %d reserved", x.Pool.GetSize(), x.Watch.GetReserved())
 		if x.Watch.GetStale() {
@@ -52,7 +54,7 @@ func compare(prefix string, before, after protoreflect.Message) (list []Change) 
 		name := prefix + strings.TrimSuffix(string(f.Name()), "_ms")
 		old, next := before.Get(f), after.Get(f)
 		switch {
-		case before.Has(f) == after.Has(f) && old.Equal(next):
+		case before.Has(f) == after.Has(f) && old.Equal(next): // unchanged
 		case f.IsList() && f.Message() != nil:
 			list = append(list, compareNamed(name, old.List(), next.List())...)
 		case f.IsList():

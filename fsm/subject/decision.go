@@ -6,14 +6,16 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// Decision is one command of a row with its outcome: the row's own, or an item of its bulk.
+// Decision is a command with its outcome. A row of the audit trail (a trail.Write) holds one decision. If its command
+// is a bulk, which is a batch of commands, the row holds a further decision for each item of the batch.
 type Decision struct {
 	// Body is nil if the row lacks it, or if this build doesn't know its kind.
 	Body    *fsmpb.Body
 	Outcome *fsmpb.Outcome
 }
 
-// Decisions returns a row's own decision, and then those of the items of its bulk.
+// Decisions decodes an audit row. The decision for the whole command comes first, followed by those for the items of a
+// bulk.
 func Decisions(w *trail.Write) ([]Decision, error) {
 	o, err := w.DecodeOutcome()
 	if err != nil {

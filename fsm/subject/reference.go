@@ -55,7 +55,8 @@ func SeatReferences(decisions []Decision) (refs []Reference) {
 		case expired == nil:
 			// The seat changes, if there are any, already cover the command's lease or ticket.
 			ref := referenceOf(d)
-			if len(changes) == 0 || ref.Lease == 0 && ref.Ticket == 0 {
+			hasLeaseOrTicket := ref.Lease != 0 || ref.Ticket != 0
+			if len(changes) == 0 || !hasLeaseOrTicket {
 				refs = append(refs, ref)
 			}
 		case len(changes) == 0:
@@ -143,6 +144,7 @@ func accountsOf(d Decision) (names []string) {
 	if d.Body == nil {
 		return names
 	}
+	// Commands such as create_account and block_account have the account in their field "name".
 	m := d.Body.ProtoReflect()
 	kind := oneofField(m)
 	if strings.HasSuffix(string(kind.Name()), "_account") {

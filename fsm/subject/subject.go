@@ -14,9 +14,9 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// Of returns the subject of a row as JSON, without the secret part of webhook URLs. That is usually the
-// command. For tokens, contracts, webhooks, the clock and observations it is the result, which says more. Of
-// returns the same errors as CommandJSON.
+// Of returns JSON that says what a row of the audit trail (a trail.Write) is about. That is usually the row's command.
+// For tokens, contracts, webhooks, the clock and observations it is the command's result, which says more. The secret
+// part of webhook URLs is left out. The errors are those of CommandJSON.
 func Of(w *trail.Write) (json.RawMessage, error) {
 	switch w.KindName() {
 	case "create_token", "revoke_token", "put_contract", "put_webhook", "set_clock", "observe":

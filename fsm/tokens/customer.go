@@ -11,6 +11,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A vendor can host many customers on one cluster. This file keeps such hosted customers from affecting each other.
+
 // CheckTokenQuota refuses a new token if there are too many. Customers' tokens are counted separately, so
 // that they can't crowd out the vendor's (rule M6).
 func (s *State) CheckTokenQuota(customer string) *fsmpb.Refusal {
@@ -38,12 +40,16 @@ func (s *State) SeparatesCustomers(a, b string) bool {
 		return false
 	}
 	hosted := func(id string) bool {
-		return s.IsHosted(id) || !s.Follows(rules.CustomersHaveRecords) && s.hadToken(id)
+		if s.IsHosted(id) {
+			return true
+		}
+		// Under earlier rules there are no customer records, so only tokens show that a customer was hosted.
+		return !s.Follows(rules.CustomersHaveRecords) && s.hadToken(id)
 	}
 	return s.Command.GetCustomer() != "" || hosted(a) || hosted(b)
 }
 
-// hadToken reports whether a customer without a record was hosted, as far as its revoked tokens show.
+// hadToken reports whether a customer has a revoked token that was not limited to a site.
 func (t *Tables) hadToken(customer string) bool {
 	revoked := store.RowsOwned(t.RevokedTokenTable, t.revokedOf, []string{customer}, 0, MaxTokens)
 	return slices.ContainsFunc(revoked, func(x *Token) bool { return x.Scope.Site == "" })

@@ -59,10 +59,12 @@ func CheckTokenLimits(role roles.Role, leases, tickets uint64, headStart uint32)
 	)
 }
 
-// CheckLimit refuses another lease or ticket if the token is at its limit. A limit of 0 means none. replaces
-// is true if the new one replaces one that the token holds.
+// CheckLimit refuses another lease or queue ticket if the token already holds as many as its limit allows. A limit of
+// 0 means no limit. kind names the counted things for the message. replaces is true if the request gives up an
+// existing lease or ticket in exchange.
 func (x *Token) CheckLimit(what string, held uint64, replaces bool, limit uint64) *fsmpb.Refusal {
-	if limit == 0 || held < limit || replaces && held == limit {
+	staysAtLimit := replaces && held == limit
+	if limit == 0 || held < limit || staysAtLimit {
 		return nil
 	}
 	return refusals.New(refusals.ClientLimitReached,

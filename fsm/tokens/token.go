@@ -253,12 +253,13 @@ func (s *State) LoadToken(r *fsmpb.TokenRecord) error {
 	return nil
 }
 
-// CopyTokensTo replaces the tokens of a restored backup, s, with those of t, so that revoked tokens stay
-// revoked. foreign is true if the backup is from another cluster. If t has no permanent operator token and
-// doesn't continue the backup's history, the backup keeps its tokens, so that applications need no new ones.
-// The result reports whether the tokens were replaced.
+// CopyTokensTo replaces the tokens of a restored backup with those of the running cluster, t, so that revoked tokens
+// stay revoked. It reports whether it has replaced them. The exception is a cluster that was newly set up for the
+// restore: it has no permanent operator token, and doesn't continue the backup's history. The backup then keeps its
+// own tokens, so that applications need no new ones. foreign is true if the backup is from another cluster.
 func (t *Tables) CopyTokensTo(s *State, foreign bool) bool {
-	continues := !foreign && t.Follows(rules.RestoresKeepTokens) && t.Counters.LastToken >= s.Counters.LastToken
+	continues := !foreign && t.Follows(rules.RestoresKeepTokens) &&
+		t.Counters.LastToken >= s.Counters.LastToken
 	if t.PermanentOperatorTokens() == 0 && !continues {
 		return false
 	}

@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Each row of the audit trail (a Write; messages call it an entry) has a chain value: a hash over the row and the
+// previous row's chain value. Changing or removing a row therefore breaks the chain.
+
 // Chain returns the number of the last audit row and the chain value after it. base is the chain
 // value before the oldest row in the state.
 func (t *Tables) Chain() (last uint64, head, base [sha256.Size]byte) {
@@ -18,6 +21,7 @@ func (t *Tables) Chain() (last uint64, head, base [sha256.Size]byte) {
 // the row's own SHA-256, which leaves out the chain field.
 func NextChain(before [sha256.Size]byte, p *fsmpb.WriteRecord) [sha256.Size]byte {
 	if len(p.Original) == sha256.Size {
+		// Names were erased from the row, so the chain uses the hash that the row had before.
 		return chainOver(before, [sha256.Size]byte(p.Original))
 	}
 	row := store.Clone(p)

@@ -9,8 +9,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// erasedRow holds the original hash and the seal of an audit row whose names were erased. The hash
-// keeps the row in the chain (rule R4).
+// erasedRow belongs to an audit row (a Write) from which the names of forgotten people were erased (rule R4). original
+// is the row's hash before the erasure, which keeps the hash chain intact. seal is the cluster's signature of the row
+// after the erasure.
 type erasedRow struct{ original, seal []byte }
 
 // Erased reports whether names were erased from the row. The chain then proves only the row's
@@ -53,10 +54,12 @@ func (e *Eraser) EraseRow(w *Write) *Write {
 	outcome := new(fsmpb.Outcome)
 	bodyReadable := body.UnmarshalVT(record.Body) == nil
 	outcomeReadable := outcome.UnmarshalVT(record.Outcome) == nil
+	// A location says to which customer a name belongs, because a customer can erase only its own people.
 	at := e.locationOf(w.Seq, body, outcome)
 	senderAt := at.ofSender(w, outcome)
 	changed := false
-	if bodyReadable && e.EraseMessage(body, at) {
+	bodyChanged := bodyReadable && e.EraseMessage(body, at)
+	if bodyChanged {
 		record.Body = store.AppendSized(nil, body, body.SizeVT())
 		changed = true
 	}
@@ -68,14 +71,18 @@ func (e *Eraser) EraseRow(w *Write) *Write {
 	if senderForgotten {
 		senderName = e.eraseText(asPerson, senderName, senderAt)
 	}
-	if outcomeReadable && (e.EraseMessage(outcome, at) || senderForgotten) {
+	outcomeChanged := false
+	if outcomeReadable {
+		outcomeChanged = e.EraseMessage(outcome, at) || senderForgotten
+	}
+	if outcomeChanged {
 		outcome.ActorName = senderName
 		record.Outcome = store.AppendSized(nil, outcome, outcome.SizeVT())
 		changed = true
 	}
 	if senderForgotten || e.isForgottenActor(record.Actor, senderAt) {
 		record.Actor = base.ErasedName
-		record.Stray = true
+		record.Stray = true // without its actor, the row can't answer a retry
 		changed = true
 	}
 	if !changed {

@@ -14,6 +14,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// The command ForgetPerson "forgets" a person, for the whole cluster or for one customer. Their name is then erased
+// from all audit rows before that command's own row. The state keeps only a Mark, which is a hash, of the name and of
+// the person's "words": the names of their hosts, tokens and sign-ins. A Location says in which audit row a text
+// occurs, and to which customer it belongs.
+
 // Eraser removes the names of some people from audit rows and messages. It is safe for concurrent
 // use.
 type Eraser struct {
@@ -62,7 +67,7 @@ func (e *Eraser) add(set markSet, person *Forgotten, marks [][]byte) {
 			continue
 		}
 		m := Mark(raw)
-		e.lengths[m[0]] = true
+		e.lengths[m[0]] = true // a mark begins with the length of its text
 		e.LastRow = person.Row
 		if person.Within == nil {
 			set.everywhere[m] = person.Row
@@ -107,16 +112,20 @@ func (e *Eraser) find(set markSet, m Mark, at *Location) (row uint64) {
 		}
 	}
 	for _, x := range set.byCustomer[m] {
-		if x.Row > at.Row && (row == 0 || x.Row < row) && at.belongsTo(x.Within) {
+		isEarliest := row == 0 || x.Row < row
+		if x.Row > at.Row && isEarliest && at.belongsTo(x.Within) {
 			return x.Row
 		}
 	}
 	return row
 }
 
+// hasMarkedLength reports whether any mark is for a text of this length. It is much cheaper than hashing the text.
+func (e *Eraser) hasMarkedLength(text string) bool { return e.lengths[len(text)&math.MaxUint8] }
+
 // ForgottenAt returns the audit row that forgot a name at a location, or 0.
 func (e *Eraser) ForgottenAt(name string, at *Location) uint64 {
-	if !e.lengths[len(name)&math.MaxUint8] {
+	if !e.hasMarkedLength(name) {
 		return 0
 	}
 	return e.find(e.names, markOf(name), at)
@@ -124,12 +133,12 @@ func (e *Eraser) ForgottenAt(name string, at *Location) uint64 {
 
 // IsForgottenWord reports whether a text is a host, token or actor of somebody who was forgotten.
 func (e *Eraser) IsForgottenWord(text string, at *Location) bool {
-	return e.lengths[len(text)&math.MaxUint8] && e.find(e.words, markOf(text), at) != 0
+	return e.hasMarkedLength(text) && e.find(e.words, markOf(text), at) != 0
 }
 
 // isForgottenText reports whether a text is the name, or one of the words, of somebody who was forgotten.
 func (e *Eraser) isForgottenText(text string, at *Location) bool {
-	if !e.lengths[len(text)&math.MaxUint8] {
+	if !e.hasMarkedLength(text) {
 		return false
 	}
 	m := markOf(text)
@@ -157,10 +166,10 @@ func (e *Eraser) EraseOutcome(o *fsmpb.Outcome, row uint64) bool {
 	return e.EraseMessage(o, e.locationOf(row, nil, o))
 }
 
-// ForPool returns a function like EraseOutcome, for messages that summarise a pool's audit rows after the given row.
-// exact is false if only those rows can show to which customer a person belongs, because pool is empty or has changed
-// owners since. The function then erases the forgotten people of every customer, and the caller must rebuild from the
-// audit rows whatever it has changed.
+// ForPool returns a function that erases names from summaries of a pool's audit rows after the given row. Normally the
+// pool shows to which customer the names belong, and exact is true. If pool is "", or the pool has changed owners
+// since that row, the customer may be unknown, and exact is false. The function then erases the forgotten people of
+// every customer, which may be too many, so the caller must rebuild each changed summary from the audit rows.
 func (e *Eraser) ForPool(pool string, after uint64) (erase func(proto.Message) bool, exact bool) {
 	noPool := pool == "" && len(e.names.byCustomer) > 0
 	changedOwner := e.poolTransfers[pool] > after

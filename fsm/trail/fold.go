@@ -2,8 +2,9 @@ package trail
 
 import "crypto/sha256"
 
-// Fold describes the heartbeats and repeated refusals that a node left out of its audit files before a row. Each
-// node folds its own files, so a Fold is not part of the state or of the row's hash.
+// Fold describes the audit rows that were left out before a row (a Write) that was kept. To save space, a node leaves
+// heartbeats and repeated refusals out of its audit files. Each node does so independently, so a Fold is not part of
+// the replicated state or of the row's hash.
 type Fold struct {
 	// Rows is how many rows directly before this one were left out. If there are any, Before is the
 	// chain value after the last of them.
@@ -13,8 +14,7 @@ type Fold struct {
 	Repeats uint64
 }
 
-// FirstSeq returns the number of the first row that w accounts for: itself, or the first one folded before
-// it.
+// FirstSeq returns the number of the first row that was left out directly before w, or else w's own number.
 func (w *Write) FirstSeq() uint64 {
 	if w.Fold == nil {
 		return w.Seq
@@ -22,7 +22,7 @@ func (w *Write) FirstSeq() uint64 {
 	return w.Seq - w.Fold.Rows
 }
 
-// Occurrences returns how many requests the row stands for: itself and its folded repeats.
+// Occurrences returns how many requests the row stands for: itself and the repeats that were left out.
 func (w *Write) Occurrences() uint64 {
 	if w.Fold == nil {
 		return 1

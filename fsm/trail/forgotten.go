@@ -13,7 +13,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Forgotten records a person whose name was erased. It is immutable.
+// Forgotten records a person whose name was erased from the audit trail. In place of the name, it holds hashes (see
+// Mark), with which nodes find the name in their files. It is immutable.
 type Forgotten struct {
 	*fsmpb.ForgottenRecord
 	store.Hashed
@@ -33,12 +34,13 @@ const (
 	ForgetsWithinMs = 35 * base.DayMs
 	// CustomerForgotten is how many of a customer's records the state keeps, in addition to fsm.MaxForgotten.
 	CustomerForgotten = 1000
-	// forgottenBytes is the size for which a record counts once more. A record can be large, because it lists
-	// every pool that the customer has had.
+	// forgottenBytes makes large records count more: each full multiple of this size counts as a further record. A
+	// record can be large, because it lists every pool that the customer has had.
 	forgottenBytes = 16 << 10
 )
 
-// RequestedBy returns the customer against whose quota the record counts, or "".
+// RequestedBy returns the customer against whose quota the record counts, or "". AskedMs is set only if the erasure
+// counts against a customer's quota.
 func (x *Forgotten) RequestedBy() string {
 	if x.AskedMs == 0 {
 		return ""
@@ -70,6 +72,7 @@ func markOf(name string) Mark {
 func NameMarks(spellings []string) (marks [][]byte) {
 	for _, name := range spellings {
 		certActor := "cert-" + name
+		// A sign-in's id is ISSUER#SUBJECT. The issuer affects only the hash, so it can be empty here.
 		signInActor := withoutHash(roles.IssuedActor("#" + name))
 		marks = append(marks, WordMarks([]string{name, certActor, signInActor})...)
 	}

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A hosted customer may read and erase only its own people's names in the audit trail. This file works out to which
+// customer each part of an audit row (a Write) belongs. fsmpb.Belongings lists what one customer owns.
+
 // Location says where a name occurs, and so to which customer the person belongs (rule R4). Two customers can have
 // people with the same name. All nodes and all builds must find the same location for the same row (rule D1).
 type Location struct {
@@ -21,13 +24,14 @@ type Location struct {
 	Customer, Contract string
 	Serial             uint64
 	Pools              []string
-	// Lease and delivery identify the customer in rows that have none of those.
+	// Lease and delivery identify the customer if none of the fields above is set.
 	Lease, delivery uint64
-	// actor, if set, must also be an actor with which the person has acted for the customer.
+	// actor, if set, narrows the location: it belongs to a customer only if their Belongings list this actor.
 	actor string
 	// anywhere makes the location belong to every customer.
 	anywhere bool
-	// items holds the locations of the commands and outcomes of a bulk, and of the pools of a PutPools.
+	// items holds a location for each part of a batch: the commands and outcomes of a Bulk, or the pools of a
+	// PutPools.
 	items map[proto.Message]Location
 }
 
@@ -215,7 +219,8 @@ func (loc *Location) belongsTo(b *fsmpb.Belongings) bool {
 	case loc.Serial != 0:
 		return slices.Contains(b.Instances, loc.Serial)
 	case len(loc.Pools) > 0:
-		return !slices.ContainsFunc(loc.Pools, func(pool string) bool { return !hadPool(b, pool, loc.Row) })
+		isForeign := func(pool string) bool { return !hadPool(b, pool, loc.Row) }
+		return !slices.ContainsFunc(loc.Pools, isForeign)
 	}
 	return slices.Contains(b.Leases, loc.Lease) || slices.Contains(b.Deliveries, loc.delivery)
 }
@@ -229,7 +234,8 @@ func hasActor(b *fsmpb.Belongings, actor string) bool {
 // hadPool reports whether a pool belonged to the customer at an audit row.
 func hadPool(b *fsmpb.Belongings, pool string, row uint64) bool {
 	return slices.ContainsFunc(b.Pools, func(x *fsmpb.Tenure) bool {
-		return x.Pool == pool && x.From <= row && (x.Before == 0 || row < x.Before)
+		notYetEnded := x.Before == 0 || row < x.Before
+		return x.Pool == pool && x.From <= row && notYetEnded
 	})
 }
 
@@ -263,7 +269,8 @@ func (w *Write) Within(b *fsmpb.Belongings) *Write {
 		}
 	}
 	o.SeatChanges = filterParts(b, &at, o.SeatChanges)
-	if !at.belongsTo(b) && len(o.GetBulk().GetOutcomes())+len(body.GetPutPools().GetPools()) == 0 {
+	hasOwnItems := len(o.GetBulk().GetOutcomes()) > 0 || len(body.GetPutPools().GetPools()) > 0
+	if !at.belongsTo(b) && !hasOwnItems {
 		// The command is not the customer's, so keep only its effects on the customer's seats and accounts.
 		own := &fsmpb.Expired{
 			Dormant:   filterParts(b, &at, o.GetExpired().GetDormant()),

@@ -12,8 +12,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// RecordWrite appends a row to the audit trail. key is the RequestKey, and stray is what RecordedOutcome returned.
-// The row leaves out hints, because their wording differs between builds.
+// RecordWrite appends a row (a Write) with a command and its outcome to the audit trail. key is the RequestKey.
+// reusedID is true if a different request has used the same request id. The row leaves out the hints of refusals,
+// which are free text whose wording differs between builds.
 func (s *State) RecordWrite(key, actor string, body []byte, o *fsmpb.Outcome, stray bool) {
 	kind, _, _ := protowire.ConsumeTag(body)
 	s.Counters.LastWrite++

@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// Clients send an id with each request, so that they can retry it safely. A retry gets the outcome that is recorded in
+// the first attempt's audit row (a Write). A row is "stray" if it must not answer retries, for example because its
+// request reused the id of a different request.
+
 // MaxRequestID is the maximum length of a request id, in bytes.
 const MaxRequestID = 64
 

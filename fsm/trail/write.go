@@ -23,7 +23,7 @@ const (
 // Write is one row of the audit trail: a command and its outcome. It also supplies the answer when
 // the request is repeated (rule E1). It is immutable.
 type Write struct {
-	// Seq numbers all writes from 1, without gaps.
+	// Seq numbers all rows from 1, without gaps.
 	Seq uint64
 	// Index is the index of the command's log entry.
 	Index uint64
@@ -48,7 +48,7 @@ type Write struct {
 	Stray bool
 	// erased is nil unless names were erased from the row.
 	erased *erasedRow
-	// Fold is set only on rows that were read from files or copies, never on those of the state.
+	// Fold describes the rows before this one that a node left out of its audit files. It is nil in the state.
 	Fold *Fold
 }
 
@@ -136,7 +136,7 @@ func WriteFromProto(p *fsmpb.WriteRecord) (*Write, error) {
 			p.Seq, len(p.Fingerprint), len(p.Chain))
 	}
 	var erased *erasedRow
-	if len(p.Original)+len(p.Seal) > 0 {
+	if len(p.Original) > 0 || len(p.Seal) > 0 {
 		if len(p.Original) != sha256.Size {
 			return nil, fmt.Errorf("audit entry %d: the hash of its original has %d bytes", p.Seq, len(p.Original))
 		}

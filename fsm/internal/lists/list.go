@@ -46,7 +46,14 @@ func First[T any](items iter.Seq[T]) (none T) {
 
 // Where yields the items that pass a test.
 func Where[T any](items iter.Seq[T], passes func(T) bool) iter.Seq[T] {
-	return func(yield func(T) bool) { items(func(x T) bool { return !passes(x) || yield(x) }) }
+	return func(yield func(T) bool) {
+		items(func(x T) bool {
+			if !passes(x) {
+				return true // skip the item, and continue
+			}
+			return yield(x)
+		})
+	}
 }
 
 // UpTo collects the first limit items, and reads no further.
