@@ -38,13 +38,13 @@ func (l ClockSetbacks) CorrectedMs(row uint64, ms int64) int64 {
 
 // InMonth returns the setbacks that may have changed the peak usage that is recorded for a month (see MonthOf).
 func (l ClockSetbacks) InMonth(month int64) (found ClockSetbacks) {
-	for _, x := range l {
-		from := MonthOf(Clock{WallMs: x.FromMs}.Wall())
-		to := MonthOf(Clock{WallMs: x.ToMs}.Wall())
+	for _, setback := range l {
+		from := MonthOf(Clock{WallMs: setback.FromMs}.Wall())
+		to := MonthOf(Clock{WallMs: setback.ToMs}.Wall())
 		// While the clock was ahead, the month may have looked so old that its usage was deleted.
 		dropped := month <= min(to, from-MeteredMonths)
-		if month == from || month == to || dropped || slices.Contains(x.Months, month) {
-			found = append(found, x)
+		if month == from || month == to || dropped || slices.Contains(setback.Months, month) {
+			found = append(found, setback)
 		}
 	}
 	return found

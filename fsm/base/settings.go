@@ -71,8 +71,8 @@ const (
 	MinPercent, MaxPercent           = 20, 100
 	MinOfflineHours, MaxOfflineHours = 1, 366 * 24
 	// ForEver is the highest value for RetentionDays and PseudonymDays. It turns the setting off.
-	ForEver     = 36_500
-	maxCurrency = 8
+	ForEver          = 36_500
+	maxCurrencyBytes = 8
 )
 
 // setting describes one numeric setting and its allowed range.
@@ -104,8 +104,8 @@ func (x Settings) Validate() error {
 			return err
 		}
 	}
-	if n := len(x.Currency); n == 0 || n > maxCurrency {
-		return fmt.Errorf("currency: it must have 1 to %d bytes, such as EUR", maxCurrency)
+	if n := len(x.Currency); n == 0 || n > maxCurrencyBytes {
+		return fmt.Errorf("currency: it must have 1 to %d bytes, such as EUR", maxCurrencyBytes)
 	}
 	return plain.CheckNote("currency", x.Currency)
 }
@@ -158,12 +158,12 @@ func SettingsFromProto(p *fsmpb.Settings) Settings {
 	x.RequestBytes = 0
 	x.UsageHours = 0
 	x.UsageLimit = 0
-	return x.with(cmp.Or(p, new(fsmpb.Settings)))
+	return x.overriddenBy(cmp.Or(p, new(fsmpb.Settings)))
 }
 
-// with returns x with the settings that are present in p. A plain number is present if it isn't 0, and an
+// overriddenBy returns x with the settings that are present in p. A plain number is present if it isn't 0, and an
 // optional field if it isn't nil.
-func (x Settings) with(p *fsmpb.Settings) Settings {
+func (x Settings) overriddenBy(p *fsmpb.Settings) Settings {
 	return Settings{
 		RequestTTL:        cmp.Or(p.RequestTtlSeconds, x.RequestTTL),
 		RequestLimit:      cmp.Or(p.RequestLimit, x.RequestLimit),
@@ -188,7 +188,7 @@ func (t *Tables) Settings() Settings { return t.Meta.Settings }
 // PutSettings changes the settings and prices that are present in the command. If one is invalid, it changes none.
 func (s *State) PutSettings(cmd *fsmpb.PutSettings) (fsmpb.Result, *fsmpb.Refusal) {
 	given := cmp.Or(cmd.GetSettings(), new(fsmpb.Settings))
-	next := s.Meta.Settings.with(given)
+	next := s.Meta.Settings.overriddenBy(given)
 	prices, pricesErr := s.pricesWith(given.Prices)
 	err := cmp.Or(
 		plain.CheckOptional(signed.CheckEmail, "operator_address", given.GetOperatorAddress()),

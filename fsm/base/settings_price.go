@@ -22,9 +22,9 @@ func (t *Tables) Prices() Quantities { return t.Meta.Prices }
 // pricesWith validates changes, and returns the prices that would result. A price of 0 removes the entry.
 func (t *Tables) pricesWith(changes []*fsmpb.Quantity) (Quantities, error) {
 	prices := t.Meta.Prices
-	for _, x := range changes {
-		product := x.GetName()
-		cents := x.GetN()
+	for _, change := range changes {
+		product := change.GetName()
+		cents := change.GetN()
 		prices = prices.With(Quantities{{product, cents}})
 		prices = slices.DeleteFunc(prices, func(q Quantity) bool { return q.N == 0 })
 		if len(prices) > maxPrices {

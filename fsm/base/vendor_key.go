@@ -99,25 +99,25 @@ func InitialVendorKeys(raw [][]byte) (VendorKeys, error) {
 }
 
 // IndexOf returns the index of the key with the given id, or -1.
-func (l VendorKeys) IndexOf(id string) int {
-	return slices.IndexFunc(l, func(k VendorKey) bool { return k.ID() == id })
+func (keys VendorKeys) IndexOf(id string) int {
+	return slices.IndexFunc(keys, func(k VendorKey) bool { return k.ID() == id })
 }
 
 // Revoked reports whether the key with the given id is known and revoked.
-func (l VendorKeys) Revoked(id string) bool {
-	i := l.IndexOf(id)
-	return i >= 0 && l[i].Revoked()
+func (keys VendorKeys) Revoked(id string) bool {
+	i := keys.IndexOf(id)
+	return i >= 0 && keys[i].Revoked()
 }
 
 // Active returns the keys that are not revoked.
-func (l VendorKeys) Active() VendorKeys {
-	return slices.DeleteFunc(slices.Clone(l), VendorKey.Revoked)
+func (keys VendorKeys) Active() VendorKeys {
+	return slices.DeleteFunc(slices.Clone(keys), VendorKey.Revoked)
 }
 
 // PublicKeys returns all public keys. It includes revoked ones, so that their signatures can still be
 // recognised.
-func (l VendorKeys) PublicKeys() []ed25519.PublicKey {
-	return lists.Map(l, func(k VendorKey) ed25519.PublicKey { return k.Key })
+func (keys VendorKeys) PublicKeys() []ed25519.PublicKey {
+	return lists.Map(keys, func(k VendorKey) ed25519.PublicKey { return k.Key })
 }
 
 // VendorKeysFromRecord reads the keys from either form of the meta record: bare initial keys, or
@@ -135,10 +135,10 @@ func VendorKeysFromRecord(r *fsmpb.MetaRecord) (VendorKeys, error) {
 
 // writeTo writes the keys into the meta record. While all are initial keys, it uses the bare form that older
 // builds can read.
-func (l VendorKeys) writeTo(r *fsmpb.MetaRecord) {
-	if slices.ContainsFunc(l, func(k VendorKey) bool { return !k.isInitial() }) {
-		r.ChangedVendorKeys = lists.Map(l, VendorKey.Proto)
+func (keys VendorKeys) writeTo(r *fsmpb.MetaRecord) {
+	if slices.ContainsFunc(keys, func(k VendorKey) bool { return !k.isInitial() }) {
+		r.ChangedVendorKeys = lists.Map(keys, VendorKey.Proto)
 	} else {
-		r.VendorKeys = lists.Map(l, func(k VendorKey) []byte { return k.Key })
+		r.VendorKeys = lists.Map(keys, func(k VendorKey) []byte { return k.Key })
 	}
 }

@@ -28,39 +28,39 @@ func (k VendorKey) SupersededBy(s *signed.Statement) bool {
 
 // CheckAddition returns how many keys a key rotation record adds, 0 or 1. It returns a refusal if the key can't be
 // added, or if the signer may not change its limits.
-func (l VendorKeys) CheckAddition(statement *signed.Statement, signer string) (int, *fsmpb.Refusal) {
+func (keys VendorKeys) CheckAddition(statement *signed.Statement, signer string) (int, *fsmpb.Refusal) {
 	key := statement.AddedKey()
 	if key == nil {
 		return 0, nil
 	}
-	i := l.IndexOf(signed.KeyID(key))
+	i := keys.IndexOf(signed.KeyID(key))
 	switch {
 	case i < 0:
 		return 1, nil
-	case !l[i].Key.Equal(key):
-		return 0, refusals.BadInput(fmt.Errorf("adds: another key already has the id %s", l[i].ID()))
-	case l[i].Revoked():
-		return 0, refusals.New(refusals.VendorKeyRevoked, "key", l[i].ID())
-	case l[i].SupersededBy(statement) && i < l.IndexOf(signer):
-		return 0, refusals.New(refusals.VendorKeyOutranked, "key", l[i].ID(), "signer", signer)
+	case !keys[i].Key.Equal(key):
+		return 0, refusals.BadInput(fmt.Errorf("adds: another key already has the id %s", keys[i].ID()))
+	case keys[i].Revoked():
+		return 0, refusals.New(refusals.VendorKeyRevoked, "key", keys[i].ID())
+	case keys[i].SupersededBy(statement) && i < keys.IndexOf(signer):
+		return 0, refusals.New(refusals.VendorKeyOutranked, "key", keys[i].ID(), "signer", signer)
 	}
 	return 0, nil
 }
 
 // CheckRevocation returns how many active keys a key rotation record revokes, 0 or 1. It returns a refusal if the
 // key is unknown or outranks the signer.
-func (l VendorKeys) CheckRevocation(statement *signed.Statement, signer string) (int, *fsmpb.Refusal) {
+func (keys VendorKeys) CheckRevocation(statement *signed.Statement, signer string) (int, *fsmpb.Refusal) {
 	id := statement.Revokes
 	if id == "" {
 		return 0, nil
 	}
-	i := l.IndexOf(id)
+	i := keys.IndexOf(id)
 	switch {
 	case i < 0:
 		return 0, refusals.New(refusals.VendorKeyNotFound, "key", id)
-	case i < l.IndexOf(signer):
+	case i < keys.IndexOf(signer):
 		return 0, refusals.New(refusals.VendorKeyOutranked, "key", id, "signer", signer)
-	case l[i].Revoked():
+	case keys[i].Revoked():
 		return 0, nil
 	}
 	return 1, nil
@@ -68,14 +68,14 @@ func (l VendorKeys) CheckRevocation(statement *signed.Statement, signer string) 
 
 // CheckCount refuses a key rotation record that would leave no active key, or too many keys. added and revoked are
 // the results of CheckAddition and CheckRevocation.
-func (l VendorKeys) CheckCount(statement *signed.Statement, added, revoked int) *fsmpb.Refusal {
-	active := len(l.Active()) - revoked + added
+func (keys VendorKeys) CheckCount(statement *signed.Statement, added, revoked int) *fsmpb.Refusal {
+	active := len(keys.Active()) - revoked + added
 	switch {
 	case active == 0:
 		return refusals.New(refusals.LastVendorKey, "key", statement.Revokes)
 	case added > 0 && active > MaxKeys:
 		return refusals.New(refusals.VendorKeyLimitReached, "max", uint64(MaxKeys))
-	case added > 0 && len(l) >= MaxVendorKeys:
+	case added > 0 && len(keys) >= MaxVendorKeys:
 		return refusals.New(refusals.VendorKeyLimitReached, "max", uint64(MaxVendorKeys))
 	}
 	return nil
@@ -115,31 +115,31 @@ func replacesEndorsement(document string, statement *signed.Statement, stored st
 // OnlyEndorses reports whether a key rotation record does nothing but add an unlimited key that is already active.
 // Even a revoked key may sign such a record. It gains nothing by doing so, and programs that trust no other key
 // need the record.
-func (l VendorKeys) OnlyEndorses(statement *signed.Statement) bool {
+func (keys VendorKeys) OnlyEndorses(statement *signed.Statement) bool {
 	if statement.Revokes != "" || statement.Limits != nil {
 		return false
 	}
-	i := l.IndexOf(signed.KeyID(statement.AddedKey()))
-	return i >= 0 && l[i].CanRotateKeys()
+	i := keys.IndexOf(signed.KeyID(statement.AddedKey()))
+	return i >= 0 && keys[i].CanRotateKeys()
 }
 
 // RotationChain returns the key rotation records that lead a program from the key that it trusts to the key with
 // the given id, in the order of a proof. With olderProgram, the result suits programs that follow only one record,
 // which must be of signed.LimitedKind.
-func (l VendorKeys) RotationChain(id string, olderProgram bool) (list []string) {
+func (keys VendorKeys) RotationChain(id string, olderProgram bool) (list []string) {
 	// Search breadth first, from the key to the keys that have signed it.
 	seen := []string{id}
 	for n := 0; n < len(seen); n++ {
-		i := l.IndexOf(seen[n])
+		i := keys.IndexOf(seen[n])
 		if i < 0 {
 			continue
 		}
-		if isSigner := n > 0; isSigner && l[i].Limited != nil {
+		if isSigner := n > 0; isSigner && keys[i].Limited != nil {
 			continue // a limited key can't endorse other keys
 		}
-		statements := l[i].Endorsements
-		if l[i].Limits != "" {
-			statements = []string{l[i].Limits}
+		statements := keys[i].Endorsements
+		if keys[i].Limits != "" {
+			statements = []string{keys[i].Limits}
 		}
 		for _, document := range slices.Backward(statements) {
 			signer := signed.SignerOf(document)

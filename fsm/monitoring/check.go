@@ -64,13 +64,13 @@ func checkFeature(server string, f *fsmpb.ObservedFeature) error {
 		plain.CheckRange("in_use", f.InUse, 0, signed.MaxQuantity),
 		plain.CheckRange("reserved", f.Reserved, 0, signed.MaxQuantity),
 	)
-	for _, x := range f.Lines {
+	for _, line := range f.Lines {
 		err = cmp.Or(
 			err,
-			plain.CheckLine("user", x.User),
-			plain.CheckLine("client", x.Client),
-			plain.CheckRange("seats", x.Seats, 0, signed.MaxQuantity),
-			plain.CheckRange("length of words", uint64(len(x.Words)), 0, plain.MaxLine),
+			plain.CheckLine("user", line.User),
+			plain.CheckLine("client", line.Client),
+			plain.CheckRange("seats", line.Seats, 0, signed.MaxQuantity),
+			plain.CheckRange("length of words", uint64(len(line.Words)), 0, plain.MaxLine),
 		)
 	}
 	return cmp.Or(
@@ -83,12 +83,12 @@ func checkFeature(server string, f *fsmpb.ObservedFeature) error {
 func checkExpiries(list []*fsmpb.Expiry) error {
 	err := plain.CheckRange("number of expiries", uint64(len(list)), 0, MaxExpiries)
 	var previousMs int64
-	for _, x := range list {
-		if x.EndsMs <= previousMs || x.EndsMs > base.MaxDateMs {
+	for _, expiry := range list {
+		if expiry.EndsMs <= previousMs || expiry.EndsMs > base.MaxDateMs {
 			return errors.New("expiries: a date appears twice, is out of order, or is out of range")
 		}
-		previousMs = x.EndsMs
-		err = cmp.Or(err, plain.CheckRange("seats", x.Seats, 0, signed.MaxQuantity))
+		previousMs = expiry.EndsMs
+		err = cmp.Or(err, plain.CheckRange("seats", expiry.Seats, 0, signed.MaxQuantity))
 	}
 	return err
 }

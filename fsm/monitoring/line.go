@@ -24,24 +24,24 @@ const maxNameWords = 6
 // statusLine is an observed status line, with the number of its seats that are not matched with a lease yet.
 type statusLine struct {
 	*fsmpb.ObservedLine
-	left uint64
+	unmatched uint64
 }
 
 // job is the lease of a program that checked out from licet, with the status lines that fill it so far.
 type job struct {
 	*seats.Lease
-	who      *seats.Requester
-	unfilled uint64
-	filled   []*fsmpb.LineSeats
+	requester *seats.Requester
+	unfilled  uint64
+	filled    []*fsmpb.LineSeats
 }
 
 // fill matches up to limit seats of a status line with the job, and returns how many it matched.
-func (j *job) fill(x *statusLine, limit uint64) uint64 {
-	n := min(x.left, j.unfilled, limit)
+func (j *job) fill(line *statusLine, limit uint64) uint64 {
+	n := min(line.unmatched, j.unfilled, limit)
 	if n > 0 {
-		x.left -= n
+		line.unmatched -= n
 		j.unfilled -= n
-		j.filled = append(j.filled, &fsmpb.LineSeats{Key: x.Key, Seats: n})
+		j.filled = append(j.filled, &fsmpb.LineSeats{Key: line.Key, Seats: n})
 	}
 	return n
 }
@@ -61,22 +61,22 @@ func (s *State) matchLines(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb
 	s.fillFromLeftoverLines(p, jobs, all, external)
 
 	// Count the seats that the server has in use, and that no lease accounts for yet.
-	rest := f.InUse
+	unaccounted := f.InUse
 	for _, j := range jobs {
-		rest = contracts.Excess(rest, j.filledSeats())
+		unaccounted = contracts.Excess(unaccounted, j.filledSeats())
 		s.storeLines(j)
 	}
 	for _, j := range expired {
-		rest -= s.shrinkExpiredJob(p, j, rest)
+		unaccounted -= s.shrinkExpiredJob(p, j, unaccounted)
 	}
 
 	// Those seats become external leases. A last line takes the seats that no status line accounts for (rule O2).
-	unnamed := &statusLine{&fsmpb.ObservedLine{User: seats.UnnamedUser, Client: p.Watch.Server}, rest}
-	ending, beginning := diffExternalLeases(external, append(all, unnamed), rest)
+	unnamed := &statusLine{&fsmpb.ObservedLine{User: seats.UnnamedUser, Client: p.Watch.Server}, unaccounted}
+	ending, beginning := diffExternalLeases(external, append(all, unnamed), unaccounted)
 	s.replayLog(p, f, log, ending, beginning)
 
-	for _, x := range f.Lines {
-		keys = append(keys, x.Key)
+	for _, line := range f.Lines {
+		keys = append(keys, line.Key)
 	}
 	slices.Sort(keys)
 	return keys
@@ -85,22 +85,22 @@ func (s *State) matchLines(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb
 // classifyLines compares status lines with the sorted keys of the previous observation. It returns all lines, those
 // that were there before by their keys, and the new ones.
 func classifyLines(observed []*fsmpb.ObservedLine, previous []uint64) (
-	all []*statusLine, known map[uint64][]*statusLine, fresh []*statusLine,
+	all []*statusLine, known map[uint64][]*statusLine, newLines []*statusLine,
 ) {
 	known = map[uint64][]*statusLine{}
 	for _, o := range observed {
-		x := &statusLine{o, o.Seats}
-		all = append(all, x)
+		line := &statusLine{o, o.Seats}
+		all = append(all, line)
 		// If several lines have the same key, only as many are known as there were last time.
-		i, _ := slices.BinarySearch(previous, x.Key)
-		i += len(known[x.Key])
-		if i < len(previous) && previous[i] == x.Key {
-			known[x.Key] = append(known[x.Key], x)
+		i, _ := slices.BinarySearch(previous, line.Key)
+		i += len(known[line.Key])
+		if i < len(previous) && previous[i] == line.Key {
+			known[line.Key] = append(known[line.Key], line)
 		} else {
-			fresh = append(fresh, x)
+			newLines = append(newLines, line)
 		}
 	}
-	return all, known, fresh
+	return all, known, newLines
 }
 
 // leasesByKind divides a pool's leases into licet's own, the external leases that expired jobs have left behind
@@ -109,7 +109,7 @@ func (s *State) leasesByKind(p *seats.Pool) (jobs, expired []*job, external []*s
 	for _, l := range s.LeasesByAge(p) {
 		switch {
 		case !l.IsExternal():
-			jobs = append(jobs, &job{Lease: l, who: s.HolderOf(p, l), unfilled: l.Held.Count})
+			jobs = append(jobs, &job{Lease: l, requester: s.HolderOf(p, l), unfilled: l.Held.Count})
 		case l.Holder != [seats.HolderSize]byte{}:
 			expired = append(expired, &job{Lease: l, unfilled: l.Held.Count})
 		default:
@@ -123,24 +123,24 @@ func (s *State) leasesByKind(p *seats.Pool) (jobs, expired []*job, external []*s
 // exist. A line can have gained seats since then. The job gets the additional seats in a second pass, after every job
 // has got its previous seats back.
 func fillFromKnownLines(jobs []*job, known map[uint64][]*statusLine) {
-	var grow []func()
+	var secondPass []func()
 	for _, j := range jobs {
-		for _, had := range j.Lines() {
+		for _, previous := range j.Lines() {
 			// If several lines have the same key, the job has the last, because the others were there before it.
-			for n := had.Seats; n > 0 && len(known[had.Key]) > 0; {
-				equal := known[had.Key]
-				x := equal[len(equal)-1]
-				n -= j.fill(x, n)
-				if x.left > 0 {
-					grow = append(grow, func() { j.fill(x, x.left) })
+			for missing := previous.Seats; missing > 0 && len(known[previous.Key]) > 0; {
+				sameKey := known[previous.Key]
+				line := sameKey[len(sameKey)-1]
+				missing -= j.fill(line, missing)
+				if line.unmatched > 0 {
+					secondPass = append(secondPass, func() { j.fill(line, line.unmatched) })
 					break
 				}
-				known[had.Key] = equal[:len(equal)-1]
+				known[previous.Key] = sameKey[:len(sameKey)-1]
 			}
 		}
 	}
-	for _, more := range grow {
-		more()
+	for _, fillMore := range secondPass {
+		fillMore()
 	}
 }
 
@@ -161,7 +161,7 @@ func (s *State) fillFromLeftoverLines(p *seats.Pool, jobs []*job, all []*statusL
 		wasExternal[l.Lines()[0].Key] = true
 	}
 	leftover := slices.DeleteFunc(slices.Clone(all), func(x *statusLine) bool {
-		return x.left == 0 || wasExternal[x.Key]
+		return x.unmatched == 0 || wasExternal[x.Key]
 	})
 	fillByUser(jobs, leftover)
 }
@@ -178,28 +178,28 @@ func fillByUser(jobs []*job, lines []*statusLine) {
 // place maps a host's name to the part of it that must be equal.
 func fillByUserAndPlace(jobs []*job, lines []*statusLine, place func(host string) string) {
 	type origin struct{ login, place string }
-	open := map[origin][]*job{}
+	unfilledJobs := map[origin][]*job{}
 	for _, j := range jobs {
 		if j.unfilled > 0 && !j.Lingering {
-			at := origin{seats.LoginOf(j.User), place(j.who.Machine())}
-			open[at] = append(open[at], j)
+			key := origin{seats.LoginOf(j.User), place(j.requester.Machine())}
+			unfilledJobs[key] = append(unfilledJobs[key], j)
 		}
 	}
-	for _, x := range lines {
+	for _, line := range lines {
 		// A user's name can have spaces. So try each following word as the host, and then add it to the name.
-		user := plain.Lower(x.User)
-		following := plain.Lower(cmp.Or(x.Words, x.Client))
+		user := plain.Lower(line.User)
+		following := plain.Lower(cmp.Or(line.Words, line.Client))
 		for _, word := range strings.SplitN(following, " ", maxNameWords+1) {
-			at := origin{seats.LoginOf(user), place(word)}
-			for _, j := range open[at] {
-				if j.who.IsOneOf([]string{user}) {
-					j.fill(x, x.left)
+			key := origin{seats.LoginOf(user), place(word)}
+			for _, j := range unfilledJobs[key] {
+				if j.requester.IsOneOf([]string{user}) {
+					j.fill(line, line.unmatched)
 				}
 				// Drop a job that is completely filled, so that later lines skip it.
-				if open[at][0].unfilled == 0 {
-					open[at] = open[at][1:]
+				if unfilledJobs[key][0].unfilled == 0 {
+					unfilledJobs[key] = unfilledJobs[key][1:]
 				}
-				if x.left == 0 {
+				if line.unmatched == 0 {
 					break
 				}
 			}
@@ -211,12 +211,12 @@ func fillByUserAndPlace(jobs []*job, lines []*statusLine, place func(host string
 // mergedLines returns up to limit seats of the job's status lines, with one entry for each key.
 func (j *job) mergedLines(limit uint64) (lines []*fsmpb.LineSeats) {
 	slices.SortFunc(j.filled, func(a, b *fsmpb.LineSeats) int { return cmp.Compare(a.Key, b.Key) })
-	for _, x := range j.filled {
-		count := min(x.Seats, limit)
-		if n := len(lines); n > 0 && lines[n-1].Key == x.Key {
+	for _, line := range j.filled {
+		count := min(line.Seats, limit)
+		if n := len(lines); n > 0 && lines[n-1].Key == line.Key {
 			lines[n-1].Seats += count
 		} else if count > 0 {
-			lines = append(lines, &fsmpb.LineSeats{Key: x.Key, Seats: count})
+			lines = append(lines, &fsmpb.LineSeats{Key: line.Key, Seats: count})
 		}
 		limit -= count
 	}
@@ -265,34 +265,34 @@ func diffExternalLeases(
 	var wanted []externalHolder
 	// missing counts the wanted leases that don't exist yet.
 	missing := map[externalHolder]int{}
-	for _, x := range lines {
-		w := externalHolder{key: x.Key, seats: min(x.left, total), user: plain.Lower(x.User), client: x.Client}
-		if w.seats > 0 {
-			wanted = append(wanted, w)
-			missing[w]++
-			total -= w.seats
+	for _, line := range lines {
+		holder := externalHolder{key: line.Key, seats: min(line.unmatched, total), user: plain.Lower(line.User), client: line.Client}
+		if holder.seats > 0 {
+			wanted = append(wanted, holder)
+			missing[holder]++
+			total -= holder.seats
 		}
 	}
 	for _, l := range old {
-		w := externalHolder{key: l.Lines()[0].Key, seats: l.Held.Count, user: l.User, client: l.Client}
-		if missing[w] > 0 {
-			missing[w]--
+		holder := externalHolder{key: l.Lines()[0].Key, seats: l.Held.Count, user: l.User, client: l.Client}
+		if missing[holder] > 0 {
+			missing[holder]--
 		} else {
 			ending = append(ending, l)
 		}
 	}
-	for _, w := range wanted {
-		if missing[w] > 0 {
-			missing[w]--
-			beginning = append(beginning, w)
+	for _, holder := range wanted {
+		if missing[holder] > 0 {
+			missing[holder]--
+			beginning = append(beginning, holder)
 		}
 	}
 	return ending, beginning
 }
 
 // beginExternalLease adds an external lease that began at the given wall time.
-func (s *State) beginExternalLease(p *seats.Pool, w externalHolder, sinceMs int64) *seats.Lease {
-	l := &seats.Lease{User: strings.Clone(w.user), Client: strings.Clone(w.client), SinceMs: sinceMs}
-	s.AddExternalLease(p, l, &fsmpb.LineSeats{Key: w.key, Seats: w.seats})
+func (s *State) beginExternalLease(p *seats.Pool, holder externalHolder, sinceMs int64) *seats.Lease {
+	l := &seats.Lease{User: strings.Clone(holder.user), Client: strings.Clone(holder.client), SinceMs: sinceMs}
+	s.AddExternalLease(p, l, &fsmpb.LineSeats{Key: holder.key, Seats: holder.seats})
 	return l
 }

@@ -144,34 +144,34 @@ func (s *State) replayLog(
 	for _, l := range ending {
 		s.RemoveLease(p, l, seats.CauseReturned)
 	}
-	open := s.newSessionReplay(p, f, steps)
+	sessions := s.newSessionReplay(p, f, steps)
 	for i, e := range log {
 		step := steps[i]
 		switch {
-		case step.ends != nil:
-			open.end(step.ends, e.AtMs)
-		case step.begins != nil:
-			isShort := step.checkIn != 0
-			l := open.begin(*step.begins, e.AtMs, isShort)
+		case step.endedLease != nil:
+			sessions.end(step.endedLease, e.AtMs)
+		case step.newHolder != nil:
+			isShort := step.checkInIndex != 0
+			l := sessions.begin(*step.newHolder, e.AtMs, isShort)
 			if isShort {
-				steps[step.checkIn].ends = l
+				steps[step.checkInIndex].endedLease = l
 			}
 		case e.Kind != LogOut && e.Kind != LogIn:
 			event, code := LoggedRequest(e.Kind)
 			s.RecordLoggedRequest(p, e, event, code)
 		}
 	}
-	for _, w := range beginning {
-		s.beginExternalLease(p, w, s.Now.WallMs)
+	for _, holder := range beginning {
+		s.beginExternalLease(p, holder, s.Now.WallMs)
 	}
 }
 
 // logStep is the effect of one logged event on the external leases.
 type logStep struct {
-	ends   *seats.Lease
-	begins *externalHolder
+	endedLease *seats.Lease
+	newHolder  *externalHolder
 	// checkInIndex is the index of the event that ends a short checkout. It is 0 for all other events.
-	checkIn int
+	checkInIndex int
 }
 
 // logHolder is the key that matches a lease with its lines in the log. A log and a status may spell hosts differently.
@@ -185,34 +185,34 @@ type logHolder struct {
 func matchLeases(log []*fsmpb.LogEvent, steps []logStep, ending []*seats.Lease, beginning []externalHolder) (
 	stillEnding []*seats.Lease, stillBeginning []externalHolder,
 ) {
-	ins, outs := map[logHolder][]int{}, map[logHolder][]int{}
+	checkIns, checkouts := map[logHolder][]int{}, map[logHolder][]int{}
 	for i, e := range log {
-		who := logHolder{e.User, e.Seats}
+		key := logHolder{e.User, e.Seats}
 		switch e.Kind {
 		case LogIn:
-			ins[who] = append(ins[who], i)
+			checkIns[key] = append(checkIns[key], i)
 		case LogOut:
-			outs[who] = append(outs[who], i)
+			checkouts[key] = append(checkouts[key], i)
 		}
 	}
 	for _, l := range ending {
-		who := logHolder{l.User, l.Held.Count}
-		if len(ins[who]) == 0 {
+		key := logHolder{l.User, l.Held.Count}
+		if len(checkIns[key]) == 0 {
 			stillEnding = append(stillEnding, l)
 			continue
 		}
-		steps[ins[who][0]].ends = l
-		ins[who] = ins[who][1:]
+		steps[checkIns[key][0]].endedLease = l
+		checkIns[key] = checkIns[key][1:]
 	}
-	for _, w := range beginning {
-		who := logHolder{w.user, w.seats}
-		last := len(outs[who]) - 1
+	for _, holder := range beginning {
+		key := logHolder{holder.user, holder.seats}
+		last := len(checkouts[key]) - 1
 		if last < 0 {
-			stillBeginning = append(stillBeginning, w)
+			stillBeginning = append(stillBeginning, holder)
 			continue
 		}
-		steps[outs[who][last]].begins = &w
-		outs[who] = outs[who][:last]
+		steps[checkouts[key][last]].newHolder = &holder
+		checkouts[key] = checkouts[key][:last]
 	}
 	return stillEnding, stillBeginning
 }
@@ -220,7 +220,7 @@ func matchLeases(log []*fsmpb.LogEvent, steps []logStep, ending []*seats.Lease, 
 // pairShortCheckouts finds the checkouts that were checked in again before any observation saw them. It leaves out
 // those of jobs, which count through their leases.
 func pairShortCheckouts(log []*fsmpb.LogEvent, steps []logStep, jobLogins map[uint64]bool) {
-	open := map[logHolder][]int{}
+	unpaired := map[logHolder][]int{}
 	for i, e := range log {
 		alreadyMatched := steps[i] != (logStep{})
 		if alreadyMatched || e.Seats == 0 {
@@ -229,15 +229,15 @@ func pairShortCheckouts(log []*fsmpb.LogEvent, steps []logStep, jobLogins map[ui
 		if len(jobLogins) > 0 && jobLogins[store.Hash64(seats.LoginOf(e.User))] {
 			continue
 		}
-		who := logHolder{e.User, e.Seats}
+		key := logHolder{e.User, e.Seats}
 		switch {
 		case e.Kind == LogOut:
-			open[who] = append(open[who], i)
-		case e.Kind == LogIn && len(open[who]) > 0:
-			out := open[who][0]
-			open[who] = open[who][1:]
-			holder := &externalHolder{seats: e.Seats, user: e.User, client: log[out].Client}
-			steps[out] = logStep{begins: holder, checkIn: i}
+			unpaired[key] = append(unpaired[key], i)
+		case e.Kind == LogIn && len(unpaired[key]) > 0:
+			checkoutIndex := unpaired[key][0]
+			unpaired[key] = unpaired[key][1:]
+			holder := &externalHolder{seats: e.Seats, user: e.User, client: log[checkoutIndex].Client}
+			steps[checkoutIndex] = logStep{newHolder: holder, checkInIndex: i}
 		}
 	}
 }

@@ -42,17 +42,17 @@ func (s *State) Observe(cmd *fsmpb.Observe) (fsmpb.Result, *fsmpb.Refusal) {
 	if refusal := cmp.Or(s.poolLimitRefusal(cmd), s.cursorRefusal(cmd)); refusal != nil {
 		return nil, refusal
 	}
-	done := &fsmpb.Observed{Server: cmd.Server}
+	result := &fsmpb.Observed{Server: cmd.Server}
 	logs := s.eventsByFeature(cmd)
 	for _, p := range s.missingPools(cmd) {
 		s.MarkPoolStale(p)
-		done.Stale++
+		result.Stale++
 	}
 	for _, f := range cmd.Features {
-		s.observeFeature(cmd, f, logs, done)
+		s.observeFeature(cmd, f, logs, result)
 	}
 	s.finishLog(cmd, logs)
-	return &fsmpb.Outcome_Observed{Observed: done}, nil
+	return &fsmpb.Outcome_Observed{Observed: result}, nil
 }
 
 // poolLimitRefusal refuses an observation after which there would be more than MaxWatchedPools monitored pools.
@@ -71,7 +71,7 @@ func (s *State) poolLimitRefusal(cmd *fsmpb.Observe) *fsmpb.Refusal {
 
 // observeFeature creates or updates the pool of one feature. If it can't, it notes the reason in result.
 func (s *State) observeFeature(
-	cmd *fsmpb.Observe, f *fsmpb.ObservedFeature, logs featureLogs, done *fsmpb.Observed,
+	cmd *fsmpb.Observe, f *fsmpb.ObservedFeature, logs featureLogs, result *fsmpb.Observed,
 ) {
 	p, exists := s.PoolTable.Get(seats.MonitoredPoolName(cmd.Server, f.Name))
 	switch {
@@ -84,14 +84,14 @@ func (s *State) observeFeature(
 		p = s.AddMonitoredPool(cmd.Server, f, watch)
 		s.updatePool(p, f, cmd.ValidFor, logs.take(f.Name))
 	case p.Watch.GetServer() != cmd.Server:
-		done.Foreign = append(done.Foreign, p.Name)
+		result.Foreign = append(result.Foreign, p.Name)
 	case s.PoolHasEnded(p):
-		done.Ended = append(done.Ended, p.Name)
+		result.Ended = append(result.Ended, p.Name)
 	case cmd.Partial && f.Issued < p.Size:
 		// The status is incomplete because a server is down. That server probably has the missing seats, so the
 		// pool keeps its size (rule O6).
 		s.MarkPoolStale(p)
-		done.Stale++
+		result.Stale++
 	default:
 		s.updatePool(p, f, cmd.ValidFor, logs.take(f.Name))
 	}

@@ -26,9 +26,9 @@ func holderAt(user, client string) userOnHost {
 func (s *State) countsSessions(p *seats.Pool, f *fsmpb.ObservedFeature) bool {
 	holders := map[userOnHost]bool{}
 	total := uint64(0)
-	for _, x := range f.GetLines() {
-		holders[holderAt(x.User, x.Client)] = true
-		total += x.Seats
+	for _, line := range f.GetLines() {
+		holders[holderAt(line.User, line.Client)] = true
+		total += line.Seats
 	}
 	if len(holders) == len(f.GetLines()) {
 		return s.SightingOf(p).GetCountsSessions()
@@ -43,63 +43,63 @@ type sessionReplay struct {
 	// seatPerSession is the result of countsSessions.
 	seatPerSession bool
 	// newestLease has the newest lease of each user on each host.
-	latest map[userOnHost]*seats.Lease
+	newestLease map[userOnHost]*seats.Lease
 	// extraSessions counts the sessions on a lease besides the first, by lease id.
-	joined map[uint64]int
-	// ending has the leases that the log will end.
-	ending map[uint64]bool
+	extraSessions map[uint64]int
+	// endsInLog has the leases that the log will end.
+	endsInLog map[uint64]bool
 }
 
 func (s *State) newSessionReplay(p *seats.Pool, f *fsmpb.ObservedFeature, steps []logStep) *sessionReplay {
 	if len(steps) == 0 {
 		return nil
 	}
-	x := &sessionReplay{
+	replay := &sessionReplay{
 		State: s, pool: p, seatPerSession: s.countsSessions(p, f),
-		latest: map[userOnHost]*seats.Lease{}, joined: map[uint64]int{}, ending: map[uint64]bool{},
+		newestLease: map[userOnHost]*seats.Lease{}, extraSessions: map[uint64]int{}, endsInLog: map[uint64]bool{},
 	}
 	for _, l := range s.LeasesByAge(p) {
-		x.latest[holderAt(l.User, l.Client)] = l
+		replay.newestLease[holderAt(l.User, l.Client)] = l
 	}
 	for _, step := range steps {
-		if step.ends != nil {
-			x.ending[step.ends.ID] = true
+		if step.endedLease != nil {
+			replay.endsInLog[step.endedLease.ID] = true
 		}
 	}
-	return x
+	return replay
 }
 
 // begin starts a session, and returns the new or shared lease that it uses.
-func (x *sessionReplay) begin(holder externalHolder, atMs int64, short bool) *seats.Lease {
+func (r *sessionReplay) begin(holder externalHolder, atMs int64, short bool) *seats.Lease {
 	key := holderAt(holder.user, holder.client)
-	l := x.latest[key]
+	l := r.newestLease[key]
 	switch {
-	case l == nil || l.SinceMs > atMs || !x.Follows(rules.LoggedSessionsShareSeats):
+	case l == nil || l.SinceMs > atMs || !r.Follows(rules.LoggedSessionsShareSeats):
 		// There is no lease to share.
-	case x.seatPerSession && x.UseOf(x.pool).Used+holder.seats <= x.pool.Size:
+	case r.seatPerSession && r.UseOf(r.pool).Used+holder.seats <= r.pool.Size:
 		// The session takes a seat of its own.
 	case short && holder.seats <= l.Held.Count:
-		x.joined[l.ID]++
+		r.extraSessions[l.ID]++
 		return l
-	case !short && x.ending[l.ID]:
+	case !short && r.endsInLog[l.ID]:
 		// The new lease takes over the seat, so the check-ins of the earlier sessions end nothing.
-		x.EndExternalLease(x.pool, l, atMs)
-		x.joined[l.ID] = math.MaxInt
+		r.EndExternalLease(r.pool, l, atMs)
+		r.extraSessions[l.ID] = math.MaxInt
 	}
-	l = x.beginExternalLease(x.pool, holder, atMs)
-	x.latest[key] = l
-	x.ending[l.ID] = short
+	l = r.beginExternalLease(r.pool, holder, atMs)
+	r.newestLease[key] = l
+	r.endsInLog[l.ID] = short
 	return l
 }
 
 // end ends one session on a lease. If that was the last session, the lease ends too.
-func (x *sessionReplay) end(l *seats.Lease, atMs int64) {
-	if x.joined[l.ID] > 0 {
-		x.joined[l.ID]--
+func (r *sessionReplay) end(l *seats.Lease, atMs int64) {
+	if r.extraSessions[l.ID] > 0 {
+		r.extraSessions[l.ID]--
 		return
 	}
-	x.EndExternalLease(x.pool, l, atMs)
-	if key := holderAt(l.User, l.Client); x.latest[key] != nil && x.latest[key].ID == l.ID {
-		delete(x.latest, key)
+	r.EndExternalLease(r.pool, l, atMs)
+	if key := holderAt(l.User, l.Client); r.newestLease[key] != nil && r.newestLease[key].ID == l.ID {
+		delete(r.newestLease, key)
 	}
 }

@@ -69,8 +69,8 @@ func (t *Tables) contactOf(contract string) (address string, overridden bool) {
 	if !ok {
 		return "", false
 	}
-	if x, hosted := t.CustomerTable.Get(c.Customer()); hosted && x.Address != "" {
-		return x.Address, false
+	if customer, hosted := t.CustomerTable.Get(c.Customer()); hosted && customer.Address != "" {
+		return customer.Address, false
 	}
 	return c.Doc.Email, false
 }

@@ -33,12 +33,12 @@ func (l *Letter) quotaCustomer() string {
 // DueLetters returns the letters to send at wall time nowMs. inFlight lists the letters that are already being sent,
 // which count towards limit. Each receiver without a letter in flight gets its oldest waiting delivery, unless that
 // delivery is waiting for a retry.
-func (t *Tables) DueLetters(nowMs int64, limit int, underWay ...*Letter) []*Letter {
-	letters := slices.Clip(underWay)
-	var next store.OwnedID
+func (t *Tables) DueLetters(nowMs int64, limit int, inFlight ...*Letter) []*Letter {
+	letters := slices.Clip(inFlight)
+	var cursor store.OwnedID
 	for len(letters) < limit {
 		var first *Delivery
-		t.Outbox.Keys.Ascend(next, func(row store.OwnedID) bool {
+		t.Outbox.Keys.Ascend(cursor, func(row store.OwnedID) bool {
 			first, _ = t.DeliveryTable.Get(row.ID)
 			return false
 		})
@@ -54,25 +54,25 @@ func (t *Tables) DueLetters(nowMs int64, limit int, underWay ...*Letter) []*Lett
 			}
 		}
 		// Skip to the next receiver. No receiver's name contains a NUL.
-		next = store.OwnedID{Owner: first.Receiver() + "\x00"}
+		cursor = store.OwnedID{Owner: first.Receiver() + "\x00"}
 	}
-	return letters[len(underWay):]
+	return letters[len(inFlight):]
 }
 
 // canSendWith reports whether l may be in flight at the same time as the others. Each receiver gets one
 // letter at a time, and a customer's quota is at most a quarter of limit (rule M6).
 func (l *Letter) canSendWith(others []*Letter, limit int) bool {
 	customer := l.quotaCustomer()
-	own := 0
+	sameCustomer := 0
 	for _, other := range others {
 		if other.Address == l.Address && other.Webhook == l.Webhook && other.Test == l.Test {
 			return false
 		}
 		if other.quotaCustomer() == customer {
-			own++
+			sameCustomer++
 		}
 	}
-	return customer == "" || own < contracts.ScaledQuota(limit/4, limit, len(others)-own)
+	return customer == "" || sameCustomer < contracts.ScaledQuota(limit/4, limit, len(others)-sameCustomer)
 }
 
 // Attempt is the result of one attempt to send a delivery.

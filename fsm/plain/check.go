@@ -24,17 +24,17 @@ func CheckEach(field string, list []string, check func(field, entry string) erro
 }
 
 // CheckRange returns an error unless n is between minimum and maximum, inclusive.
-func CheckRange(field string, n, least, most uint64) error {
-	if n < least || n > most {
-		return fmt.Errorf("%s: %d is not between %d and %d", field, n, least, most)
+func CheckRange(field string, n, minimum, maximum uint64) error {
+	if n < minimum || n > maximum {
+		return fmt.Errorf("%s: %d is not between %d and %d", field, n, minimum, maximum)
 	}
 	return nil
 }
 
 // ErrorIf returns the formatted error if failed is true, and otherwise nil. It lets a list of checks include a
 // condition.
-func ErrorIf(wrong bool, format string, args ...any) error {
-	if wrong {
+func ErrorIf(failed bool, format string, args ...any) error {
+	if failed {
 		return fmt.Errorf(format, args...)
 	}
 	return nil

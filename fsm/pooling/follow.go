@@ -31,37 +31,37 @@ type poolUpdate struct {
 // refusal if an order can't have the pool that it asks for. A refusal doesn't undo the other changes, so callers try
 // an order on a copy of the state first.
 func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
-	r := &poolUpdate{State: s, before: map[string]*seats.Pool{}}
+	update := &poolUpdate{State: s, before: map[string]*seats.Pool{}}
 	marks := s.FollowMarks
 	var customers, pools []string
 	added := map[string][]string{}
-	for _, m := range marks {
-		if c := s.ContractNamed(m.Contract); c != nil && c.Own == nil {
+	for _, mark := range marks {
+		if c := s.ContractNamed(mark.Contract); c != nil && c.Own == nil {
 			customers = append(customers, c.Customer())
-			added[m.Contract] = append(added[m.Contract], m.Added...)
+			added[mark.Contract] = append(added[mark.Contract], mark.Added...)
 		}
-		pools = append(pools, m.Pool)
+		pools = append(pools, mark.Pool)
 	}
-	for _, m := range marks {
-		if m.Order != nil {
-			refusal = cmp.Or(refusal, r.deliverOrder(m, added[m.Contract]))
+	for _, mark := range marks {
+		if mark.Order != nil {
+			refusal = cmp.Or(refusal, update.deliverOrder(mark, added[mark.Contract]))
 		}
 	}
 	for _, customer := range lists.SortedSet(customers) {
-		r.placeContracts(customer, added)
+		update.placeContracts(customer, added)
 		for _, p := range s.CustomerPools(customer) {
 			pools = append(pools, p.Name)
 		}
 	}
 	for _, name := range lists.SortedSet(pools) {
 		if p, ok := s.PoolTable.Get(name); ok && isFollowing(p) {
-			r.resize(p)
+			update.resize(p)
 		}
 	}
-	for _, name := range r.changed {
+	for _, name := range update.changed {
 		p, _ := s.PoolTable.Get(name)
 		s.CheckQueuesAround(p)
-		r.recordChange(p)
+		update.recordChange(p)
 	}
 	s.FollowMarks = nil
 	return refusal
@@ -110,9 +110,9 @@ func (u *poolUpdate) pruneContracts(next *seats.Pool) {
 		// this pool until the product has another one.
 		unpooled := Unpooled(u.Tables, c)
 		needed := func(product string) bool { return u.Serves(next, c, product) || slices.Contains(unpooled, product) }
-		gives := !c.HasEnded(u.Now) && slices.ContainsFunc(productNames(next), needed)
+		supplies := !c.HasEnded(u.Now) && slices.ContainsFunc(productNames(next), needed)
 		switch {
-		case !gives && c.Next == nil && !u.UsesContract(next, c.Key()):
+		case !supplies && c.Next == nil && !u.UsesContract(next, c.Key()):
 			// Drop the contract: it supplies nothing, has no pending revision, and is not in use.
 		case isTrial(c):
 			trials = append(trials, c.Key())
@@ -184,7 +184,7 @@ func hasAllSeats(t *seats.Tables, p *seats.Pool) bool {
 		if len(Unpooled(t, c)) > 0 {
 			return false
 		}
-		for _, name := range linesOf(c.Doc, productNames(p)) {
+		for _, name := range chargedLines(c.Doc, productNames(p)) {
 			line, _ := c.ProductLine(name)
 			size += line.Quantity
 			if p.Shared {

@@ -20,15 +20,15 @@ const (
 
 // createPools creates pools for the products of a contract that fit into no existing pool. A new pool copies its
 // access rules from an existing pool, its template. Products with different templates get separate pools.
-func (x *placement) createPools(products []string) *fsmpb.Refusal {
+func (pl *placement) createPools(products []string) *fsmpb.Refusal {
 	byTemplate := map[string][]string{}
 	for _, product := range products {
-		template := x.templateFor(product).Name
+		template := pl.templateFor(product).Name
 		byTemplate[template] = append(byTemplate[template], product)
 	}
 	for _, template := range slices.Sorted(maps.Keys(byTemplate)) {
-		for _, lot := range Lots(x.contract.Doc, byTemplate[template]) {
-			if refusal := x.createNumberedPool(lot); refusal != nil {
+		for _, group := range Lots(pl.contract.Doc, byTemplate[template]) {
+			if refusal := pl.createNumberedPool(group); refusal != nil {
 				return refusal
 			}
 		}
@@ -38,11 +38,11 @@ func (x *placement) createPools(products []string) *fsmpb.Refusal {
 
 // createNumberedPool creates a pool with the name from the order, or else with the contract's id. If that name is
 // taken, it tries NAME.2, NAME.3 and so on, and shortens NAME to leave room for the number.
-func (x *placement) createNumberedPool(products []string) *fsmpb.Refusal {
-	name := cmp.Or(x.order.Pool, x.contract.Doc.ID)
-	refusal := x.createPool(name, products)
+func (pl *placement) createNumberedPool(products []string) *fsmpb.Refusal {
+	name := cmp.Or(pl.order.Pool, pl.contract.Doc.ID)
+	refusal := pl.createPool(name, products)
 	for n := 2; n <= maxNameAttempts && isNameTaken(refusal); n++ {
-		refusal = x.createPool(fmt.Sprintf("%.60s.%d", name, n), products)
+		refusal = pl.createPool(fmt.Sprintf("%.60s.%d", name, n), products)
 	}
 	return refusal
 }
@@ -54,28 +54,28 @@ func isNameTaken(refusal *fsmpb.Refusal) bool {
 
 // templateFor returns the pool from which a new pool for a product copies its access rules. A purchase thus gives no
 // access to users whom the customer has excluded.
-func (x *placement) templateFor(product string) *seats.Pool {
-	if pools := x.candidatePools(product); len(pools) > 0 {
+func (pl *placement) templateFor(product string) *seats.Pool {
+	if pools := pl.candidatePools(product); len(pools) > 0 {
 		return pools[0]
 	}
 	return &seats.Pool{Pool: &fsmpb.Pool{QueueLimit: firstQueueLimit}}
 }
 
 // createPool creates an active pool. It is shared, so that the customer can allocate seats to pools of their own.
-func (x *placement) createPool(name string, products []string) *fsmpb.Refusal {
-	p := withRulesOf(x.templateFor(products[0]), products)
+func (pl *placement) createPool(name string, products []string) *fsmpb.Refusal {
+	p := withRulesOf(pl.templateFor(products[0]), products)
 	p.Name = name
-	p.Contract = x.contract.Key()
+	p.Contract = pl.contract.Key()
 	p.Shared = true
 	p.Follow = new(true)
-	applyOrder(p, x.order)
+	applyOrder(p, pl.order)
 	created := new(fsmpb.Outcome)
-	x.PutAnyPool(created, &fsmpb.PutPool{Pool: p.Pool, Create: true})
+	pl.PutAnyPool(created, &fsmpb.PutPool{Pool: p.Pool, Create: true})
 	if created.Refusal != nil {
 		return created.Refusal
 	}
-	x.noteChange(name, nil)
-	_, refusal := x.ActivatePool(&fsmpb.ActivatePool{Pool: name, Active: true})
+	pl.noteChange(name, nil)
+	_, refusal := pl.ActivatePool(&fsmpb.ActivatePool{Pool: name, Active: true})
 	return refusal
 }
 
@@ -88,15 +88,15 @@ func withRulesOf(template *seats.Pool, products []string) *seats.Pool {
 	p.ValidUntilMs = 0
 	p.Fixed = nil
 	p.Note = ""
-	other := func(y *fsmpb.PoolProduct) bool { return !slices.Contains(products, y.Name) }
-	p.Products = slices.DeleteFunc(p.Products, other)
-	for _, y := range p.Products {
-		y.Cap, y.LowWater = 0, 0
-		y.Reservations = nil
+	isUnwanted := func(product *fsmpb.PoolProduct) bool { return !slices.Contains(products, product.Name) }
+	p.Products = slices.DeleteFunc(p.Products, isUnwanted)
+	for _, product := range p.Products {
+		product.Cap, product.LowWater = 0, 0
+		product.Reservations = nil
 		// The new contract may have stricter terms.
-		y.Seat = ""
-		y.Sessions = 0
-		y.IdleAfter = 0
+		product.Seat = ""
+		product.Sessions = 0
+		product.IdleAfter = 0
 	}
 	p.IdleAfter = 0
 	p.IdleAlways = false

@@ -29,26 +29,26 @@ var causes = []string{
 
 // ObstacleOf returns the most likely reason for a shortfall. Every pool that takes the product from one of the
 // contracts is a candidate. Pools that are certain to cause a part of the shortfall are preferred.
-func ObstacleOf(t *seats.Tables, x Shortfall) Obstacle {
-	var all, certain []Obstacle
-	for _, key := range x.Contracts {
-		alone := shortfallOf(t, []*contracts.Contract{t.ContractNamed(key)}, x.Product, t.Now.WallMs)
-		if len(alone.Pools) == 0 {
+func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
+	var candidates, certain []Obstacle
+	for _, key := range shortfall.Contracts {
+		ofContract := shortfallOf(t, []*contracts.Contract{t.ContractNamed(key)}, shortfall.Product, t.Now.WallMs)
+		if len(ofContract.Pools) == 0 {
 			return Obstacle{Cause: "no_pool", Contract: key}
 		}
 		fixed := slices.ContainsFunc(t.ContractPools(key), (*seats.Pool).GetFixed)
-		for _, p := range alone.Pools {
-			found := Obstacle{Cause: causeIn(t, p, x.Product, fixed), Contract: key, Pool: p}
-			all = append(all, found)
+		for _, p := range ofContract.Pools {
+			found := Obstacle{Cause: causeIn(t, p, shortfall.Product, fixed), Contract: key, Pool: p}
+			candidates = append(candidates, found)
 			// A pool can have room for each of its contracts, but not for all of them.
-			tooSmall := len(p.MoreContracts) > 0 && roomIn(p, x.Product, false) < boughtFor(t, p, x.Product)
-			if alone.Usable < alone.Bought || tooSmall {
+			tooSmall := len(p.MoreContracts) > 0 && roomIn(p, shortfall.Product, false) < boughtFor(t, p, shortfall.Product)
+			if ofContract.Usable < ofContract.Bought || tooSmall {
 				certain = append(certain, found)
 			}
 		}
 	}
 	if certain == nil {
-		certain = all
+		certain = candidates
 	}
 	return slices.MinFunc(certain, func(a, b Obstacle) int {
 		return slices.Index(causes, a.Cause) - slices.Index(causes, b.Cause)

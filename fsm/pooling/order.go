@@ -24,19 +24,19 @@ import (
 // MarkRevision tells Settle that a new revision of a contract has come into force, and which products the revision
 // adds. old is the previous revision, or nil for a new contract.
 func MarkRevision(s *seats.State, old, next *contracts.Contract) {
-	m := seats.FollowMark{Contract: next.Key(), Added: Products(next.Doc), Order: next.Order}
+	mark := seats.FollowMark{Contract: next.Key(), Added: Products(next.Doc), Order: next.Order}
 	if old != nil {
-		m.EndsTrial = isTrial(old) && !isTrial(next) && next.Order.GetRevision() >= next.Doc.Revision
+		mark.EndsTrial = isTrial(old) && !isTrial(next) && next.Order.GetRevision() >= next.Doc.Revision
 		// An unchanged order has been delivered already. The order differs only when a backup is restored.
-		if !m.EndsTrial && old.Order.GetRevision() == next.Order.GetRevision() {
-			m.Order = nil
+		if !mark.EndsTrial && old.Order.GetRevision() == next.Order.GetRevision() {
+			mark.Order = nil
 		}
 	}
 	if old != nil && !old.HasEnded(s.Now) {
-		had := Products(old.Doc)
-		m.Added = slices.DeleteFunc(m.Added, func(name string) bool { return slices.Contains(had, name) })
+		oldProducts := Products(old.Doc)
+		mark.Added = slices.DeleteFunc(mark.Added, func(name string) bool { return slices.Contains(oldProducts, name) })
 	}
-	s.MarkFollowers(m)
+	s.MarkFollowers(mark)
 }
 
 // MarkOrder records the order whose revision has just been loaded, and marks it for delivery. old is the contract as
@@ -75,13 +75,13 @@ func CheckOrder(order *fsmpb.Order) error {
 
 // deliverOrder puts the products of an order into pools (rule M11). added lists the products that are new in the
 // order's contract.
-func (u *poolUpdate) deliverOrder(m seats.FollowMark, added []string) *fsmpb.Refusal {
-	c := u.ContractNamed(m.Contract)
+func (u *poolUpdate) deliverOrder(mark seats.FollowMark, added []string) *fsmpb.Refusal {
+	c := u.ContractNamed(mark.Contract)
 	if !u.needsPools(c) {
 		return nil
 	}
-	x := &placement{poolUpdate: u, contract: c, order: m.Order, delivering: true}
-	if refusal := x.limitOwnPools(m.EndsTrial); refusal != nil {
+	pl := &placement{poolUpdate: u, contract: c, order: mark.Order, delivering: true}
+	if refusal := pl.applyOrderToOwnPools(mark.EndsTrial); refusal != nil {
 		return refusal
 	}
 	hasNoPool := len(Unpooled(u.Tables, c)) == len(Products(c.Doc))
@@ -89,50 +89,50 @@ func (u *poolUpdate) deliverOrder(m seats.FollowMark, added []string) *fsmpb.Ref
 		added = Products(c.Doc)
 	}
 	inherited := u.newPlacement(c).order
-	x.order = store.Clone(m.Order)
-	x.order.ValidUntilMs = cmp.Or(m.Order.ValidUntilMs, inherited.ValidUntilMs)
-	x.order.Fixed = m.Order.Fixed || inherited.Fixed
-	if x.order.Pool == "" {
-		x.joinPools()
-	} else if refusal := x.joinNamedPool(x.undeliveredProducts(added)); refusal != nil {
+	pl.order = store.Clone(mark.Order)
+	pl.order.ValidUntilMs = cmp.Or(mark.Order.ValidUntilMs, inherited.ValidUntilMs)
+	pl.order.Fixed = mark.Order.Fixed || inherited.Fixed
+	if pl.order.Pool == "" {
+		pl.joinPools()
+	} else if refusal := pl.joinNamedPool(pl.undeliveredProducts(added)); refusal != nil {
 		return refusal
 	}
-	return x.createPools(x.undeliveredProducts(added))
+	return pl.createPools(pl.undeliveredProducts(added))
 }
 
-// limitOwnPools applies an order's size and expiry to the pools that already have the contract's products.
-func (x *placement) limitOwnPools(endsTrial bool) *fsmpb.Refusal {
-	limits := x.order.Size != 0 || x.order.ValidUntilMs != 0
-	if !limits && !x.order.Fixed && !endsTrial {
+// applyOrderToOwnPools applies an order's size and expiry to the pools that already have the contract's products.
+func (pl *placement) applyOrderToOwnPools(endsTrial bool) *fsmpb.Refusal {
+	setsLimits := pl.order.Size != 0 || pl.order.ValidUntilMs != 0
+	if !setsLimits && !pl.order.Fixed && !endsTrial {
 		return nil
 	}
-	for _, p := range x.ownPools() {
-		isOther := func(c *contracts.Contract) bool { return c.Key() != x.contract.Key() }
-		alone := !slices.ContainsFunc(purchasesOf(x.Tables, p), isOther)
-		if limits && !alone {
+	for _, p := range pl.ownPools() {
+		isOther := func(c *contracts.Contract) bool { return c.Key() != pl.contract.Key() }
+		isOnlyPurchase := !slices.ContainsFunc(purchasesOf(pl.Tables, p), isOther)
+		if setsLimits && !isOnlyPurchase {
 			return refusals.BadInput(fmt.Errorf("size: pool %s also has seats from other contracts; "+
 				"leave out the size and the expiry, and change the pool afterwards with `licet pool update`", p.Name))
 		}
 		next := editPool(p)
-		if endsTrial && alone {
-			x.liftLimits(p, next)
+		if endsTrial && isOnlyPurchase {
+			pl.liftLimits(p, next)
 		}
-		applyOrder(next, x.order)
+		applyOrder(next, pl.order)
 		if _, err := seats.NormalPool(next.Pool); err != nil {
 			return refusals.BadInput(err)
 		}
-		x.replacePool(p, next)
+		pl.replacePool(p, next)
 	}
 	return nil
 }
 
 // ownPools returns, for each product of the contract, the best of the pools that already take it from the contract.
 // It prefers the pool that the order names.
-func (x *placement) ownPools() (own []*seats.Pool) {
-	for _, product := range Products(x.contract.Doc) {
-		foreign := func(p *seats.Pool) bool { return !x.Serves(p, x.contract, product) }
-		pools := slices.DeleteFunc(x.candidatePools(product), foreign)
-		named := slices.IndexFunc(pools, func(p *seats.Pool) bool { return p.Name == x.order.Pool })
+func (pl *placement) ownPools() (own []*seats.Pool) {
+	for _, product := range Products(pl.contract.Doc) {
+		foreign := func(p *seats.Pool) bool { return !pl.Serves(p, pl.contract, product) }
+		pools := slices.DeleteFunc(pl.candidatePools(product), foreign)
+		named := slices.IndexFunc(pools, func(p *seats.Pool) bool { return p.Name == pl.order.Pool })
 		if len(pools) > 0 {
 			lists.AddOnce(&own, pools[max(named, 0)])
 		}
@@ -141,38 +141,38 @@ func (x *placement) ownPools() (own []*seats.Pool) {
 }
 
 // isSizedByVendor reports whether a pool's size says what was sold, and not how the customer divides their seats.
-func (x *placement) isSizedByVendor(p *seats.Pool) bool {
+func (pl *placement) isSizedByVendor(p *seats.Pool) bool {
 	if p.GetFixed() {
 		return true
 	}
-	return p.Follow == nil && len(x.ContractPools(p.Contract)) == 1
+	return p.Follow == nil && len(pl.ContractPools(p.Contract)) == 1
 }
 
 // liftLimits removes the expiry and the vendor's size from a pool, so that a purchase doesn't inherit them from a
 // trial or from a contract that has ended.
-func (x *placement) liftLimits(old, next *seats.Pool) {
+func (pl *placement) liftLimits(old, next *seats.Pool) {
 	next.ValidUntilMs = 0
-	if x.isSizedByVendor(old) {
+	if pl.isSizedByVendor(old) {
 		next.Follow = new(true)
 	}
 }
 
-// limitJoined applies an order to a pool that its contract joins.
-func (x *placement) limitJoined(old, next *seats.Pool) {
-	if !x.delivering {
+// applyOrderToJoinedPool applies an order to a pool that its contract joins.
+func (pl *placement) applyOrderToJoinedPool(old, next *seats.Pool) {
+	if !pl.delivering {
 		return
 	}
-	order := store.Clone(x.order)
-	switch purchases := purchasesOf(x.Tables, old); {
+	order := store.Clone(pl.order)
+	switch purchases := purchasesOf(pl.Tables, old); {
 	case len(purchases) == 0:
-		x.liftLimits(old, next)
+		pl.liftLimits(old, next)
 	case order.Size != 0, order.Pool != "" && !old.GetFollow():
 		// The order enlarges this pool to an explicit size. That size won't shrink when a trial ends, so it counts
 		// only the purchased seats that the pool has, plus those of the order.
 		bought := lists.Sum(purchases, func(c *contracts.Contract) uint64 { return Peak(c.Doc, productNames(old)) })
 		kept := min(old.Size, bought)
-		more := cmp.Or(order.Size, Peak(x.contract.Doc, Products(x.contract.Doc)))
-		order.Size = min(kept+more, signed.MaxQuantity)
+		ordered := cmp.Or(order.Size, Peak(pl.contract.Doc, Products(pl.contract.Doc)))
+		order.Size = min(kept+ordered, signed.MaxQuantity)
 	}
 	applyOrder(next, order)
 }
@@ -192,26 +192,26 @@ func applyOrder(p *seats.Pool, order *fsmpb.Order) {
 
 // joinNamedPool puts products into the pool that the order names, and creates it if the customer has none. It refuses
 // the order if that pool can take nothing of the contract.
-func (x *placement) joinNamedPool(products []string) (refusal *fsmpb.Refusal) {
+func (pl *placement) joinNamedPool(products []string) (refusal *fsmpb.Refusal) {
 	if len(products) == 0 {
 		return nil
 	}
-	p, exists := x.PoolTable.Get(x.order.Pool)
-	if !exists || p.Deleting || x.CustomerOf(p.Contract) != x.contract.Customer() {
-		return x.createPool(x.order.Pool, Lots(x.contract.Doc, products)[0])
+	p, exists := pl.PoolTable.Get(pl.order.Pool)
+	if !exists || p.Deleting || pl.CustomerOf(p.Contract) != pl.contract.Customer() {
+		return pl.createPool(pl.order.Pool, Lots(pl.contract.Doc, products)[0])
 	}
-	if contracts.VendorOf(p.Contract) != x.contract.Vendor {
-		return refusals.New(refusals.VendorDiffers, "pool", p.Name, "contract", x.contract.Key())
+	if contracts.VendorOf(p.Contract) != pl.contract.Vendor {
+		return refusals.New(refusals.VendorDiffers, "pool", p.Name, "contract", pl.contract.Key())
 	}
 	for _, product := range products {
 		var next *seats.Pool
-		next, refusal = x.poolWithContract(p, product)
+		next, refusal = pl.poolWithContract(p, product)
 		if refusal == nil {
-			x.replacePool(p, next)
+			pl.replacePool(p, next)
 			p = next
 		}
 	}
-	if p.DrawsOn(x.contract.Key()) {
+	if p.DrawsOn(pl.contract.Key()) {
 		return nil
 	}
 	return refusal

@@ -30,14 +30,14 @@ type placement struct {
 // newPlacement returns a placement whose order inherits the expiry and the setting Fixed from the contract's existing
 // pools. For example, a product that is added to a monthly subscription then expires with the other products.
 func (u *poolUpdate) newPlacement(c *contracts.Contract) *placement {
-	x := &placement{poolUpdate: u, contract: c, order: new(fsmpb.Order)}
+	pl := &placement{poolUpdate: u, contract: c, order: new(fsmpb.Order)}
 	for _, p := range u.ContractPools(c.Key()) {
 		expiresByOrder := p.ValidUntilMs != 0 && c.Order.GetValidUntilMs() != 0
 		if p.GetFixed() || expiresByOrder {
-			x.order = &fsmpb.Order{ValidUntilMs: p.ValidUntilMs, Fixed: p.GetFixed()}
+			pl.order = &fsmpb.Order{ValidUntilMs: p.ValidUntilMs, Fixed: p.GetFixed()}
 		}
 	}
-	return x
+	return pl
 }
 
 // placeContracts finds pools for those products of a customer that have none. It creates new pools only for a hosted
@@ -50,11 +50,11 @@ func (u *poolUpdate) placeContracts(customer string, added map[string][]string) 
 		if !u.needsPools(c) {
 			continue
 		}
-		x := u.newPlacement(c)
-		x.joinPools()
+		pl := u.newPlacement(c)
+		pl.joinPools()
 		if u.IsHosted(customer) && (c.Pooled || c.Order != nil) {
 			// There is no caller to return an error to. Shortfalls reports the seats instead.
-			_ = x.createPools(x.undeliveredProducts(added[c.Key()]))
+			_ = pl.createPools(pl.undeliveredProducts(added[c.Key()]))
 		}
 	}
 }
@@ -71,9 +71,9 @@ func isRemoved(t *seats.Tables, c *contracts.Contract) bool {
 // undeliveredProducts returns the contract's products that need a pool: the added ones, and those that their pool
 // can no longer count together with its other contracts (rule U1). It omits products that an administrator has
 // removed from their pool.
-func (x *placement) undeliveredProducts(added []string) []string {
-	pools := x.ContractPools(x.contract.Key())
-	return slices.DeleteFunc(Unpooled(x.Tables, x.contract), func(product string) bool {
+func (pl *placement) undeliveredProducts(added []string) []string {
+	pools := pl.ContractPools(pl.contract.Key())
+	return slices.DeleteFunc(Unpooled(pl.Tables, pl.contract), func(product string) bool {
 		return !slices.Contains(added, product) && len(poolsWithProduct(pools, product)) == 0
 	})
 }
@@ -86,16 +86,16 @@ func poolsWithProduct(pools []*seats.Pool, product string) []*seats.Pool {
 
 // candidatePools returns the customer's pools of the contract's vendor, the best one for a product first. If any
 // have the product, it returns only those, because the others may have other access rules.
-func (x *placement) candidatePools(product string) []*seats.Pool {
-	pools := slices.DeleteFunc(x.CustomerPools(x.contract.Customer()), func(p *seats.Pool) bool {
-		return p.Deleting || contracts.VendorOf(p.Contract) != x.contract.Vendor
+func (pl *placement) candidatePools(product string) []*seats.Pool {
+	pools := slices.DeleteFunc(pl.CustomerPools(pl.contract.Customer()), func(p *seats.Pool) bool {
+		return p.Deleting || contracts.VendorOf(p.Contract) != pl.contract.Vendor
 	})
-	if have := poolsWithProduct(pools, product); len(have) > 0 {
-		pools = have
+	if withProduct := poolsWithProduct(pools, product); len(withProduct) > 0 {
+		pools = withProduct
 	}
 	rank := func(p *seats.Pool) (n int) {
 		// The criteria are in order of importance. Each one that a pool misses sets a bit of its rank.
-		for _, good := range []bool{p.Active, p.DrawsOn(x.contract.Key()), p.GetFollow(), p.Site == "", p.Shared} {
+		for _, good := range []bool{p.Active, p.DrawsOn(pl.contract.Key()), p.GetFollow(), p.Site == "", p.Shared} {
 			n *= 2
 			if !good {
 				n++
@@ -109,92 +109,92 @@ func (x *placement) candidatePools(product string) []*seats.Pool {
 
 // joinPools puts the contract's products into existing pools where it can. The first pass places the products that
 // some pool already lists. The second pass places the others, which then prefer the pools of the first pass.
-func (x *placement) joinPools() {
-	for _, known := range []bool{true, false} {
-		for _, product := range Unpooled(x.Tables, x.contract) {
-			pools := x.candidatePools(product)
+func (pl *placement) joinPools() {
+	for _, firstPass := range []bool{true, false} {
+		for _, product := range Unpooled(pl.Tables, pl.contract) {
+			pools := pl.candidatePools(product)
 			listed := len(poolsWithProduct(pools, product)) > 0
-			if listed == known && !x.isPooled(x.contract, product) {
-				x.joinBest(pools, product)
+			if listed == firstPass && !pl.isPooled(pl.contract, product) {
+				pl.joinBest(pools, product)
 			}
 		}
 	}
 }
 
-func (x *placement) isPooled(c *contracts.Contract, product string) bool {
-	return slices.ContainsFunc(x.ContractPools(c.Key()), func(p *seats.Pool) bool { return x.Serves(p, c, product) })
+func (pl *placement) isPooled(c *contracts.Contract, product string) bool {
+	return slices.ContainsFunc(pl.ContractPools(c.Key()), func(p *seats.Pool) bool { return pl.Serves(p, c, product) })
 }
 
 // joinBest adds the contract to the first pool that can take the product. It also adds the contract to that pool's
 // siblings, which would otherwise end with their old contracts.
-func (x *placement) joinBest(pools []*seats.Pool, product string) {
+func (pl *placement) joinBest(pools []*seats.Pool, product string) {
 	var chosen, results []*seats.Pool
 	for _, p := range pools {
-		if len(chosen) > 0 && !x.joinsAsSibling(p, chosen[0], product) {
+		if len(chosen) > 0 && !pl.joinsAsSibling(p, chosen[0], product) {
 			continue
 		}
-		if !x.mayJoin(p, product) {
+		if !pl.mayJoin(p, product) {
 			continue
 		}
-		next, refusal := x.poolWithContract(p, product)
-		if refusal == nil && !x.reachesOtherPools(p, next) {
+		next, refusal := pl.poolWithContract(p, product)
+		if refusal == nil && !pl.overlapsOtherPools(p, next) {
 			chosen = append(chosen, p)
 			results = append(results, next)
 		}
 	}
 	for i, p := range chosen {
-		x.replacePool(p, results[i])
+		pl.replacePool(p, results[i])
 	}
 }
 
 // joinsAsSibling reports whether p has the product from the same contracts as the first chosen pool. An order with
 // an explicit size goes to one pool only, so it has no siblings.
-func (x *placement) joinsAsSibling(p, first *seats.Pool, product string) bool {
-	return x.order.Size == 0 && p.Product(product) != nil && p.HasContractsOf(first)
+func (pl *placement) joinsAsSibling(p, first *seats.Pool, product string) bool {
+	return pl.order.Size == 0 && p.Product(product) != nil && p.HasContractsOf(first)
 }
 
 // mayJoin reports whether the contract may join a pool for a product. The pool's size and expiry must leave the
 // customer with exactly the seats that were sold.
-func (x *placement) mayJoin(p *seats.Pool, product string) bool {
-	sameLimits := x.order.Size == 0 && x.order.ValidUntilMs == p.ValidUntilMs
+func (pl *placement) mayJoin(p *seats.Pool, product string) bool {
+	sameLimits := pl.order.Size == 0 && pl.order.ValidUntilMs == p.ValidUntilMs
 	switch {
-	case p.DrawsOn(x.contract.Key()):
-		return p.GetFollow() || x.order.Size != 0
-	case !p.Active && x.contract.Order != nil:
+	case p.DrawsOn(pl.contract.Key()):
+		return p.GetFollow() || pl.order.Size != 0
+	case !p.Active && pl.contract.Order != nil:
 		return false
 	case p.GetFollow() && sameLimits:
 		return true
-	case !x.delivering || p.Product(product) == nil:
+	case !pl.delivering || p.Product(product) == nil:
 		return false
-	case x.order.Size != 0 && x.order.ValidUntilMs == p.ValidUntilMs:
+	case pl.order.Size != 0 && pl.order.ValidUntilMs == p.ValidUntilMs:
 		return true
 	}
 	// The pool won't grow, so the contract may join only as a successor to the pool's purchased contracts.
-	purchases := purchasesOf(x.Tables, p)
-	begins := max(x.contract.StartMs(), x.Now.WallMs)
-	overlaps := func(c *contracts.Contract) bool { return c.Expires().UnixMilli() > begins }
+	purchases := purchasesOf(pl.Tables, p)
+	startMs := max(pl.contract.StartMs(), pl.Now.WallMs)
+	overlaps := func(c *contracts.Contract) bool { return c.Expires().UnixMilli() > startMs }
 	if len(purchases) == 0 {
 		return true
 	}
-	return sameLimits && !x.isSizedByVendor(p) && !slices.ContainsFunc(purchases, overlaps)
+	return sameLimits && !pl.isSizedByVendor(p) && !slices.ContainsFunc(purchases, overlaps)
 }
 
 // poolWithContract returns a pool with the contract and a product, or a refusal if they don't fit.
-func (x *placement) poolWithContract(p *seats.Pool, product string) (*seats.Pool, *fsmpb.Refusal) {
+func (pl *placement) poolWithContract(p *seats.Pool, product string) (*seats.Pool, *fsmpb.Refusal) {
 	next := editPool(p)
-	addProduct(next, product, x.borrowingDays(p))
-	if !p.DrawsOn(x.contract.Key()) {
-		next.MoreContracts = append(next.MoreContracts, x.contract.Key())
-		x.limitJoined(p, next)
+	addProduct(next, product, pl.borrowingDays(p))
+	if !p.DrawsOn(pl.contract.Key()) {
+		next.MoreContracts = append(next.MoreContracts, pl.contract.Key())
+		pl.applyOrderToJoinedPool(p, next)
 	}
-	if refusal := x.CountingRefusal(p, next); refusal != nil {
+	if refusal := pl.CountingRefusal(p, next); refusal != nil {
 		return nil, refusal
 	}
-	x.pruneContracts(next)
+	pl.pruneContracts(next)
 	if _, err := seats.NormalPool(next.Pool); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	if !x.Serves(next, x.contract, product) {
+	if !pl.Serves(next, pl.contract, product) {
 		return nil, refusals.BadInput(fmt.Errorf("pool: %s counts the seats of %s differently", p.Name, product))
 	}
 	return next, nil
@@ -202,8 +202,8 @@ func (x *placement) poolWithContract(p *seats.Pool, product string) (*seats.Pool
 
 // borrowingDays returns for how long a pool's new product can be borrowed. The vendor decides that for an order.
 // Otherwise the product gets no more than the administrator has allowed for the others.
-func (x *placement) borrowingDays(p *seats.Pool) uint32 {
-	if x.contract.Order != nil {
+func (pl *placement) borrowingDays(p *seats.Pool) uint32 {
+	if pl.contract.Order != nil {
 		return seats.MaxCheckoutDays
 	}
 	return slices.Min(lists.Map(p.Products, (*fsmpb.PoolProduct).GetMaxCheckoutDays))
@@ -217,13 +217,13 @@ func addProduct(p *seats.Pool, name string, borrowingDays uint32) {
 	}
 }
 
-// reachesOtherPools reports whether next would gain seats that another pool has. A pool draws all its products from
+// overlapsOtherPools reports whether next would gain seats that another pool has. A pool draws all its products from
 // all its contracts, so it would bypass the other pool's size or access rules.
-func (x *placement) reachesOtherPools(old, next *seats.Pool) bool {
-	for _, c := range x.ContractsOfPool(next) {
+func (pl *placement) overlapsOtherPools(old, next *seats.Pool) bool {
+	for _, c := range pl.ContractsOfPool(next) {
 		for _, product := range productNames(next) {
 			gained := !old.DrawsOn(c.Key()) || old.Product(product) == nil
-			if gained && !c.HasEnded(x.Now) && x.isPooled(c, product) {
+			if gained && !c.HasEnded(pl.Now) && pl.isPooled(c, product) {
 				return true
 			}
 		}

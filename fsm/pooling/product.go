@@ -30,27 +30,27 @@ func Unpooled(t *seats.Tables, c *contracts.Contract) []string {
 
 // Lots divides products of a contract into groups that fit into one pool each. The products of a pool must all be paid
 // for with the same units, or with none (rule U2).
-func Lots(doc *signed.Contract, products []string) (lots [][]string) {
+func Lots(doc *signed.Contract, products []string) (groups [][]string) {
 	byUnits := map[string][]string{}
 	for _, name := range products {
 		units := doc.Terms[name].Uses
 		byUnits[units] = append(byUnits[units], name)
 	}
 	for _, units := range slices.Sorted(maps.Keys(byUnits)) {
-		lots = slices.AppendSeq(lots, slices.Chunk(byUnits[units], seats.MaxPoolProducts))
+		groups = slices.AppendSeq(groups, slices.Chunk(byUnits[units], seats.MaxPoolProducts))
 	}
-	return lots
+	return groups
 }
 
-// linesOf returns the keys of doc.Products to which the seats of some products are charged: the product that provides
+// chargedLines returns the keys of doc.Products to which the seats of some products are charged: the product that provides
 // the units, or else the product itself.
-func linesOf(doc *signed.Contract, products []string) []string {
+func chargedLines(doc *signed.Contract, products []string) []string {
 	return lists.SortedSet(lists.Map(products, func(name string) string { return cmp.Or(doc.Terms[name].Uses, name) }))
 }
 
 // Peak returns how many seats or units of some products a revision grants, with all overdrafts and extra seats.
 func Peak(doc *signed.Contract, products []string) (n uint64) {
-	lines := linesOf(doc, products)
+	lines := chargedLines(doc, products)
 	for _, name := range lines {
 		n += doc.Products[name].Quantity + doc.Products[name].Overdraft
 	}
@@ -66,9 +66,9 @@ func Peak(doc *signed.Contract, products []string) (n uint64) {
 func PeakSize(t *seats.Tables, p *seats.Pool) (size uint64) {
 	for _, c := range t.ContractsOfPool(p) {
 		var peak uint64
-		for x := c; x != nil; x = x.Next {
-			if !x.HasEnded(t.Now) {
-				peak = max(peak, Peak(x.Doc, productNames(p)))
+		for revision := c; revision != nil; revision = revision.Next {
+			if !revision.HasEnded(t.Now) {
+				peak = max(peak, Peak(revision.Doc, productNames(p)))
 			}
 		}
 		size += peak

@@ -66,39 +66,39 @@ func boughtAt(c *contracts.Contract, product string, ms int64) uint64 {
 // shortfallOf compares the bought and the usable seats of a product. It estimates the usable seats once by contract
 // and once by pool, and takes the lower sum. Neither estimate is ever too low, so there are no false alarms.
 func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product string, ms int64) Shortfall {
-	x := Shortfall{Vendor: purchases[0].Vendor, Product: product}
+	shortfall := Shortfall{Vendor: purchases[0].Vendor, Product: product}
 	isOpen := func(p *seats.Pool) bool { return p.Active && (p.ValidUntilMs == 0 || ms < p.ValidUntilMs) }
 	isFuture := ms > t.Now.WallMs
 	supply := map[*seats.Pool]uint64{}
 	for _, c := range purchases {
 		bought := boughtAt(c, product, ms)
-		x.Bought += bought
-		x.Contracts = append(x.Contracts, c.Key())
+		shortfall.Bought += bought
+		shortfall.Contracts = append(shortfall.Contracts, c.Key())
 		foreign := func(p *seats.Pool) bool { return !t.Serves(p, c, product) }
 		pools := slices.DeleteFunc(t.ContractPools(c.Key()), foreign)
 		if len(pools) == 0 {
-			x.Unpooled = append(x.Unpooled, c.Key())
+			shortfall.Unpooled = append(shortfall.Unpooled, c.Key())
 		}
 		var room uint64
 		for _, p := range pools {
-			lists.AddOnce(&x.Pools, p)
+			lists.AddOnce(&shortfall.Pools, p)
 			if isOpen(p) {
 				supply[p] += bought
 				room += roomIn(p, product, isFuture)
 			}
 		}
-		x.Usable += min(bought, room)
+		shortfall.Usable += min(bought, room)
 	}
 	byPool := func(p *seats.Pool) uint64 { return min(supply[p], roomIn(p, product, isFuture)) }
-	x.Usable = min(x.Usable, lists.Sum(x.Pools, byPool))
-	return x
+	shortfall.Usable = min(shortfall.Usable, lists.Sum(shortfall.Pools, byPool))
+	return shortfall
 }
 
 // roomIn returns how much of a product a pool's size and cap allow. For a future time, the size of a pool that grows
 // with its contracts (Follow) is no limit.
-func roomIn(p *seats.Pool, product string, later bool) uint64 {
+func roomIn(p *seats.Pool, product string, isFuture bool) uint64 {
 	room := p.Size
-	if later && p.GetFollow() {
+	if isFuture && p.GetFollow() {
 		room = signed.MaxQuantity
 	}
 	// In a pool of units, a cap wastes nothing, because the other products can use the remaining units.

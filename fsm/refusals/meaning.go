@@ -22,34 +22,34 @@ const afterBlock = "If that is a mistake, tell your license administrator."
 
 // definitionFor returns the templates for a refusal. Some facts call for other texts than the code's own.
 func definitionFor(r *fsmpb.Refusal) definition {
-	m := Definitions[Code(r.Code)].forQuota(r).forBorrow(r)
+	def := Definitions[Code(r.Code)].forQuota(r).forBorrow(r)
 	code := Code(r.Code)
 	switch {
 	case code == CountAboveLimit && factIsZero(r, "max"):
 		why := NoneFree(Fact(r, "why").GetText())
-		m = cmp.Or(emptyPoolTexts[why], emptyPoolTexts[""])
-		m.Detail += seatCost
+		def = cmp.Or(emptyPoolTexts[why], emptyPoolTexts[""])
+		def.Detail += seatCost
 	case code == ContractExhausted && Fact(r, "of").GetText() == "product":
 		// licet computes how many seats the pool needs, so the usual "you asked for" would confuse (rule P1).
-		m.Detail = "Contract {contract} has {max} seat{max:s} of {line}, of which this pool can have at most {free}. " +
+		def.Detail = "Contract {contract} has {max} seat{max:s} of {line}, of which this pool can have at most {free}. " +
 			"The pool would need {asked}."
-		m.Next = "Make this pool or another one smaller, cap the product, make the pool shared, " +
+		def.Next = "Make this pool or another one smaller, cap the product, make the pool shared, " +
 			"or ask the vendor for more seats."
 	case code == QueueFull && factIsZero(r, "limit"):
-		m.Detail = "No seat is free for product {product} in pool {pool}, and the pool has no queue."
-		m.Next = "Try again later. An operator can enable the queue with `licet pool update {pool} --queue-limit N`."
+		def.Detail = "No seat is free for product {product} in pool {pool}, and the pool has no queue."
+		def.Next = "Try again later. An operator can enable the queue with `licet pool update {pool} --queue-limit N`."
 	case Fact(r, "server") != nil:
-		m.Next = cmp.Or(monitoredNextSteps[code], m.Next)
+		def.Next = cmp.Or(monitoredNextSteps[code], def.Next)
 	case endedWithLicense(r):
-		m.Next = "Ask the vendor to renew the contract, or extend the pool if it has its own expiry."
+		def.Next = "Ask the vendor to renew the contract, or extend the pool if it has its own expiry."
 	case Fact(r, "user_blocked") != nil:
-		m.Next = afterBlock
+		def.Next = afterBlock
 	case code == RequestTooLarge && factIsZero(r, "max"):
-		m.Next = "Move seats from an area that has some, or request additional seats."
+		def.Next = "Move seats from an area that has some, or request additional seats."
 	case code == VendorKeyLimited && Fact(r, "what").GetText() == "the document":
-		m.Detail = "Vendor key {key} ({name}) is limited to signing contracts, so it can't sign a key rotation record."
+		def.Detail = "Vendor key {key} ({name}) is limited to signing contracts, so it can't sign a key rotation record."
 	}
-	return m
+	return def
 }
 
 // factIsZero reports whether a refusal has the named fact, and its number is 0.
@@ -66,46 +66,46 @@ var monitoredNextSteps = map[Code]string{
 }
 
 // forQuota replaces the texts for the quotas that no operator can raise.
-func (m definition) forQuota(r *fsmpb.Refusal) definition {
+func (def definition) forQuota(r *fsmpb.Refusal) definition {
 	code := Code(r.Code)
 	what := Fact(r, "what").GetText()
 	switch {
 	case code == CustomerLimitReached && what == AccountsShared:
-		m.Next = "Delete blocked users that you no longer need, shorten the list, or ask the vendor for more users."
+		def.Next = "Delete blocked users that you no longer need, shorten the list, or ask the vendor for more users."
 	case code == CustomerLimitReached && what == SessionsShared:
-		m.Next = "Close some of the programs that share this seat."
+		def.Next = "Close some of the programs that share this seat."
 	case code == QueueFull && Fact(r, "of") != nil:
-		m.Detail = "No seat is free for product {product} in pool {pool}, and your company's queues are full " +
+		def.Detail = "No seat is free for product {product} in pool {pool}, and your company's queues are full " +
 			"({ahead} requests waiting, and the quota per customer is {limit})."
-		m.Next = "Try again when fewer requests are waiting."
+		def.Next = "Try again when fewer requests are waiting."
 	}
-	return m
+	return def
 }
 
 // forBorrow replaces the texts for errors about borrowed seats, depending on their facts.
-func (m definition) forBorrow(r *fsmpb.Refusal) definition {
+func (def definition) forBorrow(r *fsmpb.Refusal) definition {
 	switch {
 	case Fact(r, "moves") != nil && Fact(r, "used") != nil:
-		m.Detail = "Lease {lease} has {seats} seat{seats:s} borrowed until {until}. " +
+		def.Detail = "Lease {lease} has {seats} seat{seats:s} borrowed until {until}. " +
 			"Contract {contract} allows {moves} move{moves:s} or early return{moves:s} of {product} in 12 months, " +
 			"with {used} already used."
-		m.Next = "Wait until the borrowed seat expires, or ask the vendor for more moves."
+		def.Next = "Wait until the borrowed seat expires, or ask the vendor for more moves."
 	case Fact(r, "moves") != nil:
-		m.Detail = "Lease {lease} is borrowed until {until}, " +
+		def.Detail = "Lease {lease} is borrowed until {until}, " +
 			"and contract {contract} limits the number of early returns of {product}."
-		m.Next = "Revoke the pool's borrowed seats first (`licet lease revoke {lease}`), or wait until they expire."
+		def.Next = "Revoke the pool's borrowed seats first (`licet lease revoke {lease}`), or wait until they expire."
 	case Code(r.Code) == BorrowNotMovable && Fact(r, "user") != nil:
-		m.Detail = "Lease {lease} can't be moved with a shared API token, because its contract does not set `moves`."
-		m.Next = "Return it on the other machine, ask an operator to revoke it, or use a personal token."
+		def.Detail = "Lease {lease} can't be moved with a shared API token, because its contract does not set `moves`."
+		def.Next = "Return it on the other machine, ask an operator to revoke it, or use a personal token."
 	case Code(r.Code) == BorrowNotMovable && Fact(r, "field") != nil:
-		m.Detail = "You have no borrowed seat of {product} on the machine that you named."
-		m.Next = "Check the host name. If that machine's seat has expired or was revoked, borrow without a move."
+		def.Detail = "You have no borrowed seat of {product} on the machine that you named."
+		def.Next = "Check the host name. If that machine's seat has expired or was revoked, borrow without a move."
 	case Fact(r, "movable") != nil:
-		m.Next = "If you no longer need it there, move it: `licet-seat borrow {product} --days longest --move`."
+		def.Next = "If you no longer need it there, move it: `licet-seat borrow {product} --days longest --move`."
 	case Fact(r, "own_lease") != nil:
-		m.Next = "If the contract allows, return it there or have it revoked. Otherwise, wait until it expires."
+		def.Next = "If the contract allows, return it there or have it revoked. Otherwise, wait until it expires."
 	}
-	return m
+	return def
 }
 
 // endedDetail returns the sentence for a refusal that says why a lease ended, or "".

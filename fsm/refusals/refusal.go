@@ -76,9 +76,9 @@ func newCode(code Code, status int, detail, next string) Code {
 // newDenial is like newCode, for a code with which licet can deny a checkout.
 func newDenial(code Code, status int, class Class, detail, next string) Code {
 	newCode(code, status, detail, next)
-	m := Definitions[code]
-	m.class = Denial | class
-	Definitions[code] = m
+	def := Definitions[code]
+	def.class = Denial | class
+	Definitions[code] = def
 	return code
 }
 
@@ -95,9 +95,9 @@ func Codes() map[Code]string {
 // in which {name} stands for a fact, without the clauses that appear only in some cases. Both are
 // empty if this build does not know the code.
 func Texts(code Code) (message, next string) {
-	m := Definitions[code]
+	def := Definitions[code]
 	noFacts := new(fsmpb.Refusal)
-	return fill(m.Detail, noFacts), fill(m.Next, noFacts)
+	return fill(def.Detail, noFacts), fill(def.Next, noFacts)
 }
 
 // Status returns the HTTP status for a refusal code, or 0 if this build does not know the code.

@@ -113,13 +113,13 @@ var rewordings = []struct{ fact, stored, shown string }{
 
 // shownText returns the wording in which a stored fact is shown.
 func shownText(name, stored string) string {
-	for _, x := range rewordings {
-		rest, found := strings.CutPrefix(stored, x.stored)
-		if x.fact != name || !found {
+	for _, rewording := range rewordings {
+		rest, found := strings.CutPrefix(stored, rewording.stored)
+		if rewording.fact != name || !found {
 			continue
 		}
-		if rest == "" || strings.HasSuffix(x.stored, " ") {
-			return x.shown + rest
+		if rest == "" || strings.HasSuffix(rewording.stored, " ") {
+			return rewording.shown + rest
 		}
 	}
 	return stored

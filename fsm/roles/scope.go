@@ -42,28 +42,28 @@ type Scope struct {
 }
 
 // Proto converts the scope for a command or snapshot. It returns nil for an empty scope.
-func (x Scope) Proto() *fsmpb.TokenScope {
-	if x.isEmpty() {
+func (s Scope) Proto() *fsmpb.TokenScope {
+	if s.isEmpty() {
 		return nil
 	}
 	return &fsmpb.TokenScope{
-		Site:     x.Site,
-		Customer: x.Customer,
-		Only:     x.Only,
-		Names:    x.Names,
-		Instance: x.Instance,
-		Pools:    x.Pools,
-		User:     x.User,
-		Groups:   x.Groups,
-		ReadOnly: x.ReadOnly,
-		Vendor:   x.Vendor,
+		Site:     s.Site,
+		Customer: s.Customer,
+		Only:     s.Only,
+		Names:    s.Names,
+		Instance: s.Instance,
+		Pools:    s.Pools,
+		User:     s.User,
+		Groups:   s.Groups,
+		ReadOnly: s.ReadOnly,
+		Vendor:   s.Vendor,
 	}
 }
 
-func (x Scope) isEmpty() bool {
-	return x.Site == "" && x.Customer == "" && x.Only == "" && x.User == "" && x.Vendor == "" &&
-		x.Instance == 0 && len(x.Pools) == 0 && len(x.Groups) == 0 &&
-		!x.Names && !x.ReadOnly
+func (s Scope) isEmpty() bool {
+	return s.Site == "" && s.Customer == "" && s.Only == "" && s.User == "" && s.Vendor == "" &&
+		s.Instance == 0 && len(s.Pools) == 0 && len(s.Groups) == 0 &&
+		!s.Names && !s.ReadOnly
 }
 
 // ScopeFromProto is the reverse of Proto. It sorts the pools.
@@ -85,12 +85,12 @@ func ScopeFromProto(p *fsmpb.TokenScope) Scope {
 }
 
 // FitsCustomer reports whether a role with this scope can be limited to a customer.
-func (x Scope) FitsCustomer(r Role) bool {
-	return r == SiteOperator || r == Client || r == Instance || x.Only == OnlyReports
+func (s Scope) FitsCustomer(r Role) bool {
+	return r == SiteOperator || r == Client || r == Instance || s.Only == OnlyReports
 }
 
 // CheckRole checks that the role can be assigned and that the scope suits it.
-func CheckRole(r Role, x Scope) error {
+func CheckRole(r Role, s Scope) error {
 	if !slices.Contains(Roles(), r) {
 		return fmt.Errorf("role: %.40q is not one of operator, site-operator, auditor, instance, client, vendor", r)
 	}
@@ -103,45 +103,45 @@ func CheckRole(r Role, x Scope) error {
 			errs = append(errs, fmt.Errorf("%s: the role %s needs one", field, r))
 		}
 	}
-	mayHaveSite := r == SiteOperator || x.Only == OnlyReports
-	needsSite := r == SiteOperator && x.Customer == "" && x.Only == ""
+	mayHaveSite := r == SiteOperator || s.Only == OnlyReports
+	needsSite := r == SiteOperator && s.Customer == "" && s.Only == ""
 	const optional = false
-	checkField("site", x.Site != "", mayHaveSite, needsSite)
-	checkField("customer", x.Customer != "", x.FitsCustomer(r), optional)
-	checkField("names", x.Names, mayHaveSite && x.Only != OnlyHelpDesk, optional)
-	checkField("instance", x.Instance != 0, r == Instance, r == Instance)
-	checkField("pools", len(x.Pools) > 0, r == Client, r == Client)
-	checkField("groups", len(x.Groups) > 0, r == Client, optional)
-	checkField("vendor", x.Vendor != "", r == Vendor, optional)
-	checkField("user", x.User != "", r == Client, optional)
+	checkField("site", s.Site != "", mayHaveSite, needsSite)
+	checkField("customer", s.Customer != "", s.FitsCustomer(r), optional)
+	checkField("names", s.Names, mayHaveSite && s.Only != OnlyHelpDesk, optional)
+	checkField("instance", s.Instance != 0, r == Instance, r == Instance)
+	checkField("pools", len(s.Pools) > 0, r == Client, r == Client)
+	checkField("groups", len(s.Groups) > 0, r == Client, optional)
+	checkField("vendor", s.Vendor != "", r == Vendor, optional)
+	checkField("user", s.User != "", r == Client, optional)
 	return errors.Join(
 		errors.Join(errs...),
-		plain.ErrorIf(x.ReadOnly && r != Instance, "read_only: only the role instance supports it"),
-		plain.ErrorIf(x.Only != "" && tasks[x.Only].role != r, "only: it must be reports or slurm for the role auditor, "+
+		plain.ErrorIf(s.ReadOnly && r != Instance, "read_only: only the role instance supports it"),
+		plain.ErrorIf(s.Only != "" && tasks[s.Only].role != r, "only: it must be reports or slurm for the role auditor, "+
 			"help-desk for the role site-operator, or observe or shop for the role operator"),
-		x.CheckTexts(),
+		s.CheckTexts(),
 	)
 }
 
 // CheckTexts validates the names and lists in the scope, whatever its role. The error lists every invalid field.
-func (x Scope) CheckTexts() error {
+func (s Scope) CheckTexts() error {
 	errs := []error{
-		CheckSite(x.Site),
-		plain.CheckOptional(signed.CheckName, "vendor", x.Vendor),
-		plain.CheckOptional(plain.CheckLine, "customer", x.Customer),
-		plain.ErrorIf(len(x.Pools) > MaxTokenPools, "pools: %d exceed the limit of %d", len(x.Pools), MaxTokenPools),
+		CheckSite(s.Site),
+		plain.CheckOptional(signed.CheckName, "vendor", s.Vendor),
+		plain.CheckOptional(plain.CheckLine, "customer", s.Customer),
+		plain.ErrorIf(len(s.Pools) > MaxTokenPools, "pools: %d exceed the limit of %d", len(s.Pools), MaxTokenPools),
 	}
-	for i, name := range x.Pools {
-		repeated := i > 0 && x.Pools[i-1] == name
+	for i, name := range s.Pools {
+		repeated := i > 0 && s.Pools[i-1] == name
 		errs = append(errs,
 			CheckPoolEntry("pools", name),
 			plain.ErrorIf(repeated, "pools: %.80q appears twice", name),
 		)
 	}
 	errs = append(errs,
-		plain.CheckRange("number of groups", uint64(len(x.Groups)), 0, MaxGroupsAsked),
-		plain.CheckList("groups", x.Groups, plain.CheckGroup),
-		plain.CheckOptional(plain.CheckLine, "user", x.User),
+		plain.CheckRange("number of groups", uint64(len(s.Groups)), 0, MaxGroupsAsked),
+		plain.CheckList("groups", s.Groups, plain.CheckGroup),
+		plain.CheckOptional(plain.CheckLine, "user", s.User),
 	)
 	return errors.Join(errs...)
 }

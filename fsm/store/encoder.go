@@ -64,13 +64,13 @@ func AppendRecord(b []byte, kind RecordKind, m Message) []byte {
 
 // AppendSized appends the encoding of m, without a tag or a length. size must be m.SizeVT().
 func AppendSized(b []byte, m Message, size int) []byte {
-	at := len(b)
-	if need := at + size; need <= cap(b) {
-		b = b[:need]
+	start := len(b)
+	if end := start + size; end <= cap(b) {
+		b = b[:end]
 	} else {
 		b = append(b, make([]byte, size)...)
 	}
-	if _, err := m.MarshalToSizedBufferVTStrict(b[at:]); err != nil {
+	if _, err := m.MarshalToSizedBufferVTStrict(b[start:]); err != nil {
 		// Generated code returns no error for messages without required fields.
 		panic("fsm: a message cannot be encoded: " + err.Error())
 	}

@@ -20,8 +20,8 @@ const AbsentRevision = 1
 
 // AsRevision turns a hash into a number of 12 digits, which JSON keeps exact and people can copy.
 func AsRevision(hash uint64) uint64 {
-	const least = 100_000_000_000
-	return least + hash%(9*least)
+	const smallest = 100_000_000_000
+	return smallest + hash%(9*smallest)
 }
 
 // RevisionOf returns a revision that is a checksum of m.

@@ -25,22 +25,22 @@ func Changes(o *fsmpb.Outcome) (list []Change) {
 		list = append(list, Change{"name", r.Name, r.NewName})
 	}
 	// These pools were resized automatically, because their contracts changed.
-	for _, x := range o.GetFollowed() {
-		change := Change{Field: "pools." + x.Pool.GetName() + ".size", After: fmt.Sprint(x.Pool.GetSize())}
-		if x.FormerSize != 0 {
-			change.Before = fmt.Sprint(x.FormerSize)
+	for _, record := range o.GetFollowed() {
+		change := Change{Field: "pools." + record.Pool.GetName() + ".size", After: fmt.Sprint(record.Pool.GetSize())}
+		if record.FormerSize != 0 {
+			change.Before = fmt.Sprint(record.FormerSize)
 		}
 		if change.Before != change.After {
 			list = append(list, change)
 		}
 	}
 	// These pools mirror a monitored license server, whose status changed.
-	for _, x := range o.GetWatched() {
-		observed := fmt.Sprintf("%d issued, %d reserved", x.Pool.GetSize(), x.Watch.GetReserved())
-		if x.Watch.GetStale() {
+	for _, record := range o.GetWatched() {
+		observed := fmt.Sprintf("%d issued, %d reserved", record.Pool.GetSize(), record.Watch.GetReserved())
+		if record.Watch.GetStale() {
 			observed = "stale"
 		}
-		list = append(list, Change{Field: "pools." + x.Pool.GetName() + ".observed", After: observed})
+		list = append(list, Change{Field: "pools." + record.Pool.GetName() + ".observed", After: observed})
 	}
 	return list
 }

@@ -27,8 +27,8 @@ func Decisions(w *trail.Write) ([]Decision, error) {
 	}
 	list := []Decision{{body, o}}
 	items := body.GetBulk().GetItems()
-	for i, x := range o.GetBulk().GetOutcomes() {
-		d := Decision{Outcome: x}
+	for i, outcome := range o.GetBulk().GetOutcomes() {
+		d := Decision{Outcome: outcome}
 		if i < len(items) {
 			d.Body = items[i]
 		}

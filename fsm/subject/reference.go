@@ -27,8 +27,8 @@ func References(w *trail.Write) ([]Reference, error) {
 		return nil, err
 	}
 	refs := SeatReferences(decisions)
-	own := decisions[0]
-	people := append(accountsOf(own), own.Outcome.ActorName, own.Body.GetBlockPerson().GetUser())
+	command := decisions[0]
+	people := append(accountsOf(command), command.Outcome.ActorName, command.Body.GetBlockPerson().GetUser())
 	for _, name := range people {
 		if name != "" {
 			refs = append(refs, Reference{User: name})

@@ -18,19 +18,19 @@ import (
 func (s *State) CheckTokenQuota(customer string) *fsmpb.Refusal {
 	count, limit := s.TokenTable.Len(), MaxTokens
 	if s.Follows(rules.CustomersAreApart) {
-		ofCustomers := s.tokensOf.Keys.Len()
+		customerTokens := s.tokensOf.Keys.Len()
 		if customer == "" {
-			count -= ofCustomers
+			count -= customerTokens
 		} else {
-			count = ofCustomers
+			count = customerTokens
 			limit = contracts.MaxCustomers * contracts.CustomerTokens
 		}
 	}
 	if count >= limit {
 		return refusals.New(refusals.TokenLimitReached, "max", int64(limit))
 	}
-	own := len(store.RowsOwned(s.TokenTable, s.tokensOf, []string{customer}, 0, math.MaxInt))
-	return s.contracts().CustomerQuotaRefusal("tokens", own, own+1, contracts.CustomerTokens)
+	owned := len(store.RowsOwned(s.TokenTable, s.tokensOf, []string{customer}, 0, math.MaxInt))
+	return s.contracts().CustomerQuotaRefusal("tokens", owned, owned+1, contracts.CustomerTokens)
 }
 
 // SeparatesCustomers reports whether the current command must keep two customers apart, so that no contract

@@ -34,18 +34,18 @@ func (t *Tables) TokenWithLimits(actor string) *Token {
 	return nil
 }
 
-func (x *Token) hasLimits() bool { return x.MaxLeases != 0 || x.MaxTickets != 0 || x.MaxHeadStart != 0 }
+func (t *Token) hasLimits() bool { return t.MaxLeases != 0 || t.MaxTickets != 0 || t.MaxHeadStart != 0 }
 
 // IDOrZero returns the token id to record in a lease or ticket, or 0 for a nil token.
-func (x *Token) IDOrZero() uint64 {
-	if x == nil {
+func (t *Token) IDOrZero() uint64 {
+	if t == nil {
 		return 0
 	}
-	return x.ID
+	return t.ID
 }
 
 // CheckTokenLimits rejects limits that are too high, and any limit for a role other than client.
-func CheckTokenLimits(role roles.Role, leases, tickets uint64, headStart uint32) error {
+func CheckTokenLimits(role roles.Role, leases, tickets uint64, priority uint32) error {
 	check := func(field string, n, limit uint64) error {
 		if n != 0 && role != roles.Client {
 			return fmt.Errorf("%s: the role %s does not support it", field, role)
@@ -55,18 +55,18 @@ func CheckTokenLimits(role roles.Role, leases, tickets uint64, headStart uint32)
 	return errors.Join(
 		check("max_leases", leases, MaxTokenLimit),
 		check("max_tickets", tickets, MaxTokenLimit),
-		check("max_head_start", uint64(headStart), base.MaxTTL),
+		check("max_head_start", uint64(priority), base.MaxTTL),
 	)
 }
 
 // CheckLimit refuses another lease or queue ticket if the token already holds as many as its limit allows. A limit of
 // 0 means no limit. kind names the counted things for the message. replaces is true if the request gives up an
 // existing lease or ticket in exchange.
-func (x *Token) CheckLimit(what string, held uint64, replaces bool, limit uint64) *fsmpb.Refusal {
+func (t *Token) CheckLimit(kind string, held uint64, replaces bool, limit uint64) *fsmpb.Refusal {
 	staysAtLimit := replaces && held == limit
 	if limit == 0 || held < limit || staysAtLimit {
 		return nil
 	}
 	return refusals.New(refusals.ClientLimitReached,
-		"token", x.ID, "name", x.Name, "what", what, "held", held, "max", limit)
+		"token", t.ID, "name", t.Name, "what", kind, "held", held, "max", limit)
 }

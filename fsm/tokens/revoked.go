@@ -19,33 +19,33 @@ import (
 // RevokeToken revokes a token. It refuses to revoke the last operator token without an expiry, so
 // that the operators can't be locked out.
 func (s *State) RevokeToken(cmd *fsmpb.RevokeToken) (fsmpb.Result, *fsmpb.Refusal) {
-	x, refusal := s.FindToken(cmd.Token)
-	if refusal == nil && x.isPermanentOperator() && s.PermanentOperatorTokens() == 1 {
-		refusal = refusals.New(refusals.LastOperator, "token", x.ID, "name", x.Name)
+	token, refusal := s.FindToken(cmd.Token)
+	if refusal == nil && token.isPermanentOperator() && s.PermanentOperatorTokens() == 1 {
+		refusal = refusals.New(refusals.LastOperator, "token", token.ID, "name", token.Name)
 	}
 	if refusal != nil {
 		return nil, refusal
 	}
-	s.DropToken(x)
-	return TokenResult(x), nil
+	s.DropToken(token)
+	return TokenResult(token), nil
 }
 
 // DropToken revokes a token without any checks. The state remembers up to MaxTokens revoked tokens, so that
 // the audit trail can still identify them (rule R1).
-func (s *State) DropToken(x *Token) {
-	s.removeToken(x.ID)
+func (s *State) DropToken(token *Token) {
+	s.removeToken(token.ID)
 	if s.Meta.Rules < rules.OfPrivacy {
 		return
 	}
-	revoked := store.Edit(x)
+	revoked := store.Edit(token)
 	revoked.RevokedMs = s.Now.WallMs
 	revoked.Hash = [sha256.Size]byte{}
 
 	// Make room. A customer whose quota is used up loses their own oldest entry (rule M6).
-	customer := x.Scope.Customer
+	customer := token.Scope.Customer
 	oldestOwn, quotaFull := contracts.OldestOwned(s.revokedOf, customer, contracts.CustomerRevoked)
 	switch {
-	case quotaFull && s.QuotasApplyTo(customer, x.Scope):
+	case quotaFull && s.QuotasApplyTo(customer, token.Scope):
 		s.ForgetRevokedToken(oldestOwn)
 	case s.RevokedTokenTable.Len() >= MaxTokens:
 		oldest, _, _ := s.RevokedTokenTable.Rows.Min()
@@ -96,16 +96,16 @@ func (t *Tables) TokenEvenIfRevoked(id uint64) *Token {
 }
 
 // TokensCreatedBy returns the unrevoked tokens that maker created, directly or through other tokens.
-func (t *Tables) TokensCreatedBy(maker *Token) (made []*Token) {
+func (t *Tables) TokensCreatedBy(maker *Token) (created []*Token) {
 	// A token has a higher id than its maker, so one pass in id order finds all descendants.
 	later := slices.Concat(t.Tokens(maker.ID, math.MaxInt), t.RevokedTokens(maker.ID, MaxTokens))
 	slices.SortFunc(later, func(a, b *Token) int { return cmp.Compare(a.ID, b.ID) })
 	descendants := map[string]bool{maker.Principal().Actor(): true}
-	for _, x := range later {
-		descendants[x.Principal().Actor()] = descendants[x.Maker]
-		if descendants[x.Maker] && x.RevokedMs == 0 {
-			made = append(made, x)
+	for _, token := range later {
+		descendants[token.Principal().Actor()] = descendants[token.Maker]
+		if descendants[token.Maker] && token.RevokedMs == 0 {
+			created = append(created, token)
 		}
 	}
-	return made
+	return created
 }

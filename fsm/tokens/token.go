@@ -60,31 +60,31 @@ type Token struct {
 }
 
 // Message implements store.Row. Revoked tokens have their own kind of record.
-func (x *Token) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	if x.RevokedMs != 0 {
-		return store.KindRevokedToken, x.Proto()
+func (t *Token) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	if t.RevokedMs != 0 {
+		return store.KindRevokedToken, t.Proto()
 	}
-	return store.KindToken, x.Proto()
+	return store.KindToken, t.Proto()
 }
 
 // Proto converts the token for a snapshot. The record includes the hash, so use TokenResult for an outcome.
-func (x *Token) Proto() *fsmpb.TokenRecord {
+func (t *Token) Proto() *fsmpb.TokenRecord {
 	return &fsmpb.TokenRecord{
-		Id:           x.ID,
-		Name:         x.Name,
-		Role:         string(x.Role),
-		Scope:        x.Scope.Proto(),
-		Hash:         x.Hash[:],
-		CreatedMs:    x.CreatedMs,
-		ExpiryMs:     x.ExpiryMs,
-		UsedMs:       x.UsedMs,
-		MaxLeases:    x.MaxLeases,
-		MaxTickets:   x.MaxTickets,
-		Maker:        x.Maker,
-		RevokedMs:    x.RevokedMs,
-		Person:       x.Person,
-		MaxHeadStart: x.MaxHeadStart,
-		PoolChanges:  x.PoolChanges,
+		Id:           t.ID,
+		Name:         t.Name,
+		Role:         string(t.Role),
+		Scope:        t.Scope.Proto(),
+		Hash:         t.Hash[:],
+		CreatedMs:    t.CreatedMs,
+		ExpiryMs:     t.ExpiryMs,
+		UsedMs:       t.UsedMs,
+		MaxLeases:    t.MaxLeases,
+		MaxTickets:   t.MaxTickets,
+		Maker:        t.Maker,
+		RevokedMs:    t.RevokedMs,
+		Person:       t.Person,
+		MaxHeadStart: t.MaxHeadStart,
+		PoolChanges:  t.PoolChanges,
 	}
 }
 
@@ -112,42 +112,42 @@ func TokenFromProto(p *fsmpb.TokenRecord) *Token {
 }
 
 // Revision returns a number that changes with the token's limits and pools.
-func (x *Token) Revision() uint64 {
+func (t *Token) Revision() uint64 {
 	return store.RevisionOf(&fsmpb.TokenRecord{
-		Id:           x.ID,
-		MaxLeases:    x.MaxLeases,
-		MaxTickets:   x.MaxTickets,
-		MaxHeadStart: x.MaxHeadStart,
-		PoolChanges:  x.PoolChanges,
+		Id:           t.ID,
+		MaxLeases:    t.MaxLeases,
+		MaxTickets:   t.MaxTickets,
+		MaxHeadStart: t.MaxHeadStart,
+		PoolChanges:  t.PoolChanges,
 	})
 }
 
 // Expired reports whether the token has expired at wall time nowMs.
-func (x *Token) Expired(nowMs int64) bool { return x.ExpiryMs != 0 && nowMs >= x.ExpiryMs }
+func (t *Token) Expired(nowMs int64) bool { return t.ExpiryMs != 0 && nowMs >= t.ExpiryMs }
 
 // WarnsFrom returns when expiry warnings for the token may start, in wall clock milliseconds. That
 // is halfway through its life. warns is false for a token that never expires or lasts a day at
 // most, because its maker expects the end.
-func (x *Token) WarnsFrom() (ms int64, warns bool) {
-	life := x.ExpiryMs - x.CreatedMs
-	return x.CreatedMs + life/2, life > base.DayMs
+func (t *Token) WarnsFrom() (ms int64, warns bool) {
+	life := t.ExpiryMs - t.CreatedMs
+	return t.CreatedMs + life/2, life > base.DayMs
 }
 
 // Principal returns the identity that the token authenticates.
-func (x *Token) Principal() roles.Principal {
+func (t *Token) Principal() roles.Principal {
 	return roles.Principal{
 		Kind:     roles.ByToken,
-		ID:       strconv.FormatUint(x.ID, 10),
-		Role:     x.Role,
-		Scope:    x.Scope,
-		ExpiryMs: x.ExpiryMs,
+		ID:       strconv.FormatUint(t.ID, 10),
+		Role:     t.Role,
+		Scope:    t.Scope,
+		ExpiryMs: t.ExpiryMs,
 	}
 }
 
 // isPermanentOperator reports whether x is an unrestricted operator token that never expires and doesn't
 // depend on a company account. The last such token can't be revoked.
-func (x *Token) isPermanentOperator() bool {
-	return x.Role == roles.Operator && x.ExpiryMs == 0 && x.Person == "" && x.Scope.Only == ""
+func (t *Token) isPermanentOperator() bool {
+	return t.Role == roles.Operator && t.ExpiryMs == 0 && t.Person == "" && t.Scope.Only == ""
 }
 
 // PermanentOperatorTokens returns the number of unrestricted operator tokens that have a secret and never expire.
@@ -202,20 +202,20 @@ func (s *State) removeToken(id uint64) {
 }
 
 // indexToken adds a token, which may be nil, to the indexes or removes it.
-func (t *Tables) indexToken(d store.Direction, x *Token) {
-	if x == nil {
+func (t *Tables) indexToken(d store.Direction, token *Token) {
+	if token == nil {
 		return
 	}
-	if x.Scope.Customer != "" {
-		store.UpdateIndex(&t.tokensOf, d, store.OwnedID{Owner: x.Scope.Customer, ID: x.ID})
-		t.CountCustomerRef(d, x.Scope)
+	if token.Scope.Customer != "" {
+		store.UpdateIndex(&t.tokensOf, d, store.OwnedID{Owner: token.Scope.Customer, ID: token.ID})
+		t.CountCustomerRef(d, token.Scope)
 	} else {
-		for _, pool := range x.Scope.Pools {
-			store.UpdateIndex(&t.ListedPools, d, store.OwnedID{Owner: pool, ID: x.ID})
+		for _, pool := range token.Scope.Pools {
+			store.UpdateIndex(&t.ListedPools, d, store.OwnedID{Owner: pool, ID: token.ID})
 		}
 	}
-	store.SetOrDelete(d == store.Add && x.isPermanentOperator(), t.operators, x.ID, struct{}{})
-	store.SetOrDelete(d == store.Add && x.Person != "", t.PersonTokens, plain.Lower(x.Person), x.ID)
+	store.SetOrDelete(d == store.Add && token.isPermanentOperator(), t.operators, token.ID, struct{}{})
+	store.SetOrDelete(d == store.Add && token.Person != "", t.PersonTokens, plain.Lower(token.Person), token.ID)
 }
 
 // NoteTokenUses sets the tokens' last use to now, at most once every TokenUseStep. It skips tokens
@@ -237,19 +237,19 @@ func (s *State) NoteTokenUses(o *fsmpb.Outcome, cmd *fsmpb.NoteTokenUses) {
 
 // LoadToken validates and stores an unrevoked token from a snapshot.
 func (s *State) LoadToken(r *fsmpb.TokenRecord) error {
-	x := TokenFromProto(r)
-	if x.ID == 0 || x.ID > s.Counters.LastToken || len(r.Hash) != sha256.Size {
-		return store.Damaged(fmt.Errorf("token %d was never issued, or has a hash of %d bytes", x.ID, len(r.Hash)))
+	token := TokenFromProto(r)
+	if token.ID == 0 || token.ID > s.Counters.LastToken || len(r.Hash) != sha256.Size {
+		return store.Damaged(fmt.Errorf("token %d was never issued, or has a hash of %d bytes", token.ID, len(r.Hash)))
 	}
 	err := errors.Join(
-		signed.CheckName("name", x.Name),
-		roles.CheckRole(x.Role, x.Scope),
-		CheckTokenLimits(x.Role, x.MaxLeases, x.MaxTickets, x.MaxHeadStart),
+		signed.CheckName("name", token.Name),
+		roles.CheckRole(token.Role, token.Scope),
+		CheckTokenLimits(token.Role, token.MaxLeases, token.MaxTickets, token.MaxHeadStart),
 	)
 	if err != nil {
-		return store.Damaged(fmt.Errorf("token %d: %w", x.ID, err))
+		return store.Damaged(fmt.Errorf("token %d: %w", token.ID, err))
 	}
-	s.SetToken(x)
+	s.SetToken(token)
 	return nil
 }
 
@@ -257,23 +257,23 @@ func (s *State) LoadToken(r *fsmpb.TokenRecord) error {
 // stay revoked. It reports whether it has replaced them. The exception is a cluster that was newly set up for the
 // restore: it has no permanent operator token, and doesn't continue the backup's history. The backup then keeps its
 // own tokens, so that applications need no new ones. foreign is true if the backup is from another cluster.
-func (t *Tables) CopyTokensTo(s *State, foreign bool) bool {
-	continues := !foreign && t.Follows(rules.RestoresKeepTokens) &&
-		t.Counters.LastToken >= s.Counters.LastToken
-	if t.PermanentOperatorTokens() == 0 && !continues {
+func (t *Tables) CopyTokensTo(backup *State, foreign bool) bool {
+	continuesHistory := !foreign && t.Follows(rules.RestoresKeepTokens) &&
+		t.Counters.LastToken >= backup.Counters.LastToken
+	if t.PermanentOperatorTokens() == 0 && !continuesHistory {
 		return false
 	}
-	for _, x := range slices.Clone(s.TokenTable.Rows.Values()) {
-		s.removeToken(x.ID)
+	for _, token := range slices.Clone(backup.TokenTable.Rows.Values()) {
+		backup.removeToken(token.ID)
 	}
-	for _, x := range t.TokenTable.Rows.Values() {
-		s.SetToken(store.Edit(x))
+	for _, token := range t.TokenTable.Rows.Values() {
+		backup.SetToken(store.Edit(token))
 	}
-	for _, x := range s.RevokedTokenTable.Rows.Values() {
-		s.ForgetRevokedToken(x.ID)
+	for _, token := range backup.RevokedTokenTable.Rows.Values() {
+		backup.ForgetRevokedToken(token.ID)
 	}
-	for _, x := range t.RevokedTokenTable.Rows.Values() {
-		s.SetRevokedToken(store.Edit(x))
+	for _, token := range t.RevokedTokenTable.Rows.Values() {
+		backup.SetRevokedToken(store.Edit(token))
 	}
 	return true
 }

@@ -55,10 +55,10 @@ func (e *Eraser) EraseRow(w *Write) *Write {
 	bodyReadable := body.UnmarshalVT(record.Body) == nil
 	outcomeReadable := outcome.UnmarshalVT(record.Outcome) == nil
 	// A location says to which customer a name belongs, because a customer can erase only its own people.
-	at := e.locationOf(w.Seq, body, outcome)
-	senderAt := at.ofSender(w, outcome)
+	location := e.locationOf(w.Seq, body, outcome)
+	senderLocation := location.senderLocation(w, outcome)
 	changed := false
-	bodyChanged := bodyReadable && e.EraseMessage(body, at)
+	bodyChanged := bodyReadable && e.EraseMessage(body, location)
 	if bodyChanged {
 		record.Body = store.AppendSized(nil, body, body.SizeVT())
 		changed = true
@@ -67,20 +67,20 @@ func (e *Eraser) EraseRow(w *Write) *Write {
 	// The sender's name has a location of its own, so it is erased separately from the rest of the outcome.
 	senderName := outcome.ActorName
 	outcome.ActorName = ""
-	senderForgotten := senderName != "" && e.ForgottenAt(senderName, senderAt) != 0
+	senderForgotten := senderName != "" && e.ForgottenAt(senderName, senderLocation) != 0
 	if senderForgotten {
-		senderName = e.eraseText(asPerson, senderName, senderAt)
+		senderName = e.eraseText(asPerson, senderName, senderLocation)
 	}
 	outcomeChanged := false
 	if outcomeReadable {
-		outcomeChanged = e.EraseMessage(outcome, at) || senderForgotten
+		outcomeChanged = e.EraseMessage(outcome, location) || senderForgotten
 	}
 	if outcomeChanged {
 		outcome.ActorName = senderName
 		record.Outcome = store.AppendSized(nil, outcome, outcome.SizeVT())
 		changed = true
 	}
-	if senderForgotten || e.isForgottenActor(record.Actor, senderAt) {
+	if senderForgotten || e.isForgottenActor(record.Actor, senderLocation) {
 		record.Actor = base.ErasedName
 		record.Stray = true // without its actor, the row can't answer a retry
 		changed = true

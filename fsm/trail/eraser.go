@@ -101,20 +101,20 @@ func EraserWithin(b *fsmpb.Belongings, spellings, words []string) *Eraser {
 // rows.
 func (e *Eraser) Last() uint64 { return e.LastRow }
 
-// find returns the audit row that forgot a mark at a location, or 0. Only rows after the location's own row count.
+// findForgettingRow returns the audit row that forgot a mark at a location, or 0. Only rows after the location's own row count.
 // If both a customer and the whole cluster have forgotten the mark, find returns the earlier row, so that the result
 // is the same as on a node that erased after each request.
-func (e *Eraser) find(set markSet, m Mark, at *Location) (row uint64) {
+func (e *Eraser) findForgettingRow(set markSet, m Mark, at *Location) (row uint64) {
 	if set.everywhere[m] > at.Row {
 		row = set.everywhere[m]
 		if e.OnMatch != nil {
 			e.OnMatch(at)
 		}
 	}
-	for _, x := range set.byCustomer[m] {
-		isEarliest := row == 0 || x.Row < row
-		if x.Row > at.Row && isEarliest && at.belongsTo(x.Within) {
-			return x.Row
+	for _, person := range set.byCustomer[m] {
+		isEarliest := row == 0 || person.Row < row
+		if person.Row > at.Row && isEarliest && at.belongsTo(person.Within) {
+			return person.Row
 		}
 	}
 	return row
@@ -128,12 +128,12 @@ func (e *Eraser) ForgottenAt(name string, at *Location) uint64 {
 	if !e.hasMarkedLength(name) {
 		return 0
 	}
-	return e.find(e.names, markOf(name), at)
+	return e.findForgettingRow(e.names, markOf(name), at)
 }
 
 // IsForgottenWord reports whether a text is a host, token or actor of somebody who was forgotten.
 func (e *Eraser) IsForgottenWord(text string, at *Location) bool {
-	return e.hasMarkedLength(text) && e.find(e.words, markOf(text), at) != 0
+	return e.hasMarkedLength(text) && e.findForgettingRow(e.words, markOf(text), at) != 0
 }
 
 // isForgottenText reports whether a text is the name, or one of the words, of somebody who was forgotten.
@@ -142,7 +142,7 @@ func (e *Eraser) isForgottenText(text string, at *Location) bool {
 		return false
 	}
 	m := markOf(text)
-	return e.find(e.names, m, at) != 0 || e.find(e.words, m, at) != 0
+	return e.findForgettingRow(e.names, m, at) != 0 || e.findForgettingRow(e.words, m, at) != 0
 }
 
 // isForgottenActor reports whether an actor is the sign-in or certificate of somebody who was forgotten.
@@ -179,7 +179,7 @@ func (e *Eraser) ForPool(pool string, after uint64) (erase func(proto.Message) b
 
 // EraseMessage erases from m the people who were forgotten at a location. It reports whether m changed.
 func (e *Eraser) EraseMessage(m proto.Message, at *Location) bool {
-	return rewrite(m.ProtoReflect(), at, e.eraseText)
+	return rewriteFields(m.ProtoReflect(), at, e.eraseText)
 }
 
 // eraseText returns the value that a personal field has after the erasure.
@@ -208,7 +208,7 @@ func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string 
 // HideOthers removes all other people's names from a message before it is given to the person.
 func (e *Eraser) HideOthers(m proto.Message) {
 	anywhere := &Location{anywhere: true}
-	rewrite(m.ProtoReflect(), anywhere, func(kind personalKind, text string, _ *Location) string {
+	rewriteFields(m.ProtoReflect(), anywhere, func(kind personalKind, text string, _ *Location) string {
 		if kind == asPerson && e.ForgottenAt(text, anywhere) == 0 {
 			return "somebody else"
 		}

@@ -34,9 +34,9 @@ const (
 	ForgetsWithinMs = 35 * base.DayMs
 	// CustomerForgotten is how many of a customer's records the state keeps, in addition to fsm.MaxForgotten.
 	CustomerForgotten = 1000
-	// forgottenBytes makes large records count more: each full multiple of this size counts as a further record. A
+	// bytesPerQuotaUnit makes large records count more: each full multiple of this size counts as a further record. A
 	// record can be large, because it lists every pool that the customer has had.
-	forgottenBytes = 16 << 10
+	bytesPerQuotaUnit = 16 << 10
 )
 
 // RequestedBy returns the customer against whose quota the record counts, or "". AskedMs is set only if the erasure
@@ -53,7 +53,7 @@ func (x *Forgotten) QuotaWeight() int {
 	if x.AskedMs == 0 {
 		return 1
 	}
-	return 1 + x.SizeVT()/forgottenBytes
+	return 1 + x.SizeVT()/bytesPerQuotaUnit
 }
 
 // Mark identifies a name without storing it. The first byte is the name's length, for searching in

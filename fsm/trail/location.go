@@ -149,9 +149,9 @@ func itemLocations(row uint64, bodies []*fsmpb.Body, outcomes []*fsmpb.Outcome) 
 	return items
 }
 
-// ofPart returns the location of a nested message. One row can concern the seats and accounts of many
+// partLocation returns the location of a nested message. One row can concern the seats and accounts of many
 // customers.
-func (loc *Location) ofPart(part proto.Message) *Location {
+func (loc *Location) partLocation(part proto.Message) *Location {
 	switch x := part.(type) {
 	case *fsmpb.SeatChange:
 		if x.Pool != "" {
@@ -178,12 +178,12 @@ var seatKinds = []string{
 	"convert_project", "return_borrow", "confirm_borrow",
 }
 
-// ofSender returns the location of a row's actor. It can differ from the row's own, because the vendor's staff also
+// senderLocation returns the location of a row's actor. It can differ from the row's own, because the vendor's staff also
 // change a customer's pools, and don't belong to that customer.
-func (loc *Location) ofSender(w *Write, o *fsmpb.Outcome) *Location {
-	at := *loc
+func (loc *Location) senderLocation(w *Write, o *fsmpb.Outcome) *Location {
+	sender := *loc
 	if items := o.GetBulk().GetOutcomes(); len(items) > 0 {
-		at = *loc.ofPart(items[0])
+		sender = *loc.partLocation(items[0])
 	}
 	endsLease := o.GetLeaseEnded() != nil && len(o.SeatChanges) > 0
 	endsOwnLease := endsLease && o.SeatChanges[0].User == plain.Lower(o.ActorName)
@@ -192,17 +192,17 @@ func (loc *Location) ofSender(w *Write, o *fsmpb.Outcome) *Location {
 		// The outcome names the sender's customer, and the location has it already.
 	case endsOwnLease || slices.Contains(seatKinds, w.KindName()):
 		// A user belongs to the customer whose seat they use.
-		if !at.Known() {
-			at.actor = w.Actor()
-			at.anywhere = true
+		if !sender.Known() {
+			sender.actor = w.Actor()
+			sender.anywhere = true
 		}
 	case rules.CustomersAreApart.In(o.Rules):
 		// Under these rules the outcome would have named the customer, so the sender belongs to none.
 		return &Location{Row: loc.Row}
 	default:
-		at.actor = w.Actor()
+		sender.actor = w.Actor()
 	}
-	return &at
+	return &sender
 }
 
 // belongsTo reports whether the location belongs to the customer that b describes.
@@ -251,36 +251,36 @@ func (w *Write) Within(b *fsmpb.Belongings) *Write {
 	if body.UnmarshalVT(record.Body) != nil || o.UnmarshalVT(record.Outcome) != nil {
 		return nil
 	}
-	at := locationOf(w.Seq, body, o)
-	if !at.ofSender(w, o).belongsTo(b) {
+	location := locationOf(w.Seq, body, o)
+	if !location.senderLocation(w, o).belongsTo(b) {
 		record.Actor, o.ActorName = "", ""
 	}
 	if bulk := body.GetBulk(); bulk != nil {
-		bulk.Items = filterParts(b, &at, bulk.Items)
+		bulk.Items = filterParts(b, &location, bulk.Items)
 	}
 	if bulk := o.GetBulk(); bulk != nil {
-		bulk.Outcomes = filterParts(b, &at, bulk.Outcomes)
+		bulk.Outcomes = filterParts(b, &location, bulk.Outcomes)
 	}
 	if puts := body.GetPutPools(); puts != nil {
-		puts.Pools = filterParts(b, &at, puts.Pools)
+		puts.Pools = filterParts(b, &location, puts.Pools)
 		if o.Refusal != nil {
 			// The facts may be about another customer's pool.
 			o.Refusal.Facts = nil
 		}
 	}
-	o.SeatChanges = filterParts(b, &at, o.SeatChanges)
+	o.SeatChanges = filterParts(b, &location, o.SeatChanges)
 	hasOwnItems := len(o.GetBulk().GetOutcomes()) > 0 || len(body.GetPutPools().GetPools()) > 0
-	if !at.belongsTo(b) && !hasOwnItems {
+	if !location.belongsTo(b) && !hasOwnItems {
 		// The command is not the customer's, so keep only its effects on the customer's seats and accounts.
-		own := &fsmpb.Expired{
-			Dormant:   filterParts(b, &at, o.GetExpired().GetDormant()),
-			Waiting:   filterParts(b, &at, o.GetExpired().GetWaiting()),
-			Activated: filterParts(b, &at, o.GetExpired().GetActivated()),
+		effects := &fsmpb.Expired{
+			Dormant:   filterParts(b, &location, o.GetExpired().GetDormant()),
+			Waiting:   filterParts(b, &location, o.GetExpired().GetWaiting()),
+			Activated: filterParts(b, &location, o.GetExpired().GetActivated()),
 		}
 		body = nil
 		o = &fsmpb.Outcome{SeatChanges: o.SeatChanges}
-		if own.SizeVT() > 0 {
-			o.Result = &fsmpb.Outcome_Expired{Expired: own}
+		if effects.SizeVT() > 0 {
+			o.Result = &fsmpb.Outcome_Expired{Expired: effects}
 		} else if len(o.SeatChanges) == 0 {
 			return nil
 		}
@@ -293,5 +293,5 @@ func (w *Write) Within(b *fsmpb.Belongings) *Write {
 
 // filterParts deletes the parts that don't belong to the customer, in place.
 func filterParts[M proto.Message](b *fsmpb.Belongings, at *Location, parts []M) []M {
-	return slices.DeleteFunc(parts, func(m M) bool { return !at.ofPart(m).belongsTo(b) })
+	return slices.DeleteFunc(parts, func(m M) bool { return !at.partLocation(m).belongsTo(b) })
 }

@@ -107,16 +107,16 @@ func personalKindOf(m protoreflect.Message, f protoreflect.FieldDescriptor) pers
 	return cmp.Or(personalFields[string(f.Name())], personalFields[qualified])
 }
 
-// rewrite passes every personal field of a message through change, at any depth. Where it replaces a person's name,
+// rewriteFields passes every personal field of a message through change, at any depth. Where it replaces a person's name,
 // it also erases the companion fields. It reports whether anything changed.
-func rewrite(m protoreflect.Message, at *Location, change func(personalKind, string, *Location) string) (changed bool) {
+func rewriteFields(m protoreflect.Message, at *Location, change func(personalKind, string, *Location) string) (changed bool) {
 	nameChanged := false
 	// Range visits fields in no fixed order, but the result does not depend on it.
 	m.Range(func(f protoreflect.FieldDescriptor, field protoreflect.Value) bool {
 		eachValue(m, f, field, func(v protoreflect.Value, set func(protoreflect.Value)) {
 			if f.Message() != nil {
 				inner := v.Message()
-				if rewrite(inner, at.ofPart(inner.Interface()), change) {
+				if rewriteFields(inner, at.partLocation(inner.Interface()), change) {
 					changed = true
 				}
 				return

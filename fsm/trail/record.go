@@ -15,7 +15,7 @@ import (
 // RecordWrite appends a row (a Write) with a command and its outcome to the audit trail. key is the RequestKey.
 // reusedID is true if a different request has used the same request id. The row leaves out the hints of refusals,
 // which are free text whose wording differs between builds.
-func (s *State) RecordWrite(key, actor string, body []byte, o *fsmpb.Outcome, stray bool) {
+func (s *State) RecordWrite(key, actor string, body []byte, o *fsmpb.Outcome, reusedID bool) {
 	kind, _, _ := protowire.ConsumeTag(body)
 	s.Counters.LastWrite++
 	w := &Write{
@@ -27,7 +27,7 @@ func (s *State) RecordWrite(key, actor string, body []byte, o *fsmpb.Outcome, st
 		Fingerprint: sha256.Sum256(body),
 		Key:         key,
 		actorLen:    uint32(len(actor)), //nolint:gosec // G115: a name is short
-		Stray:       stray,
+		Stray:       reusedID,
 	}
 	if len(body) > MaxKeptBody || slices.Contains(documentKinds(), kind) || s.holdsSecretURL(kind, body) {
 		body = nil

@@ -54,15 +54,15 @@ func (s *State) RecordedOutcome(c *fsmpb.Command, key string) (o *fsmpb.Outcome,
 	if !ok {
 		return nil, false
 	}
-	known, _ := s.WriteTable.Get(seq)
-	if known.WallMs < s.retentionCutoffMs() {
+	earlier, _ := s.WriteTable.Get(seq)
+	if earlier.WallMs < s.retentionCutoffMs() {
 		return nil, false
 	}
-	if known.Fingerprint != sha256.Sum256(c.Body) {
+	if earlier.Fingerprint != sha256.Sum256(c.Body) {
 		return s.base().RefusedOutcome(refusals.New(refusals.IdempotencyMismatch, "request_id", c.RequestId)), true
 	}
 	o = new(fsmpb.Outcome)
-	if err := proto.Unmarshal(known.Outcome(), o); err != nil {
+	if err := proto.Unmarshal(earlier.Outcome(), o); err != nil {
 		return s.base().RefusedOutcome(refusals.BadInput(fmt.Errorf("the recorded outcome: %w", err))), true
 	}
 	o.Repeated = true
