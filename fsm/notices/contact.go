@@ -14,7 +14,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// x
+// Responsible is a contact address that overrides the one in a contract (rule A6). The contact address receives the
+// contract's notifications; commands and snapshots call it the "responsible" address. The row is immutable.
 type Responsible struct {
 	Contract, Address string
 	SinceMs           int64

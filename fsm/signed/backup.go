@@ -53,12 +53,17 @@ func (b *BackupSeal) Validate() error {
 
 // Validate returns an error that lists every invalid field.
 func (b *BackupHeader) Validate() error {
+	const maxVersionLength = 200
 	return errors.Join(
-		CheckName("cluster", b.Cluster), CheckName("node", b.Node), CheckText("version", b.Version, 200),
-		checkTime("created", b.Created), checkSum("digest", b.Digest),
+		CheckName("cluster", b.Cluster),
+		CheckName("node", b.Node),
+		CheckText("version", b.Version, maxVersionLength),
+		checkTime("created", b.Created),
+		checkSum("digest", b.Digest),
 	)
 }
 
+// checkSum requires 32 bytes in lower-case hex, which is the form of SHA-256 hashes and public keys.
 func checkSum(field, text string) error {
 	if raw, err := hex.DecodeString(text); err != nil || len(raw) != 32 || hex.EncodeToString(raw) != text {
 		return fmt.Errorf("%s: %.80q is not 64 lower-case hex digits", field, text)

@@ -47,10 +47,15 @@ func VerifyBorrow(token string, keys []ed25519.PublicKey) (*Borrow, error) {
 
 // Validate returns an error that lists every invalid field.
 func (b *Borrow) Validate() error {
+	const maxLength = 254
 	return errors.Join(
-		CheckName("cluster", b.Cluster), CheckName("pool", b.Pool), CheckName("product", b.Product),
-		CheckText("user", b.User, 254), CheckText("client", b.Client, 254),
-		checkTime("issued", b.Issued), checkTime("expiry", b.Expiry),
+		CheckName("cluster", b.Cluster),
+		CheckName("pool", b.Pool),
+		CheckName("product", b.Product),
+		CheckText("user", b.User, maxLength),
+		CheckText("client", b.Client, maxLength),
+		checkTime("issued", b.Issued),
+		checkTime("expiry", b.Expiry),
 		checkMax("count", b.Count, MaxQuantity),
 		faultIf(b.Lease == 0 || b.Count == 0, "lease, count: %d and %d must be at least 1", b.Lease, b.Count),
 		faultIf(b.Expiry.Before(b.Issued), "expiry: %s is before issued (%s)",

@@ -29,7 +29,7 @@ type Checkpoint struct {
 	// expired.
 	Cut bool `json:"cut,omitempty"`
 	// Kept is a hash, in hex, of the entries up to Row that the node kept when it compacted the
-	// others. It is set only in the checkpoint of a packed file.
+	// others. It is set only in the checkpoint of a compacted file.
 	Kept string `json:"kept,omitempty"`
 }
 
@@ -63,7 +63,11 @@ func (c *Checkpoint) Validate() error {
 		kept = checkSum("kept", c.Kept)
 	}
 	return errors.Join(
-		CheckName("cluster", c.Cluster), CheckName("node", c.Node), checkTime("issued", c.Issued), checkSum("chain", c.Chain), kept,
+		CheckName("cluster", c.Cluster),
+		CheckName("node", c.Node),
+		checkTime("issued", c.Issued),
+		checkSum("chain", c.Chain),
+		kept,
 		faultIf(c.Row == 0 || c.Index == 0, "index, row: they must be at least 1"),
 	)
 }

@@ -323,11 +323,15 @@ func (c *Contract) Validate() error {
 			"values: the contract has no named users; to upgrade an application without further users, "+
 				"name it and add `users: {AREA: 0}`, or else put a product's values under that product"),
 		checkQuantities("user_overdraft", c.UserOverdraft),
-		checkEach(c.UserOverdraft, func(area string, n uint64) error {
-			users, granted := c.Users[area]
-			return errors.Join(faultIf(!granted, "user_overdraft: %.80q is not listed under users", area),
-				checkMax("users."+area+" with its overdraft", users+n, MaxQuantity))
-		}),
+		checkEach(c.UserOverdraft, c.validateUserOverdraft),
+	)
+}
+
+func (c *Contract) validateUserOverdraft(area string, overdraft uint64) error {
+	users, granted := c.Users[area]
+	return errors.Join(
+		faultIf(!granted, "user_overdraft: %.80q is not listed under users", area),
+		checkMax("users."+area+" with its overdraft", users+overdraft, MaxQuantity),
 	)
 }
 
@@ -405,7 +409,10 @@ func CheckName(field, name string) error {
 	for i := range len(name) {
 		c := name[i]
 		letter := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
-		if !letter && (i == 0 || !strings.ContainsRune("._-", rune(c))) {
+		if letter {
+			continue
+		}
+		if i == 0 || !strings.ContainsRune("._-", rune(c)) {
 			return fmt.Errorf("%s: %q is not a valid name "+
 				"(letters a to z without accents, digits, then also . _ -; no spaces)", field, name)
 		}
@@ -416,20 +423,31 @@ func CheckName(field, name string) error {
 // CheckEmail validates an e-mail address of at most 254 bytes. It is stricter than RFC 5322 and
 // allows no quoting, comments or spaces.
 func CheckEmail(field, address string) error {
-	local, domain, ok := strings.Cut(address, "@")
-	bad := func(r rune) bool {
-		return !printable(r) || strings.ContainsRune(` @",;:<>()[]\`, r)
-	}
-	if !ok || local == "" || len(local) > 64 || len(address) > 254 || !utf8.ValidString(address) ||
-		strings.ContainsFunc(local, bad) || strings.ContainsFunc(domain, bad) ||
-		domain == "" || strings.HasPrefix(domain, ".") || strings.HasSuffix(domain, ".") || strings.Contains(domain, "..") {
+	if !isEmail(address) {
 		return fmt.Errorf("%s: %.80q is not an e-mail address", field, address)
 	}
 	return nil
 }
 
+func isEmail(address string) bool {
+	const maxLocalBytes, maxAddressBytes = 64, 254
+	local, domain, hasAt := strings.Cut(address, "@")
+	switch {
+	case !hasAt, local == "", domain == "":
+		return false
+	case len(local) > maxLocalBytes, len(address) > maxAddressBytes, !utf8.ValidString(address):
+		return false
+	case strings.HasPrefix(domain, "."), strings.HasSuffix(domain, "."), strings.Contains(domain, ".."):
+		return false
+	}
+	isForbidden := func(r rune) bool {
+		return !printable(r) || strings.ContainsRune(` @",;:<>()[]\`, r)
+	}
+	return !strings.ContainsFunc(local, isForbidden) && !strings.ContainsFunc(domain, isForbidden)
+}
+
 // CheckText returns an error if text is blank, is invalid UTF-8, contains control characters, or is
-// longer than most characters.
+// longer than limit characters.
 func CheckText(field, text string, most int) error {
 	switch {
 	case strings.TrimSpace(text) == "":
@@ -460,7 +478,8 @@ func checkMax(field string, n, most uint64) error {
 	return faultIf(n > most, "%s: %d is more than %d", field, n, most)
 }
 
-// faultIf returns an error if something is wrong, so that a list of checks can have a condition in it.
+// faultIf returns the formatted error if failed is true, and otherwise nil. It lets a list of checks include a
+// condition.
 func faultIf(wrong bool, format string, args ...any) error {
 	if wrong {
 		return fmt.Errorf(format, args...)

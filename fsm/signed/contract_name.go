@@ -13,9 +13,12 @@ func CheckContractName(field, name string) error {
 	if !qualified || vendor == "" || id == "" {
 		return CheckName(field, name)
 	}
-	if err := cmp.Or(CheckName(field, vendor), CheckName(field, id)); err != nil || len(name) <= MaxName {
+	if err := cmp.Or(CheckName(field, vendor), CheckName(field, id)); err != nil {
 		return err
 	}
-	// Programs for earlier releases have no room for more.
+	if len(name) <= MaxName {
+		return nil
+	}
+	// The limit also applies to both parts together, because clients of earlier releases can't hold a longer name.
 	return fmt.Errorf("%s: %s has %d bytes, but the limit is %d", field, name, len(name), MaxName)
 }

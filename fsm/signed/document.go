@@ -94,7 +94,8 @@ func sign(kind string, key crypto.Signer, content payload) (string, error) {
 		return "", err
 	}
 	head := kind + "." + KeyID(public) + "." + encoding.EncodeToString(text)
-	if len(head) > MaxDocument-ed25519.SignatureSize*2 {
+	const signatureRoom = 2 * ed25519.SignatureSize // enough for a dot and the encoded signature
+	if len(head) > MaxDocument-signatureRoom {
 		return "", fmt.Errorf("the document would be longer than %d bytes", MaxDocument)
 	}
 	signature, err := key.Sign(nil, []byte(head), crypto.Hash(0))
@@ -122,23 +123,25 @@ func verify(kind, document string, keys []ed25519.PublicKey, into payload) (keyI
 	if parts[0] != kind {
 		return "", fmt.Errorf("%w: it starts with %.40q instead of %q", ErrMalformed, parts[0], kind)
 	}
-	signature, err := encoding.DecodeString(parts[3])
+	keyID = parts[1]
+	encodedPayload, encodedSignature := parts[2], parts[3]
+	signature, err := encoding.DecodeString(encodedSignature)
 	if err != nil || len(signature) != ed25519.SignatureSize {
 		return "", fmt.Errorf("%w: %s", ErrMalformed, noSignature)
 	}
-	key, err := find(keys, parts[1])
+	key, err := find(keys, keyID)
 	if err != nil {
 		return "", err
 	}
 	head := strings.Join(parts[:3], ".")
 	if !ed25519.Verify(key, []byte(head), signature) {
-		return "", fmt.Errorf("%w (key %s)", ErrSignature, parts[1])
+		return "", fmt.Errorf("%w (key %s)", ErrSignature, keyID)
 	}
-	text, err := encoding.DecodeString(parts[2])
+	text, err := encoding.DecodeString(encodedPayload)
 	if err != nil {
 		return "", fmt.Errorf("%w: the payload is not base64url", ErrMalformed)
 	}
-	return parts[1], decode(text, into)
+	return keyID, decode(text, into)
 }
 
 // verifyAs is verify for a new payload of type T, which it returns unless there is an error.

@@ -43,7 +43,11 @@ func VerifyGrant(document string, keys []ed25519.PublicKey, token string) (*Gran
 
 // Validate returns an error that lists every invalid field of the grant.
 func (g *Grant) Validate() error {
-	return errors.Join(checkSum("sha256", g.SHA256), checkValues("values", g.Values), checkGivenTime("updates_until", g.UpdatesUntil))
+	return errors.Join(
+		checkSum("sha256", g.SHA256),
+		checkValues("values", g.Values),
+		checkGivenTime("updates_until", g.UpdatesUntil),
+	)
 }
 
 // Covers reports whether the grant covers a version of the program that was released at the given
@@ -52,8 +56,8 @@ func (g *Grant) Covers(released time.Time) bool {
 	return g.UpdatesUntil == nil || released.Before(*g.UpdatesUntil)
 }
 
-// grantMark ends the cluster's name in a token whose grant has values. No other field of a token
-// can change without upsetting released programs.
+// grantMark is appended to Borrow.Cluster if the token is valid only with its grant. The flag is stored in that field
+// because programs of earlier releases would reject a new field, or a change to any other field.
 const grantMark = ".values"
 
 // RequireGrant marks the token as invalid without its grant, so that a user can't remove the custom

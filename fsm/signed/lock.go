@@ -51,8 +51,8 @@ func (l *Lock) Validate() error {
 // CheckFingerprint validates the fingerprint of a machine: a hash of 32 bytes, in lower-case hex.
 func CheckFingerprint(field, fingerprint string) error { return checkSum(field, fingerprint) }
 
-// lockMark follows the cluster's name in a token that has a lock. It comes before grantMark, which released verifiers
-// look for at the end.
+// lockMark is appended to Borrow.Cluster if the token is valid only with its lock. A token that also needs its Grant
+// has a second suffix, grantMark. That suffix must come last, because released verifiers look for it at the end.
 const lockMark = ".locked"
 
 // RequireLock marks the token as invalid without its lock, so that a user can't unlock the seat by

@@ -61,6 +61,7 @@ func (p *Permit) Explain(d Denial) string {
 	return d.Error()
 }
 
+// contact returns the sentence that tells a suspended customer whom to contact, with a leading space, or "".
 func (p *Permit) contact(d Denial) string {
 	if d != DeniedSuspended || p.Terms == nil || p.Terms.Contact == "" {
 		return ""
@@ -96,7 +97,8 @@ func (p *Permit) Messages(now time.Time) []string {
 	return list
 }
 
-// describeArea keeps an area's overdraft apart from the licenses that are paid for.
+// describeArea describes the use of an area, which is a class of named users. It counts the paid licenses and the
+// overdraft separately.
 func (p *Permit) describeArea(name string) string {
 	a := p.Areas[name]
 	if p.Terms == nil || p.Terms.Overdraft[name] == 0 || a.Active > a.Allocation {

@@ -6,7 +6,13 @@ import "slices"
 // and nodes that were built with different versions of Go must accept the same addresses (rule D1).
 func printable(r rune) bool {
 	i, found := slices.BinarySearch(printableEdges, r)
-	return found == (i%2 == 0)
+	// Edges with an even index start a printable range, and those with an odd index end one.
+	startsRange := i%2 == 0
+	if found {
+		return startsRange
+	}
+	// Edge i is the first one after r, so r is printable if that edge ends a range.
+	return !startsRange
 }
 
 // printableEdges holds the first character of each printable range, and the first one after it.

@@ -157,8 +157,10 @@ const MaxStatements = 16
 // cluster's Proof. The Grant of a borrowed seat may follow; verify it with VerifyGrant.
 func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, content []byte) (*Origin, error) {
 	documents := slices.DeleteFunc(strings.Fields(proof), func(d string) bool { return Kind(d) == GrantKind })
-	first := slices.IndexFunc(documents, func(d string) bool { return Kind(d) != StatementKind && Kind(d) != LimitedKind })
-	if first < 0 || len(documents)-first < 2 {
+	isNotRotation := func(d string) bool { return Kind(d) != StatementKind && Kind(d) != LimitedKind }
+	first := slices.IndexFunc(documents, isNotRotation)
+	last := len(documents) - 1
+	if first < 0 || first == last {
 		return nil, fmt.Errorf("%w: there is no proof", ErrUnproven)
 	}
 	b, err := verifyEndorsed(documents[:first], documents[first], vendors)
@@ -166,7 +168,6 @@ func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, cont
 		return nil, fmt.Errorf("%w: %w", ErrUnproven, err)
 	}
 	key := b.PublicKey()
-	last := len(documents) - 1
 	for _, document := range documents[first+1 : last] {
 		next, _, err := VerifySuccessor(document, []ed25519.PublicKey{key})
 		if err != nil {
@@ -189,9 +190,9 @@ func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, cont
 	return &Origin{Contract: b.Contract, Key: key, Expiry: b.Expiry}, nil
 }
 
-// verifyEndorsed verifies a binding with the trusted keys, and with those that the statements add.
-// It skips a statement by a key that it doesn't trust, because the chain may begin before the
-// program's key. A limited key endorses nobody.
+// verifyEndorsed verifies a binding with the trusted keys, and with the keys that the key rotation records
+// (statements) add. It skips a record whose signer is unknown, because the records may go back to keys that are older
+// than the trusted ones. A key with limits can sign the binding, but can't add further keys.
 func verifyEndorsed(statements []string, binding string, trusted []ed25519.PublicKey) (*Binding, error) {
 	if len(statements) > MaxStatements {
 		return nil, fmt.Errorf("it has %d key rotation records, but the limit is %d", len(statements), MaxStatements)
@@ -199,7 +200,8 @@ func verifyEndorsed(statements []string, binding string, trusted []ed25519.Publi
 	trusted = slices.Clone(trusted)
 	var limited *Statement
 	for _, document := range statements {
-		switch s, _, err := VerifyStatement(document, trusted); {
+		s, _, err := VerifyStatement(document, trusted)
+		switch {
 		case errors.Is(err, ErrUnknownKey):
 		case err != nil:
 			return nil, fmt.Errorf("the vendor's key rotation record: %w", err)

@@ -20,7 +20,8 @@ var (
 	escaped = regexp.MustCompile(`=[0-9A-F]{2}`)
 	// doubled matches a leading dot that SMTP has doubled, also in a quoted line.
 	doubled = regexp.MustCompile(`(?m)^[\s\x{a0}>|]*\.\.`)
-	begins  = regexp.MustCompile(`licet-[a-z]+-v[0-9]+\.`)
+	// begins matches the kind at the start of a document, and the dot after it.
+	begins = regexp.MustCompile(`licet-[a-z]+-v[0-9]+\.`)
 )
 
 // signatureLetters is the length of a signature in base64. It shows where a document ends.
@@ -82,16 +83,18 @@ func documentsIn(text string, kinds []string) (found, names []string, damage err
 	for _, dashes := range dashReplacers(text) {
 		packed := stripTransitChanges(text, dashes)
 		for _, at := range begins.FindAllStringIndex(packed, -1) {
-			kind := packed[at[0] : at[1]-1]
+			start, end := at[0], at[1]
+			kind := strings.TrimSuffix(packed[start:end], ".")
 			if !slices.Contains(kinds, kind) {
 				continue
 			}
-			document, name, err := cutDocument(kind, packed[at[0]:])
+			document, name, err := cutDocument(kind, packed[start:])
 			switch {
 			case err != nil:
 				damage = err
 			case !slices.Contains(found, document):
-				found, names = append(found, document), append(names, name)
+				found = append(found, document)
+				names = append(names, name)
 			}
 		}
 		if len(found) > 0 {
@@ -136,7 +139,7 @@ func stripTransitChanges(text string, dashes *strings.Replacer) string {
 		switch {
 		case isLetter(c), c == '.':
 			return c
-		case c == '\u2010', c == '\u2011', c == '\u2212':
+		case c == '\u2010', c == '\u2011', c == '\u2212': // Unicode hyphens and the minus sign
 			return '-'
 		}
 		return -1
@@ -145,7 +148,7 @@ func stripTransitChanges(text string, dashes *strings.Replacer) string {
 
 // cutDocument returns the document at the start of text, and a description of it.
 func cutDocument(kind, text string) (document, name string, err error) {
-	parts := strings.SplitN(text, ".", 4)
+	parts := strings.SplitN(text, ".", 4) // kind, key id, payload, and the signature with any text after it
 	if len(parts) < 4 || len(parts[3]) < signatureLetters {
 		return "", "", errors.New("its end is missing")
 	}

@@ -80,7 +80,10 @@ func NominalLimits() *Limits { return &Limits{Products: map[string]uint64{"any":
 
 // Nominal reports whether l equals NominalLimits. It returns false for nil.
 func (l *Limits) Nominal() bool {
-	return l != nil && len(l.Customers)+len(l.Users) == 0 && l.Until.Equal(Never) && maps.Equal(l.Products, NominalLimits().Products)
+	if l == nil || len(l.Customers) > 0 || len(l.Users) > 0 {
+		return false
+	}
+	return l.Until.Equal(Never) && maps.Equal(l.Products, NominalLimits().Products)
 }
 
 // Excess describes how a contract exceeds its signer's limits.
@@ -118,14 +121,15 @@ func (l *Limits) Exceeded(c *Contract) *Excess {
 	return nil
 }
 
-// productExceeded counts the sessions that a product allows at once, so that neither a low cost nor
-// a shared seat gets round the limit. Only the vendor knows what its values grant, so a limited key
-// signs none.
+// productExceeded checks one product of a contract against the limits. It counts the sessions that can run at once, so
+// that a reseller can't get round the limit with a low cost in units, or with seats that several sessions share. A
+// limited key may not sign custom values, because only the vendor knows what they grant.
 func (l *Limits) productExceeded(c *Contract, name string) *Excess {
 	t := c.Terms[name]
 	n := c.maxSeats(name)
 	field := "products." + name
 	if t.Cost > 0 {
+		// The product is paid for in units. Its own quantity, unless it is 0, is only a cap.
 		if paid := c.maxSeats(t.Uses) / t.Cost; n == 0 || paid < n {
 			n = paid
 		}
@@ -166,9 +170,12 @@ func (l *Limits) validate() error {
 	for _, customer := range l.Customers {
 		errs = append(errs, CheckText("limits.customers", customer, MaxCustomer))
 	}
-	errs = append(errs, checkQuantities("limits.users", l.Users), checkQuantities("limits.products", l.Products))
-	return errors.Join(append(errs, faultIf(len(l.Users)+len(l.Products) == 0,
-		"limits: they must allow at least one area or product"))...)
+	errs = append(errs,
+		checkQuantities("limits.users", l.Users),
+		checkQuantities("limits.products", l.Products),
+		faultIf(len(l.Users)+len(l.Products) == 0, "limits: they must allow at least one area or product"),
+	)
+	return errors.Join(errs...)
 }
 
 // MaxLimits is the maximum number of customers, and of products, in a key's limits. It is small

@@ -144,10 +144,14 @@ func (c *Contract) validateUnits(field, name string) error {
 // checkValues allows only names that also work as environment variables, in any letter case.
 func checkValues(field string, values map[string]string) error {
 	bad := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '_' }
-	return errors.Join(checkMax("number of "+field, uint64(len(values)), MaxValues), checkEach(values, func(name, value string) error {
+	checkValue := func(name, value string) error {
 		if name == "" || len(name) > MaxName || strings.ContainsFunc(name, bad) {
 			return fmt.Errorf("%s: %.80q is not a valid name (1 to %d of a to z, digits and _)", field, name, MaxName)
 		}
 		return CheckText(field+"."+name, value, MaxValue)
-	}))
+	}
+	return errors.Join(
+		checkMax("number of "+field, uint64(len(values)), MaxValues),
+		checkEach(values, checkValue),
+	)
 }

@@ -118,13 +118,18 @@ func VerifyUsage(document string, keys []ed25519.PublicKey) (*Usage, error) {
 func (u *Usage) Validate() error {
 	detailed := len(u.Areas) > 0 || !maps.Equal(u.Products, u.Plain().Products)
 	return errors.Join(
-		CheckName("cluster", u.Cluster), CheckName("contract", u.Contract), checkTime("from", u.From), checkTime("until", u.Until),
+		CheckName("cluster", u.Cluster),
+		CheckName("contract", u.Contract),
+		checkTime("from", u.From),
+		checkTime("until", u.Until),
 		checkMax("number of products", uint64(len(u.Products)), MaxProducts),
 		checkMax("number of areas", uint64(len(u.Areas)), MaxAreas),
-		faultIf(!u.From.Before(u.Until), "until: %s is not after from %s", u.Until.Format(time.RFC3339), u.From.Format(time.RFC3339)),
+		faultIf(!u.From.Before(u.Until), "until: %s is not after from %s",
+			u.Until.Format(time.RFC3339), u.From.Format(time.RFC3339)),
 		faultIf(u.Products == nil, "products: the value is missing"),
 		checkGivenTime("set_back", u.SetBack),
-		checkNames("products", u.Products), checkNames("areas", u.Areas),
+		checkNames("products", u.Products),
+		checkNames("areas", u.Areas),
 		checkGivenTime("detailed_from", u.DetailedFrom),
 		faultIf(detailed && u.DetailedFrom == nil,
 			"detailed_from: the value is missing, but the report has seat hours or areas"),

@@ -43,8 +43,8 @@ func (r *Report) CheckCluster(ctx context.Context, c *client.Client, s *Snapshot
 	r.checkPools(ctx, c, noun.Sites(s.Members))
 }
 
-// CheckEssentials runs the checks for the console's overview, which need no further requests. Only an operator is
-// told that backups have never been set up to be copied.
+// CheckEssentials runs the checks for the console's overview page, which need no further requests. With forOperator,
+// it also warns if nobody has set up the copying of backups.
 func (r *Report) CheckEssentials(s *Snapshot, forOperator bool) {
 	r.checkTime(s)
 	r.checkHistory(s)

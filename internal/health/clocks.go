@@ -33,7 +33,9 @@ func (p *Problems) checkClocks(s *Snapshot) {
 		if m.ClockOffsetMs == nil {
 			continue
 		}
-		if offset := *m.ClockOffsetMs; max(offset, -offset) > limit/SkewWarningDivisor {
+		offset := *m.ClockOffsetMs
+		skewMs := max(offset, -offset)
+		if skewMs > limit/SkewWarningDivisor {
 			p.add("Check the time service on both machines (`chronyc tracking`).",
 				"%s's clock differs by %s from the clock of the queried node; the limit is %s", m.ID,
 				humanize.FormatOffset(offset), humanize.FormatDuration(time.Duration(limit)*time.Millisecond))

@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// checkContracts warns of contracts whose vendor key was revoked, and of those whose seats the cluster can't prove.
-// It reports nothing if the token may not read contracts.
+// checkContracts warns of contracts whose vendor key was revoked, and of contracts that are bound to another cluster's
+// key. It reports nothing if the token may not read contracts.
 func (r *Report) checkContracts(ctx context.Context, c *client.Client) {
 	contracts, err := allContracts(ctx, c)
 	if err != nil {
@@ -35,7 +35,8 @@ func (r *Report) checkContracts(ctx context.Context, c *client.Client) {
 	r.checkShortfalls(contracts)
 }
 
-// checkShortfalls reports purchased seats that no pool can grant. It never fails, because a size may be deliberate.
+// checkShortfalls reports purchased seats that no pool can grant. That is at most a warning, because an operator may
+// have made a pool small on purpose.
 func (r *Report) checkShortfalls(contracts []apiv1.Contract) {
 	var fixedPools []string
 	for _, contract := range contracts {

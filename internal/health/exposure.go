@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// QueryExposure asks how many of the seats in use would be lost in a network partition (rule S6). It returns nil if
-// the cluster has one site, or doesn't respond.
+// QueryExposure asks for the cluster's exposure: how many of the seats in use would be lost in a network partition
+// (rule S6). It returns nil if the cluster has one site, or doesn't respond.
 func (s *Snapshot) QueryExposure(ctx context.Context, c *client.Client) *apiv1.Exposure {
 	if len(noun.Sites(s.Members)) < 2 {
 		return nil
@@ -58,8 +58,9 @@ func (p *Problems) CheckExposure(exposure *apiv1.Exposure) {
 	}
 }
 
-// checkSiteNetworks reports the exposure of a cluster whose members are all present. It also compares the nodes' sites
-// with exposure.Sites, the sites whose networks are listed in a group. licet locates programs by those networks.
+// checkSiteNetworks reports the exposure of a cluster whose members are all present. licet finds a program's site by
+// its IP address, using one group of networks for each site. So this check also compares the sites that have such a
+// group (exposure.Sites) with the sites that have a node (sites).
 func (r *Report) checkSiteNetworks(exposure *apiv1.Exposure, sites []string) {
 	var problems Problems
 	problems.CheckExposure(exposure)

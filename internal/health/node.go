@@ -16,7 +16,7 @@ const (
 	minFreeBytes = 1 << 30
 	// maxLag is how many log entries a node may be behind.
 	maxLag = 1000
-	// MaxContactAgeMs is how long ago a healthy follower has last heard from the leader, at most.
+	// MaxContactAgeMs is the longest time that a healthy follower goes without hearing from the leader.
 	MaxContactAgeMs = 2000
 )
 
@@ -84,7 +84,8 @@ func (p *Problems) checkResources(status *apiv1.NodeStatus) {
 		p.add("Check the network between the node and the leader.",
 			"%s last heard from the leader %s ago", status.ID, humanize.FormatDuration(time.Duration(*ms)*time.Millisecond))
 	}
-	if status.Queue.Limit > 0 && 2*status.Queue.Waiting > status.Queue.Limit {
+	overHalfFull := 2*status.Queue.Waiting > status.Queue.Limit
+	if status.Queue.Limit > 0 && overHalfFull {
 		p.add("Find out who is sending so many writes, and run `licet doctor` to see "+
 			"whether the disks or the network are slow.",
 			"%s has %d writes waiting (the limit is %d)", status.ID, status.Queue.Waiting, status.Queue.Limit)
@@ -118,7 +119,10 @@ func IsSpaceLow(free, size uint64) bool {
 func (r *Report) checkHistory(s *Snapshot) {
 	var shortest *apiv1.NodeStatus
 	for _, status := range s.Statuses() {
-		if status.History != nil && (shortest == nil || status.History.ReachDays < shortest.History.ReachDays) {
+		if status.History == nil {
+			continue
+		}
+		if shortest == nil || status.History.ReachDays < shortest.History.ReachDays {
 			shortest = status
 		}
 	}

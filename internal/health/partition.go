@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// checkPartitions reports the network partitions that are going on, and what another one would do to the seats in
-// use. exposure is nil if the cluster has one site, or didn't respond.
+// checkPartitions reports ongoing network partitions, and the exposure: the seats in use that a future partition would
+// cost. exposure is nil if the cluster has one site, or didn't respond.
 func (r *Report) checkPartitions(s *Snapshot, exposure *apiv1.Exposure) {
 	var problems Problems
 	problems.checkOngoingPartitions(s)
@@ -56,10 +56,7 @@ func (p *Problems) checkOngoingPartitions(s *Snapshot) {
 			next = "Restore the network connection. If the site has lost power and no program is running there, " +
 				markDown
 		}
-		stay := "stay"
-		if kept.Seats == 1 {
-			stay = "stays"
-		}
+		stay := humanize.PluralWord(kept.Seats, "stays", "stay")
 		revoked := ""
 		if kept.Revoked > 0 {
 			revoked = fmt.Sprintf("; %s will end when the site reconnects", humanize.Plural(kept.Revoked, "revoked lease"))
@@ -70,8 +67,9 @@ func (p *Problems) checkOngoingPartitions(s *Snapshot) {
 	}
 }
 
-// unreachableSites merges the nodes' reports, and says which of the sites are known to be running. The quorum's
-// numbers take precedence over a site's own (Here), because an isolated node doesn't learn of revocations.
+// unreachableSites merges the nodes' reports of isolated sites, which the API calls "riding" sites. alive says which
+// of the sites are known to be running. A report with Here set comes from the isolated site itself. Other reports take
+// precedence over it, because an isolated node doesn't learn of revoked leases.
 func unreachableSites(s *Snapshot) (sites map[string]apiv1.RidingSite, alive map[string]bool) {
 	sites = map[string]apiv1.RidingSite{}
 	alive = map[string]bool{}

@@ -43,7 +43,8 @@ func (r *Report) addPoolWarnings(warnings []noun.Warning) {
 // standbyGrace is the partition grace period that covers a night and the next working day, in seconds.
 const standbyGrace = 24 * 3600
 
-// checkStandby warns of standby seats that wouldn't be there when a site is isolated (rule S8).
+// checkStandby checks a pool's standby seats, which a site's node keeps so that it can grant them while it is isolated
+// (rule S8). It warns if the site has no node, or if the partition grace period (RideOut) is too short.
 func (r *Report) checkStandby(pool apiv1.PoolDefinition, sites []string) {
 	seatsBySite := map[string]uint64{}
 	for _, product := range pool.Products {
@@ -93,7 +94,8 @@ func (r *Report) checkGracePeriods(pools []apiv1.Pool) {
 	var exposed []string
 	for _, pool := range pools {
 		isCurrent := pool.State == apiv1.PoolStateActive || pool.State == apiv1.PoolStateInactive
-		if pool.Definition.RideOut == 0 && isCurrent && pool.Watch == nil {
+		isMonitored := pool.Watch != nil
+		if pool.Definition.RideOut == 0 && isCurrent && !isMonitored {
 			exposed = append(exposed, pool.Definition.Name)
 		}
 	}

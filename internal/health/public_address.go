@@ -30,8 +30,9 @@ func (r *Report) checkIndirectNodes(s *Snapshot) {
 	}
 }
 
-// checkPublicAddress warns if nodes disagree about the public address, or if it stands for several sites. Only a
-// lease's home node extends it during a partition (rule S2), and a client of a load balancer can't choose that node.
+// checkPublicAddress warns if nodes disagree about the public address, or if the nodes behind it are at several sites.
+// During a network partition, a lease can be renewed only at one particular node, its home node (rule S2). A client
+// that goes through a load balancer can't choose that node.
 func (r *Report) checkPublicAddress(s *Snapshot) {
 	address := s.PublicURL()
 	if address == "" {

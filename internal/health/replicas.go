@@ -13,13 +13,14 @@ import (
 func (r *Report) checkReplicas(s *Snapshot) {
 	var problems Problems
 	result := Warning
-	if inconsistent := problems.compareReplicas(s); inconsistent {
+	inconsistent := problems.compareReplicas(s)
+	if inconsistent {
 		result = Failed
 	}
 	r.addProblems(result, "replicas", problems)
 }
 
-// compareReplicas reports the differences between nodes. Most of them pass with time. Nodes are inconsistent only if
+// compareReplicas reports the differences between nodes. Most of them are temporary. Nodes are inconsistent only if
 // they belong to different clusters, or have different data at the same log index.
 func (p *Problems) compareReplicas(s *Snapshot) (inconsistent bool) {
 	replicas := slices.DeleteFunc(s.Statuses(), func(node *apiv1.NodeStatus) bool { return node.Cluster == "" })
@@ -95,7 +96,8 @@ func (r *Report) checkRollback(s *Snapshot) {
 	}
 }
 
-// checkCounts warns of the wrong counts that the cluster has not corrected yet (rule D6).
+// checkCounts warns if a member's running totals, such as the seats in use, don't match its data, and the cluster has
+// not corrected them yet (rule D6).
 func (r *Report) checkCounts(members []apiv1.Member) {
 	for _, m := range members {
 		if m.Miscounted != "" {

@@ -84,7 +84,7 @@ func (r *Report) warnOrOK(check string, problems Problems, format string, args .
 	}
 }
 
-// addUpkeep adds the results of checks in other packages. A line with a next step is a warning.
+// addUpkeep adds the results of checks in other packages. A finding with a next step is a warning.
 func (r *Report) addUpkeep(lines []noun.Finding) {
 	for _, line := range lines {
 		if line.Next == "" {

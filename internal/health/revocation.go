@@ -23,7 +23,8 @@ const (
 	RevocationFinished = "shut-out-finished"
 )
 
-// RevocationDone returns the marker's name once a node is revoked, and until --finish. node may be empty.
+// RevocationDone returns the name that the marker has after a node was revoked, until the operator runs the command
+// with --finish. For an empty node, it returns the prefix of all such names.
 func RevocationDone(node string) string {
 	return strings.TrimSuffix(fmt.Sprintf("shut-out-done-%.48s", node), "-")
 }
@@ -56,8 +57,9 @@ func LastMarker(markers []apiv1.Token) apiv1.Token {
 // checkRevocation warns if the revocation of a node is incomplete.
 func (r *Report) checkRevocation(ctx context.Context, c *client.Client) {
 	markers, err := RevocationMarkers(ctx, c)
-	switch last := LastMarker(markers); {
-	case err != nil, last.Name == "", last.Name == RevocationFinished:
+	last := LastMarker(markers)
+	switch {
+	case err != nil, last.Name == "", last.Name == RevocationFinished: // nothing to report
 	case last.Name == RevocationBegun:
 		r.Warn("keys", "Run the same command again, as root on a node.",
 			"`licet cluster revoke-node` was interrupted at %s, so the lost machine's secrets may still work",

@@ -14,7 +14,9 @@ const MaxSafeInteger = 1<<53 - 1
 func ParseUint(input string, minimum, maximum uint64) (uint64, error) {
 	digits := StripSeparators(input)
 	n, err := strconv.ParseUint(digits, 10, 64)
-	if err != nil || n < minimum || n > maximum || digits[0] == '+' || len(digits) > 1 && digits[0] == '0' {
+	hasSign := strings.HasPrefix(digits, "+")
+	hasLeadingZero := len(digits) > 1 && digits[0] == '0'
+	if err != nil || n < minimum || n > maximum || hasSign || hasLeadingZero {
 		return 0, fmt.Errorf("%.40q is not a whole number from %d to %d", input, minimum, maximum)
 	}
 	return n, nil
@@ -22,14 +24,17 @@ func ParseUint(input string, minimum, maximum uint64) (uint64, error) {
 
 // StripSeparators removes the thousands separators from a number. It returns any other input unchanged.
 func StripSeparators(input string) string {
-	at := strings.IndexAny(input, ",.' ’\u00a0\u2009\u202f")
-	if at < 1 || at > 3 || input[0] == '0' {
+	const groupSize = 3
+	const separators = ",.' ’\u00a0\u2009\u202f" // the last three are no-break and thin spaces
+	at := strings.IndexAny(input, separators)
+	if at < 1 || at > groupSize || input[0] == '0' {
 		return input
 	}
 	separator, _ := utf8.DecodeRuneInString(input[at:])
 	groups := strings.Split(input, string(separator))
 	for i, group := range groups {
-		if !IsDigits(group) || i > 0 && len(group) != 3 {
+		hasValidSize := i == 0 || len(group) == groupSize
+		if !IsDigits(group) || !hasValidSize {
 			return input
 		}
 	}

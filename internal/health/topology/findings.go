@@ -19,7 +19,7 @@ func (c Cluster) Findings() []noun.Finding {
 	return append(lines, c.losses()...)
 }
 
-// BrokenLinks has a line for each pair of running members of which one can't reach the other.
+// BrokenLinks returns a finding for each pair of running members of which one can't reach the other.
 func (c Cluster) BrokenLinks() (lines []noun.Finding) {
 	add := func(format string, from, to apiv1.Member) {
 		lines = append(lines, noun.Finding{
@@ -35,7 +35,7 @@ func (c Cluster) BrokenLinks() (lines []noun.Finding) {
 			case !Broken(a, b):
 			case !Broken(b, a):
 				add("node %s can't connect to node %s", a, b)
-			case i < j:
+			case i < j: // both directions are broken, so report the pair only once
 				add("nodes %s and %s can't reach each other", a, b)
 			}
 		}
@@ -54,7 +54,7 @@ func (c Cluster) describeLinks() string {
 		" are unknown (not measured yet, or a release before 0.6.0)"
 }
 
-// losses has one line for all the sites whose loss has the same effect.
+// losses describes what would happen if each site were lost. Sites with the same effect share one finding.
 func (c Cluster) losses() (lines []noun.Finding) {
 	if len(noun.Sites(c)) < 2 {
 		return nil
@@ -79,11 +79,13 @@ func (c Cluster) Loss(site string) (effect, next string) {
 	const noQuorum = "the cluster loses its quorum and stops granting seats"
 	const repair = "Bring back the missing nodes or links before you stop any node."
 	voters := c.Voters()
-	switch quorum, stranded := c.afterLoss(site); {
-	case len(voters)-len(voters.At(site)) < c.quorum():
+	remainingVoters := len(voters) - len(voters.At(site))
+	hasQuorum, stranded := c.afterLoss(site)
+	switch {
+	case remainingVoters < c.quorum():
 		return noQuorum, "Spread the voters over at least three sites, so that each site has fewer than half of " +
 			"them. If you have only two sites, see docs/high-availability.md."
-	case !quorum:
+	case !hasQuorum:
 		return noQuorum, repair
 	case stranded != nil:
 		return "the cluster keeps its quorum, but " + humanize.AbbreviateList(stranded) + " may be unable to grant seats", repair

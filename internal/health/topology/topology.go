@@ -32,7 +32,7 @@ func (c Cluster) Where(keep func(apiv1.Member) bool) Cluster {
 	return slices.DeleteFunc(slices.Clone(c), func(m apiv1.Member) bool { return !keep(m) })
 }
 
-// At returns the members at a site.
+// At returns the members at a site. A member without a site counts as a site of its own, named by its id.
 func (c Cluster) At(site string) Cluster {
 	return c.Where(func(m apiv1.Member) bool { return cmp.Or(m.Site, m.ID) == site })
 }
@@ -102,8 +102,8 @@ func (c Cluster) WeakPoint() []string {
 	return nil
 }
 
-// fatalLoss tries each way to add `more` of the candidates to the lost members. It returns the first set that leaves
-// no possible leader, or nil.
+// fatalLoss tries each way to add count of the candidates to the lost members. It returns the first set that leaves no
+// possible leader, or nil.
 func (c Cluster) fatalLoss(lost, candidates []string, more int) []string {
 	if more == 0 && len(c.leaders(lost)) == 0 {
 		return lost
@@ -132,6 +132,10 @@ func (c Cluster) Link(site, other string) string {
 	return state
 }
 
+// reaches reports whether one member is known to be able to connect to another.
 func reaches(from, to apiv1.Member) bool {
-	return from.ID == to.ID || from.Links != nil && slices.Contains(from.Links.Reaches, to.ID)
+	if from.ID == to.ID {
+		return true
+	}
+	return from.Links != nil && slices.Contains(from.Links.Reaches, to.ID)
 }

@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// Each function whose name ends in Body builds a command, and its comment says what that command does. An account is a
+// named user of an instance, which serial identifies. An area is a class of such users.
+
 // AccountBody creates an account in the instance with the given serial number.
 func AccountBody(serial uint64, name, area string) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: &fsmpb.CreateAccount{

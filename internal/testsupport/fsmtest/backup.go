@@ -51,17 +51,17 @@ func (r *Replica) Restored(backup []byte) *fsm.State {
 	return s
 }
 
-// RestoreBackup continues with a restored backup.
+// RestoreBackup replaces the replica's state with a restored backup.
 func (r *Replica) RestoreBackup(backup []byte) {
 	r.State = r.Restored(backup)
-	r.State.LastTerm = 1
+	r.State.LastTerm = 1 // a Replica applies all entries in term 1
 }
 
 // RestoreCommands returns the commands that restore a backup of s.
 func RestoreCommands(t TB, s *fsm.State) (list []*fsmpb.Body) {
 	t.Helper()
-	complete, err := MustRestore(t, SnapshotBytes(t,
-		s.View())).SplitForRestore(func(part *fsmpb.StageRestoration) error {
+	backup := MustRestore(t, SnapshotBytes(t, s.View()))
+	complete, err := backup.SplitForRestore(func(part *fsmpb.StageRestoration) error {
 		list = append(list, &fsmpb.Body{Kind: &fsmpb.Body_StageRestoration{StageRestoration: part}})
 		return nil
 	})

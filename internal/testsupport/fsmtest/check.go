@@ -170,8 +170,8 @@ func CheckDigest(t TB, s *fsm.State) {
 	}
 }
 
-// LicensingDigest returns the digest without audit rows, usage, episodes and notices. A refusal must not
-// change it.
+// LicensingDigest returns a digest of the rows that a refused command must not change. It leaves out the rows that
+// only record events: the audit trail, usage, denials, shortages and notifications.
 func LicensingDigest(s *fsm.State) store.Lanes {
 	return recomputedDigest(s, func(r store.Row) bool {
 		switch r.(type) {

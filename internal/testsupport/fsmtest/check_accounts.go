@@ -2,6 +2,7 @@ package fsmtest
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/licet/licet/fsm"
@@ -10,10 +11,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// checkAccounts recomputes the account counts and related indexes, and compares them with the
-// state's.
+// checkAccounts recomputes the numbers of accounts (named users) and the related indexes from the rows, and compares
+// them with the state's. Codes such as A1 in the messages refer to docs/internals/rules.md.
 func checkAccounts(t TB, s *fsm.State) {
 	t.Helper()
+	// A count holds numbers of accounts by state ("active" or "blocked"), and then by area.
 	type count = map[string]map[string]uint64
 	counted := map[string]count{}
 	totals := map[string]count{}
@@ -43,7 +45,9 @@ func checkAccounts(t TB, s *fsm.State) {
 		if a.Blocked != accounts.NotBlocked {
 			state = "blocked"
 		}
-		if a.Active() != (a.BlockedSeq == 0) || a.BlockedSeq > s.Counters.LastBlock {
+		// Blocked accounts, and only those, are numbered in the order in which they were blocked.
+		isUnnumbered := a.BlockedSeq == 0
+		if a.Active() != isUnnumbered || a.BlockedSeq > s.Counters.LastBlock {
 			t.Fatalf("A3: account %s is %s with place %d of %d", a.Name, state, a.BlockedSeq, s.Counters.LastBlock)
 		}
 		add(counted, fmt.Sprint(a.Serial), state, a.Area, 1)
@@ -57,21 +61,30 @@ func checkAccounts(t TB, s *fsm.State) {
 	}
 	shown := func(u accounts.Counts) count { return count{"active": u.Active.Map(), "blocked": u.Blocked.Map()} }
 	got := map[string]count{}
-	s.AccountCounts.Scan(func(serial uint64, u accounts.Counts) bool {
-		got[fmt.Sprint(serial)] = shown(u)
-		return true
-	})
+	for serial, counts := range s.AccountCounts.Scan {
+		got[fmt.Sprint(serial)] = shown(counts)
+	}
 	Equal(t, "counts of instances", got, counted)
 	got = map[string]count{}
-	s.ContractCounts.Scan(func(id string, u accounts.Counts) bool { got[id] = shown(u); return true })
+	for id, counts := range s.ContractCounts.Scan {
+		got[id] = shown(counts)
+	}
 	Equal(t, "counts of contracts", got, totals)
 	gone := map[uint64]bool{}
-	s.Orphans.Scan(func(serial uint64, _ bool) bool { gone[serial] = true; return true })
+	for serial := range s.Orphans.Scan {
+		gone[serial] = true
+	}
 	Equal(t, "instances whose accounts are still to go", gone, orphans)
 	checkStagings(t, s)
 	checkEpisodes(t, s)
 	checkOutbox(t, s)
 	checkUnnotified(t, s)
+	checkRequestIndex(t, s)
+}
+
+// checkRequestIndex checks the index of license requests by contract.
+func checkRequestIndex(t TB, s *fsm.State) {
+	t.Helper()
 	var requests []store.OwnedID
 	for _, r := range s.RequestTable.Rows.Values() {
 		requests = append(requests, store.OwnedID{Owner: r.Contract, ID: r.ID})
@@ -86,6 +99,7 @@ func checkAccounts(t TB, s *fsm.State) {
 		append([]store.OwnedID{}, requests...))
 }
 
+// checkStagings checks the totals and limits of the lists of accounts that are being uploaded in parts.
 func checkStagings(t TB, s *fsm.State) {
 	t.Helper()
 	sums := map[string]accounts.Staging{}
@@ -99,8 +113,7 @@ func checkStagings(t TB, s *fsm.State) {
 		sums[x.StagingKey()] = sum
 		total += x.SizeVT()
 	}
-	got := map[string]accounts.Staging{}
-	s.Stagings.Scan(func(key string, sum accounts.Staging) bool { got[key] = sum; return true })
+	got := maps.Collect(s.Stagings.Scan)
 	Equal(t, "staged lists", fmt.Sprint(got), fmt.Sprint(sums))
 	if len(sums) > accounts.MaxStagings || total > accounts.MaxStagedBytes {
 		t.Fatalf("%d lists of %d bytes are staged", len(sums), total)
@@ -116,7 +129,9 @@ func checkOutbox(t TB, s *fsm.State) {
 	dead := 0
 	for id, d := range s.DeliveryTable.Rows.Scan {
 		_, ok := s.NoticeTable.Get(d.Notice)
-		if !ok || id != d.ID || d.ID > s.Counters.LastDelivery || d.Notice < last || d.Notice > s.Counters.LastPosted {
+		validID := id == d.ID && d.ID <= s.Counters.LastDelivery
+		inOrder := last <= d.Notice && d.Notice <= s.Counters.LastPosted
+		if !ok || !validID || !inOrder {
 			t.Fatalf("delivery %+v under %d, after one of notice %d", d, id, last)
 		}
 		last = d.Notice
@@ -154,8 +169,8 @@ func checkUnnotified(t TB, s *fsm.State) {
 		append([]uint64{}, unnotified...))
 }
 
-// checkEpisodes checks that every open episode belongs to an instance, and that the number of
-// notices is bounded.
+// checkEpisodes checks that every episode, a period in which an area is short of licenses, belongs to an instance. It
+// also checks that the number of notifications is bounded.
 func checkEpisodes(t TB, s *fsm.State) {
 	t.Helper()
 	for key, e := range s.EpisodeTable.Rows.Scan {

@@ -9,6 +9,8 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// Each function whose name ends in Body builds a command, and its comment says what that command does.
+
 // ClusterID is the id of every test cluster, and Actor is the sender of its commands.
 const (
 	ClusterID = "test-cluster"
@@ -36,7 +38,7 @@ func SetClockBody(forward bool) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_SetClock{SetClock: &fsmpb.SetClock{Forward: forward}}}
 }
 
-// PriceBody sets the price of a product, and the other settings for recommendations.
+// PriceBody sets the price of a product. It also gives two related settings arbitrary values.
 func PriceBody(product string, cents uint64) *fsmpb.Body {
 	settings := &fsmpb.Settings{
 		Prices: []*fsmpb.Quantity{{Name: product, N: cents}}, MissedPerThousand: new(cents % 7), Currency: new("CHF"),
@@ -44,7 +46,7 @@ func PriceBody(product string, cents uint64) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: settings}}}
 }
 
-// TokenBody creates an API token.
+// TokenBody creates an API token, with a made-up hash in place of a real secret's.
 func TokenBody(name string, role roles.Role, scope *fsmpb.TokenScope) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
 		Name: name, Role: string(role), Scope: scope, Hash: bytes.Repeat([]byte{byte(len(name))}, 32),

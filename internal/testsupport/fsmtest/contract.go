@@ -63,7 +63,7 @@ type Term struct {
 	Start, Expiry int
 }
 
-// Body loads the revision, which waits until its start.
+// Body returns a command that loads the revision. The revision takes effect at its start date.
 func (x Term) Body(t TB) *fsmpb.Body {
 	t.Helper()
 	c := NewContract("acme", x.Revision, map[string]uint64{"primary": x.Revision})
@@ -79,7 +79,9 @@ func CustomerBody(cmd *fsmpb.ChangeCustomer) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_ChangeCustomer{ChangeCustomer: cmd}}
 }
 
-// CustomersReplica gives each customer a contract, an instance and a pool of its name. All but "plain" are hosted.
+// CustomersReplica returns a replica in which each customer has a contract, an instance and a pool. The contract and
+// the pool have the customer's name. Two names are special: "plain" gets no administrator's token, and so is not a
+// hosted customer, and the contract of "generous" allows 1,000 sessions on a seat.
 func CustomersReplica(t TB, customers ...string) *Replica {
 	r := NewReplica(t)
 	for _, name := range customers {
@@ -97,7 +99,7 @@ func CustomersReplica(t TB, customers ...string) *Replica {
 			r.Must(TokenBody("admin", roles.SiteOperator, &fsmpb.TokenScope{Customer: name}))
 		}
 	}
-	// These tests have long logs, so check the counts only now and then, and at their end.
+	// These tests apply many commands. Pad the log, so that the replica skips most of its slow checks of the counts.
 	r.Log = make([][]byte, checkedSteps)
 	return r
 }

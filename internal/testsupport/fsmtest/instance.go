@@ -10,6 +10,10 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
+// An instance is an installation of an application with named users (accounts). It has a serial number, counted from
+// 1, and an allocation of licenses in each area, which is a class of users. Each function whose name ends in Body
+// builds a command. Themis and Claro are the names of sample contracts.
+
 // Areas converts numbers of users by area for a command.
 func Areas(m map[string]uint64) []*fsmpb.Quantity { return base.QuantitiesOf(m).Proto() }
 

@@ -40,9 +40,9 @@ func ResendBody(delivery uint64) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_ResendDelivery{ResendDelivery: &fsmpb.ResendDelivery{Delivery: delivery}}}
 }
 
-// PostNotices scans for notices as a leader does, applies the command, and returns the new notices. A
-// second scan must find nothing. Otherwise a real leader would propose the same command for ever
-// (rule D4).
+// PostNotices creates the notifications that are due, as a leader does, and describes each new one as "KIND ADDRESS
+// SUBJECT PERCENT DAYS". It also checks that a second scan finds nothing due, because a real leader would otherwise
+// propose the same command for ever (rule D4).
 func (r *Replica) PostNotices() (descriptions []string) {
 	r.T.Helper()
 	last := r.State.Counters.LastNotice

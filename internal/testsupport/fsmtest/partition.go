@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// These helpers are for tests of network partitions. A lease's home node (its "anchor") keeps extending the lease
+// while the node is isolated. A node can also hold standby seats, which it grants by itself while it is isolated.
+
 // AtLyon and AtParis are home nodes at two sites.
 var AtLyon, AtParis = seats.AnchorName("", "lyon", 0), seats.AnchorName("paris", "p1", 7)
 
@@ -38,12 +41,12 @@ func OutageBody(requests ...*fsmpb.OutageRequest) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_ReportOutage{ReportOutage: &fsmpb.ReportOutage{Requests: requests}}}
 }
 
-// PlannedStandby returns the command that a connected node would send.
+// PlannedStandby returns the command with which a connected node would acquire, keep and release standby seats.
 func (r *Replica) PlannedStandby(node string) *fsmpb.Body {
 	keep, take := r.State.View().PlanStandby(node, r.Now.UnixMilli())
 	cmd := &fsmpb.KeepStandby{Keep: take}
 	for i, x := range take {
-		x.Holder = fmt.Appendf(nil, "%08d%08d", r.State.LastIndex, i)
+		x.Holder = fmt.Appendf(nil, "%08d%08d", r.State.LastIndex, i) // a unique id of 16 bytes
 	}
 	for _, l := range r.State.StandbyAt(node) {
 		if slices.Contains(keep, l) {

@@ -25,7 +25,8 @@ func ActivatePoolBody(pool string, active bool) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: pool, Active: active}}}
 }
 
-// SeatPool returns a pool with all optional fields set, because the naive model has no defaults.
+// SeatPool returns a pool for the tests that compare the state machine with a simple model. It sets the optional
+// fields, because the model has no defaults. Pool p3 belongs to contract c1, and any other pool to c0.
 func SeatPool(name string, size uint64, products ...*fsmpb.PoolProduct) *fsmpb.Pool {
 	contract := "c0"
 	if name == "p3" {
@@ -88,7 +89,7 @@ func (r *Replica) Revise(revision, quantity uint64, expiry time.Time) {
 	r.Must(ContractBody(MustSign(r.T, c, VendorKey)))
 }
 
-// Take requests seats of product f in a SmallReplica.
+// Take requests seats of product f in a SmallReplica. User 0 is called "a", user 1 "b", and so on.
 func (r *Replica) Take(pool string, user byte, count uint64) *fsmpb.Outcome {
 	r.T.Helper()
 	return r.Must(CheckoutBody(&fsmpb.Checkout{

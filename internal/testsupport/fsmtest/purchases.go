@@ -17,8 +17,8 @@ type Purchases struct {
 	Docs map[string]*signed.Contract
 }
 
-// PurchaseContract returns a contract for seats of cad, and for units of which the solver takes twice as many
-// as the modeller.
+// PurchaseContract returns a contract with quantity seats of the product cad, and three times as many units. Two more
+// products are paid for with the units: a seat of modeller takes cost units, and a seat of solver twice as many.
 func PurchaseContract(id string, quantity, cost uint64) *signed.Contract {
 	c := SeatContract(id, map[string]signed.Product{
 		"cad": {Model: signed.Floating, Quantity: quantity}, "units": {Model: signed.Floating, Quantity: 3 * quantity},
@@ -86,7 +86,11 @@ func (m *Purchases) Redefine(change func(*fsmpb.Pool)) *fsmpb.Body {
 
 // Expire applies Expire commands until nothing is due.
 func (m *Purchases) Expire() {
-	for due, ok := m.State.View().NextDue(); ok && due <= m.Now.UnixMilli(); due, ok = m.State.View().NextDue() {
+	for {
+		dueMs, ok := m.State.View().NextDue()
+		if !ok || dueMs > m.Now.UnixMilli() {
+			return
+		}
 		m.Must(ExpireBody())
 	}
 }
@@ -95,7 +99,7 @@ func (m *Purchases) Expire() {
 func (m *Purchases) Advance(d time.Duration) {
 	m.Now = m.Now.Add(d)
 	if m.Must(ExpireBody()).GetExpired().More {
-		m.T.Fatal("the expiry wants to go on")
+		m.T.Fatal("more is due after one Expire command, want nothing")
 	}
 }
 
@@ -116,7 +120,7 @@ func NewPurchases(t *testing.T, sales ...Sale) *Purchases {
 	t.Parallel()
 	m := &Purchases{NewReplica(t), map[string]*signed.Contract{}}
 	for i, x := range sales {
-		m.Sell(string(rune('a'+i)), x)
+		m.Sell(contractID(i), x)
 	}
 	t.Cleanup(func() { CheckRestored(t, m.State) })
 	return m
@@ -202,10 +206,14 @@ func (m *Purchases) WantLease(user string, x *fsmpb.Checkout) *fsmpb.Outcome {
 	return o
 }
 
-// WantUse checks what is in use of a line in the contracts a, b and so on.
+// WantUse checks how many seats or units of a product are in use in the contracts a, b and so on.
 func (m *Purchases) WantUse(line string, want ...uint64) {
 	m.T.Helper()
 	for i, n := range want {
-		Equal(m.T, "the use of contract "+string(rune('a'+i)), m.State.ContractDraw(string(rune('a'+i)), line).Used, n)
+		id := contractID(i)
+		Equal(m.T, "the use of contract "+id, m.State.ContractDraw(id, line).Used, n)
 	}
 }
+
+// contractID returns "a" for 0, "b" for 1, and so on.
+func contractID(i int) string { return string(rune('a' + i)) }

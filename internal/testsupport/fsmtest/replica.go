@@ -63,7 +63,10 @@ func (r *Replica) Send(id string, body *fsmpb.Body) *fsmpb.Outcome {
 	r.logBytes += len(data)
 	CheckRefusalText(r.T, outcomes[0].Refusal)
 	// A check reads the whole state, so a long log gets one at every power of two.
-	if n := len(r.Log); n < checkedSteps && r.logBytes < checkedBytes || n&(n-1) == 0 {
+	n := len(r.Log)
+	isShort := n < checkedSteps && r.logBytes < checkedBytes
+	isPowerOfTwo := n&(n-1) == 0
+	if isShort || isPowerOfTwo {
 		CheckDerived(r.T, r.State)
 	}
 	return outcomes[0]
@@ -190,8 +193,8 @@ func NewBareReplica(t TB) *BareReplica {
 // Do applies one command under a new request id.
 func (r *BareReplica) Do(body *fsmpb.Body) *fsmpb.Outcome {
 	r.Index++
-	outcomes, err := r.State.Apply(uint64(r.Index), 1,
-		MustEntry(r.T, 1, r.Now, MustCommand(r.T, fmt.Sprint("token-", r.Index), body)))
+	command := MustCommand(r.T, fmt.Sprint("token-", r.Index), body)
+	outcomes, err := r.State.Apply(uint64(r.Index), 1, MustEntry(r.T, 1, r.Now, command))
 	if err != nil {
 		r.T.Fatal(err)
 	}

@@ -6,6 +6,8 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// A shared resource is something that the customer owns, such as a test rig. Identifiers call it an "own seat".
+
 // OwnPoolBody creates or changes a pool of shared resources, whose product has the pool's name.
 func OwnPoolBody(name string, seats uint64, create bool) *fsmpb.Body {
 	p := &fsmpb.Pool{
@@ -16,7 +18,7 @@ func OwnPoolBody(name string, seats uint64, create bool) *fsmpb.Body {
 	}}}
 }
 
-// OwnCheckout requests any count resources of such a pool.
+// OwnCheckout requests a number of resources from a resource pool, without naming particular ones.
 func OwnCheckout(pool string, count uint64) *fsmpb.Body {
 	return CheckoutBody(&fsmpb.Checkout{
 		Pool: pool, Product: pool, User: "ci", Client: "runner", Count: count, Holder: Holder(1),

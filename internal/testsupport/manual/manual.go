@@ -69,7 +69,9 @@ func Row(cells ...string) string {
 
 // Text keeps angle brackets and asterisks outside of code from being read as markup.
 func Text(text string) string {
-	return regexp.MustCompile("`[^`]*`|\\*\\*|[<*]").ReplaceAllStringFunc(text, func(match string) string {
+	// Code spans and ** are matched too, so that the characters in them stay unchanged.
+	markup := regexp.MustCompile("`[^`]*`|\\*\\*|[<*]")
+	return markup.ReplaceAllStringFunc(text, func(match string) string {
 		switch match {
 		case "<":
 			return "&lt;"

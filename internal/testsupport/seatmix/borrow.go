@@ -24,8 +24,8 @@ func (w World) Borrow(p *fsmpb.Pool) *fsmpb.Checkout {
 	return request
 }
 
-// Amend returns a random next revision of a contract. The revision ends or restores the contract, changes its seats
-// now or tomorrow, or adds seats for a few hours, as for a trade fair.
+// Amend returns a random next revision of a contract. By default ("restore"), the revision is valid for 50 years. It
+// may instead end the contract, change its seats now or tomorrow, or add seats for a few hours, as for a trade fair.
 func (w World) Amend(old *signed.Contract) *signed.Contract {
 	doc := *old
 	now := w.Now.Truncate(time.Second)

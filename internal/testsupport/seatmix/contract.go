@@ -7,8 +7,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// Releases are the dates of an old, a newer and the newest release. A contract covers the first one or two, or
-// all.
+// Releases are the release dates of three versions of a program, oldest first. A random contract covers the first, the
+// first two, or all three.
 var Releases = []time.Time{
 	time.Date(1990, 1, 1, 0, 0, 0, 0, time.UTC),
 	time.Date(1991, 1, 1, 0, 0, 0, 0, time.UTC),
@@ -46,8 +46,9 @@ var Terms = map[string]func(doc *signed.Contract, product string) bool{
 // takesUnits reports whether a product's seats are paid for with the contract's product "units".
 func takesUnits(product string) bool { return product == "modeller" || product == "solver" }
 
-// Contract returns a random contract that is in force for years. The caller chooses the definition of a seat,
-// because the seats of contracts with different definitions don't add up.
+// Contract returns a random contract that is in force for years. Its products are cad (plain seats), modeller and
+// solver (paid for with the product units), and m and t (mono and team tokens for projects). The caller chooses the
+// definition of a seat, because the seats of contracts with different definitions don't add up.
 func (w World) Contract(id string, seat signed.Terms) *signed.Contract {
 	quantity := Pick[uint64](w.Dice, "quantity", 2, 4, 1, 6)
 	cost := Pick[uint64](w.Dice, "cost", 2, 1, 2, 3)

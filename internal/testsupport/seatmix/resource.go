@@ -45,7 +45,8 @@ func (w World) ResourcePool(name string) *fsmpb.Pool {
 	}
 	for i, setting := range ResourceSettings {
 		// The last two settings describe the resources themselves, and are always drawn.
-		if i >= len(ResourceSettings)-2 || w.OneIn(4, setting.Name) {
+		describesResources := i >= len(ResourceSettings)-2
+		if describesResources || w.OneIn(4, setting.Name) {
 			setting.Draw(w, p, p.Products[0])
 		}
 	}

@@ -2,8 +2,9 @@
 // independently, and the requests to go with them. The models of the state machine and the simulator draw from
 // it, and change the settings of pools that are in use. Only tests import it.
 //
-// A plain setting of pools comes from `draw` in api/spec/pools.yaml. Any other gets a row in orderedSettings or in
-// Terms. TestMixedSettings then fails unless it has combined the setting with every other one in a pool.
+// Settings that only pick a value from a list are generated from `draw` in api/spec/pools.yaml. Add any other setting
+// of pools to orderedSettings, and any term of contracts to Terms. TestMixedSettings checks that the random pools
+// cover every pair of settings.
 package seatmix
 
 import (
@@ -13,11 +14,11 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// Dice is a source of random choices. It returns a number below n, and what labels the choice in a failing test's
+// Dice is a source of random choices. It returns a number below n. The label names the choice in a failing test's
 // output. Callers list the simplest choice first, because a failing case is shrunk towards 0.
-type Dice func(what string, n int) int
+type Dice func(label string, n int) int
 
-// Pick returns one of the values.
+// Pick returns one of the values at random. Repeat a value to make it more likely.
 func Pick[T any](d Dice, what string, values ...T) T { return values[d(what, len(values))] }
 
 // OneIn returns true about once in n calls.
@@ -278,7 +279,9 @@ func Without(names ...string) []Setting {
 
 // Change picks one of the given settings, and draws a new value for it.
 func (w World) Change(p *fsmpb.Pool, settings []Setting) {
-	Pick(w.Dice, "setting", settings...).Draw(w, p, Pick(w.Dice, "product", p.Products...))
+	setting := Pick(w.Dice, "setting", settings...)
+	product := Pick(w.Dice, "product", p.Products...)
+	setting.Draw(w, p, product)
 }
 
 // Pool draws a pool with random values for the given settings. It often needs more seats than its contracts grant.
