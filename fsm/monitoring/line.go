@@ -266,7 +266,12 @@ func diffExternalLeases(
 	// missing counts the wanted leases that don't exist yet.
 	missing := map[externalHolder]int{}
 	for _, line := range lines {
-		holder := externalHolder{key: line.Key, seats: min(line.unmatched, total), user: plain.Lower(line.User), client: line.Client}
+		holder := externalHolder{
+			key:    line.Key,
+			seats:  min(line.unmatched, total),
+			user:   plain.Lower(line.User),
+			client: line.Client,
+		}
 		if holder.seats > 0 {
 			wanted = append(wanted, holder)
 			missing[holder]++

@@ -185,7 +185,8 @@ type logHolder struct {
 func matchLeases(log []*fsmpb.LogEvent, steps []logStep, ending []*seats.Lease, beginning []externalHolder) (
 	stillEnding []*seats.Lease, stillBeginning []externalHolder,
 ) {
-	checkIns, checkouts := map[logHolder][]int{}, map[logHolder][]int{}
+	checkIns := map[logHolder][]int{}
+	checkouts := map[logHolder][]int{}
 	for i, e := range log {
 		key := logHolder{e.User, e.Seats}
 		switch e.Kind {

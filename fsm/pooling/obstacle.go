@@ -41,7 +41,8 @@ func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 			found := Obstacle{Cause: causeIn(t, p, shortfall.Product, fixed), Contract: key, Pool: p}
 			candidates = append(candidates, found)
 			// A pool can have room for each of its contracts, but not for all of them.
-			tooSmall := len(p.MoreContracts) > 0 && roomIn(p, shortfall.Product, false) < boughtFor(t, p, shortfall.Product)
+			tooSmall := len(p.MoreContracts) > 0 &&
+				roomIn(p, shortfall.Product, false) < boughtFor(t, p, shortfall.Product)
 			if ofContract.Usable < ofContract.Bought || tooSmall {
 				certain = append(certain, found)
 			}

@@ -45,7 +45,8 @@ func Lots(doc *signed.Contract, products []string) (groups [][]string) {
 // chargedLines returns the keys of doc.Products to which the seats of some products are charged: the product that provides
 // the units, or else the product itself.
 func chargedLines(doc *signed.Contract, products []string) []string {
-	return lists.SortedSet(lists.Map(products, func(name string) string { return cmp.Or(doc.Terms[name].Uses, name) }))
+	chargedLine := func(name string) string { return cmp.Or(doc.Terms[name].Uses, name) }
+	return lists.SortedSet(lists.Map(products, chargedLine))
 }
 
 // Peak returns how many seats or units of some products a revision grants, with all overdrafts and extra seats.

@@ -117,8 +117,9 @@ func CheckRole(r Role, s Scope) error {
 	return errors.Join(
 		errors.Join(errs...),
 		plain.ErrorIf(s.ReadOnly && r != Instance, "read_only: only the role instance supports it"),
-		plain.ErrorIf(s.Only != "" && tasks[s.Only].role != r, "only: it must be reports or slurm for the role auditor, "+
-			"help-desk for the role site-operator, or observe or shop for the role operator"),
+		plain.ErrorIf(s.Only != "" && tasks[s.Only].role != r,
+			"only: it must be reports or slurm for the role auditor, "+
+				"help-desk for the role site-operator, or observe or shop for the role operator"),
 		s.CheckTexts(),
 	)
 }

@@ -48,7 +48,7 @@ func VerifyBackupSeal(document string, keys []ed25519.PublicKey) (*BackupSeal, e
 
 // Validate returns an error that lists every invalid field.
 func (b *BackupSeal) Validate() error {
-	return errors.Join(b.BackupHeader.Validate(), checkSum("sha256", b.SHA256))
+	return errors.Join(b.BackupHeader.Validate(), checkHex32("sha256", b.SHA256))
 }
 
 // Validate returns an error that lists every invalid field.
@@ -59,12 +59,12 @@ func (b *BackupHeader) Validate() error {
 		CheckName("node", b.Node),
 		CheckText("version", b.Version, maxVersionLength),
 		checkTime("created", b.Created),
-		checkSum("digest", b.Digest),
+		checkHex32("digest", b.Digest),
 	)
 }
 
-// checkSum requires 32 bytes in lower-case hex, which is the form of SHA-256 hashes and public keys.
-func checkSum(field, text string) error {
+// checkHex32 requires 32 bytes in lower-case hex, which is the form of SHA-256 hashes and public keys.
+func checkHex32(field, text string) error {
 	if raw, err := hex.DecodeString(text); err != nil || len(raw) != 32 || hex.EncodeToString(raw) != text {
 		return fmt.Errorf("%s: %.80q is not 64 lower-case hex digits", field, text)
 	}

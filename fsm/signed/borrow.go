@@ -57,8 +57,8 @@ func (b *Borrow) Validate() error {
 		checkTime("issued", b.Issued),
 		checkTime("expiry", b.Expiry),
 		checkMax("count", b.Count, MaxQuantity),
-		faultIf(b.Lease == 0 || b.Count == 0, "lease, count: %d and %d must be at least 1", b.Lease, b.Count),
-		faultIf(b.Expiry.Before(b.Issued), "expiry: %s is before issued (%s)",
+		errorIf(b.Lease == 0 || b.Count == 0, "lease, count: %d and %d must be at least 1", b.Lease, b.Count),
+		errorIf(b.Expiry.Before(b.Issued), "expiry: %s is before issued (%s)",
 			b.Expiry.Format(time.RFC3339), b.Issued.Format(time.RFC3339)),
 	)
 }

@@ -58,16 +58,16 @@ func ReadCheckpoint(document string) (*Checkpoint, error) {
 
 // Validate returns an error that lists every invalid field.
 func (c *Checkpoint) Validate() error {
-	var kept error
+	var keptErr error
 	if c.Kept != "" {
-		kept = checkSum("kept", c.Kept)
+		keptErr = checkHex32("kept", c.Kept)
 	}
 	return errors.Join(
 		CheckName("cluster", c.Cluster),
 		CheckName("node", c.Node),
 		checkTime("issued", c.Issued),
-		checkSum("chain", c.Chain),
-		kept,
-		faultIf(c.Row == 0 || c.Index == 0, "index, row: they must be at least 1"),
+		checkHex32("chain", c.Chain),
+		keptErr,
+		errorIf(c.Row == 0 || c.Index == 0, "index, row: they must be at least 1"),
 	)
 }

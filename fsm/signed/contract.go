@@ -309,17 +309,17 @@ func (c *Contract) Validate() error {
 		checkMax("grace_days", uint64(c.GraceDays), MaxGraceDays),
 		checkMax("number of areas in users", uint64(len(c.Users)), MaxAreas),
 		checkMax("number of products", uint64(len(c.Products)), MaxProducts),
-		faultIf(c.Revision == 0, "revision: it must be at least 1"),
-		faultIf(expiresTooEarly, "expiry: %s is not after start %s",
+		errorIf(c.Revision == 0, "revision: it must be at least 1"),
+		errorIf(expiresTooEarly, "expiry: %s is not after start %s",
 			c.Expiry.Format(time.RFC3339), c.Start.Format(time.RFC3339)),
-		faultIf(len(c.Users)+len(c.Products) == 0, "users, products: the contract grants nothing"),
+		errorIf(len(c.Users)+len(c.Products) == 0, "users, products: the contract grants nothing"),
 		checkQuantities("users", c.Users),
 		checkEach(c.Products, validateProduct),
 		c.validateAnswers(),
 		c.validateFull(),
 		c.validateTerms(),
 		checkValues("values", c.Values),
-		faultIf(len(c.Values) > 0 && len(c.Users) == 0,
+		errorIf(len(c.Values) > 0 && len(c.Users) == 0,
 			"values: the contract has no named users; to upgrade an application without further users, "+
 				"name it and add `users: {AREA: 0}`, or else put a product's values under that product"),
 		checkQuantities("user_overdraft", c.UserOverdraft),
@@ -330,7 +330,7 @@ func (c *Contract) Validate() error {
 func (c *Contract) validateUserOverdraft(area string, overdraft uint64) error {
 	users, granted := c.Users[area]
 	return errors.Join(
-		faultIf(!granted, "user_overdraft: %.80q is not listed under users", area),
+		errorIf(!granted, "user_overdraft: %.80q is not listed under users", area),
 		checkMax("users."+area+" with its overdraft", users+overdraft, MaxQuantity),
 	)
 }
@@ -344,26 +344,26 @@ func (c *Contract) validateFull() error {
 	if c.Application != "" {
 		errs = append(errs, CheckName("application", c.Application))
 	}
-	for i, x := range c.Extra {
+	for i, extra := range c.Extra {
 		field := fmt.Sprintf("extra[%d]", i)
 		errs = append(errs,
-			checkTime(field+".start", x.Start),
-			checkTime(field+".expiry", x.Expiry),
-			checkMax(field+".quantity", x.Quantity, MaxQuantity),
+			checkTime(field+".start", extra.Start),
+			checkTime(field+".expiry", extra.Expiry),
+			checkMax(field+".quantity", extra.Quantity, MaxQuantity),
 		)
-		switch _, granted := c.Products[x.Product]; {
+		switch _, granted := c.Products[extra.Product]; {
 		case !granted:
 			errs = append(errs, fmt.Errorf("%s.product: %.80q is not listed under products; "+
-				"list it there, with a quantity of 0 if it has no other seats", field, x.Product))
-		case !x.Start.Before(x.Expiry):
+				"list it there, with a quantity of 0 if it has no other seats", field, extra.Product))
+		case !extra.Start.Before(extra.Expiry):
 			errs = append(errs, fmt.Errorf("%s.expiry: %s is not after start %s",
-				field, x.Expiry.Format(time.RFC3339), x.Start.Format(time.RFC3339)))
+				field, extra.Expiry.Format(time.RFC3339), extra.Start.Format(time.RFC3339)))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Updates)) {
 		_, granted := c.Products[name]
 		errs = append(errs, checkTime("updates."+name, c.Updates[name]),
-			faultIf(!granted, "updates: %.80q is not listed under products", name))
+			errorIf(!granted, "updates: %.80q is not listed under products", name))
 	}
 	return errors.Join(errs...)
 }
@@ -389,7 +389,7 @@ func validateProduct(name string, p Product) error {
 		CheckName("products", name),
 		checkMax("products."+name+".quantity", p.Quantity, MaxQuantity),
 		checkMax("products."+name+".overdraft", p.Overdraft, MaxQuantity),
-		faultIf(!knownModel, "products.%s.model: %.40q is not one of floating, mono, team", name, p.Model),
+		errorIf(!knownModel, "products.%s.model: %.40q is not one of floating, mono, team", name, p.Model),
 	)
 }
 
@@ -408,8 +408,8 @@ func CheckName(field, name string) error {
 	}
 	for i := range len(name) {
 		c := name[i]
-		letter := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
-		if letter {
+		alphanumeric := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
+		if alphanumeric {
 			continue
 		}
 		if i == 0 || !strings.ContainsRune("._-", rune(c)) {
@@ -448,14 +448,14 @@ func isEmail(address string) bool {
 
 // CheckText returns an error if text is blank, is invalid UTF-8, contains control characters, or is
 // longer than limit characters.
-func CheckText(field, text string, most int) error {
+func CheckText(field, text string, limit int) error {
 	switch {
 	case strings.TrimSpace(text) == "":
 		return fmt.Errorf("%s: the value is missing", field)
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
 		return fmt.Errorf("%s: it contains unprintable characters", field)
-	case utf8.RuneCountInString(text) > most:
-		return fmt.Errorf("%s: %d characters exceed the limit of %d", field, utf8.RuneCountInString(text), most)
+	case utf8.RuneCountInString(text) > limit:
+		return fmt.Errorf("%s: %d characters exceed the limit of %d", field, utf8.RuneCountInString(text), limit)
 	}
 	return nil
 }
@@ -474,14 +474,14 @@ func checkTime(field string, t time.Time) error {
 	return nil
 }
 
-func checkMax(field string, n, most uint64) error {
-	return faultIf(n > most, "%s: %d is more than %d", field, n, most)
+func checkMax(field string, n, limit uint64) error {
+	return errorIf(n > limit, "%s: %d is more than %d", field, n, limit)
 }
 
-// faultIf returns the formatted error if failed is true, and otherwise nil. It lets a list of checks include a
+// errorIf returns the formatted error if failed is true, and otherwise nil. It lets a list of checks include a
 // condition.
-func faultIf(wrong bool, format string, args ...any) error {
-	if wrong {
+func errorIf(failed bool, format string, args ...any) error {
+	if failed {
 		return fmt.Errorf(format, args...)
 	}
 	return nil
@@ -506,8 +506,8 @@ func checkQuantities(field string, quantities map[string]uint64) error {
 	})
 }
 
-// checkGivenTime is checkTime for a time that may be absent.
-func checkGivenTime(field string, t *time.Time) error {
+// checkOptionalTime is like checkTime, but accepts nil.
+func checkOptionalTime(field string, t *time.Time) error {
 	if t == nil {
 		return nil
 	}

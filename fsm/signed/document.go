@@ -129,7 +129,7 @@ func verify(kind, document string, keys []ed25519.PublicKey, into payload) (keyI
 	if err != nil || len(signature) != ed25519.SignatureSize {
 		return "", fmt.Errorf("%w: %s", ErrMalformed, noSignature)
 	}
-	key, err := find(keys, keyID)
+	key, err := findKey(keys, keyID)
 	if err != nil {
 		return "", err
 	}
@@ -167,14 +167,14 @@ func decode(text []byte, into payload) error {
 	if err := into.Validate(); err != nil {
 		return fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
-	again, err := json.Marshal(into)
-	if err != nil || !bytes.Equal(text, again) {
+	canonical, err := json.Marshal(into)
+	if err != nil || !bytes.Equal(text, canonical) {
 		return fmt.Errorf("%w: the payload is not canonical JSON", ErrMalformed)
 	}
 	return nil
 }
 
-func find(keys []ed25519.PublicKey, id string) (ed25519.PublicKey, error) {
+func findKey(keys []ed25519.PublicKey, id string) (ed25519.PublicKey, error) {
 	known := make([]string, 0, len(keys))
 	for _, key := range keys {
 		if len(key) != ed25519.PublicKeySize {

@@ -44,9 +44,9 @@ func VerifyGrant(document string, keys []ed25519.PublicKey, token string) (*Gran
 // Validate returns an error that lists every invalid field of the grant.
 func (g *Grant) Validate() error {
 	return errors.Join(
-		checkSum("sha256", g.SHA256),
+		checkHex32("sha256", g.SHA256),
 		checkValues("values", g.Values),
-		checkGivenTime("updates_until", g.UpdatesUntil),
+		checkOptionalTime("updates_until", g.UpdatesUntil),
 	)
 }
 

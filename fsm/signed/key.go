@@ -35,7 +35,7 @@ func EncodePrivateKey(key ed25519.PrivateKey) ([]byte, error) {
 
 // ParsePublicKey parses PEM text that contains exactly one Ed25519 public key.
 func ParsePublicKey(text []byte) (ed25519.PublicKey, error) {
-	der, err := block(text, publicBlock)
+	der, err := decodePEMBlock(text, publicBlock)
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func ParsePublicKey(text []byte) (ed25519.PublicKey, error) {
 // ParsePrivateKey parses PEM text that contains exactly one Ed25519 private key. Its errors never
 // include key material.
 func ParsePrivateKey(text []byte) (ed25519.PrivateKey, error) {
-	der, err := block(text, privateBlock)
+	der, err := decodePEMBlock(text, privateBlock)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func ParsePrivateKey(text []byte) (ed25519.PrivateKey, error) {
 	return nil, fmt.Errorf("the private key is %T, not Ed25519", key)
 }
 
-func block(text []byte, kind string) ([]byte, error) {
+func decodePEMBlock(text []byte, kind string) ([]byte, error) {
 	b, rest := pem.Decode(text)
 	switch {
 	case b == nil:

@@ -64,8 +64,8 @@ func (k *LicenseKey) Validate() error {
 		checkTime("expiry", k.Expiry),
 		checkMax("grace_days", uint64(k.GraceDays), MaxGraceDays),
 		checkMax("number of areas in allocation", uint64(len(k.Allocation)), MaxAreas),
-		faultIf(k.Serial == 0 || k.Revision == 0, "serial, revision: they must be at least 1"),
-		faultIf(len(k.Allocation) == 0, "allocation: the value is missing"),
+		errorIf(k.Serial == 0 || k.Revision == 0, "serial, revision: they must be at least 1"),
+		errorIf(len(k.Allocation) == 0, "allocation: the value is missing"),
 		checkQuantities("allocation", k.Allocation),
 	)
 }

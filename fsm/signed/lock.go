@@ -43,13 +43,13 @@ func VerifyLock(document string, keys []ed25519.PublicKey, token string) (*Lock,
 // Validate returns an error that lists every invalid field.
 func (l *Lock) Validate() error {
 	return errors.Join(
-		checkSum("sha256", l.SHA256), CheckFingerprint("fingerprint", l.Fingerprint),
+		checkHex32("sha256", l.SHA256), CheckFingerprint("fingerprint", l.Fingerprint),
 		checkMax("sessions", uint64(l.Sessions), MaxSessions),
 	)
 }
 
 // CheckFingerprint validates the fingerprint of a machine: a hash of 32 bytes, in lower-case hex.
-func CheckFingerprint(field, fingerprint string) error { return checkSum(field, fingerprint) }
+func CheckFingerprint(field, fingerprint string) error { return checkHex32(field, fingerprint) }
 
 // lockMark is appended to Borrow.Cluster if the token is valid only with its lock. A token that also needs its Grant
 // has a second suffix, grantMark. That suffix must come last, because released verifiers look for it at the end.

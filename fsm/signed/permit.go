@@ -119,10 +119,10 @@ func VerifyPermit(document string, keys []ed25519.PublicKey) (*Permit, string, e
 // Validate returns an error that lists every invalid field of the permit.
 func (p *Permit) Validate() error {
 	return errors.Join(
-		CheckName("cluster", p.Cluster), CheckName("contract", p.Contract), checkSum("accounts", p.Accounts),
+		CheckName("cluster", p.Cluster), CheckName("contract", p.Contract), checkHex32("accounts", p.Accounts),
 		checkTime("issued", p.Issued), checkTime("until", p.Until), checkTime("expiry", p.Expiry),
-		faultIf(p.Serial == 0, "serial: it must be at least 1"),
-		faultIf(p.Ends.Before(p.Expiry) || p.Ends.Before(p.Until), "ends: it is before expiry or until"),
+		errorIf(p.Serial == 0, "serial: it must be at least 1"),
+		errorIf(p.Ends.Before(p.Expiry) || p.Ends.Before(p.Until), "ends: it is before expiry or until"),
 		checkNames("areas", p.Areas),
 	)
 }

@@ -55,14 +55,14 @@ func (d Denial) Error() string { return d.sentence() + " Please ask your adminis
 
 // Explain is like d.Error, but names the vendor's contact during a suspension.
 func (p *Permit) Explain(d Denial) string {
-	if contact := p.contact(d); contact != "" {
+	if contact := p.contactSentence(d); contact != "" {
 		return d.sentence() + contact
 	}
 	return d.Error()
 }
 
-// contact returns the sentence that tells a suspended customer whom to contact, with a leading space, or "".
-func (p *Permit) contact(d Denial) string {
+// contactSentence returns the sentence that tells a suspended customer whom to contact, with a leading space, or "".
+func (p *Permit) contactSentence(d Denial) string {
 	if d != DeniedSuspended || p.Terms == nil || p.Terms.Contact == "" {
 		return ""
 	}
@@ -75,21 +75,22 @@ const warnAhead = 60 * 24 * time.Hour
 // Messages returns the status messages for the application's administrator, most urgent first.
 // Their wording may change.
 func (p *Permit) Messages(now time.Time) []string {
-	const moment = "2006-01-02 15:04 UTC"
+	const layout = "2006-01-02 15:04 UTC"
 	list := []string{}
 	switch denial := p.Denies(now); {
 	case denial == DeniedEnded:
 		list = append(list, fmt.Sprintf("The license expired on %s. Nobody can log in until the vendor renews it.",
-			p.Ends.Format(moment)))
+			p.Ends.Format(layout)))
 	case denial != "":
-		list = append(list, denial.sentence()+" Nobody can log in."+p.contact(denial))
+		list = append(list, denial.sentence()+" Nobody can log in."+p.contactSentence(denial))
 	case !now.Before(p.Expiry):
 		list = append(list, fmt.Sprintf("The license has expired, and its grace period ends on %s. "+
-			"Ask the vendor to renew it.", p.Ends.Format(moment)))
+			"Ask the vendor to renew it.", p.Ends.Format(layout)))
 	case p.Terms != nil && p.Terms.Trial && p.Expiry.Sub(now) <= warnAhead:
-		list = append(list, fmt.Sprintf("The trial expires on %s.", p.Expiry.Format(moment)))
+		list = append(list, fmt.Sprintf("The trial expires on %s.", p.Expiry.Format(layout)))
 	case p.Expiry.Sub(now) <= warnAhead:
-		list = append(list, fmt.Sprintf("The license expires on %s. Ask the vendor to renew it.", p.Expiry.Format(moment)))
+		list = append(list, fmt.Sprintf("The license expires on %s. Ask the vendor to renew it.",
+			p.Expiry.Format(layout)))
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Areas)) {
 		list = append(list, fmt.Sprintf("%s: %s.", name, p.describeArea(name)))

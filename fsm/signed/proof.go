@@ -80,23 +80,23 @@ func (p *Proof) Sign(cluster crypto.Signer) (string, error) { return sign(ProofK
 
 // Validate returns an error that lists every invalid field of the binding.
 func (b *Binding) Validate() error {
-	return errors.Join(CheckName("contract", b.Contract), checkSum("key", b.Key), checkTime("expiry", b.Expiry))
+	return errors.Join(CheckName("contract", b.Contract), checkHex32("key", b.Key), checkTime("expiry", b.Expiry))
 }
 
 // Validate returns an error if Key is not a public key in hex.
-func (s *Successor) Validate() error { return checkSum("key", s.Key) }
+func (s *Successor) Validate() error { return checkHex32("key", s.Key) }
 
 // Validate returns an error that lists every invalid field of the proof.
 func (p *Proof) Validate() error {
-	return errors.Join(checkRequest(p.Request), checkSum("binding", p.Binding), checkSum("sha256", p.SHA256))
+	return errors.Join(checkRequest(p.Request), checkHex32("binding", p.Binding), checkHex32("sha256", p.SHA256))
 }
 
 // maxRequest is the maximum length of a request id, in bytes.
 const maxRequest = 64
 
 func checkRequest(id string) error {
-	bad := func(r rune) bool { return !isLetter(r) && r != '.' && r != ':' }
-	if len(id) > maxRequest || strings.ContainsFunc(id, bad) {
+	isForbidden := func(r rune) bool { return !isBase64URL(r) && r != '.' && r != ':' }
+	if len(id) > maxRequest || strings.ContainsFunc(id, isForbidden) {
 		return fmt.Errorf("request: %.80q is not a request id", id)
 	}
 	return nil
@@ -158,17 +158,17 @@ const MaxStatements = 16
 func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, content []byte) (*Origin, error) {
 	documents := slices.DeleteFunc(strings.Fields(proof), func(d string) bool { return Kind(d) == GrantKind })
 	isNotRotation := func(d string) bool { return Kind(d) != StatementKind && Kind(d) != LimitedKind }
-	first := slices.IndexFunc(documents, isNotRotation)
-	last := len(documents) - 1
-	if first < 0 || first == last {
+	bindingIndex := slices.IndexFunc(documents, isNotRotation)
+	proofIndex := len(documents) - 1
+	if bindingIndex < 0 || bindingIndex == proofIndex {
 		return nil, fmt.Errorf("%w: there is no proof", ErrUnproven)
 	}
-	b, err := verifyEndorsed(documents[:first], documents[first], vendors)
+	binding, err := verifyEndorsed(documents[:bindingIndex], documents[bindingIndex], vendors)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnproven, err)
 	}
-	key := b.PublicKey()
-	for _, document := range documents[first+1 : last] {
+	key := binding.PublicKey()
+	for _, document := range documents[bindingIndex+1 : proofIndex] {
 		next, _, err := VerifySuccessor(document, []ed25519.PublicKey{key})
 		if err != nil {
 			return nil, fmt.Errorf("%w: the cluster's next key: %w", ErrUnproven, err)
@@ -176,18 +176,18 @@ func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, cont
 		key = next.PublicKey()
 	}
 	p := new(Proof)
-	if _, err := verify(ProofKind, documents[last], []ed25519.PublicKey{key}, p); err != nil {
+	if _, err := verify(ProofKind, documents[proofIndex], []ed25519.PublicKey{key}, p); err != nil {
 		return nil, fmt.Errorf("%w: the cluster's proof: %w", ErrUnproven, err)
 	}
 	switch {
-	case p.Binding != Sum([]byte(documents[first])):
+	case p.Binding != Sum([]byte(documents[bindingIndex])):
 		return nil, fmt.Errorf("%w: the proof is for another contract", ErrUnproven)
 	case p.Request != request:
 		return nil, fmt.Errorf("%w: the proof is for another request", ErrUnproven)
 	case p.SHA256 != Sum(content):
 		return nil, fmt.Errorf("%w: the proof is for different content", ErrUnproven)
 	}
-	return &Origin{Contract: b.Contract, Key: key, Expiry: b.Expiry}, nil
+	return &Origin{Contract: binding.Contract, Key: key, Expiry: binding.Expiry}, nil
 }
 
 // verifyEndorsed verifies a binding with the trusted keys, and with the keys that the key rotation records

@@ -16,19 +16,19 @@ import (
 var (
 	// insertions matches HTML tags, HTML entities and JSON escapes for white space.
 	insertions = regexp.MustCompile(`</?[A-Za-z][A-Za-z0-9]*(?:\s[^<>]*)?/?>|&#?[A-Za-z0-9]{1,8};|\\[nrt]`)
-	// escaped matches a byte in quoted-printable encoding.
-	escaped = regexp.MustCompile(`=[0-9A-F]{2}`)
-	// doubled matches a leading dot that SMTP has doubled, also in a quoted line.
-	doubled = regexp.MustCompile(`(?m)^[\s\x{a0}>|]*\.\.`)
-	// begins matches the kind at the start of a document, and the dot after it.
-	begins = regexp.MustCompile(`licet-[a-z]+-v[0-9]+\.`)
+	// quotedByte matches a byte in quoted-printable encoding.
+	quotedByte = regexp.MustCompile(`=[0-9A-F]{2}`)
+	// doubledDot matches a leading dot that SMTP has doubled, also in a quoted line.
+	doubledDot = regexp.MustCompile(`(?m)^[\s\x{a0}>|]*\.\.`)
+	// kindPrefix matches the kind at the start of a document, and the dot after it.
+	kindPrefix = regexp.MustCompile(`licet-[a-z]+-v[0-9]+\.`)
 )
 
-// signatureLetters is the length of a signature in base64. It shows where a document ends.
-var signatureLetters = encoding.EncodedLen(ed25519.SignatureSize)
+// encodedSignatureLen is the length of a signature in base64. It shows where a document ends.
+var encodedSignatureLen = encoding.EncodedLen(ed25519.SignatureSize)
 
-// mostNamed is the maximum number of documents that an error lists.
-const mostNamed = 5
+// maxListedDocuments is the maximum number of documents that an error lists.
+const maxListedDocuments = 5
 
 // Received extracts a document of one of the given kinds from text such as an e-mail. The document
 // may be wrapped, quoted, indented or surrounded by other text. Received returns it on one line, as
@@ -46,8 +46,8 @@ func Received(text string, kinds ...string) (string, error) {
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) > 1:
-		if len(names) > mostNamed {
-			names = append(names[:mostNamed], "others")
+		if len(names) > maxListedDocuments {
+			names = append(names[:maxListedDocuments], "others")
 		}
 		return "", fmt.Errorf("%w: the text contains %d documents (%s); keep only the one that you need",
 			ErrMalformed, len(found), strings.Join(names, " and "))
@@ -81,14 +81,14 @@ func ReceivedProof(text string) string {
 // is the error for the last candidate that could not be read.
 func documentsIn(text string, kinds []string) (found, names []string, damage error) {
 	for _, dashes := range dashReplacers(text) {
-		packed := stripTransitChanges(text, dashes)
-		for _, at := range begins.FindAllStringIndex(packed, -1) {
-			start, end := at[0], at[1]
-			kind := strings.TrimSuffix(packed[start:end], ".")
+		stripped := stripTransitChanges(text, dashes)
+		for _, match := range kindPrefix.FindAllStringIndex(stripped, -1) {
+			start, end := match[0], match[1]
+			kind := strings.TrimSuffix(stripped[start:end], ".")
 			if !slices.Contains(kinds, kind) {
 				continue
 			}
-			document, name, err := cutDocument(kind, packed[start:])
+			document, name, err := cutDocument(kind, stripped[start:])
 			switch {
 			case err != nil:
 				damage = err
@@ -107,10 +107,10 @@ func documentsIn(text string, kinds []string) (found, names []string, damage err
 // isBare reports whether text has only the characters of a document, so that there is nothing to
 // strip.
 func isBare(text string) bool {
-	return strings.IndexFunc(text, func(c rune) bool { return !isLetter(c) && c != '.' }) < 0
+	return strings.IndexFunc(text, func(c rune) bool { return !isBase64URL(c) && c != '.' }) < 0
 }
 
-func isLetter(c rune) bool {
+func isBase64URL(c rune) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '-' || c == '_'
 }
 
@@ -129,15 +129,15 @@ func dashReplacers(text string) []*strings.Replacer {
 // stripTransitChanges undoes the changes made in transit, and removes every character that a document can't
 // contain.
 func stripTransitChanges(text string, dashes *strings.Replacer) string {
-	text = escaped.ReplaceAllStringFunc(text, func(code string) string {
+	text = quotedByte.ReplaceAllStringFunc(text, func(code string) string {
 		b, _ := hex.DecodeString(code[1:]) // the pattern matches only valid hex
 		return string(b)
 	})
 	text = insertions.ReplaceAllString(dashes.Replace(text), "\n")
-	text = doubled.ReplaceAllString(text, ".")
+	text = doubledDot.ReplaceAllString(text, ".")
 	return strings.Map(func(c rune) rune {
 		switch {
-		case isLetter(c), c == '.':
+		case isBase64URL(c), c == '.':
 			return c
 		case c == '\u2010', c == '\u2011', c == '\u2212': // Unicode hyphens and the minus sign
 			return '-'
@@ -149,10 +149,10 @@ func stripTransitChanges(text string, dashes *strings.Replacer) string {
 // cutDocument returns the document at the start of text, and a description of it.
 func cutDocument(kind, text string) (document, name string, err error) {
 	parts := strings.SplitN(text, ".", 4) // kind, key id, payload, and the signature with any text after it
-	if len(parts) < 4 || len(parts[3]) < signatureLetters {
+	if len(parts) < 4 || len(parts[3]) < encodedSignatureLen {
 		return "", "", errors.New("its end is missing")
 	}
-	parts[3] = parts[3][:signatureLetters]
+	parts[3] = parts[3][:encodedSignatureLen]
 	if raw, err := hex.DecodeString(parts[1]); err != nil || len(raw) != keyIDBytes {
 		return "", "", errors.New("its second part is not a key id")
 	}
@@ -163,7 +163,7 @@ func cutDocument(kind, text string) (document, name string, err error) {
 	if err != nil {
 		return "", "", errors.New("characters are missing or were added")
 	}
-	if name, err = nameOf(kind, content); err != nil {
+	if name, err = describeDocument(kind, content); err != nil {
 		return "", "", errors.New("some characters were altered")
 	}
 	if _, err := encoding.DecodeString(parts[3]); err != nil {
@@ -172,9 +172,9 @@ func cutDocument(kind, text string) (document, name string, err error) {
 	return strings.Join(parts, "."), name, nil
 }
 
-// nameOf describes a document for an error message, so that the reader can tell it from others of
+// describeDocument describes a document for an error message, so that the reader can tell it from others of
 // its kind.
-func nameOf(kind string, content []byte) (string, error) {
+func describeDocument(kind string, content []byte) (string, error) {
 	switch kind {
 	case ContractKind, FullContractKind, TermsContractKind, MovesContractKind, ApplicationContractKind:
 		c := new(Contract)

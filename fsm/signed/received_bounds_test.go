@@ -9,7 +9,7 @@ import (
 func TestReceivedRefusesLongContent(t *testing.T) {
 	content := encoding.EncodeToString([]byte(`{"id":"` + strings.Repeat("a", MaxDocument) + `"}`))
 	mail := "Here it is:\n" + strings.Join([]string{
-		ContractKind, strings.Repeat("ab", keyIDBytes), content, strings.Repeat("A", signatureLetters),
+		ContractKind, strings.Repeat("ab", keyIDBytes), content, strings.Repeat("A", encodedSignatureLen),
 	}, ".")
 	if _, err := Received(mail, ContractKind); err == nil || !strings.Contains(err.Error(), "longer than 262144 bytes") {
 		t.Errorf("got %.200v, want an error about the length", err)

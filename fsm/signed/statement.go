@@ -125,25 +125,25 @@ func (l *Limits) Exceeded(c *Contract) *Excess {
 // that a reseller can't get round the limit with a low cost in units, or with seats that several sessions share. A
 // limited key may not sign custom values, because only the vendor knows what they grant.
 func (l *Limits) productExceeded(c *Contract, name string) *Excess {
-	t := c.Terms[name]
-	n := c.maxSeats(name)
+	terms := c.Terms[name]
+	seats := c.maxSeats(name)
 	field := "products." + name
-	if t.Cost > 0 {
+	if terms.Cost > 0 {
 		// The product is paid for in units. Its own quantity, unless it is 0, is only a cap.
-		if paid := c.maxSeats(t.Uses) / t.Cost; n == 0 || paid < n {
-			n = paid
+		if affordable := c.maxSeats(terms.Uses) / terms.Cost; seats == 0 || affordable < seats {
+			seats = affordable
 		}
 	}
 	allowed := strconv.FormatUint(l.Products[name], 10)
 	switch {
-	case len(t.Values) > 0:
-		return &Excess{field + ".values", strings.Join(slices.Sorted(maps.Keys(t.Values)), ", "), "none"}
-	case n > l.Products[name]:
-		return &Excess{field, strconv.FormatUint(n, 10), allowed}
-	case t.Seat != SeatSession && t.Sessions == 0:
+	case len(terms.Values) > 0:
+		return &Excess{field + ".values", strings.Join(slices.Sorted(maps.Keys(terms.Values)), ", "), "none"}
+	case seats > l.Products[name]:
+		return &Excess{field, strconv.FormatUint(seats, 10), allowed}
+	case terms.Seat != SeatSession && terms.Sessions == 0:
 		return &Excess{field, "any number of sessions", allowed}
-	case n*uint64(t.Sessions) > l.Products[name]:
-		return &Excess{field, strconv.FormatUint(n*uint64(t.Sessions), 10) + " sessions", allowed}
+	case seats*uint64(terms.Sessions) > l.Products[name]:
+		return &Excess{field, strconv.FormatUint(seats*uint64(terms.Sessions), 10) + " sessions", allowed}
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ func (l *Limits) validate() error {
 	errs = append(errs,
 		checkQuantities("limits.users", l.Users),
 		checkQuantities("limits.products", l.Products),
-		faultIf(len(l.Users)+len(l.Products) == 0, "limits: they must allow at least one area or product"),
+		errorIf(len(l.Users)+len(l.Products) == 0, "limits: they must allow at least one area or product"),
 	)
 	return errors.Join(errs...)
 }
@@ -244,7 +244,7 @@ func (s *Statement) Validate() error {
 	case s.Adds == "" && s.Revokes == "":
 		errs = append(errs, errors.New("adds, revokes: at least one of them is required"))
 	case s.Adds != "":
-		errs = append(errs, checkSum("adds", s.Adds), CheckName("name", s.Name))
+		errs = append(errs, checkHex32("adds", s.Adds), CheckName("name", s.Name))
 	case s.Name != "":
 		errs = append(errs, errors.New("name: it is only allowed when a key is added"))
 	}
@@ -259,7 +259,7 @@ func (s *Statement) Validate() error {
 		key := s.AddedKey()
 		errs = append(errs,
 			CheckKeyID("revokes", s.Revokes),
-			faultIf(key != nil && KeyID(key) == s.Revokes, "adds, revokes: both are the same key"),
+			errorIf(key != nil && KeyID(key) == s.Revokes, "adds, revokes: both are the same key"),
 		)
 	}
 	if latest := s.Issued.AddDate(0, 0, MaxStatementDays); !s.Issued.Before(s.Expiry) || latest.Before(s.Expiry) {

@@ -99,7 +99,7 @@ func (t Terms) validate(field string) error {
 	switch t.Seat {
 	case SeatPersonMachine, SeatPerson, SeatMachine:
 	case SeatSession:
-		errs = append(errs, faultIf(t.Sessions > 0, "%s.sessions: each session takes its own seat "+
+		errs = append(errs, errorIf(t.Sessions > 0, "%s.sessions: each session takes its own seat "+
 			"unless seat is person_machine, person or machine", field))
 	default:
 		errs = append(errs, fmt.Errorf("%s.seat: %.40q is not one of person_machine, person, machine; "+
@@ -108,9 +108,10 @@ func (t Terms) validate(field string) error {
 	if b := t.Borrow; b != nil {
 		errs = append(errs,
 			checkMax(field+".borrow.days", uint64(b.Days), MaxBorrowDays),
-			faultIf(b.Days == 0 && b.EarlyReturn, "%s.borrow.days: 0 forbids borrowing, so early_return has no effect; "+
-				"set the maximum number of days", field),
-			faultIf(b.Days == 0 && b.Moves != nil, "%s.borrow.days: 0 forbids borrowing; leave moves out", field),
+			errorIf(b.Days == 0 && b.EarlyReturn,
+				"%s.borrow.days: 0 forbids borrowing, so early_return has no effect; "+
+					"set the maximum number of days", field),
+			errorIf(b.Days == 0 && b.Moves != nil, "%s.borrow.days: 0 forbids borrowing; leave moves out", field),
 		)
 	}
 	return errors.Join(errs...)
@@ -119,7 +120,7 @@ func (t Terms) validate(field string) error {
 // validateUnits checks how a product draws on another product's units.
 func (c *Contract) validateUnits(field, name string) error {
 	t := c.Terms[name]
-	own := c.Products[name]
+	product := c.Products[name]
 	units, granted := c.Products[t.Uses]
 	switch {
 	case t.Uses == "" && t.Cost == 0:
@@ -134,7 +135,7 @@ func (c *Contract) validateUnits(field, name string) error {
 		return fmt.Errorf("%s.uses: %s itself uses units; name the product that provides them", field, t.Uses)
 	case units.Model != Floating || c.Terms[t.Uses].Seat != SeatSession:
 		return fmt.Errorf("%s.uses: %s provides units, so it must be floating and must not set seat", field, t.Uses)
-	case own.Quantity == 0 && c.maxSeats(name) > 0:
+	case product.Quantity == 0 && c.maxSeats(name) > 0:
 		return fmt.Errorf("%s.quantity: with 0, only the units of %s limit this product; "+
 			"set overdraft and extra seats on %s instead", field, t.Uses, t.Uses)
 	}
@@ -143,9 +144,9 @@ func (c *Contract) validateUnits(field, name string) error {
 
 // checkValues allows only names that also work as environment variables, in any letter case.
 func checkValues(field string, values map[string]string) error {
-	bad := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '_' }
+	isForbidden := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '_' }
 	checkValue := func(name, value string) error {
-		if name == "" || len(name) > MaxName || strings.ContainsFunc(name, bad) {
+		if name == "" || len(name) > MaxName || strings.ContainsFunc(name, isForbidden) {
 			return fmt.Errorf("%s: %.80q is not a valid name (1 to %d of a to z, digits and _)", field, name, MaxName)
 		}
 		return CheckText(field+"."+name, value, MaxValue)

@@ -41,5 +41,5 @@ func VerifyValidity(document string, keys []ed25519.PublicKey, token string) (*V
 
 // Validate returns an error that lists every invalid field.
 func (v *Validity) Validate() error {
-	return errors.Join(checkSum("sha256", v.SHA256), checkGivenTime("ends", v.Ends))
+	return errors.Join(checkHex32("sha256", v.SHA256), checkOptionalTime("ends", v.Ends))
 }

@@ -144,7 +144,7 @@ func (t *Token) Principal() roles.Principal {
 	}
 }
 
-// isPermanentOperator reports whether x is an unrestricted operator token that never expires and doesn't
+// isPermanentOperator reports whether t is an unrestricted operator token that never expires and doesn't
 // depend on a company account. The last such token can't be revoked.
 func (t *Token) isPermanentOperator() bool {
 	return t.Role == roles.Operator && t.ExpiryMs == 0 && t.Person == "" && t.Scope.Only == ""

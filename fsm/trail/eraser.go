@@ -101,9 +101,9 @@ func EraserWithin(b *fsmpb.Belongings, spellings, words []string) *Eraser {
 // rows.
 func (e *Eraser) Last() uint64 { return e.LastRow }
 
-// findForgettingRow returns the audit row that forgot a mark at a location, or 0. Only rows after the location's own row count.
-// If both a customer and the whole cluster have forgotten the mark, find returns the earlier row, so that the result
-// is the same as on a node that erased after each request.
+// findForgettingRow returns the audit row that forgot a mark at a location, or 0. Only rows after the location's own
+// row count. If both a customer and the whole cluster have forgotten the mark, it returns the earlier row, so that the
+// result is the same as on a node that erased after each request.
 func (e *Eraser) findForgettingRow(set markSet, m Mark, at *Location) (row uint64) {
 	if set.everywhere[m] > at.Row {
 		row = set.everywhere[m]

@@ -178,8 +178,8 @@ var seatKinds = []string{
 	"convert_project", "return_borrow", "confirm_borrow",
 }
 
-// senderLocation returns the location of a row's actor. It can differ from the row's own, because the vendor's staff also
-// change a customer's pools, and don't belong to that customer.
+// senderLocation returns the location of a row's actor. It can differ from the row's location, because the vendor's
+// staff also change a customer's pools, and don't belong to that customer.
 func (loc *Location) senderLocation(w *Write, o *fsmpb.Outcome) *Location {
 	sender := *loc
 	if items := o.GetBulk().GetOutcomes(); len(items) > 0 {

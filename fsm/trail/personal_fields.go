@@ -107,9 +107,11 @@ func personalKindOf(m protoreflect.Message, f protoreflect.FieldDescriptor) pers
 	return cmp.Or(personalFields[string(f.Name())], personalFields[qualified])
 }
 
-// rewriteFields passes every personal field of a message through change, at any depth. Where it replaces a person's name,
-// it also erases the companion fields. It reports whether anything changed.
-func rewriteFields(m protoreflect.Message, at *Location, change func(personalKind, string, *Location) string) (changed bool) {
+// rewriteFields passes every personal field of a message through change, at any depth. Where it replaces a person's
+// name, it also erases the companion fields. It reports whether anything changed.
+func rewriteFields(
+	m protoreflect.Message, at *Location, change func(personalKind, string, *Location) string,
+) (changed bool) {
 	nameChanged := false
 	// Range visits fields in no fixed order, but the result does not depend on it.
 	m.Range(func(f protoreflect.FieldDescriptor, field protoreflect.Value) bool {

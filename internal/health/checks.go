@@ -30,8 +30,8 @@ func (r *Report) CheckCluster(ctx context.Context, c *client.Client, s *Snapshot
 	r.checkMembers(s)
 	r.checkVersions(s.Members)
 	r.checkCounts(s.Members)
-	r.addUpkeep(noun.CheckSafeguards(s.Members, time.Now()))
-	r.addUpkeep(noun.MissingSafeguards(s.Members))
+	r.addFindings(noun.CheckSafeguards(s.Members, time.Now()))
+	r.addFindings(noun.MissingSafeguards(s.Members))
 	r.checkContracts(ctx, c)
 	r.checkTokens(ctx, c)
 	r.checkRollback(s)
@@ -49,10 +49,10 @@ func (r *Report) CheckEssentials(s *Snapshot, forOperator bool) {
 	r.checkTime(s)
 	r.checkHistory(s)
 	r.checkOutage(s.Members)
-	r.addUpkeep(topology.Cluster(s.Members).BrokenLinks())
+	r.addFindings(topology.Cluster(s.Members).BrokenLinks())
 	r.checkCertificates(s.Members)
-	r.addUpkeep(noun.CheckSafeguards(s.Members, time.Now()))
+	r.addFindings(noun.CheckSafeguards(s.Members, time.Now()))
 	if forOperator {
-		r.addUpkeep(noun.CheckBackupCopying(s.Members))
+		r.addFindings(noun.CheckBackupCopying(s.Members))
 	}
 }

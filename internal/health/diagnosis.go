@@ -68,9 +68,9 @@ func (s *Snapshot) Diagnose() Diagnosis {
 	problems.checkQuorum(s.Members)
 	problems.checkClocks(s)
 	problems.checkClusterTime(s)
-	for _, line := range topology.Cluster(s.Members).Findings() {
-		if line.Next != "" {
-			problems.add(line.Next, "%s", line.What)
+	for _, finding := range topology.Cluster(s.Members).Findings() {
+		if finding.Next != "" {
+			problems.add(finding.Next, "%s", finding.What)
 		}
 	}
 

@@ -39,7 +39,7 @@ func (r *Report) checkMembers(s *Snapshot) {
 
 	quorum.checkQuorum(members)
 	r.warnOrOK("quorum", quorum, "%s", describeQuorum(len(members.Voters())))
-	r.addUpkeep(members.Findings())
+	r.addFindings(members.Findings())
 
 	clocks.checkClocks(s)
 	r.warnOrOK("clocks", clocks, "%s within %s of each other",

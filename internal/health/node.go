@@ -82,7 +82,8 @@ func (p *Problems) checkResources(status *apiv1.NodeStatus) {
 	}
 	if ms := status.Consensus.LastContactMs; ms != nil && *ms > MaxContactAgeMs && status.Leader != "" {
 		p.add("Check the network between the node and the leader.",
-			"%s last heard from the leader %s ago", status.ID, humanize.FormatDuration(time.Duration(*ms)*time.Millisecond))
+			"%s last heard from the leader %s ago",
+			status.ID, humanize.FormatDuration(time.Duration(*ms)*time.Millisecond))
 	}
 	overHalfFull := 2*status.Queue.Waiting > status.Queue.Limit
 	if status.Queue.Limit > 0 && overHalfFull {

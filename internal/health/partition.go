@@ -35,19 +35,19 @@ func (r *Report) checkPartitions(s *Snapshot, exposure *apiv1.Exposure) {
 func (p *Problems) checkOngoingPartitions(s *Snapshot) {
 	sites, alive := unreachableSites(s)
 	for _, site := range slices.Sorted(maps.Keys(sites)) {
-		kept := sites[site]
+		report := sites[site]
 		markDown := "`licet cluster mark-down " + site + "` frees the seats."
 		var next string
 		switch {
-		case kept.Gone:
+		case report.Gone:
 			p.add("If the programs that used the old node have stopped, "+markDown,
 				"a node at site %s was removed or replaced: its leases block %s until %s",
-				site, humanize.Plural(kept.Seats, "seat"), humanize.FormatTime(kept.Until))
+				site, humanize.Plural(report.Seats, "seat"), humanize.FormatTime(report.Until))
 			continue
 		case QuorumLost(s.Nodes) != nil:
 			p.add("Recover the cluster before then. Tell users to keep their programs open.",
 				"programs at site %s keep %s without a quorum, until %s",
-				site, humanize.Plural(kept.Seats, "seat"), humanize.FormatTime(kept.Until))
+				site, humanize.Plural(report.Seats, "seat"), humanize.FormatTime(report.Until))
 			continue
 		case alive[site]:
 			next = "Restore the network connection, or start the other nodes. " +
@@ -56,14 +56,15 @@ func (p *Problems) checkOngoingPartitions(s *Snapshot) {
 			next = "Restore the network connection. If the site has lost power and no program is running there, " +
 				markDown
 		}
-		stay := humanize.PluralWord(kept.Seats, "stays", "stay")
+		verb := humanize.PluralWord(report.Seats, "stays", "stay")
 		revoked := ""
-		if kept.Revoked > 0 {
-			revoked = fmt.Sprintf("; %s will end when the site reconnects", humanize.Plural(kept.Revoked, "revoked lease"))
+		if report.Revoked > 0 {
+			revoked = fmt.Sprintf("; %s will end when the site reconnects",
+				humanize.Plural(report.Revoked, "revoked lease"))
 		}
 		p.add(next,
 			"site %s is unreachable: %s %s in use for the partition grace period, until %s at the latest%s", site,
-			humanize.Plural(kept.Seats, "seat"), stay, humanize.FormatTime(kept.Until), revoked)
+			humanize.Plural(report.Seats, "seat"), verb, humanize.FormatTime(report.Until), revoked)
 	}
 }
 

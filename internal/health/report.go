@@ -84,13 +84,13 @@ func (r *Report) warnOrOK(check string, problems Problems, format string, args .
 	}
 }
 
-// addUpkeep adds the results of checks in other packages. A finding with a next step is a warning.
-func (r *Report) addUpkeep(lines []noun.Finding) {
-	for _, line := range lines {
-		if line.Next == "" {
-			r.OK(line.Check, "%s", line.What)
+// addFindings adds the results of checks in other packages. A finding with a next step is a warning.
+func (r *Report) addFindings(findings []noun.Finding) {
+	for _, finding := range findings {
+		if finding.Next == "" {
+			r.OK(finding.Check, "%s", finding.What)
 		} else {
-			r.Warn(line.Check, line.Next, "%s", line.What)
+			r.Warn(finding.Check, finding.Next, "%s", finding.What)
 		}
 	}
 }

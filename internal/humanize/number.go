@@ -26,11 +26,11 @@ func ParseUint(input string, minimum, maximum uint64) (uint64, error) {
 func StripSeparators(input string) string {
 	const groupSize = 3
 	const separators = ",.' ’\u00a0\u2009\u202f" // the last three are no-break and thin spaces
-	at := strings.IndexAny(input, separators)
-	if at < 1 || at > groupSize || input[0] == '0' {
+	firstGroupLen := strings.IndexAny(input, separators)
+	if firstGroupLen < 1 || firstGroupLen > groupSize || input[0] == '0' {
 		return input
 	}
-	separator, _ := utf8.DecodeRuneInString(input[at:])
+	separator, _ := utf8.DecodeRuneInString(input[firstGroupLen:])
 	groups := strings.Split(input, string(separator))
 	for i, group := range groups {
 		hasValidSize := i == 0 || len(group) == groupSize

@@ -29,19 +29,19 @@ func FormatTimeOr(t *time.Time, fallback string) string {
 // ParseTime parses an RFC 3339 time or a date. If end is true, a date means the end of that day, and the
 // result is at most [signed.Never], because people write 9999-12-31 for something that doesn't expire.
 func ParseTime(input string, end bool) (time.Time, error) {
-	at, err := time.Parse(time.DateOnly, input)
+	parsed, err := time.Parse(time.DateOnly, input)
 	if err != nil {
-		at, err = time.Parse(time.RFC3339, input)
+		parsed, err = time.Parse(time.RFC3339, input)
 	} else if end {
-		at = at.AddDate(0, 0, 1)
+		parsed = parsed.AddDate(0, 0, 1)
 	}
 	if err != nil {
-		return at, fmt.Errorf("%.40q is neither a date (2026-12-31) nor a time (2026-12-31T18:00:00Z)", input)
+		return parsed, fmt.Errorf("%.40q is neither a date (2026-12-31) nor a time (2026-12-31T18:00:00Z)", input)
 	}
-	if end && at.After(signed.Never) {
+	if end && parsed.After(signed.Never) {
 		return signed.Never, nil
 	}
-	return at.UTC(), nil
+	return parsed.UTC(), nil
 }
 
 // FormatDuration formats a duration in a single unit, such as "3 days", "90 minutes" or "1.5 s".

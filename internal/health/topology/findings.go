@@ -12,17 +12,17 @@ import (
 
 // Findings describes the links, and what the loss of each site would mean. Problems have a next step.
 func (c Cluster) Findings() []noun.Finding {
-	lines := c.BrokenLinks()
-	if running := c.Where(Running); lines == nil && len(running) > 1 {
-		lines = append(lines, noun.Finding{Check: "links", What: running.describeLinks()})
+	findings := c.BrokenLinks()
+	if running := c.Where(Running); findings == nil && len(running) > 1 {
+		findings = append(findings, noun.Finding{Check: "links", What: running.describeLinks()})
 	}
-	return append(lines, c.losses()...)
+	return append(findings, c.siteLossFindings()...)
 }
 
 // BrokenLinks returns a finding for each pair of running members of which one can't reach the other.
-func (c Cluster) BrokenLinks() (lines []noun.Finding) {
+func (c Cluster) BrokenLinks() (findings []noun.Finding) {
 	add := func(format string, from, to apiv1.Member) {
-		lines = append(lines, noun.Finding{
+		findings = append(findings, noun.Finding{
 			Check: "links", What: fmt.Sprintf(format, from.ID, to.ID),
 			Next: fmt.Sprintf("Check the routes and firewalls between %s and %s. "+
 				"Each node must be able to connect to every other node.", from.Address, to.Address),
@@ -40,7 +40,7 @@ func (c Cluster) BrokenLinks() (lines []noun.Finding) {
 			}
 		}
 	}
-	return lines
+	return findings
 }
 
 func (c Cluster) describeLinks() string {
@@ -54,24 +54,24 @@ func (c Cluster) describeLinks() string {
 		" are unknown (not measured yet, or a release before 0.6.0)"
 }
 
-// losses describes what would happen if each site were lost. Sites with the same effect share one finding.
-func (c Cluster) losses() (lines []noun.Finding) {
+// siteLossFindings describes what would happen if each site were lost. Sites with the same effect share one finding.
+func (c Cluster) siteLossFindings() (findings []noun.Finding) {
 	if len(noun.Sites(c)) < 2 {
 		return nil
 	}
 	sites := map[noun.Finding][]string{}
 	for _, site := range noun.Sites(c.Where(Running)) {
-		line := noun.Finding{Check: "sites"}
-		line.What, line.Next = c.Loss(site)
-		if sites[line] == nil {
-			lines = append(lines, line)
+		finding := noun.Finding{Check: "sites"}
+		finding.What, finding.Next = c.Loss(site)
+		if sites[finding] == nil {
+			findings = append(findings, finding)
 		}
-		sites[line] = append(sites[line], site)
+		sites[finding] = append(sites[finding], site)
 	}
-	for i, line := range lines {
-		lines[i].What = "if site " + strings.Join(sites[line], " or ") + " is lost, " + line.What
+	for i, finding := range findings {
+		findings[i].What = "if site " + strings.Join(sites[finding], " or ") + " is lost, " + finding.What
 	}
-	return lines
+	return findings
 }
 
 // Loss says what would happen if a site were lost now. next is empty if the other sites would be unaffected.
@@ -88,7 +88,8 @@ func (c Cluster) Loss(site string) (effect, next string) {
 	case !hasQuorum:
 		return noQuorum, repair
 	case stranded != nil:
-		return "the cluster keeps its quorum, but " + humanize.AbbreviateList(stranded) + " may be unable to grant seats", repair
+		sites := humanize.AbbreviateList(stranded)
+		return "the cluster keeps its quorum, but " + sites + " may be unable to grant seats", repair
 	}
 	return "the other sites keep granting seats", ""
 }

@@ -52,9 +52,9 @@ func (c Cluster) survivors(lost []string) Cluster {
 	return c.Where(func(m apiv1.Member) bool { return Running(m) && !slices.Contains(lost, m.ID) })
 }
 
-// leaders returns the members that could be the leader after a loss. In Raft, a leader needs an up-to-date log and
-// its own connections to a quorum. The current leader stays if it can.
-func (c Cluster) leaders(lost []string) (possible Cluster) {
+// possibleLeaders returns the members that could be the leader after a loss. In Raft, a leader needs an up-to-date log
+// and its own connections to a quorum. The current leader stays if it can.
+func (c Cluster) possibleLeaders(lost []string) (possible Cluster) {
 	voters := c.survivors(lost).Voters()
 	for _, candidate := range voters {
 		votes := voters.Where(func(m apiv1.Member) bool { return !Broken(candidate, m) })
@@ -71,16 +71,16 @@ func (c Cluster) leaders(lost []string) (possible Cluster) {
 
 // afterLoss reports whether the cluster would have a quorum without a site. stranded lists the other sites that
 // might then have no node with a link to the leader in both directions, which a node needs to grant seats.
-func (c Cluster) afterLoss(site string) (quorum bool, stranded []string) {
+func (c Cluster) afterLoss(site string) (hasQuorum bool, stranded []string) {
 	lost := c.At(site).IDs()
-	leaders := c.leaders(lost)
+	leaders := c.possibleLeaders(lost)
 	survivors := c.survivors(lost)
 	for _, other := range noun.Sites(c) {
-		strands := func(leader apiv1.Member) bool {
+		isUnreachable := func(leader apiv1.Member) bool {
 			linked := func(m apiv1.Member) bool { return !Broken(leader, m) && !Broken(m, leader) }
 			return !slices.ContainsFunc(survivors.At(other), linked)
 		}
-		if other != site && slices.ContainsFunc(leaders, strands) {
+		if other != site && slices.ContainsFunc(leaders, isUnreachable) {
 			stranded = append(stranded, other)
 		}
 	}
@@ -95,21 +95,21 @@ const maxFailures = 4
 func (c Cluster) WeakPoint() []string {
 	spare := len(c.Voters().Healthy()) - c.quorum()
 	for size := 1; size <= min(spare, maxFailures); size++ {
-		if lost := c.fatalLoss(nil, c.Voters().IDs(), size); lost != nil {
+		if lost := c.findFatalLoss(nil, c.Voters().IDs(), size); lost != nil {
 			return lost
 		}
 	}
 	return nil
 }
 
-// fatalLoss tries each way to add count of the candidates to the lost members. It returns the first set that leaves no
-// possible leader, or nil.
-func (c Cluster) fatalLoss(lost, candidates []string, more int) []string {
-	if more == 0 && len(c.leaders(lost)) == 0 {
+// findFatalLoss tries each way to add count of the candidates to the lost members. It returns the first set that
+// leaves no possible leader, or nil.
+func (c Cluster) findFatalLoss(lost, candidates []string, count int) []string {
+	if count == 0 && len(c.possibleLeaders(lost)) == 0 {
 		return lost
 	}
-	for i := 0; more > 0 && i < len(candidates); i++ {
-		if found := c.fatalLoss(append(lost, candidates[i]), candidates[i+1:], more-1); found != nil {
+	for i := 0; count > 0 && i < len(candidates); i++ {
+		if found := c.findFatalLoss(append(lost, candidates[i]), candidates[i+1:], count-1); found != nil {
 			return found
 		}
 	}

@@ -113,9 +113,9 @@ func DropBody(serial uint64, staging string) *fsmpb.Body {
 }
 
 // EmptySyncBody returns a sync with an empty list for the given areas.
-func EmptySyncBody(serial uint64, most uint32, areas ...string) *fsmpb.Body {
+func EmptySyncBody(serial uint64, maxBlocked uint32, areas ...string) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: &fsmpb.SyncAccounts{
-		Serial: serial, BlockMissing: most, Areas: areas,
+		Serial: serial, BlockMissing: maxBlocked, Areas: areas,
 	}}}
 }
 

@@ -70,7 +70,7 @@ func CheckState(t TB, s *fsm.State) {
 
 // recomputedDigest hashes all rows that pass the filter. An audit row's hash is its chain value,
 // which checkChain verifies.
-func recomputedDigest(s *fsm.State, counts func(store.Row) bool) (sum store.Lanes) {
+func recomputedDigest(s *fsm.State, include func(store.Row) bool) (sum store.Lanes) {
 	list := []store.Row{s.Meta}
 	s.Each(func(x store.Named) {
 		if table, ok := x.Collection.(store.Stored); ok {
@@ -79,7 +79,7 @@ func recomputedDigest(s *fsm.State, counts func(store.Row) bool) (sum store.Lane
 	})
 	var e store.Encoder
 	for _, r := range list {
-		if !counts(r) {
+		if !include(r) {
 			continue
 		}
 		hashed := r.RowHash()
@@ -97,18 +97,18 @@ func recomputedDigest(s *fsm.State, counts func(store.Row) bool) (sum store.Lane
 // recomputedIndexes rebuilds each index without using the code under test.
 func recomputedIndexes(s *fsm.State) *fsm.State {
 	want := fsm.New()
-	for _, i := range s.InstanceTable.Rows.Values() {
-		want.InstancesByContract.Keys.Set(store.OwnedID{Owner: i.Contract, ID: i.Serial})
-		want.InstancesByName.Set(i.Contract+"\x00"+i.Name, i.Serial)
+	for _, instance := range s.InstanceTable.Rows.Values() {
+		want.InstancesByContract.Keys.Set(store.OwnedID{Owner: instance.Contract, ID: instance.Serial})
+		want.InstancesByName.Set(instance.Contract+"\x00"+instance.Name, instance.Serial)
 	}
 	for _, c := range s.ContractTable.Rows.Values() {
 		if !c.Ended {
 			want.Deadlines.Keys.Set(base.Deadline{Ms: c.Doc.Ends().UnixMilli(), Name: c.Key()})
 		}
 		sums := map[string]uint64{}
-		for _, i := range s.InstanceTable.Rows.Values() {
-			if i.Contract == c.Key() {
-				for _, x := range i.Allocation {
+		for _, instance := range s.InstanceTable.Rows.Values() {
+			if instance.Contract == c.Key() {
+				for _, x := range instance.Allocation {
 					sums[x.Name] += x.N
 				}
 			}

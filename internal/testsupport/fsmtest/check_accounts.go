@@ -17,8 +17,8 @@ func checkAccounts(t TB, s *fsm.State) {
 	t.Helper()
 	// A count holds numbers of accounts by state ("active" or "blocked"), and then by area.
 	type count = map[string]map[string]uint64
-	counted := map[string]count{}
-	totals := map[string]count{}
+	byInstance := map[string]count{}
+	byContract := map[string]count{}
 	orphans := map[uint64]bool{}
 	add := func(all map[string]count, key, state, area string, n uint64) {
 		if n == 0 {
@@ -33,12 +33,12 @@ func checkAccounts(t TB, s *fsm.State) {
 		if key != accounts.AccountKey(a.Serial, a.Name) {
 			t.Fatalf("account %s of instance %d stands under %q", a.Name, a.Serial, key)
 		}
-		i, ok := s.InstanceTable.Get(a.Serial)
+		instance, ok := s.InstanceTable.Get(a.Serial)
 		if !ok {
 			orphans[a.Serial] = true
 			continue
 		}
-		if i.KeepsOwnAccounts {
+		if instance.KeepsOwnAccounts {
 			t.Fatalf("A1: instance %d reports, and has account %s here", a.Serial, a.Name)
 		}
 		state := "active"
@@ -50,31 +50,31 @@ func checkAccounts(t TB, s *fsm.State) {
 		if a.Active() != isUnnumbered || a.BlockedSeq > s.Counters.LastBlock {
 			t.Fatalf("A3: account %s is %s with place %d of %d", a.Name, state, a.BlockedSeq, s.Counters.LastBlock)
 		}
-		add(counted, fmt.Sprint(a.Serial), state, a.Area, 1)
-		add(totals, i.Contract, state, a.Area, 1)
+		add(byInstance, fmt.Sprint(a.Serial), state, a.Area, 1)
+		add(byContract, instance.Contract, state, a.Area, 1)
 	}
-	for _, i := range s.InstanceTable.Rows.Values() {
-		for _, x := range i.Active {
-			add(counted, fmt.Sprint(i.Serial), "active", x.Name, x.N)
-			add(totals, i.Contract, "active", x.Name, x.N)
+	for _, instance := range s.InstanceTable.Rows.Values() {
+		for _, x := range instance.Active {
+			add(byInstance, fmt.Sprint(instance.Serial), "active", x.Name, x.N)
+			add(byContract, instance.Contract, "active", x.Name, x.N)
 		}
 	}
-	shown := func(u accounts.Counts) count { return count{"active": u.Active.Map(), "blocked": u.Blocked.Map()} }
+	toCount := func(u accounts.Counts) count { return count{"active": u.Active.Map(), "blocked": u.Blocked.Map()} }
 	got := map[string]count{}
 	for serial, counts := range s.AccountCounts.Scan {
-		got[fmt.Sprint(serial)] = shown(counts)
+		got[fmt.Sprint(serial)] = toCount(counts)
 	}
-	Equal(t, "counts of instances", got, counted)
+	Equal(t, "counts of instances", got, byInstance)
 	got = map[string]count{}
 	for id, counts := range s.ContractCounts.Scan {
-		got[id] = shown(counts)
+		got[id] = toCount(counts)
 	}
-	Equal(t, "counts of contracts", got, totals)
-	gone := map[uint64]bool{}
+	Equal(t, "counts of contracts", got, byContract)
+	gotOrphans := map[uint64]bool{}
 	for serial := range s.Orphans.Scan {
-		gone[serial] = true
+		gotOrphans[serial] = true
 	}
-	Equal(t, "instances whose accounts are still to go", gone, orphans)
+	Equal(t, "instances whose accounts are still to go", gotOrphans, orphans)
 	checkStagings(t, s)
 	checkEpisodes(t, s)
 	checkOutbox(t, s)
@@ -104,14 +104,14 @@ func checkStagings(t TB, s *fsm.State) {
 	t.Helper()
 	sums := map[string]accounts.Staging{}
 	total := 0
-	for _, x := range s.StageTable.Rows.Values() {
-		sum := sums[x.StagingKey()]
+	for _, part := range s.StageTable.Rows.Values() {
+		sum := sums[part.StagingKey()]
 		sum.Parts++
-		sum.Accounts += len(x.Accounts)
-		sum.Bytes += x.SizeVT()
-		sum.LastMs = max(sum.LastMs, x.StagedMs)
-		sums[x.StagingKey()] = sum
-		total += x.SizeVT()
+		sum.Accounts += len(part.Accounts)
+		sum.Bytes += part.SizeVT()
+		sum.LastMs = max(sum.LastMs, part.StagedMs)
+		sums[part.StagingKey()] = sum
+		total += part.SizeVT()
 	}
 	got := maps.Collect(s.Stagings.Scan)
 	Equal(t, "staged lists", fmt.Sprint(got), fmt.Sprint(sums))
@@ -125,16 +125,16 @@ func checkStagings(t TB, s *fsm.State) {
 func checkOutbox(t TB, s *fsm.State) {
 	t.Helper()
 	var waiting []uint64
-	last := uint64(0)
+	lastNotice := uint64(0)
 	dead := 0
 	for id, d := range s.DeliveryTable.Rows.Scan {
 		_, ok := s.NoticeTable.Get(d.Notice)
 		validID := id == d.ID && d.ID <= s.Counters.LastDelivery
-		inOrder := last <= d.Notice && d.Notice <= s.Counters.LastPosted
+		inOrder := lastNotice <= d.Notice && d.Notice <= s.Counters.LastPosted
 		if !ok || !validID || !inOrder {
-			t.Fatalf("delivery %+v under %d, after one of notice %d", d, id, last)
+			t.Fatalf("delivery %+v under %d, after one of notice %d", d, id, lastNotice)
 		}
-		last = d.Notice
+		lastNotice = d.Notice
 		switch d.State {
 		case notices.DeliveryWaiting:
 			waiting = append(waiting, id)

@@ -43,10 +43,10 @@ func OutageBody(requests ...*fsmpb.OutageRequest) *fsmpb.Body {
 
 // PlannedStandby returns the command with which a connected node would acquire, keep and release standby seats.
 func (r *Replica) PlannedStandby(node string) *fsmpb.Body {
-	keep, take := r.State.View().PlanStandby(node, r.Now.UnixMilli())
-	cmd := &fsmpb.KeepStandby{Keep: take}
-	for i, x := range take {
-		x.Holder = fmt.Appendf(nil, "%08d%08d", r.State.LastIndex, i) // a unique id of 16 bytes
+	keep, newSeats := r.State.View().PlanStandby(node, r.Now.UnixMilli())
+	cmd := &fsmpb.KeepStandby{Keep: newSeats}
+	for i, seat := range newSeats {
+		seat.Holder = fmt.Appendf(nil, "%08d%08d", r.State.LastIndex, i) // a unique id of 16 bytes
 	}
 	for _, l := range r.State.StandbyAt(node) {
 		if slices.Contains(keep, l) {
@@ -60,6 +60,6 @@ func (r *Replica) PlannedStandby(node string) *fsmpb.Body {
 
 // OutageGrant returns the record of an isolated node that grants the standby seat l to a user now.
 func (r *Replica) OutageGrant(l *seats.Lease, user string) *fsmpb.OutageRequest {
-	ask := &fsmpb.Checkout{Pool: l.Pool, Product: l.Product, User: user, Client: "h", Holder: l.Holder[:]}
-	return &fsmpb.OutageRequest{Ask: ask, Lease: l.ID, AtMs: r.Now.UnixMilli()}
+	request := &fsmpb.Checkout{Pool: l.Pool, Product: l.Product, User: user, Client: "h", Holder: l.Holder[:]}
+	return &fsmpb.OutageRequest{Ask: request, Lease: l.ID, AtMs: r.Now.UnixMilli()}
 }

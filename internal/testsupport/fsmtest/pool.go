@@ -122,13 +122,13 @@ func (r *Replica) OpenPool(p *fsmpb.Pool, product string) {
 
 // ChoiceCheckout requests seats of product a. If pool is empty, the state machine chooses one.
 func ChoiceCheckout(pool string, count uint64) *fsmpb.Body {
-	ask := &fsmpb.Checkout{
+	request := &fsmpb.Checkout{
 		Pool: pool, Product: "a", User: "ann", Client: "host", Count: count, Queue: true, Holder: Holder(1),
 	}
 	if pool == "" {
-		ask.Choice = new(fsmpb.Choice)
+		request.Choice = new(fsmpb.Choice)
 	}
-	return CheckoutBody(ask)
+	return CheckoutBody(request)
 }
 
 // DeskReplica returns a replica with a contract for ten seats of cad and a pool of one seat. terms can

@@ -127,22 +127,22 @@ func NewPurchases(t *testing.T, sales ...Sale) *Purchases {
 }
 
 // Sell loads a sale as the next revision of a contract.
-func (m *Purchases) Sell(id string, x Sale) {
-	line := signed.Product{Model: signed.Floating, Quantity: x.Quantity, Overdraft: x.Overdraft}
-	doc := SeatContract(id, map[string]signed.Product{"cad": line})
-	if x.Cost > 0 {
-		doc.Products["units"] = line
+func (m *Purchases) Sell(id string, sale Sale) {
+	product := signed.Product{Model: signed.Floating, Quantity: sale.Quantity, Overdraft: sale.Overdraft}
+	doc := SeatContract(id, map[string]signed.Product{"cad": product})
+	if sale.Cost > 0 {
+		doc.Products["units"] = product
 		doc.Products["cad"] = signed.Product{Model: signed.Floating}
-		x.Terms.Uses = "units"
-		x.Terms.Cost = x.Cost
+		sale.Terms.Uses = "units"
+		sale.Terms.Cost = sale.Cost
 	}
-	if !x.Terms.IsZero() {
-		doc.Terms = map[string]signed.Terms{"cad": x.Terms}
+	if !sale.Terms.IsZero() {
+		doc.Terms = map[string]signed.Terms{"cad": sale.Terms}
 	}
-	if x.Old {
+	if sale.Old {
 		doc.Updates = map[string]time.Time{"cad": Epoch}
 	}
-	if x.Ends {
+	if sale.Ends {
 		doc.Expiry = Epoch.Add(30 * time.Second)
 		doc.GraceDays = 0
 	}
@@ -150,10 +150,10 @@ func (m *Purchases) Sell(id string, x Sale) {
 		doc.Revision = old.Revision + 1
 	}
 	m.Docs[id] = doc
-	if x.BoundBy == nil {
+	if sale.BoundBy == nil {
 		m.Load(doc)
 	} else {
-		m.Must(BoundContractBody(m.T, doc, x.BoundBy, ClusterKey))
+		m.Must(BoundContractBody(m.T, doc, sale.BoundBy, ClusterKey))
 	}
 }
 
@@ -172,22 +172,22 @@ func (m *Purchases) Open(p *fsmpb.Pool, contracts ...string) {
 
 // Checkout requests cad, by default one seat in the pool "both". Like a node, it copies the request's proof and
 // trusted keys to the command.
-func (m *Purchases) Checkout(user string, x *fsmpb.Checkout) *fsmpb.Outcome {
+func (m *Purchases) Checkout(user string, request *fsmpb.Checkout) *fsmpb.Outcome {
 	m.T.Helper()
-	if x == nil {
-		x = new(fsmpb.Checkout)
+	if request == nil {
+		request = new(fsmpb.Checkout)
 	}
-	x.Product = "cad"
-	x.User = user
-	x.Client = "ws"
-	x.Holder = Holder(1)
-	if x.Pool == "" {
-		x.Pool = "both"
+	request.Product = "cad"
+	request.User = user
+	request.Client = "ws"
+	request.Holder = Holder(1)
+	if request.Pool == "" {
+		request.Pool = "both"
 	}
 	m.Requests++
-	c := MustCommand(m.T, "ask"+string(rune('a'+m.Requests)), CheckoutBody(x))
-	c.Proof = x.Proof
-	c.TrustedKeys = x.TrustedKeys
+	c := MustCommand(m.T, "ask"+string(rune('a'+m.Requests)), CheckoutBody(request))
+	c.Proof = request.Proof
+	c.TrustedKeys = request.TrustedKeys
 	c.Anchor = DefaultHomeNode
 	outcomes, err := m.State.Apply(m.State.LastIndex+1, 1, MustEntry(m.T, 1, m.Now, c))
 	if err != nil {
@@ -197,9 +197,9 @@ func (m *Purchases) Checkout(user string, x *fsmpb.Checkout) *fsmpb.Outcome {
 }
 
 // WantLease is like Checkout, but fails the test unless the user gets a lease.
-func (m *Purchases) WantLease(user string, x *fsmpb.Checkout) *fsmpb.Outcome {
+func (m *Purchases) WantLease(user string, request *fsmpb.Checkout) *fsmpb.Outcome {
 	m.T.Helper()
-	o := m.Checkout(user, x)
+	o := m.Checkout(user, request)
 	if o.GetLease() == nil {
 		m.T.Fatalf("%s gets no seat: %v", user, o)
 	}
@@ -207,11 +207,11 @@ func (m *Purchases) WantLease(user string, x *fsmpb.Checkout) *fsmpb.Outcome {
 }
 
 // WantUse checks how many seats or units of a product are in use in the contracts a, b and so on.
-func (m *Purchases) WantUse(line string, want ...uint64) {
+func (m *Purchases) WantUse(product string, want ...uint64) {
 	m.T.Helper()
 	for i, n := range want {
 		id := contractID(i)
-		Equal(m.T, "the use of contract "+id, m.State.ContractDraw(id, line).Used, n)
+		Equal(m.T, "the use of contract "+id, m.State.ContractDraw(id, product).Used, n)
 	}
 }
 

@@ -15,8 +15,8 @@ func Holder(n byte) []byte {
 }
 
 // CheckoutBody wraps a Checkout command.
-func CheckoutBody(ask *fsmpb.Checkout) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}}
+func CheckoutBody(request *fsmpb.Checkout) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: request}}
 }
 
 // RenewalBody renews a lease.
@@ -42,8 +42,8 @@ func CheckInBody(lease uint64, holder []byte) *fsmpb.Body {
 // ConfirmBorrowBody presents a borrow token for confirmation.
 func ConfirmBorrowBody(token, lock string) *fsmpb.Body {
 	// The lock overrides this fingerprint.
-	ask := &fsmpb.Checkout{Holder: Holder(1), Fingerprint: signed.Sum([]byte("a copy"))}
-	cmd := &fsmpb.ConfirmBorrow{Token: token, Lock: lock, Ask: ask}
+	request := &fsmpb.Checkout{Holder: Holder(1), Fingerprint: signed.Sum([]byte("a copy"))}
+	cmd := &fsmpb.ConfirmBorrow{Token: token, Lock: lock, Ask: request}
 	return &fsmpb.Body{Kind: &fsmpb.Body_ConfirmBorrow{ConfirmBorrow: cmd}}
 }
 

@@ -19,10 +19,10 @@ import (
 type Dice func(label string, n int) int
 
 // Pick returns one of the values at random. Repeat a value to make it more likely.
-func Pick[T any](d Dice, what string, values ...T) T { return values[d(what, len(values))] }
+func Pick[T any](d Dice, label string, values ...T) T { return values[d(label, len(values))] }
 
 // OneIn returns true about once in n calls.
-func (d Dice) OneIn(n int, what string) bool { return d(what, n) == n/2 }
+func (d Dice) OneIn(n int, label string) bool { return d(label, n) == n/2 }
 
 // World generates random pools, contracts and requests. Its methods "draw" a value, which means that they choose it
 // with the Dice.
